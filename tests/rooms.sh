@@ -36,7 +36,7 @@ only()
 C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib|string|strings)\.h'
 OWN='[a-z_]+\.h'
 
-echo 1..17
+echo 1..18
 verdict "core includes the vocabulary, itself and pure C only" \
     "$(includes core | grep -vE ":(svip/[a-z_]+\.h|core/[a-z_]+\.h|$OWN)\$";
     includes core | grep -E ':(stdio|stdlib|time|unistd|errno|ev|math)\.h$')"
@@ -67,6 +67,9 @@ verdict "only clock.c reads a clock" \
     "$(cd "$src" && grep -rnE '\b(clock_gettime|gettimeofday|time|ev_now|ev_time)[[:space:]]*\(' . |
     grep -E '(clock_gettime|gettimeofday|[^a-z_.>]time|ev_time)[[:space:]]*\(' |
     grep -v '^\./io/clock\.c:' | grep -vE ':[[:space:]]*(/?\*|//)')"
+
+verdict "a reason is a const char *, which needs neither a buffer nor free()" \
+    "$(cd "$src" && grep -rnE '[(,] ?char \**(why|report)(\[[A-Z_]+\])?[,)]' .)"
 
 # A file that automake doesn't know is neither built, nor tested, nor shipped.
 verdict "every source and every unit test is listed in a local.mk" "$(cd "${srcdir:-.}" &&

@@ -73,6 +73,8 @@ const char *conf_message_text(const struct conf_message *);
 
 /* All messages, one a line: the faults, with how many were left out, then warnings and notes. */
 void conf_report_print(const struct conf_report *, FILE *faults, FILE *others);
+/* The same as one text, good until the next call. */
+const char *conf_report_text(const struct conf_report *);
 
 /* One paragraph: what this node is, in which company, and how long things may take. */
 void conf_summary(const struct settings *, FILE *);

@@ -60,6 +60,7 @@ conf_slurp(const char *name, char *buf, size_t max, struct stat *st)
 static const char *
 read_text(struct conf_loader *l, struct conf_file *f)
 {
+	const char *why;
 	struct stat st;
 	long n;
 
@@ -71,8 +72,9 @@ read_text(struct conf_loader *l, struct conf_file *f)
 		return "is not a regular file";
 	if (n < 0)
 		return text_of("can't be read: %s", strerror((int)-n));
-	if (plain_fault(f->name, f->text, (size_t)n, l->why))
-		return l->why;
+	why = plain_fault(f->name, f->text, (size_t)n);
+	if (why != NULL)
+		return why;
 	/* Under any name it must not be read twice: its keys would all be given twice. */
 	for (const struct conf_file *same = l->file; same < f; same++) {
 		if (same->device == st.st_dev && same->inode == st.st_ino)

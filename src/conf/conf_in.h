@@ -125,7 +125,6 @@ struct conf_loader {
 	struct settings *set;
 	const struct conf_value *sentinel[SVIP_SENTINELS_MAX],
 	    *node[SVIP_NODES_MAX]; /* where each was written */
-	char why[PLAIN_WHY_MAX];   /* what plain_fault() has said last */
 };
 
 /* The block's entry; NULL: the key is not there. */

@@ -83,3 +83,17 @@ conf_report_print(const struct conf_report *r, FILE *faults, FILE *others)
 	if (r->n_left_out > 0)
 		fprintf(r->n_faults > 0 ? faults : others, "and %d more\n", r->n_left_out);
 }
+
+const char *
+conf_report_text(const struct conf_report *r)
+{
+	static char text[CONF_MESSAGES_MAX * (SET_PATH_MAX + CONF_TEXT_MAX + 32)];
+	FILE *out = fmemopen(text, sizeof(text), "w");
+
+	if (out == NULL)
+		return "out of memory\n";
+	text[0] = '\0';
+	conf_report_print(r, out, out);
+	fclose(out);
+	return text;
+}

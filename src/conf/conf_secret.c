@@ -145,8 +145,8 @@ read_secret(struct conf_loader *l, const struct conf_value *v, char *buf, size_t
 		why = strerror((int)-n);
 	else if ((why = leaks(l, v, &st)) == NULL && n == 0)
 		why = "is empty";
-	else if (why == NULL && plain_fault(v->text, buf, (size_t)n, l->why))
-		why = l->why;
+	else if (why == NULL)
+		why = plain_fault(v->text, buf, (size_t)n);
 	if (why == NULL)
 		return (long)plain_text(buf, (size_t)n);
 	conf_wrong(l, v, why);
@@ -226,9 +226,9 @@ check_file(struct conf_loader *l, const struct conf_value *v, bool secret)
 		why = "is too large";
 	else if (secret)
 		why = leaks(l, v, &st);
-	if (why == NULL && n > 0 && plain_fault(v->text, begin, (size_t)n, l->why))
-		why = l->why;
-	else if (why == NULL && n > 0 && plain_mark(begin, (size_t)n) > 0)
+	if (why == NULL && n > 0)
+		why = plain_fault(v->text, begin, (size_t)n);
+	if (why == NULL && n > 0 && plain_mark(begin, (size_t)n) > 0)
 		why = "begins with a byte-order mark, which OpenSSL doesn't read: save it without";
 	if (why != NULL)
 		conf_wrong(l, v, why);
@@ -240,8 +240,7 @@ read_tls(struct conf_loader *l)
 	const struct conf_block *b = &l->tls;
 	struct set_tls *t = &l->set->tls;
 	int faults = l->report->n_faults;
-	char why[TLS_TEXT_MAX];
-	const char *which;
+	const char *which, *why;
 
 	if (b->at.line == 0)
 		return;
@@ -252,7 +251,7 @@ read_tls(struct conf_loader *l)
 	check_file(l, conf_one(b, "key-file"), true);
 	if (l->host == NULL || l->report->n_faults > faults)
 		return;
-	t->files = tls_new(t, &which, why);
+	t->files = tls_new(t, &which, &why);
 	if (t->files == NULL && conf_one(b, which) != NULL) /* else that is told already */
 		conf_wrong(l, conf_one(b, which), why);
 	l->set->sentinel_auth.tls = t->with != SET_TLS_REDIS ? t->files : NULL;

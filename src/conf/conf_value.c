@@ -221,7 +221,6 @@ conf_path(struct conf_loader *l, const struct conf_value *v, void *to)
 const char *
 conf_script(struct conf_loader *l, const struct conf_value *v, void *to)
 {
-	char doubt[RUN_DOUBT_MAX];
 	const char *why =
 	    l->host != NULL ? script_run_fault(v->text, l->set->ids.script) : conf_path(l, v, to);
 
@@ -230,9 +229,10 @@ conf_script(struct conf_loader *l, const struct conf_value *v, void *to)
 	if (l->host == NULL || (why != NULL && script_run_fault(v->text, l->set->ids.user) != NULL))
 		return why;
 	strcpy(to, v->text);
-	if (why != NULL || script_run_doubt(v->text, l->set->script_user, doubt))
-		conf_say(l, CONF_WARNING, v->at, "\"%s\" %s", v->text,
-		    why != NULL ? text_of("%s, so it isn't run", why) : doubt);
+	why = why != NULL ? text_of("%s, so it isn't run", why)
+	                  : script_run_doubt(v->text, l->set->script_user);
+	if (why != NULL)
+		conf_say(l, CONF_WARNING, v->at, "\"%s\" %s", v->text, why);
 	return NULL;
 }
 

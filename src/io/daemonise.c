@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "seal.h"
+#include "wire/text.h"
 
 enum {
 	PID_TEXT_MAX = 32,
@@ -128,9 +129,9 @@ still_there(int fd, const char *path)
 }
 
 static int
-failed(const char *path, int error, char *why, size_t size)
+failed(const char *path, int error, const char **why)
 {
-	snprintf(why, size, "pid file %s: %s%s", path, strerror(error),
+	*why = text_of("pid file %s: %s%s", path, strerror(error),
 	    error == EACCES && geteuid() == 0 ? "; a container needs --cap-add=dac_override" : "");
 	return -error;
 }
@@ -148,7 +149,7 @@ lock(int fd)
 }
 
 static int
-pidfile_lock(const char *path, char *why, size_t size)
+pidfile_lock(const char *path, const char **why)
 {
 	const int flags = O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
 
@@ -161,13 +162,12 @@ pidfile_lock(const char *path, char *why, size_t size)
 		if (roots && (fd = open(path, O_RDONLY | flags)) < 0)
 			errno = EACCES;
 		if (fd < 0)
-			return failed(path, errno, why, size);
+			return failed(path, errno, why);
 		if (lock(fd) < 0) {
-			int rc = errno == EWOULDBLOCK ? -EEXIST : failed(path, errno, why, size);
+			int rc = errno == EWOULDBLOCK ? -EEXIST : failed(path, errno, why);
 
 			if (rc == -EEXIST)
-				snprintf(
-				    why, size, "already running, pid %ld (%s)", pid_in(fd), path);
+				*why = text_of("already running, pid %ld (%s)", pid_in(fd), path);
 			close(fd);
 			return rc;
 		}
@@ -175,29 +175,29 @@ pidfile_lock(const char *path, char *why, size_t size)
 			return fd;
 		if (roots && still_there(fd, path) && unlink(path) < 0) {
 			close(fd);
-			return failed(path, EACCES, why, size);
+			return failed(path, EACCES, why);
 		}
 		close(fd);
 	}
-	snprintf(why, size, "pid file %s: removed again and again, or has another name", path);
+	*why = text_of("pid file %s: removed again and again, or has another name", path);
 	return -EAGAIN;
 }
 
 int
-daemonise_pidfile(const char *path, char *why, size_t size)
+daemonise_pidfile(const char *path, const char **why)
 {
 	int fd;
 
 	if (strlen(path) >= sizeof(state.pid_path))
-		return failed(path, ENAMETOOLONG, why, size);
-	fd = pidfile_lock(path, why, size);
+		return failed(path, ENAMETOOLONG, why);
+	fd = pidfile_lock(path, why);
 	if (fd < 0)
 		return fd;
 	/* On a full disk the lock alone is enough for an svipd in the foreground. One that goes
 	 * into the background is mostly started by an init script, which needs the number. */
 	if ((ftruncate(fd, 0) < 0 || dprintf(fd, "%ld\n", (long)getpid()) < 0) &&
 	    (errno != ENOSPC || state.ready_fd >= 0)) {
-		int rc = failed(path, errno, why, size);
+		int rc = failed(path, errno, why);
 
 		close(fd);
 		return rc;

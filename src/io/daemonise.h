@@ -27,7 +27,7 @@ void daemonise_failed(const char *why);
  * Locks and writes the pid file (flock; a stale file is taken over); the lock lasts as long as the
  * process. -EEXIST when another daemon holds it; `why` names its pid. Else 0 or -errno.
  */
-int daemonise_pidfile(const char *path, char *why, size_t size);
+int daemonise_pidfile(const char *path, const char **why);
 
 /* After daemonise_pidfile(): a number that no other pid file on this host has. By it a process
  * knows what its predecessor has left. */

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <pwd.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -15,23 +14,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "wire/text.h"
+
 struct identity {
 	const char *name;
 	uid_t uid;
 	gid_t gid;
 };
-
-/* Returns -error, and says why. */
-__attribute__((format(printf, 4, 5))) static int
-fail(int error, char *why, size_t size, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(why, size, fmt, ap);
-	va_end(ap);
-	return -error;
-}
 
 static bool
 given(const char *text)
@@ -39,16 +28,16 @@ given(const char *text)
 	return text != NULL && text[0] != '\0';
 }
 
-static int
-find_identity(const char *user, const char *group, struct identity *id, char *why, size_t size)
+static bool
+find_identity(const char *user, const char *group, struct identity *id, const char **why)
 {
 	const struct passwd *pw = given(user) ? getpwnam(user) : NULL;
 	const struct group *gr = given(group) ? getgrnam(group) : NULL;
 
 	if (given(user) && pw == NULL)
-		return fail(ENOENT, why, size, "user \"%s\" does not exist", user);
+		return text_refuse(why, "user \"%s\" does not exist", user);
 	if (given(group) && gr == NULL)
-		return fail(ENOENT, why, size, "group \"%s\" does not exist", group);
+		return text_refuse(why, "group \"%s\" does not exist", group);
 	*id = (struct identity){ .name = user, .uid = geteuid(), .gid = getegid() };
 	if (pw != NULL)
 		id->uid = pw->pw_uid;
@@ -56,7 +45,7 @@ find_identity(const char *user, const char *group, struct identity *id, char *wh
 		id->gid = gr->gr_gid;
 	else if (pw != NULL && geteuid() == 0)
 		id->gid = pw->pw_gid;
-	return 0;
+	return true;
 }
 
 static void
@@ -69,22 +58,22 @@ choose(bool network)
 }
 
 /* Asks the kernel what this process really has now. */
-static int
-verify(const struct identity *id, bool network, char *why, size_t size)
+static bool
+verify(const struct identity *id, bool network, const char **why)
 {
 	uid_t ruid, euid, suid;
 	gid_t rgid, egid, sgid;
 
 	if (getresuid(&ruid, &euid, &suid) < 0 || getresgid(&rgid, &egid, &sgid) < 0)
-		return fail(errno, why, size, "own identity: %s", strerror(errno));
+		return text_refuse(why, "own identity: %s", strerror(errno));
 	if (ruid != id->uid || euid != id->uid || suid != id->uid || rgid != id->gid ||
 	    egid != id->gid || sgid != id->gid)
-		return fail(EPERM, why, size,
+		return text_refuse(why,
 		    "runs as uid %ld, gid %ld, which `user` and `group` aren't: under systemd they must be the unit's User= and Group=",
 		    (long)euid, (long)egid);
 	capng_clear(CAPNG_SELECT_ALL);
 	if (capng_get_caps_process() < 0)
-		return fail(EPERM, why, size, "own capabilities: %s", strerror(EPERM));
+		return text_refuse(why, "own capabilities: %s", strerror(EPERM));
 	for (unsigned cap = 0; cap <= CAP_LAST_CAP; cap++) {
 		bool wanted = network && (cap == CAP_NET_ADMIN || cap == CAP_NET_RAW);
 		bool effective = capng_have_capability(CAPNG_EFFECTIVE, cap);
@@ -92,15 +81,15 @@ verify(const struct identity *id, bool network, char *why, size_t size)
 
 		if (effective != wanted || permitted != wanted ||
 		    capng_have_capability(CAPNG_INHERITABLE, cap))
-			return fail(EPERM, why, size, "capability %s %s after the drop",
+			return text_refuse(why, "capability %s %s after the drop",
 			    capng_capability_to_name(cap),
 			    wanted ? "is missing" : "is still there");
 	}
-	return 0;
+	return true;
 }
 
-static int
-drop_from_root(const struct identity *id, bool network, char *why, size_t size)
+static bool
+drop_from_root(const struct identity *id, bool network, const char **why)
 {
 	capng_flags_t flags = network ? CAPNG_DROP_SUPP_GRP : CAPNG_INIT_SUPP_GRP;
 	const unsigned needed[] = { CAP_SETUID, CAP_SETGID, CAP_NET_ADMIN, CAP_NET_RAW };
@@ -119,34 +108,32 @@ drop_from_root(const struct identity *id, bool network, char *why, size_t size)
 	choose(network);
 	rc = capng_change_id((int)id->uid, (int)id->gid, flags);
 	if (rc != 0 && missing != NULL)
-		return fail(EPERM, why, size,
+		return text_refuse(why,
 		    "the capability %s is missing; a container needs --cap-add=%s", missing,
 		    missing);
 	if (rc != 0)
-		return fail(EPERM, why, size, "cannot become %s (libcap-ng %d): %s", id->name, rc,
-		    strerror(errno));
-	return 0;
+		return text_refuse(
+		    why, "cannot become %s (libcap-ng %d): %s", id->name, rc, strerror(errno));
+	return true;
 }
 
-int
-priv_drop(const char *user, const char *group, bool network, char *why, size_t size)
+bool
+priv_drop(const char *user, const char *group, bool network, const char **why)
 {
 	struct identity id;
-	int rc = find_identity(user, group, &id, why, size);
 
-	if (rc < 0)
-		return rc;
+	if (!find_identity(user, group, &id, why))
+		return false;
 	if (geteuid() == 0) {
-		rc = drop_from_root(&id, network, why, size);
-		if (rc < 0)
-			return rc;
+		if (!drop_from_root(&id, network, why))
+			return false;
 	} else if (id.uid != geteuid()) {
-		return fail(EPERM, why, size, "only root can become user \"%s\"; this is uid %ld",
+		return text_refuse(why, "only root can become user \"%s\"; this is uid %ld",
 		    id.name, (long)geteuid());
 	} else {
 		choose(network);
 		if (capng_apply(CAPNG_SELECT_CAPS) != 0)
-			return fail(EPERM, why, size, "%s",
+			return text_refuse(why, "%s",
 			    network
 			        ? "CAP_NET_ADMIN and CAP_NET_RAW are needed: start as root, or with AmbientCapabilities= under systemd"
 			        : "capabilities cannot be dropped");
@@ -154,10 +141,10 @@ priv_drop(const char *user, const char *group, bool network, char *why, size_t s
 	/* For ever: neither set-uid programs nor file capabilities give anything back. Ambient
 	 * capabilities (systemd's way) would survive an exec. */
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
-		return fail(errno, why, size, "no_new_privs: %s", strerror(errno));
+		return text_refuse(why, "no_new_privs: %s", strerror(errno));
 	if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0 && errno != EINVAL)
-		return fail(errno, why, size, "ambient capabilities: %s", strerror(errno));
-	return verify(&id, network, why, size);
+		return text_refuse(why, "ambient capabilities: %s", strerror(errno));
+	return verify(&id, network, why);
 }
 
 /* An svipd that runs has locked this pid file. */
@@ -172,33 +159,33 @@ is_locked(const char *file)
 	return locked;
 }
 
-int
-priv_directory(const char *file, const char *user, const char *group, char *why, size_t size)
+bool
+priv_directory(const char *file, const char *user, const char *group, const char **why)
 {
 	const char *slash = strrchr(file, '/');
 	struct identity id;
 	char path[512];
 	struct stat st;
 	bool there;
-	int rc;
 
 	if (slash == NULL || slash == file || (size_t)(slash - file) >= sizeof(path))
-		return 0;
+		return true;
 	snprintf(path, sizeof(path), "%.*s", (int)(slash - file), file);
 	there = mkdir(path, 0755) < 0;
 	if (there && errno != EEXIST)
-		return fail(errno, why, size, "directory %s: %s", path, strerror(errno));
+		return text_refuse(why, "directory %s: %s", path, strerror(errno));
 	/* PRIV_DIRECTORY may be there, but belong to another user: root makes it for a container's
 	 * volume, and in an older image this user may have had another number. All other folders
 	 * stay as they are, for other programs may use them. */
 	if (there && (geteuid() != 0 || strcmp(path, PRIV_DIRECTORY) != 0 || !given(user) ||
 	                 stat(path, &st) < 0 || (st.st_mode & S_IWOTH) != 0))
-		return 0;
-	rc = find_identity(user, group, &id, why, size);
-	if (rc == 0 && there && (st.st_uid == id.uid || is_locked(file)))
-		return 0;
-	if (rc == 0 && (chmod(path, 0755) < 0 || chown(path, id.uid, id.gid) < 0))
-		rc = fail(errno, why, size, "%s: %s%s", path, strerror(errno),
+		return true;
+	if (!find_identity(user, group, &id, why))
+		return false;
+	if (there && (st.st_uid == id.uid || is_locked(file)))
+		return true;
+	if (chmod(path, 0755) < 0 || chown(path, id.uid, id.gid) < 0)
+		return text_refuse(why, "%s: %s%s", path, strerror(errno),
 		    errno == EPERM ? "; a container needs --cap-add=chown" : "");
-	return rc;
+	return true;
 }

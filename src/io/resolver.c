@@ -38,7 +38,8 @@ child_main(const char *name, int fd)
 {
 	const struct addrinfo hints = { .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM };
 	struct addrinfo *list = NULL;
-	struct answer answer = { .n = 0 };
+	struct answer answer = { .why = "no address" };
+	const char *why;
 	int rc;
 
 	steady_child();
@@ -48,9 +49,8 @@ child_main(const char *name, int fd)
 	daemonise_signals();
 	alarm(RESOLVER_LIMIT_S);
 	/* Other people's modules will read strangers' bytes here: they need no privileges. */
-	if (priv_drop(NULL, NULL, false, answer.why, sizeof(answer.why)) != 0)
+	if (!priv_drop(NULL, NULL, false, &why))
 		_exit(1);
-	strcpy(answer.why, "no address");
 	rc = getaddrinfo(name, NULL, &hints, &list);
 	if (rc != 0)
 		snprintf(answer.why, sizeof(answer.why), "%s",

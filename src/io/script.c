@@ -18,6 +18,7 @@
 #include "log.h"
 #include "priv.h"
 #include "script_run.h"
+#include "wire/text.h"
 
 struct job {
 	struct job *next;
@@ -44,42 +45,39 @@ static _Noreturn void
 helper_begin(int fd, const char *user)
 {
 	struct run_result hello = { .end = RUN_EXITED };
-	int rc;
+	const char *why = "core dumps can't be forbidden";
 
 	if (!daemonise_no_terminal())
 		_exit(1);
 	daemonise_close_but(&fd, 1);
 	prctl(PR_SET_NAME, "svipd-scripts");
-	rc = priv_drop(user, NULL, false, hello.output, sizeof(hello.output));
 	/* The memory is a copy of the daemon's, keys included: no debugger, no core dump. */
-	if (rc == 0 && prctl(PR_SET_DUMPABLE, 0) < 0)
-		rc = -errno;
-	hello.number = rc;
-	if (send(fd, &hello, sizeof(hello), MSG_NOSIGNAL) < 0 || rc < 0 || chdir("/") < 0)
+	if (!priv_drop(user, NULL, false, &why) || prctl(PR_SET_DUMPABLE, 0) < 0) {
+		hello.number = -EPERM;
+		snprintf(hello.output, sizeof(hello.output), "%s", why);
+	}
+	if (send(fd, &hello, sizeof(hello), MSG_NOSIGNAL) < 0 || hello.number < 0 || chdir("/") < 0)
 		_exit(1);
 	script_run_serve(fd);
 }
 
 bool
-script_start(const char *user, char *why, size_t size)
+script_start(const char *user, const char **why)
 {
 	struct run_result hello = { .number = -EPIPE, .output = "the helper has ended" };
 	int fd[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fd) < 0 ||
-	    (q.helper = fork()) < 0) {
-		snprintf(why, size, "helper for scripts: %s", strerror(errno));
-		return false;
-	}
+	    (q.helper = fork()) < 0)
+		return text_refuse(why, "helper for scripts: %s", strerror(errno));
 	if (q.helper == 0)
 		helper_begin(fd[1], user);
 	close(fd[1]);
 	(void)!recv(fd[0], &hello, sizeof(hello), 0);
 	if (hello.number < 0) {
-		snprintf(why, size, "script-user: %.200s", hello.output);
 		close(fd[0]);
 		waitpid(q.helper, NULL, 0);
-		return false;
+		return text_refuse(why, "script-user: %.200s", hello.output);
 	}
 	q.fd = fd[0];
 	q.last = &q.first;

@@ -38,7 +38,7 @@ struct script_counts {
  * and no capability) and before threads are started. The helper closes every descriptor but its
  * own, and ends with this process. False: `why` holds the cause.
  */
-bool script_start(const char *user, char *why, size_t size);
+bool script_start(const char *user, const char **why);
 
 /* Uses the helper from this loop. */
 void script_init(struct ev_loop *, svip_ms timeout_ms);

@@ -21,6 +21,7 @@
 #include "clock.h"
 #include "daemonise.h"
 #include "wire/plain.h"
+#include "wire/text.h"
 
 static void
 refuse(struct run_result *r, const char *what, int error)
@@ -135,8 +136,8 @@ is_there(const char *program)
 	return false;
 }
 
-bool
-script_run_doubt(const char *script, const char *user, char why[RUN_DOUBT_MAX])
+const char *
+script_run_doubt(const char *script, const char *user)
 {
 	char copy[SET_PATH_MAX], *word[RUN_WORDS_MAX], begin[257], *rest = begin + 2, *program;
 	struct stat st = { .st_mode = 0 };
@@ -146,31 +147,24 @@ script_run_doubt(const char *script, const char *user, char why[RUN_DOUBT_MAX])
 	snprintf(copy, sizeof(copy), "%s", script);
 	fd = cut(copy, word) > 0 ? open(word[0], O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
 	if (fd == -1)
-		return false;
+		return NULL;
 	n = fstat(fd, &st) == 0 ? read(fd, begin, sizeof(begin) - 1) : -1;
 	close(fd);
 	if (n > 0 && st.st_uid == 0 && strcmp(user, "root") != 0 &&
 	    ((st.st_mode & (S_IXGRP | S_IXOTH)) == 0 ||
-	        (begin[0] == '#' && (st.st_mode & (S_IRGRP | S_IROTH)) == 0))) {
-		snprintf(
-		    why, RUN_DOUBT_MAX, "can't be run by %s, as only root may: chmod 0755", user);
-		return true;
-	}
+	        (begin[0] == '#' && (st.st_mode & (S_IRGRP | S_IROTH)) == 0)))
+		return text_of("can't be run by %s, as only root may: chmod 0755", user);
 	if (n < 0 || (n >= 4 && memcmp(begin, "\177ELF", 4) == 0))
-		return false;
+		return NULL;
 	begin[n] = '\0';
-	if (strncmp(begin, "#!", 2) != 0) {
-		snprintf(why, RUN_DOUBT_MAX,
+	if (strncmp(begin, "#!", 2) != 0)
+		return text_of(
 		    "can't be run: it begins %s, not with \"#!\" and its interpreter, as in #!/bin/sh",
 		    plain_mark(begin, (size_t)n) > 0 ? "with a byte-order mark" : "otherwise");
-		return true;
-	}
-	if (strstr(begin, "\r\n") != NULL) {
-		snprintf(why, RUN_DOUBT_MAX,
+	if (strstr(begin, "\r\n") != NULL)
+		return text_of(
 		    "won't run: it has lines that end as on Windows, with CR LF:  sed -i 's/\\r$//' %s",
 		    word[0]);
-		return true;
-	}
 	begin[strcspn(begin, "\n")] = '\0';
 	rest += strspn(rest, " \t");
 	program = strsep(&rest, " \t");
@@ -179,12 +173,11 @@ script_run_doubt(const char *script, const char *user, char why[RUN_DOUBT_MAX])
 		rest += strncmp(rest, "-S ", 3) == 0 ? 3 : 0;
 		program = strsep(&rest, " \t");
 		if (program[0] == '-' || strchr(program, '=') != NULL) /* for env itself */
-			return false;
+			return NULL;
 	}
 	if (is_there(program))
-		return false;
-	snprintf(why, RUN_DOUBT_MAX, "can't be run: its interpreter \"%s\" is not there", program);
-	return true;
+		return NULL;
+	return text_of("can't be run: its interpreter \"%s\" is not there", program);
 }
 
 /* Cuts the text into arguments and environment. False: these n bytes aren't what script.c sends. */

@@ -15,7 +15,6 @@ enum {
 	RUN_ARGS = 5,
 	RUN_ENV = 9,
 	RUN_WORDS_MAX = 32, /* of a script with its own arguments */
-	RUN_DOUBT_MAX = SET_PATH_MAX + 128,
 };
 
 /* Where scripts, and env(1) for them, look for programs. */
@@ -44,9 +43,9 @@ struct run_result {
  * could put other commands there. */
 const char *script_run_fault(const char *script, uid_t user);
 
-/* Whether a script without a fault probably can't run as this user: for its mode, its line ends or
- * its first line. why: "can't be run: …". */
-bool script_run_doubt(const char *script, const char *user, char why[RUN_DOUBT_MAX]);
+/* NULL, or why a script without a fault probably can't run as this user, for its mode, its line
+ * ends or its first line: "can't be run: …". */
+const char *script_run_doubt(const char *script, const char *user);
 
 /* Serves the socket until its other end is closed. Never returns. */
 _Noreturn void script_run_serve(int fd);

@@ -12,6 +12,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "wire/text.h"
+
 static char text[TLS_TEXT_MAX]; /* of the last failure */
 
 const char *
@@ -206,7 +208,7 @@ read_files(SSL_CTX *c, const struct set_tls *t, const char **key)
 }
 
 SSL_CTX *
-tls_new(const struct set_tls *t, const char **key, char why[TLS_TEXT_MAX])
+tls_new(const struct set_tls *t, const char **key, const char **why)
 {
 	SSL_CTX *c = SSL_CTX_new(TLS_client_method());
 
@@ -224,7 +226,7 @@ tls_new(const struct set_tls *t, const char **key, char why[TLS_TEXT_MAX])
 		    read_files(c, t, key))
 			return c;
 	}
-	snprintf(why, TLS_TEXT_MAX, "can't be used: %s", reason_text());
+	*why = text_of("can't be used: %s", reason_text());
 	SSL_CTX_free(c);
 	return NULL;
 }

@@ -21,7 +21,7 @@ enum {
 
 /* Reads the files. NULL: *key names the configuration's key at fault, and why says what is wrong.
  * TLS 1.2 is the least. */
-struct ssl_ctx_st *tls_new(const struct set_tls *, const char **key, char why[TLS_TEXT_MAX]);
+struct ssl_ctx_st *tls_new(const struct set_tls *, const char **key, const char **why);
 /* Keeps it for one more owner: each must call tls_free(). NULL is accepted. */
 void tls_keep(struct ssl_ctx_st *);
 void tls_free(struct ssl_ctx_st *);

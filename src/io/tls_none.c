@@ -4,13 +4,13 @@
 #include "tls.h"
 
 #include <errno.h>
-#include <stdio.h>
+#include <stddef.h>
 
 struct ssl_ctx_st *
-tls_new(const struct set_tls *files, const char **key, char why[TLS_TEXT_MAX])
+tls_new(const struct set_tls *files, const char **key, const char **why)
 {
 	*key = "ca-file";
-	snprintf(why, TLS_TEXT_MAX, "can't be used: this program was built without OpenSSL");
+	*why = "can't be used: this program was built without OpenSSL";
 	return NULL;
 }
 

@@ -41,18 +41,17 @@ no_holder(void)
 static char *
 order(struct order o, const char *error, const char *done)
 {
-	char why[WHY_TEXT_MAX];
+	const char *why;
 
-	return holder_try(&o, NULL, why, sizeof(why)).fine ? report_done(done)
-	                                                   : report_error(error, why);
+	return holder_try(&o, NULL, &why).fine ? report_done(done) : report_error(error, why);
 }
 
 static char *
 reload(const struct ctl_request *r)
 {
-	static char why[COPY_TEXT_MAX];
+	const char *why;
 
-	if (holder_reload(why, sizeof(why)))
+	if (holder_reload(&why))
 		return report_done("reloaded");
 	return report_errors("reload-refused", "nothing has been changed", why);
 }
@@ -103,7 +102,7 @@ tell_handover(const struct ctl_request *r)
 {
 	const struct order o = about(ORDER_TELL, r->name, 0);
 	const struct handover *h = &holder_copy()->handover;
-	struct verdict v = holder_try(&o, NULL, NULL, 0);
+	struct verdict v = holder_try(&o, NULL, NULL);
 	json_t *steps;
 
 	if (!v.fine)
@@ -126,13 +125,13 @@ handover(const struct ctl_request *r)
 	struct order o =
 	    about(ORDER_HANDOVER, r->name, r->seconds > 0 ? r->seconds * 1000 : HANDOVER_LIMIT_MS);
 	struct verdict v = { .fine = true };
-	char why[WHY_TEXT_MAX] = "";
+	const char *why = "";
 
 	o.yes = r->now;
 	if (!is_here(holder_settings(), r->name))
 		return report_error("unknown-name", "no such instance here");
 	if (!r->progress)
-		v = holder_try(&o, NULL, why, sizeof(why));
+		v = holder_try(&o, NULL, &why);
 	return v.fine ? tell_handover(r)
 	              : report_error(v.yes ? "handover-running" : "handover-failed", why);
 }
@@ -156,7 +155,7 @@ check(const struct ctl_request *r)
 	const struct report *report;
 
 	if (r->n_args > 0) { /* `again` begins a test; without it one asks how far that is */
-		(void)holder_try(&(struct order){ .kind = ORDER_CHECK }, NULL, NULL, 0);
+		(void)holder_try(&(struct order){ .kind = ORDER_CHECK }, NULL, NULL);
 		inquiry_begin(INQUIRY_DIFF, ~(1u << holder_settings()->self), "all");
 	}
 	report = holder_report(NULL);

@@ -63,9 +63,9 @@ apply_idle(const struct apply *a)
 /* ---- what is asked of this node ---- */
 
 static enum apply_verdict
-say(char *report, enum apply_verdict verdict, const char *text)
+say(const char **why, enum apply_verdict verdict, const char *text)
 {
-	snprintf(report, FILES_REPORT_MAX, "%s", text);
+	*why = text;
 	return verdict;
 }
 
@@ -89,10 +89,10 @@ heard_though_absent(const struct settings *set, struct version *v)
 }
 
 static enum apply_verdict
-discard(struct apply *a, char *report)
+discard(struct apply *a, const char **why)
 {
 	a->staged.taken = false;
-	return files_discard(report) ? APPLY_DONE : APPLY_REFUSES;
+	return files_discard(why) ? APPLY_DONE : APPLY_REFUSES;
 }
 
 /* The svipd that staged the text here was restarted since, and knows nothing of it. */
@@ -121,7 +121,7 @@ is_over(const struct apply *a, const struct settings *set)
 static void
 drop(struct apply *a, const struct settings *set)
 {
-	char report[FILES_REPORT_MAX];
+	const char *why;
 	struct apply_staged *s = &a->staged;
 	struct version v;
 
@@ -129,20 +129,19 @@ drop(struct apply *a, const struct settings *set)
 	if (own_version(&v) && v.serial == s->serial &&
 	    memcmp(v.digest, s->digest, VERSION_DIGEST_LEN) == 0) {
 		a->decided |= svip_addr_same(&s->by, &set->node[set->self]);
-		if (!holder_reload(report, FILES_REPORT_MAX))
-			log_warning("configuration %" PRIu64 ": %s", s->serial, report);
+		if (!holder_reload(&why))
+			log_warning("configuration %" PRIu64 ": %s", s->serial, why);
 	}
-	discard(a, report);
+	discard(a, &why);
 }
 
 static enum apply_verdict
 stage(struct apply *a, const struct settings *set, const struct svip_addr *by, const char *text,
-    size_t len, char *report)
+    size_t len, const char **why)
 {
 	struct apply_staged *s = &a->staged;
 	bool again, fetched = by->family == 0;
-	char ignored[FILES_REPORT_MAX];
-	const char *heard;
+	const char *heard, *ignored;
 	const struct copy_node who = holder_node(svip_addr_find(by, set->node, set->n_nodes));
 	struct verdict fits;
 	struct version v;
@@ -154,13 +153,13 @@ stage(struct apply *a, const struct settings *set, const struct svip_addr *by, c
 	heard = fetched ? NULL : heard_though_absent(set, &v);
 	/* A change that was begun here, but isn't staged here yet, doesn't hinder another one. */
 	if (!again && (s->taken || (is_running(a) && a->decided)))
-		return say(report, APPLY_BUSY, "another change is under way there");
+		return say(why, APPLY_BUSY, "another change is under way there");
 	if (v.serial == 0 || v.edited)
-		return say(report, APPLY_REFUSES, "the text isn't what its first line says");
+		return say(why, APPLY_REFUSES, "the text isn't what its first line says");
 	if (v.serial <= holder_node(set->self).serial)
-		return say(report, APPLY_REFUSES, "its configuration is a later one");
+		return say(why, APPLY_REFUSES, "its configuration is a later one");
 	if (heard != NULL)
-		return say(report, APPLY_REFUSES, heard);
+		return say(why, APPLY_REFUSES, heard);
 	*s = (struct apply_staged){ .taken = true,
 		.by = *by,
 		.incarnation = who.incarnation,
@@ -170,43 +169,43 @@ stage(struct apply *a, const struct settings *set, const struct svip_addr *by, c
 	s->until = clock_ms() + APPLY_STAGED_MS;
 	if (fetched)
 		files_make_room();
-	s->taken = files_stage(text, len, report);
+	s->taken = files_stage(text, len, why);
 	if (!s->taken)
 		return APPLY_REFUSES;
-	fits = holder_try(
-	    &(struct order){ .kind = ORDER_FITS, .yes = fetched }, NULL, report, FILES_REPORT_MAX);
+	fits = holder_try(&(struct order){ .kind = ORDER_FITS, .yes = fetched }, NULL, why);
 	s->change = fits.yes;
 	if (fits.fine)
 		return APPLY_AGREES;
-	discard(a, ignored);
+	discard(a, &ignored);
 	return APPLY_REFUSES;
 }
 
 /* What is staged takes FILE's place, and the holder takes it over. */
 static enum apply_verdict
-commit(struct apply *a, const struct settings *set, char *report)
+commit(struct apply *a, const struct settings *set, const char **why)
 {
 	struct apply_staged *s = &a->staged;
 	char *before = s->change ? change_text(set) : NULL;
 	bool fine;
 
 	if (s->change && before == NULL)
-		return say(report, APPLY_REFUSES, "no memory");
-	fine = files_commit(s->digest, before, report);
+		return say(why, APPLY_REFUSES, "no memory");
+	fine = files_commit(s->digest, before, why);
 	free(before);
 	if (!fine)
 		return APPLY_REFUSES; /* it stays staged */
 	a->decided |= svip_addr_same(&s->by, &set->node[set->self]);
-	fine = holder_reload(report, FILES_REPORT_MAX);
+	fine = holder_reload(why);
 	s->taken = false;
-	return fine ? say(report, APPLY_DONE, "") : APPLY_REFUSES;
+	return fine ? say(why, APPLY_DONE, "") : APPLY_REFUSES;
 }
 
 void
 apply_asked(struct apply *a, const struct settings *set, int node, enum channel_kind kind,
     const void *body, size_t len, struct answer *answer)
 {
-	char report[FILES_REPORT_MAX], *text = NULL;
+	const char *why;
+	char *text = NULL;
 	const struct apply_staged *s = &a->staged;
 	const struct svip_addr *by = &set->node[node];
 	enum apply_verdict verdict;
@@ -215,23 +214,23 @@ apply_asked(struct apply *a, const struct settings *set, int node, enum channel_
 	files_lock();
 	if (kind == CHANNEL_FETCH) {
 		text = files_read(&n);
-		verdict = text != NULL ? APPLY_DONE
-		                       : say(report, APPLY_REFUSES, "its file can't be read");
+		verdict =
+		    text != NULL ? APPLY_DONE : say(&why, APPLY_REFUSES, "its file can't be read");
 	} else if (kind == CHANNEL_STAGE) {
-		verdict = stage(a, set, by, body, len, report);
+		verdict = stage(a, set, by, body, len, &why);
 	} else if (!s->taken || !svip_addr_same(by, &s->by) || len != VERSION_DIGEST_LEN ||
 	           memcmp(body, s->digest, VERSION_DIGEST_LEN) != 0) {
-		verdict = say(report, APPLY_REFUSES, "nothing of that is staged there");
+		verdict = say(&why, APPLY_REFUSES, "nothing of that is staged there");
 	} else {
-		verdict = kind == CHANNEL_COMMIT ? commit(a, set, report) : discard(a, report);
+		verdict = kind == CHANNEL_COMMIT ? commit(a, set, &why) : discard(a, &why);
 	}
 	files_unlock();
 	if (text == NULL)
-		n = strlen(report);
+		n = strnlen(why, APPLY_REPORT_MAX - 1);
 	answer->body = malloc(n + 2);
 	if (answer->body != NULL) {
 		answer->body[0] = (uint8_t)verdict;
-		memcpy(answer->body + 1, text != NULL ? text : report, n);
+		memcpy(answer->body + 1, text != NULL ? text : why, n);
 		answer->body[n + 1] = '\0';
 		answer->len = n + 1;
 	} else {
@@ -452,7 +451,7 @@ apply_watch(struct apply *a, const struct settings *set)
 static void
 take(struct apply *a, const struct settings *set, const char *text, size_t len)
 {
-	char report[FILES_REPORT_MAX];
+	const char *why;
 	enum apply_verdict verdict;
 	struct version v, own;
 
@@ -461,9 +460,8 @@ take(struct apply *a, const struct settings *set, const char *text, size_t len)
 		return;
 	/* FILE is this text, but the holder has refused it. */
 	if (v.serial == own.serial && memcmp(v.digest, own.digest, VERSION_DIGEST_LEN) == 0 &&
-	    !own.edited && v.serial > holder_node(set->self).serial &&
-	    !holder_reload(report, FILES_REPORT_MAX))
-		log_notice("configuration %" PRIu64 ": %s", v.serial, report);
+	    !own.edited && v.serial > holder_node(set->self).serial && !holder_reload(&why))
+		log_notice("configuration %" PRIu64 ": %s", v.serial, why);
 	if (v.serial <= own.serial)
 		return;
 	if (!version_follows(&v, &own)) {
@@ -475,16 +473,16 @@ take(struct apply *a, const struct settings *set, const char *text, size_t len)
 		a->odd_serial = v.serial;
 		return;
 	}
-	verdict = stage(a, set, &(struct svip_addr){ 0 }, text, len, report);
+	verdict = stage(a, set, &(struct svip_addr){ 0 }, text, len, &why);
 	if (verdict == APPLY_AGREES)
-		verdict = commit(a, set, report);
+		verdict = commit(a, set, &why);
 	if (verdict == APPLY_DONE)
 		log_notice("configuration %" PRIu64 " is taken over from a peer", v.serial);
 	else if (v.serial != a->odd_serial) /* it is tried again and again */
-		log_notice("configuration %" PRIu64 " of a peer: %s", v.serial, report);
+		log_notice("configuration %" PRIu64 " of a peer: %s", v.serial, why);
 	a->odd_serial = verdict == APPLY_REFUSES ? v.serial : 0;
 	if (verdict == APPLY_REFUSES && a->staged.taken)
-		discard(a, report);
+		discard(a, &why);
 }
 
 void

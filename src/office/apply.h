@@ -27,6 +27,7 @@ enum {
 	APPLY_LIMIT_MS = 20000,   /* by then all nodes must have been asked to agree */
 	APPLY_RETRY_MS = 5000,    /* between two tries to catch up */
 	APPLY_ABSENT_STEP = 1000, /* serials to skip: an absent node can't use up so many alone */
+	APPLY_REPORT_MAX = 8192,  /* bytes of what a node says, with the NUL */
 };
 
 /* The first byte of each answer, so these numbers stay. A text follows: the reason, remarks, or the
@@ -44,7 +45,7 @@ enum apply_verdict {
 struct apply_result {
 	struct svip_addr node; /* must be first: results are sorted by it */
 	enum apply_verdict verdict;
-	char report[FILES_REPORT_MAX];
+	char report[APPLY_REPORT_MAX];
 };
 
 /* What the office's processes share, zeroed at first. It outlives them, so a text stays staged here

@@ -42,9 +42,7 @@ files_unlock(void)
 	lock_drop(shared);
 }
 
-/* ---- steps: each returns true, or false and says why in the report ---- */
-
-#define fail(report, ...) (snprintf(report, FILES_REPORT_MAX, __VA_ARGS__), false)
+/* ---- steps: each returns true, or false and says why ---- */
 
 static bool
 find(void)
@@ -61,16 +59,16 @@ find(void)
 }
 
 static bool
-start(char *report)
+start(const char **why)
 {
 	struct statx x;
 
-	report[0] = '\0';
+	*why = "";
 	if (!find())
-		return fail(report, "%s: %s", started->file, strerror(errno));
+		return text_refuse(why, "%s: %s", started->file, strerror(errno));
 	if (statx(AT_FDCWD, path[FILES_CONF], 0, STATX_BASIC_STATS, &x) == 0 &&
 	    (x.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
-		return fail(report,
+		return text_refuse(why,
 		    "%s: is a mount by itself, and can't be replaced: mount its folder",
 		    path[FILES_CONF]);
 	return true;
@@ -93,15 +91,15 @@ slurp(const char *file, size_t max, size_t *len)
 }
 
 static bool
-remove_file(const char *file, char *report)
+remove_file(const char *file, const char **why)
 {
 	return unlink(file) == 0 || errno == ENOENT ||
-	       fail(report, "%s: can't be removed: %s", file, strerror(errno));
+	       text_refuse(why, "%s: can't be removed: %s", file, strerror(errno));
 }
 
 /* A new file, on the disk when this returns, with owner and mode of another one. */
 static bool
-write_file(const char *file, const char *like, const char *text, size_t len, char *report)
+write_file(const char *file, const char *like, const char *text, size_t len, const char **why)
 {
 	struct stat st;
 	FILE *to;
@@ -109,21 +107,21 @@ write_file(const char *file, const char *like, const char *text, size_t len, cha
 	int fd;
 
 	if (len > CONF_SIZE_MAX)
-		return fail(report, "the text is too large");
+		return text_refuse(why, "the text is too large");
 	if (stat(like, &st) != 0)
-		return fail(report, "%s: %s", like, strerror(errno));
-	if (!remove_file(file, report))
+		return text_refuse(why, "%s: %s", like, strerror(errno));
+	if (!remove_file(file, why))
 		return false;
 	fd = open(file, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	to = fd >= 0 ? fdopen(fd, "w") : NULL;
 	if (to == NULL)
-		return fail(report, "%s: can't be made: %s%s", file, strerror(errno),
+		return text_refuse(why, "%s: can't be made: %s%s", file, strerror(errno),
 		    errno == EACCES ? " (svipd's user must be able to write the folder)" : "");
 	/* As readable as the old file. If that was root's, its owner can't be kept. */
 	fine = (fwrite(text, 1, len, to) == len && fflush(to) == 0 &&
 	           fchmod(fd, st.st_mode & 0777) == 0 &&
 	           (fchown(fd, st.st_uid, st.st_gid) == 0 || errno == EPERM) && fsync(fd) == 0) ||
-	       fail(report, "%s: can't be written: %s", file, strerror(errno));
+	       text_refuse(why, "%s: can't be written: %s", file, strerror(errno));
 	fclose(to);
 	if (!fine)
 		unlink(file);
@@ -131,7 +129,7 @@ write_file(const char *file, const char *like, const char *text, size_t len, cha
 }
 
 static bool
-sync_folder(const char *file, char *report)
+sync_folder(const char *file, const char **why)
 {
 	char folder[PATH_MAX + 16];
 	bool fine;
@@ -140,25 +138,25 @@ sync_folder(const char *file, char *report)
 	snprintf(folder, sizeof(folder), "%s", file);
 	strrchr(folder, '/')[1] = '\0';
 	fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	fine = (fd >= 0 && fsync(fd) == 0) || fail(report, "%s: %s", folder, strerror(errno));
+	fine = (fd >= 0 && fsync(fd) == 0) || text_refuse(why, "%s: %s", folder, strerror(errno));
 	close(fd);
 	return fine;
 }
 
 static bool
-move(const char *from, const char *to, char *report)
+move(const char *from, const char *to, const char **why)
 {
 	return (rename(from, to) == 0 ||
-	           fail(report, "%s: can't be replaced: %s", to, strerror(errno))) &&
-	       sync_folder(to, report);
+	           text_refuse(why, "%s: can't be replaced: %s", to, strerror(errno))) &&
+	       sync_folder(to, why);
 }
 
 /* It is a configuration that this host can read. */
 static bool
-reads(const char *file, const char *name, char *report)
+reads(const char *file, const char *name, const char **why)
 {
 	struct settings *set = host_load(file, started, &found);
-	bool fine = set != NULL || fail(report, "%s: can't be made: it has faults", name);
+	bool fine = set != NULL || text_refuse(why, "%s: can't be made: it has faults", name);
 
 	settings_free(set);
 	return fine;
@@ -166,24 +164,23 @@ reads(const char *file, const char *name, char *report)
 
 /* Puts the text in the file's place, whole or not at all. */
 static bool
-put(const char *file, const char *like, const char *text, size_t len, char *report)
+put(const char *file, const char *like, const char *text, size_t len, const char **why)
 {
 	char beside[PATH_MAX + 24];
 
 	snprintf(beside, sizeof(beside), "%s.new", file);
 	/* FILE.before is a whole configuration, which svipd must be able to start with. */
-	if (write_file(beside, like, text, len, report) &&
-	    (file != path[FILES_BEFORE] || reads(beside, file, report)) &&
-	    move(beside, file, report))
+	if (write_file(beside, like, text, len, why) &&
+	    (file != path[FILES_BEFORE] || reads(beside, file, why)) && move(beside, file, why))
 		return true;
 	unlink(beside);
 	return false;
 }
 
 static bool
-put_beside(enum files_name name, const char *text, size_t len, char *report)
+put_beside(enum files_name name, const char *text, size_t len, const char **why)
 {
-	return put(path[name], path[FILES_CONF], text, len, report);
+	return put(path[name], path[FILES_CONF], text, len, why);
 }
 
 /* ---- a text from another node ---- */
@@ -202,15 +199,11 @@ files_read(size_t *len)
 }
 
 static bool
-judge_new(char *report)
+judge_new(const char **why)
 {
 	const char *new = path[FILES_NEW], *what;
-	FILE *out = fmemopen(report, FILES_REPORT_MAX, "w");
-	struct settings *set;
+	struct settings *set = host_load(new, started, &found);
 
-	if (out == NULL)
-		return fail(report, "no memory");
-	set = host_load(new, started, &found);
 	for (int i = 0; i < found.n; i++) {
 		struct conf_message *m = &found.message[i];
 
@@ -220,14 +213,13 @@ judge_new(char *report)
 			snprintf(m->text, sizeof(m->text),
 			    "svipd -t -f COPY on this host says what; COPY: the new file, beside the old one");
 	}
-	conf_report_print(&found, out, out);
-	fclose(out);
+	*why = conf_report_text(&found);
 	if (set == NULL)
 		return false;
 	what = conf_needs_restart(started, set); /* among them the user: no peer may set it */
 	settings_free(set);
 	return what == NULL ||
-	       fail(report,
+	       text_refuse(why,
 	           "%s: %s: can only be changed in the file on each host, with a restart of svipd",
 	           started->file, what);
 }
@@ -259,49 +251,49 @@ files_make_room(void)
 }
 
 bool
-files_stage(const char *text, size_t len, char report[FILES_REPORT_MAX])
+files_stage(const char *text, size_t len, const char **why)
 {
-	if (!start(report))
+	if (!start(why))
 		return false;
 	if (is_foreign())
-		return fail(report,
+		return text_refuse(why,
 		    "%s: is not svipd's, which needs this name for what is to come: rename it",
 		    path[FILES_NEW]);
-	if (!put_beside(FILES_NEW, text, len, report))
+	if (!put_beside(FILES_NEW, text, len, why))
 		return false;
-	if (judge_new(report))
+	if (judge_new(why))
 		return true;
 	unlink(path[FILES_NEW]);
 	return false;
 }
 
 bool
-files_discard(char report[FILES_REPORT_MAX])
+files_discard(const char **why)
 {
-	return start(report) && (is_foreign() || remove_file(path[FILES_NEW], report));
+	return start(why) && (is_foreign() || remove_file(path[FILES_NEW], why));
 }
 
 /* ---- the decision ---- */
 
 static bool
-look(enum files_name name, struct version *v, char **text, size_t *len, char *report)
+look(enum files_name name, struct version *v, char **text, size_t *len, const char **why)
 {
 	*text = slurp(path[name], CONF_SIZE_MAX, len);
 	if (*text == NULL)
-		return fail(report, "%s: %s", path[name], strerror(errno));
+		return text_refuse(why, "%s: %s", path[name], strerror(errno));
 	version_read(*text, *len, v);
 	return true;
 }
 
 /* Keeps what the change leads to as FILE.next: FILE may be edited meanwhile. */
 static void
-keep_next(char *report)
+keep_next(const char **why)
 {
 	struct settings *set = host_load(started->file, started, &found);
 	char *text = set != NULL ? change_text(set) : NULL;
 
-	if (text != NULL && put_beside(FILES_NEXT, text, strlen(text), report))
-		remove_file(path[FILES_INFORCE], report);
+	if (text != NULL && put_beside(FILES_NEXT, text, strlen(text), why))
+		remove_file(path[FILES_INFORCE], why);
 	free(text);
 	settings_free(set);
 }
@@ -309,17 +301,16 @@ keep_next(char *report)
 /* Renames FILE.old, so that `svipctl config rollback` can't go back to it. It isn't removed, as it
  * may be a copy that somebody has made by hand. */
 static bool
-put_old_aside(char *report)
+put_old_aside(const char **why)
 {
 	const char *old = path[FILES_OLD];
 
 	return rename(old, text_of("%s~", old)) == 0 || errno == ENOENT ||
-	       fail(report, "%s: can't be renamed: %s", old, strerror(errno));
+	       text_refuse(why, "%s: can't be renamed: %s", old, strerror(errno));
 }
 
 bool
-files_commit(
-    const uint8_t digest[VERSION_DIGEST_LEN], const char *before, char report[FILES_REPORT_MAX])
+files_commit(const uint8_t digest[VERSION_DIGEST_LEN], const char *before, const char **why)
 {
 	struct version was, staged;
 	char *text = NULL, *new = NULL;
@@ -332,16 +323,16 @@ files_commit(
 	 * FILE is copied to FILE.old, so that FILE is never missing. A hard link won't do, as only
 	 * FILE's owner may make one (fs.protected_hardlinks). */
 	bool fine =
-	    start(report) && look(FILES_CONF, &was, &text, &len, report) &&
-	    look(FILES_NEW, &staged, &new, &new_len, report) &&
+	    start(why) && look(FILES_CONF, &was, &text, &len, why) &&
+	    look(FILES_NEW, &staged, &new, &new_len, why) &&
 	    (memcmp(staged.digest, digest, VERSION_DIGEST_LEN) == 0 ||
-	        fail(report, "%s: is another one than was staged", path[FILES_NEW])) &&
+	        text_refuse(why, "%s: is another one than was staged", path[FILES_NEW])) &&
 	    (memcmp(was.digest, digest, VERSION_DIGEST_LEN) != 0
-	            ? put_beside(FILES_OLD, text, len, report)
-	            : (was.serial != 0 && !was.edited) || put_old_aside(report)) &&
-	    (before == NULL || put_beside(FILES_BEFORE, before, strlen(before), report)) &&
+	            ? put_beside(FILES_OLD, text, len, why)
+	            : (was.serial != 0 && !was.edited) || put_old_aside(why)) &&
+	    (before == NULL || put_beside(FILES_BEFORE, before, strlen(before), why)) &&
 	    (rename(path[FILES_NEW], path[FILES_CONF]) == 0 ||
-	        fail(report, "%s: can't be replaced: %s", path[FILES_CONF], strerror(errno)));
+	        text_refuse(why, "%s: can't be replaced: %s", path[FILES_CONF], strerror(errno)));
 
 	free(text);
 	free(new);
@@ -350,17 +341,17 @@ files_commit(
 	if (!fine)
 		return false;
 	/* FILE is the new text, even if the rest fails. */
-	sync_folder(path[FILES_CONF], report);
+	sync_folder(path[FILES_CONF], why);
 	if (before != NULL)
-		keep_next(report);
-	report[0] = '\0';
+		keep_next(why);
+	*why = "";
 	return true;
 }
 
 /* ---- what is in force ---- */
 
 bool
-files_store(enum store what, const char *text, size_t len, char report[FILES_REPORT_MAX])
+files_store(enum store what, const char *text, size_t len, const char **why)
 {
 	static const enum files_name names[] = {
 		[STORE_SENTINELS] = FILES_SENTINELS,
@@ -369,30 +360,30 @@ files_store(enum store what, const char *text, size_t len, char report[FILES_REP
 		[STORE_SETTLE] = FILES_INFORCE,
 	};
 
-	if (!start(report) || !put_beside(names[what], text, len, report))
+	if (!start(why) || !put_beside(names[what], text, len, why))
 		return false;
 	if (what == STORE_BEGIN) /* from now on two configurations are in force */
-		return move(path[FILES_INFORCE], path[FILES_BEFORE], report);
+		return move(path[FILES_INFORCE], path[FILES_BEFORE], why);
 	return what != STORE_SETTLE ||
-	       (remove_file(path[FILES_BEFORE], report) && remove_file(path[FILES_NEXT], report) &&
-	           sync_folder(path[FILES_CONF], report));
+	       (remove_file(path[FILES_BEFORE], why) && remove_file(path[FILES_NEXT], why) &&
+	           sync_folder(path[FILES_CONF], why));
 }
 
 bool
-files_keys(const char *text, char report[FILES_REPORT_MAX])
+files_keys(const char *text, const char **why)
 {
 	char file[PATH_MAX];
 	struct settings *set;
 	bool fine;
 
-	if (!start(report))
+	if (!start(why))
 		return false;
 	set = host_load(started->file, started, &found);
 	if (set == NULL)
-		return fail(report, "%s: has faults: svipd -t says which", path[FILES_CONF]);
+		return text_refuse(why, "%s: has faults: svipd -t says which", path[FILES_CONF]);
 	fine = realpath(set->key_file, file) != NULL
-	           ? put(file, file, text, strlen(text), report)
-	           : fail(report, "%s: %s", set->key_file, strerror(errno));
+	           ? put(file, file, text, strlen(text), why)
+	           : text_refuse(why, "%s: %s", set->key_file, strerror(errno));
 	settings_free(set);
 	return fine;
 }

@@ -12,8 +12,6 @@
 #include "svipd/copy.h"
 #include "wire/version.h"
 
-enum { FILES_REPORT_MAX = 8192 };
-
 enum files_name {
 	FILES_CONF,      /* FILE itself, wherever a link points */
 	FILES_NEW,       /* .new        staged: checked, and on the disk */
@@ -42,32 +40,31 @@ const char *files_path(enum files_name);
 char *files_read(size_t *len);
 
 /*
- * True: done. False: nothing that is in use has changed. The report is always written: what is
- * wrong or, with a staged text, worth knowing; a line each.
+ * True: done. False: nothing that is in use has changed. *why is always set: what is wrong or,
+ * with a staged text, worth knowing; a line each.
  */
 
 /* Moves an administrator's FILE.new aside: a node that catches up must not wait for people. */
 void files_make_room(void);
 
 /* Keeps a text as FILE.new if it is a configuration for this host that doesn't need a restart. */
-bool files_stage(const char *text, size_t len, char report[FILES_REPORT_MAX]);
-bool files_discard(char report[FILES_REPORT_MAX]);
+bool files_stage(const char *text, size_t len, const char **why);
+bool files_discard(const char **why);
 
 /*
  * FILE.new takes FILE's place if it still has that digest. before: the text for FILE.before, if a
  * change of Sentinels, nodes, lease or guards begins with it; else NULL.
  */
-bool files_commit(
-    const uint8_t digest[VERSION_DIGEST_LEN], const char *before, char report[FILES_REPORT_MAX]);
+bool files_commit(const uint8_t digest[VERSION_DIGEST_LEN], const char *before, const char **why);
 
 /*
  * Stores a text for the holder. STORE_BEGIN: such a change begins, and FILE stays: FILE.inforce
  * becomes FILE.before, and the text FILE.next. STORE_SETTLE: the change is over: the text becomes
  * FILE.inforce, and FILE.before and FILE.next are removed.
  */
-bool files_store(enum store, const char *text, size_t len, char report[FILES_REPORT_MAX]);
+bool files_store(enum store, const char *text, size_t len, const char **why);
 
 /* The text, which ends with a NUL and has keys that work, takes the place of FILE's key-file. */
-bool files_keys(const char *text, char report[FILES_REPORT_MAX]);
+bool files_keys(const char *text, const char **why);
 
 #endif

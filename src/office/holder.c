@@ -56,8 +56,9 @@ hear(unsigned id, struct verdict *v)
 }
 
 struct verdict
-holder_try(const struct order *o, const char *text, char *why, size_t size)
+holder_try(const struct order *o, const char *text, const char **why)
 {
+	static char said[COPY_TEXT_MAX]; /* another process may write copy->text next */
 	struct order order = *o;
 	struct verdict v = { .fine = false };
 	bool heard;
@@ -67,22 +68,24 @@ holder_try(const struct order *o, const char *text, char *why, size_t size)
 	snprintf(copy->text, sizeof(copy->text), "%s", text != NULL ? text : "");
 	heard =
 	    send(line, &order, sizeof(order), MSG_NOSIGNAL) == sizeof(order) && hear(order.id, &v);
-	if (!v.fine)
-		snprintf(why, size, "%s",
+	if (!v.fine && why != NULL) {
+		snprintf(said, sizeof(said), "%s",
 		    heard ? copy->text : "the process that holds the addresses does not answer");
+		*why = said;
+	}
 	lock_drop(&copy->line);
 	return v;
 }
 
 bool
-holder_reload(char *why, size_t size)
+holder_reload(const char **why)
 {
 	const struct order reload = { .kind = ORDER_RELOAD };
-	struct verdict v = holder_try(&reload, NULL, why, size);
+	struct verdict v = holder_try(&reload, NULL, why);
 
 	for (int i = 0; v.yes && i < RELOADS_MAX; i++) {
 		usleep(RELOAD_PAUSE_US);
-		v = holder_try(&reload, NULL, why, size);
+		v = holder_try(&reload, NULL, why);
 	}
 	return v.fine;
 }
@@ -92,8 +95,8 @@ holder_hello(struct copy *shared, int orders)
 {
 	copy = shared;
 	line = orders;
-	return holder_try(&(struct order){ .kind = ORDER_HELLO }, NULL, NULL, 0).fine ? control
-	                                                                              : -EPIPE;
+	return holder_try(&(struct order){ .kind = ORDER_HELLO }, NULL, NULL).fine ? control
+	                                                                           : -EPIPE;
 }
 
 int
@@ -114,7 +117,7 @@ holder_report(const char *name)
 	/* Some instances at a time: the holder has other things to do in between. */
 	do
 		v = holder_try(
-		    &(struct order){ .kind = ORDER_LOOK, .number = v.number }, NULL, NULL, 0);
+		    &(struct order){ .kind = ORDER_LOOK, .number = v.number }, NULL, NULL);
 	while (v.fine && v.number < copy->core.end);
 	if (!v.fine)
 		return NULL;

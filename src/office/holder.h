@@ -11,11 +11,11 @@ int holder_hello(struct copy *, int orders);
 int holder_line(void); /* descriptor of the socket to the holder */
 
 /* Gives an order of copy.h, with a text or NULL. The verdict isn't fine if the holder refuses, or
- * doesn't answer: only then `why` is written. NULL and 0: not wanted. */
-struct verdict holder_try(const struct order *, const char *text, char *why, size_t size);
+ * doesn't answer: only then *why is set, and good until the next refusal. why may be NULL. */
+struct verdict holder_try(const struct order *, const char *text, const char **why);
 /* Has the holder take FILE over. While another program changes interfaces the holder can't: then
  * this tries again, for some 2 s at most. */
-bool holder_reload(char *why, size_t size);
+bool holder_reload(const char **why);
 
 /* ---- what the office's main process sees ---- */
 

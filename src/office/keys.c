@@ -71,15 +71,15 @@ find_keys(const struct set_keys *keys, const struct set_keys *marks, struct set_
 static const char *
 have_keys(const struct set_keys *keys)
 {
-	char text[ROTATE_TEXT_MAX + 1], why[FILES_REPORT_MAX];
+	char text[ROTATE_TEXT_MAX + 1];
+	const char *why;
 	bool fine;
 
 	text[rotate_put(keys, SVIP_KEY_LEN, text)] = '\0';
 	files_lock();
-	fine = files_keys(text, why);
+	fine = files_keys(text, &why);
 	files_unlock();
-	fine =
-	    fine && holder_try(&(struct order){ .kind = ORDER_KEYS }, text, why, sizeof(why)).fine;
+	fine = fine && holder_try(&(struct order){ .kind = ORDER_KEYS }, text, &why).fine;
 	explicit_bzero(text, sizeof(text));
 	return fine ? NULL : text_of("%.300s", why);
 }

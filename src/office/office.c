@@ -167,10 +167,10 @@ settle_down(const struct office_args *s)
 	static const int ignored[] = { SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2, SIGPIPE };
 	const struct sched_param ordinary = { .sched_priority = 0 };
 	const int keep[] = { s->orders, s->notes };
-	char why[256];
+	const char *why;
 
 	(void)prctl(PR_SET_NAME, "svipd-office");
-	if (priv_drop(s->set->user, s->set->group_name, false, why, sizeof(why)) != 0 ||
+	if (!priv_drop(s->set->user, s->set->group_name, false, &why) ||
 	    prctl(PR_SET_DUMPABLE, 0) != 0)
 		_exit(1);
 	(void)sched_setscheduler(0, SCHED_OTHER, &ordinary);

@@ -167,17 +167,17 @@ static int
 store(void *arg, int socket)
 {
 	const struct note *n = &((struct storing *)arg)->note;
-	char report[FILES_REPORT_MAX] = "a change of the configuration or of the keys is under way";
+	const char *why = "a change of the configuration or of the keys is under way";
 	struct stored answer = { .error = EBUSY }; /* until it is stored */
 	bool change = n->what == STORE_BEGIN || n->what == STORE_SETTLE;
 	bool may = !change || lock_try(&shared->keys.lock); /* no rotation runs */
 
 	files_lock();
 	if (may && (!change || apply_idle(&shared->apply)) &&
-	    files_store(n->what, holder_copy()->note, n->len, report))
+	    files_store(n->what, holder_copy()->note, n->len, &why))
 		answer.error = 0;
 	files_unlock();
-	snprintf(answer.report, sizeof(answer.report), "%s", report);
+	snprintf(answer.why, sizeof(answer.why), "%s", why);
 	return send(socket, &answer, sizeof(answer), MSG_NOSIGNAL) == sizeof(answer) ? 0 : 1;
 }
 
@@ -185,7 +185,7 @@ static void
 on_stored(void *arg, int status)
 {
 	static const struct stored died = { .error = EIO,
-		.report = "the process that was to store it has been ended" };
+		.why = "the process that was to store it has been ended" };
 
 	if (status != 0)
 		(void)send(((struct storing *)arg)->socket, &died, sizeof(died), MSG_NOSIGNAL);

@@ -41,7 +41,7 @@ struct found {
 static void
 complain(const char *about, const char *why)
 {
-	char text[2][PLAIN_WHY_MAX];
+	char text[2][TEXT_MAX];
 
 	warnx("%s: %s", plain_shown(about, text[0], sizeof(text[0])),
 	    plain_shown(why, text[1], sizeof(text[1])));
@@ -86,13 +86,14 @@ read_password(const char *file, char out[SET_SECRET_MAX])
 {
 	FILE *f = fopen(file, "re");
 	size_t n = f != NULL ? fread(out, 1, SET_SECRET_MAX - 1, f) : 0;
-	char why[PLAIN_WHY_MAX];
+	const char *why;
 
 	if (n == 0)
 		fail(file, f == NULL || ferror(f) != 0 ? strerror(errno) : "is empty");
 	fclose(f);
 	out[n] = '\0';
-	if (plain_fault(file, out, n, why))
+	why = plain_fault(file, out, n);
+	if (why != NULL)
 		fail(file, why);
 	plain_text(out, n);
 	out[strcspn(out, "\r\n")] = '\0';

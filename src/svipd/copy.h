@@ -91,7 +91,7 @@ struct note {
 
 struct stored {
 	int error; /* 0: it is stored; else perhaps not */
-	char report[512];
+	char why[512];
 };
 
 /* Settings and their instances, in one piece. */

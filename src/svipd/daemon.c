@@ -198,13 +198,6 @@ core_start(const struct settings *set)
 		core_add(&d->core, d->set->instance[i].id, clock_ms());
 }
 
-static bool
-failed(char *why, size_t size, const char *what, int rc)
-{
-	snprintf(why, size, "%s: %s", what, strerror(-rc));
-	return false;
-}
-
 /* Beside the control socket: /run/svipd/svipd.sock has /run/svipd/svipd.holds. */
 static void
 holds_start(struct state *d)
@@ -223,7 +216,7 @@ holds_start(struct state *d)
 }
 
 bool
-daemon_init(struct settings *set, char *why, size_t size)
+daemon_init(struct settings *set, const char **why)
 {
 	struct state *d = state_get();
 	struct settings *before;
@@ -231,22 +224,22 @@ daemon_init(struct settings *set, char *why, size_t size)
 	int control, rc;
 
 	d->set = set; /* says who this host is while its address is away (file_look()) */
-	if (!transition_resume(&set, &before, why, size))
+	if (!transition_resume(&set, &before, why))
 		return false;
 	d->set = set;
 	rc = seal_init(set);
 	if (rc != 0)
-		return failed(why, size, "keys", rc);
-	if (!script_start(set->script_user, why, size))
+		return text_refuse(why, "keys: %s", strerror(-rc));
+	if (!script_start(set->script_user, why))
 		return false;
 	steady_init(&d->steady); /* the self-test says what couldn't be had */
-	if (priv_directory(socket, set->user, set->group_name, why, size) != 0 ||
-	    priv_drop(set->user, set->group_name, true, why, size) != 0)
+	if (!priv_directory(socket, set->user, set->group_name, why) ||
+	    !priv_drop(set->user, set->group_name, true, why))
 		return false;
 	/* Not as root, for the folder is the user's, who could put a link in the socket's place. */
 	control = control_socket_init(socket);
 	if (control < 0)
-		return failed(why, size, socket, control);
+		return text_refuse(why, "%s: %s", socket, strerror(-control));
 	rc = sandbox_enter(SANDBOX_HOLDER);
 	if (rc != 0)
 		log_warning("system calls aren't filtered: %s", strerror(-rc));
@@ -254,11 +247,11 @@ daemon_init(struct settings *set, char *why, size_t size)
 	holds_start(d);
 	rc = in_force_open(&what);
 	if (rc != 0)
-		return failed(why, size, what, rc);
+		return text_refuse(why, "%s: %s", what, strerror(-rc));
 	for (int i = 0; i < set->n_instances; i++)
 		in_force_add(i, &set->instance[i]);
 	transition_sweep();
-	if (!fencing_start(why, size))
+	if (!fencing_start(why))
 		return false;
 	vip_fence_sweep(set->cluster);
 	holds_guard(fencing_guards(set).own_ms);
@@ -267,7 +260,7 @@ daemon_init(struct settings *set, char *why, size_t size)
 	settings_free(before);
 	rc = events_start();
 	if (rc != 0)
-		return failed(why, size, "timer", rc);
+		return text_refuse(why, "timer: %s", strerror(-rc));
 	transition_go_on();
 	office_init(control, orders_carry_out, on_office);
 	return true;

@@ -6,8 +6,8 @@
 #include <svip/settings.h>
 
 /* Opens everything that needs root, drops privileges, opens the rest. Owns the settings from now
- * on. False: *why (size bytes) says what is missing; no address has been taken. */
-bool daemon_init(struct settings *, char *why, size_t size);
+ * on. False: *why says what is missing; no address has been taken. */
+bool daemon_init(struct settings *, const char **why);
 
 /* Takes over or removes what a predecessor has left in the kernel, and starts the heartbeats. */
 void daemon_start(void);

@@ -3,7 +3,6 @@
  * doesn't require it. */
 #include "in_force.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "conf/conf.h"
@@ -11,9 +10,10 @@
 #include "io/log.h"
 #include "io/vip.h"
 #include "state.h"
+#include "wire/text.h"
 
 bool
-fencing_start(char *why, size_t size)
+fencing_start(const char **why)
 {
 	const struct settings *set = state_get()->set;
 	int rc;
@@ -25,8 +25,7 @@ fencing_start(char *why, size_t size)
 	if (rc == 0)
 		fence_aside();
 	else if (set->fence == SET_FENCE_REQUIRED)
-		snprintf(
-		    why, size, "nftables: %s; fence = \"required\" asks for it", strerror(-rc));
+		*why = text_of("nftables: %s; fence = \"required\" asks for it", strerror(-rc));
 	else if (set->fence == SET_FENCE_NFTABLES)
 		log_error("nftables: %s; this node takes nothing without it (fence = \"nftables\")",
 		    strerror(-rc));

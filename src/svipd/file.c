@@ -16,33 +16,26 @@
 static struct conf_report found; /* by the last file_look(); too large for the stack */
 
 struct settings *
-file_look(const char *file, char **report)
+file_look(const char *file, const char **why)
 {
 	static struct svip_addr address[1024];
 	const struct conf_host host = { .address = address,
 		.n_addresses = vip_locals(address, sizeof(address) / sizeof(address[0])),
 		.known = state_get()->set };
 	struct settings *set;
-	size_t size;
-	FILE *out;
 
 	/* A start asks the kernel for this host's addresses. Later that would hold up the loop, and
 	 * netlink has told them. */
 	set = host.n_addresses == 0 ? host_load(file, host.known, &found)
 	                            : conf_load(file, &host, &found);
-	*report = NULL;
-	out = set == NULL ? open_memstream(report, &size) : NULL;
-	if (out != NULL) {
-		conf_report_print(&found, out, out);
-		fclose(out);
-	}
+	*why = set == NULL ? conf_report_text(&found) : NULL;
 	return set;
 }
 
 struct settings *
-file_read(char **report)
+file_read(const char **why)
 {
-	struct settings *set = file_look(state_get()->options.file, report);
+	struct settings *set = file_look(state_get()->options.file, why);
 
 	for (int i = 0; set != NULL && i < found.n; i++)
 		log_at(found.message[i].kind == CONF_WARNING ? SET_LOG_WARNING : SET_LOG_NOTICE,
@@ -64,15 +57,14 @@ file_beside(const char *end, char *out, size_t size)
 struct settings *
 file_read_beside(const char *end)
 {
-	char path[PATH_MAX + 16], *report;
+	char path[PATH_MAX + 16];
+	const char *why;
 	struct settings *set;
 
 	if (!file_beside(end, path, sizeof(path)))
 		return NULL;
-	set = file_look(path, &report);
+	set = file_look(path, &why);
 	if (set == NULL)
-		log_warning("%s: passed over: %.*s", path,
-		    report != NULL ? (int)strcspn(report, "\n") : 0, report);
-	free(report);
+		log_warning("%s: passed over: %.*s", path, (int)strcspn(why, "\n"), why);
 	return set;
 }

@@ -5,12 +5,12 @@
 
 #include <svip/settings.h>
 
-/* Reads FILE for this host. NULL: *report (malloc'd, one line for each fault) says why not.
- * Warnings are logged. */
-struct settings *file_read(char **report);
+/* Reads FILE for this host. NULL: *why has a line for each fault, good until another file is read.
+ * Else *why is NULL, and warnings are logged. */
+struct settings *file_read(const char **why);
 
 /* The same for any file that isn't to be taken over now: its warnings aren't logged. */
-struct settings *file_look(const char *file, char **report);
+struct settings *file_look(const char *file, const char **why);
 
 /* The path of FILE, links resolved, with this end added. False: there is no such file. */
 bool file_beside(const char *end, char *out, size_t size);
@@ -18,18 +18,15 @@ bool file_beside(const char *end, char *out, size_t size);
 /* Reads the file at that path. NULL: there is none, or the log says what is wrong with it. */
 struct settings *file_read_beside(const char *end);
 
-/* Writes into *report (malloc'd) why a file isn't taken over. Always false. Needs wire/text.h. */
-#define file_refuse(report, ...) (*(report) = strdup(text_of(__VA_ARGS__)), false)
-
 /* ---- reload.c: takes FILE into the running daemon, all of it or nothing ---- */
 
-/* Reads it again. False: nothing has changed, and *report (malloc'd, one line for each fault) says
- * why; NULL: no memory. *busy: only because another program is changing interfaces. */
-bool reload_file(char **report, bool *busy);
+/* Reads it again. False: nothing has changed, and *why has a line for each fault.
+ * *busy: only because another program is changing interfaces. */
+bool reload_file(const char **why, bool *busy);
 
-/* Whether this process would take the file over, when all nodes do; else *report as above. decided:
+/* Whether this process would take the file over, when all nodes do; else *why as above. decided:
  * all nodes have agreed to it, so it may name an interface that isn't there yet. *change: the old
  * and the new one would both be in force for a while. */
-bool reload_fits(const char *file, bool decided, bool *change, char **report);
+bool reload_fits(const char *file, bool decided, bool *change, const char **why);
 
 #endif

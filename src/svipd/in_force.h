@@ -40,7 +40,7 @@ struct local_redis *redis_events_open(void);
 
 /* Sets up the packet filter for all instances, as `fence` asks for it. False: why says what is
  * missing. */
-bool fencing_start(char *why, size_t size);
+bool fencing_start(const char **why);
 
 /* How late releases may come with these settings, as this node is fenced now. */
 struct core_guards fencing_guards(const struct settings *);

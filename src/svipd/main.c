@@ -169,7 +169,7 @@ static void
 on_reload(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	static int looks;
-	char *report;
+	const char *why;
 	bool busy;
 
 	if (!rtnl_free() && ++looks < RELOAD_LOOKS) {
@@ -177,13 +177,11 @@ on_reload(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	}
 	looks = 0;
-	if (!reload_file(&report, &busy)) {
-		log_error("reload refused, nothing has changed");
-		for (char *line = report != NULL ? strtok(report, "\n") : NULL; line != NULL;
-		     line = strtok(NULL, "\n"))
-			log_error("%s", line);
-	}
-	free(report);
+	if (reload_file(&why, &busy))
+		return;
+	log_error("reload refused, nothing has changed");
+	for (size_t len; (len = strcspn(why, "\n")) > 0; why += len + strspn(why + len, "\n"))
+		log_error("%.*s", (int)len, why);
 }
 
 static void
@@ -337,13 +335,13 @@ run(struct daemon_options *o, struct settings *set)
 	static const int signals[SIGNALS] = { SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2 };
 	static ev_signal watch[SIGNALS];
 	struct ev_loop *loop;
-	char why[512];
+	const char *why;
 
 	log_init(!o->foreground, o->level_given ? o->level : set->log_level);
 	if (!o->foreground && daemonise_fork() != 0)
 		return give_up("can't go into the background");
-	if (priv_directory(o->pidfile, set->user, set->group_name, why, sizeof(why)) != 0 ||
-	    daemonise_pidfile(o->pidfile, why, sizeof(why)) != 0)
+	if (!priv_directory(o->pidfile, set->user, set->group_name, &why) ||
+	    daemonise_pidfile(o->pidfile, &why) != 0)
 		return give_up(why);
 	o->id = daemonise_id();
 	if (o->clean)
@@ -353,7 +351,7 @@ run(struct daemon_options *o, struct settings *set)
 	if (set->self < 0)
 		set = wait_for_address(o->file, set);
 	log_level(o->level_given ? o->level : set->log_level); /* it may have been edited */
-	if (!office_start(set, why, sizeof(why)))
+	if (!office_start(set, &why))
 		return give_up(why);
 	loop = state_get()->loop = ev_default_loop(EVFLAG_AUTO);
 	if (loop == NULL)
@@ -363,7 +361,7 @@ run(struct daemon_options *o, struct settings *set)
 		ev_signal_start(loop, &watch[i]);
 	}
 	hold_requests(SIG_UNBLOCK);
-	if (!daemon_init(set, why, sizeof(why)))
+	if (!daemon_init(set, &why))
 		return give_up(why);
 	daemon_start();
 	daemonise_ready();
@@ -398,7 +396,7 @@ main(int argc, char **argv)
 {
 	struct daemon_options *o = &state_get()->options;
 	struct settings *set;
-	char *report;
+	const char *why;
 	bool managed;
 	int fd, rc = 1;
 
@@ -428,12 +426,11 @@ main(int argc, char **argv)
 		failed_starts_wait(o->pidfile, o->file);
 	/* A file is accepted even if this host has none of the addresses in `nodes`: its own may
 	 * come later, and at a shutdown, when svipd -c runs, it may have gone already. */
-	set = file_read(&report);
+	set = file_read(&why);
 	if (set != NULL) {
 		rc = run(o, set);
 	} else {
-		fputs(report != NULL ? report : "svipd: no memory\n", stderr);
-		free(report);
+		fputs(why, stderr);
 		/* svipd -c works without a readable configuration, too. The pid file tells what in
 		 * the kernel is this svipd's, and the file's folder belongs to the user svipd. */
 		set = o->clean ? calloc(1, sizeof(*set)) : NULL;

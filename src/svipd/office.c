@@ -16,6 +16,7 @@
 #include "io/log.h"
 #include "office/office.h"
 #include "state.h"
+#include "wire/text.h"
 
 enum { WAIT_US = 2000, WAIT_TURNS = 250 }; /* for the office to end, half a second in all */
 
@@ -33,7 +34,7 @@ static struct {
 } o = { .orders = -1, .notes = -1, .control = -1 };
 
 bool
-office_start(const struct settings *set, char *why, size_t size)
+office_start(const struct settings *set, const char **why)
 {
 	const struct daemon_options *options = &state_get()->options;
 	int orders[2], notes[2];
@@ -46,10 +47,8 @@ office_start(const struct settings *set, char *why, size_t size)
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, orders) == 0 &&
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, notes) == 0)
 		o.pid = fork();
-	if (o.pid == -1) {
-		snprintf(why, size, "office: %s", strerror(errno));
-		return false;
-	}
+	if (o.pid == -1)
+		return text_refuse(why, "office: %s", strerror(errno));
 	if (o.pid == 0) {
 		close(orders[0]);
 		close(notes[0]);
@@ -145,7 +144,7 @@ on_answer(struct ev_loop *loop, ev_io *w, int revents)
 
 	if (recv(o.notes, &s, sizeof(s), MSG_DONTWAIT) != sizeof(s))
 		return;
-	s.report[sizeof(s.report) - 1] = '\0';
+	s.why[sizeof(s.why) - 1] = '\0';
 	end_store(&s);
 }
 

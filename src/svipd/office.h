@@ -10,7 +10,7 @@
 
 /* Starts the office, before privileges are dropped and before there is an event loop. False: *why
  * says what is wrong. */
-bool office_start(const struct settings *, char *why, size_t size);
+bool office_start(const struct settings *, const char **why);
 
 /* Serves the office from the loop. control: the control socket, which each new office gets.
  * carry_out(): carries out an order; its text, and the verdict's, are in copy->text. came(): an

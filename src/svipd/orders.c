@@ -5,7 +5,6 @@
 
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "clients.h"
@@ -30,26 +29,24 @@ fine(bool yes)
 	return (struct verdict){ .fine = yes };
 }
 
-/* The report goes into copy->text, and is freed. */
+/* why: the reason, if the verdict isn't fine. It goes into copy->text. */
 static struct verdict
-said(struct verdict v, char *report, struct copy *copy)
+said(struct verdict v, const char *why, struct copy *copy)
 {
-	const char *none = v.fine ? "" : "out of memory";
-
-	snprintf(copy->text, sizeof(copy->text), "%s", report ?: none);
-	free(report);
+	snprintf(copy->text, sizeof(copy->text), "%s", v.fine ? "" : why);
 	return v;
 }
 
 static struct verdict
 fits(const struct order *o, struct copy *copy)
 {
-	char file[PATH_MAX + 8] = "", *report = NULL;
+	char file[PATH_MAX + 8] = "";
+	const char *why;
 	bool change = false, may;
 
 	(void)file_beside(".new", file, sizeof(file));
-	may = reload_fits(file, o->yes, &change, &report);
-	return said((struct verdict){ .fine = may, .yes = change }, report, copy);
+	may = reload_fits(file, o->yes, &change, &why);
+	return said((struct verdict){ .fine = may, .yes = change }, why, copy);
 }
 
 /* One of the new keys has to be in use already: else the others would not understand this node. */
@@ -62,12 +59,12 @@ use_keys(struct state *d, struct copy *copy)
 
 	copy->text[sizeof(copy->text) - 1] = '\0';
 	if (!rotate_get(copy->text, SVIP_KEY_LEN, &keys))
-		return said(fine(false), strdup("these are no keys"), copy);
+		return said(fine(false), "these are no keys", copy);
 	explicit_bzero(copy->text, ROTATE_TEXT_MAX);
 	for (int i = 0; i < keys.n; i++)
 		known |= rotate_find(&d->set->keys, &keys.key[i]) != -1;
 	if (!known)
-		return said(fine(false), strdup("none of these keys is in use"), copy);
+		return said(fine(false), "none of these keys is in use", copy);
 	d->set->keys = keys;
 	if (d->next != NULL)
 		d->next->keys = keys;
@@ -77,7 +74,7 @@ use_keys(struct state *d, struct copy *copy)
 	d->settings_made++;
 	rc = seal_init(d->set);
 	if (rc != 0)
-		return said(fine(false), strdup(strerror(-rc)), copy);
+		return said(fine(false), strerror(-rc), copy);
 	holds_config(d->set);
 	return fine(true);
 }
@@ -88,19 +85,19 @@ hand_over(const struct state *d, const struct order *o, struct copy *copy)
 	int s = core_find(&d->core, seal_id64(o->name), 0);
 
 	if (s == -1 || o->number <= 0 || o->number > HANDOVER_MOST_MS)
-		return said(fine(false), strdup("no such instance here"), copy);
+		return said(fine(false), "no such instance here", copy);
 	if (d->phase == PHASE_STOPPING)
-		return said(fine(false), strdup("svipd is stopping"), copy);
+		return said(fine(false), "svipd is stopping", copy);
 	if (failover_hand_over(s, o->number, o->yes ? HANDOVER_NOW : HANDOVER_PATIENT))
 		return fine(true);
-	return said((struct verdict){ .yes = true }, strdup("a handover of it is under way"), copy);
+	return said((struct verdict){ .yes = true }, "a handover of it is under way", copy);
 }
 
 struct verdict
 orders_carry_out(const struct order *o, struct copy *copy)
 {
 	struct state *d = state_get();
-	char *report = NULL;
+	const char *why;
 	bool taken, busy;
 	int s;
 
@@ -112,9 +109,9 @@ orders_carry_out(const struct order *o, struct copy *copy)
 		           ? fine(false)
 		           : (struct verdict){ .fine = true, .number = copy_look(copy, o->number) };
 	case ORDER_RELOAD:
-		taken = reload_file(&report, &busy);
+		taken = reload_file(&why, &busy);
 		copy_nodes(copy);
-		return said((struct verdict){ .fine = taken, .yes = busy }, report, copy);
+		return said((struct verdict){ .fine = taken, .yes = busy }, why, copy);
 	case ORDER_FITS:
 		return fits(o, copy);
 	case ORDER_KEYS:

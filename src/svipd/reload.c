@@ -21,7 +21,7 @@
 #include "wire/text.h"
 
 static bool
-refuse_another(const struct state *d, char **report)
+refuse_another(const struct state *d, const char **why)
 {
 	unsigned long long serial = (unsigned long long)d->next->serial;
 	const char *file = d->options.file;
@@ -36,10 +36,10 @@ refuse_another(const struct state *d, char **report)
 		          p->serial > d->core.joint.next.serial;
 	}
 	if (!behind)
-		return file_refuse(report,
+		return text_refuse(why,
 		    "the change to configuration %llu is not over yet: see svipctl status. If it waits for a node that is lost, apply the same file again with --absent-ok NODE",
 		    serial);
-	return file_refuse(report,
+	return text_refuse(why,
 	    "the others have gone past the change to configuration %llu without this node: stop svipd here, put another node's file in the place of %s, remove %s.before, start svipd",
 	    serial, file, file);
 }
@@ -47,7 +47,7 @@ refuse_another(const struct state *d, char **report)
 /* Looks only for interfaces that the new file brings, for present instances and, if `added`, for
  * new ones. One in use that has just gone must not prevent another change. */
 static bool
-links_there(const struct settings *new, bool added, char **report)
+links_there(const struct settings *new, bool added, const char **why)
 {
 	for (int i = 0; i < new->n_instances; i++) {
 		const struct set_instance *in = &new->instance[i],
@@ -55,40 +55,40 @@ links_there(const struct settings *new, bool added, char **report)
 
 		if ((was == NULL ? added : strcmp(was->interface, in->interface) != 0) &&
 		    if_nametoindex(in->interface) == 0)
-			return file_refuse(report, "vip \"%s\": interface: \"%s\" is not there",
+			return text_refuse(why, "vip \"%s\": interface: \"%s\" is not there",
 			    in->name, in->interface);
 	}
 	return true;
 }
 
 static bool
-fits(const struct settings *new, bool decided, bool *change, char **report)
+fits(const struct settings *new, bool decided, bool *change, const char **why)
 {
 	const struct state *d = state_get();
 
 	/* Nodes take it over one after the other, and must understand each other meanwhile. */
 	if (rotate_find(&d->set->keys, &new->keys.key[0]) == -1 ||
 	    rotate_find(&new->keys, &d->set->keys.key[0]) == -1)
-		return file_refuse(report,
+		return text_refuse(why,
 		    "key-file: has other keys than are in use: change them before, by svipctl key rotate");
-	if (!decided && !links_there(new, true, report))
+	if (!decided && !links_there(new, true, why))
 		return false;
 	/* During a change the same configuration may be applied again, with --absent-ok for a lost
 	 * node. */
 	if (d->next != NULL && !change_same_safety(new, d->next))
-		return refuse_another(d, report);
+		return refuse_another(d, why);
 	*change = d->next == NULL && change_what(d->set, new) != NULL &&
 	          !(decided && transition_in_steps(new));
 	/* Where no change begins --absent-ok isn't judged: it may name a node that this one doesn't
 	 * wait for any more, but another node does. */
-	return !*change || transition_fits(new, decided, report);
+	return !*change || transition_fits(new, decided, why);
 }
 
 bool
-reload_fits(const char *file, bool decided, bool *change, char **report)
+reload_fits(const char *file, bool decided, bool *change, const char **why)
 {
-	struct settings *new = file_look(file, report);
-	bool fine = new != NULL &&fits(new, decided, change, report);
+	struct settings *new = file_look(file, why);
+	bool fine = new != NULL &&fits(new, decided, change, why);
 
 	settings_free(new);
 	return fine;
@@ -96,17 +96,16 @@ reload_fits(const char *file, bool decided, bool *change, char **report)
 
 /* During a change: the next configuration may be read again if its safety part is the same. */
 static bool
-reload_next(struct state *d, struct settings *new, char **report)
+reload_next(struct state *d, struct settings *new, const char **why)
 {
 	struct settings *both;
 	bool later = new->serial > d->next->serial && !new->edited;
-	const char *why;
 
 	if (!change_same_safety(new, d->next))
-		return refuse_another(d, report);
-	both = change_both(d->set, new, &why);
+		return refuse_another(d, why);
+	both = change_both(d->set, new, why);
 	if (both == NULL)
-		return file_refuse(report, "%s", why);
+		return false;
 	if (new->serial < d->next->serial) /* as in take_over() */
 		new->serial = d->next->serial;
 	settings_free(d->next);
@@ -119,16 +118,16 @@ reload_next(struct state *d, struct settings *new, char **report)
 
 /* True: `new` is in use from now on. */
 static bool
-take_over(struct state *d, struct settings *new, char **report)
+take_over(struct state *d, struct settings *new, const char **why)
 {
 	bool later = new->serial > d->set->serial && !new->edited, step;
 
 	if (d->next != NULL)
-		return reload_next(d, new, report);
+		return reload_next(d, new, why);
 	if (transition_read_again(new))
 		return true;
 	if (change_what(d->set, new) != NULL)
-		return transition_begin(new, report);
+		return transition_begin(new, why);
 	step = !change_same_safety(new, d->set);
 	change_reorder(d->set, new);
 	/* An earlier file that is put back must not be replaced by the others' later one. */
@@ -145,7 +144,7 @@ take_over(struct state *d, struct settings *new, char **report)
 }
 
 bool
-reload_file(char **report, bool *busy)
+reload_file(const char **why, bool *busy)
 {
 	struct state *d = state_get();
 	struct settings *new;
@@ -155,8 +154,8 @@ reload_file(char **report, bool *busy)
 
 	*busy = false;
 	if (d->phase == PHASE_STOPPING)
-		return file_refuse(report, "svipd is stopping");
-	new = file_read(report);
+		return text_refuse(why, "svipd is stopping");
+	new = file_read(why);
 	if (new == NULL)
 		return false;
 	n = new->n_instances;
@@ -167,14 +166,13 @@ reload_file(char **report, bool *busy)
 	/* The kernel lets only one program at a time change addresses. */
 	*busy = what == NULL && any && !rtnl_free();
 	if (what != NULL)
-		(void)file_refuse(report,
-		    "%s: %s: has changed, and only a restart of svipd can take it over",
+		*why = text_of("%s: %s: has changed, and only a restart of svipd can take it over",
 		    d->options.file, what);
 	else if (*busy)
-		(void)file_refuse(report,
-		    "an address has to go, and the kernel is busy: another program is changing interfaces; try again");
+		*why =
+		    "an address has to go, and the kernel is busy: another program is changing interfaces; try again";
 	else
-		fine = (!any || links_there(new, false, report)) && take_over(d, new, report);
+		fine = (!any || links_there(new, false, why)) && take_over(d, new, why);
 	sdnotify_send("READY=1");
 	if (fine)
 		log_notice("reloaded: %d instance%s", n, n == 1 ? "" : "s");

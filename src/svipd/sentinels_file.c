@@ -43,7 +43,7 @@ on_stored(const struct stored *a)
 	if (a->error != 0 && again == SVIP_NEVER)
 		log_notice(
 		    "which Sentinel is at each entry of `sentinels` can't be kept, and is taken as it is found after a restart: %.500s",
-		    a->report);
+		    a->why);
 	again = a->error != 0 ? clock_ms() + OFFICE_AGAIN_MS : SVIP_NEVER;
 	memcpy(stored, ordered, sizeof(stored));
 	for (int s = 0; s < state_get()->core.conf.n_sentinels; s++)

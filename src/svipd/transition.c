@@ -71,14 +71,14 @@ refused(const struct stored *a)
 	return true;
 }
 
-/* NULL: there is none, or *report says what is wrong with it. */
+/* NULL: there is none, or *why says what is wrong with it. */
 static struct settings *
-read_before(char **report)
+read_before(const char **why)
 {
 	char path[PATH_MAX + 8];
 
-	*report = NULL;
-	return file_beside(".before", path, sizeof(path)) ? file_look(path, report) : NULL;
+	*why = NULL;
+	return file_beside(".before", path, sizeof(path)) ? file_look(path, why) : NULL;
 }
 
 /* ---- a file that waits ---- */
@@ -267,19 +267,15 @@ note_kept(struct settings *set, const struct settings *kept)
 }
 
 bool
-transition_resume(struct settings **set, struct settings **before, char *why, size_t size)
+transition_resume(struct settings **set, struct settings **before, const char **why)
 {
 	struct settings *next = NULL, *kept;
 	const char *what;
-	char *report;
 	bool over, fine, back, newcomer;
 
-	*before = read_before(&report);
-	if (report != NULL) {
-		snprintf(why, size, "%.*s", (int)strcspn(report, "\n"), report);
-		free(report);
-		return false;
-	}
+	*before = read_before(why);
+	if (*why != NULL)
+		return text_refuse(why, "%.*s", (int)strcspn(*why, "\n"), *why);
 	/* What was to come into force beside *before. NULL: FILE itself. */
 	if (*before != NULL)
 		next =
@@ -298,14 +294,14 @@ transition_resume(struct settings **set, struct settings **before, char *why, si
 		settings_free(next);
 		settings_free(*before);
 		*before = NULL;
-		snprintf(why, size, "out of memory");
+		*why = "out of memory";
 		return fine;
 	}
 	if (over || *before == NULL) {
 		kept = over ? *before : file_read_beside(".inforce");
 		*before = NULL;
 		fine = kept == NULL || set_aside(set, kept);
-		snprintf(why, size, "out of memory");
+		*why = "out of memory";
 		if (fine && kept != NULL && change_what(kept, *set) == NULL)
 			note_kept(*set, kept);
 		settings_free(kept);
@@ -329,11 +325,10 @@ transition_resume(struct settings **set, struct settings **before, char *why, si
 	settings_free(next);
 	if (what == NULL)
 		return true;
-	snprintf(why, size,
+	settings_free(*before);
+	return text_refuse(why,
 	    "%s: a change was under way, from %s.before: %s. Put another node's files in their place, or rename the latter if it is your own copy",
 	    (*set)->file, (*set)->file, what);
-	settings_free(*before);
-	return false;
 }
 
 void
@@ -373,19 +368,19 @@ transition_sweep(void)
 
 /* svipd must not run on a new node before all others know that node. */
 static bool
-joins_unseen(const struct settings *both, const struct settings *next, char **report)
+joins_unseen(const struct settings *both, const struct settings *next, const char **why)
 {
 	int stranger;
 	uint32_t absent = change_absent(both, next, &stranger);
 
 	if (stranger != -1)
-		return file_refuse(report, "--absent-ok %s: there is no such node, before or after",
+		return text_refuse(why, "--absent-ok %s: there is no such node, before or after",
 		    svip_addr_shown(&next->absent[stranger]));
 	for (int i = state_get()->set->n_nodes; i < both->n_nodes; i++) {
 		const char *text = svip_addr_shown(&both->node[i]);
 
 		if ((absent >> i & 1) == 0)
-			return file_refuse(report,
+			return text_refuse(why,
 			    "nodes: %s is new: svipd must not run there until the others have the change behind them; when it doesn't, say --absent-ok %s",
 			    text, text);
 	}
@@ -393,53 +388,51 @@ joins_unseen(const struct settings *both, const struct settings *next, char **re
 }
 
 bool
-transition_fits(const struct settings *next, bool decided, char **report)
+transition_fits(const struct settings *next, bool decided, const char **why)
 {
 	const struct state *d = state_get();
-	const char *what = change_what(d->set, next), *why;
+	const char *what = change_what(d->set, next);
 	struct settings *both;
 	bool fine;
 
 	if (!change_same_addresses_all(d->set, next))
-		return file_refuse(report,
+		return text_refuse(why,
 		    "%s: can't be changed together with its virtual addresses: apply one, and then the other",
 		    what);
 	CORE_EACH(i, &d->core) {
 		if (!lists_this_host(next, d->set) && state_holds(i))
-			return file_refuse(report,
+			return text_refuse(why,
 			    "nodes: this node is to be removed, and holds \"%s\": hand it over before (svipctl handover %s)",
 			    d->slot[i].name, d->slot[i].name);
 	}
 	if (next->serial <= d->core.conf.serial)
-		return file_refuse(
-		    report, "%s: can only be changed by a later configuration", what);
-	both = change_both(d->set, next, &why);
+		return text_refuse(why, "%s: can only be changed by a later configuration", what);
+	both = change_both(d->set, next, why);
 	if (both == NULL)
-		return file_refuse(report, "%s: %s", what, why);
-	fine = decided || joins_unseen(both, next, report); /* decided: new nodes may run already */
+		return text_refuse(why, "%s: %s", what, *why);
+	fine = decided || joins_unseen(both, next, why); /* decided: new nodes may run already */
 	settings_free(both);
 	return fine;
 }
 
 bool
-transition_begin(struct settings *next, char **report)
+transition_begin(struct settings *next, const char **why)
 {
 	struct state *d = state_get();
-	const char *what = change_what(d->set, next), *why = NULL;
-	struct settings *before = read_before(report), *both = NULL;
+	const char *what = change_what(d->set, next);
+	struct settings *before = read_before(why), *both = NULL;
 	bool stored = before != NULL && change_same_safety(before, d->set);
 
 	settings_free(before);
-	if (*report != NULL)
+	if (*why != NULL)
 		return false;
 	if (stored && !next->edited && next->serial > d->core.conf.serial &&
 	    change_same_addresses_all(d->set, next))
-		both = change_both(d->set, next, &why);
+		both = change_both(d->set, next, why);
 	if (both == NULL)
-		return file_refuse(report, "%s: %s: %s", d->options.file, what,
-		    why != NULL
-		        ? why
-		        : "can only be changed on all nodes together: svipctl config apply FILE, on one of them");
+		return text_refuse(why, "%s: %s: %s", d->options.file, what,
+		    *why
+		        ?: "can only be changed on all nodes together: svipctl config apply FILE, on one of them");
 	settings_free(d->file); /* it waits no longer */
 	d->file = NULL;
 	tell_of_file(d);
@@ -508,7 +501,7 @@ on_settled(const struct stored *a)
 	before_there = refused(a);
 	if (before_there)
 		log_seldom_as(SET_LOG_ERROR, &settle_limit, COMPLAIN_MS,
-		    "configuration: the change can't be brought to its end: %.500s", a->report);
+		    "configuration: the change can't be brought to its end: %.500s", a->why);
 	else
 		transition_tick();
 }
@@ -521,7 +514,7 @@ on_kept(const struct stored *a)
 	if (refused(a))
 		log_seldom(&limit, SELDOM_MS,
 		    "what is in force can't be kept, and a start takes the file as it is: %.500s",
-		    a->report);
+		    a->why);
 }
 
 /* Tells one file under one serial from all others. */
@@ -537,21 +530,19 @@ on_begun(const struct stored *a)
 {
 	struct state *d = state_get();
 	struct settings *next = d->file;
-	char *report;
+	const char *why;
 
 	before_there |= a->error == 0;
 	if (refused(a))
 		log_seldom(
-		    &limit, SELDOM_MS, "configuration: a change can't begin: %.500s", a->report);
+		    &limit, SELDOM_MS, "configuration: a change can't begin: %.500s", a->why);
 	if (a->error != 0 || next == NULL || next->edited || stamp_of(next) != beginning)
 		return; /* the file has been taken back meanwhile, or is another one */
 	d->file = NULL;
 	tell_of_file(d);
-	if (transition_begin(next, &report))
+	if (transition_begin(next, &why))
 		return;
-	log_error(
-	    "configuration: the change can't begin: %s", report != NULL ? report : "out of memory");
-	free(report);
+	log_error("configuration: the change can't begin: %s", why);
 	settings_free(next);
 }
 

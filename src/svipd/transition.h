@@ -8,20 +8,20 @@
 
 /* At a start: was a change under way? Then *set becomes both configurations together, and *before
  * the old one, which the core begins with; else *before is NULL. False: why says what is wrong. */
-bool transition_resume(struct settings **set, struct settings **before, char *why, size_t size);
+bool transition_resume(struct settings **set, struct settings **before, const char **why);
 void transition_go_on(void); /* tells the core of that change, once the core has begun */
 
 /* Removes addresses that FILE has no more, but FILE.old or FILE.inforce has: svipd ended before it
  * could take FILE over, and has left them. */
 void transition_sweep(void);
 
-/* Whether the running daemon can change to this one; else *report says why not. decided: all nodes
+/* Whether the running daemon can change to this one; else *why says why not. decided: all nodes
  * have agreed to it, so new ones may run already. */
-bool transition_fits(const struct settings *next, bool decided, char **report);
+bool transition_fits(const struct settings *next, bool decided, const char **why);
 
 /* Begins that change: both are in force from now on, and next is taken over. False: nothing has
  * changed. */
-bool transition_begin(struct settings *next, char **report);
+bool transition_begin(struct settings *next, const char **why);
 
 /* With each heartbeat: ends the change when all nodes have both; begins one when all have the same
  * waiting file; keeps on the disk what is in force. */

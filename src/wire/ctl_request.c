@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "nearest.h"
+#include "text.h"
 
 /* Notes what is wrong with the line. Always false. */
-#define bad(err, what, ...)                                                                        \
-	((err)->word = (what), snprintf((err)->message, sizeof((err)->message), __VA_ARGS__), false)
+#define bad(err, what, ...) ((err)->word = (what), text_refuse(&(err)->message, __VA_ARGS__))
 
 /* Takes the next word of *rest. False when it is too long; an empty word: there is none. */
 static bool
@@ -104,8 +104,7 @@ ctl_request_parse(
 	int i = 0;
 
 	memset(r, 0, sizeof(*r));
-	err->word = "";
-	err->message[0] = '\0';
+	err->word = err->message = "";
 	for (const char *p = line; *p != '\0'; p++) {
 		if (*p != '\t' && (*p < 0x20 || *p > 0x7e))
 			return bad(err, "bad-request", "a request is printable ASCII");

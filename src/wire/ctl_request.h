@@ -13,7 +13,6 @@
 enum {
 	CTL_ARGS_MAX = 7,
 	CTL_ARG_MAX = SVIP_NAME_MAX, /* bytes of an argument, with the NUL */
-	CTL_MESSAGE_MAX = 192,
 };
 
 enum ctl_who {
@@ -52,7 +51,7 @@ struct ctl_request {
  * "bad-request". */
 struct ctl_error {
 	const char *word;
-	char message[CTL_MESSAGE_MAX]; /* printable ASCII */
+	const char *message; /* printable ASCII */
 };
 
 /* Reads one line without its LF. False: *err says what is wrong with it. r->name points into *r. */

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "text.h"
+
 static const char mark[] = "\xef\xbb\xbf";
 
 size_t
@@ -13,14 +15,14 @@ plain_mark(const char *text, size_t n)
 	return n >= 3 && memcmp(text, mark, 3) == 0 ? 3 : 0;
 }
 
-bool
-plain_fault(const char *file, const char *text, size_t n, char why[PLAIN_WHY_MAX])
+const char *
+plain_fault(const char *file, const char *text, size_t n)
 {
 	const char *from = NULL, *zero = memchr(text, '\0', n);
 	int line = 1;
 
 	if (zero == NULL)
-		return false;
+		return NULL;
 	for (const char *at = text; at < zero; at++)
 		line += *at == '\n';
 	if (n >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0))
@@ -28,13 +30,9 @@ plain_fault(const char *file, const char *text, size_t n, char why[PLAIN_WHY_MAX
 	else if (n >= 2 && (text[0] == '\0') != (text[1] == '\0'))
 		from = text[0] == '\0' ? "UTF-16BE" : "UTF-16LE";
 	if (from == NULL)
-		snprintf(
-		    why, PLAIN_WHY_MAX, "holds a zero byte in line %d: is it a text file?", line);
-	else
-		snprintf(why, PLAIN_WHY_MAX,
-		    "is UTF-16 and has to be UTF-8:  iconv -f %s -t UTF-8 '%.255s' >NEW", from,
-		    file);
-	return true;
+		return text_of("holds a zero byte in line %d: is it a text file?", line);
+	return text_of(
+	    "is UTF-16 and has to be UTF-8:  iconv -f %s -t UTF-8 '%.255s' >NEW", from, file);
 }
 
 size_t

@@ -10,14 +10,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PLAIN_WHY_MAX = 512 };
-
 /* Bytes of the byte-order mark that n bytes begin with; 0: there is none. */
 size_t plain_mark(const char *text, size_t n);
 
-/* True when n bytes are no text: why then says what they are, and for UTF-16 the command that
- * converts this file. */
-bool plain_fault(const char *file, const char *text, size_t n, char why[PLAIN_WHY_MAX]);
+/* NULL when n bytes are text. Else what they are, and for UTF-16 the command that converts this
+ * file. */
+const char *plain_fault(const char *file, const char *text, size_t n);
 
 /* Takes the byte-order mark away, in place, and where CR alone ends the lines makes it LF. text has
  * a NUL behind its n bytes. Returns how many are left. */

@@ -15,4 +15,10 @@ const char *text_age(svip_ms);
 /* Up to TEXT_MAX - 1 bytes. */
 const char *text_of(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
+/*
+ * Says no, and why: false, and *why is the text. Every reason is such a `const char *`, which
+ * nobody frees. Whoever needs one for longer than it takes to pass it on makes a copy.
+ */
+#define text_refuse(why, ...) (*(why) = text_of(__VA_ARGS__), false)
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "fuzz.h"
 #include "office/answer.h"
+#include "office/call.h"
 
 static void
 check_printable(const char *text)
@@ -45,7 +46,7 @@ LLVMFuzzerTestOneInput(const uint8_t *in, size_t len)
 	} else {
 		MUST(strcmp(err.word, "unknown-command") == 0 ||
 		     strcmp(err.word, "bad-request") == 0);
-		MUST(err.message[0] != '\0' && strlen(err.message) < CTL_MESSAGE_MAX);
+		MUST(err.message[0] != '\0' && strlen(err.message) < ANSWER_WHY_MAX);
 		check_printable(err.message);
 	}
 	free(line);

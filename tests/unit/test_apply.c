@@ -245,11 +245,11 @@ version_of(const char *text)
 }
 
 static int
-disk(char report[FILES_REPORT_MAX])
+disk(const char **why)
 {
 	assert_true(me()->locked > 0);
 	step();
-	strcpy(report, me()->read_only ? "read-only" : "");
+	*why = me()->read_only ? "read-only" : "";
 	return me()->read_only;
 }
 
@@ -259,28 +259,27 @@ files_make_room(void)
 }
 
 bool
-files_stage(const char *text, size_t len, char report[FILES_REPORT_MAX])
+files_stage(const char *text, size_t len, const char **why)
 {
-	int rc = disk(report);
+	int rc = disk(why);
 
 	assert_in_range(len, 1, TEXT_MAX - 1);
 	if (rc == 0 && memmem(text, len, "wrong", 5) != NULL) {
-		strcpy(report, "svipd.conf:2: wrong");
+		*why = "svipd.conf:2: wrong";
 		rc = 1;
 	}
 	if (rc == 0) {
 		snprintf(me()->new, TEXT_MAX, "%.*s", (int)len, text);
-		strcpy(report, "a remark");
+		*why = "a remark";
 	}
 	step();
 	return rc == 0;
 }
 
 bool
-files_commit(
-    const uint8_t digest[VERSION_DIGEST_LEN], const char *before, char report[FILES_REPORT_MAX])
+files_commit(const uint8_t digest[VERSION_DIGEST_LEN], const char *before, const char **why)
 {
-	int rc = disk(report) || me()->no_commit;
+	int rc = disk(why) || me()->no_commit;
 
 	if (rc == 0) {
 		assert_memory_equal(version_of(me()->new).digest, digest, VERSION_DIGEST_LEN);
@@ -294,9 +293,9 @@ files_commit(
 }
 
 bool
-files_discard(char report[FILES_REPORT_MAX])
+files_discard(const char **why)
 {
-	int rc = disk(report);
+	int rc = disk(why);
 
 	if (rc == 0)
 		me()->new[0] = '\0';
@@ -327,23 +326,23 @@ holder_changes(void)
 }
 
 struct verdict
-holder_try(const struct order *o, const char *text, char *why, size_t size)
+holder_try(const struct order *o, const char *text, const char **why)
 {
 	const struct verdict v = { .fine = !me()->unfit, .yes = me()->changes };
 
 	step();
 	assert_int_equal(o->kind, ORDER_FITS);
 	if (!v.fine)
-		snprintf(why, size, "only a restart can do that");
+		*why = "only a restart can do that";
 	return v;
 }
 
 bool
-holder_reload(char *why, size_t size)
+holder_reload(const char **why)
 {
 	step();
 	if (me()->no_reload)
-		snprintf(why, size, "it can't be taken over");
+		*why = "it can't be taken over";
 	else
 		strcpy(me()->running, me()->file);
 	step();

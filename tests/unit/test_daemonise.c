@@ -50,12 +50,12 @@ struct started {
 static _Noreturn void
 behave(enum behaviour how, int stop)
 {
-	char why[256], byte;
+	const char *why = "cannot bind"; /* unless the pid file fails */
+	char byte;
 
 	if (how == VANISHES)
 		_exit(3);
-	if (daemonise_pidfile(pidfile, why, sizeof(why)) < 0 ||
-	    (how == FAILS_WITH_WORDS && snprintf(why, sizeof(why), "cannot bind") > 0)) {
+	if (daemonise_pidfile(pidfile, &why) < 0 || how == FAILS_WITH_WORDS) {
 		daemonise_failed(why);
 		_exit(1);
 	}
@@ -199,7 +199,8 @@ a_stale_pid_file_is_taken_over(void **state)
 static void
 a_pid_file_has_a_number_that_stays_and_is_nobody_elses(void **state)
 {
-	char link[96], path[4][112], why[256];
+	char link[96], path[4][112];
+	const char *why;
 	uint64_t id[4];
 
 	snprintf(link, sizeof(link), "%s.link", dir);
@@ -209,7 +210,7 @@ a_pid_file_has_a_number_that_stays_and_is_nobody_elses(void **state)
 	snprintf(path[2], sizeof(path[2]), "%s/svipd.pid", link);
 	snprintf(path[3], sizeof(path[3]), "%s/other.pid", dir);
 	for (int i = 0; i < 4; i++) {
-		assert_int_equal(daemonise_pidfile(path[i], why, sizeof(why)), 0);
+		assert_int_equal(daemonise_pidfile(path[i], &why), 0);
 		id[i] = daemonise_id();
 		daemonise_fini();
 	}
@@ -220,14 +221,15 @@ a_pid_file_has_a_number_that_stays_and_is_nobody_elses(void **state)
 static void
 a_pid_file_that_cannot_be_written_is_named(void **state)
 {
-	char why[256], link[128];
+	const char *why;
+	char link[128];
 
-	assert_int_equal(daemonise_pidfile("/nowhere/svipd.pid", why, sizeof(why)), -ENOENT);
+	assert_int_equal(daemonise_pidfile("/nowhere/svipd.pid", &why), -ENOENT);
 	assert_string_equal(why, "pid file /nowhere/svipd.pid: No such file or directory");
 	/* A link would let others choose which file root writes. */
 	snprintf(link, sizeof(link), "%s/link", dir);
 	assert_int_equal(symlink("/etc/hostname", link), 0);
-	assert_int_equal(daemonise_pidfile(link, why, sizeof(why)), -ELOOP);
+	assert_int_equal(daemonise_pidfile(link, &why), -ELOOP);
 	unlink(link);
 }
 
@@ -245,7 +247,7 @@ in_the_foreground_nobody_is_told(void **state)
 static void
 a_pid_file_that_root_has_left_is_taken_over(void **state)
 {
-	char why[256] = "";
+	const char *why = "";
 	int rc;
 
 	if (geteuid() != 0)
@@ -253,7 +255,7 @@ a_pid_file_that_root_has_left_is_taken_over(void **state)
 	assert_int_equal(chown(dir, 65534, 65534), 0);
 	assert_int_equal(close(creat(pidfile, 0644)), 0);
 	assert_int_equal(seteuid(65534), 0);
-	rc = daemonise_pidfile(pidfile, why, sizeof(why));
+	rc = daemonise_pidfile(pidfile, &why);
 	daemonise_fini();
 	assert_int_equal(seteuid(0), 0);
 	assert_int_equal(rc, 0);

@@ -16,7 +16,7 @@
 
 static struct lock *lock;
 static struct settings *started;
-static char said[FILES_REPORT_MAX];
+static const char *said;
 
 /* This host is the one of conf_temp.h. */
 struct settings *
@@ -75,13 +75,13 @@ assert_said(const char *part)
 static bool
 stage(const char *text)
 {
-	return files_stage(text, strlen(text), said);
+	return files_stage(text, strlen(text), &said);
 }
 
 static bool
 commit(const char *text, const char *before)
 {
-	return files_commit(version_of(text).digest, before, said);
+	return files_commit(version_of(text).digest, before, &said);
 }
 
 /* Each test begins with a file that is in force, and nothing beside it. */
@@ -168,9 +168,9 @@ what_is_discarded_is_gone(void **state)
 	const char *new = versioned(BASE_TEXT "# new\n", 7);
 
 	assert_true(stage(new));
-	assert_true(files_discard(said));
+	assert_true(files_discard(&said));
 	assert_string_equal(content("svipd.conf.new"), "");
-	assert_true(files_discard(said));
+	assert_true(files_discard(&said));
 	assert_false(commit(new, NULL));
 }
 
@@ -245,7 +245,7 @@ an_administrators_copy_is_never_lost(void **state)
 		temp_write("svipd.conf.new", copy, strlen(copy), 0600);
 		assert_false(stage(new));
 		assert_said("rename it");
-		assert_true(files_discard(said));
+		assert_true(files_discard(&said));
 		assert_string_equal(content("svipd.conf.new"), copy);
 	}
 	files_make_room(); /* for what others have decided */
@@ -297,7 +297,7 @@ a_file_that_is_gone_is_told(void **state)
 	assert_string_equal(files_path(FILES_CONF), "");
 	assert_false(stage(versioned(BASE_TEXT, 7)));
 	assert_said("svipd.conf: No such file or directory");
-	assert_false(files_discard(said));
+	assert_false(files_discard(&said));
 }
 
 /* ---- what is in force ---- */
@@ -309,7 +309,7 @@ two_are_in_force_until_it_is_settled(void **state)
 	     *new = strdup(versioned(BASE_TEXT "lease = 4s\n", 7));
 	struct settings *next;
 
-	assert_true(files_store(STORE_INFORCE, old, strlen(old), said));
+	assert_true(files_store(STORE_INFORCE, old, strlen(old), &said));
 	assert_true(stage(new));
 	assert_false(commit(new, "rubbish")); /* a start would refuse it */
 	assert_string_equal(content("svipd.conf"), old);
@@ -323,16 +323,16 @@ two_are_in_force_until_it_is_settled(void **state)
 	assert_int_equal(next->serial, 7);
 	assert_int_equal(next->lease_ms, 4000);
 	settings_free(next);
-	assert_true(files_store(STORE_SETTLE, new, strlen(new), said));
+	assert_true(files_store(STORE_SETTLE, new, strlen(new), &said));
 	assert_string_equal(content("svipd.conf.inforce"), new);
 	assert_string_equal(content("svipd.conf.before"), "");
 	assert_string_equal(content("svipd.conf.next"), "");
-	assert_true(files_store(STORE_BEGIN, "next", 4, said)); /* with a file that was pushed */
+	assert_true(files_store(STORE_BEGIN, "next", 4, &said)); /* with a file that was pushed */
 	assert_string_equal(content("svipd.conf.before"), new);
 	assert_string_equal(content("svipd.conf.next"), "next");
 	assert_string_equal(content("svipd.conf.inforce"), "");
-	assert_false(files_store(STORE_BEGIN, "next", 4, said));
-	assert_true(files_store(STORE_SENTINELS, "a b\n", 4, said));
+	assert_false(files_store(STORE_BEGIN, "next", 4, &said));
+	assert_true(files_store(STORE_SENTINELS, "a b\n", 4, &said));
 	assert_string_equal(content("svipd.conf.sentinels"), "a b\n");
 	free(old);
 	free(new);
@@ -344,7 +344,7 @@ keys_take_the_place_of_keys_alone(void **state)
 	static const char both[] = KEY_2 " # key 2\n" KEY_1 " # key 1\n";
 	struct stat st;
 
-	assert_true(files_keys(both, said));
+	assert_true(files_keys(both, &said));
 	assert_string_equal(content("key"), both);
 	assert_int_equal(stat(temp_path("key"), &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0600);
@@ -372,7 +372,7 @@ who_is_killed_has_the_lock_no_longer(void **state)
 	kill(pid, SIGKILL);
 	assert_int_equal(waitpid(pid, NULL, 0), pid);
 	files_lock();
-	assert_true(files_discard(said));
+	assert_true(files_discard(&said));
 	files_unlock();
 	close(fd[0]);
 	close(fd[1]);
@@ -390,8 +390,8 @@ of_several_at_once_each_waits_for_the_others(void **state)
 		memset(text, c, sizeof(text));
 		for (int i = 0; i < 20; i++) {
 			files_lock();
-			if (!files_store(STORE_SENTINELS, text, sizeof(text), said) ||
-			    !files_store(STORE_INFORCE, text, sizeof(text), said) ||
+			if (!files_store(STORE_SENTINELS, text, sizeof(text), &said) ||
+			    !files_store(STORE_INFORCE, text, sizeof(text), &said) ||
 			    memcmp(content("svipd.conf.sentinels"), text, sizeof(text)) != 0)
 				_exit(1);
 			files_unlock();

@@ -23,6 +23,7 @@
 #include "office/holder.h"
 #include "office/keys.h"
 #include "office/rotate.h"
+#include "wire/text.h"
 
 enum { NODES = 3, ANSWERS = 16 };
 
@@ -293,14 +294,14 @@ files_unlock(void)
 }
 
 bool
-files_keys(const char *text, char report[FILES_REPORT_MAX])
+files_keys(const char *text, const char **why)
 {
 	struct set_keys keys;
 
 	assert_true(rotate_get(text, SVIP_KEY_LEN, &keys));
 	pass_moment();
 	if (node[at].read_only) {
-		snprintf(report, FILES_REPORT_MAX, "/etc/svipd/key.new: can't be made");
+		*why = text_of("/etc/svipd/key.new: can't be made");
 		return false;
 	}
 	node[at].file = keys;
@@ -329,7 +330,7 @@ holder_keys_now(void)
 }
 
 struct verdict
-holder_try(const struct order *o, const char *text, char *why, size_t size)
+holder_try(const struct order *o, const char *text, const char **why)
 {
 	assert_int_equal(o->kind, ORDER_KEYS);
 	assert_true(rotate_get(text, SVIP_KEY_LEN, &node[at].holder));

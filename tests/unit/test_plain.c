@@ -95,11 +95,11 @@ what_is_no_text_is_named(void **state)
 		{ "a\nb\0", 4, "holds a zero byte in line 2" },
 		{ "\0", 1, "holds a zero byte" },
 	};
-	char why[PLAIN_WHY_MAX];
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		assert_int_equal(
-		    plain_fault("x.conf", cases[i].text, cases[i].n, why), cases[i].want != NULL);
+		const char *why = plain_fault("x.conf", cases[i].text, cases[i].n);
+
+		assert_int_equal(why != NULL, cases[i].want != NULL);
 		if (cases[i].want != NULL)
 			assert_non_null(strstr(why, cases[i].want));
 	}

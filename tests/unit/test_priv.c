@@ -77,11 +77,11 @@ in_child(int (*f)(void))
 static int
 drop_and_look(void)
 {
-	char why[256] = "";
+	const char *why = "";
 	struct passwd *pw = getpwnam("nobody");
 
 	NEED(pw != NULL);
-	NEED(priv_drop("nobody", NULL, true, why, sizeof(why)) == 0);
+	NEED(priv_drop("nobody", NULL, true, &why));
 	NEED(getuid() == pw->pw_uid && geteuid() == pw->pw_uid && getgid() == pw->pw_gid);
 	NEED(caps_are("CapEff", NET_ADMIN_AND_RAW) && caps_are("CapPrm", NET_ADMIN_AND_RAW));
 	NEED(caps_are("CapInh", 0) && caps_are("CapAmb", 0) && caps_are("CapBnd", 0));
@@ -95,13 +95,12 @@ drop_and_look(void)
 static int
 drop_twice(void)
 {
-	char why[256] = "";
+	const char *why = "";
 
-	NEED(priv_drop("nobody", NULL, true, why, sizeof(why)) == 0);
-	NEED(priv_drop("nobody", NULL, true, why, sizeof(why)) ==
-	     0); /* as systemd starts it: User= and both */
+	NEED(priv_drop("nobody", NULL, true, &why));
+	NEED(priv_drop("nobody", NULL, true, &why)); /* as systemd starts it: User= and both */
 	NEED(caps_are("CapEff", NET_ADMIN_AND_RAW));
-	NEED(priv_drop("root", NULL, true, why, sizeof(why)) < 0);
+	NEED(!priv_drop("root", NULL, true, &why));
 	NEED(strstr(why, "only root can become user \"root\"") != NULL);
 	return 0;
 }
@@ -109,14 +108,14 @@ drop_twice(void)
 static int
 drop_all_and_look(void)
 {
-	char why[256] = "";
+	const char *why = "";
 
-	NEED(priv_drop("nobody", NULL, false, why, sizeof(why)) == 0);
+	NEED(priv_drop("nobody", NULL, false, &why));
 	NEED(caps_are("CapEff", 0) && caps_are("CapPrm", 0) && caps_are("CapBnd", 0));
 	NEED(strcmp(status("NoNewPrivs"), "1") == 0);
 	NEED(socket(AF_PACKET, SOCK_RAW, 0) < 0);
 	/* What is gone can't be kept. */
-	NEED(priv_drop("nobody", NULL, true, why, sizeof(why)) < 0);
+	NEED(!priv_drop("nobody", NULL, true, &why));
 	NEED(strstr(why, "CAP_NET_ADMIN and CAP_NET_RAW are needed") != NULL);
 	return 0;
 }
@@ -124,9 +123,9 @@ drop_all_and_look(void)
 static int
 stay_root(void)
 {
-	char why[256] = "";
+	const char *why = "";
 
-	NEED(priv_drop("root", "root", true, why, sizeof(why)) == 0);
+	NEED(priv_drop("root", "root", true, &why));
 	NEED(getuid() == 0 && caps_are("CapEff", NET_ADMIN_AND_RAW) && caps_are("CapBnd", 0));
 	/* Not even a program that root runs gets anything back. */
 	NEED(system("grep -q '^CapEff:.0000000000000000$' /proc/self/status") == 0);
@@ -160,12 +159,12 @@ even_root_keeps_two_capabilities_only(void **state)
 static int
 drop_with_less(void)
 {
-	char why[256] = "";
+	const char *why = "";
 
 	capng_get_caps_process();
 	capng_update(CAPNG_DROP, CAPNG_EFFECTIVE | CAPNG_PERMITTED, CAP_NET_ADMIN);
 	NEED(capng_apply(CAPNG_SELECT_CAPS) == 0);
-	NEED(priv_drop("nobody", NULL, true, why, sizeof(why)) < 0);
+	NEED(!priv_drop("nobody", NULL, true, &why));
 	NEED(strstr(why, "the capability net_admin is missing") != NULL);
 	return 0;
 }
@@ -179,17 +178,17 @@ a_container_without_a_capability_is_told_which(void **state)
 static int
 take_a_volume(void)
 {
-	char why[256] = "";
+	const char *why = "";
 	struct stat st;
 
 	NEED(unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0);
 	NEED(mount("none", "/run", "tmpfs", 0, NULL) == 0);
 	NEED(mkdir(PRIV_DIRECTORY, 0755) == 0);
-	NEED(priv_directory(PRIV_DIRECTORY "/svipd.sock", "nobody", NULL, why, sizeof(why)) == 0);
+	NEED(priv_directory(PRIV_DIRECTORY "/svipd.sock", "nobody", NULL, &why));
 	NEED(stat(PRIV_DIRECTORY, &st) == 0 && st.st_uid == getpwnam("nobody")->pw_uid);
 	/* in the next image the user has another number */
 	NEED(chown(PRIV_DIRECTORY, 12345, 12345) == 0);
-	NEED(priv_directory(PRIV_DIRECTORY "/svipd.sock", "nobody", NULL, why, sizeof(why)) == 0);
+	NEED(priv_directory(PRIV_DIRECTORY "/svipd.sock", "nobody", NULL, &why));
 	NEED(stat(PRIV_DIRECTORY, &st) == 0 && st.st_uid == getpwnam("nobody")->pw_uid);
 	return 0;
 }
@@ -205,30 +204,31 @@ a_volume_that_root_has_made_is_taken_over(void **state)
 static void
 names_that_do_not_exist_are_named(void **state)
 {
-	char why[256];
+	const char *why = "";
 
-	assert_true(priv_drop("no-such-user-here", NULL, true, why, sizeof(why)) < 0);
+	assert_false(priv_drop("no-such-user-here", NULL, true, &why));
 	assert_string_equal(why, "user \"no-such-user-here\" does not exist");
-	assert_true(priv_drop("nobody", "no-such-group-here", true, why, sizeof(why)) < 0);
+	assert_false(priv_drop("nobody", "no-such-group-here", true, &why));
 	assert_string_equal(why, "group \"no-such-group-here\" does not exist");
 }
 
 static void
 the_run_directory_is_made_once(void **state)
 {
-	char dir[] = "/tmp/svipd-priv.XXXXXX", file[96], made[64], why[256];
+	char dir[] = "/tmp/svipd-priv.XXXXXX", file[96], made[64];
+	const char *why = "";
 	struct stat st;
 
 	assert_non_null(mkdtemp(dir));
 	snprintf(made, sizeof(made), "%s/run", dir);
 	snprintf(file, sizeof(file), "%s/svipd.sock", made);
-	assert_int_equal(priv_directory(file, NULL, NULL, why, sizeof(why)), 0);
-	assert_int_equal(priv_directory(file, NULL, NULL, why, sizeof(why)), 0);
+	assert_true(priv_directory(file, NULL, NULL, &why));
+	assert_true(priv_directory(file, NULL, NULL, &why));
 	assert_int_equal(stat(made, &st), 0);
 	assert_int_equal(st.st_mode & 07777, 0755);
 	assert_int_equal(rmdir(made), 0);
 	assert_int_equal(rmdir(dir), 0);
-	assert_true(priv_directory("/nowhere/at/all", NULL, NULL, why, sizeof(why)) < 0);
+	assert_false(priv_directory("/nowhere/at/all", NULL, NULL, &why));
 	assert_string_equal(why, "directory /nowhere/at: No such file or directory");
 }
 

@@ -33,17 +33,17 @@ static void nothing_is_read_before_the_write_that_tells_of_it(void **);
 static struct ssl_ctx_st *
 trust(void)
 {
-	char ca[] = "/tmp/svip-ca-XXXXXX", why[TLS_TEXT_MAX];
+	char ca[] = "/tmp/svip-ca-XXXXXX";
 	struct set_tls t = { .ca_file = "" };
 	struct ssl_ctx_st *files;
-	const char *key;
+	const char *key, *why;
 	int fd = mkstemp(ca);
 
 	assert_int_equal(
 	    write(fd, TLS_CERTIFICATE, sizeof(TLS_CERTIFICATE) - 1), sizeof(TLS_CERTIFICATE) - 1);
 	close(fd);
 	snprintf(t.ca_file, sizeof(t.ca_file), "%s", ca);
-	files = tls_new(&t, &key, why);
+	files = tls_new(&t, &key, &why);
 	unlink(ca);
 	assert_non_null(files);
 	return files;

@@ -85,7 +85,7 @@ output(void)
 static int
 setup(void **state)
 {
-	char why[256];
+	const char *why;
 
 	strcpy(dir, "/tmp/svipd-script.XXXXXX");
 	assert_non_null(mkdtemp(dir));
@@ -95,7 +95,7 @@ setup(void **state)
 	chmod(out_path, 0666);
 	setenv("SECRET_OF_THE_DAEMON", "1", 1);
 	log_init(false, SET_LOG_ERROR);
-	if (!script_start(geteuid() == 0 ? "nobody" : NULL, why, sizeof(why)))
+	if (!script_start(geteuid() == 0 ? "nobody" : NULL, &why))
 		fail_msg("%s", why);
 	loop = ev_default_loop(0);
 	script_init(loop, 30000);
@@ -449,9 +449,9 @@ the_log_says_how_a_script_gets_what_its_unit_keeps_from_it(void **state)
 static void
 an_unknown_user_is_an_error(void **state)
 {
-	char why[256];
+	const char *why;
 
-	assert_false(script_start("no-such-user-here", why, sizeof(why)));
+	assert_false(script_start("no-such-user-here", &why));
 	assert_string_equal(why, "script-user: user \"no-such-user-here\" does not exist");
 }
 
