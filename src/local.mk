@@ -37,6 +37,7 @@ libwire_a_SOURCES = \
 	%D%/wire/address.c \
 	%D%/wire/channel_msg.c \
 	%D%/wire/channel_msg.h \
+	%D%/wire/commands.def \
 	%D%/wire/ct_msg.c \
 	%D%/wire/ct_msg.h \
 	%D%/wire/ctl_request.c \

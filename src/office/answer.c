@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Answers the control socket: questions from the office's copy of the holder's state, orders by
- * passing them on to the holder, and what has to wait by a job. The table at the end has all
+ * passing them on to the holder, and what has to wait by a job. wire/commands.def has all
  * commands. Decides nothing.
  */
 #include "answer.h"
@@ -226,52 +226,12 @@ help(const struct report *r)
 
 /* ---- all commands ---- */
 
+#define COMMAND(usage, svipd, svipctl) { usage, svipd },
+#define LINE(usage, svipd) { usage, svipd },
+#define TYPED(usage, svipctl)
+
 static const struct command commands[] = {
-	{ { "status", "[NAME]", "everything this node knows, or one instance", CTL_NODES,
-	      .args_max = 1 },
-	    .tell = report_status },
-	{ { "peers", "", "the other nodes", .who = CTL_ANYBODY }, .tell = report_peers,
-	    .key = "peers" },
-	{ { "sentinels", "", "the Sentinels and what they say", .who = CTL_ANYBODY },
-	    .tell = report_sentinels, .key = "sentinels" },
-	{ { "why", "[NAME]", "the rule that decides, in a sentence", CTL_NODES, .args_max = 1 },
-	    .tell = report_why, .key = "instances" },
-	{ { "history", "[NAME]", "the last changes of state", CTL_NODES, .args_max = 1 },
-	    .tell = report_history },
-	{ { "events", "", "a line of each change from now on", .who = CTL_ANYBODY }, .tell = events,
-	    .stream = true },
-	{ { "config-diff", "NODE|all [progress]",
-	      "in what the configurations of other nodes differ", CTL_ANYBODY, 1, 1,
-	      .progress = true },
-	    .act = config_diff },
-	{ { "check", "[again]", "what this kernel grants; again: try it anew", CTL_ANYBODY,
-	      .args_max = 1 },
-	    .act = check },
-	{ { "cluster", "status|why|history [NAME] [progress]", "what every node answers to that",
-	      CTL_ANYBODY, 1, 2, .progress = true, .choice = true },
-	    .act = cluster },
-	{ { "reload", "", "read the configuration again", .who = CTL_OWNER }, .act = reload },
-	{ { "maintenance", "on|off", "keep this node from taking", CTL_OWNER, 1, 1,
-	      .choice = true },
-	    .act = maintenance },
-	{ { "log", "error|warning|notice|info|debug", "how much is logged, until the next reload",
-	      CTL_OWNER, 1, .args_max = 1 },
-	    .act = change_level },
-	{ { "handover", "NAME [SECONDS] [now|progress]",
-	      "give the master NAME, held here, to a replica", CTL_OWNER, 1, 3, .progress = true,
-	      .seconds_max = HANDOVER_MOST_S },
-	    .act = handover },
-	{ { "config-apply", "[progress|NODE...]",
-	      "take the file that comes along over on all nodes", CTL_OWNER,
-	      .args_max = CTL_ARGS_MAX, .progress = true },
-	    .act = work_apply },
-	{ { "key-rotate", "[progress]", "another key, on all nodes", CTL_OWNER, .progress = true },
-	    .act = work_rotate },
-	{ { "client-reconfig", "NAME ROLE STATE FROM-IP FROM-PORT TO-IP TO-PORT",
-	      "a hint to ask the Sentinels now", CTL_ANYBODY, 7, .args_max = 7 },
-	    .act = client_reconfig },
-	{ { "version", "", "the daemon's version", .who = CTL_ANYBODY }, .tell = version },
-	{ { "help", "", "this list", .who = CTL_ANYBODY }, .tell = help },
+#include "wire/commands.def"
 };
 
 const struct ctl_usage *

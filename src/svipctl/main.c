@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * svipctl: the operator's command. One table drives reading the command line, usage and help; the
- * daemon does the rest. Must not need anything of the daemon but its socket.
+ * svipctl: the operator's command. wire/commands.def drives reading the command line, usage and
+ * help; the daemon does the rest. Must not need anything of the daemon but its socket.
  */
 #include <err.h>
 #include <errno.h>
@@ -27,12 +27,9 @@ enum { SCHEMA = 1, RELOAD_LIMIT_S = 30, HINT_LIMIT_S = 1, HELP_INDENT = 27 };
 static struct given given = { .socket = "/run/svipd/svipd.sock" };
 
 struct entry {
-	const char *name;      /* one word, or two */
-	const char *arguments; /* as people read them */
-	const char *help;
-	int args_min, args_max;
-	show_answer *show; /* for the daemon's answer; NULL: run does all */
-	command *run;      /* for what is more than a question and its answer */
+	struct ctl_usage usage; /* its name is one word, or two */
+	show_answer *show;      /* for the daemon's answer; NULL: run does all */
+	command *run;           /* for what is more than a question and its answer */
 };
 
 static void
@@ -113,43 +110,12 @@ hint(const struct given *g)
 	return taken ? DONE : USAGE;
 }
 
+#define COMMAND(usage, svipd, svipctl) { usage, svipctl },
+#define TYPED(usage, svipctl) { usage, svipctl },
+#define LINE(usage, svipd)
+
 static const struct entry commands[] = {
-	{ "status", "[NAME]", "what this node knows; NAME: all about one", 0, 1,
-	    .show = show_status },
-	{ "peers", "", "the other nodes", 0, 0, .show = show_peers },
-	{ "sentinels", "", "the Sentinels, and whom they name", 0, 0, .show = show_sentinels },
-	{ "why", "[NAME]", "the rule that decides, in a sentence", 0, 1, .show = show_why },
-	{ "history", "[NAME]", "the last changes of state", 0, 1, .show = show_history },
-	{ "events", "", "each change as it happens, without an end", 0, 0, .run = events },
-	{ "watch", "", "a live view on the whole terminal; q ends it", 0, 0, .run = watch },
-	{ "metrics", "", "for Prometheus, in its text format", 0, 0, .show = show_metrics },
-	{ "check", "", "test what kernel and network grant; exits 0 ok, 1 degraded, 2 missing", 0,
-	    0, .run = check },
-	{ "health", "", "for monitoring; exits 0 ok, 1 warning, 2 critical, 3 unknown", 0, 0,
-	    .run = health },
-	{ "reload", "", "read the configuration again: all of it or nothing", 0, 0,
-	    .show = show_message },
-	{ "maintenance", "on|off", "keep this node from taking, or end that", 1, 1,
-	    .show = show_message },
-	{ "log", "error|warning|notice|info|debug", "how much svipd logs, until the next reload", 1,
-	    1, .show = show_message },
-	{ "handover", "NAME [SECONDS]", "give a master to a replica, losing no write", 1, 2,
-	    .run = handover },
-	{ "client-reconfig", "ARG...", "a hint by Sentinel, with its seven arguments", 7, 7,
-	    .run = hint },
-	{ "config diff", "[NODE]", "in what the configurations of other nodes differ", 0, 1,
-	    .run = config_diff },
-	{ "config generate", "", "a configuration for what a --sentinel knows", 0, 0,
-	    .run = config_generate },
-	{ "config apply", "FILE", "take a file over on all nodes, or on none", 1, 1,
-	    .run = config_apply },
-	{ "config rollback", "", "the same with what the last change has replaced", 0, 0,
-	    .run = config_rollback },
-	{ "key rotate", "", "another key on all nodes, while everything runs", 0, 0,
-	    .run = key_rotate },
-	{ "keygen", "[FILE]", "make a key, in a new file or on stdout", 0, 1, .run = keygen },
-	{ "version", "", "versions of svipctl and of the running svipd", 0, 0,
-	    .show = show_version },
+#include "wire/commands.def"
 };
 
 enum { COMMANDS = sizeof(commands) / sizeof(commands[0]) };
@@ -159,14 +125,15 @@ print_help(void)
 {
 	printf("usage: svipctl [-s SOCKET] [-j] COMMAND [ARGUMENT...]\n\n");
 	for (int i = 0; i < COMMANDS; i++) {
-		const char *what = text_of("  %s %s", commands[i].name, commands[i].arguments);
+		const char *what =
+		    text_of("  %s %s", commands[i].usage.name, commands[i].usage.arguments);
 
 		if (strlen(what) > HELP_INDENT - 2) {
 			printf("%s\n", what);
 			what = "";
 		}
-		out_wrap(
-		    out_stdout(), OUT_PLAIN, text_of("%-*s", HELP_INDENT, what), commands[i].help);
+		out_wrap(out_stdout(), OUT_PLAIN, text_of("%-*s", HELP_INDENT, what),
+		    commands[i].usage.help);
 	}
 	printf("\n  -s, --socket SOCKET      svipd's socket (%s)\n"
 	       "  -j, --json               print svipd's answer as it is\n"
@@ -194,18 +161,20 @@ usage(void)
 static int
 misused(const struct entry *c)
 {
-	fprintf(stderr, "usage: svipctl %s%s%s\n", c->name, c->arguments[0] != '\0' ? " " : "",
-	    c->run == config_generate ? " --sentinel HOST:PORT" : c->arguments);
+	fprintf(stderr, "usage: svipctl %s%s%s\n", c->usage.name,
+	    c->usage.arguments[0] != '\0' ? " " : "",
+	    c->run == config_generate ? " --sentinel HOST:PORT" : c->usage.arguments);
 	return USAGE;
 }
 
 static int
 ask(const struct entry *c)
 {
-	int status, limit_s = strcmp(c->name, "reload") == 0 ? RELOAD_LIMIT_S : CLIENT_LIMIT_S;
-	const char *question = c->show == show_metrics ? "status" : c->name;
+	int limit_s = strcmp(c->usage.name, "reload") == 0 ? RELOAD_LIMIT_S : CLIENT_LIMIT_S;
+	const char *question = c->show == show_metrics ? "status" : c->usage.name;
 	show_answer *show = c->show == show_status && given.n > 0 ? show_instance : c->show;
 	json_t *answer;
+	int status;
 
 	if (given.cluster)
 		return cluster(&given, question, show);
@@ -231,12 +200,12 @@ run(const struct entry *c, int n, char **arg)
 	given.n = n;
 	given.arg = arg;
 	/* A wrong word is wrong with or without a daemon. */
-	if (n < c->args_min || n > c->args_max ||
-	    (strchr(c->arguments, '|') != NULL && !ctl_request_choice(c->arguments, arg[0])) ||
+	if (n < c->usage.args_min || n > c->usage.args_max ||
+	    (strchr(c->usage.arguments, '|') != NULL &&
+	        !ctl_request_choice(c->usage.arguments, arg[0])) ||
 	    (c->run == config_generate && given.sentinel == NULL))
 		return misused(c);
-	if (given.cluster && c->show != show_status && c->show != show_why &&
-	    c->show != show_history)
+	if (given.cluster && c->usage.who != CTL_NODES)
 		errx(USAGE, "--cluster is for status, why and history");
 	return c->show != NULL ? ask(c) : c->run(&given);
 }
@@ -250,9 +219,9 @@ say_second_words(const char *first)
 	const char *words = "";
 
 	for (const struct entry *c = commands; c < commands + COMMANDS; c++) {
-		if (strncmp(c->name, first, len) == 0 && c->name[len] == ' ')
+		if (strncmp(c->usage.name, first, len) == 0 && c->usage.name[len] == ' ')
 			words = text_of(
-			    "%s%s%s", words, words[0] != '\0' ? "|" : "", c->name + len + 1);
+			    "%s%s%s", words, words[0] != '\0' ? "|" : "", c->usage.name + len + 1);
 	}
 	if (words[0] != '\0')
 		fprintf(stderr, "usage: svipctl %s %s ...\n", first, words);
@@ -266,11 +235,12 @@ find_and_run(int n, char **word)
 	const char *near = NULL, *two = n > 1 ? text_of("%s %s", word[0], word[1]) : word[0];
 
 	for (c = commands; c < end; c++) {
-		if (strcmp(c->name, word[0]) == 0)
+		if (strcmp(c->usage.name, word[0]) == 0)
 			return run(c, n - 1, word + 1);
-		if (strcmp(c->name, two) == 0)
+		if (strcmp(c->usage.name, two) == 0)
 			return run(c, n - 2, word + 2);
-		near = nearest_word(strchr(c->name, ' ') != NULL ? two : word[0], near, c->name);
+		near = nearest_word(
+		    strchr(c->usage.name, ' ') != NULL ? two : word[0], near, c->usage.name);
 	}
 	if (n == 1 && say_second_words(word[0]))
 		return USAGE;
