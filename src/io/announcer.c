@@ -62,9 +62,9 @@ static struct {
 	struct set_arp arp;
 	bool (*may)(int);
 	ev_timer ask_timer;
-	struct announcement slot[SVIP_INSTANCES_MAX];
+	struct announcement inst[SVIP_INSTANCES_MAX];
 	/* When each address was last defended; 0: never. The outer index is the address's place in
-	 * its slot: few slots have many, and memory that isn't written to costs nothing. */
+	 * its instance: few instances have many, and memory that isn't written to costs nothing. */
 	svip_ms defended[SVIP_ADDRESSES_MAX][SVIP_INSTANCES_MAX];
 } an;
 
@@ -120,13 +120,13 @@ static struct announcement *
 next_asking(void)
 {
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
-		if (an.slot[i].ask.family != 0)
-			return &an.slot[i];
+		if (an.inst[i].ask.family != 0)
+			return &an.inst[i];
 	}
 	return NULL;
 }
 
-/* From the next turn of the loop on: all announcements of this turn, also of other slots, go
+/* From the next turn of the loop on: all announcements of this turn, also of other instances, go
  * first. If the timer runs already it isn't set anew, so nothing shortens the pauses. */
 static void
 ask_neighbours(struct announcement *a, int family)
@@ -186,7 +186,8 @@ on_ask(struct ev_loop *loop, ev_timer *w, int revents)
 
 	for (; left > 0 && (a = next_asking()) != NULL; left--) {
 		const struct rtnl_neighbour *list = NULL;
-		int n = 0, slot = (int)(a - an.slot), most = left < ASKS_ONCE ? left : ASKS_ONCE;
+		int n = 0, instance = (int)(a - an.inst),
+		    most = left < ASKS_ONCE ? left : ASKS_ONCE;
 
 		if (has_family(a, a->ask.family)) {
 			list = neighbours_on(a->link.ifindex, a->ask.family,
@@ -199,8 +200,8 @@ on_ask(struct ev_loop *loop, ev_timer *w, int revents)
 			next_family(&a->ask);
 		/* may() is asked just before the questions leave. It may stop them, or begin
 		 * them anew. */
-		else if (!an.may(slot))
-			announcer_stop(slot);
+		else if (!an.may(instance))
+			announcer_stop(instance);
 		else if (a->ask.begun)
 			left -= ask_some(a, list, n, most) - 1;
 	}
@@ -238,17 +239,17 @@ static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct announcement *a = w->data;
-	int slot = (int)(a - an.slot);
+	int instance = (int)(a - an.inst);
 
-	if (!an.may(slot)) {
-		announcer_stop(slot);
+	if (!an.may(instance)) {
+		announcer_stop(instance);
 		return;
 	}
 	if (ev_is_active(w)) /* may() has led to a new burst */
 		return;
 	send_all(a, true);
 	for (int i = 0; a->due != SVIP_NEVER && i < a->n_addr; i++)
-		an.defended[i][slot] = clock_ms();
+		an.defended[i][instance] = clock_ms();
 	a->due = SVIP_NEVER;
 	if (a->again && a->step >= ASK_AGAIN && a->step < an.arp.n_steps) {
 		a->again = false;
@@ -286,26 +287,26 @@ announcer_schedule(const struct set_arp *arp)
 }
 
 void
-announcer_add(int slot, const char *name)
+announcer_add(int instance, const char *name)
 {
-	struct announcement *a = &an.slot[slot];
+	struct announcement *a = &an.inst[instance];
 
 	*a = (struct announcement){ .name = name, .due = SVIP_NEVER };
 	ev_timer_init(&a->timer, on_timer, 0, 0);
 	a->timer.data = a;
 	for (int i = 0; i < SVIP_ADDRESSES_MAX; i++) {
-		if (an.defended[i][slot] != 0) /* by an earlier instance in this slot */
-			an.defended[i][slot] = 0;
+		if (an.defended[i][instance] != 0) /* by an earlier instance of this number */
+			an.defended[i][instance] = 0;
 	}
 }
 
 void
-announcer_start(int slot, const struct rtnl_link *link)
+announcer_start(int instance, const struct rtnl_link *link)
 {
-	struct announcement *a = &an.slot[slot];
+	struct announcement *a = &an.inst[instance];
 
 	assert(a->name != NULL && an.loop != NULL);
-	announcer_stop(slot);
+	announcer_stop(instance);
 	if (!link->ethernet) {
 		if (!a->said)
 			log_notice("%s: the interface is no Ethernet: nothing is announced there",
@@ -313,11 +314,11 @@ announcer_start(int slot, const struct rtnl_link *link)
 		a->said = true;
 		return;
 	}
-	a->addr = vip_addresses(slot, &a->n_addr);
+	a->addr = vip_addresses(instance, &a->n_addr);
 	a->link = *link;
 	a->started = clock_ms();
 	a->step = 0;
-	a->late = !vip_ready(slot);
+	a->late = !vip_ready(instance);
 	send_all(a, true);
 	arm(a);
 	a->again = true;
@@ -325,11 +326,11 @@ announcer_start(int slot, const struct rtnl_link *link)
 }
 
 void
-announcer_ready(int slot)
+announcer_ready(int instance)
 {
-	struct announcement *a = &an.slot[slot];
+	struct announcement *a = &an.inst[instance];
 
-	if (!a->late || !an.may(slot) || !a->late) /* may() may have ended the burst */
+	if (!a->late || !an.may(instance) || !a->late) /* may() may have ended the burst */
 		return;
 	a->late = false;
 	send_all(a, false);
@@ -338,28 +339,28 @@ announcer_ready(int slot)
 }
 
 void
-announcer_defend(int slot, const struct svip_addr *addr)
+announcer_defend(int instance, const struct svip_addr *addr)
 {
-	struct announcement *a = &an.slot[slot];
+	struct announcement *a = &an.inst[instance];
 	svip_ms now = clock_ms();
 	int i = svip_addr_find(addr, a->addr, a->n_addr);
 
 	if (i == -1 || a->due != SVIP_NEVER)
 		return;
-	if (an.defended[i][slot] == 0 || now - an.defended[i][slot] >= DEFEND_MS) {
-		an.defended[i][slot] = now;
+	if (an.defended[i][instance] == 0 || now - an.defended[i][instance] >= DEFEND_MS) {
+		an.defended[i][instance] = now;
 		send_announcement(a, addr);
 		return;
 	}
-	a->due = an.defended[i][slot] + DEFEND_MS;
+	a->due = an.defended[i][instance] + DEFEND_MS;
 	ev_timer_stop(an.loop, &a->timer);
 	arm(a);
 }
 
 void
-announcer_stop(int slot)
+announcer_stop(int instance)
 {
-	struct announcement *a = &an.slot[slot];
+	struct announcement *a = &an.inst[instance];
 
 	a->ask.family = 0;
 	a->late = false;
@@ -369,8 +370,8 @@ announcer_stop(int slot)
 }
 
 void
-announcer_count(int slot, uint64_t *sent, uint64_t *errors)
+announcer_count(int instance, uint64_t *sent, uint64_t *errors)
 {
-	*sent = an.slot[slot].frames;
-	*errors = an.slot[slot].errors;
+	*sent = an.inst[instance].frames;
+	*errors = an.inst[instance].errors;
 }

@@ -44,7 +44,7 @@ static struct {
 	struct ev_loop *loop;
 	void (*found)(int, const struct svip_addr *, const uint8_t *, unsigned);
 	struct watch watch[SVIP_INSTANCES_MAX];
-	int turn;          /* the slot whose probes come next */
+	int turn;          /* the instance whose probes come next */
 	struct tap tap[2]; /* for IPv4 and IPv6 */
 	ev_timer timer, settle;
 	struct log_limit limit;
@@ -116,8 +116,8 @@ on_settle(struct ev_loop *loop, ev_timer *timer, int revents)
 	}
 }
 
-/* Has the filters made anew, soon: often many slots change at a time, and the kernel compiles all
- * addresses each time. */
+/* Has the filters made anew, soon: often many instances change at a time, and the kernel compiles
+ * all addresses each time. */
 static void
 settle(void)
 {
@@ -130,8 +130,8 @@ static void
 hear(int ifindex, const uint8_t *frame, size_t len)
 {
 	struct frames_claim claim;
-	int slot = frames_claim_read(frame, len, &claim) ? known_owner(&claim.addr) : -1;
-	struct watch *w = slot != -1 ? &cf.watch[slot] : NULL;
+	int instance = frames_claim_read(frame, len, &claim) ? known_owner(&claim.addr) : -1;
+	struct watch *w = instance != -1 ? &cf.watch[instance] : NULL;
 	svip_ms now = clock_ms();
 	unsigned n;
 
@@ -142,7 +142,7 @@ hear(int ifindex, const uint8_t *frame, size_t len)
 		return;
 	w->told = now;
 	w->untold = 0;
-	cf.found(slot, &claim.addr, claim.mac, n);
+	cf.found(instance, &claim.addr, claim.mac, n);
 }
 
 static void
@@ -200,12 +200,12 @@ conflict_init(
 }
 
 void
-conflict_start(int slot, const struct rtnl_link *link)
+conflict_start(int instance, const struct rtnl_link *link)
 {
-	struct watch *w = &cf.watch[slot];
+	struct watch *w = &cf.watch[instance];
 
 	if (!link->ethernet) {
-		conflict_stop(slot);
+		conflict_stop(instance);
 		return;
 	}
 	memcpy(w->mac, link->mac, sizeof(w->mac));
@@ -219,10 +219,10 @@ conflict_start(int slot, const struct rtnl_link *link)
 }
 
 void
-conflict_stop(int slot)
+conflict_stop(int instance)
 {
-	if (cf.watch[slot].ifindex == 0)
+	if (cf.watch[instance].ifindex == 0)
 		return;
-	cf.watch[slot].ifindex = 0;
+	cf.watch[instance].ifindex = 0;
 	settle();
 }

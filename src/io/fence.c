@@ -51,7 +51,7 @@ static struct {
 	bool translated;  /* so do those that were made last */
 	bool again;       /* make_tables() was called meanwhile */
 	svip_ms made;     /* when making them was tried last */
-	int failure;      /* and what came of it; -ENOENT: not yet for all slots */
+	int failure;      /* and what came of it; -ENOENT: not yet for all instances */
 	bool torn;
 	svip_ms looked; /* for other programs' changes */
 	/* how many transactions the kernel had counted then, less this process' own */
@@ -59,7 +59,7 @@ static struct {
 	uint64_t print; /* of svipd's tables as they were made */
 	struct log_limit torn_limit, packet_limit;
 	int top;
-	struct fence_slot slot[SVIP_INSTANCES_MAX];
+	struct fence_instance inst[SVIP_INSTANCES_MAX];
 	struct nft_talk talk; /* questions, and orders where packets can't give them */
 	struct nft_talk make; /* the tables */
 } f = { .lease_ms = 60000, .talk.fd = -1, .make.fd = -1 };
@@ -128,7 +128,7 @@ have_made(int rc)
 	/* again: an address may have been added meanwhile */
 	f.failure = rc == 0 && f.again ? -EINPROGRESS : rc;
 	for (int i = 0; i < f.top; i++) /* another program may have shut them */
-		f.slot[i].ends = FENCE_UNKNOWN;
+		f.inst[i].ends = FENCE_UNKNOWN;
 	if (rc != 0)
 		return rc;
 	if (f.grade == FENCE_PLAIN) /* an old netdev table would let nothing through */
@@ -154,7 +154,7 @@ make_on(int rc)
 {
 	struct fence_tables tables = { .comment = f.comment,
 		.id = f.id,
-		.slot = f.slot,
+		.inst = f.inst,
 		.top = f.top,
 		.translated = f.translating,
 		.table = seal_id64(f.name),
@@ -223,8 +223,8 @@ open_again(void)
 	svip_ms now = clock_ms();
 
 	for (int i = 0; i < f.top; i++) {
-		if (f.slot[i].used && f.slot[i].until > now)
-			(void)fence_open(i, f.slot[i].until);
+		if (f.inst[i].used && f.inst[i].until > now)
+			(void)fence_open(i, f.inst[i].until);
 	}
 }
 
@@ -318,7 +318,7 @@ on_watch(struct ev_loop *loop, ev_timer *w, int revents)
 	if (f.looked >= f.retry)
 		try_packets_again();
 	for (int i = 0; i < f.top; i++) {
-		const struct fence_slot *s = &f.slot[i];
+		const struct fence_instance *s = &f.inst[i];
 
 		open |= s->used && s->until > f.looked;
 		if (f.packets && s->used && s->sure_until > f.looked &&
@@ -403,10 +403,10 @@ fence_fini(bool leave)
 }
 
 void
-fence_add(int slot, const char *interface, const struct svip_addr *addr, int n)
+fence_add(int instance, const char *interface, const struct svip_addr *addr, int n)
 {
-	assert(!f.slot[slot].used);
-	f.slot[slot] = (struct fence_slot){ .used = true,
+	assert(!f.inst[instance].used);
+	f.inst[instance] = (struct fence_instance){ .used = true,
 		.interface = interface,
 		.addr = addr,
 		.n = n,
@@ -415,20 +415,20 @@ fence_add(int slot, const char *interface, const struct svip_addr *addr, int n)
 		.ends = FENCE_UNKNOWN };
 	f.failure = -ENOENT;
 	f.made = SVIP_LONG_AGO;
-	if (slot >= f.top)
-		f.top = slot + 1;
+	if (instance >= f.top)
+		f.top = instance + 1;
 }
 
 void
-fence_remove(int slot)
+fence_remove(int instance)
 {
-	f.slot[slot].used = false;
+	f.inst[instance].used = false;
 }
 
 /* ---- the lease ---- */
 
 static int
-open_by_batch(struct fence_slot *s, svip_ms until)
+open_by_batch(struct fence_instance *s, svip_ms until)
 {
 	int rc = s->ends == FENCE_UNKNOWN ? fence_batch_look(&f.batch, s) : 0;
 
@@ -437,7 +437,7 @@ open_by_batch(struct fence_slot *s, svip_ms until)
 
 /* If packets fail, transactions take over. -ESTALE: the tables have to be made for these first. */
 static int
-open_by_packets(struct fence_slot *s, svip_ms until)
+open_by_packets(struct fence_instance *s, svip_ms until)
 {
 	int rc = fence_packet_open(s->addr, s->n, until, SVIP_NEVER, &s->sure_until);
 
@@ -448,9 +448,9 @@ open_by_packets(struct fence_slot *s, svip_ms until)
 }
 
 int
-fence_open(int slot, svip_ms until)
+fence_open(int instance, svip_ms until)
 {
-	struct fence_slot *s = &f.slot[slot];
+	struct fence_instance *s = &f.inst[instance];
 	int rc = 0;
 
 	if (f.failure != 0) { /* what isn't fenced must not be held */
@@ -487,7 +487,7 @@ is_torn(void)
 }
 
 static int
-renew_one(struct fence_slot *s, svip_ms until)
+renew_one(struct fence_instance *s, svip_ms until)
 {
 	svip_ms now = clock_ms(), end = fence_packet_end(until);
 	int rc;
@@ -514,7 +514,7 @@ renew_by_packets(const struct fence_order *o, int n)
 	int worst = 0, astray = 0;
 
 	for (int k = 0; k < n; k++) {
-		int rc = renew_one(&f.slot[o[k].slot], o[k].until);
+		int rc = renew_one(&f.inst[o[k].instance], o[k].until);
 
 		if (rc == -ENOENT || rc == -ETIME)
 			worst = rc;
@@ -532,23 +532,23 @@ renew_by_packets(const struct fence_order *o, int n)
 static int
 renew_by_batch(const struct fence_order *o, int n)
 {
-	struct fence_slot *slot[FENCE_ORDERS_MAX];
+	struct fence_instance *inst[FENCE_ORDERS_MAX];
 	svip_ms until[FENCE_ORDERS_MAX], now = clock_ms();
 	int rc;
 
 	assert(n <= FENCE_ORDERS_MAX);
 	for (int k = 0; k < n; k++) {
-		slot[k] = &f.slot[o[k].slot];
+		inst[k] = &f.inst[o[k].instance];
 		until[k] = o[k].until;
-		if (slot[k]->ends <= now)
+		if (inst[k]->ends <= now)
 			return -ENOENT;
 	}
-	rc = fence_batch_open(&f.batch, slot, until, n, true);
+	rc = fence_batch_open(&f.batch, inst, until, n, true);
 	if (rc == -ENOENT && is_torn())
 		rc = -ESTALE;
 	for (int k = 0; k < n && (rc == 0 || rc == -ESTALE); k++) {
-		if (rc == 0 || slot[k]->until > now)
-			slot[k]->until = until[k];
+		if (rc == 0 || inst[k]->until > now)
+			inst[k]->until = until[k];
 	}
 	return rc;
 }
@@ -564,25 +564,25 @@ fence_renew(const struct fence_order *o, int n)
 }
 
 int
-fence_close(const int *slots, int n)
+fence_close(const int *instances, int n)
 {
-	struct fence_slot *slot[SVIP_INSTANCES_MAX];
+	struct fence_instance *inst[SVIP_INSTANCES_MAX];
 	int rc = 0;
 
 	for (int k = 0; k < n; k++) {
-		slot[k] = &f.slot[slots[k]];
-		slot[k]->until = slot[k]->sure_until = SVIP_LONG_AGO;
-		slot[k]->ends = FENCE_UNKNOWN; /* packets don't update it, nor do other programs */
+		inst[k] = &f.inst[instances[k]];
+		inst[k]->until = inst[k]->sure_until = SVIP_LONG_AGO;
+		inst[k]->ends = FENCE_UNKNOWN; /* packets don't update it, nor do other programs */
 		if (f.packets && rc == 0)
-			rc = fence_packet_shut(slot[k]->addr, slot[k]->n);
+			rc = fence_packet_shut(inst[k]->addr, inst[k]->n);
 	}
-	return f.packets && rc == 0 ? 0 : fence_batch_shut(&f.batch, slot, n);
+	return f.packets && rc == 0 ? 0 : fence_batch_shut(&f.batch, inst, n);
 }
 
 svip_ms
-fence_ends(int slot)
+fence_ends(int instance)
 {
-	struct fence_slot *s = &f.slot[slot];
+	struct fence_instance *s = &f.inst[instance];
 
 	s->until = fence_batch_look(&f.batch, s) == 0 ? s->ends : SVIP_LONG_AGO;
 	return s->until;

@@ -36,15 +36,15 @@ const char *fence_name(void);
  * sockets. */
 void fence_fini(bool leave);
 
-/* Makes the slot's addresses and interface known to fence_make(), also before fence_init(). They
- * aren't copied, and must stay until fence_remove(). */
-void fence_add(int slot, const char *interface, const struct svip_addr *, int n);
-void fence_remove(int slot);
+/* Makes the instance's addresses and interface known to fence_make(), also before fence_init().
+ * They aren't copied, and must stay until fence_remove(). */
+void fence_add(int instance, const char *interface, const struct svip_addr *, int n);
+void fence_remove(int instance);
 
 /*
- * Makes the tables as the slots want them, in one transaction: all or nothing. Does nothing before
- * fence_init(). What is open stays open, also what a predecessor left open. But a table of another
- * shape (another version's) is replaced; then everything is shut. Also to be called when an
+ * Makes the tables as the instances want them, in one transaction: all or nothing. Does nothing
+ * before fence_init(). What is open stays open, also what a predecessor left open. But a table of
+ * another shape (another version's) is replaced; then everything is shut. Also to be called when an
  * interface has come. 0 or -errno: this kernel or namespace doesn't grant it.
  */
 int fence_make(void);
@@ -63,33 +63,33 @@ void fence_aside(void);
 bool fence_translated(void);
 
 /*
- * fence_open() lets a slot's traffic pass until `until`, or a little less (clock_kernel_span()).
- * fence_renew() only prolongs what is still open; after an error other slots may have been renewed.
- * Both return 0 or -errno:
+ * fence_open() lets an instance's traffic pass until `until`, or a little less
+ * (clock_kernel_span()). fence_renew() only prolongs what is still open; after an error other
+ * instances may have been renewed. Both return 0 or -errno:
  *
  * -ETIME: `until` is over, or less than 10 ms away (a tick; in older kernels a shorter time-out
  * never ends).
  *
  * -ENOENT, by fence_renew(): the time ordered before is over. Or, where orders are transactions, an
- * address was taken out of the set. The slot stays as it was.
+ * address was taken out of the set. The instance stays as it was.
  *
  * -EINPROGRESS, by fence_open(): the tables can't be made before another program's transaction has
  * ended. After that torn() is called.
  */
 enum { FENCE_ORDERS_MAX = 128 };
 struct fence_order {
-	int slot;
+	int instance;
 	svip_ms until;
 };
-int fence_open(int slot, svip_ms until);
+int fence_open(int instance, svip_ms until);
 int fence_renew(const struct fence_order *, int n);
 
-/* Shuts these slots. Not being open is no error. 0 or -errno. */
-int fence_close(const int *slots, int n);
+/* Shuts these instances. Not being open is no error. 0 or -errno. */
+int fence_close(const int *instances, int n);
 
-/* Asks the kernel until when all of the slot's addresses are open, as a predecessor has left them;
- * until then the slot can be renewed. SVIP_LONG_AGO: not all of them are. */
-svip_ms fence_ends(int slot);
+/* Asks the kernel until when all of the instance's addresses are open, as a predecessor has left
+ * them; until then the instance can be renewed. SVIP_LONG_AGO: not all of them are. */
+svip_ms fence_ends(int instance);
 
 /* The self-test, in scratch tables: start, and FENCE_PROBE_MS later end. */
 enum { FENCE_PROBE_MS = 200 };

@@ -26,7 +26,7 @@ concerns(const struct fence_batch *f, enum nft_table t, const struct svip_addr *
 }
 
 static void
-put_alive(struct fence_batch *f, struct nft_batch *b, const struct fence_slot *s, svip_ms left)
+put_alive(struct fence_batch *f, struct nft_batch *b, const struct fence_instance *s, svip_ms left)
 {
 	for (b->t = NFT_INET; b->t < NFT_TABLES; b->t++) {
 		if (!counts(f, b->t))
@@ -45,7 +45,7 @@ put_alive(struct fence_batch *f, struct nft_batch *b, const struct fence_slot *s
  * long the kernel took for the rest.
  */
 static int
-try(struct fence_batch *f, struct fence_slot *const *s, const svip_ms *until, int n, bool renew)
+try(struct fence_batch *f, struct fence_instance *const *s, const svip_ms *until, int n, bool renew)
 {
 	struct nft_batch *b = nft_talk_begin(f->talk, f->name);
 	svip_ms now;
@@ -81,7 +81,7 @@ try(struct fence_batch *f, struct fence_slot *const *s, const svip_ms *until, in
 
 int
 fence_batch_open(
-    struct fence_batch *f, struct fence_slot *const *s, const svip_ms *until, int n, bool renew)
+    struct fence_batch *f, struct fence_instance *const *s, const svip_ms *until, int n, bool renew)
 {
 	int rc = -EAGAIN;
 
@@ -94,7 +94,7 @@ fence_batch_open(
 
 /* Shuts what is open. One element at a time: an address may be in one table and not in another. */
 static int
-shut(struct fence_batch *f, const struct fence_slot *s)
+shut(struct fence_batch *f, const struct fence_instance *s)
 {
 	int worst = 0;
 
@@ -122,7 +122,7 @@ shut(struct fence_batch *f, const struct fence_slot *s)
  * ordered.
  */
 int
-fence_batch_look(struct fence_batch *f, struct fence_slot *s)
+fence_batch_look(struct fence_batch *f, struct fence_instance *s)
 {
 	svip_ms first = SVIP_NEVER;
 	bool any = false;
@@ -146,7 +146,7 @@ fence_batch_look(struct fence_batch *f, struct fence_slot *s)
 }
 
 int
-fence_batch_shut(struct fence_batch *f, struct fence_slot *const *s, int n)
+fence_batch_shut(struct fence_batch *f, struct fence_instance *const *s, int n)
 {
 	struct nft_batch *b;
 	int rc, worst = 0, open = 0;

@@ -11,7 +11,7 @@
 #include "nft_talk.h"
 
 /* The addresses of one instance. */
-struct fence_slot {
+struct fence_instance {
 	bool used;
 	const char *interface; /* the caller's, as are the addresses */
 	const struct svip_addr *addr;
@@ -32,16 +32,17 @@ struct fence_batch {
 	uint32_t token;
 };
 
-/* Asks the kernel until when the slot is open. Shuts it if only a part of it is. 0 or -errno. */
-int fence_batch_look(struct fence_batch *, struct fence_slot *);
+/* Asks the kernel until when the instance is open. Shuts it if only a part of it is. 0 or
+ * -errno. */
+int fence_batch_look(struct fence_batch *, struct fence_instance *);
 
-/* Lets n slots through, each until its time, in one transaction. renew: they must still be let
+/* Lets n instances through, each until its time, in one transaction. renew: they must still be let
  * through, else -ENOENT; without it they must not be, else -EEXIST. -ETIME: the time is over, or
  * nearly. 0 or -errno: nothing has changed. */
 int fence_batch_open(
-    struct fence_batch *, struct fence_slot *const *, const svip_ms *until, int n, bool renew);
+    struct fence_batch *, struct fence_instance *const *, const svip_ms *until, int n, bool renew);
 
 /* Shuts these. 0 or -errno. */
-int fence_batch_shut(struct fence_batch *, struct fence_slot *const *, int n);
+int fence_batch_shut(struct fence_batch *, struct fence_instance *const *, int n);
 
 #endif

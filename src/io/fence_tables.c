@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Builds the fence's tables as the slots want them. Must not know what is held, nor touch any other
- * table. */
+/* Builds the fence's tables as the instances want them. Must not know what is held, nor touch any
+ * other table. */
 #include "fence_tables.h"
 
 #include <errno.h>
@@ -11,18 +11,18 @@
 #include "known.h"
 #include "wire/nft_fence.h"
 
-/* The index of the slot's interface; 0: it isn't there (a chain can't wait for one), or an
- * earlier slot has it, too. */
+/* The index of the instance's interface; 0: it isn't there (a chain can't wait for one), or an
+ * earlier instance has it, too. */
 static uint32_t
 new_device(const struct fence_tables *f, int i)
 {
-	const char *name = f->slot[i].interface;
+	const char *name = f->inst[i].interface;
 
-	for (int k = 0; k < i && f->slot[i].used; k++) {
-		if (f->slot[k].used && strcmp(f->slot[k].interface, name) == 0)
+	for (int k = 0; k < i && f->inst[i].used; k++) {
+		if (f->inst[k].used && strcmp(f->inst[k].interface, name) == 0)
 			return 0;
 	}
-	return f->slot[i].used ? known_index(name) : 0;
+	return f->inst[i].used ? known_index(name) : 0;
 }
 
 /*
@@ -41,8 +41,8 @@ put_arp_elsewhere(struct nft_batch *b, const struct fence_tables *f)
 
 	nft_put_none(b, NFT_ALIVE);
 	for (int i = 0; i < f->top; i++) {
-		if (f->slot[i].used)
-			nft_put_alive(b, f->slot[i].addr, f->slot[i].n, 0);
+		if (f->inst[i].used)
+			nft_put_alive(b, f->inst[i].addr, f->inst[i].n, 0);
 		index[n] = new_device(f, i);
 		n += index[n] != 0;
 	}
@@ -65,8 +65,8 @@ put_table(struct nft_batch *b, enum nft_table t, const struct fence_tables *f,
 	nft_put(b, NFT_MSG_DELRULE, 0);
 	nft_put_none(b, NFT_VIPS);
 	for (int i = 0; i < f->top; i++) {
-		if (f->slot[i].used)
-			nft_put_fenced(b, f->slot[i].addr, f->slot[i].n, f->id);
+		if (f->inst[i].used)
+			nft_put_fenced(b, f->inst[i].addr, f->inst[i].n, f->id);
 		if (t == NFT_NETDEV && if_indextoname(new_device(f, i), name) != NULL)
 			nft_put_fence(b, name);
 	}

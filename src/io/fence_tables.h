@@ -13,8 +13,8 @@ enum fence_grade { FENCE_BY_PACKET, FENCE_EGRESS, FENCE_PLAIN };
 
 struct fence_tables {
 	const char *comment;
-	uint64_t id;                   /* which svipd the tables belong to */
-	const struct fence_slot *slot; /* those in use are fenced */
+	uint64_t id;                       /* which svipd the tables belong to */
+	const struct fence_instance *inst; /* those in use are fenced */
 	int top;
 	bool translated;      /* what is translated is fenced, too */
 	uint64_t table;       /* for orders by packets, as are the steps */

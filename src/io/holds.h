@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What a successor on this host must know: which slots this process holds, at which epoch, until
- * when. A small file under /run, one record for each instance, written in place while holding;
- * locked for as long as the process lives.
+ * What a successor on this host must know: which instances this process holds, at which epoch,
+ * until when. A small file under /run, one record for each instance, written in place while
+ * holding; locked for as long as the process lives.
  *
  * A record counts only if it is of this boot, of this network namespace, of this node, of the same
  * safety part of the configuration (but for other instances' addresses), written with this

@@ -54,7 +54,7 @@ static struct {
 		enum due due;
 		svip_ms since;
 		int n, left; /* connections: in all, and by this list */
-	} slot[SVIP_INSTANCES_MAX];
+	} inst[SVIP_INSTANCES_MAX];
 	struct log_limit limit;
 	char in[READ_BYTES] __attribute__((aligned(8)));
 } t = { .asked = SVIP_LONG_AGO, .raw = { -1, -1 }, .fd = -1, .count = -1 };
@@ -86,18 +86,18 @@ provoke(const struct ct_info *c)
 static void
 on_connection(void *ctx, const struct ct_info *c)
 {
-	int slot = c->kind == CT_TRANSLATED ? known_owner(&c->to) : -1;
+	int instance = c->kind == CT_TRANSLATED ? known_owner(&c->to) : -1;
 
 	if (c->seq != t.seq || t.done)
 		return;
 	if (c->kind == CT_DONE) {
 		t.done = true;
 		t.error = -c->error;
-	} else if (slot != -1 && vip_held(slot)) {
+	} else if (instance != -1 && vip_held(instance)) {
 		t.now++;
-	} else if (slot != -1 && t.slot[slot].due == ENDING) {
+	} else if (instance != -1 && t.inst[instance].due == ENDING) {
 		provoke(c);
-		t.slot[slot].left++;
+		t.inst[instance].left++;
 	}
 }
 
@@ -122,9 +122,9 @@ on_again(struct ev_loop *loop, ev_timer *w, int revents)
 	t.done = false;
 	t.error = t.now = 0;
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
-		t.slot[i].left = 0;
-		if (t.slot[i].due == DUE) /* later ones are for the next list */
-			t.slot[i].due = ENDING;
+		t.inst[i].left = 0;
+		if (t.inst[i].due == DUE) /* later ones are for the next list */
+			t.inst[i].due = ENDING;
 	}
 	t.fd = netlink_open(NETLINK_NETFILTER, 0, 0);
 	rc = t.fd < 0 ? t.fd : netlink_send(t.fd, out, ct_put_dump(out, ++t.seq));
@@ -134,12 +134,12 @@ on_again(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	}
 	close_list();
-	memset(t.slot, 0, sizeof(t.slot));
+	memset(t.inst, 0, sizeof(t.inst));
 	log_seldom(
 	    &t.limit, LOG_EVERY_MS, "conntrack: connections can't be listed: %s", strerror(-rc));
 }
 
-/* A slot is done with when a list has none of its connections. */
+/* An instance is done with when a list has none of its connections. */
 static void
 end_list(void)
 {
@@ -149,18 +149,18 @@ end_list(void)
 	close_list();
 	t.count = t.error == 0 ? t.now : -1;
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
-		svip_ms took = now - t.slot[i].since;
-		int left = t.slot[i].left, err = -t.error;
+		svip_ms took = now - t.inst[i].since;
+		int left = t.inst[i].left, err = -t.error;
 
-		if (left > t.slot[i].n)
-			t.slot[i].n = left;
+		if (left > t.inst[i].n)
+			t.inst[i].n = left;
 		if (err == 0 && left > 0 && took >= TIME_MAX_MS)
 			err = ETIME;
-		if (t.slot[i].due == ENDING && (left == 0 || err != 0)) {
-			t.slot[i].due = NOT_DUE;
-			t.ended(i, t.slot[i].n, err, took);
+		if (t.inst[i].due == ENDING && (left == 0 || err != 0)) {
+			t.inst[i].due = NOT_DUE;
+			t.ended(i, t.inst[i].n, err, took);
 		}
-		again |= t.slot[i].due != NOT_DUE;
+		again |= t.inst[i].due != NOT_DUE;
 	}
 	if (again) {
 		clock_alarm(t.loop, &t.again, t.pause_ms);
@@ -184,13 +184,13 @@ on_readable(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 void
-translated_end(int slot)
+translated_end(int instance)
 {
 	if (!fence_translated())
 		return;
-	t.slot[slot].due = DUE;
-	t.slot[slot].since = clock_ms();
-	t.slot[slot].n = 0;
+	t.inst[instance].due = DUE;
+	t.inst[instance].since = clock_ms();
+	t.inst[instance].n = 0;
 	t.pause_ms = AGAIN_MS;
 	if (t.fd == -1) /* in the next turn: one list for all that go in this one */
 		clock_alarm(t.loop, &t.again, 0);

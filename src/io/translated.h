@@ -19,13 +19,14 @@
 
 struct ev_loop;
 
-/* ended(): n connections to the slot's addresses have been ended. err: 0, or why some may be left;
- * ETIME: their servers said nothing. */
-void translated_init(struct ev_loop *, void (*ended)(int slot, int n, int err, svip_ms took_ms));
+/* ended(): n connections to the instance's addresses have been ended. err: 0, or why some may be
+ * left; ETIME: their servers said nothing. */
+void translated_init(
+    struct ev_loop *, void (*ended)(int instance, int n, int err, svip_ms took_ms));
 
-/* To be called when the slot's addresses have gone, and the packet filter is shut. Nothing unless
- * fence_translated(). */
-void translated_end(int slot);
+/* To be called when the instance's addresses have gone, and the packet filter is shut. Nothing
+ * unless fence_translated(). */
+void translated_end(int instance);
 
 /* No end is under way. */
 bool translated_idle(void);

@@ -37,7 +37,7 @@ enum {
 	AT_FLAGS = 13, /* from the TCP header's begin */
 };
 
-struct slot {
+struct parted {
 	bool expected;         /* its addresses are about to go */
 	struct rtnl_link link; /* from which they go */
 	/* Of IPv4 and IPv6: */
@@ -51,7 +51,7 @@ struct slot {
 /* An answer that waits for its time. */
 struct waiting {
 	svip_ms due;
-	int slot;
+	int instance;
 	int v6; /* 0 or 1 */
 	size_t len;
 	uint8_t frame[FRAMES_UNREACHABLE_MAX];
@@ -59,11 +59,11 @@ struct waiting {
 
 static struct {
 	struct ev_loop *loop;
-	struct slot slot[SVIP_INSTANCES_MAX];
+	struct parted inst[SVIP_INSTANCES_MAX];
 	struct tap tap[2];               /* for IPv4 and IPv6 */
 	struct waiting queue[QUEUE_MAX]; /* a ring, in the order of their times */
 	int first, n;
-	svip_ms last;       /* when a slot's addresses have gone last */
+	svip_ms last;       /* when an instance's addresses have gone last */
 	ev_timer end, send; /* UNREACHABLE_MS after `last`; when the first answer is due */
 	ev_timer gone;      /* soon after `last` */
 	struct log_limit limit;
@@ -128,17 +128,17 @@ hear(int ifindex, const uint8_t *frame, size_t len)
 	struct waiting *w;
 	struct frames_syn syn;
 	svip_ms now = clock_ms();
-	struct slot *s;
+	struct parted *s;
 
 	if (u.n == 0)
 		u.first = 0; /* the ring's beginning: that memory is in use already */
 	w = &u.queue[(u.first + u.n) % QUEUE_MAX];
 	if (u.n == QUEUE_MAX || !frames_syn_read(frame, len, &syn))
 		return;
-	w->slot = known_owner(&syn.to);
-	if (w->slot == -1)
+	w->instance = known_owner(&syn.to);
+	if (w->instance == -1)
 		return;
-	s = &u.slot[w->slot];
+	s = &u.inst[w->instance];
 	w->v6 = syn.to.family == 6;
 	own = &s->own[w->v6];
 	if (now >= s->second + SECOND_MS) {
@@ -162,7 +162,7 @@ hear(int ifindex, const uint8_t *frame, size_t len)
 static void
 answer(const struct waiting *w, svip_ms now)
 {
-	const struct slot *s = &u.slot[w->slot];
+	const struct parted *s = &u.inst[w->instance];
 	int rc;
 
 	if (now >= s->until[w->v6] + LATE_MS)
@@ -191,7 +191,7 @@ has_gone(const struct svip_addr *a)
 {
 	int i = known_owner(a);
 
-	return i != -1 && clock_ms() < u.slot[i].until[a->family == 6];
+	return i != -1 && clock_ms() < u.inst[i].until[a->family == 6];
 }
 
 /* A client on this host may have begun to connect again just before the virtual address went, and
@@ -235,11 +235,11 @@ listen_for(int family)
 }
 
 void
-unreachable_expect(int slot, const struct rtnl_link *link, const struct svip_addr *a, int n)
+unreachable_expect(int instance, const struct rtnl_link *link, const struct svip_addr *a, int n)
 {
-	struct slot *s = &u.slot[slot];
+	struct parted *s = &u.inst[instance];
 
-	unreachable_stop(slot);
+	unreachable_stop(instance);
 	if (link == NULL || !link->ethernet)
 		return;
 	s->expected = true;
@@ -250,9 +250,9 @@ unreachable_expect(int slot, const struct rtnl_link *link, const struct svip_add
 }
 
 void
-unreachable_begin(int slot, const struct svip_addr *own4, const struct svip_addr *own6)
+unreachable_begin(int instance, const struct svip_addr *own4, const struct svip_addr *own6)
 {
-	struct slot *s = &u.slot[slot];
+	struct parted *s = &u.inst[instance];
 
 	if (!s->expected)
 		return;
@@ -266,18 +266,18 @@ unreachable_begin(int slot, const struct svip_addr *own4, const struct svip_addr
 }
 
 void
-unreachable_back(int slot, int family)
+unreachable_back(int instance, int family)
 {
-	svip_ms *until = &u.slot[slot].until[family == 6];
+	svip_ms *until = &u.inst[instance].until[family == 6];
 
 	*until = min_ms(*until, clock_ms() + BACK_MS);
 }
 
 void
-unreachable_stop(int slot)
+unreachable_stop(int instance)
 {
-	u.slot[slot].expected = false;
-	u.slot[slot].until[0] = u.slot[slot].until[1] = SVIP_LONG_AGO;
+	u.inst[instance].expected = false;
+	u.inst[instance].until[0] = u.inst[instance].until[1] = SVIP_LONG_AGO;
 }
 
 bool

@@ -244,14 +244,14 @@ vip_clear(int i, const char *what)
 static bool
 shut_filter(void)
 {
-	static int slots[SVIP_INSTANCES_MAX];
+	static int instances[SVIP_INSTANCES_MAX];
 	int n = 0, rc;
 
 	for (int i = 0; i < v.top && v.n_going > 0; i++) {
 		if (v.vip[i].state == VIP_LEAVES)
-			slots[n++] = i;
+			instances[n++] = i;
 	}
-	rc = n > 0 && vip_fenced() ? fence_close(slots, n) : 0;
+	rc = n > 0 && vip_fenced() ? fence_close(instances, n) : 0;
 	if (rc != 0)
 		log_seldom_as(SET_LOG_ERROR, &v.open_limit, VIP_COMPLAIN_MS,
 		    "the packet filter stays open until the leases' end: %s", strerror(-rc));
@@ -405,8 +405,9 @@ vip_renew_all(void)
 		rc = fence_renew(order, n);
 	for (int k = 0; k < n; k++) {
 		/* When lost() told of an earlier instance, the owner may have dropped this one. */
-		if (v.vip[order[k].slot].state == VIP_HELD)
-			renewed(order[k].slot, rc == 0 || n == 1 ? rc : fence_renew(&order[k], 1));
+		if (v.vip[order[k].instance].state == VIP_HELD)
+			renewed(
+			    order[k].instance, rc == 0 || n == 1 ? rc : fence_renew(&order[k], 1));
 	}
 }
 

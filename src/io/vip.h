@@ -13,7 +13,7 @@ struct ev_loop;
 struct rtnl_link;
 
 /* All of them are called from the loop or from within the functions below. i: the instance's
- * slot. */
+ * number. */
 struct vip_calls {
 	void (*held)(int i);             /* all addresses are there, by the kernel's word */
 	void (*refused)(int i, int err); /* the kernel refused one; none is there */
@@ -71,7 +71,7 @@ bool vip_held(int i);
  * hears of the address before that sends its first segment into the void. */
 bool vip_ready(int i);
 
-/* Makes known that the instance with this slot (0 … SVIP_INSTANCES_MAX-1) has these addresses
+/* Makes known that the instance with this number (0 … SVIP_INSTANCES_MAX-1) has these addresses
  * (copied). */
 void vip_add(int i, const char *interface, const struct svip_addr *, int n);
 

@@ -23,7 +23,7 @@ enum { VIP_COMPLAIN_MS = 10000 }; /* the same complaint at most this often */
 
 /* The addresses of an instance. Only vip_turn() changes it. */
 enum vip_state {
-	VIP_UNUSED, /* no instance has this handle */
+	VIP_UNUSED, /* no instance has this number */
 	VIP_GONE,
 	/* They are to go, until a look has shown that they have: */
 	VIP_LEAVES, /* at this turn's end the filter shuts, and clients' connections are reset */
@@ -90,7 +90,7 @@ struct vips {
 	struct ev_loop *loop;
 	ev_timer again, mend;
 	struct log_limit overrun_limit, open_limit, read_limit;
-	int top;       /* handles in use are below this */
+	int top;       /* numbers in use are below this */
 	int n_going;   /* instances whose addresses are to go */
 	unsigned news; /* notifications so far */
 	int unreset;   /* why no connection can be reset, a positive errno */

@@ -27,7 +27,7 @@ static struct {
 	char interface[IFNAMSIZ];
 	struct svip_addr addr[1024];
 	int n;
-} slots[SVIP_INSTANCES_MAX];
+} instances[SVIP_INSTANCES_MAX];
 
 static int late_in; /* the send() that is late; 0: none */
 static int late_ms;
@@ -87,11 +87,11 @@ nft_has(const char *kind, const char *chain, const char *that)
 }
 
 static int
-order(const char *what, int slot, svip_ms until)
+order(const char *what, int instance, svip_ms until)
 {
 	if (strcmp(what, "open") == 0)
-		return fence_open(slot, until);
-	return fence_renew(&(struct fence_order){ slot, until }, 1);
+		return fence_open(instance, until);
+	return fence_renew(&(struct fence_order){ instance, until }, 1);
 }
 
 static int
@@ -105,24 +105,24 @@ smaller(const void *a, const void *b)
 /* bench open|renew|close SLOT RUNS: median, 99th percentile and longest in µs. An open is from
  * shut. */
 static void
-bench(const char *what, int slot, int runs)
+bench(const char *what, int instance, int runs)
 {
 	static uint64_t took[RUNS_MAX];
 	bool renew = strcmp(what, "renew") == 0, close = strcmp(what, "close") == 0;
-	int rc = fence_open(slot, clock_ms() + 60000);
+	int rc = fence_open(instance, clock_ms() + 60000);
 
 	for (int i = 0; i < runs && i < RUNS_MAX && rc == 0; i++) {
 		uint64_t t = clock_us();
 
-		rc = renew ? fence_renew(&(struct fence_order){ slot, clock_ms() + 60000 }, 1)
-		           : fence_close(&slot, 1);
+		rc = renew ? fence_renew(&(struct fence_order){ instance, clock_ms() + 60000 }, 1)
+		           : fence_close(&instance, 1);
 		if (!renew && !close) {
 			t = clock_us();
-			rc = fence_open(slot, clock_ms() + 60000);
+			rc = fence_open(instance, clock_ms() + 60000);
 		}
 		took[i] = clock_us() - t;
 		if (close && rc == 0)
-			rc = fence_open(slot, clock_ms() + 60000);
+			rc = fence_open(instance, clock_ms() + 60000);
 	}
 	qsort(took, (size_t)runs, sizeof(took[0]), smaller);
 	printf("bench %d %llu %llu %llu\n", rc, (unsigned long long)took[runs / 2],
@@ -130,15 +130,16 @@ bench(const char *what, int slot, int runs)
 }
 
 static void
-add(int slot, char **word, int n)
+add(int instance, char **word, int n)
 {
-	snprintf(slots[slot].interface, IFNAMSIZ, "%s", word[0]);
-	slots[slot].n = n - 1;
+	snprintf(instances[instance].interface, IFNAMSIZ, "%s", word[0]);
+	instances[instance].n = n - 1;
 	for (int i = 0; i < n - 1; i++) {
-		if (!svip_addr_parse(word[i + 1], &slots[slot].addr[i]))
+		if (!svip_addr_parse(word[i + 1], &instances[instance].addr[i]))
 			exit(2);
 	}
-	fence_add(slot, slots[slot].interface, slots[slot].addr, slots[slot].n);
+	fence_add(instance, instances[instance].interface, instances[instance].addr,
+	    instances[instance].n);
 	printf("add 0\n");
 }
 
@@ -146,15 +147,15 @@ static void
 command(struct ev_loop *loop, char **w, int n)
 {
 	const char *what = w[0];
-	int slot = n > 1 ? atoi(w[1]) : 0, rc;
+	int instance = n > 1 ? atoi(w[1]) : 0, rc;
 
 	if (strcmp(what, "add") == 0) {
-		add(slot, &w[2], n - 2);
+		add(instance, &w[2], n - 2);
 	} else if (strcmp(what, "remove") == 0) {
-		fence_remove(slot);
+		fence_remove(instance);
 		printf("remove 0\n");
 	} else if (strcmp(what, "lease") == 0) { /* lease MS: no order is for longer */
-		fence_lease(slot);
+		fence_lease(instance);
 		printf("lease 0\n");
 	} else if (strcmp(what, "aside") == 0) {
 		fence_aside();
@@ -166,19 +167,19 @@ command(struct ev_loop *loop, char **w, int n)
 		svip_ms until = clock_ms() + atoi(w[2]);
 		uint64_t t = clock_us();
 
-		rc = order(what, slot, until);
+		rc = order(what, instance, until);
 		printf("%s %d %lld %llu\n", what, rc, (long long)until,
 		    (unsigned long long)(clock_us() - t));
 	} else if (strcmp(what, "close") == 0) {
-		printf("close %d\n", fence_close(&slot, 1));
+		printf("close %d\n", fence_close(&instance, 1));
 	} else if (strcmp(what, "ends") == 0) {
-		svip_ms end = fence_ends(slot);
+		svip_ms end = fence_ends(instance);
 
 		printf("ends %lld\n", end == SVIP_LONG_AGO ? -1LL : (long long)(end - clock_ms()));
 	} else if (strcmp(what, "waits") == 0) {
 		printf("waits %d\n", !nft_has("chain inet", "orders", "notrack"));
 	} else if (strcmp(what, "late") == 0) { /* late N MS: the Nth message from now on */
-		late_in = slot;
+		late_in = instance;
 		late_ms = atoi(w[2]);
 		printf("late 0\n");
 	} else if (strcmp(what, "announce") == 0) {
@@ -196,7 +197,7 @@ command(struct ev_loop *loop, char **w, int n)
 	} else if (strcmp(what, "proved") == 0) {
 		printf("proved %d\n", fence_probe_end());
 	} else if (strcmp(what, "fini") == 0) {
-		fence_fini(slot != 0);
+		fence_fini(instance != 0);
 		printf("fini 0\n");
 		ev_break(loop, EVBREAK_ALL);
 	} else {

@@ -70,21 +70,21 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 static bool
-may(int slot)
+may(int instance)
 {
 	if (since() < may_until)
 		return true;
-	printf("%lld may not %d\n", since(), slot);
+	printf("%lld may not %d\n", since(), instance);
 	return false;
 }
 
 static void
-on_found(int slot, const struct svip_addr *a, const uint8_t mac[6], unsigned n)
+on_found(int instance, const struct svip_addr *a, const uint8_t mac[6], unsigned n)
 {
 	char text[SVIP_TEXT_MAX];
 
 	conflicts += n;
-	printf("%lld conflict %d %s %02x:%02x:%02x:%02x:%02x:%02x\n", since(), slot,
+	printf("%lld conflict %d %s %02x:%02x:%02x:%02x:%02x:%02x\n", since(), instance,
 	    svip_addr_text(a, false, text), mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
 }
 
@@ -193,12 +193,12 @@ watch(struct ev_loop *loop, char **arg)
 }
 
 static void
-on_change(int slot, bool up)
+on_change(int instance, bool up)
 {
 }
 
 static void
-on_slot(int slot)
+on_instance(int instance)
 {
 }
 
@@ -207,7 +207,7 @@ main(int argc, char **argv)
 {
 	uint64_t frames, errors;
 	static const struct vip_calls calls = {
-		.link = on_change, .relinked = on_slot, .ready = on_slot
+		.link = on_change, .relinked = on_instance, .ready = on_instance
 	};
 	struct ev_loop *loop = ev_default_loop(0);
 	const struct heartbeat_io_counters *c = heartbeat_io_counters();

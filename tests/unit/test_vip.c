@@ -66,17 +66,17 @@ fence_make(void)
 }
 
 void
-fence_add(int slot, const char *interface, const struct svip_addr *addr, int n)
+fence_add(int instance, const char *interface, const struct svip_addr *addr, int n)
 {
 }
 
 void
-fence_remove(int slot)
+fence_remove(int instance)
 {
 }
 
 int
-fence_open(int slot, svip_ms until)
+fence_open(int instance, svip_ms until)
 {
 	return fence_says;
 }
@@ -88,13 +88,13 @@ fence_renew(const struct fence_order *o, int n)
 }
 
 int
-fence_close(const int *slots, int n)
+fence_close(const int *instances, int n)
 {
 	return 0;
 }
 
 svip_ms
-fence_ends(int slot)
+fence_ends(int instance)
 {
 	return SVIP_LONG_AGO;
 }
