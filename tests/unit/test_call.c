@@ -117,7 +117,8 @@ be_asked(struct talk *t, const struct node *n)
 	assert(talk_read(t, question, sizeof(question)));
 	assert(seal_unbox(t->key[TALK_CALLER], 0, question, CHANNEL_HEAD_LEN));
 	assert(channel_get_head(question, &head, &why));
-	assert((body = talk_hear(t, TALK_CALLER, head.length)) != NULL);
+	body = talk_hear(t, TALK_CALLER, head.length);
+	assert(body != NULL);
 	assert(head.kind == CHANNEL_ASK && strcmp((char *)body, "is it so?") == 0);
 	free(body);
 	if (n->wrong == DEAF)
