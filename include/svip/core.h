@@ -70,10 +70,16 @@ struct core_guards {
 	svip_ms unheard_ms; /* assumed of a node that has not been heard; >= least_ms */
 };
 
-struct core_conf {
-	svip_ms lease_ms, heartbeat_ms;
+/* The terms of a lease: together they say how long one can last (lease_wait()). */
+struct core_terms {
+	svip_ms lease_ms;
 	struct core_guards guard;
 	int drift_ppm; /* bound of a clock's rate error, parts per million */
+};
+
+struct core_conf {
+	struct core_terms terms;
+	svip_ms heartbeat_ms;
 	int n_sentinels, n_nodes, self;
 	bool hold_on_quorum_loss, observe;
 	/* this node is only in the next configuration: core_change() follows at once */
@@ -394,9 +400,7 @@ struct peer {
 /* The next configuration, as far as it differs. Present Sentinels and nodes keep their places, new
  * ones follow them. */
 struct core_next {
-	svip_ms lease_ms;
-	struct core_guards guard;
-	int drift_ppm;
+	struct core_terms terms;
 	int n_sentinels, n_nodes;  /* of both configurations together */
 	uint32_t sentinels, nodes; /* a bit each: those of the next one */
 	uint64_t serial;           /* greater than before */
@@ -413,8 +417,7 @@ struct core_joint {
 	uint32_t nodes; /* of the old one */
 	/* nodes that core_absent() has named, until they are heard; also when not joint */
 	uint32_t absent;
-	svip_ms lease_ms; /* the greater lease and guards, which others may have */
-	struct core_guards guard;
+	struct core_terms terms; /* the greater ones, which others may have */
 	struct core_next next;
 };
 

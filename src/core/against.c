@@ -47,7 +47,7 @@ outdated(const struct core *c, const struct instance *in, svip_ms now)
 	/* Silence says nothing: a Redis that takes no more clients still serves those that it
 	 * has. */
 	if (!writes_wait(in, now, &until) &&
-	    (!in->role_other || now - in->role_asked > c->conf.lease_ms))
+	    (!in->role_other || now - in->role_asked > c->conf.terms.lease_ms))
 		return true;
 	for (int s = 0; s < c->conf.n_sentinels; s++)
 		newer |= (uint32_t)(in->view[s].valid && in->view[s].epoch > in->hold_epoch) << s;
@@ -74,7 +74,7 @@ seen_down(const struct core *c, const struct instance *in, svip_ms now)
 
 	for (int s = 0; s < c->conf.n_sentinels; s++) {
 		const struct view *v = &in->view[s];
-		bool yes = v->valid && v->me && v->down && v->asked > now - c->conf.lease_ms;
+		bool yes = v->valid && v->me && v->down && v->asked > now - c->conf.terms.lease_ms;
 
 		down |= (uint32_t)yes << s;
 	}
@@ -152,7 +152,7 @@ against_take(const struct core *c, const struct instance *in, uint64_t epoch, sv
 	} else if (in->redis_gone) {
 		*why = WHY_REDIS_GONE;
 	} else if (!in->role_refused &&
-	           (!in->role_master || now - in->role_asked > c->conf.lease_ms)) {
+	           (!in->role_master || now - in->role_asked > c->conf.terms.lease_ms)) {
 		*why = WHY_REDIS_NOT_MASTER;
 	} else {
 		return false;

@@ -35,8 +35,8 @@ check_next(const struct core *c, const struct core_next *next)
 	assert(next->sentinels != 0 && next->sentinels >> next->n_sentinels == 0);
 	assert(next->n_nodes >= c->conf.n_nodes && next->n_nodes <= SVIP_NODES_MAX);
 	assert(next->nodes >> next->n_nodes == 0);
-	assert(next->guard.least_ms <= next->guard.own_ms &&
-	       next->guard.least_ms <= next->guard.unheard_ms);
+	assert(next->terms.guard.least_ms <= next->terms.guard.own_ms &&
+	       next->terms.guard.least_ms <= next->terms.guard.unheard_ms);
 }
 
 /* A hold keeps the rest of its lease. By then the new Sentinels, too, must have confirmed it. */
@@ -55,6 +55,21 @@ carry_over(const struct core *c, struct instance *in, svip_ms now, svip_ms lease
 	in->below_since = SVIP_NEVER;
 }
 
+/* Others may have the greater values: `most`. This node keeps to the smaller, which suit both. */
+static void
+join_terms(struct core_terms *own, struct core_terms *most, const struct core_terms *next)
+{
+	most->lease_ms = max_ms(own->lease_ms, next->lease_ms);
+	most->guard.own_ms = max_ms(own->guard.own_ms, next->guard.own_ms);
+	most->guard.least_ms = max_ms(own->guard.least_ms, next->guard.least_ms);
+	most->guard.unheard_ms = max_ms(own->guard.unheard_ms, next->guard.unheard_ms);
+	own->lease_ms = min_ms(own->lease_ms, next->lease_ms);
+	own->guard.own_ms = min_ms(own->guard.own_ms, next->guard.own_ms);
+	own->guard.least_ms = min_ms(own->guard.least_ms, next->guard.least_ms);
+	most->drift_ppm = own->drift_ppm =
+	    own->drift_ppm > next->drift_ppm ? own->drift_ppm : next->drift_ppm;
+}
+
 void
 core_change(struct core *c, const struct core_next *next, svip_ms now, struct core_actions *out)
 {
@@ -63,22 +78,14 @@ core_change(struct core *c, const struct core_next *next, svip_ms now, struct co
 
 	check_next(c, next);
 	CORE_EACH(i, c)
-		carry_over(c, &c->inst[i], now, min_ms(conf->lease_ms, next->lease_ms));
+		carry_over(c, &c->inst[i], now, min_ms(conf->terms.lease_ms, next->terms.lease_ms));
 	j->on = true;
 	j->next = *next;
 	j->since = now;
 	j->absent = 0;
 	c->list[1] = next->sentinels;
 	c->n_lists = 2;
-	/* Others may have the greater values. This node keeps to the smaller, which suit both. */
-	j->lease_ms = max_ms(conf->lease_ms, next->lease_ms);
-	j->guard.own_ms = max_ms(conf->guard.own_ms, next->guard.own_ms);
-	j->guard.least_ms = max_ms(conf->guard.least_ms, next->guard.least_ms);
-	j->guard.unheard_ms = max_ms(conf->guard.unheard_ms, next->guard.unheard_ms);
-	conf->lease_ms = min_ms(conf->lease_ms, next->lease_ms);
-	conf->guard.own_ms = min_ms(conf->guard.own_ms, next->guard.own_ms);
-	conf->guard.least_ms = min_ms(conf->guard.least_ms, next->guard.least_ms);
-	conf->drift_ppm = conf->drift_ppm > next->drift_ppm ? conf->drift_ppm : next->drift_ppm;
+	join_terms(&conf->terms, &j->terms, &next->terms);
 	for (int i = conf->n_nodes; i < next->n_nodes; i++)
 		memcpy(conf->node[i], next->node[i], sizeof(conf->node[i]));
 	for (int i = conf->n_sentinels; i < next->n_sentinels; i++) {
@@ -125,8 +132,9 @@ core_change_at(const struct core *c)
 		since = max_ms(since, c->peer[i].joined);
 	}
 	/* After `since` nobody begins a lease that rests on the old Sentinels alone. */
-	return since + lease_wait(peer_lease_max(c), max_ms(peer_guard_max(c), j->guard.own_ms),
-	                   c->conf.drift_ppm);
+	return since + lease_wait(peer_lease_max(c),
+	                   max_ms(peer_guard_max(c), j->terms.guard.own_ms),
+	                   c->conf.terms.drift_ppm);
 }
 
 static void
@@ -219,9 +227,7 @@ core_settle(struct core *c, svip_ms now, struct core_actions *out)
 	}
 	keep_sentinels(c);
 	keep_nodes(c);
-	conf->lease_ms = next->lease_ms;
-	conf->guard = next->guard;
-	conf->drift_ppm = next->drift_ppm;
+	conf->terms = next->terms;
 	conf->serial = next->serial;
 	conf->joining = false;
 	memcpy(conf->digest_safety, next->digest_safety, SVIP_DIGEST_LEN);

@@ -120,7 +120,7 @@ claim_void(const struct core *c, struct instance *in, svip_ms now, svip_ms *due)
 
 	for (int s = 0; s < c->conf.n_sentinels; s++) {
 		const struct view *v = &in->view[s];
-		bool yes = v->valid && lives_old(v) && v->asked > now - c->conf.lease_ms &&
+		bool yes = v->valid && lives_old(v) && v->asked > now - c->conf.terms.lease_ms &&
 		           (v->epoch + 1 < in->floor || (v->epoch + 1 == in->floor && v->me));
 
 		below |= (uint32_t)yes << s;

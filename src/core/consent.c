@@ -145,7 +145,7 @@ static bool
 promoted(const struct core *c, const struct instance *in, svip_ms now)
 {
 	return in->role_master && !in->redis_gone && in->role_asked >= in->consent.chosen_at &&
-	       now - in->role_asked <= c->conf.lease_ms;
+	       now - in->role_asked <= c->conf.terms.lease_ms;
 }
 
 static bool
@@ -153,9 +153,9 @@ may_ask(const struct core *c, const struct instance *in, svip_ms now)
 {
 	const struct consent *n = &in->consent;
 
-	return n->quorum && now - n->chosen_at < LEASES * c->conf.lease_ms && !overtaken(c, in) &&
-	       now >= n->bar && in->link_up && now >= in->conflict_until && now >= in->retry_at &&
-	       !c->stopping && may_consent(c, in, now);
+	return n->quorum && now - n->chosen_at < LEASES * c->conf.terms.lease_ms &&
+	       !overtaken(c, in) && now >= n->bar && in->link_up && now >= in->conflict_until &&
+	       now >= in->retry_at && !c->stopping && may_consent(c, in, now);
 }
 
 /* All who hold nothing have granted. */
@@ -176,7 +176,7 @@ consent_ask(struct core *c, int i, svip_ms now, svip_ms *due, struct core_action
 {
 	struct instance *in = &c->inst[i];
 	struct consent *n = &in->consent;
-	bool all, anew = n->id == 0 || now - n->asked >= c->conf.lease_ms / 2;
+	bool all, anew = n->id == 0 || now - n->asked >= c->conf.terms.lease_ms / 2;
 
 	if (!may_ask(c, in, now)) {
 		if (n->quorum)
@@ -227,7 +227,7 @@ consent_given(const struct core *c, const struct instance *in, svip_ms now, svip
 {
 	const struct consent *n = &in->consent;
 
-	*until = n->asked + c->conf.lease_ms;
+	*until = n->asked + c->conf.terms.lease_ms;
 	return n->id != 0 && peer_missing(c, n->granted) == 0 && now < *until && now >= n->bar &&
 	       may_consent(c, in, now);
 }

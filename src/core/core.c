@@ -58,9 +58,9 @@ core_init(struct core *c, const struct core_conf *conf, svip_ms now)
 	assert(conf->n_sentinels >= 1 && conf->n_sentinels <= SVIP_SENTINELS_MAX);
 	assert(conf->n_nodes >= 1 && conf->n_nodes <= SVIP_NODES_MAX);
 	assert(conf->self >= 0 && conf->self < conf->n_nodes);
-	assert(conf->lease_ms > 0 && conf->incarnation != 0);
-	assert(conf->guard.least_ms <= conf->guard.own_ms &&
-	       conf->guard.least_ms <= conf->guard.unheard_ms);
+	assert(conf->terms.lease_ms > 0 && conf->incarnation != 0);
+	assert(conf->terms.guard.least_ms <= conf->terms.guard.own_ms &&
+	       conf->terms.guard.least_ms <= conf->terms.guard.unheard_ms);
 	memset(c, 0, offsetof(struct core, inst));
 	c->conf = *conf;
 	joint_init(c);
@@ -448,7 +448,7 @@ int
 core_confirmations(const struct core *c, int i, svip_ms now, uint64_t *epoch)
 {
 	const struct instance *in = &c->inst[i];
-	svip_ms from = max_ms(now - c->conf.lease_ms + 1, in->earn_after);
+	svip_ms from = max_ms(now - c->conf.terms.lease_ms + 1, in->earn_after);
 	int best = 0;
 
 	*epoch = 0;

@@ -82,7 +82,7 @@ keep_until(struct core *c, int i, svip_ms until, svip_ms now, struct core_action
 {
 	struct instance *in = &c->inst[i];
 
-	assert(until > now && until - now <= c->conf.lease_ms);
+	assert(until > now && until - now <= c->conf.terms.lease_ms);
 	in->lease_end = until;
 	if (!c->conf.observe)
 		act(out, ACT_HOLD, i)->until = until;
@@ -93,12 +93,12 @@ keep_until(struct core *c, int i, svip_ms until, svip_ms now, struct core_action
 static svip_ms
 bridge(struct core *c, int i, svip_ms end, svip_ms now, struct core_actions *out)
 {
-	svip_ms from = end - c->conf.lease_ms / 4;
+	svip_ms from = end - c->conf.terms.lease_ms / 4;
 
 	if (now < from)
 		return from;
 	if (!against_word(c, &c->inst[i]))
-		keep_until(c, i, now + c->conf.lease_ms, now, out);
+		keep_until(c, i, now + c->conf.terms.lease_ms, now, out);
 	return end;
 }
 
@@ -141,18 +141,18 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 	}
 	if (now >= end) {
 		/* on-quorum-loss = hold gives up the promise of at most one holder. */
-		if (answered && in->lease_end - now <= c->conf.lease_ms / 2)
-			keep_until(c, i, now + c->conf.lease_ms, now, out);
+		if (answered && in->lease_end - now <= c->conf.terms.lease_ms / 2)
+			keep_until(c, i, now + c->conf.terms.lease_ms, now, out);
 		in->take_reason = WHY_QUORUM_LOST_HELD;
-		*due = in->lease_end - (answered ? c->conf.lease_ms / 2 : 0);
+		*due = in->lease_end - (answered ? c->conf.terms.lease_ms / 2 : 0);
 	} else {
 		/* Each view prolongs the lease a little, but orders to the kernel are costly: none
 		 * for less than a quarter of a lease, unless only half of one is left, or the hold
 		 * was taken over. */
 		if (answered && end > in->lease_end &&
 		    (in->take_reason == WHY_TAKEN_OVER ||
-		        end - in->lease_end >= c->conf.lease_ms / 4 ||
-		        in->lease_end - now <= c->conf.lease_ms / 2))
+		        end - in->lease_end >= c->conf.terms.lease_ms / 4 ||
+		        in->lease_end - now <= c->conf.terms.lease_ms / 2))
 			keep_until(c, i, end, now, out);
 		/* Earlier than the kernel was told, if a Sentinel has taken its word back. */
 		*due = end;
@@ -160,7 +160,7 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 			*due = bridge(c, i, end, now, out);
 		/* If no more views come, the rest of the lease is ordered then. */
 		if (answered && end > in->lease_end)
-			*due = in->lease_end - c->conf.lease_ms / 2;
+			*due = in->lease_end - c->conf.terms.lease_ms / 2;
 		if (in->take_reason == WHY_QUORUM_LOST_HELD ||
 		    (in->take_reason == WHY_TAKEN_OVER && now < own))
 			in->take_reason = WHY_QUORUM_CONFIRMED;
@@ -345,8 +345,8 @@ judge_named(
 		return e.end;
 	}
 	if (e.blocked) {
-		transition(c, i, state_of(e.why, now - in->named_since < c->conf.lease_ms), e.why,
-		    now, out);
+		transition(c, i, state_of(e.why, now - in->named_since < c->conf.terms.lease_ms),
+		    e.why, now, out);
 		due = e.due;
 	} else {
 		transition(
@@ -362,8 +362,8 @@ judge_unnamed(struct core *c, int i, svip_ms now, struct core_actions *out)
 {
 	struct instance *in = &c->inst[i];
 	enum core_reason why = against_claim(c, in, now);
-	bool early =
-	    why == WHY_NO_QUORUM && in->state == CORE_INIT && now - c->started < c->conf.lease_ms;
+	bool early = why == WHY_NO_QUORUM && in->state == CORE_INIT &&
+	             now - c->started < c->conf.terms.lease_ms;
 
 	in->named_since = SVIP_NEVER;
 	claim_end(in);
@@ -409,7 +409,7 @@ decide(struct core *c, int i, svip_ms now, struct core_actions *out)
 {
 	struct instance *in = &c->inst[i];
 	/* At least once a lease: facts grow stale, and the reason should say so. */
-	svip_ms due = SVIP_NEVER, look = now + c->conf.lease_ms;
+	svip_ms due = SVIP_NEVER, look = now + c->conf.terms.lease_ms;
 
 	if (may_have(in)) {
 		if (judge_hold(c, i, now, &due, out)) {
@@ -536,7 +536,7 @@ decide_inherit(
 	in->hold_epoch = epoch;
 	in->take_reason = WHY_TAKEN_OVER;
 	in->lease_end = in->inherited = until;
-	if (now >= until || until - now > c->conf.lease_ms) { /* over, or no lease of ours */
+	if (now >= until || until - now > c->conf.terms.lease_ms) { /* over, or no lease of ours */
 		let_go(c, i, WHY_LEASE_EXPIRED, out);
 		return;
 	}

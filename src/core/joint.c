@@ -46,7 +46,7 @@ joint_majority(const struct core *c, uint32_t set)
 bool
 core_fresh(const struct core *c, const struct instance *in, const struct view *v, svip_ms now)
 {
-	return v->valid && v->asked > now - c->conf.lease_ms && v->asked >= in->earn_after;
+	return v->valid && v->asked > now - c->conf.terms.lease_ms && v->asked >= in->earn_after;
 }
 
 uint32_t
@@ -76,7 +76,7 @@ end_by(const struct core *c, const struct instance *in, uint64_t epoch, svip_ms 
 			v[n].valid = v[n].valid && lives_count(&v[n], agreed);
 			n++;
 		}
-		end = min_ms(end, lease_end(v, n, epoch, in->earn_after, c->conf.lease_ms));
+		end = min_ms(end, lease_end(v, n, epoch, in->earn_after, c->conf.terms.lease_ms));
 	}
 	return end;
 }
@@ -116,7 +116,7 @@ core_free_at(const struct core *c, int i, uint64_t epoch, svip_ms now)
 				continue;
 			e[n] = in->evidence[s];
 			/* A Sentinel silent for half a lease may have begun another life. */
-			if (in->view[s].asked < now - c->conf.lease_ms / 2)
+			if (in->view[s].asked < now - c->conf.terms.lease_ms / 2)
 				e[n].since = SVIP_NEVER;
 			n++;
 		}

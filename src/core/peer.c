@@ -233,7 +233,7 @@ peer_missing(const struct core *c, uint32_t nodes)
 svip_ms
 peer_lease_max(const struct core *c)
 {
-	svip_ms max = c->joint.on ? c->joint.lease_ms : c->conf.lease_ms;
+	svip_ms max = c->joint.on ? c->joint.terms.lease_ms : c->conf.terms.lease_ms;
 
 	for (int i = 0; i < c->conf.n_nodes; i++) {
 		if (c->peer[i].heard_config)
@@ -246,7 +246,7 @@ svip_ms
 peer_guard_max(const struct core *c)
 {
 	const struct core_joint *j = &c->joint;
-	const struct core_guards *guard = j->on ? &j->guard : &c->conf.guard;
+	const struct core_guards *guard = j->on ? &j->terms.guard : &c->conf.terms.guard;
 	svip_ms max = guard->least_ms;
 
 	for (int i = 0; i < c->conf.n_nodes; i++) {
@@ -261,7 +261,7 @@ peer_guard_max(const struct core *c)
 			theirs = max_ms(theirs, guard->unheard_ms);
 		/* It may have the next configuration by now, or have been started with it. */
 		if (j->on && p->joined == SVIP_NEVER)
-			theirs = max_ms(theirs, j->next.guard.unheard_ms);
+			theirs = max_ms(theirs, j->next.terms.guard.unheard_ms);
 		max = max_ms(max, max_ms(theirs, p->cand_guard_ms));
 	}
 	return max;
@@ -270,13 +270,13 @@ peer_guard_max(const struct core *c)
 svip_ms
 peer_wait(const struct core *c)
 {
-	return lease_wait(peer_lease_max(c), peer_guard_max(c), c->conf.drift_ppm);
+	return lease_wait(peer_lease_max(c), peer_guard_max(c), c->conf.terms.drift_ppm);
 }
 
 bool
 peer_guard_known(const struct core *c)
 {
-	if (c->conf.guard.own_ms <= c->conf.guard.least_ms)
+	if (c->conf.terms.guard.own_ms <= c->conf.terms.guard.least_ms)
 		return true;
 	/* Established: it has echoed this process, so it had heard how late a release may come
 	 * here. */
@@ -355,9 +355,10 @@ core_heartbeat(struct core *c, int first, svip_ms now, uint64_t now_us, struct h
 	hb->sequence = ++c->sequence;
 	hb->sent_us = now_us;
 	hb->version = c->conf.version;
-	hb->lease_ms = (uint32_t)c->conf.lease_ms;
+	hb->lease_ms = (uint32_t)c->conf.terms.lease_ms;
 	/* While joint the greater one, as others rely on it later. */
-	hb->guard_ms = (uint32_t)(c->joint.on ? c->joint.guard.own_ms : c->conf.guard.own_ms);
+	hb->guard_ms =
+	    (uint32_t)(c->joint.on ? c->joint.terms.guard.own_ms : c->conf.terms.guard.own_ms);
 	/* Nodes that lack the next configuration must hear of it: the others wait for them. */
 	hb->serial = c->joint.on ? c->joint.next.serial : c->conf.serial;
 	memcpy(hb->digest_safety, c->conf.digest_safety, SVIP_DIGEST_LEN);

@@ -118,7 +118,7 @@ put_nftables(struct table *t, const struct report *r)
 	} else if (s->nftables != 0) {
 		put(t, "nftables", without, remedy,
 		    "%s: addresses of a dead svipd answer for up to %d ms more",
-		    strerror(s->nftables), (int)r->core->conf.guard.own_ms);
+		    strerror(s->nftables), (int)r->core->conf.terms.guard.own_ms);
 	} else if (!r->copy->fenced) {
 		put(t, "nftables", set->fence == SET_FENCE_LIFETIME ? OK : without,
 		    "restart svipd; its log says why", "granted, but not in use%s",

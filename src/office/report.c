@@ -431,7 +431,7 @@ head(const struct report *r)
 	put_bool(j, "maintenance", c->maintenance);
 	put_bool(j, "observe", c->conf.observe);
 	put_text(j, "fence", r->set->observe ? "none" : r->copy->fenced ? "nftables" : "lifetime");
-	put_int(j, "guard_ms", c->conf.guard.own_ms);
+	put_int(j, "guard_ms", c->conf.terms.guard.own_ms);
 	put_int(j, "serial", r->set->serial);
 	put(j, "change", change(r));
 	/* A file whose safety part waits for other nodes. */

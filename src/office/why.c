@@ -90,7 +90,7 @@ put_silent(struct sentence *s, int i)
 		put(s, " answers: %s", fault);
 	else if (silent < 0)
 		put(s, " has never answered");
-	else if (!v->valid && silent < s->core->conf.lease_ms)
+	else if (!v->valid && silent < s->core->conf.terms.lease_ms)
 		put(s, " has said nothing about it yet");
 	else
 		put(s, " has not answered for %s", text_age(silent));
@@ -342,9 +342,9 @@ put_mismatch(struct sentence *s)
 	if (n > 1)
 		put(s, " and %d more", n - 1);
 	put(s, " differ%s in the safety part of the configuration", n > 1 ? "" : "s");
-	if ((svip_ms)p->lease_ms != s->core->conf.lease_ms)
+	if ((svip_ms)p->lease_ms != s->core->conf.terms.lease_ms)
 		put(s, " (lease %" PRIu32 " ms there, %d ms here)", p->lease_ms,
-		    (int)s->core->conf.lease_ms);
+		    (int)s->core->conf.terms.lease_ms);
 	put(s, "; last heard %s ago", text_age(s->now - p->heard));
 }
 
@@ -355,7 +355,7 @@ put_guard_unknown(struct sentence *s)
 
 	put(s,
 	    "%s, but without nftables its release may come %d ms late, and so much later than agreed; not yet heard by ",
-	    named_here(s), (int)s->core->conf.guard.own_ms);
+	    named_here(s), (int)s->core->conf.terms.guard.own_ms);
 	for (int i = 0; i < s->core->conf.n_nodes; i++) {
 		if (i == s->core->conf.self || s->core->peer[i].incarnation != 0)
 			continue;

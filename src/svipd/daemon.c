@@ -172,10 +172,8 @@ static void
 core_start(const struct settings *set)
 {
 	struct state *d = state_get();
-	struct core_conf conf = { .lease_ms = set->lease_ms,
-		.guard = fencing_guards(set),
+	struct core_conf conf = { .terms = fencing_terms(set),
 		.heartbeat_ms = set->heartbeat_ms,
-		.drift_ppm = set->drift_ppm,
 		.n_sentinels = set->n_sentinels,
 		.n_nodes = set->n_nodes,
 		.self = set->self,
@@ -254,7 +252,7 @@ daemon_init(struct settings *set, const char **why)
 	if (!fencing_start(why))
 		return false;
 	vip_fence_sweep(set->cluster);
-	holds_guard(fencing_guards(set).own_ms);
+	holds_guard(fencing_terms(set).guard.own_ms);
 	core_start(before != NULL ? before : set);
 	sentinels_file_start(0);
 	settings_free(before);

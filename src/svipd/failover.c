@@ -79,7 +79,7 @@ usable(const struct core *c, const struct instance *in, int k, uint64_t epoch, s
 	const struct view *v = &in->view[k];
 
 	return sentinel_connected(state_get()->sentinels, k) && v->valid && v->me &&
-	       v->epoch == epoch && v->asked > now - c->conf.lease_ms;
+	       v->epoch == epoch && v->asked > now - c->conf.terms.lease_ms;
 }
 
 static void

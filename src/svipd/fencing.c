@@ -36,8 +36,8 @@ fencing_start(const char **why)
 	return rc == 0 || set->fence != SET_FENCE_REQUIRED;
 }
 
-struct core_guards
-fencing_guards(const struct settings *set)
+struct core_terms
+fencing_terms(const struct settings *set)
 {
 	bool exact = set->observe || vip_fenced() || set->fence == SET_FENCE_NFTABLES;
 	/* Only "auto" leaves open whether a node has the packet filter. */
@@ -45,7 +45,9 @@ fencing_guards(const struct settings *set)
 	svip_ms late = conf_guard_lifetime_ms(set),
 	        least = set->fence == SET_FENCE_LIFETIME ? late : set->guard_ms;
 
-	return (struct core_guards){
-		.own_ms = exact ? least : late, .least_ms = least, .unheard_ms = sure ? least : late
-	};
+	return (struct core_terms){ .lease_ms = set->lease_ms,
+		.guard = { .own_ms = exact ? least : late,
+		    .least_ms = least,
+		    .unheard_ms = sure ? least : late },
+		.drift_ppm = set->drift_ppm };
 }

@@ -118,7 +118,7 @@ in_force_tell_io(void)
 	announcer_schedule(&set->arp);
 	failover_check_soon();
 	script_timeout(set->script_timeout_ms);
-	holds_guard(fencing_guards(set).own_ms);
+	holds_guard(fencing_terms(set).guard.own_ms);
 	holds_config(set);
 	CORE_EACH(i, &d->core) {
 		struct slot *slot = &d->slot[i];

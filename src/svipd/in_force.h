@@ -42,8 +42,8 @@ struct local_redis *redis_events_open(void);
  * missing. */
 bool fencing_start(const char **why);
 
-/* How late releases may come with these settings, as this node is fenced now. */
-struct core_guards fencing_guards(const struct settings *);
+/* The terms of a lease with these settings, as this node is fenced now. */
+struct core_terms fencing_terms(const struct settings *);
 
 /* ---- sentinels_file.c: which Sentinel this node takes to be at each entry of `sentinels` ---- */
 

@@ -203,10 +203,7 @@ static void
 tell_core(struct state *d, const struct settings *next)
 {
 	int had = d->core.conf.n_sentinels;
-	struct core_next n = { .lease_ms = next->lease_ms,
-		.guard = fencing_guards(next),
-		.drift_ppm = next->drift_ppm,
-		.serial = next->serial };
+	struct core_next n = { .terms = fencing_terms(next), .serial = next->serial };
 
 	memcpy(n.digest_safety, next->digest_safety, SVIP_DIGEST_LEN);
 	memcpy(n.digest_all, next->digest_all, SVIP_DIGEST_LEN);

@@ -170,8 +170,9 @@ lease_of(const struct account *a, uint64_t epoch)
 			later += w->valid && w->me && !w->down && w->epoch == epoch &&
 			         w->asked >= a->earn_after && w->asked >= a->word[s].asked;
 		}
-		if (later >= m && a->word[s].valid && a->word[s].asked + core.conf.lease_ms > best)
-			best = a->word[s].asked + core.conf.lease_ms;
+		if (later >= m && a->word[s].valid &&
+		    a->word[s].asked + core.conf.terms.lease_ms > best)
+			best = a->word[s].asked + core.conf.terms.lease_ms;
 	}
 	if (a->inherited_epoch == epoch && a->inherited_until > best)
 		best = a->inherited_until;
@@ -188,16 +189,18 @@ guard_of(uint64_t incarnation)
 static svip_ms
 patience(void)
 {
-	svip_ms fast = 1000000 + core.conf.drift_ppm, slow = 1000000 - core.conf.drift_ppm;
-	svip_ms guard = core.conf.guard.least_ms;
+	svip_ms fast = 1000000 + core.conf.terms.drift_ppm,
+	        slow = 1000000 - core.conf.terms.drift_ppm;
+	svip_ms guard = core.conf.terms.guard.least_ms;
 
 	for (int p = 0; p < core.conf.n_nodes; p++) {
-		svip_ms g = peers[p].guard == -1 ? core.conf.guard.unheard_ms : peers[p].guard;
+		svip_ms g =
+		    peers[p].guard == -1 ? core.conf.terms.guard.unheard_ms : peers[p].guard;
 
 		if (p != core.conf.self && g > guard)
 			guard = g;
 	}
-	return (core.conf.lease_ms * fast + slow - 1) / slow + guard;
+	return (core.conf.terms.lease_ms * fast + slow - 1) / slow + guard;
 }
 
 /* So many Sentinels have denied everybody below this epoch for so long that nobody's lease can run
@@ -247,9 +250,10 @@ static void
 check_take(const struct account *a, const struct instance *in)
 {
 	MUST(a->looked && !maintenance && !stopping && !a->forgotten && a->link);
-	MUST(a->role && now - a->role_asked <= core.conf.lease_ms);
+	MUST(a->role && now - a->role_asked <= core.conf.terms.lease_ms);
 	MUST(!a->promised || in->hold_epoch > a->promise);
-	for (int p = 0; p < core.conf.n_nodes && core.conf.guard.own_ms > core.conf.guard.least_ms;
+	for (int p = 0;
+	     p < core.conf.n_nodes && core.conf.terms.guard.own_ms > core.conf.terms.guard.least_ms;
 	     p++)
 		MUST(p == core.conf.self || peers[p].echoed);
 	MUST(all_yielded(a, in) || waited(a, in->hold_epoch));
@@ -264,7 +268,7 @@ check_consent(const struct account *a, const struct instance *in, svip_ms until)
 	bool asked =
 	    others == 0 || (in->consent.id == a->want_id && (a->granted & others) == others);
 
-	MUST(asked && (others == 0 || until <= a->want_at + core.conf.lease_ms));
+	MUST(asked && (others == 0 || until <= a->want_at + core.conf.terms.lease_ms));
 	MUST(a->looked && !maintenance && !stopping && !a->forgotten && a->link && a->role);
 	MUST(!core.conf.hold_on_quorum_loss);
 }
@@ -273,7 +277,7 @@ static void
 check_hold(struct account *a, const struct instance *in, svip_ms until)
 {
 	MUST(!core.conf.observe && !a->dropping);
-	MUST(until > now && until - now <= core.conf.lease_ms);
+	MUST(until > now && until - now <= core.conf.terms.lease_ms);
 	MUST(a->there || now >= a->bar);
 	if (in->consent.holds) {
 		check_consent(a, in, until);
@@ -376,7 +380,7 @@ check_told(const struct hb_instance *h, int i)
 	struct account *a = &account[i];
 
 	MUST(h->holding == (a->looked && a->there));
-	MUST(h->lease_left_ms <= core.conf.lease_ms && (h->holding || h->lease_left_ms == 0));
+	MUST(h->lease_left_ms <= core.conf.terms.lease_ms && (h->holding || h->lease_left_ms == 0));
 	if (h->yield_id != 0 && h->yield_id != a->last_yield) {
 		/* Who may have the addresses doesn't yield; it may take at a later epoch in the
 		 * same step. */
@@ -543,7 +547,7 @@ kernel_has(int i, uint64_t epoch, svip_ms left)
 {
 	struct account *a = &account[i];
 
-	if (core.conf.observe || left <= 0 || left > core.conf.lease_ms) {
+	if (core.conf.observe || left <= 0 || left > core.conf.terms.lease_ms) {
 		kernel_answers(i, true);
 		return;
 	}
@@ -778,7 +782,8 @@ beat(int i, int p, const uint8_t *e)
 	hb.sequence =
 	    (e[3] & BEAT_STALE) != 0 ? peers[p].sequence - (e[6] & 3u) : ++peers[p].sequence;
 	hb.sent_us = (uint64_t)now * 1000;
-	hb.lease_ms = (uint32_t)core.conf.lease_ms + ((e[3] & BEAT_OTHER_CONFIG) != 0 ? e[6] : 0);
+	hb.lease_ms =
+	    (uint32_t)core.conf.terms.lease_ms + ((e[3] & BEAT_OTHER_CONFIG) != 0 ? e[6] : 0);
 	hb.guard_ms = (uint32_t)guard_of(hb.incarnation);
 	hb.digest_safety[0] = (e[3] & BEAT_OTHER_CONFIG) != 0;
 	hb.maintenance = (e[6] & 8) != 0;
@@ -994,12 +999,12 @@ static void
 start(const uint8_t *b)
 {
 	static const svip_ms leases[] = { 500, 1000, 2000, 10000 };
-	struct core_conf conf = { .lease_ms = leases[b[0] & 3],
+	struct core_conf conf = { .terms.lease_ms = leases[b[0] & 3],
 		.heartbeat_ms = 100 + b[1] * 8,
-		.guard = { .own_ms = (b[2] & 1) != 0 ? 2200 : 60,
+		.terms.guard = { .own_ms = (b[2] & 1) != 0 ? 2200 : 60,
 		    .least_ms = 60,
 		    .unheard_ms = (b[2] & 2) != 0 ? 2200 : 60 },
-		.drift_ppm = b[3] * 200,
+		.terms.drift_ppm = b[3] * 200,
 		.n_sentinels = 1 + b[4] % SENTINELS,
 		.n_nodes = 1 + b[5] % NODES,
 		.hold_on_quorum_loss = (b[7] & 1) != 0,
@@ -1068,7 +1073,7 @@ report(const char *question)
 
 	memset(&set, 0, sizeof(set));
 	snprintf(set.cluster, sizeof(set.cluster), "cache");
-	set.lease_ms = core.conf.lease_ms;
+	set.lease_ms = core.conf.terms.lease_ms;
 	set.n_sentinels = core.conf.n_sentinels;
 	set.n_nodes = core.conf.n_nodes;
 	set.self = core.conf.self;

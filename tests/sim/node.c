@@ -592,10 +592,11 @@ configuration(struct sim *s, int x)
 	struct core_conf c;
 
 	memset(&c, 0, sizeof(c));
-	c.lease_ms = s->node[x].lease_ms;
-	c.guard = (struct core_guards){ s->node[x].guard_ms, old->guard_least_ms, old->guard_ms };
+	c.terms.lease_ms = s->node[x].lease_ms;
+	c.terms.guard =
+	    (struct core_guards){ s->node[x].guard_ms, old->guard_least_ms, old->guard_ms };
 	c.heartbeat_ms = BEAT_MS;
-	c.drift_ppm = s->drift_ppm;
+	c.terms.drift_ppm = s->drift_ppm;
 	c.n_sentinels = n->n_asked;
 	c.digest_safety[0] = n->other;
 	c.digest_safety[1] = (uint8_t)n->conf;
@@ -702,9 +703,9 @@ change(struct sim *s, int x)
 {
 	struct node *n = &s->node[x];
 	const struct config *c = &s->config[n->conf + 1];
-	struct core_next next = { .lease_ms = c->lease_ms,
-		.guard = { guard_of(n, c), c->guard_least_ms, c->guard_ms },
-		.drift_ppm = s->drift_ppm,
+	struct core_next next = { .terms.lease_ms = c->lease_ms,
+		.terms.guard = { guard_of(n, c), c->guard_least_ms, c->guard_ms },
+		.terms.drift_ppm = s->drift_ppm,
 		.serial = (uint64_t)n->conf + 1 };
 	svip_ms ms = kernel_ms(s, x);
 
@@ -722,8 +723,8 @@ change(struct sim *s, int x)
 	core_change(&n->core, &next, ms, &out[x]);
 	n->absent = 0;
 	node_absent(s, x, c->absent);
-	n->lease_ms = n->core.conf.lease_ms;
-	n->guard_ms = n->core.conf.guard.own_ms;
+	n->lease_ms = n->core.conf.terms.lease_ms;
+	n->guard_ms = n->core.conf.terms.guard.own_ms;
 	say(s, "node %d is joint, %d and %d", x, n->conf, n->conf + 1);
 }
 
@@ -774,8 +775,8 @@ node_settle(struct sim *s, int x)
 	core_settle(&n->core, kernel_ms(s, x), &out[x]);
 	n->n_asked = keep_those(n->asked, n->n_asked, c->sentinels);
 	n->n_known = keep_those(n->known, n->n_known, c->nodes);
-	n->lease_ms = n->core.conf.lease_ms;
-	n->guard_ms = n->core.conf.guard.own_ms;
+	n->lease_ms = n->core.conf.terms.lease_ms;
+	n->guard_ms = n->core.conf.terms.guard.own_ms;
 	say(s, "node %d has configuration %d", x, n->conf);
 	go_on(s, x);
 }

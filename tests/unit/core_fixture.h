@@ -31,10 +31,10 @@ static uint64_t peer_sequence[SVIP_NODES_MAX];
 static inline struct core_conf
 standard(void)
 {
-	struct core_conf conf = { .lease_ms = LEASE,
-		.guard = { GUARD, GUARD, GUARD },
+	struct core_conf conf = { .terms.lease_ms = LEASE,
+		.terms.guard = { GUARD, GUARD, GUARD },
 		.heartbeat_ms = 500,
-		.drift_ppm = 10000,
+		.terms.drift_ppm = 10000,
 		.n_sentinels = 3,
 		.n_nodes = 3,
 		.self = 0,

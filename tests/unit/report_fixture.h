@@ -55,10 +55,10 @@ static inline void
 make_cluster(void)
 {
 	static const char *const hosts[] = { "10.0.0.11", "10.0.0.12", "10.0.0.13" };
-	struct core_conf cc = { .lease_ms = 2000,
-		.guard = { 60, 60, 60 },
+	struct core_conf cc = { .terms.lease_ms = 2000,
+		.terms.guard = { 60, 60, 60 },
 		.heartbeat_ms = 500,
-		.drift_ppm = 10000,
+		.terms.drift_ppm = 10000,
 		.n_sentinels = 3,
 		.n_nodes = 3,
 		.incarnation = 1 };

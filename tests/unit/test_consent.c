@@ -297,9 +297,9 @@ who_has_granted_takes_and_claims_nothing_for_as_long_as_any_hold_may_last(void *
 static void
 the_promise_outlives_jumps_and_changes(void **state)
 {
-	struct core_next next = { .lease_ms = LEASE / 2,
-		.guard = { GUARD, GUARD, GUARD },
-		.drift_ppm = 10000,
+	struct core_next next = { .terms.lease_ms = LEASE / 2,
+		.terms.guard = { GUARD, GUARD, GUARD },
+		.terms.drift_ppm = 10000,
 		.n_sentinels = 3,
 		.n_nodes = 3,
 		.sentinels = 7,

@@ -851,7 +851,7 @@ a_node_not_heard_may_be_a_late_one(void **state)
 	struct core_conf conf = standard();
 	struct heartbeat hb;
 
-	conf.guard.unheard_ms = LATE;
+	conf.terms.guard.unheard_ms = LATE;
 	start_with(&conf);
 	views(&mine, 7);
 	assert_int_equal(core_free_at(core, 0, 7, now), now + 1 + LATE_WAIT);
@@ -902,7 +902,7 @@ a_late_node_takes_only_when_all_know_it(void **state)
 	struct core_conf conf = standard();
 	struct heartbeat hb;
 
-	conf.guard.own_ms = LATE;
+	conf.terms.guard.own_ms = LATE;
 	start_with(&conf);
 	for (int i = 0; i < 10; i++) {
 		now += 300;

@@ -54,7 +54,7 @@ it_is_awake_when_the_first_sentinel_ahead_is_not_followed_any_more(void **state)
 	svip_ms began;
 
 	conf.n_sentinels = 5;
-	conf.lease_ms = 60000;
+	conf.terms.lease_ms = 60000;
 	start_with(&conf);
 	began = now;
 	view(3, &theirs, 8);

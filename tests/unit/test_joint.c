@@ -12,9 +12,9 @@
 static struct core_next
 next(void)
 {
-	struct core_next n = { .lease_ms = LEASE,
-		.guard = { GUARD, GUARD, GUARD },
-		.drift_ppm = 10000,
+	struct core_next n = { .terms.lease_ms = LEASE,
+		.terms.guard = { GUARD, GUARD, GUARD },
+		.terms.drift_ppm = 10000,
 		.serial = 1,
 		.n_sentinels = 5,
 		.sentinels = 0x1c,
@@ -130,13 +130,13 @@ the_smaller_lease_is_held_and_the_larger_one_waited_for(void **state)
 	struct core_next n = next();
 	struct heartbeat hb;
 
-	n.lease_ms = 3 * LEASE;
-	n.drift_ppm = 20000;
-	n.guard.own_ms = n.guard.unheard_ms = 2200;
+	n.terms.lease_ms = 3 * LEASE;
+	n.terms.drift_ppm = 20000;
+	n.terms.guard.own_ms = n.terms.guard.unheard_ms = 2200;
 	change(&n);
-	assert_int_equal(core->conf.lease_ms, LEASE);
-	assert_int_equal(core->conf.guard.own_ms, GUARD);
-	assert_int_equal(core->conf.drift_ppm, 20000);
+	assert_int_equal(core->conf.terms.lease_ms, LEASE);
+	assert_int_equal(core->conf.terms.guard.own_ms, GUARD);
+	assert_int_equal(core->conf.terms.drift_ppm, 20000);
 	assert_int_equal(peer_lease_max(core), 3 * LEASE);
 	assert_int_equal(peer_guard_max(core), 2200);
 	core_heartbeat(core, 0, now, (uint64_t)now * 1000, &hb);
@@ -150,8 +150,8 @@ the_smaller_lease_is_held_and_the_larger_one_waited_for(void **state)
 		says(p, JOINT);
 	assert_int_equal(peer_guard_max(core), GUARD);
 	settle();
-	assert_int_equal(core->conf.lease_ms, 3 * LEASE);
-	assert_int_equal(core->conf.guard.own_ms, 2200);
+	assert_int_equal(core->conf.terms.lease_ms, 3 * LEASE);
+	assert_int_equal(core->conf.terms.guard.own_ms, 2200);
 	core_heartbeat(core, 0, now, (uint64_t)now * 1000, &hb);
 	assert_true(!hb.joint && hb.digest_safety[0] == 9 && hb.serial == 1);
 }
@@ -162,10 +162,10 @@ a_shorter_lease_ends_a_hold_sooner(void **state)
 	struct core_next n = next();
 
 	take();
-	n.lease_ms = LEASE / 2;
-	n.drift_ppm = 100;
+	n.terms.lease_ms = LEASE / 2;
+	n.terms.drift_ppm = 100;
 	change(&n);
-	assert_int_equal(core->conf.drift_ppm, 10000);
+	assert_int_equal(core->conf.terms.drift_ppm, 10000);
 	assert_int_equal(count(ACT_POLL), 1);
 	assert_int_equal(core->inst[0].kernel, KERNEL_HELD);
 	now += LEASE / 2 - 1;
@@ -183,7 +183,7 @@ a_hold_is_renewed_by_the_shorter_lease(void **state)
 {
 	struct core_next n = next();
 
-	n.lease_ms = LEASE / 8;
+	n.terms.lease_ms = LEASE / 8;
 	n.sentinels = 0x6; /* 1 and 2 */
 	n.n_sentinels = 3;
 	take();

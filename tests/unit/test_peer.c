@@ -216,13 +216,13 @@ a_peer_without_a_packet_filter_is_as_late_as_one_not_heard(void **state)
 	struct heartbeat hb;
 
 	conf.n_nodes = 2;
-	conf.guard.unheard_ms = 3210;
+	conf.terms.guard.unheard_ms = 3210;
 	start_with(&conf);
 	assert_int_equal(peer_guard_max(core), 3210);
 	hb = beat(1);
-	hb.guard_ms = (uint32_t)conf.guard.least_ms;
+	hb.guard_ms = (uint32_t)conf.terms.guard.least_ms;
 	hear(&hb);
-	assert_int_equal(peer_guard_max(core), conf.guard.least_ms);
+	assert_int_equal(peer_guard_max(core), conf.terms.guard.least_ms);
 	hb = beat(1);
 	hb.guard_ms = 2200;
 	hear(&hb);

@@ -11,7 +11,7 @@ a_sentinel_is_known_again_by_a_name_of_any_length(void **state)
 	static const int lengths[] = { 9, 95, 96, SVIP_HOST_MAX - 1 };
 	static struct settings set = { .n_sentinels = 1 };
 	struct core_conf conf = {
-		.lease_ms = 2000, .n_sentinels = 1, .n_nodes = 1, .incarnation = 1
+		.terms.lease_ms = 2000, .n_sentinels = 1, .n_nodes = 1, .incarnation = 1
 	};
 	struct state *d = state_get();
 	char name[SVIP_HOST_MAX], text[2 * SVIP_HOST_MAX];
