@@ -6,20 +6,12 @@ set -u
 most=3
 name="no more than $most source files need each other"
 
-# objects: "SOURCE OBJECT" for each one that has been built. Others may be left from a source that has gone.
-objects()
-{
-	find src -name '*.o' | while read -r object; do
-		source=$(printf '%s\n' "${object%.o}.c" | sed 's|/lib[a-z_]*_a-|/|')
-		[ -f "${srcdir:-.}/$source" ] && echo "$source $object"
-	done
-}
-
-# symbols: "SOURCE SYMBOL KIND", U for what it needs.
+# symbols: "SOURCE SYMBOL KIND", U for what it needs, of each object that has been built. Others may be left from a source that has gone.
 symbols()
 {
-	objects | while read -r source object; do
-		${NM:-nm} -P -g "$object" 2>/dev/null | awk -v source="$source" '{ print source, $1, $2 }'
+	find src -name '*.o' -exec "${NM:-nm}" -A -P -g {} + 2>/dev/null | sed 's|/lib[a-z_]*_a-|/|; s|\.o: |.c |' |
+	    while read -r source symbol kind _; do
+		[ ! -f "${srcdir:-.}/$source" ] || echo "$source $symbol $kind"
 	done
 }
 
