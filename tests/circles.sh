@@ -9,7 +9,8 @@ name="no more than $most source files need each other"
 # symbols: "SOURCE SYMBOL KIND", U for what it needs, of each object that has been built. Others may be left from a source that has gone.
 symbols()
 {
-	find src -name '*.o' -exec "${NM:-nm}" -A -P -g {} + 2>/dev/null | sed 's|/lib[a-z_]*_a-|/|; s|\.o: |.c |' |
+	# shellcheck disable=SC2086 # NM may have arguments
+	find src -name '*.o' -exec ${NM:-nm} -A -P -g {} + 2>/dev/null | sed 's|/lib[a-z_]*_a-|/|; s|\.o: |.c |' |
 	    while read -r source symbol kind _; do
 		[ ! -f "${srcdir:-.}/$source" ] || echo "$source $symbol $kind"
 	done

@@ -69,7 +69,7 @@ verdict "only clock.c reads a clock" \
     grep -v '^\./io/clock\.c:' | grep -vE ':[[:space:]]*(/?\*|//)')"
 
 verdict "a reason is a const char *, which needs neither a buffer nor free()" \
-    "$(cd "$src" && grep -rnE '[(,] ?char \**(why|report)(\[[A-Z_]+\])?[,)]' .)"
+    "$(cd "$src" && grep -rnE '([(,]|^ +) ?char \**(why|report)(\[[A-Z0-9_]+\])?[,)]' .)"
 
 # A file that automake doesn't know is neither built, nor tested, nor shipped.
 verdict "every source and every unit test is listed in a local.mk" "$(cd "${srcdir:-.}" &&

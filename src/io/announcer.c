@@ -77,6 +77,7 @@ send_frame(struct announcement *a, const uint8_t *frame, size_t len)
 
 	/* The kernel writes the header: only then the packet filter finds its way in the frame on
 	 * every kind of interface. */
+	/* cppcheck-suppress uninitvar ; the call that gives len writes the frame */
 	memcpy(to.sll_addr, frame, ETH_ALEN);
 	memcpy(&to.sll_protocol, &frame[2 * ETH_ALEN], sizeof(to.sll_protocol));
 	if (sendto(an.fd, frame + ETH_HLEN, len - ETH_HLEN, MSG_DONTWAIT,

@@ -296,6 +296,7 @@ take_client(void)
 	struct client *c = ctl.client;
 	struct ucred who;
 	socklen_t len = sizeof(who);
+	/* cppcheck-suppress nullPointer ; accept(2) allows it */
 	int fd = accept4(ctl.io.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	if (fd == -1) {

@@ -106,6 +106,7 @@ put_header(struct cursor *c, const struct heartbeat *hb, uint8_t key_id)
 static bool
 same_node(const struct heartbeat *hb, int i)
 {
+	/* cppcheck-suppress arrayIndexOutOfBoundsCond ; i < n_echoes <= HB_ECHOES_MAX */
 	return i > 0 && memcmp(hb->echo[i].node, hb->echo[i - 1].node, 16) == 0;
 }
 

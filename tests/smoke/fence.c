@@ -102,7 +102,7 @@ smaller(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-/* bench open|renew|close SLOT RUNS: median, 99th percentile and longest in µs. An open is from
+/* bench open|renew|close INSTANCE RUNS: median, 99th percentile and longest in µs. An open is from
  * shut. */
 static void
 bench(const char *what, int instance, int runs)
