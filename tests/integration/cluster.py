@@ -274,8 +274,12 @@ class Cluster:
         """Network, Redis (h1 is the master), Sentinels that know each other, svipd; waits until all are well."""
         if self.observer is None:
             self.up()
-        for name in self.nodes:
+        self.start_redis("h1")
+        for inst in self.instances:  # a replica that is refused tries again only after a second
+            wait_until(lambda: self.redis("h1", inst.port).close() or True, 15, f"Redis {inst.name} on h1 listens", every=0.01)
+        for name in self.nodes[1:]:
             self.start_redis(name)
+        self._ask_for_acks()
         self.wait_replicas("h1")
         for name in self.sentinels:
             self.start_sentinel(name)
@@ -461,6 +465,16 @@ class Cluster:
             for name in self.nodes:
                 if name != master and self.running(name, f"redis-{inst.port}"):
                     wait_until(lambda: linked(name, inst), timeout, f"Redis {inst.name} on {name} replicates {master}")
+
+    def _ask_for_acks(self):
+        """Saves a start the second until replicas tell their offset by themselves: a WAIT that isn't met at once asks them."""
+        for inst in self.instances:
+            for _ in range(10):
+                with contextlib.suppress(OSError, RespError), self.redis("h1", inst.port) as r:
+                    if sum(int(offset) > 0 for _, _, offset in r.call("ROLE")[2]) == len(self.nodes) - 1:
+                        break
+                    r.call("WAIT", str(len(self.nodes)), "1")
+                time.sleep(0.03)
 
     def _addresses(self, name):
         return (self.hosts[name].ip4, self.hosts[name].ip6)
@@ -737,8 +751,7 @@ class Cluster:
 
     def _refused_calls(self):
         """System calls of svipd that its own filter has refused, by the kernel's log, where that can be read."""
-        log = subprocess.run(["dmesg"], capture_output=True, text=True, errors="replace").stdout
-        lines = re.findall(r'audit\((\d+)\.\d+:\d+\): .* exe="[^"]*/svipd" .* syscall=(\d+)', log)
+        lines = re.findall(r'audit\((\d+)\.\d+:\d+\): .* exe="[^"]*/svipd" .* syscall=(\d+)', netns.kernel_log())
         return [f"svipd's filter has refused system call {call}" for when, call in lines if int(when) >= self._since - 1]
 
     def _vip_replicas(self, name, inst):

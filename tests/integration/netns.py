@@ -17,6 +17,7 @@ from pathlib import Path
 libc = ctypes.CDLL(None, use_errno=True)
 CLONE_NEWNET = 0x40000000
 PR_SET_PDEATHSIG = 1
+SYSLOG_ACTION_READ_ALL = 3
 
 
 def now():
@@ -34,6 +35,13 @@ def minds(pid, sig):
     """Whether the process catches, holds or ignores the signal: it won't end by it."""
     masks = re.findall(r"^Sig(?:Blk|Ign|Cgt):\s*(\w+)", Path(f"/proc/{pid}/status").read_text(), re.M)
     return any(int(mask, 16) >> sig - 1 & 1 for mask in masks)
+
+
+def kernel_log():
+    """The end of what dmesg(1) prints, in a tenth of its time; "" where that may not be read."""
+    text = ctypes.create_string_buffer(1 << 18)
+    size = libc.klogctl(SYSLOG_ACTION_READ_ALL, text, len(text))
+    return text[:max(size, 0)].decode(errors="replace")
 
 
 PATIENCE = 20
