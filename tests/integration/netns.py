@@ -38,7 +38,7 @@ def minds(pid, sig):
 
 
 def kernel_log():
-    """The end of what dmesg(1) prints, in a tenth of its time; "" where that may not be read."""
+    """The end of what dmesg(1) prints, without a process; "" where that may not be read."""
     text = ctypes.create_string_buffer(1 << 18)
     size = libc.klogctl(SYSLOG_ACTION_READ_ALL, text, len(text))
     return text[:max(size, 0)].decode(errors="replace")
