@@ -533,7 +533,7 @@ apply_ended(void *apply, int status)
 {
 	struct apply *a = apply;
 
-	if (a->phase == APPLY_RUNS)
+	if (status != 0 && a->phase == APPLY_RUNS)
 		a->phase = APPLY_DIED;
 }
 

@@ -94,7 +94,7 @@ void apply_init(struct apply *, const struct settings *);
 const char *apply_begin(
     struct apply *, const struct settings *, int n_absent, const char absent[][CTL_ARG_MAX]);
 /* To be called when that process has ended in any way, and at the office's start. apply_catch_up()
- * cleans up after it. */
+ * cleans up after it. Status 0: it has told its end itself, and the next may have begun since. */
 void apply_ended(void *apply, int status);
 
 /* Twice a second: notes what heartbeats say of a staged text. True: apply_catch_up() has something

@@ -262,7 +262,7 @@ keys_ended(void *keys, int status)
 {
 	struct keys *k = keys;
 
-	if (!k->running)
+	if (status == 0 || !k->running)
 		return;
 	say(k, "failed", "it was broken off; the same command goes on");
 	k->done = k->running = false;
@@ -282,8 +282,8 @@ keys_rotate(struct keys *k, struct settings *set)
 	k->done = seal_init(set) == 0
 	              ? rotate(&r)
 	              : fail(&r, "the process that holds the addresses does not answer");
+	lock_drop(&k->lock); /* first: who hears of the end may begin the next rotation */
 	k->running = false;
-	lock_drop(&k->lock);
 }
 
 json_t *

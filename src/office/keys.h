@@ -35,7 +35,8 @@ struct keys {
 
 /* An operator rotates. NULL: keys_rotate() must follow in another process; else why not. */
 const char *keys_begin(struct keys *);
-/* To be called when that process has ended in any way, and at the office's start. */
+/* To be called when that process has ended in any way, and at the office's start. Status 0: it
+ * has told its end itself, and the next rotation may have begun since. */
 void keys_ended(void *keys, int status);
 
 /* Rotates, in a process of its own; keys_json() says how it has ended. The settings get the keys

@@ -616,6 +616,8 @@ svipctl_is_told_how_far_it_is(void **state)
 	assert_null(apply_begin(&node[1].a, &node[1].set, 0, NULL));
 	assert_progress(1, true, true, "not-asked not-asked not-asked", "");
 	assert_string_equal(apply(1, "new\n", NULL), "another change is under way");
+	apply_ended(&node[1].a, 0); /* the change before, whose process was slow to end */
+	assert_int_equal(node[1].a.phase, APPLY_RUNS);
 	apply_ended(&node[1].a, -1); /* killed before it did anything */
 	assert_progress(1, true, true, "not-asked not-asked not-asked", "");
 	beat(100);

@@ -587,6 +587,8 @@ who_is_killed_has_ended_its_rotation(void **state)
 	assert_true(
 	    json_is_true(json_object_get(j, "running")) && json_is_true(json_object_get(j, "ok")));
 	json_decref(j);
+	keys_ended(k, 0); /* the rotation before, whose process was slow to end */
+	assert_true(k->running);
 	keys_ended(k, -1);
 	assert_string_equal(told(0), "it was broken off; the same command goes on");
 	assert_null(keys_begin(k));
