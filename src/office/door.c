@@ -4,7 +4,9 @@
 
 #include <errno.h>
 #include <ev.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -19,6 +21,7 @@ enum {
 	ACCEPTS = 16, /* connections in one wake-up, and then a pause */
 	LOG_EVERY_MS = 10000,
 	GUEST_S = 30,
+	PLACES = JOBS_MAX / 2, /* for guests, and for answered ones whose jobs are yet to end */
 };
 static const double accept_pause_s = 0.01, again_s = 10;
 
@@ -32,7 +35,8 @@ static struct door {
 	struct guest {
 		struct svip_addr from; /* family 0: the place is free */
 		int node;
-	} guest[DOOR_GUESTS_MAX];
+		_Atomic bool answered;
+	} * guest;                    /* PLACES of them, in memory that the jobs share */
 	svip_ms paid[SVIP_NODES_MAX]; /* until when a node's time is used up: pay() */
 	struct door_counters counters;
 	struct log_limit listen_limit, closed_limit;
@@ -40,23 +44,27 @@ static struct door {
 
 /* ---- who may come in ---- */
 
-/* A free place; NULL: there are enough guests. */
+/* A free place; NULL: there are enough guests. Those who have their answer don't count: on a busy
+ * host a node's next question comes before the last one's job has ended. */
 static struct guest *
 place_for(const struct svip_addr *from)
 {
 	struct guest *found = NULL;
-	int same = 0;
+	int all = 0, same = 0;
 
-	for (struct guest *g = door.guest; g < door.guest + DOOR_GUESTS_MAX; g++) {
-		if (g->from.family == 0)
+	for (struct guest *g = door.guest; g < door.guest + PLACES; g++) {
+		if (g->from.family == 0) {
 			found = g;
-		else
+		} else if (!g->answered) {
+			all++;
 			same += svip_addr_same(from, &g->from);
+		}
 	}
-	return same < DOOR_GUESTS_NODE_MAX ? found : NULL;
+	return all < DOOR_GUESTS_MAX && same < DOOR_GUESTS_NODE_MAX ? found : NULL;
 }
 
-/* Each guest costs its node DOOR_EVERY_MS. A node may owe for up to DOOR_AHEAD guests. */
+/* Each guest costs its node DOOR_EVERY_MS, which an answer pays back. A node may owe for up to
+ * DOOR_AHEAD guests. */
 static bool
 pay(int node)
 {
@@ -83,15 +91,19 @@ turn_away(int fd, const struct svip_addr *from, const char *why)
 static int
 serve(void *arg, int fd)
 {
-	const struct guest *g = arg;
+	struct guest *g = arg;
 
-	return (int)guest_serve(door.set, fd, g->node, door.ask);
+	return (int)guest_serve(door.set, fd, g->node, door.ask, &g->answered);
 }
 
 static void
 on_left(void *arg, int end)
 {
-	((struct guest *)arg)->from.family = 0;
+	struct guest *g = arg;
+
+	g->from.family = 0;
+	if (end == GUEST_ANSWERED)
+		door.paid[g->node] -= DOOR_EVERY_MS;
 	door.counters.answers += end == GUEST_ANSWERED;
 	door.counters.unproven += end == GUEST_UNPROVEN;
 	door.counters.late += end == GUEST_LATE;
@@ -111,7 +123,7 @@ look_at(int fd, const struct svip_addr *from)
 		turn_away(fd, from, "too many at once");
 	} else {
 		door.counters.guests++;
-		*guest = (struct guest){ *from, node };
+		*guest = (struct guest){ *from, node, false };
 		job_begin(serve, on_left, guest, fd, GUEST_S);
 	}
 	close(fd);
@@ -178,6 +190,10 @@ void
 door_init(struct ev_loop *loop, const struct settings *(*now)(void), guest_ask *ask)
 {
 	door = (struct door){ .loop = loop, .fd = -1, .now = now, .set = now(), .ask = ask };
+	door.guest = mmap(NULL, PLACES * sizeof(*door.guest), PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (door.guest == MAP_FAILED)
+		abort(); /* a new office may have memory again */
 	ev_init(&door.io, on_accept);
 	ev_set_priority(&door.io, EV_MINPRI); /* so ended jobs free their places first */
 	ev_init(&door.again, on_again);

@@ -3,7 +3,8 @@
  * The door of the peers' channel, in the office's main process: listens on TCP at the heartbeats'
  * port, and lets nodes in as guests. Says and reads nothing itself. Closes at once what comes from
  * strangers, or is beyond the limits: few guests at once, in all and from one address, and few a
- * second, as each gets a process, which costs much more than the connection.
+ * second that end without an answer, as each gets a process, which costs much more than the
+ * connection. So a node that has the key, and asks one thing after another, always comes in.
  */
 #ifndef OFFICE_DOOR_H
 #define OFFICE_DOOR_H
@@ -17,7 +18,7 @@ struct ev_loop;
 enum {
 	DOOR_GUESTS_MAX = 8,      /* at once */
 	DOOR_GUESTS_NODE_MAX = 2, /* of these from one node's address */
-	DOOR_EVERY_MS = 200,      /* per guest from one node's address, in the long run */
+	DOOR_EVERY_MS = 200,      /* per such guest from one node's address, in the long run */
 	DOOR_AHEAD = 20,          /* so many may come in a row after a quiet while */
 };
 

@@ -60,35 +60,29 @@ prove(struct talk *t, const struct svip_addr *node, uint8_t head[TALK_HEAD_LEN],
 
 /* Returns what talk_say() does. */
 static bool
-answer(struct talk *t, uint32_t id, const struct question *q, guest_ask *ask)
+say(struct talk *t, uint32_t id, const struct answer *a)
 {
-	struct answer a = { 0 };
 	struct channel_head head = { .kind = CHANNEL_ANSWER, .id = id };
 	const char *why;
-	bool said;
 
-	ask(q, &a);
-	if (a.body != NULL && a.len <= CHANNEL_BODY_MAX) {
-		head.length = (uint32_t)a.len;
-		said = talk_say(t, TALK_CALLED, &head, a.body);
-	} else {
-		why = a.why[0] != '\0' ? a.why : "it is out of memory";
-		if (a.body != NULL)
-			why = "its answer is too large: ask for one NAME";
-		head.kind = CHANNEL_REFUSAL;
-		head.length = (uint32_t)strlen(why);
-		said = talk_say(t, TALK_CALLED, &head, why);
+	if (a->body != NULL && a->len <= CHANNEL_BODY_MAX) {
+		head.length = (uint32_t)a->len;
+		return talk_say(t, TALK_CALLED, &head, a->body);
 	}
-	answer_free(&a);
-	return said;
+	why = a->why[0] != '\0' ? a->why : "it is out of memory";
+	if (a->body != NULL)
+		why = "its answer is too large: ask for one NAME";
+	head.kind = CHANNEL_REFUSAL;
+	head.length = (uint32_t)strlen(why);
+	return talk_say(t, TALK_CALLED, &head, why);
 }
 
 static enum guest_end
-serve(struct talk *t, const struct settings *set, int node, guest_ask *ask)
+serve(struct talk *t, const struct settings *set, int node, guest_ask *ask, _Atomic bool *answered)
 {
 	const struct svip_addr *who = &set->node[node];
 	struct channel_challenge challenge = { .cluster = set->cluster_id };
-	struct question q;
+	struct answer a = { 0 };
 	uint8_t bytes[TALK_HEAD_LEN], *body;
 	struct channel_head head;
 	const char *why;
@@ -113,17 +107,19 @@ serve(struct talk *t, const struct settings *set, int node, guest_ask *ask)
 	body = talk_hear(t, TALK_CALLER, head.length);
 	if (body == NULL)
 		return refuse_at(who, t);
-	q = (struct question){ node, key, head.kind, body, head.length };
-	said = answer(t, head.id, &q, ask);
+	ask(&(struct question){ node, key, head.kind, body, head.length }, &a);
+	*answered = true;
+	said = say(t, head.id, &a);
+	answer_free(&a);
 	free(body);
 	return said ? GUEST_ANSWERED : refuse_at(who, t);
 }
 
 enum guest_end
-guest_serve(const struct settings *set, int fd, int node, guest_ask *ask)
+guest_serve(const struct settings *set, int fd, int node, guest_ask *ask, _Atomic bool *answered)
 {
 	struct talk t = { .fd = fd };
-	enum guest_end end = serve(&t, set, node, ask);
+	enum guest_end end = serve(&t, set, node, ask, answered);
 
 	close(fd);
 	explicit_bzero(&t, sizeof(t));

@@ -29,7 +29,9 @@ enum guest_end {
  * block, but the asking node waits only for TALK_SLOW_MS. */
 typedef void guest_ask(const struct question *, struct answer *);
 
-/* Serves nodes[node] on this connection, and closes it; the log says why there was no answer. */
-enum guest_end guest_serve(const struct settings *, int fd, int node, guest_ask *);
+/* Serves nodes[node] on this connection, and closes it; the log says why there was no answer. Sets
+ * *answered before the node can have read its answer. */
+enum guest_end guest_serve(
+    const struct settings *, int fd, int node, guest_ask *, _Atomic bool *answered);
 
 #endif

@@ -45,6 +45,12 @@ def test_equal_configurations_are_the_same_from_every_node(make_cluster, family)
         assert said.returncode == 0 and said.stdout.count(": same\n") == 2 and said.stderr == ""
 
 
+def test_a_script_may_ask_as_often_as_it_likes(cluster):
+    for _ in range(40):
+        status, nodes = diff(cluster, "h1")
+        assert status == 0, nodes
+
+
 def test_each_difference_is_told_with_key_here_and_there(make_cluster):
     c = make_cluster(start=False, instances=[Instance(), Instance("second", 6380, (SECOND,))])
     text = c.config(c.instances[:1], lease='"2s"', notify_timeout='"20s"', hold_writes='"off"',

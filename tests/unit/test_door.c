@@ -15,7 +15,7 @@
 #include "office/door.h"
 #include "office/job.h"
 
-enum { PATIENCE_S = 30, N_NODES = 6 };
+enum { PATIENCE_S = 30, N_NODES = 6, LINGER = DOOR_GUESTS_MAX + 2 };
 
 static struct settings set;
 static struct ev_loop *loop;
@@ -26,7 +26,7 @@ static struct job {
 	job_ended *ended;
 	void *arg;
 	pid_t pid; /* 0: there is no process */
-} jobs[DOOR_GUESTS_MAX], *last;
+} jobs[JOBS_MAX], *last;
 static bool real; /* with a process */
 
 void
@@ -152,12 +152,15 @@ who_comes_again_and_again_gets_few_processes(void **state)
 
 /* ---- the whole way ---- */
 
+/* As on a busy host, many jobs have answered before the first one is seen to end. */
 static void
 on_left(struct ev_loop *l, ev_timer *w, int revents)
 {
 	int status;
 
-	for (struct job *j = jobs; j < jobs + DOOR_GUESTS_MAX; j++) {
+	if (jobs[LINGER].pid == 0)
+		return;
+	for (struct job *j = jobs; j < jobs + JOBS_MAX; j++) {
 		if (j->pid > 0 && waitpid(j->pid, &status, WNOHANG) == j->pid) {
 			j->pid = 0;
 			j->ended(j->arg, WEXITSTATUS(status));
@@ -183,7 +186,7 @@ be_node(int self, int ready)
 }
 
 static void
-all_nodes_are_asked_and_answer(void **state)
+who_asks_one_thing_after_another_is_never_turned_away(void **state)
 {
 	struct answer answer;
 	pid_t node[N_NODES];
@@ -200,7 +203,7 @@ all_nodes_are_asked_and_answer(void **state)
 			be_node(i, ready[1]);
 		assert_int_equal(read(ready[0], &byte, 1), 1);
 	}
-	for (int round = 0; round < DOOR_GUESTS_NODE_MAX; round++) {
+	for (int round = 0; round < 2 * DOOR_AHEAD; round++) {
 		for (int i = 1; i < N_NODES; i++) {
 			call_node(&set, i, CHANNEL_ASK, "is it so?", 9, &answer);
 			assert_string_equal(answer.why, "");
@@ -226,7 +229,7 @@ main(void)
 		    a_guest_stays_one_when_the_nodes_change, begin, end),
 		cmocka_unit_test_setup_teardown(
 		    who_comes_again_and_again_gets_few_processes, begin, end),
-		cmocka_unit_test(all_nodes_are_asked_and_answer),
+		cmocka_unit_test(who_asks_one_thing_after_another_is_never_turned_away),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

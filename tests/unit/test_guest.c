@@ -83,7 +83,7 @@ begin(struct guest *g, const struct settings *set)
 	if (g->pid == 0) {
 		close(pair[0]);
 		dup2(log[1], STDERR_FILENO);
-		_exit(guest_serve(set, pair[1], CALLER, answer));
+		_exit(guest_serve(set, pair[1], CALLER, answer, &(_Atomic bool){ false }));
 	}
 	close(pair[1]);
 	close(log[1]);
