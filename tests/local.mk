@@ -178,6 +178,7 @@ unit_tests = \
 	%D%/unit/test_diag_msg \
 	%D%/unit/test_evidence \
 	%D%/unit/test_door \
+	%D%/unit/test_heartbeat_io \
 	%D%/unit/test_expedite \
 	%D%/unit/test_failover_check \
 	%D%/unit/test_facts \
@@ -251,6 +252,7 @@ LDADD = $(ROOM_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_conf_saved_LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_ctl_request_LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_door_LDADD = $(OFFICE_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_heartbeat_io_LDADD = $(OFFICE_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_expedite_LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_failover_check_LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_guest_LDADD = $(OFFICE_LIBS) $(CMOCKA_LIBS)

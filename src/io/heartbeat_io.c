@@ -58,13 +58,14 @@ static struct {
 	ev_timer rest; /* while it runs the kernel's buffers are the queue */
 	ev_timer calm; /* while it runs only the nodes' own addresses are listened to */
 	struct ration ration;
+	uint64_t news_us; /* of this wake-up: the work that news has caused */
 	svip_ms flood_since;
 	int flood_count;
 	struct heartbeat answer; /* to strangers: the head of our last heartbeat, and an echo */
 	svip_ms answered;
 	struct membership wanted, has, next; /* next: the work's, while it is under way */
 	struct rtnl_work join;
-	void (*heard)(const struct heartbeat *);
+	bool (*heard)(const struct heartbeat *);
 	void (*unknown)(int);
 	struct heartbeat_io_counters counters;
 	svip_ms unknown_next[SVIP_NODES_MAX];
@@ -223,6 +224,7 @@ take(struct msghdr *msg, const uint8_t *bytes, size_t len)
 	enum heartbeat_io_refusal kind;
 	struct svip_addr from;
 	const char *why = NULL;
+	uint64_t begin;
 	bool group;
 	int ttl = heartbeat_socket_ttl(msg, &group);
 
@@ -239,7 +241,9 @@ take(struct msghdr *msg, const uint8_t *bytes, size_t len)
 	hio.counters.accepted++;
 	if (group)
 		hio.counters.group_heard[node_named(hb.node)] = clock_ms();
-	hio.heard(&hb);
+	begin = clock_work_us();
+	if (hio.heard(&hb))
+		hio.news_us += clock_work_us() - begin;
 }
 
 static void
@@ -281,15 +285,18 @@ on_calm(struct ev_loop *loop, ev_timer *w, int revents)
 	(void)heartbeat_socket_only(hio.io.fd, NULL, 0); /* there may be no filter */
 }
 
+/* No stranger can bring news, so what it causes isn't rationed: a thousand addresses that move
+ * would use the ration up, and wait for the next. */
 static void
 on_readable(struct ev_loop *loop, ev_io *w, int revents)
 {
 	uint64_t begin = clock_work_us();
 	svip_ms rest;
 
+	hio.news_us = 0;
 	read_some(w->fd);
-	rest =
-	    max_ms(ration_spent(&hio.ration, begin), ev_is_active(&hio.calm) ? FLOOD_REST_MS : 0);
+	rest = max_ms(ration_spent(&hio.ration, begin + hio.news_us),
+	    ev_is_active(&hio.calm) ? FLOOD_REST_MS : 0);
 	if (rest == 0)
 		return;
 	ev_io_stop(loop, w);
@@ -389,7 +396,7 @@ heartbeat_io_nodes(const struct settings *set)
 
 int
 heartbeat_io_init(struct ev_loop *loop, const struct settings *set,
-    void (*heard)(const struct heartbeat *), void (*unknown)(int))
+    bool (*heard)(const struct heartbeat *), void (*unknown)(int))
 {
 	int fd = heartbeat_socket_open(set->node[set->self].family, set->port);
 

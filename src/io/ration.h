@@ -13,7 +13,7 @@ struct ration {
 /*
  * Counts such work, which began when clock_work_us() was begin_us and ends now. Returns for how
  * many milliseconds the caller must do no more of it; 0: go on. It gets a fifth of a core in the
- * long run, and up to 50 ms at once, which is more than honest work ever takes.
+ * long run, and up to 50 ms at once.
  */
 svip_ms ration_spent(struct ration *, uint64_t begin_us);
 

@@ -244,14 +244,10 @@ clients_say(struct heartbeat *hb)
 }
 
 void
-clients_heard(const struct heartbeat *hb)
+clients_heard(int node, const struct heartbeat *hb)
 {
 	struct state *d = state_get();
-	const struct svip_addr from = svip_addr_from6(hb->node);
-	int node = svip_addr_find(&from, d->set->node, d->set->n_nodes);
 
-	if (node == -1 || d->core.peer[node].incarnation != hb->incarnation)
-		return;
 	for (int w = 0; w < hb->n_words; w++) {
 		int i = core_find(&d->core, hb->word[w].key ^ KEY, 0);
 		struct clients_found *f;

@@ -68,7 +68,7 @@ const struct clients_found *clients_found_by(
 void clients_tick(void); /* with each heartbeat */
 void clients_soon(void); /* looks at all instances anew */
 void clients_say(struct heartbeat *);
-void clients_heard(const struct heartbeat *); /* after the core has judged it */
-void clients_forget(int instance);            /* it is about to be removed */
+void clients_heard(int node, const struct heartbeat *); /* one that the core has accepted */
+void clients_forget(int instance);                      /* it is about to be removed */
 
 #endif

@@ -196,11 +196,19 @@ in_force_tell_absent(const struct settings *next)
 
 /* ---- life ---- */
 
-static void
+static bool
 on_heard(const struct heartbeat *hb)
 {
+	const struct state *d = state_get();
+	const struct svip_addr from = svip_addr_from6(hb->node);
+	int node = svip_addr_find(&from, d->set->node, d->set->n_nodes);
+	uint64_t before = node != -1 ? d->core.peer[node].sequence : 0;
+
 	events_post(.kind = EV_HEARTBEAT, .hb = hb);
-	clients_heard(hb);
+	if (node == -1 || d->core.peer[node].sequence == before)
+		return false;
+	clients_heard(node, hb);
+	return true;
 }
 
 static void

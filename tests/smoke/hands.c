@@ -36,11 +36,12 @@ since(void)
 	return (long long)(clock_ms() - start);
 }
 
-static void
+static bool
 on_heard(const struct heartbeat *h)
 {
 	printf("%lld heard %02x seq %llu instances %d\n", since(), h->node[15],
 	    (unsigned long long)h->sequence, h->n_instances);
+	return false;
 }
 
 static void

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What counts against the ration for reading heartbeats. */
+#include "office_fixture.h"
+
+#include <ev.h>
+
+#include "io/clock.h"
+#include "io/heartbeat_io.h"
+
+enum { WORK_US = 300000 /* six times what the ration allows at once */ };
+
+static int heard;
+
+/* The first one is as much work as a thousand addresses that move. */
+static bool
+on_news(const struct heartbeat *hb)
+{
+	for (uint64_t begin = clock_work_us(); heard == 0 && clock_work_us() - begin < WORK_US;)
+		continue;
+	heard++;
+	return true;
+}
+
+static void
+on_unknown(int node)
+{
+	fail();
+}
+
+static void
+send_beat(const struct settings *set)
+{
+	static struct heartbeat hb = { .incarnation = 1 };
+	struct sockaddr_storage to;
+	socklen_t to_len = svip_addr_to(&set->node[0], set->port, &to);
+	uint8_t bytes[HB_SIZE_MAX];
+	int fd = socket(AF_INET, SOCK_DGRAM, 0);
+	size_t len;
+
+	hb.cluster = set->cluster_id;
+	hb.sequence++;
+	svip_addr_to6(&set->node[1], hb.node);
+	len = seal_put(SEAL_HEARTBEAT, bytes, hb_encode(&hb, seal_key_id(), bytes, sizeof(bytes)));
+	assert_int_equal(sendto(fd, bytes, len, 0, (struct sockaddr *)&to, to_len), len);
+	close(fd);
+}
+
+/* A rest would show as a turn of the loop that reads nothing. */
+static void
+work_that_news_causes_does_not_delay_the_next_heartbeat(void **state)
+{
+	const struct settings set = office_settings(2, 0, 37);
+	struct ev_loop *loop = ev_loop_new(0);
+
+	alarm(60);
+	assert_int_equal(heartbeat_io_init(loop, &set, on_news, on_unknown), 0);
+	for (int turn = 1; turn <= 2; turn++) {
+		send_beat(&set);
+		ev_run(loop, EVRUN_ONCE);
+		assert_int_equal(heard, turn);
+	}
+	ev_loop_destroy(loop);
+	heartbeat_io_fini();
+	seal_fini();
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(work_that_news_causes_does_not_delay_the_next_heartbeat),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
