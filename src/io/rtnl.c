@@ -23,7 +23,6 @@ enum {
 	PATIENCE_MS = 5,    /* how long the loop waits for work */
 	PAUSE_MS = 100,     /* no waiting for so long after a wait in vain: more will be slow */
 	LAST_MS = 200,      /* how long to wait for work when the loop has ended */
-	ROW_MAX = 64,       /* pieces done without the loop in between */
 };
 
 static struct {
@@ -100,20 +99,6 @@ tell_row(void)
 	nl.telling = false;
 }
 
-/* The first pieces of those that wait become the row. */
-static void
-begin_row(void)
-{
-	struct rtnl_work *last = nl.row = nl.first;
-
-	for (int i = 1; i < ROW_MAX && last->next != NULL; i++)
-		last = last->next;
-	nl.first = last->next;
-	if (nl.first == NULL)
-		nl.last = &nl.first;
-	last->next = NULL;
-}
-
 static void
 settle(void)
 {
@@ -133,7 +118,11 @@ static void
 go_on(bool wait)
 {
 	while (!nl.telling && nl.first != NULL && !aside_busy(nl.aside)) {
-		begin_row();
+		/* All that waits: the next row may have to wait for a whole turn of the loop,
+		 * which is long when much moves. */
+		nl.row = nl.first;
+		nl.first = NULL;
+		nl.last = &nl.first;
 		(void)aside_do_later(nl.aside, do_row, nl.row);
 		nl.awaited = false;
 		if (wait)

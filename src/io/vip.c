@@ -311,10 +311,14 @@ vip_part(void)
 	rtnl_wake();
 	rc = reset_parting();
 	took = clock_ms() - began;
+	rtnl_settle(); /* renewals may be under way */
 	for (int i = 0; i < v.top; i++) {
-		if (v.vip[i].parting_ms > 0)
-			vip_tell_kernel(&v.vip[i]);
+		struct rtnl_work *w = v.vip[i].parting_ms > 0 ? write_order(&v.vip[i]) : NULL;
+
+		if (w != NULL)
+			rtnl_do_later(w);
 	}
+	rtnl_settle(); /* once for all */
 	for (int i = 0; i < v.top; i++) {
 		if (v.vip[i].parting_ms > 0)
 			v.call.reset(i, v.vip[i].n_reset, -rc, took);
