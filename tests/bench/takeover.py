@@ -16,7 +16,8 @@ from netns import end_process, now, spawn
 
 HERE = Path(__file__).resolve().parent
 VIPS = {"svipd": "10.77.0.50", "floor": "10.77.0.51", "keepalived": "10.77.0.52"}
-PERIOD_MS = 170       # of the floor, about what svipd's Sentinel takes to change its mind
+PERIOD_MS = 300       # of the floor, about what svipd's Sentinel takes to change its mind
+QUIET_MS = 20         # what follows a packet sooner is an answer to a question that it has caused
 SENTINEL, FLOOR = 26379, 26380
 VRRP_MS, VRRP_PRIORITY = 100, 254
 # What VRRP waits after a resignation: (256 - priority) / 256 of the interval (RFC 5798, section 6.1).
@@ -54,12 +55,12 @@ def events(path):
 
 
 def delays(seen):
-    """{"take": [ms], "release": [ms]} by the last input before each first announcement, and before each end."""
+    """{"take": [ms], "release": [ms]} from the input that has ended a quiet to the first announcement, or to the end."""
     found = {"take": [], "release": []}
-    decided, held = None, None
+    decided, held, last = None, None, 0
     for t, kind in sorted(seen):
         if kind == "in":
-            decided = t
+            decided, last = t if t - last > QUIET_MS * 1e6 else decided, t
         elif kind == "out" and held is False:
             found["take"].append((t - decided) / 1e6)
             held = True
@@ -93,7 +94,7 @@ def measure(takes, write, only=("svipd", "floor", "keepalived"), say=print):
                 start_keepalived(c, start)
             if "svipd" in only:
                 c.start_redis("h1")
-                c.add(Fickle(c.hosts["s1"].ns, "mymaster", [c.address("h1"), "10.77.0.200"], 2))
+                c.add(Fickle(c.hosts["s1"].ns, "mymaster", [c.address("h1"), "10.77.0.200"], 2, QUIET_MS / 1000))
                 c.start_svipd("h1")
             wait_for(takes, {n: outs[n] for n in only}, say)
             for name in only:

@@ -4,7 +4,7 @@
 import select
 import socket
 
-from netns import Child
+from netns import Child, now
 from resp import encode
 
 PORT = 26379
@@ -25,14 +25,17 @@ class FakeSentinel:
 
 
 class Fickle(FakeSentinel):
-    """A Sentinel that names each of some addresses for a number of questions, in turn, at a new epoch each time."""
+    """A Sentinel that names each of some addresses for a number of questions, in turn, at a new epoch each time. A question
+    that comes within `gap` seconds of the last one doesn't count."""
 
-    def __init__(self, ns, name, addresses, questions):
-        count = 0
+    def __init__(self, ns, name, addresses, questions, gap=0):
+        count = last = 0
 
         def answer(words, _, subscribed):
-            nonlocal count
-            count += [w.upper() for w in words[:2]] == ["SENTINEL", "MASTER"]
+            nonlocal count, last
+            if [w.upper() for w in words[:2]] == ["SENTINEL", "MASTER"]:
+                count += now() - last >= gap
+                last = now()
             turn = count // questions
             return _answer(words, {name: (addresses[turn % len(addresses)], 6379, 1 + turn)}, subscribed)
 
@@ -92,6 +95,7 @@ def _parse(data):
 
 
 def _serve(child, masters, port, answer=None):
+    """As Redis does, it answers all that it has read in one write, and without Nagle's delay."""
     server = socket.create_server(("::", port), family=socket.AF_INET6, dualstack_ipv6=True)
     child.watch(server)
     links = {}
@@ -99,6 +103,7 @@ def _serve(child, masters, port, answer=None):
         for fd in ready:
             if fd == server.fileno():
                 link, _ = server.accept()
+                link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 child.watch(link, select.POLLIN)
                 links[link.fileno()] = [link, b"", []]
                 continue
@@ -108,13 +113,15 @@ def _serve(child, masters, port, answer=None):
                 if not more:
                     raise ConnectionError
                 data += more
+                replies = b""
                 while True:
                     words, data = _parse(data)
                     if not words:
                         break
                     if words[0].upper() == "SENTINEL" and words[1].upper() == "MASTER":
                         child.records.append(1)
-                    link.sendall((answer or _answer)(words, masters, subscribed))
+                    replies += (answer or _answer)(words, masters, subscribed)
+                link.sendall(replies)
                 links[fd][1] = data
             except OSError:
                 child.forget(link)
