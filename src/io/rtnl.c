@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <ev.h>
 #include <linux/rtnetlink.h>
+#include <stdatomic.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -20,9 +21,9 @@ enum {
 	READS_MAX = 64,     /* datagrams: of notifications in a wake-up, or of a long dump */
 	DRAIN_MAX = 65536,  /* more than fit into the receive buffer */
 	DUMP_TRIES = 5,     /* a dump that another change has interrupted */
-	PATIENCE_MS = 5,    /* how long the loop waits for work */
+	PATIENCE_MS = 5,    /* how long the loop waits for a piece of work */
 	PAUSE_MS = 100,     /* no waiting for so long after a wait in vain: more will be slow */
-	LAST_MS = 200,      /* how long to wait for work when the loop has ended */
+	LAST_MS = 200,      /* for a piece when the loop has ended; for a row that gets on */
 };
 
 static struct {
@@ -39,6 +40,7 @@ static struct {
 	struct aside *aside; /* while it works, the requests' socket and buffers belong to it */
 	struct rtnl_work *first, **last; /* work that waits for the thread */
 	struct rtnl_work *row;           /* work that it has now */
+	atomic_uint pieces;              /* that the thread has done */
 	bool awaited;                    /* the loop has waited for the row */
 	bool telling;                    /* the row's ended() are being called */
 	svip_ms hurry;                   /* until then the loop waits for no work */
@@ -77,8 +79,10 @@ on_change(struct ev_loop *loop, ev_io *w, int revents)
 static int
 do_row(void *first)
 {
-	for (struct rtnl_work *w = first; w != NULL; w = w->next)
+	for (struct rtnl_work *w = first; w != NULL; w = w->next) {
 		w->result = w->work(w->ctx);
+		nl.pieces++;
+	}
 	return 0;
 }
 
@@ -99,16 +103,23 @@ tell_row(void)
 	nl.telling = false;
 }
 
+/* Waits for a long row, too, as long as it gets on: a reload needs its removals done. */
 static void
 settle(void)
 {
 	svip_ms patience = nl.leaves ? LAST_MS : clock_ms() < nl.hurry ? 0 : PATIENCE_MS;
-	int none;
+	svip_ms end = clock_ms() + LAST_MS;
+	unsigned before;
+	int none, rc;
 
 	if (nl.awaited || nl.row == NULL)
 		return;
 	nl.awaited = true;
-	if (aside_wait(nl.aside, patience, &none) == 0)
+	do {
+		before = nl.pieces;
+		rc = aside_wait(nl.aside, patience, &none);
+	} while (rc != 0 && patience > 0 && nl.pieces != before && (nl.leaves || clock_ms() < end));
+	if (rc == 0)
 		tell_row();
 	else
 		nl.hurry = clock_ms() + PAUSE_MS;

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import netns
 import pytest
-from cluster import Instance
+from cluster import REPO, Instance
 from netns import ip, now, wait_until
 
 VIP = "10.77.0.50"
@@ -137,3 +137,17 @@ def test_another_programs_large_packet_filter_costs_nothing(cluster):
     assert load.returncode == 0
     assert len(cluster.observer.holds(VIP)) == before and cluster.instance("h1")["holding"]
     netns.run(h1.ns, "nft", "delete table ip geo")
+
+
+@pytest.mark.long
+def test_a_reload_waits_for_hundreds_of_removals(monkeypatch):
+    """Together they take longer than the loop waits for a lock. Wants an idle machine."""
+    monkeypatch.syspath_prepend(REPO / "tests" / "bench")
+    from scale import Many
+    with Many(400, 1) as c:
+        c.start()
+        wait_until(lambda: c.held("h1") == 400, 60, "h1 holds all")
+        time.sleep(3)  # so many takes may have made the loop stop waiting
+        c.write_config("h1", c.config(c.names[:1]))
+        assert c.svipctl("h1", "reload").returncode == 0
+        assert c.held("h1") == 1 and "the kernel keeps" not in c.hosts["h1"].log()
