@@ -111,10 +111,12 @@ def test_one_sentinel_that_lies_with_an_old_epoch_is_outvoted(cluster):
     wait_until(lambda: liar.asked() > 3, 10, "the liar is asked")
     assert cluster.holders() == {"h1"}
     cluster.kill_redis("h1")
-    new = cluster.wait_settled(but=["h1"])
+    cluster.wait_settled(but=["h1"])
+    since = now()
     cluster.start_redis("h1")  # it says that it is a master, and the liar says the same
     time.sleep(3)
-    assert cluster.holders() == {new}
+    cluster.wait_settled(but=["h1"])  # on a busy machine the honest ones may have failed over again
+    assert not [h for h in cluster.observer.holds(VIP) if h.host == "h1" and h.start > since]
     asked = liar.asked()
     wait_until(lambda: liar.asked() > asked, 5, "the liar is still asked")
 
