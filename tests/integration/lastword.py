@@ -7,9 +7,8 @@ import contextlib
 import errno
 import socket
 import struct
-import time
 
-from netns import Child, ip, now
+from netns import Child, from_stamp, ip, now
 from observer import SO_TIMESTAMPNS, _arp_request, _checksum, _heard
 
 KINDS = ("arp", "icmp", "tcp", "connect")
@@ -38,7 +37,7 @@ def _stamped(sock):
             data, ancillary, _, _ = sock.recvmsg(2048, 64)
             stamp = next(struct.unpack("qq", d[:16]) for level, kind, d in ancillary
                          if (level, kind) == (socket.SOL_SOCKET, SO_TIMESTAMPNS))
-            yield data, stamp[0] + stamp[1] / 1e9 - time.time() + now()
+            yield data, from_stamp(*stamp)
 
 
 def _ask(child, client, vip, port, period):

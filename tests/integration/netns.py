@@ -25,10 +25,23 @@ def now():
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
+def ahead(clock):
+    """By how much now() is ahead of another clock. Who loses the processor between two readings would be wrong by as long."""
+    def reading():
+        before, other, after = now(), time.clock_gettime(clock), now()
+        return after - before, before - other
+    return min(reading() for _ in range(3))[1]
+
+
+def from_stamp(seconds, nanoseconds):
+    """Turns the kernel's time stamp of a packet into a moment of now()."""
+    return seconds + nanoseconds / 1e9 + ahead(time.CLOCK_REALTIME)
+
+
 def from_svipd(ms, rate=1.0):
     """Turns a moment of svipd's own clock (src/io/clock.h) into one of now(). rate: that of slew.c, if svipd runs with it."""
-    suspended = time.clock_gettime(time.CLOCK_BOOTTIME) - time.clock_gettime(time.CLOCK_MONOTONIC)
-    return now() + (ms / 1000 - time.clock_gettime(time.CLOCK_MONOTONIC_RAW) * rate - suspended) / rate
+    suspended = ahead(time.CLOCK_MONOTONIC)
+    return (ms / 1000 - suspended) / rate + ahead(time.CLOCK_MONOTONIC_RAW)
 
 
 def minds(pid, sig):

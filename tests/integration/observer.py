@@ -20,7 +20,7 @@ from dataclasses import dataclass
 
 import netns
 from fences import Fences
-from netns import Child, now
+from netns import Child, from_stamp, now
 from resp import Resp, RespError, encode
 
 SOL_NETLINK = 270
@@ -429,7 +429,7 @@ def _probe(child, client, vips, period):
                     if said and said[0] in vips:
                         stamp = next(struct.unpack("qq", d[:16]) for level, kind, d in ancillary
                                      if (level, kind) == (socket.SOL_SOCKET, SO_TIMESTAMPNS))
-                        t = stamp[0] + stamp[1] / 1e9 - time.time() + now()
+                        t = from_stamp(*stamp)
                         child.records.append({"t": round(t, 6), "vip": said[0], "mac": said[1], "kind": said[2],
                                               "probe": number})
         if now() >= due:

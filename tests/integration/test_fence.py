@@ -101,6 +101,7 @@ def test_the_last_answer_is_no_later_than_the_fence_allows(make_cluster, record,
         end = lease_end(c, "h1", rate)
         assert end < now() + c.lease + 0.01
         time.sleep(max(0, end - now() + LATEST[fence] + 0.3))  # who waits for a lock of the kernel dies late
+        assert lease_end(c, "h1", rate) == pytest.approx(end, abs=0.001), "the record was read before the signal took effect"
         for kind, t in word.last().items():
             late[kind].append((t - end) * rate)
         if sig == signal.SIGKILL:

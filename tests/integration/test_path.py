@@ -14,7 +14,7 @@ import netns
 import pytest
 from cluster import Instance
 from fakesentinel import Fickle
-from netns import Child, ip, now, wait_until
+from netns import Child, from_stamp, ip, now, wait_until
 from observer import SO_RCVBUFFORCE, SO_TIMESTAMPNS
 
 VIP, VIP6 = "10.77.0.50", "fd77::50"
@@ -82,7 +82,7 @@ def _tap(child, own):
                 if record:
                     stamp = next(struct.unpack("qq", d[:16]) for level, kind, d in ancillary
                                  if (level, kind) == (socket.SOL_SOCKET, SO_TIMESTAMPNS))
-                    child.records.append({"t": stamp[0] + stamp[1] / 1e9 - time.time() + now(), **record})
+                    child.records.append({"t": from_stamp(*stamp), **record})
 
 
 # ---- caches ----
