@@ -64,7 +64,7 @@ void journal_tell(const struct report *);
 /* `svipctl check`: "running", "age_ms", "verdict", "checks". */
 struct json_t *check_json(const struct report *);
 
-/* Tells the log, once, what is new when a self-test has ended. */
-void check_tell(const struct report *);
+/* Tells the log, once, what is new when a self-test has ended. After holder_glance(). */
+void check_tell(void);
 
 #endif

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "causes.h"
+#include "holder.h"
 #include "inquiry.h"
 #include "wire/text.h"
 
@@ -330,19 +331,24 @@ make_table(const struct report *r)
 
 /* Logs only what is new, as monitoring may ask for a self-test every minute. */
 void
-check_tell(const struct report *report)
+check_tell(void)
 {
 	/* The last self-test's verdicts but for ok, by name; NULL: there was none. */
 	static json_t *said;
 	static svip_ms told;
+	const struct selftest *test = &holder_copy()->selftest;
+	const struct report *report;
 	const char *name, *verdict, *detail, *remedy;
 	struct table t;
 	json_t *row, *now;
 	size_t i;
 
-	if (report->copy->selftest.running || report->copy->selftest.when == told)
+	if (test->running || test->when == told)
 		return;
-	told = report->copy->selftest.when;
+	report = holder_report(NULL);
+	if (report == NULL || test->running)
+		return;
+	told = test->when;
 	t = make_table(report);
 	now = json_object();
 	json_array_foreach(t.rows, i, row) {

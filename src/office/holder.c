@@ -144,6 +144,15 @@ holder_report(const char *name)
 	return &report;
 }
 
+void
+holder_glance(void)
+{
+	if (holder_try(&(struct order){ .kind = ORDER_LOOK }, NULL, NULL).fine &&
+	    made != copy->made)
+		(void)holder_report(NULL);
+	log_level(copy->level);
+}
+
 const struct copy *
 holder_copy(void)
 {

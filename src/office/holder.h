@@ -23,6 +23,10 @@ bool holder_reload(const char **why);
  * only of this instance; NULL: all. */
 const struct report *holder_report(const char *name);
 
+/* Renews the history, the self-test and the settings, but not all instances: news comes in crowds
+ * just when the holder has most to do. */
+void holder_glance(void);
+
 /* The settings in force at the last holder_report(), in this process's own memory: so a job keeps
  * those that it was begun with. */
 struct settings *holder_settings(void);

@@ -59,12 +59,13 @@ on_note(struct ev_loop *loop, ev_io *w, int revents)
 		work_store(&n, w->fd);
 		return;
 	}
-	r = holder_report(NULL);
-	if (r != NULL && n.kind == NOTE_STATUS) {
+	r = n.kind == NOTE_STATUS ? holder_report(NULL) : NULL;
+	if (r != NULL) {
 		CORE_EACH(i, r->core)
 			log_notice("%s: %s", r->slot[i].conf->name, why_text(r, i, why));
-	} else if (r != NULL) {
-		check_tell(r);
+	} else {
+		holder_glance();
+		check_tell();
 	}
 	control_wake();
 }
