@@ -65,7 +65,7 @@ static struct {
 	svip_ms answered;
 	struct membership wanted, has, next; /* next: the work's, while it is under way */
 	struct rtnl_work join;
-	bool (*heard)(const struct heartbeat *);
+	bool (*heard)(int, const struct heartbeat *);
 	void (*unknown)(int);
 	struct heartbeat_io_counters counters;
 	svip_ms unknown_next[SVIP_NODES_MAX];
@@ -192,13 +192,11 @@ node_named(const uint8_t name[16])
 	return svip_addr_find(&a, hio.set->node, hio.set->n_nodes);
 }
 
-/* HEARTBEAT_IO_ACCEPTED: *hb is filled in. */
+/* HEARTBEAT_IO_ACCEPTED: *hb is filled in, and *node is its sender. */
 static enum heartbeat_io_refusal
 check(const struct msghdr *msg, int ttl, const uint8_t *bytes, size_t len, struct heartbeat *hb,
-    const char **why)
+    int *node, const char **why)
 {
-	int node;
-
 	if (msg->msg_flags & MSG_TRUNC)
 		return HEARTBEAT_IO_TRUNCATED;
 	if (ttl < hio.set->ttl_min)
@@ -211,10 +209,10 @@ check(const struct msghdr *msg, int ttl, const uint8_t *bytes, size_t len, struc
 		return HEARTBEAT_IO_BAD_TAG;
 	if (!hb_decode(bytes, len - HB_TAG_LEN, hb, why))
 		return HEARTBEAT_IO_MALFORMED;
-	node = node_named(hb->node);
-	if (node == -1)
+	*node = node_named(hb->node);
+	if (*node == -1)
 		return HEARTBEAT_IO_NOT_A_NODE;
-	return node == hio.set->self ? HEARTBEAT_IO_OWN : HEARTBEAT_IO_ACCEPTED;
+	return *node == hio.set->self ? HEARTBEAT_IO_OWN : HEARTBEAT_IO_ACCEPTED;
 }
 
 static void
@@ -226,12 +224,12 @@ take(struct msghdr *msg, const uint8_t *bytes, size_t len)
 	const char *why = NULL;
 	uint64_t begin;
 	bool group;
-	int ttl = heartbeat_socket_ttl(msg, &group);
+	int ttl = heartbeat_socket_ttl(msg, &group), node;
 
 	hio.counters.received++;
 	count_flood();
 	svip_addr_from(msg->msg_name, &from);
-	kind = check(msg, ttl, bytes, len, &hb, &why);
+	kind = check(msg, ttl, bytes, len, &hb, &node, &why);
 	if (kind != HEARTBEAT_IO_ACCEPTED) {
 		refuse(kind, why != NULL ? why : refusals[kind].text, &from);
 		if (kind == HEARTBEAT_IO_NOT_A_NODE)
@@ -240,9 +238,9 @@ take(struct msghdr *msg, const uint8_t *bytes, size_t len)
 	}
 	hio.counters.accepted++;
 	if (group)
-		hio.counters.group_heard[node_named(hb.node)] = clock_ms();
+		hio.counters.group_heard[node] = clock_ms();
 	begin = clock_work_us();
-	if (hio.heard(&hb))
+	if (hio.heard(node, &hb))
 		hio.news_us += clock_work_us() - begin;
 }
 
@@ -396,7 +394,7 @@ heartbeat_io_nodes(const struct settings *set)
 
 int
 heartbeat_io_init(struct ev_loop *loop, const struct settings *set,
-    bool (*heard)(const struct heartbeat *), void (*unknown)(int))
+    bool (*heard)(int, const struct heartbeat *), void (*unknown)(int))
 {
 	int fd = heartbeat_socket_open(set->node[set->self].family, set->port);
 

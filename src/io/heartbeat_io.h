@@ -44,15 +44,15 @@ struct heartbeat_io_counters {
 };
 
 /*
- * heard(hb): authentic, of this cluster, from another node of `nodes`; hb isn't kept. True: it
- * was news, and no copy or recording.
+ * heard(node, hb): authentic, of this cluster, from nodes[node], another node; hb isn't kept.
+ * True: it was news, and no copy or recording.
  * unknown(node): a datagram from the address of nodes[node] was refused; at most a few times a
  * second. Neither may call init, nodes or fini here. The settings must stay until
  * heartbeat_io_nodes() gives others; seal_init() comes before. 0, or -errno when a socket can't be
  * had. That the group can't be joined yet is no error.
  */
 int heartbeat_io_init(struct ev_loop *, const struct settings *,
-    bool (*heard)(const struct heartbeat *), void (*unknown)(int node));
+    bool (*heard)(int node, const struct heartbeat *), void (*unknown)(int node));
 void heartbeat_io_fini(void);
 
 /* New settings. Of those used here only the nodes can change. */

@@ -197,15 +197,13 @@ in_force_tell_absent(const struct settings *next)
 /* ---- life ---- */
 
 static bool
-on_heard(const struct heartbeat *hb)
+on_heard(int node, const struct heartbeat *hb)
 {
-	const struct state *d = state_get();
-	const struct svip_addr from = svip_addr_from6(hb->node);
-	int node = svip_addr_find(&from, d->set->node, d->set->n_nodes);
-	uint64_t before = node != -1 ? d->core.peer[node].sequence : 0;
+	const struct peer *peer = &state_get()->core.peer[node];
+	uint64_t before = peer->sequence;
 
 	events_post(.kind = EV_HEARTBEAT, .hb = hb);
-	if (node == -1 || d->core.peer[node].sequence == before)
+	if (peer->sequence == before)
 		return false;
 	clients_heard(node, hb);
 	return true;

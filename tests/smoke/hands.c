@@ -37,7 +37,7 @@ since(void)
 }
 
 static bool
-on_heard(const struct heartbeat *h)
+on_heard(int node, const struct heartbeat *h)
 {
 	printf("%lld heard %02x seq %llu instances %d\n", since(), h->node[15],
 	    (unsigned long long)h->sequence, h->n_instances);

@@ -13,8 +13,9 @@ static int heard;
 
 /* The first one is as much work as a thousand addresses that move. */
 static bool
-on_news(const struct heartbeat *hb)
+on_news(int node, const struct heartbeat *hb)
 {
+	assert_int_equal(node, 1);
 	for (uint64_t begin = clock_work_us(); heard == 0 && clock_work_us() - begin < WORK_US;)
 		continue;
 	heard++;
