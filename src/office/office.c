@@ -59,13 +59,12 @@ on_note(struct ev_loop *loop, ev_io *w, int revents)
 		work_store(&n, w->fd);
 		return;
 	}
-	r = n.kind == NOTE_STATUS ? holder_report(NULL) : NULL;
-	if (r != NULL) {
-		CORE_EACH(i, r->core)
-			log_notice("%s: %s", r->slot[i].conf->name, why_text(r, i, why));
-	} else {
+	if (n.kind == NOTE_NEWS) {
 		holder_glance();
 		check_tell();
+	} else if ((r = holder_report(NULL)) != NULL) {
+		CORE_EACH(i, r->core)
+			log_notice("%s: %s", r->slot[i].conf->name, why_text(r, i, why));
 	}
 	control_wake();
 }
