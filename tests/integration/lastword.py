@@ -8,8 +8,8 @@ import errno
 import socket
 import struct
 
-from netns import Child, from_stamp, ip, now
-from observer import SO_TIMESTAMPNS, _arp_request, _checksum, _heard
+from netns import SO_TIMESTAMPNS, Child, from_stamp, ip, now
+from observer import _arp_request, _checksum, _heard
 
 KINDS = ("arp", "icmp", "tcp", "connect")
 
@@ -35,9 +35,7 @@ def _stamped(sock):
     with contextlib.suppress(BlockingIOError):
         while True:
             data, ancillary, _, _ = sock.recvmsg(2048, 64)
-            stamp = next(struct.unpack("qq", d[:16]) for level, kind, d in ancillary
-                         if (level, kind) == (socket.SOL_SOCKET, SO_TIMESTAMPNS))
-            yield data, from_stamp(*stamp)
+            yield data, from_stamp(ancillary)
 
 
 def _ask(child, client, vip, port, period):

@@ -17,6 +17,7 @@ from pathlib import Path
 libc = ctypes.CDLL(None, use_errno=True)
 CLONE_NEWNET = 0x40000000
 PR_SET_PDEATHSIG = 1
+SO_TIMESTAMPNS = 35
 SYSLOG_ACTION_READ_ALL = 3
 
 
@@ -33,8 +34,10 @@ def ahead(clock):
     return min(reading() for _ in range(3))[1]
 
 
-def from_stamp(seconds, nanoseconds):
-    """Turns the kernel's time stamp of a packet into a moment of now()."""
+def from_stamp(ancillary):
+    """Turns the kernel's time stamp of a packet, in what recvmsg() gives with SO_TIMESTAMPNS, into a moment of now()."""
+    seconds, nanoseconds = next(struct.unpack("qq", d[:16]) for level, kind, d in ancillary
+                                if (level, kind) == (socket.SOL_SOCKET, SO_TIMESTAMPNS))
     return seconds + nanoseconds / 1e9 + ahead(time.CLOCK_REALTIME)
 
 

@@ -14,8 +14,8 @@ import netns
 import pytest
 from cluster import Instance
 from fakesentinel import Fickle
-from netns import Child, from_stamp, ip, now, wait_until
-from observer import SO_RCVBUFFORCE, SO_TIMESTAMPNS
+from netns import SO_TIMESTAMPNS, Child, from_stamp, ip, now, wait_until
+from observer import SO_RCVBUFFORCE
 
 VIP, VIP6 = "10.77.0.50", "fd77::50"
 BOTH = [Instance(vips=(VIP, VIP6))]
@@ -80,9 +80,7 @@ def _tap(child, own):
                 frame, ancillary, _, _ = sock.recvmsg(256, 64)
                 record = _read(frame, own)
                 if record:
-                    stamp = next(struct.unpack("qq", d[:16]) for level, kind, d in ancillary
-                                 if (level, kind) == (socket.SOL_SOCKET, SO_TIMESTAMPNS))
-                    child.records.append({"t": from_stamp(*stamp), **record})
+                    child.records.append({"t": from_stamp(ancillary), **record})
 
 
 # ---- caches ----
