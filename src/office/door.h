@@ -4,7 +4,7 @@
  * port, and lets nodes in as guests. Says and reads nothing itself. Closes at once what comes from
  * strangers, or is beyond the limits: few guests at once, in all and from one address, and few a
  * second that end without an answer, as each gets a process, which costs much more than the
- * connection. So a node's answered questions never stand in the way of its next one.
+ * connection. An answered guest only counts against a far greater limit, until its job has ended.
  */
 #ifndef OFFICE_DOOR_H
 #define OFFICE_DOOR_H
