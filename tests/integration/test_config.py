@@ -11,7 +11,7 @@ import netns
 import pytest
 from cluster import Instance, program
 from netns import wait_until
-from test_fence import no_asan, preload
+from preload import no_asan, preload
 
 VIP, SECOND = "10.77.0.50", "10.77.0.51"
 TWO = [Instance(), Instance("second", 6380, (SECOND,))]

@@ -11,15 +11,14 @@ import os
 import signal
 import statistics
 import struct
-import subprocess
 import time
-from pathlib import Path
 
 import netns
 import pytest
 from cluster import Instance
 from lastword import KINDS, LastWord
 from netns import from_svipd, ip, now, wait_until
+from preload import no_asan, preload
 
 VIP = "10.77.0.50"
 RUNS = int(os.environ.get("SVIP_FENCE_RUNS", "3"))
@@ -29,43 +28,12 @@ LATEST = {"nftables": 0.020, "lifetime": 2.2}
 # How quickly svipd's clock goes, seen from the kernel's, which a time service may slew by a tenth.
 SLOW_KERNEL, QUICK_KERNEL = 1 / 0.9, 1 / 1.1
 
-no_asan = pytest.mark.skipif("asan" in os.environ.get("SVIPD", ""), reason="the sanitizer wants to be loaded first")
-
-
-def preload(tmp_path_factory, name):
-    """Builds NAME.c; a context in which what is started has it."""
-    out = tmp_path_factory.mktemp(name) / f"{name}.so"
-    out.parent.chmod(0o755)
-    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(out),
-                    str(Path(__file__).parent / f"{name}.c")], check=True)
-
-    @contextlib.contextmanager
-    def inside():
-        os.environ["LD_PRELOAD"] = str(out)
-        try:
-            yield
-        finally:
-            del os.environ["LD_PRELOAD"]
-    return inside
-
 
 @pytest.fixture(scope="module")
 def slewed(tmp_path_factory):
     """slewed(rate): a context in which what is started sees clocks that are slewed."""
     inside = preload(tmp_path_factory, "slew")
-
-    @contextlib.contextmanager
-    def at(rate):
-        if rate == 1:
-            yield
-            return
-        os.environ["SLEW"] = str(rate)
-        try:
-            with inside():
-                yield
-        finally:
-            del os.environ["SLEW"]
-    return at
+    return lambda rate: contextlib.nullcontext() if rate == 1 else inside(SLEW=rate)
 
 
 def lease_end(c, name, rate=1.0):

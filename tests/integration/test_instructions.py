@@ -8,7 +8,7 @@ import shutil
 import pytest
 from cluster import program
 from netns import wait_until
-from test_fence import preload
+from preload import preload
 
 # Measured: 22,000 to 48,000 (GCC 12, -O2): a heartbeat decides, or a Sentinel's reply. What the kernel does isn't counted.
 CEILING = 60_000

@@ -11,7 +11,7 @@ import time
 import netns
 import pytest
 from netns import ip, now, wait_until
-from test_fence import preload
+from preload import preload
 from test_network import OURS, VIP, announced, assert_only_put_back, copies, prober_of, transitions
 
 RTM_NEWADDR, RTM_DELADDR = 20, 21

@@ -4,19 +4,17 @@
 import contextlib
 import errno
 import json
-import os
 import re
 import resource
 import select
 import signal
 import socket
-import subprocess
 import time
-from pathlib import Path
 
 import pytest
 from cluster import Instance
 from netns import Child, inside, ip, now, wait_until
+from preload import no_asan, preload
 
 VIP, VIP6, OTHER = "10.77.0.50", "fd77::50", "10.77.0.60"
 BOTH = [Instance(vips=(VIP, VIP6))]
@@ -284,17 +282,10 @@ def test_ten_thousand_connections_are_reset_and_the_address_goes_within_the_leas
 # ---- a kernel without it ----
 
 @pytest.fixture
-def without(tmp_path, monkeypatch):
+def without(tmp_path_factory):
     """What is started can't end connections."""
-    out = tmp_path / "nodestroy.so"
-    for d in (tmp_path, tmp_path.parent, tmp_path.parent.parent):
-        d.chmod(0o755)
-    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(out),
-                    str(Path(__file__).parent / "nodestroy.c")], check=True)
-    monkeypatch.setenv("LD_PRELOAD", str(out))
-
-
-no_asan = pytest.mark.skipif("asan" in os.environ.get("SVIPD", ""), reason="the sanitizer wants to be loaded first")
+    with preload(tmp_path_factory, "nodestroy")():
+        yield
 
 
 def row_of(c, name="h1"):

@@ -6,13 +6,13 @@ import mmap
 import os
 import signal
 import struct
-import subprocess
 import time
 from pathlib import Path
 
 import pytest
 from netns import now, wait_until
 from observer import Prober
+from preload import no_asan, preload
 
 VIP = "10.77.0.50"
 FREEZERS = Path("/sys/fs/cgroup/freezer"), Path("/sys/fs/cgroup")
@@ -124,11 +124,7 @@ def test_a_watcher_that_pauses_again_and_again_is_never_a_second_holder(cluster)
 
 @pytest.fixture(scope="module")
 def shim(tmp_path_factory):
-    out = tmp_path_factory.mktemp("shim") / "clockshift.so"
-    out.parent.chmod(0o755)
-    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(out),
-                    str(Path(__file__).parent / "clockshift.c")], check=True)
-    return out
+    return preload(tmp_path_factory, "clockshift")
 
 
 class WrongClock:
@@ -140,17 +136,14 @@ class WrongClock:
         file.chmod(0o644)
         self._map = mmap.mmap(os.open(file, os.O_RDWR), 8)
         c.stop_svipd(name)
-        os.environ.update(LD_PRELOAD=str(shim), CLOCKSHIFT=str(file))
-        try:
+        with shim(CLOCKSHIFT=file):
             c.start_svipd(name)
-        finally:
-            del os.environ["LD_PRELOAD"], os.environ["CLOCKSHIFT"]
 
     def set(self, ms):
         self._map[:] = struct.pack("=q", ms)
 
 
-@pytest.mark.skipif("asan" in os.environ.get("SVIPD", ""), reason="the sanitizer wants to be loaded first")
+@no_asan
 @pytest.mark.parametrize("by", [3600_000, -3600_000, 800])
 def test_a_jump_of_the_clock_lets_go_and_it_is_earned_again(cluster, shim, by):
     clock = WrongClock(cluster, "h1", shim)
@@ -164,7 +157,7 @@ def test_a_jump_of_the_clock_lets_go_and_it_is_earned_again(cluster, shim, by):
     assert set(cluster.observer.moves(VIP)) == {"h1"}
 
 
-@pytest.mark.skipif("asan" in os.environ.get("SVIPD", ""), reason="the sanitizer wants to be loaded first")
+@no_asan
 def test_a_corrected_clock_disturbs_nothing(cluster, shim):
     clock = WrongClock(cluster, "h1", shim)
     cluster.wait_holder("h1")
