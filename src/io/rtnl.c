@@ -23,7 +23,7 @@ enum {
 	DUMP_TRIES = 5,     /* a dump that another change has interrupted */
 	PATIENCE_MS = 5,    /* how long the loop waits for a piece of work */
 	PAUSE_MS = 100,     /* no waiting for so long after a wait in vain: more will be slow */
-	LAST_MS = 200,      /* for a piece when the loop has ended; for a row that gets on */
+	LAST_MS = 200,      /* for a piece when the loop has ended */
 };
 
 static struct {
@@ -103,12 +103,11 @@ tell_row(void)
 	nl.telling = false;
 }
 
-/* Waits for a long row, too, as long as it gets on: a reload needs its removals done. */
+/* When the loop has ended, this waits for a long row, too, as long as it gets on. */
 static void
 settle(void)
 {
 	svip_ms patience = nl.leaves ? LAST_MS : clock_ms() < nl.hurry ? 0 : PATIENCE_MS;
-	svip_ms end = clock_ms() + LAST_MS;
 	unsigned before;
 	int none, rc;
 
@@ -118,7 +117,7 @@ settle(void)
 	do {
 		before = nl.pieces;
 		rc = aside_wait(nl.aside, patience, &none);
-	} while (rc != 0 && patience > 0 && nl.pieces != before && (nl.leaves || clock_ms() < end));
+	} while (rc != 0 && nl.leaves && nl.pieces != before);
 	if (rc == 0)
 		tell_row();
 	else
@@ -177,6 +176,17 @@ rtnl_settle(void)
 {
 	settle();
 	go_on(true);
+}
+
+void
+rtnl_finish(void)
+{
+	int none;
+
+	while (nl.row != NULL) {
+		if (aside_wait(nl.aside, LAST_MS, &none) == 0)
+			on_ended(NULL, 0);
+	}
 }
 
 void

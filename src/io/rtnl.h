@@ -42,6 +42,9 @@ void rtnl_do(struct rtnl_work *);
 void rtnl_do_later(struct rtnl_work *);
 void rtnl_settle(void);
 
+/* Waits for all work, however long that takes. No lease is renewed meanwhile. */
+void rtnl_finish(void);
+
 /* Something for rtnl_do() is about to come: aside_wake(). */
 void rtnl_wake(void);
 

@@ -110,6 +110,9 @@ void vip_drop(int i);
  */
 void vip_confirm(void);
 
+/* After vip_confirm(): waits for a slow kernel, until it has said what is left of this instance. */
+void vip_await(int i);
+
 /* Before the addresses go, their clients' connections are reset, for ms at most, but not beyond the
  * end of the hold; 0, as after vip_add(): they aren't. The loop and the removal wait for it. */
 void vip_reset_clients(int i, svip_ms ms);

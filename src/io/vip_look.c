@@ -279,6 +279,15 @@ vip_confirm(void)
 	}
 }
 
+void
+vip_await(int i)
+{
+	for (int looks = 0; looks < LOOKS_MAX && vip_is_going(&vip_all()->vip[i]); looks++) {
+		rtnl_finish();
+		vip_confirm();
+	}
+}
+
 static void
 on_again(struct ev_loop *loop, ev_timer *w, int revents)
 {

@@ -73,12 +73,15 @@ in_force_ends(int i, const struct settings *new)
 	       !change_same_addresses(was, conf);
 }
 
-/* After EV_FORGET, when the kernel has said what is left. */
+/* After EV_FORGET. The packet filter will forget the addresses, so they must be gone first, even if
+ * other holds end while this waits. That is rare: reload_file() has just found the kernel free. */
 static void
 take_away(struct state *d, int s)
 {
 	log_notice(
 	    "%s: taken out of the configuration, or its addresses have changed", d->slot[s].name);
+	if (d->core.inst[s].kernel != KERNEL_CLEAR)
+		vip_await(s);
 	if (d->core.inst[s].kernel != KERNEL_CLEAR)
 		log_error("%s: the kernel keeps an address; its lifetime ends it within %lld ms",
 		    d->slot[s].name, (long long)(d->set->lease_ms + d->set->guard_ms));

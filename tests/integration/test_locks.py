@@ -11,6 +11,7 @@ import netns
 import pytest
 from cluster import REPO, Instance
 from netns import ip, now, wait_until
+from preload import no_asan, preload
 
 VIP = "10.77.0.50"
 HANGS = ("lease-expired", "clock-jump", "has not run", "redis-gone")
@@ -137,6 +138,18 @@ def test_another_programs_large_packet_filter_costs_nothing(cluster):
     assert load.returncode == 0
     assert len(cluster.observer.holds(VIP)) == before and cluster.instance("h1")["holding"]
     netns.run(h1.ns, "nft", "delete table ip geo")
+
+
+@no_asan
+def test_a_reload_leaves_no_address_outside_the_packet_filter(make_cluster, tmp_path_factory):
+    """The lock is free when svipd tries it, and taken when the address is to go. The filter forgets the address with the reload."""
+    with preload(tmp_path_factory, "slowdel")():
+        c = make_cluster(instances=[Instance(), Instance("second", 6380, ("10.77.0.51",))], lease=3.0)
+    c.write_config("h1", c.config(c.instances[:1]))
+    assert c.svipctl("h1", "reload").returncode == 0
+    assert "10.77.0.51" not in ip("address show", ns=c.hosts["h1"].ns)
+    assert "the kernel keeps" not in c.hosts["h1"].log()
+    assert c.observer.moves(VIP) == ["h1"]
 
 
 @pytest.mark.long

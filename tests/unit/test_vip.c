@@ -149,6 +149,12 @@ rtnl_settle(void)
 }
 
 void
+rtnl_finish(void)
+{
+	rtnl_settle();
+}
+
+void
 rtnl_wake(void)
 {
 }
