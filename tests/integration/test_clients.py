@@ -6,6 +6,7 @@ import signal
 import statistics
 
 import clients
+import pytest
 from netns import now, wait_until
 
 VIP = "10.77.0.50"
@@ -138,6 +139,7 @@ def test_handovers_lose_no_acknowledged_write(make_cluster, record):
     planned_moves(c, record, c.handover)
 
 
+@pytest.mark.long
 def test_shutdowns_of_the_host_lose_no_acknowledged_write(make_cluster, record):
     def shut_down(holder):  # in the order of the units
         assert c.stop_svipd(holder, timeout=25) == 0
@@ -149,6 +151,7 @@ def test_shutdowns_of_the_host_lose_no_acknowledged_write(make_cluster, record):
     planned_moves(c, record, shut_down, c.boot)
 
 
+@pytest.mark.long
 def test_a_killed_master_costs_clients_little_more_than_sentinel_needs(make_cluster, record):
     # With 1 s a Sentinel may take the new master for dead, whose first PING it sends late.
     c = make_cluster(down_after=3000, failover_timeout=4000)

@@ -410,6 +410,7 @@ def test_who_was_away_finds_a_new_node_at_work(make_cluster):
     wait_in_force(c, c.nodes, timeout=40)
 
 
+@pytest.mark.long
 def test_who_was_away_for_two_changes_takes_one_after_the_other(five):
     c = five
     c.end("h5", "svipd")

@@ -156,8 +156,9 @@ def test_the_tables_are_there_and_go_with_a_clean_stop(cluster):
     assert tables(cluster, "h2") == [], "and its successor takes them over"
 
 
-@pytest.mark.parametrize("hand", ["flush ruleset", "delete table netdev svipd-test", "flush chain inet svipd-test in",
-                                  "flush set inet svipd-test alive4", "delete table arp svipd-test"])
+@pytest.mark.parametrize("hand", ["flush ruleset", "delete table netdev svipd-test", "flush set inet svipd-test alive4",
+                                  pytest.param("flush chain inet svipd-test in", marks=pytest.mark.long),
+                                  pytest.param("delete table arp svipd-test", marks=pytest.mark.long)])
 def test_another_hand_is_noticed_and_mended_and_nobody_feels_it(make_cluster, hand):
     cluster = make_cluster(probe=not hand.startswith("flush set"))  # ARP is answered while only IP is shut
     ns, writer = cluster.hosts["h1"].ns, cluster.writer()

@@ -90,7 +90,7 @@ def test_each_action_has_its_effect_and_the_status_that_the_lsb_wants(init):
     assert init("stop") == 0 and init("status") == 3
 
 
-@pytest.mark.parametrize("action", ["restart", "try-restart"])
+@pytest.mark.parametrize("action", ["restart", pytest.param("try-restart", marks=pytest.mark.long)])
 def test_a_restart_moves_no_address(init, action):
     c = init.c
     assert init("start") == 0, init.said

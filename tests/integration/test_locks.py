@@ -48,7 +48,7 @@ class Lock:
         return now()
 
 
-@pytest.mark.parametrize("fence", ["nftables", "lifetime"])
+@pytest.mark.parametrize("fence", ["nftables", pytest.param("lifetime", marks=pytest.mark.long)])
 def test_a_hold_goes_on_while_another_program_has_the_kernels_lock(make_cluster, record, fence):
     c = make_cluster(settings={"fence": f'"{fence}"'})
     writer, lock = c.writer(), Lock(c, 4 * c.lease)

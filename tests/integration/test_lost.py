@@ -111,6 +111,7 @@ def test_a_link_that_goes_down_among_lost_notifications_is_noticed(make_deaf):
     assert c.holders() == {new}
 
 
+@pytest.mark.long
 def test_a_mac_that_changes_among_lost_notifications_is_announced(make_deaf):
     c = make_deaf(lease=3.0)
     mac = "02:77:00:00:01:01"

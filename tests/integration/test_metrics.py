@@ -186,6 +186,7 @@ print(n)
 """
 
 
+@pytest.mark.long
 def test_a_flood_of_readers_costs_no_lease_and_no_move(make_cluster, record):
     c = served(make_cluster, lease=3.0, down_after=5000)
     pid = c.hosts["h1"].procs["svipd"].pid

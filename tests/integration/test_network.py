@@ -162,6 +162,7 @@ def settled(c):
     return {n: transitions(c, n) for n in c.nodes}
 
 
+@pytest.mark.long
 def test_an_address_deleted_a_hundred_times_is_put_back_a_hundred_times(make_cluster, record):
     c = make_cluster(instances=BOTH, lease=3.0)
     before = settled(c)

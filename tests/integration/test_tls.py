@@ -124,6 +124,7 @@ def test_who_does_not_fit_is_told_why_and_takes_nothing(secured):
     assert c.observer.holds() == []
 
 
+@pytest.mark.long
 def test_a_master_whose_certificate_svipd_refuses_is_followed_by_the_sentinels_word(secured):
     c = secured
     other = Authority(c.dir, "other")
@@ -168,6 +169,7 @@ def test_renewed_certificates_are_taken_over_by_a_reload_and_nothing_moves(secur
     assert [h.host for h in c.observer.holds()] == ["h1"]
 
 
+@pytest.mark.long
 def test_a_sentinel_whose_certificate_is_not_good_is_one_less(secured):
     c = secured
     start(c)

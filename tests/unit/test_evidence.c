@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -372,10 +373,10 @@ live(struct letter *out, bool busy[SPAN_MS], uint64_t *last_epoch)
 static void
 from_the_date_on_the_sentinel_confirms_nobody_else(void **state)
 {
-	int dated = 0, by_evidence = 0;
+	int lives = 100 * atoi(getenv("ROUNDS") ?: "3000"), dated = 0, by_evidence = 0;
 
 	rng = 1;
-	for (int life = 0; life < 300000; life++) {
+	for (int life = 0; life < lives; life++) {
 		struct letter l[3 * SPAN_MS];
 		bool busy[SPAN_MS];
 		struct evidence e;
@@ -419,7 +420,7 @@ from_the_date_on_the_sentinel_confirms_nobody_else(void **state)
 		}
 	}
 	/* Else it would have proved little. */
-	assert_true(dated > 10000 && by_evidence > 1000);
+	assert_true(dated > lives / 30 && by_evidence > lives / 300);
 }
 
 int
