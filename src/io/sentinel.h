@@ -45,7 +45,7 @@ struct sentinel_answer {
 };
 
 /* Called from the event loop. sentinel is an index. In all of them the owner may call
- * sentinel_poll(), sentinel_ask() and sentinel_connected(), and nothing else of this module. */
+ * both polls, sentinel_ask() and sentinel_connected(), and nothing else of this module. */
 struct sentinel_owner {
 	/* An answer. All of the view is set, except what the core sets. In the order of asking, for
 	 * one sentinel and instance; also in the order in which the Sentinel has answered. */
@@ -91,6 +91,9 @@ void sentinel_renew(struct sentinels *, int sentinel);
 /* Asks every Sentinel about the instance now. Cheap to call often: many hints become one
  * question. */
 void sentinel_poll(struct sentinels *, int instance);
+/* The same, without those that name another node and will tell by an event when that changes.
+ * False: none is left. */
+bool sentinel_poll_unsure(struct sentinels *, int instance);
 
 /* Asks one Sentinel. 0: the answer follows, unless the instance is removed; -ENOTCONN; -ENOBUFS. */
 int sentinel_ask(struct sentinels *, int sentinel, int instance, enum sentinel_question);

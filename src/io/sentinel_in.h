@@ -50,7 +50,7 @@ struct track {
 	struct disagreement odd[QUERIES];
 	int from;      /* connection of the last view */
 	svip_ms heard; /* when it came; 0: none yet */
-	bool calm;     /* the last view named another node, as a living master */
+	bool calm;     /* the last view named another node, as a living master, and no failover */
 	uint64_t mine; /* the epoch at which it named this node; 0: another one */
 };
 

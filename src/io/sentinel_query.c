@@ -124,7 +124,7 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	v.down = agree && (m->s_down || m->o_down);
 	v.failing = agree && m->failing;
 	v.alive = q->alive;
-	tr->calm = agree && !v.me && !v.down;
+	tr->calm = agree && !v.me && !v.down && !v.failing;
 	tr->mine = v.me ? v.epoch : 0;
 	s->set->owner->view(s->index, instance, &v, addr);
 	if (tr->mine != 0 && tr->mine != before) { /* are there older events on their way? */
@@ -256,6 +256,27 @@ sentinel_query_hint(struct server *s, int instance)
 	}
 }
 
+/* It names another node, and its events come: they tell at once when this changes. */
+static bool
+is_sure(const struct server *s, int instance)
+{
+	return s->track[instance].calm && s->listening;
+}
+
+bool
+sentinel_poll_unsure(struct sentinels *set, int instance)
+{
+	bool any = false;
+
+	for (int i = 0; i < set->n_servers; i++) {
+		if (is_sure(set->server[i], instance))
+			continue;
+		sentinel_query_hint(set->server[i], instance);
+		any = true;
+	}
+	return any;
+}
+
 static void
 on_soon(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
@@ -297,13 +318,12 @@ close_spare(struct server *s, svip_ms now)
 		rkeep_stop(&spare->keep);
 }
 
-/* Every other tick is enough where another node is named, as long as the Sentinel's events come:
- * they tell at once when this changes. With fewer than four polls a lease each one is needed. */
+/* Every other tick is enough where it is sure. With fewer than four polls a lease each one is
+ * needed. */
 static bool
 may_skip(const struct server *s, int instance)
 {
-	return s->track[instance].calm && s->listening &&
-	       4 * s->set->conf->poll_ms <= s->set->conf->lease_ms &&
+	return is_sure(s, instance) && 4 * s->set->conf->poll_ms <= s->set->conf->lease_ms &&
 	       (s->set->ticks + (unsigned)instance) % 2 != 0;
 }
 

@@ -160,8 +160,9 @@ events_carry_out(void)
 		events_send(false);
 	for (int i = marked(to_poll, 0); i != -1; i = marked(to_poll, i + 1)) {
 		to_poll[i] = false;
-		sentinel_poll(d->sentinels, i);
-		local_redis_poll(d->redis, i);
+		/* While all name another node, it is not urgent what the local Redis is. */
+		if (sentinel_poll_unsure(d->sentinels, i))
+			local_redis_poll(d->redis, i);
 	}
 	for (int i = 0; i < n_told; i++) {
 		if (told[i].kind == ACT_STATE)

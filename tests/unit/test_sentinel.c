@@ -718,11 +718,35 @@ instances_come_and_go(void **state)
 	stop(&f, 1);
 }
 
+static bool
+listens_and_has_answered(void)
+{
+	return count(LISTENING) > 0 && count(VIEW) > 0;
+}
+
+static void
+who_will_tell_of_a_change_need_not_be_asked_at_once(void **state)
+{
+	static const enum character characters[] = { PLAIN, DOWN, LEADER };
+
+	for (size_t i = 0; i < sizeof(characters) / sizeof(characters[0]); i++) {
+		struct fake f;
+
+		fake_start(&f, characters[i], "one");
+		run(&f, 1, "127.0.0.1", listens_and_has_answered);
+		assert_int_equal(sentinel_poll_unsure(t.set, 0), characters[i] != PLAIN);
+		sentinel_add(t.set, 1, "m2"); /* of which it has said nothing yet */
+		assert_true(sentinel_poll_unsure(t.set, 1));
+		stop(&f, 1);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(two_answers_make_a_view),
+		cmocka_unit_test(who_will_tell_of_a_change_need_not_be_asked_at_once),
 		cmocka_unit_test(a_name_is_looked_up_by_a_child),
 		cmocka_unit_test(a_name_that_leads_to_the_loopback_means_this_hosts_address),
 		cmocka_unit_test(down_is_told_when_both_answers_mean_the_same_master),
