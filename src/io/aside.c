@@ -132,7 +132,7 @@ aside_wake(struct aside *a)
 }
 
 int
-aside_do_later(struct aside *a, int (*work)(void *), void *arg)
+aside_do(struct aside *a, int (*work)(void *), void *arg)
 {
 	if (aside_busy(a))
 		return -EBUSY;
@@ -168,14 +168,6 @@ aside_wait(struct aside *a, svip_ms patience_ms, int *result)
 	rc = a->late ? -EINPROGRESS : 0;
 	pthread_mutex_unlock(&a->lock);
 	return rc;
-}
-
-int
-aside_do(struct aside *a, int (*work)(void *), void *arg, svip_ms patience_ms, int *result)
-{
-	int rc = aside_do_later(a, work, arg);
-
-	return rc == 0 ? aside_wait(a, patience_ms, result) : rc;
 }
 
 bool

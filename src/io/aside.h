@@ -28,19 +28,16 @@ struct aside *aside_start(struct ev_loop *, void (*ended)(void *ctx, int result)
 void aside_wake(struct aside *);
 
 /*
- * Has work(arg) done in the thread. 0: it has ended, and *result is what it returned. -EINPROGRESS:
- * it hasn't within patience_ms; it goes on, and ended(ctx, result) is called from the loop. -EBUSY:
- * another piece hasn't ended, or ended() hasn't been called for it; nothing was done.
+ * Has work(arg) done in the thread. At its end ended(ctx, result) is called from the loop. 0, or
+ * -EBUSY: another piece hasn't ended, or ended() hasn't been called for it; nothing was done.
  *
  * From the call to the end `arg`, and whatever else the work touches, is the thread's alone. The
  * work must neither allocate nor log, nor use much stack (STEADY_STACK).
  */
-int aside_do(struct aside *, int (*work)(void *arg), void *arg, svip_ms patience_ms, int *result);
+int aside_do(struct aside *, int (*work)(void *arg), void *arg);
 
-/* The same without any waiting: 0 or -EBUSY. */
-int aside_do_later(struct aside *, int (*work)(void *arg), void *arg);
-
-/* Waits for the piece that is under way after all: 0 or -EINPROGRESS. */
+/* Waits for the piece that is under way. 0: it has ended, *result is what it returned, and ended()
+ * isn't called. -EINPROGRESS: it hasn't within patience_ms, and goes on. */
 int aside_wait(struct aside *, svip_ms patience_ms, int *result);
 
 /* A piece is under way, or ended() hasn't been called for it. */

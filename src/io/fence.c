@@ -171,7 +171,8 @@ make_on(int rc)
 		}
 		if (f.aside == NULL)
 			rc = commit(NULL);
-		else if (aside_do(f.aside, commit, NULL, PATIENCE_MS, &rc) != 0)
+		else if (aside_do(f.aside, commit, NULL) != 0 ||
+		         aside_wait(f.aside, PATIENCE_MS, &rc) != 0)
 			return -EINPROGRESS;
 	}
 	return have_made(rc);

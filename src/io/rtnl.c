@@ -124,58 +124,53 @@ settle(void)
 		nl.hurry = clock_ms() + PAUSE_MS;
 }
 
-static void
-go_on(bool wait)
+/* Gives the thread all that waits: the next row may have to wait for a whole turn of the loop,
+ * which is long when much moves. False: there is nothing, or the thread isn't free. */
+static bool
+begin_row(void)
 {
-	while (!nl.telling && nl.first != NULL && !aside_busy(nl.aside)) {
-		/* All that waits: the next row may have to wait for a whole turn of the loop,
-		 * which is long when much moves. */
-		nl.row = nl.first;
-		nl.first = NULL;
-		nl.last = &nl.first;
-		(void)aside_do_later(nl.aside, do_row, nl.row);
-		nl.awaited = false;
-		if (wait)
-			settle();
-	}
+	if (nl.telling || nl.first == NULL || aside_do(nl.aside, do_row, nl.first) != 0)
+		return false;
+	nl.row = nl.first;
+	nl.first = NULL;
+	nl.last = &nl.first;
+	nl.awaited = false;
+	return true;
 }
 
 static void
 on_ended(void *ctx, int result)
 {
 	tell_row();
-	go_on(false);
+	(void)begin_row();
 }
 
-static void
-append(struct rtnl_work *w)
+void
+rtnl_do_later(struct rtnl_work *w)
 {
 	assert(!w->under_way);
 	w->under_way = true;
 	w->next = NULL;
 	*nl.last = w;
 	nl.last = &w->next;
+	(void)begin_row();
+	if (nl.leaves) /* there is no loop to hear of it later */
+		rtnl_settle();
 }
 
 void
 rtnl_do(struct rtnl_work *w)
 {
-	append(w);
+	rtnl_do_later(w);
 	rtnl_settle();
-}
-
-void
-rtnl_do_later(struct rtnl_work *w)
-{
-	append(w);
-	go_on(nl.leaves); /* there is no loop to hear of it later */
 }
 
 void
 rtnl_settle(void)
 {
-	settle();
-	go_on(true);
+	do
+		settle();
+	while (begin_row());
 }
 
 void

@@ -3,8 +3,6 @@
  * asked may. */
 #include "sentinel_in.h"
 
-#include <errno.h>
-
 #include "wire/hiredis_codec.h"
 
 static const char *const words[] = {

@@ -70,8 +70,7 @@ pay(int node)
 {
 	svip_ms now = clock_ms();
 
-	if (door.paid[node] < now)
-		door.paid[node] = now;
+	door.paid[node] = max_ms(door.paid[node], now);
 	if (door.paid[node] + DOOR_EVERY_MS > now + DOOR_AHEAD * DOOR_EVERY_MS)
 		return false;
 	door.paid[node] += DOOR_EVERY_MS;

@@ -68,8 +68,7 @@ config_diff(const struct given *g)
 	json_array_foreach(nodes, i, n) {
 		if (!g->json)
 			show(out_stdout(), n);
-		if (judge(n) > status)
-			status = judge(n);
+		status = judge(n) > status ? judge(n) : status;
 	}
 	json_decref(answer);
 	return status;

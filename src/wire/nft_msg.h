@@ -16,7 +16,6 @@ enum {
 /* Address families of tables (NFPROTO_*), and an order of them for loops. */
 enum nft_table { NFT_INET, NFT_ARP, NFT_NETDEV, NFT_TABLES };
 
-struct nlattr;
 struct nlmsghdr;
 struct nftnl_rule;
 

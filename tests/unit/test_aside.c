@@ -30,6 +30,14 @@ struct gate {
 };
 
 static int
+do_and_wait(struct aside *a, int (*work)(void *), void *arg, svip_ms patience_ms, int *result)
+{
+	int rc = aside_do(a, work, arg);
+
+	return rc == 0 ? aside_wait(a, patience_ms, result) : rc;
+}
+
+static int
 at_once(void *arg)
 {
 	return *(int *)arg;
@@ -88,7 +96,7 @@ test_what_ends_in_time_is_answered_where_it_was_asked(void **state)
 			aside_wake(a);
 		if (i % 50 == 0)
 			usleep(1000); /* it sleeps by then */
-		assert_int_equal(aside_do(a, at_once, &i, LONG_MS, &result), 0);
+		assert_int_equal(do_and_wait(a, at_once, &i, LONG_MS, &result), 0);
 		assert_int_equal(result, i);
 		assert_false(aside_busy(a));
 	}
@@ -108,20 +116,20 @@ test_what_does_not_is_told_by_the_loop_and_others_go_on(void **state)
 
 	for (int i = 0; i < 3; i++) {
 		g->told = NONE;
-		assert_int_equal(aside_do(a, at_the_gate, g, i, &result), -EINPROGRESS);
+		assert_int_equal(do_and_wait(a, at_the_gate, g, i, &result), -EINPROGRESS);
 		assert_true(aside_busy(a));
-		assert_int_equal(aside_do(a, at_once, &seven, LONG_MS, &result), -EBUSY);
+		assert_int_equal(do_and_wait(a, at_once, &seven, LONG_MS, &result), -EBUSY);
 		aside_wake(a);
 		ev_run(g->loop, EVRUN_NOWAIT);
 		assert_int_equal(g->told, NONE);
-		assert_int_equal(aside_do(b, at_once, &seven, LONG_MS, &result), 0);
+		assert_int_equal(do_and_wait(b, at_once, &seven, LONG_MS, &result), 0);
 		assert_int_equal(result, 7);
 		result = NONE;
 		assert_int_equal(write(g->fd[1], "", 1), 1);
 		ev_run(g->loop, 0);
 		assert_int_equal(g->told, RESULT);
 		assert_int_equal(result, NONE);
-		assert_int_equal(aside_do(a, at_once, &seven, LONG_MS, &result), 0);
+		assert_int_equal(do_and_wait(a, at_once, &seven, LONG_MS, &result), 0);
 	}
 	aside_stop(a);
 	aside_stop(b);
@@ -138,7 +146,7 @@ test_who_waits_after_all_is_answered_and_the_loop_is_not(void **state)
 	for (int i = 0; i < 200; i++) {
 		int result = NONE;
 
-		assert_int_equal(aside_do(a, at_the_gate, g, 0, &result), -EINPROGRESS);
+		assert_int_equal(do_and_wait(a, at_the_gate, g, 0, &result), -EINPROGRESS);
 		assert_int_equal(write(g->fd[1], "", 1), 1);
 		if (i % 2 == 0)
 			usleep(100); /* the loop is about to hear of it by then */
@@ -162,7 +170,7 @@ test_a_stop_waits_for_nothing(void **state)
 	pid_t pid;
 
 	a = aside_start(g->loop, on_ended, g);
-	assert_int_equal(aside_do(a, at_the_gate, g, 0, &result), -EINPROGRESS);
+	assert_int_equal(do_and_wait(a, at_the_gate, g, 0, &result), -EINPROGRESS);
 	pid = fork(); /* a child has nothing to do with it */
 	if (pid == 0) {
 		free(malloc(100));
@@ -206,8 +214,8 @@ test_signals_are_the_loops_and_the_place_before_others_is_shared(void **state)
 
 		steady_init(&got);
 		a = aside_start(loop, on_ended, NULL);
-		if (a == NULL || aside_do(a, blocked, NULL, LONG_MS, &signals) != 0 ||
-		    aside_do(a, policy, NULL, LONG_MS, &how) != 0)
+		if (a == NULL || do_and_wait(a, blocked, NULL, LONG_MS, &signals) != 0 ||
+		    do_and_wait(a, policy, NULL, LONG_MS, &how) != 0)
 			_exit(1);
 		_exit(!signals || how != policy(NULL) || blocked(NULL) ? 2 : 0);
 	}
