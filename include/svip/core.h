@@ -192,7 +192,7 @@ enum core_action_kind {
 	/* instance: stop announcing, then remove all addresses; answer EV_CLEAR or EV_STUCK */
 	ACT_DROP,
 	ACT_ANNOUNCE, /* instance: start a burst of announcements */
-	ACT_POLL,     /* instance: ask every Sentinel, and the local Redis, now */
+	ACT_POLL,     /* instance: ask Sentinels and the local Redis now, if they may have news */
 	ACT_SEND,     /* instance: send a heartbeat with this instance now */
 	/* instance, from, to, reason, until: tell log, history, scripts. until: for how many ms the
 	 * state `from` has lasted. If from == to only the reason is another one, and people must

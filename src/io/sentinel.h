@@ -91,8 +91,8 @@ void sentinel_renew(struct sentinels *, int sentinel);
 /* Asks every Sentinel about the instance now. Cheap to call often: many hints become one
  * question. */
 void sentinel_poll(struct sentinels *, int instance);
-/* The same, without those that name another node and will tell by an event when that changes.
- * False: none is left. */
+/* The same, without those that name another node as a living master, in no failover, and will tell
+ * by an event when that changes. False: none is left. */
 bool sentinel_poll_unsure(struct sentinels *, int instance);
 
 /* Asks one Sentinel. 0: the answer follows, unless the instance is removed; -ENOTCONN; -ENOBUFS. */

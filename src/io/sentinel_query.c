@@ -124,6 +124,7 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	v.down = agree && (m->s_down || m->o_down);
 	v.failing = agree && m->failing;
 	v.alive = q->alive;
+	/* A failover has steps without an event: who takes at the promotion keeps asking. */
 	tr->calm = agree && !v.me && !v.down && !v.failing;
 	tr->mine = v.me ? v.epoch : 0;
 	s->set->owner->view(s->index, instance, &v, addr);
@@ -256,7 +257,7 @@ sentinel_query_hint(struct server *s, int instance)
 	}
 }
 
-/* It names another node, and its events come: they tell at once when this changes. */
+/* Its last view was calm, and its events come: they tell at once when this changes. */
 static bool
 is_sure(const struct server *s, int instance)
 {

@@ -74,7 +74,7 @@ in_force_ends(int i, const struct settings *new)
 }
 
 /* After EV_FORGET. The packet filter will forget the addresses, so they must be gone first, even if
- * other holds end while this waits. That is rare: reload_file() has just found the kernel free. */
+ * other holds end while this waits. That is rare: a reload begins when the kernel is free. */
 static void
 take_away(struct state *d, int s)
 {
