@@ -19,12 +19,12 @@
 
 struct sentinels;
 
-/* What can be asked of one Sentinel about an instance: SENTINEL REPLICAS, CKQUORUM, INFO sentinel,
- * SENTINEL INFO-CACHE, FAILOVER. */
+/* What can be asked of one Sentinel about an instance: INFO sentinel, SENTINEL REPLICAS, CKQUORUM,
+ * INFO-CACHE, FAILOVER. */
 enum sentinel_question {
+	SENTINEL_STATE, /* a handover asks in this order, and has to hear of TILT first */
 	SENTINEL_REPLICAS,
 	SENTINEL_CKQUORUM,
-	SENTINEL_STATE,
 	SENTINEL_HIDDEN,
 	SENTINEL_FAILOVER,
 	SENTINEL_QUESTIONS /* how many */

@@ -53,7 +53,8 @@ handover_answer(struct handover *h, int sentinel, const struct sentinel_answer *
 	}
 	switch (a->question) {
 	case SENTINEL_CKQUORUM:
-		if (a->verdict != REPLICATION_YES)
+		/* In TILT it keeps to whom it took for down before. Another one will be asked. */
+		if (a->verdict != REPLICATION_YES && !h->sentinel_state.tilt)
 			choice_refuse(h, "the Sentinels could not fail over: %s", a->text);
 		return;
 	case SENTINEL_REPLICAS:

@@ -612,6 +612,22 @@ who_is_in_tilt_is_not_asked(void **state)
 	failed("Sentinel 10.0.0.1:26380 is in TILT");
 }
 
+/* It may have taken the others for down just before, and doesn't change its mind in TILT. */
+static void
+who_is_in_tilt_is_not_believed_about_the_quorum(void **state)
+{
+	assert_true(SENTINEL_STATE < SENTINEL_CKQUORUM); /* the order of the questions */
+	assert_int_equal(next(), CHECKS);
+	state_told(true, 3, 2);
+	quorum_told(0, REPLICATION_NO, "NOQUORUM 1 usable");
+	assert_int_equal(next(), 0);
+	assert_int_equal(next(), OF_SENTINEL);
+	state_told(false, -1, 2);
+	quorum_told(1, REPLICATION_NO, "NOQUORUM 2 usable");
+	assert_int_equal(next(), 0);
+	failed("NOQUORUM 2 usable");
+}
+
 /* It answers OK, and fails over when TILT ends unless it has heard of another's failover. */
 static void
 tilt_after_the_order_is_noticed_within_a_second(void **state)
@@ -951,6 +967,7 @@ main(void)
 		T(what_one_sentinel_gives_up_does_not_end_the_next_ones_failover),
 		T(another_sentinel_must_not_choose_who_was_not_waited_for),
 		T(who_is_in_tilt_is_not_asked),
+		T(who_is_in_tilt_is_not_believed_about_the_quorum),
 		T(tilt_after_the_order_is_noticed_within_a_second),
 		T(a_sentinel_that_hangs_gives_the_writes_back),
 		T(a_replica_that_sentinel_knows_twice_is_not_handed_to),
