@@ -159,8 +159,8 @@ def _cli(child, vip, port, tag):
 
     def loop():
         while True:
-            with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                                  preexec_fn=lambda: netns._enter(None)) as cli:
+            with subprocess.Popen(netns.mortal(argv), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                  text=True) as cli:
                 for line in cli.stdout:
                     text = line.strip()
                     child.records.append({"ack": [int(text)], "t": now()} if text.isdigit() else {"end": text, "t": now()})

@@ -55,8 +55,8 @@ def test_a_hand_that_does_it_again_and_again_fills_no_log(cluster):
 
 def check_config(c, name):
     argv = [harness.program("svipd"), "-t", "-f", str(c.hosts[name].dir / "svipd.conf")]
-    return subprocess.run(argv, capture_output=True, text=True, timeout=10,
-                          preexec_fn=lambda: netns._enter(c.hosts[name].ns))
+    with netns.inside(c.hosts[name].ns):
+        return subprocess.run(argv, capture_output=True, text=True, timeout=10)
 
 
 def test_a_redis_address_that_is_another_hosts_is_refused(make_cluster):

@@ -54,7 +54,8 @@ def wide(text):
 
 def outcome(c, name, *argv):
     """The exit status of a program there, and its last words."""
-    done = subprocess.run(argv, text=True, capture_output=True, preexec_fn=lambda: netns._enter(c.hosts[name].ns))
+    with netns.inside(c.hosts[name].ns):
+        done = subprocess.run(argv, text=True, capture_output=True, timeout=60)
     return done.returncode, (done.stdout + done.stderr)[-500:]
 
 
