@@ -29,10 +29,11 @@ enum { WATCHDOG_S = 30, POLL_MS = 50, LEASE_MS = 1000, EVENTS_MAX = 4096 };
 /* ---- the Sentinel: one child listens, one more serves each connection ---- */
 
 enum character {
-	PLAIN,  /* 10.0.0.1 at epoch 7, up */
-	DOWN,   /* the same, s_down */
-	LEADER, /* MASTER: 10.0.0.1, epoch 8, s_down, failover; GET: 10.0.0.2, again and again */
-	TORN,   /* once MASTER: 10.0.0.1, epoch 7 and GET: 10.0.0.2; then 10.0.0.2, epoch 8 */
+	PLAIN,   /* 10.0.0.1 at epoch 7, up */
+	DOWN,    /* the same, s_down */
+	LEADER,  /* MASTER: 10.0.0.1, epoch 8, s_down, failover; GET: 10.0.0.2, again and again */
+	FAILING, /* PLAIN, in a failover that has promoted nobody yet */
+	TORN,    /* once MASTER: 10.0.0.1, epoch 7 and GET: 10.0.0.2; then 10.0.0.2, epoch 8 */
 	FIRST_SILENT,  /* the first connection that asks never gets an answer; others: PLAIN */
 	SECOND_SILENT, /* the first stops answering after three; others: PLAIN */
 	ODD_ONCE,      /* the first MASTER is answered with +OK; then PLAIN */
@@ -93,6 +94,8 @@ serve_master(int fd, struct shared *sh, bool first, int nth)
 		say_master(fd, "10.0.0.2", "8", "master");
 	else if (sh->character == LEADER)
 		say_master(fd, "10.0.0.1", "8", "s_down,o_down,master,failover_in_progress");
+	else if (sh->character == FAILING)
+		say_master(fd, "10.0.0.1", "7", "master,failover_in_progress");
 	else if ((sh->character == FIRST_SILENT && first) ||
 	         (sh->character == SECOND_SILENT && first && nth > 3))
 		pause();
@@ -727,7 +730,7 @@ listens_and_has_answered(void)
 static void
 who_will_tell_of_a_change_need_not_be_asked_at_once(void **state)
 {
-	static const enum character characters[] = { PLAIN, DOWN, LEADER };
+	static const enum character characters[] = { PLAIN, DOWN, FAILING, LEADER };
 
 	for (size_t i = 0; i < sizeof(characters) / sizeof(characters[0]); i++) {
 		struct fake f;
