@@ -14,7 +14,7 @@
 
 #include "wire/text.h"
 
-static char text[TLS_TEXT_MAX]; /* of the last failure */
+static char text[128]; /* the reason for the last failure */
 
 const char *
 tls_error(void)

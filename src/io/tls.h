@@ -15,7 +15,6 @@
 struct ssl_st; /* OpenSSL's SSL: one connection; SSL_CTX, ssl_ctx_st, is in svip/settings.h */
 
 enum {
-	TLS_TEXT_MAX = 128,     /* bytes of a reason, with the NUL */
 	TLS_RECORD_MAX = 16384, /* bytes in one record: RFC 8446, 5.1 */
 };
 

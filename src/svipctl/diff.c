@@ -68,7 +68,8 @@ config_diff(const struct given *g)
 	json_array_foreach(nodes, i, n) {
 		if (!g->json)
 			show(out_stdout(), n);
-		status = judge(n) > status ? judge(n) : status;
+		if (judge(n) > status)
+			status = judge(n);
 	}
 	json_decref(answer);
 	return status;
