@@ -20,11 +20,8 @@ verdict()
 	fi
 }
 
-# commands: "config diff", one a line, without their arguments.
-commands()
-{
-	./svipctl -h | sed -n 's/^  \([a-z].*\)/\1/p' | sed 's/   *.*//; s/ [[A-Z].*//; s/ [a-z]*|.*//'
-}
+# "config diff", one a line, without their arguments.
+commands=$(./svipctl -h | sed -n 's/^  \([a-z].*\)/\1/p' | sed 's/   *.*//; s/ [[A-Z].*//; s/ [a-z]*|.*//')
 
 options()
 {
@@ -48,14 +45,12 @@ completed()
 echo 1..9
 verdict "help fits into 80 columns" "$({ ./svipctl -h; ./svipd -h; } | grep -E '.{81}')"
 verdict "svipctl's help lists every option that it takes" "$(
-    taken svipctl | while read -r option; do
-	options ./svipctl | grep -qxFe "$option" || echo "$option"
-    done; [ "$(options ./svipctl | wc -l)" -gt 8 ] && [ "$(commands | wc -l)" -gt 12 ] || echo "too few")"
+    taken svipctl | grep -vxFe "$(options ./svipctl)"
+    [ "$(options ./svipctl | wc -l)" -gt 8 ] && [ "$(echo "$commands" | wc -l)" -gt 12 ] || echo "too few")"
 verdict "svipd's help lists every option that it takes" "$(
-    taken svipd | while read -r option; do
-	options ./svipd | grep -qxFe "$option" || echo "$option"
-    done; [ "$(options ./svipd | wc -l)" -gt 6 ] || echo "too few")"
-verdict "svipctl(8) tells of every command" "$(commands | while read -r command; do
+    taken svipd | grep -vxFe "$(options ./svipd)"
+    [ "$(options ./svipd | wc -l)" -gt 6 ] || echo "too few")"
+verdict "svipctl(8) tells of every command" "$(echo "$commands" | while read -r command; do
 	grep -qE "^\.It Ic $command( |\$)" "$top/doc/svipctl.8" || echo "$command"
     done)"
 verdict "svipctl(8) and svipd(8) tell of every option" "$(for program in svipctl svipd; do
@@ -65,14 +60,12 @@ verdict "svipctl(8) and svipd(8) tell of every option" "$(for program in svipctl
 	done
     done)"
 verdict "the manual pages tell of no other command, and of no other key than svipd takes" "$(
-    sed -n 's/^\.It Ic \([a-z -]*[a-z]\).*/\1/p' "$top/doc/svipctl.8" | while read -r command; do
-	commands | grep -qxF "$command" || echo "$command"
-    done
+    sed -n 's/^\.It Ic \([a-z -]*[a-z]\).*/\1/p' "$top/doc/svipctl.8" | grep -vxF "$commands"
     sed -n 's/^\.It Ic \([a-z-]*\) No =.*/\1/p' "$top/doc/svipd.conf.5" | while read -r key; do
 	grep -q "^[[:space:]]*{ \"$key\"," "$top/src/conf/conf_keys.c" || echo "$key"
     done)"
 if command -v bash >/dev/null; then
-	verdict "every command is completed" "$(commands | while read -r command; do
+	verdict "every command is completed" "$(echo "$commands" | while read -r command; do
 		# shellcheck disable=SC2086 # words
 		set -- $command
 		eval "last=\${$#}"

@@ -239,7 +239,7 @@ endif
 # A test with %D%/unit/NAME.c alone needs no more than its line above; the archives give what it uses.
 LDADD = $(ROOM_LIBS) $(CMOCKA_LIBS)
 # The tests themselves take longer to optimise than to run. What they test is in the libraries.
-%D%/unit/%.o: CFLAGS := $(CFLAGS:-O2=-O1)
+%D%/unit/%.o: CFLAGS := $(CFLAGS) -O0 -Wp,-U_FORTIFY_SOURCE
 %C%_unit_test_call_LDADD = $(OFFICE_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_apply_LDADD = $(OFFICE_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_causes_LDADD = libctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)

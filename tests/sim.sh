@@ -21,7 +21,7 @@ one()
 	name=$1
 	shift
 	n=$((n + 1))
-	if said=$(tests/sim/sim -q "$@" -n $((seeds / 4)) 1 2>&1); then
+	if said=$(tests/sim/sim -q "$@" -n $(((seeds + 3) / 4)) 1 2>&1); then
 		echo "ok $n - $name: $(printf '%s\n' "$said" | paste -sd ' ')"
 	else
 		echo "not ok $n - $name"

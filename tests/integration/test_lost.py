@@ -99,6 +99,7 @@ def test_a_copy_added_among_lost_notifications_is_removed(make_deaf):
     assert_only_put_back(c, before)
 
 
+@pytest.mark.long
 def test_a_link_that_goes_down_among_lost_notifications_is_noticed(make_deaf):
     c = make_deaf(lease=3.0)
     # struct ifinfomsg: IFF_UP taken away

@@ -98,9 +98,13 @@ def test_metrics_say_what_the_status_says(make_cluster):
     assert done.returncode == 0 and not (done.stdout + done.stderr).strip(), done.stdout + done.stderr
 
 
-def test_alerts_find_what_they_are_for():
+def test_alerts_are_rules_that_prometheus_takes():
     done = promtool("check", "rules", str(REPO / "doc" / "alerts.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+@pytest.mark.long
+def test_alerts_find_what_they_are_for():
     done = promtool("test", "rules", str(REPO / "tests" / "metrics" / "alerts_test.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
 

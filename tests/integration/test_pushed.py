@@ -76,6 +76,7 @@ def test_a_file_that_waits_is_applied_as_status_says(four):
     assert "can't begin" not in c.hosts["h1"].log()
 
 
+@pytest.mark.long
 def test_a_word_about_an_absent_node_counts_for_its_own_text_alone(four):
     c = four
     c.end("h3", "svipd")

@@ -286,6 +286,7 @@ def test_connections_are_not_tracked_for_svipds_sake(cluster):
     wait_fenced(cluster, "h1")
 
 
+@pytest.mark.long
 def test_a_redis_in_a_container_is_handed_over_and_no_write_is_lost(make_cluster, record):
     c = make_cluster(kind=Contained, instances=BOTH)
     for name in c.nodes:
