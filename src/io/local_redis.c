@@ -166,31 +166,25 @@ end(struct link *l, const char *laddr, bool only_ask)
 }
 
 int
-local_redis_end(struct local_redis *set, int instance, const struct svip_addr *a)
+local_redis_end(struct local_redis *set, int instance, const struct set_instance *conf, svip_ms ms)
 {
 	struct link *l = &set->link[instance];
-	const char *addr = svip_addr_shown(a);
 	char laddr[SVIP_TEXT_MAX + 32];
-	int rc;
 
-	/* As Redis writes them (its anet.c, anetFormatAddr); IPv4 at a socket for both families has
-	 * the longer form. */
-	snprintf(laddr, sizeof(laddr), a->family == 6 ? "[%s]:%u" : "%s:%u", addr, l->host.port);
-	rc = end(l, laddr, false);
-	if (rc != 0 || a->family == 6)
-		return rc;
-	snprintf(laddr, sizeof(laddr), "[::ffff:%s]:%u", addr, l->host.port);
-	return end(l, laddr, false);
-}
+	for (int i = 0; i < conf->n_addresses; i++) {
+		const char *addr = svip_addr_shown(&conf->address[i]);
+		bool v6 = conf->address[i].family == 6;
 
-bool
-local_redis_wait(struct local_redis *set, int instance, svip_ms ms)
-{
-	struct link *l = &set->link[instance];
-
+		/* As Redis writes them (its anet.c, anetFormatAddr); IPv4 at a socket for both
+		 * families has the longer form. */
+		snprintf(laddr, sizeof(laddr), v6 ? "[%s]:%u" : "%s:%u", addr, l->host.port);
+		if (end(l, laddr, false) != 0 || v6)
+			continue;
+		snprintf(laddr, sizeof(laddr), "[::ffff:%s]:%u", addr, l->host.port);
+		end(l, laddr, false);
+	}
 	/* all in one write: Redis carries them out in one go, and answers then */
-	rconn_flush(l->keep.conn);
-	return ms > 0 && rconn_wait(l->keep.conn, ms);
+	return rconn_wait(l->keep.conn, ms);
 }
 
 /* Gives orders that change nothing: a pause of no time (Redis' networking.c, pauseClients), and

@@ -58,13 +58,11 @@ void local_redis_poll(struct local_redis *, int instance); /* asks now */
 int local_redis_hold_writes(struct local_redis *, int instance, svip_ms ms);
 int local_redis_give_writes_back(struct local_redis *, int instance);
 /*
- * For a kernel that doesn't reset connections: Redis ends those that clients have to this address
- * and its port (CLIENT KILL LADDR, Redis 6.2). 0; -ENOTCONN, -ENOBUFS. local_redis_wait() sends
- * these orders, and waits for an answer outside the loop, for ms at most (0: not at all). False:
- * none came; it may come later.
+ * For a kernel that doesn't reset connections: Redis ends those that clients have to the
+ * instance's addresses and its port (CLIENT KILL LADDR, Redis 6.2). Waits for the answer outside
+ * the loop, for ms at most (0: not at all). 0; -ENOTCONN; -ETIMEDOUT: it may come later.
  */
-int local_redis_end(struct local_redis *, int instance, const struct svip_addr *);
-bool local_redis_wait(struct local_redis *, int instance, svip_ms ms);
+int local_redis_end(struct local_redis *, int instance, const struct set_instance *, svip_ms ms);
 /* Asks for INFO replication. 0: sent, the answer follows; -ENOTCONN, -ENOBUFS. */
 int local_redis_info(struct local_redis *, int instance);
 

@@ -15,6 +15,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -434,16 +435,23 @@ rconn_ask(struct rconn *c, const char **words, rconn_answer *answer, uint64_t ta
 	return rc;
 }
 
-bool
-rconn_wait(const struct rconn *c, svip_ms ms)
+int
+rconn_wait(struct rconn *c, svip_ms ms)
 {
-	struct pollfd p = { .fd = c != NULL && c->state == UP ? c->fd : -1, .events = POLLIN };
+	int n, unread; /* bytes of answers to older commands */
 
-	if (p.fd == -1 || poll(&p, 1, (int)ms) != 1 || (p.revents & POLLIN) == 0)
-		return false;
-	if (c->n > 1) /* that may have been the answer to an older one */
+	if (c == NULL || c->state != UP || ioctl(c->fd, FIONREAD, &unread) == -1)
+		return -ENOTCONN;
+	rconn_flush(c);
+	if (ms <= 0 || c->state != UP)
+		return 0;
+	/* poll() is to overlook those. */
+	(void)setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &(int){ unread + 1 }, sizeof(int));
+	n = poll(&(struct pollfd){ .fd = c->fd, .events = POLLIN }, 1, (int)ms);
+	(void)setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &(int){ 1 }, sizeof(int));
+	if (n == 1 && c->n > 1) /* an older answer may have been on its way */
 		poll(NULL, 0, 1);
-	return true;
+	return n == 1 ? 0 : -ETIMEDOUT;
 }
 
 int

@@ -96,9 +96,9 @@ int rconn_command(struct rconn *, const char **words, rconn_answer *, uint64_t t
 void rconn_flush(struct rconn *);
 int rconn_ask(struct rconn *, const char **words, rconn_answer *, uint64_t tag); /* both */
 
-/* Blocks the caller until an answer has arrived, for ms at most; the loop reads it later. False:
- * none has, or there is no connection. */
-bool rconn_wait(const struct rconn *, svip_ms ms);
+/* rconn_flush(), and blocks the caller until a new answer has arrived, for ms at most (0: not at
+ * all); the loop reads it later. 0, -ENOTCONN or -ETIMEDOUT. */
+int rconn_wait(struct rconn *, svip_ms ms);
 
 /* How many commands may be queued now. */
 int rconn_room(const struct rconn *);

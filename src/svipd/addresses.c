@@ -238,16 +238,11 @@ on_unreset(int s, int err, svip_ms left)
 	static svip_ms busy_until = SVIP_LONG_AGO;
 	struct slot *slot = &state_get()->slot[s];
 	svip_ms wait = min_ms(left, END_WAIT_MS);
-	bool sent = false;
 
 	slot->reset_error = err;
-	for (int i = 0; i < slot->conf->n_addresses; i++)
-		sent |= local_redis_end(state_get()->redis, s, &slot->conf->address[i]) == 0;
-	if (!sent)
-		return;
 	if (slot->trouble->end_error[0] != '\0' || clock_ms() < busy_until)
 		wait = 0;
-	if (!local_redis_wait(state_get()->redis, s, wait) && wait > 0)
+	if (local_redis_end(state_get()->redis, s, slot->conf, wait) == -ETIMEDOUT)
 		busy_until = clock_ms() + 1000;
 }
 

@@ -4,6 +4,7 @@
 import contextlib
 import errno
 import json
+import os
 import re
 import resource
 import select
@@ -300,6 +301,9 @@ def test_where_the_kernel_cant_redis_ends_its_clients_connections(make_cluster, 
     row = row_of(c)
     assert row["verdict"] == "degraded" and "CONFIG_INET_DIAG_DESTROY" in row["remedy"], row
     assert "the local Redis ends clients' connections instead" in row["detail"], row
+    # svipd waits for 20 ms, and a busy machine can keep Redis from the processor for longer.
+    with contextlib.suppress(PermissionError):
+        os.sched_setscheduler(c.hosts["h1"].procs["redis-6379"].pid, os.SCHED_FIFO, os.sched_param(1))
     planned(c)
     for vip, subscriber in idle.items():
         wait_until(subscriber.ended, 5, f"the subscriber of {vip} hears of the move")

@@ -177,6 +177,14 @@ serve_drip(int fd)
 }
 
 static void
+serve_once(int fd)
+{
+	hear(fd);
+	say_text(fd, "+PONG\r\n");
+	serve_silence(fd);
+}
+
+static void
 serve_drip_for_ever(int fd)
 {
 	hear(fd);
@@ -268,6 +276,7 @@ enum deed {
 	DO_ASK_AND_CLOSE,
 	/* twice, after the server has gone: the second write meets a broken pipe */
 	DO_ASK_THE_DEAD,
+	DO_WAIT_TWICE, /* for a PING that is answered, and for one that isn't */
 };
 
 struct client {
@@ -348,6 +357,12 @@ deed(struct client *c, enum deed what)
 			assert_int_equal(ask(c), 0);
 			rconn_flush(c->conn);
 		}
+		return;
+	case DO_WAIT_TWICE:
+		assert_int_equal(ask(c), 0);
+		assert_int_equal(rconn_wait(conn, LONG_MS), 0);
+		assert_int_equal(ask(c), 0);
+		assert_int_equal(rconn_wait(conn, LIMIT_MS), -ETIMEDOUT);
 		return;
 	case DO_ASK_AND_CLOSE:
 		assert_int_equal(ask(c), 0);
@@ -663,6 +678,18 @@ a_slow_answer_is_put_together(void **state)
 }
 
 static void
+an_older_answer_ends_no_wait_and_is_not_lost(void **state)
+{
+	struct client c = { .at_up = DO_WAIT_TWICE, .enough = 1 };
+
+	start(&c, serve_once, NULL, LONG_MS, &plain_owner);
+	client_run(&c);
+	assert_int_equal(c.last_type, REDIS_REPLY_STATUS);
+	assert_int_equal(c.downs, 0);
+	client_close(&c);
+}
+
+static void
 it_may_be_closed_in_every_callback(void **state)
 {
 	static const struct {
@@ -844,6 +871,7 @@ main(void)
 		cmocka_unit_test(an_odd_array_answers_the_pending_command),
 		cmocka_unit_test(a_message_to_no_subscriber_is_unasked),
 		cmocka_unit_test(a_slow_answer_is_put_together),
+		cmocka_unit_test(an_older_answer_ends_no_wait_and_is_not_lost),
 		cmocka_unit_test(it_may_be_closed_in_every_callback),
 		cmocka_unit_test(it_may_be_closed_before_it_is_connected),
 		cmocka_unit_test(after_its_end_commands_are_refused),
