@@ -35,7 +35,8 @@ def test_whether_clients_get_there_is_known_on_all_nodes(cluster):
     wait_until(lambda: clients(c, "h1")["reachable"], 30, c.describe)
 
 
-@pytest.mark.parametrize("rule", ["drop", pytest.param("reject with tcp reset", marks=pytest.mark.long)])
+@pytest.mark.long
+@pytest.mark.parametrize("rule", ["drop", "reject with tcp reset"])
 def test_a_firewall_on_the_holder_is_seen(cluster, rule):
     c = cluster
     wait_until(lambda: all(clients(c, n)["reachable"] for n in c.nodes), 20, c.describe)

@@ -173,6 +173,7 @@ def test_nodes_come_and_go(make_cluster):
     wait_until(lambda: "waiting: none of `nodes` is an address of this host" in c.hosts["h1"].log(), 10, lambda: c.hosts["h1"].log()[-500:])
 
 
+@pytest.mark.long
 def test_who_is_killed_meanwhile_goes_on_where_it_was(five):
     c = five
     lists = [c.sentinels_first, sentinels(c, "h2", "h3", "h4"), sentinels(c, "h1", "h4", "h5")]
@@ -242,6 +243,7 @@ def test_a_start_in_the_middle_of_a_change_goes_on_whatever_addresses_the_file_h
     assert c.svipctl("h1", "reload").returncode == 0
 
 
+@pytest.mark.long
 def test_a_start_in_the_middle_of_a_change_does_not_mix_instances_up(make_cluster):
     """The new file may have them in another order than the old one."""
     one, two = Instance(), Instance("second", 6380, ("10.77.0.51",))
@@ -360,6 +362,7 @@ def test_who_is_absent_does_not_stand_against_a_failover(five):
     c.wait_holder(master)
 
 
+@pytest.mark.long
 def test_who_was_left_behind_in_a_change_is_told_the_way_back(five):
     c, four = five, five.nodes[:4]
     assert apply(c, "h1", c.config(sentinels=sentinels(c, "h2", "h3", "h4")))[0] == 0
@@ -439,6 +442,7 @@ def test_a_host_that_was_taken_out_comes_back(make_cluster):
     wait_in_force(c, c.nodes)
 
 
+@pytest.mark.long
 def test_who_waits_for_a_removed_node_can_be_freed(make_cluster):
     c = make_cluster(hosts=4)
     c.end("h3", "svipd")

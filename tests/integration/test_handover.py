@@ -149,6 +149,7 @@ def test_a_replica_that_may_not_be_promoted_is_none(cluster):
     unmoved(c, writer, since, 1)
 
 
+@pytest.mark.long
 def test_the_lowest_priority_alone_counts(cluster):
     c = cluster
     writer = c.writer()
@@ -288,6 +289,7 @@ def test_leaving_and_interrupting_hand_nothing_over(make_cluster):
 
 # ---- expedite-failover ----
 
+@pytest.mark.long
 def test_a_redis_that_is_gone_is_not_waited_for(make_cluster, record):
     c = make_cluster(down_after=20000, settings={"expedite-failover": '"300ms"'})
     writer = c.writer()

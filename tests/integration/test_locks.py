@@ -124,6 +124,7 @@ def test_a_holder_killed_while_its_order_waits_leaves_no_address_behind(make_clu
     assert end - free < c.lease
 
 
+@pytest.mark.long
 def test_another_programs_large_packet_filter_costs_nothing(cluster):
     """Its transaction takes seconds, and every other one in the kernel has to wait for it; so has whoever is to run on the same processor,
     if the kernel doesn't interrupt its own work."""

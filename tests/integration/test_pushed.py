@@ -93,6 +93,7 @@ def test_a_word_about_an_absent_node_counts_for_its_own_text_alone(four):
     assert all(c.status(n)["file"] and not c.status(n)["change"] for n in ("h1", "h2")), c.describe()
 
 
+@pytest.mark.long
 def test_a_file_pushed_to_all_comes_into_force_in_any_order_and_so_does_the_one_before(four):
     c = four
     for text, names in ((c.new, ("h2", "h3", "s1")), (c.old, ("h1", "h2", "h3"))):

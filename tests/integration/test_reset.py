@@ -254,6 +254,7 @@ def _accept(child):
                 socks.append(listener.accept()[0])
 
 
+@pytest.mark.long
 def test_ten_thousand_connections_are_reset_and_the_address_goes_within_the_lease(make_cluster, record):
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))

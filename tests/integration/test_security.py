@@ -69,6 +69,7 @@ class Stranger:
         netns.end_process(self.proc)
 
 
+@pytest.mark.long
 def test_strangers_at_their_worst_neither_move_an_address_nor_keep_it_nor_keep_root_out(strangers):
     c = strangers
     wait_until(lambda: "heartbeats: a flood" in c.hosts["h2"].log(), 20, "it is noticed")

@@ -101,6 +101,7 @@ def test_failovers_and_a_handover_go_by_tls_as_without(secured):
     c.wait_settled(but=(old,))
 
 
+@pytest.mark.long
 def test_who_does_not_fit_is_told_why_and_takes_nothing(secured):
     c = secured
     foreign = Authority(c.dir, "other")

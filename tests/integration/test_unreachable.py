@@ -292,6 +292,7 @@ def test_who_holds_again_serves_at_once_and_says_nothing(make_cluster):
     assert any(silent() for _ in range(3))
 
 
+@pytest.mark.long
 def test_no_connect_hangs_while_a_host_loses_and_takes_the_addresses_again(make_cluster):
     """Linux makes the route of a new IPv6 address when a worker has the time: nobody may hear of it before."""
     c = make_cluster(start=False, probe=False, hosts=1, extra=["s1"], sentinels=["s1"], instances=BOTH, lease=0.5)
