@@ -5,7 +5,6 @@ SVIP_STARVE_SECONDS: for how long (10). "ordinary" runs svipd without the right 
 """
 
 import os
-import shutil
 import signal
 import subprocess
 import time
@@ -49,8 +48,6 @@ def margins(c, host):
 @pytest.mark.parametrize("how", ["real-time", pytest.param("ordinary", marks=pytest.mark.long)])
 def test_a_starved_holder_neither_lets_go_nor_holds_too_long(make_cluster, record, hogs, monkeypatch, tmp_path, how):
     if how == "ordinary":
-        if not shutil.which("setpriv"):
-            pytest.skip("no setpriv here")
         wrapper = tmp_path / "svipd"
         tmp_path.chmod(0o755)
         wrapper.write_text(f'#!/bin/sh\nexec setpriv --bounding-set -sys_nice "{program("svipd")}" "$@"\n')
