@@ -289,7 +289,6 @@ def test_leaving_and_interrupting_hand_nothing_over(make_cluster):
 
 # ---- expedite-failover ----
 
-@pytest.mark.long
 def test_a_redis_that_is_gone_is_not_waited_for(make_cluster, record):
     c = make_cluster(down_after=20000, settings={"expedite-failover": '"300ms"'})
     writer = c.writer()
