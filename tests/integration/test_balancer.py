@@ -8,24 +8,10 @@ import time
 
 import netns
 import pytest
-from cluster import Cluster, Instance, program
+from balancer import FRONT, VIP, VIP6, Fronted, fronted
+from cluster import Instance, program
 from netns import ip, now, wait_until
 from resp import Resp
-
-FRONT = 16379
-VIP, VIP6 = "10.99.0.50", "fd99::50"  # routed nowhere
-
-
-class Fronted(Cluster):
-    """The VIPs are on lo, behind a fenced port."""
-    port = FRONT
-
-    def __init__(self, **options):
-        super().__init__(instances=[Instance(vips=(VIP, VIP6))], **options)
-
-    def config(self, *args, **settings):
-        line = f"\tfenced-port = {self.port}\n" if self.port else ""
-        return super().config(*args, **settings).replace('"eth0"\n', '"lo"\n' + line)
 
 
 def connect(c, address, port=FRONT, source="client"):
@@ -49,16 +35,6 @@ def only_at(c, holder, port=FRONT):
         return {(n, a, s): gets(c, a, port, s) for n in c.nodes for a in (c.hosts[n].ip4, c.hosts[n].ip6) for s in ("client", n)}
     wait_until(lambda: all(got == ("PONG" if n == holder else "refused") for (n, *_), got in found().items()), 10,
                lambda: f"only {holder} serves: {found()}", every=0.2)
-
-
-def fronted(make_cluster, **options):
-    c = make_cluster(kind=Fronted, probe=False, start=False, **options)
-    for name in c.nodes:  # as in any real network, the VIP has a route
-        ip("route add default via 10.77.0.99", "route add ::/0 via fd77::99", ns=c.hosts[name].ns)
-    c.start()
-    c.wait_holder("h1")
-    c.wait_peers()
-    return c
 
 
 def test_the_fenced_port_follows_a_handover_and_resets_idle_clients(make_cluster):

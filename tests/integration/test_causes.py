@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Everyday mistakes, made for real: each is named by its cause, with the values and a next step, and every command says the same."""
 
-import shutil
 import signal
 
 from cluster import SENTINEL_PORT, program
+from configs import password
+from diagnoses import flat
 from netns import ip, run, wait_until
 
 HEALTH = {None: 0, "note": 0, "warning": 1, "critical": 2}
@@ -13,10 +14,6 @@ HEALTH = {None: 0, "note": 0, "warning": 1, "critical": 2}
 def causes(c, name):
     """{word: its entry}, the worst first."""
     return {one["cause"]: one for one in reversed((c.status(name) or {"causes": []})["causes"])}
-
-
-def flat(text):
-    return " ".join(text.split())
 
 
 def named(c, name, word, *values, timeout=15):
@@ -42,14 +39,6 @@ def agrees(c, name):
     return (health.returncode == HEALTH[first["severity"]] and told.replace("|", "/") in text["health"]
             and all(f"! {told}" in text[what] if told else "! " not in text[what] for what in ("status", "why"))
             and f"svipd_health {health.returncode}" in text["metrics"])
-
-
-def password(c, word="secret"):
-    path = c.dir / "password"
-    path.touch(mode=0o600)
-    path.write_text(word + "\n")
-    shutil.chown(path, "nobody", "nogroup")
-    return f'"{path}"'
 
 
 def monitor(c, address):

@@ -9,8 +9,8 @@ import signal
 import netns
 import pytest
 from cluster import REPO, Instance, program
+from initscript import Init
 from netns import end_process, ip, wait_until
-from test_init import Init
 
 VIP, SECOND = "10.77.0.50", "10.77.0.51"
 GONE = 4194304  # no process has this number: the kernel's limit

@@ -12,48 +12,16 @@ import time
 
 import pytest
 from cluster import SENTINEL_PORT, Instance
+from configs import apply, nodes, quoted, sentinels, wait_in_force, without_h4
 from netns import ip, wait_until
-from test_successor import GOES_ON
+from restarts import GOES_ON
+from vips import VIP
 
-VIP = "10.77.0.50"
 CHANGES = int(os.environ.get("SVIP_CHANGES", "6"))
-
-
-def quoted(items):
-    return "{ " + ", ".join(f'"{i}"' for i in items) + " }"
-
-
-def sentinels(c, *names):
-    return quoted(f"{c.address(n)}:{SENTINEL_PORT}" for n in names)
-
-
-def nodes(c, *names):
-    return quoted(c.address(n) for n in names)
-
-
-def apply(c, name, text, *args):
-    """(exit status, the whole answer)."""
-    path = c.dir / "new.conf"
-    path.write_text(text)
-    done = c.svipctl(name, "-j", "config", "apply", str(path), *args, timeout=60)
-    return done.returncode, json.loads(done.stdout)
 
 
 def reports(c, answer):
     return {c.host_of(n["node"]): n["report"] for n in answer["nodes"]}
-
-
-def in_force(c, names, serial=None):
-    """Each has one configuration, the same."""
-    all_ = [c.status(n) for n in names]
-    if not all(s and s["change"] is None for s in all_):
-        return False
-    return all(s["serial"] == all_[0]["serial"] for s in all_) and serial in (None, all_[0]["serial"])
-
-
-def wait_in_force(c, names, serial=None, timeout=30):
-    wait_until(lambda: in_force(c, names, serial) and not any((c.hosts[n].dir / "svipd.conf.before").exists() for n in names), timeout,
-               lambda: "\n".join(f"{n}: {c.status(n)}\n{c.hosts[n].log()[-2500:]}" for n in names))
 
 
 def five_hosts(make_cluster, **options):
@@ -378,18 +346,6 @@ def test_who_was_left_behind_in_a_change_catches_up(five):
     wait_in_force(c, c.nodes)
     c.wait_peers()
     assert set(c.observer.moves(VIP)) == {"h1"}  # its Sentinels may have just started, and a node is missing
-
-
-def without_h4(make_cluster, **options):
-    """svipd runs on three of four hosts, whose files don't have the fourth."""
-    c = make_cluster(hosts=4, start=False, **options)
-    for name in c.nodes:
-        c.write_config(name, c.config(nodes=nodes(c, "h1", "h2", "h3")))
-    c.start(svipd=False)
-    for name in ("h1", "h2", "h3"):
-        c.start_svipd(name)
-    c.wait_holder("h1")
-    return c
 
 
 def test_who_was_away_finds_a_new_node_at_work(make_cluster):

@@ -5,9 +5,10 @@ import signal
 import time
 
 import pytest
+from configs import in_force, sentinels, wait_in_force, without_h4
+from handovers import set_priority
 from netns import wait_until
-from test_config_change import VIP, in_force, sentinels, wait_in_force, without_h4
-from test_handover import set_priority
+from vips import VIP
 
 
 def restart(c, name, sig=signal.SIGKILL):

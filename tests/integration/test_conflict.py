@@ -10,9 +10,11 @@ import time
 
 import netns
 import pytest
+from announcements import announced, prober_of, transitions, wait_announced
 from cluster import program
 from netns import ip, now, wait_until
-from test_network import BOTH, VIP, VIP6, announced, prober_of, transitions, wait_announced
+from vips import BOTH, VIP, VIP6
+
 
 def test_a_stranger_with_the_addresses_is_seen_within_a_second_counted_shown_and_answered(make_cluster, record):
     c = make_cluster(extra=["stranger"], instances=BOTH)

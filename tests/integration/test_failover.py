@@ -9,6 +9,7 @@ import time
 import netns
 import pytest
 from cluster import Instance, program
+from hostnames import own_names
 from netns import ip, now, wait_until
 
 VIP = "10.77.0.50"
@@ -219,17 +220,6 @@ def test_started_before_its_own_address_is_there_it_waits_and_says_so(make_clust
     for name in ("h2", "h3"):
         c.start_svipd(name)
     c.wait_holder("h1")
-
-
-def own_names(monkeypatch, tmp_path):
-    """svipd reads host names from this file."""
-    hosts, wrapper = tmp_path / "hosts", tmp_path / "svipd"
-    tmp_path.chmod(0o755)
-    hosts.write_text("127.0.0.1 localhost\n")
-    wrapper.write_text(f'#!/bin/sh\nexec unshare -m sh -c \'mount --bind "{hosts}" /etc/hosts && exec "{program("svipd")}" "$@"\' sh "$@"\n')
-    wrapper.chmod(0o755)
-    monkeypatch.setenv("SVIPD", str(wrapper))
-    return hosts
 
 
 def test_started_before_names_can_be_looked_up_it_waits_and_says_so(make_cluster, monkeypatch, tmp_path):

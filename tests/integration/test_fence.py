@@ -10,20 +10,19 @@ import itertools
 import os
 import signal
 import statistics
-import struct
 import time
 
 import netns
 import pytest
 from cluster import Instance
 from lastword import KINDS, LastWord
-from netns import from_svipd, ip, now, wait_until
+from netns import ip, now, wait_until
 from preload import no_asan, preload
+from restarts import lease_end
 
 VIP = "10.77.0.50"
 RUNS = int(os.environ.get("SVIP_FENCE_RUNS", "3"))
 LATEST = {"nftables": 0.020, "lifetime": 2.2}
-BY_LEASE, BY_CONSENT = 1, 2  # enum held of src/vip/holds.c
 
 
 # How quickly svipd's clock goes, seen from the kernel's, which a time service may slew by a tenth.
@@ -35,13 +34,6 @@ def slewed(tmp_path_factory):
     """slewed(rate): a context in which what is started sees clocks that are slewed."""
     inside = preload(tmp_path_factory, "slew")
     return lambda rate: contextlib.nullcontext() if rate == 1 else inside(SLEW=rate)
-
-
-def lease_end(c, name, rate=1.0):
-    """What the holder has told the kernel last, from its record for a successor, as now() has it. None: it has let go."""
-    record = next(c.hosts[name].dir.glob("*.holds")).read_bytes()  # struct record of src/vip/holds.c
-    assert record.startswith(b"SVIPHLD1")
-    return from_svipd(struct.unpack_from("=q", record, 136)[0], rate) if record[81] in (BY_LEASE, BY_CONSENT) else None
 
 
 def ends():

@@ -11,6 +11,8 @@ import time
 import netns
 import pytest
 from cluster import SENTINEL_PORT, program, server
+from handovers import handover, refused, set_priority, steps
+from hostnames import HOSTNAMES, by_names, monitor_by_name, start_announced
 from netns import now, wait_until
 from resp import pairs
 
@@ -19,35 +21,10 @@ MOVES = int(os.environ.get("SVIP_MOVES", "2"))  # of each kind
 STEPS = ["checking", "holding-writes", "catching-up", "asked", "moving", "done"]
 
 
-def handover(c, name, *args, instance="mymaster", timeout=70, quorum=True):
-    """`svipctl handover`: its exit status and its last answer."""
-    for _ in range(3):
-        done = c.svipctl(name, "-j", "handover", instance, *args, timeout=timeout)
-        answer = json.loads(done.stdout)
-        if not quorum or "NOQUORUM" not in answer.get("message", ""):
-            break
-        c.wait_sentinels()  # one that a busy machine keeps waiting takes the others to be down
-    return done.returncode, answer
-
-
-def steps(answer):
-    """But for the one that is left out when the moment is right already."""
-    return [s["step"] for s in answer["steps"] if s["step"] != "waiting"]
-
-
 def writes_waited(answer):
     """ms from the order to hold them until another host holds."""
     at = {s["step"]: s["after_ms"] for s in answer["steps"]}
     return at["done"] - at["holding-writes"]
-
-
-def refused(c, name, words, *args, **options):
-    """It fails, says why, and nothing has changed."""
-    status, answer = handover(c, name, *args, quorum="NOQUORUM" not in words, **options)
-    assert (status, answer["ok"], answer.get("running", False)) == (1, False, False)
-    assert words in answer["message"], answer
-    assert "steps" not in answer or answer["next"]
-    return answer
 
 
 def unmoved(c, writer, since, longest):
@@ -55,20 +32,6 @@ def unmoved(c, writer, since, longest):
     writer.wait_writing()
     assert c.holders() == {"h1"} and c.named() == "h1"
     assert writer.outage(since)[0] < longest, writer.outage(since)
-
-
-def set_priority(c, priority, *names):
-    """Sets it, and waits until every Sentinel has heard of it."""
-    for name in names:
-        with c.redis(name) as r:
-            r.call("CONFIG", "SET", "replica-priority", str(priority))
-
-    def known(sentinel):
-        with c.redis(sentinel, SENTINEL_PORT) as s:
-            told = {r["ip"]: r["slave-priority"] for r in map(pairs, s.call("SENTINEL", "REPLICAS", "mymaster"))}
-        return all(told[c.address(n)] == str(priority) for n in names)
-    with c.hurried():
-        wait_until(lambda: all(known(s) for s in c.sentinels), 30, "Sentinels hear of the priority", every=0.2)
 
 
 @pytest.mark.long
@@ -348,48 +311,6 @@ def test_no_replica_is_asked_for_again_and_then_left_to_sentinel(make_cluster):
 
 
 # ---- what Sentinel does and says ----
-
-def by_names(c, monkeypatch, tmp_path):
-    """Everybody reads names from one file, and Sentinel knows and tells masters and replicas by these."""
-    hosts, spawn = tmp_path / "hosts", netns.spawn
-    tmp_path.chmod(0o755)
-    hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{c.address(n)} {n}.example\n" for n in c.nodes))
-    monkeypatch.setattr(netns, "spawn", lambda ns, argv, *more, **options: spawn(
-        ns, ["unshare", "-m", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', str(hosts), *argv], *more, **options))
-
-
-HOSTNAMES = "sentinel resolve-hostnames yes\nsentinel announce-hostnames yes\n"
-
-
-def start_announced(c):
-    for name in c.nodes:
-        c.write_config(name, c.config().replace("\tinterface", f'\tannounce = "{name}.example:6379"\n\tinterface'))
-        c.start_svipd(name)
-    wait_until(lambda: c.instance("h1")["holding"], 15, "h1 holds")
-
-
-def monitor_by_name(c):
-    """The Sentinels know every Redis by name alone, and would choose h2."""
-    for name in c.nodes:
-        with c.redis(name) as r:
-            r.call("CONFIG", "SET", "replica-announce-ip", f"{name}.example")
-            r.call("CONFIG", "SET", "replica-priority", "10" if name == "h2" else "100")
-            if name != "h1":
-                r.call("REPLICAOF", "h1.example", "6379")
-    with c.redis("h1") as r:
-        wait_until(lambda: r.call("INFO", "replication").count("example") == 2, 15, "replicas announce their names")
-    for name in c.sentinels:
-        with c.redis(name, SENTINEL_PORT) as s:
-            s.call("SENTINEL", "REMOVE", "mymaster")
-            s.call("SENTINEL", "MONITOR", "mymaster", "h1.example", "6379", "2")
-            s.call("SENTINEL", "SET", "mymaster", "down-after-milliseconds", "1000", "failover-timeout", "4000")
-
-    def known(name):
-        with c.redis(name, SENTINEL_PORT) as s:
-            told = [pairs(r) for r in s.call("SENTINEL", "REPLICAS", "mymaster")]
-            return (sorted(r["ip"] for r in told) == ["h2.example", "h3.example"] and all(r["master-link-status"] == "ok" for r in told)
-                    and len(s.call("SENTINEL", "SENTINELS", "mymaster")) == 2)
-    wait_until(lambda: all(map(known, c.sentinels)), 30, "Sentinels know all by name", every=0.2)
 
 
 def test_replicas_and_masters_may_be_known_by_name(make_cluster, monkeypatch, tmp_path):

@@ -11,9 +11,9 @@ import time
 
 import pytest
 from cluster import SENTINEL_PORT
+from handovers import handover, refused, steps
 from netns import now, wait_until
 from resp import RespError, encode, pairs
-from test_handover import handover, refused, steps
 
 DEFAULTS = {"down_after": 30000, "failover_timeout": 180000}  # Sentinel's
 ON_STOP = {"handover-on-stop": '"on"'}

@@ -8,8 +8,8 @@ import time
 
 import pytest
 from cluster import Instance
+from hostnames import HOSTNAMES, by_names, monitor_by_name
 from netns import wait_until
-from test_handover import HOSTNAMES, by_names, monitor_by_name
 
 
 def run(c, name, *args, of=None):

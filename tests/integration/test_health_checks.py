@@ -2,7 +2,6 @@
 """The HTTP health checks, on their own and behind a real HAProxy with the configuration of doc/NETWORKS.md."""
 
 import contextlib
-import http.client
 import re
 import shutil
 import signal
@@ -11,29 +10,11 @@ from pathlib import Path
 
 import netns
 import pytest
+from balancer import fronted
 from cluster import REPO
 from netns import now, wait_until
 from resp import Resp, RespError
-from test_balancer import fronted
-from test_metrics import PORT, Web, served
-
-MASTER, REPLICA = "/master/mymaster", "/replica/mymaster"
-LISTEN = {"metrics-listen": f'"0.0.0.0:{PORT}"'}
-
-
-def ask(c, name, path, method="GET", limit=5):
-    try:
-        return Web(c, name).ask(method, path, limit)[:2]
-    except (OSError, http.client.HTTPException) as error:
-        return 0, repr(error)
-
-
-def wait_passing(c, path, names, timeout=10):
-    """Waits until exactly these nodes pass the check, and the others answer 503."""
-    def answers():
-        return {n: ask(c, n, path) for n in c.nodes}
-    wait_until(lambda: all(a[0] == (200 if n in names else 503) for n, a in answers().items()), timeout,
-               lambda: f"{path} passes on {names}: {answers()}", every=0.1)
+from web import LISTEN, MASTER, REPLICA, Web, ask, served, wait_passing
 
 
 def wait_answer(c, name, path, status, words, timeout=10):

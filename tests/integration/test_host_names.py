@@ -4,12 +4,13 @@
 import time
 
 import pytest
+from certificates import SERVER, block, secure
 from cluster import SENTINEL_PORT
+from diagnoses import verdict
+from handovers import handover
+from hostnames import HOSTNAMES, by_names, monitor_by_name, start_announced
 from netns import wait_until
-from test_handover import HOSTNAMES, by_names, handover, monitor_by_name, start_announced
-from test_health_checks import LISTEN, REPLICA, wait_passing
-from test_ready import verdict
-from test_tls import SERVER, block, secure
+from web import LISTEN, REPLICA, wait_passing
 
 
 def test_wait_ready_and_a_handover_work_with_tls(make_cluster, monkeypatch, tmp_path):

@@ -1,52 +1,18 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The LSB init script, by running it as it is on a holder, with a first process that is slow to collect the dead."""
 
-import contextlib
 import os
 import shutil
 import signal
-import subprocess
 import time
-from pathlib import Path
 
 import netns
 import pytest
 from cluster import REPO, program
+from initscript import ETC, Init
 from netns import now, wait_until
 
 VIP = "10.77.0.50"
-ETC = Path(program("svipd")).parent / "etc"
-
-
-class Init:
-    """The built script on h1, with its own /etc/default/svipd."""
-
-    def __init__(self, c):
-        self.c, self.host, self.dir = c, c.hosts["h1"], c.dir / "init"
-        self.dir.mkdir()
-        self.pidfile = self.host.dir / "svipd.pid"
-        self.default(END=str(REPO / "etc" / "stop-or-leave"))
-
-    def default(self, **more):
-        values = {"DAEMON": program("svipd"), "CTL": program("svipctl"), "CONFIG": str(self.host.dir / "svipd.conf"),
-                  "PIDFILE": str(self.pidfile), "DAEMON_ARGS": f"'-s {self.host.socket}'", **more}
-        self.values = getattr(self, "values", {}) | values
-        (self.dir / "svipd").write_text("".join(f"{k}={v}\n" for k, v in self.values.items()))
-
-    def __call__(self, *args):
-        done = subprocess.run(["ip", "netns", "exec", self.host.ns, "sh", "-c",
-                               f"mount --bind {self.dir} /etc/default && exec {ETC / 'svipd'} \"$@\"", "sh", *args],
-                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=60)
-        self.said = done.stdout
-        return done.returncode
-
-    def pid(self):
-        return int(self.pidfile.read_text())
-
-    def kill(self):
-        """close() of the cluster."""
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError, ValueError):
-            os.kill(self.pid(), signal.SIGKILL)
 
 
 @pytest.fixture

@@ -13,8 +13,8 @@ import threading
 import time
 
 import pytest
+from configs import wait_in_force
 from netns import wait_until
-from test_config_change import wait_in_force
 
 VIP = "10.77.0.50"
 ROTATIONS = int(os.environ.get("SVIP_ROTATIONS", "6"))

@@ -6,9 +6,9 @@ import signal
 import time
 
 import pytest
+from connections import SHARED, idle, resets, wait_reset, was_reset
 from netns import now, wait_until
-from test_reset import BOTH, VIP, VIP6, resets, was_reset
-from test_tickle import SHARED, idle, wait_reset
+from vips import BOTH, VIP, VIP6
 
 RELEASE = {"on-quorum-loss": '"release"'}
 NO_FAILOVER = "replica-priority 0\n"

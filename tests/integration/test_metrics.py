@@ -15,8 +15,7 @@ import netns
 import pytest
 from cluster import REPO
 from netns import now, wait_until
-
-PORT = 9478
+from web import PORT, Web, served
 
 
 def promtool(*args, text=None):
@@ -43,32 +42,6 @@ def metrics(c, name):
     done = c.svipctl(name, "metrics")
     assert done.returncode == 0, done.stderr
     return samples(done.stdout)
-
-
-class Web:
-    """Asks a host's svipd from the client."""
-
-    def __init__(self, c, name, source="client"):
-        self.c, self.name, self.source = c, name, source
-
-    def ask(self, method="GET", path="/metrics", limit=5):
-        with netns.inside(self.c.hosts[self.source].ns):
-            web = http.client.HTTPConnection(self.c.address(self.name), PORT, timeout=limit)
-            web.connect()
-        try:
-            web.request(method, path)
-            answer = web.getresponse()
-            return answer.status, answer.read().decode(), answer
-        finally:
-            web.close()
-
-    def open(self):
-        with netns.inside(self.c.hosts[self.source].ns):
-            return socket.create_connection((self.c.address(self.name), PORT), timeout=5)
-
-
-def served(make_cluster, **options):
-    return make_cluster(settings={"metrics-listen": f'"0.0.0.0:{PORT}"'}, **options)
 
 
 def test_metrics_say_what_the_status_says(make_cluster):

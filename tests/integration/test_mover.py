@@ -11,9 +11,9 @@ import netns
 import pytest
 from clouds import Aws, Hetzner, Plain
 from cluster import Instance
+from connections import SHARED, idle, wait_reset
 from netns import wait_until
 from routed import VIP, VIP6, Subnets
-from test_tickle import SHARED, idle, wait_reset
 
 pytestmark = pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
 

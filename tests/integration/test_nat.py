@@ -13,39 +13,18 @@ import time
 
 import netns
 import pytest
-from cluster import Cluster, Instance
-from netns import Child, inside, ip, now, wait_until
+from cluster import Cluster
+from connections import PORT as MANY, _accept, _many, was_reset
+from handovers import handover
+from nat import NAT, SOON, TICK, container, fence_of, publish, wait_fenced
+from netns import Child, inside, now, wait_until
 from resp import Resp
-from test_fence import lease_end
-from test_handover import handover
-from test_reset import PORT as MANY
-from test_reset import _accept, _many, was_reset
-
-VIP, VIP6 = "10.77.0.50", "fd77::50"
-BOTH = [Instance(vips=(VIP, VIP6))]
-SOON = 1.0   # a reset takes some milliseconds; a machine that is busy, longer
-TICK = 0.02  # of the packet filter's clock
+from restarts import lease_end
+from vips import BOTH, VIP, VIP6
 
 # Ports of the host. "container" is what Docker, Podman and Kubernetes' hostPort make.
 TRANSLATED = {"container": 7001, "masqueraded": 7002, "own address": 7003, "redirect": 7004}
 PROXY = 7005  # a program of the host's that connects on to the container, as Docker's userland proxy does
-NAT = """
-table inet published {
-    chain pre {
-        type nat hook prerouting priority -100;
-        fib daddr type local tcp dport { 7001, 7002 } dnat ip to 172.17.0.2:7000
-        fib daddr type local tcp dport { 7001, 7002 } dnat ip6 to [fd17::2]:7000
-        ip daddr 10.77.0.50 tcp dport 7003 dnat ip to OWN4:7000
-        ip6 daddr fd77::50 tcp dport 7003 dnat ip6 to [OWN6]:7000
-        tcp dport 7004 redirect to :7000
-    }
-    chain post {
-        type nat hook postrouting priority 100;
-        oifname "docker0" meta l4proto tcp ct original proto-dst 7002 masquerade
-        iifname "docker0" oifname != "docker0" masquerade
-    }
-}
-"""
 REDIS = """
 table inet redis {
     chain pre {
@@ -59,32 +38,6 @@ table inet redis {
     }
 }
 """
-
-
-def container(c, name):
-    return c.hosts[name].ns + "c"
-
-
-def publish(c, name, more=""):
-    """A container on that host, as a namespace behind an interface of its own, and its published ports."""
-    host, ns = c.hosts[name], container(c, name)
-    ip(f"netns add {ns}")
-    for n in (host.ns, ns):
-        netns.run(n, "sysctl", "-qw", "net.ipv6.conf.default.accept_dad=0")
-    ip(f"link add docker0 type veth peer name eth0 netns {ns}", "link set docker0 up", "addr add 172.17.0.1/24 dev docker0",
-       "addr add fd17::1/64 dev docker0 nodad", ns=host.ns)
-    ip("link set lo up", "link set eth0 up", "addr add 172.17.0.2/24 dev eth0", "addr add fd17::2/64 dev eth0 nodad",
-       "route add default via 172.17.0.1", "route add default via fd17::1", ns=ns)
-    netns.run(host.ns, "sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1")
-    netns.run(host.ns, "nft", "-f", "-", text=NAT.replace("OWN4", host.ip4).replace("OWN6", host.ip6) + more)
-
-
-def fence_of(c, name):
-    return netns.run(c.hosts[name].ns, "nft", "list", "table", "inet", "svipd-test")
-
-
-def wait_fenced(c, name):
-    wait_until(lambda: "ct status" in fence_of(c, name), 5, "svipd has seen that connections are tracked")
 
 
 class Contained(Cluster):

@@ -10,9 +10,10 @@ import time
 
 import netns
 import pytest
+from announcements import OURS, announced, assert_only_put_back, copies, prober_of, transitions
 from netns import ip, now, wait_until
 from preload import preload
-from test_network import OURS, VIP, announced, assert_only_put_back, copies, prober_of, transitions
+from vips import VIP
 
 RTM_NEWADDR, RTM_DELADDR = 20, 21
 

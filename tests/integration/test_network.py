@@ -2,54 +2,15 @@
 """The network's tricks: carriers and links that flap, hands that take addresses away and change them, a hundred addresses."""
 
 import itertools
-import json
-import re
 import signal
 import time
 
 import netns
 import pytest
+from announcements import OURS, announced, assert_only_put_back, copies, prober_of, transitions, wait_announced
 from cluster import Instance
 from netns import ip, now, wait_until
-from observer import Prober
-
-VIP, VIP6 = "10.77.0.50", "fd77::50"
-BOTH = [Instance(vips=(VIP, VIP6))]
-
-
-def prober_of(c):
-    return next(child for child in c.children if isinstance(child, Prober))
-
-
-def announced(c, vip, host, since):
-    """Announcements by a host after a time, at the client."""
-    return [a for a in prober_of(c).answers(vip) if a["kind"] == "announce" and a["t"] > since and a["host"] == host]
-
-
-def wait_announced(c, host, since, vips=(VIP, VIP6), timeout=5):
-    for vip in vips:
-        wait_until(lambda: announced(c, vip, host, since), timeout, lambda: f"{host} announces {vip}\n{c.describe()}")
-
-
-def transitions(c, name):
-    """(from, to, reason) of each change of state in a host's log."""
-    return re.findall(r"mymaster: (\w+) -> (\w+) reason=([\w-]+)", c.hosts[name].log())
-
-
-def copies(c, name):
-    """Every copy of the VIPs: (address/prefix, interface, scope, other end, "endless" or not, "preferred" or not)."""
-    found = []
-    for link in json.loads(netns.run(c.hosts[name].ns, "ip", "-j", "addr")):
-        for a in link["addr_info"]:
-            if a["local"] in (VIP, VIP6):
-                found.append((f"{a['local']}/{a['prefixlen']}", link["ifname"], a["scope"], a.get("address", ""),
-                              "endless" if a["valid_life_time"] == 2 ** 32 - 1 else "ends",
-                              "source" if a["family"] == "inet6" and a["preferred_life_time"] else ""))
-    return sorted(found)
-
-
-OURS = [(f"{VIP}/32", "eth0", "global", "", "ends", ""), (f"{VIP6}/128", "eth0", "global", "", "ends", "")]
-
+from vips import BOTH, VIP, VIP6
 
 # ---- carriers and links ----
 
@@ -147,13 +108,6 @@ def test_a_new_mac_is_announced_for_both_families_by_the_holder_alone(make_clust
 
 
 # ---- hands on the addresses ----
-
-def assert_only_put_back(c, before):
-    """Nothing but the addresses has moved: no state changed anywhere, nobody else took."""
-    for name in c.nodes:
-        assert transitions(c, name) == before[name]
-    for vip in c.all_vips():
-        assert set(c.observer.moves(vip)) == {"h1"}
 
 
 def settled(c):

@@ -13,10 +13,11 @@ from pathlib import Path
 import netns
 import pytest
 from cluster import Cluster, server
+from handovers import handover
+from nat import SOON, TICK, wait_fenced
 from netns import now, wait_until
-from test_fence import lease_end
-from test_handover import handover
-from test_nat import SOON, TICK, VIP, wait_fenced
+from restarts import lease_end
+from vips import VIP
 
 pytestmark = pytest.mark.skipif(not (shutil.which("podman") and shutil.which("crun")), reason="podman and crun aren't installed")
 

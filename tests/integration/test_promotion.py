@@ -2,8 +2,8 @@
 """take-at = "promotion": the address is there before a majority names the new master, never twice, and only if all agree."""
 
 import pytest
+from handovers import set_priority
 from netns import wait_until
-from test_handover import set_priority
 
 VIP = "10.77.0.50"
 

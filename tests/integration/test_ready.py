@@ -1,20 +1,11 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """`svipctl wait-ready`: whether this host can be taken down now."""
 
-import json
 import signal
 import subprocess
 
+from diagnoses import verdict
 from netns import wait_until
-
-
-def verdict(c, name, seconds=0):
-    """The cause that stands against it; None: ready."""
-    done = c.svipctl(name, "-j", "wait-ready", str(seconds), timeout=seconds + 20)
-    answer = json.loads(done.stdout)
-    assert done.returncode == (0 if answer["ready"] else 1)
-    assert answer["ready"] or answer["instances"][0]["next"]
-    return answer["instances"][0]["cause"]
 
 
 def test_a_healthy_cluster_is_ready_and_maintenance_is_not(cluster):

@@ -1,29 +1,21 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Configuration changes that go wrong: keys that need a restart, backups, full disks, typos, damaged files, half a rollout."""
 
-import contextlib
 import os
 import pwd
-import re
-import shlex
 import shutil
-import signal
 import subprocess
 import time
 
 import netns
 import pytest
+from configs import Disks, apply, converged, paste, quoted, restart, stored
+from diagnoses import causes
+from handovers import set_priority
 from netns import wait_until
-from test_config_change import VIP, apply, quoted
-from test_handover import set_priority
+from vips import VIP
 
 QUICK = {"settings": {"heartbeat": '"100ms"'}, "lease": 2.0, "down_after": 30000}
-
-
-def restart(c, name, sig=signal.SIGUSR2):
-    if c.running(name):
-        c.end(name, "svipd", sig)
-    c.start_svipd(name)
 
 
 def push(c, text, names=("h3", "h2", "h1"), reload=False):
@@ -35,92 +27,10 @@ def push(c, text, names=("h3", "h2", "h1"), reload=False):
             restart(c, name)
 
 
-def stored(c, name):
-    """svipd.conf, and the files beside it that say what is active."""
-    conf, files = (c.hosts[name].dir / "svipd.conf").resolve(), {}
-    for end in ("", ".old", ".inforce", ".before", ".next"):
-        with contextlib.suppress(FileNotFoundError):
-            files[conf.name + end] = conf.with_name(conf.name + end).read_bytes()
-    return files
-
-
-def causes(c, name):
-    return {cause["cause"]: cause for cause in c.status(name)["causes"]}
-
-
-def paste(c, name, gone):
-    """Runs the command that `status` suggests, if it declares only hosts of `gone` absent. LookupError: there is none."""
-    for cause in causes(c, name).values():
-        absent = set(re.findall(r"--absent-ok (\S+)", cause.get("next") or ""))
-        if cause["cause"] in ("file-waits", "change-waits") and absent and absent <= gone:
-            done = c.svipctl(name, *shlex.split(cause["next"])[1:], timeout=90)
-            return done.returncode, cause["next"], done.stdout
-    raise LookupError(name)
-
-
-def converged(c, text, names=None):
-    """The safety part of this text, and no other, is active on these hosts, and their kernels agree with it."""
-    names = names or c.nodes
-    lease = int(re.search(r'^lease = "(\d+)ms', text, re.M)[1])
-    fenced = 'fence = "lifetime"' not in text and "observe" not in text
-    for name in names:
-        s = c.status(name)
-        if not s or s["change"] or s["file"] or any(p["lease_ms"] != lease for p in s["peers"] if c.host_of(p["node"]) in names):
-            return False
-        if {x["address"] for x in s["sentinels"]} != set(re.findall(r'"([\d.]+:26379)"', text)):
-            return False
-        if sum(len(i["addresses"]) for i in s["instances"]) != len(re.findall(r'"10\.77\.0\.5\d"', text)):
-            return False
-        if len(s["peers"]) != len(c.nodes) - 1 or any(p["config"] != "same" for p in s["peers"] if c.host_of(p["node"]) in names):
-            return False
-        assert ("svipd" in netns.run(c.hosts[name].ns, "nft", "list", "tables")) == fenced, s
-        assert (s["guard_ms"] < 2200) == (fenced or "observe" in text), s
-    return True
-
-
 def wait_converged(c, text, names=None):
     names = names or c.nodes
     wait_until(lambda: converged(c, text, names), 60, lambda: "\n".join(c.svipctl(n, "status").stdout + c.hosts[n].log()[-1500:] for n in names),
                every=0.2)
-
-
-class Disks(contextlib.ExitStack):
-    """Puts each host's svipd.conf on a small file system of its own."""
-
-    def __init__(self, c):
-        super().__init__()
-        self.c, self.full = c, set()
-
-    def __enter__(self):
-        for name in self.c.nodes:
-            directory = self.directory(name)
-            directory.mkdir()
-            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=128k,mode=755,uid=nobody", "none", directory], check=True)
-            self.callback(subprocess.run, ["umount", "-l", directory], check=True)
-            (self.c.hosts[name].dir / "svipd.conf").symlink_to(directory / "svipd.conf")
-        return self
-
-    def directory(self, name):
-        return self.c.hosts[name].dir / "etc"
-
-    def fill(self, name):
-        self.full.add(name)
-        with open(self.directory(name) / "filler", "ab", buffering=0) as filler, contextlib.suppress(OSError):
-            for _ in range(64):
-                filler.write(bytes(4096))
-
-    def free(self, name):
-        self.full.discard(name)
-        (self.directory(name) / "filler").unlink(missing_ok=True)
-
-    @contextlib.contextmanager
-    def room(self, name):
-        """For root, who can still write."""
-        full = name in self.full
-        self.free(name)
-        yield
-        if full:
-            self.fill(name)
 
 
 def wait_stored(c):

@@ -11,9 +11,9 @@ import signal
 import time
 
 import pytest
+from configs import Disks, converged, paste, quoted, restart, sentinels, stored
 from netns import wait_until
-from test_config_change import VIP, quoted, sentinels
-from test_reconfigure import Disks, converged, paste, restart, stored
+from vips import VIP
 
 FIRST, LAST = map(int, os.environ.get("SVIP_RECONFIGURE", "1-4").split("-"))
 TYPO = "10.77.0.77"

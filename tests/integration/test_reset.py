@@ -2,7 +2,6 @@
 """Clients' connections are reset before the addresses go: an idle client hears of the move, and nobody else of anything."""
 
 import contextlib
-import errno
 import json
 import os
 import re
@@ -14,44 +13,12 @@ import time
 
 import pytest
 from cluster import Instance
-from netns import Child, inside, ip, now, wait_until
+from connections import PORT, _many, accepting, connected, resets, server, was_reset
+from netns import Child, ip, now, wait_until
 from preload import no_asan, preload
+from vips import BOTH, OTHER, VIP, VIP6
 
-VIP, VIP6, OTHER = "10.77.0.50", "fd77::50", "10.77.0.60"
-BOTH = [Instance(vips=(VIP, VIP6))]
-PORT = 7777
 SOON = 1.0  # a reset takes some milliseconds; a machine that is busy, longer
-
-
-def server(c, name, dual=False, backlog=64):
-    """A listener on all addresses of a host; dual: one socket for IPv4 and IPv6."""
-    with inside(c.hosts[name].ns):
-        return socket.create_server(("::" if dual else "", PORT), family=socket.AF_INET6 if dual else socket.AF_INET,
-                                    backlog=backlog, dualstack_ipv6=dual)
-
-
-def connected(c, listener, address):
-    """An idle connection from the client's host, and the listener's end of it."""
-    with inside(c.hosts["client"].ns):
-        client = socket.create_connection((address, PORT), 3)
-    near, _ = listener.accept()
-    client.setblocking(False)
-    return client, near
-
-
-def was_reset(sock):
-    """True: by a reset. False: it is idle and alive."""
-    try:
-        data = sock.recv(1)
-    except BlockingIOError:
-        return False
-    except OSError as error:
-        return error.errno == errno.ECONNRESET
-    raise AssertionError(f"neither reset nor alive: {data!r}")
-
-
-def resets(c, name, instance=None):
-    return c.instance(name, instance)["resets"]
 
 
 def planned(c, instance=None):
@@ -219,39 +186,6 @@ def test_the_self_test_proves_it(cluster):
     done = cluster.svipctl("h1", "-j", "check")
     row = next(r for r in json.loads(done.stdout)["checks"] if r["name"] == "sock-destroy")
     assert row["verdict"] == "ok", row
-
-
-def _many(child, n):
-    """That many idle connections; notes how many are there, and when each was reset."""
-    poll, socks, told = select.epoll(), [], 0
-    while child.wait(0) is not None:
-        while len(socks) < n and len(socks) < told + 500:
-            with contextlib.suppress(OSError):
-                socks.append(socket.create_connection((VIP, PORT), 3))
-                poll.register(socks[-1], select.EPOLLIN)
-        if len(socks) > told:
-            told = len(socks)
-            child.records.append({"what": "there", "n": told, "t": now()})
-        for fd, _ in poll.poll(0.02):
-            poll.unregister(fd)
-            child.records.append({"what": "reset", "t": now()})
-
-
-def accepting(c, name):
-    """A program that accepts at all addresses of a host, and waits."""
-    wait_until(c.add(Child(c.hosts[name].ns, _accept)).fetch, 10, "it listens")
-
-
-def _accept(child):
-    """Accepts, and keeps what it gets."""
-    listener, socks = socket.create_server(("", PORT), backlog=4096), []
-    listener.setblocking(False)
-    child.watch(listener)
-    child.records.append({"what": "listens", "t": now()})
-    while (ready := child.wait()) is not None:
-        with contextlib.suppress(BlockingIOError):
-            while ready:
-                socks.append(listener.accept()[0])
 
 
 @pytest.mark.long

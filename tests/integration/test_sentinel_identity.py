@@ -5,11 +5,11 @@ import re
 
 import netns
 import pytest
+from configs import sentinels
+from hostnames import own_names
 from netns import wait_until
 from resp import pairs
-from test_config_change import sentinels
-from test_failover import own_names
-from test_sentinel_state import restart
+from restarts import restart
 
 
 def entry(c, node, of):

@@ -5,16 +5,7 @@ import signal
 import time
 
 from netns import now, wait_until
-
-
-def restart(c, names, files=None):
-    """Kills these Sentinels and starts them again, with the files of before when there are any."""
-    for name in names:
-        c.end(name, "sentinel")
-    for name in names:
-        if files:
-            (c.hosts[name].dir / "sentinel.d/sentinel.conf").write_text(files[name])
-        c.start_sentinel(name)
+from restarts import restart
 
 
 def test_a_sentinel_that_comes_back_with_old_state_makes_no_second_holder(cluster):

@@ -7,8 +7,8 @@ import signal
 import netns
 import pytest
 from cluster import program
+from configs import apply
 from netns import wait_until
-from test_config_change import apply
 
 STATE = ["svipd.conf.inforce", "svipd.conf.sentinels"]
 

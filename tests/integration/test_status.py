@@ -9,8 +9,9 @@ import time
 
 import pytest
 from cluster import SENTINEL_PORT, Instance, program
+from configs import password
+from diagnoses import flat
 from netns import run, wait_until
-from test_causes import flat, password
 
 VIP, H1, H2, H3 = "10.77.0.50", "10.77.0.11", "10.77.0.12", "10.77.0.13"
 SLOW = {"down_after": 60000, "failover_timeout": 180000}  # Sentinel doesn't repair it while the test reads

@@ -12,10 +12,10 @@ import time
 
 import pytest
 from netns import from_svipd, now, wait_until
+from restarts import GOES_ON
 
 VIP = "10.77.0.50"
 RESTARTS = int(os.environ.get("SVIP_RESTARTS", "5"))
-GOES_ON = "resuming the previous process's lease"
 
 # struct record of src/vip/holds.c
 BOOT, NETWORK, NODE, UNTIL, SEALED = 8, 56, 64, 136, 224

@@ -11,20 +11,11 @@ import time
 import netns
 import pytest
 from cluster import Instance, program
+from connections import PORT, SHARED, TOLD, _many, accepting, connected, idle, server, wait_reset, was_reset
+from nat import container, publish
 from netns import Child, inside, ip, now, wait_until
-from test_nat import container, publish
-from test_reset import BOTH, OTHER, PORT, VIP, VIP6, _many, accepting, connected, server, was_reset
-from test_upgrade import replace
-
-SHARED = 3.0  # a list is sent within a second; on a busy machine, later
-TOLD = 5.0    # within the first three rounds
-
-
-def idle(c, address=VIP, host="client", port=6379):
-    with inside(c.hosts[host].ns):
-        sock = socket.create_connection((address, port), 3)
-    sock.setblocking(False)
-    return sock
+from restarts import replace
+from vips import BOTH, OTHER, VIP, VIP6
 
 
 def die(c, instance=None):
@@ -34,11 +25,6 @@ def die(c, instance=None):
     c.power_off("h1")
     vip = instance.vips[0] if instance else VIP
     return wait_until(lambda: next(iter(c.holders(vip) - {"h1"}), None), 30, "another host holds")
-
-
-def wait_reset(*socks, timeout=TOLD):
-    for sock in socks:
-        wait_until(lambda sock=sock: was_reset(sock), timeout, f"{sock} is reset")
 
 
 def tickles(c, name, instance=None):

@@ -16,6 +16,7 @@ import netns
 import pytest
 from cluster import RELEASES, REPO, Instance, program
 from netns import now, wait_until
+from restarts import replace
 
 VIP = "10.77.0.50"
 GOES_ON = re.compile("resuming the previous process's lease|the hold of the svipd before goes on")  # the latter: up to 0.2.0
@@ -30,14 +31,6 @@ def old(request):
     except FileNotFoundError as error:
         pytest.skip(str(error))
     return request.param
-
-
-def replace(c, name, release, sig=signal.SIGUSR2):
-    """Ends svipd there and starts that of another release."""
-    assert c.end(name, "svipd", sig) == (-sig if sig == signal.SIGKILL else 0)
-    c.hosts[name].release = release
-    c.start_svipd(name)
-    assert c.status(name), c.hosts[name].log()[-2000:]
 
 
 def changes(c, vip=VIP):
