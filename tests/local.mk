@@ -91,13 +91,13 @@ soak: svipd svipctl
 # Faults of every kind at random; what must hold is proved from the record. SECONDS of it in all, SEED of the first round. Needs root.
 chaos: svipd svipctl
 	SVIPD='$(abs_builddir)/svipd' SVIPCTL='$(abs_builddir)/svipctl' \
-	    /usr/bin/python3 $(srcdir)/%D%/chaos/run -o chaos $(if $(SECONDS),-t $(SECONDS)) $(if $(SEED),-s $(SEED))
+	    $(SHELL) $(srcdir)/%D%/chaos/run -o chaos $(if $(SECONDS),-t $(SECONDS)) $(if $(SEED),-s $(SEED))
 .PHONY: chaos
 
 # The same, mostly of upgrades from the releases and back: `bootstrap released` builds these.
 upgrades: svipd svipctl
 	SVIPD='$(abs_builddir)/svipd' SVIPCTL='$(abs_builddir)/svipctl' \
-	    /usr/bin/python3 $(srcdir)/%D%/chaos/run -u -o upgrades $(if $(SECONDS),-t $(SECONDS)) $(if $(SEED),-s $(SEED))
+	    $(SHELL) $(srcdir)/%D%/chaos/run -u -o upgrades $(if $(SECONDS),-t $(SECONDS)) $(if $(SEED),-s $(SEED))
 .PHONY: upgrades
 
 # Each fuzz target on its corpus. Fuzzing itself needs clang: make fuzz SECONDS=600 TARGET='conf core'
@@ -287,6 +287,6 @@ endif
 .PHONY: coverage coverage-report
 
 # Whole folders: what the tests read, and the tests in namespaces.
-EXTRA_DIST += %D%/bench %D%/chaos %D%/demo %D%/integration %D%/unit/released %D%/unit/svipctl
+EXTRA_DIST += %D%/bench %D%/chaos %D%/demo %D%/integration %D%/lib %D%/unit/released %D%/unit/svipctl
 dist-hook:
 	find $(distdir)/tests \( -name __pycache__ -o -name .pytest_cache \) -exec rm -rf {} +

@@ -19,18 +19,14 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "integration" / "lib"), str(HERE)]
-
-import hostile  # noqa: E402
-import report  # noqa: E402
-import robustness  # noqa: E402
-import scale  # noqa: E402
-import scenes  # noqa: E402
-import steady  # noqa: E402
-import takeover  # noqa: E402
-from ways import TIMINGS, WAYS  # noqa: E402
+import hostile
+import report
+import robustness
+import scale
+import scenes
+import steady
+import takeover
+from ways import TIMINGS, WAYS
 
 PARTS = ("path", "scenes", "steady", "scale", "load", "hostile", "chaos", "coverage")
 LOAD, LOADED = ("planned", "kill"), ("svipd", "keepalived", "tuned")  # the scenes and the ways that are tried under load

@@ -9,14 +9,11 @@ import socket
 import struct
 import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration" / "lib"))
-
-from cluster import HEARTBEAT_PORT  # noqa: E402
-from netns import end_process, now, spawn, wait_until  # noqa: E402
-from scale import Many, announced  # noqa: E402
-from steady import cost  # noqa: E402
+from cluster import HEARTBEAT_PORT
+from netns import end_process, now, spawn, wait_until
+from scale import Many, announced
+from steady import cost
 
 GROUP = "239.192.83.86"
 

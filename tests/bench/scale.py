@@ -8,9 +8,6 @@ import subprocess
 import sys
 import time
 from contextlib import suppress
-from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration" / "lib"))
 
 from cluster import Cluster, Instance
 from netns import end_process, run, spawn, wait_until

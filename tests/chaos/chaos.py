@@ -1,28 +1,23 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """One round of chaos: a cluster of a seed's shape, its plan carried out, everything recorded, and the record checked.
 
-tests/chaos/run and tests/integration/test_chaos.py use it.
+tests/chaos/run and tests/integration/meta/test_chaos.py use it.
 """
 
 import os
 import re
 import shutil
 import subprocess
-import sys
 import time
 from datetime import datetime
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-INTEGRATION = HERE.parent / "integration"
-sys.path[:0] = [str(HERE), str(INTEGRATION / "lib")]
-
-import plan  # noqa: E402
-from checker import READY, SILENCE, Checker  # noqa: E402
-from cluster import GUARDS, RELEASES, SENTINEL_PORT, Cluster, Instance, program  # noqa: E402
-from nemesis import GUARD, Nemesis  # noqa: E402
-from netns import now  # noqa: E402
-from record import CHUNK, Doctor, Record, idle_subscriber  # noqa: E402
+import plan
+from checker import READY, SILENCE, Checker
+from cluster import GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program
+from nemesis import GUARD, Nemesis
+from netns import now
+from record import CHUNK, Doctor, Record, idle_subscriber
 
 SETTLE = 120.0  # after the last heal; Sentinels that were stopped do nothing for 30 s (TILT)
 
@@ -54,7 +49,7 @@ def preload(directory):
         return None
     out = Path(directory) / "nonft.so"
     subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(out),
-                    str(INTEGRATION / "preload" / "nonft.c")], check=True)
+                    str(REPO / "tests/lib/preloads/nonft.c")], check=True)
     out.chmod(0o755)
     return str(out)
 

@@ -1,15 +1,10 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-2-Clause
 """check [-m] FILE...: checks records of chaos again; -m: the tables as Markdown. Exit status 1 when one shows a violation."""
 
 import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-sys.dont_write_bytecode = True
-
-import chaos  # noqa: E402
-from checker import Figures  # noqa: E402
+import chaos
+from checker import Figures
 
 files = [a for a in sys.argv[1:] if a != "-m"]
 if not files:

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-2-Clause
 """Chaos, round after round, each with a seed of its own: see tests/chaos/plan.py. Needs root.
 
@@ -24,13 +23,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-sys.dont_write_bytecode = True
-
-import chaos  # noqa: E402
-import plan  # noqa: E402
-from checker import Figures  # noqa: E402
-from netns import now  # noqa: E402
+import chaos
+import plan
+from checker import Figures
+from netns import now
 
 
 def main():

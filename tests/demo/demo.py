@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A minute of svipd: three hosts in network namespaces, with real Redis and Sentinel, and what can befall them.
 
-    demo.py            runs the show
-    demo.py --shell    only builds the hosts, and tells how to enter them
+    run            runs the show
+    run --shell    only builds the hosts, and tells how to enter them
 
 Needs root, redis-server, redis-sentinel, nft and ip. SVIPD and SVIPCTL name the programs to use. Touches nothing
 outside the namespaces that it makes, and removes them at the end.
@@ -15,13 +15,9 @@ import signal
 import sys
 import textwrap
 import time
-from pathlib import Path
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration" / "lib"))
-
-from cluster import Cluster, program  # noqa: E402
-from netns import now, wait_until  # noqa: E402
+from cluster import Cluster, program
+from netns import now, wait_until
 
 VIP = "10.77.0.50"
 COLOUR = sys.stdout.isatty() and "NO_COLOR" not in os.environ

@@ -22,14 +22,14 @@ import subprocess
 import sys
 import tempfile
 import time
-from pathlib import Path
 
 import pytest
+from _pytest.runner import runtestprotocol
+from cluster import Cluster, close_all, program
 
-sys.path.insert(0, str(Path(__file__).parent / "lib"))
-
-from _pytest.runner import runtestprotocol  # noqa: E402
-from cluster import Cluster, close_all, program  # noqa: E402
+# Helpers whose failed assertions shall show their values, as those of tests do.
+pytest.register_assert_rewrite("announcements", "certificates", "configs", "connections", "diagnoses", "handovers", "hostnames",
+                               "initscript", "nat", "restarts", "web")
 
 PR_SET_CHILD_SUBREAPER = 36
 
@@ -52,8 +52,6 @@ while True:
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "long: only with SVIP_LONG")
-    config.addinivalue_line("markers", "soak: only with SVIP_SOAK")
     for sig in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(sig, lambda *_: pytest.exit("ended by a signal", 143))
 

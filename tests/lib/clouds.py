@@ -18,7 +18,7 @@ from urllib.parse import parse_qsl, urlsplit
 import netns
 from routed import VIP, VIP6
 
-ROOT = Path(__file__).resolve().parents[3]
+ROOT = Path(__file__).resolve().parents[2]
 
 
 class Provider:

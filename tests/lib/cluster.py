@@ -37,7 +37,7 @@ from resp import Resp, RespError, pairs
 SENTINEL_PORT = 26379
 HEARTBEAT_PORT = 8386
 GUARDS = {"lifetime": 2.2}  # svipd's defaults by `fence`, in seconds; else 0.06, with the packet filter
-REPO = Path(__file__).resolve().parents[3]
+REPO = Path(__file__).resolve().parents[2]
 RELEASES = [line.split()[0] for line in (REPO / "tests/integration/releases").read_text().splitlines()]
 
 

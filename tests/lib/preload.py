@@ -17,7 +17,7 @@ def preload(tmp_path_factory, name):
     for folder in (library.parent, library.parent.parent):
         folder.chmod(0o755)
     subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(library),
-                    str(Path(__file__).parents[1] / "preload" / f"{name}.c")], check=True)
+                    str(Path(__file__).parent / "preloads" / f"{name}.c")], check=True)
 
     @contextlib.contextmanager
     def inside(**variables):

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import netns
 import pytest
-from cluster import program
+from cluster import REPO, program
 from netns import ip, now, wait_until
 from routed import VIP, VIP6, Subnets
 
-ETC = Path(__file__).resolve().parents[2] / "etc"
+ETC = REPO / "etc"
 FRR = Path("/usr/lib/frr")
 
 needs_bird = pytest.mark.skipif(not shutil.which("bird"), reason="bird2 isn't installed")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""svipd supervises a mover, against providers whose API changes the router's real route (lib/clouds.py)."""
+"""svipd supervises a mover, against providers whose API changes the router's real route (tests/lib/clouds.py)."""
 
 import shutil
 import signal

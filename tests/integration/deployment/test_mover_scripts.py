@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The supplied movers by themselves, against the mocks of lib/clouds.py, and against moto if moto_server is in PATH."""
+"""The supplied movers by themselves, against the mocks of tests/lib/clouds.py, and against moto if moto_server is in PATH."""
 
 import re
 import shutil

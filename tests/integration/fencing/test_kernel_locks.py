@@ -9,8 +9,9 @@ from pathlib import Path
 
 import netns
 import pytest
-from cluster import REPO, Instance
+from cluster import Instance
 from netns import ip, now, wait_until
+from scale import Many
 from preload import no_asan, preload
 
 VIP = "10.77.0.50"
@@ -164,10 +165,8 @@ def test_a_reload_leaves_no_address_outside_the_packet_filter(make_cluster, tmp_
 
 
 @pytest.mark.long
-def test_a_reload_waits_for_hundreds_of_removals(monkeypatch):
+def test_a_reload_waits_for_hundreds_of_removals():
     """Together they take longer than the loop waits for a lock. Wants an idle machine."""
-    monkeypatch.syspath_prepend(REPO / "tests" / "bench")
-    from scale import Many
     with Many(400, 1) as c:
         c.start()
         wait_until(lambda: c.held("h1") == 400, 60, "h1 holds all")

@@ -7,7 +7,6 @@ SVIP_CHAOS_SECONDS (20) and SVIP_CHAOS_SEED: another round. `make chaos` runs lo
 import json
 import os
 import shutil
-import sys
 import time
 from pathlib import Path
 from types import SimpleNamespace
@@ -15,12 +14,10 @@ from types import SimpleNamespace
 import pytest
 from netns import now, wait_until
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "chaos"))
-
-import chaos  # noqa: E402
-import plan  # noqa: E402
-from checker import Checker  # noqa: E402
-from nemesis import Nemesis  # noqa: E402
+import chaos
+import plan
+from checker import Checker
+from nemesis import Nemesis
 
 SECONDS = float(os.environ.get("SVIP_CHAOS_SECONDS", "20"))
 SEED = int(os.environ.get("SVIP_CHAOS_SEED", "70"))

@@ -1,16 +1,13 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What doc/SECURITY.md says that svipd does about itself."""
 
-import sys
 from pathlib import Path
 
+import hostile
 import netns
 import pytest
-from cluster import REPO
 from netns import wait_until
 
-sys.path.append(str(REPO / "tests" / "bench"))
-import hostile  # noqa: E402
 
 VIP = "10.77.0.50"
 
