@@ -217,13 +217,17 @@ static char *
 check(const struct ctl_request *r)
 {
 	const struct report *report;
+	struct json_t *diff;
 
 	if (r->n_args > 0) { /* `again` begins a test; without it one asks how far that is */
 		(void)ipc_client_try(&(struct order){ .kind = ORDER_CHECK }, NULL, NULL);
 		inquiry_begin(INQUIRY_DIFF, ~(1u << ipc_client_settings()->self), "all");
 	}
 	report = ipc_client_report(NULL);
-	return report != NULL ? report_text(check_json(report)) : no_holder();
+	if (report == NULL)
+		return no_holder();
+	diff = inquiry_answer(INQUIRY_DIFF, "all");
+	return report_text(check_json(report, diff, inquiry_runs(INQUIRY_DIFF)));
 }
 
 /* The first request begins the inquiry; those with `progress` ask how far it is. */

@@ -72,10 +72,15 @@ void cause_log_tell(const struct report *);
 
 /* ---- check.c: the self-test, and what else this node can tell of itself ---- */
 
-/* `svipctl check`: "running", "age_ms", "verdict", "checks". */
-struct json_t *check_json(const struct report *);
+/* `svipctl check`: "running", "age_ms", "verdict", "checks". diff: the other nodes' answers to
+ * `config diff`, which show whom the peer channel reaches; it is taken over. diff_runs: some are
+ * still to come. */
+struct json_t *check_json(const struct report *, struct json_t *diff, bool diff_runs);
 
-/* Tells the log, once, what is new when a self-test has ended. After ipc_client_glance(). */
-void check_tell(void);
+/* A self-test has ended that check_tell() has not seen. */
+bool check_has_news(const struct selftest *);
+
+/* Tells the log, once, what is new when a self-test has ended. */
+void check_tell(const struct report *);
 
 #endif

@@ -10,8 +10,6 @@
 #include <string.h>
 
 #include "causes.h"
-#include "inquiry.h"
-#include "ipc_client.h"
 #include "routes.h"
 #include "util/route.h"
 #include "util/text.h"
@@ -309,19 +307,19 @@ put_peers(struct table *t, const struct report *r)
 
 /* Nobody notices that the channel is shut until `config`, `key rotate` or --cluster needs it. */
 static void
-put_channel(struct table *t, const struct report *r)
+put_channel(struct table *t, const struct report *r, json_t *diff)
 {
 	const char *node, *error;
-	json_t *all = inquiry_answer(INQUIRY_DIFF, "all"), *n;
+	json_t *n;
 	size_t i;
 
-	json_array_foreach(json_object_get(all, "nodes"), i, n) {
+	json_array_foreach(json_object_get(diff, "nodes"), i, n) {
 		if (json_unpack(n, "{s:s, s:s}", "node", &node, "error", &error) == 0)
 			put(t, "peer-channel", DEGRADED,
 			    text_of("allow TCP port %u between the nodes", r->set->port),
 			    "%s can't be queried (config, --cluster): %s", node, error);
 	}
-	json_decref(all);
+	json_decref(diff);
 }
 
 /* What `status` and `health` say. */
@@ -358,24 +356,27 @@ make_table(const struct report *r)
 	return made;
 }
 
+static svip_ms told; /* the time of the last self-test that was logged */
+
+bool
+check_has_news(const struct selftest *test)
+{
+	return !test->running && test->when != told;
+}
+
 /* Logs only what is new, as monitoring may ask for a self-test every minute. */
 void
-check_tell(void)
+check_tell(const struct report *report)
 {
 	/* The last self-test's verdicts but for ok, by name; NULL: there was none. */
 	static json_t *said;
-	static svip_ms told;
-	const struct selftest *test = &ipc_client_copy()->selftest;
-	const struct report *report;
+	const struct selftest *test = &report->copy->selftest;
 	const char *name, *verdict, *detail, *remedy;
 	struct table t;
 	json_t *row, *now;
 	size_t i;
 
-	if (test->running || test->when == told)
-		return;
-	report = ipc_client_report(NULL);
-	if (report == NULL || test->running)
+	if (!check_has_news(test))
 		return;
 	told = test->when;
 	t = make_table(report);
@@ -396,14 +397,13 @@ check_tell(void)
 }
 
 json_t *
-check_json(const struct report *report)
+check_json(const struct report *report, json_t *diff, bool diff_runs)
 {
 	const struct selftest *s = &report->copy->selftest;
 	struct table t = make_table(report);
 
-	put_channel(&t, report);
+	put_channel(&t, report, diff);
 	put_causes(&t, report);
-	return json_pack("{s:b, s:I, s:s, s:o}", "running",
-	    s->running || inquiry_runs(INQUIRY_DIFF), "age_ms", (json_int_t)(report->now - s->when),
-	    "verdict", words[t.worst], "checks", t.rows);
+	return json_pack("{s:b, s:I, s:s, s:o}", "running", s->running || diff_runs, "age_ms",
+	    (json_int_t)(report->now - s->when), "verdict", words[t.worst], "checks", t.rows);
 }

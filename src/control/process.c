@@ -69,7 +69,9 @@ on_note(struct ev_loop *loop, ev_io *w, int revents)
 	if (n.kind == NOTE_NEWS) {
 		ipc_client_glance();
 		tickler_news();
-		check_tell();
+		if (check_has_news(&ipc_client_copy()->selftest) &&
+		    (r = ipc_client_report(NULL)) != NULL)
+			check_tell(r);
 		move_store_tick();
 	} else if ((r = ipc_client_report(NULL)) != NULL) {
 		CORE_EACH(i, r->core)
