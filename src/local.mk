@@ -309,6 +309,37 @@ libipc_a_SOURCES = \
 	%D%/ipc/tally.c \
 	%D%/ipc/tally.h
 
+# What is wrong, why, and what to do about it.
+noinst_LIBRARIES += libdiagnosis.a
+libdiagnosis_a_SOURCES = \
+	%D%/diagnosis/cause_clients.c \
+	%D%/diagnosis/cause_failover.c \
+	%D%/diagnosis/cause_holder.c \
+	%D%/diagnosis/cause_in.h \
+	%D%/diagnosis/cause_log.c \
+	%D%/diagnosis/cause_login.c \
+	%D%/diagnosis/cause_master.c \
+	%D%/diagnosis/cause_mover.c \
+	%D%/diagnosis/cause_node.c \
+	%D%/diagnosis/cause_outage.c \
+	%D%/diagnosis/cause_readiness.c \
+	%D%/diagnosis/cause_redis.c \
+	%D%/diagnosis/cause_sentinel.c \
+	%D%/diagnosis/cause_words.c \
+	%D%/diagnosis/causes.c \
+	%D%/diagnosis/causes.h \
+	%D%/diagnosis/check.c \
+	%D%/diagnosis/check.h \
+	%D%/diagnosis/forecast.c \
+	%D%/diagnosis/problems.c \
+	%D%/diagnosis/readiness_report.c \
+	%D%/diagnosis/readiness_report.h \
+	%D%/diagnosis/report.h \
+	%D%/diagnosis/routes.c \
+	%D%/diagnosis/routes.h \
+	%D%/diagnosis/why.c \
+	%D%/diagnosis/why.h
+
 # The unprivileged control process.
 noinst_LIBRARIES += libcontrol.a
 libcontrol_a_SOURCES = \
@@ -316,22 +347,6 @@ libcontrol_a_SOURCES = \
 	%D%/control/answer.h \
 	%D%/control/apply.c \
 	%D%/control/apply.h \
-	%D%/control/cause_clients.c \
-	%D%/control/cause_holder.c \
-	%D%/control/cause_failover.c \
-	%D%/control/cause_in.h \
-	%D%/control/cause_log.c \
-	%D%/control/cause_login.c \
-	%D%/control/cause_master.c \
-	%D%/control/cause_mover.c \
-	%D%/control/cause_node.c \
-	%D%/control/cause_readiness.c \
-	%D%/control/cause_outage.c \
-	%D%/control/cause_redis.c \
-	%D%/control/cause_sentinel.c \
-	%D%/control/cause_words.c \
-	%D%/control/causes.c \
-	%D%/control/causes.h \
 	%D%/control/channel_client.c \
 	%D%/control/channel_client.h \
 	%D%/control/channel_io.c \
@@ -340,7 +355,6 @@ libcontrol_a_SOURCES = \
 	%D%/control/channel_listen.h \
 	%D%/control/channel_server.c \
 	%D%/control/channel_server.h \
-	%D%/control/check.c \
 	%D%/control/compare.c \
 	%D%/control/compare.h \
 	%D%/control/conn_share.c \
@@ -366,19 +380,12 @@ libcontrol_a_SOURCES = \
 	%D%/control/keys.h \
 	%D%/control/move_store.c \
 	%D%/control/move_store.h \
-	%D%/control/outlook.c \
-	%D%/control/problems.c \
 	%D%/control/process.c \
-	%D%/control/readiness_report.c \
-	%D%/control/readiness_report.h \
 	%D%/control/process.h \
-	%D%/control/routes.c \
-	%D%/control/routes.h \
 	%D%/control/status_json.c \
 	%D%/control/status_json.h \
 	%D%/control/tickler.c \
 	%D%/control/tickler.h \
-	%D%/control/why.c \
 	%D%/control/work.c \
 	%D%/control/work.h
 # ./configure --without-http
@@ -481,9 +488,9 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/steps.c \
 	%D%/svipctl/watch.c
 
-SVIPD_LIBS = libsvipd.a libcontrol.a libipc.a libhandover.a libconf.a libvip.a libfence.a libredis.a libnet.a \
-	libos.a libcore.a libwire.a libutil.a $(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) $(MNL_LIBS) \
-	$(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)
+SVIPD_LIBS = libsvipd.a libcontrol.a libdiagnosis.a libipc.a libhandover.a libconf.a libvip.a libfence.a \
+	libredis.a libnet.a libos.a libcore.a libwire.a libutil.a $(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) \
+	$(MNL_LIBS) $(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)
 sbin_PROGRAMS += svipd
 svipd_SOURCES = %D%/svipd/main.c
 svipd_LDADD = $(SVIPD_LIBS)

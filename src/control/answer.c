@@ -11,8 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "causes.h"
 #include "compare.h"
+#include "diagnosis/causes.h"
+#include "diagnosis/check.h"
 #include "forward.h"
 #include "inquiry.h"
 #include "ipc_client.h"

@@ -9,8 +9,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "causes.h"
 #include "compare.h"
+#include "diagnosis/causes.h"
 #include "ipc_client.h"
 #include "job.h"
 #include "util/text.h"

@@ -18,9 +18,10 @@
 #include <unistd.h>
 
 #include "answer.h"
-#include "causes.h"
 #include "conn_share.h"
 #include "ctl_server.h"
+#include "diagnosis/causes.h"
+#include "diagnosis/check.h"
 #include "http.h"
 #include "ipc_client.h"
 #include "move_store.h"

@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "causes.h"
 #include "channel_io.h"
 #include "channel_listen.h"
+#include "diagnosis/causes.h"
+#include "diagnosis/readiness_report.h"
 #include "ipc/tally.h"
 #include "move_store.h"
-#include "readiness_report.h"
 #include "util/text.h"
 
 enum { SCHEMA = 1 };

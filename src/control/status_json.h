@@ -7,23 +7,7 @@
 #ifndef CONTROL_STATUS_JSON_H
 #define CONTROL_STATUS_JSON_H
 
-#include "ipc/ipc.h"
-
-struct channel_listen_counters;
-
-/* What answers are built from. */
-struct report {
-	const struct copy *copy; /* of the holder's state: all that isn't below */
-	const struct core *core;
-	const struct settings *set;
-	const struct slot *slot; /* of the core's instance with the same number */
-	const struct history *history;
-	const struct sentinel_status *sentinel;     /* set->n_sentinels */
-	const struct channel_listen_counters *door; /* the peers' channel: who asks here */
-	svip_ms now;
-	int64_t wall_ms;  /* the wall clock at now, since 1970 */
-	const char *name; /* only this instance; NULL: all */
-};
+#include "diagnosis/report.h"
 
 /*
  * A char * is one line of JSON without an LF, to be freed; NULL: out of memory. Whatever came from
@@ -64,23 +48,5 @@ char *report_errors(const char *word, const char *message, const char *text);
  * no longer has it, the line says how many were missed. NULL: there is none yet, or no memory.
  */
 char *report_event(const struct history *, uint64_t *at);
-
-bool report_auto_failover_paused(const struct report *);
-
-/* ---- why.c ---- */
-
-enum { WHY_TEXT_MAX = 1024 };
-
-/*
- * Why the core's instance of that number is in its state: one English sentence with the numbers of
- * the rule that decides, in printable ASCII, without a full stop. Returns out.
- */
-const char *why_text(const struct report *, int index, char out[WHY_TEXT_MAX]);
-
-/* This node or another holds by consent, as no majority of the Sentinels confirms it. */
-bool why_by_consent(const struct report *, int index);
-
-/* What a person can do about it, as a text of text.h; NULL: nothing needs to be done. */
-const char *why_next(const struct report *, int index);
 
 #endif

@@ -14,6 +14,7 @@
 #include "control/answer.h"
 #include "control/channel_listen.h"
 #include "control/status_json.h"
+#include "diagnosis/why.h"
 #include "fuzz.h"
 
 enum {

@@ -37,7 +37,7 @@ C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib
 OWN='[a-z_]+\.h'
 
 # From the lowest layer up.
-layers='util wire core os net redis fence vip conf handover ipc control svipd svipctl'
+layers='util wire core os net redis fence vip conf handover ipc diagnosis control svipd svipctl'
 
 # upward: includes of a layer that is not below the file's own.
 upward()
@@ -73,9 +73,9 @@ verdict "util, wire and handover do no I/O" \
     "$(includes util wire handover | grep -E ':(unistd|ev|fcntl|time|sys/time)\.h';
     uses handover | grep -E '^handover (os|net|redis|fence|vip|conf) ')"
 verdict "the control process does not touch Redis connections, fencing or addresses" \
-    "$(uses control ipc | grep -E '^[a-z]+ (redis|fence|vip) ')"
+    "$(uses control diagnosis ipc | grep -E '^[a-z]+ (redis|fence|vip) ')"
 verdict "the main process uses only the entry point of the control process" \
-    "$(includes svipd | grep -E ':control/' | grep -v ':control/process\.h$')"
+    "$(includes svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util and wire" \
     "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire }" | tr ' ' '|'))/)")"

@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "control/answer.h"
-#include "control/causes.h"
+#include "diagnosis/causes.h"
 #include "ipc/node_report.h"
 #include "report_fixture.h"
 #include "svipctl/commands.h"
@@ -1247,7 +1247,7 @@ every_row_has_its_mistake(void **state)
 	assert_non_null(file);
 	assert_true(fread(page, 1, sizeof(page) - 1, file) > 0);
 	fclose(file);
-	snprintf(text, sizeof(text), "%s/src/control/causes.c", dir != NULL ? dir : ".");
+	snprintf(text, sizeof(text), "%s/src/diagnosis/causes.c", dir != NULL ? dir : ".");
 	file = fopen(text, "r");
 	assert_non_null(file);
 	while (fgets(text, sizeof(text), file) != NULL) {

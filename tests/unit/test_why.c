@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "diagnosis/why.h"
 #include "report_fixture.h"
 
 static const char *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Finds the host's routes that depend on a virtual address, for `svipctl check`. */
-#ifndef CONTROL_ROUTES_H
-#define CONTROL_ROUTES_H
+#ifndef DIAGNOSIS_ROUTES_H
+#define DIAGNOSIS_ROUTES_H
 
 #include <svip/settings.h>
 

@@ -61,12 +61,12 @@ static bool
 holder_stopped(const struct cause *c, int holder)
 {
 	enum node_redis says;
-	struct outlook o;
+	struct forecast o;
 
 	if (holder == -1)
 		return false;
 	says = node_report_of(c->core, c->slot, c->index, holder, c->report->now).redis;
-	outlook_of(c->report, c->index, &o);
+	forecast_of(c->report, c->index, &o);
 	return says == NODE_REDIS_STOPPED || (says == NODE_REDIS_UNKNOWN && o.lost && !o.errors);
 }
 

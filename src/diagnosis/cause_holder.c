@@ -61,11 +61,11 @@ cause_host_is_down(const struct report *r, int node)
 		return true;
 	/* Without a Sentinel there, a master that fell silent along with the heartbeats tells. */
 	CORE_EACH(i, r->core) {
-		struct outlook o;
+		struct forecast o;
 
 		if (!r->core->inst[i].peer[node].holding || cause_master_node(r, i) != node)
 			continue;
-		outlook_of(r, i, &o);
+		forecast_of(r, i, &o);
 		return o.lost && !o.errors && !peer->leaving;
 	}
 	return false;
@@ -102,24 +102,24 @@ cause_master_dead(struct cause *c)
 		[NODE_REDIS_LOADING] = "is loading its data",
 	};
 	int node = cause_master_node(c->report, c->index);
-	const char *host, *outlook;
+	const char *host, *forecast;
 	enum node_redis redis;
-	struct outlook o;
+	struct forecast o;
 	bool blocked;
 
 	if (node == -1 || c->core->conf.observe)
 		return false;
 	redis = node_report_of(c->core, c->slot, c->index, node, c->report->now).redis;
-	outlook_of(c->report, c->index, &o);
+	forecast_of(c->report, c->index, &o);
 	if (texts[redis] == NULL || (redis != NODE_REDIS_LOADING && (!o.lost || o.errors)))
 		return false;
 	host = text_addr(&c->set->node[node]);
 	if (redis == NODE_REDIS_LOADING) /* Sentinel takes LOADING for a good reply */
 		return cause_next(c, "wait; to see the progress, on %s: INFO persistence", host) &&
 		       cause_say(c, "Redis on %s %s", host, texts[redis]);
-	outlook = outlook_text(
+	forecast = forecast_text(
 	    c, redis == NODE_REDIS_STOPPED ? TRIGGER_REDIS_DOWN : TRIGGER_NONE, &blocked);
-	cause_say(c, "Redis on %s %s; %s", host, texts[redis], outlook);
+	cause_say(c, "Redis on %s %s; %s", host, texts[redis], forecast);
 	if (redis == NODE_REDIS_SILENT)
 		cause_next(c,
 		    "on %s: check whether Redis is suspended, swapping or in a slow command", host);
@@ -130,7 +130,7 @@ cause_master_dead(struct cause *c)
 		    "start Redis on %s after the failover; without appendonly, an earlier start loses data",
 		    host);
 	if (blocked)
-		cause_next(c, "%s; or %s", c->next, outlook_next(c));
+		cause_next(c, "%s; or %s", c->next, forecast_next(c));
 	return true;
 }
 
@@ -139,9 +139,9 @@ cause_master_dead(struct cause *c)
 bool
 cause_auth_pass(struct cause *c)
 {
-	struct outlook o;
+	struct forecast o;
 
-	outlook_of(c->report, c->index, &o);
+	forecast_of(c->report, c->index, &o);
 	if (!o.rejected ||
 	    (c->set->redis_auth.password[0] == '\0' && cause_error(c) != ERROR_PASSWORD))
 		return false;

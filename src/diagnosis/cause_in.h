@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the table of causes and its rows share. Private to causes.c, cause_*.c, outlook.c,
+/* What the table of causes and its rows share. Private to causes.c, cause_*.c, forecast.c,
  * problems.c and why.c. */
-#ifndef CONTROL_CAUSE_IN_H
-#define CONTROL_CAUSE_IN_H
+#ifndef DIAGNOSIS_CAUSE_IN_H
+#define DIAGNOSIS_CAUSE_IN_H
 
 #include "causes.h"
 #include "util/text.h"
@@ -53,10 +53,10 @@ bool causes_first(const struct report *, enum cause_about, int index, struct cau
 /* The row with that function, if it applies. */
 bool causes_look(const struct report *, cause_look *, int index, struct cause *);
 
-/* ---- outlook.c ---- */
+/* ---- forecast.c ---- */
 
 /* How the master that most Sentinels report answers them. The flags hold for most of them. */
-struct outlook {
+struct forecast {
 	int sentinel;     /* one that answers svipd */
 	int quorum;       /* the largest that any of them has */
 	bool lost;        /* no good reply to PING */
@@ -66,14 +66,14 @@ struct outlook {
 	svip_ms answered; /* when any of them last had a good reply */
 	svip_ms left_ms;  /* until all of them see it down; negative: since */
 };
-void outlook_of(const struct report *, int index, struct outlook *);
+void forecast_of(const struct report *, int index, struct forecast *);
 /* For an instance whose master is lost: "Sentinel fails over in about 20 s". fault: what svipd
- * itself may request a failover for. *blocked: there will be none; then outlook_next() says what to
+ * itself may request a failover for. *blocked: there will be none; then forecast_next() says what to
  * do. */
-const char *outlook_text(const struct cause *, enum trigger_kind fault, bool *blocked);
+const char *forecast_text(const struct cause *, enum trigger_kind fault, bool *blocked);
 /* auto-failover has noticed a fault of the master's node, and nothing is known to stop it. */
-bool outlook_automatic(const struct cause *);
-const char *outlook_next(const struct cause *);
+bool forecast_automatic(const struct cause *);
+const char *forecast_next(const struct cause *);
 
 /* ---- cause_outage.c ---- */
 

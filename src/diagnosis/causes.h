@@ -3,10 +3,10 @@
  * What can be wrong, as one table: `status`, `why`, `health`, `check`, the journal and the metrics
  * all say it in the words from here. Judges for people; decides nothing.
  */
-#ifndef CONTROL_CAUSES_H
-#define CONTROL_CAUSES_H
+#ifndef DIAGNOSIS_CAUSES_H
+#define DIAGNOSIS_CAUSES_H
 
-#include "status_json.h"
+#include "why.h"
 
 enum {
 	CAUSES_MAX = 32,      /* told one by one; the others are counted */
@@ -69,18 +69,5 @@ const char *cause_whose(const struct cause *);
 /* Logs a cause once when it has lasted for a while, and once when it is over. To be called
  * regularly. */
 void cause_log_tell(const struct report *);
-
-/* ---- check.c: the self-test, and what else this node can tell of itself ---- */
-
-/* `svipctl check`: "running", "age_ms", "verdict", "checks". diff: the other nodes' answers to
- * `config diff`, which show whom the peer channel reaches; it is taken over. diff_runs: some are
- * still to come. */
-struct json_t *check_json(const struct report *, struct json_t *diff, bool diff_runs);
-
-/* A self-test has ended that check_tell() has not seen. */
-bool check_has_news(const struct selftest *);
-
-/* Tells the log, once, what is new when a self-test has ended. */
-void check_tell(const struct report *);
 
 #endif

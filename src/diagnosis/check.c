@@ -5,6 +5,8 @@
  * `check` and the log tell these rows: what `status` and `why` are to say is a cause (causes.c).
  * Decides nothing: svipd works with what there is.
  */
+#include "check.h"
+
 #include <errno.h>
 #include <jansson.h>
 #include <string.h>

@@ -135,9 +135,9 @@ master_unheard(struct outage *o, int node)
 	struct cause *c = &o->cause;
 	const struct peer *peer = &c->core->peer[node];
 	bool down = cause_host_is_down(c->report, node), blocked;
-	struct outlook seen;
+	struct forecast seen;
 
-	outlook_of(c->report, c->index, &seen);
+	forecast_of(c->report, c->index, &seen);
 	if (!adopt(o, CAUSE_OF_PEER, node))
 		return false;
 	o->nodes = 1u << node;
@@ -150,17 +150,17 @@ master_unheard(struct outage *o, int node)
 	}
 	if (down || (seen.lost && !seen.errors)) {
 		cause_say(c, "%s%s; %s", c->text, down ? "" : ", and its Redis does not answer",
-		    outlook_text(c, down ? TRIGGER_HOST_DOWN : TRIGGER_NONE, &blocked));
+		    forecast_text(c, down ? TRIGGER_HOST_DOWN : TRIGGER_NONE, &blocked));
 		return !blocked || cause_next(c, "bring %s back; or %s",
-		                       text_addr(&c->set->node[node]), outlook_next(c));
+		                       text_addr(&c->set->node[node]), forecast_next(c));
 	}
 	o->unsure = !trigger_has_left(c->core, node, c->report->now);
 	if (!o->unsure)
 		cause_next(c, "%s; or move the master: %s SENTINEL FAILOVER %s", c->next,
 		    cause_cli(c, seen.sentinel), c->conf->name);
 	return cause_say(c, "%s; %s", c->text,
-	    !o->unsure && outlook_automatic(c) ? "auto-failover is moving the master"
-	                                       : "the master still runs there");
+	    !o->unsure && forecast_automatic(c) ? "auto-failover is moving the master"
+	                                        : "the master still runs there");
 }
 
 /* The master's node is heard, and tells why it doesn't hold. */
@@ -202,7 +202,7 @@ master_unable(struct outage *o, int node)
 	}
 	return cause_next(c, "on %s: %s", host, next) &&
 	       cause_say(c, "%s on the master's host, %s%s", text, host,
-	           outlook_automatic(c) ? "; auto-failover is moving the master" : "");
+	           forecast_automatic(c) ? "; auto-failover is moving the master" : "");
 }
 
 /* Redis runs, but the Sentinels see it down. */
@@ -210,22 +210,22 @@ static bool
 master_seen_down(struct outage *o, const struct tally *named)
 {
 	struct cause *c = &o->cause;
-	struct outlook seen;
+	struct forecast seen;
 	bool blocked;
 
-	outlook_of(c->report, c->index, &seen);
+	forecast_of(c->report, c->index, &seen);
 	if (named->up >= core_majority(c->core) || !seen.lost)
 		return false;
 	c->word = core_reason_word(WHY_MASTER_DOWN);
 	cause_say(c, "the master, %s, %s; %s", text_host(named->master),
 	    seen.errors ? "answers the Sentinels with errors" : "does not answer the Sentinels",
-	    outlook_text(c, TRIGGER_NONE, &blocked));
+	    forecast_text(c, TRIGGER_NONE, &blocked));
 	if (seen.errors)
 		return cause_next(c,
 		    "redis-cli -h %s -p %u PING shows the error: NOAUTH needs auth-pass on the Sentinels, MISCONF a working disk, BUSY a SCRIPT KILL",
 		    named->master->name, named->master->port);
 	return cause_next(c, "check that Redis, and firewalls between it and the Sentinels%s%s",
-	    blocked ? "; or " : "", blocked ? outlook_next(c) : "");
+	    blocked ? "; or " : "", blocked ? forecast_next(c) : "");
 }
 
 /* ---- the root ---- */

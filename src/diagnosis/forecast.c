@@ -12,14 +12,14 @@ enum {
 };
 
 void
-outlook_of(const struct report *r, int index, struct outlook *o)
+forecast_of(const struct report *r, int index, struct forecast *o)
 {
 	const struct instance *in = &r->core->inst[index];
 	int lost = 0, errors = 0, no_info = 0;
 	struct tally named;
 
 	tally_most(r->core, index, r->now, &named);
-	*o = (struct outlook){ .left_ms = SVIP_LONG_AGO, .answered = SVIP_LONG_AGO };
+	*o = (struct forecast){ .left_ms = SVIP_LONG_AGO, .answered = SVIP_LONG_AGO };
 	for (int s = 0; s < r->core->conf.n_sentinels && named.count > 0; s++) {
 		const struct sentinel_ping *p = &r->copy->ping[index][s];
 		const struct view *v = &in->view[s];
@@ -53,7 +53,7 @@ may_request(const struct cause *c)
 }
 
 bool
-outlook_automatic(const struct cause *c)
+forecast_automatic(const struct cause *c)
 {
 	const struct trigger *t = &c->slot->auto_failover.trigger;
 
@@ -64,7 +64,7 @@ outlook_automatic(const struct cause *c)
 /* Until the failover that svipd requests has moved the VIP; SVIP_NEVER: it requests none, or
  * should have long ago. */
 static svip_ms
-requested_in(const struct cause *c, enum trigger_kind fault, const struct outlook *o)
+requested_in(const struct cause *c, enum trigger_kind fault, const struct forecast *o)
 {
 	const struct settings *set = c->set;
 	svip_ms left = o->answered + ELECTION_MS - c->report->now;
@@ -80,14 +80,14 @@ requested_in(const struct cause *c, enum trigger_kind fault, const struct outloo
 }
 
 const char *
-outlook_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
+forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 {
 	const struct report *r = c->report;
 	int fresh = core_sentinels_fresh(c->core, c->index, r->now);
-	struct outlook o;
+	struct forecast o;
 	svip_ms left;
 
-	outlook_of(r, c->index, &o);
+	forecast_of(r, c->index, &o);
 	*blocked = true;
 	if (fresh < core_majority(c->core))
 		return text_of("no failover is possible with %d of %d Sentinels", fresh,
@@ -107,12 +107,12 @@ outlook_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 }
 
 const char *
-outlook_next(const struct cause *c)
+forecast_next(const struct cause *c)
 {
 	int fresh = core_sentinels_fresh(c->core, c->index, c->report->now);
-	struct outlook o;
+	struct forecast o;
 
-	outlook_of(c->report, c->index, &o);
+	forecast_of(c->report, c->index, &o);
 	if (fresh < core_majority(c->core))
 		return "start the missing Sentinels (svipctl sentinels)";
 	if (fresh < o.quorum)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* An instance's readiness verdict as status shows it. */
-#ifndef CONTROL_READINESS_REPORT_H
-#define CONTROL_READINESS_REPORT_H
+#ifndef DIAGNOSIS_READINESS_REPORT_H
+#define DIAGNOSIS_READINESS_REPORT_H
 
-#include "status_json.h"
+#include "report.h"
 
 /* The last check was about the master that the Sentinels name now. */
 bool readiness_report_current(const struct report *, int index);
