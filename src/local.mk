@@ -355,14 +355,14 @@ libcontrol_a_SOURCES = \
 	%D%/control/channel_listen.h \
 	%D%/control/channel_server.c \
 	%D%/control/channel_server.h \
-	%D%/control/compare.c \
-	%D%/control/compare.h \
 	%D%/control/conn_share.c \
 	%D%/control/conn_share.h \
 	%D%/control/conn_store.c \
 	%D%/control/conn_store.h \
 	%D%/control/ctl_server.c \
 	%D%/control/ctl_server.h \
+	%D%/control/dispatch.c \
+	%D%/control/dispatch.h \
 	%D%/control/files.c \
 	%D%/control/files.h \
 	%D%/control/forward.c \
@@ -380,14 +380,14 @@ libcontrol_a_SOURCES = \
 	%D%/control/keys.h \
 	%D%/control/move_store.c \
 	%D%/control/move_store.h \
+	%D%/control/node_query.c \
+	%D%/control/node_query.h \
 	%D%/control/process.c \
 	%D%/control/process.h \
 	%D%/control/status_json.c \
 	%D%/control/status_json.h \
 	%D%/control/tickler.c \
-	%D%/control/tickler.h \
-	%D%/control/work.c \
-	%D%/control/work.h
+	%D%/control/tickler.h
 # ./configure --without-http
 if HTTP
 libcontrol_a_SOURCES += %D%/control/http.c
@@ -398,6 +398,8 @@ endif
 # The main process, without main(), so that tests can link its parts.
 noinst_LIBRARIES += libsvipd.a
 libsvipd_a_SOURCES = \
+	%D%/svipd/active_config.c \
+	%D%/svipd/active_config.h \
 	%D%/svipd/addresses.c \
 	%D%/svipd/addresses.h \
 	%D%/svipd/auto_failover.c \
@@ -423,8 +425,6 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/fencing.c \
 	%D%/svipd/file.c \
 	%D%/svipd/file.h \
-	%D%/svipd/in_force.c \
-	%D%/svipd/in_force.h \
 	%D%/svipd/ipc_requests.c \
 	%D%/svipd/ipc_requests.h \
 	%D%/svipd/ipc_server.c \

@@ -168,7 +168,7 @@ unit_tests = \
 	%D%/unit/test_channel_msg \
 	%D%/unit/test_claim \
 	%D%/unit/test_clock \
-	%D%/unit/test_compare \
+	%D%/unit/test_node_query \
 	%D%/unit/test_conf \
 	%D%/unit/test_conf_compare \
 	%D%/unit/test_conf_digest \
@@ -262,7 +262,7 @@ noinst_HEADERS += \
 	%D%/unit/conf_temp.h \
 	%D%/unit/core_fixture.h \
 	%D%/unit/leave_out.h \
-	%D%/unit/office_fixture.h \
+	%D%/unit/channel_fixture.h \
 	%D%/unit/report_fixture.h \
 	%D%/unit/tls_pem.h
 

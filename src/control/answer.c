@@ -11,14 +11,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "compare.h"
 #include "diagnosis/causes.h"
 #include "diagnosis/check.h"
+#include "dispatch.h"
 #include "forward.h"
 #include "inquiry.h"
 #include "ipc_client.h"
+#include "node_query.h"
 #include "util/text.h"
-#include "work.h"
 
 enum { HANDOVER_MOST_S = 60 };
 
@@ -253,7 +253,7 @@ config_diff(const struct ctl_request *r)
 
 	if (ipc_client_report(NULL) == NULL)
 		return no_holder();
-	why = compare_nodes(ipc_client_settings(), r->name, &nodes);
+	why = node_query_select(ipc_client_settings(), r->name, &nodes);
 	if (why != NULL)
 		return report_error("unknown-name", why);
 	return inquire(r, INQUIRY_DIFF, nodes, r->name);

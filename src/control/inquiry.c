@@ -9,10 +9,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "compare.h"
 #include "diagnosis/causes.h"
 #include "ipc_client.h"
 #include "job.h"
+#include "node_query.h"
 #include "util/text.h"
 #include "wire/ctl_request.h"
 
@@ -39,8 +39,8 @@ ask(void *arg, int fd)
 {
 	const struct asked *a = arg;
 	json_t *row = a->kind == INQUIRY_DIFF
-	                  ? compare_node(ipc_client_settings(), ipc_client_next(), a->node)
-	                  : compare_ask(ipc_client_settings(), last[a->kind].about, a->node);
+	                  ? node_query_diff(ipc_client_settings(), ipc_client_next(), a->node)
+	                  : node_query_command(ipc_client_settings(), last[a->kind].about, a->node);
 
 	return json_dumpfd(row, fd, JSON_COMPACT) == 0 ? 0 : 1;
 }

@@ -22,6 +22,7 @@
 #include "ctl_server.h"
 #include "diagnosis/causes.h"
 #include "diagnosis/check.h"
+#include "dispatch.h"
 #include "http.h"
 #include "ipc_client.h"
 #include "move_store.h"
@@ -34,7 +35,6 @@
 #include "tickler.h"
 #include "util/text.h"
 #include "wire/metrics.h"
-#include "work.h"
 
 enum {
 	LOG_EVERY_MS = 60000,
@@ -64,7 +64,7 @@ on_note(struct ev_loop *loop, ev_io *w, int revents)
 	if (got != sizeof(n))
 		return;
 	if (n.kind == NOTE_STORE) {
-		work_store(&n, w->fd);
+		dispatch_store(&n, w->fd);
 		return;
 	}
 	if (n.kind == NOTE_NEWS) {
@@ -162,7 +162,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	const struct report *r;
 	static int waited_ms;
 
-	work_tick();
+	dispatch_tick();
 	conn_share_tick();
 	move_store_tick();
 	export_metrics(loop);
@@ -188,7 +188,7 @@ static void __attribute__((noreturn)) serve(const struct process_args *s)
 	if (loop == NULL || fd < 0 || ipc_client_report(NULL) == NULL)
 		_exit(1);
 	ipc_client_meanwhile(http_serve);
-	work_init(loop, answer_commands);
+	dispatch_init(loop, answer_commands);
 	move_store_init(&s->copy->moves);
 	ctl_server_init(loop, fd, answer, answer_event);
 	tickler_init(loop);
@@ -250,7 +250,7 @@ process_run(const struct process_args *s)
 
 	settle_down(s);
 	lock_init(&s->copy->line);
-	work_share(s);
+	dispatch_share(s);
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	/* If the holder ended before that call, no signal comes. */
 	while (getppid() == s->holder) {

@@ -13,13 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "active_config.h"
 #include "conf/change.h"
 #include "conf/conf.h"
 #include "context.h"
 #include "events.h"
 #include "failover.h"
 #include "file.h"
-#include "in_force.h"
 #include "ipc_server.h"
 #include "net/rtnl.h"
 #include "os/clock.h"
@@ -209,7 +209,7 @@ tell_core(struct context *d, const struct settings *next)
 	change_lists(d->set, next, &n);
 	core_change(&d->core, &n, clock_ms(), events_list());
 	sentinel_id_store_start(had);
-	in_force_tell_absent(next);
+	active_config_tell_absent(next);
 	t.before_there = true;
 	t.removing = false;
 	t.kept = 0;
@@ -252,8 +252,8 @@ config_change_go_on(void)
 	}
 	tell_core(d, d->next);
 	if (d->file != NULL)
-		in_force_tell_absent(d->file);
-	in_force_tell_io();
+		active_config_tell_absent(d->file);
+	active_config_tell_io();
 	log_notice(
 	    "resuming the change to configuration %llu", (unsigned long long)d->next->serial);
 }
@@ -275,7 +275,7 @@ begin(struct context *d, struct settings *next, const char **why)
 	d->file = NULL;
 	d->next = next;
 	advertise();
-	in_force_put(both);
+	active_config_put(both);
 	tell_core(d, next);
 	if (d->core.joint.withdrawn)
 		log_warning(
@@ -328,9 +328,9 @@ end(struct context *d, struct settings *set)
 	d->next = NULL;
 	assert(d->core.conf.n_nodes == set->n_nodes && d->core.conf.self == set->self &&
 	       d->core.conf.n_sentinels == set->n_sentinels);
-	in_force_tell_io();
+	active_config_tell_io();
 	events_carry_out();
-	in_force_tell_core(); /* a reload during the change may have changed other keys */
+	active_config_tell_core(); /* a reload during the change may have changed other keys */
 	settings_free(both);
 	settings_free(t.before);
 	t.before = NULL;
@@ -349,9 +349,9 @@ put(struct context *d, struct settings *file, bool addresses)
 	if (set == NULL)
 		return false;
 	step = !change_same_safety(set, d->set);
-	in_force_put(set);
+	active_config_put(set);
 	if (step)
-		in_force_tell_absent(file);
+		active_config_tell_absent(file);
 	advertise();
 	return true;
 }
@@ -631,7 +631,7 @@ take_number(struct context *d)
 	d->settings_made++;
 	if (d->next != NULL)
 		core_renumber(&d->core, serial, clock_ms());
-	in_force_tell_core();
+	active_config_tell_core();
 }
 
 void
@@ -783,9 +783,9 @@ load_next(struct context *d, struct settings *file)
 		abort(); /* out of memory: the lists are those that are active */
 	settings_free(d->next);
 	d->next = next;
-	in_force_put(both);
+	active_config_put(both);
 	if (applied)
-		in_force_tell_absent(file);
+		active_config_tell_absent(file);
 	advertise();
 	return true;
 }

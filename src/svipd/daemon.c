@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "active_config.h"
 #include "addresses.h"
 #include "auto_failover.h"
 #include "client_probe.h"
@@ -13,7 +14,6 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
-#include "in_force.h"
 #include "ipc_requests.h"
 #include "ipc_server.h"
 #include "move_log.h"
@@ -252,11 +252,11 @@ daemon_init(struct settings *set, const char **why)
 		log_warning("system calls aren't filtered: %s", strerror(-rc));
 	script_init(d->loop, set->script_timeout_ms);
 	holds_start(d);
-	rc = in_force_open(config_change_heard, &what);
+	rc = active_config_open(config_change_heard, &what);
 	if (rc != 0)
 		return text_refuse(why, "%s: %s", what, strerror(-rc));
 	for (int i = 0; i < set->n_instances; i++)
-		in_force_add(i, &set->instance[i]);
+		active_config_add(i, &set->instance[i]);
 	transition_sweep();
 	if (!fencing_start(config_change_before(), why))
 		return false;

@@ -6,11 +6,11 @@
 #include <net/if.h>
 #include <string.h>
 
+#include "active_config.h"
 #include "conf/change.h"
 #include "conf/conf.h"
 #include "config_change.h"
 #include "context.h"
-#include "in_force.h"
 #include "ipc/rotate.h"
 #include "net/rtnl.h"
 #include "os/log.h"
@@ -78,7 +78,7 @@ reload_file(const char **why, bool *busy)
 	/* The active `fence` may still be the old one: compare with FILE as it was last loaded. */
 	what = conf_needs_restart(d->file ?: d->set, new);
 	CORE_EACH(i, &d->core)
-		any |= d->core.inst[i].kernel != KERNEL_CLEAR && in_force_ends(i, new);
+		any |= d->core.inst[i].kernel != KERNEL_CLEAR && active_config_ends(i, new);
 	/* The kernel lets only one program at a time change addresses. */
 	*busy = what == NULL && any && !rtnl_free();
 	if (what != NULL)

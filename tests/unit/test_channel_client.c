@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Calls to nodes that do one thing wrong, each in a thread at an address of its own; all are called
  * at once. */
-#include "office_fixture.h"
+#include "channel_fixture.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -173,7 +173,7 @@ static void
 call_all(const struct one *all, int n)
 {
 	struct node node[SVIP_NODES_MAX];
-	struct settings set = office_settings(n + 1, 0, 31);
+	struct settings set = fixture_settings(n + 1, 0, 31);
 	unsigned long calls = channel_io_shared()->calls,
 	              failed = channel_io_shared()->calls_failed;
 	int filler[SVIP_NODES_MAX];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* A conversation that was recorded between two nodes with the channel of release 0.1.0: what they
  * said is read, and said again, to the byte. */
-#include "office_fixture.h"
+#include "channel_fixture.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 
 enum { PATIENCE_MS = 30000 };
 
-/* From 127.0.34.1 to 127.0.34.2, with the key of office_settings(). */
+/* From 127.0.34.1 to 127.0.34.2, with the key of fixture_settings(). */
 static const struct channel_io_said said = {
 	.challenge = {
 	0x53, 0x56, 0x43, 0x48, 0x01, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00,
@@ -157,7 +157,7 @@ begin(void **state)
 {
 	int pair[2];
 
-	office_settings(2, 0, 34);
+	fixture_settings(2, 0, 34);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
 	talk = (struct channel_io){ .fd = pair[0], .said = said };
 	other = pair[1];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Who may come in at the peers' channel, and the whole way of a question: call, door, guest. */
-#include "office_fixture.h"
+#include "channel_fixture.h"
 
 #include <errno.h>
 #include <ev.h>
@@ -59,7 +59,7 @@ static int
 begin(void **state)
 {
 	alarm(PATIENCE_S);
-	set = office_settings(N_NODES, 0, 35);
+	set = fixture_settings(N_NODES, 0, 35);
 	loop = ev_loop_new(0);
 	leaves = false;
 	channel_listen_init(loop, now, echo);
@@ -195,7 +195,7 @@ who_asks_one_thing_after_another_is_never_turned_away(void **state)
 	int ready[2];
 	char byte;
 
-	set = office_settings(N_NODES, 0, 36);
+	set = fixture_settings(N_NODES, 0, 36);
 	assert_int_equal(pipe(ready), 0);
 	fflush(NULL);
 	for (int i = 1; i < N_NODES; i++) {

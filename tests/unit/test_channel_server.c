@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Nodes that ask, and do one thing wrong. Each guest is a process, as in the office; all run at
  * once. */
-#include "office_fixture.h"
+#include "channel_fixture.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -193,7 +193,7 @@ a_guest_is_answered_or_the_log_says_why_not(void **state)
 	};
 	enum { N = sizeof(all) / sizeof(all[0]) };
 	struct guest guests[N];
-	struct settings set = office_settings(3, 2, 32);
+	struct settings set = fixture_settings(3, 2, 32);
 	char want[256], text[512];
 	int status;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What counts against the ration for reading heartbeats. */
-#include "office_fixture.h"
+#include "channel_fixture.h"
 
 #include <ev.h>
 
@@ -51,7 +51,7 @@ send_beat(const struct settings *set)
 static void
 work_that_news_causes_does_not_delay_the_next_heartbeat(void **state)
 {
-	const struct settings set = office_settings(2, 0, 37);
+	const struct settings set = fixture_settings(2, 0, 37);
 	struct ev_loop *loop = ev_loop_new(0);
 
 	alarm(60);

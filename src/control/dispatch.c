@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Begins jobs that change something, and hears of their end. What they do is in files of their
  * own. */
-#include "work.h"
+#include "dispatch.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -14,11 +14,11 @@
 #include "apply.h"
 #include "channel_io.h"
 #include "channel_listen.h"
-#include "compare.h"
 #include "conn_store.h"
 #include "ipc_client.h"
 #include "job.h"
 #include "keys.h"
+#include "node_query.h"
 #include "os/clock.h"
 
 enum {
@@ -67,7 +67,7 @@ on_asked(const struct question *q, struct answer *a)
 		(void)ipc_client_try(&(struct order){ .kind = ORDER_LOOK }, NULL, NULL);
 	switch (q->kind) {
 	case CHANNEL_CONFIG:
-		a->body = (uint8_t *)compare_shown(ipc_client_next(), q->key, &a->len);
+		a->body = (uint8_t *)node_query_own_config(ipc_client_next(), q->key, &a->len);
 		return;
 	case CHANNEL_STAGE:
 	case CHANNEL_COMMIT:
@@ -114,7 +114,7 @@ apply(void *arg, int file)
 }
 
 char *
-work_apply(const struct ctl_request *r)
+dispatch_apply(const struct ctl_request *r)
 {
 	const struct settings *set = settings_now();
 	const char *why;
@@ -159,7 +159,7 @@ rotate(void *arg, int fd)
 }
 
 char *
-work_rotate(const struct ctl_request *r)
+dispatch_rotate(const struct ctl_request *r)
 {
 	const char *why;
 
@@ -208,7 +208,7 @@ on_stored(void *arg, int status)
 }
 
 void
-work_store(const struct note *n, int socket)
+dispatch_store(const struct note *n, int socket)
 {
 	static struct storing storing; /* one at a time */
 
@@ -219,7 +219,7 @@ work_store(const struct note *n, int socket)
 /* ---- life ---- */
 
 void
-work_tick(void)
+dispatch_tick(void)
 {
 	if (catching_up || !apply_watch(&shared->apply, ipc_client_settings()))
 		return;
@@ -228,7 +228,7 @@ work_tick(void)
 }
 
 void
-work_init(struct ev_loop *loop, ctl_commands *all)
+dispatch_init(struct ev_loop *loop, ctl_commands *all)
 {
 	commands = all;
 	apply_ended(&shared->apply, -1); /* the last office's jobs died with it */
@@ -237,7 +237,7 @@ work_init(struct ev_loop *loop, ctl_commands *all)
 }
 
 void
-work_share(const struct process_args *s)
+dispatch_share(const struct process_args *s)
 {
 	shared =
 	    mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

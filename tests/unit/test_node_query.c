@@ -5,7 +5,7 @@
 #include <jansson.h>
 
 #include "control/channel_client.h"
-#include "control/compare.h"
+#include "control/node_query.h"
 #include "os/crypto.h"
 
 /* What nodes 10.0.0.12 and 10.0.0.13 answer; NULL: they can't be reached. */
@@ -67,7 +67,7 @@ no_secret_is_shown(void **state)
 {
 	struct settings *s = load_node("");
 	size_t len;
-	char *text = compare_shown(s, 0, &len);
+	char *text = node_query_own_config(s, 0, &len);
 
 	assert_int_equal(len, strlen(text));
 	assert_non_null(strstr(text, "\nredis-password = \"fingerprint "));
@@ -83,28 +83,29 @@ what_differs_is_told(void **state)
 {
 	struct settings *there = load_node("log-level = \"debug\"\n"), *here = load_node("");
 	size_t len;
-	char *same = compare_shown(here, 0, &len), *other = compare_shown(there, 0, &len);
+	char *same = node_query_own_config(here, 0, &len),
+	     *other = node_query_own_config(there, 0, &len);
 
 	said[1] = same;
 	said[2] = other;
-	assert_json(compare_node(here, here, 1),
+	assert_json(node_query_diff(here, here, 1),
 	    "{\"differences\":[],\"error\":null,\"left_out\":0,\"node\":\"10.0.0.12\","
 	    "\"reachable\":true,\"running\":false,\"same\":true}");
 	assert_string_equal(asked, "1 ");
-	assert_json(compare_node(here, here, 2),
+	assert_json(node_query_diff(here, here, 2),
 	    "{\"differences\":[{\"here\":\"info\",\"key\":\"log-level\",\"there\":\"debug\"}],"
 	    "\"error\":null,\"left_out\":0,\"node\":\"10.0.0.13\","
 	    "\"reachable\":true,\"running\":false,\"same\":false}");
 	/* While a change is under way the others are compared with what is to come. */
-	assert_json(compare_node(here, there, 2),
+	assert_json(node_query_diff(here, there, 2),
 	    "{\"differences\":[],\"error\":null,\"left_out\":0,\"node\":\"10.0.0.13\","
 	    "\"reachable\":true,\"running\":false,\"same\":true}");
 	said[1] = NULL;
-	assert_json(compare_node(here, here, 1),
+	assert_json(node_query_diff(here, here, 1),
 	    "{\"differences\":null,\"error\":\"connection refused\",\"node\":\"10.0.0.12\","
 	    "\"reachable\":false,\"running\":false,\"same\":null}");
 	said[2] = "\x80 no such text";
-	assert_json(compare_node(here, here, 2),
+	assert_json(node_query_diff(here, here, 2),
 	    "{\"differences\":null,\"error\":\"its reply can't be parsed: does it run a different version?\","
 	    "\"node\":\"10.0.0.13\",\"reachable\":false,\"running\":false,\"same\":null}");
 	free(same);
@@ -119,13 +120,13 @@ who_is_meant_is_told_by_address(void **state)
 	struct settings *here = load_node("");
 	uint32_t nodes;
 
-	assert_null(compare_nodes(here, "10.0.0.13", &nodes));
+	assert_null(node_query_select(here, "10.0.0.13", &nodes));
 	assert_int_equal(nodes, 4);
-	assert_null(compare_nodes(here, "all", &nodes));
+	assert_null(node_query_select(here, "all", &nodes));
 	assert_int_equal(nodes & 7, 6);
 	assert_string_equal(
-	    compare_nodes(here, "10.0.0.11", &nodes), "10.0.0.11 is this node itself");
-	assert_string_equal(compare_nodes(here, "10.0.0.14", &nodes),
+	    node_query_select(here, "10.0.0.11", &nodes), "10.0.0.11 is this node itself");
+	assert_string_equal(node_query_select(here, "10.0.0.14", &nodes),
 	    "10.0.0.14 is not a node: give an address from `nodes`");
 	settings_free(here);
 }
@@ -135,14 +136,14 @@ of_many_differences_the_rest_is_counted(void **state)
 {
 	struct settings *here = load_node("");
 	size_t len;
-	char *text = compare_shown(here, 0, &len), *more = malloc(len + 10000);
+	char *text = node_query_own_config(here, 0, &len), *more = malloc(len + 10000);
 	json_t *row;
 
 	strcpy(more, text);
 	for (int i = 0; i < 250; i++)
 		len += (size_t)sprintf(more + len, "key-%d = \"\xff\"\n", i);
 	said[1] = more;
-	row = compare_node(here, here, 1);
+	row = node_query_diff(here, here, 1);
 	assert_int_equal(json_array_size(json_object_get(row, "differences")), 200);
 	assert_int_equal(json_integer_value(json_object_get(row, "left_out")), 50);
 	json_decref(row);
@@ -158,21 +159,21 @@ every_node_answers_the_same_question(void **state)
 
 	said[1] = "{\"ok\": true, \"n\": 1}";
 	said[2] = NULL;
-	assert_json(compare_ask(s, "status", 0),
+	assert_json(node_query_command(s, "status", 0),
 	    "{\"answer\":{\"ok\":true},\"error\":null,\"node\":\"10.0.0.11\",\"reachable\":true,"
 	    "\"running\":false}");
-	assert_json(compare_ask(s, "status", 1),
+	assert_json(node_query_command(s, "status", 1),
 	    "{\"answer\":{\"n\":1,\"ok\":true},\"error\":null,\"node\":\"10.0.0.12\","
 	    "\"reachable\":true,\"running\":false}");
 	assert_string_equal(asked, "6 status");
-	assert_json(compare_ask(s, "status", 2),
+	assert_json(node_query_command(s, "status", 2),
 	    "{\"answer\":null,\"error\":\"connection refused\",\"node\":\"10.0.0.13\","
 	    "\"reachable\":false,\"running\":false}");
 	said[1] = "{";
-	assert_json(compare_ask(s, "why x", 0), /* no answer, and no reason */
+	assert_json(node_query_command(s, "why x", 0), /* no answer, and no reason */
 	    "{\"answer\":null,\"error\":null,\"node\":\"10.0.0.11\",\"reachable\":false,"
 	    "\"running\":false}");
-	assert_json(compare_ask(s, "why x", 1),
+	assert_json(node_query_command(s, "why x", 1),
 	    "{\"answer\":null,\"error\":\"its reply can't be parsed: does it run a different version?\","
 	    "\"node\":\"10.0.0.12\",\"reachable\":false,\"running\":false}");
 	settings_free(s);

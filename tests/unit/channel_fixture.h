@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* A cluster on loopback: each node is another address of 127.0.0.0/8. */
-#ifndef OFFICE_FIXTURE_H
-#define OFFICE_FIXTURE_H
+#ifndef CHANNEL_FIXTURE_H
+#define CHANNEL_FIXTURE_H
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,7 +19,7 @@
 
 /* A port that nobody uses at the first node's address. */
 static uint16_t
-office_port(const struct settings *s)
+fixture_port(const struct settings *s)
 {
 	struct sockaddr_storage at;
 	socklen_t len = svip_addr_to(&s->node[0], 0, &at);
@@ -33,7 +33,7 @@ office_port(const struct settings *s)
 
 /* The settings of nodes[self]; net keeps tests that run at the same time apart. */
 static struct settings
-office_settings(int n_nodes, int self, uint8_t net)
+fixture_settings(int n_nodes, int self, uint8_t net)
 {
 	struct settings s = { .cluster_id = 7, .n_nodes = n_nodes, .self = self, .keys.n = 1 };
 
@@ -41,7 +41,7 @@ office_settings(int n_nodes, int self, uint8_t net)
 		s.node[i] = (struct svip_addr){ 4, 32, { 127, 0, net, (uint8_t)(i + 1) } };
 	for (int i = 0; i < SVIP_KEY_LEN; i++)
 		s.keys.key[0].bytes[i] = (uint8_t)i;
-	s.port = office_port(&s);
+	s.port = fixture_port(&s);
 	assert_int_equal(crypto_init(&s), 0);
 	return s;
 }

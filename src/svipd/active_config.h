@@ -1,34 +1,34 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The settings in force: opens everything that events come from, and adds, keeps or removes
  * instances when the settings change. */
-#ifndef SVIPD_IN_FORCE_H
-#define SVIPD_IN_FORCE_H
+#ifndef SVIPD_ACTIVE_CONFIG_H
+#define SVIPD_ACTIVE_CONFIG_H
 
 #include <svip/core.h>
 #include <svip/settings.h>
 
 /* Opens netlink, packet sockets, heartbeats, and the connections to the Sentinels and the local
  * Redis. 0; or -errno, and *what names the one that failed. heard() follows each new heartbeat. */
-int in_force_open(void (*heard)(void), const char **what);
+int active_config_open(void (*heard)(void), const char **what);
 
 /* Sets up the slot of a new instance, and tells the I/O modules of it. */
-void in_force_add(int instance, const struct set_instance *);
+void active_config_add(int instance, const struct set_instance *);
 
 /* Puts these settings in force, and frees those before. */
-void in_force_put(struct settings *);
+void active_config_put(struct settings *);
 
 /* With these settings the instance would have to go: it isn't in them, or has another interface or
  * other addresses. */
-bool in_force_ends(int instance, const struct settings *);
+bool active_config_ends(int instance, const struct settings *);
 
 /* For when the settings in force have changed, but not the instances. tell_io(): tells the I/O
  * modules; connections to those who stay are kept. tell_core(): tells the core their digests,
  * unless two configurations are in force. */
-void in_force_tell_io(void);
-void in_force_tell_core(void);
+void active_config_tell_io(void);
+void active_config_tell_core(void);
 
 /* Tells the core which nodes it needn't wait for: those that the file's first line calls absent. */
-void in_force_tell_absent(const struct settings *);
+void active_config_tell_absent(const struct settings *);
 
 /* ---- sentinel_events.c, redis_events.c ---- */
 

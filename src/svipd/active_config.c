@@ -2,7 +2,7 @@
 /* Opens the I/O modules, and tells it and the core of instances and settings. An
  * instance whose interface and addresses stay the same keeps its hold untouched. Must not judge the
  * settings: the caller has done so. */
-#include "in_force.h"
+#include "active_config.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -65,7 +65,7 @@ set_fence(const struct context *d, int s)
 }
 
 void
-in_force_add(int s, const struct set_instance *conf)
+active_config_add(int s, const struct set_instance *conf)
 {
 	struct context *d = context_get();
 	struct slot *slot = &d->slot[s];
@@ -86,7 +86,7 @@ in_force_add(int s, const struct set_instance *conf)
 }
 
 bool
-in_force_ends(int i, const struct settings *new)
+active_config_ends(int i, const struct settings *new)
 {
 	const struct set_instance *was = context_get()->slot[i].conf,
 	                          *conf = change_find(new, was->id);
@@ -124,7 +124,7 @@ take_away(struct context *d, int s)
 /* ---- all ---- */
 
 void
-in_force_tell_io(void)
+active_config_tell_io(void)
 {
 	struct context *d = context_get();
 	const struct settings *set = d->set;
@@ -169,7 +169,7 @@ in_force_tell_io(void)
 }
 
 void
-in_force_tell_core(void)
+active_config_tell_core(void)
 {
 	struct context *d = context_get();
 
@@ -181,33 +181,33 @@ in_force_tell_core(void)
 }
 
 void
-in_force_put(struct settings *new)
+active_config_put(struct settings *new)
 {
 	struct context *d = context_get();
 	struct settings *old = d->set;
 	int rc;
 
 	CORE_EACH(i, &d->core) {
-		if (in_force_ends(i, new))
+		if (active_config_ends(i, new))
 			events_post(.kind = EV_FORGET, .instance = i);
 	}
 	/* not only at the end of this turn, as usual: these instances are removed now */
 	vip_confirm();
 	CORE_EACH(i, &d->core) {
-		if (in_force_ends(i, new))
+		if (active_config_ends(i, new))
 			take_away(d, i);
 	}
 	d->set = new;
-	in_force_tell_io();
+	active_config_tell_io();
 	log_level(d->options.level_given ? d->options.level : new->log_level);
-	in_force_tell_core();
+	active_config_tell_core();
 	for (int i = 0; i < new->n_instances; i++) {
 		const struct set_instance *conf = &new->instance[i];
 
 		if (core_find(&d->core, conf->id, i) != -1)
 			continue;
 		log_notice("%s: new in the configuration", conf->name);
-		in_force_add(core_add(&d->core, conf->id, clock_ms()), conf);
+		active_config_add(core_add(&d->core, conf->id, clock_ms()), conf);
 	}
 	rc = fence_make();
 	if (rc != 0)
@@ -220,7 +220,7 @@ in_force_put(struct settings *new)
 }
 
 void
-in_force_tell_absent(const struct settings *next)
+active_config_tell_absent(const struct settings *next)
 {
 	struct context *d = context_get();
 	uint32_t absent = change_absent(d->set, next, &(int){ 0 });
@@ -256,7 +256,7 @@ on_unknown(int node)
 }
 
 int
-in_force_open(void (*heard)(void), const char **what)
+active_config_open(void (*heard)(void), const char **what)
 {
 	struct context *d = context_get();
 	static const struct movers_owner movers = { events_send, auto_failover_report };

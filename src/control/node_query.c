@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Asks a node, waits, and makes a row of its answer. */
-#include "compare.h"
+#include "node_query.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@ put_secret(FILE *to, const char *what, int key, const void *secret, size_t len)
 }
 
 char *
-compare_shown(const struct settings *set, int key, size_t *len)
+node_query_own_config(const struct settings *set, int key, size_t *len)
 {
 	char *text = NULL;
 	FILE *to = open_memstream(&text, len);
@@ -80,7 +80,7 @@ on_difference(void *ctx, const struct conf_difference *d)
 }
 
 const char *
-compare_nodes(const struct settings *set, const char *node, uint32_t *nodes)
+node_query_select(const struct settings *set, const char *node, uint32_t *nodes)
 {
 	struct svip_addr a;
 	int i = svip_addr_parse(node, &a) ? svip_addr_find(&a, set->node, set->n_nodes) : -1;
@@ -94,11 +94,11 @@ compare_nodes(const struct settings *set, const char *node, uint32_t *nodes)
 }
 
 json_t *
-compare_node(const struct settings *set, const struct settings *here, int node)
+node_query_diff(const struct settings *set, const struct settings *here, int node)
 {
 	struct differences found = { .list = json_array() };
 	size_t size;
-	char *own = compare_shown(here, 0, &size);
+	char *own = node_query_own_config(here, 0, &size);
 	struct answer a;
 	bool read;
 	json_t *j;
@@ -119,7 +119,7 @@ compare_node(const struct settings *set, const struct settings *here, int node)
 }
 
 json_t *
-compare_ask(const struct settings *set, const char *line, int node)
+node_query_command(const struct settings *set, const char *line, int node)
 {
 	struct answer a;
 	json_t *found, *j;
