@@ -33,7 +33,7 @@ struct command {
 };
 
 static char *
-no_holder(void)
+no_main_process(void)
 {
 	return report_error(
 	    "failed", "svipd's main process does not answer: it is stopped or overloaded");
@@ -41,7 +41,7 @@ no_holder(void)
 
 /* Gives an order. Answers `done`, or the holder's reason why not. */
 static char *
-order(struct order o, const char *error, const char *done)
+pass_on(struct ipc_request o, const char *error, const char *done)
 {
 	const char *why;
 
@@ -63,7 +63,7 @@ maintenance(const struct ctl_request *r)
 {
 	bool on = strcmp(r->arg[0], "on") == 0;
 
-	return order((struct order){ .kind = ORDER_MAINTENANCE, .yes = on }, "failed",
+	return pass_on((struct ipc_request){ .kind = REQUEST_MAINTENANCE, .yes = on }, "failed",
 	    on ? "maintenance is on: this node acquires no VIP, but keeps those that it holds"
 	       : "maintenance is off");
 }
@@ -76,7 +76,7 @@ auto_failover(const struct ctl_request *r)
 	const char *unheard = "";
 
 	if (report == NULL)
-		return no_holder();
+		return no_main_process();
 	if (!report->set->auto_failover)
 		return report_error("failed",
 		    "auto-failover is off on this node: it needs auto-failover = on in svipd.conf");
@@ -84,7 +84,8 @@ auto_failover(const struct ctl_request *r)
 		if (p != report->set->self && !core_peer_two_way(report->core, p, report->now))
 			unheard = text_of("%s %s", unheard, svip_addr_shown(&report->set->node[p]));
 	}
-	return order((struct order){ .kind = ORDER_AUTO_FAILOVER, .yes = pause }, "failed",
+	return pass_on((struct ipc_request){ .kind = REQUEST_AUTO_FAILOVER, .yes = pause },
+	    "failed",
 	    text_of("auto-failover is %s on all nodes%s%s", pause ? "paused" : "resumed",
 	        *unheard != '\0' ? "; these learn of it only when heartbeats reach them:" : "",
 	        unheard));
@@ -98,7 +99,7 @@ change_level(const struct ctl_request *r)
 	if (!log_level_read(r->name, &level))
 		return report_error("bad-request", "usage: log error|warning|notice|info|debug");
 	log_level(level);
-	return order((struct order){ .kind = ORDER_LOG, .number = level }, "failed",
+	return pass_on((struct ipc_request){ .kind = REQUEST_LOG, .number = level }, "failed",
 	    text_of("log level is \"%s\" until the next reload", r->name));
 }
 
@@ -112,10 +113,10 @@ is_here(const struct settings *set, const char *name)
 	return false;
 }
 
-static struct order
-about(enum order_kind kind, const char *name, int number)
+static struct ipc_request
+about(enum ipc_request_kind kind, const char *name, int number)
 {
-	struct order o = { .kind = kind, .number = number };
+	struct ipc_request o = { .kind = kind, .number = number };
 
 	snprintf(o.name, sizeof(o.name), "%s", name);
 	return o;
@@ -126,9 +127,9 @@ tell_handover(const struct ctl_request *r)
 {
 	static const char replaced[] =
 	    "an automatic failover has begun since the last handover, and may have lost writes";
-	const struct order o = about(ORDER_TELL, r->name, 0);
-	const struct handover *h = &ipc_client_copy()->handover;
-	struct verdict v = ipc_client_try(&o, NULL, NULL);
+	const struct ipc_request o = about(REQUEST_HANDOVER_STEPS, r->name, 0);
+	const struct handover *h = &ipc_client_snapshot()->handover;
+	struct ipc_reply v = ipc_client_try(&o, NULL, NULL);
 	json_t *steps;
 
 	if (!v.fine)
@@ -153,9 +154,9 @@ tell_handover(const struct ctl_request *r)
 static char *
 handover(const struct ctl_request *r)
 {
-	struct order o =
-	    about(ORDER_HANDOVER, r->name, r->seconds > 0 ? r->seconds * 1000 : HANDOVER_LIMIT_MS);
-	struct verdict v = { .fine = true };
+	struct ipc_request o = about(
+	    REQUEST_HANDOVER, r->name, r->seconds > 0 ? r->seconds * 1000 : HANDOVER_LIMIT_MS);
+	struct ipc_reply v = { .fine = true };
 	const char *why = "";
 
 	o.yes = r->now;
@@ -179,7 +180,7 @@ handover_any(const struct ctl_request *r)
 		return forward_progress(r->name) ?: handover(r);
 	report = ipc_client_report(r->name);
 	if (report == NULL)
-		return no_holder();
+		return no_main_process();
 	node = forward_target(report, r->name);
 	return node != -1 ? forward_begin(report, r, node) : handover(r);
 }
@@ -188,14 +189,14 @@ handover_any(const struct ctl_request *r)
 static char *
 ready(const struct ctl_request *r)
 {
-	struct order o = about(ORDER_READY, r->name, 0);
-	const struct readiness *v = &ipc_client_copy()->readiness;
+	struct ipc_request o = about(REQUEST_READINESS, r->name, 0);
+	const struct readiness *v = &ipc_client_snapshot()->readiness;
 
 	o.yes = !r->progress;
 	if (!is_here(ipc_client_settings(), r->name))
 		return report_error("unknown-name", "no such instance here");
 	if (!ipc_client_try(&o, NULL, NULL).fine)
-		return no_holder();
+		return no_main_process();
 	return report_text(json_pack("{s:s, s:b, s:b, s:o, s:o, s:o}", "name", r->name, "ready",
 	    v->ready, "pending", v->pending, "cause", report_string(v->cause), "text",
 	    report_string(v->text), "next", report_string(v->next)));
@@ -205,13 +206,13 @@ static char *
 client_reconfig(const struct ctl_request *r)
 {
 	log_debug("%s: client-reconfig: querying the Sentinels", r->name);
-	return order(about(ORDER_ASK, r->name, 0), "unknown-name", "querying the Sentinels");
+	return pass_on(about(REQUEST_POLL, r->name, 0), "unknown-name", "querying the Sentinels");
 }
 
 char *
 answer_event(uint64_t *at)
 {
-	return report_event(&ipc_client_copy()->history, at);
+	return report_event(&ipc_client_snapshot()->history, at);
 }
 
 static char *
@@ -221,12 +222,12 @@ check(const struct ctl_request *r)
 	struct json_t *diff;
 
 	if (r->n_args > 0) { /* `again` begins a test; without it one asks how far that is */
-		(void)ipc_client_try(&(struct order){ .kind = ORDER_CHECK }, NULL, NULL);
+		(void)ipc_client_try(&(struct ipc_request){ .kind = REQUEST_CHECK }, NULL, NULL);
 		inquiry_begin(INQUIRY_DIFF, ~(1u << ipc_client_settings()->self), "all");
 	}
 	report = ipc_client_report(NULL);
 	if (report == NULL)
-		return no_holder();
+		return no_main_process();
 	diff = inquiry_answer(INQUIRY_DIFF, "all");
 	return report_text(check_json(report, diff, inquiry_runs(INQUIRY_DIFF)));
 }
@@ -252,7 +253,7 @@ config_diff(const struct ctl_request *r)
 	uint32_t nodes;
 
 	if (ipc_client_report(NULL) == NULL)
-		return no_holder();
+		return no_main_process();
 	why = node_query_select(ipc_client_settings(), r->name, &nodes);
 	if (why != NULL)
 		return report_error("unknown-name", why);
@@ -359,7 +360,7 @@ answer(struct ctl_server_caller *who, const char *line)
 		return command_of(&r)->act(&r);
 	report = ipc_client_report(r.name);
 	if (report == NULL)
-		return no_holder();
+		return no_main_process();
 	if (command_of(&r)->stream) /* from now on: `history` has what was before */
 		who->events = report->history->number + 1;
 	return answer_report(&r, report);

@@ -142,8 +142,9 @@ stage(struct apply *a, const struct settings *set, const struct svip_addr *by, c
 	struct apply_staged *s = &a->staged;
 	bool again, fetched = by->family == 0;
 	const char *heard, *ignored;
-	const struct copy_node who = ipc_client_node(svip_addr_find(by, set->node, set->n_nodes));
-	struct verdict fits;
+	const struct snapshot_node who =
+	    ipc_client_node(svip_addr_find(by, set->node, set->n_nodes));
+	struct ipc_reply fits;
 	struct conf_header v;
 
 	if (is_over(a, set))
@@ -173,7 +174,8 @@ stage(struct apply *a, const struct settings *set, const struct svip_addr *by, c
 	s->taken = files_stage(text, len, why);
 	if (!s->taken)
 		return APPLY_REFUSES;
-	fits = ipc_client_try(&(struct order){ .kind = ORDER_FITS, .yes = fetched }, NULL, why);
+	fits = ipc_client_try(
+	    &(struct ipc_request){ .kind = REQUEST_FITS, .yes = fetched }, NULL, why);
 	s->change = fits.yes;
 	if (fits.fine)
 		return APPLY_AGREES;

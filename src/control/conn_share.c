@@ -102,7 +102,7 @@ dump(struct scan *s)
 static bool
 holds_any(void)
 {
-	const struct core *core = &ipc_client_copy()->core;
+	const struct core *core = &ipc_client_snapshot()->core;
 
 	CORE_EACH(i, core)
 		if (core->inst[i].state == CORE_MASTER)
@@ -189,7 +189,7 @@ is_due(const struct peer_share *p, svip_ms now)
 static void
 share_with(int node, svip_ms now)
 {
-	const struct copy_node heard = ipc_client_node(node);
+	const struct snapshot_node heard = ipc_client_node(node);
 	struct peer_share *p = &peers[node];
 
 	if (p->busy || !heard.heard || heard.incarnation == 0 || heard.version < CONN_LIST_SINCE)

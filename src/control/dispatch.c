@@ -64,7 +64,7 @@ on_asked(const struct question *q, struct answer *a)
 	/* The peer is authenticated now. Refresh what ipc_client_node() and ipc_client_changes()
 	 * return. */
 	if (q->kind != CHANNEL_ASK && q->kind != CHANNEL_CONNECTIONS)
-		(void)ipc_client_try(&(struct order){ .kind = ORDER_LOOK }, NULL, NULL);
+		(void)ipc_client_try(&(struct ipc_request){ .kind = REQUEST_SNAPSHOT }, NULL, NULL);
 	switch (q->kind) {
 	case CHANNEL_CONFIG:
 		a->body = (uint8_t *)node_query_own_config(ipc_client_next(), q->key, &a->len);
@@ -175,14 +175,14 @@ dispatch_rotate(const struct ctl_request *r)
 /* ---- what the holder wants stored ---- */
 
 struct storing {
-	struct note note;
+	struct ipc_notification notification;
 	int socket; /* for the answer */
 };
 
 static int
 store(void *arg, int socket)
 {
-	const struct note *n = &((struct storing *)arg)->note;
+	const struct ipc_notification *n = &((struct storing *)arg)->notification;
 	const char *why = "a configuration change or key rotation is in progress";
 	struct stored answer = { .error = EBUSY }; /* until it is stored */
 	bool change = n->what != STORE_SENTINELS && n->what != STORE_INFORCE;
@@ -191,7 +191,7 @@ store(void *arg, int socket)
 	files_lock();
 	if (may && (!change || apply_idle(&shared->apply)))
 		answer.error =
-		    files_store(n->what, ipc_client_copy()->note, n->len, &why) ? 0 : EIO;
+		    files_store(n->what, ipc_client_snapshot()->store_text, n->len, &why) ? 0 : EIO;
 	files_unlock();
 	snprintf(answer.why, sizeof(answer.why), "%s", why);
 	return send(socket, &answer, sizeof(answer), MSG_NOSIGNAL) == sizeof(answer) ? 0 : 1;
@@ -208,7 +208,7 @@ on_stored(void *arg, int status)
 }
 
 void
-dispatch_store(const struct note *n, int socket)
+dispatch_store(const struct ipc_notification *n, int socket)
 {
 	static struct storing storing; /* one at a time */
 

@@ -18,7 +18,7 @@ void dispatch_init(struct ev_loop *, ctl_commands *);
 void dispatch_tick(void);
 
 /* Stores what the holder's note says, and answers it on this socket. */
-void dispatch_store(const struct note *, int socket);
+void dispatch_store(const struct ipc_notification *, int socket);
 
 /* svipctl's answers: the first request begins the work, those with `progress` ask how far it is. */
 char *dispatch_apply(const struct ctl_request *);

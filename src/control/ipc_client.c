@@ -17,11 +17,11 @@ enum { ANSWER_MS = 4000, RELOADS_MAX = 40, RELOAD_PAUSE_US = 50000 }; /* svipctl
 
 enum { BRIEF_MS = 200, MEANWHILE_MS = 10 };
 
-static struct copy *copy;
+static struct snapshot *snapshot;
 static int line = -1;
 static int control = -1; /* the control socket: comes with the first verdict */
 /* next: only while two configurations are in force */
-static struct copy_settings in_force, next;
+static struct snapshot_settings active, next;
 static bool two;
 static unsigned made;
 static void (*meanwhile)(void);
@@ -57,7 +57,7 @@ take_line(void)
 {
 	svip_ms until = brief ? clock_ms() + BRIEF_MS : SVIP_NEVER;
 
-	while (!lock_try(&copy->line)) {
+	while (!lock_try(&snapshot->line)) {
 		if (clock_ms() >= until)
 			return false;
 		(void)wait_for(-1, clock_ms() + 1);
@@ -68,7 +68,7 @@ take_line(void)
 /* Waits for the verdict on this order. Passes over late ones, for processes that have given up or
  * died. */
 static bool
-hear(unsigned id, struct verdict *v)
+hear(unsigned id, struct ipc_reply *v)
 {
 	union {
 		char buf[CMSG_SPACE(sizeof(int))];
@@ -92,38 +92,39 @@ hear(unsigned id, struct verdict *v)
 		if (n == 0)
 			break;
 	}
-	*v = (struct verdict){ .fine = false };
+	*v = (struct ipc_reply){ .fine = false };
 	return false;
 }
 
-struct verdict
-ipc_client_try(const struct order *o, const char *text, const char **why)
+struct ipc_reply
+ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 {
-	static char said[COPY_TEXT_MAX]; /* another process may write copy->text next */
-	struct order order = *o;
-	struct verdict v = { .fine = false };
+	static char said[SNAPSHOT_TEXT_MAX]; /* another process may write copy->text next */
+	struct ipc_request request = *o;
+	struct ipc_reply v = { .fine = false };
 	bool heard;
 
 	if (!take_line())
 		return v;
-	order.id = ++copy->last_order;
-	snprintf(copy->text, sizeof(copy->text), "%s", text != NULL ? text : "");
-	heard = send(line, &order, sizeof(order), MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof(order) &&
-	        hear(order.id, &v);
+	request.id = ++snapshot->last_request;
+	snprintf(snapshot->text, sizeof(snapshot->text), "%s", text != NULL ? text : "");
+	heard =
+	    send(line, &request, sizeof(request), MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof(request) &&
+	    hear(request.id, &v);
 	if (!v.fine && why != NULL) {
 		snprintf(said, sizeof(said), "%s",
-		    heard ? copy->text : "the main process does not answer");
+		    heard ? snapshot->text : "the main process does not answer");
 		*why = said;
 	}
-	lock_drop(&copy->line);
+	lock_drop(&snapshot->line);
 	return v;
 }
 
 bool
 ipc_client_reload(const char **why)
 {
-	const struct order reload = { .kind = ORDER_RELOAD };
-	struct verdict v = ipc_client_try(&reload, NULL, why);
+	const struct ipc_request reload = { .kind = REQUEST_RELOAD };
+	struct ipc_reply v = ipc_client_try(&reload, NULL, why);
 
 	for (int i = 0; v.yes && i < RELOADS_MAX; i++) {
 		usleep(RELOAD_PAUSE_US);
@@ -133,12 +134,13 @@ ipc_client_reload(const char **why)
 }
 
 int
-ipc_client_hello(struct copy *shared, int orders)
+ipc_client_hello(struct snapshot *shared, int requests)
 {
-	copy = shared;
-	line = orders;
-	return ipc_client_try(&(struct order){ .kind = ORDER_HELLO }, NULL, NULL).fine ? control
-	                                                                               : -EPIPE;
+	snapshot = shared;
+	line = requests;
+	return ipc_client_try(&(struct ipc_request){ .kind = REQUEST_HELLO }, NULL, NULL).fine
+	           ? control
+	           : -EPIPE;
 }
 
 int
@@ -153,32 +155,33 @@ const struct report *
 ipc_client_report(const char *name)
 {
 	static struct report report;
-	struct verdict v = { .number = 0 };
+	struct ipc_reply v = { .number = 0 };
 	svip_ms now;
 
 	/* Some instances at a time: the holder has other things to do in between. */
 	do
 		v = ipc_client_try(
-		    &(struct order){ .kind = ORDER_LOOK, .number = v.number }, NULL, NULL);
-	while (v.fine && v.number < copy->core.end);
+		    &(struct ipc_request){ .kind = REQUEST_SNAPSHOT, .number = v.number }, NULL,
+		    NULL);
+	while (v.fine && v.number < snapshot->core.end);
 	if (!v.fine)
 		return NULL;
-	if (made != copy->made || in_force.set.n_nodes == 0) {
-		copy_settings(&in_force, &copy->in_force.set, copy->in_force.instance);
-		two = copy->core.joint.on;
+	if (made != snapshot->made || active.set.n_nodes == 0) {
+		snapshot_settings(&active, &snapshot->active.set, snapshot->active.instance);
+		two = snapshot->core.joint.on;
 		if (two)
-			copy_settings(&next, &copy->next.set, copy->next.instance);
-		made = copy->made;
-		(void)crypto_init(&in_force.set);
+			snapshot_settings(&next, &snapshot->next.set, snapshot->next.instance);
+		made = snapshot->made;
+		(void)crypto_init(&active.set);
 	}
-	log_level(copy->level);
+	log_level(snapshot->level);
 	now = clock_ms();
-	report = (struct report){ .copy = copy,
-		.core = &copy->core,
-		.set = &in_force.set,
-		.slot = copy->slot,
-		.history = &copy->history,
-		.sentinel = copy->sentinel,
+	report = (struct report){ .snapshot = snapshot,
+		.core = &snapshot->core,
+		.set = &active.set,
+		.slot = snapshot->slot,
+		.history = &snapshot->history,
+		.sentinel = snapshot->sentinel,
 		.door = channel_listen_counters(),
 		.now = now,
 		.wall_ms = clock_wall_us() / 1000,
@@ -191,7 +194,7 @@ ipc_client_report_soon(void)
 {
 	const struct report *r;
 
-	if (waiting || clock_ms() >= copy->endpoints.valid_until)
+	if (waiting || clock_ms() >= snapshot->endpoints.valid_until)
 		return NULL;
 	brief = true;
 	r = ipc_client_report(NULL);
@@ -202,62 +205,63 @@ ipc_client_report_soon(void)
 void
 ipc_client_glance(void)
 {
-	if (ipc_client_try(&(struct order){ .kind = ORDER_LOOK }, NULL, NULL).fine &&
-	    made != copy->made)
+	if (ipc_client_try(&(struct ipc_request){ .kind = REQUEST_SNAPSHOT }, NULL, NULL).fine &&
+	    made != snapshot->made)
 		(void)ipc_client_report(NULL);
-	log_level(copy->level);
+	log_level(snapshot->level);
 }
 
-const struct copy *
-ipc_client_copy(void)
+const struct snapshot *
+ipc_client_snapshot(void)
 {
-	return copy;
+	return snapshot;
 }
 
 struct settings *
 ipc_client_settings(void)
 {
-	return &in_force.set;
+	return &active.set;
 }
 
 const struct settings *
 ipc_client_settings_current(void)
 {
-	if (made != copy->settings_made)
+	if (made != snapshot->settings_made)
 		(void)ipc_client_report(NULL);
-	return &in_force.set;
+	return &active.set;
 }
 
 const struct settings *
 ipc_client_next(void)
 {
-	return two ? &next.set : &in_force.set;
+	return two ? &next.set : &active.set;
 }
 
 bool
 ipc_client_tickle(const struct tickle *batch, size_t n)
 {
-	memcpy(copy->tickle, batch, n * sizeof(*batch));
-	return ipc_client_try(&(struct order){ .kind = ORDER_TICKLE, .number = (int)n }, NULL, NULL)
+	memcpy(snapshot->tickle, batch, n * sizeof(*batch));
+	return ipc_client_try(
+	    &(struct ipc_request){ .kind = REQUEST_TICKLE, .number = (int)n }, NULL, NULL)
 	    .fine;
 }
 
 /* ---- what jobs need ---- */
 
-struct copy_node
+struct snapshot_node
 ipc_client_node(int node)
 {
-	return node != -1 ? copy->node[node] : (struct copy_node){ 0 };
+	return node != -1 ? snapshot->node[node] : (struct snapshot_node){ 0 };
 }
 
 bool
 ipc_client_changes(void)
 {
-	return copy->two;
+	return snapshot->two;
 }
 
 struct set_keys
 ipc_client_keys_now(void)
 {
-	return ipc_client_report(NULL) != NULL ? in_force.set.keys : (struct set_keys){ .n = 0 };
+	return ipc_client_report(NULL) != NULL ? active.set.keys : (struct set_keys){ .n = 0 };
 }

@@ -6,13 +6,13 @@
 #include "status_json.h"
 
 /* At the start of each office. Returns the control socket, or -errno. */
-int ipc_client_hello(struct copy *, int orders);
+int ipc_client_hello(struct snapshot *, int requests);
 
 int ipc_client_line(void); /* descriptor of the socket to the holder */
 
 /* Gives an order of ipc.h, with a text or NULL. The verdict isn't fine if the holder refuses, or
  * doesn't answer: only then *why is set, and good until the next refusal. why may be NULL. */
-struct verdict ipc_client_try(const struct order *, const char *text, const char **why);
+struct ipc_reply ipc_client_try(const struct ipc_request *, const char *text, const char **why);
 /* Has the holder take FILE over. While another program changes interfaces the holder can't: then
  * this tries again, for some 2 s at most. */
 bool ipc_client_reload(const char **why);
@@ -36,7 +36,7 @@ const struct settings *ipc_client_settings_current(void);
 const struct settings *ipc_client_next(void);
 
 /* The copy itself, for what is in no report. It is as old as the last report. */
-const struct copy *ipc_client_copy(void);
+const struct snapshot *ipc_client_snapshot(void);
 
 /* Has the main process send n tickle ACKs, at most TICKLE_BATCH. Not for jobs.
  * False: it does not answer. */
@@ -45,8 +45,8 @@ bool ipc_client_tickle(const struct tickle *, size_t n);
 /* ---- what jobs need ---- */
 
 /* What heartbeats say of a node at this moment; -1: all zero. This node counts as heard, and has a
- * new configuration's serial as soon as ORDER_RELOAD was fine. */
-struct copy_node ipc_client_node(int node);
+ * new configuration's serial as soon as REQUEST_RELOAD was fine. */
+struct snapshot_node ipc_client_node(int node);
 /* Two configurations are in force: a change of Sentinels, nodes, lease or guards is under way. */
 bool ipc_client_changes(void);
 

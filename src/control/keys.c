@@ -79,7 +79,8 @@ have_keys(const struct set_keys *keys)
 	files_lock();
 	fine = files_keys(text, &why);
 	files_unlock();
-	fine = fine && ipc_client_try(&(struct order){ .kind = ORDER_KEYS }, text, &why).fine;
+	fine =
+	    fine && ipc_client_try(&(struct ipc_request){ .kind = REQUEST_KEYS }, text, &why).fine;
 	explicit_bzero(text, sizeof(text));
 	return fine ? NULL : text_of("%.300s", why);
 }

@@ -50,11 +50,11 @@ enum {
 /* ---- the holder's notes ---- */
 
 static void
-on_note(struct ev_loop *loop, ev_io *w, int revents)
+on_notification(struct ev_loop *loop, ev_io *w, int revents)
 {
 	const struct report *r;
 	char why[WHY_TEXT_MAX];
-	struct note n;
+	struct ipc_notification n;
 	ssize_t got = recv(w->fd, &n, sizeof(n), MSG_DONTWAIT);
 
 	if (got == 0) { /* the holder has ended */
@@ -63,14 +63,14 @@ on_note(struct ev_loop *loop, ev_io *w, int revents)
 	}
 	if (got != sizeof(n))
 		return;
-	if (n.kind == NOTE_STORE) {
+	if (n.kind == NOTIFICATION_STORE) {
 		dispatch_store(&n, w->fd);
 		return;
 	}
-	if (n.kind == NOTE_NEWS) {
+	if (n.kind == NOTIFICATION_NEWS) {
 		ipc_client_glance();
 		tickler_news();
-		if (check_has_news(&ipc_client_copy()->selftest) &&
+		if (check_has_news(&ipc_client_snapshot()->selftest) &&
 		    (r = ipc_client_report(NULL)) != NULL)
 			check_tell(r);
 		move_store_tick();
@@ -143,7 +143,7 @@ export_metrics(struct ev_loop *loop)
 	if (want->port == 0 || !svip_host_addr(want, &at))
 		return;
 	rc = http_init(loop, &at, want->port,
-	    &(struct http_source){ make_page, check_health, &ipc_client_copy()->endpoints });
+	    &(struct http_source){ make_page, check_health, &ipc_client_snapshot()->endpoints });
 	if (rc == 0) {
 		listens = *want;
 		log_notice("metrics: http://%s/metrics", text_host(want));
@@ -180,8 +180,8 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 static void __attribute__((noreturn)) serve(const struct process_args *s)
 {
 	struct ev_loop *loop = ev_default_loop(EVFLAG_AUTO);
-	int fd = ipc_client_hello(s->copy, s->orders);
-	ev_io noted;
+	int fd = ipc_client_hello(s->snapshot, s->requests);
+	ev_io notified;
 	ev_timer tick;
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -189,11 +189,11 @@ static void __attribute__((noreturn)) serve(const struct process_args *s)
 		_exit(1);
 	ipc_client_meanwhile(http_serve);
 	dispatch_init(loop, answer_commands);
-	move_store_init(&s->copy->moves);
+	move_store_init(&s->snapshot->moves);
 	ctl_server_init(loop, fd, answer, answer_event);
 	tickler_init(loop);
-	ev_io_init(&noted, on_note, s->notes, EV_READ);
-	ev_io_start(loop, &noted);
+	ev_io_init(&notified, on_notification, s->notifications, EV_READ);
+	ev_io_start(loop, &notified);
 	ev_timer_init(&tick, on_tick, 0, TICK_MS / 1000.0);
 	ev_timer_start(loop, &tick);
 	ev_run(loop, 0);
@@ -206,7 +206,7 @@ static void
 settle_down(const struct process_args *s)
 {
 	static const int ignored[] = { SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2, SIGPIPE };
-	const int keep[] = { s->orders, s->notes };
+	const int keep[] = { s->requests, s->notifications };
 	const char *why;
 	bool dropped;
 
@@ -230,7 +230,7 @@ settle_down(const struct process_args *s)
 	log_init(s->to_syslog, s->set->log_level);
 	umask(077);
 	if (!s->restarted) /* the main process logs it if there is no filter */
-		(void)sandbox_enter(SANDBOX_OFFICE);
+		(void)sandbox_enter(SANDBOX_CONTROL);
 }
 
 svip_ms
@@ -249,7 +249,7 @@ process_run(const struct process_args *s)
 	pid_t pid;
 
 	settle_down(s);
-	lock_init(&s->copy->line);
+	lock_init(&s->snapshot->line);
 	dispatch_share(s);
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	/* If the holder ended before that call, no signal comes. */

@@ -12,11 +12,11 @@
 
 struct process_args {
 	pid_t holder;
-	struct copy *copy;
-	int orders, notes;          /* sockets to the holder */
-	const struct settings *set; /* in force at the start */
-	const char *socket;         /* path of the control socket */
-	bool to_syslog;             /* else the log goes to stderr */
+	struct snapshot *snapshot;
+	int requests, notifications; /* sockets to the holder */
+	const struct settings *set;  /* in force at the start */
+	const char *socket;          /* path of the control socket */
+	bool to_syslog;              /* else the log goes to stderr */
 	/* Forked from the running main process: it has that one's user, system call filter and
 	 * event loop. */
 	bool restarted;

@@ -483,17 +483,20 @@ static json_t *
 head(const struct report *r)
 {
 	const struct core *c = r->core;
-	const char *differs = r->copy->file_what;
+	const char *differs = r->snapshot->file_what;
 	json_t *j = json_object();
 
 	put_text(j, "version", PACKAGE_VERSION);
 	put_text(j, "cluster", r->set->cluster);
 	put_text(j, "node", text_addr(&r->set->node[c->conf.self]));
-	put_int(j, "pid", r->copy->pid);
+	put_int(j, "pid", r->snapshot->pid);
 	put_int(j, "uptime_ms", r->now - c->started);
 	put_bool(j, "maintenance", c->maintenance);
 	put_bool(j, "observe", c->conf.observe);
-	put_text(j, "fence", r->set->observe ? "none" : r->copy->fenced ? "nftables" : "lifetime");
+	put_text(j, "fence",
+	    r->set->observe       ? "none"
+	    : r->snapshot->fenced ? "nftables"
+	                          : "lifetime");
 	put_int(j, "guard_ms", c->conf.terms.guard.own_ms);
 	put_int(j, "serial", r->set->serial);
 	put(j, "change", change(r));
@@ -501,7 +504,7 @@ head(const struct report *r)
 	put(j, "file",
 	    differs == NULL ? json_null()
 	                    : json_pack("{s:s, s:o}", "differs", differs, "waits_for",
-	                          nodes(r, r->copy->file_missing)));
+	                          nodes(r, r->snapshot->file_missing)));
 	return j;
 }
 
@@ -519,8 +522,8 @@ report_with(const struct report *r, const char *key, json_t *value)
 static void
 put_counters(json_t *j, const struct report *r)
 {
-	const struct heartbeat_io_counters *beats = &r->copy->heartbeats;
-	const struct script_counts *runs = &r->copy->scripts;
+	const struct heartbeat_io_counters *beats = &r->snapshot->heartbeats;
+	const struct script_counts *runs = &r->snapshot->scripts;
 	const struct channel_io_shared *talk = channel_io_shared();
 	const struct channel_listen_counters *door = r->door;
 	json_t *refused = json_object();
@@ -541,7 +544,7 @@ put_counters(json_t *j, const struct report *r)
 	put(j, "scripts",
 	    json_pack("{s:{s:I, s:I, s:I, s:I}, s:i}", "runs", "done", (json_int_t)runs->done,
 	        "failed", (json_int_t)runs->failed, "timed-out", (json_int_t)runs->timed_out,
-	        "dropped", (json_int_t)runs->dropped, "queued", r->copy->scripts_queued));
+	        "dropped", (json_int_t)runs->dropped, "queued", r->snapshot->scripts_queued));
 }
 
 json_t *

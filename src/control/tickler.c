@@ -187,7 +187,7 @@ void
 tickler_news(void)
 {
 	static svip_ms woken = SVIP_LONG_AGO;
-	const struct history *h = &ipc_client_copy()->history;
+	const struct history *h = &ipc_client_snapshot()->history;
 	const uint64_t newest = h->number, from = history_from(h, t.seen + 1);
 	bool announced = from > t.seen + 1; /* entries were overwritten: assume so */
 

@@ -165,7 +165,8 @@ cause_fence_rules(struct cause *c)
 
 	for (int i = 0; i < c->set->n_instances; i++)
 		ports |= c->set->instance[i].fenced_port != 0;
-	if ((!ports && !c->set->fence_resets) || c->set->observe || c->report->copy->fence_balanced)
+	if ((!ports && !c->set->fence_resets) || c->set->observe ||
+	    c->report->snapshot->fence_balanced)
 		return false;
 	if (ports)
 		c->severity = CAUSE_CRITICAL;

@@ -33,7 +33,7 @@ is_odd(const struct cause *c)
 	/* Those with names are never asked whether they would take a new connection. */
 	for (int s = 0; c->about == CAUSE_OF_SENTINEL && s < n; s++)
 		good += svip_host_addr(&c->set->sentinel[s], &a) && c->report->sentinel[s].up &&
-		        *c->report->copy->sentinel_login[s] == '\0';
+		        *c->report->snapshot->sentinel_login[s] == '\0';
 	return good > n / 2;
 }
 

@@ -58,7 +58,7 @@ waits_for(struct cause *c, uint32_t nodes, const char **hint)
 bool
 cause_config_disk(struct cause *c)
 {
-	const char *error = c->report->copy->disk_error;
+	const char *error = c->report->snapshot->disk_error;
 
 	return *error != '\0' &&
 	       cause_next(c,
@@ -74,7 +74,8 @@ cause_change_waits(struct cause *c)
 	const char *who, *hint;
 
 	if (!core->joint.on || (core->joint.next.nodes >> core->conf.self & 1) == 0 ||
-	    c->report->copy->file_what != NULL || c->report->now - core->joint.since < STALLED_MS)
+	    c->report->snapshot->file_what != NULL ||
+	    c->report->now - core->joint.since < STALLED_MS)
 		return false;
 	for (int p = 0; p < core->conf.n_nodes; p++)
 		nodes |= (uint32_t)(p != core->conf.self && core->peer[p].joined == SVIP_NEVER)
@@ -91,15 +92,15 @@ cause_change_waits(struct cause *c)
 bool
 cause_file_waits(struct cause *c)
 {
-	const struct copy *copy = c->report->copy;
+	const struct snapshot *snapshot = c->report->snapshot;
 	const char *who, *hint;
 
-	if (copy->file_what == NULL || copy->file_missing == 0)
+	if (snapshot->file_what == NULL || snapshot->file_missing == 0)
 		return false;
-	who = waits_for(c, copy->file_missing, &hint);
+	who = waits_for(c, snapshot->file_missing, &hint);
 	return cause_say(c,
 	    "%s in the file differs from the active configuration: the file takes effect when %s has it too and svipd has been reloaded there%s",
-	    copy->file_what, who, hint);
+	    snapshot->file_what, who, hint);
 }
 
 /* A file that svipd's user could read, and can't any more, such as a certificate that root has
@@ -147,7 +148,7 @@ cause_away(struct cause *c)
 {
 	const char *own = text_addr(&c->set->node[c->core->conf.self]);
 
-	if (!c->report->copy->away)
+	if (!c->report->snapshot->away)
 		return false;
 	cause_next(c,
 	    "check that its interface is up; if the host's address has changed permanently, see OPERATE.md, \"Remove or replace a host\"");
@@ -191,7 +192,8 @@ hears(const struct cause *c, enum core_peer_state state)
 static bool
 refused(const struct cause *c, enum heartbeat_io_refusal kind)
 {
-	return hears(c, PEER_UNKNOWN) && c->report->copy->heartbeats.last_refused[c->index] == kind;
+	return hears(c, PEER_UNKNOWN) &&
+	       c->report->snapshot->heartbeats.last_refused[c->index] == kind;
 }
 
 bool
@@ -227,7 +229,7 @@ is_odd(const struct cause *c)
 
 		alive += state == PEER_ALIVE;
 		others += state == PEER_UNKNOWN &&
-		          c->report->copy->heartbeats.last_refused[p] == HEARTBEAT_IO_BAD_TAG;
+		          c->report->snapshot->heartbeats.last_refused[p] == HEARTBEAT_IO_BAD_TAG;
 	}
 	return alive == 0 && others > 1;
 }
@@ -255,7 +257,7 @@ cause_other_key(struct cause *c)
 bool
 cause_peer_refused(struct cause *c)
 {
-	enum heartbeat_io_refusal kind = c->report->copy->heartbeats.last_refused[c->index];
+	enum heartbeat_io_refusal kind = c->report->snapshot->heartbeats.last_refused[c->index];
 
 	return hears(c, PEER_UNKNOWN) && kind != HEARTBEAT_IO_BAD_TAG &&
 	       kind != HEARTBEAT_IO_OTHER_CLUSTER && kind != HEARTBEAT_IO_LOW_TTL &&

@@ -85,7 +85,7 @@ last_error(const struct cause *c, enum conn_error *code)
 
 	if (c->about == CAUSE_OF_SENTINEL) {
 		const struct sentinel_status *st = &c->report->sentinel[c->index];
-		const char *login = c->report->copy->sentinel_login[c->index];
+		const char *login = c->report->snapshot->sentinel_login[c->index];
 
 		/* A Sentinel that is up answers questions: then st->error is about its events at
 		 * most, and the error of a new connection tells more. */
@@ -93,7 +93,7 @@ last_error(const struct cause *c, enum conn_error *code)
 			*code = st->error_code;
 			return st->error;
 		}
-		*code = c->report->copy->sentinel_login_code[c->index];
+		*code = c->report->snapshot->sentinel_login_code[c->index];
 		return login;
 	}
 	t = c->slot->trouble;

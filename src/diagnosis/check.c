@@ -53,7 +53,7 @@ needs_ipv6(const struct report *r)
 static void
 put_addresses(struct table *t, const struct report *r)
 {
-	const struct selftest *s = &r->copy->selftest;
+	const struct selftest *s = &r->snapshot->selftest;
 
 	if (s->address4 == SELFTEST_SKIPPED)
 		put(t, "address", OK, NULL, "not tested: observe is on");
@@ -91,7 +91,7 @@ static void
 put_routes(struct table *t, const struct report *r)
 {
 	struct routes_at_risk found[ROUTES_AT_RISK_MAX];
-	int n = r->copy->selftest.running ? 0 : routes_at_risk(r->set, found);
+	int n = r->snapshot->selftest.running ? 0 : routes_at_risk(r->set, found);
 
 	for (const struct routes_at_risk *f = found; f < found + n; f++)
 		put(t, "routes", DEGRADED,
@@ -106,7 +106,7 @@ put_routes(struct table *t, const struct report *r)
 static void
 put_expiry(struct table *t, const struct report *r)
 {
-	const struct selftest *s = &r->copy->selftest;
+	const struct selftest *s = &r->snapshot->selftest;
 
 	if (s->address4 != 0)
 		return;
@@ -123,7 +123,7 @@ put_expiry(struct table *t, const struct report *r)
 static void
 put_nftables(struct table *t, const struct report *r)
 {
-	const struct selftest *s = &r->copy->selftest;
+	const struct selftest *s = &r->snapshot->selftest;
 	const struct settings *set = r->set;
 	static const char remedy[] =
 	    "load nf_tables (CONFIG_NF_TABLES, NF_TABLES_INET, NF_TABLES_ARP, NFT_FIB_INET) in the kernel";
@@ -141,7 +141,7 @@ put_nftables(struct table *t, const struct report *r)
 		put(t, "nftables", without, remedy,
 		    "%s: if svipd dies, its addresses stay reachable for up to %d ms longer",
 		    strerror(s->nftables), (int)r->core->conf.terms.guard.own_ms);
-	} else if (!r->copy->fenced) {
+	} else if (!r->snapshot->fenced) {
 		put(t, "nftables", set->fence == SET_FENCE_LIFETIME ? OK : without,
 		    "restart svipd; its log says why", "available, but not in use%s",
 		    set->fence == SET_FENCE_LIFETIME ? ": fence = lifetime" : "");
@@ -158,15 +158,15 @@ put_nftables(struct table *t, const struct report *r)
 static void
 put_translated(struct table *t, const struct report *r)
 {
-	int n = r->copy->n_translated;
+	int n = r->snapshot->n_translated;
 	const char *now =
 	    n > 0 ? text_of("; %d connection%s to a virtual address now", n, n == 1 ? "" : "s")
 	          : "";
 
-	if (!r->copy->tracks_connections)
+	if (!r->snapshot->tracks_connections)
 		put(t, "translated", OK, NULL,
 		    "conntrack is not active, so there is no NAT: no published container port, no DNAT");
-	else if (r->copy->fence_translated)
+	else if (r->snapshot->fence_translated)
 		put(t, "translated", OK, NULL,
 		    "conntrack is active; connections to a published container port or other DNAT target are fenced too%s",
 		    now);
@@ -201,7 +201,7 @@ refused(const struct report *r, enum request request)
 static void
 put_sockets(struct table *t, const struct report *r)
 {
-	const struct selftest *s = &r->copy->selftest;
+	const struct selftest *s = &r->snapshot->selftest;
 	const char *error = refused(r, END_CONNECTIONS);
 	const char *remedy =
 	    s->destroy == EPERM
@@ -227,8 +227,8 @@ put_sockets(struct table *t, const struct report *r)
 static void
 put_steady(struct table *t, const struct report *r)
 {
-	const struct realtime *s = &r->copy->steady;
-	const char *source = r->copy->selftest.clocksource;
+	const struct realtime *s = &r->snapshot->steady;
+	const char *source = r->snapshot->selftest.clocksource;
 	bool coarse = strcmp(source, "jiffies") == 0 || strcmp(source, "refined-jiffies") == 0 ||
 	              strcmp(source, "pit") == 0;
 
@@ -296,7 +296,7 @@ put_peers(struct table *t, const struct report *r)
 			continue;
 		else if (!set->multicast)
 			put(t, "peer", OK, NULL, "heartbeats from %s arrive", node);
-		else if (now - r->copy->heartbeats.group_heard[i] > SOON_MS)
+		else if (now - r->snapshot->heartbeats.group_heard[i] > SOON_MS)
 			put(t, "multicast", early ? OK : DEGRADED,
 			    text_of(
 			        "check whether a firewall drops UDP port %u, or a switch with IGMP snooping lacks a querier; or set multicast = \"off\"",
@@ -372,7 +372,7 @@ check_tell(const struct report *report)
 {
 	/* The last self-test's verdicts but for ok, by name; NULL: there was none. */
 	static json_t *said;
-	const struct selftest *test = &report->copy->selftest;
+	const struct selftest *test = &report->snapshot->selftest;
 	const char *name, *verdict, *detail, *remedy;
 	struct table t;
 	json_t *row, *now;
@@ -401,7 +401,7 @@ check_tell(const struct report *report)
 json_t *
 check_json(const struct report *report, json_t *diff, bool diff_runs)
 {
-	const struct selftest *s = &report->copy->selftest;
+	const struct selftest *s = &report->snapshot->selftest;
 	struct table t = make_table(report);
 
 	put_channel(&t, report, diff);

@@ -21,7 +21,7 @@ forecast_of(const struct report *r, int index, struct forecast *o)
 	tally_most(r->core, index, r->now, &named);
 	*o = (struct forecast){ .left_ms = SVIP_LONG_AGO, .answered = SVIP_LONG_AGO };
 	for (int s = 0; s < r->core->conf.n_sentinels && named.count > 0; s++) {
-		const struct sentinel_ping *p = &r->copy->ping[index][s];
+		const struct sentinel_ping *p = &r->snapshot->ping[index][s];
 		const struct view *v = &in->view[s];
 		bool late = v->down || p->pong_ms > SENTINEL_PING_LATE_MS;
 

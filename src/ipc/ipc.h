@@ -2,7 +2,7 @@
 /*
  * What the holder and its office say to each other (doc/ARCHITECTURE.md).
  *
- * The office gives orders, a closed list, and waits for each verdict. ORDER_LOOK asks for a copy of
+ * The office gives orders, a closed list, and waits for each verdict. REQUEST_SNAPSHOT asks for a copy of
  * the holder's state: plain data in memory that both see. The holder writes it when asked, and
  * never reads it again. Texts go the same way. The holder gives the office notes: what is to be
  * stored, and that something has happened. It waits for nothing.
@@ -27,60 +27,60 @@
 #include "vip/tickle.h"
 
 enum {
-	COPY_TEXT_MAX = 1 << 20, /* bytes of a text, with its NUL: a configuration fits */
+	SNAPSHOT_TEXT_MAX = 1 << 20, /* bytes of a text, with its NUL: a configuration fits */
 	/* instances copied for one order: the holder has other things to do */
-	COPY_AT_ONCE = 32,
+	SNAPSHOT_AT_ONCE = 32,
 	TICKLE_BATCH = 64,        /* tickle ACKs in one request */
 	TICKLE_ROUNDS = 5,        /* of all variants for each connection, */
 	TICKLE_WINDOW_MS = 30000, /* within this time after the first announcement */
 };
 
-enum order_kind {
-	ORDER_HELLO, /* a new office: it gets the control socket */
+enum ipc_request_kind {
+	REQUEST_HELLO, /* a new office: it gets the control socket */
 	/* copy the instances from this `number` on. The verdict's `number`: where to go on */
-	ORDER_LOOK,
+	REQUEST_SNAPSHOT,
 	/* take FILE over. If that is refused the verdict's text says why. Its `yes` means that the
 	 * kernel is busy just now: the same order may succeed in a moment */
-	ORDER_RELOAD,
+	REQUEST_RELOAD,
 	/* could FILE.new be taken over? `yes`: all nodes have agreed to it already. The verdict's
 	 * `yes`: the old and the new configuration would be in force together for a while */
-	ORDER_FITS,
+	REQUEST_FITS,
 	/* text: keys by rotate_put(). They are in the key-file, and in force from now on */
-	ORDER_KEYS,
-	ORDER_MAINTENANCE,   /* yes: on */
-	ORDER_AUTO_FAILOVER, /* yes: pause it, on all nodes; no: resume it */
-	ORDER_LOG,           /* number: down to this level */
+	REQUEST_KEYS,
+	REQUEST_MAINTENANCE,   /* yes: on */
+	REQUEST_AUTO_FAILOVER, /* yes: pause it, on all nodes; no: resume it */
+	REQUEST_LOG,           /* number: down to this level */
 	/* hand over the master of the instance `name`, within `number` ms; `yes`: without waiting
 	 * for the best moment. The verdict's `yes`: a handover of it is under way already */
-	ORDER_HANDOVER,
-	ORDER_TELL,  /* name: copy the steps of its last handover */
-	ORDER_ASK,   /* name: ask the Sentinels now */
-	ORDER_CHECK, /* begin the self-test */
-	ORDER_READY, /* name: copy its readiness verdict; yes: measure afresh */
-	/* send the first `number` entries of copy->tickle */
-	ORDER_TICKLE,
+	REQUEST_HANDOVER,
+	REQUEST_HANDOVER_STEPS, /* name: copy the steps of its last handover */
+	REQUEST_POLL,           /* name: ask the Sentinels now */
+	REQUEST_CHECK,          /* begin the self-test */
+	REQUEST_READINESS,      /* name: copy its readiness verdict; yes: measure afresh */
+	/* send the first `number` entries of snapshot->tickle */
+	REQUEST_TICKLE,
 };
 
-struct order {
+struct ipc_request {
 	/* The verdict repeats this number. By it a process of the office tells its own verdict from
 	 * a late one, which was meant for a process that has died. */
 	unsigned id;
-	enum order_kind kind;
+	enum ipc_request_kind kind;
 	bool yes;
 	int number;
 	char name[SVIP_NAME_MAX]; /* of an instance */
 };
 
-struct verdict {
+struct ipc_reply {
 	unsigned id;
 	bool fine, yes;
 	int number;
 };
 
-enum note_kind {
-	NOTE_NEWS,   /* the history has grown, or the self-test has ended */
-	NOTE_STATUS, /* `status` into the log */
-	NOTE_STORE,  /* store the text, as `what` says; answered by struct stored */
+enum ipc_notification_kind {
+	NOTIFICATION_NEWS,   /* the history has grown, or the self-test has ended */
+	NOTIFICATION_STATUS, /* `status` into the log */
+	NOTIFICATION_STORE,  /* store the text, as `what` says; answered by struct stored */
 };
 
 /* What is stored, beside the configuration's file. */
@@ -96,8 +96,8 @@ enum store {
 	STORE_WITHDRAW, /* this node holds nothing, and leaves this text for FILE's */
 };
 
-struct note {
-	enum note_kind kind;
+struct ipc_notification {
+	enum ipc_notification_kind kind;
 	enum store what;
 	size_t len;
 };
@@ -108,27 +108,27 @@ struct stored {
 };
 
 /* Settings and their instances, in one piece. */
-struct copy_settings {
-	struct settings set; /* copy_settings() points its `instance` to the array below */
+struct snapshot_settings {
+	struct settings set; /* snapshot_settings() points its `instance` to the array below */
 	struct set_instance instance[SVIP_INSTANCES_MAX];
 	struct svip_addr address[SVIP_INSTANCES_MAX * SVIP_ADDRESSES_MAX];
 };
 
 /* instance: those of the settings, wherever they are. */
 static inline void
-copy_settings(
-    struct copy_settings *to, const struct settings *set, const struct set_instance *instance)
+snapshot_settings(
+    struct snapshot_settings *to, const struct settings *set, const struct set_instance *instance)
 {
 	to->set = *set;
 	to->set.instance = to->instance;
 	settings_instances(to->instance, to->address, instance, set->n_instances);
 }
 
-struct copy {
+struct snapshot {
 	struct lock line; /* the office's: one of its processes gives an order at a time */
-	unsigned last_order;
+	unsigned last_request;
 	/* Of each node, written with each heartbeat and each look: */
-	struct copy_node {
+	struct snapshot_node {
 		bool heard;
 		uint64_t serial;
 		uint64_t incarnation; /* of its process; 0: not known */
@@ -142,12 +142,12 @@ struct copy {
 	struct endpoints endpoints; /* written when they change */
 	struct moves moves;         /* written as they happen */
 
-	/* For ORDER_LOOK: */
+	/* For REQUEST_SNAPSHOT: */
 	pid_t pid; /* the holder */
 	enum set_loglevel level;
 	/* changes when instances come or go, or the settings change */
 	unsigned made;
-	struct copy_settings in_force, next; /* next: while two are in force */
+	struct snapshot_settings active, next; /* next: while two are in force */
 	struct core core;
 	struct slot slot[SVIP_INSTANCES_MAX];
 	struct trouble none, trouble[SVIP_INSTANCES_MAX]; /* the slots point there */
@@ -171,11 +171,11 @@ struct copy {
 	bool fence_balanced; /* the kernel has the rules of fenced-port and fence-action */
 	bool away;           /* no interface has this node's address */
 	int n_translated;
-	struct handover handover;   /* ORDER_TELL */
-	struct readiness readiness; /* ORDER_READY */
-	char text[COPY_TEXT_MAX];   /* of an order or a verdict */
-	char note[COPY_TEXT_MAX];
-	struct tickle tickle[TICKLE_BATCH]; /* ORDER_TICKLE */
+	struct handover handover;     /* REQUEST_HANDOVER_STEPS */
+	struct readiness readiness;   /* REQUEST_READINESS */
+	char text[SNAPSHOT_TEXT_MAX]; /* of an order or a verdict */
+	char store_text[SNAPSHOT_TEXT_MAX];
+	struct tickle tickle[TICKLE_BATCH]; /* REQUEST_TICKLE */
 };
 
 #endif

@@ -97,7 +97,7 @@ sandbox_enter(enum sandbox which)
 	/* For the control process. A restarted one inherits the main process's filter. */
 	if (rc == 0)
 		rc = allow(filter, "memfd_create ");
-	if (rc == 0 && which == SANDBOX_HOLDER)
+	if (rc == 0 && which == SANDBOX_MAIN)
 		rc = allow_family(filter, AF_PACKET);
 	if (rc == 0)
 		rc = seccomp_load(filter);

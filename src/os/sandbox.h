@@ -7,8 +7,8 @@
 #define OS_SANDBOX_H
 
 enum sandbox {
-	SANDBOX_HOLDER,
-	SANDBOX_OFFICE, /* no packet sockets */
+	SANDBOX_MAIN,
+	SANDBOX_CONTROL, /* no packet sockets */
 };
 
 /*

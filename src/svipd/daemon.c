@@ -115,7 +115,7 @@ ready(void)
 /* An office has begun, and can store again. This doesn't wait for the next heartbeat: what is in
  * force has to be on the disk before svipd is started again. */
 static void
-on_office(void)
+on_control_started(void)
 {
 	ready();
 	config_change_tick();
@@ -126,7 +126,7 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	events_send(true);
 	ready();
-	snapshot_nodes(ipc_server_copy());
+	snapshot_nodes(ipc_server_snapshot());
 	config_change_tick();
 	sentinel_id_store_tick();
 	client_probe_tick();
@@ -247,7 +247,7 @@ daemon_init(struct settings *set, const char **why)
 	control = control_socket_init(socket);
 	if (control < 0)
 		return text_refuse(why, "%s: %s", socket, strerror(-control));
-	rc = sandbox_enter(SANDBOX_HOLDER);
+	rc = sandbox_enter(SANDBOX_MAIN);
 	if (rc != 0)
 		log_warning("system calls aren't filtered: %s", strerror(-rc));
 	script_init(d->loop, set->script_timeout_ms);
@@ -269,7 +269,7 @@ daemon_init(struct settings *set, const char **why)
 	if (rc != 0)
 		return text_refuse(why, "timer: %s", strerror(-rc));
 	config_change_go_on();
-	ipc_server_init(control, ipc_requests_carry_out, on_office);
+	ipc_server_init(control, ipc_requests_carry_out, on_control_started);
 	return true;
 }
 
@@ -295,8 +295,8 @@ daemon_start(void)
 	events_send(true);
 	last_turn = clock_ms(); /* the start isn't a turn of the loop */
 	cpu_watchdog_start();
-	snapshot_nodes(ipc_server_copy());
-	ipc_requests_carry_out(&(struct order){ .kind = ORDER_CHECK }, NULL);
+	snapshot_nodes(ipc_server_snapshot());
+	ipc_requests_carry_out(&(struct ipc_request){ .kind = REQUEST_CHECK }, NULL);
 }
 
 /* ---- stop ---- */

@@ -44,7 +44,7 @@ peer_lag_ms(const struct core *core, int i, svip_ms now)
 static void
 put(int i, const struct endpoint *e)
 {
-	endpoint_put(&ipc_server_copy()->endpoints, i, &version[i], e);
+	endpoint_put(&ipc_server_snapshot()->endpoints, i, &version[i], e);
 }
 
 void
@@ -81,7 +81,7 @@ static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	const struct context *d = context_get();
-	struct endpoints *all = &ipc_server_copy()->endpoints;
+	struct endpoints *all = &ipc_server_snapshot()->endpoints;
 	svip_ms period = d->set->n_instances > MANY ? PERIOD_MANY_MS : PERIOD_MS;
 
 	if (d->set->metrics.port == 0) {

@@ -5,7 +5,7 @@
 
 #include "ipc/ipc.h"
 
-/* Carries out an order, or refuses it. The texts of order and verdict are in copy->text. */
-struct verdict ipc_requests_carry_out(const struct order *, struct copy *);
+/* Carries out an order, or refuses it. The texts of order and verdict are in snapshot->text. */
+struct ipc_reply ipc_requests_carry_out(const struct ipc_request *, struct snapshot *);
 
 #endif

@@ -22,52 +22,52 @@ enum { WAIT_US = 2000, WAIT_TURNS = 250 }; /* for the office to end, half a seco
 enum { COMPLAIN_MS = 10000 };
 
 static struct {
-	struct copy *copy;
+	struct snapshot *snapshot;
 	pid_t pid; /* of the parent of all offices */
-	int orders, notes, control;
-	ev_io ordered, answered;
+	int requests, notifications, control;
+	ev_io requested, answered;
 	ev_prepare turn;
 	ev_timer restart;
 	svip_ms started, delay; /* of that parent, and before it */
 	struct log_limit died_limit, gone_limit;
 	bool there, news;
-	uint64_t noted; /* the newest entry of the history that the office has been told of */
-	ipc_server_order *carry_out;
+	uint64_t notified; /* the newest entry of the history that the office has been told of */
+	ipc_server_handler *carry_out;
 	void (*came)(void);
 	ipc_server_stored *done; /* not NULL while a text is being stored */
-} o = { .orders = -1, .notes = -1, .control = -1 };
+} o = { .requests = -1, .notifications = -1, .control = -1 };
 
 /* Forks the parent of the control processes. 0 or -errno. */
 static int
 spawn(struct settings *set, bool restarted)
 {
 	const struct daemon_options *options = &context_get()->options;
-	int orders[2] = { -1, -1 }, notes[2] = { -1, -1 }, rc;
+	int requests[2] = { -1, -1 }, notifications[2] = { -1, -1 }, rc;
 	pid_t self = getpid();
 
 	o.started = clock_ms();
 	o.pid = -1;
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, orders) == 0 &&
-	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, notes) == 0)
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, requests) == 0 &&
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, notifications) == 0)
 		o.pid = fork();
 	if (o.pid == 0) {
-		close(orders[0]);
-		close(notes[0]);
+		close(requests[0]);
+		close(notifications[0]);
 		/* The active settings may have been read from a companion file. */
 		snprintf(set->file, sizeof(set->file), "%s", options->file);
-		process_run(&(struct process_args){ self, o.copy, orders[1], notes[1], set,
-		    options->socket, !options->foreground, restarted });
+		process_run(&(struct process_args){ self, o.snapshot, requests[1], notifications[1],
+		    set, options->socket, !options->foreground, restarted });
 	}
 	rc = o.pid == -1 ? -errno : 0;
-	close(orders[1]);
-	close(notes[1]);
+	close(requests[1]);
+	close(notifications[1]);
 	if (rc != 0) {
-		close(orders[0]);
-		close(notes[0]);
+		close(requests[0]);
+		close(notifications[0]);
 		return rc;
 	}
-	o.orders = orders[0];
-	o.notes = notes[0];
+	o.requests = requests[0];
+	o.notifications = notifications[0];
 	return 0;
 }
 
@@ -76,9 +76,9 @@ ipc_server_start(struct settings *set, const char **why)
 {
 	int rc;
 
-	o.copy = mmap(NULL, sizeof(*o.copy), PROT_READ | PROT_WRITE,
+	o.snapshot = mmap(NULL, sizeof(*o.snapshot), PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-	rc = o.copy == MAP_FAILED ? -errno : spawn(set, false);
+	rc = o.snapshot == MAP_FAILED ? -errno : spawn(set, false);
 	return rc == 0 || text_refuse(why, "cannot start the control process: %s", strerror(-rc));
 }
 
@@ -87,9 +87,9 @@ ipc_server_start(struct settings *set, const char **why)
 static void
 watch(struct ev_loop *loop)
 {
-	ev_io_set(&o.ordered, o.orders, EV_READ);
-	ev_io_set(&o.answered, o.notes, EV_READ);
-	ev_io_start(loop, &o.ordered);
+	ev_io_set(&o.requested, o.requests, EV_READ);
+	ev_io_set(&o.answered, o.notifications, EV_READ);
+	ev_io_start(loop, &o.requested);
 	ev_io_start(loop, &o.answered);
 }
 
@@ -118,11 +118,11 @@ on_restart(struct ev_loop *loop, ev_timer *w, int revents)
 static void
 gone(struct ev_loop *loop)
 {
-	ev_io_stop(loop, &o.ordered);
+	ev_io_stop(loop, &o.requested);
 	ev_io_stop(loop, &o.answered);
-	close(o.orders);
-	close(o.notes);
-	o.orders = o.notes = o.pid = -1; /* the default loop reaps every child */
+	close(o.requests);
+	close(o.notifications);
+	o.requests = o.notifications = o.pid = -1; /* the default loop reaps every child */
 	o.there = false;
 	restart_later(loop, "its parent died");
 }
@@ -131,7 +131,7 @@ gone(struct ev_loop *loop)
 
 /* fd: the control socket, for a new office; else -1. */
 static void
-reply(const struct verdict *v, int fd)
+reply(const struct ipc_reply *v, int fd)
 {
 	union {
 		char buf[CMSG_SPACE(sizeof(int))];
@@ -147,7 +147,7 @@ reply(const struct verdict *v, int fd)
 		m.msg_control = &room;
 		m.msg_controllen = room.align.cmsg_len;
 	}
-	(void)sendmsg(o.orders, &m, MSG_DONTWAIT | MSG_NOSIGNAL);
+	(void)sendmsg(o.requests, &m, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 static void
@@ -161,24 +161,24 @@ end_store(const struct stored *s)
 }
 
 static void
-on_order(struct ev_loop *loop, ev_io *w, int revents)
+on_request(struct ev_loop *loop, ev_io *w, int revents)
 {
-	struct order order;
-	struct verdict v;
-	ssize_t n = recv(o.orders, &order, sizeof(order), MSG_DONTWAIT);
+	struct ipc_request request;
+	struct ipc_reply v;
+	ssize_t n = recv(o.requests, &request, sizeof(request), MSG_DONTWAIT);
 
 	if (n == 0) {
 		gone(loop);
 		end_store(&(struct stored){ EPIPE, "the control process is gone" });
 		return;
 	}
-	if (n != sizeof(order))
+	if (n != sizeof(request))
 		return;
-	order.name[sizeof(order.name) - 1] = '\0';
-	if (order.kind != ORDER_HELLO) {
-		v = o.carry_out(&order, o.copy);
-		v.id = order.id;
-		o.copy->settings_made = context_get()->settings_made;
+	request.name[sizeof(request.name) - 1] = '\0';
+	if (request.kind != REQUEST_HELLO) {
+		v = o.carry_out(&request, o.snapshot);
+		v.id = request.id;
+		o.snapshot->settings_made = context_get()->settings_made;
 		reply(&v, -1);
 		return;
 	}
@@ -187,7 +187,7 @@ on_order(struct ev_loop *loop, ev_io *w, int revents)
 	if (o.there)
 		log_seldom(&o.died_limit, COMPLAIN_MS, "control process died and was restarted");
 	o.there = true;
-	reply(&(struct verdict){ .id = order.id, .fine = true }, o.control);
+	reply(&(struct ipc_reply){ .id = request.id, .fine = true }, o.control);
 	end_store(&(struct stored){ EPIPE, "the control process died" });
 	o.came();
 }
@@ -195,9 +195,9 @@ on_order(struct ev_loop *loop, ev_io *w, int revents)
 /* ---- notes ---- */
 
 static bool
-send_note(const struct note *n)
+send_notification(const struct ipc_notification *n)
 {
-	return send(o.notes, n, sizeof(*n), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(*n);
+	return send(o.notifications, n, sizeof(*n), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(*n);
 }
 
 static void
@@ -205,7 +205,7 @@ on_answer(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct stored s;
 
-	if (recv(o.notes, &s, sizeof(s), MSG_DONTWAIT) != sizeof(s))
+	if (recv(o.notifications, &s, sizeof(s), MSG_DONTWAIT) != sizeof(s))
 		return;
 	s.why[sizeof(s.why) - 1] = '\0';
 	end_store(&s);
@@ -216,10 +216,11 @@ ipc_server_store(enum store what, const char *text, ipc_server_stored *done)
 {
 	size_t len = strlen(text);
 
-	if (ipc_server_busy() || len >= COPY_TEXT_MAX)
+	if (ipc_server_busy() || len >= SNAPSHOT_TEXT_MAX)
 		return false;
-	memcpy(o.copy->note, text, len + 1);
-	if (!send_note(&(struct note){ .kind = NOTE_STORE, .what = what, .len = len }))
+	memcpy(o.snapshot->store_text, text, len + 1);
+	if (!send_notification(
+	        &(struct ipc_notification){ .kind = NOTIFICATION_STORE, .what = what, .len = len }))
 		return false;
 	o.done = done;
 	return true;
@@ -231,10 +232,10 @@ ipc_server_busy(void)
 	return !o.there || o.done != NULL;
 }
 
-struct copy *
-ipc_server_copy(void)
+struct snapshot *
+ipc_server_snapshot(void)
 {
-	return o.copy;
+	return o.snapshot;
 }
 
 void
@@ -246,7 +247,7 @@ ipc_server_news(void)
 void
 ipc_server_status(void)
 {
-	(void)send_note(&(struct note){ .kind = NOTE_STATUS });
+	(void)send_notification(&(struct ipc_notification){ .kind = NOTIFICATION_STATUS });
 }
 
 static void
@@ -254,28 +255,28 @@ on_turn(struct ev_loop *loop, ev_prepare *w, int revents)
 {
 	uint64_t newest = context_get()->history.number;
 
-	o.copy->settings_made = context_get()->settings_made;
-	if ((o.news || newest != o.noted) && o.there)
-		(void)send_note(&(struct note){ .kind = NOTE_NEWS });
+	o.snapshot->settings_made = context_get()->settings_made;
+	if ((o.news || newest != o.notified) && o.there)
+		(void)send_notification(&(struct ipc_notification){ .kind = NOTIFICATION_NEWS });
 	o.news = false;
-	o.noted = newest;
+	o.notified = newest;
 }
 
 /* ---- life ---- */
 
 void
-ipc_server_init(int control, ipc_server_order *carry_out, void (*came)(void))
+ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void))
 {
 	struct ev_loop *loop = context_get()->loop;
 
 	o.carry_out = carry_out;
 	o.came = came;
 	o.control = control;
-	ev_init(&o.ordered, on_order);
+	ev_init(&o.requested, on_request);
 	ev_init(&o.answered, on_answer);
 	ev_init(&o.restart, on_restart);
 	ev_prepare_init(&o.turn, on_turn);
-	ev_set_priority(&o.ordered, EV_MINPRI); /* leases first */
+	ev_set_priority(&o.requested, EV_MINPRI); /* leases first */
 	ev_set_priority(&o.answered, EV_MINPRI);
 	ev_set_priority(&o.turn, EV_MINPRI);
 	watch(loop);
@@ -287,8 +288,8 @@ ipc_server_fini(void)
 {
 	/* The office ends when its sockets are closed. That is waited for, as a successor of this
 	 * process needs the office's ports. */
-	close(o.orders);
-	close(o.notes);
+	close(o.requests);
+	close(o.notifications);
 	for (int i = 0; o.pid > 0 && waitpid(o.pid, NULL, WNOHANG) == 0; i++) {
 		if (i == WAIT_TURNS)
 			kill(o.pid, SIGKILL);

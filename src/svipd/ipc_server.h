@@ -13,10 +13,10 @@
 bool ipc_server_start(struct settings *, const char **why);
 
 /* Serves the office from the loop. control: the control socket, which each new office gets.
- * carry_out(): carries out an order; its text, and the verdict's, are in copy->text. came(): an
+ * carry_out(): carries out an order; its text, and the verdict's, are in snapshot->text. came(): an
  * office has begun, and people are answered. */
-typedef struct verdict ipc_server_order(const struct order *, struct copy *);
-void ipc_server_init(int control, ipc_server_order *carry_out, void (*came)(void));
+typedef struct ipc_reply ipc_server_handler(const struct ipc_request *, struct snapshot *);
+void ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void));
 void ipc_server_fini(void); /* returns when it has ended */
 
 /* something has happened that isn't in the history; told at the end of the turn */
@@ -30,6 +30,6 @@ bool ipc_server_store(enum store, const char *text, ipc_server_stored *done);
 enum { IPC_SERVER_AGAIN_MS = 1000 }; /* after an error: the disk may have room by then */
 bool ipc_server_busy(void);
 
-struct copy *ipc_server_copy(void);
+struct snapshot *ipc_server_snapshot(void);
 
 #endif

@@ -89,7 +89,7 @@ while_unheld(const struct context *d, int i, int last, svip_ms now)
 static void
 publish(const struct context *d, int i, int holder, enum move_why why, svip_ms gap_ms)
 {
-	struct moves *to = &ipc_server_copy()->moves;
+	struct moves *to = &ipc_server_snapshot()->moves;
 	const struct trigger_request *r = &d->slot[i].auto_failover.trigger.last;
 	const struct watch *w = &watches[i];
 	static uint64_t n; /* the control process may have written to the copy */

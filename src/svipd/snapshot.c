@@ -25,7 +25,7 @@ static uint64_t copied;          /* number of the newest entry of the history th
 static unsigned head = UINT_MAX; /* settings_made when the head was last copied */
 
 void
-snapshot_nodes(struct copy *to)
+snapshot_nodes(struct snapshot *to)
 {
 	const struct context *d = context_get();
 	svip_ms now = clock_ms();
@@ -44,16 +44,16 @@ snapshot_nodes(struct copy *to)
 }
 
 static void
-copy_head(const struct context *d, struct copy *to)
+copy_head(const struct context *d, struct snapshot *to)
 {
 	const struct history *h = &d->history;
 	svip_ms now = clock_ms();
 
 	memcpy(&to->core, &d->core, offsetof(struct core, inst));
 	if (head != d->settings_made) {
-		copy_settings(&to->in_force, d->set, d->set->instance);
+		snapshot_settings(&to->active, d->set, d->set->instance);
 		if (d->next != NULL)
-			copy_settings(&to->next, d->next, d->next->instance);
+			snapshot_settings(&to->next, d->next, d->next->instance);
 	}
 	to->made = head = d->settings_made;
 	to->pid = getpid();
@@ -84,7 +84,7 @@ copy_head(const struct context *d, struct copy *to)
 
 /* Each thing in one piece, and `used` last: another of the office's processes may be reading. */
 static void
-copy_instance(const struct context *d, struct copy *to, int i)
+copy_instance(const struct context *d, struct snapshot *to, int i)
 {
 	struct slot slot = d->slot[i];
 
@@ -93,7 +93,7 @@ copy_instance(const struct context *d, struct copy *to, int i)
 		if (s < d->set->n_sentinels)
 			to->ping[i][s] = sentinel_master_ping(d->sentinels, s, i);
 	}
-	slot.conf = &to->in_force.instance[slot.conf - d->set->instance];
+	slot.conf = &to->active.instance[slot.conf - d->set->instance];
 	slot.trouble = &to->none;
 	if (trouble_any(&d->trouble[i])) {
 		to->trouble[i] = d->trouble[i];
@@ -106,10 +106,10 @@ copy_instance(const struct context *d, struct copy *to, int i)
 }
 
 int
-snapshot_instances(struct copy *to, int from)
+snapshot_instances(struct snapshot *to, int from)
 {
 	const struct context *d = context_get();
-	int i = head != d->settings_made ? 0 : from, end = i + COPY_AT_ONCE;
+	int i = head != d->settings_made ? 0 : from, end = i + SNAPSHOT_AT_ONCE;
 
 	if (i == 0)
 		copy_head(d, to);

@@ -6,11 +6,11 @@
 #include "ipc/ipc.h"
 
 /* With each heartbeat: what the office sees of the nodes without asking. */
-void snapshot_nodes(struct copy *);
+void snapshot_nodes(struct snapshot *);
 
-/* Copies up to COPY_AT_ONCE instances from this one on, and together with number 0 all that isn't
+/* Copies up to SNAPSHOT_AT_ONCE instances from this one on, and together with number 0 all that isn't
  * about instances. Begins at 0 anyway if instances or settings have changed since. Returns the
  * number to go on from. */
-int snapshot_instances(struct copy *, int from);
+int snapshot_instances(struct snapshot *, int from);
 
 #endif

@@ -1074,14 +1074,14 @@ report(const char *question)
 	static struct slot slot[INSTANCES];
 	static struct trouble trouble[INSTANCES];
 	static struct history past;
-	static struct copy copy;
+	static struct snapshot snapshot;
 	struct sentinel_status sentinel[SENTINELS] = { 0 };
 	struct report input = { .core = &core,
 		.set = &set,
 		.slot = slot,
 		.history = &past,
 		.sentinel = sentinel,
-		.copy = &copy,
+		.snapshot = &snapshot,
 		.door = channel_listen_counters(),
 		.now = now,
 		.wall_ms = 1795408757120 };

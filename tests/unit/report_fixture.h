@@ -21,7 +21,7 @@ static struct sentinel_status sentinel[3];
 static struct slot slot[SVIP_INSTANCES_MAX];
 static struct trouble trouble[SVIP_INSTANCES_MAX];
 static struct history past;
-static struct copy board;
+static struct snapshot board;
 static struct channel_listen_counters door;
 static struct report input;
 
@@ -92,7 +92,7 @@ make_cluster(void)
 		.slot = slot,
 		.history = &past,
 		.sentinel = sentinel,
-		.copy = &board,
+		.snapshot = &board,
 		.door = &door,
 		.now = NOW,
 		.wall_ms = 1795408757120 };

@@ -303,15 +303,15 @@ files_discard(const char **why)
 	return rc == 0;
 }
 
-struct copy_node
+struct snapshot_node
 ipc_client_node(int place)
 {
 	const struct node *n = me();
 	int i = at(place);
 
 	if (place == -1)
-		return (struct copy_node){ 0 };
-	return (struct copy_node){ .heard = i == job->node || n->hears[i],
+		return (struct snapshot_node){ 0 };
+	return (struct snapshot_node){ .heard = i == job->node || n->hears[i],
 		.serial = i == job->node ? version_of(n->running).serial : n->serial[i],
 		.incarnation = n->incarnation[i],
 		/* greeted at once, and known by the next heartbeat */
@@ -325,13 +325,13 @@ ipc_client_changes(void)
 	return me()->before[0] != '\0';
 }
 
-struct verdict
-ipc_client_try(const struct order *o, const char *text, const char **why)
+struct ipc_reply
+ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 {
-	const struct verdict v = { .fine = !me()->unfit, .yes = me()->changes };
+	const struct ipc_reply v = { .fine = !me()->unfit, .yes = me()->changes };
 
 	step();
-	assert_int_equal(o->kind, ORDER_FITS);
+	assert_int_equal(o->kind, REQUEST_FITS);
 	if (!v.fine)
 		*why = "only a restart can do that";
 	return v;

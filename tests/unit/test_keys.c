@@ -309,10 +309,10 @@ files_keys(const char *text, const char **why)
 	return true;
 }
 
-struct copy_node
+struct snapshot_node
 ipc_client_node(int n)
 {
-	return (struct copy_node){ .heard = !node[n].silent };
+	return (struct snapshot_node){ .heard = !node[n].silent };
 }
 
 bool
@@ -329,13 +329,13 @@ ipc_client_keys_now(void)
 	return node[at].holder;
 }
 
-struct verdict
-ipc_client_try(const struct order *o, const char *text, const char **why)
+struct ipc_reply
+ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 {
-	assert_int_equal(o->kind, ORDER_KEYS);
+	assert_int_equal(o->kind, REQUEST_KEYS);
 	assert_true(rotate_get(text, SVIP_KEY_LEN, &node[at].holder));
 	pass_moment();
-	return (struct verdict){ .fine = true };
+	return (struct ipc_reply){ .fine = true };
 }
 
 /* ---- tests ---- */

@@ -166,7 +166,7 @@ static void
 what_the_daemon_never_needs_is_not_there_and_the_rest_is(void **state)
 {
 	for (size_t i = 0; i < 2 * sizeof(attempts) / sizeof(attempts[0]); i++) {
-		enum sandbox which = i % 2 == 0 ? SANDBOX_HOLDER : SANDBOX_OFFICE;
+		enum sandbox which = i % 2 == 0 ? SANDBOX_MAIN : SANDBOX_CONTROL;
 		int outcome = in_a_child(&attempts[i / 2], which);
 
 		if (outcome == NO_FILTER)
