@@ -68,8 +68,8 @@ struct forecast {
 };
 void forecast_of(const struct report *, int index, struct forecast *);
 /* For an instance whose master is lost: "Sentinel fails over in about 20 s". fault: what svipd
- * itself may request a failover for. *blocked: there will be none; then forecast_next() says what to
- * do. */
+ * itself may request a failover for. *blocked: there will be none; then forecast_next() says what
+ * to do. */
 const char *forecast_text(const struct cause *, enum trigger_kind fault, bool *blocked);
 /* auto-failover has noticed a fault of the master's node, and nothing is known to stop it. */
 bool forecast_automatic(const struct cause *);

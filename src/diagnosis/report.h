@@ -10,7 +10,7 @@ struct json_t;
 
 /* What answers are built from. */
 struct report {
-	const struct snapshot *snapshot; /* of the holder's state: all that isn't below */
+	const struct snapshot *snapshot; /* of the main process: all that isn't below */
 	const struct core *core;
 	const struct settings *set;
 	const struct slot *slot; /* of the core's instance with the same number */

@@ -622,7 +622,7 @@ why_text(const struct report *r, int index, char out[WHY_TEXT_MAX])
 	};
 
 	if (s.to == NULL)
-		abort(); /* a new office may have memory again */
+		abort(); /* a new control process may have memory again */
 	s.confirmations = core_confirmations(s.core, index, s.now, &s.epoch);
 	put_opening(&s);
 	put_reason(&s, letting_go(s.in) ? s.in->drop_reason : s.in->reason);

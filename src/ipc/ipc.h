@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What the holder and its office say to each other (doc/ARCHITECTURE.md).
+ * What the main process and the control process exchange (doc/ARCHITECTURE.md).
  *
- * The office gives orders, a closed list, and waits for each verdict. REQUEST_SNAPSHOT asks for a copy of
- * the holder's state: plain data in memory that both see. The holder writes it when asked, and
- * never reads it again. Texts go the same way. The holder gives the office notes: what is to be
- * stored, and that something has happened. It waits for nothing.
+ * The control process sends requests, from a closed list, and waits for each reply.
+ * REQUEST_SNAPSHOT asks for a snapshot of the main process's state: plain data in shared memory.
+ * The main process writes it when asked, and never reads it again. Texts go the same way. The main
+ * process sends notifications: what is to be stored, and that something has happened. It waits for
+ * nothing.
  */
 #ifndef IPC_IPC_H
 #define IPC_IPC_H

@@ -111,7 +111,7 @@ struct slot {
 	struct mover_status mover;
 	const struct handover *handover; /* under way, or the last one; NULL: there was none */
 	struct clients clients;
-	/* These three are set only in a copy for the office (ipc.h): */
+	/* These three are set only in a snapshot (ipc.h): */
 	uint64_t announcements, announcement_errors;
 	int route_error, route; /* vip_route_error() */
 	int deaf;               /* vip_deaf() */

@@ -25,7 +25,7 @@ on_view(int sentinel, int i, const struct view *view, const struct svip_host *ma
 	    .to = *master);
 }
 
-/* The office logs what lasts (cause_log.c). But what costs the address may be over before. */
+/* cause_log.c logs what lasts. But what costs the address may be over before. */
 static void
 on_fault(int sentinel, int i, enum reply_fault fault, const char *text)
 {

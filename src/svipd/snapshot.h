@@ -5,12 +5,12 @@
 
 #include "ipc/ipc.h"
 
-/* With each heartbeat: what the office sees of the nodes without asking. */
+/* With each heartbeat: what the control process sees of the nodes without asking. */
 void snapshot_nodes(struct snapshot *);
 
-/* Copies up to SNAPSHOT_AT_ONCE instances from this one on, and together with number 0 all that isn't
- * about instances. Begins at 0 anyway if instances or settings have changed since. Returns the
- * number to go on from. */
+/* Copies up to SNAPSHOT_AT_ONCE instances from this one on, and together with number 0 all that
+ * isn't about instances. Begins at 0 anyway if instances or settings have changed since. Returns
+ * the number to go on from. */
 int snapshot_instances(struct snapshot *, int from);
 
 #endif
