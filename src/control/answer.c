@@ -45,7 +45,7 @@ pass_on(struct ipc_request o, const char *error, const char *done)
 {
 	const char *why;
 
-	return ipc_client_try(&o, NULL, &why).fine ? report_done(done) : report_error(error, why);
+	return ipc_client_try(&o, NULL, &why).ok ? report_done(done) : report_error(error, why);
 }
 
 static char *
@@ -63,7 +63,7 @@ maintenance(const struct ctl_request *r)
 {
 	bool on = strcmp(r->arg[0], "on") == 0;
 
-	return pass_on((struct ipc_request){ .kind = REQUEST_MAINTENANCE, .yes = on }, "failed",
+	return pass_on((struct ipc_request){ .kind = REQUEST_MAINTENANCE, .on = on }, "failed",
 	    on ? "maintenance is on: this node acquires no VIP, but keeps those that it holds"
 	       : "maintenance is off");
 }
@@ -84,7 +84,7 @@ auto_failover(const struct ctl_request *r)
 		if (p != report->set->self && !core_peer_two_way(report->core, p, report->now))
 			unheard = text_of("%s %s", unheard, svip_addr_shown(&report->set->node[p]));
 	}
-	return pass_on((struct ipc_request){ .kind = REQUEST_AUTO_FAILOVER, .yes = pause },
+	return pass_on((struct ipc_request){ .kind = REQUEST_AUTO_FAILOVER, .pause = pause },
 	    "failed",
 	    text_of("auto-failover is %s on all nodes%s%s", pause ? "paused" : "resumed",
 	        *unheard != '\0' ? "; these learn of it only when heartbeats reach them:" : "",
@@ -99,7 +99,7 @@ change_level(const struct ctl_request *r)
 	if (!log_level_read(r->name, &level))
 		return report_error("bad-request", "usage: log error|warning|notice|info|debug");
 	log_level(level);
-	return pass_on((struct ipc_request){ .kind = REQUEST_LOG, .number = level }, "failed",
+	return pass_on((struct ipc_request){ .kind = REQUEST_LOG, .level = level }, "failed",
 	    text_of("log level is \"%s\" until the next reload", r->name));
 }
 
@@ -114,9 +114,9 @@ is_here(const struct settings *set, const char *name)
 }
 
 static struct ipc_request
-about(enum ipc_request_kind kind, const char *name, int number)
+about(enum ipc_request_kind kind, const char *name)
 {
-	struct ipc_request o = { .kind = kind, .number = number };
+	struct ipc_request o = { .kind = kind };
 
 	snprintf(o.name, sizeof(o.name), "%s", name);
 	return o;
@@ -127,12 +127,12 @@ tell_handover(const struct ctl_request *r)
 {
 	static const char replaced[] =
 	    "an automatic failover has begun since the last handover, and may have lost writes";
-	const struct ipc_request o = about(REQUEST_HANDOVER_STEPS, r->name, 0);
+	const struct ipc_request o = about(REQUEST_HANDOVER_STEPS, r->name);
 	const struct handover *h = &ipc_client_snapshot()->handover;
 	struct ipc_reply v = ipc_client_try(&o, NULL, NULL);
 	json_t *steps;
 
-	if (!v.fine)
+	if (!v.ok)
 		return report_error("bad-request", "there has been no handover of this instance");
 	/* Its success must not pass for that of a handover that has failed just before. */
 	if (h->haste == HANDOVER_AUTO)
@@ -145,7 +145,7 @@ tell_handover(const struct ctl_request *r)
 		    json_pack("{s:s, s:I, s:s}", "step", handover_step_word(h->line[i].step),
 		        "after_ms", (json_int_t)h->line[i].after_ms, "text", h->line[i].text));
 	return report_text(json_pack("{s:s, s:b, s:I, s:b, s:s, s:o, s:o*, s:s*}", "name", r->name,
-	    "running", v.yes, "limit_ms", (json_int_t)h->limit_ms, "ok", h->error == NULL,
+	    "running", v.running, "limit_ms", (json_int_t)h->limit_ms, "ok", h->error == NULL,
 	    "message", h->line[h->n_lines - 1].text, "steps", steps, "error", json_string(h->error),
 	    "next", h->next));
 }
@@ -154,20 +154,20 @@ tell_handover(const struct ctl_request *r)
 static char *
 handover(const struct ctl_request *r)
 {
-	struct ipc_request o = about(
-	    REQUEST_HANDOVER, r->name, r->seconds > 0 ? r->seconds * 1000 : HANDOVER_LIMIT_MS);
-	struct ipc_reply v = { .fine = true };
+	struct ipc_request o = about(REQUEST_HANDOVER, r->name);
+	struct ipc_reply v = { .ok = true };
 	const char *why = "";
 
-	o.yes = r->now;
+	o.limit_ms = r->seconds > 0 ? r->seconds * 1000 : HANDOVER_LIMIT_MS;
+	o.now = r->now;
 	if (!is_here(ipc_client_settings(), r->name))
 		return report_error("unknown-name", "no such instance here");
 	if (!r->progress)
 		v = ipc_client_try(&o, NULL, &why);
-	if (!r->progress && v.fine)
+	if (!r->progress && v.ok)
 		forward_forget(r->name);
-	return v.fine ? tell_handover(r)
-	              : report_error(v.yes ? "handover-running" : "handover-failed", why);
+	return v.ok ? tell_handover(r)
+	            : report_error(v.running ? "handover-running" : "handover-failed", why);
 }
 
 static char *
@@ -189,13 +189,13 @@ handover_any(const struct ctl_request *r)
 static char *
 ready(const struct ctl_request *r)
 {
-	struct ipc_request o = about(REQUEST_READINESS, r->name, 0);
+	struct ipc_request o = about(REQUEST_READINESS, r->name);
 	const struct readiness *v = &ipc_client_snapshot()->readiness;
 
-	o.yes = !r->progress;
+	o.afresh = !r->progress;
 	if (!is_here(ipc_client_settings(), r->name))
 		return report_error("unknown-name", "no such instance here");
-	if (!ipc_client_try(&o, NULL, NULL).fine)
+	if (!ipc_client_try(&o, NULL, NULL).ok)
 		return no_main_process();
 	return report_text(json_pack("{s:s, s:b, s:b, s:o, s:o, s:o}", "name", r->name, "ready",
 	    v->ready, "pending", v->pending, "cause", report_string(v->cause), "text",
@@ -206,7 +206,7 @@ static char *
 client_reconfig(const struct ctl_request *r)
 {
 	log_debug("%s: client-reconfig: querying the Sentinels", r->name);
-	return pass_on(about(REQUEST_POLL, r->name, 0), "unknown-name", "querying the Sentinels");
+	return pass_on(about(REQUEST_POLL, r->name), "unknown-name", "querying the Sentinels");
 }
 
 char *

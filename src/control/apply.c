@@ -175,9 +175,9 @@ stage(struct apply *a, const struct settings *set, const struct svip_addr *by, c
 	if (!s->taken)
 		return APPLY_REFUSES;
 	fits = ipc_client_try(
-	    &(struct ipc_request){ .kind = REQUEST_FITS, .yes = fetched }, NULL, why);
-	s->change = fits.yes;
-	if (fits.fine)
+	    &(struct ipc_request){ .kind = REQUEST_FITS, .agreed = fetched }, NULL, why);
+	s->change = fits.joint;
+	if (fits.ok)
 		return APPLY_AGREES;
 	discard(a, &ignored);
 	return APPLY_REFUSES;

@@ -92,7 +92,7 @@ hear(unsigned id, struct ipc_reply *v)
 		if (n == 0)
 			break;
 	}
-	*v = (struct ipc_reply){ .fine = false };
+	*v = (struct ipc_reply){ .ok = false };
 	return false;
 }
 
@@ -101,7 +101,7 @@ ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 {
 	static char said[SNAPSHOT_TEXT_MAX]; /* another process may write copy->text next */
 	struct ipc_request request = *o;
-	struct ipc_reply v = { .fine = false };
+	struct ipc_reply v = { .ok = false };
 	bool heard;
 
 	if (!take_line())
@@ -111,7 +111,7 @@ ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 	heard =
 	    send(line, &request, sizeof(request), MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof(request) &&
 	    hear(request.id, &v);
-	if (!v.fine && why != NULL) {
+	if (!v.ok && why != NULL) {
 		snprintf(said, sizeof(said), "%s",
 		    heard ? snapshot->text : "the main process does not answer");
 		*why = said;
@@ -126,11 +126,11 @@ ipc_client_reload(const char **why)
 	const struct ipc_request reload = { .kind = REQUEST_RELOAD };
 	struct ipc_reply v = ipc_client_try(&reload, NULL, why);
 
-	for (int i = 0; v.yes && i < RELOADS_MAX; i++) {
+	for (int i = 0; v.busy && i < RELOADS_MAX; i++) {
 		usleep(RELOAD_PAUSE_US);
 		v = ipc_client_try(&reload, NULL, why);
 	}
-	return v.fine;
+	return v.ok;
 }
 
 int
@@ -138,7 +138,7 @@ ipc_client_hello(struct snapshot *shared, int requests)
 {
 	snapshot = shared;
 	line = requests;
-	return ipc_client_try(&(struct ipc_request){ .kind = REQUEST_HELLO }, NULL, NULL).fine
+	return ipc_client_try(&(struct ipc_request){ .kind = REQUEST_HELLO }, NULL, NULL).ok
 	           ? control
 	           : -EPIPE;
 }
@@ -155,16 +155,15 @@ const struct report *
 ipc_client_report(const char *name)
 {
 	static struct report report;
-	struct ipc_reply v = { .number = 0 };
+	struct ipc_reply v = { .next = 0 };
 	svip_ms now;
 
 	/* Some instances at a time: the holder has other things to do in between. */
 	do
 		v = ipc_client_try(
-		    &(struct ipc_request){ .kind = REQUEST_SNAPSHOT, .number = v.number }, NULL,
-		    NULL);
-	while (v.fine && v.number < snapshot->core.end);
-	if (!v.fine)
+		    &(struct ipc_request){ .kind = REQUEST_SNAPSHOT, .first = v.next }, NULL, NULL);
+	while (v.ok && v.next < snapshot->core.end);
+	if (!v.ok)
 		return NULL;
 	if (made != snapshot->made || active.set.n_nodes == 0) {
 		snapshot_settings(&active, &snapshot->active.set, snapshot->active.instance);
@@ -205,7 +204,7 @@ ipc_client_report_soon(void)
 void
 ipc_client_glance(void)
 {
-	if (ipc_client_try(&(struct ipc_request){ .kind = REQUEST_SNAPSHOT }, NULL, NULL).fine &&
+	if (ipc_client_try(&(struct ipc_request){ .kind = REQUEST_SNAPSHOT }, NULL, NULL).ok &&
 	    made != snapshot->made)
 		(void)ipc_client_report(NULL);
 	log_level(snapshot->level);
@@ -242,8 +241,8 @@ ipc_client_tickle(const struct tickle *batch, size_t n)
 {
 	memcpy(snapshot->tickle, batch, n * sizeof(*batch));
 	return ipc_client_try(
-	    &(struct ipc_request){ .kind = REQUEST_TICKLE, .number = (int)n }, NULL, NULL)
-	    .fine;
+	    &(struct ipc_request){ .kind = REQUEST_TICKLE, .count = (int)n }, NULL, NULL)
+	    .ok;
 }
 
 /* ---- what jobs need ---- */

@@ -79,8 +79,7 @@ have_keys(const struct set_keys *keys)
 	files_lock();
 	fine = files_keys(text, &why);
 	files_unlock();
-	fine =
-	    fine && ipc_client_try(&(struct ipc_request){ .kind = REQUEST_KEYS }, text, &why).fine;
+	fine = fine && ipc_client_try(&(struct ipc_request){ .kind = REQUEST_KEYS }, text, &why).ok;
 	explicit_bzero(text, sizeof(text));
 	return fine ? NULL : text_of("%.300s", why);
 }

@@ -37,45 +37,54 @@ enum {
 };
 
 enum ipc_request_kind {
-	REQUEST_HELLO, /* a new office: it gets the control socket */
-	/* copy the instances from this `number` on. The verdict's `number`: where to go on */
+	REQUEST_HELLO, /* from a new control process, which gets the control socket */
+	/* copy the instances from `first` on. Reply: `next` */
 	REQUEST_SNAPSHOT,
-	/* take FILE over. If that is refused the verdict's text says why. Its `yes` means that the
-	 * kernel is busy just now: the same order may succeed in a moment */
+	/* load FILE. Reply: `busy`; if it is refused, the text says why */
 	REQUEST_RELOAD,
-	/* could FILE.new be taken over? `yes`: all nodes have agreed to it already. The verdict's
-	 * `yes`: the old and the new configuration would be in force together for a while */
+	/* could FILE.new be loaded? With `agreed`. Reply: `joint` */
 	REQUEST_FITS,
-	/* text: keys by rotate_put(). They are in the key-file, and in force from now on */
+	/* text: keys by rotate_put(). They are in the key-file, and active from now on */
 	REQUEST_KEYS,
-	REQUEST_MAINTENANCE,   /* yes: on */
-	REQUEST_AUTO_FAILOVER, /* yes: pause it, on all nodes; no: resume it */
-	REQUEST_LOG,           /* number: down to this level */
-	/* hand over the master of the instance `name`, within `number` ms; `yes`: without waiting
-	 * for the best moment. The verdict's `yes`: a handover of it is under way already */
+	REQUEST_MAINTENANCE,   /* turn it `on` or off */
+	REQUEST_AUTO_FAILOVER, /* `pause` or resume it, on all nodes */
+	REQUEST_LOG,           /* log down to `level` */
+	/* hand over the master of the instance `name`, with `limit_ms` and `now`. Reply:
+	 * `running` */
 	REQUEST_HANDOVER,
-	REQUEST_HANDOVER_STEPS, /* name: copy the steps of its last handover */
-	REQUEST_POLL,           /* name: ask the Sentinels now */
-	REQUEST_CHECK,          /* begin the self-test */
-	REQUEST_READINESS,      /* name: copy its readiness verdict; yes: measure afresh */
-	/* send the first `number` entries of snapshot->tickle */
-	REQUEST_TICKLE,
+	/* copy the steps of the last handover of `name`. Reply: `running` */
+	REQUEST_HANDOVER_STEPS,
+	REQUEST_POLL,      /* query the Sentinels about `name` now */
+	REQUEST_CHECK,     /* begin the self-test */
+	REQUEST_READINESS, /* copy the readiness of `name`. With `afresh` */
+	REQUEST_TICKLE,    /* send the first `count` entries of snapshot->tickle */
 };
 
+/* Each kind uses only the members that its comment names. */
 struct ipc_request {
-	/* The verdict repeats this number. By it a process of the office tells its own verdict from
-	 * a late one, which was meant for a process that has died. */
+	/* The reply repeats it. So the sender tells its own reply from a late one, which was meant
+	 * for a process that has died. */
 	unsigned id;
 	enum ipc_request_kind kind;
-	bool yes;
-	int number;
 	char name[SVIP_NAME_MAX]; /* of an instance */
+	int first;                /* an instance's number */
+	int level;                /* enum set_loglevel */
+	int limit_ms;
+	int count;
+	bool agreed; /* all nodes have agreed to the file already */
+	bool on;
+	bool pause;
+	bool now;    /* without waiting for the best moment */
+	bool afresh; /* begin a new measurement */
 };
 
 struct ipc_reply {
 	unsigned id;
-	bool fine, yes;
-	int number;
+	bool ok;
+	bool busy;    /* the kernel or the disk is: the same request may succeed in a moment */
+	bool joint;   /* the old and the new configuration would both be active for a while */
+	bool running; /* a handover of the instance is under way */
+	int next;     /* `first` of the request that continues the snapshot */
 };
 
 enum ipc_notification_kind {

@@ -187,7 +187,7 @@ on_request(struct ev_loop *loop, ev_io *w, int revents)
 	if (o.there)
 		log_seldom(&o.died_limit, COMPLAIN_MS, "control process died and was restarted");
 	o.there = true;
-	reply(&(struct ipc_reply){ .id = request.id, .fine = true }, o.control);
+	reply(&(struct ipc_reply){ .id = request.id, .ok = true }, o.control);
 	end_store(&(struct stored){ EPIPE, "the control process died" });
 	o.came();
 }

@@ -328,11 +328,11 @@ ipc_client_changes(void)
 struct ipc_reply
 ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 {
-	const struct ipc_reply v = { .fine = !me()->unfit, .yes = me()->changes };
+	const struct ipc_reply v = { .ok = !me()->unfit, .joint = me()->changes };
 
 	step();
 	assert_int_equal(o->kind, REQUEST_FITS);
-	if (!v.fine)
+	if (!v.ok)
 		*why = "only a restart can do that";
 	return v;
 }

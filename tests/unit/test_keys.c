@@ -335,7 +335,7 @@ ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 	assert_int_equal(o->kind, REQUEST_KEYS);
 	assert_true(rotate_get(text, SVIP_KEY_LEN, &node[at].holder));
 	pass_moment();
-	return (struct ipc_reply){ .fine = true };
+	return (struct ipc_reply){ .ok = true };
 }
 
 /* ---- tests ---- */
