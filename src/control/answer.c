@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Answers the control socket: questions from the office's copy of the holder's state, orders by
- * passing them on to the holder, and what has to wait by a job. wire/commands.def has all
- * commands. Decides nothing.
+ * Answers the control socket: queries from a snapshot of the main process, commands by passing them
+ * on to it, and what has to wait by a job. wire/commands.def has all commands. Decides nothing.
  */
 #include "answer.h"
 
@@ -39,7 +38,7 @@ no_main_process(void)
 	    "failed", "svipd's main process does not answer: it is stopped or overloaded");
 }
 
-/* Gives an order. Answers `done`, or the holder's reason why not. */
+/* Sends a request. Answers `done`, or the main process's reason why not. */
 static char *
 pass_on(struct ipc_request o, const char *error, const char *done)
 {

@@ -125,7 +125,8 @@ drop(struct apply *a, const struct settings *set)
 	struct apply_staged *s = &a->staged;
 	struct conf_header v;
 
-	/* It may be FILE already, if whoever put it there was killed before telling the holder. */
+	/* It may be FILE already, if whoever put it there was killed before telling the main
+	 * process. */
 	if (own_version(&v) && v.serial == s->serial &&
 	    memcmp(v.digest, s->digest, CONF_HEADER_DIGEST_LEN) == 0) {
 		a->decided |= svip_addr_same(&s->by, &set->node[set->self]);
@@ -183,7 +184,7 @@ stage(struct apply *a, const struct settings *set, const struct svip_addr *by, c
 	return APPLY_REFUSES;
 }
 
-/* What is staged takes FILE's place, and the holder takes it over. */
+/* What is staged takes FILE's place, and the main process takes it over. */
 static enum apply_verdict
 commit(struct apply *a, const struct settings *set, const char **why)
 {
@@ -463,7 +464,7 @@ take(struct apply *a, const struct settings *set, const char *text, size_t len)
 	conf_header_read(text, len, &v);
 	if (!own_version(&own))
 		return;
-	/* FILE is this text, but the holder has refused it. */
+	/* FILE is this text, but the main process has refused it. */
 	if (v.serial == own.serial && memcmp(v.digest, own.digest, CONF_HEADER_DIGEST_LEN) == 0 &&
 	    !own.edited && v.serial > ipc_client_node(set->self).serial && !ipc_client_reload(&why))
 		log_notice("configuration %" PRIu64 ": %s", v.serial, why);

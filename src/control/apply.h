@@ -48,8 +48,8 @@ struct apply_result {
 	char report[APPLY_REPORT_MAX];
 };
 
-/* What the office's processes share, zeroed at first. It outlives them, so a text stays staged here
- * when the office crashes. */
+/* What the control process and its jobs share, zeroed at first. It outlives them, so a text stays
+ * staged here when the control process crashes. */
 struct apply {
 	struct apply_staged {        /* only changed with files_lock() */
 		bool taken;          /* something is staged, or may be */
@@ -87,14 +87,15 @@ struct apply {
  * left something staged. */
 void apply_init(struct apply *, const struct settings *);
 
-/* ---- in the office's main process: these don't wait ---- */
+/* ---- in the control process itself: these don't wait ---- */
 
 /* An operator applies. NULL: apply_run() must follow in another process; else why not. absent:
  * nodes that may be missing. */
 const char *apply_begin(
     struct apply *, const struct settings *, int n_absent, const char absent[][CTL_ARG_MAX]);
-/* To be called when that process has ended in any way, and at the office's start. apply_catch_up()
- * cleans up after it. Status 0: it has told its end itself, and the next may have begun since. */
+/* To be called when that process has ended in any way, and at the start of the control process.
+ * apply_catch_up() cleans up after it. Status 0: it has told its end itself, and the next may have
+ * begun since. */
 void apply_ended(void *apply, int status);
 
 /* Twice a second: notes what heartbeats say of a staged text. True: apply_catch_up() has something

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Calls another node, or this one's office. Must not understand what is asked. */
+/* Calls another node, or this one's control process. Must not understand what is asked. */
 #include "channel_client.h"
 
 #include <assert.h>

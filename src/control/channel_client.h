@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Asks other nodes over the peers' channel (doc/PROTOCOL.md), or this node's own office, and waits
- * for what they say: for processes that may wait. One call is one connection. What is asked and
- * answered is the caller's business.
+ * Asks other nodes over the peers' channel (doc/PROTOCOL.md), or this node's own control process,
+ * and waits for what they say: for processes that may wait. One call is one connection. What is
+ * asked and answered is the caller's business.
  */
 #ifndef CONTROL_CHANNEL_CLIENT_H
 #define CONTROL_CHANNEL_CLIENT_H
@@ -29,7 +29,7 @@ void channel_client_node(const struct settings *, int node, enum channel_kind, c
     size_t len, struct answer *);
 
 /*
- * Asks this node's office, as svipctl does: a job has only an old copy of what the office knows.
+ * Asks this node's control process, as svipctl does: a job has only an old copy of what that knows.
  * The answer is JSON. channel_client_init() comes before the first job; the path isn't copied.
  */
 void channel_client_init(const char *path);

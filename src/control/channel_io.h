@@ -60,8 +60,8 @@ uint8_t *channel_io_hear(struct channel_io *, enum channel_io_end other, size_t 
 
 const char *channel_io_error(const struct channel_io *);
 
-/* What the office's processes count together, in memory that they share (MAP_SHARED). All zero at
- * first. */
+/* What the control process and its jobs count together, in memory that they share (MAP_SHARED). All
+ * zero at first. */
 struct channel_io_shared {
 	_Atomic unsigned long calls, calls_failed; /* of all processes */
 	struct log_limit refused; /* without a lock: two processes may log one line too many */

@@ -195,7 +195,7 @@ channel_listen_init(
 	door.guest = mmap(NULL, PLACES * sizeof(*door.guest), PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (door.guest == MAP_FAILED)
-		abort(); /* a new office may have memory again */
+		abort(); /* a new control process may have memory again */
 	ev_init(&door.io, on_accept);
 	ev_set_priority(&door.io, EV_MINPRI); /* so ended jobs free their places first */
 	ev_init(&door.again, on_again);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The door of the peers' channel, in the office's main process: listens on TCP at the heartbeats'
+ * The door of the peers' channel, in the control process: listens on TCP at the heartbeats'
  * port, and lets nodes in as guests. Says and reads nothing itself. Closes at once what comes from
  * strangers, or is beyond the limits: few guests at once, in all and from one address, and few a
  * second that end without an answer, as each gets a process, which costs much more than the

@@ -92,7 +92,7 @@ on_asked(const struct question *q, struct answer *a)
 	}
 }
 
-/* The settings in force or, if the holder doesn't answer, the last ones. */
+/* The settings in force or, if the main process doesn't answer, the last ones. */
 static const struct settings *
 settings_now(void)
 {
@@ -172,7 +172,7 @@ dispatch_rotate(const struct ctl_request *r)
 	return report_text(keys_json(&shared->keys));
 }
 
-/* ---- what the holder wants stored ---- */
+/* ---- what the main process wants stored ---- */
 
 struct storing {
 	struct ipc_notification notification;
@@ -231,7 +231,7 @@ void
 dispatch_init(struct ev_loop *loop, ctl_commands *all)
 {
 	commands = all;
-	apply_ended(&shared->apply, -1); /* the last office's jobs died with it */
+	apply_ended(&shared->apply, -1); /* the last control process's jobs died with it */
 	keys_ended(&shared->keys, -1);
 	channel_listen_init(loop, ipc_client_settings_current, on_asked);
 }

@@ -61,9 +61,9 @@ bool files_commit(
     const uint8_t digest[CONF_HEADER_DIGEST_LEN], const char *before, const char **why);
 
 /*
- * Stores a text for the holder. STORE_BEGIN: such a change begins, and FILE stays: FILE.inforce
- * becomes FILE.before, and the text FILE.next. STORE_SETTLE: the change is over: the text becomes
- * FILE.inforce, and FILE.before and FILE.next are removed.
+ * Stores a text for the main process. STORE_BEGIN: such a change begins, and FILE stays:
+ * FILE.inforce becomes FILE.before, and the text FILE.next. STORE_SETTLE: the change is over: the
+ * text becomes FILE.inforce, and FILE.before and FILE.next are removed.
  */
 bool files_store(enum store, const char *text, size_t len, const char **why);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The office's end of the line to the holder. */
+/* The control process's end of the IPC socket. Must not wait for ever. */
 #include "ipc_client.h"
 
 #include <errno.h>
@@ -19,7 +19,7 @@ enum { BRIEF_MS = 200, MEANWHILE_MS = 10 };
 
 static struct snapshot *snapshot;
 static int line = -1;
-static int control = -1; /* the control socket: comes with the first verdict */
+static int control = -1; /* the control socket: comes with the first reply */
 /* next: only while two configurations are in force */
 static struct snapshot_settings active, next;
 static bool two;
@@ -65,7 +65,7 @@ take_line(void)
 	return true;
 }
 
-/* Waits for the verdict on this order. Passes over late ones, for processes that have given up or
+/* Waits for the reply with this id. Discards late ones, meant for processes that have given up or
  * died. */
 static bool
 hear(unsigned id, struct ipc_reply *v)
@@ -99,7 +99,7 @@ hear(unsigned id, struct ipc_reply *v)
 struct ipc_reply
 ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 {
-	static char said[SNAPSHOT_TEXT_MAX]; /* another process may write copy->text next */
+	static char said[SNAPSHOT_TEXT_MAX]; /* another process may write snapshot->text next */
 	struct ipc_request request = *o;
 	struct ipc_reply v = { .ok = false };
 	bool heard;
@@ -158,7 +158,7 @@ ipc_client_report(const char *name)
 	struct ipc_reply v = { .next = 0 };
 	svip_ms now;
 
-	/* Some instances at a time: the holder has other things to do in between. */
+	/* Some instances at a time: the main process has other things to do in between. */
 	do
 		v = ipc_client_try(
 		    &(struct ipc_request){ .kind = REQUEST_SNAPSHOT, .first = v.next }, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A process for each piece of work that has to wait: forked from the office's main process, with a
+ * A process for each piece of work that has to wait: forked from the control process, with a
  * copy of its memory, and killed when its time is over.
  */
 #ifndef CONTROL_JOB_H
@@ -13,7 +13,7 @@ typedef int job_work(void *arg, int fd);
 typedef void job_ended(void *arg, int status);
 
 /*
- * Runs work(arg, fd) in a process that keeps this descriptor (-1: none), the line to the holder and
+ * Runs work(arg, fd) in a process that keeps this descriptor (-1: none), the IPC socket and
  * the log. ended() is called from the loop, or at once if no process can be made.
  */
 void job_begin(job_work *work, job_ended *ended, void *arg, int fd, unsigned limit_s);

@@ -13,7 +13,7 @@
 
 enum { KEYS_PARCEL_LEN = 32, KEYS_STEPS_MAX = 8, KEYS_TEXT_MAX = 512 };
 
-/* What the office's processes share: mapped by the caller, and 0 at first. */
+/* What the control process and its jobs share: mapped by the caller, and 0 at first. */
 struct keys {
 	struct lock lock; /* for who changes this node's keys: a rotation, or a peer's order */
 
@@ -35,8 +35,8 @@ struct keys {
 
 /* An operator rotates. NULL: keys_rotate() must follow in another process; else why not. */
 const char *keys_begin(struct keys *);
-/* To be called when that process has ended in any way, and at the office's start. Status 0: it
- * has told its end itself, and the next rotation may have begun since. */
+/* To be called when that process has ended in any way, and at the start of the control process.
+ * Status 0: it has told its end itself, and the next rotation may have begun since. */
 void keys_ended(void *keys, int status);
 
 /* Rotates, in a process of its own; keys_json() says how it has ended. The settings get the keys

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The office's processes: a small parent, which begins a new office when one has died, and the
- * office itself, a loop that answers at once and leaves to jobs what has to wait.
+ * The supervisor, which starts a new control process when one has died, and the control process
+ * itself, a loop that answers at once and leaves to jobs what has to wait.
  */
 #include "process.h"
 
@@ -47,7 +47,7 @@ enum {
 	STABLE_MS = 10000, /* a process that has run this long resets the back-off */
 };
 
-/* ---- the holder's notes ---- */
+/* ---- the main process's notifications ---- */
 
 static void
 on_notification(struct ev_loop *loop, ev_io *w, int revents)
@@ -57,7 +57,7 @@ on_notification(struct ev_loop *loop, ev_io *w, int revents)
 	struct ipc_notification n;
 	ssize_t got = recv(w->fd, &n, sizeof(n), MSG_DONTWAIT);
 
-	if (got == 0) { /* the holder has ended */
+	if (got == 0) { /* the main process has ended */
 		ev_break(loop, EVBREAK_ALL);
 		return;
 	}
@@ -99,7 +99,7 @@ make_page(void)
 	status = report_status(report);
 	to = open_memstream(&text, &size);
 	if (to == NULL)
-		abort(); /* a new office may have memory again */
+		abort(); /* a new control process may have memory again */
 	metrics_write(to, status);
 	json_decref(status);
 	return fclose(to) == 0 ? text : NULL;
@@ -200,8 +200,8 @@ static void __attribute__((noreturn)) serve(const struct process_args *s)
 	_exit(0);
 }
 
-/* Gives up the holder's rights, priority, signal handlers and descriptors. Forbids debuggers and
- * core dumps, as the keys are in this process's memory. */
+/* Gives up the main process's rights, priority, signal handlers and descriptors. Forbids debuggers
+ * and core dumps, as the keys are in this process's memory. */
 static void
 settle_down(const struct process_args *s)
 {
@@ -252,7 +252,7 @@ process_run(const struct process_args *s)
 	lock_init(&s->snapshot->line);
 	dispatch_share(s);
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	/* If the holder ended before that call, no signal comes. */
+	/* If the main process ended before that call, no signal comes. */
 	while (getppid() == s->holder) {
 		svip_ms started = clock_ms();
 

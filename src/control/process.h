@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The office: answers people and other nodes, from a copy of the holder's state (ipc/ipc.h). It
- * has no rights, may wait, and may die: then its parent starts a new one.
+ * The control process: answers people and other nodes, from a snapshot of the main process's state
+ * (ipc/ipc.h). It has no rights, may wait, and may die: then its parent starts a new one.
  */
 #ifndef CONTROL_PROCESS_H
 #define CONTROL_PROCESS_H
@@ -13,7 +13,7 @@
 struct process_args {
 	pid_t holder;
 	struct snapshot *snapshot;
-	int requests, notifications; /* sockets to the holder */
+	int requests, notifications; /* sockets to the main process */
 	const struct settings *set;  /* in force at the start */
 	const char *socket;          /* path of the control socket */
 	bool to_syslog;              /* else the log goes to stderr */

@@ -29,7 +29,7 @@
 
 enum {
 	SNAPSHOT_TEXT_MAX = 1 << 20, /* bytes of a text, with its NUL: a configuration fits */
-	/* instances copied for one order: the holder has other things to do */
+	/* instances copied for one request: the main process has other things to do */
 	SNAPSHOT_AT_ONCE = 32,
 	TICKLE_BATCH = 64,        /* tickle ACKs in one request */
 	TICKLE_ROUNDS = 5,        /* of all variants for each connection, */
@@ -135,9 +135,9 @@ snapshot_settings(
 }
 
 struct snapshot {
-	struct lock line; /* the office's: one of its processes gives an order at a time */
+	struct lock line; /* the control process and its jobs send one request at a time */
 	unsigned last_request;
-	/* Of each node, written with each heartbeat and each look: */
+	/* Of each node, written with each heartbeat and each snapshot: */
 	struct snapshot_node {
 		bool heard;
 		uint64_t serial;
@@ -153,7 +153,7 @@ struct snapshot {
 	struct moves moves;         /* written as they happen */
 
 	/* For REQUEST_SNAPSHOT: */
-	pid_t pid; /* the holder */
+	pid_t pid; /* of the main process */
 	enum set_loglevel level;
 	/* changes when instances come or go, or the settings change */
 	unsigned made;
@@ -181,10 +181,10 @@ struct snapshot {
 	bool fence_balanced; /* the kernel has the rules of fenced-port and fence-action */
 	bool away;           /* no interface has this node's address */
 	int n_translated;
-	struct handover handover;     /* REQUEST_HANDOVER_STEPS */
-	struct readiness readiness;   /* REQUEST_READINESS */
-	char text[SNAPSHOT_TEXT_MAX]; /* of an order or a verdict */
-	char store_text[SNAPSHOT_TEXT_MAX];
+	struct handover handover;           /* REQUEST_HANDOVER_STEPS */
+	struct readiness readiness;         /* REQUEST_READINESS */
+	char text[SNAPSHOT_TEXT_MAX];       /* of a request or a reply */
+	char store_text[SNAPSHOT_TEXT_MAX]; /* of NOTIFICATION_STORE */
 	struct tickle tickle[TICKLE_BATCH]; /* REQUEST_TICKLE */
 };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A lock between the office's processes, in memory that they share. A killed process loses it. */
+/* A lock between the control process and its jobs, in memory that they share. A killed process
+ * loses it. */
 #ifndef IPC_LOCK_H
 #define IPC_LOCK_H
 

@@ -133,7 +133,8 @@ advertise(void)
 	pending_advertise(*config_change_disk_error() != '\0');
 }
 
-/* After an error nobody knows how far the office got, so what is active is stored again. */
+/* After an error nobody knows how far the control process got, so what is active is stored
+ * again. */
 static bool
 refused(const struct stored *a)
 {

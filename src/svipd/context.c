@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Owns what the holder knows. Needs none of the files that use it. */
+/* Owns what the main process knows. Needs none of the files that use it. */
 #include "context.h"
 
 #include "os/clock.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the holder knows, in one place: the settings in force, the core, and beside it a slot for
- * each instance. */
+/* What the main process knows, in one place: the settings in force, the core, and beside it a slot
+ * for each instance. */
 #ifndef SVIPD_CONTEXT_H
 #define SVIPD_CONTEXT_H
 

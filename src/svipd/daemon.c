@@ -100,7 +100,7 @@ on_sleep(struct ev_loop *loop, ev_prepare *w, int revents)
 }
 
 /* The service manager hears that svipd is up when svipctl is answered; with the first heartbeat at
- * the latest, should the office have trouble. */
+ * the latest, should the control process have trouble. */
 static void
 ready(void)
 {
@@ -112,8 +112,8 @@ ready(void)
 	sdnotify_retry();
 }
 
-/* An office has begun, and can store again. This doesn't wait for the next heartbeat: what is in
- * force has to be on the disk before svipd is started again. */
+/* A control process has begun, and can store again. This doesn't wait for the next heartbeat: what
+ * is in force has to be on the disk before svipd is started again. */
 static void
 on_control_started(void)
 {

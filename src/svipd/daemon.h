@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The life of the holder: starts everything in its order, and stops it in the reverse one. */
+/* Starts the parts of the main process in order, and stops them in reverse. */
 #ifndef SVIPD_DAEMON_H
 #define SVIPD_DAEMON_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Carries the office's orders out, each judged here anew. No order can take an address, or name
- * the master. */
+/* Validates and executes the requests of the control process. No request can take an address, or
+ * name the master. */
 #include "ipc_requests.h"
 
 #include <limits.h>
@@ -33,7 +33,7 @@ reply(bool ok)
 	return (struct ipc_reply){ .ok = ok };
 }
 
-/* why: the reason, if the verdict isn't fine. It goes into copy->text. */
+/* why: the reason, if the reply isn't ok. It goes into snapshot->text. */
 static struct ipc_reply
 said(struct ipc_reply v, const char *why, struct snapshot *snapshot)
 {

@@ -5,7 +5,7 @@
 
 #include "ipc/ipc.h"
 
-/* Carries out an order, or refuses it. The texts of order and verdict are in snapshot->text. */
+/* Carries out a request, or refuses it. The texts of request and reply are in snapshot->text. */
 struct ipc_reply ipc_requests_carry_out(const struct ipc_request *, struct snapshot *);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The holder's end of the line to the office. Must never wait for the office, nor trust what it
- * says: each order is judged anew (ipc_requests.c). */
+/* The main process's end of the IPC sockets. Must never wait for the control process, nor trust
+ * what it says: each request is validated (ipc_requests.c). */
 #include "ipc_server.h"
 
 #include <errno.h>
@@ -18,20 +18,22 @@
 #include "os/log.h"
 #include "util/text.h"
 
-enum { WAIT_US = 2000, WAIT_TURNS = 250 }; /* for the office to end, half a second in all */
+/* for the control process to end, half a second in all */
+enum { WAIT_US = 2000, WAIT_TURNS = 250 };
 enum { COMPLAIN_MS = 10000 };
 
 static struct {
 	struct snapshot *snapshot;
-	pid_t pid; /* of the parent of all offices */
+	pid_t pid; /* of the supervisor */
 	int requests, notifications, control;
 	ev_io requested, answered;
 	ev_prepare turn;
 	ev_timer restart;
-	svip_ms started, delay; /* of that parent, and before it */
+	svip_ms started, delay; /* of the supervisor, and before it */
 	struct log_limit died_limit, gone_limit;
 	bool there, news;
-	uint64_t notified; /* the newest entry of the history that the office has been told of */
+	/* the newest entry of the history that the control process has been told of */
+	uint64_t notified;
 	ipc_server_handler *carry_out;
 	void (*came)(void);
 	ipc_server_stored *done; /* not NULL while a text is being stored */
@@ -127,9 +129,9 @@ gone(struct ev_loop *loop)
 	restart_later(loop, "its parent died");
 }
 
-/* ---- orders ---- */
+/* ---- requests ---- */
 
-/* fd: the control socket, for a new office; else -1. */
+/* fd: the control socket, for a new control process; else -1. */
 static void
 reply(const struct ipc_reply *v, int fd)
 {
@@ -182,8 +184,8 @@ on_request(struct ev_loop *loop, ev_io *w, int revents)
 		reply(&v, -1);
 		return;
 	}
-	/* An office has begun. If the one before was storing something, nobody knows whether it has
-	 * done so. */
+	/* A control process has begun. If the one before was storing something, nobody knows
+	 * whether it has done so. */
 	if (o.there)
 		log_seldom(&o.died_limit, COMPLAIN_MS, "control process died and was restarted");
 	o.there = true;
@@ -192,7 +194,7 @@ on_request(struct ev_loop *loop, ev_io *w, int revents)
 	o.came();
 }
 
-/* ---- notes ---- */
+/* ---- notifications ---- */
 
 static bool
 send_notification(const struct ipc_notification *n)
@@ -286,8 +288,8 @@ ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void))
 void
 ipc_server_fini(void)
 {
-	/* The office ends when its sockets are closed. That is waited for, as a successor of this
-	 * process needs the office's ports. */
+	/* The control process ends when its sockets are closed. That is waited for, as a successor
+	 * of this process needs its ports. */
 	close(o.requests);
 	close(o.notifications);
 	for (int i = 0; o.pid > 0 && waitpid(o.pid, NULL, WNOHANG) == 0; i++) {

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The holder's end of its office (ipc.h): starts it, answers its orders, gives it notes. The
- * holder goes on whether it is there or not.
+ * Starts the control process, replies to its requests and sends it notifications (ipc.h). The main
+ * process goes on whether it is there or not.
  */
 #ifndef SVIPD_IPC_SERVER_H
 #define SVIPD_IPC_SERVER_H
 
 #include "ipc/ipc.h"
 
-/* Starts the office, before privileges are dropped and before there is an event loop. False: *why
- * says what is wrong. It is restarted whenever it dies, with a back-off. */
+/* Starts the control process, before privileges are dropped and before there is an event loop.
+ * False: *why says what is wrong. It is restarted whenever it dies, with a back-off. */
 bool ipc_server_start(struct settings *, const char **why);
 
-/* Serves the office from the loop. control: the control socket, which each new office gets.
- * carry_out(): carries out an order; its text, and the verdict's, are in snapshot->text. came(): an
- * office has begun, and people are answered. */
+/* Serves the control process from the loop. control: the control socket, which each new control
+ * process gets. carry_out(): carries out a request; its text, and the reply's, are in
+ * snapshot->text. came(): a control process has begun, and people are answered. */
 typedef struct ipc_reply ipc_server_handler(const struct ipc_request *, struct snapshot *);
 void ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void));
 void ipc_server_fini(void); /* returns when it has ended */
@@ -24,7 +24,7 @@ void ipc_server_news(void);
 void ipc_server_status(void);
 
 /* Stores a text, which is copied; one at a time. True: done is called later, once; with EPIPE when
- * the office has ended, and nobody knows how far it got. Never blocks. */
+ * the control process has ended, and nobody knows how far it got. Never blocks. */
 typedef void ipc_server_stored(const struct stored *);
 bool ipc_server_store(enum store, const char *text, ipc_server_stored *done);
 enum { IPC_SERVER_AGAIN_MS = 1000 }; /* after an error: the disk may have room by then */

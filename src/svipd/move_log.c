@@ -92,7 +92,7 @@ publish(const struct context *d, int i, int holder, enum move_why why, svip_ms g
 	struct moves *to = &ipc_server_snapshot()->moves;
 	const struct trigger_request *r = &d->slot[i].auto_failover.trigger.last;
 	const struct watch *w = &watches[i];
-	static uint64_t n; /* the control process may have written to the copy */
+	static uint64_t n; /* the control process may have written to the snapshot */
 	struct move m = { .wall_us = clock_wall_us(),
 		.from = w->holder,
 		.to = d->set->node[holder],

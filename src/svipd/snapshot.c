@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Copies the holder's state for the office, some instances at a time. Must never read the copy: the
- * office may have written to it. */
+/* Copies the main process's state for the control process, some instances at a time. Must never
+ * read the snapshot: the control process may have written to it. */
 #include "snapshot.h"
 
 #include <limits.h>
@@ -82,7 +82,7 @@ copy_head(const struct context *d, struct snapshot *to)
 	to->n_translated = translated_count();
 }
 
-/* Each thing in one piece, and `used` last: another of the office's processes may be reading. */
+/* Each thing in one piece, and `used` last: a job may be reading. */
 static void
 copy_instance(const struct context *d, struct snapshot *to, int i)
 {

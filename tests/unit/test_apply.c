@@ -3,8 +3,8 @@
  * Changes of the configuration among three nodes that live in this process: a call is a function
  * call into the other node's code; disks, holders and time are played. Between any two steps a node
  * may die, one of its processes may be killed, its network may be cut off, or another operator may
- * apply, too. A dead node's disk outlives it; a killed process leaves what the office's processes
- * share.
+ * apply, too. A dead node's disk outlives it; a killed process leaves what the control process and
+ * its jobs share.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -37,7 +37,7 @@ static struct node {
 	char said[512];
 } node[NODES];
 
-/* A process of a node's office. Those below it wait for its answer. */
+/* A node's control process, or one of its jobs. Those below it wait for its answer. */
 static struct job {
 	int node;
 	unsigned life;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Nodes that ask, and do one thing wrong. Each guest is a process, as in the office; all run at
+/* Nodes that ask, and do one thing wrong. Each guest is a process, as in svipd; all run at
  * once. */
 #include "channel_fixture.h"
 

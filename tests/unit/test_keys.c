@@ -506,7 +506,7 @@ a_file_that_cannot_be_written_can_wait(void **state)
 
 /* Stopped, say, at any moment: no key is made up. */
 static void
-without_an_answer_of_the_holder_no_key_changes(void **state)
+without_an_answer_of_the_main_process_no_key_changes(void **state)
 {
 	for (int looks = 1; looks < 20; looks++) {
 		make_cluster(NODES);
@@ -575,7 +575,7 @@ an_order_is_good_once_and_only_with_a_key_in_use(void **state)
 	assert_memory_equal(&node[0].file, &both, sizeof(both));
 }
 
-/* As the office sees it: by the end of the process. */
+/* As the control process sees it: by the end of the process. */
 static void
 who_is_killed_has_ended_its_rotation(void **state)
 {
@@ -604,7 +604,7 @@ main(void)
 		cmocka_unit_test(of_those_that_begin_at_once_none_spoils_it),
 		cmocka_unit_test(who_is_missing_stands_against_it),
 		cmocka_unit_test(a_file_that_cannot_be_written_can_wait),
-		cmocka_unit_test(without_an_answer_of_the_holder_no_key_changes),
+		cmocka_unit_test(without_an_answer_of_the_main_process_no_key_changes),
 		cmocka_unit_test(keys_that_were_put_there_by_hand_are_left_alone),
 		cmocka_unit_test(an_order_is_good_once_and_only_with_a_key_in_use),
 		cmocka_unit_test(who_is_killed_has_ended_its_rotation),

@@ -125,7 +125,7 @@ have_a_thread(void)
 static const struct attempt {
 	const char *what;
 	int (*try)(void);
-	int error[2]; /* in the holder and in the office; 0: it works */
+	int error[2]; /* in the main and in the control process; 0: it works */
 } attempts[] = {
 	{ "execve", run_a_program, { ENOSYS, ENOSYS } },
 	{ "ptrace", trace, { ENOSYS, ENOSYS } },
@@ -172,7 +172,7 @@ what_the_daemon_never_needs_is_not_there_and_the_rest_is(void **state)
 		if (outcome == NO_FILTER)
 			fail_msg("no filter");
 		if (outcome != SAME)
-			fail_msg("%s, %s", attempts[i / 2].what, i % 2 == 0 ? "holder" : "office");
+			fail_msg("%s, %s", attempts[i / 2].what, i % 2 == 0 ? "main" : "control");
 	}
 }
 
