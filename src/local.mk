@@ -419,10 +419,12 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/events.c \
 	%D%/svipd/events.h \
 	%D%/svipd/failed_starts.c \
+	%D%/svipd/failed_starts.h \
 	%D%/svipd/failover.c \
 	%D%/svipd/failover.h \
 	%D%/svipd/failover_check.c \
 	%D%/svipd/fencing.c \
+	%D%/svipd/fencing.h \
 	%D%/svipd/file.c \
 	%D%/svipd/file.h \
 	%D%/svipd/ipc_requests.c \
@@ -444,7 +446,9 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/redis.c \
 	%D%/svipd/redis.h \
 	%D%/svipd/redis_events.c \
+	%D%/svipd/redis_events.h \
 	%D%/svipd/reload.c \
+	%D%/svipd/reload.h \
 	%D%/svipd/remote_master.c \
 	%D%/svipd/remote_master.h \
 	%D%/svipd/replica_lag.c \
@@ -453,8 +457,11 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/restart_check.c \
 	%D%/svipd/restart_check.h \
 	%D%/svipd/resume.c \
+	%D%/svipd/resume.h \
 	%D%/svipd/sentinel_events.c \
+	%D%/svipd/sentinel_events.h \
 	%D%/svipd/sentinel_id_store.c \
+	%D%/svipd/sentinel_id_store.h \
 	%D%/svipd/snapshot.c \
 	%D%/svipd/snapshot.h \
 	%D%/svipd/tickle_request.c \

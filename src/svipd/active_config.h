@@ -4,7 +4,6 @@
 #ifndef SVIPD_ACTIVE_CONFIG_H
 #define SVIPD_ACTIVE_CONFIG_H
 
-#include <svip/core.h>
 #include <svip/settings.h>
 
 /* Opens netlink, packet sockets, heartbeats, and the connections to the Sentinels and the local
@@ -29,30 +28,5 @@ void active_config_tell_core(void);
 
 /* Tells the core which nodes it needn't wait for: those that the file's first line calls absent. */
 void active_config_tell_absent(const struct settings *);
-
-/* ---- sentinel_events.c, redis_events.c ---- */
-
-/* NULL: no memory. */
-struct sentinels *sentinel_events_open(void);
-struct local_redis *redis_events_open(void);
-
-/* ---- fencing.c: whether the packet filter ends a hold, and so how late a release may come ---- */
-
-/* Sets up the packet filter for all instances, if `fence` asks for it in FILE or in an active
- * configuration. False: why says what is missing.
- * before: the old configuration during a change; else NULL. */
-bool fencing_start(const struct settings *before, const char **why);
-
-/* After a change: removes the packet filter if no configuration asks for it any more. */
-void fencing_follow(void);
-
-/* The terms of a lease with these settings, as this node is fenced now. */
-struct core_terms fencing_terms(const struct settings *);
-
-/* ---- sentinel_id_store.c: which Sentinel this node takes to be at each entry of `sentinels`
- * ---- */
-
-void sentinel_id_store_start(int from); /* reads them from FILE.sentinels, from this entry on */
-void sentinel_id_store_tick(void);      /* with each heartbeat: writes them if they have changed */
 
 #endif

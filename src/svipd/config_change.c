@@ -19,12 +19,15 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "fencing.h"
 #include "file.h"
 #include "ipc_server.h"
 #include "net/rtnl.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "pending.h"
+#include "resume.h"
+#include "sentinel_id_store.h"
 #include "util/text.h"
 
 enum {
@@ -189,7 +192,7 @@ keep(const struct context *d)
 		return false;
 	for (int p = 0; p < d->set->n_nodes; p++) {
 		if (t.heard >> p & 1)
-			n += snprintf(remarks + n, sizeof(remarks) - (size_t)n, CONFIG_CHANGE_HEARD,
+			n += snprintf(remarks + n, sizeof(remarks) - (size_t)n, RESUME_HEARD,
 			    text_addr(&d->set->node[p]));
 	}
 	if (store(d->next != NULL ? STORE_NEXT : STORE_INFORCE, set, remarks, on_kept))
@@ -446,7 +449,7 @@ store_old(const struct context *d, bool withdraw)
 	struct settings *old = old_alone(d);
 
 	if (old != NULL && withdraw)
-		(void)store(STORE_WITHDRAW, old, CONFIG_CHANGE_WITHDRAWN, on_withdrawn);
+		(void)store(STORE_WITHDRAW, old, RESUME_WITHDRAWN, on_withdrawn);
 	else if (old != NULL)
 		(void)store(STORE_SETTLE, old, "", on_abandoned);
 	settings_free(old);

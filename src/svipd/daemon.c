@@ -14,6 +14,7 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "fencing.h"
 #include "ipc_requests.h"
 #include "ipc_server.h"
 #include "move_log.h"
@@ -29,6 +30,8 @@
 #include "os/sandbox.h"
 #include "os/script.h"
 #include "os/sdnotify.h"
+#include "resume.h"
+#include "sentinel_id_store.h"
 #include "snapshot.h"
 #include "util/text.h"
 #include "vip/holds.h"
@@ -257,7 +260,7 @@ daemon_init(struct settings *set, const char **why)
 		return text_refuse(why, "%s: %s", what, strerror(-rc));
 	for (int i = 0; i < set->n_instances; i++)
 		active_config_add(i, &set->instance[i]);
-	transition_sweep();
+	resume_sweep();
 	if (!fencing_start(config_change_before(), why))
 		return false;
 	vip_fence_sweep(set->cluster);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Counts starts that fail, and waits. Must not hold up a start that somebody has just ordered. */
-#include "daemon.h"
+#include "failed_starts.h"
 
 #include <limits.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Sets up the packet filter, or says what its lack means. Must not stop a start for which `fence`
  * doesn't require it. */
-#include "active_config.h"
+#include "fencing.h"
 
 #include <assert.h>
 #include <string.h>

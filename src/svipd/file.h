@@ -23,17 +23,6 @@ void file_state_directory(const char *directory);
 /* Reads the file at that path. NULL: there is none, or the log says what is wrong with it. */
 struct settings *file_read_beside(const char *end);
 
-/* ---- reload.c: takes FILE into the running daemon, all of it or nothing ---- */
-
-/* Reads it again. False: nothing has changed, and *why has a line for each fault.
- * *busy: only because another program is changing interfaces. */
-bool reload_file(const char **why, bool *busy);
-
-/* Whether this process would take the file over, when all nodes do; else *why as above. decided:
- * all nodes have agreed to it, so it may name an interface that isn't there yet. *change: the old
- * and the new one would both be in force for a while. */
-bool reload_fits(const char *file, bool decided, bool *change, const char **why);
-
 /* Whether the configuration file and the key file can be read without blocking the loop. A worker
  * thread tries it, which also brings them into the page cache. False: not yet, ask again soon. */
 bool file_responds(const char **why);

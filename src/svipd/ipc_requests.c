@@ -20,6 +20,7 @@
 #include "os/log.h"
 #include "readiness_probe.h"
 #include "redis/local_redis.h"
+#include "reload.h"
 #include "snapshot.h"
 #include "tickle_request.h"
 #include "vip/holds.h"

@@ -16,6 +16,7 @@
 #include "conf/conf.h"
 #include "context.h"
 #include "daemon.h"
+#include "failed_starts.h"
 #include "file.h"
 #include "ipc_server.h"
 #include "net/heartbeat_socket.h"
@@ -26,6 +27,7 @@
 #include "os/log_sink.h"
 #include "os/priv.h"
 #include "os/sdnotify.h"
+#include "reload.h"
 #include "vip/vip.h"
 
 #define DEFAULT_FILE "/etc/svipd/svipd.conf"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Turns the local Redis' answers into events, and tells people what it refuses. Must not decide
  * what follows from them. */
-#include "active_config.h"
+#include "redis_events.h"
 
 #include <errno.h>
 

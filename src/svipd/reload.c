@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Validates a new file, and has it loaded (config_change.c). Must refuse one that changes a key
  * which only a restart can change. */
-#include "file.h"
+#include "reload.h"
 
 #include <net/if.h>
 #include <string.h>
@@ -11,6 +11,7 @@
 #include "conf/conf.h"
 #include "config_change.h"
 #include "context.h"
+#include "file.h"
 #include "ipc/rotate.h"
 #include "net/rtnl.h"
 #include "os/log.h"

@@ -4,7 +4,7 @@
  * FILE.next. Takes only the safety part from these: every other key is FILE's. A damaged one must
  * not prevent the start.
  */
-#include "config_change.h"
+#include "resume.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -111,7 +111,7 @@ resume_both(struct settings *file, const struct settings *before, const struct s
 		d->next->serial = serial + 1;
 	both = change_both(r->before, d->next, why);
 	for (int p = before->n_nodes; both != NULL && p < both->n_nodes; p++) {
-		if (has_remark(".next", text_of(CONFIG_CHANGE_HEARD, text_addr(&both->node[p]))))
+		if (has_remark(".next", text_of(RESUME_HEARD, text_addr(&both->node[p]))))
 			r->heard |= 1u << p;
 	}
 	return both;
@@ -133,7 +133,7 @@ resume_change(struct settings *file, struct settings *before, struct settings *n
 {
 	struct settings *copy = NULL, *set;
 
-	r->withdrawn = has_remark(".before", CONFIG_CHANGE_WITHDRAWN);
+	r->withdrawn = has_remark(".before", RESUME_WITHDRAWN);
 	if (!r->withdrawn && !exists(".next")) {
 		/* Earlier releases, and a crash in `config apply`, leave no FILE.next. */
 		if (before != NULL && pending_applied(file, before) && is_change(before, file))
@@ -189,7 +189,7 @@ resume_files(struct settings **set, struct resumed *r, const char **why)
 }
 
 void
-transition_sweep(void)
+resume_sweep(void)
 {
 	static struct conf_report report;
 	static const char *const ends[] = { ".old", ".inforce" };

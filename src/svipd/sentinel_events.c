@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Turns the Sentinels' words into events. Must not count votes. */
-#include "active_config.h"
+#include "sentinel_events.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
  *   10.0.0.11:26379 0123456789abcdef counts
  *   10.0.0.12:26379 fedcba9876543210 waits
  */
-#include "active_config.h"
+#include "sentinel_id_store.h"
 
 #include <errno.h>
 #include <inttypes.h>
