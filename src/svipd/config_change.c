@@ -53,6 +53,45 @@ static struct {
 	struct log_limit limit;
 } t;
 
+/*
+ * The state follows from the core, the pending file and what is known to be on the disk. It is
+ * derived, not recorded, because a reload, a heartbeat or a restart may change any of these.
+ *
+ *   STABLE -> PENDING -> JOINT -> COMMITTING -> COMMITTED -> STABLE
+ *             PENDING <- ABANDONING <- JOINT
+ *                        JOINT -> WITHDRAWING -> JOINT, towards the pending file
+ *
+ * `config apply` goes from STABLE to JOINT at once. A PENDING node that withdraws stays PENDING
+ * until that is stored. COMMITTING and COMMITTED return to JOINT if the core has to wait again.
+ */
+enum change_state {
+	CHANGE_STABLE,     /* one configuration is active, and it is FILE's */
+	CHANGE_PENDING,    /* one is active, and FILE waits for the other nodes */
+	CHANGE_LEFTOVER,   /* one is active, but FILE.before exists and has to go */
+	CHANGE_JOINT,      /* both are active, and some node may still have the old one alone */
+	CHANGE_COMMITTING, /* no node has: the new one is to be stored as the only one */
+	CHANGE_COMMITTED,  /* that is stored: the core may drop the old one */
+	/* the change cannot finish: the return to the old one is to be stored */
+	CHANGE_ABANDONING,
+	CHANGE_WITHDRAWING, /* it cannot finish: that this node holds nothing is to be stored */
+};
+
+static enum change_state
+state_of(const struct context *d)
+{
+	if (d->core.joint.cancelled == CORE_CANCEL_RETURN)
+		return CHANGE_ABANDONING;
+	if (d->core.joint.cancelled == CORE_CANCEL_WITHDRAW || t.unmarked)
+		return CHANGE_WITHDRAWING;
+	if (d->next == NULL && t.before_there)
+		return CHANGE_LEFTOVER;
+	if (d->next == NULL)
+		return d->file != NULL ? CHANGE_PENDING : CHANGE_STABLE;
+	if (core_change_at(&d->core) > clock_ms())
+		return CHANGE_JOINT;
+	return t.before_there ? CHANGE_COMMITTING : CHANGE_COMMITTED;
+}
+
 static bool
 same_digest(const uint8_t *a, const uint8_t *b)
 {
@@ -600,7 +639,7 @@ approach(struct context *d)
 static void
 switch_addresses(struct context *d)
 {
-	if (d->next != NULL || d->file == NULL || d->file->self < 0 || t.before_there ||
+	if (state_of(d) != CHANGE_PENDING || d->file->self < 0 ||
 	    change_same_addresses_all(d->set, d->file) || pending_missing() != 0)
 		return;
 	/* Removing an address would block while another program changes interfaces. */
@@ -638,30 +677,49 @@ take_number(struct context *d)
 	active_config_tell_core();
 }
 
+/* Has at most one file stored. Unless `calm`, no change begins or ends. */
+static void
+store_step(struct context *d, bool calm)
+{
+	switch (state_of(d)) {
+	case CHANGE_ABANDONING:
+		store_old(d, false);
+		return;
+	case CHANGE_WITHDRAWING:
+		store_old(d, true);
+		return;
+	case CHANGE_LEFTOVER:
+	case CHANGE_COMMITTING:
+		if (!calm)
+			break;
+		t.removing = store(STORE_SETTLE, d->next ?: d->set, "", on_settled);
+		return;
+	case CHANGE_STABLE:
+	case CHANGE_PENDING:
+	case CHANGE_JOINT:
+	case CHANGE_COMMITTED:
+		break;
+	}
+	if (!keep(d) && calm && d->file != NULL)
+		approach(d);
+}
+
 void
 config_change_tick(void)
 {
 	struct context *d = context_get();
 	bool calm = d->phase == PHASE_RUNNING && !failover_runs();
-	enum core_cancel cancelled = d->core.joint.cancelled;
 
-	if (calm && !t.before_there && d->next != NULL && core_change_at(&d->core) <= clock_ms())
+	if (calm && state_of(d) == CHANGE_COMMITTED)
 		settle(d);
 	if (calm)
 		switch_addresses(d);
 	if (d->phase == PHASE_STOPPING || ipc_server_busy())
 		return;
-	if (cancelled == CORE_CANCEL_NO)
+	if (d->core.joint.cancelled == CORE_CANCEL_NO)
 		take_number(d);
-	if (clock_ms() < t.again)
-		return;
-	if (cancelled != CORE_CANCEL_NO || t.unmarked)
-		store_old(d, cancelled != CORE_CANCEL_RETURN);
-	else if (calm && t.before_there &&
-	         (d->next == NULL || core_change_at(&d->core) <= clock_ms()))
-		t.removing = store(STORE_SETTLE, d->next ?: d->set, "", on_settled);
-	else if (!keep(d) && calm && d->file != NULL)
-		approach(d);
+	if (clock_ms() >= t.again)
+		store_step(d, calm);
 }
 
 static void
