@@ -410,6 +410,8 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/client_probe.h \
 	%D%/svipd/config_change.c \
 	%D%/svipd/config_change.h \
+	%D%/svipd/config_store.c \
+	%D%/svipd/config_store.h \
 	%D%/svipd/context.c \
 	%D%/svipd/context.h \
 	%D%/svipd/daemon.c \

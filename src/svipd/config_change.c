@@ -8,14 +8,13 @@
 #include "config_change.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "active_config.h"
 #include "conf/change.h"
 #include "conf/conf.h"
+#include "config_store.h"
 #include "context.h"
 #include "events.h"
 #include "failover.h"
@@ -31,26 +30,15 @@
 #include "util/text.h"
 
 enum {
-	COMPLAIN_MS = 60000,
-	SELDOM_MS = 600000, /* for what matters only at the next start */
+	SELDOM_MS = 600000,
 	HOLDER_PATIENCE =
 	    3, /* a holder waits so many times as long as a standby, which goes first */
 };
 
 static struct {
 	struct settings *before; /* the old configuration, while both are active */
-	/* FILE.before exists. It is removed before the core settles: after a crash svipd must not
-	 * return to what it has left. */
-	bool before_there;
-	bool removing;      /* its removal is ordered, and no other change has begun since */
-	bool unmarked;      /* this node has withdrawn, and FILE.before may not say so yet */
-	uint32_t heard;     /* added nodes that this host has heard */
-	uint64_t kept;      /* stamp of what FILE.inforce or FILE.next was last given; 0: nothing */
-	uint64_t beginning; /* stamp of the file that a change is about to begin with */
-	svip_ms again;      /* nothing is stored before this, after an error */
-	svip_ms stuck;      /* since when the pending file cannot be reached; 0: it can */
-	char disk[SVIP_TEXT_MAX * 2]; /* why the disk refused the last file; "": it did not */
-	struct log_limit limit;
+	uint32_t heard;          /* added nodes that this host has heard */
+	uint64_t beginning;      /* stamp of the file that a change is about to begin with */
 } t;
 
 /*
@@ -81,15 +69,15 @@ state_of(const struct context *d)
 {
 	if (d->core.joint.cancelled == CORE_CANCEL_RETURN)
 		return CHANGE_ABANDONING;
-	if (d->core.joint.cancelled == CORE_CANCEL_WITHDRAW || t.unmarked)
+	if (d->core.joint.cancelled == CORE_CANCEL_WITHDRAW || config_store_lacks_withdrawal())
 		return CHANGE_WITHDRAWING;
-	if (d->next == NULL && t.before_there)
+	if (d->next == NULL && config_store_has_before())
 		return CHANGE_LEFTOVER;
 	if (d->next == NULL)
 		return d->file != NULL ? CHANGE_PENDING : CHANGE_STABLE;
 	if (core_change_at(&d->core) > clock_ms())
 		return CHANGE_JOINT;
-	return t.before_there ? CHANGE_COMMITTING : CHANGE_COMMITTED;
+	return config_store_has_before() ? CHANGE_COMMITTING : CHANGE_COMMITTED;
 }
 
 static bool
@@ -147,96 +135,12 @@ config_change_never_heard(void)
 	return c->joint.next.nodes & ~c->joint.nodes & ~t.heard;
 }
 
-/* ---- what is stored ---- */
-
-/* Has the settings stored as a file. False: they won't be, and done isn't called. */
-static bool
-store(enum store what, const struct settings *set, const char *remarks, ipc_server_stored *done)
+/* The added nodes that this host has heard. */
+static uint32_t
+heard_nodes(void)
 {
-	char *text = change_text(set, remarks);
-	bool begun = text != NULL && ipc_server_store(what, text, done);
-
-	free(text);
-	return begun;
-}
-
-const char *
-config_change_disk_error(void)
-{
-	const struct context *d = context_get();
-	bool needed = d->next != NULL || (d->file != NULL && change_what(d->set, d->file) != NULL);
-
-	return needed ? t.disk : "";
-}
-
-static void
-advertise(void)
-{
-	pending_advertise(*config_change_disk_error() != '\0');
-}
-
-/* After an error nobody knows how far the control process got, so what is active is stored
- * again. */
-static bool
-refused(const struct stored *a)
-{
-	if (a->error == 0 || a->error == EIO)
-		snprintf(t.disk, sizeof(t.disk), "%.500s", a->error != 0 ? a->why : "");
-	advertise();
-	if (a->error == 0)
-		return false;
-	t.again = clock_ms() + IPC_SERVER_AGAIN_MS;
-	t.kept = 0;
-	if (*config_change_disk_error() != '\0')
-		log_seldom_as(SET_LOG_ERROR, &t.limit, COMPLAIN_MS,
-		    "the configuration change is blocked: %.500s", a->why);
-	return true;
-}
-
-/* Tells one file under one serial from all others. */
-static uint64_t
-stamp_of(const struct settings *set)
-{
-	uint64_t safety, all;
-
-	memcpy(&safety, set->digest_safety, sizeof(safety));
-	memcpy(&all, set->digest_all, sizeof(all));
-	return safety ^ all ^ set->serial;
-}
-
-static void
-on_kept(const struct stored *a)
-{
-	static struct log_limit limit;
-
-	if (refused(a) && a->error == EIO && *config_change_disk_error() == '\0')
-		log_seldom(&limit, SELDOM_MS,
-		    "the active configuration cannot be stored, so a restart takes the file as it is: %.500s",
-		    a->why);
-}
-
-/* Stores what is active, so that a start continues with it whatever FILE has by then. False: the
- * disk has it already. */
-static bool
-keep(const struct context *d)
-{
-	const struct settings *set = d->next ?: d->set;
-	char remarks[SVIP_NODES_MAX * 96] = "";
-	uint64_t stamp;
-	int n = 0;
-
 	(void)config_change_never_heard();
-	stamp = stamp_of(set) ^ (uint64_t)t.heard << 32;
-	if (t.kept == stamp || (d->next != NULL && !t.before_there))
-		return false;
-	for (int p = 0; p < d->set->n_nodes; p++) {
-		if (t.heard >> p & 1)
-			n += snprintf(remarks + n, sizeof(remarks) - (size_t)n, RESUME_HEARD,
-			    text_addr(&d->set->node[p]));
-	}
-	if (store(d->next != NULL ? STORE_NEXT : STORE_INFORCE, set, remarks, on_kept))
-		t.kept = stamp;
-	return true;
+	return t.heard;
 }
 
 /* ---- from one configuration to both, and on to one ---- */
@@ -253,10 +157,8 @@ tell_core(struct context *d, const struct settings *next)
 	core_change(&d->core, &n, clock_ms(), events_list());
 	sentinel_id_store_start(had);
 	active_config_tell_absent(next);
-	t.before_there = true;
-	t.removing = false;
-	t.kept = 0;
-	t.stuck = 0;
+	config_store_joint_began();
+	pending_progress();
 	events_carry_out();
 }
 
@@ -268,8 +170,7 @@ config_change_resume(struct settings **set, struct settings **before, const char
 	if (!resume_files(set, &r, why))
 		return false;
 	t.before = r.before;
-	t.before_there = r.before_there;
-	t.unmarked = r.withdrawn;
+	config_store_init(r.before_there, r.withdrawn);
 	t.heard = r.heard;
 	*before = r.before != NULL ? change_both(r.before, r.before, why) : NULL;
 	return r.before == NULL || *before != NULL;
@@ -286,10 +187,10 @@ config_change_go_on(void)
 {
 	struct context *d = context_get();
 
-	advertise();
+	config_store_advertise();
 	if (d->next == NULL)
 		return;
-	if (t.unmarked) {
+	if (config_store_lacks_withdrawal()) {
 		core_withdraw(&d->core, clock_ms(), events_list());
 		events_carry_out();
 	}
@@ -317,7 +218,7 @@ begin(struct context *d, struct settings *next, const char **why)
 		settings_free(d->file);
 	d->file = NULL;
 	d->next = next;
-	advertise();
+	config_store_advertise();
 	active_config_put(both);
 	tell_core(d, next);
 	if (d->core.joint.withdrawn)
@@ -378,8 +279,8 @@ end(struct context *d, struct settings *set)
 	settings_free(t.before);
 	t.before = NULL;
 	t.heard = 0;
-	t.kept = 0;
-	t.stuck = 0;
+	config_store_joint_ended();
+	pending_progress();
 }
 
 /* Loads FILE beside the active safety part. addresses: its virtual addresses take effect now. */
@@ -395,7 +296,7 @@ put(struct context *d, struct settings *file, bool addresses)
 	active_config_put(set);
 	if (step)
 		active_config_tell_absent(file);
-	advertise();
+	config_store_advertise();
 	return true;
 }
 
@@ -403,20 +304,8 @@ static void
 settle(struct context *d)
 {
 	end(d, d->next);
-	t.unmarked = false;
 	fencing_follow();
 	log_notice("configuration %llu is active", (unsigned long long)d->set->serial);
-}
-
-static void
-on_settled(const struct stored *a)
-{
-	if (!t.removing)
-		return;
-	t.removing = false;
-	t.before_there = refused(a);
-	if (!t.before_there)
-		config_change_tick();
 }
 
 /* ---- out of a change that cannot finish ---- */
@@ -433,10 +322,10 @@ old_alone(const struct context *d)
 }
 
 static void
-on_abandoned(const struct stored *a)
+on_abandoned(void)
 {
 	struct context *d = context_get();
-	struct settings *old = refused(a) ? NULL : old_alone(d);
+	struct settings *old = old_alone(d);
 
 	if (old == NULL)
 		return;
@@ -445,23 +334,19 @@ on_abandoned(const struct stored *a)
 	if (d->file == NULL) /* FILE is that of the change again */
 		d->file = change_both(d->next, d->next, &(const char *){ NULL });
 	end(d, old);
-	t.before_there = false;
 	if (d->file != NULL)
 		(void)put(d, d->file, false);
 	fencing_follow();
 }
 
 static void
-on_withdrawn(const struct stored *a)
+on_withdrawn(void)
 {
 	struct context *d = context_get();
 	const struct settings *file = d->file ?: d->next ?: d->set;
 	struct settings *next, *old;
 	const char *why;
 
-	if (refused(a))
-		return;
-	t.unmarked = false;
 	if (d->next != NULL && d->core.joint.cancelled == CORE_CANCEL_NO) {
 		/* Unless it had withdrawn, `config apply` has begun a change meanwhile, and
 		 * rewritten FILE.before. */
@@ -488,9 +373,9 @@ store_old(const struct context *d, bool withdraw)
 	struct settings *old = old_alone(d);
 
 	if (old != NULL && withdraw)
-		(void)store(STORE_WITHDRAW, old, RESUME_WITHDRAWN, on_withdrawn);
+		config_store_withdraw(old, on_withdrawn);
 	else if (old != NULL)
-		(void)store(STORE_SETTLE, old, "", on_abandoned);
+		config_store_abandon(old, on_abandoned);
 	settings_free(old);
 }
 
@@ -532,15 +417,14 @@ withdraw(struct context *d)
 
 /* ---- a file that all nodes have ---- */
 
-/* Without an error FILE.before is there now. It goes again if the change doesn't begin. */
+/* FILE.before is there now. It goes again if the change doesn't begin. */
 static void
-on_begun(const struct stored *a)
+on_begun(void)
 {
 	struct context *d = context_get();
 	const char *why;
 
-	t.before_there |= a->error == 0;
-	if (refused(a) || d->file == NULL || d->next != NULL || stamp_of(d->file) != t.beginning)
+	if (d->file == NULL || d->next != NULL || config_store_stamp(d->file) != t.beginning)
 		return; /* the file has been taken back meanwhile, or is another one */
 	if (!begin(d, d->file, &why))
 		log_error("the configuration change cannot begin: %s", why);
@@ -560,8 +444,8 @@ store_begin(const struct context *d)
 	}
 	if (d->file->serial < serial)
 		d->file->serial = serial;
-	t.beginning = stamp_of(d->file);
-	(void)store(STORE_BEGIN, d->file, "", on_begun);
+	t.beginning = config_store_stamp(d->file);
+	config_store_begin(d->file, on_begun);
 }
 
 /* Every peer that is heard has this node's active configuration, or has gone on to `next`. */
@@ -595,20 +479,19 @@ blocks_a_peer(const struct context *d)
 	return false;
 }
 
-/* True once `stuck` has lasted longer than the nodes can be out of step in a change that goes well.
- * Standbys act first, and holders one after the other, as that may cost their addresses. */
+/* The pending file has been out of reach for longer than the nodes can be out of step in a change
+ * that goes well. Standbys act first, and holders one after the other, as that may cost their
+ * addresses. */
 static bool
-patience_over(const struct context *d, bool stuck)
+patience_over(const struct context *d)
 {
 	const struct core_terms *terms = &d->core.conf.terms;
-	svip_ms now = clock_ms(), beats = 2 * d->set->heartbeat_ms;
+	svip_ms beats = 2 * d->set->heartbeat_ms;
 	svip_ms patience = terms->lease_ms + terms->guard.own_ms + beats;
 
 	if (holds_any(d))
 		patience = HOLDER_PATIENCE * patience + beats * d->core.conf.self;
-	if (!stuck || t.stuck == 0)
-		t.stuck = stuck ? now : 0;
-	return stuck && now - t.stuck >= patience;
+	return pending_stuck_ms() >= patience;
 }
 
 /* Takes the next step towards the pending file. */
@@ -619,11 +502,14 @@ approach(struct context *d)
 	bool all = pending_missing() == 0, joint = d->next != NULL;
 	bool stuck =
 	    (all || (!holds_any(d) && blocks_a_peer(d))) && core_change_at(&d->core) == SVIP_NEVER;
-	bool over = patience_over(d, stuck);
+	bool over;
 	const char *why;
 
-	if (!stuck)
+	if (!stuck) {
+		pending_progress();
 		return;
+	}
+	over = patience_over(d);
 	if (!can_join(d, d->file, &why))
 		log_seldom(&limit, SELDOM_MS, "%s: cannot take effect: %s", d->options.file, why);
 	else if (!joint && all && (peers_agree(d, d->file) || (over && holds_any(d))))
@@ -692,7 +578,7 @@ store_step(struct context *d, bool calm)
 	case CHANGE_COMMITTING:
 		if (!calm)
 			break;
-		t.removing = store(STORE_SETTLE, d->next ?: d->set, "", on_settled);
+		config_store_commit(d->next ?: d->set, config_change_tick);
 		return;
 	case CHANGE_STABLE:
 	case CHANGE_PENDING:
@@ -700,7 +586,7 @@ store_step(struct context *d, bool calm)
 	case CHANGE_COMMITTED:
 		break;
 	}
-	if (!keep(d) && calm && d->file != NULL)
+	if (!config_store_active(heard_nodes()) && calm && d->file != NULL)
 		approach(d);
 }
 
@@ -718,7 +604,7 @@ config_change_tick(void)
 		return;
 	if (d->core.joint.cancelled == CORE_CANCEL_NO)
 		take_number(d);
-	if (clock_ms() >= t.again)
+	if (!config_store_backs_off())
 		store_step(d, calm);
 }
 
@@ -848,7 +734,7 @@ load_next(struct context *d, struct settings *file)
 	active_config_put(both);
 	if (applied)
 		active_config_tell_absent(file);
-	advertise();
+	config_store_advertise();
 	return true;
 }
 

@@ -30,7 +30,4 @@ void config_change_heard(void);
 /* The nodes, a bit each, that the current change adds and that this host has never heard. */
 uint32_t config_change_never_heard(void);
 
-/* Why the disk blocks a change; "": it does not. */
-const char *config_change_disk_error(void);
-
 #endif

@@ -12,6 +12,8 @@
 #include "os/clock.h"
 #include "os/log.h"
 
+static svip_ms stuck_since; /* 0: the pending file is not known to be out of reach */
+
 /* The number that heartbeats use for a safety part (core_file()). */
 static uint64_t
 part_of(const uint8_t digest[SVIP_DIGEST_LEN])
@@ -110,4 +112,20 @@ pending_missing(void)
 	}
 	return missing & ~pending_absent() &
 	       ~(config_change_never_heard() & ~pending_listed(d->file));
+}
+
+svip_ms
+pending_stuck_ms(void)
+{
+	svip_ms now = clock_ms();
+
+	if (stuck_since == 0)
+		stuck_since = now;
+	return now - stuck_since;
+}
+
+void
+pending_progress(void)
+{
+	stuck_since = 0;
 }

@@ -35,6 +35,11 @@ bool pending_peer_has(const struct peer *, const struct settings *);
 /* The nodes, a bit each, that the pending file waits for: they are silent or have another one. */
 uint32_t pending_missing(void);
 
+/* For how long the pending file has been out of reach: since the first call after
+ * pending_progress(). */
+svip_ms pending_stuck_ms(void);
+void pending_progress(void);
+
 /* The nodes that an operator has declared absent, and that are silent. */
 uint32_t pending_absent(void);
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "conf/change.h"
-#include "config_change.h"
+#include "config_store.h"
 #include "context.h"
 #include "fence/fence.h"
 #include "os/clock.h"
@@ -64,7 +64,7 @@ copy_head(const struct context *d, struct snapshot *to)
 	to->history.number = copied = h->number;
 	to->file_what = d->file != NULL ? change_differs(d->next ?: d->set, d->file) : NULL;
 	to->file_missing = pending_missing();
-	snprintf(to->disk_error, sizeof(to->disk_error), "%s", config_change_disk_error());
+	snprintf(to->disk_error, sizeof(to->disk_error), "%s", config_store_error());
 	memcpy(to->sentinel_login, d->sentinel_login, sizeof(to->sentinel_login));
 	memcpy(to->sentinel_login_code, d->sentinel_login_code, sizeof(to->sentinel_login_code));
 	for (int k = 0; k < d->set->n_sentinels; k++)
