@@ -408,8 +408,18 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/auto_failover_share.h \
 	%D%/svipd/client_probe.c \
 	%D%/svipd/client_probe.h \
+	%D%/svipd/config_approach.c \
+	%D%/svipd/config_approach.h \
+	%D%/svipd/config_cancel.c \
+	%D%/svipd/config_cancel.h \
 	%D%/svipd/config_change.c \
 	%D%/svipd/config_change.h \
+	%D%/svipd/config_joint.c \
+	%D%/svipd/config_joint.h \
+	%D%/svipd/config_load.c \
+	%D%/svipd/config_load.h \
+	%D%/svipd/config_peers.c \
+	%D%/svipd/config_peers.h \
 	%D%/svipd/config_store.c \
 	%D%/svipd/config_store.h \
 	%D%/svipd/context.c \

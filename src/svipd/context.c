@@ -19,3 +19,13 @@ context_holds(int s)
 
 	return core_holds(&state.core, in) && clock_ms() < in->lease_end;
 }
+
+bool
+context_holds_any(void)
+{
+	CORE_EACH(i, &context_get()->core) {
+		if (context_holds(i))
+			return true;
+	}
+	return false;
+}

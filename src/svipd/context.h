@@ -56,5 +56,6 @@ struct context *context_get(void);
 
 /* The kernel has confirmed the instance's addresses, and the lease is good at this moment. */
 bool context_holds(int instance);
+bool context_holds_any(void);
 
 #endif

@@ -11,6 +11,7 @@
 #include "client_probe.h"
 #include "conf/change.h"
 #include "config_change.h"
+#include "config_joint.h"
 #include "context.h"
 #include "events.h"
 #include "failover.h"
@@ -234,7 +235,7 @@ daemon_init(struct settings *set, const char **why)
 	int control, rc;
 
 	d->set = set; /* says who this host is while its address is away (file_look()) */
-	if (!config_change_resume(&set, &before, why))
+	if (!config_joint_resume(&set, &before, why))
 		return false;
 	d->set = set;
 	rc = crypto_init(set);
@@ -261,7 +262,7 @@ daemon_init(struct settings *set, const char **why)
 	for (int i = 0; i < set->n_instances; i++)
 		active_config_add(i, &set->instance[i]);
 	resume_sweep();
-	if (!fencing_start(config_change_before(), why))
+	if (!fencing_start(config_joint_before(), why))
 		return false;
 	vip_fence_sweep(set->cluster);
 	holds_guard(fencing_terms(set).guard.own_ms);
@@ -271,7 +272,7 @@ daemon_init(struct settings *set, const char **why)
 	rc = events_start();
 	if (rc != 0)
 		return text_refuse(why, "timer: %s", strerror(-rc));
-	config_change_go_on();
+	config_joint_go_on();
 	ipc_server_init(control, ipc_requests_carry_out, on_control_started);
 	return true;
 }

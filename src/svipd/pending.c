@@ -7,7 +7,7 @@
 
 #include "conf/change.h"
 #include "conf/conf.h"
-#include "config_change.h"
+#include "config_peers.h"
 #include "context.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -111,7 +111,7 @@ pending_missing(void)
 			missing |= 1u << p;
 	}
 	return missing & ~pending_absent() &
-	       ~(config_change_never_heard() & ~pending_listed(d->file));
+	       ~(config_peers_never_heard() & ~pending_listed(d->file));
 }
 
 svip_ms

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Validates a new file, and has it loaded (config_change.c). Must refuse one that changes a key
+/* Validates a new file, and has it loaded (config_load.c). Must refuse one that changes a key
  * which only a restart can change. */
 #include "reload.h"
 
@@ -9,7 +9,7 @@
 #include "active_config.h"
 #include "conf/change.h"
 #include "conf/conf.h"
-#include "config_change.h"
+#include "config_load.h"
 #include "context.h"
 #include "file.h"
 #include "ipc/rotate.h"
@@ -46,7 +46,7 @@ fits(const struct settings *new, bool decided, bool *change, const char **why)
 		return text_refuse(why,
 		    "key-file: its keys are not the ones in use: change keys first, with svipctl key rotate");
 	return (decided || links_there(new, true, why)) &&
-	       config_change_fits(new, decided, change, why);
+	       config_load_fits(new, decided, change, why);
 }
 
 bool
@@ -89,7 +89,7 @@ reload_file(const char **why, bool *busy)
 		*why =
 		    "an address has to be removed, and the kernel is busy: another program is changing interfaces; try again";
 	else
-		fine = (!any || links_there(new, false, why)) && config_change_load(new, why);
+		fine = (!any || links_there(new, false, why)) && config_load_file(new, why);
 	sdnotify_send("READY=1");
 	if (fine)
 		log_notice("reloaded: %d instance%s", n, n == 1 ? "" : "s");

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Abandons a change, or withdraws this node. Must not tell the core of either before it is
+ * stored. */
+#include "config_cancel.h"
+
+#include <stdlib.h>
+
+#include "conf/change.h"
+#include "conf/conf.h"
+#include "config_joint.h"
+#include "config_peers.h"
+#include "config_store.h"
+#include "events.h"
+#include "fencing.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "pending.h"
+
+/* The active settings without the next configuration's safety part. NULL: out of memory. */
+static struct settings *
+old_alone(const struct context *d)
+{
+	struct settings *set = change_keep(d->set, config_joint_before() ?: d->set, false);
+
+	if (set != NULL)
+		set->serial = config_peers_serial_max(d);
+	return set;
+}
+
+static void
+on_abandoned(void)
+{
+	struct context *d = context_get();
+	struct settings *old = old_alone(d);
+
+	if (old == NULL)
+		return;
+	log_notice("the change to configuration %llu cannot finish, and is abandoned",
+	    (unsigned long long)d->next->serial);
+	if (d->file == NULL) /* FILE is that of the change again */
+		d->file = change_both(d->next, d->next, &(const char *){ NULL });
+	config_joint_end(d, old);
+	if (d->file != NULL)
+		(void)config_joint_put_one(d, d->file, false);
+	fencing_follow();
+}
+
+static void
+on_withdrawn(void)
+{
+	struct context *d = context_get();
+	const struct settings *file = d->file ?: d->next ?: d->set;
+	struct settings *next, *old;
+	const char *why;
+
+	if (d->next != NULL && d->core.joint.cancelled == CORE_CANCEL_NO) {
+		/* Unless it had withdrawn, `config apply` has begun a change meanwhile, and
+		 * rewritten FILE.before. */
+		return;
+	}
+	next = change_both(file, file, &why);
+	old = d->next != NULL ? old_alone(d) : NULL;
+	if (next == NULL || (d->next != NULL && old == NULL))
+		abort(); /* out of memory; the next process continues from the disk */
+	if (next->serial <= config_peers_serial_max(d))
+		next->serial = config_peers_serial_max(d) + 1;
+	core_withdraw(&d->core, clock_ms(), events_list());
+	events_carry_out();
+	if (old != NULL)
+		config_joint_end(d, old);
+	if (!config_joint_begin(d, next, &why))
+		abort(); /* the same: config_approach.c has checked the lists */
+}
+
+void
+config_cancel_store(const struct context *d, bool withdraw)
+{
+	struct settings *old = old_alone(d);
+
+	if (old != NULL && withdraw)
+		config_store_withdraw(old, on_withdrawn);
+	else if (old != NULL)
+		config_store_abandon(old, on_abandoned);
+	settings_free(old);
+}
+
+/* A peer of an earlier release is in another change, which it cannot leave. */
+static bool
+old_release_blocks(const struct context *d)
+{
+	for (int p = 0; p < d->core.conf.n_nodes; p++) {
+		const struct peer *peer = &d->core.peer[p];
+
+		if (config_peers_is_alive(d, p) && peer->version < CORE_ABANDONS_SINCE &&
+		    peer->joint && !config_peers_heads_for(peer, d->file))
+			return true;
+	}
+	return false;
+}
+
+void
+config_cancel_withdraw(struct context *d)
+{
+	uint32_t kept = pending_listed(d->file) | config_peers_never_heard();
+
+	if (!old_release_blocks(d) &&
+	    (d->next == NULL || core_cancel(&d->core, CORE_CANCEL_WITHDRAW, kept, clock_ms())))
+		config_cancel_store(d, true);
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The two ways out of a change that cannot finish (doc/SAFETY.md, "Changes"): to abandon it, and to
+ * withdraw. */
+#ifndef SVIPD_CONFIG_CANCEL_H
+#define SVIPD_CONFIG_CANCEL_H
+
+#include "context.h"
+
+/* Stores the old configuration: as the active one, or as the one that this node withdraws from.
+ * The core follows once that is on the disk. During a change, core_cancel() must have agreed,
+ * unless this node has started withdrawn. */
+void config_cancel_store(const struct context *, bool withdraw);
+
+/* Holds nothing from now on, and goes to the pending file from whatever is active. Does nothing
+ * while the core or a peer of an earlier release forbids that. */
+void config_cancel_withdraw(struct context *);
+
+#endif
