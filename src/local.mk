@@ -395,11 +395,9 @@ else
 libcontrol_a_SOURCES += %D%/control/http_none.c
 endif
 
-# The main process, without main(), so that tests can link its parts.
+# The parts of the main process that turn replies into events, and execute actions.
 noinst_LIBRARIES += libsvipd.a
 libsvipd_a_SOURCES = \
-	%D%/svipd/active_config.c \
-	%D%/svipd/active_config.h \
 	%D%/svipd/addresses.c \
 	%D%/svipd/addresses.h \
 	%D%/svipd/auto_failover.c \
@@ -408,39 +406,15 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/auto_failover_share.h \
 	%D%/svipd/client_probe.c \
 	%D%/svipd/client_probe.h \
-	%D%/svipd/config_approach.c \
-	%D%/svipd/config_approach.h \
-	%D%/svipd/config_cancel.c \
-	%D%/svipd/config_cancel.h \
-	%D%/svipd/config_change.c \
-	%D%/svipd/config_change.h \
-	%D%/svipd/config_joint.c \
-	%D%/svipd/config_joint.h \
-	%D%/svipd/config_load.c \
-	%D%/svipd/config_load.h \
-	%D%/svipd/config_peers.c \
-	%D%/svipd/config_peers.h \
-	%D%/svipd/config_store.c \
-	%D%/svipd/config_store.h \
 	%D%/svipd/context.c \
 	%D%/svipd/context.h \
-	%D%/svipd/daemon.c \
-	%D%/svipd/daemon.h \
 	%D%/svipd/endpoints.c \
 	%D%/svipd/endpoints.h \
 	%D%/svipd/events.c \
 	%D%/svipd/events.h \
-	%D%/svipd/failed_starts.c \
-	%D%/svipd/failed_starts.h \
 	%D%/svipd/failover.c \
 	%D%/svipd/failover.h \
 	%D%/svipd/failover_check.c \
-	%D%/svipd/fencing.c \
-	%D%/svipd/fencing.h \
-	%D%/svipd/file.c \
-	%D%/svipd/file.h \
-	%D%/svipd/ipc_requests.c \
-	%D%/svipd/ipc_requests.h \
 	%D%/svipd/ipc_server.c \
 	%D%/svipd/ipc_server.h \
 	%D%/svipd/move_log.c \
@@ -449,8 +423,6 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/movers.h \
 	%D%/svipd/notify.c \
 	%D%/svipd/notify.h \
-	%D%/svipd/pending.c \
-	%D%/svipd/pending.h \
 	%D%/svipd/readiness_probe.c \
 	%D%/svipd/readiness_probe.h \
 	%D%/svipd/readiness_watch.c \
@@ -459,8 +431,6 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/redis.h \
 	%D%/svipd/redis_events.c \
 	%D%/svipd/redis_events.h \
-	%D%/svipd/reload.c \
-	%D%/svipd/reload.h \
 	%D%/svipd/remote_master.c \
 	%D%/svipd/remote_master.h \
 	%D%/svipd/replica_lag.c \
@@ -468,16 +438,42 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/replica_names.c \
 	%D%/svipd/restart_check.c \
 	%D%/svipd/restart_check.h \
-	%D%/svipd/resume.c \
-	%D%/svipd/resume.h \
 	%D%/svipd/sentinel_events.c \
 	%D%/svipd/sentinel_events.h \
-	%D%/svipd/sentinel_id_store.c \
-	%D%/svipd/sentinel_id_store.h \
-	%D%/svipd/snapshot.c \
-	%D%/svipd/snapshot.h \
 	%D%/svipd/tickle_request.c \
 	%D%/svipd/tickle_request.h
+
+# The active configuration of the main process, and how it changes.
+noinst_LIBRARIES += libreconfig.a
+libreconfig_a_SOURCES = \
+	%D%/reconfig/active_config.c \
+	%D%/reconfig/active_config.h \
+	%D%/reconfig/config_approach.c \
+	%D%/reconfig/config_approach.h \
+	%D%/reconfig/config_cancel.c \
+	%D%/reconfig/config_cancel.h \
+	%D%/reconfig/config_change.c \
+	%D%/reconfig/config_change.h \
+	%D%/reconfig/config_joint.c \
+	%D%/reconfig/config_joint.h \
+	%D%/reconfig/config_load.c \
+	%D%/reconfig/config_load.h \
+	%D%/reconfig/config_peers.c \
+	%D%/reconfig/config_peers.h \
+	%D%/reconfig/config_store.c \
+	%D%/reconfig/config_store.h \
+	%D%/reconfig/fencing.c \
+	%D%/reconfig/fencing.h \
+	%D%/reconfig/file.c \
+	%D%/reconfig/file.h \
+	%D%/reconfig/pending.c \
+	%D%/reconfig/pending.h \
+	%D%/reconfig/reload.c \
+	%D%/reconfig/reload.h \
+	%D%/reconfig/resume.c \
+	%D%/reconfig/resume.h \
+	%D%/reconfig/sentinel_id_store.c \
+	%D%/reconfig/sentinel_id_store.h
 
 # The command-line tool, without main().
 noinst_LIBRARIES += libsvipctl.a
@@ -507,11 +503,22 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/steps.c \
 	%D%/svipctl/watch.c
 
-SVIPD_LIBS = libsvipd.a libcontrol.a libdiagnosis.a libipc.a libhandover.a libconf.a libvip.a libfence.a \
-	libredis.a libnet.a libos.a libcore.a libwire.a libutil.a $(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) \
-	$(MNL_LIBS) $(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)
+SVIPD_LIBS = libreconfig.a libsvipd.a libcontrol.a libdiagnosis.a libipc.a libhandover.a libconf.a \
+	libvip.a libfence.a libredis.a libnet.a libos.a libcore.a libwire.a libutil.a \
+	$(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) $(MNL_LIBS) \
+	$(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)
 sbin_PROGRAMS += svipd
-svipd_SOURCES = %D%/svipd/main.c
+# What wires the main process together is above all libraries.
+svipd_SOURCES = \
+	%D%/svipd/daemon.c \
+	%D%/svipd/daemon.h \
+	%D%/svipd/failed_starts.c \
+	%D%/svipd/failed_starts.h \
+	%D%/svipd/ipc_requests.c \
+	%D%/svipd/ipc_requests.h \
+	%D%/svipd/main.c \
+	%D%/svipd/snapshot.c \
+	%D%/svipd/snapshot.h
 svipd_LDADD = $(SVIPD_LIBS)
 
 SVIPCTL_LIBS = libsvipctl.a libwire.a libutil.a $(HIREDIS_LIBS) $(JANSSON_LIBS) $(SODIUM_LIBS)

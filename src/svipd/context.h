@@ -36,7 +36,7 @@ struct context {
 	struct settings *set;
 	struct settings *next;  /* while there are two: the one to come; else NULL */
 	unsigned settings_made; /* changes when the settings in force, or their instances, do */
-	/* FILE, when it waits until all nodes have it (config_change.h); else NULL */
+	/* FILE, when it waits until all nodes have it (reconfig/pending.h); else NULL */
 	struct settings *file;
 	struct daemon_options options;
 	struct core core;

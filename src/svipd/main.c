@@ -17,7 +17,6 @@
 #include "context.h"
 #include "daemon.h"
 #include "failed_starts.h"
-#include "file.h"
 #include "ipc_server.h"
 #include "net/heartbeat_socket.h"
 #include "net/rtnl.h"
@@ -27,7 +26,8 @@
 #include "os/log_sink.h"
 #include "os/priv.h"
 #include "os/sdnotify.h"
-#include "reload.h"
+#include "reconfig/file.h"
+#include "reconfig/reload.h"
 #include "vip/vip.h"
 
 #define DEFAULT_FILE "/etc/svipd/svipd.conf"

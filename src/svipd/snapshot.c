@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "conf/change.h"
-#include "config_store.h"
 #include "context.h"
 #include "fence/fence.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "os/sysctl.h"
-#include "pending.h"
+#include "reconfig/config_store.h"
+#include "reconfig/pending.h"
 #include "vip/announcer.h"
 #include "vip/translated.h"
 #include "vip/vip.h"

@@ -9,8 +9,8 @@
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
+#include "reconfig/sentinel_id_store.h"
 #include "svipd/context.h"
-#include "svipd/sentinel_id_store.h"
 #include "vip/holds.h"
 #include "wire/conf_header.h"
 

@@ -10,12 +10,12 @@
 #include "conf/change.h"
 #include "conf/conf.h"
 #include "config_load.h"
-#include "context.h"
 #include "file.h"
 #include "ipc/rotate.h"
 #include "net/rtnl.h"
 #include "os/log.h"
 #include "os/sdnotify.h"
+#include "svipd/context.h"
 #include "util/text.h"
 
 /* Looks only for interfaces that the new file brings, for present instances and, if `added`, for

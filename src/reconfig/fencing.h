@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Whether nftables ends a lease on this node, and so how late a release may come. */
-#ifndef SVIPD_FENCING_H
-#define SVIPD_FENCING_H
+#ifndef RECONFIG_FENCING_H
+#define RECONFIG_FENCING_H
 
 #include <svip/core.h>
 #include <svip/settings.h>

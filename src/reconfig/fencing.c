@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "conf/conf.h"
-#include "context.h"
 #include "fence/fence.h"
 #include "os/log.h"
+#include "svipd/context.h"
 #include "util/text.h"
 #include "vip/vip.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* FILE, the configuration, and what stands beside it: FILE.before, FILE.inforce and others. */
-#ifndef SVIPD_FILE_H
-#define SVIPD_FILE_H
+#ifndef RECONFIG_FILE_H
+#define RECONFIG_FILE_H
 
 #include <svip/settings.h>
 

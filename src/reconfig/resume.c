@@ -12,10 +12,10 @@
 
 #include "conf/change.h"
 #include "conf/conf.h"
-#include "context.h"
 #include "file.h"
 #include "os/log.h"
 #include "pending.h"
+#include "svipd/context.h"
 #include "util/text.h"
 #include "vip/holds.h"
 #include "vip/vip.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What a reload and `config apply` do to the active configuration. */
-#ifndef SVIPD_CONFIG_LOAD_H
-#define SVIPD_CONFIG_LOAD_H
+#ifndef RECONFIG_CONFIG_LOAD_H
+#define RECONFIG_CONFIG_LOAD_H
 
 #include <svip/settings.h>
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The joint phase, in which the old and the next configuration are both active (core_change()).
  * Carries out the steps that config_change.c and config_load.c have chosen. */
-#ifndef SVIPD_CONFIG_JOINT_H
-#define SVIPD_CONFIG_JOINT_H
+#ifndef RECONFIG_CONFIG_JOINT_H
+#define RECONFIG_CONFIG_JOINT_H
 
-#include "context.h"
+#include "svipd/context.h"
 
 /* At a start: resume_files(). If a change was under way, *before is the old configuration, which
  * the core begins with and the caller frees; else NULL. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Takes the running daemon from one configuration to the next. When Sentinels, nodes, lease, fence,
  * guard or clock drift differ, both are active until all nodes have both (core_change()). */
-#ifndef SVIPD_CONFIG_CHANGE_H
-#define SVIPD_CONFIG_CHANGE_H
+#ifndef RECONFIG_CONFIG_CHANGE_H
+#define RECONFIG_CONFIG_CHANGE_H
 
 /* With each heartbeat: begins, ends or abandons a change, and keeps on disk what is active. */
 void config_change_tick(void);

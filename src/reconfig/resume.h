@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Finds out at a start which configurations are active, and what an earlier process has left. */
-#ifndef SVIPD_RESUME_H
-#define SVIPD_RESUME_H
+#ifndef RECONFIG_RESUME_H
+#define RECONFIG_RESUME_H
 
 #include <svip/settings.h>
 

@@ -17,13 +17,13 @@
 #include <string.h>
 
 #include "conf/conf.h"
-#include "context.h"
-#include "events.h"
 #include "file.h"
-#include "ipc_server.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/sentinel.h"
+#include "svipd/context.h"
+#include "svipd/events.h"
+#include "svipd/ipc_server.h"
 
 #define FIRST_LINE "# svipd 1: which Sentinel is at each entry of `sentinels`\n"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The two ways out of a change that cannot finish (doc/SAFETY.md, "Changes"): to abandon it, and to
  * withdraw. */
-#ifndef SVIPD_CONFIG_CANCEL_H
-#define SVIPD_CONFIG_CANCEL_H
+#ifndef RECONFIG_CONFIG_CANCEL_H
+#define RECONFIG_CONFIG_CANCEL_H
 
-#include "context.h"
+#include "svipd/context.h"
 
 /* Stores the old configuration: as the active one, or as the one that this node withdraws from.
  * The core follows once that is on the disk. During a change, core_cancel() must have agreed,

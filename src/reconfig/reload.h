@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Loads FILE into the running daemon, all of it or nothing. */
-#ifndef SVIPD_RELOAD_H
-#define SVIPD_RELOAD_H
+#ifndef RECONFIG_RELOAD_H
+#define RECONFIG_RELOAD_H
 
 #include <stdbool.h>
 

@@ -5,8 +5,8 @@
  * is stored before peers hear of it. So a restart continues where this process was, or one step
  * further, which no other node has heard of yet (resume.h).
  */
-#ifndef SVIPD_CONFIG_STORE_H
-#define SVIPD_CONFIG_STORE_H
+#ifndef RECONFIG_CONFIG_STORE_H
+#define RECONFIG_CONFIG_STORE_H
 
 #include <svip/settings.h>
 

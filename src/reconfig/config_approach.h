@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Brings this node to the pending file (pending.h), in step with its peers. */
-#ifndef SVIPD_CONFIG_APPROACH_H
-#define SVIPD_CONFIG_APPROACH_H
+#ifndef RECONFIG_CONFIG_APPROACH_H
+#define RECONFIG_CONFIG_APPROACH_H
 
-#include "context.h"
+#include "svipd/context.h"
 
 /* Takes the next step towards the pending file, which must exist. Stores at most one file. */
 void config_approach_step(struct context *);

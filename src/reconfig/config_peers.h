@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What the peers' heartbeats say about their configurations. */
-#ifndef SVIPD_CONFIG_PEERS_H
-#define SVIPD_CONFIG_PEERS_H
+#ifndef RECONFIG_CONFIG_PEERS_H
+#define RECONFIG_CONFIG_PEERS_H
 
-#include "context.h"
+#include "svipd/context.h"
 
 /* The peer has this configuration, alone or as its next one. */
 bool config_peers_heads_for(const struct peer *, const struct settings *);

@@ -5,8 +5,8 @@
  * Heartbeats tell which file is pending, and when all nodes have the same one, config_change.c
  * activates it. Until then, putting the old file back undoes it.
  */
-#ifndef SVIPD_PENDING_H
-#define SVIPD_PENDING_H
+#ifndef RECONFIG_PENDING_H
+#define RECONFIG_PENDING_H
 
 #include <svip/core.h>
 #include <svip/settings.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The settings in force: opens everything that events come from, and adds, keeps or removes
  * instances when the settings change. */
-#ifndef SVIPD_ACTIVE_CONFIG_H
-#define SVIPD_ACTIVE_CONFIG_H
+#ifndef RECONFIG_ACTIVE_CONFIG_H
+#define RECONFIG_ACTIVE_CONFIG_H
 
 #include <svip/settings.h>
 

@@ -12,10 +12,10 @@
 #include "config_joint.h"
 #include "config_peers.h"
 #include "config_store.h"
-#include "context.h"
-#include "events.h"
 #include "file.h"
 #include "pending.h"
+#include "svipd/context.h"
+#include "svipd/events.h"
 #include "util/text.h"
 
 /* svipd must not run on a new node before all others know that node. */
