@@ -54,17 +54,41 @@ def preload(directory):
     return str(out)
 
 
+def _sentinel_log(log):
+    """The lines of a Sentinel's log as (t, text). Sentinel dates them itself."""
+    offset = now() - time.time()
+    for date, text in re.findall(r"^\d+:X (\d+ \w+ \d+ [\d:.]+) . (.*)$", log, re.M):
+        yield datetime.strptime(date, "%d %b %Y %H:%M:%S.%f").timestamp() + offset, text
+
+
 def elections(log):
     """From a Sentinel's log: when it was elected, and until it had promoted a replica or given up; 5 s at most."""
-    found, offset = [], now() - time.time()
-    for date, event, rest in re.findall(r"^\d+:X (\d+ \w+ \d+ [\d:.]+) . ([+-][\w-]+) (.*)$", log, re.M):
-        t, words = datetime.strptime(date, "%d %b %Y %H:%M:%S.%f").timestamp() + offset, rest.split()
+    found = []
+    for t, text in _sentinel_log(log):
+        event, *words = text.split() or [""]
         if event == "+elected-leader":
             found.append({"t": t, "until": t + 5, "instance": words[1], "master": words[2]})
         elif event in ("+promoted-slave", "+switch-master", "+reset-master") or event.startswith("-failover-abort"):
             for election in found:
                 if election["instance"] in words:
                     election["until"] = min(election["until"], t)
+    return found
+
+
+def requests(log):
+    """From a Sentinel's log: each SENTINEL FAILOVER that it accepted, as `request` in a record."""
+    found, current = [], {}
+    for t, text in _sentinel_log(log):
+        if m := re.match(r"Executing user requested FAILOVER of '(\S+)'", text):
+            current[m[1]] = {"t": t, "instance": m[1], "master": None, "selected": None, "replica": None, "promoted": False}
+            found.append(current[m[1]])
+        elif (m := re.match(r"\+try-failover master (\S+) (\S+)", text)) and m[1] in current:
+            if current[m[1]]["master"]:
+                del current[m[1]]  # this one is the Sentinel's own
+            else:
+                current[m[1]]["master"] = m[2]
+        elif (m := re.match(r"\+(selected|promoted)-slave slave \S+ (\S+) \d+ @ (\S+)", text)) and m[3] in current:
+            current[m[3]].update({"selected": t, "replica": m[2]} if m[1] == "selected" else {"promoted": True})
     return found
 
 
@@ -220,6 +244,8 @@ class Round:
         for host in c.sentinels:
             for fields in elections(c.hosts[host].log("sentinel")):
                 self.record.note("leader", host=host, **fields)
+            for fields in requests(c.hosts[host].log("sentinel")):
+                self.record.note("request", host=host, **fields)
         self.record.note("end", t=now(), watched=watched)
 
 

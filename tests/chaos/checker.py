@@ -29,7 +29,7 @@ The allowance is for the witnesses, not for svipd:
 import bisect
 import re
 import statistics
-from collections import Counter
+from collections import Counter, namedtuple
 
 from observer import Observer, Prober
 from record import read
@@ -41,8 +41,12 @@ SERVED = 3.0
 LATEST = 2.2  # the largest guard: what is waited for while the others' are not known
 WAITS = "named, nothing broken there, not held"
 ALLOWANCE = 0.1
+STAMP = 0.005  # by which a date in a Sentinel's log may be off
 INF = float("inf")
 PREFIXES = ("svipd", "redis", "sentinel", "link", "hand")  # of kinds of faults that have two words
+
+# began: svipd's attempt; t: Sentinel accepted it; selected: Sentinel chose a replica; promoted: that replica's host, or None
+Request = namedtuple("Request", "began t node instance master trigger sentinel selected promoted")
 
 
 # ---- sets of times: sorted lists of (from, to) that don't touch ----
@@ -215,15 +219,30 @@ class Checker:
     def _connected(self, a, b, window):
         return intersect(intersect(self._open(a, b), self._open(b, a)), [window]) == [window]
 
+    def _ordered(self, request):
+        """Whether the nemesis sent this request."""
+        what = f"sentinel failover {request['instance']} by {request['host']}"
+        return any(x["phase"] == "begin" and x["what"] == what and x["t"] - STAMP <= request["t"] <= x["done"] + STAMP
+                   for x in self.lines.get("fault", []))
+
     def _requests(self):
-        """Of each request: when its attempt began, when Sentinel accepted it, the node, instance, master, trigger and Sentinel."""
-        attempts = {}
+        """The failovers that svipd requested. Its log tells who did and why; the dates are from the Sentinels' logs."""
+        attempts, said = {}, []
         for x in self.lines.get("log", []):
             if m := re.search(r"(\S+): auto-failover: replacing the master \[?([^ \]]+)\]?:\d+: trigger=([\w-]+)", x["line"]):
-                attempts[x["host"], m[1]] = x["t"], self.host_of[m[2]], m[3]
-            elif m := re.search(r"(\S+): auto-failover: moving after \d+ ms: \[?([^ \]]+)\]?:\d+ fails over", x["line"]):
-                began, master, trigger = attempts[x["host"], m[1]]
-                yield began, x["t"], x["host"], m[1], master, trigger, self.host_of[m[2]]
+                attempts[x["host"], m[1]] = self.host_of[m[2]], m[3]
+            elif m := re.search(r"(\S+): auto-failover: moving after (\d+) ms: \[?([^ \]]+)\]?:\d+ fails over", x["line"]):
+                said.append((x, m[1], int(m[2]) / 1000, self.host_of[m[3]], *attempts[x["host"], m[1]]))
+        accepted = sorted((r for r in self.lines.get("request", []) if not self._ordered(r)), key=lambda r: r["t"])
+        found = []
+        for x, instance, took, sentinel, master, trigger in reversed(said):
+            r = next((r for r in reversed(accepted) if r["t"] <= x["t"] + STAMP
+                      and (r["host"], r["instance"], self.host_of.get(r["master"])) == (sentinel, instance, master)), None)
+            if r:
+                accepted.remove(r)
+                found.append(Request(r["t"] - took, r["t"], x["host"], instance, master, trigger, sentinel, r["selected"],
+                                     self.host_of.get(r["replica"]) if r["promoted"] else None))
+        return found[::-1]
 
     def _was_served(self, instance, master, t):
         window, sentinels = (t - SERVED, t), self.setup["sentinels"]
@@ -251,8 +270,8 @@ class Checker:
         return None
 
     def _auto_failovers(self):
-        requests, needless, doubled, excused = list(self._requests()), 0, 0, 0
-        for began, t, node, instance, master, trigger, sentinel in requests:
+        requests, needless, doubled, excused = self._requests(), 0, 0, 0
+        for began, t, node, instance, master, trigger, sentinel, *_ in requests:
             if self._was_served(instance, master, began):
                 needless += 1
                 self.violations.append((began, f"needless: {node} replaces {master} of {instance} ({trigger}), which served clients"))
@@ -266,7 +285,7 @@ class Checker:
                 doubled += 1
                 self.violations.append((t, f"two leaders: {node} asks {sentinel} for {instance}, and {other['host']} fails over too"))
         if requests:
-            self.figures.count("automatic failovers", [r[5] for r in requests])
+            self.figures.count("automatic failovers", [r.trigger for r in requests])
             self.figures.add("automatic failovers that nothing needed", needless)
             self.figures.add("automatic failovers with two leaders", doubled)
             self.figures.add("... more, by an operator or behind a cut", excused)

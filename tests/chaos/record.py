@@ -11,7 +11,7 @@
     slow      host, t, until, late: frames may have been under way for `late` seconds
     quiet     t, until: nothing is broken
     settle    instance, named, down, role, holders: asked while nothing is broken
-    log       host, line: of svipd, dated when it was read (every 50 ms)
+    log       host, line: of svipd, dated when it was read. That is every 50 ms, but can be seconds late: no rule may rest on it
     address   an Observer's record
     power     host, t: it was switched off, and has no address any more
     probe     answer: a Prober's record
@@ -22,6 +22,8 @@
     lost      writer, lost: the numbers of those that the last master doesn't have (null: there was none)
     idle      vip, and a record of an idle subscriber
     leader    host, instance, master, t, until: its Sentinel was elected to replace that master, and had promoted nobody yet
+    request   host, instance, master, t: its Sentinel accepted a SENTINEL FAILOVER. selected, replica: when it chose which (null: none);
+              promoted: it saw that replica become a master
     ailment   text: what is wrong with a program itself
     end       all has been said
 """

@@ -367,8 +367,14 @@ def test_no_svipd_is_started_with_a_file_that_was_refused(what, after):
 
 # ---- auto-failover ----
 
-REQUEST = [(10.0, "log", {"host": "h2", "line": "mymaster: auto-failover: replacing the master 10.77.0.11:6379: trigger=host-down: x"}),
-           (10.1, "log", {"host": "h2", "line": "mymaster: auto-failover: moving after 9 ms: 10.77.0.12:26379 fails over"})]
+def request(read=10.1, trigger="host-down", promoted=True):
+    """h2 has its Sentinel replace h1 at 10.1, which chooses h3. read: when svipd's lines about it were read."""
+    return [(read, "log", {"host": "h2", "line": f"mymaster: auto-failover: replacing the master 10.77.0.11:6379: trigger={trigger}: x"}),
+            (read, "log", {"host": "h2", "line": "mymaster: auto-failover: moving after 100 ms: 10.77.0.12:26379 fails over"}),
+            (10.1, "request", {"host": "h2", "instance": "mymaster", "master": "10.77.0.11", "selected": 10.2,
+                               "replica": "10.77.0.13", "promoted": promoted})]
+
+
 WRITES = (2.0, "acks", {"writer": 0, "vip": VIP, "acks": [[n, 2 + n / 10, 2 + n / 10] for n in range(1, 170)]})
 
 
@@ -386,9 +392,20 @@ def leader(t, host):
     ([leader(10.1, "h2"), down(10.3, "h2", key="sentinel"), leader(10.6, "h3")], []),
     ([leader(10.1, "h2"), leader(10.6, "h3"), cut(9.0, ("h3", "h2"))], []),
 ])
-def test_needless_failovers_and_second_leaders_are_found(more, want):
-    found = [text.split(":")[0] for _, text in Checker(story(*REQUEST, *more)).check()]
+@pytest.mark.parametrize("read", [10.1, 16.0], ids=["log read at once", "log read late"])
+def test_needless_failovers_and_second_leaders_are_found(more, want, read):
+    found = [text.split(":")[0] for _, text in Checker(story(*request(read), *more)).check()]
     assert [x for x in found if x in ("needless", "two leaders")] == want
+
+
+def test_a_requested_failover_is_told_from_a_later_one_of_the_sentinel_itself():
+    selected = "+selected-slave slave 10.77.0.1{0}:6379 10.77.0.1{0} 6379 @ mymaster 10.77.0.11 6379"
+    lines = ["Executing user requested FAILOVER of 'mymaster'", "+try-failover master mymaster 10.77.0.11 6379", selected.format(2),
+             "-failover-abort-slave-timeout master mymaster 10.77.0.11 6379", "+try-failover master mymaster 10.77.0.11 6379",
+             selected.format(3), selected.format(3).replace("selected", "promoted")]
+    [found] = chaos.requests("".join(f"7:X 01 Jan 2026 12:00:0{i}.000 # {line}\n" for i, line in enumerate(lines)))
+    assert (found["master"], found["replica"], found["promoted"]) == ("10.77.0.11", "10.77.0.12", False)
+    assert found["selected"] - found["t"] == pytest.approx(2)
 
 
 @pytest.mark.long
