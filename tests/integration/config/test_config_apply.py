@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 from cluster import Instance
 from netns import ip, wait_until
+from preload import no_asan, preload
 
 VIP, SECOND = "10.77.0.50", "10.77.0.51"
 TWO = [Instance(), Instance("second", 6380, (SECOND,))]
@@ -272,6 +273,35 @@ def test_who_was_killed_when_an_address_left_the_file_removes_it_first(make_clus
     c.start_svipd("h1")
     assert f"{SECOND}: left by the previous svipd" in c.hosts["h1"].log()
     assert c.observer.holds(SECOND)[0].end, "though the others may bring it back"
+
+
+@no_asan
+@pytest.mark.parametrize("asked", ["h1", "h2"], ids=["it coordinates", "another coordinates"])
+def test_a_holder_killed_between_the_rename_and_the_reload_drops_the_removed_address(make_cluster, tmp_path_factory, asked):
+    c = make_cluster(start=False, instances=TWO, lease=4.0)  # longer than a start on a slow machine
+    c.start(svipd=False)
+    with preload(tmp_path_factory, "hangrename")():
+        c.start_svipd("h1")
+    for name in ("h2", "h3"):
+        c.start_svipd(name)
+    for instance in TWO:
+        c.wait_holder("h1", instance=instance)
+    c.wait_peers()
+    wait_until((c.hosts["h1"].dir / "svipd.conf.inforce").exists, 10, "the active configuration is saved")
+    new = c.config(TWO[:1])
+    client = c.begin_svipctl(asked, "config", "apply", write(c, new), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    wait_until(lambda: body(c, "h1") == new, 20, "h1 has renamed the new file")
+    assert c.holders(SECOND) == {"h1"}, "it has not reloaded"
+    c.end("h1", "svipd", signal.SIGKILL)
+    before = len(c.hosts["h1"].log())
+    c.start_svipd("h1")
+    client.wait(60)
+    wait_until(lambda: all_have(c, new, ["mymaster"]), 45, describe(c))
+    assert f"{SECOND}: left by the previous svipd" in c.hosts["h1"].log()[before:], "removed, not left to expire"
+    assert SECOND not in ip("address show", ns=c.hosts["h1"].ns)
+    wait_until(lambda: SECOND not in (c.hosts["h1"].dir / "svipd.conf.inforce").read_text(), 10, "the new one is saved as active")
+    assert c.holders() == {"h1"} and c.observer.moves(SECOND) == ["h1"]
+    assert c.observer.moves(VIP) == ["h1"], "the one that stays was not touched"
 
 
 def test_a_kill_at_any_time_leaves_all_old_or_all_new(c):
