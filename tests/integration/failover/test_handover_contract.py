@@ -13,6 +13,7 @@ import pytest
 from cluster import SENTINEL_PORT
 from handovers import handover, refused, steps
 from netns import now, wait_until
+from outages import FailoverWatch
 from resp import RespError, encode, pairs
 
 DEFAULTS = {"down_after": 30000, "failover_timeout": 180000}  # Sentinel's
@@ -282,6 +283,7 @@ def test_a_stop_that_runs_out_of_time_requests_the_failover_anyway(make_cluster)
 @pytest.mark.long
 def test_rolling_reboots_lose_nothing(make_cluster, record):
     c = make_cluster(lease=2.0, settings=ON_STOP, **DEFAULTS)
+    failovers = c.add(FailoverWatch(c))
     writer, since = c.writer(), now()
     for _ in range(3):
         holder = c.wait_settled()
@@ -295,7 +297,9 @@ def test_rolling_reboots_lose_nothing(make_cluster, record):
         time.sleep(3)
     nothing_lost(c, writer, holder)
     record("outage of a writer", writer.outage(since)[0] * 1000)
-    assert writer.outage(since)[0] < 2.5
+    record("of it, besides Sentinel's failover", failovers.outage_besides(writer, since) * 1000)
+    assert len(failovers.spans()) == 3 and len(c.observer.moves(c.all_vips()[0])) == 4, "one move for each reboot"
+    assert failovers.outage_besides(writer, since) < c.lease, "no lease had to run out, and writes went on while a handover waited"
 
 
 @pytest.mark.soak

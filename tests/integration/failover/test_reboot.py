@@ -14,10 +14,11 @@ import pytest
 from cluster import REPO, program
 from machine import Machine, cgroups
 from netns import now, wait_until
+from outages import FailoverWatch
 
 UNITS = ("redis-server.service", "redis-sentinel.service", "svipd.service")
 UID = 777
-GAP_MAX = 2.5
+GAP_MAX = 2.0  # without the time that Sentinel takes. The default lease: none may have to run out
 
 pytestmark = [
     pytest.mark.long,
@@ -112,10 +113,11 @@ def servers(make_cluster, **settings):
     return c, hosts
 
 
-def check_writes(c, writer, since, record):
+def check_writes(c, writer, since, failovers, record):
     writer.wait_writing()
-    gap = writer.outage(since)[0]
-    record("longest gap between two writes", gap * 1000)
+    gap = failovers.outage_besides(writer, since)
+    record("longest gap between two writes", writer.outage(since)[0] * 1000)
+    record("of it, besides Sentinel's failover", gap * 1000)
     with c.redis(c.wait_settled()) as r:
         assert writer.lost(r) == 0
     assert gap < GAP_MAX
@@ -132,18 +134,18 @@ def test_the_play_of_the_manual_loses_nothing(make_cluster, record):
     write(work / "hosts", "[redis]\n" + "".join(f"{n} ansible_user=root ansible_python_interpreter=/usr/bin/python3\n" for n in c.nodes))
     write(work / "ansible.cfg", f"[defaults]\nlocal_tmp = {work}/tmp\n[ssh_connection]\nssh_executable = {work}/ssh\nssh_args =\n"
                                 "pipelining = true\ntransfer_method = piped\n")
-    writer, since = c.writer(), now()
+    failovers, writer, since = c.add(FailoverWatch(c)), c.writer(), now()
     done = subprocess.run(["ansible-playbook", "-i", "hosts", "play.yml"], cwd=work, stdin=subprocess.DEVNULL, capture_output=True,
                           text=True, timeout=900, env={**os.environ, "LC_ALL": "C.UTF-8", "ANSIBLE_HOME": str(work)})
     assert done.returncode == 0, done.stdout + done.stderr
     assert all(host.boots > 1 for host in hosts.values()) and c.epoch() >= 1
-    check_writes(c, writer, since, record)
+    check_writes(c, writer, since, failovers, record)
 
 
 def test_three_holders_in_a_row_are_rebooted_without_any_care(make_cluster, record):
     """Each is shut down 3 s after the previous one came back: only handover-on-stop and the unit's ordering protect the clients."""
     c, hosts = servers(make_cluster, handover_on_stop="on")
-    writer, since = c.writer(), now()
+    failovers, writer, since = c.add(FailoverWatch(c)), c.writer(), now()
     for _ in range(3):
         name = c.wait_settled()
         host, boots = hosts[name], hosts[name].boots
@@ -152,4 +154,4 @@ def test_three_holders_in_a_row_are_rebooted_without_any_care(make_cluster, reco
         assert c.holders() != {name}
         time.sleep(3)
     assert c.epoch() >= 3
-    check_writes(c, writer, since, record)
+    check_writes(c, writer, since, failovers, record)
