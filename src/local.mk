@@ -269,6 +269,8 @@ libconf_a_SOURCES = \
 noinst_LIBRARIES += libhandover.a
 libhandover_a_SOURCES = \
 	%D%/handover/choice.c \
+	%D%/handover/dataset.c \
+	%D%/handover/dataset.h \
 	%D%/handover/expedite.c \
 	%D%/handover/expedite.h \
 	%D%/handover/handover.c \
@@ -278,11 +280,15 @@ libhandover_a_SOURCES = \
 	%D%/handover/handover_move.c \
 	%D%/handover/mover.c \
 	%D%/handover/mover.h \
+	%D%/handover/plan.c \
+	%D%/handover/plan.h \
 	%D%/handover/readiness.c \
 	%D%/handover/readiness.h \
 	%D%/handover/readiness_in.h \
 	%D%/handover/readiness_survey.c \
 	%D%/handover/timing.c \
+	%D%/handover/write_guard.c \
+	%D%/handover/write_guard.h \
 	%D%/handover/trigger.c \
 	%D%/handover/trigger.h
 
@@ -404,6 +410,8 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/auto_failover.h \
 	%D%/svipd/auto_failover_share.c \
 	%D%/svipd/auto_failover_share.h \
+	%D%/svipd/former_master.c \
+	%D%/svipd/former_master.h \
 	%D%/svipd/client_probe.c \
 	%D%/svipd/client_probe.h \
 	%D%/svipd/context.c \

@@ -195,6 +195,9 @@ unit_tests = \
 	%D%/unit/test_channel_server \
 	%D%/unit/test_handover \
 	%D%/unit/test_handover_dead \
+	%D%/unit/test_dataset \
+	%D%/unit/test_plan \
+	%D%/unit/test_write_guard \
 	%D%/unit/test_trigger \
 	%D%/unit/test_fence_cmd \
 	%D%/unit/test_files \

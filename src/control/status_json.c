@@ -229,6 +229,7 @@ put_auto_failover(json_t *j, const struct report *r, int index)
 {
 	const struct auto_failover *a = &r->slot[index].auto_failover;
 	const struct trigger_request *last = &a->trigger.last;
+	const struct dataset_log *log = &a->positions;
 	json_t *counts = json_object(), *request = json_null();
 
 	for (int k = TRIGGER_NONE + 1; k < TRIGGER_KINDS && r->set->auto_failover; k++)
@@ -240,6 +241,10 @@ put_auto_failover(json_t *j, const struct report *r, int index)
 	}
 	put(j, "auto_failovers", counts);
 	put(j, "auto_failover_last", request);
+	put(j, "master_offset",
+	    log->n > 0 && log->epoch == a->trigger.epoch && r->set->auto_failover
+	        ? json_integer((json_int_t)(log->sample[log->n - 1].offset & INT64_MAX))
+	        : json_null());
 	put_bool(j, "restart_risk", a->no_aof && !r->set->auto_failover && r->set->n_nodes > 1);
 }
 

@@ -6,18 +6,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { PONG_VALID_MS = 5000 }; /* five ping periods */
-
-const char *
-choice_flaw(const struct replication_candidate *c)
-{
-	return c->priority == 0             ? "its priority is 0"
-	       : c->down                    ? "it is down"
-	       : c->pong_ms > PONG_VALID_MS ? "it does not answer Sentinel"
-	       : !c->linked                 ? "it has lost its master"
-	                                    : NULL;
-}
-
 int
 choice_best(const struct replication_candidate *told, int n,
     struct replication_candidate best[REPLICATION_MAX])
@@ -25,7 +13,7 @@ choice_best(const struct replication_candidate *told, int n,
 	int found = 0;
 
 	for (int i = 0; i < n && i < REPLICATION_MAX; i++) {
-		if (choice_flaw(&told[i]) != NULL ||
+		if (plan_excluded(&told[i]) != NULL ||
 		    (found > 0 && told[i].priority > best[0].priority))
 			continue;
 		if (found > 0 && told[i].priority < best[0].priority)
@@ -46,10 +34,8 @@ seen(const struct handover *h, const struct svip_host *host)
 	return NULL;
 }
 
-/* The node that the addresses could not follow to if this replica were promoted; NULL: they could.
- * If the replica's address isn't a node's, it may run on any node: then all must be fit. */
-static const struct handover_peer *
-unfit(const struct handover_facts *f, const struct svip_host *host)
+const struct handover_peer *
+choice_unfit(const struct handover_facts *f, const struct svip_host *host)
 {
 	const struct handover_peer *bad = NULL;
 	struct svip_addr addr;
@@ -64,16 +50,6 @@ unfit(const struct handover_facts *f, const struct svip_host *host)
 			bad = p;
 	}
 	return bad;
-}
-
-bool
-choice_any_fit(const struct handover_facts *f, const struct replication_candidate *list, int n)
-{
-	for (int i = 0; i < n && i < REPLICATION_MAX; i++) {
-		if (choice_flaw(&list[i]) == NULL && unfit(f, &list[i].host) == NULL)
-			return true;
-	}
-	return false;
 }
 
 static bool
@@ -139,7 +115,7 @@ static void
 check(struct handover *h, const struct handover_facts *f, const struct svip_host *c)
 {
 	const struct replication_replica *r = seen(h, c);
-	const struct handover_peer *p = unfit(f, c);
+	const struct handover_peer *p = choice_unfit(f, c);
 	const char *host = svip_host_shown(c);
 	struct svip_addr addr;
 
@@ -151,8 +127,7 @@ check(struct handover *h, const struct handover_facts *f, const struct svip_host
 		    svip_host_addr(c, &addr)
 		        ? ""
 		        : " under that name: `announce` must name each node's Redis");
-	else if (p != NULL &&
-	         (h->haste != HANDOVER_AUTO || !choice_any_fit(f, h->candidate, h->n_candidates)))
+	else if (p != NULL)
 		choice_refuse(h,
 		    "run svipctl status on that node, or set replica-priority 0 on its Redis",
 		    "Sentinel could choose the replica %s, and the addresses could not follow: node %s: %s",
@@ -193,7 +168,7 @@ any_ready(const struct handover *h, const struct handover_facts *f)
 		const struct svip_host *c = &h->candidate[i].host;
 		const struct replication_replica *r = seen(h, c);
 
-		if (unfit(f, c) == NULL && (!h->latest.master || (r != NULL && r->online)))
+		if (choice_unfit(f, c) == NULL && (!h->latest.master || (r != NULL && r->online)))
 			return true;
 	}
 	return false;

@@ -335,7 +335,8 @@ judge_replicas(struct handover *h, const struct handover_facts *f)
 	if (h->n_told == 0)
 		return fail(h, see_replicas, "Sentinel knows of no replica");
 	return fail(h, see_replicas, "none of %d replica%s could be chosen: %s: %s", h->n_told,
-	    h->n_told == 1 ? "" : "s", svip_host_shown(&h->told[0].host), choice_flaw(&h->told[0]));
+	    h->n_told == 1 ? "" : "s", svip_host_shown(&h->told[0].host),
+	    plan_excluded(&h->told[0]));
 }
 
 /* ---- the steps ---- */
@@ -372,7 +373,7 @@ follow(struct handover *h)
 static unsigned
 reconsider(struct handover *h, const struct handover_facts *f)
 {
-	svip_ms patience = f->redis_gone ? 0 : f->alone ? HANDOVER_ALONE_MS : h->limit_ms;
+	svip_ms patience = f->redis_gone || f->alone ? 0 : h->limit_ms;
 
 	/* A second request would make two leaders, whose choices may replicate each other. */
 	if (f->failover == FAILOVER_RUNNING && !h->following) {
@@ -551,10 +552,10 @@ comparing(struct handover *h, const struct handover_facts *f)
 {
 	unsigned orders = 0;
 
-	if (!handover_dead_ready(h, &orders))
+	if (!handover_dead_ready(h, f, &orders))
 		return orders;
 	handover_enter(h, HANDOVER_ASKED,
-	    "Sentinel would choose a replica with the most data; %s is asked to fail over",
+	    "every replica that Sentinel could choose has the data; %s is asked to fail over",
 	    h->name);
 	return order(h, f);
 }

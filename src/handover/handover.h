@@ -16,11 +16,12 @@
  *
  * An automatic failover (trigger.h) takes the same steps. Another node than the master's may
  * conduct it: then "local Redis" and "this node" in the facts mean the master's. If the master is
- * dead, nothing is paused, and CATCHING_UP waits until Sentinel would choose the best replica.
+ * dead, nothing is paused, and CATCHING_UP waits until the plan (plan.h) allows the request.
  */
 #ifndef HANDOVER_HANDOVER_H
 #define HANDOVER_HANDOVER_H
 
+#include "plan.h"
 #include "redis/sentinel.h"
 
 enum handover_step {
@@ -66,7 +67,6 @@ enum {
 	/* Sentinel needs up to 20 s to make a rebooted master a replica, and 10 s more to see that.
 	 * The rest is for its synchronisation. */
 	HANDOVER_STOP_MS = 60000,
-	HANDOVER_ALONE_MS = 3000, /* the same when svipd has been stopped on all other nodes */
 	HANDOVER_TEXT_MAX = 896,
 	HANDOVER_LINES_MAX = 12,
 };
@@ -122,7 +122,7 @@ enum handover_haste {
 	/* svipd stops: waits briefly, retries until the limit, then accepts a loss of writes */
 	HANDOVER_STOPPING,
 	HANDOVER_NOW,
-	/* nobody is served: at once, and also if Sentinel could choose a node that is not ready */
+	/* nobody is served: at once */
 	HANDOVER_AUTO,
 };
 
@@ -149,7 +149,7 @@ struct handover_facts {
 	/* Another master that a majority confirms, and its epoch; 0: there is none. */
 	uint64_t master_epoch;
 	struct svip_host master;
-	bool alone;        /* svipd has been stopped on all other nodes */
+	bool alone;        /* svipd has been stopped on another node, and runs on none */
 	const char *state; /* why it doesn't hold, for people */
 	bool elsewhere;    /* another node says that it holds */
 	uint64_t elsewhere_epoch;
@@ -167,6 +167,10 @@ struct handover_facts {
 	bool movers_checking;   /* a standby has not finished the check of its mover */
 	const char *unattached; /* the other holder's mover "is failing", …; NULL: it is done */
 	svip_ms attach_ms;      /* how long it may take */
+	/* For a dead master, as in struct plan_facts: */
+	struct position needed;
+	const struct dataset_restart *restart;
+	bool seen_down;
 	int n_peers;
 	struct handover_peer peer[SVIP_NODES_MAX];
 };
@@ -229,7 +233,8 @@ struct handover {
 	struct replication_candidate candidate[REPLICATION_MAX];
 	uint64_t own[REPLICATION_MAX]; /* a candidate's offset by its own word; 0: not told */
 	uint32_t heard;                /* bit for each candidate that has reported it */
-	svip_ms listed;                /* dead: when the replicas were last requested */
+	struct plan_replica answer[REPLICATION_MAX]; /* dead: what each candidate has reported */
+	svip_ms listed;       /* dead: when the replicas were last requested */
 	int n_told, n_listed; /* replicas by Sentinel's word; n_listed: with unreadable ones */
 	struct replication_candidate told[REPLICATION_MAX];
 	struct replication_info latest;
@@ -279,6 +284,7 @@ void handover_info(struct handover *, const struct replication_info *, svip_ms n
     enum reply_fault, const char *text);
 /* replicas_told of redis/replicas.h; ctx: the handover */
 void handover_replica(void *ctx, int candidate, uint64_t offset);
+void handover_replica_info(struct handover *, int candidate, const struct replication_info *);
 void handover_writes(struct handover *, bool wait, const char *text);
 void handover_demoted(struct handover *); /* or refused: then Sentinel does it later */
 /* The new master's INFO; ctx: the handover */
@@ -332,18 +338,14 @@ void handover_overdue(struct handover *, const struct handover_facts *);
 /* After CHECKING: enters CATCHING_UP, or fails. Returns orders. */
 unsigned handover_dead_begin(struct handover *, const struct handover_facts *);
 
-/* True: whichever replica Sentinel chooses now, none of the same priority has more data. Otherwise
- * adds to *orders, or fails. */
-bool handover_dead_ready(struct handover *, unsigned *orders);
+/* True: the plan allows the request. Otherwise adds to *orders, or fails. */
+bool handover_dead_ready(struct handover *, const struct handover_facts *, unsigned *orders);
 
 /* ---- choice.c: which replicas Sentinel could promote, and whether they are ready for it ---- */
 
 /* Notes what ends the handover: the first one counts. */
 void choice_refuse(struct handover *, const char *next, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-
-/* Why Sentinel wouldn't choose this replica; NULL: it could. */
-const char *choice_flaw(const struct replication_candidate *);
 
 /* Those of the lowest priority among these that could be chosen. Returns how many. */
 int choice_best(const struct replication_candidate *, int n,
@@ -357,8 +359,9 @@ int choice_best(const struct replication_candidate *, int n,
  */
 bool choice_make(struct handover *, const struct handover_facts *);
 
-/* Some of these replicas could be promoted, and its node could acquire the addresses. */
-bool choice_any_fit(const struct handover_facts *, const struct replication_candidate *, int n);
+/* The node that the addresses could not follow to if this replica were promoted; NULL: they could.
+ * If the replica's address isn't a node's, it may run on any node: then all must be fit. */
+const struct handover_peer *choice_unfit(const struct handover_facts *, const struct svip_host *);
 
 /* How many replicas are online, by their master. */
 int choice_online(const struct handover *);

@@ -50,7 +50,7 @@ note_stale(struct handover *h, int sentinel, const struct sentinel_answer *a)
 {
 	h->stale[sentinel].port = 0;
 	for (int i = 0; a->fault == REPLY_FINE && i < a->n && i < REPLICATION_MAX; i++) {
-		if (a->replica[i].master && choice_flaw(&a->replica[i]) == NULL)
+		if (a->replica[i].master && plan_excluded(&a->replica[i]) == NULL)
 			h->stale[sentinel] = a->replica[i].host;
 	}
 }
@@ -145,6 +145,17 @@ handover_replica(void *ctx, int candidate, uint64_t offset)
 		return;
 	h->own[candidate] = offset;
 	h->heard |= 1u << candidate;
+}
+
+void
+handover_replica_info(struct handover *h, int candidate, const struct replication_info *info)
+{
+	struct plan_replica *r = &h->answer[candidate];
+
+	r->answered = true;
+	r->priority = info->priority;
+	r->rated_offset = info->rated_offset;
+	dataset_read(&r->data, info);
 }
 
 void

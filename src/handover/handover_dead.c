@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A failover of a master that accepts no writes. Sentinel chooses by the offsets of its last INFO,
- * so it must not be asked while those could make it prefer a replica with less data. */
+/* A failover of a master that accepts no writes. Sentinel must not be asked until the replicas' own
+ * answers show that it can choose only one with the master's data. */
 #include "handover.h"
 
-#include <inttypes.h>
+#include <string.h>
 
 #include "util/text.h"
 
 enum {
-	/* The first tick of a failover refreshes every INFO that is older, and the second one
-	 * chooses (sentinelSendPeriodicCommands()). */
-	REFRESHED_MS = 1000,
 	LIST_EVERY_MS = 50,
-	OFFSETS_MS = 500,  /* for the replicas' own answers */
+	ANSWERS_MS = 500,  /* for the replicas' own answers */
 	COMPARE_MS = 3000, /* Sentinel's offsets are up to date well before this */
 };
 
@@ -21,17 +18,12 @@ static const char see_replicas[] = "check the replicas with INFO replication and
 unsigned
 handover_dead_begin(struct handover *h, const struct handover_facts *f)
 {
-	h->n_candidates = choice_best(h->told, h->n_told, h->candidate);
-	if (h->n_candidates == 0) {
-		handover_fail(
-		    h, see_replicas, "%s knows of no replica that it could promote", h->name);
-		return 0;
-	}
-	/* If it prefers one whose node is not ready, a second failover follows. */
-	if (!choice_any_fit(f, h->told, h->n_told)) {
-		handover_fail(h, "run svipctl status on the other nodes",
-		    "no replica is on a node that could acquire the addresses");
-		return 0;
+	h->n_candidates = 0;
+	for (int i = 0; i < h->n_told && i < REPLICATION_MAX; i++) {
+		if (h->told[i].down)
+			continue;
+		h->answer[h->n_candidates] = (struct plan_replica){ .priority = -1 };
+		h->candidate[h->n_candidates++] = h->told[i];
 	}
 	h->listed = h->now;
 	handover_enter(h, HANDOVER_CATCHING_UP, "comparing the offsets of %d replica%s",
@@ -39,77 +31,60 @@ handover_dead_begin(struct handover *h, const struct handover_facts *f)
 	return HANDOVER_LOOK;
 }
 
-/* Sentinel's latest entry for a candidate; NULL: it would no longer choose it. */
-static const struct replication_candidate *
-entry(const struct handover *h, int i)
+/* Sentinel's latest list, with the replicas' answers. */
+static void
+gather(const struct handover *h, const struct handover_facts *f, struct plan_facts *to)
 {
-	for (int k = 0; k < h->n_told && k < REPLICATION_MAX; k++) {
-		if (svip_host_same(&h->told[k].host, &h->candidate[i].host))
-			return choice_flaw(&h->told[k]) == NULL ? &h->told[k] : NULL;
+	*to = (struct plan_facts){ .settled = true,
+		.seen_down = f->seen_down,
+		.unlisted = h->n_told > REPLICATION_MAX || h->n_hidden > 0 ||
+		            (h->n_hidden == -1 && h->sentinel_state.replicas > h->n_listed),
+		.needed = f->needed,
+		.restart = f->restart };
+	for (; to->n < h->n_told && to->n < REPLICATION_MAX; to->n++) {
+		const struct replication_candidate *c = &h->told[to->n];
+		const struct handover_peer *unfit = choice_unfit(f, &c->host);
+		struct plan_replica *r = &to->replica[to->n];
+
+		r->priority = -1;
+		for (int i = 0; i < h->n_candidates; i++) {
+			if (svip_host_same(&h->candidate[i].host, &c->host))
+				*r = h->answer[i];
+		}
+		r->listed = *c;
+		r->unfit = unfit != NULL ? unfit->unfit : NULL;
 	}
-	return NULL;
 }
 
+/* A replica that has not answered yet may have more data than the others. */
 static bool
-was_heard(const struct handover *h, int i)
+all_answered(const struct handover *h)
 {
-	return (h->heard & 1u << i) != 0;
-}
-
-/* Why Sentinel must not be asked yet; NULL: it may. */
-static const char *
-obstacle(const struct handover *h)
-{
-	svip_ms waited = h->now - h->step_began;
-	uint64_t most = 0, rated = 0; /* the greatest offset, and how Sentinel will rate it */
-	const struct replication_candidate *e;
-	struct svip_host other;
-
-	if (choice_other(h, &other))
-		return text_of("Sentinel could now choose the replica %s", text_host(&other));
 	for (int i = 0; i < h->n_candidates; i++) {
-		e = entry(h, i);
-		/* svipd may merely lack access. But a failover to a dead replica would hang for
-		 * failover-timeout. */
-		if (e != NULL && !was_heard(h, i) && (waited < OFFSETS_MS || e->pong_ms > waited))
-			return text_of(
-			    "Sentinel could choose the replica %s, which does not answer",
-			    text_host(&e->host));
-		if (e != NULL && h->own[i] > most)
-			most = h->own[i];
+		if (!h->answer[i].answered && plan_excluded(&h->candidate[i]) == NULL)
+			return false;
 	}
-	for (int i = 0; i < h->n_candidates; i++) {
-		e = entry(h, i);
-		if (e != NULL && h->own[i] == most && e->age_ms > REFRESHED_MS && !e->master)
-			rated = most;
-		else if (e != NULL && h->own[i] == most && e->offset > rated)
-			rated = e->offset;
-	}
-	for (int i = 0; i < h->n_candidates; i++) {
-		e = entry(h, i);
-		if (e != NULL && was_heard(h, i) && h->own[i] < most &&
-		    (h->own[i] >= rated || (e->offset >= rated && e->age_ms <= REFRESHED_MS)))
-			return text_of("Sentinel could choose the replica %s, which is %" PRIu64
-			               " bytes behind another",
-			    text_host(&e->host), most - h->own[i]);
-	}
-	return NULL;
+	return true;
 }
 
 bool
-handover_dead_ready(struct handover *h, unsigned *orders)
+handover_dead_ready(struct handover *h, const struct handover_facts *f, unsigned *orders)
 {
-	const char *why = obstacle(h);
+	static struct plan_facts facts;
+	svip_ms waited = h->now - h->step_began;
+	struct plan plan;
 
 	if (h->sentinel < 0) {
 		handover_fail(h, "svipctl status shows the Sentinels",
 		    "the connection to %s was lost", h->name);
 		return false;
 	}
-	if (why == NULL)
+	gather(h, f, &facts);
+	plan_make(&facts, &plan);
+	if (plan.verdict == PLAN_GO && (all_answered(h) || waited >= ANSWERS_MS))
 		return true;
-	if (h->now - h->step_began > COMPARE_MS) {
-		handover_fail(h, see_replicas, "%s", why);
+	if (waited > (plan.verdict == PLAN_RIVAL ? COMPARE_MS : ANSWERS_MS)) {
+		handover_fail(h, see_replicas, "%s", plan_text(&facts, &plan));
 	} else if (handover_answered(h, HANDOVER_ASK_REPLICAS) &&
 	           h->now - h->listed >= LIST_EVERY_MS) {
 		h->listed = h->now;

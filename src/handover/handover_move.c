@@ -189,16 +189,14 @@ await_attach(struct handover *h, const struct handover_facts *f)
 	handover_enter(h, HANDOVER_MOVING, "waiting for the mover on %s", f->elsewhere_node);
 }
 
-/* Nothing is known of a dead master's last writes. If it is back, it must not stay a master. */
+/* Nothing is known of a dead master's last writes. If it is back, the write guard demotes it. */
 static unsigned
 verify_dead(struct handover *h, const struct handover_facts *f)
 {
-	unsigned orders = f->redis == NULL ? handover_ask(h, HANDOVER_DEMOTE) : 0;
-
-	if (orders == 0 && acquired(h, f))
+	if (acquired(h, f))
 		handover_enter(h, HANDOVER_DONE, "%s holds at epoch %" PRIu64, f->elsewhere_node,
 		    f->elsewhere_epoch);
-	return orders;
+	return 0;
 }
 
 unsigned

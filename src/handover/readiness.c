@@ -271,7 +271,7 @@ check_successors(
 	int n = choice_best(s->replica, s->n_replicas, best);
 
 	for (int i = 0; i < s->n_replicas; i++) {
-		if (choice_flaw(&s->replica[i]) == NULL && !check_role(s, &s->replica[i], v))
+		if (plan_excluded(&s->replica[i]) == NULL && !check_role(s, &s->replica[i], v))
 			return false;
 	}
 	for (int i = 0; i < n; i++) {

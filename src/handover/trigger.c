@@ -55,6 +55,8 @@ trigger_init(struct trigger *t)
 		.node = -1,
 		.suspect = SVIP_NEVER,
 		.down = SVIP_NEVER,
+		.quorate = SVIP_NEVER,
+		.due = SVIP_NEVER,
 		.retry = SVIP_LONG_AGO,
 		.served = SVIP_NEVER };
 }
@@ -63,7 +65,12 @@ void
 trigger_probed(struct trigger_probe *p, enum trigger_reach result, svip_ms began)
 {
 	if (p->result != result)
-		*p = (struct trigger_probe){ .result = result, .since = began };
+		*p = (struct trigger_probe){
+			.result = result, .since = began, .answered = p->answered
+		};
+	p->latest = began;
+	if (result != REACH_SILENT)
+		p->answered = began;
 	if (p->count < TRIGGER_PROBES)
 		p->count++;
 }
@@ -72,6 +79,13 @@ static bool
 probed(const struct trigger_probe *p, enum trigger_reach result)
 {
 	return p->result == result && p->count >= TRIGGER_PROBES;
+}
+
+/* Even a probe that began so long after the first one had that result. */
+static bool
+lasted(const struct trigger_probe *p, enum trigger_reach result, svip_ms ms)
+{
+	return probed(p, result) && p->latest - p->since >= ms;
 }
 
 /* ---- the master ---- */
@@ -88,15 +102,21 @@ is_recent(const struct trigger *t, const struct view *v, svip_ms now)
 	return names(t, v) && v->asked >= t->suspect && now - v->asked <= TRIGGER_RECENT_MS;
 }
 
+static bool
+is_overdue(const struct trigger *t, svip_ms now)
+{
+	return t->due != SVIP_NEVER && now - t->due >= TRIGGER_OVERDUE_MS;
+}
+
 bool
 trigger_may_ask(const struct trigger *t, const struct view *v, svip_ms now)
 {
-	return names(t, v) && !v->down && now - v->asked <= TRIGGER_RECENT_MS;
+	return names(t, v) && (!v->down || is_overdue(t, now)) &&
+	       now - v->asked <= TRIGGER_RECENT_MS;
 }
 
-/* A Sentinel that names the same master as a majority; -1: there is no majority. */
-static int
-majority(const struct core *c, const struct instance *in, svip_ms now)
+int
+trigger_majority(const struct core *c, const struct instance *in, svip_ms now)
 {
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		const struct view *v = &in->view[k];
@@ -118,7 +138,7 @@ static bool
 follow_master(struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
 {
-	int k = majority(c, in, now);
+	int k = trigger_majority(c, in, now);
 
 	if (k == -1)
 		return false;
@@ -128,7 +148,7 @@ follow_master(struct trigger *t, const struct core *c, const struct instance *in
 		t->named = now;
 		t->node = -1;
 		t->held = false;
-		t->suspect = t->down = t->served = SVIP_NEVER;
+		t->suspect = t->down = t->served = t->due = SVIP_NEVER;
 		t->retry = SVIP_LONG_AGO;
 	}
 	t->sentinel = k;
@@ -168,12 +188,10 @@ static enum trigger_kind
 own_fault(struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now, svip_ms *delay)
 {
-	bool replica = in->role_other && !f->redis_refused;
-
-	/* A Redis that came back is still down while it loads its data. */
-	if (f->redis_refused)
+	/* Redis is down from its first refusal until it reports its role, or refuses to. */
+	if (f->redis_down)
 		t->down = min_ms(t->down, now);
-	else if (in->role_master || in->role_refused || replica)
+	else if (in->role_master || in->role_refused || f->redis_replica)
 		t->down = SVIP_NEVER;
 	*delay = f->after_ms;
 	if (f->redis_restarted) {
@@ -185,7 +203,7 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 		*delay = t->ever_held ? f->expedite_ms : max_ms(f->expedite_ms, TRIGGER_START_MS);
 		return f->expedite_ms > 0 ? TRIGGER_REDIS_DOWN : TRIGGER_NONE;
 	}
-	if (replica)
+	if (f->redis_replica)
 		return TRIGGER_REDIS_REPLICA;
 	if (cannot_hold(in))
 		return TRIGGER_CANNOT_HOLD;
@@ -231,6 +249,59 @@ unanswered(const struct trigger *t, const struct core *c, const struct instance 
 	return 2 * n > c->conf.n_sentinels;
 }
 
+/* When the host fell silent, at the latest: at the first heartbeat, ping or probe that was missed
+ * after its last answer of any kind. */
+static svip_ms
+silent_since(const struct trigger *t, const struct core *c, const struct instance *in,
+    const struct trigger_facts *f, svip_ms now)
+{
+	svip_ms heard = t->node != -1 ? c->peer[t->node].heard : SVIP_LONG_AGO;
+	/* Until it suspected something, this node may have been the one that was cut off. */
+	svip_ms answered = max_ms(
+	    max_ms(heard, f->host.answered), t->suspect - c->conf.heartbeat_ms - 2 * LATE_MS);
+	svip_ms since = f->host.since;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		if (is_recent(t, &in->view[k], now))
+			answered = max_ms(answered, in->view[k].asked - f->ping[k].reply_ms);
+	}
+	if (heard + c->conf.heartbeat_ms >= answered)
+		since = min_ms(since, heard + c->conf.heartbeat_ms);
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		svip_ms sent = in->view[k].heard - f->ping[k].waiting_ms;
+
+		if (is_recent(t, &in->view[k], now) && f->ping[k].waiting_ms > 0 &&
+		    sent >= answered)
+			since = min_ms(since, sent);
+	}
+	return max_ms(since, answered);
+}
+
+/* The host has been silent for long enough, and still was when this node could reach a majority. */
+static bool
+host_is_down(const struct trigger *t, const struct core *c, const struct instance *in,
+    const struct trigger_facts *f, svip_ms now)
+{
+	return probed(&f->host, REACH_SILENT) && unanswered(t, c, in, f, f->after_ms, now) &&
+	       f->host.latest >= silent_since(t, c, in, f, now) + f->after_ms &&
+	       f->host.latest >= t->quorate;
+}
+
+/* A Redis that is loading answers pings, too. So nothing counts after the fault began. */
+static svip_ms
+last_alive(const struct trigger *t, const struct core *c, const struct instance *in,
+    const struct trigger_facts *f, svip_ms now)
+{
+	svip_ms fault = t->probe ? f->host.since : min_ms(t->down, t->suspect);
+	svip_ms alive = SVIP_LONG_AGO;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		if (is_recent(t, &in->view[k], now))
+			alive = max_ms(alive, in->view[k].asked - f->ping[k].pong_ms);
+	}
+	return alive == SVIP_LONG_AGO ? fault : min_ms(alive, fault);
+}
+
 bool
 trigger_has_left(const struct core *c, int node, svip_ms now)
 {
@@ -263,14 +334,14 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 		return TRIGGER_NONE;
 	if (!t->ever_held && (t->node == -1 || now - c->started < TRIGGER_START_MS))
 		return TRIGGER_NONE;
-	if (!heard && probed(&f->host, REACH_SILENT) && unanswered(t, c, in, f, f->after_ms, now))
+	if (!heard && host_is_down(t, c, in, f, now))
 		return TRIGGER_HOST_DOWN;
-	if (probed(&f->host, REACH_REFUSED) && f->expedite_ms > 0 &&
-	    now - f->host.since >= max_ms(f->after_ms, f->expedite_ms) &&
+	if (f->expedite_ms > 0 &&
+	    lasted(&f->host, REACH_REFUSED, max_ms(f->after_ms, f->expedite_ms)) &&
 	    unanswered(t, c, in, f, 0, now))
 		return TRIGGER_REDIS_DOWN;
-	if (f->host.result != REACH_CONNECTED || !probed(&f->vip, REACH_SILENT) ||
-	    now - f->vip.since < f->after_ms || f->vip_seen || !in->link_up)
+	if (f->host.result != REACH_CONNECTED || !lasted(&f->vip, REACH_SILENT, f->after_ms) ||
+	    f->vip_seen || !in->link_up)
 		return TRIGGER_NONE;
 	if (heard)
 		return in->peer[t->node].holding ? TRIGGER_NONE : TRIGGER_CANNOT_HOLD;
@@ -326,23 +397,46 @@ sentinel_is_due(const struct trigger *t, const struct core *c, const struct inst
 	return n >= quorum;
 }
 
-static const char *
-veto(const struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
+static bool
+is_quorate(const struct trigger *t, const struct core *c, const struct instance *in, svip_ms now)
 {
 	int n = 0;
 
 	for (int k = 0; k < c->conf.n_sentinels; k++)
 		n += is_recent(t, &in->view[k], now);
+	return 2 * n > c->conf.n_sentinels;
+}
+
+/* A leader whose replica refuses the promotion, as one that is loading does, waits for
+ * failover-timeout (sentinelFailoverWaitPromotion()). A later epoch ends that. */
+static void
+note_failing(struct trigger *t, const struct core *c, const struct instance *in, svip_ms now)
+{
+	uint32_t failing = 0;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++)
+		failing |= (uint32_t)(core_fresh(c, in, &in->view[k], now) && in->view[k].failing)
+		           << k;
+	if ((failing & ~t->failing) != 0)
+		t->failing_since = now;
+	t->failing = failing;
+	t->hung = now - t->failing_since >= TRIGGER_OVERDUE_MS ? failing : 0;
+}
+
+static const char *
+veto(struct trigger *t, const struct core *c, const struct instance *in,
+    const struct trigger_facts *f, svip_ms now)
+{
+	t->due = sentinel_is_due(t, c, in, f, now) ? min_ms(t->due, now) : SVIP_NEVER;
 	if (f->paused)
 		return "auto-failover is paused";
 	if (t->node != -1 && t->node != c->conf.self && c->peer[t->node].observe)
 		return "the master's node only observes";
 	/* Views from before the fault are still fresh on the minority side of a partition, and
 	 * CKQUORUM succeeds there until down-after-milliseconds have passed. */
-	if (2 * n <= c->conf.n_sentinels)
+	if (t->quorate == SVIP_NEVER)
 		return "no majority of the Sentinels answers this node";
-	if (sentinel_is_due(t, c, in, f, now))
+	if (t->due != SVIP_NEVER && !is_overdue(t, now))
 		return "Sentinel is about to fail over by itself";
 	return NULL;
 }
@@ -430,6 +524,8 @@ weigh(struct trigger *t, const struct core *c, int instance, const struct trigge
 	t->suspect = !suspect ? SVIP_NEVER : own && kind != t->own ? now : min_ms(t->suspect, now);
 	t->own = kind;
 	t->probe = suspect && !own;
+	t->quorate = is_quorate(t, c, in, now) ? min_ms(t->quorate, now) : SVIP_NEVER;
+	t->alive = last_alive(t, c, in, f, now);
 	if (t->probe)
 		return remote_fault(t, c, in, f, now);
 	return suspect && now - t->suspect >= delay ? kind : TRIGGER_NONE;
@@ -447,12 +543,15 @@ trigger_next(struct trigger *t, const struct core *c, int instance, const struct
 	    !follow_master(t, c, in, f, now)) {
 		t->kind = TRIGGER_NONE;
 		t->probe = false;
-		t->suspect = t->served = SVIP_NEVER;
+		t->suspect = t->served = t->quorate = t->due = SVIP_NEVER;
 		return t->verdict = TRIGGER_IDLE;
 	}
+	note_failing(t, c, in, now);
 	t->kind = weigh(t, c, instance, f, now);
-	if (t->kind == TRIGGER_NONE)
+	if (t->kind == TRIGGER_NONE) {
+		t->due = SVIP_NEVER;
 		return t->verdict = t->suspect == SVIP_NEVER ? TRIGGER_IDLE : TRIGGER_WAIT;
+	}
 	t->veto = veto(t, c, in, f, now);
 	if (before == TRIGGER_NONE || t->veto != NULL || f->busy)
 		t->ready = now;
@@ -465,19 +564,4 @@ trigger_next(struct trigger *t, const struct core *c, int instance, const struct
 	if (now < t->retry || now - t->ready < (svip_ms)turns(t, c, now) * TRIGGER_STAGGER_MS)
 		return t->verdict = TRIGGER_WAIT;
 	return t->verdict = TRIGGER_ASK;
-}
-
-/* ---- a restarted Redis ---- */
-
-/* A master that loads a snapshot gets a new replication id, and keeps the snapshot's id and offset
- * as its previous ones (loadDataFromDisk()). Without one it starts at offset 0. So does one with an
- * append-only file, which has all writes unless the file was lost: only its keys show that. */
-bool
-trigger_replica_ahead(const struct replication_info *master, const struct replication_info *replica)
-{
-	if (replica->master || replica->linked || strcmp(replica->id, master->id) == 0)
-		return false;
-	if (strcmp(replica->id, master->previous_id) == 0)
-		return replica->offset > master->promoted_at;
-	return replica->offset > master->offset && (!master->aof || replica->keys > master->keys);
 }

@@ -15,7 +15,7 @@
 
 #include <svip/core.h>
 
-#include "wire/replication_reply.h"
+#include "wire/sentinel_reply.h"
 
 /* Heartbeats carry these numbers: only append. */
 enum trigger_kind {
@@ -52,6 +52,9 @@ enum {
 	/* A forced failover publishes its epoch within this time. If Sentinel started its own
 	 * before that, there would be two leaders. */
 	TRIGGER_MARGIN_MS = 2000,
+	/* Sentinel's own failover begins within a few seconds of being due, and an election or a
+	 * promotion that works is over in one. After so long, neither is waited for. */
+	TRIGGER_OVERDUE_MS = 12000,
 	TRIGGER_START_MS = 10000,    /* for the other nodes to start, if no holder was seen yet */
 	TRIGGER_BACK_OFF_MS = 60000, /* doubles with each failover that does not help */
 	TRIGGER_BACK_OFF_MAX_MS = 3600000,
@@ -64,7 +67,8 @@ enum {
 struct trigger_probe {
 	enum trigger_reach { REACH_UNKNOWN, REACH_CONNECTED, REACH_REFUSED, REACH_SILENT } result;
 	int count;
-	svip_ms since; /* when the first of them began */
+	svip_ms since, latest; /* when the first and the last of them began */
+	svip_ms answered;      /* when the last one began that was not silent; 0: none */
 };
 
 void trigger_probed(struct trigger_probe *, enum trigger_reach, svip_ms began);
@@ -79,7 +83,8 @@ struct trigger_facts {
 	int node[SVIP_SENTINELS_MAX]; /* that has the address of the master it names; -1: none */
 
 	/* On the master's node: */
-	bool redis_refused;   /* the local Redis refuses connections */
+	bool redis_down;      /* the local Redis refuses connections, or is loading its data */
+	bool redis_replica;   /* it says that it is a replica */
 	bool redis_restarted; /* it came back with less data than a replica */
 	bool blocked;         /* every node that checks the VIP as a client fails to connect */
 	bool reported;        /* another module says that clients are not served */
@@ -109,6 +114,12 @@ struct trigger {
 	svip_ms down;          /* since when the local Redis is gone; SVIP_NEVER: it is not */
 	svip_ms ready;         /* since when the evidence is complete */
 	svip_ms retry;         /* no attempt before this */
+	svip_ms alive;         /* with a dead master: its last sign of life before the fault */
+	svip_ms quorate;       /* since when a majority answers, while something is suspected */
+	svip_ms due;      /* since when Sentinel is about to fail over; SVIP_NEVER: it is not */
+	uint32_t failing; /* a bit for each Sentinel that is in a failover, ... */
+	svip_ms failing_since; /* ... since then */
+	uint32_t hung;         /* those, once they are overdue */
 
 	/* The last request of any node. */
 	struct trigger_request {
@@ -146,8 +157,7 @@ svip_ms trigger_back_off_end(const struct trigger *);
 /* This Sentinel has just named the suspected master, and may be asked to fail over. */
 bool trigger_may_ask(const struct trigger *, const struct view *, svip_ms now);
 
-/* The replica has writes that its master lost in a restart. Both are replies to INFO. */
-bool trigger_replica_ahead(
-    const struct replication_info *master, const struct replication_info *replica);
+/* A Sentinel that names the same master as a majority; -1: there is no majority. */
+int trigger_majority(const struct core *, const struct instance *, svip_ms now);
 
 #endif

@@ -10,7 +10,9 @@
 #include <svip/settings.h>
 
 #include "client_status.h"
+#include "handover/dataset.h"
 #include "handover/trigger.h"
+#include "handover/write_guard.h"
 #include "mover_status.h"
 #include "net/conn_error.h"
 #include "os/log.h"
@@ -30,10 +32,16 @@ struct failover_check {
 /* auto-failover (svipd/auto_failover.c) */
 struct auto_failover {
 	struct trigger trigger;
+	struct write_guard guard;
+	struct dataset_log positions;     /* of the master, wherever it runs */
+	svip_ms polled;                   /* when this node last asked its own master for one */
+	uint64_t keys;                    /* of that master, then */
 	uint32_t requests[TRIGGER_KINDS]; /* by this node */
 	bool paused;                      /* the same in all slots */
 	bool reported;                    /* auto_failover_report() */
 	bool blind;                       /* this node has never reached the VIP, though held */
+	struct dataset_restart restart;   /* of the local Redis, while it is checked or replaced */
+	bool checking;                    /* it has restarted, and the replicas are being asked */
 	bool restarted;                   /* the local Redis has less data than a replica */
 	bool no_aof;                      /* a crash of the local Redis loses writes */
 };
@@ -97,8 +105,9 @@ struct slot {
 	uint32_t entered[CORE_FAULT + 1]; /* changes of state, by the state after */
 	uint32_t released[WHY_REASONS];   /* holds that have ended, by their reason */
 	uint64_t resets;                  /* connections of clients */
-	int reset_error;           /* why they could not be reset by the kernel, the last time */
-	bool redis_refused;        /* nobody listens where it should be */
+	int reset_error;    /* why they could not be reset by the kernel, the last time */
+	bool redis_refused; /* nobody listens where it should be */
+	bool redis_loading, redis_replica; /* by its last answer on this connection */
 	svip_ms redis_error_since; /* when trouble->redis_error was last set after being empty */
 	/* Losses of the connection to the local Redis, in close succession and at one epoch. */
 	struct redis_breaks {

@@ -31,6 +31,7 @@ struct link {
 	bool loaded;            /* on each connection: Redis has read its data */
 	bool no_aof;            /* as read with `loaded` */
 	int min_replicas;       /* min-replicas-to-write, as last read; 0: unknown */
+	uint64_t keys;          /* as last read */
 };
 
 struct local_redis {
@@ -145,6 +146,23 @@ local_redis_give_writes_back(struct local_redis *set, int instance)
 {
 	return rconn_ask(
 	    set->link[instance].keep.conn, RCONN_WORDS("CLIENT", "UNPAUSE"), on_writes, 0);
+}
+
+static void
+on_guarded(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	if (reply != NULL && reply->type == REDIS_REPLY_ERROR)
+		on_writes(ctx, (uint64_t)-1, reply, asked);
+}
+
+int
+local_redis_guard_writes(struct local_redis *set, int instance, svip_ms ms)
+{
+	char number[24];
+
+	snprintf(number, sizeof(number), "%lld", (long long)ms);
+	return rconn_ask(set->link[instance].keep.conn,
+	    RCONN_WORDS("CLIENT", "PAUSE", number, "WRITE"), on_guarded, 0);
 }
 
 /* ---- clients ---- */
@@ -280,34 +298,55 @@ on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms
 	l->min_replicas = replication_reply_setting(reply);
 }
 
+/* tag: the caller's function. */
 static void
-on_info(void *ctx, uint64_t config, const struct redisReply *reply, svip_ms asked)
+on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	static struct replication_info info;
 	struct link *l = ((struct rkeep *)ctx)->ctx;
 	enum reply_fault fault = replication_reply_info(reply, &info);
 	char text[REPLY_TEXT_MAX];
 
-	if (config && fault == REPLY_FINE && info.needs_replicas &&
-	    rconn_command(l->keep.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
-	        on_min_replicas, 0) == 0 &&
-	    local_redis_info(l->set, l->instance, false) == 0)
-		return;
 	info.min_replicas = l->min_replicas;
-	l->set->owner->told(l->instance, &info, fault, reply_text(reply, fault, text));
+	if (info.run_id[0] == '\0')
+		info.keys = l->keys;
+	((local_redis_told *)(uintptr_t)tag)(
+	    l->instance, asked, &info, fault, reply_text(reply, fault, text));
+}
+
+static void
+on_info_for_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_info info;
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	if (replication_reply_info(reply, &info) != REPLY_FINE || !info.needs_replicas ||
+	    rconn_command(l->keep.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
+	        on_min_replicas, 0) != 0 ||
+	    rconn_ask(l->keep.conn, RCONN_WORDS("INFO", "replication"), on_info, tag) != 0)
+		on_info(ctx, tag, reply, asked);
+}
+
+static void
+on_keys(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	l->keys = replication_reply_keys(reply);
 }
 
 int
-local_redis_info(struct local_redis *set, int instance, bool config)
+local_redis_info(
+    struct local_redis *set, int instance, enum local_redis_info what, local_redis_told *told)
 {
-	return rconn_ask(
-	    set->link[instance].keep.conn, RCONN_WORDS("INFO", "replication"), on_info, config);
-}
+	struct rconn *conn = set->link[instance].keep.conn;
 
-int
-local_redis_info_all(struct local_redis *set, int instance)
-{
-	return rconn_ask(set->link[instance].keep.conn, RCONN_WORDS("INFO"), on_info, false);
+	if (what == INFO_ALL)
+		return rconn_ask(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told);
+	if (what == INFO_KEYS) /* Redis 6 takes one section at a time */
+		(void)rconn_command(conn, RCONN_WORDS("INFO", "keyspace"), on_keys, 0);
+	return rconn_ask(conn, RCONN_WORDS("INFO", "replication"),
+	    what == INFO_CONFIG ? on_info_for_config : on_info, (uintptr_t)told);
 }
 
 void

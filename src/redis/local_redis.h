@@ -26,9 +26,6 @@ struct local_redis_owner {
 	void (*writes)(int instance, svip_ms ms, enum reply_fault, const char *text);
 	/* Redis has ended n connections, or refuses that; n -1: it was only asked. */
 	void (*ended)(int instance, int n, enum reply_fault, const char *text);
-	/* Redis' answer to local_redis_info(), or why there is none. */
-	void (*told)(
-	    int instance, const struct replication_info *, enum reply_fault, const char *text);
 	/* Redis' answer to local_redis_demote(). tried: only the permission was checked. */
 	void (*demoted)(int instance, bool tried, enum reply_fault, const char *text);
 	/* An attempt to connect has ended, or a connection was lost. yes: nobody listens there
@@ -61,16 +58,27 @@ void local_redis_poll(struct local_redis *, int instance); /* asks now */
  */
 int local_redis_hold_writes(struct local_redis *, int instance, svip_ms ms);
 int local_redis_give_writes_back(struct local_redis *, int instance);
+/* The same pause, for a caller that needs no answer. The owner hears only of a refusal. */
+int local_redis_guard_writes(struct local_redis *, int instance, svip_ms ms);
 /*
  * For a kernel that doesn't reset connections: Redis ends those that clients have to the
  * instance's addresses and its port (CLIENT KILL LADDR, Redis 6.2). Waits for the answer outside
  * the loop, for ms at most (0: not at all). 0; -ENOTCONN; -ETIMEDOUT: it may come later.
  */
 int local_redis_end(struct local_redis *, int instance, const struct set_instance *, svip_ms ms);
-/* Asks for INFO replication; with `config` also for min-replicas-to-write, if that is in use. 0:
- * sent, the answer follows; -ENOTCONN, -ENOBUFS. */
-int local_redis_info(struct local_redis *, int instance, bool config);
-int local_redis_info_all(struct local_redis *, int instance); /* the same for a plain INFO */
+
+enum local_redis_info {
+	INFO_REPLICATION,
+	INFO_CONFIG, /* and min-replicas-to-write, if that is in use */
+	INFO_KEYS,   /* and the number of keys */
+	INFO_ALL,    /* a plain INFO */
+};
+/* The answer, or why there is none. */
+typedef void local_redis_told(int instance, svip_ms asked, const struct replication_info *,
+    enum reply_fault, const char *text);
+/* 0: sent, the answer follows; -ENOTCONN, -ENOBUFS. */
+int local_redis_info(struct local_redis *, int instance, enum local_redis_info, local_redis_told *);
+
 /* Does what Sentinel does to a former master (sentinelSendSlaveOf()): REPLICAOF and, if that is
  * accepted, CONFIG REWRITE and CLIENT KILL, so that clients look the master up again. Returns the
  * same. */

@@ -9,6 +9,7 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "former_master.h"
 #include "ipc/tally.h"
 #include "movers.h"
 #include "net/tcp_probe.h"
@@ -21,6 +22,7 @@ enum {
 	IDLE_MS = 200,  /* between two evaluations, ... */
 	ALERT_MS = 50,  /* ... and while something is suspected */
 	PROBE_MS = 500, /* timeout of a probe, and its period */
+	QUICK_MS = 80,  /* the same, plus some round trips, for a host that is known to be silent */
 	POLL_MS = 200,  /* of the Sentinels, while something is suspected */
 	/* Once a suspicion is this old and the VIP still answers, probes are less frequent. */
 	CALM_MS = 10000,
@@ -59,16 +61,17 @@ on_probe(struct tcp_probe *p, int error)
 	    : error == ECONNREFUSED && !t->is_vip ? REACH_REFUSED
 	                                          : REACH_SILENT,
 	    p->began);
+	auto_failover_soon();
 }
 
 static void
-probe(struct target *t, const struct svip_addr *addr, uint16_t port, svip_ms now)
+probe(struct target *t, const struct svip_addr *addr, uint16_t port, svip_ms ms, svip_ms now)
 {
-	if (t->probe.running || now - t->probe.began < PROBE_MS || n_probes >= PROBES_MAX)
+	if (t->probe.running || now - t->probe.began < ms || n_probes >= PROBES_MAX)
 		return;
 	t->probe.done = on_probe;
 	t->probe.ctx = t;
-	n_probes += tcp_probe_start(&t->probe, context_get()->loop, addr, port, PROBE_MS);
+	n_probes += tcp_probe_start(&t->probe, context_get()->loop, addr, port, ms);
 }
 
 static void
@@ -90,6 +93,18 @@ master_host(int s, struct svip_host *host, struct svip_addr *addr)
 {
 	*host = context_get()->core.master[auto_failover_of(s)->trigger.sentinel][s];
 	return replica_names_resolve(host) && svip_host_addr(host, addr);
+}
+
+/* The request waits for a probe that began after auto-failover-after. */
+static svip_ms
+host_probe_ms(const struct trigger *t, const struct watch *w, svip_ms now)
+{
+	const struct context *d = context_get();
+
+	if (w->host.found.result != REACH_SILENT || t->node == -1 ||
+	    now - t->suspect > d->set->auto_failover_after_ms + CALM_MS)
+		return PROBE_MS;
+	return min_ms(QUICK_MS + 4 * (svip_ms)d->core.peer[t->node].rtt_us / 1000, PROBE_MS);
 }
 
 static void
@@ -116,8 +131,8 @@ keep_watch(int s, const struct trigger *t, svip_ms now)
 	if (w->vip.found.result == REACH_CONNECTED && now - t->suspect > CALM_MS &&
 	    now - w->vip.probe.began < CALM_PROBE_MS)
 		return;
-	probe(&w->host, &addr, host.port, now);
-	probe(&w->vip, &d->slot[s].conf->address[0], host.port, now);
+	probe(&w->host, &addr, host.port, host_probe_ms(t, w, now), now);
+	probe(&w->vip, &d->slot[s].conf->address[0], host.port, PROBE_MS, now);
 }
 
 /* ---- facts ---- */
@@ -155,8 +170,9 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
 		.expedite_ms = d->set->expedite_ms,
 		.paused = auto_failover_paused(),
-		.busy = failover_busy(s, a->trigger.epoch),
-		.redis_refused = d->slot[s].redis_refused,
+		.busy = failover_busy(s, &a->trigger),
+		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
+		.redis_replica = d->slot[s].redis_replica,
 		.redis_restarted = a->restarted,
 		.reported = a->reported };
 	for (int k = 0; k < d->set->n_sentinels; k++) {
@@ -176,8 +192,9 @@ static void
 on_failed(int s, const char *why, bool paused)
 {
 	trigger_failed(&auto_failover_of(s)->trigger, paused, clock_ms());
-	if (watch[s] != NULL)
-		trouble_say(context_get()->slot[s].trouble->auto_error, why);
+	if (watch[s] == NULL)
+		return;
+	trouble_say(context_get()->slot[s].trouble->auto_error, why);
 }
 
 static void
@@ -190,6 +207,26 @@ on_requested(int s, enum trigger_kind kind, uint64_t epoch)
 	trigger_requested(&a->trigger, &r);
 	events_send(true);
 	notify_auto_failover(s, &r);
+}
+
+/* Brings the trigger up to date. Returns why a failover that it has called for must not be
+ * requested any more; NULL: it still may. */
+static const char *
+weigh(int s)
+{
+	static struct trigger_facts facts;
+	struct auto_failover *a = auto_failover_of(s);
+	struct trigger *t = &a->trigger;
+	uint64_t epoch = t->epoch;
+	svip_ms now = clock_ms();
+
+	gather(s, now, &facts);
+	trigger_next(t, &context_get()->core, s, &facts, now);
+	if (t->epoch != epoch)
+		a->reported = false;
+	if (t->verdict == TRIGGER_IDLE || t->epoch != epoch)
+		unwatch(s);
+	return t->kind == TRIGGER_NONE ? "the evidence no longer holds" : t->veto;
 }
 
 static int
@@ -206,7 +243,7 @@ failovers_running(void)
 static void
 ask(int s, const struct trigger *t)
 {
-	static const struct failover_owner owner = { on_requested, on_failed };
+	static const struct failover_owner owner = { weigh, on_requested, on_failed };
 	const struct context *d = context_get();
 	struct svip_host host;
 	struct svip_addr addr;
@@ -229,24 +266,17 @@ ask(int s, const struct trigger *t)
 static bool
 evaluate(int s, svip_ms now)
 {
-	static struct trigger_facts facts;
-	const struct context *d = context_get();
-	struct auto_failover *a = auto_failover_of(s);
-	struct trigger *t = &a->trigger;
-	uint64_t epoch = t->epoch;
+	const struct trigger *t = &auto_failover_of(s)->trigger;
+	const char *withdrawn = weigh(s);
 
-	gather(s, now, &facts);
-	trigger_next(t, &d->core, s, &facts, now);
-	if (t->epoch != epoch)
-		a->reported = false;
-	if (t->verdict == TRIGGER_IDLE || t->epoch != epoch)
-		unwatch(s);
-	if (t->kind == TRIGGER_NONE || t->veto != NULL)
-		failover_abandon(s, t->veto != NULL ? t->veto : "the evidence no longer holds");
+	auto_failover_poll_position(s, now);
+	former_master_check(s);
+	if (withdrawn != NULL)
+		failover_abandon(s, withdrawn);
 	if (t->verdict != TRIGGER_ASK && !failover_is_remote(s))
 		remote_master_close(s);
 	if (t->verdict == TRIGGER_IDLE)
-		return false;
+		return former_master_alert(s, now);
 	keep_watch(s, t, now);
 	if (t->verdict == TRIGGER_ASK)
 		ask(s, t);
@@ -298,6 +328,7 @@ auto_failover_tick(void)
 		a->trigger.kind = TRIGGER_NONE;
 		a->trigger.suspect = a->trigger.down = SVIP_NEVER;
 		unwatch(s);
+		former_master_check(s);
 		failover_abandon(s, "auto-failover was turned off");
 		if (!failover_is_remote(s))
 			remote_master_close(s);
@@ -336,5 +367,6 @@ void
 auto_failover_forget(int s)
 {
 	unwatch(s);
+	former_master_forget(s);
 	remote_master_close(s);
 }

@@ -70,6 +70,11 @@ events_send(bool all)
 		heartbeat_io_send(&hb);
 		i = all && next < d->core.end ? next : marked(to_send, next);
 	}
+	while (auto_failover_has_records()) {
+		(void)core_heartbeat(&d->core, d->core.end, clock_ms(), clock_us(), &hb);
+		auto_failover_put_records(&hb);
+		heartbeat_io_send(&hb);
+	}
 	memset(to_send, 0, sizeof(to_send));
 	n_to_send = 0;
 }

@@ -134,9 +134,10 @@ failover_is_master(int s)
 	return context_holds(s) || confirmed(s, clock_ms(), &(uint64_t){ 0 });
 }
 
-/* Of the master at this epoch. A view follows each event, but some ms later. */
+/* Of the master at this epoch. A view follows each event, but some ms later. hung: Sentinels whose
+ * failover does not count. */
 static enum handover_failover
-progress(int s, uint64_t epoch, svip_ms now)
+progress(int s, uint64_t epoch, uint32_t hung, svip_ms now)
 {
 	const struct core *c = &context_get()->core;
 	const struct instance *in = &c->inst[s];
@@ -153,7 +154,8 @@ progress(int s, uint64_t epoch, svip_ms now)
 		/* One that stays ahead on its own belongs to another cluster. */
 		if (v->epoch > epoch && now - v->since < HANDOVER_PAUSE_MAX_MS)
 			return FAILOVER_RUNNING;
-		pending |= v->failing || (f != NULL && k == f->trier && v->asked <= f->tried);
+		pending |= (v->failing && (hung >> k & 1) == 0) ||
+		           (f != NULL && k == f->trier && v->asked <= f->tried);
 	}
 	return pending ? FAILOVER_PENDING : FAILOVER_NONE;
 }
@@ -161,15 +163,27 @@ progress(int s, uint64_t epoch, svip_ms now)
 bool
 failover_under_way(int s)
 {
-	return progress(s, context_get()->core.inst[s].hold_epoch, clock_ms()) != FAILOVER_NONE;
+	return progress(s, context_get()->core.inst[s].hold_epoch, 0, clock_ms()) != FAILOVER_NONE;
 }
 
 bool
-failover_busy(int s, uint64_t epoch)
+failover_busy(int s, const struct trigger *t)
 {
-	return progress(s, epoch, clock_ms()) != FAILOVER_NONE ||
+	return progress(s, t->epoch, t->hung, clock_ms()) != FAILOVER_NONE ||
 	       (failover[s] != NULL && handover_active(&failover[s]->handover) &&
-	           failover[s]->handover.epoch == epoch);
+	           failover[s]->handover.epoch == t->epoch);
+}
+
+bool
+failover_requested(int s)
+{
+	return runs(s) && failover[s]->handover.dead && handover_may_move(&failover[s]->handover);
+}
+
+bool
+failover_pauses(int s)
+{
+	return failover[s] != NULL && !failover[s]->remote && failover[s]->handover.paused;
 }
 
 static const char *
@@ -189,17 +203,25 @@ gather_automatic(int s, svip_ms now, struct handover_facts *f)
 	const struct instance *in = &c->inst[s];
 	const struct trigger *t = &failover[s]->cause;
 	const struct svip_host *master = &failover[s]->old_master;
+	const struct auto_failover *a = &d->slot[s].auto_failover;
 	int holder = core_holder(c, s, now);
 	struct tally named;
 
 	f->epoch = t->epoch;
-	f->failover = progress(s, t->epoch, now);
+	f->failover = progress(s, t->epoch, t->hung, now);
+	f->needed = dataset_log_needed(&a->positions, t->epoch, t->alive);
+	if (t->kind == TRIGGER_REDIS_RESTARTED) {
+		f->restart = &a->restart;
+		f->needed = a->restart.needed;
+	}
 	f->confirmations = f->n_peers = 0;
 	for (int k = 0; k < f->n_sentinels; k++) {
 		bool names = trigger_may_ask(t, &in->view[k], now);
 
 		f->confirmations += names;
-		f->usable[k] = names && sentinel_connected(d->sentinels, k);
+		f->usable[k] =
+		    names && sentinel_connected(d->sentinels, k) && (t->hung >> k & 1) == 0;
+		f->seen_down |= names && in->view[k].down;
 		f->local[k] = strcmp(f->sentinel[k].name, master->name) == 0;
 	}
 	f->named = f->confirmations >= f->majority;
@@ -234,6 +256,7 @@ gather(int s, svip_ms now, struct handover_facts *f)
 	const struct instance *in = &d->core.inst[s];
 	const struct handover *h = &failover[s]->handover;
 	int holder = core_holder(&d->core, s, now);
+	bool company = false;
 	struct svip_addr addr;
 	struct tally named;
 
@@ -243,7 +266,7 @@ gather(int s, svip_ms now, struct handover_facts *f)
 	if (f->holds)
 		f->epoch = in->hold_epoch;
 	f->hold_ms = d->set->lease_ms + d->core.conf.terms.guard.own_ms;
-	f->failover = progress(s, h->n_lines == 0 ? f->epoch : h->epoch, now);
+	f->failover = progress(s, h->n_lines == 0 ? f->epoch : h->epoch, 0, now);
 	tally_most(&d->core, s, now, &named);
 	if (named.up >= core_majority(&d->core) && !named.me) {
 		f->master_epoch = named.epoch;
@@ -268,14 +291,16 @@ gather(int s, svip_ms now, struct handover_facts *f)
 		f->usable[k] = usable(&d->core, in, k, f->epoch, now) && !in->view[k].down;
 		f->local[k] = svip_host_addr(&f->sentinel[k], &addr) && vip_local_on(&addr) != 0;
 	}
-	f->alone = true;
 	for (int p = 0; p < d->core.conf.n_nodes; p++) {
 		if (p == d->core.conf.self)
 			continue;
 		f->peer[f->n_peers++] = (struct handover_peer){ d->set->node[p],
 			failover_peer_unfit(&d->core, in, p, now) };
-		f->alone &= d->core.peer[p].leaving;
+		f->alone |= d->core.peer[p].leaving;
+		company |=
+		    !d->core.peer[p].leaving && core_peer_state(&d->core, p, now) != PEER_SILENT;
 	}
+	f->alone &= !company;
 	if (failover[s]->cause.kind != TRIGGER_NONE)
 		gather_automatic(s, now, f);
 	f->movers_checking = movers_requested(s);
@@ -298,13 +323,25 @@ ask(int s, int sentinel, enum sentinel_question question)
 static void
 on_candidate(void *h, int candidate, const struct replication_info *info)
 {
-	handover_replica(h, candidate, info->offset);
+	handover_replica_info(h, candidate, info);
 }
 
 static void
 on_promoted(void *h, int unused, const struct replication_info *info)
 {
 	handover_probed(h, info);
+}
+
+static void go_on(int);
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (failover[s] == NULL)
+		return;
+	handover_info(&failover[s]->handover, info, clock_ms(), fault, text);
+	go_on(s);
 }
 
 /* facts: NULL if there is no order but HANDOVER_GIVE_BACK. */
@@ -338,7 +375,10 @@ carry_out(int s, unsigned orders, const struct handover_facts *facts)
 		                            h->n_candidates, handover_replica, h);
 	}
 	if ((orders & HANDOVER_ASK_INFO) != 0 &&
-	    (redis == NULL || local_redis_info(redis, s, h->step < HANDOVER_HOLDING_WRITES) != 0))
+	    (redis == NULL ||
+	        local_redis_info(redis, s,
+	            h->step < HANDOVER_HOLDING_WRITES ? INFO_CONFIG : INFO_REPLICATION,
+	            on_info) != 0))
 		handover_info(h, NULL, clock_ms(), REPLY_NO_CONNECTION, "");
 	if ((orders & HANDOVER_DEMOTE) != 0 &&
 	    (redis == NULL || facts == NULL || !facts->may_demote ||
@@ -386,7 +426,7 @@ withhold_consent(int s)
 	const struct handover *h = &failover[s]->handover;
 	bool was = context_get()->core.inst[s].handover;
 	bool moving =
-	    was && progress(s, h->epoch, clock_ms()) != FAILOVER_NONE && failover_is_master(s);
+	    was && progress(s, h->epoch, 0, clock_ms()) != FAILOVER_NONE && failover_is_master(s);
 	bool is = h->moved != 0 ? was && !handover_ended(h) : h->paused || moving;
 
 	if (is != was)
@@ -406,6 +446,13 @@ go_on(int s)
 	if (!handover_active(h)) {
 		withhold_consent(s);
 		return;
+	}
+	if (runs(s) && h->n_lines > 0 && failover[s]->cause.kind != TRIGGER_NONE &&
+	    h->step < HANDOVER_ASKED) {
+		const char *why = failover[s]->owner->withdrawn(s);
+
+		if (why != NULL)
+			failover_abandon(s, why);
 	}
 	gather(s, now, &facts);
 	if (facts.master_epoch != 0)
@@ -530,15 +577,6 @@ failover_answer(int s, int sentinel, const struct sentinel_answer *a)
 			    f->expedite.asking ? "it is asked again"
 			                       : "its own down-after-milliseconds decides");
 	}
-	go_on(s);
-}
-
-void
-failover_info(int s, const struct replication_info *info, enum reply_fault fault, const char *text)
-{
-	if (failover[s] == NULL)
-		return;
-	handover_info(&failover[s]->handover, info, clock_ms(), fault, text);
 	go_on(s);
 }
 

@@ -14,8 +14,10 @@
  * already, or no memory. */
 bool failover_hand_over(int instance, svip_ms limit_ms, enum handover_haste);
 
-/* The outcome of an automatic failover. */
+/* Of an automatic failover. */
 struct failover_owner {
+	/* Asked right before the request: why it is no longer wanted; NULL: it still is. */
+	const char *(*withdrawn)(int instance);
 	void (*requested)(int instance, enum trigger_kind, uint64_t epoch); /* Sentinel accepts */
 	void (*failed)(int instance, const char *why, bool paused); /* paused: it paused writes */
 };
@@ -25,8 +27,11 @@ struct failover_owner {
 bool failover_automatic(int instance, const struct trigger *, const struct failover_owner *);
 /* Ends an automatic failover, unless Sentinel has been asked already. */
 void failover_abandon(int instance, const char *why);
-/* A handover or a failover of the master at this epoch is under way. */
-bool failover_busy(int instance, uint64_t epoch);
+/* A handover or a failover of the trigger's master is under way, and does not hang. */
+bool failover_busy(int instance, const struct trigger *);
+/* This node has asked Sentinel to replace the local Redis, and that can still happen. */
+bool failover_requested(int instance);
+bool failover_pauses(int instance); /* a handover has paused the local Redis, and will demote it */
 bool failover_is_remote(int instance); /* a handover of another node's Redis is active */
 
 /* Why that node could not acquire the instance's addresses; NULL: it could. */
@@ -60,8 +65,6 @@ void failover_check_answer(int instance, int sentinel, const struct sentinel_ans
 
 void failover_answer(int instance, int sentinel, const struct sentinel_answer *);
 void failover_news(int instance, int sentinel, enum sentinel_news);
-void failover_info(
-    int instance, const struct replication_info *, enum reply_fault, const char *text);
 /* true: the answer was for a handover, which tells people of it */
 bool failover_writes(int instance, bool wait, const char *text);
 void failover_demoted(int instance); /* REPLICAOF has been answered */

@@ -135,7 +135,7 @@ failover_check_answer(int s, int sentinel, const struct sentinel_answer *a)
 	check->other_port = 0;
 	for (int i = 0; i < a->n && i < REPLICATION_MAX; i++) {
 		const struct replication_candidate *r = &a->replica[i];
-		bool good = choice_flaw(r) == NULL;
+		bool good = plan_excluded(r) == NULL;
 		int node = tally_node(d->set, &r->host);
 		struct svip_addr addr = { .family = 0 }; /* of a name: stays so */
 

@@ -60,9 +60,9 @@ redis_hold_writes(int i, svip_ms ms)
 
 static bool resume_due[SVIP_INSTANCES_MAX];
 
-/* The core and a handover both pause writes: the later one resumes them. Redis has one pause for
- * everybody, and in a coordinated failover Sentinel's keeps the clients of a demoted master from
- * READONLY errors. So a replica is not unpaused while it has the addresses. */
+/* The core, a handover and the write guard pause writes: the last one resumes them. Redis has one
+ * pause for everybody, and in a coordinated failover Sentinel's keeps the clients of a demoted
+ * master from READONLY errors. So a replica is not unpaused while it has the addresses. */
 void
 redis_give_writes_back(int i)
 {
@@ -70,7 +70,8 @@ redis_give_writes_back(int i)
 	const struct instance *in = &d->core.inst[i];
 	const struct handover *h = d->slot[i].handover;
 
-	if ((d->set->hold_writes && in->writes_until > clock_ms()) || (h != NULL && h->paused))
+	if ((d->set->hold_writes && in->writes_until > clock_ms()) || (h != NULL && h->paused) ||
+	    d->slot[i].auto_failover.guard.until > clock_ms())
 		return;
 	resume_due[i] = core_holds(&d->core, in) && !in->role_master;
 	if (!resume_due[i])
@@ -95,6 +96,11 @@ redis_eager(int s)
 	const struct instance *in = &d->core.inst[s];
 	bool awaited =
 	    in->redis_gone && in->reason != WHY_OTHER_NAMED; /* without a replica it stays master */
+	/* A former master takes writes from the moment that it listens again. */
+	bool guarded = d->slot[s].auto_failover.guard.named &&
+	               clock_ms() - d->slot[s].auto_failover.guard.in_touch <
+	                   2 * (svip_ms)d->slot[s].auto_failover.guard.down_after_ms;
 
-	local_redis_eager(d->redis, s, d->set->expedite_ms > 0 && (context_holds(s) || awaited));
+	local_redis_eager(
+	    d->redis, s, guarded || (d->set->expedite_ms > 0 && (context_holds(s) || awaited)));
 }

@@ -9,6 +9,7 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "former_master.h"
 #include "ipc/tally.h"
 #include "notify.h"
 #include "os/clock.h"
@@ -54,13 +55,20 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	trouble_say(s->trouble->redis_error, text);
 	if (s->trouble->redis_error_code != code) /* see trouble_say() */
 		s->trouble->redis_error_code = code;
+	s->redis_replica = fault == REPLY_FINE && !master;
+	s->redis_loading = fault == REPLY_LOADING;
+	if (s->redis_loading)
+		restart_check_loading(i);
 	if (fault == REPLY_FINE && !restart_check_role(i, master)) {
 		events_post(.kind = EV_ROLE, .instance = i, .asked = asked, .error = EAGAIN);
-		return;
+	} else {
+		/* A refused connection is an answer: no master is there. Any other error leaves it
+		 * open. */
+		events_post(.kind = EV_ROLE, .instance = i, .asked = asked,
+		    .yes = master || refuses,
+		    .error = fault == REPLY_FINE || s->redis_refused ? 0 : EAGAIN);
 	}
-	/* A refused connection is an answer: no master is there. Any other error leaves it open. */
-	events_post(.kind = EV_ROLE, .instance = i, .asked = asked, .yes = master || refuses,
-	    .error = fault == REPLY_FINE || s->redis_refused ? 0 : EAGAIN);
+	former_master_check(i);
 }
 
 static void
@@ -98,14 +106,7 @@ on_refusal(int i, bool yes)
 	restart_check_connection(i);
 	if (yes)
 		auto_failover_refused(i);
-}
-
-static void
-on_info(int i, const struct replication_info *info, enum reply_fault fault, const char *text)
-{
-	restart_check_info(i, fault == REPLY_FINE ? info : NULL);
-	if (!failover_is_remote(i))
-		failover_info(i, info, fault, text);
+	former_master_check(i);
 }
 
 static void
@@ -146,7 +147,6 @@ redis_events_open(void)
 	static const struct local_redis_owner owner = { .role = on_role,
 		.writes = on_writes,
 		.ended = on_ended,
-		.told = on_info,
 		.demoted = on_demoted,
 		.refused = on_refusal };
 	const struct context *d = context_get();

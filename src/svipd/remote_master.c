@@ -32,13 +32,6 @@ on_ended(int s, int n, enum reply_fault fault, const char *text)
 }
 
 static void
-on_info(int s, const struct replication_info *info, enum reply_fault fault, const char *text)
-{
-	if (failover_is_remote(s))
-		failover_info(s, info, fault, text);
-}
-
-static void
 on_demoted(int s, bool tried, enum reply_fault fault, const char *text)
 {
 	remote[s].may_demote = fault == REPLY_FINE;
@@ -57,7 +50,6 @@ remote_master_open(int s, const struct svip_host *host)
 	static const struct local_redis_owner owner = { .role = on_role,
 		.writes = on_writes,
 		.ended = on_ended,
-		.told = on_info,
 		.demoted = on_demoted,
 		.refused = on_refused };
 	const struct context *d = context_get();

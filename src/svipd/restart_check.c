@@ -11,6 +11,7 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "former_master.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/local_redis.h"
@@ -19,7 +20,10 @@
 enum {
 	TICK_MS = 10,      /* shorter than any full resynchronisation that matters */
 	COMPARE_MS = 1000, /* for the list of replicas, and their answers */
-	STALE_MS = 30000,  /* for the failover */
+	STALE_MS = 30000,  /* for the failover, ... */
+	REFUSED_MS = 3000, /* ... or so long while every attempt fails */
+	/* A Redis that svipd has not seen before has restarted if it is this young. */
+	YOUNG_S = 10,
 };
 
 enum step { UNCHECKED, READING, LISTING, COMPARING, STALE, TRUSTED };
@@ -27,7 +31,6 @@ enum step { UNCHECKED, READING, LISTING, COMPARING, STALE, TRUSTED };
 /* Exists from LISTING to COMPARING. */
 struct comparison {
 	int instance;
-	struct replication_info master;
 	struct replicas *replicas;
 	struct svip_host host[REPLICATION_MAX];
 	uint32_t pending; /* bit for each replica that has not answered */
@@ -35,9 +38,13 @@ struct comparison {
 
 static struct check {
 	enum step step;
-	bool replica;                /* its last answer to ROLE */
-	char id[REPLICATION_ID_MAX]; /* of the data that was last trusted */
-	svip_ms since;               /* it first said on this connection that it is a master */
+	bool replica; /* its last answer to ROLE */
+	bool loading; /* it has been seen loading since it was last trusted */
+	char run_id[REPLICATION_ID_MAX],
+	    checked_id[REPLICATION_ID_MAX]; /* trusted; being checked */
+	svip_ms lost;                       /* when the connection to the trusted process ended */
+	svip_ms since;   /* it first said on this connection that it is a master */
+	svip_ms hopeful; /* STALE: a failover last seemed possible */
 	struct comparison *comparison;
 } check[SVIP_INSTANCES_MAX];
 
@@ -54,14 +61,15 @@ enter(int s, enum step step)
 		c->comparison = NULL;
 	}
 	c->step = step;
-	context_get()->slot[s].auto_failover.restarted = step == STALE;
+	auto_failover_of(s)->checking = step == LISTING || step == COMPARING;
+	auto_failover_of(s)->restarted = step == STALE;
 }
 
 static void
 trust(int s)
 {
-	if (check[s].comparison != NULL)
-		strcpy(check[s].id, check[s].comparison->master.id);
+	strcpy(check[s].run_id, check[s].checked_id);
+	check[s].loading = false;
 	enter(s, TRUSTED);
 	local_redis_poll(context_get()->redis, s);
 }
@@ -71,13 +79,19 @@ on_replica(void *ctx, int i, const struct replication_info *info)
 {
 	struct comparison *cmp = ctx;
 	int s = cmp->instance;
+	const struct dataset_restart *restart = &auto_failover_of(s)->restart;
+	struct dataset data;
 
 	cmp->pending &= ~(1u << i);
-	if (trigger_replica_ahead(&cmp->master, info)) {
+	dataset_read(&data, info);
+	if (!data.loading && dataset_restart_lost(restart, &data)) {
 		log_warning(
-		    "%s: the local Redis has restarted with less data than the replica %s (offset %llu, replica %llu): keeping clients and replicas from it",
+		    "%s: the local Redis has restarted with less data than the replica %s (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
 		    context_get()->slot[s].name, svip_host_shown(&cmp->host[i]),
-		    (unsigned long long)cmp->master.offset, (unsigned long long)info->offset);
+		    (unsigned long long)restart->now.at.offset,
+		    (unsigned long long)restart->now.keys, (unsigned long long)data.at.offset,
+		    (unsigned long long)data.keys);
+		check[s].hopeful = clock_ms();
 		enter(s, STALE);
 		(void)local_redis_drop_replicas(context_get()->redis, s);
 		events_post(.kind = EV_GONE, .instance = s);
@@ -98,7 +112,7 @@ restart_check_answer(int s, const struct sentinel_answer *a)
 	if (check[s].step != LISTING || a->question != SENTINEL_REPLICAS || a->fault != REPLY_FINE)
 		return;
 	for (int i = 0; i < a->n && i < REPLICATION_MAX; i++) {
-		if (choice_flaw(&a->replica[i]) != NULL)
+		if (plan_excluded(&a->replica[i]) != NULL)
 			continue;
 		cmp->host[n] = a->replica[i].host;
 		if (!replica_names_resolve(&cmp->host[n]))
@@ -139,7 +153,11 @@ tend_stale(int s, svip_ms now)
 	const struct context *d = context_get();
 	const struct trigger *t = &d->slot[s].auto_failover.trigger;
 
-	if (now - check[s].since < STALE_MS && auto_failover_active()) {
+	if (d->slot[s].trouble->auto_error[0] == '\0' || failover_requested(s) ||
+	    failover_under_way(s))
+		check[s].hopeful = now;
+	if (now - check[s].since < STALE_MS && now - check[s].hopeful < REFUSED_MS &&
+	    auto_failover_active()) {
 		if (t->node == d->core.conf.self)
 			(void)local_redis_drop_replicas(d->redis, s);
 		return;
@@ -175,25 +193,43 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		ev_timer_stop(loop, w);
 }
 
-void
-restart_check_info(int s, const struct replication_info *info)
+/* A lost connection proves nothing: svipd may have been restarted, or Redis been slow. */
+static bool
+has_restarted(const struct check *c, const struct replication_info *info)
 {
+	if (c->run_id[0] != '\0')
+		return strcmp(c->run_id, info->run_id) != 0;
+	return info->uptime_s >= 0 && (c->loading || info->uptime_s <= YOUNG_S);
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct auto_failover *a = auto_failover_of(s);
 	struct check *c = &check[s];
 	struct comparison *cmp = NULL;
 
+	if (fault == REPLY_NO_CONNECTION)
+		return;
+	strcpy(c->checked_id, info->run_id);
+	if (c->step == TRUSTED)
+		strcpy(c->run_id, info->run_id);
 	if (c->step != READING)
 		return;
-	/* With the same replication id only the connection was lost. */
-	if (info != NULL && info->master && strcmp(info->id, c->id) != 0)
+	if (fault == REPLY_FINE && info->master && has_restarted(c, info))
 		cmp = calloc(1, sizeof(*cmp));
 	if (cmp == NULL) {
 		trust(s);
 		return;
 	}
 	cmp->instance = s;
-	cmp->master = *info;
+	dataset_read(&a->restart.now, info);
+	a->restart.needed = dataset_log_needed(&a->positions, a->positions.epoch, c->lost);
+	a->restart.keys_before = a->polled != 0 ? a->keys : UINT64_MAX;
 	enter(s, LISTING);
 	c->comparison = cmp;
+	former_master_check(s);
 	if (!request_list(s))
 		trust(s);
 }
@@ -209,10 +245,13 @@ restart_check_role(int s, bool master)
 	if (c->step == UNCHECKED)
 		c->since = clock_ms();
 	if (!master || promoted || !auto_failover_active()) {
+		if (c->step != TRUSTED) /* for its run_id */
+			(void)local_redis_info(d->redis, s, INFO_ALL, on_info);
+		c->loading = false;
 		enter(s, TRUSTED);
 		return true;
 	}
-	if (c->step == UNCHECKED && local_redis_info_all(d->redis, s) == 0) {
+	if (c->step == UNCHECKED && local_redis_info(d->redis, s, INFO_ALL, on_info) == 0) {
 		enter(s, READING);
 		if (!ev_is_active(&tick)) {
 			ev_timer_init(&tick, on_tick, TICK_MS / 1000.0, TICK_MS / 1000.0);
@@ -225,8 +264,17 @@ restart_check_role(int s, bool master)
 }
 
 void
+restart_check_loading(int s)
+{
+	check[s].loading = true;
+}
+
+void
 restart_check_connection(int s)
 {
+	if (check[s].step == TRUSTED)
+		check[s].lost = clock_ms();
+	check[s].replica = false;
 	enter(s, UNCHECKED);
 }
 

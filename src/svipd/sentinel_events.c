@@ -7,6 +7,7 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "former_master.h"
 #include "notify.h"
 #include "os/crypto.h"
 #include "os/log.h"
@@ -23,6 +24,8 @@ on_view(int sentinel, int i, const struct view *view, const struct svip_host *ma
 	trouble_say(context_get()->slot[i].trouble->fault[sentinel], "");
 	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = *view,
 	    .to = *master);
+	if (view->failing || view->epoch != context_get()->slot[i].auto_failover.trigger.epoch)
+		former_master_check(i);
 }
 
 /* cause_log.c logs what lasts. But what costs the address may be over before. */
@@ -99,6 +102,7 @@ on_answer(int sentinel, int i, const struct sentinel_answer *answer)
 		    .yes = answer->fault == REPLY_FINE && answer->verdict == REPLICATION_YES);
 	failover_check_answer(i, sentinel, answer);
 	restart_check_answer(i, answer);
+	former_master_answer(i, answer);
 	failover_answer(i, sentinel, answer);
 }
 

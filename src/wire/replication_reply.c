@@ -62,16 +62,53 @@ is_replica(struct span key)
 	return key.len > 5 && reply_begins(key, "slave") && key.at[5] >= '0' && key.at[5] <= '9';
 }
 
-/* "db0:keys=12,expires=0,avg_ttl=0"; 0 for any other field. */
+/* 0 if it is missing. */
 static uint64_t
-keys_in(struct span name, struct span list)
+count(struct span text, const char *ends, const char *name)
 {
-	struct span keys;
+	struct span value;
 	uint64_t n;
 
-	if (!reply_begins(name, "db") || !find(list, LIST, "keys", &keys))
-		return 0;
-	return reply_number(keys, INT64_MAX, &n) ? n : 0;
+	return find(text, ends, name, &value) && reply_number(value, INT64_MAX, &n) ? n : 0;
+}
+
+/* Of "db0:keys=12,expires=0,avg_ttl=0"; 0 for any other field. */
+static uint64_t
+in_database(struct span name, struct span list, const char *what)
+{
+	return reply_begins(name, "db") ? count(list, LIST, what) : 0;
+}
+
+uint64_t
+replication_reply_keys(const struct redisReply *r)
+{
+	struct span info, name, value;
+	uint64_t keys = 0;
+
+	if (!reply_span(r, &info))
+		return UINT64_MAX;
+	while (next_field(&info, INFO, &name, &value))
+		keys += in_database(name, value, "keys");
+	return keys;
+}
+
+/* What only a plain INFO has. */
+static void
+process_fields(struct span info, struct replication_info *out)
+{
+	struct span value;
+	uint64_t n;
+
+	out->aof = count(info, INFO, "aof_enabled") != 0;
+	out->loading = count(info, INFO, "loading") != 0;
+	out->uptime_s = -1;
+	if (!find(info, INFO, "run_id", &value))
+		return;
+	svip_clean(value.at, value.len, out->run_id, sizeof(out->run_id));
+	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
+		out->uptime_s = (int)n;
+	out->expired =
+	    count(info, INFO, "expired_keys") + count(info, INFO, "rdb_last_load_keys_expired");
 }
 
 /* The fields that may be missing. */
@@ -81,7 +118,11 @@ optional_fields(struct span info, struct replication_info *out)
 	struct span value;
 	uint64_t n;
 
-	out->aof = find(info, INFO, "aof_enabled", &value) && reply_is(value, "1");
+	out->syncing = count(info, INFO, "master_sync_in_progress") != 0;
+	out->rated_offset = count(info, INFO, "slave_repl_offset");
+	out->priority = -1;
+	if (find(info, INFO, "slave_priority", &value) && reply_number(value, INT32_MAX, &n))
+		out->priority = (int)n;
 	out->linked = find(info, INFO, "master_link_status", &value) && reply_is(value, "up");
 	if (find(info, INFO, "master_replid", &value))
 		svip_clean(value.at, value.len, out->id, sizeof(out->id));
@@ -112,8 +153,10 @@ replication_reply_info(const struct redisReply *r, struct replication_info *out)
 		return REPLY_BAD_NUMBER;
 	out->master = reply_is(value, "master");
 	optional_fields(info, out);
+	process_fields(info, out);
 	while (next_field(&info, INFO, &name, &value)) {
-		out->keys += keys_in(name, value);
+		out->keys += in_database(name, value, "keys");
+		out->expiring += in_database(name, value, "expires");
 		if (!is_replica(name) || !replica(value, &one))
 			continue;
 		if (out->n < REPLICATION_MAX)

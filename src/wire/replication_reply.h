@@ -27,8 +27,17 @@ struct replication_info {
 	 * (second_repl_offset - 1). Empty and 0: not reported. */
 	char id[REPLICATION_ID_MAX], previous_id[REPLICATION_ID_MAX];
 	uint64_t promoted_at;
-	bool aof;            /* these two only from a plain INFO: it has an append-only file, ... */
-	uint64_t keys;       /* ... and so many keys in all databases */
+	bool syncing;          /* a replica in a full resynchronisation */
+	int priority;          /* a replica's; -1: not reported */
+	uint64_t rated_offset; /* slave_repl_offset, by which Sentinel compares replicas */
+
+	/* Only from a plain INFO: */
+	char run_id[REPLICATION_ID_MAX];
+	int uptime_s; /* -1: not reported */
+	bool aof, loading;
+	uint64_t keys, expiring; /* in all databases; those with a time to live */
+	uint64_t expired;        /* keys since its start, also while it loaded a snapshot */
+
 	bool needs_replicas; /* min-replicas-to-write is in use, ... */
 	int good_replicas;   /* ... and so many count for it */
 	int min_replicas;    /* its value, which INFO lacks: for the caller to set; 0: unknown */
@@ -36,6 +45,9 @@ struct replication_info {
 	struct replication_replica replica[REPLICATION_MAX];
 };
 enum reply_fault replication_reply_info(const struct redisReply *, struct replication_info *);
+
+/* INFO keyspace: the keys in all databases. UINT64_MAX: it can't be read. */
+uint64_t replication_reply_keys(const struct redisReply *);
 
 /* A replica as a Sentinel sees it. */
 struct replication_candidate {

@@ -58,7 +58,7 @@ enum reply_fault
 sentinel_reply_master(const struct redisReply *r, struct sentinel_master *out)
 {
 	enum reply_fault fault = reply_array_fault(r, 2);
-	struct span ip, port, flags, epoch, role;
+	struct span ip, port, flags, epoch, role, state;
 	uint64_t role_ms;
 
 	if (fault != REPLY_FINE)
@@ -77,7 +77,9 @@ sentinel_reply_master(const struct redisReply *r, struct sentinel_master *out)
 		.pong_ms = optional_number(r, "last-ok-ping-reply"),
 		.info_ms = optional_number(r, "info-refresh"),
 		.down_after_ms = optional_number(r, "down-after-milliseconds"),
-		.quorum = optional_number(r, "quorum") };
+		.quorum = optional_number(r, "quorum"),
+		.elected =
+		    reply_field(r, "failover-state", &state) && !reply_is(state, "wait_start") };
 	out->s_down = reply_has_flag(flags, "s_down");
 	out->o_down = reply_has_flag(flags, "o_down");
 	out->failing = reply_has_flag(flags, "failover_in_progress");

@@ -56,6 +56,7 @@ struct sentinel_ping {
 	int32_t info_ms;    /* info-refresh: age of the last INFO */
 	int32_t down_after_ms;
 	int32_t quorum;
+	bool elected; /* it leads a failover, and is past the election */
 };
 
 /* SENTINEL MASTER name. */

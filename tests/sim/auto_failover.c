@@ -264,7 +264,8 @@ gather(struct sim *s, int x)
 			.quorum = s->n_sentinels > 1 ? 2 : 1 };
 		a->facts.node[i] = c->master[i][0].name[strlen("10.0.0.")] - '0';
 	}
-	a->facts.redis_refused = !s->redis_up[x];
+	a->facts.redis_down = !s->redis_up[x];
+	a->facts.redis_replica = s->redis_up[x] && c->inst[0].role_other && !s->redis_master[x];
 	a->facts.busy = a->asking || is_busy(s, x);
 	probe(s, x);
 }

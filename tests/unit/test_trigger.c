@@ -19,7 +19,7 @@ static struct trigger_facts f;
 static svip_ms now;
 
 /* The world, a bit for each of three hosts. */
-static unsigned heard, answering, unanswered;
+static unsigned heard, answering, unanswered, failing;
 static enum trigger_reach host, vip;
 static int master;
 static uint64_t epoch;
@@ -35,20 +35,26 @@ step(void)
 		if ((heard >> k & 1) && k != c.conf.self)
 			c.peer[k].heard = c.peer[k].echoed = now;
 		p->waiting_ms = unanswered >> k & 1 ? p->waiting_ms + STEP_MS : 0;
-		p->reply_ms = p->waiting_ms + 500;
+		p->reply_ms = p->pong_ms = p->waiting_ms + 500;
 		f.node[k] = master;
 		if (answering >> k & 1)
 			in->view[k] = (struct view){ .valid = true,
 				.asked = now,
+				.heard = now,
+				.failing = (failing >> k & 1) != 0,
 				.epoch = epoch,
 				.master = (uint64_t)master + 1,
 				.me = master == c.conf.self };
 	}
 	if (!t.probe) {
 		f.host = f.vip = (struct trigger_probe){ 0 };
-	} else if (now % 500 == 0) {
-		trigger_probed(&f.host, host, now - 500);
-		trigger_probed(&f.vip, vip, now - 500);
+	} else {
+		svip_ms ms = f.host.result == REACH_SILENT ? 100 : 500;
+
+		if (now % ms == 0 && now - ms >= t.suspect)
+			trigger_probed(&f.host, host, now - ms);
+		if (now % 500 == 0 && now - 500 >= t.suspect)
+			trigger_probed(&f.vip, vip, now - 500);
 	}
 	trigger_next(&t, &c, 0, &f, now);
 }
@@ -90,7 +96,7 @@ start(int self)
 	in->kernel = self == 0 ? KERNEL_HELD : KERNEL_CLEAR;
 	now = c.started = 100000;
 	heard = answering = 7;
-	unanswered = 0;
+	unanswered = failing = 0;
 	host = vip = REACH_CONNECTED;
 	master = 0;
 	epoch = 5;
@@ -110,7 +116,7 @@ host_dies(void)
 static void
 redis_crashes(void)
 {
-	f.redis_refused = in->role_other = true;
+	f.redis_down = in->role_other = true;
 	in->role_master = false;
 	unanswered = 7;
 }
@@ -123,7 +129,7 @@ a_dead_host_is_replaced_by_one_node_after_the_other(void **state)
 	start(1);
 	host_dies();
 	first = asks(10000);
-	assert_in_range(first, 1500, 2500);
+	assert_in_range(first, 2000, 2700);
 	assert_int_equal(t.kind, TRIGGER_HOST_DOWN);
 	start(2);
 	host_dies();
@@ -162,7 +168,7 @@ vetoes_hold_back_complete_evidence(void **state)
 		*vetoes[i] = true;
 		assert_int_equal(asks(10000), NEVER);
 		*vetoes[i] = false;
-		assert_in_range(asks(10000), 0, 2500);
+		assert_in_range(asks(10000), 0, 2700);
 	}
 }
 
@@ -172,7 +178,7 @@ sentinel_goes_first_if_it_is_due(void **state)
 	start(1);
 	f.ping[1].down_after_ms = f.ping[2].down_after_ms = 3000;
 	host_dies();
-	assert_int_equal(asks(20000), NEVER);
+	assert_int_equal(asks(TRIGGER_OVERDUE_MS), NEVER);
 	assert_non_null(strstr(t.veto, "by itself"));
 	f.ping[2].down_after_ms = 60000; /* one alone has no quorum */
 	assert_int_not_equal(asks(1000), NEVER);
@@ -216,7 +222,7 @@ the_others_step_in_late_for_a_node_that_is_heard(void **state)
 	in->peer[0] = (struct peer_instance){ .known = true, .state = CORE_WAITING };
 	assert_int_equal(asks(20000), NEVER);
 	in->peer[0].state = CORE_FAULT;
-	assert_in_range(asks(20000), 4500, 5500);
+	assert_in_range(asks(20000), 5500, 6500);
 	assert_int_equal(t.kind, TRIGGER_CANNOT_HOLD);
 }
 
@@ -232,7 +238,7 @@ local_faults_have_their_delays(void **state)
 	assert_int_equal(asks(10000), STEP_MS);
 	start(0);
 	in->role_master = false;
-	in->role_other = true;
+	in->role_other = f.redis_replica = true;
 	assert_in_range(asks(10000), 2000, 2100);
 	assert_int_equal(t.kind, TRIGGER_REDIS_REPLICA);
 	start(0);
@@ -289,35 +295,84 @@ a_failover_that_helps_is_forgotten(void **state)
 }
 
 static void
-a_replica_is_ahead_only_of_a_master_that_lost_data(void **state)
+a_cut_shorter_than_the_delay_is_sat_out(void **state)
 {
-	static const struct replication_info snapshot = {
-		.master = true, .id = "b", .previous_id = "a", .promoted_at = 500, .offset = 900
-	};
-	static const struct replication_info empty = { .master = true, .id = "b" };
-	static const struct replication_info aof = {
-		.master = true, .id = "b", .aof = true, .keys = 9
-	};
-	static const struct {
-		const struct replication_info *master;
-		struct replication_info replica;
-		bool ahead;
-	} cases[] = {
-		{ &snapshot, { .id = "a", .offset = 501 }, true },
-		{ &snapshot, { .id = "a", .offset = 500 }, false },
-		{ &snapshot, { .id = "a", .offset = 501, .linked = true }, false },
-		{ &snapshot, { .id = "b", .offset = 950 }, false },
-		{ &snapshot, { .id = "old", .offset = 600 }, false },
-		{ &empty, { .id = "a", .offset = 600 }, true },
-		{ &aof, { .id = "a", .offset = 600, .keys = 9 }, false },
-		{ &aof, { .id = "a", .offset = 600, .keys = 10 }, true },
-		{ &empty, { .id = "new", .offset = 0 }, false },
-		{ &empty, { .id = "a", .offset = 600, .master = true }, false },
-	};
+	/* At each phase of the heartbeats and probes. */
+	for (svip_ms phase = 0; phase < 500; phase += STEP_MS) {
+		start(1);
+		assert_int_equal(asks(phase), NEVER);
+		host_dies();
+		assert_int_equal(asks(f.after_ms), NEVER);
+		unanswered = 0;
+		host = vip = REACH_CONNECTED; /* the heartbeats may come last */
+		assert_int_equal(asks(500), NEVER);
+	}
+}
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		assert_int_equal(
-		    trigger_replica_ahead(cases[i].master, &cases[i].replica), cases[i].ahead);
+static void
+a_node_that_was_cut_off_itself_starts_counting_anew(void **state)
+{
+	start(1);
+	host_dies();
+	heard = answering = 2;
+	assert_int_equal(asks(5000), NEVER);
+	heard = answering = 6;
+	assert_int_equal(asks(1000), NEVER);
+	assert_int_not_equal(asks(2000), NEVER);
+}
+
+static void
+an_overdue_sentinel_is_not_waited_for(void **state)
+{
+	start(1);
+	f.ping[1].down_after_ms = f.ping[2].down_after_ms = 3000;
+	host_dies();
+	assert_in_range(asks(30000), TRIGGER_OVERDUE_MS + 2000, TRIGGER_OVERDUE_MS + 3000);
+	in->view[1].down = true;
+	assert_true(trigger_may_ask(&t, &in->view[1], now));
+}
+
+static void
+a_leader_that_hangs_is_not_waited_for(void **state)
+{
+	start(1);
+	failing = 4;
+	(void)asks(TRIGGER_OVERDUE_MS - STEP_MS);
+	assert_int_equal(t.hung, 0);
+	(void)asks(2 * STEP_MS);
+	assert_int_equal(t.hung, 4);
+	failing = 6; /* another one begins */
+	step();
+	assert_int_equal(t.hung, 0);
+}
+
+static void
+a_redis_is_down_until_it_reports_its_role(void **state)
+{
+	start(0);
+	redis_crashes();
+	step();
+	f.redis_down = false; /* connected, with the refusal as its last word */
+	assert_in_range(asks(10000), 250, 350);
+	assert_int_equal(t.kind, TRIGGER_REDIS_DOWN);
+	in->role_master = true;
+	step();
+	assert_int_equal(t.verdict, TRIGGER_IDLE);
+}
+
+static void
+pongs_of_a_loading_redis_are_no_sign_of_life(void **state)
+{
+	svip_ms crashed;
+
+	start(0);
+	redis_crashes();
+	crashed = now + STEP_MS;
+	unanswered = 0;
+	(void)asks(5000);
+	for (int i = 0; i < 100; i++)
+		step();
+	assert_int_equal(t.alive, crashed);
 }
 
 static void
@@ -329,7 +384,7 @@ a_crash_before_the_first_look_is_not_taken_for_a_boot(void **state)
 		in->kernel = KERNEL_CLEAR;
 		in->state = CORE_BACKUP;
 		in->has_held = held;
-		f.redis_refused = true;
+		f.redis_down = true;
 		assert_int_equal(asks(TRIGGER_START_MS / 2) != NEVER, held);
 	}
 }
@@ -350,7 +405,12 @@ main(void)
 		cmocka_unit_test(views_from_before_a_partition_do_not_count),
 		cmocka_unit_test(futile_failovers_back_off_ever_longer),
 		cmocka_unit_test(a_failover_that_helps_is_forgotten),
-		cmocka_unit_test(a_replica_is_ahead_only_of_a_master_that_lost_data),
+		cmocka_unit_test(a_cut_shorter_than_the_delay_is_sat_out),
+		cmocka_unit_test(a_node_that_was_cut_off_itself_starts_counting_anew),
+		cmocka_unit_test(an_overdue_sentinel_is_not_waited_for),
+		cmocka_unit_test(a_leader_that_hangs_is_not_waited_for),
+		cmocka_unit_test(a_redis_is_down_until_it_reports_its_role),
+		cmocka_unit_test(pongs_of_a_loading_redis_are_no_sign_of_life),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,71 +1,25 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """auto-failover with Sentinel's default timings: each trigger, and each situation in which svipd must not ask."""
-import json
+import functools
 import re
 import shutil
 import signal
 import time
 
-import netns
 import pytest
+from automatic import ON, QUIET, assert_nothing_lost, causes, failovers, firewall, make_automatic, moves_once, requests, stays
 from netns import wait_until
-
-ON = {"auto-failover": '"on"'}
-QUIET = 7  # seconds: the evidence, and the turns of all nodes
 
 
 @pytest.fixture
 def auto(make_cluster):
-    def make(settings=None, **options):
-        return make_cluster(**{"down_after": 30000, "failover_timeout": 180000, "lease": 2.0, "log_level": "info", **options},
-                            settings={**ON, **(settings or {})})
-    return make
-
-
-def failovers(c):
-    """How many failovers the Sentinels have led."""
-    return sum(c.hosts[n].log("sentinel").count("+elected-leader") for n in c.sentinels)
-
-
-def requests(c, node):
-    """(node that asked, trigger), by this node's history."""
-    steps = json.loads(c.svipctl(node, "-j", "history").stdout)["steps"]
-    return [(c.host_of(s["requested_by"]), s["trigger"]) for s in steps if s["step"] == "auto-failover"]
-
-
-def causes(c, node):
-    return [x["cause"] for x in c.status(node)["causes"]]
-
-
-def firewall(c, node, rule):
-    netns.run(c.hosts[node].ns, "nft", "-f", "-",
-              text=f"table inet admin {{\n chain input {{\n type filter hook input priority 0;\n {rule}\n }}\n}}\n")
+    return functools.partial(make_automatic, make_cluster)
 
 
 def wait_probed(c):
     """The other nodes have reached the VIP as clients."""
     wait_until(lambda: c.instance("h1")["clients"]["reachable"], 15, "the VIP is reachable")
     time.sleep(1)
-
-
-def moves_once(c, by, trigger, timeout=20):
-    new = c.wait_settled(but=["h1"], timeout=timeout)
-    wait_until(lambda: requests(c, new) == [(by, trigger)], 5, lambda: f"one request: {requests(c, new)}")
-    time.sleep(2)
-    assert failovers(c) == 1 and c.holders() == {new}
-    wait_until(lambda: "auto-failover: done" in c.hosts[by].log(), 5, "the node that asked sees the outcome")
-    return new
-
-
-def stays(c, seconds=QUIET):
-    time.sleep(seconds)
-    assert failovers(c) == 0
-
-
-def assert_nothing_lost(c, writer, master, but=0):
-    writer.wait_writing()
-    with c.redis(master) as r:
-        assert writer.lost(r) <= but
 
 
 # ---- triggers ----
@@ -158,9 +112,9 @@ def test_a_promoted_node_that_cannot_hold_hands_over(auto):
         r.call("CONFIG", "SET", "replica-priority", 1)
     c.svipctl("h2", "maintenance", "on")
     time.sleep(1.1)
-    c.kill_redis("h1")
-    c.wait_holder("h3", timeout=30)
-    assert requests(c, "h3") == [("h1", "redis-down"), ("h2", "cannot-hold")]
+    c.sentinel_failover(via="h3")
+    wait_until(lambda: requests(c, "h3") == [("h2", "cannot-hold")], 45, "h2 hands over")
+    c.wait_settled(but=["h2"])
 
 
 def test_roles_swapped_by_hand(auto):

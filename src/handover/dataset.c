@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Compares the data of two Redis servers. Must answer no wherever the evidence is missing. */
+#include "dataset.h"
+
+#include <string.h>
+
+/* Redis reports forty zeros for "none". */
+static uint64_t
+history_of(const char *id)
+{
+	return id[strspn(id, "0")] == '\0' ? 0 : svip_hash(id, strlen(id)) | 1;
+}
+
+void
+dataset_read(struct dataset *d, const struct replication_info *info)
+{
+	*d = (struct dataset){ .at = { history_of(info->id), info->offset },
+		.fork = { history_of(info->previous_id), info->promoted_at },
+		.keys = info->keys,
+		.expiring = info->expiring,
+		.expired = info->expired,
+		.master = info->master,
+		.aof = info->aof,
+		.loading = info->loading,
+		.syncing = info->syncing };
+}
+
+static bool
+reaches(const struct position *p, const struct position *needed)
+{
+	return needed->history != 0 && p->history == needed->history && p->offset >= needed->offset;
+}
+
+bool
+dataset_contains(const struct dataset *d, const struct position *needed)
+{
+	return reaches(&d->at, needed) || reaches(&d->fork, needed);
+}
+
+/* ---- what the master had ---- */
+
+void
+dataset_log_add(struct dataset_log *log, uint64_t epoch, const struct position *p, svip_ms at)
+{
+	if (log->epoch != epoch || log->history != p->history)
+		*log = (struct dataset_log){ .epoch = epoch, .history = p->history };
+	if (log->n == DATASET_SAMPLES)
+		memmove(log->sample, log->sample + 1, (size_t)--log->n * sizeof(log->sample[0]));
+	log->sample[log->n++] = (struct dataset_sample){ at, p->offset };
+}
+
+struct position
+dataset_log_needed(const struct dataset_log *log, uint64_t epoch, svip_ms alive)
+{
+	if (log->n == 0 || log->epoch != epoch)
+		return (struct position){ 0 };
+	alive = max_ms(alive, log->sample[log->n - 1].at);
+	for (int i = 0; i < log->n; i++) {
+		if (log->sample[i].at >= alive - DATASET_LAG_MS)
+			return (struct position){ log->history, log->sample[i].offset };
+	}
+	return (struct position){ 0 };
+}
+
+/* ---- a master that has restarted ---- */
+
+/* Since Redis 7.0 a master that loads a snapshot keeps its id and offset as those of its previous
+ * history (loadDataFromDisk()). With an append-only file they would not cover the file's end. */
+static bool
+restored_its_offset(const struct dataset *master)
+{
+	return master->fork.history != 0 && !master->aof;
+}
+
+/* Without offsets only the keys tell. A replica keeps those that have expired until its master
+ * deletes them, so they prove nothing. */
+static bool
+has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bool current)
+{
+	const struct dataset *master = &r->now;
+	uint64_t loaded = master->keys + master->expired;
+
+	if (current && replica->keys - replica->expiring > master->keys - master->expiring)
+		return true;
+	/* A replica that is behind also has the keys that were deleted since. So only the loss of
+	 * most of the data set counts. */
+	return replica->keys / 2 >= loaded && replica->keys > loaded &&
+	       r->keys_before / 2 >= loaded && r->keys_before > loaded;
+}
+
+bool
+dataset_restart_lost(const struct dataset_restart *r, const struct dataset *replica)
+{
+	const struct dataset *master = &r->now;
+	bool current = dataset_contains(replica, &r->needed);
+
+	if (replica->master || replica->at.history == master->at.history)
+		return false;
+	if (!restored_its_offset(master))
+		return has_more_keys(r, replica, current);
+	/* Offsets continue across promotions, so the snapshot may be of an earlier history. */
+	if (current || dataset_contains(replica, &master->fork))
+		return replica->at.offset > master->at.offset;
+	return has_more_keys(r, replica, false);
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What data a Redis has, what a master had before it failed, and how the two compare. Pure. An
+ * offset means something only within its replication history, so offsets of different histories
+ * are never compared.
+ */
+#ifndef HANDOVER_DATASET_H
+#define HANDOVER_DATASET_H
+
+#include <svip/types.h>
+
+#include "wire/replication_reply.h"
+
+/* A place in a replication stream. */
+struct position {
+	uint64_t history; /* hash of the replication id; 0: unknown */
+	uint64_t offset;
+};
+
+/* A Redis, by its own INFO. */
+struct dataset {
+	struct position at;
+	/* Where its history continues an earlier one: it was promoted there, or loaded a snapshot
+	 * that was taken there. */
+	struct position fork;
+	uint64_t keys, expiring; /* all; those with a time to live */
+	uint64_t expired;        /* since its start, also while it loaded */
+	bool master, aof, loading, syncing;
+};
+
+void dataset_read(struct dataset *, const struct replication_info *);
+
+/* It has every write of that history up to that offset. */
+bool dataset_contains(const struct dataset *, const struct position *);
+
+/* ---- what the master had ---- */
+
+enum {
+	DATASET_POLL_MS = 400, /* between two samples */
+	/* A requested failover may lose the writes of so long before the master's last sign of
+	 * life. The quarter is for a late sample. */
+	DATASET_LAG_MS = 1250,
+	DATASET_SAMPLES = 4,
+};
+
+/* The latest positions of the master at one epoch. All zero: none is known. */
+struct dataset_log {
+	uint64_t epoch, history;
+	int n;
+	struct dataset_sample {
+		svip_ms at; /* when the master was asked, by this node's clock */
+		uint64_t offset;
+	} sample[DATASET_SAMPLES]; /* the oldest first */
+};
+
+/* Another epoch or history replaces all samples. */
+void dataset_log_add(struct dataset_log *, uint64_t epoch, const struct position *, svip_ms at);
+
+/* What a replica must have to replace the master of this epoch, which last showed a sign of life
+ * at `alive`. The history is 0 if no sample is recent enough to tell. */
+struct position dataset_log_needed(const struct dataset_log *, uint64_t epoch, svip_ms alive);
+
+/* ---- a master that has restarted ---- */
+
+struct dataset_restart {
+	struct dataset now;     /* of the master */
+	struct position needed; /* dataset_log_needed(), as of before the restart */
+	uint64_t keys_before;   /* UINT64_MAX: unknown */
+};
+
+/* The replica provably has data that the master lost in its restart. */
+bool dataset_restart_lost(const struct dataset_restart *, const struct dataset *replica);
+
+#endif

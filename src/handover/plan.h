@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Which replicas may replace a master, and whether Sentinel is certain to choose one of them. Pure.
+ * Whatever svipd requests or reports about a failover rests on this one verdict.
+ *
+ * A replica is eligible if it has the data, is neither loading nor in a full resynchronisation, and
+ * its node can hold the VIP. Sentinel looks at none of that: it takes the lowest priority, then the
+ * greatest offset (sentinelSelectSlave() in sentinel.c).
+ */
+#ifndef HANDOVER_PLAN_H
+#define HANDOVER_PLAN_H
+
+#include "dataset.h"
+
+struct plan_replica {
+	struct replication_candidate listed; /* as Sentinel knows it */
+	bool hidden;   /* Sentinel does not list it: its priority may be any */
+	bool answered; /* `data` is known */
+	struct dataset data;
+	/* What Sentinel's next INFO will show. */
+	int priority; /* -1: unknown */
+	uint64_t rated_offset;
+	const char *unfit; /* why its node could not hold the VIP; NULL: it could */
+};
+
+struct plan_facts {
+	/* The master's offset no longer advances, so the replicas' offsets decide. */
+	bool settled;
+	bool seen_down;         /* Sentinel sees the master down, and accepts longer broken links */
+	bool unlisted;          /* it could choose a replica that is not among those below */
+	struct position needed; /* history 0: unknown */
+	const struct dataset_restart *restart; /* NULL: the master has not lost its data */
+	int n;
+	struct plan_replica replica[REPLICATION_MAX];
+};
+
+/* Why a replica is not eligible. */
+enum plan_flaw {
+	FLAW_NONE,
+	FLAW_EXCLUDED, /* Sentinel would not choose it: plan_excluded() */
+	FLAW_SILENT,
+	FLAW_LOADING,
+	FLAW_SYNCING,
+	FLAW_FOREIGN, /* it has another replication history */
+	FLAW_BEHIND,
+	FLAW_UNFIT,
+};
+
+enum plan_verdict {
+	PLAN_GO,
+	PLAN_NO_POSITION, /* nothing shows what the master had */
+	PLAN_NO_REPLICA,  /* Sentinel has none to choose */
+	PLAN_NONE_ELIGIBLE,
+	PLAN_RIVAL, /* Sentinel could choose another one than it should */
+	PLAN_UNLISTED,
+};
+
+struct plan {
+	enum plan_verdict verdict;
+	int target;       /* the best eligible replica; -1: none */
+	int culprit;      /* the replica that the verdict is about; -1: none */
+	uint32_t choices; /* with PLAN_GO: a bit for each replica that Sentinel could choose */
+	enum plan_flaw flaw[REPLICATION_MAX];
+};
+
+void plan_make(const struct plan_facts *, struct plan *);
+
+/* The verdict as a clause for people (util/text.h). */
+const char *plan_text(const struct plan_facts *, const struct plan *);
+
+/* Why Sentinel would not choose this replica; NULL: it could. */
+const char *plan_excluded(const struct replication_candidate *);
+
+#endif

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Decides when a local master takes no writes. Must not pause one that nobody can be replacing,
+ * nor demote one that has just been promoted. */
+#include "write_guard.h"
+
+enum {
+	REQUEST_SHOWS_MS = 300, /* until the Sentinel that was asked shows the failover */
+	REQUEST_MS = 5000, /* a request that no Sentinel confirms or refutes counts for so long */
+	NEWS_MS = 1000,    /* after a cut, for the remaining Sentinels and peers to be heard */
+};
+
+const char *
+write_guard_text(enum write_guard_reason reason)
+{
+	switch (reason) {
+	case GUARD_NONE:
+		break;
+	case GUARD_ALONE:
+		return "this node reaches neither a majority of the Sentinels nor all other nodes, so its master may be replaced";
+	case GUARD_MOVING:
+		return "this master is being replaced";
+	case GUARD_SUSPECT:
+		return "the local Redis has restarted, and a replica may have more data";
+	}
+	return "";
+}
+
+/* ---- who is heard ---- */
+
+/* The latest time at which a majority named the local Redis. Whether it sees it down is Sentinel's
+ * own affair. */
+static svip_ms
+named_at(const struct write_guard *g, const struct core *c, const struct instance *in)
+{
+	svip_ms latest = SVIP_LONG_AGO;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		int n = 0;
+
+		for (int j = 0; j < c->conf.n_sentinels; j++) {
+			const struct view *v = &in->view[j];
+
+			n += v->valid && v->me && v->epoch == g->epoch &&
+			     v->asked >= in->view[k].asked;
+		}
+		if (2 * n > c->conf.n_sentinels)
+			latest = max_ms(latest, in->view[k].asked);
+	}
+	return latest;
+}
+
+/* The latest time at which heartbeats passed both ways with every peer. None of those requests a
+ * failover without a handover's pause. An echo is up to a heartbeat older than its datagram. */
+static svip_ms
+peers_at(const struct core *c)
+{
+	svip_ms at = SVIP_NEVER;
+
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		const struct peer *peer = &c->peer[p];
+
+		if (p != c->conf.self)
+			at = min_ms(at, min_ms(peer->heard, (svip_ms)(peer->echo_us / 1000) +
+			                                        c->conf.heartbeat_ms));
+	}
+	return at;
+}
+
+/* Every Sentinel has been asked since then, and shows no failover. */
+static bool
+all_calm(const struct core *c, const struct instance *in, svip_ms since)
+{
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		if (!in->view[k].valid || in->view[k].asked < since || in->view[k].failing)
+			return false;
+	}
+	return true;
+}
+
+/* ---- reasons ---- */
+
+static bool
+is_moving(const struct write_guard *g, const struct core *c, const struct instance *in,
+    const struct write_guard_facts *f, svip_ms now)
+{
+	const struct trigger_request *r = f->request;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		const struct view *v = &in->view[k];
+
+		if (!core_fresh(c, in, v, now))
+			continue;
+		if (v->me && v->failing && f->ping[k].elected)
+			return true;
+		/* One that stays ahead on its own belongs to another cluster. */
+		if (!v->me && v->epoch > g->epoch && now - v->since < GUARD_MOVING_MS)
+			return true;
+	}
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		const struct peer_instance *pi = &in->peer[p];
+
+		if (pi->known && core_peer_state(c, p, now) == PEER_ALIVE &&
+		    ((pi->holding && pi->hold_epoch > g->epoch) ||
+		        (pi->claim_id != 0 && pi->claim_epoch > g->epoch)))
+			return true;
+	}
+	return f->requesting ||
+	       (r->kind != TRIGGER_NONE && r->epoch == g->epoch && now - r->at < REQUEST_MS &&
+	           !all_calm(c, in, r->at + REQUEST_SHOWS_MS));
+}
+
+/* After a cut, the first Sentinels that answer need not know of a failover: only its leader and
+ * the node that asked for it do. */
+static bool
+is_alone(struct write_guard *g, const struct core *c, const struct instance *in,
+    const struct write_guard_facts *f, svip_ms now)
+{
+	svip_ms named = named_at(g, c, in), peers = peers_at(c);
+	svip_ms recent = now - max_ms(GUARD_ALONE_MS, 2 * f->poll_ms);
+
+	g->in_touch = max_ms(g->in_touch, max_ms(named, peers));
+	if (g->in_touch < recent) {
+		g->back = 0;
+		return true;
+	}
+	if (g->reason != GUARD_ALONE)
+		return false;
+	if (g->back == 0)
+		g->back = now;
+	return now - g->back < NEWS_MS &&
+	       (named < recent || (peers < recent && !all_calm(c, in, recent)));
+}
+
+/* Follows the majority. True: it names another Redis at a later epoch, and no Sentinel is about to
+ * name this one again. */
+static bool
+is_replaced(struct write_guard *g, const struct core *c, const struct instance *in,
+    const struct write_guard_facts *f, svip_ms now)
+{
+	int k = trigger_majority(c, in, now);
+
+	if (f->replica) {
+		g->named = false;
+		g->was_replica = true;
+	} else if (k != -1 && in->view[k].me) {
+		g->named = true;
+		g->was_replica = false;
+		g->epoch = in->view[k].epoch;
+	} else if (!g->named && core_holds(c, in)) { /* svipd was restarted */
+		g->named = true;
+		g->epoch = in->hold_epoch;
+		g->in_touch = now;
+	}
+	if (k == -1 || in->view[k].me || in->view[k].epoch <= g->epoch || g->was_replica)
+		return false;
+	g->successor = k;
+	for (int j = 0; j < c->conf.n_sentinels; j++) {
+		const struct view *v = &in->view[j];
+
+		if (core_fresh(c, in, v, now) && (v->failing || v->epoch > in->view[k].epoch))
+			return false;
+	}
+	return true;
+}
+
+/* ---- the pause ---- */
+
+static void
+note_down_after(struct write_guard *g, const struct core *c, const struct instance *in,
+    const struct write_guard_facts *f)
+{
+	int32_t least = INT32_MAX;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		if (in->view[k].valid && f->ping[k].down_after_ms > 0 &&
+		    f->ping[k].down_after_ms < least)
+			least = f->ping[k].down_after_ms;
+	}
+	if (least != INT32_MAX)
+		g->down_after_ms = least;
+}
+
+/* When the pause for the present reason ends at the latest. */
+static svip_ms
+limit(const struct write_guard *g)
+{
+	svip_ms ms = (svip_ms)g->down_after_ms * 2 / 3;
+
+	return g->since + (g->reason == GUARD_ALONE ? ms : min_ms(ms, GUARD_MOVING_MS));
+}
+
+unsigned
+write_guard_next(struct write_guard *g, const struct core *c, int instance,
+    const struct write_guard_facts *f, svip_ms now)
+{
+	const struct instance *in = &c->inst[instance];
+	bool replaced = is_replaced(g, c, in, f, now);
+	bool alone = g->named && is_alone(g, c, in, f, now) && !f->hold;
+	enum write_guard_reason reason = g->named && (replaced || is_moving(g, c, in, f, now))
+	                                     ? GUARD_MOVING
+	                                 : alone      ? GUARD_ALONE
+	                                 : f->suspect ? GUARD_SUSPECT
+	                                              : GUARD_NONE;
+	unsigned actions = replaced && f->connected ? GUARD_DEMOTE : 0;
+
+	note_down_after(g, c, in, f);
+	if (reason != g->reason)
+		g->since = now;
+	g->reason = reason;
+	if (!f->connected) { /* it may be another process by now */
+		g->sent = 0;
+	} else if (reason == GUARD_NONE || now >= limit(g)) {
+		actions |= g->until != 0 ? GUARD_RESUME : 0;
+		g->sent = g->until = 0;
+	} else if (g->sent == 0 || now - g->sent >= GUARD_RENEW_MS || now >= g->until) {
+		g->sent = now;
+		g->until = min_ms(now + GUARD_PAUSE_MS, limit(g));
+		actions |= GUARD_PAUSE;
+	}
+	return actions;
+}

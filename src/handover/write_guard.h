@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * With auto-failover: keeps a local master that may have been replaced from taking writes, from
+ * any client, and says when to demote it. Pure: the core's views and time in, actions out.
+ *
+ * A requested failover comes long before Sentinel's own, so the master is often alive, and what it
+ * acknowledges from then on is lost. Every pause has a limit: Sentinel's pings wait behind its
+ * paused PUBLISH, and must never be what makes it fail over.
+ */
+#ifndef HANDOVER_WRITE_GUARD_H
+#define HANDOVER_WRITE_GUARD_H
+
+#include "trigger.h"
+
+enum {
+	GUARD_ALONE_MS = 1000,   /* without a majority or all peers, before writes are paused */
+	GUARD_MOVING_MS = 10000, /* at most, for one failover */
+	GUARD_PAUSE_MS = 3000,   /* of each CLIENT PAUSE: if svipd dies, writes resume after that */
+	GUARD_RENEW_MS = 1000,
+};
+
+enum write_guard_reason {
+	GUARD_NONE,
+	GUARD_ALONE,   /* the other nodes may be replacing it */
+	GUARD_MOVING,  /* they are, or they have */
+	GUARD_SUSPECT, /* it has restarted, and may have lost its data */
+};
+
+struct write_guard_facts {
+	svip_ms poll_ms;
+	bool connected;  /* to the local Redis */
+	bool replica;    /* it says that it is one */
+	bool suspect;    /* see GUARD_SUSPECT */
+	bool hold;       /* on-quorum-loss = hold: clients are served whatever the others do */
+	bool requesting; /* this node has asked Sentinel to replace it */
+	const struct sentinel_ping *ping;      /* for each Sentinel */
+	const struct trigger_request *request; /* the last one of any node */
+};
+
+/* All zero at first. */
+struct write_guard {
+	/* A majority has named the local Redis at this epoch, and it has been a master since. */
+	bool named;
+	uint64_t epoch;
+	bool was_replica; /* since it was last named; a master now has just been promoted */
+	int32_t down_after_ms;
+	svip_ms in_touch; /* when a majority or all peers were last heard */
+	svip_ms back;     /* since when they are again, after GUARD_ALONE; 0: they are not */
+
+	enum write_guard_reason reason;
+	svip_ms since; /* of the reason */
+	svip_ms sent;  /* the last CLIENT PAUSE, ... */
+	svip_ms until; /* ... and its end; 0: writes are not paused */
+	int successor; /* with GUARD_DEMOTE: a Sentinel that names it */
+};
+
+enum write_guard_action {
+	GUARD_PAUSE = 1, /* until g->until */
+	GUARD_RESUME = 2,
+	/* A majority names another Redis at a later epoch. The caller checks that it is a master,
+	 * and, unless g->named, that the local Redis belongs to it. */
+	GUARD_DEMOTE = 4,
+};
+
+/* Returns actions. Call it a few times a second, and when there is news. */
+unsigned write_guard_next(struct write_guard *, const struct core *, int instance,
+    const struct write_guard_facts *, svip_ms now);
+
+const char *write_guard_text(enum write_guard_reason); /* a clause for people */
+
+#endif

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Clusters with auto-failover and Sentinel's default timings, and what their failovers leave behind."""
+import json
+import time
+
+import netns
+from netns import wait_until
+
+ON = {"auto-failover": '"on"'}
+DEFAULTS = {"down_after": 30000, "failover_timeout": 180000, "lease": 2.0, "log_level": "info"}
+QUIET = 7  # seconds: the evidence, and the turns of all nodes
+
+
+def make_automatic(make_cluster, settings=None, **options):
+    """A cluster in which every node knows the master's offset."""
+    c = make_cluster(**{**DEFAULTS, **options}, settings={**ON, **(settings or {})})
+    for node in c.nodes:
+        wait_until(lambda: c.instance(node)["master_offset"] is not None, 10, f"{node} knows the master's offset")
+    return c
+
+
+def failovers(c):
+    """How many failovers the Sentinels have led."""
+    return sum(c.hosts[n].log("sentinel").count("+elected-leader") for n in c.sentinels)
+
+
+def requests(c, node):
+    """(node that asked, trigger), by this node's history."""
+    steps = json.loads(c.svipctl(node, "-j", "history").stdout)["steps"]
+    return [(c.host_of(s["requested_by"]), s["trigger"]) for s in steps if s["step"] == "auto-failover"]
+
+
+def causes(c, node):
+    return [x["cause"] for x in c.status(node)["causes"]]
+
+
+def firewall(c, node, rule):
+    netns.run(c.hosts[node].ns, "nft", "-f", "-",
+              text=f"table inet admin {{\n chain input {{\n type filter hook input priority 0;\n {rule}\n }}\n}}\n")
+
+
+def call(c, node, *words):
+    with c.redis(node) as r:
+        return r.call(*words)
+
+
+def info(c, node):
+    return dict(line.split(":", 1) for line in call(c, node, "INFO").splitlines() if ":" in line)
+
+
+def break_replication(c, node):
+    """As after half a password change: the replica keeps its data, and falls behind."""
+    call(c, node, "CONFIG", "SET", "masteruser", "nobody")
+    call(c, node, "CONFIG", "SET", "masterauth", "outdated")
+    call(c, node, "CLIENT", "KILL", "TYPE", "master")
+
+
+def moves_once(c, by, trigger, timeout=20):
+    new = c.wait_settled(but=["h1"], timeout=timeout)
+    wait_until(lambda: requests(c, new) == [(by, trigger)], 5, lambda: f"one request: {requests(c, new)}")
+    time.sleep(2)
+    assert failovers(c) == 1 and c.holders() == {new}
+    wait_until(lambda: "auto-failover: done" in c.hosts[by].log(), 5, "the node that asked sees the outcome")
+    return new
+
+
+def stays(c, seconds=QUIET):
+    time.sleep(seconds)
+    assert failovers(c) == 0
+
+
+def declines(c, node, words):
+    """Waits until the node says why it requests no failover."""
+    def said():
+        return [x["text"] for x in c.status(node)["causes"] if x["cause"] == "auto-failover-failed"]
+    wait_until(lambda: any(words in text for text in said()), 15, lambda: f"{node} says {words!r}: {said()}")
+    assert failovers(c) == 0
+
+
+def assert_nothing_lost(c, writer, master, but=0):
+    writer.wait_writing()
+    with c.redis(master) as r:
+        assert writer.lost(r) <= but

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What a replica must have, and when a restarted master has lost data. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "handover/dataset.h"
+
+enum { A = 1, B = 3, C = 5 }; /* histories */
+
+static void
+a_replica_needs_what_the_master_had_a_second_before_its_end(void **state)
+{
+	struct dataset_log log = { 0 };
+
+	assert_int_equal(dataset_log_needed(&log, 0, 0).history, 0);
+	for (svip_ms at = 400; at <= 10000; at += 400)
+		dataset_log_add(&log, 7, &(struct position){ A, (uint64_t)at }, at);
+	assert_int_equal(dataset_log_needed(&log, 7, 9000).offset, 8800);
+	assert_int_equal(dataset_log_needed(&log, 7, 10400).offset, 9200);
+	assert_int_equal(dataset_log_needed(&log, 7, 11200).offset, 10000);
+	assert_int_equal(dataset_log_needed(&log, 7, 11300).history, 0); /* it lived on unseen */
+	assert_int_equal(dataset_log_needed(&log, 8, 10000).history, 0);
+	dataset_log_add(&log, 7, &(struct position){ B, 5 }, 10400);
+	assert_int_equal(dataset_log_needed(&log, 7, 10400).history, B);
+	assert_int_equal(dataset_log_needed(&log, 7, 10400).offset, 5);
+}
+
+static void
+offsets_count_only_within_their_history(void **state)
+{
+	struct dataset promoted = { .at = { B, 900 }, .fork = { A, 500 } }, d;
+
+	assert_true(dataset_contains(&promoted, &(struct position){ B, 900 }));
+	assert_true(dataset_contains(&promoted, &(struct position){ A, 500 }));
+	assert_false(dataset_contains(&promoted, &(struct position){ A, 501 }));
+	assert_false(dataset_contains(&promoted, &(struct position){ C, 1 }));
+	dataset_read(&d, &(struct replication_info){ .id = "0a", .previous_id = "0000" });
+	assert_true(d.at.history != 0 && d.fork.history == 0);
+	assert_false(dataset_contains(&d, &(struct position){ 0 }));
+}
+
+static void
+a_restart_loses_data_only_if_a_replica_proves_it(void **state)
+{
+	static const struct dataset snapshot = { .at = { B, 520 }, .fork = { A, 500 }, .keys = 90 };
+	static const struct dataset older = { .at = { B, 100 }, .fork = { C, 100 }, .keys = 90 };
+	static const struct dataset empty = { .at = { B, 0 } }, few = { .at = { B, 0 }, .keys = 3 };
+	static const struct dataset aof = { .at = { B, 0 }, .aof = true, .keys = 90 };
+	static const struct dataset expired = { .at = { B, 0 }, .aof = true, .expired = 90 };
+	static const struct dataset redis6 = { .at = { B, 0 }, .keys = 90, .expiring = 10 };
+	static const struct {
+		const struct dataset *master;
+		uint64_t keys_before;
+		struct dataset replica; /* from offset 600 on it is current */
+		bool lost;
+	} cases[] = {
+		{ &snapshot, 90, { .at = { A, 550 }, .keys = 90 }, true },
+		{ &snapshot, 90, { .at = { A, 500 }, .keys = 90 }, false },
+		{ &snapshot, 90, { .at = { A, 400 }, .keys = 999 }, false },
+		{ &snapshot, 90, { .at = { B, 950 }, .keys = 95 }, false },
+		{ &snapshot, 90, { .at = { C, 950 }, .keys = 95 }, false }, /* a former master */
+		{ &older, 90, { .at = { A, 600 }, .keys = 90 }, true },
+		{ &empty, 90, { .at = { A, 600 }, .keys = 1 }, true },
+		{ &empty, 90, { .at = { A, 10 }, .keys = 50 }, true },
+		{ &empty, UINT64_MAX, { .at = { C, 0 }, .keys = 50, .expiring = 50 }, true },
+		{ &few, 90, { .at = { A, 10 }, .keys = 50 }, true },
+		{ &empty, 0, { .at = { A, 10 }, .keys = 50 }, false }, /* they had been deleted */
+		{ &empty, 90, { .at = { C, 0 } }, false },
+		{ &empty, 90, { .at = { A, 600 }, .keys = 90, .master = true }, false },
+		{ &aof, 90, { .at = { A, 600 }, .keys = 90 }, false },
+		{ &aof, 91, { .at = { A, 600 }, .keys = 91 }, true },
+		{ &aof, 90, { .at = { A, 10 }, .keys = 500 }, false },
+		{ &expired, 90, { .at = { A, 600 }, .keys = 90, .expiring = 90 }, false },
+		{ &redis6, 99, { .at = { A, 600 }, .keys = 99, .expiring = 19 }, false },
+		{ &redis6, 99, { .at = { A, 600 }, .keys = 99, .expiring = 10 }, true },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct dataset_restart r = { *cases[i].master, { A, 600 }, cases[i].keys_before };
+
+		if (dataset_restart_lost(&r, &cases[i].replica) != cases[i].lost)
+			fail_msg("case %zu", i);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_replica_needs_what_the_master_had_a_second_before_its_end),
+		cmocka_unit_test(offsets_count_only_within_their_history),
+		cmocka_unit_test(a_restart_loses_data_only_if_a_replica_proves_it),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* When a local master takes no writes, when it does again, and when it is demoted. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "handover/write_guard.h"
+
+enum { STEP_MS = 100, NEVER = -1 };
+
+static struct core c;
+static struct instance *const in = &c.inst[0];
+static struct write_guard g;
+static struct write_guard_facts f;
+static struct sentinel_ping ping[3];
+static struct trigger_request request;
+static svip_ms now, paused_until;
+static unsigned actions;
+
+/* The world, a bit for each of three hosts. This is host 0. */
+static unsigned heard, answering, failing, switched;
+
+static void
+step(void)
+{
+	now += STEP_MS;
+	for (int k = 0; k < 3; k++) {
+		bool moved = (switched >> k & 1) != 0;
+
+		if (heard >> k & 1) {
+			c.peer[k].heard = now;
+			c.peer[k].echo_us = (uint64_t)now * 1000;
+		}
+		if (answering >> k & 1)
+			in->view[k] = (struct view){ .valid = true,
+				.asked = now,
+				.since = in->view[k].epoch == 5u + moved ? in->view[k].since : now,
+				.epoch = 5u + moved,
+				.master = 1u + moved,
+				.me = !moved,
+				.failing = (failing >> k & 1) != 0 };
+	}
+	actions = write_guard_next(&g, &c, 0, &f, now);
+	if ((actions & GUARD_PAUSE) != 0)
+		paused_until = g.until;
+	if ((actions & GUARD_RESUME) != 0)
+		paused_until = 0;
+}
+
+/* After how many ms writes are paused, or are not; NEVER: not within a minute. */
+static svip_ms
+until_paused(bool paused)
+{
+	for (svip_ms began = now; now - began < 60000;) {
+		step();
+		if ((now < paused_until) == paused)
+			return now - began;
+	}
+	return NEVER;
+}
+
+static int
+start(void **state)
+{
+	memset(&c, 0, offsetof(struct core, inst[1]));
+	c.conf = (struct core_conf){
+		.terms.lease_ms = 2000, .heartbeat_ms = 500, .n_sentinels = 3, .n_nodes = 3
+	};
+	for (int k = 0; k < 3; k++)
+		ping[k] = (struct sentinel_ping){ .down_after_ms = 30000 };
+	request = (struct trigger_request){ 0 };
+	f = (struct write_guard_facts){
+		.poll_ms = 400, .connected = true, .ping = ping, .request = &request
+	};
+	g = (struct write_guard){ 0 };
+	now = 100000;
+	heard = answering = 7;
+	failing = switched = 0;
+	paused_until = 0;
+	assert_int_equal(until_paused(true), NEVER);
+	return 0;
+}
+
+static void
+cut_off(void)
+{
+	heard = answering = 1;
+	assert_in_range(until_paused(true), 1000, 1200);
+}
+
+static void
+a_majority_or_all_peers_are_enough(void **state)
+{
+	heard = 1;
+	answering = 3;
+	assert_int_equal(until_paused(true), NEVER);
+	heard = 7;
+	answering = 0;
+	assert_int_equal(until_paused(true), NEVER);
+	heard = 3;
+	assert_in_range(until_paused(true), 1000, 1200);
+}
+
+static void
+the_pause_ends_well_before_sentinel_would_fail_over(void **state)
+{
+	cut_off();
+	assert_int_equal(until_paused(false), 20000);
+	assert_int_equal(until_paused(true), NEVER);
+	heard = answering = 7;
+	for (int k = 0; k < 3; k++)
+		ping[k].down_after_ms = k == 1 ? 1500 : 30000;
+	step();
+	cut_off();
+	assert_int_equal(until_paused(false), 1000);
+}
+
+static void
+not_with_on_quorum_loss_hold(void **state)
+{
+	f.hold = true;
+	heard = answering = 1;
+	assert_int_equal(until_paused(true), NEVER);
+}
+
+static void
+after_a_cut_the_leader_or_the_requester_is_waited_for(void **state)
+{
+	cut_off();
+	answering = 3;
+	assert_in_range(until_paused(false), 1000, 1200); /* but not for ever */
+	cut_off();
+	heard = answering = 7;
+	assert_int_equal(until_paused(false), STEP_MS);
+	cut_off();
+	heard = 7;
+	answering = 3;
+	request = (struct trigger_request){ TRIGGER_HOST_DOWN, 1, 5, now };
+	assert_int_equal(until_paused(false), 5000);
+}
+
+static void
+a_request_that_no_sentinel_follows_is_forgotten(void **state)
+{
+	request = (struct trigger_request){ TRIGGER_HOST_DOWN, 1, 5, now };
+	assert_int_equal(until_paused(true), STEP_MS);
+	assert_in_range(until_paused(false), 100, 400);
+}
+
+static void
+only_an_elected_leader_counts_and_not_for_ever(void **state)
+{
+	failing = 2;
+	assert_int_equal(until_paused(true), NEVER);
+	ping[1].elected = true;
+	assert_int_equal(until_paused(true), STEP_MS);
+	assert_int_equal(until_paused(false), GUARD_MOVING_MS);
+	assert_int_equal(until_paused(true), NEVER);
+}
+
+static void
+a_redis_that_comes_back_amid_a_failover_is_paused_and_demoted(void **state)
+{
+	f.connected = false;
+	switched = 2;
+	step();
+	assert_int_equal(actions, 0);
+	f.connected = true;
+	step();
+	assert_int_equal(actions, GUARD_PAUSE);
+	switched = 6;
+	step();
+	assert_int_equal(actions, GUARD_DEMOTE);
+	f.replica = true;
+	step();
+	assert_int_equal(actions, GUARD_RESUME);
+	f.replica = false; /* promoted again, which the majority does not know yet */
+	step();
+	assert_int_equal(actions, 0);
+}
+
+static void
+a_master_that_was_never_named_is_not_paused(void **state)
+{
+	g = (struct write_guard){ 0 };
+	switched = 7;
+	step();
+	assert_true(actions == GUARD_DEMOTE && !g.named);
+	failing = 4;
+	step();
+	assert_int_equal(actions, 0);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(a_majority_or_all_peers_are_enough, start),
+		cmocka_unit_test_setup(the_pause_ends_well_before_sentinel_would_fail_over, start),
+		cmocka_unit_test_setup(not_with_on_quorum_loss_hold, start),
+		cmocka_unit_test_setup(
+		    after_a_cut_the_leader_or_the_requester_is_waited_for, start),
+		cmocka_unit_test_setup(a_request_that_no_sentinel_follows_is_forgotten, start),
+		cmocka_unit_test_setup(only_an_elected_leader_counts_and_not_for_ever, start),
+		cmocka_unit_test_setup(
+		    a_redis_that_comes_back_amid_a_failover_is_paused_and_demoted, start),
+		cmocka_unit_test_setup(a_master_that_was_never_named_is_not_paused, start),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
