@@ -265,32 +265,36 @@ libconf_a_SOURCES = \
 	%D%/conf/interfaces.c \
 	%D%/conf/interfaces.h
 
-# State machines for failovers and movers; no I/O.
-noinst_LIBRARIES += libhandover.a
-libhandover_a_SOURCES = \
-	%D%/handover/choice.c \
-	%D%/handover/dataset.c \
-	%D%/handover/dataset.h \
-	%D%/handover/expedite.c \
-	%D%/handover/expedite.h \
-	%D%/handover/handover.c \
-	%D%/handover/handover.h \
-	%D%/handover/handover_answers.c \
-	%D%/handover/handover_dead.c \
-	%D%/handover/handover_move.c \
-	%D%/handover/mover.c \
-	%D%/handover/mover.h \
-	%D%/handover/plan.c \
-	%D%/handover/plan.h \
-	%D%/handover/readiness.c \
-	%D%/handover/readiness.h \
-	%D%/handover/readiness_in.h \
-	%D%/handover/readiness_survey.c \
-	%D%/handover/timing.c \
-	%D%/handover/write_guard.c \
-	%D%/handover/write_guard.h \
-	%D%/handover/trigger.c \
-	%D%/handover/trigger.h
+# When to run a mover, and what its results mean; no I/O.
+noinst_LIBRARIES += libmover.a
+libmover_a_SOURCES = \
+	%D%/mover/mover.c \
+	%D%/mover/mover.h
+
+# Whether and how to replace a master; no I/O.
+noinst_LIBRARIES += libfailover.a
+libfailover_a_SOURCES = \
+	%D%/failover/choice.c \
+	%D%/failover/dataset.c \
+	%D%/failover/dataset.h \
+	%D%/failover/expedite.c \
+	%D%/failover/expedite.h \
+	%D%/failover/handover.c \
+	%D%/failover/handover.h \
+	%D%/failover/handover_answers.c \
+	%D%/failover/handover_dead.c \
+	%D%/failover/handover_move.c \
+	%D%/failover/plan.c \
+	%D%/failover/plan.h \
+	%D%/failover/readiness.c \
+	%D%/failover/readiness.h \
+	%D%/failover/readiness_in.h \
+	%D%/failover/readiness_survey.c \
+	%D%/failover/timing.c \
+	%D%/failover/write_guard.c \
+	%D%/failover/write_guard.h \
+	%D%/failover/trigger.c \
+	%D%/failover/trigger.h
 
 # What the main and control processes share.
 noinst_LIBRARIES += libipc.a
@@ -511,7 +515,7 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/steps.c \
 	%D%/svipctl/watch.c
 
-SVIPD_LIBS = libreconfig.a libsvipd.a libcontrol.a libdiagnosis.a libipc.a libhandover.a libconf.a \
+SVIPD_LIBS = libreconfig.a libsvipd.a libcontrol.a libdiagnosis.a libipc.a libfailover.a libmover.a libconf.a \
 	libvip.a libfence.a libredis.a libnet.a libos.a libcore.a libwire.a libutil.a \
 	$(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) $(MNL_LIBS) \
 	$(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)

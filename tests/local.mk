@@ -64,7 +64,7 @@ check_PROGRAMS += %D%/sim/sim
 	%D%/sim/sentinel.c \
 	%D%/sim/sim.c \
 	%D%/sim/sim.h
-%C%_sim_sim_LDADD = libhandover.a libcore.a libwire.a libutil.a
+%C%_sim_sim_LDADD = libfailover.a libcore.a libwire.a libutil.a
 TESTS += %D%/sim/check.sh
 %D%/sim/check.log: %D%/sim/sim
 

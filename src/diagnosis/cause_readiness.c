@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The confirmed findings of the periodic readiness check, as causes. handover/readiness.h judges
+/* The confirmed findings of the periodic readiness check, as causes. failover/readiness.h judges
  * and words them. */
 #include <string.h>
 

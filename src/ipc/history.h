@@ -6,7 +6,7 @@
 
 #include <svip/core.h>
 
-#include "handover/trigger.h"
+#include "failover/trigger.h"
 
 enum { HISTORY_MAX = 512 };
 

@@ -14,8 +14,8 @@
 #include <svip/settings.h>
 
 #include "endpoint.h"
-#include "handover/handover.h"
-#include "handover/readiness.h"
+#include "failover/handover.h"
+#include "failover/readiness.h"
 #include "history.h"
 #include "lock.h"
 #include "moves.h"

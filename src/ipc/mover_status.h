@@ -6,7 +6,7 @@
 
 #include <svip/core.h>
 
-#include "handover/mover.h"
+#include "mover/mover.h"
 
 struct mover_status {
 	struct mover own;

@@ -6,7 +6,7 @@
 
 #include <svip/types.h>
 
-#include "handover/trigger.h"
+#include "failover/trigger.h"
 
 enum { MOVES_MAX = SVIP_INSTANCES_MAX }; /* all VIPs may move at once */
 

@@ -3,7 +3,7 @@
 #ifndef IPC_READINESS_STATUS_H
 #define IPC_READINESS_STATUS_H
 
-#include "handover/readiness.h"
+#include "failover/readiness.h"
 
 struct readiness_status {
 	svip_ms checked; /* 0: never */

@@ -10,9 +10,9 @@
 #include <svip/settings.h>
 
 #include "client_status.h"
-#include "handover/dataset.h"
-#include "handover/trigger.h"
-#include "handover/write_guard.h"
+#include "failover/dataset.h"
+#include "failover/trigger.h"
+#include "failover/write_guard.h"
 #include "mover_status.h"
 #include "net/conn_error.h"
 #include "os/log.h"

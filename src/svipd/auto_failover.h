@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* auto-failover: gathers the evidence for handover/trigger.c, and starts the failover that it
+/* auto-failover: gathers the evidence for failover/trigger.c, and starts the failover that it
  * calls for. */
 #ifndef SVIPD_AUTO_FAILOVER_H
 #define SVIPD_AUTO_FAILOVER_H

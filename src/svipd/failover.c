@@ -9,7 +9,7 @@
 
 #include "context.h"
 #include "events.h"
-#include "handover/expedite.h"
+#include "failover/expedite.h"
 #include "ipc/tally.h"
 #include "movers.h"
 #include "notify.h"

@@ -7,8 +7,8 @@
 
 #include <svip/core.h>
 
-#include "handover/handover.h"
-#include "handover/trigger.h"
+#include "failover/handover.h"
+#include "failover/trigger.h"
 
 /* Begins to hand the instance's master over, within limit_ms. False: a handover of it is under way
  * already, or no memory. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* With auto-failover: pauses a local master that may have been replaced, and demotes one that has
- * been. handover/write_guard.h decides when. */
+ * been. failover/write_guard.h decides when. */
 #ifndef SVIPD_FORMER_MASTER_H
 #define SVIPD_FORMER_MASTER_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Runs each instance's mover as handover/mover.c decides, and exchanges its state with the peers.
+/* Runs each instance's mover as mover/mover.c decides, and exchanges its state with the peers.
  * Never delays or ends a lease. */
 #ifndef SVIPD_MOVERS_H
 #define SVIPD_MOVERS_H

@@ -3,7 +3,7 @@
 #ifndef SVIPD_READINESS_PROBE_H
 #define SVIPD_READINESS_PROBE_H
 
-#include "handover/readiness.h"
+#include "failover/readiness.h"
 #include "ipc/tally.h"
 
 /* Sends the queries that are due and judges the answers so far; the caller polls. restart: discard

@@ -4,7 +4,7 @@
 #include "redis.h"
 
 #include "context.h"
-#include "handover/handover.h"
+#include "failover/handover.h"
 #include "net/ifcache.h"
 #include "os/clock.h"
 #include "os/log.h"

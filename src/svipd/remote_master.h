@@ -4,7 +4,7 @@
 #ifndef SVIPD_REMOTE_MASTER_H
 #define SVIPD_REMOTE_MASTER_H
 
-#include "handover/handover.h"
+#include "failover/handover.h"
 #include "redis/local_redis.h"
 
 /* Connects, unless it is connected to this host already. The host is numeric. True: the first

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "handover/trigger.h"
+#include "failover/trigger.h"
 
 enum {
 	TICK_US = 50 * MS,

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "handover/dataset.h"
+#include "failover/dataset.h"
 
 enum { A = 1, B = 3, C = 5 }; /* histories */
 

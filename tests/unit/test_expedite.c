@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "handover/expedite.h"
+#include "failover/expedite.h"
 
 static const bool all[3] = { true, true, true };
 

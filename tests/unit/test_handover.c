@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "handover/handover.h"
+#include "failover/handover.h"
 
 static struct handover *h;
 static struct handover_facts *f;

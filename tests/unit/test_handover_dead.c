@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "handover/handover.h"
+#include "failover/handover.h"
 
 static struct handover h;
 static struct handover_facts f;

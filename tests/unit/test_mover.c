@@ -7,7 +7,7 @@
 /* cmocka.h needs the four above */
 #include <cmocka.h>
 
-#include "handover/mover.h"
+#include "mover/mover.h"
 
 enum { INTERVAL_MS = 10000 };
 enum verb { CHECK, ATTACH };

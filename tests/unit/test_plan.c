@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "handover/plan.h"
+#include "failover/plan.h"
 
 enum { A = 1, B = 3 }; /* histories */
 

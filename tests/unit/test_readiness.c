@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "handover/readiness.h"
+#include "failover/readiness.h"
 
 static struct readiness_facts f;
 static struct readiness v;

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "handover/trigger.h"
+#include "failover/trigger.h"
 
 enum { STEP_MS = 50, NEVER = -1 };
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "handover/write_guard.h"
+#include "failover/write_guard.h"
 
 enum { STEP_MS = 100, NEVER = -1 };
 

@@ -18,8 +18,8 @@
  * conduct it: then "local Redis" and "this node" in the facts mean the master's. If the master is
  * dead, nothing is paused, and CATCHING_UP waits until the plan (plan.h) allows the request.
  */
-#ifndef HANDOVER_HANDOVER_H
-#define HANDOVER_HANDOVER_H
+#ifndef FAILOVER_HANDOVER_H
+#define FAILOVER_HANDOVER_H
 
 #include "plan.h"
 #include "redis/sentinel.h"

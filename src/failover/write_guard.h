@@ -7,8 +7,8 @@
  * acknowledges from then on is lost. Every pause has a limit: Sentinel's pings wait behind its
  * paused PUBLISH, and must never be what makes it fail over.
  */
-#ifndef HANDOVER_WRITE_GUARD_H
-#define HANDOVER_WRITE_GUARD_H
+#ifndef FAILOVER_WRITE_GUARD_H
+#define FAILOVER_WRITE_GUARD_H
 
 #include "trigger.h"
 

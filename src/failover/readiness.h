@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Whether a host could be lost now without an outage or a lost write: this host, for wait-ready,
  * or the master's, for status. For operators; the core never uses the verdicts. */
-#ifndef HANDOVER_READINESS_H
-#define HANDOVER_READINESS_H
+#ifndef FAILOVER_READINESS_H
+#define FAILOVER_READINESS_H
 
 #include "redis/sentinel.h"
 #include "wire/readiness_reply.h"

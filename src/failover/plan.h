@@ -7,8 +7,8 @@
  * its node can hold the VIP. Sentinel looks at none of that: it takes the lowest priority, then the
  * greatest offset (sentinelSelectSlave() in sentinel.c).
  */
-#ifndef HANDOVER_PLAN_H
-#define HANDOVER_PLAN_H
+#ifndef FAILOVER_PLAN_H
+#define FAILOVER_PLAN_H
 
 #include "dataset.h"
 

@@ -4,8 +4,8 @@
  * offset means something only within its replication history, so offsets of different histories
  * are never compared.
  */
-#ifndef HANDOVER_DATASET_H
-#define HANDOVER_DATASET_H
+#ifndef FAILOVER_DATASET_H
+#define FAILOVER_DATASET_H
 
 #include <svip/types.h>
 

@@ -10,8 +10,8 @@
  * The master's own node judges by what it knows locally. The other nodes judge by heartbeats, TCP
  * probes and the Sentinels' pings, and take turns.
  */
-#ifndef HANDOVER_TRIGGER_H
-#define HANDOVER_TRIGGER_H
+#ifndef FAILOVER_TRIGGER_H
+#define FAILOVER_TRIGGER_H
 
 #include <svip/core.h>
 

@@ -3,8 +3,8 @@
  * When a master's Redis counts as certainly gone, and how Sentinel is asked to fail over then.
  * Pure: no sockets, clock, log. Must not give the same hold up twice.
  */
-#ifndef HANDOVER_EXPEDITE_H
-#define HANDOVER_EXPEDITE_H
+#ifndef FAILOVER_EXPEDITE_H
+#define FAILOVER_EXPEDITE_H
 
 #include <svip/types.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The checks that readiness.c shares with readiness_survey.c. Each returns true for "no obstacle",
  * and otherwise describes it in the verdict. */
-#ifndef HANDOVER_READINESS_IN_H
-#define HANDOVER_READINESS_IN_H
+#ifndef FAILOVER_READINESS_IN_H
+#define FAILOVER_READINESS_IN_H
 
 #include "readiness.h"
 

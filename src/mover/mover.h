@@ -8,8 +8,8 @@
  *
  * It works in rounds: one run for each address, and a second one if a check finds it elsewhere.
  */
-#ifndef HANDOVER_MOVER_H
-#define HANDOVER_MOVER_H
+#ifndef MOVER_MOVER_H
+#define MOVER_MOVER_H
 
 #include <svip/types.h>
 
