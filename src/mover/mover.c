@@ -82,6 +82,15 @@ mover_away(const struct mover *m)
 	       memchr(m->pending, true, (size_t)m->n_addresses) != NULL;
 }
 
+bool
+mover_gives_up(const struct mover *m)
+{
+	bool keeps_failing = m->failures >= MOVER_GIVE_UP_FAILURES &&
+	                     m->ended - m->first_failure >= MOVER_GIVE_UP_MS;
+
+	return mover_away(m) && (m->fatal || keeps_failing || m->relapses >= MOVER_RELAPSES);
+}
+
 /* ---- runs ---- */
 
 svip_ms
@@ -139,6 +148,8 @@ end_round(struct mover *m, svip_ms interval_ms, uint32_t random, svip_ms now)
 	m->answered = m->serving;
 	m->fatal = m->worst == MOVER_FATAL;
 	m->failures = m->worst == MOVER_HERE ? 0 : m->failures + (m->failures < INT8_MAX);
+	if (m->failures == 1)
+		m->first_failure = now;
 	if (m->failures > 0) {
 		enter(m, MOVER_FAILING, now);
 		m->due = now + (m->fatal ? MOVER_FATAL_MS : backoff(m->failures, random));
@@ -174,8 +185,10 @@ mover_done(
 	if (!m->attach && (result == MOVER_NOT_HERE || (result == MOVER_UNKNOWN && m->suspect))) {
 		m->pending[m->address] = true;
 		m->lost |= result == MOVER_NOT_HERE;
-		if (result == MOVER_NOT_HERE)
+		if (result == MOVER_NOT_HERE) {
+			m->suspect_full = now;
 			enter(m, MOVER_ELSEWHERE, now);
+		}
 		return shown;
 	}
 	if (m->attach && result == MOVER_HERE) {
@@ -194,8 +207,12 @@ mover_done(
 void
 mover_suspect(struct mover *m, svip_ms now)
 {
-	if (!m->holding || mover_away(m))
+	svip_ms full = max_ms(m->suspect_full, now) + MOVER_SUSPECT_EVERY_MS;
+
+	if (!m->holding || mover_away(m) || m->suspect ||
+	    full - now > (svip_ms)MOVER_SUSPECT_BURST * MOVER_SUSPECT_EVERY_MS)
 		return;
+	m->suspect_full = full;
 	m->suspect = true;
 	if (m->relapses == 0)
 		m->due = min_ms(m->due, max_ms(now, m->ended + MOVER_FIRST_MS));

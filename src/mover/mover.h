@@ -43,6 +43,14 @@ enum {
 	MOVER_STANDBY_MS = 3600000,
 	/* After so many attaches in a row that the next check contradicts, none is believed. */
 	MOVER_RELAPSES = 3,
+	/* A holder gives up after so many failed rounds in a row, and no sooner than this: the
+	 * provider's brief troubles would hit the next holder as well. */
+	MOVER_GIVE_UP_FAILURES = 3,
+	MOVER_GIVE_UP_MS = 10000,
+	/* Token bucket for the checks that peers' failed client checks cause. Providers limit API
+	 * calls, and a standby that is firewalled off fails for ever. */
+	MOVER_SUSPECT_BURST = 5,
+	MOVER_SUSPECT_EVERY_MS = 60000,
 };
 
 /* What a node tells its peers: 8 bytes in a heartbeat. */
@@ -73,8 +81,10 @@ struct mover {
 	svip_ms arrived;                     /* the end of this hold's first attach; 0: none yet */
 	svip_ms pause_ms;                    /* between checks; doubles after an attach */
 	int failures;                        /* rounds in a row */
+	svip_ms first_failure;               /* the end of the first of them */
 	int relapses;                        /* rounds in a row that had to repair an attach */
 	bool suspect;                        /* a peer can't reach the addresses */
+	svip_ms suspect_full;                /* when the token bucket is full again */
 	bool verified;                       /* no attach since the last round of clean checks */
 	uint16_t request, serving, answered; /* a peer's: latest, of this round, of the last one */
 	/* this round: */
@@ -101,7 +111,8 @@ void mover_run(struct mover *);
 bool mover_done(
     struct mover *, enum mover_result, svip_ms interval_ms, uint32_t random, svip_ms now);
 
-/* A peer's client check has failed: a holder checks at once, unless it is backing off. */
+/* A peer's client check has failed: a holder checks at once, unless it is backing off or has
+ * used up its tokens. */
 void mover_suspect(struct mover *, svip_ms now);
 
 /* The holder is about to hand over: a standby checks at once. */
@@ -110,5 +121,8 @@ void mover_request(struct mover *, uint16_t request, svip_ms now);
 /* This node holds, and some address is not known to have arrived. A check that merely fails does
  * not make it so. */
 bool mover_away(const struct mover *);
+
+/* It is away, and further attempts on this host are unlikely to change that soon. */
+bool mover_gives_up(const struct mover *);
 
 #endif

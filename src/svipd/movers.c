@@ -17,7 +17,6 @@
 enum {
 	RUNS_MAX = 32,        /* at once */
 	STANDBY_RUNS_MAX = 8, /* standbys wait from here on, so that attaches need not */
-	GIVE_UP_FAILURES = 3, /* rounds, until a holder reports that it can't serve */
 	SETTLE_MS = 10000,    /* from an attach until the peers' client checks have seen it */
 	NEWS_MS = 50,         /* between two extra heartbeats */
 	LAST_WORD_EVERY = 7,  /* heartbeats; odd, as endpoints_say() takes every other one */
@@ -98,8 +97,7 @@ tell_auto_failover(struct runner *r)
 	bool cannot;
 
 	clients_verdict(&d->core, &slot->clients, clock_ms(), &v);
-	cannot = mover_away(m) && v.word != CLIENTS_FINE &&
-	         (m->fatal || m->failures >= GIVE_UP_FAILURES || m->relapses >= MOVER_RELAPSES);
+	cannot = mover_gives_up(m) && v.word != CLIENTS_FINE;
 	if (cannot || r->cannot_serve)
 		owner->cannot_serve(
 		    r->instance, cannot ? "its mover can't attach the addresses" : NULL);

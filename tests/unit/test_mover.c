@@ -103,6 +103,60 @@ a_failed_client_check_brings_a_check_at_most_each_second(void **state)
 	expect(INTERVAL_MS, CHECK, 0, MOVER_HERE);
 }
 
+/* Runs in an hour in which a client check fails every second, and every check ends so. */
+static int
+runs_under_suspicion(enum mover_result checked)
+{
+	int runs = 0;
+
+	attached();
+	for (int second = 0; second < 3600; second++, now += 1000) {
+		mover_suspect(&m, now);
+		for (; mover_due(&m) <= now; runs++) {
+			mover_run(&m);
+			mover_done(&m, m.attach ? MOVER_HERE : checked, 60000, 0, now);
+		}
+	}
+	return runs;
+}
+
+static void
+client_checks_that_keep_failing_add_one_check_a_minute(void **state)
+{
+	assert_in_range(runs_under_suspicion(MOVER_HERE), 60, 125);
+	assert_in_range(runs_under_suspicion(MOVER_UNKNOWN), 60, 500);
+}
+
+static void
+a_suspicion_that_was_right_restores_the_burst(void **state)
+{
+	runs_under_suspicion(MOVER_HERE);
+	expect(mover_due(&m) - now, CHECK, 0, MOVER_NOT_HERE);
+	expect(0, ATTACH, 0, MOVER_HERE);
+	expect(1000, CHECK, 0, MOVER_HERE);
+	mover_suspect(&m, now);
+	expect(1000, CHECK, 0, MOVER_HERE);
+}
+
+static void
+a_holder_gives_up_after_ten_seconds_of_failures_or_status_3(void **state)
+{
+	static const svip_ms pauses[] = { 0, 1000, 2000, 4000, 8000 };
+
+	begin(1, true, false);
+	for (size_t i = 0; i < sizeof(pauses) / sizeof(pauses[0]); i++) {
+		assert_false(mover_gives_up(&m));
+		expect(pauses[i], ATTACH, 0, MOVER_UNKNOWN);
+	}
+	assert_true(mover_gives_up(&m));
+	begin(1, true, false);
+	expect(0, ATTACH, 0, MOVER_FATAL);
+	assert_true(mover_gives_up(&m));
+	attached();
+	expect(INTERVAL_MS, CHECK, 0, MOVER_FATAL);
+	assert_false(mover_gives_up(&m));
+}
+
 static void
 attaches_that_never_last_slow_down_and_count_as_away(void **state)
 {
@@ -195,6 +249,9 @@ main(void)
 		cmocka_unit_test(failures_back_off_and_status_3_waits_a_minute),
 		cmocka_unit_test(unknown_is_not_elsewhere_unless_clients_are_cut_off),
 		cmocka_unit_test(a_failed_client_check_brings_a_check_at_most_each_second),
+		cmocka_unit_test(client_checks_that_keep_failing_add_one_check_a_minute),
+		cmocka_unit_test(a_suspicion_that_was_right_restores_the_burst),
+		cmocka_unit_test(a_holder_gives_up_after_ten_seconds_of_failures_or_status_3),
 		cmocka_unit_test(attaches_that_never_last_slow_down_and_count_as_away),
 		cmocka_unit_test(one_failing_address_holds_up_no_other_and_keeps_its_message),
 		cmocka_unit_test(a_resumed_hold_checks_first),
