@@ -102,6 +102,7 @@ class Aws(Provider):
     """The EC2 Query API with Signature Version 4, and IMDSv2. A host's interface is eni-HOST unless `enis` says otherwise."""
 
     KEY, SECRET, TOKEN, SESSION, REGION = "ASIAMOCK", "mock/secret+key", "mock/role+token==", "mock-imds-session==", "eu-west-1"
+    TRANSIENT = (("RequestLimitExceeded", 503), ("InternalError", 500), ("Unavailable", 503), ("IncorrectInstanceState", 400))
 
     def __init__(self, cluster):
         super().__init__(cluster)
@@ -110,6 +111,7 @@ class Aws(Provider):
         self.tables = {table: {f"{VIP}/32": "eni-old", f"{VIP6}/128": "eni-old"} for table in ("rtb-a", "rtb-b")}
         self.secondary, self.elastic = {}, ("eni-old", "10.0.9.9")
         self.source_check, self.metadata_lag = False, 0
+        self.stale, self.replaced = 0, {}  # for so many seconds DescribeRouteTables shows a replaced route's old target
 
     def command(self, *args, endpoint=None):
         return [self.install("mover-aws"), "-e", endpoint or self.url, "-m", self.url, *args]
@@ -165,12 +167,17 @@ class Aws(Provider):
 
     def ReplaceRoute(self, host, p):
         cidr = p.get("DestinationCidrBlock") or p["DestinationIpv6CidrBlock"]
-        self.tables[p["RouteTableId"]][cidr] = p["NetworkInterfaceId"]
+        table = self.tables[p["RouteTableId"]]
+        if table.get(cidr) != p["NetworkInterfaceId"]:
+            self.replaced[p["RouteTableId"], cidr] = table.get(cidr), netns.now() + self.stale
+        table[cidr] = p["NetworkInterfaceId"]
         if p["RouteTableId"] == "rtb-a":
             self.route(p["NetworkInterfaceId"].removeprefix("eni-"), cidr.split("/")[0])
 
     def DescribeRouteTables(self, host, p):
         routes = {f"1{VIP}/32": self.enis[host], **self.tables[p["RouteTableId.1"]], "0.0.0.0/0": self.enis[host]}
+        routes.update({cidr: old for (table, cidr), (old, until) in self.replaced.items()
+                       if table == p["RouteTableId.1"] and netns.now() < until})
         tags = {cidr: "destinationIpv6CidrBlock" if ":" in cidr else "destinationCidrBlock" for cidr in routes}
         return "<routeTableSet><item><routeSet>%s</routeSet></item></routeTableSet>" % "".join(
             f"<item>\n  <{tags[cidr]}>{cidr}</{tags[cidr]}>\n  <networkInterfaceId>{eni}</networkInterfaceId>\n"
@@ -201,6 +208,8 @@ class Hetzner(Provider):
     """Floating IPs, one on each page. The server hN has the id 10N. An action is running until it is polled."""
 
     TOKEN = "mockHetznerToken0123456789"
+    TRANSIENT = (("maintenance", 403), ("conflict", 409), ("resource_unavailable", 412), ("service_error", 422), ("locked", 423),
+                 ("rate_limit_exceeded", 429), ("server_error", 500), ("timeout", 504))
 
     def __init__(self, cluster):
         super().__init__(cluster)
@@ -223,7 +232,7 @@ class Hetzner(Provider):
         if request.headers["Authorization"] != f"Bearer {self.TOKEN}":
             return self.error("unauthorized", 401)
         if self.read_only and request.command != "GET":
-            return self.error("token_readonly", 403)
+            return self.error("token_readonly", 401)
         _, _, kind, *rest = url.path.split("/")
         what = "poll" if kind == "actions" else rest[2] if rest[1:] else "update" if rest else "list"
         if reply := self.called(host, what):

@@ -217,3 +217,31 @@ def test_auto_failover_waits_for_a_slow_attach(cloud):
     wait_mover(c, 40, **{new: "attached"})
     wait_until(lambda: c.instance(new)["reachable"], 30, "clients are served")
     assert c.holders() == {new} and not [name for name in c.nodes if "replacing the master" in c.hosts[name].log()]
+
+
+def test_five_seconds_of_maintenance_cause_no_second_failover(cloud, record):
+    c, api = cloud(Hetzner, settings={"auto-failover": "on"})
+    wait_until(lambda: list(c.instance("h1")["clients"]["nodes"].values()) == ["reachable"] * 2, 30, "both peers have connected")
+    writer, began = c.writer(), []
+
+    def maintenance(host, what):
+        if what == "assign":
+            began.append(netns.now())
+            return began[-1] < began[0] + 5 and api.error("maintenance", 403)
+    api.fault = maintenance
+    new = c.fail_over("h1")
+    wait_until(lambda: c.routed_to() != "h1", 90, c.describe)
+    writer.wait_writing()
+    record("outage of a writer", writer.outage(began[0])[0] * 1000)
+    assert {host for host, what in api.calls if what == "assign"} == {"h1", new} and began[-1] < began[0] + 30
+    assert c.holders() == {new} and "cannot serve" not in c.hosts[new].log()
+
+
+@pytest.mark.long
+def test_stale_answers_after_an_attach_cause_no_failover(cloud):
+    c, api = cloud(Aws, ("route", "rtb-a"), settings={"auto-failover": "on"})
+    api.stale = 10
+    new = c.fail_over("h1")
+    wait_until(lambda: api.calls.count((new, "ReplaceRoute")) >= 3, 30, "stale answers have caused two more attaches")
+    wait_mover(c, 40, **{new: "attached"})
+    assert c.holders() == {new} and c.epoch() == 1

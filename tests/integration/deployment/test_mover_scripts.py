@@ -138,6 +138,29 @@ def test_aws_failure_is_never_taken_for_elsewhere(aws, mode):
     assert run(aws, "h1", aws.command(*mode, endpoint=closed), "check")[0] == 2
 
 
+def test_aws_transient_errors_need_no_person(aws):
+    for code, status in aws.TRANSIENT:
+        aws.fault = lambda host, what, reply=aws.error(code, status): reply
+        assert run(aws, "h1", aws.command("route", "rtb-a"), "attach") == (2, f"ReplaceRoute: {code}")
+
+
+@pytest.mark.parametrize("mode, action, code", [(("route", "rtb-a"), "ReplaceRoute", "InvalidNetworkInterfaceID.NotFound"),
+                                                (("elastic", "eipalloc-1"), "AssociateAddress", "InvalidParameterValue")])
+def test_aws_attach_waits_for_what_ec2_does_not_know_yet(aws, mode, action, code):
+    aws.fault = lambda host, what: what == action and aws.calls.count((host, what)) == 1 and aws.error(code)
+    assert run(aws, "h1", aws.command(*mode), "attach")[0] == 0
+
+
+@pytest.mark.parametrize("field", ["SESSION", "REGION"])
+def test_aws_text_from_the_metadata_service_is_no_option_for_curl(aws, field):
+    agents, serve = set(), aws.serve
+    aws.serve = lambda host, request: agents.add(request.headers["User-Agent"]) or serve(host, request)
+    setattr(aws, field, 'x"\nuser-agent = "added')
+    status, line = run(aws, "h1", aws.command("secondary"), "attach")
+    assert "added" not in agents and not aws.calls
+    assert status == 2 and "invalid" in line and "added" not in line
+
+
 def test_aws_credentials_come_from_a_file_or_the_role(aws):
     aws.role = None
     assert run(aws, "h1", aws.command("secondary"), "attach") == (
@@ -238,6 +261,23 @@ def test_hetzner_failure_is_never_taken_for_elsewhere_or_for_success(hetzner):
                             ("assign", hetzner.error("locked", 423), "attach"), ("poll", failed, "attach")):
         hetzner.fault = lambda host, what, at=at, reply=reply: what == at and reply
         assert run(hetzner, "h1", hetzner.command(), verb)[0] == 2
+
+
+def test_hetzner_errors_are_judged_by_their_code(hetzner):
+    lasting = (("unauthorized", 401), ("token_readonly", 403), ("forbidden", 403), ("not_found", 404), ("invalid_input", 422))
+    for errors, expected in ((hetzner.TRANSIENT, 2), (lasting, 3)):
+        for code, status in errors:
+            hetzner.fault = lambda host, what, reply=hetzner.error(code, status): what == "assign" and reply
+            result = run(hetzner, "h1", hetzner.command(), "attach")
+            assert result[0] == expected and code in result[1], result
+    hetzner.fault = lambda host, what: (403, "<html>a proxy</html>")
+    assert run(hetzner, "h1", hetzner.command(), "check")[0] == 2
+
+
+def test_hetzner_id_that_is_no_number_goes_into_no_url(hetzner):
+    hetzner.ips[8]["id"] = "../servers/1"
+    assert run(hetzner, "h1", hetzner.command(), "attach")[0] == 2
+    assert {what for _, what in hetzner.calls} == {"list"}
 
 
 def test_hetzner_standby_finds_what_would_break_an_attach(hetzner):
