@@ -179,6 +179,8 @@ libredis_a_SOURCES = \
 	%D%/redis/command_probe.h \
 	%D%/redis/local_redis.c \
 	%D%/redis/local_redis.h \
+	%D%/redis/probe.c \
+	%D%/redis/probe.h \
 	%D%/redis/rconn.c \
 	%D%/redis/rconn.h \
 	%D%/redis/replicas.c \

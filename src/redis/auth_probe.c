@@ -3,14 +3,14 @@
  * svipd.conf(5) allows. */
 #include "auth_probe.h"
 
-#include "rconn.h"
+#include "probe.h"
 #include "wire/hiredis_codec.h"
 #include "wire/sentinel_reply.h"
 
 enum { LIMIT_MS = 2000 };
 
 static struct {
-	struct rconn *conn; /* NULL: none is under way */
+	struct probe probe;
 	const char *command;
 	auth_probe_told *told;
 	int tag;
@@ -19,17 +19,7 @@ static struct {
 void
 auth_probe_stop(void)
 {
-	rconn_close(at.conn);
-	at.conn = NULL;
-}
-
-static void
-end(const char *text)
-{
-	enum conn_error code = rconn_error(at.conn);
-
-	auth_probe_stop();
-	at.told(at.tag, code, text);
+	probe_close(&at.probe);
 }
 
 static void
@@ -37,37 +27,35 @@ on_answer(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 {
 	char text[REPLY_TEXT_MAX];
 
-	if (reply == NULL || at.conn == NULL)
+	if (reply == NULL)
 		return;
-	end(reply->type == REDIS_REPLY_ERROR ? reply_text(reply, REPLY_ERROR, text) : "");
+	reply_text(reply, reply->type == REDIS_REPLY_ERROR ? REPLY_ERROR : REPLY_FINE, text);
+	probe_close(&at.probe);
+	at.told(at.tag, CONN_ERROR_NONE, text);
 }
 
 static void
-on_up(void *ctx)
+on_up(struct probe *p)
 {
-	rconn_ask(at.conn, RCONN_WORDS(at.command), on_answer, 0);
+	rconn_ask(p->conn, RCONN_WORDS(at.command), on_answer, 0);
 }
 
 static void
-on_down(void *ctx, enum rconn_why why, const char *text)
+on_down(struct probe *p, enum rconn_why why, const char *text)
 {
-	end(text);
+	at.told(at.tag, p->error, text);
 }
 
 bool
 auth_probe_try(struct ev_loop *loop, const struct svip_host *host, const struct set_auth *auth,
     const char *command, auth_probe_told *told, int tag)
 {
-	static const struct rconn_owner owner = { .up = on_up, .down = on_down };
-	struct rconn_conf conf = {
-		.port = host->port, .auth = auth, .connect_ms = LIMIT_MS, .command_ms = LIMIT_MS
-	};
+	static const struct probe_owner owner = { LIMIT_MS, 0, on_up, on_down };
 
-	if (at.conn != NULL || !svip_host_addr(host, &conf.addr))
+	if (at.probe.conn != NULL)
 		return false;
 	at.command = command;
 	at.told = told;
 	at.tag = tag;
-	at.conn = rconn_open(loop, &conf, &owner, NULL);
-	return at.conn != NULL;
+	return probe_open_host(&at.probe, loop, &owner, auth, host);
 }

@@ -3,7 +3,7 @@
  * the ACL (processCommand() in server.c). Must never send one that could be executed. */
 #include "command_probe.h"
 
-#include "rconn.h"
+#include "probe.h"
 #include "wire/hiredis_codec.h"
 #include "wire/readiness_reply.h"
 
@@ -13,20 +13,11 @@ enum { LIMIT_MS = 2000 };
 static const char *const needed[] = { "SLAVEOF", "CONFIG", "CLIENT" };
 enum { NEEDED = sizeof(needed) / sizeof(needed[0]) };
 
+static struct probe probe;
 static struct {
-	struct rconn *conn; /* NULL: none is running */
 	command_probe_result *result;
 	uint64_t tag;
-} probe;
-
-static void
-stop(void)
-{
-	struct rconn *conn = probe.conn;
-
-	probe.conn = NULL;
-	rconn_close(conn);
-}
+} caller;
 
 /* COMMAND LIST (Redis 7.0) shows a renamed command under its original name. */
 static void
@@ -34,9 +25,9 @@ on_list(void *ctx, uint64_t i, const struct redisReply *reply, svip_ms asked)
 {
 	if (reply == NULL)
 		return;
-	probe.result(
-	    probe.tag, needed[i], reply->type == REDIS_REPLY_ARRAY && reply->elements == 0);
-	stop();
+	caller.result(
+	    caller.tag, needed[i], reply->type == REDIS_REPLY_ARRAY && reply->elements == 0);
+	probe_close(&probe);
 }
 
 static void
@@ -50,36 +41,26 @@ on_command(void *ctx, uint64_t i, const struct redisReply *reply, svip_ms asked)
 	} else if (i + 1 < NEEDED) {
 		rconn_ask(probe.conn, RCONN_WORDS(needed[i + 1]), on_command, i + 1);
 	} else {
-		stop();
-		probe.result(probe.tag, NULL, false);
+		probe_close(&probe);
+		caller.result(caller.tag, NULL, false);
 	}
 }
 
 static void
-on_up(void *ctx)
+on_up(struct probe *p)
 {
-	rconn_ask(probe.conn, RCONN_WORDS(needed[0]), on_command, 0);
-}
-
-static void
-on_down(void *ctx, enum rconn_why why, const char *text)
-{
-	stop();
+	rconn_ask(p->conn, RCONN_WORDS(needed[0]), on_command, 0);
 }
 
 bool
 command_probe_start(struct ev_loop *loop, const struct svip_host *host, const struct set_auth *auth,
     command_probe_result *result, uint64_t tag)
 {
-	static const struct rconn_owner owner = { .up = on_up, .down = on_down };
-	struct rconn_conf conf = {
-		.port = host->port, .auth = auth, .connect_ms = LIMIT_MS, .command_ms = LIMIT_MS
-	};
+	static const struct probe_owner owner = { .limit_ms = LIMIT_MS, .up = on_up };
 
-	if (probe.conn != NULL || !svip_host_addr(host, &conf.addr))
+	if (probe.conn != NULL)
 		return false;
-	probe.result = result;
-	probe.tag = tag;
-	probe.conn = rconn_open(loop, &conf, &owner, NULL);
-	return probe.conn != NULL;
+	caller.result = result;
+	caller.tag = tag;
+	return probe_open_host(&probe, loop, &owner, auth, host);
 }

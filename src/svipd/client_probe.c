@@ -14,7 +14,7 @@
 #include "notify.h"
 #include "os/clock.h"
 #include "os/sysctl.h"
-#include "redis/rconn.h"
+#include "redis/probe.h"
 #include "wire/hiredis_codec.h"
 #include "wire/replication_reply.h"
 
@@ -31,9 +31,9 @@ enum {
 #define KEY 0x636c69656e747300u
 
 static struct {
-	struct rconn *conn;
+	struct probe probe;
 	bool ponged; /* a proxy has answered PING; it may hang up on other commands */
-	int slot;    /* the instance that `conn` is about */
+	int slot;    /* the instance that the probe is about */
 	/* the next instance to look at, and the next to tell other nodes of. Both only count up,
 	 * and are taken modulo the number of instances */
 	unsigned turn, told;
@@ -42,19 +42,12 @@ static struct {
 /* ---- one question ---- */
 
 static void
-hang_up(void)
-{
-	rconn_close(c.conn);
-	c.conn = NULL;
-}
-
-static void
 end(enum clients_word w)
 {
 	struct slot *slot = &context_get()->slot[c.slot];
 	struct clients_found *f = &slot->clients.own;
 
-	hang_up();
+	probe_close(&c.probe);
 	f->at = clock_ms();
 	f->word = (uint8_t)w;
 	f->ever |= clients_served(w);
@@ -85,7 +78,7 @@ on_info(void *ctx, uint64_t master, const struct redisReply *reply, svip_ms aske
 	else if (!master)
 		end(CLIENTS_READONLY);
 	else
-		rconn_ask(c.conn, RCONN_WORDS("INFO", "replication"), on_replicas, 0);
+		rconn_ask(c.probe.conn, RCONN_WORDS("INFO", "replication"), on_replicas, 0);
 }
 
 static void
@@ -103,7 +96,7 @@ on_role(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 		/* svipd lacks a password or a right; clients have their own */
 		end(CLIENTS_FINE);
 	} else {
-		rconn_ask(c.conn, RCONN_WORDS("INFO", "persistence"), on_info, master);
+		rconn_ask(c.probe.conn, RCONN_WORDS("INFO", "persistence"), on_info, master);
 	}
 }
 
@@ -113,20 +106,20 @@ on_pong(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	if (reply == NULL)
 		return;
 	c.ponged = true;
-	rconn_ask(c.conn, RCONN_WORDS("ROLE"), on_role, 0);
+	rconn_ask(c.probe.conn, RCONN_WORDS("ROLE"), on_role, 0);
 }
 
 static void
-on_up(void *ctx)
+on_up(struct probe *p)
 {
 	if (set_client_port(context_get()->set, context_get()->slot[c.slot].conf) != 0)
-		rconn_ask(c.conn, RCONN_WORDS("PING"), on_pong, 0);
+		rconn_ask(c.probe.conn, RCONN_WORDS("PING"), on_pong, 0);
 	else
-		rconn_ask(c.conn, RCONN_WORDS("ROLE"), on_role, 0);
+		rconn_ask(c.probe.conn, RCONN_WORDS("ROLE"), on_role, 0);
 }
 
 static void
-on_down(void *ctx, enum rconn_why why, const char *text)
+on_down(struct probe *p, enum rconn_why why, const char *text)
 {
 	static const enum clients_word words[RCONN_SYSTEM + 1] = {
 		[RCONN_REFUSED] = CLIENTS_REFUSED,
@@ -141,9 +134,14 @@ on_down(void *ctx, enum rconn_why why, const char *text)
 	end(c.ponged ? CLIENTS_FINE : words[why] != CLIENTS_UNKNOWN ? words[why] : CLIENTS_FAILS);
 }
 
+struct target {
+	struct svip_addr addr;
+	uint16_t port;
+};
+
 /* Where clients connect. False: this node's failure there would say nothing about clients. */
 static bool
-choose_target(const struct context *d, struct slot *slot, struct rconn_conf *to)
+choose_target(const struct context *d, struct slot *slot, struct target *to)
 {
 	const struct set_instance *conf = slot->conf;
 	struct clients_found *own = &slot->clients.own;
@@ -169,22 +167,19 @@ choose_target(const struct context *d, struct slot *slot, struct rconn_conf *to)
 static void
 ask(struct context *d, int s)
 {
-	static const struct rconn_owner owner = { .up = on_up, .down = on_down };
+	static const struct probe_owner owner = { ANSWER_MS, 0, on_up, on_down };
 	struct slot *slot = &d->slot[s];
 	struct clients_found *own = &slot->clients.own;
-	struct rconn_conf conf = {
-		.auth = &d->set->redis_auth, .connect_ms = ANSWER_MS, .command_ms = ANSWER_MS
-	};
+	struct target to;
 
-	if (!choose_target(d, slot, &conf)) {
+	if (!choose_target(d, slot, &to)) {
 		own->word = CLIENTS_UNKNOWN;
 		own->address++;
 		return;
 	}
-	conf.host = svip_addr_shown(&conf.addr);
 	c.slot = s;
 	c.ponged = false;
-	c.conn = rconn_open(d->loop, &conf, &owner, NULL);
+	(void)probe_open(&c.probe, d->loop, &owner, &d->set->redis_auth, &to.addr, to.port);
 }
 
 /* ---- if this node held ---- */
@@ -245,7 +240,8 @@ client_probe_tick(void)
 		about->own.failures = 0;
 		about->next = now + SOON_MS;
 	}
-	for (int k = 0; k < n && k < AT_ONCE_MAX && c.conn == NULL && d->set->client_check; k++) {
+	for (int k = 0; k < n && k < AT_ONCE_MAX && c.probe.conn == NULL && d->set->client_check;
+	     k++) {
 		int s = (int)(c.turn++ % (unsigned)n), holder = d->slot[s].clients.holder;
 		bool elsewhere;
 
@@ -321,5 +317,5 @@ void
 client_probe_forget(int instance)
 {
 	if (c.slot == instance)
-		hang_up();
+		probe_close(&c.probe);
 }

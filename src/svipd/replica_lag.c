@@ -12,7 +12,7 @@
 #include "failover.h"
 #include "ipc/tally.h"
 #include "os/clock.h"
-#include "redis/rconn.h"
+#include "redis/probe.h"
 #include "wire/replication_reply.h"
 
 enum {
@@ -21,15 +21,9 @@ enum {
 	SAMPLES_MAX = 32,
 };
 
-struct link {
-	struct rconn *conn;
-	struct svip_host to;
-	bool up;
-	svip_ms retry;
-};
-
 static struct watch {
-	struct link master, local;
+	struct probe master, local;
+	uint64_t master_id;          /* svip_host_id() */
 	char id[REPLICATION_ID_MAX]; /* the master's replication id; empty: not known */
 	/* the master's offsets that the replica has not reached yet, the oldest first */
 	struct sample {
@@ -46,20 +40,10 @@ static void (*tell)(int);
 
 /* ---- connections ---- */
 
-static void
-hang_up(struct link *l)
-{
-	struct rconn *conn = l->conn;
-
-	l->conn = NULL;
-	l->up = false;
-	rconn_close(conn);
-}
-
 static struct watch *
-watch_of(const struct link *l)
+watch_of(const struct probe *p)
 {
-	return &watches[((const char *)l - (const char *)watches) / sizeof(watches[0])];
+	return p->ctx;
 }
 
 static void
@@ -70,51 +54,22 @@ set_role(struct watch *w, enum endpoint_role role)
 }
 
 static void
-on_up(void *ctx)
+on_down(struct probe *p, enum rconn_why why, const char *text)
 {
-	((struct link *)ctx)->up = true;
+	if (p == &watch_of(p)->local)
+		set_role(watch_of(p), ENDPOINT_SILENT);
 }
 
 static void
-on_down(void *ctx, enum rconn_why why, const char *text)
+keep_open(struct watch *w, struct probe *p, const struct svip_host *to)
 {
-	struct watch *w = watch_of(ctx);
-
-	hang_up(ctx);
-	if (ctx == &w->local)
-		set_role(w, ENDPOINT_SILENT);
-}
-
-static void
-keep_open(struct link *l, const struct svip_host *to, svip_ms now)
-{
-	static const struct rconn_owner owner = { .up = on_up, .down = on_down };
+	static const struct probe_owner owner = { ANSWER_MS, RETRY_MS, NULL, on_down };
 	const struct context *d = context_get();
 	struct svip_host resolved = *to;
-	struct svip_addr addr;
 
-	if (!svip_host_same(to, &l->to)) {
-		hang_up(l);
-		l->to = *to;
-		l->retry = now;
-	}
-	if (l->conn != NULL || now < l->retry || !replica_names_resolve(&resolved) ||
-	    !svip_host_addr(&resolved, &addr))
-		return;
-	l->retry = now + RETRY_MS;
-	l->conn = rconn_open(d->loop,
-	    &(struct rconn_conf){ .addr = addr,
-	        .port = to->port,
-	        .auth = &d->set->redis_auth,
-	        .connect_ms = ANSWER_MS,
-	        .command_ms = ANSWER_MS },
-	    &owner, l);
-}
-
-static bool
-idle(const struct link *l)
-{
-	return l->up && rconn_oldest(l->conn) == SVIP_NEVER;
+	p->ctx = w;
+	if (replica_names_resolve(&resolved))
+		(void)probe_open_host(p, d->loop, &owner, &d->set->redis_auth, &resolved);
 }
 
 /* ---- the local Redis ---- */
@@ -168,8 +123,9 @@ on_local(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 static void
 ask_local(struct watch *w)
 {
-	if (idle(&w->local) && rconn_command(w->local.conn, RCONN_WORDS("INFO", "persistence"),
-	                           on_persistence, 0) == 0)
+	if (probe_idle(&w->local) &&
+	    rconn_command(w->local.conn, RCONN_WORDS("INFO", "persistence"), on_persistence, 0) ==
+	        0)
 		rconn_ask(w->local.conn, RCONN_WORDS("INFO", "replication"), on_local, 0);
 }
 
@@ -211,8 +167,8 @@ replica_lag_forget(int i)
 {
 	struct watch *w = &watches[i];
 
-	hang_up(&w->master);
-	hang_up(&w->local);
+	probe_close(&w->master);
+	probe_close(&w->local);
 	memset(w, 0, sizeof(*w));
 }
 
@@ -228,8 +184,8 @@ replica_lag_measure(int i, void (*changed)(int))
 	tell = changed;
 	tally_most(&d->core, i, now, &named);
 	if (named.count < core_majority(&d->core)) {
-		hang_up(&w->master);
-		hang_up(&w->local);
+		probe_close(&w->master);
+		probe_close(&w->local);
 		w->role = ENDPOINT_NO_MASTER;
 		return;
 	}
@@ -238,14 +194,16 @@ replica_lag_measure(int i, void (*changed)(int))
 		w->role = ENDPOINT_MASTER;
 		return;
 	}
-	if (!svip_host_same(named.master, &w->master.to)) {
+	if (svip_host_id(named.master) != w->master_id) {
+		w->master_id = svip_host_id(named.master);
+		probe_close(&w->master);
 		w->id[0] = '\0';
 		w->n_samples = 0;
 		w->role = ENDPOINT_UNKNOWN;
 	}
-	keep_open(&w->local, local, now);
-	keep_open(&w->master, named.master, now);
-	if (idle(&w->master))
+	keep_open(w, &w->local, local);
+	keep_open(w, &w->master, named.master);
+	if (probe_idle(&w->master))
 		rconn_ask(w->master.conn, RCONN_WORDS("INFO", "replication"), on_master, 0);
 	else
 		ask_local(w);

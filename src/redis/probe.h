@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* A connection to a Redis or a Sentinel for a few queries, beside the permanent ones (rkeep.h). It
+ * connects only when its owner asks, and closes itself when it fails. */
+#ifndef REDIS_PROBE_H
+#define REDIS_PROBE_H
+
+#include "rconn.h"
+
+struct probe;
+
+/* Answers get the probe as their ctx. probe_close() may be called in all callbacks. */
+struct probe_owner {
+	svip_ms limit_ms;           /* for connecting, and for each answer */
+	svip_ms retry_ms;           /* probe_open() does nothing for so long after a failure */
+	void (*up)(struct probe *); /* may be NULL */
+	void (*down)(struct probe *, enum rconn_why, const char *text); /* may be NULL */
+};
+
+/* All zero: closed. */
+struct probe {
+	const struct probe_owner *owner;
+	void *ctx;          /* the owner's */
+	struct rconn *conn; /* NULL: closed */
+	struct svip_addr addr;
+	uint16_t port;
+	bool up;
+	svip_ms retry;
+	enum conn_error error; /* of the last failure */
+};
+
+/* Connects, unless it is open to this address already. False: it is closed, as it must not retry
+ * yet, or memory is short. */
+bool probe_open(struct probe *, struct ev_loop *, const struct probe_owner *,
+    const struct set_auth *, const struct svip_addr *, uint16_t port);
+/* The same for a host. False also if that is not numeric. */
+bool probe_open_host(struct probe *, struct ev_loop *, const struct probe_owner *,
+    const struct set_auth *, const struct svip_host *);
+
+/* Queries without an answer get NULL; down() is not called. */
+void probe_close(struct probe *);
+
+bool probe_idle(const struct probe *); /* up, and no answer is missing */
+
+#endif
