@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+enum { NEW_AOF_BYTES = 4096 }; /* an empty snapshot, and the first few writes */
+
 /* Redis reports forty zeros for "none". */
 static uint64_t
 history_of(const char *id)
@@ -21,6 +23,7 @@ dataset_read(struct dataset *d, const struct replication_info *info)
 		.expired = info->expired,
 		.master = info->master,
 		.aof = info->aof,
+		.aof_size = info->aof_size,
 		.loading = info->loading,
 		.syncing = info->syncing };
 }
@@ -72,6 +75,13 @@ restored_its_offset(const struct dataset *master)
 	return master->fork.history != 0 && !master->aof;
 }
 
+/* The master has at most half of so many keys. */
+static bool
+lacks_most(uint64_t has, uint64_t of)
+{
+	return has <= of / 2 && has < of;
+}
+
 /* Without offsets only the keys tell. A replica keeps those that have expired until its master
  * deletes them, so they prove nothing. */
 static bool
@@ -79,13 +89,19 @@ has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bo
 {
 	const struct dataset *master = &r->now;
 	uint64_t loaded = master->keys + master->expired;
+	uint64_t lasting = master->keys - master->expiring, its = replica->keys - replica->expiring;
 
-	if (current && replica->keys - replica->expiring > master->keys - master->expiring)
+	if (current && its > lasting)
 		return true;
 	/* A replica that is behind also has the keys that were deleted since. So only the loss of
-	 * most of the data set counts. */
-	return replica->keys / 2 >= loaded && replica->keys > loaded &&
-	       r->keys_before / 2 >= loaded && r->keys_before > loaded;
+	 * most of the data set counts, and only if nothing shows that they were deleted. */
+	if (r->keys_before != UINT64_MAX ? !lacks_most(loaded, r->keys_before)
+	                                 : master->aof && master->aof_size > NEW_AOF_BYTES)
+		return false;
+	/* Redis 6 drops expired keys from a snapshot without counting them. */
+	if (!master->aof && master->expiring > 0 && master->expired == 0)
+		return lacks_most(lasting, its);
+	return lacks_most(loaded, replica->keys);
 }
 
 bool
@@ -94,7 +110,9 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 	const struct dataset *master = &r->now;
 	bool current = dataset_contains(replica, &r->needed);
 
-	if (replica->master || replica->at.history == master->at.history)
+	/* A replica whose diskless load was broken off is empty, and keeps its offset. */
+	if (replica->master || replica->at.history == master->at.history ||
+	    (replica->keys == 0 && master->keys > 0))
 		return false;
 	if (!restored_its_offset(master))
 		return has_more_keys(r, replica, current);

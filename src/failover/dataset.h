@@ -25,6 +25,7 @@ struct dataset {
 	struct position fork;
 	uint64_t keys, expiring; /* all; those with a time to live */
 	uint64_t expired;        /* since its start, also while it loaded */
+	uint64_t aof_size;
 	bool master, aof, loading, syncing;
 };
 

@@ -432,6 +432,8 @@ veto(struct trigger *t, const struct core *c, const struct instance *in,
 		return "auto-failover is paused";
 	if (t->node != -1 && t->node != c->conf.self && c->peer[t->node].observe)
 		return "the master's node only observes";
+	if (t->kind == TRIGGER_HOST_DOWN && c->conf.hold_on_quorum_loss)
+		return "with on-quorum-loss = hold, a master that is only cut off goes on taking writes";
 	/* Views from before the fault are still fresh on the minority side of a partition, and
 	 * CKQUORUM succeeds there until down-after-milliseconds have passed. */
 	if (t->quorate == SVIP_NEVER)
@@ -496,6 +498,8 @@ trigger_heard(struct trigger *t, const struct trigger_request *r, int futile)
 {
 	/* Each request is repeated for a while, so two nodes' reports may alternate. */
 	if (t->last.kind != TRIGGER_NONE && r->epoch <= t->last.epoch &&
+	    !(r->epoch == t->last.epoch && r->node == t->last.node && t->futile > 0 &&
+	        futile > t->futile) &&
 	    r->at - t->last.at <= 2 * TRIGGER_REPORT_MS)
 		return false;
 	trigger_requested(t, r);

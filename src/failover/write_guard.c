@@ -6,6 +6,7 @@
 enum {
 	REQUEST_SHOWS_MS = 300, /* until the Sentinel that was asked shows the failover */
 	REQUEST_MS = 5000, /* a request that no Sentinel confirms or refutes counts for so long */
+	REST_MS = 300,     /* for the pings that have waited to be answered */
 	NEWS_MS = 1000,    /* after a cut, for the remaining Sentinels and peers to be heard */
 };
 
@@ -180,13 +181,43 @@ note_down_after(struct write_guard *g, const struct core *c, const struct instan
 		g->down_after_ms = least;
 }
 
-/* When the pause for the present reason ends at the latest. */
+static svip_ms
+longest_ms(const struct write_guard *g)
+{
+	return (svip_ms)g->down_after_ms * 2 / 3;
+}
+
+/* When the pause for the present reason ends at the latest. Sentinel counts from the cut. */
 static svip_ms
 limit(const struct write_guard *g)
 {
-	svip_ms ms = (svip_ms)g->down_after_ms * 2 / 3;
+	if (g->reason == GUARD_ALONE)
+		return min_ms(g->since, g->in_touch) + longest_ms(g);
+	return g->since + min_ms(longest_ms(g), GUARD_MOVING_MS);
+}
 
-	return g->since + (g->reason == GUARD_ALONE ? ms : min_ms(ms, GUARD_MOVING_MS));
+/* No majority watches a master that has been replaced, so its pauses may add up. */
+static unsigned
+tend_pause(struct write_guard *g, bool replaced, svip_ms now)
+{
+	svip_ms end = limit(g);
+	bool paused = g->until != 0;
+
+	if (!paused)
+		g->began = now;
+	if (!replaced)
+		end = min_ms(end, g->began + longest_ms(g));
+	if (g->reason == GUARD_NONE || now >= end || now < g->rest) {
+		if (paused && now >= g->began + longest_ms(g))
+			g->rest = now + REST_MS;
+		g->sent = g->until = 0;
+		return paused ? GUARD_RESUME : 0;
+	}
+	if (g->sent != 0 && now - g->sent < GUARD_RENEW_MS && now < g->until)
+		return 0;
+	g->sent = now;
+	g->until = min_ms(now + GUARD_PAUSE_MS, end);
+	return GUARD_PAUSE;
 }
 
 unsigned
@@ -201,21 +232,16 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 	                                 : alone      ? GUARD_ALONE
 	                                 : f->suspect ? GUARD_SUSPECT
 	                                              : GUARD_NONE;
-	unsigned actions = replaced && f->connected ? GUARD_DEMOTE : 0;
 
 	note_down_after(g, c, in, f);
-	if (reason != g->reason)
+	/* No ping waits at a Redis that has only just started. */
+	if (reason != g->reason || (f->starting && (replaced || !f->connected)))
 		g->since = now;
 	g->reason = reason;
-	if (!f->connected) { /* it may be another process by now */
-		g->sent = 0;
-	} else if (reason == GUARD_NONE || now >= limit(g)) {
-		actions |= g->until != 0 ? GUARD_RESUME : 0;
-		g->sent = g->until = 0;
-	} else if (g->sent == 0 || now - g->sent >= GUARD_RENEW_MS || now >= g->until) {
-		g->sent = now;
-		g->until = min_ms(now + GUARD_PAUSE_MS, limit(g));
-		actions |= GUARD_PAUSE;
-	}
-	return actions;
+	if (f->connected)
+		return tend_pause(g, replaced, now) | (replaced ? GUARD_DEMOTE : 0);
+	g->sent = 0; /* it may be another process by now */
+	if (f->starting)
+		g->until = 0;
+	return 0;
 }

@@ -29,6 +29,7 @@ enum write_guard_reason {
 struct write_guard_facts {
 	svip_ms poll_ms;
 	bool connected;  /* to the local Redis */
+	bool starting;   /* it refuses connections, or loads its data */
 	bool replica;    /* it says that it is one */
 	bool suspect;    /* see GUARD_SUSPECT */
 	bool hold;       /* on-quorum-loss = hold: clients are served whatever the others do */
@@ -49,6 +50,8 @@ struct write_guard {
 
 	enum write_guard_reason reason;
 	svip_ms since; /* of the reason */
+	svip_ms began; /* of the unbroken pause, whatever its reasons */
+	svip_ms rest;  /* no pause before this: the last one was as long as one may be */
 	svip_ms sent;  /* the last CLIENT PAUSE, ... */
 	svip_ms until; /* ... and its end; 0: writes are not paused */
 	int successor; /* with GUARD_DEMOTE: a Sentinel that names it */

@@ -124,6 +124,7 @@ consult(int s, struct auto_failover *a, svip_ms now)
 	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
 	struct write_guard_facts facts = { .poll_ms = d->set->poll_ms,
 		.connected = local_redis_trouble(d->redis, s) == NULL,
+		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.replica = d->slot[s].redis_replica,
 		.suspect = a->checking || a->restarted,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,

@@ -107,6 +107,7 @@ process_fields(struct span info, struct replication_info *out)
 	svip_clean(value.at, value.len, out->run_id, sizeof(out->run_id));
 	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
 		out->uptime_s = (int)n;
+	out->aof_size = count(info, INFO, "aof_current_size");
 	out->expired =
 	    count(info, INFO, "expired_keys") + count(info, INFO, "rdb_last_load_keys_expired");
 }

@@ -35,6 +35,7 @@ struct replication_info {
 	char run_id[REPLICATION_ID_MAX];
 	int uptime_s; /* -1: not reported */
 	bool aof, loading;
+	uint64_t aof_size;
 	uint64_t keys, expiring; /* in all databases; those with a time to live */
 	uint64_t expired;        /* keys since its start, also while it loaded a snapshot */
 

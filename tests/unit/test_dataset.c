@@ -52,6 +52,8 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 	static const struct dataset empty = { .at = { B, 0 } }, few = { .at = { B, 0 }, .keys = 3 };
 	static const struct dataset aof = { .at = { B, 0 }, .aof = true, .keys = 90 };
 	static const struct dataset expired = { .at = { B, 0 }, .aof = true, .expired = 90 };
+	static const struct dataset drained = { .at = { B, 0 }, .aof = true, .aof_size = 90000 };
+	static const struct dataset cache6 = { .at = { B, 0 }, .keys = 9, .expiring = 9 };
 	static const struct dataset redis6 = { .at = { B, 0 }, .keys = 90, .expiring = 10 };
 	static const struct {
 		const struct dataset *master;
@@ -75,6 +77,9 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 		{ &aof, 90, { .at = { A, 600 }, .keys = 90 }, false },
 		{ &aof, 91, { .at = { A, 600 }, .keys = 91 }, true },
 		{ &aof, 90, { .at = { A, 10 }, .keys = 500 }, false },
+		{ &drained, UINT64_MAX, { .at = { A, 10 }, .keys = 500 }, false },
+		{ &cache6, 900, { .at = { A, 600 }, .keys = 900, .expiring = 900 }, false },
+		{ &snapshot, 90, { .at = { A, 600 } }, false },
 		{ &expired, 90, { .at = { A, 600 }, .keys = 90, .expiring = 90 }, false },
 		{ &redis6, 99, { .at = { A, 600 }, .keys = 99, .expiring = 19 }, false },
 		{ &redis6, 99, { .at = { A, 600 }, .keys = 99, .expiring = 10 }, true },

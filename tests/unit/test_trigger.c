@@ -160,7 +160,7 @@ static void
 vetoes_hold_back_complete_evidence(void **state)
 {
 	bool *const vetoes[] = { &f.paused, &f.busy, &c.conf.observe, &c.stopping,
-		&c.peer[0].observe };
+		&c.peer[0].observe, &c.conf.hold_on_quorum_loss };
 
 	for (size_t i = 0; i < sizeof(vetoes) / sizeof(vetoes[0]); i++) {
 		start(1);

@@ -109,14 +109,41 @@ static void
 the_pause_ends_well_before_sentinel_would_fail_over(void **state)
 {
 	cut_off();
-	assert_int_equal(until_paused(false), 20000);
+	assert_in_range(until_paused(false), 18800, 19000);
 	assert_int_equal(until_paused(true), NEVER);
 	heard = answering = 7;
 	for (int k = 0; k < 3; k++)
-		ping[k].down_after_ms = k == 1 ? 1500 : 30000;
+		ping[k].down_after_ms = k == 1 ? 3000 : 30000;
 	step();
 	cut_off();
-	assert_int_equal(until_paused(false), 1000);
+	assert_in_range(until_paused(false), 800, 1000);
+}
+
+static void
+pauses_for_several_reasons_do_not_add_up(void **state)
+{
+	for (int k = 0; k < 3; k++)
+		ping[k].down_after_ms = 4500;
+	f.suspect = true;
+	for (int i = 0; i < 20; i++)
+		step();
+	failing = 2;
+	ping[1].elected = true;
+	assert_in_range(until_paused(false), 1000, 1100);
+}
+
+static void
+a_long_restart_does_not_use_up_the_pause(void **state)
+{
+	f.connected = false;
+	f.starting = true;
+	switched = 7;
+	assert_int_equal(until_paused(true), NEVER);
+	f.connected = true;
+	assert_int_equal(until_paused(true), STEP_MS);
+	assert_int_equal(until_paused(false), NEVER);
+	f.starting = false;
+	assert_in_range(until_paused(false), 9000, GUARD_MOVING_MS);
 }
 
 static void
@@ -201,6 +228,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_majority_or_all_peers_are_enough, start),
 		cmocka_unit_test_setup(the_pause_ends_well_before_sentinel_would_fail_over, start),
+		cmocka_unit_test_setup(pauses_for_several_reasons_do_not_add_up, start),
+		cmocka_unit_test_setup(a_long_restart_does_not_use_up_the_pause, start),
 		cmocka_unit_test_setup(not_with_on_quorum_loss_hold, start),
 		cmocka_unit_test_setup(
 		    after_a_cut_the_leader_or_the_requester_is_waited_for, start),
