@@ -51,6 +51,18 @@ local f = {
 	claim_id = ProtoField.uint64("svip.instance.claim_id", "Claim id", base.HEX),
 	yield_epoch = ProtoField.uint64("svip.instance.yield_epoch", "Yield epoch"),
 	yield_id = ProtoField.uint64("svip.instance.yield_id", "Yield id", base.HEX),
+	position = ProtoField.none("svip.position", "Position"),
+	position_epoch = ProtoField.uint64("svip.position.epoch", "Epoch"),
+	position_history = ProtoField.uint64("svip.position.history", "Replication id (hash)", base.HEX),
+	position_offset = ProtoField.uint64("svip.position.offset", "Replication offset"),
+	position_age = ProtoField.uint64("svip.position.age", "Age (ms, plus 1)"),
+	steering = ProtoField.none("svip.steering", "Steering"),
+	steering_epoch = ProtoField.uint64("svip.steering.epoch", "Epoch"),
+	steering_request = ProtoField.uint64("svip.steering.request", "Requested run id (hash)", base.HEX),
+	steering_denied = ProtoField.bool("svip.steering.denied", "CONFIG denied", 8, nil, 0x02),
+	steering_renamed = ProtoField.bool("svip.steering.renamed", "CONFIG renamed", 8, nil, 0x04),
+	steering_no_store = ProtoField.bool("svip.steering.no_store", "Cannot store state", 8, nil, 0x08),
+	steering_track = ProtoField.bool("svip.steering.track_fails", "track-script fails", 8, nil, 0x10),
 	tag = ProtoField.bytes("svip.tag", "Tag (BLAKE2b, not verified)"),
 }
 svip.fields = f
@@ -102,9 +114,44 @@ local function echo(tree, b, at, last)
 	return at + len
 end
 
+-- Position and steering records are known by their ids: an instance's XOR a constant. So they are recognised once
+-- that instance has been seen in the capture.
+local seen = {}
+
+local function derived(id, constant)
+	return seen[id:bxor(UInt64.fromhex(constant)):tohex()]
+end
+
+local function position(tree, b, at)
+	local t = tree:add(f.position, b(at, INSTANCE))
+	t:add(f.position_epoch, b(at + 24, 8))
+	t:add(f.position_history, b(at + 32, 8))
+	t:add(f.position_offset, b(at + 40, 8))
+	t:add(f.position_age, b(at + 48, 8))
+	return at + INSTANCE
+end
+
+local function steering(tree, b, at)
+	local t = tree:add(f.steering, b(at, INSTANCE))
+	t:add(f.steering_epoch, b(at + 24, 8))
+	t:add(f.steering_request, b(at + 32, 8))
+	for _, flag in ipairs({ f.steering_denied, f.steering_renamed, f.steering_no_store, f.steering_track }) do
+		t:add(flag, b(at + 55, 1))
+	end
+	return at + INSTANCE
+end
+
 local function instance(tree, b, at, last)
 	if at + INSTANCE > last then
 		return nil
+	end
+	local id = b(at, 8):uint64()
+	if derived(id, "706f736974696f6e") then
+		return position(tree, b, at)
+	elseif derived(id, "7374656572696e67") then
+		return steering(tree, b, at)
+	elseif b(at + 8, 1):uint() ~= 0 then -- those two have state 0
+		seen[id:tohex()] = true
 	end
 	local t = tree:add(f.instance, b(at, INSTANCE))
 	local holding = b(at + 9, 1):uint() % 2 == 1

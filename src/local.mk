@@ -273,6 +273,14 @@ libmover_a_SOURCES = \
 	%D%/mover/mover.c \
 	%D%/mover/mover.h
 
+# How a node changes and restores its own replica-priority; no I/O.
+noinst_LIBRARIES += libsteering.a
+libsteering_a_SOURCES = \
+	%D%/steering/priority.c \
+	%D%/steering/priority.h \
+	%D%/steering/priority_file.c \
+	%D%/steering/priority_file.h
+
 # Whether and how to replace a master; no I/O.
 noinst_LIBRARIES += libfailover.a
 libfailover_a_SOURCES = \
@@ -437,6 +445,8 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/movers.h \
 	%D%/svipd/notify.c \
 	%D%/svipd/notify.h \
+	%D%/svipd/priority_store.c \
+	%D%/svipd/priority_store.h \
 	%D%/svipd/readiness_probe.c \
 	%D%/svipd/readiness_probe.h \
 	%D%/svipd/readiness_watch.c \
@@ -454,8 +464,14 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/restart_check.h \
 	%D%/svipd/sentinel_events.c \
 	%D%/svipd/sentinel_events.h \
+	%D%/svipd/steering.c \
+	%D%/svipd/steering.h \
+	%D%/svipd/steering_share.c \
+	%D%/svipd/steering_share.h \
 	%D%/svipd/tickle_request.c \
-	%D%/svipd/tickle_request.h
+	%D%/svipd/tickle_request.h \
+	%D%/svipd/track.c \
+	%D%/svipd/track.h
 
 # The active configuration of the main process, and how it changes.
 noinst_LIBRARIES += libreconfig.a
@@ -517,7 +533,7 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/steps.c \
 	%D%/svipctl/watch.c
 
-SVIPD_LIBS = libreconfig.a libsvipd.a libcontrol.a libdiagnosis.a libipc.a libfailover.a libmover.a libconf.a \
+SVIPD_LIBS = libreconfig.a libsvipd.a libcontrol.a libdiagnosis.a libipc.a libfailover.a libsteering.a libmover.a libconf.a \
 	libvip.a libfence.a libredis.a libnet.a libos.a libcore.a libwire.a libutil.a \
 	$(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) $(MNL_LIBS) \
 	$(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)

@@ -161,6 +161,7 @@ unit_tests = \
 	%D%/unit/test_address \
 	%D%/unit/test_apply \
 	%D%/unit/test_mover \
+	%D%/unit/test_priority \
 	%D%/unit/test_worker \
 	%D%/unit/test_channel_client \
 	%D%/unit/test_causes \

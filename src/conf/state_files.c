@@ -21,7 +21,8 @@ exists(const char *path, const char *end)
 bool
 state_files_exist(const char *path)
 {
-	return exists(path, ".inforce") || exists(path, ".sentinels");
+	return exists(path, ".inforce") || exists(path, ".sentinels") ||
+	       exists(path, ".priorities");
 }
 
 bool

@@ -185,7 +185,8 @@ store(void *arg, int socket)
 	const struct ipc_notification *n = &((struct storing *)arg)->notification;
 	const char *why = "a configuration change or key rotation is in progress";
 	struct stored answer = { .error = EBUSY }; /* until it is stored */
-	bool change = n->what != STORE_SENTINELS && n->what != STORE_INFORCE;
+	bool change =
+	    n->what != STORE_SENTINELS && n->what != STORE_INFORCE && n->what != STORE_PRIORITIES;
 	bool may = !change || lock_try(&shared->keys.lock); /* no rotation runs */
 
 	files_lock();

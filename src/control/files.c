@@ -23,7 +23,7 @@ static struct lock *shared;
 static char path[FILES_HISTORY + 1][PATH_MAX + 16];
 static struct state_files state;
 static const char *const ends[] = { "", ".new", ".old", ".sentinels", ".inforce", ".before",
-	".next", ".history" };
+	".next", ".priorities", ".history" };
 static struct conf_report found; /* too large for the stack */
 
 void
@@ -420,10 +420,15 @@ files_store(enum store what, const char *text, size_t len, const char **why)
 		[STORE_SETTLE] = FILES_INFORCE,
 		[STORE_NEXT] = FILES_NEXT,
 		[STORE_WITHDRAW] = FILES_BEFORE,
+		[STORE_PRIORITIES] = FILES_PRIORITIES,
 	};
 
-	if (!(started->state_directory[0] != '\0' ? start_state(why) : start(why)) ||
-	    !put_beside(names[what], text, len, why))
+	if (!(started->state_directory[0] != '\0' ? start_state(why) : start(why)))
+		return false;
+	if (what == STORE_PRIORITIES && len == 0)
+		return remove_file(path[FILES_PRIORITIES], why) &&
+		       sync_folder(path[FILES_PRIORITIES], why);
+	if (!put_beside(names[what], text, len, why))
 		return false;
 	if (what == STORE_BEGIN) /* from now on two configurations are in force */
 		return move(path[FILES_INFORCE], path[FILES_BEFORE], why);

@@ -23,8 +23,9 @@ enum files_name {
 	FILES_INFORCE,
 	/* .before while a change of these is under way: the old ones, still in force */
 	FILES_BEFORE,
-	FILES_NEXT,    /* .next       and the new ones */
-	FILES_HISTORY, /* .history    the last moves */
+	FILES_NEXT,       /* .next       and the new ones */
+	FILES_PRIORITIES, /* .priorities replica priorities to restore */
+	FILES_HISTORY,    /* .history    the last moves */
 };
 
 /* Before anything else here, with the settings of the daemon's start: a new FILE mustn't differ

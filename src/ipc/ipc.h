@@ -104,6 +104,8 @@ enum store {
 	STORE_SETTLE,   /* that change is over, and this text alone is in force */
 	STORE_NEXT,     /* that change goes on, to this text */
 	STORE_WITHDRAW, /* this node holds nothing, and leaves this text for FILE's */
+	/* FILE.priorities: replica priorities to restore. An empty text removes the file */
+	STORE_PRIORITIES,
 };
 
 struct ipc_notification {

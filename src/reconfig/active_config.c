@@ -33,6 +33,7 @@
 #include "svipd/remote_master.h"
 #include "svipd/restart_check.h"
 #include "svipd/sentinel_events.h"
+#include "svipd/steering.h"
 #include "vip/announcer.h"
 #include "vip/conflict.h"
 #include "vip/holds.h"
@@ -115,6 +116,7 @@ take_away(struct context *d, int s)
 	restart_check_forget(s);
 	client_probe_forget(s);
 	movers_forget(s);
+	steering_forget(s);
 	endpoints_forget(s);
 	sentinel_remove(d->sentinels, s);
 	local_redis_remove(d->redis, s);
@@ -248,6 +250,7 @@ on_heard(int node, const struct heartbeat *hb)
 	move_log_heard(hb);
 	auto_failover_heard(node, hb);
 	movers_heard(node, hb);
+	steering_heard(node, hb);
 	after_heartbeat();
 	return true;
 }

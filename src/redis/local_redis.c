@@ -7,9 +7,11 @@
 #include "os/log.h"
 #include "rkeep.h"
 #include "wire/hiredis_codec.h"
+#include "wire/readiness_reply.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum {
 	COMMAND_MS = 2000,
@@ -32,6 +34,7 @@ struct link {
 	bool no_aof;            /* as read with `loaded` */
 	int min_replicas;       /* min-replicas-to-write, as last read; 0: unknown */
 	uint64_t keys;          /* as last read */
+	enum local_redis_result config_access;
 };
 
 struct local_redis {
@@ -266,11 +269,86 @@ local_redis_drop_replicas(struct local_redis *set, int instance)
 	    RCONN_WORDS("CLIENT", "KILL", "TYPE", "slave"), on_ignored, 0);
 }
 
+/* ---- replica-priority ---- */
+
+static enum local_redis_result
+config_result(const struct redisReply *reply)
+{
+	if (reply == NULL)
+		return CONFIG_NO_ANSWER;
+	if (reply->type != REDIS_REPLY_ERROR)
+		return CONFIG_DONE;
+	if (readiness_reply_unknown_command(reply))
+		return CONFIG_RENAMED;
+	if (replication_reply_forbidden(reply))
+		return CONFIG_DENIED;
+	return strncmp(reply->str, "ERR", 3) == 0 ? CONFIG_FAILED : CONFIG_NO_ANSWER;
+}
+
+/* tag: the caller's function; 0: only the permission is tested. */
+static void
+on_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+	enum local_redis_result result = config_result(reply);
+	char text[REPLY_TEXT_MAX] = "";
+
+	if (result == CONFIG_DENIED || result == CONFIG_RENAMED)
+		l->config_access = result;
+	if (reply != NULL && result != CONFIG_DONE)
+		reply_text(reply, REPLY_ERROR, text);
+	if (tag != 0)
+		((local_redis_configured *)(uintptr_t)tag)(
+		    l->instance, result, replication_reply_setting(reply), text);
+}
+
+/* The first answer to local_redis_try(). */
+static void
+on_config_tried(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	if (reply != NULL)
+		l->config_access = CONFIG_DONE;
+	on_config(ctx, 0, reply, asked);
+}
+
+int
+local_redis_get_priority(struct local_redis *set, int instance, local_redis_configured *told)
+{
+	return rconn_ask(set->link[instance].keep.conn,
+	    RCONN_WORDS("CONFIG", "GET", "replica-priority"), on_config, (uintptr_t)told);
+}
+
+int
+local_redis_set_priority(
+    struct local_redis *set, int instance, int priority, local_redis_configured *told)
+{
+	char number[16];
+
+	snprintf(number, sizeof(number), "%d", priority);
+	return rconn_ask(set->link[instance].keep.conn,
+	    RCONN_WORDS("CONFIG", "SET", "replica-priority", number), on_config, (uintptr_t)told);
+}
+
+int
+local_redis_rewrite(struct local_redis *set, int instance, local_redis_configured *told)
+{
+	return rconn_ask(set->link[instance].keep.conn, RCONN_WORDS("CONFIG", "REWRITE"), on_config,
+	    (uintptr_t)told);
+}
+
+enum local_redis_result
+local_redis_config_access(const struct local_redis *set, int instance)
+{
+	return set->link[instance].config_access;
+}
+
 /* ---- permissions ---- */
 
 /* Gives orders that change nothing: a pause of no time (Redis' networking.c, pauseClients), and
- * the end of all connections to an address that no connection has, and REPLICAOF with a port that
- * is no number. Redis refuses them if it would refuse real ones. */
+ * the end of all connections to an address that no connection has, and REPLICAOF and CONFIG SET
+ * with a value that is no number. Redis refuses them if it would refuse real ones. */
 void
 local_redis_try(struct local_redis *set, int instance)
 {
@@ -282,9 +360,15 @@ local_redis_try(struct local_redis *set, int instance)
 		rconn_command(l->keep.conn, RCONN_WORDS("CLIENT", "PAUSE", "0", "WRITE"), on_writes,
 		    (uint64_t)-1);
 	end(l, "0.0.0.0:0", true);
-	if (set->conf->n_nodes > 1)
+	if (set->conf->n_nodes > 1) {
 		rconn_command(l->keep.conn, RCONN_WORDS("REPLICAOF", "svipd", "permission-check"),
 		    on_replicaof, true);
+		rconn_command(l->keep.conn, RCONN_WORDS("CONFIG", "GET", "replica-priority"),
+		    on_config_tried, 0);
+		rconn_command(l->keep.conn,
+		    RCONN_WORDS("CONFIG", "SET", "replica-priority", "permission-check"), on_config,
+		    0);
+	}
 	rconn_flush(l->keep.conn);
 }
 

@@ -87,6 +87,29 @@ int local_redis_demote(struct local_redis *, int instance, const struct svip_hos
 /* Closes the replicas' connections, which aborts a full resynchronisation. They reconnect within a
  * second. Returns the same. */
 int local_redis_drop_replicas(struct local_redis *, int instance);
+
+/* ---- replica-priority ---- */
+
+enum local_redis_result {
+	CONFIG_DONE,
+	CONFIG_NO_ANSWER, /* the connection has ended, or Redis is loading or busy: ask again */
+	CONFIG_DENIED,    /* by an ACL */
+	CONFIG_RENAMED,
+	CONFIG_FAILED,
+};
+/* value: the priority, for local_redis_get_priority(). */
+typedef void local_redis_configured(
+    int instance, enum local_redis_result, int value, const char *text);
+/* CONFIG GET, SET and REWRITE. 0: sent, the answer follows; -ENOTCONN, -ENOBUFS. */
+int local_redis_get_priority(struct local_redis *, int instance, local_redis_configured *);
+int local_redis_set_priority(struct local_redis *, int instance, int, local_redis_configured *);
+int local_redis_rewrite(struct local_redis *, int instance, local_redis_configured *);
+/* CONFIG_DENIED or CONFIG_RENAMED if that was the answer to one of these since local_redis_try(),
+ * which tests the first two; else CONFIG_DONE. */
+enum local_redis_result local_redis_config_access(const struct local_redis *, int instance);
+
+/* ---- the connection ---- */
+
 /* Redis had no append-only file when it was last asked. */
 bool local_redis_volatile(const struct local_redis *, int instance);
 

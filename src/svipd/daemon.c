@@ -2,6 +2,7 @@
 /* Starts, wakes up, beats and stops. Must not decide anything about an instance. */
 #include "daemon.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -31,9 +32,11 @@
 #include "reconfig/config_change.h"
 #include "reconfig/config_joint.h"
 #include "reconfig/fencing.h"
+#include "reconfig/file.h"
 #include "reconfig/resume.h"
 #include "reconfig/sentinel_id_store.h"
 #include "snapshot.h"
+#include "steering.h"
 #include "util/text.h"
 #include "vip/holds.h"
 #include "vip/selftest.h"
@@ -137,6 +140,7 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 	move_log_tick();
 	failover_check_tick();
 	auto_failover_tick();
+	steering_tick();
 	addresses_choose_mark();
 	vip_look_at_settings();
 }
@@ -232,6 +236,7 @@ daemon_init(struct settings *set, const char **why)
 	struct context *d = context_get();
 	struct settings *before;
 	const char *what, *socket = d->options.socket;
+	char path[PATH_MAX + 16];
 	int control, rc;
 
 	d->set = set; /* says who this host is while its address is away (file_look()) */
@@ -268,6 +273,7 @@ daemon_init(struct settings *set, const char **why)
 	holds_guard(fencing_terms(set).guard.own_ms);
 	core_start(before != NULL ? before : set);
 	sentinel_id_store_start(0);
+	steering_start(file_beside(".priorities", path, sizeof(path)) ? path : NULL);
 	settings_free(before);
 	rc = events_start();
 	if (rc != 0)
@@ -329,7 +335,8 @@ on_stop_limit(struct ev_loop *loop, ev_timer *w, int revents)
 		notify_stop();
 	}
 	/* Clients that still connect are told for a moment that nobody is here (unreachable.h). */
-	if (all_clear(d) && script_idle() && unreachable_idle() && translated_idle())
+	if (all_clear(d) && script_idle() && unreachable_idle() && translated_idle() &&
+	    steering_idle())
 		events_send(false);
 	else if (++ticks * 20 <= STOP_LIMIT_MS)
 		return;
@@ -366,6 +373,7 @@ daemon_stop(const char *cause, bool hand_over)
 	notify_abandon();
 	sdnotify_send("STOPPING=1");
 	events_post(.kind = EV_STOP);
+	steering_tick();
 	events_send(true);
 	ev_timer_init(&stop_limit, on_stop_limit, 0, 0.02);
 	ev_timer_start(d->loop, &stop_limit);

@@ -23,6 +23,7 @@
 #include "redis.h"
 #include "redis/local_redis.h"
 #include "redis/sentinel.h"
+#include "steering_share.h"
 
 enum {
 	SEND_EARLY = HB_INSTANCES_MAX, /* instances with news; fewer wait for the end of the turn */
@@ -52,6 +53,19 @@ marked(const bool *marks, int from)
 	return at != NULL ? (int)(at - marks) : -1;
 }
 
+/* Records of one kind, in datagrams without instances. */
+static void
+send_records(struct heartbeat *hb, bool (*has)(void), void (*put)(struct heartbeat *))
+{
+	struct core *c = &context_get()->core;
+
+	while (has()) {
+		(void)core_heartbeat(c, c->end, clock_ms(), clock_us(), hb);
+		put(hb);
+		heartbeat_io_send(hb);
+	}
+}
+
 void
 events_send(bool all)
 {
@@ -70,11 +84,8 @@ events_send(bool all)
 		heartbeat_io_send(&hb);
 		i = all && next < d->core.end ? next : marked(to_send, next);
 	}
-	while (auto_failover_has_records()) {
-		(void)core_heartbeat(&d->core, d->core.end, clock_ms(), clock_us(), &hb);
-		auto_failover_put_records(&hb);
-		heartbeat_io_send(&hb);
-	}
+	send_records(&hb, auto_failover_has_records, auto_failover_put_records);
+	send_records(&hb, steering_share_has_records, steering_share_put_records);
 	memset(to_send, 0, sizeof(to_send));
 	n_to_send = 0;
 }

@@ -31,7 +31,7 @@ static struct {
 	ev_timer restart;
 	svip_ms started, delay; /* of the supervisor, and before it */
 	struct log_limit died_limit, gone_limit;
-	bool there, news;
+	bool there, news, cannot_store;
 	/* the newest entry of the history that the control process has been told of */
 	uint64_t notified;
 	ipc_server_handler *carry_out;
@@ -158,6 +158,8 @@ end_store(const struct stored *s)
 	ipc_server_stored *done = o.done;
 
 	o.done = NULL;
+	if (s->error == 0 || s->error == EIO)
+		o.cannot_store = s->error != 0;
 	if (done != NULL)
 		done(s);
 }
@@ -232,6 +234,12 @@ bool
 ipc_server_busy(void)
 {
 	return !o.there || o.done != NULL;
+}
+
+bool
+ipc_server_cannot_store(void)
+{
+	return o.cannot_store;
 }
 
 struct snapshot *

@@ -29,6 +29,7 @@ typedef void ipc_server_stored(const struct stored *);
 bool ipc_server_store(enum store, const char *text, ipc_server_stored *done);
 enum { IPC_SERVER_AGAIN_MS = 1000 }; /* after an error: the disk may have room by then */
 bool ipc_server_busy(void);
+bool ipc_server_cannot_store(void); /* the disk has refused the last text */
 
 struct snapshot *ipc_server_snapshot(void);
 

@@ -18,6 +18,7 @@
 #include "redis.h"
 #include "redis/local_redis.h"
 #include "restart_check.h"
+#include "steering.h"
 
 enum { BREAKS_APART_MS = 10000 };
 
@@ -104,6 +105,7 @@ on_refusal(int i, bool yes)
 	readiness_watch_redis_connected(i);
 	failover_refused(i, yes);
 	restart_check_connection(i);
+	steering_connection(i);
 	if (yes)
 		auto_failover_refused(i);
 	former_master_check(i);

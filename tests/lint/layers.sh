@@ -37,7 +37,7 @@ C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib
 OWN='[a-z_]+\.h'
 
 # From the lowest layer up.
-layers='util wire core os net redis fence vip conf mover failover ipc diagnosis control svipd reconfig svipctl'
+layers='util wire core os net redis fence vip conf mover steering failover ipc diagnosis control svipd reconfig svipctl'
 # These wire the main process together. They are in no library, and above all.
 wiring='svipd/(main|daemon|ipc_requests|snapshot|failed_starts)'
 
@@ -73,9 +73,9 @@ verdict "a layer calls only those below it" "$(uses $layers | awk -v all=" $laye
 verdict "core includes the shared types, itself and pure C only" \
     "$(includes core | grep -vE ":(svip/[a-z_]+\.h|$OWN)\$";
     includes core | grep -E ':(stdio|stdlib|time|unistd|errno|ev|math)\.h$')"
-verdict "util, wire, mover and failover do no I/O" \
-    "$(includes util wire mover failover | grep -E ':(unistd|ev|fcntl|time|sys/time)\.h';
-    uses mover failover | grep -E '^[a-z]+ (os|net|redis|fence|vip|conf) ')"
+verdict "util, wire, mover, steering and failover do no I/O" \
+    "$(includes util wire mover steering failover | grep -E ':(unistd|ev|fcntl|time|sys/time)\.h';
+    uses mover steering failover | grep -E '^[a-z]+ (os|net|redis|fence|vip|conf) ')"
 verdict "the control process does not touch Redis connections, fencing or addresses" \
     "$(uses control diagnosis ipc | grep -E '^[a-z]+ (redis|fence|vip) ')"
 verdict "the main process uses only the entry point of the control process" \

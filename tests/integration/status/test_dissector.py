@@ -87,7 +87,9 @@ def check(layer, payload):
     n_echoes, n_instances = payload[108:110]
     echoes = as_list(layer.get("svip.echo"))
     instances = as_list(layer.get("svip.instance"))
-    assert (len(echoes), len(instances)) == (n_echoes, n_instances)
+    steering = as_list(layer.get("svip.steering"))
+    positions = as_list(layer.get("svip.position"))
+    assert (len(echoes), len(instances + steering + positions)) == (n_echoes, n_instances)
     at = HEADER
     if flags & FLAG_JOINT:
         assert layer["svip.digest_next"].replace(":", "") == payload[at:at + 16].hex()
@@ -102,6 +104,15 @@ def check(layer, payload):
         assert number(one["svip.instance.state"]) == payload[at + 8]
         names = "hold_epoch", "claim_epoch", "claim_id", "yield_epoch", "yield_id"
         assert [number(one[f"svip.instance.{k}"]) for k in names] == list(u("!5Q", payload, at + 16))
+        at += INSTANCE
+    for one in steering:
+        assert [number(one[f"svip.steering.{k}"]) for k in ("epoch", "request")] == list(u("!2Q", payload, at + 24))
+        for bit, name in enumerate(("denied", "renamed", "no_store", "track_fails"), 1):
+            assert (str(one[f"svip.steering.{name}"]) in ("1", "True")) == bool(payload[at + 55] >> bit & 1), name
+        at += INSTANCE
+    for one in positions:
+        names = "epoch", "history", "offset", "age"
+        assert [number(one[f"svip.position.{k}"]) for k in names] == list(u("!4Q", payload, at + 24))
         at += INSTANCE
     assert at == len(payload) - TAG
 
@@ -120,7 +131,8 @@ def test_the_dissector_reads_a_move_to_the_last_field(make_cluster, tmp_path):
     assert {layer["svip.node"] for layer in layers} == {"::ffff:" + c.address(n) for n in c.nodes}
     text = json.dumps(layers)
     assert '"svip.instance.holding": "1"' in text or '"svip.instance.holding": "True"' in text
-    assert any(number(i["svip.instance.claim_epoch"]) > 0 for layer in layers for i in as_list(layer["svip.instance"]))
+    assert any(number(i["svip.instance.claim_epoch"]) > 0 for layer in layers for i in as_list(layer.get("svip.instance")))
+    assert "svip.steering" in text
 
 
 def test_the_dissector_knows_a_joint_heartbeat_and_what_is_none(make_cluster, tmp_path):

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The steps by which a node gives its own Redis replica-priority 1 for one failover, and restores
+ * the old value. No I/O: the caller performs each step and reports its result.
+ *
+ *   IDLE > IDENTIFY > TRY_SAVE > RECORD > VERIFY > RAISE > RAISED > COMPARE > RESTORE > SAVE > IDLE
+ *
+ * Sentinel sends CONFIG REWRITE during a failover, so the temporary value reaches redis.conf. The
+ * record is therefore on the disk before RAISE, and stays until SAVE has succeeded. A process that
+ * finds a record resumes at RAISED: from there on every step can be repeated.
+ */
+#ifndef STEERING_PRIORITY_H
+#define STEERING_PRIORITY_H
+
+#include <svip/types.h>
+
+enum {
+	PRIORITY_STEERED = 1, /* the best that there is; 0 means never */
+	/* After the request has ceased: Sentinel's failover may not have been seen yet. */
+	PRIORITY_LINGER_MS = 500,
+	PRIORITY_LIMIT_MS = 60000, /* Sentinel chooses within a second of the order */
+	PRIORITY_RETRY_MS = 250,
+	PRIORITY_REFUSED_MS = 5000, /* between attempts that Redis or the disk refuses */
+};
+
+enum priority_step {
+	PRIORITY_IDLE,
+	PRIORITY_IDENTIFY, /* INFO. Value: a replica's priority; -1: it is a master */
+	PRIORITY_TRY_SAVE, /* CONFIG REWRITE, to learn whether it is allowed */
+	PRIORITY_RECORD,   /* store the record; asked for until its result is reported */
+	PRIORITY_VERIFY,   /* CONFIG GET, as the disk may have taken long. Value: the priority */
+	PRIORITY_RAISE,    /* CONFIG SET to PRIORITY_STEERED */
+	PRIORITY_RAISED,
+	PRIORITY_COMPARE, /* CONFIG GET. Value: the priority */
+	PRIORITY_RESTORE, /* CONFIG SET to the old value */
+	PRIORITY_SAVE,    /* CONFIG REWRITE */
+};
+
+enum priority_result {
+	PRIORITY_DONE,
+	PRIORITY_LOST,   /* no answer: it may have been done */
+	PRIORITY_DENIED, /* by an ACL, or the command is renamed */
+	PRIORITY_FAILED, /* any other error */
+};
+
+/* What must survive a crash. */
+struct priority_record {
+	int old;
+	uint64_t epoch; /* of the master that is being replaced */
+	bool in_file;   /* Redis can write its configuration file */
+};
+
+struct priority {
+	enum priority_step step;
+	bool busy; /* the step's result is awaited */
+	struct priority_record record;
+	svip_ms raised;    /* when */
+	svip_ms requested; /* when the request was last in force */
+	svip_ms retry;     /* no step before this */
+	bool spent;        /* the present request has reached the limit */
+};
+
+struct priority_facts {
+	bool requested;         /* for this Redis, or for one that IDENTIFY may show to be it */
+	uint64_t request_epoch; /* the greatest, if there are several */
+	uint64_t epoch;         /* as the Sentinels report it; 0 if they do not */
+	bool failing;           /* a Sentinel is failing over */
+	bool stopping;          /* svipd is */
+};
+
+/* A zeroed struct priority is idle. This one continues with the record of an earlier process. */
+void priority_resume(struct priority *, const struct priority_record *, svip_ms now);
+
+/* The step to perform now; PRIORITY_IDLE: none. Unless priority_active() is false, call it again
+ * after each result and at least every PRIORITY_RETRY_MS. */
+enum priority_step priority_next(struct priority *, const struct priority_facts *, svip_ms now);
+void priority_done(struct priority *, enum priority_result, int value, svip_ms now);
+
+bool priority_active(const struct priority *);
+bool priority_recorded(const struct priority *); /* the disk must have the record */
+
+#endif

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Keeps the list of priorities to restore, and has the control process write it. Must not drop the
+ * record of an instance that is not configured: it may be again. */
+#include "priority_store.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "conf/conf.h"
+#include "ipc_server.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "steering/priority_file.h"
+
+enum { COMPLAIN_MS = 60000 };
+
+static struct priority_entry entry[SVIP_INSTANCES_MAX];
+static int n_entries;
+static char text[sizeof(PRIORITY_FILE_HEADER) + SVIP_INSTANCES_MAX * PRIORITY_FILE_LINE_MAX];
+static bool dirty, writing;
+static svip_ms again; /* after an error */
+static void (*stored)(void);
+
+static struct priority_entry *
+find(const char *name)
+{
+	for (int i = 0; i < n_entries; i++) {
+		if (strcmp(entry[i].name, name) == 0)
+			return &entry[i];
+	}
+	return NULL;
+}
+
+const struct priority_record *
+priority_store_find(const char *name)
+{
+	const struct priority_entry *e = find(name);
+
+	return e != NULL ? &e->record : NULL;
+}
+
+bool
+priority_store_put(const char *name, const struct priority_record *r)
+{
+	struct priority_entry *e = find(name);
+
+	if (e != NULL && e->record.old == r->old && e->record.epoch == r->epoch &&
+	    e->record.in_file == r->in_file)
+		return true;
+	if (e == NULL && n_entries == SVIP_INSTANCES_MAX)
+		return false;
+	if (e == NULL)
+		e = &entry[n_entries++];
+	snprintf(e->name, sizeof(e->name), "%s", name);
+	e->record = *r;
+	dirty = true;
+	return true;
+}
+
+void
+priority_store_remove(const char *name)
+{
+	struct priority_entry *e = find(name);
+
+	if (e == NULL)
+		return;
+	*e = entry[--n_entries];
+	dirty = true;
+}
+
+static void
+on_stored(const struct stored *a)
+{
+	static struct log_limit limit;
+
+	writing = false;
+	dirty |= a->error != 0;
+	if (a->error != 0 && a->error != EPIPE) {
+		again = clock_ms() + IPC_SERVER_AGAIN_MS;
+		log_seldom(&limit, COMPLAIN_MS,
+		    "cannot store the replica priorities to restore: %.500s", a->why);
+	}
+	stored();
+}
+
+enum priority_store_state
+priority_store_sync(void)
+{
+	size_t len;
+
+	if (!dirty && !writing)
+		return PRIORITY_STORE_SYNCED;
+	if (clock_ms() < again)
+		return PRIORITY_STORE_FAILED;
+	if (ipc_server_busy())
+		return PRIORITY_STORE_PENDING;
+	len = strlen(strcpy(text, n_entries > 0 ? PRIORITY_FILE_HEADER : ""));
+	for (int i = 0; i < n_entries; i++)
+		len += priority_file_format(&entry[i], text + len);
+	writing = ipc_server_store(STORE_PRIORITIES, text, on_stored);
+	dirty = !writing;
+	return PRIORITY_STORE_PENDING;
+}
+
+static void
+load(const char *path)
+{
+	size_t header = strlen(PRIORITY_FILE_HEADER);
+	long n = conf_slurp(path, text, sizeof(text) - 1, NULL);
+	char *at = text + header, *line;
+	struct priority_entry e;
+	int damaged = 0;
+
+	text[n > 0 ? n : 0] = '\0';
+	if (strncmp(text, PRIORITY_FILE_HEADER, header) != 0) {
+		log_warning(
+		    "%s: unreadable or in an unknown format: ignored; check that replica-priority of the local Redis is not left at 1, and remove the file",
+		    path);
+		return;
+	}
+	while ((line = strsep(&at, "\n")) != NULL) {
+		if (line[0] != '\0' &&
+		    (!priority_file_parse(line, &e) || !priority_store_put(e.name, &e.record)))
+			damaged++;
+	}
+	if (damaged > 0)
+		log_warning(
+		    "%s: damaged lines are ignored; check that replica-priority of the local Redis is not left at 1",
+		    path);
+	dirty = n_entries == 0;
+}
+
+void
+priority_store_start(const char *path, void (*done)(void))
+{
+	stored = done;
+	if (path != NULL)
+		load(path);
+}

@@ -1,0 +1,331 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Performs the steps of steering/priority.c on the local Redis and the disk, and logs each change.
+ * Must not request a failover, nor touch another node's Redis. */
+#include "steering.h"
+
+#include <string.h>
+
+#include "context.h"
+#include "ipc/tally.h"
+#include "ipc_server.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "priority_store.h"
+#include "redis/local_redis.h"
+#include "steering_share.h"
+
+enum {
+	STORE_POLL_MS = 10, /* while the control process stores something else */
+	COMPLAIN_MS = 60000,
+};
+
+static struct target {
+	struct priority priority;
+	bool begun;      /* the record of an earlier process has been looked for */
+	uint64_t run_id; /* of the local Redis, as last read */
+	bool identified; /* that was on the present connection */
+	bool changed;    /* the log says that the priority is not the operator's */
+	struct log_limit limit;
+} target[SVIP_INSTANCES_MAX];
+
+static ev_timer timer;
+static bool started;
+
+static void
+wake(svip_ms after_ms)
+{
+	if (started)
+		clock_alarm(context_get()->loop, &timer, after_ms);
+}
+
+/* ---- results ---- */
+
+static void
+log_result(int s, enum priority_result result, int value, const char *text)
+{
+	struct target *t = &target[s];
+	const struct priority *p = &t->priority;
+	const char *name = context_get()->slot[s].name;
+	bool done = result == PRIORITY_DONE;
+
+	if (done && p->step == PRIORITY_RAISE) {
+		t->changed = true;
+		log_notice(
+		    "%s: replica-priority %d -> %d, so that Sentinel promotes the local Redis",
+		    name, p->record.old, PRIORITY_STEERED);
+	} else if (done && p->step == PRIORITY_RESTORE) {
+		t->changed = false;
+		log_notice("%s: replica-priority %d -> %d: restored", name, PRIORITY_STEERED,
+		    p->record.old);
+	} else if (done && p->step == PRIORITY_COMPARE && value != PRIORITY_STEERED) {
+		if (t->changed && value != p->record.old)
+			log_notice("%s: replica-priority has been changed to %d: not restoring %d",
+			    name, value, p->record.old);
+		t->changed = false;
+	}
+	if (done || result == PRIORITY_LOST)
+		return;
+	if (result == PRIORITY_FAILED &&
+	    (p->step == PRIORITY_TRY_SAVE || (p->step == PRIORITY_SAVE && !p->record.in_file)))
+		return;
+	if (p->step > PRIORITY_RAISED)
+		log_seldom(&t->limit, COMPLAIN_MS, "%s: cannot %s replica-priority %d yet: %s",
+		    name, p->step == PRIORITY_SAVE ? "save" : "restore", p->record.old, text);
+	else
+		log_seldom(
+		    &t->limit, COMPLAIN_MS, "%s: cannot change replica-priority: %s", name, text);
+}
+
+static void
+finish(int s, enum priority_result result, int value, const char *text)
+{
+	log_result(s, result, value, text);
+	priority_done(&target[s].priority, result, value, clock_ms());
+	wake(0);
+}
+
+static void
+on_config(int s, enum local_redis_result result, int value, const char *text)
+{
+	static const enum priority_result results[] = {
+		[CONFIG_DONE] = PRIORITY_DONE,
+		[CONFIG_NO_ANSWER] = PRIORITY_LOST,
+		[CONFIG_DENIED] = PRIORITY_DENIED,
+		[CONFIG_RENAMED] = PRIORITY_DENIED,
+		[CONFIG_FAILED] = PRIORITY_FAILED,
+	};
+
+	if (target[s].priority.busy) /* else the instance is being removed */
+		finish(s, results[result], value, text);
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct target *t = &target[s];
+
+	if (!t->priority.busy)
+		return;
+	if (fault != REPLY_FINE) {
+		finish(s, PRIORITY_LOST, -1, text);
+		return;
+	}
+	t->run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
+	t->identified = true;
+	finish(s, PRIORITY_DONE, info->master ? -1 : info->priority, "");
+}
+
+/* ---- steps ---- */
+
+static void
+record(int s)
+{
+	enum priority_store_state state = PRIORITY_STORE_FAILED;
+
+	if (priority_store_put(context_get()->slot[s].name, &target[s].priority.record))
+		state = priority_store_sync();
+	if (state == PRIORITY_STORE_SYNCED)
+		finish(s, PRIORITY_DONE, 0, "");
+	else if (state == PRIORITY_STORE_FAILED)
+		finish(s, PRIORITY_FAILED, 0, "the old value cannot be stored");
+}
+
+/* 0 or -errno. */
+static int
+perform(int s, enum priority_step step)
+{
+	struct local_redis *redis = context_get()->redis;
+
+	switch (step) {
+	case PRIORITY_IDENTIFY:
+		return local_redis_info(redis, s, INFO_ALL, on_info);
+	case PRIORITY_TRY_SAVE:
+	case PRIORITY_SAVE:
+		return local_redis_rewrite(redis, s, on_config);
+	case PRIORITY_RECORD:
+		record(s);
+		break;
+	case PRIORITY_VERIFY:
+	case PRIORITY_COMPARE:
+		return local_redis_get_priority(redis, s, on_config);
+	case PRIORITY_RAISE:
+		return local_redis_set_priority(redis, s, PRIORITY_STEERED, on_config);
+	case PRIORITY_RESTORE:
+		return local_redis_set_priority(redis, s, target[s].priority.record.old, on_config);
+	case PRIORITY_IDLE:
+	case PRIORITY_RAISED:
+		break;
+	}
+	return 0;
+}
+
+static struct priority_facts
+gather(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	const struct target *t = &target[s];
+	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
+	bool unknown = !t->identified && t->priority.step <= PRIORITY_IDENTIFY;
+	struct tally named;
+
+	for (int node = 0; node < d->core.conf.n_nodes; node++) {
+		uint64_t epoch, run_id = steering_share_requested(s, node, &epoch);
+
+		if (run_id == 0 || (run_id != t->run_id && !unknown))
+			continue;
+		f.requested = true;
+		f.request_epoch = epoch > f.request_epoch ? epoch : f.request_epoch;
+	}
+	if (!f.requested && !priority_active(&t->priority))
+		return f;
+	tally_most(&d->core, s, now, &named);
+	f.epoch = named.epoch;
+	for (int i = 0; i < d->core.conf.n_sentinels; i++)
+		f.failing |= in->view[i].failing && core_fresh(&d->core, in, &in->view[i], now);
+	return f;
+}
+
+/* True: it has to be looked at again soon. */
+static bool
+advance(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct target *t = &target[s];
+	const char *name = d->slot[s].name;
+	const struct priority_record *left;
+	struct priority_facts f;
+
+	if (!t->begun && (left = priority_store_find(name)) != NULL) {
+		priority_resume(&t->priority, left, now);
+		t->changed = true;
+	}
+	t->begun = true;
+	f = gather(s, now);
+	if (perform(s, priority_next(&t->priority, &f, now)) != 0)
+		finish(s, PRIORITY_LOST, 0, "");
+	if (!priority_recorded(&t->priority))
+		priority_store_remove(name);
+	return f.requested || priority_active(&t->priority);
+}
+
+static void
+share_flags(int s)
+{
+	enum local_redis_result access = local_redis_config_access(context_get()->redis, s);
+
+	steering_share_flag(s, STEERING_DENIED, access == CONFIG_DENIED);
+	steering_share_flag(s, STEERING_RENAMED, access == CONFIG_RENAMED);
+	steering_share_flag(s, STEERING_NO_STORE, ipc_server_cannot_store());
+}
+
+void
+steering_tick(void)
+{
+	struct context *d = context_get();
+	svip_ms now = clock_ms();
+	bool soon = false;
+
+	if (!started || d->set->observe)
+		return;
+	ev_timer_stop(d->loop, &timer);
+	CORE_EACH(s, &d->core) {
+		soon |= advance(s, now);
+		share_flags(s);
+	}
+	soon |= steering_share_repeat(now);
+	if (priority_store_sync() == PRIORITY_STORE_PENDING)
+		clock_alarm_unless_set(d->loop, &timer, STORE_POLL_MS);
+	else if (soon)
+		clock_alarm_unless_set(d->loop, &timer, STEERING_REPEAT_MS);
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	steering_tick();
+}
+
+/* ---- for the conductor ---- */
+
+void
+steering_request(int s, uint64_t epoch, uint64_t run_id)
+{
+	steering_share_request(s, epoch, run_id);
+	wake(0);
+}
+
+const char *
+steering_unable(int s, int node)
+{
+	const struct context *d = context_get();
+	bool self = node == d->core.conf.self;
+	unsigned flags;
+
+	if (self ? d->set->observe : d->core.peer[node].observe)
+		return "its svipd only observes";
+	if (self)
+		share_flags(s);
+	flags = steering_share_flags(s, node);
+	if (flags == 0 && core_peer_state(&d->core, node, clock_ms()) != PEER_ALIVE)
+		return "its svipd is not heard: start it";
+	if (flags == 0)
+		return "its svipd is too old to change replica-priority: upgrade it";
+	if (flags & STEERING_RENAMED)
+		return "its Redis has CONFIG renamed: use an ACL instead of rename-command";
+	if (flags & STEERING_DENIED)
+		return "its svipd may not change replica-priority: give redis-user +config|get +config|set +config|rewrite, then run svipctl check there";
+	if (flags & STEERING_NO_STORE)
+		return "its svipd cannot store state files: see its log, and state-directory in svipd.conf(5)";
+	return NULL;
+}
+
+/* ---- for the daemon ---- */
+
+void
+steering_start(const char *path)
+{
+	priority_store_start(path, steering_tick);
+	ev_timer_init(&timer, on_timer, 0, 0);
+	started = true;
+	wake(0);
+}
+
+void
+steering_forget(int s)
+{
+	const struct priority *p = &target[s].priority;
+
+	if (priority_recorded(p))
+		log_warning(
+		    "%s: replica-priority may be left at %d until this instance is configured again; it was %d",
+		    context_get()->slot[s].name, PRIORITY_STEERED, p->record.old);
+	target[s] = (struct target){ .begun = false };
+	steering_share_forget(s);
+}
+
+void
+steering_connection(int s)
+{
+	target[s].identified = false;
+}
+
+void
+steering_heard(int node, const struct heartbeat *hb)
+{
+	if (steering_share_heard(node, hb))
+		wake(0);
+}
+
+bool
+steering_idle(void)
+{
+	CORE_EACH(s, &context_get()->core) {
+		const struct priority *p = &target[s].priority;
+
+		if (p->busy || (priority_active(p) && p->retry <= clock_ms()))
+			return false;
+	}
+	return true;
+}

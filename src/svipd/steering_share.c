@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Encodes and decodes steering records, and keeps each node's last one. Must not act on them. */
+#include "steering_share.h"
+
+#include "context.h"
+#include "os/clock.h"
+
+#define RECORD_STEERING 0x7374656572696e67u /* "steering", XOR the instance's id */
+
+enum {
+	REFRESH_MS = 2000,
+	REFRESH_MAX = 16, /* records for each heartbeat: hundreds of instances take turns */
+	CHANGE_MS = 3 * REFRESH_MS,                /* a changed record need not wait for its turn */
+	REQUEST_VALID_MS = 6 * STEERING_REPEAT_MS, /* in case its withdrawal is lost */
+};
+
+struct record {
+	uint64_t epoch, run_id;
+	unsigned flags;
+	uint64_t incarnation; /* of the peer; it also tells when nodes have got new numbers */
+	svip_ms at;           /* when it was heard, or sent */
+	svip_ms changed;      /* this node's flags */
+};
+
+static struct record own[SVIP_INSTANCES_MAX], heard[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
+static uint64_t greeted[SVIP_NODES_MAX]; /* the incarnation that has been sent all records */
+static bool unsent[SVIP_INSTANCES_MAX];
+static int n_unsent;
+
+static void
+mark(int s)
+{
+	const struct settings *set = context_get()->set;
+
+	if (set->observe || set->n_nodes == 1)
+		return;
+	n_unsent += !unsent[s];
+	unsent[s] = true;
+}
+
+static void
+mark_all(void)
+{
+	CORE_EACH(s, &context_get()->core)
+		mark(s);
+}
+
+void
+steering_share_flag(int s, enum steering_flag flag, bool set)
+{
+	if (((own[s].flags & flag) != 0) == set)
+		return;
+	own[s].flags ^= flag;
+	own[s].changed = clock_ms();
+	mark(s);
+}
+
+void
+steering_share_request(int s, uint64_t epoch, uint64_t run_id)
+{
+	if (run_id == own[s].run_id && (run_id == 0 || epoch == own[s].epoch))
+		return;
+	own[s].run_id = run_id;
+	own[s].epoch = epoch;
+	mark(s);
+}
+
+void
+steering_share_forget(int s)
+{
+	own[s] = (struct record){ .flags = 0 };
+	for (int node = 0; node < context_get()->core.conf.n_nodes; node++)
+		heard[node][s] = own[s];
+}
+
+bool
+steering_share_repeat(svip_ms now)
+{
+	const struct core *c = &context_get()->core;
+	static int turn;
+	int first = turn, room = REFRESH_MAX;
+	bool requests = false;
+
+	for (int k = 0; k < c->end; k++) {
+		int s = (first + k) % c->end;
+		svip_ms every = own[s].run_id != 0 ? STEERING_REPEAT_MS : REFRESH_MS;
+
+		requests |= own[s].run_id != 0;
+		if (!c->inst[s].used || now - own[s].at < every * 7 / 8)
+			continue;
+		if (own[s].run_id != 0 || now - own[s].changed < CHANGE_MS) {
+			mark(s);
+		} else if (room-- > 0) {
+			mark(s);
+			turn = s + 1;
+		}
+	}
+	return requests;
+}
+
+bool
+steering_share_has_records(void)
+{
+	return n_unsent > 0;
+}
+
+void
+steering_share_put_records(struct heartbeat *hb)
+{
+	const struct context *d = context_get();
+	int room = hb_instances_fit(hb->n_echoes, hb->joint);
+
+	for (int s = 0; n_unsent > 0 && hb->n_instances < room; s++) {
+		if (!unsent[s])
+			continue;
+		unsent[s] = false;
+		n_unsent--;
+		if (!d->core.inst[s].used)
+			continue;
+		own[s].at = clock_ms();
+		hb->instance[hb->n_instances++] =
+		    (struct hb_instance){ .id = d->slot[s].conf->id ^ RECORD_STEERING,
+			    .claim_epoch = own[s].epoch,
+			    .claim_id = own[s].run_id,
+			    .yield_id = own[s].flags | STEERING_PRESENT };
+	}
+}
+
+bool
+steering_share_heard(int node, const struct heartbeat *hb)
+{
+	bool requests = false;
+	int s = 0;
+
+	if (greeted[node] != hb->incarnation) {
+		greeted[node] = hb->incarnation;
+		mark_all();
+	}
+	for (const struct hb_instance *r = hb->instance; r < hb->instance + hb->n_instances; r++) {
+		int found = core_find(&context_get()->core, r->id ^ RECORD_STEERING, s);
+
+		/* These records have datagrams of their own: most others end here at once. */
+		if (found == -1 && (r->yield_id == 0 || r->yield_epoch != 0))
+			break;
+		if (found == -1)
+			continue;
+		s = found;
+		requests |= r->claim_id != 0 || heard[node][s].run_id != 0;
+		heard[node][s] = (struct record){ r->claim_epoch, r->claim_id,
+			(unsigned)r->yield_id, hb->incarnation, clock_ms(), 0 };
+	}
+	return requests;
+}
+
+/* NULL: there is none that counts. */
+static const struct record *
+record_of(int s, int node)
+{
+	const struct core *c = &context_get()->core;
+
+	if (node == c->conf.self)
+		return &own[s];
+	if (core_peer_state(c, node, clock_ms()) != PEER_ALIVE ||
+	    heard[node][s].incarnation != c->peer[node].incarnation)
+		return NULL;
+	return &heard[node][s];
+}
+
+unsigned
+steering_share_flags(int s, int node)
+{
+	const struct record *r = record_of(s, node);
+
+	return r != NULL ? r->flags | STEERING_PRESENT : 0;
+}
+
+uint64_t
+steering_share_requested(int s, int node, uint64_t *epoch)
+{
+	const struct record *r = record_of(s, node);
+
+	if (r == NULL || (r != &own[s] && clock_ms() - r->at > REQUEST_VALID_MS))
+		return 0;
+	*epoch = r->epoch;
+	return r->run_id;
+}
