@@ -247,28 +247,25 @@ conf_summary(const struct settings *s, FILE *to)
 
 	for (int i = 0; i < s->n_instances; i++)
 		n += s->instance[i].n_addresses;
-	fprintf(to, "Cluster \"%s\": ", s->cluster);
-	if (s->self >= 0)
-		fprintf(to, "this is node %s, one of %d. ", svip_addr_shown(&s->node[s->self]),
-		    s->n_nodes);
-	else
-		fprintf(to, "%d nodes; this host is not one of them. ", s->n_nodes);
-	fprintf(to, "%d instance%s with %d virtual address%s", s->n_instances,
-	    s->n_instances == 1 ? "" : "s", n, n == 1 ? "" : "es");
+	fprintf(to, "cluster:    %s, %d node%s; this host is %s\n", s->cluster, s->n_nodes,
+	    s->n_nodes == 1 ? "" : "s",
+	    s->self >= 0 ? text_addr(&s->node[s->self]) : "not one of them");
 	if (s->n_instances == 1)
-		fprintf(to, " (%s: %s/%d%s on %s)", in->name, text_addr(&in->address[0]),
-		    in->address[0].prefix, n > 1 ? " and more" : "", in->interface);
-	fprintf(to,
-	    ". %d Sentinel%s, a majority is %d, polled every %s; a holder that loses the majority releases the VIP within %s%s. ",
-	    s->n_sentinels, s->n_sentinels == 1 ? "" : "s", majority,
-	    conf_duration_text(s->poll_ms), conf_duration_text(s->lease_ms),
-	    unless[s->on_quorum_loss]);
-	fprintf(to,
-	    "If the holder is dead, the next one waits at most %lld.%lld s from when a majority saw it down; a live holder reports its release, so there is no wait. ",
+		fprintf(to, "VIP:        %s: %s/%d%s on %s\n", in->name, text_addr(&in->address[0]),
+		    in->address[0].prefix, n > 1 ? text_of(" and %d more", n - 1) : "",
+		    in->interface);
+	else
+		fprintf(to, "VIPs:       %d instances with %d addresses\n", s->n_instances, n);
+	fprintf(to, "Sentinels:  %d, a majority is %d; polled every %s\n", s->n_sentinels, majority,
+	    conf_duration_text(s->poll_ms));
+	fprintf(to, "no quorum:  the VIP is released within %s%s\n",
+	    conf_duration_text(s->lease_ms), unless[s->on_quorum_loss]);
+	fprintf(to, "dead host:  the next holder waits at most %lld.%lld s for its lease to end\n",
 	    (long long)(wait / 1000), (long long)(wait % 1000 / 100));
-	fprintf(to, "Heartbeats every %s by %s.%s\n", conf_duration_text(s->heartbeat_ms),
+	fprintf(to, "heartbeats: every %s by %s\n", conf_duration_text(s->heartbeat_ms),
 	    !s->multicast ? "unicast"
 	    : s->unicast  ? "multicast and unicast"
-	                  : "multicast",
-	    s->observe ? " Dry run: no address is changed." : "");
+	                  : "multicast");
+	if (s->observe)
+		fputs("dry run:    no address is changed\n", to);
 }

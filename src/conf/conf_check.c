@@ -262,7 +262,8 @@ conf_check(struct conf_loader *l)
 {
 	const struct settings *s = l->set;
 	const struct conf_value *v = conf_one(&l->global, "lease");
-	svip_ms more = conf_wait_ms(s) - SENTINEL_SWITCH_MS;
+	/* A requested failover does not wait for s_down, from which the lease would count. */
+	svip_ms more = conf_wait_ms(s) - (s->auto_failover ? 0 : SENTINEL_SWITCH_MS);
 
 	check_addresses(l);
 	check_balancers(l);
@@ -270,7 +271,7 @@ conf_check(struct conf_loader *l)
 		return;
 	conf_say(l, CONF_NOTE,
 	    (struct conf_at){ NULL, v == NULL ? 0 : v->at.file, v == NULL ? 0 : v->at.line },
-	    "a crash failover may wait up to %lld.%lld s after Sentinel's switch when the old host is dead (lease %s, guard %s); a shorter lease waits less",
+	    "a crash failover may wait up to %lld.%lld s after Sentinel's switch (lease %s)",
 	    (long long)(more / 1000), (long long)(more % 1000 / 100),
-	    conf_duration_text(s->lease_ms), conf_duration_text(s->guard_ms));
+	    conf_duration_text(s->lease_ms));
 }

@@ -396,7 +396,7 @@ test(const char *file)
 		    host_advice(set));
 	if (!set->auto_failover_given && set->n_nodes > 1)
 		printf(
-		    "%s: note: auto-failover is not set, so it is off: only Sentinel starts failovers, after its down-after-milliseconds; set auto-failover = on to fail over within seconds, or off to silence this note\n",
+		    "%s: note: auto-failover is not set: \"on\" fails over within seconds, \"off\" (the default) waits for Sentinel\n",
 		    file);
 	conf_summary(set, stdout);
 	settings_free(set);

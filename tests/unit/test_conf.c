@@ -440,6 +440,7 @@ doubtful_but_possible_is_a_warning(void **state)
 	} cases[] = {
 		{ BASE_TEXT,
 		    "note: a crash failover may wait up to 0.9 s after Sentinel's switch" },
+		{ BASE_TEXT "auto-failover = on\n", "note: a crash failover may wait up to 2.1 s" },
 		{ BASE_TEXT "lease = 3s\n",
 		    "svipd.conf:9: note: a crash failover may wait up to 1.9 s" },
 		{ BASE_TEXT "on-quorum-loss = hold\n",
@@ -477,9 +478,9 @@ the_summary_follows_on_quorum_loss(void **state)
 	static const struct {
 		const char *text, *want;
 	} cases[] = {
-		{ BASE_TEXT, "within 2s, unless all other nodes consent." },
-		{ BASE_TEXT "on-quorum-loss = release", "within 2s." },
-		{ BASE_TEXT "on-quorum-loss = hold", "only if a Sentinel contradicts it." },
+		{ BASE_TEXT, "within 2s, unless all other nodes consent\n" },
+		{ BASE_TEXT "on-quorum-loss = release", "within 2s\n" },
+		{ BASE_TEXT "on-quorum-loss = hold", "only if a Sentinel contradicts it\n" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -491,6 +492,8 @@ the_summary_follows_on_quorum_loss(void **state)
 		conf_summary(s, f);
 		fclose(f);
 		assert_non_null(strstr(text, cases[i].want));
+		for (char *line = strtok(text, "\n"); line != NULL; line = strtok(NULL, "\n"))
+			assert_in_range(strlen(line), 1, 80);
 		settings_free(s);
 	}
 }
