@@ -71,8 +71,8 @@ void forecast_of(const struct report *, int index, struct forecast *);
  * itself may request a failover for. *blocked: there will be none; then forecast_next() says what
  * to do. */
 const char *forecast_text(const struct cause *, enum trigger_kind fault, bool *blocked);
-/* auto-failover has noticed a fault of the master's node, and nothing is known to stop it. */
-bool forecast_automatic(const struct cause *);
+/* What auto-failover does about a fault of the master's node; NULL: nothing, so far. */
+const char *forecast_automatic(const struct cause *);
 const char *forecast_next(const struct cause *);
 
 /* ---- cause_outage.c ---- */

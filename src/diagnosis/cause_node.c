@@ -268,15 +268,25 @@ cause_peer_refused(struct cause *c)
 	           heartbeat_io_refusal_word(kind));
 }
 
-/* Heartbeats are UDP; what the nodes ask each other is TCP at the same port. */
+/* The next step when heartbeats fail, in one direction since `last`. Heartbeats are UDP; what the
+ * nodes ask each other is TCP at the same port. */
 static bool
-let_through(struct cause *c)
+advise_on_heartbeats(struct cause *c, svip_ms last)
 {
+	const char *peer = cause_whose(c);
 	uint16_t port = c->set->port;
 
+	if (heartbeat_io_lossy(&c->report->snapshot->heartbeats, c->index))
+		return cause_next(c,
+		    "its heartbeats show packet loss; check the network: ping -c 100 -i 0.1 %s",
+		    peer);
+	/* It takes some seconds to tell a dead host or lost packets from a firewall. */
+	if (c->report->now - last < SOON_MS)
+		return cause_next(c,
+		    "check that host, its svipd, and the network for packet loss: ping %s", peer);
 	return cause_next(c,
-	    "check that svipd runs there; if it does, allow UDP and TCP port %u on both hosts: ufw allow %u, or firewall-cmd --permanent --add-port=%u/udp --add-port=%u/tcp && firewall-cmd --reload",
-	    port, port, port, port);
+	    "check that svipd runs there; if it does, each host's firewall must allow UDP and TCP port %u from the other; here, for example: ufw allow from %s to any port %u",
+	    port, peer, port);
 }
 
 /* Its heartbeats come, but never answer this process, so the core doesn't count them. */
@@ -301,7 +311,7 @@ cause_peer_silent(struct cause *c)
 		return cause_next(c, "on %s: systemctl start svipd", cause_whose(c)) &&
 		       cause_say(c, "svipd was stopped on %s, %s ago", cause_whose(c),
 		           text_age(now - heard));
-	let_through(c);
+	advise_on_heartbeats(c, heard);
 	if (heard != SVIP_LONG_AGO)
 		return cause_say(
 		    c, "%s has sent no heartbeat for %s", cause_whose(c), text_age(now - heard));
@@ -316,7 +326,7 @@ cause_peer_deaf(struct cause *c)
 	            !core_peer_two_way(c->core, c->index, c->report->now);
 
 	deaf |= greets(c) && c->report->now - c->core->started >= SOON_MS;
-	return deaf && let_through(c) &&
+	return deaf && advise_on_heartbeats(c, c->core->peer[c->index].echoed) &&
 	       cause_say(c, "%s does not receive this node's heartbeats, although its own arrive",
 	           cause_whose(c));
 }

@@ -159,8 +159,7 @@ master_unheard(struct outage *o, int node)
 		cause_next(c, "%s; or move the master: %s SENTINEL FAILOVER %s", c->next,
 		    cause_cli(c, seen.sentinel), c->conf->name);
 	return cause_say(c, "%s; %s", c->text,
-	    !o->unsure && forecast_automatic(c) ? "auto-failover is moving the master"
-	                                        : "the master still runs there");
+	    (o->unsure ? NULL : forecast_automatic(c)) ?: "the master still runs there");
 }
 
 /* The master's node is heard, and tells why it doesn't hold. */
@@ -184,6 +183,7 @@ master_unable(struct outage *o, int node)
 	struct cause *c = &o->cause;
 	struct node_report says = node_report_of(c->core, c->slot, c->index, node, c->report->now);
 	const char *host = text_addr(&c->set->node[node]), *text, *next;
+	const char *automatic = forecast_automatic(c);
 
 	if (says.obstacle != NODE_FREE) {
 		c->word = obstacles[says.obstacle].word;
@@ -201,8 +201,8 @@ master_unable(struct outage *o, int node)
 		return false;
 	}
 	return cause_next(c, "on %s: %s", host, next) &&
-	       cause_say(c, "%s on the master's host, %s%s", text, host,
-	           forecast_automatic(c) ? "; auto-failover is moving the master" : "");
+	       cause_say(c, "%s on the master's host, %s%s%s", text, host,
+	           automatic != NULL ? "; " : "", automatic ?: "");
 }
 
 /* Redis runs, but the Sentinels see it down. */

@@ -7,7 +7,8 @@
 bool
 cause_write(char *out, size_t size, const char *text)
 {
-	svip_clean(text, strlen(text), out, size);
+	text_fit(out, size, text);
+	svip_clean(out, strlen(out), out, size);
 	return true;
 }
 

@@ -52,13 +52,19 @@ may_request(const struct cause *c)
 	       c->slot->trouble->auto_error[0] == '\0';
 }
 
-bool
+const char *
 forecast_automatic(const struct cause *c)
 {
 	const struct trigger *t = &c->slot->auto_failover.trigger;
+	svip_ms now = c->report->now;
 
-	return may_request(c) && t->verdict != TRIGGER_IDLE && t->veto == NULL &&
-	       c->report->now - t->suspect < c->set->auto_failover_after_ms + OVERDUE_MS;
+	if (t->last.kind != TRIGGER_NONE && t->last.epoch == t->epoch &&
+	    now - t->last.at < TRIGGER_REPORT_MS)
+		return "auto-failover is moving the master";
+	if (may_request(c) && t->kind != TRIGGER_NONE && t->veto == NULL &&
+	    now - t->suspect < c->set->auto_failover_after_ms + OVERDUE_MS)
+		return "auto-failover moves the master if a replica is eligible";
+	return NULL;
 }
 
 /* Until the failover that svipd requests has moved the VIP; SVIP_NEVER: it requests none, or
@@ -101,8 +107,10 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		return text_of("Sentinel's failover is %s overdue", text_age(-o.left_ms));
 	*blocked = false;
 	left = min_ms(o.left_ms + ELECTION_MS, requested_in(c, fault, &o));
-	if (o.failing || left < ELECTION_MS)
+	if (o.failing)
 		return "Sentinel is failing over";
+	if (left < ELECTION_MS)
+		return "a failover is due, but has not begun";
 	return text_of("Sentinel fails over in about %lld s", (long long)left / 1000);
 }
 

@@ -358,6 +358,25 @@ put_redis(struct sentence *s)
 		put(s, "has not answered for %s", text_age(s->now - s->in->role_asked));
 }
 
+/* The core keeps this reason until Redis is trusted as a master again. */
+static void
+put_redis_gone(struct sentence *s)
+{
+	const struct auto_failover *a = &s->slot->auto_failover;
+
+	put(s, "the local Redis (%s) ", text_host(&s->slot->conf->redis));
+	if (s->slot->redis_refused)
+		put(s, "no longer listens: released without waiting for the Sentinels");
+	else if (s->slot->redis_loading)
+		put(s, "has restarted, and is loading its data");
+	else if (a->restarted)
+		put(s, "has restarted with less data than a replica");
+	else if (a->checking)
+		put(s, "has restarted, and its data is being compared with the replicas'");
+	else
+		put(s, "was gone, and has not been confirmed as a master since");
+}
+
 static void
 put_mismatch(struct sentence *s)
 {
@@ -499,9 +518,7 @@ put_reason(struct sentence *s, enum core_reason reason)
 		put_redis(s);
 		break;
 	case WHY_REDIS_GONE:
-		put(s,
-		    "the local Redis (%s) no longer listens: released before the Sentinels see it down, because expedite-failover is on",
-		    text_host(&s->slot->conf->redis));
+		put_redis_gone(s);
 		break;
 	case WHY_LINK_DOWN:
 		put(s, "interface %s is down or gone", s->slot->conf->interface);
@@ -560,6 +577,9 @@ put_opening(struct sentence *s)
 
 	if (letting_go(s->in))
 		put(s, "releasing: ");
+	else if (s->in->state == CORE_MASTER && s->slot->inherited)
+		put(s, "holding since before svipd restarted %s ago%s",
+		    text_age(s->now - s->in->since), reason == WHY_QUORUM_LOST_HELD ? ", " : ": ");
 	else if (s->in->state == CORE_MASTER)
 		put(s, "%s %s%s", s->core->conf.observe ? "would hold, for" : "holding for",
 		    text_age(s->now - s->in->since), reason == WHY_QUORUM_LOST_HELD ? " " : ": ");

@@ -17,6 +17,7 @@
 #include "net/conn_error.h"
 #include "os/log.h"
 #include "readiness_status.h"
+#include "util/text.h"
 
 /* What a failover would meet, by the last looks (failover_check.c). */
 struct failover_check {
@@ -73,7 +74,7 @@ static inline void
 trouble_say(char at[TROUBLE_MAX], const char *text)
 {
 	if (at[0] != '\0' || text[0] != '\0')
-		snprintf(at, TROUBLE_MAX, "%s", text);
+		text_fit(at, TROUBLE_MAX, text);
 }
 
 static inline bool
@@ -88,6 +89,7 @@ struct slot {
 	const struct set_instance *conf; /* in the settings in force */
 	struct trouble *trouble;
 	char name[SVIP_NAME_MAX]; /* a copy of conf's, for whoever keeps a pointer */
+	bool inherited;           /* the hold began in the previous process */
 	bool announced;           /* since it was taken */
 	svip_ms announced_at;     /* the first time in this hold */
 	uint32_t tickles_left;    /* tickle ACKs that the control process may still ask for */

@@ -216,6 +216,24 @@ check(const struct msghdr *msg, int ttl, const uint8_t *bytes, size_t len, struc
 }
 
 static void
+note_sequence(struct heartbeat_io_window *w, const struct heartbeat *hb)
+{
+	uint64_t ahead = hb->sequence - w->sequence;
+
+	if (hb->incarnation != w->incarnation) {
+		w->missing = 0;
+	} else if (hb->sequence <= w->sequence) {
+		if (-ahead < 64)
+			w->missing &= ~(UINT64_C(1) << -ahead);
+		return;
+	} else {
+		w->missing = ahead < 64 ? w->missing << ahead | ((UINT64_C(1) << ahead) - 2) : 0;
+	}
+	w->incarnation = hb->incarnation;
+	w->sequence = hb->sequence;
+}
+
+static void
 take(struct msghdr *msg, const uint8_t *bytes, size_t len)
 {
 	static struct heartbeat hb;
@@ -237,6 +255,7 @@ take(struct msghdr *msg, const uint8_t *bytes, size_t len)
 		return;
 	}
 	hio.counters.accepted++;
+	note_sequence(&hio.counters.window[node], &hb);
 	if (group)
 		hio.counters.group_heard[node] = clock_ms();
 	begin = clock_work_us();

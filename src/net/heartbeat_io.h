@@ -41,7 +41,20 @@ struct heartbeat_io_counters {
 	 * heard by multicast, 0: never. */
 	enum heartbeat_io_refusal last_refused[SVIP_NODES_MAX];
 	svip_ms group_heard[SVIP_NODES_MAX];
+	struct heartbeat_io_window {
+		uint64_t incarnation, sequence; /* of the node's latest datagram */
+		uint64_t missing;               /* bit n: the nth before it has not arrived */
+	} window[SVIP_NODES_MAX];
 };
+
+/* The node's latest datagrams have several gaps. A cut or a firewall leaves only one. */
+static inline bool
+heartbeat_io_lossy(const struct heartbeat_io_counters *c, int node)
+{
+	uint64_t missing = c->window[node].missing;
+
+	return __builtin_popcountll(missing & ~(missing << 1)) >= 3;
+}
 
 /*
  * heard(node, hb): authentic, of this cluster, from nodes[node], another node; hb isn't kept.

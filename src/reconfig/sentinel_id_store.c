@@ -27,11 +27,11 @@
 
 #define FIRST_LINE "# svipd 1: which Sentinel is at each entry of `sentinels`\n"
 
-enum { LINE_MAX_BYTES = SVIP_TEXT_MAX + 32, TEXT_MAX = 64 + SVIP_SENTINELS_MAX * LINE_MAX_BYTES };
+enum { LINE_MAX_BYTES = SVIP_TEXT_MAX + 32, FILE_MAX = 64 + SVIP_SENTINELS_MAX * LINE_MAX_BYTES };
 
 enum { RENEW_MS = 10000 };
 
-static char stored[TEXT_MAX], ordered[TEXT_MAX];
+static char stored[FILE_MAX], ordered[FILE_MAX];
 static uint64_t ids[SVIP_SENTINELS_MAX]; /* of `ordered` */
 static svip_ms again = SVIP_NEVER;       /* when to try once more what the disk has refused */
 
@@ -83,7 +83,7 @@ sentinel_id_store_tick(void)
 
 		ids[s] = who->id;
 		if (who->id != 0)
-			n += snprintf(ordered + n, (size_t)(TEXT_MAX - n), "%s %016" PRIx64 " %s\n",
+			n += snprintf(ordered + n, (size_t)(FILE_MAX - n), "%s %016" PRIx64 " %s\n",
 			    svip_host_shown(&d->set->sentinel[s]), who->id,
 			    who->counts ? "counts" : "waits");
 	}
@@ -95,7 +95,7 @@ void
 sentinel_id_store_start(int from)
 {
 	struct context *d = context_get();
-	char path[PATH_MAX + 16], text[TEXT_MAX], host[SVIP_TEXT_MAX], word[8], *at = text, *line;
+	char path[PATH_MAX + 16], text[FILE_MAX], host[SVIP_TEXT_MAX], word[8], *at = text, *line;
 	static struct log_limit limit;
 	uint64_t id;
 	long n;

@@ -122,8 +122,10 @@ notify_state(const struct core_action *a)
 	h.confirmations = named.up;
 	memcpy(h.name, s->name, sizeof(h.name));
 	history_add(&d->history, &h);
-	if (a->from != a->to)
+	if (a->from != a->to) {
 		s->entered[a->to]++;
+		s->inherited = a->to == CORE_MASTER && a->reason == WHY_TAKEN_OVER;
+	}
 	if (a->from == CORE_MASTER && a->to != CORE_MASTER)
 		s->released[a->reason]++;
 	if (a->from == a->to && a->reason == WHY_QUORUM_LOST_HELD)

@@ -39,6 +39,23 @@ text_age(svip_ms ms)
 	return text_of("%" PRId64 " d %d h", d, (int)(h % 24));
 }
 
+void
+text_fit(char *out, size_t size, const char *text)
+{
+	size_t n = size - sizeof("...");
+
+	if (strlen(text) < size) {
+		memmove(out, text, strlen(text) + 1);
+		return;
+	}
+	while (n > 0 && text[n] != ' ')
+		n--;
+	if (n == 0)
+		n = size - sizeof("...");
+	memmove(out, text, n);
+	memcpy(out + n, "...", sizeof("..."));
+}
+
 const char *
 text_shell(const char *word)
 {

@@ -22,7 +22,7 @@
 #include "os/clock.h"
 #include "os/log.h"
 
-enum { NODES = 3, TEXT_MAX = 4096, NOT = -1 };
+enum { NODES = 3, FILE_MAX = 4096, NOT = -1 };
 
 static struct node {
 	struct apply a;
@@ -30,8 +30,8 @@ static struct node {
 	bool up, cut, read_only, no_commit, unfit, no_reload, changes, odd;
 	unsigned life;
 	int locked;
-	char file[TEXT_MAX], new[TEXT_MAX], before[TEXT_MAX]; /* on the disk; "": none */
-	char running[TEXT_MAX];
+	char file[FILE_MAX], new[FILE_MAX], before[FILE_MAX]; /* on the disk; "": none */
+	char running[FILE_MAX];
 	bool hears[NODES]; /* by the last heartbeats */
 	uint64_t serial[NODES], incarnation[NODES];
 	char said[512];
@@ -263,13 +263,13 @@ files_stage(const char *text, size_t len, const char **why)
 {
 	int rc = disk(why);
 
-	assert_in_range(len, 1, TEXT_MAX - 1);
+	assert_in_range(len, 1, FILE_MAX - 1);
 	if (rc == 0 && memmem(text, len, "wrong", 5) != NULL) {
 		*why = "svipd.conf:2: wrong";
 		rc = 1;
 	}
 	if (rc == 0) {
-		snprintf(me()->new, TEXT_MAX, "%.*s", (int)len, text);
+		snprintf(me()->new, FILE_MAX, "%.*s", (int)len, text);
 		*why = "a remark";
 	}
 	step();
@@ -284,7 +284,7 @@ files_commit(const uint8_t digest[CONF_HEADER_DIGEST_LEN], const char *before, c
 	if (rc == 0) {
 		assert_memory_equal(version_of(me()->new).digest, digest, CONF_HEADER_DIGEST_LEN);
 		if (before != NULL)
-			snprintf(me()->before, TEXT_MAX, "%s", before);
+			snprintf(me()->before, FILE_MAX, "%s", before);
 		strcpy(me()->file, me()->new);
 		me()->new[0] = '\0';
 	}
@@ -384,7 +384,7 @@ begin(const char *text)
 		for (int k = 0; k < NODES; k++)
 			set->node[at(k)] =
 			    (struct svip_addr){ 4, 32, { 10, 0, 0, (uint8_t)(11 + k) } };
-		snprintf(node[i].file, TEXT_MAX, "%s", text);
+		snprintf(node[i].file, FILE_MAX, "%s", text);
 		start(i);
 	}
 }
@@ -993,7 +993,7 @@ who_is_late_may_crash_at_it(void **state)
 static void
 what_is_staged_is_dropped_in_time(void **state)
 {
-	static char text[TEXT_MAX];
+	static char text[FILE_MAX];
 	struct answer a = { 0 };
 	struct question q = { 1, 0, CHANNEL_STAGE, text, 0, &a };
 	struct conf_header v = version_of("new\n");

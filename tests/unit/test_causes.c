@@ -1187,7 +1187,7 @@ an_outage_is_one_problem_that_begins_with_its_effect(void **state)
 		    "10.0.0.50 is DOWN: Redis on 10.0.0.12 is not running; Sentinel fails over in about 26 s",
 		    "start Redis" },
 		{ master_answers_with_errors,
-		    "10.0.0.50 is DOWN: the master, 10.0.0.12:6379, answers the Sentinels with errors; Sentinel is failing over",
+		    "10.0.0.50 is DOWN: the master, 10.0.0.12:6379, answers the Sentinels with errors; a failover is due, but has not begun",
 		    "MISCONF" },
 		{ no_auth_pass,
 		    "10.0.0.50 is DOWN: the Sentinels can't log in to the master of mymaster: their auth-pass is missing or wrong",
@@ -1204,6 +1204,38 @@ an_outage_is_one_problem_that_begins_with_its_effect(void **state)
 		has(all->cause[0].next, outages[i].next, outages[i].text);
 		assert_int_equal(all->n, 1);
 	}
+}
+
+static void
+a_failover_is_reported_only_once_it_has_begun(void **state)
+{
+	struct trigger *t = &slot[0].auto_failover.trigger;
+
+	master_answers_with_errors();
+	core.inst[0].view[1].failing = true;
+	has(problems_find(&input)->cause[0].text, "Sentinel is failing over", "begun");
+	fresh_cluster(state);
+	all_name("10.0.0.13");
+	stopped();
+	set.auto_failover = true;
+	*t = (struct trigger){ .verdict = TRIGGER_WAIT, .suspect = NOW };
+	has(problems_find(&input)->cause[0].text, "the master still runs there", "suspected");
+	t->kind = TRIGGER_SVIPD_DOWN;
+	has(problems_find(&input)->cause[0].text, "if a replica is eligible", "evident");
+	t->last = (struct trigger_request){ TRIGGER_SVIPD_DOWN, 1, t->epoch, NOW };
+	has(problems_find(&input)->cause[0].text, "is moving the master", "requested");
+}
+
+static void
+a_firewall_is_blamed_last(void **state)
+{
+	core.peer[2].heard = core.peer[2].echoed = NOW - 2000;
+	assert_null(strstr(causes_find(&input)->cause[0].next, "ufw"));
+	silent();
+	board.heartbeats.window[2].missing = 0x3f00; /* one cut */
+	has(causes_find(&input)->cause[0].next, "ufw allow from 10.0.0.13 to", "silent");
+	board.heartbeats.window[2].missing = 0x3146;
+	has(causes_find(&input)->cause[0].next, "show packet loss", "lossy");
 }
 
 static void
@@ -1387,6 +1419,8 @@ main(void)
 		TEST(an_outage_is_one_problem_that_begins_with_its_effect),
 		TEST(a_node_that_is_back_with_another_key_may_hold),
 		TEST(a_node_without_a_link_does_not_blame_the_other_hosts),
+		TEST(a_failover_is_reported_only_once_it_has_begun),
+		TEST(a_firewall_is_blamed_last),
 		TEST(every_row_has_its_mistake),
 		TEST(what_has_no_room_is_counted),
 		TEST(paths_in_commands_are_quoted),

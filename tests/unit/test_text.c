@@ -63,11 +63,29 @@ words_are_quoted_for_the_shell_where_needed(void **state)
 	assert_string_equal(cut + strlen(cut) - 5, "'\\'''");
 }
 
+static void
+a_text_that_is_too_long_ends_after_a_word(void **state)
+{
+	static const char *const cases[][2] = {
+		{ "one two six", "one two six" },
+		{ "one two three", "one two..." },
+		{ "one twentytwo", "one..." },
+		{ "onetwothreefour", "onetwoth..." },
+	};
+	char out[12];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		text_fit(out, sizeof(out), cases[i][0]);
+		assert_string_equal(out, cases[i][1]);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(durations_have_two_numbers_at_most_and_are_rounded_down),
+		cmocka_unit_test(a_text_that_is_too_long_ends_after_a_word),
 		cmocka_unit_test(words_are_quoted_for_the_shell_where_needed),
 	};
 

@@ -233,6 +233,14 @@ holding_without_a_quorum_is_told_loudly(void **state)
 }
 
 static void
+a_restart_does_not_date_the_hold(void **state)
+{
+	holds(7, WHY_QUORUM_CONFIRMED);
+	slot[0].inherited = true;
+	assert_non_null(strstr(why(), "holding since before svipd restarted 12 s ago: 3 of 3"));
+}
+
+static void
 letting_go_gives_the_reason_of_the_drop(void **state)
 {
 	holds(7, WHY_QUORUM_CONFIRMED);
@@ -316,6 +324,9 @@ the_local_redis_is_told_apart(void **state)
 	strcpy(trouble[0].redis_error, "connection refused");
 	assert_non_null(strstr(why(), "does not answer: connection refused"));
 	becomes(CORE_BACKUP, WHY_REDIS_GONE);
+	slot[0].auto_failover.restarted = true;
+	assert_non_null(strstr(why(), "6379) has restarted with less data than a replica"));
+	slot[0].redis_refused = true;
 	assert_non_null(
 	    strstr(why(), "not holding: the local Redis (10.0.0.11:6379) no longer listens"));
 	assert_non_null(strstr(next(), "the Redis log"));
@@ -417,6 +428,7 @@ main(void)
 		TEST(holding_says_since_when_and_for_how_long_yet),
 		TEST(holding_without_a_quorum_is_told_loudly),
 		TEST(letting_go_gives_the_reason_of_the_drop),
+		TEST(a_restart_does_not_date_the_hold),
 		TEST(faults_name_the_thing_and_the_next_step),
 		TEST(a_conflict_names_the_other_host_and_the_way_back),
 		TEST(the_local_redis_is_told_apart),
