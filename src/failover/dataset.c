@@ -4,7 +4,10 @@
 
 #include <string.h>
 
-enum { NEW_AOF_BYTES = 4096 }; /* an empty snapshot, and the first few writes */
+enum {
+	NEW_AOF_BYTES = 4096, /* an empty snapshot, and the first few writes */
+	LAST_DELETIONS = 10,
+};
 
 /* Redis reports forty zeros for "none". */
 static uint64_t
@@ -91,7 +94,8 @@ has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bo
 	uint64_t loaded = master->keys + master->expired;
 	uint64_t lasting = master->keys - master->expiring, its = replica->keys - replica->expiring;
 
-	if (current && its > lasting)
+	/* An append-only file has the last deletions, which a replica may just lack. */
+	if (current && its > lasting + (master->aof ? LAST_DELETIONS + lasting / 100 : 0))
 		return true;
 	/* A replica that is behind also has the keys that were deleted since. So only the loss of
 	 * most of the data set counts, and only if nothing shows that they were deleted. */

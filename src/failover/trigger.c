@@ -292,7 +292,10 @@ static svip_ms
 last_alive(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
 {
-	svip_ms fault = t->probe ? f->host.since : min_ms(t->down, t->suspect);
+	/* Silence towards this node does not show that Redis had stopped; only a refusal does. */
+	svip_ms fault = !t->probe                         ? min_ms(t->down, t->suspect)
+	                : f->host.result == REACH_REFUSED ? f->host.since
+	                                                  : now;
 	svip_ms alive = SVIP_LONG_AGO;
 
 	for (int k = 0; k < c->conf.n_sentinels; k++) {

@@ -361,6 +361,18 @@ a_redis_is_down_until_it_reports_its_role(void **state)
 }
 
 static void
+pongs_count_even_if_this_node_has_lost_the_host_earlier(void **state)
+{
+	start(1);
+	host_dies();
+	unanswered = 2;
+	assert_int_equal(asks(10000), NEVER);
+	unanswered = 7;
+	assert_int_not_equal(asks(5000), NEVER);
+	assert_in_range(now - t.alive, 2000, 4000);
+}
+
+static void
 pongs_of_a_loading_redis_are_no_sign_of_life(void **state)
 {
 	svip_ms crashed;
@@ -410,6 +422,7 @@ main(void)
 		cmocka_unit_test(an_overdue_sentinel_is_not_waited_for),
 		cmocka_unit_test(a_leader_that_hangs_is_not_waited_for),
 		cmocka_unit_test(a_redis_is_down_until_it_reports_its_role),
+		cmocka_unit_test(pongs_count_even_if_this_node_has_lost_the_host_earlier),
 		cmocka_unit_test(pongs_of_a_loading_redis_are_no_sign_of_life),
 	};
 
