@@ -63,6 +63,7 @@ local f = {
 	steering_renamed = ProtoField.bool("svip.steering.renamed", "CONFIG renamed", 8, nil, 0x04),
 	steering_no_store = ProtoField.bool("svip.steering.no_store", "Cannot store state", 8, nil, 0x08),
 	steering_track = ProtoField.bool("svip.steering.track_fails", "track-script fails", 8, nil, 0x10),
+	steering_unsure = ProtoField.bool("svip.steering.track_unsure", "track-script has not passed", 8, nil, 0x20),
 	tag = ProtoField.bytes("svip.tag", "Tag (BLAKE2b, not verified)"),
 }
 svip.fields = f
@@ -135,7 +136,7 @@ local function steering(tree, b, at)
 	local t = tree:add(f.steering, b(at, INSTANCE))
 	t:add(f.steering_epoch, b(at + 24, 8))
 	t:add(f.steering_request, b(at + 32, 8))
-	for _, flag in ipairs({ f.steering_denied, f.steering_renamed, f.steering_no_store, f.steering_track }) do
+	for _, flag in ipairs({ f.steering_denied, f.steering_renamed, f.steering_no_store, f.steering_track, f.steering_unsure }) do
 		t:add(flag, b(at + 55, 1))
 	end
 	return at + INSTANCE

@@ -25,7 +25,7 @@ examplesdir = $(docdir)/examples
 dist_examples_DATA = %D%/svipd.conf %D%/bird.conf %D%/frr.conf %D%/compose.yaml
 dist_examples_SCRIPTS = %D%/notify.example
 
-dist_pkglibexec_SCRIPTS = %D%/mover-aws %D%/mover-hetzner %D%/stop-or-leave
+dist_pkglibexec_SCRIPTS = %D%/mover-aws %D%/mover-hetzner %D%/stop-or-leave %D%/track-bgp %D%/track-gateway
 systemdsystemunit_DATA = %D%/svipd.service
 initdir = $(sysconfdir)/init.d
 init_SCRIPTS = %D%/svipd

@@ -327,7 +327,9 @@ libipc_a_SOURCES = \
 	%D%/ipc/rotate.h \
 	%D%/ipc/slot.h \
 	%D%/ipc/tally.c \
-	%D%/ipc/tally.h
+	%D%/ipc/tally.h \
+	%D%/ipc/track_status.c \
+	%D%/ipc/track_status.h
 
 # What is wrong, why, and what to do about it.
 noinst_LIBRARIES += libdiagnosis.a
@@ -345,6 +347,7 @@ libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/cause_readiness.c \
 	%D%/diagnosis/cause_redis.c \
 	%D%/diagnosis/cause_sentinel.c \
+	%D%/diagnosis/cause_track.c \
 	%D%/diagnosis/cause_words.c \
 	%D%/diagnosis/causes.c \
 	%D%/diagnosis/causes.h \

@@ -162,6 +162,7 @@ unit_tests = \
 	%D%/unit/test_apply \
 	%D%/unit/test_mover \
 	%D%/unit/test_priority \
+	%D%/unit/test_track_status \
 	%D%/unit/test_worker \
 	%D%/unit/test_channel_client \
 	%D%/unit/test_causes \

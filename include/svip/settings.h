@@ -74,7 +74,8 @@ struct set_instance {
 	uint16_t client_port;       /* `client-check` in the block; 0: see set_client_port() */
 	struct set_scripts scripts; /* the block's own, else the file's */
 	char mover[SET_PATH_MAX];   /* the same; empty: none */
-	bool kept;                  /* the addresses are those of digest_kept, too */
+	char track_script[SET_PATH_MAX]; /* likewise */
+	bool kept;                       /* the addresses are those of digest_kept, too */
 };
 
 /* `nodes` tell whose a Redis is. Where `redis` or `announce` is set each node knows only its
@@ -158,6 +159,8 @@ struct settings {
 
 	svip_ms script_timeout_ms;
 	svip_ms mover_timeout_ms, mover_interval_ms;
+	svip_ms track_timeout_ms, track_interval_ms;
+	int track_fall, track_rise;
 	char script_user[SVIP_NAME_MAX];
 	char user[SVIP_NAME_MAX];
 	char group_name[SVIP_NAME_MAX];

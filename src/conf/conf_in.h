@@ -26,7 +26,7 @@
 enum {
 	CONF_FILES_MAX = 64,               /* files read, all includes together */
 	CONF_WORD_MAX = SVIP_TEXT_MAX - 1, /* bytes of one word */
-	CONF_KEYS_MAX = 64,
+	CONF_KEYS_MAX = 72,
 };
 
 /* ---- keys (conf_keys.c) ---- */

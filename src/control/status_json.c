@@ -263,6 +263,16 @@ put_mover(json_t *j, const struct report *r, int index)
 	        "fatal", (json_int_t)m->runs[MOVER_FATAL]));
 }
 
+static void
+put_track(json_t *j, const struct report *r, int index)
+{
+	const struct track_status *t = &r->slot[index].track;
+
+	put_text(j, "track", track_status_word(t->verdict));
+	put_int(j, "track_since_ms", r->now - t->since);
+	put_text(j, "track_message", r->slot[index].trouble->track);
+}
+
 static json_t *
 instance(const struct report *r, int index, int who)
 {
@@ -288,6 +298,8 @@ instance(const struct report *r, int index, int who)
 	readiness_report_put(j, r, index);
 	if (r->slot[index].mover.own.state != MOVER_OFF)
 		put_mover(j, r, index);
+	if (r->slot[index].track.verdict != TRACK_OFF)
+		put_track(j, r, index);
 	put_auto_failover(j, r, index);
 	if (r->set->client_check)
 		put_clients(j, r, &r->slot[index].clients);

@@ -128,6 +128,9 @@ cause_look cause_auto_failover_paused, cause_auto_failover_back_off, cause_auto_
 cause_look cause_clients, cause_fence_rules, cause_standby;
 /* cause_mover.c */
 cause_look cause_mover, cause_mover_check;
+
+/* cause_track.c */
+cause_look cause_track_script;
 /* cause_readiness.c */
 cause_look cause_readiness_writes, cause_readiness_sentinels, cause_readiness_commands,
     cause_readiness_replicas, cause_sentinel_full;

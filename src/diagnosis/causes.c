@@ -60,6 +60,7 @@ static const struct row {
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_readiness_writes },
 	{ "fence-rules", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_fence_rules },
 	{ "clients", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_clients },
+	{ "track-script", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_track_script },
 	{ "conflict", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_conflict },
 	{ "maintenance", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_maintenance },
 	/* Its word is the core's reason. */

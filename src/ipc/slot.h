@@ -17,6 +17,7 @@
 #include "net/conn_error.h"
 #include "os/log.h"
 #include "readiness_status.h"
+#include "track_status.h"
 #include "util/text.h"
 
 /* What a failover would meet, by the last looks (failover_check.c). */
@@ -59,6 +60,7 @@ struct trouble {
 	enum conn_error redis_error_code, login_code;
 	char demote_error[TROUBLE_MAX]; /* why it would not accept REPLICAOF */
 	char mover[TROUBLE_MAX];        /* its last message, good or bad */
+	char track[TROUBLE_MAX];        /* the same of the track-script */
 	char auto_error[TROUBLE_MAX];   /* why the last automatic failover attempt failed */
 	char fault[SVIP_SENTINELS_MAX][TROUBLE_MAX]; /* of a Sentinel's answers */
 	/* By the last look at what a failover would meet; port 0: there is none. */
@@ -120,6 +122,7 @@ struct slot {
 	struct readiness_status readiness;
 	struct auto_failover auto_failover;
 	struct mover_status mover;
+	struct track_status track;
 	const struct handover *handover; /* under way, or the last one; NULL: there was none */
 	struct clients clients;
 	/* These three are set only in a snapshot (ipc.h): */

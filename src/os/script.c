@@ -193,6 +193,7 @@ fill(struct job *job, const char *path, bool own_only, const struct script_news 
 	struct run *run = &job->run;
 
 	run->own_only = own_only;
+	run->bare = false;
 	job->path = put(run, "%s", path);
 	put(run, "INSTANCE");
 	job->instance = put(run, "%s", news->instance);
@@ -371,9 +372,10 @@ script_call(
 
 	run.limit_ms = limit_ms;
 	run.used = 0;
+	run.bare = argument == NULL;
 	put(&run, "%s", program);
 	put(&run, "%s", news->word);
-	put(&run, "%s", argument);
+	put(&run, "%s", argument ?: "");
 	put_environment(&run, news);
 	if (run.used > sizeof(run.text))
 		return -E2BIG;

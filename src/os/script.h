@@ -67,8 +67,9 @@ struct script_outcome {
 	char line[256]; /* its last line of output, and what went wrong; may be empty */
 };
 
-/* Starts `program` with news->word and `argument` after its own arguments. Never blocks. Returns a
- * descriptor that becomes readable when it has ended, or -errno. It is killed if svipd exits. */
+/* Starts `program` with news->word and `argument` after its own arguments; if that is NULL, with
+ * neither. Never blocks. Returns a descriptor that becomes readable when it has ended, or -errno.
+ * It is killed if svipd exits. */
 int script_call(
     const char *program, const char *argument, const struct script_news *, svip_ms limit_ms);
 void script_call_kill(int fd); /* script_call_end() must still follow */

@@ -215,7 +215,7 @@ split(struct run *run, size_t n, char **word)
 static void
 put_together(const struct run *run, char **args, char **argv)
 {
-	int n = cut(args[0], argv), more = n > 1 && run->own_only ? 0 : n_args() - 1;
+	int n = cut(args[0], argv), more = run->bare || (n > 1 && run->own_only) ? 0 : n_args() - 1;
 
 	memcpy(&argv[n], &args[1], (size_t)more * sizeof(args[0]));
 	argv[n + more] = NULL;

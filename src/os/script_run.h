@@ -28,6 +28,7 @@ enum {
 struct run {
 	svip_ms limit_ms;
 	bool own_only; /* a script that is given arguments of its own gets no others */
+	bool bare;     /* it gets no others in any case */
 	uint32_t used;
 	char text[RUN_TEXT_MAX];
 };

@@ -34,6 +34,7 @@
 #include "svipd/restart_check.h"
 #include "svipd/sentinel_events.h"
 #include "svipd/steering.h"
+#include "svipd/track.h"
 #include "vip/announcer.h"
 #include "vip/conflict.h"
 #include "vip/holds.h"
@@ -87,6 +88,7 @@ active_config_add(int s, const struct set_instance *conf)
 	sentinel_add(d->sentinels, s, conf->name);
 	local_redis_add(d->redis, s, &conf->redis);
 	movers_look(s);
+	track_look(s);
 }
 
 bool
@@ -116,6 +118,7 @@ take_away(struct context *d, int s)
 	restart_check_forget(s);
 	client_probe_forget(s);
 	movers_forget(s);
+	track_forget(s);
 	steering_forget(s);
 	endpoints_forget(s);
 	sentinel_remove(d->sentinels, s);
@@ -170,6 +173,7 @@ active_config_tell_io(void)
 		set_fence(d, i);
 		redis_eager(i);
 		movers_look(i);
+		track_look(i);
 	}
 }
 

@@ -158,6 +158,11 @@ instance_details(const struct out *o, const json_t *in)
 		    field_age(in, "mover_since_ms"),
 		    field_text(in, "mover_message", NULL) != NULL ? ": " : "",
 		    field_text(in, "mover_message", ""));
+	if (field_text(in, "track", NULL) != NULL)
+		detail(o, "track", "%s for %s%s%s", field_text(in, "track", ""),
+		    field_age(in, "track_since_ms"),
+		    field_text(in, "track_message", NULL) != NULL ? ": " : "",
+		    field_text(in, "track_message", ""));
 	if (show_failover_text(in) != NULL)
 		detail(o, "failover", "%s", show_failover_text(in));
 	detail(o, "sent", "%lld announcements", field_int(in, "announcements", 0));

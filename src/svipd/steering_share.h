@@ -13,6 +13,7 @@ enum steering_flag {
 	STEERING_RENAMED = 1 << 2, /* CONFIG is */
 	STEERING_NO_STORE = 1 << 3,
 	STEERING_TRACK_FAILS = 1 << 4,
+	STEERING_TRACK_UNSURE = 1 << 5, /* its last run has failed, or none has ended yet */
 };
 
 enum { STEERING_REPEAT_MS = 250 }; /* of a request */

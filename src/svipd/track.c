@@ -1,12 +1,211 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reports the verdict of each node's track-script. Must not post an event to the core. */
+/* Runs each track-script through the script helper, and publishes its verdict. Must not block, nor
+ * post an event to the core. */
 #include "track.h"
 
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "context.h"
+#include "notify.h"
+#include "os/clock.h"
+#include "os/script.h"
 #include "steering_share.h"
+
+enum { RUNS_MAX = 16 }; /* at once */
+
+/* Instances with the same command share one. */
+struct runner {
+	char command[SET_PATH_MAX];
+	int users;
+	struct track_status status;
+	char line[TROUBLE_MAX]; /* of the last run that agrees with the verdict */
+	ev_io ended;            /* active during a run */
+	svip_ms last;           /* when the last run ended */
+};
+
+static struct runner *runner[SVIP_INSTANCES_MAX];
+static int n_running;
+static ev_timer timer;
+
+static void on_timer(struct ev_loop *, ev_timer *, int);
+
+static void
+wake(svip_ms after_ms)
+{
+	ev_timer_stop(context_get()->loop, &timer);
+	ev_timer_init(&timer, on_timer, 0, 0);
+	clock_alarm(context_get()->loop, &timer, after_ms);
+}
+
+static void
+publish(int s)
+{
+	struct slot *slot = &context_get()->slot[s];
+	const struct runner *r = runner[s];
+
+	slot->track = r != NULL ? r->status : (struct track_status){ .verdict = TRACK_OFF };
+	trouble_say(slot->trouble->track, r != NULL ? r->line : "");
+	steering_share_flag(s, STEERING_TRACK_FAILS, slot->track.verdict == TRACK_FAILING);
+	steering_share_flag(s, STEERING_TRACK_UNSURE, r != NULL && !r->status.passed);
+}
+
+/* ---- runs ---- */
+
+static void
+finish(struct runner *r, const struct script_outcome *out)
+{
+	const struct context *d = context_get();
+	bool passed = out->status == 0;
+	const char *colon = out->line[0] != '\0' ? ": " : "";
+
+	r->last = clock_ms();
+	if (track_status_count(&r->status, passed, d->set->track_fall, d->set->track_rise, r->last))
+		log_at(passed ? SET_LOG_INFO : SET_LOG_WARNING, "track-script %s: %s%s%s",
+		    r->command, track_status_word(r->status.verdict), colon, out->line);
+	else if (!passed)
+		log_debug("track-script %s: a run has failed%s%s", r->command, colon, out->line);
+	if (r->status.streak == 0)
+		snprintf(r->line, sizeof(r->line), "%s", out->line);
+	CORE_EACH(s, &d->core) {
+		if (runner[s] == r)
+			publish(s);
+	}
+}
+
+static void
+on_ended(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct script_outcome out;
+
+	ev_io_stop(loop, w);
+	n_running--;
+	script_call_end(w->fd, &out);
+	finish(w->data, &out);
+	wake(0);
+}
+
+static void
+start(struct runner *r, int s)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	struct script_news news = notify_news(&d->slot[s], "", core_state_word(in->state),
+	    core_reason_word(in->reason), context_holds(s) ? in->hold_epoch : 0);
+	struct script_outcome out = { .status = SCRIPT_NOT_RUN };
+	int fd = script_call(r->command, NULL, &news, d->set->track_timeout_ms);
+
+	if (fd < 0) {
+		snprintf(out.line, sizeof(out.line), "not run: script helper: %s", strerror(-fd));
+		finish(r, &out);
+		return;
+	}
+	n_running++;
+	ev_io_init(&r->ended, on_ended, fd, EV_READ);
+	r->ended.data = r;
+	ev_io_start(d->loop, &r->ended);
+}
+
+/* An instance of the runner that has waited longest; -1: all are running. */
+static int
+next_in_turn(void)
+{
+	int next = -1;
+
+	CORE_EACH(s, &context_get()->core) {
+		if (runner[s] != NULL && !ev_is_active(&runner[s]->ended) &&
+		    (next == -1 || runner[s]->last < runner[next]->last))
+			next = s;
+	}
+	return next;
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	const struct context *d = context_get();
+	int s = next_in_turn();
+	svip_ms left;
+
+	if (s == -1 || n_running == RUNS_MAX || d->phase >= PHASE_STOPPING)
+		return; /* the end of a run wakes it */
+	left = runner[s]->last + d->set->track_interval_ms - clock_ms();
+	if (left <= 0)
+		start(runner[s], s);
+	wake(left);
+}
+
+/* ---- instances ---- */
+
+/* NULL: no memory. */
+static struct runner *
+runner_for(const char *command)
+{
+	struct runner *r;
+
+	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
+		if (runner[s] != NULL && strcmp(runner[s]->command, command) == 0)
+			return runner[s];
+	}
+	r = calloc(1, sizeof(*r));
+	if (r == NULL)
+		return NULL;
+	snprintf(r->command, sizeof(r->command), "%s", command);
+	r->status = (struct track_status){ .verdict = TRACK_CHECKING, .since = clock_ms() };
+	r->last = SVIP_LONG_AGO;
+	return r;
+}
+
+void
+track_look(int s)
+{
+	const struct context *d = context_get();
+	const char *command = d->set->observe ? "" : d->slot[s].conf->track_script;
+
+	if (runner[s] != NULL && strcmp(runner[s]->command, command) != 0)
+		track_forget(s);
+	if (runner[s] == NULL && command[0] != '\0') {
+		runner[s] = runner_for(command);
+		if (runner[s] == NULL)
+			log_error("%s: track-script: out of memory", d->slot[s].name);
+		else
+			runner[s]->users++;
+	}
+	publish(s);
+	if (runner[s] != NULL)
+		wake(0);
+}
+
+void
+track_forget(int s)
+{
+	struct runner *r = runner[s];
+
+	runner[s] = NULL;
+	if (r == NULL || --r->users > 0)
+		return;
+	if (ev_is_active(&r->ended)) { /* closing it kills the script */
+		ev_io_stop(context_get()->loop, &r->ended);
+		close(r->ended.fd);
+		n_running--;
+		wake(0);
+	}
+	free(r);
+}
 
 const char *
 track_failing(int s, int node)
 {
-	return steering_share_flags(s, node) & STEERING_TRACK_FAILS ? "its track-script fails"
-	                                                            : NULL;
+	const struct context *d = context_get();
+	const struct track_status *own = &d->slot[s].track;
+	unsigned flags = steering_share_flags(s, node);
+
+	if (node == d->core.conf.self && own->passed && context_holds(s))
+		return NULL;
+	if (flags & STEERING_TRACK_FAILS)
+		return "its track-script fails";
+	if ((flags & STEERING_TRACK_UNSURE) && own->verdict == TRACK_FAILING)
+		return "its track-script has not passed its last run";
+	return NULL;
 }

@@ -89,6 +89,8 @@ static const struct metric metrics[] = {
 	{ VIP, "vip_mover_failing", WORD, "mover", "failing",
 	    "1 if the mover's last attempt has failed." },
 	{ VIP, "vip_mover_runs_total", COUNTS, "mover_runs", "result", "Runs of the mover." },
+	{ VIP, "vip_track_failing", WORD, "track", "failing",
+	    "1 if the track-script fails on this node." },
 	{ VIP, "vip_redis_age_seconds", MS, "redis_heard_ms", NULL,
 	    "Time since the last reply from the local Redis, or the last failed attempt." },
 	{ VIP, "vip_writes_held_seconds", MS, "writes_held_ms", NULL,

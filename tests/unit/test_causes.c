@@ -141,6 +141,21 @@ mover_cannot_attach(void)
 }
 
 static void
+track_fails(void)
+{
+	slot[0].track = (struct track_status){ .verdict = TRACK_FAILING, .since = NOW - 3000 };
+	strcpy(slot[0].trouble->track, "no default route");
+	strcpy(conf[0].track_script, "/etc/svipd/gateway");
+}
+
+static void
+standby_track_fails(void)
+{
+	another_holds();
+	track_fails();
+}
+
+static void
 standby_mover_fails(void)
 {
 	another_holds();
@@ -992,6 +1007,8 @@ static const struct {
 	    "firewall" },
 	{ mover_cannot_attach, "mover", HEALTH_CRITICAL, "can't attach the VIP: AuthFailure",
 	    "/etc/svipd/mover check 10.0.0.50" },
+	{ standby_track_fails, "track-script", HEALTH_WARNING,
+	    "/etc/svipd/gateway has been failing for 3.0 s: no default route", "by hand" },
 	{ standby_mover_fails, "mover-check", HEALTH_WARNING, "after a failover",
 	    "correct what the mover reports" },
 	{ standby_refuses, "standby", HEALTH_WARNING,

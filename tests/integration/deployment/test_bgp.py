@@ -130,6 +130,17 @@ def test_the_route_follows_a_handover_and_nothing_else_is_announced(make_cluster
     writer.wait_writing()
 
 
+@needs_bird
+def test_the_track_script_notices_a_dead_routing_daemon(make_cluster):
+    c = with_bgp(make_cluster, "bird")
+
+    def check():
+        return netns.run(c.hosts["h2"].ns, "sh", "-c", 'sh "$0"; echo $?', str(ETC / "track-bgp"))
+    assert check() == "0\n"
+    c.end("h2", "bird")
+    wait_until(lambda: check() == "no BGP connection: is the routing daemon running?\n1\n", 20, check)
+
+
 @pytest.mark.parametrize("bfd", [True, pytest.param(False, marks=pytest.mark.long)], ids=["BFD", "hold time"])
 @pytest.mark.parametrize("speaker", SPEAKERS)
 def test_the_router_drops_the_route_of_a_silent_holder(make_cluster, record, speaker, bfd):

@@ -107,7 +107,7 @@ def check(layer, payload):
         at += INSTANCE
     for one in steering:
         assert [number(one[f"svip.steering.{k}"]) for k in ("epoch", "request")] == list(u("!2Q", payload, at + 24))
-        for bit, name in enumerate(("denied", "renamed", "no_store", "track_fails"), 1):
+        for bit, name in enumerate(("denied", "renamed", "no_store", "track_fails", "track_unsure"), 1):
             assert (str(one[f"svip.steering.{name}"]) in ("1", "True")) == bool(payload[at + 55] >> bit & 1), name
         at += INSTANCE
     for one in positions:

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* This node's track-script fails. Must not claim an outage: the script itself may be broken. */
+#include "cause_in.h"
+
+bool
+cause_track_script(struct cause *c)
+{
+	const struct track_status *t = &c->slot->track;
+	const char *line = c->slot->trouble->track;
+	bool holds = core_holds(c->core, c->in);
+
+	if (t->verdict != TRACK_FAILING)
+		return false;
+	if (!holds)
+		c->severity = CAUSE_WARNING;
+	cause_next(c, "correct what the script reports%s; to try it by hand, run as %s: %s",
+	    holds ? text_of(", or move the master: svipctl handover %s", text_shell(c->conf->name))
+	          : "",
+	    c->set->script_user, c->conf->track_script);
+	return cause_say(c, "%s: %s: track-script %s has been failing for %s%s%s", c->conf->name,
+	    holds ? "this node holds the VIP, but may be unable to serve clients"
+	          : "this node is not eligible for a failover",
+	    c->conf->track_script, text_age(c->report->now - t->since), line[0] != '\0' ? ": " : "",
+	    line);
+}

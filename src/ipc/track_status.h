@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The verdict of a track-script, with its hysteresis. Plain data. */
+#ifndef IPC_TRACK_STATUS_H
+#define IPC_TRACK_STATUS_H
+
+#include <svip/types.h>
+
+enum track_verdict {
+	TRACK_OFF,
+	TRACK_CHECKING, /* it has neither passed once nor failed often enough */
+	TRACK_OK,
+	TRACK_FAILING,
+};
+
+struct track_status {
+	enum track_verdict verdict;
+	svip_ms since; /* of the verdict */
+	bool passed;   /* the last run */
+	int streak;    /* runs in a row that contradict the verdict */
+};
+
+/* Counts a run. It takes `fall` failures in a row to fail, and then `rise` passes to be ok again.
+ * True: the verdict has changed. */
+bool track_status_count(struct track_status *, bool passed, int fall, int rise, svip_ms now);
+
+const char *track_status_word(enum track_verdict);
+
+#endif
