@@ -54,9 +54,9 @@ def updates(c):
     return sum(int(n) for n in re.findall(r"Import (?:updates|withdraws): +(\d+)", ask_router(c, "show protocols all")))
 
 
-def with_bgp(make_cluster, speaker, bfd=True):
+def with_bgp(make_cluster, speaker, bfd=True, router="connect delay time 1; connect retry time 1; error wait time 1, 2;", **options):
     """The router accepts every route, and offers graceful restart and long timers: the examples must not rely on it."""
-    c = make_cluster(kind=Subnets, start=False, probe=False, lease=2.0, down_after=2000)
+    c = make_cluster(kind=Subnets, start=False, probe=False, **{"lease": 2.0, "down_after": 2000, "settings": {"auto-failover": "off"}, **options})
     text = "router id 10.0.0.1;\nprotocol device { }\n"
     text += "".join(f"protocol kernel {{ ipv{family} {{ export all; }}; }}\n" for family in (4, 6))
     text += 'protocol bfd { interface "*" { interval 300 ms; }; }\n' * bfd
@@ -64,7 +64,7 @@ def with_bgp(make_cluster, speaker, bfd=True):
         ip(f"addr add 10.255.0.{host.name[1:]}/32 dev lo", ns=host.ns)  # a loopback address, as such hosts often have
         for family, address in ((4, host.ip4), (6, host.ip6)):
             text += (f"protocol bgp {{ local as 65000; neighbor {address} as 65001; bfd {'on' if bfd else 'off'}; graceful restart on;"
-                     f" connect delay time 1; connect retry time 1; error wait time 1, 2; ipv{family} {{ import all; export none; }}; }}\n")
+                     f" {router} ipv{family} {{ import all; export none; }}; }}\n")
         if speaker == "bird":
             run_bird(host, host.ns, example("bird.conf", host))
         else:
@@ -153,3 +153,21 @@ def test_the_router_drops_the_route_of_a_silent_holder(make_cluster, record, spe
     wait_routed(c, c.wait_settled(but=["h1"]))
     writer.wait_writing()
     record(f"outage of a writer, {speaker}, {'BFD' if bfd else 'hold time'}", writer.outage(began)[0] * 1000)
+
+
+@pytest.mark.parametrize("blip, auto", [pytest.param(1.2, "on", marks=pytest.mark.long), pytest.param(8, "off", marks=pytest.mark.soak)])
+@pytest.mark.parametrize("speaker", SPEAKERS)
+def test_the_route_is_back_soon_after_a_blip(make_cluster, record, speaker, blip, auto):
+    """The router has the manual's setting. It is passive, so the timers of the examples decide."""
+    router = re.search("`(error wait time [^`]+)`", (REPO / "doc/NETWORKS.md").read_text())[1]
+    c = with_bgp(make_cluster, speaker, router=f"passive on; {router};", lease=4.0, down_after=30000,
+                 settings={"auto-failover": auto, "auto-failover-after": "4s"})  # a busy machine stretches the blip
+    writer, began = c.writer(), now()
+    c.silence("h1")
+    wait_until(lambda: c.routed_to() is None, 5, "BFD has noticed", every=0.05)
+    time.sleep(max(0, began + blip - now()))
+    netns.run(c.switch, "nft", "delete table inet silence")
+    wait_routed(c, "h1", timeout=20)
+    writer.wait_writing()
+    record(f"outage of a writer, {speaker}, blip of {blip} s", writer.outage(began)[0] * 1000)
+    assert c.epoch() == 0
