@@ -219,6 +219,7 @@ def test_auto_failover_waits_for_a_slow_attach(cloud):
     assert c.holders() == {new} and not [name for name in c.nodes if "replacing the master" in c.hosts[name].log()]
 
 
+@pytest.mark.long
 def test_five_seconds_of_maintenance_cause_no_second_failover(cloud, record):
     c, api = cloud(Hetzner, settings={"auto-failover": "on"})
     wait_until(lambda: list(c.instance("h1")["clients"]["nodes"].values()) == ["reachable"] * 2, 30, "both peers have connected")
@@ -237,7 +238,7 @@ def test_five_seconds_of_maintenance_cause_no_second_failover(cloud, record):
     assert c.holders() == {new} and "cannot serve" not in c.hosts[new].log()
 
 
-@pytest.mark.long
+@pytest.mark.soak
 def test_stale_answers_after_an_attach_cause_no_failover(cloud):
     c, api = cloud(Aws, ("route", "rtb-a"), settings={"auto-failover": "on"})
     api.stale = 10

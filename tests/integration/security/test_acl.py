@@ -10,6 +10,7 @@ import pytest
 from cluster import REPO, SENTINEL_PORT
 from netns import now, wait_until
 from resp import RespError
+from web import wait_passing
 
 PASSWORD = "a-password-of-this-test"
 
@@ -53,31 +54,78 @@ def limited(make_cluster):
     return c
 
 
-def test_the_documented_users_suffice_for_failovers_and_a_handover(limited):
-    c = limited
-    wait_until(lambda: [s["state"] for s in c.status("h1")["sentinels"]] == ["connected"] * 3, 20, lambda: c.describe())
+def test_every_command_in_the_source_is_in_the_documented_users():
+    redis, sentinel = (set(line.split()) for line in documented())
+    sent = {words for path in (REPO / "src").rglob("*.c")
+            for words in re.findall(r'RCONN_WORDS\(\s*"([A-Z]+)"(?:,\s*"([A-Z-]+)")?', path.read_text())}
+    assert len(sent) > 10
+    for command, sub in sent - {("AUTH", ""), ("SENTINEL", "")}:
+        allowed = sentinel if command in ("SENTINEL", "SUBSCRIBE") else redis
+        assert allowed & {f"+{command}".lower(), f"+{command}|{sub}".lower()}, (command, sub)
+
+
+@pytest.mark.long
+def test_the_documented_users_suffice_for_every_feature(make_cluster):
+    redis, sentinel = documented()
+    c = make_cluster(start=False, redis=redis + "min-replicas-to-write 1\n", sentinel=sentinel, lease=2.0, down_after=30000, settings={
+        "auto-failover": "on", "client-check": "6379", "take-at": "promotion", "metrics-listen": '"0.0.0.0:9478"'})
+    use_own_user(c)
+    c.start()
+
+    def settle(but=()):
+        """Returns the holder. A Redis forgets its ACL LOG when it is killed, so that is read at every step."""
+        holder = c.wait_settled(but=but, timeout=60)
+        assert logs(c) == []
+        return holder
+
+    def ready():
+        c.wait_sentinels()
+        for name in c.nodes:
+            done = c.svipctl(name, "wait-ready", "60", timeout=80)
+            assert done.returncode == 0, done.stdout + done.stderr
+        return settle()
 
     def logins(name):
         with c.redis(name, SENTINEL_PORT) as s:
             return s.call("CLIENT", "LIST").count(" user=svipd ")
     wait_until(lambda: all(logins(n) >= 2 * len(c.nodes) for n in c.nodes), 10, "each svipd polls and listens as that user")
-    c.fail_over("h1")
-    c.wait_sentinels()
-    c.handover(c.named())
-    c.wait_settled()
-    c.wait_sentinels()
-    old = c.named()
-    c.kill_redis(old)
-    c.wait_named(old)
-    c.wait_settled(but=(old,))
-    c.start_redis(old)
-    c.wait_sentinels()
+    holder = ready()
+    wait_until(lambda: c.instance(holder)["reachable"], 30, "a client check has passed")
+    wait_passing(c, "/replica/mymaster", {"h2", "h3"}, timeout=30)
+    for command in ("check", "health", "why"):
+        c.svipctl(holder, command, timeout=60)
+    c.handover("h2")  # forwarded to the holder
+    holder = ready()
+    c.fail_over(holder)
+
+    holder = ready()
+    c.end(holder, "svipd")  # another node conducts the handover
+    settle(but=[holder])
+    c.start_svipd(holder)
+
+    holder = ready()
+    c.kill_redis(holder)
+    c.wait_settled(but=[holder], timeout=60)
+    c.start_redis(holder)
+    ready()
+
+
+def test_the_documented_user_can_tell_a_renamed_command(make_cluster):
+    redis, sentinel = documented()
+    c = make_cluster(start=False, redis=redis + "rename-command SLAVEOF other\n", sentinel=sentinel, settings={"auto-failover": "on"})
+    use_own_user(c)
+    c.start()
+
+    def listed():
+        with c.redis("h2") as r:
+            return "cmdstat_command|list" in r.call("INFO", "commandstats")
+    wait_until(lambda: listed() or logs(c), 60, "svipd has asked")
     assert logs(c) == []
 
 
 def test_the_documented_users_may_do_nothing_else(limited):
     c = limited
-    redis = ("SET a b", "GET a", "CONFIG GET *", "ACL LIST", "CLIENT LIST", "CONFIG SET port 1", "SHUTDOWN", "PUBLISH a b", "KEYS *")
+    redis = ("SET a b", "GET a", "CONFIG RESETSTAT", "ACL LIST", "CLIENT LIST", "FLUSHALL", "SHUTDOWN", "PUBLISH a b", "KEYS *")
     sentinel = ("SENTINEL REMOVE mymaster", "SENTINEL SET mymaster quorum 1", "SENTINEL RESET *", "SENTINEL FLUSHCONFIG",
                 "SUBSCRIBE __sentinel__:hello", "PUBLISH +a b", "SENTINEL CONFIG GET *", "ACL LIST", "SHUTDOWN")
     for port, commands in ((6379, redis), (SENTINEL_PORT, sentinel)):
