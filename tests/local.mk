@@ -257,6 +257,11 @@ check_PROGRAMS += $(unit_tests)
 TESTS += $(unit_tests)
 endif
 
+# For a cross build: make check-emulated EMULATOR=qemu-aarch64
+check-emulated:
+	EMULATOR='$(EMULATOR)' $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(unit_tests) %D%/sim/check.sh'
+.PHONY: check-emulated
+
 # A test with %D%/unit/NAME.c alone needs no more than its line above; the archives give what it uses.
 LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
 # The tests themselves take longer to optimise than to run. What they test is in the libraries.

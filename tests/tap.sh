@@ -6,7 +6,7 @@ exec 4>&1
 # shellcheck disable=SC2016 # awk's
 rc=$({
 	{
-		"$@" 3>&- 4>&-
+		${EMULATOR:-} "$@" 3>&- 4>&-
 		echo $? >&3
 	} | ${AM_TAP_AWK:-awk} '
 		/^# left out: / { why = substr($0, 13); next }

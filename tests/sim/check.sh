@@ -9,7 +9,7 @@ rc=0
 echo 1..35
 for mix in all cuts lives pauses flips relapses lates traps machines confs unseen changes lags tangles olds wrecks names renames successors early early-olds early-lates early-changes rivals outages keeps keeps-olds keeps-changes single; do
 	n=$((n + 1))
-	if said=$(tests/sim/sim -q -m "$mix" -n "$seeds" "$first" 2>&1); then
+	if said=$(${EMULATOR:-} tests/sim/sim -q -m "$mix" -n "$seeds" "$first" 2>&1); then
 		echo "ok $n - never two holders ($mix): $(printf '%s\n' "$said" | paste -sd ' ')"
 	else
 		echo "not ok $n - never two holders ($mix)"
@@ -23,7 +23,7 @@ one()
 	name=$1
 	shift
 	n=$((n + 1))
-	if said=$(tests/sim/sim -q "$@" -n $(((seeds + 3) / 4)) "$first" 2>&1); then
+	if said=$(${EMULATOR:-} tests/sim/sim -q "$@" -n $(((seeds + 3) / 4)) "$first" 2>&1); then
 		echo "ok $n - $name: $(printf '%s\n' "$said" | paste -sd ' ')"
 	else
 		echo "not ok $n - $name"

@@ -3,10 +3,19 @@
 #ifndef SVIP_LEAVE_OUT_H
 #define SVIP_LEAVE_OUT_H
 
+#include <stdlib.h>
+
 #define LEAVE_OUT(why)                                                                             \
 	do {                                                                                       \
 		print_message("# left out: " why "\n");                                            \
 		skip();                                                                            \
+	} while (0)
+
+/* For what qemu-user does differently from a kernel ("make check-emulated"). */
+#define LEAVE_OUT_IF_EMULATED(why)                                                                 \
+	do {                                                                                       \
+		if (getenv("EMULATOR") != NULL)                                                    \
+			LEAVE_OUT("qemu-user " why);                                               \
 	} while (0)
 
 #endif

@@ -19,6 +19,7 @@
 #include <cmocka.h>
 
 #include "control/ctl_server.h"
+#include "leave_out.h"
 #include "net/control_socket.h"
 #include "os/clock.h"
 
@@ -266,8 +267,10 @@ files_that_come_along_do_not_stay_open(void **state)
 	} with = { .align = { .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS } };
 	struct iovec iov = { (char[]){ 'x', '\n' }, 2 };
 	struct msghdr m = { .msg_iov = &iov, .msg_iovlen = 1, .msg_control = &with };
-	int fd = dial(), before;
+	int fd, before;
 
+	LEAVE_OUT_IF_EMULATED("enlarges the control buffer, and keeps what does not fit open");
+	fd = dial();
 	say(fd, "x\n", 2);
 	before = open_files();
 	for (size_t n = 1; n <= 3; n++) {

@@ -23,6 +23,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "leave_out.h"
 #include "os/sandbox.h"
 
 static int
@@ -165,6 +166,7 @@ in_a_child(const struct attempt *a, enum sandbox which)
 static void
 what_the_daemon_never_needs_is_not_there_and_the_rest_is(void **state)
 {
+	LEAVE_OUT_IF_EMULATED("loads no seccomp filter");
 	for (size_t i = 0; i < 2 * sizeof(attempts) / sizeof(attempts[0]); i++) {
 		enum sandbox which = i % 2 == 0 ? SANDBOX_MAIN : SANDBOX_CONTROL;
 		int outcome = in_a_child(&attempts[i / 2], which);
