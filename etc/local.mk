@@ -25,6 +25,31 @@ examplesdir = $(docdir)/examples
 dist_examples_DATA = %D%/svipd.conf %D%/bird.conf %D%/frr.conf %D%/compose.yaml
 dist_examples_SCRIPTS = %D%/notify.example
 
+ansibledir = $(examplesdir)/ansible
+dist_ansible_DATA = \
+	%D%/ansible/install.yml \
+	%D%/ansible/inventory.yml \
+	%D%/ansible/reboot.yml \
+	%D%/ansible/remove.yml
+role_defaultsdir = $(examplesdir)/ansible/roles/svipd/defaults
+dist_role_defaults_DATA = %D%/ansible/roles/svipd/defaults/main.yml
+role_handlersdir = $(examplesdir)/ansible/roles/svipd/handlers
+dist_role_handlers_DATA = %D%/ansible/roles/svipd/handlers/main.yml
+role_metadir = $(examplesdir)/ansible/roles/svipd/meta
+dist_role_meta_DATA = %D%/ansible/roles/svipd/meta/main.yml
+role_tasksdir = $(examplesdir)/ansible/roles/svipd/tasks
+dist_role_tasks_DATA = \
+	%D%/ansible/roles/svipd/tasks/configure.yml \
+	%D%/ansible/roles/svipd/tasks/drain.yml \
+	%D%/ansible/roles/svipd/tasks/main.yml \
+	%D%/ansible/roles/svipd/tasks/package.yml \
+	%D%/ansible/roles/svipd/tasks/ready.yml \
+	%D%/ansible/roles/svipd/tasks/remove.yml
+role_templatesdir = $(examplesdir)/ansible/roles/svipd/templates
+dist_role_templates_DATA = %D%/ansible/roles/svipd/templates/svipd.conf.j2
+role_varsdir = $(examplesdir)/ansible/roles/svipd/vars
+dist_role_vars_DATA = %D%/ansible/roles/svipd/vars/main.yml
+
 dist_pkglibexec_SCRIPTS = %D%/mover-aws %D%/mover-hetzner %D%/stop-or-leave %D%/track-bgp %D%/track-gateway
 systemdsystemunit_DATA = %D%/svipd.service
 initdir = $(sysconfdir)/init.d

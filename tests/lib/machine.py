@@ -21,7 +21,7 @@ class Machine:
     """Fill `root` and `usr`, then start(). It has no D-Bus."""
 
     def __init__(self, c, name="h1"):
-        self.host, self.dir = c.hosts[name], c.dir / f"machine-{name}"
+        self.c, self.name, self.host, self.dir = c, name, c.hosts[name], c.dir / f"machine-{name}"
         self.root, self.usr = self.dir / "root", self.dir / "usr"
         for directory in (self.root / "etc/systemd/system", self.root / "usr", self.root / "var/log/journal", self.usr):
             directory.mkdir(parents=True)
@@ -31,11 +31,14 @@ class Machine:
             shutil.copy(f"/etc/{file}", self.root / "etc")
         self.group = cgroups() / (c.prefix + name)
 
+    def _nspawn(self):
+        return ["systemd-nspawn", "-D", str(self.root), f"--overlay-ro=/usr:{self.usr}:/usr"]
+
     def start(self, unit, *options):
         self.group.mkdir()
         start = f'echo $$ >{self.group}/cgroup.procs; exec "$@"'
         self.proc = netns.spawn(None, [
-            "sh", "-c", start, "sh", "systemd-nspawn", "--quiet", "-D", str(self.root), f"--overlay-ro=/usr:{self.usr}:/usr",
+            "sh", "-c", start, "sh", *self._nspawn(), "--quiet",
             f"--network-namespace-path=/run/netns/{self.host.ns}", "--boot", "--register=no", "--keep-unit", "--console=pipe", "-M", self.group.name,
             *options, f"systemd.unit={unit}"], self.dir / "log", env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
 

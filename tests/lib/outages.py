@@ -7,7 +7,7 @@ seconds stand. A test that bounds a whole outage fails by that luck.
 
 from cluster import SENTINEL_PORT
 from netns import Child, now
-from resp import Resp, RespError, pairs
+from resp import RespError, pairs
 
 
 class FailoverWatch:
@@ -37,7 +37,8 @@ def _watch(child, cluster, period=0.02):
         instance = cluster.instances[0].name
         try:
             if name not in links:
-                links[name] = Resp("127.0.0.1", SENTINEL_PORT, ns=cluster.hosts[name].ns, timeout=0.5)
+                links[name] = cluster.redis(name, SENTINEL_PORT)
+                links[name].sock.settimeout(0.5)
             flags = pairs(links[name].call("SENTINEL", "MASTER", instance))["flags"]
             return links[name].call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", instance)[0], "failover_in_progress" in flags
         except (OSError, RespError, ValueError):

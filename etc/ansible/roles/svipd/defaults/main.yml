@@ -1,0 +1,34 @@
+---
+# Required, without a default:
+#   svipd_address   for each host: its own IP address
+#   svipd_package   a .deb or .rpm file on the control node
+#   svipd_cluster   a name for the cluster
+#   svipd_key       the line that "svipctl keygen" or "openssl rand -hex 32" prints
+#   svipd_vips      for each master's name, the keys of its vip block
+
+# All hosts of the cluster, also in a run with --limit.
+svipd_hosts: "{{ groups['redis'] }}"
+svipd_nodes: "{{ svipd_hosts | map('extract', hostvars, 'svipd_address') | list }}"
+# Without a port, 26379.
+svipd_sentinels: "{{ svipd_nodes }}"
+
+# Empty: no password, and the default user.
+svipd_redis_password: ""
+svipd_redis_user: ""
+svipd_sentinel_password: ""
+svipd_sentinel_user: ""
+
+# Further keys of svipd.conf(5), for example { lease: 1s, tls: { ca-file: /etc/redis/ca.crt } }.
+# auto-failover is on unless it is set here.
+svipd_settings: {}
+
+# How long "svipctl wait-ready" may take, in seconds; more than a full resync of your data.
+svipd_ready_timeout: 300
+# Turn this off for a cluster that cannot be ready, such as two hosts with two Sentinels.
+svipd_wait_ready: true
+
+# A package from ./bootstrap rpm is not signed.
+svipd_rpm_signed: false
+
+# Whether the holder keeps the VIP as a static address when svipd is removed.
+svipd_keep_address: true

@@ -1,0 +1,9 @@
+---
+# Some keys need a restart (svipd.conf(5)). It moves no address, provided that svipd's own user can read all files.
+- name: Reload svipd
+  ansible.builtin.shell: |
+    runuser -u svipd -- svipd -t || exit 1
+    systemctl -q is-active svipd || exit 0
+    svipctl reload || systemctl restart svipd
+  changed_when: true
+  throttle: 1

@@ -1,0 +1,47 @@
+---
+- name: Check the name of the package
+  ansible.builtin.assert:
+    that: svipd_package | default('') is search('[.](deb|rpm)$')
+    fail_msg: svipd_package must be a .deb or .rpm file
+    quiet: true
+
+- name: Find out whether svipd is running
+  ansible.builtin.command: systemctl is-active svipd # noqa: command-instead-of-module
+  register: svipd_before
+  check_mode: false
+  changed_when: false
+  failed_when: false
+
+- name: Copy the package
+  ansible.builtin.copy:
+    src: "{{ svipd_package }}"
+    dest: /var/cache/svipd{{ svipd_package | splitext | last }}
+    mode: "0644"
+  register: svipd_copy
+
+# The package restarts a running svipd, and the new process continues the lease.
+- name: Install the Debian package
+  ansible.builtin.apt:
+    deb: /var/cache/svipd.deb
+    allow_downgrade: true
+  register: svipd_deb
+  when: svipd_package.endswith('.deb') and not (ansible_check_mode and svipd_copy is changed)
+
+- name: Install the RPM package
+  ansible.builtin.dnf:
+    name: /var/cache/svipd.rpm
+    allow_downgrade: true
+    disable_gpg_check: "{{ not svipd_rpm_signed | bool }}"
+  register: svipd_rpm
+  when: svipd_package.endswith('.rpm') and not (ansible_check_mode and svipd_copy is changed)
+
+- name: Check the upgrade before the next host gets it
+  when: svipd_before.rc == 0 and (svipd_deb is changed or svipd_rpm is changed)
+  block:
+    # If not, the package has left the old process running, and has reported success.
+    - name: Check that the new version accepts the configuration
+      ansible.builtin.command: runuser -u svipd -- svipd -t
+      changed_when: false
+
+    - name: Wait for the new process
+      ansible.builtin.import_tasks: ready.yml

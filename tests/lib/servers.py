@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Hosts with a real systemd, the distribution's units for Redis and Sentinel, and all default timings, for the recipes in doc/."""
+
+import os
+import pwd
+import re
+import shutil
+import stat
+import subprocess
+import textwrap
+import threading
+import time
+from pathlib import Path
+
+import pytest
+from cluster import REPO, SENTINEL_PORT, Cluster, program
+from machine import Machine, cgroups
+from netns import wait_until
+
+UNITS = ("redis-server.service", "redis-sentinel.service", "svipd.service")
+UID = 777
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"
+REDIS_PASSWORD, SENTINEL_PASSWORD = "a-password-for-redis", "a-password-for-sentinel"
+
+needs_systemd = pytest.mark.skipif(
+    not shutil.which("systemd-nspawn") or not cgroups() or not Path("/lib/systemd/system", UNITS[1]).exists(),
+    reason="needs systemd-nspawn, cgroup2, and Debian's units for Redis")
+
+
+def built(pattern):
+    """A file that ./bootstrap soak-deps makes in the build directory. The test is skipped without it."""
+    return next(Path(program("svipd")).parent.glob(pattern), None) or pytest.skip(f"needs {pattern}: ./bootstrap soak-deps")
+
+
+def recipes(page, heading, language="sh"):
+    """The blocks of code in a section of a page in doc/."""
+    section = re.search(rf"^## {heading}\n(.*?)(?=^## |\Z)", (REPO / "doc" / page).read_text(), re.S | re.M)[1]
+    return [textwrap.dedent(block) for block in re.findall(rf"```{language}\n(.*?)^ *```", section, re.S | re.M)]
+
+
+def write(path, text, uid=0, gid=0, mode=0o644):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(mode)
+    for each in (path, path.parent):
+        os.chown(each, uid, gid)
+
+
+class Server(Machine):
+    """A host with Redis, Sentinel and svipd. When it has shut down, its link goes down and it boots again."""
+
+    def __init__(self, c, name, settings, redis=""):
+        super().__init__(c, name)
+        self._install_redis(pwd.getpwnam("redis")[2:4], redis)
+        self._install_svipd(settings)
+        write(self.root / "etc/systemd/system/test.target", f"[Unit]\nWants=basic.target {' '.join(UNITS)}\n")
+        (self.root / "root").mkdir()
+        self._power_on("test.target", "--capability=CAP_NET_ADMIN,CAP_NET_RAW")
+
+    def _power_on(self, *arguments):
+        self.boots, self.ended, self.arguments = 0, threading.Event(), arguments
+        self._boot()
+        self.thread = threading.Thread(target=self._supervise, daemon=True)
+        self.thread.start()
+
+    def _install_redis(self, owner, redis="", sentinel=""):
+        master = self.c.address("h1")
+        common = "bind *\nprotected-mode no\ndir /var/lib/redis\n"
+        for path, text in (("etc/redis/redis.conf", common + redis + (f"replicaof {master} 6379\n" if self.name != "h1" else "")),
+                           ("etc/redis/sentinel.conf", common + f"sentinel monitor mymaster {master} 6379 2\n" + sentinel),
+                           ("var/lib/redis/.keep", "")):
+            write(self.root / path, text, *owner)
+
+    def _install_svipd(self, settings):
+        unit = (Path(program("svipd")).parent / "etc/svipd.service").read_text()
+        prefix = self.usr / re.search("ExecStart=/usr/(.*)sbin/svipd", unit)[1]
+        for name, source in (("sbin/svipd", program("svipd")), ("sbin/svipctl", program("svipctl")),
+                             ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave")):
+            (prefix / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(source, prefix / name)
+        for file, line in (("passwd", f"svipd:x:{UID}:{UID}::/:/usr/sbin/nologin\n"), ("group", f"svipd:x:{UID}:\n")):
+            path = self.root / "etc" / file
+            path.write_text(re.sub("^svipd:.*\n", "", path.read_text(), flags=re.M) + line)
+        write(self.root / "etc/systemd/system/svipd.service", unit)
+        write(self.root / "etc/svipd/key", self.c.key + "\n", UID, UID, 0o600)
+        text = self.c.config(key_file='"/etc/svipd/key"', user=None, group=None, lease=None, log_level=None, **settings)
+        write(self.root / "etc/svipd/svipd.conf", text, UID, UID)
+
+    def _boot(self):
+        self.start(*self.arguments)
+        pid = wait_until(self.init_pid, 30, f"systemd runs on {self.name}", every=0.1)
+        wait_until(lambda: self.systemctl("is-active", "basic.target")[0] == 0, 30, "an sshd would be started", every=0.2)
+        (self.c.dir / f"{self.name}.pid").write_text(pid + "\n")
+        self.host.socket = f"/proc/{pid}/root/run/svipd/svipd.sock"
+        self.boots += 1
+
+    def _supervise(self):
+        while not self.ended.wait(0.1):
+            if self.proc.poll() is not None:
+                (self.c.dir / f"{self.name}.pid").unlink()
+                self.c.power_off(self.name)
+                Machine.kill(self)
+                time.sleep(3)
+                self.c.boot(self.name, programs=False)
+                self._boot()
+
+    def sh(self, script, timeout=120):
+        """Runs commands as root, and stops at the first that fails. Returns their output."""
+        done = subprocess.run(["nsenter", "-t", self.init_pid(), "-a", "env", "-i", f"PATH={PATH}", "HOME=/root", "sh", "-ec", f"cd\n{script}"],
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout)
+        assert done.returncode == 0, f"on {self.name}: {script}\n{done.stdout}"
+        return done.stdout
+
+    def path(self, path):
+        """A file of the running host."""
+        return Path(f"/proc/{self.init_pid()}/root{path}")
+
+    def reboot(self):
+        boots = self.boots
+        self.systemctl("--no-block", "reboot")
+        wait_until(lambda: self.boots > boots, 180, f"{self.name} is back", every=0.3)
+
+    def kill(self):
+        self.ended.set()
+        self.thread.join(60)
+        print(f"--- {self.name}\n" + self.journal("-o", "short-precise", "-n", "120", "-u", "svipd"))
+        super().kill()
+
+
+def servers(make_cluster, redis="", **settings):
+    c = make_cluster(start=False)
+    hosts = {name: c.add(Server(c, name, settings, redis)) for name in c.nodes}
+    for name in c.nodes:
+        done = c.svipctl(name, "wait-ready", "90", timeout=110)
+        assert done.returncode == 0, done.stdout + done.stderr
+    return c, hosts
+
+
+class Protected(Cluster):
+    """Redis and Sentinel have a password each."""
+
+    def redis(self, name, port=6379):
+        link = super().redis(name, port)
+        link.call("AUTH", SENTINEL_PASSWORD if port == SENTINEL_PORT else REDIS_PASSWORD)
+        return link
+
+    def writer(self, **options):
+        return super().writer(password=REDIS_PASSWORD, **options)
+
+
+class Debian(Server):
+    """A whole Debian of its own, in which packages can be installed. It has no svipd yet. `root` has the files that were changed."""
+
+    def __init__(self, c, name, *options):
+        self.base = built("soak/host").resolve()
+        self.c, self.name, self.host, self.dir = c, name, c.hosts[name], c.dir / f"machine-{name}"
+        self.root, self.group = self.dir / "root", cgroups() / (c.prefix + name)
+        for directory in (self.root / "var/log/journal", self.dir / "work", self.dir / "merged"):
+            directory.mkdir(parents=True)
+        owner = (self.base / "var/lib/redis").stat()
+        self._install_redis((owner.st_uid, owner.st_gid), f"requirepass {REDIS_PASSWORD}\nmasterauth {REDIS_PASSWORD}\n",
+                            f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nrequirepass {SENTINEL_PASSWORD}\n")
+        write(self.root / "etc/machine-id", os.urandom(16).hex() + "\n")
+        # Whiteouts: these are installed, but not enabled.
+        for unit in ("multi-user.target.wants/keepalived.service", "default.target.wants/podman-restart.service",
+                     "default.target.wants/podman.service", "default.target.wants/podman-auto-update.service",
+                     "sockets.target.wants/podman.socket", "timers.target.wants"):
+            path = self.root / "etc/systemd/system" / unit
+            path.parent.mkdir(parents=True, exist_ok=True)
+            os.mknod(path, stat.S_IFCHR, 0)
+        self._power_on("default.target", "--capability=CAP_NET_ADMIN,CAP_NET_RAW", "--resolv-conf=off", "--link-journal=no", *options)
+
+    def _nspawn(self):
+        mount = f"mount -t overlay -o lowerdir={self.base},upperdir={self.root},workdir={self.dir}/work overlay {self.dir}/merged"
+        return ["unshare", "-m", "--propagation", "slave", "sh", "-c", f'{mount} && exec "$@"', "sh", "systemd-nspawn", "-D", f"{self.dir}/merged"]
+
+    def configure_svipd(self):
+        """The files of the README, owned by root."""
+        self.sh("mkdir -p /etc/svipd")
+        passwords = {f"{what}_password_file": f'"/etc/svipd/{what}.password"' for what in ("redis", "sentinel")}
+        self.path("/etc/svipd/svipd.conf").write_text(self.c.config(
+            key_file='"/etc/svipd/key"', user=None, group=None, lease=None, log_level=None, auto_failover="on", **passwords))
+        self.sh(f"cd /etc/svipd; umask 077; echo {self.c.key} >key; echo {REDIS_PASSWORD} >redis.password;"
+                f"echo {SENTINEL_PASSWORD} >sentinel.password")
+
+
+def debians(make_cluster, options=lambda c, name: ()):
+    c = make_cluster(kind=Protected, start=False)
+    hosts = {name: c.add(Debian(c, name, *options(c, name))) for name in c.nodes}
+    wait_until(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()] == [(2, 3)] * 3, 90, c.views)
+    return c, hosts
