@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: BSD-2-Clause
+// ioredis and node-redis: see test_libraries.py. Both reconnect and subscribe again by themselves.
+const [library, host, role, json] = process.argv.slice(2);
+const options = JSON.parse(json);
+const failed = (error) => console.log("error", error.message);
+
+async function main() {
+  const client = library === "ioredis"
+    ? new (require("ioredis"))({ host, ...options })
+    : require("redis").createClient({ ...options, socket: { host, ...options.socket } });
+  client.on("error", failed);
+  if (library !== "ioredis") await client.connect();
+  if (role === "subscriber") {
+    await client.subscribe(library, () => {});
+    return;
+  }
+  for (let i = 0; i < 3000; i++) {
+    await client.incr(library).then((n) => console.log("ok", n), failed);
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
+}
+main();
