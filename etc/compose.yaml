@@ -1,8 +1,8 @@
 # svipd in a container, on each node. The image comes from Containerfile; see NETWORKS.md.
 #
-# /etc/svipd/svipd.conf needs this line, and the key must belong to the container's user:
+# /etc/svipd/svipd.conf needs this line, and the key and the passwords must belong to the container's user:
 #   state-directory = "/var/lib/svipd"
-#   chown 8386 /etc/svipd/key
+#   chown -R 8386:8386 /etc/svipd
 services:
   svipd:
     image: localhost/svipd
@@ -11,7 +11,7 @@ services:
     cap_drop: [ALL]
     cap_add: [NET_ADMIN, NET_RAW]
     read_only: true
-    restart: unless-stopped
+    restart: always # the only policy that podman-restart.service starts after a reboot
     stop_grace_period: 90s # svipd may hand over before it stops
     # Locked memory and real-time priority, if the host allows them (svipctl check):
     #ulimits: { memlock: -1, rtprio: 1 }
