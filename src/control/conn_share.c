@@ -21,6 +21,8 @@ enum {
 	REFRESH_MS = 30000, /* an unchanged list: the peer may have lost it */
 	RETRY_MS = 5000,    /* after FAILURES_QUIET failures in a row */
 	FAILURES_QUIET = 3, /* a peer that has just died fails that often at most */
+	SCAN_SHARE =
+	    50, /* scans get one part in so many of a core: their cost grows with the sockets */
 	JOB_S = 15,
 	LOG_EVERY_MS = 600000,
 };
@@ -141,6 +143,17 @@ update_list(const struct settings *set, const struct conn_list_head *head)
 		    s.n, s.found);
 }
 
+/* Returns the earliest time for the next scan. */
+static svip_ms
+scan(const struct settings *set, svip_ms now)
+{
+	const uint64_t begin_us = clock_work_us();
+
+	update_list(
+	    set, &(struct conn_list_head){ .incarnation = ipc_client_node(set->self).incarnation });
+	return now + (svip_ms)((clock_work_us() - begin_us) * SCAN_SHARE / 1000);
+}
+
 /* ---- sending ---- */
 
 static int
@@ -207,7 +220,7 @@ share_with(int node, svip_ms now)
 void
 conn_share_tick(void)
 {
-	static svip_ms last = SVIP_LONG_AGO;
+	static svip_ms last = SVIP_LONG_AGO, next_scan = SVIP_LONG_AGO;
 	const svip_ms now = clock_ms();
 	const struct settings *set;
 
@@ -216,9 +229,9 @@ conn_share_tick(void)
 	set = ipc_client_settings_current();
 	if (last == SVIP_LONG_AGO)
 		list.len = CONN_LIST_HEAD_LEN; /* an initialiser would put the list into .data */
-	if (last == SVIP_LONG_AGO || list.len > CONN_LIST_HEAD_LEN || holds_any())
-		update_list(set, &(struct conn_list_head){
-		                     .incarnation = ipc_client_node(set->self).incarnation });
+	if (now >= next_scan &&
+	    (last == SVIP_LONG_AGO || list.len > CONN_LIST_HEAD_LEN || holds_any()))
+		next_scan = scan(set, now);
 	last = now;
 	for (int node = 0; node < set->n_nodes; node++) {
 		if (node != set->self)
