@@ -123,6 +123,13 @@ groups:
         annotations:
           summary: "The addresses of {{ $labels.vip }} have moved {{ $value | humanize }} times in 30 minutes"
           description: "Run on any node: svipctl --cluster history {{ $labels.vip }}"
+      - alert: SvipdWritesLost
+        expr: time() - max by (job, vip) (svipd_vip_last_loss_timestamp_seconds) < 3600
+        labels:
+          severity: critical
+        annotations:
+          summary: "A failover of {{ $labels.vip }} has lost writes, or promoted an unrelated Redis"
+          description: "For how much, run on any node: svipctl history {{ $labels.vip }}"
       - alert: SvipdBadKey
         expr: increase(svipd_heartbeats_refused_total{reason="bad-tag"}[5m]) > 0
         for: 5m

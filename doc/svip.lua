@@ -56,6 +56,13 @@ local f = {
 	position_history = ProtoField.uint64("svip.position.history", "Replication id (hash)", base.HEX),
 	position_offset = ProtoField.uint64("svip.position.offset", "Replication offset"),
 	position_age = ProtoField.uint64("svip.position.age", "Age (ms, plus 1)"),
+	writes = ProtoField.none("svip.writes", "End of writes"),
+	writes_epoch = ProtoField.uint64("svip.writes.epoch", "Epoch"),
+	writes_history = ProtoField.uint64("svip.writes.history", "Replication id (hash)", base.HEX),
+	writes_offset = ProtoField.uint64("svip.writes.offset", "Replication offset"),
+	writes_span = ProtoField.uint32("svip.writes.span", "Uncertainty (bytes)"),
+	writes_rate = ProtoField.uint32("svip.writes.rate", "Bytes a second", base.DEC, nil, 0xfffffffc),
+	writes_final = ProtoField.bool("svip.writes.final", "Final", 8, nil, 0x02),
 	steering = ProtoField.none("svip.steering", "Steering"),
 	steering_epoch = ProtoField.uint64("svip.steering.epoch", "Epoch"),
 	steering_request = ProtoField.uint64("svip.steering.request", "Requested run id (hash)", base.HEX),
@@ -115,7 +122,7 @@ local function echo(tree, b, at, last)
 	return at + len
 end
 
--- Position and steering records are known by their ids: an instance's XOR a constant. So they are recognised once
+-- Position, write and steering records are known by their ids: an instance's XOR a constant. So they are recognised once
 -- that instance has been seen in the capture.
 local seen = {}
 
@@ -129,6 +136,17 @@ local function position(tree, b, at)
 	t:add(f.position_history, b(at + 32, 8))
 	t:add(f.position_offset, b(at + 40, 8))
 	t:add(f.position_age, b(at + 48, 8))
+	return at + INSTANCE
+end
+
+local function writes(tree, b, at)
+	local t = tree:add(f.writes, b(at, INSTANCE))
+	t:add(f.writes_epoch, b(at + 24, 8))
+	t:add(f.writes_history, b(at + 32, 8))
+	t:add(f.writes_offset, b(at + 40, 8))
+	t:add(f.writes_span, b(at + 48, 4))
+	t:add(f.writes_rate, b(at + 52, 4))
+	t:add(f.writes_final, b(at + 55, 1))
 	return at + INSTANCE
 end
 
@@ -149,9 +167,11 @@ local function instance(tree, b, at, last)
 	local id = b(at, 8):uint64()
 	if derived(id, "706f736974696f6e") then
 		return position(tree, b, at)
+	elseif derived(id, "7772697465656e64") then
+		return writes(tree, b, at)
 	elseif derived(id, "7374656572696e67") then
 		return steering(tree, b, at)
-	elseif b(at + 8, 1):uint() ~= 0 then -- those two have state 0
+	elseif b(at + 8, 1):uint() ~= 0 then -- those have state 0
 		seen[id:tohex()] = true
 	end
 	local t = tree:add(f.instance, b(at, INSTANCE))

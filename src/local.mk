@@ -294,6 +294,8 @@ libfailover_a_SOURCES = \
 	%D%/failover/handover_answers.c \
 	%D%/failover/handover_dead.c \
 	%D%/failover/handover_move.c \
+	%D%/failover/loss.c \
+	%D%/failover/loss.h \
 	%D%/failover/plan.c \
 	%D%/failover/plan.h \
 	%D%/failover/readiness.c \
@@ -401,6 +403,12 @@ libcontrol_a_SOURCES = \
 	%D%/control/job.h \
 	%D%/control/keys.c \
 	%D%/control/keys.h \
+	%D%/control/move_json.c \
+	%D%/control/move_json.h \
+	%D%/control/move_list.c \
+	%D%/control/move_list.h \
+	%D%/control/move_share.c \
+	%D%/control/move_share.h \
 	%D%/control/move_store.c \
 	%D%/control/move_store.h \
 	%D%/control/node_query.c \
@@ -442,6 +450,8 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/failover_check.c \
 	%D%/svipd/ipc_server.c \
 	%D%/svipd/ipc_server.h \
+	%D%/svipd/loss_watch.c \
+	%D%/svipd/loss_watch.h \
 	%D%/svipd/move_log.c \
 	%D%/svipd/move_log.h \
 	%D%/svipd/movers.c \

@@ -216,7 +216,9 @@ unit_tests = \
 	%D%/unit/test_lease \
 	%D%/unit/test_sentinel_restart \
 	%D%/unit/test_log \
+	%D%/unit/test_loss \
 	%D%/unit/test_metrics \
+	%D%/unit/test_move_list \
 	%D%/unit/test_nft_msg \
 	%D%/unit/test_no_memory \
 	%D%/unit/test_peer \
@@ -298,5 +300,6 @@ endif
 
 # Whole folders: what the tests read, and the tests in namespaces.
 EXTRA_DIST += %D%/bench %D%/chaos %D%/demo %D%/integration %D%/lib %D%/unit/released %D%/unit/svipctl
+EXTRA_DIST += %D%/unit/history-0.3.0.json
 dist-hook:
 	find $(distdir)/tests \( -name __pycache__ -o -name .pytest_cache \) -exec rm -rf {} +

@@ -217,6 +217,12 @@ share_with(int node, svip_ms now)
 	job_begin(send_list, on_sent, p, -1, JOB_S);
 }
 
+bool
+conn_share_busy(int node)
+{
+	return peers[node].busy;
+}
+
 void
 conn_share_tick(void)
 {

@@ -18,6 +18,7 @@
 #include "ipc_client.h"
 #include "job.h"
 #include "keys.h"
+#include "move_share.h"
 #include "node_query.h"
 #include "os/clock.h"
 
@@ -63,7 +64,7 @@ on_asked(const struct question *q, struct answer *a)
 {
 	/* The peer is authenticated now. Refresh what ipc_client_node() and ipc_client_changes()
 	 * return. */
-	if (q->kind != CHANNEL_ASK && q->kind != CHANNEL_CONNECTIONS)
+	if (q->kind != CHANNEL_ASK && q->kind != CHANNEL_CONNECTIONS && q->kind != CHANNEL_MOVES)
 		(void)ipc_client_try(&(struct ipc_request){ .kind = REQUEST_SNAPSHOT }, NULL, NULL);
 	switch (q->kind) {
 	case CHANNEL_CONFIG:
@@ -82,6 +83,9 @@ on_asked(const struct question *q, struct answer *a)
 	case CHANNEL_CONNECTIONS:
 		conn_store_put(
 		    &ipc_client_settings()->node[q->node], q->body, q->len, clock_ms(), a);
+		return;
+	case CHANNEL_MOVES:
+		move_share_put(q->node, q->body, q->len, a);
 		return;
 	case CHANNEL_KEYS:
 		keys_asked(&shared->keys, q->body, q->len, a);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The file is {"format":1,"moves":[...]}, with the moves as svipctl gets them. Must not overwrite a
- * file that it can't read. */
+/* Keeps the list of moves and its file, and reports each verdict once it has settled. Must not
+ * overwrite a file that it can't read. */
 #include "move_store.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,107 +13,93 @@
 
 #include "conf/conf.h"
 #include "files.h"
+#include "ipc_client.h"
 #include "job.h"
+#include "move_json.h"
+#include "move_share.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "util/text.h"
 
-enum { FORMAT = 1, KEPT_MAX = 1000, JOB_S = 60, RETRY_MS = 60000 };
+enum {
+	JOB_S = 60,
+	RETRY_MS = 60000,
+	SETTLE_MS = 2000, /* for the other nodes' records, before a verdict is reported */
+	NEWS_S = 3600,    /* an older move that a peer tells of is not reported */
+};
+
+static struct move_list list;
 
 static struct {
 	const struct moves *ring;
-	uint64_t taken;     /* from the ring */
-	uint64_t inherited; /* so many were there for a previous control process to store */
-	json_t *all;        /* NULL until the file has been read */
-	char *text;         /* shared with the job that reads */
-	bool busy, dirty, failed;
+	uint64_t taken;   /* from the ring */
+	uint64_t version; /* of the list */
+	char *text;       /* shared with the job that reads */
+	bool loaded, busy, dirty, failed;
 	svip_ms retry_at;
 } m;
 
-static const char *
-text_at(const json_t *move, const char *key)
+static void
+changed(void)
 {
-	return json_string_value(json_object_get(move, key)) ?: "";
+	move_list_review(&list, clock_ms());
+	m.version++;
+	m.dirty = true;
 }
 
-static const json_t *
-last_of(const json_t *all, const char *name)
+static void
+take_from_ring(void)
 {
-	for (size_t i = json_array_size(all); i-- > 0;) {
-		if (strcmp(text_at(json_array_get(all, i), "name"), name) == 0)
-			return json_array_get(all, i);
+	uint64_t end = m.ring != NULL ? m.ring->n : 0;
+	bool news = false;
+
+	for (uint64_t n = end - m.taken > MOVES_MAX ? end - MOVES_MAX : m.taken; n < end; n++)
+		news |= move_list_add(&list, &m.ring->move[n % MOVES_MAX]);
+	m.taken = end;
+	if (news)
+		changed();
+}
+
+/* ---- verdicts ---- */
+
+static void
+tell(const struct move_entry *e)
+{
+	const struct settings *set = ipc_client_settings();
+	const struct loss *l = &e->loss;
+	const struct log_field fields[] = { { "SVIPD_INSTANCE", e->move.name },
+		{ "SVIPD_EPOCH", text_of("%" PRIu64, e->move.epoch) },
+		{ "SVIPD_LOSS", loss_word(l->verdict) } };
+	struct ipc_request r = { .kind = REQUEST_LOSS, .epoch = e->move.epoch, .loss = *l };
+
+	log_fields(loss_alarming(l) ? SET_LOG_WARNING : SET_LOG_INFO, fields,
+	    sizeof(fields) / sizeof(fields[0]),
+	    "%s: the master moved to %s at epoch %" PRIu64 ": %s", e->move.name,
+	    text_addr(&e->move.to), e->move.epoch, loss_text(l));
+	if (!loss_alarming(l) || !svip_addr_same(&e->move.to, &set->node[set->self]))
+		return;
+	memcpy(r.name, e->move.name, sizeof(r.name));
+	(void)ipc_client_try(&r, NULL, NULL);
+}
+
+static void
+tell_verdicts(void)
+{
+	svip_ms now = clock_ms();
+
+	for (struct move_entry *e = list.entry; e < list.entry + list.n; e++) {
+		if (e->changed == 0 || now - e->changed < SETTLE_MS)
+			continue;
+		if (e->loss.verdict != LOSS_UNKNOWN &&
+		    (e->loss.verdict != e->told.verdict || e->loss.bytes != e->told.bytes) &&
+		    (clock_wall_us() - e->move.wall_us) / 1000000 < NEWS_S)
+			tell(e);
+		e->told = e->loss;
+		e->changed = 0;
 	}
-	return NULL;
-}
-
-/* Appends the ring's move with that number, if it is news. */
-static bool
-append(json_t *all, uint64_t number)
-{
-	static const char *const whys[MOVE_WHYS] = {
-		[MOVE_FOUND] = "unknown",
-		[MOVE_STARTED] = "svipd-started",
-		[MOVE_UNKNOWN] = "unknown",
-		[MOVE_SWITCHOVER] = "switchover",
-		[MOVE_NO_QUORUM] = "no-quorum",
-		[MOVE_MASTER_DOWN] = "master-down",
-		[MOVE_ADDRESS_LOST] = "address-lost",
-		[MOVE_LINK_DOWN] = "link-down",
-		[MOVE_REDIS_DOWN] = "redis-down",
-		[MOVE_SVIPD_SILENT] = "svipd-silent",
-		[MOVE_HOST_DOWN] = "host-down",
-		[MOVE_SVIPD_STOPPED] = "svipd-stopped",
-	};
-	const struct move *e = &m.ring->move[number % MOVES_MAX];
-	const json_t *last = last_of(all, e->name);
-	const char *to = text_addr(&e->to),
-	           *from = e->from.family != 0 ? text_addr(&e->from) : text_at(last, "to");
-	json_t *move;
-
-	if (number < m.inherited &&
-	    json_integer_value(json_object_get(last, "time_us")) >= e->wall_us)
-		return false;
-	if (e->why == MOVE_FOUND && strcmp(from, to) == 0)
-		return false;
-	move = json_pack("{s:I, s:o, s:o, s:s, s:s, s:o}", "time_us", (json_int_t)e->wall_us,
-	    "name", json_string(e->name), "from", from[0] != '\0' ? json_string(from) : json_null(),
-	    "to", to, "why", e->why == MOVE_FOUND && from[0] == '\0' ? "first-seen" : whys[e->why],
-	    "gap_ms", e->gap_ms >= 0 ? json_integer(e->gap_ms) : json_null());
-	if (e->trigger != TRIGGER_NONE) {
-		json_object_set_new(move, "requested_by", json_string(text_addr(&e->requested_by)));
-		json_object_set_new(move, "trigger", json_string(trigger_word(e->trigger)));
-	}
-	json_array_append_new(all, move);
-	while (json_array_size(all) > KEPT_MAX)
-		json_array_remove(all, 0);
-	return true;
-}
-
-/* Returns the number to go on from. *grown is set if there was news. */
-static uint64_t
-append_from(json_t *all, uint64_t from, bool *grown)
-{
-	uint64_t end = m.ring->n;
-
-	for (uint64_t n = end - from > MOVES_MAX ? end - MOVES_MAX : from; n < end; n++)
-		*grown |= append(all, n);
-	return end;
 }
 
 /* ---- the file ---- */
-
-/* NULL: it is not a history of this format. */
-static json_t *
-parse(const char *text)
-{
-	json_t *file = json_loads(text, 0, NULL), *all = json_object_get(file, "moves");
-
-	all = json_integer_value(json_object_get(file, "format")) == FORMAT && json_is_array(all)
-	          ? json_incref(all)
-	          : NULL;
-	json_decref(file);
-	return all;
-}
 
 static int
 load(void *arg, int fd)
@@ -120,7 +107,7 @@ load(void *arg, int fd)
 	const char *file = files_path(FILES_HISTORY);
 	long n = conf_slurp(file, m.text, CONF_SIZE_MAX, NULL);
 
-	if (n == -ENOENT || (n >= 0 && parse(m.text) != NULL))
+	if (n == -ENOENT || (n >= 0 && move_json_read(&list, m.text, (size_t)n, false) != -1))
 		return 0;
 	log_warning("%s: %s; moving it to %s~ and starting a new history", file,
 	    n < 0 ? strerror((int)-n) : "damaged, or written by a newer svipd", file);
@@ -130,8 +117,7 @@ load(void *arg, int fd)
 static int
 save(void *arg, int fd)
 {
-	char *text =
-	    json_dumps(json_pack("{s:i, s:O}", "format", FORMAT, "moves", m.all), JSON_COMPACT);
+	char *text = move_json_write(&list, CONF_SIZE_MAX, false);
 	const char *why = "out of memory";
 
 	if (text != NULL && files_history(text, &why))
@@ -149,14 +135,22 @@ job_done(int status)
 	m.retry_at = m.failed ? clock_ms() + RETRY_MS : 0;
 }
 
+/* So far the list has had only what the ring still has. */
 static void
 on_loaded(void *arg, int status)
 {
 	job_done(status);
 	if (status != 0)
 		return;
-	m.all = parse(m.text) ?: json_array();
+	list.n = 0;
+	m.taken = 0;
+	m.loaded = true;
+	(void)move_json_read(&list, m.text, strnlen(m.text, CONF_SIZE_MAX), false);
 	munmap(m.text, CONF_SIZE_MAX + 1);
+	move_list_review(&list, 0);
+	for (int i = 0; i < list.n; i++)
+		list.entry[i].told = list.entry[i].loss;
+	m.version++;
 	move_store_tick();
 }
 
@@ -170,38 +164,59 @@ on_saved(void *arg, int status)
 void
 move_store_tick(void)
 {
-	if (m.all != NULL)
-		m.taken = append_from(m.all, m.taken, &m.dirty);
-	if (m.busy || clock_ms() < m.retry_at || (m.all != NULL && !m.dirty))
+	take_from_ring();
+	if (m.loaded && move_share_receive(&list))
+		changed();
+	if (m.loaded || m.failed)
+		tell_verdicts();
+	if (m.busy || clock_ms() < m.retry_at || (m.loaded && !m.dirty))
 		return;
 	m.busy = true;
 	m.dirty = false;
-	job_begin(
-	    m.all == NULL ? load : save, m.all == NULL ? on_loaded : on_saved, NULL, -1, JOB_S);
+	job_begin(m.loaded ? save : load, m.loaded ? on_saved : on_loaded, NULL, -1, JOB_S);
+}
+
+void
+move_store_share(void)
+{
+	move_share_send(&list, m.version);
 }
 
 void
 move_store_init(const struct moves *ring)
 {
 	m.ring = ring;
-	m.inherited = ring->n;
 	m.text = mmap(
 	    NULL, CONF_SIZE_MAX + 1, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (m.text == MAP_FAILED)
+	if (m.text == MAP_FAILED || !move_share_init())
 		_exit(1);
 	move_store_tick();
 }
 
+/* ---- answers ---- */
+
 json_t *
 move_store_json(const char *name)
 {
-	json_t *all = json_copy(m.all) ?: json_array();
+	json_t *all = json_array();
 
-	if (m.ring != NULL)
-		(void)append_from(all, m.taken, &(bool){ false });
-	for (size_t i = json_array_size(all); name != NULL && i-- > 0;) {
-		if (strcmp(text_at(json_array_get(all, i), "name"), name) != 0)
-			json_array_remove(all, i);
+	take_from_ring();
+	for (const struct move_entry *e = list.entry; e < list.entry + list.n; e++) {
+		if (e->shown && (name == NULL || strcmp(e->move.name, name) == 0))
+			json_array_append_new(all, move_json_line(e));
 	}
 	return all;
+}
+
+json_t *
+move_store_last(const char *name, bool lost)
+{
+	for (int i = list.n; i-- > 0;) {
+		const struct move_entry *e = &list.entry[i];
+
+		if (e->shown && (lost ? loss_alarming(&e->loss) : e->replaces) &&
+		    strcmp(e->move.name, name) == 0)
+			return move_json_line(e);
+	}
+	return NULL;
 }

@@ -165,6 +165,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	dispatch_tick();
 	conn_share_tick();
 	move_store_tick();
+	move_store_share();
 	export_metrics(loop);
 	waited_ms += TICK_MS;
 	if (waited_ms < (many ? JOURNAL_MANY_MS : JOURNAL_MS))

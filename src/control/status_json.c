@@ -273,6 +273,16 @@ put_track(json_t *j, const struct report *r, int index)
 	put_text(j, "track_message", r->slot[index].trouble->track);
 }
 
+static void
+put_move(json_t *j, const char *key, const struct report *r, json_t *move)
+{
+	if (move == NULL)
+		return;
+	put_int(move, "age_ms",
+	    max_ms(r->wall_ms - json_integer_value(json_object_get(move, "time_us")) / 1000, 0));
+	put(j, key, move);
+}
+
 static json_t *
 instance(const struct report *r, int index, int who)
 {
@@ -301,6 +311,8 @@ instance(const struct report *r, int index, int who)
 	if (r->slot[index].track.verdict != TRACK_OFF)
 		put_track(j, r, index);
 	put_auto_failover(j, r, index);
+	put_move(j, "last_move", r, move_store_last(conf->name, false));
+	put_move(j, "last_loss", r, move_store_last(conf->name, true));
 	if (r->set->client_check)
 		put_clients(j, r, &r->slot[index].clients);
 	return j;

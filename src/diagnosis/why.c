@@ -616,7 +616,9 @@ put_auto_failover(struct sentence *s)
 	const struct trigger *t = &s->slot->auto_failover.trigger;
 	const struct trigger_request *last = &t->last;
 	bool current = last->kind != TRIGGER_NONE && last->node < s->core->conf.n_nodes &&
-	               (t->epoch > last->epoch ? t->named : s->now) - last->at < TRIGGER_REPORT_MS;
+	               (last->epoch == s->slot->epochs.current
+	                       ? s->now - last->at < TRIGGER_REPORT_MS
+	                       : slot_epochs_requested(&s->slot->epochs, last));
 
 	if (t->kind != TRIGGER_NONE && t->veto != NULL)
 		put(s, "; auto-failover (%s) waits: %s", trigger_word(t->kind), t->veto);

@@ -58,6 +58,7 @@ enum ipc_request_kind {
 	REQUEST_CHECK,     /* begin the self-test */
 	REQUEST_READINESS, /* copy the readiness of `name`. With `afresh` */
 	REQUEST_TICKLE,    /* send the first `count` entries of snapshot->tickle */
+	REQUEST_LOSS,      /* tell `notify` that the move of `name` at `epoch` has caused `loss` */
 };
 
 /* Each kind uses only the members that its comment names. */
@@ -71,6 +72,8 @@ struct ipc_request {
 	int level;                /* enum set_loglevel */
 	int limit_ms;
 	int count;
+	uint64_t epoch;
+	struct loss loss;
 	bool agreed; /* all nodes have agreed to the file already */
 	bool on;
 	bool pause;

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Moves of a VIP from one holder to the next, as the main process has observed them. Plain data;
- * the control process stores them (control/move_store.h). */
+/* What the main process has observed of masters and holders. Plain data; each observation is a
+ * partial record, which the control process merges with the others (control/move_list.h). */
 #ifndef IPC_MOVES_H
 #define IPC_MOVES_H
 
 #include <svip/types.h>
 
+#include "failover/loss.h"
 #include "failover/trigger.h"
 
-enum { MOVES_MAX = SVIP_INSTANCES_MAX }; /* all VIPs may move at once */
+enum { MOVES_MAX = 4 * SVIP_INSTANCES_MAX }; /* all VIPs may move at once */
 
 /* If several apply, the last one is the root. */
 enum move_why {
-	MOVE_FOUND,   /* the first holder that this process has seen, which held already */
-	MOVE_STARTED, /* the same, but this node has just acquired the VIP */
+	MOVE_FOUND,   /* this process has not seen it happen */
+	MOVE_STARTED, /* the first holder that this process has seen is this node, just now */
 	MOVE_UNKNOWN,
 	MOVE_SWITCHOVER,
 	MOVE_NO_QUORUM,
@@ -30,12 +31,25 @@ enum move_why {
 struct move {
 	int64_t wall_us; /* when the new holder was seen */
 	char name[SVIP_NAME_MAX];
+	uint64_t epoch;            /* of the new master */
+	bool legacy;               /* from svipd 0.3.0, which recorded no epoch */
 	struct svip_addr from, to; /* family 0: not known */
 	enum move_why why;
 	svip_ms gap_ms; /* without a holder; -1: not known */
 	/* The request of auto-failover that caused it; TRIGGER_NONE: there was none. */
 	enum trigger_kind trigger;
 	struct svip_addr requested_by;
+
+	bool held;    /* `to` was seen to hold, and not only to be the master */
+	bool resumed; /* the same node holds again at the same epoch */
+	/* These tell holds at one epoch apart without the wall clock: the holder's incarnation (0:
+	 * the beginning was not seen), and its own clock (0: it is that process's first hold). */
+	uint64_t process;
+	svip_ms stamp_ms;
+
+	struct position fork; /* where the new master was promoted */
+	struct loss_end end;  /* of its own writes, for the verdict on the next move */
+	int64_t end_us;       /* when that was noted */
 };
 
 struct moves {

@@ -48,6 +48,22 @@ struct auto_failover {
 	bool no_aof;                      /* a crash of the local Redis loses writes */
 };
 
+/* The last two masters that a majority has named (svipd/loss_watch.c). */
+struct slot_epochs {
+	bool known, follows; /* `current` is; `previous` is */
+	uint64_t current, previous;
+	svip_ms since;
+};
+
+/* The present master is the result of this request. A master that outlasts a request for long was
+ * not replaced by it. */
+static inline bool
+slot_epochs_requested(const struct slot_epochs *e, const struct trigger_request *r)
+{
+	return r->kind != TRIGGER_NONE && e->follows && r->epoch == e->previous &&
+	       e->since - r->at < TRIGGER_OVERDUE_MS;
+}
+
 enum { TROUBLE_MAX = SVIP_TEXT_MAX + 32 };
 
 /* What is wrong with an instance, in words; empty: nothing. Nobody writes here without need:
@@ -104,6 +120,7 @@ struct slot {
 	const char *word;
 	struct svip_host master; /* as most Sentinels name it; port 0: nobody yet */
 	struct svip_host master_before;
+	struct slot_epochs epochs;
 	uint64_t conflicts;
 	svip_ms conflict_at;              /* the last one, if there was any */
 	uint32_t entered[CORE_FAULT + 1]; /* changes of state, by the state after */

@@ -185,6 +185,8 @@ put_environment(struct run *run, const struct script_news *news)
 	put(run, "SVIPD_PREVIOUS_MASTER=%s", news->master_before);
 	put(run, "SVIPD_ADDRESSES=%s", news->addresses);
 	put(run, "SVIPD_INTERFACE=%s", news->interface);
+	put(run, "SVIPD_LOST_BYTES=%s", news->lost_bytes ?: "");
+	put(run, "SVIPD_LOST_MS=%s", news->lost_ms ?: "");
 }
 
 static void

@@ -28,6 +28,7 @@ struct script_news {
 	const char *master_before;
 	const char *addresses; /* "10.0.0.50/32 …", separated by spaces */
 	const char *interface;
+	const char *lost_bytes, *lost_ms; /* with the word LOSS; else NULL */
 };
 
 struct script_counts {

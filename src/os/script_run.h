@@ -16,7 +16,7 @@ enum {
 	RUN_TEXT_MAX = 10240, /* path, arguments, environment: 128 addresses take 6,400 */
 	RUN_ARGS = 5,         /* of a notify script, with its path */
 	RUN_CALL_ARGS = 3,    /* the same for a call */
-	RUN_ENV = 9,
+	RUN_ENV = 11,
 	RUN_WORDS_MAX = 32, /* of a script with its own arguments */
 };
 

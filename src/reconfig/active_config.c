@@ -251,7 +251,7 @@ on_heard(int node, const struct heartbeat *hb)
 		return false;
 	client_probe_heard(node, hb);
 	endpoints_heard(node, hb);
-	move_log_heard(hb);
+	move_log_heard(node, hb);
 	auto_failover_heard(node, hb);
 	movers_heard(node, hb);
 	steering_heard(node, hb);

@@ -8,6 +8,7 @@
 
 #include "client.h"
 #include "field.h"
+#include "util/text.h"
 
 static const char *const words[] = { "OK", "WARNING", "CRITICAL", "UNKNOWN" };
 
@@ -46,6 +47,8 @@ health_write(const struct out *o, const json_t *answer)
 		put_text(o->file, field_text(worst, "text", "?"));
 	else
 		fprintf(o->file, "holding %zu of %zu", holding, json_array_size(vips));
+	if (verdict == HEALTH_OK && show_moves_loss(answer) != NULL)
+		put_text(o->file, text_of("; %s", show_moves_loss(answer)));
 	fprintf(o->file, " | holding=%zu;;;0;%zu sentinels=%zu;;;0;%zu peers=%zu;;;0;%zu\n",
 	    holding, json_array_size(vips), show_count(sentinels, "state", "connected"),
 	    json_array_size(sentinels), show_count(peers, "state", "alive"),

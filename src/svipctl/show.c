@@ -267,6 +267,8 @@ show_status(const struct out *o, const json_t *a)
 	head(o, a);
 	show_table(o, &instances, a);
 	show_failover(o, a);
+	if (show_moves_loss(a) != NULL)
+		out_wrap(o, OUT_WARN, "lost:     ", show_moves_loss(a));
 	json_array_foreach(json_object_get(a, "instances"), i, in) {
 		if (!json_is_true(json_object_get(in, "restart_risk")))
 			continue;

@@ -47,6 +47,8 @@ show_answer show_moves, show_moves_and_steps;
 /* Inserts another node's moves by time; then removes those that several nodes have reported. */
 void show_moves_merge(json_t *all, const json_t *more);
 void show_moves_fold(json_t *all);
+/* The latest move of the last day that has lost writes, as a sentence; NULL: there is none. */
+const char *show_moves_loss(const json_t *status);
 
 /* ---- mac_lookup.c: reads files that every user may read, and asks nobody ---- */
 

@@ -8,7 +8,8 @@
 #include "show.h"
 #include "util/text.h"
 
-enum { SAME_US = 3000000 }; /* nodes see a move at once, but their clocks differ */
+enum { RECENT_MS = 86400000 }; /* status and health mention a loss for so long */
+enum { SAME_US = 3000000 };    /* nodes see a move at once, but their clocks differ */
 
 static json_int_t
 us_of(const json_t *move)
@@ -27,6 +28,13 @@ static bool
 witnessed(const json_t *move)
 {
 	return field_int(move, "gap_ms", -1) >= 0;
+}
+
+/* Since 0.4.0: the nodes have completed the record from each other. */
+static bool
+dated(const json_t *move)
+{
+	return field_int(move, "epoch", -1) >= 0 && witnessed(move);
 }
 
 static bool
@@ -65,7 +73,8 @@ show_moves_fold(json_t *all)
 			continue;
 		/* Keep the one that says more. */
 		json_array_remove(all,
-		    witnessed(move) != witnessed(before)
+		    dated(move) != dated(before) ? (dated(move) ? k - 1 : i)
+		    : witnessed(move) != witnessed(before)
 		        ? (witnessed(move) ? k - 1 : i)
 		        : (unexplained(before) && us_of(move) - us_of(before) <= SAME_US ? k - 1
 		                                                                         : i));
@@ -73,12 +82,41 @@ show_moves_fold(json_t *all)
 	}
 }
 
-/* Where this node saw no fault, the one that requested the failover did. */
+static const char *
+size_text(json_int_t bytes)
+{
+	if (bytes < 10000)
+		return text_of("%lld B", bytes);
+	return bytes < 10000000 ? text_of("%lld kB", bytes / 1000)
+	                        : text_of("%lld MB", bytes / 1000000);
+}
+
+static const char *
+lost_text(const json_t *move)
+{
+	json_int_t ms = field_int(move, "lost_ms", -1);
+
+	if (field_is(move, "loss", "none"))
+		return "nothing";
+	if (field_is(move, "loss", "none-known"))
+		return "none known";
+	if (field_is(move, "loss", "unrelated"))
+		return "maybe all";
+	if (!field_is(move, "loss", "lost"))
+		return field_text(move, "loss", "-");
+	return text_of("%s%s%s", field_true(move, "loss_final") ? "" : ">= ",
+	    size_text(field_int(move, "lost_bytes", 0)),
+	    ms < 0 ? "" : text_of(", ~%s", text_age(max_ms(ms, 100))));
+}
+
 static const char *
 cell(const json_t *move, const char *key)
 {
 	const char *text = field_text(move, key, "-");
 
+	if (strcmp(key, "loss") == 0)
+		return lost_text(move);
+	/* Where 0.3.0 saw no fault, the node that requested the failover did. */
 	return strcmp(key, "why") == 0 && strcmp(text, "switchover") == 0
 	           ? field_text(move, "trigger", text)
 	           : text;
@@ -103,7 +141,8 @@ show_moves(const struct out *o, const json_t *a)
 {
 	const json_t *all = json_object_get(a, "moves"), *move;
 	const int name = widest(all, "name", "INSTANCE"), from = widest(all, "from", "FROM"),
-	          to = widest(all, "to", "TO"), why = widest(all, "why", "WHY");
+	          to = widest(all, "to", "TO"), why = widest(all, "why", "WHY"),
+	          lost = widest(all, "loss", "LOST");
 	const bool requests = widest(all, "requested_by", "") > 1;
 	char day[32], before[32] = "", hour[16];
 	size_t i;
@@ -116,8 +155,9 @@ show_moves(const struct out *o, const json_t *a)
 		fputs("no VIP has moved yet; -v shows the state changes\n", o->file);
 		return;
 	}
-	fprintf(o->file, "TIME      %-*s  %-*s  %-*s  %-*s  WITHOUT VIP%s\n", name, "INSTANCE",
-	    from, "FROM", to, "TO", why, "WHY", requests ? "  REQUESTED BY" : "");
+	fprintf(o->file, "TIME      %-*s  %-*s  %-*s  %-*s  WITHOUT VIP  %-*s%s\n", name,
+	    "INSTANCE", from, "FROM", to, "TO", why, "WHY", requests ? lost : 0, "LOST",
+	    requests ? "  REQUESTED BY" : "");
 	json_array_foreach(all, i, move) {
 		json_int_t gap = field_int(move, "gap_ms", -1);
 		time_t when = (time_t)(us_of(move) / 1000000);
@@ -136,9 +176,9 @@ show_moves(const struct out *o, const json_t *a)
 		    field_text(move, "name", "?"), from, field_text(move, "from", "-"), to,
 		    field_text(move, "to", "-"), why, cell(move, "why"));
 		if (by != NULL)
-			fprintf(o->file, "%-11s  %s\n", without, by);
+			fprintf(o->file, "%-11s  %-*s  %s\n", without, lost, lost_text(move), by);
 		else
-			fprintf(o->file, "%s\n", without);
+			fprintf(o->file, "%-11s  %s\n", without, lost_text(move));
 	}
 }
 
@@ -150,4 +190,25 @@ show_moves_and_steps(const struct out *o, const json_t *a)
 		fputc('\n', o->file);
 	}
 	show_history(o, a);
+}
+
+const char *
+show_moves_loss(const json_t *status)
+{
+	const json_t *in, *latest = NULL;
+	size_t i, n = 0;
+
+	json_array_foreach(json_object_get(status, "instances"), i, in) {
+		const json_t *move = json_object_get(in, "last_loss");
+
+		if (field_int(move, "age_ms", RECENT_MS) >= RECENT_MS)
+			continue;
+		if (n++ == 0 || us_of(move) > us_of(latest))
+			latest = move;
+	}
+	if (latest == NULL)
+		return NULL;
+	return text_of("%s failed over %s ago, and %s%s", field_text(latest, "name", "?"),
+	    field_age(latest, "age_ms"), field_text(latest, "loss_text", "?"),
+	    n > 1 ? text_of(" (%zu more in svipctl history)", n - 1) : "");
 }

@@ -3,6 +3,7 @@
 #include "auto_failover_share.h"
 
 #include "context.h"
+#include "loss_watch.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -102,6 +103,7 @@ on_position(int s, svip_ms asked, const struct replication_info *info, enum repl
 	if (fault != REPLY_FINE || !info->master ||
 	    a->trigger.node != context_get()->core.conf.self)
 		return;
+	loss_watch_sample(s, asked, info);
 	dataset_read(&data, info);
 	dataset_log_add(&a->positions, a->trigger.epoch, &data.at, asked);
 	a->keys = data.keys;
@@ -120,7 +122,7 @@ auto_failover_poll_position(int s, svip_ms now)
 	    (now - a->polled < DATASET_POLL_MS * 7 / 8 && a->polled != 0))
 		return;
 	a->polled = now;
-	(void)local_redis_info(d->redis, s, INFO_KEYS, on_position);
+	(void)local_redis_info(d->redis, s, INFO_ALL, on_position);
 }
 
 bool

@@ -15,6 +15,7 @@
 #include "client_probe.h"
 #include "context.h"
 #include "endpoints.h"
+#include "loss_watch.h"
 #include "movers.h"
 #include "net/heartbeat_io.h"
 #include "notify.h"
@@ -86,6 +87,7 @@ events_send(bool all)
 	}
 	send_records(&hb, auto_failover_has_records, auto_failover_put_records);
 	send_records(&hb, steering_share_has_records, steering_share_put_records);
+	send_records(&hb, loss_watch_has_records, loss_watch_put_records);
 	memset(to_send, 0, sizeof(to_send));
 	n_to_send = 0;
 }

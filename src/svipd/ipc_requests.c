@@ -14,6 +14,7 @@
 #include "failover.h"
 #include "ipc/rotate.h"
 #include "ipc_server.h"
+#include "notify.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
@@ -160,6 +161,12 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 		if (r->count < 0 || r->count > TICKLE_BATCH)
 			break;
 		tickle_request_run(snapshot->tickle, r->count);
+		return reply(true);
+	case REQUEST_LOSS:
+		s = core_find(&d->core, crypto_id64(r->name), 0);
+		if (s == -1 || !loss_alarming(&r->loss))
+			break;
+		notify_loss(s, r->epoch, &r->loss);
 		return reply(true);
 	case REQUEST_CHECK:
 		if (clock_ms() - selftest_result()->when >= CHECK_AGAIN_MS)

@@ -7,20 +7,26 @@
 #include "ipc/node_report.h"
 #include "ipc/tally.h"
 #include "ipc_server.h"
+#include "loss_watch.h"
 #include "os/clock.h"
 
-enum { REQUEST_MS = 15000 }; /* a holder that outlasts a request so long was not moved by it */
+/* A hold by consent begins with a provisional epoch. So a hold is published when a majority names
+ * its epoch, or after so long. */
+enum { CONFIRM_MS = 3000 };
 
 static struct watch {
 	uint64_t id;             /* of the instance */
 	struct svip_addr holder; /* the last one; family 0: none yet */
 	uint64_t incarnation;    /* of its svipd */
+	uint64_t epoch;          /* of its hold */
 	bool lost;               /* it doesn't hold any more, or isn't heard */
 	bool released;           /* it has said so */
 	bool blind;              /* meanwhile another node may have held unseen */
 	svip_ms since;           /* when it was first seen to hold */
 	svip_ms until;           /* when it was last known to hold */
 	enum move_why why;
+	bool pending; /* `move` is unpublished */
+	struct move move;
 } watches[SVIP_INSTANCES_MAX];
 
 /* Most Sentinels have no reply from the Redis on that node. */
@@ -86,27 +92,76 @@ while_unheld(const struct context *d, int i, int last, svip_ms now)
 		            core_sentinels_fresh(core, i, now) < core_majority(core);
 }
 
-static void
-publish(const struct context *d, int i, int holder, enum move_why why, svip_ms gap_ms)
+void
+move_log_put(int i, const struct move *m)
 {
 	struct moves *to = &ipc_server_snapshot()->moves;
-	const struct trigger_request *r = &d->slot[i].auto_failover.trigger.last;
-	const struct watch *w = &watches[i];
 	static uint64_t n; /* the control process may have written to the snapshot */
-	struct move m = { .wall_us = clock_wall_us(),
+
+	if (m->to.family == 0)
+		return;
+	to->move[n % MOVES_MAX] = *m;
+	memcpy(to->move[n % MOVES_MAX].name, context_get()->slot[i].name, sizeof(m->name));
+	to->n = ++n;
+}
+
+static void
+publish(const struct context *d, int i)
+{
+	const struct slot_epochs *epochs = &d->slot[i].epochs;
+	const struct trigger_request *r = &d->slot[i].auto_failover.trigger.last;
+	struct watch *w = &watches[i];
+	struct move *m = &w->move;
+
+	m->resumed = m->resumed && m->epoch == w->epoch;
+	m->epoch = w->epoch;
+	if (!m->resumed && m->epoch == epochs->current && slot_epochs_requested(epochs, r) &&
+	    r->node >= 0 && r->node < d->set->n_nodes) {
+		m->trigger = r->kind;
+		m->requested_by = d->set->node[r->node];
+	}
+	move_log_put(i, m);
+	w->pending = false;
+}
+
+/* What this node can say of a hold that it has just noticed. False: it is the same hold as before,
+ * which was out of sight. */
+static bool
+describe(const struct context *d, int i, int last, int holder, svip_ms now, struct move *m)
+{
+	const struct watch *w = &watches[i];
+	const struct peer *peer = &d->core.peer[holder];
+	bool self = holder == d->core.conf.self;
+	uint64_t process = self ? d->core.conf.incarnation : peer->incarnation;
+	bool restarted = holder == last && process != w->incarnation;
+
+	*m = (struct move){ .wall_us = clock_wall_us(),
+		.epoch = w->epoch,
 		.from = w->holder,
 		.to = d->set->node[holder],
-		.why = why,
-		.gap_ms = gap_ms };
-
-	if (r->kind != TRIGGER_NONE && r->node >= 0 && r->node < d->set->n_nodes && gap_ms >= 0 &&
-	    !svip_addr_same(&m.from, &m.to) && r->at > max_ms(w->since, w->until - REQUEST_MS)) {
-		m.trigger = r->kind;
-		m.requested_by = d->set->node[r->node];
+		.why = MOVE_FOUND,
+		.gap_ms = -1,
+		.held = true,
+		.resumed = holder == last };
+	if (last == -1) {
+		if (self && d->core.inst[i].take_reason != WHY_TAKEN_OVER) {
+			m->why = MOVE_STARTED;
+			m->process = process;
+		}
+		return true;
 	}
-	memcpy(m.name, d->slot[i].name, sizeof(m.name));
-	to->move[n % MOVES_MAX] = m;
-	to->n = ++n;
+	if (holder == last && !w->released && (!restarted || w->blind))
+		return false;
+	if (holder != last && w->blind) {
+		m->why = last == d->core.conf.self ? w->why : MOVE_UNKNOWN;
+		m->process = self ? process : 0;
+		return true;
+	}
+	m->why = holder == last || w->why > MOVE_UNKNOWN ? w->why : MOVE_SWITCHOVER;
+	m->gap_ms = now - w->until;
+	m->process = process;
+	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
+	return true;
 }
 
 void
@@ -117,40 +172,38 @@ move_log_look(int i)
 	struct watch *w = &watches[i];
 	svip_ms now = clock_ms();
 	int self = d->core.conf.self, holder = core_holder(&d->core, i, now), last;
-	uint64_t incarnation;
 
 	if (w->id != in->id)
 		*w = (struct watch){ .id = in->id };
+	loss_watch_look(i);
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
-	if (holder == last && !w->lost)
-		return;
+	if (w->pending && (holder != last || now - w->since >= CONFIRM_MS))
+		publish(d, i);
 	if (last != -1 && holder != last)
 		while_unheld(d, i, last, now);
 	if (holder == -1)
 		return;
-	incarnation = holder != self ? d->core.peer[holder].incarnation : 0;
-	if (last == -1)
-		publish(d, i, holder,
-		    holder == self && in->take_reason != WHY_TAKEN_OVER ? MOVE_STARTED : MOVE_FOUND,
-		    -1);
-	else if (holder != last && w->blind && last != self)
-		publish(d, i, holder, MOVE_UNKNOWN, -1);
-	else if (holder != last)
-		publish(d, i, holder, w->why > MOVE_UNKNOWN ? w->why : MOVE_SWITCHOVER,
-		    w->blind ? -1 : now - w->until);
-	else if (w->released || (incarnation != w->incarnation && !w->blind))
-		publish(d, i, holder, w->why, now - w->until);
-	*w = (struct watch){ .id = in->id,
-		.holder = d->set->node[holder],
-		.incarnation = incarnation,
-		.since = now };
+	if (holder != last || w->lost) {
+		struct watch next = { .id = in->id,
+			.holder = d->set->node[holder],
+			.incarnation = holder == self ? d->core.conf.incarnation
+			                              : d->core.peer[holder].incarnation,
+			.since = now };
+
+		next.pending = describe(d, i, last, holder, now, &next.move);
+		*w = next;
+	}
+	w->epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
+	if (w->pending && d->slot[i].epochs.known && w->epoch == d->slot[i].epochs.current)
+		publish(d, i);
 }
 
 void
-move_log_heard(const struct heartbeat *hb)
+move_log_heard(int node, const struct heartbeat *hb)
 {
 	const struct core *core = &context_get()->core;
 
+	loss_watch_heard(node, hb);
 	for (int k = 0, from = 0; k < hb->n_instances; k++) {
 		int i = core_find(core, hb->instance[k].id, from);
 
@@ -164,6 +217,8 @@ move_log_heard(const struct heartbeat *hb)
 void
 move_log_tick(void)
 {
-	CORE_EACH(i, &context_get()->core)
+	CORE_EACH(i, &context_get()->core) {
 		move_log_look(i);
+		loss_watch_tick(i);
+	}
 }

@@ -5,8 +5,13 @@
 
 #include <svip/heartbeat.h>
 
-void move_log_look(int instance);              /* this node's state has changed */
-void move_log_heard(const struct heartbeat *); /* one that the core has accepted */
-void move_log_tick(void);                      /* with each heartbeat */
+#include "ipc/moves.h"
+
+void move_log_look(int instance);                        /* this node's state has changed */
+void move_log_heard(int node, const struct heartbeat *); /* one that the core has accepted */
+void move_log_tick(void);                                /* with each heartbeat */
+
+/* Passes an observation to the control process, with the instance's name. */
+void move_log_put(int instance, const struct move *);
 
 #endif

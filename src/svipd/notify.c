@@ -206,3 +206,18 @@ notify_auto_failover(int s, const struct trigger_request *r)
 		run_script(slot, "FAILOVER", core_state_word(d->core.inst[s].state),
 		    trigger_word(r->kind), r->epoch);
 }
+
+void
+notify_loss(int s, uint64_t epoch, const struct loss *l)
+{
+	const struct context *d = context_get();
+	const struct slot *slot = &d->slot[s];
+	struct script_news news = notify_news(
+	    slot, "LOSS", core_state_word(d->core.inst[s].state), loss_word(l->verdict), epoch);
+
+	news.lost_bytes =
+	    l->verdict == LOSS_CERTAIN ? text_of("%llu", (unsigned long long)l->bytes) : "";
+	news.lost_ms = l->ms >= 0 ? text_of("%lld", (long long)l->ms) : "";
+	if (!d->core.conf.observe)
+		script_tell(&slot->conf->scripts, &news);
+}

@@ -6,6 +6,7 @@
 
 #include <svip/core.h>
 
+#include "failover/loss.h"
 #include "ipc/history.h"
 #include "ipc/slot.h"
 #include "os/script.h"
@@ -23,6 +24,9 @@ void notify_step(int instance, enum history_step, const struct svip_host *who);
 
 /* Some node has requested an automatic failover: history, log and the `notify` script. */
 void notify_auto_failover(int instance, const struct trigger_request *);
+
+/* The move at this epoch has lost writes, or may have: the `notify` script. */
+void notify_loss(int instance, uint64_t epoch, const struct loss *);
 
 /* Under observe: whether what another program does with the addresses is still what svipd would
  * do. */

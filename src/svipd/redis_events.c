@@ -11,6 +11,7 @@
 #include "failover.h"
 #include "former_master.h"
 #include "ipc/tally.h"
+#include "loss_watch.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -56,6 +57,8 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	trouble_say(s->trouble->redis_error, text);
 	if (s->trouble->redis_error_code != code) /* see trouble_say() */
 		s->trouble->redis_error_code = code;
+	if (fault == REPLY_FINE && !master)
+		loss_watch_poll(i);
 	s->redis_replica = fault == REPLY_FINE && !master;
 	s->redis_loading = fault == REPLY_LOADING;
 	if (s->redis_loading)
@@ -78,6 +81,8 @@ on_writes(int i, svip_ms ms, enum reply_fault fault, const char *text)
 	struct slot *s = &context_get()->slot[i];
 	bool fine = fault == REPLY_FINE, news = fine != (s->trouble->writes_error[0] == '\0');
 
+	if (ms > 0 && fine)
+		loss_watch_poll(i);
 	if (ms > 0 && context_get()->set->hold_writes)
 		events_post(.kind = EV_WRITES, .instance = i, .yes = fine);
 	trouble_say(s->trouble->writes_error, text);
@@ -140,6 +145,7 @@ on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
 	else
 		log_notice("%s: the local Redis refuses REPLICAOF, so Sentinel will demote it: %s",
 		    s->name, text);
+	loss_watch_poll(i);
 	failover_demoted(i);
 }
 

@@ -39,6 +39,7 @@ enum channel_kind {
 	/* without a body: which keys do you have? Else: use these (ipc/rotate.h) */
 	CHANNEL_KEYS,
 	CHANNEL_CONNECTIONS,  /* these are my clients. Body and answer: wire/conn_list.h */
+	CHANNEL_MOVES,        /* merge these records of moves. Body: control/move_json.h */
 	CHANNEL_ANSWER = 128, /* the body is what was asked for */
 	CHANNEL_REFUSAL,      /* the body says why not: a text */
 };

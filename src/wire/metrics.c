@@ -21,7 +21,7 @@ enum kind {
 
 /* What a metric is about: the answer itself, or a field of it. If that is an array, each of its
  * objects has a line, with a label that tells it from the others. */
-enum group { NODE, VIP, FAILOVER, SENTINEL, PEER, HEARTBEATS, CHANNEL, SCRIPTS };
+enum group { NODE, VIP, FAILOVER, MOVE, LOSS, SENTINEL, PEER, HEARTBEATS, CHANNEL, SCRIPTS };
 
 static const struct {
 	const char *field, *label, *value;
@@ -30,6 +30,8 @@ static const struct {
 } groups[] = {
 	[VIP] = { "instances", "vip", "name", NULL },
 	[FAILOVER] = { "instances", "vip", "name", "failover" },
+	[MOVE] = { "instances", "vip", "name", "last_move" },
+	[LOSS] = { "instances", "vip", "name", "last_loss" },
 	[SENTINEL] = { "sentinels", "sentinel", "address", NULL },
 	[PEER] = { "peers", "peer", "node", NULL },
 	[HEARTBEATS] = { "heartbeats", NULL, NULL, NULL },
@@ -121,6 +123,16 @@ static const struct metric metrics[] = {
 	    "0 if the master refuses writes with OOM, MISCONF or NOREPLICAS." },
 	{ FAILOVER, "vip_replicas_in_sync", INTEGER, "replicas_in_sync", NULL,
 	    "Replicas that have acknowledged the master's offset of the previous check." },
+	{ MOVE, "vip_last_move_timestamp_seconds", US, "time_us", NULL,
+	    "Time of the last change of master." },
+	{ MOVE, "vip_last_move_gap_seconds", MS, "gap_ms", NULL,
+	    "How long no node had the VIP then." },
+	{ MOVE, "vip_last_move_lost_bytes", INTEGER, "lost_bytes", NULL,
+	    "Bytes of the replication stream that it is known to have lost; it may be more." },
+	{ MOVE, "vip_last_move_lossless", WORD, "loss", "none",
+	    "1 if it is certain that it lost nothing." },
+	{ LOSS, "vip_last_loss_timestamp_seconds", US, "time_us", NULL,
+	    "Time of the last change of master that lost writes, or promoted an unrelated Redis." },
 	{ SENTINEL, "sentinel_up", WORD, "state", "connected", "1 if the Sentinel is connected." },
 	{ SENTINEL, "sentinel_host_down", TRUTH, "host_down", NULL,
 	    "1 if the Sentinel runs on a node whose whole host is unreachable." },

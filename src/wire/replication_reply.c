@@ -108,6 +108,8 @@ process_fields(struct span info, struct replication_info *out)
 	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
 		out->uptime_s = (int)n;
 	out->aof_size = count(info, INFO, "aof_current_size");
+	out->changes = count(info, INFO, "rdb_changes_since_last_save");
+	out->saves = count(info, INFO, "rdb_last_save_time") + count(info, INFO, "rdb_saves");
 	out->expired =
 	    count(info, INFO, "expired_keys") + count(info, INFO, "rdb_last_load_keys_expired");
 }

@@ -38,6 +38,8 @@ struct replication_info {
 	uint64_t aof_size;
 	uint64_t keys, expiring; /* in all databases; those with a time to live */
 	uint64_t expired;        /* keys since its start, also while it loaded a snapshot */
+	uint64_t changes;        /* since the last snapshot */
+	uint64_t saves;          /* differs after each snapshot; 0: not reported */
 
 	bool needs_replicas; /* min-replicas-to-write is in use, ... */
 	int good_replicas;   /* ... and so many count for it */

@@ -195,3 +195,18 @@ tests:
             exp_annotations:
               summary: "The next failover of a may not work"
               description: "For the obstacle and the next step, run on any node: svipctl status a"
+  - name: a loss is one alert, for an hour
+    interval: 1m
+    input_series:
+      - { series: 'svipd_vip_last_loss_timestamp_seconds{job="svipd",instance="h1",vip="a"}', values: '_x5 300x80' }
+      - { series: 'svipd_vip_last_loss_timestamp_seconds{job="svipd",instance="h2",vip="a"}', values: '_x5 300x80' }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: SvipdWritesLost
+        exp_alerts:
+          - exp_labels: { severity: critical, job: svipd, vip: a }
+            exp_annotations:
+              summary: "A failover of a has lost writes, or promoted an unrelated Redis"
+              description: "For how much, run on any node: svipctl history a"
+      - eval_time: 70m
+        alertname: SvipdWritesLost

@@ -125,7 +125,7 @@ only_notify(const char *path)
 static void
 tell(const struct set_scripts *s, const char *instance, const char *word)
 {
-	struct script_news news = { instance, word, "", "", 0, "", "", "", "" };
+	struct script_news news = { instance, word, "", "", 0, "", "", "", "", NULL, NULL };
 
 	script_tell(s, &news);
 }
@@ -198,7 +198,8 @@ a_script_sees_svipd_variables_and_nothing_else(void **state)
 	    only_notify(write_script("env", "env | grep -vE '^(_|PWD|OLDPWD|SHLVL)=' | "
 	                                    "sort >>$D/out"));
 	struct script_news news = { "cache", "MASTER", "master", "all-yielded", 42,
-		"10.0.0.11:6379", "10.0.0.12:6379", "10.0.0.50/32 2001:db8::50/128", "eth0" };
+		"10.0.0.11:6379", "10.0.0.12:6379", "10.0.0.50/32 2001:db8::50/128", "eth0", NULL,
+		NULL };
 
 	script_tell(&s, &news);
 	wait_for_idle();
@@ -208,6 +209,8 @@ a_script_sees_svipd_variables_and_nothing_else(void **state)
 	    "SVIPD_EPOCH=42\n"
 	    "SVIPD_INSTANCE=cache\n"
 	    "SVIPD_INTERFACE=eth0\n"
+	    "SVIPD_LOST_BYTES=\n"
+	    "SVIPD_LOST_MS=\n"
 	    "SVIPD_MASTER=10.0.0.11:6379\n"
 	    "SVIPD_PREVIOUS_MASTER=10.0.0.12:6379\n"
 	    "SVIPD_REASON=all-yielded\n"
@@ -461,7 +464,8 @@ an_unknown_user_is_an_error(void **state)
 static int
 call(const char *program, svip_ms limit_ms)
 {
-	struct script_news news = { "cache", "attach", "master", "", 0, "", "", "", "" };
+	struct script_news news = { "cache", "attach", "master", "", 0, "", "", "", "", NULL,
+		NULL };
 	int fd = script_call(program, "10.0.0.50", &news, limit_ms);
 
 	assert_true(fd >= 0);

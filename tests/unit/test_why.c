@@ -241,6 +241,18 @@ a_restart_does_not_date_the_hold(void **state)
 }
 
 static void
+a_request_explains_only_the_move_that_followed_it(void **state)
+{
+	holds(7, WHY_QUORUM_CONFIRMED);
+	slot[0].auto_failover.trigger.last =
+	    (struct trigger_request){ TRIGGER_HOST_DOWN, 1, 5, NOW - 6000 };
+	slot[0].epochs = (struct slot_epochs){ true, true, 7, 5, NOW - 1000 };
+	assert_non_null(strstr(why(), "10.0.0.12 requested a failover 6.0 s ago"));
+	slot[0].epochs.previous = 6;
+	assert_null(strstr(why(), "requested"));
+}
+
+static void
 letting_go_gives_the_reason_of_the_drop(void **state)
 {
 	holds(7, WHY_QUORUM_CONFIRMED);
@@ -429,6 +441,7 @@ main(void)
 		TEST(holding_without_a_quorum_is_told_loudly),
 		TEST(letting_go_gives_the_reason_of_the_drop),
 		TEST(a_restart_does_not_date_the_hold),
+		TEST(a_request_explains_only_the_move_that_followed_it),
 		TEST(faults_name_the_thing_and_the_next_step),
 		TEST(a_conflict_names_the_other_host_and_the_way_back),
 		TEST(the_local_redis_is_told_apart),

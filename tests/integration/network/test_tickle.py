@@ -194,7 +194,7 @@ def test_an_older_release_is_sent_no_list(make_cluster):
 def test_lists_are_sent_once_a_second_at_most_and_not_by_backups(make_cluster):
     c = make_cluster(probe=False)
     c.wait_peers()
-    time.sleep(SHARED)
+    time.sleep(SHARED + 4)  # the nodes also exchange their histories
 
     def calls(name):
         return c.status(name)["channel"]["calls"]

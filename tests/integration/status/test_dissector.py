@@ -89,7 +89,7 @@ def check(layer, payload):
     instances = as_list(layer.get("svip.instance"))
     steering = as_list(layer.get("svip.steering"))
     positions = as_list(layer.get("svip.position"))
-    assert (len(echoes), len(instances + steering + positions)) == (n_echoes, n_instances)
+    assert (len(echoes), len(instances + steering + positions + as_list(layer.get("svip.writes")))) == (n_echoes, n_instances)
     at = HEADER
     if flags & FLAG_JOINT:
         assert layer["svip.digest_next"].replace(":", "") == payload[at:at + 16].hex()
@@ -109,6 +109,11 @@ def check(layer, payload):
         assert [number(one[f"svip.steering.{k}"]) for k in ("epoch", "request")] == list(u("!2Q", payload, at + 24))
         for bit, name in enumerate(("denied", "renamed", "no_store", "track_fails", "track_unsure"), 1):
             assert (str(one[f"svip.steering.{name}"]) in ("1", "True")) == bool(payload[at + 55] >> bit & 1), name
+        at += INSTANCE
+    for one in as_list(layer.get("svip.writes")):
+        names = "epoch", "history", "offset", "span"
+        assert [number(one[f"svip.writes.{k}"]) for k in names] == list(u("!3QI", payload, at + 24))
+        assert number(one["svip.writes.rate"]) == u("!I", payload, at + 52)[0] >> 2
         at += INSTANCE
     for one in positions:
         names = "epoch", "history", "offset", "age"

@@ -4,6 +4,9 @@
 import json
 import time
 
+import pytest
+
+from cluster import program
 from netns import wait_until
 
 
@@ -15,6 +18,11 @@ def moves(c, name):
 def last(c, name, *want):
     wait_until(lambda: [m[:3] for m in moves(c, name)[-1:]] == [want], 10, lambda: f"{name}: {want}: {moves(c, name)}")
     return moves(c, name)[-1][3]
+
+
+def agreed(c, names):
+    wait_until(lambda: all(moves(c, n) == moves(c, names[0]) != [] for n in names), 20, lambda: f"one story: {[moves(c, n) for n in names]}")
+    return moves(c, names[0])
 
 
 def stored(c, name):
@@ -41,14 +49,14 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(cluster):
     wait_until(lambda: c.peer(other, second)["host_down"], 10, c.describe)
     said = c.svipctl(other, "--cluster", "history").stdout
     assert f"{c.address(second)}: host unreachable" in said and "firewall" not in said and "REQUESTED" not in said, said
-    before = moves(c, other)
+    before = agreed(c, alive)
     stored(c, other)
     c.end(other, "svipd")
     c.start_svipd(other)
     c.boot(second)
     c.wait_peers()
     assert moves(c, other) == before
-    last(c, second, second, third, "unknown")  # it has only found the result
+    wait_until(lambda: moves(c, second) == before, 20, lambda: f"the others tell it: {moves(c, second)}, not {before}")
     text = c.svipctl(other, "history").stdout
     print(text)
     assert "EPOCH" not in text and "EPOCH" in c.svipctl(other, "history", "-v").stdout
@@ -69,12 +77,20 @@ def test_a_move_names_the_node_that_requested_it(make_cluster):
         assert c.host_of(move["requested_by"]) in ("h2", "h3") and move["trigger"] == "host-down"
         text = c.svipctl(name, "history").stdout
         print(text)
-        assert text.splitlines()[0].endswith("REQUESTED BY") and text.endswith(f"  {move['requested_by']}\n") and "unknown" not in text
+        assert text.splitlines()[0].endswith("REQUESTED BY") and text.endswith(f"  {move['requested_by']}\n")
+    c.boot("h1")
+    c.wait_sentinels()
+    c.sentinel_failover()
+    newest = c.wait_settled(but=[new], timeout=60)
+    for name in c.nodes:
+        last(c, name, new, newest, "switchover")
+        assert "requested" not in c.svipctl(name, "why").stdout
+        assert ["trigger" in m for m in json.loads(c.svipctl(name, "-j", "history").stdout)["moves"]] == [False, True, False]
 
 
 def test_an_outage_is_a_line_and_a_lost_heartbeat_is_none(cluster):
     c = cluster
-    before = moves(c, "h3")
+    before = agreed(c, c.nodes)
     c.cut("h1", "h3")
     wait_until(lambda: c.instance("h3")["holder"] is None, 10, c.describe)
     c.heal()
@@ -84,7 +100,8 @@ def test_an_outage_is_a_line_and_a_lost_heartbeat_is_none(cluster):
     time.sleep(1)
     c.start_svipd("h1")
     c.wait_holder("h1")
-    assert last(c, "h3", "h1", "h1", "svipd-stopped") >= 1000
+    for name in c.nodes:
+        assert last(c, name, "h1", "h1", "svipd-stopped") >= 1000
     c.wait_sentinels()
     c.kill_redis("h1")
     last(c, "h3", "h1", c.wait_settled(but=["h1"]), "redis-down")
@@ -98,5 +115,31 @@ def test_a_file_that_cannot_be_read_is_kept(cluster):
         path.write_text(text)
         c.start_svipd("h2")
         wait_until(lambda: (kept := path.with_name(path.name + "~")).exists() and kept.read_text() == text, 10, "it is moved aside")
-        last(c, "h2", None, "h1", "first-seen")
+        last(c, "h2", None, "h1", "svipd-started")  # from its peers
         stored(c, "h2")
+
+
+def test_the_file_and_the_peers_of_0_3_0_still_work(make_cluster):
+    try:
+        program("svipd", "0.3.0")
+    except FileNotFoundError as error:
+        pytest.skip(str(error))
+    c = make_cluster(start=False)
+    c.hosts["h3"].release = "0.3.0"
+    c.start()
+    c.wait_holder("h1")
+    c.wait_peers()
+    c.wait_sentinels()
+    c.handover("h1")
+    new = c.wait_settled(but=["h1"])
+    last(c, "h3", "h1", new, "switchover")
+    stored(c, "h3")
+    for release in None, "0.3.0", None:
+        c.end("h3", "svipd")
+        c.hosts["h3"].release = release
+        c.start_svipd("h3")
+        c.wait_peers()
+        if not release:
+            agreed(c, c.nodes)
+        wait_until(lambda: [m[:3] for m in moves(c, "h3")].count(("h1", new, "switchover")) == 1, 10, lambda: f"{moves(c, 'h3')}")
+        stored(c, "h3")

@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Encodes and decodes records of moves. svipd 0.3.0 shows the file's "moves" as they are, so these
+ * must stay lines for people; all else goes into members that it ignores. */
+#include "move_json.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/text.h"
+
+enum { FORMAT = 1, FRAME_BYTES = 64 };
+#define TIME_MAX (INT64_MAX / 4) /* sums and differences do not overflow */
+
+static const char *const whys[MOVE_WHYS] = {
+	[MOVE_FOUND] = "first-seen",
+	[MOVE_STARTED] = "svipd-started",
+	[MOVE_UNKNOWN] = "unknown",
+	[MOVE_SWITCHOVER] = "switchover",
+	[MOVE_NO_QUORUM] = "no-quorum",
+	[MOVE_MASTER_DOWN] = "master-down",
+	[MOVE_ADDRESS_LOST] = "address-lost",
+	[MOVE_LINK_DOWN] = "link-down",
+	[MOVE_REDIS_DOWN] = "redis-down",
+	[MOVE_SVIPD_SILENT] = "svipd-silent",
+	[MOVE_HOST_DOWN] = "host-down",
+	[MOVE_SVIPD_STOPPED] = "svipd-stopped",
+};
+
+/* ---- encoding ---- */
+
+static json_t *
+number(int64_t n)
+{
+	return n >= 0 ? json_integer(n) : json_null();
+}
+
+static const char *
+hex(uint64_t n)
+{
+	return text_of("%" PRIx64, n);
+}
+
+/* Where no node has seen a fault, the one that requested the failover has. */
+static const char *
+why_word(const struct move_entry *e)
+{
+	const struct move *m = &e->move;
+
+	if (m->legacy)
+		return whys[m->why];
+	if (m->trigger != TRIGGER_NONE && m->why <= MOVE_SWITCHOVER)
+		return trigger_word(m->trigger);
+	return whys[m->why == MOVE_FOUND && !e->first ? MOVE_UNKNOWN : m->why];
+}
+
+static json_t *
+common(const struct move_entry *e)
+{
+	const struct move *m = &e->move;
+	json_t *j = json_pack("{s:I, s:s, s:s?, s:s, s:s, s:o}", "time_us", (json_int_t)m->wall_us,
+	    "name", m->name, "from", e->from.family != 0 ? text_addr(&e->from) : NULL, "to",
+	    text_addr(&m->to), "why", why_word(e), "gap_ms", number(m->gap_ms));
+
+	if (m->trigger != TRIGGER_NONE) {
+		json_object_set_new(j, "requested_by", json_string(text_addr(&m->requested_by)));
+		json_object_set_new(j, "trigger", json_string(trigger_word(m->trigger)));
+	}
+	if (!m->legacy)
+		json_object_set_new(j, "epoch", json_integer((json_int_t)(m->epoch & INT64_MAX)));
+	return j;
+}
+
+json_t *
+move_json_line(const struct move_entry *e)
+{
+	const struct loss *l = &e->loss;
+	json_t *j = common(e);
+	bool counted = l->verdict != LOSS_UNKNOWN && l->verdict != LOSS_UNRELATED;
+
+	if (!e->replaces)
+		return j;
+	json_object_set_new(j, "loss", json_string(loss_word(l->verdict)));
+	json_object_set_new(j, "loss_text", json_string(loss_text(l)));
+	json_object_set_new(j, "lost_bytes", number(counted ? (int64_t)l->bytes : -1));
+	json_object_set_new(j, "lost_ms", number(l->ms));
+	json_object_set_new(j, "loss_final", json_boolean(l->final || l->verdict == LOSS_NONE));
+	return j;
+}
+
+static json_t *
+record(const struct move_entry *e)
+{
+	const struct move *m = &e->move;
+	json_t *j = common(e);
+
+	if (m->legacy)
+		return j;
+	json_object_set_new(j, "seen",
+	    json_pack("[s, b, b, s, I]", whys[m->why], m->held, m->resumed, hex(m->process),
+	        (json_int_t)m->stamp_ms));
+	if (m->fork.history != 0)
+		json_object_set_new(j, "fork",
+		    json_pack("[s, I]", hex(m->fork.history), (json_int_t)m->fork.offset));
+	if (m->end.history != 0)
+		json_object_set_new(j, "end",
+		    json_pack("[s, I, I, I, b, I]", hex(m->end.history), (json_int_t)m->end.least,
+		        (json_int_t)m->end.most, (json_int_t)m->end.rate, m->end.final,
+		        (json_int_t)m->end_us));
+	return j;
+}
+
+char *
+move_json_write(const struct move_list *l, size_t size, bool for_peer)
+{
+	json_t *lines = json_array(), *others = json_array(), *file;
+	size_t used = FRAME_BYTES;
+	char *text;
+
+	for (int i = l->n; i-- > 0 && used <= size;) {
+		const struct move_entry *e = &l->entry[i];
+		json_t *j;
+
+		if (for_peer && e->move.legacy)
+			continue;
+		j = record(e);
+		used += json_dumpb(j, NULL, 0, JSON_COMPACT) + 1;
+		if (used <= size)
+			json_array_insert(e->shown ? lines : others, 0, j);
+		json_decref(j);
+	}
+	file = json_pack("{s:i, s:o, s:o}", "format", FORMAT, "moves", lines, "masters", others);
+	text = json_dumps(file, JSON_COMPACT);
+	json_decref(file);
+	return text;
+}
+
+/* ---- decoding ---- */
+
+static enum move_why
+why_of(const char *word)
+{
+	for (int why = 0; why < MOVE_WHYS; why++) {
+		if (strcmp(whys[why], word) == 0)
+			return (enum move_why)why;
+	}
+	return MOVE_UNKNOWN;
+}
+
+static bool
+get_address(const json_t *j, const char *key, struct svip_addr *out)
+{
+	const char *text = json_string_value(json_object_get(j, key));
+
+	if (text != NULL && svip_addr_parse(text, out))
+		return true;
+	memset(out, 0, sizeof(*out));
+	return false;
+}
+
+static void
+get_request(const json_t *j, struct move *m)
+{
+	const char *word = json_string_value(json_object_get(j, "trigger")) ?: "";
+
+	for (int k = TRIGGER_NONE + 1; k < TRIGGER_KINDS; k++) {
+		if (strcmp(trigger_word((enum trigger_kind)k), word) == 0 &&
+		    get_address(j, "requested_by", &m->requested_by))
+			m->trigger = (enum trigger_kind)k;
+	}
+}
+
+static void
+get_positions(json_t *j, struct move *m)
+{
+	json_int_t least, most, rate, us;
+	const char *history;
+	int final;
+
+	if (json_unpack(j, "{s:[s, I]}", "fork", &history, &most) == 0 && most >= 0)
+		m->fork = (struct position){ strtoull(history, NULL, 16), (uint64_t)most };
+	if (json_unpack(j, "{s:[s, I, I, I, b, I]}", "end", &history, &least, &most, &rate, &final,
+	        &us) != 0 ||
+	    least < 0 || most < least || rate < 0 || rate > LOSS_RATE_MAX || us < 0)
+		return;
+	m->end = (struct loss_end){ strtoull(history, NULL, 16), (uint64_t)least, (uint64_t)most,
+		(uint32_t)rate, final != 0 };
+	m->end_us = us;
+}
+
+static bool
+get_record(json_t *j, struct move *m)
+{
+	const json_t *gap = json_object_get(j, "gap_ms");
+	const char *name, *why, *seen, *process;
+	json_int_t us, epoch, stamp;
+	int held, resumed;
+
+	if (json_unpack(j, "{s:I, s:s, s:s}", "time_us", &us, "name", &name, "why", &why) != 0 ||
+	    us < 0 || us > TIME_MAX || svip_name_fault(name) != NULL)
+		return false;
+	*m = (struct move){ .wall_us = us,
+		.legacy = true,
+		.why = why_of(why),
+		.gap_ms = json_is_integer(gap) ? json_integer_value(gap) : -1,
+		.held = true };
+	memcpy(m->name, name, strlen(name));
+	(void)get_address(j, "from", &m->from);
+	get_request(j, m);
+	if (json_unpack(j, "{s:I, s:[s, b, b, s, I]}", "epoch", &epoch, "seen", &seen, &held,
+	        &resumed, &process, &stamp) == 0 &&
+	    epoch >= 0 && stamp >= 0) {
+		m->legacy = false;
+		m->epoch = (uint64_t)epoch;
+		m->why = why_of(seen);
+		m->held = held != 0;
+		m->resumed = resumed != 0;
+		m->process = strtoull(process, NULL, 16);
+		m->stamp_ms = stamp;
+		get_positions(j, m);
+	}
+	return get_address(j, "to", &m->to);
+}
+
+static int
+add_all(struct move_list *l, const json_t *records, bool from_peer)
+{
+	int news = 0;
+
+	for (size_t i = 0; i < json_array_size(records) && i < MOVE_LIST_MAX; i++) {
+		struct move m;
+
+		if (!get_record(json_array_get(records, i), &m))
+			continue;
+		if (from_peer)
+			news += !m.legacy && move_list_add(l, &m);
+		else if (l->n < MOVE_LIST_MAX) /* these have been merged already */
+			l->entry[l->n++] = (struct move_entry){ .move = m };
+	}
+	return news;
+}
+
+int
+move_json_read(struct move_list *l, const char *text, size_t len, bool from_peer)
+{
+	json_t *file = json_loadb(text, len, 0, NULL);
+	const json_t *lines = json_object_get(file, "moves");
+	int news = -1;
+
+	if (json_integer_value(json_object_get(file, "format")) == FORMAT && json_is_array(lines)) {
+		news = add_all(l, lines, from_peer);
+		news += add_all(l, json_object_get(file, "masters"), from_peer);
+	}
+	json_decref(file);
+	return news;
+}

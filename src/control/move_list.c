@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Recognises records of the same move, and merges them. Must not rely on the nodes' wall clocks
+ * where the epoch or the holder's own clock can tell. */
+#include "move_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+	SAME_MS = 2000,     /* by the holder's clock: all nodes have heard of a hold by then */
+	SAME_US = 3000000,  /* the same by wall clocks */
+	SKEW_US = 60000000, /* between the wall clocks of a cluster that is run badly */
+};
+
+static bool
+same_name(const struct move *a, const struct move *b)
+{
+	return strcmp(a->name, b->name) == 0;
+}
+
+/* Only its result was seen, at some later time. */
+static bool
+is_sighting(const struct move *m)
+{
+	return !m->legacy && m->process == 0;
+}
+
+/* ---- which record it belongs to ---- */
+
+/* Sentinels that have lost their state count again from 0: a later epoch lies between the two. */
+static bool
+epoch_reused(const struct move_list *l, const struct move *early, const struct move *late)
+{
+	for (int i = 0; i < l->n && late->wall_us - early->wall_us > SKEW_US; i++) {
+		const struct move *m = &l->entry[i].move;
+
+		if (m->epoch > early->epoch && m->wall_us > early->wall_us &&
+		    m->wall_us < late->wall_us - SKEW_US && same_name(m, early))
+			return true;
+	}
+	return false;
+}
+
+/* Both are of one epoch and holder. */
+static bool
+same_hold(const struct move *a, const struct move *b)
+{
+	if (is_sighting(a) && is_sighting(b))
+		return true;
+	if (is_sighting(a)) /* a start that follows it has ended an outage */
+		return !b->resumed && (b->why != MOVE_STARTED || b->wall_us < a->wall_us + SAME_US);
+	if (is_sighting(b))
+		return same_hold(b, a);
+	if (a->why == MOVE_STARTED || b->why == MOVE_STARTED)
+		return a->process == b->process && (!a->resumed || a->stamp_ms == 0) &&
+		       (!b->resumed || b->stamp_ms == 0);
+	if (a->resumed && b->resumed)
+		return a->process == b->process && llabs(a->stamp_ms - b->stamp_ms) <= SAME_MS;
+	return a->resumed == b->resumed;
+}
+
+static bool
+same_move(const struct move_list *l, const struct move *a, const struct move *b)
+{
+	if ((a->epoch != b->epoch && !a->legacy && !b->legacy) || !same_name(a, b) ||
+	    !svip_addr_same(&a->to, &b->to))
+		return false;
+	if (a->legacy || b->legacy)
+		return a->legacy != b->legacy && llabs(a->wall_us - b->wall_us) <= SAME_US;
+	return same_hold(a, b) && !epoch_reused(l, a, b) && !epoch_reused(l, b, a);
+}
+
+/* ---- merging ---- */
+
+/* A node that has seen both holders knows best. The shortest gap is that of the best view. */
+static bool
+merge_account(struct move *into, const struct move *m)
+{
+	bool saw = m->gap_ms >= 0, seen = into->gap_ms >= 0, news = false;
+
+	if (saw != seen ? saw : m->why > into->why) {
+		into->why = m->why;
+		news = true;
+	}
+	if (saw && (!seen || m->gap_ms < into->gap_ms)) {
+		into->gap_ms = m->gap_ms;
+		into->from = m->from;
+		news = true;
+	}
+	if (m->trigger != TRIGGER_NONE &&
+	    (into->trigger == TRIGGER_NONE ||
+	        (svip_addr_order(&m->requested_by, &into->requested_by)
+	                ?: (int)m->trigger - (int)into->trigger) < 0)) {
+		into->trigger = m->trigger;
+		into->requested_by = m->requested_by;
+		news = true;
+	}
+	return news;
+}
+
+static bool
+merge_identity(struct move *into, const struct move *m)
+{
+	bool news = into->legacy || (m->held && !into->held) || (m->resumed && !into->resumed);
+
+	if (is_sighting(m) != is_sighting(into) ? is_sighting(into) : m->wall_us < into->wall_us) {
+		into->wall_us = m->wall_us;
+		news = true;
+	}
+	if (m->process != 0 &&
+	    (into->process == 0 || (m->process != into->process ? m->process < into->process
+	                                                        : m->stamp_ms < into->stamp_ms))) {
+		into->process = m->process;
+		into->stamp_ms = m->stamp_ms;
+		news = true;
+	}
+	if (into->legacy)
+		into->epoch = m->epoch;
+	into->legacy = false;
+	into->held |= m->held;
+	into->resumed |= m->resumed;
+	return news;
+}
+
+static bool
+merge_positions(struct move *into, const struct move *m)
+{
+	bool news = false;
+
+	if (m->fork.history > into->fork.history) {
+		into->fork = m->fork;
+		news = true;
+	}
+	/* A master that restarts begins another history. */
+	if (m->end.history != 0 &&
+	    (m->end.history == into->end.history ? loss_end_newer(&m->end, &into->end)
+	                                         : m->end_us > into->end_us)) {
+		into->end = m->end;
+		into->end_us = m->end_us;
+		news = true;
+	}
+	return news;
+}
+
+static int
+by_time(const void *a, const void *b)
+{
+	const struct move *x = &((const struct move_entry *)a)->move,
+	                  *y = &((const struct move_entry *)b)->move;
+
+	return (x->wall_us > y->wall_us) - (x->wall_us < y->wall_us) ?: strcmp(x->name, y->name);
+}
+
+bool
+move_list_add(struct move_list *l, const struct move *m)
+{
+	struct move *into = NULL;
+	bool news;
+
+	for (int i = 0; i < l->n; i++) {
+		struct move *own = &l->entry[i].move;
+
+		if (same_move(l, own, m) && (into == NULL || llabs(own->wall_us - m->wall_us) <
+		                                                 llabs(into->wall_us - m->wall_us)))
+			into = own;
+	}
+	if (into != NULL) {
+		news = merge_identity(into, m);
+		news |= merge_account(into, m);
+		return merge_positions(into, m) || news;
+	}
+	if (l->n == MOVE_LIST_MAX) {
+		qsort(l->entry, (size_t)l->n, sizeof(l->entry[0]), by_time);
+		if (m->wall_us <= l->entry[0].move.wall_us)
+			return false;
+		memmove(l->entry, l->entry + 1, (size_t)--l->n * sizeof(l->entry[0]));
+	}
+	l->entry[l->n++] = (struct move_entry){ .move = *m };
+	return true;
+}
+
+/* ---- what follows from other records ---- */
+
+/* The record of the master that this one's replaced; NULL: there is none. A clock that is off, or a
+ * late sighting, may have put it behind. */
+static const struct move *
+predecessor(const struct move_list *l, int at)
+{
+	const struct move *m = &l->entry[at].move, *found = NULL;
+
+	for (int i = 0; i < l->n && l->entry[i].move.wall_us < m->wall_us + SKEW_US; i++) {
+		const struct move *e = &l->entry[i].move;
+
+		if (e->legacy || e->epoch >= m->epoch || !same_name(e, m))
+			continue;
+		if (found == NULL ||
+		    (e->epoch == found->epoch
+		            ? e->end_us > found->end_us
+		            : e->epoch > found->epoch || e->wall_us - found->wall_us > SKEW_US))
+			found = e;
+	}
+	return found;
+}
+
+static void
+review(struct move_list *l, int at, svip_ms now)
+{
+	struct move_entry *e = &l->entry[at];
+	const struct move *m = &e->move, *line = NULL;
+	const struct move *old = m->legacy || m->resumed ? NULL : predecessor(l, at);
+	struct loss loss = { .ms = -1 };
+	bool again = false; /* an earlier record has the beginning of this epoch */
+
+	for (int i = at; i-- > 0 && line == NULL;) {
+		const struct move *before = &l->entry[i].move;
+
+		if (!same_name(before, m))
+			continue;
+		again |= !before->legacy && before->epoch == m->epoch;
+		if (l->entry[i].shown)
+			line = before;
+	}
+	e->first = line == NULL;
+	e->from = m->legacy || m->gap_ms >= 0 || line == NULL ? m->from : line->to;
+	e->replaces = old != NULL && !svip_addr_same(&old->to, &m->to) &&
+	              (!again || m->fork.history != 0 || m->gap_ms >= 0);
+	if (e->replaces)
+		loss = loss_judge(&old->end, &m->fork);
+	if (loss.verdict != e->loss.verdict || loss.bytes != e->loss.bytes ||
+	    loss.final != e->loss.final)
+		e->changed = now;
+	e->loss = loss;
+	e->shown = !is_sighting(m) || loss_alarming(&loss) ||
+	           (m->held && (line == NULL || !svip_addr_same(&line->to, &m->to)));
+}
+
+void
+move_list_review(struct move_list *l, svip_ms now)
+{
+	qsort(l->entry, (size_t)l->n, sizeof(l->entry[0]), by_time);
+	for (int i = 0; i < l->n; i++)
+		review(l, i, now);
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Finds the end of a master's writes, and compares it with a promotion. Must claim neither a loss
+ * nor its absence without proof. */
+#include "loss.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "util/text.h"
+
+enum {
+	PING_BYTES = 14,   /* "*1 $4 PING", once a second at most; no write is as short */
+	HELLO_BYTES = 400, /* with long names */
+	HELLO_MS = 2000,   /* from each Sentinel */
+	WINDOW_MS = 5000,  /* of the rate */
+};
+
+bool
+loss_end_newer(const struct loss_end *a, const struct loss_end *b)
+{
+	if (a->final != b->final)
+		return a->final;
+	return a->most != b->most ? a->most > b->most : a->least > b->least;
+}
+
+/* ---- samples ---- */
+
+/* The most that the offset advances in so long without clients. */
+static uint64_t
+idle_bytes(svip_ms ms, int n_sentinels)
+{
+	return (uint64_t)((ms / HELLO_MS + 1) * n_sentinels * HELLO_BYTES +
+	                  (ms / 1000 + 1) * PING_BYTES);
+}
+
+static void
+note_write(struct loss_track *t, uint64_t offset, int n_sentinels, svip_ms at)
+{
+	uint64_t idle = idle_bytes(at - t->at, n_sentinels);
+	bool steady = t->end.least != 0 && at - t->written_at < WINDOW_MS;
+
+	if (!steady) {
+		t->window_bytes = 0;
+		t->window_ms = 0;
+	} else if (t->window_ms > WINDOW_MS) {
+		t->window_bytes /= 2;
+		t->window_ms /= 2;
+	}
+	t->window_bytes += offset - (steady ? t->end.most : t->offset);
+	t->window_ms += max_ms(at - (steady ? t->written_at : t->at), 1);
+	t->end.rate = t->window_bytes / (uint64_t)t->window_ms < LOSS_RATE_MAX / 1000
+	                  ? (uint32_t)(t->window_bytes * 1000 / (uint64_t)t->window_ms)
+	                  : LOSS_RATE_MAX;
+	t->end.least = offset - t->offset > idle ? offset - idle : t->offset + 1;
+	t->written_at = at;
+}
+
+bool
+loss_track_add(
+    struct loss_track *t, const struct replication_info *info, int n_sentinels, svip_ms at)
+{
+	uint64_t process = svip_hash(info->run_id, strlen(info->run_id));
+	struct dataset now;
+
+	dataset_read(&now, info);
+	if (t->end.history == 0) {
+		if (!now.master || now.loading || now.at.history == 0)
+			return false;
+		t->end = (struct loss_end){ .history = now.at.history, .most = now.at.offset };
+	} else if (process != t->process) {
+		return false;
+	} else if (now.at.history == t->end.history && now.at.offset >= t->offset) {
+		if (now.at.offset > t->offset && info->changes > t->changes && !now.loading)
+			note_write(t, now.at.offset, n_sentinels, at);
+		/* A snapshot resets the counter, and may hide a write. */
+		if (info->changes != t->changes || info->saves != t->saves || info->saves == 0)
+			t->end.most = now.at.offset;
+		/* It keeps its id and offset until it has resynchronised. */
+		t->end.final = !now.master;
+	} else if (!now.master && now.fork.history == t->end.history) {
+		/* A partial resynchronisation: the counter has the new master's writes, too. */
+		if (now.fork.offset > t->offset)
+			t->end.most = now.fork.offset;
+		t->end.final = true;
+		return true;
+	} else {
+		return false;
+	}
+	t->process = process;
+	t->offset = now.at.offset;
+	t->changes = info->changes;
+	t->saves = info->saves;
+	t->at = at;
+	return true;
+}
+
+/* ---- the verdict ---- */
+
+struct loss
+loss_judge(const struct loss_end *end, const struct position *fork)
+{
+	struct loss l = { .verdict = LOSS_UNKNOWN, .ms = -1 };
+
+	if (end->history == 0 || fork->history == 0)
+		return l;
+	if (end->history != fork->history) {
+		l.verdict = LOSS_UNRELATED;
+	} else if (end->most <= fork->offset || end->most - fork->offset == PING_BYTES) {
+		l.verdict = end->final ? LOSS_NONE : LOSS_NONE_KNOWN;
+	} else if (end->least <= fork->offset) {
+		l.verdict = LOSS_NONE_KNOWN;
+	} else {
+		l.verdict = LOSS_CERTAIN;
+		l.bytes = end->most - fork->offset;
+		l.final = end->final;
+		if (end->rate != 0 && l.bytes < INT64_MAX / 1000)
+			l.ms = (svip_ms)(l.bytes * 1000 / end->rate);
+	}
+	return l;
+}
+
+const char *
+loss_word(enum loss_verdict verdict)
+{
+	static const char *const words[] = { [LOSS_UNKNOWN] = "unknown",
+		[LOSS_NONE] = "none",
+		[LOSS_NONE_KNOWN] = "none-known",
+		[LOSS_CERTAIN] = "lost",
+		[LOSS_UNRELATED] = "unrelated" };
+
+	return words[verdict];
+}
+
+const char *
+loss_text(const struct loss *l)
+{
+	switch (l->verdict) {
+	case LOSS_UNKNOWN:
+		return "whether writes were lost is unknown";
+	case LOSS_NONE:
+		return "nothing was lost";
+	case LOSS_NONE_KNOWN:
+		return "no loss is known, but the old master's last moments cannot be seen";
+	case LOSS_UNRELATED:
+		return "any data may be lost: the new master was not replicating the old one";
+	case LOSS_CERTAIN:
+		break;
+	}
+	return text_of("%s%" PRIu64 " bytes were lost%s", l->final ? "" : "at least ", l->bytes,
+	    l->ms < 0 ? "" : text_of(", about %s of writes", text_age(max_ms(l->ms, 100))));
+}

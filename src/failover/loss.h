@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What a change of master has lost: where the old master's writes ended, compared with where the
+ * new one was promoted. Pure, and only for reports.
+ *
+ * A master's offset also advances without clients, by Sentinel's hello messages and by pings. So
+ * the end of the writes is found by Redis' counter of changes, and lies between two samples.
+ */
+#ifndef FAILOVER_LOSS_H
+#define FAILOVER_LOSS_H
+
+#include "dataset.h"
+
+enum { LOSS_RATE_MAX = (1 << 30) - 1 };
+
+/* Where a master's writes end, as far as is known. */
+struct loss_end {
+	uint64_t history; /* as in struct position; 0: nothing is known */
+	uint64_t least;   /* a write ends at this offset or later; 0: none was seen */
+	uint64_t most;    /* none ends later, up to the last sample */
+	uint32_t rate;    /* of the latest writes, in bytes a second; 0: unknown */
+	bool final;       /* it has become a replica, so there are no more */
+};
+
+/* Of two reports on one history, the first says more. */
+bool loss_end_newer(const struct loss_end *, const struct loss_end *);
+
+/* Follows one Redis process in one history. All zero: no sample yet. */
+struct loss_track {
+	struct loss_end end;
+	uint64_t process, offset, changes, saves; /* of the last sample */
+	svip_ms at, written_at;
+	uint64_t window_bytes; /* for the rate */
+	svip_ms window_ms;
+};
+
+/* Adds a plain INFO. False: that is another process or history, and nothing has changed. */
+bool loss_track_add(
+    struct loss_track *, const struct replication_info *, int n_sentinels, svip_ms at);
+
+enum loss_verdict {
+	LOSS_UNKNOWN,    /* one of the two positions is missing */
+	LOSS_NONE,       /* the new master has every write */
+	LOSS_NONE_KNOWN, /* the old master's last moments were not seen */
+	LOSS_CERTAIN,
+	LOSS_UNRELATED, /* the new master did not replicate the old one, so it may lack anything */
+};
+
+struct loss {
+	enum loss_verdict verdict;
+	/* With LOSS_CERTAIN: */
+	uint64_t bytes; /* of the replication stream, at least */
+	svip_ms ms;     /* in which they were written, roughly; -1: unknown */
+	bool final;     /* it will not turn out to be more */
+};
+
+/* fork: where the new master was promoted. */
+struct loss loss_judge(const struct loss_end *, const struct position *fork);
+
+static inline bool
+loss_alarming(const struct loss *l)
+{
+	return l->verdict == LOSS_CERTAIN || l->verdict == LOSS_UNRELATED;
+}
+
+const char *loss_word(enum loss_verdict);   /* stable: "none", "lost", … */
+const char *loss_text(const struct loss *); /* a clause for people (util/text.h) */
+
+#endif

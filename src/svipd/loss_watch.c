@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Samples the local Redis from its promotion until it is a replica again, and tells the peers where
+ * its writes end, as this host may be gone when that matters. Sends only INFO. */
+#include "loss_watch.h"
+
+#include <string.h>
+
+#include "context.h"
+#include "ipc/tally.h"
+#include "move_log.h"
+#include "os/clock.h"
+#include "redis/local_redis.h"
+
+#define RECORD_END 0x7772697465656e64u /* "writeend", XOR the instance's id */
+
+enum {
+	POLL_MS = 700,    /* unless auto-failover's samples come sooner */
+	REPEAT_MS = 5000, /* an unchanged record */
+};
+
+static struct watch {
+	uint64_t id; /* of the instance */
+	/* The master that a majority named last. */
+	bool named, me;
+	struct move master;  /* its record; `to` may be unknown */
+	bool promoted;       /* this process has seen it replace another; its fork is unread */
+	int64_t previous_us; /* of the record before */
+
+	/* The local Redis, since it was last that master. */
+	bool tracking, unsent;
+	struct move own;
+	struct loss_track track;
+	svip_ms polled, sent;
+} watches[SVIP_INSTANCES_MAX];
+
+static int n_unsent;
+static uint64_t greeted[SVIP_NODES_MAX]; /* incarnations */
+
+static struct watch *
+watch_of(int s)
+{
+	uint64_t id = context_get()->core.inst[s].id;
+
+	if (watches[s].id != id)
+		watches[s] = (struct watch){ .id = id, .unsent = watches[s].unsent };
+	return &watches[s];
+}
+
+/* False: that is no news. */
+static bool
+note_end(struct move *m, const struct loss_end *end)
+{
+	if (end->history == m->end.history && !loss_end_newer(end, &m->end))
+		return false;
+	m->end = *end;
+	m->end_us = clock_wall_us();
+	return true;
+}
+
+/* ---- the local Redis ---- */
+
+static void
+send_end(struct watch *w)
+{
+	if (w->own.end.history == 0)
+		return;
+	n_unsent += !w->unsent;
+	w->unsent = true;
+	w->sent = clock_ms();
+}
+
+static void
+read_fork(int s, struct watch *w, const struct replication_info *info)
+{
+	struct dataset data;
+
+	dataset_read(&data, info);
+	if (!w->promoted || !data.master)
+		return;
+	w->promoted = false;
+	w->master.fork = data.fork;
+	move_log_put(s, &w->master);
+}
+
+void
+loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
+{
+	const struct context *d = context_get();
+	struct watch *w = watch_of(s);
+
+	if (!d->core.inst[s].used || !w->tracking)
+		return;
+	w->polled = max_ms(w->polled, asked);
+	read_fork(s, w, info);
+	if (!loss_track_add(&w->track, info, d->set->n_sentinels, asked)) {
+		w->tracking = w->me;
+		w->track = (struct loss_track){ 0 };
+		return;
+	}
+	/* After a restart the replicas have the earlier history. It is still the one to compare
+	 * them with, until the new one has a write or a replica. */
+	if (w->own.end.history != 0 && w->own.end.history != w->track.end.history &&
+	    w->track.end.least == 0 && (info->n == 0 || !info->replica[0].online))
+		return;
+	if (!note_end(&w->own, &w->track.end))
+		return;
+	send_end(w);
+	if (w->me) {
+		(void)note_end(&w->master, &w->own.end);
+		return;
+	}
+	move_log_put(s, &w->own);
+	w->tracking = !w->own.end.final;
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (fault == REPLY_FINE)
+		loss_watch_sample(s, asked, info);
+}
+
+static void
+poll_redis(int s, struct watch *w)
+{
+	w->polled = clock_ms();
+	(void)local_redis_info(context_get()->redis, s, INFO_ALL, on_info);
+}
+
+void
+loss_watch_poll(int s)
+{
+	struct watch *w = watch_of(s);
+
+	if (w->tracking && !w->own.end.final)
+		poll_redis(s, w);
+}
+
+/* ---- changes of master ---- */
+
+/* Under a name or behind NAT, the master is where the VIP is held at its epoch. */
+static void
+locate(int s, struct watch *w, const struct tally *named, svip_ms now)
+{
+	const struct context *d = context_get();
+	int node = named->me ? d->set->self : tally_node(d->set, named->master);
+	int holder = core_holder(&d->core, s, now);
+
+	if (node == -1 && holder != -1 && holder != d->set->self &&
+	    d->core.inst[s].peer[holder].hold_epoch == named->epoch)
+		node = holder;
+	if (node == -1)
+		return;
+	w->master.to = d->set->node[node];
+	move_log_put(s, &w->master);
+}
+
+static void
+next_master(int s, struct watch *w, const struct tally *named)
+{
+	struct context *d = context_get();
+
+	if (w->master.end.history != 0)
+		move_log_put(s, &w->master);
+	d->slot[s].epochs = (struct slot_epochs){ .known = true,
+		.follows = w->named,
+		.current = named->epoch,
+		.previous = w->master.epoch,
+		.since = clock_ms() };
+	w->previous_us = w->master.wall_us;
+	w->promoted = named->me && w->named && !w->me;
+	w->named = true;
+	w->me = named->me;
+	w->master =
+	    (struct move){ .wall_us = clock_wall_us(), .epoch = named->epoch, .gap_ms = -1 };
+	if (!w->me || d->set->n_nodes == 1)
+		return;
+	w->tracking = true;
+	w->own = w->master;
+	w->own.to = d->set->node[d->set->self];
+	w->track = (struct loss_track){ 0 };
+	poll_redis(s, w);
+}
+
+void
+loss_watch_look(int s)
+{
+	const struct context *d = context_get();
+	struct watch *w = watch_of(s);
+	svip_ms now = clock_ms();
+	struct tally named;
+
+	tally_most(&d->core, s, now, &named);
+	if (named.count < core_majority(&d->core))
+		return;
+	if (!w->named || named.epoch != w->master.epoch || named.me != w->me)
+		next_master(s, w, &named);
+	if (w->master.to.family == 0)
+		locate(s, w, &named, now);
+}
+
+void
+loss_watch_tick(int s)
+{
+	struct watch *w = watch_of(s);
+	svip_ms now = clock_ms();
+
+	if (w->tracking && now - w->polled >= POLL_MS)
+		poll_redis(s, w);
+	if (w->me && now - w->sent >= REPEAT_MS)
+		send_end(w);
+}
+
+/* ---- heartbeats ---- */
+
+bool
+loss_watch_has_records(void)
+{
+	return n_unsent > 0;
+}
+
+void
+loss_watch_put_records(struct heartbeat *hb)
+{
+	const struct core *core = &context_get()->core;
+	int room = hb_instances_fit(hb->n_echoes, hb->joint);
+
+	for (int s = 0; n_unsent > 0 && hb->n_instances < room; s++) {
+		struct watch *w = &watches[s];
+		const struct loss_end *end = &w->own.end;
+		uint64_t span = end->most - end->least;
+
+		if (!w->unsent)
+			continue;
+		w->unsent = false;
+		n_unsent--;
+		if (!core->inst[s].used || end->history == 0)
+			continue;
+		if (end->least == 0 || span > UINT32_MAX)
+			span = UINT32_MAX;
+		hb->instance[hb->n_instances++] = (struct hb_instance){ .id = w->id ^ RECORD_END,
+			.claim_epoch = w->own.epoch,
+			.claim_id = end->history,
+			.yield_epoch = end->most,
+			.yield_id = span << 32 | end->rate << 2 | (end->final ? 3u : 1u) };
+	}
+}
+
+static void
+hear_end(int node, int s, const struct hb_instance *r)
+{
+	struct watch *w = watch_of(s);
+	uint64_t span = r->yield_id >> 32;
+	const struct loss_end end = { .history = r->claim_id,
+		.least = span == UINT32_MAX || span > r->yield_epoch ? 0 : r->yield_epoch - span,
+		.most = r->yield_epoch,
+		.rate = (uint32_t)r->yield_id >> 2,
+		.final = (r->yield_id & 2) != 0 };
+	struct move former = { .wall_us = w->previous_us,
+		.epoch = r->claim_epoch,
+		.to = context_get()->set->node[node],
+		.gap_ms = -1 };
+	const struct slot_epochs *epochs = &context_get()->slot[s].epochs;
+
+	if (!w->named || end.most > INT64_MAX)
+		return;
+	if (r->claim_epoch == w->master.epoch && svip_addr_same(&former.to, &w->master.to))
+		(void)note_end(&w->master, &end);
+	/* Its svipd may stop after a handover, before its own records have been sent. */
+	else if (epochs->follows && r->claim_epoch == epochs->previous && note_end(&former, &end))
+		move_log_put(s, &former);
+}
+
+void
+loss_watch_heard(int node, const struct heartbeat *hb)
+{
+	const struct core *core = &context_get()->core;
+
+	if (greeted[node] != hb->incarnation) { /* it has missed the records so far */
+		greeted[node] = hb->incarnation;
+		CORE_EACH(s, core) {
+			if (watch_of(s)->me)
+				send_end(watch_of(s));
+		}
+	}
+	for (int k = 0, s = 0; k < hb->n_instances; k++) {
+		s = core_find(core, hb->instance[k].id ^ RECORD_END, s);
+		if (s == -1)
+			return;
+		hear_end(node, s, &hb->instance[k]);
+	}
+}

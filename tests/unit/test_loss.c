@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The verdict on a change of master claims neither more nor less than the samples prove. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "failover/loss.h"
+
+static struct loss_track track;
+static struct replication_info info;
+static svip_ms now;
+
+/* Half a second passes, in which the stream grows by so much. */
+static bool
+sample(uint64_t bytes, uint64_t writes)
+{
+	info.offset += bytes;
+	info.changes += writes;
+	now += 500;
+	return loss_track_add(&track, &info, 3, now);
+}
+
+static int
+setup(void **state)
+{
+	track = (struct loss_track){ 0 };
+	info = (struct replication_info){
+		.master = true, .id = "aa", .run_id = "1", .offset = 1000, .saves = 7
+	};
+	return sample(0, 0) ? 0 : -1;
+}
+
+static struct loss
+promoted_at(uint64_t offset)
+{
+	return loss_judge(&track.end, &(struct position){ track.end.history, offset });
+}
+
+static void
+demote(void)
+{
+	info.master = false;
+	assert_true(sample(0, 0));
+}
+
+static void
+a_loss_is_a_lower_bound_until_the_old_master_is_a_replica(void **state)
+{
+	struct loss l;
+
+	for (int i = 0; i < 6; i++)
+		sample(5000, 100);
+	l = promoted_at(11000);
+	assert_string_equal(loss_text(&l), "at least 20000 bytes were lost, about 2.0 s of writes");
+	demote();
+	l = promoted_at(11000);
+	assert_string_equal(loss_text(&l), "20000 bytes were lost, about 2.0 s of writes");
+}
+
+static void
+nothing_is_lost_only_when_the_end_was_seen(void **state)
+{
+	sample(5000, 100);
+	assert_int_equal(promoted_at(6000).verdict, LOSS_NONE_KNOWN);
+	demote();
+	assert_int_equal(promoted_at(6000).verdict, LOSS_NONE);
+	assert_int_equal(promoted_at(6000 - 14).verdict, LOSS_NONE);
+	assert_int_equal(promoted_at(5800).verdict, LOSS_NONE_KNOWN); /* a hello, or a write */
+	assert_int_equal(promoted_at(3000).verdict, LOSS_CERTAIN);
+}
+
+static void
+hello_messages_are_no_writes(void **state)
+{
+	sample(50, 1);
+	for (int i = 0; i < 100; i++)
+		sample(150, 0);
+	demote();
+	assert_int_equal(promoted_at(1050).verdict, LOSS_NONE);
+	assert_int_equal(promoted_at(1000).verdict, LOSS_CERTAIN);
+	assert_int_equal(promoted_at(1000).bytes, 50);
+}
+
+static void
+a_snapshot_may_hide_a_write(void **state)
+{
+	info.saves++;
+	sample(50, 0);
+	demote();
+	assert_int_equal(promoted_at(1000).verdict, LOSS_NONE_KNOWN);
+}
+
+static void
+a_partial_resynchronisation_shows_the_end(void **state)
+{
+	info.master = false;
+	strcpy(info.previous_id, "aa");
+	strcpy(info.id, "bb");
+	info.promoted_at = 1200;
+	assert_true(sample(9000, 200));
+	assert_int_equal(promoted_at(1200).verdict, LOSS_NONE);
+}
+
+static void
+a_restart_or_a_full_resynchronisation_shows_nothing(void **state)
+{
+	info.master = false;
+	strcpy(info.run_id, "2"); /* with its snapshot's id */
+	assert_false(sample(0, 0));
+	strcpy(info.run_id, "1");
+	strcpy(info.id, "bb");
+	assert_false(sample(0, 0));
+	assert_int_equal(promoted_at(1000).verdict, LOSS_NONE_KNOWN);
+}
+
+static void
+offsets_of_different_histories_are_not_compared(void **state)
+{
+	assert_int_equal(
+	    loss_judge(&track.end, &(struct position){ 3, 9000 }).verdict, LOSS_UNRELATED);
+	assert_int_equal(loss_judge(&track.end, &(struct position){ 0 }).verdict, LOSS_UNKNOWN);
+	assert_int_equal(
+	    loss_judge(&(struct loss_end){ 0 }, &(struct position){ 3, 0 }).verdict, LOSS_UNKNOWN);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(
+		    a_loss_is_a_lower_bound_until_the_old_master_is_a_replica, setup),
+		cmocka_unit_test_setup(nothing_is_lost_only_when_the_end_was_seen, setup),
+		cmocka_unit_test_setup(hello_messages_are_no_writes, setup),
+		cmocka_unit_test_setup(a_snapshot_may_hide_a_write, setup),
+		cmocka_unit_test_setup(a_partial_resynchronisation_shows_the_end, setup),
+		cmocka_unit_test_setup(a_restart_or_a_full_resynchronisation_shows_nothing, setup),
+		cmocka_unit_test_setup(offsets_of_different_histories_are_not_compared, setup),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

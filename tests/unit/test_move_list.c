@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Partial records become one line for each move, in whatever order they come, and survive their
+ * file. */
+#include <jansson.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "control/move_json.h"
+#include "util/text.h"
+
+#define S INT64_C(1000000)
+
+static struct move_list list, other;
+
+static struct svip_addr
+host(int n)
+{
+	struct svip_addr a;
+
+	assert_true(svip_addr_parse(text_of("10.0.0.%d", n), &a));
+	return a;
+}
+
+static struct move
+sighting(int64_t s, uint64_t epoch, int to)
+{
+	return (struct move){ .wall_us = s * S,
+		.name = "m",
+		.epoch = epoch,
+		.to = host(to),
+		.gap_ms = -1,
+		.held = true };
+}
+
+static struct move
+witnessed(int64_t s, uint64_t epoch, int from, int to, enum move_why why, svip_ms gap_ms)
+{
+	struct move m = sighting(s, epoch, to);
+
+	m.from = host(from);
+	m.why = why;
+	m.gap_ms = gap_ms;
+	m.resumed = from == to;
+	m.process = (uint64_t)to;
+	m.stamp_ms = s * 1000;
+	return m;
+}
+
+static struct move
+started(int64_t s, uint64_t epoch, int to, uint64_t process)
+{
+	struct move m = sighting(s, epoch, to);
+
+	m.why = MOVE_STARTED;
+	m.process = process;
+	return m;
+}
+
+/* "FROM>TO why gap loss; " for each line. */
+static const char *
+story(struct move_list *l)
+{
+	const char *text = "";
+
+	move_list_review(l, 1);
+	for (int i = 0; i < l->n; i++) {
+		json_t *j = move_json_line(&l->entry[i]);
+		const char *from = json_string_value(json_object_get(j, "from"));
+
+		if (l->entry[i].shown)
+			text = text_of("%s%s>%s %s %lld %s; ", text,
+			    from != NULL ? strrchr(from, '.') + 1 : "",
+			    strrchr(json_string_value(json_object_get(j, "to")), '.') + 1,
+			    json_string_value(json_object_get(j, "why")),
+			    (long long)l->entry[i].move.gap_ms,
+			    json_string_value(json_object_get(j, "loss")) ?: "-");
+		else
+			text = text_of("%s", text);
+		json_decref(j);
+	}
+	return text;
+}
+
+static void
+tells(struct move *m, int n, const char *want)
+{
+	unsigned seed = 1;
+
+	for (int round = 0; round < 200; round++) {
+		char *text;
+
+		list.n = other.n = 0;
+		for (int i = 0; i < n; i++)
+			move_list_add(&list, &m[i]);
+		assert_string_equal(story(&list), want);
+		text = move_json_write(&list, 65536, true);
+		assert_int_equal(move_json_read(&list, text, strlen(text), true), 0);
+		assert_int_equal(move_json_read(&other, text, strlen(text), false), 0);
+		assert_string_equal(story(&other), want);
+		free(text);
+		for (int i = n; i > 1; i--) {
+			int k = rand_r(&seed) % i;
+			struct move swap = m[k];
+
+			m[k] = m[i - 1];
+			m[i - 1] = swap;
+		}
+	}
+}
+
+static void
+nodes_complete_each_other(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 1), sighting(101, 0, 1),
+		witnessed(200, 1, 1, 2, MOVE_HOST_DOWN, 4100),
+		witnessed(200, 1, 1, 2, MOVE_SWITCHOVER, 4000), sighting(199, 1, 2),
+		sighting(500, 1, 2), sighting(100, 0, 1) };
+
+	m[1].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[1].end_us = 200 * S;
+	m[4].fork = (struct position){ 5, 1000 };
+	tells(m, 6, ">1 svipd-started -1 -; 1>2 host-down 4000 none-known; ");
+	m[6].end = (struct loss_end){ .history = 5, .least = 2900, .most = 3000, .final = true };
+	m[6].end_us = 500 * S;
+	tells(m, 7, ">1 svipd-started -1 -; 1>2 host-down 4000 lost; ");
+}
+
+static void
+a_request_names_a_move_that_nobody_saw(void **state)
+{
+	struct move m[] = { sighting(100, 0, 1), started(200, 1, 2, 2), sighting(200, 1, 2) };
+
+	m[2].trigger = TRIGGER_REDIS_DOWN;
+	m[2].requested_by = host(3);
+	tells(m, 3, ">1 first-seen -1 -; 1>2 redis-down -1 unknown; ");
+}
+
+static void
+an_outage_across_a_reboot_gets_its_duration(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 7), witnessed(300, 0, 1, 1, MOVE_HOST_DOWN, 9000),
+		started(4000, 0, 1, 1) /* its clock is off */,
+		witnessed(400, 0, 1, 1, MOVE_LINK_DOWN, 700),
+		witnessed(401, 0, 1, 1, MOVE_UNKNOWN, 800) };
+
+	m[1].stamp_ms = 0;
+	tells(m, 5, ">1 svipd-started -1 -; 1>1 host-down 9000 -; 1>1 link-down 700 -; ");
+}
+
+static void
+sentinels_may_count_their_epochs_anew(void **state)
+{
+	const struct move m[] = { sighting(100, 0, 1), witnessed(200, 1, 1, 2, MOVE_HOST_DOWN, 1),
+		witnessed(300, 2, 2, 3, MOVE_HOST_DOWN, 2), sighting(1000, 0, 1),
+		witnessed(1100, 1, 1, 2, MOVE_SWITCHOVER, 3) };
+
+	list.n = 0;
+	for (size_t i = 0; i < sizeof(m) / sizeof(m[0]); i++)
+		assert_true(move_list_add(&list, &m[i]));
+	assert_int_equal(list.n, 5);
+}
+
+static void
+a_full_list_refuses_what_it_has_dropped(void **state)
+{
+	struct move m;
+	char *text;
+
+	list.n = other.n = 0;
+	for (int i = 1; i <= MOVE_LIST_MAX + 1; i++) {
+		m = witnessed(i, (uint64_t)i, 1 + i % 2, 2 - i % 2, MOVE_SWITCHOVER, 1);
+		assert_true(move_list_add(&list, &m));
+	}
+	m = witnessed(1, 1, 2, 1, MOVE_SWITCHOVER, 1);
+	assert_false(move_list_add(&list, &m));
+	move_list_review(&list, 1);
+	text = move_json_write(&list, 2000, true);
+	assert_in_range(strlen(text), 1500, 2000);
+	move_json_read(&other, text, strlen(text), true);
+	assert_int_equal(other.entry[other.n - 1].move.epoch, MOVE_LIST_MAX + 1);
+	free(text);
+}
+
+static void
+the_file_of_0_3_0_opens_whole(void **state)
+{
+	json_t *file = json_load_file(
+	           text_of("%s/tests/unit/history-0.3.0.json", getenv("srcdir") ?: "."), 0, NULL),
+	       *again;
+	char *text = json_dumps(file, 0);
+
+	assert_non_null(text);
+	list.n = 0;
+	assert_int_equal(move_json_read(&list, text, strlen(text), false), 0);
+	free(text);
+	move_list_review(&list, 1);
+	text = move_json_write(&list, 65536, false);
+	again = json_loads(text, 0, NULL);
+	assert_true(json_equal(json_object_get(file, "moves"), json_object_get(again, "moves")));
+	assert_true(json_equal(json_object_get(file, "format"), json_object_get(again, "format")));
+	json_decref(again);
+	json_decref(file);
+	free(text);
+}
+
+static void
+malformed_records_are_skipped(void **state)
+{
+	static const char text[] =
+	    "{\"format\":1,\"moves\":[7,{},{\"time_us\":-1,\"name\":\"m\",\"why\":\"x\",\"to\":\"10.0.0.1\"},"
+	    "{\"time_us\":1,\"name\":\"a b\",\"why\":\"x\",\"to\":\"10.0.0.1\"},"
+	    "{\"time_us\":1,\"name\":\"m\",\"why\":\"x\",\"to\":\"nobody\"},"
+	    "{\"time_us\":1,\"name\":\"m\",\"why\":\"x\",\"to\":\"10.0.0.1\",\"end\":[]}]}";
+
+	list.n = 0;
+	assert_int_equal(move_json_read(&list, text, sizeof(text) - 2, false), -1);
+	assert_int_equal(move_json_read(&list, text, sizeof(text) - 1, false), 0);
+	assert_string_equal(story(&list), ">1 unknown -1 -; ");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(nodes_complete_each_other),
+		cmocka_unit_test(a_request_names_a_move_that_nobody_saw),
+		cmocka_unit_test(an_outage_across_a_reboot_gets_its_duration),
+		cmocka_unit_test(sentinels_may_count_their_epochs_anew),
+		cmocka_unit_test(a_full_list_refuses_what_it_has_dropped),
+		cmocka_unit_test(the_file_of_0_3_0_opens_whole),
+		cmocka_unit_test(malformed_records_are_skipped),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
