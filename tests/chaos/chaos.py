@@ -13,6 +13,7 @@ from datetime import datetime
 from pathlib import Path
 
 import plan
+import stories
 from checker import READY, SILENCE, Checker
 from cluster import GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program
 from nemesis import GUARD, Nemesis
@@ -167,6 +168,8 @@ class Round:
             self.say(f"  {sum(n.done.values())} faults done; healed, settling")
             self._settle(n, [w for _, _, w in writers])
             self._writers(c, writers)
+            if not s.upgrades:
+                stories.collect(c, self.record)
         finally:
             self._end(c)
 

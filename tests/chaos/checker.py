@@ -31,6 +31,7 @@ import re
 import statistics
 from collections import Counter, namedtuple
 
+import stories
 from observer import Observer, Prober
 from record import read
 
@@ -202,6 +203,7 @@ class Checker:
         self._recovery()
         self._auto_failovers()
         self._whole()
+        self.violations += stories.check(self)
         for line in self.lines.get("ailment", []):
             self.violations.append((line.get("t", self.end), "ailment: " + line["text"]))
         self.violations.sort()

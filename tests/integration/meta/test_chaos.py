@@ -150,8 +150,22 @@ def without(kind):
 ALONE = [(a, b) for x in ("h2", "h3") for a, b in (("h1", x), (x, "h1"))]
 QUIET = (2.0, "quiet", {"until": 20.0})
 
+
+def told(host, *lines, **more):
+    """lines: (t, number of the new holder)"""
+    moves = [{"t": t, "name": "mymaster", "from": None, "to": f"10.77.0.1{to}", "why": "unknown", "epoch": 1, **more} for t, to in lines]
+    return (19.0, "history", {"host": host, "strict": True, "moves": moves})
+
+
+MOVED = (*(names(5, s, "h2") for s in ("h1", "h2", "h3")), gone(5.5), add(7, "h2"))
+
 STORIES = {
     "all well": ((), None),
+    "one history": ((*MOVED, told("h1", (1, 1), (7, 2)), told("h2", (1, 1), (7, 2))), None),
+    "two histories": ((*MOVED, told("h1", (1, 1), (7, 2)), told("h2", (7, 2))), "history: h1 and h2 differ"),
+    "a history without a move": ((*MOVED, told("h1", (1, 1))), "history: no line"),
+    "a history with a move too many": ((told("h1", (1, 1), (7, 2)),), "history: no such hold"),
+    "a history with a request of nobody": ((told("h1", (1, 1), trigger="host-down", requested_by="10.77.0.12"),), "history: no such request"),
     "one Sentinel dead": ((down(5, "h2"),), None),
     "two Sentinels dead, held on": ((down(5, "h2"), down(6, "h3")), "no word"),
     "two Sentinels dead, let go": ((down(5, "h2"), down(6, "h3"), gone(7.05)), None),
