@@ -13,6 +13,7 @@
 #include "conf/conf.h"
 #include "conf_temp.h"
 #include "control/files.h"
+#include "leave_out.h"
 
 static struct lock *lock;
 static struct settings *started;
@@ -360,6 +361,7 @@ who_is_killed_has_the_lock_no_longer(void **state)
 	pid_t pid;
 	char c;
 
+	LEAVE_OUT_IF_EMULATED("has no robust mutexes");
 	assert_int_equal(pipe(fd), 0);
 	pid = fork();
 	assert_int_not_equal(pid, -1);

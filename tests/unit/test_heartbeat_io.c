@@ -4,6 +4,7 @@
 
 #include <ev.h>
 
+#include "leave_out.h"
 #include "net/heartbeat_io.h"
 #include "os/clock.h"
 
@@ -54,6 +55,7 @@ work_that_news_causes_does_not_delay_the_next_heartbeat(void **state)
 	const struct settings set = fixture_settings(2, 0, 37);
 	struct ev_loop *loop = ev_loop_new(0);
 
+	LEAVE_OUT_IF_EMULATED("lacks IP_MULTICAST_ALL");
 	alarm(60);
 	assert_int_equal(heartbeat_io_init(loop, &set, on_news, on_unknown), 0);
 	for (int turn = 1; turn <= 2; turn++) {

@@ -55,6 +55,8 @@ only_the_given_addresses_are_heard_until_all_are_again(void **state)
 	const struct svip_addr some[] = { address("127.0.0.9"), address("127.0.0.2") };
 	int fd = heartbeat_socket_open(4, 0);
 
+	if (fd < 0)
+		LEAVE_OUT_IF_EMULATED("lacks IP_MULTICAST_ALL");
 	assert_true(fd >= 0);
 	assert_true(hears(fd, "127.0.0.3", "127.0.0.1"));
 	assert_int_equal(heartbeat_socket_only(fd, some, 2), 0);
