@@ -51,7 +51,10 @@ check_PROGRAMS += %D%/sim/sim
 	%D%/sim/auto_failover.c \
 	%D%/sim/auto_failover.h \
 	%D%/sim/change.c \
+	%D%/sim/data.h \
+	%D%/sim/data_daemon.c \
 	%D%/sim/fault.c \
+	%D%/sim/harm.c \
 	%D%/sim/vip_io.c \
 	%D%/sim/keep.c \
 	%D%/sim/kernel.c \
@@ -60,6 +63,8 @@ check_PROGRAMS += %D%/sim/sim
 	%D%/sim/node.c \
 	%D%/sim/promote.c \
 	%D%/sim/queue.c \
+	%D%/sim/redis.c \
+	%D%/sim/replicas.c \
 	%D%/sim/sentinel_restart.c \
 	%D%/sim/sentinel.c \
 	%D%/sim/sim.c \

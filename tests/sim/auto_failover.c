@@ -9,22 +9,28 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "data.h"
 #include "failover/trigger.h"
 
 enum {
 	TICK_US = 50 * MS,
 	PROBE_US = 500 * MS,
+	QUICK_US = 80 * MS, /* of a host that is known to be silent */
 	/* Evidence is up to a probe and a view old, so a master may have recovered unnoticed. */
 	RECOVERED_US = PROBE_US + TRIGGER_RECENT_MS * MS,
-	NEWS_US = SECOND, /* for a connection to work again after a cut */
+	HANGS_US = 10 * SECOND,  /* a leader that takes so long promotes nothing any more */
+	OVERDUE_US = 7 * SECOND, /* after down-after */
+	NEWS_US = SECOND,        /* for a connection to work again after a cut */
 };
 
 static struct agent {
 	uint64_t life;
 	struct trigger trigger;
 	struct trigger_facts facts;
-	svip_ms heard[HOSTS_MAX]; /* of the view that facts.ping belongs to */
-	sim_us probed;
+	struct attempt {
+		sim_us began; /* 0: none is under way */
+		enum trigger_reach result;
+	} host, vip;
 	bool asking;
 } agent[HOSTS_MAX];
 
@@ -47,6 +53,8 @@ serves(const struct sim *s, int x)
 {
 	int n = 0;
 
+	if (s->data != NULL && s->data->redis[x].acknowledged < s->now - DATA_TICK_US)
+		return false;
 	for (int i = 0; i < s->n_sentinels; i++)
 		n += s->sentinel[i].up && s->sentinel[i].get == x && both_ways(s, i, x);
 	return 2 * n > s->n_sentinels && kernel_answers(s, x) && s->redis_up[x] &&
@@ -56,7 +64,9 @@ serves(const struct sim *s, int x)
 static bool
 leads(const struct sim *s, int i)
 {
-	return s->sentinel[i].up && s->sentinel[i].failing_over && !s->sentinel[i].promoted;
+	const struct sentinel *t = &s->sentinel[i];
+
+	return t->up && t->failing_over && !t->promoted && s->now - t->failover_began < HANGS_US;
 }
 
 static bool
@@ -65,12 +75,25 @@ was_asked(const struct sim *s, int i)
 	return leads(s, i) && world.gen[i] == s->sentinel[i].failover_gen;
 }
 
+/* Then svipd no longer waits for Sentinel, which may begin at any moment all the same. */
+static bool
+is_overdue(const struct sim *s)
+{
+	for (int i = 0; i < s->n_sentinels; i++) {
+		const struct sentinel *t = &s->sentinel[i];
+
+		if (t->up && t->down && s->now - t->unanswered > s->down_after + OVERDUE_US)
+			return true;
+	}
+	return false;
+}
+
 /* Node x has asked Sentinel i, and j leads a failover of the same master. */
 static void
 two_leaders(struct sim *s, int x, int i, int j)
 {
 	world.doubled = true;
-	if (s->now - world.apart[x][j] < NEWS_US) {
+	if (s->now - world.apart[x][j] < NEWS_US || is_overdue(s)) {
 		count.excused++;
 		return;
 	}
@@ -146,6 +169,8 @@ is_busy(const struct sim *s, int x)
 	for (int i = 0; i < s->n_sentinels; i++) {
 		const struct view *v = &in->view[i];
 
+		if ((agent[x].trigger.hung >> i & 1) != 0)
+			continue;
 		if (core_fresh(&n->core, in, v, kernel_ms(s, x)) &&
 		    (v->failing || v->epoch > agent[x].trigger.epoch))
 			return true;
@@ -165,7 +190,8 @@ pick_sentinel(const struct sim *s, int x)
 
 	for (int i = s->n_sentinels - 1; i >= 0; i--) {
 		if (trigger_may_ask(t, &s->node[x].core.inst[0].view[i], kernel_ms(s, x)) &&
-		    s->now >= s->sentinel[i].tilt_until && (found == -1 || i != t->node))
+		    (t->hung >> i & 1) == 0 && s->now >= s->sentinel[i].tilt_until &&
+		    (found == -1 || i != t->node))
 			found = i;
 	}
 	return found;
@@ -202,12 +228,16 @@ run_request(struct sim *s, struct event *e)
 	if (!runs(s, x) || r.kind == TRIGGER_NONE || a->trigger.veto != NULL || is_busy(s, x) ||
 	    !t->up || !both_ways(s, x, i) || t->failing_over || t->epoch != r.epoch)
 		return;
+	if (s->data != NULL && !daemon_may_request(s, x, &a->trigger, i))
+		return;
 	say(s, "node %d asks sentinel %d to fail over: %s", x, i, trigger_word(r.kind));
 	judge_request(s, x, i);
 	force(s, i);
 	if (!t->failing_over)
 		return; /* NOGOODSLAVE */
 	count.requests[r.kind]++;
+	if (s->data != NULL)
+		harm_requested(s, x, i, r.kind);
 	world.asker[i] = x;
 	world.gen[i] = t->failover_gen;
 	trigger_requested(&a->trigger, &r);
@@ -219,29 +249,46 @@ run_request(struct sim *s, struct event *e)
 }
 
 static void
+forget_probes(struct agent *a)
+{
+	a->facts.host = a->facts.vip = (struct trigger_probe){ 0 };
+	a->host = a->vip = (struct attempt){ 0 };
+}
+
+/* A connection's fate is that of its first packet. Silence shows only after the timeout. */
+static void
+attempt(struct sim *s, int x, struct attempt *p, struct trigger_probe *found,
+    enum trigger_reach result, sim_us timeout)
+{
+	if (p->began != 0 && s->now - p->began < timeout)
+		return;
+	if (p->result == REACH_SILENT)
+		trigger_probed(found, REACH_SILENT, kernel_ms(s, x) - (s->now - p->began) / MS);
+	*p = (struct attempt){ s->now, result };
+	if (result != REACH_SILENT)
+		trigger_probed(found, result, kernel_ms(s, x));
+}
+
+static void
 probe(struct sim *s, int x)
 {
 	struct agent *a = &agent[x];
 	int master = a->trigger.node;
-	svip_ms began = kernel_ms(s, x) - PROBE_US / MS;
 	bool vip = false;
 
 	if (!a->trigger.probe || master == -1) {
-		a->facts.host = a->facts.vip = (struct trigger_probe){ 0 };
-		a->probed = s->now;
-	}
-	if (s->now - a->probed < PROBE_US)
+		forget_probes(a);
 		return;
-	a->probed = s->now;
+	}
 	for (int y = 0; y < s->n_nodes; y++)
 		vip |= kernel_answers(s, y) && s->node[y].link_up && s->redis_up[y] &&
 		       both_ways(s, x, y);
-	trigger_probed(&a->facts.vip, vip ? REACH_CONNECTED : REACH_SILENT, began);
-	trigger_probed(&a->facts.host,
+	attempt(s, x, &a->vip, &a->facts.vip, vip ? REACH_CONNECTED : REACH_SILENT, PROBE_US);
+	attempt(s, x, &a->host, &a->facts.host,
 	    !both_ways(s, x, master) ? REACH_SILENT
 	    : s->redis_up[master]    ? REACH_CONNECTED
 	                             : REACH_REFUSED,
-	    began);
+	    a->facts.host.result == REACH_SILENT ? QUICK_US : PROBE_US);
 }
 
 static void
@@ -251,21 +298,15 @@ gather(struct sim *s, int x)
 	struct agent *a = &agent[x];
 
 	for (int i = 0; i < s->n_sentinels; i++) {
-		const struct sentinel *t = &s->sentinel[i];
-		int32_t waiting =
-		    t->unanswered == SIM_NEVER ? 0 : (int32_t)((s->now - t->unanswered) / MS) + 1;
-
-		if (!c->inst[0].view[i].valid || a->heard[i] == c->inst[0].view[i].heard)
+		if (!c->inst[0].view[i].valid)
 			continue;
-		a->heard[i] = c->inst[0].view[i].heard;
-		a->facts.ping[i] = (struct sentinel_ping){ .waiting_ms = waiting,
-			.reply_ms = waiting + 750,
-			.down_after_ms = (int32_t)(s->down_after / MS),
-			.quorum = s->n_sentinels > 1 ? 2 : 1 };
+		a->facts.ping[i] = s->node[x].ping[i];
 		a->facts.node[i] = c->master[i][0].name[strlen("10.0.0.")] - '0';
 	}
 	a->facts.redis_down = !s->redis_up[x];
 	a->facts.redis_replica = s->redis_up[x] && c->inst[0].role_other && !s->redis_master[x];
+	if (s->data != NULL)
+		daemon_gather(s, x, &a->trigger, &a->facts);
 	a->facts.busy = a->asking || is_busy(s, x);
 	probe(s, x);
 }
@@ -284,11 +325,14 @@ run_tick(struct sim *s, struct event *e)
 		*a = (struct agent){ .life = s->node[x].life,
 			.facts = { .after_ms = 2000, .expedite_ms = 300 } };
 		trigger_init(&a->trigger);
+		daemon_start(x);
 	}
 	gather(s, x);
 	trigger_next(&a->trigger, &s->node[x].core, 0, &a->facts, kernel_ms(s, x));
 	if (a->trigger.epoch != epoch)
-		a->facts.host = a->facts.vip = (struct trigger_probe){ 0 };
+		forget_probes(a);
+	if (s->data != NULL)
+		daemon_guard(s, x, &a->trigger, &a->facts);
 	i = a->trigger.verdict == TRIGGER_ASK ? pick_sentinel(s, x) : -1;
 	if (i == -1)
 		return;
@@ -304,10 +348,14 @@ auto_failover_start(struct sim *s)
 	memset(&world, 0, sizeof(world));
 	/* Mostly Sentinel's default; else so short that its own failover competes. */
 	s->down_after = chance(s, 0.6) ? 30 * SECOND : draw_us(s, 2 * SECOND, 7 * SECOND);
-	s->end_at += s->down_after;
+	if (s->data == NULL)
+		s->end_at += s->down_after;
+	else if (s->down_after < 7 * SECOND)
+		s->down_after += 3 * SECOND;
 	s->flap = 0; /* a Sentinel that loses PINGs for seconds cannot be told from a cut */
 	for (int x = 0; x < s->n_nodes; x++) {
 		world.served[x] = SIM_NEVER;
+		daemon_start(x);
 		queue_add(s, draw_us(s, 0, TICK_US), (struct event){ .run = run_tick, .a = x });
 	}
 	queue_add(s, 0, (struct event){ .run = run_watch });
@@ -324,7 +372,7 @@ auto_failover_summary(void)
 		if (count.requests[k] > 0)
 			printf(" %u %s,", count.requests[k], trigger_word((enum trigger_kind)k));
 	}
-	printf(" %u needless, %u with two leaders (%u more behind a cut)\n", count.needless,
-	    count.doubled, count.excused);
+	printf(" %u needless, %u with two leaders (%u more behind a cut, or overdue)\n",
+	    count.needless, count.doubled, count.excused);
 	return all > 0;
 }

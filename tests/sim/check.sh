@@ -6,7 +6,7 @@ seeds=${SIM_SEEDS:-100}
 first=${SIM_FIRST:-1}
 n=0
 rc=0
-echo 1..35
+echo 1..37
 for mix in all cuts lives pauses flips relapses lates traps machines confs unseen changes lags tangles olds wrecks names renames successors early early-olds early-lates early-changes rivals outages keeps keeps-olds keeps-changes single; do
 	n=$((n + 1))
 	if said=$(${EMULATOR:-} tests/sim/sim -q -m "$mix" -n "$seeds" "$first" 2>&1); then
@@ -17,13 +17,13 @@ for mix in all cuts lives pauses flips relapses lates traps machines confs unsee
 		rc=1
 	fi
 done
-# one NAME OPTION...: a quarter of the seeds, with these options.
+# one NAME OPTION...: a quarter of the seeds, unless these options say otherwise.
 one()
 {
 	name=$1
 	shift
 	n=$((n + 1))
-	if said=$(${EMULATOR:-} tests/sim/sim -q "$@" -n $(((seeds + 3) / 4)) "$first" 2>&1); then
+	if said=$(${EMULATOR:-} tests/sim/sim -q -n $(((seeds + 3) / 4)) "$@" "$first" 2>&1); then
 		echo "ok $n - $name: $(printf '%s\n' "$said" | paste -sd ' ')"
 	else
 		echo "not ok $n - $name"
@@ -36,6 +36,8 @@ one 'clocks worse than is assumed' -x
 for mix in all cuts lives; do
 	one "auto-failover: none needless, none with two leaders ($mix)" -a -m $mix
 done
+one 'auto-failover does no harm' -m data -n "$seeds"
+one 'auto-failover waits for no Sentinel for ever' -m data-waits
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))
 if ! command -v patch >/dev/null; then

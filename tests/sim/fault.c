@@ -3,6 +3,7 @@
  * Judges nothing. */
 #include <string.h>
 
+#include "data.h"
 #include "sim.h"
 
 enum fault {
@@ -44,6 +45,9 @@ enum fault {
 	OUTAGE,   /* Sentinels stop */
 	BLIND,    /* Sentinels see a healthy master down */
 	KEEP,     /* a story: a failover away from a node that holds by consent */
+	AIL,      /* a replica lags, loses its link, or restarts */
+	LOSE,     /* a story: trouble with the replicas, then the master goes */
+	STUCK,    /* a story: the master goes, and Sentinel's own failover never comes */
 	FAULTS
 };
 
@@ -196,6 +200,21 @@ const struct mix fault_mixes[] = {
 	        [PAUSE] = 2,
 	        [CRASH] = 1 } },
 	{ "single", false, false, { 0, 1, 0, 1, 1, 1, 1, 1, 0, 1, 0, 1, 0, 0, 0, 0, 1, 1 } },
+	{ "data", true, false,
+	    { [LOSE] = 12,
+	        [AIL] = 3,
+	        [CUT] = 1,
+	        [ISOLATE] = 2,
+	        [ONE_WAY] = 1,
+	        [CRASH] = 1,
+	        [REDIS] = 2,
+	        [KILL] = 1,
+	        [RESTART] = 1,
+	        [SENTINEL] = 1,
+	        [FORCE] = 1,
+	        [MUTE] = 1,
+	        [STALL] = 1 } },
+	{ "data-waits", true, false, { [STUCK] = 1 } },
 	{ 0 },
 };
 
@@ -203,6 +222,12 @@ bool
 fault_changes(const struct mix *m)
 {
 	return m->weight[CHANGE] > 0;
+}
+
+bool
+fault_has_data(const struct mix *m)
+{
+	return m->weight[LOSE] > 0 || m->weight[STUCK] > 0;
 }
 
 bool
@@ -355,6 +380,9 @@ mend(struct sim *s, struct event *e)
 	case OUTAGE:
 	case BLIND:
 	case KEEP:
+	case AIL:
+	case LOSE:
+	case STUCK:
 	case FAULTS:
 		return;
 	}
@@ -790,6 +818,44 @@ lag(struct sim *s, int x)
 		strike_later(s, end, PAUSE, x, 16 * SECOND);
 }
 
+/* The master goes, mostly for less than down-after. Some replicas are in no state to replace it,
+ * and some nodes may not have heard what it wrote last. */
+static void
+lose(struct sim *s, int x)
+{
+	static const enum fault how[] = { REDIS, REDIS, CRASH, ISOLATE, ISOLATE };
+	static const sim_us most[] = { 500 * MS, 2500 * MS, 8 * SECOND, 25 * SECOND };
+	sim_us at = draw_us(s, 0, 6 * SECOND), lasts = draw_us(s, 50 * MS, most[draw(s, 4)]);
+
+	for (int y = 0; y < s->n_nodes; y++) {
+		if (y != x && chance(s, 0.4))
+			redis_ail(s, y, at + draw_us(s, 0, 4 * SECOND));
+		else if (y != x && chance(s, 0.1))
+			fault_cut(s, x, y, 0, at + lasts);
+	}
+	if (chance(s, 0.1))
+		strike_later(s, 0, chance(s, 0.5) ? MUTE : KILL, x, at + SECOND);
+	strike_later(s, at, how[draw(s, 5)], x, lasts);
+}
+
+/* The Sentinels have just voted, so they begin no failover for minutes; their leader may hang. Or
+ * they take no request until they see the master down. Once in a run. */
+static void
+stuck(struct sim *s, int x)
+{
+	bool hangs = chance(s, 0.5), tilt = s->down_after < 15 * SECOND && chance(s, 0.7);
+
+	if (s->now < 8 * SECOND || x != 0 || !s->redis_up[x])
+		return;
+	for (int i = 0; i < s->n_sentinels; i++) {
+		s->sentinel[i].next_failover = s->calm_at;
+		s->sentinel[i].tilt_until = tilt ? s->now + s->down_after : 0;
+	}
+	if (hangs)
+		sentinel_hang(s, draw(s, s->n_sentinels));
+	strike_later(s, 0, chance(s, 0.5) ? REDIS : CRASH, x, s->calm_at - s->now);
+}
+
 /* x: at this host; -1: where it hurts. */
 static void
 strike(struct sim *s, enum fault f, int x, sim_us lasts)
@@ -799,7 +865,8 @@ strike(struct sim *s, enum fault f, int x, sim_us lasts)
 		"flips", "link down", "removal", "slow", "stall", "relapse", "trap", "restart",
 		"mute", "late", "reset", "tilt", "clock set", "freeze", "another configuration",
 		"unseen", "change", "lag", "old state", "old states", "name", "promotion", "names",
-		"abort", "unseen return", "outage", "blind", "keep" };
+		"abort", "unseen return", "outage", "blind", "keep", "ailing replica", "loss",
+		"stuck" };
 	static const bool uncut[HOSTS_MAX][HOSTS_MAX];
 	int at = x != -1 ? x : victim(s), i = draw(s, s->n_sentinels);
 	struct event e = { .run = mend, .a = at, .b = (int)f };
@@ -943,6 +1010,15 @@ strike(struct sim *s, enum fault f, int x, sim_us lasts)
 		return;
 	case KEEP:
 		keep_story(s, named(s));
+		return;
+	case AIL:
+		redis_ail(s, draw(s, s->n_nodes), lasts);
+		return;
+	case LOSE:
+		lose(s, named(s));
+		return;
+	case STUCK:
+		stuck(s, named(s));
 		return;
 	case FAULTS:
 		return;

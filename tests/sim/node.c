@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "data.h"
 #include "sim.h"
 
 enum { BEAT_MS = 500, DATAGRAM = 1, POSTED = 2, LOOK = 3 };
@@ -80,14 +81,16 @@ ask(struct sim *s, int x, int i)
 	net_send(s, TO_SENTINEL, &m);
 }
 
-static void
-ask_redis(struct sim *s, int x)
+void
+node_ask_redis(struct sim *s, int x)
 {
+	bool withheld = s->data != NULL && daemon_withholds_role(s, x);
+
 	node_post(s, x,
 	    &(struct core_event){ .kind = EV_ROLE,
 	        .asked = kernel_ms(s, x),
-	        .yes = s->redis_up[x] && s->redis_master[x],
-	        .error = s->redis_up[x] || chance(s, 0.5) ? 0 : EAGAIN });
+	        .yes = s->redis_up[x] && s->redis_master[x] && !withheld,
+	        .error = !withheld && (s->redis_up[x] || chance(s, 0.5)) ? 0 : EAGAIN });
 }
 
 static void
@@ -152,6 +155,8 @@ carry_out(struct sim *s, int x, const struct core_action *a)
 		s->by_yield += a->to == CORE_MASTER && a->reason == WHY_ALL_YIELDED;
 		return;
 	case ACT_WRITES: /* Redis does it, mostly */
+		if (s->data != NULL)
+			daemon_pause(s, x);
 		if (a->until > kernel_ms(s, x) && s->redis_up[x])
 			node_post(s, x,
 			    &(struct core_event){ .kind = EV_WRITES, .yes = !chance(s, 0.2) });
@@ -223,7 +228,7 @@ flush(struct sim *s, int x)
 		n->poll = false;
 		for (int i = 0; i < n->n_asked; i++)
 			ask(s, x, n->asked[i]);
-		ask_redis(s, x);
+		node_ask_redis(s, x);
 	}
 	due = kernel_when(s, x, core_deadline(&n->core));
 	if (due >= n->armed)
@@ -408,6 +413,7 @@ receive_message(struct sim *s, const struct message *m)
 			n->connection[i][QUERY].asked_at =
 			    n->connection[i][QUERY].asked > 0 ? s->now : SIM_NEVER;
 		}
+		n->ping[ev.sentinel] = m->ping;
 		ev.kind = EV_VIEW;
 		ev.to = redis_of(m->to);
 		ev.view.me = m->to == x;
@@ -556,7 +562,7 @@ run_poll(struct sim *s, struct event *e)
 	if (s->node[e->a].process != STOPPED) {
 		ask(s, e->a, e->b);
 		if (e->b == s->node[e->a].asked[0])
-			ask_redis(s, e->a);
+			node_ask_redis(s, e->a);
 	}
 	e->run = run_poll;
 	queue_add(s, s->now + poll_ms(s) * draw_us(s, 900, 1100), *e);

@@ -10,9 +10,10 @@
  */
 #include <string.h>
 
+#include "data.h"
 #include "sim.h"
 
-enum { QUORUM = 2, REPLICA_US = 8 * SECOND };
+enum { QUORUM = 2, REPLICA_US = 8 * SECOND, FAILOVER_TIMEOUT_US = 45 * SECOND };
 
 static void
 run_after(struct sim *s, sim_us wait, void (*run)(struct sim *, struct event *), int i, int b,
@@ -94,7 +95,7 @@ store(struct sentinel *t)
 static void
 forget_down(struct sentinel *t)
 {
-	t->down = false;
+	t->down = t->blocked = false;
 	t->unanswered = SIM_NEVER;
 }
 
@@ -110,10 +111,13 @@ run_ping(struct sim *s, struct event *e)
 	/* A master that says for long that it is a replica is down, too. */
 	if (!s->redis_master[t->master] && s->now - t->changed > REPLICA_US)
 		fine = false;
-	if (t->up && fine)
+	t->blocked = t->up && fine && s->data != NULL && redis_blocks(s, e->a);
+	if (t->up && fine && !t->blocked) {
 		t->unanswered = SIM_NEVER;
-	else if (t->up && t->unanswered == SIM_NEVER)
+		t->answered = s->now;
+	} else if (t->up && t->unanswered == SIM_NEVER) {
 		t->unanswered = s->now;
+	}
 	every = s->down_after < SECOND ? s->down_after : SECOND;
 	run_after(s, draw_us(s, every * 9 / 20, every * 21 / 20), run_ping, e->a, 0, 0, 0);
 }
@@ -226,6 +230,13 @@ run_promoted(struct sim *s, struct event *e)
 }
 
 static void
+run_timeout(struct sim *s, struct event *e)
+{
+	if (s->sentinel[e->a].failover_gen == e->gen)
+		sentinel_abort(s, e->a);
+}
+
+static void
 run_promote(struct sim *s, struct event *e)
 {
 	struct sentinel *t = &s->sentinel[e->a];
@@ -236,6 +247,14 @@ run_promote(struct sim *s, struct event *e)
 		give_up(s, t);
 		publish(s, e->a, NEWS_ABORTED, t->get);
 		return;
+	}
+	if (s->data != NULL) {
+		harm_promotes(s, e->a, e->b);
+		if (!redis_ready(s, e->b)) { /* it refuses, and is not asked again */
+			run_after(s, FAILOVER_TIMEOUT_US, run_timeout, e->a, 0, t->failover_gen, 0);
+			return;
+		}
+		redis_promote(s, e->b);
 	}
 	s->redis_master[e->b] = true;
 	s->promoted[e->b] = s->now;
@@ -249,6 +268,12 @@ run_select(struct sim *s, struct event *e)
 
 	if (!t->up || t->failover_gen != e->gen)
 		return;
+	if (s->data != NULL)
+		e->b = replicas_choose(s, e->a);
+	if (e->b == -1) {
+		sentinel_abort(s, e->a);
+		return;
+	}
 	publish(s, e->a, NEWS_SELECTED, e->b);
 	run_after(s, draw_us(s, 10 * MS, 200 * MS), run_promote, e->a, e->b, t->failover_gen, 0);
 }
@@ -262,6 +287,7 @@ fail_over(struct sim *s, int i, bool forced)
 	t->failover_epoch = ++t->current;
 	t->failing_over = true;
 	t->failover_gen++;
+	t->failover_began = s->now;
 	publish(s, i, NEWS_TRIES, t->get);
 	for (int j = 0; j < s->n_sentinels; j++) {
 		struct sentinel *u = &s->sentinel[j];
@@ -278,7 +304,8 @@ fail_over(struct sim *s, int i, bool forced)
 		votes++;
 	}
 	for (int x = 0; x < s->n_nodes; x++) {
-		if (x != t->master && s->redis_up[x] && both_ways(s, i, x))
+		if (s->data != NULL ? replicas_selectable(s, i) >> x & 1
+		                    : x != t->master && s->redis_up[x] && both_ways(s, i, x))
 			candidate[n++] = x;
 	}
 	say(s, "sentinel %d fails over to epoch %llu%s, %d votes", i,
@@ -298,6 +325,19 @@ sentinel_force(struct sim *s, int i)
 {
 	if (s->sentinel[i].up && !s->sentinel[i].failing_over)
 		fail_over(s, i, true);
+}
+
+void
+sentinel_hang(struct sim *s, int i)
+{
+	struct sentinel *t = &s->sentinel[i];
+
+	if (!t->up || t->failing_over)
+		return;
+	say(s, "sentinel %d hangs in a failover", i);
+	t->failing_over = true;
+	t->failover_began = s->now;
+	run_after(s, FAILOVER_TIMEOUT_US, run_timeout, i, 0, ++t->failover_gen, 0);
 }
 
 /* Its failover comes to nothing: a replica may be a master by now, and nobody names it. */
@@ -345,9 +385,12 @@ demote(struct sim *s, int i)
 	}
 	for (int x = 0; x < s->n_nodes; x++) {
 		if (x != t->get && s->redis_up[x] && s->redis_master[x] && both_ways(s, i, x) &&
-		    s->now - s->promoted[x] > REPLICA_US) {
+		    s->now - s->promoted[x] > REPLICA_US &&
+		    (s->data == NULL || s->now - s->data->redis[x].loaded > REPLICA_US)) {
 			s->redis_master[x] = false;
 			say(s, "redis %d is a replica", x);
+			if (s->data != NULL)
+				redis_follow(s, x, t->get);
 		}
 	}
 }
@@ -357,9 +400,15 @@ run_timer(struct sim *s, struct event *e)
 {
 	int i = e->a, agree = 0;
 	struct sentinel *t = &s->sentinel[i];
-	bool down = t->unanswered != SIM_NEVER && s->now - t->unanswered > s->down_after,
-	     tilt = s->now < t->tilt_until;
+	bool down, tilt = s->now < t->tilt_until;
 
+	if (t->blocked && !redis_blocks(s, i) && both_ways(s, i, t->master) &&
+	    s->redis_up[t->master]) {
+		t->blocked = false;
+		t->unanswered = SIM_NEVER;
+		t->answered = s->now;
+	}
+	down = t->unanswered != SIM_NEVER && s->now - t->unanswered > s->down_after;
 	run_after(s, draw_us(s, 80 * MS, 120 * MS), run_timer, i, 0, 0, 0);
 	if (!t->up)
 		return;
@@ -482,6 +531,22 @@ sentinel_restore(struct sim *s)
 	}
 }
 
+static struct sentinel_ping
+ping_of(const struct sim *s, const struct sentinel *t)
+{
+	sim_us answered = t->answered > t->role_since ? t->answered : t->role_since;
+
+	return (struct sentinel_ping){
+		.waiting_ms =
+		    t->unanswered == SIM_NEVER ? 0 : (int32_t)((s->now - t->unanswered) / MS) + 1,
+		.reply_ms = (int32_t)((s->now - answered) / MS),
+		.pong_ms = (int32_t)((s->now - answered) / MS),
+		.down_after_ms = (int32_t)(s->down_after / MS),
+		.quorum = s->n_sentinels > 1 ? QUORUM : 1,
+		.elected = t->failing_over
+	};
+}
+
 void
 sentinel_receive(struct sim *s, const struct message *question)
 {
@@ -511,6 +576,7 @@ sentinel_receive(struct sim *s, const struct message *question)
 	m.kind = ANSWER;
 	m.to = t->get;
 	m.view.epoch = t->epoch;
+	m.ping = ping_of(s, t);
 	m.role_ms = (s->now - t->role_since) / MS;
 	if (k->to < s->n_nodes) /* by its own clock */
 		m.role_ms += m.role_ms * s->node[k->to].ppm / 1000000;

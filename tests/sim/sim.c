@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "auto_failover.h"
+#include "data.h"
 #include "sim.h"
 
 enum {
@@ -24,7 +25,9 @@ static const char usage[] =
     "  -k  a slow kernel     -x  clocks worse than is assumed: overlaps are counted, no more\n"
     "  -a  auto-failover is on; not with mixes that change configurations or names\n"
     "  -m  all cuts lives pauses flips relapses lates traps successors machines confs unseen "
-    "changes lags olds wrecks early early-olds early-lates early-changes rivals renames outages keeps keeps-olds keeps-changes single\n";
+    "changes lags olds wrecks early early-olds early-lates early-changes rivals renames outages "
+    "keeps keeps-olds keeps-changes single\n"
+    "      data data-waits: Redis has data, and auto-failover is on\n";
 
 /* What the command line says of a run, besides the seed. */
 struct options {
@@ -105,6 +108,15 @@ prepare(struct sim *s, uint64_t seed)
 		s->n_nodes = 2 + draw(s, mix->narrow ? 2 : 4);
 		s->n_sentinels = 2 + draw(s, HOSTS_MAX - 1);
 		s->n_hosts = s->n_nodes > s->n_sentinels ? s->n_nodes : s->n_sentinels;
+	}
+	if (fault_has_data(mix)) { /* its checks are about tenths of a second */
+		s->n_nodes = 2 + draw(s, 3);
+		s->n_sentinels = chance(s, 0.8) ? 3 : 5;
+		s->n_hosts = s->n_nodes > s->n_sentinels ? s->n_nodes : s->n_sentinels;
+		s->drift_ppm = 10000;
+		s->calm_at = 60 * SECOND;
+		s->end_at = 70 * SECOND;
+		redis_start(s);
 	}
 	early = fault_promotes(mix) || chance(s, 0.3);
 	change_prepare(s);
@@ -295,6 +307,7 @@ main(int argc, char **argv)
 			return 2;
 		}
 	}
+	o.auto_failover |= fault_has_data(o.mix);
 	if (optind < argc)
 		first = strtoull(argv[optind], NULL, 10);
 	for (uint64_t seed = first; seed < first + count; seed++) {
@@ -350,5 +363,7 @@ main(int argc, char **argv)
 	if (overlaps > 0)
 		printf("%llu overlaps, the longest %.3f s\n", (unsigned long long)overlaps,
 		    (double)longest / SECOND);
+	if (fault_has_data(o.mix))
+		harm_summary();
 	return o.auto_failover && !auto_failover_summary() && count > 10;
 }

@@ -16,12 +16,16 @@
  * keep.c      holds by consent while the Sentinels can't confirm; liveness
  * sentinel_restart.c   Sentinels that come back with old state
  * names.c     entries of the configuration that lead to another Sentinel
+ * auto_failover.c      what the daemon does around trigger.c
+ * data.h      Redis servers with data: lists its own files
  * sim.c       runs seeds, judges, reports
  */
 #ifndef TESTS_SIM_H
 #define TESTS_SIM_H
 
 #include <svip/core.h>
+
+#include "wire/sentinel_reply.h"
 
 enum { CONFIGS_MAX = 12 };
 
@@ -52,7 +56,7 @@ struct mix {
 	/* few, quick Sentinels and a quick network: for what needs many things at once */
 	bool narrow;
 	bool gapless;   /* the first holder must never stop answering */
-	int weight[40]; /* for each fault of fault.c */
+	int weight[48]; /* for each fault of fault.c */
 };
 
 /* ---- a connection between a node and a Sentinel ---- */
@@ -84,6 +88,7 @@ struct message {
 	uint64_t gen, number, life; /* life: the node's */
 	int from;                   /* the Sentinel at the other end */
 	struct view view;
+	struct sentinel_ping ping; /* ANSWER */
 	enum sentinel_news news;
 	int to;
 	svip_ms asked;   /* PING and PONG */
@@ -117,9 +122,12 @@ struct sentinel {
 	    master;
 	bool down;
 	sim_us unanswered; /* first ping without an answer; SIM_NEVER: none */
+	sim_us answered;   /* the last answer */
+	bool blocked;      /* the last ping waits behind a pause of writes */
 	sim_us changed;
 	bool failing_over, promoted;
 	uint64_t failover_gen, failover_epoch;
+	sim_us failover_began;
 	/* deaf: hears of no other Sentinel's epoch */
 	sim_us next_failover, tilt_until, deaf_until;
 	sim_us named[HOSTS_MAX]; /* when it last stopped naming each host */
@@ -242,7 +250,8 @@ struct node {
 	struct connection connection[HOSTS_MAX][CONNECTIONS];
 	sim_us stalled[CONNECTIONS][2]; /* until then nothing gets through to Sentinels, or back */
 	int n_inbox, inbox_max;
-	struct event *inbox; /* what came while it was paused */
+	struct event *inbox;                  /* what came while it was paused */
+	struct sentinel_ping ping[HOSTS_MAX]; /* as of each view */
 	struct core core;
 };
 
@@ -287,6 +296,7 @@ struct sim {
 	uint64_t served_life;
 	sim_us excused_at; /* when it last held, or didn't have to */
 	bool host_up[HOSTS_MAX], redis_up[HOSTS_MAX], redis_master[HOSTS_MAX];
+	struct data *data; /* NULL: the Redis servers have none */
 	struct sentinel sentinel[HOSTS_MAX];
 	struct kernel kernel[HOSTS_MAX];
 	struct node node[HOSTS_MAX];
@@ -342,6 +352,7 @@ void sentinel_abort(struct sim *, int i); /* the failover that it leads */
 void sentinel_up(struct sim *, int i, bool up);
 sim_us sentinel_named(const struct sim *, int i, int x); /* when it named x last; 0: never */
 void sentinel_force(struct sim *, int i);                /* SENTINEL FAILOVER */
+void sentinel_hang(struct sim *, int i);                 /* it leads a failover that gets nowhere */
 void sentinel_receive(struct sim *, const struct message *);
 
 /* kernel.c */
@@ -372,6 +383,7 @@ void hands_call(struct sim *, int x); /* the next call of the order under way */
 void node_start(struct sim *, int x);
 void node_end(struct sim *, int x);
 void node_kind(struct sim *, int x, bool fenced);
+void node_ask_redis(struct sim *, int x);
 void node_resume(struct sim *, int x);
 void node_post(struct sim *, int x, const struct core_event *);
 void node_receive(struct sim *,
@@ -416,6 +428,7 @@ extern const struct mix fault_mixes[];
 bool fault_changes(const struct mix *);  /* it changes configurations */
 bool fault_promotes(const struct mix *); /* all nodes take at the promotion */
 bool fault_keeps(const struct mix *);    /* all nodes keep by consent */
+bool fault_has_data(const struct mix *); /* see data.h */
 bool fault_names(const struct mix *);    /* about entries that lead elsewhere */
 bool fault_relapses(const struct mix *); /* it is about Sentinels with old state */
 void fault_start(struct sim *);

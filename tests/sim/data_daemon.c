@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What the daemon does around dataset.c, plan.c and write_guard.c: samples, the check of a Redis
+ * that has restarted, the plan's facts, pauses and demotions. Redis and Sentinel answer it at once,
+ * or not at all. Must leave every comparison of data to those files.
+ */
+#include <string.h>
+
+#include "data.h"
+#include "failover/plan.h"
+#include "failover/write_guard.h"
+
+enum { YOUNG_US = 10 * SECOND, COMPARE_MS = 1000, STALE_MS = 30000, REFUSED_MS = 3000 };
+
+static struct daemon {
+	struct dataset_log positions;
+	svip_ms polled;
+	uint64_t keys;
+	struct write_guard guard;
+
+	enum { UNCHECKED, COMPARING, STALE, TRUSTED } step;
+	bool known, saw_loading;
+	sim_us run; /* start of the Redis that it knows, in place of a run id */
+	sim_us connected_to;
+	svip_ms lost, since;
+	svip_ms refused; /* since when the plan refuses; 0: it doesn't */
+	struct dataset_restart restart;
+} daemons[HOSTS_MAX];
+
+void
+daemon_start(int x)
+{
+	memset(&daemons[x], 0, sizeof(daemons[x]));
+}
+
+/* ---- a Redis that has restarted ---- */
+
+bool
+daemon_withholds_role(const struct sim *s, int x)
+{
+	return s->redis_up[x] && (!redis_ready(s, x) || daemons[x].step != TRUSTED ||
+	                             daemons[x].run != s->data->redis[x].started);
+}
+
+static void
+trust(struct sim *s, int x)
+{
+	struct daemon *d = &daemons[x];
+
+	d->step = TRUSTED;
+	d->known = true;
+	d->saw_loading = false;
+	d->run = s->data->redis[x].started;
+	node_ask_redis(s, x);
+}
+
+static void
+release(struct sim *s, int x)
+{
+	node_ask_redis(s, x);
+	node_post(s, x, &(struct core_event){ .kind = EV_GONE });
+}
+
+/* With the replicas that a Sentinel lists which names the local Redis. */
+static void
+compare(struct sim *s, int x, int sentinel)
+{
+	struct daemon *d = &daemons[x];
+	struct dataset data;
+
+	for (int y = 0; y < s->n_nodes; y++) {
+		struct replication_candidate listed = replicas_listed(s, sentinel, y);
+
+		if (y == x || plan_excluded(&listed) != NULL || !both_ways(s, x, y) ||
+		    !redis_ready(s, y))
+			continue;
+		redis_info(s, y, &data);
+		if (dataset_restart_lost(&d->restart, &data)) {
+			say(s, "node %d: redis has restarted with less data than %d", x, y);
+			d->step = STALE;
+			d->refused = 0;
+			release(s, x);
+			return;
+		}
+	}
+	trust(s, x);
+}
+
+static void
+check_restart(struct sim *s, int x, const struct trigger *t, svip_ms now)
+{
+	const struct core *c = &s->node[x].core;
+	struct redis *r = &s->data->redis[x];
+	struct daemon *d = &daemons[x];
+
+	if (!s->redis_up[x] || d->connected_to != r->started) {
+		if (d->step == TRUSTED)
+			d->lost = now;
+		d->step = UNCHECKED;
+		d->connected_to = r->started;
+	}
+	if (!s->redis_up[x] && core_holds(c, &c->inst[0]))
+		release(s, x);
+	/* It cannot hold yet: the checks of liveness in sim.c and keep.c begin later. */
+	if (r->master && daemon_withholds_role(s, x))
+		s->named_at = s->excused_at = s->now;
+	d->saw_loading |= s->redis_up[x] && !redis_ready(s, x);
+	if (!redis_ready(s, x) || d->step == TRUSTED)
+		return;
+	if (!r->master || (d->known ? d->run == r->started
+	                            : !d->saw_loading && d->step == UNCHECKED &&
+	                                  s->now - r->started > YOUNG_US)) {
+		trust(s, x);
+		return;
+	}
+	if (d->step == UNCHECKED) {
+		d->step = COMPARING;
+		d->since = now;
+		redis_info(s, x, &d->restart.now);
+		d->restart.needed = dataset_log_needed(&d->positions, d->positions.epoch, d->lost);
+		d->restart.keys_before = d->polled != 0 ? d->keys : UINT64_MAX;
+	}
+	if (d->step == COMPARING && t->node == x && both_ways(s, x, t->sentinel))
+		compare(s, x, t->sentinel);
+	if (now - d->since > (d->step == STALE ? STALE_MS : COMPARE_MS) ||
+	    (d->step == STALE && d->refused != 0 && now - d->refused > REFUSED_MS))
+		trust(s, x);
+	if (d->step == STALE && t->node == x)
+		r->drops_until = s->now + 150 * MS;
+}
+
+/* ---- the master's position ---- */
+
+static void
+sample(struct sim *s, int x, const struct trigger *t, svip_ms now)
+{
+	struct daemon *d = &daemons[x];
+	struct dataset data;
+
+	if (t->node != x || !s->node[x].core.inst[0].role_master || !s->redis_master[x] ||
+	    !s->redis_up[x] || daemon_withholds_role(s, x) ||
+	    now - d->polled < DATASET_POLL_MS * 7 / 8)
+		return;
+	redis_info(s, x, &data);
+	d->polled = now;
+	d->keys = data.keys;
+	for (int y = 0; y < s->n_nodes; y++) {
+		if (y == x ||
+		    (reach(s, x, y) && s->now >= s->mute[x] && s->node[y].process == RUNNING &&
+		        t->epoch >= daemons[y].positions.epoch))
+			dataset_log_add(&daemons[y].positions, t->epoch, &data.at, kernel_ms(s, y));
+	}
+}
+
+void
+daemon_gather(struct sim *s, int x, const struct trigger *t, struct trigger_facts *f)
+{
+	check_restart(s, x, t, kernel_ms(s, x));
+	sample(s, x, t, kernel_ms(s, x));
+	f->redis_down = !redis_ready(s, x);
+	f->redis_replica = redis_ready(s, x) && !s->redis_master[x];
+	f->redis_restarted = daemons[x].step == STALE;
+}
+
+/* ---- the plan ---- */
+
+static const char *
+unfit(const struct sim *s, int x, int y)
+{
+	const struct core *c = &s->node[x].core;
+
+	return c->inst[0].peer[y].state == CORE_FAULT ||
+	               (y != x && !core_peer_two_way(c, y, kernel_ms(s, x)))
+	           ? "unfit"
+	           : NULL;
+}
+
+/* A master that lives is replaced by a handover, which is not simulated. */
+bool
+daemon_may_request(struct sim *s, int x, const struct trigger *t, int sentinel)
+{
+	static struct plan_facts f;
+	struct daemon *d = &daemons[x];
+	struct plan plan;
+
+	if (trigger_master_lives(t->kind))
+		return false;
+	f = (struct plan_facts){ .settled = true,
+		.seen_down = s->sentinel[sentinel].down,
+		.needed = dataset_log_needed(&d->positions, t->epoch, t->alive) };
+	if (t->kind == TRIGGER_REDIS_RESTARTED) {
+		f.restart = &d->restart;
+		f.needed = d->restart.needed;
+	}
+	for (int y = 0; y < s->n_nodes; y++) {
+		struct plan_replica *r = &f.replica[f.n];
+
+		if (y == s->sentinel[sentinel].master)
+			continue;
+		f.n++;
+		r->listed = replicas_listed(s, sentinel, y);
+		r->unfit = unfit(s, x, y);
+		r->priority = -1;
+		r->answered = !r->listed.down && s->redis_up[y] && both_ways(s, x, y);
+		if (!r->answered)
+			continue;
+		redis_info(s, y, &r->data);
+		r->priority = s->redis_master[y] ? -1 : s->data->redis[y].priority;
+		r->rated_offset = redis_rated_offset(s, y);
+	}
+	plan_make(&f, &plan);
+	say(s, "node %d needs offset %llu of history %llu: verdict %d, choices %#x", x,
+	    (unsigned long long)f.needed.offset, (unsigned long long)f.needed.history, plan.verdict,
+	    plan.choices);
+	if (plan.verdict == PLAN_GO)
+		d->refused = 0;
+	else if (d->refused == 0)
+		d->refused = kernel_ms(s, x);
+	return plan.verdict == PLAN_GO;
+}
+
+/* ---- the guard ---- */
+
+/* Redis has one pause, which only CLIENT UNPAUSE shortens: the last one to need it ends it. */
+void
+daemon_pause(struct sim *s, int x)
+{
+	struct redis *r = &s->data->redis[x];
+	svip_ms until = max_ms(daemons[x].guard.until, s->node[x].core.inst[0].writes_until);
+
+	if (until <= kernel_ms(s, x))
+		r->paused_until = 0;
+	else if (r->paused_until < kernel_when(s, x, until))
+		r->paused_until = kernel_when(s, x, until);
+}
+
+void
+daemon_guard(struct sim *s, int x, const struct trigger *t, const struct trigger_facts *f)
+{
+	struct daemon *d = &daemons[x];
+	struct write_guard_facts facts = { .poll_ms = s->lease_ms / 5,
+		.connected = s->redis_up[x] && s->data->redis[x].up,
+		.starting = f->redis_down,
+		.replica = f->redis_replica,
+		.suspect = d->step == COMPARING || d->step == STALE,
+		.ping = f->ping,
+		.request = &t->last };
+	bool paused = d->guard.until != 0;
+	unsigned actions =
+	    write_guard_next(&d->guard, &s->node[x].core, 0, &facts, kernel_ms(s, x));
+	int successor = f->node[d->guard.successor];
+
+	if (paused != (d->guard.until != 0))
+		say(s, "node %d %s writes (reason %d)", x, paused ? "resumes" : "pauses",
+		    d->guard.reason);
+	if ((actions & (GUARD_PAUSE | GUARD_RESUME)) != 0)
+		daemon_pause(s, x);
+	if ((actions & GUARD_DEMOTE) != 0 && redis_ready(s, x) && s->redis_master[x] &&
+	    both_ways(s, x, successor) && redis_ready(s, successor) && s->redis_master[successor] &&
+	    s->data->redis[x].fork.history != s->data->redis[successor].has.at.history)
+		redis_follow(s, x, successor);
+}

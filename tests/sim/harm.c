@@ -1,0 +1,398 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The checks of doc/SAFETY.md, "What a failover can lose". They see requests, as a Sentinel does,
+ * and the writes that clients have had acknowledged. They must not look into a node.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "data.h"
+
+/* The promise, in numbers of its own: a change of the daemon's constants must not move it. */
+enum {
+	AFTER_US = 1950 * MS, /* auto-failover-after, by a fast clock */
+	/* Writes may be lost from so long before the master's node was last heard, and before the
+	 * master last answered a majority of the Sentinels. */
+	LOSS_US = 1800 * MS,
+	LOSS_UNHEARD_US = 2400 * MS,
+	ALONE_US = 1200 * MS,   /* until a master that is cut off takes no writes */
+	RETURN_US = 150 * MS,   /* the same for a replaced master that has just come back */
+	DEMOTE_US = 2 * SECOND, /* for a node that hears everybody */
+	PROMPT_US = 9 * SECOND, /* to replace a master: the fault, and every node's turn */
+	/* The same after a leader that hangs, and Sentinels that are due. */
+	OVERDUE_US = 32 * SECOND,
+	/* What lasts less long may go unnoticed: */
+	BEAT_US = 1100 * MS,
+	PING_US = 2200 * MS, /* a ping, and a view of it */
+};
+
+/* Of a condition. */
+struct spell {
+	bool on;
+	sim_us since;
+	sim_us last; /* when it had last been true for long enough */
+};
+
+static struct {
+	struct host {
+		uint64_t life;
+		struct spell runs;     /* one svipd */
+		struct spell well;     /* everything on it runs, and reaches everybody */
+		struct spell informed; /* its svipd has answers from all Sentinels */
+		struct spell alone, paused, ready;
+		struct spell guarded; /* it serves, unchallenged, and its svipd knows that */
+		struct spell serves[HOSTS_MAX];  /* and that node hears of it */
+		struct spell answers[HOSTS_MAX]; /* that Sentinel's pings */
+		struct spell others;             /* all other hosts are well without it */
+		struct spell replaceable;
+		bool hindered;   /* a Sentinel has been due or failing over since it was lost */
+		sim_us replaced; /* at svipd's request, and it has been a master since; 0: no */
+		int successor;
+	} host[HOSTS_MAX];
+	struct request {
+		uint64_t gen; /* of that Sentinel's failover; 0: none */
+		int node, master;
+		enum trigger_kind kind;
+		sim_us keep; /* writes from before then must survive */
+		uint64_t state;
+	} request[HOSTS_MAX];
+	uint64_t sentinels; /* their lives, and the failovers that they have begun */
+} world;
+
+static struct {
+	unsigned promotions, raced, saved;
+} count;
+
+static void __attribute__((format(printf, 2, 3))) fail(struct sim *s, const char *format, ...)
+{
+	va_list ap;
+
+	if (s->violation[0] != '\0')
+		return;
+	va_start(ap, format);
+	vsnprintf(s->violation, sizeof(s->violation), format, ap);
+	va_end(ap);
+}
+
+static double
+seconds(sim_us us)
+{
+	return (double)us / SECOND;
+}
+
+static void
+note(const struct sim *s, struct spell *p, bool on, sim_us enough)
+{
+	if (on && !p->on)
+		p->since = s->now;
+	p->on = on;
+	if (on && s->now - p->since >= enough)
+		p->last = s->now;
+}
+
+static sim_us
+length(const struct sim *s, const struct spell *p)
+{
+	return p->on ? s->now - p->since : -1;
+}
+
+/* ---- a request, and its promotion ---- */
+
+/* All that can change between a plan and the promotion: svipd cannot take a request back. */
+static uint64_t
+state(const struct sim *s, int sentinel)
+{
+	uint64_t h = replicas_selectable(s, sentinel);
+
+	for (int x = 0; x < s->n_nodes; x++) {
+		const struct redis *r = &s->data->redis[x];
+
+		h = h * 31 + (uint64_t)r->loaded;
+		h = h * 8 + 4 * s->redis_up[x] + 2 * r->master + (r->link == LINK_SYNC);
+		for (int y = 0; y < s->n_hosts; y++)
+			h = h * 3 + reach(s, x, y);
+	}
+	return h;
+}
+
+/* When a majority of the Sentinels last had answers from it. */
+static sim_us
+answered(const struct sim *s, const struct host *h)
+{
+	sim_us latest = 0;
+
+	for (int i = 0; i < s->n_sentinels; i++) {
+		int n = 0;
+
+		for (int j = 0; j < s->n_sentinels; j++)
+			n += h->answers[j].last >= h->answers[i].last;
+		if (2 * n > s->n_sentinels && h->answers[i].last > latest)
+			latest = h->answers[i].last;
+	}
+	return latest;
+}
+
+void
+harm_requested(struct sim *s, int x, int i, enum trigger_kind kind)
+{
+	int master = s->sentinel[i].master;
+	const struct host *h = &world.host[master];
+	sim_us heard = h->serves[x].last - LOSS_US, unheard = answered(s, h) - LOSS_UNHEARD_US;
+
+	world.request[i] = (struct request){ .gen = s->sentinel[i].failover_gen,
+		.node = x,
+		.master = master,
+		.kind = kind,
+		.keep = heard > unheard ? heard : unheard,
+		.state = state(s, i) };
+	if (kind == TRIGGER_HOST_DOWN && s->now - h->well.last < AFTER_US)
+		fail(s, "too early: node %d replaces host %d, which was well %.3f s ago", x, master,
+		    seconds(s->now - h->well.last));
+}
+
+void
+harm_promotes(struct sim *s, int i, int x)
+{
+	const struct request *q = &world.request[i];
+	const struct data *d = s->data;
+	const struct redis *old = &d->redis[q->master], *new = &d->redis[x];
+	int lost = redis_lacks(s, old->has.last, new->has.last);
+	int gained = redis_lacks(s, new->has.last, old->has.last);
+	/* Sentinel's own failover may have promoted an empty replica, too. */
+	bool saves = d->write[gained].dropped || gained == FIRST_WRITE;
+
+	if (q->gen == 0 || q->gen != s->sentinel[i].failover_gen)
+		return;
+	if (redis_ready(s, x) && old->master) {
+		world.host[q->master].replaced = s->now;
+		world.host[q->master].successor = x;
+	}
+	if (q->state != state(s, i)) {
+		count.raced++;
+		return;
+	}
+	count.promotions++;
+	count.saved += saves;
+	if (!redis_ready(s, x) || new->link == LINK_SYNC)
+		fail(s, "unready: node %d has had redis %d promoted, which is %s", q->node, x,
+		    new->link == LINK_SYNC ? "in a full sync" : "loading");
+	/* A replica that lacks the last deletions looks like one with more data. */
+	if (q->kind == TRIGGER_REDIS_RESTARTED && d->growth >= 0 && gained == 0)
+		fail(s, "needless: node %d replaces its restarted redis by %d, which has no more",
+		    q->node, x);
+	if (lost != 0 && !saves && d->write[lost].at < q->keep)
+		fail(s,
+		    "data lost: node %d (%s) has had redis %d promoted, which lacks %d's writes "
+		    "from %.3f s on",
+		    q->node, trigger_word(q->kind), x, q->master, seconds(d->write[lost].at));
+}
+
+/* ---- pauses ---- */
+
+/* No Sentinel is failing it over, or has. */
+static bool
+is_unchallenged(const struct sim *s, int x)
+{
+	for (int i = 0; i < s->n_sentinels; i++) {
+		if (s->sentinel[i].get != x || (s->sentinel[i].up && s->sentinel[i].failing_over))
+			return false;
+	}
+	return true;
+}
+
+static void
+check_pause(struct sim *s, int x)
+{
+	const struct host *h = &world.host[x];
+	int down = 0;
+
+	if (length(s, &h->paused) > s->down_after + 10 * SECOND)
+		fail(s, "endless pause: redis %d, since %.3f s", x, seconds(h->paused.since));
+	for (int i = 0; i < s->n_sentinels && h->paused.on && is_unchallenged(s, x); i++) {
+		const struct sentinel *t = &s->sentinel[i];
+
+		down += t->up && t->blocked && s->now - t->unanswered > s->down_after;
+	}
+	if (down >= 2)
+		fail(s, "the pause of redis %d, since %.3f s, makes Sentinel fail over", x,
+		    seconds(h->paused.since));
+}
+
+/* ---- a master that may be replaced, or is ---- */
+
+static void
+check_former(struct sim *s, int x)
+{
+	const struct redis *r = &s->data->redis[x];
+	struct host *h = &world.host[x];
+	bool writes = r->acknowledged == s->now, named = false, agreed = true;
+	sim_us alone = length(s, &h->alone);
+	/* Two thirds, by a fast clock, from the last answer before the cut. */
+	sim_us limit = s->down_after * 65 / 100 - 600 * MS;
+
+	if (writes && alone > ALONE_US && alone < limit && h->runs.on &&
+	    h->runs.since < h->alone.since && h->ready.since < h->alone.since &&
+	    h->guarded.last >= h->alone.since - DATA_TICK_US)
+		fail(s, "redis %d takes writes %.3f s after it was cut off", x, seconds(alone));
+	for (int i = 0; i < s->n_sentinels; i++) {
+		const struct sentinel *t = &s->sentinel[i];
+
+		named |= t->get == x && t->changed > h->replaced;
+		agreed &= t->get == h->successor && t->epoch == s->sentinel[0].epoch &&
+		          !t->failing_over && s->now - t->changed > DEMOTE_US;
+	}
+	if (!r->master || named)
+		h->replaced = 0;
+	if (h->replaced == 0 || !agreed || length(s, &h->informed) < DEMOTE_US)
+		return;
+	if (writes && h->runs.since < h->replaced - 5 * SECOND && h->ready.since > h->replaced &&
+	    length(s, &h->ready) > RETURN_US && length(s, &h->ready) < DEMOTE_US)
+		fail(s, "redis %d takes writes %.3f s after it came back, though it is replaced", x,
+		    seconds(length(s, &h->ready)));
+	if (length(s, &h->ready) > DEMOTE_US && s->redis_master[h->successor] &&
+	    length(s, &world.host[h->successor].well) > DEMOTE_US)
+		fail(s, "redis %d is still a master, %.3f s after it was replaced", x,
+		    seconds(s->now - h->replaced));
+}
+
+/* ---- waits ---- */
+
+/* Host x reaches every other host but that one (-1: none). */
+static bool
+is_connected(const struct sim *s, int x, int but)
+{
+	const sim_us *stalled = s->node[x].stalled[QUERY];
+
+	for (int y = 0; y < s->n_hosts; y++) {
+		if (y != but && !both_ways(s, x, y))
+			return false;
+	}
+	return s->now >= s->mute[x] && s->now >= stalled[TO_NODE] && s->now >= stalled[TO_SENTINEL];
+}
+
+/* The master was lost while all was well, and every replica has its data. */
+static bool
+is_replaceable(const struct sim *s, int m)
+{
+	const struct host *h = &world.host[m];
+	const struct data *d = s->data;
+	sim_us lost = h->ready.last;
+	bool own = h->runs.on && h->runs.since < lost && is_connected(s, m, -1);
+	bool dead = !s->host_up[m] && d->redis[m].started < lost;
+
+	if (h->ready.on || !(own || dead) || !h->others.on || h->others.since > lost - 5 * SECOND)
+		return false;
+	for (int i = 0; i < s->n_sentinels; i++) {
+		const struct sentinel *t = &s->sentinel[i];
+
+		if (t->get != m || s->now < t->tilt_until || t->role_since > h->others.since)
+			return false;
+	}
+	for (int x = 0; x < s->n_nodes; x++) {
+		const struct redis *r = &d->redis[x];
+
+		if (h->serves[x].last < lost - DATA_TICK_US ||
+		    (x != m && (r->master || r->priority == 0 || r->linked < lost - DATA_TICK_US ||
+		                   r->started > lost || s->now - lost > 9 * s->down_after ||
+		                   d->write[r->has.last].at < lost - 200 * MS)))
+			return false;
+	}
+	return true;
+}
+
+static void
+check_wait(struct sim *s, int m, bool news)
+{
+	struct host *h = &world.host[m];
+
+	note(s, &h->replaceable, !news && is_replaceable(s, m), 0);
+	h->hindered &= !h->ready.on;
+	for (int i = 0; i < s->n_sentinels; i++) {
+		const struct sentinel *t = &s->sentinel[i];
+
+		h->hindered |=
+		    t->up && (t->failing_over || (t->unanswered != SIM_NEVER &&
+		                                     s->now - t->unanswered > s->down_after / 2));
+	}
+	if (length(s, &h->replaceable) > (h->hindered ? OVERDUE_US : PROMPT_US))
+		fail(s, "endless wait: redis %d could have been replaced since %.3f s", m,
+		    seconds(h->replaceable.since));
+}
+
+/* ---- the world ---- */
+
+static bool
+is_well(const struct sim *s, int x, int but)
+{
+	return is_connected(s, x, but) && (x >= s->n_sentinels || s->sentinel[x].up) &&
+	       (x >= s->n_nodes || (world.host[x].runs.on && redis_ready(s, x)));
+}
+
+static void
+observe(struct sim *s, int x)
+{
+	const struct redis *r = &s->data->redis[x];
+	const struct node *n = &s->node[x];
+	struct host *h = &world.host[x];
+	bool master = redis_ready(s, x) && r->master, paused = s->now < r->paused_until;
+	bool alone = s->host_up[x], others = true, informed = true;
+
+	note(s, &h->runs, n->process == RUNNING && n->life == h->life, 0);
+	h->life = n->life;
+	note(s, &h->ready, redis_ready(s, x), 0);
+	note(s, &h->paused, redis_ready(s, x) && paused, 0);
+	note(s, &h->well, is_well(s, x, -1) && !paused, BEAT_US);
+	for (int y = 0; y < s->n_hosts; y++) {
+		alone &= y == x || (!reach(s, x, y) && !reach(s, y, x));
+		others &= y == x || is_well(s, y, x);
+		note(s, &h->serves[y],
+		    master && !paused && kernel_answers(s, x) && h->runs.on &&
+		        world.host[y].runs.on && both_ways(s, x, y) && s->now >= s->mute[x],
+		    BEAT_US);
+	}
+	for (int i = 0; i < s->n_sentinels; i++) {
+		const struct sentinel *t = &s->sentinel[i];
+		const struct connection *k = &n->connection[i][QUERY];
+
+		note(s, &h->answers[i],
+		    master && !paused && t->up && t->master == x && both_ways(s, i, x), PING_US);
+		informed &= t->up && both_ways(s, x, i) && k->up && k->life == t->life &&
+		            s->now - k->asked_at < 100 * MS;
+	}
+	note(s, &h->alone, alone, 0);
+	note(s, &h->others, others, 0);
+	note(s, &h->informed, informed && h->runs.on, 0);
+	note(s, &h->guarded, h->informed.on && h->serves[x].on && is_unchallenged(s, x), BEAT_US);
+}
+
+void
+harm_tick(struct sim *s)
+{
+	uint64_t before = world.sentinels;
+
+	world.sentinels = 0;
+	for (int i = 0; i < s->n_sentinels; i++)
+		world.sentinels += s->sentinel[i].failover_gen;
+	for (int x = 0; x < s->n_nodes; x++)
+		observe(s, x);
+	for (int x = 0; x < s->n_nodes; x++) {
+		check_pause(s, x);
+		check_former(s, x);
+		check_wait(s, x, world.sentinels != before);
+	}
+}
+
+void
+harm_start(void)
+{
+	memset(&world, 0, sizeof(world));
+}
+
+void
+harm_summary(void)
+{
+	printf("data: %u requested promotions did no harm (%u saved data that a restart had lost); "
+	       "%u more raced with a fault\n",
+	    count.promotions, count.saved, count.raced);
+}
