@@ -23,13 +23,12 @@ def documented():
 
 
 def logs(c):
-    """What was denied to anybody, by ACL LOG of each Redis and Sentinel. svipd tests the optional CONFIG GET and SET."""
+    """What was denied to anybody, by ACL LOG of each Redis and Sentinel."""
     found = []
     for name in c.nodes:
         for port in (6379, SENTINEL_PORT):
             with c.redis(name, port) as r:
-                found += [(name, port, *entry) for entry in r.call("ACL", "LOG")
-                          if port != 6379 or entry[entry.index("object") + 1] not in ("config|get", "config|set")]
+                found += [(name, port, *entry) for entry in r.call("ACL", "LOG")]
     return found
 
 
