@@ -183,14 +183,11 @@ libredis_a_SOURCES = \
 	%D%/redis/probe.h \
 	%D%/redis/rconn.c \
 	%D%/redis/rconn.h \
-	%D%/redis/replicas.c \
-	%D%/redis/replicas.h \
 	%D%/redis/rkeep.c \
 	%D%/redis/rkeep.h \
 	%D%/redis/sentinel.c \
 	%D%/redis/sentinel.h \
-	%D%/redis/sentinel_ask.h \
-	%D%/redis/sentinel_command.c \
+	%D%/redis/sentinel_ask.c \
 	%D%/redis/sentinel_conn.c \
 	%D%/redis/sentinel_in.h \
 	%D%/redis/sentinel_members.c \
@@ -284,25 +281,29 @@ libsteering_a_SOURCES = \
 # Whether and how to replace a master; no I/O.
 noinst_LIBRARIES += libfailover.a
 libfailover_a_SOURCES = \
-	%D%/failover/choice.c \
 	%D%/failover/dataset.c \
 	%D%/failover/dataset.h \
 	%D%/failover/expedite.c \
 	%D%/failover/expedite.h \
+	%D%/failover/facts.c \
+	%D%/failover/facts.h \
 	%D%/failover/handover.c \
 	%D%/failover/handover.h \
 	%D%/failover/handover_answers.c \
-	%D%/failover/handover_dead.c \
+	%D%/failover/handover_attempt.c \
+	%D%/failover/handover_check.c \
+	%D%/failover/handover_in.h \
 	%D%/failover/handover_move.c \
 	%D%/failover/loss.c \
 	%D%/failover/loss.h \
+	%D%/failover/handover_request.c \
 	%D%/failover/plan.c \
 	%D%/failover/plan.h \
+	%D%/failover/plan_text.c \
 	%D%/failover/readiness.c \
 	%D%/failover/readiness.h \
 	%D%/failover/readiness_in.h \
-	%D%/failover/readiness_survey.c \
-	%D%/failover/timing.c \
+	%D%/failover/readiness_assess.c \
 	%D%/failover/write_guard.c \
 	%D%/failover/write_guard.h \
 	%D%/failover/trigger.c \
@@ -445,13 +446,24 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/endpoints.h \
 	%D%/svipd/events.c \
 	%D%/svipd/events.h \
+	%D%/svipd/expedite_failover.c \
+	%D%/svipd/expedite_failover.h \
 	%D%/svipd/failover.c \
 	%D%/svipd/failover.h \
-	%D%/svipd/failover_check.c \
+	%D%/svipd/failover_facts.c \
+	%D%/svipd/failover_facts.h \
+	%D%/svipd/failover_progress.c \
+	%D%/svipd/failover_progress.h \
+	%D%/svipd/host_names.c \
+	%D%/svipd/host_names.h \
 	%D%/svipd/ipc_server.c \
 	%D%/svipd/ipc_server.h \
 	%D%/svipd/loss_watch.c \
 	%D%/svipd/loss_watch.h \
+	%D%/svipd/listing.c \
+	%D%/svipd/listing.h \
+	%D%/svipd/login_check.c \
+	%D%/svipd/login_check.h \
 	%D%/svipd/move_log.c \
 	%D%/svipd/move_log.h \
 	%D%/svipd/movers.c \
@@ -460,8 +472,6 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/notify.h \
 	%D%/svipd/priority_store.c \
 	%D%/svipd/priority_store.h \
-	%D%/svipd/readiness_probe.c \
-	%D%/svipd/readiness_probe.h \
 	%D%/svipd/readiness_watch.c \
 	%D%/svipd/readiness_watch.h \
 	%D%/svipd/redis.c \
@@ -472,7 +482,6 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/remote_master.h \
 	%D%/svipd/replica_lag.c \
 	%D%/svipd/replica_lag.h \
-	%D%/svipd/replica_names.c \
 	%D%/svipd/restart_check.c \
 	%D%/svipd/restart_check.h \
 	%D%/svipd/sentinel_events.c \
@@ -481,6 +490,10 @@ libsvipd_a_SOURCES = \
 	%D%/svipd/steering.h \
 	%D%/svipd/steering_share.c \
 	%D%/svipd/steering_share.h \
+	%D%/svipd/survey.c \
+	%D%/svipd/survey.h \
+	%D%/svipd/survey_in.h \
+	%D%/svipd/survey_read.c \
 	%D%/svipd/tickle_request.c \
 	%D%/svipd/tickle_request.h \
 	%D%/svipd/track.c \

@@ -197,11 +197,10 @@ unit_tests = \
 	%D%/unit/test_heartbeat_io \
 	%D%/unit/test_endpoint \
 	%D%/unit/test_expedite \
-	%D%/unit/test_failover_check \
+	%D%/unit/test_listing \
 	%D%/unit/test_facts \
 	%D%/unit/test_channel_server \
 	%D%/unit/test_handover \
-	%D%/unit/test_handover_dead \
 	%D%/unit/test_dataset \
 	%D%/unit/test_plan \
 	%D%/unit/test_write_guard \

@@ -134,7 +134,7 @@ tell_handover(const struct ctl_request *r)
 	if (!v.ok)
 		return report_error("bad-request", "there has been no handover of this instance");
 	/* Its success must not pass for that of a handover that has failed just before. */
-	if (h->haste == HANDOVER_AUTO)
+	if (h->opt.kind == HANDOVER_AUTO)
 		return report_text(json_pack("{s:s, s:b, s:b, s:s, s:s, s:s}", "name", r->name,
 		    "running", 0, "ok", 0, "error", "handover-failed", "message", replaced, "next",
 		    "svipctl history; the log has the outcome of the last handover"));
@@ -144,7 +144,7 @@ tell_handover(const struct ctl_request *r)
 		    json_pack("{s:s, s:I, s:s}", "step", handover_step_word(h->line[i].step),
 		        "after_ms", (json_int_t)h->line[i].after_ms, "text", h->line[i].text));
 	return report_text(json_pack("{s:s, s:b, s:I, s:b, s:s, s:o, s:o*, s:s*}", "name", r->name,
-	    "running", v.running, "limit_ms", (json_int_t)h->limit_ms, "ok", h->error == NULL,
+	    "running", v.running, "limit_ms", (json_int_t)h->opt.limit_ms, "ok", h->error == NULL,
 	    "message", h->line[h->n_lines - 1].text, "steps", steps, "error", json_string(h->error),
 	    "next", h->next));
 }
@@ -158,7 +158,6 @@ handover(const struct ctl_request *r)
 	const char *why = "";
 
 	o.limit_ms = r->seconds > 0 ? r->seconds * 1000 : HANDOVER_LIMIT_MS;
-	o.now = r->now;
 	if (!is_here(ipc_client_settings(), r->name))
 		return report_error("unknown-name", "no such instance here");
 	if (!r->progress)

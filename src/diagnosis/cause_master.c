@@ -103,7 +103,7 @@ bool
 cause_redis_port(struct cause *c)
 {
 	const struct set_instance *conf = c->conf;
-	const struct failover_check *check = &c->slot->failover_check;
+	const struct listing *check = &c->slot->listing;
 	const struct svip_host *master = named_in_vain(c);
 	uint16_t port = 0;
 
@@ -194,7 +194,7 @@ is_anothers(const struct cause *c)
 bool
 cause_redis_apart(struct cause *c)
 {
-	const struct failover_check *check = &c->slot->failover_check;
+	const struct listing *check = &c->slot->listing;
 	struct tally named;
 	int node;
 
@@ -220,7 +220,7 @@ cause_not_announced(struct cause *c)
 	const struct svip_host *known = &c->slot->trouble->known;
 	const char *own = text_host(conf->announce.port != 0 ? &conf->announce : &conf->redis);
 
-	if (c->slot->failover_check.absent < SURE || c->slot->trouble->redis_error[0] != '\0' ||
+	if (c->slot->listing.absent < SURE || c->slot->trouble->redis_error[0] != '\0' ||
 	    cause_redis_apart(c) || cause_redis_port(c) || is_anothers(c))
 		return false;
 	if (tally_node(c->set, known) != -1)
@@ -240,7 +240,7 @@ cause_not_announced(struct cause *c)
 bool
 cause_replica_virtual(struct cause *c)
 {
-	const struct failover_check *check = &c->slot->failover_check;
+	const struct listing *check = &c->slot->listing;
 	struct tally named;
 
 	/* With the master down, a reset would leave no replica to promote. */
@@ -257,25 +257,12 @@ cause_replica_virtual(struct cause *c)
 	    c->conf->name);
 }
 
-bool
-cause_no_replica(struct cause *c)
-{
-	c->redundancy = true;
-	return c->slot->failover_check.alone >= SURE && c->set->n_nodes > 1 &&
-	       cause_next(c,
-	           "start a replica, or give one a replica-priority above 0; to list them (except those with replica-announced no, which can take over): %s SENTINEL REPLICAS %s",
-	           cause_cli(c, 0), c->conf->name) &&
-	       cause_say(c,
-	           "%s: a failover would fail: Sentinel lists no replica that is up and may be promoted",
-	           c->conf->name);
-}
-
 /* A few are normal: hosts that are down, or were replaced. */
 bool
 cause_dead_replicas(struct cause *c)
 {
 	enum { MANY = 16 };
-	const struct failover_check *check = &c->slot->failover_check;
+	const struct listing *check = &c->slot->listing;
 
 	if (check->dead < MANY || check->dead_at >= c->set->n_sentinels)
 		return false;

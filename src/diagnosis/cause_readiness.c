@@ -45,11 +45,11 @@ cause_readiness_commands(struct cause *c)
 	return finding(c, READINESS_COMMANDS);
 }
 
-/* Two rows say some of it more precisely. */
+/* Another row says some of it more precisely. */
 bool
 cause_readiness_replicas(struct cause *c)
 {
-	return !cause_no_replica(c) && !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS);
+	return !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS);
 }
 
 /* Open connections work, so nothing else shows it. */

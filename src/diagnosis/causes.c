@@ -79,7 +79,6 @@ static const struct row {
 	{ "redis-apart", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_redis_apart },
 	{ "not-announced", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_not_announced },
 	{ "stranger", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_stranger },
-	{ "no-replica", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_no_replica },
 	{ "dead-replicas", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_dead_replicas },
 	{ "observe", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_observe },
 	{ "file-unreadable", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_unreadable },

@@ -101,7 +101,7 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 	if (fresh < o.quorum)
 		return text_of("no failover is possible: Sentinel's quorum is %d, and %d answer",
 		    o.quorum, fresh);
-	if (o.left_ms < -OVERDUE_MS && c->slot->failover_check.alone > 0)
+	if (o.left_ms < -OVERDUE_MS && c->slot->readiness.no_replica)
 		return "no failover is possible: Sentinel has no replica to promote";
 	if (o.left_ms < -OVERDUE_MS)
 		return text_of("Sentinel's failover is %s overdue", text_age(-o.left_ms));
@@ -126,7 +126,7 @@ forecast_next(const struct cause *c)
 	if (fresh < o.quorum)
 		return text_of("on each Sentinel: %s SENTINEL SET %s quorum %d",
 		    cause_cli(c, o.sentinel), c->conf->name, core_majority(c->core));
-	if (c->slot->failover_check.alone > 0)
+	if (c->slot->readiness.no_replica)
 		return text_of(
 		    "start a replica, or give one a replica-priority above 0: %s SENTINEL REPLICAS %s",
 		    cause_cli(c, o.sentinel), c->conf->name);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Keeps writes paused while a failover can complete, demotes the old master, and verifies the
  * outcome. Must not report success for what it has not seen. */
-#include "handover.h"
+#include "handover_in.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -17,16 +17,6 @@ enum {
 
 /* ---- the pause ---- */
 
-bool
-handover_may_move(const struct handover *h)
-{
-	if (h->following)
-		return true;
-	return (h->asked & HANDOVER_FAIL_OVER) != 0 && h->said != NEWS_ABORTED &&
-	       (handover_answered(h, HANDOVER_FAIL_OVER) || h->said == NEWS_ELECTED ||
-	           h->now - h->ordered <= HANDOVER_ANSWER_MS);
-}
-
 /* Once Sentinel may promote, the pause must outlast the addresses if svipd is killed. */
 static svip_ms
 pause_length(const struct handover *h, const struct handover_facts *f)
@@ -39,20 +29,20 @@ pause_length(const struct handover *h, const struct handover_facts *f)
 unsigned
 handover_pause(struct handover *h, const struct handover_facts *f)
 {
-	if (!h->paused) {
-		h->paused_since = h->now;
-		h->lapsed = false;
+	if (!h->pause.on) {
+		h->pause.since = h->now;
+		h->pause.lapsed = false;
 	}
-	h->paused = true;
-	h->paused_at = h->now;
-	h->pause_ms = pause_length(h, f);
+	h->pause.on = true;
+	h->pause.at = h->now;
+	h->pause.ms = pause_length(h, f);
 	return HANDOVER_HOLD_WRITES;
 }
 
 static unsigned
 resume(struct handover *h)
 {
-	h->paused = false;
+	h->pause.on = false;
 	return HANDOVER_GIVE_BACK;
 }
 
@@ -61,16 +51,16 @@ resume(struct handover *h)
 static unsigned
 tend_moved(struct handover *h, const struct handover_facts *f)
 {
-	unsigned orders = handover_ask(h, HANDOVER_DEMOTE);
+	unsigned actions = handover_ask(h, HANDOVER_DEMOTE);
 
-	if (orders != 0)
-		return orders | handover_ask(h, HANDOVER_ASK_INFO);
-	if (h->now >= h->paused_at + h->pause_ms) {
-		h->paused = false;
+	if (actions != 0)
+		return actions | handover_ask(h, HANDOVER_ASK_INFO);
+	if (h->now >= h->pause.at + h->pause.ms) {
+		h->pause.on = false;
 		return 0;
 	}
 	/* A paused replica applies nothing. A master must not accept writes until it has to. */
-	if (!f->redis_master || h->now - h->paused_since >= HANDOVER_PAUSE_MAX_MS)
+	if (!f->master.is_master || h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS)
 		return resume(h);
 	return 0;
 }
@@ -80,21 +70,21 @@ handover_tend(struct handover *h, const struct handover_facts *f)
 {
 	bool needed = handover_ended(h) ? handover_may_move(h) : h->step >= HANDOVER_HOLDING_WRITES;
 
-	if (!h->paused)
+	if (!h->pause.on)
 		return 0;
 	if (h->moved != 0)
 		return tend_moved(h, f);
 	if (!needed)
 		return resume(h);
-	h->lapsed |= h->now >= h->paused_at + h->pause_ms && !f->redis_gone &&
-	             (f->redis_master || f->redis != NULL);
-	if (h->now - h->paused_since >= HANDOVER_PAUSE_MAX_MS && handover_ended(h)) {
-		h->paused = false;
+	h->pause.lapsed |= h->now >= h->pause.at + h->pause.ms && !f->master.gone &&
+	                   (f->master.is_master || f->master.trouble != NULL);
+	if (h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS && handover_ended(h)) {
+		h->pause.on = false;
 		/* A stop releases the addresses next: no write may slip in before that. */
-		return h->haste == HANDOVER_STOPPING ? 0 : HANDOVER_GIVE_BACK;
+		return h->opt.kind == HANDOVER_STOPPING ? 0 : HANDOVER_GIVE_BACK;
 	}
-	if (f->redis == NULL && f->redis_master &&
-	    (h->now - h->paused_at >= HANDOVER_RENEW_MS || h->pause_ms < pause_length(h, f)))
+	if (f->master.trouble == NULL && f->master.is_master &&
+	    (h->now - h->pause.at >= HANDOVER_RENEW_MS || h->pause.ms < pause_length(h, f)))
 		return handover_pause(h, f);
 	return 0;
 }
@@ -106,7 +96,7 @@ static bool
 only_pings(const struct handover *h, uint64_t from, uint64_t to)
 {
 	/* hold-writes may have paused a failover that is followed before this handover did. */
-	svip_ms ms = h->now - h->paused_since + (h->following ? HANDOVER_MOVE_MS : 0);
+	svip_ms ms = h->now - h->pause.since + (h->attempt.following ? HANDOVER_MOVE_MS : 0);
 
 	return to <= from || ((to - from) % PING_BYTES == 0 &&
 	                         (to - from) / PING_BYTES <= (uint64_t)ms / 1000 + 1);
@@ -115,8 +105,8 @@ only_pings(const struct handover *h, uint64_t from, uint64_t to)
 static bool
 was_waited_for(const struct handover *h, const struct svip_host *host)
 {
-	for (int i = 0; i < h->n_candidates && !h->following && !h->forced; i++) {
-		if (svip_host_same(&h->candidate[i].host, host))
+	for (int i = 0; i < h->n_choices && !h->attempt.following && !h->opt.force; i++) {
+		if (svip_host_same(&h->choice[i], host))
 			return true;
 	}
 	return false;
@@ -126,25 +116,25 @@ was_waited_for(const struct handover *h, const struct svip_host *host)
 static const char *
 loss(const struct handover *h, const struct handover_facts *f)
 {
-	const struct replication_info *old = &h->latest, *new = &h->promoted;
+	const struct replication_info *old = &h->info, *new = &h->promoted;
 	/* If it is a replica or dead by now, it has acknowledged nothing since the pause. */
 	uint64_t last = old->master ? old->offset : h->target;
 	uint64_t has = new->promoted_at;
 
 	if (h->target == UINT64_MAX)
 		return "the old master's offset is unknown";
-	if (h->lapsed)
+	if (h->pause.lapsed)
 		return "the pause could not be renewed, and the old master's final offset is unknown";
 	if (last < h->target)
 		return "the old master has been restarted";
 	if (!handover_answered(h, HANDOVER_PROBE)) {
-		if (!was_waited_for(h, &f->master))
+		if (!was_waited_for(h, &f->successor.host))
 			return "the new master does not answer INFO";
 		has = h->target;
 	} else if (old->master && strcmp(old->id, new->previous_id) != 0) {
 		return "the new master was not replicating the old one";
 	}
-	if (only_pings(h, has, last) && (has >= h->target || h->following))
+	if (only_pings(h, has, last) && (has >= h->target || h->attempt.following))
 		return NULL;
 	return text_of("the new master lacks the last %" PRIu64 " bytes of the replication stream",
 	    last - has);
@@ -174,7 +164,8 @@ unwritable(const struct handover *h)
 static bool
 acquired(const struct handover *h, const struct handover_facts *f)
 {
-	return f->master_epoch > h->epoch && f->elsewhere && f->elsewhere_epoch >= f->master_epoch;
+	return f->successor.epoch > h->epoch && f->successor.holds &&
+	       f->successor.hold_epoch >= f->successor.epoch;
 }
 
 /* The mover has a time limit of its own. A stop does not wait longer for it: it can't help. */
@@ -184,18 +175,23 @@ await_attach(struct handover *h, const struct handover_facts *f)
 	if (h->attaching)
 		return;
 	h->attaching = true;
-	if (h->haste != HANDOVER_STOPPING)
+	if (h->opt.kind != HANDOVER_STOPPING)
 		h->limit = max_ms(h->limit, h->now + f->attach_ms);
-	handover_enter(h, HANDOVER_MOVING, "waiting for the mover on %s", f->elsewhere_node);
+	handover_enter(h, HANDOVER_MOVING, "waiting for the mover on %s", f->successor.node);
 }
 
 /* Nothing is known of a dead master's last writes. If it is back, the write guard demotes it. */
 static unsigned
 verify_dead(struct handover *h, const struct handover_facts *f)
 {
+	if (acquired(h, f) && h->opt.kind == HANDOVER_STOPPING)
+		return handover_fail(h, "have the application verify its latest writes",
+		    "%s has the addresses at epoch %" PRIu64
+		    ", but acknowledged writes may be lost: the old master's offset is unknown",
+		    f->successor.node, f->successor.hold_epoch);
 	if (acquired(h, f))
-		handover_enter(h, HANDOVER_DONE, "%s holds at epoch %" PRIu64, f->elsewhere_node,
-		    f->elsewhere_epoch);
+		handover_enter(h, HANDOVER_DONE, "%s holds at epoch %" PRIu64, f->successor.node,
+		    f->successor.hold_epoch);
 	return 0;
 }
 
@@ -203,24 +199,29 @@ unsigned
 handover_verify(struct handover *h, const struct handover_facts *f)
 {
 	bool local = handover_answered(h, HANDOVER_ASK_INFO | HANDOVER_DEMOTE) ||
-	             f->redis != NULL || h->now - h->moved > HANDOVER_ANSWER_MS;
+	             f->master.trouble != NULL || h->now - h->moved > HANDOVER_ANSWER_MS;
 	const char *lost;
 
-	if (h->dead)
+	if (h->opt.dead)
 		return verify_dead(h, f);
 	if (!local || !acquired(h, f) || unwritable(h) != NULL)
 		return handover_ask(h, HANDOVER_PROBE);
 	lost = loss(h, f);
-	if (lost == NULL && f->unattached != NULL)
+	if (lost == NULL && f->successor.unattached != NULL)
 		await_attach(h, f);
+	else if (lost != NULL && h->opt.force && h->opt.kind == HANDOVER_OPERATOR)
+		handover_enter(h, HANDOVER_DONE,
+		    "%s has the addresses at epoch %" PRIu64
+		    "; acknowledged writes may be lost: %s",
+		    f->successor.node, f->successor.hold_epoch, lost);
 	else if (lost != NULL)
 		handover_fail(h, "have the application verify its latest writes",
 		    "%s has the addresses at epoch %" PRIu64
 		    ", but acknowledged writes may be lost: %s",
-		    f->elsewhere_node, f->elsewhere_epoch, lost);
+		    f->successor.node, f->successor.hold_epoch, lost);
 	else
 		handover_enter(h, HANDOVER_DONE, "%s has the addresses at epoch %" PRIu64,
-		    f->elsewhere_node, f->elsewhere_epoch);
+		    f->successor.node, f->successor.hold_epoch);
 	return 0;
 }
 
@@ -234,18 +235,18 @@ handover_overdue(struct handover *h, const struct handover_facts *f)
 		handover_fail(h,
 		    "see the logs of Sentinel and the replicas; SENTINEL RESET NAME on the Sentinel that is failing over cancels it",
 		    "%s: no majority reports a new master; probably the chosen replica is frozen or rejects Sentinel's commands (rename-command CONFIG or REPLICAOF, an ACL), or %s has stopped",
-		    late, h->following ? "the leading Sentinel" : h->name);
+		    late, h->attempt.following ? "the leading Sentinel" : h->request.name);
 	else if (!acquired(h, f))
 		handover_fail(h, "run svipctl why on the new master's node",
 		    "%s: the master has moved, but no node has acquired the addresses", late);
-	else if (f->unattached != NULL)
+	else if (f->successor.unattached != NULL)
 		handover_fail(h, "run svipctl why on the new master's node",
 		    "%s: %s has the addresses, but clients may not reach it: its mover %s", late,
-		    f->elsewhere_node, f->unattached);
+		    f->successor.node, f->successor.unattached);
 	else
 		handover_fail(h,
 		    "check INFO replication on the new master, and masterauth on its replicas",
 		    "%s: %s has the addresses, but its Redis is not known to accept writes: %s",
-		    late, f->elsewhere_node,
+		    late, f->successor.node,
 		    unwritable(h) != NULL ? unwritable(h) : "no time was left");
 }

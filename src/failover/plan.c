@@ -3,10 +3,7 @@
  * could choose, nor call one eligible without evidence. */
 #include "plan.h"
 
-#include <inttypes.h>
 #include <limits.h>
-
-#include "util/text.h"
 
 enum {
 	PONG_VALID_MS = 5000, /* five ping periods */
@@ -27,6 +24,14 @@ plan_excluded(const struct replication_candidate *c)
 
 /* ---- eligibility ---- */
 
+static bool
+is_named(const struct plan_facts *f, const struct plan_replica *r)
+{
+	struct svip_addr addr;
+
+	return svip_host_addr(&r->listed.host, &addr) && svip_addr_same(&addr, &f->to);
+}
+
 /* salvage: it need only have more than the restarted master. */
 static enum plan_flaw
 judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
@@ -37,6 +42,8 @@ judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
 		return FLAW_EXCLUDED;
 	if (!r->answered)
 		return FLAW_SILENT;
+	if (r->disconnected)
+		return FLAW_DISCONNECTED;
 	if (d->loading)
 		return FLAW_LOADING;
 	if (d->syncing)
@@ -45,7 +52,11 @@ judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
 		return FLAW_BEHIND;
 	if (!salvage && !dataset_contains(d, &f->needed))
 		return d->at.history == f->needed.history ? FLAW_BEHIND : FLAW_FOREIGN;
-	return r->unfit != NULL ? FLAW_UNFIT : FLAW_NONE;
+	if (f->avoid_disk_errors && r->disk_error)
+		return FLAW_DISK;
+	if (r->unfit != NULL)
+		return FLAW_UNFIT;
+	return f->to.family == 0 || is_named(f, r) ? FLAW_NONE : FLAW_OTHER;
 }
 
 /* ---- Sentinel's choice ---- */
@@ -106,7 +117,9 @@ is_better(const struct plan_facts *f, const struct plan_replica *a, const struct
 {
 	if (priority_of(a) != priority_of(b))
 		return priority_of(a) < priority_of(b);
-	return f->settled && a->data.at.offset > b->data.at.offset;
+	if (f->settled && a->data.at.offset != b->data.at.offset)
+		return a->data.at.offset > b->data.at.offset;
+	return a->steerable && !b->steerable;
 }
 
 /* An eligible replica with less data than the target would lose writes that can be saved. */
@@ -155,66 +168,76 @@ make(const struct plan_facts *f, bool salvage, struct plan *p)
 	                                                  : PLAN_GO;
 }
 
+/* Priority 1 would put the target before every replica that is not eligible. */
+static bool
+can_steer(const struct plan_facts *f, const struct plan *p)
+{
+	const struct plan_replica *target = &f->replica[p->target];
+	bool needed = false;
+
+	for (int i = 0; i < f->n; i++) {
+		if ((p->choices >> i & 1) == 0 || p->flaw[i] == FLAW_NONE)
+			continue;
+		needed = true;
+		if (rank_of(f, &f->replica[i], true).priority <= 1)
+			return false;
+	}
+	return needed && target->steerable && target->listed.run_id != 0;
+}
+
+/* It would make the promoted replica a replica of itself. -1: there is none. */
+static int
+known_twice(const struct plan_facts *f)
+{
+	for (int i = 0; i < f->n; i++) {
+		for (int k = 0; k < i; k++) {
+			if (!f->replica[i].listed.down && !f->replica[k].listed.down &&
+			    svip_host_same(&f->replica[i].listed.host, &f->replica[k].listed.host))
+				return i;
+		}
+	}
+	return -1;
+}
+
+static void
+decide(const struct plan_facts *f, bool salvage, struct plan *p)
+{
+	make(f, salvage, p);
+	if (known_twice(f) != -1) {
+		p->verdict = PLAN_TWICE;
+		p->culprit = known_twice(f);
+	} else if (p->verdict == PLAN_RIVAL && can_steer(f, p)) {
+		p->verdict = PLAN_STEER;
+	} else if (f->to.family != 0 && p->target == -1 && p->verdict != PLAN_NO_POSITION) {
+		p->verdict = PLAN_NOT_TARGET;
+		for (p->culprit = f->n - 1;
+		     p->culprit >= 0 && !is_named(f, &f->replica[p->culprit]);)
+			p->culprit--;
+	}
+}
+
+/* The verdict holds even if no INFO is answered before Sentinel chooses. */
+static bool
+holds_as_listed(const struct plan_facts *f, bool salvage)
+{
+	static struct plan_facts young;
+	struct plan p;
+
+	young = *f;
+	for (int i = 0; i < f->n; i++)
+		young.replica[i].listed.age_ms = 0;
+	make(&young, salvage, &p);
+	return p.verdict == PLAN_GO;
+}
+
 void
 plan_make(const struct plan_facts *f, struct plan *p)
 {
-	make(f, false, p);
-	if (p->verdict != PLAN_GO && f->restart != NULL)
-		make(f, true, p);
-}
+	bool salvage;
 
-/* ---- for people ---- */
-
-static const char *
-flaw_text(const struct plan_facts *f, const struct plan *p, int i)
-{
-	const struct plan_replica *r = &f->replica[i];
-
-	switch (p->flaw[i]) {
-	case FLAW_NONE:
-		return text_of("is %" PRIu64 " bytes behind another",
-		    f->replica[p->target].data.at.offset - r->data.at.offset);
-	case FLAW_EXCLUDED:
-		return r->priority == 0 ? "has priority 0" : "has lost its master";
-	case FLAW_SILENT:
-		return f->settled ? "does not answer" : "is not connected to this master";
-	case FLAW_LOADING:
-		return "is loading its data";
-	case FLAW_SYNCING:
-		return "is in a full resync";
-	case FLAW_FOREIGN:
-		return "has not synchronised with this master";
-	case FLAW_BEHIND:
-		return f->restart != NULL
-		           ? "has no more data than the restarted master"
-		           : text_of("is at least %" PRIu64 " bytes behind the master",
-		                 f->needed.offset - r->data.at.offset);
-	case FLAW_UNFIT:
-		break;
-	}
-	return text_of("is on a node that could not hold the VIP: %s", r->unfit);
-}
-
-const char *
-plan_text(const struct plan_facts *f, const struct plan *p)
-{
-	switch (p->verdict) {
-	case PLAN_GO:
-		break;
-	case PLAN_NO_POSITION:
-		return "this node does not know the master's last replication offset, so a failover could lose data that the master still has";
-	case PLAN_NO_REPLICA:
-		return f->n == 0 ? "Sentinel knows of no replica"
-		                 : text_of("none of %d replica%s could be chosen: %s: %s", f->n,
-		                       f->n == 1 ? "" : "s", text_host(&f->replica[0].listed.host),
-		                       plan_excluded(&f->replica[0].listed));
-	case PLAN_NONE_ELIGIBLE:
-	case PLAN_RIVAL:
-		return text_of("%sSentinel could choose the replica %s, which %s",
-		    p->verdict == PLAN_RIVAL ? "" : "no replica is eligible: ",
-		    text_host(&f->replica[p->culprit].listed.host), flaw_text(f, p, p->culprit));
-	case PLAN_UNLISTED:
-		return "Sentinel could choose a replica that it does not list (replica-announced no), and that is not connected to this master";
-	}
-	return "Sentinel can choose only an eligible replica";
+	decide(f, false, p);
+	salvage = p->verdict != PLAN_GO && p->verdict != PLAN_STEER && f->restart != NULL;
+	if (salvage)
+		decide(f, true, p);
+	p->needs_refresh = p->verdict == PLAN_GO && !holds_as_listed(f, salvage);
 }

@@ -5,7 +5,8 @@
  *
  * A replica is eligible if it has the data, is neither loading nor in a full resynchronisation, and
  * its node can hold the VIP. Sentinel looks at none of that: it takes the lowest priority, then the
- * greatest offset (sentinelSelectSlave() in sentinel.c).
+ * greatest offset (sentinelSelectSlave() in sentinel.c). Where it could choose wrongly, the plan
+ * names a target that is to get priority 1 for this failover.
  */
 #ifndef FAILOVER_PLAN_H
 #define FAILOVER_PLAN_H
@@ -20,7 +21,12 @@ struct plan_replica {
 	/* What Sentinel's next INFO will show. */
 	int priority; /* -1: unknown */
 	uint64_t rated_offset;
-	const char *unfit; /* why its node could not hold the VIP; NULL: it could */
+	const char *unfit;       /* why its node could not hold the VIP; NULL: it could */
+	bool outside;            /* that is because it runs on no node */
+	bool disconnected;       /* from its master, which lives */
+	bool disk_error;         /* it can't write its snapshot or its append-only file */
+	bool steerable;          /* its svipd can give it priority 1 for one failover, ... */
+	const char *unsteerable; /* ... or why not; may be NULL */
 };
 
 struct plan_facts {
@@ -30,6 +36,8 @@ struct plan_facts {
 	bool unlisted;          /* it could choose a replica that is not among those below */
 	struct position needed; /* history 0: unknown */
 	const struct dataset_restart *restart; /* NULL: the master has not lost its data */
+	bool avoid_disk_errors;
+	struct svip_addr to; /* only this replica may be promoted; family 0: any */
 	int n;
 	struct plan_replica replica[REPLICATION_MAX];
 };
@@ -39,11 +47,14 @@ enum plan_flaw {
 	FLAW_NONE,
 	FLAW_EXCLUDED, /* Sentinel would not choose it: plan_excluded() */
 	FLAW_SILENT,
+	FLAW_DISCONNECTED,
 	FLAW_LOADING,
 	FLAW_SYNCING,
 	FLAW_FOREIGN, /* it has another replication history */
 	FLAW_BEHIND,
+	FLAW_DISK,
 	FLAW_UNFIT,
+	FLAW_OTHER, /* than the one that was named */
 };
 
 enum plan_verdict {
@@ -53,13 +64,17 @@ enum plan_verdict {
 	PLAN_NONE_ELIGIBLE,
 	PLAN_RIVAL, /* Sentinel could choose another one than it should */
 	PLAN_UNLISTED,
+	PLAN_STEER,      /* as PLAN_RIVAL, until the target has priority 1 */
+	PLAN_NOT_TARGET, /* the replica that was named is not eligible, or is none */
+	PLAN_TWICE,      /* Sentinel knows one replica under two names */
 };
 
 struct plan {
 	enum plan_verdict verdict;
-	int target;       /* the best eligible replica; -1: none */
-	int culprit;      /* the replica that the verdict is about; -1: none */
-	uint32_t choices; /* with PLAN_GO: a bit for each replica that Sentinel could choose */
+	int target;         /* the best eligible replica; -1: none */
+	int culprit;        /* the replica that the verdict is about; -1: none */
+	uint32_t choices;   /* with PLAN_GO: a bit for each replica that Sentinel could choose */
+	bool needs_refresh; /* with PLAN_GO: only if Sentinel reads the replicas once more */
 	enum plan_flaw flaw[REPLICATION_MAX];
 };
 
@@ -67,6 +82,8 @@ void plan_make(const struct plan_facts *, struct plan *);
 
 /* The verdict as a clause for people (util/text.h). */
 const char *plan_text(const struct plan_facts *, const struct plan *);
+
+const char *plan_next(const struct plan_facts *, const struct plan *); /* what helps; a constant */
 
 /* Why Sentinel would not choose this replica; NULL: it could. */
 const char *plan_excluded(const struct replication_candidate *);

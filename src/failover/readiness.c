@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "handover.h"
 #include "readiness_in.h"
 #include "util/text.h"
 
@@ -21,16 +20,16 @@ readiness_refuse(struct readiness *v, const char *cause, const char *text, const
 }
 
 static bool
-check_nodes(const struct readiness_facts *f, struct readiness *v)
+check_nodes(const struct survey *f, struct readiness *v)
 {
 	if (f->handover_runs)
 		return readiness_refuse(
 		    v, "failover-running", "a handover is in progress", "wait for it");
 	if (f->holder == NULL)
 		return readiness_refuse(v, "no-holder", "no node holds the address", "svipctl why");
-	if (!f->holds && f->unfit != NULL)
+	if (!f->holds && f->node[f->self].unfit != NULL)
 		return readiness_refuse(v, "node-unfit",
-		    text_of("this node could not take the address: %s", f->unfit),
+		    text_of("this node could not take the address: %s", f->node[f->self].unfit),
 		    "svipctl status");
 	return true;
 }
@@ -39,7 +38,7 @@ check_nodes(const struct readiness_facts *f, struct readiness *v)
  * of a majority of all that it has ever known, or of `quorum` if that is more
  * (sentinelGetLeader()). */
 static int
-votes_needed(const struct readiness_sentinel *s)
+votes_needed(const struct survey_sentinel *s)
 {
 	int majority = s->voters / 2 + 1;
 
@@ -47,8 +46,7 @@ votes_needed(const struct readiness_sentinel *s)
 }
 
 static bool
-check_votes(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v)
+check_votes(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
 	const char *who = text_host(s->host), *name = text_shell(f->name);
 
@@ -78,19 +76,19 @@ check_votes(
 /* One of the remaining Sentinels must be able to win an election. One in TILT votes, but neither
  * starts a failover nor tells the others that the master is down. */
 bool
-readiness_check_election(const struct readiness_facts *f, struct readiness *v)
+readiness_check_election(const struct survey *f, struct readiness *v)
 {
-	const struct readiness_sentinel *end = f->sentinel + f->n_sentinels, *tilt = NULL,
-	                                *loser = NULL;
+	const struct survey_sentinel *end = f->sentinel + f->n_sentinels, *tilt = NULL,
+	                             *loser = NULL;
 	int tilted = 0;
 
-	for (const struct readiness_sentinel *s = f->sentinel; s < end; s++) {
+	for (const struct survey_sentinel *s = f->sentinel; s < end; s++) {
 		if (s->confirms && !s->local && s->tilt) {
 			tilt = s;
 			tilted++;
 		}
 	}
-	for (const struct readiness_sentinel *s = f->sentinel; s < end; s++) {
+	for (const struct survey_sentinel *s = f->sentinel; s < end; s++) {
 		if (!s->confirms || s->local || s->tilt)
 			continue;
 		if (s->remaining < votes_needed(s))
@@ -109,13 +107,12 @@ readiness_check_election(const struct readiness_facts *f, struct readiness *v)
 }
 
 bool
-readiness_check_majority(const struct readiness_facts *f, struct readiness *v)
+readiness_check_majority(const struct survey *f, struct readiness *v)
 {
-	const struct readiness_sentinel *missing = NULL;
+	const struct survey_sentinel *missing = NULL;
 	int remaining = 0;
 
-	for (const struct readiness_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels;
-	     s++) {
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
 		remaining += s->confirms && !s->local;
 		if (!s->confirms && !s->local)
 			missing = s;
@@ -132,12 +129,12 @@ readiness_check_majority(const struct readiness_facts *f, struct readiness *v)
 /* A Sentinel in TILT still names the master, so it counts for the majority. But at least one must
  * be able to run a failover. */
 static bool
-check_sentinels(const struct readiness_facts *f, struct readiness *v)
+check_sentinels(const struct survey *f, struct readiness *v)
 {
-	const struct readiness_sentinel *end = f->sentinel + f->n_sentinels;
+	const struct survey_sentinel *end = f->sentinel + f->n_sentinels;
 	int active = 0;
 
-	for (const struct readiness_sentinel *s = f->sentinel; s < end; s++) {
+	for (const struct survey_sentinel *s = f->sentinel; s < end; s++) {
 		if (s->failing)
 			return readiness_refuse(v, "failover-running",
 			    text_of("Sentinel %s is running a failover", text_host(s->host)),
@@ -145,7 +142,7 @@ check_sentinels(const struct readiness_facts *f, struct readiness *v)
 	}
 	if (!readiness_check_majority(f, v))
 		return false;
-	for (const struct readiness_sentinel *s = f->sentinel; s < end; s++) {
+	for (const struct survey_sentinel *s = f->sentinel; s < end; s++) {
 		if (!s->confirms || s->tilt)
 			continue;
 		v->pending = !s->answered && f->measuring;
@@ -166,13 +163,13 @@ check_sentinels(const struct readiness_facts *f, struct readiness *v)
 }
 
 bool
-readiness_in_sync(const struct readiness_facts *f, const struct readiness_replica *r)
+readiness_in_sync(const struct survey *f, const struct survey_replica *r)
 {
 	return r->info.online && r->info.offset >= f->target;
 }
 
 int
-readiness_count_in_sync(const struct readiness_facts *f)
+readiness_count_in_sync(const struct survey *f)
 {
 	int n = 0;
 
@@ -183,8 +180,8 @@ readiness_count_in_sync(const struct readiness_facts *f)
 
 /* r: NULL if the master does not list the replica. who: its name in messages. */
 bool
-readiness_check_sync(const struct readiness_facts *f, const struct readiness_replica *r,
-    const char *who, struct readiness *v)
+readiness_check_sync(
+    const struct survey *f, const struct survey_replica *r, const char *who, struct readiness *v)
 {
 	static const char next[] = "on that replica: INFO replication, and the log of Redis";
 
@@ -206,45 +203,54 @@ readiness_check_sync(const struct readiness_facts *f, const struct readiness_rep
 	    next);
 }
 
-const struct readiness_replica *
-readiness_connected(const struct readiness_facts *f, const struct svip_host *host)
+static bool
+refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
-	for (int i = 0; i < f->n_replicas; i++) {
-		if (svip_host_same(&f->replica[i].info.host, host))
-			return &f->replica[i];
-	}
-	return NULL;
+	return readiness_refuse(v, "no-replica",
+	    text_of(
+	        "a failover would fail: Sentinel %s lists no replica that is up and may be promoted",
+	        text_host(s->host)),
+	    text_of(
+	        "start a replica, or give one a replica-priority above 0; on that Sentinel: SENTINEL REPLICAS %s",
+	        text_shell(f->name)));
 }
 
-static const struct replication_candidate *
-listed(const struct readiness_sentinel *s, const struct svip_host *host)
-{
-	for (int i = 0; i < s->n_replicas; i++) {
-		if (svip_host_same(&s->replica[i].host, host))
-			return &s->replica[i];
-	}
-	return NULL;
-}
-
-/* Sentinel could promote this replica: it must have the data, and the addresses must follow. */
 bool
-readiness_check_candidate(
-    const struct readiness_facts *f, const struct svip_host *host, struct readiness *v)
+readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
+    struct readiness *v)
 {
-	const struct readiness_replica *r = readiness_connected(f, host);
-	const char *who = text_of("the replica %s, which Sentinel could promote,", text_host(host));
+	static struct plan_facts facts;
+	const struct plan_replica *r;
+	struct plan plan;
 
-	if (r != NULL && r->unfit != NULL)
-		return readiness_refuse(v, "node-unfit",
-		    text_of("%s is on a node that could not take the address: %s", who, r->unfit),
-		    "svipctl --cluster status");
-	return readiness_check_sync(f, r, who, v);
+	facts_for_plan(f, s, what, &facts);
+	plan_make(&facts, &plan);
+	if (plan.verdict == PLAN_GO || plan.verdict == PLAN_STEER)
+		return true;
+	if (plan.verdict == PLAN_NO_REPLICA)
+		return refuse_no_replica(f, s, v);
+	r = plan.culprit != -1 && plan.verdict != PLAN_TWICE ? &facts.replica[plan.culprit] : NULL;
+	if (r != NULL && plan.flaw[plan.culprit] == FLAW_UNFIT) {
+		v->note = true; /* the node, or the cause `stranger`, reports its own trouble */
+		return readiness_refuse(v, "node-unfit", plan_text(&facts, &plan),
+		    r->outside ? plan_next(&facts, &plan) : "svipctl --cluster status");
+	}
+	v->former_master = r != NULL && r->listed.master;
+	/* This says more about a replica that lacks data. */
+	if (r != NULL &&
+	    !readiness_check_sync(f, facts_connected(f, &r->listed.host),
+	        text_of("the replica %s, which Sentinel could promote without the current data,",
+	            text_host(&r->listed.host)),
+	        v))
+		return false;
+	return readiness_refuse(
+	    v, "sentinel-unready", plan_text(&facts, &plan), plan_next(&facts, &plan));
 }
 
 /* A former master is reported as one until Sentinel's next INFO. A handover waits for that. */
 static bool
 check_role(
-    const struct readiness_sentinel *s, const struct replication_candidate *c, struct readiness *v)
+    const struct survey_sentinel *s, const struct replication_candidate *c, struct readiness *v)
 {
 	return !c->master || readiness_refuse(v, "sentinel-unready",
 	                         text_of("Sentinel %s still reports the replica %s as a master",
@@ -252,50 +258,25 @@ check_role(
 	                         "wait: Sentinel converts it and notices that within about 20 s");
 }
 
-bool
-readiness_refuse_no_replica(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v)
-{
-	return readiness_refuse(v, "no-replica",
-	    text_of("Sentinel %s knows no replica that it could promote", text_host(s->host)),
-	    text_of(
-	        "start a replica; on that Sentinel: SENTINEL REPLICAS %s", text_shell(f->name)));
-}
-
-/* For the holder: whichever replica this Sentinel picks, a handover works. */
+/* For the holder: a handover by this Sentinel works. */
 static bool
-check_successors(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v)
+check_successors(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
-	struct replication_candidate best[REPLICATION_MAX];
-	int n = choice_best(s->replica, s->n_replicas, best);
-
 	for (int i = 0; i < s->n_replicas; i++) {
 		if (plan_excluded(&s->replica[i]) == NULL && !check_role(s, &s->replica[i], v))
 			return false;
 	}
-	for (int i = 0; i < n; i++) {
-		if (!readiness_check_candidate(f, &best[i].host, v))
-			return false;
-	}
-	for (int i = 0; s->hidden && i < f->n_replicas; i++) {
-		if (listed(s, &f->replica[i].info.host) != NULL)
-			continue;
-		if (!readiness_check_candidate(f, &f->replica[i].info.host, v))
-			return false;
-		n++;
-	}
-	return n > 0 || readiness_refuse_no_replica(f, s, v);
+	return readiness_check_plan(f, s, FACTS_LIVE, v);
 }
 
 /* For other nodes: this Sentinel knows the local Redis as a working replica. Priority 0 is no
  * obstacle: it is a setting, and waiting does not change it. */
 static bool
-check_known(const struct readiness_sentinel *s, const struct svip_host *own, struct readiness *v)
+check_known(const struct survey_sentinel *s, const struct svip_host *own, struct readiness *v)
 {
-	const struct replication_candidate *c = listed(s, own);
+	const struct replication_candidate *c = facts_listed(s, own);
 
-	if (c != NULL ? c->down || !c->linked : !s->hidden)
+	if (c != NULL ? c->down || !c->linked : s->hidden == 0)
 		return readiness_refuse(v, "sentinel-unready",
 		    text_of("Sentinel %s does not see the local Redis, %s, as a working replica",
 		        text_host(s->host), text_host(own)),
@@ -304,7 +285,7 @@ check_known(const struct readiness_sentinel *s, const struct svip_host *own, str
 }
 
 bool
-readiness_check_min_replicas(const struct readiness_facts *f, struct readiness *v)
+readiness_check_min_replicas(const struct survey *f, struct readiness *v)
 {
 	int remaining =
 	    readiness_count_in_sync(f) - 1; /* one is promoted, or goes down with this host */
@@ -320,7 +301,7 @@ readiness_check_min_replicas(const struct readiness_facts *f, struct readiness *
 }
 
 bool
-readiness_check_master(const struct readiness_facts *f, struct readiness *v)
+readiness_check_master(const struct survey *f, struct readiness *v)
 {
 	return f->master_error == NULL ||
 	       readiness_refuse(v, "master-unknown",
@@ -329,9 +310,9 @@ readiness_check_master(const struct readiness_facts *f, struct readiness *v)
 }
 
 static bool
-check_replicas(const struct readiness_facts *f, struct readiness *v)
+check_replicas(const struct survey *f, struct readiness *v)
 {
-	const struct readiness_replica *own = NULL;
+	const struct survey_replica *own = NULL;
 
 	if (!readiness_check_master(f, v)) {
 		v->pending = f->measuring;
@@ -344,7 +325,7 @@ check_replicas(const struct readiness_facts *f, struct readiness *v)
 	if (!f->holds && !readiness_check_sync(f, own, "the local Redis", v))
 		return false;
 	for (int i = 0; i < f->n_sentinels; i++) {
-		const struct readiness_sentinel *s = &f->sentinel[i];
+		const struct survey_sentinel *s = &f->sentinel[i];
 
 		if (s->confirms && !s->tilt &&
 		    !(f->holds ? check_successors(f, s, v) : check_known(s, &own->info.host, v)))
@@ -354,7 +335,7 @@ check_replicas(const struct readiness_facts *f, struct readiness *v)
 }
 
 void
-readiness_judge(const struct readiness_facts *f, struct readiness *v)
+readiness_judge(const struct survey *f, struct readiness *v)
 {
 	int n = readiness_count_in_sync(f);
 

@@ -7,19 +7,16 @@
 #include "readiness.h"
 
 bool readiness_refuse(struct readiness *v, const char *cause, const char *text, const char *next);
-bool readiness_check_election(const struct readiness_facts *f, struct readiness *v);
-bool readiness_check_majority(const struct readiness_facts *f, struct readiness *v);
-bool readiness_check_sync(const struct readiness_facts *f, const struct readiness_replica *r,
-    const char *who, struct readiness *v);
-bool readiness_check_min_replicas(const struct readiness_facts *f, struct readiness *v);
-bool readiness_check_master(const struct readiness_facts *f, struct readiness *v);
-bool readiness_check_candidate(
-    const struct readiness_facts *f, const struct svip_host *host, struct readiness *v);
-bool readiness_refuse_no_replica(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v);
-int readiness_count_in_sync(const struct readiness_facts *f);
-const struct readiness_replica *readiness_connected(
-    const struct readiness_facts *f, const struct svip_host *host);
-bool readiness_in_sync(const struct readiness_facts *f, const struct readiness_replica *r);
+bool readiness_check_election(const struct survey *f, struct readiness *v);
+bool readiness_check_majority(const struct survey *f, struct readiness *v);
+bool readiness_check_sync(
+    const struct survey *f, const struct survey_replica *r, const char *who, struct readiness *v);
+bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);
+bool readiness_check_master(const struct survey *f, struct readiness *v);
+/* What the plan for this Sentinel has against the failover, if anything. */
+bool readiness_check_plan(
+    const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);
+int readiness_count_in_sync(const struct survey *f);
+bool readiness_in_sync(const struct survey *f, const struct survey_replica *r);
 
 #endif

@@ -9,6 +9,7 @@ struct readiness_status {
 	svip_ms checked; /* 0: never */
 	uint64_t epoch;  /* of the master that all this is about */
 	int in_sync;     /* replicas; -1: unknown */
+	bool no_replica; /* Sentinel has none to promote */
 	int down_after_ms;
 	svip_ms delayed_until; /* Sentinel starts no failover of its own before */
 	struct readiness_finding {

@@ -20,14 +20,13 @@
 #include "track_status.h"
 #include "util/text.h"
 
-/* What a failover would meet, by the last looks (failover_check.c). */
-struct failover_check {
+/* What is odd about the replicas that Sentinel lists (svipd/listing.c). */
+struct listing {
 	svip_ms next;        /* when to look again */
 	unsigned turn;       /* which Sentinel is asked */
 	int virtual_at;      /* the Sentinel that told of trouble.virtual */
 	uint16_t other_port; /* of a replica at this node's address; 0: there is none */
 	int absent;          /* looks in a row that found the local Redis nowhere */
-	int alone;           /* ... that found no replica to promote */
 	int dead, dead_at;   /* the most dead replicas that a Sentinel lists, and which one */
 };
 
@@ -135,7 +134,7 @@ struct slot {
 		uint64_t n, epoch;
 		svip_ms until; /* the series ends then, unless another follows */
 	} redis_breaks;
-	struct failover_check failover_check;
+	struct listing listing;
 	struct readiness_status readiness;
 	struct auto_failover auto_failover;
 	struct mover_status mover;

@@ -26,8 +26,10 @@
 #include "svipd/endpoints.h"
 #include "svipd/events.h"
 #include "svipd/failover.h"
+#include "svipd/login_check.h"
 #include "svipd/move_log.h"
 #include "svipd/movers.h"
+#include "svipd/readiness_watch.h"
 #include "svipd/redis.h"
 #include "svipd/redis_events.h"
 #include "svipd/remote_master.h"
@@ -155,7 +157,8 @@ active_config_tell_io(void)
 	movers_forget_peers();
 	addresses_rejoin();
 	announcer_schedule(&set->arp);
-	failover_check_soon();
+	login_check_soon();
+	readiness_watch_restart();
 	script_timeout(set->script_timeout_ms);
 	holds_guard(fencing_terms(set).guard.own_ms);
 	holds_config(set);

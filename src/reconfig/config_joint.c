@@ -132,7 +132,7 @@ config_joint_end(struct context *d, struct settings *set)
 		failover_forget(i);
 		for (int s = 0; s < SVIP_SENTINELS_MAX; s++)
 			trouble_say(slot->trouble->fault[s], "");
-		slot->failover_check.virtual_at = SVIP_SENTINELS_MAX; /* none says so yet */
+		slot->listing.virtual_at = SVIP_SENTINELS_MAX; /* none says so yet */
 	}
 	change_reorder(both, set);
 	if (set == d->next) {

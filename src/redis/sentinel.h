@@ -16,38 +16,12 @@
 #include <svip/settings.h>
 
 #include "net/conn_error.h"
-#include "wire/replication_reply.h"
+#include "wire/sentinel_reply.h"
 
 struct sentinels;
 
-/* What can be asked of one Sentinel about an instance: INFO sentinel, SENTINEL REPLICAS, CKQUORUM,
- * INFO-CACHE, FAILOVER. */
-enum sentinel_question {
-	SENTINEL_STATE, /* a handover asks in this order, and has to hear of TILT first */
-	SENTINEL_REPLICAS,
-	SENTINEL_CKQUORUM,
-	SENTINEL_HIDDEN,
-	SENTINEL_FAILOVER,
-	SENTINEL_QUESTIONS /* how many */
-};
-
-struct sentinel_answer {
-	enum sentinel_question question;
-	/* of CKQUORUM and FAILOVER: REPLY_NO_CONNECTION, or REPLY_FINE for any answer */
-	enum reply_fault fault;
-	bool sent;                        /* the question had left this host */
-	enum replication_verdict verdict; /* of CKQUORUM and FAILOVER */
-	char text[REPLY_TEXT_MAX];        /* a refusal's words, clean */
-	int n;                            /* may be above REPLICATION_MAX */
-	struct replication_candidate replica[REPLICATION_MAX];
-	int listed; /* replicas that REPLICAS tells of, those that can't be read among them */
-	int dead;   /* those of them that are down */
-	struct replication_sentinel state;
-	int hidden; /* replication_reply_hidden() */
-};
-
 /* Called from the event loop. sentinel is an index. In all of them the owner may call
- * both polls, sentinel_command() and sentinel_connected(), and nothing else of this module. */
+ * both polls, send commands and ask sentinel_connected(), and nothing else of this module. */
 struct sentinel_owner {
 	/* An answer. All of the view is set, except what the core sets. In the order of asking, for
 	 * one sentinel and instance; also in the order in which the Sentinel has answered. */
@@ -69,8 +43,6 @@ struct sentinel_owner {
 	void (*identity)(int sentinel, const char *id);
 	/* Is this endpoint the instance's Redis on this node? */
 	bool (*is_me)(int instance, const struct svip_host *);
-	/* The answer to sentinel_command(). Not kept. */
-	void (*answer)(int sentinel, int instance, const struct sentinel_answer *);
 };
 
 /* Connects in the default loop (names are looked up by child processes). The settings must stay
@@ -97,8 +69,19 @@ void sentinel_poll(struct sentinels *, int instance);
  * by an event when that changes. False: none is left. */
 bool sentinel_poll_unsure(struct sentinels *, int instance);
 
-/* Asks one Sentinel. 0: the answer follows, unless the instance is removed; -ENOTCONN; -ENOBUFS. */
-int sentinel_command(struct sentinels *, int sentinel, int instance, enum sentinel_question);
+/* A command's reply, as for rconn_answer. It comes once, unless the instance is removed. */
+typedef void sentinel_told(
+    int instance, int sentinel, int tag, const struct redisReply *, svip_ms asked);
+
+/* Queues a command about an instance; sentinel_flush() sends what is queued in one write. 0;
+ * -ENOTCONN; -ENOBUFS. */
+int sentinel_ask(
+    struct sentinels *, int sentinel, int instance, const char **words, sentinel_told *, int tag);
+void sentinel_flush(struct sentinels *, int sentinel);
+/* Both, for "SENTINEL subcommand NAME". */
+int sentinel_command(
+    struct sentinels *, int sentinel, int instance, const char *subcommand, sentinel_told *);
+bool sentinel_is_busy(const struct sentinels *, int sentinel); /* leave the rest to the polls */
 bool sentinel_connected(const struct sentinels *, int sentinel);
 /* That Sentinel's pings of the instance's master, as of its last view. */
 struct sentinel_ping sentinel_master_ping(const struct sentinels *, int sentinel, int instance);

@@ -80,7 +80,7 @@ hand_over_one(const struct given *g, const char *name, const char *option)
 	return status;
 }
 
-/* All start together, as at a stop, so that their waits for Sentinel overlap. */
+/* All start together, as at a stop, so that their failovers overlap. */
 static int
 hand_over_all(const struct given *g, const json_t *instances, const char *option)
 {

@@ -134,7 +134,7 @@ static const struct option_help {
 	{ "  -v", "history", "also show the state changes and their steps" },
 	{ "      --must-run", "health", "CRITICAL, not UNKNOWN, if svipd does not answer" },
 	{ "      --all", "handover", "every master that runs on this host" },
-	{ "      --now", "handover", "do not wait for the moment with the shortest write pause" },
+	{ "      --now", "handover", "no effect: a handover always begins at once" },
 	{ "      --absent-ok NODE", "config apply|config rollback",
 	    "this node may be unreachable" },
 	{ "      --sentinel HOST:PORT", "config generate", "the Sentinel to query" },

@@ -10,12 +10,14 @@
 #include "events.h"
 #include "failover.h"
 #include "former_master.h"
+#include "host_names.h"
 #include "ipc/tally.h"
 #include "movers.h"
 #include "net/tcp_probe.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "redis/sentinel.h"
 #include "remote_master.h"
 
 enum {
@@ -92,7 +94,7 @@ static bool
 master_host(int s, struct svip_host *host, struct svip_addr *addr)
 {
 	*host = context_get()->core.master[auto_failover_of(s)->trigger.sentinel][s];
-	return replica_names_resolve(host) && svip_host_addr(host, addr);
+	return host_names_resolve(host) && svip_host_addr(host, addr);
 }
 
 /* The request waits for a probe that began after auto-failover-after. */
@@ -256,9 +258,6 @@ ask(int s, const struct trigger *t)
 	} else {
 		remote_master_close(s);
 	}
-	log_warning("%s: auto-failover: replacing the master %s: trigger=%s: %s", d->slot[s].name,
-	    svip_host_shown(&d->core.master[t->sentinel][s]), trigger_word(t->kind),
-	    trigger_evidence(t->kind));
 	(void)failover_automatic(s, t, &owner);
 }
 

@@ -13,8 +13,10 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "failover_facts.h"
 #include "ipc_requests.h"
 #include "ipc_server.h"
+#include "login_check.h"
 #include "move_log.h"
 #include "net/control_socket.h"
 #include "net/heartbeat_io.h"
@@ -28,6 +30,7 @@
 #include "os/sandbox.h"
 #include "os/script.h"
 #include "os/sdnotify.h"
+#include "readiness_watch.h"
 #include "reconfig/active_config.h"
 #include "reconfig/config_change.h"
 #include "reconfig/config_joint.h"
@@ -138,7 +141,8 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 	sentinel_id_store_tick();
 	client_probe_tick();
 	move_log_tick();
-	failover_check_tick();
+	readiness_watch_tick();
+	login_check_tick();
 	auto_failover_tick();
 	steering_tick();
 	addresses_choose_mark();
@@ -361,8 +365,10 @@ daemon_stop(const char *cause, bool hand_over)
 		d->phase = PHASE_HANDING_OVER;
 		log_notice("%s: handing over the VIPs that this node holds", cause);
 		CORE_EACH(i, &d->core) {
-			if (failover_is_master(i))
-				failover_hand_over(i, HANDOVER_STOP_MS, HANDOVER_STOPPING);
+			if (failover_facts_is_master(i))
+				failover_hand_over(
+				    i, &(struct handover_options){ .kind = HANDOVER_STOPPING,
+				           .limit_ms = HANDOVER_STOP_MS });
 		}
 		if (failover_runs())
 			return;

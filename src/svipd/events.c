@@ -93,6 +93,13 @@ events_send(bool all)
 }
 
 static void
+on_quorum(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	events_post(.kind = EV_QUORUM, .sentinel = sentinel, .instance = s,
+	    .yes = replication_reply_verdict(reply) == REPLICATION_YES);
+}
+
+static void
 carry_out(const struct core_action *a)
 {
 	int s = a->instance;
@@ -121,7 +128,7 @@ carry_out(const struct core_action *a)
 	case ACT_QUORUM:
 		if (context_get()->set->take_at_promotion)
 			(void)sentinel_command(
-			    context_get()->sentinels, a->sentinel, s, SENTINEL_CKQUORUM);
+			    context_get()->sentinels, a->sentinel, s, "CKQUORUM", on_quorum);
 		return;
 	case ACT_STATE:
 		addresses_watch(s);

@@ -3,7 +3,6 @@
  * that Sentinel would not demote itself. */
 #include "former_master.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "auto_failover_share.h"
@@ -13,106 +12,79 @@
 #include "os/log.h"
 #include "redis.h"
 #include "redis/local_redis.h"
-#include "redis/replicas.h"
+#include "redis/sentinel.h"
+#include "survey.h"
 
 enum {
 	ATTEMPT_MS = 500, /* doubles with each one that demotes nothing */
 	ATTEMPT_MAX_MS = 32000,
 };
 
-enum { LOCAL, SUCCESSOR };
-
-/* Exists while the guard asks for a demotion. */
+/* While the guard asks for a demotion. */
 static struct demotion {
-	int instance;
-	uint64_t epoch;
+	uint64_t epoch; /* of the successor; 0: there is none */
 	svip_ms next, attempt_ms;
-	struct svip_host successor; /* as Sentinel spells it */
-	bool listed;                /* Sentinel counts the local Redis among its replicas */
-	struct replicas *probe;
-	struct {
-		bool answered;
-		char run_id[REPLICATION_ID_MAX];
-		struct dataset data;
-	} redis[2];
-} * demotion[SVIP_INSTANCES_MAX];
+	bool asked; /* the local Redis, in this attempt */
+} demotion[SVIP_INSTANCES_MAX];
 
 /* ---- demotion ---- */
 
 static void
-on_info(void *ctx, int which, const struct replication_info *info)
+on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_fault fault,
+    const char *text)
 {
 	const struct context *d = context_get();
-	struct demotion *m = ctx;
-	const struct dataset *local = &m->redis[LOCAL].data, *new = &m->redis[SUCCESSOR].data;
+	const struct replication_info *new = survey_master(s, SURVEY_DEMOTION);
+	const struct svip_host *host = &d->core.master[auto_failover_of(s)->guard.successor][s];
 
-	m->redis[which].answered = true;
-	strcpy(m->redis[which].run_id, info->run_id);
-	dataset_read(&m->redis[which].data, info);
-	if (!m->listed || !m->redis[LOCAL].answered || !m->redis[SUCCESSOR].answered ||
-	    local->loading || !new->master || new->loading)
-		return;
-	replicas_close(m->probe);
-	m->probe = NULL;
 	/* Sentinel may know the local Redis by a second address, or have just promoted it. */
-	if (!local->master || strcmp(m->redis[LOCAL].run_id, m->redis[SUCCESSOR].run_id) == 0 ||
-	    local->fork.history == new->at.history)
-		return;
-	log_notice("%s: the local Redis has been replaced by %s: demoting it at offset %llu",
-	    d->slot[m->instance].name, svip_host_shown(&m->successor),
-	    (unsigned long long)local->at.offset);
-	(void)local_redis_demote(d->redis, m->instance, &m->successor);
+	if (fault == REPLY_FINE && new != NULL &&new->master && local->master &&
+	    !local->loading &&strcmp(local->run_id, new->run_id) != 0 &&
+	    strcmp(local->previous_id, new->id) != 0) {
+		log_notice(
+		    "%s: the local Redis has been replaced by %s: demoting it at offset %llu",
+		    d->slot[s].name, svip_host_shown(host), (unsigned long long)local->offset);
+		(void)local_redis_demote(d->redis, s, host);
+	}
+	survey_end(s, SURVEY_DEMOTION);
 }
 
-void
-former_master_answer(int s, const struct sentinel_answer *a)
+/* A Redis that this node has never seen named may be any: Sentinel must list it as a replica. */
+static void
+on_survey(int s)
 {
-	const char *why;
+	const struct replication_info *new = survey_master(s, SURVEY_DEMOTION);
 
-	if (demotion[s] == NULL || a->question != SENTINEL_REPLICAS || a->fault != REPLY_FINE)
-		return;
-	for (int i = 0; i < a->n && i < REPLICATION_MAX; i++)
-		demotion[s]->listed |= redis_is_own(s, &a->replica[i].host, &why);
+	if (new != NULL &&new->master && !new->loading && !demotion[s].asked &&
+	    (auto_failover_of(s)->guard.named ||
+	        survey_read(s, SURVEY_DEMOTION, NULL)->own.port != 0))
+		demotion[s].asked =
+		    local_redis_info(context_get()->redis, s, INFO_ALL, on_local) == 0;
 }
 
 static void
-demote(int s, const struct write_guard *g, svip_ms now)
+demote(int s, uint64_t epoch, svip_ms now)
 {
-	const struct context *d = context_get();
-	uint64_t epoch = d->core.inst[s].view[g->successor].epoch;
-	struct svip_host resolved = d->core.master[g->successor][s];
-	struct demotion *m;
+	struct demotion *m = &demotion[s];
 
-	if (demotion[s] != NULL && demotion[s]->epoch != epoch)
-		former_master_forget(s);
-	if (demotion[s] == NULL)
-		demotion[s] = calloc(1, sizeof(*demotion[s]));
-	m = demotion[s];
-	if (m == NULL)
+	if (m->epoch != epoch)
+		*m = (struct demotion){ .epoch = epoch };
+	if (now >= m->next - m->attempt_ms + SURVEY_VALID_MS)
+		survey_end(s, SURVEY_DEMOTION);
+	if (now < m->next || !survey_begin(s, SURVEY_DEMOTION, on_survey))
 		return;
-	m->epoch = epoch;
-	if (now < m->next || !replica_names_resolve(&resolved))
-		return;
-	replicas_close(m->probe);
-	m->instance = s;
+	m->asked = false;
 	m->attempt_ms = min_ms(max_ms(2 * m->attempt_ms, ATTEMPT_MS), ATTEMPT_MAX_MS);
 	m->next = now + m->attempt_ms;
-	m->successor = d->core.master[g->successor][s];
-	m->listed = g->named;
-	m->redis[LOCAL].answered = m->redis[SUCCESSOR].answered = false;
-	if (!m->listed)
-		(void)sentinel_command(d->sentinels, g->successor, s, SENTINEL_REPLICAS);
-	m->probe = replicas_open_info(d->loop, &d->set->redis_auth,
-	    (const struct svip_host *[]){ &d->slot[s].conf->redis, &resolved }, 2, on_info, m);
 }
 
 void
 former_master_forget(int s)
 {
-	if (demotion[s] != NULL)
-		replicas_close(demotion[s]->probe);
-	free(demotion[s]);
-	demotion[s] = NULL;
+	if (demotion[s].epoch == 0)
+		return;
+	demotion[s].epoch = 0;
+	survey_end(s, SURVEY_DEMOTION);
 }
 
 /* ---- the guard ---- */
@@ -162,7 +134,7 @@ former_master_check(int s)
 		redis_give_writes_back(s);
 	if ((actions & GUARD_DEMOTE) != 0 && !failover_pauses(s) && !d->slot[s].redis_loading &&
 	    d->slot[s].trouble->demote_error[0] == '\0')
-		demote(s, &a->guard, now);
+		demote(s, d->core.inst[s].view[a->guard.successor].epoch, now);
 	else
 		former_master_forget(s);
 }

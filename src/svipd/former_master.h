@@ -4,11 +4,10 @@
 #ifndef SVIPD_FORMER_MASTER_H
 #define SVIPD_FORMER_MASTER_H
 
-#include "redis/sentinel.h"
+#include <svip/types.h>
 
 void former_master_check(int instance); /* a few times a second, and when there is news */
 bool former_master_alert(int instance, svip_ms now); /* a pause may begin or end soon */
-void former_master_answer(int instance, const struct sentinel_answer *);
 void former_master_forget(int instance);
 
 #endif

@@ -14,11 +14,12 @@
 #include "failover.h"
 #include "ipc/rotate.h"
 #include "ipc_server.h"
+#include "login_check.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
-#include "readiness_probe.h"
+#include "readiness_watch.h"
 #include "reconfig/file.h"
 #include "reconfig/reload.h"
 #include "redis/local_redis.h"
@@ -94,7 +95,7 @@ hand_over(const struct context *d, const struct ipc_request *r, struct snapshot 
 		return said(reply(false), "no such instance here", snapshot);
 	if (d->phase == PHASE_STOPPING)
 		return said(reply(false), "svipd is stopping", snapshot);
-	if (failover_hand_over(s, r->limit_ms, r->now ? HANDOVER_NOW : HANDOVER_PATIENT))
+	if (failover_hand_over(s, &(struct handover_options){ .limit_ms = r->limit_ms }))
 		return reply(true);
 	return said((struct ipc_reply){ .running = true },
 	    "a handover of this instance is in progress", snapshot);
@@ -155,7 +156,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 	case REQUEST_READINESS:
 		s = core_find(&d->core, crypto_id64(r->name), 0);
 		if (s != -1)
-			readiness_probe_poll(s, r->afresh, &snapshot->readiness);
+			readiness_watch_poll(s, r->afresh, &snapshot->readiness);
 		return reply(s != -1);
 	case REQUEST_TICKLE:
 		if (r->count < 0 || r->count > TICKLE_BATCH)
@@ -175,7 +176,8 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 			if (trouble_any(d->slot[i].trouble))
 				local_redis_try(d->redis, i);
 		translated_look();
-		failover_check_soon();
+		login_check_soon();
+		readiness_watch_restart();
 		client_probe_soon();
 		return reply(true);
 	}

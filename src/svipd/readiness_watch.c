@@ -7,25 +7,30 @@
 
 #include "context.h"
 #include "failover.h"
+#include "host_names.h"
 #include "ipc/tally.h"
+#include "listing.h"
 #include "os/clock.h"
-#include "readiness_probe.h"
 #include "redis/command_probe.h"
+#include "survey.h"
 
 enum {
 	/* Between two checks of an instance. Longer than Sentinel's hello period (2 s), so that the
 	 * offset of an idle master advances in between. */
 	PERIOD_MS = 3000,
-	STEP_MS = 200, /* between two checks of any instances */
+	STEP_MS = 200,  /* between two checks of any instances */
+	IDLE_MS = 2000, /* the survey for wait-ready ends this long after its last poll */
 };
 
 /* What one check leaves for the next. */
 static struct watch {
 	uint64_t id; /* of the instance */
-	svip_ms next, tried;
-	struct readiness_previous previous;
-	bool commands_known, command_disabled;
-	const char *missing_command;
+	svip_ms next, began, tried;
+	svip_ms polled; /* by wait-ready; 0: it has no survey */
+	struct previous {
+		uint64_t history, offset, refused[REFUSALS]; /* of the master */
+	} previous;
+	bool commands_known;
 } watches[SVIP_INSTANCES_MAX];
 
 static struct ev_timer step;
@@ -86,23 +91,41 @@ forget_findings(struct slot *slot, uint64_t epoch)
 	slot->readiness = (struct readiness_status){ .epoch = epoch, .in_sync = -1 };
 }
 
+/* A replica is in sync if it has all that the master had at the previous check, and what
+ * auto-failover would ask of it. */
 static void
-judge(int s, struct readiness_facts *f, svip_ms now)
+compare(struct survey *f, struct previous *previous)
+{
+	bool same = previous->history == f->history && previous->offset <= f->offset;
+
+	f->measuring = !same;
+	if (f->target < previous->offset)
+		f->target = previous->offset;
+	for (int i = 0; i < REFUSALS; i++)
+		f->refusing[i] = same && f->writes.refused[i] > previous->refused[i];
+	previous->history = f->history;
+	previous->offset = f->offset;
+	memcpy(previous->refused, f->writes.refused, sizeof(previous->refused));
+}
+
+static void
+judge(int s, struct survey *f, svip_ms now)
 {
 	struct slot *slot = &context_get()->slot[s];
 	struct readiness_status *status = &slot->readiness;
-	const struct watch *w = watch_of(s);
-	static struct readiness_survey survey;
+	struct watch *w = watch_of(s);
+	static struct readiness_assessment survey;
 
-	f->missing_command = w->missing_command;
-	f->command_disabled = w->command_disabled;
+	if (f->master_error == NULL)
+		compare(f, &w->previous);
+	listing_note(s, f, now);
 	f->tried_ms = w->tried == SVIP_LONG_AGO ? -1 : now - w->tried;
-	readiness_survey(f, &survey);
+	readiness_assess(f, &survey);
 	/* The address of a replica's name may have changed. */
 	if (!survey.aspect[READINESS_REPLICAS].ready &&
 	    !survey.aspect[READINESS_REPLICAS].pending &&
 	    status->finding[READINESS_REPLICAS].state == FINDING_NONE && !failover_runs())
-		replica_names_forget();
+		host_names_forget();
 	for (int a = 0; a < READINESS_ASPECTS; a++) {
 		/* What stood against a failover explains why it does not come. */
 		if (!survey.master_down || a == READINESS_WRITES ||
@@ -111,6 +134,7 @@ judge(int s, struct readiness_facts *f, svip_ms now)
 	}
 	status->checked = now;
 	status->in_sync = survey.in_sync;
+	status->no_replica = survey.no_replica;
 	status->down_after_ms = survey.down_after_ms;
 	status->delayed_until = survey.delay_ms > 0 ? now + survey.delay_ms : 0;
 }
@@ -125,8 +149,7 @@ on_commands(uint64_t id, const char *missing, bool disabled)
 	if (s == -1)
 		return;
 	watch_of(s)->commands_known = true;
-	watch_of(s)->missing_command = missing;
-	watch_of(s)->command_disabled = disabled;
+	survey_note_command(s, missing, disabled);
 }
 
 /* The master that most Sentinels name. False: there is none, or it is being handed over. */
@@ -140,7 +163,7 @@ find_master(int s, svip_ms now, struct tally *named)
 	if (named->count > 0 && (slot->handover == NULL || handover_ended(slot->handover))) {
 		if (named->epoch != slot->readiness.epoch) {
 			forget_findings(slot, named->epoch);
-			watch_of(s)->previous = (struct readiness_previous){ 0 };
+			watch_of(s)->previous = (struct previous){ 0 };
 			watch_of(s)->tried = SVIP_LONG_AGO;
 		}
 		return true;
@@ -154,17 +177,22 @@ find_master(int s, svip_ms now, struct tally *named)
 static bool
 finish(int s, svip_ms now)
 {
-	struct readiness_facts *facts;
+	struct survey *facts;
 	struct tally named;
 	uint64_t epoch = context_get()->slot[s].readiness.epoch;
 
 	if (find_master(s, now, &named) && named.epoch == epoch) {
-		facts = readiness_probe_collect(s, &named, &watch_of(s)->previous);
-		if (facts == NULL)
+		bool late = now - watch_of(s)->began >= SURVEY_VALID_MS;
+
+		if (!late && !survey_complete(s, SURVEY_PERIODIC))
 			return false;
-		judge(s, facts, now);
+		facts = survey_read(s, SURVEY_PERIODIC, NULL);
+		if (facts != NULL && facts->resolving && !late)
+			return false;
+		if (facts != NULL)
+			judge(s, facts, now);
 	}
-	readiness_probe_stop();
+	survey_end(s, SURVEY_PERIODIC);
 	return true;
 }
 
@@ -181,7 +209,8 @@ begin(int s, svip_ms now)
 	if (!w->commands_known && d->set->n_nodes > 1 && d->slot[s].trouble->redis_error[0] == '\0')
 		(void)command_probe_start(
 		    d->loop, &d->slot[s].conf->redis, &d->set->redis_auth, on_commands, w->id);
-	return readiness_probe_start(s, &named, &w->previous);
+	w->began = now;
+	return survey_begin(s, SURVEY_PERIODIC, NULL);
 }
 
 /* The instance that has been due for longest, with a head start for a suspicion, which is to be
@@ -216,7 +245,7 @@ on_step(struct ev_loop *loop, struct ev_timer *timer, int revents)
 	svip_ms now = clock_ms();
 	int s;
 
-	if (running != -1 && finish(running, now))
+	if (running != -1 && (!context_get()->core.inst[running].used || finish(running, now)))
 		running = -1;
 	if (running == -1 && (s = most_due(now)) != -1 && begin(s, now))
 		running = s;
@@ -227,6 +256,14 @@ on_step(struct ev_loop *loop, struct ev_timer *timer, int revents)
 void
 readiness_watch_tick(void)
 {
+	svip_ms now = clock_ms();
+
+	CORE_EACH(s, &context_get()->core) {
+		if (watches[s].polled != 0 && now - watches[s].polled > IDLE_MS) {
+			watches[s].polled = 0;
+			survey_end(s, SURVEY_WAIT);
+		}
+	}
 	if (ev_is_active(&step))
 		return;
 	ev_init(&step, on_step);
@@ -236,10 +273,31 @@ readiness_watch_tick(void)
 void
 readiness_watch_restart(void)
 {
-	readiness_probe_stop();
 	running = -1;
-	CORE_EACH(s, &context_get()->core)
-		watches[s].previous.config_denied = false;
+	CORE_EACH(s, &context_get()->core) {
+		survey_end(s, SURVEY_PERIODIC);
+		survey_retry_denied(s);
+		context_get()->slot[s].listing.next = 0;
+	}
+}
+
+void
+readiness_watch_poll(int s, bool afresh, struct readiness *v)
+{
+	struct watch *w = watch_of(s);
+	const struct survey *facts = afresh ? NULL : survey_read(s, SURVEY_WAIT, NULL);
+
+	*v = (struct readiness){ .pending = true,
+		.cause = "measuring",
+		.text = "waiting for DNS, or for the checks of other masters",
+		.next = "try again" };
+	if (w->polled == 0 && !failover_runs())
+		host_names_forget();
+	w->polled = clock_ms();
+	if (facts == NULL && survey_begin(s, SURVEY_WAIT, NULL))
+		facts = survey_read(s, SURVEY_WAIT, NULL);
+	if (facts != NULL && !facts->resolving)
+		readiness_judge(facts, v);
 }
 
 void

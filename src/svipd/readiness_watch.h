@@ -4,8 +4,13 @@
 #ifndef SVIPD_READINESS_WATCH_H
 #define SVIPD_READINESS_WATCH_H
 
+#include "failover/readiness.h"
+
 void readiness_watch_tick(void);    /* with each heartbeat */
 void readiness_watch_restart(void); /* the settings have changed */
+
+/* For wait-ready, which polls: judges the answers so far. afresh: discard earlier ones. */
+void readiness_watch_poll(int instance, bool afresh, struct readiness *);
 
 void readiness_watch_redis_connected(int instance);
 void readiness_watch_failover_tried(int instance);

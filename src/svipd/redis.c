@@ -70,7 +70,7 @@ redis_give_writes_back(int i)
 	const struct instance *in = &d->core.inst[i];
 	const struct handover *h = d->slot[i].handover;
 
-	if ((d->set->hold_writes && in->writes_until > clock_ms()) || (h != NULL && h->paused) ||
+	if ((d->set->hold_writes && in->writes_until > clock_ms()) || (h != NULL && h->pause.on) ||
 	    d->slot[i].auto_failover.guard.until > clock_ms())
 		return;
 	resume_due[i] = core_holds(&d->core, in) && !in->role_master;

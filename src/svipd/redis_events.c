@@ -8,7 +8,9 @@
 #include "auto_failover.h"
 #include "context.h"
 #include "events.h"
+#include "expedite_failover.h"
 #include "failover.h"
+#include "failover_progress.h"
 #include "former_master.h"
 #include "ipc/tally.h"
 #include "loss_watch.h"
@@ -45,7 +47,7 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	               fault == REPLY_NO_PERMISSION || fault == REPLY_NO_SENTINEL;
 
 	if (fault == REPLY_FINE && !master && context_get()->core.inst[i].role_master &&
-	    context_holds(i) && !failover_under_way(i))
+	    context_holds(i) && !failover_progress_under_way(i))
 		log_warning(
 		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; unless it started with stale data, REPLICAOF NO ONE fixes this at once; Sentinel takes down-after-milliseconds plus half a minute",
 		    s->name);
@@ -108,7 +110,7 @@ on_refusal(int i, bool yes)
 	context_get()->slot[i].redis_refused = yes;
 	redis_eager(i);
 	readiness_watch_redis_connected(i);
-	failover_refused(i, yes);
+	expedite_failover_refused(i, yes);
 	restart_check_connection(i);
 	steering_connection(i);
 	if (yes)

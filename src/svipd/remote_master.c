@@ -91,9 +91,9 @@ remote_master(int s)
 }
 
 void
-remote_master_facts(int s, struct handover_facts *f)
+remote_master_facts(int s, struct handover_master *m)
 {
-	f->redis = remote[s].open ? local_redis_trouble(links, s) : "not connected";
-	f->redis_master = remote[s].open && remote[s].master;
-	f->may_demote = remote[s].open && remote[s].may_demote;
+	m->trouble = remote[s].open ? local_redis_trouble(links, s) : "not connected";
+	m->is_master = remote[s].open && remote[s].master;
+	m->may_demote = remote[s].open && remote[s].may_demote;
 }

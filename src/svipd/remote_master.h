@@ -16,7 +16,7 @@ void remote_master_follow(const struct settings *); /* as local_redis_follow() *
 /* For commands, with the instance's number; NULL: it is not open. */
 struct local_redis *remote_master(int instance);
 
-/* Sets the facts about "the local Redis". */
-void remote_master_facts(int instance, struct handover_facts *);
+/* Sets what the connection knows. */
+void remote_master_facts(int instance, struct handover_master *);
 
 #endif

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "context.h"
-#include "failover.h"
+#include "host_names.h"
 #include "ipc/tally.h"
 #include "os/clock.h"
 #include "redis/probe.h"
@@ -68,7 +68,7 @@ keep_open(struct watch *w, struct probe *p, const struct svip_host *to)
 	struct svip_host resolved = *to;
 
 	p->ctx = w;
-	if (replica_names_resolve(&resolved))
+	if (host_names_resolve(&resolved))
 		(void)probe_open_host(p, d->loop, &owner, &d->set->redis_auth, &resolved);
 }
 

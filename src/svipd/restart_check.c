@@ -3,7 +3,6 @@
  * a master that cannot be checked, or not be replaced, serves clients after all. */
 #include "restart_check.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "auto_failover.h"
@@ -11,11 +10,12 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "failover_progress.h"
 #include "former_master.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/local_redis.h"
-#include "redis/replicas.h"
+#include "survey.h"
 
 enum {
 	TICK_MS = 10,      /* shorter than any full resynchronisation that matters */
@@ -26,15 +26,7 @@ enum {
 	YOUNG_S = 10,
 };
 
-enum step { UNCHECKED, READING, LISTING, COMPARING, STALE, TRUSTED };
-
-/* Exists from LISTING to COMPARING. */
-struct comparison {
-	int instance;
-	struct replicas *replicas;
-	struct svip_host host[REPLICATION_MAX];
-	uint32_t pending; /* bit for each replica that has not answered */
-};
+enum step { UNCHECKED, READING, COMPARING, STALE, TRUSTED };
 
 static struct check {
 	enum step step;
@@ -45,7 +37,6 @@ static struct check {
 	svip_ms lost;                       /* when the connection to the trusted process ended */
 	svip_ms since;   /* it first said on this connection that it is a master */
 	svip_ms hopeful; /* STALE: a failover last seemed possible */
-	struct comparison *comparison;
 } check[SVIP_INSTANCES_MAX];
 
 static ev_timer tick;
@@ -55,13 +46,10 @@ enter(int s, enum step step)
 {
 	struct check *c = &check[s];
 
-	if (c->comparison != NULL && step != COMPARING) {
-		replicas_close(c->comparison->replicas);
-		free(c->comparison);
-		c->comparison = NULL;
-	}
+	if (step != COMPARING)
+		survey_end(s, SURVEY_RESTART);
 	c->step = step;
-	auto_failover_of(s)->checking = step == LISTING || step == COMPARING;
+	auto_failover_of(s)->checking = step == COMPARING;
 	auto_failover_of(s)->restarted = step == STALE;
 }
 
@@ -75,63 +63,25 @@ trust(int s)
 }
 
 static void
-on_replica(void *ctx, int i, const struct replication_info *info)
+distrust(int s, const struct survey_answer *replica)
 {
-	struct comparison *cmp = ctx;
-	int s = cmp->instance;
-	const struct dataset_restart *restart = &auto_failover_of(s)->restart;
-	struct dataset data;
+	const struct dataset *own = &auto_failover_of(s)->restart.now;
 
-	cmp->pending &= ~(1u << i);
-	dataset_read(&data, info);
-	if (!data.loading && dataset_restart_lost(restart, &data)) {
-		log_warning(
-		    "%s: the local Redis has restarted with less data than the replica %s (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
-		    context_get()->slot[s].name, svip_host_shown(&cmp->host[i]),
-		    (unsigned long long)restart->now.at.offset,
-		    (unsigned long long)restart->now.keys, (unsigned long long)data.at.offset,
-		    (unsigned long long)data.keys);
-		check[s].hopeful = clock_ms();
-		enter(s, STALE);
-		(void)local_redis_drop_replicas(context_get()->redis, s);
-		events_post(.kind = EV_GONE, .instance = s);
-		auto_failover_soon();
-	} else if (cmp->pending == 0) {
-		trust(s);
-	}
+	log_warning(
+	    "%s: the local Redis has restarted with less data than the replica %s (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
+	    context_get()->slot[s].name, svip_host_shown(&replica->host),
+	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
+	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
+	check[s].hopeful = clock_ms();
+	enter(s, STALE);
+	(void)local_redis_drop_replicas(context_get()->redis, s);
+	events_post(.kind = EV_GONE, .instance = s);
+	auto_failover_soon();
 }
 
-void
-restart_check_answer(int s, const struct sentinel_answer *a)
-{
-	const struct context *d = context_get();
-	struct comparison *cmp = check[s].comparison;
-	const struct svip_host *host[REPLICATION_MAX];
-	int n = 0;
-
-	if (check[s].step != LISTING || a->question != SENTINEL_REPLICAS || a->fault != REPLY_FINE)
-		return;
-	for (int i = 0; i < a->n && i < REPLICATION_MAX; i++) {
-		if (plan_excluded(&a->replica[i]) != NULL)
-			continue;
-		cmp->host[n] = a->replica[i].host;
-		if (!replica_names_resolve(&cmp->host[n]))
-			return; /* the list is requested again */
-		host[n] = &cmp->host[n];
-		n++;
-	}
-	if (n == 0) {
-		trust(s);
-		return;
-	}
-	enter(s, COMPARING);
-	cmp->pending = UINT32_MAX >> (32 - n);
-	cmp->replicas = replicas_open_info(d->loop, &d->set->redis_auth, host, n, on_replica, cmp);
-}
-
-/* From each Sentinel that names the local Redis. False: none does, though some have answered. */
+/* Some Sentinel names the local Redis, or none has answered yet. */
 static bool
-request_list(int s)
+may_be_named(int s)
 {
 	const struct context *d = context_get();
 	bool any = false, me = false;
@@ -141,10 +91,46 @@ request_list(int s)
 
 		any |= v->valid;
 		me |= v->valid && v->me;
-		if (v->valid && v->me)
-			(void)sentinel_command(d->sentinels, k, s, SENTINEL_REPLICAS);
 	}
 	return me || !any;
+}
+
+/* Only a replica that Sentinel could promote is worth keeping clients waiting. */
+static bool
+could_be_promoted(const struct survey *f, const struct svip_host *host)
+{
+	for (int k = 0; k < f->n_sentinels; k++) {
+		const struct replication_candidate *c = facts_listed(&f->sentinel[k], host);
+
+		if (f->sentinel[k].listed && c != NULL && plan_excluded(c) == NULL)
+			return true;
+	}
+	return false;
+}
+
+static void
+compare(int s)
+{
+	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL);
+	bool listed = false;
+
+	if (f == NULL) { /* it waits for its turn */
+		if (survey_begin(s, SURVEY_RESTART, compare))
+			check[s].since = clock_ms();
+		return;
+	}
+	for (const struct survey_answer *a = f->answer; a < f->answer + f->n_answers; a++) {
+		if (!a->data.loading && could_be_promoted(f, &a->host) &&
+		    dataset_restart_lost(&auto_failover_of(s)->restart, &a->data)) {
+			distrust(s, a);
+			return;
+		}
+	}
+	for (int k = 0; k < f->n_sentinels; k++)
+		listed |= f->sentinel[k].listed;
+	if ((listed && !f->asking && !f->resolving) || !may_be_named(s) ||
+	    clock_ms() - check[s].since > COMPARE_MS)
+		trust(s);
 }
 
 static void
@@ -154,7 +140,7 @@ tend_stale(int s, svip_ms now)
 	const struct trigger *t = &d->slot[s].auto_failover.trigger;
 
 	if (d->slot[s].trouble->auto_error[0] == '\0' || failover_requested(s) ||
-	    failover_under_way(s))
+	    failover_progress_under_way(s))
 		check[s].hopeful = now;
 	if (now - check[s].since < STALE_MS && now - check[s].hopeful < REFUSED_MS &&
 	    auto_failover_active()) {
@@ -172,11 +158,9 @@ tend_stale(int s, svip_ms now)
 static void
 on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	static unsigned ticks;
 	svip_ms now = clock_ms();
 	bool busy = false;
 
-	ticks++;
 	CORE_EACH(s, &context_get()->core) {
 		enum step step = check[s].step;
 
@@ -185,8 +169,9 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		busy = true;
 		if (step == STALE)
 			tend_stale(s, now);
-		else if (now - check[s].since > COMPARE_MS ||
-		         (step == LISTING && ticks % 10 == 0 && !request_list(s)))
+		else if (step == COMPARING)
+			compare(s);
+		else if (now - check[s].since > COMPARE_MS)
 			trust(s);
 	}
 	if (!busy)
@@ -208,7 +193,6 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 {
 	struct auto_failover *a = auto_failover_of(s);
 	struct check *c = &check[s];
-	struct comparison *cmp = NULL;
 
 	if (fault == REPLY_NO_CONNECTION)
 		return;
@@ -217,21 +201,16 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		strcpy(c->run_id, info->run_id);
 	if (c->step != READING)
 		return;
-	if (fault == REPLY_FINE && info->master && has_restarted(c, info))
-		cmp = calloc(1, sizeof(*cmp));
-	if (cmp == NULL) {
+	if (fault != REPLY_FINE || !info->master || !has_restarted(c, info) || !may_be_named(s)) {
 		trust(s);
 		return;
 	}
-	cmp->instance = s;
 	dataset_read(&a->restart.now, info);
 	a->restart.needed = dataset_log_needed(&a->positions, a->positions.epoch, c->lost);
 	a->restart.keys_before = a->polled != 0 ? a->keys : UINT64_MAX;
-	enter(s, LISTING);
-	c->comparison = cmp;
+	enter(s, COMPARING);
 	former_master_check(s);
-	if (!request_list(s))
-		trust(s);
+	compare(s);
 }
 
 bool
@@ -259,8 +238,9 @@ restart_check_role(int s, bool master)
 		}
 	}
 	/* Whatever its data: writes are lost if it came back while Sentinel replaces it. */
-	return c->step == TRUSTED && !(d->core.inst[s].redis_gone && failover_under_way(s) &&
-	                                 clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS);
+	return c->step == TRUSTED &&
+	       !(d->core.inst[s].redis_gone && failover_progress_under_way(s) &&
+	           clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS);
 }
 
 void

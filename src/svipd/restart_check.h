@@ -7,13 +7,12 @@
 #ifndef SVIPD_RESTART_CHECK_H
 #define SVIPD_RESTART_CHECK_H
 
-#include "redis/sentinel.h"
+#include <stdbool.h>
 
 void restart_check_connection(int instance); /* one was made, lost or refused */
 /* The local Redis has answered ROLE. False: the core must not learn of it yet. */
 bool restart_check_role(int instance, bool master);
 void restart_check_loading(int instance); /* it is a master, and loads its data */
-void restart_check_answer(int instance, const struct sentinel_answer *);
 void restart_check_forget(int instance);
 
 #endif

@@ -14,7 +14,6 @@
 #include "readiness_watch.h"
 #include "redis.h"
 #include "redis/sentinel.h"
-#include "restart_check.h"
 
 enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* the same complaint at most this often */
 
@@ -95,18 +94,6 @@ on_session(int sentinel)
 }
 
 static void
-on_answer(int sentinel, int i, const struct sentinel_answer *answer)
-{
-	if (answer->question == SENTINEL_CKQUORUM)
-		events_post(.kind = EV_QUORUM, .sentinel = sentinel, .instance = i,
-		    .yes = answer->fault == REPLY_FINE && answer->verdict == REPLICATION_YES);
-	failover_check_answer(i, sentinel, answer);
-	restart_check_answer(i, answer);
-	former_master_answer(i, answer);
-	failover_answer(i, sentinel, answer);
-}
-
-static void
 on_identity(int sentinel, const char *id)
 {
 	events_post(.kind = EV_IDENTITY, .sentinel = sentinel, .id = crypto_id64(id));
@@ -116,7 +103,7 @@ struct sentinels *
 sentinel_events_open(void)
 {
 	static const struct sentinel_owner owner = { on_view, on_fault, on_news, on_pong,
-		on_listening, on_session, on_identity, is_me, on_answer };
+		on_listening, on_session, on_identity, is_me };
 
 	return sentinel_init(context_get()->loop, context_get()->set, &owner);
 }

@@ -107,6 +107,9 @@ process_fields(struct span info, struct replication_info *out)
 	svip_clean(value.at, value.len, out->run_id, sizeof(out->run_id));
 	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
 		out->uptime_s = (int)n;
+	out->disk_error =
+	    (find(info, INFO, "rdb_last_bgsave_status", &value) && !reply_is(value, "ok")) ||
+	    (find(info, INFO, "aof_last_write_status", &value) && !reply_is(value, "ok"));
 	out->aof_size = count(info, INFO, "aof_current_size");
 	out->changes = count(info, INFO, "rdb_changes_since_last_save");
 	out->saves = count(info, INFO, "rdb_last_save_time") + count(info, INFO, "rdb_saves");
@@ -224,6 +227,9 @@ candidate(const struct redisReply *r, struct replication_candidate *out)
 	    reply_field(r, "slave-repl-offset", &value) && reply_number(value, INT64_MAX, &number)
 	        ? number
 	        : 0;
+	out->run_id = reply_field(r, "runid", &value) && value.len > 0
+	                  ? svip_hash(value.at, value.len) | 1
+	                  : 0;
 	return reply_host(ip, port, &out->host);
 }
 

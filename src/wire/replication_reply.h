@@ -35,6 +35,7 @@ struct replication_info {
 	char run_id[REPLICATION_ID_MAX];
 	int uptime_s; /* -1: not reported */
 	bool aof, loading;
+	bool disk_error; /* its last snapshot, or write to the append-only file, has failed */
 	uint64_t aof_size;
 	uint64_t keys, expiring; /* in all databases; those with a time to live */
 	uint64_t expired;        /* keys since its start, also while it loaded a snapshot */
@@ -62,6 +63,7 @@ struct replication_candidate {
 	svip_ms age_ms;  /* of what Sentinel knows of it; -1: not told */
 	svip_ms pong_ms; /* age of its last valid reply to PING; 0: not reported */
 	uint64_t offset; /* by its last INFO */
+	uint64_t run_id; /* svip_hash() of it, with the lowest bit set; 0: not told */
 };
 
 /* SENTINEL REPLICAS name. Replicas that are down come last, as far as there is room. *n is above

@@ -518,8 +518,8 @@ static void
 other_port_at_a_replica(void)
 {
 	another_holds();
-	slot[0].failover_check.absent = 2;
-	slot[0].failover_check.other_port = 6380;
+	slot[0].listing.absent = 2;
+	slot[0].listing.other_port = 6380;
 }
 
 static void
@@ -532,7 +532,7 @@ static void
 virtual_replica(void)
 {
 	svip_host_parse("10.0.0.50", 6379, &trouble[0].virtual);
-	slot[0].failover_check.virtual_at = 1;
+	slot[0].listing.virtual_at = 1;
 }
 
 static void
@@ -540,7 +540,7 @@ not_announced(void)
 {
 	another_holds();
 	core.inst[0].role_master = false;
-	slot[0].failover_check.absent = 2;
+	slot[0].listing.absent = 2;
 	svip_host_parse("172.17.0.2", 6379, &trouble[0].known);
 }
 
@@ -554,7 +554,7 @@ static void
 apart(void)
 {
 	another_holds();
-	slot[0].failover_check.absent = 2;
+	slot[0].listing.absent = 2;
 }
 
 /* To make it a replica would cost the other one's data. */
@@ -569,7 +569,7 @@ apart_for_another(void)
 static void
 no_replica(void)
 {
-	slot[0].failover_check.alone = 2;
+	slot[0].readiness.no_replica = true;
 }
 
 static void
@@ -596,7 +596,7 @@ auto_failover_paused(void)
 static void
 dead_replicas(void)
 {
-	slot[0].failover_check.dead = 40;
+	slot[0].listing.dead = 40;
 }
 
 static void
@@ -952,9 +952,6 @@ static const struct {
 	{ apart_for_another, NULL, HEALTH_OK, "", "" },
 	{ renewed_by_root, "file-unreadable", HEALTH_WARNING,
 	    "can't read /etc/svipd/key any more (Permission denied)", "chown root:svipd" },
-	{ no_replica, "no-replica", HEALTH_WARNING, "a failover would fail",
-	    "SENTINEL REPLICAS mymaster" },
-	{ no_replica, "no-replica", HEALTH_WARNING, "no replica that is up", "start a replica" },
 	{ auto_failover_backs_off, "auto-failover-back-off", HEALTH_CRITICAL,
 	    "1 failover did not help (clients-blocked", "svipctl auto-failover resume" },
 	{ auto_failover_fails, "auto-failover-failed", HEALTH_CRITICAL,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The steps of a handover: facts and answers in, orders out. */
+/* The steps of a handover: facts and answers in, actions out. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,57 +14,67 @@
 
 static struct handover *h;
 static struct handover_facts *f;
+static struct survey survey;
 static struct svip_host sentinel[3];
 static struct replication_candidate list[REPLICATION_MAX];
 static struct replication_info info, promoted;
 static svip_ms now;
 
 enum {
-	OF_SENTINEL = HANDOVER_ASK_QUORUM | HANDOVER_ASK_REPLICAS | HANDOVER_ASK_STATE,
-	CHECKS = OF_SENTINEL | HANDOVER_ASK_INFO,
-	REQUEST = HANDOVER_FAIL_OVER | HANDOVER_HOLD_WRITES,
+	CHECKS = HANDOVER_SURVEY | HANDOVER_ASK_INFO,
+	REQUEST = HANDOVER_FAIL_OVER | HANDOVER_HOLD_WRITES | HANDOVER_HASTEN,
 	DEMOTION = HANDOVER_ASK_INFO | HANDOVER_DEMOTE | HANDOVER_PROBE,
+	HISTORY = 5,
 };
+
+static void
+begin(svip_ms limit_ms, enum handover_kind kind)
+{
+	handover_begin(h, &(struct handover_options){ .kind = kind, .limit_ms = limit_ms }, now);
+}
 
 /* This node holds at epoch 7; two replicas on two nodes, both with all. */
 static int
 start(void **state)
 {
+	static const char *const hosts[] = { "10.0.0.11", "10.0.0.12", "10.0.0.13" };
+
 	h = calloc(1, sizeof(*h));
 	f = calloc(1, sizeof(*f));
 	assert_true(h != NULL && f != NULL);
 	now = 100000;
-	memset(&info, 0, sizeof(info));
-	memset(list, 0, sizeof(list));
-	info.offset = 500;
-	info.n = 2;
-	info.master = true;
-	strcpy(info.id, "old");
+	info = (struct replication_info){ .offset = 500, .n = 2, .master = true, .id = "old" };
 	promoted =
 	    (struct replication_info){ .master = true, .previous_id = "old", .promoted_at = 500 };
-	*f = (struct handover_facts){ .holds = true,
-		.epoch = 7,
-		.state = "master, all-yielded",
-		.redis_master = true,
-		.may_demote = true,
-		.confirmations = 3,
+	survey = (struct survey){
+		.n_nodes = 3, .n_sentinels = 3, .history = HISTORY, .node[0].master = true
+	};
+	*f = (struct handover_facts){ .master = { .holds = true,
+		                          .named = true,
+		                          .epoch = 7,
+		                          .state = "master, all-yielded",
+		                          .is_master = true,
+		                          .may_demote = true,
+		                          .confirmations = 3,
+		                          .needed = { HISTORY, 400 } },
 		.majority = 2,
 		.n_sentinels = 3,
 		.sentinel = sentinel,
 		.usable = { true, true, true },
-		.n_peers = 2 };
-	for (int i = 0; i < 3; i++)
+		.n_nodes = 3 };
+	for (int i = 0; i < 3; i++) {
 		assert_true(svip_host_parse("10.0.0.1", (uint16_t)(26379 + i), &sentinel[i]));
+		assert_true(svip_addr_parse(hosts[i], &survey.node[i].addr));
+		survey.node[i].unsteerable = "its svipd is older";
+	}
 	for (int i = 0; i < 2; i++) {
-		assert_true(
-		    svip_host_parse(i == 0 ? "10.0.0.12" : "10.0.0.13", 6379, &list[i].host));
-		assert_true(svip_host_addr(&list[i].host, &f->peer[i].addr));
-		list[i].priority = 100;
-		list[i].linked = true;
-		list[i].age_ms = -1;
+		list[i] = (struct replication_candidate){
+			.priority = 100, .linked = true, .age_ms = 100, .run_id = 11u + (unsigned)i
+		};
+		assert_true(svip_host_parse(hosts[i + 1], 6379, &list[i].host));
 		info.replica[i] = (struct replication_replica){ list[i].host, true, 500 };
 	}
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	return 0;
 }
 
@@ -76,59 +86,36 @@ stop(void **state)
 	return 0;
 }
 
-/* Of a Sentinel. */
-static void
-answer(int from, enum sentinel_question question, enum reply_fault fault, bool sent,
-    enum replication_verdict verdict, const char *text)
-{
-	struct sentinel_answer a = {
-		.question = question, .fault = fault, .sent = sent, .verdict = verdict
-	};
-
-	snprintf(a.text, sizeof(a.text), "%s", text);
-	handover_answer(h, from, &a);
-}
-
-static void
-quorum_told(int from, enum replication_verdict verdict, const char *text)
-{
-	answer(from, SENTINEL_CKQUORUM, REPLY_FINE, true, verdict, text);
-}
-
 static void
 failover_told(int from, enum replication_verdict verdict, const char *text)
 {
-	answer(from, SENTINEL_FAILOVER, REPLY_FINE, true, verdict, text);
+	handover_replied(
+	    h, from, &(struct handover_reply){ .sent = true, .verdict = verdict, .text = text });
 }
 
-/* INFO: what a Sentinel says of itself. */
+/* No reply comes; sent: but the request may have been heard. */
 static void
-state_told(bool tilt, int tilt_s, int replicas)
+lost(int from, bool sent)
 {
-	struct sentinel_answer a = { .question = SENTINEL_STATE,
-		.state = { tilt, tilt_s, replicas } };
-
-	handover_answer(h, h->sentinel, &a);
+	handover_replied(h, from, &(struct handover_reply){ .lost = true, .sent = sent });
 }
 
-/* No answer comes; sent: but the question may have been heard. */
-static void
-lost(int from, enum sentinel_question question, bool sent)
-{
-	answer(from, question, REPLY_NO_CONNECTION, sent, REPLICATION_NO, "");
-}
-
-/* The other Sentinels don't tell their moments. */
+/* As the daemon does it. */
 static unsigned
 next(void)
 {
-	unsigned orders = handover_next(h, f, now);
+	unsigned actions;
 
-	for (int i = 0; i < 3; i++) {
-		if ((orders & HANDOVER_ASK_OTHERS) != 0 && (h->others & 1u << i) != 0)
-			lost(i, SENTINEL_REPLICAS, false);
+	survey.n_replicas = h->info.master ? h->info.n : 0;
+	for (int i = 0; i < survey.n_replicas; i++)
+		survey.replica[i].info = h->info.replica[i];
+	actions = handover_next(h, f, now);
+	if ((actions & HANDOVER_SURVEY) != 0) {
+		memset(survey.sentinel, 0, sizeof(survey.sentinel));
+		survey.n_answers = 0;
 	}
-	return orders & ~(unsigned)HANDOVER_ASK_OTHERS;
+	f->survey = handover_surveys(h) ? &survey : NULL;
+	return actions;
 }
 
 static void
@@ -142,13 +129,34 @@ failed(const char *words)
 	assert_int_equal(next(), 0);
 }
 
-static void
-replicas_told(int n)
+/* Sentinel k answers the survey, with the first n replicas of `list`. */
+static struct survey_sentinel *
+surveyed(int k, int n)
 {
-	struct sentinel_answer a = { .question = SENTINEL_REPLICAS, .n = n, .listed = n };
+	struct survey_sentinel *s = &survey.sentinel[k];
 
-	memcpy(a.replica, list, sizeof(a.replica));
-	handover_answer(h, h->sentinel, &a);
+	*s = (struct survey_sentinel){ .answered = true, .n_replicas = n };
+	memcpy(s->replica, list, sizeof(s->replica));
+	return s;
+}
+
+static void
+all_surveyed(int n)
+{
+	for (int k = 0; k < 3; k++)
+		surveyed(k, n);
+}
+
+static struct survey_answer *
+replica_told(int i, uint64_t offset)
+{
+	survey.answer[i] = (struct survey_answer){ .host = list[i].host,
+		.data.at = { HISTORY, offset },
+		.priority = list[i].priority,
+		.rated_offset = offset };
+	if (survey.n_answers <= i)
+		survey.n_answers = i + 1;
+	return &survey.answer[i];
 }
 
 static void
@@ -160,9 +168,7 @@ info_told(void)
 static unsigned
 all_told(void)
 {
-	quorum_told(h->sentinel, REPLICATION_YES, "OK");
-	replicas_told(2);
-	state_told(false, -1, 2);
+	all_surveyed(2);
 	info_told();
 	return next();
 }
@@ -179,7 +185,7 @@ checked(void)
 static void
 writes_wait(void)
 {
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
+	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
 	assert_int_equal(h->step, HANDOVER_HOLDING_WRITES);
 	handover_writes(h, true, "");
 	assert_int_equal(next(), HANDOVER_ASK_INFO);
@@ -199,31 +205,21 @@ static void
 is_moving(void)
 {
 	is_asked();
-	failover_told(h->sentinel, REPLICATION_YES, "OK");
+	failover_told(h->request.sentinel, REPLICATION_YES, "OK");
 	assert_int_equal(next(), 0);
 	assert_int_equal(h->step, HANDOVER_MOVING);
-	handover_news(h, h->sentinel, NEWS_ELECTED);
-}
-
-/* What a Sentinel is asked that comes in place of another one once writes wait. */
-static void
-other_is_checked(int which)
-{
-	assert_int_equal(next(), HANDOVER_ASK_REPLICAS | HANDOVER_ASK_STATE);
-	assert_int_equal(h->sentinel, which);
-	replicas_told(2);
-	state_told(false, -1, 2);
+	handover_news(h, h->request.sentinel, NEWS_ELECTED);
 }
 
 /* A majority names the first replica, and its node has the addresses. */
 static void
 has_moved(void)
 {
-	f->holds = f->named = false;
-	f->elsewhere = true;
-	f->master_epoch = f->elsewhere_epoch = 8;
-	f->master = list[0].host;
-	strcpy(f->elsewhere_node, "10.0.0.12");
+	f->master.holds = f->master.named = false;
+	f->successor.holds = true;
+	f->successor.epoch = f->successor.hold_epoch = 8;
+	f->successor.host = list[0].host;
+	strcpy(f->successor.node, "10.0.0.12");
 	assert_int_equal(next(), DEMOTION);
 	assert_int_equal(h->step, HANDOVER_MOVING);
 	info_told();
@@ -238,17 +234,17 @@ is_verified(void)
 	next();
 }
 
-/* Lets time pass. Returns all orders. */
+/* Lets time pass. Returns all actions. */
 static unsigned
 after(svip_ms ms)
 {
-	unsigned orders = 0;
+	unsigned actions = 0;
 
 	for (svip_ms end = now + ms; now < end;) {
 		now += HANDOVER_LOOK_MS;
-		orders |= next();
+		actions |= next();
 	}
-	return orders;
+	return actions;
 }
 
 static void
@@ -259,19 +255,19 @@ all_steps_one_after_the_other(void **state)
 
 	is_moving();
 	now += 300;
-	f->holds = false;
+	f->master.holds = false;
 	assert_int_equal(next(), 0);
-	f->elsewhere = true;
-	f->elsewhere_epoch = 7; /* what was before */
-	strcpy(f->elsewhere_node, "10.0.0.12");
+	f->successor.holds = true;
+	f->successor.hold_epoch = 7; /* what was before */
+	strcpy(f->successor.node, "10.0.0.12");
 	assert_int_equal(next(), 0);
 	assert_int_equal(h->step, HANDOVER_MOVING);
-	f->elsewhere_epoch = 8; /* no majority yet */
+	f->successor.hold_epoch = 8; /* no majority yet */
 	assert_int_equal(next(), 0);
 	assert_int_equal(h->step, HANDOVER_MOVING);
 	is_verified();
 	assert_int_equal(h->step, HANDOVER_DONE);
-	f->redis_master = false;
+	f->master.is_master = false;
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	assert_false(handover_active(h));
 	assert_true(handover_ended(h));
@@ -299,14 +295,14 @@ what_can_not_work_is_said_at_once(void **state)
 		{ false, false, NULL, 3, 0, "there is no other node" },
 	};
 
-	strcpy(f->elsewhere_node, "10.0.0.12");
+	strcpy(f->successor.node, "10.0.0.12");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
-		f->holds = !cases[i].away;
-		f->elsewhere = cases[i].elsewhere;
-		f->redis = cases[i].redis;
-		f->confirmations = cases[i].confirmations;
-		f->n_peers = cases[i].n_peers;
+		begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+		f->master.holds = f->master.named = !cases[i].away;
+		f->successor.holds = cases[i].elsewhere;
+		f->master.trouble = cases[i].redis;
+		f->master.confirmations = cases[i].confirmations;
+		f->n_nodes = cases[i].n_peers + 1;
 		assert_int_equal(next(), 0);
 		failed(cases[i].words);
 		assert_string_equal(h->error, cases[i].away ? "not-holder" : "handover-failed");
@@ -318,17 +314,11 @@ sentinels_that_are_lost_are_replaced(void **state)
 {
 	f->usable[0] = false;
 	assert_int_equal(next(), CHECKS);
-	assert_int_equal(h->sentinel, 1);
-	lost(h->sentinel, SENTINEL_CKQUORUM, false);
-	assert_int_equal(next(), OF_SENTINEL);
-	assert_int_equal(h->sentinel, 2);
-	f->usable[0] = true;
-	quorum_told(1, REPLICATION_NO, "late"); /* of the one before */
-	lost(2, SENTINEL_CKQUORUM, true);
-	assert_int_equal(next(), OF_SENTINEL);
-	assert_int_equal(h->sentinel, 0);
-	answer(2, SENTINEL_REPLICAS, REPLY_FINE, true, REPLICATION_YES, ""); /* of the one before */
-	lost(0, SENTINEL_REPLICAS, true);
+	assert_int_equal(h->request.sentinel, 1);
+	f->usable[1] = false;
+	assert_int_equal(next(), 0);
+	assert_int_equal(h->request.sentinel, 2);
+	f->usable[2] = false;
 	assert_int_equal(next(), 0);
 	failed("no Sentinel that reports this node");
 }
@@ -337,21 +327,37 @@ static void
 answers_that_are_a_no_end_it(void **state)
 {
 	next();
-	quorum_told(0, REPLICATION_NO, "NOQUORUM 1 usable");
-	answer(0, SENTINEL_REPLICAS, REPLY_NO_PERMISSION, true, REPLICATION_YES,
-	    "NOPERM"); /* the first one counts */
+	strcpy(surveyed(0, 2)->no_quorum, "NOQUORUM 1 usable");
 	assert_int_equal(next(), 0);
 	failed("the Sentinels could not fail over: NOQUORUM 1 usable");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	next();
-	answer(0, SENTINEL_REPLICAS, REPLY_NO_PERMISSION, true, REPLICATION_YES, "NOPERM");
+	strcpy(survey.sentinel[0].refusal, "NOPERM");
 	next();
 	failed("SENTINEL REPLICAS: NOPERM");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	next();
 	handover_info(h, &info, now, REPLY_NO_PERMISSION, "NOPERM");
 	next();
 	failed("INFO replication: NOPERM");
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+	survey.missing_command = "CONFIG";
+	survey.command_disabled = true;
+	assert_int_equal(checked(), 0);
+	failed("CONFIG command is disabled");
+}
+
+static void
+waiting_for_a_turn_to_survey_does_not_count(void **state)
+{
+	assert_int_equal(next(), CHECKS);
+	for (int i = 0; i < 20; i++, now += 1000) {
+		f->survey = NULL;
+		assert_int_equal(next(), 0);
+	}
+	now -= 1000;
+	assert_int_equal(all_told(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(h->limit, now + HANDOVER_LIMIT_MS);
 }
 
 static void
@@ -366,14 +372,14 @@ answers_that_stay_out_end_it(void **state)
 	now++;
 	next();
 	failed("no answer from the local Redis within 2000 ms");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	next();
 	info_told();
 	now += HANDOVER_ANSWER_MS + 1;
 	next();
 	failed("no answer from 10.0.0.1:26379 within 2000 ms");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
-	f->nameless = true; /* a replica is known by a name */
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+	survey.resolving = true; /* a replica is known by a name */
 	next();
 	all_told();
 	now += HANDOVER_ANSWER_MS + 1;
@@ -386,39 +392,40 @@ replicas_must_be_fit_to_take(void **state)
 {
 	next();
 	info_told();
-	quorum_told(0, REPLICATION_YES, "");
-	state_told(false, -1, REPLICATION_MAX + 1);
-	replicas_told(REPLICATION_MAX + 1);
+	all_surveyed(2);
+	survey.sentinel[0].too_many = true;
 	next();
-	failed("there are 33 replicas");
+	assert_int_equal(h->step, HANDOVER_FAILED);
 
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
-	f->peer[1].unfit = "its svipd is not responding";
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+	survey.node[2].unfit = "its svipd is not responding";
 	assert_int_equal(checked(), 0);
-	failed("replica 10.0.0.13:6379, and the addresses could not follow: node 10.0.0.13: its "
-	       "svipd is not responding");
+	failed(
+	    "replica 10.0.0.13:6379, which is on a node that could not hold the VIP: its svipd is not responding; svipd cannot make it prefer 10.0.0.12:6379: its svipd is older");
 
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now); /* it is not chosen */
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR); /* it is not chosen */
 	list[0].priority = 10;
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
+	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
 	assert_non_null(
 	    strstr(h->line[h->n_lines - 1].text, "1 replica could be chosen: 10.0.0.12:6379"));
 
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT,
-	    now); /* nobody knows where it is: any node must do */
+	begin(
+	    HANDOVER_LIMIT_MS, HANDOVER_OPERATOR); /* nobody knows where it is: any node must do */
 	assert_true(svip_host_parse("redis-2.example", 6379, &list[0].host));
 	info.replica[0].host = list[0].host;
+	survey.node[1].unfit = "it is in fault";
+	survey.node[2].unfit = NULL;
 	assert_int_equal(checked(), 0);
-	failed("node 10.0.0.13: its svipd is not responding");
-	f->peer[1].unfit = NULL;
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
+	failed("hold the VIP: it is in fault");
+	survey.node[1].unfit = NULL;
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
 
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	info.replica[0].online = false;
 	assert_int_equal(checked(), 0);
-	failed("replica redis-2.example:6379, which is not connected to this master");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	failed("replica redis-2.example:6379, which is in a full resync");
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	info.n = 0;
 	assert_int_equal(checked(), 0);
 	failed("which is not connected to this master");
@@ -441,7 +448,7 @@ every_sentinel_is_asked_for_a_replica_that_can_be_chosen(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+		begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 		for (int k = 0; k < 2; k++) {
 			list[k].priority = cases[i].priority;
 			list[k].down = cases[i].down;
@@ -449,13 +456,10 @@ every_sentinel_is_asked_for_a_replica_that_can_be_chosen(void **state)
 		}
 		next();
 		info_told();
+		all_surveyed(cases[i].n);
 		for (int k = 0; k < 3; k++) {
-			assert_int_equal(h->sentinel, k);
-			quorum_told(k, REPLICATION_YES, "");
-			state_told(false, -1, cases[i].n);
-			replicas_told(cases[i].n);
+			assert_int_equal(h->request.sentinel, k);
 			assert_int_equal(next(), 0);
-			assert_int_equal(next(), k < 2 ? OF_SENTINEL : 0);
 		}
 		failed(cases[i].words);
 	}
@@ -468,7 +472,7 @@ writes_that_do_not_wait_end_it(void **state)
 	handover_writes(h, false, "ERR unknown");
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	failed("the local Redis does not pause writes: ERR unknown");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	handover_writes(h, true, ""); /* of somebody else */
 	checked();
 	assert_int_equal(next(), 0);
@@ -481,13 +485,13 @@ static void
 what_changes_before_sentinel_is_asked_ends_it(void **state)
 {
 	checked();
-	f->epoch = 8;
+	f->master.epoch = 8;
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	failed("this node is no longer the master");
-	f->epoch = 7;
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	f->master.epoch = 7;
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	writes_wait();
-	f->redis = "refused";
+	f->master.trouble = "refused";
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	failed("cannot query the local Redis: refused");
 }
@@ -519,7 +523,7 @@ a_name_that_is_looked_up_for_too_long_ends_it(void **state)
 {
 	writes_wait();
 	info_told();
-	f->nameless = true;
+	survey.resolving = true;
 	assert_int_equal(next(), 0);
 	now += HANDOVER_CATCH_UP_MS + 1;
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
@@ -534,11 +538,12 @@ what_replicas_say_themselves_counts(void **state)
 	writes_wait();
 	info_told();
 	assert_int_equal(next(), 0);
-	handover_replica(h, 0, 500);
-	handover_replica(h, 1, 499);
-	handover_replica(h, 2, 500); /* there is none */
+	replica_told(0, 500);
+	replica_told(1, 499);
 	assert_int_equal(next(), 0);
-	handover_replica(h, 1, 500);
+	replica_told(1, 900)->data.at.history++; /* of another history */
+	assert_int_equal(next(), 0);
+	replica_told(1, 500);
 	assert_int_equal(next(), REQUEST);
 }
 
@@ -551,7 +556,7 @@ a_replica_that_is_lost_meanwhile_ends_it(void **state)
 	now += HANDOVER_CATCH_UP_MS + 1;
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	failed("the replica 10.0.0.13:6379 has lost its connection");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	info.replica[1].online = true;
 	writes_wait();
 	now += HANDOVER_CATCH_UP_MS + 1;
@@ -567,15 +572,15 @@ the_pause_is_renewed(void **state)
 	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
 	assert_int_equal(next(), 0);
 	now += HANDOVER_RENEW_MS;
-	f->redis = "refused";
+	f->master.trouble = "refused";
 	assert_int_equal(next(), 0);
-	f->redis = NULL;
-	f->redis_master = false; /* it refuses writes by itself */
+	f->master.trouble = NULL;
+	f->master.is_master = false; /* it refuses writes by itself */
 	assert_int_equal(next(), 0);
 	handover_writes(h, false, "ERR"); /* too late to matter */
 	assert_int_equal(next(), 0);
 	assert_int_equal(h->step, HANDOVER_MOVING);
-	f->redis_master = true; /* Sentinel takes long, and can still promote */
+	f->master.is_master = true; /* Sentinel takes long, and can still promote */
 	now += HANDOVER_MOVE_MS;
 	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
 }
@@ -592,7 +597,7 @@ sentinel_says_no(void **state)
 	};
 
 	for (size_t i = 0; i < 2; i++) {
-		handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+		begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 		is_asked();
 		failover_told(1, REPLICATION_YES, ""); /* was not asked */
 		failover_told(0, cases[i].verdict, "X");
@@ -606,13 +611,11 @@ static void
 an_order_that_was_not_sent_goes_to_the_next_sentinel(void **state)
 {
 	is_asked();
-	lost(h->sentinel, SENTINEL_FAILOVER, false);
-	other_is_checked(1);
+	lost(h->request.sentinel, false);
 	assert_int_equal(next(), REQUEST);
-	lost(1, SENTINEL_FAILOVER, false);
-	other_is_checked(2);
+	lost(1, false);
 	assert_int_equal(next(), REQUEST);
-	lost(2, SENTINEL_FAILOVER, false);
+	lost(2, false);
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	failed("no Sentinel that reports this node");
 }
@@ -622,8 +625,7 @@ what_one_sentinel_gives_up_does_not_end_the_next_ones_failover(void **state)
 {
 	is_asked();
 	handover_news(h, 0, NEWS_ABORTED); /* of a failover of its own */
-	lost(0, SENTINEL_FAILOVER, false);
-	other_is_checked(1);
+	lost(0, false);
 	assert_int_equal(next(), REQUEST);
 	failover_told(1, REPLICATION_YES, "OK");
 	assert_int_equal(next(), 0);
@@ -636,9 +638,8 @@ another_sentinel_must_not_choose_who_was_not_waited_for(void **state)
 {
 	list[0].priority = 10;
 	is_asked();
-	lost(0, SENTINEL_FAILOVER, false);
-	list[0].down = true;
-	other_is_checked(1);
+	lost(0, false);
+	survey.sentinel[1].replica[0].down = true;
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	failed("10.0.0.1:26380 could choose the replica 10.0.0.13:6379, which was not waited for");
 	assert_null(strstr(h->line[h->n_lines - 1].text, "was asked"));
@@ -650,12 +651,11 @@ static void
 who_is_in_tilt_is_not_asked(void **state)
 {
 	assert_int_equal(next(), CHECKS);
-	state_told(true, 3, 2);
+	surveyed(0, 2)->tilt = true;
 	assert_int_equal(next(), 0);
-	assert_int_equal(next(), OF_SENTINEL);
-	assert_int_equal(h->sentinel, 1);
+	assert_int_equal(h->request.sentinel, 1);
 	f->usable[2] = false;
-	state_told(true, 3, 2);
+	surveyed(1, 2)->tilt = true;
 	assert_int_equal(next(), 0);
 	failed("Sentinel 10.0.0.1:26380 is in TILT");
 }
@@ -664,14 +664,11 @@ who_is_in_tilt_is_not_asked(void **state)
 static void
 who_is_in_tilt_is_not_believed_about_the_quorum(void **state)
 {
-	assert_true(SENTINEL_STATE < SENTINEL_CKQUORUM); /* the order of the questions */
 	assert_int_equal(next(), CHECKS);
-	state_told(true, 3, 2);
-	quorum_told(0, REPLICATION_NO, "NOQUORUM 1 usable");
+	strcpy(surveyed(0, 2)->no_quorum, "NOQUORUM 1 usable");
+	survey.sentinel[0].tilt = true;
 	assert_int_equal(next(), 0);
-	assert_int_equal(next(), OF_SENTINEL);
-	state_told(false, -1, 2);
-	quorum_told(1, REPLICATION_NO, "NOQUORUM 2 usable");
+	strcpy(surveyed(1, 2)->no_quorum, "NOQUORUM 2 usable");
 	assert_int_equal(next(), 0);
 	failed("NOQUORUM 2 usable");
 }
@@ -687,20 +684,21 @@ tilt_after_the_order_is_noticed_within_a_second(void **state)
 		{ -1, false } };
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+		begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 		is_asked();
 		failover_told(0, REPLICATION_YES, "OK");
 		assert_int_equal(next(), 0);
 		now += HANDOVER_BEGIN_MS;
-		assert_int_equal(next(), HANDOVER_ASK_STATE);
-		state_told(true, cases[i].tilt_s, 2);
+		assert_int_equal(next(), HANDOVER_SURVEY);
+		all_surveyed(2);
+		survey.sentinel[0].tilt = true;
+		survey.sentinel[0].tilt_s = cases[i].tilt_s;
 		if (!cases[i].again) {
 			assert_int_equal(next(), HANDOVER_GIVE_BACK);
 			failed("10.0.0.1:26379 has answered OK and is in TILT: it does nothing for "
 			       "30 s; Sentinel was asked, and may still move");
 			continue;
 		}
-		other_is_checked(1);
 		assert_int_equal(next(), REQUEST);
 		assert_int_equal(h->step, HANDOVER_ASKED);
 		failover_told(1, REPLICATION_NO_REPLICA, "X");
@@ -722,20 +720,13 @@ a_sentinel_that_hangs_gives_the_writes_back(void **state)
 
 /* replica-announced no: SENTINEL REPLICAS has the first one only. */
 static unsigned
-one_is_hidden(enum reply_fault fault, int could_be_chosen)
+one_is_hidden(int could_be_chosen)
 {
-	struct sentinel_answer a = {
-		.question = SENTINEL_HIDDEN, .fault = fault, .hidden = could_be_chosen
-	};
-
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	next();
-	quorum_told(0, REPLICATION_YES, "OK");
-	replicas_told(1);
-	state_told(false, -1, 2);
+	all_surveyed(1);
+	survey.sentinel[0].hidden = could_be_chosen;
 	info_told();
-	assert_int_equal(next(), HANDOVER_ASK_HIDDEN);
-	handover_answer(h, 0, &a);
 	return next();
 }
 
@@ -750,172 +741,194 @@ a_replica_that_sentinel_knows_twice_is_not_handed_to(void **state)
 static void
 hidden_replicas_are_waited_for_if_they_could_be_chosen(void **state)
 {
-	assert_int_equal(one_is_hidden(REPLY_FINE, 0), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
-	assert_int_equal(h->n_candidates, 1);
-	assert_int_equal(one_is_hidden(REPLY_FINE, 1), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
-	assert_int_equal(h->n_candidates, 2);
-	assert_true(svip_host_same(&h->candidate[1].host, &info.replica[1].host));
-	assert_int_equal(
-	    one_is_hidden(REPLY_NO_PERMISSION, 0), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
-	assert_int_equal(h->n_candidates, 2);
+	assert_int_equal(one_is_hidden(0), HANDOVER_HOLD_WRITES);
+	assert_int_equal(h->n_choices, 1);
+	assert_int_equal(one_is_hidden(1), HANDOVER_HOLD_WRITES);
+	assert_int_equal(h->n_choices, 2);
+	assert_true(svip_host_same(&h->choice[1], &info.replica[1].host));
 	info.n = 1;
-	assert_int_equal(one_is_hidden(REPLY_FINE, 1), 0);
+	assert_int_equal(one_is_hidden(1), 0);
 	failed("a replica that it does not list (replica-announced no)");
 }
 
-/* ---- the moment ---- */
-
-/* What Sentinel knows of the replicas is so old. */
-static unsigned
-looked(svip_ms first, svip_ms second)
-{
-	list[0].age_ms = first;
-	list[1].age_ms = second;
-	return all_told();
-}
+/* ---- steering ---- */
 
 static void
-it_waits_for_the_moment_and_checks_again(void **state)
+sentinel_is_steered_past_a_replica_that_is_not_eligible(void **state)
 {
+	survey.node[1].unsteerable = NULL;
+	survey.node[2].unfit = "maintenance is on there";
+	assert_int_equal(checked(), 0);
+	assert_int_equal(h->steered, list[0].run_id);
+	replica_told(0, 500)->priority = 1;
+	assert_int_equal(after(500), 0); /* Sentinel's INFO is too young to be refreshed */
+	survey.sentinel[0].replica[0].age_ms = 1001;
+	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(h->n_choices, 1);
+	handover_writes(h, true, "");
 	next();
-	assert_int_equal(looked(5000, 5000), 0);
-	assert_int_equal(h->step, HANDOVER_WAITING);
-	assert_non_null(strstr(h->line[1].text, "notice a promotion soonest, in about 5.7 s"));
-	now = h->look - 1;
-	assert_int_equal(next(), 0);
-	now++; /* Sentinel has asked them again */
-	assert_int_equal(next(), CHECKS);
-	assert_int_equal(looked(280, 280), 0);
-	now += MOMENT_MS - 280 - 1;
-	assert_int_equal(next(), 0);
-	now++;
-	assert_int_equal(next(), CHECKS);
-	assert_int_equal(looked(MOMENT_MS, MOMENT_MS), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
-	assert_int_equal(h->n_lines, 3);
-	assert_int_equal(h->limit, now + HANDOVER_LIMIT_MS); /* it has not begun to count */
-}
-
-/* What another Sentinel knows of the two replicas is so old. */
-static void
-other_looked(int which, svip_ms first, svip_ms second)
-{
-	struct sentinel_answer a = { .question = SENTINEL_REPLICAS, .n = 2, .listed = 2 };
-
-	memcpy(a.replica, list, sizeof(a.replica));
-	a.replica[0].age_ms = first;
-	a.replica[1].age_ms = second;
-	handover_answer(h, which, &a);
+	info_told();
+	assert_int_equal(
+	    next(), REQUEST & ~(unsigned)HANDOVER_HASTEN); /* that would prevent the refresh */
+	assert_int_equal(h->steered, list[0].run_id);
 }
 
 static void
-the_sentinel_with_the_best_moment_is_asked(void **state)
+a_priority_that_never_changes_pauses_nothing(void **state)
 {
-	assert_int_equal(handover_next(h, f, now), CHECKS | HANDOVER_ASK_OTHERS);
-	other_looked(1, 300, 5000); /* never: the second one is asked anew, and chosen */
-	assert_int_equal(looked(4000, 4300), 0);
-	assert_int_equal(h->step, HANDOVER_CHECKING); /* one has not answered */
-	other_looked(2, 3000, 3000);
-	assert_int_equal(next(), 0);
-	assert_int_equal(h->step, HANDOVER_WAITING);
-	assert_int_equal(h->sentinel, 2); /* a second later, and so much better */
-	now = h->look;
-	f->usable[2] = false; /* it is lost */
-	assert_int_equal(next(), CHECKS);
-	assert_int_equal(h->sentinel, 0);
+	survey.node[1].unsteerable = NULL;
+	survey.node[2].unfit = "maintenance is on there";
+	checked();
+	assert_int_equal(after(HANDOVER_CHOICE_MS + HANDOVER_LOOK_MS), 0);
+	failed("Sentinel could choose the replica 10.0.0.13:6379");
 }
 
 static void
-what_goes_wrong_while_it_waits_ends_it_without_a_pause(void **state)
+a_healthy_cluster_is_steered_only_to_a_named_replica(void **state)
 {
-	next();
-	looked(1000, 1000);
-	f->holds = false;
-	assert_int_equal(next(), 0);
-	failed("this node is no longer the master");
-	f->holds = true;
-	handover_begin(h, 2000, HANDOVER_PATIENT, now);
-	next();
-	looked(1000, 1000);
-	now = h->look; /* beyond its limit, which doesn't count */
-	assert_int_equal(next(), CHECKS);
-	f->peer[0].unfit = "maintenance is on there";
-	assert_int_equal(looked(300, 300), 0);
-	failed("maintenance is on there");
-}
-
-static void
-who_is_in_a_hurry_waits_less_or_not_at_all(void **state)
-{
-	static const struct {
-		enum handover_haste haste;
-		svip_ms age;
-		bool waits;
-	} cases[] = {
-		{ HANDOVER_NOW, 300, false }, { HANDOVER_STOPPING, 300, true },
-		{ HANDOVER_STOPPING, 5000, true }, { HANDOVER_STOPPING, 4500, false },
-		{ HANDOVER_PATIENT, MOMENT_MS + MOMENT_LATE_MS + 1, true },
-		{ HANDOVER_PATIENT, MOMENT_MS + MOMENT_LATE_MS, false },
-		{ HANDOVER_PATIENT, MOMENT_MS - MOMENT_EARLY_MS, false },
-		{ HANDOVER_PATIENT, MOMENT_MS - MOMENT_EARLY_MS - 1, true },
-		{ HANDOVER_PATIENT, -1, false }, /* not told */
-	};
-
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		handover_begin(h, HANDOVER_LIMIT_MS, cases[i].haste, now);
-		next();
-		looked(cases[i].age, cases[i].age);
-		assert_int_equal(
-		    h->step, cases[i].waits ? HANDOVER_WAITING : HANDOVER_HOLDING_WRITES);
+	survey.node[1].unsteerable = survey.node[2].unsteerable = NULL;
+	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(h->steered, 0);
+	for (int node = 0; node < 3; node++) {
+		begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+		h->opt.to = survey.node[node].addr;
+		info.replica[0].online = false;
+		assert_int_equal(checked(), 0);
+		assert_int_equal(h->steered, node == 2 ? list[1].run_id : 0);
+		if (node < 2)
+			failed(node == 0 ? "knows no replica at 10.0.0.11"
+			                 : "10.0.0.12:6379 is in a full resync");
 	}
 }
 
-/* A Sentinel whose info-period was changed, or a replica that has lost its master a moment ago. */
 static void
-a_moment_that_never_comes_is_not_waited_for_long(void **state)
+a_replica_outside_the_nodes_is_not_eligible(void **state)
 {
-	int looks = 0;
-
+	list[2] = list[1];
+	assert_true(svip_host_parse("10.0.0.99", 6379, &list[2].host));
+	info.replica[info.n++] = (struct replication_replica){ list[2].host, true, 500 };
 	next();
-	for (; looked(100, 150) == 0; looks++) {
-		now = h->look;
-		assert_int_equal(next(), CHECKS);
-	}
-	assert_int_equal(h->step, HANDOVER_HOLDING_WRITES);
-	assert_int_equal(looks, 3);
+	all_surveyed(3);
+	info_told();
+	assert_int_equal(next(), 0);
+	failed("10.0.0.99:6379, which is on a host that is not in `nodes`");
+}
+
+/* ---- a master that accepts no writes ---- */
+
+/* Sentinel has just read these offsets of the replicas. */
+static void
+dead(uint64_t first, uint64_t second)
+{
+	f->master.trouble = "refused";
+	f->local[0] = true;
+	handover_begin(
+	    h, &(struct handover_options){ HANDOVER_AUTO, HANDOVER_LIMIT_MS, .dead = true }, now);
+	assert_int_equal(next(), HANDOVER_SURVEY);
+	list[0].offset = first;
+	list[1].offset = second;
+	all_surveyed(2);
+	survey.asking = true;
+	assert_int_equal(next(), 0);
 }
 
 static void
-all_answers_must_be_young_and_the_youngest_old_enough(void **state)
+replicas_report(uint64_t first, uint64_t second)
 {
-	static const struct {
-		svip_ms age[3];
-		svip_ms wait, loss; /* wait -1: never */
-	} cases[] = {
-		{ { 0, 0, 0 }, MOMENT_MS, 0 },
-		{ { 700, 720, 750 }, 0, 0 },
-		{ { 200, 0, 100 }, MOMENT_OLDEST_MS - 200, MOMENT_MS + 200 - MOMENT_OLDEST_MS },
-		{ { 5000, 5401, 5000 }, -1, 0 },
-		{ { 100, 5000, 100 }, -1, 0 },
-		{ { 10000, 10000, 20 }, MOMENT_MS + 50, 0 }, /* two are asked any moment */
-		{ { 100, 100, -1 }, -1, 0 },
-		{ { 100, 100, 60000 }, -1, 0 },
-	};
-	struct moment m;
-
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		m = timing_find(cases[i].age, 3, now);
-		assert_int_equal(m.at, cases[i].wait >= 0 ? now + cases[i].wait : SVIP_NEVER);
-		assert_int_equal(m.loss, cases[i].loss);
-	}
-	assert_int_equal(timing_find(NULL, 0, now).at, SVIP_NEVER);
+	replica_told(0, first);
+	replica_told(1, second);
+	survey.asking = false;
 }
+
+static void
+equal_replicas_need_no_wait_and_nothing_is_paused(void **state)
+{
+	dead(100, 200);
+	replicas_report(900, 900);
+	assert_int_equal(next(), HANDOVER_HASTEN | HANDOVER_FAIL_OVER);
+	assert_int_equal(h->request.sentinel, 1); /* the first, except the master's own */
+	failover_told(1, REPLICATION_YES, "OK");
+	f->master.holds = false;
+	f->successor = (struct handover_successor){ .epoch = 8, .holds = true, .hold_epoch = 8 };
+	assert_int_equal(next(), 0);
+	assert_int_equal(h->step, HANDOVER_DONE);
+}
+
+static void
+stale_offsets_are_waited_out(void **state)
+{
+	dead(100, 200);
+	replicas_report(900, 800);
+	assert_int_equal(after(500), 0);
+	survey.sentinel[1].replica[0].offset = 700; /* the other one may be refreshed to 800 */
+	assert_int_equal(after(200), 0);
+	survey.sentinel[1].replica[0].age_ms = 1001;
+	assert_int_equal(next(), HANDOVER_FAIL_OVER);
+}
+
+static void
+a_replica_that_nobody_hears_is_not_risked(void **state)
+{
+	dead(100, 200);
+	replica_told(0, 900);
+	assert_int_equal(after(2000), 0);
+	survey.sentinel[1].replica[1].pong_ms = 6000; /* Sentinel passes it over now */
+	assert_true(next() & HANDOVER_FAIL_OVER);
+}
+
+static void
+nothing_is_requested_without_the_data(void **state)
+{
+	dead(100, 100);
+	replicas_report(399, 399);
+	assert_int_equal(next(), 0);
+	failed("no replica is eligible");
+	f->master.needed.history = 0;
+	dead(100, 100);
+	replicas_report(900, 900);
+	assert_int_equal(next(), 0);
+	failed("does not know the master's last replication offset");
+}
+
+static void
+a_failover_of_a_dead_master_is_followed(void **state)
+{
+	dead(100, 100);
+	replicas_report(900, 900);
+	f->failover = FAILOVER_RUNNING;
+	assert_int_equal(after(1000), 0);
+	assert_int_equal(h->step, HANDOVER_MOVING);
+}
+
+static void
+a_master_that_hangs_is_replaced_only_by_force(void **state)
+{
+	next();
+	after(HANDOVER_ANSWER_MS + HANDOVER_LOOK_MS);
+	assert_non_null(strstr(h->next, "--force"));
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+	h->opt.force = true;
+	f->master.needed.history = 0;
+	next();
+	list[0].priority = 10; /* but it has less */
+	survey.node[2].unsteerable = NULL;
+	all_surveyed(2);
+	replicas_report(100, 300);
+	assert_int_equal(after(HANDOVER_OTHERS_MS + HANDOVER_LOOK_MS), 0);
+	assert_int_equal(h->steered, list[1].run_id);
+	survey.answer[1].priority = survey.sentinel[0].replica[1].priority = 1;
+	assert_int_equal(next(), HANDOVER_HASTEN | HANDOVER_FAIL_OVER);
+	assert_non_null(strstr(h->line[h->n_lines - 1].text, "will be lost"));
+}
+
+/* ---- the request ---- */
 
 /* It may have been heard: a second one would move the master twice. */
 static void
 an_order_whose_answer_is_lost_is_not_repeated(void **state)
 {
 	is_asked();
-	lost(0, SENTINEL_FAILOVER, true);
+	lost(0, true);
 	assert_int_equal(next(), 0);
 	assert_int_equal(h->step, HANDOVER_MOVING);
 }
@@ -927,7 +940,7 @@ no_sentinel_is_left_to_be_asked(void **state)
 	info_told();
 	f->usable[1] = f->usable[2] = false;
 	assert_int_equal(next(), REQUEST);
-	lost(h->sentinel, SENTINEL_FAILOVER, false);
+	lost(h->request.sentinel, false);
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	failed("no Sentinel that reports this node");
 }
@@ -961,16 +974,16 @@ there_is_a_limit_on_the_whole(void **state)
 	failed("not done within 10000 ms: no majority reports a new master");
 	failed("rename-command CONFIG");
 	failed("would then be lost");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	is_moving();
 	has_moved();
-	f->elsewhere = false;
+	f->successor.holds = false;
 	now = h->limit;
 	assert_int_equal(next(), 0);
 	failed("the master has moved, but no node has acquired the addresses");
-	f->holds = true;
-	f->master_epoch = 0;
-	handover_begin(h, 1000, HANDOVER_PATIENT, now);
+	f->master.holds = true;
+	f->successor.epoch = 0;
+	begin(1000, HANDOVER_OPERATOR);
 	writes_wait();
 	now = h->limit;
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
@@ -983,7 +996,7 @@ it_can_be_cancelled(void **state)
 	next();
 	assert_int_equal(handover_cancel(h, "svipd stops", now), 0);
 	failed("svipd stops");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	is_moving(); /* whoever is promoted would lack what is written now */
 	assert_int_equal(handover_cancel(h, "svipd stops", now), 0);
 	failed("svipd stops; Sentinel was asked");
@@ -996,21 +1009,21 @@ the_pause_outlasts_the_lease_once_sentinel_is_asked(void **state)
 {
 	f->hold_ms = 10060;
 	writes_wait();
-	assert_int_equal(h->pause_ms, HANDOVER_PAUSE_MS);
+	assert_int_equal(h->pause.ms, HANDOVER_PAUSE_MS);
 	info_told();
 	assert_int_equal(next(), REQUEST);
-	assert_true(h->pause_ms > f->hold_ms + HANDOVER_RENEW_MS);
+	assert_true(h->pause.ms > f->hold_ms + HANDOVER_RENEW_MS);
 }
 
 static void
 the_pause_outlives_a_short_limit(void **state)
 {
-	handover_begin(h, 1000, HANDOVER_NOW, now);
+	begin(1000, HANDOVER_OPERATOR);
 	is_moving();
 	assert_int_equal(after(5000), HANDOVER_HOLD_WRITES);
 	failed("not done within 1000 ms");
-	f->holds = false;
-	f->master_epoch = 8;
+	f->master.holds = false;
+	f->successor.epoch = 8;
 	assert_int_equal(next(), HANDOVER_ASK_INFO | HANDOVER_DEMOTE);
 }
 
@@ -1086,9 +1099,9 @@ too_few_replicas_afterwards_are_refused_before_the_pause(void **state)
 	info.needs_replicas = true;
 	info.n = 1;
 	list[1].down = true;
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
-	f->may_demote = false;
+	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+	f->master.may_demote = false;
 	assert_int_equal(checked(), 0);
 	failed("would refuse writes");
 	assert_non_null(strstr(h->next, "+replicaof"));
@@ -1097,17 +1110,18 @@ too_few_replicas_afterwards_are_refused_before_the_pause(void **state)
 static void
 a_replica_that_any_sentinel_reports_as_master_is_waited_for(void **state)
 {
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_NOW, now);
-	assert_int_equal(handover_next(h, f, now), CHECKS | HANDOVER_ASK_OTHERS);
-	other_looked(1, -1, -1);
-	list[0].master = true;
-	other_looked(2, -1, -1);
-	list[0].master = false;
-	assert_int_equal(all_told(), 0);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+	assert_int_equal(next(), CHECKS);
+	surveyed(0, 2);
+	surveyed(1, 2);
+	info_told();
+	assert_int_equal(next(), 0);
+	surveyed(2, 2)->replica[0].master = true;
+	assert_int_equal(next(), 0);
 	assert_non_null(
 	    strstr(h->line[1].text, "10.0.0.1:26381 still reports the replica 10.0.0.12"));
 	now += HANDOVER_RETRY_MS;
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES | HANDOVER_LOOK);
+	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
 }
 
 static void
@@ -1135,7 +1149,7 @@ a_failover_that_starts_just_before_the_request_is_followed(void **state)
 	f->failover = FAILOVER_NONE;
 	assert_int_equal(next(), HANDOVER_GIVE_BACK);
 	failed("Sentinel has aborted the failover");
-	handover_begin(h, HANDOVER_LIMIT_MS, HANDOVER_PATIENT, now);
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	is_asked();
 	failover_told(0, REPLICATION_IN_PROGRESS, "INPROG");
 	f->failover = FAILOVER_PENDING;
@@ -1166,8 +1180,8 @@ a_stalled_failover_pauses_nothing(void **state)
 static void
 a_master_that_holds_nothing_is_handed_over(void **state)
 {
-	f->holds = false;
-	f->named = true;
+	f->master.holds = false;
+	f->master.named = true;
 	is_moving();
 	is_verified();
 	assert_int_equal(h->step, HANDOVER_DONE);
@@ -1178,36 +1192,56 @@ a_master_that_holds_nothing_is_handed_over(void **state)
 static void
 a_stop_retries_and_then_forces_the_failover(void **state)
 {
-	handover_begin(h, HANDOVER_STOP_MS, HANDOVER_STOPPING, now);
+	begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
 	f->local[0] = true;
 	for (int i = 0; now < h->began + HANDOVER_STOP_MS; i++, now += HANDOVER_RETRY_MS) {
-		f->peer[0].unfit = i % 2 ? "it is in fault" : "its svipd is not responding";
+		survey.node[1].unfit = i % 2 ? "it is in fault" : "its svipd is not responding";
 		assert_int_equal(checked(), 0);
 		assert_int_equal(h->step, HANDOVER_WAITING);
 	}
+	survey.node[1].unfit = NULL;
 	writes_wait();
 	assert_non_null(strstr(h->line[h->n_lines - 3].text, "may lose writes"));
-	assert_int_equal(h->sentinel, 1);
+	assert_int_equal(h->request.sentinel, 1);
 	info.replica[0].offset = 0;
 	info_told();
 	now += HANDOVER_CATCH_UP_MS + 1;
-	assert_int_equal(next(), REQUEST);
+	assert_int_equal(next(), REQUEST & ~(unsigned)HANDOVER_HASTEN);
+}
+
+static void
+a_stop_forces_no_failover_that_could_end_on_an_unfit_node(void **state)
+{
+	begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
+	now += HANDOVER_STOP_MS;
+	survey.node[1].unfit = "its svipd is stopping";
+	assert_int_equal(checked(), 0);
+	failed("its svipd is stopping");
+}
+
+static void
+the_last_node_to_stop_does_not_wait(void **state)
+{
+	begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
+	f->alone = true;
+	assert_int_equal(next(), 0);
+	failed("svipd runs on no other node");
 }
 
 static void
 a_stop_does_not_force_a_failover_to_a_replica_without_data(void **state)
 {
-	handover_begin(h, HANDOVER_STOP_MS, HANDOVER_STOPPING, now);
+	begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
 	now += HANDOVER_STOP_MS;
 	info.replica[0].online = info.replica[1].online = false;
 	assert_int_equal(checked(), 0);
-	failed("not connected to this master");
+	failed("is in a full resync");
 }
 
 static void
 a_stop_does_not_pause_again_for_a_replica_that_stands_still(void **state)
 {
-	handover_begin(h, HANDOVER_STOP_MS, HANDOVER_STOPPING, now);
+	begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
 	info.replica[0].offset = 400;
 	writes_wait();
 	info_told();
@@ -1226,11 +1260,11 @@ a_stop_does_not_pause_again_for_a_replica_that_stands_still(void **state)
 static void
 a_request_counts_after_its_sentinel_is_lost(void **state)
 {
-	handover_begin(h, 3000, HANDOVER_NOW, now);
+	begin(3000, HANDOVER_OPERATOR);
 	is_asked();
-	lost(0, SENTINEL_FAILOVER, true);
-	assert_int_equal(after(HANDOVER_BEGIN_MS), HANDOVER_ASK_STATE);
-	lost(0, SENTINEL_STATE, false);
+	lost(0, true);
+	assert_int_equal(after(HANDOVER_BEGIN_MS), HANDOVER_SURVEY);
+	f->usable[0] = false;
 	assert_int_equal(after(5000), HANDOVER_HOLD_WRITES);
 	failed("may still move the master");
 }
@@ -1243,7 +1277,7 @@ the_pause_outlasts_the_lease_once_a_failover_is_followed(void **state)
 	info_told();
 	f->failover = FAILOVER_RUNNING;
 	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
-	assert_true(h->pause_ms > f->hold_ms);
+	assert_true(h->pause.ms > f->hold_ms);
 }
 
 /* The old master may have acknowledged writes, and only its final offset can rule that out. */
@@ -1259,21 +1293,21 @@ a_pause_that_has_lapsed_needs_the_final_offset(void **state)
 		if (i == REFUSES)
 			handover_writes(h, false, "NOPERM");
 		else
-			f->redis = "no connection";
-		f->redis_gone = i == DEAD;
-		f->redis_master = f->redis == NULL;
+			f->master.trouble = "no connection";
+		f->master.gone = i == DEAD;
+		f->master.is_master = f->master.trouble == NULL;
 		after(5000);
-		f->redis = i == UNREACHABLE || i == DEAD ? f->redis : NULL;
-		f->holds = false;
-		f->elsewhere = true;
-		f->master_epoch = f->elsewhere_epoch = 8;
-		f->master = list[0].host;
+		f->master.trouble = i == UNREACHABLE || i == DEAD ? f->master.trouble : NULL;
+		f->master.holds = false;
+		f->successor.holds = true;
+		f->successor.epoch = f->successor.hold_epoch = 8;
+		f->successor.host = list[0].host;
 		next();
 		info.master = i != DEMOTED;
 		handover_info(h, &info, now,
-		    f->redis != NULL ? REPLY_NO_CONNECTION
-		    : i == REFUSES   ? REPLY_WRONG_TYPE
-		                     : REPLY_FINE,
+		    f->master.trouble != NULL ? REPLY_NO_CONNECTION
+		    : i == REFUSES            ? REPLY_WRONG_TYPE
+		                              : REPLY_FINE,
 		    "");
 		handover_demoted(h);
 		handover_probed(h, &promoted);
@@ -1290,6 +1324,7 @@ main(void)
 		T(what_can_not_work_is_said_at_once),
 		T(sentinels_that_are_lost_are_replaced),
 		T(answers_that_are_a_no_end_it),
+		T(waiting_for_a_turn_to_survey_does_not_count),
 		T(answers_that_stay_out_end_it),
 		T(replicas_must_be_fit_to_take),
 		T(every_sentinel_is_asked_for_a_replica_that_can_be_chosen),
@@ -1310,12 +1345,16 @@ main(void)
 		T(a_sentinel_that_hangs_gives_the_writes_back),
 		T(a_replica_that_sentinel_knows_twice_is_not_handed_to),
 		T(hidden_replicas_are_waited_for_if_they_could_be_chosen),
-		T(it_waits_for_the_moment_and_checks_again),
-		T(the_sentinel_with_the_best_moment_is_asked),
-		T(what_goes_wrong_while_it_waits_ends_it_without_a_pause),
-		T(who_is_in_a_hurry_waits_less_or_not_at_all),
-		T(a_moment_that_never_comes_is_not_waited_for_long),
-		T(all_answers_must_be_young_and_the_youngest_old_enough),
+		T(sentinel_is_steered_past_a_replica_that_is_not_eligible),
+		T(a_priority_that_never_changes_pauses_nothing),
+		T(a_healthy_cluster_is_steered_only_to_a_named_replica),
+		T(a_replica_outside_the_nodes_is_not_eligible),
+		T(equal_replicas_need_no_wait_and_nothing_is_paused),
+		T(stale_offsets_are_waited_out),
+		T(a_replica_that_nobody_hears_is_not_risked),
+		T(nothing_is_requested_without_the_data),
+		T(a_failover_of_a_dead_master_is_followed),
+		T(a_master_that_hangs_is_replaced_only_by_force),
 		T(an_order_whose_answer_is_lost_is_not_repeated),
 		T(no_sentinel_is_left_to_be_asked),
 		T(a_failover_that_is_given_up_ends_it),
@@ -1325,9 +1364,6 @@ main(void)
 		T(the_pause_outlasts_the_lease_once_sentinel_is_asked),
 		T(the_pause_outlives_a_short_limit),
 		T(lost_writes_are_reported),
-		T(a_request_counts_after_its_sentinel_is_lost),
-		T(the_pause_outlasts_the_lease_once_a_failover_is_followed),
-		T(a_pause_that_has_lapsed_needs_the_final_offset),
 		T(a_new_master_that_does_not_answer_must_have_been_waited_for),
 		T(the_new_master_must_accept_writes),
 		T(too_few_replicas_afterwards_are_refused_before_the_pause),
@@ -1338,8 +1374,13 @@ main(void)
 		T(a_stalled_failover_pauses_nothing),
 		T(a_master_that_holds_nothing_is_handed_over),
 		T(a_stop_retries_and_then_forces_the_failover),
+		T(a_stop_forces_no_failover_that_could_end_on_an_unfit_node),
+		T(the_last_node_to_stop_does_not_wait),
 		T(a_stop_does_not_force_a_failover_to_a_replica_without_data),
 		T(a_stop_does_not_pause_again_for_a_replica_that_stands_still),
+		T(a_request_counts_after_its_sentinel_is_lost),
+		T(the_pause_outlasts_the_lease_once_a_failover_is_followed),
+		T(a_pause_that_has_lapsed_needs_the_final_offset),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -81,7 +81,7 @@ each_flaw_makes_a_replica_ineligible(void **state)
 	EXPECT((f.n = 1, r[0].data.loading = true), PLAN_NONE_ELIGIBLE, "loading");
 	EXPECT((f.n = 1, r[0].data.syncing = true), PLAN_NONE_ELIGIBLE, "full resync");
 	EXPECT((f.n = 1, r[0].unfit = "maintenance"), PLAN_NONE_ELIGIBLE, "VIP: maintenance");
-	EXPECT((f.n = 1, r[0].priority = 0), PLAN_NONE_ELIGIBLE, "priority 0");
+	EXPECT((f.n = 1, r[0].priority = 0), PLAN_NONE_ELIGIBLE, "priority is 0");
 }
 
 static void
@@ -166,6 +166,7 @@ with_a_go_sentinel_can_choose_only_an_eligible_replica(void **state)
 		start();
 		f.n = 3;
 		r[2] = r[1];
+		r[2].listed.host.port++;
 		for (int i = 0; i < f.n; i++) {
 			has(i, rand_r(&seed) % 5 == 0 ? B : A,
 			    700 + 100 * (uint64_t)(rand_r(&seed) % 3));

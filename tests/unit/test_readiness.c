@@ -10,10 +10,9 @@
 
 #include "failover/readiness.h"
 
-static struct readiness_facts f;
+static struct survey f;
 static struct readiness v;
 static struct svip_host host[3];
-static struct svip_addr node[3];
 
 /* Three healthy hosts. Host 0 holds; this one is `self`. */
 static void
@@ -21,10 +20,11 @@ healthy(int self)
 {
 	static const char *const names[] = { "10.0.0.11", "10.0.0.12", "10.0.0.13" };
 
-	f = (struct readiness_facts){ .name = "m",
+	f = (struct survey){ .name = "m",
 		.subject = "this host",
 		.master = &host[0],
-		.node = node,
+		.self = self,
+		.history = 5,
 		.n_nodes = 3,
 		.tried_ms = -1,
 		.holds = self == 0,
@@ -36,9 +36,10 @@ healthy(int self)
 		.n_replicas = 2 };
 	for (int i = 0; i < 3; i++)
 		assert_true(svip_host_parse(names[i], 6379, &host[i]) &&
-		            svip_host_addr(&host[i], &node[i]));
+		            svip_host_addr(&host[i], &f.node[i].addr));
+	f.node[0].master = true;
 	for (int k = 0; k < 3; k++) {
-		f.sentinel[k] = (struct readiness_sentinel){ .host = &host[k],
+		f.sentinel[k] = (struct survey_sentinel){ .host = &host[k],
 			.local = k == self,
 			.node = k,
 			.names = &host[0],
@@ -57,7 +58,7 @@ healthy(int self)
 			};
 	}
 	for (int i = 0; i < 2; i++)
-		f.replica[i] = (struct readiness_replica){
+		f.replica[i] = (struct survey_replica){
 			.info = { .host = host[i + 1], .online = true, .offset = 100 },
 			.local = i + 1 == self
 		};
@@ -88,8 +89,8 @@ nodes_must_be_fit(void **state)
 	EXPECT((void)0, "ready", "ready");
 	EXPECT(f.holder = NULL, "no-holder", "no-holder");
 	EXPECT(f.handover_runs = true, "failover-running", "failover-running");
-	EXPECT(f.unfit = "maintenance is on", "ready", "node-unfit");
-	EXPECT(f.replica[1].unfit = "it is in fault", "node-unfit", "ready");
+	EXPECT(f.node[1].unfit = "maintenance is on", "node-unfit", "node-unfit");
+	EXPECT(f.node[2].unfit = "it is in fault", "node-unfit", "ready");
 }
 
 static void
@@ -129,18 +130,18 @@ whoever_could_be_promoted_must_be_in_sync(void **state)
 static void
 sentinel_must_know_the_replicas(void **state)
 {
-	struct readiness_sentinel *s = &f.sentinel[2];
+	struct survey_sentinel *s = &f.sentinel[2];
 
 	EXPECT(s->replica[0].down = true, "ready", "sentinel-unready");
 	EXPECT(s->replica[0].master = true, "sentinel-unready", "sentinel-unready");
 	EXPECT(s->replica[0].priority = s->replica[1].priority = 0, "no-replica", "ready");
 	EXPECT(s->n_replicas = 0, "no-replica", "sentinel-unready");
-	EXPECT((s->n_replicas = 0, s->hidden = true), "ready", "ready");
+	EXPECT((s->n_replicas = 0, s->hidden = 2), "ready", "ready");
 	EXPECT((s->n_replicas = 1, s->hidden = true, f.replica[1].info.offset = 0),
 	    "replica-behind", "ready");
 }
 
-static struct readiness_survey survey;
+static struct readiness_assessment survey;
 
 /* The first obstacle of the survey; "unknown" if there is none, but something was not measured. */
 static const char *
@@ -148,7 +149,7 @@ surveyed(unsigned *blocks)
 {
 	const char *word = "ready";
 
-	readiness_survey(&f, &survey);
+	readiness_assess(&f, &survey);
 	*blocks = 0;
 	for (const struct readiness *a = survey.aspect; a < survey.aspect + READINESS_ASPECTS;
 	     a++) {
@@ -175,7 +176,7 @@ surveyed(unsigned *blocks)
 static void
 a_remaining_sentinel_must_be_able_to_win_an_election(void **state)
 {
-	struct readiness_sentinel *s = &f.sentinel[2];
+	struct survey_sentinel *s = &f.sentinel[2];
 
 	SURVEY((void)0, "ready", 0);
 	assert_int_equal(survey.in_sync, 2);
@@ -214,8 +215,17 @@ the_survey_tells_a_lost_reserve_from_a_lost_failover(void **state)
 	SURVEY(ALL(n_replicas = 0), "no-replica", BLOCKS_BOTH);
 	SURVEY((ALL(n_replicas = 0), ALL(hidden = true)), "ready", 0);
 	SURVEY(f.min_replicas = f.good_replicas = 2, "min-replicas", BLOCKS_TAKEOVER);
-	SURVEY(f.replica[0].unfit = "maintenance is on there", "node-unfit", BLOCKS_BOTH);
+	SURVEY(f.node[1].unfit = "maintenance is on there", "node-unfit", BLOCKS_BOTH);
 	assert_true(survey.aspect[READINESS_REPLICAS].note);
+	SURVEY((f.node[1].unfit = "maintenance is on there", ALL(replica[1].run_id = 1)),
+	    "node-unfit", BLOCKS_TAKEOVER);
+	SURVEY((f.node[1].unfit = "maintenance is on there", ALL(replica[1].run_id = 1),
+	           f.automatic = true),
+	    "ready", 0);
+	SURVEY((f.n_replicas = 1, ALL(replica[0].priority = 200), ALL(replica[0].run_id = 1),
+	           f.automatic = true),
+	    "replica-behind", 0);
+	SURVEY((ALL(n_replicas = 0), ALL(confirms = false)), "no-replica", BLOCKS_BOTH);
 	SURVEY((f.missing_command = "CONFIG", f.command_disabled = true), "redis-command",
 	    BLOCKS_BOTH);
 }

@@ -327,7 +327,7 @@ is_me(int instance, const struct svip_host *host)
 }
 
 static const struct sentinel_owner owner = { on_view, on_fault, on_news, on_pong, on_listening,
-	on_session, on_identity, is_me, NULL };
+	on_session, on_identity, is_me };
 
 static void
 on_watchdog(struct ev_loop *loop, struct ev_timer *w, int revents)

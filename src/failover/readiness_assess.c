@@ -3,11 +3,10 @@
  * they last. What cannot be measured must never count as an obstacle. */
 #include <inttypes.h>
 
-#include "handover.h"
 #include "readiness_in.h"
 #include "util/text.h"
 
-/* How long an obstacle must last before readiness_survey()'s callers report it. */
+/* How long an obstacle must last before readiness_assess()'s callers report it. */
 enum {
 	SETTLE_WRITES_MS = 5000,
 	SETTLE_SENTINELS_MS = 8000, /* a restart, and some hello periods */
@@ -18,7 +17,7 @@ enum {
 enum { SILENT_MS = 5000 };
 
 #define EACH_SENTINEL(s, f)                                                                        \
-	for (const struct readiness_sentinel *s = (f)->sentinel;                                   \
+	for (const struct survey_sentinel *s = (f)->sentinel;                                      \
 	     s < (f)->sentinel + (f)->n_sentinels; s++)
 
 /* Both are always false, like readiness_refuse(). */
@@ -39,7 +38,7 @@ unknown(struct readiness *v)
 /* ---- writes ---- */
 
 static bool
-check_writes(const struct readiness_facts *f, struct readiness *v)
+check_writes(const struct survey *f, struct readiness *v)
 {
 	const struct readiness_writes *w = &f->writes;
 	const char *master = text_host(f->master);
@@ -81,8 +80,7 @@ check_writes(const struct readiness_facts *f, struct readiness *v)
 /* ---- Sentinels ---- */
 
 static bool
-check_agrees(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v)
+check_agrees(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
 	const char *who = text_host(s->host), *name = text_shell(f->name);
 
@@ -108,8 +106,7 @@ check_agrees(
 
 /* It accepts no other failover meanwhile (INPROG), and may still monitor the previous master. */
 static bool
-check_not_stuck(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v)
+check_not_stuck(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
 	if (!s->answered || s->monitor.failover_state[0] == '\0')
 		return true;
@@ -124,7 +121,7 @@ check_not_stuck(
 
 /* The loss of any one node must leave a majority, or it takes the address from a working master. */
 static bool
-check_placement(const struct readiness_facts *f, struct readiness *v)
+check_placement(const struct survey *f, struct readiness *v)
 {
 	for (int node = 0; node < f->n_nodes; node++) {
 		int others = 0;
@@ -135,8 +132,9 @@ check_placement(const struct readiness_facts *f, struct readiness *v)
 			return readiness_refuse(v, "sentinel-placement",
 			    text_of(
 			        "if %s fails, no node can hold the address: %d of the %d Sentinels run%s there, and %d must remain",
-			        text_addr(&f->node[node]), f->n_sentinels - others, f->n_sentinels,
-			        f->n_sentinels - others == 1 ? "s" : "", f->majority),
+			        text_addr(&f->node[node].addr), f->n_sentinels - others,
+			        f->n_sentinels, f->n_sentinels - others == 1 ? "s" : "",
+			        f->majority),
 			    "run Sentinels on at least three hosts, one on each, and list them in `sentinels`; such a host needs neither Redis nor svipd");
 	}
 	return true;
@@ -145,7 +143,7 @@ check_placement(const struct readiness_facts *f, struct readiness *v)
 /* A Sentinel that has voted starts no failover for twice failover-timeout, unless the master is
  * switched (sentinelStartFailoverIfNeeded(), sentinelVoteLeader()). */
 static svip_ms
-delay_ms(const struct readiness_facts *f)
+delay_ms(const struct survey *f)
 {
 	EACH_SENTINEL(s, f) {
 		if (f->tried_ms >= 0 && s->confirms && s->answered && s->voted > 0 &&
@@ -156,9 +154,9 @@ delay_ms(const struct readiness_facts *f)
 }
 
 static bool
-check_sentinels(const struct readiness_facts *f, struct readiness *v)
+check_sentinels(const struct survey *f, struct readiness *v)
 {
-	const struct readiness_sentinel *silent = NULL;
+	const struct survey_sentinel *silent = NULL;
 	bool majority;
 
 	v->settle_ms = SETTLE_SENTINELS_MS;
@@ -208,7 +206,7 @@ check_sentinels(const struct readiness_facts *f, struct readiness *v)
 
 /* The time after which one of the remaining Sentinels has a quorum that sees the master down. */
 static int
-down_after_ms(const struct readiness_facts *f)
+down_after_ms(const struct survey *f)
 {
 	int best = 0;
 
@@ -233,7 +231,7 @@ down_after_ms(const struct readiness_facts *f)
 
 /* SENTINEL rename-command makes up for a renamed command, and Sentinel does not report it. */
 static bool
-check_commands(const struct readiness_facts *f, struct readiness *v)
+check_commands(const struct survey *f, struct readiness *v)
 {
 	const char *command = f->missing_command;
 
@@ -258,47 +256,48 @@ check_commands(const struct readiness_facts *f, struct readiness *v)
 	        f->name, command));
 }
 
-/* Of equal priorities Sentinel takes the greatest offset, so one candidate in sync is enough to
- * take over. A handover needs all of them. */
+/* What stands against a takeover is reported first. */
 static bool
-check_candidates(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v)
+check_plans(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
-	struct replication_candidate best[REPLICATION_MAX];
-	int n = choice_best(s->replica, s->n_replicas, best), good = 0, stale = -1;
+	struct readiness handover = *v;
+	bool takes_over = readiness_check_plan(f, s, FACTS_IF_DEAD, v);
+	bool hands_over = readiness_check_plan(f, s, FACTS_LIVE, takes_over ? v : &handover);
 
-	for (int i = 0; i < n; i++) {
-		const struct readiness_replica *r = readiness_connected(f, &best[i].host);
-
-		if (r != NULL && readiness_in_sync(f, r))
-			good++;
-		else
-			stale = i;
-	}
-	if (stale != -1) {
-		const struct svip_host *host = &best[stale].host;
-
-		if (best[stale].master)
-			v->settle_ms = SETTLE_FAILOVER_MS;
-		readiness_check_sync(f, readiness_connected(f, host),
-		    text_of(
-		        "the replica %s, which Sentinel could promote without the current data,",
-		        text_host(host)),
-		    v);
-		return blocks(v, good > 0 ? BLOCKS_HANDOVER : BLOCKS_BOTH);
-	}
-	return n > 0 || s->hidden || readiness_refuse_no_replica(f, s, v) || blocks(v, BLOCKS_BOTH);
+	if (v->former_master)
+		v->settle_ms = SETTLE_FAILOVER_MS;
+	return (takes_over && hands_over) ||
+	       blocks(v, (takes_over ? 0 : BLOCKS_TAKEOVER) | (hands_over ? 0 : BLOCKS_HANDOVER));
 }
 
-/* A replica that answers, but that Sentinel would pass over. A silent one has its own cause. */
+/* It needs no answer from the master. */
+static const struct survey_sentinel *
+without_replica(const struct survey *f)
+{
+	static struct plan_facts facts;
+	const struct survey_sentinel *found = NULL;
+	struct plan plan;
+
+	EACH_SENTINEL(s, f) {
+		if (s->names == NULL || !s->answered || s->tilt)
+			continue;
+		facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
+		plan_make(&facts, &plan);
+		if (plan.verdict != PLAN_NO_REPLICA)
+			return NULL;
+		found = s;
+	}
+	return found;
+}
+
+/* A replica that answers, but that would be passed over. A silent one has its own cause. */
 static bool
-check_reserves(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v)
+check_reserves(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
 	for (const struct replication_candidate *c = s->replica; c < s->replica + s->n_replicas;
 	     c++) {
 		if (c->down || c->priority == 0 || c->pong_ms > SILENT_MS ||
-		    readiness_check_sync(f, readiness_connected(f, &c->host),
+		    readiness_check_sync(f, facts_connected(f, &c->host),
 		        text_of("the replica %s", text_host(&c->host)), v))
 			continue;
 		if (c->master)
@@ -308,29 +307,15 @@ check_reserves(
 	return true;
 }
 
-/* The node reports its own trouble, so this is only a note. */
 static bool
-check_nodes(
-    const struct readiness_facts *f, const struct readiness_sentinel *s, struct readiness *v)
+check_replicas(const struct survey *f, struct readiness *v)
 {
-	struct replication_candidate best[REPLICATION_MAX];
-	int n = choice_best(s->replica, s->n_replicas, best);
-
-	for (int i = 0; i < n; i++) {
-		if (!readiness_check_candidate(f, &best[i].host, v)) {
-			v->note = true;
-			return blocks(v, BLOCKS_BOTH);
-		}
-	}
-	return true;
-}
-
-static bool
-check_replicas(const struct readiness_facts *f, struct readiness *v)
-{
+	struct readiness unfit = { 0 };
 	int asked = 0;
 
 	v->settle_ms = SETTLE_REPLICAS_MS;
+	if (without_replica(f) != NULL)
+		return check_plans(f, without_replica(f), v);
 	if (!readiness_check_master(f, v))
 		return unknown(v);
 	if (f->measuring)
@@ -340,8 +325,15 @@ check_replicas(const struct readiness_facts *f, struct readiness *v)
 		return unknown(v);
 	}
 	EACH_SENTINEL(s, f) {
-		if (s->confirms && s->answered && !s->tilt && ++asked && !check_candidates(f, s, v))
+		if (!s->confirms || !s->answered || s->tilt)
+			continue;
+		asked++;
+		/* An unfit node is only a note, so every other obstacle goes first. */
+		if (!check_plans(f, s, v) && !v->note)
 			return false;
+		if (v->note)
+			unfit = *v;
+		*v = (struct readiness){ .settle_ms = SETTLE_REPLICAS_MS };
 	}
 	if (asked == 0)
 		return unknown(v);
@@ -349,18 +341,19 @@ check_replicas(const struct readiness_facts *f, struct readiness *v)
 		return blocks(v,
 		    readiness_count_in_sync(f) < f->min_replicas ? BLOCKS_BOTH : BLOCKS_TAKEOVER);
 	EACH_SENTINEL(s, f) {
-		if (s->confirms && s->answered && !s->tilt &&
-		    (!check_reserves(f, s, v) || !check_nodes(f, s, v)))
-			return false;
+		if (s->confirms && s->answered && !s->tilt && !check_reserves(f, s, v))
+			return blocks(v, unfit.blocks);
 	}
-	return true;
+	if (unfit.note)
+		*v = unfit;
+	return !unfit.note;
 }
 
 void
-readiness_survey(const struct readiness_facts *f, struct readiness_survey *out)
+readiness_assess(const struct survey *f, struct readiness_assessment *out)
 {
 	static bool (*const checks[READINESS_ASPECTS])(
-	    const struct readiness_facts *, struct readiness *) = {
+	    const struct survey *, struct readiness *) = {
 		[READINESS_WRITES] = check_writes,
 		[READINESS_SENTINELS] = check_sentinels,
 		[READINESS_COMMANDS] = check_commands,
@@ -368,8 +361,9 @@ readiness_survey(const struct readiness_facts *f, struct readiness_survey *out)
 	};
 	int confirming = 0;
 
-	*out = (struct readiness_survey){ .down_after_ms = down_after_ms(f),
+	*out = (struct readiness_assessment){ .down_after_ms = down_after_ms(f),
 		.delay_ms = delay_ms(f),
+		.no_replica = without_replica(f) != NULL,
 		.in_sync =
 		    f->master_error != NULL || f->measuring ? -1 : readiness_count_in_sync(f) };
 	EACH_SENTINEL(s, f)
@@ -379,7 +373,9 @@ readiness_survey(const struct readiness_facts *f, struct readiness_survey *out)
 		struct readiness *v = &out->aspect[a];
 
 		/* Otherwise no failover is intended, or it is due now, and other causes say so. */
-		if (a == READINESS_WRITES || (f->n_nodes > 1 && !out->master_down))
+		if (a == READINESS_WRITES ||
+		    (f->n_nodes > 1 &&
+		        (!out->master_down || (a == READINESS_REPLICAS && out->no_replica))))
 			v->ready = checks[a](f, v);
 		else
 			v->pending = true;

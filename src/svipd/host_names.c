@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Looks each name up until it has an address. Must not judge which replica it is, nor keep an
  * address for the next handover. */
-#include "failover.h"
+#include "host_names.h"
 
 #include <string.h>
 
@@ -43,7 +43,7 @@ on_done(void *ctx, const struct svip_addr *addr, int n, const char *why)
 }
 
 bool
-replica_names_resolve(struct svip_host *h)
+host_names_resolve(struct svip_host *h)
 {
 	struct svip_addr addr;
 	struct name *one = names;
@@ -71,7 +71,7 @@ replica_names_resolve(struct svip_host *h)
 }
 
 void
-replica_names_forget(void)
+host_names_forget(void)
 {
 	for (int i = 0; i < n_names; i++)
 		resolver_cancel(names[i].resolver);

@@ -12,19 +12,8 @@
 #include "net/ifcache.h"
 #include "redis/sentinel.h"
 #include "svipd/context.h"
-#include "svipd/failover.h"
-#include "svipd/readiness_watch.h"
+#include "svipd/listing.h"
 #include "vip/vip.h"
-
-void
-readiness_watch_tick(void)
-{
-}
-
-void
-readiness_watch_restart(void)
-{
-}
 
 /* In place of the kernel's word. */
 int
@@ -73,7 +62,8 @@ the_local_redis_is_missed_unless_svipd_would_follow_it(void **state)
 	};
 	static struct set_instance conf;
 	static struct settings set = { .n_nodes = 2 };
-	static struct sentinel_answer a = { .question = SENTINEL_REPLICAS, .n = 1 };
+	static struct survey f = { .n_sentinels = 1,
+		.sentinel[0] = { .listed = true, .n_replicas = 1 } };
 	struct context *d = context_get();
 	struct slot *slot = &d->slot[0];
 
@@ -86,11 +76,12 @@ the_local_redis_is_missed_unless_svipd_would_follow_it(void **state)
 	assert_true(svip_addr_parse("10.0.0.12", &set.node[1]));
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		memset(slot->trouble, 0, sizeof(*slot->trouble));
-		slot->failover_check.absent = 0;
+		slot->listing.absent = 0;
 		assert_true(svip_host_parse(cases[i].master, 6379, &d->core.master[0][0]));
-		assert_true(svip_host_parse(cases[i].replica, 6379, &a.replica[0].host));
-		failover_check_answer(0, 0, &a);
-		assert_int_equal(slot->failover_check.absent, !cases[i].here);
+		assert_true(
+		    svip_host_parse(cases[i].replica, 6379, &f.sentinel[0].replica[0].host));
+		listing_note(0, &f, slot->listing.next);
+		assert_int_equal(slot->listing.absent, !cases[i].here);
 		assert_string_equal(slot->trouble->known.name, cases[i].known);
 	}
 }

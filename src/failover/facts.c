@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Joins what the master, the replicas, a Sentinel and the nodes say about each replica. Must not
+ * judge: plan.c does. */
+#include "facts.h"
+
+#include <string.h>
+
+const struct survey_replica *
+facts_connected(const struct survey *f, const struct svip_host *host)
+{
+	for (int i = 0; i < f->n_replicas; i++) {
+		if (svip_host_same(&f->replica[i].info.host, host))
+			return &f->replica[i];
+	}
+	return NULL;
+}
+
+const struct survey_answer *
+facts_answer(const struct survey *f, const struct svip_host *host)
+{
+	for (int i = 0; i < f->n_answers; i++) {
+		if (svip_host_same(&f->answer[i].host, host))
+			return &f->answer[i];
+	}
+	return NULL;
+}
+
+const struct replication_candidate *
+facts_listed(const struct survey_sentinel *s, const struct svip_host *host)
+{
+	for (int i = 0; i < s->n_replicas; i++) {
+		if (svip_host_same(&s->replica[i].host, host))
+			return &s->replica[i];
+	}
+	return NULL;
+}
+
+/* ---- a replica's node ---- */
+
+/* -1: its address is no node's. */
+static int
+node_of(const struct survey *f, const struct svip_host *host)
+{
+	struct svip_addr addr;
+
+	if (f->own.port != 0 && svip_host_same(host, &f->own))
+		return f->self;
+	for (int n = 0; n < f->n_nodes && svip_host_addr(host, &addr); n++) {
+		if (svip_addr_same(&f->node[n].addr, &addr))
+			return n;
+	}
+	return -1;
+}
+
+/* Behind NAT a replica may run on any node that Sentinel knows no other Redis of. Then all of those
+ * must be fit. If there is none, it is outside the cluster. */
+static void
+put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
+    struct plan_replica *r)
+{
+	int node = node_of(f, &r->listed.host);
+	uint32_t possible = node != -1 ? 1u << node : (1u << f->n_nodes) - 1;
+
+	for (int i = 0; node == -1 && i < s->n_replicas; i++) {
+		int other = s->replica[i].down ? -1 : node_of(f, &s->replica[i].host);
+
+		possible &= other != -1 ? ~(1u << other) : UINT32_MAX;
+	}
+	r->outside = true;
+	for (int n = 0; n < f->n_nodes; n++) {
+		if ((possible >> n & 1) == 0 || (node == -1 && f->node[n].master))
+			continue;
+		r->outside = false;
+		r->unfit = r->unfit ?: f->node[n].unfit;
+		if (r->unfit == NULL && f->node[n].mover_fails && what != FACTS_DEAD)
+			r->unfit = "its mover is failing: run svipctl why there";
+		r->unsteerable = r->unsteerable ?: f->node[n].unsteerable;
+	}
+	if (r->outside)
+		r->unfit = "it is not in `nodes`";
+	r->steerable = r->unsteerable == NULL && !r->hidden;
+}
+
+/* ---- its data ---- */
+
+static void
+put_answer(const struct survey_answer *own, struct plan_replica *r)
+{
+	r->answered = true;
+	r->data = own->data;
+	r->priority = own->priority;
+	r->rated_offset = own->rated_offset;
+	r->disk_error = own->disk_error;
+}
+
+/* The master hears of a replica's offset once a second, so the replica's own answer is newer. */
+static void
+put_acknowledged(const struct survey *f, struct plan_replica *r)
+{
+	const struct survey_replica *seen = facts_connected(f, &r->listed.host);
+	uint64_t own = r->data.at.history == f->history ? r->data.at.offset : 0;
+
+	r->disconnected = seen == NULL;
+	r->answered = true;
+	r->rated_offset = r->listed.offset;
+	if (seen == NULL)
+		return;
+	r->data = (struct dataset){ .at = { f->history,
+		                        own > seen->info.offset ? own : seen->info.offset },
+		.syncing = !seen->info.online };
+	r->rated_offset = r->data.at.offset;
+}
+
+/* By the time of a failover, replicas that are in sync have the same offset, and Sentinel's last
+ * INFO of them is old enough to be refreshed. */
+static void
+forecast(const struct survey *f, struct plan_replica *r)
+{
+	r->listed.age_ms = INT32_MAX;
+	if (!r->disconnected && r->data.at.offset >= f->target)
+		r->data.at.offset = r->rated_offset = f->offset;
+	if (r->listed.offset > r->rated_offset)
+		r->listed.offset = r->rated_offset;
+}
+
+static void
+add(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
+    const struct replication_candidate *c, bool hidden, struct plan_facts *to)
+{
+	const struct survey_answer *own = facts_answer(f, &c->host);
+	struct plan_replica *r = &to->replica[to->n++];
+
+	*r = (struct plan_replica){ .listed = *c, .hidden = hidden, .priority = -1 };
+	if (own != NULL)
+		put_answer(own, r);
+	if (what != FACTS_DEAD)
+		put_acknowledged(f, r);
+	if (what == FACTS_IF_DEAD)
+		forecast(f, r);
+	put_node(f, s, what, r);
+	/* Only a failover that svipd requests is steered. */
+	if (what == FACTS_IF_DEAD && !f->automatic) {
+		r->steerable = false;
+		r->unsteerable = NULL;
+	}
+}
+
+void
+facts_for_plan(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
+    struct plan_facts *to)
+{
+	int hidden = 0;
+
+	memset(to, 0, offsetof(struct plan_facts, replica));
+	to->settled = what != FACTS_LIVE;
+	to->seen_down = s->sees_down;
+	to->needed = (struct position){ f->history, f->target };
+	for (int i = 0; i < s->n_replicas; i++)
+		add(f, s, what, &s->replica[i], false, to);
+	/* Those that it does not list are known from their master alone. */
+	for (int i = 0; s->hidden > 0 && i < f->n_replicas && to->n < REPLICATION_MAX; i++) {
+		struct replication_candidate c = { .host = f->replica[i].info.host,
+			.priority = 100,
+			.linked = true,
+			.age_ms = -1 };
+
+		if (facts_listed(s, &c.host) != NULL)
+			continue;
+		add(f, s, what, &c, true, to);
+		hidden++;
+	}
+	to->unlisted = hidden < s->hidden || s->too_many;
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The result of a survey (svipd/survey.h): what is known about a master, its replicas, the
+ * Sentinels and the nodes. Plain data, from which readiness and every failover take their plan. */
+#ifndef FAILOVER_FACTS_H
+#define FAILOVER_FACTS_H
+
+#include "plan.h"
+#include "wire/readiness_reply.h"
+
+/* What one Sentinel reports about the instance. */
+struct survey_sentinel {
+	const struct svip_host *host;
+	bool local;                    /* it runs on the host in question, and goes down with it */
+	int node;                      /* that it runs on; -1: none, or unknown */
+	const struct svip_host *names; /* as master; NULL: it does not answer */
+	bool sees_down;
+	bool confirms; /* it names the majority's master, and does not see it down */
+	bool failing;  /* it is running a failover */
+	bool answered; /* the fields below are recent */
+	bool listed;   /* at least its replicas are */
+	bool tilt;
+	int tilt_s;                     /* for so long already; -1: not told */
+	int hidden;                     /* replicas that it could choose, but does not list */
+	char refusal[REPLY_TEXT_MAX];   /* of SENTINEL REPLICAS; empty: none */
+	char no_quorum[REPLY_TEXT_MAX]; /* the refusal of SENTINEL CKQUORUM; empty: none */
+	struct readiness_monitor monitor;
+	/* The Sentinels that it knows, with itself; those of them that it reaches; those of these
+	 * that are not local; those of these that have voted since the last failover. */
+	int voters, reached, remaining, voted;
+	const struct svip_host *unreached; /* one of the others; NULL: none */
+	int dead;                          /* replicas that it lists as down */
+	bool too_many;                     /* more are up than fit below */
+	int n_replicas;
+	struct replication_candidate replica[REPLICATION_MAX];
+};
+
+/* A replica as its master reports it. */
+struct survey_replica {
+	struct replication_replica info;
+	bool local; /* this node's Redis */
+};
+
+/* A replica by its own INFO. */
+struct survey_answer {
+	struct svip_host host;
+	struct dataset data;
+	int priority;
+	uint64_t rated_offset;
+	bool disk_error;
+};
+
+struct survey_node {
+	struct svip_addr addr;
+	bool master;             /* it runs the master */
+	bool mover_fails;        /* which does not count when the master is dead */
+	const char *unfit;       /* why it could not hold the VIP; NULL: it could */
+	const char *unsteerable; /* why it could not change its replica-priority; NULL: it could */
+};
+
+struct survey {
+	const char *name;
+	const char *subject; /* the host in question, for messages: "this host" */
+	bool holds;
+	const char *holder; /* its address; NULL: no node holds */
+	bool handover_runs, handover_on_stop;
+	bool automatic; /* auto-failover is on, and not paused */
+	const struct svip_host *master;
+	int majority, n_sentinels;
+	int n_nodes, self;
+	struct survey_node node[SVIP_NODES_MAX];
+	struct svip_host own; /* the local Redis among the replicas; port 0: it is not */
+	bool resolving;       /* a name is still being looked up */
+	bool unresolved;      /* a replica is known by a name without an address */
+
+	const char *master_error; /* why the master's INFO is missing; NULL: it isn't */
+	bool measuring;           /* answers and acknowledgements may still be on their way */
+	uint64_t target;          /* a replica that has acknowledged this offset is in sync */
+	uint64_t history, offset; /* of the master */
+	int min_replicas;         /* min-replicas-to-write; 0 also if it is unknown */
+	int good_replicas;        /* that count for it */
+	struct readiness_writes writes;
+	int n_replicas;
+	struct survey_replica replica[REPLICATION_MAX];
+
+	/* Only for a failover: */
+	bool asking; /* a replica that Sentinel could choose has not answered yet */
+	int n_answers;
+	struct survey_answer answer[REPLICATION_MAX];
+
+	/* Only from the periodic check: */
+	bool refusing[REFUSALS]; /* the master has done so since the previous check */
+	svip_ms tried_ms;        /* since a Sentinel tried to fail this master over; -1: none */
+
+	const char *missing_command; /* at the local Redis (command_probe.h) */
+	bool command_disabled;
+
+	/* Last, as it is large: only the first n_sentinels are initialised. */
+	struct survey_sentinel sentinel[SVIP_SENTINELS_MAX];
+};
+
+/* The kind of failover that a plan is for. */
+enum facts_case {
+	FACTS_LIVE,    /* a handover: the replicas catch up while writes are paused */
+	FACTS_DEAD,    /* the master accepts no writes: only the replicas' own answers count */
+	FACTS_IF_DEAD, /* a forecast of that, from what the master reports */
+};
+
+/* Fills in the replicas as this Sentinel would choose among them. Except for FACTS_DEAD, they need
+ * survey->target. */
+void facts_for_plan(
+    const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
+
+const struct survey_replica *facts_connected(const struct survey *, const struct svip_host *);
+const struct survey_answer *facts_answer(const struct survey *, const struct svip_host *);
+const struct replication_candidate *facts_listed(
+    const struct survey_sentinel *, const struct svip_host *);
+
+#endif

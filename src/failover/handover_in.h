@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What the files of a handover share. Nobody else includes this. */
+#ifndef FAILOVER_HANDOVER_IN_H
+#define FAILOVER_HANDOVER_IN_H
+
+#include "handover.h"
+
+/* Next steps that several failures share. */
+#define SEE_SENTINELS "svipctl status shows the Sentinels; try again when all answer"
+#define SEE_REDIS "check the local Redis, redis-user and redis-password-file: svipctl check"
+#define SEE_HUNG "if Redis hangs: svipctl handover NAME --force, which may lose writes"
+#define SEE_REPLICAS                                                                               \
+	"check the replicas with INFO replication and SENTINEL REPLICAS, then try again"
+#define SEE_WHY "svipctl why shows who has the addresses now"
+
+/* ---- handover_attempt.c: steps, failures, and what has been asked ---- */
+
+/* Enters a step, with its line. */
+void handover_enter(struct handover *, enum handover_step, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Ends this attempt, and usually the handover. next: what to do about it; a constant string.
+ * Returns 0, for no actions. */
+unsigned handover_fail(struct handover *, const char *next, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+void handover_end(struct handover *, const char *next, const char *why); /* without a retry */
+/* For an obstacle that Sentinel removes by itself: every handover waits for that. Returns 0. */
+unsigned handover_postpone(struct handover *, const char *why);
+void handover_restart(struct handover *, svip_ms at); /* forgets all answers */
+
+/* Notes an answer that ends the attempt: the first one counts. */
+void handover_refuse(struct handover *, const char *next, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Returns those of these actions that have not been asked for yet. */
+unsigned handover_ask(struct handover *, unsigned actions);
+void handover_forget(struct handover *, unsigned actions); /* these are to be asked anew */
+void handover_drop_sentinel(struct handover *);            /* the next one is asked */
+
+static inline bool
+handover_answered(const struct handover *h, unsigned actions)
+{
+	return (h->attempt.answered & actions) == actions;
+}
+
+/* ---- handover_check.c: which Sentinel is asked, and whom it could promote ---- */
+
+/* The step CHECKING, and WAITING. Returns actions; sets *go if the failover may be requested. */
+unsigned handover_check(struct handover *, const struct handover_facts *, bool *go);
+
+/* The Sentinel to ask, once it has answered the survey. NULL: not yet, or the attempt is over. */
+const struct survey_sentinel *handover_sentinel(struct handover *, const struct handover_facts *);
+
+/* Right before the request: Sentinel can still promote only one of h->choice. Else the attempt
+ * fails. *hasten: even without another INFO from the replicas. */
+bool handover_recheck(
+    struct handover *, const struct handover_facts *, const struct survey_sentinel *, bool *hasten);
+
+/* ---- handover_request.c: from the pause until Sentinel has promoted a replica ---- */
+
+/* Each is one step, or begins one. They return actions. */
+unsigned handover_proceed(struct handover *, const struct handover_facts *); /* after CHECKING */
+unsigned handover_join(struct handover *, const struct handover_facts *); /* a running failover */
+unsigned handover_holding_writes(struct handover *, const struct handover_facts *);
+unsigned handover_catching_up(struct handover *, const struct handover_facts *);
+unsigned handover_asked(struct handover *, const struct handover_facts *);
+unsigned handover_moving(struct handover *, const struct handover_facts *);
+
+/* ---- handover_move.c: the pause of writes, and the outcome of the failover ---- */
+
+/* Starts, renews and ends the pause, and demotes the old master. Both return actions. */
+unsigned handover_pause(struct handover *, const struct handover_facts *);
+unsigned handover_tend(struct handover *, const struct handover_facts *);
+
+/* After h->moved: ends the handover once its outcome is known. Returns actions. */
+unsigned handover_verify(struct handover *, const struct handover_facts *);
+
+/* Fails because time is up in MOVING. */
+void handover_overdue(struct handover *, const struct handover_facts *);
+
+/* How many replicas are online, by their master. */
+static inline int
+handover_online(const struct handover *h)
+{
+	int n = 0;
+
+	for (int i = 0; i < h->info.n && i < REPLICATION_MAX; i++)
+		n += h->info.replica[i].online;
+	return n;
+}
+
+#endif

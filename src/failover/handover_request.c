@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The steps from the pause of writes until Sentinel has promoted a replica. Must not begin the next
+ * one on hope: every step waits for a fact. */
+#include "handover_in.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "util/text.h"
+
+static unsigned
+pause_writes(struct handover *h, const struct handover_facts *f, const char *text)
+{
+	if (h->opt.kind == HANDOVER_STOPPING)
+		h->limit = h->now + HANDOVER_PAUSE_MAX_MS;
+	handover_enter(h, HANDOVER_HOLDING_WRITES, "%s", text);
+	return handover_pause(h, f);
+}
+
+static unsigned
+follow(struct handover *h)
+{
+	h->attempt.following = true;
+	h->request.at = h->now;
+	handover_forget(h, HANDOVER_SURVEY);
+	handover_enter(h, HANDOVER_MOVING,
+	    "following the failover that is under way; no second one is requested");
+	return 0;
+}
+
+unsigned
+handover_join(struct handover *h, const struct handover_facts *f)
+{
+	h->attempt.following = true;
+	h->attempt.at = min_ms(h->attempt.at, h->now);
+	if (h->opt.dead)
+		return follow(h);
+	if (h->step >= HANDOVER_HOLDING_WRITES)
+		return 0;
+	h->limit = h->now + h->opt.limit_ms;
+	return pause_writes(h, f, "Sentinel is failing over already: pausing writes");
+}
+
+unsigned
+handover_proceed(struct handover *h, const struct handover_facts *f)
+{
+	if (!h->opt.dead)
+		return pause_writes(h, f,
+		    text_of("pausing writes; %d replica%s could be chosen: %s%s", h->n_choices,
+		        h->n_choices == 1 ? "" : "s", text_host(&h->choice[0]),
+		        h->n_choices == 1 ? "" : ", …"));
+	handover_enter(h, HANDOVER_ASKED, "%s; %s is asked to fail over",
+	    h->opt.force
+	        ? "the master does not answer, so writes that no replica has received will be lost"
+	        : "every replica that Sentinel could choose has the data",
+	    h->request.name);
+	return 0;
+}
+
+unsigned
+handover_holding_writes(struct handover *h, const struct handover_facts *f)
+{
+	bool late = h->now - h->step_began > HANDOVER_ANSWER_MS;
+
+	if (handover_answered(h, HANDOVER_HOLD_WRITES)) {
+		handover_forget(h, HANDOVER_ASK_INFO);
+		handover_enter(h, HANDOVER_CATCHING_UP, "%s",
+		    h->pause.lapsed ? "writes could not be paused: those from now on may be lost"
+		                    : "writes are paused");
+	} else if (h->opt.force && (late || f->master.trouble != NULL)) {
+		handover_enter(h, HANDOVER_CATCHING_UP,
+		    "writes could not be paused: those from now on may be lost");
+	} else if (late) {
+		return handover_fail(h, SEE_HUNG,
+		    "the local Redis has not confirmed the pause within %d ms", HANDOVER_ANSWER_MS);
+	}
+	return 0;
+}
+
+/* How many bytes the choice that is farthest behind lacks; UINT64_MAX: it isn't connected. What a
+ * replica says itself is newer than what its master knows, which is told once a second. */
+static uint64_t
+behind(const struct handover *h, const struct survey *survey, const struct svip_host **which)
+{
+	uint64_t most = 0;
+
+	for (int i = 0; i < h->n_choices; i++) {
+		const struct survey_replica *r = facts_connected(survey, &h->choice[i]);
+		const struct survey_answer *own = facts_answer(survey, &h->choice[i]);
+		uint64_t lag = UINT64_MAX, has = r != NULL ? r->info.offset : 0;
+
+		if (own != NULL && own->data.at.history == survey->history &&
+		    own->data.at.offset > has)
+			has = own->data.at.offset;
+		if (r != NULL && r->info.online)
+			lag = has < h->target ? h->target - has : 0;
+		if (lag > most) {
+			most = lag;
+			*which = &h->choice[i];
+		}
+	}
+	return most;
+}
+
+static unsigned
+give_up_catching_up(struct handover *h, const struct svip_host *which, uint64_t lag)
+{
+	if (h->target == UINT64_MAX)
+		return handover_fail(h, SEE_HUNG,
+		    "the local Redis has not reported its offset within %d ms",
+		    HANDOVER_CATCH_UP_MS);
+	if (which == NULL)
+		return handover_fail(h, "check DNS on this host, then try again",
+		    "a replica's name has not been resolved within %d ms", HANDOVER_CATCH_UP_MS);
+	if (lag == UINT64_MAX)
+		return handover_fail(h, SEE_REPLICAS,
+		    "the replica %s has lost its connection to this master", text_host(which));
+	return handover_fail(h, SEE_REPLICAS,
+	    "the replica %s is %" PRIu64 " bytes behind after %d ms", text_host(which), lag,
+	    HANDOVER_CATCH_UP_MS);
+}
+
+unsigned
+handover_catching_up(struct handover *h, const struct handover_facts *f)
+{
+	const struct svip_host *which = NULL;
+	bool late = h->now - h->step_began > HANDOVER_CATCH_UP_MS;
+	bool informed = handover_answered(h, HANDOVER_ASK_INFO);
+	uint64_t lag = UINT64_MAX;
+
+	if (informed && h->target == UINT64_MAX && h->info.master) {
+		h->target = h->info.offset;
+		h->replicas_before = handover_online(h);
+	}
+	if (h->attempt.following)
+		return informed || late ? follow(h) : handover_ask(h, HANDOVER_ASK_INFO);
+	if (f->survey != NULL && !f->survey->resolving)
+		lag = behind(h, f->survey, &which);
+	if (lag == 0) {
+		handover_enter(h, HANDOVER_ASKED,
+		    "the replicas have all acknowledged writes (offset %" PRIu64
+		    "); %s is asked to fail over",
+		    h->target, h->request.name);
+		return 0;
+	}
+	if (h->opt.force && (late || f->master.trouble != NULL)) {
+		handover_enter(h, HANDOVER_ASKED,
+		    "a replica may lack writes; %s is asked to fail over", h->request.name);
+		return 0;
+	}
+	if (late)
+		return give_up_catching_up(h, which, lag);
+	if (informed && h->now - h->info_heard >= HANDOVER_LOOK_MS)
+		handover_forget(h, HANDOVER_ASK_INFO);
+	return handover_ask(h, HANDOVER_ASK_INFO);
+}
+
+/* The Sentinel need not be the one that was checked before writes were paused. */
+static unsigned
+request(struct handover *h, const struct handover_facts *f)
+{
+	const struct survey_sentinel *s;
+	const struct svip_host *which;
+	bool hasten = false;
+
+	if (f->failover != FAILOVER_NONE && !h->request.in_tilt)
+		return follow(h);
+	s = handover_sentinel(h, f);
+	if (s == NULL || !handover_recheck(h, f, s, &hasten))
+		return 0;
+	h->request.at = h->now;
+	h->request.said = NEWS_TRIES;
+	/* The pause holds replication back, too. And it delays the promotion itself. */
+	hasten &= !f->takes_early && (h->opt.dead || behind(h, f->survey, &which) == 0);
+	(void)handover_ask(h, HANDOVER_FAIL_OVER);
+	return HANDOVER_FAIL_OVER | (hasten ? HANDOVER_HASTEN : 0) |
+	       (h->opt.dead ? 0 : handover_pause(h, f));
+}
+
+unsigned
+handover_asked(struct handover *h, const struct handover_facts *f)
+{
+	bool sent = (h->attempt.asked & HANDOVER_FAIL_OVER) != 0;
+
+	if (h->attempt.following)
+		return follow(h);
+	if (h->attempt.refusal[0] != '\0')
+		return handover_fail(h, h->attempt.refusal_next, "%s", h->attempt.refusal);
+	if (handover_answered(h, HANDOVER_FAIL_OVER) || h->moved != 0) {
+		handover_forget(h, HANDOVER_SURVEY);
+		handover_enter(h, HANDOVER_MOVING, "%s fails over", h->request.name);
+		return 0;
+	}
+	if (h->now - (sent ? h->request.at : h->step_began) > HANDOVER_ANSWER_MS)
+		return handover_fail(h, SEE_SENTINELS, "no answer from %s within %d ms",
+		    h->request.name, HANDOVER_ANSWER_MS);
+	return sent ? 0 : request(h, f);
+}
+
+/* The Sentinel has answered OK, but is in TILT. It will fail over when TILT ends, unless it has
+ * heard of a later epoch by then. So another Sentinel may fail over if there is time enough before
+ * that: two that promote at once would leave two masters. */
+static unsigned
+in_tilt(struct handover *h, const struct handover_facts *f, int tilt_s)
+{
+	bool other = false;
+
+	h->request.in_tilt = true;
+	handover_drop_sentinel(h);
+	for (int k = 0; k < f->n_sentinels; k++)
+		other |= f->usable[k] && (h->attempt.tried >> k & 1) == 0;
+	if (tilt_s < 0 || tilt_s > HANDOVER_TILT_S || !other)
+		return handover_fail(h, "SENTINEL RESET NAME on that Sentinel cancels the request",
+		    "%s has answered OK and is in TILT: it does nothing for 30 s", h->request.name);
+	handover_enter(h, HANDOVER_ASKED,
+	    "%s has answered OK and is in TILT; another Sentinel is asked", h->request.name);
+	return 0;
+}
+
+unsigned
+handover_moving(struct handover *h, const struct handover_facts *f)
+{
+	const struct survey_sentinel *s;
+
+	/* Another Sentinel may have started a failover of its own meanwhile. */
+	if (h->moved == 0 && (h->request.said == NEWS_ABORTED || h->attempt.following) &&
+	    f->failover == FAILOVER_NONE) {
+		h->request.said = NEWS_ABORTED;
+		h->attempt.following = false;
+		return handover_fail(h, "Sentinel's log has the reason (-failover-abort-...)",
+		    "Sentinel has aborted the failover");
+	}
+	if (h->moved != 0 || h->request.said != NEWS_TRIES || h->attempt.following ||
+	    !(f->master.named || f->master.holds) || f->master.epoch != h->epoch ||
+	    h->now - h->request.at < HANDOVER_BEGIN_MS) {
+		handover_forget(h, HANDOVER_SURVEY);
+		return h->moved != 0 ? handover_verify(h, f) : 0;
+	}
+	if (!handover_surveys(h) || f->survey == NULL)
+		return handover_ask(h, HANDOVER_SURVEY);
+	s = &f->survey->sentinel[h->request.sentinel];
+	return s->answered && s->tilt ? in_tilt(h, f, s->tilt_s) : 0;
+}

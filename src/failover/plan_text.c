@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* A plan's verdict for people. Must not judge. */
+#include "plan.h"
+
+#include <inttypes.h>
+
+#include "util/text.h"
+
+static const char *
+flaw_text(const struct plan_facts *f, const struct plan *p, int i)
+{
+	const struct plan_replica *r = &f->replica[i];
+
+	switch (p->flaw[i]) {
+	case FLAW_NONE:
+		return text_of("is %" PRIu64 " bytes behind another",
+		    f->replica[p->target].data.at.offset - r->data.at.offset);
+	case FLAW_EXCLUDED:
+		return text_of(
+		    "cannot be promoted: %s", plan_excluded(&r->listed) ?: "its priority is 0");
+	case FLAW_SILENT:
+		return "does not answer";
+	case FLAW_DISCONNECTED:
+		return svip_host_addr(&r->listed.host, &(struct svip_addr){ 0 })
+		           ? "is not connected to this master"
+		           : "is not connected to this master under that name: `announce` must name each node's Redis";
+	case FLAW_DISK:
+		return "cannot write to its disk either";
+	case FLAW_OTHER:
+		return "is not the one that was named";
+	case FLAW_LOADING:
+		return "is loading its data";
+	case FLAW_SYNCING:
+		return "is in a full resync";
+	case FLAW_FOREIGN:
+		return "has not synchronised with this master";
+	case FLAW_BEHIND:
+		return f->restart != NULL
+		           ? "has no more data than the restarted master"
+		           : text_of("is at least %" PRIu64 " bytes behind the master",
+		                 f->needed.offset - r->data.at.offset);
+	case FLAW_UNFIT:
+		break;
+	}
+	if (r->outside)
+		return "is on a host that is not in `nodes`";
+	return text_of("is on a node that could not hold the VIP: %s", r->unfit);
+}
+
+static const char *
+culprit_text(const struct plan_facts *f, const struct plan *p)
+{
+	return text_of("Sentinel could choose the replica %s, which %s",
+	    text_host(&f->replica[p->culprit].listed.host), flaw_text(f, p, p->culprit));
+}
+
+static const char *
+rival_text(const struct plan_facts *f, const struct plan *p)
+{
+	const struct plan_replica *target = &f->replica[p->target];
+
+	if (p->flaw[p->culprit] == FLAW_NONE || (!target->steerable && target->unsteerable == NULL))
+		return culprit_text(f, p);
+	return text_of("%s; svipd cannot make it prefer %s: %s", culprit_text(f, p),
+	    text_host(&target->listed.host),
+	    target->steerable ? "another replica may have priority 1, too" : target->unsteerable);
+}
+
+const char *
+plan_text(const struct plan_facts *f, const struct plan *p)
+{
+	switch (p->verdict) {
+	case PLAN_GO:
+		break;
+	case PLAN_NO_POSITION:
+		return "this node does not know the master's last replication offset, so a failover could lose data that the master still has";
+	case PLAN_NO_REPLICA:
+		return f->n == 0 ? "Sentinel knows of no replica"
+		                 : text_of("none of %d replica%s could be chosen: %s: %s", f->n,
+		                       f->n == 1 ? "" : "s", text_host(&f->replica[0].listed.host),
+		                       plan_excluded(&f->replica[0].listed));
+	case PLAN_NONE_ELIGIBLE:
+		return text_of("no replica is eligible: %s", culprit_text(f, p));
+	case PLAN_STEER:
+		return culprit_text(f, p);
+	case PLAN_RIVAL:
+		return rival_text(f, p);
+	case PLAN_NOT_TARGET:
+		return p->culprit == -1
+		           ? text_of("Sentinel knows no replica at %s", text_addr(&f->to))
+		           : text_of("the replica %s %s",
+		                 text_host(&f->replica[p->culprit].listed.host),
+		                 flaw_text(f, p, p->culprit));
+	case PLAN_TWICE:
+		return text_of(
+		    "Sentinel knows the replica %s twice, by name and by address: it would make it a replica of itself",
+		    text_host(&f->replica[p->culprit].listed.host));
+	case PLAN_UNLISTED:
+		return f->n == REPLICATION_MAX
+		           ? text_of("there are more replicas than the %d that svipd can check",
+		                 REPLICATION_MAX)
+		           : "Sentinel could choose a replica that it does not list (replica-announced no), and that is not connected to this master";
+	}
+	return "Sentinel can choose only an eligible replica";
+}
+
+const char *
+plan_next(const struct plan_facts *f, const struct plan *p)
+{
+	bool unfit = p->culprit != -1 && p->flaw[p->culprit] == FLAW_UNFIT;
+
+	if (p->verdict == PLAN_STEER)
+		return "see the log of svipd on the node whose replica did not get priority 1";
+	if (p->verdict == PLAN_TWICE)
+		return "set replica-announce-ip on that replica, then SENTINEL RESET on each Sentinel";
+	if (p->verdict == PLAN_UNLISTED && f->n == REPLICATION_MAX)
+		return "remove replicas that are no longer needed, then SENTINEL RESET on each Sentinel";
+	if (p->verdict == PLAN_UNLISTED)
+		return "reconnect that replica, or set replica-priority 0 on it";
+	if (p->verdict == PLAN_RIVAL && p->flaw[p->culprit] == FLAW_OTHER)
+		return "give the replica that you named the lowest replica-priority above 0, then try again";
+	if (unfit && f->replica[p->culprit].outside)
+		return "set replica-priority 0 on that Redis, or add its host to `nodes`";
+	if (unfit)
+		return p->verdict == PLAN_NOT_TARGET
+		           ? "run svipctl status on that node"
+		           : "run svipctl status on that node, or set replica-priority 0 on its Redis";
+	return "check the replicas with INFO replication and SENTINEL REPLICAS, then try again";
+}
