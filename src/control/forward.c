@@ -27,7 +27,7 @@ enum {
 
 static struct forward {
 	char name[SVIP_NAME_MAX];
-	char line[2 * CTL_ARG_MAX];
+	char line[3 * CTL_ARG_MAX];
 	char address[SVIP_TEXT_MAX]; /* of the node */
 	int node;
 	bool running;   /* its job */
@@ -240,8 +240,10 @@ forward_begin(const struct report *report, const struct ctl_request *r, int node
 	f->node = node;
 	snprintf(f->name, sizeof(f->name), "%s", r->name);
 	svip_addr_text(&report->set->node[node], false, f->address);
-	snprintf(f->line, sizeof(f->line), "handover %s%s%s", r->name,
-	    r->seconds > 0 ? text_of(" %d", r->seconds) : "", r->now ? " now" : "");
+	snprintf(f->line, sizeof(f->line), "handover %s%s%s%s%s", r->name,
+	    r->seconds > 0 ? text_of(" %d", r->seconds) : "", r->now ? " now" : "",
+	    r->force ? " force" : "",
+	    r->to.family != 0 ? text_of(" to=%s", svip_addr_shown(&r->to)) : "");
 	if (peer->heard_config && peer->version < FIRST_VERSION) {
 		set_answer(f, too_old(f, peer->version));
 	} else if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0) {

@@ -10,8 +10,9 @@ enum { ABSENT_MAX = 7 };
 /* What the command line says. */
 struct given {
 	const char *socket;
-	int json;                                 /* the answer as it is, instead of a text */
-	int cluster, now, all, verbose, must_run; /* int, as getopt_long() sets them */
+	int json; /* the answer as it is, instead of a text */
+	int cluster, now, force, all, verbose, must_run; /* int, as getopt_long() sets them */
+	const char *to;                                  /* for `handover`; NULL: not given */
 	/* for `config generate`; NULL: not given */
 	const char *sentinel, *user, *password_file, *ca_file, *cert_file, *key_file;
 	int n_absent; /* for `config apply`: nodes that may be missing */

@@ -5,6 +5,7 @@
 
 #include <err.h>
 #include <jansson.h>
+#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,17 +16,40 @@
 /* "handover" applies to this node only; svipd forwards "handover-any" if necessary. */
 static const char here[] = "handover", anywhere[] = "handover-any";
 
+/* The address of --to. */
+static const char *
+target(const char *host)
+{
+	struct addrinfo *found;
+	struct svip_addr addr;
+	int rc = getaddrinfo(host, NULL,
+	    &(struct addrinfo){ .ai_flags = AI_ADDRCONFIG, .ai_socktype = SOCK_STREAM }, &found);
+
+	if (rc == 0) {
+		(void)svip_addr_from(found->ai_addr, &addr);
+		freeaddrinfo(found);
+	} else if (!svip_addr_parse(host, &addr)) {
+		errx(USAGE, "--to %s: %s; give an address from `nodes` (svipctl peers)", host,
+		    gai_strerror(rc));
+	}
+	return text_addr(&addr);
+}
+
 /* option: a number of seconds, "progress", or NULL. */
 static const char *
 request(const struct given *g, const char *verb, const char *name, const char *option)
 {
-	const char *word[3] = { name };
+	const char *word[5] = { name };
 	int n = 1;
 
 	if (option != NULL)
 		word[n++] = option;
-	if (g->now)
+	if (g->now) /* older versions wait otherwise */
 		word[n++] = "now";
+	if (g->force)
+		word[n++] = "force";
+	if (g->to != NULL)
+		word[n++] = text_of("to=%s", target(g->to));
 	return client_line(verb, n, (char *const *)word);
 }
 
@@ -72,6 +96,8 @@ hand_over_one(const struct given *g, const char *name, const char *option)
 		verb = here;
 		answer = client_ask(g->socket, request(g, verb, name, option), 0, CLIENT_LIMIT_S);
 	}
+	if ((g->force || g->to != NULL) && field_is(answer, "error", "bad-request") && !g->json)
+		warnx("--to and --force need svipd 0.4.0 on this node and on the master's");
 	answer = follow(g, verb, name, answer);
 	if (g->json && answer != NULL)
 		client_print(answer);

@@ -134,6 +134,9 @@ static const struct option_help {
 	{ "  -v", "history", "also show the state changes and their steps" },
 	{ "      --must-run", "health", "CRITICAL, not UNKNOWN, if svipd does not answer" },
 	{ "      --all", "handover", "every master that runs on this host" },
+	{ "      --to NODE", "handover", "promote the replica on this host" },
+	{ "      --force", "handover",
+	    "also if the master hangs or cannot be paused; may lose writes" },
 	{ "      --now", "handover", "no effect: a handover always begins at once" },
 	{ "      --absent-ok NODE", "config apply|config rollback",
 	    "this node may be unreachable" },
@@ -297,8 +300,11 @@ run(const struct entry *c, int n, char **arg)
 		return misused(c);
 	if (given.cluster && c->usage.who != CTL_NODES)
 		errx(usage_status(c), "--cluster is for status, why and history");
-	if (given.all && c->run != handover)
-		errx(usage_status(c), "--all is for handover");
+	if ((given.all || given.force || given.to != NULL) && c->run != handover)
+		errx(usage_status(c), "--%s is for handover",
+		    given.all     ? "all"
+		    : given.force ? "force"
+		                  : "to");
 	if (given.verbose && c->show != show_moves)
 		errx(usage_status(c), "-v is for history");
 	if (given.must_run && c->run != health)
@@ -351,7 +357,7 @@ find_and_run(int n, char **word)
 static int
 start(int argc, char **argv)
 {
-	enum { SENTINEL = 1, USER, PASSWORD, CACERT, CERT, KEY, ABSENT };
+	enum { SENTINEL = 1, USER, PASSWORD, CACERT, CERT, KEY, TO, ABSENT };
 	static const char **const word[] = {
 		['s'] = &given.socket,
 		[SENTINEL] = &given.sentinel,
@@ -360,6 +366,7 @@ start(int argc, char **argv)
 		[CACERT] = &given.ca_file,
 		[CERT] = &given.cert_file,
 		[KEY] = &given.key_file,
+		[TO] = &given.to,
 	};
 	static const struct option options[] = {
 		{ "socket", required_argument, NULL, 's' },
@@ -373,6 +380,8 @@ start(int argc, char **argv)
 		{ "absent-ok", required_argument, NULL, ABSENT },
 		{ "cluster", no_argument, &given.cluster, true },
 		{ "now", no_argument, &given.now, true },
+		{ "force", no_argument, &given.force, true },
+		{ "to", required_argument, NULL, TO },
 		{ "all", no_argument, &given.all, true },
 		{ "must-run", no_argument, &given.must_run, true },
 		{ "version", no_argument, NULL, 'V' },

@@ -22,6 +22,7 @@
 #include "redis/probe.h"
 #include "redis/sentinel.h"
 #include "remote_master.h"
+#include "steering.h"
 #include "survey.h"
 
 enum {
@@ -41,6 +42,7 @@ struct failover {
 	struct svip_host successor; /* as Sentinel spells it */
 	struct probe probe;         /* of the successor */
 	bool probing;
+	uint64_t steered; /* as last requested */
 	struct log_limit limit;
 };
 
@@ -220,6 +222,19 @@ tend_survey(int s, bool anew)
 	}
 }
 
+/* The target keeps its priority for as long as Sentinel may still choose. */
+static void
+steer(int s)
+{
+	struct failover *f = failover[s];
+	const struct handover *h = &f->handover;
+	uint64_t run_id = handover_ended(h) || h->moved != 0 ? 0 : h->steered;
+
+	if (run_id != f->steered)
+		steering_request(s, h->epoch, run_id);
+	f->steered = run_id;
+}
+
 static void
 command_master(int s, unsigned actions, bool may_demote)
 {
@@ -257,6 +272,7 @@ carry_out(int s, unsigned actions, bool may_demote)
 	if ((actions & HANDOVER_FAIL_OVER) != 0 &&
 	    sentinel_command(context_get()->sentinels, sentinel, s, "FAILOVER", on_reply) != 0)
 		handover_replied(h, sentinel, &(struct handover_reply){ .lost = true });
+	steer(s);
 	tend_survey(s, (actions & HANDOVER_SURVEY) != 0);
 	f->probing |= (actions & HANDOVER_PROBE) != 0;
 	probe_successor(f);

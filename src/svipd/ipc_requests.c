@@ -12,6 +12,7 @@
 #include "context.h"
 #include "events.h"
 #include "failover.h"
+#include "failover_facts.h"
 #include "ipc/rotate.h"
 #include "ipc_server.h"
 #include "login_check.h"
@@ -93,9 +94,14 @@ hand_over(const struct context *d, const struct ipc_request *r, struct snapshot 
 
 	if (s == -1 || r->limit_ms <= 0 || r->limit_ms > HANDOVER_MOST_MS)
 		return said(reply(false), "no such instance here", snapshot);
+	if (r->to.family != 0 && r->to.family != 4 && r->to.family != 6)
+		return said(reply(false), "the target is no address", snapshot);
+	if (svip_addr_same(&r->to, &d->set->node[d->core.conf.self]) && failover_facts_is_master(s))
+		return said(reply(false), "that host runs the master already", snapshot);
 	if (d->phase == PHASE_STOPPING)
 		return said(reply(false), "svipd is stopping", snapshot);
-	if (failover_hand_over(s, &(struct handover_options){ .limit_ms = r->limit_ms }))
+	if (failover_hand_over(s, &(struct handover_options){
+	                              .limit_ms = r->limit_ms, .force = r->force, .to = r->to }))
 		return reply(true);
 	return said((struct ipc_reply){ .running = true },
 	    "a handover of this instance is in progress", snapshot);

@@ -15,6 +15,8 @@
 #include "os/clock.h"
 #include "redis.h"
 #include "redis/sentinel.h"
+#include "steering.h"
+#include "track.h"
 #include "vip/vip.h"
 
 /* A replica acknowledges its offset once a second. It is in sync if it has what the master had so
@@ -113,7 +115,8 @@ read_nodes(const struct reading *r)
 		                                   survey_is_urgent(r->user) ? -1 : holder, r->now)
 		                             : peer_unfit(c, s, p, r->now);
 		n->mover_fails = p != c->conf.self && movers_peer_fails(s, p);
-		n->unsteerable = "svipd does not steer";
+		n->unfit = n->unfit ?: track_failing(s, p);
+		n->unsteerable = steering_unable(s, p);
 		if (r->user == SURVEY_PERIODIC && d->set->observe)
 			*n = (struct survey_node){ .addr = n->addr, .master = n->master };
 	}

@@ -77,7 +77,23 @@ read_arguments(const char *rest, struct ctl_request *r, struct ctl_error *err)
 	return true;
 }
 
-/* Reads what may follow the first argument: a number of seconds, and the word "now". */
+/* False: it is none, or was given already. */
+static bool
+read_option(const char *word, struct ctl_request *r)
+{
+	bool *flag = strcmp(word, "now") == 0     ? &r->now
+	             : strcmp(word, "force") == 0 ? &r->force
+	                                          : NULL;
+
+	if (strncmp(word, "to=", 3) == 0)
+		return r->to.family == 0 && svip_addr_parse(word + 3, &r->to);
+	if (flag == NULL || *flag)
+		return false;
+	*flag = true;
+	return true;
+}
+
+/* Reads what may follow the first argument: a number of seconds, and options. */
 static bool
 read_seconds(struct ctl_request *r, struct ctl_error *err)
 {
@@ -86,14 +102,14 @@ read_seconds(struct ctl_request *r, struct ctl_error *err)
 	char *end;
 	long seconds = strtol(r->arg[1], &end, 10);
 
-	r->now = n > 1 && strcmp(r->arg[n - 1], "now") == 0;
-	n -= r->now;
+	while (n > 1 && read_option(r->arg[n - 1], r))
+		n--;
 	if (n == 2)
 		r->seconds = (int)seconds;
 	if (n < 2 || (n == 2 && *end == '\0' && seconds >= 1 && seconds <= u->seconds_max))
 		return true;
 	return bad(err, "bad-request",
-	    "usage: %.*s NAME [SECONDS] [now], with SECONDS from 1 to %d",
+	    "usage: %.*s NAME [SECONDS] [force] [to=ADDRESS], with SECONDS from 1 to %d",
 	    (int)strcspn(u->name, "-"), u->name, u->seconds_max);
 }
 

@@ -83,6 +83,8 @@ a_handover_has_a_name_and_perhaps_a_limit(void **state)
 		{ "handover m 1 2", false, false, 0 },
 		{ "handover m now", true, false, 0 },
 		{ "handover m 7 now", true, false, 7 },
+		{ "handover m force to=10.0.0.1", true, false, 0 },
+		{ "handover m to=h2", false, false, 0 },
 		{ "handover m now 7", false, false, 0 },
 		{ "handover m now now", false, false, 0 },
 	};
