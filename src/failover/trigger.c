@@ -21,7 +21,7 @@ static const struct {
 } kinds[TRIGGER_KINDS] = {
 	[TRIGGER_NONE] = { "none", "" },
 	[TRIGGER_HOST_DOWN] = { "host-down",
-	    "the master's host sent no heartbeats, answered no connection, and did not reply to a majority of the Sentinels" },
+	    "the master's host exchanged no heartbeats, answered no connection, and did not reply to a majority of the Sentinels" },
 	[TRIGGER_REDIS_DOWN] = { "redis-down", "the master's Redis refused connections" },
 	[TRIGGER_REDIS_RESTARTED] = { "redis-restarted",
 	    "the master's Redis restarted with less data than a replica" },
@@ -34,6 +34,9 @@ static const struct {
 	    "no other node could connect to the VIP, although it was held" },
 	[TRIGGER_CANNOT_SERVE] = { "cannot-serve",
 	    "the holder reported that clients could not reach it" },
+	[TRIGGER_CANNOT_WRITE] = { "cannot-write",
+	    "the master refused writes, because it could not write to its disk" },
+	[TRIGGER_TRACK_SCRIPT] = { "track-script", "track-script failed on the master's host" },
 };
 
 const char *
@@ -209,6 +212,12 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 		return TRIGGER_CANNOT_HOLD;
 	if (f->reported)
 		return TRIGGER_CANNOT_SERVE;
+	if (f->track_fails)
+		return TRIGGER_TRACK_SCRIPT;
+	if (f->misconf_ms >= f->after_ms) {
+		*delay = 0;
+		return TRIGGER_CANNOT_WRITE;
+	}
 	/* A Redis that is too busy to accept connections is slow, not blocked. */
 	if (!core_holds(c, in) || !in->role_master || now - in->role_asked > c->conf.terms.lease_ms)
 		return TRIGGER_NONE;
@@ -224,14 +233,29 @@ is_heard(const struct core *c, int node, svip_ms now)
 	return node != -1 && core_peer_state(c, node, now) == PEER_ALIVE && !c->peer[node].leaving;
 }
 
+svip_ms
+trigger_exchanged(const struct core *c, int node)
+{
+	const struct peer *p = &c->peer[node];
+
+	/* An echo is up to a heartbeat older than its datagram. */
+	return min_ms(p->heard, (svip_ms)(p->echo_us / 1000) + c->conf.heartbeat_ms);
+}
+
+/* It is heard, but has stopped hearing this node, as behind a one-way link. */
+static bool
+is_deaf(const struct core *c, int node, svip_ms now)
+{
+	return node != -1 && now - trigger_exchanged(c, node) > c->conf.heartbeat_ms + LATE_MS;
+}
+
 /* The master's node says that it holds the VIP, or is about to. */
 static bool
 is_well(const struct trigger *t, const struct core *c, const struct instance *in, svip_ms now)
 {
 	const struct peer_instance *pi = &in->peer[t->node != -1 ? t->node : 0];
 
-	return t->node != -1 && now - c->peer[t->node].heard <= c->conf.heartbeat_ms + LATE_MS &&
-	       !c->peer[t->node].leaving &&
+	return t->node != -1 && !is_deaf(c, t->node, now) && !c->peer[t->node].leaving &&
 	       (pi->holding ||
 	           (pi->known && (pi->state == CORE_WAITING || pi->state == CORE_INIT)));
 }
@@ -255,7 +279,7 @@ static svip_ms
 silent_since(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
 {
-	svip_ms heard = t->node != -1 ? c->peer[t->node].heard : SVIP_LONG_AGO;
+	svip_ms heard = t->node != -1 ? trigger_exchanged(c, t->node) : SVIP_LONG_AGO;
 	/* Until it suspected something, this node may have been the one that was cut off. */
 	svip_ms answered = max_ms(
 	    max_ms(heard, f->host.answered), t->suspect - c->conf.heartbeat_ms - 2 * LATE_MS);
@@ -337,7 +361,7 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 		return TRIGGER_NONE;
 	if (!t->ever_held && (t->node == -1 || now - c->started < TRIGGER_START_MS))
 		return TRIGGER_NONE;
-	if (!heard && host_is_down(t, c, in, f, now))
+	if ((!heard || is_deaf(c, t->node, now)) && host_is_down(t, c, in, f, now))
 		return TRIGGER_HOST_DOWN;
 	if (f->expedite_ms > 0 &&
 	    lasted(&f->host, REACH_REFUSED, max_ms(f->after_ms, f->expedite_ms)) &&
@@ -356,7 +380,8 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 static int
 turns(const struct trigger *t, const struct core *c, svip_ms now)
 {
-	int self = c->conf.self, n = is_heard(c, t->node, now) ? OWN_TURNS : 0;
+	int self = c->conf.self,
+	    n = is_heard(c, t->node, now) && t->kind != TRIGGER_HOST_DOWN ? OWN_TURNS : 0;
 
 	if (t->node == self)
 		return 0;
@@ -451,7 +476,7 @@ veto(struct trigger *t, const struct core *c, const struct instance *in,
 static bool
 shows_late(enum trigger_kind kind)
 {
-	return kind == TRIGGER_CLIENTS_BLOCKED || kind == TRIGGER_CANNOT_SERVE;
+	return kind >= TRIGGER_CLIENTS_BLOCKED;
 }
 
 svip_ms

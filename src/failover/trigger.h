@@ -28,6 +28,8 @@ enum trigger_kind {
 	TRIGGER_CANNOT_HOLD,
 	TRIGGER_CLIENTS_BLOCKED,
 	TRIGGER_CANNOT_SERVE,
+	TRIGGER_CANNOT_WRITE,
+	TRIGGER_TRACK_SCRIPT,
 	TRIGGER_KINDS /* how many */
 };
 
@@ -87,6 +89,8 @@ struct trigger_facts {
 	bool redis_replica;   /* it says that it is a replica */
 	bool redis_restarted; /* it came back with less data than a replica */
 	bool blocked;         /* every node that checks the VIP as a client fails to connect */
+	bool track_fails;     /* track-script does */
+	svip_ms misconf_ms;   /* for so long Redis has been seen to refuse writes for a full disk */
 	bool reported;        /* another module says that clients are not served */
 
 	/* On the other nodes: */
@@ -150,6 +154,9 @@ bool trigger_heard(struct trigger *, const struct trigger_request *, int futile)
 /* That node's last heartbeat announced a clean stop, and no new process is known to run there. One
  * with another key would be unheard, and might hold. node may be -1. */
 bool trigger_has_left(const struct core *, int node, svip_ms now);
+
+/* When heartbeats last passed both ways with that node. */
+svip_ms trigger_exchanged(const struct core *, int node);
 
 /* When the back-off ends. */
 svip_ms trigger_back_off_end(const struct trigger *);

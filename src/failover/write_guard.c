@@ -51,18 +51,15 @@ named_at(const struct write_guard *g, const struct core *c, const struct instanc
 }
 
 /* The latest time at which heartbeats passed both ways with every peer. None of those requests a
- * failover without a handover's pause. An echo is up to a heartbeat older than its datagram. */
+ * failover without a handover's pause. */
 static svip_ms
 peers_at(const struct core *c)
 {
 	svip_ms at = SVIP_NEVER;
 
 	for (int p = 0; p < c->conf.n_nodes; p++) {
-		const struct peer *peer = &c->peer[p];
-
 		if (p != c->conf.self)
-			at = min_ms(at, min_ms(peer->heard, (svip_ms)(peer->echo_us / 1000) +
-			                                        c->conf.heartbeat_ms));
+			at = min_ms(at, trigger_exchanged(c, p));
 	}
 	return at;
 }

@@ -10,6 +10,8 @@ struct readiness_status {
 	uint64_t epoch;  /* of the master that all this is about */
 	int in_sync;     /* replicas; -1: unknown */
 	bool no_replica; /* Sentinel has none to promote */
+	svip_ms
+	    misconf_since; /* the master has answered MISCONF at each check; 0: not at the last */
 	int down_after_ms;
 	svip_ms delayed_until; /* Sentinel starts no failover of its own before */
 	struct readiness_finding {

@@ -19,6 +19,7 @@
 #include "os/log.h"
 #include "redis/sentinel.h"
 #include "remote_master.h"
+#include "track.h"
 
 enum {
 	IDLE_MS = 200,  /* between two evaluations, ... */
@@ -29,6 +30,7 @@ enum {
 	/* Once a suspicion is this old and the VIP still answers, probes are less frequent. */
 	CALM_MS = 10000,
 	CALM_PROBE_MS = 2000,
+	MISCONF_VALID_MS = 4000, /* the periodic survey comes every 3 s */
 	/* With many instances, so many are probed or failed over at a time. */
 	PROBES_MAX = 64,
 	FAILOVERS_MAX = 16,
@@ -168,6 +170,7 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 {
 	const struct context *d = context_get();
 	const struct auto_failover *a = auto_failover_of(s);
+	const struct readiness_status *r = &d->slot[s].readiness;
 
 	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
 		.expedite_ms = d->set->expedite_ms,
@@ -176,6 +179,10 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.redis_replica = d->slot[s].redis_replica,
 		.redis_restarted = a->restarted,
+		.track_fails = track_failing(s, d->core.conf.self) != NULL,
+		.misconf_ms = now - r->checked <= MISCONF_VALID_MS && r->misconf_since != 0
+		                  ? r->checked - r->misconf_since
+		                  : 0,
 		.reported = a->reported };
 	for (int k = 0; k < d->set->n_sentinels; k++) {
 		f->ping[k] = sentinel_master_ping(d->sentinels, k, s);

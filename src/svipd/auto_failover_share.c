@@ -183,7 +183,10 @@ auto_failover_heard(int node, const struct heartbeat *hb)
 {
 	const struct core *c = &context_get()->core;
 
-	if (context_get()->set->auto_failover)
+	/* A master that hears nobody replicates nothing either. It has paused its writes, and its
+	 * last positions from before count. */
+	if (context_get()->set->auto_failover &&
+	    clock_ms() - trigger_exchanged(c, node) < DATASET_POLL_MS)
 		hear_positions(hb);
 	for (int w = 0; w < hb->n_words; w++) {
 		uint64_t key = hb->word[w].key, value = hb->word[w].value;

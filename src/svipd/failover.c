@@ -449,7 +449,8 @@ failover_automatic(int s, const struct trigger *t, const struct failover_owner *
 		    trigger_evidence(t->kind));
 	begin(s, &(struct handover_options){ .kind = HANDOVER_AUTO,
 	             .limit_ms = HANDOVER_LIMIT_MS,
-	             .dead = !trigger_master_lives(t->kind) });
+	             .dead = !trigger_master_lives(t->kind),
+	             .disk_full = t->kind == TRIGGER_CANNOT_WRITE });
 	return true;
 }
 

@@ -132,6 +132,10 @@ judge(int s, struct survey *f, svip_ms now)
 		    status->finding[a].state != FINDING_CONFIRMED)
 			record(slot, (enum readiness_aspect)a, &survey.aspect[a], now);
 	}
+	if (f->master_error != NULL || (!f->refusing[REFUSAL_MISCONF] && !f->writes.aof_error))
+		status->misconf_since = 0;
+	else if (status->misconf_since == 0)
+		status->misconf_since = now;
 	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;

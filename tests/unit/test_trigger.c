@@ -19,7 +19,7 @@ static struct trigger_facts f;
 static svip_ms now;
 
 /* The world, a bit for each of three hosts. */
-static unsigned heard, answering, unanswered, failing;
+static unsigned heard, answering, unanswered, failing, deaf;
 static enum trigger_reach host, vip;
 static int master;
 static uint64_t epoch;
@@ -34,6 +34,8 @@ step(void)
 
 		if ((heard >> k & 1) && k != c.conf.self)
 			c.peer[k].heard = c.peer[k].echoed = now;
+		if ((heard & ~deaf) >> k & 1)
+			c.peer[k].echo_us = (uint64_t)now * 1000;
 		p->waiting_ms = unanswered >> k & 1 ? p->waiting_ms + STEP_MS : 0;
 		p->reply_ms = p->pong_ms = p->waiting_ms + 500;
 		f.node[k] = master;
@@ -96,7 +98,7 @@ start(int self)
 	in->kernel = self == 0 ? KERNEL_HELD : KERNEL_CLEAR;
 	now = c.started = 100000;
 	heard = answering = 7;
-	unanswered = failing = 0;
+	unanswered = failing = deaf = 0;
 	host = vip = REACH_CONNECTED;
 	master = 0;
 	epoch = 5;
@@ -373,6 +375,35 @@ pongs_count_even_if_this_node_has_lost_the_host_earlier(void **state)
 }
 
 static void
+a_host_that_is_heard_but_hears_nothing_is_down(void **state)
+{
+	start(1);
+	deaf = 1;
+	assert_int_equal(asks(20000), NEVER); /* only the heartbeats are lost */
+	start(1);
+	host_dies();
+	heard = 7;
+	deaf = 1;
+	assert_in_range(asks(10000), 2000, 3500);
+	assert_int_equal(t.kind, TRIGGER_HOST_DOWN);
+}
+
+static void
+a_full_disk_and_a_failing_script_are_handovers(void **state)
+{
+	start(0);
+	f.misconf_ms = 1999;
+	assert_int_equal(asks(5000), NEVER);
+	f.misconf_ms = 3000;
+	assert_int_equal(asks(5000), STEP_MS);
+	assert_true(t.kind == TRIGGER_CANNOT_WRITE && trigger_master_lives(t.kind));
+	start(0);
+	f.track_fails = true;
+	assert_in_range(asks(10000), 2000, 2100);
+	assert_true(t.kind == TRIGGER_TRACK_SCRIPT && trigger_master_lives(t.kind));
+}
+
+static void
 pongs_of_a_loading_redis_are_no_sign_of_life(void **state)
 {
 	svip_ms crashed;
@@ -423,6 +454,8 @@ main(void)
 		cmocka_unit_test(a_leader_that_hangs_is_not_waited_for),
 		cmocka_unit_test(a_redis_is_down_until_it_reports_its_role),
 		cmocka_unit_test(pongs_count_even_if_this_node_has_lost_the_host_earlier),
+		cmocka_unit_test(a_host_that_is_heard_but_hears_nothing_is_down),
+		cmocka_unit_test(a_full_disk_and_a_failing_script_are_handovers),
 		cmocka_unit_test(pongs_of_a_loading_redis_are_no_sign_of_life),
 	};
 
