@@ -367,8 +367,9 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 	    lasted(&f->host, REACH_REFUSED, max_ms(f->after_ms, f->expedite_ms)) &&
 	    unanswered(t, c, in, f, 0, now))
 		return TRIGGER_REDIS_DOWN;
-	if (f->host.result != REACH_CONNECTED || !lasted(&f->vip, REACH_SILENT, f->after_ms) ||
-	    f->vip_seen || !in->link_up)
+	/* A silent VIP is evidence only while its host answers: else a cut has just healed. */
+	if (!lasted(&f->host, REACH_CONNECTED, f->after_ms) ||
+	    !lasted(&f->vip, REACH_SILENT, f->after_ms) || f->vip_seen || !in->link_up)
 		return TRIGGER_NONE;
 	if (heard)
 		return in->peer[t->node].holding ? TRIGGER_NONE : TRIGGER_CANNOT_HOLD;

@@ -100,6 +100,9 @@ on_position(int s, svip_ms asked, const struct replication_info *info, enum repl
 	struct auto_failover *a = auto_failover_of(s);
 	struct dataset data;
 
+	/* The fault is dated from the answer to ROLE, which must not lag behind the samples. */
+	if (fault == REPLY_FINE && !info->master)
+		local_redis_poll(context_get()->redis, s);
 	if (fault != REPLY_FINE || !info->master ||
 	    a->trigger.node != context_get()->core.conf.self)
 		return;
