@@ -35,11 +35,10 @@ static struct agent {
 } agent[HOSTS_MAX];
 
 static struct {
-	sim_us served[HOSTS_MAX];            /* since when; SIM_NEVER: it does not serve */
-	sim_us apart[HOSTS_MAX][HOSTS_MAX];  /* when a node last could not hear a Sentinel */
-	int asker[HOSTS_MAX];                /* of a Sentinel's failover, ... */
-	uint64_t gen[HOSTS_MAX];             /* ... if it is still this one; 0: none */
-	sim_us parted[HOSTS_MAX][HOSTS_MAX]; /* when two nodes last could not reach each other */
+	sim_us served[HOSTS_MAX];           /* since when; SIM_NEVER: it does not serve */
+	sim_us apart[HOSTS_MAX][HOSTS_MAX]; /* when a node last could not hear a Sentinel */
+	int asker[HOSTS_MAX];               /* of a Sentinel's failover, ... */
+	uint64_t gen[HOSTS_MAX];            /* ... if it is still this one; 0: none */
 	bool doubled;
 } world;
 
@@ -115,10 +114,6 @@ run_watch(struct sim *s, struct event *e)
 			world.served[x] = SIM_NEVER;
 		else if (world.served[x] == SIM_NEVER)
 			world.served[x] = s->now;
-		for (int y = 0; y < s->n_nodes; y++) {
-			if (!both_ways(s, x, y))
-				world.parted[x][y] = s->now;
-		}
 		for (int i = 0; i < s->n_sentinels; i++) {
 			if (!both_ways(s, x, i) || !n->listening[i] ||
 			    s->now < n->stalled[EVENTS][TO_NODE])
@@ -142,12 +137,8 @@ static void
 judge_request(struct sim *s, int x, int i)
 {
 	int master = s->sentinel[i].get;
-	/* A known fault: as a cut heals, the host answers its probe before the VIP does. */
-	bool healing = trigger_master_lives(agent[x].trigger.kind) &&
-	               s->now - world.parted[x][master] < RECOVERED_US;
 
-	if (!healing && world.served[master] != SIM_NEVER &&
-	    s->now - world.served[master] > RECOVERED_US) {
+	if (world.served[master] != SIM_NEVER && s->now - world.served[master] > RECOVERED_US) {
 		count.needless++;
 		snprintf(s->violation, sizeof(s->violation),
 		    "needless failover: node %d asks (%s), though node %d has served for %.1f s", x,
