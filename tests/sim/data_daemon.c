@@ -117,7 +117,9 @@ check_restart(struct sim *s, int x, const struct trigger *t, svip_ms now)
 		d->step = COMPARING;
 		d->since = now;
 		redis_info(s, x, &d->restart.now);
-		d->restart.needed = dataset_log_needed(&d->positions, d->positions.epoch, d->lost);
+		d->restart.needed = d->polled != 0
+		                        ? dataset_log_needed(&d->positions, t->epoch, d->lost)
+		                        : (struct position){ 0 };
 		d->restart.keys_before = d->polled != 0 ? d->keys : UINT64_MAX;
 	}
 	if (d->step == COMPARING && t->node == x && both_ways(s, x, t->sentinel))
