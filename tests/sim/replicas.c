@@ -100,7 +100,9 @@ replicas_listed(const struct sim *s, int i, int x)
 {
 	const struct known *k = &lists[i].replica[x];
 
-	return (struct replication_candidate){ .priority = k->priority,
+	return (struct replication_candidate){ .host = { .name = "10.0.0.1",
+		                                   .port = (uint16_t)(6379 + x) },
+		.priority = k->priority,
 		.down = !k->connected || s->now - k->pong > s->down_after,
 		.linked = k->unlinked <= 10 * s->down_after,
 		.age_ms = (s->now - k->info) / MS,
