@@ -241,8 +241,10 @@ def test_five_seconds_of_maintenance_cause_no_second_failover(cloud, record):
 @pytest.mark.soak
 def test_stale_answers_after_an_attach_cause_no_failover(cloud):
     c, api = cloud(Aws, ("route", "rtb-a"), settings={"auto-failover": "on"})
-    api.stale = 10
+    api.stale = 3600
     new = c.fail_over("h1")
-    wait_until(lambda: api.calls.count((new, "ReplaceRoute")) >= 3, 30, "stale answers have caused two more attaches")
-    wait_mover(c, 40, **{new: "attached"})
+    wait_until(lambda: api.calls.count((new, "ReplaceRoute")) >= 4, 90, "the holder no longer believes its attaches")
+    wait_until(lambda: c.instance(new)["reachable"], 30, "clients are served")
+    api.replaced.clear()
+    wait_mover(c, 60, **{new: "attached"})
     assert c.holders() == {new} and c.epoch() == 1
