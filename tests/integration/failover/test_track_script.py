@@ -82,6 +82,22 @@ def test_a_failing_script_is_reported_and_never_releases_the_vip(tracked):
     assert c.holders() == {"h1"} and "master -> " not in c.hosts["h1"].log()
 
 
+@pytest.mark.long
+def test_the_master_moves_only_to_a_node_whose_script_passes(tracked):
+    c = tracked(settings={"auto-failover": "on"}, lease=2.0, down_after=30000)
+    c.wait_sentinels()
+    with c.redis("h2") as r:
+        r.call("CONFIG", "SET", "replica-priority", 50)  # Sentinel would choose h2
+    for name in c.nodes:
+        behave(c, name, "false")
+    wait_track(c, h1="failing", h2="failing", h3="failing")
+    wait_runs(c, "h1", 20)
+    assert c.holders() == {"h1"} and c.epoch() == 0
+    behave(c, "h3", "true")
+    c.wait_holder("h3", timeout=60)
+    assert c.epoch() == 1
+
+
 def test_the_gateway_example_follows_the_default_route(make_cluster):
     c = make_cluster(start=False, probe=False)
     ns = c.hosts["h1"].ns
