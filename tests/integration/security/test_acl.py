@@ -93,7 +93,8 @@ def test_the_documented_users_suffice_for_every_feature(make_cluster):
     wait_passing(c, "/replica/mymaster", {"h2", "h3"}, timeout=30)
     for command in ("check", "health", "why"):
         c.svipctl(holder, command, timeout=60)
-    c.handover("h2")  # forwarded to the holder
+    done = c.svipctl("h2", "handover", "mymaster", "--to", c.address("h3"), timeout=70)  # forwarded, and steered
+    assert done.returncode == 0, done.stdout + done.stderr
     holder = ready()
     c.fail_over(holder)
 
