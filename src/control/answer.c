@@ -158,6 +158,7 @@ handover(const struct ctl_request *r)
 	const char *why = "";
 
 	o.limit_ms = r->seconds > 0 ? r->seconds * 1000 : HANDOVER_LIMIT_MS;
+	o.now = r->now;
 	o.force = r->force;
 	o.to = r->to;
 	if (!is_here(ipc_client_settings(), r->name))

@@ -46,6 +46,7 @@ enum {
 	HANDOVER_OTHERS_MS = 1000,  /* for the other Sentinels' lists of replicas */
 	HANDOVER_REPLICAS_MS = 500, /* for the replicas' own answers */
 	HANDOVER_CHOICE_MS = 3000,  /* for Sentinel to see a new offset or priority */
+	HANDOVER_LISTED_MS = 11500, /* for its next INFO of a replica, and most of a second more */
 	HANDOVER_LOOK_MS = 10,      /* between two calls of handover_next() */
 	/* Sentinel learns of a promotion only from its next INFO, up to a second later. But it
 	 * repeats that with each tick until one is answered. So if the replica is paused for the
@@ -143,6 +144,7 @@ struct handover_options {
 	svip_ms limit_ms;
 	bool dead;           /* the master accepts no writes */
 	bool force;          /* it may lose writes */
+	bool now;            /* it does not wait for a shorter pause */
 	bool disk_full;      /* the master can't write its files, so its successor must */
 	struct svip_addr to; /* of the replica that is to be promoted; family 0: any */
 };
@@ -172,6 +174,7 @@ struct handover {
 		svip_ms surveyed;         /* when its survey began; 0: not yet */
 		unsigned asked, answered; /* actions */
 		uint32_t tried;           /* bit for each Sentinel that can't be asked any more */
+		bool waits;               /* for Sentinel to read the new priority */
 		bool following;           /* a failover that somebody else has started */
 		char refusal[HANDOVER_TEXT_MAX]; /* an answer that ends it; empty: none */
 		const char *refusal_next;

@@ -208,6 +208,20 @@ check_commands(struct handover *h, const struct survey *survey)
 
 /* ---- the step ---- */
 
+/* A steered failover cannot be hastened while the choice depends on Sentinel's next INFO, or that
+ * is not due within the replica's pause. Where clients are served, waiting saves them most of a
+ * second. */
+static bool
+is_worth_waiting(const struct handover *h)
+{
+	enum { DUE_MS = 1000 - HANDOVER_HASTEN_MS / 2 };
+	svip_ms age = facts.replica[plan.target].listed.age_ms;
+
+	return h->steered != 0 && h->opt.kind != HANDOVER_AUTO && !h->opt.force && !h->opt.now &&
+	       h->now - h->began <= HANDOVER_LISTED_MS &&
+	       (plan.needs_refresh || (age >= 0 && age < DUE_MS));
+}
+
 /* True: the failover may be requested. */
 static bool
 judge(struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
@@ -240,6 +254,14 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		return false;
 	if (plan.verdict != PLAN_GO)
 		return handover_fail(h, plan_next(&facts, &plan), "%s", plan_text(&facts, &plan));
+	if (is_worth_waiting(h)) {
+		if (!h->attempt.waits)
+			handover_enter(h, HANDOVER_WAITING,
+			    "waiting up to 11 s for Sentinel to read that priority, for a shorter pause of writes");
+		h->attempt.waits = true;
+		h->attempt.surveyed = 0;
+		return false;
+	}
 	h->n_choices = 0;
 	for (int i = 0; i < facts.n; i++) {
 		if ((plan.choices >> i & 1) != 0)
@@ -290,7 +312,10 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	s = handover_sentinel(h, f);
 	if (h->attempt.asked == 0 || handover_ended(h))
 		return 0;
-	if (s != NULL && informed && is_complete(h, f))
+	/* The master's list of its replicas must keep up with the wait. */
+	if (h->attempt.waits && informed && h->now - h->info_heard >= HANDOVER_RETRY_MS)
+		handover_forget(h, HANDOVER_ASK_INFO);
+	if (s != NULL && informed && (h->attempt.waits || is_complete(h, f)))
 		*go = judge(h, f, s);
 	else if (h->now - h->attempt.surveyed > HANDOVER_ANSWER_MS)
 		return handover_fail(h, informed ? SEE_SENTINELS : SEE_HUNG,

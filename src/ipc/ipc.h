@@ -49,8 +49,8 @@ enum ipc_request_kind {
 	REQUEST_MAINTENANCE,   /* turn it `on` or off */
 	REQUEST_AUTO_FAILOVER, /* `pause` or resume it, on all nodes */
 	REQUEST_LOG,           /* log down to `level` */
-	/* hand over the master of the instance `name`, with `limit_ms`, `force` and `to`. Reply:
-	 * `running` */
+	/* hand over the master of the instance `name`, with `limit_ms`, `now`, `force` and `to`.
+	 * Reply: `running` */
 	REQUEST_HANDOVER,
 	/* copy the steps of the last handover of `name`. Reply: `running` */
 	REQUEST_HANDOVER_STEPS,
@@ -77,7 +77,7 @@ struct ipc_request {
 	bool agreed; /* all nodes have agreed to the file already */
 	bool on;
 	bool pause;
-	bool force;
+	bool now, force;
 	struct svip_addr to;
 	bool afresh; /* begin a new measurement */
 };

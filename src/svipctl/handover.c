@@ -44,7 +44,7 @@ request(const struct given *g, const char *verb, const char *name, const char *o
 
 	if (option != NULL)
 		word[n++] = option;
-	if (g->now) /* older versions wait otherwise */
+	if (g->now)
 		word[n++] = "now";
 	if (g->force)
 		word[n++] = "force";

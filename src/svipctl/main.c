@@ -137,7 +137,7 @@ static const struct option_help {
 	{ "      --to NODE", "handover", "promote the replica on this host" },
 	{ "      --force", "handover",
 	    "also if the master hangs or cannot be paused; may lose writes" },
-	{ "      --now", "handover", "no effect: a handover always begins at once" },
+	{ "      --now", "handover", "do not wait for a shorter write pause" },
 	{ "      --absent-ok NODE", "config apply|config rollback",
 	    "this node may be unreachable" },
 	{ "      --sentinel HOST:PORT", "config generate", "the Sentinel to query" },

@@ -100,8 +100,9 @@ hand_over(const struct context *d, const struct ipc_request *r, struct snapshot 
 		return said(reply(false), "that host runs the master already", snapshot);
 	if (d->phase == PHASE_STOPPING)
 		return said(reply(false), "svipd is stopping", snapshot);
-	if (failover_hand_over(s, &(struct handover_options){
-	                              .limit_ms = r->limit_ms, .force = r->force, .to = r->to }))
+	if (failover_hand_over(
+	        s, &(struct handover_options){
+	               .limit_ms = r->limit_ms, .now = r->now, .force = r->force, .to = r->to }))
 		return reply(true);
 	return said((struct ipc_reply){ .running = true },
 	    "a handover of this instance is in progress", snapshot);

@@ -109,7 +109,7 @@ read_seconds(struct ctl_request *r, struct ctl_error *err)
 	if (n < 2 || (n == 2 && *end == '\0' && seconds >= 1 && seconds <= u->seconds_max))
 		return true;
 	return bad(err, "bad-request",
-	    "usage: %.*s NAME [SECONDS] [force] [to=ADDRESS], with SECONDS from 1 to %d",
+	    "usage: %.*s NAME [SECONDS] [now] [force] [to=ADDRESS], with SECONDS from 1 to %d",
 	    (int)strcspn(u->name, "-"), u->name, u->seconds_max);
 }
 

@@ -42,8 +42,8 @@ struct ctl_request {
 	char arg[CTL_ARGS_MAX][CTL_ARG_MAX]; /* printable ASCII without blanks */
 	const char *name;                    /* the first argument; NULL: there is none */
 	int seconds;                         /* 0: not given */
-	bool now;            /* the word "now" followed the name: older versions wait without it */
-	bool force;          /* the word "force" followed the name */
+	bool now;                            /* the word "now" followed the name */
+	bool force;                          /* the word "force" followed the name */
 	struct svip_addr to; /* of the word "to=ADDRESS"; family 0: there was none */
 	bool progress;       /* the word "progress" was there; it isn't among the arguments */
 	int file;            /* descriptor that came with the line; -1: none. The caller sets it */

@@ -758,6 +758,7 @@ sentinel_is_steered_past_a_replica_that_is_not_eligible(void **state)
 {
 	survey.node[1].unsteerable = NULL;
 	survey.node[2].unfit = "maintenance is on there";
+	h->opt.now = true;
 	assert_int_equal(checked(), 0);
 	assert_int_equal(h->steered, list[0].run_id);
 	replica_told(0, 500)->priority = 1;
@@ -771,6 +772,34 @@ sentinel_is_steered_past_a_replica_that_is_not_eligible(void **state)
 	assert_int_equal(
 	    next(), REQUEST & ~(unsigned)HANDOVER_HASTEN); /* that would prevent the refresh */
 	assert_int_equal(h->steered, list[0].run_id);
+}
+
+static void
+a_planned_handover_waits_until_sentinel_has_read_the_priority(void **state)
+{
+	struct replication_candidate *listed = &survey.sentinel[0].replica[0];
+
+	survey.node[1].unsteerable = NULL;
+	survey.node[2].unfit = "maintenance is on there";
+	list[0].age_ms = 2000;
+	checked();
+	replica_told(0, 500)->priority = 1;
+	for (int i = 0; i < 80; i++) {
+		assert_int_equal(after(100) & ~(unsigned)HANDOVER_ASK_INFO, 0);
+		info_told();
+	}
+	*listed = (struct replication_candidate){ list[0].host, 1, .linked = true, .run_id = 11 };
+	assert_int_equal(next() & HANDOVER_HOLD_WRITES, 0);
+	listed->age_ms = 900;
+	next();
+	info_told();
+	next();
+	assert_int_equal(h->step, HANDOVER_HOLDING_WRITES);
+	assert_true(h->limit > now + HANDOVER_LIMIT_MS - 100);
+	handover_writes(h, true, "");
+	next();
+	info_told();
+	assert_int_equal(next(), REQUEST);
 }
 
 static void
@@ -1346,6 +1375,7 @@ main(void)
 		T(a_replica_that_sentinel_knows_twice_is_not_handed_to),
 		T(hidden_replicas_are_waited_for_if_they_could_be_chosen),
 		T(sentinel_is_steered_past_a_replica_that_is_not_eligible),
+		T(a_planned_handover_waits_until_sentinel_has_read_the_priority),
 		T(a_priority_that_never_changes_pauses_nothing),
 		T(a_healthy_cluster_is_steered_only_to_a_named_replica),
 		T(a_replica_outside_the_nodes_is_not_eligible),

@@ -36,21 +36,19 @@ def unmoved(c, writer, since, longest):
 
 @pytest.mark.long
 def test_handovers_there_and_back_lose_nothing(cluster, record):
-    """By turns without the moment at which Sentinel is quickest, and with it."""
     c, last = cluster, "h1"
     writer = c.writer()
-    for how in [("--now",), ()] * MOVES:
+    for _ in range(2 * MOVES):
         c.wait_sentinels(timeout=60)
         c.wait_peers()
         asked = now()
-        status, answer = handover(c, last, *how)
+        status, answer = handover(c, last)
         assert (status, answer["ok"], steps(answer)) == (0, True, STEPS), answer
-        assert not how or "waiting" not in [s["step"] for s in answer["steps"]]
+        assert "priority 1" not in str(answer["steps"]), "a healthy cluster is not steered"
         new = c.wait_settled(but=[last])
         writer.wait_writing()
-        name = "at once" if how else "at the right moment"
-        record(f"outage of a writer, {name}", writer.outage(asked)[0] * 1000)
-        record(f"writes held, {name}", writes_waited(answer))
+        record("outage of a writer", writer.outage(asked)[0] * 1000)
+        record("writes held", writes_waited(answer))
         last = new
     with c.redis(last) as r:
         assert writer.lost(r) == 0
@@ -61,13 +59,14 @@ def test_it_is_refused_where_it_can_not_work(cluster):
     writer = c.writer(timeout=5)
     assert refused(c, "h1", "no such instance", instance="other")["error"] == "unknown-name"
     assert c.svipctl("h1", "handover", "mymaster", "61").returncode == 2
+    set_priority(c, 0, "h2")
     c.svipctl("h3", "maintenance", "on")
     wait_until(lambda: c.peer("h1", "h3")["maintenance"], 5, "h1 hears of the maintenance")
-    refused(c, "h1", "node 10.77.0.13: maintenance is on there")
+    refused(c, "h1", "10.77.0.13:6379, which is on a node that could not hold the VIP: maintenance is on there")
     c.stop_svipd("h3")
-    refused(c, "h1", "node 10.77.0.13: its svipd is ")  # stopping; on a slow machine it isn't heard by now
+    refused(c, "h1", "VIP: its svipd is ")  # stopping; on a slow machine it isn't heard by now
     wait_until(lambda: c.peer("h1", "h3")["state"] != "alive", 10, "h1 misses h3")
-    refused(c, "h1", "node 10.77.0.13: its svipd is not responding")
+    refused(c, "h1", "VIP: its svipd is not responding")
     for name in ("h2", "h3"):
         c.end(name, "sentinel")
     wait_until(lambda: not c.instance("h1")["holding"], 10, "no majority, no holder")

@@ -11,7 +11,7 @@ import time
 
 import pytest
 from cluster import SENTINEL_PORT
-from handovers import handover, refused, steps
+from handovers import handover, refused, set_priority, steps
 from netns import now, wait_until
 from outages import FailoverWatch
 from resp import RespError, encode, pairs
@@ -42,6 +42,10 @@ def outcome(process):
 def begin_and_stall(c, seconds):
     """Starts a handover, and has the replicas stand still before Sentinel has promoted one."""
     with c.redis("h2") as h2, c.redis("h3") as h3:
+        for replica in (h2, h3):  # svipd's own short pause would keep this one waiting until after the promotion
+            replica.call("ACL", "SETUSER", "test", "on", "nopass", "+@all")
+            replica.call("AUTH", "test", "x")
+            replica.call("ACL", "SETUSER", "default", "-client|pause")
         process = begin(c)
         wait_until(lambda: "handover: asked" in c.hosts["h1"].log(), 20, "Sentinel is asked", every=0.005)
         for replica in (h2, h3):
@@ -86,7 +90,10 @@ def test_an_automatic_failover_does_not_pass_for_the_handover_that_it_follows(ma
 
 def test_a_promotion_that_never_happens_stops_writes_for_as_long_as_the_manual_says(make_cluster):
     bound = 10  # svipctl(8)
-    c = make_cluster(lease=2.0, redis='rename-command CONFIG ""\n', **DEFAULTS)
+    c = make_cluster(lease=2.0, **DEFAULTS)
+    for name in "h2", "h3":
+        with c.redis(name) as r:
+            r.call("ACL", "SETUSER", "default", "-slaveof", "-replicaof")
     writer, since = c.writer(), now()
     answer = refused(c, "h1", "rename-command CONFIG", "60", "--now")
     assert "would then be lost" in answer["message"] and "SENTINEL RESET" in answer["next"]
@@ -94,6 +101,13 @@ def test_a_promotion_that_never_happens_stops_writes_for_as_long_as_the_manual_s
     assert bound - 1 < writer.outage(since)[0] < bound + 2
     assert "in a failover already" in refused(c, "h1", "", "--now")["message"]
     assert c.hosts["h1"].log().count("handover: holding-writes") == 1
+
+
+def test_a_disabled_command_is_refused_before_writes_are_paused(make_cluster):
+    c = make_cluster(redis='rename-command CONFIG ""\n', **DEFAULTS)
+    wait_until(lambda: "rename-command" in c.svipctl("h1", "-j", "status").stdout, 20, "svipd knows")
+    assert "rename-command" in refused(c, "h1", "CONFIG command is disabled")["next"]
+    assert "holding-writes" not in c.hosts["h1"].log()
 
 
 def test_the_pause_outlasts_the_lease_of_a_killed_svipd(make_cluster):
@@ -259,6 +273,7 @@ def test_a_coordinated_failover_shows_clients_no_readonly_error(make_cluster):
 def test_a_stop_keeps_serving_until_a_handover_is_possible(make_cluster):
     c = make_cluster(settings=ON_STOP, down_after=5000)
     writer = c.writer()
+    set_priority(c, 0, "h2")
     c.stop_svipd("h3")
     c.signal("h1", signal.SIGTERM)
     wait_until(lambda: "will try again" in c.hosts["h1"].log(), 10, "the first attempt has failed")
@@ -274,7 +289,9 @@ def test_a_stop_keeps_serving_until_a_handover_is_possible(make_cluster):
 @pytest.mark.long
 def test_a_stop_that_runs_out_of_time_requests_the_failover_anyway(make_cluster):
     c = make_cluster(settings=ON_STOP, down_after=5000)
-    c.stop_svipd("h3")
+    for name in c.nodes:  # the new master would refuse writes, so no handover is made
+        with c.redis(name) as r:
+            r.call("CONFIG", "SET", "min-replicas-to-write", 3)
     assert c.stop_svipd("h1", timeout=90) == 0
     assert "requesting the failover all the same" in c.hosts["h1"].log()
     c.wait_named("h1")

@@ -58,8 +58,9 @@ def test_it_is_forwarded_to_a_master_whose_node_is_in_fault(make_cluster, monkey
 
 def test_a_refusal_and_a_dead_svipd_are_reported_with_a_next_step(cluster):
     c = cluster
-    c.svipctl("h3", "maintenance", "on")
-    wait_until(lambda: c.peer("h1", "h3")["maintenance"], 10, "h1 knows of the maintenance")
+    for name in "h2", "h3":
+        c.svipctl(name, "maintenance", "on")
+        wait_until(lambda: c.peer("h1", name)["maintenance"], 10, "h1 knows of the maintenance")
     status, text = run(c, "h2", "handover", "--now")
     assert status == 1 and "maintenance" in text and "next:" in text, text
 

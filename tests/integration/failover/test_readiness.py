@@ -134,7 +134,7 @@ def test_a_replica_without_the_data(make_cluster, how):
         redis(c, "h2", "CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong")
         redis(c, "h2", "CLIENT", "KILL", "TYPE", "master")
     verdict = reported(c, "replica-behind", "10.77.0.12:6379", "offset" if how == "cut" else "masterauth")
-    assert (verdict["state"], verdict["replicas_in_sync"], answers(verdict)) == ("degraded", 1, (True, False, True))
+    assert (verdict["state"], verdict["replicas_in_sync"], answers(verdict)) == ("degraded", 1, (True, True, True))
     assert ("master_link_status:up" in redis(c, "h2", "INFO", "replication")) == (how == "cut")
     c.kill_redis("h3")
     wait_until(lambda: failover(c, "h1")["takeover"] is False, 30, "only the stale replica is left")

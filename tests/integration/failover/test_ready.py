@@ -17,7 +17,9 @@ def test_a_healthy_cluster_is_ready_and_maintenance_is_not(cluster):
         assert c.svipctl("h1", "wait-ready", "--", bad).returncode == 2
     c.svipctl("h2", "maintenance", "on")
     wait_until(lambda: c.peer("h1", "h2")["maintenance"], 10, "h1 knows of the maintenance")
-    assert [verdict(c, name) for name in ("h1", "h2")] == ["node-unfit"] * 2
+    assert [verdict(c, "h1", 20), verdict(c, "h2")] == [None, "node-unfit"], "a handover would be steered to h3"
+    c.svipctl("h3", "maintenance", "on")
+    wait_until(lambda: verdict(c, "h1") == "node-unfit", 10, "no other node is left")
 
 
 def test_replicas_are_judged_by_their_offsets(make_cluster):
@@ -25,7 +27,7 @@ def test_replicas_are_judged_by_their_offsets(make_cluster):
     c = make_cluster(down_after=60000, redis="repl-timeout 60\n")
     assert verdict(c, "h1", 20) is None
     c.signal("h2", signal.SIGSTOP, "redis-6379")
-    assert [verdict(c, name) for name in ("h1", "h2")] == ["replica-behind"] * 2
+    assert [verdict(c, "h1", 20), verdict(c, "h2")] == [None, "replica-behind"], "a handover would be steered to h3"
     with c.redis("h1") as r:
         assert r.call("INFO", "replication").count("state=online") == 2
     assert verdict(c, "h3", 10) is None
