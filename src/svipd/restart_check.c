@@ -206,7 +206,10 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		return;
 	}
 	dataset_read(&a->restart.now, info);
-	a->restart.needed = dataset_log_needed(&a->positions, a->positions.epoch, c->lost);
+	/* Only this node's own samples: a former master may have sent others. */
+	a->restart.needed = a->polled != 0
+	                        ? dataset_log_needed(&a->positions, a->trigger.epoch, c->lost)
+	                        : (struct position){ 0 };
 	a->restart.keys_before = a->polled != 0 ? a->keys : UINT64_MAX;
 	enter(s, COMPARING);
 	former_master_check(s);
