@@ -30,14 +30,18 @@ next_field(struct span *rest, const char *ends, struct span *name, struct span *
 	return false;
 }
 
+/* A plain INFO has some 200 fields, and is read several times a second. */
 static bool
 find(struct span text, const char *ends, const char *wanted, struct span *value)
 {
+	size_t len = strlen(wanted);
+	const char *end = text.at + text.len, *at = text.at;
 	struct span name;
 
-	while (next_field(&text, ends, &name, value)) {
-		if (reply_is(name, wanted))
-			return true;
+	for (; (at = memmem(at, (size_t)(end - at), wanted, len)) != NULL; at += len) {
+		if ((at == text.at || at[-1] == ends[0]) && at + len < end && at[len] == ends[1])
+			return next_field(
+			    &(struct span){ at, (size_t)(end - at) }, ends, &name, value);
 	}
 	return false;
 }
