@@ -33,7 +33,6 @@ struct link {
 	bool loaded;            /* on each connection: Redis has read its data */
 	bool no_aof;            /* as read with `loaded` */
 	int min_replicas;       /* min-replicas-to-write, as last read; 0: unknown */
-	uint64_t keys;          /* as last read */
 	enum local_redis_result config_access;
 };
 
@@ -392,8 +391,6 @@ on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	char text[REPLY_TEXT_MAX];
 
 	info.min_replicas = l->min_replicas;
-	if (info.run_id[0] == '\0')
-		info.keys = l->keys;
 	((local_redis_told *)(uintptr_t)tag)(
 	    l->instance, asked, &info, fault, reply_text(reply, fault, text));
 }
@@ -411,14 +408,6 @@ on_info_for_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip
 		on_info(ctx, tag, reply, asked);
 }
 
-static void
-on_keys(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
-{
-	struct link *l = ((struct rkeep *)ctx)->ctx;
-
-	l->keys = replication_reply_keys(reply);
-}
-
 int
 local_redis_info(
     struct local_redis *set, int instance, enum local_redis_info what, local_redis_told *told)
@@ -427,8 +416,6 @@ local_redis_info(
 
 	if (what == INFO_ALL)
 		return rconn_ask(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told);
-	if (what == INFO_KEYS) /* Redis 6 takes one section at a time */
-		(void)rconn_command(conn, RCONN_WORDS("INFO", "keyspace"), on_keys, 0);
 	return rconn_ask(conn, RCONN_WORDS("INFO", "replication"),
 	    what == INFO_CONFIG ? on_info_for_config : on_info, (uintptr_t)told);
 }

@@ -70,7 +70,6 @@ int local_redis_end(struct local_redis *, int instance, const struct set_instanc
 enum local_redis_info {
 	INFO_REPLICATION,
 	INFO_CONFIG, /* and min-replicas-to-write, if that is in use */
-	INFO_KEYS,   /* and the number of keys */
 	INFO_ALL,    /* a plain INFO */
 };
 /* The answer, or why there is none. */

@@ -83,19 +83,6 @@ in_database(struct span name, struct span list, const char *what)
 	return reply_begins(name, "db") ? count(list, LIST, what) : 0;
 }
 
-uint64_t
-replication_reply_keys(const struct redisReply *r)
-{
-	struct span info, name, value;
-	uint64_t keys = 0;
-
-	if (!reply_span(r, &info))
-		return UINT64_MAX;
-	while (next_field(&info, INFO, &name, &value))
-		keys += in_database(name, value, "keys");
-	return keys;
-}
-
 /* What only a plain INFO has. */
 static void
 process_fields(struct span info, struct replication_info *out)
@@ -363,17 +350,6 @@ replication_reply_hidden(const struct redisReply *r, int *n)
 	for (size_t i = 0; i < r->element[1]->elements; i++)
 		*n += is_hidden(r->element[1]->element[i]);
 	return REPLY_FINE;
-}
-
-bool
-replication_reply_role(const struct redisReply *r, uint64_t *offset)
-{
-	if (!reply_is_array(r, 5) || !reply_says(r->element[0], "slave") ||
-	    !reply_says(r->element[3], "connected") || r->element[4]->type != REDIS_REPLY_INTEGER ||
-	    r->element[4]->integer < 0)
-		return false;
-	*offset = (uint64_t)r->element[4]->integer;
-	return true;
 }
 
 enum replication_verdict

@@ -50,9 +50,6 @@ struct replication_info {
 };
 enum reply_fault replication_reply_info(const struct redisReply *, struct replication_info *);
 
-/* INFO keyspace: the keys in all databases. UINT64_MAX: it can't be read. */
-uint64_t replication_reply_keys(const struct redisReply *);
-
 /* A replica as a Sentinel sees it. */
 struct replication_candidate {
 	struct svip_host host;
@@ -91,10 +88,6 @@ enum reply_fault replication_reply_sentinel(
 /* SENTINEL INFO-CACHE name: *n replicas that have `replica-announced no`, so that SENTINEL REPLICAS
  * leaves them out, and could be promoted all the same. */
 enum reply_fault replication_reply_hidden(const struct redisReply *, int *n);
-
-/* ROLE of a replica. False: it is none, or is not connected to its master. *offset: of all that it
- * has, at most INT64_MAX. */
-bool replication_reply_role(const struct redisReply *, uint64_t *offset);
 
 /* SENTINEL CKQUORUM name, SENTINEL FAILOVER name (Redis' sentinel.c, sentinelCommand()). */
 enum replication_verdict {

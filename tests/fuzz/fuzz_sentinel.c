@@ -67,7 +67,6 @@ check_replicas(const struct redisReply *r)
 {
 	struct replication_info info;
 	struct replication_candidate candidate[REPLICATION_MAX];
-	uint64_t offset = 0;
 	int n;
 
 	if (replication_reply_info(r, &info) == REPLY_FINE) {
@@ -91,8 +90,6 @@ check_replicas(const struct redisReply *r)
 	(void)replication_reply_sentinel(r, "mymaster", &(struct replication_sentinel){ 0 });
 	if (replication_reply_hidden(r, &n) == REPLY_FINE)
 		MUST(n >= 0 && n <= RESP_ELEMENTS_MAX);
-	if (replication_reply_role(r, &offset))
-		MUST(offset <= INT64_MAX);
 	/* Only an error says that a failover runs, or that nobody can be promoted. */
 	switch (replication_reply_verdict(r)) {
 	case REPLICATION_IN_PROGRESS:

@@ -389,33 +389,26 @@ dead_replicas_never_displace_live_ones(void **state)
 }
 
 static void
-a_replica_tells_its_offset(void **state)
+a_plain_info_tells_what_a_redis_has(void **state)
 {
-	static const struct {
-		const char *text;
-		bool good;
-	} cases[] = {
-		{ "*5\r\n$5\r\nslave\r\n$2\r\n::\r\n:1\r\n$9\r\nconnected\r\n:17\r\n", true },
-		{ "*5\r\n$5\r\nslave\r\n$2\r\n::\r\n:1\r\n$9\r\nconnected\r\n:-1\r\n", false },
-		{ "*5\r\n$5\r\nslave\r\n$2\r\n::\r\n:1\r\n$9\r\nconnected\r\n+17\r\n", false },
-		{ "*5\r\n$5\r\nslave\r\n$2\r\n::\r\n:1\r\n$4\r\nsync\r\n:17\r\n", false },
-		{ "*5\r\n$5\r\nslave\r\n$2\r\n::\r\n:1\r\n:9\r\n:17\r\n", false },
-		{ "*5\r\n$6\r\nmaster\r\n$2\r\n::\r\n:1\r\n$9\r\nconnected\r\n:17\r\n", false },
-		{ "*5\r\n:5\r\n$2\r\n::\r\n:1\r\n$9\r\nconnected\r\n:17\r\n", false },
-		{ "*3\r\n$6\r\nmaster\r\n:17\r\n*0\r\n", false },
-		{ "-ERR\r\n", false },
-	};
-	uint64_t offset = 0;
+	static const char body[] =
+	    "run_id:abc\r\nuptime_in_seconds:7\r\nasync_loading:1\r\nloading_x:1\r\nloading:0\r\n"
+	    "rdb_last_bgsave_status:ok\r\naof_enabled:1\r\naof_last_write_status:err\r\n"
+	    "aof_current_size:88\r\nrdb_last_load_keys_expired:2\r\nexpired_keys:3\r\nrole:slave\r\n"
+	    "master_sync_in_progress:1\r\nslave_repl_offset:16\r\nslave_priority:10\r\n"
+	    "master_repl_offset:17\r\ndb0:keys=5,expires=1\r\ndb1:keys=4,expires=2";
+	static struct replication_info info;
+	char text[sizeof(body) + 16];
+	int len = snprintf(text, sizeof(text), "$%zu\r\n%s\r\n", sizeof(body) - 1, body);
+	struct redisReply *reply = parse(text, (size_t)len);
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct redisReply *reply = parse(cases[i].text, strlen(cases[i].text));
-
-		assert_non_null(reply);
-		assert_int_equal(replication_reply_role(reply, &offset), cases[i].good);
-		assert_int_equal(offset, 17);
-		resp_free(reply);
-	}
-	assert_false(replication_reply_role(NULL, &offset));
+	assert_int_equal(replication_reply_info(reply, &info), REPLY_FINE);
+	assert_string_equal(info.run_id, "abc");
+	assert_true(info.uptime_s == 7 && !info.loading && info.syncing && info.disk_error);
+	assert_true(info.aof && info.aof_size == 88 && info.priority == 10);
+	assert_true(info.offset == 17 && info.rated_offset == 16);
+	assert_true(info.keys == 9 && info.expiring == 3 && info.expired == 5);
+	resp_free(reply);
 }
 
 static void
@@ -664,7 +657,7 @@ main(void)
 		cmocka_unit_test(who_is_never_chosen_may_be_odd),
 		cmocka_unit_test(more_candidates_than_fit_are_counted),
 		cmocka_unit_test(dead_replicas_never_displace_live_ones),
-		cmocka_unit_test(a_replica_tells_its_offset),
+		cmocka_unit_test(a_plain_info_tells_what_a_redis_has),
 		cmocka_unit_test(verdicts_are_read),
 		cmocka_unit_test(who_still_loads_says_so),
 		cmocka_unit_test(info_tells_of_keys_persistence_and_the_link),
