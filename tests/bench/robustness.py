@@ -21,7 +21,7 @@ def chaos(seconds, jobs, out, write):
     started = []
     for job, log in enumerate(logs):
         with open(log, "w") as file:
-            started.append(subprocess.Popen([REPO / "tests/chaos/run", "-a", "-s", str(1000 * (job + 1)), "-t", str(seconds / jobs),
+            started.append(subprocess.Popen([REPO / "tests/chaos/run", "-s", str(1000 * (job + 1)), "-t", str(seconds / jobs),
                                              "-r", str(ROUND), "-o", out / "chaos"], stdout=file, stderr=subprocess.STDOUT))
     for process, log in zip(started, logs):
         process.wait()

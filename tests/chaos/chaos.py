@@ -16,16 +16,17 @@ import plan
 import stories
 from checker import READY, SILENCE, Checker
 from cluster import GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program
-from nemesis import GUARD, Nemesis
+from nemesis import FILLER, GUARD, Nemesis
 from netns import now
-from record import CHUNK, Doctor, Record, idle_subscriber
+from record import CHUNK, Auditor, Doctor, Record, idle_subscriber
 
 SETTLE = 120.0  # after the last heal; Sentinels that were stopped do nothing for 30 s (TILT)
 
 
 def command(shape, seconds):
-    if shape.alone or shape.auto:
-        return f"tests/chaos/run{' -1' * shape.alone}{' -a' * shape.auto} -s {shape.seed} -t {seconds:g}"
+    off = not shape.auto and not shape.upgrades
+    if shape.alone or off:
+        return f"tests/chaos/run{' -1' * shape.alone}{' -n' * off} -s {shape.seed} -t {seconds:g}"
     return f"make {'upgrades' if shape.upgrades else 'chaos'} SEED={shape.seed} SECONDS={seconds:g}"
 
 
@@ -111,7 +112,8 @@ class Round:
         return Cluster(hosts=s.hosts, extra=s.extra, sentinels=s.sentinels, instances=[Instance(*i) for i in s.instances],
                        family=s.family, lease=s.lease, failover_timeout=s.failover_timeout, log_level="info",
                        down_after=1000 if not s.auto else 5000 if s.seed % 3 == 0 else 30000,
-                       settings={"fence": f'"{s.fence}"', **auto}, redis="appendonly yes\nappendfsync no\n")
+                       settings={"fence": f'"{s.fence}"', **auto},
+                       redis=plan.PERSISTENCE[s.persistence] + "loading-process-events-interval-bytes 1024\n")
 
     def run(self, during=None):
         """Runs it; the record is complete afterwards. during(cluster, nemesis): is called once all is well."""
@@ -133,7 +135,7 @@ class Round:
             s.without = ()
         late = s.fence == "lifetime"
         self.record.note("setup", t=now(), seed=self.seed, seconds=self.seconds, alone=s.alone, consent=True, upgrades=s.upgrades,
-                         command=command(s, self.seconds), shape=str(s), lease=s.lease,
+                         audited=True, command=command(s, self.seconds), shape=str(s), lease=s.lease,
                          guard=GUARDS["lifetime"] if late else GUARD, sentinels=list(s.sentinels), nodes=c.nodes,
                          instances=[{"name": n, "port": p, "vips": v} for n, p, v in s.instances],
                          addresses={h.name: [h.ip4, h.ip6] for h in c.hosts.values()},
@@ -146,6 +148,8 @@ class Round:
         n = Nemesis(c, s, self.faults, self.record, library, versions(c.dir, s.upgrades))
         c.start(svipd=False)
         for i in c.instances:
+            with c.redis("h1", i.port) as r:
+                r.call("MSET", *(word for n in range(FILLER) for word in (f"filler:{n}", os.urandom(50))))
             poller = c.poller(i, period=0.01, silence=SILENCE, every=1.0)
             self.witnesses.append(("sentinel", {"instance": i.name}, poller.changes))
         for name in c.nodes:
@@ -155,7 +159,9 @@ class Round:
         for inst in c.instances:
             c.wait_holder("h1", instance=inst)
         c.wait_peers()
-        writers = [(i, v, c.writer(v, i.port, rate=50)) for i in c.instances for v in i.vips]
+        writers = [(i, v, c.writer(v, i.port, rate=50, tally=True)) for i in c.instances for v in i.vips]
+        tallies = {inst.name: {k: w.tally for k, (i, _, w) in enumerate(writers) if i is inst} for inst in c.instances}
+        self.witnesses.append(("data", {}, c.add(Auditor(c, tallies)).records))
         for i, v in ((i, v) for i in c.instances for v in i.vips):
             self.witnesses.append(("idle", {"vip": v}, idle_subscriber(c, v, i.port).records))
         doctor = c.add(Doctor(c, SENTINEL_PORT))

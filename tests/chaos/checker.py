@@ -15,6 +15,10 @@ needless    auto-failover never replaces a master whose Redis ran, whose host ha
             and through whose addresses writes were acknowledged, all for the last SERVED seconds. Not judged under packet loss.
 one leader  A failover that svipd requested does not overlap another Sentinel's, unless an operator ordered that one, or the node
             could not hear it.
+no harm     The replica that a request of svipd promotes has every write that the master had, and that was acknowledged more than
+            RECENT seconds before the fault. The fault is the last moment at which the requesting node surely heard of the master's
+            Redis. What the master itself lost in a restart is not owed. Not judged when another fault hits Redis, Sentinel or the
+            network between the request and the promotion.
 whole       Nothing is proved by witnesses that were not there: each has seen something, and the record has an end.
 
 The allowance is for the witnesses, not for svipd:
@@ -33,18 +37,20 @@ from collections import Counter, namedtuple
 
 import stories
 from observer import Observer, Prober
-from record import read
+from record import from_ranges, read
 
 SILENCE = 0.25
 READY = 10.0
 CALM = 3.0
 SERVED = 3.0
+RECENT = 2.5  # svipd allows 1.25 s (doc/SAFETY.md). The rest is for its poll of Redis, a heartbeat, and a busy machine
+HEARD = 1.0   # a node that could hear the master's node for this long has learnt what that Redis has
 LATEST = 2.2  # the largest guard: what is waited for while the others' are not known
 WAITS = "named, nothing broken there, not held"
 ALLOWANCE = 0.1
 STAMP = 0.005  # by which a date in a Sentinel's log may be off
 INF = float("inf")
-PREFIXES = ("svipd", "redis", "sentinel", "link", "hand")  # of kinds of faults that have two words
+PREFIXES = ("svipd", "redis", "sentinel", "link", "hand", "cold")  # of kinds of faults that have two words
 
 # began: svipd's attempt; t: Sentinel accepted it; selected: Sentinel chose a replica; promoted: that replica's host, or None
 Request = namedtuple("Request", "began t node instance master trigger sentinel selected promoted")
@@ -202,6 +208,7 @@ class Checker:
         self._kept()
         self._recovery()
         self._auto_failovers()
+        self._no_harm()
         self._whole()
         self.violations += stories.check(self)
         for line in self.lines.get("ailment", []):
@@ -291,6 +298,63 @@ class Checker:
             self.figures.add("automatic failovers that nothing needed", needless)
             self.figures.add("automatic failovers with two leaders", doubled)
             self.figures.add("... more, by an operator or behind a cut", excused)
+
+    # ---- no harm ----
+
+    def _datasets(self, host, instance):
+        """Each answer of a Redis to the auditor, with `has`: writer -> the numbers of its writes there, as bits."""
+        has = {}
+        for x in (x for x in self.lines.get("data", []) if (x["host"], x["instance"]) == (host, instance)):
+            has = {w["writer"]: has.get(w["writer"], 0) & ~from_ranges(w["dropped"]) | from_ranges(w["gained"]) for w in x["writers"]}
+            yield {**x, "has": has}
+
+    def _last_heard(self, r, key):
+        """Until when the requesting node surely knew what the master had; None: it never did."""
+        deaf = self._down(r.master, key) + self._down(r.master, "svipd") + self._down(r.node, "svipd")
+        if r.node != r.master:
+            deaf += self._faults("loss|slow") + complement(self._open(r.master, r.node)) + complement(self._open(r.node, r.master))
+        last = max((b for a, b in complement(union(deaf), high=r.began) if b - a >= HEARD), default=None)
+        # What broke is dated when the nemesis had finished, but it may have broken when the nemesis began.
+        return last and min([last] + [x["t"] for x in self.lines.get("fault", []) if x["t"] <= last <= x.get("done", -INF)])
+
+    def _master_had(self, r, key, until):
+        """What the master had before a failover, less what it lost in a restart before `until`; None: not known."""
+        answers = list(self._datasets(r.master, r.instance))
+        last = next((x for x in reversed(answers) if x["t"] < r.t), None)
+        if last is None or last["role"] != "master":
+            return None
+        had = last["has"]
+        starts = [b for _, b in self._down(r.master, key) if b < until]
+        if starts and (starts[-1] > last["asked"] or r.trigger == "redis-restarted"):
+            back = next((x["has"] for x in answers if x["asked"] > starts[-1]), {})
+            had = {writer: bits & back.get(writer, 0) for writer, bits in had.items()}
+        return had
+
+    def _disturbed(self, r, key, until):
+        """Whether something happened that svipd could not know of, and that may have changed Sentinel's choice or its data."""
+        since = r.t - 0.3
+        return (intersect(self._down(r.promoted, key), [(since, until)])
+                or any(since <= x["done"] and x["t"] <= r.selected for x in self.lines.get("fault", [])
+                       if x["phase"] != "skip" and x["t"] > r.began and not re.match("svipd|hand", x["what"])))
+
+    def _no_harm(self):
+        for r in (r for r in self._requests() if r.promoted):
+            key = f"redis-{self.instances[r.instance]['port']}"
+            new = next((x for x in self._datasets(r.promoted, r.instance) if x["role"] == "master" and x["t"] > r.selected), None)
+            had = self._master_had(r, key, new["t"]) if new and new["t"] < r.selected + SERVED else None
+            if had is None or self._disturbed(r, key, new["t"]):
+                self.figures.add("automatic failovers whose loss could not be judged", 1)
+                continue
+            lost = sorted(answered for writer, bits in had.items() for gone in [bits & ~new["has"].get(writer, 0)]
+                          for number, _, answered in self.acks.get(writer, ("", ()))[1] if gone >> number & 1)
+            fault = self._last_heard(r, key)
+            age = max(0.0, fault - lost[0]) if lost and fault is not None else 0.0
+            self.figures.add("automatic failovers whose loss was judged", 1)
+            self.figures.add("acknowledged writes that these lost", len(lost))
+            self.figures.most("seconds before the fault that an automatic failover lost", age)
+            if age > RECENT:
+                self.violations.append((r.t, f"harm: {r.node} replaces {r.master} of {r.instance} ({r.trigger}) by {r.promoted}, which "
+                                             f"lacks {len(lost)} acknowledged writes, from {age:.2f} s before the fault on"))
 
     # ---- never two ----
 
@@ -545,6 +609,8 @@ class Checker:
             last = max((q["t"] for q in self.lines.get("quiet", [])), default=INF)
             if not any(x["instance"] == name and x["t"] >= last for x in self.lines.get("settle", [])):
                 missing.append(f"look at {name} after all was healed")
+            if self.setup.get("audited") and not any(x["instance"] == name for x in self.lines.get("data", [])):
+                missing.append(f"look at the data of {name}")
             for vip in i["vips"]:
                 if not any(e.get("vip") == vip for e in self.lines.get("address", [])):
                     missing.append(f"notification of {vip}")

@@ -7,6 +7,8 @@ svipd runs and stays running for a moment (doc/SAFETY.md, "The fence"), and hand
 
 import contextlib
 import os
+import re
+import shutil
 import signal
 import time
 from collections import Counter
@@ -17,6 +19,9 @@ from netns import ip, now
 from resp import RespError
 
 GUARD = 0.06  # with the packet filter
+FILLER = 200  # keys that are there from the start. A delay for each makes them stand for a large data set
+# What faults set in a Redis. Sentinel's CONFIG REWRITE may put it into redis.conf.
+SET_BY_FAULTS = re.compile(r"^(key-load-delay|rdb-key-save-delay|masteruser|masterauth|primaryuser|primaryauth) .*\n", re.M)
 
 
 class Skip(Exception):
@@ -60,7 +65,7 @@ class Nemesis:
         return min(ends) if ends else None
 
     def undo_all(self):
-        end = now() + 30
+        end = now() + 60
         while self.active and now() < end:
             for entry in list(self.active):
                 if entry in self.active:
@@ -170,7 +175,7 @@ class Nemesis:
             if before is not None:
                 os.environ["SVIPD"] = before
 
-    def start_program(self, host, key):
+    def start_program(self, host, key, more=""):
         self.note_process(host, key, "up")
         if key == "svipd":
             self.put_right(host)
@@ -180,7 +185,14 @@ class Nemesis:
         elif key == "sentinel":
             self.c.start_sentinel(host)
         else:
+            self.restore_redis_conf(host, key, more)
             self.c.start_redis(host, next(i for i in self.c.instances if key == f"redis-{i.port}"))
+
+    def restore_redis_conf(self, host, key, more=""):
+        """A Redis that starts has none of the settings of earlier faults. more: lines for this start."""
+        path = self.c.hosts[host].dir / f"{key}.d" / "redis.conf"
+        if path.exists():
+            path.write_text(SET_BY_FAULTS.sub("", path.read_text()) + more)
 
     def end_program(self, fault, host, key, sig):
         locks = self.program(host, key)
@@ -252,21 +264,107 @@ class Nemesis:
     def _redis_kill(self, fault, host, instance):
         return self._redis(fault, host, instance, signal.SIGKILL)
 
-    def _redis_stop(self, fault, host, instance):
-        """It waits for its replicas, up to ten seconds, and serves no writes meanwhile."""
-        host = self.pick(host, instance)
+    def ask_redis(self, host, instance, *words):
+        with self.c.redis(host, self.c.instances[instance].port) as r:
+            return r.call(*words)
+
+    def stop_redis(self, host, instance):
+        """Asks a Redis to end. It waits for its replicas, up to ten seconds, and serves no writes meanwhile.
+        Returns its key, the locks, and a function that tells whether it has ended."""
         key = f"redis-{self.c.instances[instance].port}"
         locks = self.program(host, key)
         proc = self.leaving[host, key] = self.c.hosts[host].procs.pop(key)
         self.note_process(host, key, "leaving")
         proc.send_signal(signal.SIGTERM)
 
+        def ended():
+            if proc.poll() is not None:
+                self.leaving.pop((host, key), None)
+            return proc.poll() is not None
+        return key, locks, ended
+
+    def _redis_stop(self, fault, host, instance):
+        host = self.pick(host, instance)
+        key, locks, ended = self.stop_redis(host, instance)
+        return f"{key} {host}", locks, lambda: not ended() or self.start_program(host, key)
+
+    _redis_upgrade = _redis_stop  # but shorter
+
+    def _redis_load(self, fault, host, instance):
+        """A restart, after which Redis takes as long to load its data as the fault lasts."""
+        host = self.pick(host, instance)
+        key, locks, ended = self.stop_redis(host, instance)
+
         def undo():
-            if proc.poll() is None:
+            if not self.c.running(host, key):
+                if ended():
+                    directory = self.c.hosts[host].dir / f"{key}.d"
+                    commands = sum(path.read_bytes().count(b"\n*") for path in directory.rglob("*.aof"))
+                    self.start_program(host, key, f"key-load-delay {int(fault.lasts * 1e6 / (FILLER + commands))}\n")
                 return True
-            del self.leaving[host, key]
-            return self.start_program(host, key)
-        return f"{key} {host}", locks, undo
+            try:
+                self.ask_redis(host, instance, "PING")
+                self.ask_redis(host, instance, "CONFIG", "SET", "key-load-delay", 0)
+            except (OSError, RespError):
+                return True
+        self.active.append([now(), fault, locks, undo])
+        return f"{key} {host}", set(), None
+
+    def set_for_a_while(self, fault, host, instance, settings):
+        """Changes settings of a Redis until the fault ends, or that Redis does. settings: name -> (value, its default)."""
+        key = f"redis-{self.c.instances[instance].port}"
+        self.program(host, key)
+        locks, proc = self.lock((host, f"{key} {' '.join(settings)}")), self.c.hosts[host].procs[key]
+
+        def undo():
+            if self.c.hosts[host].procs.get(key) is not proc:
+                return None
+            try:
+                self.program(host, key)
+                for name, (_, default) in settings.items():
+                    self.ask_redis(host, instance, "CONFIG", "SET", name, default)
+            except (Skip, OSError, RespError):
+                return True
+        self.active.append([now() + fault.lasts, fault, locks, undo])
+        for name, (value, _) in settings.items():
+            self.ask_redis(host, instance, "CONFIG", "SET", name, value)
+
+    def replicas(self, instance, hosts):
+        """Those of the hosts whose Redis runs as a replica, each with its master's host."""
+        found = {}
+        for host in hosts:
+            with contextlib.suppress(Skip, OSError, RespError):
+                self.program(host, f"redis-{self.c.instances[instance].port}")
+                role = self.ask_redis(host, instance, "ROLE")
+                if role[0] == "slave":
+                    found[host] = self.c.host_of(role[1])
+        if not found:
+            raise Skip("none is a replica")
+        return found
+
+    def _redis_rebuild(self, fault, instance, replicas):
+        """Replicas start again without their files, and their full sync takes as long as the fault lasts."""
+        key, found = f"redis-{self.c.instances[instance].port}", self.replicas(instance, replicas)
+        for master in set(found.values()):
+            with contextlib.suppress(Skip, OSError, RespError):
+                self.set_for_a_while(fault, master, instance, {"rdb-key-save-delay": (int(fault.lasts * 1e6 / FILLER), 0)})
+        for host in found:
+            self.c.end(host, key)
+            self.note_process(host, key, "down")
+            for path in (self.c.hosts[host].dir / f"{key}.d").iterdir():
+                if path.name != "redis.conf":
+                    (shutil.rmtree if path.is_dir() else os.unlink)(path)
+            self.start_program(host, key)
+        return f"{key} {' '.join(found)}", set(), None
+
+    def _redis_unlink(self, fault, instance, replicas):
+        """Replicas fall behind, as their password for the master is out of date. They look well otherwise."""
+        found = self.replicas(instance, replicas)
+        for host in found:
+            with contextlib.suppress(Skip, OSError, RespError):
+                self.set_for_a_while(fault, host, instance, {"masteruser": ("nobody", ""), "masterauth": ("outdated", "")})
+                self.ask_redis(host, instance, "CLIENT", "KILL", "TYPE", "master")
+        return f"redis-{self.c.instances[instance].port} {' '.join(found)}", set(), None
 
     def _redis_pause(self, fault, host, instance):
         return self.pause(self.pick(host, instance), f"redis-{self.c.instances[instance].port}")
@@ -339,10 +437,19 @@ class Nemesis:
                 self.without ^= {host}
             for key in keys:
                 self.note_process(host, key, "up")
+                if key.startswith("redis"):
+                    self.restore_redis_conf(host, key)
             self.note_guard(host)
             with self.changing_paths(), self.kernel_of(host):
                 self.c.boot(host)
         return host, locks, boot
+
+    def _cold_start(self, fault, late):
+        """All hosts lose power. late: for each host, after which share of the fault's time it boots."""
+        hosts = [host for host in late if self.c.hosts[host].on]
+        boots = [(late[host], *self._power(fault, host, 0, False)[1:]) for host in hosts]
+        self.active += [[now() + fault.lasts * share, fault, locks, boot] for share, locks, boot in boots]
+        return " ".join(hosts), set(), None
 
     def cut(self, pairs_):
         pairs_ = [tuple(p) for p in pairs_]

@@ -15,11 +15,13 @@ LAYOUTS = [(3, (), None), (3, (), None), (5, (), None), (4, (), ("h1", "h2", "h3
            (2, ("w",), ("h1", "h2", "w"))]
 INSTANCES = [("mymaster", 6379, ("10.77.0.50", "fd77::50")), ("second", 6380, ("10.77.0.51",)),
              ("third", 6381, ("fd77::52",))]
+PERSISTENCE = {"aof": "appendonly yes\nappendfsync no\n", "rdb": "save 3600 1\n", "none": ""}
 
 
 @dataclass
 class Shape:
-    """A cluster: see Cluster. without: hosts whose kernel has no nftables, as far as svipd can see."""
+    """A cluster: see Cluster. without: hosts whose kernel has no nftables, as far as svipd can see.
+    persistence: of Redis, a key of PERSISTENCE."""
 
     seed: int
     hosts: int
@@ -34,6 +36,7 @@ class Shape:
     alone: bool = False
     upgrades: bool = False
     auto: bool = False
+    persistence: str = "aof"
 
     def nodes(self):
         return [f"h{i + 1}" for i in range(self.hosts)]
@@ -45,7 +48,8 @@ class Shape:
     def __str__(self):
         kind = self.fence + (f", no nftables on {' '.join(self.without)}" if self.without else "")
         return (f"{self.hosts} nodes, Sentinels on {' '.join(self.sentinels)}, {len(self.instances)} instances, "
-                f"IPv{self.family}, lease {self.lease:g} s, fence {kind}" + ", auto-failover" * self.auto)
+                f"IPv{self.family}, lease {self.lease:g} s, fence {kind}, persistence {self.persistence}"
+                + ", auto-failover" * self.auto)
 
 
 @dataclass
@@ -63,9 +67,9 @@ class Fault:
         return f"#{self.number} {self.at:6.2f} s  {self.kind} for {self.lasts:.2f} s  {words}"
 
 
-def shape(seed, alone=False, upgrades=False, auto=False):
+def shape(seed, alone=False, upgrades=False, auto=True):
     """The cluster of a seed. alone: for one fault after the other; upgrades: mostly from one release to another and back;
-    auto: with auto-failover."""
+    auto: with auto-failover; never among releases, which may lack the key."""
     r = random.Random(f"shape {seed}")
     hosts, extra, sentinels = r.choice(LAYOUTS)
     nodes = [f"h{i + 1}" for i in range(hosts)]
@@ -73,7 +77,8 @@ def shape(seed, alone=False, upgrades=False, auto=False):
     if fence == "mixed":
         fence, without = "auto", tuple(sorted(r.sample(nodes, r.randint(1, hosts - 1))))
     return Shape(seed, hosts, extra, tuple(sentinels or nodes), INSTANCES[:r.choice([2, 2, 3])], r.choice([4, 4, 4, 6]),
-                 r.choice([1.0, 1.0, 2.0]), r.choice([3000, 5000]), fence, without, alone, upgrades, auto)
+                 r.choice([1.0, 1.0, 2.0]), r.choice([3000, 5000]), fence, without, alone, upgrades, auto and not upgrades,
+                 r.choice(["aof", "aof", "rdb", "none"]))
 
 
 def _groups(r, names):
@@ -98,9 +103,9 @@ def _groups(r, names):
 
 WEIGHTS = {
     "svipd kill": 6, "svipd pause": 7, "svipd stop": 3, "svipd upgrade": 6, "svipd reload": 4, "svipd maintenance": 2,
-    "redis kill": 5, "redis pause": 3, "redis stop": 2,
+    "redis kill": 5, "redis pause": 3, "redis stop": 2, "redis upgrade": 2, "redis load": 2, "redis rebuild": 2, "redis unlink": 2,
     "sentinel kill": 4, "sentinel pause": 4, "sentinel stop": 2, "sentinel outage": 3, "sentinel reset": 2, "sentinel failover": 7,
-    "power": 4, "partition": 7, "isolate": 5, "oneway": 4, "loss": 3, "slow": 2,
+    "power": 4, "cold start": 1, "partition": 7, "isolate": 5, "oneway": 4, "loss": 3, "slow": 2,
     "link inside": 3, "link outside": 4,
     "hand deletes": 4, "hand copies": 2, "hand flushes": 4,
 }
@@ -127,8 +132,11 @@ def _make(r, s, number, at, kind=None):
         args = {"host": node, "instance": inst}
         if kind == "svipd reload":
             args["what"] = r.choice(["same", "other", "other", "wrong", "refused"])
+    elif kind in ("redis rebuild", "redis unlink"):
+        lasts = short(0.5, 8)
+        args = {"instance": inst, "replicas": sorted(r.sample(s.nodes(), r.choice([1, 2, s.hosts])))}
     elif kind.startswith("redis"):
-        lasts = short(0.1, 6)
+        lasts = short(0.05, 0.6) if kind == "redis upgrade" else short(0.1, 6)
         args = {"host": node, "instance": inst}
     elif kind in ("sentinel reset", "sentinel failover"):
         args = {"host": sentinel, "instance": inst}
@@ -141,6 +149,9 @@ def _make(r, s, number, at, kind=None):
     elif kind == "power":
         lasts = short(0.5, 9)
         args = {"host": anyone, "instance": inst, "without": s.fence == "auto" and bool(s.without) and r.random() < 0.5}
+    elif kind == "cold start":
+        lasts = short(1, 9)
+        args = {"late": {host: r.choice([0.1, 0.1, 1.0, round(r.random(), 2)]) for host in s.all()}}
     elif kind == "partition":
         lasts = short(0.3, 9)
         how, cut = _groups(r, s.all() + (["client"] if r.random() < 0.5 else []))
@@ -194,6 +205,28 @@ def _deposed(r, s, number, at):
     return some
 
 
+def _rolling(r, s, number, at):
+    """An upgrade of Redis: it is restarted on one host after the other, without a look at which is the master."""
+    inst, some = r.randrange(len(s.instances)), []
+    for host in r.sample(s.nodes(), s.hosts):
+        some.append(Fault(number + len(some), round(at, 2), "redis upgrade", round(r.uniform(0.05, 0.6), 2),
+                          {"host": host, "instance": inst}))
+        at += r.uniform(0.3, 1.2)
+    return some
+
+
+def _unready(r, s, number, at):
+    """Two faults: replicas lack the master's data, and then the master fails. A failover would lose what waiting keeps."""
+    inst, after = r.randrange(len(s.instances)), r.uniform(1.5, 4)
+    holder = {"host": "holder", "instance": inst}
+    replicas = sorted(r.sample(s.nodes(), r.choice([s.hosts, s.hosts, s.hosts - 1])))
+    kind, args = r.choice([("redis upgrade", holder), ("redis kill", holder), ("redis load", holder),
+                           ("power", {**holder, "without": False})])
+    return [Fault(number, round(at, 2), r.choice(["redis rebuild", "redis unlink"]), round(after + r.uniform(2, 5), 2),
+                  {"instance": inst, "replicas": replicas}),
+            Fault(number + 1, round(at + after, 2), kind, round(r.uniform(0.5, 5), 2), args)]
+
+
 def _alone(s, seconds):
     """Each kind of fault in turn, long enough to be felt, and of the holder where there is a choice. Each waits until all is
     well again, so they have no dates, and more are planned than there is time for."""
@@ -203,7 +236,7 @@ def _alone(s, seconds):
             fault = _make(r, s, len(found), 0.0, kind)
             if fault.args.get("host") and not kind.startswith("sentinel"):
                 fault.args["host"] = "holder"
-            if kind == "svipd upgrade":
+            if kind.endswith("upgrade"):
                 fault.lasts = round(r.uniform(0.02, 0.3), 2)
             elif kind != "svipd reload" and not kind.startswith("hand") and fault.args.get("times", 1) == 1:
                 fault.lasts = round(r.uniform(4, 7), 2)
@@ -221,7 +254,8 @@ def faults(s, seconds):
         end = round(at + r.uniform(*STORM), 2)
         while True:
             at += r.expovariate(1 / EVERY)
-            some = _deposed(r, s, number, at) if r.random() < 0.12 else [_make(r, s, number, at)]
+            series = r.choices([_deposed, _unready, _rolling, None], [12, 5, 2, 81])[0]
+            some = series(r, s, number, at) if series else [_make(r, s, number, at)]
             if some[-1].at >= min(end, seconds):
                 break
             for fault in some:

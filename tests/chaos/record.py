@@ -2,7 +2,7 @@
 """The record of a run: JSON lines, each with `kind` and mostly `t` (seconds of CLOCK_BOOTTIME). Written here, read by checker.py.
 
     setup     seed, command, shape, instances, addresses of the hosts, MACs, lease; alone: one fault after the other;
-              consent: svipd may keep an address by consent; upgrades: some nodes run older releases
+              consent: svipd may keep an address by consent; upgrades: some nodes run older releases; audited: there is `data`
     fault     n, what, phase (begin, end, skip), done: when the nemesis had carried that out
     process   host, key, state: "up" is dated before it can do anything, "down" and "stopped" after it can't any more.
               A Redis that was asked to end is "leaving": it serves no writes while it waits for its replicas
@@ -18,6 +18,8 @@
     sentinel  instance, and a SentinelPoller's record
     health    t, host, and role of a Redis (instance, role), or what a Sentinel sees (instance, down, epoch); null: no answer. When it
               changes. It explains outages, and says when consent is owed
+    data      host, instance, asked, t, role, writers: what a Redis has, when that or its role changes. For each writer: gained and
+              dropped, as lists of [first, last] of the numbers of its writes
     acks      writer, instance, vip, acks: [number, asked, answered], ...
     lost      writer, lost: the numbers of those that the last master doesn't have (null: there was none)
     idle      vip, and a record of an idle subscriber
@@ -29,6 +31,7 @@
 """
 
 import json
+import re
 
 from netns import Child, now
 from resp import Resp, RespError, pairs
@@ -167,6 +170,61 @@ def _visit(child, cluster, sentinel_port, period=0.25):
                 m = pairs(ask(host, sentinel_port, "SENTINEL", "MASTER", i.name) or [])
                 down = any("down" in f or f == "disconnected" for f in m["flags"].split(",")) if m else None
                 note(host=host, instance=i.name, down=down, epoch=m.get("config-epoch"))
+        due = now() + period
+
+
+class Auditor:
+    """Asks each Redis which writes it has, from inside its host."""
+
+    def __init__(self, cluster, tallies):
+        """tallies: instance's name -> {writer's number: its key}."""
+        self._child = Child(None, lambda child: _audit(child, cluster, tallies))
+
+    def records(self):
+        """Dicts as `data` in a record."""
+        return self._child.fetch()
+
+    def kill(self):
+        self._child.kill()
+
+
+def to_ranges(bits):
+    """The set bits of a number, as a list of [first, last]."""
+    return [[m.start(), m.end() - 1] for m in re.finditer("1+", f"{bits:b}"[::-1])]
+
+
+def from_ranges(ranges):
+    return sum((2 << last) - (1 << first) for first, last in ranges)
+
+
+def _audit(child, cluster, tallies, period=0.2):
+    links, last, due = {}, {}, now()
+
+    def look(host, inst):
+        key, asked = (host, inst.name), now()
+        try:
+            fresh = key not in links  # it may be another process: its first answer is noted, even if nothing has changed
+            if fresh:
+                links[key] = Resp("127.0.0.1", inst.port, ns=cluster.hosts[host].ns, timeout=0.05)
+            role = links[key].call("ROLE")[0]
+            values = links[key].call("MGET", *tallies[inst.name].values())
+        except (OSError, RespError, ValueError):
+            if key in links:
+                links.pop(key).close()
+            return
+        has = [int((value or "0")[::-1].replace("\0", "0"), 2) for value in values]
+        was, had = last.get(key, (None, [0] * len(has)))
+        if fresh or (role, has) != (was, had):
+            last[key] = role, has
+            child.records.append({"asked": asked, "t": now(), "host": host, "instance": inst.name, "role": role, "writers": [
+                {"writer": writer, "gained": to_ranges(new & ~old), "dropped": to_ranges(old & ~new)}
+                for writer, old, new in zip(tallies[inst.name], had, has)]})
+    while child.wait(due - now()) is not None:
+        if now() < due:
+            continue
+        for inst in cluster.instances:
+            for host in cluster.nodes:
+                look(host, inst)
         due = now() + period
 
 

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Chaos, round after round, each with a seed of its own: see tests/chaos/plan.py. Needs root.
 
-    run [-1 | -u] [-a] [-s SEED] [-t SECONDS] [-r SECONDS] [-o DIRECTORY] [-b N] [-p]
+    run [-1 | -u] [-a | -n] [-s SEED] [-t SECONDS] [-r SECONDS] [-o DIRECTORY] [-b N] [-p]
 
 -1  one fault after the other, each when all is well again: what each costs. Else many at once, at random
 -u  mostly upgrades to this version from the releases, and back, among failovers (./bootstrap released)
--a  with auto-failover, and a down-after-milliseconds of 30000 or 5000; not with -u
+-a  with auto-failover, and a down-after-milliseconds of 30000 or 5000: the default, except with -u
+-n  without auto-failover, and a down-after-milliseconds of 1000
 
 -s  the first round's seed (at random); the next have the following numbers
 -t  for how long in all (90): the last round begins before
@@ -39,7 +40,8 @@ def main():
     p.add_argument("-1", action="store_true", dest="alone")
     p.add_argument("-p", action="store_true")
     p.add_argument("-u", action="store_true")
-    p.add_argument("-a", action="store_true")
+    p.add_argument("-a", action="store_true", default=True)
+    p.add_argument("-n", action="store_false", dest="a")
     a = p.parse_args()
     length = min(a.r or (a.t if a.alone else 90), a.t)
     if a.p:

@@ -53,7 +53,7 @@ def test_a_second_holder_by_hand_is_found_with_its_story(tmp_path):
     assert any(text.startswith("no word: h2 holds 10.77.0.50") for text in found), found
     assert not any("h1 holds" in text or "h3 holds" in text for text in found), found
     assert any("address    h2 10.77.0.50 add" in line for line in told), told
-    assert any("SEED=0" in line for line in told)
+    assert any("Again: tests/chaos/run -n -s 0" in line for line in told)
 
 
 def test_an_outage_of_the_sentinels_alone_is_judged_and_costs_nothing(tmp_path):
@@ -412,6 +412,70 @@ def test_needless_failovers_and_second_leaders_are_found(more, want, read):
     assert [x for x in found if x in ("needless", "two leaders")] == want
 
 
+def data(t, host, role, gained=(), dropped=()):
+    return (t, "data", {"asked": t, "host": host, "instance": "mymaster", "role": role,
+                        "writers": [{"writer": 0, "gained": gained, "dropped": dropped}]})
+
+
+def promoted_with(last):
+    return data(10.4, "h3", "master", [[1, last]])
+
+
+def redis(t, host, state):
+    return down(t, host, state, "redis-6379")
+
+
+# Write n was acknowledged at n / 10.
+ACKNOWLEDGED = [writes(*(n / 10 for n in range(1, 91))), data(8.95, "h1", "master", [[1, 89]])]
+CRASH = redis(9, "h1", "down")
+LOSSES = {
+    "the replica has all": ([CRASH, promoted_with(90)], False),
+    "it lacks the last second": ([CRASH, promoted_with(80)], False),
+    "it lacks three seconds": ([CRASH, promoted_with(60)], True),
+    "it lacks a second, and the kill was slow": (
+        [(7.0, "fault", {"n": 0, "what": "redis kill redis-6379 h1", "phase": "begin", "done": 9.0}), CRASH, promoted_with(60)], False),
+    "it is empty": ([CRASH, data(10.4, "h3", "master")], True),
+    "it has the latest writes, but not old ones": ([CRASH, data(10.4, "h3", "master", [[1, 20], [30, 90]])], True),
+    "it had them, and dropped them": ([CRASH, data(8.9, "h3", "slave", [[1, 88]]), data(10.4, "h3", "master", [], [[1, 88]])], True),
+    "the master never had them": ([CRASH, data(8.97, "h1", "master", [], [[20, 30]]), data(10.4, "h3", "master", [[1, 19], [31, 90]])], False),
+    "the master came back with all": ([CRASH, redis(9.5, "h1", "up"), data(9.7, "h1", "master"), promoted_with(60)], True),
+    "the master was loading, and had all": ([CRASH, redis(9.5, "h1", "up"), data(13, "h1", "master"), promoted_with(60)], True),
+    "the master came back with less": (
+        [CRASH, redis(9.5, "h1", "up"), data(9.7, "h1", "master", [], [[40, 89]]), promoted_with(60)], False),
+    "the master came back with less, and was seen late": (
+        [CRASH, redis(9.5, "h1", "up"), data(11, "h1", "master", [], [[40, 89]]), promoted_with(60)], False),
+    "the master came back with less, but more than the replica": (
+        [CRASH, redis(9.5, "h1", "up"), data(9.7, "h1", "master", [], [[60, 89]]), promoted_with(30)], True),
+    "it lacks what was written behind a cut": ([cut(6.5, *ALONE), promoted_with(60)], False),
+    "it lacks what was written long before a cut": ([cut(6.5, *ALONE), promoted_with(30)], True),
+    "the better replica died after the request": ([CRASH, fault(10.15, 0, "redis kill redis-6379 h2"), promoted_with(60)], False),
+    "the replica was restarted after its promotion": (
+        [CRASH, redis(10.3, "h3", "down"), redis(10.35, "h3", "up"), promoted_with(60)], False),
+}
+
+
+@pytest.mark.parametrize("name", LOSSES)
+def test_a_requested_failover_may_lose_only_the_last_writes(name):
+    more, harm = LOSSES[name]
+    found = [text for _, text in Checker(story(*request(), *ACKNOWLEDGED, *more)).check() if text.startswith("harm")]
+    assert len(found) == harm, found
+
+
+def test_what_an_operators_failover_loses_is_not_held_against_svipd():
+    ordered = fault(10.1, 0, "sentinel failover mymaster by h2")
+    assert Checker(story(request()[2], ordered, *ACKNOWLEDGED, CRASH, promoted_with(10))).check() == []
+
+
+def test_a_real_request_is_recognised_and_its_loss_is_judged(tmp_path):
+    """The checker knows svipd's requests by the words in its log: this fails when they change."""
+    shape = plan.Shape(1, 3, (), ("h1", "h2", "h3"), plan.INSTANCES[:1], 4, 2.0, 5000, "auto", auto=True)
+    path = tmp_path / "crash.jsonl"
+    chaos.Round(1, 11, path, faults=[plan.Fault(0, 4.0, "redis kill", 6.0, {"host": "h1", "instance": 0})], shape=shape).run()
+    checker = Checker.of_file(path)
+    assert checker.check() == []
+    assert checker.figures.sums["automatic failovers whose loss was judged"] >= 1
+
+
 def test_a_requested_failover_is_told_from_a_later_one_of_the_sentinel_itself():
     selected = "+selected-slave slave 10.77.0.1{0}:6379 10.77.0.1{0} 6379 @ mymaster 10.77.0.11 6379"
     lines = ["Executing user requested FAILOVER of 'mymaster'", "+try-failover master mymaster 10.77.0.11 6379", selected.format(2),
@@ -423,6 +487,6 @@ def test_a_requested_failover_is_told_from_a_later_one_of_the_sentinel_itself():
 
 
 @pytest.mark.long
-def test_a_round_of_chaos_with_auto_failover(tmp_path):
-    found = chaos.one(plan.shape(SEED, auto=True), SECONDS, tmp_path)
+def test_a_round_of_chaos_without_auto_failover(tmp_path):
+    found = chaos.one(plan.shape(SEED, auto=False), SECONDS, tmp_path)
     assert not found, f"seed {SEED}: {found[0][1]}"
