@@ -158,6 +158,7 @@ def slow_first_process():
 def make_cluster(request):
     """make_cluster(**options) -> a Cluster with a network and a prober; start=False: no programs yet.
 
+    It has the recommended `auto-failover = on`, unless it runs a release or the test is marked `auto_failover_off`.
     At the end of the test every cluster is checked: never two holders, never two answerers, nothing has crashed.
     """
     made = request.node.clusters = []
@@ -165,6 +166,8 @@ def make_cluster(request):
     def make(start=True, probe=True, settle=True, kind=Cluster, **options):
         program("svipd"), program("svipctl")
         cluster = kind(**options)
+        if not options.get("release") and not request.node.get_closest_marker("auto_failover_off"):
+            cluster.settings.setdefault("auto-failover", '"on"')
         made.append(cluster)
         cluster.up()
         if probe:

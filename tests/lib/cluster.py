@@ -793,7 +793,7 @@ class Cluster:
         for proc in daemons:
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 proc.send_signal(signal.SIGCONT)
-                proc.terminate()
+                proc.send_signal(signal.SIGINT)  # SIGTERM may hand the master over first
         for proc in daemons:
             with contextlib.suppress(subprocess.TimeoutExpired):
                 proc.wait(5)

@@ -117,6 +117,7 @@ def test_keys_can_be_changed_without_a_gap(cluster):
     assert cluster.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("what", [pytest.param("lease", marks=pytest.mark.long), "sentinels", "address"])
 def test_an_unsafe_difference_forbids_taking_and_is_shown(cluster, what):
     c = cluster

@@ -232,6 +232,7 @@ def test_a_start_in_the_middle_of_a_change_does_not_mix_instances_up(make_cluste
     c.wait_holder(other, instance=two)
 
 
+@pytest.mark.auto_failover_off
 def test_a_file_that_was_pushed_to_some_nodes_is_seen_and_is_safe(five):
     """As configuration management does it: the file first, then a reload everywhere, and on the way it breaks."""
     c = five

@@ -153,6 +153,7 @@ def newcomer(make_cluster):
     return without_h4(make_cluster, sentinels=("h1", "h2", "h3"), lease=4.0)
 
 
+@pytest.mark.auto_failover_off
 def test_a_node_that_the_others_do_not_list_takes_nothing(newcomer):
     """They would not wait for it. It has no multicast, either."""
     c = newcomer

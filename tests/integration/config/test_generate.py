@@ -11,6 +11,7 @@ import subprocess
 from contextlib import contextmanager
 
 import netns
+import pytest
 from cluster import Instance, program
 from fakesentinel import FakeSentinel
 
@@ -70,6 +71,7 @@ def test_sentinels_that_are_down_become_comments(make_cluster):
     assert written(generate(c, "h2", "--sentinel", SENTINEL))[0]["sentinels"] == {SENTINEL, "10.77.0.12:26379"}
 
 
+@pytest.mark.auto_failover_off
 def test_it_asks_for_passwords_and_writes_their_lines(make_cluster):
     c = make_cluster()
     assert not re.search(r"^\S+-password-file", generate(c, "h2", "--sentinel", SENTINEL).replace("#redis", "# redis"), re.M)

@@ -92,6 +92,7 @@ RESTART_KEYS = {  # the value, and how to see that it is active
 }
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("key", RESTART_KEYS)
 def test_a_key_that_needs_a_restart_changes_only_by_one(make_cluster, key):
     """Together with a safety key, also if the restart comes in the middle of a change."""
@@ -202,6 +203,7 @@ def test_status_names_the_disk_that_blocks_a_change(make_cluster, trouble, error
         assert "config-disk" not in causes(c, "h3") and c.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("lease, more", [("2200ms", ""), ("2000ms", ', "10.77.0.51"'), ("2200ms", ', "10.77.0.51"')])
 def test_status_prints_the_command_that_goes_on_without_an_absent_host(c, lease, more):
     c.end("h3", "svipd")

@@ -159,6 +159,7 @@ class Operator:
         assert not c.problems()
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("seeds", [range(FIRST, LAST + 1)], ids=[f"{FIRST}-{LAST}"])
 def test_one_good_file_takes_effect_after_any_operations(make_cluster, seeds):
     c = make_cluster(start=False, lease=0.6, down_after=600000, log_level="notice", settings={"heartbeat": '"100ms"'})

@@ -13,7 +13,8 @@ from netns import now
 from outages import FailoverWatch
 from servers import PATH, REDIS_PASSWORD, SENTINEL_PASSWORD, built, debians, needs_systemd, recipes, write
 
-pytestmark = [pytest.mark.soak, needs_systemd, pytest.mark.skipif(not shutil.which("ansible-playbook"), reason="needs Ansible")]
+pytestmark = [pytest.mark.soak, pytest.mark.auto_failover_off, needs_systemd,
+              pytest.mark.skipif(not shutil.which("ansible-playbook"), reason="needs Ansible")]
 
 VIP = "10.77.0.50"
 

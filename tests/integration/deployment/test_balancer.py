@@ -133,6 +133,7 @@ def passthrough(make_cluster, agent, **options):
     return c
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("action, agent", [("reset", True), ("reset", False), ("drop", True)])
 def test_old_connections_are_reset_after_the_lease_only_if_asked_for(make_cluster, action, agent):
     c = passthrough(make_cluster, agent, settings={"fence-action": action})

@@ -13,6 +13,8 @@ from cluster import REPO, program
 from netns import ip, now, wait_until
 from routed import VIP, VIP6, Subnets
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 ETC = REPO / "etc"
 FRR = Path("/usr/lib/frr")
 

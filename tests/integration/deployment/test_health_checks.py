@@ -54,6 +54,7 @@ def test_health_mirrors_svipctl(make_cluster):
     wait_answer(c, "h2", "/health", 503, "SVIPD CRITICAL: ")
 
 
+@pytest.mark.auto_failover_off
 def test_the_checks_fail_and_keep_answering_while_the_main_process_hangs(make_cluster):
     c = served(make_cluster, probe=False)
     wait_passing(c, REPLICA, ["h2", "h3"])

@@ -18,8 +18,10 @@ GROUP = "games"  # stands for svipd's; one that this host has and Sentinel's use
 HOOK = "sentinel client-reconfig-script mymaster /usr/libexec/svipd/client-reconfig\n"
 
 
-pytestmark = pytest.mark.skipif(not shutil.which("systemd-nspawn") or not UNIT.exists() or not cgroups(),
-                                reason="needs systemd-nspawn, redis-sentinel and cgroup2")
+# svipd on the master's host starts late or stays away, and the master must stay there.
+pytestmark = [pytest.mark.auto_failover_off,
+              pytest.mark.skipif(not shutil.which("systemd-nspawn") or not UNIT.exists() or not cgroups(),
+                                 reason="needs systemd-nspawn, redis-sentinel and cgroup2")]
 
 
 def with_sentinel(c, drop_in):

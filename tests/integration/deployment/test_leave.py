@@ -8,7 +8,7 @@ import pytest
 from netns import now
 from servers import REDIS_PASSWORD, built, debians, needs_systemd, recipes
 
-pytestmark = [pytest.mark.soak, needs_systemd]
+pytestmark = [pytest.mark.soak, pytest.mark.auto_failover_off, needs_systemd]
 
 KEEPALIVED = """
 vrrp_script master {

@@ -15,7 +15,8 @@ from connections import SHARED, idle, wait_reset
 from netns import wait_until
 from routed import VIP, VIP6, Subnets
 
-pytestmark = pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
+pytestmark = [pytest.mark.auto_failover_off,
+              pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")]
 
 
 @pytest.fixture

@@ -10,6 +10,8 @@ import pytest
 from automatic import ON, QUIET, assert_nothing_lost, causes, failovers, firewall, make_automatic, moves_once, requests, stays
 from netns import wait_until
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 
 @pytest.fixture
 def auto(make_cluster):

@@ -9,6 +9,8 @@ import clients
 import pytest
 from netns import now, wait_until
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 VIP = "10.77.0.50"
 MOVES = int(os.environ.get("SVIP_MOVES", "2"))  # of each kind
 

@@ -13,6 +13,7 @@ from hostnames import own_names
 from netns import ip, now, wait_until
 
 VIP = "10.77.0.50"
+ON_AND_OFF = pytest.mark.parametrize("auto", ["on", pytest.param("off", marks=pytest.mark.auto_failover_off)])
 
 
 def moved(c, record, poller, writer, since, but):
@@ -75,7 +76,8 @@ def test_the_address_is_renewed_and_nothing_else_happens_while_all_is_well(clust
     assert f"{VIP}/32" in text and "valid_lft forever" not in text, "with a lifetime"
 
 
-def test_a_killed_master_moves_the_address(cluster, record):
+@ON_AND_OFF
+def test_a_killed_master_moves_the_address(cluster, record, auto):
     poller, writer = cluster.poller(), cluster.writer()
     killed = cluster.kill_redis("h1")
     new = moved(cluster, record, poller, writer, killed, "h1")
@@ -85,7 +87,8 @@ def test_a_killed_master_moves_the_address(cluster, record):
         record("acknowledged writes lost", writer.lost(r))
 
 
-def test_a_host_without_power_loses_the_address_to_the_new_master(cluster, record):
+@ON_AND_OFF
+def test_a_host_without_power_loses_the_address_to_the_new_master(cluster, record, auto):
     poller, writer = cluster.poller(), cluster.writer()
     off = cluster.power_off("h1")
     new = moved(cluster, record, poller, writer, off, "h1")
@@ -107,7 +110,8 @@ def test_no_master_of_a_dead_host_waits_for_a_whole_lease(make_cluster):
         assert before != "waiting" or int(waited) < 2100, "the lease counts from when its Redis was seen down"
 
 
-def test_a_planned_failover_moves_the_address(cluster, record):
+@ON_AND_OFF
+def test_a_planned_failover_moves_the_address(cluster, record, auto):
     poller, writer = cluster.poller(), cluster.writer()
     asked = cluster.sentinel_failover(via="h2")
     new = moved(cluster, record, poller, writer, asked, "h1")
@@ -172,6 +176,7 @@ def test_started_before_redis_and_sentinel_it_waits_and_then_takes(make_cluster)
     c.wait_holder("h1")
 
 
+@pytest.mark.auto_failover_off
 def test_a_master_that_sentinel_names_but_that_is_dead_gets_no_address(make_cluster):
     """Only h1 has a Redis, and it dies: nobody can be promoted, so nobody holds."""
     c = make_cluster(start=False)
@@ -189,6 +194,7 @@ def test_a_master_that_sentinel_names_but_that_is_dead_gets_no_address(make_clus
     c.wait_holder("h1")
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("signal_name", ["TERM", "INT"])
 def test_a_clean_stop_releases_at_once_and_nobody_else_takes(cluster, signal_name):
     before = now()

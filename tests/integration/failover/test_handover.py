@@ -16,6 +16,8 @@ from hostnames import HOSTNAMES, by_names, monitor_by_name, start_announced
 from netns import now, wait_until
 from resp import pairs
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 VIP = "10.77.0.50"
 MOVES = int(os.environ.get("SVIP_MOVES", "2"))  # of each kind
 STEPS = ["checking", "holding-writes", "catching-up", "asked", "moving", "done"]

@@ -16,6 +16,8 @@ from netns import now, wait_until
 from outages import FailoverWatch
 from resp import RespError, encode, pairs
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 DEFAULTS = {"down_after": 30000, "failover_timeout": 180000}  # Sentinel's
 ON_STOP = {"handover-on-stop": '"on"'}
 PROMOTION = {"take-at": '"promotion"'}

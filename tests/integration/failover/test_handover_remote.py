@@ -11,6 +11,8 @@ from cluster import Instance
 from hostnames import HOSTNAMES, by_names, monitor_by_name
 from netns import wait_until
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 
 def run(c, name, *args, of=None):
     done = c.svipctl(name, *args, timeout=60, of=of)

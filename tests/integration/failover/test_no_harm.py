@@ -12,6 +12,8 @@ from cluster import Instance, server
 from netns import wait_until
 from resp import RespError
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 AOF = "appendonly yes\nrepl-diskless-sync-delay 1\n"
 SLOW_RESTART = {"expedite-failover": '"30s"'}  # only the comparison of the data can lead to a failover
 

@@ -13,6 +13,8 @@ from cluster import SENTINEL_PORT
 from netns import run, wait_until
 from resp import RespError
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 
 def failover(c, name):
     return c.instance(name)["failover"]

@@ -4,8 +4,11 @@
 import signal
 import subprocess
 
+import pytest
 from diagnoses import verdict
 from netns import wait_until
+
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
 
 def test_a_healthy_cluster_is_ready_and_maintenance_is_not(cluster):

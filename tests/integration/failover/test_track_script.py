@@ -9,6 +9,8 @@ import pytest
 from cluster import REPO, Instance
 from netns import wait_until
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 # It counts its runs, and does what the file "track" of its host says.
 SCRIPT = """#!/bin/sh
 dir=$(readlink "$1/$(readlink /proc/self/ns/net | tr -cd 0-9)")

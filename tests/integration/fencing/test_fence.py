@@ -43,6 +43,7 @@ def ends():
         yield pytest.param(fence, sig, SLOW_KERNEL if slow else 1, marks=marks, id=f"{fence}-{sig.name}-{'slewed' if slow else 'true'}")
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("fence, sig, rate", ends())
 def test_the_last_answer_is_no_later_than_the_fence_allows(make_cluster, record, fence, sig, slewed, rate):
     c = make_cluster(settings={"fence": f'"{fence}"'}, probe=False, start=False)
@@ -138,6 +139,7 @@ def rules(c, name):
 FENCED = "elements = { 10.77.0.50 }"
 
 
+@pytest.mark.auto_failover_off
 def test_the_tables_are_there_and_go_with_a_clean_stop(cluster):
     assert sorted(tables(cluster, "h1")) == sorted(OURS) == sorted(tables(cluster, "h2"))
     text = netns.run(cluster.hosts["h1"].ns, "nft", "list", "table", "inet", "svipd-test")

@@ -59,6 +59,7 @@ def test_subscribers_are_reset_when_the_blocked_redis_is_replaced(make_cluster, 
     c.signal("h1", signal.SIGCONT, "redis-6379")
 
 
+@pytest.mark.auto_failover_off
 def test_with_a_node_that_sends_no_tickles_the_holder_resets_at_once(make_cluster):
     c = make_cluster(probe=False, lease=4.0, redis=NO_FAILOVER, start=False)
     c.hosts["h3"].release = "0.2.0"

@@ -147,6 +147,7 @@ def chat(socks, until):
     return last, reset
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("sig", [signal.SIGKILL, signal.SIGSTOP], ids=["SIGKILL", "SIGSTOP"])
 def test_nothing_is_answered_after_the_leases_end(make_cluster, sig):
     """Whatever it was translated to, and whatever has become of svipd."""

@@ -90,6 +90,7 @@ def test_who_was_paused_within_its_lease_goes_on_without_a_gap(make_cluster, pau
     assert c.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.auto_failover_off
 def test_who_was_paused_for_longer_lets_go_before_it_earns_it_again(cluster):
     since = now()
     with stopped(cluster, "h1"):
@@ -143,6 +144,7 @@ class WrongClock:
         self._map[:] = struct.pack("=q", ms)
 
 
+@pytest.mark.auto_failover_off
 @no_asan
 @pytest.mark.parametrize("by", [3600_000, -3600_000, 800])
 def test_a_jump_of_the_clock_lets_go_and_it_is_earned_again(cluster, shim, by):
@@ -160,6 +162,7 @@ def test_a_jump_of_the_clock_lets_go_and_it_is_earned_again(cluster, shim, by):
     assert set(cluster.observer.moves(VIP)) == {"h1"}
 
 
+@pytest.mark.auto_failover_off
 @no_asan
 def test_a_corrected_clock_disturbs_nothing(cluster, shim):
     clock = WrongClock(cluster, "h1", shim)

@@ -11,6 +11,9 @@ import time
 import pytest
 from netns import run, wait_until
 
+# svipd on the master's host starts late or stays away, and the master must stay there.
+pytestmark = pytest.mark.auto_failover_off
+
 VIP = "10.77.0.50"
 LEASE = 2.0
 

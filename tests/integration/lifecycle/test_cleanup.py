@@ -79,6 +79,7 @@ def test_what_the_one_before_had_is_found_whatever_it_was(one):
     assert tables(c) == {} and addresses(c) == []
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL], ids=["stopped", "killed"])
 def test_what_another_program_holds_beside_one_that_observes_stays(one, end):
     c = one
@@ -122,6 +123,7 @@ def test_another_svipds_is_left_alone_also_when_that_is_dead(make_cluster):
 SAVE = r"nft list ruleset | sed '/^table [a-z]* svipd-/,/^}/d'"  # svipd(8)
 
 
+@pytest.mark.auto_failover_off
 def test_a_ruleset_that_was_saved_with_svipds_tables_does_no_lasting_harm(one):
     """It is loaded at a boot, and nobody runs who would let anything through."""
     c, host = one, one.hosts["h1"]
@@ -163,6 +165,7 @@ def network(c):
     return netns.run(c.hosts["h1"].ns, "sh", "-c", NETWORK).splitlines()
 
 
+@pytest.mark.auto_failover_off
 def test_a_host_is_after_svipd_as_it_was_before(make_cluster, slow_first_process):
     c = make_cluster(hosts=1, sentinels=["h1"], start=False, instances=[Instance(vips=(VIP, "fd77::50"))])
     ns = c.hosts["h1"].ns

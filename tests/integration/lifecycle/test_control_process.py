@@ -59,6 +59,7 @@ def proc_status(pid):
     return dict(line.split(":\t", 1) for line in Path(f"/proc/{pid}/status").read_text().splitlines() if ":\t" in line)
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("both", [False, True], ids=["parent", "both"])
 def test_the_control_process_comes_back_when_its_parent_is_killed(c, both):
     h1 = c.hosts["h1"]
@@ -123,6 +124,7 @@ for _ in range(5):
 """
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("source", ["client", "h2"])
 def test_unauthenticated_connections_are_handled_without_the_main_process(c, source):
     """While the main process is stopped, a request to it would block for longer than the client waits."""
@@ -143,6 +145,7 @@ def test_unauthenticated_connections_are_handled_without_the_main_process(c, sou
     assert sum(c.status("h1")["channel"]["refused"].values()) >= 4
 
 
+@pytest.mark.auto_failover_off
 def test_a_holder_that_is_stopped_is_no_mystery(c):
     c.signal("h1", signal.SIGSTOP)
     said = c.svipctl("h1", "status", timeout=20)

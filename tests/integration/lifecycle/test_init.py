@@ -12,6 +12,9 @@ from cluster import REPO, program
 from initscript import ETC, Init
 from netns import now, wait_until
 
+# svipd on the master's host starts late or stays away, and the master must stay there.
+pytestmark = pytest.mark.auto_failover_off
+
 VIP = "10.77.0.50"
 
 

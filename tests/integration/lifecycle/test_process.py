@@ -18,6 +18,7 @@ from netns import now, wait_until
 VIP = "10.77.0.50"
 
 
+@pytest.mark.auto_failover_off
 def test_a_killed_holder_loses_the_address_by_the_kernels_hand(cluster, record):
     killed = now()
     cluster.end("h1", "svipd", signal.SIGKILL)
@@ -86,6 +87,7 @@ def test_a_stopped_holder_does_not_come_back_when_it_is_continued(cluster, recor
     assert cluster.observer.moves(VIP) == ["h1", new]
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("pause", [0.3, 1.5, 5])
 def test_a_holder_stopped_and_continued_without_a_failover_ends_as_holder(cluster, pause):
     cluster.signal("h1", signal.SIGSTOP)
@@ -117,6 +119,7 @@ def test_restarts_of_the_others_do_not_disturb_the_holder(cluster):
     assert cluster.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.auto_failover_off
 def test_a_restart_of_the_holder_brings_it_back(cluster, record):
     assert cluster.stop_svipd("h1") == 0
     cluster.start_svipd("h1")

@@ -120,6 +120,7 @@ def test_another_lease_in_the_configuration_is_earned_anew(make_cluster):
     restart_with(c, lambda: c.write_config_anew("h1", c.config(lease='"2s"')), "written for another configuration")
 
 
+@pytest.mark.auto_failover_off
 def test_a_successor_that_comes_too_late_earns_it_anew(cluster):
     cluster.end("h1", "svipd", signal.SIGKILL)
     time.sleep(cluster.lease + 0.3)
@@ -129,6 +130,7 @@ def test_a_successor_that_comes_too_late_earns_it_anew(cluster):
     assert len(holds) == 2 and holds[1].start - holds[0].end > 0.1
 
 
+@pytest.mark.auto_failover_off
 def test_while_the_predecessor_lives_nobody_succeeds_it(cluster):
     """Stopped isn't dead."""
     cluster.signal("h1", signal.SIGSTOP)
@@ -154,6 +156,7 @@ def test_a_newer_epoch_during_the_restart_ends_what_was_inherited(cluster):
     assert cluster.observer.moves(VIP) == ["h1", new]
 
 
+@pytest.mark.auto_failover_off
 def test_a_clean_stop_still_lets_go_at_once(cluster):
     since = now()
     cluster.stop_svipd("h1")

@@ -210,6 +210,7 @@ def test_a_record_that_is_not_its_own_is_left_alone(lasting, spoil):
     assert (after.st_ino, after.st_mode, after.st_size) == (before.st_ino, before.st_mode, before.st_size)
 
 
+@pytest.mark.auto_failover_off
 def test_a_successor_that_comes_after_the_lease_earns_it_anew(lasting):
     """The kernel's lifetime of the address, whole seconds, may not be over then: the record's time decides."""
     c = lasting

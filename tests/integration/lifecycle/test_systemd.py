@@ -13,7 +13,9 @@ from machine import Machine, cgroups
 from netns import wait_until
 from routed import Subnets
 
-pytestmark = pytest.mark.skipif(not shutil.which("systemd-nspawn") or not cgroups(), reason="needs systemd-nspawn and cgroup2")
+# svipd on the master's host starts late or stays away, and the master must stay there.
+pytestmark = [pytest.mark.auto_failover_off,
+              pytest.mark.skipif(not shutil.which("systemd-nspawn") or not cgroups(), reason="needs systemd-nspawn and cgroup2")]
 
 VIP = "10.77.0.50"
 UID = 777

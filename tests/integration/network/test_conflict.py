@@ -155,6 +155,7 @@ def wait_yielded(c, name, timeout=10):
                lambda: f"{name} has yielded\n{c.describe()}")
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.long
 def test_a_holder_yields_to_a_stranger_and_comes_back_after_a_long_silence(make_cluster, record):
     c = make_cluster(extra=["stranger"], instances=BOTH, settings=YIELD)

@@ -48,6 +48,7 @@ def test_a_lifetime_taken_away_by_hand_comes_back(cluster):
     assert [h.host for h in cluster.observer.holds(VIP)] == ["h1"], "the hold was not disturbed"
 
 
+@pytest.mark.auto_failover_off
 def test_under_observe_what_another_program_does_with_the_address_stands(make_cluster):
     c = make_cluster(settle=False, settings={"observe": "on"})
     wait_until(lambda: c.instance("h1")["state"] == "master", 10, "h1 would hold")
@@ -102,6 +103,7 @@ def make_link(c, name, here="eth0", there=None, mac=None):
        f"link set {there} master br0 up", ns=c.switch)
 
 
+@pytest.mark.auto_failover_off
 def test_a_holder_whose_interface_is_made_again_at_once_holds_on_the_new_one(make_cluster):
     c = make_cluster(down_after=5000, settings={"unicast": "off"})
     before = index(c, "h1")
@@ -148,6 +150,7 @@ def test_a_backup_whose_interface_is_made_again_can_take_afterwards(make_cluster
     c.wait_holder("h2")
 
 
+@pytest.mark.auto_failover_off
 def test_an_interface_that_comes_later_is_waited_for_and_a_renamed_one_is_let_go(make_cluster):
     c = make_cluster(start=False)
     ns = c.hosts["h1"].ns

@@ -91,6 +91,7 @@ def test_an_address_deleted_among_lost_notifications_is_put_back(make_deaf, reco
     assert_only_put_back(c, before)
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.long
 def test_a_copy_added_among_lost_notifications_is_removed(make_deaf):
     c = make_deaf(lease=3.0)

@@ -221,6 +221,7 @@ def test_a_hundred_addresses_move_all_or_none(make_cluster, record):
         all_or_none(c, name, MANY)
 
 
+@pytest.mark.auto_failover_off
 def test_a_hundred_addresses_of_which_the_kernel_refuses_some_are_not_held_at_all(make_cluster):
     c = make_cluster(hosts=2, sentinels=["h1", "h2", "client"], instances=[Instance(vips=MANY)])
     knob = "/proc/sys/net/ipv6/conf/eth0/disable_ipv6"

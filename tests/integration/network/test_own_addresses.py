@@ -10,6 +10,7 @@ import struct
 import subprocess
 
 import netns
+import pytest
 from cluster import Instance
 from netns import ip, now, wait_until
 
@@ -90,6 +91,7 @@ def test_the_hosts_own_address_stays_the_first_one_and_the_source_whatever_becom
     assert first_address(c, new) == {c.hosts[new].ip4}
 
 
+@pytest.mark.auto_failover_off
 def test_a_virtual_address_alone_in_its_subnet_has_a_route_until_the_host_has_one(make_cluster):
     c = make_cluster(instances=[Instance(vips=["10.88.0.50", "fd88::50"])], start=False)
     ns = c.hosts["h1"].ns

@@ -41,6 +41,7 @@ def gone(c, vip=VIP):
     return next(h.end for h in c.observer.holds(vip) if h.host == "h1")
 
 
+@pytest.mark.auto_failover_off
 def test_an_idle_subscriber_is_reset_in_a_planned_failover(make_cluster, record):
     c = make_cluster(instances=BOTH)
     idle = {vip: c.subscriber(vip) for vip in (VIP, VIP6)}
@@ -81,6 +82,7 @@ def test_another_instances_connections_are_not_touched(make_cluster):
         assert c.holders(OTHER) == {"h1"} and resets(c, "h1", second) == 0
 
 
+@pytest.mark.auto_failover_off
 def test_a_stop_resets(cluster):
     idle = cluster.subscriber()
     cluster.stop_svipd("h1")
@@ -98,6 +100,7 @@ def test_a_restart_within_the_lease_resets_nothing(make_cluster):
     assert idle.ended() is None and resets(c, "h1") == 0
 
 
+@pytest.mark.auto_failover_off
 def test_a_carrier_that_comes_back_finds_the_connections_as_they_were(make_cluster):
     """Without a link no reset would arrive, and the client would wait at a connection that nobody knows."""
     c = make_cluster(down_after=5000)
@@ -228,6 +231,7 @@ def row_of(c, name="h1"):
     return next(r for r in json.loads(c.svipctl(name, "-j", "check").stdout)["checks"] if r["name"] == "sock-destroy")
 
 
+@pytest.mark.auto_failover_off
 @no_asan
 def test_where_the_kernel_cant_redis_ends_its_clients_connections(make_cluster, without, record):
     c = make_cluster(instances=BOTH)

@@ -152,6 +152,7 @@ def test_a_holder_that_stops_after_a_lapse_has_not_reset_so_its_successor_does(m
     wait_reset(client)
 
 
+@pytest.mark.auto_failover_off
 def test_a_host_that_reboots_before_a_failover_tells_its_own_old_clients(make_cluster):
     c = make_cluster(probe=False, down_after=30000)
     client = idle(c)
@@ -176,6 +177,7 @@ def test_a_node_that_restarts_gets_the_list_again(make_cluster):
     wait_reset(client)
 
 
+@pytest.mark.auto_failover_off
 def test_an_older_release_is_sent_no_list(make_cluster):
     try:
         program("svipd", "0.2.0")

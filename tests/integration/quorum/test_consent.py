@@ -230,6 +230,7 @@ def test_a_master_that_becomes_a_replica_or_dies_does_not_keep_it(make):
     released(c)
 
 
+@pytest.mark.auto_failover_off
 def test_after_a_cold_start_without_sentinels_nobody_holds(make):
     c = make()
     stop_sentinels(c, c.sentinels)
@@ -260,6 +261,7 @@ def test_release_means_release(make):
     released(c)
 
 
+@pytest.mark.auto_failover_off
 @pytest.mark.parametrize("release", ["0.1.0", "0.2.0"])
 @pytest.mark.parametrize("old", ["h1", "h3"])
 def test_with_a_node_of_an_older_version_it_releases_and_the_files_agree(make, release, old):
@@ -277,6 +279,7 @@ def test_with_a_node_of_an_older_version_it_releases_and_the_files_agree(make, r
 
 # ---- maintenance ----
 
+@pytest.mark.auto_failover_off
 def test_a_holder_in_maintenance_keeps_and_resumes(make):
     c = make()
     for name in ("h1", "h2"):

@@ -40,6 +40,7 @@ def test_a_sentinel_counts_only_where_all_nodes_find_the_same(make_cluster):
     assert c.observer.moves("10.77.0.50") == ["h1"]
 
 
+@pytest.mark.auto_failover_off
 def test_a_sentinel_made_anew_waits_for_every_node(cluster):
     c = cluster
     c.stop_svipd("h2")

@@ -4,6 +4,7 @@
 import signal
 import time
 
+import pytest
 from netns import now, wait_until
 from restarts import restart
 
@@ -62,6 +63,7 @@ def test_a_svipd_that_is_killed_right_after_a_failover_keeps_the_address(make_cl
     assert not [h for h in c.observer.holds("10.77.0.50") if h.end and h.end > since]
 
 
+@pytest.mark.auto_failover_off
 def test_a_redis_that_still_loads_is_no_master(cluster):
     port = cluster.instances[0].port
     redis = cluster.redis("h1", port)

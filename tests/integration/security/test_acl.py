@@ -12,6 +12,8 @@ from netns import now, wait_until
 from resp import RespError
 from web import wait_passing
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 PASSWORD = "a-password-of-this-test"
 
 

@@ -3,6 +3,7 @@
 
 import signal
 
+import pytest
 from cluster import SENTINEL_PORT, program
 from configs import password
 from diagnoses import flat
@@ -48,6 +49,7 @@ def monitor(c, address):
             s.call("SENTINEL", "MONITOR", "mymaster", address, "6379", "2")
 
 
+@pytest.mark.auto_failover_off
 def test_what_is_wrong_in_the_file_is_named_with_the_line_to_write(make_cluster):
     c = make_cluster(start=False)
     c.start(svipd=False)

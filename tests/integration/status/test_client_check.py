@@ -18,6 +18,7 @@ def bind(c, name, *more):
         r.call("CONFIG", "SET", "bind", " ".join([c.address(name), "127.0.0.1", *more]))
 
 
+@pytest.mark.auto_failover_off
 def test_whether_clients_get_there_is_known_on_all_nodes(cluster):
     c = cluster
     wait_until(lambda: all(clients(c, n)["reachable"] for n in c.nodes), 20, c.describe)

@@ -88,6 +88,7 @@ def test_a_move_names_the_node_that_requested_it(make_cluster):
         assert ["trigger" in m for m in json.loads(c.svipctl(name, "-j", "history").stdout)["moves"]] == [False, True, False]
 
 
+@pytest.mark.auto_failover_off
 def test_an_outage_is_a_line_and_a_lost_heartbeat_is_none(cluster):
     c = cluster
     before = agreed(c, c.nodes)
@@ -119,6 +120,7 @@ def test_a_file_that_cannot_be_read_is_kept(cluster):
         stored(c, "h2")
 
 
+@pytest.mark.auto_failover_off
 def test_the_file_and_the_peers_of_0_3_0_still_work(make_cluster):
     try:
         program("svipd", "0.3.0")

@@ -9,6 +9,8 @@ import pytest
 from automatic import break_replication, call, make_automatic
 from netns import wait_until
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 WRITE_BYTES = 40, 52  # one of a Writer's commands in the replication stream
 HELLO_BYTES = 400     # a second, from all Sentinels
 

@@ -34,6 +34,7 @@ def reads(c, names, headline, remedy, timeout=25, alone=True):
         assert [x["severity"] for x in status["problems"][:1]] == [x["severity"] for x in status["causes"][:1]]
 
 
+@pytest.mark.auto_failover_off
 def test_a_dead_master_host_is_one_line_that_says_when_the_failover_comes(make_cluster):
     c = make_cluster(down_after=15000)
     c.power_off("h1")
@@ -81,6 +82,7 @@ def test_too_few_sentinels(make_cluster, loss, effect):
     reads(c, ["h1", "h2"], f"{effect}: only 1 of 3 Sentinels answers; Sentinel {H2}:26379 is not running", f"on {H2}: start it")
 
 
+@pytest.mark.auto_failover_off
 def test_every_node_knows_what_is_wrong_with_the_masters_redis(make_cluster):
     c = make_cluster(**SLOW)
     c.signal("h1", signal.SIGSTOP, "redis-6379")
@@ -91,6 +93,7 @@ def test_every_node_knows_what_is_wrong_with_the_masters_redis(make_cluster):
     assert "CONFIG SET bind" not in c.svipctl("h2", "-j", "status").stdout
 
 
+@pytest.mark.auto_failover_off
 def test_a_stopped_svipd_is_not_a_firewall(cluster):
     c = cluster
     c.stop_svipd("h3")
@@ -124,6 +127,7 @@ def test_sentinels_without_the_masters_password_are_told_auth_pass(make_cluster)
     reads(c, ["h1", "h2"], f"{VIP} is .*auth-pass is missing or wrong", "SENTINEL SET mymaster auth-pass", alone=False)
 
 
+@pytest.mark.auto_failover_off
 def test_disabled_ipv6_is_named_before_and_after_it_matters(make_cluster):
     c = make_cluster(instances=[Instance(vips=[VIP, "fd77::50"])])
     for name in ("h2", "h3"):
@@ -200,6 +204,7 @@ def test_health_as_a_monitoring_plugin(cluster):
     assert done.returncode == 2 and done.stdout.startswith("SVIPD CRITICAL: ") and "svipd isn't running" in done.stdout
 
 
+@pytest.mark.auto_failover_off
 def test_a_holder_that_came_back_with_another_key_is_not_called_down(make_cluster):
     c = make_cluster(**SLOW)
     c.stop_svipd("h1")
