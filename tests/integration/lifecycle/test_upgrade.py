@@ -170,7 +170,7 @@ def test_each_works_with_the_others_daemons(make_cluster, old):
 
     assert all(said.count(f"node {c.address(n)} of") == 1 for said in both("--cluster", "status") for n in c.nodes)
     assert all(said.count("same") == 2 for said in both("config", "diff"))
-    texts = iter([c.config(notify_timeout='"20s"'), c.config(lease='"1500ms"')])
+    texts = iter([c.config(notify_timeout='"20s"'), c.config(lease=f'"{LEASE:g}s"')])
     file.write_text(next(texts))
     for said in both("config", "apply", str(file)):
         assert said.count("done") == 3, said
@@ -185,7 +185,7 @@ def test_each_works_with_the_others_daemons(make_cluster, old):
         key = c.hosts[name].dir / "key"
         shutil.copy(c.dir / "key", key)
         shutil.chown(key, "nobody", "nogroup")
-        c.write_config(name, c.config(lease='"1500ms"', key_file=f'"{key}"'))
+        c.write_config(name, c.config(lease=f'"{LEASE:g}s"', key_file=f'"{key}"'))
         assert c.svipctl(name, "reload").returncode == 0
     for number, said in enumerate(both("key", "rotate"), 1):
         assert f"key {number} is the only one" in said

@@ -3,6 +3,7 @@
 
 import json
 import signal
+import socket
 
 import netns
 import pytest
@@ -57,10 +58,15 @@ def rows(c, name, row):
 
 def served(c):
     """A client beyond the gateway gets an answer."""
-    return "PONG" in netns.run(c.switch, "sh", "-c", f"""exec timeout 2 python3 -c 'import socket
-s = socket.create_connection(("{VIP}", 6379), source_address=("10.99.0.9", 0)); s.send(b"PING\\r\\n"); print(s.recv(9))'""", check=False)
+    try:
+        with netns.inside(c.switch), socket.create_connection((VIP, 6379), 2, ("10.99.0.9", 0)) as s:
+            s.send(b"PING\r\n")
+            return b"PONG" in s.recv(9)
+    except OSError:
+        return False
 
 
+@pytest.mark.auto_failover_off
 def test_routes_follow_the_address_and_serve_clients_in_a_second_hold(make_cluster):
     c = make_cluster(kind=SecondLink, probe=False, routes=[REPLIES, f"default via {GATEWAY6} src {VIP6} table 1000", "10.5.0.0/16"])
     all_three = f"default {GATEWAY}", f"default {GATEWAY6}", "10.5.0.0/16"
@@ -99,6 +105,7 @@ def test_a_route_is_restored_and_a_restart_or_reload_touches_only_what_has_chang
     assert c.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.auto_failover_off
 def test_the_hosts_own_route_to_the_same_destination_is_left_alone(make_cluster):
     c = make_cluster(kind=SecondLink, probe=False)
     ns = c.hosts["h1"].ns
@@ -148,6 +155,7 @@ def test_a_refused_route_is_reported_and_costs_neither_the_address_nor_other_rou
     assert c.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.auto_failover_off
 def test_check_warns_of_routes_that_a_release_would_delete_and_its_remedy_works(make_cluster):
     c = make_cluster(kind=SecondLink, probe=False)
     for name in c.nodes:

@@ -78,6 +78,7 @@ def test_only_root_and_the_service_may_change_something(cluster):
     assert cluster.status("h1")["maintenance"] is False
 
 
+@pytest.mark.auto_failover_off
 def test_monitoring_gets_a_line_and_a_status(cluster):
     for name in cluster.nodes:
         wait_until(lambda: cluster.svipctl(name, "health").returncode == 0, 10,
@@ -151,6 +152,7 @@ def test_bash_completes_what_the_daemon_knows(cluster):
     assert completed("config", "diff", "") == completed("--absent-ok", "") == [cluster.address("h2"), cluster.address("h3")]
 
 
+@pytest.mark.auto_failover_off
 def test_maintenance_keeps_a_node_from_taking(cluster):
     with cluster.redis("h3") as r:
         r.call("CONFIG", "SET", "replica-priority", 0)
@@ -183,6 +185,7 @@ def test_client_reconfig_is_a_hint_that_moves_nothing(cluster):
     assert cluster.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.auto_failover_off
 def test_notify_scripts_run_in_order_as_the_script_user(make_cluster):
     c = make_cluster(start=False)
     told = {}
@@ -247,7 +250,7 @@ def test_random_altered_and_repeated_heartbeats_do_no_harm(cluster):
         out.bind(("eth0", 0))
     targets = [(socket.inet_aton(cluster.hosts[n].ip4), cluster.hosts[n].mac) for n in cluster.nodes]
     end, sent = now() + 5, 0
-    while now() < end:
+    while now() < end or sent < 3000:
         source, payload = rng.choice(real)
         kind = rng.randrange(4)
         if kind == 0:
@@ -265,7 +268,6 @@ def test_random_altered_and_repeated_heartbeats_do_no_harm(cluster):
         if sent % 300 == 0:
             time.sleep(0.02)
     out.close()
-    assert sent > 3000
     cluster.wait_peers()
     assert cluster.observer.moves(VIP) == ["h1"]
     for name in cluster.nodes:
