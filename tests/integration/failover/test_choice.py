@@ -9,6 +9,8 @@ from automatic import assert_nothing_lost, break_replication, call, failovers, i
 from handovers import handover, refused
 from netns import wait_until
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 
 @pytest.fixture
 def auto(make_cluster):

@@ -10,6 +10,8 @@ from netns import wait_until
 from preload import no_asan, preload
 from resp import RespError
 
+pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+
 PRIORITIES = {"h1": 100, "h2": 50, "h3": 70}  # Sentinel would choose h2
 HEADER = "# svipd 1: replica-priority to restore\n"
 # The target's commands, in their order. Its record is stored between the first two, and removed after the last.
