@@ -48,6 +48,7 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(cluster):
     other = next(n for n in alive if n != third)
     wait_until(lambda: c.peer(other, second)["host_down"], 10, c.describe)
     said = c.svipctl(other, "--cluster", "history").stdout
+    assert "! " not in said + c.svipctl(other, "history").stdout, "problems belong to status"
     assert f"{c.address(second)}: host unreachable" in said and "firewall" not in said and "REQUESTED" not in said, said
     before = agreed(c, alive)
     stored(c, other)
