@@ -48,7 +48,8 @@ same_hold(const struct move *a, const struct move *b)
 	if (is_sighting(a) && is_sighting(b))
 		return true;
 	if (is_sighting(a)) /* a start that follows it has ended an outage */
-		return !b->resumed && (b->why != MOVE_STARTED || b->wall_us < a->wall_us + SAME_US);
+		return !b->resumed &&
+		       (b->why != MOVE_STARTED || !a->held || b->wall_us < a->wall_us + SAME_US);
 	if (is_sighting(b))
 		return same_hold(b, a);
 	if (a->why == MOVE_STARTED || b->why == MOVE_STARTED)
@@ -98,12 +99,20 @@ merge_account(struct move *into, const struct move *m)
 	return news;
 }
 
+/* A master is named before its node holds, and a sighting may be late. */
+static int
+time_rank(const struct move *m)
+{
+	return !is_sighting(m) ? 2 : m->held;
+}
+
 static bool
 merge_identity(struct move *into, const struct move *m)
 {
 	bool news = into->legacy || (m->held && !into->held) || (m->resumed && !into->resumed);
 
-	if (is_sighting(m) != is_sighting(into) ? is_sighting(into) : m->wall_us < into->wall_us) {
+	if (time_rank(m) != time_rank(into) ? time_rank(m) > time_rank(into)
+	                                    : m->wall_us < into->wall_us) {
 		into->wall_us = m->wall_us;
 		news = true;
 	}

@@ -177,6 +177,11 @@ move_log_look(int i)
 		*w = (struct watch){ .id = in->id };
 	loss_watch_look(i);
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
+	/* A former holder that is heard again seems to hold until its record has come. */
+	if (holder != -1 && holder != last && holder != self && last != -1 &&
+	    in->peer[holder].hold_epoch <= w->epoch &&
+	    in->peer[holder].hold_epoch < d->slot[i].epochs.current)
+		return;
 	if (w->pending && (holder != last || now - w->since >= CONFIRM_MS))
 		publish(d, i);
 	if (last != -1 && holder != last)
