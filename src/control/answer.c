@@ -12,6 +12,7 @@
 
 #include "diagnosis/causes.h"
 #include "diagnosis/check.h"
+#include "diagnosis/readiness_report.h"
 #include "dispatch.h"
 #include "forward.h"
 #include "inquiry.h"
@@ -187,17 +188,39 @@ handover_any(const struct ctl_request *r)
 }
 
 /* The first request starts a measurement; those with `progress` continue it. */
+/* wait-ready must not contradict status. With many instances the periodic check takes too long to
+ * wait for it. */
+static const char *
+unmeasured(const char *name)
+{
+	enum { FEW = 8 };
+	const struct settings *set = ipc_client_settings();
+	const struct report *r;
+
+	if (set->n_instances > FEW || set->n_nodes == 1 || (r = ipc_client_report(name)) == NULL)
+		return NULL;
+	CORE_EACH(i, r->core) {
+		if (strcmp(r->slot[i].name, name) == 0)
+			return readiness_report_unmeasured(r, i);
+	}
+	return NULL;
+}
+
 static char *
 ready(const struct ctl_request *r)
 {
 	struct ipc_request o = about(REQUEST_READINESS, r->name);
 	const struct readiness *v = &ipc_client_snapshot()->readiness;
+	const char *why;
 
 	o.afresh = !r->progress;
 	if (!is_here(ipc_client_settings(), r->name))
 		return report_error("unknown-name", "no such instance here");
 	if (!ipc_client_try(&o, NULL, NULL).ok)
 		return no_main_process();
+	if (v->ready && (why = unmeasured(r->name)) != NULL)
+		return report_text(json_pack("{s:s, s:b, s:b, s:s, s:s, s:n}", "name", r->name,
+		    "ready", 0, "pending", 1, "cause", "master-unknown", "text", why, "next"));
 	return report_text(json_pack("{s:s, s:b, s:b, s:o, s:o, s:o}", "name", r->name, "ready",
 	    v->ready, "pending", v->pending, "cause", report_string(v->cause), "text",
 	    report_string(v->text), "next", report_string(v->next)));

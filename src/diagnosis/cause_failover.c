@@ -30,10 +30,23 @@ bool
 cause_auto_failover_failed(struct cause *c)
 {
 	const struct trigger *t = &c->slot->auto_failover.trigger;
+	struct forecast o;
+	const char *when;
+	bool blocked;
 
 	if (t->kind == TRIGGER_NONE || c->slot->trouble->auto_error[0] == '\0')
 		return false;
 	cause_next(c, "fix that, or the fault itself; svipd keeps trying");
-	return cause_say(c, "%s: auto-failover (%s) cannot replace the master: %s", c->conf->name,
+	cause_say(c, "%s: auto-failover (%s) cannot replace the master: %s", c->conf->name,
 	    trigger_word(t->kind), c->slot->trouble->auto_error);
+	forecast_of(c->report, c->index, &o);
+	if (!c->slot->auto_failover.lacking || !o.lost)
+		return true;
+	when = forecast_text(c, TRIGGER_NONE, &blocked);
+	if (blocked)
+		return true;
+	cause_next(c,
+	    "bring the master back before that; or, to keep Sentinel from promoting a replica, on that replica: CONFIG SET replica-priority 0 (undo it afterwards)");
+	return cause_say(
+	    c, "%s. Sentinel does not check this, so data may be lost: %s", c->text, when);
 }

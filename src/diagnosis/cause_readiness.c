@@ -6,6 +6,8 @@
 #include "cause_in.h"
 #include "readiness_report.h"
 
+enum { UNKNOWN_MS = 12000 }; /* longer than a restart of Redis or Sentinel explains */
+
 static bool
 finding(struct cause *c, enum readiness_aspect aspect)
 {
@@ -16,7 +18,8 @@ finding(struct cause *c, enum readiness_aspect aspect)
 		return false;
 	c->word = f->cause;
 	c->redundancy = strcmp(f->cause, "sentinel-majority") == 0 ||
-	                (aspect == READINESS_REPLICAS && strcmp(f->cause, "replica-behind") != 0);
+	                (aspect == READINESS_REPLICAS && strcmp(f->cause, "replica-behind") != 0 &&
+	                    strcmp(f->cause, "replica-stalled") != 0);
 	if (f->note)
 		c->severity = CAUSE_NOTE;
 	cause_next(c, "%s", words->next);
@@ -50,6 +53,32 @@ bool
 cause_readiness_replicas(struct cause *c)
 {
 	return !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS);
+}
+
+/* An error of the local Redis has its own cause, and usually applies to the master, too. */
+bool
+cause_readiness_unknown(struct cause *c)
+{
+	const struct readiness_status *status = &c->slot->readiness;
+
+	if (!readiness_report_current(c->report, c->index) || c->core->conf.n_nodes == 1 ||
+	    c->slot->trouble->redis_error[0] != '\0')
+		return false;
+	for (int a = 0; a < READINESS_ASPECTS; a++) {
+		const struct readiness_finding *f = &status->finding[a];
+		const char *why = c->slot->trouble->readiness[a].text;
+
+		if (f->state != FINDING_UNKNOWN || why[0] == '\0' ||
+		    status->checked - f->since < UNKNOWN_MS)
+			continue;
+		c->redundancy = true;
+		cause_next(c,
+		    "svipctl check; svipd must be allowed to query every Redis and Sentinel; if queries time out while heartbeats pass, check the network's MTU");
+		return cause_say(c,
+		    "%s: for %s it has been unknown whether a failover would work: %s",
+		    c->conf->name, text_age(c->report->now - f->since), why);
+	}
+	return false;
 }
 
 /* Open connections work, so nothing else shows it. */

@@ -94,6 +94,7 @@ static const struct row {
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_sentinels },
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_commands },
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_replicas },
+	{ "readiness-unknown", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_unknown },
 };
 
 enum { ROWS = sizeof(rows) / sizeof(rows[0]) };

@@ -33,6 +33,21 @@ readiness_report_current(const struct report *r, int index)
 	return status->checked != 0 && named.count > 0 && named.epoch == status->epoch;
 }
 
+const char *
+readiness_report_unmeasured(const struct report *r, int index)
+{
+	const struct slot *slot = &r->slot[index];
+
+	if (!readiness_report_current(r, index))
+		return unmeasured;
+	for (int a = 0; a < READINESS_ASPECTS; a++) {
+		if (slot->readiness.finding[a].state == FINDING_UNKNOWN &&
+		    slot->trouble->readiness[a].text[0] == '\0')
+			return unmeasured;
+	}
+	return NULL;
+}
+
 static void
 worsen(struct summary *s, enum grade verdict, const char *cause, const char *text, const char *next)
 {

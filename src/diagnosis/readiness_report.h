@@ -11,4 +11,7 @@ bool readiness_report_current(const struct report *, int index);
 /* Adds "failover" to the instance's JSON object. */
 void readiness_report_put(struct json_t *instance, const struct report *, int index);
 
+/* Says so if the periodic check has no result yet; else NULL. */
+const char *readiness_report_unmeasured(const struct report *, int index);
+
 #endif

@@ -89,7 +89,8 @@ struct survey {
 
 	/* Only from the periodic check: */
 	bool refusing[REFUSALS]; /* the master has done so since the previous check */
-	svip_ms tried_ms;        /* since a Sentinel tried to fail this master over; -1: none */
+	uint64_t stalled; /* what the slowest replica had then, if the master had more; or 0 */
+	svip_ms tried_ms; /* since a Sentinel tried to fail this master over; -1: none */
 
 	const char *missing_command; /* at the local Redis (command_probe.h) */
 	bool command_disabled;

@@ -163,6 +163,7 @@ struct handover {
 	enum handover_step step;
 	const char *error; /* one word, once it has failed */
 	const char *next;  /* then also what to do about it; a constant string */
+	bool lacking;      /* Sentinel could choose a replica that lacks data */
 	uint64_t epoch;    /* of the master */
 	svip_ms now, began, step_began, limit;
 	uint64_t lacked;  /* the offset that an earlier attempt has waited for in vain; 0: none */

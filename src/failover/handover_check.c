@@ -252,6 +252,9 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	    (plan.verdict == PLAN_STEER || (plan.verdict == PLAN_RIVAL && h->opt.dead)) &&
 	    waited <= HANDOVER_CHOICE_MS)
 		return false;
+	h->lacking = plan.verdict != PLAN_GO && plan.culprit != -1 &&
+	             plan.flaw[plan.culprit] >= FLAW_LOADING &&
+	             plan.flaw[plan.culprit] <= FLAW_BEHIND;
 	if (plan.verdict != PLAN_GO)
 		return handover_fail(h, plan_next(&facts, &plan), "%s", plan_text(&facts, &plan));
 	if (is_worth_waiting(h)) {

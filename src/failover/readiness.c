@@ -14,8 +14,8 @@ bool
 readiness_refuse(struct readiness *v, const char *cause, const char *text, const char *next)
 {
 	v->cause = cause;
-	snprintf(v->text, sizeof(v->text), "%s", text);
-	snprintf(v->next, sizeof(v->next), "%s", next);
+	text_fit(v->text, sizeof(v->text), text);
+	text_fit(v->next, sizeof(v->next), next);
 	return false;
 }
 

@@ -2,6 +2,7 @@
 /* Applies readiness.c's checks to the master's host, and adds the obstacles that only matter if
  * they last. What cannot be measured must never count as an obstacle. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "readiness_in.h"
 #include "util/text.h"
@@ -9,6 +10,7 @@
 /* How long an obstacle must last before readiness_assess()'s callers report it. */
 enum {
 	SETTLE_WRITES_MS = 5000,
+	SETTLE_LAG_MS = 5000,
 	SETTLE_SENTINELS_MS = 8000, /* a restart, and some hello periods */
 	SETTLE_REPLICAS_MS = 14000, /* Sentinel's INFO period, or the delay of a diskless sync */
 	SETTLE_FAILOVER_MS = 23000, /* Sentinel converts a former master after two INFO periods */
@@ -307,6 +309,43 @@ check_reserves(const struct survey *f, const struct survey_sentinel *s, struct r
 	return true;
 }
 
+/* Its acknowledgements, which are small, reach the master, and the stream does not reach it. That
+ * has lasted since the previous check already. */
+static bool
+check_stream(const struct survey *f, struct readiness *v)
+{
+	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++) {
+		const char *host = text_shell(r->info.host.name);
+
+		if (f->stalled == 0 || !r->info.online || !r->info.acknowledges ||
+		    r->info.offset != f->stalled)
+			continue;
+		v->settle_ms = 0;
+		readiness_refuse(v, "replica-stalled",
+		    text_of(
+		        "the replica %s answers the master, but replication makes no progress: it is %" PRIu64
+		        " bytes behind, and a failover to it would lose them",
+		        text_host(&r->info.host), f->offset - r->info.offset),
+		    text_of(
+		        "unless CLIENT PAUSE is in effect there, the network probably drops large packets: check the MTU; for 1500, on the master's host: ping -M do -s %d %s",
+		        strchr(host, ':') != NULL ? 1452 : 1472, host));
+		return blocks(v, readiness_count_in_sync(f) == 0 ? BLOCKS_BOTH : 0);
+	}
+	return true;
+}
+
+/* A replica that has synchronised, and still reports to its master, has no excuse. */
+static bool
+lags(const struct survey *f)
+{
+	int n = 0;
+
+	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++)
+		n += r->info.online && r->info.acknowledges && r->info.offset > 0 &&
+		     !readiness_in_sync(f, r);
+	return n > 0;
+}
+
 static bool
 check_replicas(const struct survey *f, struct readiness *v)
 {
@@ -320,6 +359,8 @@ check_replicas(const struct survey *f, struct readiness *v)
 		return unknown(v);
 	if (f->measuring)
 		return unknown(v);
+	if (!check_stream(f, v))
+		return false;
 	if (f->unresolved) {
 		readiness_refuse(v, "master-unknown", "the name of a replica does not resolve", "");
 		return unknown(v);
@@ -379,5 +420,8 @@ readiness_assess(const struct survey *f, struct readiness_assessment *out)
 			v->ready = checks[a](f, v);
 		else
 			v->pending = true;
+		if (!v->ready && !v->pending && v->settle_ms == SETTLE_REPLICAS_MS &&
+		    strcmp(v->cause, "replica-behind") == 0 && lags(f))
+			v->settle_ms = SETTLE_LAG_MS;
 	}
 }

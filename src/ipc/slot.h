@@ -44,7 +44,8 @@ struct auto_failover {
 	struct dataset_restart restart;   /* of the local Redis, while it is checked or replaced */
 	bool checking;                    /* it has restarted, and the replicas are being asked */
 	bool restarted;                   /* the local Redis has less data than a replica */
-	bool no_aof;                      /* a crash of the local Redis loses writes */
+	bool lacking; /* svipd has declined, as Sentinel could choose a replica without the data */
+	bool no_aof;  /* a crash of the local Redis loses writes */
 };
 
 /* The last two masters that a majority has named (svipd/loss_watch.c). */

@@ -19,7 +19,7 @@ enum {
 	DEFAULT_S = 60,
 	SECONDS_MAX = 86400,
 	POLL_MS = 200,
-	MEASURE_MS = 5000, /* a measurement may take this long, whatever SECONDS says */
+	MEASURE_MS = 9000, /* a measurement may take this long, whatever SECONDS says */
 	BATCH = 8,         /* instances at once: svipd limits its probes */
 };
 

@@ -203,6 +203,8 @@ on_failed(int s, const char *why, bool paused)
 	trigger_failed(&auto_failover_of(s)->trigger, paused, clock_ms());
 	if (watch[s] == NULL)
 		return;
+	auto_failover_of(s)->lacking =
+	    context_get()->slot[s].handover != NULL && context_get()->slot[s].handover->lacking;
 	trouble_say(context_get()->slot[s].trouble->auto_error, why);
 }
 

@@ -29,6 +29,7 @@ static struct watch {
 	svip_ms polled; /* by wait-ready; 0: it has no survey */
 	struct previous {
 		uint64_t history, offset, refused[REFUSALS]; /* of the master */
+		uint64_t slowest; /* the least offset that a replica had acknowledged */
 	} previous;
 	bool commands_known;
 } watches[SVIP_INSTANCES_MAX];
@@ -55,6 +56,8 @@ record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *
 	struct readiness_text *words = &slot->trouble->readiness[aspect];
 
 	if (v->ready || v->pending) {
+		if (f->state != FINDING_UNKNOWN || words->text[0] == '\0')
+			f->since = now;
 		f->state = v->ready ? FINDING_NONE : FINDING_UNKNOWN;
 	} else if (f->state < FINDING_SUSPECTED || strcmp(f->cause, v->cause) != 0) {
 		/* Another obstacle may be a stage of the recovery from a confirmed one. */
@@ -103,6 +106,13 @@ compare(struct survey *f, struct previous *previous)
 		f->target = previous->offset;
 	for (int i = 0; i < REFUSALS; i++)
 		f->refusing[i] = same && f->writes.refused[i] > previous->refused[i];
+	f->stalled = same && previous->slowest < previous->offset ? previous->slowest : 0;
+	previous->slowest = f->offset;
+	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++) {
+		if (r->info.acknowledges && r->info.offset > 0 &&
+		    r->info.offset < previous->slowest)
+			previous->slowest = r->info.offset;
+	}
 	previous->history = f->history;
 	previous->offset = f->offset;
 	memcpy(previous->refused, f->writes.refused, sizeof(previous->refused));

@@ -51,9 +51,11 @@ find(struct span text, const char *ends, const char *wanted, struct span *value)
 static bool
 replica(struct span list, struct replication_replica *out)
 {
-	struct span ip, port, state, offset;
+	struct span ip, port, state, offset, lag;
 
 	out->online = find(list, LIST, "state", &state) && reply_is(state, "online");
+	out->acknowledges =
+	    find(list, LIST, "lag", &lag) && (reply_is(lag, "0") || reply_is(lag, "1"));
 	return find(list, LIST, "offset", &offset) &&
 	       reply_number(offset, INT64_MAX, &out->offset) && find(list, LIST, "ip", &ip) &&
 	       find(list, LIST, "port", &port) && reply_host(ip, port, &out->host) == REPLY_FINE;

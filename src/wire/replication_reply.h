@@ -15,7 +15,8 @@ enum { REPLICATION_ID_MAX = 41 }; /* bytes of a replication id, with the NUL */
 struct replication_replica {
 	struct svip_host host;
 	bool online;
-	uint64_t offset; /* that it has acknowledged, at most INT64_MAX */
+	bool acknowledges; /* it has done so within about the last second */
+	uint64_t offset;   /* that it has acknowledged, at most INT64_MAX */
 };
 
 /* INFO replication, without replicas that can't be asked or promoted, such as a backup. */

@@ -588,6 +588,16 @@ auto_failover_fails(void)
 }
 
 static void
+readiness_stays_unknown(void)
+{
+	slot[0].readiness.checked = NOW;
+	slot[0].readiness.epoch = core.inst[0].hold_epoch;
+	slot[0].readiness.finding[READINESS_REPLICAS] =
+	    (struct readiness_finding){ .state = FINDING_UNKNOWN, .since = NOW - 20000 };
+	strcpy(trouble[0].readiness[READINESS_REPLICAS].text, "cannot read INFO");
+}
+
+static void
 auto_failover_paused(void)
 {
 	set.auto_failover = slot[0].auto_failover.paused = true;
@@ -882,6 +892,8 @@ static const struct {
 	    "SENTINEL SET mymaster auth-pass" },
 	{ ipv6_disabled, "ipv6-disabled", HEALTH_CRITICAL, "IPv6 is disabled on eth0",
 	    "disable_ipv6=0" },
+	{ readiness_stays_unknown, "readiness-unknown", HEALTH_WARNING,
+	    "for 20 s it has been unknown", "MTU" },
 	{ deaf, "peer-deaf", HEALTH_WARNING, "does not receive this node's heartbeats", "8386" },
 	{ sentinel_silent, "sentinel-silent", HEALTH_WARNING, "10.0.0.13:26379: refused",
 	    "ss -ltnp | grep 26379" },
@@ -1241,6 +1253,19 @@ a_failover_is_reported_only_once_it_has_begun(void **state)
 }
 
 static void
+a_declined_failover_warns_of_sentinels_own(void **state)
+{
+	const struct cause *c;
+
+	master_host_down();
+	auto_failover_fails();
+	slot[0].auto_failover.lacking = true;
+	c = &problems_find(&input)->cause[1];
+	has(c->text, "data may be lost: Sentinel fails over in about 21 s", "declined");
+	has(c->next, "replica-priority 0", "declined");
+}
+
+static void
 a_firewall_is_blamed_last(void **state)
 {
 	core.peer[2].heard = core.peer[2].echoed = NOW - 2000;
@@ -1435,6 +1460,7 @@ main(void)
 		TEST(a_node_without_a_link_does_not_blame_the_other_hosts),
 		TEST(a_failover_is_reported_only_once_it_has_begun),
 		TEST(a_firewall_is_blamed_last),
+		TEST(a_declined_failover_warns_of_sentinels_own),
 		TEST(every_row_has_its_mistake),
 		TEST(what_has_no_room_is_counted),
 		TEST(paths_in_commands_are_quoted),

@@ -208,6 +208,10 @@ the_survey_tells_a_lost_reserve_from_a_lost_failover(void **state)
 {
 	SURVEY(f.replica[1].info.offset = 99, "replica-behind", BLOCKS_HANDOVER);
 	SURVEY(f.n_replicas = 0, "replica-behind", BLOCKS_BOTH);
+	SURVEY((f.replica[1].info.offset = f.stalled = 99, f.replica[1].info.acknowledges = true),
+	    "replica-stalled", 0);
+	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].next, "MTU"));
+	SURVEY(f.replica[1].info.offset = f.stalled = 99, "replica-behind", BLOCKS_HANDOVER);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].linked = false)), "replica-behind", 0);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].down = true)), "ready", 0);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].priority = 0)), "ready", 0);

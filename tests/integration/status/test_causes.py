@@ -172,3 +172,15 @@ def test_a_firewall_is_named_by_the_port_that_it_drops(cluster):
     named(c, "h1", "peer-deaf", "10.77.0.13 does not receive this node's heartbeats, although its own arrive", "UDP and TCP port 8386")
     said = flat(c.svipctl("h1", "check").stdout)
     assert "10.77.0.13 can't be queried (config, --cluster): no connection within 2 s: is the host down, or does a firewall drop TCP port 8386?" in said
+
+
+def test_a_switch_that_drops_large_frames_is_named(cluster):
+    c = cluster
+    assert c.svipctl("h1", "wait-ready", timeout=70).returncode == 0
+    assert "first measurement" not in c.svipctl("h1", "status").stdout
+    with c.redis("h2") as r:
+        r.call("CONFIG", "SET", "repl-timeout", "60")
+    c._nft("add rule bridge svt loss oifname h2 meta length > 1450 drop")
+    with c.redis("h1") as r:
+        r.call("SET", "big", "x" * 4000)
+    wait_until(lambda: "MTU" in causes(c, "h1").get("replica-stalled", {}).get("next", ""), 20, lambda: f"{causes(c, 'h1')}")
