@@ -39,10 +39,8 @@ note_write(struct loss_track *t, uint64_t offset, int n_sentinels, svip_ms at)
 	uint64_t idle = idle_bytes(at - t->at, n_sentinels);
 	bool steady = t->end.least != 0 && at - t->written_at < WINDOW_MS;
 
-	if (!steady) {
-		t->window_bytes = 0;
-		t->window_ms = 0;
-	} else if (t->window_ms > WINDOW_MS) {
+	/* A lull is left out, and one late write after it must not set the rate. */
+	if (t->window_ms > WINDOW_MS) {
 		t->window_bytes /= 2;
 		t->window_ms /= 2;
 	}

@@ -62,6 +62,16 @@ a_loss_is_a_lower_bound_until_the_old_master_is_a_replica(void **state)
 }
 
 static void
+a_write_after_a_lull_does_not_set_the_rate(void **state)
+{
+	for (int i = 0; i < 26; i++)
+		sample(i < 6 ? 5000 : 0, i < 6 ? 100 : 0);
+	now -= 499;
+	sample(50, 1);
+	assert_in_range(promoted_at(11000).ms, 1900, 2100);
+}
+
+static void
 nothing_is_lost_only_when_the_end_was_seen(void **state)
 {
 	sample(5000, 100);
@@ -134,6 +144,7 @@ main(void)
 		cmocka_unit_test_setup(
 		    a_loss_is_a_lower_bound_until_the_old_master_is_a_replica, setup),
 		cmocka_unit_test_setup(nothing_is_lost_only_when_the_end_was_seen, setup),
+		cmocka_unit_test_setup(a_write_after_a_lull_does_not_set_the_rate, setup),
 		cmocka_unit_test_setup(hello_messages_are_no_writes, setup),
 		cmocka_unit_test_setup(a_snapshot_may_hide_a_write, setup),
 		cmocka_unit_test_setup(a_partial_resynchronisation_shows_the_end, setup),
