@@ -105,6 +105,8 @@ def test_a_master_that_cannot_write_hands_over_unless_all_have_that_trouble(auto
     c = auto()
     writer = c.writer()
     call(c, "h1", "CONFIG", "SET", "save", "3600 1")
+    # By default a replica with a disk error aborts at the next write from its master.
+    call(c, "h1", "CONFIG", "SET", "replica-ignore-disk-write-errors", "yes")
     for node in reversed(c.nodes) if everywhere else ["h1"]:
         break_snapshots(c, node)
     if everywhere:
