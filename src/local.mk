@@ -427,77 +427,81 @@ else
 libcontrol_a_SOURCES += %D%/control/http_none.c
 endif
 
-# The parts of the main process that turn replies into events, and execute actions.
-noinst_LIBRARIES += libsvipd.a
-libsvipd_a_SOURCES = \
-	%D%/svipd/addresses.c \
-	%D%/svipd/addresses.h \
-	%D%/svipd/auto_failover.c \
-	%D%/svipd/auto_failover.h \
-	%D%/svipd/auto_failover_share.c \
-	%D%/svipd/auto_failover_share.h \
-	%D%/svipd/former_master.c \
-	%D%/svipd/former_master.h \
-	%D%/svipd/client_probe.c \
-	%D%/svipd/client_probe.h \
-	%D%/svipd/context.c \
-	%D%/svipd/context.h \
-	%D%/svipd/endpoints.c \
-	%D%/svipd/endpoints.h \
-	%D%/svipd/events.c \
-	%D%/svipd/events.h \
-	%D%/svipd/expedite_failover.c \
-	%D%/svipd/expedite_failover.h \
-	%D%/svipd/failover.c \
-	%D%/svipd/failover.h \
-	%D%/svipd/failover_facts.c \
-	%D%/svipd/failover_facts.h \
-	%D%/svipd/failover_progress.c \
-	%D%/svipd/failover_progress.h \
-	%D%/svipd/host_names.c \
-	%D%/svipd/host_names.h \
-	%D%/svipd/ipc_server.c \
-	%D%/svipd/ipc_server.h \
-	%D%/svipd/loss_watch.c \
-	%D%/svipd/loss_watch.h \
-	%D%/svipd/listing.c \
-	%D%/svipd/listing.h \
-	%D%/svipd/login_check.c \
-	%D%/svipd/login_check.h \
-	%D%/svipd/move_log.c \
-	%D%/svipd/move_log.h \
-	%D%/svipd/movers.c \
-	%D%/svipd/movers.h \
-	%D%/svipd/notify.c \
-	%D%/svipd/notify.h \
-	%D%/svipd/priority_store.c \
-	%D%/svipd/priority_store.h \
-	%D%/svipd/readiness_watch.c \
-	%D%/svipd/readiness_watch.h \
-	%D%/svipd/redis.c \
-	%D%/svipd/redis.h \
-	%D%/svipd/redis_events.c \
-	%D%/svipd/redis_events.h \
-	%D%/svipd/remote_master.c \
-	%D%/svipd/remote_master.h \
-	%D%/svipd/replica_lag.c \
-	%D%/svipd/replica_lag.h \
-	%D%/svipd/restart_check.c \
-	%D%/svipd/restart_check.h \
-	%D%/svipd/sentinel_events.c \
-	%D%/svipd/sentinel_events.h \
-	%D%/svipd/steering.c \
-	%D%/svipd/steering.h \
-	%D%/svipd/steering_share.c \
-	%D%/svipd/steering_share.h \
-	%D%/svipd/survey.c \
-	%D%/svipd/survey.h \
-	%D%/svipd/survey_in.h \
-	%D%/svipd/survey_read.c \
-	%D%/svipd/tickle_request.c \
-	%D%/svipd/tickle_request.h \
-	%D%/svipd/track.c \
-	%D%/svipd/track.h
+# The state of the main process, and what executes the actions of the core.
+noinst_LIBRARIES += libnode.a
+libnode_a_SOURCES = \
+	%D%/node/addresses.c \
+	%D%/node/addresses.h \
+	%D%/node/auto_failover_share.c \
+	%D%/node/auto_failover_share.h \
+	%D%/node/client_probe.c \
+	%D%/node/client_probe.h \
+	%D%/node/context.c \
+	%D%/node/context.h \
+	%D%/node/endpoints.c \
+	%D%/node/endpoints.h \
+	%D%/node/events.c \
+	%D%/node/events.h \
+	%D%/node/host_names.c \
+	%D%/node/host_names.h \
+	%D%/node/ipc_server.c \
+	%D%/node/ipc_server.h \
+	%D%/node/loss_watch.c \
+	%D%/node/loss_watch.h \
+	%D%/node/move_log.c \
+	%D%/node/move_log.h \
+	%D%/node/movers.c \
+	%D%/node/movers.h \
+	%D%/node/notify.c \
+	%D%/node/notify.h \
+	%D%/node/priority_store.c \
+	%D%/node/priority_store.h \
+	%D%/node/redis.c \
+	%D%/node/redis.h \
+	%D%/node/replica_lag.c \
+	%D%/node/replica_lag.h \
+	%D%/node/steering.c \
+	%D%/node/steering.h \
+	%D%/node/steering_share.c \
+	%D%/node/steering_share.h \
+	%D%/node/tickle_request.c \
+	%D%/node/tickle_request.h \
+	%D%/node/track.c \
+	%D%/node/track.h
+
+# What watches Redis and Sentinel, and carries out failovers.
+noinst_LIBRARIES += libmonitor.a
+libmonitor_a_SOURCES = \
+	%D%/monitor/auto_failover.c \
+	%D%/monitor/auto_failover.h \
+	%D%/monitor/expedite_failover.c \
+	%D%/monitor/expedite_failover.h \
+	%D%/monitor/failover.c \
+	%D%/monitor/failover.h \
+	%D%/monitor/failover_facts.c \
+	%D%/monitor/failover_facts.h \
+	%D%/monitor/failover_progress.c \
+	%D%/monitor/failover_progress.h \
+	%D%/monitor/former_master.c \
+	%D%/monitor/former_master.h \
+	%D%/monitor/listing.c \
+	%D%/monitor/listing.h \
+	%D%/monitor/login_check.c \
+	%D%/monitor/login_check.h \
+	%D%/monitor/readiness_watch.c \
+	%D%/monitor/readiness_watch.h \
+	%D%/monitor/redis_events.c \
+	%D%/monitor/redis_events.h \
+	%D%/monitor/remote_master.c \
+	%D%/monitor/remote_master.h \
+	%D%/monitor/restart_check.c \
+	%D%/monitor/restart_check.h \
+	%D%/monitor/sentinel_events.c \
+	%D%/monitor/sentinel_events.h \
+	%D%/monitor/survey.c \
+	%D%/monitor/survey.h \
+	%D%/monitor/survey_in.h \
+	%D%/monitor/survey_read.c
 
 # The active configuration of the main process, and how it changes.
 noinst_LIBRARIES += libreconfig.a
@@ -559,8 +563,8 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/steps.c \
 	%D%/svipctl/watch.c
 
-SVIPD_LIBS = libreconfig.a libsvipd.a libcontrol.a libdiagnosis.a libipc.a libfailover.a libsteering.a libmover.a libconf.a \
-	libvip.a libfence.a libredis.a libnet.a libos.a libcore.a libwire.a libutil.a \
+SVIPD_LIBS = libreconfig.a libmonitor.a libnode.a libcontrol.a libdiagnosis.a libipc.a libfailover.a libsteering.a \
+	libmover.a libconf.a libvip.a libfence.a libredis.a libnet.a libos.a libcore.a libwire.a libutil.a \
 	$(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) $(MNL_LIBS) \
 	$(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)
 sbin_PROGRAMS += svipd

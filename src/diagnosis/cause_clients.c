@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Clients don't get to a virtual address, or wouldn't if this node held it. svipd/client_probe.c
+/* Clients don't get to a virtual address, or wouldn't if this node held it. node/client_probe.c
  * finds that out. */
 #include "cause_in.h"
 #include "ipc/node_report.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The result of a survey (svipd/survey.h): what is known about a master, its replicas, the
+/* The result of a survey (monitor/survey.h): what is known about a master, its replicas, the
  * Sentinels and the nodes. Plain data, from which readiness and every failover take their plan. */
 #ifndef FAILOVER_FACTS_H
 #define FAILOVER_FACTS_H

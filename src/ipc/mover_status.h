@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The movers of one instance on all nodes: a part of its slot. Does no I/O: svipd/movers.c runs
+/* The movers of one instance on all nodes: a part of its slot. Does no I/O: node/movers.c runs
  * them. */
 #ifndef IPC_MOVER_STATUS_H
 #define IPC_MOVER_STATUS_H

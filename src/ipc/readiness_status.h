@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The result of an instance's periodic readiness check (svipd/readiness_watch.c). Plain data. */
+/* The result of an instance's periodic readiness check (monitor/readiness_watch.c). Plain data. */
 #ifndef IPC_READINESS_STATUS_H
 #define IPC_READINESS_STATUS_H
 

@@ -20,7 +20,7 @@
 #include "track_status.h"
 #include "util/text.h"
 
-/* What is odd about the replicas that Sentinel lists (svipd/listing.c). */
+/* What is odd about the replicas that Sentinel lists (monitor/listing.c). */
 struct listing {
 	svip_ms next;        /* when to look again */
 	unsigned turn;       /* which Sentinel is asked */
@@ -30,7 +30,7 @@ struct listing {
 	int dead, dead_at;   /* the most dead replicas that a Sentinel lists, and which one */
 };
 
-/* auto-failover (svipd/auto_failover.c) */
+/* auto-failover (monitor/auto_failover.c) */
 struct auto_failover {
 	struct trigger trigger;
 	struct write_guard guard;
@@ -48,7 +48,7 @@ struct auto_failover {
 	bool no_aof;  /* a crash of the local Redis loses writes */
 };
 
-/* The last two masters that a majority has named (svipd/loss_watch.c). */
+/* The last two masters that a majority has named (node/loss_watch.c). */
 struct slot_epochs {
 	bool known, follows; /* `current` is; `previous` is */
 	uint64_t current, previous;

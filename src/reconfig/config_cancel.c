@@ -11,10 +11,10 @@
 #include "config_peers.h"
 #include "config_store.h"
 #include "fencing.h"
+#include "node/events.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "pending.h"
-#include "svipd/events.h"
 
 /* The active settings without the next configuration's safety part. NULL: out of memory. */
 static struct settings *

@@ -4,7 +4,7 @@
 #ifndef RECONFIG_CONFIG_CANCEL_H
 #define RECONFIG_CONFIG_CANCEL_H
 
-#include "svipd/context.h"
+#include "node/context.h"
 
 /* Stores the old configuration: as the active one, or as the one that this node withdraws from.
  * The core follows once that is on the disk. During a change, core_cancel() must have agreed,

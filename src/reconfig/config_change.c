@@ -9,13 +9,13 @@
 #include "config_joint.h"
 #include "config_peers.h"
 #include "config_store.h"
+#include "monitor/failover.h"
 #include "net/rtnl.h"
+#include "node/context.h"
+#include "node/ipc_server.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "pending.h"
-#include "svipd/context.h"
-#include "svipd/failover.h"
-#include "svipd/ipc_server.h"
 
 /*
  * The state follows from the core, the pending file and what is known to be on the disk. It is

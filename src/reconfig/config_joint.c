@@ -12,13 +12,13 @@
 #include "config_peers.h"
 #include "config_store.h"
 #include "fencing.h"
+#include "monitor/failover.h"
+#include "node/events.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "pending.h"
 #include "resume.h"
 #include "sentinel_id_store.h"
-#include "svipd/events.h"
-#include "svipd/failover.h"
 
 static struct settings *previous; /* the old configuration, while both are active */
 

@@ -4,7 +4,7 @@
 #ifndef RECONFIG_CONFIG_JOINT_H
 #define RECONFIG_CONFIG_JOINT_H
 
-#include "svipd/context.h"
+#include "node/context.h"
 
 /* At a start: resume_files(). If a change was under way, *before is the old configuration, which
  * the core begins with and the caller frees; else NULL. */

@@ -13,9 +13,9 @@
 #include "config_peers.h"
 #include "config_store.h"
 #include "file.h"
+#include "node/context.h"
+#include "node/events.h"
 #include "pending.h"
-#include "svipd/context.h"
-#include "svipd/events.h"
 #include "util/text.h"
 
 /* svipd must not run on a new node before all others know that node. */

@@ -3,7 +3,7 @@
 #ifndef RECONFIG_CONFIG_PEERS_H
 #define RECONFIG_CONFIG_PEERS_H
 
-#include "svipd/context.h"
+#include "node/context.h"
 
 /* The peer has this configuration, alone or as its next one. */
 bool config_peers_heads_for(const struct peer *, const struct settings *);

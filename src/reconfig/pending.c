@@ -8,9 +8,9 @@
 #include "conf/change.h"
 #include "conf/conf.h"
 #include "config_peers.h"
+#include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "svipd/context.h"
 
 static svip_ms stuck_since; /* 0: the pending file is not known to be out of reach */
 

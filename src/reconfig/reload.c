@@ -13,9 +13,9 @@
 #include "file.h"
 #include "ipc/rotate.h"
 #include "net/rtnl.h"
+#include "node/context.h"
 #include "os/log.h"
 #include "os/sdnotify.h"
-#include "svipd/context.h"
 #include "util/text.h"
 
 /* Looks only for interfaces that the new file brings, for present instances and, if `added`, for

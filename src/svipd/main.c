@@ -14,12 +14,12 @@
 #include <unistd.h>
 
 #include "conf/conf.h"
-#include "context.h"
 #include "daemon.h"
 #include "failed_starts.h"
-#include "ipc_server.h"
 #include "net/heartbeat_socket.h"
 #include "net/rtnl.h"
+#include "node/context.h"
+#include "node/ipc_server.h"
 #include "os/clock.h"
 #include "os/daemonise.h"
 #include "os/log.h"

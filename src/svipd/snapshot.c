@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "conf/change.h"
-#include "context.h"
 #include "fence/fence.h"
+#include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "os/sysctl.h"

@@ -37,9 +37,7 @@ C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib
 OWN='[a-z_]+\.h'
 
 # From the lowest layer up.
-layers='util wire core os net redis fence vip conf mover steering failover ipc diagnosis control svipd reconfig svipctl'
-# These wire the main process together. They are in no library, and above all.
-wiring='svipd/(main|daemon|ipc_requests|snapshot|failed_starts)'
+layers='util wire core os net redis fence vip conf mover steering failover ipc diagnosis control node monitor reconfig svipd svipctl'
 
 # upward: includes of a layer that is not below the file's own.
 upward()
@@ -55,6 +53,7 @@ upward()
 uses()
 {
 	for layer in $layers; do
+		[ "$layer" != svipd ] || continue # the program itself
 		${NM:-nm} -P -g "lib$layer.a" | sed "s/^/$layer /"
 	done | awk -v users=" $* " '
 	    $3 == "U" { if (index(users, " " $1 " ")) needs[$1 " " $2]; next }
@@ -65,9 +64,7 @@ uses()
 # shellcheck disable=SC2086 # a list
 verdict "every directory is a layer" "$(cd "$src" && for file in */*.c; do echo "${file%/*}"; done | sort -u |
     grep -vxF "$(printf '%s\n' $layers)")"
-verdict "a layer includes only those below it" "$(upward | grep -vE "^$wiring\.c:reconfig/")"
-verdict "no library includes what wires the main process together" \
-    "$(includes svipd reconfig | sed -E 's|:([a-z_]+\.h)$|:svipd/\1|' | grep -E ":$wiring\.h\$" | grep -vE "^$wiring\.")"
+verdict "a layer includes only those below it" "$(upward)"
 # shellcheck disable=SC2086 # a list
 verdict "a layer calls only those below it" "$(uses $layers | awk -v all=" $layers " 'index(all, " " $2 " ") > index(all, " " $1 " ")')"
 verdict "core includes the shared types, itself and pure C only" \
@@ -79,7 +76,7 @@ verdict "util, wire, mover, steering and failover do no I/O" \
 verdict "the control process does not touch Redis connections, fencing or addresses" \
     "$(uses control diagnosis ipc | grep -E '^[a-z]+ (redis|fence|vip) ')"
 verdict "the main process uses only the entry point of the control process" \
-    "$(includes svipd reconfig | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
+    "$(includes node monitor reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util and wire" \
     "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire }" | tr ' ' '|'))/)")"

@@ -9,10 +9,10 @@
 
 #include <cmocka.h>
 
+#include "monitor/listing.h"
 #include "net/ifcache.h"
+#include "node/context.h"
 #include "redis/sentinel.h"
-#include "svipd/context.h"
-#include "svipd/listing.h"
 #include "vip/vip.h"
 
 /* In place of the kernel's word. */

@@ -6,11 +6,11 @@
 #include <svip/heartbeat.h>
 
 #include "conf_temp.h"
+#include "node/context.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
 #include "reconfig/sentinel_id_store.h"
-#include "svipd/context.h"
 #include "vip/holds.h"
 #include "wire/conf_header.h"
 

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* expedite-failover without auto-failover: a holder whose Redis refuses connections releases the
+ * addresses and asks Sentinel to fail over, without a survey or a plan (svipd.conf(5)). */
+#ifndef MONITOR_EXPEDITE_FAILOVER_H
+#define MONITOR_EXPEDITE_FAILOVER_H
+
+#include <stdbool.h>
+
+/* An attempt to connect to the local Redis has ended. */
+void expedite_failover_refused(int instance, bool refused);
+void expedite_failover_forget(int instance);
+
+#endif

@@ -1,0 +1,481 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Carries out a handover's actions, passes the answers on to it, and logs its steps. Must not
+ * decide anything. */
+#include "failover.h"
+
+#include <ev.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "expedite_failover.h"
+#include "failover_facts.h"
+#include "failover_progress.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/host_names.h"
+#include "node/movers.h"
+#include "node/notify.h"
+#include "node/redis.h"
+#include "node/steering.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "redis/local_redis.h"
+#include "redis/probe.h"
+#include "redis/sentinel.h"
+#include "remote_master.h"
+#include "survey.h"
+
+enum {
+	PROBE_MS = 1000,
+	PROBE_RETRY_MS = 200,
+	REPEAT_MS = 10000, /* between two logged attempts of auto-failover that fail */
+};
+
+/* What is under way for one instance. Made when it is first needed. */
+struct failover {
+	struct handover handover;
+	struct failover_subject subject;
+	const struct failover_owner *owner;
+	int logged;                 /* so many of its lines are in the log */
+	bool repeated;              /* the previous attempt has failed for the same fault */
+	bool surveying;             /* it has got its turn */
+	struct svip_host successor; /* as Sentinel spells it */
+	struct probe probe;         /* of the successor */
+	bool probing;
+	uint64_t steered; /* as last requested */
+	struct log_limit limit;
+};
+
+static struct failover *failover[SVIP_INSTANCES_MAX]; /* by instance; NULL: nothing yet */
+static struct ev_timer look;
+
+static void go_on(int);
+
+static struct failover *
+failover_of(int s)
+{
+	if (failover[s] == NULL) {
+		failover[s] = calloc(1, sizeof(*failover[s]));
+		if (failover[s] == NULL)
+			return NULL;
+		failover[s]->handover.step = HANDOVER_DONE;
+		context_get()->slot[s].handover = &failover[s]->handover;
+	}
+	return failover[s];
+}
+
+static bool
+runs(int s)
+{
+	return failover[s] != NULL && !handover_ended(&failover[s]->handover);
+}
+
+static bool
+is_active(int s)
+{
+	return failover[s] != NULL && handover_active(&failover[s]->handover);
+}
+
+static bool
+is_automatic(int s)
+{
+	return failover[s]->subject.cause.kind != TRIGGER_NONE;
+}
+
+bool
+failover_is_remote(int s)
+{
+	return is_active(s) && failover[s]->subject.remote;
+}
+
+bool
+failover_busy(int s, const struct trigger *t)
+{
+	return failover_progress(s, t->epoch, t->hung) != FAILOVER_NONE ||
+	       (is_active(s) && failover[s]->handover.epoch == t->epoch);
+}
+
+bool
+failover_requested(int s)
+{
+	return runs(s) && failover[s]->handover.opt.dead &&
+	       handover_may_move(&failover[s]->handover);
+}
+
+bool
+failover_pauses(int s)
+{
+	return failover[s] != NULL && !failover[s]->subject.remote &&
+	       failover[s]->handover.pause.on;
+}
+
+bool
+failover_runs(void)
+{
+	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
+		if (runs(s))
+			return true;
+	}
+	return false;
+}
+
+/* ---- answers ---- */
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (failover[s] == NULL)
+		return;
+	handover_info(&failover[s]->handover, info, clock_ms(), fault, text);
+	go_on(s);
+}
+
+static void
+on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct failover *f = failover[s];
+	char text[REPLY_TEXT_MAX];
+	struct handover_reply r = { reply == NULL, asked != SVIP_NEVER,
+		replication_reply_verdict(reply), reply_text(reply, REPLY_FINE, text) };
+
+	if (f == NULL)
+		return;
+	if (is_automatic(s) && handover_requested(&f->handover) &&
+	    (r.lost ? r.sent : r.verdict == REPLICATION_YES))
+		f->owner->requested(s, f->subject.cause.kind, f->subject.cause.epoch);
+	handover_replied(&f->handover, sentinel, &r);
+	go_on(s);
+}
+
+static void
+on_successor(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_info info;
+	struct failover *f = ((struct probe *)ctx)->ctx;
+
+	if (replication_reply_info(reply, &info) == REPLY_FINE)
+		handover_probed(&f->handover, &info);
+}
+
+bool
+failover_writes(int s, bool wait, const char *text)
+{
+	if (!is_active(s))
+		return false;
+	/* later answers are to renewals */
+	if (wait && !failover[s]->subject.remote &&
+	    failover[s]->handover.step == HANDOVER_HOLDING_WRITES)
+		notify_step(s, STEP_WRITES_WAIT, NULL);
+	handover_writes(&failover[s]->handover, wait, text);
+	go_on(s);
+	return true;
+}
+
+void
+failover_demoted(int s)
+{
+	if (failover[s] == NULL)
+		return;
+	handover_demoted(&failover[s]->handover);
+	go_on(s);
+}
+
+void
+failover_news(int s, int sentinel, enum sentinel_news news)
+{
+	failover_progress_news(s, sentinel, news);
+	if (failover[s] != NULL)
+		handover_news(&failover[s]->handover, sentinel, news);
+}
+
+/* ---- actions ---- */
+
+static void
+probe_successor(struct failover *f)
+{
+	static const struct probe_owner owner = { .limit_ms = PROBE_MS,
+		.retry_ms = PROBE_RETRY_MS };
+	const struct context *d = context_get();
+	struct svip_host host = f->successor;
+
+	f->probing &= !handover_ended(&f->handover);
+	f->probe.ctx = f;
+	if (!f->probing)
+		probe_close(&f->probe);
+	else if (probe_idle(&f->probe))
+		rconn_ask(f->probe.conn, RCONN_WORDS("INFO", "replication"), on_successor, 0);
+	else if (host_names_resolve(&host))
+		(void)probe_open_host(&f->probe, d->loop, &owner, &d->set->redis_auth, &host);
+}
+
+static void
+tend_survey(int s, bool anew)
+{
+	struct failover *f = failover[s];
+
+	if (!handover_surveys(&f->handover)) {
+		survey_end(s, SURVEY_FAILOVER);
+		f->surveying = false;
+	} else if (anew || !f->surveying) {
+		f->surveying = survey_begin(s, SURVEY_FAILOVER, go_on);
+	}
+}
+
+/* The target keeps its priority for as long as Sentinel may still choose. */
+static void
+steer(int s)
+{
+	struct failover *f = failover[s];
+	const struct handover *h = &f->handover;
+	uint64_t run_id = handover_ended(h) || h->moved != 0 ? 0 : h->steered;
+
+	if (run_id != f->steered)
+		steering_request(s, h->epoch, run_id);
+	f->steered = run_id;
+}
+
+static void
+command_master(int s, unsigned actions, bool may_demote)
+{
+	struct failover *f = failover[s];
+	struct handover *h = &f->handover;
+	struct local_redis *redis = f->subject.remote ? remote_master(s) : context_get()->redis;
+
+	if ((actions & HANDOVER_HOLD_WRITES) != 0 && redis != NULL)
+		local_redis_hold_writes(redis, s, h->pause.ms);
+	if ((actions & HANDOVER_GIVE_BACK) != 0 && !f->subject.remote)
+		redis_give_writes_back(s);
+	else if ((actions & HANDOVER_GIVE_BACK) != 0 && redis != NULL)
+		local_redis_give_writes_back(redis, s);
+	if ((actions & HANDOVER_ASK_INFO) != 0 &&
+	    (redis == NULL ||
+	        local_redis_info(redis, s,
+	            h->step < HANDOVER_HOLDING_WRITES ? INFO_CONFIG : INFO_REPLICATION,
+	            on_info) != 0))
+		handover_info(h, NULL, clock_ms(), REPLY_NO_CONNECTION, "");
+	if ((actions & HANDOVER_DEMOTE) != 0 &&
+	    (redis == NULL || !may_demote || local_redis_demote(redis, s, &f->successor) != 0))
+		handover_demoted(h);
+}
+
+static void
+carry_out(int s, unsigned actions, bool may_demote)
+{
+	struct failover *f = failover[s];
+	struct handover *h = &f->handover;
+	int sentinel = h->request.sentinel;
+
+	command_master(s, actions, may_demote);
+	for (int i = 0; (actions & HANDOVER_HASTEN) != 0 && i < h->n_choices; i++)
+		survey_pause(s, &h->choice[i], HANDOVER_HASTEN_MS);
+	if ((actions & HANDOVER_FAIL_OVER) != 0 &&
+	    sentinel_command(context_get()->sentinels, sentinel, s, "FAILOVER", on_reply) != 0)
+		handover_replied(h, sentinel, &(struct handover_reply){ .lost = true });
+	steer(s);
+	tend_survey(s, (actions & HANDOVER_SURVEY) != 0);
+	f->probing |= (actions & HANDOVER_PROBE) != 0;
+	probe_successor(f);
+}
+
+/* While auto-failover tries again and again, only a new outcome is logged. */
+static bool
+is_news(int s, const struct handover_line *l)
+{
+	struct failover *f = failover[s];
+
+	if (!f->repeated || f->handover.pause.since != 0 || handover_requested(&f->handover))
+		return true;
+	return l->step == HANDOVER_FAILED ? log_allowed(&f->limit, REPEAT_MS)
+	                                  : l->step > HANDOVER_WAITING;
+}
+
+static void
+log_lines(int s)
+{
+	struct failover *f = failover[s];
+	const struct handover *h = &f->handover;
+	const char *name = context_get()->slot[s].name;
+
+	for (; f->logged < h->n_entered; f->logged++) {
+		const struct handover_line *l = &h->line[h->n_lines - (h->n_entered - f->logged)];
+
+		if (is_news(s, l))
+			log_at(l->step == HANDOVER_FAILED || h->opt.force ? SET_LOG_WARNING
+			                                                  : SET_LOG_NOTICE,
+			    "%s: %s: %s after %lld ms: %s", name,
+			    is_automatic(s) ? "auto-failover" : "handover",
+			    handover_step_word(l->step), (long long)l->after_ms, l->text);
+		if (l->step == HANDOVER_FAILED && !is_automatic(s))
+			log_warning("%s: next: %s", name, h->next);
+		else if (l->step == HANDOVER_FAILED && h->moved == 0)
+			f->owner->failed(s, l->text, h->pause.since != 0);
+	}
+}
+
+/* Sentinel may abandon a promotion, and with it the writes of a node that has acquired the
+ * addresses early. So this node consents to nothing while its own failover can complete. */
+static void
+withhold_consent(int s)
+{
+	const struct handover *h = &failover[s]->handover;
+	bool was = context_get()->core.inst[s].handover;
+	bool moving = was && failover_progress(s, h->epoch, 0) != FAILOVER_NONE &&
+	              failover_facts_is_master(s);
+	bool is = h->moved != 0 ? was && !handover_ended(h) : h->pause.on || moving;
+
+	if (is != was)
+		events_post(.kind = EV_HANDOVER, .instance = s, .yes = is);
+}
+
+/* Actions first: the log may take time. */
+static void
+go_on(int s)
+{
+	struct failover *f = failover[s];
+	struct handover *h = &f->handover;
+	struct handover_facts facts;
+	const char *withdrawn;
+
+	if (runs(s) && is_automatic(s) && h->n_lines > 0 && h->step < HANDOVER_ASKED &&
+	    (withdrawn = f->owner->withdrawn(s)) != NULL)
+		failover_abandon(s, withdrawn);
+	if (!handover_active(h)) {
+		withhold_consent(s);
+		return;
+	}
+	failover_facts(s, &f->subject, h, &facts);
+	if (f->subject.remote)
+		remote_master_facts(s, &facts.master);
+	if (f->surveying)
+		facts.survey = survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL);
+	f->surveying = facts.survey != NULL;
+	if (facts.successor.epoch != 0) {
+		f->successor = facts.successor.host;
+		(void)host_names_resolve(&facts.successor.host);
+	}
+	carry_out(s, handover_next(h, &facts, clock_ms()), facts.master.may_demote);
+	withhold_consent(s);
+	log_lines(s);
+}
+
+/* ---- life ---- */
+
+static void
+on_look(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	bool busy = false;
+
+	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
+		if (failover[s] == NULL || !context_get()->core.inst[s].used)
+			continue;
+		go_on(s);
+		busy = busy || is_active(s) || context_get()->core.inst[s].handover;
+	}
+	if (!busy)
+		ev_timer_stop(loop, w);
+}
+
+static void
+begin(int s, const struct handover_options *opt)
+{
+	static const double every = HANDOVER_LOOK_MS / 1000.0;
+	struct failover *f = failover[s];
+
+	f->logged = 0;
+	f->probing = false;
+	if (!opt->dead)
+		movers_request(s);
+	handover_begin(&f->handover, opt, clock_ms());
+	go_on(s);
+	if (ev_is_active(&look))
+		return;
+	ev_timer_init(&look, on_look, every, every);
+	ev_timer_start(context_get()->loop, &look);
+}
+
+bool
+failover_hand_over(int s, const struct handover_options *opt)
+{
+	struct failover *f = failover_of(s);
+
+	/* A stop adopts the handover that is running, so that it is retried if it fails. */
+	if (runs(s) && opt->kind == HANDOVER_STOPPING && !f->subject.remote &&
+	    !f->handover.opt.dead) {
+		f->subject.cause.kind = TRIGGER_NONE;
+		f->repeated = false;
+		f->handover.opt.kind = opt->kind;
+		f->handover.opt.limit_ms = opt->limit_ms;
+	}
+	/* An attempt of auto-failover that has got nowhere must not stand in an operator's way. */
+	if (runs(s) && opt->force && f->handover.step < HANDOVER_HOLDING_WRITES)
+		failover_abandon(s, "a handover was forced");
+	if (f == NULL || runs(s) || (f->handover.pause.on && f->handover.moved == 0))
+		return false;
+	f->subject = (struct failover_subject){ .cause.kind = TRIGGER_NONE };
+	f->repeated = false;
+	if (!failover_runs())
+		host_names_forget();
+	local_redis_try(context_get()->redis, s); /* a permission may have been granted meanwhile */
+	begin(s, opt);
+	return true;
+}
+
+static void
+cancel(int s, const char *why)
+{
+	if (!is_active(s))
+		return;
+	carry_out(s, handover_cancel(&failover[s]->handover, why, clock_ms()), false);
+	log_lines(s);
+}
+
+bool
+failover_automatic(int s, const struct trigger *t, const struct failover_owner *owner)
+{
+	const struct context *d = context_get();
+	struct failover *f = failover_of(s);
+
+	if (f == NULL)
+		return false;
+	cancel(s, "the new master does not serve clients either");
+	f->subject = (struct failover_subject){ *t, d->core.master[t->sentinel][s],
+		t->node != d->core.conf.self };
+	f->owner = owner;
+	f->repeated = d->slot[s].trouble->auto_error[0] != '\0';
+	if (!f->repeated)
+		log_warning("%s: auto-failover: replacing the master %s: trigger=%s: %s",
+		    d->slot[s].name, svip_host_shown(&f->subject.host), trigger_word(t->kind),
+		    trigger_evidence(t->kind));
+	begin(s, &(struct handover_options){ .kind = HANDOVER_AUTO,
+	             .limit_ms = HANDOVER_LIMIT_MS,
+	             .dead = !trigger_master_lives(t->kind),
+	             .disk_full = t->kind == TRIGGER_CANNOT_WRITE });
+	return true;
+}
+
+void
+failover_abandon(int s, const char *why)
+{
+	if (runs(s) && is_automatic(s) && failover[s]->handover.step < HANDOVER_ASKED)
+		cancel(s, why);
+}
+
+void
+failover_cancel(void)
+{
+	for (int s = 0; s < SVIP_INSTANCES_MAX; s++)
+		cancel(s, "svipd stops");
+}
+
+void
+failover_forget(int s)
+{
+	cancel(s, "the instance was removed from the configuration");
+	free(failover[s]);
+	failover[s] = NULL;
+	context_get()->slot[s].handover = NULL;
+	survey_forget(s);
+	failover_progress_forget(s);
+	expedite_failover_forget(s);
+}

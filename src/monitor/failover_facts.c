@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Reads a handover's facts. Must not change or send anything. */
+#include "failover_facts.h"
+
+#include <string.h>
+
+#include "failover_progress.h"
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/movers.h"
+#include "os/clock.h"
+#include "redis/local_redis.h"
+#include "redis/sentinel.h"
+#include "util/text.h"
+#include "vip/vip.h"
+
+bool
+failover_facts_names_me(int s, int k, uint64_t epoch, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct view *v = &d->core.inst[s].view[k];
+
+	return sentinel_connected(d->sentinels, k) && v->valid && v->me && v->epoch == epoch &&
+	       v->asked > now - d->core.conf.terms.lease_ms;
+}
+
+bool
+failover_facts_is_master(int s)
+{
+	const struct core *c = &context_get()->core;
+
+	return context_holds(s) ||
+	       (core_confirmations(c, s, clock_ms(), &(uint64_t){ 0 }) >= core_majority(c) &&
+	           !c->conf.observe);
+}
+
+/* ---- the master ---- */
+
+static void
+read_local_redis(int s, struct handover_master *m)
+{
+	const struct context *d = context_get();
+
+	m->holds = context_holds(s);
+	m->trouble = local_redis_trouble(d->redis, s);
+	m->is_master = d->core.inst[s].role_master;
+	m->gone = d->slot[s].redis_refused;
+	m->may_demote = d->slot[s].trouble->demote_error[0] == '\0';
+}
+
+/* For an operator or a stop: the master is whichever the Sentinels confirm on this node. */
+static void
+read_own_master(int s, svip_ms now, struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	struct handover_master *m = &f->master;
+	struct svip_addr addr;
+
+	m->confirmations = core_confirmations(&d->core, s, now, &m->epoch);
+	m->named = m->confirmations >= f->majority && !d->core.conf.observe;
+	if (m->holds)
+		m->epoch = in->hold_epoch;
+	m->needed =
+	    dataset_log_needed(&d->slot[s].auto_failover.positions, m->epoch, SVIP_LONG_AGO);
+	for (int k = 0; k < f->n_sentinels; k++) {
+		f->usable[k] = failover_facts_names_me(s, k, m->epoch, now) && !in->view[k].down;
+		f->local[k] = svip_host_addr(&f->sentinel[k], &addr) && vip_local_on(&addr) != 0;
+	}
+}
+
+/* For an automatic failover: the master is the trigger's. */
+static void
+read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	const struct auto_failover *a = &d->slot[s].auto_failover;
+	const struct trigger *t = &subject->cause;
+	struct handover_master *m = &f->master;
+
+	m->epoch = t->epoch;
+	m->needed = dataset_log_needed(&a->positions, t->epoch, t->alive);
+	if (t->kind == TRIGGER_REDIS_RESTARTED) {
+		m->restart = &a->restart;
+		m->needed = a->restart.needed;
+	}
+	for (int k = 0; k < f->n_sentinels; k++) {
+		bool names = trigger_may_ask(t, &d->core.inst[s].view[k], now);
+
+		m->confirmations += names;
+		f->usable[k] =
+		    names && sentinel_connected(d->sentinels, k) && (t->hung >> k & 1) == 0;
+		f->local[k] = strcmp(f->sentinel[k].name, subject->host.name) == 0;
+	}
+	m->named = m->confirmations >= f->majority;
+}
+
+/* ---- the other nodes ---- */
+
+static void
+read_successor(
+    int s, const struct failover_subject *subject, svip_ms now, struct handover_successor *to)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	int holder = core_holder(&d->core, s, now), self = d->core.conf.self;
+	struct tally named;
+
+	tally_most(&d->core, s, now, &named);
+	if (named.up >= core_majority(&d->core) &&
+	    (subject->remote ? !svip_host_same(named.master, &subject->host) : !named.me)) {
+		to->epoch = named.epoch;
+		to->host = *named.master;
+	}
+	to->holds = holder != -1 && (holder != self || subject->remote);
+	if (!to->holds)
+		return;
+	to->hold_epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
+	svip_addr_text(&d->set->node[holder], false, to->node);
+	to->unattached = movers_unattached(s, holder, to->hold_epoch);
+}
+
+static void
+read_peers(svip_ms now, struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	bool company = false;
+
+	f->takes_early = d->set->take_at_promotion;
+	for (int p = 0; p < f->n_nodes; p++) {
+		if (p == d->core.conf.self)
+			continue;
+		f->alone |= d->core.peer[p].leaving;
+		company |=
+		    !d->core.peer[p].leaving && core_peer_state(&d->core, p, now) != PEER_SILENT;
+		f->takes_early &= core_peer_two_way(&d->core, p, now) && !d->core.peer[p].leaving;
+	}
+	f->alone &= !company;
+}
+
+void
+failover_facts(int s, const struct failover_subject *subject, const struct handover *h,
+    struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	svip_ms now = clock_ms();
+
+	*f = (struct handover_facts){ .majority = core_majority(&d->core),
+		.n_sentinels = d->set->n_sentinels,
+		.n_nodes = d->core.conf.n_nodes,
+		.sentinel = d->set->sentinel,
+		.movers_checking = movers_requested(s),
+		.hold_ms = d->set->lease_ms + d->core.conf.terms.guard.own_ms,
+		.attach_ms = d->set->mover_timeout_ms };
+	f->master.state = text_of("%s, %s", core_state_word(in->state),
+	    d->core.conf.observe ? "observe is on" : core_reason_word(in->reason));
+	if (!subject->remote)
+		read_local_redis(s, &f->master);
+	if (subject->cause.kind == TRIGGER_NONE)
+		read_own_master(s, now, f);
+	else
+		read_suspect(s, subject, now, f);
+	f->failover = failover_progress(s, h->n_lines == 0 ? f->master.epoch : h->epoch,
+	    subject->cause.kind != TRIGGER_NONE ? subject->cause.hung : 0);
+	read_successor(s, subject, now, &f->successor);
+	read_peers(now, f);
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Joins Sentinel's events with its views, which follow some ms later. Must not request anything. */
+#include "failover_progress.h"
+
+#include "node/context.h"
+#include "os/clock.h"
+
+static struct progress {
+	svip_ms elected; /* when a Sentinel was; 0: none was, or it has given up */
+	int leader;
+	uint64_t epoch; /* the master's, at that time */
+	svip_ms tried;  /* the last +try-failover, ... */
+	int trier;      /* ... and whose */
+	bool expedited;
+} progress[SVIP_INSTANCES_MAX];
+
+bool
+failover_progress_elected(int s)
+{
+	return progress[s].elected != 0 && clock_ms() - progress[s].elected < HANDOVER_MOVE_MS;
+}
+
+enum handover_failover
+failover_progress(int s, uint64_t epoch, uint32_t hung)
+{
+	const struct core *c = &context_get()->core;
+	const struct instance *in = &c->inst[s];
+	const struct progress *p = &progress[s];
+	bool pending = p->expedited;
+	svip_ms now = clock_ms();
+
+	if (failover_progress_elected(s) && p->epoch == epoch)
+		return FAILOVER_RUNNING;
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		const struct view *v = &in->view[k];
+
+		if (!core_fresh(c, in, v, now))
+			continue;
+		/* One that stays ahead on its own belongs to another cluster. */
+		if (v->epoch > epoch && now - v->since < HANDOVER_PAUSE_MAX_MS)
+			return FAILOVER_RUNNING;
+		pending |=
+		    (v->failing && (hung >> k & 1) == 0) || (k == p->trier && v->asked <= p->tried);
+	}
+	return pending ? FAILOVER_PENDING : FAILOVER_NONE;
+}
+
+bool
+failover_progress_under_way(int s)
+{
+	return failover_progress(s, context_get()->core.inst[s].hold_epoch, 0) != FAILOVER_NONE;
+}
+
+void
+failover_progress_news(int s, int sentinel, enum sentinel_news news)
+{
+	struct progress *p = &progress[s];
+
+	if (news == NEWS_TRIES) {
+		p->tried = clock_ms();
+		p->trier = sentinel;
+	} else if (news == NEWS_ELECTED) {
+		p->elected = clock_ms();
+		p->leader = sentinel;
+		p->epoch = context_get()->core.inst[s].view[sentinel].epoch;
+	} else if ((news == NEWS_ABORTED || news == NEWS_RESET) && sentinel == p->leader) {
+		p->elected = 0;
+	}
+}
+
+void
+failover_progress_expedited(int s, bool asking)
+{
+	progress[s].expedited = asking;
+}
+
+void
+failover_progress_forget(int s)
+{
+	progress[s] = (struct progress){ 0 };
+}

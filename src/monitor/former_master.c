@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Carries out the write guard's actions. REPLICAOF destroys data, so it must never go to a Redis
+ * that Sentinel would not demote itself. */
+#include "former_master.h"
+
+#include <string.h>
+
+#include "failover.h"
+#include "node/auto_failover_share.h"
+#include "node/context.h"
+#include "node/redis.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "redis/local_redis.h"
+#include "redis/sentinel.h"
+#include "survey.h"
+
+enum {
+	ATTEMPT_MS = 500, /* doubles with each one that demotes nothing */
+	ATTEMPT_MAX_MS = 32000,
+};
+
+/* While the guard asks for a demotion. */
+static struct demotion {
+	uint64_t epoch; /* of the successor; 0: there is none */
+	svip_ms next, attempt_ms;
+	bool asked; /* the local Redis, in this attempt */
+} demotion[SVIP_INSTANCES_MAX];
+
+/* ---- demotion ---- */
+
+static void
+on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_fault fault,
+    const char *text)
+{
+	const struct context *d = context_get();
+	const struct replication_info *new = survey_master(s, SURVEY_DEMOTION);
+	const struct svip_host *host = &d->core.master[auto_failover_of(s)->guard.successor][s];
+
+	/* Sentinel may know the local Redis by a second address, or have just promoted it. */
+	if (fault == REPLY_FINE && new != NULL &&new->master && local->master &&
+	    !local->loading &&strcmp(local->run_id, new->run_id) != 0 &&
+	    strcmp(local->previous_id, new->id) != 0) {
+		log_notice(
+		    "%s: the local Redis has been replaced by %s: demoting it at offset %llu",
+		    d->slot[s].name, svip_host_shown(host), (unsigned long long)local->offset);
+		(void)local_redis_demote(d->redis, s, host);
+	}
+	survey_end(s, SURVEY_DEMOTION);
+}
+
+/* A Redis that this node has never seen named may be any: Sentinel must list it as a replica. */
+static void
+on_survey(int s)
+{
+	const struct replication_info *new = survey_master(s, SURVEY_DEMOTION);
+
+	if (new != NULL &&new->master && !new->loading && !demotion[s].asked &&
+	    (auto_failover_of(s)->guard.named ||
+	        survey_read(s, SURVEY_DEMOTION, NULL)->own.port != 0))
+		demotion[s].asked =
+		    local_redis_info(context_get()->redis, s, INFO_ALL, on_local) == 0;
+}
+
+static void
+demote(int s, uint64_t epoch, svip_ms now)
+{
+	struct demotion *m = &demotion[s];
+
+	if (m->epoch != epoch)
+		*m = (struct demotion){ .epoch = epoch };
+	if (now >= m->next - m->attempt_ms + SURVEY_VALID_MS)
+		survey_end(s, SURVEY_DEMOTION);
+	if (now < m->next || !survey_begin(s, SURVEY_DEMOTION, on_survey))
+		return;
+	m->asked = false;
+	m->attempt_ms = min_ms(max_ms(2 * m->attempt_ms, ATTEMPT_MS), ATTEMPT_MAX_MS);
+	m->next = now + m->attempt_ms;
+}
+
+void
+former_master_forget(int s)
+{
+	if (demotion[s].epoch == 0)
+		return;
+	demotion[s].epoch = 0;
+	survey_end(s, SURVEY_DEMOTION);
+}
+
+/* ---- the guard ---- */
+
+static unsigned
+consult(int s, struct auto_failover *a, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
+	struct write_guard_facts facts = { .poll_ms = d->set->poll_ms,
+		.connected = local_redis_trouble(d->redis, s) == NULL,
+		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
+		.replica = d->slot[s].redis_replica,
+		.suspect = a->checking || a->restarted,
+		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
+		.requesting = failover_requested(s),
+		.ping = ping,
+		.request = &a->trigger.last };
+	unsigned actions = a->guard.until != 0 ? GUARD_RESUME : 0;
+
+	if (!auto_failover_active()) {
+		a->guard =
+		    (struct write_guard){ .was_replica = a->guard.was_replica || facts.replica };
+		return actions;
+	}
+	for (int k = 0; k < d->set->n_sentinels; k++)
+		ping[k] = sentinel_master_ping(d->sentinels, k, s);
+	return write_guard_next(&a->guard, &d->core, s, &facts, now);
+}
+
+void
+former_master_check(int s)
+{
+	const struct context *d = context_get();
+	struct auto_failover *a = auto_failover_of(s);
+	enum write_guard_reason before = a->guard.until != 0 ? a->guard.reason : GUARD_NONE;
+	svip_ms now = clock_ms();
+	unsigned actions = consult(s, a, now);
+
+	if ((actions & GUARD_PAUSE) != 0 && d->set->hold_writes) {
+		(void)local_redis_guard_writes(d->redis, s, a->guard.until - now);
+		if (a->guard.reason != before && !failover_pauses(s))
+			log_notice("%s: pausing writes: %s", d->slot[s].name,
+			    write_guard_text(a->guard.reason));
+	}
+	if ((actions & GUARD_RESUME) != 0 && d->set->hold_writes)
+		redis_give_writes_back(s);
+	if ((actions & GUARD_DEMOTE) != 0 && !failover_pauses(s) && !d->slot[s].redis_loading &&
+	    d->slot[s].trouble->demote_error[0] == '\0')
+		demote(s, d->core.inst[s].view[a->guard.successor].epoch, now);
+	else
+		former_master_forget(s);
+}
+
+bool
+former_master_alert(int s, svip_ms now)
+{
+	const struct write_guard *g = &auto_failover_of(s)->guard;
+
+	return g->until != 0 ||
+	       (g->named && g->reason == GUARD_NONE && now - g->in_touch > GUARD_ALONE_MS * 3 / 4 &&
+	           now - g->in_touch < 2 * GUARD_ALONE_MS);
+}

@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Checks one instance at a time, at a bounded rate, and confirms an obstacle once it has lasted
+ * longer than it would in a failover or a restart. Must not judge: readiness.c does. */
+#include "readiness_watch.h"
+
+#include <string.h>
+
+#include "failover.h"
+#include "ipc/tally.h"
+#include "listing.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "os/clock.h"
+#include "redis/command_probe.h"
+#include "survey.h"
+
+enum {
+	/* Between two checks of an instance. Longer than Sentinel's hello period (2 s), so that the
+	 * offset of an idle master advances in between. */
+	PERIOD_MS = 3000,
+	STEP_MS = 200,  /* between two checks of any instances */
+	IDLE_MS = 2000, /* the survey for wait-ready ends this long after its last poll */
+};
+
+/* What one check leaves for the next. */
+static struct watch {
+	uint64_t id; /* of the instance */
+	svip_ms next, began, tried;
+	svip_ms polled; /* by wait-ready; 0: it has no survey */
+	struct previous {
+		uint64_t history, offset, refused[REFUSALS]; /* of the master */
+		uint64_t slowest; /* the least offset that a replica had acknowledged */
+	} previous;
+	bool commands_known;
+} watches[SVIP_INSTANCES_MAX];
+
+static struct ev_timer step;
+static int running = -1; /* the instance that is being checked */
+
+static struct watch *
+watch_of(int s)
+{
+	uint64_t id = context_get()->slot[s].conf->id;
+
+	if (watches[s].id != id)
+		watches[s] = (struct watch){ .id = id, .tried = SVIP_LONG_AGO };
+	return &watches[s];
+}
+
+/* ---- findings ---- */
+
+static void
+record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *v, svip_ms now)
+{
+	struct readiness_finding *f = &slot->readiness.finding[aspect];
+	struct readiness_text *words = &slot->trouble->readiness[aspect];
+
+	if (v->ready || v->pending) {
+		if (f->state != FINDING_UNKNOWN || words->text[0] == '\0')
+			f->since = now;
+		f->state = v->ready ? FINDING_NONE : FINDING_UNKNOWN;
+	} else if (f->state < FINDING_SUSPECTED || strcmp(f->cause, v->cause) != 0) {
+		/* Another obstacle may be a stage of the recovery from a confirmed one. */
+		f->state = FINDING_SUSPECTED;
+		f->since = now;
+		f->settle_ms = 0;
+		f->progressed = v->progressing;
+	} else if (v->progressing && !f->progressed) { /* once: a sync may fail again and again */
+		f->since = now;
+		f->settle_ms = 0;
+		f->progressed = true;
+	}
+	f->settle_ms = max_ms(f->settle_ms, v->settle_ms);
+	if (f->state == FINDING_SUSPECTED && now - f->since >= f->settle_ms)
+		f->state = FINDING_CONFIRMED;
+	f->cause = v->cause;
+	f->blocks = v->blocks;
+	f->note = v->note;
+	if (!v->ready) {
+		memcpy(words->text, v->text, sizeof(words->text));
+		memcpy(words->next, v->next, sizeof(words->next));
+	} else if (words->text[0] != '\0') { /* see trouble_say() */
+		memset(words, 0, sizeof(*words));
+	}
+}
+
+static void
+forget_findings(struct slot *slot, uint64_t epoch)
+{
+	static const struct readiness none = { .ready = true };
+
+	for (int a = 0; a < READINESS_ASPECTS; a++)
+		record(slot, (enum readiness_aspect)a, &none, 0);
+	slot->readiness = (struct readiness_status){ .epoch = epoch, .in_sync = -1 };
+}
+
+/* A replica is in sync if it has all that the master had at the previous check, and what
+ * auto-failover would ask of it. */
+static void
+compare(struct survey *f, struct previous *previous)
+{
+	bool same = previous->history == f->history && previous->offset <= f->offset;
+
+	f->measuring = !same;
+	if (f->target < previous->offset)
+		f->target = previous->offset;
+	for (int i = 0; i < REFUSALS; i++)
+		f->refusing[i] = same && f->writes.refused[i] > previous->refused[i];
+	f->stalled = same && previous->slowest < previous->offset ? previous->slowest : 0;
+	previous->slowest = f->offset;
+	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++) {
+		if (r->info.acknowledges && r->info.offset > 0 &&
+		    r->info.offset < previous->slowest)
+			previous->slowest = r->info.offset;
+	}
+	previous->history = f->history;
+	previous->offset = f->offset;
+	memcpy(previous->refused, f->writes.refused, sizeof(previous->refused));
+}
+
+static void
+judge(int s, struct survey *f, svip_ms now)
+{
+	struct slot *slot = &context_get()->slot[s];
+	struct readiness_status *status = &slot->readiness;
+	struct watch *w = watch_of(s);
+	static struct readiness_assessment survey;
+
+	if (f->master_error == NULL)
+		compare(f, &w->previous);
+	listing_note(s, f, now);
+	f->tried_ms = w->tried == SVIP_LONG_AGO ? -1 : now - w->tried;
+	readiness_assess(f, &survey);
+	/* The address of a replica's name may have changed. */
+	if (!survey.aspect[READINESS_REPLICAS].ready &&
+	    !survey.aspect[READINESS_REPLICAS].pending &&
+	    status->finding[READINESS_REPLICAS].state == FINDING_NONE && !failover_runs())
+		host_names_forget();
+	for (int a = 0; a < READINESS_ASPECTS; a++) {
+		/* What stood against a failover explains why it does not come. */
+		if (!survey.master_down || a == READINESS_WRITES ||
+		    status->finding[a].state != FINDING_CONFIRMED)
+			record(slot, (enum readiness_aspect)a, &survey.aspect[a], now);
+	}
+	if (f->master_error != NULL || (!f->refusing[REFUSAL_MISCONF] && !f->writes.aof_error))
+		status->misconf_since = 0;
+	else if (status->misconf_since == 0)
+		status->misconf_since = now;
+	status->checked = now;
+	status->in_sync = survey.in_sync;
+	status->no_replica = survey.no_replica;
+	status->down_after_ms = survey.down_after_ms;
+	status->delayed_until = survey.delay_ms > 0 ? now + survey.delay_ms : 0;
+}
+
+/* ---- checks ---- */
+
+static void
+on_commands(uint64_t id, const char *missing, bool disabled)
+{
+	int s = core_find(&context_get()->core, id, 0);
+
+	if (s == -1)
+		return;
+	watch_of(s)->commands_known = true;
+	survey_note_command(s, missing, disabled);
+}
+
+/* The master that most Sentinels name. False: there is none, or it is being handed over. */
+static bool
+find_master(int s, svip_ms now, struct tally *named)
+{
+	struct context *d = context_get();
+	struct slot *slot = &d->slot[s];
+
+	tally_most(&d->core, s, now, named);
+	if (named->count > 0 && (slot->handover == NULL || handover_ended(slot->handover))) {
+		if (named->epoch != slot->readiness.epoch) {
+			forget_findings(slot, named->epoch);
+			watch_of(s)->previous = (struct previous){ 0 };
+			watch_of(s)->tried = SVIP_LONG_AGO;
+		}
+		return true;
+	}
+	if (named->count == 0)
+		forget_findings(slot, slot->readiness.epoch);
+	return false;
+}
+
+/* False: answers are still missing. */
+static bool
+finish(int s, svip_ms now)
+{
+	struct survey *facts;
+	struct tally named;
+	uint64_t epoch = context_get()->slot[s].readiness.epoch;
+
+	if (find_master(s, now, &named) && named.epoch == epoch) {
+		bool late = now - watch_of(s)->began >= SURVEY_VALID_MS;
+
+		if (!late && !survey_complete(s, SURVEY_PERIODIC))
+			return false;
+		facts = survey_read(s, SURVEY_PERIODIC, NULL);
+		if (facts != NULL && facts->resolving && !late)
+			return false;
+		if (facts != NULL)
+			judge(s, facts, now);
+	}
+	survey_end(s, SURVEY_PERIODIC);
+	return true;
+}
+
+static bool
+begin(int s, svip_ms now)
+{
+	struct context *d = context_get();
+	struct watch *w = watch_of(s);
+	struct tally named;
+
+	w->next = now + PERIOD_MS;
+	if (!find_master(s, now, &named))
+		return false;
+	if (!w->commands_known && d->set->n_nodes > 1 && d->slot[s].trouble->redis_error[0] == '\0')
+		(void)command_probe_start(
+		    d->loop, &d->slot[s].conf->redis, &d->set->redis_auth, on_commands, w->id);
+	w->began = now;
+	return survey_begin(s, SURVEY_PERIODIC, NULL);
+}
+
+/* The instance that has been due for longest, with a head start for a suspicion, which is to be
+ * confirmed soon however many instances there are. -1: none is due. */
+static int
+most_due(svip_ms now)
+{
+	const struct context *d = context_get();
+	static bool suspects_first;
+	int oldest = -1, suspect = -1;
+
+	CORE_EACH(s, &d->core) {
+		svip_ms next = watch_of(s)->next;
+
+		if (next > now)
+			continue;
+		if (oldest == -1 || next < watches[oldest].next)
+			oldest = s;
+		for (int a = 0; a < READINESS_ASPECTS; a++) {
+			if (d->slot[s].readiness.finding[a].state >= FINDING_SUSPECTED &&
+			    (suspect == -1 || next < watches[suspect].next))
+				suspect = s;
+		}
+	}
+	suspects_first = !suspects_first;
+	return suspects_first && suspect != -1 ? suspect : oldest;
+}
+
+static void
+on_step(struct ev_loop *loop, struct ev_timer *timer, int revents)
+{
+	svip_ms now = clock_ms();
+	int s;
+
+	if (running != -1 && (!context_get()->core.inst[running].used || finish(running, now)))
+		running = -1;
+	if (running == -1 && (s = most_due(now)) != -1 && begin(s, now))
+		running = s;
+	if (running != -1)
+		clock_alarm(loop, &step, STEP_MS);
+}
+
+void
+readiness_watch_tick(void)
+{
+	svip_ms now = clock_ms();
+
+	CORE_EACH(s, &context_get()->core) {
+		if (watches[s].polled != 0 && now - watches[s].polled > IDLE_MS) {
+			watches[s].polled = 0;
+			survey_end(s, SURVEY_WAIT);
+		}
+	}
+	if (ev_is_active(&step))
+		return;
+	ev_init(&step, on_step);
+	on_step(context_get()->loop, &step, 0);
+}
+
+void
+readiness_watch_restart(void)
+{
+	running = -1;
+	CORE_EACH(s, &context_get()->core) {
+		survey_end(s, SURVEY_PERIODIC);
+		survey_retry_denied(s);
+		context_get()->slot[s].listing.next = 0;
+	}
+}
+
+void
+readiness_watch_poll(int s, bool afresh, struct readiness *v)
+{
+	struct watch *w = watch_of(s);
+	const struct survey *facts = afresh ? NULL : survey_read(s, SURVEY_WAIT, NULL);
+
+	*v = (struct readiness){ .pending = true,
+		.cause = "measuring",
+		.text = "waiting for DNS, or for the checks of other masters",
+		.next = "try again" };
+	if (w->polled == 0 && !failover_runs())
+		host_names_forget();
+	w->polled = clock_ms();
+	if (facts == NULL && survey_begin(s, SURVEY_WAIT, NULL))
+		facts = survey_read(s, SURVEY_WAIT, NULL);
+	if (facts != NULL && !facts->resolving)
+		readiness_judge(facts, v);
+}
+
+void
+readiness_watch_redis_connected(int s)
+{
+	watch_of(s)->commands_known = false; /* it may have been restarted */
+}
+
+void
+readiness_watch_failover_tried(int s)
+{
+	watch_of(s)->tried = clock_ms();
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Keeps each instance's readiness verdict up to date, for status, health and the metrics. Changes
+ * nothing, and the core never uses the verdict. */
+#ifndef MONITOR_READINESS_WATCH_H
+#define MONITOR_READINESS_WATCH_H
+
+#include "failover/readiness.h"
+
+void readiness_watch_tick(void);    /* with each heartbeat */
+void readiness_watch_restart(void); /* the settings have changed */
+
+/* For wait-ready, which polls: judges the answers so far. afresh: discard earlier ones. */
+void readiness_watch_poll(int instance, bool afresh, struct readiness *);
+
+void readiness_watch_redis_connected(int instance);
+void readiness_watch_failover_tried(int instance);
+
+#endif

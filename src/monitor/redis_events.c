@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Turns the local Redis' answers into events, and tells people what it refuses. Must not decide
+ * what follows from them. */
+#include "redis_events.h"
+
+#include <errno.h>
+
+#include "auto_failover.h"
+#include "expedite_failover.h"
+#include "failover.h"
+#include "failover_progress.h"
+#include "former_master.h"
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/loss_watch.h"
+#include "node/notify.h"
+#include "node/redis.h"
+#include "node/steering.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "readiness_watch.h"
+#include "redis/local_redis.h"
+#include "restart_check.h"
+
+enum { BREAKS_APART_MS = 10000 };
+
+/* Each failover closes the connection a few times, so a new epoch begins a new series. */
+static void
+count_break(int i, svip_ms now)
+{
+	struct redis_breaks *b = &context_get()->slot[i].redis_breaks;
+	struct tally named;
+
+	tally_most(&context_get()->core, i, now, &named);
+	b->n = now < b->until && named.epoch == b->epoch ? b->n + 1 : 1;
+	b->epoch = named.epoch;
+	b->until = now + BREAKS_APART_MS;
+}
+
+static void
+on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_error code,
+    const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+	bool refuses = fault == REPLY_NO_AUTH || fault == REPLY_FULL ||
+	               fault == REPLY_NO_PERMISSION || fault == REPLY_NO_SENTINEL;
+
+	if (fault == REPLY_FINE && !master && context_get()->core.inst[i].role_master &&
+	    context_holds(i) && !failover_progress_under_way(i))
+		log_warning(
+		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; unless it started with stale data, REPLICAOF NO ONE fixes this at once; Sentinel takes down-after-milliseconds plus half a minute",
+		    s->name);
+	if (text[0] != '\0' && s->trouble->redis_error[0] == '\0') {
+		s->redis_error_since = clock_ms();
+		if (fault == REPLY_NO_CONNECTION)
+			count_break(i, s->redis_error_since);
+	}
+	trouble_say(s->trouble->redis_error, text);
+	if (s->trouble->redis_error_code != code) /* see trouble_say() */
+		s->trouble->redis_error_code = code;
+	if (fault == REPLY_FINE && !master)
+		loss_watch_poll(i);
+	s->redis_replica = fault == REPLY_FINE && !master;
+	s->redis_loading = fault == REPLY_LOADING;
+	if (s->redis_loading)
+		restart_check_loading(i);
+	if (fault == REPLY_FINE && !restart_check_role(i, master)) {
+		events_post(.kind = EV_ROLE, .instance = i, .asked = asked, .error = EAGAIN);
+	} else {
+		/* A refused connection is an answer: no master is there. Any other error leaves it
+		 * open. */
+		events_post(.kind = EV_ROLE, .instance = i, .asked = asked,
+		    .yes = master || refuses,
+		    .error = fault == REPLY_FINE || s->redis_refused ? 0 : EAGAIN);
+	}
+	former_master_check(i);
+}
+
+static void
+on_writes(int i, svip_ms ms, enum reply_fault fault, const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+	bool fine = fault == REPLY_FINE, news = fine != (s->trouble->writes_error[0] == '\0');
+
+	if (ms > 0 && fine)
+		loss_watch_poll(i);
+	if (ms > 0 && context_get()->set->hold_writes)
+		events_post(.kind = EV_WRITES, .instance = i, .yes = fine);
+	trouble_say(s->trouble->writes_error, text);
+	if (ms > 0 && !failover_is_remote(i) &&
+	    failover_writes(i, fine, s->trouble->writes_error) && fine)
+		return;
+	if (!fine && (news || ms > 0))
+		log_warning("%s: the local Redis can't pause writes: %s", s->name,
+		    s->trouble->writes_error);
+	if (!fine || ms < 0)
+		return;
+	notify_step(i, ms > 0 ? STEP_WRITES_WAIT : STEP_WRITES_GO_ON, NULL);
+	if (ms > 0)
+		log_info("%s: Sentinel is failing over: writes paused for at most %lld ms", s->name,
+		    (long long)ms);
+	else
+		log_info("%s: writes resumed", s->name);
+}
+
+static void
+on_refusal(int i, bool yes)
+{
+	context_get()->slot[i].redis_refused = yes;
+	redis_eager(i);
+	readiness_watch_redis_connected(i);
+	expedite_failover_refused(i, yes);
+	restart_check_connection(i);
+	steering_connection(i);
+	if (yes)
+		auto_failover_refused(i);
+	former_master_check(i);
+}
+
+static void
+on_ended(int i, int n, enum reply_fault fault, const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+	bool news = fault != REPLY_FINE && s->trouble->end_error[0] == '\0';
+
+	trouble_say(s->trouble->end_error, fault == REPLY_FINE ? "" : text);
+	if (n > 0) {
+		s->resets += (uint64_t)n;
+		log_info("%s: %d client connections closed by the local Redis", s->name, n);
+	}
+	if (news && n != -1)
+		log_warning("%s: the local Redis can't close client connections: %s", s->name,
+		    s->trouble->end_error);
+}
+
+static void
+on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+
+	trouble_say(s->trouble->demote_error, text);
+	if (tried)
+		return;
+	if (fault == REPLY_FINE)
+		log_info("%s: the local Redis now replicates the new master", s->name);
+	else
+		log_notice("%s: the local Redis refuses REPLICAOF, so Sentinel will demote it: %s",
+		    s->name, text);
+	loss_watch_poll(i);
+	failover_demoted(i);
+}
+
+struct local_redis *
+redis_events_open(void)
+{
+	static const struct local_redis_owner owner = { .role = on_role,
+		.writes = on_writes,
+		.ended = on_ended,
+		.demoted = on_demoted,
+		.refused = on_refusal };
+	const struct context *d = context_get();
+
+	return local_redis_init(d->loop, d->set, &owner);
+}

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Passes a remote master's answers to the handover. Must not post events: the core knows only the
+ * local Redis. */
+#include "remote_master.h"
+
+#include "failover.h"
+#include "node/context.h"
+
+static struct local_redis *links; /* created on first use */
+static struct {
+	bool open, answered, master, may_demote;
+} remote[SVIP_INSTANCES_MAX];
+
+static void
+on_role(int s, svip_ms asked, bool master, enum reply_fault fault, enum conn_error error,
+    const char *text)
+{
+	remote[s].answered = true;
+	remote[s].master = master;
+}
+
+static void
+on_writes(int s, svip_ms ms, enum reply_fault fault, const char *text)
+{
+	if (ms > 0 && failover_is_remote(s))
+		(void)failover_writes(s, fault == REPLY_FINE, text);
+}
+
+static void
+on_ended(int s, int n, enum reply_fault fault, const char *text)
+{
+}
+
+static void
+on_demoted(int s, bool tried, enum reply_fault fault, const char *text)
+{
+	remote[s].may_demote = fault == REPLY_FINE;
+	if (!tried && failover_is_remote(s))
+		failover_demoted(s);
+}
+
+static void
+on_refused(int s, bool yes)
+{
+}
+
+bool
+remote_master_open(int s, const struct svip_host *host)
+{
+	static const struct local_redis_owner owner = { .role = on_role,
+		.writes = on_writes,
+		.ended = on_ended,
+		.demoted = on_demoted,
+		.refused = on_refused };
+	const struct context *d = context_get();
+
+	if (links == NULL)
+		links = local_redis_init(d->loop, d->set, &owner);
+	if (links == NULL)
+		return false;
+	if (remote[s].open) {
+		local_redis_move(links, s, host);
+		return remote[s].answered;
+	}
+	remote[s].open = remote[s].may_demote = true;
+	remote[s].answered = remote[s].master = false;
+	local_redis_add(links, s, host);
+	return false;
+}
+
+void
+remote_master_close(int s)
+{
+	if (!remote[s].open)
+		return;
+	remote[s].open = false;
+	local_redis_remove(links, s);
+}
+
+void
+remote_master_follow(const struct settings *set)
+{
+	if (links != NULL)
+		local_redis_follow(links, set);
+}
+
+struct local_redis *
+remote_master(int s)
+{
+	return remote[s].open ? links : NULL;
+}
+
+void
+remote_master_facts(int s, struct handover_master *m)
+{
+	m->trouble = remote[s].open ? local_redis_trouble(links, s) : "not connected";
+	m->is_master = remote[s].open && remote[s].master;
+	m->may_demote = remote[s].open && remote[s].may_demote;
+}

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Recognises a master that came back with less data than a replica. Every step has a time limit:
+ * a master that cannot be checked, or not be replaced, serves clients after all. */
+#include "restart_check.h"
+
+#include <string.h>
+
+#include "auto_failover.h"
+#include "failover.h"
+#include "failover_progress.h"
+#include "former_master.h"
+#include "node/auto_failover_share.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "redis/local_redis.h"
+#include "survey.h"
+
+enum {
+	TICK_MS = 10,      /* shorter than any full resynchronisation that matters */
+	COMPARE_MS = 1000, /* for the list of replicas, and their answers */
+	STALE_MS = 30000,  /* for the failover, ... */
+	REFUSED_MS = 3000, /* ... or so long while every attempt fails */
+	/* A Redis that svipd has not seen before has restarted if it is this young. */
+	YOUNG_S = 10,
+};
+
+enum step { UNCHECKED, READING, COMPARING, STALE, TRUSTED };
+
+static struct check {
+	enum step step;
+	bool replica; /* its last answer to ROLE */
+	bool loading; /* it has been seen loading since it was last trusted */
+	char run_id[REPLICATION_ID_MAX],
+	    checked_id[REPLICATION_ID_MAX]; /* trusted; being checked */
+	svip_ms lost;                       /* when the connection to the trusted process ended */
+	svip_ms since;   /* it first said on this connection that it is a master */
+	svip_ms hopeful; /* STALE: a failover last seemed possible */
+} check[SVIP_INSTANCES_MAX];
+
+static ev_timer tick;
+
+static void
+enter(int s, enum step step)
+{
+	struct check *c = &check[s];
+
+	if (step != COMPARING)
+		survey_end(s, SURVEY_RESTART);
+	c->step = step;
+	auto_failover_of(s)->checking = step == COMPARING;
+	auto_failover_of(s)->restarted = step == STALE;
+}
+
+static void
+trust(int s)
+{
+	strcpy(check[s].run_id, check[s].checked_id);
+	check[s].loading = false;
+	enter(s, TRUSTED);
+	local_redis_poll(context_get()->redis, s);
+}
+
+static void
+distrust(int s, const struct survey_answer *replica)
+{
+	const struct dataset *own = &auto_failover_of(s)->restart.now;
+
+	log_warning(
+	    "%s: the local Redis has restarted with less data than the replica %s (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
+	    context_get()->slot[s].name, svip_host_shown(&replica->host),
+	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
+	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
+	check[s].hopeful = clock_ms();
+	enter(s, STALE);
+	(void)local_redis_drop_replicas(context_get()->redis, s);
+	events_post(.kind = EV_GONE, .instance = s);
+	auto_failover_soon();
+}
+
+/* Some Sentinel names the local Redis, or none has answered yet. */
+static bool
+may_be_named(int s)
+{
+	const struct context *d = context_get();
+	bool any = false, me = false;
+
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		const struct view *v = &d->core.inst[s].view[k];
+
+		any |= v->valid;
+		me |= v->valid && v->me;
+	}
+	return me || !any;
+}
+
+/* Only a replica that Sentinel could promote is worth keeping clients waiting. */
+static bool
+could_be_promoted(const struct survey *f, const struct svip_host *host)
+{
+	for (int k = 0; k < f->n_sentinels; k++) {
+		const struct replication_candidate *c = facts_listed(&f->sentinel[k], host);
+
+		if (f->sentinel[k].listed && c != NULL && plan_excluded(c) == NULL)
+			return true;
+	}
+	return false;
+}
+
+static void
+compare(int s)
+{
+	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL);
+	bool listed = false;
+
+	if (f == NULL) { /* it waits for its turn */
+		if (survey_begin(s, SURVEY_RESTART, compare))
+			check[s].since = clock_ms();
+		return;
+	}
+	for (const struct survey_answer *a = f->answer; a < f->answer + f->n_answers; a++) {
+		if (!a->data.loading && could_be_promoted(f, &a->host) &&
+		    dataset_restart_lost(&auto_failover_of(s)->restart, &a->data)) {
+			distrust(s, a);
+			return;
+		}
+	}
+	for (int k = 0; k < f->n_sentinels; k++)
+		listed |= f->sentinel[k].listed;
+	if ((listed && !f->asking && !f->resolving) || !may_be_named(s) ||
+	    clock_ms() - check[s].since > COMPARE_MS)
+		trust(s);
+}
+
+static void
+tend_stale(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct trigger *t = &d->slot[s].auto_failover.trigger;
+
+	if (d->slot[s].trouble->auto_error[0] == '\0' || failover_requested(s) ||
+	    failover_progress_under_way(s))
+		check[s].hopeful = now;
+	if (now - check[s].since < STALE_MS && now - check[s].hopeful < REFUSED_MS &&
+	    auto_failover_active()) {
+		if (t->node == d->core.conf.self)
+			(void)local_redis_drop_replicas(d->redis, s);
+		return;
+	}
+	if (t->node == d->core.conf.self)
+		log_error(
+		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
+		    d->slot[s].name);
+	trust(s);
+}
+
+static void
+on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	svip_ms now = clock_ms();
+	bool busy = false;
+
+	CORE_EACH(s, &context_get()->core) {
+		enum step step = check[s].step;
+
+		if (step == UNCHECKED || step == TRUSTED)
+			continue;
+		busy = true;
+		if (step == STALE)
+			tend_stale(s, now);
+		else if (step == COMPARING)
+			compare(s);
+		else if (now - check[s].since > COMPARE_MS)
+			trust(s);
+	}
+	if (!busy)
+		ev_timer_stop(loop, w);
+}
+
+/* A lost connection proves nothing: svipd may have been restarted, or Redis been slow. */
+static bool
+has_restarted(const struct check *c, const struct replication_info *info)
+{
+	if (c->run_id[0] != '\0')
+		return strcmp(c->run_id, info->run_id) != 0;
+	return info->uptime_s >= 0 && (c->loading || info->uptime_s <= YOUNG_S);
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct auto_failover *a = auto_failover_of(s);
+	struct check *c = &check[s];
+
+	if (fault == REPLY_NO_CONNECTION)
+		return;
+	strcpy(c->checked_id, info->run_id);
+	if (c->step == TRUSTED)
+		strcpy(c->run_id, info->run_id);
+	if (c->step != READING)
+		return;
+	if (fault != REPLY_FINE || !info->master || !has_restarted(c, info) || !may_be_named(s)) {
+		trust(s);
+		return;
+	}
+	dataset_read(&a->restart.now, info);
+	/* Only this node's own samples: a former master may have sent others. */
+	a->restart.needed = a->polled != 0
+	                        ? dataset_log_needed(&a->positions, a->trigger.epoch, c->lost)
+	                        : (struct position){ 0 };
+	a->restart.keys_before = a->polled != 0 ? a->keys : UINT64_MAX;
+	enter(s, COMPARING);
+	former_master_check(s);
+	compare(s);
+}
+
+bool
+restart_check_role(int s, bool master)
+{
+	const struct context *d = context_get();
+	struct check *c = &check[s];
+	bool promoted = c->replica;
+
+	c->replica = !master;
+	if (c->step == UNCHECKED)
+		c->since = clock_ms();
+	if (!master || promoted || !auto_failover_active()) {
+		if (c->step != TRUSTED) /* for its run_id */
+			(void)local_redis_info(d->redis, s, INFO_ALL, on_info);
+		c->loading = false;
+		enter(s, TRUSTED);
+		return true;
+	}
+	if (c->step == UNCHECKED && local_redis_info(d->redis, s, INFO_ALL, on_info) == 0) {
+		enter(s, READING);
+		if (!ev_is_active(&tick)) {
+			ev_timer_init(&tick, on_tick, TICK_MS / 1000.0, TICK_MS / 1000.0);
+			ev_timer_start(d->loop, &tick);
+		}
+	}
+	/* Whatever its data: writes are lost if it came back while Sentinel replaces it. */
+	return c->step == TRUSTED &&
+	       !(d->core.inst[s].redis_gone && failover_progress_under_way(s) &&
+	           clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS);
+}
+
+void
+restart_check_loading(int s)
+{
+	check[s].loading = true;
+}
+
+void
+restart_check_connection(int s)
+{
+	if (check[s].step == TRUSTED)
+		check[s].lost = clock_ms();
+	check[s].replica = false;
+	enter(s, UNCHECKED);
+}
+
+void
+restart_check_forget(int s)
+{
+	enter(s, UNCHECKED);
+	check[s] = (struct check){ .step = UNCHECKED };
+}

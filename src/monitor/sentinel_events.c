@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Turns the Sentinels' words into events. Must not count votes. */
+#include "sentinel_events.h"
+
+#include <string.h>
+
+#include "failover.h"
+#include "former_master.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/notify.h"
+#include "node/redis.h"
+#include "os/crypto.h"
+#include "os/log.h"
+#include "readiness_watch.h"
+#include "redis/sentinel.h"
+
+enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* the same complaint at most this often */
+
+static void
+on_view(int sentinel, int i, const struct view *view, const struct svip_host *master)
+{
+	trouble_say(context_get()->slot[i].trouble->fault[sentinel], "");
+	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = *view,
+	    .to = *master);
+	if (view->failing || view->epoch != context_get()->slot[i].auto_failover.trigger.epoch)
+		former_master_check(i);
+}
+
+/* cause_log.c logs what lasts. But what costs the address may be over before. */
+static void
+on_fault(int sentinel, int i, enum reply_fault fault, const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+	bool news = strcmp(s->trouble->fault[sentinel], text) != 0;
+
+	trouble_say(s->trouble->fault[sentinel], text);
+	if (news && context_holds(i))
+		log_seldom(&s->fault_limit, REPEAT_MS, "%s: Sentinel %s: %s", s->name,
+		    svip_host_shown(&context_get()->set->sentinel[sentinel]), text);
+}
+
+/* Complains of an address that can't be followed, such as a virtual one. */
+static bool
+is_me(int i, const struct svip_host *host)
+{
+	struct slot *s = &context_get()->slot[i];
+	const char *why;
+	bool me = redis_is_own(i, host, &why);
+
+	if (why != NULL)
+		log_seldom_as(SET_LOG_ERROR, &s->named_limit, COMPLAIN_MS,
+		    "%s: Sentinel reports %s as master: %s; ignored", s->name,
+		    svip_host_shown(host), why);
+	return me;
+}
+
+static void
+on_news(int sentinel, int i, enum sentinel_news news, const struct svip_host *to)
+{
+	/* the others aren't noted: 0 is STEP_STATE */
+	static const enum history_step steps[NEWS_SELECTED + 1] = {
+		[NEWS_TRIES] = STEP_TRIES,
+		[NEWS_ELECTED] = STEP_ELECTED,
+		[NEWS_ABORTED] = STEP_ABORTED,
+		[NEWS_SWITCH] = STEP_SWITCHED,
+	};
+
+	if (steps[news] != STEP_STATE)
+		notify_step(i, steps[news], &context_get()->set->sentinel[sentinel]);
+	events_post(.kind = EV_NEWS, .sentinel = sentinel, .instance = i, .news = news,
+	    .yes = (news == NEWS_SWITCH || news == NEWS_SELECTED) && is_me(i, to));
+	if (news == NEWS_TRIES)
+		readiness_watch_failover_tried(i);
+	failover_news(i, sentinel, news);
+}
+
+static void
+on_pong(int sentinel, svip_ms asked)
+{
+	events_post(.kind = EV_PONG, .sentinel = sentinel, .asked = asked);
+}
+
+static void
+on_listening(int sentinel)
+{
+	events_post(.kind = EV_LISTENING, .sentinel = sentinel);
+}
+
+static void
+on_session(int sentinel)
+{
+	events_post(.kind = EV_SESSION, .sentinel = sentinel);
+}
+
+static void
+on_identity(int sentinel, const char *id)
+{
+	events_post(.kind = EV_IDENTITY, .sentinel = sentinel, .id = crypto_id64(id));
+}
+
+struct sentinels *
+sentinel_events_open(void)
+{
+	static const struct sentinel_owner owner = { on_view, on_fault, on_news, on_pong,
+		on_listening, on_session, on_identity, is_me };
+
+	return sentinel_init(context_get()->loop, context_get()->set, &owner);
+}

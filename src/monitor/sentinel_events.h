@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Turns the Sentinels' replies into events for the core. */
+#ifndef MONITOR_SENTINEL_EVENTS_H
+#define MONITOR_SENTINEL_EVENTS_H
+
+/* Opens the connections to all Sentinels. NULL: out of memory. */
+struct sentinels *sentinel_events_open(void);
+
+#endif

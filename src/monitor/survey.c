@@ -1,0 +1,509 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Sends a survey's queries and keeps the answers. Must not crowd out the queries that renew
+ * leases. */
+#include "survey_in.h"
+
+#include <string.h>
+#include <sys/mman.h>
+
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "os/clock.h"
+#include "redis/sentinel.h"
+
+enum {
+	WAITING_MAX = 16, /* instances that wait-ready surveys at once */
+	URGENT_MAX = 24,  /* the same for all urgent users */
+	TICK_MS = 10,
+	SLOW_TICK_MS = 100,
+	LIST_EVERY_MS = 50, /* SENTINEL REPLICAS, if it is urgent */
+	SENTINEL_EVERY_MS = 1000,
+	STATE_EVERY_MS = 5000,
+	DENIED_MS = 600000, /* a query that the ACL denies is repeated after so long */
+	RETRY_MS = 100,
+};
+
+static struct surveyor *surveyors[SVIP_INSTANCES_MAX];
+static struct survey_memory memory[SVIP_INSTANCES_MAX];
+static struct surveyed_state state[SVIP_SENTINELS_MAX];
+static int n_users[SURVEY_USERS];
+static ev_timer tick;
+
+struct surveyor *
+survey_of(int s)
+{
+	return surveyors[s];
+}
+
+const struct surveyed_state *
+survey_state(int k)
+{
+	return &state[k];
+}
+
+const struct survey_memory *
+survey_memory(int s)
+{
+	return &memory[s];
+}
+
+/* ---- queries ---- */
+
+/* When the latest of these users began; 0: there is none. */
+static svip_ms
+began(const struct surveyor *v, unsigned users)
+{
+	svip_ms latest = 0;
+
+	for (int u = 0; u < SURVEY_USERS; u++) {
+		if ((users >> u & 1) != 0)
+			latest = max_ms(latest, v->user[u].since);
+	}
+	return latest;
+}
+
+enum {
+	ALL = (1 << SURVEY_USERS) - 1,
+	URGENT = ALL & ~((1 << SURVEY_FAILOVER) - 1),
+	REPEATING = ALL & ~(1 << SURVEY_PERIODIC),
+	OF_MASTER = 1 << SURVEY_PERIODIC | 1 << SURVEY_WAIT | 1 << SURVEY_DEMOTION,
+};
+
+/* One at a time, unless the reply has been given up. every_ms 0: only once since then. */
+static bool
+is_due(const struct query *q, svip_ms since, svip_ms every_ms, svip_ms now)
+{
+	if (since == 0 || (q->finished < q->sent && now - q->sent < SURVEY_VALID_MS))
+		return false;
+	return q->sent < since || (every_ms > 0 && now - q->sent >= every_ms);
+}
+
+static void
+finish(struct surveyor *v, struct query *q, bool good)
+{
+	q->finished = q->sent;
+	q->good = good;
+	v->news = true;
+	if (began(v, URGENT) != 0)
+		clock_alarm(context_get()->loop, &tick, 0);
+}
+
+/* ---- the master ---- */
+
+static void
+add_sample(struct surveyor *v, svip_ms at, uint64_t offset)
+{
+	int old = v->n_samples == SAMPLES;
+
+	/* A smaller offset: Redis has restarted. */
+	while (old < v->n_samples &&
+	       (v->sample[old].at < at - WINDOW_MS || v->sample[old].offset > offset))
+		old++;
+	v->n_samples -= old;
+	memmove(v->sample, v->sample + old, (size_t)v->n_samples * sizeof(v->sample[0]));
+	v->sample[v->n_samples++] = (struct sample){ at, offset };
+}
+
+/* The ACL may forbid CONFIG GET. */
+static void
+on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyor *v = ((struct probe *)ctx)->ctx;
+
+	if (reply == NULL)
+		return;
+	v->info.min_replicas = replication_reply_setting(reply);
+	memory[v->instance].config_denied = replication_reply_forbidden(reply);
+	finish(v, &v->asked, true);
+}
+
+static void
+on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyor *v = ((struct probe *)ctx)->ctx;
+	int min_replicas = v->info.min_replicas;
+	enum reply_fault fault;
+
+	if (reply == NULL)
+		return;
+	fault = replication_reply_info(reply, &v->info);
+	v->info.min_replicas = min_replicas;
+	reply_text(reply, fault, v->error);
+	if (fault == REPLY_FINE)
+		add_sample(v, asked, v->info.offset);
+	readiness_reply_writes(reply, &v->writes);
+	if (!v->info.needs_replicas || memory[v->instance].config_denied ||
+	    rconn_ask(v->probe.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
+	        on_min_replicas, 0) != 0)
+		finish(v, &v->asked, fault == REPLY_FINE);
+}
+
+static void
+on_master_up(struct probe *p)
+{
+	rconn_ask(p->conn, RCONN_WORDS("INFO"), on_master, 0);
+}
+
+static void
+lose_master(struct surveyor *v, const char *why)
+{
+	snprintf(v->error, sizeof(v->error), "%s", why);
+	v->n_samples = 0;
+	finish(v, &v->asked, false);
+}
+
+static void
+on_master_down(struct probe *p, enum rconn_why why, const char *text)
+{
+	lose_master(p->ctx, text);
+}
+
+static void
+ask_master(struct surveyor *v, const struct tally *named, svip_ms now)
+{
+	static const struct probe_owner owner = { SURVEY_VALID_MS, 0, on_master_up,
+		on_master_down };
+	const struct context *d = context_get();
+	struct svip_host host = named->me ? d->slot[v->instance].conf->redis : *named->master;
+
+	if (!svip_host_same(&host, &v->master)) {
+		probe_close(&v->probe);
+		v->master = host;
+		v->asked = (struct query){ 0 };
+		v->error[0] = '\0';
+		v->n_samples = 0;
+	}
+	if (!is_due(&v->asked, began(v, OF_MASTER),
+	        began(v, OF_MASTER & REPEATING) != 0 ? INFO_EVERY_MS : 0, now) ||
+	    !host_names_resolve(&host))
+		return;
+	v->asked.sent = now;
+	v->probe.ctx = v;
+	if (v->probe.up)
+		on_master_up(&v->probe);
+	else if (!probe_open_host(&v->probe, d->loop, &owner, &d->set->redis_auth, &host))
+		lose_master(v, "its name cannot be resolved");
+}
+
+/* ---- the replicas ---- */
+
+static void
+on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_info info;
+	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
+	bool good;
+
+	if (reply == NULL)
+		return;
+	good = replication_reply_info(reply, &info) == REPLY_FINE;
+	dataset_read(&r->answer.data, &info);
+	r->answer.priority = info.priority;
+	r->answer.rated_offset = info.rated_offset;
+	r->answer.disk_error = info.disk_error;
+	finish(r->of, &r->asked, good);
+}
+
+static void
+on_replica_up(struct probe *p)
+{
+	rconn_ask(p->conn, RCONN_WORDS("INFO"), on_replica, 0);
+}
+
+static void
+on_replica_down(struct probe *p, enum rconn_why why, const char *text)
+{
+	struct surveyed_replica *r = p->ctx;
+
+	finish(r->of, &r->asked, false);
+}
+
+static struct surveyed_replica *
+find_replica(struct surveyor *v, const struct svip_host *host)
+{
+	for (int i = 0; i < v->n_replicas; i++) {
+		if (svip_host_same(&v->replica[i].answer.host, host))
+			return &v->replica[i];
+	}
+	return NULL;
+}
+
+static void
+ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
+{
+	static const struct probe_owner owner = { SURVEY_VALID_MS, 0, on_replica_up,
+		on_replica_down };
+	const struct context *d = context_get();
+	struct surveyed_replica *r;
+
+	if (!host_names_resolve(&host))
+		return;
+	r = find_replica(v, &host);
+	if (r == NULL && v->n_replicas < REPLICATION_MAX) {
+		r = &v->replica[v->n_replicas++];
+		*r = (struct surveyed_replica){ .of = v, .probe.ctx = r, .answer.host = host };
+	}
+	if (r == NULL ||
+	    !is_due(&r->asked, began(v, URGENT), r->asked.good ? TICK_MS : RETRY_MS, now))
+		return;
+	r->asked.sent = now;
+	if (r->probe.up)
+		on_replica_up(&r->probe);
+	else if (!probe_open_host(&r->probe, d->loop, &owner, &d->set->redis_auth, &host))
+		finish(v, &r->asked, false);
+}
+
+/* If it is refused, the failover only takes longer. */
+static void
+on_paused(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+}
+
+void
+survey_pause(int s, const struct svip_host *host, svip_ms ms)
+{
+	struct surveyed_replica *r = surveyors[s] != NULL ? find_replica(surveyors[s], host) : NULL;
+	char number[24];
+
+	snprintf(number, sizeof(number), "%lld", (long long)ms);
+	if (r != NULL)
+		(void)rconn_ask(
+		    r->probe.conn, RCONN_WORDS("CLIENT", "PAUSE", number, "ALL"), on_paused, 0);
+}
+
+/* ---- the Sentinels ---- */
+
+static enum reply_fault
+read_replicas(struct surveyed_sentinel *to, const struct redisReply *reply)
+{
+	struct survey_sentinel *f = &to->facts;
+	enum reply_fault fault = replication_reply_candidates(reply, f->replica, &f->n_replicas);
+
+	reply_text(reply, fault, f->refusal);
+	f->too_many = f->n_replicas > REPLICATION_MAX;
+	if (f->too_many)
+		f->n_replicas = REPLICATION_MAX;
+	if (fault == REPLY_FINE)
+		replication_reply_count(reply, &to->listed, &f->dead);
+	return fault;
+}
+
+static void
+on_sentinel(int s, int k, int question, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyed_sentinel *to = surveyors[s] != NULL ? &surveyors[s]->sentinel[k] : NULL;
+	enum reply_fault fault = REPLY_FINE;
+
+	if (to == NULL || to->asked[question].sent == 0 || asked < to->asked[question].sent)
+		return;
+	if (reply == NULL) { /* it is asked again on the next connection */
+		to->asked[question].sent = to->asked[question].finished;
+		return;
+	}
+	switch ((enum question)question) {
+	case ASK_MASTER:
+		fault = readiness_reply_monitor(reply, &to->facts.monitor);
+		break;
+	case ASK_REPLICAS:
+		fault = read_replicas(to, reply);
+		break;
+	case ASK_SENTINELS:
+		fault = readiness_reply_voters(reply, &to->voters);
+		break;
+	case ASK_CKQUORUM:
+		to->facts.no_quorum[0] = '\0';
+		if (replication_reply_verdict(reply) != REPLICATION_YES)
+			reply_text(reply, REPLY_ERROR, to->facts.no_quorum);
+		break;
+	case ASK_HIDDEN:
+		fault = replication_reply_hidden(reply, &to->facts.hidden);
+		break;
+	case QUESTIONS:
+		return;
+	}
+	finish(surveyors[s], &to->asked[question], fault == REPLY_FINE);
+}
+
+static void
+on_state(int s, int k, int unused, const struct redisReply *reply, svip_ms asked)
+{
+	if (reply == NULL) {
+		state[k].asked.sent = state[k].asked.finished;
+		return;
+	}
+	(void)replication_reply_sentinel(reply, "", &state[k].info);
+	if (replication_reply_forbidden(reply))
+		state[k].denied = clock_ms() + DENIED_MS;
+	state[k].asked.finished = state[k].asked.sent;
+	if (surveyors[s] != NULL)
+		finish(surveyors[s], &state[k].asked, true);
+}
+
+static void
+ask(struct surveyor *v, int k, enum question question, unsigned users, svip_ms now)
+{
+	static const char *const words[QUESTIONS] = { [ASK_MASTER] = "MASTER",
+		[ASK_REPLICAS] = "REPLICAS",
+		[ASK_SENTINELS] = "SENTINELS",
+		[ASK_CKQUORUM] = "CKQUORUM",
+		[ASK_HIDDEN] = "INFO-CACHE" };
+	const struct context *d = context_get();
+	struct query *q = &v->sentinel[k].asked[question];
+	svip_ms every_ms = question == ASK_REPLICAS && began(v, URGENT) != 0 ? LIST_EVERY_MS
+	                   : began(v, users & REPEATING) != 0                ? SENTINEL_EVERY_MS
+	                                                                     : 0;
+
+	if (is_due(q, began(v, users), every_ms, now) &&
+	    sentinel_ask(d->sentinels, k, v->instance,
+	        RCONN_WORDS("SENTINEL", words[question], d->slot[v->instance].name), on_sentinel,
+	        (int)question) == 0)
+		q->sent = now;
+}
+
+static void
+ask_sentinel(struct surveyor *v, int k, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct surveyed_sentinel *s = &v->sentinel[k];
+	svip_ms since = began(v, REPEATING);
+
+	if (!core_fresh(
+	        &d->core, &d->core.inst[v->instance], &d->core.inst[v->instance].view[k], now) ||
+	    sentinel_is_busy(d->sentinels, k))
+		return;
+	if (now >= state[k].denied &&
+	    is_due(&state[k].asked, max_ms(since, 1),
+	        since != 0 ? SENTINEL_EVERY_MS : STATE_EVERY_MS, now) &&
+	    sentinel_ask(
+	        d->sentinels, k, v->instance, RCONN_WORDS("INFO", "sentinel"), on_state, 0) == 0)
+		state[k].asked.sent = now;
+	ask(v, k, ASK_CKQUORUM, 1 << SURVEY_WAIT | 1 << SURVEY_FAILOVER, now);
+	ask(v, k, ASK_MASTER, ALL, now);
+	ask(v, k, ASK_REPLICAS, ALL, now);
+	ask(v, k, ASK_SENTINELS, ALL & ~URGENT, now);
+	if (s->asked[ASK_REPLICAS].good && s->facts.monitor.replicas > s->listed)
+		ask(v, k, ASK_HIDDEN, REPEATING, now);
+	sentinel_flush(d->sentinels, k);
+	for (int i = 0; i < s->facts.n_replicas && began(v, URGENT) != 0; i++) {
+		if (!s->facts.replica[i].down)
+			ask_replica(v, s->facts.replica[i].host, now);
+	}
+}
+
+/* ---- life ---- */
+
+static void
+ask_all(struct surveyor *v, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct tally named;
+
+	tally_most(&d->core, v->instance, now, &named);
+	if (named.count > 0)
+		ask_master(v, &named, now);
+	for (int k = 0; k < d->set->n_sentinels; k++)
+		ask_sentinel(v, k, now);
+}
+
+static int
+n_urgent(void)
+{
+	return n_users[SURVEY_FAILOVER] + n_users[SURVEY_RESTART] + n_users[SURVEY_DEMOTION];
+}
+
+static void
+on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	svip_ms now = clock_ms();
+	bool any = false;
+
+	CORE_EACH(s, &context_get()->core) {
+		bool news = surveyors[s] != NULL && surveyors[s]->news;
+
+		if (surveyors[s] == NULL)
+			continue;
+		surveyors[s]->news = false;
+		ask_all(surveyors[s], now);
+		/* A user may end the survey. */
+		for (int u = 0; news && u < SURVEY_USERS && surveyors[s] != NULL; u++) {
+			if (surveyors[s]->user[u].changed != NULL)
+				surveyors[s]->user[u].changed(s);
+		}
+		any |= surveyors[s] != NULL;
+	}
+	if (any)
+		clock_alarm_unless_set(loop, w, n_urgent() > 0 ? TICK_MS : SLOW_TICK_MS);
+}
+
+bool
+survey_begin(int s, enum survey_user user, void (*changed)(int))
+{
+	struct surveyor *v = surveyors[s];
+
+	if ((v == NULL || v->user[user].since == 0) &&
+	    (survey_is_urgent(user) ? n_urgent() >= URGENT_MAX : n_users[user] >= WAITING_MAX))
+		return false;
+	/* calloc() would touch the pages of all Sentinels that there could be. */
+	if (v == NULL)
+		v = mmap(
+		    NULL, sizeof(*v), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (v == MAP_FAILED)
+		return false;
+	surveyors[s] = v;
+	v->instance = s;
+	n_users[user] += v->user[user].since == 0;
+	v->user[user].since = clock_ms();
+	v->user[user].changed = changed;
+	if (user == SURVEY_WAIT)
+		v->n_samples = 0;
+	if (!ev_is_active(&tick) && !ev_is_pending(&tick))
+		ev_init(&tick, on_tick);
+	if (survey_is_urgent(user) || !ev_is_active(&tick))
+		clock_alarm(
+		    context_get()->loop, &tick, survey_is_urgent(user) ? TICK_MS : SLOW_TICK_MS);
+	ask_all(v, v->user[user].since);
+	return true;
+}
+
+void
+survey_end(int s, enum survey_user user)
+{
+	struct surveyor *v = surveyors[s];
+
+	if (v == NULL || v->user[user].since == 0)
+		return;
+	n_users[user]--;
+	v->user[user].since = 0;
+	v->user[user].changed = NULL;
+	while (began(v, URGENT) == 0 && v->n_replicas > 0)
+		probe_close(&v->replica[--v->n_replicas].probe);
+	if (began(v, ALL) != 0)
+		return;
+	probe_close(&v->probe);
+	munmap(v, sizeof(*v));
+	surveyors[s] = NULL;
+}
+
+void
+survey_forget(int s)
+{
+	for (int u = 0; u < SURVEY_USERS; u++)
+		survey_end(s, (enum survey_user)u);
+	memset(state, 0, sizeof(state));
+}
+
+void
+survey_retry_denied(int s)
+{
+	memory[s].config_denied = false;
+	for (int k = 0; k < SVIP_SENTINELS_MAX; k++)
+		state[k].denied = 0;
+}
+
+void
+survey_note_command(int s, const char *missing, bool disabled)
+{
+	memory[s].missing_command = missing;
+	memory[s].command_disabled = disabled;
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* A survey's answers: survey.c collects them, and survey_read.c turns them into facts. */
+#ifndef MONITOR_SURVEY_IN_H
+#define MONITOR_SURVEY_IN_H
+
+#include "redis/probe.h"
+#include "survey.h"
+
+enum {
+	INFO_EVERY_MS = 200,
+	/* A replica is in sync only if it has acknowledged something written within this time, or a
+	 * frozen replica of an idle master would pass. Hellos are replicated every 2 s. */
+	WINDOW_MS = 4000,
+	SAMPLES = WINDOW_MS / INFO_EVERY_MS + 1,
+};
+
+enum question { ASK_MASTER, ASK_REPLICAS, ASK_SENTINELS, ASK_CKQUORUM, ASK_HIDDEN, QUESTIONS };
+
+/* A query that is repeated. All zero: never sent. */
+struct query {
+	svip_ms sent;     /* the last one */
+	svip_ms finished; /* when the last one was sent that has a reply, or has failed */
+	bool good;        /* that reply could be read */
+};
+
+struct surveyor {
+	int instance;
+	struct {
+		svip_ms since; /* 0: it is no user */
+		void (*changed)(int);
+	} user[SURVEY_USERS];
+	bool news;
+
+	struct svip_host master;
+	struct probe probe; /* to it */
+	struct query asked;
+	char error[REPLY_TEXT_MAX];
+	struct replication_info info;
+	struct readiness_writes writes;
+	int n_samples;
+	struct sample {
+		svip_ms at;
+		uint64_t offset;
+	} sample[SAMPLES]; /* of the master's offset, the oldest first */
+
+	int n_replicas;
+	struct surveyed_replica {
+		struct surveyor *of;
+		struct probe probe;
+		struct query asked;
+		struct survey_answer answer;
+	} replica[REPLICATION_MAX];
+
+	/* Last, as it is large: only the pages in use cost memory. */
+	struct surveyed_sentinel {
+		struct query asked[QUESTIONS];
+		int listed; /* replicas, with those that are dead or can't be read */
+		struct readiness_voters voters;
+		struct survey_sentinel facts;
+	} sentinel[SVIP_SENTINELS_MAX];
+};
+
+/* INFO sentinel is the same for all instances, and has a line for each. */
+struct surveyed_state {
+	struct query asked;
+	svip_ms denied; /* by the ACL, until then */
+	struct replication_sentinel info;
+};
+
+/* What outlasts a survey. */
+struct survey_memory {
+	const char *missing_command;
+	bool command_disabled, config_denied;
+};
+
+struct surveyor *survey_of(int instance); /* NULL: there is none */
+const struct surveyed_state *survey_state(int sentinel);
+const struct survey_memory *survey_memory(int instance);
+
+static inline bool
+survey_is_urgent(enum survey_user user)
+{
+	return user >= SURVEY_FAILOVER;
+}
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Notes each move of a VIP for `svipctl history`, whichever nodes are involved. Decides nothing. */
+#ifndef NODE_MOVE_LOG_H
+#define NODE_MOVE_LOG_H
+
+#include <svip/heartbeat.h>
+
+#include "ipc/moves.h"
+
+void move_log_look(int instance);                        /* this node's state has changed */
+void move_log_heard(int node, const struct heartbeat *); /* one that the core has accepted */
+void move_log_tick(void);                                /* with each heartbeat */
+
+/* Passes an observation to the control process, with the instance's name. */
+void move_log_put(int instance, const struct move *);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The replica priorities that svipd must restore, by master name, in FILE.priorities. The file
+ * exists only while there are any. */
+#ifndef NODE_PRIORITY_STORE_H
+#define NODE_PRIORITY_STORE_H
+
+#include "steering/priority.h"
+
+/* Reads the file of an earlier process, if path is not NULL. stored() is called from the loop after
+ * each attempt to write it. */
+void priority_store_start(const char *path, void (*stored)(void));
+
+const struct priority_record *priority_store_find(const char *name); /* NULL: there is none */
+
+/* These two change the list in memory. False: it is full. */
+bool priority_store_put(const char *name, const struct priority_record *);
+void priority_store_remove(const char *name);
+
+enum priority_store_state {
+	PRIORITY_STORE_SYNCED, /* the disk has the list */
+	PRIORITY_STORE_PENDING,
+	PRIORITY_STORE_FAILED, /* the disk has refused it; that is logged, and retried */
+};
+
+/* Has the list written if that is due. Never blocks. */
+enum priority_store_state priority_store_sync(void);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Makes Sentinel promote a chosen replica. The node that conducts the failover asks for it in
+ * heartbeats; the replica's own node gives it replica-priority 1, and restores the old value
+ * (steering/priority.h).
+ */
+#ifndef NODE_STEERING_H
+#define NODE_STEERING_H
+
+#include <svip/heartbeat.h>
+
+/* ---- for the conductor ---- */
+
+/*
+ * Asks the node whose Redis has this run id, svip_hash(run_id, strlen(run_id)) | 1, to give it
+ * priority 1 for the failover of the master at this epoch. That may be this node. The request is
+ * repeated until run_id 0 withdraws it. There is no acknowledgement: the replica's INFO shows the
+ * effect. A master and a replica with priority 0 are left alone.
+ */
+void steering_request(int instance, uint64_t epoch, uint64_t run_id);
+
+/* Why that node, which may be this one, could not comply: a clause that says what would help. NULL:
+ * it could. It may change during a request, as CONFIG REWRITE can be tested only by running it. */
+const char *steering_unable(int instance, int node);
+
+/* ---- for the daemon ---- */
+
+/* After the instances have been added. path: FILE.priorities; NULL: there is none. */
+void steering_start(const char *path);
+void steering_tick(void);               /* with each heartbeat, and when svipd begins to stop */
+void steering_forget(int instance);     /* it is about to be removed; its record stays */
+void steering_connection(int instance); /* to the local Redis: one has begun or ended */
+void steering_heard(int node, const struct heartbeat *); /* one that the core has accepted */
+bool steering_idle(void);                                /* a stop has restored all that it can */
+
+#endif

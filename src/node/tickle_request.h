@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The main process's part in tickling a previous holder's clients: it has the raw sockets. */
+#ifndef NODE_TICKLE_REQUEST_H
+#define NODE_TICKLE_REQUEST_H
+
+#include "vip/tickle.h"
+
+/* At the first announcement of a hold: allows tickle ACKs for the instance, for a limited time and
+ * number. Makes no system call. */
+void tickle_request_allow(int instance);
+
+/* Sends each of these n tickle ACKs that passes the checks. The array may be in
+ * memory that the control process writes. */
+void tickle_request_run(const struct tickle *, int n);
+
+#endif

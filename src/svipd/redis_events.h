@@ -1,9 +1,0 @@
-/* SPDX-License-Identifier: BSD-2-Clause */
-/* Turns the replies of the local Redis into events for the core. */
-#ifndef SVIPD_REDIS_EVENTS_H
-#define SVIPD_REDIS_EVENTS_H
-
-/* NULL: out of memory. */
-struct local_redis *redis_events_open(void);
-
-#endif

@@ -1,9 +1,0 @@
-/* SPDX-License-Identifier: BSD-2-Clause */
-/* Turns the Sentinels' replies into events for the core. */
-#ifndef SVIPD_SENTINEL_EVENTS_H
-#define SVIPD_SENTINEL_EVENTS_H
-
-/* Opens the connections to all Sentinels. NULL: out of memory. */
-struct sentinels *sentinel_events_open(void);
-
-#endif
