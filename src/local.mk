@@ -177,8 +177,8 @@ libredis_a_SOURCES = \
 	%D%/redis/auth_probe.h \
 	%D%/redis/command_probe.c \
 	%D%/redis/command_probe.h \
-	%D%/redis/local_redis.c \
-	%D%/redis/local_redis.h \
+	%D%/redis/redis_server.c \
+	%D%/redis/redis_server.h \
 	%D%/redis/probe.c \
 	%D%/redis/probe.h \
 	%D%/redis/rconn.c \

@@ -328,7 +328,7 @@ auto_failover_tick(void)
 		struct auto_failover *a = auto_failover_of(s);
 
 		a->paused = auto_failover_paused();
-		a->no_aof = local_redis_volatile(d->redis, s);
+		a->no_aof = redis_server_volatile(d->redis, s);
 		if (d->set->auto_failover)
 			continue;
 		/* A reload may have turned it off. */

@@ -19,8 +19,8 @@
 #include "node/steering.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "redis/local_redis.h"
 #include "redis/probe.h"
+#include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "remote_master.h"
 #include "survey.h"
@@ -240,22 +240,22 @@ command_master(int s, unsigned actions, bool may_demote)
 {
 	struct failover *f = failover[s];
 	struct handover *h = &f->handover;
-	struct local_redis *redis = f->subject.remote ? remote_master(s) : context_get()->redis;
+	struct redis_server *redis = f->subject.remote ? remote_master(s) : context_get()->redis;
 
 	if ((actions & HANDOVER_HOLD_WRITES) != 0 && redis != NULL)
-		local_redis_hold_writes(redis, s, h->pause.ms);
+		redis_server_hold_writes(redis, s, h->pause.ms);
 	if ((actions & HANDOVER_GIVE_BACK) != 0 && !f->subject.remote)
 		redis_give_writes_back(s);
 	else if ((actions & HANDOVER_GIVE_BACK) != 0 && redis != NULL)
-		local_redis_give_writes_back(redis, s);
+		redis_server_give_writes_back(redis, s);
 	if ((actions & HANDOVER_ASK_INFO) != 0 &&
 	    (redis == NULL ||
-	        local_redis_info(redis, s,
+	        redis_server_info(redis, s,
 	            h->step < HANDOVER_HOLDING_WRITES ? INFO_CONFIG : INFO_REPLICATION,
 	            on_info) != 0))
 		handover_info(h, NULL, clock_ms(), REPLY_NO_CONNECTION, "");
 	if ((actions & HANDOVER_DEMOTE) != 0 &&
-	    (redis == NULL || !may_demote || local_redis_demote(redis, s, &f->successor) != 0))
+	    (redis == NULL || !may_demote || redis_server_demote(redis, s, &f->successor) != 0))
 		handover_demoted(h);
 }
 
@@ -416,7 +416,8 @@ failover_hand_over(int s, const struct handover_options *opt)
 	f->repeated = false;
 	if (!failover_runs())
 		host_names_forget();
-	local_redis_try(context_get()->redis, s); /* a permission may have been granted meanwhile */
+	redis_server_try(
+	    context_get()->redis, s); /* a permission may have been granted meanwhile */
 	begin(s, opt);
 	return true;
 }

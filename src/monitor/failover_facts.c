@@ -9,7 +9,7 @@
 #include "node/context.h"
 #include "node/movers.h"
 #include "os/clock.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "util/text.h"
 #include "vip/vip.h"
@@ -42,7 +42,7 @@ read_local_redis(int s, struct handover_master *m)
 	const struct context *d = context_get();
 
 	m->holds = context_holds(s);
-	m->trouble = local_redis_trouble(d->redis, s);
+	m->trouble = redis_server_trouble(d->redis, s);
 	m->is_master = d->core.inst[s].role_master;
 	m->gone = d->slot[s].redis_refused;
 	m->may_demote = d->slot[s].trouble->demote_error[0] == '\0';

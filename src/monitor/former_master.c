@@ -11,7 +11,7 @@
 #include "node/redis.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "survey.h"
 
@@ -44,7 +44,7 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 		log_notice(
 		    "%s: the local Redis has been replaced by %s: demoting it at offset %llu",
 		    d->slot[s].name, svip_host_shown(host), (unsigned long long)local->offset);
-		(void)local_redis_demote(d->redis, s, host);
+		(void)redis_server_demote(d->redis, s, host);
 	}
 	survey_end(s, SURVEY_DEMOTION);
 }
@@ -59,7 +59,7 @@ on_survey(int s)
 	    (auto_failover_of(s)->guard.named ||
 	        survey_read(s, SURVEY_DEMOTION, NULL)->own.port != 0))
 		demotion[s].asked =
-		    local_redis_info(context_get()->redis, s, INFO_ALL, on_local) == 0;
+		    redis_server_info(context_get()->redis, s, INFO_ALL, on_local) == 0;
 }
 
 static void
@@ -95,7 +95,7 @@ consult(int s, struct auto_failover *a, svip_ms now)
 	const struct context *d = context_get();
 	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
 	struct write_guard_facts facts = { .poll_ms = d->set->poll_ms,
-		.connected = local_redis_trouble(d->redis, s) == NULL,
+		.connected = redis_server_trouble(d->redis, s) == NULL,
 		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.replica = d->slot[s].redis_replica,
 		.suspect = a->checking || a->restarted,
@@ -125,7 +125,7 @@ former_master_check(int s)
 	unsigned actions = consult(s, a, now);
 
 	if ((actions & GUARD_PAUSE) != 0 && d->set->hold_writes) {
-		(void)local_redis_guard_writes(d->redis, s, a->guard.until - now);
+		(void)redis_server_guard_writes(d->redis, s, a->guard.until - now);
 		if (a->guard.reason != before && !failover_pauses(s))
 			log_notice("%s: pausing writes: %s", d->slot[s].name,
 			    write_guard_text(a->guard.reason));

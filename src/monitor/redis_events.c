@@ -20,7 +20,7 @@
 #include "os/clock.h"
 #include "os/log.h"
 #include "readiness_watch.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "restart_check.h"
 
 enum { BREAKS_APART_MS = 10000 };
@@ -151,15 +151,15 @@ on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
 	failover_demoted(i);
 }
 
-struct local_redis *
+struct redis_server *
 redis_events_open(void)
 {
-	static const struct local_redis_owner owner = { .role = on_role,
+	static const struct redis_server_owner owner = { .role = on_role,
 		.writes = on_writes,
 		.ended = on_ended,
 		.demoted = on_demoted,
 		.refused = on_refusal };
 	const struct context *d = context_get();
 
-	return local_redis_init(d->loop, d->set, &owner);
+	return redis_server_init(d->loop, d->set, &owner);
 }

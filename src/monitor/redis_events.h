@@ -4,6 +4,6 @@
 #define MONITOR_REDIS_EVENTS_H
 
 /* NULL: out of memory. */
-struct local_redis *redis_events_open(void);
+struct redis_server *redis_events_open(void);
 
 #endif

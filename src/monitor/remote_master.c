@@ -6,7 +6,7 @@
 #include "failover.h"
 #include "node/context.h"
 
-static struct local_redis *links; /* created on first use */
+static struct redis_server *links; /* created on first use */
 static struct {
 	bool open, answered, master, may_demote;
 } remote[SVIP_INSTANCES_MAX];
@@ -47,7 +47,7 @@ on_refused(int s, bool yes)
 bool
 remote_master_open(int s, const struct svip_host *host)
 {
-	static const struct local_redis_owner owner = { .role = on_role,
+	static const struct redis_server_owner owner = { .role = on_role,
 		.writes = on_writes,
 		.ended = on_ended,
 		.demoted = on_demoted,
@@ -55,16 +55,16 @@ remote_master_open(int s, const struct svip_host *host)
 	const struct context *d = context_get();
 
 	if (links == NULL)
-		links = local_redis_init(d->loop, d->set, &owner);
+		links = redis_server_init(d->loop, d->set, &owner);
 	if (links == NULL)
 		return false;
 	if (remote[s].open) {
-		local_redis_move(links, s, host);
+		redis_server_move(links, s, host);
 		return remote[s].answered;
 	}
 	remote[s].open = remote[s].may_demote = true;
 	remote[s].answered = remote[s].master = false;
-	local_redis_add(links, s, host);
+	redis_server_add(links, s, host);
 	return false;
 }
 
@@ -74,17 +74,17 @@ remote_master_close(int s)
 	if (!remote[s].open)
 		return;
 	remote[s].open = false;
-	local_redis_remove(links, s);
+	redis_server_remove(links, s);
 }
 
 void
 remote_master_follow(const struct settings *set)
 {
 	if (links != NULL)
-		local_redis_follow(links, set);
+		redis_server_follow(links, set);
 }
 
-struct local_redis *
+struct redis_server *
 remote_master(int s)
 {
 	return remote[s].open ? links : NULL;
@@ -93,7 +93,7 @@ remote_master(int s)
 void
 remote_master_facts(int s, struct handover_master *m)
 {
-	m->trouble = remote[s].open ? local_redis_trouble(links, s) : "not connected";
+	m->trouble = remote[s].open ? redis_server_trouble(links, s) : "not connected";
 	m->is_master = remote[s].open && remote[s].master;
 	m->may_demote = remote[s].open && remote[s].may_demote;
 }

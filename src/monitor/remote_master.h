@@ -5,16 +5,16 @@
 #define MONITOR_REMOTE_MASTER_H
 
 #include "failover/handover.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 
 /* Connects, unless it is connected to this host already. The host is numeric. True: the first
  * answer, or the first error, has arrived. */
 bool remote_master_open(int instance, const struct svip_host *);
 void remote_master_close(int instance);
-void remote_master_follow(const struct settings *); /* as local_redis_follow() */
+void remote_master_follow(const struct settings *); /* as redis_server_follow() */
 
 /* For commands, with the instance's number; NULL: it is not open. */
-struct local_redis *remote_master(int instance);
+struct redis_server *remote_master(int instance);
 
 /* Sets what the connection knows. */
 void remote_master_facts(int instance, struct handover_master *);

@@ -14,7 +14,7 @@
 #include "node/events.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "survey.h"
 
 enum {
@@ -59,7 +59,7 @@ trust(int s)
 	strcpy(check[s].run_id, check[s].checked_id);
 	check[s].loading = false;
 	enter(s, TRUSTED);
-	local_redis_poll(context_get()->redis, s);
+	redis_server_poll(context_get()->redis, s);
 }
 
 static void
@@ -74,7 +74,7 @@ distrust(int s, const struct survey_answer *replica)
 	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
 	check[s].hopeful = clock_ms();
 	enter(s, STALE);
-	(void)local_redis_drop_replicas(context_get()->redis, s);
+	(void)redis_server_drop_replicas(context_get()->redis, s);
 	events_post(.kind = EV_GONE, .instance = s);
 	auto_failover_soon();
 }
@@ -145,7 +145,7 @@ tend_stale(int s, svip_ms now)
 	if (now - check[s].since < STALE_MS && now - check[s].hopeful < REFUSED_MS &&
 	    auto_failover_active()) {
 		if (t->node == d->core.conf.self)
-			(void)local_redis_drop_replicas(d->redis, s);
+			(void)redis_server_drop_replicas(d->redis, s);
 		return;
 	}
 	if (t->node == d->core.conf.self)
@@ -228,12 +228,12 @@ restart_check_role(int s, bool master)
 		c->since = clock_ms();
 	if (!master || promoted || !auto_failover_active()) {
 		if (c->step != TRUSTED) /* for its run_id */
-			(void)local_redis_info(d->redis, s, INFO_ALL, on_info);
+			(void)redis_server_info(d->redis, s, INFO_ALL, on_info);
 		c->loading = false;
 		enter(s, TRUSTED);
 		return true;
 	}
-	if (c->step == UNCHECKED && local_redis_info(d->redis, s, INFO_ALL, on_info) == 0) {
+	if (c->step == UNCHECKED && redis_server_info(d->redis, s, INFO_ALL, on_info) == 0) {
 		enter(s, READING);
 		if (!ev_is_active(&tick)) {
 			ev_timer_init(&tick, on_tick, TICK_MS / 1000.0, TICK_MS / 1000.0);

@@ -16,7 +16,7 @@
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "tickle_request.h"
 #include "vip/announcer.h"
 #include "vip/conflict.h"
@@ -361,7 +361,7 @@ on_unreset(int s, int err, svip_ms left)
 	slot->reset_error = err;
 	if (slot->trouble->end_error[0] != '\0' || clock_ms() < busy_until)
 		wait = 0;
-	if (local_redis_end(context_get()->redis, s, slot->conf, wait) == -ETIMEDOUT)
+	if (redis_server_end(context_get()->redis, s, slot->conf, wait) == -ETIMEDOUT)
 		busy_until = clock_ms() + 1000;
 }
 

@@ -7,7 +7,7 @@
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 
 /* Keys of heartbeat words (doc/PROTOCOL.md). */
 #define KEY_PAUSE 0x7376697070617573u   /* "svippaus" */
@@ -102,7 +102,7 @@ on_position(int s, svip_ms asked, const struct replication_info *info, enum repl
 
 	/* The fault is dated from the answer to ROLE, which must not lag behind the samples. */
 	if (fault == REPLY_FINE && !info->master)
-		local_redis_poll(context_get()->redis, s);
+		redis_server_poll(context_get()->redis, s);
 	if (fault != REPLY_FINE || !info->master ||
 	    a->trigger.node != context_get()->core.conf.self)
 		return;
@@ -125,7 +125,7 @@ auto_failover_poll_position(int s, svip_ms now)
 	    (now - a->polled < DATASET_POLL_MS * 7 / 8 && a->polled != 0))
 		return;
 	a->polled = now;
-	(void)local_redis_info(d->redis, s, INFO_ALL, on_position);
+	(void)redis_server_info(d->redis, s, INFO_ALL, on_position);
 }
 
 bool

@@ -44,7 +44,7 @@ struct context {
 	struct trouble trouble[SVIP_INSTANCES_MAX];
 	struct history history;
 	struct sentinels *sentinels; /* connections to them, */
-	struct local_redis *redis;   /* and to each instance's Redis on this host */
+	struct redis_server *redis;  /* and to each instance's Redis on this host */
 	/* why a Sentinel would refuse a new connection; empty: it wouldn't, or wasn't asked */
 	char sentinel_login[SVIP_SENTINELS_MAX][SVIP_TEXT_MAX];
 	enum conn_error sentinel_login_code[SVIP_SENTINELS_MAX];

@@ -22,7 +22,7 @@
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "steering_share.h"
 
@@ -197,7 +197,7 @@ events_carry_out(void)
 		to_poll[i] = false;
 		/* While all name another node, it is not urgent what the local Redis is. */
 		if (sentinel_poll_unsure(d->sentinels, i))
-			local_redis_poll(d->redis, i);
+			redis_server_poll(d->redis, i);
 	}
 	for (int i = 0; i < n_told; i++) {
 		if (told[i].kind == ACT_STATE)

@@ -9,7 +9,7 @@
 #include "ipc/tally.h"
 #include "move_log.h"
 #include "os/clock.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 
 #define RECORD_END 0x7772697465656e64u /* "writeend", XOR the instance's id */
 
@@ -125,7 +125,7 @@ static void
 poll_redis(int s, struct watch *w)
 {
 	w->polled = clock_ms();
-	(void)local_redis_info(context_get()->redis, s, INFO_ALL, on_info);
+	(void)redis_server_info(context_get()->redis, s, INFO_ALL, on_info);
 }
 
 void

@@ -8,7 +8,7 @@
 #include "net/ifcache.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "vip/vip.h"
 
 bool
@@ -52,7 +52,7 @@ redis_hold_writes(int i, svip_ms ms)
 		return;
 	if (ms <= 0)
 		redis_give_writes_back(i);
-	else if (local_redis_hold_writes(d->redis, i, ms) != 0)
+	else if (redis_server_hold_writes(d->redis, i, ms) != 0)
 		log_warning(
 		    "%s: writes are not paused for the failover: the local Redis is not connected",
 		    d->slot[i].name);
@@ -75,7 +75,7 @@ redis_give_writes_back(int i)
 		return;
 	resume_due[i] = core_holds(&d->core, in) && !in->role_master;
 	if (!resume_due[i])
-		(void)local_redis_give_writes_back(d->redis, i);
+		(void)redis_server_give_writes_back(d->redis, i);
 }
 
 void
@@ -101,6 +101,6 @@ redis_eager(int s)
 	               clock_ms() - d->slot[s].auto_failover.guard.in_touch <
 	                   2 * (svip_ms)d->slot[s].auto_failover.guard.down_after_ms;
 
-	local_redis_eager(
+	redis_server_eager(
 	    d->redis, s, guarded || (d->set->expedite_ms > 0 && (context_holds(s) || awaited)));
 }

@@ -11,7 +11,7 @@
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority_store.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "steering_share.h"
 
 enum {
@@ -85,7 +85,7 @@ finish(int s, enum priority_result result, int value, const char *text)
 }
 
 static void
-on_config(int s, enum local_redis_result result, int value, const char *text)
+on_config(int s, enum redis_server_result result, int value, const char *text)
 {
 	static const enum priority_result results[] = {
 		[CONFIG_DONE] = PRIORITY_DONE,
@@ -135,24 +135,25 @@ record(int s)
 static int
 perform(int s, enum priority_step step)
 {
-	struct local_redis *redis = context_get()->redis;
+	struct redis_server *redis = context_get()->redis;
 
 	switch (step) {
 	case PRIORITY_IDENTIFY:
-		return local_redis_info(redis, s, INFO_ALL, on_info);
+		return redis_server_info(redis, s, INFO_ALL, on_info);
 	case PRIORITY_TRY_SAVE:
 	case PRIORITY_SAVE:
-		return local_redis_rewrite(redis, s, on_config);
+		return redis_server_rewrite(redis, s, on_config);
 	case PRIORITY_RECORD:
 		record(s);
 		break;
 	case PRIORITY_VERIFY:
 	case PRIORITY_COMPARE:
-		return local_redis_get_priority(redis, s, on_config);
+		return redis_server_get_priority(redis, s, on_config);
 	case PRIORITY_RAISE:
-		return local_redis_set_priority(redis, s, PRIORITY_STEERED, on_config);
+		return redis_server_set_priority(redis, s, PRIORITY_STEERED, on_config);
 	case PRIORITY_RESTORE:
-		return local_redis_set_priority(redis, s, target[s].priority.record.old, on_config);
+		return redis_server_set_priority(
+		    redis, s, target[s].priority.record.old, on_config);
 	case PRIORITY_IDLE:
 	case PRIORITY_RAISED:
 		break;
@@ -213,7 +214,7 @@ advance(int s, svip_ms now)
 static void
 share_flags(int s)
 {
-	enum local_redis_result access = local_redis_config_access(context_get()->redis, s);
+	enum redis_server_result access = redis_server_config_access(context_get()->redis, s);
 
 	steering_share_flag(s, STEERING_DENIED, access == CONFIG_DENIED);
 	steering_share_flag(s, STEERING_RENAMED, access == CONFIG_RENAMED);

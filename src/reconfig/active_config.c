@@ -35,7 +35,7 @@
 #include "os/crypto.h"
 #include "os/log.h"
 #include "os/script.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "vip/announcer.h"
 #include "vip/conflict.h"
@@ -88,7 +88,7 @@ active_config_add(int s, const struct set_instance *conf)
 	endpoints_follow();
 	announcer_add(s, slot->name);
 	sentinel_add(d->sentinels, s, conf->name);
-	local_redis_add(d->redis, s, &conf->redis);
+	redis_server_add(d->redis, s, &conf->redis);
 	movers_look(s);
 	track_look(s);
 }
@@ -124,7 +124,7 @@ take_away(struct context *d, int s)
 	steering_forget(s);
 	endpoints_forget(s);
 	sentinel_remove(d->sentinels, s);
-	local_redis_remove(d->redis, s);
+	redis_server_remove(d->redis, s);
 	announcer_stop(s);
 	conflict_stop(s);
 	vip_remove(s);
@@ -151,7 +151,7 @@ active_config_tell_io(void)
 		lists[i] = (d->core.list[0] >> i & 1) | (next.sentinels >> i & 1) << 1;
 	sentinel_follow(d->sentinels, set, lists);
 	fence_lease(set->lease_ms);
-	local_redis_follow(d->redis, set);
+	redis_server_follow(d->redis, set);
 	remote_master_follow(set);
 	heartbeat_io_nodes(set);
 	movers_forget_peers();
@@ -170,7 +170,7 @@ active_config_tell_io(void)
 		assert(slot->conf != NULL);
 		if (!set->hold_writes) /* nobody asks for that any more */
 			trouble_say(slot->trouble->writes_error, "");
-		local_redis_move(d->redis, i, &slot->conf->redis);
+		redis_server_move(d->redis, i, &slot->conf->redis);
 		set_resets(d, i);
 		vip_routes(i, slot->conf->route, slot->conf->n_routes);
 		set_fence(d, i);

@@ -24,7 +24,7 @@
 #include "os/log.h"
 #include "reconfig/file.h"
 #include "reconfig/reload.h"
-#include "redis/local_redis.h"
+#include "redis/redis_server.h"
 #include "snapshot.h"
 #include "vip/holds.h"
 #include "vip/translated.h"
@@ -181,7 +181,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 			selftest_start(d->loop, !d->set->observe, ipc_server_news);
 		CORE_EACH(i, &d->core)
 			if (trouble_any(d->slot[i].trouble))
-				local_redis_try(d->redis, i);
+				redis_server_try(d->redis, i);
 		translated_look();
 		login_check_soon();
 		readiness_watch_restart();

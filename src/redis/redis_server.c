@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* ROLE to the local Redis, again and again. Must not decide what an answer means, nor ever write to
  * Redis' data. */
-#include "local_redis.h"
+#include "redis_server.h"
 
 #include "os/clock.h"
 #include "os/log.h"
@@ -21,7 +21,7 @@ enum {
 };
 
 struct link {
-	struct local_redis *set; /* NULL: no instance has this number */
+	struct redis_server *set; /* NULL: no instance has this number */
 	int instance;
 	struct svip_host host;
 	struct rkeep keep;
@@ -33,15 +33,15 @@ struct link {
 	bool loaded;            /* on each connection: Redis has read its data */
 	bool no_aof;            /* as read with `loaded` */
 	int min_replicas;       /* min-replicas-to-write, as last read; 0: unknown */
-	enum local_redis_result config_access;
+	enum redis_server_result config_access;
 };
 
-struct local_redis {
+struct redis_server {
 	struct ev_loop *loop;
 	const struct settings *conf; /* in force */
 	struct ev_timer tick;
 	unsigned ticks;
-	const struct local_redis_owner *owner;
+	const struct redis_server_owner *owner;
 	struct link link[SVIP_INSTANCES_MAX]; /* by instance */
 };
 
@@ -134,7 +134,7 @@ on_writes(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 }
 
 int
-local_redis_hold_writes(struct local_redis *set, int instance, svip_ms ms)
+redis_server_hold_writes(struct redis_server *set, int instance, svip_ms ms)
 {
 	char number[24];
 
@@ -144,7 +144,7 @@ local_redis_hold_writes(struct local_redis *set, int instance, svip_ms ms)
 }
 
 int
-local_redis_give_writes_back(struct local_redis *set, int instance)
+redis_server_give_writes_back(struct redis_server *set, int instance)
 {
 	return rconn_ask(
 	    set->link[instance].keep.conn, RCONN_WORDS("CLIENT", "UNPAUSE"), on_writes, 0);
@@ -158,7 +158,7 @@ on_guarded(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 }
 
 int
-local_redis_guard_writes(struct local_redis *set, int instance, svip_ms ms)
+redis_server_guard_writes(struct redis_server *set, int instance, svip_ms ms)
 {
 	char number[24];
 
@@ -192,7 +192,8 @@ end(struct link *l, const char *laddr, bool only_ask)
 }
 
 int
-local_redis_end(struct local_redis *set, int instance, const struct set_instance *conf, svip_ms ms)
+redis_server_end(
+    struct redis_server *set, int instance, const struct set_instance *conf, svip_ms ms)
 {
 	struct link *l = &set->link[instance];
 	char laddr[SVIP_TEXT_MAX + 32];
@@ -252,7 +253,7 @@ on_replicaof(void *ctx, uint64_t tried, const struct redisReply *reply, svip_ms 
 }
 
 int
-local_redis_demote(struct local_redis *set, int instance, const struct svip_host *master)
+redis_server_demote(struct redis_server *set, int instance, const struct svip_host *master)
 {
 	char port[8];
 
@@ -262,7 +263,7 @@ local_redis_demote(struct local_redis *set, int instance, const struct svip_host
 }
 
 int
-local_redis_drop_replicas(struct local_redis *set, int instance)
+redis_server_drop_replicas(struct redis_server *set, int instance)
 {
 	return rconn_ask(set->link[instance].keep.conn,
 	    RCONN_WORDS("CLIENT", "KILL", "TYPE", "slave"), on_ignored, 0);
@@ -270,7 +271,7 @@ local_redis_drop_replicas(struct local_redis *set, int instance)
 
 /* ---- replica-priority ---- */
 
-static enum local_redis_result
+static enum redis_server_result
 config_result(const struct redisReply *reply)
 {
 	if (reply == NULL)
@@ -289,7 +290,7 @@ static void
 on_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	struct link *l = ((struct rkeep *)ctx)->ctx;
-	enum local_redis_result result = config_result(reply);
+	enum redis_server_result result = config_result(reply);
 	char text[REPLY_TEXT_MAX] = "";
 
 	if (result == CONFIG_DENIED || result == CONFIG_RENAMED)
@@ -297,11 +298,11 @@ on_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	if (reply != NULL && result != CONFIG_DONE)
 		reply_text(reply, REPLY_ERROR, text);
 	if (tag != 0)
-		((local_redis_configured *)(uintptr_t)tag)(
+		((redis_server_configured *)(uintptr_t)tag)(
 		    l->instance, result, replication_reply_setting(reply), text);
 }
 
-/* The first answer to local_redis_try(). */
+/* The first answer to redis_server_try(). */
 static void
 on_config_tried(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -313,15 +314,15 @@ on_config_tried(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms
 }
 
 int
-local_redis_get_priority(struct local_redis *set, int instance, local_redis_configured *told)
+redis_server_get_priority(struct redis_server *set, int instance, redis_server_configured *told)
 {
 	return rconn_ask(set->link[instance].keep.conn,
 	    RCONN_WORDS("CONFIG", "GET", "replica-priority"), on_config, (uintptr_t)told);
 }
 
 int
-local_redis_set_priority(
-    struct local_redis *set, int instance, int priority, local_redis_configured *told)
+redis_server_set_priority(
+    struct redis_server *set, int instance, int priority, redis_server_configured *told)
 {
 	char number[16];
 
@@ -331,14 +332,14 @@ local_redis_set_priority(
 }
 
 int
-local_redis_rewrite(struct local_redis *set, int instance, local_redis_configured *told)
+redis_server_rewrite(struct redis_server *set, int instance, redis_server_configured *told)
 {
 	return rconn_ask(set->link[instance].keep.conn, RCONN_WORDS("CONFIG", "REWRITE"), on_config,
 	    (uintptr_t)told);
 }
 
-enum local_redis_result
-local_redis_config_access(const struct local_redis *set, int instance)
+enum redis_server_result
+redis_server_config_access(const struct redis_server *set, int instance)
 {
 	return set->link[instance].config_access;
 }
@@ -349,7 +350,7 @@ local_redis_config_access(const struct local_redis *set, int instance)
  * the end of all connections to an address that no connection has, and REPLICAOF and CONFIG SET
  * with a value that is no number. Redis refuses them if it would refuse real ones. */
 void
-local_redis_try(struct local_redis *set, int instance)
+redis_server_try(struct redis_server *set, int instance)
 {
 	struct link *l = &set->link[instance];
 
@@ -391,7 +392,7 @@ on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	char text[REPLY_TEXT_MAX];
 
 	info.min_replicas = l->min_replicas;
-	((local_redis_told *)(uintptr_t)tag)(
+	((redis_server_told *)(uintptr_t)tag)(
 	    l->instance, asked, &info, fault, reply_text(reply, fault, text));
 }
 
@@ -409,8 +410,8 @@ on_info_for_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip
 }
 
 int
-local_redis_info(
-    struct local_redis *set, int instance, enum local_redis_info what, local_redis_told *told)
+redis_server_info(
+    struct redis_server *set, int instance, enum redis_server_info what, redis_server_told *told)
 {
 	struct rconn *conn = set->link[instance].keep.conn;
 
@@ -421,9 +422,9 @@ local_redis_info(
 }
 
 void
-local_redis_eager(struct local_redis *set, int instance, bool eager)
+redis_server_eager(struct redis_server *set, int instance, bool eager)
 {
-	set->link[instance].keep.cap_ms = eager ? LOCAL_REDIS_EAGER_MS : 0;
+	set->link[instance].keep.cap_ms = eager ? REDIS_SERVER_EAGER_MS : 0;
 }
 
 /* ---- life ---- */
@@ -447,7 +448,7 @@ on_up(struct rkeep *k)
 	l->set->owner->refused(l->instance, false);
 	l->loaded = false;
 	ask(l);
-	local_redis_try(l->set, l->instance);
+	redis_server_try(l->set, l->instance);
 }
 
 static void
@@ -467,7 +468,7 @@ on_down(struct rkeep *k, bool was_up, enum rconn_why why, const char *error)
 static void
 on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	struct local_redis *set = w->data;
+	struct redis_server *set = w->data;
 
 	set->ticks++;
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
@@ -485,7 +486,7 @@ on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 /* The core takes nothing when Redis' answer is older than a lease, so Redis is asked a bit more
  * often. When it matters the core asks in between, and a lost connection is noticed at once. */
 void
-local_redis_follow(struct local_redis *set, const struct settings *conf)
+redis_server_follow(struct redis_server *set, const struct settings *conf)
 {
 	set->conf = conf;
 	set->tick.repeat = (double)(conf->lease_ms * 3 / 4) / 1000.0;
@@ -499,15 +500,15 @@ local_redis_follow(struct local_redis *set, const struct settings *conf)
 		if (l->keep.up && (l->fault == REPLY_NO_AUTH || l->fault == REPLY_NO_PERMISSION))
 			rkeep_fail(&l->keep, RCONN_CLOSED, "the credentials have changed", false);
 		rkeep_retry(&l->keep);
-		local_redis_try(set, i); /* perhaps writes are to be held from now on */
+		redis_server_try(set, i); /* perhaps writes are to be held from now on */
 	}
 }
 
-struct local_redis *
-local_redis_init(
-    struct ev_loop *loop, const struct settings *conf, const struct local_redis_owner *owner)
+struct redis_server *
+redis_server_init(
+    struct ev_loop *loop, const struct settings *conf, const struct redis_server_owner *owner)
 {
-	struct local_redis *set = calloc(1, sizeof(*set));
+	struct redis_server *set = calloc(1, sizeof(*set));
 
 	if (set == NULL)
 		return NULL;
@@ -515,12 +516,12 @@ local_redis_init(
 	set->owner = owner;
 	ev_init(&set->tick, on_tick);
 	set->tick.data = set;
-	local_redis_follow(set, conf);
+	redis_server_follow(set, conf);
 	return set;
 }
 
 void
-local_redis_add(struct local_redis *set, int instance, const struct svip_host *host)
+redis_server_add(struct redis_server *set, int instance, const struct svip_host *host)
 {
 	static const struct rkeep_owner owner = { on_where, on_up, NULL, on_down };
 	struct link *l = &set->link[instance];
@@ -531,14 +532,14 @@ local_redis_add(struct local_redis *set, int instance, const struct svip_host *h
 }
 
 void
-local_redis_remove(struct local_redis *set, int instance)
+redis_server_remove(struct redis_server *set, int instance)
 {
 	rkeep_stop(&set->link[instance].keep);
 	set->link[instance].set = NULL;
 }
 
 void
-local_redis_move(struct local_redis *set, int instance, const struct svip_host *host)
+redis_server_move(struct redis_server *set, int instance, const struct svip_host *host)
 {
 	struct link *l = &set->link[instance];
 
@@ -550,7 +551,7 @@ local_redis_move(struct local_redis *set, int instance, const struct svip_host *
 }
 
 void
-local_redis_poll(struct local_redis *set, int instance)
+redis_server_poll(struct redis_server *set, int instance)
 {
 	struct link *l = &set->link[instance];
 
@@ -561,7 +562,7 @@ local_redis_poll(struct local_redis *set, int instance)
 }
 
 const char *
-local_redis_trouble(const struct local_redis *set, int instance)
+redis_server_trouble(const struct redis_server *set, int instance)
 {
 	const struct rkeep *k = &set->link[instance].keep;
 
@@ -569,7 +570,7 @@ local_redis_trouble(const struct local_redis *set, int instance)
 }
 
 bool
-local_redis_volatile(const struct local_redis *set, int instance)
+redis_server_volatile(const struct redis_server *set, int instance)
 {
 	return set->link[instance].no_aof;
 }
