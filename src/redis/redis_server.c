@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* ROLE to the local Redis, again and again. Must not decide what an answer means, nor ever write to
- * Redis' data. */
+/* Must not decide what a reply means, nor ever write to Redis' data. */
 #include "redis_server.h"
 
 #include "os/clock.h"

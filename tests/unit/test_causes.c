@@ -513,7 +513,7 @@ other_port(void)
 	all_name("10.0.0.11:6380");
 }
 
-/* As the looks of failover_check.c have it. */
+/* As the readiness watch reports it. */
 static void
 other_port_at_a_replica(void)
 {
