@@ -34,13 +34,13 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
     const char *text)
 {
 	const struct context *d = context_get();
-	const struct replication_info *new = survey_master(s, SURVEY_DEMOTION);
+	const struct replication_info *successor = survey_master(s, SURVEY_DEMOTION);
 	const struct svip_host *host = &d->core.master[auto_failover_of(s)->guard.successor][s];
 
 	/* Sentinel may know the local Redis by a second address, or have just promoted it. */
-	if (fault == REPLY_FINE && new != NULL &&new->master && local->master &&
-	    !local->loading &&strcmp(local->run_id, new->run_id) != 0 &&
-	    strcmp(local->previous_id, new->id) != 0) {
+	if (fault == REPLY_FINE && successor != NULL && successor->master && local->master &&
+	    !local->loading && strcmp(local->run_id, successor->run_id) != 0 &&
+	    strcmp(local->previous_id, successor->id) != 0) {
 		log_notice(
 		    "%s: the local Redis has been replaced by %s: demoting it at offset %llu",
 		    d->slot[s].name, svip_host_shown(host), (unsigned long long)local->offset);
@@ -53,9 +53,9 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 static void
 on_survey(int s)
 {
-	const struct replication_info *new = survey_master(s, SURVEY_DEMOTION);
+	const struct replication_info *successor = survey_master(s, SURVEY_DEMOTION);
 
-	if (new != NULL &&new->master && !new->loading && !demotion[s].asked &&
+	if (successor != NULL && successor->master && !successor->loading && !demotion[s].asked &&
 	    (auto_failover_of(s)->guard.named ||
 	        survey_read(s, SURVEY_DEMOTION, NULL)->own.port != 0))
 		demotion[s].asked =
