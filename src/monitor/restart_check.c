@@ -31,6 +31,7 @@ enum step { UNCHECKED, READING, COMPARING, STALE, TRUSTED };
 static struct check {
 	enum step step;
 	bool replica; /* its last answer to ROLE */
+	bool demoted; /* this process has been a replica */
 	bool loading; /* it has been seen loading since it was last trusted */
 	char run_id[REPLICATION_ID_MAX],
 	    checked_id[REPLICATION_ID_MAX]; /* trusted; being checked */
@@ -193,6 +194,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 {
 	struct auto_failover *a = auto_failover_of(s);
 	struct check *c = &check[s];
+	bool restarted;
 
 	if (fault == REPLY_NO_CONNECTION)
 		return;
@@ -201,7 +203,9 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		strcpy(c->run_id, info->run_id);
 	if (c->step != READING)
 		return;
-	if (fault != REPLY_FINE || !info->master || !has_restarted(c, info) || !may_be_named(s)) {
+	restarted = fault == REPLY_FINE && info->master && has_restarted(c, info);
+	c->demoted = c->demoted && !restarted;
+	if (!restarted || !may_be_named(s)) {
 		trust(s);
 		return;
 	}
@@ -224,6 +228,7 @@ restart_check_role(int s, bool master)
 	bool promoted = c->replica;
 
 	c->replica = !master;
+	c->demoted = c->demoted || !master;
 	if (c->step == UNCHECKED)
 		c->since = clock_ms();
 	if (!master || promoted || !auto_failover_active()) {
@@ -240,9 +245,10 @@ restart_check_role(int s, bool master)
 			ev_timer_start(d->loop, &tick);
 		}
 	}
-	/* Whatever its data: writes are lost if it came back while Sentinel replaces it. */
+	/* Whatever its data: writes are lost if it came back while Sentinel replaces it. If it has
+	 * been a replica since, the failover is the one that promotes it. */
 	return c->step == TRUSTED &&
-	       !(d->core.inst[s].redis_gone && failover_progress_under_way(s) &&
+	       !(d->core.inst[s].redis_gone && !c->demoted && failover_progress_under_way(s) &&
 	           clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS);
 }
 

@@ -9,6 +9,7 @@ import pytest
 from automatic import (assert_nothing_lost, break_replication, call, declines, failovers, firewall, info, make_automatic, moves_once,
                        stays)
 from cluster import Instance, server
+from handovers import handover
 from netns import wait_until
 from resp import RespError
 
@@ -273,6 +274,18 @@ def test_a_former_master_that_starts_again_is_demoted_at_once(auto, how):
     c.wait_settled(but=["h1"])
     c.start_redis("h1") if how == "redis" else c.boot("h1")
     wait_until(lambda: "demoting it" in c.hosts["h1"].log() and role(c, "h1") == "slave", 10, "svipd demotes it")
+
+
+def test_a_redis_that_once_crashed_as_master_gets_the_vip_when_it_is_promoted_again(auto):
+    c = auto()
+    c.kill_redis("h1")
+    new = c.wait_settled(but=["h1"])
+    c.start_redis("h1")
+    wait_until(lambda: role(c, "h1") == "slave" and info(c, "h1")["master_link_status"] == "up", 30, "it is in sync")
+    assert c.svipctl(new, "wait-ready", timeout=70).returncode == 0
+    status, answer = handover(c, new, "--to", c.address("h1"))
+    assert status == 0 and c.holders() == {"h1"}, answer
+    assert "cannot-hold" not in c.hosts[new].log() and failovers(c) == 2
 
 
 def test_an_unrelated_redis_is_never_demoted(auto):
