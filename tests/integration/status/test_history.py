@@ -70,6 +70,7 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(cluster):
 
 def test_a_move_names_the_node_that_requested_it(make_cluster):
     c = make_cluster(settings={"auto-failover": '"on"'}, down_after=30000, failover_timeout=180000)
+    wait_until(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), 10, "all know the master's offset")
     c.power_off("h1")
     new = c.wait_settled(but=["h1"], timeout=30)
     for name in ("h2", "h3"):

@@ -51,6 +51,7 @@ def test_a_dead_master_host_is_one_line_that_says_when_the_failover_comes(make_c
 
 def test_with_auto_failover_the_promised_time_is_not_sentinels(make_cluster):
     c = make_cluster(settings={"auto-failover": "on", "auto-failover-after": '"8s"'}, **SLOW)
+    wait_until(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), 10, "all know the master's offset")
     c.power_off("h1")
     reads(c, ["h2"], rf"{VIP} is DOWN: host {H1} unreachable for [\d.]+ s; Sentinel fails over in about \d s", "power and network")
     promised, begun = int(re.search(r"about (\d+) s", top(c, "h2"))[1]), time.monotonic()
