@@ -72,7 +72,9 @@ start(void **state)
 			.priority = 100, .linked = true, .age_ms = 100, .run_id = 11u + (unsigned)i
 		};
 		assert_true(svip_host_parse(hosts[i + 1], 6379, &list[i].host));
-		info.replica[i] = (struct replication_replica){ list[i].host, true, 500 };
+		info.replica[i] = (struct replication_replica){
+			.host = list[i].host, .online = true, .offset = 500
+		};
 	}
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	return 0;
@@ -835,7 +837,8 @@ a_replica_outside_the_nodes_is_not_eligible(void **state)
 {
 	list[2] = list[1];
 	assert_true(svip_host_parse("10.0.0.99", 6379, &list[2].host));
-	info.replica[info.n++] = (struct replication_replica){ list[2].host, true, 500 };
+	info.replica[info.n++] =
+	    (struct replication_replica){ .host = list[2].host, .online = true, .offset = 500 };
 	next();
 	all_surveyed(3);
 	info_told();
