@@ -4,6 +4,7 @@
 tests/chaos/run and tests/integration/meta/test_chaos.py use it.
 """
 
+import contextlib
 import os
 import re
 import shutil
@@ -125,8 +126,9 @@ class Round:
                 self.record.close()
                 self.logs = self.path.with_suffix(".logs")
                 shutil.rmtree(self.logs, ignore_errors=True)
-                shutil.copytree(c.dir, self.logs, ignore=shutil.ignore_patterns("*.sock", "key", "appendonlydir", "*.so"),
-                                ignore_dangling_symlinks=True)
+                with contextlib.suppress(shutil.Error):  # temporary files vanish; it is raised after all others are copied
+                    shutil.copytree(c.dir, self.logs, ignore=shutil.ignore_patterns("*.sock", "key", "appendonlydir", "*.so"),
+                                    ignore_dangling_symlinks=True)
 
     def _run(self, c, during):
         s = self.shape
