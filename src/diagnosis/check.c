@@ -12,11 +12,15 @@
 #include <string.h>
 
 #include "causes.h"
+#include "failover/trigger.h"
 #include "routes.h"
 #include "util/route.h"
 #include "util/text.h"
 
-enum { SOON_MS = 10000 }; /* a peer has had time for some heartbeats */
+enum {
+	SOON_MS = 10000, /* a peer has had time for some heartbeats */
+	PROBE_MS = 1000, /* for the last probe of a silent host to time out */
+};
 
 enum grade { OK, DEGRADED, MISSING }; /* in the order of enum cause_severity */
 static const char *const words[] = { "ok", "degraded", "missing" };
@@ -274,6 +278,24 @@ put_writes(struct table *t, const struct report *r)
 		    refused(r, DEMOTE));
 }
 
+/* Advice, not a fault: a short timeout also finds a hung Redis sooner. */
+static void
+put_down_after(struct table *t, const struct report *r)
+{
+	svip_ms advised = r->set->auto_failover_after_ms + TRIGGER_MARGIN_MS + PROBE_MS;
+
+	CORE_EACH(i, r->core) {
+		svip_ms ms = r->slot[i].readiness.down_after_ms;
+
+		if (!r->set->auto_failover || ms == 0 || ms >= advised)
+			continue;
+		put(t, "down-after", OK, NULL,
+		    "with %lld ms svipd leaves some failovers to Sentinel, which can take longer; better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %lld",
+		    (long long)ms, r->slot[i].conf->name, (long long)advised);
+		return;
+	}
+}
+
 /* Whether multicast works. Nodes that aren't heard at all are among the causes. */
 static void
 put_peers(struct table *t, const struct report *r)
@@ -354,6 +376,7 @@ make_table(const struct report *r)
 	put(t, "capabilities", OK, NULL, "CAP_NET_ADMIN and CAP_NET_RAW, and no other");
 	put_steady(t, r);
 	put_writes(t, r);
+	put_down_after(t, r);
 	put_peers(t, r);
 	return made;
 }

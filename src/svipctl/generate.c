@@ -24,6 +24,9 @@ enum { LIMIT_S = 5, SENTINEL_PORT = 26379, REDIS_PORT = 6379, DOWN_MAX = 32, RED
 
 enum { SILENT_MS = 3000 }; /* a Sentinel that has answered since is only reconnecting, or busy */
 
+/* What `svipctl check` advises with the default of auto-failover-after. */
+enum { ADVISED_DOWN_AFTER_MS = 5000 };
+
 #define SENTINEL_PASSWORD_FILE "/etc/svipd/sentinel.password"
 #define REDIS_PASSWORD_FILE "/etc/svipd/redis.password"
 
@@ -531,6 +534,11 @@ print_instance(const redisReply *master, const char *interface, bool routed)
 
 	printf("\n# Now at %s, port %s; down after %s ms, quorum %s.\n", field(master, "ip"), port,
 	    field(master, "down-after-milliseconds"), quorum);
+	if (strtol(field(master, "down-after-milliseconds"), NULL, 10) < ADVISED_DOWN_AFTER_MS)
+		printf(
+		    "# With so short a timeout svipd leaves some failovers to Sentinel, which can take longer.\n"
+		    "# Better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %d\n",
+		    name, ADVISED_DOWN_AFTER_MS);
 	printf("vip \"%s\" {\n\tinterface = \"%s\"%s\n", name,
 	    interface == NULL ? "eth0" : interface,
 	    interface == NULL ? " # a guess: this host is not a node" : "");

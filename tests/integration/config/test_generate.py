@@ -52,6 +52,18 @@ def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled
     assert "rc=0" in answer, answer
 
 
+def test_generate_and_check_advise_against_a_short_timeout(make_cluster):
+    c = make_cluster(down_after=3000)
+    advice = "SENTINEL SET mymaster down-after-milliseconds 5000"
+    netns.wait_until(lambda: advice in c.svipctl("h1", "check", timeout=30).stdout, 30, "check gives the advice")
+    assert advice in generate(c, "h2", "--sentinel", SENTINEL)
+    for node in c.sentinels:
+        with c.redis(node, 26379) as r:
+            r.call(*advice.split())
+    netns.wait_until(lambda: advice not in c.svipctl("h1", "check", timeout=30).stdout, 30, "check is content")
+    assert advice not in generate(c, "h2", "--sentinel", SENTINEL)
+
+
 def test_a_sentinel_asked_by_loopback_is_written_at_the_address_that_others_use(make_cluster):
     c = make_cluster()
     c.wait_sentinels()
