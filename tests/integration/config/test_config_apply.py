@@ -122,6 +122,7 @@ def test_root_takes_back_only_what_svipd_itself_could_read(c):
     assert all(knows(c, n) == ["mymaster"] for n in c.nodes)
 
 
+@pytest.mark.auto_failover_off  # its note names each node's own file, so the reports would differ
 def test_a_warning_about_an_included_file_names_that_file(c):
     more = c.dir / "more.conf"
     more.write_text('\nvip "more" { interface = "eth0" address = "10.77.0.59/24" }\n')

@@ -122,7 +122,7 @@ def test_another_key_is_refused_told_and_logged(make_cluster):
     for name, other in (("h1", "h3"), ("h3", "h1")):
         status, nodes = diff(c, name, c.address(other))
         assert status == 2 and "its key or its `nodes` differ" in nodes[other]["error"], nodes
-        assert f"node {c.address(name)} refused: wrong key" in c.hosts[other].log()
+        assert f"peer channel: node {c.address(name)} rejected: wrong key" in c.hosts[other].log()
     assert diff(c, "h1", c.address("h2"))[0] == 0
 
 
