@@ -154,6 +154,7 @@ def test_a_node_that_is_cut_off_does_not_claim_that_the_vip_is_down(make_cluster
     reads(c, ["h3"], f"{VIP} may be DOWN: only 1 of 3 Sentinels answers; no other node is reachable", "this host's network")
 
 
+@pytest.mark.auto_failover_off
 def test_a_crashed_svipd_on_a_live_master_is_not_a_dead_host(cluster):
     c = cluster
     c.end("h1", "svipd")
