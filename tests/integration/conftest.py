@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Fixtures: clusters that are checked and removed at the end of each test, and the record of what was measured.
 
-    ./run                              all tests; needs root, about seven minutes
+    ./run                              all tests; needs root
     ./run test_failover.py -k planned  some of them
 
 In the environment: SVIPD and SVIPCTL (the programs to test), SVIP_RESULTS (a file that gets a JSON line for each
