@@ -39,6 +39,7 @@ HEARTBEAT_PORT = 8386
 GUARDS = {"lifetime": 2.2}  # svipd's defaults by `fence`, in seconds; else 0.06, with the packet filter
 REPO = Path(__file__).resolve().parents[2]
 RELEASES = [line.split()[0] for line in (REPO / "tests/integration/releases").read_text().splitlines()]
+AUTOMATIC_RELEASES = RELEASES[RELEASES.index("0.3.0"):]  # those that have the key auto-failover
 
 
 def program(name, release=None):

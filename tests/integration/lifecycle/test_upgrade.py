@@ -2,6 +2,7 @@
 """This version beside a released one: hosts change from one to the other and back, one by one, and nobody notices.
 
 `./bootstrap released` builds the releases; what isn't there is skipped. `make upgrades` has more of it, at random.
+These clusters have no auto-failover, which the first releases lack: test_upgrade_automatic.py has it.
 """
 
 import json

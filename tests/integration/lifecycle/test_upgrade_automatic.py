@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Upgrades from the releases that have auto-failover, with that key on: their state files count, and a mixed cluster fails over."""
+
+import json
+import re
+import time
+
+import pytest
+from automatic import DEFAULTS, ON, assert_nothing_lost, causes, failovers, requests
+from cluster import AUTOMATIC_RELEASES, program
+from configs import apply, in_force, quoted
+from netns import now, wait_until
+from restarts import GOES_ON, replace
+
+LEASE = 4.0  # longer than a start on a slow machine
+soak = pytest.mark.soak
+
+
+@pytest.fixture(params=AUTOMATIC_RELEASES)
+def old(request):
+    """A release that is there."""
+    try:
+        program("svipd", request.param)
+    except FileNotFoundError as error:
+        pytest.skip(str(error))
+    return request.param
+
+
+def make_released(make_cluster, old, **options):
+    return make_cluster(**{**DEFAULTS, "lease": LEASE, **options}, release=old, settings=ON)
+
+
+def state_file(c, name, suffix):
+    return c.hosts[name].dir / f"svipd.conf.{suffix}"
+
+
+def change_to(c, name, release):
+    """Restarts svipd as that release, which must accept the state files of the other."""
+    before = len(c.hosts[name].log())
+    replace(c, name, release)
+    c.wait_peers()
+    said = c.hosts[name].log()[before:]
+    assert not re.search(r"svipd\.conf\.(inforce|before|next|sentinels|history)", said), said
+
+
+def push(c, text, names):
+    for name in names:
+        c.write_config(name, text)
+        assert c.svipctl(name, "reload").returncode == 0
+
+
+def has_longer_lease(c, name):
+    return 'lease = "5000ms"' in state_file(c, name, "inforce").read_text()
+
+
+def wait_longer_lease(c):
+    wait_until(lambda: in_force(c, c.nodes) and all(has_longer_lease(c, n) for n in c.nodes), 60, c.describe)
+
+
+def moves(c, name):
+    """The hosts that the VIP came to, by this node's history."""
+    return [c.host_of(m["to"]) for m in json.loads(c.svipctl(name, "-j", "history").stdout)["moves"]]
+
+
+def hand_over(c, holder):
+    """Returns the new holder, when every node has stored the move."""
+    c.wait_sentinels()
+    before = {n: moves(c, n) for n in c.nodes}
+    c.handover(holder)
+    new = c.wait_settled(but=[holder])
+
+    def stored(name):
+        file = state_file(c, name, "history")
+        return file.exists() and [c.host_of(m["to"]) for m in json.loads(file.read_text())["moves"]] == moves(c, name) != before[name]
+    for name in c.nodes:
+        wait_until(lambda: stored(name), 20, lambda: f"{name} has stored the move: {moves(c, name)}")
+    c.wait_sentinels()
+    return new
+
+
+@pytest.mark.parametrize("holder_first", [True, pytest.param(False, marks=soak)], ids=["holder first", "holder last"])
+def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_cluster, old, holder_first):
+    c = make_released(make_cluster, old)
+    writer, holder = c.writer(timeout=3), "h1"
+    for done, release in enumerate((None, old), 1):
+        holder = hand_over(c, holder)  # by the version that is about to be replaced
+        writer.wait_writing()
+        begun, idle, resumed = now(), c.subscriber(), c.hosts[holder].log().count(GOES_ON)
+        for name in sorted(c.nodes, key=lambda n: n == holder, reverse=holder_first):
+            assert all(state_file(c, name, suffix).exists() for suffix in ("inforce", "sentinels"))
+            history = moves(c, name)
+            change_to(c, name, release)
+            wait_until(lambda: moves(c, name) == history, 10, lambda: f"{name} shows {history}: {moves(c, name)}")
+            writer.wait_writing()
+        assert c.hosts[holder].log().count(GOES_ON) == resumed + 1
+        numbers = [number for number, asked, _ in writer.acks() if asked > begun]
+        assert numbers == list(range(numbers[0], numbers[-1] + 1)), "a request has failed"
+        assert idle.ended() is None and c.holders() == {holder} and failovers(c) == done
+        for name in c.nodes:
+            assert not any(c.status(name)["heartbeats"]["refused"].values())
+    assert_nothing_lost(c, writer, holder)
+
+
+def test_a_pause_and_a_half_pushed_change_outlast_the_upgrade(make_cluster, old):
+    c = make_released(make_cluster, old)
+    writer, pushed = c.writer(timeout=3), c.config(lease='"5s"')
+
+    def wait_paused(paused):
+        wait_until(lambda: all(("auto-failover-paused" in causes(c, n)) == paused for n in c.nodes), 15,
+                   lambda: f"paused is {paused}: {[causes(c, n) for n in c.nodes]}")
+
+    assert c.svipctl("h1", "auto-failover", "pause").returncode == 0
+    wait_paused(True)
+    push(c, pushed, ["h1", "h2"])
+    for name in c.nodes:
+        replace(c, name, None)
+        wait_paused(True)
+    assert c.status("h1")["file"] and not any(has_longer_lease(c, n) for n in c.nodes)
+    push(c, pushed, ["h3"])
+    wait_longer_lease(c)
+    assert c.svipctl("h1", "auto-failover", "resume").returncode == 0
+    wait_paused(False)
+    assert c.observer.moves(c.all_vips()[0]) == ["h1"] and failovers(c) == 0
+    assert_nothing_lost(c, writer, "h1")
+
+
+@pytest.mark.long
+def test_a_change_in_its_joint_phase_outlasts_an_upgrade_and_a_downgrade(make_cluster, old):
+    """It adds a node that never runs, so it cannot finish by itself."""
+    c = make_released(make_cluster, old)
+    writer, absent = c.writer(timeout=3), "10.77.0.77"
+    time.sleep(LEASE + 3)  # a new process does not count Sentinels that have just started, and the absent node yields nothing
+    push(c, c.config(nodes=quoted([*map(c.address, c.nodes), absent])), c.nodes)
+    wait_until(lambda: all(c.status(n)["change"] and state_file(c, n, "next").exists() for n in c.nodes), 20, c.describe)
+    for name, release in [(n, None) for n in c.nodes] + [("h3", old)]:
+        change_to(c, name, release)
+        assert c.status(name)["change"] and state_file(c, name, "next").exists()
+    status, answer = apply(c, "h2", c.config(lease='"5s"'), "--absent-ok", absent)
+    assert status == 0, answer
+    wait_longer_lease(c)
+    assert c.observer.moves(c.all_vips()[0]) == ["h1"] and failovers(c) == 0
+    assert_nothing_lost(c, writer, "h1")
+
+
+IN_CI = ("redis", "h1"), ("host", "h2 h3")
+MIXES = [pytest.param(crash, upgraded, marks=pytest.mark.long if (crash, upgraded) in IN_CI else soak)
+         for crash in ("redis", "host") for upgraded in ("h1", "h2", "h1 h2", "h2 h3")]
+
+
+@pytest.mark.parametrize("crash, upgraded", MIXES)
+def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, old, crash, upgraded):
+    """A master's node that runs 0.3.0 does not tell its offset, so upgraded nodes leave the failover to the others or to Sentinel."""
+    upgraded = upgraded.split()
+    informed = "h1" in upgraded or old != "0.3.0"
+    c = make_released(make_cluster, old, down_after=30000 if informed else 15000)
+    for name in upgraded:
+        change_to(c, name, None)
+    writer = c.writer()
+    if informed:
+        wait_until(lambda: all(c.instance(n)["master_offset"] is not None for n in upgraded), 10, "they know the master's offset")
+    replicated = writer.acks()[-1][0]
+    with c.redis("h1") as r:
+        r.call("SET", "mark", "1")
+        assert r.call("WAIT", "2", "10000") == 2
+    if crash == "redis":
+        c.kill_redis("h1")
+    else:
+        c.power_off("h1")
+    new = c.wait_settled(but=["h1"], timeout=60)
+    writer.wait_writing()
+    if informed:
+        wait_until(lambda: requests(c, new), 5, "svipd has requested the failover")
+    else:
+        assert not {by for by, _ in requests(c, new)} & set(upgraded)
+    if crash == "redis":
+        c.start_redis("h1")
+    else:
+        c.boot("h1")
+    with c.hurried():
+        c.wait_replicas(new, timeout=40)
+    c.wait_peers()
+    assert failovers(c) == 1 and c.observer.moves(c.all_vips()[0]) == ["h1", new]
+    with c.redis(new) as r:
+        assert [number for number in writer.missing(r) if number <= replicated] == []
