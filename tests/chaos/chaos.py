@@ -16,7 +16,7 @@ from pathlib import Path
 import plan
 import stories
 from checker import READY, SILENCE, Checker
-from cluster import GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program
+from cluster import AUTOMATIC_RELEASES, GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program
 from nemesis import FILLER, GUARD, Nemesis
 from netns import now
 from record import CHUNK, Auditor, Doctor, Record, idle_subscriber
@@ -25,17 +25,17 @@ SETTLE = 120.0  # after the last heal; Sentinels that were stopped do nothing fo
 
 
 def command(shape, seconds):
-    off = not shape.auto and not shape.upgrades
+    off = not shape.auto
     if shape.alone or off:
-        return f"tests/chaos/run{' -1' * shape.alone}{' -n' * off} -s {shape.seed} -t {seconds:g}"
+        return f"tests/chaos/run{' -1' * shape.alone}{' -u' * shape.upgrades}{' -n' * off} -s {shape.seed} -t {seconds:g}"
     return f"make {'upgrades' if shape.upgrades else 'chaos'} SEED={shape.seed} SECONDS={seconds:g}"
 
 
-def versions(directory, released):
+def versions(directory, shape):
     """The programs between which upgrades go: svipd and the releases, or svipd and a copy with another version's number."""
     first = Path(program("svipd"))
-    if released:
-        return [str(first)] + [program("svipd", release) for release in RELEASES]
+    if shape.upgrades:
+        return [str(first)] + [program("svipd", release) for release in (AUTOMATIC_RELEASES if shape.auto else RELEASES)]
     data, second = first.read_bytes(), Path(directory) / "svipd"
     number = re.search(rb"svipd (\d+\.\d+\.\d+)\0", data)
     if not number:
@@ -147,7 +147,7 @@ class Round:
         self.witnesses = [("address", {}, c.observer.records)]
         prober = c.prober()
         self.witnesses.append(("probe", {}, lambda: [{"answer": r} for r in prober.records()]))
-        n = Nemesis(c, s, self.faults, self.record, library, versions(c.dir, s.upgrades))
+        n = Nemesis(c, s, self.faults, self.record, library, versions(c.dir, s))
         c.start(svipd=False)
         for i in c.instances:
             with c.redis("h1", i.port) as r:

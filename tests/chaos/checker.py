@@ -19,6 +19,7 @@ no harm     The replica that a request of svipd promotes has every write that th
             RECENT seconds before the fault. The fault is the last moment at which the requesting node surely heard of the master's
             Redis. What the master itself lost in a restart is not owed. Not judged when another fault hits Redis, Sentinel or the
             network between the request and the promotion.
+            These three are not judged among releases: 0.3.0 is known to request needless and harmful failovers.
 whole       Nothing is proved by witnesses that were not there: each has seen something, and the record has an end.
 
 The allowance is for the witnesses, not for svipd:
@@ -207,8 +208,9 @@ class Checker:
         self._by_a_word()
         self._kept()
         self._recovery()
-        self._auto_failovers()
-        self._no_harm()
+        if not self.setup.get("upgrades"):
+            self._auto_failovers()
+            self._no_harm()
         self._whole()
         self.violations += stories.check(self)
         for line in self.lines.get("ailment", []):
