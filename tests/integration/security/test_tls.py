@@ -94,9 +94,8 @@ def test_a_master_whose_certificate_svipd_refuses_is_followed_by_the_sentinels_w
         with c.redis(name) as r:
             r.call("CONFIG", "SET", "tls-cert-file", "../host.crt")
     c.sentinel_failover()
-    c.wait_named("h1")
-    c.wait_holder(c.named())
-    assert "certificate's issuer is not in ca-file" in c.instance(c.named())["redis_error"]
+    new = c.wait_settled(but=["h1"])
+    assert "certificate's issuer is not in ca-file" in c.instance(new)["redis_error"]
 
 
 def test_renewed_certificates_are_taken_over_by_a_reload_and_nothing_moves(secured):
