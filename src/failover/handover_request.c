@@ -170,8 +170,9 @@ request(struct handover *h, const struct handover_facts *f)
 		return 0;
 	h->request.at = h->now;
 	h->request.said = NEWS_TRIES;
-	/* The pause holds replication back, too. And it delays the promotion itself. */
-	hasten &= !f->takes_early && (h->opt.dead || behind(h, f->survey, &which) == 0);
+	/* The pause holds replication back, too. And it delays the promotion itself, at which the
+	 * successor of a dead master may acquire. */
+	hasten &= h->opt.dead ? !f->takes_early : behind(h, f->survey, &which) == 0;
 	(void)handover_ask(h, HANDOVER_FAIL_OVER);
 	return HANDOVER_FAIL_OVER | (hasten ? HANDOVER_HASTEN : 0) |
 	       (h->opt.dead ? 0 : handover_pause(h, f));

@@ -873,6 +873,22 @@ replicas_report(uint64_t first, uint64_t second)
 }
 
 static void
+take_at_promotion_does_not_slow_a_planned_handover(void **state)
+{
+	f->takes_early = true;
+	is_asked(); /* and hastened */
+}
+
+static void
+take_at_promotion_pauses_no_replica_of_a_dead_master(void **state)
+{
+	f->takes_early = true;
+	dead(100, 200);
+	replicas_report(900, 900);
+	assert_int_equal(next(), HANDOVER_FAIL_OVER);
+}
+
+static void
 equal_replicas_need_no_wait_and_nothing_is_paused(void **state)
 {
 	dead(100, 200);
@@ -1382,6 +1398,8 @@ main(void)
 		T(a_priority_that_never_changes_pauses_nothing),
 		T(a_healthy_cluster_is_steered_only_to_a_named_replica),
 		T(a_replica_outside_the_nodes_is_not_eligible),
+		T(take_at_promotion_does_not_slow_a_planned_handover),
+		T(take_at_promotion_pauses_no_replica_of_a_dead_master),
 		T(equal_replicas_need_no_wait_and_nothing_is_paused),
 		T(stale_offsets_are_waited_out),
 		T(a_replica_that_nobody_hears_is_not_risked),
