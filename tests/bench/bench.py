@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """svipd beside the ways that people use instead, on the same hosts in network namespaces, in one run and by turns.
 
-    run                                     all of it: hours
+    run --jobs 8                            the tables of doc/RESULTS.md
     run --runs 1 --only svipd --scenario planned
-    run --skip path,steady --runs 3         fewer parts, fewer runs
+    run --parts chaos,coverage              other parts
 
 Every result becomes a line of JSON in bench.jsonl in the output folder at once. --report FILE puts the figures between the markers of
-a Markdown file and draws the timelines into the folder bench beside it. Needs root.
+a Markdown file and draws the timelines into the folder bench beside it; --readme FILE does so with the headline figures. Needs root.
 """
 
 import argparse
@@ -29,32 +29,39 @@ import takeover
 from ways import TIMINGS, WAYS
 
 PARTS = ("path", "scenes", "steady", "scale", "load", "hostile", "chaos", "coverage")
+USUAL = ("path", "scenes", "steady", "scale", "hostile")
+OURS = ("svipd", "fast")
+SWEEP, SWEPT = ("kill", "power"), ("svipd", "haproxy")  # the scenes and the ways that are tried with shorter timeouts
 LOAD, LOADED = ("planned", "kill"), ("svipd", "keepalived", "tuned")  # the scenes and the ways that are tried under load
 
 
 def arguments():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    p.add_argument("--runs", type=int, default=10, metavar="N", help="of each way and scene (10)")
+    p.add_argument("--runs", type=int, default=3, metavar="N", help="of each scene with svipd, and with shorter timeouts (3)")
+    p.add_argument("--other-runs", type=int, default=1, metavar="N", help="of each scene with the other ways (1)")
+    p.add_argument("--crashes", type=int, default=50, metavar="N", help="runs of svipd's crash scene, for its percentiles (50)")
     p.add_argument("--only", default=",".join(WAYS), metavar="WAY,...", help="some of " + ", ".join(WAYS))
     p.add_argument("--scenario", metavar="SCENE,...", help="some of " + ", ".join(scenes.SCENES) + "; and nothing else")
     p.add_argument("--timing", default=",".join(TIMINGS), metavar="TIMING,...", help="of Sentinel: some of " + ", ".join(TIMINGS))
-    p.add_argument("--skip", default="", metavar="PART,...", help="some of " + ", ".join(PARTS))
-    p.add_argument("--takes", type=int, default=1000, metavar="N", help="of the path (1000)")
-    p.add_argument("--seconds", type=int, default=600, metavar="N", help="of the steady cost, for each (600)")
-    p.add_argument("--sizes", default=",".join(f"{i}x{n}" for i, n in scale.SIZES), metavar="INSTANCESxNODES,...", help="of the scale part")
+    p.add_argument("--parts", default=",".join(USUAL), metavar="PART,...", help=f"some of {', '.join(PARTS)} ({','.join(USUAL)})")
+    p.add_argument("--skip", default="", metavar="PART,...", help="parts to leave out")
+    p.add_argument("--takes", type=int, default=200, metavar="N", help="of the path (200)")
+    p.add_argument("--seconds", type=int, default=30, metavar="N", help="of the steady cost (30)")
+    p.add_argument("--sizes", default="1000x3", metavar="INSTANCESxNODES,...", help="of the scale part (1000x3)")
     p.add_argument("--chaos", type=int, default=3600, metavar="N", help="seconds of chaos, shared among the jobs (3600)")
     p.add_argument("--jobs", type=int, default=1, metavar="N", help="clusters at the same time (1); more is noise for all")
     p.add_argument("-o", "--out", default="bench", metavar="DIR", help="the output folder (bench)")
     p.add_argument("--report", metavar="FILE", help="a Markdown file with the two markers; else bench.md in the output folder")
+    p.add_argument("--readme", metavar="FILE", help="a Markdown file with the two markers, for the headline figures")
     p.add_argument("--only-report", action="store_true", help="run nothing; report what is in the output folder")
     p.add_argument("--one", nargs=4, help=argparse.SUPPRESS)
     args = p.parse_args()
     args.only, args.timing = args.only.split(","), args.timing.split(",")
     args.skip = args.skip.split(",") if args.skip else []
-    if args.scenario:
-        args.skip = [part for part in PARTS if part != "scenes"]
+    args.parts = ["scenes"] if args.scenario else args.parts.split(",")
+    args.skip += [part for part in PARTS if part not in args.parts]
     args.scenario = args.scenario.split(",") if args.scenario else list(scenes.SCENES)
-    for given, known in ((args.only, WAYS), (args.scenario, scenes.SCENES), (args.skip, PARTS), (args.timing, TIMINGS)):
+    for given, known in ((args.only, WAYS), (args.scenario, scenes.SCENES), (args.skip + args.parts, PARTS), (args.timing, TIMINGS)):
         for name in given:
             if name not in known:
                 p.error(f"{name}: not one of {', '.join(known)}")
@@ -67,6 +74,14 @@ def one(way, scene, timing, loaded="idle"):
     with contextlib.suppress(ValueError, IndexError):
         return json.loads(done.stdout.splitlines()[-1])
     return {"bench": "error", "who": way, "scene": scene, "error": (done.stderr or done.stdout)[-2000:]}
+
+
+def runs(args, way, scene, timing):
+    if not scenes.applies(way, scene):
+        return 0
+    if timing != "default":
+        return args.runs if scene in SWEEP and way in SWEPT else 0
+    return args.crashes if (way, scene) == ("svipd", "kill") else args.runs if way in OURS else args.other_runs
 
 
 def main():
@@ -95,8 +110,8 @@ def main():
         if "path" not in args.skip:
             takeover.measure(args.takes, write)
         if "scenes" not in args.skip:
-            todo = [(way, scene, timing) for _ in range(args.runs) for timing in args.timing for scene in args.scenario
-                    for way in args.only if scenes.applies(way, scene)]
+            each = [(way, scene, timing) for timing in args.timing for scene in args.scenario for way in args.only]
+            todo = [x for _, x in sorted(((i, x) for x in each for i in range(runs(args, *x))), key=lambda run: run[0])]
             with ThreadPoolExecutor(args.jobs) as pool:
                 for record in pool.map(lambda x: one(*x), todo):
                     write(record)
@@ -106,11 +121,11 @@ def main():
             scale.measure(20, write, [tuple(map(int, size.split("x"))) for size in args.sizes.split(",")])
         if "load" not in args.skip:
             for _ in range(args.runs):
-                for x in [(w, s, "2s", how) for s in LOAD for w in args.only if w in LOADED for how in ("idle", "loaded")]:
+                for x in [(w, s, "3s", how) for s in LOAD for w in args.only if w in LOADED for how in ("idle", "loaded")]:
                     record = one(*x)
                     write({**record, "bench": "load"} if record["bench"] == "scene" else record)
         if "hostile" not in args.skip:
-            hostile.measure(2 * args.runs, write)
+            hostile.measure(args.runs, write)
         if "chaos" not in args.skip:
             robustness.chaos(args.chaos, args.jobs, out, write)
         if "coverage" not in args.skip:
@@ -121,6 +136,8 @@ def main():
         report.put(Path(args.report), text)
     else:
         (out / "bench.md").write_text(text)
+    if args.readme:
+        report.put(Path(args.readme), report.headline(records))
     print(text)
     return 1 if errors else 0
 

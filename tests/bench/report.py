@@ -3,15 +3,15 @@
 
 import math
 import statistics
-from collections import Counter
 from html import escape
 from pathlib import Path
 
 from scenes import SCENES
-from ways import TIMINGS, WAYS, Released
+from ways import TIMINGS, WAYS
 
 BEGIN, END = "<!-- tests/bench: begin -->", "<!-- tests/bench: end -->"
-PATH = {"svipd": "svipd", Released.name: Released.title, "floor": "the floor: an address added, one gratuitous ARP", "keepalived": "keepalived, VRRPv3"}
+HEADLINES = {"power": "the master's host loses power", "reboot": "the master's host reboots", "manager-kill": "svipd or keepalived is killed"}
+PATH = {"svipd": "svipd", "floor": "the floor: an address added, one gratuitous ARP", "keepalived": "keepalived, VRRPv3"}
 
 
 # ---- numbers ----
@@ -88,10 +88,23 @@ def scene_table(rows, title, value, show):
     text = ""
     for scene in SCENES:
         found = [[value(r) for r in rows if (r["scene"], r["who"]) == (scene, w) and value(r) is not None] for w in ways]
-        name = f"[{SCENES[scene][1]}](bench/{scene}.svg)" if title.startswith("outage") and rows[0]["timing"] == "default" else SCENES[scene][1]
+        name = f"[{SCENES[scene][1]}](bench/{scene}.svg)" if title.startswith("outage") else SCENES[scene][1]
         if any(found):
             text += f"| {name} | {' | '.join(show(statistics.median(some)) if some else '–' for some in found)} |\n"
     return text and f"| {title} | {' | '.join(ways)} |\n|---|{'---:|' * len(ways)}\n{text}\n"
+
+
+def outage(r):
+    return math.inf if r["outage"] is None else r["outage"]
+
+
+def scene_runs(records, **fields):
+    fields = {"bench": "scene", "timing": "default", **fields}
+    return [r for r in records if all(r.get(key) == value for key, value in fields.items())]
+
+
+def median_outage(runs):
+    return seconds(statistics.median(map(outage, runs))) if runs else "–"
 
 
 def scene_tables(records):
@@ -99,18 +112,47 @@ def scene_tables(records):
         """A subscriber whose master stayed has nothing to notice."""
         return r["told"] if r["told"] is not None else math.inf if r["moved"] else None
 
-    text = ""
+    rows = scene_runs(records)
+    if not rows:
+        return ""
+    return ("### Sentinel with its defaults\n\n" + scene_table(rows, "outage, s", outage, seconds)
+            + scene_table(rows, "acknowledged writes lost", lambda r: r["lost"], number)
+            + scene_table(rows, "two holders, s", lambda r: r["two"], lambda ms: seconds(ms) if ms else "0")
+            + scene_table(rows, "an idle subscriber notices after, s", told, seconds))
+
+
+def crash_table(records):
+    some = [outage(r) for r in scene_runs(records, who="svipd", scene="kill")]
+    if not some:
+        return ""
+    cells = " | ".join(map(seconds, (min(some), statistics.median(some), percentile(some, 0.95), max(some))))
+    return ("### Spread\n\n| svipd, outage, s | runs | shortest | median | 95 % | longest |\n|---|---:|---:|---:|---:|---:|\n"
+            f"| {SCENES['kill'][1]} | {len(some)} | {cells} |\n\n")
+
+
+def sweep_table(records):
+    columns = list(dict.fromkeys((r["scene"], r["who"]) for r in records if r["bench"] == "scene" and r["timing"] != "default"))
+    if not columns:
+        return ""
+    text = "### Outage by down-after-milliseconds\n\n| ms | " + " | ".join(f"{SCENES[s][1]}: {w}, s" for s, w in columns) + " |\n"
+    text += "|---:" * (len(columns) + 1) + "|\n"
     for timing, ms in TIMINGS.items():
-        rows = [r for r in records if r["bench"] == "scene" and r["timing"] == timing]
-        if not rows:
-            continue
-        runs = min(Counter((r["who"], r["scene"]) for r in rows).values())
-        text += f"### Sentinel with {'its defaults' if timing == 'default' else f'down-after-milliseconds {ms}'}\n\n"
-        text += f"Medians of at least {runs} runs.\n\n" if runs > 1 else "One run each.\n\n"
-        text += scene_table(rows, "outage, s", lambda r: math.inf if r["outage"] is None else r["outage"], seconds)
-        text += scene_table(rows, "acknowledged writes lost", lambda r: r["lost"], number)
-        text += scene_table(rows, "two holders, s", lambda r: r["two"], lambda ms: seconds(ms) if ms else "0")
-        text += scene_table(rows, "an idle subscriber notices after, s", told, seconds)
+        text += f"| {ms} | " + " | ".join(median_outage(scene_runs(records, scene=s, who=w, timing=timing)) for s, w in columns) + " |\n"
+    return text + "\n"
+
+
+def headline(records):
+    """The table of the README."""
+    def cell(runs):
+        if not runs:
+            return "–"
+        time, lost = median_outage(runs), statistics.median([r["lost"] for r in runs if r["lost"] is not None] or [0])
+        return time + " s" * (time != "never") + (f", {lost:.0f} writes lost" if lost else "")
+
+    text = "| outage, with Sentinel's default timings | svipd | keepalived | Sentinel-aware client |\n|---|---|---|---|\n"
+    for scene in ("kill", "restart", "restart-empty", "power", "reboot", "planned", "manager-kill"):
+        cells = (cell(scene_runs(records, scene=scene, who=who)) for who in ("svipd", "keepalived", "redis-py"))
+        text += f"| {HEADLINES.get(scene, SCENES[scene][1])} | {' | '.join(cells)} |\n"
     return text
 
 
@@ -126,20 +168,20 @@ def steady_table(records):
 
 
 def scale_table(records):
-    """The last run of each size and version."""
-    rows = {(r["nodes"], r["instances"], list(WAYS).index(r["who"])): r for r in records if r["bench"] == "scale"}
+    """The last run of each size."""
+    rows = {(r["nodes"], r["instances"]): r for r in records if r["bench"] == "scale"}
     if not rows:
         return ""
-    text = ("### Many instances\n\n| version | nodes | instances | CPU, % of a core: holder | backup | private memory, KiB: holder | backup | wake-ups a second: holder "
+    text = ("### Many instances\n\n| nodes | instances | CPU, % of a core: holder | backup | private memory, KiB: holder | backup | wake-ups a second: holder "
             "| backup | packets a second: holder | backup | slowest Sentinel's answer, ms | one moves, ms | all move, ms: first | median | last |\n"
-            "|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|\n")
-    for (nodes, instances, _), r in sorted(rows.items()):
+            "|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|\n")
+    for (nodes, instances), r in sorted(rows.items()):
         def both(key, digits):
             return f"{r['holder'][key]:.{digits}f} | {r['backup'][key]:.{digits}f} | "
 
         def move(key, count):
             return middle([m[key] for m in r["moves"] if m["of"] == count and m[key] is not None], 1)
-        text += (f"| {WAYS[r['who']].title} | {nodes} | {instances} | {both('cpu', 2)}{both('kib', 0)}{both('wakes', 0)}{both('packets', 0)}{number(r['holder']['asked'], 2)} "
+        text += (f"| {nodes} | {instances} | {both('cpu', 2)}{both('kib', 0)}{both('wakes', 0)}{both('packets', 0)}{number(r['holder']['asked'], 2)} "
                  f"| {move('last', 1)} | {move('first', instances)} | {move('median', instances)} | {move('last', instances)} |\n")
     return text + "\n"
 
@@ -192,8 +234,8 @@ def markdown(records, out):
     text = ""
     if loads:
         text += f"Load of the machine in this run: {loads[0]} to {loads[-1]}. {len(failed)} runs failed and aren't counted.\n\n"
-    text += scene_tables(records) + path_table(records) + steady_table(records) + scale_table(records) + load_table(records) + hostile_table(records)
-    text += chaos_table(records) + coverage_table(records)
+    text += scene_tables(records) + crash_table(records) + sweep_table(records) + path_table(records) + steady_table(records)
+    text += scale_table(records) + load_table(records) + hostile_table(records) + chaos_table(records) + coverage_table(records)
     draw_all(records, Path(out))
     return text.rstrip("\n") + "\n"
 

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What svipd costs with many instances and nodes, and how soon the addresses of one instance, or of all, move. Three Sentinels that
-serve any number of masters (sentinels.c), one real Redis a node; nothing fails: the Sentinels name another node from one moment on.
-The previous release is measured right after today's code, both with their defaults: at once they would take each other's cores."""
+serve any number of masters (sentinels.c), one real Redis a node; nothing fails: the Sentinels name another node from one moment on."""
 
 import re
 import subprocess
@@ -13,7 +12,6 @@ from cluster import Cluster, Instance
 from netns import end_process, run, spawn, wait_until
 from steady import cost
 from takeover import compile_helper
-from ways import Released
 
 # (instances, nodes)
 SIZES = ((1, 3), (10, 3), (100, 3), (1000, 3), (1, 8), (100, 8), (1, 16), (10, 16))
@@ -23,9 +21,8 @@ SENTINELS = ("s1", "s2", "s3")
 class Many(Cluster):
     """A cluster of very many instances, all of the same Redis."""
 
-    def __init__(self, instances, nodes, release=None):
-        super().__init__(hosts=nodes, extra=SENTINELS, sentinels=SENTINELS, lease=2.0, log_level="warning", redis="tcp-backlog 4096\n",
-                         release=release)
+    def __init__(self, instances, nodes):
+        super().__init__(hosts=nodes, extra=SENTINELS, sentinels=SENTINELS, lease=2.0, log_level="warning", redis="tcp-backlog 4096\n")
         self.count = instances
         self.names = [Instance(f"m{i}", vips=[f"10.77.{100 + i // 250}.{1 + i % 250}"]) for i in range(instances)]
         self.told = {}
@@ -88,8 +85,8 @@ def announced(text, known):
     return {a: t for a, t in found.items() if a in known}
 
 
-def size(instances, nodes, seconds, write, release=None):
-    with Many(instances, nodes, release) as c:
+def size(instances, nodes, seconds, write):
+    with Many(instances, nodes) as c:
         c.start()
         wait_until(lambda: c.held("h1") >= instances, 60, lambda: f"h1 holds all of {instances}: {c.held('h1')}")
         time.sleep(12)  # announcements end
@@ -101,7 +98,7 @@ def size(instances, nodes, seconds, write, release=None):
         before = {n: (time.monotonic(), cost(g), frames(n)) for n, g in groups.items()}
         time.sleep(seconds)
         after = {n: (time.monotonic(), cost(g), frames(n)) for n, g in groups.items()}
-        record = {"bench": "scale", "who": release or "svipd", "instances": instances, "nodes": nodes}
+        record = {"bench": "scale", "who": "svipd", "instances": instances, "nodes": nodes}
         for n, role in (("h1", "holder"), ("h2", "backup")):
             (t, was, had), (u, is_, has) = before[n], after[n]
             record[role] = {"cpu": round(100 * sum(is_[p][0] - was[p][0] for p in is_ if p in was) / (u - t), 2),
@@ -139,8 +136,7 @@ def packets(host):
 
 def measure(seconds, write, sizes=SIZES):
     for instances, nodes in sizes:
-        for release in (None, Released.name):
-            size(instances, nodes, seconds, write, release)
+        size(instances, nodes, seconds, write)
 
 
 if __name__ == "__main__":

@@ -2,17 +2,19 @@
 """What befalls a cluster, and what its client feels: one way, one scene, one record. All times in it are ms after the event."""
 
 import contextlib
+import shutil
 import signal
 import subprocess
 import time
 
+from automatic import break_replication, call
 from netns import end_process, now, spawn
 from resp import RespError
 from ways import VIP, WAYS, Svipd, manager_signal
 
 RATE, TIMEOUT = 200, 0.1    # of the client: writes a second at best, and how long it waits for anything
 GIVE_UP = 30                # seconds after Sentinel could have acted: an outage that lasts longer is for ever
-WATCH = 15                  # seconds for which every scene is watched at least
+WATCH = 15                  # seconds for which a scene is watched at least, unless the master must move
 AWAY = 10                   # a partition or a reboot outlasts down-after-milliseconds by so many seconds
 CALM = 10                   # seconds of load before the event in which an address shouldn't move
 SERVED = 20                 # ms between two acknowledgements up to which a client is served
@@ -42,6 +44,46 @@ def restart(c):
     c.kill_redis("h1")
     time.sleep(0.1)
     c.start_redis("h1")
+
+
+def slow_restart(c):
+    """Long enough for svipd to take Redis for dead."""
+    c.kill_redis("h1")
+    time.sleep(3)
+    c.start_redis("h1")
+
+
+def fall_behind(c):
+    for name in ("h2", "h3"):
+        break_replication(c, name)
+
+
+def rebuild(c):
+    """The replicas start without data, and their first synchronisation is yet to come."""
+    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", 60)
+    for name in ("h2", "h3"):
+        c.kill_redis(name)
+        shutil.rmtree(c.hosts[name].dir / "redis-6379.d/appendonlydir")
+        (c.hosts[name].dir / "redis-6379.d/dump.rdb").unlink(missing_ok=True)
+        c.start_redis(name)
+
+
+def short_cut(c):
+    c.isolate("h1")
+    time.sleep(5)
+    c.heal()
+
+
+def cold_start(c):
+    """The replicas lose power first, and are back first."""
+    for name in ("h2", "h3"):
+        c.power_off(name)
+    time.sleep(1)
+    c.power_off("h1")
+    for name in ("h2", "h3"):
+        c.boot(name)
+    time.sleep(10)
+    c.boot("h1")
 
 
 def planned(c):
@@ -80,6 +122,10 @@ def sentinels_down(c):
 SCENES = {
     "kill": (kill, "Redis crashes", None, True),
     "restart": (restart, "Redis crashes and is restarted", None, False),
+    "restart-behind": (slow_restart, "Redis is down for 3 s, replicas behind", None, False),
+    "restart-empty": (slow_restart, "Redis is down for 3 s, replicas empty", None, False),
+    "cut": (short_cut, "a cut of 5 s", None, False),
+    "cold-start": (cold_start, "cold start, the master 10 s late", None, False),
     "power": (power, "power loss", None, True),
     "partition": (partition, "partition", lambda c: c.heal(), True),
     "partition-old": (partition_old, "partition, client on the old master's side", lambda c: c.heal(), True),
@@ -88,6 +134,8 @@ SCENES = {
     "manager-kill": (manager_kill, "the manager is killed", None, False),
     "sentinels-down": (sentinels_down, "two Sentinels are down", None, False),
 }
+BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild}  # 3 s before the event
+AOF = ("restart-behind", "restart-empty", "cold-start")  # so that waiting for the master keeps all data
 
 
 def applies(way, scene):
@@ -103,7 +151,7 @@ def flood(c):
 def run(way, scene, timing, loaded=False):
     """The record of one run. RuntimeError or AssertionError when it couldn't be done. loaded: while redis-benchmark does its worst."""
     event, _, later, moves = SCENES[scene]
-    with WAYS[way](timing) as c:
+    with WAYS[way](timing, aof=scene in AOF) as c:
         c.start()
         with c.redis("h1") as r:
             r.call("SAVE")
@@ -112,6 +160,8 @@ def run(way, scene, timing, loaded=False):
         time.sleep(1)  # HAProxy takes every server for a master until its first checks
         subscriber = c.subscriber(c.target)
         hammer = flood(c) if loaded else None
+        if scene in BEFORE:
+            BEFORE[scene](c)
         calm = now()
         time.sleep(CALM if loaded else 3)
         assert subscriber.ended() is None, "the subscriber was cut off before the event"
@@ -131,7 +181,7 @@ def _wait_over(c, writer, t0, moves):
     """Until there is one master and writes have gone on for five seconds, or nothing more is to be expected."""
     end = max(now(), t0 + c.down_after / 1000) + GIVE_UP
     settled = now()
-    while now() < end and (now() < t0 + WATCH or now() < settled + 5):
+    while now() < end and (not moves and now() < t0 + WATCH or now() < settled + 5):
         time.sleep(0.5)
         if writer.outage(now() - 1)[0] > 0.5 or not _one_master(c) or moves and _master(c) == "h1":
             settled = now()

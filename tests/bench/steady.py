@@ -10,7 +10,7 @@ from netns import now
 from ways import WAYS
 
 # The script costs nothing while nothing happens, and a library is part of its client.
-OF = ("svipd", "0.2.0", "keepalived", "tuned", "haproxy")
+OF = ("svipd", "keepalived", "tuned", "haproxy")
 TICK = os.sysconf("SC_CLK_TCK")
 
 

@@ -13,10 +13,9 @@ from pathlib import Path
 from cluster import Cluster
 from fakesentinel import Fickle
 from netns import end_process, now, spawn
-from ways import Released
 
 HERE = Path(__file__).resolve().parent
-VIPS = {"svipd": "10.77.0.50", Released.name: "10.77.0.50", "floor": "10.77.0.51", "keepalived": "10.77.0.52"}
+VIPS = {"svipd": "10.77.0.50", "floor": "10.77.0.51", "keepalived": "10.77.0.52"}
 PERIOD_MS = 300       # of the floor, about what svipd's Sentinel takes to change its mind
 QUIET_MS = 20         # what follows a packet sooner is an answer to a question that it has caused
 SENTINEL, FLOOR = 26379, 26380
@@ -75,32 +74,27 @@ def delays(seen):
 def measure(takes, write, only=tuple(VIPS), say=print):
     """Hands one record for each contestant to write()."""
     alike = {"hosts": 1, "sentinels": ["s1"], "lease": 0.5, "log_level": "info"}
-    with (Cluster(extra=["s1", "floor", "t1", "keepalived", "k1"], **alike) as c,
-          Cluster(extra=["s1"], release=Released.name, **alike) as old):
-        daemons = {"svipd": c, Released.name: old}
-        for cluster in daemons.values():
-            cluster.up()
-            cluster.observer.kill()  # it takes a processor just when an address comes, which is what is measured
+    with Cluster(extra=["s1", "floor", "t1", "keepalived", "k1"], **alike) as c:
+        c.up()
+        c.observer.kill()  # it takes a processor just when an address comes, which is what is measured
         helper = compile_helper(c.dir)
         procs, outs = [], {}
 
-        def start(host, key, *argv, cluster=c):
-            procs.append(spawn(cluster.hosts[host].ns, list(argv), cluster.hosts[host].dir / f"{key}.out"))
+        def start(host, key, *argv):
+            procs.append(spawn(c.hosts[host].ns, list(argv), c.hosts[host].dir / f"{key}.out"))
 
         try:
-            for name, cluster, host, port in (("svipd", c, "h1", SENTINEL), (Released.name, old, "h1", SENTINEL), ("floor", c, "floor", FLOOR),
-                                              ("keepalived", c, "keepalived", 0)):
-                outs[name] = cluster.hosts[host].dir / "tap.out"
-                start(host, "tap", helper, "tap", "eth0", VIPS[name], str(port), cluster=cluster)
+            for name, host, port in (("svipd", "h1", SENTINEL), ("floor", "floor", FLOOR), ("keepalived", "keepalived", 0)):
+                outs[name] = c.hosts[host].dir / "tap.out"
+                start(host, "tap", helper, "tap", "eth0", VIPS[name], str(port))
             if "floor" in only:
                 start("floor", "floor", helper, "floor", "eth0", VIPS["floor"], str(FLOOR))
                 time.sleep(0.5)
                 start("t1", "trigger", helper, "trigger", c.address("floor"), str(FLOOR), str(PERIOD_MS))
             if "keepalived" in only:
                 start_keepalived(c, start)
-            for name, cluster in daemons.items():
-                if name in only:
-                    start_svipd(cluster)
+            if "svipd" in only:
+                start_svipd(c)
             wait_for(takes, {n: outs[n] for n in only}, say)
             for name in only:
                 found = delays(events(outs[name]))

@@ -14,7 +14,7 @@ from netns import Child, now
 from observer import Writer
 
 VIP = "10.77.0.50"
-TIMINGS = {"default": 30000, "2s": 2000}  # Sentinel's down-after-milliseconds
+TIMINGS = {"default": 30000, "5s": 5000, "3s": 3000, "1.5s": 1500}  # Sentinel's down-after-milliseconds
 
 
 class Way(Cluster):
@@ -26,11 +26,13 @@ class Way(Cluster):
     manager = None  # the program that moves the address, in Host.procs
     target = VIP
     writer_class = Writer
+    lease_s, keys = 2.0, {}  # of svipd.conf
 
-    def __init__(self, timing="default", **options):
+    def __init__(self, timing="default", aof=False):
         """Everything else is at the defaults of Redis, Sentinel and svipd."""
-        super().__init__(log_level="info", down_after=TIMINGS[timing], failover_timeout=180000, lease=2.0,
-                         redis="save 3600 1\nrepl-timeout 60\nrepl-ping-replica-period 10\nrepl-diskless-sync-delay 5\n", **options)
+        super().__init__(log_level="info", down_after=TIMINGS[timing], failover_timeout=180000, lease=self.lease_s, settings=self.keys,
+                         redis="save 3600 1\nrepl-timeout 60\nrepl-ping-replica-period 10\nrepl-diskless-sync-delay 5\n"
+                         + "appendonly yes\n" * aof)
 
     def hook(self, host):
         """The shell lines of Sentinel's client-reconfig-script on a host; None: there is none."""
@@ -76,21 +78,18 @@ class Svipd(Way):
     """As `svipctl config generate` sets it up."""
 
     name, title, manager = "svipd", "svipd", "svipd"
-
-    def __init__(self, timing="default"):
-        super().__init__(timing, settings={"auto-failover": "on"})
+    keys = {"auto-failover": "on"}
 
     def boot_host(self, host):
         self.start_svipd(host.name, wait=False)
 
 
-class Released(Svipd):
-    """The previous release, with its defaults; `./bootstrap released` builds it."""
+class Fast(Svipd):
+    """The fast setup of doc/OPERATE.md."""
 
-    name, title = "0.2.0", "svipd 0.2.0"
-
-    def __init__(self, timing="default"):
-        Way.__init__(self, timing, release=self.name)
+    name, title = "fast", "svipd, fast setup"
+    lease_s = 1.0
+    keys = {**Svipd.keys, "auto-failover-after": '"1s"', "expedite-failover": '"100ms"', "take-at": '"promotion"'}
 
 
 class Script(Way):
@@ -243,7 +242,7 @@ class PyWriter(Writer):
     """Writer's records of a redis-py client that asks Sentinel itself."""
 
     def __init__(self, ns, hosts, rate=200, timeout=0.1):
-        self.tag, self.started = os.urandom(4).hex(), now()
+        self.tag, self.started, self.tally = os.urandom(4).hex(), now(), False
         self._child = Child(ns, lambda child: _py_write(child, hosts, 1 / rate, timeout, self.tag))
 
 
@@ -277,7 +276,7 @@ class RedisPy(Way):
         return writer
 
 
-WAYS = {way.name: way for way in (Svipd, Released, Script, Keepalived, Tuned, Haproxy, RedisPy)}
+WAYS = {way.name: way for way in (Svipd, Fast, Script, Keepalived, Tuned, Haproxy, RedisPy)}
 
 
 def manager_signal(c, sig):
