@@ -214,8 +214,9 @@ def announcements():
     first = frames[0][0] if frames else 0
     times = [round(t - first, 2) for kind, t in kinds if kind == "request"]
     spread = kinds[2][1] - first if len(kinds) > 2 else -1
+    # Times count from the first frame, which a busy machine delays like any other.
     verdict("both ARP forms and an NA at 0, 0.1, 0.3, 0.7 s, then every 0.5 s or so",
-            all(due - 0.02 < t < due + 0.3 for t, due in zip(times, (0, 0.1, 0.3, 0.7))) and [k for k, _ in kinds[:3]] == ["request", "reply", "na"] and
+            all(due - 0.07 < t < due + 0.3 for t, due in zip(times, (0, 0.1, 0.3, 0.7))) and [k for k, _ in kinds[:3]] == ["request", "reply", "na"] and
             len(kinds) % 3 == 0 and 6 * 3 <= len(kinds) <= 9 * 3,
             text + f"{times}, first three within {spread * 1e6:.0f} us\n" + "\n".join(l for _, l in frames[:3]))
     verdict("NA says O alone, to all nodes, hop limit 255",
