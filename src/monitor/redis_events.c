@@ -45,9 +45,11 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	struct slot *s = &context_get()->slot[i];
 	bool refuses = fault == REPLY_NO_AUTH || fault == REPLY_FULL ||
 	               fault == REPLY_NO_PERMISSION || fault == REPLY_NO_SENTINEL;
+	const struct instance *in = &context_get()->core.inst[i];
+	bool was_master = in->role_master;
 
-	if (fault == REPLY_FINE && !master && context_get()->core.inst[i].role_master &&
-	    context_holds(i) && !failover_progress_under_way(i))
+	if (fault == REPLY_FINE && !master && was_master && context_holds(i) &&
+	    !failover_progress_under_way(i))
 		log_warning(
 		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; unless it started with stale data, REPLICAOF NO ONE fixes this at once; Sentinel takes down-after-milliseconds plus half a minute",
 		    s->name);
@@ -74,6 +76,9 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 		    .yes = master || refuses,
 		    .error = fault == REPLY_FINE || s->redis_refused ? 0 : EAGAIN);
 	}
+	/* Until its offset has been read, a crash of this master would be left to Sentinel. */
+	if (in->role_master && !was_master)
+		auto_failover_soon();
 	former_master_check(i);
 }
 

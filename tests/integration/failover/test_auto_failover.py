@@ -7,7 +7,7 @@ import signal
 import time
 
 import pytest
-from automatic import ON, QUIET, assert_nothing_lost, causes, failovers, firewall, make_automatic, moves_once, requests, stays
+from automatic import DEFAULTS, ON, QUIET, assert_nothing_lost, call, causes, failovers, firewall, make_automatic, moves_once, requests, stays
 from netns import wait_until
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -55,6 +55,16 @@ def test_a_crashed_redis_is_replaced_and_the_script_is_told(auto):
     c.kill_redis("h1")
     moves_once(c, "h1", "redis-down")
     assert "FAILOVER redis-down\n" in out.read_text()
+
+
+def test_a_redis_that_crashes_right_after_the_start_is_replaced(make_cluster):
+    c = make_cluster(settings=ON, settle=False, **DEFAULTS)
+    c.wait_holder("h1")
+    c.status("h1")         # svipd has sent what it had to send, ...
+    call(c, "h1", "PING")  # ... and Redis has answered it
+    c.kill_redis("h1")
+    c.wait_settled(but=["h1"], timeout=20)
+    assert failovers(c) == 1
 
 
 def test_redis_and_svipd_crash_together(auto):
