@@ -178,6 +178,7 @@ def make_cluster(request):
                 for instance in cluster.instances:
                     cluster.wait_holder("h1", instance=instance)
                 cluster.wait_peers()
+                cluster.await_offsets()
         return cluster
 
     yield make

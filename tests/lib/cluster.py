@@ -688,6 +688,16 @@ class Cluster:
         for name in running:
             wait_until(lambda: well(name), timeout, lambda: f"{name} hears its peers: {self.status(name)}")
 
+    def await_offsets(self):
+        """Gives the nodes time to learn the master's offset, without which auto-failover leaves a dead master to Sentinel. Some
+        setups never learn it, so this cannot fail; with a short down-after-milliseconds it makes no difference."""
+        if self.settings.get("auto-failover", "").strip('"') != "on" or self.down_after <= 3000:
+            return
+        end = now() + 3
+        for name in self.nodes:
+            while (self.instance(name) or {}).get("master_offset", 0) is None and now() < end:
+                time.sleep(0.05)
+
     # ---- witnesses; they end with the cluster ----
 
     def add(self, child):
