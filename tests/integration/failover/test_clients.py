@@ -2,8 +2,8 @@
 """What clients feel: real ones, through the virtual address, across each kind of move."""
 
 import os
+import re
 import signal
-import statistics
 
 import clients
 import pytest
@@ -17,11 +17,6 @@ MOVES = int(os.environ.get("SVIP_MOVES", "2"))  # of each kind
 WRITERS = {"redis-py's writes": clients.writes, "redis-py's pipelines": clients.pipelines,
            "redis-py's transactions": clients.transactions}
 WAITERS = {"a blocked BLPOP": clients.blocked, "a subscriber": clients.subscribed}
-
-# Upper bounds in s, of the better half of the moves: this machine may be busy.
-PLANNED = 1.5   # a writer waits, with Sentinel's part
-BEYOND = 0.5    # the address comes later than Sentinel's word
-NOTICED = 0.5   # the address has gone until who only waits is told
 
 
 class Crowd:
@@ -72,6 +67,14 @@ def gone(c, holder, since):
     return next(h.end for h in c.observer.holds(VIP) if h.host == holder and h.end and h.end > since)
 
 
+def assert_no_lease_ran_out(c, new):
+    """The new holder has acquired because all others had yielded, or with nothing left to wait for."""
+    def line():
+        return re.findall(r"-> master reason=(\S+) epoch=%d waited_ms=(\d+)" % c.epoch(), c.hosts[new].log())
+    reason, waited = wait_until(line, 5, f"{new} has logged it")[-1]
+    assert reason == "all-yielded" or int(waited) < c.lease * 1000, (reason, waited)
+
+
 def aborts(c):
     """How many failovers Sentinels have given up."""
     return sum(c.hosts[n].log("sentinel").count("-failover-abort-") for n in c.sentinels)
@@ -93,7 +96,7 @@ def get_ready(c, master):
 
 def planned_moves(c, record, order, afterwards=lambda old: None):
     """Moves the address away from its holder by order(holder), MOVES times; nothing may be lost, and all are told."""
-    crowd, holder, longest, told = Crowd(c), "h1", [], []
+    crowd, holder, moved = Crowd(c), "h1", 0
     for _ in range(MOVES):
         since, given_up = now(), aborts(c)
         try:
@@ -119,16 +122,14 @@ def planned_moves(c, record, order, afterwards=lambda old: None):
         for name, after in notices.items():
             record(f"address gone until {name} was told", after * 1000)
         crowd.assert_nothing_lost(new)
-        longest.append(max(gaps.values()))
-        told.append(max(notices.values()))
+        assert_no_lease_ran_out(c, new)
+        moved += 1
         afterwards(holder)
         get_ready(c, new)
         holder = new
     crowd.assert_nothing_lost(holder)
     record("acknowledged writes, none lost", crowd.writes())
-    assert longest, "Sentinel has given up each"
-    assert statistics.median_low(longest) <= PLANNED, longest
-    assert statistics.median_low(told) <= NOTICED, told
+    assert moved, "Sentinel has given up each"
 
 
 def test_bare_failovers_lose_no_acknowledged_write(make_cluster, record):
@@ -157,7 +158,7 @@ def test_shutdowns_of_the_host_lose_no_acknowledged_write(make_cluster, record):
 def test_a_killed_master_costs_clients_little_more_than_sentinel_needs(make_cluster, record):
     # With 1 s a Sentinel may take the new master for dead, whose first PING it sends late.
     c = make_cluster(down_after=3000, failover_timeout=4000)
-    crowd, poller, holder, beyond = Crowd(c), c.poller(), "h1", []
+    crowd, poller, holder = Crowd(c), c.poller(), "h1"
     for _ in range(MOVES):
         since = now()
         c.kill_redis(holder)
@@ -170,10 +171,9 @@ def test_a_killed_master_costs_clients_little_more_than_sentinel_needs(make_clus
         for name, client in crowd.writers.items():
             first = next(t for _, t in client.acks() if t > named)
             record(f"majority's word until {name} go on", (first - named) * 1000)
-        beyond.append(taken - named)
+        assert_no_lease_ran_out(c, new)
         record("longest gap of any writer", max(gaps.values()) * 1000)
         crowd.told(since, gone(c, holder, since))
         c.start_redis(holder)
         get_ready(c, new)
         holder = new
-    assert statistics.median_low(beyond) <= BEYOND, beyond

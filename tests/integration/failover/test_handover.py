@@ -29,11 +29,14 @@ def writes_waited(answer):
     return at["done"] - at["holding-writes"]
 
 
-def unmoved(c, writer, since, longest):
-    """h1 holds as ever, and no write has waited longer than that."""
+def unmoved(c, writer, since, longest=None):
+    """h1 holds as ever, and no write has waited longer than that; None: they were never paused."""
     writer.wait_writing()
     assert c.holders() == {"h1"} and c.named() == "h1"
-    assert writer.outage(since)[0] < longest, writer.outage(since)
+    if longest is None:
+        assert "holding-writes" not in c.hosts["h1"].log()
+    else:
+        assert writer.outage(since)[0] < longest, writer.outage(since)
 
 
 @pytest.mark.long
@@ -87,7 +90,7 @@ def test_a_minority_that_can_not_elect_is_told_before_writes_wait(cluster):
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "SET", "mymaster", "quorum", "4")
     refused(c, "h1", "the Sentinels could not fail over: NOQUORUM")
-    unmoved(c, writer, since, 1)
+    unmoved(c, writer, since)
 
 
 def test_a_replica_that_lags_gives_the_writes_back(make_cluster, record):
@@ -109,7 +112,7 @@ def test_a_replica_that_may_not_be_promoted_is_none(cluster):
     writer = c.writer()
     set_priority(c, 0, "h2", "h3")
     refused(c, "h1", "its priority is 0")
-    unmoved(c, writer, since, 1)
+    unmoved(c, writer, since)
 
 
 @pytest.mark.long
