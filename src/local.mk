@@ -460,6 +460,8 @@ libnode_a_SOURCES = \
 	%D%/node/redis.h \
 	%D%/node/replica_lag.c \
 	%D%/node/replica_lag.h \
+	%D%/node/script_runs.c \
+	%D%/node/script_runs.h \
 	%D%/node/steering.c \
 	%D%/node/steering.h \
 	%D%/node/steering_share.c \

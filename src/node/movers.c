@@ -5,13 +5,12 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "context.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/crypto.h"
-#include "os/script.h"
+#include "script_runs.h"
 #include "util/text.h"
 
 enum {
@@ -28,7 +27,7 @@ enum {
 /* Made when an instance gets a mover. */
 struct runner {
 	int instance;
-	ev_io ended; /* active during a run */
+	struct script_run run;
 	char program[SET_PATH_MAX];
 	uint64_t told;           /* the report in the last heartbeat */
 	enum mover_state logged; /* the state in the log */
@@ -38,20 +37,13 @@ struct runner {
 
 static const struct movers_owner *owner;
 static struct runner *runner[SVIP_INSTANCES_MAX];
-static int n_running;
 static unsigned turn;     /* the next instance to tell the peers of */
 static svip_ms news_sent; /* the last extra heartbeat */
-static ev_timer timer;
 
-static void on_timer(struct ev_loop *, ev_timer *, int);
+static void on_due(void);
+static void finish(void *, const struct script_outcome *);
 
-static void
-wake(svip_ms after_ms)
-{
-	ev_timer_stop(context_get()->loop, &timer);
-	ev_timer_init(&timer, on_timer, 0, 0);
-	clock_alarm(context_get()->loop, &timer, after_ms);
-}
+static struct script_runs runs = { .due = on_due, .finish = finish };
 
 static struct mover_report
 report_of(int s, int node)
@@ -105,8 +97,9 @@ tell_auto_failover(struct runner *r)
 }
 
 static void
-finish(struct runner *r, const struct script_outcome *out)
+finish(void *ctx, const struct script_outcome *out)
 {
+	struct runner *r = ctx;
 	struct context *d = context_get();
 	struct slot *slot = &d->slot[r->instance];
 	struct mover *m = &slot->mover.own;
@@ -127,18 +120,6 @@ finish(struct runner *r, const struct script_outcome *out)
 	log_state(r);
 }
 
-static void
-on_ended(struct ev_loop *loop, ev_io *w, int revents)
-{
-	struct script_outcome out;
-
-	ev_io_stop(loop, w);
-	n_running--;
-	script_call_end(w->fd, &out);
-	finish(w->data, &out);
-	wake(0);
-}
-
 /* ---- runs ---- */
 
 static void
@@ -157,15 +138,8 @@ start(struct runner *r)
 	    core_reason_word(in->reason), m->holding ? in->hold_epoch : 0);
 	fd = script_call(r->program, text_addr(&slot->conf->address[m->address]), &news,
 	    d->set->mover_timeout_ms);
-	if (fd < 0) {
-		snprintf(out.line, sizeof(out.line), "not run: script helper: %s", strerror(-fd));
+	if (!script_runs_await(&runs, &r->run, r, fd, &out))
 		finish(r, &out);
-		return;
-	}
-	n_running++;
-	ev_io_init(&r->ended, on_ended, fd, EV_READ);
-	r->ended.data = r;
-	ev_io_start(d->loop, &r->ended);
 }
 
 /* Follows the hold and the settings. */
@@ -182,7 +156,7 @@ follow(struct runner *r, svip_ms now)
 	if (strcmp(program, r->program) == 0 && (holds == m->holding || program[0] == '\0'))
 		return;
 	if (m->running)
-		script_call_kill(r->ended.fd);
+		script_runs_kill(&r->run);
 	if (program[0] == '\0')
 		mover_stop(m, now);
 	else
@@ -195,7 +169,7 @@ follow(struct runner *r, svip_ms now)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_due(void)
 {
 	struct context *d = context_get();
 	svip_ms now = clock_ms(), next = SVIP_NEVER;
@@ -209,7 +183,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		if (r == NULL)
 			continue;
 		follow(r, now);
-		room = n_running < (m->holding ? RUNS_MAX : STANDBY_RUNS_MAX);
+		room = runs.running < (m->holding ? RUNS_MAX : STANDBY_RUNS_MAX);
 		if (room && mover_due(m) <= now)
 			start(r);
 		if (room) /* else the end of a run wakes it */
@@ -225,7 +199,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	if (news)
 		next = min_ms(next, news_sent + NEWS_MS);
 	if (next != SVIP_NEVER)
-		wake(next - now);
+		script_runs_wake(&runs, next - now);
 }
 
 void
@@ -247,7 +221,7 @@ movers_look(int s)
 			runner[s]->instance = s;
 	}
 	if (runner[s] != NULL)
-		wake(0);
+		script_runs_wake(&runs, 0);
 }
 
 void
@@ -255,12 +229,8 @@ movers_forget(int s)
 {
 	struct runner *r = runner[s];
 
-	if (r != NULL && ev_is_active(&r->ended)) {
-		ev_io_stop(context_get()->loop, &r->ended);
-		close(r->ended.fd);
-		n_running--;
-		wake(0);
-	}
+	if (r != NULL)
+		script_runs_cancel(&r->run);
 	free(r);
 	runner[s] = NULL;
 }
@@ -322,7 +292,7 @@ heed_clients(struct runner *r, int node, svip_ms now)
 	r->client_failures[node] = failures;
 	if (failures > 0)
 		mover_suspect(&slot->mover.own, now);
-	wake(0);
+	script_runs_wake(&runs, 0);
 }
 
 void
@@ -372,7 +342,7 @@ movers_request(int s)
 	if (runner[s] == NULL)
 		return;
 	context_get()->slot[s].mover.request = (uint16_t)(crypto_random64() % UINT16_MAX + 1);
-	wake(0);
+	script_runs_wake(&runs, 0);
 }
 
 bool

@@ -5,12 +5,11 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "context.h"
 #include "notify.h"
 #include "os/clock.h"
-#include "os/script.h"
+#include "script_runs.h"
 #include "steering_share.h"
 
 enum { RUNS_MAX = 16 }; /* at once */
@@ -21,23 +20,16 @@ struct runner {
 	int users;
 	struct track_status status;
 	char line[TROUBLE_MAX]; /* of the last run that agrees with the verdict */
-	ev_io ended;            /* active during a run */
-	svip_ms last;           /* when the last run ended */
+	struct script_run run;
+	svip_ms last; /* when the last run ended */
 };
 
 static struct runner *runner[SVIP_INSTANCES_MAX];
-static int n_running;
-static ev_timer timer;
 
-static void on_timer(struct ev_loop *, ev_timer *, int);
+static void on_due(void);
+static void finish(void *, const struct script_outcome *);
 
-static void
-wake(svip_ms after_ms)
-{
-	ev_timer_stop(context_get()->loop, &timer);
-	ev_timer_init(&timer, on_timer, 0, 0);
-	clock_alarm(context_get()->loop, &timer, after_ms);
-}
+static struct script_runs runs = { .due = on_due, .finish = finish };
 
 static void
 publish(int s)
@@ -54,8 +46,9 @@ publish(int s)
 /* ---- runs ---- */
 
 static void
-finish(struct runner *r, const struct script_outcome *out)
+finish(void *ctx, const struct script_outcome *out)
 {
+	struct runner *r = ctx;
 	const struct context *d = context_get();
 	bool passed = out->status == 0;
 	const char *colon = out->line[0] != '\0' ? ": " : "";
@@ -75,18 +68,6 @@ finish(struct runner *r, const struct script_outcome *out)
 }
 
 static void
-on_ended(struct ev_loop *loop, ev_io *w, int revents)
-{
-	struct script_outcome out;
-
-	ev_io_stop(loop, w);
-	n_running--;
-	script_call_end(w->fd, &out);
-	finish(w->data, &out);
-	wake(0);
-}
-
-static void
 start(struct runner *r, int s)
 {
 	const struct context *d = context_get();
@@ -96,15 +77,8 @@ start(struct runner *r, int s)
 	struct script_outcome out = { .status = SCRIPT_NOT_RUN };
 	int fd = script_call(r->command, NULL, &news, d->set->track_timeout_ms);
 
-	if (fd < 0) {
-		snprintf(out.line, sizeof(out.line), "not run: script helper: %s", strerror(-fd));
+	if (!script_runs_await(&runs, &r->run, r, fd, &out))
 		finish(r, &out);
-		return;
-	}
-	n_running++;
-	ev_io_init(&r->ended, on_ended, fd, EV_READ);
-	r->ended.data = r;
-	ev_io_start(d->loop, &r->ended);
 }
 
 /* An instance of the runner that has waited longest; -1: all are running. */
@@ -114,7 +88,7 @@ next_in_turn(void)
 	int next = -1;
 
 	CORE_EACH(s, &context_get()->core) {
-		if (runner[s] != NULL && !ev_is_active(&runner[s]->ended) &&
+		if (runner[s] != NULL && !script_runs_active(&runner[s]->run) &&
 		    (next == -1 || runner[s]->last < runner[next]->last))
 			next = s;
 	}
@@ -122,18 +96,18 @@ next_in_turn(void)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_due(void)
 {
 	const struct context *d = context_get();
 	int s = next_in_turn();
 	svip_ms left;
 
-	if (s == -1 || n_running == RUNS_MAX || d->phase >= PHASE_STOPPING)
+	if (s == -1 || runs.running == RUNS_MAX || d->phase >= PHASE_STOPPING)
 		return; /* the end of a run wakes it */
 	left = runner[s]->last + d->set->track_interval_ms - clock_ms();
 	if (left <= 0)
 		start(runner[s], s);
-	wake(left);
+	script_runs_wake(&runs, left);
 }
 
 /* ---- instances ---- */
@@ -174,7 +148,7 @@ track_look(int s)
 	}
 	publish(s);
 	if (runner[s] != NULL)
-		wake(0);
+		script_runs_wake(&runs, 0);
 }
 
 void
@@ -185,12 +159,7 @@ track_forget(int s)
 	runner[s] = NULL;
 	if (r == NULL || --r->users > 0)
 		return;
-	if (ev_is_active(&r->ended)) { /* closing it kills the script */
-		ev_io_stop(context_get()->loop, &r->ended);
-		close(r->ended.fd);
-		n_running--;
-		wake(0);
-	}
+	script_runs_cancel(&r->run);
 	free(r);
 }
 

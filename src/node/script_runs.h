@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Awaits runs of movers and track scripts, and has the timer that starts the next ones. */
+#ifndef NODE_SCRIPT_RUNS_H
+#define NODE_SCRIPT_RUNS_H
+
+#include "os/script.h"
+
+/* All runs of one kind. The owner sets the functions; the rest starts as zeros. */
+struct script_runs {
+	void (*due)(void); /* after script_runs_wake(), and after a run has ended */
+	void (*finish)(void *ctx, const struct script_outcome *);
+	int running;
+	ev_timer timer;
+};
+
+struct script_run {
+	struct script_runs *all;
+	void *ctx;
+	ev_io ended;
+};
+
+/* Calls due() after so long, instead of when it would have been called. */
+void script_runs_wake(struct script_runs *, svip_ms after_ms);
+
+/* Awaits the result of script_call(), and passes its outcome to finish(). False: that call has
+ * failed; *out has the reason, and finish() is not called. */
+bool script_runs_await(
+    struct script_runs *, struct script_run *, void *ctx, int fd, struct script_outcome *out);
+
+bool script_runs_active(const struct script_run *);
+void script_runs_kill(const struct script_run *); /* an active one; finish() still follows */
+void script_runs_cancel(struct script_run *);     /* kills it, if it is active, without finish() */
+
+#endif
