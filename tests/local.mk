@@ -117,7 +117,9 @@ fuzz_targets = \
 	%D%/fuzz/fuzz_frames \
 	%D%/fuzz/fuzz_heartbeat \
 	%D%/fuzz/fuzz_holds \
+	%D%/fuzz/fuzz_moves \
 	%D%/fuzz/fuzz_nft \
+	%D%/fuzz/fuzz_priorities \
 	%D%/fuzz/fuzz_rtnl \
 	%D%/fuzz/fuzz_sentinel \
 	%D%/fuzz/fuzz_show
@@ -147,6 +149,10 @@ TESTS += %D%/fuzz/check.sh
 %C%_fuzz_fuzz_heartbeat_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_holds_SOURCES = %D%/fuzz/fuzz_holds.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_holds_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_moves_SOURCES = %D%/fuzz/fuzz_moves.c %D%/fuzz/replay.c
+%C%_fuzz_fuzz_moves_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_priorities_SOURCES = %D%/fuzz/fuzz_priorities.c %D%/fuzz/replay.c
+%C%_fuzz_fuzz_priorities_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_nft_SOURCES = %D%/fuzz/fuzz_nft.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_nft_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_rtnl_SOURCES = %D%/fuzz/fuzz_rtnl.c %D%/fuzz/replay.c
