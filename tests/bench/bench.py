@@ -26,10 +26,11 @@ import scale
 import scenes
 import steady
 import takeover
+import twins
 from ways import TIMINGS, WAYS
 
-PARTS = ("path", "scenes", "steady", "scale", "load", "hostile", "chaos", "coverage")
-USUAL = ("path", "scenes", "steady", "scale", "hostile")
+PARTS = ("path", "scenes", "twins", "steady", "scale", "load", "hostile", "chaos", "coverage")
+USUAL = ("path", "scenes", "twins", "steady", "scale", "hostile")
 OURS = ("svipd", "fast")
 SWEEP, SWEPT = ("kill", "power"), ("svipd", "haproxy")  # the scenes and the ways that are tried with shorter timeouts
 LOAD, LOADED = ("planned", "kill"), ("svipd", "keepalived", "tuned")  # the scenes and the ways that are tried under load
@@ -40,6 +41,7 @@ def arguments():
     p.add_argument("--runs", type=int, default=3, metavar="N", help="of each scene with svipd, and with shorter timeouts (3)")
     p.add_argument("--other-runs", type=int, default=1, metavar="N", help="of each scene with the other ways (1)")
     p.add_argument("--crashes", type=int, default=50, metavar="N", help="runs of svipd's crash scene, for its percentiles (50)")
+    p.add_argument("--situations", type=int, default=60, metavar="N", help="random ones for the twins, with seeds from 1 (60)")
     p.add_argument("--only", default=",".join(WAYS), metavar="WAY,...", help="some of " + ", ".join(WAYS))
     p.add_argument("--scenario", metavar="SCENE,...", help="some of " + ", ".join(scenes.SCENES) + "; and nothing else")
     p.add_argument("--timing", default=",".join(TIMINGS), metavar="TIMING,...", help="of Sentinel: some of " + ", ".join(TIMINGS))
@@ -55,6 +57,7 @@ def arguments():
     p.add_argument("--readme", metavar="FILE", help="a Markdown file with the two markers, for the headline figures")
     p.add_argument("--only-report", action="store_true", help="run nothing; report what is in the output folder")
     p.add_argument("--one", nargs=4, help=argparse.SUPPRESS)
+    p.add_argument("--twin", nargs=2, metavar=("SEED", "svipd|alone"), help="run one of the twins, and print its record")
     args = p.parse_args()
     args.only, args.timing = args.only.split(","), args.timing.split(",")
     args.skip = args.skip.split(",") if args.skip else []
@@ -68,12 +71,20 @@ def arguments():
     return args
 
 
-def one(way, scene, timing, loaded="idle"):
+def apart(way, scene, *options):
     """A run in a process of its own: its record, or one with an error."""
-    done = subprocess.run([sys.executable, __file__, "--one", way, scene, timing, loaded], text=True, capture_output=True, stdin=subprocess.DEVNULL)
+    done = subprocess.run([sys.executable, __file__, *options], text=True, capture_output=True, stdin=subprocess.DEVNULL)
     with contextlib.suppress(ValueError, IndexError):
         return json.loads(done.stdout.splitlines()[-1])
     return {"bench": "error", "who": way, "scene": scene, "error": (done.stderr or done.stdout)[-2000:]}
+
+
+def one(way, scene, timing, loaded="idle"):
+    return apart(way, scene, "--one", way, scene, timing, loaded)
+
+
+def twin(seed, who):
+    return apart(who, f"seed {seed}", "--twin", str(seed), who)
 
 
 def runs(args, way, scene, timing):
@@ -89,6 +100,9 @@ def main():
     if args.one:
         way, scene, timing, loaded = args.one
         print(json.dumps(scenes.run(way, scene, timing, loaded == "loaded")), flush=True)
+        return 0
+    if args.twin:
+        print(json.dumps(twins.run(int(args.twin[0]), args.twin[1] == "svipd")), flush=True)
         return 0
     if os.geteuid() != 0:
         sys.exit("bench: this makes network namespaces: run it as root")
@@ -114,6 +128,10 @@ def main():
             todo = [x for _, x in sorted(((i, x) for x in each for i in range(runs(args, *x))), key=lambda run: run[0])]
             with ThreadPoolExecutor(args.jobs) as pool:
                 for record in pool.map(lambda x: one(*x), todo):
+                    write(record)
+        if "twins" not in args.skip:
+            with ThreadPoolExecutor(args.jobs) as pool:
+                for record in pool.map(lambda x: twin(*x), [(s + 1, who) for s in range(args.situations) for who in ("svipd", "alone")]):
                     write(record)
         if "steady" not in args.skip:
             steady.measure(args.seconds, write)

@@ -7,6 +7,7 @@ from html import escape
 from pathlib import Path
 
 from scenes import SCENES
+from twins import verdict
 from ways import TIMINGS, WAYS
 
 BEGIN, END = "<!-- tests/bench: begin -->", "<!-- tests/bench: end -->"
@@ -29,6 +30,8 @@ def line(r):
         return f"{who} path           take {middle(r['take'], 2)} ms, release {middle(r['release'], 2)} ms"
     if r["bench"] == "scene":
         return f"{who} {r['scene']:14} {r['timing']:7} outage {r['outage']} ms, two holders {r['two']} ms, lost {r['lost']}, told {r['told']} ms"
+    if r["bench"] == "twin":
+        return f"{who} seed {r['seed']:<9} {', '.join(map(str, r['situation'].values()))}: outage {r['outage']} ms, lost {r['lost']}"
     if r["bench"] == "steady":
         return f"{who} steady         {r['cpu']} s a minute, {r['wakes']} wake-ups a second, {r['kib']} KiB, {r['packets']} packets a second"
     if r["bench"] == "load":
@@ -141,6 +144,25 @@ def sweep_table(records):
     return text + "\n"
 
 
+def twins_table(records):
+    """The last run of each seed. Those that ended worse are listed."""
+    runs = {(r["seed"], r["who"]): r for r in records if r["bench"] == "twin"}
+    pairs = [(r, runs[seed, "alone"]) for (seed, who), r in sorted(runs.items()) if who == "svipd" and (seed, "alone") in runs]
+    if not pairs:
+        return ""
+    text = "### Random situations, against Sentinel alone\n\n| situations | in all | better | the same | worse |\n|---|---:|---:|---:|---:|\n"
+    for title, requested in (("svipd requested a failover", True), ("it requested none", False)):
+        found = [verdict(*pair) for pair in pairs if pair[0]["requested"] == requested]
+        text += f"| {title} | {len(found)} | " + " | ".join(str(found.count(v)) for v in ("better", "same", "worse")) + " |\n"
+    worse = ""
+    for ours, alone in (pair for pair in pairs if verdict(*pair) == "worse"):
+        s = ours["situation"]
+        worse += (f"- Worse, seed {ours['seed']} ({s['fault']}; replicas {s['h2']} and {s['h3']}; persistence: {s['persistence']}; "
+                  f"{'a' if ours['requested'] else 'no'} request): {number(ours['lost'])} writes lost against {number(alone['lost'])}, "
+                  f"an outage of {seconds(ours['outage'])} s against {seconds(alone['outage'])}.\n")
+    return text + "\n" + (worse and worse + "\n")
+
+
 def headline(records):
     """The table of the README."""
     def cell(runs):
@@ -234,7 +256,7 @@ def markdown(records, out):
     text = ""
     if loads:
         text += f"Load of the machine in this run: {loads[0]} to {loads[-1]}. {len(failed)} runs failed and aren't counted.\n\n"
-    text += scene_tables(records) + crash_table(records) + sweep_table(records) + path_table(records) + steady_table(records)
+    text += scene_tables(records) + twins_table(records) + crash_table(records) + sweep_table(records) + path_table(records) + steady_table(records)
     text += scale_table(records) + load_table(records) + hostile_table(records) + chaos_table(records) + coverage_table(records)
     draw_all(records, Path(out))
     return text.rstrip("\n") + "\n"

@@ -183,7 +183,7 @@ def _wait_over(c, writer, t0, moves):
     settled = now()
     while now() < end and (not moves and now() < t0 + WATCH or now() < settled + 5):
         time.sleep(0.5)
-        if writer.outage(now() - 1)[0] > 0.5 or not _one_master(c) or moves and _master(c) == "h1":
+        if writer.outage(now() - 1)[0] > 0.5 or not one_master(c) or moves and _master(c) == "h1":
             settled = now()
 
 
@@ -193,7 +193,7 @@ def _master(c):
     return next((name for name in names if 2 * names.count(name) > len(names)), None)
 
 
-def _one_master(c):
+def one_master(c):
     """No failover is under way: the one Redis that takes writes is the one that a majority names."""
     masters = []
     for name in (n for n in c.nodes if c.running(n, f"redis-{c.instances[0].port}")):

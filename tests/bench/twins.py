@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Does auto-failover do harm? A seed draws a situation, which is played on two clusters: one with the key, and one in which only
+Sentinel starts failovers."""
+
+import contextlib
+import random
+import shutil
+import signal
+import time
+from typing import NamedTuple
+
+from automatic import break_replication, call
+from netns import now
+from resp import RespError
+from scenes import RATE, TIMEOUT, one_master, shut_down
+from ways import Svipd
+
+KEYS = 1000       # that are written and saved before anything happens
+SPOILT = 6        # seconds between the replicas' troubles and the fault
+WATCH = 55        # seconds after the fault: Sentinel's own failover is over by then
+GAP = 0.5         # seconds without an acknowledgement that count as an outage
+SAME_WRITES = RATE * 1.2  # differences up to about a second's writes, ...
+SAME_SECONDS = 5          # ... and up to this much outage, count as the same
+
+
+class Alone(Svipd):
+    keys = {"auto-failover": "off"}
+
+
+def directory(c, name):
+    return c.hosts[name].dir / "redis-6379.d"
+
+
+def stop_redis(c, name):
+    c.end(name, "redis-6379", signal.SIGTERM, 30)
+
+
+def empty(c, name):
+    """Rebuilt, and its first synchronisation is yet to come."""
+    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", 25)
+    c.kill_redis(name)
+    shutil.rmtree(directory(c, name) / "appendonlydir", ignore_errors=True)
+    (directory(c, name) / "dump.rdb").unlink(missing_ok=True)
+    c.start_redis(name)
+
+
+def loading(c, name):
+    """Restarted, and 15 s pass until it has read its files."""
+    stop_redis(c, name)
+    with open(directory(c, name) / "redis.conf", "a") as conf:
+        conf.write(f"key-load-delay {15_000_000 // KEYS}\nloading-process-events-interval-bytes 1024\n")
+    c.start_redis(name)
+
+
+def after(seconds, begin, end):
+    def fault(c):
+        begin(c)
+        time.sleep(seconds)
+        end(c)
+    return fault
+
+
+REPLICAS = {
+    "in sync": lambda c, name: None,
+    "behind": break_replication,
+    "empty": empty,
+    "loading": loading,
+    "stopped": stop_redis,
+    "without svipd": lambda c, name: c.stop_svipd(name),
+    "in maintenance": lambda c, name: c.svipctl(name, "maintenance", "on"),
+}
+FAULTS = {
+    "Redis is restarted": after(0.5, lambda c: stop_redis(c, "h1"), lambda c: c.start_redis("h1")),
+    "Redis crashes and is restarted": after(0.5, lambda c: c.kill_redis("h1"), lambda c: c.start_redis("h1")),
+    "Redis crashes": lambda c: c.kill_redis("h1"),
+    "a cut of 1.5 s": after(1.5, lambda c: c.isolate("h1"), lambda c: c.heal()),
+    "a cut of 6 s": after(6, lambda c: c.isolate("h1"), lambda c: c.heal()),
+    "a reboot": after(10, shut_down, lambda c: c.boot("h1")),
+    "power is off for 10 s": after(10, lambda c: c.power_off("h1"), lambda c: c.boot("h1")),
+    "power loss": lambda c: c.power_off("h1"),
+}
+
+
+class Situation(NamedTuple):
+    persistence: str
+    h2: str
+    h3: str
+    preferred: bool  # h2 has the better replica-priority
+    fault: str
+
+
+def draw(seed):
+    rng = random.Random(seed)
+    states = ["in sync", "in sync", *REPLICAS]
+    return Situation(rng.choice(["aof", "aof", "rdb", "rdb", "none"]), rng.choice(states), rng.choice(states), rng.random() < 0.3,
+                     rng.choice(list(FAULTS)))
+
+
+def prepare(c, situation):
+    with c.redis("h1") as r:
+        for i in range(KEYS):
+            r.call("SET", f"kept:{i}", "x" * 40)
+        r.call("WAIT", 2, 1000)
+    for name in c.nodes:
+        if situation.persistence == "none":
+            call(c, name, "CONFIG", "SET", "save", "")
+            call(c, name, "CONFIG", "REWRITE")
+            (directory(c, name) / "dump.rdb").unlink(missing_ok=True)
+        else:
+            call(c, name, "SAVE")
+    if situation.preferred:
+        call(c, "h2", "CONFIG", "SET", "replica-priority", 10)
+        call(c, "h2", "CONFIG", "REWRITE")
+
+
+def run(seed, automatic):
+    """The record of one of the twins. Writes count as lost only if a master is there to ask."""
+    situation = draw(seed)
+    with (Svipd if automatic else Alone)(aof=situation.persistence == "aof") as c:
+        c.start()
+        c.wait_holder("h1")
+        prepare(c, situation)
+        writer = c.writer(rate=RATE, timeout=TIMEOUT)
+        REPLICAS[situation.h2](c, "h2")
+        REPLICAS[situation.h3](c, "h3")
+        time.sleep(SPOILT)
+        t0 = now()
+        FAULTS[situation.fault](c)
+        calm = now()
+        while now() < min(t0 + WATCH, calm + 8):
+            time.sleep(1)
+            if writer.outage(now() - 1)[0] > GAP or not one_master(c):
+                calm = now()
+        times = [t0, *(at for _, _, at in writer.acks() if at > t0), now()]
+        lost = None
+        with contextlib.suppress(OSError, RespError), c.redis(c.named() or "h1") as r:
+            lost = writer.lost(r) + KEYS - r.call("EXISTS", *(f"kept:{i}" for i in range(KEYS)))
+        return {"bench": "twin", "who": "svipd" if automatic else "alone", "seed": seed, "situation": situation._asdict(), "lost": lost,
+                "outage": round(sum(b - a for a, b in zip(times, times[1:]) if b - a > GAP) * 1000),
+                "requested": any("user requested FAILOVER" in c.hosts[n].log("sentinel") for n in c.sentinels)}
+
+
+def verdict(ours, alone):
+    """Data comes before time. A twin without a master has lost nothing so far."""
+    lost = (ours["lost"] or 0) - (alone["lost"] or 0)
+    longer = (ours["outage"] - alone["outage"]) / 1000
+    for difference, same in ((lost, SAME_WRITES), (longer, SAME_SECONDS)):
+        if abs(difference) > same:
+            return "worse" if difference > 0 else "better"
+    return "same"
