@@ -104,10 +104,14 @@ class Server(Machine):
                 self.c.boot(self.name, programs=False)
                 self._boot()
 
+    def shell(self, script):
+        """The command line that runs a script there."""
+        return ["nsenter", "-t", self.init_pid(), "-a", "env", "-i", f"PATH={PATH}", "HOME=/root", "sh", "-ec", f"cd\n{script}"]
+
     def sh(self, script, timeout=120):
         """Runs commands as root, and stops at the first that fails. Returns their output."""
-        done = subprocess.run(["nsenter", "-t", self.init_pid(), "-a", "env", "-i", f"PATH={PATH}", "HOME=/root", "sh", "-ec", f"cd\n{script}"],
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout)
+        done = subprocess.run(self.shell(script), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              timeout=timeout)
         assert done.returncode == 0, f"on {self.name}: {script}\n{done.stdout}"
         return done.stdout
 
@@ -119,6 +123,12 @@ class Server(Machine):
         boots = self.boots
         self.systemctl("--no-block", "reboot")
         wait_until(lambda: self.boots > boots, 180, f"{self.name} is back", every=0.3)
+
+    def lose_power(self):
+        """It boots again by itself. Returns when it was cut off."""
+        when = self.c.power_off(self.name)
+        (self.group / "cgroup.kill").write_text("1")
+        return when
 
     def kill(self):
         self.ended.set()

@@ -1,0 +1,137 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The life of the Debian package on three hosts with systemd and the distribution's Redis, set up as the README prints it."""
+
+import os
+import pty
+import re
+import select
+import shutil
+import subprocess
+import time
+
+import pytest
+from cluster import REPO
+from netns import now, wait_until
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, built, debians, needs_systemd, recipes, write
+
+pytestmark = [pytest.mark.soak, needs_systemd]
+
+SSH = '#!/bin/sh\nhost=$1; shift; echo "$* <input" >"/root/$host.command"; cat >"/root/$host.input"\n'  # the test delivers these
+
+
+def here(text):
+    return text.replace("10.0.0.", "10.77.0.")
+
+
+def at_a_terminal(host, line, prompt, answer):
+    """Runs a command, and types a line once the prompt is there."""
+    ours, its = pty.openpty()
+    shown = b""
+
+    def prompted():
+        nonlocal shown
+        shown += os.read(ours, 4096) if select.select([ours], [], [], 0)[0] else b""
+        return prompt.encode() in shown
+    with subprocess.Popen(host.shell(line), stdin=its, stdout=its, stderr=its, start_new_session=True) as process:
+        try:
+            wait_until(prompted, 20, lambda: f"{line} prompts: {shown}")
+            os.write(ours, answer.encode() + b"\n")
+            assert process.wait(30) == 0, line
+        finally:
+            process.kill()
+            os.close(ours)
+            os.close(its)
+
+
+def follow_the_readme(c, hosts):
+    """Steps 1 to 5; returns the command of step 6."""
+    block = re.search(r"^```\n(# 1\. on every host.*?)^```", (REPO / "README.md").read_text(), re.S | re.M)[1]
+    install, generate, copy, start, look, handover = re.split(r"^# \d\. .*\n", here(block), flags=re.M)[1:]
+    first = hosts["h1"]
+    for host in hosts.values():
+        shutil.copy(built("deb/svipd_*.deb"), host.path("/root"))
+        host.sh(install)
+    for line in generate.strip().splitlines():
+        if "config generate" in line:
+            at_a_terminal(first, line, "Password of Sentinel", SENTINEL_PASSWORD)
+        elif "redis.password" in line:
+            at_a_terminal(first, line, "", REDIS_PASSWORD)
+            at_a_terminal(first, line.replace("redis.password", "sentinel.password"), "", SENTINEL_PASSWORD)
+        else:
+            first.sh(line)
+    write(first.path("/usr/local/bin/ssh"), SSH, mode=0o755)
+    first.sh(copy)
+    for name in ("h2", "h3"):
+        shutil.copy(first.path(f"/root/{c.address(name)}.input"), hosts[name].path("/root/input"))
+        hosts[name].sh(first.path(f"/root/{c.address(name)}.command").read_text())
+    for host in hosts.values():
+        host.sh(start)
+    hosts["h2"].sh(look)
+    return handover
+
+
+def test_the_package_from_installation_to_removal(make_cluster, record):
+    c, hosts = debians(make_cluster)
+    handover = follow_the_readme(c, hosts)
+    c.wait_holder("h1")
+    writer = c.writer()
+
+    def step(what, action, unreplicated=None):
+        """No write is lost, except those acknowledged within a second before unreplicated()."""
+        since = now()
+        action()
+        writer.wait_writing(timeout=120)
+        for host in hosts.values():
+            host.sh("svipctl wait-ready 120", timeout=140)
+        holder = c.wait_settled()
+        with c.redis(holder) as r:
+            missing = set(writer.missing(r)) - excused
+        times = [at for number, _, at in writer.acks() if number in missing]
+        record(f"{what}: longest pause", writer.outage(since)[0] * 1000)
+        record(f"{what}: writes lost", len(missing))
+        assert not [at for at in times if not unreplicated or abs(at - unreplicated()) > 1], what
+        excused.update(missing)
+        return holder
+
+    def reboot(*names):
+        boots = {name: hosts[name].boots for name in names}
+        for name in names:
+            hosts[name].systemctl("--no-block", "reboot")
+        wait_until(lambda: all(hosts[name].boots > boots[name] and c.status(name) for name in names), 240, f"{names} are back", every=0.5)
+
+    def restart_redis(*names):
+        for name in names:
+            assert hosts[name].systemctl("--no-block", "restart", "redis-server")[0] == 0
+        time.sleep(2)
+        for name in names:
+            hosts[name].sh("systemctl start redis-server")  # waits for the job
+
+    def lose_power():
+        nonlocal cut
+        boots = hosts[holder].boots
+        cut = hosts[holder].lose_power()
+        wait_until(lambda: hosts[holder].boots > boots and c.status(holder), 120, f"{holder} is back", every=0.5)
+
+    excused, cut = set(), None
+    assert step("handover", lambda: hosts["h3"].sh(handover)) != "h1"
+    for name in c.nodes:
+        step(f"Redis restarts on {name}", lambda: restart_redis(name))
+    step("Redis restarts on all hosts", lambda: restart_redis(*c.nodes))
+    for name in c.nodes:
+        step(f"{name} reboots", lambda: reboot(name))
+    holder = step("all hosts reboot", lambda: reboot(*c.nodes))
+    holder = step("power loss", lose_power, lambda: cut)
+
+    pause, standby, static, _, purge = map(here, recipes("MIGRATE.md", "Leaving svipd"))
+    since, epoch = now(), c.epoch()
+    hosts[holder].sh(pause)
+    for name in sorted(set(c.nodes) - {holder}):
+        hosts[name].sh(standby)
+    hosts[holder].sh(static)
+    for host in hosts.values():
+        host.sh(purge)
+        assert host.sh("nft list tables; command -v svipd svipctl || :") == ""
+    writer.wait_writing()
+    record("removal: longest pause", writer.outage(since)[0] * 1000)
+    with c.redis(holder) as r:
+        assert set(writer.missing(r)) == excused and (c.holders(), c.epoch()) == ({holder}, epoch)
