@@ -587,3 +587,6 @@ SVIPCTL_LIBS = libsvipctl.a libwire.a libutil.a $(HIREDIS_LIBS) $(JANSSON_LIBS) 
 bin_PROGRAMS += svipctl
 svipctl_SOURCES = %D%/svipctl/main.c
 svipctl_LDADD = $(SVIPCTL_LIBS)
+
+# The version is on the compiler's command line, which make does not track.
+$(svipd_OBJECTS) $(svipctl_OBJECTS) $(libcontrol_a_OBJECTS) $(libsvipctl_a_OBJECTS): $(top_srcdir)/configure.ac
