@@ -134,6 +134,7 @@ struct handover_facts {
 	bool alone;           /* svipd has been stopped on another node, and runs on none */
 	bool movers_checking; /* a standby has not finished the check of its mover */
 	bool takes_early;     /* the next holder does not wait for Sentinel (take-at) */
+	bool auto_failover;   /* is on, even if paused: the master's offset is being sampled */
 	svip_ms hold_ms;      /* how long the addresses may outlive svipd: lease and guard */
 	svip_ms attach_ms;    /* how long a mover may take */
 };

@@ -114,7 +114,7 @@ best_position(const struct survey *survey)
 static void
 make_plan(const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
 {
-	bool strict = h->opt.force && h->opt.kind == HANDOVER_STOPPING && f->survey->automatic;
+	bool strict = h->opt.force && h->opt.kind == HANDOVER_STOPPING && f->auto_failover;
 
 	facts_for_plan(f->survey, s, h->opt.dead ? FACTS_DEAD : FACTS_LIVE, &facts);
 	facts.to = h->opt.to;

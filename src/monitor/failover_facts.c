@@ -151,6 +151,7 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 		.n_nodes = d->core.conf.n_nodes,
 		.sentinel = d->set->sentinel,
 		.movers_checking = movers_requested(s),
+		.auto_failover = d->set->auto_failover,
 		.hold_ms = d->set->lease_ms + d->core.conf.terms.guard.own_ms,
 		.attach_ms = d->set->mover_timeout_ms };
 	f->master.state = text_of("%s, %s", core_state_word(in->state),

@@ -304,6 +304,22 @@ def test_an_unrelated_redis_is_never_demoted(auto):
         assert r.call("ROLE")[0] == "master"
 
 
+def test_a_stop_while_auto_failover_is_paused_does_not_promote_a_replica_that_is_behind(auto):
+    c = auto(redis=AOF)
+    writer = c.writer()
+    assert c.svipctl("h1", "auto-failover", "pause").returncode == 0
+    for node in "h2", "h3":
+        break_replication(c, node)
+    time.sleep(3)
+    stop_redis(c, "h1")
+    wait_until(lambda: "refused" in c.hosts["h1"].log(), 10, "svipd knows")
+    assert c.stop_svipd("h1", timeout=90) == 0
+    assert failovers(c) == 0
+    c.start_redis("h1")
+    c.start_svipd("h1")
+    assert_nothing_lost(c, writer, "h1")
+
+
 def test_the_last_node_to_stop_takes_no_writes_without_replicas(auto):
     c = auto()
     for node in "h2", "h3":
