@@ -4,8 +4,10 @@
 
 #include <string.h>
 
+#include "auto_failover.h"
 #include "failover.h"
 #include "former_master.h"
+#include "node/auto_failover_share.h"
 #include "node/context.h"
 #include "node/events.h"
 #include "node/notify.h"
@@ -20,11 +22,17 @@ enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* the same complaint at most t
 static void
 on_view(int sentinel, int i, const struct view *view, const struct svip_host *master)
 {
-	trouble_say(context_get()->slot[i].trouble->fault[sentinel], "");
+	const struct context *d = context_get();
+	const struct trigger *t = &d->slot[i].auto_failover.trigger;
+
+	trouble_say(d->slot[i].trouble->fault[sentinel], "");
 	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = *view,
 	    .to = *master);
-	if (view->failing || view->epoch != context_get()->slot[i].auto_failover.trigger.epoch)
+	if (view->failing || view->epoch != t->epoch)
 		former_master_check(i);
+	/* A new master's offset is to be read at once, as in redis_events.c. */
+	if (view->me && t->node != d->core.conf.self && auto_failover_active())
+		auto_failover_soon();
 }
 
 /* cause_log.c logs what lasts. But what costs the address may be over before. */
