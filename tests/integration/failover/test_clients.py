@@ -68,11 +68,11 @@ def gone(c, holder, since):
 
 
 def assert_no_lease_ran_out(c, new):
-    """The new holder has acquired because all others had yielded, or with nothing left to wait for."""
+    """The new holder has not waited for a whole lease since it was named."""
     def line():
-        return re.findall(r"-> master reason=(\S+) epoch=%d waited_ms=(\d+)" % c.epoch(), c.hosts[new].log())
-    reason, waited = wait_until(line, 5, f"{new} has logged it")[-1]
-    assert reason == "all-yielded" or int(waited) < c.lease * 1000, (reason, waited)
+        return re.findall(r"(\w+) -> master reason=\S+ epoch=%d waited_ms=(\d+)" % c.epoch(), c.hosts[new].log())
+    before, waited = wait_until(line, 5, f"{new} has logged it")[-1]
+    assert before != "waiting" or int(waited) < c.lease * 1000, waited
 
 
 def aborts(c):

@@ -19,8 +19,8 @@ def run(c, name, *args, of=None):
     return done.returncode, " ".join((done.stdout + done.stderr).split())
 
 
-def test_it_is_forwarded_to_the_holder_and_needs_no_name(cluster):
-    c = cluster
+def test_it_is_forwarded_to_the_holder_and_needs_no_name(make_cluster):
+    c = make_cluster(down_after=5000)
     writer = c.writer()
     assert run(c, "h2", "handover", "--all") == (0, "nothing to hand over: this host runs no master")
     assert run(c, "h2", "handover", "61")[0] == 2 and run(c, "h2", "handover", "--all", "mymaster")[0] == 2
@@ -84,7 +84,7 @@ def test_a_node_that_dies_meanwhile_leaves_the_outcome_unknown(cluster):
 
 
 def test_older_releases_are_named_and_still_served(make_cluster):
-    c = make_cluster(start=False)
+    c = make_cluster(start=False, down_after=5000)
     c.hosts["h1"].release = "0.2.0"
     c.start()
     c.wait_holder("h1")
@@ -96,7 +96,7 @@ def test_older_releases_are_named_and_still_served(make_cluster):
 
 
 def test_all_moves_every_master_off_this_host(make_cluster):
-    c = make_cluster(instances=[Instance(), Instance("second", 6380, ["10.77.0.51"])])
+    c = make_cluster(instances=[Instance(), Instance("second", 6380, ["10.77.0.51"])], down_after=5000)
     status, text = run(c, "h1", "handover")
     assert status == 2 and "mymaster second" in text and "--all" in text, text
     done = c.svipctl("h1", "-j", "handover", "--all", "--now", timeout=60)

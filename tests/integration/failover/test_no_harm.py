@@ -115,7 +115,7 @@ def test_nothing_is_requested_after_a_cold_start(auto):
 
 @pytest.mark.parametrize("event", ["svipd", "connection"])
 def test_a_former_master_that_has_diverged_is_not_ahead(auto, event):
-    c = auto()
+    c = auto(settings={"hold-writes": '"off"'})  # so that it can diverge
     call(c, "h1", "CONFIG", "SET", "masteruser", "nobody")
     call(c, "h1", "CONFIG", "SET", "masterauth", "outdated")
     c.isolate("h1")

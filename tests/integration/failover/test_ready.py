@@ -52,4 +52,4 @@ def test_it_waits_for_a_host_that_boots(cluster):
         text = begun.communicate(timeout=80)[0]
     assert begun.returncode == 0, text
     assert verdict(c, "h1", 30) is None
-    assert c.svipctl("h1", "handover", "--now", timeout=40).returncode == 0
+    c.handover("h1")

@@ -117,6 +117,7 @@ def test_a_password_that_redis_gets_later_costs_no_failover(make_cluster):
         wait_until(lambda: not any(w.startswith("redis-") for w in causes(c, name)), 10, lambda: f"{name}: {causes(c, name)}")
 
 
+@pytest.mark.auto_failover_off
 def test_what_is_done_to_redis_and_sentinel_by_hand_is_named(cluster):
     c = cluster
     with c.redis("h1") as r:

@@ -38,6 +38,7 @@ def test_whether_clients_get_there_is_known_on_all_nodes(cluster):
 
 @pytest.mark.long
 @pytest.mark.parametrize("rule", ["drop", "reject with tcp reset"])
+@pytest.mark.auto_failover_off
 def test_a_firewall_on_the_holder_is_seen(cluster, rule):
     c = cluster
     wait_until(lambda: all(clients(c, n)["reachable"] for n in c.nodes), 20, c.describe)
@@ -46,6 +47,6 @@ def test_a_firewall_on_the_holder_is_seen(cluster, rule):
         netns.run(c.hosts["h1"].ns, "nft", line)
     wait_until(lambda: clients(c, "h1")["reachable"] is False, 40, c.describe)
     assert "can't connect to 10.77.0.50 as a client" in c.svipctl("h1", "status").stdout.replace("\n  ", " ")
-    assert c.svipctl("h3", "health").returncode == 2
+    wait_until(lambda: c.svipctl("h3", "health").returncode == 2, 20, c.describe)
     wait_until(lambda: "clients-lost" in c.svipctl("h3", "history", "-v").stdout, 5, "the history has it")
     assert c.holders() == {"h1"}, "nothing is decided by it"

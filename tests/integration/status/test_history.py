@@ -31,8 +31,8 @@ def stored(c, name):
     return path
 
 
-def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(cluster):
-    c = cluster
+def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(make_cluster):
+    c = make_cluster(down_after=3000)  # with 1000 Sentinel may fail over twice
     c.handover("h1")
     second = c.wait_settled(but=["h1"])
     for name in c.nodes:

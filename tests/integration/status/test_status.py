@@ -60,6 +60,7 @@ def test_with_auto_failover_the_promised_time_is_not_sentinels(make_cluster):
     assert time.monotonic() - begun > promised - 4
 
 
+@pytest.mark.auto_failover_off
 def test_a_dead_host_without_a_sentinel_is_one_line_for_all_its_vips(make_cluster):
     c = make_cluster(sentinels=["h2", "h3", "w"], extra=["w"], instances=[Instance(), Instance("other", 6380, ["10.77.0.51"])], **SLOW)
     c.power_off("h1")
@@ -173,6 +174,7 @@ with socket.create_server(("", 6400)) as s:
 """
 
 
+@pytest.mark.auto_failover_off
 def test_client_check_can_be_pointed_at_a_proxy(make_cluster):
     c = make_cluster()
     for name in c.nodes:
