@@ -145,22 +145,26 @@ def sweep_table(records):
 
 
 def twins_table(records):
-    """The last run of each seed. Those that ended worse are listed."""
+    """The last run of each seed. Those that ended worse, or open, are listed."""
     runs = {(r["seed"], r["who"]): r for r in records if r["bench"] == "twin"}
     pairs = [(r, runs[seed, "alone"]) for (seed, who), r in sorted(runs.items()) if who == "svipd" and (seed, "alone") in runs]
     if not pairs:
         return ""
-    text = "### Random situations, against Sentinel alone\n\n| situations | in all | better | the same | worse |\n|---|---:|---:|---:|---:|\n"
+    text = ("### Random situations, against Sentinel alone\n\n| situations | in all | better | the same | worse | open "
+            "| with more writes lost | most writes more |\n|---|---:|---:|---:|---:|---:|---:|---:|\n")
     for title, requested in (("svipd requested a failover", True), ("it requested none", False)):
-        found = [verdict(*pair) for pair in pairs if pair[0]["requested"] == requested]
-        text += f"| {title} | {len(found)} | " + " | ".join(str(found.count(v)) for v in ("better", "same", "worse")) + " |\n"
-    worse = ""
-    for ours, alone in (pair for pair in pairs if verdict(*pair) == "worse"):
+        some = [pair for pair in pairs if pair[0]["requested"] == requested]
+        found = [verdict(*pair) for pair in some]
+        more = [a["lost"] - b["lost"] for a, b in some if None not in (a["lost"], b["lost"]) and a["lost"] > b["lost"]]
+        cells = len(some), *map(found.count, ("better", "same", "worse", "open")), len(more), max(more, default=0)
+        text += f"| {title} | {' | '.join(map(str, cells))} |\n"
+    listed = ""
+    for ours, alone in (pair for pair in pairs if verdict(*pair) in ("worse", "open")):
         s = ours["situation"]
-        worse += (f"- Worse, seed {ours['seed']} ({s['fault']}; replicas {s['h2']} and {s['h3']}; persistence: {s['persistence']}; "
-                  f"{'a' if ours['requested'] else 'no'} request): {number(ours['lost'])} writes lost against {number(alone['lost'])}, "
-                  f"an outage of {seconds(ours['outage'])} s against {seconds(alone['outage'])}.\n")
-    return text + "\n" + (worse and worse + "\n")
+        listed += (f"| {ours['seed']} | {s['fault']} | {s['h2']}, {s['h3']} | {s['persistence']} | {'yes' if ours['requested'] else 'no'} | "
+                   f"{number(ours['lost'])} | {number(alone['lost'])} | {seconds(ours['outage'])} | {seconds(alone['outage'])} |\n")
+    return text + "\n" + (listed and "| worse or open: seed | fault | replicas | persistence | requested | writes lost | alone | outage, s | alone |\n"
+                          f"|---:|---|---|---|---|---:|---:|---:|---:|\n{listed}\n")
 
 
 def headline(records):

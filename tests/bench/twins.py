@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Does auto-failover do harm? A seed draws a situation, which is played on two clusters: one with the key, and one in which only
-Sentinel starts failovers."""
+"""Does auto-failover do harm? A seed draws a situation, which is played on two clusters: one with svipd, and one without, whose
+client asks the Sentinels."""
 
 import contextlib
 import random
@@ -13,18 +13,14 @@ from automatic import break_replication, call
 from netns import now
 from resp import RespError
 from scenes import RATE, TIMEOUT, one_master, shut_down
-from ways import Svipd
+from ways import RedisPy, Svipd
 
 KEYS = 1000       # that are written and saved before anything happens
-SPOILT = 6        # seconds between the replicas' troubles and the fault
-WATCH = 55        # seconds after the fault: Sentinel's own failover is over by then
+WATCH = 55        # seconds after the fault: Sentinel's own failover is over by then, ...
+RECOVERY = 25     # ... or so many after the fault's end
 GAP = 0.5         # seconds without an acknowledgement that count as an outage
 SAME_WRITES = RATE * 1.2  # differences up to about a second's writes, ...
 SAME_SECONDS = 5          # ... and up to this much outage, count as the same
-
-
-class Alone(Svipd):
-    keys = {"auto-failover": "off"}
 
 
 def directory(c, name):
@@ -66,8 +62,8 @@ REPLICAS = {
     "empty": empty,
     "loading": loading,
     "stopped": stop_redis,
-    "without svipd": lambda c, name: c.stop_svipd(name),
-    "in maintenance": lambda c, name: c.svipctl(name, "maintenance", "on"),
+    "without svipd": lambda c, name: c.running(name) and c.stop_svipd(name),
+    "in maintenance": lambda c, name: c.running(name) and c.svipctl(name, "maintenance", "on"),
 }
 FAULTS = {
     "Redis is restarted": after(0.5, lambda c: stop_redis(c, "h1"), lambda c: c.start_redis("h1")),
@@ -75,6 +71,7 @@ FAULTS = {
     "Redis crashes": lambda c: c.kill_redis("h1"),
     "a cut of 1.5 s": after(1.5, lambda c: c.isolate("h1"), lambda c: c.heal()),
     "a cut of 6 s": after(6, lambda c: c.isolate("h1"), lambda c: c.heal()),
+    "a cut of 6 s with the client": after(6, lambda c: c.isolate("h1", keep=["client"]), lambda c: c.heal()),
     "a reboot": after(10, shut_down, lambda c: c.boot("h1")),
     "power is off for 10 s": after(10, lambda c: c.power_off("h1"), lambda c: c.boot("h1")),
     "power loss": lambda c: c.power_off("h1"),
@@ -87,13 +84,14 @@ class Situation(NamedTuple):
     h3: str
     preferred: bool  # h2 has the better replica-priority
     fault: str
+    spoilt: float    # seconds from the replicas' troubles to the fault
 
 
 def draw(seed):
     rng = random.Random(seed)
     states = ["in sync", "in sync", *REPLICAS]
     return Situation(rng.choice(["aof", "aof", "rdb", "rdb", "none"]), rng.choice(states), rng.choice(states), rng.random() < 0.3,
-                     rng.choice(list(FAULTS)))
+                     rng.choice(list(FAULTS)), rng.choice([0.7, 2, 6, 6]))
 
 
 def prepare(c, situation):
@@ -116,18 +114,20 @@ def prepare(c, situation):
 def run(seed, automatic):
     """The record of one of the twins. Writes count as lost only if a master is there to ask."""
     situation = draw(seed)
-    with (Svipd if automatic else Alone)(aof=situation.persistence == "aof") as c:
+    with (Svipd if automatic else RedisPy)(aof=situation.persistence == "aof") as c:
         c.start()
-        c.wait_holder("h1")
+        if automatic:
+            c.wait_holder("h1")
         prepare(c, situation)
         writer = c.writer(rate=RATE, timeout=TIMEOUT)
+        time.sleep(1)
         REPLICAS[situation.h2](c, "h2")
         REPLICAS[situation.h3](c, "h3")
-        time.sleep(SPOILT)
+        time.sleep(situation.spoilt)
         t0 = now()
         FAULTS[situation.fault](c)
-        calm = now()
-        while now() < min(t0 + WATCH, calm + 8):
+        calm, end = now(), max(t0 + WATCH, now() + RECOVERY)
+        while now() < min(end, calm + 8):
             time.sleep(1)
             if writer.outage(now() - 1)[0] > GAP or not one_master(c):
                 calm = now()
@@ -135,13 +135,16 @@ def run(seed, automatic):
         lost = None
         with contextlib.suppress(OSError, RespError), c.redis(c.named() or "h1") as r:
             lost = writer.lost(r) + KEYS - r.call("EXISTS", *(f"kept:{i}" for i in range(KEYS)))
+        assert not c.problems(), c.problems()
         return {"bench": "twin", "who": "svipd" if automatic else "alone", "seed": seed, "situation": situation._asdict(), "lost": lost,
                 "outage": round(sum(b - a for a, b in zip(times, times[1:]) if b - a > GAP) * 1000),
                 "requested": any("user requested FAILOVER" in c.hosts[n].log("sentinel") for n in c.sentinels)}
 
 
 def verdict(ours, alone):
-    """Data comes before time. A twin without a master has lost nothing so far."""
+    """Data comes before time. What a twin without a master will lose is not known."""
+    if (ours["lost"] is None) != (alone["lost"] is None):
+        return "open"
     lost = (ours["lost"] or 0) - (alone["lost"] or 0)
     longer = (ours["outage"] - alone["outage"]) / 1000
     for difference, same in ((lost, SAME_WRITES), (longer, SAME_SECONDS)):
