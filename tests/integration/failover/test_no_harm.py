@@ -312,7 +312,7 @@ def test_a_stop_while_auto_failover_is_paused_does_not_promote_a_replica_that_is
         break_replication(c, node)
     time.sleep(3)
     stop_redis(c, "h1")
-    wait_until(lambda: "refused" in c.hosts["h1"].log(), 10, "svipd knows")
+    wait_until(lambda: "refused" in c.svipctl("h1", "-j", "status").stdout, 10, "svipd knows")
     assert c.stop_svipd("h1", timeout=90) == 0
     assert failovers(c) == 0
     c.start_redis("h1")
