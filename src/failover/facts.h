@@ -47,6 +47,7 @@ struct survey_answer {
 	int priority;
 	uint64_t rated_offset;
 	bool disk_error;
+	bool linked; /* its link to its master is up */
 };
 
 struct survey_node {

@@ -155,6 +155,21 @@ handover_catching_up(struct handover *h, const struct handover_facts *f)
 	return handover_ask(h, HANDOVER_ASK_INFO);
 }
 
+/* If a paused replica receives data, and then Sentinel's REPLICAOF, Redis 7.0 may cache the link
+ * with CLIENT_PENDING_COMMAND set (replicationCacheMaster()). It then applies nothing until it is
+ * restarted. The promoted replica discards its link, so a single choice is safe. */
+static bool
+pause_could_stall(const struct handover *h, const struct survey *survey)
+{
+	for (int i = 0; i < h->n_choices && h->n_choices > 1; i++) {
+		const struct survey_answer *a = facts_answer(survey, &h->choice[i]);
+
+		if (a == NULL || a->linked)
+			return true;
+	}
+	return false;
+}
+
 /* The Sentinel need not be the one that was checked before writes were paused. */
 static unsigned
 request(struct handover *h, const struct handover_facts *f)
@@ -173,6 +188,7 @@ request(struct handover *h, const struct handover_facts *f)
 	/* The pause holds replication back, too. And it delays the promotion itself, at which the
 	 * successor of a dead master may acquire. */
 	hasten &= h->opt.dead ? !f->takes_early : behind(h, f->survey, &which) == 0;
+	hasten &= !pause_could_stall(h, f->survey);
 	(void)handover_ask(h, HANDOVER_FAIL_OVER);
 	return HANDOVER_FAIL_OVER | (hasten ? HANDOVER_HASTEN : 0) |
 	       (h->opt.dead ? 0 : handover_pause(h, f));

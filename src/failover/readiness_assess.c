@@ -327,7 +327,7 @@ check_stream(const struct survey *f, struct readiness *v)
 		        " bytes behind, and a failover to it would lose them",
 		        text_host(&r->info.host), f->offset - r->info.offset),
 		    text_of(
-		        "unless CLIENT PAUSE is in effect there, the network probably drops large packets: check the MTU; for 1500, on the master's host: ping -M do -s %d %s",
+		        "unless CLIENT PAUSE is in effect there, the network probably drops large packets: check the MTU; for 1500, on the master's host: ping -M do -s %d %s; if that passes, restart that Redis",
 		        strchr(host, ':') != NULL ? 1452 : 1472, host));
 		return blocks(v, readiness_count_in_sync(f) == 0 ? BLOCKS_BOTH : 0);
 	}

@@ -202,6 +202,7 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	r->answer.priority = info.priority;
 	r->answer.rated_offset = info.rated_offset;
 	r->answer.disk_error = info.disk_error;
+	r->answer.linked = info.linked;
 	finish(r->of, &r->asked, good);
 }
 

@@ -22,7 +22,7 @@ static svip_ms now;
 
 enum {
 	CHECKS = HANDOVER_SURVEY | HANDOVER_ASK_INFO,
-	REQUEST = HANDOVER_FAIL_OVER | HANDOVER_HOLD_WRITES | HANDOVER_HASTEN,
+	REQUEST = HANDOVER_FAIL_OVER | HANDOVER_HOLD_WRITES,
 	DEMOTION = HANDOVER_ASK_INFO | HANDOVER_DEMOTE | HANDOVER_PROBE,
 	HISTORY = 5,
 };
@@ -199,7 +199,7 @@ is_asked(void)
 {
 	writes_wait();
 	info_told();
-	assert_int_equal(next(), REQUEST);
+	assert_int_equal(next(), REQUEST | (h->n_choices == 1 ? HANDOVER_HASTEN : 0));
 	assert_int_equal(h->step, HANDOVER_ASKED);
 }
 
@@ -546,7 +546,7 @@ what_replicas_say_themselves_counts(void **state)
 	replica_told(1, 900)->data.at.history++; /* of another history */
 	assert_int_equal(next(), 0);
 	replica_told(1, 500);
-	assert_int_equal(next(), REQUEST);
+	assert_int_equal(next(), REQUEST | HANDOVER_HASTEN);
 }
 
 static void
@@ -771,8 +771,7 @@ sentinel_is_steered_past_a_replica_that_is_not_eligible(void **state)
 	handover_writes(h, true, "");
 	next();
 	info_told();
-	assert_int_equal(
-	    next(), REQUEST & ~(unsigned)HANDOVER_HASTEN); /* that would prevent the refresh */
+	assert_int_equal(next(), REQUEST); /* that would prevent the refresh */
 	assert_int_equal(h->steered, list[0].run_id);
 }
 
@@ -801,7 +800,7 @@ a_planned_handover_waits_until_sentinel_has_read_the_priority(void **state)
 	handover_writes(h, true, "");
 	next();
 	info_told();
-	assert_int_equal(next(), REQUEST);
+	assert_int_equal(next(), REQUEST | HANDOVER_HASTEN);
 }
 
 static void
@@ -1217,6 +1216,17 @@ a_failover_is_followed_at_once_between_two_attempts(void **state)
 }
 
 static void
+two_replicas_that_still_replicate_are_not_paused(void **state)
+{
+	writes_wait();
+	info_told();
+	assert_int_equal(h->n_choices, 2);
+	replica_told(0, 500);
+	replica_told(1, 500)->linked = true;
+	assert_int_equal(next(), REQUEST);
+}
+
+static void
 a_stalled_failover_pauses_nothing(void **state)
 {
 	f->failover = FAILOVER_PENDING;
@@ -1254,7 +1264,7 @@ a_stop_retries_and_then_forces_the_failover(void **state)
 	info.replica[0].offset = 0;
 	info_told();
 	now += HANDOVER_CATCH_UP_MS + 1;
-	assert_int_equal(next(), REQUEST & ~(unsigned)HANDOVER_HASTEN);
+	assert_int_equal(next(), REQUEST);
 }
 
 static void
@@ -1422,6 +1432,7 @@ main(void)
 		T(a_running_failover_is_followed),
 		T(a_failover_that_starts_just_before_the_request_is_followed),
 		T(a_failover_is_followed_at_once_between_two_attempts),
+		T(two_replicas_that_still_replicate_are_not_paused),
 		T(a_stalled_failover_pauses_nothing),
 		T(a_master_that_holds_nothing_is_handed_over),
 		T(a_stop_retries_and_then_forces_the_failover),

@@ -161,6 +161,19 @@ def test_a_failover_that_is_under_way_is_followed(make_cluster, via):
     assert sum(c.hosts[n].log("sentinel").count("+elected-leader") for n in c.nodes) == 1
 
 
+def test_replicas_that_still_replicate_are_not_paused(make_cluster):
+    """The one that is not promoted could stop replicating for good."""
+    c = make_cluster(down_after=5000)
+
+    def pauses(name):
+        with c.redis(name) as r:
+            return re.findall(r"cmdstat_client\|pause:calls=(\d+)", r.call("INFO", "commandstats"))
+    before = pauses("h2"), pauses("h3")
+    assert handover(c, "h1", "--now")[0] == 0
+    other, = {"h2", "h3"} - {c.wait_settled(but=["h1"])}
+    assert pauses(other) == before[other == "h3"]
+
+
 def test_the_old_master_resynchronises_partially_and_remembers_its_role(make_cluster):
     c = make_cluster(down_after=5000, redis=RARE_PINGS)
     writer = c.writer()
