@@ -160,11 +160,35 @@ by_time(const void *a, const void *b)
 	return (x->wall_us > y->wall_us) - (x->wall_us < y->wall_us) ?: strcmp(x->name, y->name);
 }
 
+static bool
+merge(struct move *into, const struct move *m)
+{
+	bool news = merge_identity(into, m);
+
+	news |= merge_account(into, m);
+	return merge_positions(into, m) || news;
+}
+
+/* A sighting that has learnt whose hold it was may turn out to be another record's move. */
+static void
+absorb(struct move_list *l, struct move *into)
+{
+	for (int i = 0; i < l->n; i++) {
+		const struct move *other = &l->entry[i].move;
+
+		if (other == into || other->legacy || is_sighting(other) ||
+		    !same_move(l, into, other))
+			continue;
+		(void)merge(into, other);
+		memmove(l->entry + i, l->entry + i + 1, (size_t)(--l->n - i) * sizeof(l->entry[0]));
+		return;
+	}
+}
+
 bool
 move_list_add(struct move_list *l, const struct move *m)
 {
 	struct move *into = NULL;
-	bool news;
 
 	for (int i = 0; i < l->n; i++) {
 		struct move *own = &l->entry[i].move;
@@ -174,9 +198,12 @@ move_list_add(struct move_list *l, const struct move *m)
 			into = own;
 	}
 	if (into != NULL) {
-		news = merge_identity(into, m);
-		news |= merge_account(into, m);
-		return merge_positions(into, m) || news;
+		bool identified = is_sighting(into) && !m->legacy && !is_sighting(m);
+		bool news = merge(into, m);
+
+		if (identified)
+			absorb(l, into);
+		return news;
 	}
 	if (l->n == MOVE_LIST_MAX) {
 		qsort(l->entry, (size_t)l->n, sizeof(l->entry[0]), by_time);

@@ -152,6 +152,17 @@ a_start_that_waits_for_a_lease_is_one_line(void **state)
 }
 
 static void
+a_sighting_and_a_start_become_one_line_once_a_peer_links_them(void **state)
+{
+	struct move m[] = { sighting(90, 0, 1), started(100, 0, 1, 7), started(90, 0, 1, 7) };
+
+	list.n = 0;
+	for (int i = 0; i < 3; i++)
+		move_list_add(&list, &m[i]);
+	assert_string_equal(story(&list), ">1 svipd-started -1 -; ");
+}
+
+static void
 an_outage_across_a_reboot_gets_its_duration(void **state)
 {
 	struct move m[] = { started(100, 0, 1, 7), witnessed(300, 0, 1, 1, MOVE_HOST_DOWN, 9000),
@@ -241,6 +252,7 @@ main(void)
 		cmocka_unit_test(nodes_complete_each_other),
 		cmocka_unit_test(a_request_names_a_move_that_nobody_saw),
 		cmocka_unit_test(a_start_that_waits_for_a_lease_is_one_line),
+		cmocka_unit_test(a_sighting_and_a_start_become_one_line_once_a_peer_links_them),
 		cmocka_unit_test(an_outage_across_a_reboot_gets_its_duration),
 		cmocka_unit_test(sentinels_may_count_their_epochs_anew),
 		cmocka_unit_test(a_full_list_refuses_what_it_has_dropped),
