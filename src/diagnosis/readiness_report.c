@@ -9,7 +9,7 @@
 
 enum {
 	ELECTION_MS = 2000,  /* the last ping period, the election and the promotion */
-	PROMOTION_MS = 1200, /* the last probe of a silent host, and the failover */
+	PROMOTION_MS = 1700, /* the last probe of a silent host, and the failover */
 };
 
 /* From best to worst. */

@@ -58,15 +58,15 @@ def flat(done):
     return " ".join(done.stdout.split())
 
 
-@pytest.mark.parametrize("auto, seconds", [("off", 10), ("on", 4)])
-def test_a_healthy_cluster_is_ready_and_takes_about_as_long_as_it_says(make_cluster, auto, seconds):
+@pytest.mark.parametrize("auto, seconds, metric", [("off", 10, 10), ("on", 5, 4.7)])
+def test_a_healthy_cluster_is_ready_and_takes_about_as_long_as_it_says(make_cluster, auto, seconds, metric):
     c = make_cluster(down_after=8000, settings={"auto-failover": auto})
     wait_ready(c)
     assert f"failover: ready, 2 replicas in sync, about {seconds} s if this host dies" in flat(c.svipctl("h1", "status"))
     assert "if the master's host dies" in flat(c.svipctl("h2", "status", "mymaster"))
     assert answers(failover(c, "h2")) == (True, True, True)
     metrics = c.svipctl("h3", "metrics").stdout
-    for name, value in (("failover_ready", 1), ("writable", 1), ("replicas_in_sync", 2), ("takeover_seconds", seconds)):
+    for name, value in (("failover_ready", 1), ("writable", 1), ("replicas_in_sync", 2), ("takeover_seconds", metric)):
         assert f'svipd_vip_{name}{{vip="mymaster"}} {value}' in metrics
     began = time.monotonic()
     c.power_off("h1")
