@@ -163,15 +163,12 @@ def test_a_failover_that_is_under_way_is_followed(make_cluster, via):
 
 def test_replicas_that_still_replicate_are_not_paused(make_cluster):
     """The one that is not promoted could stop replicating for good."""
-    c = make_cluster(down_after=5000)
-
-    def pauses(name):
-        with c.redis(name) as r:
-            return re.findall(r"cmdstat_client\|pause:calls=(\d+)", r.call("INFO", "commandstats"))
-    before = pauses("h2"), pauses("h3")
+    c = make_cluster(down_after=5000, redis="slowlog-log-slower-than 0\nslowlog-max-len 10000\n")
     assert handover(c, "h1", "--now")[0] == 0
     other, = {"h2", "h3"} - {c.wait_settled(but=["h1"])}
-    assert pauses(other) == before[other == "h3"]
+    with c.redis(other) as r:
+        commands = [entry[3] for entry in r.call("SLOWLOG", "GET", 10000)]
+    assert commands and not [words for words in commands if words[:2] == ["CLIENT", "PAUSE"] and words[2] != "0"]
 
 
 def test_the_old_master_resynchronises_partially_and_remembers_its_role(make_cluster):
