@@ -55,7 +55,7 @@ def _watch(child, cluster, period=0.02):
             if begun:
                 child.records.append((begun, now()))
             master, begun = named, None
-        elif not any(busy for _, busy in said):
+        elif not any(busy or address not in (None, master) for address, busy in said):  # the leader may be done before others know
             begun = None
         elif begun is None and any(busy and address == master for address, busy in said):
             begun = now()
