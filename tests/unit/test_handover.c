@@ -875,7 +875,22 @@ static void
 take_at_promotion_does_not_slow_a_planned_handover(void **state)
 {
 	f->takes_early = true;
-	is_asked(); /* and hastened */
+	list[1].priority = 0;
+	is_asked();
+	assert_int_equal(h->n_choices, 1); /* so it was hastened */
+}
+
+static void
+a_single_replica_that_is_behind_is_not_paused(void **state)
+{
+	list[1].priority = 0;
+	h->opt.force = true;
+	writes_wait();
+	assert_int_equal(h->n_choices, 1);
+	info.replica[0].offset = 0;
+	info_told();
+	now += HANDOVER_CATCH_UP_MS + 1;
+	assert_int_equal(next(), REQUEST);
 }
 
 static void
@@ -1409,6 +1424,7 @@ main(void)
 		T(a_healthy_cluster_is_steered_only_to_a_named_replica),
 		T(a_replica_outside_the_nodes_is_not_eligible),
 		T(take_at_promotion_does_not_slow_a_planned_handover),
+		T(a_single_replica_that_is_behind_is_not_paused),
 		T(take_at_promotion_pauses_no_replica_of_a_dead_master),
 		T(equal_replicas_need_no_wait_and_nothing_is_paused),
 		T(stale_offsets_are_waited_out),
