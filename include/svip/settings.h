@@ -93,7 +93,7 @@ enum set_loss { SET_LOSS_RELEASE, SET_LOSS_HOLD, SET_LOSS_CONSENT };
 enum set_fence { SET_FENCE_AUTO, SET_FENCE_NFTABLES, SET_FENCE_REQUIRED, SET_FENCE_LIFETIME };
 
 enum {
-	/* with nftables: an order may be 20 ms old, and its time-out a tick late */
+	/* with nftables: an update may be 20 ms old, and its time-out a tick late */
 	SET_GUARD_MS = 60,
 	/* without: an address's lifetime is in whole seconds, so it may be longer than the lease,
 	 * and the kernel removes the address up to 1.08 s late. With a large clock-drift more is

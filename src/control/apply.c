@@ -443,7 +443,7 @@ apply_watch(struct apply *a, const struct settings *set)
 {
 	bool seen = false;
 
-	/* Others' heartbeats may come before the order to commit: note since when. */
+	/* Others' heartbeats may come before the request to commit: note since when. */
 	for (int i = 0; i < set->n_nodes; i++)
 		seen |= i != set->self && ipc_client_node(i).heard &&
 		        ipc_client_node(i).serial >= a->staged.serial;

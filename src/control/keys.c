@@ -150,7 +150,7 @@ ask_all(struct rotation *r)
 }
 
 static bool
-order_own(struct rotation *r, const struct set_keys *keys)
+set_own_keys(struct rotation *r, const struct set_keys *keys)
 {
 	const char *why = have_keys(keys);
 
@@ -160,7 +160,7 @@ order_own(struct rotation *r, const struct set_keys *keys)
 }
 
 static bool
-order_node(struct rotation *r, int node, const struct set_keys *keys)
+set_node_keys(struct rotation *r, int node, const struct set_keys *keys)
 {
 	char text[ROTATE_TEXT_MAX];
 	uint8_t parcel[ROTATE_TEXT_MAX + crypto_box_SEALBYTES];
@@ -174,7 +174,7 @@ order_node(struct rotation *r, int node, const struct set_keys *keys)
 /* All nodes that need it take the next step, this one first: so the node that began has the new
  * key. */
 static bool
-order_all(struct rotation *r, const struct rotate_plan *p)
+set_all_keys(struct rotation *r, const struct rotate_plan *p)
 {
 	static const struct {
 		const char *name, *text;
@@ -195,7 +195,7 @@ order_all(struct rotation *r, const struct rotate_plan *p)
 		int i = (self + k) % r->set->n_nodes;
 
 		if ((p->nodes >> i & 1) != 0)
-			ok = i == self ? order_own(r, &keys) : order_node(r, i, &keys);
+			ok = i == self ? set_own_keys(r, &keys) : set_node_keys(r, i, &keys);
 	}
 	return ok;
 }
@@ -212,7 +212,7 @@ make_key(struct rotation *r)
 	say(r->keys, "new",
 	    text_of(
 	        "one key is in use on all nodes; generating key %u", (unsigned)keys.key[1].number));
-	return order_own(r, &keys);
+	return set_own_keys(r, &keys);
 }
 
 static bool
@@ -234,7 +234,7 @@ rotate(struct rotation *r)
 		return false;
 	p = rotate_next(r->marks, r->set->n_nodes);
 	for (int i = 0; i < PHASES && p.phase > ROTATE_ONE; i++) {
-		if (!order_all(r, &p))
+		if (!set_all_keys(r, &p))
 			return false;
 		p = rotate_next(r->marks, r->set->n_nodes);
 	}

@@ -15,7 +15,7 @@ enum { KEYS_PARCEL_LEN = 32, KEYS_STEPS_MAX = 8, KEYS_TEXT_MAX = 512 };
 
 /* What the control process and its jobs share: mapped by the caller, and 0 at first. */
 struct keys {
-	struct lock lock; /* for who changes this node's keys: a rotation, or a peer's order */
+	struct lock lock; /* for who changes this node's keys: a rotation, or a peer's request */
 
 	/* The last rotation that was begun here. */
 	_Atomic bool running, done;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Causes in this node and its peers: what people have ordered, configurations, keys, heartbeats. */
+/* Causes in this node and its peers: operators' requests, configurations, keys, heartbeats. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

@@ -62,7 +62,7 @@ expedite_answer(struct expedite *e, int sentinel, enum replication_verdict verdi
 		return false;
 	}
 	e->asked++;
-	/* lost: the order may have been heard; another one would be a second failover */
+	/* lost: the request may have been heard; another one would be a second failover */
 	e->asking = !lost && verdict == REPLICATION_NO_REPLICA && e->asked < EXPEDITE_ASK_MAX;
 	e->again = now + EXPEDITE_AGAIN_MS;
 	return true;

@@ -45,10 +45,10 @@ bool expedite_begin(struct expedite *, uint64_t epoch, svip_ms now);
  * e->asking. */
 int expedite_ask(struct expedite *, const bool *usable, int n, svip_ms now);
 
-/* A Sentinel's answer. lost: none came, but if `sent` it may have heard the order. False: nobody
- * waits for this answer, or the order never left, and the next Sentinel is asked. True: the order
- * is settled, unless e->asking is still set: then no replica can be promoted yet, and Sentinel is
- * asked again. */
+/* A Sentinel's answer. lost: none came, but if `sent` it may have heard the request. False: nobody
+ * waits for this answer, or the request never left, and the next Sentinel is asked. True: the
+ * request is settled, unless e->asking is still set: then no replica can be promoted yet, and
+ * Sentinel is asked again. */
 bool expedite_answer(
     struct expedite *, int sentinel, enum replication_verdict, bool lost, bool sent, svip_ms now);
 

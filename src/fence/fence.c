@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Which addresses are behind the fence, how orders reach the kernel, and whether the tables are
+/* Which addresses are behind the fence, how updates reach the kernel, and whether the tables are
  * still as they were made. */
 #include "fence.h"
 
@@ -40,7 +40,7 @@ static struct {
 	char name[NFT_NAME_MAX];
 	char comment[COMMENT_MAX];
 	svip_ms lease_ms;
-	bool packets;     /* orders go by packets; else by transactions */
+	bool packets;     /* updates go by packets; else by transactions */
 	svip_ms retry;    /* when packets are tried again; SVIP_NEVER: never */
 	svip_ms retry_ms; /* and how long after their next failure */
 	struct fence_batch batch;
@@ -62,7 +62,7 @@ static struct {
 	uint64_t print; /* of svipd's tables as they were made */
 	struct log_limit torn_limit, packet_limit;
 	int top;
-	struct nft_socket talk; /* questions, and orders where packets can't give them */
+	struct nft_socket talk; /* questions, and updates where packets can't carry them */
 	struct nft_socket make; /* the tables */
 } f = { .lease_ms = 60000, .talk = NFT_SOCKET_CLOSED, .make = NFT_SOCKET_CLOSED };
 
@@ -72,7 +72,7 @@ static struct fence_instance entries[SVIP_INSTANCES_MAX];
 
 static int make_tables(void);
 
-/* An order for the address 0, which nobody has: do both tables carry it out? 0 or -errno. */
+/* An update for the address 0, which nobody has: do both tables carry it out? 0 or -errno. */
 static int
 try_packets(void)
 {
@@ -352,7 +352,7 @@ try_packets_again(void)
 		log_notice("nftables: svipd's packets reach the tables %s again", f.name);
 }
 
-/* Looks often only while something is open. An order by packets reaches no further than a lease: a
+/* Looks often only while something is open. An update by packets reaches no further than a lease: a
  * hold from before the lease got shorter takes several. */
 static void
 on_watch(struct ev_loop *loop, ev_timer *w, int revents)
@@ -539,7 +539,7 @@ renew_one(struct fence_instance *s, svip_ms until)
 	int rc;
 
 	/* Time-outs go by steps, so a new one may end no later than the one in force. Then nothing
-	 * is ordered. */
+	 * is requested. */
 	if (end <= s->sure_until && until >= s->until && s->sure_until > now) {
 		s->until = until;
 		return 0;
@@ -548,14 +548,14 @@ renew_one(struct fence_instance *s, svip_ms until)
 	s->ends = FENCE_UNKNOWN;
 	if (rc == -ENOENT && s->until > clock_ms()) /* refused, though nothing has run out */
 		rc = is_torn() ? -ESTALE : -EPERM;
-	if (rc != -ENOENT && rc != -ETIME) /* else the last order is still in force */
+	if (rc != -ENOENT && rc != -ETIME) /* else the last update is still in force */
 		s->until = until;
 	return rc;
 }
 
 /* -ESTALE, here and from renew_by_batch(): another program has torn the tables. */
 static int
-renew_by_packets(const struct fence_order *o, int n)
+renew_by_packets(const struct fence_update *o, int n)
 {
 	int worst = 0, astray = 0;
 
@@ -576,13 +576,13 @@ renew_by_packets(const struct fence_order *o, int n)
 }
 
 static int
-renew_by_batch(const struct fence_order *o, int n)
+renew_by_batch(const struct fence_update *o, int n)
 {
-	struct fence_instance *inst[FENCE_ORDERS_MAX];
-	svip_ms until[FENCE_ORDERS_MAX], now = clock_ms();
+	struct fence_instance *inst[FENCE_UPDATES_MAX];
+	svip_ms until[FENCE_UPDATES_MAX], now = clock_ms();
 	int rc;
 
-	assert(n <= FENCE_ORDERS_MAX);
+	assert(n <= FENCE_UPDATES_MAX);
 	for (int k = 0; k < n; k++) {
 		inst[k] = &entries[o[k].instance];
 		until[k] = o[k].until;
@@ -600,7 +600,7 @@ renew_by_batch(const struct fence_order *o, int n)
 }
 
 int
-fence_renew(const struct fence_order *o, int n)
+fence_renew(const struct fence_update *o, int n)
 {
 	int rc = f.packets ? renew_by_packets(o, n) : renew_by_batch(o, n);
 

@@ -5,8 +5,8 @@
  * elements time out; only TCP resets may leave all the same. The kernel looks at the time-out when
  * a packet arrives, so a hold ends to the millisecond whatever became of the process.
  *
- * Every order is dated: one that is delayed (the process was stopped after it had looked at the
- * clock) does nothing. Orders go by packets (fence_packet.h) where the kernel can, else by
+ * Every update is dated: one that is delayed (the process was stopped after it had looked at the
+ * clock) does nothing. Updates go by packets (fence_packet.h) where the kernel can, else by
  * transactions (fence_batch.h). Decides nothing; must never prolong what has run out.
  */
 #ifndef FENCE_FENCE_H
@@ -49,7 +49,7 @@ void fence_remove(int instance);
  */
 int fence_make(void);
 
-/* From now on no order lasts longer than this: one that is for longer ends early. May be called
+/* From now on no update lasts longer than this: one that is for longer ends early. May be called
  * at any time. */
 void fence_lease(svip_ms lease_ms);
 
@@ -81,19 +81,19 @@ bool fence_balanced(void);
  * -ETIME: `until` is over, or less than 10 ms away (a tick; in older kernels a shorter time-out
  * never ends).
  *
- * -ENOENT, by fence_renew(): the time ordered before is over. Or, where orders are transactions, an
- * address was taken out of the set. The instance stays as it was.
+ * -ENOENT, by fence_renew(): the time requested before is over. Or, where updates are transactions,
+ * an address was taken out of the set. The instance stays as it was.
  *
  * -EINPROGRESS, by fence_open(): the tables can't be made before another program's transaction has
  * ended. After that torn() is called.
  */
-enum { FENCE_ORDERS_MAX = 128 };
-struct fence_order {
+enum { FENCE_UPDATES_MAX = 128 };
+struct fence_update {
 	int instance;
 	svip_ms until;
 };
 int fence_open(int instance, svip_ms until);
-int fence_renew(const struct fence_order *, int n);
+int fence_renew(const struct fence_update *, int n);
 
 /* Shuts these instances. Not being open is no error. 0 or -errno. */
 int fence_close(const int *instances, int n);

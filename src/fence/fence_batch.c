@@ -8,7 +8,7 @@
 #include "wire/fence_cmd.h"
 
 enum {
-	TRIES = 3, /* for an order that came too late */
+	TRIES = 3, /* for an update that came too late */
 	LATE = 1,  /* it was carried out, perhaps too late */
 };
 
@@ -39,10 +39,10 @@ put_alive(struct fence_batch *f, struct nft_batch *b, const struct fence_instanc
 }
 
 /*
- * One try of a dated order: token, clock, order. -EAGAIN: refused, but worth another try. LATE: it
- * was carried out, perhaps too late: renew it. The order removes the token last: if that is still
- * valid, all time-outs before it began in time. If it were removed first, nobody would know how
- * long the kernel took for the rest.
+ * One try of a dated update: token, clock, update. -EAGAIN: refused, but worth another try. LATE:
+ * it was carried out, perhaps too late: renew it. The update removes the token last: if that is
+ * still valid, all time-outs before it began in time. If it were removed first, nobody would know
+ * how long the kernel took for the rest.
  */
 static int
 try(struct fence_batch *f, struct fence_instance *const *s, const svip_ms *until, int n, bool renew)
@@ -75,7 +75,7 @@ try(struct fence_batch *f, struct fence_instance *const *s, const svip_ms *until
 	 * may have been held up after that. */
 	if (rc == 0 && clock_ms() - now > FENCE_TOKEN_MS)
 		return LATE;
-	/* Refused at its last message: the token had run out, so the order was late. */
+	/* Refused at its last message: the token had run out, so the update was late. */
 	return rc == -ENOENT && f->talk->refused == b->seq - b->first ? -EAGAIN : rc;
 }
 
@@ -119,7 +119,7 @@ shut(struct fence_batch *f, const struct fence_instance *s)
 /*
  * A transaction that fails makes the kernel wait for everybody (synchronize_rcu() in
  * __nf_tables_abort(), 10 ms and more), a question doesn't. So this asks before anything is
- * ordered.
+ * requested.
  */
 int
 fence_batch_look(struct fence_batch *f, struct fence_instance *s)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Orders to the fence by transactions of nftables, for kernels where packets can't give them
+ * Updates to the fence by transactions of nftables, for kernels where packets can't carry them
  * (fence_packet.h). Each may have to wait for another program's transaction. They are dated, too:
- * the last thing that an order does is to remove a token, which has a time-out. If that has run
- * out, the whole order fails.
+ * the last thing that an update does is to remove a token, which has a time-out. If that has run
+ * out, the whole update fails.
  */
 #ifndef FENCE_FENCE_BATCH_H
 #define FENCE_FENCE_BATCH_H
@@ -17,7 +17,7 @@ struct fence_instance {
 	const struct svip_addr *addr;
 	int n;
 	uint16_t port, port_to; /* fence_port() */
-	svip_ms until;          /* as ordered last */
+	svip_ms until;          /* as requested last */
 	/* by packets: until then the kernel lets them through, unless its clock is slewed */
 	svip_ms sure_until;
 	uint32_t timeout_ms; /* for fence_packet_open() */
@@ -29,7 +29,7 @@ struct fence_instance {
 struct fence_batch {
 	struct nft_socket *talk;
 	const char *name;
-	bool arp;    /* orders go to the ARP table, too */
+	bool arp;    /* updates go to the ARP table, too */
 	bool egress; /* there is a netdev table */
 	uint32_t token;
 };

@@ -14,11 +14,11 @@
 #include "wire/fence_cmd.h"
 
 enum {
-	/* how long a token serves for more orders: it must still be valid when they arrive; each
+	/* how long a token serves for more updates: it must still be valid when they arrive; each
 	 * reads the clock after the token was sent */
 	FRESH_MS = 5,
-	TRIES = 3,     /* for an order that came too late */
-	LATE_MAX = 20, /* late orders that don't count as tries */
+	TRIES = 3,     /* for an update that came too late */
+	LATE_MAX = 20, /* late updates that don't count as tries */
 };
 
 static struct {
@@ -29,7 +29,7 @@ static struct {
 	/* The time-outs in the rules that were made last, and in those before, which may still be
 	 * in force: a transaction takes its time. */
 	uint32_t step[2][FENCE_STEPS];
-	int in_force; /* which of the two, as far as is known */
+	int active; /* which of the two, as far as is known */
 } p = { .fd = -1 };
 
 static int
@@ -81,9 +81,9 @@ fence_packet_steps(svip_ms most_ms)
 
 	fence_cmd_steps(most_ms, step);
 	if (memcmp(step, p.step[0], sizeof(step)) != 0) {
-		memmove(p.step[1], p.step[0][0] != 0 ? p.step[p.in_force] : step, sizeof(step));
+		memmove(p.step[1], p.step[0][0] != 0 ? p.step[p.active] : step, sizeof(step));
 		memcpy(p.step[0], step, sizeof(step));
-		p.in_force = 0;
+		p.active = 0;
 	}
 	return p.step[0];
 }
@@ -91,7 +91,7 @@ fence_packet_steps(svip_ms most_ms)
 /* 0: both tables have carried it out. -EPERM: it was refused. -ESTALE: no rule has stopped the
  * packet, as the rules aren't there, or the token has run out on the way. */
 static int
-order(struct fence_cmd_packet *o)
+send_update(struct fence_cmd_packet *o)
 {
 	uint8_t out[FENCE_CMD_LEN];
 
@@ -112,23 +112,23 @@ date(void)
 
 	p.token++;
 	p.dated = clock_ms();
-	rc = order(&o);
+	rc = send_update(&o);
 	if (rc != 0)
 		p.dated = SVIP_LONG_AGO;
 	return rc;
 }
 
-/* Token, clock, order. What is refused may only have been late, so each further try has a new
+/* Token, clock, update. What is refused may only have been late, so each further try has a new
  * token. The last one has the other time-outs, in case those are in force. */
 static int
-dated_order(struct fence_cmd_packet *o, svip_ms until, svip_ms by, uint32_t timeout_ms)
+dated_update(struct fence_cmd_packet *o, svip_ms until, svip_ms by, uint32_t timeout_ms)
 {
 	int rc = -EPERM, late = 0;
 	svip_ms now;
 
 	for (int i = 0; i < TRIES && (rc == -EPERM || rc == -ESTALE); i++) {
 		bool last = i == TRIES - 1;
-		int set = last ? !p.in_force : p.in_force, dated;
+		int set = last ? !p.active : p.active, dated;
 
 		dated = i > 0 || clock_ms() - p.dated > FRESH_MS ? date() : 0;
 		if (dated != 0)
@@ -142,10 +142,10 @@ dated_order(struct fence_cmd_packet *o, svip_ms until, svip_ms by, uint32_t time
 		if (o->ms == 0)
 			return -ETIME;
 		o->replace = o->ms > timeout_ms;
-		rc = order(o);
+		rc = send_update(o);
 		if (rc == 0)
-			p.in_force = set;
-		/* The process had no processor between token and order: that says nothing of the
+			p.active = set;
+		/* The process had no processor between token and update: that says nothing of the
 		 * rules. */
 		if (rc == -EPERM && clock_ms() - p.dated >= FENCE_TOKEN_MS / 2 && late++ < LATE_MAX)
 			i--;
@@ -158,7 +158,7 @@ fence_packet_end(svip_ms until)
 {
 	svip_ms now = clock_ms();
 
-	return now + fence_cmd_step(p.step[p.in_force], clock_kernel_span(until - now));
+	return now + fence_cmd_step(p.step[p.active], clock_kernel_span(until - now));
 }
 
 int
@@ -174,7 +174,7 @@ fence_packet_open(
 	for (int i = 0; i < n && rc == 0; i++) {
 		struct fence_cmd_packet o = { .addr = &a[i] };
 
-		rc = dated_order(&o, until, by, before);
+		rc = dated_update(&o, until, by, before);
 		*end = rc == 0 ? min_ms(*end, begun + o.ms) : SVIP_LONG_AGO;
 		*timeout_ms = (uint32_t)min_ms(*timeout_ms, o.replace ? o.ms : before);
 	}
@@ -187,6 +187,6 @@ fence_packet_shut(const struct svip_addr *a, int n)
 	int rc = 0;
 
 	for (int i = 0; i < n && rc == 0; i++)
-		rc = order(&(struct fence_cmd_packet){ .addr = &a[i], .ms = FENCE_SHUT });
+		rc = send_update(&(struct fence_cmd_packet){ .addr = &a[i], .ms = FENCE_SHUT });
 	return rc;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Orders to the fence by packets (wire/fence_cmd.h): they never wait for another program's
+ * Updates to the fence by packets (wire/fence_cmd.h): they never wait for another program's
  * transaction, and take some 5 µs each.
  *
- * Every order is dated. A token that is valid for FENCE_TOKEN_MS is sent first, then the clock is
- * read, then the order leaves with the token. The kernel looks at the token before and after it
- * changes anything. So an order that was delayed, because the process was stopped in between, say,
+ * Every update is dated. A token that is valid for FENCE_TOKEN_MS is sent first, then the clock is
+ * read, then the update leaves with the token. The kernel looks at the token before and after it
+ * changes anything. So an update that was delayed, because the process was stopped in between, say,
  * does nothing.
  */
 #ifndef FENCE_FENCE_PACKET_H
@@ -24,13 +24,13 @@ const uint32_t *fence_packet_steps(svip_ms most_ms);
 
 /*
  * Lets these addresses through until `until`, or a little less: time-outs go by steps. Nothing is
- * ordered from the moment `by` on. For a renewal that is the end of the time that it prolongs, so
+ * requested from the moment `by` on. For a renewal that is the end of the time that it prolongs, so
  * that it can't bring back what has run out; else SVIP_NEVER. *end: until when the kernel surely
  * lets all of them through; long ago after an error. *timeout_ms is the caller's to keep between
  * calls: the shortest timeout that these set elements were created with, 0 if unknown. Elements
  * are replaced when they must last longer than that (`replace` in wire/fence_cmd.h).
  *
- * -ETIME: `until` is over, or nearly. -ENOENT: `by` has come, or the order is refused, by the
+ * -ETIME: `until` is over, or nearly. -ENOENT: `by` has come, or the update is refused, by the
  * rules or by another packet filter. -ESTALE: the rules aren't there. Other -errno: it can't be
  * sent, or (-EPERM) another packet filter refuses even the token.
  */

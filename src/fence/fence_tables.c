@@ -26,12 +26,12 @@ new_device(const struct fence_tables *f, int i)
 }
 
 /*
- * Orders by packets never pass the ARP table, so they can't open or shut an address there. On
+ * Updates by packets never pass the ARP table, so they can't open or shut an address there. On
  * interfaces with virtual addresses the netdev table does that instead. On all others the ARP
  * table always keeps the kernel from answering for a virtual address.
  *
  * Its set of what is let through isn't looked at then, but gets all addresses. A successor that
- * orders by transactions takes an address for open only if all tables let it through.
+ * updates by transactions takes an address for open only if all tables let it through.
  */
 static void
 put_arp_elsewhere(struct nft_batch *b, const struct fence_tables *f)

@@ -7,7 +7,7 @@
 #include "fence_batch.h"
 #include "wire/fence_cmd.h"
 
-/* What a kernel grants, best first: orders by packets, a filter for what goes out of an interface
+/* What a kernel grants, best first: updates by packets, a filter for what goes out of an interface
  * below IP (both since Linux 5.16). */
 enum fence_grade { FENCE_BY_PACKET, FENCE_EGRESS, FENCE_PLAIN };
 
@@ -18,7 +18,7 @@ struct fence_tables {
 	int top;
 	bool translated;      /* what is translated is fenced, too */
 	bool ports, resets;   /* with fence_port() and fence_resets() */
-	uint64_t table;       /* for orders by packets, as are the steps */
+	uint64_t table;       /* for updates by packets, as are the steps */
 	const uint32_t *step; /* FENCE_STEPS of them */
 };
 

@@ -241,7 +241,7 @@ rtnl_fini(void)
 	nl.ask = nl.hear = -1;
 }
 
-/* ---- questions and orders ---- */
+/* ---- queries and changes ---- */
 
 /* What is asked in one send(), and what has come of it. */
 struct request {
@@ -396,7 +396,7 @@ rtnl_set_anew(const struct rtnl_address *a, int n, uint32_t valid_s)
 }
 
 void
-rtnl_routes(struct rtnl_route_order *o, int n, bool add)
+rtnl_routes(struct rtnl_route_request *o, int n, bool add)
 {
 	for (; n > 0; n--, o++) {
 		struct request r = { .first = ++nl.seq, .n = 1 };
@@ -409,7 +409,7 @@ rtnl_routes(struct rtnl_route_order *o, int n, bool add)
 	}
 }
 
-/* An order that can't be carried out takes the lock like any other: nobody has this address. */
+/* A request that can't be carried out takes the lock like any other: nobody has this address. */
 int
 rtnl_wait(void *ctx)
 {

@@ -69,14 +69,14 @@ int rtnl_delete(const struct rtnl_address *, int n);
  */
 int rtnl_set_anew(const struct rtnl_address *, int n, uint32_t valid_s);
 
-struct rtnl_route_order {
+struct rtnl_route_request {
 	struct svip_route route;
 	int ifindex; /* 0: the kernel finds it; -1: the interface is missing */
 	int error;   /* the result: 0 or a positive errno (rtnl_put_route()) */
 };
 
 /* Adds or deletes n routes, in this order. */
-void rtnl_routes(struct rtnl_route_order *, int n, bool add);
+void rtnl_routes(struct rtnl_route_request *, int n, bool add);
 
 /* Waits for the lock, and changes nothing. */
 int rtnl_wait(void *);

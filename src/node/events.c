@@ -215,7 +215,7 @@ void
 events_take(const struct core_event *ev)
 {
 	/* While decisions are carried out only the kernel's answers come, and an instance has one
-	 * order under way at a time: so there is room in the queue. */
+	 * request under way at a time: so there is room in the queue. */
 	assert(n_queued < QUEUE_MAX && (!busy || ev->kind != EV_HEARTBEAT));
 	queue[(first_queued + n_queued++) % QUEUE_MAX] = *ev;
 	if (busy)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* An instance's Redis on this host: which one it is, and orders to it. */
+/* An instance's Redis on this host: which one it is, and requests to it. */
 #ifndef NODE_REDIS_H
 #define NODE_REDIS_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* One thread that works and one that orders. Knows nothing of the work; must never keep the loop
- * longer than it was allowed to. */
+/* A worker thread, and the thread that gives it work. Knows nothing of the work; must never keep
+ * the loop longer than it was allowed to. */
 #include "worker.h"
 
 #include <errno.h>
@@ -24,8 +24,8 @@ enum {
 
 enum state {
 	IDLE,
-	ORDERED, /* given to the thread */
-	ENDED,   /* the result hasn't been fetched */
+	REQUESTED, /* given to the thread */
+	ENDED,     /* the result hasn't been fetched */
 };
 
 struct aside {
@@ -37,7 +37,7 @@ struct aside {
 	bool ordinary; /* SCHED_OTHER: a yield would let everybody else go first */
 
 	pthread_mutex_t lock; /* of all that follows; the state may be looked at without */
-	pthread_cond_t ordered, done;
+	pthread_cond_t requested, done;
 	_Atomic enum state state;
 	int (*work)(void *);
 	void *arg;
@@ -68,18 +68,18 @@ next_piece(struct aside *a)
 	bool stop;
 
 	do {
-		look_for(a, ORDERED, for_us);
+		look_for(a, REQUESTED, for_us);
 		pthread_mutex_lock(&a->lock);
 		/* The long look just now has served all calls of worker_wake() so far. */
 		if (for_us == CALLED_US)
 			a->called = false;
-		while (a->state != ORDERED && !a->called && !a->stop)
-			pthread_cond_wait(&a->ordered, &a->lock);
+		while (a->state != REQUESTED && !a->called && !a->stop)
+			pthread_cond_wait(&a->requested, &a->lock);
 		a->called = false;
 		for_us = CALLED_US;
 		stop = a->stop;
 		pthread_mutex_unlock(&a->lock);
-	} while (a->state != ORDERED && !stop);
+	} while (a->state != REQUESTED && !stop);
 	return !stop;
 }
 
@@ -127,7 +127,7 @@ worker_wake(struct aside *a)
 {
 	pthread_mutex_lock(&a->lock);
 	a->called = a->state == IDLE;
-	pthread_cond_signal(&a->ordered);
+	pthread_cond_signal(&a->requested);
 	pthread_mutex_unlock(&a->lock);
 }
 
@@ -140,8 +140,8 @@ worker_do(struct aside *a, int (*work)(void *), void *arg)
 	a->work = work;
 	a->arg = arg;
 	a->late = true;
-	a->state = ORDERED;
-	pthread_cond_signal(&a->ordered);
+	a->state = REQUESTED;
+	pthread_cond_signal(&a->requested);
 	pthread_mutex_unlock(&a->lock);
 	return 0;
 }
@@ -191,7 +191,7 @@ worker_start(struct ev_loop *loop, void (*ended)(void *, int), void *ctx)
 	a->ctx = ctx;
 	a->ordinary = realtime_policy() == SCHED_OTHER;
 	pthread_mutex_init(&a->lock, NULL);
-	pthread_cond_init(&a->ordered, NULL);
+	pthread_cond_init(&a->requested, NULL);
 	pthread_condattr_init(&attr);
 	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC); /* as clock_after() */
 	pthread_cond_init(&a->done, &attr);
@@ -217,15 +217,15 @@ worker_stop(struct aside *a)
 	ev_async_stop(a->loop, &a->wake);
 	pthread_mutex_lock(&a->lock);
 	a->stop = true;
-	busy = a->state == ORDERED;
-	pthread_cond_signal(&a->ordered);
+	busy = a->state == REQUESTED;
+	pthread_cond_signal(&a->requested);
 	pthread_mutex_unlock(&a->lock);
 	if (busy) { /* the thread still needs the memory */
 		pthread_detach(a->thread);
 		return;
 	}
 	pthread_join(a->thread, NULL);
-	pthread_cond_destroy(&a->ordered);
+	pthread_cond_destroy(&a->requested);
 	pthread_cond_destroy(&a->done);
 	pthread_mutex_destroy(&a->lock);
 	free(a);

@@ -31,8 +31,8 @@ enum { LINE_MAX_BYTES = SVIP_TEXT_MAX + 32, FILE_MAX = 64 + SVIP_SENTINELS_MAX *
 
 enum { RENEW_MS = 10000 };
 
-static char stored[FILE_MAX], ordered[FILE_MAX];
-static uint64_t ids[SVIP_SENTINELS_MAX]; /* of `ordered` */
+static char stored[FILE_MAX], requested[FILE_MAX];
+static uint64_t ids[SVIP_SENTINELS_MAX]; /* of `requested` */
 static svip_ms again = SVIP_NEVER;       /* when to try once more what the disk has refused */
 
 static void
@@ -45,7 +45,7 @@ on_stored(const struct stored *a)
 		    "cannot store the Sentinels' ids, so a restart will accept whichever Sentinels answer: %.500s",
 		    a->why);
 	again = a->error != 0 ? clock_ms() + IPC_SERVER_AGAIN_MS : SVIP_NEVER;
-	memcpy(stored, ordered, sizeof(stored));
+	memcpy(stored, requested, sizeof(stored));
 	for (int s = 0; s < context_get()->core.conf.n_sentinels; s++)
 		events_post(.kind = EV_STORED, .sentinel = s, .id = ids[s]);
 }
@@ -77,18 +77,18 @@ sentinel_id_store_tick(void)
 	look_again(d);
 	if (ipc_server_busy())
 		return;
-	n = snprintf(ordered, sizeof(ordered), FIRST_LINE);
+	n = snprintf(requested, sizeof(requested), FIRST_LINE);
 	for (int s = 0; s < d->core.conf.n_sentinels; s++) {
 		const struct identity *who = &d->core.who[s];
 
 		ids[s] = who->id;
 		if (who->id != 0)
-			n += snprintf(ordered + n, (size_t)(FILE_MAX - n), "%s %016" PRIx64 " %s\n",
-			    svip_host_shown(&d->set->sentinel[s]), who->id,
-			    who->counts ? "counts" : "waits");
+			n += snprintf(requested + n, (size_t)(FILE_MAX - n),
+			    "%s %016" PRIx64 " %s\n", svip_host_shown(&d->set->sentinel[s]),
+			    who->id, who->counts ? "counts" : "waits");
 	}
-	if (strcmp(stored, ordered) != 0 || clock_ms() >= again)
-		(void)ipc_server_store(STORE_SENTINELS, ordered, on_stored);
+	if (strcmp(stored, requested) != 0 || clock_ms() >= again)
+		(void)ipc_server_store(STORE_SENTINELS, requested, on_stored);
 }
 
 void

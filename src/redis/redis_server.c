@@ -345,7 +345,7 @@ redis_server_config_access(const struct redis_server *set, int instance)
 
 /* ---- permissions ---- */
 
-/* Gives orders that change nothing: a pause of no time (Redis' networking.c, pauseClients), and
+/* Sends commands that change nothing: a pause of no time (Redis' networking.c, pauseClients), and
  * the end of all connections to an address that no connection has, and REPLICAOF and CONFIG SET
  * with a value that is no number. Redis refuses them if it would refuse real ones. */
 void

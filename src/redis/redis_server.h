@@ -21,8 +21,8 @@ struct redis_server_owner {
 	 */
 	void (*role)(int instance, svip_ms asked, bool master, enum reply_fault, enum conn_error,
 	    const char *text);
-	/* Redis' answer to an order about writes, or why there is none. ms: as ordered; 0: to give
-	 * them back; -1: it was only asked whether such orders would be followed. */
+	/* Redis' answer to a request about writes, or why there is none. ms: as requested; 0: to
+	 * give them back; -1: it was only asked whether such requests would be followed. */
 	void (*writes)(int instance, svip_ms ms, enum reply_fault, const char *text);
 	/* Redis has ended n connections, or refuses that; n -1: it was only asked. */
 	void (*ended)(int instance, int n, enum reply_fault, const char *text);
@@ -54,7 +54,7 @@ void redis_server_poll(struct redis_server *, int instance); /* asks now */
  * Clients' writes wait (CLIENT PAUSE ms WRITE, Redis 6.2), for that long at most, or are given back
  * (CLIENT UNPAUSE). Reads and replication go on. But PUBLISH waits like a write, and each Sentinel
  * sends a PUBLISH every 2 s. The Sentinel's later commands on the same connection then wait, too,
- * even its PINGs and its orders to Redis. 0: sent, the answer follows; -ENOTCONN, -ENOBUFS.
+ * even its PINGs and its commands to Redis. 0: sent, the answer follows; -ENOTCONN, -ENOBUFS.
  */
 int redis_server_hold_writes(struct redis_server *, int instance, svip_ms ms);
 int redis_server_give_writes_back(struct redis_server *, int instance);

@@ -3,13 +3,13 @@
  * What the files sentinel*.c share: one struct for each configured Sentinel. Nobody else includes
  * this.
  *
- * sentinel.c        the set: instances, life, status
- * sentinel_conn.c   what all connections to one Sentinel share
- * sentinel_poll.c  questions, answers, the spare connection
+ * sentinel.c          the set: instances, setup, status
+ * sentinel_conn.c     what all connections to one Sentinel share
+ * sentinel_poll.c     polls, their replies, the spare connection
  * sentinel_pubsub.c   events, and whether all earlier ones have come
- * sentinel_command.c    questions of other kinds, to one Sentinel
+ * sentinel_ask.c      other commands to one Sentinel
  * sentinel_members.c  which Sentinels a Sentinel knows
- * sentinel_name.c   whether a name leads to one Sentinel
+ * sentinel_name.c     whether a name leads to one Sentinel
  */
 #ifndef REDIS_SENTINEL_IN_H
 #define REDIS_SENTINEL_IN_H

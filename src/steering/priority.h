@@ -18,7 +18,7 @@ enum {
 	PRIORITY_STEERED = 1, /* the best that there is; 0 means never */
 	/* After the request has ceased: Sentinel's failover may not have been seen yet. */
 	PRIORITY_LINGER_MS = 500,
-	PRIORITY_LIMIT_MS = 60000, /* Sentinel chooses within a second of the order */
+	PRIORITY_LIMIT_MS = 60000, /* Sentinel chooses within a second of the request */
 	PRIORITY_RETRY_MS = 250,
 	PRIORITY_REFUSED_MS = 5000, /* between attempts that Redis or the disk refuses */
 };

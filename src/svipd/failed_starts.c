@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Counts starts that fail, and waits. Must not hold up a start that somebody has just ordered. */
+/* Counts starts that fail, and waits. Must not hold up a start that somebody has just requested. */
 #include "failed_starts.h"
 
 #include <limits.h>
@@ -14,7 +14,7 @@
 
 enum {
 	AT_ONCE_S = 3, /* a start within that time is the service manager's, not a person's */
-	/* A start that somebody orders meanwhile waits, too: for systemd one is under way. */
+	/* A start that somebody requests meanwhile waits, too: for systemd one is under way. */
 	WAIT_MAX_S = 60,
 	MANY = 6, /* after more failures the wait is at its longest */
 };

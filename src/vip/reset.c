@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks the kernel for connections and orders their end, a few dozen at a time. Looks at each
+/* Asks the kernel for connections and requests their end, a few dozen at a time. Looks at each
  * answer; must not wait for one. */
 #include "reset.h"
 
@@ -17,7 +17,7 @@ enum {
 	/* A part of a dump is at most this: some 70 connections. To end them takes about 2 ms, and
 	 * their refusals fit into any receive buffer. */
 	READ_BYTES = 8192,
-	ORDERS_MAX = READ_BYTES / (sizeof(struct nlmsghdr) + sizeof(struct inet_diag_msg)),
+	REQUESTS_MAX = READ_BYTES / (sizeof(struct nlmsghdr) + sizeof(struct inet_diag_msg)),
 	ATTEMPTS_MS = 2,
 	PAUSE = 4, /* spent time is given back after this many times as long */
 };
@@ -29,18 +29,18 @@ static struct {
 } r = { .fd = -1 };
 
 static _Alignas(8) char answer_buf[READ_BYTES];
-static _Alignas(8) char request_buf[ORDERS_MAX * DIAG_DESTROY_MAX];
+static _Alignas(8) char request_buf[REQUESTS_MAX * DIAG_DESTROY_MAX];
 
-/* One look through the kernel's connections, and the orders that come of it. */
+/* One look through the kernel's connections, and the requests that come of it. */
 struct look {
 	bool (*mine)(const struct svip_addr *);
 	svip_ms end;
 	uint32_t seq; /* of the dump */
 	bool done;    /* the dump has ended, or there is none */
 	int error;    /* of the dump, -errno */
-	int refused;  /* why an order was refused last, -errno */
-	int ended;    /* connections: orders less refusals */
-	size_t len;   /* bytes of orders in request_buf */
+	int refused;  /* why a request was refused last, -errno */
+	int ended;    /* connections: requests less refusals */
+	size_t len;   /* bytes of requests in request_buf */
 };
 
 int
@@ -70,7 +70,7 @@ on_answer(void *ctx, const struct diag_info *info)
 }
 
 /*
- * Sends request_buf's len bytes, and after each part of a dump the orders to end its connections:
+ * Sends request_buf's len bytes, and after each part of a dump the requests to end its connections:
  * the kernel holds no lock between two parts, and nothing has to be remembered. Each read makes it
  * write the next part, and refusals are there when send() returns; so at the end there is nothing
  * to read.

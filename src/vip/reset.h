@@ -32,7 +32,7 @@ int reset_attempts(bool (*mine)(const struct svip_addr *));
 
 /* Tries it on a connection of its own, on the loopback interface. 0, or a positive errno.
  * EOPNOTSUPP: no CONFIG_INET_DIAG_DESTROY; ENOENT: the module tcp_diag is missing; ENOTSUP: the
- * kernel accepts the order, but the connection lives on. */
+ * kernel accepts the request, but the connection lives on. */
 int reset_probe(void);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Keeps the kernel's addresses as they were ordered, and knows the truth only from the kernel:
- * acknowledgements and dumps. Must never renew what nobody has ordered.
+ * Keeps the kernel's addresses as they were requested, and knows the truth only from the kernel:
+ * acknowledgements and dumps. Must never renew what nobody has requested.
  */
 #include "vip.h"
 
@@ -16,7 +16,7 @@
 #include "vip_in.h"
 
 enum {
-	LATE_MS = 100,   /* an order that takes longer has waited for a lock: it is given anew */
+	LATE_MS = 100,   /* a request that takes longer has waited for a lock: it is sent again */
 	REMOVAL_MS = 20, /* at the end of a hold, for the removal itself */
 };
 
@@ -40,7 +40,7 @@ vip_link(int i)
 	return ifcache_link(v.vip[i].ifindex);
 }
 
-/* ---- orders ---- */
+/* ---- requests ---- */
 
 /*
  * The lifetime is at most 0.89 of `left` plus 0.75 s. The kernel removes an address up to 1.08 s
@@ -58,7 +58,7 @@ vip_lifetime_s(svip_ms left)
 /* Has the kernel keep the addresses until then, or for most of the time. 0 or -errno. In rtnl's
  * thread. */
 static int
-set_addresses(struct vip_order *o, svip_ms until)
+set_addresses(struct vip_request *o, svip_ms until)
 {
 	svip_ms now = clock_ms(), left_s = vip_lifetime_s(until - now),
 	        expires = now + clock_kernel_span(left_s * 1000);
@@ -72,7 +72,7 @@ set_addresses(struct vip_order *o, svip_ms until)
 	             : rtnl_set(o->addr, o->n, (uint32_t)left_s);
 	if (rc == 0)
 		o->expires = expires;
-	/* A lifetime counts from when the kernel's lock was had: on_ordered() replaces one that
+	/* A lifetime counts from when the kernel's lock was had: on_done() replaces one that
 	 * began late. */
 	if (rc == 0 && clock_ms() - now > LATE_MS)
 		o->expires = SVIP_LONG_AGO;
@@ -80,13 +80,13 @@ set_addresses(struct vip_order *o, svip_ms until)
 }
 
 /* In rtnl's thread. Where the lifetime is all that ends a hold, this waits for the lock before it
- * reads the clock: if the process is killed meanwhile, no order is left that is carried out late.
+ * reads the clock: if the process is killed meanwhile, no request is left that is carried out late.
  * Only when it is held up after it has read the clock, and killed then, the addresses stay longer,
  * by that time. */
 static int
 carry_out(void *ctx)
 {
-	struct vip_order *o = ctx;
+	struct vip_request *o = ctx;
 	int rc;
 
 	if (!o->keep)
@@ -99,11 +99,11 @@ carry_out(void *ctx)
 	return rc;
 }
 
-/* NULL: another order is under way, and on_ordered() will give the next. */
+/* NULL: another request is under way, and on_done() will send the next. */
 static struct rtnl_work *
-write_order(struct vip *p)
+prepare_request(struct vip *p)
 {
-	struct vip_order *o = p->order;
+	struct vip_request *o = p->request;
 
 	if (o->work.under_way)
 		return NULL;
@@ -112,7 +112,7 @@ write_order(struct vip *p)
 	o->expires = p->expires;
 	o->alone = !vip_fenced();
 	o->anew = p->astray;
-	vip_routes_order(p, o);
+	vip_routes_prepare(p, o);
 	for (int k = 0; k < o->n; k++) {
 		vip_place(&o->addr[k], p, &p->addr[k]);
 		if (!o->keep)
@@ -127,7 +127,7 @@ vip_tell_kernel(struct vip *p)
 	struct rtnl_work *w;
 
 	rtnl_settle(); /* a renewal may be under way */
-	w = write_order(p);
+	w = prepare_request(p);
 	if (w != NULL)
 		rtnl_do(w);
 }
@@ -154,11 +154,11 @@ kept(int i)
 	v.call.held(i);
 }
 
-/* It may have taken long, and something else may have been ordered since. */
+/* It may have taken long, and something else may have been requested since. */
 static void
-on_ordered(void *ctx, int rc)
+on_done(void *ctx, int rc)
 {
-	struct vip_order *o = ctx;
+	struct vip_request *o = ctx;
 	struct vip *p = o->owner != -1 ? &v.vip[o->owner] : NULL;
 	bool again;
 
@@ -174,12 +174,12 @@ on_ordered(void *ctx, int rc)
 		vip_tell_kernel(p);
 		return;
 	}
-	if (p->state == VIP_LATER) /* it will be ordered anew */
+	if (p->state == VIP_LATER) /* it will be requested again */
 		return;
 	p->expires = rc == 0 ? o->expires : SVIP_LONG_AGO;
 	p->astray &= rc != 0 || !o->anew;
 	if (rc == 0)
-		vip_routes_ordered(p, o);
+		vip_routes_done(p, o);
 	if (rc == 0 && (!o->alone || p->expires != SVIP_LONG_AGO))
 		kept(o->owner);
 	else if (rc != 0 && rc != -ETIME && p->state == VIP_HELD)
@@ -192,21 +192,21 @@ on_ordered(void *ctx, int rc)
 		vip_tell_kernel(p);
 }
 
-struct vip_order *
-vip_order_new(int owner, int n)
+struct vip_request *
+vip_request_new(int owner, int n)
 {
-	struct vip_order *o = calloc(1, sizeof(*o) + (size_t)n * sizeof(o->addr[0]));
+	struct vip_request *o = calloc(1, sizeof(*o) + (size_t)n * sizeof(o->addr[0]));
 
 	if (o == NULL)
 		abort();
-	o->work = (struct rtnl_work){ .work = carry_out, .ended = on_ordered, .ctx = o };
+	o->work = (struct rtnl_work){ .work = carry_out, .ended = on_done, .ctx = o };
 	o->owner = owner;
 	o->n = n;
 	return o;
 }
 
 void
-vip_order_free(struct vip_order *o)
+vip_request_free(struct vip_request *o)
 {
 	if (o->work.under_way)
 		o->owner = -1;
@@ -320,7 +320,7 @@ vip_part(void)
 	took = clock_ms() - began;
 	rtnl_settle(); /* renewals may be under way */
 	for (int i = 0; i < v.top; i++) {
-		struct rtnl_work *w = v.vip[i].parting_ms > 0 ? write_order(&v.vip[i]) : NULL;
+		struct rtnl_work *w = v.vip[i].parting_ms > 0 ? prepare_request(&v.vip[i]) : NULL;
 
 		if (w != NULL)
 			rtnl_do_later(w);
@@ -359,7 +359,7 @@ vip_leave(void)
 {
 	vip_as_before(true);
 	rtnl_leave();
-	rtnl_settle(); /* what comes of earlier orders would undo what is set below */
+	rtnl_settle(); /* what comes of earlier requests would undo what is set below */
 	for (int i = 0; i < v.top; i++) {
 		struct vip *p = &v.vip[i];
 
@@ -382,12 +382,12 @@ vip_lose(int i, const char *what)
 }
 
 /* Looks at what came of a renewal in the packet filter. Only then the addresses' lifetimes are
- * renewed, so that an order that is too late ends there. */
+ * renewed, so that a request that is too late ends there. */
 static void
 renewed(int i, int rc)
 {
 	struct vip *p = &v.vip[i];
-	struct rtnl_work *w = rc == 0 && p->until > p->expires ? write_order(p) : NULL;
+	struct rtnl_work *w = rc == 0 && p->until > p->expires ? prepare_request(p) : NULL;
 
 	if (w != NULL)
 		rtnl_do_later(w);
@@ -403,22 +403,22 @@ renewed(int i, int rc)
 void
 vip_renew_all(void)
 {
-	struct fence_order order[FENCE_ORDERS_MAX] = { 0 };
+	struct fence_update update[FENCE_UPDATES_MAX] = { 0 };
 	int n = 0, rc = 0;
 
 	for (int i = 0; i < v.top && n < v.n_renewals; i++) {
 		if (v.vip[i].renews)
-			order[n++] = (struct fence_order){ i, v.vip[i].until };
+			update[n++] = (struct fence_update){ i, v.vip[i].until };
 		v.vip[i].renews = false;
 	}
 	v.n_renewals = 0;
 	if (vip_fenced())
-		rc = fence_renew(order, n);
+		rc = fence_renew(update, n);
 	for (int k = 0; k < n; k++) {
 		/* When lost() told of an earlier instance, the owner may have dropped this one. */
-		if (v.vip[order[k].instance].state == VIP_HELD)
-			renewed(
-			    order[k].instance, rc == 0 || n == 1 ? rc : fence_renew(&order[k], 1));
+		if (v.vip[update[k].instance].state == VIP_HELD)
+			renewed(update[k].instance,
+			    rc == 0 || n == 1 ? rc : fence_renew(&update[k], 1));
 	}
 }
 
@@ -431,7 +431,7 @@ vip_renew(int i, svip_ms until)
 	if (p->renews)
 		return;
 	p->renews = true;
-	if (++v.n_renewals == FENCE_ORDERS_MAX)
+	if (++v.n_renewals == FENCE_UPDATES_MAX)
 		vip_renew_all();
 }
 

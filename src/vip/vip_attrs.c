@@ -2,7 +2,7 @@
 /*
  * How a virtual address stands among the interface's others. Nobody may take it for the host's own,
  * neither the kernel when it chooses a source nor a program that reads an interface's first
- * address; and none of the host's own may go with it. Orders nothing.
+ * address; and none of the host's own may go with it. Requests nothing.
  */
 #include <linux/rtnetlink.h>
 

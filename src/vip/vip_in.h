@@ -2,13 +2,13 @@
 /*
  * What the files vip*.c share: one struct for each instance. Nobody else includes this.
  *
- * vip.c        orders to the kernel, and what came of them
- * vip_setup.c   instances come and go
- * vip_left.c   what an earlier svipd has left
- * vip_monitor.c   what the kernel tells unasked
- * vip_reconcile.c   looks at the kernel, against what was ordered
- * vip_attrs.c  how an address stands among the interface's others
- * vip_routes.c  routes that come and go with the addresses
+ * vip.c            requests to the kernel, and their results
+ * vip_setup.c      instances come and go
+ * vip_left.c       what an earlier svipd has left
+ * vip_monitor.c    the kernel's notifications
+ * vip_reconcile.c  compares the kernel's addresses with what was requested
+ * vip_attrs.c      how an address stands among the interface's others
+ * vip_routes.c     routes that come and go with the addresses
  */
 #ifndef VIP_VIP_IN_H
 #define VIP_VIP_IN_H
@@ -36,9 +36,10 @@ enum vip_state {
 	VIP_HELD,  /* all are there */
 };
 
-/* What an instance orders of the kernel. rtnl's thread carries it out: until it has ended, all but
- * `owner` is the thread's. In memory of its own, for the instance may be forgotten meanwhile. */
-struct vip_order {
+/* What an instance requests of the kernel. rtnl's thread carries it out: until it has ended, all
+ * but `owner` is the thread's. In memory of its own, for the instance may be forgotten
+ * meanwhile. */
+struct vip_request {
 	struct rtnl_work work;
 	int owner; /* -1: forgotten */
 	bool keep; /* the addresses until then; else remove them */
@@ -48,7 +49,7 @@ struct vip_order {
 	/* the result: when the kernel will remove them, at the earliest */
 	svip_ms expires;
 	int n_routes; /* added after the addresses */
-	struct rtnl_route_order route[SVIP_ROUTES_MAX];
+	struct rtnl_route_request route[SVIP_ROUTES_MAX];
 	int n;
 	struct rtnl_address addr[];
 };
@@ -67,15 +68,16 @@ struct vip {
 	struct svip_addr *addr;        /* owned */
 	struct ifcache_member *member; /* owned; of the same addresses */
 	struct vip_routes *routes;     /* owned; NULL: it has never had any */
-	svip_ms until;                 /* as ordered last */
+	svip_ms until;                 /* as requested last */
 	bool renews;                   /* `until` goes to the kernel at this turn's end */
-	struct vip_order *order; /* owned, unless it is under way when the instance is forgotten */
-	svip_ms expires;         /* when the kernel will remove them, at the earliest */
-	bool astray;             /* they are there, but not as vip_place() would have them */
-	svip_ms mended;          /* when another hand's work was last undone */
-	int refused;             /* they go, as the kernel has refused one: a positive errno */
-	int stays;               /* it has refused to remove one: the same */
-	svip_ms reset_ms;        /* as vip_reset_clients() has it */
+	struct vip_request
+	    *request;     /* owned, unless it is under way when the instance is forgotten */
+	svip_ms expires;  /* when the kernel will remove them, at the earliest */
+	bool astray;      /* they are there, but not as vip_place() would have them */
+	svip_ms mended;   /* when another hand's work was last undone */
+	int refused;      /* they go, as the kernel has refused one: a positive errno */
+	int stays;        /* it has refused to remove one: the same */
+	svip_ms reset_ms; /* as vip_reset_clients() has it */
 	/* dropped: how long its clients may be reset at this turn's end, before the addresses go;
 	 * 0: not at all */
 	svip_ms parting_ms;
@@ -128,8 +130,8 @@ void vip_tell_kernel(struct vip *);
 /* Lets go of all that were dropped in this turn. */
 void vip_part(void);
 
-struct vip_order *vip_order_new(int owner, int n);
-void vip_order_free(struct vip_order *); /* also when it is under way */
+struct vip_request *vip_request_new(int owner, int n);
+void vip_request_free(struct vip_request *); /* also when it is under way */
 
 /* Leaves the addresses so that a successor of any release can take them over. */
 void vip_leave(void);
@@ -162,9 +164,9 @@ bool vip_place_varies(const struct vip *);
 
 /* vip_routes.c */
 
-/* Puts the instance's routes into the order, and takes note of what came of them. */
-void vip_routes_order(const struct vip *, struct vip_order *);
-void vip_routes_ordered(struct vip *, const struct vip_order *);
+/* Puts the instance's routes into the request, and takes note of what came of them. */
+void vip_routes_prepare(const struct vip *, struct vip_request *);
+void vip_routes_done(struct vip *, const struct vip_request *);
 
 /* Has its routes removed, except those of other instances that hold. busy: that hasn't ended. */
 void vip_routes_remove(struct vip *);

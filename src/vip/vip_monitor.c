@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Hears what the kernel tells unasked, and looks at the settings that it tells nobody of. Both are
- * hints to look at the addresses; must not order any.
+ * hints to look at the addresses; must not request any.
  */
 #include <linux/if_addr.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Looks at the kernel's addresses, at the end of a turn, and compares them with what was ordered.
+/* Looks at the kernel's addresses, at the end of a turn, and compares them with what was requested.
  * Puts lifetimes right, and removes what is too much. A lost address it only reports: the core
- * orders it anew. */
+ * requests it again. */
 #include <errno.h>
 #include <linux/if_addr.h>
 #include <string.h>
@@ -20,7 +20,7 @@ enum {
 /* One look at the kernel. */
 static struct {
 	struct rtnl_work work;
-	bool compares; /* all instances with what was ordered */
+	bool compares; /* all instances with what was requested */
 	bool links;    /* the links, too */
 	unsigned news; /* vips.news at its beginning */
 	svip_ms began;
@@ -139,7 +139,7 @@ put_right(int i, bool endless)
 	vip_renew(i, p->until);
 }
 
-/* Compares the table with the orders. */
+/* Compares the table with the requests. */
 static void
 reconcile(int i)
 {
@@ -173,7 +173,7 @@ reconcile(int i)
 	p->astray = astray;
 	if (found >= p->n && (endless || (astray && mends_now(p))))
 		put_right(i, endless);
-	if (found < p->n && !p->order->work.under_way) {
+	if (found < p->n && !p->request->work.under_way) {
 		if (!mends_now(p))
 			vip_turn(i, VIP_LATER);
 		vip_lose(i, "another program removed it");
@@ -245,9 +245,9 @@ begin_look(void)
 
 	if (look.work.under_way)
 		return false;
-	/* A look proves nothing about an order that hasn't ended. */
+	/* A look proves nothing about a request that hasn't ended. */
 	for (int i = 0; i < v->top && v->n_going > 0; i++) {
-		if (v->vip[i].state != VIP_TO_LOOK || v->vip[i].order->work.under_way)
+		if (v->vip[i].state != VIP_TO_LOOK || v->vip[i].request->work.under_way)
 			continue;
 		vip_turn(i, VIP_LOOKED);
 		any = true;
@@ -275,7 +275,7 @@ vip_confirm(void)
 			return;
 	}
 	for (int i = 0; i < v->top && v->n_going > 0; i++) {
-		if (vip_is_going(&v->vip[i]) && !v->vip[i].order->work.under_way)
+		if (vip_is_going(&v->vip[i]) && !v->vip[i].request->work.under_way)
 			tell_clear(i, EBUSY); /* somebody puts it back as fast as it is removed */
 	}
 }

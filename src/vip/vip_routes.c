@@ -29,20 +29,20 @@ struct vip_routes {
 struct removal {
 	struct rtnl_work work;
 	int n;
-	struct rtnl_route_order route[SVIP_ROUTES_MAX];
+	struct rtnl_route_request route[SVIP_ROUTES_MAX];
 };
 
 static int n_removals;
 
 /* As with ip-route(8), the kernel finds the interface by the gateway where it can. Else it is that
  * of the addresses. */
-static struct rtnl_route_order
+static struct rtnl_route_request
 resolve(const struct vip *p, const struct svip_route *r)
 {
 	const struct rtnl_link *dev = r->dev[0] != '\0' ? ifcache_link_named(r->dev) : NULL;
 	bool link_local =
 	    r->via.family == 6 && r->via.bytes[0] == 0xfe && (r->via.bytes[1] & 0xc0) == 0x80;
-	struct rtnl_route_order o = { .route = *r };
+	struct rtnl_route_request o = { .route = *r };
 
 	if (r->dev[0] != '\0')
 		o.ifindex = dev != NULL ? dev->ifindex : -1;
@@ -54,7 +54,7 @@ resolve(const struct vip *p, const struct svip_route *r)
 /* ---- adding ---- */
 
 void
-vip_routes_order(const struct vip *p, struct vip_order *o)
+vip_routes_prepare(const struct vip *p, struct vip_request *o)
 {
 	o->n_routes = p->routes != NULL ? p->routes->n : 0;
 	for (int k = 0; k < o->n_routes; k++)
@@ -62,7 +62,7 @@ vip_routes_order(const struct vip *p, struct vip_order *o)
 }
 
 void
-vip_routes_ordered(struct vip *p, const struct vip_order *o)
+vip_routes_done(struct vip *p, const struct vip_request *o)
 {
 	for (int k = 0; k < o->n_routes; k++) {
 		const struct svip_route *r = &o->route[k].route;

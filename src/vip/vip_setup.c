@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Instances with their addresses come and go, and the packet filter with them. Must not order to
- * hold anything. */
+/* Instances with their addresses come and go, and the packet filter with them. Must not acquire
+ * anything. */
 #include <assert.h>
 #include <errno.h>
 #include <linux/if_addr.h>
@@ -136,7 +136,7 @@ vip_add(int i, const char *interface, const struct svip_addr *addr, int n)
 		abort();
 	memcpy(p->addr, addr, (size_t)n * sizeof(*addr));
 	p->n = n;
-	p->order = vip_order_new(i, n);
+	p->request = vip_request_new(i, n);
 	ifcache_join(i, p->addr, n, p->member);
 	memcpy(p->interface, interface, strnlen(interface, IFNAMSIZ - 1));
 	p->state = VIP_GONE;
@@ -181,7 +181,7 @@ vip_inherit(int i)
 	if (found != p->n || (vip_fenced() && fence_ends(i) <= now))
 		return false;
 	vip_turn(i, VIP_HELD);
-	p->until = p->expires = now; /* the first order prolongs both */
+	p->until = p->expires = now; /* the first request prolongs both */
 	return true;
 }
 
@@ -206,7 +206,7 @@ vip_remove(int i)
 	free(v->vip[i].addr);
 	free(v->vip[i].member);
 	free(v->vip[i].routes);
-	vip_order_free(v->vip[i].order);
+	vip_request_free(v->vip[i].request);
 	memset(&v->vip[i], 0, sizeof(v->vip[i]));
 }
 

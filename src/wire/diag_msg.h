@@ -13,7 +13,7 @@
 
 enum {
 	DIAG_DUMP_MAX = 128 + SVIP_ADDRESSES_MAX * 32, /* bytes of a question */
-	DIAG_DESTROY_MAX = 80,                         /* bytes of an order */
+	DIAG_DESTROY_MAX = 80,                         /* bytes of a request */
 };
 
 /* A connection as the kernel names it: its cookie makes sure that no other one with the same ends

@@ -125,7 +125,7 @@ token_must_be(struct nft_batch *b, bool over)
 	nft_rule_must_be_in(b, NFT_TOKENS, over);
 }
 
-/* Packets that are no orders to this table pass, most of them after one look at their mark. */
+/* Packets that are not updates to this table pass, most of them after one look at their mark. */
 static void
 pass_others(struct nft_batch *b, uint64_t table)
 {
@@ -152,7 +152,7 @@ shut(struct nft_batch *b, int family, uint32_t done)
 	nft_rule_end(b, done);
 }
 
-/* For orders with `replace`. Can only shut the address; let_through() follows at once. */
+/* For updates with `replace`. Can only shut the address; let_through() follows at once. */
 static void
 delete_first(struct nft_batch *b, int family)
 {
@@ -176,13 +176,13 @@ let_through(struct nft_batch *b, int family, const uint32_t *step, uint32_t done
 		load_address(b, family);
 		change(b, nft_set_name(NFT_ALIVE, family), NFT_DYNSET_OP_UPDATE, step[i]);
 		token_must_be(b, false);
-		nft_rule_load(b, &mark, sizeof(mark)); /* by which the other table knows orders */
+		nft_rule_load(b, &mark, sizeof(mark)); /* by which the other table knows updates */
 		nft_rule_set_mark(b);
 		nft_rule_end(b, done);
 	}
 }
 
-/* Shuts the address within a tick if the order's token ran out during the change. Orders with an
+/* Shuts the address within a tick if the update's token ran out during the change. Updates with an
  * unknown time-out come here, too: the sender's steps may be those of before or after a
  * transaction. But their token is valid, so what is let through stays so. */
 static void
@@ -200,7 +200,7 @@ take_back(struct nft_batch *b, int family)
 	nft_rule_go_on(b);
 }
 
-/* done, late: what becomes of an order that was carried out, and of one that came too late. */
+/* done, late: what becomes of an update that was carried out, and of one that came too late. */
 static void
 obey(struct nft_batch *b, const uint32_t *step, uint32_t done, uint32_t late)
 {
@@ -230,7 +230,7 @@ fence_cmd_rules(struct nft_batch *b, uint64_t table, const uint32_t step[FENCE_S
 	if (b->t == NFT_INET) {
 		nft_put_chain(b, CHAIN, NF_INET_LOCAL_OUT, PRIORITY, NULL);
 		pass_others(b, table);
-		/* Else connection tracking would take each order for a new connection, and drop it
+		/* Else connection tracking would take each update for a new connection, and drop it
 		 * when its table is full. */
 		nft_rule_begin(b, CHAIN);
 		nft_rule_add(b, "notrack", 0);

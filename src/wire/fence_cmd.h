@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * An order to the fence (nft_fence.h) as a packet to 127.0.0.1, and the rules that obey it. They
+ * An update to the fence (nft_fence.h) as a packet to 127.0.0.1, and the rules that obey it. They
  * change an address's time-out in the set alive4 or alive6. A transaction of nftables could do
  * that, too, but may have to wait for other programs.
  *
@@ -31,7 +31,7 @@ enum {
 	 * the way. So it has none of Calico's bits (the upper half) or kube-proxy's (0xc000), and
 	 * Cilium's (0xf00) as Cilium sets them. */
 	FENCE_CMD_MARK = 0x3c56,
-	FENCE_TOKEN_MS = 20, /* how old an order may be: two ticks */
+	FENCE_TOKEN_MS = 20, /* how old an update may be: two ticks */
 	/* A tick of the slowest kernel clock. Before Linux 6.12 a shorter time-out never ends. */
 	FENCE_TICK_MS = 10,
 	FENCE_STEPS = 19,
@@ -54,7 +54,7 @@ struct fence_cmd_packet {
 void fence_cmd_write(const struct fence_cmd_packet *, uint8_t out[FENCE_CMD_LEN]);
 
 /*
- * The time-outs that can be ordered, up to most_ms, the longest first. Each needs a rule of its
+ * The time-outs that can be requested, up to most_ms, the longest first. Each needs a rule of its
  * own, so there are few: at most a sixteenth of most_ms apart, and closer together near most_ms,
  * where a lease is when it has just been renewed.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The rules of the fence, which drop traffic for a virtual address that isn't let through.
  * Time-outs are nftables' own: BPF wants more rights, and nft doesn't show it; ipset counts whole
- * seconds; one long time-out for all orders would end a hold too late. */
+ * seconds; one long time-out for all updates would end a hold too late. */
 #ifndef WIRE_NFT_FENCE_H
 #define WIRE_NFT_FENCE_H
 
@@ -11,7 +11,7 @@
  * call for each device. */
 void nft_put_fence(struct nft_batch *, const char *device);
 
-/* Rules for NFT_ARP in place of nft_put_fence(), if orders go by packets: such packets never pass
+/* Rules for NFT_ARP in place of nft_put_fence(), if updates go by packets: such packets never pass
  * that table, so they can't open or shut an address there. On the n interfaces in `index` the rules
  * let all ARP pass, as NFT_NETDEV decides there. On others the kernel never answers for a virtual
  * address, held or not. */

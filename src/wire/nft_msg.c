@@ -65,7 +65,7 @@ nft_done(struct nft_batch *b, struct nlmsghdr *h)
 
 /* The table's name is attribute 1 of all messages, whether about tables, chains, rules or sets. */
 struct nlmsghdr *
-nft_order(struct nft_batch *b, int what, uint16_t flags)
+nft_begin_request(struct nft_batch *b, int what, uint16_t flags)
 {
 	static const uint8_t families[NFT_TABLES] = {
 		[NFT_INET] = NFPROTO_INET, [NFT_ARP] = NFPROTO_ARP, [NFT_NETDEV] = NFPROTO_NETDEV
@@ -81,7 +81,7 @@ nft_order(struct nft_batch *b, int what, uint16_t flags)
 void
 nft_put(struct nft_batch *b, int what, uint16_t flags)
 {
-	nft_done(b, nft_order(b, what, flags));
+	nft_done(b, nft_begin_request(b, what, flags));
 }
 
 void
@@ -115,7 +115,7 @@ put_udata(struct nlmsghdr *h, uint16_t attr, uint8_t type, const void *value, si
 void
 nft_put_table(struct nft_batch *b, const char *comment)
 {
-	struct nlmsghdr *h = nft_order(b, NFT_MSG_NEWTABLE, NLM_F_CREATE);
+	struct nlmsghdr *h = nft_begin_request(b, NFT_MSG_NEWTABLE, NLM_F_CREATE);
 
 	if (comment != NULL)
 		put_udata(h, NFTA_TABLE_USERDATA, NFTNL_UDATA_TABLE_COMMENT, comment,
@@ -126,7 +126,7 @@ nft_put_table(struct nft_batch *b, const char *comment)
 static void
 put_set(struct nft_batch *b, const char *set, uint32_t type, uint32_t key_len, bool timeout)
 {
-	struct nlmsghdr *h = nft_order(b, NFT_MSG_NEWSET, NLM_F_CREATE);
+	struct nlmsghdr *h = nft_begin_request(b, NFT_MSG_NEWSET, NLM_F_CREATE);
 
 	mnl_attr_put_strz(h, NFTA_SET_NAME, set);
 	mnl_attr_put_u32(h, NFTA_SET_FLAGS, htonl(timeout ? NFT_SET_TIMEOUT : 0));
@@ -169,7 +169,7 @@ put_key(struct nlmsghdr *h, const void *key, size_t len, svip_ms left, uint64_t 
 static struct nlmsghdr *
 elements(struct nft_batch *b, int what, uint16_t flags, const char *set)
 {
-	struct nlmsghdr *h = nft_order(b, what, flags);
+	struct nlmsghdr *h = nft_begin_request(b, what, flags);
 
 	mnl_attr_put_strz(h, NFTA_SET_ELEM_LIST_SET, set);
 	return h;

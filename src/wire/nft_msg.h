@@ -44,7 +44,7 @@ void nft_put(struct nft_batch *, int what, uint16_t flags);
 /* comment: of up to 254 bytes; or NULL. */
 void nft_put_table(struct nft_batch *, const char *comment);
 
-/* The sets: addresses that are fenced, those let through, and the tokens of dated orders (the last
+/* The sets: addresses that are fenced, those let through, and the tokens of dated updates (the last
  * two with time-outs). */
 void nft_put_sets(struct nft_batch *);
 
@@ -86,10 +86,10 @@ void nft_ask_fenced(struct nft_batch *, int family);
 /* ---- for the files that write rules ---- */
 
 const char *nft_set_name(enum nft_set, int family);
-#define NFT_TOKENS "dated" /* the set of dated orders' tokens */
+#define NFT_TOKENS "dated" /* the set of dated updates' tokens */
 
 /* Begins a message (NFT_MSG_*) about the table, and ends it. */
-struct nlmsghdr *nft_order(struct nft_batch *, int what, uint16_t flags);
+struct nlmsghdr *nft_begin_request(struct nft_batch *, int what, uint16_t flags);
 void nft_done(struct nft_batch *, struct nlmsghdr *);
 
 /* ---- what comes back ---- */

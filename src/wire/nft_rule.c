@@ -24,7 +24,7 @@ static void
 put_base_chain(struct nft_batch *b, const char *chain, const char *type, uint32_t hook,
     int priority, const char *device)
 {
-	struct nlmsghdr *h = nft_order(b, NFT_MSG_NEWCHAIN, NLM_F_CREATE);
+	struct nlmsghdr *h = nft_begin_request(b, NFT_MSG_NEWCHAIN, NLM_F_CREATE);
 	struct nlattr *place;
 
 	mnl_attr_put_strz(h, NFTA_CHAIN_NAME, chain);
@@ -55,7 +55,7 @@ nft_put_nat_chain(struct nft_batch *b, const char *chain, uint32_t hook, int pri
 void
 nft_put_side_chain(struct nft_batch *b, const char *chain)
 {
-	struct nlmsghdr *h = nft_order(b, NFT_MSG_NEWCHAIN, NLM_F_CREATE);
+	struct nlmsghdr *h = nft_begin_request(b, NFT_MSG_NEWCHAIN, NLM_F_CREATE);
 
 	mnl_attr_put_strz(h, NFTA_CHAIN_NAME, chain);
 	nft_done(b, h);
@@ -73,7 +73,7 @@ nft_rule_begin(struct nft_batch *b, const char *chain)
 void
 nft_rule_go_on(struct nft_batch *b)
 {
-	struct nlmsghdr *h = nft_order(b, NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND);
+	struct nlmsghdr *h = nft_begin_request(b, NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND);
 
 	nftnl_rule_nlmsg_build_payload(h, b->rule);
 	nftnl_rule_free(b->rule);

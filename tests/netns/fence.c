@@ -91,7 +91,7 @@ order(const char *what, int instance, svip_ms until)
 {
 	if (strcmp(what, "open") == 0)
 		return fence_open(instance, until);
-	return fence_renew(&(struct fence_order){ instance, until }, 1);
+	return fence_renew(&(struct fence_update){ instance, until }, 1);
 }
 
 static int
@@ -114,7 +114,7 @@ bench(const char *what, int instance, int runs)
 	for (int i = 0; i < runs && i < RUNS_MAX && rc == 0; i++) {
 		uint64_t t = clock_us();
 
-		rc = renew ? fence_renew(&(struct fence_order){ instance, clock_ms() + 60000 }, 1)
+		rc = renew ? fence_renew(&(struct fence_update){ instance, clock_ms() + 60000 }, 1)
 		           : fence_close(&instance, 1);
 		if (!renew && !close) {
 			t = clock_us();

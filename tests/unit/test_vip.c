@@ -83,7 +83,7 @@ fence_open(int instance, svip_ms until)
 }
 
 int
-fence_renew(const struct fence_order *o, int n)
+fence_renew(const struct fence_update *o, int n)
 {
 	return fence_says;
 }
@@ -202,7 +202,7 @@ rtnl_delete(const struct rtnl_address *a, int n)
 }
 
 void
-rtnl_routes(struct rtnl_route_order *o, int n, bool add)
+rtnl_routes(struct rtnl_route_request *o, int n, bool add)
 {
 }
 
