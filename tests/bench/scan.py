@@ -1,6 +1,6 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-2-Clause
-"""What the list of client connections costs the holder: scan.py [SECONDS [CONNECTIONS...]], as root, with $SVIPD and $SVIPCTL.
+"""What the list of client connections costs the holder: tests/bench/run scan [SECONDS [CONNECTIONS...]], as root, with
+$SVIPD and $SVIPCTL.
 
 Each namespace gets a TCP table of its own (Linux 6.1), so the figures leave out the clients' sockets and other programs'."""
 
@@ -12,8 +12,6 @@ import sys
 import time
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "lib"))
 import netns
 from cluster import Cluster
 
