@@ -58,14 +58,22 @@ def fall_behind(c):
         break_replication(c, name)
 
 
+def directory(c, name):
+    return c.hosts[name].dir / "redis-6379.d"
+
+
+def restart_empty(c, name, sync_delay):
+    """The replica starts without data, and its first synchronisation is so many seconds away."""
+    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", sync_delay)
+    c.kill_redis(name)
+    shutil.rmtree(directory(c, name) / "appendonlydir", ignore_errors=True)
+    (directory(c, name) / "dump.rdb").unlink(missing_ok=True)
+    c.start_redis(name)
+
+
 def rebuild(c):
-    """The replicas start without data, and their first synchronisation is yet to come."""
-    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", 60)
     for name in ("h2", "h3"):
-        c.kill_redis(name)
-        shutil.rmtree(c.hosts[name].dir / "redis-6379.d/appendonlydir")
-        (c.hosts[name].dir / "redis-6379.d/dump.rdb").unlink(missing_ok=True)
-        c.start_redis(name)
+        restart_empty(c, name, 60)
 
 
 def short_cut(c):

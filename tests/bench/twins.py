@@ -4,7 +4,6 @@ client asks the Sentinels."""
 
 import contextlib
 import random
-import shutil
 import signal
 import time
 from typing import NamedTuple
@@ -12,7 +11,7 @@ from typing import NamedTuple
 from automatic import break_replication, call
 from netns import now
 from resp import RespError
-from scenes import RATE, TIMEOUT, one_master, shut_down
+from scenes import RATE, TIMEOUT, directory, one_master, restart_empty, shut_down
 from ways import RedisPy, Svipd
 
 KEYS = 1000       # that are written and saved before anything happens
@@ -23,21 +22,8 @@ SAME_WRITES = RATE * 1.2  # differences up to about a second's writes, ...
 SAME_SECONDS = 5          # ... and up to this much outage, count as the same
 
 
-def directory(c, name):
-    return c.hosts[name].dir / "redis-6379.d"
-
-
 def stop_redis(c, name):
     c.end(name, "redis-6379", signal.SIGTERM, 30)
-
-
-def empty(c, name):
-    """Rebuilt, and its first synchronisation is yet to come."""
-    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", 25)
-    c.kill_redis(name)
-    shutil.rmtree(directory(c, name) / "appendonlydir", ignore_errors=True)
-    (directory(c, name) / "dump.rdb").unlink(missing_ok=True)
-    c.start_redis(name)
 
 
 def loading(c, name):
@@ -59,7 +45,7 @@ def after(seconds, begin, end):
 REPLICAS = {
     "in sync": lambda c, name: None,
     "behind": break_replication,
-    "empty": empty,
+    "empty": lambda c, name: restart_empty(c, name, 25),
     "loading": loading,
     "stopped": stop_redis,
     "without svipd": lambda c, name: c.running(name) and c.stop_svipd(name),
