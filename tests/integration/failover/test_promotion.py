@@ -10,7 +10,7 @@ VIP = "10.77.0.50"
 
 @pytest.fixture
 def early(make_cluster):
-    return make_cluster(settings={"take-at": '"promotion"'})
+    return make_cluster(settings={"take-at": '"promotion"'}, down_after=5000)  # else a busy machine may cause another failover
 
 
 def moved(c, poller, since, but, record):
@@ -38,8 +38,8 @@ def test_a_killed_master_moves_the_address_before_a_majority_names_the_new_one(e
         assert writer.lost(r) == 0
 
 
-def test_a_planned_failover_moves_it_at_the_promotion_and_loses_nothing(make_cluster, record):
-    c = make_cluster(settings={"take-at": '"promotion"'}, down_after=5000)  # else a busy machine may cause another failover
+def test_a_planned_failover_moves_it_at_the_promotion_and_loses_nothing(early, record):
+    c = early
     poller, writer = c.poller(), c.writer()
     asked = c.sentinel_failover(via="h2")
     new, _ = moved(c, poller, asked, "h1", record)
