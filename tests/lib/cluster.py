@@ -316,7 +316,7 @@ class Cluster:
         conf = directory / "sentinel.conf"
         if not conf.exists():
             directory.mkdir()
-            lines = [f"port {SENTINEL_PORT}", "bind * -::*", "protected-mode no", f"dir {directory}",
+            lines = [f"port {SENTINEL_PORT}", "protected-mode no", f"dir {directory}",
                      f"sentinel myid {self._myid[name]}"]
             quorum = len(self.sentinels) // 2 + 1
             for i in self.instances:
