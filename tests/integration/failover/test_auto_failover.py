@@ -125,8 +125,12 @@ def test_a_promoted_node_that_cannot_hold_hands_over(auto):
     c.svipctl("h2", "maintenance", "on")
     time.sleep(1.1)
     c.sentinel_failover(via="h3")
-    wait_until(lambda: requests(c, "h3") == [("h2", "cannot-hold")], 45, "h2 hands over")
+    wait_until(lambda: requests(c, "h3"), 45, "a failover is requested")
     c.wait_settled(but=["h2"])
+    # h2 has the first turn. While it waits for a Sentinel that takes h1 for a master, the others' turns come, too.
+    may_ask = c.nodes if "still reports the replica" in c.hosts["h2"].log() else ["h2"]
+    assert requests(c, "h3") in [[(node, "cannot-hold")] for node in may_ask]
+    assert failovers(c) == 2
 
 
 def test_roles_swapped_by_hand(auto):
