@@ -55,13 +55,20 @@ state_of(const struct context *d)
 	return config_store_has_before() ? CHANGE_COMMITTING : CHANGE_COMMITTED;
 }
 
+/* All nodes have the pending file, and its addresses are not active here yet. */
+static bool
+addresses_due(const struct context *d)
+{
+	return state_of(d) == CHANGE_PENDING && d->file->self >= 0 &&
+	       !change_same_addresses_all(d->set, d->file) && pending_missing() == 0;
+}
+
 void
 config_change_addresses(void)
 {
 	struct context *d = context_get();
 
-	if (state_of(d) != CHANGE_PENDING || d->file->self < 0 ||
-	    change_same_addresses_all(d->set, d->file) || pending_missing() != 0)
+	if (!addresses_due(d))
 		return;
 	/* Removing an address would block while another program changes interfaces. */
 	if ((!context_holds_any() || rtnl_free()) && config_joint_put_one(d, d->file, true))
@@ -91,7 +98,9 @@ store_step(struct context *d, bool calm)
 	case CHANGE_COMMITTED:
 		break;
 	}
-	if (!config_store_active(config_peers_heard()) && calm && d->file != NULL)
+	/* The peers activate the addresses first, and could not join a change that began before. */
+	if (!config_store_active(config_peers_heard()) && calm && d->file != NULL &&
+	    !addresses_due(d))
 		config_approach_step(d);
 }
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import netns
 import pytest
 from cluster import Instance
+from configs import in_force, sentinels
 from netns import ip, now, wait_until
 from scale import Many
 from preload import no_asan, preload
@@ -118,6 +119,25 @@ def test_a_reload_is_not_lost_to_the_lock(make_cluster):
     assert lock.held() and len(c.status("h1")["instances"]) == 2
     wait_until(lambda: len(c.status("h1")["instances"]) == 1, 30, c.describe)
     assert "reload refused" not in c.hosts["h1"].log()
+
+
+def test_new_sentinels_wait_for_the_new_addresses_that_wait_for_the_lock(make_cluster):
+    """The standbys activate the file's addresses at once. The change of the Sentinels must begin from that configuration on all nodes."""
+    c = make_cluster(lease=6.0)
+    c.wait_peers()
+    text = c.config(sentinels=sentinels(c, "h1", "h2")) + 'vip "more" { interface = "eth0" address = "10.77.0.59" }\n'
+    lock = Lock(c, 0.75)
+    for name in c.nodes:
+        c.write_config(name, text)
+    for name in "h1", "h2":
+        assert c.svipctl(name, "reload").returncode == 0
+    lock.take()
+    time.sleep(0.1)
+    assert c.svipctl("h3", "reload").returncode == 0 and lock.held()
+    lock.wait()
+    wait_until(lambda: all("is active" in c.hosts[name].log() for name in c.nodes), 60, c.describe)
+    assert not [name for name in c.nodes if "the nodes disagree" in c.hosts[name].log()]
+    assert in_force(c, c.nodes, 1) and set(c.observer.moves(VIP)) == {"h1"}
 
 
 def test_a_holder_killed_while_its_order_waits_leaves_no_address_behind(make_cluster, record):
