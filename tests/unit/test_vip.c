@@ -278,9 +278,9 @@ who_leaves_in_the_middle_of_a_move_puts_the_address_back_all_the_same(void **sta
 	puts_off = true;
 	vip_renew(0, until);
 	vip_renew_all();
-	assert_true(p->order->work.under_way);
+	assert_true(p->request->work.under_way);
 	vip_leave();
-	assert_true(p->order->anew);
+	assert_true(p->request->anew);
 }
 
 static void
@@ -290,7 +290,7 @@ who_leaves_does_not_remake_an_address_that_every_release_can_take_over(void **st
 
 	p->arp_ignore = 0;
 	vip_leave();
-	assert_false(p->order->anew);
+	assert_false(p->request->anew);
 }
 
 int
