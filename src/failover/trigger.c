@@ -409,21 +409,27 @@ is_due(const struct trigger *t, const struct view *v, const struct sentinel_ping
 	       p->waiting_ms + now - v->asked >= left;
 }
 
-/* Enough of them for a failover of their own. */
+/* Enough of them for a failover of their own. One that this node does not hear at present may still
+ * vote, so its last answer counts, unless it may have failed with the master's host. */
 static bool
 sentinel_is_due(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
 {
-	int n = 0, quorum = c->conf.n_sentinels / 2 + 1;
+	int n = 0, unheard = 0, quorum = c->conf.n_sentinels / 2 + 1;
 
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		if (!names(t, &in->view[k]) || !core_fresh(c, in, &in->view[k], now))
+		if (!names(t, &in->view[k]))
 			continue;
+		if (!core_fresh(c, in, &in->view[k], now)) {
+			if (t->kind != TRIGGER_HOST_DOWN || in->view[k].asked > t->suspect)
+				unheard += is_due(t, &in->view[k], &f->ping[k], now);
+			continue;
+		}
 		n += is_due(t, &in->view[k], &f->ping[k], now);
 		if (f->ping[k].quorum > 0 && f->ping[k].quorum < quorum)
 			quorum = f->ping[k].quorum;
 	}
-	return n >= quorum;
+	return n > 0 && n + unheard >= quorum;
 }
 
 static bool

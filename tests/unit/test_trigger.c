@@ -186,6 +186,37 @@ sentinel_goes_first_if_it_is_due(void **state)
 	assert_int_not_equal(asks(1000), NEVER);
 }
 
+/* Sentinel 1 is due, and Sentinel 2 has not been heard for longer than a lease. */
+static void
+an_unheard_sentinel_may_complete_the_quorum(void **state)
+{
+	start(0);
+	f.ping[1].down_after_ms = f.ping[2].down_after_ms = 2000;
+	answering = 3;
+	assert_int_equal(asks(3000), NEVER);
+	redis_crashes();
+	assert_int_equal(asks(TRIGGER_OVERDUE_MS - STEP_MS), NEVER);
+	assert_non_null(strstr(t.veto, "by itself"));
+	assert_int_not_equal(asks(2000), NEVER);
+
+	start(0); /* it counts only beside one that is heard */
+	f.ping[0].quorum = f.ping[1].quorum = 1;
+	f.ping[2].down_after_ms = 2000;
+	answering = 3;
+	assert_int_equal(asks(3000), NEVER);
+	redis_crashes();
+	assert_int_not_equal(asks(1000), NEVER);
+}
+
+static void
+the_sentinel_of_a_dead_host_completes_no_quorum(void **state)
+{
+	start(1);
+	f.ping[0].down_after_ms = f.ping[1].down_after_ms = 3000;
+	host_dies();
+	assert_in_range(asks(10000), 2000, 2700);
+}
+
 static void
 a_missing_svipd_counts_only_with_a_silent_vip(void **state)
 {
@@ -441,6 +472,8 @@ main(void)
 		cmocka_unit_test(each_part_of_the_evidence_for_a_dead_host_is_needed),
 		cmocka_unit_test(vetoes_hold_back_complete_evidence),
 		cmocka_unit_test(sentinel_goes_first_if_it_is_due),
+		cmocka_unit_test(an_unheard_sentinel_may_complete_the_quorum),
+		cmocka_unit_test(the_sentinel_of_a_dead_host_completes_no_quorum),
 		cmocka_unit_test(a_missing_svipd_counts_only_with_a_silent_vip),
 		cmocka_unit_test(a_new_master_that_is_not_heard_has_time_for_the_old_lease),
 		cmocka_unit_test(the_others_step_in_late_for_a_node_that_is_heard),
