@@ -243,8 +243,8 @@ def test_a_master_whose_node_is_in_fault_is_handed_over(make_cluster):
     c.wait_settled(but=["h1"])
 
 
-def test_a_long_refusal_is_shown_whole_with_a_next_step(cluster):
-    c = cluster
+def test_a_long_refusal_is_shown_whole_with_a_next_step(make_cluster):
+    c = make_cluster(down_after=30000)
     for name in c.sentinels:
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "SET", "mymaster", "quorum", "4")

@@ -58,8 +58,8 @@ def test_it_is_forwarded_to_a_master_whose_node_is_in_fault(make_cluster, monkey
     assert c.holders() in ({"h2"}, {"h3"})
 
 
-def test_a_refusal_and_a_dead_svipd_are_reported_with_a_next_step(cluster):
-    c = cluster
+def test_a_refusal_and_a_dead_svipd_are_reported_with_a_next_step(make_cluster):
+    c = make_cluster(down_after=30000)
     for name in "h2", "h3":
         c.svipctl(name, "maintenance", "on")
         wait_until(lambda: c.peer("h1", name)["maintenance"], 10, "h1 knows of the maintenance")
