@@ -70,8 +70,8 @@ struct vip {
 	struct vip_routes *routes;     /* owned; NULL: it has never had any */
 	svip_ms until;                 /* as requested last */
 	bool renews;                   /* `until` goes to the kernel at this turn's end */
-	struct vip_request
-	    *request;     /* owned, unless it is under way when the instance is forgotten */
+	/* owned, unless it is under way when the instance is forgotten */
+	struct vip_request *request;
 	svip_ms expires;  /* when the kernel will remove them, at the earliest */
 	bool astray;      /* they are there, but not as vip_place() would have them */
 	svip_ms mended;   /* when another hand's work was last undone */
