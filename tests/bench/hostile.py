@@ -11,7 +11,7 @@ import sys
 import time
 
 from cluster import HEARTBEAT_PORT
-from netns import end_process, now, spawn, wait_until
+from netns import end_process, eventually, now, spawn
 from scale import Many, announced
 from steady import cost
 
@@ -152,10 +152,10 @@ def move(c, node, epoch):
     """ms from the second of three Sentinels' word to the first announcement; None: none came."""
     out = c.dir / f"arp{epoch}"
     tap = spawn(c.hosts[node].ns, ["tcpdump", "-ttnli", "eth0", "-Q", "out", "-B", "8192", "arp"], out)
-    wait_until(lambda: "listening" in out.read_text(), 10, "tcpdump listens")
+    eventually(lambda: "listening" in out.read_text(), "tcpdump listens")
     word, vip = c.move(node, epoch, 1), c.names[0].vips[0]
     with contextlib.suppress(AssertionError):
-        wait_until(lambda: announced(out.read_text(), {vip}), 10, "it is announced", every=0.1)
+        eventually(lambda: announced(out.read_text(), {vip}), "it is announced", every=0.1)
     end_process(tap)
     seen = announced(out.read_text(), {vip})
     return round((seen[vip] - word) * 1000, 2) if seen else None
@@ -164,7 +164,7 @@ def move(c, node, epoch):
 def measure(runs, write, only=ATTACKS):
     with Many(1, 3) as c:
         c.start()
-        wait_until(lambda: c.held("h1"), 20, "h1 holds")
+        eventually(lambda: c.held("h1"), "h1 holds")
         time.sleep(3)
         epoch = 0
         for _ in range(runs):

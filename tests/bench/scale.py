@@ -9,7 +9,7 @@ import time
 from contextlib import suppress
 
 from cluster import Cluster, Instance
-from netns import end_process, run, spawn, wait_until
+from netns import end_process, eventually, run, spawn
 from steady import cost
 from takeover import compile_helper
 
@@ -88,7 +88,7 @@ def announced(text, known):
 def size(instances, nodes, seconds, write):
     with Many(instances, nodes) as c:
         c.start()
-        wait_until(lambda: c.held("h1") >= instances, 60, lambda: f"h1 holds all of {instances}: {c.held('h1')}")
+        eventually(lambda: c.held("h1") >= instances, lambda: f"h1 holds all of {instances}: {c.held('h1')}", patience=60)
         time.sleep(12)  # announcements end
         groups = {n: c.hosts[n].procs["svipd"].pid for n in ("h1", "h2")}
 
@@ -114,17 +114,17 @@ def size(instances, nodes, seconds, write):
             due = {i.vips[0] for i in c.names[:some]}
             out = c.dir / f"arp{turn}"
             tap = spawn(c.hosts[node].ns, ["tcpdump", "-ttnli", "eth0", "-Q", "out", "-B", "8192", "arp"], out)
-            wait_until(lambda: "listening" in out.read_text(), 10, "tcpdump listens")
+            eventually(lambda: "listening" in out.read_text(), "tcpdump listens")
             word = c.move(node, turn + 1, some)
             with suppress(AssertionError):
-                wait_until(lambda: due <= announced(out.read_text(), due).keys(), 20, "all are announced", every=0.2)
+                eventually(lambda: due <= announced(out.read_text(), due).keys(), "all are announced", every=0.2)
             time.sleep(0.5)
             end_process(tap)
             seen = sorted(t - word for t in announced(out.read_text(), due).values())
             record["moves"].append({"of": some, "n": len(seen), "first": round(1000 * seen[0], 2) if seen else None,
                                     "median": round(1000 * seen[len(seen) // 2], 2) if seen else None,
                                     "last": round(1000 * seen[-1], 2) if len(seen) == len(due) else None})
-            wait_until(lambda: c.held(node) >= some, 20, f"{node} holds {some}")
+            eventually(lambda: c.held(node) >= some, f"{node} holds {some}")
         write(record)
 
 

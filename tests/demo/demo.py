@@ -17,7 +17,7 @@ import textwrap
 import time
 
 from cluster import Cluster, program
-from netns import now, wait_until
+from netns import eventually, now
 
 VIP = "10.77.0.50"
 COLOUR = sys.stdout.isatty() and "NO_COLOR" not in os.environ
@@ -126,7 +126,7 @@ def run(c):
     old, _ = show.act("2", "The Redis of {} is killed", "kill -9 of Redis on {}", c.kill_redis,
                       "svipd saw that Redis refuses connections, and asked Sentinel to fail over.")
     c.start_redis(old)
-    wait_until(lambda: c.redis(old).call("PING") == "PONG", 10, "Redis is back")
+    eventually(lambda: c.redis(old).call("PING") == "PONG", "Redis is back")
     rejoin(c, old)
     say(f"Redis on {old} is started again and becomes a replica.")
 
@@ -135,7 +135,7 @@ def run(c):
                         "The host sent no heartbeats and answered nobody, so svipd asked Sentinel to fail over. "
                         "The new master then waited until the old lease had certainly expired.")
     c.boot(old)
-    wait_until(lambda: c.redis(old).call("PING") == "PONG", 10, "Redis is back")
+    eventually(lambda: c.redis(old).call("PING") == "PONG", "Redis is back")
     rejoin(c, old)
     say(f"{old} is booted. It does not take the address back.")
     c.wait_sentinels(40)

@@ -9,8 +9,8 @@ measurement), SVIP_KEEP (a directory that gets all files of clusters of failed t
 the tests under loss run, 60), SVIP_FAILOVERS (how many failovers in a row, 2), SVIP_MOVES (moves of each kind under
 clients, 2), SVIP_SEED (of the tests that draw at random), SVIP_RESTARTS (of the holder in a row, 5), SVIP_GENTLE (not
 empty: at a test's end the daemons are stopped, not killed, so that a build with --enable-coverage writes down what has
-run; `make coverage-report` then tells), SVIP_LONG (not empty: also the tests marked `long`, as in CI), SVIP_SOAK (not
-empty: also those marked `soak`, which take many minutes each).
+run; `make coverage-report` then tells), SVIP_SOAK (not empty: also the tests marked `soak`, which take many
+minutes each). pytest.ini explains the marks.
 """
 
 import ctypes
@@ -25,7 +25,7 @@ import time
 
 import pytest
 from _pytest.runner import runtestprotocol
-from cluster import Cluster, close_all, program
+from cluster import Cluster, close_all, program, server_version
 
 # Helpers whose failed assertions shall show their values, as those of tests do.
 pytest.register_assert_rewrite("announcements", "certificates", "configs", "connections", "diagnoses", "handovers", "hostnames",
@@ -57,8 +57,10 @@ def pytest_configure(config):
 
 
 def pytest_collection_modifyitems(config, items):
-    unwanted = [mark for mark in ("long", "soak") if not os.environ.get(f"SVIP_{mark.upper()}")]
-    left_out = [i for i in items if any(i.get_closest_marker(mark) for mark in unwanted)]
+    for item in items:
+        if item.get_closest_marker("redis7") and server_version() < (7, 0):
+            item.add_marker(pytest.mark.skip(reason="needs Redis 7.0 or later"))
+    left_out = [] if os.environ.get("SVIP_SOAK") else [i for i in items if i.get_closest_marker("soak")]
     config.hook.pytest_deselected(items=left_out)
     items[:] = [i for i in items if i not in left_out]
 

@@ -5,7 +5,7 @@ import json
 import re
 
 import netns
-from netns import wait_until
+from netns import eventually
 from observer import Prober
 from vips import VIP, VIP6
 
@@ -23,7 +23,7 @@ def announced(c, vip, host, since):
 
 def wait_announced(c, host, since, vips=(VIP, VIP6), timeout=5):
     for vip in vips:
-        wait_until(lambda: announced(c, vip, host, since), timeout, lambda: f"{host} announces {vip}\n{c.describe()}")
+        eventually(lambda: announced(c, vip, host, since), lambda: f"{host} announces {vip}\n{c.describe()}", patience=timeout)
 
 
 def transitions(c, name):

@@ -4,7 +4,7 @@ import json
 import time
 
 import netns
-from netns import wait_until
+from netns import eventually
 
 ON = {"auto-failover": '"on"'}
 DEFAULTS = {"down_after": 30000, "failover_timeout": 180000, "lease": 2.0, "log_level": "info"}
@@ -15,7 +15,7 @@ def make_automatic(make_cluster, settings=None, **options):
     """A cluster in which every node knows the master's offset."""
     c = make_cluster(**{**DEFAULTS, **options}, settings={**ON, **(settings or {})})
     for node in c.nodes:
-        wait_until(lambda: c.instance(node)["master_offset"] is not None, 10, f"{node} knows the master's offset")
+        eventually(lambda: c.instance(node)["master_offset"] is not None, f"{node} knows the master's offset")
     return c
 
 
@@ -57,10 +57,10 @@ def break_replication(c, node):
 
 def moves_once(c, by, trigger, timeout=20):
     new = c.wait_settled(but=["h1"], timeout=timeout)
-    wait_until(lambda: requests(c, new) == [(by, trigger)], 5, lambda: f"one request: {requests(c, new)}")
+    eventually(lambda: requests(c, new) == [(by, trigger)], lambda: f"one request: {requests(c, new)}")
     time.sleep(2)
     assert failovers(c) == 1 and c.holders() == {new}
-    wait_until(lambda: "auto-failover: done" in c.hosts[by].log(), 5, "the node that asked sees the outcome")
+    eventually(lambda: "auto-failover: done" in c.hosts[by].log(), "the node that asked sees the outcome")
     return new
 
 
@@ -73,7 +73,7 @@ def declines(c, node, words):
     """Waits until the node says why it requests no failover."""
     def said():
         return [x["text"] for x in c.status(node)["causes"] if x["cause"] == "auto-failover-failed"]
-    wait_until(lambda: any(words in text for text in said()), 15, lambda: f"{node} says {words!r}: {said()}")
+    eventually(lambda: any(words in text for text in said()), lambda: f"{node} says {words!r}: {said()}")
     assert failovers(c) == 0
 
 

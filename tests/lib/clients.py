@@ -35,8 +35,8 @@ class Records:
 
     def wait_ready(self, since=None, timeout=15):
         """Until it is connected, and has written if it writes."""
-        netns.wait_until(lambda: any(("ready" in r or "ack" in r) and r["t"] > (since or 0) for r in self.records()), timeout,
-                         "a client is there")
+        netns.eventually(lambda: any(("ready" in r or "ack" in r) and r["t"] > (since or 0) for r in self.records()),
+                         "a client is there", patience=timeout)
 
     def wait_writing(self, timeout=15):
         self.wait_ready(now(), timeout)

@@ -17,6 +17,7 @@ valkey-server and valkey-sentinel in place of Redis'.
 import atexit
 import contextlib
 import fcntl
+import functools
 import json
 import os
 import re
@@ -30,7 +31,7 @@ import weakref
 from pathlib import Path
 
 import netns
-from netns import end_process, ip, now, wait_until
+from netns import end_process, eventually, ip, now
 from observer import Observer, Prober, SentinelPoller, Subscriber, Writer
 from resp import Resp, RespError, pairs
 
@@ -57,6 +58,13 @@ def program(name, release=None):
 def server(what):
     """The name of Redis' "server" or "sentinel", or of those of another family: SVIP_SERVER=valkey."""
     return f"{os.environ.get('SVIP_SERVER', 'redis')}-{what}"
+
+
+@functools.cache
+def server_version():
+    """The major and minor version of the Redis or Valkey that the tests run."""
+    said = subprocess.run([server("server"), "--version"], capture_output=True, text=True, check=True).stdout
+    return tuple(map(int, re.search(r" v=(\d+)\.(\d+)", said).groups()))
 
 
 class Instance:
@@ -115,7 +123,7 @@ class Cluster:
     """
 
     def __init__(self, hosts=3, extra=(), sentinels=None, instances=None, family=4, lease=1.0,
-                 down_after=1000, failover_timeout=4000, settings=None, log_level="debug", redis="", sentinel="",
+                 down_after=5000, failover_timeout=4000, settings=None, log_level="debug", redis="", sentinel="",
                  release=None):
         global _count
         _count += 1
@@ -277,7 +285,7 @@ class Cluster:
             self.up()
         self.start_redis("h1")
         for inst in self.instances:  # a replica that is refused tries again only after a second
-            wait_until(lambda: self.redis("h1", inst.port).close() or True, 15, f"Redis {inst.name} on h1 listens", every=0.01)
+            eventually(lambda: self.redis("h1", inst.port).close() or True, f"Redis {inst.name} on h1 listens", every=0.01)
         for name in self.nodes[1:]:
             self.start_redis(name)
         self._ask_for_acks()
@@ -341,7 +349,7 @@ class Cluster:
         self._spawn(host, "svipd", argv)
         if wait:
             proc = host.procs["svipd"]
-            wait_until(lambda: proc.poll() is not None or self.svipctl(name, "version").returncode == 0, 10,
+            eventually(lambda: proc.poll() is not None or self.svipctl(name, "version").returncode == 0,
                        lambda: f"svipd on {name} answers\n{host.log()[-2000:]}")
             if proc.poll() is not None:
                 raise AssertionError(f"svipd on {name} ended with {proc.poll()}:\n{host.log()[-2000:]}")
@@ -413,7 +421,7 @@ class Cluster:
         """Sends a signal that is not meant to end it: SIGHUP, SIGSTOP, SIGCONT."""
         proc = self.hosts[name].procs[key]
         if sig == signal.SIGHUP:  # would end a program that has only just been started
-            wait_until(lambda: proc.poll() is not None or netns.minds(proc.pid, sig), 5, f"{key} on {name} minds {sig.name}")
+            eventually(lambda: proc.poll() is not None or netns.minds(proc.pid, sig), f"{key} on {name} minds {sig.name}")
         proc.send_signal(sig)
 
     def power_off(self, name):
@@ -465,7 +473,7 @@ class Cluster:
         for inst in self.instances:
             for name in self.nodes:
                 if name != master and self.running(name, f"redis-{inst.port}"):
-                    wait_until(lambda: linked(name, inst), timeout, f"Redis {inst.name} on {name} replicates {master}")
+                    eventually(lambda: linked(name, inst), f"Redis {inst.name} on {name} replicates {master}", patience=timeout)
 
     def _ask_for_acks(self):
         """Saves a start the second until replicas tell their offset by themselves: a WAIT that isn't met at once asks them."""
@@ -501,7 +509,7 @@ class Cluster:
     def wait_calm(self, timeout=45):
         """Waits until no Sentinel is in TILT."""
         running = [n for n in self.sentinels if self.running(n, "sentinel")]
-        wait_until(lambda: all("sentinel_tilt:0" in self.tilt(n) for n in running), timeout, "no Sentinel is in TILT")
+        eventually(lambda: all("sentinel_tilt:0" in self.tilt(n) for n in running), "no Sentinel is in TILT", patience=timeout)
 
     def views(self, instance=None):
         """sentinel_view() of each Sentinel that answers."""
@@ -545,7 +553,7 @@ class Cluster:
             return True
         with self.hurried():
             for inst in self.instances:
-                wait_until(lambda: well(inst), timeout, lambda: f"all Sentinels are well: {self.views(inst)}\n{self.replicas(inst)}")
+                eventually(lambda: well(inst), lambda: f"all Sentinels are well: {self.views(inst)}\n{self.replicas(inst)}", patience=timeout)
 
     @contextlib.contextmanager
     def hurried(self):
@@ -589,12 +597,12 @@ class Cluster:
         def accepted():
             with self.redis(via, SENTINEL_PORT) as s, contextlib.suppress(RespError):
                 return s.call("SENTINEL", "FAILOVER", inst.name) == "OK" and now()
-        return wait_until(accepted, timeout, "SENTINEL FAILOVER is accepted", every=0.2)
+        return eventually(accepted, "SENTINEL FAILOVER is accepted", every=0.2, patience=timeout)
 
     def wait_named(self, *but, timeout=30, instance=None):
         """Waits until a majority names a host other than those; returns its name."""
-        return wait_until(lambda: (n := self.named(instance)) not in (None, *but) and n, timeout,
-                          lambda: f"a majority names another master than {but}: {self.views(instance)}")
+        return eventually(lambda: (n := self.named(instance)) not in (None, *but) and n,
+                          lambda: f"a majority names another master than {but}: {self.views(instance)}", patience=timeout)
 
     # ---- svipd ----
 
@@ -652,8 +660,8 @@ class Cluster:
         """Waits until exactly this host (None: no host) holds all addresses of the instance."""
         want = {host} if host else set()
         vips = (instance or self.instances[0]).vips
-        wait_until(lambda: all(self.holders(v) == want for v in vips), timeout,
-                   lambda: f"{host or 'nobody'} holds {vips}\n{self.describe()}")
+        eventually(lambda: all(self.holders(v) == want for v in vips),
+                   lambda: f"{host or 'nobody'} holds {vips}\n{self.describe()}", patience=timeout)
 
     def wait_settled(self, timeout=30, but=(), instance=None):
         """Waits until the one holder is the host that a majority names (and none of `but`); returns it."""
@@ -662,7 +670,7 @@ class Cluster:
         def settled():
             name = self.named(inst)
             return name not in (None, *but) and all(self.holders(v) == {name} for v in inst.vips) and name
-        return wait_until(settled, timeout, lambda: f"the named master (not {but}) holds {inst.vips}\n{self.describe()}")
+        return eventually(settled, lambda: f"the named master (not {but}) holds {inst.vips}\n{self.describe()}", patience=timeout)
 
     def fail_over(self, holder):
         """A planned failover that comes to its end; returns the new holder. On a busy machine Sentinel gives one up now and then."""
@@ -686,7 +694,7 @@ class Cluster:
                     if p["state"] == "alive" and p["two_way"] and p["config"] == "same"]
             return len(good) >= len(running) - 1
         for name in running:
-            wait_until(lambda: well(name), timeout, lambda: f"{name} hears its peers: {self.status(name)}")
+            eventually(lambda: well(name), lambda: f"{name} hears its peers: {self.status(name)}", patience=timeout)
 
     def await_offsets(self):
         """Gives the nodes time to learn the master's offset, without which auto-failover leaves a dead master to Sentinel. Some
@@ -720,14 +728,14 @@ class Cluster:
     def subscriber(self, vip=None, port=6379):
         """A client that is subscribed through a virtual address and idle."""
         subscriber = self.add(Subscriber(self.hosts["client"].ns, vip or self.all_vips()[0], port))
-        wait_until(subscriber.subscribed, 10, "a client is subscribed")
+        eventually(subscriber.subscribed, "a client is subscribed")
         return subscriber
 
     def poller(self, instance=None, **options):
         """Asks all Sentinels every 2 ms who the master is."""
         hosts = {n: self.hosts[n] for n in self.sentinels}
         poller = self.add(SentinelPoller(hosts, (instance or self.instances[0]).name, **options))
-        wait_until(lambda: len(poller.changes()) >= len(hosts), 10, "all Sentinels are polled")
+        eventually(lambda: len(poller.changes()) >= len(hosts), "all Sentinels are polled")
         return poller
 
     # ---- end ----

@@ -12,7 +12,7 @@ import subprocess
 import netns
 from cluster import SENTINEL_PORT
 from diagnoses import causes
-from netns import wait_until
+from netns import eventually
 
 
 def password(c, word="secret"):
@@ -52,8 +52,8 @@ def in_force(c, names, serial=None):
 
 
 def wait_in_force(c, names, serial=None, timeout=30):
-    wait_until(lambda: in_force(c, names, serial) and not any((c.hosts[n].dir / "svipd.conf.before").exists() for n in names), timeout,
-               lambda: "\n".join(f"{n}: {c.status(n)}\n{c.hosts[n].log()[-2500:]}" for n in names))
+    eventually(lambda: in_force(c, names, serial) and not any((c.hosts[n].dir / "svipd.conf.before").exists() for n in names),
+               lambda: "\n".join(f"{n}: {c.status(n)}\n{c.hosts[n].log()[-2500:]}" for n in names), patience=timeout)
 
 
 def without_h4(make_cluster, **options):

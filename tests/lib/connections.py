@@ -6,7 +6,7 @@ import errno
 import select
 import socket
 
-from netns import Child, inside, now, wait_until
+from netns import Child, eventually, inside, now
 from vips import VIP
 
 PORT = 7777
@@ -63,7 +63,7 @@ def _many(child, n):
 
 def accepting(c, name):
     """A program that accepts at all addresses of a host, and waits."""
-    wait_until(c.add(Child(c.hosts[name].ns, _accept)).fetch, 10, "it listens")
+    eventually(c.add(Child(c.hosts[name].ns, _accept)).fetch, "it listens")
 
 
 def _accept(child):
@@ -87,4 +87,4 @@ def idle(c, address=VIP, host="client", port=6379):
 
 def wait_reset(*socks, timeout=TOLD):
     for sock in socks:
-        wait_until(lambda sock=sock: was_reset(sock), timeout, f"{sock} is reset")
+        eventually(lambda sock=sock: was_reset(sock), f"{sock} is reset", patience=timeout)

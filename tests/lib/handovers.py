@@ -4,7 +4,7 @@
 import json
 
 from cluster import SENTINEL_PORT
-from netns import wait_until
+from netns import eventually
 from resp import pairs
 
 
@@ -44,4 +44,4 @@ def set_priority(c, priority, *names):
             told = {r["ip"]: r["slave-priority"] for r in map(pairs, s.call("SENTINEL", "REPLICAS", "mymaster"))}
         return all(told[c.address(n)] == str(priority) for n in names)
     with c.hurried():
-        wait_until(lambda: all(known(s) for s in c.sentinels), 30, "Sentinels hear of the priority", every=0.2)
+        eventually(lambda: all(known(s) for s in c.sentinels), "Sentinels hear of the priority", every=0.2, patience=30)

@@ -3,7 +3,7 @@
 
 import netns
 from cluster import SENTINEL_PORT, program
-from netns import wait_until
+from netns import eventually
 from resp import pairs
 
 HOSTNAMES = "sentinel resolve-hostnames yes\nsentinel announce-hostnames yes\n"
@@ -33,7 +33,7 @@ def start_announced(c):
     for name in c.nodes:
         c.write_config(name, c.config().replace("\tinterface", f'\tannounce = "{name}.example:6379"\n\tinterface'))
         c.start_svipd(name)
-    wait_until(lambda: c.instance("h1")["holding"], 15, "h1 holds")
+    eventually(lambda: c.instance("h1")["holding"], "h1 holds")
 
 
 def monitor_by_name(c):
@@ -45,7 +45,7 @@ def monitor_by_name(c):
             if name != "h1":
                 r.call("REPLICAOF", "h1.example", "6379")
     with c.redis("h1") as r:
-        wait_until(lambda: r.call("INFO", "replication").count("example") == 2, 15, "replicas announce their names")
+        eventually(lambda: r.call("INFO", "replication").count("example") == 2, "replicas announce their names")
     for name in c.sentinels:
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "REMOVE", "mymaster")
@@ -57,4 +57,4 @@ def monitor_by_name(c):
             told = [pairs(r) for r in s.call("SENTINEL", "REPLICAS", "mymaster")]
             return (sorted(r["ip"] for r in told) == ["h2.example", "h3.example"] and all(r["master-link-status"] == "ok" for r in told)
                     and len(s.call("SENTINEL", "SENTINELS", "mymaster")) == 2)
-    wait_until(lambda: all(map(known, c.sentinels)), 30, "Sentinels know all by name", every=0.2)
+    eventually(lambda: all(map(known, c.sentinels)), "Sentinels know all by name", every=0.2, patience=30)

@@ -9,7 +9,7 @@ import signal
 from pathlib import Path
 
 import netns
-from netns import wait_until
+from netns import eventually
 
 
 def cgroups():
@@ -67,6 +67,6 @@ class Machine:
     def kill(self):
         (self.group / "cgroup.kill").write_text("1")
         netns.end_process(self.proc, signal.SIGKILL)
-        wait_until(lambda: "populated 0" in (self.group / "cgroup.events").read_text(), 10, "all there has ended")
+        eventually(lambda: "populated 0" in (self.group / "cgroup.events").read_text(), "all there has ended")
         for path, _, _ in os.walk(self.group, topdown=False):
             os.rmdir(path)

@@ -2,7 +2,7 @@
 """A container behind a published port."""
 
 import netns
-from netns import ip, wait_until
+from netns import eventually, ip
 
 SOON = 1.0   # a reset takes some milliseconds; a machine that is busy, longer
 TICK = 0.02  # of the packet filter's clock
@@ -48,4 +48,4 @@ def fence_of(c, name):
 
 
 def wait_fenced(c, name):
-    wait_until(lambda: "ct status" in fence_of(c, name), 5, "svipd has seen that connections are tracked")
+    eventually(lambda: "ct status" in fence_of(c, name), "svipd has seen that connections are tracked")

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from cluster import REPO, SENTINEL_PORT, Cluster, program
 from machine import Machine, cgroups
-from netns import wait_until
+from netns import eventually
 
 UNITS = ("redis-server.service", "redis-sentinel.service", "svipd.service")
 UID = 777
@@ -88,8 +88,8 @@ class Server(Machine):
 
     def _boot(self):
         self.start(*self.arguments)
-        pid = wait_until(self.init_pid, 30, f"systemd runs on {self.name}", every=0.1)
-        wait_until(lambda: self.systemctl("is-active", "basic.target")[0] == 0, 30, "an sshd would be started", every=0.2)
+        pid = eventually(self.init_pid, f"systemd runs on {self.name}", every=0.1, patience=30)
+        eventually(lambda: self.systemctl("is-active", "basic.target")[0] == 0, "an sshd would be started", every=0.2, patience=30)
         (self.c.dir / f"{self.name}.pid").write_text(pid + "\n")
         self.host.socket = f"/proc/{pid}/root/run/svipd/svipd.sock"
         self.boots += 1
@@ -122,7 +122,7 @@ class Server(Machine):
     def reboot(self):
         boots = self.boots
         self.systemctl("--no-block", "reboot")
-        wait_until(lambda: self.boots > boots, 180, f"{self.name} is back", every=0.3)
+        eventually(lambda: self.boots > boots, f"{self.name} is back", every=0.3, patience=180)
 
     def lose_power(self):
         """It boots again by itself. Returns when it was cut off."""
@@ -197,5 +197,5 @@ class Debian(Server):
 def debians(make_cluster, options=lambda c, name: ()):
     c = make_cluster(kind=Protected, start=False)
     hosts = {name: c.add(Debian(c, name, *options(c, name))) for name in c.nodes}
-    wait_until(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()] == [(2, 3)] * 3, 90, c.views)
+    eventually(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()] == [(2, 3)] * 3, c.views, patience=90)
     return c, hosts

@@ -5,7 +5,7 @@ import http.client
 import socket
 
 import netns
-from netns import wait_until
+from netns import eventually
 
 PORT = 9478
 MASTER, REPLICA = "/master/mymaster", "/replica/mymaster"
@@ -49,5 +49,5 @@ def wait_passing(c, path, names, timeout=10):
     """Waits until exactly these nodes pass the check, and the others answer 503."""
     def answers():
         return {n: ask(c, n, path) for n in c.nodes}
-    wait_until(lambda: all(a[0] == (200 if n in names else 503) for n, a in answers().items()), timeout,
-               lambda: f"{path} passes on {names}: {answers()}", every=0.1)
+    eventually(lambda: all(a[0] == (200 if n in names else 503) for n, a in answers().items()),
+               lambda: f"{path} passes on {names}: {answers()}", every=0.1, patience=timeout)

@@ -10,7 +10,7 @@ import time
 import netns
 import pytest
 from cluster import Instance, program
-from netns import wait_until
+from netns import eventually
 from preload import no_asan, preload
 
 VIP, SECOND = "10.77.0.50", "10.77.0.51"
@@ -99,9 +99,9 @@ def test_a_node_with_a_wrong_key_is_unknown_and_delays_but_does_not_prevent(make
     c.write_config("h3", c.config(key_file=f'"{other}"'))
     c.start()
     c.wait_holder("h1")
-    wait_until(lambda: c.peer("h1", "h3")["state"] == "unknown", 15, lambda: f"h3 is unknown: {c.status('h1')['peers']}")
-    wait_until(lambda: c.peer("h1", "h2")["state"] == "alive", 15, "h2 is alive")
-    wait_until(lambda: c.peer("h3", "h1")["state"] == "unknown", 15, "h1 is unknown to h3")
+    eventually(lambda: c.peer("h1", "h3")["state"] == "unknown", lambda: f"h3 is unknown: {c.status('h1')['peers']}")
+    eventually(lambda: c.peer("h1", "h2")["state"] == "alive", "h2 is alive")
+    eventually(lambda: c.peer("h3", "h1")["state"] == "unknown", "h1 is unknown to h3")
     c.fail_over("h1")
 
 
@@ -118,7 +118,7 @@ def test_keys_can_be_changed_without_a_gap(cluster):
 
 
 @pytest.mark.auto_failover_off
-@pytest.mark.parametrize("what", [pytest.param("lease", marks=pytest.mark.long), "sentinels", "address"])
+@pytest.mark.parametrize("what", ["lease", "sentinels", "address"])
 def test_an_unsafe_difference_forbids_taking_and_is_shown(cluster, what):
     c = cluster
     settings, instances = {}, None
@@ -131,13 +131,13 @@ def test_an_unsafe_difference_forbids_taking_and_is_shown(cluster, what):
     c.stop_svipd("h3")
     c.write_config_anew("h3", c.config(instances, **settings))
     c.start_svipd("h3")
-    wait_until(lambda: c.peer("h1", "h3")["config"] == "unsafe", 10, lambda: f"unsafe: {c.status('h1')['peers']}")
-    wait_until(lambda: c.peer("h3", "h1")["config"] == "unsafe", 10, "h3 says so, too")
+    eventually(lambda: c.peer("h1", "h3")["config"] == "unsafe", lambda: f"unsafe: {c.status('h1')['peers']}")
+    eventually(lambda: c.peer("h3", "h1")["config"] == "unsafe", "h3 says so, too")
     assert c.observer.moves(VIP) == ["h1"], "the holder goes on"
     c.sentinel_failover(via="h2")
     new = c.wait_named("h1")
     c.wait_holder(None)
-    wait_until(lambda: c.instance(new)["reason"] == "config-mismatch", 10, lambda: f"{new} says why\n{c.describe()}")
+    eventually(lambda: c.instance(new)["reason"] == "config-mismatch", lambda: f"{new} says why\n{c.describe()}")
     time.sleep(c.bound)
     assert c.holders() == set()
     c.stop_svipd("h3")
@@ -150,7 +150,7 @@ def test_a_harmless_difference_is_shown_and_forbids_nothing(cluster):
     c = cluster
     c.write_config("h3", c.config(notify_timeout='"20s"'))
     reload(c, "h3", "reload")
-    wait_until(lambda: c.peer("h1", "h3")["config"] == "differs", 10, lambda: f"differs: {c.status('h1')['peers']}")
+    eventually(lambda: c.peer("h1", "h3")["config"] == "differs", lambda: f"differs: {c.status('h1')['peers']}")
     c.fail_over("h1")
 
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 from cluster import Instance
-from netns import ip, wait_until
+from netns import eventually, ip
 from preload import no_asan, preload
 
 VIP, SECOND = "10.77.0.50", "10.77.0.51"
@@ -139,7 +139,7 @@ def test_a_file_saved_on_windows_with_quotes_in_a_value_comes_into_force(make_cl
     status, nodes, answer = apply(c, "h1", str(path))
     assert status == 0 and set(verdicts(nodes).values()) == {"done"}, answer
     inforce = [c.hosts[n].dir / "svipd.conf.inforce" for n in c.nodes]
-    wait_until(lambda: all('lease = "1200ms"' in f.read_text() for f in inforce if f.exists()) and all(f.exists() for f in inforce), 20, describe(c))
+    eventually(lambda: all('lease = "1200ms"' in f.read_text() for f in inforce if f.exists()) and all(f.exists() for f in inforce), describe(c))
     assert all("""notify = '/bin/echo "a b"'""" in f.read_text() for f in inforce)
     c.stop_svipd("h2")
     c.start_svipd("h2")
@@ -215,7 +215,7 @@ def test_who_is_missing_needs_leave_and_catches_up(c):
     c.signal("h3", signal.SIGCONT)
     assert nodes["h3"]["report"].startswith(("no answer within ", "it does not respond", "the main process does not answer")), nodes
     c.stop_svipd("h3")
-    wait_until(lambda: any(p["state"] != "alive" for p in c.status("h1")["peers"]), 10, "h3 is missed")
+    eventually(lambda: any(p["state"] != "alive" for p in c.status("h1")["peers"]), "h3 is missed")
     status, nodes, answer = apply(c, "h1", write(c, new))
     assert status == 1 and nodes["h3"]["verdict"] == "unreachable", answer
     assert verdicts(nodes)["h1"] == "not-asked"
@@ -223,20 +223,20 @@ def test_who_is_missing_needs_leave_and_catches_up(c):
     assert status == 0 and verdicts(nodes) == {"h1": "done", "h2": "done", "h3": "absent"}
     c.wait_holder("h1", instance=TWO[1])  # what h3 said before doesn't stand against it
     c.start_svipd("h3")
-    wait_until(lambda: all_have(c, new, ["mymaster", "second"]), 20, describe(c))
-    wait_until(lambda: "was fetched from a peer" in c.hosts["h3"].log(), 5, describe(c))
+    eventually(lambda: all_have(c, new, ["mymaster", "second"]), describe(c))
+    eventually(lambda: "was fetched from a peer" in c.hosts["h3"].log(), describe(c))
 
 
 def test_what_was_edited_on_a_missing_node_is_not_lost(c):
     c.stop_svipd("h3")
     edited = c.config(TWO[:1], notify_timeout='"20s"')
     c.write_config("h3", edited)
-    wait_until(lambda: any(p["state"] != "alive" for p in c.status("h1")["peers"]), 10, "h3 is missed")
+    eventually(lambda: any(p["state"] != "alive" for p in c.status("h1")["peers"]), "h3 is missed")
     assert apply(c, "h1", write(c, c.config(TWO)), "--absent-ok", c.address("h3"))[0] == 0
     c.start_svipd("h3")
-    wait_until(lambda: "has been edited" in c.hosts["h3"].log(), 20, describe(c))
+    eventually(lambda: "has been edited" in c.hosts["h3"].log(), describe(c))
     assert body(c, "h3") == edited
-    wait_until(lambda: all(p["state"] == "alive" for n in c.nodes for p in c.status(n)["peers"]), 10, "all hear each other")
+    eventually(lambda: all(p["state"] == "alive" for n in c.nodes for p in c.status(n)["peers"]), "all hear each other")
     assert apply(c, "h3", write(c, c.config(TWO)))[0] == 0
     assert all_have(c, c.config(TWO), ["mymaster", "second"]), describe(c)()
 
@@ -288,19 +288,19 @@ def test_a_holder_killed_between_the_rename_and_the_reload_drops_the_removed_add
     for instance in TWO:
         c.wait_holder("h1", instance=instance)
     c.wait_peers()
-    wait_until((c.hosts["h1"].dir / "svipd.conf.inforce").exists, 10, "the active configuration is saved")
+    eventually((c.hosts["h1"].dir / "svipd.conf.inforce").exists, "the active configuration is saved")
     new = c.config(TWO[:1])
     client = c.begin_svipctl(asked, "config", "apply", write(c, new), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    wait_until(lambda: body(c, "h1") == new, 20, "h1 has renamed the new file")
+    eventually(lambda: body(c, "h1") == new, "h1 has renamed the new file")
     assert c.holders(SECOND) == {"h1"}, "it has not reloaded"
     c.end("h1", "svipd", signal.SIGKILL)
     before = len(c.hosts["h1"].log())
     c.start_svipd("h1")
     client.wait(60)
-    wait_until(lambda: all_have(c, new, ["mymaster"]), 45, describe(c))
+    eventually(lambda: all_have(c, new, ["mymaster"]), describe(c), patience=45)
     assert f"{SECOND}: left by the previous svipd" in c.hosts["h1"].log()[before:], "removed, not left to expire"
     assert SECOND not in ip("address show", ns=c.hosts["h1"].ns)
-    wait_until(lambda: SECOND not in (c.hosts["h1"].dir / "svipd.conf.inforce").read_text(), 10, "the new one is saved as active")
+    eventually(lambda: SECOND not in (c.hosts["h1"].dir / "svipd.conf.inforce").read_text(), "the new one is saved as active")
     assert c.holders() == {"h1"} and c.observer.moves(SECOND) == ["h1"]
     assert c.observer.moves(VIP) == ["h1"], "the one that stays was not touched"
 
@@ -318,7 +318,7 @@ def test_a_kill_at_any_time_leaves_all_old_or_all_new(c):
         client.wait(60)
         time.sleep(chance.random() * 2)
         c.start_svipd(victim)
-        wait_until(lambda: any(in_force(c, texts[i], names[i]) for i in range(2)), 45, lambda: f"seed {seed}, {k}\n{describe(c)()}")
+        eventually(lambda: any(in_force(c, texts[i], names[i]) for i in range(2)), lambda: f"seed {seed}, {k}\n{describe(c)()}", patience=45)
         ends.append(body(c, "h1") == texts[1 - now])
         now = int(body(c, "h1") == texts[1])
         c.wait_peers()

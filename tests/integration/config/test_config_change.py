@@ -13,7 +13,7 @@ import time
 import pytest
 from cluster import SENTINEL_PORT, Instance
 from configs import apply, nodes, quoted, sentinels, wait_in_force, without_h4
-from netns import ip, wait_until
+from netns import eventually, ip
 from restarts import GOES_ON
 from vips import VIP
 
@@ -59,7 +59,7 @@ def test_a_holder_goes_from_one_list_of_sentinels_to_another(make_cluster):
     status, answer = apply(c, "h4", c.config(sentinels=c.sentinels_first))
     assert status == 0, json.dumps(answer)
     # Only one of the first three runs: with a majority of both lists needed nobody can hold.
-    wait_until(lambda: not c.holders(), 10, c.describe)
+    eventually(lambda: not c.holders(), c.describe)
     for name in ("h1", "h2"):
         c.start_sentinel(name)
     wait_in_force(c, c.nodes, 2)
@@ -93,7 +93,7 @@ def test_lease_and_guard_grow_and_shrink(five):
         if guard == "500ms":
             c.end("h1", "svipd", signal.SIGKILL)
             c.start_svipd("h1")
-            wait_until(lambda: GOES_ON in c.hosts["h1"].log(), 10, c.describe)
+            eventually(lambda: GOES_ON in c.hosts["h1"].log(), c.describe)
     assert c.observer.moves(VIP) == ["h1"]
     status, answer = apply(c, "h1", c.config(sentinels=c.sentinels_first, lease='"2s"').replace(VIP, "10.77.0.51"))
     assert status == 1 and all("together with the virtual addresses" in r for r in reports(c, answer).values()), answer
@@ -138,10 +138,9 @@ def test_nodes_come_and_go(make_cluster):
     assert c.observer.moves(VIP) == ["h1", master]
     # It doesn't come back by itself.
     c.start_svipd("h1", wait=False)
-    wait_until(lambda: "waiting: none of `nodes` is an address of this host" in c.hosts["h1"].log(), 10, lambda: c.hosts["h1"].log()[-500:])
+    eventually(lambda: "waiting: none of `nodes` is an address of this host" in c.hosts["h1"].log(), lambda: c.hosts["h1"].log()[-500:])
 
 
-@pytest.mark.long
 def test_who_is_killed_meanwhile_goes_on_where_it_was(five):
     c = five
     lists = [c.sentinels_first, sentinels(c, "h2", "h3", "h4"), sentinels(c, "h1", "h4", "h5")]
@@ -211,7 +210,6 @@ def test_a_start_in_the_middle_of_a_change_goes_on_whatever_addresses_the_file_h
     assert c.svipctl("h1", "reload").returncode == 0 and not c.status("h1")["file"]
 
 
-@pytest.mark.long
 def test_a_start_in_the_middle_of_a_change_does_not_mix_instances_up(make_cluster):
     """The new file may have them in another order than the old one."""
     one, two = Instance(), Instance("second", 6380, ("10.77.0.51",))
@@ -226,7 +224,7 @@ def test_a_start_in_the_middle_of_a_change_does_not_mix_instances_up(make_cluste
     c.end("h1", "svipd", signal.SIGKILL)
     c.start_svipd("h1")
     assert c.status("h1")["change"]["serial"] == 1
-    wait_until(lambda: c.instance("h1")["state"] == "master" and c.instance("h1", two)["state"] == "backup", 10, c.describe)
+    eventually(lambda: c.instance("h1")["state"] == "master" and c.instance("h1", two)["state"] == "backup", c.describe)
     wait_in_force(c, c.nodes, 1)
     c.wait_holder("h1")
     c.wait_holder(other, instance=two)
@@ -245,19 +243,19 @@ def test_a_file_that_was_pushed_to_some_nodes_is_seen_and_is_safe(five):
     # What may differ for a while is taken over, and shown.
     c.write_config("h2", c.config(sentinels=c.sentinels_first, notify_timeout='"7s"'))
     assert c.svipctl("h2", "reload").returncode == 0
-    wait_until(lambda: c.peer("h3", "h2")["config"] == "differs", 5, lambda: str(c.status("h3")))
+    eventually(lambda: c.peer("h3", "h2")["config"] == "differs", lambda: str(c.status("h3")))
     # A start with another list, and nothing that says what was in force: nobody takes anything, and everybody can see why.
     c.end("h2", "svipd", signal.SIGTERM)
     c.write_config_anew("h2", new)
     c.start_svipd("h2")
-    wait_until(lambda: c.peer("h3", "h2")["config"] == "unsafe", 5, lambda: str(c.status("h3")))
+    eventually(lambda: c.peer("h3", "h2")["config"] == "unsafe", lambda: str(c.status("h3")))
     assert c.instance("h1")["state"] == "master" and c.observer.moves(VIP) == ["h1"]
     said = c.svipctl("h3", "config", "diff", timeout=20)
     assert said.returncode == 1 and c.address("h2") in said.stdout and "sentinels" in said.stdout, said.stdout
     c.sentinel_failover()
     master = c.wait_named("h1")
-    wait_until(lambda: not c.holders(), 10, c.describe)
-    wait_until(lambda: c.instance(master)["reason"] == "config-mismatch", 10, c.describe)
+    eventually(lambda: not c.holders(), c.describe)
+    eventually(lambda: c.instance(master)["reason"] == "config-mismatch", c.describe)
     time.sleep(2 * c.lease)
     assert not c.holders()
     # The rest of the roll-out, or its way back, ends it.
@@ -297,14 +295,14 @@ def test_a_node_that_is_lost_in_the_middle_of_a_change_is_named_and_the_change_e
     c.wait_peers()
     lost, text = c.address("h3"), c.config(lease='"4s"')
     c.end("h3", "svipd")
-    wait_until(lambda: c.peer("h1", "h3")["state"] == "silent" and c.peer("h2", "h3")["state"] == "silent", 10, c.describe)
+    eventually(lambda: c.peer("h1", "h3")["state"] == "silent" and c.peer("h2", "h3")["state"] == "silent", c.describe)
     assert apply(c, "h1", text, "--absent-ok", lost)[0] == 0
     (c.hosts["h3"].dir / "svipd.conf.new").mkdir()  # it can't take over what the others have
     c.start_svipd("h3")
-    wait_until(lambda: c.status("h1")["change"]["waits_for"] == [lost] == c.status("h2")["change"]["waits_for"], 10, c.describe)
+    eventually(lambda: c.status("h1")["change"]["waits_for"] == [lost] == c.status("h2")["change"]["waits_for"], c.describe)
     c.end("h3", "svipd")
-    wait_until(lambda: c.peer("h1", "h3")["state"] == "silent" and c.peer("h2", "h3")["state"] == "silent", 10, c.describe)
-    wait_until(lambda: f"--absent-ok {lost}" in c.svipctl("h2", "status").stdout, 10, c.describe)
+    eventually(lambda: c.peer("h1", "h3")["state"] == "silent" and c.peer("h2", "h3")["state"] == "silent", c.describe)
+    eventually(lambda: f"--absent-ok {lost}" in c.svipctl("h2", "status").stdout, c.describe)
     status, answer = apply(c, "h2", text, "--absent-ok", lost)
     assert status == 0, json.dumps(answer)
     wait_in_force(c, ["h1", "h2"])
@@ -316,12 +314,12 @@ def test_who_is_absent_does_not_stand_against_a_failover(five):
     c = five
     text = c.config(sentinels=sentinels(c, "h2", "h3", "h4"))
     c.cut("h1", "h5")
-    wait_until(lambda: c.peer("h1", "h5")["state"] == "silent", 10, c.describe)
+    eventually(lambda: c.peer("h1", "h5")["state"] == "silent", c.describe)
     status, answer = apply(c, "h1", text, "--absent-ok", c.address("h5"))
     assert status == 1 and "its heartbeats arrive here" in reports(c, answer)["h2"], answer
     c.heal()
     c.power_off("h5")
-    wait_until(lambda: all(c.peer(n, "h5")["state"] == "silent" for n in c.nodes[:4]), 10, c.describe)
+    eventually(lambda: all(c.peer(n, "h5")["state"] == "silent" for n in c.nodes[:4]), c.describe)
     four = c.nodes[:4]
     status, answer = apply(c, "h1", text, "--absent-ok", c.address("h5"))
     assert status == 0, json.dumps(answer)
@@ -331,7 +329,6 @@ def test_who_is_absent_does_not_stand_against_a_failover(five):
     c.wait_holder(master)
 
 
-@pytest.mark.long
 def test_who_was_left_behind_in_a_change_catches_up(five):
     c, four = five, five.nodes[:4]
     assert apply(c, "h1", c.config(sentinels=sentinels(c, "h2", "h3", "h4")))[0] == 0
@@ -340,7 +337,7 @@ def test_who_was_left_behind_in_a_change_catches_up(five):
     before = path.with_name("svipd.conf.before")
     assert before.exists()
     wait_in_force(c, four, 1)
-    wait_until(lambda: all(c.peer(n, "h5")["state"] == "silent" for n in four), 10, c.describe)
+    eventually(lambda: all(c.peer(n, "h5")["state"] == "silent" for n in four), c.describe)
     assert apply(c, "h1", c.config(sentinels=sentinels(c, "h1", "h4", "h5")), "--absent-ok", c.address("h5"))[0] == 0
     wait_in_force(c, four)
     c.start_svipd("h5")
@@ -351,32 +348,31 @@ def test_who_was_left_behind_in_a_change_catches_up(five):
 
 def test_who_was_away_finds_a_new_node_at_work(make_cluster):
     c = without_h4(make_cluster)
-    wait_until(lambda: all(c.peer("h1", n)["state"] == "alive" for n in ("h2", "h3")), 10, c.describe)
+    eventually(lambda: all(c.peer("h1", n)["state"] == "alive" for n in ("h2", "h3")), c.describe)
     c.end("h3", "svipd")
-    wait_until(lambda: all(c.peer(n, "h3")["state"] == "silent" for n in ("h1", "h2")), 10, c.describe)
+    eventually(lambda: all(c.peer(n, "h3")["state"] == "silent" for n in ("h1", "h2")), c.describe)
     away = ("--absent-ok", c.address("h3"))
     assert apply(c, "h1", c.config(), *away, "--absent-ok", c.address("h4"))[0] == 0
     wait_in_force(c, ["h1", "h2"])
     (c.hosts["h4"].dir / "svipd.conf").write_bytes((c.hosts["h1"].dir / "svipd.conf").read_bytes())
     c.start_svipd("h4")
-    wait_until(lambda: c.peer("h1", "h4")["state"] == "alive", 10, c.describe)
+    eventually(lambda: c.peer("h1", "h4")["state"] == "alive", c.describe)
     assert apply(c, "h1", c.config(notify_timeout='"7s"'), *away)[0] == 0
     c.start_svipd("h3")
     wait_in_force(c, c.nodes, timeout=40)
 
 
-@pytest.mark.long
 def test_who_was_away_for_two_changes_takes_one_after_the_other(five):
     c = five
     c.end("h5", "svipd")
-    wait_until(lambda: all(c.peer(n, "h5")["state"] == "silent" for n in c.nodes[:4]), 10, c.describe)
+    eventually(lambda: all(c.peer(n, "h5")["state"] == "silent" for n in c.nodes[:4]), c.describe)
     away = ("--absent-ok", c.address("h5"))
     more = c.instances + [Instance("second", 6380, ("10.77.0.51",))]
     assert apply(c, "h1", c.config(more, sentinels=c.sentinels_first), *away)[0] == 0
     assert apply(c, "h1", c.config(more), *away)[0] == 0
     wait_in_force(c, c.nodes[:4])
     c.start_svipd("h5")
-    wait_until(lambda: c.instance("h5", more[1]), 20, c.describe)
+    eventually(lambda: c.instance("h5", more[1]), c.describe)
     wait_in_force(c, c.nodes, timeout=40)
     assert len(c.status("h5")["sentinels"]) == 5
 
@@ -394,18 +390,17 @@ def test_a_host_that_was_taken_out_comes_back(make_cluster):
     wait_in_force(c, c.nodes)
 
 
-@pytest.mark.long
 def test_who_waits_for_a_removed_node_can_be_freed(make_cluster):
     c = make_cluster(hosts=4)
     c.end("h3", "svipd")
-    wait_until(lambda: all(c.peer(n, "h3")["state"] == "silent" for n in ("h1", "h2", "h4")), 10, c.describe)
+    eventually(lambda: all(c.peer(n, "h3")["state"] == "silent" for n in ("h1", "h2", "h4")), c.describe)
     text, gone = c.config(nodes=nodes(c, "h1", "h2", "h3")), c.address("h4")
     assert apply(c, "h1", text, "--absent-ok", c.address("h3"))[0] == 0
     wait_in_force(c, ["h1", "h2"])
     c.stop_svipd("h4")
     c.start_svipd("h3")
-    wait_until(lambda: (c.status("h3")["change"] or {}).get("waits_for") == [gone], 20, c.describe)
-    wait_until(lambda: c.peer("h1", "h3")["state"] == "alive", 10, c.describe)
+    eventually(lambda: (c.status("h3")["change"] or {}).get("waits_for") == [gone], c.describe)
+    eventually(lambda: c.peer("h1", "h3")["state"] == "alive", c.describe)
     assert apply(c, "h1", text, "--absent-ok", gone)[0] == 0
     wait_in_force(c, ["h1", "h2", "h3"])
 
@@ -425,4 +420,4 @@ def test_a_host_that_has_got_another_address_starts_with_it(make_cluster):
     ip(f"addr del {old}/24 dev eth0", f"addr del {new}/32 dev eth0", f"addr add {new}/24 dev eth0", ns=ns)
     c.start_svipd("h3")
     wait_in_force(c, c.nodes)
-    wait_until(lambda: any(p["node"] == new and p["state"] == "alive" for p in c.status("h1")["peers"]), 10, c.describe)
+    eventually(lambda: any(p["node"] == new and p["state"] == "alive" for p in c.status("h1")["peers"]), c.describe)

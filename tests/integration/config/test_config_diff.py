@@ -11,7 +11,7 @@ import time
 import netns
 import pytest
 from cluster import HEARTBEAT_PORT, SENTINEL_PORT, Instance
-from netns import wait_until
+from netns import eventually
 
 VIP, SECOND = "10.77.0.50", "10.77.0.51"
 
@@ -186,14 +186,14 @@ def cpu_seconds(c, name):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-@pytest.mark.parametrize("who", [pytest.param("client", marks=pytest.mark.long), "h3"], ids=["a stranger", "a node's address"])
+@pytest.mark.parametrize("who", ["client", "h3"], ids=["a stranger", "a node's address"])
 def test_a_flood_of_connections_and_garbage_disturbs_no_heartbeat_and_no_failover(make_cluster, record, who):
     c = make_cluster(lease=2.0, down_after=5000)  # the flood takes time from Redis and Sentinel, too
     targets = [c.address("h1"), c.address("h2")]
     flood = Flood(c.hosts[who].ns, targets)
     flood.start()
     try:
-        wait_until(lambda: flood.connections > 500, 20, "the flood has begun")
+        eventually(lambda: flood.connections > 500, "the flood has begun")
         began, before = time.monotonic(), {n: cpu_seconds(c, n) for n in ("h1", "h2")}
         for _ in range(30):
             time.sleep(0.1)
@@ -210,7 +210,7 @@ def test_a_flood_of_connections_and_garbage_disturbs_no_heartbeat_and_no_failove
     record("connections of the flood", flood.connections)
     said = c.hosts["h1"].log()
     assert said.count("peer channel: ") < 20, "repeats are held back"
-    wait_until(lambda: diff(c, "h1", c.address("h2"))[0] == 0, 10, "the channel works when the flood is over")
+    eventually(lambda: diff(c, "h1", c.address("h2"))[0] == 0, "the channel works when the flood is over")
 
 
 def test_one_that_connects_and_says_nothing_is_closed(cluster):
@@ -253,7 +253,7 @@ def test_what_was_recorded_cannot_be_played_again(cluster):
     c.stop_svipd("h3")
     thread = threading.Thread(target=listen, daemon=True)
     thread.start()
-    wait_until(lambda: f"{c.address('h3')}:{HEARTBEAT_PORT} " in netns.run(c.hosts["h3"].ns, "ss", "-tln"), 10, "it listens")
+    eventually(lambda: f"{c.address('h3')}:{HEARTBEAT_PORT} " in netns.run(c.hosts["h3"].ns, "ss", "-tln"), "it listens")
     status, nodes = diff(c, "h2", c.address("h3"))
     thread.join(10)
     assert status == 2 and not nodes["h3"]["reachable"]
@@ -279,4 +279,4 @@ def test_the_channel_does_without_its_port(make_cluster):
     assert "TCP port 8386" in c.hosts["h3"].log() and "Address already in use" in c.hosts["h3"].log()
     assert diff(c, "h3")[0] == 0, "it can still ask"
     other.close()
-    wait_until(lambda: diff(c, "h1")[0] == 0, 20, "the port is tried again", every=0.5)
+    eventually(lambda: diff(c, "h1")[0] == 0, "the port is tried again", every=0.5)

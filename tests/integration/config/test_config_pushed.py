@@ -7,7 +7,7 @@ import time
 import pytest
 from configs import in_force, sentinels, wait_in_force, without_h4
 from handovers import set_priority
-from netns import wait_until
+from netns import eventually
 from vips import VIP
 
 
@@ -37,14 +37,14 @@ def four(make_cluster):
     c.start()
     c.wait_holder("h1")
     c.wait_peers()
-    wait_until(lambda: all((c.hosts[n].dir / "svipd.conf.inforce").exists() for n in c.nodes), 5, "it is kept")
+    eventually(lambda: all((c.hosts[n].dir / "svipd.conf.inforce").exists() for n in c.nodes), "it is kept")
     return c
 
 
 def test_an_edited_file_waits_until_all_nodes_have_it_and_can_be_taken_back(four):
     c = four
     push(c, ["h1"], c.new)
-    wait_until(lambda: c.status("h1")["file"], 5, c.describe)
+    eventually(lambda: c.status("h1")["file"], c.describe)
     assert c.status("h1")["file"] == {"differs": "sentinels", "waits_for": [c.address("h2"), c.address("h3")]}
     assert asked(c, "h1") == {c.address(n) for n in ("h1", "h2", "h3")}, "those of before count"
     assert "sentinels in the file differs from the active configuration" in c.svipctl("h1", "status").stdout
@@ -56,20 +56,20 @@ def test_an_edited_file_waits_until_all_nodes_have_it_and_can_be_taken_back(four
 def test_a_file_that_waits_may_get_other_addresses_and_many_other_sentinels(four):
     c = four
     push(c, ["h1"], c.config(sentinels="{ " + ", ".join(f'"10.77.0.{100 + i}"' for i in range(15)) + " }"))
-    wait_until(lambda: c.status("h1")["file"], 5, c.describe)
+    eventually(lambda: c.status("h1")["file"], c.describe)
     push(c, ["h1"], c.new)
     text = c.new + 'vip "more" { interface = "eth0" address = "10.77.0.59" }\n'
     c.write_config("h1", text)
     assert c.svipctl("h1", "reload").returncode == 0 and c.status("h1")["file"]
     push(c, ["h2", "h3"], text)
-    wait_until(lambda: in_force(c, c.nodes, 1) and not any(c.status(n)["file"] for n in c.nodes), 20, c.describe)
+    eventually(lambda: in_force(c, c.nodes, 1) and not any(c.status(n)["file"] for n in c.nodes), c.describe)
     assert asked(c, "h1") == {c.address(n) for n in ("h2", "h3", "s1")}
 
 
 def test_a_file_that_waits_is_applied_as_status_says(four):
     c = four
     push(c, ["h1"], c.new)
-    wait_until(lambda: c.status("h1")["file"], 5, c.describe)
+    eventually(lambda: c.status("h1")["file"], c.describe)
     c.wait_peers()
     done = c.svipctl("h1", "config", "apply", str(c.hosts["h1"].dir / "svipd.conf"), timeout=60)
     assert done.returncode == 0 and "configuration 1 is taking effect" in done.stdout, done
@@ -77,16 +77,15 @@ def test_a_file_that_waits_is_applied_as_status_says(four):
     assert "can't begin" not in c.hosts["h1"].log()
 
 
-@pytest.mark.long
 def test_a_word_about_an_absent_node_counts_for_its_own_text_alone(four):
     c = four
     c.end("h3", "svipd")
-    wait_until(lambda: all(c.peer(n, "h3")["state"] == "silent" for n in ("h1", "h2")), 10, c.describe)
+    eventually(lambda: all(c.peer(n, "h3")["state"] == "silent" for n in ("h1", "h2")), c.describe)
     path = c.dir / "new.conf"
     path.write_text(c.old + "# applied\n")
     assert c.svipctl("h1", "config", "apply", str(path), "--absent-ok", c.address("h3"), timeout=60).returncode == 0
     c.start_svipd("h3")
-    wait_until(lambda: "# applied" in (c.hosts["h3"].dir / "svipd.conf").read_text(), 20, c.describe)
+    eventually(lambda: "# applied" in (c.hosts["h3"].dir / "svipd.conf").read_text(), c.describe)
     c.wait_peers()
     c.isolate("h3")
     push(c, ["h1", "h2"], (c.hosts["h1"].dir / "svipd.conf").read_text().replace(c.old, c.new))
@@ -94,12 +93,11 @@ def test_a_word_about_an_absent_node_counts_for_its_own_text_alone(four):
     assert all(c.status(n)["file"] and not c.status(n)["change"] for n in ("h1", "h2")), c.describe()
 
 
-@pytest.mark.long
 def test_a_file_pushed_to_all_comes_into_force_in_any_order_and_so_does_the_one_before(four):
     c = four
     for text, names in ((c.new, ("h2", "h3", "s1")), (c.old, ("h1", "h2", "h3"))):
         push(c, ["h3", "h1", "h2"], text)
-        wait_until(lambda: in_force(c, c.nodes) and all(asked(c, n) == {c.address(x) for x in names} for n in c.nodes), 20, c.describe)
+        eventually(lambda: in_force(c, c.nodes) and all(asked(c, n) == {c.address(x) for x in names} for n in c.nodes), c.describe)
         assert not any(c.status(n)["file"] for n in c.nodes)
     assert c.observer.moves(VIP) == ["h1"]
     for name in c.nodes:
@@ -116,10 +114,10 @@ def test_what_the_disk_refuses_is_stored_once_it_can_be(make_cluster):
         path.mkdir()
     c.start()
     c.wait_holder("h1")
-    wait_until(lambda: all(f"{path}: " in c.hosts["h1"].log() for path in kept), 20, c.describe)
+    eventually(lambda: all(f"{path}: " in c.hosts["h1"].log() for path in kept), c.describe)
     for path in kept:
         path.rmdir()
-    wait_until(lambda: all(path.is_file() for path in kept), 20, c.describe)
+    eventually(lambda: all(path.is_file() for path in kept), c.describe)
 
 
 def test_cut_off_with_other_sentinels_nobody_holds_beside_the_others(four):
@@ -143,7 +141,7 @@ def test_who_is_killed_while_it_comes_into_force_goes_on(four):
             c.write_config("h2", c.old)
     c.write_config("h2", c.new)
     restart(c, "h2")
-    wait_until(lambda: in_force(c, c.nodes) and all(asked(c, n) == {c.address(x) for x in ("h2", "h3", "s1")} for n in c.nodes), 30, c.describe)
+    eventually(lambda: in_force(c, c.nodes) and all(asked(c, n) == {c.address(x) for x in ("h2", "h3", "s1")} for n in c.nodes), c.describe, patience=30)
     assert c.observer.moves(VIP) == ["h1"]
 
 
@@ -159,7 +157,7 @@ def test_a_node_that_the_others_do_not_list_takes_nothing(newcomer):
     c = newcomer
     c.write_config("h4", c.config(multicast='"239.192.83.99:8386"'))
     c.start_svipd("h4")
-    wait_until(lambda: c.instance("h4")["reason"] == "config-mismatch" or c.status("h4")["causes"], 10, c.describe)
+    eventually(lambda: c.instance("h4")["reason"] == "config-mismatch" or c.status("h4")["causes"], c.describe)
     set_priority(c, 0, "h2", "h3")
     c.sentinel_failover(via="h1")
     assert c.wait_named("h1") == "h4"

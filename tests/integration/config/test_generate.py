@@ -55,12 +55,12 @@ def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled
 def test_generate_and_check_advise_against_a_short_timeout(make_cluster):
     c = make_cluster(down_after=3000)
     advice = "SENTINEL SET mymaster down-after-milliseconds 5000"
-    netns.wait_until(lambda: advice in c.svipctl("h1", "check", timeout=30).stdout, 30, "check gives the advice")
+    netns.eventually(lambda: advice in c.svipctl("h1", "check", timeout=30).stdout, "check gives the advice", patience=30)
     assert advice in generate(c, "h2", "--sentinel", SENTINEL)
     for node in c.sentinels:
         with c.redis(node, 26379) as r:
             r.call(*advice.split())
-    netns.wait_until(lambda: advice not in c.svipctl("h1", "check", timeout=30).stdout, 30, "check is content")
+    netns.eventually(lambda: advice not in c.svipctl("h1", "check", timeout=30).stdout, "check is content", patience=30)
     assert advice not in generate(c, "h2", "--sentinel", SENTINEL)
 
 
@@ -79,7 +79,7 @@ def test_a_host_that_is_no_node_says_that_the_interface_is_a_guess(make_cluster)
 def test_sentinels_that_are_down_become_comments(make_cluster):
     c = make_cluster()
     c.end("h3", "sentinel")
-    netns.wait_until(lambda: "# Sentinel 10.77.0.13:26379 is down" in generate(c, "h2", "--sentinel", SENTINEL), 15, "it is a comment")
+    netns.eventually(lambda: "# Sentinel 10.77.0.13:26379 is down" in generate(c, "h2", "--sentinel", SENTINEL), "it is a comment")
     assert written(generate(c, "h2", "--sentinel", SENTINEL))[0]["sentinels"] == {SENTINEL, "10.77.0.12:26379"}
 
 

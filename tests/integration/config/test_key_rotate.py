@@ -14,7 +14,7 @@ import time
 
 import pytest
 from configs import wait_in_force
-from netns import wait_until
+from netns import eventually
 
 VIP = "10.77.0.50"
 ROTATIONS = int(os.environ.get("SVIP_ROTATIONS", "6"))
@@ -37,7 +37,7 @@ def c(make_cluster):
 
 
 def wait_heard(c):
-    wait_until(lambda: all(s and len(s["peers"]) == 2 and all(p["two_way"] for p in s["peers"]) for s in map(c.status, c.nodes)), 15,
+    eventually(lambda: all(s and len(s["peers"]) == 2 and all(p["two_way"] for p in s["peers"]) for s in map(c.status, c.nodes)),
                c.describe)
 
 
@@ -83,7 +83,7 @@ def test_a_key_is_changed_and_nobody_notices(c):
 def test_who_is_missing_stands_against_it(c):
     old = {n: keys(c, n) for n in c.nodes}
     c.end("h3", "svipd", signal.SIGTERM)
-    wait_until(lambda: c.peer("h1", "h3")["state"] == "silent", 10, c.describe)
+    eventually(lambda: c.peer("h1", "h3")["state"] == "silent", c.describe)
     status, answer = rotate(c, "h1")
     assert status == 1 and answer["error"] == "key-refused" and c.address("h3") in answer["message"], answer
     c.start_svipd("h3")
@@ -170,9 +170,9 @@ def test_a_file_that_waits_for_others_brings_no_old_key_back(c):
         c.write_config(name, c.config(key_file=f'"{c.hosts[name].dir / "key"}"', lease='"3s"'))
         c.end(name, "svipd")
         c.start_svipd(name)
-    wait_until(lambda: all((c.hosts[n].dir / "svipd.conf.inforce").exists() for n in c.nodes), 5, "it is kept")
+    eventually(lambda: all((c.hosts[n].dir / "svipd.conf.inforce").exists() for n in c.nodes), "it is kept")
     push("h1")
-    wait_until(lambda: c.status("h1")["file"], 5, c.describe)
+    eventually(lambda: c.status("h1")["file"], c.describe)
     wait_heard(c)
     assert rotate(c, "h1")[0] == 0
     push("h2")

@@ -12,7 +12,7 @@ import pytest
 from configs import Disks, apply, converged, paste, quoted, restart, stored
 from diagnoses import causes
 from handovers import set_priority
-from netns import wait_until
+from netns import eventually
 from vips import VIP
 
 QUICK = {"settings": {"heartbeat": '"100ms"'}, "lease": 2.0, "down_after": 30000}
@@ -29,12 +29,12 @@ def push(c, text, names=("h3", "h2", "h1"), reload=False):
 
 def wait_converged(c, text, names=None):
     names = names or c.nodes
-    wait_until(lambda: converged(c, text, names), 60, lambda: "\n".join(c.svipctl(n, "status").stdout + c.hosts[n].log()[-1500:] for n in names),
-               every=0.2)
+    eventually(lambda: converged(c, text, names), lambda: "\n".join(c.svipctl(n, "status").stdout + c.hosts[n].log()[-1500:] for n in names),
+               every=0.2, patience=60)
 
 
 def wait_stored(c):
-    wait_until(lambda: all("svipd.conf.inforce" in stored(c, n) for n in c.nodes), 20, "the active configuration is stored")
+    eventually(lambda: all("svipd.conf.inforce" in stored(c, n) for n in c.nodes), "the active configuration is stored")
 
 
 @pytest.fixture
@@ -51,7 +51,7 @@ def with_typo(c):
 def push_typo(c):
     """A change that cannot finish."""
     push(c, with_typo(c), reload=True)
-    wait_until(lambda: all(c.status(n)["change"] for n in c.nodes), 20, c.describe)
+    eventually(lambda: all(c.status(n)["change"] for n in c.nodes), c.describe)
 
 
 # ---- keys that need a restart ----
@@ -62,7 +62,7 @@ def test_the_guard_follows_the_fence_that_the_kernel_has(make_cluster, old, new)
     wait_stored(c)
     text = c.config(fence=f'"{new}"', lease='"2100ms"')
     push(c, text, ["h3"])
-    wait_until(lambda: c.peer("h1", "h3")["state"] == "alive" and c.status("h3")["file"], 10, c.describe)
+    eventually(lambda: c.peer("h1", "h3")["state"] == "alive" and c.status("h3")["file"], c.describe)
     assert c.peer("h1", "h3")["config"] != "unsafe", "half a rollout must not block a failover"
     push(c, c.config(), ["h3"])
     assert c.status("h3")["file"] is None
@@ -115,7 +115,7 @@ def test_a_key_that_needs_a_restart_changes_only_by_one(make_cluster, key):
             c.hosts[name].dir.chmod(0o775)
     push(c, text, ["h2", "h1"])
     wait_converged(c, text)
-    wait_until(lambda: not active or all(active(c, n) for n in c.nodes), 10, c.describe)
+    eventually(lambda: not active or all(active(c, n) for n in c.nodes), c.describe)
     assert c.svipctl("h1", "reload").returncode == 0, "the running process has the file's value"
 
 
@@ -130,7 +130,7 @@ def test_a_host_from_a_backup_joins_the_next_change(c, how):
     for file, data in backup.items():
         (c.hosts["h3"].dir / file).write_bytes(data)
     c.start_svipd("h3")
-    wait_until(lambda: c.peer("h1", "h3")["config"] == "unsafe", 10, c.describe)
+    eventually(lambda: c.peer("h1", "h3")["config"] == "unsafe", c.describe)
     if how == "apply":
         assert apply(c, "h1", third)[0] == 0
     else:
@@ -167,13 +167,13 @@ def test_an_added_node_that_has_run_is_not_dropped_unasked(make_cluster):
     c.wait_holder("h1")
     push(c, with_typo(c), ["h1", "h2"], reload=True)
     push(c, with_typo(c), ["h3"])
-    wait_until(lambda: all(b"has been heard" in stored(c, n).get("svipd.conf.next", b"") for n in ("h1", "h2")), 20, c.describe)
+    eventually(lambda: all(b"has been heard" in stored(c, n).get("svipd.conf.next", b"") for n in ("h1", "h2")), c.describe)
     c.end("h3", "svipd")
     push(c, old, ["h2", "h1"])
     time.sleep(3 * c.lease)
     assert all(c.status(n)["change"] and c.status(n)["file"]["waits_for"] == [c.address("h3")] for n in ("h1", "h2"))
     assert paste(c, "h1", {c.address("h3"), "10.77.0.77"})[0] == 0
-    wait_until(lambda: all(not (s := c.status(n))["change"] and not s["file"] and len(s["peers"]) == 1 for n in ("h1", "h2")), 60, c.describe)
+    eventually(lambda: all(not (s := c.status(n))["change"] and not s["file"] and len(s["peers"]) == 1 for n in ("h1", "h2")), c.describe, patience=60)
 
 
 @pytest.mark.parametrize("trouble, error", [("full", "No space left"), ("read-only", "Read-only")])
@@ -190,7 +190,7 @@ def test_status_names_the_disk_that_blocks_a_change(make_cluster, trouble, error
             subprocess.run(["mount", "-o", "remount,ro", disks.directory("h3")], check=True)
         assert c.svipctl("h3", "reload").returncode == 0
         push(c, c.config(lease='"2200ms"'), ["h2", "h1"])
-        said = wait_until(lambda: causes(c, "h3").get("config-disk"), 20, c.describe)["text"]
+        said = eventually(lambda: causes(c, "h3").get("config-disk"), c.describe)["text"]
         assert str(disks.directory("h3")) in said and error in said
         subprocess.run(["mount", "-o", "remount,rw", disks.directory("h3")], check=True)
         text = c.config(lease='"2400ms"')
@@ -209,7 +209,7 @@ def test_status_prints_the_command_that_goes_on_without_an_absent_host(c, lease,
     c.end("h3", "svipd")
     text = c.config(lease=f'"{lease}"').replace(f'"{VIP}"', f'"{VIP}"{more}')
     push(c, text, ["h2", "h1"], reload=True)
-    wait_until(lambda: all(c.peer(n, "h3")["state"] == "silent" for n in ("h1", "h2")), 10, c.describe)
+    eventually(lambda: all(c.peer(n, "h3")["state"] == "silent" for n in ("h1", "h2")), c.describe)
     assert paste(c, "h2", {c.address("h3")})[0] == 0
     wait_converged(c, text, ["h1", "h2"])
     c.wait_holder("h1")
@@ -244,7 +244,7 @@ def test_an_own_copy_named_before_is_not_taken_for_a_change(c):
     copy = c.hosts["h1"].dir / "svipd.conf.before"
     copy.write_text(c.config(lease='"5s"'))
     restart(c, "h1")
-    wait_until(copy.with_name("svipd.conf.before~").exists, 10, c.describe)
+    eventually(copy.with_name("svipd.conf.before~").exists, c.describe)
     assert c.status("h1")["change"] is None and c.observer.moves(VIP) == ["h1"]
 
 
@@ -257,7 +257,7 @@ def test_a_rollout_of_addresses_that_stops_halfway_does_not_block_a_failover(mak
     set_priority(c, 0, "h3")
     text = c.config().replace(f'"{VIP}"', f'"{VIP}", "10.77.0.51"')
     push(c, text, ["h3"], reload)
-    wait_until(lambda: c.peer("h1", "h3")["two_way"], 10, c.describe)
+    eventually(lambda: c.peer("h1", "h3")["two_way"], c.describe)
     assert c.status("h3")["file"]["differs"] == "address"
     if stopped:
         c.stop_svipd("h3")

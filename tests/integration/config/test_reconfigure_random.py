@@ -12,7 +12,7 @@ import time
 
 import pytest
 from configs import Disks, converged, paste, quoted, restart, sentinels, stored
-from netns import wait_until
+from netns import eventually
 from vips import VIP
 
 FIRST, LAST = map(int, os.environ.get("SVIP_RECONFIGURE", "1-4").split("-"))
@@ -134,7 +134,7 @@ class Operator:
         for name in c.nodes:
             self.rewrite(name, {"svipd.conf": c.config().encode()})
         for name in c.nodes:
-            wait_until(lambda: "svipd.conf.inforce" in stored(c, name), 20, "the active configuration is stored")
+            eventually(lambda: "svipd.conf.inforce" in stored(c, name), "the active configuration is stored")
             self.backup(name)
         weights = {self.push: 6, self.apply: 4, self.rollback: 1, self.restart: 1, self.stop: 1, self.backup: 2, self.restore: 3,
                    self.damage: 1, self.fill: 2, self.partition: 1, self.mend: 1}
@@ -155,7 +155,7 @@ class Operator:
                 with contextlib.suppress(LookupError):
                     self.done.append(("pasted", name, paste(c, name, {TYPO, *(c.address(n) for n in c.nodes if n not in up)})))
             return converged(c, text, up) and c.holders() == {"h1"}
-        wait_until(over, 60, lambda: "\n".join(f"{n}: {c.svipctl(n, 'status').stdout}{c.hosts[n].log()[-2500:]}" for n in up), every=0.25)
+        eventually(over, lambda: "\n".join(f"{n}: {c.svipctl(n, 'status').stdout}{c.hosts[n].log()[-2500:]}" for n in up), every=0.25, patience=60)
         assert not c.problems()
 
 

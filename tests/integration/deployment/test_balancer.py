@@ -10,7 +10,7 @@ import netns
 import pytest
 from balancer import FRONT, VIP, VIP6, Fronted, fronted
 from cluster import Instance, program
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 from resp import Resp
 
 
@@ -33,7 +33,7 @@ def only_at(c, holder, port=FRONT):
     """The port works there and is refused elsewhere: in both families, from outside and from the host itself."""
     def found():
         return {(n, a, s): gets(c, a, port, s) for n in c.nodes for a in (c.hosts[n].ip4, c.hosts[n].ip6) for s in ("client", n)}
-    wait_until(lambda: all(got == ("PONG" if n == holder else "refused") for (n, *_), got in found().items()), 10,
+    eventually(lambda: all(got == ("PONG" if n == holder else "refused") for (n, *_), got in found().items()),
                lambda: f"only {holder} serves: {found()}", every=0.2)
 
 
@@ -43,7 +43,7 @@ def test_the_fenced_port_follows_a_handover_and_resets_idle_clients(make_cluster
     ip(f"route add {VIP} via {c.address('h1')}", ns=c.hosts["h2"].ns)
     only_at(c, "h1")
     idle = c.subscriber(c.address("h1"), FRONT)
-    wait_until(idle.subscribed, 10, "it has subscribed")
+    eventually(idle.subscribed, "it has subscribed")
     c.handover("h1")
     only_at(c, c.wait_settled(but=["h1"]))
     assert idle.ended()
@@ -147,14 +147,13 @@ def test_old_connections_are_reset_after_the_lease_only_if_asked_for(make_cluste
         for r in clients:
             with pytest.raises(ConnectionResetError if action == "reset" else socket.timeout):
                 r.call("SET", "late", "1")
-        wait_until(lambda: "10.99." not in netns.run(ns, "ip", "addr") and VIP6 not in netns.run(ns, "ip", "addr"), 10,
+        eventually(lambda: "10.99." not in netns.run(ns, "ip", "addr") and VIP6 not in netns.run(ns, "ip", "addr"),
                    "the addresses have expired")
     assert gets(c, VIP, 6379) == "nothing"
     with c.redis("h1") as r:
         assert r.call("GET", "late") is None
 
 
-@pytest.mark.long
 def test_a_vip_that_is_local_on_every_host_raises_no_alarm_and_stays_fenced(make_cluster):
     c = passthrough(make_cluster, True, lease=2.0, down_after=3000)
     for _ in range(12):  # three probes that time out take 10 s
@@ -165,10 +164,9 @@ def test_a_vip_that_is_local_on_every_host_raises_no_alarm_and_stays_fenced(make
     assert gets(c, VIP, 6379) == "nothing"
 
 
-@pytest.mark.long
 def test_the_client_check_goes_through_the_fenced_port(make_cluster):
     c = fronted(make_cluster, lease=2.0, down_after=3000)
-    wait_until(lambda: c.instance("h2")["clients"]["word"] == "reachable", 10, lambda: c.instance("h2")["clients"])
+    eventually(lambda: c.instance("h2")["clients"]["word"] == "reachable", lambda: c.instance("h2")["clients"])
     netns.run(c.hosts["h1"].ns, "nft", "-f", "-",
               text=f"table ip wall {{ chain in {{ type filter hook prerouting priority raw; tcp dport {FRONT} drop; }}; }}\n")
-    wait_until(lambda: f"the holder's fenced port {FRONT}" in c.svipctl("h2", "health").stdout, 40, "it is noticed", every=1)
+    eventually(lambda: f"the holder's fenced port {FRONT}" in c.svipctl("h2", "health").stdout, "it is noticed", every=1, patience=40)

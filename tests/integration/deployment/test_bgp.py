@@ -10,7 +10,7 @@ from pathlib import Path
 import netns
 import pytest
 from cluster import REPO, program
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 from routed import VIP, VIP6, Subnets
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -43,7 +43,7 @@ def run_frr(host):
         host.procs[daemon] = netns.spawn(
             host.ns, [str(FRR / daemon), "--config_file=/dev/null", f"--pid_file={place}/{daemon}.pid", f"--socket={place}/zserv",
                       f"--vty_socket={place}", "--vty_port=0", "--log=stdout", *more], host.dir / f"{daemon}.log")
-        wait_until((place / f"{daemon}.vty").exists, 20, f"{daemon} listens")
+        eventually((place / f"{daemon}.vty").exists, f"{daemon} listens")
     netns.run(host.ns, "vtysh", f"--vty_socket={place}", f"--config_dir={place}", "-f", str(place / "frr.conf"))
 
 
@@ -75,14 +75,14 @@ def with_bgp(make_cluster, speaker, bfd=True, router="connect delay time 1; conn
     c.start()
     c.wait_holder("h1")
     c.wait_peers()
-    wait_until(lambda: ask_router(c, "show protocols").count("Established") == 6, 40, lambda: ask_router(c, "show protocols"), every=0.3)
-    wait_until(lambda: not bfd or ask_router(c, "show bfd sessions").count(" Up ") == 6, 20, "BFD is up", every=0.3)
+    eventually(lambda: ask_router(c, "show protocols").count("Established") == 6, lambda: ask_router(c, "show protocols"), every=0.3, patience=40)
+    eventually(lambda: not bfd or ask_router(c, "show bfd sessions").count(" Up ") == 6, "BFD is up", every=0.3)
     wait_routed(c, "h1")
     return c
 
 
 def wait_routed(c, name, timeout=15):
-    wait_until(lambda: c.routed_to(VIP) == c.routed_to(VIP6) == name, timeout, f"both addresses are routed to {name}", every=0.05)
+    eventually(lambda: c.routed_to(VIP) == c.routed_to(VIP6) == name, f"both addresses are routed to {name}", every=0.05, patience=timeout)
 
 
 def restart(c, name):
@@ -97,7 +97,7 @@ def test_a_restart_does_not_delete_the_address_from_lo(make_cluster, own):
     c = make_cluster(kind=Subnets, probe=False, lease=3.0)
     host = c.hosts["h1"]
     host.procs["monitor"] = netns.spawn(host.ns, ["ip", "-o", "monitor", "address"], host.dir / "monitor.log")
-    wait_until(lambda: VIP in host.log("monitor"), 10, "a renewal is seen")
+    eventually(lambda: VIP in host.log("monitor"), "a renewal is seen")
     if own:
         ip("addr add 10.255.0.1/32 dev lo", ns=host.ns)
     restart(c, "h1")
@@ -140,10 +140,10 @@ def test_the_track_script_notices_a_dead_routing_daemon(make_cluster):
         return netns.run(c.hosts["h2"].ns, "sh", "-c", 'sh "$0"; echo $?', str(ETC / "track-bgp"))
     assert check() == "0\n"
     c.end("h2", "bird")
-    wait_until(lambda: check() == "no BGP connection: is the routing daemon running?\n1\n", 20, check)
+    eventually(lambda: check() == "no BGP connection: is the routing daemon running?\n1\n", check)
 
 
-@pytest.mark.parametrize("bfd", [True, pytest.param(False, marks=pytest.mark.long)], ids=["BFD", "hold time"])
+@pytest.mark.parametrize("bfd", [True, False], ids=["BFD", "hold time"])
 @pytest.mark.parametrize("speaker", SPEAKERS)
 def test_the_router_drops_the_route_of_a_silent_holder(make_cluster, record, speaker, bfd):
     """Of two routes the router prefers that of h1, which has the lowest router id."""
@@ -151,13 +151,13 @@ def test_the_router_drops_the_route_of_a_silent_holder(make_cluster, record, spe
     writer = c.writer()
     began = now()
     c.silence("h1")
-    wait_until(lambda: c.routed_to() != "h1", 5 if bfd else 20, "the route is dropped", every=0.05)  # 5 s: before the hold time
+    eventually(lambda: c.routed_to() != "h1", "the route is dropped", every=0.05, patience=5 if bfd else 20)  # 5 s: before the hold time
     wait_routed(c, c.wait_settled(but=["h1"]))
     writer.wait_writing()
     record(f"outage of a writer, {speaker}, {'BFD' if bfd else 'hold time'}", writer.outage(began)[0] * 1000)
 
 
-@pytest.mark.parametrize("blip, auto", [pytest.param(1.2, "on", marks=pytest.mark.long), pytest.param(8, "off", marks=pytest.mark.soak)])
+@pytest.mark.parametrize("blip, auto", [(1.2, "on"), pytest.param(8, "off", marks=pytest.mark.soak)])
 @pytest.mark.parametrize("speaker", SPEAKERS)
 def test_the_route_is_back_soon_after_a_blip(make_cluster, record, speaker, blip, auto):
     """The router has the manual's setting. It is passive, so the timers of the examples decide."""
@@ -166,7 +166,7 @@ def test_the_route_is_back_soon_after_a_blip(make_cluster, record, speaker, blip
                  settings={"auto-failover": auto, "auto-failover-after": "4s"})  # a busy machine stretches the blip
     writer, began = c.writer(), now()
     c.silence("h1")
-    wait_until(lambda: c.routed_to() is None, 5, "BFD has noticed", every=0.05)
+    eventually(lambda: c.routed_to() is None, "BFD has noticed", every=0.05)
     time.sleep(max(0, began + blip - now()))
     netns.run(c.switch, "nft", "delete table inet silence")
     wait_routed(c, "h1", timeout=20)

@@ -12,14 +12,14 @@ import netns
 import pytest
 from balancer import fronted
 from cluster import REPO
-from netns import now, wait_until
+from netns import eventually, now
 from resp import Resp, RespError
 from web import LISTEN, MASTER, REPLICA, Web, ask, served, wait_passing
 
 
 def wait_answer(c, name, path, status, words, timeout=10):
-    wait_until(lambda: (a := ask(c, name, path))[0] == status and words in a[1], timeout,
-               lambda: f"{status} {words}: {ask(c, name, path)}", every=0.1)
+    eventually(lambda: (a := ask(c, name, path))[0] == status and words in a[1],
+               lambda: f"{status} {words}: {ask(c, name, path)}", every=0.1, patience=timeout)
 
 
 def test_each_method_gets_the_verdict_and_a_bad_request_the_reason(make_cluster):
@@ -44,13 +44,13 @@ def test_health_mirrors_svipctl(make_cluster):
     def same(word, status):
         line = c.svipctl("h2", "health").stdout.split(" | ")[0]
         return word in line and ask(c, "h2", "/health") == (status, line + "\n")
-    wait_until(lambda: same("OK", 200), 15, "both say OK", every=0.3)
+    eventually(lambda: same("OK", 200), "both say OK", every=0.3)
     assert c.svipctl("h2", "maintenance", "on").returncode == 0
-    wait_until(lambda: same("WARNING", 200), 15, "both warn", every=0.3)
+    eventually(lambda: same("WARNING", 200), "both warn", every=0.3)
     for name in c.nodes:
         c.end(name, "sentinel")
     c.end("h1", "svipd")
-    wait_until(lambda: c.svipctl("h2", "health").returncode == 2, 15, "svipctl says CRITICAL", every=0.3)
+    eventually(lambda: c.svipctl("h2", "health").returncode == 2, "svipctl says CRITICAL", every=0.3)
     wait_answer(c, "h2", "/health", 503, "SVIPD CRITICAL: ")
 
 
@@ -94,7 +94,6 @@ def test_many_probers_are_served_at_once_without_waking_the_main_process(make_cl
     assert wakeups() - before < 100 * (now() - begun) + 100  # with one for each request: 1500 more
 
 
-@pytest.mark.long
 def test_a_replica_that_lags_fails_although_its_link_is_up_and_recovers_slowly(make_cluster):
     c = served(make_cluster, probe=False, lease=2.0, down_after=3000, redis="repl-timeout 60\n")
     c.writer(rate=50)
@@ -160,10 +159,9 @@ def wait_proxied(c, port, names, timeout=30):
                 host = Path(r.call("CONFIG", "GET", "dir")[1]).parent.name
             found.add(host)
         return found
-    wait_until(lambda: reached() == set(names), timeout, lambda: f"port {port} leads to {names}: {reached()}", every=0.3)
+    eventually(lambda: reached() == set(names), lambda: f"port {port} leads to {names}: {reached()}", every=0.3, patience=timeout)
 
 
-@pytest.mark.long
 def test_haproxy_follows_master_and_replicas_through_a_handover_and_crashes(make_cluster, record):
     c = fronted(make_cluster, lease=2.0, down_after=2000, settings=LISTEN)
     haproxy(c)
@@ -191,7 +189,6 @@ def test_haproxy_follows_master_and_replicas_through_a_handover_and_crashes(make
     wait_proxied(c, READS, [third])
 
 
-@pytest.mark.long
 def test_haproxy_loses_no_write_after_the_lease_of_a_master_that_is_cut_off(make_cluster, record):
     c = fronted(make_cluster, lease=2.0, down_after=2000, settings=LISTEN)
     haproxy(c)
@@ -209,7 +206,6 @@ def test_haproxy_loses_no_write_after_the_lease_of_a_master_that_is_cut_off(make
     assert last < c.lease + 0.06
 
 
-@pytest.mark.long
 def test_a_connection_through_haproxy_survives_a_restart_of_the_holders_svipd(make_cluster):
     c = fronted(make_cluster, lease=4.0, down_after=5000, settings=LISTEN)
     haproxy(c)

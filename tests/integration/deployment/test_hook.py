@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from cluster import REPO, program
 from machine import Machine, cgroups
-from netns import wait_until
+from netns import eventually
 
 UNIT = Path("/usr/lib/systemd/system/redis-sentinel.service")
 DROP_IN = re.search(r"```\n(\[Service\]\n.*?)```", (REPO / "doc" / "MIGRATE.md").read_text(), re.S)[1]
@@ -61,7 +61,7 @@ def test_svipctl_is_sentinels_hook_with_the_drop_in_that_is_told(boot):
     c.wait_sentinels()
     c.sentinel_failover(via="h2")
     c.wait_settled(but=["h1"])
-    wait_until(lambda: heard(c), 10, "the hook has reached svipd")
+    eventually(lambda: heard(c), "the hook has reached svipd")
     assert not machine.says("-script-error")
 
 
@@ -70,11 +70,11 @@ def test_without_the_group_the_hook_does_not_reach_svipd(boot):
     c.wait_sentinels()
     c.sentinel_failover(via="h2")
     c.wait_settled(but=["h1"])
-    wait_until(lambda: machine.says("-script-error /usr/libexec/svipd/client-reconfig 0 2"), 15, "the hook has failed", every=0.5)
+    eventually(lambda: machine.says("-script-error /usr/libexec/svipd/client-reconfig 0 2"), "the hook has failed", every=0.5)
     assert not heard(c)
 
 
 def test_without_the_path_sentinel_does_not_even_start(boot):
     c, machine = boot(re.sub("ExecPaths.*\n", "", DROP_IN))
-    wait_until(lambda: machine.says("Client reconfiguration script seems non existing or non executable"), 20, "it says why", every=0.5)
+    eventually(lambda: machine.says("Client reconfiguration script seems non existing or non executable"), "it says why", every=0.5)
     assert c.sentinel_view("h1") is None

@@ -3,13 +3,12 @@
 
 import time
 
-import pytest
 from certificates import SERVER, block, secure
 from cluster import SENTINEL_PORT
 from diagnoses import verdict
 from handovers import handover
 from hostnames import HOSTNAMES, by_names, monitor_by_name, start_announced
-from netns import wait_until
+from netns import eventually
 from web import LISTEN, REPLICA, wait_passing
 
 
@@ -26,7 +25,6 @@ def test_wait_ready_and_a_handover_work_with_tls(make_cluster, monkeypatch, tmp_
     assert status == 0, answer
 
 
-@pytest.mark.long
 def test_the_replica_check_recovers_from_a_failed_lookup_of_the_master(make_cluster, monkeypatch, tmp_path):
     c = make_cluster(start=False, probe=False, sentinel=HOSTNAMES, settings=LISTEN, lease=2.0)
     with monkeypatch.context() as patch:
@@ -40,7 +38,7 @@ def test_the_replica_check_recovers_from_a_failed_lookup_of_the_master(make_clus
     by_names(c, monkeypatch, hosts.parent)
     hosts.write_text("127.0.0.1 localhost\n")
     c.start_svipd("h3")
-    wait_until(lambda: "h1.example does not resolve" in c.hosts["h3"].log(), 30, "the lookup fails")
+    eventually(lambda: "h1.example does not resolve" in c.hosts["h3"].log(), "the lookup fails", patience=30)
     time.sleep(15)  # the first readiness check looks all names up again
     hosts.write_text((tmp_path / "hosts").read_text())
     wait_passing(c, REPLICA, ["h2", "h3"], 40)

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 from cluster import REPO
-from netns import wait_until
+from netns import eventually
 from servers import built, debians, needs_systemd, recipes
 
 pytestmark = [pytest.mark.soak, pytest.mark.auto_failover_off, needs_systemd]
@@ -43,13 +43,13 @@ def test_it_serves_with_passwords_hands_over_and_survives_a_reboot(make_cluster)
         return hosts["h1"].sh("podman ps --format '{{.StartedAt}}'")
     before = started()
     hosts["h1"].sh("podman kill -s USR2 svipd")
-    wait_until(lambda: started() not in ("", before), 30, "the container is started again", every=0.3)
+    eventually(lambda: started() not in ("", before), "the container is started again", every=0.3, patience=30)
     hosts["h1"].sh(wait)
 
     hosts["h1"].sh("podman exec svipd svipctl handover --all")
     new = c.wait_settled(but=["h1"])
     hosts["h1"].reboot()
-    wait_until(started, 60, lambda: hosts["h1"].journal("-u", "podman-restart"), every=0.5)
+    eventually(started, lambda: hosts["h1"].journal("-u", "podman-restart"), every=0.5, patience=60)
     hosts["h1"].sh(wait)
 
     hosts[new].sh(wait)

@@ -15,7 +15,7 @@ import time
 import netns
 import pytest
 from cluster import REPO
-from netns import now, wait_until
+from netns import eventually, now
 from servers import built
 
 pytestmark = [pytest.mark.soak, pytest.mark.skipif(not all(map(shutil.which, ("node", "php", "ruby"))), reason="./bootstrap soak-deps")]
@@ -41,7 +41,7 @@ def progress(c, name):
 
 def back_after_a_power_loss(c, clients, patience):
     """Seconds from the new holder's VIP, for each (library, role) that comes back."""
-    wait_until(lambda: all(progress(c, "h1")[client] for client in clients), 60, lambda: progress(c, "h1"))
+    eventually(lambda: all(progress(c, "h1")[client] for client in clients), lambda: progress(c, "h1"), patience=60)
     time.sleep(3)  # the list of connections is shared
     c.power_off("h1")
     time.sleep(0.5)
@@ -86,4 +86,4 @@ def test_subscribers_that_tickles_miss_need_a_keepalive(make_cluster, advised):
 def test_the_socket_timeout_of_redis_py_breaks_an_idle_subscriber(make_cluster):
     c = make_cluster(settings={"auto-failover": "on"})
     start(c, "redis-py", "subscriber", {"socket_timeout": 1})
-    wait_until(lambda: "TimeoutError" in c.hosts["client"].log("redis-py-subscriber"), 20, "it fails although Redis is well")
+    eventually(lambda: "TimeoutError" in c.hosts["client"].log("redis-py-subscriber"), "it fails although Redis is well")

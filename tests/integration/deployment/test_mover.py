@@ -12,7 +12,7 @@ import pytest
 from clouds import Aws, Hetzner, Plain
 from cluster import Instance
 from connections import SHARED, idle, wait_reset
-from netns import wait_until
+from netns import eventually
 from routed import VIP, VIP6, Subnets
 
 pytestmark = [pytest.mark.auto_failover_off,
@@ -44,8 +44,8 @@ def cloud(make_cluster):
 
 
 def wait_mover(c, timeout=30, **states):
-    wait_until(lambda: all(c.instance(name).get("mover") == state for name, state in states.items()), timeout,
-               lambda: f"movers are {states}\n{c.describe()}")
+    eventually(lambda: all(c.instance(name).get("mover") == state for name, state in states.items()),
+               lambda: f"movers are {states}\n{c.describe()}", patience=timeout)
 
 
 def causes(c, name):
@@ -53,7 +53,7 @@ def causes(c, name):
 
 
 def wait_cause(c, name, word):
-    return wait_until(lambda: causes(c, name).get(word), 30, lambda: f"{word} on {name}: {causes(c, name)}")
+    return eventually(lambda: causes(c, name).get(word), lambda: f"{word} on {name}: {causes(c, name)}", patience=30)
 
 
 def curls(c, name):
@@ -72,11 +72,10 @@ def test_clients_follow_a_handover_and_a_crash(cloud, kind, args):
     c.wait_sentinels()
     c.power_off(second)
     third = c.wait_settled(but=[second])
-    wait_until(lambda: (c.routed_to(), c.routed_to(VIP6)) == (third, third), 30, "the routes follow")
+    eventually(lambda: (c.routed_to(), c.routed_to(VIP6)) == (third, third), "the routes follow", patience=30)
     writer.wait_writing()
 
 
-@pytest.mark.long
 def test_idle_clients_of_a_dead_host_are_reset_after_a_slow_attach(cloud):
     c, api = cloud(settings={"mover-timeout": '"120s"'})
     client = idle(c, VIP)
@@ -93,7 +92,7 @@ def test_failing_attach_is_shown_everywhere_and_retried_without_touching_the_lea
     cause = wait_cause(c, "h1", "mover")
     assert cause["severity"] == "critical" and f"attach {VIP}: the API is down" in cause["text"]
     assert "on 10.0.1.11: svipctl why" == wait_cause(c, "h2", "mover")["next"]
-    wait_until(lambda: c.instance("h1")["reachable"] is False, 30, "the peers' client checks fail")
+    eventually(lambda: c.instance("h1")["reachable"] is False, "the peers' client checks fail", patience=30)
     assert "clients" not in {**causes(c, "h1"), **causes(c, "h2")}
     assert "the API is down" in c.instance("h1")["why"] and "the API is down" in c.svipctl("h1", "status", "mymaster").stdout
     assert c.svipctl("h1", "health").returncode == 2
@@ -102,38 +101,36 @@ def test_failing_attach_is_shown_everywhere_and_retried_without_touching_the_lea
     api.fault = lambda host, what: None
     wait_mover(c, 40, h1="attached")
     assert c.routed_to() == "h1" and c.instance("h1")["released"] == {}
-    wait_until(lambda: c.svipctl("h1", "health").returncode == 0, 30, lambda: f"healthy: {causes(c, 'h1')}")
+    eventually(lambda: c.svipctl("h1", "health").returncode == 0, lambda: f"healthy: {causes(c, 'h1')}", patience=30)
 
 
-@pytest.mark.long
 def test_failing_client_check_finds_a_foreign_change(cloud):
     c, api = cloud(settings={"mover-interval": '"3600s"'})
     # The fifth check comes 31 s after the attach, the sixth 32 s later.
-    wait_until(lambda: api.calls[api.calls.index(("h1", "attach")):].count(("h1", "check")) == 5, 60, "five checks")
+    eventually(lambda: api.calls[api.calls.index(("h1", "attach")):].count(("h1", "check")) == 5, "five checks", patience=60)
     api.route("h2")
-    wait_until(lambda: c.routed_to() == "h1", 28, "repaired before the next scheduled check")
+    eventually(lambda: c.routed_to() == "h1", "repaired before the next scheduled check", patience=28)
     assert [host for host, what in api.calls if what == "attach"] == ["h1", "h1"]
 
 
-@pytest.mark.long
 def test_the_holder_hears_of_failing_client_checks_although_heartbeats_are_crowded(cloud):
     """Five Sentinels' ids and the pause leave room for one more word."""
     c, _ = cloud(settings={"auto-failover": "on"}, extra=("s1", "s2"), sentinels=("h1", "h2", "h3", "s1", "s2"))
     assert c.svipctl("h1", "auto-failover", "pause").returncode == 0
-    wait_until(lambda: all("auto-failover is paused" in c.hosts[name].log() for name in c.nodes), 10, "all have paused")
+    eventually(lambda: all("auto-failover is paused" in c.hosts[name].log() for name in c.nodes), "all have paused")
     netns.run(c.hosts["h1"].ns, "nft", "-f", "-",
               text=f"table ip wall {{ chain in {{ type filter hook input priority 0; ip daddr {VIP} drop; }}; }}\n")
-    wait_until(lambda: c.instance("h1")["reachable"] is False, 60, lambda: c.instance("h1")["clients"], every=0.5)
+    eventually(lambda: c.instance("h1")["reachable"] is False, lambda: c.instance("h1")["clients"], every=0.5, patience=60)
 
 
 def test_periodic_check_repairs_without_client_checks_and_a_failing_one_is_no_outage(cloud):
     c, api = cloud(settings={"client-check": "off", "mover-interval": '"1s"', "auto-failover": "on"})
     api.route("h2")
-    wait_until(lambda: c.routed_to() == "h1", 15, "repaired")
+    eventually(lambda: c.routed_to() == "h1", "repaired")
     wait_mover(c, h1="attached")
     api.fault = lambda host, what: host == "h1" and (2, "throttled")
     assert wait_cause(c, "h1", "mover-check")["severity"] == "warning"
-    wait_until(lambda: c.instance("h1")["mover_runs"]["unknown"] >= 4, 30, "four failures")
+    eventually(lambda: c.instance("h1")["mover_runs"]["unknown"] >= 4, "four failures", patience=30)
     assert "mover" not in causes(c, "h1") and "cannot serve" not in c.hosts["h1"].log() and c.holders() == {"h1"}
 
 
@@ -148,7 +145,7 @@ def test_mover_is_killed_at_its_timeout_and_when_the_hold_ends(cloud):
             c.write_config(name, c.config(mover_timeout='"600s"'))
             assert c.svipctl(name, "reload").returncode == 0
         before = api.calls.count(("h1", "attach"))
-        wait_until(lambda: api.calls.count(("h1", "attach")) > before, 40, "another attach")
+        eventually(lambda: api.calls.count(("h1", "attach")) > before, "another attach", patience=40)
         assert curls(c, "h1")
         new = c.fail_over("h1")
         wait_mover(c, **{"h1": "ready", new: "attached"})
@@ -171,7 +168,7 @@ def test_restart_checks_first_and_a_reload_removes_the_mover(cloud):
 
 def test_no_mover_runs_in_observe_mode(cloud):
     c, api = cloud(settings={"observe": "on"}, settle=False)
-    wait_until(lambda: c.instance("h1")["state"] == "master", 20, "h1 would hold")
+    eventually(lambda: c.instance("h1")["state"] == "master", "h1 would hold")
     c.wait_peers()
     assert api.calls == []
 
@@ -187,7 +184,7 @@ def test_handover_checks_the_standbys_first_and_is_done_only_after_the_attach(cl
     attach = threading.Event()
     api.fault = lambda host, what: what == "attach" and not attach.wait(60)
     with c.begin_svipctl("h1", "handover", "mymaster", stdout=subprocess.PIPE) as handover:
-        wait_until(lambda: "waiting for the mover" in c.hosts["h1"].log(), 50, lambda: c.hosts["h1"].log()[-2000:])
+        eventually(lambda: "waiting for the mover" in c.hosts["h1"].log(), lambda: c.hosts["h1"].log()[-2000:], patience=50)
         time.sleep(11)  # beyond the handover's own limit
         assert handover.poll() is None
         attach.set()
@@ -205,25 +202,24 @@ def test_handover_fails_if_the_attach_does(cloud):
 
 def test_auto_failover_leaves_a_holder_that_cannot_attach(cloud):
     c, api = cloud(settle=False, settings={"auto-failover": "on"}, fault=lambda host, what: host == "h1" and (2, "no route to the API"))
-    new = wait_until(c.routed_to, 90, c.describe)
+    new = eventually(c.routed_to, c.describe, patience=90)
     assert new != "h1" and c.holders() == {new} and "trigger=cannot-serve" in c.hosts["h1"].log()
     c.writer()
 
 
 def test_auto_failover_waits_for_a_slow_attach(cloud):
     c, api = cloud(settings={"auto-failover": "on"})
-    wait_until(lambda: list(c.instance("h1")["clients"]["nodes"].values()) == ["reachable"] * 2, 30, "both peers have connected")
+    eventually(lambda: list(c.instance("h1")["clients"]["nodes"].values()) == ["reachable"] * 2, "both peers have connected", patience=30)
     api.fault = lambda host, what: what == "attach" and time.sleep(18)
     new = c.fail_over("h1")
     wait_mover(c, 40, **{new: "attached"})
-    wait_until(lambda: c.instance(new)["reachable"], 30, "clients are served")
+    eventually(lambda: c.instance(new)["reachable"], "clients are served", patience=30)
     assert c.holders() == {new} and not [name for name in c.nodes if "replacing the master" in c.hosts[name].log()]
 
 
-@pytest.mark.long
 def test_five_seconds_of_maintenance_cause_no_second_failover(cloud, record):
     c, api = cloud(Hetzner, settings={"auto-failover": "on"})
-    wait_until(lambda: list(c.instance("h1")["clients"]["nodes"].values()) == ["reachable"] * 2, 30, "both peers have connected")
+    eventually(lambda: list(c.instance("h1")["clients"]["nodes"].values()) == ["reachable"] * 2, "both peers have connected", patience=30)
     writer, began = c.writer(), []
 
     def maintenance(host, what):
@@ -232,7 +228,7 @@ def test_five_seconds_of_maintenance_cause_no_second_failover(cloud, record):
             return began[-1] < began[0] + 5 and api.error("maintenance", 403)
     api.fault = maintenance
     new = c.fail_over("h1")
-    wait_until(lambda: c.routed_to() != "h1", 90, c.describe)
+    eventually(lambda: c.routed_to() != "h1", c.describe, patience=90)
     writer.wait_writing()
     record("outage of a writer", writer.outage(began[0])[0] * 1000)
     assert {host for host, what in api.calls if what == "assign"} == {"h1", new} and began[-1] < began[0] + 30
@@ -244,8 +240,8 @@ def test_stale_answers_after_an_attach_cause_no_failover(cloud):
     c, api = cloud(Aws, ("route", "rtb-a"), settings={"auto-failover": "on"})
     api.stale = 3600
     new = c.fail_over("h1")
-    wait_until(lambda: api.calls.count((new, "ReplaceRoute")) >= 4, 90, "the holder no longer believes its attaches")
-    wait_until(lambda: c.instance(new)["reachable"], 30, "clients are served")
+    eventually(lambda: api.calls.count((new, "ReplaceRoute")) >= 4, "the holder no longer believes its attaches", patience=90)
+    eventually(lambda: c.instance(new)["reachable"], "clients are served", patience=30)
     api.replaced.clear()
     wait_mover(c, 60, **{new: "attached"})
     assert c.holders() == {new} and c.epoch() == 1

@@ -12,7 +12,7 @@ from urllib.parse import urlencode
 import netns
 import pytest
 from clouds import ROOT, Aws, Hetzner
-from netns import wait_until
+from netns import eventually
 from routed import VIP, VIP6, Subnets
 
 pytestmark = pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
@@ -206,7 +206,7 @@ def test_aws_against_moto_with_the_documented_policy(aws):
         return [re.search(f"<{field}>([^<]+)", text)[1] for field in fields]
 
     try:
-        wait_until(lambda: "Running on" in (c.dir / "moto.log").read_text(), 120, "moto listens")
+        eventually(lambda: "Running on" in (c.dir / "moto.log").read_text(), "moto listens", patience=120)
         vpc, = ask("CreateVpc", "vpcId", CidrBlock="10.0.0.0/16")
         subnet, = ask("CreateSubnet", "subnetId", VpcId=vpc, CidrBlock="10.0.0.0/20")
         for name in (*c.nodes, "client"):

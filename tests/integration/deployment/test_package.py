@@ -11,7 +11,7 @@ import time
 
 import pytest
 from cluster import REPO
-from netns import now, wait_until
+from netns import eventually, now
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, built, debians, needs_systemd, recipes, write
 
 pytestmark = [pytest.mark.soak, needs_systemd]
@@ -34,7 +34,7 @@ def at_a_terminal(host, line, prompt, answer):
         return prompt.encode() in shown
     with subprocess.Popen(host.shell(line), stdin=its, stdout=its, stderr=its, start_new_session=True) as process:
         try:
-            wait_until(prompted, 20, lambda: f"{line} prompts: {shown}")
+            eventually(prompted, lambda: f"{line} prompts: {shown}")
             os.write(ours, answer.encode() + b"\n")
             assert process.wait(30) == 0, line
         finally:
@@ -97,7 +97,7 @@ def test_the_package_from_installation_to_removal(make_cluster, record):
         boots = {name: hosts[name].boots for name in names}
         for name in names:
             hosts[name].systemctl("--no-block", "reboot")
-        wait_until(lambda: all(hosts[name].boots > boots[name] and c.status(name) for name in names), 240, f"{names} are back", every=0.5)
+        eventually(lambda: all(hosts[name].boots > boots[name] and c.status(name) for name in names), f"{names} are back", every=0.5, patience=240)
 
     def restart_redis(*names):
         for name in names:
@@ -110,7 +110,7 @@ def test_the_package_from_installation_to_removal(make_cluster, record):
         nonlocal cut
         boots = hosts[holder].boots
         cut = hosts[holder].lose_power()
-        wait_until(lambda: hosts[holder].boots > boots and c.status(holder), 120, f"{holder} is back", every=0.5)
+        eventually(lambda: hosts[holder].boots > boots and c.status(holder), f"{holder} is back", every=0.5, patience=120)
 
     excused, cut = set(), None
     assert step("handover", lambda: hosts["h3"].sh(handover)) != "h1"

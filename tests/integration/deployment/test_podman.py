@@ -15,7 +15,7 @@ import pytest
 from cluster import Cluster, server
 from handovers import handover
 from nat import SOON, TICK, wait_fenced
-from netns import now, wait_until
+from netns import eventually, now, within
 from restarts import lease_end
 from vips import VIP
 
@@ -47,7 +47,7 @@ class Podman(Cluster):
         host.procs[key] = netns.spawn(host.ns, ["unshare", "-m", "--propagation", "slave", "sh", "-c", RUN, "sh", str(self.place),
                                                 str(host.dir), argv[1]], host.dir / "podman.log")
         try:
-            wait_until(lambda: self.redis("h1").call("PING") == "PONG" or host.procs[key].poll() is not None, 30, "it runs")
+            eventually(lambda: self.redis("h1").call("PING") == "PONG" or host.procs[key].poll() is not None, "it runs", patience=30)
         except AssertionError:
             pytest.skip(f"podman can't run a container here: {host.log('podman')[-500:]}")
 
@@ -80,7 +80,7 @@ def test_its_clients_leave_with_the_address_and_lose_nothing(make_cluster, recor
     status, answer = handover(c, "h1")
     assert (status, answer["ok"]) == (0, True), answer
     new = c.wait_settled(but=["h1"])
-    wait_until(idle.ended, SOON, "who is subscribed hears of it")
+    within(SOON, idle.ended, "who is subscribed hears of it")
     writer.wait_writing()
     record("outage of a writer", writer.outage(asked)[0] * 1000)
     with c.redis(new) as r:

@@ -8,7 +8,7 @@ from netns import now
 from outages import FailoverWatch
 from servers import needs_systemd, recipes, servers
 
-pytestmark = [pytest.mark.long, needs_systemd]
+pytestmark = needs_systemd
 
 
 def with_backup(make_cluster, redis=""):

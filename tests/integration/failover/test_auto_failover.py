@@ -8,7 +8,7 @@ import time
 
 import pytest
 from automatic import DEFAULTS, ON, QUIET, assert_nothing_lost, call, causes, failovers, firewall, make_automatic, moves_once, requests, stays
-from netns import wait_until
+from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
@@ -20,7 +20,7 @@ def auto(make_cluster):
 
 def wait_probed(c):
     """The other nodes have reached the VIP as clients."""
-    wait_until(lambda: c.instance("h1")["clients"]["reachable"], 15, "the VIP is reachable")
+    eventually(lambda: c.instance("h1")["clients"]["reachable"], "the VIP is reachable")
     time.sleep(1)
 
 
@@ -125,7 +125,7 @@ def test_a_promoted_node_that_cannot_hold_hands_over(auto):
     c.svipctl("h2", "maintenance", "on")
     time.sleep(1.1)
     c.sentinel_failover(via="h3")
-    wait_until(lambda: requests(c, "h3"), 45, "a failover is requested")
+    eventually(lambda: requests(c, "h3"), "a failover is requested", patience=45)
     c.wait_settled(but=["h2"])
     # h2 has the first turn. While it waits for a Sentinel that takes h1 for a master, the others' turns come, too.
     may_ask = c.nodes if "still reports the replica" in c.hosts["h2"].log() else ["h2"]
@@ -151,18 +151,17 @@ def test_a_firewall_on_the_holder(auto):
     moves_once(c, "h1", "clients-blocked", timeout=30)
 
 
-@pytest.mark.long
 def test_a_failover_that_does_not_help_is_not_repeated(auto):
     c = auto()
     wait_probed(c)
     for node in c.nodes:
         firewall(c, node, f"ip daddr {c.all_vips()[0]} drop")
     new = c.wait_settled(but=["h1"], timeout=30)
-    wait_until(lambda: "auto-failover-back-off" in causes(c, new), 30, "it backs off")
+    eventually(lambda: "auto-failover-back-off" in causes(c, new), "it backs off", patience=30)
     time.sleep(QUIET)
     assert failovers(c) == 1
     c.svipctl("h1", "auto-failover", "resume")
-    wait_until(lambda: failovers(c) == 2, 30, "it tries again")
+    eventually(lambda: failovers(c) == 2, "it tries again", patience=30)
 
 
 # ---- svipd must not ask ----
@@ -192,7 +191,7 @@ def test_not_for_blocked_heartbeats_where_nodes_never_reach_the_vip(make_cluster
     firewall(c, "h1", f"meta l4proto tcp ip daddr {c.all_vips()[0]} ip saddr != {c.address('client')} reject with tcp reset")
     for node in c.nodes:
         c.start_svipd(node)
-    wait_until(lambda: all("clients" in causes(c, n) for n in ("h2", "h3")), 20, "the nodes know that they do not reach it")
+    eventually(lambda: all("clients" in causes(c, n) for n in ("h2", "h3")), "the nodes know that they do not reach it")
     stays(c, 5)
     for node in c.nodes:
         firewall(c, node, "udp dport 8386 drop")
@@ -307,7 +306,7 @@ def test_not_while_paused_on_any_node(auto):
     assert c.svipctl("h3", "auto-failover", "pause").returncode == 0
     c.end("h2", "svipd")  # it learns of the pause again
     c.start_svipd("h2")
-    wait_until(lambda: all("auto-failover-paused" in causes(c, n) for n in c.nodes), 5, "all are paused")
+    eventually(lambda: all("auto-failover-paused" in causes(c, n) for n in c.nodes), "all are paused")
     c.kill_redis("h1")
     stays(c)
     assert c.holders() == {"h1"}
@@ -323,11 +322,11 @@ def test_not_for_redis_if_expedite_failover_is_off(auto):
 
 def test_without_the_key_status_warns_of_a_restart(make_cluster):
     c = make_cluster(down_after=30000)
-    wait_until(lambda: "auto-failover" in c.svipctl("h1", "status").stdout, 5, "status warns")
+    eventually(lambda: "auto-failover" in c.svipctl("h1", "status").stdout, "status warns")
     assert c.svipctl("h1", "health").returncode == 0
     assert c.svipctl("h1", "auto-failover", "pause").returncode == 1
     with c.redis("h1") as r:
         r.call("CONFIG", "SET", "appendonly", "yes")
-    wait_until(lambda: not c.instance("h1")["restart_risk"], 15, "the warning ends")
+    eventually(lambda: not c.instance("h1")["restart_risk"], "the warning ends")
     c.power_off("h1")
     stays(c)

@@ -7,7 +7,7 @@ import time
 import pytest
 from automatic import assert_nothing_lost, break_replication, call, failovers, info, make_automatic, moves_once, requests, stays
 from handovers import handover, refused
-from netns import wait_until
+from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
@@ -28,7 +28,7 @@ def priorities_return(c, **expected):
         saved = [line.split()[1] for line in (c.hosts[node].dir / "redis-6379.d/redis.conf").read_text().splitlines()
                  if line.startswith("replica-priority")]
         return call(c, node, "CONFIG", "GET", "replica-priority")[1] == value and set(saved) <= {value}
-    wait_until(lambda: same("h2") and same("h3"), 15, "every priority is as it was")
+    eventually(lambda: same("h2") and same("h3"), "every priority is as it was")
 
 
 @pytest.mark.parametrize("how", ["crash", "stop"])
@@ -36,7 +36,7 @@ def test_a_node_in_maintenance_is_passed_over(auto, how):
     c = auto()
     bad, good = by_run_id(c)
     c.svipctl(bad, "maintenance", "on")
-    wait_until(lambda: c.peer("h1", bad)["maintenance"], 10, "h1 knows of it")
+    eventually(lambda: c.peer("h1", bad)["maintenance"], "h1 knows of it")
     writer = c.writer()
     c.kill_redis("h1") if how == "crash" else c.stop_svipd("h1", timeout=40)
     assert c.wait_settled(but=["h1"]) == good and failovers(c) == 1
@@ -63,10 +63,10 @@ def test_the_operator_names_the_target(auto):
     refused(c, other, "knows no replica at 10.77.0.99", "--to", "10.77.0.99")
     refused(c, "h1", "runs the master already", "--to", c.address("h1"))
     c.svipctl(target, "maintenance", "on")
-    wait_until(lambda: c.peer("h1", target)["maintenance"], 10, "h1 knows of it")
+    eventually(lambda: c.peer("h1", target)["maintenance"], "h1 knows of it")
     refused(c, "h1", "maintenance is on there", "--to", c.address(target))
     c.svipctl(target, "maintenance", "off")
-    wait_until(lambda: not c.peer("h1", target)["maintenance"], 10, "h1 knows of it")
+    eventually(lambda: not c.peer("h1", target)["maintenance"], "h1 knows of it")
     status, answer = handover(c, other, "--to", c.address(target), "--now")
     assert status == 0 and c.wait_settled(but=["h1"]) == target, answer
     assert_nothing_lost(c, writer, target)
@@ -83,7 +83,7 @@ def test_a_master_that_hangs_is_replaced_only_by_force(auto):
     finally:
         c.signal("h1", signal.SIGCONT, "redis-6379")
     c.wait_settled(but=["h1"])
-    wait_until(lambda: info(c, "h1")["role"] == "slave", 15, "it is demoted")
+    eventually(lambda: info(c, "h1")["role"] == "slave", "it is demoted")
 
 
 def test_a_host_that_is_heard_but_hears_nothing_is_replaced(auto):
@@ -97,7 +97,7 @@ def break_snapshots(c, node):
     (c.hosts[node].dir / "redis-6379.d/dump.rdb").unlink(missing_ok=True)
     (c.hosts[node].dir / "redis-6379.d/dump.rdb").mkdir()
     call(c, node, "BGSAVE")
-    wait_until(lambda: info(c, node)["rdb_last_bgsave_status"] == "err", 10, "the snapshot has failed")
+    eventually(lambda: info(c, node)["rdb_last_bgsave_status"] == "err", "the snapshot has failed")
 
 
 @pytest.mark.parametrize("everywhere", [False, True])
@@ -110,7 +110,7 @@ def test_a_master_that_cannot_write_hands_over_unless_all_have_that_trouble(auto
     for node in reversed(c.nodes) if everywhere else ["h1"]:
         break_snapshots(c, node)
     if everywhere:
-        wait_until(lambda: "cannot write to its disk either" in c.hosts["h1"].log(), 20, "it says why it stays")
+        eventually(lambda: "cannot write to its disk either" in c.hosts["h1"].log(), "it says why it stays")
         stays(c, 1)
     else:
         new = c.wait_settled(but=["h1"], timeout=30)

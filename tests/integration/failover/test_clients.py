@@ -7,7 +7,7 @@ import signal
 
 import clients
 import pytest
-from netns import now, wait_until
+from netns import eventually, now
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
@@ -47,7 +47,7 @@ class Crowd:
         """When each who only waits was told, in s after the address had gone; they have to be there again, too."""
         ends = {}
         for name, client in self.waiters.items():
-            ends[name] = wait_until(lambda client=client: next((r["t"] for r in client.ends() if r["t"] > since), None), 5,
+            ends[name] = eventually(lambda client=client: next((r["t"] for r in client.ends() if r["t"] > since), None),
                                     f"{name} is told") - gone
             client.wait_ready(gone)
         return ends
@@ -71,7 +71,7 @@ def assert_no_lease_ran_out(c, new):
     """The new holder has not waited for a whole lease since it was named."""
     def line():
         return re.findall(r"(\w+) -> master reason=\S+ epoch=%d waited_ms=(\d+)" % c.epoch(), c.hosts[new].log())
-    before, waited = wait_until(line, 5, f"{new} has logged it")[-1]
+    before, waited = eventually(line, f"{new} has logged it")[-1]
     assert before != "waiting" or int(waited) < c.lease * 1000, waited
 
 
@@ -87,7 +87,7 @@ def get_ready(c, master):
             return r.call("ROLE")[0] == "slave" or r.call("REPLICAOF", c.address(master), "6379")
     for name in c.nodes:
         if name != master:
-            wait_until(lambda name=name: follow(name), 10, f"Redis on {name} answers")
+            eventually(lambda name=name: follow(name), f"Redis on {name} answers")
     c.wait_replicas(master, timeout=90)
     c.wait_sentinels(timeout=90)
     c.wait_calm()
@@ -142,7 +142,6 @@ def test_handovers_lose_no_acknowledged_write(make_cluster, record):
     planned_moves(c, record, c.handover)
 
 
-@pytest.mark.long
 def test_shutdowns_of_the_host_lose_no_acknowledged_write(make_cluster, record):
     def shut_down(holder):  # in the order of the units
         assert c.stop_svipd(holder, timeout=25) == 0
@@ -154,7 +153,6 @@ def test_shutdowns_of_the_host_lose_no_acknowledged_write(make_cluster, record):
     planned_moves(c, record, shut_down, c.boot)
 
 
-@pytest.mark.long
 def test_a_killed_master_costs_clients_little_more_than_sentinel_needs(make_cluster, record):
     # With 1 s a Sentinel may take the new master for dead, whose first PING it sends late.
     c = make_cluster(down_after=3000, failover_timeout=4000)

@@ -3,19 +3,19 @@
 
 import pytest
 from cluster import SENTINEL_PORT
-from netns import wait_until
+from netns import eventually
 
 
 def causes(c, name):
     return {cause["cause"]: cause for cause in c.status(name)["causes"]}
 
 
-@pytest.mark.parametrize("dead", [120, pytest.param(3000, marks=pytest.mark.long)])
+@pytest.mark.parametrize("dead", [120, 3000])
 def test_a_handover_works_among_dead_replicas_and_status_suggests_a_reset(make_cluster, dead):
     lines = "".join(f"sentinel known-replica mymaster 127.0.0.1 {10000 + i}\n" for i in range(dead))
     c = make_cluster(sentinel=lines, lease=3.0, down_after=3000)
     writer = c.writer()
-    cause = wait_until(lambda: causes(c, "h1").get("dead-replicas"), 30, "status reports them", every=0.5)
+    cause = eventually(lambda: causes(c, "h1").get("dead-replicas"), "status reports them", every=0.5, patience=30)
     assert f"lists {dead} dead replicas" in cause["text"] and "SENTINEL RESET mymaster" in cause["next"]
     assert "SENTINEL RESET" in c.svipctl("h1", "status").stdout
     assert not any("too many" in c.hosts[name].log() for name in c.nodes), "no reply was too large"
@@ -28,7 +28,7 @@ def test_a_handover_works_among_dead_replicas_and_status_suggests_a_reset(make_c
         assert writer.lost(r) == 0
 
     for name in c.sentinels:
-        wait_until(lambda: c.sentinel_view(name)["flags"] == ["master"] and c.sentinel_view(name)["addr"] == new, 30, c.describe)
+        eventually(lambda: c.sentinel_view(name)["flags"] == ["master"] and c.sentinel_view(name)["addr"] == new, c.describe, patience=30)
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "RESET", "mymaster")
-    wait_until(lambda: "dead-replicas" not in causes(c, new), 40, "the warning ends", every=0.5)
+    eventually(lambda: "dead-replicas" not in causes(c, new), "the warning ends", every=0.5, patience=40)

@@ -10,7 +10,7 @@ import netns
 import pytest
 from cluster import Instance, program
 from hostnames import own_names
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 
 VIP = "10.77.0.50"
 ON_AND_OFF = pytest.mark.parametrize("auto", ["on", pytest.param("off", marks=pytest.mark.auto_failover_off)])
@@ -42,9 +42,9 @@ def test_first_start_gives_the_address_to_the_master_alone(make_cluster, record)
 
 
 def test_status_tells_what_is(cluster):
-    wait_until(lambda: all(p["instances"][0]["state"] == "backup" for p in cluster.status("h1")["peers"]), 5,
+    eventually(lambda: all(p["instances"][0]["state"] == "backup" for p in cluster.status("h1")["peers"]),
                "the peers have told that they are backup")
-    wait_until(lambda: all(x["state"] == "connected" and x["views"] for x in cluster.status("h1")["sentinels"]), 20, cluster.describe)
+    eventually(lambda: all(x["state"] == "connected" and x["views"] for x in cluster.status("h1")["sentinels"]), cluster.describe)
     s = cluster.status("h1")
     assert (s["schema"], s["cluster"], s["node"], s["maintenance"]) == (1, "test", "10.77.0.11", False)
     assert s["pid"] == cluster.hosts["h1"].procs["svipd"].pid
@@ -82,7 +82,7 @@ def test_a_killed_master_moves_the_address(cluster, record, auto):
     killed = cluster.kill_redis("h1")
     new = moved(cluster, record, poller, writer, killed, "h1")
     assert cluster.observer.moves(VIP)[-1] == new
-    wait_until(lambda: cluster.instance("h1")["state"] == "backup", 5, "h1 is backup")
+    eventually(lambda: cluster.instance("h1")["state"] == "backup", "h1 is backup")
     with cluster.redis(new) as r:
         record("acknowledged writes lost", writer.lost(r))
 
@@ -92,7 +92,7 @@ def test_a_host_without_power_loses_the_address_to_the_new_master(cluster, recor
     poller, writer = cluster.poller(), cluster.writer()
     off = cluster.power_off("h1")
     new = moved(cluster, record, poller, writer, off, "h1")
-    wait_until(lambda: cluster.peer(new, "h1")["state"] != "alive", 10, "the dead host is not alive")
+    eventually(lambda: cluster.peer(new, "h1")["state"] != "alive", "the dead host is not alive")
     cluster.boot("h1")
     cluster.wait_peers()
     time.sleep(2)
@@ -126,8 +126,8 @@ def test_writes_go_on_when_a_planned_failover_is_given_up(make_cluster):
         c.signal(name, signal.SIGSTOP, "redis-6379")
     try:
         asked = c.sentinel_failover(via="h2")
-        wait_until(lambda: c.instance("h1")["writes_held_ms"] > 0, 5, "writes wait")
-        wait_until(lambda: c.instance("h1")["writes_held_ms"] == 0, 7, "Sentinel gives up")
+        eventually(lambda: c.instance("h1")["writes_held_ms"] > 0, "writes wait")
+        eventually(lambda: c.instance("h1")["writes_held_ms"] == 0, "Sentinel gives up")
     finally:
         for name in ("h2", "h3"):
             c.signal(name, signal.SIGCONT, "redis-6379")
@@ -188,7 +188,7 @@ def test_a_master_that_sentinel_names_but_that_is_dead_gets_no_address(make_clus
     c.wait_holder("h1")
     c.kill_redis("h1")
     c.wait_holder(None, timeout=15)
-    i = wait_until(lambda: (x := c.instance("h1"))["state"] in ("fault", "backup") and x, 5, "h1 says so")
+    i = eventually(lambda: (x := c.instance("h1"))["state"] in ("fault", "backup") and x, "h1 says so")
     assert i["reason"] in ("redis-not-master", "master-down")
     c.start_redis("h1")
     c.wait_holder("h1")
@@ -216,7 +216,7 @@ def test_started_before_its_own_address_is_there_it_waits_and_says_so(make_clust
     check = netns.run(host.ns, program("svipd"), "-t", "-f", str(host.dir / "svipd.conf"))
     assert "warning: none of `nodes` is an address of this host yet: svipd would wait for it" in check
     c.start_svipd("h1", wait=False)
-    wait_until(lambda: "waiting: none of `nodes` is an address of this host yet" in host.log(), 5, host.log)
+    eventually(lambda: "waiting: none of `nodes` is an address of this host yet" in host.log(), host.log)
     c.signal("h1", signal.SIGHUP)
     time.sleep(1.5)
     assert c.running("h1") and host.log().count("waiting:") == 1
@@ -231,7 +231,7 @@ def test_started_before_names_can_be_looked_up_it_waits_and_says_so(make_cluster
     hosts = own_names(monkeypatch, tmp_path)
     c = make_cluster(start=False, settings={"sentinels": '{ "s1.example", "s2.example", "s3.example" }'})
     c.start()
-    wait_until(lambda: "sentinel s1.example:26379: waiting for its address: " in c.hosts["h1"].log(), 15, c.hosts["h1"].log)
+    eventually(lambda: "sentinel s1.example:26379: waiting for its address: " in c.hosts["h1"].log(), c.hosts["h1"].log)
     assert c.holders() == set()
     hosts.write_text("".join(f"{c.address(n)} s{i}.example\n" for i, n in enumerate(c.nodes, 1)))
     c.wait_holder("h1", timeout=60)

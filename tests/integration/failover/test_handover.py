@@ -13,7 +13,7 @@ import pytest
 from cluster import SENTINEL_PORT, program, server
 from handovers import handover, refused, set_priority, steps
 from hostnames import HOSTNAMES, by_names, monitor_by_name, start_announced
-from netns import now, wait_until
+from netns import eventually, now
 from resp import pairs
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -39,7 +39,6 @@ def unmoved(c, writer, since, longest=None):
         assert writer.outage(since)[0] < longest, writer.outage(since)
 
 
-@pytest.mark.long
 def test_handovers_there_and_back_lose_nothing(cluster, record):
     c, last = cluster, "h1"
     writer = c.writer()
@@ -66,15 +65,15 @@ def test_it_is_refused_where_it_can_not_work(cluster):
     assert c.svipctl("h1", "handover", "mymaster", "61").returncode == 2
     set_priority(c, 0, "h2")
     c.svipctl("h3", "maintenance", "on")
-    wait_until(lambda: c.peer("h1", "h3")["maintenance"], 5, "h1 hears of the maintenance")
+    eventually(lambda: c.peer("h1", "h3")["maintenance"], "h1 hears of the maintenance")
     refused(c, "h1", "10.77.0.13:6379, which is on a node that could not hold the VIP: maintenance is on there")
     c.stop_svipd("h3")
     refused(c, "h1", "VIP: its svipd is ")  # stopping; on a slow machine it isn't heard by now
-    wait_until(lambda: c.peer("h1", "h3")["state"] != "alive", 10, "h1 misses h3")
+    eventually(lambda: c.peer("h1", "h3")["state"] != "alive", "h1 misses h3")
     refused(c, "h1", "VIP: its svipd is not responding")
     for name in ("h2", "h3"):
         c.end(name, "sentinel")
-    wait_until(lambda: not c.instance("h1")["holding"], 10, "no majority, no holder")
+    eventually(lambda: not c.instance("h1")["holding"], "no majority, no holder")
     assert refused(c, "h1", "")["error"] == "not-holder"
     for name in ("h2", "h3"):
         c.start_sentinel(name)
@@ -115,13 +114,12 @@ def test_a_replica_that_may_not_be_promoted_is_none(cluster):
     unmoved(c, writer, since)
 
 
-@pytest.mark.long
 def test_the_lowest_priority_alone_counts(cluster):
     c = cluster
     writer = c.writer()
     set_priority(c, 10, "h3")
     c.stop_svipd("h2")
-    wait_until(lambda: c.peer("h1", "h2")["state"] != "alive", 10, "h1 misses h2")
+    eventually(lambda: c.peer("h1", "h2")["state"] != "alive", "h1 misses h2")
     status, answer = handover(c, "h1")
     assert status == 0, answer
     assert c.wait_settled(but=["h1"]) == "h3"
@@ -141,7 +139,7 @@ def test_a_backup_is_no_replica(cluster):
     def remembered(name):
         with c.redis(name, SENTINEL_PORT) as s:
             return "0" in [pairs(r)["port"] for r in s.call("SENTINEL", "REPLICAS", "mymaster")]
-    wait_until(lambda: all(map(remembered, c.sentinels)), 15, "Sentinels have seen the backup")
+    eventually(lambda: all(map(remembered, c.sentinels)), "Sentinels have seen the backup")
     status, answer = handover(c, "h1")
     assert (status, steps(answer)) == (0, STEPS), answer
     new = c.wait_settled(but=["h1"])
@@ -162,7 +160,7 @@ def test_two_at_once_are_one(make_cluster):
         for _ in range(3):  # it catches up for 2 s: a slow machine may ask too late
             seen = c.hosts["h1"].log().count("handover: catching-up")
             first = c.begin_svipctl("h1", "handover", "mymaster", "--now", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-            wait_until(lambda: c.hosts["h1"].log().count("handover: catching-up") > seen, 15, "the first one has begun")
+            eventually(lambda: c.hosts["h1"].log().count("handover: catching-up") > seen, "the first one has begun")
             answer = handover(c, "h1", "--now")[1]
             if answer["error"] != "handover-failed":
                 break
@@ -194,7 +192,7 @@ def test_a_redis_that_dies_ends_it(make_cluster):
     c.signal("h2", signal.SIGSTOP, "redis-6379")
     try:
         first = c.begin_svipctl("h1", "-j", "handover", "mymaster", "--now", stdout=subprocess.PIPE)
-        wait_until(lambda: "handover: catching-up" in c.hosts["h1"].log(), 15, "it has begun")
+        eventually(lambda: "handover: catching-up" in c.hosts["h1"].log(), "it has begun")
         c.kill_redis("h1")
         answer = json.loads(first.communicate(timeout=20)[0])
     finally:
@@ -224,7 +222,7 @@ def test_a_stop_that_can_not_hand_over_stops_all_the_same(make_cluster):
     c = make_cluster(settings={"handover-on-stop": '"on"'})
     for name in ("h2", "h3"):
         c.stop_svipd(name)
-    wait_until(lambda: c.peer("h1", "h2")["state"] != "alive", 10, "h1 misses h2")
+    eventually(lambda: c.peer("h1", "h2")["state"] != "alive", "h1 misses h2")
     assert c.stop_svipd("h1", timeout=5) == 0
     assert "handover: failed" in c.hosts["h1"].log("svipd")
     c.wait_holder(None)
@@ -236,7 +234,7 @@ def test_a_second_signal_does_not_wait(make_cluster):
     c.signal("h2", signal.SIGSTOP, "redis-6379")
     try:
         c.signal("h1", signal.SIGTERM)
-        wait_until(lambda: re.search("handover: (waiting|catching-up)", c.hosts["h1"].log()), 15, "it has begun")
+        eventually(lambda: re.search("handover: (waiting|catching-up)", c.hosts["h1"].log()), "it has begun")
         assert c.stop_svipd("h1", timeout=5) == 0
         assert "failed" in c.hosts["h1"].log() and "svipd stops" in c.hosts["h1"].log()
     finally:
@@ -302,12 +300,11 @@ def test_a_redis_that_hangs_or_has_too_many_clients_is_not_gone(make_cluster):
     assert "redis-gone" not in c.hosts["h1"].log() and c.named() == "h1"
 
 
-@pytest.mark.long
 def test_no_replica_is_asked_for_again_and_then_left_to_sentinel(make_cluster):
     c = make_cluster(down_after=20000, settings={"expedite-failover": '"200ms"'})
     set_priority(c, 0, "h2", "h3")
     c.kill_redis("h1")
-    wait_until(lambda: "its own down-after-milliseconds decides" in c.hosts["h1"].log(), 10, "svipd gives up")
+    eventually(lambda: "its own down-after-milliseconds decides" in c.hosts["h1"].log(), "svipd gives up")
     log = c.hosts["h1"].log()
     assert log.count("is asked to fail over at once") == 4 and log.count("reason=redis-gone") == 1
     c.start_redis("h1")
@@ -326,7 +323,7 @@ def test_replicas_and_masters_may_be_known_by_name(make_cluster, monkeypatch, tm
     start_announced(c)
     c.wait_peers()
     c.stop_svipd("h3")
-    wait_until(lambda: c.peer("h1", "h3")["state"] != "alive", 10, "h1 misses h3")
+    eventually(lambda: c.peer("h1", "h3")["state"] != "alive", "h1 misses h3")
     status, answer = handover(c, "h1")
     assert (status, steps(answer)) == (0, STEPS), answer
 
@@ -347,7 +344,7 @@ def test_a_sentinel_in_tilt_is_passed_over(cluster):
     c.signal("h1", signal.SIGSTOP, "sentinel")
     time.sleep(3)
     c.signal("h1", signal.SIGCONT, "sentinel")
-    wait_until(lambda: "+tilt" in c.hosts["h1"].log("sentinel"), 5, "it is in TILT")
+    eventually(lambda: "+tilt" in c.hosts["h1"].log("sentinel"), "it is in TILT")
     c.wait_holder("h1")
     time.sleep(2)
     status, answer = handover(c, "h1", "--now")
@@ -381,11 +378,11 @@ def test_a_replica_that_is_not_announced_is_waited_for_unless_its_priority_is_0(
     with c.redis("h2") as r:
         r.call("CONFIG", "SET", "replica-announced", "no")
         with c.hurried():
-            wait_until(lambda: heard("replica_announced:0"), 15, "Sentinels have heard of it", every=0.2)
+            eventually(lambda: heard("replica_announced:0"), "Sentinels have heard of it", every=0.2)
         stopped(lambda: refused(c, "h1", "the replica 10.77.0.12:6379 is ", "--now"))
         r.call("CONFIG", "SET", "replica-priority", "0")
         with c.hurried():
-            wait_until(lambda: heard("slave_priority:0"), 15, "Sentinels have heard of its priority", every=0.2)
+            eventually(lambda: heard("slave_priority:0"), "Sentinels have heard of its priority", every=0.2)
 
     def moved():
         status, answer = handover(c, "h1", "--now")
@@ -397,7 +394,7 @@ def test_a_master_that_is_made_a_replica_by_hand_is_told_at_once(cluster):
     c = cluster
     with c.redis("h1") as r:
         r.call("REPLICAOF", c.address("h2"), "6379")
-        wait_until(lambda: "has been made a replica" in c.hosts["h1"].log(), 2, "the log says so")
+        eventually(lambda: "has been made a replica" in c.hosts["h1"].log(), "the log says so")
         assert "redis-replica" in [x["cause"] for x in json.loads(c.svipctl("h1", "-j", "status").stdout)["causes"]]
         r.call("REPLICAOF", "NO", "ONE")
 
@@ -408,7 +405,7 @@ def test_a_restart_amid_a_handover_gives_the_writes_back(make_cluster):
     c.signal("h2", signal.SIGSTOP, "redis-6379")
     try:
         first = c.begin_svipctl("h1", "handover", "mymaster", "--now", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        wait_until(lambda: "handover: catching-up" in c.hosts["h1"].log(), 15, "writes wait")
+        eventually(lambda: "handover: catching-up" in c.hosts["h1"].log(), "writes wait")
         c.end("h1", "svipd", signal.SIGUSR2)
         first.communicate(timeout=20)
         with c.redis("h1") as r:

@@ -12,7 +12,7 @@ import time
 import pytest
 from cluster import SENTINEL_PORT
 from handovers import handover, refused, set_priority, steps
-from netns import now, wait_until
+from netns import eventually, now
 from outages import FailoverWatch
 from resp import RespError, encode, pairs
 
@@ -49,7 +49,7 @@ def begin_and_stall(c, seconds):
             replica.call("AUTH", "test", "x")
             replica.call("ACL", "SETUSER", "default", "-client|pause")
         process = begin(c)
-        wait_until(lambda: "handover: asked" in c.hosts["h1"].log(), 20, "Sentinel is asked", every=0.005)
+        eventually(lambda: "handover: asked" in c.hosts["h1"].log(), "Sentinel is asked", every=0.005)
         for replica in (h2, h3):
             replica.call("CLIENT", "PAUSE", int(seconds * 1000), "ALL")
     return process
@@ -84,7 +84,7 @@ def test_an_automatic_failover_does_not_pass_for_the_handover_that_it_follows(ma
     """It may begin between two of svipctl's polls, and says nothing about lost writes."""
     c = make_cluster(lease=2.0, settings={"auto-failover": '"on"'}, **DEFAULTS)
     c.kill_redis("h1")
-    wait_until(lambda: "auto-failover: done" in c.hosts["h1"].log(), 30, c.describe)
+    eventually(lambda: "auto-failover: done" in c.hosts["h1"].log(), c.describe, patience=30)
     done = c.svipctl("h1", "-j", "handover", "mymaster", "progress")
     answer = json.loads(done.stdout)
     assert done.returncode == 1 and "automatic failover" in answer["message"] and answer["next"], answer
@@ -107,7 +107,7 @@ def test_a_promotion_that_never_happens_stops_writes_for_as_long_as_the_manual_s
 
 def test_a_disabled_command_is_refused_before_writes_are_paused(make_cluster):
     c = make_cluster(redis='rename-command CONFIG ""\n', **DEFAULTS)
-    wait_until(lambda: "rename-command" in c.svipctl("h1", "-j", "status").stdout, 20, "svipd knows")
+    eventually(lambda: "rename-command" in c.svipctl("h1", "-j", "status").stdout, "svipd knows")
     assert "rename-command" in refused(c, "h1", "CONFIG command is disabled")["next"]
     assert "holding-writes" not in c.hosts["h1"].log()
 
@@ -116,7 +116,7 @@ def test_the_pause_outlasts_the_lease_of_a_killed_svipd(make_cluster):
     c = make_cluster(lease=10.0, **DEFAULTS)
     writer = c.writer()
     process = begin(c)
-    wait_until(lambda: "handover: moving" in c.hosts["h1"].log(), 20, "Sentinel fails over", every=0.005)
+    eventually(lambda: "handover: moving" in c.hosts["h1"].log(), "Sentinel fails over", every=0.005)
     c.end("h1", "svipd")
     process.communicate(timeout=20)
     nothing_lost(c, writer, "h1")
@@ -140,7 +140,7 @@ def test_it_waits_while_a_sentinel_reports_a_replica_as_master(make_cluster):
     with c.redis("h2") as r:
         r.call("REPLICAOF", "NO", "ONE")
         with c.hurried():
-            wait_until(lambda: "master" in roles(), 15, "Sentinel sees a second master")
+            eventually(lambda: "master" in roles(), "Sentinel sees a second master")
         r.call("REPLICAOF", c.address("h1"), 6379)
     c.wait_replicas("h1")
     status, answer = handover(c, "h1", "--now")
@@ -234,8 +234,8 @@ def test_a_master_whose_node_is_in_fault_is_handed_over(make_cluster):
     c.stop_svipd("h1")
     c.write_config_anew("h1", c.config().replace('"eth0"', '"missing0"'))
     c.start_svipd("h1")
-    wait_until(lambda: c.instance("h1")["state"] == "fault", 15, c.describe)
-    wait_until(lambda: c.peer("h1", "h2")["state"] == c.peer("h1", "h3")["state"] == "alive", 15, c.describe)
+    eventually(lambda: c.instance("h1")["state"] == "fault", c.describe)
+    eventually(lambda: c.peer("h1", "h2")["state"] == c.peer("h1", "h3")["state"] == "alive", c.describe)
     time.sleep(2 * c.lease)
     assert c.holders() == set()
     status, answer = handover(c, "h1", "--now")
@@ -258,10 +258,10 @@ def test_a_demoted_master_is_not_unpaused_while_it_has_the_address(make_cluster)
     """As in a coordinated failover, where the pause is Sentinel's."""
     c = make_cluster(redis='rename-command CONFIG ""\n', **DEFAULTS)  # the failover goes nowhere
     c.sentinel_failover(via="h2")
-    wait_until(lambda: c.instance("h1")["writes_held_ms"] > 0, 5, "writes are paused")
+    eventually(lambda: c.instance("h1")["writes_held_ms"] > 0, "writes are paused")
     with c.redis("h1") as r:
         r.call("REPLICAOF", c.address("h2"), 6379)
-        wait_until(lambda: "redis-replica" in c.svipctl("h1", "-j", "status").stdout, 5, "svipd has noticed")
+        eventually(lambda: "redis-replica" in c.svipctl("h1", "-j", "status").stdout, "svipd has noticed")
         assert c.holders() == {"h1"} and "client|unpause" not in r.call("INFO", "commandstats")
         r.call("REPLICAOF", "NO", "ONE")
     assert "REPLICAOF NO ONE" not in c.hosts["h1"].log()
@@ -290,7 +290,7 @@ def test_a_stop_keeps_serving_until_a_handover_is_possible(make_cluster):
     set_priority(c, 0, "h2")
     c.stop_svipd("h3")
     c.signal("h1", signal.SIGTERM)
-    wait_until(lambda: "will try again" in c.hosts["h1"].log(), 10, "the first attempt has failed")
+    eventually(lambda: "will try again" in c.hosts["h1"].log(), "the first attempt has failed")
     time.sleep(3)
     writer.wait_writing()
     assert c.holders() == {"h1"} and "holding-writes" not in c.hosts["h1"].log()
@@ -300,7 +300,6 @@ def test_a_stop_keeps_serving_until_a_handover_is_possible(make_cluster):
     nothing_lost(c, writer, "h1")
 
 
-@pytest.mark.long
 def test_a_stop_that_runs_out_of_time_requests_the_failover_anyway(make_cluster):
     c = make_cluster(settings=ON_STOP, down_after=5000)
     for name in c.nodes:  # the new master would refuse writes, so no handover is made
@@ -311,7 +310,6 @@ def test_a_stop_that_runs_out_of_time_requests_the_failover_anyway(make_cluster)
     c.wait_named("h1")
 
 
-@pytest.mark.long
 def test_rolling_reboots_lose_nothing(make_cluster, record):
     c = make_cluster(lease=2.0, settings=ON_STOP, **DEFAULTS)
     failovers = c.add(FailoverWatch(c))
@@ -342,8 +340,8 @@ def test_a_hundred_handovers_under_load_lose_nothing(make_cluster, settings):
         for _ in range(int(os.environ.get("SVIP_HANDOVERS", "100"))):
             writer.wait_writing()
             c.wait_replicas(holder)
-            wait_until(lambda: all(len(known) == 2 and all(r[:2] == ("slave", "ok") for r in known.values())
-                                   for known in c.replicas(c.instances[0]).values()), 40, "Sentinels know the replicas")
+            eventually(lambda: all(len(known) == 2 and all(r[:2] == ("slave", "ok") for r in known.values())
+                                   for known in c.replicas(c.instances[0]).values()), "Sentinels know the replicas", patience=40)
             status, answer = handover(c, holder, "--now")
             assert status == 0, answer
             last, holder = holder, c.wait_settled(but=[holder])

@@ -9,7 +9,7 @@ import time
 import pytest
 from cluster import Instance
 from hostnames import HOSTNAMES, by_names, monitor_by_name
-from netns import wait_until
+from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
@@ -49,8 +49,8 @@ def test_it_is_forwarded_to_a_master_whose_node_is_in_fault(make_cluster, monkey
         text = c.config().replace("\tinterface", f'\tannounce = "{name}.example:6379"\n\tinterface') if names else c.config()
         c.write_config(name, text.replace('"eth0"', '"missing0"') if name == "h1" else text)
         c.start_svipd(name)
-    wait_until(lambda: c.instance("h1")["state"] == "fault", 15, c.describe)
-    wait_until(lambda: all(c.peer(a, b)["state"] == "alive" for a in c.nodes for b in c.nodes if a != b), 15, c.describe)
+    eventually(lambda: c.instance("h1")["state"] == "fault", c.describe)
+    eventually(lambda: all(c.peer(a, b)["state"] == "alive" for a in c.nodes for b in c.nodes if a != b), c.describe)
     time.sleep(2 * c.lease)
     assert c.holders() == set()
     status, text = run(c, "h3", "handover", "--now")
@@ -62,7 +62,7 @@ def test_a_refusal_and_a_dead_svipd_are_reported_with_a_next_step(make_cluster):
     c = make_cluster(down_after=30000)
     for name in "h2", "h3":
         c.svipctl(name, "maintenance", "on")
-        wait_until(lambda: c.peer("h1", name)["maintenance"], 10, "h1 knows of the maintenance")
+        eventually(lambda: c.peer("h1", name)["maintenance"], "h1 knows of the maintenance")
     status, text = run(c, "h2", "handover", "--now")
     assert status == 1 and "maintenance" in text and "next:" in text, text
 

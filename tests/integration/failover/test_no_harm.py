@@ -10,7 +10,7 @@ from automatic import (assert_nothing_lost, break_replication, call, declines, f
                        stays)
 from cluster import Instance, server
 from handovers import handover
-from netns import wait_until
+from netns import eventually
 from resp import RespError
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -100,7 +100,6 @@ def test_a_master_that_went_on_without_its_svipd_is_not_replaced(auto):
     declines(c, "h2", "does not know the master's last replication offset")
 
 
-@pytest.mark.long
 def test_nothing_is_requested_after_a_cold_start(auto):
     c = auto()
     for node in c.nodes:
@@ -122,8 +121,8 @@ def test_a_former_master_that_has_diverged_is_not_ahead(auto, event):
     call(c, "h1", "SET", "diverged", "x" * 100000)
     new = c.wait_settled(but=["h1"])
     c.heal()
-    wait_until(lambda: role(c, "h1") == "slave", 10, "the former master is demoted")
-    wait_until(lambda: int(info(c, new)["uptime_in_seconds"]) > 10, 15, "Redis is not young")
+    eventually(lambda: role(c, "h1") == "slave", "the former master is demoted")
+    eventually(lambda: int(info(c, new)["uptime_in_seconds"]) > 10, "Redis is not young")
     if event == "svipd":
         c.end(new, "svipd", signal.SIGUSR2)
         c.start_svipd(new)
@@ -148,7 +147,7 @@ def test_keys_that_expired_during_a_restart_are_not_lost_data(auto):
 def test_keys_that_a_stale_replica_still_has_are_not_lost_data(auto):
     c = auto(SLOW_RESTART, redis=AOF)
     fill(c)
-    wait_until(lambda: call(c, "h2", "DBSIZE") == 200, 5, "replicated")
+    eventually(lambda: call(c, "h2", "DBSIZE") == 200, "replicated")
     break_replication(c, "h2")
     call(c, "h1", "FLUSHALL")
     time.sleep(3)
@@ -182,7 +181,7 @@ def test_a_restarted_master_serves_soon_if_no_failover_can_follow(auto):
     c.kill_redis("h1")
     erase(c, "h1")
     c.start_redis("h1")
-    wait_until(lambda: "no failover has replaced" in c.hosts["h1"].log(), 15, "it gives up well before 30 s")
+    eventually(lambda: "no failover has replaced" in c.hosts["h1"].log(), "it gives up well before 30 s")
     c.wait_holder("h1")
     assert failovers(c) == 0
 
@@ -212,7 +211,6 @@ def test_short_cuts_cause_no_failover(auto):
         assert failovers(c) == 0
 
 
-@pytest.mark.long
 def test_a_sentinel_that_cannot_fail_over_is_not_waited_for_for_ever(auto):
     c = auto(down_after=2000)
     for node in c.nodes:  # it has voted, and starts nothing for six minutes
@@ -228,10 +226,10 @@ def test_a_master_that_is_cut_off_takes_no_writes_and_is_demoted_on_its_return(a
     c = auto()
     direct = c.writer(vip=c.address("h1"))
     c.isolate("h1")
-    wait_until(lambda: is_paused(c, "h1"), 5, "writes are paused")
+    eventually(lambda: is_paused(c, "h1"), "writes are paused")
     new = c.wait_settled(but=["h1"])
     c.heal()
-    wait_until(lambda: role(c, "h1") == "slave", 6, "it is demoted before Sentinel would")
+    eventually(lambda: role(c, "h1") == "slave", "it is demoted before Sentinel would")
     with c.redis(new) as r:
         assert direct.lost(r) <= 2
 
@@ -240,9 +238,9 @@ def test_the_pause_ends_with_the_cut(auto):
     c = auto({"auto-failover-after": '"60s"'})
     writer = c.writer()
     c.isolate("h1")
-    wait_until(lambda: is_paused(c, "h1"), 5, "writes are paused")
+    eventually(lambda: is_paused(c, "h1"), "writes are paused")
     c.heal()
-    wait_until(lambda: not is_paused(c, "h1"), 6, "writes resume")
+    eventually(lambda: not is_paused(c, "h1"), "writes resume")
     c.wait_holder("h1")
     assert_nothing_lost(c, writer, "h1")
 
@@ -253,8 +251,8 @@ def test_the_pause_never_makes_sentinel_fail_over(auto):
         firewall(c, node, "udp dport 8386 drop")
     c.end("h1", "sentinel")
     firewall(c, "h1", "tcp sport 26379 drop")  # the Sentinels still reach Redis
-    wait_until(lambda: is_paused(c, "h1"), 5, "writes are paused")
-    wait_until(lambda: not is_paused(c, "h1"), 6, "writes resume")
+    eventually(lambda: is_paused(c, "h1"), "writes are paused")
+    eventually(lambda: not is_paused(c, "h1"), "writes resume")
     stays(c, 5)
     assert "+sdown master" not in c.hosts["h2"].log("sentinel")
 
@@ -273,7 +271,7 @@ def test_a_former_master_that_starts_again_is_demoted_at_once(auto, how):
     c.kill_redis("h1") if how == "redis" else c.power_off("h1")
     c.wait_settled(but=["h1"])
     c.start_redis("h1") if how == "redis" else c.boot("h1")
-    wait_until(lambda: "demoting it" in c.hosts["h1"].log() and role(c, "h1") == "slave", 10, "svipd demotes it")
+    eventually(lambda: "demoting it" in c.hosts["h1"].log() and role(c, "h1") == "slave", "svipd demotes it")
 
 
 def test_a_redis_that_once_crashed_as_master_gets_the_vip_when_it_is_promoted_again(auto):
@@ -281,7 +279,7 @@ def test_a_redis_that_once_crashed_as_master_gets_the_vip_when_it_is_promoted_ag
     c.kill_redis("h1")
     new = c.wait_settled(but=["h1"])
     c.start_redis("h1")
-    wait_until(lambda: role(c, "h1") == "slave" and info(c, "h1")["master_link_status"] == "up", 30, "it is in sync")
+    eventually(lambda: role(c, "h1") == "slave" and info(c, "h1")["master_link_status"] == "up", "it is in sync", patience=30)
     assert c.svipctl(new, "wait-ready", timeout=70).returncode == 0
     status, answer = handover(c, new, "--to", c.address("h1"))
     assert status == 0 and c.holders() == {"h1"}, answer
@@ -298,7 +296,7 @@ def test_an_unrelated_redis_is_never_demoted(auto):
     c.stop_svipd(other)
     c.write_config(other, c.config(instances=[Instance(port=7000)]))
     c.start_svipd(other)
-    wait_until(lambda: ":7000: connected" in c.hosts[other].log(), 10, "svipd takes it for its own")
+    eventually(lambda: ":7000: connected" in c.hosts[other].log(), "svipd takes it for its own")
     time.sleep(3)
     with c.redis(other, 7000) as r:
         assert r.call("ROLE")[0] == "master"
@@ -312,7 +310,7 @@ def test_a_stop_while_auto_failover_is_paused_does_not_promote_a_replica_that_is
         break_replication(c, node)
     time.sleep(3)
     stop_redis(c, "h1")
-    wait_until(lambda: "refused" in c.svipctl("h1", "-j", "status").stdout, 10, "svipd knows")
+    eventually(lambda: "refused" in c.svipctl("h1", "-j", "status").stdout, "svipd knows")
     assert c.stop_svipd("h1", timeout=90) == 0
     assert failovers(c) == 0
     c.start_redis("h1")

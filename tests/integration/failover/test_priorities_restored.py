@@ -6,7 +6,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from netns import wait_until
+from netns import eventually
 from preload import no_asan, preload
 from resp import RespError
 
@@ -47,8 +47,8 @@ def state(c, name):
 
 def wait_restored(c, **changed):
     wanted = {name: (priority, priority, False) for name, priority in {**PRIORITIES, **changed}.items()}
-    wait_until(lambda: {name: state(c, name) for name in c.nodes} == wanted, 90,
-               lambda: f"restored: {[state(c, name) for name in c.nodes]}\n{c.describe()}")
+    eventually(lambda: {name: state(c, name) for name in c.nodes} == wanted,
+               lambda: f"restored: {[state(c, name) for name in c.nodes]}\n{c.describe()}", patience=90)
 
 
 @pytest.fixture
@@ -72,12 +72,12 @@ def test_a_record_is_kept_until_redis_is_back_and_allows_everything(ranked):
     leave_steered(c, "h3")
     c.kill_redis("h3")
     c.start_svipd("h3")
-    wait_until(lambda: "redis 10.77.0.13:6379: refused" in c.hosts["h3"].log(), 20, "svipd has missed Redis")
+    eventually(lambda: "redis 10.77.0.13:6379: refused" in c.hosts["h3"].log(), "svipd has missed Redis")
     conf = c.hosts["h3"].dir / "redis-6379.d/redis.conf"
     conf.write_text(re.sub(r"^user default .*\n", "", conf.read_text(), flags=re.M)
                     + "user default on nopass ~* &* +@all -config|rewrite\n")
     c.start_redis("h3")
-    wait_until(lambda: "cannot save replica-priority 70" in c.hosts["h3"].log(), 30, "CONFIG REWRITE is refused")
+    eventually(lambda: "cannot save replica-priority 70" in c.hosts["h3"].log(), "CONFIG REWRITE is refused", patience=30)
     assert state(c, "h3") == (70, 1, True)
     with c.redis("h3") as r:
         r.call("ACL", "SETUSER", "default", "+config|rewrite")
@@ -107,12 +107,12 @@ def test_a_record_follows_into_a_new_state_directory(ranked):
     c.write_config("h3", c.config(**{"state-directory": f'"{directory}"'}))
     c.start_svipd("h3")
     moved = directory / "svipd.conf.priorities"
-    wait_until(lambda: moved.exists() and not record(c, "h3").exists(), 20, "the record has moved")
+    eventually(lambda: moved.exists() and not record(c, "h3").exists(), "the record has moved")
     c.end("h3", "svipd")
     c.start_redis("h3")
     c.start_svipd("h3")
     wait_restored(c)
-    wait_until(lambda: not moved.exists(), 20, "the record is removed")
+    eventually(lambda: not moved.exists(), "the record is removed")
 
 
 def stopped(c, name):
@@ -133,21 +133,21 @@ def steer_until(c, stopatconfig, point):
         if not stopped(c, "h3") and (handover is None or handover.poll() not in (None, 0)):  # a busy machine may refuse one
             handover = c.begin_svipctl("h1", "handover", "mymaster", "--to", c.address("h3"))
         return stopped(c, "h3")
-    wait_until(reached, 90, lambda: f"h3 is {point}\n{c.describe()}")
+    eventually(reached, lambda: f"h3 is {point}\n{c.describe()}", patience=90)
     return handover
 
 
 @no_asan
 @pytest.mark.parametrize("victim, point", [
-    pytest.param(victim, point, marks=pytest.mark.long if (victim, point) in IN_CI else pytest.mark.soak)
+    pytest.param(victim, point, marks=pytest.mark.ci if (victim, point) in IN_CI else pytest.mark.soak)
     for victim in ("svipd", "redis", "host", "conductor") for point in POINTS])
 def test_every_priority_is_restored_after_a_kill(ranked, stopatconfig, victim, point):
     c = ranked
     handover = steer_until(c, stopatconfig, point)
     if point == "after raise":
-        wait_until(lambda: state(c, "h3")[0] == 1, 20, "Redis has obeyed")
+        eventually(lambda: state(c, "h3")[0] == 1, "Redis has obeyed")
     if point in ("before compare", "after restore"):
-        wait_until(lambda: state(c, "h3")[1:] == (1, True), 20, "Sentinel has saved the temporary value")
+        eventually(lambda: state(c, "h3")[1:] == (1, True), "Sentinel has saved the temporary value")
     if victim == "svipd":
         c.end("h3", "svipd")
         c.start_svipd("h3")

@@ -3,7 +3,7 @@
 
 import pytest
 from handovers import set_priority
-from netns import wait_until
+from netns import eventually
 
 VIP = "10.77.0.50"
 
@@ -33,7 +33,7 @@ def test_a_killed_master_moves_the_address_before_a_majority_names_the_new_one(e
     record("outage of a writer", writer.outage(killed)[0] * 1000)
     assert earlier > 0
     assert "mymaster: backup -> master reason=all-granted" in c.hosts[new].log()
-    wait_until(lambda: c.instance(new)["reason"] in ("all-yielded", "quorum-confirmed"), 5, "a lease like any other")
+    eventually(lambda: c.instance(new)["reason"] in ("all-yielded", "quorum-confirmed"), "a lease like any other")
     with c.redis(new) as r:
         assert writer.lost(r) == 0
 

@@ -10,7 +10,7 @@ import time
 import pytest
 
 from cluster import SENTINEL_PORT
-from netns import run, wait_until
+from netns import eventually, run
 from resp import RespError
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -25,15 +25,15 @@ def causes(c, name):
 
 
 def wait_ready(c, timeout=60):
-    wait_until(lambda: all(failover(c, n)["state"] == "ready" and not causes(c, n) for n in c.nodes), timeout,
-               lambda: f"all are ready: {[(failover(c, n), causes(c, n)) for n in c.nodes]}", every=0.5)
+    eventually(lambda: all(failover(c, n)["state"] == "ready" and not causes(c, n) for n in c.nodes),
+               lambda: f"all are ready: {[(failover(c, n), causes(c, n)) for n in c.nodes]}", every=0.5, patience=timeout)
 
 
 def reported(c, cause, *values, on=None, timeout=45, severity="warning"):
     """Waits until these nodes report the cause. Returns the verdict of the first."""
     on = on or c.nodes
-    wait_until(lambda: all(cause in causes(c, n) for n in on), timeout,
-               lambda: f"{cause} is reported: {[(failover(c, n), list(causes(c, n))) for n in on]}", every=0.5)
+    eventually(lambda: all(cause in causes(c, n) for n in on),
+               lambda: f"{cause} is reported: {[(failover(c, n), list(causes(c, n))) for n in on]}", every=0.5, patience=timeout)
     found = causes(c, on[0])[cause]
     assert found["severity"] == severity and found["next"] and all(v in found["text"] + found["next"] for v in values), found
     return failover(c, on[0])
@@ -70,7 +70,7 @@ def test_a_healthy_cluster_is_ready_and_takes_about_as_long_as_it_says(make_clus
         assert f'svipd_vip_{name}{{vip="mymaster"}} {value}' in metrics
     began = time.monotonic()
     c.power_off("h1")
-    wait_until(lambda: c.holders() - {"h1"}, 60, "another node holds")
+    eventually(lambda: c.holders() - {"h1"}, "another node holds", patience=60)
     print(f"said {seconds} s, took {time.monotonic() - began:.1f} s")
     assert time.monotonic() - began > seconds / 3
 
@@ -86,7 +86,7 @@ def test_a_quorum_of_all_sentinels(cluster):
     sentinels(c, "SET", "mymaster", "quorum", "3")
     reported(c, "sentinel-quorum")
     c.power_off("h1")
-    wait_until(lambda: not c.instance("h2")["confirmations"], 20, "the master is down")
+    eventually(lambda: not c.instance("h2")["confirmations"], "the master is down")
     time.sleep(7)  # two more checks
     assert "sentinel-quorum" in causes(c, "h2"), "it explains why no failover follows"
 
@@ -139,7 +139,7 @@ def test_a_replica_without_the_data(make_cluster, how):
     assert (verdict["state"], verdict["replicas_in_sync"], answers(verdict)) == ("degraded", 1, (True, True, True))
     assert ("master_link_status:up" in redis(c, "h2", "INFO", "replication")) == (how == "cut")
     c.kill_redis("h3")
-    wait_until(lambda: failover(c, "h1")["takeover"] is False, 30, "only the stale replica is left")
+    eventually(lambda: failover(c, "h1")["takeover"] is False, "only the stale replica is left", patience=30)
 
 
 def test_a_disabled_command_and_the_failover_that_hangs_on_it(make_cluster):
@@ -157,14 +157,14 @@ def test_a_renamed_command_is_no_reason_for_a_warning(make_cluster):
 
 def test_sentinel_waits_after_an_aborted_failover(make_cluster):
     c = make_cluster(failover_timeout=180000, redis="replica-priority 0\n")
-    wait_until(lambda: all(failover(c, n)["checked_ms"] is not None for n in c.nodes), 20, "all have checked")
+    eventually(lambda: all(failover(c, n)["checked_ms"] is not None for n in c.nodes), "all have checked")
     c.signal("h1", signal.SIGSTOP, "redis-6379")
-    wait_until(lambda: any("-failover-abort" in c.hosts[n].log("sentinel") for n in c.sentinels), 40, "Sentinel gives up")
+    eventually(lambda: any("-failover-abort" in c.hosts[n].log("sentinel") for n in c.sentinels), "Sentinel gives up", patience=40)
     c.signal("h1", signal.SIGCONT, "redis-6379")
     for name in c.nodes:
         redis(c, name, "CONFIG", "SET", "replica-priority", "100")
     reported(c, "failover-delayed", "SENTINEL FAILOVER mymaster", on=["h2"])
-    wait_until(lambda: (failover(c, "h2")["takeover_ms"] or 0) > 200000, 40, "the estimate includes the delay")
+    eventually(lambda: (failover(c, "h2")["takeover_ms"] or 0) > 200000, "the estimate includes the delay", patience=40)
 
 
 def test_sentinels_in_tilt(make_cluster):
@@ -240,7 +240,7 @@ def test_a_healthy_cluster_never_gets_a_readiness_warning(make_cluster):
         c.power_off(other)
         time.sleep(3)
         c.boot(other)
-        wait_until(lambda: c.status(other), 10, "svipd is up")
+        eventually(lambda: c.status(other), "svipd is up")
 
     end = time.monotonic() + float(os.environ.get("SVIP_SOAK_SECONDS", 600))
     steps = []

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from diagnoses import verdict
-from netns import wait_until
+from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
@@ -19,10 +19,10 @@ def test_a_healthy_cluster_is_ready_and_maintenance_is_not(cluster):
     for bad in ("-1", "5s", "", "99999999999999999999"):
         assert c.svipctl("h1", "wait-ready", "--", bad).returncode == 2
     c.svipctl("h2", "maintenance", "on")
-    wait_until(lambda: c.peer("h1", "h2")["maintenance"], 10, "h1 knows of the maintenance")
+    eventually(lambda: c.peer("h1", "h2")["maintenance"], "h1 knows of the maintenance")
     assert [verdict(c, "h1", 20), verdict(c, "h2")] == [None, "node-unfit"], "a handover would be steered to h3"
     c.svipctl("h3", "maintenance", "on")
-    wait_until(lambda: verdict(c, "h1") == "node-unfit", 10, "no other node is left")
+    eventually(lambda: verdict(c, "h1") == "node-unfit", "no other node is left")
 
 
 def test_replicas_are_judged_by_their_offsets(make_cluster):
@@ -36,7 +36,7 @@ def test_replicas_are_judged_by_their_offsets(make_cluster):
     assert verdict(c, "h3", 10) is None
     with c.redis("h1") as r:
         r.call("CONFIG", "SET", "min-replicas-to-write", "1")
-    wait_until(lambda: verdict(c, "h3") == "min-replicas", 20, "h3 is the last replica in sync")
+    eventually(lambda: verdict(c, "h3") == "min-replicas", "h3 is the last replica in sync")
     c.signal("h2", signal.SIGCONT, "redis-6379")
     assert verdict(c, "h1", 30) is None
 
@@ -44,7 +44,7 @@ def test_replicas_are_judged_by_their_offsets(make_cluster):
 def test_it_waits_for_a_host_that_boots(cluster):
     c = cluster
     c.power_off("h3")
-    wait_until(lambda: verdict(c, "h1") == verdict(c, "h2") == "sentinel-majority", 20, "one Sentinel would be left")
+    eventually(lambda: verdict(c, "h1") == verdict(c, "h2") == "sentinel-majority", "one Sentinel would be left")
     done = c.svipctl("h3", "wait-ready", "0")
     assert done.returncode == 1 and "svipd.sock" in done.stderr
     with c.begin_svipctl("h3", "wait-ready", "60", stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as begun:

@@ -3,14 +3,13 @@
 
 import time
 
-import pytest
-from netns import now, wait_until
+from netns import eventually, now
 from outages import FailoverWatch
 from servers import needs_systemd, servers
 
 GAP_MAX = 2.0  # without the time that Sentinel takes. The default lease: none may have to run out
 
-pytestmark = [pytest.mark.long, needs_systemd]
+pytestmark = needs_systemd
 
 
 def check_writes(c, writer, since, failovers, record):
@@ -31,7 +30,7 @@ def test_three_holders_in_a_row_are_rebooted_without_any_care(make_cluster, reco
         name = c.wait_settled()
         host, boots = hosts[name], hosts[name].boots
         host.systemctl("--no-block", "reboot")
-        wait_until(lambda: host.boots > boots and c.status(name), 150, f"{name} is back", every=0.3)
+        eventually(lambda: host.boots > boots and c.status(name), f"{name} is back", every=0.3, patience=150)
         assert c.holders() != {name}
         time.sleep(3)
     assert c.epoch() >= 3

@@ -7,7 +7,7 @@ import subprocess
 import netns
 import pytest
 from cluster import REPO, Instance
-from netns import wait_until
+from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
@@ -51,12 +51,12 @@ def runs(c, name):
 
 def wait_runs(c, name, n):
     enough = len(runs(c, name)) + n
-    wait_until(lambda: len(runs(c, name)) >= enough, 60, f"{n} more runs on {name}")
+    eventually(lambda: len(runs(c, name)) >= enough, f"{n} more runs on {name}", patience=60)
 
 
 def wait_track(c, **verdicts):
-    wait_until(lambda: all(c.instance(name).get("track") == v for name, v in verdicts.items()), 40,
-               lambda: f"verdicts are {verdicts}\n{c.describe()}")
+    eventually(lambda: all(c.instance(name).get("track") == v for name, v in verdicts.items()),
+               lambda: f"verdicts are {verdicts}\n{c.describe()}", patience=40)
 
 
 def cause(c, name):
@@ -84,7 +84,6 @@ def test_a_failing_script_is_reported_and_never_releases_the_vip(tracked):
     assert c.holders() == {"h1"} and "master -> " not in c.hosts["h1"].log()
 
 
-@pytest.mark.long
 def test_the_master_moves_only_to_a_node_whose_script_passes(tracked):
     c = tracked(settings={"auto-failover": "on"}, lease=2.0, down_after=30000)
     c.wait_sentinels()
@@ -112,7 +111,7 @@ def test_the_gateway_example_follows_the_default_route(make_cluster):
     for family, here, absent in (((), c.hosts["h2"].ip4, "10.77.0.250"), (("-6",), c.hosts["h2"].ip6, "fd77::250")):
         assert check(*family) == (1, "no default route")
         netns.run(ns, "ip", *family, "route", "add", "default", "via", here)
-        wait_until(lambda: check(*family)[0] == 0, 20, "the gateway answers")
+        eventually(lambda: check(*family)[0] == 0, "the gateway answers")
         netns.run(ns, "ip", *family, "route", "replace", "default", "via", absent)
         assert check(*family) in ((1, f"no answer from gateway {absent}"), (0, "default route on eth0; cannot run ping"))
         assert check(*family, "-r") == (0, "default route on eth0")

@@ -16,7 +16,7 @@ import netns
 import pytest
 from cluster import Instance
 from lastword import KINDS, LastWord
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 from preload import no_asan, preload
 from restarts import lease_end
 
@@ -39,7 +39,7 @@ def slewed(tmp_path_factory):
 def ends():
     """How a holder falls silent: by each fence, stopped and killed, its clock true and slewed; half of them only where time is no matter."""
     for i, (fence, sig, slow) in enumerate(itertools.product(LATEST, (signal.SIGSTOP, signal.SIGKILL), (False, True))):
-        marks = [no_asan] * slow + [pytest.mark.long] * (i in (0, 3, 5, 6))
+        marks = [no_asan] * slow
         yield pytest.param(fence, sig, SLOW_KERNEL if slow else 1, marks=marks, id=f"{fence}-{sig.name}-{'slewed' if slow else 'true'}")
 
 
@@ -53,10 +53,10 @@ def test_the_last_answer_is_no_later_than_the_fence_allows(make_cluster, record,
     client, late = c.hosts["client"], {kind: [] for kind in KINDS}
     word = c.add(LastWord(client, VIP, c.hosts["h1"].mac))
     for run in range(RUNS):
-        wait_until(lambda: all(t and now() - t < 0.1 for t in word.last().values()), 15,
+        eventually(lambda: all(t and now() - t < 0.1 for t in word.last().values()),
                    lambda: f"h1 answers each kind of question: {word.last()}\n{c.describe()}")
         before = lease_end(c, "h1", rate) or 0
-        wait_until(lambda: (lease_end(c, "h1", rate) or 0) > before + 0.01, 15, "h1 has recorded a renewal", every=0.02)
+        eventually(lambda: (lease_end(c, "h1", rate) or 0) > before + 0.01, "h1 has recorded a renewal", every=0.02)
         time.sleep(0.05 + 0.037 * (run % 10))  # anywhere between two renewals
         if sig == signal.SIGKILL:
             c.end("h1", "svipd", sig)
@@ -92,7 +92,7 @@ def test_a_killed_holder_falls_silent_whatever_name_its_interface_has_or_gets(ma
     c.wait_holder("h1")
     ip("link set eth0 name wan0", ns=c.hosts["h1"].ns, check=False)  # while it is up only since Linux 6.2
     word = c.add(LastWord(c.hosts["client"], VIP, c.hosts["h1"].mac))
-    wait_until(lambda: all(word.last().values()), 15, "h1 answers each kind of question")
+    eventually(lambda: all(word.last().values()), "h1 answers each kind of question")
     c.end("h1", "svipd", signal.SIGKILL)
     end = lease_end(c, "h1")
     time.sleep(max(0, end - now()) + 0.5)
@@ -107,10 +107,10 @@ def test_a_lease_is_good_for_all_of_its_time_though_the_kernel_counts_quickly(ma
         c.start()
     c.wait_holder("h1")
     word, ends = c.add(LastWord(c.hosts["client"], VIP, c.hosts["h1"].mac)), []
-    wait_until(lambda: all(word.last().values()), 15, "h1 answers each kind of question")
+    eventually(lambda: all(word.last().values()), "h1 answers each kind of question")
     for name in c.nodes:
         c.signal(name, signal.SIGSTOP, "sentinel")
-    wait_until(lambda: ends.append(lease_end(c, "h1", QUICK_KERNEL)) or ends[-1] is None, 10, "h1 has let go")
+    eventually(lambda: ends.append(lease_end(c, "h1", QUICK_KERNEL)) or ends[-1] is None, "h1 has let go")
     left = {kind: (ends[-2] - t) * QUICK_KERNEL for kind, t in word.last().items()}
     record("lease left at the last answer", max(left.values()) * 1000)
     assert max(left.values()) < 0.5, left
@@ -154,8 +154,8 @@ def test_the_tables_are_there_and_go_with_a_clean_stop(cluster):
 
 
 @pytest.mark.parametrize("hand", ["flush ruleset", "delete table netdev svipd-test", "flush set inet svipd-test alive4",
-                                  pytest.param("flush chain inet svipd-test in", marks=pytest.mark.long),
-                                  pytest.param("delete table arp svipd-test", marks=pytest.mark.long)])
+                                  "flush chain inet svipd-test in",
+                                  "delete table arp svipd-test"])
 def test_another_hand_is_noticed_and_mended_and_nobody_feels_it(make_cluster, hand):
     cluster = make_cluster(probe=not hand.startswith("flush set"))  # ARP is answered while only IP is shut
     ns, writer = cluster.hosts["h1"].ns, cluster.writer()
@@ -164,7 +164,7 @@ def test_another_hand_is_noticed_and_mended_and_nobody_feels_it(make_cluster, ha
     for _ in range(3):
         since = now()
         netns.run(ns, "nft", hand)
-        wait_until(lambda: rules(cluster, "h1") == want, 3, "the tables are back")
+        eventually(lambda: rules(cluster, "h1") == want, "the tables are back")
         time.sleep(0.3)
         writer.wait_writing()
         gaps.append(writer.outage(since)[0])
@@ -183,7 +183,7 @@ def test_nft_loads_what_it_shows(make_cluster):
     c = make_cluster(hosts=1, sentinels=["h1"], settings={"cluster": f'"{63 * "c"}"'})
     ns = c.hosts["h1"].ns
     netns.run(ns, "nft", "add table ip mine; add chain ip mine in; add rule ip mine in ct state new drop")
-    saved = wait_until(lambda: "translated" in (shown := netns.run(ns, "nft", "list", "ruleset")) and shown, 5, "all rules that there are")
+    saved = eventually(lambda: "translated" in (shown := netns.run(ns, "nft", "list", "ruleset")) and shown, "all rules that there are")
     netns.run(ns, "nft", "-c", "-f", "-", text="flush ruleset\n" + saved)
 
 
@@ -199,7 +199,7 @@ def test_an_address_added_by_hand_where_it_does_not_belong_answers_nobody(cluste
     ip(f"neigh del {VIP} dev eth0", ns=client.ns)
     assert {a["host"] for a in cluster.prober().answers(VIP) if a["t"] > now() - 1} <= {"h1"}
     cluster.signal("h2", signal.SIGCONT)
-    wait_until(lambda: cluster.observer.holders(VIP) == {"h1"}, 5, "svipd removes it")
+    eventually(lambda: cluster.observer.holders(VIP) == {"h1"}, "svipd removes it")
 
 
 def test_what_is_only_forwarded_passes(cluster):
@@ -220,16 +220,16 @@ def test_an_interface_of_many_that_comes_again_makes_the_tables_once(make_cluste
     ip(*anew, ns=ns)
     c.write_config("h1", c.config().replace('interface = "eth0"', 'interface = "v0"'))
     c.start_svipd("h1")
-    wait_until(lambda: "self-test: " in c.hosts["h1"].log(), 10, "no more tables of the self-test")
+    eventually(lambda: "self-test: " in c.hosts["h1"].log(), "no more tables of the self-test")
     monitor = netns.spawn(ns, ["nft", "monitor"], c.hosts["h1"].dir / "monitor.log")
     try:
-        wait_until(lambda: (netns.run(ns, "nft", "add table ip seen"), netns.run(ns, "nft", "delete table ip seen"),
-                            "seen" in c.hosts["h1"].log("monitor"))[-1], 5, "the monitor listens")
+        eventually(lambda: (netns.run(ns, "nft", "add table ip seen"), netns.run(ns, "nft", "delete table ip seen"),
+                            "seen" in c.hosts["h1"].log("monitor"))[-1], "the monitor listens")
         ip("link del v0", *anew, ns=ns)
-        wait_until(lambda: c.hosts["h1"].log().count("v0 is up") == 2 * len(many), 10, "all have seen it")
-        wait_until(lambda: "out-v0" in netns.run(ns, "nft", "list", "table", "netdev", "svipd-test"), 5, "fenced again")
+        eventually(lambda: c.hosts["h1"].log().count("v0 is up") == 2 * len(many), "all have seen it")
+        eventually(lambda: "out-v0" in netns.run(ns, "nft", "list", "table", "netdev", "svipd-test"), "fenced again")
         netns.run(ns, "nft", "add table ip last")
-        wait_until(lambda: "last" in c.hosts["h1"].log("monitor"), 5, "the monitor has told all")
+        eventually(lambda: "last" in c.hosts["h1"].log("monitor"), "the monitor has told all")
     finally:
         netns.end_process(monitor, signal.SIGTERM)
     assert c.hosts["h1"].log("monitor").count("add chain inet svipd-test in ") < 10
@@ -260,7 +260,7 @@ def test_without_nftables_the_lifetime_serves_and_the_others_wait_for_it(make_cl
     c.wait_holder("h1")
     assert (c.status("h1")["fence"], c.status("h1")["guard_ms"]) == ("lifetime", 2200)
     assert (c.status("h2")["fence"], c.status("h2")["guard_ms"]) == ("nftables", 60)
-    wait_until(lambda: c.peer("h2", "h1")["guard_ms"] == 2200, 5, "h2 knows")
+    eventually(lambda: c.peer("h2", "h1")["guard_ms"] == 2200, "h2 knows")
     check = c.svipctl("h1", "check")
     assert check.returncode == 1 and "degraded  nftables" in check.stdout
     c.signal("h1", signal.SIGSTOP)
@@ -277,7 +277,7 @@ def test_a_late_node_takes_nothing_before_all_know_it(make_cluster, without):
     with without():
         c.start_svipd("h1")
     c.start_svipd("h2")
-    wait_until(lambda: c.instance("h1")["reason"] == "guard-unknown", 10, lambda: f"h3 hasn't heard it\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["reason"] == "guard-unknown", lambda: f"h3 hasn't heard it\n{c.describe()}")
     time.sleep(c.bound + 2.2)
     assert c.holders() == set()
     assert "h3" in c.svipctl("h1", "why").stdout or "10.77.0.13" in c.svipctl("h1", "why").stdout
@@ -297,11 +297,11 @@ def test_who_demands_nftables_holds_nothing_without(make_cluster, without, fence
     if fence == "required":
         c.hosts["h1"].procs.pop("svipd")
         conf = str(c.hosts["h1"].dir / "svipd.conf")
-        wait_until(lambda: not netns.run(None, "pgrep", "-f", conf, check=False), 10, "its office has ended, too")
+        eventually(lambda: not netns.run(None, "pgrep", "-f", conf, check=False), "its office has ended, too")
         return
     for name in ("h2", "h3"):
         c.start_svipd(name)
-    wait_until(lambda: c.instance("h1")["state"] == "fault", 10, "a fault")
+    eventually(lambda: c.instance("h1")["state"] == "fault", "a fault")
     assert c.instance("h1")["reason"] == "address-refused" and c.holders() == set()
 
 
@@ -328,7 +328,7 @@ def test_who_is_fenced_otherwise_than_the_one_before_takes_nothing_over(make_clu
     with without():
         c.start_svipd("h1")
     assert "used different fencing" in c.hosts["h1"].log() and "resuming the previous" not in c.hosts["h1"].log()
-    wait_until(lambda: c.instance("h1")["holding"], 15, lambda: f"earned anew\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["holding"], lambda: f"earned anew\n{c.describe()}")
 
 
 @no_asan
@@ -342,7 +342,7 @@ def test_what_cannot_be_fenced_is_not_held(make_cluster, half, monkeypatch):
     c.wait_holder("h1")
     (c.dir / "half").touch()
     netns.run(c.hosts["h1"].ns, "nft", "flush chain inet svipd-test in")
-    wait_until(lambda: c.instance("h1")["reason"] == "address-refused", 5, lambda: f"refused\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["reason"] == "address-refused", lambda: f"refused\n{c.describe()}")
     for _ in range(15):  # longer than until the next try
         assert not c.instance("h1")["holding"]
         time.sleep(0.1)
@@ -361,7 +361,7 @@ def test_tables_that_stay_as_they_were_stay_open(make_cluster, half, monkeypatch
     c.wait_holder("h1")
     (c.dir / "half").touch()
     c.signal("h1", signal.SIGHUP)
-    wait_until(lambda: "the rules are unchanged" in c.hosts["h1"].log(), 5, "a reload can't change it")
+    eventually(lambda: "the rules are unchanged" in c.hosts["h1"].log(), "a reload can't change it")
     time.sleep(c.lease + 0.5)
     assert c.instance("h1")["holding"]
     for table in OURS:

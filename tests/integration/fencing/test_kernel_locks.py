@@ -11,7 +11,7 @@ import netns
 import pytest
 from cluster import Instance
 from configs import in_force, sentinels
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 from scale import Many
 from preload import no_asan, preload
 
@@ -50,7 +50,7 @@ class Lock:
         return now()
 
 
-@pytest.mark.parametrize("fence", ["nftables", pytest.param("lifetime", marks=pytest.mark.long)])
+@pytest.mark.parametrize("fence", ["nftables", "lifetime"])
 def test_a_hold_goes_on_while_another_program_has_the_kernels_lock(make_cluster, record, fence):
     c = make_cluster(settings={"fence": f'"{fence}"'})
     writer, lock = c.writer(), Lock(c, 4 * c.lease)
@@ -66,7 +66,7 @@ def test_a_hold_goes_on_while_another_program_has_the_kernels_lock(make_cluster,
     writer.wait_writing()
     record(f"longest gap between writes, {fence}", writer.outage(since)[0] * 1000)
     assert writer.outage(since, free)[0] < c.lease
-    wait_until(lambda: now() > free + 2 * c.lease, 10)
+    eventually(lambda: now() > free + 2 * c.lease)
     # When the lock is free Linux removes an address whose lifetime it wanted to end meanwhile, prolonged or not; svipd puts it back.
     assert set(c.observer.moves(VIP)) == {"h1"} == c.holders()
     after = c.instance("h1")
@@ -81,7 +81,7 @@ def test_a_move_that_has_to_wait_for_the_lock_ends_when_it_is_free(make_cluster,
     lock.take()
     c.sentinel_failover(via="h2")
     new = c.wait_named("h1")
-    wait_until(lambda: not c.instance("h1")["holding"], 5, "h1 lets go")
+    eventually(lambda: not c.instance("h1")["holding"], "h1 lets go")
     assert lock.held(), "all of this came to pass meanwhile"
     free = lock.wait()
     assert c.wait_settled(but=["h1"]) == new
@@ -117,7 +117,7 @@ def test_a_reload_is_not_lost_to_the_lock(make_cluster):
     c.signal("h1", signal.SIGHUP)
     time.sleep(0.5)
     assert lock.held() and len(c.status("h1")["instances"]) == 2
-    wait_until(lambda: len(c.status("h1")["instances"]) == 1, 30, c.describe)
+    eventually(lambda: len(c.status("h1")["instances"]) == 1, c.describe, patience=30)
     assert "reload refused" not in c.hosts["h1"].log()
 
 
@@ -135,7 +135,7 @@ def test_new_sentinels_wait_for_the_new_addresses_that_wait_for_the_lock(make_cl
     time.sleep(0.1)
     assert c.svipctl("h3", "reload").returncode == 0 and lock.held()
     lock.wait()
-    wait_until(lambda: all("is active" in c.hosts[name].log() for name in c.nodes), 60, c.describe)
+    eventually(lambda: all("is active" in c.hosts[name].log() for name in c.nodes), c.describe, patience=60)
     assert not [name for name in c.nodes if "the nodes disagree" in c.hosts[name].log()]
     assert in_force(c, c.nodes, 1) and set(c.observer.moves(VIP)) == {"h1"}
 
@@ -155,7 +155,6 @@ def test_a_holder_killed_while_its_order_waits_leaves_no_address_behind(make_clu
     assert end - free < c.lease
 
 
-@pytest.mark.long
 def test_another_programs_large_packet_filter_costs_nothing(cluster):
     """Its transaction takes seconds, and every other one in the kernel has to wait for it; so has whoever is to run on the same processor,
     if the kernel doesn't interrupt its own work."""
@@ -184,12 +183,11 @@ def test_a_reload_leaves_no_address_outside_the_packet_filter(make_cluster, tmp_
     assert c.observer.moves(VIP) == ["h1"]
 
 
-@pytest.mark.long
 def test_a_reload_waits_for_hundreds_of_removals():
     """Together they take longer than the loop waits for a lock. Wants an idle machine."""
     with Many(400, 1) as c:
         c.start()
-        wait_until(lambda: c.held("h1") == 400, 60, "h1 holds all")
+        eventually(lambda: c.held("h1") == 400, "h1 holds all", patience=60)
         time.sleep(3)  # so many takes may have made the loop stop waiting
         push_ahead(c, c.config(c.names[:1]), c.nodes[1:])
         assert c.svipctl("h1", "reload").returncode == 0

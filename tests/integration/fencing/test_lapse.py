@@ -7,7 +7,7 @@ import time
 
 import pytest
 from connections import SHARED, idle, resets, wait_reset, was_reset
-from netns import now, wait_until
+from netns import eventually, now
 from vips import BOTH, VIP, VIP6
 
 RELEASE = {"on-quorum-loss": '"release"'}
@@ -68,5 +68,5 @@ def test_with_a_node_that_sends_no_tickles_the_holder_resets_at_once(make_cluste
     c.wait_peers()
     client = subscribe(c, VIP)
     c.signal("h1", signal.SIGSTOP, "redis-6379")
-    wait_until(lambda: was_reset(client), 20, "the subscriber is reset")
+    eventually(lambda: was_reset(client), "the subscriber is reset")
     c.signal("h1", signal.SIGCONT, "redis-6379")

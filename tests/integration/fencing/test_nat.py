@@ -17,7 +17,7 @@ from cluster import Cluster
 from connections import PORT as MANY, _accept, _many, was_reset
 from handovers import handover
 from nat import NAT, SOON, TICK, container, fence_of, publish, wait_fenced
-from netns import Child, inside, now, wait_until
+from netns import Child, eventually, inside, now, within
 from resp import Resp
 from restarts import lease_end
 from vips import BOTH, VIP, VIP6
@@ -181,18 +181,17 @@ def test_who_only_listens_is_reset_when_the_address_moves(make_cluster, record):
         assert len(servers.near) == len(socks) + 1
         c.wait_replicas("h1")
         c.sentinel_failover()
-        wait_until(lambda: "h1" not in c.holders(), 20, "h1 lets go", every=0.001)
+        eventually(lambda: "h1" not in c.holders(), "h1 lets go", every=0.001)
         gone = now()
         for key, sock in socks.items():
-            wait_until(lambda sock=sock: was_reset(sock), SOON, f"{key} hears of the move", every=0.001)
+            within(SOON, lambda sock=sock: was_reset(sock), f"{key} hears of the move", every=0.001)
         record("all have heard of it, after the address's end", (now() - gone) * 1000)
-        wait_until(lambda: len(servers.near) == 1, SOON, "the servers hear of it, too")
+        within(SOON, lambda: len(servers.near) == 1, "the servers hear of it, too")
         own.send(b"!")
-        wait_until(lambda: own.recv(1) == b"!", SOON, "a connection to the host's own address is as it was")
-    wait_until(lambda: c.instance("h1")["resets"] >= len(socks), SOON, "all are counted")
+        within(SOON, lambda: own.recv(1) == b"!", "a connection to the host's own address is as it was")
+    within(SOON, lambda: c.instance("h1")["resets"] >= len(socks), "all are counted")
 
 
-@pytest.mark.long
 def test_ten_thousand_connections_to_a_container_are_reset(make_cluster, record):
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -200,16 +199,16 @@ def test_ten_thousand_connections_to_a_container_are_reset(make_cluster, record)
     c = make_cluster()
     publish(c, "h1", f"add rule inet published pre fib daddr type local tcp dport {MANY} dnat ip to 172.17.0.2")
     wait_fenced(c, "h1")
-    wait_until(c.add(Child(container(c, "h1"), _accept)).fetch, 10, "it listens")
+    eventually(c.add(Child(container(c, "h1"), _accept)).fetch, "it listens")
     clients = c.add(Child(c.hosts["client"].ns, lambda child: _many(child, n)))
 
     def heard():
         return [r["t"] for r in clients.fetch() if r["what"] == "reset"]
 
-    wait_until(lambda: any(r["what"] == "there" and r["n"] == n for r in clients.fetch()), 60, f"{n} connections")
+    eventually(lambda: any(r["what"] == "there" and r["n"] == n for r in clients.fetch()), f"{n} connections", patience=60)
     c.wait_replicas("h1")
     c.sentinel_failover()
-    wait_until(lambda: len(heard()) == n, 20, lambda: f"all are reset: {len(heard())}")
+    eventually(lambda: len(heard()) == n, lambda: f"all are reset: {len(heard())}")
     gone, new = (c.observer.holds(VIP)[0].end, c.wait_settled(but=["h1"]))
     record("the first is reset after the address's end", (min(heard()) - gone) * 1000)
     record("the last", (max(heard()) - gone) * 1000)
@@ -231,16 +230,15 @@ def test_connections_are_not_tracked_for_svipds_sake(cluster):
     wait_fenced(cluster, "h1")
     with Servers(cluster, "h1"):
         sock = connect(cluster, VIP, 7001)
-        wait_until(lambda: "fenced too; 1 connection to a virtual address now" in row()["detail"], 10, row)
+        eventually(lambda: "fenced too; 1 connection to a virtual address now" in row()["detail"], row)
         sock.close()
     netns.run(cluster.hosts["h1"].ns, "nft", "flush", "ruleset")
-    wait_until(lambda: "table inet svipd-test" in netns.run(cluster.hosts["h1"].ns, "nft", "list", "tables"), 5, "made again")
+    eventually(lambda: "table inet svipd-test" in netns.run(cluster.hosts["h1"].ns, "nft", "list", "tables"), "made again")
     publish_again = NAT.replace("OWN4", "10.77.0.11").replace("OWN6", "fd77::11")
     netns.run(cluster.hosts["h1"].ns, "nft", "-f", "-", text=publish_again)
     wait_fenced(cluster, "h1")
 
 
-@pytest.mark.long
 def test_a_redis_in_a_container_is_handed_over_and_no_write_is_lost(make_cluster, record):
     c = make_cluster(kind=Contained, instances=BOTH)
     for name in c.nodes:
@@ -264,7 +262,7 @@ def test_a_redis_in_a_container_is_handed_over_and_no_write_is_lost(make_cluster
             writer.wait_writing()
             record("outage of a writer", writer.outage(asked)[0] * 1000)
         for client in idle:
-            wait_until(client.ended, SOON, "who is subscribed hears of it")
+            within(SOON, client.ended, "who is subscribed hears of it")
     with c.redis(new) as r:
         assert [w.lost(r) for w in writers] == [0, 0]
 
@@ -274,8 +272,8 @@ def test_a_writer_that_is_cut_off_with_the_old_holder_is_not_served_on(make_clus
     wait_fenced(c, "h1")
     writer, idle = c.writer(), c.subscriber()
     c.isolate("h1", keep=["client"])
-    wait_until(lambda: "h1" not in c.holders(), c.bound + 1, "h1 lets go")
+    within(c.bound + 1, lambda: "h1" not in c.holders(), "h1 lets go")
     gone = next(h.end for h in c.observer.holds(VIP) if h.host == "h1")
-    wait_until(idle.ended, SOON, "who is subscribed hears of it")
+    within(SOON, idle.ended, "who is subscribed hears of it")
     time.sleep(1)
     assert not [asked for _, asked, _ in writer.acks() if asked > gone + TICK], "answered by whom?"

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 import pytest
-from netns import now, wait_until
+from netns import eventually, now
 from observer import Prober
 from preload import no_asan, preload
 
@@ -70,7 +70,7 @@ def test_who_was_paused_while_another_took_over_says_not_a_word(cluster, pause):
         cluster.sentinel_failover(via="h2")
         new = cluster.wait_settled(but=["h1"])
         taken = cluster.observer.holds(VIP)[-1].start
-    wait_until(lambda: cluster.instance("h1")["state"] == "backup", 10, "h1 is backup")
+    eventually(lambda: cluster.instance("h1")["state"] == "backup", "h1 is backup")
     time.sleep(1)
     assert cluster.observer.moves(VIP) == ["h1", new]
     assert said_after(cluster, "h1", taken) == [], "no answer and no announcement after another has it"
@@ -96,7 +96,7 @@ def test_who_was_paused_for_longer_lets_go_before_it_earns_it_again(cluster):
     with stopped(cluster, "h1"):
         time.sleep(3)
         resumed = now()
-    wait_until(lambda: cluster.holders() == {"h1"} and cluster.instance("h1")["holding"], 15,
+    eventually(lambda: cluster.holders() == {"h1"} and cluster.instance("h1")["holding"],
                lambda: f"h1 holds again\n{cluster.describe()}")
     events = [e["what"] for e in cluster.observer.events() if e["t"] >= since and e["what"] in ("add", "del")]
     assert events in (["del", "add"], ["add"]), "removed by the kernel or by svipd, then added anew"
@@ -153,9 +153,9 @@ def test_a_jump_of_the_clock_lets_go_and_it_is_earned_again(cluster, shim, by):
     writer, subscriber = cluster.writer(), cluster.subscriber()
     since = now()
     clock.set(by)
-    wait_until(lambda: any(e["what"] == "del" for e in cluster.observer.events() if e["t"] > since), 5, "let go")
+    eventually(lambda: any(e["what"] == "del" for e in cluster.observer.events() if e["t"] > since), "let go")
     cluster.wait_holder("h1")
-    wait_until(lambda: cluster.instance("h1")["holding"], 10, "held again")
+    eventually(lambda: cluster.instance("h1")["holding"], "held again")
     assert "the clock was stepped by" in cluster.hosts["h1"].log()
     writer.wait_writing()
     assert cluster.instance("h1")["resets"] == 0 and not subscriber.ended()

@@ -7,7 +7,7 @@ import signal
 import netns
 import pytest
 from cluster import Instance, program
-from netns import wait_until
+from netns import eventually
 
 
 def ms(text):
@@ -21,10 +21,10 @@ def test_a_ruleset_saved_right_after_a_renewal_loads(make_cluster, family, vips)
     ns = c.hosts["h1"].ns
 
     def saves_load():
-        wait_until(lambda: c.instance("h1")["holding"], 10, c.describe)
+        eventually(lambda: c.instance("h1")["holding"], c.describe)
         for _ in range(10):
             renewed = c.observer.renewals(vips[0])
-            wait_until(lambda: c.observer.renewals(vips[0]) > renewed, 10, "a renewal", every=0.002)
+            eventually(lambda: c.observer.renewals(vips[0]) > renewed, "a renewal", every=0.002)
             saved = netns.run(ns, "nft", "list", "ruleset")
             times = re.findall(r"timeout (\w+) expires (\w+)", saved)
             assert times and all(ms(expires) <= ms(timeout) for timeout, expires in times), times
@@ -33,7 +33,7 @@ def test_a_ruleset_saved_right_after_a_renewal_loads(make_cluster, family, vips)
     saves_load()
     (c.dir / "new.conf").write_text(c.config(lease='"2s"'))
     assert c.svipctl("h1", "config", "apply", str(c.dir / "new.conf"), timeout=60).returncode == 0
-    wait_until(lambda: c.status("h1")["change"] is None, 20, c.describe)
+    eventually(lambda: c.status("h1")["change"] is None, c.describe)
     saves_load()
     c.end("h1", "svipd", signal.SIGUSR2)
     c.start_svipd("h1")
@@ -51,7 +51,7 @@ def test_health_warns_about_a_saved_ruleset(make_cluster):
                          str(file), program("svipctl"), "-s", c.hosts["h1"].socket, *options, "health")
 
     file.write_text("table ip mine {\n}\n")
-    wait_until(lambda: health().endswith("status 0\n"), 20, health)
+    eventually(lambda: health().endswith("status 0\n"), health)
     file.write_text(netns.run(c.hosts["h1"].ns, "nft", "list", "ruleset"))
     said = health()
     assert said.startswith("SVIPD WARNING: /etc/nftables.conf") and said.endswith("status 1\n"), said

@@ -9,7 +9,7 @@ import subprocess
 import time
 
 import pytest
-from netns import run, wait_until
+from netns import eventually, run
 
 # svipd on the master's host starts late or stays away, and the master must stay there.
 pytestmark = pytest.mark.auto_failover_off
@@ -96,7 +96,7 @@ def test_a_stalled_log_file_does_not_cost_the_lease(c):
         c.signal("h1", signal.SIGHUP)  # logs a line
         time.sleep(2.5 * LEASE)
         assert never_released(c), c.describe()
-    wait_until(lambda: "reloaded" in h1.log(), 10, h1.log)
+    eventually(lambda: "reloaded" in h1.log(), h1.log)
 
 
 def test_no_other_node_is_told_of_a_release_that_a_successor_could_still_inherit(c):
@@ -112,12 +112,12 @@ def test_no_other_node_is_told_of_a_release_that_a_successor_could_still_inherit
     with c.volume.frozen():
         frozen = time.monotonic()
         c.kill_redis("h1")
-        wait_until(lambda: not c.holders(), 5, c.describe)
+        eventually(lambda: not c.holders(), c.describe)
         while time.monotonic() < frozen + 4:
             assert c.peer("h2", "h1")["instances"][0]["holding"] and not c.holders(), c.describe()
             time.sleep(0.2)
-        wait_until(lambda: c.instance("h1")["state"] in ("backup", "fault"), 15, c.describe)
-        wait_until(lambda: c.holders() - {"h1"}, 30, c.describe)
+        eventually(lambda: c.instance("h1")["state"] in ("backup", "fault"), c.describe)
+        eventually(lambda: c.holders() - {"h1"}, c.describe, patience=30)
     c.end("h1", "svipd", signal.SIGKILL)
     c.start_svipd("h1")
     assert not c.instance("h1")["holding"]
@@ -157,4 +157,4 @@ def test_a_reload_from_a_file_system_that_does_not_respond_is_refused(c):
     finally:
         run(None, "umount", "-l", "-c", str(etc), check=False)
         os.close(fuse)
-    wait_until(lambda: "reloaded" in h1.log(), 10, h1.log)  # the signal was not forgotten
+    eventually(lambda: "reloaded" in h1.log(), h1.log)  # the signal was not forgotten

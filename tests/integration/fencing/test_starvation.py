@@ -11,7 +11,7 @@ import time
 
 import pytest
 from cluster import program
-from netns import now, wait_until
+from netns import now, within
 
 VIP = "10.77.0.50"
 SECONDS = float(os.environ.get("SVIP_STARVE_SECONDS", "10"))
@@ -45,7 +45,7 @@ def margins(c, host):
     return left
 
 
-@pytest.mark.parametrize("how", ["real-time", pytest.param("ordinary", marks=pytest.mark.long)])
+@pytest.mark.parametrize("how", ["real-time", "ordinary"])
 def test_a_starved_holder_neither_lets_go_nor_holds_too_long(make_cluster, record, hogs, monkeypatch, tmp_path, how):
     if how == "ordinary":
         wrapper = tmp_path / "svipd"
@@ -70,7 +70,7 @@ def test_a_starved_holder_neither_lets_go_nor_holds_too_long(make_cluster, recor
         return
     c.isolate("h1")
     cut = now()
-    wait_until(lambda: any(h.end for h in c.observer.holds(VIP) if h.host == "h1"), c.bound + 3, "h1 has let go")
+    within(c.bound + 3, lambda: any(h.end for h in c.observer.holds(VIP) if h.host == "h1"), "h1 has let go")
     end = next(h.end for h in c.observer.holds(VIP) if h.host == "h1" and h.end)
     assert end > since
     record(f"{how}: cut off to no address", (end - cut) * 1000)

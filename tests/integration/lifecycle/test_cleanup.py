@@ -10,7 +10,7 @@ import netns
 import pytest
 from cluster import REPO, Instance, program
 from initscript import Init
-from netns import end_process, ip, wait_until
+from netns import end_process, eventually, ip
 
 VIP, SECOND = "10.77.0.50", "10.77.0.51"
 GONE = 4194304  # no process has this number: the kernel's limit
@@ -29,7 +29,7 @@ def addresses(c, name="h1"):
 def is_reached(c, vip=VIP):
     """By a client that has forgotten whose it was."""
     client = c.hosts["client"].ns
-    wait_until(lambda: vip in addresses(c), 10, c.describe)
+    eventually(lambda: vip in addresses(c), c.describe)
     ip("neigh flush all", ns=client)
     return " 3 received" in netns.run(client, "ping", "-c3", "-i.1", "-W1", vip, check=False)
 
@@ -72,7 +72,7 @@ def test_what_the_one_before_had_is_found_whatever_it_was(one):
     ip("link add v0 type veth peer name v1", "link set v0 up", "link set v1 up", ns=ns)
     again(c, signal.SIGUSR2, c.config([Instance(vips=(VIP,))]).replace('"eth0"', '"v0"'))
     assert tables(c) == {"svipd-test": 3}
-    wait_until(lambda: "v0" in netns.run(ns, "ip", "-o", "addr", "show", "to", VIP), 10, "held on the other interface")
+    eventually(lambda: "v0" in netns.run(ns, "ip", "-o", "addr", "show", "to", VIP), "held on the other interface")
     assert "eth0" not in netns.run(ns, "ip", "-o", "addr", "show", "to", VIP)
 
     again(c, signal.SIGKILL, c.config(observe='"on"'))
@@ -102,7 +102,7 @@ def test_another_svipds_is_left_alone_also_when_that_is_dead(make_cluster):
     argv = [program("svipd"), "-n", "-f", str(host.dir / "beside.conf"), "-p", str(host.dir / "beside.pid"), "-s", str(host.dir / "beside.sock")]
 
     beside = netns.spawn(host.ns, argv, host.dir / "beside.log")
-    wait_until(lambda: addresses(c) == [VIP, SECOND], 10, lambda: f"both hold\n{host.log('beside')}")
+    eventually(lambda: addresses(c) == [VIP, SECOND], lambda: f"both hold\n{host.log('beside')}")
     name = next(t for t in tables(c) if t != "svipd-test")
     assert tables(c) == {"svipd-test": 3, name: 3} and is_reached(c) and is_reached(c, SECOND)
 
@@ -112,7 +112,7 @@ def test_another_svipds_is_left_alone_also_when_that_is_dead(make_cluster):
     again(c, signal.SIGKILL, c.config(pair[:1], cluster='"renamed"'))
     assert tables(c) == {"svipd-renamed": 3, name: 3} and SECOND in addresses(c)
     beside = netns.spawn(host.ns, argv, host.dir / "beside.log")
-    wait_until(lambda: "resuming the previous process's lease" in host.log("beside"), 5, lambda: host.log("beside"))
+    eventually(lambda: "resuming the previous process's lease" in host.log("beside"), lambda: host.log("beside"))
     end_process(beside)
     said = clean(c, "third.pid", "beside.conf")
     assert name in said and said.endswith("1\n") and SECOND in addresses(c), "the pid file tells whose it is"
@@ -193,4 +193,4 @@ def test_a_host_is_after_svipd_as_it_was_before(make_cluster, slow_first_process
     os.kill(init.pid(), signal.SIGKILL)
     (c.hosts["h1"].dir / "svipd.conf").unlink()  # whoever removes the package may have done that before
     assert init("stop") == 0
-    wait_until(lambda: network(c) == before, 2, lambda: set(network(c)) ^ set(before))  # the self-test's addresses have a second
+    eventually(lambda: network(c) == before, lambda: set(network(c)) ^ set(before))  # the self-test's addresses have a second

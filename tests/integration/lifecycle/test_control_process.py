@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 import pytest
-from netns import run, wait_until
+from netns import eventually, run
 
 VIP = "10.77.0.50"
 
@@ -34,8 +34,8 @@ def test_an_office_that_dies_is_followed_by_another_and_the_address_stays(c):
     for _ in range(3):
         parent, (office,) = offices(c, "h1")
         os.kill(office, signal.SIGKILL)
-        wait_until(lambda: offices(c, "h1")[1] not in ([], [office]), 20, c.describe)  # noqa: B023
-        wait_until(lambda: c.status("h1")["instances"][0]["holding"], 10, c.describe)
+        eventually(lambda: offices(c, "h1")[1] not in ([], [office]), c.describe)  # noqa: B023
+        eventually(lambda: c.status("h1")["instances"][0]["holding"], c.describe)
         assert offices(c, "h1")[0] == parent
     assert "control process died and was restarted" in c.hosts["h1"].log()
     assert c.observer.moves(VIP) == ["h1"]
@@ -48,7 +48,7 @@ def test_an_office_that_hangs_holds_nothing_up(c):
     assert c.holders() == {"h1"} and c.observer.moves(VIP) == ["h1"]
     assert c.peer("h2", "h1")["state"] == "alive"
     os.kill(office, signal.SIGCONT)
-    wait_until(lambda: c.status("h1")["instances"][0]["holding"], 10, c.describe)
+    eventually(lambda: c.status("h1")["instances"][0]["holding"], c.describe)
 
 
 def children(pid):
@@ -70,8 +70,8 @@ def test_the_control_process_comes_back_when_its_parent_is_killed(c, both):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(others[0], signal.SIGKILL)
         os.kill(parent, signal.SIGKILL)
-        wait_until(lambda: children(main) not in ([], [parent]), 10, h1.log)  # noqa: B023
-        wait_until(lambda: c.status("h1")["instances"][0]["holding"], 10, c.describe)
+        eventually(lambda: children(main) not in ([], [parent]), h1.log)  # noqa: B023
+        eventually(lambda: c.status("h1")["instances"][0]["holding"], c.describe)
     assert "control process is gone" in h1.log()
 
     # It has none of the main process's privileges or descriptors.
@@ -91,7 +91,7 @@ def test_the_control_process_comes_back_when_its_parent_is_killed(c, both):
     assert done.returncode == 0, done.stdout + done.stderr
     assert c.observer.moves(VIP) == ["h1"]
     assert c.stop_svipd("h1") == 0
-    wait_until(lambda: not os.path.exists(f"/proc/{parent}"), 5, "it exits with the main process")
+    eventually(lambda: not os.path.exists(f"/proc/{parent}"), "it exits with the main process")
 
 
 @pytest.mark.parametrize("victim", ["control", "parent"])
@@ -105,8 +105,8 @@ def test_a_control_process_that_keeps_dying_is_restarted_less_and_less_often(c, 
             killed.add(pid)
         time.sleep(0.05)
     assert 2 <= len(killed) <= 6  # after 0.2, 0.6, 1.4, 3.0 s
-    wait_until(lambda: set(children(above)) - killed, 15, h1.log)
-    wait_until(lambda: c.status("h1")["instances"][0]["holding"], 10, c.describe)
+    eventually(lambda: set(children(above)) - killed, h1.log)
+    eventually(lambda: c.status("h1")["instances"][0]["holding"], c.describe)
     assert len(re.findall("control process (died|is gone)", h1.log())) <= 2
     assert c.observer.moves(VIP) == ["h1"]
 
@@ -151,10 +151,10 @@ def test_a_holder_that_is_stopped_is_no_mystery(c):
     said = c.svipctl("h1", "status", timeout=20)
     c.signal("h1", signal.SIGCONT)
     assert said.returncode != 0 and "does not answer" in said.stdout + said.stderr
-    wait_until(lambda: c.status("h1")["ok"], 10, c.describe)
+    eventually(lambda: c.status("h1")["ok"], c.describe)
 
 
 def test_the_office_ends_with_the_holder(c):
     parent, (office,) = offices(c, "h1")
     c.end("h1", "svipd", signal.SIGKILL)
-    wait_until(lambda: not any(os.path.exists(f"/proc/{p}") for p in (parent, office)), 5, "they have ended")
+    eventually(lambda: not any(os.path.exists(f"/proc/{p}") for p in (parent, office)), "they have ended")

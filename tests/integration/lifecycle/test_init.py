@@ -10,7 +10,7 @@ import netns
 import pytest
 from cluster import REPO, program
 from initscript import ETC, Init
-from netns import now, wait_until
+from netns import eventually, now
 
 # svipd on the master's host starts late or stays away, and the master must stay there.
 pytestmark = pytest.mark.auto_failover_off
@@ -48,10 +48,10 @@ def test_each_action_has_its_effect_and_the_status_that_the_lsb_wants(init):
     assert init.pid() == first
     assert init() == 2 and init("bogus") == 3
     os.kill(first, signal.SIGKILL)
-    wait_until(lambda: c.svipctl("h1", "version").returncode != 0, 5, "it is dead")
+    eventually(lambda: c.svipctl("h1", "version").returncode != 0, "it is dead")
     assert init("status") == 1, "dead, and its pid file is left"
     assert init("start") == 0 and init("status") == 0 and init.pid() != first
-    wait_until(lambda: c.instance("h1")["holding"], 10, c.describe)
+    eventually(lambda: c.instance("h1")["holding"], c.describe)
     assert changes(c) == ["add"], "who comes within the lease goes on"
     begun = now()
     assert init("stop") == 0 and not init.pidfile.exists()
@@ -59,7 +59,7 @@ def test_each_action_has_its_effect_and_the_status_that_the_lsb_wants(init):
     assert init("stop") == 0 and init("status") == 3
 
 
-@pytest.mark.parametrize("action", ["restart", pytest.param("try-restart", marks=pytest.mark.long)])
+@pytest.mark.parametrize("action", ["restart", "try-restart"])
 def test_a_restart_moves_no_address(init, action):
     c = init.c
     assert init("start") == 0, init.said
@@ -69,7 +69,7 @@ def test_a_restart_moves_no_address(init, action):
         pid = init.pid()
         assert init(action) == 0, init.said
         assert init.pid() != pid
-        wait_until(lambda: c.instance("h1")["holding"], 10, c.describe)
+        eventually(lambda: c.instance("h1")["holding"], c.describe)
         time.sleep(0.3 + run / 7)
     writer.wait_writing()
     numbers = [a[0] for a in writer.acks()]

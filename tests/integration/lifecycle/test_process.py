@@ -13,7 +13,7 @@ import time
 import netns
 import pytest
 from cluster import program
-from netns import now, wait_until
+from netns import eventually, now
 
 VIP = "10.77.0.50"
 
@@ -37,7 +37,7 @@ def test_a_killed_daemon_leaves_no_process_behind(cluster):
     proc.kill()
     proc.wait(5)
     try:
-        wait_until(lambda: not netns.group_alive(proc.pid), 5, "its children have ended")
+        eventually(lambda: not netns.group_alive(proc.pid), "its children have ended")
     finally:
         netns.end_process(proc)
 
@@ -45,7 +45,7 @@ def test_a_killed_daemon_leaves_no_process_behind(cluster):
 def test_a_killed_holder_that_starts_at_once_holds_again(cluster):
     cluster.end("h1", "svipd", signal.SIGKILL)
     cluster.start_svipd("h1")
-    wait_until(lambda: cluster.instance("h1")["holding"], 15, lambda: f"h1 holds again\n{cluster.describe()}")
+    eventually(lambda: cluster.instance("h1")["holding"], lambda: f"h1 holds again\n{cluster.describe()}")
     assert cluster.holders() == {"h1"}
     assert set(cluster.observer.moves(VIP)) == {"h1"}
 
@@ -59,9 +59,9 @@ def test_a_request_to_a_daemon_that_still_starts_does_not_end_it(cluster, sig):
         fcntl.flock(pidfile, fcntl.LOCK_EX)
         cluster.start_svipd("h2", wait=False)
         fds = pathlib.Path(f"/proc/{host.procs['svipd'].pid}/fd")
-        wait_until(lambda: any(fd.readlink() == host.dir / "svipd.pid" for fd in fds.iterdir()), 5, "it waits for its pid file")
+        eventually(lambda: any(fd.readlink() == host.dir / "svipd.pid" for fd in fds.iterdir()), "it waits for its pid file")
         cluster.signal("h2", sig)
-    wait_until(lambda: cluster.svipctl("h2", "version").returncode == 0, 5, lambda: f"it answers\n{host.log()[-2000:]}")
+    eventually(lambda: cluster.svipctl("h2", "version").returncode == 0, lambda: f"it answers\n{host.log()[-2000:]}")
 
 
 def test_a_killed_holder_and_then_a_failover(cluster, record):
@@ -81,7 +81,7 @@ def test_a_stopped_holder_does_not_come_back_when_it_is_continued(cluster, recor
     named = poller.majority_since(cluster.address(new), asked)
     record("majority to address, old holder stopped", (cluster.observer.holds(VIP)[-1].start - named) * 1000)
     cluster.signal("h1", signal.SIGCONT)
-    wait_until(lambda: cluster.instance("h1")["state"] == "backup", 10, "h1 is backup")
+    eventually(lambda: cluster.instance("h1")["state"] == "backup", "h1 is backup")
     time.sleep(2)
     assert cluster.holders() == {new}
     assert cluster.observer.moves(VIP) == ["h1", new]
@@ -93,7 +93,7 @@ def test_a_holder_stopped_and_continued_without_a_failover_ends_as_holder(cluste
     cluster.signal("h1", signal.SIGSTOP)
     time.sleep(pause)
     cluster.signal("h1", signal.SIGCONT)
-    wait_until(lambda: cluster.instance("h1")["holding"], 15, lambda: f"h1 holds\n{cluster.describe()}")
+    eventually(lambda: cluster.instance("h1")["holding"], lambda: f"h1 holds\n{cluster.describe()}")
     assert set(cluster.observer.moves(VIP)) == {"h1"}
 
 
@@ -144,7 +144,7 @@ def test_who_was_started_without_standard_descriptors_tells_that_it_is_ready(mak
         c.wait_holder("h1")
     finally:
         os.kill(pid, signal.SIGTERM)
-        wait_until(lambda: not os.path.exists(f"/proc/{pid}"), 10, "it has ended")
+        eventually(lambda: not os.path.exists(f"/proc/{pid}"), "it has ended")
 
 
 def test_who_hangs_is_ended_by_the_service_manager_while_its_hold_is_good(make_cluster, monkeypatch):
@@ -168,7 +168,7 @@ def test_who_hangs_is_ended_by_the_service_manager_while_its_hold_is_good(make_c
         except TimeoutError:
             c.end("h1", "svipd")
     c.start_svipd("h1")
-    wait_until(lambda: c.instance("h1")["holding"], 10, c.describe)
+    eventually(lambda: c.instance("h1")["holding"], c.describe)
     assert len(c.observer.holds(VIP)) == 1, "the next process goes on with it"
 
 

@@ -11,7 +11,7 @@ import time
 import netns
 import pytest
 from cluster import Instance
-from netns import now, wait_until
+from netns import eventually, now
 
 VIP = "10.77.0.50"
 RUNS = int(os.environ.get("SVIP_RESTARTS", "5"))
@@ -52,7 +52,7 @@ def restart_with(c, change, expect):
     c.end("h1", "svipd", signal.SIGKILL)
     change()
     c.start_svipd("h1")
-    wait_until(lambda: c.instance("h1")["holding"], 15, lambda: f"earned anew\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["holding"], lambda: f"earned anew\n{c.describe()}")
     assert touched(c, since) == [("h1", "del"), ("h1", "add")]
     assert expect in c.hosts["h1"].log()
 
@@ -84,7 +84,7 @@ def test_the_record_of_another_user_is_worthless_and_replaced(make_cluster):
     since = now()
     c.end("h1", "svipd", signal.SIGKILL)
     c.start_svipd("h1")
-    wait_until(lambda: c.instance("h1")["holding"], 15, c.describe)
+    eventually(lambda: c.instance("h1")["holding"], c.describe)
     assert touched(c, since) == [] and "resuming the previous" in c.hosts["h1"].log()
 
 
@@ -140,7 +140,7 @@ def test_while_the_predecessor_lives_nobody_succeeds_it(cluster):
         cluster.start_svipd("h1")
     cluster.hosts["h1"].procs["svipd"] = old
     cluster.signal("h1", signal.SIGCONT)
-    wait_until(lambda: cluster.instance("h1")["holding"], 15, "the old one goes on")
+    eventually(lambda: cluster.instance("h1")["holding"], "the old one goes on")
     assert set(cluster.observer.moves(VIP)) == {"h1"}
     assert [w for _, w in touched(cluster, since)] in ([], ["del", "add"])
 
@@ -171,5 +171,5 @@ def test_who_lost_an_address_and_may_not_put_it_back_has_left_no_record(make_clu
     c = make_cluster(instances=[Instance(vips=("fd77::50",))])
     assert record_of(c, "h1").read_bytes()[81] == 1
     netns.run(c.hosts["h1"].ns, "sysctl", "-qw", "net.ipv6.conf.eth0.disable_ipv6=1")
-    wait_until(lambda: c.instance("h1")["reason"] == "address-refused", 10, lambda: f"refused\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["reason"] == "address-refused", lambda: f"refused\n{c.describe()}")
     assert record_of(c, "h1").read_bytes()[81] == 0

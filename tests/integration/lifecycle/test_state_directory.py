@@ -8,7 +8,7 @@ import netns
 import pytest
 from cluster import program
 from configs import apply
-from netns import wait_until
+from netns import eventually
 
 STATE = ["svipd.conf.inforce", "svipd.conf.sentinels"]
 
@@ -32,7 +32,7 @@ def restart(c, name, text):
 
 
 def wait_stored(directory):
-    wait_until(lambda: set(STATE) <= set(names(directory)), 10, lambda: f"state is stored in {directory}: {names(directory)}")
+    eventually(lambda: set(STATE) <= set(names(directory)), lambda: f"state is stored in {directory}: {names(directory)}")
 
 
 @pytest.mark.parametrize("read_only", [False, True], ids=["writable", "read-only"])
@@ -52,8 +52,8 @@ def test_the_state_of_the_last_release_moves_into_a_new_directory_and_still_coun
     for _ in ("reads the old files", "reads the moved ones"):
         c.start_svipd("h1", "-p", str(run / "svipd.pid"))
         c.wait_holder("h1")
-        wait_until(lambda: names(host.dir) == STATE * read_only and names(state) == sorted(STATE + ["svipd.conf.moved"] * read_only),
-                   10, lambda: f"the files have moved: {names(host.dir)}, {names(state)}")
+        eventually(lambda: names(host.dir) == STATE * read_only and names(state) == sorted(STATE + ["svipd.conf.moved"] * read_only),
+                   lambda: f"the files have moved: {names(host.dir)}, {names(state)}")
         assert 'lease = "3000ms"' in (state / "svipd.conf.inforce").read_text()
         c.stop_svipd("h1")
         for name in names(host.dir):
@@ -73,7 +73,7 @@ def test_a_change_is_stored_there_and_nodes_need_not_agree_on_the_key(make_clust
         c.write_config(name, c.config(state_directory=directory and f'"{directory}{"/." * (name == "h2")}"', lease='"3s"'))
         assert c.svipctl(name, "reload").returncode == 0
     for directory in (state["h1"], c.hosts["h2"].dir, c.hosts["h3"].dir):
-        wait_until(lambda: names(directory) == STATE and '"3000ms"' in (directory / STATE[0]).read_text(), 20, c.describe)
+        eventually(lambda: names(directory) == STATE and '"3000ms"' in (directory / STATE[0]).read_text(), c.describe)
     assert names(c.hosts["h1"].dir) == [] and not (c.hosts["h1"].dir / "svipd.conf.history").exists()
     assert apply(c, "h3", c.config(lease='"4s"'))[0] != 0  # it would take h1's state away
     assert c.observer.moves(c.all_vips()[0]) == ["h1"]

@@ -6,7 +6,7 @@ import time
 
 import netns
 import pytest
-from netns import wait_until
+from netns import eventually
 
 VIP = "10.77.0.50"
 NO_SENTINELS = """table inet fw { chain out { type filter hook output priority 0;
@@ -42,7 +42,7 @@ def test_a_standby_with_wrong_state_files_leaves_the_holder_alone(make_cluster, 
     c.wait_peers()
     h1, h3 = c.hosts["h1"], c.hosts["h3"]
     path = h3.dir / "svipd.conf.sentinels"
-    good = wait_until(lambda: (text := path.read_text()).count(" counts\n") == 3 and text, 10, "all ids are stored")
+    good = eventually(lambda: (text := path.read_text()).count(" counts\n") == 3 and text, "all ids are stored")
     if not reachable:
         netns.run(h3.ns, "nft", "-f", "-", text=NO_SENTINELS)
     for name, damage in DAMAGE.items():
@@ -50,12 +50,12 @@ def test_a_standby_with_wrong_state_files_leaves_the_holder_alone(make_cluster, 
         path.write_text(damage(good))
         (h3.dir / "svipd.holds").write_bytes((h1.dir / "svipd.holds").read_bytes())
         c.start_svipd("h3")
-        wait_until(lambda: c.peer("h1", "h3")["state"] == "alive", 10, c.describe)
+        eventually(lambda: c.peer("h1", "h3")["state"] == "alive", c.describe)
         time.sleep(1.5)  # several heartbeats
         assert not any(s["waits_for"] for s in c.status("h1")["sentinels"]), name
         assert c.holders() == {"h1"}, name
     assert "svipd.conf.sentinels:4: damaged" in h3.log()
     if not reachable:
         netns.run(h3.ns, "nft", "delete table inet fw")
-    wait_until(lambda: path.read_text() == good, 20, path.read_text)
+    eventually(lambda: path.read_text() == good, path.read_text)
     assert c.instance("h1")["state"] == "master" and c.observer.moves(VIP) == ["h1"]

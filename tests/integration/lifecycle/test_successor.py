@@ -11,7 +11,7 @@ import struct
 import time
 
 import pytest
-from netns import from_svipd, now, wait_until
+from netns import eventually, from_svipd, now
 from restarts import GOES_ON
 
 VIP = "10.77.0.50"
@@ -68,9 +68,9 @@ def test_nobody_notices_that_the_holder_was_replaced(lasting, record, sig):
         c.start_svipd("h1")
         record(f"{sig.name} and start, until it answers", (now() - begun) * 1000)
         assert c.hosts["h1"].log().count(GOES_ON) == run + 1, c.hosts["h1"].log()[-3000:]
-        i = wait_until(lambda: (x := c.instance("h1")) and x["holding"] and x, 10, "h1 holds")
+        i = eventually(lambda: (x := c.instance("h1")) and x["holding"] and x, "h1 holds")
         assert i["state"] == "master"
-        wait_until(lambda: until(c) > now() + c.lease / 2, 10, "h1 renews by itself")
+        eventually(lambda: until(c) > now() + c.lease / 2, "h1 renews by itself")
     writer.wait_writing()
     numbers = [a[0] for a in writer.acks()]
     assert numbers == list(range(numbers[0], numbers[-1] + 1)), "a request has failed"
@@ -100,9 +100,9 @@ def test_a_successor_of_the_successor_goes_on_too_when_it_had_no_time_to_renew(l
     for run in range(3):
         c.end("h1", "svipd", signal.SIGKILL)
         c.start_svipd("h1", wait=False)
-        wait_until(lambda: c.hosts["h1"].log().count(GOES_ON) > run, 10, "h1 has started")
+        eventually(lambda: c.hosts["h1"].log().count(GOES_ON) > run, "h1 has started")
     c.wait_holder("h1")
-    wait_until(lambda: c.instance("h1")["holding"], 10, "h1 holds")
+    eventually(lambda: c.instance("h1")["holding"], "h1 holds")
     assert changes(c) == ["add"]
 
 
@@ -113,14 +113,14 @@ def test_after_a_reload_a_successor_with_the_new_file_goes_on(lasting):
     for name in c.nodes:
         c.write_config(name, text)
         c.signal(name, signal.SIGHUP)
-    wait_until(lambda: all(c.instance(n, second) for n in c.nodes), 10, "all have reloaded")
+    eventually(lambda: all(c.instance(n, second) for n in c.nodes), "all have reloaded")
     c.wait_peers()
     before = until(c)
-    wait_until(lambda: until(c) > before + 0.5, 10, "h1 has renewed")
+    eventually(lambda: until(c) > before + 0.5, "h1 has renewed")
     c.end("h1", "svipd", signal.SIGKILL)
     c.start_svipd("h1")
     assert GOES_ON in c.hosts["h1"].log()
-    wait_until(lambda: c.instance("h1")["holding"], 10, "h1 holds")
+    eventually(lambda: c.instance("h1")["holding"], "h1 holds")
     assert changes(c) == ["add"]
 
 
@@ -128,12 +128,12 @@ def test_a_holder_that_is_restarted_with_another_address_keeps_its_own(lasting):
     """The new one waits until the others have it, and so does the removal of the old one."""
     c = lasting
     second = type(c.instances[0])("second", 6379, ("10.77.0.51",))
-    wait_until(lambda: (c.hosts["h1"].dir / "svipd.conf.inforce").exists(), 10, "it is known what is in force")
+    eventually(lambda: (c.hosts["h1"].dir / "svipd.conf.inforce").exists(), "it is known what is in force")
     c.write_config("h1", c.config(c.instances + [second]))
     c.end("h1", "svipd", signal.SIGUSR2)
     c.start_svipd("h1")
     assert GOES_ON in c.hosts["h1"].log()
-    wait_until(lambda: c.status("h1")["file"] and c.instance("h1")["holding"], 10, c.describe)
+    eventually(lambda: c.status("h1")["file"] and c.instance("h1")["holding"], c.describe)
     assert changes(c) == ["add"]
     c.write_config("h1", c.config([second]))
     c.end("h1", "svipd", signal.SIGKILL)
@@ -142,7 +142,7 @@ def test_a_holder_that_is_restarted_with_another_address_keeps_its_own(lasting):
     for name in c.nodes[1:]:
         c.write_config(name, c.config([second]))
         assert c.svipctl(name, "reload").returncode == 0
-    wait_until(lambda: changes(c) == ["add", "del"], 10, c.describe)
+    eventually(lambda: changes(c) == ["add", "del"], c.describe)
     assert c.holders() == set() and c.instance("h1", second)
 
 
@@ -169,7 +169,7 @@ def test_a_record_that_is_worthless_has_the_address_earned_anew(lasting, case):
 
 
 def is_earned_anew(c):
-    wait_until(lambda: len(changes(c)) >= 3 and c.instance("h1")["holding"], 20, lambda: f"h1 holds\n{c.describe()}")
+    eventually(lambda: len(changes(c)) >= 3 and c.instance("h1")["holding"], lambda: f"h1 holds\n{c.describe()}")
     assert changes(c) == ["add", "del", "add"], "removed first"
     assert GOES_ON not in c.hosts["h1"].log()
 
@@ -180,7 +180,7 @@ def assert_goes_on(c):
     c.end("h1", "svipd", signal.SIGUSR2)
     c.start_svipd("h1")
     assert GOES_ON in c.hosts["h1"].log()
-    wait_until(lambda: c.instance("h1")["holding"], 10, "h1 holds")
+    eventually(lambda: c.instance("h1")["holding"], "h1 holds")
     assert changes(c) == before
 
 

@@ -10,7 +10,7 @@ import pytest
 from clouds import Hetzner
 from cluster import REPO, Instance, program
 from machine import Machine, cgroups
-from netns import wait_until
+from netns import eventually
 from routed import Subnets
 
 # svipd on the master's host starts late or stays away, and the master must stay there.
@@ -70,14 +70,14 @@ def test_it_runs_with_what_a_container_gets_and_restarts_unnoticed(others):
     c = others
     m = with_svipd(c, CAPABILITIES, "--drop-capability=CAP_SYS_NICE,CAP_SYS_RESOURCE", more='notify-master = "/etc/svipd/moved.sh master"\n')
     c.wait_holder("h1", timeout=30)
-    wait_until(lambda: m.says("self-test: scheduling degraded"), 10, "it says what it lacks", every=0.2)
-    wait_until(lambda: m.says("[Service]: ReadWritePaths=/etc"), 10, "the log has the remedy for a script", every=0.2)
+    eventually(lambda: m.says("self-test: scheduling degraded"), "it says what it lacks", every=0.2)
+    eventually(lambda: m.says("[Service]: ReadWritePaths=/etc"), "the log has the remedy for a script", every=0.2)
     assert (m.root / "var/tmp/moved").read_text() == "1 master\n", "scripts write where others read"
     for order in (["restart"], ["kill", "-s", "KILL"], ["try-restart"]):
         pid = m.systemctl("show", "-p", "MainPID", "svipd")[1]
         assert m.systemctl(*order, "svipd")[0] == 0
-        wait_until(lambda: m.systemctl("show", "-p", "MainPID", "svipd")[1] not in (pid, "MainPID=0\n"), 5, "another process")
-        wait_until(lambda: (c.instance("h1") or {}).get("holding"), 10, c.describe)
+        eventually(lambda: m.systemctl("show", "-p", "MainPID", "svipd")[1] not in (pid, "MainPID=0\n"), "another process")
+        eventually(lambda: (c.instance("h1") or {}).get("holding"), c.describe)
     conf = m.root / "etc/svipd/svipd.conf"
     assert m.systemctl("reload", "svipd")[0] == 0
     conf.write_text(conf.read_text() + "nonsense = 1\n")
@@ -104,7 +104,7 @@ def test_a_supplied_mover_works_in_the_sandbox(make_cluster):
         m = with_svipd(c, CAPABILITIES, "--bind-ro=/etc/alternatives",  # for awk
                        f"--bind-ro={program_}:/etc/svipd/mover", f"--bind-ro={api.file}:/etc/svipd/token",
                        more='mover = "/etc/svipd/mover %s /etc/svipd/token"\n' % " ".join(command[1:-1]))
-        wait_until(lambda: c.routed_to() == "h1", 60, m.journal)
+        eventually(lambda: c.routed_to() == "h1", m.journal, patience=60)
     finally:
         api.close()
 
@@ -113,18 +113,18 @@ def test_a_start_that_can_not_work_is_tried_ever_more_seldom(others):
     c = others
     m = with_svipd(c, CAPABILITIES, more="nonsense = 1\n")
     conf = m.root / "etc/svipd/svipd.conf"
-    wait_until(lambda: m.says("nonsense: unknown key"), 20, "it says why", every=0.2)
+    eventually(lambda: m.says("nonsense: unknown key"), "it says why", every=0.2)
     time.sleep(4)
     assert m.journal().count("nonsense: unknown key") <= 4
     # Not while the next try begins.
-    wait_until(lambda: "failed to start" in m.systemctl("status", "svipd")[1], 20, "the status says so", every=0.2)
+    eventually(lambda: "failed to start" in m.systemctl("status", "svipd")[1], "the status says so", every=0.2)
     conf.write_text(conf.read_text().replace("nonsense = 1\n", ""))
     c.wait_holder("h1")
 
 
 def test_without_the_capabilities_it_is_not_even_tried(others):
     m = with_svipd(others, "--drop-capability=CAP_NET_ADMIN")
-    wait_until(lambda: m.says("asserts failed"), 20, "it says so", every=0.2)
+    eventually(lambda: m.says("asserts failed"), "it says so", every=0.2)
     time.sleep(1)
     assert m.journal().count("asserts failed") == 1
     assert "AssertCapability=CAP_NET_ADMIN was not met" in m.systemctl("status", "svipd")[1]

@@ -16,7 +16,7 @@ from pathlib import Path
 import netns
 import pytest
 from cluster import RELEASES, REPO, Instance, program
-from netns import now, wait_until
+from netns import eventually, now
 from restarts import replace
 
 VIP = "10.77.0.50"
@@ -56,9 +56,9 @@ def test_a_successor_of_another_version_goes_on_and_nobody_notices(make_cluster,
                 replace(c, name, release, sig)
             runs += 1
             assert len(GOES_ON.findall(c.hosts["h1"].log())) == runs, c.hosts["h1"].log()[-3000:]
-            wait_until(lambda: c.instance("h1")["holding"], 10, c.describe)
+            eventually(lambda: c.instance("h1")["holding"], c.describe)
             renewed = c.observer.renewals(VIP)
-            wait_until(lambda: c.observer.renewals(VIP) > renewed, 10, "it renews by itself")
+            eventually(lambda: c.observer.renewals(VIP) > renewed, "it renews by itself")
             c.wait_peers()
     writer.wait_writing()
     numbers = [a[0] for a in writer.acks()]
@@ -75,7 +75,7 @@ def test_what_one_version_leaves_the_other_removes(make_cluster, old):
 
     def earned_anew():
         expected.extend([("h1", "del"), ("h1", "add")])
-        wait_until(lambda: changes(c) == expected and c.instance("h1")["holding"], 20, lambda: f"{changes(c)}\n{c.describe()}")
+        eventually(lambda: changes(c) == expected and c.instance("h1")["holding"], lambda: f"{changes(c)}\n{c.describe()}")
 
     for release in (None, old):
         replace(c, "h1", release, signal.SIGTERM)
@@ -107,10 +107,10 @@ def hand_over(c, inst):
         answer = json.loads(c.svipctl("h1", "-j", "handover", inst.name, timeout=70).stdout)
         assert answer["ok"] or "NOQUORUM" in answer["message"], answer
         return answer["ok"] and answer
-    return wait_until(done, 30, "the Sentinels hear each other")
+    return eventually(done, "the Sentinels hear each other", patience=30)
 
 
-@pytest.mark.parametrize("order", [("h1", "h2", "h3"), pytest.param(("h3", "h2", "h1"), marks=pytest.mark.long)], ids=["holder first", "holder last"])
+@pytest.mark.parametrize("order", [("h1", "h2", "h3"), ("h3", "h2", "h1")], ids=["holder first", "holder last"])
 def test_hosts_are_upgraded_one_by_one_and_back_while_masters_move(make_cluster, old, order):
     """After a failover Sentinel takes 20 s and more until all is well, so each move has a master of its own."""
     masters = [Instance(f"master{i}", 6379 + i, (f"10.77.0.{50 + i}",)) for i in range(9)]
@@ -138,8 +138,8 @@ def moves(c, failed_over, handed_over):
     for inst, client in zip(both, clients):
         new = c.wait_settled(but=["h1"], instance=inst)
         assert changes(c, inst.vips[0]) == [("h1", "add"), ("h1", "del"), (new, "add")]
-        wait_until(lambda: c.instance(new, inst)["reason"] == "all-yielded", 5, lambda: f"not by time\n{c.hosts[new].log()[-3000:]}")
-        wait_until(client.ended, 5, "an idle client's connection is reset")
+        eventually(lambda: c.instance(new, inst)["reason"] == "all-yielded", lambda: f"not by time\n{c.hosts[new].log()[-3000:]}")
+        eventually(client.ended, "an idle client's connection is reset")
     writer.wait_writing()
     with c.redis(new, handed_over.port) as r:
         assert writer.lost(r) == 0
@@ -175,7 +175,7 @@ def test_each_works_with_the_others_daemons(make_cluster, old):
     file.write_text(next(texts))
     for said in both("config", "apply", str(file)):
         assert said.count("done") == 3, said
-        wait_until(lambda: all((s := c.status(n)) and s["change"] is None for n in c.nodes), 20, "one configuration is in force")
+        eventually(lambda: all((s := c.status(n)) and s["change"] is None for n in c.nodes), "one configuration is in force")
         assert all(text_of(c.hosts[n].dir / "svipd.conf") == file.read_text() for n in c.nodes)
         file.write_text(next(texts, ""))
     for name, release in zip(c.nodes, (old, None, None)):
@@ -222,7 +222,7 @@ def ask(c, name, line):
 def ask_to_the_end(c, name, line, again):
     """The same of what takes its time."""
     ask(c, name, line)
-    return wait_until(lambda: not (answer := ask(c, name, again)).get("running") and answer, 20, f"an answer to {line}")
+    return eventually(lambda: not (answer := ask(c, name, again)).get("running") and answer, f"an answer to {line}")
 
 
 def questions(c):
@@ -241,7 +241,7 @@ def said(c, inst):
     file, events = c.dir / "new.conf", c.dir / f"{inst.name}.events"
     file.write_text(c.config())
     listener = netns.spawn(c.hosts["h1"].ns, [program("svipctl", c.hosts["h1"].release), "-s", c.hosts["h1"].socket, "-j", "events"], events)
-    wait_until(events.read_text, 5, "events are listened to")
+    eventually(events.read_text, "events are listened to")
     found = {f"handover{p}" for p in fields(hand_over(c, inst))}
     found |= {f"config apply{p}" for p in fields(json.loads(c.svipctl("h1", "-j", "config", "apply", str(file), timeout=60).stdout))}
     c.wait_settled(but=["h1"], instance=inst)

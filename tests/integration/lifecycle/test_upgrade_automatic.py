@@ -9,7 +9,7 @@ import pytest
 from automatic import DEFAULTS, ON, assert_nothing_lost, causes, failovers, requests
 from cluster import AUTOMATIC_RELEASES, program
 from configs import apply, in_force, quoted
-from netns import now, wait_until
+from netns import eventually, now
 from restarts import GOES_ON, replace
 
 LEASE = 4.0  # longer than a start on a slow machine
@@ -54,7 +54,7 @@ def has_longer_lease(c, name):
 
 
 def wait_longer_lease(c):
-    wait_until(lambda: in_force(c, c.nodes) and all(has_longer_lease(c, n) for n in c.nodes), 60, c.describe)
+    eventually(lambda: in_force(c, c.nodes) and all(has_longer_lease(c, n) for n in c.nodes), c.describe, patience=60)
 
 
 def moves(c, name):
@@ -73,7 +73,7 @@ def hand_over(c, holder):
         file = state_file(c, name, "history")
         return file.exists() and [c.host_of(m["to"]) for m in json.loads(file.read_text())["moves"]] == moves(c, name) != before[name]
     for name in c.nodes:
-        wait_until(lambda: stored(name), 20, lambda: f"{name} has stored the move: {moves(c, name)}")
+        eventually(lambda: stored(name), lambda: f"{name} has stored the move: {moves(c, name)}")
     c.wait_sentinels()
     return new
 
@@ -90,7 +90,7 @@ def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_
             assert all(state_file(c, name, suffix).exists() for suffix in ("inforce", "sentinels"))
             history = moves(c, name)
             change_to(c, name, release)
-            wait_until(lambda: moves(c, name) == history, 10, lambda: f"{name} shows {history}: {moves(c, name)}")
+            eventually(lambda: moves(c, name) == history, lambda: f"{name} shows {history}: {moves(c, name)}")
             writer.wait_writing()
         assert c.hosts[holder].log().count(GOES_ON) == resumed + 1
         numbers = [number for number, asked, _ in writer.acks() if asked > begun]
@@ -106,7 +106,7 @@ def test_a_pause_and_a_half_pushed_change_outlast_the_upgrade(make_cluster, old)
     writer, pushed = c.writer(timeout=3), c.config(lease='"5s"')
 
     def wait_paused(paused):
-        wait_until(lambda: all(("auto-failover-paused" in causes(c, n)) == paused for n in c.nodes), 15,
+        eventually(lambda: all(("auto-failover-paused" in causes(c, n)) == paused for n in c.nodes),
                    lambda: f"paused is {paused}: {[causes(c, n) for n in c.nodes]}")
 
     assert c.svipctl("h1", "auto-failover", "pause").returncode == 0
@@ -124,14 +124,13 @@ def test_a_pause_and_a_half_pushed_change_outlast_the_upgrade(make_cluster, old)
     assert_nothing_lost(c, writer, "h1")
 
 
-@pytest.mark.long
 def test_a_change_in_its_joint_phase_outlasts_an_upgrade_and_a_downgrade(make_cluster, old):
     """It adds a node that never runs, so it cannot finish by itself."""
     c = make_released(make_cluster, old)
     writer, absent = c.writer(timeout=3), "10.77.0.77"
     time.sleep(LEASE + 3)  # a new process does not count Sentinels that have just started, and the absent node yields nothing
     push(c, c.config(nodes=quoted([*map(c.address, c.nodes), absent])), c.nodes)
-    wait_until(lambda: all(c.status(n)["change"] and state_file(c, n, "next").exists() for n in c.nodes), 20, c.describe)
+    eventually(lambda: all(c.status(n)["change"] and state_file(c, n, "next").exists() for n in c.nodes), c.describe)
     for name, release in [(n, None) for n in c.nodes] + [("h3", old)]:
         change_to(c, name, release)
         assert c.status(name)["change"] and state_file(c, name, "next").exists()
@@ -143,7 +142,7 @@ def test_a_change_in_its_joint_phase_outlasts_an_upgrade_and_a_downgrade(make_cl
 
 
 IN_CI = ("redis", "h1"), ("host", "h2 h3")
-MIXES = [pytest.param(crash, upgraded, marks=pytest.mark.long if (crash, upgraded) in IN_CI else soak)
+MIXES = [pytest.param(crash, upgraded, marks=pytest.mark.ci if (crash, upgraded) in IN_CI else soak)
          for crash in ("redis", "host") for upgraded in ("h1", "h2", "h1 h2", "h2 h3")]
 
 
@@ -157,7 +156,7 @@ def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, o
         change_to(c, name, None)
     writer = c.writer()
     if informed:
-        wait_until(lambda: all(c.instance(n)["master_offset"] is not None for n in upgraded), 10, "they know the master's offset")
+        eventually(lambda: all(c.instance(n)["master_offset"] is not None for n in upgraded), "they know the master's offset")
     replicated = writer.acks()[-1][0]
     with c.redis("h1") as r:
         r.call("SET", "mark", "1")
@@ -169,7 +168,7 @@ def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, o
     new = c.wait_settled(but=["h1"], timeout=60)
     writer.wait_writing()
     if informed:
-        wait_until(lambda: requests(c, new), 5, "svipd has requested the failover")
+        eventually(lambda: requests(c, new), "svipd has requested the failover")
     else:
         assert not {by for by, _ in requests(c, new)} & set(upgraded)
     if crash == "redis":

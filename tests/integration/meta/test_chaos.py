@@ -12,7 +12,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from netns import now, wait_until
+from netns import eventually, now
 
 import chaos
 import plan
@@ -24,7 +24,6 @@ SEED = int(os.environ.get("SVIP_CHAOS_SEED", "70"))
 VIP = "10.77.0.50"
 
 
-@pytest.mark.long  # as `make chaos`
 def test_a_round_of_chaos_shows_no_violation(tmp_path):
     found = chaos.one(plan.shape(SEED), SECONDS, tmp_path)
     keep = os.environ.get("SVIP_KEEP")
@@ -42,7 +41,7 @@ def test_a_second_holder_by_hand_is_found_with_its_story(tmp_path):
         c.end("h2", "svipd")
         begun = now()
         c.add_vip("h2")
-        wait_until(lambda: any(a["host"] == "h2" and a["t"] > begun for a in c.prober().answers(VIP)), 10, "h2 answers")
+        eventually(lambda: any(a["host"] == "h2" and a["t"] > begun for a in c.prober().answers(VIP)), "h2 answers")
         c.delete_vip("h2")
         c.start_svipd("h2")
 
@@ -486,7 +485,6 @@ def test_a_requested_failover_is_told_from_a_later_one_of_the_sentinel_itself():
     assert found["selected"] - found["t"] == pytest.approx(2)
 
 
-@pytest.mark.long
 def test_a_round_of_chaos_without_auto_failover(tmp_path):
     found = chaos.one(plan.shape(SEED, auto=False), SECONDS, tmp_path)
     assert not found, f"seed {SEED}: {found[0][1]}"

@@ -6,7 +6,7 @@ import time
 import pytest
 from cluster import Cluster, Instance
 from fakesentinel import FakeSentinel
-from netns import now, wait_until
+from netns import eventually, now
 
 VIPS = ("10.77.0.50", "fd77::50")
 
@@ -26,7 +26,7 @@ def test_two_holders_added_by_hand_are_flagged(bare, vip):
     time.sleep(0.3)
     assert bare.problems() == []
     bare.add_vip("h2", vip)
-    wait_until(lambda: {a["host"] for a in bare.children[0].answers(vip)} == {"h1", "h2"}, 5, "both answer")
+    eventually(lambda: {a["host"] for a in bare.children[0].answers(vip)} == {"h1", "h2"}, "both answer")
     time.sleep(0.1)
     bare.delete_vip("h1", vip)
     bare.delete_vip("h2", vip)
@@ -72,7 +72,7 @@ def test_an_excused_hold_is_left_out_but_its_length_is_known(bare):
 
 def test_answers_of_a_host_that_does_not_hold_are_flagged(bare):
     bare.add_vip("h1")
-    wait_until(lambda: bare.children[0].answers(VIPS[0]), 5, "h1 answers")
+    eventually(lambda: bare.children[0].answers(VIPS[0]), "h1 answers")
     bare.observer._child.fetch().clear()
     assert any("without holding" in p for p in bare.children[0].violations(bare.observer))
 
@@ -114,5 +114,5 @@ def test_the_harness_sees_a_failover_from_all_sides(bare):
 
 def test_a_fake_sentinel_says_what_it_is_told(bare):
     bare.add(FakeSentinel(bare.hosts["h3"].ns, {"mymaster": ("10.77.0.12", 6379, 7)}))
-    view = wait_until(lambda: bare.sentinel_view("h3"), 5, "it answers")
+    view = eventually(lambda: bare.sentinel_view("h3"), "it answers")
     assert (view["addr"], view["epoch"], view["flags"]) == ("h2", 7, ["master"])

@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 from cluster import program
-from netns import wait_until
+from netns import eventually
 from preload import preload
 
 # Measured: 22,000 to 48,000 (GCC 12, -O2): a heartbeat decides, or a Sentinel's reply. What the kernel does isn't counted.
@@ -26,7 +26,7 @@ def start_counted(c, name):
                              f"--callgrind-out-file={host.dir}/counts.%p", "--zero-before=on_readable", "--dump-after=announcer_start",
                              program("svipd"), "-n", "-f", str(host.dir / "svipd.conf"), "-s", host.socket,
                              "-p", str(host.dir / "svipd.pid")])
-    wait_until(lambda: c.svipctl(name, "version").returncode == 0, 60, lambda: f"svipd on {name} answers\n{host.log()[-2000:]}")
+    eventually(lambda: c.svipctl(name, "version").returncode == 0, lambda: f"svipd on {name} answers\n{host.log()[-2000:]}", patience=60)
 
 
 def counts(host):
@@ -51,7 +51,7 @@ def test_the_takeover_path_stays_short(make_cluster, record, tmp_path_factory):
         c.wait_holder("h1", timeout=60)
         c.sentinel_failover(via="h2")
         c.wait_holder("h2", timeout=60)
-        wait_until(lambda: len(counts(c.hosts["h2"])) >= taken, 20, "the count is written down")
+        eventually(lambda: len(counts(c.hosts["h2"])) >= taken, "the count is written down")
         least = min(counts(c.hosts["h2"]))
         if least < CEILING:
             break

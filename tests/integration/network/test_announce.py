@@ -14,7 +14,7 @@ import netns
 import pytest
 from cluster import Instance
 from fakesentinel import Fickle
-from netns import SO_TIMESTAMPNS, Child, from_stamp, ip, now, wait_until
+from netns import SO_TIMESTAMPNS, Child, eventually, from_stamp, ip, now, within
 from observer import SO_RCVBUFFORCE
 
 VIP, VIP6 = "10.77.0.50", "fd77::50"
@@ -114,8 +114,8 @@ def move(c):
 
 @pytest.mark.parametrize("deaf, state", [
     pytest.param(True, "stale", id="deaf-stale"), pytest.param(False, "reachable", id="hears-reachable"),
-    pytest.param(True, "reachable", id="deaf-reachable", marks=pytest.mark.long),
-    pytest.param(False, "stale", id="hears-stale", marks=pytest.mark.long)])
+    pytest.param(True, "reachable", id="deaf-reachable"),
+    pytest.param(False, "stale", id="hears-stale")])
 def test_a_cache_is_right_at_once_after_a_move(make_cluster, record, state, deaf):
     c = make_cluster(instances=BOTH, probe=False)
     client = c.hosts["client"]
@@ -130,11 +130,11 @@ def test_a_cache_is_right_at_once_after_a_move(make_cluster, record, state, deaf
     taps = {name: c.add(Tap(c.hosts[name])) for name in ("h2", "h3")}
     new, since = move(c)
     right = {vip: c.hosts[new].mac for vip in (VIP, VIP6)}
-    wait_until(lambda: {vip: mac for vip, (mac, _) in cached(c).items()} == right, 1,
-               lambda: f"the client knows {new}'s MAC: {cached(c)}")
+    within(1, lambda: {vip: mac for vip, (mac, _) in cached(c).items()} == right,
+           lambda: f"the client knows {new}'s MAC: {cached(c)}")
     for vip, own in ((VIP, client.ip4), (VIP6, client.ip6)):
         first = taps[new].heard("announce", vip, since)[0]["t"]
-        asked = wait_until(lambda: [q for q in taps[new].heard("question", vip, since) if q["whom"] == own], 3, "asked")
+        asked = eventually(lambda: [q for q in taps[new].heard("question", vip, since) if q["whom"] == own], "asked")
         assert {q["to"] for q in asked} == {client.mac}, "by unicast"
         assert first < asked[0]["t"], "announced first"
         record(f"first announcement to question, IPv{6 if ':' in vip else 4}", (asked[0]["t"] - first) * 1000)
@@ -156,7 +156,7 @@ def test_the_gateway_is_asked_also_when_its_mac_is_unknown(make_cluster):
         ip(f"neigh flush to {gw.ip4} dev eth0", f"neigh flush to {gw.ip6} dev eth0", ns=c.hosts[name].ns, check=False)
     new, _ = move(c)
     right = {vip: c.hosts[new].mac for vip in (VIP, VIP6)}
-    wait_until(lambda: {vip: mac for vip, (mac, _) in cached(c, "gw").items()} == right, 1, lambda: f"{cached(c, 'gw')}")
+    within(1, lambda: {vip: mac for vip, (mac, _) in cached(c, "gw").items()} == right, lambda: f"{cached(c, 'gw')}")
 
 
 def test_a_crowd_of_neighbours_is_asked_within_bounds_and_the_hold_goes_on(make_cluster, record):
@@ -194,7 +194,7 @@ def test_the_first_announcement_follows_the_deciding_reply_within_a_millisecond(
     tap = c.add(Tap(c.hosts["h1"]))
     c.add(Fickle(c.hosts["s1"].ns, "mymaster", [c.address("h1"), "10.77.0.200"], 4))
     c.start_svipd("h1")
-    wait_until(lambda: len(c.observer.moves(VIP)) > TAKES, 60 + 3 * TAKES, lambda: c.describe(), every=0.5)
+    eventually(lambda: len(c.observer.moves(VIP)) > TAKES, lambda: c.describe(), every=0.5, patience=60 + 3 * TAKES)
     inputs, told = tap.heard("input"), tap.heard("announce")
     for vip in (VIP, VIP6):
         delays = []

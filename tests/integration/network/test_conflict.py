@@ -12,7 +12,7 @@ import netns
 import pytest
 from announcements import announced, prober_of, transitions, wait_announced
 from cluster import program
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 from vips import BOTH, VIP, VIP6
 
 
@@ -24,10 +24,10 @@ def test_a_stranger_with_the_addresses_is_seen_counted_shown_and_answered(make_c
         since = now()
         before = c.instance("h1")["conflicts"]
         c.add_vip("stranger", vip)
-        i = wait_until(lambda: (x := c.instance("h1"))["conflicts"] > before and x, 5, f"{vip}: a conflict is counted", every=0.01)
+        i = eventually(lambda: (x := c.instance("h1"))["conflicts"] > before and x, f"{vip}: a conflict is counted", every=0.01)
         record(f"a stranger with {vip}: until it is seen", (now() - since) * 1000)
         assert i["conflict"] == f"{vip} at {mac}"
-        wait_until(lambda: announced(c, vip, "h1", since), 2, f"{vip} is announced again")
+        eventually(lambda: announced(c, vip, "h1", since), f"{vip} is announced again")
         text = c.svipctl("h1", "status").stdout
         assert "another host answered for an address" in text and f"{vip} at {mac}" in " ".join(text.split())
         c.delete_vip("stranger", vip)
@@ -67,7 +67,7 @@ def test_a_flood_of_foreign_claims_is_counted_but_answered_once(make_cluster):
     i = c.instance("h1")
     assert i["conflicts"] == 0, "the same address in another VLAN of a trunk is another one"
     claims(c, "stranger", 0.1, 10, vlan=0)
-    wait_until(lambda: c.instance("h1")["conflicts"] > 0, 2, "a tag may have a priority alone")
+    eventually(lambda: c.instance("h1")["conflicts"] > 0, "a tag may have a priority alone")
     i = c.instance("h1")
     claims(c, "stranger", 5, 500, "02:66:00:00:00:01")
     j = c.instance("h1")
@@ -83,7 +83,7 @@ def test_status_names_the_port_behind_which_the_other_host_is(make_cluster):
     """The network's bridge knows it, so svipctl is asked there, about an svipd whose interface that bridge would be."""
     c = make_cluster(extra=["stranger"], probe=False)
     claims(c, "stranger", 0.2, 50, "02:66:00:00:00:01")
-    wait_until(lambda: c.instance("h1")["conflicts"] > 0, 2, "the claims are heard")
+    eventually(lambda: c.instance("h1")["conflicts"] > 0, "the claims are heard")
     answer = json.dumps(c.status("h1")).replace('"eth0"', '"br0"').encode() + b"\n"
     path = str(c.dir / "bridge.sock")
 
@@ -113,7 +113,7 @@ def test_the_address_on_another_interface_of_a_backup_is_removed_and_the_holder_
         c.observer.excuse("h2", VIP, "by hand")
         n = len(c.observer.holds(VIP))
         ip(line, ns=c.hosts["h2"].ns)
-        wait_until(lambda: len(c.observer.holds(VIP)) > n and c.holders() == {"h1"}, 3, lambda: c.describe())
+        eventually(lambda: len(c.observer.holds(VIP)) > n and c.holders() == {"h1"}, lambda: c.describe())
     assert all(h.end - h.start < 2 for h in c.observer.holds(VIP) if h.excuse)
     assert [h.host for h in c.observer.holds(VIP) if not h.excuse] == ["h1"]
 
@@ -126,11 +126,11 @@ def test_the_address_on_another_interface_of_a_host_without_svipd_is_a_conflict(
     c.observer.excuse("h2", VIP, "by hand")
     ip(f"addr add {VIP}/32 dev eth1", ns=c.hosts["h2"].ns)
     # With two interfaces on one network either answers.
-    wait_until(lambda: c.instance("h1")["conflict"] in (f"{VIP} at 02:77:00:00:02:02", f"{VIP} at {c.hosts['h2'].mac}"), 5,
+    eventually(lambda: c.instance("h1")["conflict"] in (f"{VIP} at 02:77:00:00:02:02", f"{VIP} at {c.hosts['h2'].mac}"),
                lambda: c.instance("h1")["conflict"])
     c.observer.excuse("h2", VIP, "left over")
     c.start_svipd("h2")
-    wait_until(lambda: c.holders() == {"h1"}, 5, lambda: c.describe())
+    eventually(lambda: c.holders() == {"h1"}, lambda: c.describe())
 
 
 def test_a_second_interface_of_the_holder_on_the_same_network_is_no_conflict(cluster):
@@ -150,12 +150,11 @@ YIELD = {"on-conflict": '"yield-and-fault"'}
 
 
 def wait_yielded(c, name, timeout=10):
-    wait_until(lambda: (c.instance(name)["state"], c.instance(name)["reason"]) == ("fault", "conflict"), timeout,
-               lambda: f"{name} has yielded\n{c.describe()}")
+    eventually(lambda: (c.instance(name)["state"], c.instance(name)["reason"]) == ("fault", "conflict"),
+               lambda: f"{name} has yielded\n{c.describe()}", patience=timeout)
 
 
 @pytest.mark.auto_failover_off
-@pytest.mark.long
 def test_a_holder_yields_to_a_stranger_and_comes_back_after_a_long_silence(make_cluster, record):
     c = make_cluster(extra=["stranger"], instances=BOTH, settings=YIELD)
     mac = c.hosts["stranger"].mac
@@ -186,7 +185,6 @@ def test_a_holder_yields_to_a_stranger_and_comes_back_after_a_long_silence(make_
     assert ("master", "fault", "conflict") in transitions(c, "h1")
 
 
-@pytest.mark.long
 def test_stray_claims_are_not_yielded_to(make_cluster):
     c = make_cluster(extra=["stranger"], probe=False, settings=YIELD)
     for _ in range(2):
@@ -206,7 +204,7 @@ def test_a_reload_that_says_defend_ends_a_yield(make_cluster):
         c.write_config(name, c.config(on_conflict='"defend"'))
         done = c.svipctl(name, "reload")
         assert done.returncode == 0, done.stdout + done.stderr
-    wait_until(lambda: c.holders() == {"h1", "stranger"}, 5, lambda: f"h1 holds again\n{c.describe()}")
+    eventually(lambda: c.holders() == {"h1", "stranger"}, lambda: f"h1 holds again\n{c.describe()}")
     time.sleep(6)
     assert c.holders() == {"h1", "stranger"}
 
@@ -220,7 +218,7 @@ def test_a_failover_after_the_stranger_has_gone_ends_a_yield(make_cluster):
     c.wait_sentinels()
     c.sentinel_failover(via="h2")
     new = c.wait_settled(but=["h1"])
-    wait_until(lambda: c.instance("h1")["state"] == "backup", 5, lambda: c.describe())
+    eventually(lambda: c.instance("h1")["state"] == "backup", lambda: c.describe())
     assert c.observer.moves(VIP) == ["h1", "stranger", new]
 
 
@@ -230,9 +228,9 @@ def test_an_interface_made_again_while_yielded_is_watched(make_cluster):
     c.add_vip("stranger")
     wait_yielded(c, "h1")
     c.link("h1", False)
-    wait_until(lambda: c.instance("h1")["reason"] == "link-down", 5, lambda: c.describe())
+    eventually(lambda: c.instance("h1")["reason"] == "link-down", lambda: c.describe())
     c.link("h1", True)
     wait_yielded(c, "h1")
     before = c.instance("h1")["conflicts"]
-    wait_until(lambda: c.instance("h1")["conflicts"] > before + 1, 5, "it asks again")
+    eventually(lambda: c.instance("h1")["conflicts"] > before + 1, "it asks again")
     assert c.holders() == {"stranger"}

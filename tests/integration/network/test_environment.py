@@ -10,7 +10,7 @@ import fakesentinel
 import netns
 import pytest
 from fakesentinel import FakeSentinel
-from netns import Child, ip, now, wait_until
+from netns import Child, eventually, ip, now
 from observer import Prober
 from resp import RespError
 
@@ -34,34 +34,34 @@ OURS = [("eth0", 32, "", True)]
                          ids=["peer/32", "peer/24"])
 def test_an_address_with_another_end_is_removed_from_the_holder_which_goes_on(cluster, line):
     ip(line, ns=cluster.hosts["h1"].ns)
-    wait_until(lambda: copies(cluster, "h1") == OURS, 3,
+    eventually(lambda: copies(cluster, "h1") == OURS,
                lambda: f"only the copy with a lifetime is left: {copies(cluster, 'h1')}")
     renewed = cluster.observer.renewals(VIP)
-    wait_until(lambda: cluster.observer.renewals(VIP) > renewed, 3, "it is renewed")
+    eventually(lambda: cluster.observer.renewals(VIP) > renewed, "it is renewed")
     assert cluster.instance("h1")["state"] == "master"
     assert [h.host for h in cluster.observer.holds(VIP)] == ["h1"], "the hold was not disturbed"
 
 
 def test_a_lifetime_taken_away_by_hand_comes_back(cluster):
     ip(f"addr change {VIP}/32 dev eth0 valid_lft forever preferred_lft forever", ns=cluster.hosts["h1"].ns)
-    wait_until(lambda: copies(cluster, "h1") == OURS, 3, lambda: f"a lifetime again: {copies(cluster, 'h1')}")
+    eventually(lambda: copies(cluster, "h1") == OURS, lambda: f"a lifetime again: {copies(cluster, 'h1')}")
     assert [h.host for h in cluster.observer.holds(VIP)] == ["h1"], "the hold was not disturbed"
 
 
 @pytest.mark.auto_failover_off
 def test_under_observe_what_another_program_does_with_the_address_stands(make_cluster):
     c = make_cluster(settle=False, settings={"observe": "on"})
-    wait_until(lambda: c.instance("h1")["state"] == "master", 10, "h1 would hold")
+    eventually(lambda: c.instance("h1")["state"] == "master", "h1 would hold")
     ip(f"addr add {VIP}/24 dev eth0", ns=c.hosts["h1"].ns)
     time.sleep(1.5)
     for name in ("h1", "h2"):
         c.stop_svipd(name)
         c.start_svipd(name)
-    wait_until(lambda: c.instance("h1")["state"] == "master", 10, "h1 would hold again")
+    eventually(lambda: c.instance("h1")["state"] == "master", "h1 would hold again")
     c.sentinel_failover(via="h2")
     new = c.wait_named("h1")
-    wait_until(lambda: c.instance(new)["state"] == "master", 10, lambda: f"{new} would hold\n{c.describe()}")
-    wait_until(lambda: c.instance("h1")["state"] == "backup", 10, "h1 would not")
+    eventually(lambda: c.instance(new)["state"] == "master", lambda: f"{new} would hold\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["state"] == "backup", "h1 would not")
     time.sleep(1)
     assert c.status("h1")["observe"] is True
     assert "observe" in c.svipctl("h1", "status").stdout
@@ -112,7 +112,7 @@ def test_a_holder_whose_interface_is_made_again_at_once_holds_on_the_new_one(mak
         make_link(c, "h1")
         c.link("h1", True)
         c.wait_holder("h1")
-        wait_until(lambda: copies(c, "h1") == OURS, 5, "on the new interface")
+        eventually(lambda: copies(c, "h1") == OURS, "on the new interface")
         c.wait_peers()
     assert index(c, "h1") > before
     assert set(c.observer.moves(VIP)) == {"h1"}
@@ -122,27 +122,27 @@ def test_a_holder_whose_interface_is_deleted_is_in_fault_until_it_is_back(make_c
     c = make_cluster(settings={"unicast": "off"})
     before = index(c, "h1")
     delete_link(c, "h1")
-    i = wait_until(lambda: (x := c.instance("h1"))["state"] == "fault" and x, 5, lambda: f"h1 is in fault\n{c.describe()}")
+    i = eventually(lambda: (x := c.instance("h1"))["state"] == "fault" and x, lambda: f"h1 is in fault\n{c.describe()}")
     assert (i["reason"], i["holding"]) == ("link-down", False)
     new = c.wait_settled(but=["h1"])
     make_link(c, "h1")
     c.link("h1", True)
     assert index(c, "h1") != before
     c.wait_peers()
-    wait_until(lambda: c.instance("h1")["state"] == "backup", 10, lambda: f"h1 is backup\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["state"] == "backup", lambda: f"h1 is backup\n{c.describe()}")
     assert c.holders() == {new}
 
 
 def test_a_backup_whose_interface_is_made_again_can_take_afterwards(make_cluster):
     c = make_cluster(hosts=2, sentinels=["h1", "h2", "client"], settings={"unicast": "off"}, lease=3.0)
     delete_link(c, "h2")
-    wait_until(lambda: (c.instance("h2")["state"], c.instance("h2")["reason"]) == ("fault", "link-down"), 5,
+    eventually(lambda: (c.instance("h2")["state"], c.instance("h2")["reason"]) == ("fault", "link-down"),
                lambda: f"h2 is in fault\n{c.describe()}")
     time.sleep(0.5)
     make_link(c, "h2")
     c.link("h2", True)
     c.wait_peers()
-    wait_until(lambda: c.instance("h2")["state"] == "backup", 10, lambda: f"h2 is backup\n{c.describe()}")
+    eventually(lambda: c.instance("h2")["state"] == "backup", lambda: f"h2 is backup\n{c.describe()}")
     assert c.observer.moves(VIP) == ["h1"], "the holder was not disturbed"
     c.wait_replicas("h1")
     c.wait_sentinels()
@@ -157,7 +157,7 @@ def test_an_interface_that_comes_later_is_waited_for_and_a_renamed_one_is_let_go
     for name in c.nodes:
         c.write_config(name, c.config().replace('interface = "eth0"', 'interface = "eth1"'))
     c.start()
-    wait_until(lambda: c.instance("h1")["state"] == "fault", 5, "h1 is in fault")
+    eventually(lambda: c.instance("h1")["state"] == "fault", "h1 is in fault")
     assert c.instance("h1")["reason"] == "link-down"
     assert re.search(r'svipd\.conf:\d+: warning: interface: "eth1" does not exist', c.hosts["h1"].log())
     assert "eth1 is down or missing" in c.hosts["h1"].log()
@@ -174,7 +174,7 @@ def test_an_interface_that_comes_later_is_waited_for_and_a_renamed_one_is_let_go
     assert copies(c, "h1") == [("eth1", 32, "", True)]
 
     ip("link set eth1 name old0", ns=ns)
-    wait_until(lambda: c.instance("h1")["state"] == "fault", 5, lambda: f"h1 is in fault\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["state"] == "fault", lambda: f"h1 is in fault\n{c.describe()}")
     assert c.instance("h1")["reason"] == "link-down"
     assert copies(c, "h1") == []
     ip("link set old0 name eth1", ns=ns)
@@ -240,7 +240,7 @@ def test_a_loopback_address_is_nobodys(make_cluster, named, announced):
         c.write_config(name, c.config(announce=f'"{announced}"'))
     liars = start_with_liars(c, named, 6379, 1)
     c.wait_peers()
-    wait_until(lambda: all(x.asked() > 10 for x in liars), 10, "the Sentinels are asked")
+    eventually(lambda: all(x.asked() > 10 for x in liars), "the Sentinels are asked")
     time.sleep(c.bound)
     assert c.observer.events() == []
     for name in c.nodes:
@@ -279,20 +279,20 @@ def test_a_single_contradiction_ends_holding_without_a_quorum(make_cluster):
     c = make_cluster(settings={"on-quorum-loss": '"hold"'})
     for name in ("h2", "h3"):
         c.end(name, "sentinel")
-    wait_until(lambda: c.instance("h1")["reason"] == "quorum-lost-held", 10, lambda: f"it says so\n{c.describe()}")
+    eventually(lambda: c.instance("h1")["reason"] == "quorum-lost-held", lambda: f"it says so\n{c.describe()}")
     time.sleep(c.bound)
     assert c.observer.moves(VIP) == ["h1"], "the address stays"
     assert re.search(r"<4>|warning", next(x for x in c.hosts["h1"].log().splitlines() if "on-quorum-loss = hold" in x))
     assert "quorum-lost-held" in c.svipctl("h1", "-j", "status").stdout
     c.start_sentinel("h2")
-    wait_until(lambda: c.instance("h1")["reason"] != "quorum-lost-held", 15, "a quorum is back")
+    eventually(lambda: c.instance("h1")["reason"] != "quorum-lost-held", "a quorum is back")
     c.end("h2", "sentinel")
-    wait_until(lambda: c.instance("h1")["reason"] == "quorum-lost-held", 10, "and gone once more")
+    eventually(lambda: c.instance("h1")["reason"] == "quorum-lost-held", "and gone once more")
     said = now()
     lie(c, {"mymaster": (c.address("h2"), 6379, c.epoch() + 5)}, ["h3"])
     c.wait_holder(None, timeout=8)
     print(f"let go {c.observer.holds(VIP)[-1].end - said:.3f} s after")
-    wait_until(lambda: c.instance("h1")["reason"] != "quorum-lost-held", 5, "svipd says so, too")
+    eventually(lambda: c.instance("h1")["reason"] != "quorum-lost-held", "svipd says so, too")
     time.sleep(1)
     assert c.holders() == set()
 
@@ -360,7 +360,7 @@ def test_with_passwords_a_failover_goes_as_without(locked):
     c = locked
     c.wait_holder("h1")
     c.wait_peers()
-    wait_until(lambda: [sentinel_states(c, n) for n in c.nodes] == [{"connected"}] * 3, 20, c.describe)
+    eventually(lambda: [sentinel_states(c, n) for n in c.nodes] == [{"connected"}] * 3, c.describe)
     c.wait_sentinels()
     c.sentinel_failover(via="h2")
     c.wait_settled(but=["h1"])
@@ -379,9 +379,9 @@ def test_a_wrong_password_is_shown_and_a_reload_mends_it(locked):
     c.write_key("wrong", name="sentinel")
     c.write_key("wrong", name="redis")
     c.start_svipd("h3")
-    wait_until(lambda: sentinel_states(c, "h3") == {"auth-refused"}, 10, lambda: f"{sentinel_states(c, 'h3')}")
+    eventually(lambda: sentinel_states(c, "h3") == {"auth-refused"}, lambda: f"{sentinel_states(c, 'h3')}")
     assert "WRONGPASS" in c.svipctl("h3", "-j", "sentinels").stdout
-    wait_until(lambda: "WRONGPASS" in (c.instance("h3")["redis_error"] or ""), 10,
+    eventually(lambda: "WRONGPASS" in (c.instance("h3")["redis_error"] or ""),
                lambda: f"Redis refuses, too: {c.instance('h3')}")
     assert c.instance("h3")["state"] != "master"
     time.sleep(1)
@@ -389,9 +389,9 @@ def test_a_wrong_password_is_shown_and_a_reload_mends_it(locked):
         c.write_key(password, name=kind)
     done = c.svipctl("h3", "reload")
     assert done.returncode == 0, done.stdout + done.stderr
-    wait_until(lambda: sentinel_states(c, "h3") == {"connected"}, 20, lambda: f"{sentinel_states(c, 'h3')}")
-    wait_until(lambda: c.instance("h3")["state"] == "backup", 10, lambda: c.describe())
-    wait_until(lambda: not c.instance("h3")["redis_error"], 20, lambda: f"{c.instance('h3')['redis_error']}")
+    eventually(lambda: sentinel_states(c, "h3") == {"connected"}, lambda: f"{sentinel_states(c, 'h3')}")
+    eventually(lambda: c.instance("h3")["state"] == "backup", lambda: c.describe())
+    eventually(lambda: not c.instance("h3")["redis_error"], lambda: f"{c.instance('h3')['redis_error']}")
     assert c.observer.moves(VIP) == ["h1"], "the holder was not disturbed"
 
 

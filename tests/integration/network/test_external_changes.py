@@ -7,7 +7,7 @@ import time
 
 import cluster as harness
 import netns
-from netns import ip, wait_until
+from netns import eventually, ip
 
 VIP = "10.77.0.50"
 
@@ -24,7 +24,7 @@ def test_copies_added_by_hand_on_the_holder_are_removed_and_the_hold_goes_on(clu
     assert copies(cluster, "h1") == [("eth0", 32, True)]
     for line in (f"addr add {VIP}/24 dev eth0", f"addr add {VIP}/32 dev lo"):
         ip(line, ns=ns)
-        wait_until(lambda: copies(cluster, "h1") == [("eth0", 32, True)], 3, "only the copy with a lifetime is left")
+        eventually(lambda: copies(cluster, "h1") == [("eth0", 32, True)], "only the copy with a lifetime is left")
     assert cluster.instance("h1")["state"] == "master"
     assert [h.host for h in cluster.observer.holds(VIP)] == ["h1"], "the hold was not disturbed"
 
@@ -32,7 +32,7 @@ def test_copies_added_by_hand_on_the_holder_are_removed_and_the_hold_goes_on(clu
 def test_an_address_with_another_end_is_removed_from_a_backup(cluster):
     cluster.observer.excuse("h2", VIP, "added by hand")
     ip(f"addr add {VIP} peer 10.99.0.1/32 dev eth0", ns=cluster.hosts["h2"].ns)
-    wait_until(lambda: copies(cluster, "h2") == [], 3, "h2 has no copy")
+    eventually(lambda: copies(cluster, "h2") == [], "h2 has no copy")
     time.sleep(0.3)
     assert (cluster.instance("h2")["state"], copies(cluster, "h2")) == ("backup", [])
     cluster.wait_holder("h1", timeout=5)
@@ -45,10 +45,10 @@ def test_a_hand_that_does_it_again_and_again_fills_no_log(cluster):
              ("h2", f"addr add {VIP}/24 dev eth0", "a virtual address that this node doesn't hold")]
     for name, line, _ in hands:
         for _ in range(20):
-            wait_until(lambda: copies(cluster, "h1") == [("eth0", 32, True)] and copies(cluster, "h2") == [], 5, "mended")
+            eventually(lambda: copies(cluster, "h1") == [("eth0", 32, True)] and copies(cluster, "h2") == [], "mended")
             cluster.observer.excuse(name, VIP, "by hand")
             ip(line, ns=cluster.hosts[name].ns)
-    wait_until(lambda: copies(cluster, "h1") == [("eth0", 32, True)] and copies(cluster, "h2") == [], 5, "mended")
+    eventually(lambda: copies(cluster, "h1") == [("eth0", 32, True)] and copies(cluster, "h2") == [], "mended")
     for name, _, words in hands:
         assert 1 <= cluster.hosts[name].log().count(words) <= 3, words
 

@@ -11,7 +11,7 @@ import time
 import netns
 import pytest
 from announcements import OURS, announced, assert_only_put_back, copies, prober_of, transitions
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 from preload import preload
 from vips import VIP
 
@@ -74,14 +74,14 @@ def lose_notifications(c, name, change):
         c.signal(name, signal.SIGCONT)
         send_batches(sock, flood[1000:7000] + [change(index["eth0"])] + flood[7000:])
     assert lost(ns) > before
-    wait_until(lambda: "netlink: notifications were lost" in c.hosts[name].log(), 5, "svipd has noticed")
+    eventually(lambda: "netlink: notifications were lost" in c.hosts[name].log(), "svipd has noticed")
 
 
 def test_an_address_deleted_among_lost_notifications_is_put_back(make_deaf, record):
     c = make_deaf(lease=3.0)
     before = {n: transitions(c, n) for n in c.nodes}
     lose_notifications(c, "h1", lambda eth0: address_message(RTM_DELADDR, 0, eth0, socket.inet_aton(VIP)))
-    wait_until(lambda: c.holders() == {"h1"} and len(c.observer.moves(VIP)) > 1, 5, lambda: c.describe())
+    eventually(lambda: c.holders() == {"h1"} and len(c.observer.moves(VIP)) > 1, lambda: c.describe())
     holds = c.observer.holds(VIP)
     gap = max(b.start - a.end for a, b in zip(holds, holds[1:]))
     record("deleted among lost notifications: gap of the address", gap * 1000)
@@ -92,29 +92,26 @@ def test_an_address_deleted_among_lost_notifications_is_put_back(make_deaf, reco
 
 
 @pytest.mark.auto_failover_off
-@pytest.mark.long
 def test_a_copy_added_among_lost_notifications_is_removed(make_deaf):
     c = make_deaf(lease=3.0)
     before = {n: transitions(c, n) for n in c.nodes}
     lose_notifications(c, "h1", lambda eth0: address_message(RTM_NEWADDR, 0x400, eth0, socket.inet_aton(VIP), 24))
-    wait_until(lambda: copies(c, "h1") == OURS[:1], 5, lambda: f"{copies(c, 'h1')}")
+    eventually(lambda: copies(c, "h1") == OURS[:1], lambda: f"{copies(c, 'h1')}")
     assert_only_put_back(c, before)
 
 
-@pytest.mark.long
 def test_a_link_that_goes_down_among_lost_notifications_is_noticed(make_deaf):
     c = make_deaf(lease=3.0)
     # struct ifinfomsg: IFF_UP taken away
     lose_notifications(c, "h1", lambda eth0: struct.pack("=IHHIIBxHiII", 32, 16, 1, 0, 0, socket.AF_UNSPEC, 0, eth0, 0, 1))
     # Among so many changes the kernel may not tell at once that the address has gone: that is in the log then.
-    wait_until(lambda: (i := c.instance("h1"))["state"] == "fault" and i["reason"] == "link-down", 5, lambda: c.describe())
+    eventually(lambda: (i := c.instance("h1"))["state"] == "fault" and i["reason"] == "link-down", lambda: c.describe())
     new = c.wait_settled(but=["h1"])
     c.link("h1", True)
     c.wait_peers()
     assert c.holders() == {new}
 
 
-@pytest.mark.long
 def test_a_mac_that_changes_among_lost_notifications_is_announced(make_deaf):
     c = make_deaf(lease=3.0)
     mac = "02:77:00:00:01:01"
@@ -123,5 +120,5 @@ def test_a_mac_that_changes_among_lost_notifications_is_announced(make_deaf):
     # struct ifinfomsg and IFLA_ADDRESS
     lose_notifications(c, "h1", lambda eth0: struct.pack("=IHHIIBxHiII", 44, 16, 1, 0, 0, socket.AF_UNSPEC, 0, eth0, 0, 0)
                        + struct.pack("=HH", 10, 1) + bytes.fromhex(mac.replace(":", "")) + bytes(2))
-    wait_until(lambda: any(a["mac"] == mac for a in announced(c, VIP, "h1", since)), 5, "the new MAC is announced")
+    eventually(lambda: any(a["mac"] == mac for a in announced(c, VIP, "h1", since)), "the new MAC is announced")
     assert set(c.observer.moves(VIP)) == {"h1"}  # which may have let go while it was stopped

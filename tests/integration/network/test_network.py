@@ -9,7 +9,7 @@ import netns
 import pytest
 from announcements import OURS, announced, assert_only_put_back, copies, prober_of, transitions, wait_announced
 from cluster import Instance
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 from vips import BOTH, VIP, VIP6
 
 # ---- carriers and links ----
@@ -28,17 +28,17 @@ def down(c, name, out):
 def test_a_short_loss_of_the_holders_link_ends_with_its_addresses_back_and_announced(make_cluster, take_away):
     c = make_cluster(instances=BOTH, down_after=5000)
     take_away(c, "h1", True)
-    wait_until(lambda: transitions(c, "h1")[-1][1:] == ("fault", "link-down"), 5, "the loss is noticed")
+    eventually(lambda: transitions(c, "h1")[-1][1:] == ("fault", "link-down"), "the loss is noticed")
     time.sleep(0.3)
     up = now()
     take_away(c, "h1", False)
     c.wait_holder("h1", timeout=5)
     wait_announced(c, "h1", up)
-    wait_until(lambda: copies(c, "h1") == OURS, 3, lambda: f"{copies(c, 'h1')}")
+    eventually(lambda: copies(c, "h1") == OURS, lambda: f"{copies(c, 'h1')}")
     for vip in (VIP, VIP6):
         assert c.observer.moves(vip) == ["h1", "h1"], "nobody else took"
-        wait_until(lambda: any(a["t"] > up and a["kind"] == "answer" and a["host"] == "h1" for a in prober_of(c).answers(vip)),
-                   5, f"{vip} answers again")
+        eventually(lambda: any(a["t"] > up and a["kind"] == "answer" and a["host"] == "h1" for a in prober_of(c).answers(vip)),
+                   f"{vip} answers again")
 
 
 @pytest.mark.parametrize("take_away", [pull, down])
@@ -52,10 +52,10 @@ def test_a_link_that_flaps_at_once_ends_with_the_addresses_back_and_announced(ma
         c.wait_holder("h1", timeout=5)
     if take_away is down:
         wait_announced(c, "h1", up)
-    wait_until(lambda: copies(c, "h1") == OURS, 3, lambda: f"{copies(c, 'h1')}")
+    eventually(lambda: copies(c, "h1") == OURS, lambda: f"{copies(c, 'h1')}")
     for vip in (VIP, VIP6):
         assert set(c.observer.moves(vip)) == {"h1"}, "nobody else took"
-    wait_until(lambda: c.instance("h1")["state"] == "master", 5, "master again")
+    eventually(lambda: c.instance("h1")["state"] == "master", "master again")
 
 
 @pytest.mark.parametrize("take_away", [pull, down])
@@ -68,7 +68,7 @@ def test_a_long_loss_of_the_holders_link_moves_the_addresses(make_cluster, take_
     assert copies(c, "h1") == []
     take_away(c, "h1", False)
     c.wait_peers()
-    wait_until(lambda: c.instance("h1")["state"] == "backup", 10, "h1 is backup")
+    eventually(lambda: c.instance("h1")["state"] == "backup", "h1 is backup")
     assert (c.holders(VIP), c.holders(VIP6)) == ({new}, {new})
     for vip in (VIP, VIP6):  # h1 had no time to say that it is no 0.1.0: the address may have been put in its place a moment later
         assert [host for host, _ in itertools.groupby(c.observer.moves(vip))] == ["h1", new]
@@ -78,7 +78,7 @@ def test_a_long_loss_of_the_holders_link_moves_the_addresses(make_cluster, take_
 def test_a_backup_whose_link_is_lost_can_take_afterwards(make_cluster, take_away):
     c = make_cluster(hosts=2, sentinels=["h1", "h2", "client"], instances=BOTH, down_after=5000, lease=3.0)
     take_away(c, "h2", True)
-    wait_until(lambda: c.instance("h2")["state"] == "fault", 5, "h2 is in fault")
+    eventually(lambda: c.instance("h2")["state"] == "fault", "h2 is in fault")
     take_away(c, "h2", False)
     c.wait_peers()
     assert c.observer.moves(VIP) == ["h1"], "the holder was not disturbed"
@@ -112,11 +112,10 @@ def test_a_new_mac_is_announced_for_both_families_by_the_holder_alone(make_clust
 
 def settled(c):
     """transitions() of all hosts, once each has heard the Sentinels."""
-    wait_until(lambda: [(c.instance(n) or {}).get("state") for n in c.nodes] == ["master", "backup", "backup"], 10, c.describe)
+    eventually(lambda: [(c.instance(n) or {}).get("state") for n in c.nodes] == ["master", "backup", "backup"], c.describe)
     return {n: transitions(c, n) for n in c.nodes}
 
 
-@pytest.mark.long
 def test_an_address_deleted_a_hundred_times_is_put_back_a_hundred_times(make_cluster, record):
     c = make_cluster(instances=BOTH, lease=3.0)
     before = settled(c)
@@ -124,7 +123,7 @@ def test_an_address_deleted_a_hundred_times_is_put_back_a_hundred_times(make_clu
         vip = (VIP, VIP6)[i % 2]
         n = len(c.observer.moves(vip))
         c.delete_vip("h1", vip)
-        wait_until(lambda: len(c.observer.moves(vip)) == n + 1 and c.holders(vip) == {"h1"}, 5,
+        eventually(lambda: len(c.observer.moves(vip)) == n + 1 and c.holders(vip) == {"h1"},
                    lambda: f"{vip} is put back for the {i + 1}th time\n{c.describe()}", every=0.002)
     for vip in (VIP, VIP6):
         holds = c.observer.holds(vip)
@@ -141,7 +140,7 @@ def test_an_address_deleted_without_a_pause_is_there_in_the_end(make_cluster):
     before = settled(c)
     lines = [f"addr del {VIP}/32 dev eth0", f"addr del {VIP6}/128 dev eth0"] * 500
     ip(*lines, ns=c.hosts["h1"].ns, check=False)
-    wait_until(lambda: copies(c, "h1") == OURS, 3, lambda: f"{copies(c, 'h1')}\n{c.describe()}")
+    eventually(lambda: copies(c, "h1") == OURS, lambda: f"{copies(c, 'h1')}\n{c.describe()}")
     time.sleep(1)
     assert_only_put_back(c, before)
     assert copies(c, "h1") == OURS
@@ -176,7 +175,7 @@ def test_what_network_managers_do_to_the_addresses_is_undone(make_cluster, lines
             c.signal("h1", signal.SIGSTOP)
         ip(*lines, ns=c.hosts["h1"].ns, check=i % 2 == 0)
         c.signal("h1", signal.SIGCONT)
-        wait_until(lambda: copies(c, "h1") == OURS, 5, lambda: f"as it was: {copies(c, 'h1')}\n{c.describe()}")
+        eventually(lambda: copies(c, "h1") == OURS, lambda: f"as it was: {copies(c, 'h1')}\n{c.describe()}")
         time.sleep(0.3)
     time.sleep(1.5)
     assert copies(c, "h1") == OURS
@@ -216,7 +215,7 @@ def test_a_hundred_addresses_move_all_or_none(make_cluster, record):
         assert len(starts) == len(MANY) and last_end < starts[0], "none before all are gone"
         record("a hundred addresses: first to last", (starts[-1] - starts[0]) * 1000)
         for vip in (MANY[0], MANY[49], MANY[50], MANY[99]):
-            wait_until(lambda: announced(c, vip, new, since), 5, f"{new} announces {vip}")
+            eventually(lambda: announced(c, vip, new, since), f"{new} announces {vip}")
     for name in c.nodes:
         all_or_none(c, name, MANY)
 
@@ -227,7 +226,7 @@ def test_a_hundred_addresses_of_which_the_kernel_refuses_some_are_not_held_at_al
     knob = "/proc/sys/net/ipv6/conf/eth0/disable_ipv6"
     netns.run(c.hosts["h2"].ns, "sh", "-c", f"echo 1 >{knob}")
     c.sentinel_failover(via="client")
-    wait_until(lambda: (c.instance("h2")["state"], c.instance("h2")["reason"]) == ("fault", "address-refused"), 15,
+    eventually(lambda: (c.instance("h2")["state"], c.instance("h2")["reason"]) == ("fault", "address-refused"),
                lambda: c.describe())
     time.sleep(2.5)  # some attempts
     assert c.instance("h2")["holding"] is False

@@ -12,7 +12,7 @@ import subprocess
 import netns
 import pytest
 from cluster import Instance
-from netns import ip, now, wait_until
+from netns import eventually, ip, now
 
 SIOCGIFADDR = 0x8915
 OWN, VIP = "10.77.0.11", "10.77.0.50"
@@ -75,19 +75,19 @@ def test_the_hosts_own_address_stays_the_first_one_and_the_source_whatever_becom
     def well():
         return inet(c) == [f"{OWN}/24 global", f"{VIP}/32 global"] and sources(c) == {OWN}
 
-    wait_until(well, 3, lambda: f"{inet(c)} {sources(c)}")
+    eventually(well, lambda: f"{inet(c)} {sources(c)}")
     assert first_address(c) == {OWN}
     assert routes(c) == before[2]
     begun = now()
     for _ in range(3):
         ip(f"addr del {VIP}/32 dev eth0", f"addr del {OWN}/24 dev eth0", f"addr add {OWN}/24 dev eth0", GATEWAY, ns=c.hosts["h1"].ns)
-        wait_until(well, 3, lambda: f"{inet(c)} {sources(c)}")
+        eventually(well, lambda: f"{inet(c)} {sources(c)}")
         assert first_address(c) == {OWN}
     writer.wait_writing()
     assert writer.outage(begun)[0] < 3 and subscriber.ended() is None, c.svipctl("h1", "history").stdout
     c.sentinel_failover(via="h2")
     new = c.wait_settled(but=["h1"])
-    wait_until(lambda: (inet(c), inet(c, family=6), routes(c)) == before, 5, lambda: f"{inet(c)} {inet(c, family=6)} {routes(c)}")
+    eventually(lambda: (inet(c), inet(c, family=6), routes(c)) == before, lambda: f"{inet(c)} {inet(c, family=6)} {routes(c)}")
     assert first_address(c, new) == {c.hosts[new].ip4}
 
 
@@ -104,15 +104,15 @@ def test_a_virtual_address_alone_in_its_subnet_has_a_route_until_the_host_has_on
     def here():
         return [line for line in routes(c) if "88.0.0" in line or "fd88" in line]
 
-    wait_until(lambda: len(here()) == 2, 5, lambda: f"{routes(c)}")
+    eventually(lambda: len(here()) == 2, lambda: f"{routes(c)}")
     assert sources(c, to=("10.88.0.1",)) == {"10.88.0.50"} and sources(c, to=BEYOND[:1]) == {OWN}
     ip("addr add 10.88.0.11/24 dev eth0", "addr add fd88::11/64 dev eth0 nodad", ns=ns)
-    wait_until(lambda: len(here()) == 2 and "metric 21474" not in str(here()), 5, lambda: f"{here()}")
+    eventually(lambda: len(here()) == 2 and "metric 21474" not in str(here()), lambda: f"{here()}")
     assert sources(c, to=("10.88.0.1",)) == {"10.88.0.11"}
     ip("addr del 10.88.0.11/24 dev eth0", "addr del fd88::11/64 dev eth0", ns=ns)
-    wait_until(lambda: sources(c, to=("10.88.0.1",)) == {"10.88.0.50"}, 5, "the route is back")
+    eventually(lambda: sources(c, to=("10.88.0.1",)) == {"10.88.0.50"}, "the route is back")
     assert c.stop_svipd("h1") == 0
-    wait_until(lambda: routes(c) == before, 3, lambda: f"{routes(c)}")
+    eventually(lambda: routes(c) == before, lambda: f"{routes(c)}")
 
 
 def test_a_virtual_address_that_is_removed_takes_none_of_the_hosts_with_it(cluster):
@@ -127,7 +127,7 @@ def test_a_virtual_address_that_is_removed_takes_none_of_the_hosts_with_it(clust
         ip(f"addr del {own}/24 dev eth0", f"addr add {VIP}/24 dev eth0", f"addr add {own}/24 dev eth0", ns=ns)
         assert f"{own}/24 global" in inet(c, name)
         c.signal(name, signal.SIGCONT)
-        wait_until(lambda: f"{VIP}/24 global" not in inet(c, name), 5, lambda: f"{inet(c, name)}")
+        eventually(lambda: f"{VIP}/24 global" not in inet(c, name), lambda: f"{inet(c, name)}")
         assert f"{own}/24 global" in inet(c, name)
         assert netns.run(ns, "cat", knob).strip() == "0"
 
@@ -142,7 +142,7 @@ def test_an_interface_is_known_by_any_name_and_can_be_flushed_and_what_silences_
     ns = c.hosts["h1"].ns
     assert outcome(c, "h1", "ip", "-4", "addr", "flush", "dev", "eth0") == (0, "")
     ip(f"addr add {OWN}/24 dev eth0", ns=ns)
-    wait_until(lambda: inet(c) == [f"{OWN}/24 global", f"{VIP}/32 global"], 5, lambda: f"{inet(c)}")
+    eventually(lambda: inet(c) == [f"{OWN}/24 global", f"{VIP}/32 global"], lambda: f"{inet(c)}")
 
     def setting(value):
         netns.run(ns, "sh", "-c", f"echo {value} >/proc/sys/net/ipv4/conf/all/arp_ignore")
@@ -153,7 +153,7 @@ def test_an_interface_is_known_by_any_name_and_can_be_flushed_and_what_silences_
     for value in (3, 2, 1):
         setting(value)
         since = now()
-        wait_until(asked, 3, f"who asks is answered with arp_ignore = {value}")
+        eventually(asked, f"who asks is answered with arp_ignore = {value}")
     setting(8)
-    wait_until(lambda: "arp_ignore is 8 now" in c.hosts["h1"].log(), 5, "it is told")
+    eventually(lambda: "arp_ignore is 8 now" in c.hosts["h1"].log(), "it is told")
     assert "ARP requests for virtual addresses on lan0" in " ".join(c.svipctl("h1", "check").stdout.split())

@@ -14,7 +14,7 @@ import time
 import pytest
 from cluster import Instance
 from connections import PORT, _many, accepting, connected, resets, server, was_reset
-from netns import Child, ip, now, wait_until
+from netns import Child, eventually, ip, now, within
 from preload import no_asan, preload
 from vips import BOTH, OTHER, VIP, VIP6
 
@@ -32,7 +32,7 @@ def planned(c, instance=None):
 
 def took(c):
     """How long h1's resets took, in ms, when they are told."""
-    found = wait_until(lambda: re.search(r"client connections reset, in (\d+) ms", c.hosts["h1"].log()), 5, "it is told")
+    found = eventually(lambda: re.search(r"client connections reset, in (\d+) ms", c.hosts["h1"].log()), "it is told")
     return int(found[1])
 
 
@@ -48,7 +48,7 @@ def test_an_idle_subscriber_is_reset_in_a_planned_failover(make_cluster, record)
     own = c.subscriber("10.77.0.11")
     planned(c)
     for vip, subscriber in idle.items():
-        wait_until(subscriber.ended, 5, f"the subscriber of {vip} hears of the move")
+        eventually(subscriber.ended, f"the subscriber of {vip} hears of the move")
         assert subscriber.ended() < gone(c, vip) + SOON
         record("reset before the address has gone", (gone(c, vip) - subscriber.ended()) * 1000)
     assert resets(c, "h1") >= 2
@@ -63,7 +63,7 @@ def test_connections_that_sockets_for_both_families_have_are_reset(make_cluster)
         assert ends[VIP][1].getsockname()[0] == f"::ffff:{VIP}"
         planned(c)
         for a in (VIP, VIP6):
-            wait_until(lambda a=a: was_reset(ends[a][0]), SOON, f"the connection to {a} is reset")
+            within(SOON, lambda a=a: was_reset(ends[a][0]), f"the connection to {a} is reset")
         assert not was_reset(ends["10.77.0.11"][0]) and not was_reset(ends["fd77::11"][0])
         ends["10.77.0.11"][0].send(b"x")
         assert ends["10.77.0.11"][1].recv(1) == b"x", "it is as it was"
@@ -76,7 +76,7 @@ def test_another_instances_connections_are_not_touched(make_cluster):
     with contextlib.closing(server(c, "h1")) as listener:
         moves, stays = connected(c, listener, VIP), connected(c, listener, OTHER)
         planned(c, first)
-        wait_until(lambda: was_reset(moves[0]), SOON, "the one that moved is reset")
+        within(SOON, lambda: was_reset(moves[0]), "the one that moved is reset")
         time.sleep(0.5)
         assert not was_reset(stays[0])
         assert c.holders(OTHER) == {"h1"} and resets(c, "h1", second) == 0
@@ -86,7 +86,7 @@ def test_another_instances_connections_are_not_touched(make_cluster):
 def test_a_stop_resets(cluster):
     idle = cluster.subscriber()
     cluster.stop_svipd("h1")
-    wait_until(idle.ended, SOON, "the subscriber hears of it")
+    within(SOON, idle.ended, "the subscriber hears of it")
     assert "client connections reset" in cluster.hosts["h1"].log()
 
 
@@ -106,7 +106,7 @@ def test_a_carrier_that_comes_back_finds_the_connections_as_they_were(make_clust
     c = make_cluster(down_after=5000)
     c.subscriber()
     ip("link set h1 down", ns=c.switch)
-    wait_until(lambda: c.instance("h1")["reason"] == "link-down", 5, "the loss is noticed")
+    eventually(lambda: c.instance("h1")["reason"] == "link-down", "the loss is noticed")
     ip("link set h1 up", ns=c.switch)
     c.wait_holder("h1", timeout=10)
     assert resets(c, "h1") == 0
@@ -137,7 +137,7 @@ def test_a_reload_turns_it_on(make_cluster):
         c.write_config(name, c.config(reset_connections='"on"'))
         assert c.svipctl(name, "reload").returncode == 0
     planned(c)
-    wait_until(idle.ended, 5, "the subscriber hears of the move")
+    eventually(idle.ended, "the subscriber hears of the move")
 
 
 @pytest.mark.parametrize("fence", ["nftables", "lifetime"])
@@ -151,9 +151,9 @@ def test_who_comes_back_at_once_is_not_left_behind(make_cluster, record, fence):
     def who(what):
         return {r["n"] for r in clients.fetch() if r["what"] == what}
 
-    wait_until(lambda: len(who("there")) == n, 10, "all are connected")
+    eventually(lambda: len(who("there")) == n, "all are connected")
     planned(c)
-    wait_until(lambda: len(who("back") | who("refused")) == n, 10, "each has been reset")
+    eventually(lambda: len(who("back") | who("refused")) == n, "each has been reset")
     assert resets(c, "h1") >= n
     time.sleep(1)
     left = n - len(who("refused"))
@@ -191,7 +191,6 @@ def test_the_self_test_proves_it(cluster):
     assert row["verdict"] == "ok", row
 
 
-@pytest.mark.long
 def test_ten_thousand_connections_are_reset_and_the_address_goes_within_the_lease(make_cluster, record):
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -199,7 +198,7 @@ def test_ten_thousand_connections_are_reset_and_the_address_goes_within_the_leas
     c = make_cluster(lease=2.0)
     accepting(c, "h1")
     clients = c.add(Child(c.hosts["client"].ns, lambda child: _many(child, n)))
-    wait_until(lambda: any(r["what"] == "there" and r["n"] == n for r in clients.fetch()), 60, f"{n} connections")
+    eventually(lambda: any(r["what"] == "there" and r["n"] == n for r in clients.fetch()), f"{n} connections", patience=60)
     planned(c)
     time_of = took(c)
     count = resets(c, "h1")
@@ -207,7 +206,7 @@ def test_ten_thousand_connections_are_reset_and_the_address_goes_within_the_leas
     def heard():
         return [r["t"] for r in clients.fetch() if r["what"] == "reset"]
 
-    wait_until(lambda: len(heard()) >= min(count, n), 10, lambda: f"{count} resets have arrived: {len(heard())}")
+    eventually(lambda: len(heard()) >= min(count, n), lambda: f"{count} resets have arrived: {len(heard())}")
     times = heard()
     record("connections reset", count)
     record("time of the resets", time_of)
@@ -245,10 +244,10 @@ def test_where_the_kernel_cant_redis_ends_its_clients_connections(make_cluster, 
         os.sched_setscheduler(c.hosts["h1"].procs["redis-6379"].pid, os.SCHED_FIFO, os.sched_param(1))
     planned(c)
     for vip, subscriber in idle.items():
-        wait_until(subscriber.ended, 5, f"the subscriber of {vip} hears of the move")
+        eventually(subscriber.ended, f"the subscriber of {vip} hears of the move")
         record("ended before the address has gone", (gone(c, vip) - subscriber.ended()) * 1000)
     assert own.ended() is None
-    wait_until(lambda: resets(c, "h1") >= 2, 5, "both are counted")  # and what other nodes tried as clients
+    eventually(lambda: resets(c, "h1") >= 2, "both are counted")  # and what other nodes tried as clients
     assert re.search(r"\d client connections closed by the local Redis", c.hosts["h1"].log())
     assert c.instance("h1")["reset_error"] == "Operation not supported"
 
@@ -266,12 +265,12 @@ def test_where_neither_can_it_is_told_and_the_address_moves_all_the_same(make_cl
             r.call("ACL", "SETUSER", "svipd", "on", ">secret", "+role", "+client|pause", "+client|unpause", "+auth", "+ping", "+info")
     c.wait_holder("h1")
     idle = c.subscriber()
-    wait_until(lambda: "Redis can't close them either" in row_of(c)["detail"], 5, lambda: str(row_of(c)))
+    eventually(lambda: "Redis can't close them either" in row_of(c)["detail"], lambda: str(row_of(c)))
     assert "client|kill" in row_of(c)["remedy"] and "NOPERM" in row_of(c)["detail"]
-    wait_until(lambda: "Redis can't close them either" in row_of(c, "h3")["detail"], 5, lambda: str(row_of(c, "h3")))
+    eventually(lambda: "Redis can't close them either" in row_of(c, "h3")["detail"], lambda: str(row_of(c, "h3")))
     with c.redis("h3") as r:
         r.call("ACL", "SETUSER", "svipd", "+client|kill")
-    wait_until(lambda: "closes client connections instead" in row_of(c, "h3")["detail"], 5, lambda: f"the remedy helps: {row_of(c, 'h3')}")
+    eventually(lambda: "closes client connections instead" in row_of(c, "h3")["detail"], lambda: f"the remedy helps: {row_of(c, 'h3')}")
     planned(c)
     time.sleep(0.5)
     assert idle.ended() is None

@@ -8,7 +8,7 @@ import socket
 import netns
 import pytest
 from cluster import Cluster, Instance, program
-from netns import ip, wait_until
+from netns import eventually, ip
 
 VIP, VIP6, GATEWAY, GATEWAY6 = "10.88.0.50", "fd88::50", "10.88.0.1", "fd88::1"
 REPLIES = f"default via {GATEWAY} table 100"
@@ -49,7 +49,7 @@ def table(c, name, *selector):
 
 
 def wait_table(c, name, *routes):
-    wait_until(lambda: table(c, name) == sorted(routes), 10, lambda: f"{name} has {routes}, not {table(c, name)}")
+    eventually(lambda: table(c, name) == sorted(routes), lambda: f"{name} has {routes}, not {table(c, name)}")
 
 
 def rows(c, name, row):
@@ -78,7 +78,7 @@ def test_routes_follow_the_address_and_serve_clients_in_a_second_hold(make_clust
     assert table(c, "h1") == []
     c.start_svipd("h1")
     c.wait_holder("h1")
-    wait_until(lambda: served(c), 10, "the second hold serves")
+    eventually(lambda: served(c), "the second hold serves")
     c.handover("h1")
     wait_table(c, c.wait_settled(but=["h1"]), *all_three)
     wait_table(c, "h1")
@@ -92,13 +92,13 @@ def test_a_route_is_restored_and_a_restart_or_reload_touches_only_what_has_chang
     host.procs["monitor"] = netns.spawn(host.ns, ["ip", "-o", "monitor", "route"], host.dir / "monitor.log")
     ip("route flush table 100", "route del fd05::/32", ns=host.ns)
     wait_table(c, "h1", *both)
-    wait_until(lambda: "was removed; restored" in host.log(), 5, "the log tells")
+    eventually(lambda: "was removed; restored" in host.log(), "the log tells")
     seen = len(host.log("monitor"))
     c.end("h1", "svipd", signal.SIGUSR2)
     c.start_svipd("h1")
     c.reload("h1", [REPLIES, f"10.6.0.0/16 via {GATEWAY} metric 7"])
     wait_table(c, "h1", f"default {GATEWAY}", f"10.6.0.0/16 {GATEWAY}")
-    wait_until(lambda: "10.6.0.0" in host.log("monitor"), 5, "the monitor has seen it")
+    eventually(lambda: "10.6.0.0" in host.log("monitor"), "the monitor has seen it")
     assert "Deleted default" not in host.log("monitor")[seen:]
     c.reload("h1", [])
     wait_table(c, "h1")
@@ -146,12 +146,12 @@ def test_a_route_of_two_instances_stays_while_one_of_them_holds(make_cluster):
 
 def test_a_refused_route_is_reported_and_costs_neither_the_address_nor_other_routes(make_cluster):
     c = make_cluster(kind=SecondLink, probe=False, routes=["10.5.0.0/16 via 10.66.0.1", REPLIES])
-    wait_until(lambda: '"10.5.0.0/16 via 10.66.0.1" can\'t be added' in c.svipctl("h1", "health").stdout, 10, c.describe)
+    eventually(lambda: '"10.5.0.0/16 via 10.66.0.1" can\'t be added' in c.svipctl("h1", "health").stdout, c.describe)
     assert "onlink" in rows(c, "h1", "route")[0]["remedy"]
     wait_table(c, "h1", f"default {GATEWAY}")
     ip("route add 10.66.0.0/24 dev eth0", ns=c.hosts["h1"].ns)
     wait_table(c, "h1", f"default {GATEWAY}", "10.5.0.0/16 10.66.0.1")
-    wait_until(lambda: "10.66.0.1" not in c.svipctl("h1", "health").stdout, 10, c.describe)
+    eventually(lambda: "10.66.0.1" not in c.svipctl("h1", "health").stdout, c.describe)
     assert c.observer.moves(VIP) == ["h1"]
 
 

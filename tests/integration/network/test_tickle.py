@@ -13,7 +13,7 @@ import pytest
 from cluster import Instance, program
 from connections import PORT, SHARED, TOLD, _many, accepting, connected, idle, server, wait_reset, was_reset
 from nat import container, publish
-from netns import Child, inside, ip, now, wait_until
+from netns import Child, eventually, inside, ip, now, within
 from restarts import replace
 from vips import BOTH, OTHER, VIP, VIP6
 
@@ -24,7 +24,7 @@ def die(c, instance=None):
     time.sleep(SHARED)
     c.power_off("h1")
     vip = instance.vips[0] if instance else VIP
-    return wait_until(lambda: next(iter(c.holders(vip) - {"h1"}), None), 30, "another host holds")
+    return eventually(lambda: next(iter(c.holders(vip) - {"h1"}), None), "another host holds", patience=30)
 
 
 def tickles(c, name, instance=None):
@@ -89,7 +89,7 @@ def test_lost_tickles_are_repeated(make_cluster):
     client = idle(c)
     nft(c, "client", f"table ip lossy {{ chain in {{ type filter hook input priority 0; ip saddr {VIP} drop; }}; }}")
     new = die(c)
-    wait_until(lambda: tickles(c, new) > 0, TOLD, "the first round")
+    within(TOLD, lambda: tickles(c, new) > 0, "the first round")
     assert not was_reset(client)
     nft(c, "client", "delete table ip lossy")
     wait_reset(client, timeout=20)
@@ -142,7 +142,7 @@ def test_a_holder_that_stops_after_a_lapse_has_not_reset_so_its_successor_does(m
     time.sleep(SHARED)
     for name in ("h2", "h3"):
         c.end(name, "sentinel")
-    wait_until(lambda: not c.instance("h1")["holding"], 20, "the lease lapses")
+    eventually(lambda: not c.instance("h1")["holding"], "the lease lapses")
     c.stop_svipd("h1")
     c.power_off("h1")
     assert not was_reset(client)
@@ -213,11 +213,10 @@ def test_a_blocked_peer_channel_is_logged(make_cluster):
     c = make_cluster(probe=False)
     nft(c, "h2", "table inet firewall { chain in { type filter hook input priority 0; tcp dport 8386 reject; }; }")
     with idle(c):
-        wait_until(lambda: "cannot send the list of client connections to node 10.77.0.12" in c.hosts["h1"].log(), 20,
+        eventually(lambda: "cannot send the list of client connections to node 10.77.0.12" in c.hosts["h1"].log(),
                    "h1 says so")
 
 
-@pytest.mark.long
 def test_ten_thousand_clients_are_reset_although_others_are_gone(make_cluster, record):
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
@@ -226,14 +225,14 @@ def test_ten_thousand_clients_are_reset_although_others_are_gone(make_cluster, r
     accepting(c, "h1")
     gone = [idle(c, host="gone", port=PORT) for _ in range(1000)]  # first in the list, and ARP gets no answer
     clients = c.add(Child(c.hosts["client"].ns, lambda child: _many(child, n)))
-    wait_until(lambda: any(r["what"] == "there" and r["n"] == n for r in clients.fetch()), 60, f"{n} connections")
+    eventually(lambda: any(r["what"] == "there" and r["n"] == n for r in clients.fetch()), f"{n} connections", patience=60)
     c.isolate("gone")
     new = die(c)
 
     def heard():
         return [r["t"] for r in clients.fetch() if r["what"] == "reset"]
 
-    wait_until(lambda: len(heard()) == n, 20, lambda: f"{n} resets have arrived: {len(heard())}")
+    eventually(lambda: len(heard()) == n, lambda: f"{n} resets have arrived: {len(heard())}")
     holds = [h for h in c.observer.holds(VIP) if h.host != "h1"]
     record("from the takeover to the last reset", (heard()[-1] - holds[0].start) * 1000)
     assert [h.host for h in holds] == [new], "the new holder has kept its lease"

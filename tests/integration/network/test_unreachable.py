@@ -15,7 +15,7 @@ import netns
 import pytest
 from cluster import Instance
 from fakesentinel import Fickle
-from netns import Child, ip, now, wait_until
+from netns import Child, eventually, ip, now
 from observer import SO_RCVBUFFORCE
 
 VIP, VIP6 = "10.77.0.50", "fd77::50"
@@ -120,7 +120,7 @@ class Connector:
 
     def wait_connected(self):
         start = now()
-        wait_until(lambda: any(not r["error"] for r in self.tries(start)), 20, "somebody can connect")
+        eventually(lambda: any(not r["error"] for r in self.tries(start)), "somebody can connect")
 
     def kill(self):
         self._child.kill()
@@ -205,9 +205,9 @@ def wait_gone(c, name, since):
     def ends():
         found = [h.end for vip in (VIP, VIP6) for h in c.observer.holds(vip) if h.host == name and h.end and h.end > since]
         return max(found) if len(found) == 2 else None
-    end = wait_until(ends, 15, f"{name} lets go", every=0.002)
+    end = eventually(ends, f"{name} lets go", every=0.002)
     # What the observer knows of the packet filter's clock may be some milliseconds early.
-    wait_until(lambda: not c.instance(name)["holding"], 15, f"svipd on {name} says so, too", every=0.002)
+    eventually(lambda: not c.instance(name)["holding"], f"svipd on {name} says so, too", every=0.002)
     return end
 
 
@@ -293,7 +293,6 @@ def test_who_holds_again_serves_at_once_and_says_nothing(make_cluster):
     assert any(silent() for _ in range(3))
 
 
-@pytest.mark.long
 def test_no_connect_hangs_while_a_host_loses_and_takes_the_addresses_again(make_cluster):
     """Linux makes the route of a new IPv6 address when a worker has the time: nobody may hear of it before."""
     c = make_cluster(start=False, probe=False, hosts=1, extra=["s1"], sentinels=["s1"], instances=BOTH, lease=0.5)
@@ -303,7 +302,7 @@ def test_no_connect_hangs_while_a_host_loses_and_takes_the_addresses_again(make_
     c.add(Listener(c.hosts["h1"]))
     warm(c, "h1")
     connectors = [c.add(Connector(c.hosts["client"].ns, vip)) for vip in (VIP, VIP6)]
-    wait_until(lambda: len(c.observer.moves(VIP)) > 20, 60, lambda: c.describe(), every=0.5)
+    eventually(lambda: len(c.observer.moves(VIP)) > 20, lambda: c.describe(), every=0.5, patience=60)
     for connector in connectors:
         tries = connector.tries()
         assert {t["error"] for t in tries} == {0, errno.EHOSTUNREACH}
@@ -311,7 +310,6 @@ def test_no_connect_hangs_while_a_host_loses_and_takes_the_addresses_again(make_
         assert took[-4] < 0.8 and took[-1] < 3.5, "a few may have been kept from the processor, as below"
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("vip", [VIP, VIP6], ids=["IPv4", "IPv6"])
 def test_no_connect_hangs_across_planned_failovers(make_cluster, record, vip):
     c = make_cluster(probe=False, instances=BOTH, failover_timeout=4000)

@@ -7,7 +7,7 @@ import time
 
 import pytest
 from fakesentinel import FakeSentinel
-from netns import now, wait_until
+from netns import eventually, now
 
 VIP = "10.77.0.50"
 LEASED = ("all-yielded", "quorum-confirmed")
@@ -33,7 +33,7 @@ class Watch:
 
 
 def reason(c, *words, host="h1", timeout=20):
-    wait_until(lambda: c.instance(host)["reason"] in words, timeout, lambda: f"{words} on {host}: {c.instance(host)}")
+    eventually(lambda: c.instance(host)["reason"] in words, lambda: f"{words} on {host}: {c.instance(host)}", patience=timeout)
 
 
 def by_consent(c):
@@ -55,7 +55,7 @@ def each_sentinel(c, *command):
 
 
 def released(c):
-    wait_until(lambda: not c.holders(VIP), 15, "nobody holds")
+    eventually(lambda: not c.holders(VIP), "nobody holds")
 
 
 # ---- what used to be an outage ----
@@ -147,7 +147,7 @@ def test_remove_and_monitor_cost_nothing_even_if_the_epoch_goes_back(make):
         c.wait_sentinels()
         c.sentinel_failover()
         holder = c.wait_settled(but=[holder])
-    wait_until(lambda: [n for n in c.nodes if c.instance(n)["redis_master"]] == [holder], 30, "one master")
+    eventually(lambda: [n for n in c.nodes if c.instance(n)["redis_master"]] == [holder], "one master", patience=30)
     since = now()
     each_sentinel(c, "SENTINEL", "REMOVE", "mymaster")
     reason(c, "consent", host=holder)
@@ -162,7 +162,7 @@ def test_a_sentinel_of_another_cluster_with_a_newer_epoch_costs_nothing(make):
     watch = Watch(c)
     stop_sentinels(c, ["h3"])
     c.add(FakeSentinel(c.hosts["h3"].ns, {"mymaster": ("10.77.0.97", 6379, 9)}))
-    wait_until(lambda: "10.77.0.97" in c.svipctl("h1", "sentinels").stdout, 10, "its word counts")
+    eventually(lambda: "10.77.0.97" in c.svipctl("h1", "sentinels").stdout, "its word counts")
     time.sleep(c.bound)
     assert c.instance("h1")["reason"] in LEASED
     watch.no_gap()
@@ -198,7 +198,7 @@ def test_silence_is_no_grant_and_the_address_returns_with_the_node(make):
     reason(c, "consent")
     c.isolate("h3")
     released(c)
-    wait_until(lambda: f"no consent from {c.address('h3')}" in c.instance("h1")["why"], 10, "the missing node is named")
+    eventually(lambda: f"no consent from {c.address('h3')}" in c.instance("h1")["why"], "the missing node is named")
     c.heal()
     c.wait_holder("h1")
     reason(c, "consent")
@@ -211,8 +211,8 @@ def test_a_node_whose_redis_becomes_a_master_refuses(make):
     with c.redis("h2") as r:
         r.call("REPLICAOF", "NO", "ONE")
         released(c)
-        wait_until(lambda: c.instance("h1")["released"] == {"consent-refused": 1}, 10, "refused")
-        wait_until(lambda: f"{c.address('h2')} refuses" in c.instance("h1")["why"], 10, "the node is named")
+        eventually(lambda: c.instance("h1")["released"] == {"consent-refused": 1}, "refused")
+        eventually(lambda: f"{c.address('h2')} refuses" in c.instance("h1")["why"], "the node is named")
         r.call("REPLICAOF", c.address("h1"), "6379")
     c.wait_holder("h1")
 
@@ -251,7 +251,7 @@ def test_a_failover_away_from_a_blocked_redis_does_not_wait_for_the_grants(make)
     new = c.wait_settled(but=["h1"])
     assert "-> master reason=all-yielded" in c.hosts[new].log()
     assert "reason=consent-refused" in c.hosts["h1"].log()
-    wait_until(lambda: subscriber.ended(), 10, "the idle client is told")
+    eventually(lambda: subscriber.ended(), "the idle client is told")
     c.signal("h1", signal.SIGCONT, "redis-6379")
 
 
@@ -274,7 +274,7 @@ def test_with_a_node_of_an_older_version_it_releases_and_the_files_agree(make, r
     stop_sentinels(c, ("h2", "h3"))
     released(c)
     if old == "h3":
-        wait_until(lambda: "before 0.3.0" in c.instance("h1")["why"], 10, "the old node is named")
+        eventually(lambda: "before 0.3.0" in c.instance("h1")["why"], "the old node is named")
 
 
 # ---- maintenance ----

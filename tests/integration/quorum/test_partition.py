@@ -6,15 +6,15 @@ import time
 
 import pytest
 from fakesentinel import FakeSentinel
-from netns import now, wait_until
+from netns import eventually, now, within
 
 VIP = "10.77.0.50"
 
 
 def gone_in_time(c, host, since):
     """The host has let go, no later than the lease and the guard allow."""
-    hold = wait_until(lambda: next((h for h in c.observer.holds(VIP) if h.host == host and h.end), None), c.bound + 2,
-                      lambda: f"{host} has let go\n{c.describe()}")
+    hold = within(c.bound + 2, lambda: next((h for h in c.observer.holds(VIP) if h.host == host and h.end), None),
+                  lambda: f"{host} has let go\n{c.describe()}")
     assert hold.end - since < c.bound, f"{hold.end - since:.3f} s after the cut"
     return hold.end
 
@@ -72,7 +72,7 @@ def test_a_cut_between_the_nodes_alone_moves_nothing(make_cluster):
     """h1 and h2 don't hear each other, but both reach h3: a majority still confirms h1."""
     cluster = make_cluster(lease=3.0)
     cluster.cut("h1", "h2")
-    wait_until(lambda: cluster.peer("h1", "h2")["state"] == "silent", 15, "h2 is silent")
+    eventually(lambda: cluster.peer("h1", "h2")["state"] == "silent", "h2 is silent")
     time.sleep(cluster.lease)
     if cluster.epoch() == 0:
         assert cluster.observer.moves(VIP) == ["h1"]
@@ -87,7 +87,7 @@ def test_without_a_majority_of_sentinels_or_consent_nobody_holds(make_cluster, r
     cut = now()
     gone = gone_in_time(cluster, "h1", cut)
     record("majority lost to letting go", (gone - cut) * 1000)
-    wait_until(lambda: not cluster.instance("h1")["holding"], 2, "svipd knows; the kernel has shut somewhat before")
+    eventually(lambda: not cluster.instance("h1")["holding"], "svipd knows; the kernel has shut somewhat before")
     assert cluster.instance("h1")["reason"] in ("no-quorum", "lease-expired")
     time.sleep(2)
     assert cluster.holders() == set()
@@ -102,14 +102,14 @@ def test_one_sentinel_less_changes_nothing(make_cluster):
     time.sleep(2 * cluster.lease)
     assert cluster.observer.moves(VIP) == ["h1"]
     cluster.start_sentinel("h1")
-    wait_until(lambda: cluster.instance("h1")["confirmations"] == 3, 10, "three confirm again")
+    eventually(lambda: cluster.instance("h1")["confirmations"] == 3, "three confirm again")
     assert cluster.observer.moves(VIP) == ["h1"]
 
 
 def test_one_sentinel_that_lies_with_an_old_epoch_is_outvoted(cluster):
     cluster.end("h3", "sentinel")
     liar = cluster.add(FakeSentinel(cluster.hosts["h3"].ns, {"mymaster": (cluster.address("h1"), 6379, 0)}))
-    wait_until(lambda: liar.asked() > 3, 10, "the liar is asked")
+    eventually(lambda: liar.asked() > 3, "the liar is asked")
     assert cluster.holders() == {"h1"}
     cluster.kill_redis("h1")
     cluster.wait_settled(but=["h1"])
@@ -119,7 +119,7 @@ def test_one_sentinel_that_lies_with_an_old_epoch_is_outvoted(cluster):
     cluster.wait_settled(but=["h1"])  # on a busy machine the honest ones may have failed over again
     assert not [h for h in cluster.observer.holds(VIP) if h.host == "h1" and h.start > since]
     asked = liar.asked()
-    wait_until(lambda: liar.asked() > asked, 5, "the liar is still asked")
+    eventually(lambda: liar.asked() > asked, "the liar is still asked")
 
 
 def test_one_sentinel_that_lies_with_a_great_epoch_takes_nothing_to_another(cluster):
@@ -138,7 +138,7 @@ def test_a_sentinel_that_names_the_virtual_address_is_not_followed(make_cluster)
     assert cluster.observer.moves(VIP) == ["h1"]
 
 
-@pytest.mark.parametrize("percent", [pytest.param(10, marks=pytest.mark.long), 30])
+@pytest.mark.parametrize("percent", [10, 30])
 def test_under_random_loss_the_address_moves_only_with_sentinel(make_cluster, record, percent):
     c = make_cluster(lease=2.0, down_after=2000 if percent == 10 else 1000)
     c.loss(percent)

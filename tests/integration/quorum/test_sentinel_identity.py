@@ -7,7 +7,7 @@ import netns
 import pytest
 from configs import sentinels
 from hostnames import own_names
-from netns import wait_until
+from netns import eventually
 from resp import pairs
 from restarts import restart
 
@@ -33,10 +33,10 @@ def test_a_sentinel_counts_only_where_all_nodes_find_the_same(make_cluster):
     for name in c.nodes:
         c.start_svipd(name)
     c.wait_holder("h1")
-    wait_until(lambda: entry(c, "h1", "h2")["waits_for"] == [c.address("h3")], 10, c.describe)
+    eventually(lambda: entry(c, "h1", "h2")["waits_for"] == [c.address("h3")], c.describe)
     assert "doesn't count" in c.svipctl("h1", "status").stdout
     netns.run(c.hosts["h3"].ns, "nft", "delete table ip lead")
-    wait_until(lambda: not any(entry(c, n, "h2")["waits_for"] for n in c.nodes), 30, c.describe)
+    eventually(lambda: not any(entry(c, n, "h2")["waits_for"] for n in c.nodes), c.describe, patience=30)
     assert c.observer.moves("10.77.0.50") == ["h1"]
 
 
@@ -46,11 +46,11 @@ def test_a_sentinel_made_anew_waits_for_every_node(cluster):
     c.stop_svipd("h2")
     conf = c.hosts["h3"].dir / "sentinel.d/sentinel.conf"
     restart(c, ["h3"], {"h3": re.sub(r"(?m)^sentinel myid .*\n", "", conf.read_text())})
-    wait_until(lambda: entry(c, "h1", "h3")["waits_for"] == [c.address("h2")], 10, c.describe)
+    eventually(lambda: entry(c, "h1", "h3")["waits_for"] == [c.address("h2")], c.describe)
     c.start_svipd("h2")
-    wait_until(lambda: not any(entry(c, n, "h3")["waits_for"] for n in c.nodes), 10, c.describe)
+    eventually(lambda: not any(entry(c, n, "h3")["waits_for"] for n in c.nodes), c.describe)
     path = c.hosts["h1"].dir / "svipd.conf.sentinels"
-    wait_until(lambda: path.read_text().count(" counts\n") == 3, 10, path.read_text)
+    eventually(lambda: path.read_text().count(" counts\n") == 3, path.read_text)
     c.stop_svipd("h1")
     c.start_svipd("h1")
     assert not entry(c, "h1", "h3")["waits_for"]
@@ -68,11 +68,11 @@ def test_a_sentinel_that_announces_another_address_is_known_by_its_id(cluster):
     def told():
         with c.redis("h1", 26379) as s:
             return {pairs(x)["ip"] for x in s.call("SENTINEL", "SENTINELS", "mymaster")}
-    wait_until(lambda: told() == {c.hosts[n].ip6 for n in ("h2", "h3")}, 20, "the others' new addresses are known")
+    eventually(lambda: told() == {c.hosts[n].ip6 for n in ("h2", "h3")}, "the others' new addresses are known")
     c.stop_svipd("h2")
     c.start_svipd("h2")  # looks after 10 s
-    wait_until(lambda: all(s["state"] == "connected" for s in c.status("h2")["sentinels"]), 10, lambda: c.status("h2"))
-    wait_until(lambda: c.status("h2")["uptime_ms"] > 13000, 20, "it has looked")
+    eventually(lambda: all(s["state"] == "connected" for s in c.status("h2")["sentinels"]), lambda: c.status("h2"))
+    eventually(lambda: c.status("h2")["uptime_ms"] > 13000, "it has looked")
     assert not any(s["unknown"] or s["missing"] for s in c.status("h2")["sentinels"]), c.status("h2")
 
 
@@ -84,7 +84,7 @@ def test_a_name_that_leads_to_several_sentinels_is_refused(make_cluster, monkeyp
     for name in c.nodes:
         c.write_config(name, c.config(sentinels=f'{{ "all.example", "{two}", "three.example" }}'))
     c.start()
-    row = wait_until(lambda: next((s for s in c.status("h1")["sentinels"] if "several" in (s["error"] or "")), None), 10, c.describe)
+    row = eventually(lambda: next((s for s in c.status("h1")["sentinels"] if "several" in (s["error"] or "")), None), c.describe)
     assert row["address"] == "all.example:26379" and row["state"] != "connected"
     assert f"resolves to several Sentinels: list {one} and {two} instead" in row["error"]
     c.wait_holder("h1")
@@ -98,4 +98,4 @@ def test_a_damaged_record_is_begun_anew(make_cluster, text):
     path.write_text(text)
     c.start()
     c.wait_holder("h1")
-    wait_until(lambda: path.read_text().count(" counts\n") == 3, 10, path.read_text)
+    eventually(lambda: path.read_text().count(" counts\n") == 3, path.read_text)

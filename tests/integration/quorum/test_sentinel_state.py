@@ -5,7 +5,7 @@ import signal
 import time
 
 import pytest
-from netns import now, wait_until
+from netns import eventually, now
 from restarts import restart
 
 
@@ -76,6 +76,6 @@ def test_a_redis_that_still_loads_is_no_master(cluster):
     cluster.kill_redis("h1")
     cluster.start_redis("h1")
     cluster.start_svipd("h1")
-    wait_until(lambda: "loading" in cluster.svipctl("h1", "-j", "status").stdout, 5, lambda: cluster.describe())
+    eventually(lambda: "loading" in cluster.svipctl("h1", "-j", "status").stdout, lambda: cluster.describe())
     assert "h1" not in cluster.holders()
     cluster.wait_settled()

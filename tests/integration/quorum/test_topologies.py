@@ -5,7 +5,7 @@ import time
 
 import pytest
 from cluster import Instance
-from netns import wait_until
+from netns import within
 
 VIP, VIP6 = "10.77.0.50", "fd77::50"
 FIRST, SECOND = Instance(), Instance("second", 6380, ("10.77.0.51",))
@@ -33,7 +33,7 @@ def test_both_families_move_together(make_cluster):
     c.delete_vip(new, VIP6)
     c.wait_holder(new, timeout=5)
     c.link(new, False)
-    wait_until(lambda: new not in c.holders(VIP) | c.holders(VIP6), c.bound, f"{new} has let both go")
+    within(c.bound, lambda: new not in c.holders(VIP) | c.holders(VIP6), f"{new} has let both go")
     c.wait_settled(but=[new])
 
 

@@ -8,7 +8,7 @@ import time
 import pytest
 
 from cluster import REPO, SENTINEL_PORT
-from netns import now, wait_until
+from netns import eventually, now
 from resp import RespError
 from web import wait_passing
 
@@ -65,7 +65,6 @@ def test_every_command_in_the_source_is_in_the_documented_users():
         assert allowed & {f"+{command}".lower(), f"+{command}|{sub}".lower()}, (command, sub)
 
 
-@pytest.mark.long
 def test_the_documented_users_suffice_for_every_feature(make_cluster):
     redis, sentinel = documented()
     c = make_cluster(start=False, redis=redis + "min-replicas-to-write 1\n", sentinel=sentinel, lease=2.0, down_after=30000, settings={
@@ -89,9 +88,9 @@ def test_the_documented_users_suffice_for_every_feature(make_cluster):
     def logins(name):
         with c.redis(name, SENTINEL_PORT) as s:
             return s.call("CLIENT", "LIST").count(" user=svipd ")
-    wait_until(lambda: all(logins(n) >= 2 * len(c.nodes) for n in c.nodes), 10, "each svipd polls and listens as that user")
+    eventually(lambda: all(logins(n) >= 2 * len(c.nodes) for n in c.nodes), "each svipd polls and listens as that user")
     holder = ready()
-    wait_until(lambda: c.instance(holder)["reachable"], 30, "a client check has passed")
+    eventually(lambda: c.instance(holder)["reachable"], "a client check has passed", patience=30)
     wait_passing(c, "/replica/mymaster", {"h2", "h3"}, timeout=30)
     for command in ("check", "health", "why"):
         c.svipctl(holder, command, timeout=60)
@@ -121,7 +120,7 @@ def test_the_documented_user_can_tell_a_renamed_command(make_cluster):
     def listed():
         with c.redis("h2") as r:
             return "cmdstat_command|list" in r.call("INFO", "commandstats")
-    wait_until(lambda: listed() or logs(c), 60, "svipd has asked")
+    eventually(lambda: listed() or logs(c), "svipd has asked", patience=60)
     assert logs(c) == []
 
 
@@ -152,7 +151,7 @@ def test_a_right_that_a_reload_makes_necessary_is_missed_at_once(make_cluster):
         r.call("ACL", "SETUSER", "default", "-client|pause")
     c.write_config("h1", c.config(hold_writes='"on"'))
     assert c.svipctl("h1", "reload").returncode == 0
-    wait_until(lambda: "client|pause" in c.svipctl("h1", "check").stdout, 10, c.describe)
+    eventually(lambda: "client|pause" in c.svipctl("h1", "check").stdout, c.describe)
 
 
 def test_the_user_that_a_reload_has_brought_asks_once_the_old_one_may_not(make_cluster):

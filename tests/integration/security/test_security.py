@@ -6,7 +6,7 @@ from pathlib import Path
 import hostile
 import netns
 import pytest
-from netns import wait_until
+from netns import eventually
 
 
 VIP = "10.77.0.50"
@@ -17,7 +17,7 @@ def processes(host):
     def four():  # the holder, the office and its parent, the scripts' helper
         lines = netns.run(None, "pgrep", "-l", "-g", str(host.procs["svipd"].pid)).splitlines()
         return len(lines) == 4 and lines
-    return {name: int(pid) for pid, name in map(str.split, wait_until(four, 10, "no job runs"))}
+    return {name: int(pid) for pid, name in map(str.split, eventually(four, "no job runs"))}
 
 
 def status(pid):
@@ -66,10 +66,9 @@ class Stranger:
         netns.end_process(self.proc)
 
 
-@pytest.mark.long
 def test_strangers_at_their_worst_neither_move_an_address_nor_keep_it_nor_keep_root_out(strangers):
     c = strangers
-    wait_until(lambda: "heartbeats: flood detected" in c.hosts["h2"].log(), 20, "it is noticed")
+    eventually(lambda: "heartbeats: flood detected" in c.hosts["h2"].log(), "it is noticed")
     assert c.observer.moves(VIP) == ["h1"]
     for _ in range(20):
         assert c.svipctl("h1", "status").returncode == 0

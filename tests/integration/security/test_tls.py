@@ -9,7 +9,7 @@ import netns
 import pytest
 from certificates import SERVER, Authority, block, secure
 from cluster import SENTINEL_PORT, program
-from netns import wait_until
+from netns import eventually
 
 
 @pytest.fixture
@@ -26,7 +26,7 @@ def start(c):
     c.wait_holder("h1")
     c.wait_peers()
     for name in c.nodes:  # two are enough for a lease
-        wait_until(lambda: [s["state"] for s in sentinels(c, name)] == ["connected"] * 3, 20, lambda: f"{sentinels(c, name)}")
+        eventually(lambda: [s["state"] for s in sentinels(c, name)] == ["connected"] * 3, lambda: f"{sentinels(c, name)}")
 
 
 def sentinels(c, name):
@@ -49,7 +49,6 @@ def test_failovers_and_a_handover_go_by_tls_as_without(secured):
     c.wait_settled(but=(old,))
 
 
-@pytest.mark.long
 def test_who_does_not_fit_is_told_why_and_takes_nothing(secured):
     c = secured
     foreign = Authority(c.dir, "other")
@@ -64,9 +63,9 @@ def test_who_does_not_fit_is_told_why_and_takes_nothing(secured):
              "its certificate isn't for other.example.com, but for IP Address:10.77.0.1")]:
         c.write_config("h1", text)
         c.start_svipd("h1")
-        wait_until(lambda: all(want in (s["error"] or "") for s in sentinels(c, "h1")), 10, lambda: f"{want}: {sentinels(c, 'h1')}")
-        wait_until(lambda: want in (c.instance("h1")["redis_error"] or ""), 10, lambda: f"{want}: {c.instance('h1')}")
-        wait_until(lambda: {"redis-tls", "sentinel-tls"} <= {x["cause"] for x in c.status("h1")["causes"]}, 15,
+        eventually(lambda: all(want in (s["error"] or "") for s in sentinels(c, "h1")), lambda: f"{want}: {sentinels(c, 'h1')}")
+        eventually(lambda: want in (c.instance("h1")["redis_error"] or ""), lambda: f"{want}: {c.instance('h1')}")
+        eventually(lambda: {"redis-tls", "sentinel-tls"} <= {x["cause"] for x in c.status("h1")["causes"]},
                    lambda: f"{want}: {c.status('h1')['causes']}")
         assert want.split()[-1] in c.svipctl("h1", "why", "mymaster").stdout
         assert want in c.hosts["h1"].log()
@@ -75,7 +74,6 @@ def test_who_does_not_fit_is_told_why_and_takes_nothing(secured):
     assert c.observer.holds() == []
 
 
-@pytest.mark.long
 def test_a_master_whose_certificate_svipd_refuses_is_followed_by_the_sentinels_word(secured):
     c = secured
     other = Authority(c.dir, "other")
@@ -112,14 +110,13 @@ def test_renewed_certificates_are_taken_over_by_a_reload_and_nothing_moves(secur
     shutil.copy(new.crt, c.hosts["h2"].dir / "ca.crt")
     c.start_sentinel("h2")
     for name in c.nodes:
-        wait_until(lambda: [s["state"] for s in sentinels(c, name)] == ["connected"] * 3, 20, lambda: f"{sentinels(c, name)}")
+        eventually(lambda: [s["state"] for s in sentinels(c, name)] == ["connected"] * 3, lambda: f"{sentinels(c, name)}")
     c.end("h1", "svipd")  # and the next process takes over within the lease
     c.start_svipd("h1")
-    wait_until(lambda: c.instance("h1")["holding"], 10, lambda: c.describe())
+    eventually(lambda: c.instance("h1")["holding"], lambda: c.describe())
     assert [h.host for h in c.observer.holds()] == ["h1"]
 
 
-@pytest.mark.long
 def test_a_sentinel_whose_certificate_is_not_good_is_one_less(secured):
     c = secured
     start(c)
@@ -134,7 +131,7 @@ def test_a_sentinel_whose_certificate_is_not_good_is_one_less(secured):
         def told(want=want):
             said = sentinels(c, "h1")
             return want in (said[2]["error"] or "") and [s["state"] for s in said] == ["connected", "connected", "tls-failed"]
-        wait_until(told, 20, lambda: f"{sentinels(c, 'h1')}")
+        eventually(told, lambda: f"{sentinels(c, 'h1')}")
     assert [h.host for h in c.observer.holds()] == ["h1"]
 
 

@@ -7,7 +7,7 @@ import pytest
 from cluster import SENTINEL_PORT, program
 from configs import password
 from diagnoses import flat
-from netns import ip, run, wait_until
+from netns import eventually, ip, run
 
 HEALTH = {None: 0, "note": 0, "warning": 1, "critical": 2}
 
@@ -22,8 +22,8 @@ def named(c, name, word, *values, timeout=15):
     def there():
         found = causes(c, name).get(word)
         return found and all(value in found["text"] + found["next"] for value in values) and found
-    found = wait_until(there, timeout, lambda: f"{name} names {word}, {values}: {c.status(name)['causes']}\n{c.hosts[name].log()[-1500:]}")
-    wait_until(lambda: agrees(c, name), 5, lambda: f"the commands agree: {said(c, name)}")
+    found = eventually(there, lambda: f"{name} names {word}, {values}: {c.status(name)['causes']}\n{c.hosts[name].log()[-1500:]}", patience=timeout)
+    eventually(lambda: agrees(c, name), lambda: f"the commands agree: {said(c, name)}")
     return found
 
 
@@ -114,7 +114,7 @@ def test_a_password_that_redis_gets_later_costs_no_failover(make_cluster):
         c.write_config(name, c.config(redis_password_file=password(c)))
         assert c.svipctl(name, "reload").returncode == 0
     for name in c.nodes:
-        wait_until(lambda: not any(w.startswith("redis-") for w in causes(c, name)), 10, lambda: f"{name}: {causes(c, name)}")
+        eventually(lambda: not any(w.startswith("redis-") for w in causes(c, name)), lambda: f"{name}: {causes(c, name)}")
 
 
 @pytest.mark.auto_failover_off
@@ -143,7 +143,7 @@ def test_what_is_done_to_redis_and_sentinel_by_hand_is_named(cluster):
             r.call("REPLICAOF", "NO", "ONE")
             r.call("REPLICAOF", "10.77.0.11", "6379")
         def looked(name, word):
-            wait_until(lambda: c.svipctl(name, "check") and word in causes(c, name), 20, lambda: f"{causes(c, name)} {c.replicas(c.instances[0])}")
+            eventually(lambda: c.svipctl(name, "check") and word in causes(c, name), lambda: f"{causes(c, name)} {c.replicas(c.instances[0])}")
         announce("10.77.0.113")
         for name in c.sentinels:
             with c.redis(name, SENTINEL_PORT) as s:
@@ -184,4 +184,4 @@ def test_a_switch_that_drops_large_frames_is_named(cluster):
     c._nft("add rule bridge svt loss oifname h2 meta length > 1450 drop")
     with c.redis("h1") as r:
         r.call("SET", "big", "x" * 4000)
-    wait_until(lambda: "MTU" in causes(c, "h1").get("replica-stalled", {}).get("next", ""), 20, lambda: f"{causes(c, 'h1')}")
+    eventually(lambda: "MTU" in causes(c, "h1").get("replica-stalled", {}).get("next", ""), lambda: f"{causes(c, 'h1')}")

@@ -3,7 +3,7 @@
 
 import netns
 import pytest
-from netns import wait_until
+from netns import eventually
 
 VIP = "10.77.0.50"
 
@@ -21,32 +21,31 @@ def bind(c, name, *more):
 @pytest.mark.auto_failover_off
 def test_whether_clients_get_there_is_known_on_all_nodes(cluster):
     c = cluster
-    wait_until(lambda: all(clients(c, n)["reachable"] for n in c.nodes), 20, c.describe)
-    wait_until(lambda: c.svipctl("h2", "health").returncode == 0, 20, c.describe)
+    eventually(lambda: all(clients(c, n)["reachable"] for n in c.nodes), c.describe)
+    eventually(lambda: c.svipctl("h2", "health").returncode == 0, c.describe)
     with c.redis("h1") as r:
         assert r.call("INFO", "stats").count("rejected_connections:0") == 1
     bind(c, "h2")
-    wait_until(lambda: "if this node held" in c.svipctl("h2", "status").stdout.replace("\n  ", " "), 25, c.describe)
+    eventually(lambda: "if this node held" in c.svipctl("h2", "status").stdout.replace("\n  ", " "), c.describe, patience=25)
     assert c.svipctl("h2", "health").returncode == 1, "a standby that can't serve is a warning"
     bind(c, "h1")
-    wait_until(lambda: "clients are refused at 10.77.0.50" in c.svipctl("h1", "why").stdout.replace("\n", " "), 25, c.describe)
+    eventually(lambda: "clients are refused at 10.77.0.50" in c.svipctl("h1", "why").stdout.replace("\n", " "), c.describe, patience=25)
     assert c.svipctl("h1", "health").returncode == 2
-    wait_until(lambda: not clients(c, "h3")["reachable"], 30, c.describe)
+    eventually(lambda: not clients(c, "h3")["reachable"], c.describe, patience=30)
     bind(c, "h1", VIP)
-    wait_until(lambda: clients(c, "h1")["reachable"], 30, c.describe)
+    eventually(lambda: clients(c, "h1")["reachable"], c.describe, patience=30)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("rule", ["drop", "reject with tcp reset"])
 @pytest.mark.auto_failover_off
 def test_a_firewall_on_the_holder_is_seen(cluster, rule):
     c = cluster
-    wait_until(lambda: all(clients(c, n)["reachable"] for n in c.nodes), 20, c.describe)
+    eventually(lambda: all(clients(c, n)["reachable"] for n in c.nodes), c.describe)
     for line in ("add table inet host", "add chain inet host input { type filter hook input priority 0; }",
                  f"add rule inet host input ip daddr {VIP} tcp dport 6379 {rule}"):
         netns.run(c.hosts["h1"].ns, "nft", line)
-    wait_until(lambda: clients(c, "h1")["reachable"] is False, 40, c.describe)
+    eventually(lambda: clients(c, "h1")["reachable"] is False, c.describe, patience=40)
     assert "can't connect to 10.77.0.50 as a client" in c.svipctl("h1", "status").stdout.replace("\n  ", " ")
-    wait_until(lambda: c.svipctl("h3", "health").returncode == 2, 20, c.describe)
-    wait_until(lambda: "clients-lost" in c.svipctl("h3", "history", "-v").stdout, 5, "the history has it")
+    eventually(lambda: c.svipctl("h3", "health").returncode == 2, c.describe)
+    eventually(lambda: "clients-lost" in c.svipctl("h3", "history", "-v").stdout, "the history has it")
     assert c.holders() == {"h1"}, "nothing is decided by it"

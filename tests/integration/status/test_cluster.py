@@ -5,7 +5,7 @@ import json
 import socket
 
 import pytest
-from netns import wait_until
+from netns import eventually
 
 
 def steps(c, name):
@@ -28,7 +28,7 @@ def test_a_move_is_one_timeline_of_all_nodes(cluster, how):
     else:
         c.handover("h1")
         new = c.wait_settled(but=["h1"])
-    wait_until(lambda: {host for host, what in steps(c, "h3") if what == "master-switched"} == set(c.nodes), 10, c.describe)
+    eventually(lambda: {host for host, what in steps(c, "h3") if what == "master-switched"} == set(c.nodes), c.describe)
     every = steps(c, "h3")
     move = every[every.index(("h1", "writes-wait")):]
     order = [("h1", "writes-wait"), ("h1", "released"), (new, "taken"), (new, "announced")]
@@ -52,7 +52,7 @@ def test_who_does_not_answer_is_named(cluster):
     said = c.svipctl("h2", "--cluster", "status")
     assert said.returncode == 1 and f"{c.address('h3')}: connection refused" in said.stdout, said.stdout
     c.isolate("h1")
-    wait_until(lambda: c.peer("h2", "h1")["host_down"], 15, c.describe)
+    eventually(lambda: c.peer("h2", "h1")["host_down"], c.describe)
     said = c.svipctl("h2", "--cluster", "status", timeout=15)
     assert said.returncode == 1 and f"{c.address('h1')}: host unreachable" in said.stdout, said.stdout
     said = c.svipctl("h2", "--cluster", "reload")

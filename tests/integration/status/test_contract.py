@@ -15,7 +15,7 @@ import time
 import netns
 import pytest
 from cluster import HEARTBEAT_PORT, REPO, program
-from netns import now, wait_until
+from netns import eventually, now
 from resp import pairs
 
 VIP = "10.77.0.50"
@@ -81,7 +81,7 @@ def test_only_root_and_the_service_may_change_something(cluster):
 @pytest.mark.auto_failover_off
 def test_monitoring_gets_a_line_and_a_status(cluster):
     for name in cluster.nodes:
-        wait_until(lambda: cluster.svipctl(name, "health").returncode == 0, 10,
+        eventually(lambda: cluster.svipctl(name, "health").returncode == 0,
                    lambda: f"{name} is well: {cluster.svipctl(name, 'health').stdout}")
     assert cluster.svipctl("h1", "health").stdout.startswith("SVIPD OK: holding 1 of 1 | holding=1;;;0;1 sentinels=3;;;0;3 ")
     assert json.loads(cluster.svipctl("h1", "-j", "health").stdout)["ok"] is True
@@ -89,7 +89,7 @@ def test_monitoring_gets_a_line_and_a_status(cluster):
     warned = cluster.svipctl("h3", "health")
     assert warned.returncode == 1 and warned.stdout.startswith("SVIPD WARNING: maintenance is on")
     cluster.signal("h1", signal.SIGSTOP)
-    wait_until(lambda: cluster.svipctl("h2", "health").returncode == 2, 10, "nobody holds")
+    eventually(lambda: cluster.svipctl("h2", "health").returncode == 2, "nobody holds")
     unknown = cluster.svipctl("h1", "health")
     assert unknown.returncode == 3 and unknown.stdout.startswith("SVIPD UNKNOWN: ")
     cluster.signal("h1", signal.SIGCONT)
@@ -138,7 +138,7 @@ def test_a_log_that_nobody_reads_costs_no_lease(make_cluster):
     while select.select([reader], [], [], 0)[0]:
         os.read(reader, 65536)
     c.svipctl("h1", "maintenance", "off")
-    wait_until(lambda: select.select([reader], [], [], 0)[0], 5, "it logs again")
+    eventually(lambda: select.select([reader], [], [], 0)[0], "it logs again")
     assert b" log lines were dropped" in os.read(reader, 65536)
     os.close(reader)
 
@@ -161,13 +161,13 @@ def test_maintenance_keeps_a_node_from_taking(cluster):
         with cluster.redis(name, 26379) as s:
             known = [pairs(x) for x in s.call("SENTINEL", "REPLICAS", "mymaster")]
         return {cluster.host_of(x["ip"]): x["slave-priority"] for x in known}
-    wait_until(lambda: all(priorities(n)["h3"] == "0" for n in cluster.sentinels), 25, "all know the priority", every=0.3)
+    eventually(lambda: all(priorities(n)["h3"] == "0" for n in cluster.sentinels), "all know the priority", every=0.3, patience=25)
     assert cluster.svipctl("h2", "maintenance", "on").returncode == 0
     assert cluster.status("h2")["maintenance"] is True
     cluster.sentinel_failover(via="h1")
     assert cluster.wait_named("h1") == "h2"
     cluster.wait_holder(None)
-    wait_until(lambda: cluster.instance("h2")["reason"] == "maintenance", 10, lambda: f"it says why\n{cluster.describe()}")
+    eventually(lambda: cluster.instance("h2")["reason"] == "maintenance", lambda: f"it says why\n{cluster.describe()}")
     time.sleep(cluster.bound)
     assert cluster.holders() == set()
     assert cluster.svipctl("h2", "maintenance", "off").returncode == 0
@@ -200,10 +200,10 @@ def test_notify_scripts_run_in_order_as_the_script_user(make_cluster):
         c.write_config(name, c.config(notify=f'"{script}"', script_user='"nobody"'))
     c.start()
     c.wait_holder("h1")
-    wait_until(lambda: "MASTER" in told["h1"].read_text(), 10, "h1's script was told")
+    eventually(lambda: "MASTER" in told["h1"].read_text(), "h1's script was told")
     new = c.fail_over("h1")
-    wait_until(lambda: "MASTER" in told[new].read_text(), 10, f"{new}'s script was told")
-    wait_until(lambda: told["h1"].read_text().splitlines()[-1].startswith("INSTANCE mymaster BACKUP"), 10, "h1's, too")
+    eventually(lambda: "MASTER" in told[new].read_text(), f"{new}'s script was told")
+    eventually(lambda: told["h1"].read_text().splitlines()[-1].startswith("INSTANCE mymaster BACKUP"), "h1's, too")
     lines = told["h1"].read_text().splitlines()
     assert next(x for x in lines if "MASTER" in x).startswith("INSTANCE mymaster MASTER 100 uid=65534 mymaster master ")
     for name in ("h1", new):
@@ -316,7 +316,7 @@ def test_more_idle_clients_than_places_do_not_disturb_the_daemon(cluster):
     assert cluster.observer.moves(VIP) == ["h1"]
     for sock in socks:
         sock.close()
-    wait_until(lambda: cluster.status("h1"), 15, "it answers again")
+    eventually(lambda: cluster.status("h1"), "it answers again")
 
 
 @pytest.mark.parametrize("target", ["127.0.0.1", VIP])

@@ -7,7 +7,7 @@ import time
 import pytest
 
 from cluster import program
-from netns import wait_until
+from netns import eventually
 
 
 def moves(c, name):
@@ -16,18 +16,18 @@ def moves(c, name):
 
 
 def last(c, name, *want):
-    wait_until(lambda: [m[:3] for m in moves(c, name)[-1:]] == [want], 10, lambda: f"{name}: {want}: {moves(c, name)}")
+    eventually(lambda: [m[:3] for m in moves(c, name)[-1:]] == [want], lambda: f"{name}: {want}: {moves(c, name)}")
     return moves(c, name)[-1][3]
 
 
 def agreed(c, names):
-    wait_until(lambda: all(moves(c, n) == moves(c, names[0]) != [] for n in names), 20, lambda: f"one story: {[moves(c, n) for n in names]}")
+    eventually(lambda: all(moves(c, n) == moves(c, names[0]) != [] for n in names), lambda: f"one story: {[moves(c, n) for n in names]}")
     return moves(c, names[0])
 
 
 def stored(c, name):
     path = c.hosts[name].dir / "svipd.conf.history"
-    wait_until(lambda: path.exists() and len(json.loads(path.read_text())["moves"]) == len(moves(c, name)), 10, "it is stored")
+    eventually(lambda: path.exists() and len(json.loads(path.read_text())["moves"]) == len(moves(c, name)), "it is stored")
     return path
 
 
@@ -46,7 +46,7 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(make_cluste
     for name in alive:
         assert c.down_after <= last(c, name, second, third, "host-down") <= outage * 1000 + 2000
     other = next(n for n in alive if n != third)
-    wait_until(lambda: c.peer(other, second)["host_down"], 10, c.describe)
+    eventually(lambda: c.peer(other, second)["host_down"], c.describe)
     said = c.svipctl(other, "--cluster", "history").stdout
     assert "! " not in said + c.svipctl(other, "history").stdout, "problems belong to status"
     assert f"{c.address(second)}: host unreachable" in said and "firewall" not in said and "REQUESTED" not in said, said
@@ -57,7 +57,7 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(make_cluste
     c.boot(second)
     c.wait_peers()
     assert moves(c, other) == before
-    wait_until(lambda: moves(c, second) == before, 20, lambda: f"the others tell it: {moves(c, second)}, not {before}")
+    eventually(lambda: moves(c, second) == before, lambda: f"the others tell it: {moves(c, second)}, not {before}")
     text = c.svipctl(other, "history").stdout
     print(text)
     assert "EPOCH" not in text and "EPOCH" in c.svipctl(other, "history", "-v").stdout
@@ -70,7 +70,7 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(make_cluste
 
 def test_a_move_names_the_node_that_requested_it(make_cluster):
     c = make_cluster(settings={"auto-failover": '"on"'}, down_after=30000, failover_timeout=180000)
-    wait_until(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), 10, "all know the master's offset")
+    eventually(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), "all know the master's offset")
     c.power_off("h1")
     new = c.wait_settled(but=["h1"], timeout=30)
     for name in ("h2", "h3"):
@@ -95,7 +95,7 @@ def test_an_outage_is_a_line_and_a_lost_heartbeat_is_none(cluster):
     c = cluster
     before = agreed(c, c.nodes)
     c.cut("h1", "h3")
-    wait_until(lambda: c.instance("h3")["holder"] is None, 10, c.describe)
+    eventually(lambda: c.instance("h3")["holder"] is None, c.describe)
     c.heal()
     c.wait_peers()
     assert moves(c, "h3") == before
@@ -117,7 +117,7 @@ def test_a_file_that_cannot_be_read_is_kept(cluster):
         c.stop_svipd("h2")
         path.write_text(text)
         c.start_svipd("h2")
-        wait_until(lambda: (kept := path.with_name(path.name + "~")).exists() and kept.read_text() == text, 10, "it is moved aside")
+        eventually(lambda: (kept := path.with_name(path.name + "~")).exists() and kept.read_text() == text, "it is moved aside")
         last(c, "h2", None, "h1", "svipd-started")  # from its peers
         stored(c, "h2")
 
@@ -145,5 +145,5 @@ def test_the_file_and_the_peers_of_0_3_0_still_work(make_cluster):
         c.wait_peers()
         if not release:
             agreed(c, c.nodes)
-        wait_until(lambda: [m[:3] for m in moves(c, "h3")].count(("h1", new, "switchover")) == 1, 10, lambda: f"{moves(c, 'h3')}")
+        eventually(lambda: [m[:3] for m in moves(c, "h3")].count(("h1", new, "switchover")) == 1, lambda: f"{moves(c, 'h3')}")
         stored(c, "h3")

@@ -7,7 +7,7 @@ import time
 import pytest
 
 from automatic import break_replication, call, make_automatic
-from netns import wait_until
+from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
@@ -22,7 +22,7 @@ def verdict(c, name, new, *words, **fields):
     def there():
         move = last()
         return c.host_of(move["to"]) == new and move.get("loss") in words and fields.items() <= move.items() and move
-    return wait_until(there, 40, lambda: f"{name}: {words} {fields}: {last()}")
+    return eventually(there, lambda: f"{name}: {words} {fields}: {last()}", patience=40)
 
 
 def lost(c, writer, master):
@@ -39,7 +39,7 @@ def test_a_handover_loses_nothing(cluster):
     assert lost(c, writer, new) == 0
     for name in c.nodes:
         verdict(c, name, new, "none", lost_bytes=0)
-        wait_until(lambda: "nothing was lost" in c.hosts[name].log(), 10, "it is logged")
+        eventually(lambda: "nothing was lost" in c.hosts[name].log(), "it is logged")
     assert c.svipctl("h1", "history").stdout.endswith("  nothing\n")
     assert 'svipd_vip_last_move_lossless{vip="mymaster"} 1' in c.svipctl("h1", "metrics").stdout
 
@@ -102,7 +102,7 @@ def test_a_stale_replica_loses_what_it_lacks_and_everybody_is_told(make_cluster)
     assert count * WRITE_BYTES[0] / 3 <= move["lost_bytes"] <= (count + 2) * WRITE_BYTES[1] + (seconds + 2) * HELLO_BYTES
     assert seconds / 4 <= move["lost_ms"] / 1000 <= seconds * 3
     told = c.hosts["h2"].dir / "told"
-    wait_until(lambda: told.exists() and told.read_text().startswith("lost "), 10, told.read_text)
-    wait_until(lambda: "bytes were lost, about" in c.hosts["h3"].log(), 10, "it is logged")
+    eventually(lambda: told.exists() and told.read_text().startswith("lost "), told.read_text)
+    eventually(lambda: "bytes were lost, about" in c.hosts["h3"].log(), "it is logged")
     assert "lost:     mymaster failed over" in c.svipctl("h3", "status").stdout
     assert "svipd_vip_last_loss_timestamp_seconds{" in c.svipctl("h3", "metrics").stdout

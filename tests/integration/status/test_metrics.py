@@ -14,7 +14,7 @@ from pathlib import Path
 import netns
 import pytest
 from cluster import REPO
-from netns import now, wait_until
+from netns import eventually, now
 from web import PORT, Web, served
 
 
@@ -51,7 +51,7 @@ def test_metrics_say_what_the_status_says(make_cluster):
         said = metrics(c, "h1")
         ones = {v for (n, _), v in said.items() if n in ("peer_config_match", "peer_up", "sentinel_agrees", "sentinel_up")}
         return ones == {1} and said["vip_confirmations", ("mymaster",)] == 3 and said
-    said, status = wait_until(agreed, 10, "all agree", every=0.2), c.status("h1")
+    said, status = eventually(agreed, "all agree", every=0.2), c.status("h1")
     vip = status["instances"][0]
     assert said["vip_held", ("mymaster",)] == 1 and said["vip_state", ("mymaster", "master")] == 1
     assert said["vip_epoch", ("mymaster",)] == vip["epoch"]
@@ -66,7 +66,7 @@ def test_metrics_say_what_the_status_says(make_cluster):
     # the same over HTTP, but for what grows, or has just come
     code, body, answer = Web(c, "h1").ask()
     assert code == 200 and answer.getheader("Content-Type") == "text/plain; version=0.0.4; charset=utf-8"
-    wait_until(lambda: samples(Web(c, "h1").ask()[1]).keys() == samples(c.svipctl("h1", "metrics").stdout).keys(), 10, "both say the same")
+    eventually(lambda: samples(Web(c, "h1").ask()[1]).keys() == samples(c.svipctl("h1", "metrics").stdout).keys(), "both say the same")
     done = promtool("check", "metrics", text=body)
     assert done.returncode == 0 and not (done.stdout + done.stderr).strip(), done.stdout + done.stderr
 
@@ -76,7 +76,6 @@ def test_alerts_are_rules_that_prometheus_takes():
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.long
 def test_alerts_find_what_they_are_for():
     done = promtool("test", "rules", str(REPO / "tests" / "metrics" / "alerts_test.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
@@ -135,7 +134,7 @@ def test_silent_and_greedy_readers_do_not_keep_others_out_for_long(make_cluster)
     begun = now()
     # 64 of one address at most: another one is served at once.
     assert Web(c, "h1", "h3").ask()[0] == 200
-    wait_until(lambda: _answers(greedy), 30, "who was silent is gone", every=0.5)
+    eventually(lambda: _answers(greedy), "who was silent is gone", every=0.5, patience=30)
     assert now() - begun > 5, "until then this address has had its share"
     for s in silent:
         s.close()
@@ -163,7 +162,6 @@ print(n)
 """
 
 
-@pytest.mark.long
 def test_a_flood_of_readers_costs_no_lease_and_no_move(make_cluster, record):
     c = served(make_cluster, lease=3.0, down_after=5000)
     pid = c.hosts["h1"].procs["svipd"].pid
@@ -192,16 +190,16 @@ def test_metrics_begin_and_end_with_a_reload(make_cluster):
     assert not _answers(Web(c, "h1"))
     c.write_config("h1", c.config(metrics_listen=f'"0.0.0.0:{PORT}"'))
     assert c.svipctl("h1", "reload").returncode == 0
-    wait_until(lambda: _answers(Web(c, "h1")), 10, "it listens")
+    eventually(lambda: _answers(Web(c, "h1")), "it listens")
     assert c.svipctl("h1", "config", "diff").returncode == 0, "the nodes may differ in it"
     # Taken by another program: a warning, and once it is free they are there.
     with netns.inside(c.hosts["h2"].ns):
         taken = socket.create_server(("0.0.0.0", PORT))
     c.write_config("h2", c.config(metrics_listen=f'"0.0.0.0:{PORT}"'))
     assert c.svipctl("h2", "reload").returncode == 0
-    wait_until(lambda: "metrics-listen 0.0.0.0:9478: Address already in use" in c.hosts["h2"].log(), 10, "it warns")
+    eventually(lambda: "metrics-listen 0.0.0.0:9478: Address already in use" in c.hosts["h2"].log(), "it warns")
     taken.close()
-    wait_until(lambda: _answers(Web(c, "h2")), 10, "it listens")
+    eventually(lambda: _answers(Web(c, "h2")), "it listens")
     c.write_config("h1", c.config())
     assert c.svipctl("h1", "reload").returncode == 0
-    wait_until(lambda: not _answers(Web(c, "h1")), 10, "it doesn't any more")
+    eventually(lambda: not _answers(Web(c, "h1")), "it doesn't any more")

@@ -3,7 +3,7 @@
 
 import json
 
-from netns import wait_until
+from netns import eventually
 
 VIP = "10.77.0.50"
 # Sentinel's client-reconfig-script as people have it.
@@ -31,7 +31,7 @@ def test_history_says_where_todays_holder_disagrees(make_cluster, tmp_path):
         c.observer.excuse(name, VIP, "not svipd's")
     c.add_vip("h1")
     c.start()
-    wait_until(lambda: c.instance("h1")["state"] == "master", 10, c.describe)
+    eventually(lambda: c.instance("h1")["state"] == "master", c.describe)
     c.wait_peers()
     assert [words(c, n) for n in c.nodes] == [[], [], []], "svipd would do as the script does"
     for name in c.nodes:
@@ -40,19 +40,19 @@ def test_history_says_where_todays_holder_disagrees(make_cluster, tmp_path):
 
     c.sentinel_failover(via="h2")
     new = c.wait_named("h1")
-    wait_until(lambda: c.instance(new)["state"] == "master" and c.holders() == {new}, 20, c.describe)
+    eventually(lambda: c.instance(new)["state"] == "master" and c.holders() == {new}, c.describe)
     for name in c.nodes:
-        wait_until(lambda: words(c, name)[-1:] in ([], ["agrees"]), 5, lambda: f"{name}: {words(c, name)}")
+        eventually(lambda: words(c, name)[-1:] in ([], ["agrees"]), lambda: f"{name}: {words(c, name)}")
 
     # The script has forgotten a host.
     c.observer.excuse("h1", VIP, "by hand")
     c.add_vip("h1")
-    wait_until(lambda: words(c, "h1")[-1:] == ["disagrees-here"], 5, lambda: f"{words(c, 'h1')}")
+    eventually(lambda: words(c, "h1")[-1:] == ["disagrees-here"], lambda: f"{words(c, 'h1')}")
     assert "the program that manages the address disagrees: it is here" in " ".join(c.svipctl("h1", "why").stdout.split())
     assert "disagrees" in c.svipctl("h1", "status").stdout
     c.delete_vip("h1")
-    wait_until(lambda: words(c, "h1")[-1:] == ["agrees"], 5, lambda: f"{words(c, 'h1')}")
+    eventually(lambda: words(c, "h1")[-1:] == ["agrees"], lambda: f"{words(c, 'h1')}")
     c.delete_vip(new)
-    wait_until(lambda: words(c, new)[-1:] == ["disagrees-missing"], 5, lambda: f"{words(c, new)}")
+    eventually(lambda: words(c, new)[-1:] == ["disagrees-missing"], lambda: f"{words(c, new)}")
     assert "disagrees-missing" in c.svipctl("h3", "--cluster", "history", "-v").stdout
     assert not any("script /bin/true" in c.hosts[n].log() for n in c.nodes), "a script may move an address, too"

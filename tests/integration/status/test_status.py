@@ -11,7 +11,7 @@ import pytest
 from cluster import SENTINEL_PORT, Instance, program
 from configs import password
 from diagnoses import flat
-from netns import run, wait_until
+from netns import eventually, run
 
 VIP, H1, H2, H3 = "10.77.0.50", "10.77.0.11", "10.77.0.12", "10.77.0.13"
 SLOW = {"down_after": 60000, "failover_timeout": 180000}  # Sentinel doesn't repair it while the test reads
@@ -28,7 +28,7 @@ def reads(c, names, headline, remedy, timeout=25, alone=True):
             problems = c.status(name)["problems"]
             return (re.match(f"! {headline}.* next: .*{remedy}", top(c, name)) and (len(problems) == 1 or not alone)
                     and re.match(f"SVIPD [A-Z]+: {headline}", c.svipctl(name, "health").stdout))
-        wait_until(right, timeout, lambda: f"{name}: {headline} / {remedy}:\n{c.svipctl(name, 'status').stdout}")
+        eventually(right, lambda: f"{name}: {headline} / {remedy}:\n{c.svipctl(name, 'status').stdout}", patience=timeout)
         print(f"--- {name}", *c.svipctl(name, "status").stdout.splitlines()[:3], sep="\n")
         status = c.status(name)
         assert [x["severity"] for x in status["problems"][:1]] == [x["severity"] for x in status["causes"][:1]]
@@ -51,7 +51,7 @@ def test_a_dead_master_host_is_one_line_that_says_when_the_failover_comes(make_c
 
 def test_with_auto_failover_the_promised_time_is_not_sentinels(make_cluster):
     c = make_cluster(settings={"auto-failover": "on", "auto-failover-after": '"8s"'}, **SLOW)
-    wait_until(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), 10, "all know the master's offset")
+    eventually(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), "all know the master's offset")
     c.power_off("h1")
     reads(c, ["h2"], rf"{VIP} is DOWN: host {H1} unreachable for [\d.]+ s; Sentinel fails over in about \d s", "power and network")
     promised, begun = int(re.search(r"about (\d+) s", top(c, "h2"))[1]), time.monotonic()
@@ -91,7 +91,7 @@ def test_every_node_knows_what_is_wrong_with_the_masters_redis(make_cluster):
     reads(c, ["h1", "h2"], f"{VIP} is DOWN: Redis on {H1} does not answer; Sentinel fails over in", "suspended, swapping")
     c.kill_redis("h1")
     reads(c, ["h1", "h2"], f"{VIP} is DOWN: Redis on {H1} is not running; Sentinel fails over in", f"start Redis on {H1}")
-    wait_until(lambda: "clients" in {x["cause"] for x in c.status("h2")["causes"]}, 25, "the probe fails")
+    eventually(lambda: "clients" in {x["cause"] for x in c.status("h2")["causes"]}, "the probe fails", patience=25)
     assert "CONFIG SET bind" not in c.svipctl("h2", "-j", "status").stdout
 
 
@@ -189,7 +189,7 @@ def test_client_check_can_be_pointed_at_a_proxy(make_cluster):
         c.svipctl(name, "check")
     reads(c, ["h1", "h2"], rf"10.77.0.1\d can't connect to {VIP} port 6400 as a client", "start the proxy", alone=False)
     c._spawn(c.hosts["h1"], "proxy", [sys.executable, "-c", PROXY])
-    wait_until(lambda: all(c.svipctl(n, "check") and set(c.instance(n)["clients"]["nodes"].values()) == {"reachable"} for n in c.nodes), 25, c.describe)
+    eventually(lambda: all(c.svipctl(n, "check") and set(c.instance(n)["clients"]["nodes"].values()) == {"reachable"} for n in c.nodes), c.describe, patience=25)
     assert not {"clients", "standby"} & {x["cause"] for n in c.nodes for x in c.status(n)["causes"]}
 
 
@@ -199,7 +199,7 @@ def test_health_as_a_monitoring_plugin(cluster):
         done = c.svipctl("h3", *wrong)
         assert done.returncode == 3 and done.stdout.startswith("SVIPD UNKNOWN: usage"), wrong
     assert c.svipctl("h3", "status", "health", "--bogus").returncode == 2
-    wait_until(lambda: c.svipctl("h3", "health", "--must-run").returncode == 0, 15, c.describe)
+    eventually(lambda: c.svipctl("h3", "health", "--must-run").returncode == 0, c.describe)
     c.signal("h3", signal.SIGSTOP)
     assert c.svipctl("h3", "health", "--must-run").returncode == 2
     c.end("h3", "svipd")
@@ -215,14 +215,14 @@ def test_a_holder_that_came_back_with_another_key_is_not_called_down(make_cluste
     c.write_config("h1", c.config(key_file=f'"{c.write_key("ab" * 32, name="other")}"'))
     c.start_svipd("h1")
     c.wait_holder("h1")
-    wait_until(lambda: "key mismatch" in top(c, "h2"), 15, lambda: top(c, "h2"))
+    eventually(lambda: "key mismatch" in top(c, "h2"), lambda: top(c, "h2"))
     assert f"{VIP} may be DOWN" in top(c, "h2")
 
 
 def test_a_connection_that_redis_closes_is_no_warning(cluster):
     """Sentinel does that to every Redis that it reconfigures."""
     for _ in range(5):
-        wait_until(lambda: not cluster.instance("h2")["redis_error"], 10, "svipd is connected")
+        eventually(lambda: not cluster.instance("h2")["redis_error"], "svipd is connected")
         with cluster.redis("h2") as r:
             r.call("CLIENT", "KILL", "TYPE", "normal")
         assert "redis-error" not in {x["cause"] for x in cluster.status("h2")["causes"]}
@@ -232,6 +232,6 @@ def test_a_connection_that_keeps_breaking_is_a_warning(cluster):
     def breaks_and_warns():
         with cluster.redis("h2") as r:
             r.call("CLIENT", "KILL", "TYPE", "normal")
-        wait_until(lambda: not cluster.instance("h2")["redis_error"], 10, "svipd is connected")
+        eventually(lambda: not cluster.instance("h2")["redis_error"], "svipd is connected")
         return any(x["cause"] == "redis-error" and "keeps breaking" in x["text"] for x in cluster.status("h2")["causes"])
-    wait_until(breaks_and_warns, 40, "it is reported")
+    eventually(breaks_and_warns, "it is reported", patience=40)

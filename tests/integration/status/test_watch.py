@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from cluster import program
-from netns import wait_until
+from netns import eventually
 
 
 class Follower:
@@ -42,7 +42,7 @@ class Screen:
         return subprocess.run([*self.tmux, "capture-pane", "-p"], text=True, capture_output=True, check=True).stdout
 
     def wait(self, *words):
-        wait_until(lambda: all(w in self.text() for w in words), 10, lambda: f"{words} in\n{self.text()}")
+        eventually(lambda: all(w in self.text() for w in words), lambda: f"{words} in\n{self.text()}")
         return self.text()
 
     def keys(self, *keys):
@@ -60,21 +60,21 @@ def test_events_are_a_stream_of_what_history_keeps(cluster):
     c = cluster
     first = len(past(c, "h1", "history") + past(c, "h1", "steps"))
     people, programs = c.add(Follower(c, "h1")), c.add(Follower(c, "h1", "-j"))
-    wait_until(lambda: people.connected() and programs.lines(), 5, "the streams are there")
+    eventually(lambda: people.connected() and programs.lines(), "the streams are there")
     time.sleep(0.5)  # who has a socket may not have asked yet
     answer = json.loads(programs.lines()[0])
     assert answer["ok"] and answer["schema"] == 1 and answer["seq"] == first
     c.sentinel_failover(via="h1")
     c.wait_settled(but=["h1"])
     # The Sentinel that fails over tells it twice: at the promotion, and once all replicas follow.
-    wait_until(lambda: [s["step"] for s in past(c, "h1", "steps")].count("master-switched") == 4, 15, "each Sentinel has switched")
+    eventually(lambda: [s["step"] for s in past(c, "h1", "steps")].count("master-switched") == 4, "each Sentinel has switched")
     time.sleep(0.5)
     events = [json.loads(line) for line in programs.lines()[1:]]
     assert [e["seq"] for e in events] == list(range(first + 1, first + 1 + len(events)))
     for kind, key in ("change", "history"), ("step", "steps"):
         mine = [{k: v for k, v in e.items() if k not in ("event", "seq", "schema", "ok")} for e in events if e["event"] == kind]
         assert mine and mine == past(c, "h1", key)[-len(mine):]
-    wait_until(lambda: len(people.lines()) >= len(events), 5, "people are told as much")
+    eventually(lambda: len(people.lines()) >= len(events), "people are told as much")
     assert any(" mymaster: released" in line for line in people.lines())
     c.stop_svipd("h1")
     assert people.process.wait(5) == programs.process.wait(5) == 1
