@@ -66,6 +66,8 @@ struct set_instance {
 	bool redis_given;
 	/* the name or address under which Sentinel knows this node; port 0: none */
 	struct svip_host announce;
+	/* the block's own login, complete; without a file: see set_redis_auth() */
+	struct set_auth redis_auth;
 	/* lets go when another host uses an address: the block's own, else the file's */
 	bool yield_on_conflict;
 	/* resets clients' connections before the addresses go: the block's own, else the file's */
@@ -193,6 +195,13 @@ static inline uint16_t
 set_client_port(const struct settings *set, const struct set_instance *in)
 {
 	return in->client_port != 0 ? in->client_port : set->client_port;
+}
+
+/* Finds the login for every Redis server of an instance: its own, or else the file's. */
+static inline const struct set_auth *
+set_redis_auth(const struct settings *set, const struct set_instance *in)
+{
+	return in->redis_auth.file[0] != '\0' ? &in->redis_auth : &set->redis_auth;
 }
 
 void settings_free(struct settings *); /* wipes secrets; accepts NULL */

@@ -146,8 +146,8 @@ cause_auth_pass(struct cause *c)
 	struct forecast o;
 
 	forecast_of(c->report, c->index, &o);
-	if (!o.rejected ||
-	    (c->set->redis_auth.password[0] == '\0' && cause_error(c) != ERROR_PASSWORD))
+	if (!o.rejected || (set_redis_auth(c->set, c->conf)->password[0] == '\0' &&
+	                       cause_error(c) != ERROR_PASSWORD))
 		return false;
 	cause_next(c, "on each Sentinel: %s SENTINEL SET %s auth-pass PASSWORD",
 	    cause_cli(c, o.sentinel), c->conf->name);

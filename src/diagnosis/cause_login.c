@@ -20,7 +20,7 @@ server(const struct cause *c)
 		return (struct server){ "Sentinel", "sentinel", text_host(&set->sentinel[c->index]),
 			&set->sentinel_auth };
 	return (struct server){ "the local Redis", "redis", text_host(&c->conf->redis),
-		&set->redis_auth };
+		set_redis_auth(set, c->conf) };
 }
 
 /* Most of the other Sentinels take the password that this one refuses. */

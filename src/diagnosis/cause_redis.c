@@ -18,7 +18,7 @@ bool
 cause_redis_says(struct cause *c)
 {
 	const char *redis = text_host(&c->conf->redis), *said = cause_said(c),
-	           *cli = cause_cli(c, CLI_REDIS), *user = c->set->redis_auth.user;
+	           *cli = cause_cli(c, CLI_REDIS), *user = set_redis_auth(c->set, c->conf)->user;
 	enum cause_error error = cause_error(c);
 
 	/* These errors keep clients out, too: critical on the node that clients are sent to. */

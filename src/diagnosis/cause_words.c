@@ -123,7 +123,8 @@ cause_cli(const struct cause *c, int i)
 {
 	const struct settings *set = c->set;
 	const struct svip_host *h = i != CLI_REDIS ? &set->sentinel[i] : &c->conf->redis;
-	const struct set_auth *auth = i != CLI_REDIS ? &set->sentinel_auth : &set->redis_auth;
+	const struct set_auth *auth =
+	    i != CLI_REDIS ? &set->sentinel_auth : set_redis_auth(set, c->conf);
 	const char *own = "", *tls = "";
 
 	if (auth->tls != NULL && set->tls.cert_file[0] != '\0')

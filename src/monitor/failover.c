@@ -192,7 +192,7 @@ failover_news(int s, int sentinel, enum sentinel_news news)
 /* ---- actions ---- */
 
 static void
-probe_successor(struct failover *f)
+probe_successor(int s, struct failover *f)
 {
 	static const struct probe_owner owner = { .limit_ms = PROBE_MS,
 		.retry_ms = PROBE_RETRY_MS };
@@ -206,7 +206,8 @@ probe_successor(struct failover *f)
 	else if (probe_idle(&f->probe))
 		rconn_ask(f->probe.conn, RCONN_WORDS("INFO", "replication"), on_successor, 0);
 	else if (host_names_resolve(&host))
-		(void)probe_open_host(&f->probe, d->loop, &owner, &d->set->redis_auth, &host);
+		(void)probe_open_host(
+		    &f->probe, d->loop, &owner, set_redis_auth(d->set, d->slot[s].conf), &host);
 }
 
 static void
@@ -275,7 +276,7 @@ carry_out(int s, unsigned actions, bool may_demote)
 	steer(s);
 	tend_survey(s, (actions & HANDOVER_SURVEY) != 0);
 	f->probing |= (actions & HANDOVER_PROBE) != 0;
-	probe_successor(f);
+	probe_successor(s, f);
 }
 
 /* While auto-failover tries again and again, only a new outcome is logged. */

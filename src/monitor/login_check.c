@@ -73,8 +73,8 @@ login_check_tick(void)
 
 		if (!d->core.inst[s].used || now < next_redis[s])
 			continue;
-		if (auth_probe_try(
-		        d->loop, &slot->conf->redis, &d->set->redis_auth, "ROLE", on_login, s))
+		if (auth_probe_try(d->loop, &slot->conf->redis, set_redis_auth(d->set, slot->conf),
+		        "ROLE", on_login, s))
 			next_redis[s] = now + LOOK_MS;
 		return;
 	}

@@ -221,8 +221,8 @@ begin(int s, svip_ms now)
 	if (!find_master(s, now, &named))
 		return false;
 	if (!w->commands_known && d->set->n_nodes > 1 && d->slot[s].trouble->redis_error[0] == '\0')
-		(void)command_probe_start(
-		    d->loop, &d->slot[s].conf->redis, &d->set->redis_auth, on_commands, w->id);
+		(void)command_probe_start(d->loop, &d->slot[s].conf->redis,
+		    set_redis_auth(d->set, d->slot[s].conf), on_commands, w->id);
 	w->began = now;
 	return survey_begin(s, SURVEY_PERIODIC, NULL);
 }

@@ -64,7 +64,7 @@ remote_master_open(int s, const struct svip_host *host)
 	}
 	remote[s].open = remote[s].may_demote = true;
 	remote[s].answered = remote[s].master = false;
-	redis_server_add(links, s, host);
+	redis_server_add(links, s, d->slot[s].conf->id, host);
 	return false;
 }
 

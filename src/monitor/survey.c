@@ -182,7 +182,8 @@ ask_master(struct surveyor *v, const struct tally *named, svip_ms now)
 	v->probe.ctx = v;
 	if (v->probe.up)
 		on_master_up(&v->probe);
-	else if (!probe_open_host(&v->probe, d->loop, &owner, &d->set->redis_auth, &host))
+	else if (!probe_open_host(&v->probe, d->loop, &owner,
+	             set_redis_auth(d->set, d->slot[v->instance].conf), &host))
 		lose_master(v, "its name cannot be resolved");
 }
 
@@ -251,7 +252,8 @@ ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
 	r->asked.sent = now;
 	if (r->probe.up)
 		on_replica_up(&r->probe);
-	else if (!probe_open_host(&r->probe, d->loop, &owner, &d->set->redis_auth, &host))
+	else if (!probe_open_host(&r->probe, d->loop, &owner,
+	             set_redis_auth(d->set, d->slot[v->instance].conf), &host))
 		finish(v, &r->asked, false);
 }
 

@@ -179,7 +179,8 @@ ask(struct context *d, int s)
 	}
 	c.slot = s;
 	c.ponged = false;
-	(void)probe_open(&c.probe, d->loop, &owner, &d->set->redis_auth, &to.addr, to.port);
+	(void)probe_open(
+	    &c.probe, d->loop, &owner, set_redis_auth(d->set, slot->conf), &to.addr, to.port);
 }
 
 /* ---- if this node held ---- */

@@ -69,7 +69,8 @@ keep_open(struct watch *w, struct probe *p, const struct svip_host *to)
 
 	p->ctx = w;
 	if (host_names_resolve(&resolved))
-		(void)probe_open_host(p, d->loop, &owner, &d->set->redis_auth, &resolved);
+		(void)probe_open_host(p, d->loop, &owner,
+		    set_redis_auth(d->set, d->slot[w - watches].conf), &resolved);
 }
 
 /* ---- the local Redis ---- */

@@ -88,7 +88,7 @@ active_config_add(int s, const struct set_instance *conf)
 	endpoints_follow();
 	announcer_add(s, slot->name);
 	sentinel_add(d->sentinels, s, conf->name);
-	redis_server_add(d->redis, s, &conf->redis);
+	redis_server_add(d->redis, s, conf->id, &conf->redis);
 	movers_look(s);
 	track_look(s);
 }

@@ -22,6 +22,7 @@ enum {
 struct link {
 	struct redis_server *set; /* NULL: no instance has this number */
 	int instance;
+	uint64_t id; /* of the instance in the settings */
 	struct svip_host host;
 	struct rkeep keep;
 	int out;
@@ -428,13 +429,25 @@ redis_server_eager(struct redis_server *set, int instance, bool eager)
 
 /* ---- life ---- */
 
+static const struct set_auth *
+auth_of(const struct link *l)
+{
+	const struct settings *conf = l->set->conf;
+
+	for (int i = 0; i < conf->n_instances; i++) {
+		if (conf->instance[i].id == l->id)
+			return set_redis_auth(conf, &conf->instance[i]);
+	}
+	return &conf->redis_auth;
+}
+
 static bool
 on_where(struct rkeep *k, struct rconn_conf *conf)
 {
 	const struct link *l = k->ctx;
 
 	*conf = (struct rconn_conf){
-		.port = l->host.port, .auth = &l->set->conf->redis_auth, .command_ms = COMMAND_MS
+		.port = l->host.port, .auth = auth_of(l), .command_ms = COMMAND_MS
 	};
 	return svip_host_addr(&l->host, &conf->addr);
 }
@@ -520,12 +533,12 @@ redis_server_init(
 }
 
 void
-redis_server_add(struct redis_server *set, int instance, const struct svip_host *host)
+redis_server_add(struct redis_server *set, int instance, uint64_t id, const struct svip_host *host)
 {
 	static const struct rkeep_owner owner = { on_where, on_up, NULL, on_down };
 	struct link *l = &set->link[instance];
 
-	*l = (struct link){ .set = set, .instance = instance, .host = *host };
+	*l = (struct link){ .set = set, .instance = instance, .id = id, .host = *host };
 	rkeep_init(&l->keep, set->loop, &owner, l);
 	rkeep_start(&l->keep);
 }

@@ -37,8 +37,9 @@ struct redis_server_owner {
 struct redis_server *redis_server_init(
     struct ev_loop *, const struct settings *, const struct redis_server_owner *);
 
-/* Adds an instance; its number is the caller's to choose. The host is numeric. */
-void redis_server_add(struct redis_server *, int instance, const struct svip_host *);
+/* Adds an instance; its number is the caller's to choose. `id` finds its login in the settings.
+ * The host is numeric. */
+void redis_server_add(struct redis_server *, int instance, uint64_t id, const struct svip_host *);
 /* Asks whether Redis would pause writes, close connections and accept REPLICAOF for this user:
  * owner->writes() and ended() with -1, and demoted(). That changes nothing. New connections and
  * settings do it by themselves, so that a missing permission is reported before it matters. */
