@@ -117,7 +117,8 @@ groups:
           summary: "Another host answers for an address of {{ $labels.vip }}"
           description: "On {{ $labels.instance }}: svipctl status {{ $labels.vip }} shows its MAC address."
       - alert: SvipdMovesOften
-        expr: sum by (job, vip) (increase(svipd_vip_transitions_total{to="master"}[30m])) > 3
+        # Each failover gives the holder a new epoch. A restart of svipd does not.
+        expr: changes(max by (job, vip) (svipd_vip_epoch and svipd_vip_held == 1)[30m:15s]) > 3
         labels:
           severity: warning
         annotations:

@@ -17,8 +17,8 @@ tests:
       - { series: 'svipd_vip_held{job="svipd",instance="h1",vip="a"}', values: '1x20 0x40' }
       - { series: 'svipd_vip_held{job="svipd",instance="h2",vip="a"}', values: '0x19 1x41' }
       - { series: 'svipd_vip_state{job="svipd",instance="h1",vip="a",state="fault"}', values: '0x60' }
-      - { series: 'svipd_vip_transitions_total{job="svipd",instance="h1",vip="a",to="master"}', values: '1x60' }
-      - { series: 'svipd_vip_transitions_total{job="svipd",instance="h2",vip="a",to="master"}', values: '0x19 1x41' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h1",vip="a"}', values: '0x20 1x40' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h2",vip="a"}', values: '0x19 1x41' }
       - { series: 'svipd_vip_conflicts_total{job="svipd",instance="h1",vip="a"}', values: '0x60' }
       - { series: 'svipd_sentinel_up{job="svipd",instance="h1",sentinel="s1:26379"}', values: '1x60' }
       - { series: 'svipd_peer_up{job="svipd",instance="h1",peer="10.0.0.12"}', values: '1x60' }
@@ -139,7 +139,6 @@ tests:
       - { series: 'svipd_vip_majority{job="svipd",instance="h1",vip="a"}', values: '2x80' }
       - { series: 'svipd_vip_held_by_consent{job="svipd",instance="h1",vip="a"}', values: '1x80' }
       - { series: 'svipd_vip_state{job="svipd",instance="h1",vip="a",state="fault"}', values: '1x80' }
-      - { series: 'svipd_vip_transitions_total{job="svipd",instance="h1",vip="a",to="master"}', values: '0+1x80' }
       - { series: 'svipd_vip_conflicts_total{job="svipd",instance="h1",vip="a"}', values: '0+1x80' }
       - { series: 'svipd_sentinel_up{job="svipd",instance="h1",sentinel="s1:26379"}', values: '0x80' }
       - { series: 'svipd_peer_up{job="svipd",instance="h1",peer="10.0.0.12"}', values: '0x80' }
@@ -160,7 +159,6 @@ tests:
           - { labels: '{alertname="SvipdNoQuorum"}', value: 1 }
           - { labels: '{alertname="SvipdHeldByConsent"}', value: 1 }
           - { labels: '{alertname="SvipdFault"}', value: 1 }
-          - { labels: '{alertname="SvipdMovesOften"}', value: 1 }
           - { labels: '{alertname="SvipdConflict"}', value: 1 }
           - { labels: '{alertname="SvipdSentinelDown"}', value: 1 }
           - { labels: '{alertname="SvipdPeerSilent"}', value: 2 }
@@ -195,6 +193,30 @@ tests:
             exp_annotations:
               summary: "The next failover of a may not work"
               description: "For the obstacle and the next step, run on any node: svipctl status a"
+  - name: four moves raise an alert; three do not, and neither do restarts of svipd
+    interval: 1m
+    input_series:
+      # a moves four times, between h1 and h2.
+      - { series: 'svipd_vip_held{job="svipd",instance="h1",vip="a"}', values: '1x3 0x3 1x3 0x3 1x40' }
+      - { series: 'svipd_vip_held{job="svipd",instance="h2",vip="a"}', values: '0x3 1x3 0x3 1x3 0x40' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h1",vip="a"}', values: '0x3 1x3 2x3 3x3 4x40' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h2",vip="a"}', values: '0x3 1x3 2x3 3x3 4x40' }
+      # b moves three times. Its nodes are scraped at different times, so that it seems to have two holders, or none.
+      - { series: 'svipd_vip_held{job="svipd",instance="h1",vip="b"}', values: '1x4 0x3 1x3 0x43' }
+      - { series: 'svipd_vip_held{job="svipd",instance="h2",vip="b"}', values: '0x3 1x3 0x3 1x44' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h1",vip="b"}', values: '5x4 6x3 9x3 10x43' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h2",vip="b"}', values: '5x3 6x3 9x3 10x44' }
+      # c stays on h3, where svipd restarts six times. A process that has just started knows no epoch.
+      - { series: 'svipd_vip_held{job="svipd",instance="h3",vip="c"}', values: '1 0 1 0 1 0 1 0 1 0 1 0 1x44' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h3",vip="c"}', values: '7 0 7 0 7 0 7 0 7 0 7 0 7x44' }
+      - { series: 'svipd_vip_transitions_total{job="svipd",instance="h3",vip="c",to="master"}', values: '1 0 1 0 1 0 1 0 1 0 1 0 1x44' }
+    promql_expr_test:
+      - expr: count by (vip) (ALERTS{alertname="SvipdMovesOften"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{vip="a"}', value: 1 }
+      - expr: ALERTS{alertname="SvipdMovesOften"}
+        eval_time: 40m
   - name: a loss is one alert, for an hour
     interval: 1m
     input_series:
