@@ -4,8 +4,10 @@
 import time
 
 import pytest
+from cluster import REPO
 from netns import now
 from outages import FailoverWatch
+from resp import RespError
 from servers import needs_systemd, recipes, servers
 
 pytestmark = needs_systemd
@@ -37,6 +39,24 @@ def test_a_restored_backup_stays(make_cluster, record, redis):
     assert [[key for key in found if not key.startswith("w:")] for found in keys(c)] == [["old"]] * 3
     assert (c.holders(), c.epoch()) == ({"h1"}, 0)
     assert "paused" not in hosts["h1"].sh("svipctl status")
+
+
+def test_writes_are_refused_after_a_restore_until_a_replica_has_the_backup(make_cluster, record):
+    """With the recommended settings, as the manual says."""
+    c, hosts = with_backup(make_cluster, "min-replicas-to-write 1\nrepl-diskless-sync yes\nrepl-diskless-sync-delay 5\n")
+    restore, resume = recipes("OPERATE.md", "Restore a backup")[0].split("svipctl wait-ready")
+    hosts["h1"].sh(restore)
+    started = now()
+    with c.redis("h1") as r:
+        with pytest.raises(RespError, match="NOREPLICAS"):
+            r.call("SET", "late", "1")
+        assert r.call("GET", "old") == "1"
+    c.writer()
+    refused = now() - started
+    record("writes refused after the start", refused * 1000)
+    assert refused > 3 and "NOREPLICAS" in (REPO / "doc/OPERATE.md").read_text().split("## Restore a backup")[1].split("\n## ")[0]
+    hosts["h1"].sh("svipctl wait-ready" + resume)
+    assert (c.holders(), c.epoch()) == ({"h1"}, 0)
 
 
 @pytest.mark.soak
