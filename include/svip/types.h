@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The vocabulary that every room speaks: time, limits, addresses, names.
- * Plain types and pure functions only; nothing here may do I/O.
+ * Types shared by all modules: time, limits, addresses and names. This header has only plain types
+ * and pure functions; nothing here may do I/O.
  */
 #ifndef SVIP_TYPES_H
 #define SVIP_TYPES_H
@@ -11,8 +11,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Milliseconds of this host's own clock (src/os/clock.h; it counts suspend, and nobody slews it).
- * Never compared between hosts. */
+/*
+ * A time or duration in milliseconds, by this host's own clock (src/os/clock.h). That clock
+ * includes suspend and is not slewed. Times of different hosts are never compared.
+ */
 typedef int64_t svip_ms;
 
 #define SVIP_NEVER INT64_MAX          /* later than any time */
@@ -30,8 +32,10 @@ min_ms(svip_ms a, svip_ms b)
 	return a < b ? a : b;
 }
 
-/* How long a fast clock counts while a slow one counts this, if each may be off by drift_ppm;
- * rounded up. */
+/*
+ * Returns how far a fast clock can advance while a slow one advances by `ms`, rounded up. Each
+ * clock's rate may be off by drift_ppm.
+ */
 static inline svip_ms
 drifted_ms(svip_ms ms, int drift_ppm)
 {
@@ -53,7 +57,7 @@ enum {
 	SVIP_KEY_LEN = 32,
 };
 
-/* A place that speaks TCP: a numeric address in canonical text, or a host name in lower case. */
+/* A TCP endpoint. The name is a numeric address in canonical form, or a lower-case host name. */
 struct svip_host {
 	char name[SVIP_HOST_MAX];
 	uint16_t port; /* host byte order; 0: none */
@@ -75,16 +79,16 @@ struct svip_route {
 	uint32_t metric, table;
 };
 
-/* In bytes: 4 or 16. */
+/* Returns the address's length in bytes: 4 or 16. */
 size_t svip_addr_len(const struct svip_addr *);
 
-/* The address that has these bytes, with its whole length as the prefix's. */
+/* Builds an address from its bytes, with a prefix length of 32 or 128. */
 struct svip_addr svip_addr_make(int family, const void *bytes);
 
-/* Equal in address and family; the prefix length doesn't count. */
+/* Returns true if family and address are equal. The prefix length is ignored. */
 bool svip_addr_same(const struct svip_addr *, const struct svip_addr *);
 
-/* The place in a list of n; -1: it isn't there. */
+/* Returns the address's index in a list of n, or -1. */
 static inline int
 svip_addr_find(const struct svip_addr *a, const struct svip_addr *list, int n)
 {
@@ -93,37 +97,40 @@ svip_addr_find(const struct svip_addr *a, const struct svip_addr *list, int n)
 	return n;
 }
 
-/* They are of one network, by this netmask. */
+/* Returns true if both addresses are in the same subnet under this netmask. */
 bool svip_addr_beside(
     const struct svip_addr *, const struct svip_addr *, const struct svip_addr *mask);
 
-/* 127.0.0.0/8 or ::1: every host's own. */
+/* Returns true for a loopback address: 127.0.0.0/8 or ::1. */
 bool svip_addr_loopback(const struct svip_addr *);
 
-/* IPv4 first, then by their bytes: for qsort(3), of struct svip_addr. */
+/* Compares two struct svip_addr for qsort(3): IPv4 first, then by their bytes. */
 int svip_addr_order(const void *, const void *);
 
-/* Reads "192.0.2.1", "2001:db8::1", either with "/PREFIX". False: not such a text. */
+/* Parses an IPv4 or IPv6 address with an optional "/PREFIX". Returns false if it is invalid. */
 bool svip_addr_parse(const char *text, struct svip_addr *);
 
 /* Writes the address, with "/prefix" when asked, into out (SVIP_TEXT_MAX bytes); returns out. */
 const char *svip_addr_text(const struct svip_addr *, bool prefix, char *out);
 
-/* The same, into memory that lasts until the end of the block: for a message. */
+/* Formats an address without its prefix, in a buffer that lasts until the end of the block. */
 #define svip_addr_shown(addr) svip_addr_text((addr), false, (char[SVIP_TEXT_MAX]){ "" })
 
-/* Reads the C library's form. False: neither IPv4 nor IPv6; family is 0 then. */
+/* Converts from a sockaddr. Returns false, with family 0, if it is neither IPv4 nor IPv6. */
 bool svip_addr_from(const struct sockaddr *, struct svip_addr *);
 
-/* Writes the C library's form; returns its length. */
+/* Converts an address and port to a sockaddr. Returns the sockaddr's length. */
 socklen_t svip_addr_to(const struct svip_addr *, uint16_t port, struct sockaddr_storage *);
 
-/* From and to the 16 bytes that IPv6 has for every address: IPv4 as ::ffff:a.b.c.d. */
+/* Convert from and to the 16-byte IPv6 form, in which IPv4 is ::ffff:a.b.c.d. */
 struct svip_addr svip_addr_from6(const void *bytes);
 void svip_addr_to6(const struct svip_addr *, uint8_t out[16]);
 
-/* Reads "host", "host:port", "[v6]:port" or a bare IPv6 address. A port that is missing becomes
- * port_default. Numeric addresses are made canonical, names lower case. False: not such a text. */
+/*
+ * Parses "host", "host:port", "[v6]:port" or a bare IPv6 address. A port that is missing becomes
+ * port_default. Numeric addresses are made canonical, names lower case. Returns false if the text
+ * is invalid.
+ */
 bool svip_host_parse(const char *text, uint16_t port_default, struct svip_host *);
 
 /* Writes "host:port" ("[v6]:port") into out (SVIP_TEXT_MAX bytes); returns out. */
@@ -132,12 +139,14 @@ const char *svip_host_text(const struct svip_host *, char *out);
 
 bool svip_host_same(const struct svip_host *, const struct svip_host *);
 
-/* Hashes of bytes, or of a host. It is easy to make others with the same hash: not for use where
- * strangers could gain from that. */
+/*
+ * Hash bytes, or a host. The hash is not cryptographic, so do not use it where an attacker could
+ * gain from a collision.
+ */
 uint64_t svip_hash(const void *bytes, size_t len);
 uint64_t svip_host_id(const struct svip_host *);
 
-/* The place in a list of n; -1: it isn't there. */
+/* Returns the host's index in a list of n, or -1. */
 static inline int
 svip_host_find(const struct svip_host *h, const struct svip_host *list, int n)
 {
@@ -146,21 +155,28 @@ svip_host_find(const struct svip_host *h, const struct svip_host *list, int n)
 	return n;
 }
 
-/* By name, then by port: for qsort(3), of struct svip_host. */
+/* Compares two struct svip_host for qsort(3): by name, then by port. */
 int svip_host_order(const void *, const void *);
 
-/* True when the host is a numeric address, which is then stored (prefix = whole). */
+/* Converts a host to an address with a full-length prefix. Returns false if it is a name. */
 bool svip_host_addr(const struct svip_host *, struct svip_addr *);
 
-/* A loopback address, or a name that /etc/hosts has for one, also with a domain such as
- * ".localdomain": every host's own. */
+/*
+ * Returns true for a loopback address, or a usual name for one such as "localhost", with or without
+ * a domain such as ".localdomain".
+ */
 bool svip_host_loopback(const struct svip_host *);
 
-/* Copies hostile text: printable ASCII stays, the rest becomes '?'; always terminated. Returns
- * out. */
+/*
+ * Copies untrusted text: printable ASCII stays, the rest becomes '?'; always terminated. Returns
+ * out.
+ */
 const char *svip_clean(const char *in, size_t len, char *out, size_t size);
 
-/* A cluster's or an instance's name, [A-Za-z0-9_.-]{1,63}: NULL, or what is wrong with it. */
+/*
+ * Checks a cluster or instance name against [A-Za-z0-9_.-]{1,63}. Returns NULL if it is valid, or
+ * else an error message.
+ */
 const char *svip_name_fault(const char *);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What the core wants done, in its order.
+ * Builds the ordered list of actions that the core returns.
  */
 #ifndef CORE_ACT_H
 #define CORE_ACT_H
@@ -9,8 +9,10 @@
 
 #include <assert.h>
 
-/* Appends an action; the caller may fill in more. Bounded: CORE_ACTIONS_MAX is enough for any one
- * step. */
+/*
+ * Appends an action and returns it, so that the caller can fill in more fields. CORE_ACTIONS_MAX is
+ * enough for any one step.
+ */
 static inline struct core_action *
 act(struct core_actions *out, enum core_action_kind kind, int instance)
 {

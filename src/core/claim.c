@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Claims and yields. A yield is a promise: who gives it holds nothing now and never will at the
- * claim's epoch or an earlier one. It may be delayed or repeated without harm, for it names one
- * claim by a random id.
+ * Claims and yields. A node that yields promises that it holds nothing now, and never will at the
+ * claim's epoch or below. A late or duplicated yield is harmless, because it answers one claim,
+ * identified by a random id.
  */
 #include "claim.h"
 
@@ -26,8 +26,10 @@ claim_new_id(struct core *c)
 	return z != 0 ? z : 1;
 }
 
-/* Once all have yielded, nobody else holds anything, or relies on what Sentinels said before. So a
- * Sentinel that started before the claim counts, whatever it has forgotten. */
+/*
+ * Sets `agreed` once all peers have yielded. No peer then holds, or relies on earlier replies from
+ * Sentinels. So a Sentinel that started before the claim counts, whatever state it has lost.
+ */
 static void
 agree(const struct core *c, struct instance *in)
 {
@@ -38,7 +40,9 @@ agree(const struct core *c, struct instance *in)
 bool
 claim_make(struct core *c, struct instance *in, uint64_t epoch, svip_ms now)
 {
-	/* Yields to a claim say nothing about a Sentinel that has started since. */
+	/*
+	 * Yields do not cover a Sentinel that started after the claim, so that needs a new claim.
+	 */
 	bool outlived =
 	    now > in->claim_made && sentinel_restart_youngest(c, in, epoch) > in->claim_made;
 
@@ -97,10 +101,10 @@ claim_answer(const struct core *c, struct instance *in, svip_ms now)
 	}
 	if (best == NULL || best->claim_id == in->yield_id)
 		return false;
-	/* This node claims at a newer epoch: the other one is to yield. */
+	/* This node claims at a newer epoch, so the peer must yield instead. */
 	if (in->claim_id != 0 && in->claim_epoch > best->claim_epoch)
 		return false;
-	/* Never two: who may have the addresses doesn't yield. */
+	/* A node that may have the addresses must never yield. */
 	assert(in->kernel == KERNEL_CLEAR);
 	in->yield_epoch = best->claim_epoch;
 	/* GCOV_EXCL_BR_START: a claim that gets here is always below the new floor */
@@ -108,7 +112,7 @@ claim_answer(const struct core *c, struct instance *in, svip_ms now)
 	in->yielded = now + 1; /* rounded up */
 	if (in->floor <= best->claim_epoch)
 		in->floor = best->claim_epoch + 1;
-	/* The claimer relies on this yield: the wait that voids the promise begins anew. */
+	/* The claimer relies on this yield, so restart the wait in claim_void(). */
 	in->below_since = SVIP_NEVER;
 	if (in->claim_id != 0 && in->claim_epoch < in->floor)
 		claim_end(in);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Requests for consent, grants and refusals. A grant says: this node holds nothing, and won't take
- * by time for as long as the requester may hold by it. It may be late or repeated without harm, as
- * it names one request, which is dated before it is sent. Only a node that Sentinel has promoted,
- * or has named last, may request; safety doesn't depend on that.
+ * Requests for consent, grants and refusals. A grant means that this node holds nothing, and will
+ * not acquire by time for as long as the requester may hold by that grant. A late or duplicated
+ * grant is harmless: it answers one request, which is timestamped before it is sent. Only a node
+ * that Sentinel has promoted or named last may request, but safety does not depend on that.
  */
 #include "consent.h"
 
@@ -17,9 +17,9 @@
 
 enum {
 	REPEAT_MS = 10,   /* the first repeat; then twice as long each time, up to a heartbeat */
-	LEASES = 3,       /* a node repeats its question for so many leases */
-	PROMOTED_MS = 20, /* between two looks whether the local Redis is a master yet */
-	/* from Sentinel's choice to the promotion, at most. 0.2 s were measured */
+	LEASES = 3,       /* a promoted node keeps requesting for this many leases */
+	PROMOTED_MS = 20, /* interval of polling whether the local Redis is a master yet */
+	/* the longest wait from Sentinel's choice to the promotion; 0.2 s was measured */
 	PROMOTION_MS = 1000,
 	KEEPS_SINCE = 0 << 16 | 3 << 8 | 0, /* older versions don't answer requests to keep */
 };
@@ -42,8 +42,10 @@ consent_end(struct instance *in)
 	n->next = SVIP_NEVER;
 }
 
-/* Nobody requests or grants while it isn't certain who all the nodes are, or where one might hold
- * without a lease. */
+/*
+ * Returns true if this node may request or grant at all. It may not while the set of nodes is
+ * uncertain, or in a mode in which a node might hold without a lease.
+ */
 static bool
 may_consent(const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -55,7 +57,7 @@ may_consent(const struct core *c, const struct instance *in, svip_ms now)
 
 /* ---- the node that the Sentinels named last ---- */
 
-/* A majority has lately named this node at one epoch, whether it sees its Redis up or down. */
+/* Returns true if a majority has recently named this node at one epoch, up or down. Sets *epoch. */
 static bool
 named_now(const struct core *c, const struct instance *in, svip_ms now, uint64_t *epoch)
 {
@@ -75,8 +77,10 @@ named_now(const struct core *c, const struct instance *in, svip_ms now, uint64_t
 	return false;
 }
 
-/* A majority names other masters. A Sentinel that has just started with an older epoch is ignored:
- * the others may yet correct it. */
+/*
+ * Returns true if a majority names other masters. A Sentinel with an older epoch is ignored if it
+ * has just started or its view is stale, because the others may yet correct it.
+ */
 static bool
 others_named(const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -92,7 +96,7 @@ others_named(const struct core *c, const struct instance *in, svip_ms now)
 	return joint_majority(c, others);
 }
 
-/* A peer holds, or claims to be named no earlier than this node was. */
+/* Returns true if a live peer holds, or claims at this node's named_epoch or later. */
 static bool
 succeeded(const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -141,7 +145,7 @@ entitled(const struct core *c, const struct instance *in, svip_ms now)
 	       !in->redis_gone && may_consent(c, in, now);
 }
 
-/* A request that can't succeed isn't made: the grants of the others would delay a failover. */
+/* Make no request that cannot succeed, because partial grants would delay a failover. */
 bool
 consent_may_keep(const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -158,7 +162,7 @@ consent_keeps(const struct core *c, const struct instance *in, svip_ms now)
 
 /* ---- the node that Sentinel promotes ---- */
 
-/* The lowest epoch that a failover can have which has just begun. */
+/* Returns the lowest epoch that a failover starting now can have. */
 static uint64_t
 failover_epoch(const struct core *c, const struct instance *in)
 {
@@ -173,8 +177,10 @@ failover_epoch(const struct core *c, const struct instance *in)
 	return epoch;
 }
 
-/* The news of the choice may be old. So the leader must have been asked since, and still fail over,
- * or name this node. */
+/*
+ * Returns true if the failover that chose this node is still valid. The event may have been old, so
+ * the leader must have been polled since, and must still be failing over or name this node.
+ */
 static bool
 goes_on(const struct instance *in)
 {
@@ -184,7 +190,7 @@ goes_on(const struct instance *in)
 	return v->valid && v->asked >= n->chosen_at && (v->me || v->failing);
 }
 
-/* Another node has been named since, or the failover has ended without naming this one. */
+/* Returns true if another node has been named since, or the failover ended without this one. */
 static bool
 overtaken(const struct core *c, const struct instance *in)
 {
@@ -212,7 +218,7 @@ consent_news(struct core *c, int i, int sentinel, enum sentinel_news news, bool 
 
 	switch (news) { /* GCOV_EXCL_BR_LINE: a closed set */
 	case NEWS_ELECTED:
-		if (consent_early(in)) /* a new failover begins: the hold ends by itself */
+		if (consent_early(in)) /* a new failover; let the current hold expire */
 			return;
 		consent_end(in);
 		n->leader = sentinel;
@@ -253,14 +259,20 @@ consent_quorum(struct instance *in, int sentinel, bool yes, svip_ms now)
 	n->next = now;
 }
 
-/* Both sides of a promotion need more: the address changes hands. */
+/*
+ * Returns true if this node may request or grant a promotion. That moves the address, so it is
+ * stricter than may_consent().
+ */
 static bool
 may_move(const struct core *c, const struct instance *in, svip_ms now)
 {
 	return !c->joint.on && !c->maintenance && may_consent(c, in, now);
 }
 
-/* The local Redis has been promoted: it has said so since the choice, and lately. */
+/*
+ * Returns true if the local Redis has reported, recently and since it was chosen, that it is a
+ * master.
+ */
 static bool
 promoted(const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -281,7 +293,10 @@ may_ask(const struct core *c, const struct instance *in, svip_ms now)
 	       may_move(c, in, now);
 }
 
-/* The promotion has happened and still stands. */
+/*
+ * Returns true if this node's Redis has been promoted and consent may be requested for that. Polls
+ * while the promotion is pending, and gives up if it is late or no longer valid.
+ */
 static bool
 promotion_ready(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions *out)
 {
@@ -333,7 +348,7 @@ consent_over(const struct core *c, const struct instance *in, svip_ms now, enum 
 
 /* ---- requests ---- */
 
-/* All who hold nothing have granted. */
+/* Returns true if every peer that does not hold has granted the request. */
 static bool
 holder_is_last(const struct core *c, const struct instance *in)
 {
@@ -346,8 +361,10 @@ holder_is_last(const struct core *c, const struct instance *in)
 	return true;
 }
 
-/* When a new request replaces this one. A hold that may last for hours is renewed early, so that it
- * outlasts the restart of a peer. */
+/*
+ * Returns when to replace the request with a new one. A fully granted request to keep is renewed
+ * sooner, so that a long hold survives the restart of a peer.
+ */
 static svip_ms
 renew_at(const struct core *c, const struct consent *n)
 {
@@ -356,7 +373,7 @@ renew_at(const struct core *c, const struct consent *n)
 	return n->asked + c->conf.terms.lease_ms / (done ? 4 : 2);
 }
 
-/* Begins a request, or repeats it when due. True: a heartbeat must go out now. */
+/* Starts a request, or repeats it when due. Returns true if a heartbeat must be sent now. */
 static bool
 request(struct core *c, struct instance *in, bool keep, svip_ms now)
 {
@@ -367,7 +384,7 @@ request(struct core *c, struct instance *in, bool keep, svip_ms now)
 	if (anew) {
 		n->id = claim_new_id(c);
 		n->keep = keep;
-		n->asked = now; /* before anybody can have heard of it */
+		n->asked = now; /* before any peer can have received it */
 		n->until = now + c->conf.terms.lease_ms;
 		n->granted = 0;
 		n->step = REPEAT_MS;
@@ -422,8 +439,10 @@ consent_given(const struct core *c, const struct instance *in, svip_ms now, svip
 
 /* ---- answers ---- */
 
-/* The request to be answered. If there are several, all nodes choose the same: a promotion before
- * a request to keep. */
+/*
+ * Returns the peer whose request is to be answered, or NULL. All nodes choose alike: a promotion
+ * comes before a request to keep, and then the greatest id wins.
+ */
 static const struct peer_instance *
 question(const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -443,8 +462,10 @@ question(const struct core *c, const struct instance *in, svip_ms now)
 	return best;
 }
 
-/* This node is the master, or is becoming it, rather than a peer that was named at this epoch. Each
- * node looks for itself in the Sentinels' answers, as no other knows the address of its Redis. */
+/*
+ * Returns true if this node, rather than a peer named at `epoch`, is or is becoming the master.
+ * Each node must check this for itself, because no other node knows the address of its Redis.
+ */
 static bool
 challenges(const struct core *c, const struct instance *in, uint64_t epoch, svip_ms now)
 {
@@ -462,7 +483,7 @@ challenges(const struct core *c, const struct instance *in, uint64_t epoch, svip
 	return false;
 }
 
-/* This node's own request or claim goes before that promotion. */
+/* Returns true if this node's own request or claim has priority over the promotion request q. */
 static bool
 goes_first(const struct instance *in, const struct peer_instance *q)
 {
@@ -491,7 +512,7 @@ consent_answer(const struct core *c, struct instance *in, svip_ms now)
 	n->refuses = refuses;
 	if (refuses)
 		return true;
-	/* Never two: who may have the addresses grants nothing. */
+	/* A node that may have the addresses must never grant. */
 	assert(in->kernel == KERNEL_CLEAR);
 	n->given_epoch = q->want_epoch;
 	n->bar = max_ms(n->bar, now + 1 + peer_wait(c)); /* rounded up */
@@ -505,8 +526,10 @@ consent_wanted(const struct core *c, const struct instance *in, svip_ms now)
 {
 	const struct peer_instance *q = consent_early(in) ? NULL : question(c, in, now);
 
-	/* This node could take only after the requests that it had granted were over. If a peer
-	 * still seems to make one of them, that is the last heartbeat of a dead process. */
+	/*
+	 * Ignore the request that this node granted last: it expired before this node could
+	 * acquire. If a peer still seems to make it, that is the last heartbeat of a dead process.
+	 */
 	return q != NULL && q->want_all && q->want_id != in->consent.given &&
 	       in->hold_epoch < q->want_epoch;
 }

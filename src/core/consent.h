@@ -11,64 +11,77 @@
 
 /* ---- the node that the Sentinels named last ---- */
 
-/* Notes whether this node is that one. Comes before each decision. */
+/* Updates consent.named: whether a majority named this node last. Call it before each decision. */
 void consent_follow(const struct core *, struct instance *, svip_ms now);
 
-/* It may request to keep the addresses, and every peer could answer. */
+/* Returns true if this node may request to keep the addresses, and every peer could answer. */
 bool consent_may_keep(const struct core *, const struct instance *, svip_ms now);
 
-/* Its hold may last as long as the kernel was told, though the Sentinels don't confirm it: consent
- * has been given or may yet be, and nobody refuses. */
+/*
+ * Returns true if the hold may continue until lease_end without the Sentinels' confirmation:
+ * consent has been given or still can be, and no peer refuses.
+ */
 bool consent_keeps(const struct core *, const struct instance *, svip_ms now);
 
 /* ---- the node that Sentinel promotes ---- */
 
-/* News of a failover. me: with NEWS_SELECTED, this node's Redis is to be the new master. */
+/*
+ * Tracks a failover from a Sentinel's event. With NEWS_SELECTED, `me` is true if this node's Redis
+ * is to be the new master.
+ */
 void consent_news(struct core *, int instance, int sentinel, enum sentinel_news, bool me,
     svip_ms now, struct core_actions *);
 
-/* That Sentinel's answer to ACT_QUORUM. */
+/* Records a Sentinel's reply to ACT_QUORUM. */
 void consent_quorum(struct instance *, int sentinel, bool yes, svip_ms now);
 
-/* This node holds by consent to its promotion. */
+/* Returns true if this node holds by consent to its promotion (take-at = "promotion"). */
 bool consent_early(const struct instance *);
 
-/* Such a hold must end now. */
+/* Returns true and sets *why if a hold by consent to a promotion must end now. */
 bool consent_over(const struct core *, const struct instance *, svip_ms now, enum core_reason *why);
 
 /* ---- requests ---- */
 
-/* Begins a request, or repeats it when due: to keep the addresses, or else for a promotion, if
- * there is one. *due: when to look again, if that is earlier. */
+/*
+ * Starts a request, or repeats it when due. With `keep` the request is to keep the addresses.
+ * Otherwise it is for a promotion, if there is one. Lowers *due to the time of the next check.
+ */
 void consent_ask(
     struct core *, int instance, bool keep, svip_ms now, svip_ms *due, struct core_actions *);
 
-/* Drops this node's request with all its grants, and forgets a promotion. A hold that rests on it
- * runs out. */
+/*
+ * Drops this node's request with all its grants, and forgets a promotion. A hold that is based on
+ * the request continues until it expires.
+ */
 void consent_end(struct instance *);
 
 /* Counts the grant or refusal in peer p's heartbeat, which has just come and is fresh. */
 void consent_answered(struct instance *, int p);
 
-/* Every other node has granted the request. *until: when a hold by it has to end. Only right after
- * consent_ask(), which drops a request that may no longer be made. */
+/*
+ * Returns true if every peer has granted the request, and sets *until to when the hold must end.
+ * Call it only right after consent_ask(), which drops a request that is no longer allowed.
+ */
 bool consent_given(const struct core *, const struct instance *, svip_ms now, svip_ms *until);
 
 /* ---- answers ---- */
 
-/* This node holds nothing, as its kernel has confirmed: grants or refuses the request of a living
- * peer. True: a heartbeat must go out now. */
+/*
+ * Grants or refuses a live peer's request. The kernel must have confirmed that this node holds
+ * nothing. Returns true if a heartbeat must be sent now.
+ */
 bool consent_answer(const struct core *, struct instance *, svip_ms now);
 
-/* This node holds, and is the last one that hasn't granted a promotion: it should release. */
+/* Returns true if this holder should release, because all others have granted a promotion. */
 bool consent_wanted(const struct core *, const struct instance *, svip_ms now);
 
 /* ---- in heartbeats ---- */
 
-/* Fills the record that follows the instance's own. False: there is nothing to say. */
+/* Fills the consent record that follows the instance's own. Returns false if none is needed. */
 bool consent_tell(const struct instance *, svip_ms now, struct hb_instance *);
 
-/* Reads the record behind the instance at index k. False: there is none. */
+/* Reads the consent record that follows the instance at index k. Returns false if there is none. */
 bool consent_hear(const struct heartbeat *, int k, struct peer_instance *);
 
 #endif

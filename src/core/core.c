@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The decision core: folds dated events into facts, then decides for each instance touched. Reads
+ * The decision core: records events as facts, then decides for each affected instance. It reads
  * no clock, owns no descriptor, allocates nothing, logs nothing; whatever it wants done leaves as
  * an action.
  *
- *   kernel's word:  UNKNOWN ──EV_INHERIT──► HELD
+ *   kernel state:   UNKNOWN ──EV_INHERIT──► HELD
  *                   UNKNOWN ──EV_CLEAR──► CLEAR ──ACT_HOLD──► ADDING ──EV_HELD──► HELD
  *                                          ▲ ▲                  │ EV_REFUSED       │ let_go()
  *                                          │ └──────────────────┘                  ▼
@@ -119,7 +119,7 @@ void
 core_file(struct core *c, uint64_t file)
 {
 	if (file != c->file)
-		c->words_at = SVIP_LONG_AGO; /* the next heartbeat tells it */
+		c->words_at = SVIP_LONG_AGO; /* send it in the next heartbeat */
 	c->file = file;
 }
 
@@ -129,7 +129,7 @@ core_deadline(const struct core *c)
 	return c->next_due;
 }
 
-/* ---- folding events into facts ---- */
+/* ---- recording events as facts ---- */
 
 static void
 fold_view(struct core *c, const struct core_event *ev, svip_ms now)
@@ -142,9 +142,11 @@ fold_view(struct core *c, const struct core_event *ev, svip_ms now)
 		return;
 	v.alive = max_ms(v.alive, c->who[s].alive);
 	v.master = svip_host_id(&ev->to);
-	/* Answers may overtake each other on two connections. The answer to the later question
-	 * counts. But it confirms nobody any more if its epoch is old: the answer to the earlier
-	 * one may still show a newer epoch. */
+	/*
+	 * Replies on two connections can arrive out of order. The reply to the later query normally
+	 * wins. But if the reply to the earlier query has a newer epoch, record that epoch in a
+	 * view that confirms nobody.
+	 */
 	if (old->valid && v.asked < old->asked) {
 		if (v.epoch <= old->epoch)
 			return;
@@ -193,7 +195,7 @@ core_find(const struct core *c, uint64_t id, int from)
 	return -1;
 }
 
-/* Notes what a peer says of each instance, and decides for it. */
+/* Records what a peer's heartbeat reports about each instance, and decides for each of them. */
 static void
 fold_heartbeat(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t now_us,
     struct core_actions *out)
@@ -211,13 +213,15 @@ fold_heartbeat(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t
 	}
 	for (int k = 0; k < hb->n_instances; k++) {
 		const struct hb_instance *h = &hb->instance[k];
-		/* Peers tell of their instances in the same order, mostly. */
+		/* Peers usually list their instances in the same order, so search from the last. */
 		int i = core_find(c, h->id, last + 1);
 		struct instance *in;
 		struct peer_instance *pi;
 
-		/* Sentinel shows epochs as signed numbers: a greater one isn't real, and a promise
-		 * at it would bar all real ones. */
+		/*
+		 * Sentinel prints epochs as signed numbers, so one this large is not real. Yielding
+		 * to it would block all real epochs.
+		 */
 		if (i == -1 || h->claim_epoch >= INT64_MAX || h->hold_epoch >= INT64_MAX)
 			continue;
 		last = i;
@@ -226,7 +230,7 @@ fold_heartbeat(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t
 		/* A new claim while this node may hold: ask the Sentinels who is right. */
 		if (h->claim_id != 0 && h->claim_id != pi->claim_id && in->kernel != KERNEL_CLEAR)
 			act(out, ACT_POLL, i);
-		/* A peer has let go: its neighbours' caches may still point to it. */
+		/* A peer has released. Announce again, because neighbour caches may point to it. */
 		if (pi->holding && !h->holding && core_holds(c, in))
 			act(out, ACT_ANNOUNCE, i);
 		*pi = (struct peer_instance){ .known = true,
@@ -240,7 +244,9 @@ fold_heartbeat(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t
 			.yield_epoch = h->yield_epoch,
 			.yield_id = h->yield_id };
 		k += consent_hear(hb, k, pi);
-		/* An observing peer can't speak for the program that has the addresses. */
+		/*
+		 * An observing peer's yield says nothing about the program that has the addresses.
+		 */
 		if (verdict == PEER_FRESH && (!c->peer[p].observe || c->conf.observe))
 			claim_yielded(c, in, p, h->yield_epoch, h->yield_id);
 		if (verdict == PEER_FRESH)
@@ -252,7 +258,7 @@ fold_heartbeat(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t
 		decide_all(c, now, out);
 }
 
-/* What was believed before the jump has to be earned anew. */
+/* Handles a clock step: releases everything, and ignores replies to earlier queries. */
 static void
 fold_jump(struct core *c, svip_ms now, struct core_actions *out)
 {
@@ -266,8 +272,10 @@ fold_jump(struct core *c, svip_ms now, struct core_actions *out)
 	}
 }
 
-/* Another host claims an address: this node yields after some seconds, and comes back after a long
- * silence. */
+/*
+ * Records that another host answers for an address. With `yield`, repeated conflicts make this node
+ * give way until none has been seen for CORE_CONFLICT_QUIET_MS.
+ */
 static void
 fold_conflict(struct instance *in, bool yield, svip_ms now)
 {
@@ -324,7 +332,7 @@ expire(struct core *c, svip_ms now, struct core_actions *out)
 	}
 }
 
-/* True: the event's instance has to be looked at. */
+/* Records an event. Returns true if the caller must call decide() for the event's instance. */
 static bool
 fold(struct core *c, const struct core_event *ev, svip_ms now, uint64_t now_us,
     struct core_actions *out)
@@ -430,12 +438,12 @@ void
 core_step(struct core *c, const struct core_event *ev, svip_ms now, uint64_t now_us,
     struct core_actions *out)
 {
-	/* Leases first: whatever the event says, it must not find a hold that time has ended. */
+	/* Expire leases first, so that no event is handled for a hold that has already ended. */
 	if (c->next_due <= now)
 		expire(c, now, out);
 	if (fold(c, ev, now, now_us, out))
 		decide(c, ev->instance, now, out);
-	/* next_due may be too early now. That only costs an alarm, whose tick puts it right. */
+	/* next_due may now be too early. That costs only one extra tick, which recomputes it. */
 	if (c->next_due > now && ev->kind != EV_TICK)
 		return;
 	c->next_due = SVIP_NEVER;
@@ -443,12 +451,12 @@ core_step(struct core *c, const struct core_event *ev, svip_ms now, uint64_t now
 		c->next_due = min_ms(c->next_due, c->due[i]);
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 int
 core_majority(const struct core *c)
 {
-	return lease_majority(joint_size(c->list[0])); /* of the older list, while there are two */
+	return lease_majority(joint_size(c->list[0])); /* of the old list, while joint */
 }
 
 int

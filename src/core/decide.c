@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Decides for one instance: let go, keep, take, wait, claim, yield. Quick to let go, slow to
- * believe; every decision has its reason. Must not trust anything but the facts in struct instance
- * and the time it is given.
+ * Decides for one instance whether to release, keep, acquire, wait, claim or yield. It releases on
+ * any doubt, acquires only with proof, and gives a reason for every decision. It must use only the
+ * facts in the core and the time that it is given.
  */
 #include "decide.h"
 
@@ -23,7 +23,7 @@ enum {
 	STUCK_RETRY_MS = 100,    /* after the kernel refused to remove one */
 };
 
-/* The one place that writes an instance's state. */
+/* Sets an instance's state and reason, and reports a change. Nothing else writes the state. */
 static void
 transition(struct core *c, int i, enum core_state to, enum core_reason why, svip_ms now,
     struct core_actions *out)
@@ -32,7 +32,7 @@ transition(struct core *c, int i, enum core_state to, enum core_reason why, svip
 	struct core_action *a;
 	bool loud = core_unconfirmed(why) != core_unconfirmed(in->reason);
 
-	/* No MASTER without the kernel's word. */
+	/* MASTER requires that the addresses are present or being added. */
 	assert(to != CORE_MASTER || in->kernel == KERNEL_HELD || in->kernel == KERNEL_ADDING);
 	if (in->state != to || loud) {
 		a = act(out, ACT_STATE, i);
@@ -76,7 +76,7 @@ let_go(struct core *c, int i, enum core_reason why, struct core_actions *out)
 	act(out, ACT_POLL, i);
 }
 
-/* Tells the kernel until when. Each renewal passes here, with the lease checked right before. */
+/* Tells the kernel to hold until `until`. Every renewal passes through this check of the lease. */
 static void
 keep_until(struct core *c, int i, svip_ms until, svip_ms now, struct core_actions *out)
 {
@@ -89,7 +89,7 @@ keep_until(struct core *c, int i, svip_ms until, svip_ms now, struct core_action
 		act(out, ACT_HOLD, i)->until = until;
 }
 
-/* Extends the hold, if every other node has consented to more than the kernel was told. */
+/* Extends the hold if all peers have granted a time beyond lease_end. Returns true if it did. */
 static bool
 keep_by_consent(struct core *c, int i, svip_ms now, struct core_actions *out)
 {
@@ -103,8 +103,10 @@ keep_by_consent(struct core *c, int i, svip_ms now, struct core_actions *out)
 	return true;
 }
 
-/* on-quorum-loss = hold: the packet filter shuts when the lease ends, so the order to go on must
- * come before. Returns when to look again. */
+/*
+ * For on-quorum-loss = hold: extends the hold during the last quarter of the lease, before nftables
+ * would fence the addresses at `end`. Returns when to check again.
+ */
 static svip_ms
 bridge(struct core *c, int i, svip_ms end, svip_ms now, struct core_actions *out)
 {
@@ -117,9 +119,11 @@ bridge(struct core *c, int i, svip_ms end, svip_ms now, struct core_actions *out
 	return end;
 }
 
-/* A holder claims, too, while a Sentinel that confirms it has just started. Once all other nodes
- * have yielded, this Sentinel counts at once, and not only when older leases are over. So the lease
- * survives if more Sentinels start meanwhile. */
+/*
+ * Makes a holder claim while a Sentinel that confirms it has just started. Once all peers have
+ * yielded, that Sentinel counts at once instead of after W. The lease then survives even if more
+ * Sentinels restart.
+ */
 static void
 keep_claim(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions *out)
 {
@@ -136,9 +140,11 @@ keep_claim(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions
 	*due = min_ms(*due, in->claim_next);
 }
 
-/* on-quorum-loss = consent: asks while half of the lease, which ends at `end`, is left, so that
- * there is no gap. Asks at a newer epoch, too, to hear whether it is a peer's. Returns when to look
- * again. */
+/*
+ * For on-quorum-loss = consent: requests consent from half a lease before `end`, so that there is
+ * no gap. It also does so if a Sentinel reports a newer epoch, to learn whether that Sentinel names
+ * a peer. Returns when to check again.
+ */
 static svip_ms
 cover(struct core *c, int i, svip_ms end, svip_ms now, struct core_actions *out)
 {
@@ -147,7 +153,7 @@ cover(struct core *c, int i, svip_ms end, svip_ms now, struct core_actions *out)
 	bool keep = (now >= from || veto_epoch(c, in, now)) && consent_may_keep(c, in, now);
 
 	consent_ask(c, i, keep, now, &due, out);
-	/* From `from` on, judge_leased() has just ordered the whole lease: end <= lease_end. */
+	/* Once now >= from, judge_leased() has already renewed up to `end`, so end <= lease_end. */
 	if (keep && now >= from && end <= in->lease_end) /* GCOV_EXCL_BR_LINE */
 		(void)keep_by_consent(c, i, now, out);
 	return due;
@@ -161,18 +167,22 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 	struct instance *in = &c->inst[i];
 	svip_ms own = joint_lease_end(c, in, in->hold_epoch);
 	svip_ms end = max_ms(own, in->inherited);
-	/* No second order before the first is answered: else one could be refused and the other be
-	 * carried out. */
+	/*
+	 * Send no second request to the kernel until the first is answered. Otherwise one could be
+	 * refused and the other carried out.
+	 */
 	bool answered = in->kernel == KERNEL_HELD;
-	bool lost = in->lease_end == SVIP_LONG_AGO; /* decide_lost() */
+	bool lost = in->lease_end == SVIP_LONG_AGO; /* set by decide_lost() */
 	enum core_reason why;
 	svip_ms until;
 
-	/* A Sentinel that starts anew takes nothing back: what the kernel was told stays good. */
+	/* A Sentinel's restart does not shorten a lease that the kernel already has. */
 	if (end < in->lease_end && !in->consent.ordered &&
 	    sentinel_restart_youngest(c, in, in->hold_epoch) != SVIP_LONG_AGO)
 		end = in->lease_end;
-	/* The lease has lapsed. From here on only the take rule gives another. */
+	/*
+	 * The lease has lapsed, so hold by consent. A new lease must be acquired like a first one.
+	 */
 	if (answered && now >= end && consent_keeps(c, in, now)) {
 		in->consent.holds = true;
 		return judge_consented(c, i, now, due, out);
@@ -188,19 +198,23 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 		in->take_reason = WHY_QUORUM_LOST_HELD;
 		*due = in->lease_end - (answered ? c->conf.terms.lease_ms / 2 : 0);
 	} else {
-		/* Each view prolongs the lease a little, but orders to the kernel are costly: none
-		 * for less than a quarter of a lease, unless only half of one is left, or the hold
-		 * was taken over. */
+		/*
+		 * Each view extends the lease a little, but kernel updates are costly. Renew only
+		 * to gain at least a quarter of a lease, or if at most half of one is left, or if
+		 * the hold was inherited.
+		 */
 		if (answered && end > in->lease_end &&
 		    (in->take_reason == WHY_TAKEN_OVER ||
 		        end - in->lease_end >= c->conf.terms.lease_ms / 4 ||
 		        in->lease_end - now <= c->conf.terms.lease_ms / 2))
 			keep_until(c, i, end, now, out);
-		/* Earlier than the kernel was told, if a Sentinel has taken its word back. */
+		/* `end` is before lease_end if a Sentinel has stopped confirming this node. */
 		*due = end;
 		if (answered && c->conf.hold_on_quorum_loss && in->lease_end <= end)
 			*due = bridge(c, i, end, now, out);
-		/* If no more views come, the rest of the lease is ordered then. */
+		/*
+		 * A renewal was skipped above. Make up for it then, even if no more views arrive.
+		 */
 		if (answered && end > in->lease_end)
 			*due = in->lease_end - c->conf.terms.lease_ms / 2;
 		if (in->take_reason == WHY_QUORUM_LOST_HELD ||
@@ -217,23 +231,26 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 	return true;
 }
 
-/* ---- earning ---- */
+/* ---- obtaining a lease ---- */
 
-/* What a majority's word for this node is worth now. */
+/* The result of earn(): whether a node that a majority confirms may start a lease now. */
 struct earned {
 	bool yes, blocked;
 	enum core_reason why; /* if blocked */
-	svip_ms due;          /* if blocked: when that may be over */
-	svip_ms end;          /* of the lease, by the Sentinels that count */
+	svip_ms due;          /* if blocked: when the veto may end */
+	svip_ms end;          /* the end of the lease, from the Sentinels that count */
 	svip_ms free_at;
 };
 
-/* A majority names this node at the epoch: claims, and looks whether a lease may begin. */
+/* Claims the epoch at which a majority confirms this node, and checks whether a lease may start. */
 static struct earned
 earn(struct core *c, int i, uint64_t epoch, svip_ms now, struct core_actions *out)
 {
 	struct instance *in = &c->inst[i];
-	/* A grant delays only a take by time: a node that yields gives up what it was granted. */
+	/*
+	 * Having granted delays only acquiring by time. It does not delay acquiring by yields,
+	 * because a peer that yields gives up the grants that it has received.
+	 */
 	struct earned e = { .free_at = max_ms(core_free_at(c, i, epoch, now), in->consent.bar) };
 
 	e.blocked = veto_take(c, in, epoch, now, &e.due, &e.why);
@@ -255,7 +272,7 @@ begin(struct core *c, int i, uint64_t epoch, svip_ms end, svip_ms now, struct co
 {
 	struct instance *in = &c->inst[i];
 
-	/* The rule itself, once more, whatever led here (doc/SAFETY.md, "Take"). */
+	/* Assert the conditions for acquiring, whichever path led here (doc/SAFETY.md, "Take"). */
 	assert(now < end && epoch >= in->floor && peer_guard_known(c) && joint_member(c));
 	assert(claim_granted(c, in) ||
 	       (now >= core_free_at(c, i, epoch, now) && now >= in->consent.bar));
@@ -268,8 +285,10 @@ begin(struct core *c, int i, uint64_t epoch, svip_ms end, svip_ms now, struct co
 
 /* ---- by consent ---- */
 
-/* Why a hold by consent must end now. While a majority names this node it may run out, as a lease
- * should follow. */
+/*
+ * Returns true and sets *why if a hold by consent must end now. If a majority confirms this node
+ * (`named`), the hold may continue until lease_end, because a lease should follow.
+ */
 static bool
 consent_lost(
     const struct core *c, const struct instance *in, bool named, svip_ms now, enum core_reason *why)
@@ -284,8 +303,10 @@ consent_lost(
 	return true;
 }
 
-/* A majority doesn't renew a hold by consent: the node has to earn a lease as if it held
- * nothing. */
+/*
+ * Checks a hold by consent; returns like judge_hold(). A majority does not simply renew such a
+ * hold: the node must obtain a lease as if it held nothing.
+ */
 static bool
 judge_consented(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions *out)
 {
@@ -300,7 +321,7 @@ judge_consented(struct core *c, int i, svip_ms now, svip_ms *due, struct core_ac
 		return false;
 	}
 	*due = in->lease_end;
-	if (in->kernel != KERNEL_HELD) /* one order at a time */
+	if (in->kernel != KERNEL_HELD) /* one kernel request at a time */
 		return true;
 	until = SVIP_NEVER;
 	if (claim_void(c, in, now, &until))
@@ -333,7 +354,7 @@ judge_consented(struct core *c, int i, svip_ms now, svip_ms *due, struct core_ac
 	return true;
 }
 
-/* Looks at a hold. True: it goes on, and time alone ends it at *due. */
+/* Renews or releases a hold. Returns true if it continues, and sets *due to the next check. */
 static bool
 judge_hold(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions *out)
 {
@@ -341,8 +362,10 @@ judge_hold(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions
 	                                : judge_leased(c, i, now, due, out);
 }
 
-/* No majority confirms this node. But it may be the one that was named last, or Sentinel may have
- * promoted its Redis. */
+/*
+ * Tries to acquire by consent while no majority confirms this node. That applies if it is the node
+ * that was named last, or if Sentinel has promoted its Redis.
+ */
 static void
 judge_unconfirmed(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions *out)
 {
@@ -355,7 +378,7 @@ judge_unconfirmed(struct core *c, int i, svip_ms now, svip_ms *due, struct core_
 	consent_ask(c, i, keep, now, due, out);
 	if (!consent_given(c, in, now, &until))
 		return;
-	/* Nobody else holds anything, or takes anything before `until`. */
+	/* All peers have granted: none of them holds, or will acquire before `until`. */
 	assert(in->kernel == KERNEL_CLEAR && joint_member(c));
 	in->kernel = KERNEL_ADDING;
 	in->hold_epoch = keep ? in->consent.named_epoch : in->consent.epoch;
@@ -366,7 +389,7 @@ judge_unconfirmed(struct core *c, int i, svip_ms now, svip_ms *due, struct core_
 	*due = until;
 }
 
-/* ---- taking ---- */
+/* ---- acquiring ---- */
 
 static void
 take(struct core *c, int i, uint64_t epoch, svip_ms end, svip_ms now, struct core_actions *out)
@@ -384,12 +407,15 @@ take(struct core *c, int i, uint64_t epoch, svip_ms end, svip_ms now, struct cor
 	transition(c, i, in->state, WHY_TAKING, now, out);
 }
 
-/* The state of a node that is named but holds nothing. */
+/*
+ * Returns the state for a node that a majority confirms but `why` keeps from acquiring. `lately` is
+ * true during the first lease after it was confirmed.
+ */
 static enum core_state
 state_of(enum core_reason why, bool lately)
 {
 	switch (why) {
-	case WHY_REDIS_NOT_MASTER: /* Sentinel's word and the role change a moment apart */
+	case WHY_REDIS_NOT_MASTER: /* Sentinel and Redis report the new role a moment apart */
 	case WHY_GUARD_UNKNOWN:    /* at the start, before the first heartbeats */
 		return lately ? CORE_WAITING : CORE_FAULT;
 	case WHY_CONFIG_MISMATCH:
@@ -402,7 +428,10 @@ state_of(enum core_reason why, bool lately)
 	}
 }
 
-/* A majority names this node until `end`, though some of these Sentinels may not count yet. */
+/*
+ * Acquires or waits, for a node that a majority confirms until `end`. Some of those Sentinels may
+ * not count yet. Returns when to check again.
+ */
 static svip_ms
 judge_named(
     struct core *c, int i, uint64_t epoch, svip_ms end, svip_ms now, struct core_actions *out)
@@ -433,7 +462,7 @@ judge_named(
 	return min_ms(min_ms(due, end), in->claim_next);
 }
 
-/* No majority names this node as a living master. */
+/* Sets the state and reason of a node that no majority confirms, and ends its claim. */
 static void
 judge_unnamed(struct core *c, int i, svip_ms now, struct core_actions *out)
 {
@@ -447,7 +476,7 @@ judge_unnamed(struct core *c, int i, svip_ms now, struct core_actions *out)
 	transition(c, i, early ? CORE_INIT : CORE_BACKUP, early ? WHY_STARTING : why, now, out);
 }
 
-/* The kernel says that none of the addresses is here. */
+/* Decides for an instance that has none of its addresses here. Returns when to check again. */
 static svip_ms
 judge_clear(struct core *c, int i, svip_ms now, struct core_actions *out)
 {
@@ -458,7 +487,7 @@ judge_clear(struct core *c, int i, svip_ms now, struct core_actions *out)
 	if (claim_void(c, in, now, &void_at))
 		act(out, ACT_VOID, i);
 	if (claim_answer(c, in, now)) {
-		consent_end(in); /* who yields gives up what it was granted */
+		consent_end(in); /* a node that yields gives up the grants that it has received */
 		act(out, ACT_SEND, i);
 		act(out, ACT_POLL, i);
 	}
@@ -487,7 +516,7 @@ void
 decide(struct core *c, int i, svip_ms now, struct core_actions *out)
 {
 	struct instance *in = &c->inst[i];
-	/* At least once a lease: facts grow stale, and the reason should say so. */
+	/* Check at least once per lease, so that the reason changes when views become stale. */
 	svip_ms due = SVIP_NEVER, look = now + c->conf.terms.lease_ms;
 
 	consent_follow(c, in, now);
@@ -536,8 +565,7 @@ decide_held(struct core *c, int i, svip_ms now, struct core_actions *out)
 	}
 	if (in->kernel != KERNEL_ADDING)
 		return;
-	/* The kernel may have kept us waiting: the lease once more, before anything is
-	 * announced. */
+	/* The kernel may have been slow, so check the lease again before announcing. */
 	if (judge_hold(c, i, now, &due, out)) {
 		in->kernel = KERNEL_HELD;
 		act(out, ACT_ANNOUNCE, i);
@@ -577,7 +605,7 @@ decide_clear(struct core *c, int i, svip_ms now, struct core_actions *out)
 		transition(c, i, fault ? CORE_FAULT : CORE_BACKUP, why, now, out);
 	}
 	act(out, ACT_SEND, i);
-	act(out, ACT_POLL, i); /* after a jump of the clocks only new answers count */
+	act(out, ACT_POLL, i); /* after a clock step, only new replies count */
 	decide(c, i, now, out);
 }
 
@@ -601,8 +629,10 @@ decide_lost(struct core *c, int i, svip_ms now, struct core_actions *out)
 
 	if (in->kernel != KERNEL_HELD)
 		return;
-	/* An address is gone. If the lease is good, judge_hold() orders all anew, as if the kernel
-	 * had been told nothing. */
+	/*
+	 * An address is gone. Reset lease_end, so that judge_hold() requests all addresses again if
+	 * the lease is still valid.
+	 */
 	in->lease_end = SVIP_LONG_AGO;
 	if (judge_hold(c, i, now, &due, out))
 		in->kernel = KERNEL_ADDING;
@@ -624,7 +654,7 @@ decide_inherit(struct core *c, int i, uint64_t epoch, svip_ms until, bool by_con
 	in->consent.holds = in->consent.ordered = by_consent;
 	in->consent.named = true;
 	in->consent.named_epoch = epoch;
-	/* Over, or not a hold that this configuration allows. */
+	/* Release if the hold has expired, or if this configuration would not allow it. */
 	if (now >= until || until - now > c->conf.terms.lease_ms ||
 	    (by_consent && !c->conf.consent_on_quorum_loss)) {
 		let_go(c, i, WHY_LEASE_EXPIRED, out);
@@ -645,7 +675,7 @@ decide_jump(struct core *c, int i, svip_ms now, struct core_actions *out)
 			decide_clear(c, i, now, out);
 		return;
 	}
-	consent_end(&c->inst[i]); /* who knows how old the question is */
+	consent_end(&c->inst[i]); /* the age of the request is now unknown */
 	act(out, ACT_POLL, i);
 	decide(c, i, now, out);
 }

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Dates d_i. Without evidence d_i is when the first view was heard that names this node at its
- * epoch. With evidence it is earlier: when the first view was heard that saw the old master down.
+ * Computes a Sentinel's cut-off time d_i. By default d_i is when the first view arrived that names
+ * this node at its epoch. With more evidence it is earlier: when the first view arrived that showed
+ * the old master down.
  *
- * Between the two the Sentinel may have cleared its flag, confirmed the old master to somebody, and
- * set it again; or it may have named a third node. The polls don't show that, its event stream
- * does. The two connections are not ordered against each other, and one may be far behind. So the
- * earlier date waits for the answer to a PING on the event stream that was asked after this node
- * had been named: by then every event between the two views has been heard. Any doubt spoils it.
+ * Between those two views the Sentinel may have cleared its down flag, confirmed the old master,
+ * and set the flag again. It may also have named a third node. Polls do not show that, but its
+ * event stream does. The two connections are not ordered against each other, and one may lag. So
+ * the earlier time is used only after a reply to a PING on the event connection, sent after this
+ * node was named. By then every event between the two views has arrived. Any doubt discards the
+ * earlier time.
  */
 #include "evidence.h"
 
@@ -37,8 +39,10 @@ evidence_view(struct evidence *e, const struct view *v, svip_ms listening)
 		return;
 	}
 	e->since = SVIP_NEVER;
-	/* If a doubt was heard after the question was asked, its cause may be younger than the
-	 * answer. Then the answer proves nothing. */
+	/*
+	 * A doubt that arrived after the query was sent may concern something that happened after
+	 * the reply. Such a reply proves nothing.
+	 */
 	if (!v->down)
 		e->down = SVIP_NEVER;
 	else if (e->down == SVIP_NEVER && listening <= v->asked && e->doubt < v->asked)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The date of a Sentinel, called d_i in src/core: since then it can't have confirmed any node but
- * this one (doc/SAFETY.md, "The date of a Sentinel").
+ * Tracks a Sentinel's cut-off time, called its date or d_i in src/core. Since that time it cannot
+ * have confirmed any node but this one (doc/SAFETY.md, "The date of a Sentinel").
  */
 #ifndef CORE_EVIDENCE_H
 #define CORE_EVIDENCE_H
@@ -10,24 +10,31 @@
 
 void evidence_init(struct evidence *);
 
-/* A newer view of this Sentinel has been heard, whether it counts or not. */
+/* Updates `named` from a new view of the Sentinel, whether or not the view counts yet. */
 void evidence_named(struct evidence *, const struct view *);
 
-/* The same, and it counts. listening: subscribed to its events since; SVIP_NEVER: not. */
+/*
+ * Updates the cut-off time from a new view that counts. `listening` is when this node subscribed to
+ * the Sentinel's events, or SVIP_NEVER.
+ */
 void evidence_view(struct evidence *, const struct view *, svip_ms listening);
 
-/* The Sentinel's event stream says something; me: it switches to this node. now is rounded up by
- * the caller. */
+/*
+ * Discards the evidence that an event from the Sentinel invalidates. `me` is true if it switches to
+ * this node. The caller rounds `now` up.
+ */
 void evidence_news(struct evidence *, enum sentinel_news, bool me, svip_ms now);
 
-/* A PING sent then on its event stream was answered: all events from before it have been heard.
- * True: the date is an earlier one now. */
+/*
+ * Records that the PING sent at `asked` on the event connection was answered, so all earlier events
+ * have been received. Returns true if that moves the cut-off time earlier.
+ */
 bool evidence_pong(struct evidence *, svip_ms asked);
 
-/* The Sentinel has begun another life: what it said before tells nothing about this one. */
+/* Discards all evidence, because the Sentinel has restarted or lost its state. */
 void evidence_forget(struct evidence *);
 
-/* One of the Sentinel's connections broke, and with it the run of views. */
+/* Discards the "down" evidence after a connection broke, because events may have been missed. */
 void evidence_broken(struct evidence *);
 
 #endif

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * For each entry of `sentinels` a node stands by one Sentinel, and counts no other there. It stores
- * its choice before it tells the others, so no restart takes it back. So when all others have named
- * the same Sentinel since this node chose it, nobody counts another one at this entry, now or
- * later. Somebody may have done so before. Leases that rest on that are over after peer_wait().
+ * For each entry of `sentinels`, a node pins one Sentinel id and counts no other Sentinel there. It
+ * stores the id before advertising it, so a restart cannot retract it. Once all peers have
+ * advertised the same id since this node pinned it, no node counts a different Sentinel at this
+ * entry, now or later. A node may have done so earlier, but the resulting leases expire within
+ * peer_wait().
  *
- * An id that was only read from the disk is not advertised: the file may come from a backup or from
- * another host, and a wrong id makes every other node stop counting the entry. Silence is safe, as
- * it is never taken for agreement.
+ * An id that was only read from disk is not advertised. The file may come from a backup or from
+ * another host, and a wrong id makes every peer stop counting the entry. Advertising nothing is
+ * safe, because it is never taken as agreement.
  */
 #include "identity.h"
 
 #include "evidence.h"
 
-/* svipd 0.2.0; older ones don't tell whom they mean, and aren't waited for */
+/* svipd 0.2.0. Older versions do not advertise Sentinel ids, so they are not waited for. */
 enum { TELLS_SINCE = 0 << 16 | 2 << 8 | 0 };
 
 void
@@ -39,7 +40,7 @@ forget(struct core *c, int s)
 	}
 }
 
-/* Whose word about the entry matters. */
+/* Returns true if node p must agree on Sentinel ids: it is a peer, not absent and not too old. */
 static bool
 asked(const struct core *c, int p)
 {
@@ -67,7 +68,7 @@ core_identity_contradicted(const struct core *c, int s)
 	return false;
 }
 
-/* Another entry of the same list leads to this Sentinel, and it has one vote. */
+/* Returns true if this Sentinel already counts through another entry of the same list. */
 static bool
 counted_elsewhere(const struct core *c, int s)
 {
@@ -128,7 +129,7 @@ identity_seen(struct core *c, int s, uint64_t id, svip_ms now)
 	}
 	forget(c, s);
 	for (int p = 0; p < c->conf.n_nodes; p++)
-		c->peer[p].who[s] = 0; /* said of the one before, perhaps long ago */
+		c->peer[p].who[s] = 0; /* peers must advertise their ids again */
 	return true;
 }
 

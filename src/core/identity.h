@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Which Sentinel is meant by an entry of `sentinels`. A name, a load balancer or a forwarded port
- * may lead each node to another one, and then two majorities needn't have a Sentinel in common. So
- * an entry counts only while all nodes mean the same (doc/SAFETY.md, "Sentinel identity").
+ * Tracks which Sentinel each entry of `sentinels` reaches. A DNS name, a load balancer or a
+ * forwarded port may lead each node to a different one, and then two majorities need not overlap.
+ * So an entry counts only while all nodes reach the same (doc/SAFETY.md, "Sentinel identity").
  */
 #ifndef CORE_IDENTITY_H
 #define CORE_IDENTITY_H
@@ -11,17 +11,22 @@
 
 void identity_init(struct identity *, uint64_t entry);
 
-/* The Sentinel with this id answers at this entry. True: what was heard there before doesn't count
- * any more. */
+/*
+ * Pins the id of the Sentinel that answers at this entry. Returns true if the entry's earlier views
+ * were discarded.
+ */
 bool identity_seen(struct core *, int sentinel, uint64_t id, svip_ms now);
 
-/* This id is on this node's disk: others may hear of it, and it binds after a restart. */
+/* Records that the id is on disk. It may now be advertised, because a restart cannot undo it. */
 void identity_stored(struct core *, int sentinel, uint64_t id, svip_ms now);
 
-/* A peer that has just echoed this process says whom it means. True: an entry counts no longer. */
+/*
+ * Records the Sentinel ids in a peer's heartbeat, which must have a fresh echo. Returns true if an
+ * entry has stopped counting.
+ */
 bool identity_told(struct core *, int peer, const struct heartbeat *, svip_ms now);
 
-/* Looks at all entries again after core_absent(). True: one counts no longer. */
+/* Re-evaluates all entries after core_absent(). Returns true if one has stopped counting. */
 bool identity_judge(struct core *, svip_ms now);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Counts by each list of Sentinels in force, and says which configuration a node has. Must not go
- * from one to the next: joint_change.c does.
+ * Computes majorities and leases over all active lists of Sentinels, and compares the nodes'
+ * configurations. Changing the configuration is the job of joint_change.c.
  */
 #include "joint.h"
 
@@ -105,7 +105,7 @@ core_free_at(const struct core *c, int i, uint64_t epoch, svip_ms now)
 {
 	const struct instance *in = &c->inst[i];
 	svip_ms wait_ms = peer_wait(c);
-	svip_ms at = in->yielded + wait_ms; /* by yielding it has promised to forget what it knew */
+	svip_ms at = in->yielded + wait_ms; /* a yield discards all earlier cut-off times */
 
 	for (int l = 0; l < c->n_lists; l++) {
 		struct evidence e[SVIP_SENTINELS_MAX];
@@ -115,7 +115,7 @@ core_free_at(const struct core *c, int i, uint64_t epoch, svip_ms now)
 			if (!(c->list[l] >> s & 1))
 				continue;
 			e[n] = in->evidence[s];
-			/* A Sentinel silent for half a lease may have begun another life. */
+			/* A Sentinel that has not replied for half a lease may have restarted. */
 			if (in->view[s].asked < now - c->conf.terms.lease_ms / 2)
 				e[n].since = SVIP_NEVER;
 			n++;
@@ -126,7 +126,7 @@ core_free_at(const struct core *c, int i, uint64_t epoch, svip_ms now)
 	return at;
 }
 
-/* ---- who is where ---- */
+/* ---- which node has which configuration ---- */
 
 bool
 joint_member(const struct core *c)
@@ -167,7 +167,7 @@ joint_tell(const struct core *c, struct heartbeat *hb)
 		memcpy(hb->digest_next, c->conf.digest_safety, SVIP_DIGEST_LEN);
 	hb->joint = true;
 	memcpy(hb->digest_safety, hb->digest_next, SVIP_DIGEST_LEN);
-	/* Until its addresses are gone it must not pass for a node that holds nothing. */
+	/* Equal digests mean "withdrawn". Do not advertise that until all addresses are gone. */
 	CORE_EACH(i, c) {
 		if (c->inst[i].kernel != KERNEL_CLEAR)
 			memset(hb->digest_safety, 0, SVIP_DIGEST_LEN);
@@ -199,10 +199,13 @@ joint_follows(const struct core *c, const struct peer *p)
 {
 	const struct core_next *next = &c->joint.next;
 
-	/* What it said under a lower serial may be out of date: configurations repeat. */
+	/* A report at a lower serial may be stale, because a configuration can recur (A, B, A). */
 	if (!joint_has_next(c, p) || p->serial < next->serial)
 		return false;
-	/* If it is leaving the next one, that must be a later change, which waits for this node. */
+	/*
+	 * A peer that is leaving the next configuration counts only if it does so in a later
+	 * change, which in turn waits for this node.
+	 */
 	return !p->joint || same(p->digest_next, next->digest_safety) ||
 	       (p->serial > next->serial && !c->joint.withdrawn);
 }

@@ -1,53 +1,65 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Two configurations at once, while the nodes go from one to the next (doc/SAFETY.md, "Changes").
- * Whatever needs a majority needs one of each list of Sentinels.
+ * The rules that apply while two configurations are active (doc/SAFETY.md, "Changes"). Whatever
+ * needs a majority then needs a majority of each list of Sentinels.
  */
 #ifndef CORE_JOINT_H
 #define CORE_JOINT_H
 
 #include <svip/core.h>
 
-/* One list, of all Sentinels. Every node is a member, except this one while it is joining. */
+/*
+ * Sets up a single list of all Sentinels. Every node is a member, except this one if it is joining.
+ */
 void joint_init(struct core *);
 
-/* These Sentinels (a bit each) are a majority of every list. */
+/* Returns true if the Sentinels in this bit mask are a majority of every active list. */
 bool joint_majority(const struct core *, uint32_t sentinels);
 
-/* How many Sentinels a set has. */
+/* Returns the number of Sentinels in a bit mask. */
 int joint_size(uint32_t sentinels);
 
-/* Those whose newest usable view was asked within the last lease. */
+/* Returns a bit mask of the Sentinels whose view is fresh; see core_fresh(). */
 uint32_t joint_fresh(const struct core *, const struct instance *, svip_ms now);
 
-/* End of the lease at the epoch, by the list that ends it first. SVIP_LONG_AGO: one of them has no
- * majority. */
+/*
+ * Returns when the lease at the epoch ends, taking the earliest end among the active lists. Returns
+ * SVIP_LONG_AGO if a list has no confirming majority.
+ */
 svip_ms joint_lease_end(const struct core *, const struct instance *, uint64_t epoch);
 
-/* Finds the epoch at which a majority of every list confirms this node, and returns the end of
- * its lease as if Sentinels that have just started counted, too. SVIP_LONG_AGO: there is none. */
+/*
+ * Finds the epoch at which a majority of every list confirms this node, and returns the end of its
+ * lease as if Sentinels that have just started counted, too. Returns SVIP_LONG_AGO if there is no
+ * such epoch.
+ */
 svip_ms joint_named_until(const struct core *, const struct instance *, uint64_t *epoch);
 
-/* This node is in `nodes` of every configuration in force. Otherwise it holds nothing. */
+/*
+ * Returns true if this node is in every active configuration and has not withdrawn. Only such a
+ * node may hold.
+ */
 bool joint_member(const struct core *);
 
-/* The peer's configurations and this node's have one in common. */
+/* Returns true if the peer shares a configuration with this node, or has withdrawn. */
 bool joint_shared(const struct core *, const struct peer *);
 
-/* The peer has the same configurations in force as this node. */
+/* Returns true if the peer has exactly the same active configurations as this node. */
 bool joint_same(const struct core *, const struct peer *);
 
-/* The peer has left the old configuration for good: it goes to the next one with this node, or has
- * it. */
+/*
+ * Returns true if the peer can no longer have the old configuration alone: it is changing to this
+ * node's next one, or already has it.
+ */
 bool joint_follows(const struct core *, const struct peer *);
 
-/* The peer says that it holds nothing until all nodes have its next configuration. */
+/* Returns true if the peer advertises that it has withdrawn, and so holds nothing. */
 bool joint_withdrawn(const struct peer *);
 
-/* One of the peer's configurations is this node's next one. */
+/* Returns true if one of the peer's active configurations is this node's next one. */
 bool joint_has_next(const struct core *, const struct peer *);
 
-/* Changes the digests of a filled heartbeat if this node has withdrawn. */
+/* Marks a filled heartbeat, through its digests, if this node has withdrawn. */
 void joint_tell(const struct core *, struct heartbeat *);
 
 #endif

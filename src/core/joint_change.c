@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * From one configuration to the next: a node first has the old one, then both (it is joint), then
- * the new one. Two nodes are safe beside each other if both need a majority of the same list of
- * Sentinels. A joint node needs one of each list, so it is safe beside old nodes and new ones. An
- * old node and a new one have no list in common. So nobody may be new before all have left the old
- * configuration, and every hold by that one alone is over.
+ * Changes the configuration in three phases: a node has the old one, then both (it is joint), then
+ * the new one. Two nodes cannot both hold if they need a majority of the same list of Sentinels. A
+ * joint node needs a majority of each list, so it can coexist with old and with new nodes. An old
+ * node and a new one have no list in common. So no node may become new until all have left the old
+ * phase, and every lease based on the old list alone has expired.
  *
- * Two changes may begin at once, from the same old configuration to different ones. That is safe,
- * as all nodes still have the old one in common. But neither change ends: so a node can abandon a
- * change, or withdraw and go to any configuration without holding (doc/SAFETY.md).
+ * Two changes may start at once, from the same old configuration to different new ones. That is
+ * safe, because all nodes still share the old one, but neither change can finish. A node can
+ * therefore abandon a change, or withdraw and move to any configuration without holding
+ * (doc/SAFETY.md).
  */
 #include <svip/core.h>
 
@@ -41,23 +42,33 @@ check_next(const struct core *c, const struct core_next *next)
 	       next->terms.guard.least_ms <= next->terms.guard.unheard_ms);
 }
 
-/* A hold keeps the rest of its lease. By then the new Sentinels, too, must have confirmed it. */
+/*
+ * Lets a holder keep the rest of its lease, up to lease_ms, as the joint phase starts. To hold
+ * beyond that, it needs a majority of the new Sentinels as well.
+ */
 static void
 carry_over(const struct core *c, struct instance *in, svip_ms now, svip_ms lease_ms)
 {
-	/* No more than the kernel knows: from now on no order rests on the old Sentinels alone. */
+	/*
+	 * Cap it at what the kernel was told: the old Sentinels alone may no longer extend a hold.
+	 */
 	if (in->kernel == KERNEL_HELD)
 		in->inherited = min_ms(
 		    in->lease_end, max_ms(in->inherited, joint_lease_end(c, in, in->hold_epoch)));
 	in->inherited = min_ms(in->inherited, now + lease_ms);
-	/* New nodes are asked, too, from now on. What all have agreed to stays true, as these held
-	 * nothing. */
+	/*
+	 * End the claim and the request, so that the next ones include the new nodes. `agreed`
+	 * stays valid, because the new nodes held nothing.
+	 */
 	claim_end(in);
 	consent_end(in);
 	in->below_since = SVIP_NEVER;
 }
 
-/* Others may have the greater values: `most`. This node keeps to the smaller, which suit both. */
+/*
+ * Merges the next terms into this node's. `own` gets the smaller lease and guards, which satisfy
+ * both configurations. `most` gets the larger ones, which peers may be using.
+ */
 static void
 join_terms(struct core_terms *own, struct core_terms *most, const struct core_terms *next)
 {
@@ -93,7 +104,7 @@ core_change(struct core *c, const struct core_next *next, svip_ms now, struct co
 		memcpy(conf->node[i], next->node[i], sizeof(conf->node[i]));
 	for (int i = conf->n_sentinels; i < next->n_sentinels; i++) {
 		identity_init(&c->who[i], next->entry[i]);
-		for (int p = 0; p < SVIP_NODES_MAX; p++) /* told of an earlier entry */
+		for (int p = 0; p < SVIP_NODES_MAX; p++) /* these ids were for an earlier entry */
 			c->peer[p].who[i] = 0;
 	}
 	conf->n_sentinels = next->n_sentinels;
@@ -114,7 +125,7 @@ core_absent(struct core *c, uint32_t nodes, svip_ms now)
 {
 	c->joint.absent |= nodes;
 	c->joint.since = now;
-	(void)identity_judge(c, now); /* an absence makes no entry doubtful */
+	(void)identity_judge(c, now); /* an absence never stops an entry from counting */
 }
 
 /* ---- from joint to new ---- */
@@ -134,7 +145,7 @@ core_change_at(const struct core *c)
 			return SVIP_NEVER;
 		since = max_ms(since, c->peer[i].joined);
 	}
-	/* After `since` nobody begins a lease that rests on the old Sentinels alone. */
+	/* After `since`, no node starts a lease that is based on the old Sentinels alone. */
 	return since + lease_wait(peer_lease_max(c),
 	                   max_ms(peer_guard_max(c), j->terms.guard.own_ms),
 	                   c->conf.terms.drift_ppm);
@@ -202,7 +213,7 @@ keep_nodes(struct core *c)
 	c->joint.absent = absent;
 }
 
-/* joint.next alone is in force from now on. */
+/* Ends the joint phase, and makes joint.next the only active configuration. */
 static void
 leave_joint(struct core *c, svip_ms now, struct core_actions *out)
 {
@@ -212,18 +223,23 @@ leave_joint(struct core *c, svip_ms now, struct core_actions *out)
 	CORE_EACH(i, c) {
 		struct instance *in = &c->inst[i];
 
-		/* A hold that has ended, counted by both lists, must not go on by one. */
+		/*
+		 * Expire holds first: one that has ended under both lists must not continue under
+		 * one.
+		 */
 		if (c->due[i] <= now)
 			decide(c, i, now, out);
 		claim_end(in);
-		consent_end(in); /* nodes change their places */
-		/* Another Sentinel may get the place of one that is removed. */
+		consent_end(in); /* node indexes are about to change */
+		/* The index of a removed Sentinel may be reused for another. */
 		in->consent.leader = -1;
 		if (in->writes_for >= 0 && !(next->sentinels >> in->writes_for & 1))
 			in->writes_for = -1;
 		in->below_since = SVIP_NEVER;
-		/* The new Sentinels may have named this node before they first confirmed a holder
-		 * of the old configuration: only later answers count. */
+		/*
+		 * Count only replies from now on. Earlier ones from the new Sentinels may have
+		 * named this node before they learned of a holder under the old configuration.
+		 */
 		if (in->kernel != KERNEL_HELD && in->kernel != KERNEL_ADDING)
 			in->earn_after = now + 1;
 		c->due[i] = now;
@@ -268,8 +284,11 @@ core_renumber(struct core *c, uint64_t serial, svip_ms now)
 
 /* ---- out of a change that cannot finish ---- */
 
-/* The peer does not have the next configuration. To get it, it needs a greater serial still, and so
- * this node's word at that serial, which a cancelled change never gives. */
+/*
+ * Returns true if this peer can never settle on the next configuration of a cancelled change. That
+ * is so if it lacks that configuration at a higher serial: it would need this node's report at a
+ * still higher one, which never comes. It is also true if both nodes have withdrawn.
+ */
 static bool
 lets_cancel(const struct core *c, const struct peer *p)
 {
@@ -286,7 +305,7 @@ core_cancel(struct core *c, enum core_cancel how, uint32_t skip, svip_ms now)
 	assert(j->on && j->cancelled == CORE_CANCEL_NO && how != CORE_CANCEL_NO);
 	if (how == CORE_CANCEL_RETURN && (j->withdrawn || c->conf.joining))
 		return false;
-	/* The next change waits for the old configuration's nodes, and this one holds nothing. */
+	/* A withdrawn node holds nothing, and its next change waits for the old nodes anyway. */
 	if (how == CORE_CANCEL_WITHDRAW)
 		skip |= j->nodes;
 	if (now >= j->since + peer_wait(c))

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The fencing arithmetic. Changes here need the argument below, doc/SAFETY.md, and a test that
- * fails.
+ * The fencing arithmetic. A change here must update the argument below and doc/SAFETY.md, and
+ * needs a test that fails without it.
  *
  *   Sentinel i    ──answers O──────────────(down, or names X)───────────────
  *                   ▲       │                          │
  *   holder O      asked     ▼                          │
- *                   ├──────────── L ───────────┤ + G   │      O's lease: dated from the question
+ *                   ├──────────── L ───────────┤ + G   │      O's lease counts from its query
  *   taker X                                     d_i ◄──┘ heard
  *                                                ├──── L(1+ρ)/(1−ρ) + G ────┤ X may take
  *
@@ -45,7 +45,7 @@ lease_confirms(const struct view *v, uint64_t epoch, svip_ms not_before)
 	return v->valid && v->me && !v->down && v->epoch == epoch && v->asked >= not_before;
 }
 
-/* Keeps t[0..n) in ascending order. */
+/* Inserts a value into the n ascending elements of t, which must have room for it. */
 static void
 insert(svip_ms *t, int n, svip_ms value)
 {

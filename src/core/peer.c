@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Judges heartbeats. A datagram counts only when it comes from the process that was met last and
- * proven alive: it must have echoed this process's incarnation within the last seconds, so that no
- * recording of an earlier life of either side is ever taken for the present.
+ * Checks incoming heartbeats and fills outgoing ones. A heartbeat counts only if it comes from the
+ * peer's established process. A process becomes established by echoing a recent heartbeat of this
+ * process, so a replay from an earlier process of either node is never taken as current.
  */
 #include "peer.h"
 
@@ -13,10 +13,11 @@
 #include "lease.h"
 
 enum {
-	FRESH_MS = 5000,      /* an echo older than this, and two heartbeats, proves nothing */
-	GREET_US = 100000,    /* between two processes that are met for the first time */
-	SILENT_MS_MIN = 1500, /* a peer isn't silent before this */
-	SILENT_BEATS = 3,     /* nor before this many heartbeats are missing */
+	FRESH_MS = 5000, /* an echo is stale after this, or after two heartbeats if longer */
+	/* Minimum interval between replies to different new processes of a peer. */
+	GREET_US = 100000,
+	SILENT_MS_MIN = 1500, /* a peer counts as silent only after this long */
+	SILENT_BEATS = 3,     /* and only after this many missed heartbeats */
 };
 
 void
@@ -43,7 +44,7 @@ fresh_us(const struct core *c)
 	return (uint64_t)max_ms(FRESH_MS, 2 * c->conf.heartbeat_ms) * 1000;
 }
 
-/* The sender's echo of this process, when it is fresh; else NULL. */
+/* Returns the heartbeat's echo of this process if it is fresh, or else NULL. */
 static const struct hb_echo *
 fresh_echo(const struct core *c, const struct heartbeat *hb, uint64_t now_us)
 {
@@ -69,14 +70,17 @@ retired(const struct peer *p, uint64_t incarnation)
 	return false;
 }
 
-/* A process not established yet: remembered so that the next heartbeat echoes it. */
+/*
+ * Remembers a peer's process that is not established yet, so that the next heartbeat echoes it.
+ * Returns PEER_NEW the first time, and otherwise PEER_REFUSED.
+ */
 static enum peer_verdict
 hear_candidate(struct peer *p, const struct heartbeat *hb, uint64_t now_us)
 {
 	bool met = hb->incarnation == p->cand_incarnation;
 	bool another = p->cand_incarnation != 0 && !met && now_us - p->cand_heard_us < GREET_US;
 
-	/* Recordings of several old lives in turn must not make this node greet each. */
+	/* Refuse replays. `another` rate-limits replies to replays of several old processes. */
 	if (another || retired(p, hb->incarnation) || (met && hb->sequence <= p->cand_sequence)) {
 		p->refused_count++;
 		return PEER_REFUSED;
@@ -85,9 +89,10 @@ hear_candidate(struct peer *p, const struct heartbeat *hb, uint64_t now_us)
 	p->cand_sequence = hb->sequence;
 	p->cand_sent_us = hb->sent_us;
 	p->cand_heard_us = now_us;
-	/* The next heartbeat echoes the new process. From then on that process may release its
-	 * addresses as late as its guard says. So this node must be ready now to wait for so
-	 * long. */
+	/*
+	 * The next heartbeat echoes the new process, which then assumes that this node knows its
+	 * guard. So this node must allow for that guard from now on.
+	 */
 	if (hb->guard_ms > p->cand_guard_ms)
 		p->cand_guard_ms = hb->guard_ms;
 	return met ? PEER_REFUSED : PEER_NEW;
@@ -107,7 +112,7 @@ establish(struct core *c, int i, const struct heartbeat *hb)
 	p->incarnation = hb->incarnation;
 	p->cand_incarnation = 0;
 	p->file = 0;
-	p->joined = SVIP_NEVER; /* what its present process says counts */
+	p->joined = SVIP_NEVER; /* only the new process's reports count */
 	CORE_EACH(n, c)
 		memset(&c->inst[n].peer[i], 0, sizeof(c->inst[n].peer[i]));
 }
@@ -171,9 +176,9 @@ peer_hear(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t now_
 		enum peer_verdict v = hear_candidate(p, hb, now_us);
 
 		/*
-		 * Of a peer's two processes the one counts that has echoed the later datagram of
-		 * this node. By a delayed datagram a dead process may win, but not for long: the
-		 * living one soon echoes a still later datagram, and a dead one never does.
+		 * Of two processes of one peer, accept the one that has echoed the later heartbeat
+		 * of this node. A delayed datagram can let a dead process win, but only briefly:
+		 * the running process soon echoes a still later heartbeat.
 		 */
 		if (echo == NULL || echo->sent_us <= p->echo_us)
 			return v;
@@ -184,8 +189,10 @@ peer_hear(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t now_
 			p->refused_count++;
 		return PEER_REFUSED;
 	}
-	/* An operator may have said that svipd doesn't run on that node. But it does if this
-	 * datagram was sent after that was said, and not only heard after it. */
+	/*
+	 * An operator may have declared the node absent. It is running after all if this heartbeat
+	 * was sent after that declaration; merely arriving after it proves nothing.
+	 */
 	if (now_us > joint_us + FRESH_MS * 1000 || (echo != NULL && echo->sent_us > joint_us))
 		c->joint.absent &= ~(1u << i);
 	note_node(c, p, hb, now, now_us);
@@ -256,11 +263,13 @@ peer_guard_max(const struct core *c)
 
 		if (i == c->conf.self)
 			continue;
-		/* A node that tells more than the least has no packet filter. With a large
-		 * clock-drift svipd 0.1.0 tells too little then. */
+		/*
+		 * A peer that advertises more than the least guard has no nftables. Assume at least
+		 * unheard_ms, because svipd 0.1.0 advertises too little if clock-drift is large.
+		 */
 		if (!p->heard_config || theirs > guard->least_ms)
 			theirs = max_ms(theirs, guard->unheard_ms);
-		/* It may have the next configuration by now, or have been started with it. */
+		/* The peer may already use the next configuration, with that one's guard. */
 		if (j->on && p->joined == SVIP_NEVER)
 			theirs = max_ms(theirs, j->next.terms.guard.unheard_ms);
 		max = max_ms(max, max_ms(theirs, p->cand_guard_ms));
@@ -279,8 +288,7 @@ peer_guard_known(const struct core *c)
 {
 	if (c->conf.terms.guard.own_ms <= c->conf.terms.guard.least_ms)
 		return true;
-	/* Established: it has echoed this process, so it had heard how late a release may come
-	 * here. */
+	/* An established peer has echoed this process, so it has received this node's guard. */
 	for (int i = 0; i < c->conf.n_nodes; i++) {
 		if (i != c->conf.self && c->peer[i].incarnation == 0)
 			return false;
@@ -292,7 +300,10 @@ bool
 peer_config_unsafe(const struct core *c, svip_ms now)
 {
 	svip_ms wait = peer_wait(c);
-	/* By then an absent node's lease is over, and it comes back with this configuration. */
+	/*
+	 * Ignore absent nodes once their leases have expired. They will come back with this
+	 * configuration.
+	 */
 	uint32_t gone = now >= c->joint.since + wait ? c->joint.absent : 0;
 
 	for (int i = 0; i < c->conf.n_nodes; i++) {
@@ -303,12 +314,14 @@ peer_config_unsafe(const struct core *c, svip_ms now)
 	return false;
 }
 
-/* RECORDS: what one instance takes at most, its own record and one for consent. Every heartbeat has
- * room for both. OTHERS: words that core_heartbeat() leaves free, as its caller may add some by
- * hb_say(). */
+/*
+ * RECORDS is the most records that one instance needs: its own and one for consent. Every heartbeat
+ * has room for both. OTHERS is the number of extension fields that core_heartbeat() leaves free for
+ * its caller to add with hb_say().
+ */
 enum { RECORDS = 2, OTHERS = 2 };
 
-/* Words take turns: as many as there is room for beside one instance. */
+/* Adds as many extension fields as fit beside one instance, rotating through all of them. */
 static void
 put_words(struct core *c, struct heartbeat *hb, int fit)
 {
@@ -319,7 +332,7 @@ put_words(struct core *c, struct heartbeat *hb, int fit)
 		if (c->who[s].stored && c->who[s].seen)
 			all[n++] = (struct hb_word){ c->who[s].entry, c->who[s].id };
 	}
-	/* 0, too: the file may have been taken back. */
+	/* Send 0 as well, because a pending file may have been reverted. */
 	all[n++] = (struct hb_word){ HB_WORD_FILE, c->file };
 	while (hb->n_words < (int)n && hb->n_words < HB_WORDS_MAX - OTHERS &&
 	       hb->n_words / 2 + RECORDS < fit)
@@ -339,10 +352,10 @@ core_heartbeat(struct core *c, int first, svip_ms now, uint64_t now_us, struct h
 	hb->sent_us = now_us;
 	hb->version = c->conf.version;
 	hb->lease_ms = (uint32_t)c->conf.terms.lease_ms;
-	/* While joint the greater one, as others rely on it later. */
+	/* While joint, advertise the larger guard, because peers rely on the value later. */
 	hb->guard_ms =
 	    (uint32_t)(c->joint.on ? c->joint.terms.guard.own_ms : c->conf.terms.guard.own_ms);
-	/* Nodes that lack the next configuration must hear of it: the others wait for them. */
+	/* Advertise the next serial, so that nodes without that configuration learn of it. */
 	hb->serial = c->joint.on ? c->joint.next.serial : c->conf.serial;
 	memcpy(hb->digest_safety, c->conf.digest_safety, SVIP_DIGEST_LEN);
 	memcpy(hb->digest_all, c->conf.digest_all, SVIP_DIGEST_LEN);
@@ -378,8 +391,10 @@ core_heartbeat(struct core *c, int first, svip_ms now, uint64_t now_us, struct h
 	hb->n_echoes = n;
 	fit = hb_instances_fit(n, hb->joint);
 	hb->n_instances = hb->n_words = 0;
-	/* Words have time: a heartbeat that is sent at once, for a claim or a yield, goes without
-	 * them. Some room is left for what callers add (hb_say()). */
+	/*
+	 * Extension fields are not urgent, so they are sent at most twice per interval, and not
+	 * with every claim or yield. Some room is left for the caller's hb_say().
+	 */
 	if (first == 0 && now >= c->words_at) {
 		c->words_at = now + c->conf.heartbeat_ms / 2;
 		put_words(c, hb, fit);

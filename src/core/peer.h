@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What is known of the other nodes, and which of their datagrams count (doc/PROTOCOL.md,
+ * Tracks the other nodes, and decides which of their heartbeats count (doc/PROTOCOL.md,
  * "Acceptance").
  */
 #ifndef CORE_PEER_H
@@ -12,38 +12,44 @@ void peer_init(struct peer *);
 
 enum peer_verdict {
 	PEER_REFUSED, /* a replay, a duplicate, out of order, or not a node */
-	PEER_NEW,     /* a process not met before: it must echo us first; greet it */
-	PEER_KNOWN,   /* its word counts for display and for letting go */
-	PEER_FRESH,   /* and it has just echoed this process: its yields count */
+	PEER_NEW,     /* from a new process that has not echoed this one yet; reply to it */
+	PEER_KNOWN,   /* valid for status and for releasing, but has no fresh echo */
+	PEER_FRESH,   /* also has a fresh echo of this process, so its yields count */
 };
 
-/* Judges a datagram and notes what it says of the node itself. *p: the node's index. */
+/*
+ * Checks a heartbeat, and records its node-wide fields if it is accepted. Sets *p to the sender's
+ * index, or -1. Returns how far the heartbeat can be trusted.
+ */
 enum peer_verdict peer_hear(
     struct core *, const struct heartbeat *, svip_ms now, uint64_t now_us, int *p);
 
-/* Compares its configuration with this node's. */
+/* Compares the peer's configuration with this node's, and updates its `config` and `joined`. */
 void peer_compare(const struct core *, struct peer *);
 
-/* Heard of lately: silence of several heartbeats ends it. */
+/* Returns true if a heartbeat from peer p was accepted within the last few intervals. */
 bool peer_alive(const struct core *, int p, svip_ms now);
 
-/* All other nodes but these, a bit each. */
+/* Returns a bit mask of the peers that are not in the bit mask `nodes`. */
 uint32_t peer_missing(const struct core *, uint32_t nodes);
 
-/* The largest lease in force, this node's or any established peer's. */
+/* Returns the longest lease that this node or any established peer uses. */
 svip_ms peer_lease_max(const struct core *);
 
-/* How long anything that another node holds can last without a new word of the Sentinels, on this
- * node's clock. */
+/* Returns W: how long, by this node's clock, another node can hold without a new confirmation. */
 svip_ms peer_wait(const struct core *);
 
-/* How late another node's release may come, and whether every other node knows how late this one's
- * may. */
+/*
+ * peer_guard_max() returns the largest guard that any peer may have. peer_guard_known() returns
+ * true if every peer allows for this node's guard.
+ */
 svip_ms peer_guard_max(const struct core *);
 bool peer_guard_known(const struct core *);
 
-/* True when an established peer has another safety part of the configuration. Silence doesn't cure
- * it. */
+/*
+ * Returns true if an established peer's safety-relevant settings differ from this node's. That
+ * stays true when the peer stops responding.
+ */
 bool peer_config_unsafe(const struct core *, svip_ms now);
 
 #endif

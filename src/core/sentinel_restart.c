@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Sentinels' lives. Within one, epochs only grow; at the start of the next one everything may be as
- * it was long ago: a container without a volume, a restored disk. Then the Sentinel may confirm one
- * node while another one's lease rests on what it said before.
+ * Detects restarts of Sentinels. While one process runs, its epochs only grow. A new process may
+ * start with old state, for example in a container without a volume or from a restored disk. It may
+ * then confirm one node while another node's lease is based on its earlier replies.
  */
 #include "sentinel_restart.h"
 
@@ -16,12 +16,16 @@ sentinel_restart_fold(const struct view *old, struct view *v, svip_ms wait_ms)
 	bool anew = false;
 
 	if (old->valid && v->alive != SVIP_NEVER) {
-		/* A Sentinel that monitors a master anew has lost its state, too, though its
-		 * process goes on. */
+		/*
+		 * A master that is removed and monitored again loses its state, too, although the
+		 * Sentinel's process keeps running.
+		 */
 		bool lost = v->epoch < old->epoch || old->alive == SVIP_NEVER;
 
-		/* If this process was already running when the question before was asked, it has
-		 * answered that one, too. Then this is the same life. */
+		/*
+		 * If this process was already running when the previous query was sent, it also
+		 * answered that query, so it has not restarted.
+		 */
 		anew = lost || v->alive > old->asked;
 		if (lost)
 			v->alive = v->heard;
@@ -61,7 +65,7 @@ sentinel_restart_youngest(const struct core *c, const struct instance *in, uint6
 	return latest;
 }
 
-/* The Sentinel has named this node at the epoch from `from` or earlier to `to` or later. */
+/* Returns true if Sentinel s has named this node at the epoch from `from` until `to`, at least. */
 static bool
 named_throughout(const struct instance *in, int s, uint64_t epoch, svip_ms from, svip_ms to)
 {

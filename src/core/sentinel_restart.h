@@ -1,37 +1,45 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A Sentinel may start with old state. So its answers count only when no lease can rest any more on
- * what it said before. That is W after its start; W is what lease_wait() returns (doc/SAFETY.md, "A
- * Sentinel's start").
+ * A Sentinel may start with old state. Its replies therefore count only once every lease based on
+ * its earlier replies has expired. That is W after its start, where W is the result of lease_wait()
+ * (doc/SAFETY.md, "A Sentinel's start").
  *
- * This has a price if so many Sentinels start within W that the others are no majority, and some
- * node doesn't answer claims. Then nobody has the addresses for about W, as after a cold start.
+ * The price: if so many Sentinels start within W that the rest are no majority, and some node does
+ * not answer claims, then no node holds for about W.
  */
 #ifndef CORE_SENTINEL_RESTART_H
 #define CORE_SENTINEL_RESTART_H
 
 #include <svip/core.h>
 
-/* Corrects `alive` of a newer view by what the view before it, `old`, shows. wait_ms: how long
- * other nodes' leases can last. True: the Sentinel has begun another life, of which its older words
- * say nothing. */
+/*
+ * Detects a Sentinel's restart by comparing a new view with the previous one, `old`, and updates
+ * the new view's `alive`. wait_ms is W. Returns true if the Sentinel may have restarted or lost its
+ * state, so that its earlier replies must be discarded.
+ */
 bool sentinel_restart_fold(const struct view *old, struct view *, svip_ms wait_ms);
 
-/* The view was asked for so long after the Sentinel's start that every lease from before it is
- * over. */
+/* Returns true if the view's query was sent at least W after the Sentinel started. */
 bool sentinel_restart_old(const struct view *);
 
-/* The view counts for a lease: it is old, or its Sentinel had started when the claim was made that
- * all other nodes have yielded to (in->agreed). */
+/*
+ * Returns true if the view counts towards a lease. It does if sentinel_restart_old() is true, or if
+ * the Sentinel started no later than `agreed`, the time of a claim to which all peers yielded.
+ */
 bool sentinel_restart_count(const struct view *, svip_ms agreed);
 
-/* The latest start of a Sentinel that confirms this node at the epoch and doesn't count yet.
- * SVIP_LONG_AGO: there is none. */
+/*
+ * Returns the latest start time among the Sentinels that confirm this node at the epoch but do not
+ * count yet, or SVIP_LONG_AGO if there is none.
+ */
 svip_ms sentinel_restart_youngest(const struct core *, const struct instance *, uint64_t epoch);
 
-/* A second way to know that older leases are over, which needs no view that counts before the wait:
- * k Sentinels of the list have named this node at the epoch since D, and each has been asked again
- * since D + W. Returns D + W, which is past, or SVIP_NEVER. */
+/*
+ * An alternative to lease_free_at() that also uses Sentinels that have just started. All older
+ * leases have expired if k Sentinels of the list have named this node at the epoch since a time D,
+ * and each has done so again for a query sent at D + W or later. Returns D + W, which is then in
+ * the past, or SVIP_NEVER.
+ */
 svip_ms sentinel_restart_free_at(
     const struct core *, const struct instance *, uint32_t list, uint64_t epoch, svip_ms now);
 

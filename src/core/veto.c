@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What stands against holding or taking; in doubt, something does. Must not change anything: what
- * comes of it is decided in decide.c.
+ * Checks the conditions that forbid holding or acquiring; any doubt forbids it. Must not change any
+ * state: decide.c acts on the results.
  */
 #include "veto.h"
 
@@ -12,12 +12,17 @@
 #include "peer.h"
 #include "writes.h"
 
-/* A Sentinel that alone shows a newer epoch is believed at once, but not for ever: real ones tell
- * each other within about 2 s (SENTINEL_PUBLISH_PERIOD). To let go for it only spares others a
- * wait, and a Sentinel of another cluster must not keep the addresses down. */
+/*
+ * How long a single Sentinel with a newer epoch is believed. Sentinels of one cluster update each
+ * other within about 2 s (SENTINEL_PUBLISH_PERIOD). Releasing early only shortens the next holder's
+ * wait, so a Sentinel of another cluster must not keep the addresses down for ever.
+ */
 enum { AHEAD_MS = 10000 };
 
-/* Some Sentinel shows a newer epoch than this one, and must still be believed, until *until. */
+/*
+ * Returns true if a Sentinel began to report a newer epoch less than AHEAD_MS ago. Sets *until to
+ * when the first such report stops counting.
+ */
 static bool
 newer_view(
     const struct core *c, const struct instance *in, uint64_t epoch, svip_ms now, svip_ms *until)
@@ -40,22 +45,28 @@ veto_epoch(const struct core *c, const struct instance *in, svip_ms now)
 	return newer_view(c, in, in->hold_epoch, now, &until);
 }
 
-/* A newer epoch is shown, and this node should let go for it. But while it acknowledges no writes
- * (they wait, or Redis says that it is no master) nothing is lost by staying, and for clients
- * addresses that nobody has are worse. So then it stays until the next holder can take at once:
- * until a majority shows a newer epoch, or a peer claims (veto_hold()). */
+/*
+ * Returns true if this node should release because a Sentinel reports a newer epoch. A node that
+ * acknowledges no writes (they are paused, or Redis is no longer a master) loses nothing by holding
+ * on, and clients are worse off without a holder. Such a node holds until the next holder can
+ * acquire at once: until a majority reports a newer epoch, or a peer claims (veto_hold()).
+ */
 static bool
 outdated(const struct core *c, const struct instance *in, svip_ms now)
 {
 	svip_ms until;
 	uint32_t newer = 0;
 
-	/* With consent the node that is named there refuses. If none does, the Sentinel is of
-	 * another cluster, or names this node. */
+	/*
+	 * With consent, the node that this Sentinel names will refuse. If no node refuses, the
+	 * Sentinel belongs to another cluster or names this node.
+	 */
 	if (!veto_epoch(c, in, now) || consent_keeps(c, in, now))
 		return false;
-	/* Silence says nothing: a Redis that takes no more clients still serves those that it
-	 * has. */
+	/*
+	 * A Redis that does not answer may still accept writes: at its client limit, it keeps
+	 * serving the clients that it has.
+	 */
 	if (!writes_wait(in, now, &until) &&
 	    (!in->role_other || now - in->role_asked > c->conf.terms.lease_ms))
 		return true;
@@ -76,7 +87,7 @@ veto_word(const struct core *c, const struct instance *in)
 	return false;
 }
 
-/* So many Sentinels see this node's Redis down that no majority can confirm it. */
+/* Returns true if so many Sentinels see this node's Redis down that no majority is left. */
 static bool
 seen_down(const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -129,7 +140,7 @@ veto_lease(const struct core *c, const struct instance *in, svip_ms end, svip_ms
 	return true;
 }
 
-/* This node holds, or has held at this epoch: that is no takeover. */
+/* Returns true if this node holds now, or last held at this epoch, so the VIP would not move. */
 static bool
 resumes(const struct instance *in, uint64_t epoch)
 {
@@ -155,7 +166,7 @@ veto_take(const struct core *c, const struct instance *in, uint64_t epoch, svip_
 	} else if (epoch < in->floor) {
 		*why = WHY_PROMISED;
 	} else if (now < in->consent.bar && epoch < in->consent.given_epoch) {
-		/* Its claim would take the addresses back from the node that it has granted. */
+		/* A claim now would take the addresses back from the node that got the grant. */
 		*why = WHY_GRANTED;
 		*until = in->consent.bar;
 	} else if (newer_view(c, in, epoch, now, until)) {

@@ -1,31 +1,33 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What stands against holding or taking, as the reason that people hear of.
+ * Conditions that forbid holding or acquiring. Each has a reason code that users see.
  */
 #ifndef CORE_VETO_H
 #define CORE_VETO_H
 
 #include <svip/core.h>
 
-/* Some Sentinel's newest word is something else than "this node, at the epoch of its hold, up". */
+/* Returns true if some Sentinel's latest view does not confirm this node at hold_epoch. */
 bool veto_word(const struct core *, const struct instance *);
 
-/* A Sentinel that must be believed shows a newer epoch than that of the hold. */
+/* Returns true if a Sentinel has recently begun to report an epoch above hold_epoch. */
 bool veto_epoch(const struct core *, const struct instance *, svip_ms now);
 
-/* Why any hold must end now, whatever it rests on. False: it may go on. */
+/* Returns true and sets *why if a hold must end now, whether by lease or by consent. */
 bool veto_hold(const struct core *, const struct instance *, svip_ms now, enum core_reason *why);
 
-/* The same for a hold by a lease that ends at `end`. */
+/* Like veto_hold(), but also checks for a newer epoch and for the lease's expiry at `end`. */
 bool veto_lease(
     const struct core *, const struct instance *, svip_ms end, svip_ms now, enum core_reason *why);
 
-/* Why this node, named at the epoch, can't take, and until when for certain. False: nothing stands
- * in the way. */
+/*
+ * Returns true and sets *why if this node must not acquire at the epoch. Sets *until to when that
+ * reason expires, or to SVIP_NEVER if it has no fixed end.
+ */
 bool veto_take(const struct core *, const struct instance *, uint64_t epoch, svip_ms now,
     svip_ms *until, enum core_reason *why);
 
-/* What the Sentinels say instead, when no majority names this node as a living master. */
+/* Returns the reason why no majority confirms this node. Call it only when none does. */
 enum core_reason veto_claim(const struct core *, const struct instance *, svip_ms now);
 
 #endif

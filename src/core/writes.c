@@ -1,27 +1,34 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Writes are held from a Sentinel's first word about a failover on. Must begin that only where
- * this node has the addresses, and never go beyond the limits here.
+ * Pauses writes from a Sentinel's first event about a failover. A pause must start only on the
+ * holder, and never exceed the limits below.
  *
- * Sources: Redis' sentinel.c, sentinelFailoverStateMachine(): a failover that an operator orders is
- * "+try-failover" and "+elected-leader" within a tick of 100 ms, REPLICAOF NO ONE follows two
- * states later; one of Sentinel's own is "+try-failover", an election, then the same.
+ * Source: sentinelFailoverStateMachine() in Redis's sentinel.c. A requested failover publishes
+ * "+try-failover" and "+elected-leader" within one tick of 100 ms, and REPLICAOF NO ONE follows two
+ * states later. An automatic failover has an election between the two events.
  */
 #include "writes.h"
 
 #include "act.h"
 
 enum {
-	/* Not elected yet, and perhaps never: a Sentinel in a minority tries again and again. */
+	/*
+	 * The pause after +try-failover. It is short, because a Sentinel in a minority retries
+	 * again and again without being elected.
+	 */
 	TRY_MS = 500,
-	/* To the majority's word: 1.3 s at most were measured. Sentinel itself sets no limit below
-	 * failover-timeout. */
+	/*
+	 * The pause after +elected-leader. It must last until a majority reports the new master,
+	 * which took at most 1.3 s in measurements. Sentinel's only limit is failover-timeout.
+	 */
 	MOVE_MS = 5000,
 };
 
-/* Has Redis hold writes back, if it and the addresses are here and a failover away from them may be
- * running. That is looked at again when Redis or the addresses come back: the news of the failover
- * may have come while they were gone, and Sentinel goes on with it. */
+/*
+ * Pauses writes if this node holds, its Redis is a master, and a failover away from it may be
+ * running. It is called again when Redis or the addresses come back, because the failover may have
+ * been reported while they were gone.
+ */
 static void
 hold(struct core *c, int i, svip_ms now, struct core_actions *out)
 {
@@ -31,7 +38,7 @@ hold(struct core *c, int i, svip_ms now, struct core_actions *out)
 	    in->moves_from != in->hold_epoch || in->moves_until <= in->writes_until)
 		return;
 	if (now >= in->writes_until)
-		in->writes_wait = false; /* they have gone on meanwhile */
+		in->writes_wait = false; /* the previous pause has expired */
 	in->writes_until = in->moves_until;
 	act(out, ACT_WRITES, i)->until = in->writes_until;
 }
@@ -64,7 +71,7 @@ writes_news(struct core *c, int i, int sentinel, enum sentinel_news news, svip_m
 	switch (news) { /* GCOV_EXCL_BR_LINE: a closed set */
 	case NEWS_TRIES:
 	case NEWS_ELECTED:
-		/* the failover is away from another node, perhaps to this one */
+		/* Ignore a failover away from another node. */
 		if (in->kernel != KERNEL_HELD && in->view[sentinel].valid && !in->view[sentinel].me)
 			return;
 		if (until > in->moves_until || in->moves_from != in->hold_epoch) {
