@@ -42,6 +42,10 @@ enum {
 	 * life. The quarter is for a late sample. */
 	DATASET_LAG_MS = 1250,
 	DATASET_SAMPLES = 4,
+	/* Earlier samples are thinned out: two neighbours are at most about a sixth of their age
+	 * apart. They reach back as far as the largest max-data-loss. */
+	DATASET_OLDER = 96,
+	DATASET_SPAN_MS = 3600000,
 };
 
 /* The latest positions of the master at one epoch. All zero: none is known. */
@@ -52,6 +56,8 @@ struct dataset_log {
 		svip_ms at; /* when the master was asked, by this node's clock */
 		uint64_t offset;
 	} sample[DATASET_SAMPLES]; /* the oldest first */
+	int n_older;
+	struct dataset_sample older[DATASET_OLDER]; /* those before, in the same order */
 };
 
 /* Another epoch or history replaces all samples. */
@@ -60,6 +66,17 @@ void dataset_log_add(struct dataset_log *, uint64_t epoch, const struct position
 /* What a replica must have to replace the master of this epoch, which last showed a sign of life
  * at `alive`. The history is 0 if no sample is recent enough to tell. */
 struct position dataset_log_needed(const struct dataset_log *, uint64_t epoch, svip_ms alive);
+
+/* Returns the same, if the replica may lack the writes of lag_ms before the last sign of life. */
+struct position dataset_log_within(
+    const struct dataset_log *, uint64_t epoch, svip_ms alive, svip_ms lag_ms);
+
+/* Returns how long the master provably went on writing after the first write that a replica at this
+ * offset lacks. That is a lower bound, and 0 if the samples show nothing. */
+svip_ms dataset_log_lag(const struct dataset_log *, uint64_t offset);
+
+/* Returns an offset that the master had not passed at that time; UINT64_MAX if there is none. */
+uint64_t dataset_log_offset_at(const struct dataset_log *, svip_ms at);
 
 /* ---- a master that has restarted ---- */
 
