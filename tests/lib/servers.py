@@ -194,8 +194,8 @@ class Debian(Server):
                 f"echo {SENTINEL_PASSWORD} >sentinel.password")
 
 
-def debians(make_cluster, options=lambda c, name: ()):
-    c = make_cluster(kind=Protected, start=False)
+def debians(make_cluster, options=lambda c, name: (), **cluster):
+    c = make_cluster(kind=Protected, start=False, **cluster)
     hosts = {name: c.add(Debian(c, name, *options(c, name))) for name in c.nodes}
     eventually(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()] == [(2, 3)] * 3, c.views, patience=90)
     return c, hosts
