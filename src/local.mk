@@ -364,7 +364,9 @@ libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/routes.c \
 	%D%/diagnosis/routes.h \
 	%D%/diagnosis/why.c \
-	%D%/diagnosis/why.h
+	%D%/diagnosis/why.h \
+	%D%/diagnosis/write_pause.c \
+	%D%/diagnosis/write_pause.h
 
 # The unprivileged control process.
 noinst_LIBRARIES += libcontrol.a

@@ -10,6 +10,7 @@
 #include "channel_listen.h"
 #include "diagnosis/causes.h"
 #include "diagnosis/readiness_report.h"
+#include "diagnosis/write_pause.h"
 #include "ipc/tally.h"
 #include "move_store.h"
 #include "util/text.h"
@@ -302,7 +303,7 @@ instance(const struct report *r, int index, int who)
 	put(j, "redis", host(&conf->redis));
 	put_bool(j, "redis_master", in->role_master);
 	put(j, "redis_heard_ms", age(r, in->role_asked));
-	put_int(j, "writes_held_ms", r->set->hold_writes ? left(r, in->writes_until) : 0);
+	put_int(j, "writes_held_ms", write_pause_left_ms(r, index));
 	put_hold(j, r, index);
 	put_hands(j, r, index);
 	readiness_report_put(j, r, index);

@@ -129,6 +129,8 @@ cause_look cause_clients, cause_fence_rules, cause_standby;
 /* cause_mover.c */
 cause_look cause_mover, cause_mover_check;
 
+/* write_pause.c */
+cause_look cause_writes_paused;
 /* cause_track.c */
 cause_look cause_track_script;
 /* cause_readiness.c */

@@ -65,6 +65,8 @@ static const struct row {
 	{ "maintenance", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_maintenance },
 	/* Its word is the core's reason. */
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_state },
+	/* It is no root of the state, but problems_find() puts it first. */
+	{ "writes-paused", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_writes_paused },
 	/* From here on: what may go wrong later, or could go better. */
 	{ "auto-failover-back-off", CAUSE_OF_INSTANCE, CAUSE_CRITICAL,
 	    .look = cause_auto_failover_back_off },

@@ -13,6 +13,8 @@ static struct {
 	/* What the outages and dead hosts account for: */
 	const char *root[SVIP_INSTANCES_MAX]; /* its code; NULL: the instance has no outage */
 	uint32_t nodes, sentinels, hosts_down;
+	struct cause pause; /* the first instance whose writes are paused, ... */
+	int paused;         /* ... of so many */
 } p;
 
 static bool
@@ -55,8 +57,32 @@ is_symptom(const struct cause *c)
 static void
 add_unless_symptom(const struct cause *c)
 {
-	if (!is_symptom(c))
+	if (is(c, "writes-paused")) {
+		if (p.paused++ == 0 || c->severity > p.pause.severity)
+			p.pause = *c;
+	} else if (!is_symptom(c)) {
 		causes_insert(&p.list, c);
+	}
+}
+
+/* A pause is svipd's own doing, and explains why clients hang, so it precedes everything else. The
+ * first problem determines the health, so it takes on the worst severity. */
+static void
+put_pause_first(void)
+{
+	struct causes *all = &p.list;
+
+	if (p.paused > 1)
+		cause_say(&p.pause, "%s (writes to %d more master%s are paused, too)", p.pause.text,
+		    p.paused - 1, p.paused > 2 ? "s" : "");
+	if (all->n > 0 && all->cause[0].severity > p.pause.severity)
+		p.pause.severity = all->cause[0].severity;
+	if (all->n == CAUSES_MAX)
+		all->more++;
+	else
+		all->n++;
+	memmove(&all->cause[1], &all->cause[0], (size_t)(all->n - 1) * sizeof(all->cause[0]));
+	all->cause[0] = p.pause;
 }
 
 /* Outages of several instances with one root are one problem. */
@@ -145,7 +171,7 @@ problems_find(const struct report *r)
 {
 	static struct outage o;
 
-	p.list.n = p.list.more = p.n = 0;
+	p.list.n = p.list.more = p.n = p.paused = 0;
 	p.nodes = p.sentinels = p.hosts_down = 0;
 	for (int node = 0; node < r->core->conf.n_nodes; node++)
 		p.hosts_down |= (uint32_t)cause_host_is_down(r, node) << node;
@@ -167,8 +193,10 @@ problems_find(const struct report *r)
 		causes_insert(&p.list, &c);
 	}
 	causes_each(r, add_unless_symptom);
-	if (p.n == 0 && p.list.n > 0 && p.list.cause[0].severity == CAUSE_WARNING &&
-	    p.list.cause[0].about != CAUSE_OF_NODE)
+	if (p.paused > 0)
+		put_pause_first();
+	else if (p.n == 0 && p.list.n > 0 && p.list.cause[0].severity == CAUSE_WARNING &&
+	         p.list.cause[0].about != CAUSE_OF_NODE)
 		say_served(r, &p.list.cause[0]);
 	return &p.list;
 }

@@ -142,7 +142,9 @@ struct slot {
 	struct track_status track;
 	const struct handover *handover; /* under way, or the last one; NULL: there was none */
 	struct clients clients;
-	/* These three are set only in a snapshot (ipc.h): */
+	/* These four lines are set only in a snapshot (ipc.h): */
+	svip_ms
+	    handover_pause_until; /* when its confirmed CLIENT PAUSE expires; 0: there is none */
 	uint64_t announcements, announcement_errors;
 	int route_error, route; /* vip_route_error() */
 	int deaf;               /* vip_deaf() */

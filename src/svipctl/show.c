@@ -149,7 +149,7 @@ instance_details(const struct out *o, const json_t *in)
 		    field_true(in, "redis_master") ? "role is master" : "role is not master",
 		    field_age(in, "redis_heard_ms"));
 	if (field_int(in, "writes_held_ms", 0) > 0)
-		detail(o, "writes", "paused for the failover, %s at most",
+		detail(o, "writes", "paused for another %s, unless svipd ends or renews the pause",
 		    field_age(in, "writes_held_ms"));
 	else if (field_text(in, "writes_error", NULL) != NULL)
 		detail(o, "writes", "can't be paused: %s", field_text(in, "writes_error", ""));

@@ -82,6 +82,14 @@ copy_head(const struct context *d, struct snapshot *to)
 	to->n_translated = translated_count();
 }
 
+static svip_ms
+pause_until(const struct handover *h)
+{
+	if (h == NULL || !h->pause.on || h->pause.lapsed || h->step == HANDOVER_HOLDING_WRITES)
+		return 0;
+	return h->pause.at + h->pause.ms;
+}
+
 /* Each thing in one piece, and `used` last: a job may be reading. */
 static void
 copy_instance(const struct context *d, struct snapshot *to, int i)
@@ -100,6 +108,7 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 		slot.trouble = &to->trouble[i];
 	}
 	announcer_count(i, &slot.announcements, &slot.announcement_errors);
+	slot.handover_pause_until = pause_until(slot.handover);
 	slot.deaf = vip_deaf(i);
 	slot.route_error = vip_route_error(i, &slot.route);
 	to->slot[i] = slot;

@@ -96,7 +96,7 @@ static const struct metric metrics[] = {
 	{ VIP, "vip_redis_age_seconds", MS, "redis_heard_ms", NULL,
 	    "Time since the last reply from the local Redis, or the last failed attempt." },
 	{ VIP, "vip_writes_held_seconds", MS, "writes_held_ms", NULL,
-	    "Maximum remaining time for which writes are paused for a failover." },
+	    "Time until this node's current pause of writes expires; 0 if there is none." },
 	{ VIP, "vip_transitions_total", COUNTS, "entered", "to", "State transitions." },
 	{ VIP, "vip_releases_total", COUNTS, "released", "reason",
 	    "Releases of the VIP, by reason." },

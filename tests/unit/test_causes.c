@@ -852,6 +852,48 @@ stopped(void)
 	core.peer[2].leaving = true;
 }
 
+static void
+guard_pauses(void)
+{
+	set.hold_writes = true;
+	slot[0].auto_failover.guard =
+	    (struct write_guard){ .reason = GUARD_ALONE, .until = NOW + 2500 };
+}
+
+static void
+handover_pauses(void)
+{
+	slot[0].handover_pause_until = NOW + 2500;
+}
+
+static void
+failover_pauses(void)
+{
+	set.hold_writes = true;
+	core.inst[0].writes_until = NOW + 2500;
+}
+
+static void
+guard_may_not_pause(void)
+{
+	guard_pauses();
+	set.hold_writes = false;
+}
+
+static void
+pause_is_refused(void)
+{
+	guard_pauses();
+	strcpy(slot[0].trouble->writes_error, "NOPERM");
+}
+
+static void
+pause_has_expired(void)
+{
+	guard_pauses();
+	slot[0].auto_failover.guard.until = slot[0].handover_pause_until = NOW;
+}
+
 static const struct {
 	void (*make)(void);
 	const char *word; /* of the first cause; NULL: there is none */
@@ -860,6 +902,13 @@ static const struct {
 } mistakes[] = {
 	{ nothing, NULL, HEALTH_OK, "", "" },
 	{ another_holds, NULL, HEALTH_OK, "", "" },
+	{ guard_pauses, "writes-paused", HEALTH_CRITICAL,
+	    "paused writes to mymaster: this node reaches neither", "two thirds" },
+	{ handover_pauses, "writes-paused", HEALTH_WARNING, "a handover", "at most 10 s" },
+	{ failover_pauses, "writes-paused", HEALTH_WARNING, "Sentinel is failing over", "wait" },
+	{ guard_may_not_pause, NULL, HEALTH_OK, "", "" },
+	{ pause_is_refused, NULL, HEALTH_OK, "", "" },
+	{ pause_has_expired, NULL, HEALTH_OK, "", "" },
 	{ maintenance, "maintenance", HEALTH_WARNING, "acquires no VIP",
 	    "svipctl maintenance off" },
 	{ observe, "observe", HEALTH_WARNING, "changes no address", "observe = false" },
@@ -1233,6 +1282,34 @@ an_outage_is_one_problem_that_begins_with_its_effect(void **state)
 }
 
 static void
+a_pause_of_writes_comes_before_the_worst_problem(void **state)
+{
+	const struct causes *all;
+	json_t *status;
+
+	no_majority();
+	handover_pauses();
+	all = problems_find(&input);
+	assert_int_equal(all->n, 2);
+	assert_string_equal(all->cause[0].word, "writes-paused");
+	has(all->cause[1].text, "nobody holds 10.0.0.50", "the outage");
+	status = ask("status");
+	free(shown(status, show_health));
+	assert_int_equal(verdict, HEALTH_CRITICAL);
+	assert_int_equal(
+	    json_integer_value(json_object_get(
+	        json_array_get(json_object_get(status, "instances"), 0), "writes_held_ms")),
+	    2500);
+	json_decref(status);
+
+	set.n_instances = core.end = 2;
+	slot[1].handover_pause_until = NOW + 1;
+	all = problems_find(&input);
+	has(all->cause[0].text, "(writes to 1 more master are paused, too)", "two pauses");
+	assert_string_not_equal(all->cause[1].word, "writes-paused");
+}
+
+static void
 a_failover_is_reported_only_once_it_has_begun(void **state)
 {
 	struct trigger *t = &slot[0].auto_failover.trigger;
@@ -1459,6 +1536,7 @@ main(void)
 		TEST(a_node_that_is_back_with_another_key_may_hold),
 		TEST(a_node_without_a_link_does_not_blame_the_other_hosts),
 		TEST(a_failover_is_reported_only_once_it_has_begun),
+		TEST(a_pause_of_writes_comes_before_the_worst_problem),
 		TEST(a_firewall_is_blamed_last),
 		TEST(a_declined_failover_warns_of_sentinels_own),
 		TEST(every_row_has_its_mistake),

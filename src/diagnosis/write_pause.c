@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Reports a pause of writes by a handover, the write guard or hold-writes. Must not report a pause
+ * that Redis has refused. */
+#include "write_pause.h"
+
+#include "cause_in.h"
+
+/* When the pause of each origin expires; 0: there is none. */
+struct pauses {
+	svip_ms handover, guard, sentinel;
+};
+
+static struct pauses
+pauses_of(const struct report *r, int index)
+{
+	const struct slot *slot = &r->slot[index];
+	struct pauses p = { .handover = slot->handover_pause_until };
+
+	if (r->set->hold_writes && slot->trouble->writes_error[0] == '\0') {
+		p.guard = slot->auto_failover.guard.until;
+		p.sentinel = r->core->inst[index].writes_until;
+	}
+	return p;
+}
+
+svip_ms
+write_pause_left_ms(const struct report *r, int index)
+{
+	struct pauses p = pauses_of(r, index);
+
+	return max_ms(max_ms(p.handover, p.guard), max_ms(p.sentinel, r->now)) - r->now;
+}
+
+static const char *
+guard_next(enum write_guard_reason reason)
+{
+	switch (reason) {
+	case GUARD_ALONE:
+		return "bring the other hosts or Sentinels back, or repair this host's network; at the latest, writes resume after two thirds of Sentinel's down-after-milliseconds";
+	case GUARD_SUSPECT:
+		return "wait a few seconds: svipd resumes writes, or fails over to that replica";
+	case GUARD_MOVING:
+	case GUARD_NONE:
+		break;
+	}
+	return "wait a few seconds: the pause ends when this Redis has become a replica, or the failover is over";
+}
+
+/* A pause for a failover is expected and brief, so it is only a warning. */
+bool
+cause_writes_paused(struct cause *c)
+{
+	enum write_guard_reason reason = c->slot->auto_failover.guard.reason;
+	struct pauses p = pauses_of(c->report, c->index);
+	svip_ms now = c->report->now;
+	const char *why;
+
+	if (p.handover > now) {
+		why = "a handover is moving the master to another host";
+		cause_next(c, "wait: the pause of a handover lasts at most %d s",
+		    HANDOVER_PAUSE_MAX_MS / 1000);
+	} else if (p.guard > now) {
+		why = write_guard_text(reason);
+		cause_next(c, "%s", guard_next(reason));
+		if (reason != GUARD_MOVING)
+			c->severity = CAUSE_CRITICAL;
+	} else if (p.sentinel > now) {
+		why = "Sentinel is failing over, and new writes would be lost";
+		cause_next(c, "wait a few seconds: the pause ends with the failover");
+	} else {
+		return false;
+	}
+	return cause_say(c, "svipd has paused writes to %s: %s", c->conf->name, why);
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Whether this node has paused a master's writes, for whichever reason. */
+#ifndef DIAGNOSIS_WRITE_PAUSE_H
+#define DIAGNOSIS_WRITE_PAUSE_H
+
+#include "report.h"
+
+/* Returns the time until the instance's current CLIENT PAUSE expires, or 0 if there is none. svipd
+ * may end the pause earlier, or renew it. */
+svip_ms write_pause_left_ms(const struct report *, int index);
+
+#endif
