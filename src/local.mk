@@ -53,6 +53,8 @@ libwire_a_SOURCES = \
 	%D%/wire/replication_reply.h \
 	%D%/wire/readiness_reply.c \
 	%D%/wire/readiness_reply.h \
+	%D%/wire/record.c \
+	%D%/wire/record.h \
 	%D%/wire/reply_in.c \
 	%D%/wire/reply_in.h \
 	%D%/wire/resp_reader.c \
@@ -458,6 +460,8 @@ libnode_a_SOURCES = \
 	%D%/node/notify.h \
 	%D%/node/priority_store.c \
 	%D%/node/priority_store.h \
+	%D%/node/records.c \
+	%D%/node/records.h \
 	%D%/node/redis.c \
 	%D%/node/redis.h \
 	%D%/node/replica_lag.c \

@@ -237,6 +237,7 @@ unit_tests = \
 	%D%/unit/test_rconn \
 	%D%/unit/test_readiness \
 	%D%/unit/test_readiness_reply \
+	%D%/unit/test_records \
 	%D%/unit/test_released \
 	%D%/unit/test_replication_reply \
 	%D%/unit/test_status_json \

@@ -7,16 +7,12 @@
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "records.h"
 #include "redis/redis_server.h"
 
 /* Keys of heartbeat words (doc/PROTOCOL.md). */
 #define KEY_PAUSE 0x7376697070617573u   /* "svippaus" */
 #define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */
-/* The id of a heartbeat record. */
-#define RECORD_POSITION 0x706f736974696f6eu /* "position", XOR the instance's id */
-
-static bool unsent[SVIP_INSTANCES_MAX]; /* the master's latest position */
-static int n_unsent;
 
 /* A counter, and in its lowest bit whether auto-failover is paused. The greatest value wins. */
 static uint64_t pause_word;
@@ -93,6 +89,20 @@ auto_failover_say(struct heartbeat *hb)
 
 /* ---- the master's position ---- */
 
+static bool
+fill_position(int s, struct record *r)
+{
+	const struct dataset_log *log = &auto_failover_of(s)->positions;
+
+	if (log->n == 0 || log->history == 0)
+		return false;
+	r->position = (struct record_position){ .epoch = log->epoch,
+		.history = log->history,
+		.offset = log->sample[log->n - 1].offset,
+		.age_ms = clock_ms() - log->sample[log->n - 1].at };
+	return true;
+}
+
 static void
 on_position(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
@@ -110,8 +120,7 @@ on_position(int s, svip_ms asked, const struct replication_info *info, enum repl
 	dataset_read(&data, info);
 	dataset_log_add(&a->positions, a->trigger.epoch, &data.at, asked);
 	a->keys = data.keys;
-	n_unsent += !unsent[s];
-	unsent[s] = true;
+	records_queue(RECORD_POSITION, s, fill_position);
 }
 
 void
@@ -128,56 +137,21 @@ auto_failover_poll_position(int s, svip_ms now)
 	(void)redis_server_info(d->redis, s, INFO_ALL, on_position);
 }
 
-bool
-auto_failover_has_records(void)
-{
-	return n_unsent > 0;
-}
-
-void
-auto_failover_put_records(struct heartbeat *hb)
-{
-	const struct context *d = context_get();
-	int room = hb_instances_fit(hb->n_echoes, hb->joint);
-
-	for (int s = 0; n_unsent > 0 && hb->n_instances < room; s++) {
-		const struct dataset_log *log = &d->slot[s].auto_failover.positions;
-
-		if (!unsent[s])
-			continue;
-		unsent[s] = false;
-		n_unsent--;
-		if (!d->core.inst[s].used || log->n == 0 || log->history == 0)
-			continue;
-		hb->instance[hb->n_instances++] =
-		    (struct hb_instance){ .id = d->slot[s].conf->id ^ RECORD_POSITION,
-			    .claim_epoch = log->epoch,
-			    .claim_id = log->history,
-			    .yield_epoch = log->sample[log->n - 1].offset,
-			    .yield_id = (uint64_t)(clock_ms() - log->sample[log->n - 1].at) + 1 };
-	}
-}
-
 static void
 hear_positions(const struct heartbeat *hb)
 {
-	const struct core *c = &context_get()->core;
-	int s = 0;
+	struct records_reader r = { 0 };
 
-	/* Positions have datagrams of their own. */
-	for (const struct hb_instance *r = hb->instance; r < hb->instance + hb->n_instances; r++) {
-		struct auto_failover *a;
+	while (records_next(&r, hb, RECORD_POSITION)) {
+		const struct record_position *p = &r.record.position;
+		struct auto_failover *a = auto_failover_of(r.instance);
 
-		s = core_find(c, r->id ^ RECORD_POSITION, s);
-		if (s == -1)
-			return;
-		a = auto_failover_of(s);
-		/* A former master goes on until it learns of its successor. */
-		if (r->yield_id > 0 && r->yield_id < INT32_MAX &&
-		    r->claim_epoch >= a->trigger.epoch)
-			dataset_log_add(&a->positions, r->claim_epoch,
-			    &(struct position){ r->claim_id, r->yield_epoch },
-			    clock_ms() - (svip_ms)r->yield_id);
+		/* A former master goes on until it learns of its successor. The age was rounded
+		 * down. */
+		if (p->epoch >= a->trigger.epoch)
+			dataset_log_add(&a->positions, p->epoch,
+			    &(struct position){ p->history, p->offset },
+			    clock_ms() - p->age_ms - 1);
 	}
 }
 

@@ -14,8 +14,6 @@ void auto_failover_pause(bool);  /* the next heartbeat tells the other nodes */
 
 /* On the master's node: reads the position of its Redis if that is due, for the next heartbeat. */
 void auto_failover_poll_position(int instance, svip_ms now);
-bool auto_failover_has_records(void);
-void auto_failover_put_records(struct heartbeat *); /* as many as fit into an empty one */
 
 void auto_failover_say(struct heartbeat *);
 void auto_failover_heard(int node, const struct heartbeat *); /* one that the core has accepted */

@@ -15,16 +15,15 @@
 #include "client_probe.h"
 #include "context.h"
 #include "endpoints.h"
-#include "loss_watch.h"
 #include "movers.h"
 #include "net/heartbeat_io.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "records.h"
 #include "redis.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
-#include "steering_share.h"
 
 enum {
 	SEND_EARLY = HB_INSTANCES_MAX, /* instances with news; fewer wait for the end of the turn */
@@ -54,15 +53,15 @@ marked(const bool *marks, int from)
 	return at != NULL ? (int)(at - marks) : -1;
 }
 
-/* Records of one kind, in datagrams without instances. */
+/* Sends the queued records, in datagrams without instances. */
 static void
-send_records(struct heartbeat *hb, bool (*has)(void), void (*put)(struct heartbeat *))
+send_records(struct heartbeat *hb)
 {
 	struct core *c = &context_get()->core;
 
-	while (has()) {
+	while (records_queued()) {
 		(void)core_heartbeat(c, c->end, clock_ms(), clock_us(), hb);
-		put(hb);
+		records_put(hb);
 		heartbeat_io_send(hb);
 	}
 }
@@ -85,9 +84,7 @@ events_send(bool all)
 		heartbeat_io_send(&hb);
 		i = all && next < d->core.end ? next : marked(to_send, next);
 	}
-	send_records(&hb, auto_failover_has_records, auto_failover_put_records);
-	send_records(&hb, steering_share_has_records, steering_share_put_records);
-	send_records(&hb, loss_watch_has_records, loss_watch_put_records);
+	send_records(&hb);
 	memset(to_send, 0, sizeof(to_send));
 	n_to_send = 0;
 }

@@ -9,9 +9,8 @@
 #include "ipc/tally.h"
 #include "move_log.h"
 #include "os/clock.h"
+#include "records.h"
 #include "redis/redis_server.h"
-
-#define RECORD_END 0x7772697465656e64u /* "writeend", XOR the instance's id */
 
 enum {
 	POLL_MS = 700,    /* unless auto-failover's samples come sooner */
@@ -27,13 +26,12 @@ static struct watch {
 	int64_t previous_us; /* of the record before */
 
 	/* The local Redis, since it was last that master. */
-	bool tracking, unsent;
+	bool tracking;
 	struct move own;
 	struct loss_track track;
 	svip_ms polled, sent;
 } watches[SVIP_INSTANCES_MAX];
 
-static int n_unsent;
 static uint64_t greeted[SVIP_NODES_MAX]; /* incarnations */
 
 static struct watch *
@@ -42,7 +40,7 @@ watch_of(int s)
 	uint64_t id = context_get()->core.inst[s].id;
 
 	if (watches[s].id != id)
-		watches[s] = (struct watch){ .id = id, .unsent = watches[s].unsent };
+		watches[s] = (struct watch){ .id = id };
 	return &watches[s];
 }
 
@@ -59,13 +57,26 @@ note_end(struct move *m, const struct loss_end *end)
 
 /* ---- the local Redis ---- */
 
+static bool
+fill_end(int s, struct record *r)
+{
+	const struct move *own = &watch_of(s)->own;
+
+	r->write_end = (struct record_write_end){ .epoch = own->epoch,
+		.history = own->end.history,
+		.least = own->end.least,
+		.most = own->end.most,
+		.rate = own->end.rate,
+		.final = own->end.final };
+	return own->end.history != 0;
+}
+
 static void
-send_end(struct watch *w)
+send_end(int s, struct watch *w)
 {
 	if (w->own.end.history == 0)
 		return;
-	n_unsent += !w->unsent;
-	w->unsent = true;
+	records_queue(RECORD_WRITE_END, s, fill_end);
 	w->sent = clock_ms();
 }
 
@@ -104,7 +115,7 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 		return;
 	if (!note_end(&w->own, &w->track.end))
 		return;
-	send_end(w);
+	send_end(s, w);
 	if (w->me) {
 		(void)note_end(&w->master, &w->own.end);
 		return;
@@ -209,66 +220,32 @@ loss_watch_tick(int s)
 	if (w->tracking && now - w->polled >= POLL_MS)
 		poll_redis(s, w);
 	if (w->me && now - w->sent >= REPEAT_MS)
-		send_end(w);
+		send_end(s, w);
 }
 
 /* ---- heartbeats ---- */
 
-bool
-loss_watch_has_records(void)
-{
-	return n_unsent > 0;
-}
-
-void
-loss_watch_put_records(struct heartbeat *hb)
-{
-	const struct core *core = &context_get()->core;
-	int room = hb_instances_fit(hb->n_echoes, hb->joint);
-
-	for (int s = 0; n_unsent > 0 && hb->n_instances < room; s++) {
-		struct watch *w = &watches[s];
-		const struct loss_end *end = &w->own.end;
-		uint64_t span = end->most - end->least;
-
-		if (!w->unsent)
-			continue;
-		w->unsent = false;
-		n_unsent--;
-		if (!core->inst[s].used || end->history == 0)
-			continue;
-		if (end->least == 0 || span > UINT32_MAX)
-			span = UINT32_MAX;
-		hb->instance[hb->n_instances++] = (struct hb_instance){ .id = w->id ^ RECORD_END,
-			.claim_epoch = w->own.epoch,
-			.claim_id = end->history,
-			.yield_epoch = end->most,
-			.yield_id = span << 32 | end->rate << 2 | (end->final ? 3u : 1u) };
-	}
-}
-
 static void
-hear_end(int node, int s, const struct hb_instance *r)
+hear_end(int node, int s, const struct record_write_end *r)
 {
 	struct watch *w = watch_of(s);
-	uint64_t span = r->yield_id >> 32;
-	const struct loss_end end = { .history = r->claim_id,
-		.least = span == UINT32_MAX || span > r->yield_epoch ? 0 : r->yield_epoch - span,
-		.most = r->yield_epoch,
-		.rate = (uint32_t)r->yield_id >> 2,
-		.final = (r->yield_id & 2) != 0 };
+	const struct loss_end end = { .history = r->history,
+		.least = r->least,
+		.most = r->most,
+		.rate = r->rate,
+		.final = r->final };
 	struct move former = { .wall_us = w->previous_us,
-		.epoch = r->claim_epoch,
+		.epoch = r->epoch,
 		.to = context_get()->set->node[node],
 		.gap_ms = -1 };
 	const struct slot_epochs *epochs = &context_get()->slot[s].epochs;
 
-	if (!w->named || end.most > INT64_MAX)
+	if (!w->named)
 		return;
-	if (r->claim_epoch == w->master.epoch && svip_addr_same(&former.to, &w->master.to))
+	if (r->epoch == w->master.epoch && svip_addr_same(&former.to, &w->master.to))
 		(void)note_end(&w->master, &end);
 	/* Its svipd may stop after a handover, before its own records have been sent. */
-	else if (epochs->follows && r->claim_epoch == epochs->previous && note_end(&former, &end))
+	else if (epochs->follows && r->epoch == epochs->previous && note_end(&former, &end))
 		move_log_put(s, &former);
 }
 
@@ -276,18 +253,15 @@ void
 loss_watch_heard(int node, const struct heartbeat *hb)
 {
 	const struct core *core = &context_get()->core;
+	struct records_reader r = { 0 };
 
 	if (greeted[node] != hb->incarnation) { /* it has missed the records so far */
 		greeted[node] = hb->incarnation;
 		CORE_EACH(s, core) {
 			if (watch_of(s)->me)
-				send_end(watch_of(s));
+				send_end(s, watch_of(s));
 		}
 	}
-	for (int k = 0, s = 0; k < hb->n_instances; k++) {
-		s = core_find(core, hb->instance[k].id ^ RECORD_END, s);
-		if (s == -1)
-			return;
-		hear_end(node, s, &hb->instance[k]);
-	}
+	while (records_next(&r, hb, RECORD_WRITE_END))
+		hear_end(node, r.instance, &r.record.write_end);
 }

@@ -18,9 +18,6 @@ void loss_watch_poll(int instance);
 /* A plain INFO of the local Redis that was read anyway. */
 void loss_watch_sample(int instance, svip_ms asked, const struct replication_info *);
 
-/* Heartbeat records (doc/PROTOCOL.md), in datagrams of their own. */
-bool loss_watch_has_records(void);
-void loss_watch_put_records(struct heartbeat *);
-void loss_watch_heard(int node, const struct heartbeat *);
+void loss_watch_heard(int node, const struct heartbeat *); /* one that the core has accepted */
 
 #endif

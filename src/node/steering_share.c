@@ -4,8 +4,7 @@
 
 #include "context.h"
 #include "os/clock.h"
-
-#define RECORD_STEERING 0x7374656572696e67u /* "steering", XOR the instance's id */
+#include "records.h"
 
 enum {
 	REFRESH_MS = 2000,
@@ -14,7 +13,7 @@ enum {
 	REQUEST_VALID_MS = 6 * STEERING_REPEAT_MS, /* in case its withdrawal is lost */
 };
 
-struct record {
+struct report {
 	uint64_t epoch, run_id;
 	unsigned flags;
 	uint64_t incarnation; /* of the peer; it also tells when nodes have got new numbers */
@@ -22,20 +21,26 @@ struct record {
 	svip_ms changed;      /* this node's flags */
 };
 
-static struct record own[SVIP_INSTANCES_MAX], heard[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
+static struct report own[SVIP_INSTANCES_MAX], heard[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
 static uint64_t greeted[SVIP_NODES_MAX]; /* the incarnation that has been sent all records */
-static bool unsent[SVIP_INSTANCES_MAX];
-static int n_unsent;
+
+static bool
+fill(int s, struct record *r)
+{
+	own[s].at = clock_ms();
+	r->steering = (struct record_steering){ .epoch = own[s].epoch,
+		.run_id = own[s].run_id,
+		.flags = own[s].flags | STEERING_PRESENT };
+	return true;
+}
 
 static void
 mark(int s)
 {
 	const struct settings *set = context_get()->set;
 
-	if (set->observe || set->n_nodes == 1)
-		return;
-	n_unsent += !unsent[s];
-	unsent[s] = true;
+	if (!set->observe && set->n_nodes > 1)
+		records_queue(RECORD_STEERING, s, fill);
 }
 
 static void
@@ -68,7 +73,7 @@ steering_share_request(int s, uint64_t epoch, uint64_t run_id)
 void
 steering_share_forget(int s)
 {
-	own[s] = (struct record){ .flags = 0 };
+	own[s] = (struct report){ .flags = 0 };
 	for (int node = 0; node < context_get()->core.conf.n_nodes; node++)
 		heard[node][s] = own[s];
 }
@@ -99,61 +104,31 @@ steering_share_repeat(svip_ms now)
 }
 
 bool
-steering_share_has_records(void)
-{
-	return n_unsent > 0;
-}
-
-void
-steering_share_put_records(struct heartbeat *hb)
-{
-	const struct context *d = context_get();
-	int room = hb_instances_fit(hb->n_echoes, hb->joint);
-
-	for (int s = 0; n_unsent > 0 && hb->n_instances < room; s++) {
-		if (!unsent[s])
-			continue;
-		unsent[s] = false;
-		n_unsent--;
-		if (!d->core.inst[s].used)
-			continue;
-		own[s].at = clock_ms();
-		hb->instance[hb->n_instances++] =
-		    (struct hb_instance){ .id = d->slot[s].conf->id ^ RECORD_STEERING,
-			    .claim_epoch = own[s].epoch,
-			    .claim_id = own[s].run_id,
-			    .yield_id = own[s].flags | STEERING_PRESENT };
-	}
-}
-
-bool
 steering_share_heard(int node, const struct heartbeat *hb)
 {
+	struct records_reader r = { 0 };
 	bool requests = false;
-	int s = 0;
 
 	if (greeted[node] != hb->incarnation) {
 		greeted[node] = hb->incarnation;
 		mark_all();
 	}
-	for (const struct hb_instance *r = hb->instance; r < hb->instance + hb->n_instances; r++) {
-		int found = core_find(&context_get()->core, r->id ^ RECORD_STEERING, s);
+	while (records_next(&r, hb, RECORD_STEERING)) {
+		const struct record_steering *said = &r.record.steering;
+		struct report *last = &heard[node][r.instance];
 
-		/* These records have datagrams of their own: most others end here at once. */
-		if (found == -1 && (r->yield_id == 0 || r->yield_epoch != 0))
-			break;
-		if (found == -1)
-			continue;
-		s = found;
-		requests |= r->claim_id != 0 || heard[node][s].run_id != 0;
-		heard[node][s] = (struct record){ r->claim_epoch, r->claim_id,
-			(unsigned)r->yield_id, hb->incarnation, clock_ms(), 0 };
+		requests |= said->run_id != 0 || last->run_id != 0;
+		*last = (struct report){ .epoch = said->epoch,
+			.run_id = said->run_id,
+			.flags = said->flags,
+			.incarnation = hb->incarnation,
+			.at = clock_ms() };
 	}
 	return requests;
 }
 
 /* NULL: there is none that counts. */
-static const struct record *
+static const struct report *
 record_of(int s, int node)
 {
 	const struct core *c = &context_get()->core;
@@ -169,7 +144,7 @@ record_of(int s, int node)
 unsigned
 steering_share_flags(int s, int node)
 {
-	const struct record *r = record_of(s, node);
+	const struct report *r = record_of(s, node);
 
 	return r != NULL ? r->flags | STEERING_PRESENT : 0;
 }
@@ -177,7 +152,7 @@ steering_share_flags(int s, int node)
 uint64_t
 steering_share_requested(int s, int node, uint64_t *epoch)
 {
-	const struct record *r = record_of(s, node);
+	const struct report *r = record_of(s, node);
 
 	if (r == NULL || (r != &own[s] && clock_ms() - r->at > REQUEST_VALID_MS))
 		return 0;

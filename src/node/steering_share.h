@@ -28,9 +28,6 @@ void steering_share_forget(int instance); /* with what the peers said; it is bei
  * while it returns true: this node has a request. */
 bool steering_share_repeat(svip_ms now);
 
-bool steering_share_has_records(void);
-void steering_share_put_records(struct heartbeat *); /* as many as fit into an empty one */
-
 /* ---- any node's, this one included ---- */
 
 /* A heartbeat that the core has accepted. True: it begins, repeats or withdraws a request. */

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Converts records to and from the four numbers that an instance has for its claim and its yield.
+ * The layouts of released kinds must never change. */
+#include "record.h"
+
+enum { WRITE_END_PRESENT = 1 << 0, WRITE_END_FINAL = 1 << 1, WRITE_END_RATE_SHIFT = 2 };
+
+#define NO_SPAN UINT32_MAX
+
+/* Named by their byte offsets in doc/PROTOCOL.md. The heartbeat's encoder clears at24 if at32 is 0,
+ * and at40 if at48 is 0. */
+struct fields {
+	uint64_t at24, at32, at40, at48;
+};
+
+uint64_t
+record_id(enum record_kind kind, uint64_t id)
+{
+	static const uint64_t masks[RECORD_KINDS] = {
+		[RECORD_POSITION] = 0x706f736974696f6eu,  /* "position" */
+		[RECORD_STEERING] = 0x7374656572696e67u,  /* "steering" */
+		[RECORD_WRITE_END] = 0x7772697465656e64u, /* "writeend" */
+	};
+
+	return id ^ masks[kind];
+}
+
+static struct fields
+put_position(const struct record_position *p)
+{
+	return (struct fields){ p->epoch, p->history, p->offset, (uint64_t)p->age_ms + 1 };
+}
+
+static bool
+get_position(const struct fields *f, struct record_position *p)
+{
+	if (f->at48 == 0 || f->at48 >= INT32_MAX)
+		return false;
+	*p = (struct record_position){ f->at24, f->at32, f->at40, (svip_ms)f->at48 - 1 };
+	return true;
+}
+
+static struct fields
+put_steering(const struct record_steering *s)
+{
+	return (struct fields){ s->epoch, s->run_id, 0, s->flags };
+}
+
+static bool
+get_steering(const struct fields *f, struct record_steering *s)
+{
+	*s = (struct record_steering){ f->at24, f->at32, (unsigned)f->at48 };
+	return true;
+}
+
+static struct fields
+put_write_end(const struct record_write_end *e)
+{
+	uint64_t span = e->most - e->least;
+
+	if (e->least == 0 || span > NO_SPAN)
+		span = NO_SPAN;
+	return (struct fields){ e->epoch, e->history, e->most,
+		span << 32 | e->rate << WRITE_END_RATE_SHIFT | (e->final ? WRITE_END_FINAL : 0u) |
+		    WRITE_END_PRESENT };
+}
+
+static bool
+get_write_end(const struct fields *f, struct record_write_end *e)
+{
+	uint64_t span = f->at48 >> 32;
+
+	*e = (struct record_write_end){ .epoch = f->at24,
+		.history = f->at32,
+		.least = span == NO_SPAN || span > f->at40 ? 0 : f->at40 - span,
+		.most = f->at40,
+		.rate = (uint32_t)f->at48 >> WRITE_END_RATE_SHIFT,
+		.final = (f->at48 & WRITE_END_FINAL) != 0 };
+	return e->most <= INT64_MAX;
+}
+
+struct hb_instance
+record_encode(const struct record *r, uint64_t instance_id)
+{
+	struct fields f = { 0 };
+
+	switch (r->kind) {
+	case RECORD_POSITION:
+		f = put_position(&r->position);
+		break;
+	case RECORD_STEERING:
+		f = put_steering(&r->steering);
+		break;
+	case RECORD_WRITE_END:
+		f = put_write_end(&r->write_end);
+		break;
+	case RECORD_KINDS:
+		break;
+	}
+	return (struct hb_instance){ .id = record_id(r->kind, instance_id),
+		.claim_epoch = f.at24,
+		.claim_id = f.at32,
+		.yield_epoch = f.at40,
+		.yield_id = f.at48 };
+}
+
+bool
+record_decode(enum record_kind kind, const struct hb_instance *in, struct record *r)
+{
+	const struct fields f = { in->claim_epoch, in->claim_id, in->yield_epoch, in->yield_id };
+
+	r->kind = kind;
+	switch (kind) {
+	case RECORD_POSITION:
+		return get_position(&f, &r->position);
+	case RECORD_STEERING:
+		return get_steering(&f, &r->steering);
+	case RECORD_WRITE_END:
+		return get_write_end(&f, &r->write_end);
+	case RECORD_KINDS:
+		break;
+	}
+	return false;
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The records that nodes exchange about an instance besides its state (doc/PROTOCOL.md). Each is
+ * encoded as an instance whose id no instance has, so that older releases skip it. Does no I/O.
+ */
+#ifndef WIRE_RECORD_H
+#define WIRE_RECORD_H
+
+#include <svip/heartbeat.h>
+
+enum record_kind { RECORD_POSITION, RECORD_STEERING, RECORD_WRITE_END, RECORD_KINDS };
+
+/* How much the sender's master has written. */
+struct record_position {
+	uint64_t epoch;
+	uint64_t history; /* hash of the replication id; not 0 */
+	uint64_t offset;
+	svip_ms age_ms; /* since Redis was asked */
+};
+
+/* Whether the sender can be the target of a failover, and which Redis it wants promoted. */
+struct record_steering {
+	uint64_t epoch;  /* of the master that is to be replaced */
+	uint64_t run_id; /* hash of it; 0: there is no request */
+	unsigned flags;  /* enum steering_flag */
+};
+
+/* Where the clients' writes end in the replication stream of the sender's master. */
+struct record_write_end {
+	uint64_t epoch, history;
+	uint64_t least; /* a write ends at this offset or later; 0: none is known */
+	uint64_t most;  /* no write ends after this offset */
+	uint32_t rate;  /* in bytes a second; below 2^30 */
+	bool final;     /* that Redis is a replica now */
+};
+
+struct record {
+	enum record_kind kind;
+	union {
+		struct record_position position;
+		struct record_steering steering;
+		struct record_write_end write_end;
+	};
+};
+
+/* Converts an instance's id to the id of its record of this kind, or back. */
+uint64_t record_id(enum record_kind, uint64_t id);
+
+/* Encodes a record about the instance with this id. */
+struct hb_instance record_encode(const struct record *, uint64_t instance_id);
+
+/* Decodes a record of this kind. Returns false if a value is out of range. */
+bool record_decode(enum record_kind, const struct hb_instance *, struct record *);
+
+#endif
