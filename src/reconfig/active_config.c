@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Opens the I/O modules, and tells it and the core of instances and settings. An
- * instance whose interface and addresses stay the same keeps its hold untouched. Must not judge the
- * settings: the caller has done so. */
+/*
+ * Opens the I/O modules, and passes instances and settings to them and to the core. An instance
+ * whose interface and addresses stay the same keeps its hold. Must not validate the settings: the
+ * caller has done so.
+ */
 #include "active_config.h"
 
 #include <assert.h>
@@ -45,9 +47,12 @@
 static void (*after_heartbeat)(void);
 
 enum {
-	/* Resetting clients' connections may take a fifth of the lease: leases of other instances
-	 * have to be renewed meanwhile. And never so long that the kernel ends svipd as a runaway
-	 * (REALTIME_RUNAWAY_MS). 10,000 connections take 70 to 290 ms. */
+	/*
+	 * Resetting clients' connections may take at most a fifth of the lease, because other
+	 * instances' leases must still be renewed. It must also end before the kernel kills svipd
+	 * for using too much real-time CPU (REALTIME_RUNAWAY_MS). 10,000 connections take 70 to 290
+	 * ms.
+	 */
 	RESET_PART = 5,
 	RESET_MOST_MS = 300,
 };
@@ -78,7 +83,7 @@ active_config_add(int s, const struct set_instance *conf)
 	struct slot *slot = &d->slot[s];
 
 	*slot = (struct slot){ .conf = conf, .trouble = &d->trouble[s] };
-	if (trouble_any(slot->trouble)) /* of one that had this number before */
+	if (trouble_any(slot->trouble)) /* left by an earlier instance with this index */
 		memset(slot->trouble, 0, sizeof(*slot->trouble));
 	memcpy(slot->name, conf->name, sizeof(conf->name));
 	vip_add(s, conf->interface, conf->address, conf->n_addresses);
@@ -103,8 +108,11 @@ active_config_ends(int i, const struct settings *new)
 	       !change_same_addresses(was, conf);
 }
 
-/* After EV_FORGET. The packet filter will forget the addresses, so they must be gone first, even if
- * other holds end while this waits. That is rare: a reload begins when the kernel is free. */
+/*
+ * Removes an instance after EV_FORGET. The nftables rules will no longer cover its addresses, so
+ * this waits until they are gone, even if other leases expire meanwhile. That is rare, because a
+ * reload starts only when the kernel's lock is free.
+ */
 static void
 take_away(struct context *d, int s)
 {
@@ -131,7 +139,7 @@ take_away(struct context *d, int s)
 	core_remove(&d->core, s);
 }
 
-/* ---- all ---- */
+/* ---- all instances ---- */
 
 void
 active_config_tell_io(void)
@@ -168,7 +176,7 @@ active_config_tell_io(void)
 
 		slot->conf = change_find(set, slot->conf->id);
 		assert(slot->conf != NULL);
-		if (!set->hold_writes) /* nobody asks for that any more */
+		if (!set->hold_writes) /* writes are no longer paused, so clear the error */
 			trouble_say(slot->trouble->writes_error, "");
 		redis_server_move(d->redis, i, &slot->conf->redis);
 		set_resets(d, i);
@@ -203,7 +211,7 @@ active_config_put(struct settings *new)
 		if (active_config_ends(i, new))
 			events_post(.kind = EV_FORGET, .instance = i);
 	}
-	/* not only at the end of this turn, as usual: these instances are removed now */
+	/* Remove the addresses now, not at the end of the loop iteration as usual. */
 	vip_confirm();
 	CORE_EACH(i, &d->core) {
 		if (active_config_ends(i, new))
@@ -241,7 +249,7 @@ active_config_tell_absent(const struct settings *next)
 		core_absent(&d->core, absent, clock_ms());
 }
 
-/* ---- life ---- */
+/* ---- setup ---- */
 
 static bool
 on_heard(int node, const struct heartbeat *hb)

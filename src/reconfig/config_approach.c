@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Chooses the way to the pending file: an ordinary change, or first a way out of another. Must not
- * withdraw before an ordinary change has had its time. */
+/*
+ * Chooses how to reach the pending file: by an ordinary change, or by first leaving another change.
+ * Must not withdraw before an ordinary change has had time to finish.
+ */
 #include "config_approach.h"
 
 #include "active_config.h"
@@ -16,13 +18,16 @@
 
 enum {
 	SELDOM_MS = 600000,
-	/* a holder waits so many times as long as a standby, which goes first */
+	/* a holder waits this many times as long as a standby */
 	HOLDER_PATIENCE = 3,
 };
 
 static uint64_t beginning; /* stamp of the file that a change is about to begin with */
 
-/* The lists of the old configuration and of `next` fit into the core together. */
+/*
+ * Returns true if the Sentinels and nodes of the old configuration and of `next` together are
+ * within the core's limits.
+ */
 static bool
 can_join(const struct context *d, const struct settings *next, const char **why)
 {
@@ -33,7 +38,10 @@ can_join(const struct context *d, const struct settings *next, const char **why)
 	return fits;
 }
 
-/* FILE.before is there now. It goes again if the change doesn't begin. */
+/*
+ * Starts the change once FILE.before is stored. If it does not start, a later tick removes that
+ * file.
+ */
 static void
 on_begun(void)
 {
@@ -41,12 +49,15 @@ on_begun(void)
 	const char *why;
 
 	if (d->file == NULL || d->next != NULL || config_store_stamp(d->file) != beginning)
-		return; /* the file has been taken back meanwhile, or is another one */
+		return; /* FILE has been reverted or replaced meanwhile */
 	if (!config_joint_begin(d, d->file, &why))
 		log_error("the configuration change cannot begin: %s", why);
 }
 
-/* Under the serial that another node has begun it with, or a greater one than any node has. */
+/*
+ * Stores the start of the change to the pending file. It uses the serial of a peer that has already
+ * started that change, or else one above all known serials.
+ */
 static void
 store_begin(const struct context *d)
 {
@@ -65,7 +76,10 @@ store_begin(const struct context *d)
 	config_store_begin(d->file, on_begun);
 }
 
-/* A peer runs the pending file already, and takes nothing because of this node. */
+/*
+ * Returns true if a peer already runs the pending file, and cannot acquire because this node's
+ * configuration differs.
+ */
 static bool
 blocks_a_peer(const struct context *d)
 {
@@ -79,9 +93,10 @@ blocks_a_peer(const struct context *d)
 	return false;
 }
 
-/* The pending file has been out of reach for longer than the nodes can be out of step in a change
- * that goes well. Standbys act first, and holders one after the other, as that may cost their
- * addresses. */
+/*
+ * Returns true if the pending file has been stuck for longer than a normal change takes. Standbys
+ * time out first. Holders follow one at a time, because the next step may cost their addresses.
+ */
 static bool
 patience_over(const struct context *d)
 {

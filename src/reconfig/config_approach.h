@@ -8,8 +8,10 @@
 /* Takes the next step towards the pending file, which must exist. Stores at most one file. */
 void config_approach_step(struct context *);
 
-/* Peers count this node only at their serial or a greater one. So it takes the serial of those who
- * are changing to its configuration, and exceeds that of those who want to abandon another one. */
+/*
+ * Raises this node's serial where peers wait for that. It adopts the serial of peers that are
+ * changing to its configuration, and exceeds the serial of peers that want to abandon a change.
+ */
 void config_approach_serial(struct context *);
 
 #endif

@@ -16,7 +16,7 @@
 #include "os/log.h"
 #include "pending.h"
 
-/* The active settings without the next configuration's safety part. NULL: out of memory. */
+/* Returns a copy of the active settings with the old safety part, or NULL if out of memory. */
 static struct settings *
 old_alone(const struct context *d)
 {
@@ -37,7 +37,7 @@ on_abandoned(void)
 		return;
 	log_notice("the change to configuration %llu cannot finish, and is abandoned",
 	    (unsigned long long)d->next->serial);
-	if (d->file == NULL) /* FILE is that of the change again */
+	if (d->file == NULL) /* the abandoned configuration is FILE, so it is pending again */
 		d->file = change_both(d->next, d->next, &(const char *){ NULL });
 	config_joint_end(d, old);
 	if (d->file != NULL)
@@ -54,8 +54,10 @@ on_withdrawn(void)
 	const char *why;
 
 	if (d->next != NULL && d->core.joint.cancelled == CORE_CANCEL_NO) {
-		/* Unless it had withdrawn, `config apply` has begun a change meanwhile, and
-		 * rewritten FILE.before. */
+		/*
+		 * Either this node started withdrawn and is in its change already, or `config
+		 * apply` has started a change meanwhile and rewritten FILE.before.
+		 */
 		return;
 	}
 	next = change_both(file, file, &why);
@@ -69,7 +71,7 @@ on_withdrawn(void)
 	if (old != NULL)
 		config_joint_end(d, old);
 	if (!config_joint_begin(d, next, &why))
-		abort(); /* the same: config_approach.c has checked the lists */
+		abort(); /* out of memory too: config_approach.c has checked the lists */
 }
 
 void
@@ -84,7 +86,7 @@ config_cancel_store(const struct context *d, bool withdraw)
 	settings_free(old);
 }
 
-/* A peer of an earlier release is in another change, which it cannot leave. */
+/* Returns true if a peer is in a different change, and its release is too old to abandon it. */
 static bool
 old_release_blocks(const struct context *d)
 {

@@ -11,8 +11,10 @@
  * unless this node has started withdrawn. */
 void config_cancel_store(const struct context *, bool withdraw);
 
-/* Holds nothing from now on, and goes to the pending file from whatever is active. Does nothing
- * while the core or a peer of an earlier release forbids that. */
+/*
+ * Withdraws this node: it holds nothing until it has changed to the pending file. Does nothing
+ * while the core or a peer running an older release prevents that.
+ */
 void config_cancel_withdraw(struct context *);
 
 #endif

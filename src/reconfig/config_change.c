@@ -31,12 +31,12 @@
 enum change_state {
 	CHANGE_STABLE,      /* one configuration is active, and it is FILE's */
 	CHANGE_PENDING,     /* one is active, and FILE waits for the other nodes */
-	CHANGE_LEFTOVER,    /* one is active, but FILE.before exists and has to go */
+	CHANGE_LEFTOVER,    /* one is active, but FILE.before exists and must be removed */
 	CHANGE_JOINT,       /* both are active, and some node may still have the old one alone */
-	CHANGE_COMMITTING,  /* no node has: the new one is to be stored as the only one */
+	CHANGE_COMMITTING,  /* all nodes have the new one: store it as the only one */
 	CHANGE_COMMITTED,   /* that is stored: the core may drop the old one */
-	CHANGE_ABANDONING,  /* it cannot finish: the return to the old one is to be stored */
-	CHANGE_WITHDRAWING, /* it cannot finish: that this node holds nothing is to be stored */
+	CHANGE_ABANDONING,  /* the change cannot finish: store the return to the old one */
+	CHANGE_WITHDRAWING, /* the change cannot finish: store that this node holds nothing */
 };
 
 static enum change_state
@@ -55,7 +55,7 @@ state_of(const struct context *d)
 	return config_store_has_before() ? CHANGE_COMMITTING : CHANGE_COMMITTED;
 }
 
-/* All nodes have the pending file, and its addresses are not active here yet. */
+/* Returns true if all nodes have the pending file, and its addresses are not active here yet. */
 static bool
 addresses_due(const struct context *d)
 {
@@ -75,7 +75,7 @@ config_change_addresses(void)
 		log_notice("all nodes have %s: its virtual addresses are active", d->options.file);
 }
 
-/* Has at most one file stored. Unless `calm`, only what has been decided already. */
+/* Stores at most one file for the next step. Unless `calm`, it starts and commits no change. */
 static void
 store_step(struct context *d, bool calm)
 {
@@ -98,7 +98,7 @@ store_step(struct context *d, bool calm)
 	case CHANGE_COMMITTED:
 		break;
 	}
-	/* The peers activate the addresses first, and could not join a change that began before. */
+	/* Activate the addresses first, as the peers do, or they could not join the change. */
 	if (!config_store_active(config_peers_heard()) && calm && d->file != NULL &&
 	    !addresses_due(d))
 		config_approach_step(d);

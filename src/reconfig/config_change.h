@@ -7,7 +7,7 @@
 /* With each heartbeat: begins, ends or abandons a change, and keeps on disk what is active. */
 void config_change_tick(void);
 
-/* A peer's heartbeat has arrived, which a pending file may have waited for. */
+/* Schedules a tick after a peer's heartbeat, in case a pending file was waiting for it. */
 void config_change_heard(void);
 
 /* Activates the virtual addresses of the pending file if all nodes have it. They need no joint

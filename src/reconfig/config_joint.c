@@ -108,8 +108,10 @@ config_joint_begin(struct context *d, struct settings *next, const char **why)
 	return true;
 }
 
-/* Keeps what nodes have found of clients, under the nodes' new numbers. Those that stay have the
- * same order as before. */
+/*
+ * Moves the peers' client probe results to the nodes' new indexes. The remaining nodes keep their
+ * order, so this can be done in place.
+ */
 static void
 keep_found(struct clients *c, const struct settings *both, const struct settings *next)
 {
@@ -125,14 +127,15 @@ config_joint_end(struct context *d, struct settings *set)
 {
 	struct settings *both = d->set;
 
-	/* Sentinels get other numbers now, and answers that are still to come have the old ones. */
+	/* The Sentinels' indexes are about to change, so drop all state that uses the old ones. */
 	CORE_EACH(i, &d->core) {
 		struct slot *slot = &d->slot[i];
 
 		failover_forget(i);
 		for (int s = 0; s < SVIP_SENTINELS_MAX; s++)
 			trouble_say(slot->trouble->fault[s], "");
-		slot->listing.virtual_at = SVIP_SENTINELS_MAX; /* none says so yet */
+		/* No Sentinel reports a virtual address yet. */
+		slot->listing.virtual_at = SVIP_SENTINELS_MAX;
 	}
 	change_reorder(both, set);
 	if (set == d->next) {

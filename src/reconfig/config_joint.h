@@ -6,27 +6,37 @@
 
 #include "node/context.h"
 
-/* At a start: resume_files(). If a change was under way, *before is the old configuration, which
- * the core begins with and the caller frees; else NULL. */
+/*
+ * Calls resume_files() at startup. If a change was under way, *before is the old configuration; the
+ * core starts with it, and the caller frees it. Otherwise *before is NULL.
+ */
 bool config_joint_resume(struct settings **set, struct settings **before, const char **why);
-void config_joint_go_on(void); /* tells the core of that change, once the core has begun */
+void config_joint_go_on(void); /* Resumes that change in the core. Call it after core_init(). */
 
-/* The old configuration during a change; else NULL. */
+/* Returns the old configuration during a change, or else NULL. */
 const struct settings *config_joint_before(void);
 
-/* Both are active from now on. FILE.before must be stored. Owns `next`, unless it returns false:
- * then nothing has changed. */
+/*
+ * Starts the joint phase. FILE.before must already be stored. Takes ownership of `next`, unless it
+ * returns false; nothing has changed then.
+ */
 bool config_joint_begin(struct context *, struct settings *next, const char **why);
 
-/* Ends a change. `set` alone is active from now on: the context's `next`, or else the old
- * configuration, which is then owned. That must be stored. */
+/*
+ * Ends a change, and makes `set` the only active configuration. `set` is either the context's
+ * `next`, or the old configuration, whose ownership passes to the context. The step must already be
+ * stored.
+ */
 void config_joint_end(struct context *, struct settings *set);
 
 /* Ends a change with the next configuration. */
 void config_joint_settle(struct context *);
 
-/* Outside the joint phase: loads FILE beside the active safety part. addresses: its virtual
- * addresses take effect now. Owns `file`, unless it returns false: out of memory. */
+/*
+ * Applies FILE outside the joint phase, but keeps the active safety part. With `addresses`, FILE's
+ * virtual addresses take effect now. Takes ownership of `file`, unless it returns false because it
+ * is out of memory.
+ */
 bool config_joint_put_one(struct context *, struct settings *file, bool addresses);
 
 #endif

@@ -18,7 +18,10 @@
 #include "pending.h"
 #include "util/text.h"
 
-/* svipd must not run on a new node before all others know that node. */
+/*
+ * Returns true if every added node is declared absent, or else sets *why. svipd must not run on a
+ * new node before all others know that node.
+ */
 static bool
 joins_unseen(const struct settings *both, const struct settings *next, const char **why)
 {
@@ -39,7 +42,7 @@ joins_unseen(const struct settings *both, const struct settings *next, const cha
 	return true;
 }
 
-/* A node is not removed while it holds. */
+/* Returns false and sets *why if `next` removes this node while it holds a VIP. */
 static bool
 may_leave(const struct context *d, const struct settings *next, const char **why)
 {
@@ -57,7 +60,7 @@ config_load_fits(const struct settings *next, bool decided, bool *change, const 
 {
 	const struct context *d = context_get();
 	const char *what = change_what(d->set, next);
-	/* New nodes may run already, as after a push. */
+	/* If all nodes have agreed or the file is already pending, new nodes may be running. */
 	bool known = decided || (d->file != NULL && change_same_safety(d->file, next));
 	struct settings *both;
 	bool fine;
@@ -90,7 +93,10 @@ config_load_fits(const struct settings *next, bool decided, bool *change, const 
 	return fine;
 }
 
-/* `config apply` has written FILE.before for this file. */
+/*
+ * Returns true if `config apply` has already started the change to this file, by writing
+ * FILE.before.
+ */
 static bool
 is_committed(const struct context *d, const struct settings *file)
 {
@@ -106,7 +112,10 @@ is_committed(const struct context *d, const struct settings *file)
 	return stored;
 }
 
-/* During a change FILE may be the next configuration, or wait until the change is over. */
+/*
+ * Loads FILE during a change. It either updates the next configuration, or becomes pending until
+ * the change is over. Returns false if out of memory.
+ */
 static bool
 load_next(struct context *d, struct settings *file)
 {
@@ -118,7 +127,7 @@ load_next(struct context *d, struct settings *file)
 	if (next == NULL)
 		return false;
 	if (both == NULL)
-		abort(); /* out of memory: the lists are those that are active */
+		abort(); /* can only be out of memory: these lists are active already */
 	settings_free(d->next);
 	d->next = next;
 	active_config_put(both);

@@ -5,11 +5,14 @@
 
 #include <svip/settings.h>
 
-/* For `config apply`: whether the daemon can change to this one; else *why says why not. decided:
- * all nodes have agreed to it. *change: both would be active at once; else it becomes pending. */
+/*
+ * Checks for `config apply` whether the daemon can change to `next`. Returns false and sets *why if
+ * not. `decided` means that all nodes have agreed to it. *change is set if a joint phase would
+ * start at once.
+ */
 bool config_load_fits(const struct settings *next, bool decided, bool *change, const char **why);
 
-/* Loads FILE, which has been read again, and owns it. False: nothing has changed. */
+/* Applies the newly read FILE and takes ownership of it. Returns false if nothing was changed. */
 bool config_load_file(struct settings *file, const char **why);
 
 #endif

@@ -5,22 +5,30 @@
 
 #include "node/context.h"
 
-/* The peer has this configuration, alone or as its next one. */
+/* Returns true if the peer has this configuration, as its only or its next one. */
 bool config_peers_heads_for(const struct peer *, const struct settings *);
 
-/* The node with this index is another one, and is heard. */
+/* Returns true if this node index is a peer whose heartbeats are arriving. */
 bool config_peers_is_alive(const struct context *, int node);
 
-/* The greatest serial that this node has told or heard. */
+/* Returns the greatest serial of this node or any peer. */
 uint64_t config_peers_serial_max(const struct context *);
 
-/* Every peer that is heard has this node's active configuration, or has gone on to `next`. */
+/*
+ * Returns true if every live peer has this node's active configuration or has moved on to `next`.
+ */
 bool config_peers_agree(const struct context *, const struct settings *next);
 
-/* The nodes, a bit each, that the current change adds and that this host has never heard. */
+/*
+ * Returns a bit mask of the nodes that the current change adds, and from which this host has never
+ * received a heartbeat.
+ */
 uint32_t config_peers_never_heard(void);
 
-/* Those that it has heard, also in an earlier process: FILE.next records them. */
+/*
+ * Get and set the bit mask of added nodes from which this host has received heartbeats. FILE.next
+ * keeps it across restarts.
+ */
 uint32_t config_peers_heard(void);
 void config_peers_set_heard(uint32_t nodes);
 

@@ -19,23 +19,25 @@
 
 enum {
 	COMPLAIN_MS = 60000,
-	SELDOM_MS = 600000, /* for what matters only at the next start */
+	SELDOM_MS = 600000, /* log interval for errors that matter only at the next start */
 };
 
 static struct {
-	/* FILE.before exists. It is removed before the core settles: after a crash svipd must not
-	 * return to what it has left. */
+	/*
+	 * FILE.before exists. It is removed before the core settles, so that a crash cannot bring
+	 * back the old configuration.
+	 */
 	bool before_there;
 	bool removing; /* its removal is requested, and no other change has begun since */
 	bool unmarked; /* this node has withdrawn, and FILE.before may not say so yet */
-	uint64_t kept; /* stamp of what FILE.inforce or FILE.next was last given; 0: nothing */
+	uint64_t kept; /* stamp of the last write to FILE.inforce or FILE.next; 0: none */
 	svip_ms again; /* nothing is stored before this, after an error */
-	char disk[SVIP_TEXT_MAX * 2]; /* why the disk refused the last file; "": it did not */
-	config_store_done *then;      /* follows the step that is being stored */
+	char disk[SVIP_TEXT_MAX * 2]; /* the error message of the last write; "": it succeeded */
+	config_store_done *then;      /* called when the current step has been stored */
 	struct log_limit limit;
 } t;
 
-/* Has the settings stored as a file. False: they won't be, and done isn't called. */
+/* Asks the control process to store the settings. If that returns false, `done` is not called. */
 static bool
 store(enum store what, const struct settings *set, const char *remarks, ipc_server_stored *done)
 {
@@ -61,8 +63,10 @@ config_store_advertise(void)
 	pending_advertise(*config_store_error() != '\0');
 }
 
-/* After an error nobody knows how far the control process got, so what is active is stored
- * again. */
+/*
+ * Records the result of a write, and returns true if it failed. A failed write may be partial, so
+ * the active configuration is then stored again.
+ */
 static bool
 refused(const struct stored *a)
 {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sets up the packet filter, or says what its lack means. Must not stop a start for which `fence`
- * doesn't require it. */
+/*
+ * Sets up fencing with nftables, or logs the consequences if that fails. A failure must prevent the
+ * start only with fence = "required".
+ */
 #include "fencing.h"
 
 #include <assert.h>
@@ -26,7 +28,7 @@ wants_filter(const struct settings *set)
 	return set != NULL && set->fence != SET_FENCE_LIFETIME;
 }
 
-/* Only "auto" leaves open whether a node has the packet filter. */
+/* Returns true if this `fence` setting lets a node hold only with nftables. */
 static bool
 needs_filter(const struct settings *set)
 {
@@ -68,7 +70,9 @@ fencing_follow(void)
 		vip_fence_relax(wants_filter(set) || wants_filter(file));
 }
 
-/* The only place that computes a guard. It follows from the fence that the kernel really has. */
+/*
+ * The only place that computes a guard. The guard depends on the fencing that is really in place.
+ */
 struct core_terms
 fencing_terms(const struct settings *set)
 {

@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Whether nftables ends a lease on this node, and so how late a release may come. */
+/* Decides whether this node fences with nftables, and computes the guard that follows from that. */
 #ifndef RECONFIG_FENCING_H
 #define RECONFIG_FENCING_H
 
 #include <svip/core.h>
 #include <svip/settings.h>
 
-/* Sets up the packet filter for all instances, if `fence` asks for it in FILE or in an active
- * configuration. False: why says what is missing.
- * before: the old configuration during a change; else NULL. */
+/*
+ * Sets up nftables for all instances, if `fence` asks for it in FILE or in an active configuration.
+ * `before` is the old configuration during a change, or else NULL. Returns false and sets *why if
+ * svipd must not start.
+ */
 bool fencing_start(const struct settings *before, const char **why);
 
-/* After a change: removes the packet filter if no configuration asks for it any more. */
+/* Removes svipd's nftables rules after a change, if no configuration asks for them any more. */
 void fencing_follow(void);
 
-/* The terms of a lease with these settings, as this node is fenced now. */
+/* Returns the lease, guards and drift for these settings, given how this node is fenced now. */
 struct core_terms fencing_terms(const struct settings *);
 
 #endif

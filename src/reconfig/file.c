@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reads the configuration's files. Must not take any over. */
+/* Reads the configuration file and its companion files. Must not apply any of them. */
 #include "file.h"
 
 #include <fcntl.h>
@@ -19,7 +19,7 @@
 #include "util/text.h"
 #include "vip/vip.h"
 
-static struct conf_report found; /* by the last file_look(); too large for the stack */
+static struct conf_report found; /* the last file_look()'s report; too large for the stack */
 static char state_directory[SET_PATH_MAX];
 
 struct settings *
@@ -31,8 +31,10 @@ file_look(const char *file, const char **why)
 		.known = context_get()->set };
 	struct settings *set;
 
-	/* A start asks the kernel for this host's addresses. Later that would hold up the loop, and
-	 * netlink has told them. */
+	/*
+	 * At startup, ask the kernel for this host's addresses. Later that could block the loop, so
+	 * use the cached ones.
+	 */
 	set = host.n_addresses == 0 ? host_load(file, host.known, &found)
 	                            : conf_load(file, &host, &found);
 	*why = set == NULL ? conf_report_text(&found) : NULL;
@@ -104,10 +106,10 @@ static struct {
 	struct aside *thread;
 	char path[2][SET_PATH_MAX];
 	atomic_int at;       /* the one being read */
-	svip_ms valid_until; /* of a probe that completed after its caller had left */
+	svip_ms valid_until; /* a probe that finished after its caller gave up counts until then */
 } probe;
 
-/* Errors are left to the parser, which reports them. */
+/* Reads both files in the worker thread. It ignores errors, because the parser reports them. */
 static int
 probe_read(void *arg)
 {

@@ -12,9 +12,9 @@
 #include "os/clock.h"
 #include "os/log.h"
 
-static svip_ms stuck_since; /* 0: the pending file is not known to be out of reach */
+static svip_ms stuck_since; /* when pending_stuck_ms() began to count; 0: it has not */
 
-/* The number that heartbeats use for a safety part (core_file()). */
+/* Returns the number by which heartbeats identify a safety part; see core_file(). */
 static uint64_t
 part_of(const uint8_t digest[SVIP_DIGEST_LEN])
 {
@@ -33,8 +33,11 @@ pending_split(struct settings *file, const struct settings *now, bool addresses)
 
 	if (set == NULL)
 		return NULL;
-	/* --absent-ok was given for the text that was applied, not for an edited or older one. An
-	 * older file that is put back keeps the serial, or the peers' file would replace it. */
+	/*
+	 * --absent-ok applies only to the file that was applied, not to an edited or older one. A
+	 * restored older file gets the active serial, because the peers' file would otherwise
+	 * replace it.
+	 */
 	if (!pending_applied(file, now)) {
 		file->n_absent = 0;
 		file->serial = now->serial;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A pushed or edited FILE is pending while its safety part is not the active one: Sentinels, nodes,
- * lease, fence, guard, clock drift, virtual addresses. All its other keys take effect at once.
- * Heartbeats tell which file is pending, and when all nodes have the same one, config_change.c
- * activates it. Until then, putting the old file back undoes it.
+ * A copied or edited FILE is pending while its safety part differs from the active one. The safety
+ * part is Sentinels, nodes, lease, fence, guard, clock drift and virtual addresses; all other keys
+ * take effect at once. Heartbeats advertise the pending file, and config_change.c activates it when
+ * all nodes have the same one. Until then, restoring the old file undoes it.
  */
 #ifndef RECONFIG_PENDING_H
 #define RECONFIG_PENDING_H
@@ -11,7 +11,10 @@
 #include <svip/core.h>
 #include <svip/settings.h>
 
-/* `config apply` has distributed this file after `now`, so all nodes have agreed to it. */
+/*
+ * Returns true if `config apply` distributed this file after the configuration `now`. All nodes
+ * have then agreed to it.
+ */
 static inline bool
 pending_applied(const struct settings *file, const struct settings *now)
 {
@@ -19,9 +22,10 @@ pending_applied(const struct settings *file, const struct settings *now)
 }
 
 /*
- * Takes FILE as read, and returns the settings to run with beside the safety part of `now`: FILE
- * itself, or a copy while FILE is pending (state.file). addresses: FILE's virtual addresses take
- * effect at once. NULL: out of memory, and the caller keeps `file`.
+ * Returns the settings to run with, given a newly read FILE and the active settings `now`. If their
+ * safety parts agree, that is `file` itself. Otherwise `file` becomes pending (context.file), and
+ * the result is a copy with the safety part of `now`. With `addresses`, FILE's virtual addresses
+ * take effect at once. Returns NULL if out of memory; the caller then keeps `file`.
  */
 struct settings *pending_split(struct settings *file, const struct settings *now, bool addresses);
 
@@ -29,21 +33,26 @@ struct settings *pending_split(struct settings *file, const struct settings *now
  * must not begin a change. */
 void pending_advertise(bool blocked);
 
-/* Whether the peer's FILE has this safety part, as far as its heartbeats tell. */
+/* Returns true if the peer's heartbeats show that its FILE has this safety part. */
 bool pending_peer_has(const struct peer *, const struct settings *);
 
-/* The nodes, a bit each, that the pending file waits for: they are silent or have another one. */
+/*
+ * Returns a bit mask of the nodes that the pending file waits for: those that are silent or have a
+ * different file.
+ */
 uint32_t pending_missing(void);
 
-/* For how long the pending file has been out of reach: since the first call after
- * pending_progress(). */
+/*
+ * pending_stuck_ms() returns how long the pending file has been unable to take effect, counted from
+ * its first call after pending_progress(). pending_progress() resets that time.
+ */
 svip_ms pending_stuck_ms(void);
 void pending_progress(void);
 
-/* The nodes that an operator has declared absent, and that are silent. */
+/* Returns a bit mask of the nodes that an operator has declared absent and that are silent. */
 uint32_t pending_absent(void);
 
-/* The nodes that `set` lists, by their index in the core. */
+/* Returns a bit mask, by index in the core, of the nodes that `set` lists. */
 uint32_t pending_listed(const struct settings *set);
 
 #endif

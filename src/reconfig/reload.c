@@ -18,8 +18,10 @@
 #include "os/sdnotify.h"
 #include "util/text.h"
 
-/* Looks only for interfaces that the new file brings, for present instances and, if `added`, for
- * new ones. One in use that has just gone must not prevent another change. */
+/*
+ * Checks that the interfaces newly named by the file exist: those of existing instances and, if
+ * `added`, those of new ones. Unchanged ones are skipped, so a missing one blocks no other change.
+ */
 static bool
 links_there(const struct settings *new, bool added, const char **why)
 {
@@ -40,7 +42,7 @@ fits(const struct settings *new, bool decided, bool *change, const char **why)
 {
 	const struct context *d = context_get();
 
-	/* Nodes take it over one after the other, and must understand each other meanwhile. */
+	/* Nodes load the file one after another, and must accept each other's keys meanwhile. */
 	if (rotate_find(&d->set->keys, &new->keys.key[0]) == -1 ||
 	    rotate_find(&new->keys, &d->set->keys.key[0]) == -1)
 		return text_refuse(why,

@@ -5,13 +5,17 @@
 
 #include <stdbool.h>
 
-/* Reads it again. False: nothing has changed, and *why has a line for each fault.
- * *busy: only because another program is changing interfaces. */
+/*
+ * Reloads FILE. Returns false if nothing was changed; *why then has one line for each error. *busy
+ * is set if the only obstacle is that another program is changing interfaces.
+ */
 bool reload_file(const char **why, bool *busy);
 
-/* Whether this process would take the file over, when all nodes do; else *why as above. decided:
- * all nodes have agreed to it, so it may name an interface that isn't there yet. *change: the old
- * and the new one would both be in force for a while. */
+/*
+ * Checks whether this process would accept the file if all nodes loaded it. Returns false and sets
+ * *why if not. `decided` means that all nodes have agreed to the file, so it may name an interface
+ * that does not exist yet. *change is set if loading it starts a joint phase.
+ */
 bool reload_fits(const char *file, bool decided, bool *change, const char **why);
 
 #endif

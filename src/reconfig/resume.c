@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Finds out at a start which configurations are active, from FILE.inforce, FILE.before and
- * FILE.next. Takes only the safety part from these: every other key is FILE's. A damaged one must
- * not prevent the start.
+ * Determines at startup which configurations are active, from FILE.inforce, FILE.before and
+ * FILE.next. Only the safety-relevant settings come from these; all others come from FILE. A
+ * damaged state file must not prevent the start.
  */
 #include "resume.h"
 
@@ -41,7 +41,7 @@ has_remark(const char *end, const char *line)
 	return strstr(head, line) != NULL;
 }
 
-/* NULL: it is missing, or the log says why it is not used. */
+/* Reads the state file with this suffix. Returns NULL if it is missing, or unusable (logged). */
 static struct settings *
 read_stored(const char *end, const struct settings *file)
 {
@@ -62,7 +62,10 @@ lists_this_host(const struct settings *s, const struct settings *file)
 	return svip_addr_find(&file->node[file->self], s->node, s->n_nodes) != -1;
 }
 
-/* Tells whose holds go on though the file has other virtual addresses now (vip/holds.h). */
+/*
+ * Marks the instances whose addresses are the same as in `kept`. Their holds can be resumed
+ * although FILE has changed other virtual addresses (vip/holds.h).
+ */
 static void
 note_kept(struct settings *set, const struct settings *kept)
 {
@@ -75,7 +78,10 @@ note_kept(struct settings *set, const struct settings *kept)
 	}
 }
 
-/* One configuration is active: `kept`, or FILE if this host has none. */
+/*
+ * Returns the settings to run with when no change is under way. Their safety part is that of
+ * `kept`, or FILE's if `kept` is NULL or does not list this host.
+ */
 static struct settings *
 resume_one(struct settings *file, const struct settings *kept)
 {
@@ -89,8 +95,10 @@ resume_one(struct settings *file, const struct settings *kept)
 	return set;
 }
 
-/* A change was under way. FILE may have been replaced since, but this node has told the others
- * about the change, and has to continue it. */
+/*
+ * Resumes a change, and returns the settings of both configurations combined, or NULL. FILE may
+ * have been replaced since, but this node has advertised the change and must continue it.
+ */
 static struct settings *
 resume_both(struct settings *file, const struct settings *before, const struct settings *next,
     struct resumed *r, const char **why)
@@ -117,7 +125,7 @@ resume_both(struct settings *file, const struct settings *before, const struct s
 	return both;
 }
 
-/* The files describe a change, as svipd writes them. */
+/* Returns true if the two stored files form a valid change, as svipd would have written it. */
 static bool
 is_change(const struct settings *before, const struct settings *next)
 {
@@ -126,7 +134,7 @@ is_change(const struct settings *before, const struct settings *next)
 	       (next->self < 0 || change_same_addresses_all(before, next));
 }
 
-/* FILE.before exists. Each of the three stored files may be NULL. */
+/* Returns the settings to run with when FILE.before exists. Any stored file may be NULL. */
 static struct settings *
 resume_change(struct settings *file, struct settings *before, struct settings *next,
     struct settings *inforce, struct resumed *r, const char **why)
@@ -139,11 +147,13 @@ resume_change(struct settings *file, struct settings *before, struct settings *n
 		if (before != NULL && pending_applied(file, before) && is_change(before, file))
 			next = copy = change_both(file, file, why);
 		else if (inforce != NULL || (before != NULL && change_what(before, file) == NULL))
-			return resume_one(file, inforce ?: before); /* a leftover */
+			return resume_one(file, inforce ?: before); /* FILE.before is a leftover */
 	}
-	/* This host is not a node of the old configuration: the change has given it another
-	 * address, or the files are another host's. Or that change removed this node, and a later
-	 * one has brought it back. */
+	/*
+	 * Do not resume the change in two cases. Either this host is not in the old configuration,
+	 * because its address has changed or the files are another host's. Or the change removed
+	 * this node, and a later one has added it again.
+	 */
 	if ((before != NULL && before->self < 0) ||
 	    (next != NULL && pending_applied(file, next) && !lists_this_host(next, file))) {
 		r->withdrawn = false;

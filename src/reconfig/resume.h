@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Finds out at a start which configurations are active, and what an earlier process has left. */
+/* Determines at startup which configurations are active, and cleans up after an earlier process. */
 #ifndef RECONFIG_RESUME_H
 #define RECONFIG_RESUME_H
 
@@ -9,20 +9,24 @@
 #define RESUME_WITHDRAWN "# svipd: this node holds nothing until the change is over\n"
 #define RESUME_HEARD "# svipd: the added node %s has been heard\n"
 
-/* What the files beside FILE say at a start. */
+/* What the state files (FILE.before, FILE.next, FILE.inforce) show at startup. */
 struct resumed {
-	struct settings *before; /* a change is under way from this one to state.next; else NULL */
+	struct settings *before; /* the old configuration if a change is under way; else NULL */
 	bool before_there;       /* FILE.before exists, perhaps as a leftover */
-	bool withdrawn;          /* core_withdraw() */
-	uint32_t heard;          /* added nodes that an earlier process has heard */
+	bool withdrawn;          /* this node has withdrawn; see core_withdraw() */
+	uint32_t heard;          /* added nodes from which an earlier process received heartbeats */
 };
 
-/* *set is FILE, and becomes the active settings: during a change, both configurations together.
- * False: *why says what is wrong. */
+/*
+ * Replaces *set, which is FILE's settings, with the active settings. During a change these combine
+ * both configurations. Returns false and sets *why on failure.
+ */
 bool resume_files(struct settings **set, struct resumed *, const char **why);
 
-/* Removes addresses that FILE no longer has, but FILE.old or FILE.inforce has: svipd ended before
- * it could load FILE, and has left them. */
+/*
+ * Removes addresses that are in FILE.old or FILE.inforce but no longer in FILE. They are left over
+ * if svipd exited before it could load FILE.
+ */
 void resume_sweep(void);
 
 #endif

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Keeps in FILE.sentinels which Sentinel this node takes to be at each entry of `sentinels`
- * (core.h, struct identity), so that a restart doesn't begin anew. The others hear of it when it is
- * on the disk, or can't be kept there. Decides nothing.
+ * Stores the Sentinel id pinned for each entry of `sentinels` (struct identity in core.h) in
+ * FILE.sentinels, so that it survives a restart. An id is advertised to the peers once the write
+ * has succeeded or failed. This file decides nothing. The format is:
  *
- *   # svipd 1: which Sentinel is at each entry of `sentinels`
- *   10.0.0.11:26379 0123456789abcdef counts
- *   10.0.0.12:26379 fedcba9876543210 waits
+ * 	# svipd 1: which Sentinel is at each entry of `sentinels`
+ * 	10.0.0.11:26379 0123456789abcdef counts
+ * 	10.0.0.12:26379 fedcba9876543210 waits
  */
 #include "sentinel_id_store.h"
 
@@ -32,13 +32,13 @@ enum { LINE_MAX_BYTES = SVIP_TEXT_MAX + 32, FILE_MAX = 64 + SVIP_SENTINELS_MAX *
 enum { RENEW_MS = 10000 };
 
 static char stored[FILE_MAX], requested[FILE_MAX];
-static uint64_t ids[SVIP_SENTINELS_MAX]; /* of `requested` */
-static svip_ms again = SVIP_NEVER;       /* when to try once more what the disk has refused */
+static uint64_t ids[SVIP_SENTINELS_MAX]; /* the ids that are in `requested` */
+static svip_ms again = SVIP_NEVER;       /* when to retry a failed write */
 
 static void
 on_stored(const struct stored *a)
 {
-	if (a->error == EPIPE) /* stored anew with the next heartbeat */
+	if (a->error == EPIPE) /* the next heartbeat writes the file again */
 		return;
 	if (a->error != 0 && again == SVIP_NEVER)
 		log_notice(
@@ -50,8 +50,10 @@ on_stored(const struct stored *a)
 		events_post(.kind = EV_STORED, .sentinel = s, .id = ids[s]);
 }
 
-/* Other nodes find another Sentinel by the same name. Perhaps the name has got another address
- * since this node connected: so it connects anew. */
+/*
+ * Reconnects to entries at which a peer reaches a different Sentinel. The name may resolve to
+ * another address by now.
+ */
 static void
 look_again(const struct context *d)
 {
