@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends announcements on a schedule. Must not send any unless its owner has just allowed it. */
+/*
+ * Sends announcements on a schedule. Must send only right after the caller has confirmed the hold.
+ */
 #include "announcer.h"
 
 #include <assert.h>
@@ -22,30 +24,30 @@ enum {
 	SEND_BUFFER = 4 << 20, /* bytes: the first frames of a thousand instances, at once */
 	LOG_EVERY_MS = 10000,
 	REFRESH_JITTER = 10, /* percent */
-	ASK_AGAIN = 2,       /* the step of the schedule that brings the questions once more */
+	ASK_AGAIN = 2,       /* the step of the schedule at which the neighbours are asked again */
 	ASKS_TURN = 256,     /* questions in one wake-up */
-	ASKS_ONCE = 64,      /* then the owner is asked again */
+	ASKS_ONCE = 64,      /* questions between two calls of may() */
 	ASK_PAUSE_MS = 10,   /* between two such wake-ups */
 	ASKS_MAX = 4096,     /* questions of one instance, each time */
 	LOOK_AGE_MS = 200,   /* how old the list of neighbours may be when questions begin */
 	DEFEND_MS = 10000,   /* DEFEND_INTERVAL of RFC 5227 */
 };
 
-/* How far the questions to the neighbours are. */
+/* Progress of the ARP requests and neighbour solicitations ("questions") to the neighbours. */
 struct asking {
 	int family; /* 4, then 6; 0: none are due */
-	bool begun; /* with the family's neighbours */
+	bool begun; /* this family's questions have started */
 	int at;     /* the next question: about address at % n_addr, to neighbour at / n_addr */
 	int n;      /* questions so far */
 };
 
 struct announcement {
 	const char *name;
-	const struct svip_addr *addr; /* vip's, since the burst began */
+	const struct svip_addr *addr; /* from vip_addresses(), at the start of the burst */
 	int n_addr;
 	struct rtnl_link link;
 	svip_ms started;
-	int step; /* of the schedule, the next to come; n_steps: the refresh */
+	int step; /* the next step of the schedule; n_steps: the refresh */
 	ev_timer timer;
 	struct asking ask;
 	bool again;  /* the questions are to come once more */
@@ -53,7 +55,7 @@ struct announcement {
 	svip_ms due; /* when a defence that had to wait is sent; SVIP_NEVER: none */
 	uint64_t frames, errors;
 	struct log_limit limit;
-	bool said; /* that the interface is no Ethernet */
+	bool said; /* "not Ethernet" has been logged */
 };
 
 static struct {
@@ -75,8 +77,10 @@ send_frame(struct announcement *a, const uint8_t *frame, size_t len)
 		.sll_family = AF_PACKET, .sll_ifindex = a->link.ifindex, .sll_halen = ETH_ALEN
 	};
 
-	/* The kernel writes the header: only then the packet filter finds its way in the frame on
-	 * every kind of interface. */
+	/*
+	 * Let the kernel write the Ethernet header. Only then can nftables parse the frame on every
+	 * kind of interface.
+	 */
 	/* cppcheck-suppress uninitvar ; the call that gives len writes the frame */
 	memcpy(to.sll_addr, frame, ETH_ALEN);
 	memcpy(&to.sll_protocol, &frame[2 * ETH_ALEN], sizeof(to.sll_protocol));
@@ -86,8 +90,10 @@ send_frame(struct announcement *a, const uint8_t *frame, size_t len)
 		return;
 	}
 	a->errors++;
-	/* Not fatal: the next step of the burst comes anyway. ENOBUFS: the packet filter has
-	 * dropped the frame, for it shuts a little before the lease is over. */
+	/*
+	 * Not fatal, because the burst's next step follows anyway. ENOBUFS means that the fence
+	 * dropped the frame; it closes shortly before the lease ends.
+	 */
 	if (errno != ENOBUFS)
 		log_seldom(&a->limit, LOG_EVERY_MS, "%s: announcement not sent: %s", a->name,
 		    strerror(errno));
@@ -127,8 +133,10 @@ next_asking(void)
 	return NULL;
 }
 
-/* From the next turn of the loop on: all announcements of this turn, also of other instances, go
- * first. If the timer runs already it isn't set anew, so nothing shortens the pauses. */
+/*
+ * Schedules the questions for the next loop iteration, so that all announcements go first. A
+ * running timer is left alone, so that no pause is shortened.
+ */
 static void
 ask_neighbours(struct announcement *a, int family)
 {
@@ -155,7 +163,7 @@ ask_some(struct announcement *a, const struct rtnl_neighbour *list, int n_list, 
 		const struct rtnl_neighbour *to = &list[k->at / a->n_addr];
 		const uint8_t *mac = to->has_mac ? to->mac : NULL;
 
-		/* A neighbour's virtual address is left out: the host is asked at its own one. */
+		/* Skip a neighbour's virtual address; that host is asked at its own address. */
 		if (addr->family != k->family || ifcache_owner(&to->addr) != -1 ||
 		    memcmp(to->mac, a->link.mac, sizeof(a->link.mac)) == 0)
 			continue;
@@ -194,13 +202,12 @@ on_ask(struct ev_loop *loop, ev_timer *w, int revents)
 			list = neighbours_on(a->link.ifindex, a->ask.family,
 			    a->ask.begun ? SVIP_NEVER : LOOK_AGE_MS, &n);
 			if (list == NULL)
-				break; /* once more after the pause */
+				break; /* try again after the pause */
 		}
 		a->ask.begun = true;
-		if (a->ask.at >= n * a->n_addr) /* nobody, or fewer than there were */
+		if (a->ask.at >= n * a->n_addr) /* no neighbours, or the list has shrunk */
 			next_family(&a->ask);
-		/* may() is asked just before the questions leave. It may stop them, or begin
-		 * them anew. */
+		/* Call may() just before sending. It may stop or restart the questions. */
 		else if (!an.may(instance))
 			announcer_stop(instance);
 		else if (a->ask.begun)

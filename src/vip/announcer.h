@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Tells the network where the addresses of an instance are, while they are held: by gratuitous ARP
- * in both forms for IPv4 (some devices ignore one, some the other), by unsolicited neighbour
- * advertisements for IPv6. Decides nothing: before a timer sends anything, the owner is asked.
+ * Announces an instance's addresses while they are held. For IPv4 it sends gratuitous ARP as both
+ * request and reply, because some devices ignore one form. For IPv6 it sends unsolicited neighbour
+ * advertisements. It decides nothing: before a timer sends anything, it asks the caller's may().
  *
- * Some caches ignore announcements, but a question in the address's name puts them right
- * (arp_nd_ask()). So the gateways are asked one, then all neighbours that the kernel knows on the
- * link: up to 1024 of each family, with up to 4096 questions for an instance. Announcements never
- * wait for that: the questions leave from the next turn of the loop on, 256 at once, with pauses
- * between. They are sent when a burst begins and again with its third step, for a frame may be
- * lost, and new neighbours may be known by then. There is no third time: who missed two isn't
- * there.
+ * Some caches ignore announcements, but are updated by an ARP request or neighbour solicitation
+ * from the virtual address (a "question", arp_nd_ask()). So it sends those to the gateways, and
+ * then to all neighbours that the kernel knows on the link: up to 1024 of each family, and up to
+ * 4096 questions per instance. They never delay an announcement: they start in the next loop
+ * iteration, 256 at a time with pauses. They are sent at the start of a burst and once more with
+ * its third step, because a frame may be lost and new neighbours may be known by then.
  *
- * A burst follows the schedule in struct set_arp: its steps, then a refresh again and again
- * (earlier or later by up to 10 %) until announcer_stop(). Frames go through the device's queue and
- * with it through the packet filter's egress hook, so a fence there holds for them, too.
+ * A burst follows the schedule in struct set_arp: first its steps, then a periodic refresh with 10
+ * % jitter until announcer_stop(). Frames pass the nftables egress hook, so they are fenced too.
  */
 #ifndef VIP_ANNOUNCER_H
 #define VIP_ANNOUNCER_H
@@ -24,37 +22,42 @@
 struct ev_loop;
 struct rtnl_link;
 
-/* may(instance): does this node hold its addresses right now? False ends its burst. The
- * function may itself start and stop bursts. The schedule is copied. 0, or -errno when there is no
- * packet socket (CAP_NET_RAW). */
+/*
+ * Opens the socket and copies the schedule. may() must return whether this node holds the
+ * instance's addresses right now; false ends the burst. It may itself start and stop bursts.
+ * Returns 0, or -errno if there is no packet socket (CAP_NET_RAW).
+ */
 int announcer_init(struct ev_loop *, const struct set_arp *, bool (*may)(int instance));
 
-/* Another schedule: for bursts from now on, and for what is left of those that run. */
+/* Replaces the schedule, for future bursts and for the rest of running ones. */
 void announcer_schedule(const struct set_arp *);
 
-/* Before the instance's addresses (vip.h) can be announced, and again for another instance of its
- * number, when no burst runs. name: for the log, not copied. */
+/*
+ * Registers an instance (vip.h) before its first burst, and again when its index is reused; no
+ * burst may be running. `name` is for the log, and is not copied.
+ */
 void announcer_add(int instance, const char *name);
 
-/* Begins a burst, anew if one runs. The first frames leave before this returns: the caller has just
- * made sure that the instance is held. No burst on a link that isn't Ethernet: that is logged
- * once. */
+/*
+ * Starts or restarts a burst. The first frames are sent before it returns, so the caller must just
+ * have checked that the instance is held. On a link that is not Ethernet it only logs, once.
+ */
 void announcer_start(int instance, const struct rtnl_link *);
 
-/* The instance's IPv6 addresses can be reached now: if a burst has begun without them, they
- * follow. */
+/* Announces the IPv6 addresses now that they are reachable, if a burst began without them. */
 void announcer_ready(int instance);
 
-/* Another host claims this address, and the caller has just made sure that the instance is held.
- * Announces it once, at most every 10 s (RFC 5227 section 2.4 (c)). A claim that comes sooner is
- * answered when the 10 s are over, or by the schedule if that is earlier: the holder has the last
- * word. */
+/*
+ * Announces an address that another host claims, at most every 10 s (RFC 5227 section 2.4 (c)). A
+ * claim within those 10 s is answered when they are over, or by an earlier scheduled announcement.
+ * The caller must just have checked that the instance is held.
+ */
 void announcer_defend(int instance, const struct svip_addr *);
 
-/* Not one more frame is sent for the instance once this has been called. */
+/* Stops the instance's burst. No further frame is sent for it. */
 void announcer_stop(int instance);
 
-/* Frames sent, and those that the kernel would not send. */
+/* Reports how many frames were sent, and how many the kernel refused. */
 void announcer_count(int instance, uint64_t *sent, uint64_t *errors);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Listens and asks for other holders of our addresses. Must not answer them, nor claim anything in
- * its questions. The kernel filters: only claims of addresses that are watched wake this process.
+ * Listens and probes for other hosts that use our addresses. Must not answer them, or claim an
+ * address in a probe. A socket filter makes sure that only claims of watched addresses wake svipd.
  */
 #include "conflict.h"
 
@@ -17,8 +17,10 @@
 #include "wire/arp_nd.h"
 
 enum {
-	/* Instructions. Each costs up to 16 bytes of optmem_max, 20 KB before Linux 6.8; and when a
-	 * filter is replaced both count. */
+	/*
+	 * The most instructions in a filter. Each uses up to 16 bytes of optmem_max, which is 20 KB
+	 * before Linux 6.8. While a filter is replaced, both count.
+	 */
 	FILTER_MAX = 512,
 	PROBE_MS = 1000,
 	SETTLE_MS = 10,
@@ -26,10 +28,10 @@ enum {
 	TELL_MS = 1000,
 	LOG_EVERY_MS = 10000,
 
-	AT_SPA = 28, /* ARP: sender's IPv4 address, from the frame's begin */
+	AT_SPA = 28, /* offset of the ARP sender's IPv4 address in the frame */
 	AT_NEXT_HEADER = 20,
 	AT_ICMP6_TYPE = 54,
-	AT_ND_TARGET_END = 74, /* the last four bytes */
+	AT_ND_TARGET_END = 74, /* offset of the last four bytes of the ND target */
 };
 
 struct watch {
@@ -37,7 +39,7 @@ struct watch {
 	uint8_t mac[6];
 	int probe; /* next address to probe */
 	svip_ms told;
-	unsigned untold; /* claims since then */
+	unsigned untold; /* claims seen since `told`, the last call of found() */
 };
 
 static struct {
@@ -66,8 +68,10 @@ static const struct sock_filter nd[] = {
 	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, AT_ND_TARGET_END),
 };
 
-/* Lets claims of the watched addresses through, or all claims if there are too many addresses;
- * hear() sorts out the rest. Returns the number of instructions; 0: nothing is watched. */
+/*
+ * Builds a filter that accepts claims of the watched addresses, or all claims if there are too many
+ * addresses; hear() checks them again. Returns its length, or 0 if nothing is watched.
+ */
 static size_t
 build_filter(int family, struct sock_filter code[FILTER_MAX])
 {
@@ -116,15 +120,14 @@ on_settle(struct ev_loop *loop, ev_timer *timer, int revents)
 	}
 }
 
-/* Has the filters made anew, soon: often many instances change at a time, and the kernel compiles
- * all addresses each time. */
+/* Schedules a rebuild of the filters. The delay lets one rebuild cover many changed instances. */
 static void
 settle(void)
 {
 	clock_alarm_unless_set(cf.loop, &cf.settle, SETTLE_MS);
 }
 
-/* ---- hearing and asking ---- */
+/* ---- listening and probing ---- */
 
 static void
 hear(int ifindex, const uint8_t *frame, size_t len)
@@ -180,11 +183,11 @@ on_timer(struct ev_loop *loop, ev_timer *timer, int revents)
 		w->probe = 0;
 		cf.turn = (cf.turn + 1) % SVIP_INSTANCES_MAX;
 	}
-	if (left == PROBES_MAX) /* nobody watches */
+	if (left == PROBES_MAX) /* no instance is watched */
 		ev_timer_stop(loop, timer);
 }
 
-/* ---- life ---- */
+/* ---- setup ---- */
 
 void
 conflict_init(

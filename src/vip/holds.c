@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The record of holds, as a file of fixed records. Must believe only what this host's last svipd
- * has written in this boot, and never follow a path to somebody else's file.
+ * Reads and writes the lease state file, which has records of a fixed size. Must trust only what
+ * this host's last svipd wrote during this boot, and never open another user's file.
  */
 #include "holds.h"
 
@@ -50,7 +50,7 @@ struct record {
 	uint8_t digest[SVIP_DIGEST_LEN];
 	uint64_t id, epoch;
 	svip_ms boottime;  /* for 0.1.0: by CLOCK_BOOTTIME, and not after `until` */
-	uint32_t guard_ms; /* how late a release may come, as the other nodes count on */
+	uint32_t guard_ms; /* the guard that the peers rely on */
 	uint8_t none[4];
 	svip_ms until; /* by clock_ms(); 0: svipd 0.1.0 has written the record */
 	uint8_t spare[80];
@@ -76,7 +76,7 @@ enum fault {
 	FAULT_AHEAD,
 	FAULTS,
 	FAULT_NONE = FAULTS,
-	FAULT_EMPTY, /* says nothing */
+	FAULT_EMPTY, /* an unused record, or one that holds nothing */
 };
 
 static const char *const fault_words[FAULTS] = {
@@ -92,7 +92,7 @@ static const char *const fault_words[FAULTS] = {
 	[FAULT_AHEAD] = "it expires more than one lease from now",
 };
 
-/* No warning for these faults: they come about though nobody has touched the file. */
+/* These faults occur in normal operation, so they get no warning. */
 static const unsigned ordinary = 1u << FAULT_BOOT | 1u << FAULT_DIGEST | 1u << FAULT_OVER;
 
 static int file_fd = -1; /* -1: nothing is inherited, nothing is written */
@@ -101,10 +101,10 @@ static struct {
 	struct record self; /* what is the same in every record */
 	svip_ms lease_ms;
 	int top;  /* records in use are below this */
-	int last; /* found last: the next call is mostly for this one or the one after */
+	int last; /* where the last search ended; the next one starts there */
 	struct log_limit limit, stall_limit;
-	bool known;                               /* what the predecessor held */
-	bool left[SVIP_INSTANCES_MAX];            /* by the predecessor */
+	bool known;                    /* every record of the previous svipd was usable */
+	bool left[SVIP_INSTANCES_MAX]; /* the record is the previous svipd's */
 	struct record record[SVIP_INSTANCES_MAX]; /* as the file should have them */
 	int dirty_from, dirty_to;                 /* this range is yet to be written */
 	struct {
@@ -149,7 +149,7 @@ look_around(const struct settings *set)
 
 /* ---- the file ---- */
 
-/* A descriptor that is locked, or -errno. */
+/* Opens and locks the file. Returns its descriptor, or -errno. */
 static int
 open_file(const char *path, off_t *size)
 {
@@ -157,8 +157,7 @@ open_file(const char *path, off_t *size)
 	int fd = open(path, flags, 0600), rc = 0;
 	struct stat st;
 
-	/* The configured `user` has changed: what was left under the old one doesn't count, but a
-	 * file is needed again. */
+	/* The file belongs to a previously configured `user`. Discard it and create a new one. */
 	if (fd == -1 && errno == EACCES && unlink(path) == 0) {
 		log_notice("%s: owned by another user, re-created", path);
 		fd = open(path, flags, 0600);
@@ -194,8 +193,10 @@ note_filed(int i, const struct record *r)
 	h.filed[i].until = r->held ? r->until : 0;
 }
 
-/* May block for as long as the file system does. After an error the file is emptied: no record is
- * better than one that is no longer true. */
+/*
+ * Writes the batch, and may block. After an error it empties the file, because no record is safer
+ * than a stale one. Returns 0 or -errno.
+ */
 static int
 write_batch(void *arg)
 {
@@ -247,7 +248,8 @@ flush(void)
 	memcpy(batch.record, &h.record[batch.from], (size_t)batch.n * sizeof(batch.record[0]));
 	h.dirty_to = 0;
 	if (h.writer != NULL)
-		(void)worker_do(h.writer, write_batch, NULL); /* idle, as there was no batch */
+		/* The worker is idle: no batch was running. */
+		(void)worker_do(h.writer, write_batch, NULL);
 	else
 		end_batch(write_batch(NULL));
 }
@@ -260,7 +262,7 @@ on_written(void *ctx, int rc)
 	h.written();
 }
 
-/* Has a record written; held: it holds until `until`. */
+/* Sets record i and queues it for writing. Unless `held` is HELD_NOT, the hold ends at `until`. */
 static void
 put(int i, enum held held, uint64_t id, uint64_t epoch, svip_ms until)
 {
@@ -285,8 +287,11 @@ put(int i, enum held held, uint64_t id, uint64_t epoch, svip_ms until)
 
 /* ---- what the predecessor has left ---- */
 
-/* When a hold of svipd 0.1.0 is over. It wrote the record when all of the lease was left, by
- * CLOCK_BOOTTIME. If that clock has been slow since, more of the lease is over than it shows. */
+/*
+ * Returns when a hold recorded by svipd 0.1.0 ends, by this process's clock. That version wrote the
+ * record at the start of the lease, by CLOCK_BOOTTIME. That clock may have run slow since, so
+ * assume that more of the lease has passed than it shows.
+ */
 static svip_ms
 end_by_boottime(const struct record *r, svip_ms now)
 {
@@ -295,7 +300,9 @@ end_by_boottime(const struct record *r, svip_ms now)
 	return now + (used > 0 ? h.lease_ms - clock_kernel_most(used) : left);
 }
 
-/* The file has got other virtual addresses since, but this instance has the same. */
+/*
+ * Returns true if the configuration differs from the record's only in other instances' addresses.
+ */
 static bool
 is_kept(const struct record *r, const struct settings *set)
 {
@@ -353,8 +360,10 @@ complain(const char *path, unsigned faults)
 		    "%s: saved leases not resumed: %s", path, text);
 }
 
-/* Records that don't count are wiped out: one that is too far ahead now would count later. 0 or
- * -errno. */
+/*
+ * Checks the loaded records and erases those that do not count, because one that is too far in the
+ * future now would count later. Returns 0 or -errno.
+ */
 static int
 take_in(const struct settings *set, unsigned *faults)
 {
@@ -395,11 +404,11 @@ read_left(const struct settings *set, off_t size, unsigned *faults)
 	h.top = (int)(whole / (off_t)sizeof(h.record[0]));
 	got = pread(file_fd, h.record, (size_t)whole, 0);
 	if (got != whole)
-		return got == -1 ? -errno : -EIO; /* somebody has just cut it off */
+		return got == -1 ? -errno : -EIO; /* the file was just truncated */
 	return take_in(set, faults);
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 int
 holds_init(const char *path, const struct settings *set)
@@ -467,7 +476,7 @@ holds_config(const struct settings *set)
 
 /* ---- records ---- */
 
-/* The record that says that this instance is held; -1: none does. */
+/* Returns the index of the record that marks this instance as held, or -1. */
 static int
 find(uint64_t id)
 {
@@ -518,7 +527,7 @@ note(enum held held, uint64_t id, uint64_t epoch, svip_ms until)
 		while (++i < SVIP_INSTANCES_MAX && h.record[i].held)
 			;
 	}
-	if (i == SVIP_INSTANCES_MAX) /* full of what was let go of without holds_clear() */
+	if (i == SVIP_INSTANCES_MAX) /* full of holds that were released without holds_clear() */
 		return;
 	put(i, held, id, epoch, until);
 }

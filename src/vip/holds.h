@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What a successor on this host must know: which instances this process holds, at which epoch,
- * until when. A small file under /run, one record for each instance, written in place while
- * holding; locked for as long as the process lives.
+ * The lease state file, which tells the next svipd on this host which instances this process holds,
+ * at which epoch and until when. It is a small file under /run with one record per instance. It is
+ * updated in place, and locked while the process lives.
  *
- * A record counts only if it is of this boot, of this network namespace, of this node, of the same
- * safety part of the configuration (but for other instances' addresses), written with this
- * cluster's key (BLAKE2b, keyed), and not over. Anything else is worthless, and the log says why.
+ * A record counts only if it has not expired, is authenticated with the cluster's key (keyed
+ * BLAKE2b), and is from this boot, network namespace and node. The safety part of the configuration
+ * must also be the same, apart from other instances' addresses. Any other record is ignored, and
+ * the log says why.
  *
  * A worker thread writes the file, so a stalled file system delays no renewal. The file may
  * therefore lag behind: a release is complete only when holds_filed_until() has passed.
@@ -19,49 +20,57 @@
 struct ev_loop;
 
 /*
- * Opens and locks the file (created, mode 0600) and reads what the predecessor has left. 0;
- * -EWOULDBLOCK: another svipd that lives has it; -EPERM: a link, not a file, or another user's;
- * other -errno. After an error nothing is kept and nothing can be taken over; all functions may be
- * called all the same. Needs crypto_init(). The settings aren't kept.
+ * Opens or creates (mode 0600) and locks the file, and reads the previous svipd's records. Needs
+ * crypto_init(), and keeps no pointer to the settings. Returns 0, -EWOULDBLOCK if a running svipd
+ * has the file, -EPERM if it is a link, not a regular file or another user's, or another -errno.
+ * After an error the other functions still work, but store and inherit nothing.
  */
 int holds_init(const char *path, const struct settings *);
-void holds_fini(void); /* leaves the file as it is: holds_clear() has noted what was let go */
+void holds_fini(void); /* closes the file, and leaves its records as they are */
 
-/* From now on no call blocks on the file, but for holds_fini(), briefly. written() is called from
- * the loop after each write. 0; or -errno, and writes stay synchronous. */
+/*
+ * Moves writing to a worker thread. After that only holds_fini() blocks on the file, and only
+ * briefly. written() is called from the loop after each write. Returns 0, or -errno if writes stay
+ * synchronous.
+ */
 int holds_background(struct ev_loop *, void (*written)(void));
 
-/* The configuration or the key has changed, and the records with it. Those of what is held are
- * written again at once, for the next process may begin before the next renewal. This node can't
- * have changed. */
+/*
+ * Rewrites the records of current holds after the configuration or the key has changed, because a
+ * restart may come before the next renewal. This node's address must be unchanged.
+ */
 void holds_config(const struct settings *);
 
 /*
- * How late a release of this process may come at most: it stands in each record. What was held with
- * another guard isn't taken over, for the other nodes count on what the predecessor has told them.
- * To be called before holds_left() and holds_note(), and before holds_config() if it has changed.
+ * Sets this process's guard, which each record stores. A hold with a different guard is not
+ * inherited, because the peers rely on the guard that the previous process advertised. Call it
+ * before holds_left() and holds_note(), and before holds_config() if the guard has changed.
  */
 void holds_guard(svip_ms guard_ms);
 
-/* What the predecessor held for the instance with this id. False: nothing that counts. */
+/* Looks up the previous svipd's hold on this instance. Returns false if there is no valid one. */
 bool holds_left(uint64_t id, uint64_t *epoch, svip_ms *until);
 
-/* That hold rests on consent, not on a lease. */
+/* Returns true if the instance's recorded hold is by consent, not by a lease. */
 bool holds_by_consent(uint64_t id);
 
-/* The predecessor may have held what this configuration hasn't: it has left records that don't
- * count, or the file can't be used. */
+/*
+ * Returns true if the previous svipd may have held addresses that this configuration lacks: it left
+ * records that do not count, or the file is unusable.
+ */
 bool holds_unknown(void);
 
-/* Holding from now on (or still), until then. */
+/* Record that the instance is held until `until`, by a lease or by consent. */
 void holds_note(uint64_t id, uint64_t epoch, svip_ms until);
 void holds_note_consent(uint64_t id, uint64_t epoch, svip_ms until);
 
-/* Not holding any more: to be called before the first address is removed. */
+/* Records that the instance is no longer held. Call it before removing the first address. */
 void holds_clear(uint64_t id);
 
-/* After holds_clear(): until when a successor might still find this instance held in the file. In
- * the past once the write has completed; never later than the lease that was released. */
+/*
+ * Returns until when the next svipd might still find this instance held in the file, after
+ * holds_clear(). That is never after the released lease, and is in the past once the write is done.
+ */
 svip_ms holds_filed_until(uint64_t id);
 
 #endif

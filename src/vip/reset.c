@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks the kernel for connections and requests their end, a few dozen at a time. Looks at each
- * answer; must not wait for one. */
+/*
+ * Dumps the kernel's TCP connections and destroys the matching ones, a few dozen at a time. Checks
+ * every reply, but must not block for one.
+ */
 #include "reset.h"
 
 #include <errno.h>
@@ -14,12 +16,14 @@
 #include "wire/diag_msg.h"
 
 enum {
-	/* A part of a dump is at most this: some 70 connections. To end them takes about 2 ms, and
-	 * their refusals fit into any receive buffer. */
+	/*
+	 * The size of one part of a dump: about 70 connections. Destroying them takes about 2 ms,
+	 * and the error replies fit into any receive buffer.
+	 */
 	READ_BYTES = 8192,
 	REQUESTS_MAX = READ_BYTES / (sizeof(struct nlmsghdr) + sizeof(struct inet_diag_msg)),
 	ATTEMPTS_MS = 2,
-	PAUSE = 4, /* spent time is given back after this many times as long */
+	PAUSE = 4, /* the budget refills by 1 ms in this many ms */
 };
 
 static struct {
@@ -31,7 +35,7 @@ static struct {
 static _Alignas(8) char answer_buf[READ_BYTES];
 static _Alignas(8) char request_buf[REQUESTS_MAX * DIAG_DESTROY_MAX];
 
-/* One look through the kernel's connections, and the requests that come of it. */
+/* One dump of the kernel's connections, and the destroy requests that result from it. */
 struct look {
 	bool (*mine)(const struct svip_addr *);
 	svip_ms end;
@@ -39,7 +43,7 @@ struct look {
 	bool done;    /* the dump has ended, or there is none */
 	int error;    /* of the dump, -errno */
 	int refused;  /* why a request was refused last, -errno */
-	int ended;    /* connections: requests less refusals */
+	int ended;    /* connections destroyed: requests minus refusals */
 	size_t len;   /* bytes of requests in request_buf */
 };
 
@@ -64,16 +68,15 @@ on_answer(void *ctx, const struct diag_info *info)
 		l->error = -info->error;
 	} else if (info->kind == DIAG_END) {
 		l->ended--;
-		if (info->error != ENOENT) /* else it has ended by itself */
+		if (info->error != ENOENT) /* ENOENT: the connection had already closed */
 			l->refused = -info->error;
 	}
 }
 
 /*
- * Sends request_buf's len bytes, and after each part of a dump the requests to end its connections:
- * the kernel holds no lock between two parts, and nothing has to be remembered. Each read makes it
- * write the next part, and refusals are there when send() returns; so at the end there is nothing
- * to read.
+ * Sends the dump request (len bytes of request_buf), and destroys the matching connections after
+ * each part of the dump. The kernel holds no lock between parts. It need not wait: each read makes
+ * the kernel write the next part, and errors are queued before send() returns. Returns 0 or -errno.
  */
 static int
 look(struct look *l, size_t len)
@@ -91,7 +94,7 @@ look(struct look *l, size_t len)
 		if (rc == 0 && !l->done && clock_ms() >= l->end)
 			rc = -ETIME;
 	}
-	if (!l->done) { /* the rest of a dump stands in the way of the next */
+	if (!l->done) { /* reopen, because an unfinished dump would block the next one */
 		close(r.fd);
 		(void)reset_init();
 	}
@@ -99,7 +102,7 @@ look(struct look *l, size_t len)
 	return rc != 0 || l->ended > 0 ? rc : l->refused;
 }
 
-/* What the resets before have left of the budget. */
+/* Returns how much of the budget the earlier resets have left. */
 static svip_ms
 granted(svip_ms budget_ms, svip_ms now)
 {
@@ -137,14 +140,13 @@ reset_attempts(bool (*mine)(const struct svip_addr *))
 	return r.fd < 0 ? r.fd : look(&l, diag_put_dump(request_buf, l.seq, TCP_SYN_SENT, NULL, 0));
 }
 
-/* ---- the trial ---- */
+/* ---- the self-test ---- */
 
 int
 reset_probe(void)
 {
 	const int pid = getpid(), kind = SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK;
-	/* An address of 127.0.0.0/8 that nobody else will have a connection at: all of them are
-	 * this host's. */
+	/* Use an unusual address in 127.0.0.0/8, so that no other connection is reset. */
 	const uint8_t own[] = { 127, 83, (uint8_t)(pid >> 8), (uint8_t)(1 + pid % 254) };
 	const struct svip_addr addr = svip_addr_make(4, own);
 	struct sockaddr_storage at, far;

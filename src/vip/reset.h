@@ -13,26 +13,31 @@
 int reset_init(void);
 
 /*
- * Resets every TCP connection whose local address is one of these, also as ::ffff:ADDRESS, and for
- * which mine(local address) is true; mine NULL: for all. n_addr 0: mine() alone decides, for when
- * there are more than SVIP_ADDRESSES_MAX. The resets are on their way when it returns.
+ * Resets every TCP connection whose local address is in the list, also as ::ffff:ADDRESS, and for
+ * which mine(local address) is true or `mine` is NULL. If n_addr is 0, mine() alone decides; use
+ * that for more than SVIP_ADDRESSES_MAX addresses. The resets have been sent when it returns.
  *
- * The search takes 1 ms for 262,144 places in the kernel's table of connections, which all network
- * namespaces share. The call takes up to budget_ms (and 2 ms). Calls that follow each other share
- * this budget, so that many in a row don't keep the loop from its work: a millisecond that was
- * used is given back after four others. 0; -ETIME: the time was up, and some may be left; other
- * -errno: the kernel refuses (-EPERM: no CAP_NET_ADMIN).
+ * The search takes 1 ms per 262,144 buckets of the kernel's connection table, which all network
+ * namespaces share. The call takes up to budget_ms plus 2 ms. Consecutive calls share that budget,
+ * which refills by 1 ms every 4 ms, so that they cannot starve the event loop.
+ *
+ * Returns 0, -ETIME if time ran out and some may be left, or another -errno if the kernel refuses
+ * (-EPERM without CAP_NET_ADMIN).
  */
 int reset_clients(const struct svip_addr *, int n_addr, svip_ms budget_ms,
     bool (*mine)(const struct svip_addr *));
 
-/* Ends attempts of this host's own programs to connect from a local address for which mine() is
- * true. 0 or -errno; takes as long as the search above. */
+/*
+ * Aborts local programs' connection attempts from an address for which mine() is true. Takes as
+ * long as the search above. Returns 0 or -errno.
+ */
 int reset_attempts(bool (*mine)(const struct svip_addr *));
 
-/* Tries it on a connection of its own, on the loopback interface. 0, or a positive errno.
+/*
+ * Tests SOCK_DESTROY on a loopback connection of its own. Returns 0 or a positive errno.
  * EOPNOTSUPP: no CONFIG_INET_DIAG_DESTROY; ENOENT: the module tcp_diag is missing; ENOTSUP: the
- * kernel accepts the request, but the connection lives on. */
+ * kernel accepts the request, but the connection lives on.
+ */
 int reset_probe(void);
 
 #endif

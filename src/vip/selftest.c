@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The probes. Everything made here is gone at the end, also by itself: addresses have a lifetime of
- * a second. */
+/*
+ * The self-test. It leaves nothing behind: even its addresses have a lifetime of only a second.
+ */
 #include "selftest.h"
 
 #include <errno.h>
@@ -25,14 +26,14 @@ static struct {
 	bool fence_open, egress;
 	struct rtnl_work work;
 	svip_ms added; /* when the addresses were added */
-	svip_ms end;   /* until then the kernel may remove them */
+	svip_ms end;   /* the deadline for the kernel to remove them */
 	/* IPv4, IPv6: */
 	struct rtnl_address addr[2];
 	int set[2];             /* 0 or -errno */
 	bool waits[2], seen[2]; /* waits: for it to go; seen: it was there */
 } t = { .is = { .when = SVIP_LONG_AGO } };
 
-/* From the documentation's and the discarded ranges (RFC 5737, RFC 6666): nobody's address. */
+/* Picks test addresses from the documentation and discard ranges (RFC 5737, RFC 6666). */
 static void
 choose_addresses(int lo)
 {
@@ -74,7 +75,7 @@ remove_addresses(void *ctx)
 	return rtnl_delete(t.addr, 2);
 }
 
-/* By what the kernel has told of this host's addresses. */
+/* Checks in the address cache whether the test addresses have expired, and removes overdue ones. */
 static void
 look_for_addresses(svip_ms now)
 {
@@ -133,8 +134,10 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 void
 selftest_start(struct ev_loop *loop, bool touch, void (*done)(void))
 {
-	/* A transaction may have to wait for another program's, and renewals for this one: one
-	 * proof is enough. */
+	/*
+	 * Skip the nftables test once it has passed. Its transaction may have to wait for another
+	 * program's, and would then delay renewals.
+	 */
 	bool proven = t.is.when != SVIP_LONG_AGO && t.is.nftables == 0;
 	int rc;
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Tries out what this kernel and network namespace grant, with addresses and tables of its own: a
- * call that is known here may still be refused. Runs in the loop for up to SELFTEST_MS, never
- * waits in it. Reports facts; check.c says what they mean.
+ * Tests what this kernel and network namespace permit, with temporary addresses and tables: a call
+ * that exists may still be refused. Runs in the event loop for up to SELFTEST_MS without blocking.
+ * It only reports results; diagnosis/check.c interprets them.
  */
 #ifndef VIP_SELFTEST_H
 #define VIP_SELFTEST_H
@@ -12,28 +12,30 @@
 struct ev_loop;
 
 enum {
-	/* for all of it, unless another program has the kernel's lock (rtnl.h) */
+	/* total duration, unless another program holds the kernel's lock (rtnl.h) */
 	SELFTEST_MS = 2600,
 	SELFTEST_SKIPPED = -1, /* not tried */
 };
 
-/* 0: granted; else a positive errno, or SELFTEST_SKIPPED. */
+/* The results. Each int is 0 if the test passed, a positive errno, or SELFTEST_SKIPPED. */
 struct selftest {
 	bool running;
-	svip_ms when;           /* it began; SVIP_LONG_AGO: never */
-	int address4, address6; /* an address with a lifetime of a second, on lo */
-	int expiry4, expiry6;   /* and the kernel took it away; ETIME: not in time */
-	svip_ms gone4;          /* the IPv4 address went after so many ms */
+	svip_ms when;           /* when the test started; SVIP_LONG_AGO: never */
+	int address4, address6; /* adding an address with a lifetime of 1 s to lo */
+	int expiry4, expiry6;   /* the kernel removes it when it expires; ETIME: too late */
+	svip_ms gone4;          /* after how many ms the IPv4 address expired */
 	int nftables;           /* a table, and an element that times out */
-	int egress;             /* and frames of packet sockets can be filtered */
+	int egress;             /* frames from packet sockets can be filtered */
 	int destroy;            /* SOCK_DESTROY ends a TCP connection */
-	char clocksource[32];   /* as the kernel has it; "": can't be read */
+	char clocksource[32];   /* the kernel's clock source; "": unreadable */
 };
 
-/* Starts a test, unless one is under way. touch false: skips what changes something in the kernel.
- * done: called at the end. */
+/*
+ * Starts a test, unless one is running. Without `touch` it skips the tests that change anything in
+ * the kernel. done() is called at the end.
+ */
 void selftest_start(struct ev_loop *, bool touch, void (*done)(void));
-void selftest_fini(void); /* the addresses go by themselves */
+void selftest_fini(void); /* removes the test's tables; its addresses expire by themselves */
 
 const struct selftest *selftest_result(void);
 

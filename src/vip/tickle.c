@@ -11,7 +11,7 @@
  * the default size, one dead client host would keep the packets from all other clients. */
 enum { SEND_BUFFER_BYTES = 16 << 20 };
 
-/* Opened on first use. A descriptor, or -errno. */
+/* Returns the raw socket, which it opens on first use, or -errno. */
 static int
 raw_socket(bool six)
 {

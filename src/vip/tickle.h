@@ -15,8 +15,10 @@ struct tickle {
 	unsigned variant; /* of arp_nd_tickle() */
 };
 
-/* To the client of a valid connection, from its server's address and port, routed as the server's
- * own packets are. ifindex: where a link-local client is. 0 or -errno. */
+/*
+ * Sends a tickle ACK to the connection's client, from the server's address and port, routed like
+ * the server's own packets. ifindex is used for a link-local client. Returns 0 or -errno.
+ */
 int tickle_send(const struct tickle *, int ifindex);
 
 #endif

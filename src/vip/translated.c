@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Has the kernel list its connections, and provokes the servers of those that are to end: the
- * packet filter makes their answers resets for both sides (nft_put_translated()). So no sequence
- * number has to be known here. Must not provoke unless the packet filter has these rules.
+ * Lists conntrack's connections, and sends probes to the servers of those that must be closed. The
+ * nftables rules turn a server's answers into resets for both ends (nft_put_translated()), so no
+ * sequence number needs to be known here. Must not send probes unless those rules are installed.
  */
 #include "translated.h"
 
@@ -25,10 +25,10 @@
 #include "wire/nft_fence.h"
 
 enum {
-	LOOK_MS = 1000,     /* between two looks whether connections are tracked by now */
-	READ_BYTES = 16384, /* some 70 connections in a turn of the loop */
-	AGAIN_MS = 20,      /* until the next list shows who is left: a queue may have been full */
-	TIME_MAX_MS = 3000, /* for all of it */
+	LOOK_MS = 1000,     /* interval of checking whether conntrack has become active */
+	READ_BYTES = 16384, /* about 70 connections per loop iteration */
+	AGAIN_MS = 20,      /* first delay before listing again, because probes may be lost */
+	TIME_MAX_MS = 3000, /* time limit for closing an instance's connections */
 	LOG_EVERY_MS = 10000,
 	REFUSED_MS = 60000,
 };
@@ -42,13 +42,13 @@ static struct {
 	svip_ms asked; /* when the rules were last asked for; the kernel may refuse them */
 	bool looked;
 	int raw[2]; /* for IPv4 and IPv6; -1: not open */
-	int fd;     /* a list comes here; -1: none */
+	int fd;     /* netlink socket of the running dump; -1: none */
 	ev_io watch;
 	ev_timer again;
 	svip_ms pause_ms; /* before the next list */
 	uint32_t seq;
 	bool done;
-	int error; /* why the list isn't whole, -errno */
+	int error; /* -errno if the dump is incomplete */
 	int now, count;
 	struct log_limit limit;
 } t = { .asked = SVIP_LONG_AGO, .raw = { -1, -1 }, .fd = -1, .count = -1 };
@@ -56,17 +56,19 @@ static struct {
 static struct {
 	enum due due;
 	svip_ms since;
-	int n, left; /* connections: in all, and by this list */
+	int n, left; /* connections: the most in any dump, and those in this one */
 } entries[SVIP_INSTANCES_MAX];
 
 static _Alignas(8) char answer_buf[READ_BYTES];
 
-/* ---- ending one ---- */
+/* ---- closing one connection ---- */
 
-/* Sends the server three segments that seem to come from the client. Their sequence numbers are a
- * third of all numbers apart, and the server's receive window is a quarter at most (RFC 7323
- * section 2.3). So at least two are outside the window, and the server answers these. The packet
- * filter makes a reset for the client of the first answer, and one for the server of the next. */
+/*
+ * Sends the server three segments that seem to come from the client. Their sequence numbers are a
+ * third of the sequence space apart, and the server's receive window is a quarter at most (RFC 7323
+ * section 2.3). So at least two are outside the window, and the server answers these. The nftables
+ * rules turn the first answer into a reset for the client, and the next into one for the server.
+ */
 static void
 provoke(const struct ct_info *c)
 {
@@ -125,7 +127,7 @@ on_again(struct ev_loop *loop, ev_timer *w, int revents)
 	t.error = t.now = 0;
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
 		entries[i].left = 0;
-		if (entries[i].due == DUE) /* later ones are for the next list */
+		if (entries[i].due == DUE) /* those released during this dump wait for the next */
 			entries[i].due = ENDING;
 	}
 	t.fd = netlink_open(NETLINK_NETFILTER, 0, 0);
@@ -141,7 +143,9 @@ on_again(struct ev_loop *loop, ev_timer *w, int revents)
 	    &t.limit, LOG_EVERY_MS, "conntrack: connections can't be listed: %s", strerror(-rc));
 }
 
-/* An instance is done with when a list has none of its connections. */
+/*
+ * Finishes a dump. An instance is done when a dump shows none of its connections, or on an error.
+ */
 static void
 end_list(void)
 {
@@ -194,7 +198,7 @@ translated_end(int instance)
 	entries[instance].since = clock_ms();
 	entries[instance].n = 0;
 	t.pause_ms = AGAIN_MS;
-	if (t.fd == -1) /* in the next turn: one list for all that go in this one */
+	if (t.fd == -1) /* start in the next iteration, so that one dump serves all releases */
 		clock_alarm(t.loop, &t.again, 0);
 }
 
@@ -217,11 +221,13 @@ translated_count(void)
 	return t.count;
 }
 
-/* ---- life ---- */
+/* ---- setup ---- */
 
-/* Docker may come later than svipd. Then the tables are made again, and the connections are listed
- * once in advance: the kernel may have to load a module for that, which must not happen when an
- * address goes. */
+/*
+ * Detects conntrack becoming active after svipd has started, as with Docker, and re-creates the
+ * tables with the NAT rules. It then lists the connections once, because that may load a kernel
+ * module, which must not delay a release.
+ */
 static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Connections of clients to a virtual address that the kernel translates to another one: a
- * container's published port, another address of this host. Sees to it that the packet filter
- * fences them (fence_translated()), and ends them when the address has gone: on both sides, also
- * those that only listen. Their sockets are in other network namespaces, or know nothing of the
- * address; so reset.c doesn't reach them.
+ * Handles client connections to a virtual address that go through NAT (DNAT), for example to a
+ * container's published port. It makes sure that they are fenced (fence_translated()), and resets
+ * both ends after a release, even of idle connections. reset.c cannot do that, because their
+ * sockets are in other network namespaces or have another local address.
  *
- * If the server can't be reached, or its host lets no untracked packet out, a client that only
- * listens keeps its connection for a while: ended() tells.
+ * If the server is unreachable, or its host lets no untracked packet out, an idle client keeps its
+ * connection for a while; ended() reports that.
  *
- * Works piece by piece from the loop; must never wait, nor touch a connection to an address that is
- * held.
+ * Works in small steps from the event loop. Must never block, or touch a connection to a held
+ * address.
  */
 #ifndef VIP_TRANSLATED_H
 #define VIP_TRANSLATED_H
@@ -19,19 +18,26 @@
 
 struct ev_loop;
 
-/* ended(): n connections to the instance's addresses have been ended. err: 0, or why some may be
- * left; ETIME: their servers said nothing. */
+/*
+ * Initialises the module. ended() reports that n connections to an instance's addresses were
+ * closed. err is 0, or why some may be left; ETIME means that their servers did not answer.
+ */
 void translated_init(
     struct ev_loop *, void (*ended)(int instance, int n, int err, svip_ms took_ms));
 
-/* To be called when the instance's addresses have gone, and the packet filter is shut. Nothing
- * unless fence_translated(). */
+/*
+ * Starts to close the instance's NAT connections. Call it once the addresses are gone and fenced.
+ * Does nothing unless fence_translated() is true.
+ */
 void translated_end(int instance);
 
-/* No end is under way. */
+/* Returns true if no connections are being listed or closed. */
 bool translated_idle(void);
 
-/* Counts translated connections to addresses held now, for translated_count(). -1: not known. */
+/*
+ * translated_look() starts to count the NAT connections to held addresses. translated_count()
+ * returns the last count, or -1 if it is unknown.
+ */
 void translated_look(void);
 int translated_count(void);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Hears SYNs and answers them with ICMP errors. Must not wait for the network, nor for a lock of
- * the kernel. */
+/*
+ * Captures SYNs and answers them with ICMP errors. Must not wait for the network or for a kernel
+ * lock.
+ */
 #include "unreachable.h"
 
 #include <ev.h>
@@ -17,35 +19,37 @@
 #include "wire/arp_nd.h"
 
 enum {
-	/* Each answer waits for so long. The client ignores it while connect() still owns the
-	 * socket (tcp_v4_err(): sock_owned_by_user), and would try here again if it came before the
-	 * new holder has announced itself. */
+	/*
+	 * Delay of each answer. A client ignores an ICMP error while connect() still owns the
+	 * socket (sock_owned_by_user in tcp_v4_err()). It would also retry here if the error came
+	 * before the new holder's announcement.
+	 */
 	WAIT_MS = 3,
-	/* After the addresses are back, SYNs from before are heard and answered for so long. */
+	/* After the addresses are back, earlier SYNs are still answered for this long. */
 	BACK_MS = 5,
 	LATE_MS = 2 * WAIT_MS + BACK_MS,
-	GONE_MS = 20,                /* one look at the connections for all addresses that go */
+	GONE_MS = 20, /* delay, so that one pass over the connections covers all releases */
 	QUEUE_MAX = UNREACHABLE_MAX, /* answers that wait */
 	SENDS_TURN = 64,             /* for each wake-up */
 	LOG_EVERY_MS = 10000,
 	SECOND_MS = 1000,
 
-	AT_PROTOCOL4 = 23, /* from the frame's begin */
+	AT_PROTOCOL4 = 23, /* offsets from the start of the frame */
 	AT_IPV4 = 14,
 	AT_NEXT_HEADER = 20,
 	AT_IPV6_PAYLOAD = 54,
-	AT_FLAGS = 13, /* from the TCP header's begin */
+	AT_FLAGS = 13, /* offset from the start of the TCP header */
 };
 
 struct parted {
 	bool expected;         /* its addresses are about to go */
-	struct rtnl_link link; /* from which they go */
-	/* Of IPv4 and IPv6: */
-	/* SYNs heard until then are answered; SVIP_LONG_AGO: none, the addresses may be here */
+	struct rtnl_link link; /* the link that they are removed from */
+	/* Index 0 is for IPv4, and 1 for IPv6: */
+	/* answer SYNs until then; SVIP_LONG_AGO: do not, as the addresses may be present */
 	svip_ms until[2];
 	struct svip_addr own[2]; /* family 0: none */
-	svip_ms second;          /* when it began */
-	int left;                /* answers in this second */
+	svip_ms second;          /* start of the current second of the rate limit */
+	int left;                /* answers left in this second */
 };
 
 /* An answer that waits for its time. */
@@ -78,9 +82,9 @@ complain(const char *what, int rc)
 	    what, strerror(-rc));
 }
 
-/* ---- hearing ---- */
+/* ---- capturing ---- */
 
-/* To this host, TCP, SYN without ACK. arp_nd_syn_read() checks the rest. */
+/* Accepts TCP SYNs without ACK that are sent to this host. arp_nd_syn_read() checks the rest. */
 static const struct sock_filter ipv4_syn[] = {
 	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_PKTTYPE)),
 	BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, PACKET_HOST, 0, 7),
@@ -106,7 +110,7 @@ static const struct sock_filter ipv6_syn[] = {
 	BPF_STMT(BPF_RET | BPF_K, 0),
 };
 
-/* The last address of the own network, or its first: no host's. RFC 1812 section 5.3.5. */
+/* Returns true for the first or last address of own's subnet (RFC 1812 section 5.3.5). */
 static bool
 is_directed_broadcast(const struct svip_addr *a, const struct svip_addr *own)
 {
@@ -132,7 +136,7 @@ hear(int ifindex, const uint8_t *frame, size_t len)
 	struct parted *s;
 
 	if (u.n == 0)
-		u.first = 0; /* the ring's beginning: that memory is in use already */
+		u.first = 0; /* restart at the front, to avoid touching new pages */
 	w = &u.queue[(u.first + u.n) % QUEUE_MAX];
 	if (u.n == QUEUE_MAX || !arp_nd_syn_read(frame, len, &syn))
 		return;
@@ -158,8 +162,10 @@ hear(int ifindex, const uint8_t *frame, size_t len)
 
 /* ---- answering ---- */
 
-/* Tries once: a later answer would come too late, and without one the client only waits, as it
- * would anyway. A late process sends none: the client may be getting through by then. */
+/*
+ * Sends one ICMP error, without retries: if it is lost, the client merely waits. It sends nothing
+ * if this process is late, because the client may be connected by then.
+ */
 static void
 answer(const struct waiting *w, svip_ms now)
 {
@@ -195,8 +201,10 @@ has_gone(const struct svip_addr *a)
 	return i != -1 && clock_ms() < u.inst[i].until[a->family == 6];
 }
 
-/* A client on this host may have begun to connect again just before the virtual address went, and
- * with that address as its source. Such an attempt would hang for minutes, so it is ended. */
+/*
+ * Aborts connection attempts of local clients whose source is a released address. A client may have
+ * reconnected just before the removal, and its attempt would hang for minutes.
+ */
 static void
 on_gone(struct ev_loop *loop, ev_timer *timer, int revents)
 {
@@ -210,7 +218,7 @@ on_end(struct ev_loop *loop, ev_timer *timer, int revents)
 	packet_socket_shut(&u.tap[1]);
 }
 
-/* ---- life ---- */
+/* ---- setup ---- */
 
 void
 unreachable_init(struct ev_loop *loop)

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * For ten seconds after the addresses of an instance have gone: tells clients that still try to
- * connect to them here that they can't be reached, as a router would (ICMP host unreachable, RFC
- * 1812 section 5.2.7.1; ICMPv6 address unreachable, RFC 4443 section 3.1). Else a client with an
- * old neighbour cache sends its SYN into the void, and a Linux client repeats it only after a
- * second.
+ * Answers connection attempts to an instance's addresses with an ICMP error for ten seconds after
+ * their release, as a router would (host unreachable, RFC 1812 section 5.2.7.1; ICMPv6 address
+ * unreachable, RFC 4443 section 3.1). Otherwise a client with a stale neighbour cache loses its
+ * SYN, and Linux repeats a SYN only after a second.
  *
- * Must never say anything in the name of a virtual address: what it sends comes from this host's
- * own address. Nor about one that may still be here: only the kernel's word that they have gone
- * lets it begin.
+ * The errors must come from this host's own address, never from a virtual one. They must not start
+ * until the kernel has confirmed that the addresses are gone.
  */
 #ifndef VIP_UNREACHABLE_H
 #define VIP_UNREACHABLE_H
@@ -19,9 +17,11 @@ struct ev_loop;
 struct rtnl_link;
 
 enum {
-	/* From the kernel's word that they have gone. A holder without a living Redis lets go at
-	 * the first newer epoch; this is longer than the Sentinels need from then on to name the
-	 * next master. A SYN that is lost meanwhile is repeated only after 1 s, 3 s and 7 s. */
+	/*
+	 * How long to answer, from the confirmed removal. A holder whose Redis is dead releases at
+	 * the first newer epoch, and this is longer than the Sentinels then need to name the next
+	 * master. A client repeats a lost SYN only after 1 s, 3 s and 7 s.
+	 */
 	UNREACHABLE_MS = 10000,
 	UNREACHABLE_FIRST_MS = 1000, /* by then a planned move has announced the new holder */
 	UNREACHABLE_MAX = 2000,      /* answers in each second */
@@ -29,30 +29,33 @@ enum {
 
 void unreachable_init(struct ev_loop *);
 
-/* These addresses of the instance are about to go from this link: from now on SYNs to them are
- * kept, not answered. Nothing if the link is NULL or no Ethernet. Makes no system call that
- * waits. */
+/*
+ * Starts to capture SYNs on this link, just before the addresses are removed, but answers none yet.
+ * Does nothing if the link is NULL or not Ethernet. Never blocks.
+ */
 void unreachable_expect(int instance, const struct rtnl_link *, const struct svip_addr *, int n);
 
 /*
- * The kernel has confirmed that they are gone: SYNs are answered from own4 and own6 (NULL: not for
- * this family), also those kept. Nothing unless unreachable_expect() came before.
+ * Starts to answer SYNs, including those already captured, once the kernel has confirmed the
+ * removal. The source is own4 or own6; NULL means no answers for that family. Does nothing without
+ * an earlier unreachable_expect().
  *
- * The kernel may have accepted a SYN that was kept, too. An answer does no harm then: to a client
- * that is connected an ICMP error is but a hint (RFC 1122 section 4.2.3.9), and if it was reset, or
- * the SYN+ACK was lost, nobody here serves it any more. So no time has to be compared, and no SYN
- * is lost in between.
+ * The kernel may also have accepted a captured SYN. Answering it is harmless: a connected client
+ * treats an ICMP error as a hint (RFC 1122 section 4.2.3.9), and any other is no longer served
+ * here. So no timestamps need comparing, and no SYN is missed.
  */
 void unreachable_begin(int instance, const struct svip_addr *own4, const struct svip_addr *own6);
 
-/* The instance's addresses of this family are here again, and can be reached. Clients that tried
- * before are still answered; if the kernel has just accepted one, that does no harm, as above. */
+/*
+ * Stops answering for this family, because the addresses are back and reachable. SYNs from just
+ * before are still answered, which is harmless as explained above.
+ */
 void unreachable_back(int instance, int family);
 
-/* Ends it at once; what is kept is thrown away. A repeat costs nothing. */
+/* Stops answering at once, and discards captured SYNs. May be called repeatedly. */
 void unreachable_stop(int instance);
 
-/* No addresses have gone within UNREACHABLE_FIRST_MS: svipd may stop without waiting for SYNs. */
+/* Returns true if nothing was released within UNREACHABLE_FIRST_MS, so svipd may exit. */
 bool unreachable_idle(void);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Keeps the kernel's addresses as they were requested, and knows the truth only from the kernel:
- * acknowledgements and dumps. Must never renew what nobody has requested.
+ * Adds, renews and removes addresses as requested. It trusts only the kernel's acknowledgements and
+ * dumps for their state. Must never renew a hold without a request.
  */
 #include "vip.h"
 
@@ -17,7 +17,7 @@
 
 enum {
 	LATE_MS = 100,   /* a request that takes longer has waited for a lock: it is sent again */
-	REMOVAL_MS = 20, /* at the end of a hold, for the removal itself */
+	REMOVAL_MS = 20, /* reserved at the end of a hold for the removal itself */
 };
 
 static struct vips v;
@@ -55,8 +55,10 @@ vip_lifetime_s(svip_ms left)
 	return (clock_kernel_span(left) + 750) / 1000;
 }
 
-/* Has the kernel keep the addresses until then, or for most of the time. 0 or -errno. In rtnl's
- * thread. */
+/*
+ * Sets the addresses with a lifetime that ends near `until`. Runs in rtnl's thread. Returns 0 or
+ * -errno.
+ */
 static int
 set_addresses(struct vip_request *o, svip_ms until)
 {
@@ -64,7 +66,7 @@ set_addresses(struct vip_request *o, svip_ms until)
 	        expires = now + clock_kernel_span(left_s * 1000);
 	int rc;
 
-	if (until > now && expires <= o->expires) /* what the kernel has lasts longer */
+	if (until > now && expires <= o->expires) /* the current lifetime already lasts as long */
 		return 0;
 	if (until <= now || left_s == 0)
 		return -ETIME;
@@ -72,17 +74,20 @@ set_addresses(struct vip_request *o, svip_ms until)
 	             : rtnl_set(o->addr, o->n, (uint32_t)left_s);
 	if (rc == 0)
 		o->expires = expires;
-	/* A lifetime counts from when the kernel's lock was had: on_done() replaces one that
-	 * began late. */
+	/*
+	 * A lifetime starts when the kernel gets its lock. If that was late, have on_done() set it
+	 * again.
+	 */
 	if (rc == 0 && clock_ms() - now > LATE_MS)
 		o->expires = SVIP_LONG_AGO;
 	return rc;
 }
 
-/* In rtnl's thread. Where the lifetime is all that ends a hold, this waits for the lock before it
- * reads the clock: if the process is killed meanwhile, no request is left that is carried out late.
- * Only when it is held up after it has read the clock, and killed then, the addresses stay longer,
- * by that time. */
+/*
+ * Executes a request in rtnl's thread. Without nftables, it waits for the kernel's lock before it
+ * reads the clock, so a process killed while waiting leaves no request to be executed late. The
+ * addresses outlast the hold only if it is delayed after reading the clock, and then killed.
+ */
 static int
 carry_out(void *ctx)
 {
@@ -99,7 +104,10 @@ carry_out(void *ctx)
 	return rc;
 }
 
-/* NULL: another request is under way, and on_done() will send the next. */
+/*
+ * Fills the instance's request from its state, and returns it. Returns NULL if the previous request
+ * is still running; on_done() then sends the next.
+ */
 static struct rtnl_work *
 prepare_request(struct vip *p)
 {
@@ -154,7 +162,7 @@ kept(int i)
 	v.call.held(i);
 }
 
-/* It may have taken long, and something else may have been requested since. */
+/* Handles a finished request. What is wanted may have changed while it was running. */
 static void
 on_done(void *ctx, int rc)
 {
@@ -186,7 +194,7 @@ on_done(void *ctx, int rc)
 		vip_lose(o->owner, "the kernel refused to renew it");
 	else if (rc != 0 && rc != -ETIME)
 		refuse(o->owner, -rc);
-	/* After -ETIME the next look at the lease drops it. */
+	/* Send a newer or repeated request. After -ETIME, the core's next lease check releases. */
 	again = p->until != o->until || (rc == 0 && p->expires == SVIP_LONG_AGO);
 	if (again && p->state >= VIP_WANTED && p->until > p->expires && p->until > clock_ms())
 		vip_tell_kernel(p);
@@ -214,7 +222,7 @@ vip_request_free(struct vip_request *o)
 		free(o);
 }
 
-/* ---- what is to go ---- */
+/* ---- addresses being released ---- */
 
 bool
 vip_is_going(const struct vip *p)
@@ -246,8 +254,10 @@ vip_clear(int i, const char *what)
 	vip_turn(i, VIP_LEAVES);
 }
 
-/* Shuts the packet filter for all that leave: if an address can't be removed, it is silent at
- * least. False: none leaves. */
+/*
+ * Blocks traffic for all instances in VIP_LEAVES, so that even an address that cannot be removed
+ * does not answer. Returns false if there is no such instance.
+ */
 static bool
 shut_filter(void)
 {
@@ -265,7 +275,7 @@ shut_filter(void)
 	return n > 0;
 }
 
-/* A connection to this address: is it to be reset? */
+/* Returns true, and counts it, if a connection to this local address is to be reset. */
 static bool
 count_if_parting(const struct svip_addr *local)
 {
@@ -277,7 +287,7 @@ count_if_parting(const struct svip_addr *local)
 	return true;
 }
 
-/* One look through the kernel's connections for all that leave. 0 or -errno. */
+/* Resets the clients of all instances being released, in one pass. Returns 0 or -errno. */
 static int
 reset_parting(void)
 {
@@ -302,9 +312,9 @@ reset_parting(void)
 }
 
 /*
- * The packet filter shuts, except for resets that leave: so no client can come back here. The
- * addresses go after the resets, as the kernel sends nothing from an IPv4 address that it doesn't
- * have.
+ * The fence closes first, so that no client can reconnect here; it still lets resets out. The
+ * addresses are removed after the resets, because the kernel sends nothing from an IPv4 address
+ * that it does not have.
  */
 void
 vip_part(void)
@@ -325,7 +335,7 @@ vip_part(void)
 		if (w != NULL)
 			rtnl_do_later(w);
 	}
-	rtnl_settle(); /* once for all */
+	rtnl_settle(); /* wait once for all removals */
 	for (int i = 0; i < v.top; i++) {
 		if (v.vip[i].parting_ms > 0)
 			v.call.reset(i, v.vip[i].n_reset, -rc, took);
@@ -335,7 +345,7 @@ vip_part(void)
 	}
 }
 
-/* ---- letting go ---- */
+/* ---- releasing ---- */
 
 void
 vip_drop(int i, bool reset)
@@ -343,14 +353,14 @@ vip_drop(int i, bool reset)
 	struct vip *p = &v.vip[i];
 	svip_ms ms = min_ms(p->until - REMOVAL_MS - clock_ms(), p->reset_ms);
 
-	/* Not without a link: no reset would arrive. */
+	/* Skip the resets if the link is down, because none would arrive. */
 	p->parting_ms = reset && p->state == VIP_HELD && p->up && ms > 0 ? ms : 0;
 	if (p->parting_ms > 0 && v.unreset != 0)
 		v.call.unreset(i, v.unreset, ms);
-	if (p->state >= VIP_WANTED) /* who connects in the very moment must not be missed */
+	if (p->state >= VIP_WANTED) /* also catch clients that connect during the removal */
 		unreachable_expect(i, vip_link(i), p->addr, p->n);
 	vip_clear(i, NULL);
-	if (p->parting_ms == 0) /* at once: its lease may be over */
+	if (p->parting_ms == 0) /* no resets: remove at once, as the lease may be over */
 		vip_tell_kernel(p);
 }
 
@@ -359,13 +369,15 @@ vip_leave(void)
 {
 	vip_as_before(true);
 	rtnl_leave();
-	rtnl_settle(); /* what comes of earlier requests would undo what is set below */
+	rtnl_settle(); /* the results of earlier requests would undo what is set below */
 	for (int i = 0; i < v.top; i++) {
 		struct vip *p = &v.vip[i];
 
 		if (p->state != VIP_HELD)
 			continue;
-		/* Not without need: a routing daemon withdraws an address that is made anew. */
+		/*
+		 * Re-create an address only if needed, because a routing daemon then withdraws it.
+		 */
 		p->astray |= vip_place_varies(p);
 		p->expires = SVIP_LONG_AGO;
 		vip_tell_kernel(p);
@@ -381,8 +393,10 @@ vip_lose(int i, const char *what)
 	v.call.lost(i, what);
 }
 
-/* Looks at what came of a renewal in the packet filter. Only then the addresses' lifetimes are
- * renewed, so that a request that is too late ends there. */
+/*
+ * Handles the result rc of renewing the fence. The address lifetimes are renewed only if that
+ * succeeded, so a renewal that came too late extends nothing.
+ */
 static void
 renewed(int i, int rc)
 {
@@ -395,11 +409,10 @@ renewed(int i, int rc)
 		vip_lose(i, "its nftables entry expired, or another program removed it");
 	else if (rc != 0 && rc != -ETIME)
 		vip_lose(i, strerror(-rc));
-	/* -ETIME: the loop was late, and the next look at the lease drops it. */
+	/* After -ETIME the loop was late, and the core's next lease check releases. */
 }
 
-/* Renews all of this turn together. If that fails, each is renewed alone, to see which ones are
- * refused. */
+/* Sends all queued renewals together. If that fails, it retries each to find the refused ones. */
 void
 vip_renew_all(void)
 {
@@ -415,7 +428,7 @@ vip_renew_all(void)
 	if (vip_fenced())
 		rc = fence_renew(update, n);
 	for (int k = 0; k < n; k++) {
-		/* When lost() told of an earlier instance, the owner may have dropped this one. */
+		/* A lost() call for an earlier instance may have released this one. */
 		if (v.vip[update[k].instance].state == VIP_HELD)
 			renewed(update[k].instance,
 			    rc == 0 || n == 1 ? rc : fence_renew(&update[k], 1));
@@ -449,7 +462,7 @@ take(int i, svip_ms until)
 		err = -fence_open(i, until);
 	if (err == 0)
 		vip_tell_kernel(p);
-	else if (err == EINPROGRESS) /* another program's transaction: on_torn() comes after it */
+	else if (err == EINPROGRESS) /* waits for another program; on_torn() retries */
 		vip_turn(i, VIP_LATER);
 	else
 		refuse(i, err);
@@ -458,13 +471,13 @@ take(int i, svip_ms until)
 void
 vip_hold(int i, svip_ms until)
 {
-	if (vip_is_going(&v.vip[i])) { /* another hand had added it here: it goes first */
+	if (vip_is_going(&v.vip[i])) { /* a copy that another program added is being removed */
 		v.vip[i].refused = EBUSY;
 		return;
 	}
 	if (v.vip[i].state == VIP_GONE)
 		vip_turn(i, VIP_WANTED);
-	if (until <= clock_ms()) /* the loop was late: the next look at the lease drops it */
+	if (until <= clock_ms()) /* the loop was late; the core's next lease check releases */
 		return;
 	if (v.vip[i].state == VIP_HELD)
 		vip_renew(i, until);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The virtual addresses in the kernel with the packet filter in front of them, the links they live
- * on, and this host's own addresses. Carries out "hold until" and "drop" and reports what the
- * kernel has confirmed; decides nothing.
+ * Manages the virtual addresses in the kernel and their fencing, and tracks their links and this
+ * host's own addresses. Executes "hold until" and "drop", and reports what the kernel has
+ * confirmed. Decides nothing.
  */
 #ifndef VIP_VIP_H
 #define VIP_VIP_H
@@ -15,9 +15,9 @@ struct rtnl_link;
 /* All of them are called from the loop or from within the functions below. i: the instance's
  * number. */
 struct vip_calls {
-	void (*held)(int i);             /* all addresses are there, by the kernel's word */
+	void (*held)(int i); /* the kernel has confirmed that all addresses are present */
 	void (*refused)(int i, int err); /* the kernel refused one; none is there */
-	void (*clear)(int i);            /* none is there, by the kernel's word */
+	void (*clear)(int i);            /* the kernel has confirmed that none is present */
 	void (*stuck)(int i, int err);   /* the kernel refused to remove one */
 	/* one has gone, or is fenced, though it should be held */
 	void (*lost)(int i, const char *what);
@@ -26,127 +26,167 @@ struct vip_calls {
 	void (*relinked)(int i);
 	void (*ready)(int i); /* its IPv6 addresses can be reached now */
 	void (*locals)(void); /* this host's own addresses have changed */
-	/* Before the addresses go, when the kernel can't reset connections (err: why, a positive
-	 * errno): the last moment for other means, which have left_ms. */
+	/*
+	 * Called before the addresses are removed if the kernel cannot reset connections (err is a
+	 * positive errno). The callee has left_ms to close them by other means.
+	 */
 	void (*unreset)(int i, int err, svip_ms left_ms);
-	/* After the addresses have gone: n connections of clients were reset. err: 0; ETIME: some
-	 * were left when the time was up; or why the kernel resets none. */
+	/*
+	 * Called after the addresses are removed: n client connections were reset. err is 0, ETIME
+	 * if time ran out with some left, or the errno with which the kernel refused.
+	 */
 	void (*reset)(int i, int n, int err, svip_ms took_ms);
 };
 
-/* Reads links and addresses and listens to their changes. 0 or -errno. observe: touches no address;
- * every instance counts as clear, for what another program does with its addresses is none of ours.
- * id: the same for this svipd, its predecessors and successors, but for no other of this host. */
+/*
+ * Reads links and addresses, and subscribes to their changes. With `observe` it touches no address,
+ * and reports every instance as clear even if another program has its addresses. `id` must stay the
+ * same across restarts, and differ from that of any other svipd on this host. Returns 0 or -errno.
+ */
 int vip_init(struct ev_loop *, const struct vip_calls *, bool observe, uint64_t id);
 
-/* leave: a successor is to find everything as it is. Else the packet filter goes; no address is
- * touched. */
+/*
+ * Shuts down. With `leave`, everything stays in place for the next svipd. Otherwise the nftables
+ * tables are removed, but no address is touched.
+ */
 void vip_fini(bool leave);
 
-/* Fences the addresses from here on, those of later vip_add() too. `cluster` names the tables.
- * Other tables that a predecessor has left are removed. 0 or -errno: then only the addresses'
- * lifetimes end a hold or, if `must`, each hold is refused with this errno. */
+/*
+ * Fences all addresses with nftables from now on, including those of later vip_add() calls.
+ * `cluster` names the tables. Other tables left by a previous svipd are removed. Returns 0 or
+ * -errno. After an error only address lifetimes end a hold or, with `must`, every hold is refused
+ * with that errno.
+ */
 int vip_fence(const char *cluster, bool must);
 
-/* For an svipd without a packet filter: removes what a predecessor with one has left, its addresses
- * and then the tables. These would block what is held now, by this or by another program. */
+/*
+ * Removes the addresses and then the tables that a previous svipd left, if this one runs without
+ * nftables. Those tables would block the addresses, whichever program holds them now.
+ */
 void vip_fence_sweep(const char *cluster);
 
-/* For `svipd -c`, after vip_add(): the same, and removes the instances' addresses, where an svipd
- * has left them. False: something stays, and the log says what. */
+/*
+ * Cleans up for `svipd -c`, after vip_add(): like vip_fence_sweep(), but also removes the
+ * instances' addresses if an svipd left them. Returns false if something remains, and logs what.
+ */
 bool vip_clean(const char *cluster);
 
-/* Holds are no longer refused for want of the packet filter. Unless `keep`, it is removed. */
+/* Stops refusing holds for lack of nftables. Unless `keep` is set, it also removes the tables. */
 void vip_fence_relax(bool keep);
 
 bool vip_fenced(void);
-bool vip_refuses(void); /* every hold, as the packet filter must be there and is not */
+bool vip_refuses(void); /* true if every hold is refused for lack of nftables */
 
-/* Removes an address that no instance has, if it is there as this program puts it, with an end to
- * its lifetime: then a predecessor has left it. To be called after vip_add() and before
- * vip_fence(), whose packet filter wouldn't know it. */
+/*
+ * Removes an address that no instance has, if a previous svipd left it, which its limited lifetime
+ * shows. Call it after vip_add() and before vip_fence(), whose tables would not cover it.
+ */
 void vip_sweep(const struct svip_addr *);
 
-/* All addresses are there, by the kernel's last word. */
+/* Returns true if the kernel has confirmed that all addresses are present. */
 bool vip_held(int i);
 
-/* All its IPv6 addresses can be reached. Linux takes one at once, but makes its route a moment
- * later, when a worker has the time (addrconf_dad_work() in net/ipv6/addrconf.c): a client that
- * hears of the address before that sends its first segment into the void. */
+/*
+ * Returns true if all of the instance's IPv6 addresses are reachable. Linux accepts an address at
+ * once, but adds its route a moment later (addrconf_dad_work() in net/ipv6/addrconf.c). A client
+ * that learns of the address before that loses its first segment.
+ */
 bool vip_ready(int i);
 
-/* Makes known that the instance with this number (0 … SVIP_INSTANCES_MAX-1) has these addresses
- * (copied). */
+/*
+ * Registers instance i (0 to SVIP_INSTANCES_MAX - 1) with its interface and a copy of its
+ * addresses.
+ */
 void vip_add(int i, const char *interface, const struct svip_addr *, int n);
 
-/* Looks at the link and calls link(). Then: are all addresses there as this program puts them, with
- * an end to their lifetime, and let through by the packet filter? True: they count as held from now
- * on, and nothing has been touched. */
+/*
+ * Tries to inherit the addresses from a previous svipd, without touching them; calls link() first.
+ * Returns true, and counts them as held, if all are present as svipd adds them, have a limited
+ * lifetime, and are allowed by the fence.
+ */
 bool vip_inherit(int i);
 
-/* Looks at the link and calls link(). Left-overs are removed, and clear() or stuck() called, by
- * vip_confirm(). */
+/*
+ * Starts an instance that inherits nothing, and calls link(). The next vip_confirm() removes
+ * leftover addresses, and calls clear() or stuck().
+ */
 void vip_start(int i);
 
-/* The addresses' copy, until vip_remove(). Of no instance: NULL, 0. */
+/* Returns the instance's addresses, valid until vip_remove(). An unused index gives NULL and 0. */
 const struct svip_addr *vip_addresses(int i, int *n);
 
 /* Forgets the instance; its addresses must be gone. */
 void vip_remove(int i);
 
-/* Holds all addresses until `until`. If this process fails, the kernel ends the hold: the packet
- * filter does so by then, to the millisecond, and lifetimes of whole seconds remove the addresses.
- * If they aren't there yet, held() or refused() is called. Else vip_confirm() renews them, and
- * calls lost() if the kernel refuses. */
+/*
+ * Holds all addresses until `until`. If this process fails, the kernel ends the hold: nftables
+ * blocks them on time, and their lifetimes, in whole seconds, remove them. If they are not present
+ * yet, it adds them and calls held() or refused(). Otherwise vip_confirm() renews them, and calls
+ * lost() if the kernel refuses.
+ */
 void vip_hold(int i, svip_ms until);
 
-/* The lifetime, in whole seconds, of addresses that are to be held for `left` ms more: they go at
- * most SET_GUARD_LIFETIME_MS after that, maybe before it. 0: the time is too short for any. */
+/*
+ * Returns the address lifetime in whole seconds for a hold of `left` more ms, or 0 if that is too
+ * short. The addresses disappear at most SET_GUARD_LIFETIME_MS after the hold, perhaps before its
+ * end.
+ */
 svip_ms vip_lifetime_s(svip_ms left);
 
-/* Lets them go: vip_confirm() resets their clients (if `reset`), removes them and tells what came
- * of it. */
+/*
+ * Releases the addresses. vip_confirm() then resets their clients (if `reset`), completes the
+ * removal and reports the result.
+ */
 void vip_drop(int i, bool reset);
 
 /*
- * At the end of each turn of the loop: renews what is held, and removes all that were dropped or
- * started in it. One look at the kernel then says what is left of their addresses, on whatever
- * interface and with whatever prefix; that is removed, too. Calls clear() or stuck().
+ * Sends the queued renewals, and removes the addresses of all instances that were dropped or
+ * started. One dump then shows any remaining copies, on any interface and with any prefix, and
+ * those are removed too. Calls clear() or stuck(). Call it at the end of each loop iteration.
  */
 void vip_confirm(void);
 
-/* After vip_confirm(): waits for a slow kernel, until it has said what is left of this instance. */
+/* Blocks until the kernel has finished releasing this instance. Call it after vip_confirm(). */
 void vip_await(int i);
 
-/* Before the addresses go, their clients' connections are reset, for ms at most, but not beyond the
- * end of the hold; 0, as after vip_add(): they aren't. The loop and the removal wait for it. */
+/*
+ * Sets how long a release may spend resetting client connections, though never beyond the end of
+ * the hold. That blocks the loop and delays the removal. The default is 0, for no resets.
+ */
 void vip_reset_clients(int i, svip_ms ms);
 
-/* From now on these routes (copied) are added after the addresses, restored with each renewal, and
- * removed after them. Earlier ones that are not among them are removed. */
+/*
+ * Sets the instance's routes (copied). They are added after the addresses, restored with each
+ * renewal, and removed after the addresses. Earlier routes that are not in the list are removed.
+ */
 void vip_routes(int i, const struct svip_route *, int n);
 
-/* Why the kernel refuses one of them, a positive errno, and its place among them. 0: it doesn't. */
+/* Returns the positive errno of a route that cannot be added, with its index in *which, or 0. */
 int vip_route_error(int i, int *which);
 
-/* The index of the interface that has this address; 0: none has, or it is a virtual one. */
+/* Returns the index of the interface that has this address; 0 if none does, or if it is a VIP. */
 int vip_local_on(const struct svip_addr *);
 
-/* All addresses of this host, virtual ones too, as far as there is room. Returns how many. */
+/* Stores up to `max` addresses of this host, including virtual ones. Returns how many. */
 int vip_locals(struct svip_addr *out, int max);
 
-/* Whether the successor may be svipd 0.1.0: then the addresses are placed as it expects them. True
- * at the start. */
+/*
+ * Sets whether the next svipd may be 0.1.0, and so whether addresses get the attributes that it
+ * expects. The default is true.
+ */
 void vip_as_before(bool yes);
 
-/* Now and then: looks at one interface's settings, for the kernel doesn't tell when they change. */
+/*
+ * Polls one interface's arp_ignore, for which the kernel sends no notification. Call it regularly.
+ */
 void vip_look_at_settings(void);
 
-/* The arp_ignore of the instance's interface, if it leaves ARP requests for an address of the
- * instance unanswered; else 0. */
+/*
+ * Returns the interface's arp_ignore if it suppresses ARP replies for one of the addresses, else 0.
+ */
 int vip_deaf(int i);
 
-/* The instance's link as it is now, until the next turn of the loop; NULL: it isn't there. */
+/* Returns the instance's link, valid during this loop iteration, or NULL if it does not exist. */
 const struct rtnl_link *vip_link(int i);
 
 #endif

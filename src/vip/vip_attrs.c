@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * How a virtual address stands among the interface's others. Nobody may take it for the host's own,
- * neither the kernel when it chooses a source nor a program that reads an interface's first
- * address; and none of the host's own may go with it. Requests nothing.
+ * Chooses a virtual address's prefix, scope and position among the interface's addresses. It must
+ * not be mistaken for the host's own address, either by the kernel choosing a source or by a
+ * program reading the interface's first address. Removing it must not remove any of the host's own.
+ * This file sends no requests.
  */
 #include <linux/rtnetlink.h>
 
@@ -24,9 +25,11 @@ vip_ours(const struct vip *p, const struct rtnl_address *a)
 
 static bool as_before = true; /* until vip_as_before() says otherwise */
 
-/* Places the address so that svipd 0.1.0 can take it over. But an IPv4 address never becomes the
- * first of its subnet. If no successor prolonged it, it would expire, and the kernel would remove
- * the subnet's later addresses with it. */
+/*
+ * Sets the attributes that svipd 0.1.0 expects, so that it can inherit the address. But an IPv4
+ * address never becomes the primary of its subnet: if it then expired, the kernel would remove the
+ * subnet's secondary addresses with it.
+ */
 static void
 place_as_before(struct rtnl_address *a, const struct svip_addr *addr)
 {
@@ -52,17 +55,19 @@ prefix_now(const struct rtnl_address *a)
 }
 
 /*
- * The address gets the prefix /32 or /128. With its subnet's prefix an IPv4 address might be the
- * first of the subnet, and would take the others with it when it goes. An IPv6 address would share
- * the route to the subnet, and take that with it.
+ * Fills in the attributes with which a virtual address is added.
  *
- * An IPv4 address has the scope of the interface's own addresses and comes after them: the kernel
- * lists narrower scopes first, and takes the first address that will do for a source. Where the
- * interface has no others, scope host keeps this one from being a source, unless ARP requests for
- * it would then stay unanswered. The same goes for lo, where nobody looks for the host's first
- * address: there the scope stays the same across a restart, and a routing daemon sees no change.
+ * The prefix is /32 or /128. With its subnet's prefix, an IPv4 address might become the primary,
+ * and its removal would remove the secondaries. An IPv6 address would share the subnet's route, and
+ * its removal would remove that route.
  *
- * The address brings the route to its subnet only where the host has no other address there.
+ * An IPv4 address gets the scope of the interface's own addresses, and is listed after them. The
+ * kernel lists narrower scopes first, and takes the first suitable address as the source. If the
+ * interface has no other address, scope host keeps this one from being a source, unless ARP
+ * requests for it would then go unanswered. On lo the scope is host, too: nothing looks there for
+ * the host's first address, and a routing daemon then sees no change across a restart.
+ *
+ * A route to the subnet is added only if the interface has no other address in it.
  */
 static void
 place(struct rtnl_address *a, const struct vip *p, const struct svip_addr *addr, bool old_way)
@@ -79,7 +84,7 @@ place(struct rtnl_address *a, const struct vip *p, const struct svip_addr *addr,
 	if (old_way)
 		place_as_before(a, addr);
 	a->was = a->net != 0 ? prefix_now(a) : alone;
-	if (addr->family == 6) /* with another prefix it would be away for a moment */
+	if (addr->family == 6) /* changing the prefix would remove the address for a moment */
 		a->addr.prefix = a->was;
 }
 
@@ -103,8 +108,11 @@ vip_place_varies(const struct vip *p)
 	return false;
 }
 
-/* Whether an address that vip_ours() knows stands as vip_place() would have it, by the last look.
- * IPv6 ones always do: the kernel lists the newest first, but chooses no source by that. */
+/*
+ * Returns true if an address that vip_ours() accepts had the attributes and position of vip_place()
+ * in the last dump. That is always true for IPv6, where the order does not affect the choice of a
+ * source.
+ */
 bool
 vip_placed(const struct rtnl_address *a, const struct vip *p, const struct svip_addr *addr)
 {

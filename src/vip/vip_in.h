@@ -3,11 +3,11 @@
  * What the files vip*.c share: one struct for each instance. Nobody else includes this.
  *
  * vip.c            requests to the kernel, and their results
- * vip_setup.c      instances come and go
- * vip_left.c       what an earlier svipd has left
+ * vip_setup.c      adds and removes instances
+ * vip_left.c       leftovers of an earlier svipd
  * vip_monitor.c    the kernel's notifications
  * vip_reconcile.c  compares the kernel's addresses with what was requested
- * vip_attrs.c      how an address stands among the interface's others
+ * vip_attrs.c      prefix, scope and order of the addresses
  * vip_routes.c     routes that come and go with the addresses
  */
 #ifndef VIP_VIP_IN_H
@@ -20,32 +20,33 @@
 #include "os/log.h"
 #include "vip.h"
 
-enum { VIP_COMPLAIN_MS = 10000 }; /* the same complaint at most this often */
+enum { VIP_COMPLAIN_MS = 10000 }; /* minimum interval between identical log messages */
 
-/* The addresses of an instance. Only vip_turn() changes it. */
+/* The state of an instance's addresses. Only vip_turn() changes it. */
 enum vip_state {
 	VIP_UNUSED, /* no instance has this number */
 	VIP_GONE,
-	/* They are to go, until a look has shown that they have: */
-	VIP_LEAVES, /* at this turn's end the filter shuts, and clients' connections are reset */
+	/* Being released, until a dump shows that they are gone: */
+	VIP_LEAVES, /* to be fenced, and clients reset, at the end of this loop iteration */
 	VIP_TO_LOOK,
-	VIP_LOOKED, /* the look is under way */
-	/* From here on they are wanted: */
+	VIP_LOOKED, /* the dump is running */
+	/* Wanted, in this and all later states: */
 	VIP_WANTED,
-	VIP_LATER, /* when another hand has calmed down, or the packet filter can be had */
+	VIP_LATER, /* waits for the next repair, or for the nftables tables */
 	VIP_HELD,  /* all are there */
 };
 
-/* What an instance requests of the kernel. rtnl's thread carries it out: until it has ended, all
- * but `owner` is the thread's. In memory of its own, for the instance may be forgotten
- * meanwhile. */
+/*
+ * An instance's request to the kernel. While rtnl's thread executes it, the thread owns all fields
+ * but `owner`. It is allocated separately, because the instance may be removed meanwhile.
+ */
 struct vip_request {
 	struct rtnl_work work;
-	int owner; /* -1: forgotten */
-	bool keep; /* the addresses until then; else remove them */
+	int owner; /* the instance's index; -1: it has been removed */
+	bool keep; /* true: keep the addresses until `until`; false: remove them */
 	svip_ms until;
-	bool alone; /* no packet filter: the lifetime is all that ends the hold */
-	bool anew;  /* for rtnl_set_anew() */
+	bool alone; /* no nftables: only the address lifetime ends the hold */
+	bool anew;  /* use rtnl_set_anew() instead of rtnl_set() */
 	/* the result: when the kernel will remove them, at the earliest */
 	svip_ms expires;
 	int n_routes; /* added after the addresses */
@@ -56,30 +57,30 @@ struct vip_request {
 
 struct vip {
 	enum vip_state state;
-	const char *what; /* while they are to go: what the log says of left-overs; NULL: nothing */
+	const char *what; /* during a release: how the log describes leftovers; NULL: no message */
 	uint8_t mac[6];   /* of the interface, when it was there last */
 	char interface[IFNAMSIZ];
 	int ifindex; /* 0: the interface isn't there */
 	char
-	    device[IFNAMSIZ]; /* its own name, when it was there last: `interface` may be another */
+	    /* Its last known primary name; `interface` may be an alternative one. */
+	    device[IFNAMSIZ];
 	int arp_ignore;
 	bool up;
 	int n;
 	struct svip_addr *addr;        /* owned */
-	struct ifcache_member *member; /* owned; of the same addresses */
+	struct ifcache_member *member; /* owned; one for each address */
 	struct vip_routes *routes;     /* owned; NULL: it has never had any */
 	svip_ms until;                 /* as requested last */
-	bool renews;                   /* `until` goes to the kernel at this turn's end */
-	/* owned, unless it is under way when the instance is forgotten */
+	bool renews; /* `until` is sent to the kernel at the end of this loop iteration */
+	/* owned; frees itself if it is still running when the instance is removed */
 	struct vip_request *request;
 	svip_ms expires;  /* when the kernel will remove them, at the earliest */
-	bool astray;      /* they are there, but not as vip_place() would have them */
-	svip_ms mended;   /* when another hand's work was last undone */
-	int refused;      /* they go, as the kernel has refused one: a positive errno */
-	int stays;        /* it has refused to remove one: the same */
-	svip_ms reset_ms; /* as vip_reset_clients() has it */
-	/* dropped: how long its clients may be reset at this turn's end, before the addresses go;
-	 * 0: not at all */
+	bool astray;      /* they are present, but their attributes differ from vip_place()'s */
+	svip_ms mended;   /* time of the last repair after an external change */
+	int refused;      /* positive errno if they are released because adding one failed */
+	int stays;        /* positive errno if removing one failed */
+	svip_ms reset_ms; /* set by vip_reset_clients() */
+	/* During a release: the time allowed for resetting clients before removal; 0: no resets. */
 	svip_ms parting_ms;
 	int n_reset;
 	int n_late; /* IPv6 addresses that can't be reached yet */
@@ -88,16 +89,16 @@ struct vip {
 
 struct vips {
 	struct vip_calls call;
-	bool dirty;       /* the addresses that are known may be out of date */
-	bool links_dirty; /* so may the links */
+	bool dirty;       /* the cached addresses may be out of date */
+	bool links_dirty; /* the cached links may be out of date */
 	bool observe;
-	uint64_t id; /* of this svipd among those of this host */
-	int refuse;  /* why nothing may be held: the packet filter can't be had; an errno */
+	uint64_t id; /* distinguishes this svipd from others on this host */
+	int refuse;  /* errno for refusing every hold, if required nftables is unavailable */
 	struct ev_loop *loop;
 	ev_timer again, mend;
 	struct log_limit overrun_limit, open_limit, read_limit;
 	int top;       /* numbers in use are below this */
-	int n_going;   /* instances whose addresses are to go */
+	int n_going;   /* the number of instances being released */
 	unsigned news; /* notifications so far */
 	int unreset;   /* why no connection can be reset, a positive errno */
 	int n_renewals;
@@ -106,54 +107,68 @@ struct vips {
 
 struct vips *vip_all(void);
 
-/* Lets the instance go: a look at this turn's end, or later, removes what is left of its addresses,
- * and then the owner is told. what: see struct vip. */
+/*
+ * Starts to release the instance. A dump at the end of this loop iteration, or later, finds the
+ * remaining addresses; they are removed, and then a callback reports the result. For `what`, see
+ * struct vip.
+ */
 void vip_clear(int i, const char *what);
 
 void vip_turn(int i, enum vip_state);
 bool vip_is_going(const struct vip *);
 
-/* Tells the owner that addresses are gone which should be held. */
+/* Calls lost(), because addresses that should be held are gone. */
 void vip_lose(int i, const char *what);
 
-/* Takes those that had to wait: VIP_LATER. */
+/* Retries acquiring the instances in the state VIP_LATER. */
 void vip_hold_later(void);
 
-/* To be prolonged at the end of this turn. */
+/*
+ * vip_renew() queues a renewal for the end of this loop iteration; vip_renew_all() sends the queue.
+ */
 void vip_renew(int i, svip_ms until);
 void vip_renew_all(void);
 
-/* Has the kernel keep the addresses until vip.until if they are wanted; else removes them, as this
- * program has added them. The look for anything else comes later. */
+/*
+ * Asks the kernel to keep the addresses until vip.until if they are wanted, or else to remove them.
+ * It removes only the addresses as svipd added them; a later dump finds any other copies.
+ */
 void vip_tell_kernel(struct vip *);
 
-/* Lets go of all that were dropped in this turn. */
+/* Releases all instances dropped in this loop iteration. */
 void vip_part(void);
 
 struct vip_request *vip_request_new(int owner, int n);
-void vip_request_free(struct vip_request *); /* also when it is under way */
+void vip_request_free(struct vip_request *); /* safe while it is running */
 
-/* Leaves the addresses so that a successor of any release can take them over. */
+/* Prepares the held addresses so that the next svipd, of any release, can inherit them. */
 void vip_leave(void);
 
 /* vip_left.c */
 
-/* Finds the tables that were left, and removes the addresses that they block; fenced: only those
- * that no instance has, for there will be new tables. False: another svipd's tables block an
- * address of an instance. */
+/*
+ * Finds leftover tables, and removes the addresses that they fence. With `fenced`, new tables will
+ * follow, so it removes only addresses that no instance has. Returns false if another svipd's
+ * tables block an instance's address.
+ */
 bool vip_left_look(const char *cluster, bool fenced);
 
-/* After vip_left_look(): the name for fence_init(). It is the cluster's, or one made in buf if
- * another svipd of this host has the cluster's already. */
+/*
+ * Returns the name for fence_init(); call it after vip_left_look(). That is the cluster's name, or
+ * a unique one built in buf if another svipd on this host already uses the cluster's.
+ */
 const char *vip_left_name(const char *cluster, char *buf, size_t size);
 
-/* Removes the tables that were left, but not those in use. False: some stay. */
+/* Removes the leftover tables, except those in use. Returns false if some could not be removed. */
 bool vip_left_remove(void);
 
 /* vip_attrs.c */
 
-/* Which of the instance's addresses this is, if this program may have put it there: same interface,
- * its own prefix or /32, /128, no other end. NULL: another hand's. */
+/*
+ * Returns the instance's address that matches this one, if svipd may have added it: it is on the
+ * same interface, has the configured prefix or /32 or /128, and has no peer address. Returns NULL
+ * if another program added it.
+ */
 const struct svip_addr *vip_ours(const struct vip *, const struct rtnl_address *);
 
 void vip_place(struct rtnl_address *, const struct vip *, const struct svip_addr *);
@@ -164,11 +179,14 @@ bool vip_place_varies(const struct vip *);
 
 /* vip_routes.c */
 
-/* Puts the instance's routes into the request, and takes note of what came of them. */
+/* Copy the instance's routes into a request, and record the results when it has finished. */
 void vip_routes_prepare(const struct vip *, struct vip_request *);
 void vip_routes_done(struct vip *, const struct vip_request *);
 
-/* Has its routes removed, except those of other instances that hold. busy: that hasn't ended. */
+/*
+ * vip_routes_remove() removes the instance's routes, except those that another held instance
+ * shares. vip_routes_busy() returns true while a removal is running.
+ */
 void vip_routes_remove(struct vip *);
 bool vip_routes_busy(void);
 
@@ -176,9 +194,11 @@ bool vip_routes_busy(void);
 
 int vip_monitor_listen(void);
 
-/* Takes over what is known of the instance's link, and tells what is new; first: in any case. */
+/*
+ * Updates the instance from its cached link, and reports changes. With `first` it always reports.
+ */
 void vip_refresh_link(int i, bool first);
-void vip_refresh_links(void); /* after a look at them */
+void vip_refresh_links(void); /* the same for all instances */
 
 /* vip_reconcile.c */
 

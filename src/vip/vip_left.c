@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Removes what an svipd with the same pid file has left when it ended: packet filter and addresses,
- * whatever its configuration was. The tables tell, for each address is fenced in the name of an
- * svipd (nft_put_fenced()). Must not touch what another svipd has, even a dead one.
+ * Removes the nftables tables and addresses that an earlier svipd with the same pid file has left,
+ * whatever its configuration was. The tables record which svipd fences each address
+ * (nft_put_fenced()). Must not touch what belongs to another svipd, even a dead one.
  */
 #include <errno.h>
 #include <linux/if_addr.h>
@@ -16,17 +16,17 @@
 #include "vip_in.h"
 
 enum {
-	TABLES_MAX = 64, /* that svipds of this host have, or have left */
-	TRIES = 5,       /* to read what another program changes meanwhile */
+	TABLES_MAX = 64, /* tables of all running or dead svipds on this host */
+	TRIES = 5,       /* for a read that another program's change interrupts */
 };
 
 /* The tables with this name, one in each family. */
 struct left {
 	char name[NFT_NAME_MAX];
-	bool fences; /* any address */
+	bool fences; /* it fences at least one address */
 	bool ours;
 	bool others; /* another svipd's, but it fences an address of ours */
-	bool needed; /* an address that it fences couldn't be removed */
+	bool needed; /* keep it: an address that it fences could not be removed */
 };
 
 static struct {
@@ -40,12 +40,14 @@ static struct nft_socket talk = NFT_SOCKET_CLOSED;
 struct reading {
 	struct left *table;
 	const char *cluster; /* of this svipd */
-	bool all;            /* no packet filter will be there after this */
-	bool any;            /* address was told of */
+	bool all;            /* this svipd will have no nftables tables, so remove all addresses */
+	bool any;            /* at least one address was listed */
 };
 
-/* Removes the address, whoever has it, if it is there as this program puts it, with an end to its
- * lifetime. False: it stays. */
+/*
+ * Removes the address from every interface where it looks like svipd's: it has a limited lifetime
+ * and no peer address. Returns false if the kernel refuses.
+ */
 static bool
 take_away(const struct svip_addr *a)
 {
@@ -88,8 +90,11 @@ has_name(const struct left *t, const char *cluster)
 	return strcmp(t->name + strlen(FENCE_NAME), cluster) == 0;
 }
 
-/* Owner 0: made by 0.1.0, or loaded from a saved ruleset. Then it is ours if it has our cluster's
- * name, or fences an address of ours. */
+/*
+ * Decides from one fenced address whether a table is ours. Owner 0 means that 0.1.0 made it, or
+ * that it comes from a saved ruleset. Such a table is ours if it has our cluster's name, or fences
+ * an address of ours.
+ */
 static void
 judge(void *ctx, const struct nft_info *info)
 {
@@ -117,7 +122,10 @@ empty(void *ctx, const struct nft_info *info)
 		r->table->needed |= !take_away(&info->addr);
 }
 
-/* All three tables have the same addresses, but one may have been removed by hand. */
+/*
+ * Calls each() for the fenced addresses, from the first of the three tables that has any. All have
+ * the same addresses, but one table may have been removed manually.
+ */
 static void
 read_fenced(struct reading *r, void (*each)(void *, const struct nft_info *))
 {
@@ -131,7 +139,7 @@ read_fenced(struct reading *r, void (*each)(void *, const struct nft_info *))
 	}
 }
 
-/* A zombie has ended, too: its parent may never collect it. */
+/* Returns true if the process has exited. That includes a zombie, which may never be reaped. */
 static bool
 has_ended(int pid)
 {
@@ -144,7 +152,7 @@ has_ended(int pid)
 	return name_end == NULL || name_end[2] == 'Z' || name_end[2] == 'X';
 }
 
-/* Left by a self-test whose process ended during the test. */
+/* Returns true for tables left by a self-test whose process exited during the test. */
 static bool
 is_litter(const struct left *t)
 {
@@ -186,8 +194,10 @@ vip_left_look(const char *cluster, bool fenced)
 	return fine;
 }
 
-/* A name with the id is kept, also when the other svipd has gone: a successor has to find what is
- * let through. */
+/*
+ * Once the name with the id is in use, keep it even if the other svipd is gone. The next process
+ * must find the tables that allow its addresses.
+ */
 const char *
 vip_left_name(const char *cluster, char *buf, size_t size)
 {
@@ -251,7 +261,7 @@ vip_clean(const char *cluster)
 	struct vips *v = vip_all();
 	bool fine = vip_left_look(cluster, false);
 
-	if (ifcache_read_addresses() == 0) /* without those that have gone */
+	if (ifcache_read_addresses() == 0) /* refresh the cache after the removals above */
 		ifcache_take_addresses();
 	for (int i = 0; i < v->top && fine; i++) {
 		for (int k = 0; k < v->vip[i].n; k++)
@@ -261,6 +271,6 @@ vip_clean(const char *cluster)
 		v->vip[i].ifindex = ifcache_index(v->vip[i].interface);
 		vip_routes_remove(&v->vip[i]);
 	}
-	/* The packet filter last: it keeps an address silent that is still there. */
+	/* Remove the tables last, because they still fence any address that remains. */
 	return vip_left_remove() && fine;
 }

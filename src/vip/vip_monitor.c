@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Hears what the kernel tells unasked, and looks at the settings that it tells nobody of. Both are
- * hints to look at the addresses; must not request any.
+ * Handles the kernel's link and address notifications, and polls the settings for which it sends
+ * none. Both can trigger a dump of the addresses. Must not add any address.
  */
 #include <linux/if_addr.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "unreachable.h"
 #include "vip_in.h"
 
-enum { LOOKS = 8 }; /* calls from one look at an interface's settings to the next, at least */
+enum { LOOKS = 8 }; /* an interface's settings are read at most once in this many calls */
 
 void
 vip_refresh_link(int i, bool first)
@@ -40,8 +40,11 @@ vip_refresh_link(int i, bool first)
 	}
 }
 
-/* An interface that comes again has lost its filter below IP, and since Linux 6.16 one that was
- * renamed, too: makes the tables anew. Once for all instances: there may be a thousand. */
+/*
+ * Re-creates the nftables tables if an instance's interface was re-created or renamed. A re-created
+ * interface has lost its netdev chains, and since Linux 6.16 so has a renamed one. This is done
+ * once for all instances, because there may be a thousand.
+ */
 static void
 refence_links(void)
 {
@@ -74,8 +77,10 @@ vip_refresh_links(void)
 	}
 }
 
-/* n more of the instance's IPv6 addresses can be reached. The kernel tells of a new one only then,
- * as svipd adds it without a check for duplicates. */
+/*
+ * Counts n more of the instance's IPv6 addresses as reachable, and reports when all are. svipd adds
+ * them without duplicate address detection, so the kernel notifies of one when it is reachable.
+ */
 static void
 be_ready(int i, int n)
 {
@@ -102,7 +107,7 @@ on_address(const struct rtnl_info *info)
 	if (a->addr.family == 0)
 		return;
 	i = ifcache_owner(&a->addr);
-	/* Renewals and what was just removed are the normal case; anything else needs a look. */
+	/* Expect notifications for renewals and removals; anything else needs a dump. */
 	v->dirty |= i == -1 || v->observe || appeared != (v->vip[i].state >= VIP_WANTED) ||
 	            !vip_ours(&v->vip[i], a) || (appeared && (a->flags & IFA_F_PERMANENT) != 0);
 	if (i != -1 && appeared && a->addr.family == 6)
@@ -117,7 +122,7 @@ on_change(void *ctx, const struct rtnl_info *info)
 	v->news++;
 	if (info->kind == RTNL_LINK || info->kind == RTNL_LINK_GONE) {
 		ifcache_link_news(info);
-		if (!v->links_dirty) /* else some may be missing; a look comes */
+		if (!v->links_dirty) /* otherwise the cache is incomplete, and a dump follows */
 			vip_refresh_links();
 	} else if (info->kind == RTNL_ADDRESS || info->kind == RTNL_ADDRESS_GONE) {
 		on_address(info);
@@ -132,7 +137,7 @@ on_settled(bool lost)
 	if (!lost)
 		return;
 	v->links_dirty = v->dirty = true;
-	v->news++; /* a look under way may miss them, too */
+	v->news++; /* a running dump may miss the lost changes, too */
 	log_seldom(&v->overrun_limit, VIP_COMPLAIN_MS,
 	    "netlink: notifications were lost, reading everything again");
 	for (int i = 0; i < v->top; i++)

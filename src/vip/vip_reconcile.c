@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Looks at the kernel's addresses, at the end of a turn, and compares them with what was requested.
- * Puts lifetimes right, and removes what is too much. A lost address it only reports: the core
- * requests it again. */
+/*
+ * Dumps the kernel's addresses at the end of a loop iteration (a "look"), and compares them with
+ * what was requested. Repairs lifetimes and removes unwanted addresses. A lost address is only
+ * reported; the core requests it again.
+ */
 #include <errno.h>
 #include <linux/if_addr.h>
 #include <string.h>
@@ -11,24 +13,24 @@
 #include "vip_in.h"
 
 enum {
-	LOOKS_MAX = 8,  /* in a turn, when another hand puts addresses back each time */
-	SLOW_MS = 10,   /* a look at the kernel that takes longer, or fails, ... */
-	AGAIN_MS = 100, /* ... is followed by none for so long */
-	MEND_MS = 100,  /* between two times that another hand's work is undone */
+	LOOKS_MAX = 8,  /* per loop iteration, in case another program keeps adding addresses */
+	SLOW_MS = 10,   /* a dump that takes this long counts as slow */
+	AGAIN_MS = 100, /* pause after a slow or failed dump */
+	MEND_MS = 100,  /* minimum interval between repairs of external changes */
 };
 
-/* One look at the kernel. */
+/* The current dump of the kernel's addresses. */
 static struct {
 	struct rtnl_work work;
-	bool compares; /* all instances with what was requested */
-	bool links;    /* the links, too */
-	unsigned news; /* vips.news at its beginning */
+	bool compares; /* compare all instances with what was requested */
+	bool links;    /* dump the links, too */
+	unsigned news; /* the value of vips.news when it started */
 	svip_ms began;
 	int n_gone; /* addresses to be removed before it */
 	struct rtnl_address gone[SVIP_ADDRESSES_MAX];
 } look;
 
-/* Has the next look remove this address first. False: there is no room for more of them. */
+/* Queues an address for removal before the next dump. Returns false if the queue is full. */
 static bool
 look_without(const struct rtnl_address *a)
 {
@@ -38,7 +40,7 @@ look_without(const struct rtnl_address *a)
 	return true;
 }
 
-/* ---- what was to go ---- */
+/* ---- addresses being released ---- */
 
 static void
 tell_clear(int i, int err)
@@ -60,7 +62,10 @@ tell_clear(int i, int err)
 	}
 }
 
-/* Removes what is left. True: a new look has to show it; false: the kernel refuses. */
+/*
+ * Removes the instance's addresses that the dump still shows. Returns true if another dump must
+ * confirm that, or false if the kernel has refused to remove one.
+ */
 static bool
 remove_found(int i)
 {
@@ -80,8 +85,10 @@ remove_found(int i)
 	return true;
 }
 
-/* After a look that has ended with err (0 or a positive errno): tells of the instances it was for,
- * unless something is left that may still go. */
+/*
+ * Handles the instances being released after a dump; err is 0 or a positive errno. Reports each as
+ * clear or stuck, or removes what is left and waits for another dump.
+ */
 static void
 judge(int err)
 {
@@ -107,10 +114,13 @@ judge(int err)
 	}
 }
 
-/* ---- what was to stay ---- */
+/* ---- addresses being held ---- */
 
-/* Whether to undo another hand's work now. Not again at once: `ip addr flush` looks until nothing
- * is left, and gives up after some rounds. */
+/*
+ * Returns true if an external change may be repaired now, or else schedules a retry. Repairs are
+ * rate-limited, because `ip addr flush` repeats until nothing is left, and fails after a few
+ * rounds.
+ */
 static bool
 mends_now(struct vip *p)
 {
@@ -125,7 +135,10 @@ mends_now(struct vip *p)
 	return true;
 }
 
-/* An address is there, but may outlive this process, or be taken for the host's own. */
+/*
+ * Sets the addresses again, because one has an unlimited lifetime (`endless`), or attributes that
+ * make it look like the host's own address.
+ */
 static void
 put_right(int i, bool endless)
 {
@@ -139,7 +152,7 @@ put_right(int i, bool endless)
 	vip_renew(i, p->until);
 }
 
-/* Compares the table with the requests. */
+/* Compares the instance's addresses in the last dump with what was requested, and repairs them. */
 static void
 reconcile(int i)
 {
@@ -187,7 +200,7 @@ on_mend(struct ev_loop *loop, ev_timer *w, int revents)
 	vip_hold_later();
 }
 
-/* ---- looks ---- */
+/* ---- dumps ---- */
 
 /* In rtnl's thread. */
 static int
@@ -196,14 +209,16 @@ read_all(void *ctx)
 	int rc = 0;
 
 	if (look.n_gone > 0)
-		(void)rtnl_delete(look.gone, look.n_gone); /* what stays is seen */
+		(void)rtnl_delete(look.gone, look.n_gone); /* the dump shows any that stay */
 	if (look.links)
 		rc = ifcache_read_links();
 	return rc != 0 ? rc : ifcache_read_addresses();
 }
 
-/* Without the pauses a host with thousands of addresses that change all the time would keep this
- * process from everything else. */
+/*
+ * Handles a finished dump. It pauses after a slow one; otherwise a host with thousands of changing
+ * addresses would keep this process from all other work.
+ */
 static void
 on_looked(void *ctx, int rc)
 {
@@ -216,7 +231,8 @@ on_looked(void *ctx, int rc)
 	if (rc == 0) {
 		ifcache_take_addresses();
 		v->dirty = !newest || (v->dirty && !look.compares);
-		if (look.links && newest) { /* what the kernel has told meanwhile is newer */
+		/* Skip this if notifications since the dump are newer. */
+		if (look.links && newest) {
 			ifcache_take_links();
 			v->links_dirty = false;
 			vip_refresh_links();
@@ -235,8 +251,10 @@ on_looked(void *ctx, int rc)
 	v->call.locals();
 }
 
-/* Looks at the kernel's addresses if there is a reason: addresses that are to go, or news. False:
- * there is none, or a look is still under way. */
+/*
+ * Starts a dump if addresses are being released or the cache is stale. Returns true if a dump was
+ * started and has already finished.
+ */
 static bool
 begin_look(void)
 {
@@ -245,7 +263,7 @@ begin_look(void)
 
 	if (look.work.under_way)
 		return false;
-	/* A look proves nothing about a request that hasn't ended. */
+	/* A dump proves nothing about a request that is still running. */
 	for (int i = 0; i < v->top && v->n_going > 0; i++) {
 		if (v->vip[i].state != VIP_TO_LOOK || v->vip[i].request->work.under_way)
 			continue;
@@ -270,13 +288,13 @@ vip_confirm(void)
 	if (v->n_renewals > 0)
 		vip_renew_all();
 	for (int looks = 0; looks < LOOKS_MAX; looks++) {
-		vip_part(); /* what a look tells the owner may make it drop more */
+		vip_part(); /* callbacks after a dump may release more instances */
 		if (!begin_look())
 			return;
 	}
 	for (int i = 0; i < v->top && v->n_going > 0; i++) {
 		if (vip_is_going(&v->vip[i]) && !v->vip[i].request->work.under_way)
-			tell_clear(i, EBUSY); /* somebody puts it back as fast as it is removed */
+			tell_clear(i, EBUSY); /* another program keeps adding it again */
 	}
 }
 
@@ -292,7 +310,7 @@ vip_await(int i)
 static void
 on_again(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	/* the look comes at this turn's end */
+	/* Only wakes the loop: the dump starts at the end of this iteration. */
 }
 
 void

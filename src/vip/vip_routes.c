@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The routes that come and go with an instance's addresses. They are added again with each renewal,
- * which repairs them without listening to every route of the host. A route that fails must never
- * cost the address, and a route of another program must never be changed.
+ * Adds and removes routes together with an instance's addresses. Every renewal adds them again,
+ * which repairs them without monitoring all of the host's routes. A failed route must never cost
+ * the address, and another program's route must never be changed.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "util/route.h"
 #include "vip_in.h"
 
-/* An IPv6 address can be a route's source only a moment after it was added. */
+/* Report only the second failure: a new IPv6 address cannot be a route's source at once. */
 enum { FAILURES_SURE = 2 };
 
 struct vip_routes {
@@ -25,7 +25,7 @@ struct vip_routes {
 	struct log_limit restored_limit;
 };
 
-/* Frees itself when it has ended: the instance may be gone by then. */
+/* A request to remove routes. It frees itself when done, because the instance may be gone. */
 struct removal {
 	struct rtnl_work work;
 	int n;
@@ -34,8 +34,10 @@ struct removal {
 
 static int n_removals;
 
-/* As with ip-route(8), the kernel finds the interface by the gateway where it can. Else it is that
- * of the addresses. */
+/*
+ * Returns the request for a route, with its interface chosen. As with ip-route(8), the kernel
+ * derives the interface from the gateway where it can. Otherwise it is the instance's interface.
+ */
 static struct rtnl_route_request
 resolve(const struct vip *p, const struct svip_route *r)
 {
@@ -131,7 +133,7 @@ on_removed(void *ctx, int rc)
 	free(job);
 }
 
-/* Another instance that holds has the same route. */
+/* Returns true if another instance that holds has the same route. */
 static bool
 is_shared(const struct vip *p, const struct svip_route *r)
 {
@@ -148,7 +150,10 @@ is_shared(const struct vip *p, const struct svip_route *r)
 	return false;
 }
 
-/* The last first: a route may depend on an earlier one. */
+/*
+ * Removes the instance's routes, except those in `keep` and shared ones. It goes in reverse order,
+ * because a route may depend on an earlier one.
+ */
 static void
 remove_except(struct vip *p, const struct svip_route *keep, int n_keep)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Instances with their addresses come and go, and the packet filter with them. Must not acquire
- * anything. */
+/*
+ * Adds and removes instances, and sets up and removes their fencing. Must not acquire anything.
+ */
 #include <assert.h>
 #include <errno.h>
 #include <linux/if_addr.h>
@@ -13,9 +14,12 @@
 #include "unreachable.h"
 #include "vip_in.h"
 
-enum { START_READS = 50 }; /* each of up to five tries: some 0.1 s with a hundred interfaces */
+enum { START_READS = 50 }; /* each has up to five tries; about 0.1 s with 100 interfaces */
 
-/* While many containers start, or end, the kernel's lists change faster than they are read. */
+/*
+ * Reads all links and addresses. It retries, because the lists can change during the read while
+ * many containers start or stop. Returns 0 or -errno.
+ */
 static int
 read_all(void)
 {
@@ -50,7 +54,7 @@ vip_init(struct ev_loop *loop, const struct vip_calls *call, bool observe, uint6
 	return 0;
 }
 
-/* Another hand was at the packet filter; what is held has to be let through again. */
+/* Called after the nftables tables were re-created: allows the held addresses again. */
 static void
 on_torn(int err)
 {
@@ -169,7 +173,7 @@ vip_inherit(int i)
 	vip_refresh_link(i, true);
 	if (!p->up || v->observe || v->refuse != 0 || v->dirty)
 		return false;
-	ifcache_sort(); /* as of vip_init(): what has changed since will be heard */
+	ifcache_sort(); /* uses vip_init()'s dump; later changes arrive as notifications */
 	for (const struct rtnl_address *a = ifcache_first(i); a != NULL; a = ifcache_next(a)) {
 		const struct svip_addr *ours = vip_ours(p, a);
 
@@ -181,7 +185,7 @@ vip_inherit(int i)
 	if (found != p->n || (vip_fenced() && fence_ends(i) <= now))
 		return false;
 	vip_turn(i, VIP_HELD);
-	p->until = p->expires = now; /* the first request prolongs both */
+	p->until = p->expires = now; /* the first renewal extends both */
 	return true;
 }
 
