@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Which addresses are behind the fence, how updates reach the kernel, and whether the tables are
- * still as they were made. */
+/*
+ * Tracks the fenced addresses, chooses between updates by packets and by transactions, and repairs
+ * the tables when another program changes them.
+ */
 #include "fence.h"
 
 #include <assert.h>
@@ -20,10 +22,10 @@
 
 enum {
 	TRIES = 3,
-	PATIENCE_MS = 20, /* with the tables' transaction, before the loop goes on */
-	/* between two looks for others' changes, and between two tries to make the tables */
+	PATIENCE_MS = 20, /* how long the loop waits for the transaction that makes the tables */
+	/* interval of checks for external changes, and of retries to make the tables */
 	LOOK_MS = 250,
-	IDLE_MS = 1000, /* between two looks when nothing is renewed */
+	IDLE_MS = 1000, /* interval of those checks while nothing is open */
 	COMPLAIN_MS = 10000,
 	/* Until packets that failed are tried again; doubled each time. firewalld drops them while
 	 * it reloads. */
@@ -42,28 +44,28 @@ static struct {
 	svip_ms lease_ms;
 	bool packets;     /* updates go by packets; else by transactions */
 	svip_ms retry;    /* when packets are tried again; SVIP_NEVER: never */
-	svip_ms retry_ms; /* and how long after their next failure */
+	svip_ms retry_ms; /* the retry delay after their next failure */
 	struct fence_batch batch;
 	struct aside *aside; /* makes the tables once the loop runs; NULL: the caller does */
-	int way;             /* how they are being made: see fence_tables_put() */
+	int way;             /* the variant being tried: see fence_tables_put() */
 	enum fence_grade grade;
-	bool translating; /* the tables that are being made fence what is translated, too */
+	bool translating; /* the tables being made also fence NAT connections */
 	bool translated;  /* so do those that were made last */
 	bool resets;      /* fence_resets() */
 	bool balancing;   /* the tables that are being made have the rules for load balancers */
 	bool balanced;    /* so have those that were made last */
-	bool again;       /* make_tables() was called meanwhile */
+	bool again;       /* make_tables() was called while the worker was busy */
 	svip_ms made;     /* when making them was tried last */
-	int failure;      /* and what came of it; -ENOENT: not yet for all instances */
+	int failure;      /* its result; -ENOENT: an instance is not in the tables yet */
 	bool torn;
-	svip_ms looked; /* for other programs' changes */
-	/* how many transactions the kernel had counted then, less this process' own */
+	svip_ms looked; /* time of the last check for external changes */
+	/* the ruleset's generation at that check, minus this process's own transactions */
 	uint32_t generation;
-	uint64_t print; /* of svipd's tables as they were made */
+	uint64_t print; /* fingerprint of the tables when they were made */
 	struct log_limit torn_limit, packet_limit;
 	int top;
-	struct nft_socket talk; /* questions, and updates where packets can't carry them */
-	struct nft_socket make; /* the tables */
+	struct nft_socket talk; /* for queries, and for updates by transactions */
+	struct nft_socket make; /* for making the tables */
 } f = { .lease_ms = 60000, .talk = NFT_SOCKET_CLOSED, .make = NFT_SOCKET_CLOSED };
 
 static struct fence_instance entries[SVIP_INSTANCES_MAX];
@@ -72,7 +74,7 @@ static struct fence_instance entries[SVIP_INSTANCES_MAX];
 
 static int make_tables(void);
 
-/* An update for the address 0, which nobody has: do both tables carry it out? 0 or -errno. */
+/* Tests updates by packets, with the unused address 0.0.0.0. Returns 0 or -errno. */
 static int
 try_packets(void)
 {
@@ -86,13 +88,16 @@ try_packets(void)
 	return rc == 0 && left == -1 ? -ESTALE : rc;
 }
 
-/* Transactions serve from now on; the tables have to be made for them. */
+/*
+ * Falls back to transactions, and schedules a retry of packets. The caller must remake the tables.
+ */
 static void
 no_packets(int rc)
 {
 	svip_ms now = clock_ms();
 
-	if (f.packets && now - f.made > f.retry_ms) /* they have served: it is another cause */
+	/* Packets worked for a while: reset the backoff. */
+	if (f.packets && now - f.made > f.retry_ms)
 		f.retry_ms = RETRY_MS;
 	f.packets = false;
 	f.batch.arp = true;
@@ -107,8 +112,10 @@ no_packets(int rc)
 	                    : strerror(-rc));
 }
 
-/* Another program has changed the tables since they were made. It may have removed them before
- * f.print was read: then both are 0. */
+/*
+ * Returns true if this fingerprint shows that another program has changed the tables. If it removed
+ * them before f.print was read, both fingerprints are 0.
+ */
 static bool
 changed(uint64_t print)
 {
@@ -131,7 +138,7 @@ commit(void *arg)
 	return nft_socket_commit(&f.make);
 }
 
-/* Notes what came of making the tables. 0 or -errno: they are as they were. */
+/* Records the result rc of making the tables, and tests updates by packets. Returns 0 or -errno. */
 static int
 have_made(int rc)
 {
@@ -139,7 +146,7 @@ have_made(int rc)
 	int refused;
 
 	f.made = clock_ms();
-	/* again: an address may have been added meanwhile */
+	/* With f.again set, these tables may lack an address that was added meanwhile. */
 	f.failure = rc == 0 && f.again ? -EINPROGRESS : rc;
 	for (int i = 0; i < f.top; i++) { /* another program may have shut them */
 		entries[i].ends = FENCE_UNKNOWN;
@@ -158,14 +165,16 @@ have_made(int rc)
 	refused = f.packets ? try_packets() : 0;
 	if (refused != 0)
 		(void)nft_socket_print(&f.talk, f.name, &print);
-	if (refused == 0 || changed(print)) /* torn again: look_for_hands() will see it */
+	if (refused == 0 || changed(print)) /* if changed again, look_for_hands() repairs them */
 		return 0;
 	no_packets(refused);
 	return make_tables();
 }
 
-/* Tries one way after the other, until one succeeds; rc: what came of the one before. -EINPROGRESS:
- * another program's transaction has to be waited for, and on_ended() comes later. */
+/*
+ * Tries the remaining variants of the tables until one succeeds. rc is the previous try's result.
+ * Returns 0 or -errno. -EINPROGRESS means that it waits for another program; on_ended() follows.
+ */
 static int
 make_on(int rc)
 {
@@ -229,7 +238,7 @@ fence_lease(svip_ms lease_ms)
 	if (lease_ms == f.lease_ms)
 		return;
 	f.lease_ms = lease_ms;
-	if (f.packets && f.failure == 0) /* their time-outs stand in the rules */
+	if (f.packets && f.failure == 0) /* the rules' timeouts depend on the lease */
 		(void)make_tables();
 }
 
@@ -260,7 +269,7 @@ fence_balanced(void)
 
 /* ---- what other programs do ---- */
 
-/* Opens what should be open. If that fails, so does the next renewal, which says why. */
+/* Reopens every instance that should be open. A failure is reported by the next renewal. */
 static void
 open_again(void)
 {
@@ -272,7 +281,10 @@ open_again(void)
 	}
 }
 
-/* rc: what came of make_tables(). -EINPROGRESS: nothing yet, on_ended() comes later. */
+/*
+ * Reopens the instances and calls torn() after make_tables() has returned rc. With -EINPROGRESS
+ * that is left to on_ended(). Returns rc.
+ */
 static int
 have_repaired(int rc)
 {
@@ -309,9 +321,9 @@ on_ended(void *ctx, int rc)
 }
 
 /*
- * A listener to the kernel's notifications would make other programs' large transactions two to
- * three times as long. So this asks whether there was any transaction, and only then whether the
- * tables are still what they were.
+ * Repairs the tables if another program has changed them. It polls the ruleset's generation, and
+ * compares the fingerprint only after a change. Subscribing to notifications instead would make
+ * other programs' large transactions two to three times slower.
  */
 static void
 look_for_hands(void)
@@ -336,7 +348,7 @@ look_for_hands(void)
 		open_again();
 }
 
-/* The cause may be gone: a firewall that has been put right, or a moment without a processor. */
+/* Retries updates by packets, because the cause of their failure may be gone. */
 static void
 try_packets_again(void)
 {
@@ -352,8 +364,10 @@ try_packets_again(void)
 		log_notice("nftables: svipd's packets reach the tables %s again", f.name);
 }
 
-/* Looks often only while something is open. An update by packets reaches no further than a lease: a
- * hold from before the lease got shorter takes several. */
+/*
+ * Checks for external changes, more often while something is open. It also extends holds that are
+ * longer than the current lease, because one update by packets covers at most a lease.
+ */
 static void
 on_watch(struct ev_loop *loop, ev_timer *w, int revents)
 {
@@ -374,7 +388,7 @@ on_watch(struct ev_loop *loop, ev_timer *w, int revents)
 	clock_alarm(loop, w, open ? LOOK_MS : IDLE_MS);
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 void
 fence_aside(void)
@@ -480,7 +494,10 @@ open_by_batch(struct fence_instance *s, svip_ms until)
 	return rc != 0 ? rc : fence_batch_open(&f.batch, &s, &until, 1, s->ends > clock_ms());
 }
 
-/* If packets fail, transactions take over. -ESTALE: the tables have to be made for these first. */
+/*
+ * Opens an instance by packets. If they fail, it falls back to transactions and returns -ESTALE,
+ * which means that the tables must be remade first.
+ */
 static int
 open_by_packets(struct fence_instance *s, svip_ms until)
 {
@@ -499,7 +516,7 @@ fence_open(int instance, svip_ms until)
 	struct fence_instance *s = &entries[instance];
 	int rc = 0;
 
-	if (f.failure != 0) { /* what isn't fenced must not be held */
+	if (f.failure != 0) { /* never hold an address that the tables do not fence */
 		rc = clock_ms() - f.made < LOOK_MS ? f.failure : make_tables();
 		if (rc != 0)
 			return rc;
@@ -511,9 +528,11 @@ fence_open(int instance, svip_ms until)
 		rc = f.packets ? open_by_packets(s, until) : open_by_batch(s, until);
 		if (rc != -ENOENT && rc != -EEXIST && rc != -ESTALE)
 			return rc;
-		/* The next try first asks the kernel what is open. If that doesn't help, or at
-		 * -ESTALE, the tables are made anew: another program may have removed them, or
-		 * they were made for packets, and transactions serve now. */
+		/*
+		 * The next try first asks the kernel what is open. If that does not help, or after
+		 * -ESTALE, remake the tables. Another program may have removed them, or they were
+		 * made for packets and transactions are used now.
+		 */
 		rc = i > 0 || rc == -ESTALE ? make_tables() : 0;
 		if (rc != 0)
 			return rc;
@@ -521,9 +540,10 @@ fence_open(int instance, svip_ms until)
 	return -EAGAIN;
 }
 
-/* After a refused renewal: has another program removed or changed the tables, and on_watch()
- * hasn't seen it yet? The kernel's error doesn't tell, for it is the same when only the address
- * isn't let through any more. */
+/*
+ * Returns true if another program has changed or removed the tables. A refused renewal does not
+ * show that, because the error is the same when only the address has expired.
+ */
 static bool
 is_torn(void)
 {
@@ -538,8 +558,7 @@ renew_one(struct fence_instance *s, svip_ms until)
 	svip_ms now = clock_ms(), end = fence_packet_end(until);
 	int rc;
 
-	/* Time-outs go by steps, so a new one may end no later than the one in force. Then nothing
-	 * is requested. */
+	/* Timeouts are rounded down to steps. Send nothing if the new one would end no later. */
 	if (end <= s->sure_until && until >= s->until && s->sure_until > now) {
 		s->until = until;
 		return 0;
@@ -553,7 +572,10 @@ renew_one(struct fence_instance *s, svip_ms until)
 	return rc;
 }
 
-/* -ESTALE, here and from renew_by_batch(): another program has torn the tables. */
+/*
+ * Renews by packets. Like renew_by_batch(), it returns -ESTALE if the tables were changed
+ * externally.
+ */
 static int
 renew_by_packets(const struct fence_update *o, int n)
 {

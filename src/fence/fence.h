@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The packet filter's lease: nftables tables of this daemon's own that drop all traffic for the
- * virtual addresses (IP, ARP, neighbour discovery, both directions) unless they are in a set whose
- * elements time out; only TCP resets may leave all the same. The kernel looks at the time-out when
- * a packet arrives, so a hold ends to the millisecond whatever became of the process.
+ * Fencing with nftables. svipd's own tables drop all traffic for the virtual addresses (IP, ARP and
+ * neighbour discovery, in both directions) unless the address is in a set whose elements time out.
+ * Only outgoing TCP resets always pass. The kernel checks the timeout for each packet, so a hold
+ * ends on time whatever happens to the process. An address in the set is "open", any other is
+ * "shut".
  *
- * Every update is dated: one that is delayed (the process was stopped after it had looked at the
- * clock) does nothing. Updates go by packets (fence_packet.h) where the kernel can, else by
- * transactions (fence_batch.h). Decides nothing; must never prolong what has run out.
+ * An update that is delayed after svipd has read the clock has no effect. Updates are sent as
+ * packets (fence_packet.h) where the kernel supports that, or else as transactions (fence_batch.h).
+ * This module decides nothing, and must never renew an expired hold.
  */
 #ifndef FENCE_FENCE_H
 #define FENCE_FENCE_H
@@ -22,14 +23,16 @@ struct ev_loop;
 #define FENCE_PROBE_NAME FENCE_NAME "check-%d"
 
 /*
- * Opens the sockets; touches no table. `cluster` names the tables; id: which svipd they belong to
- * (nft_put_fenced()). 0 or -errno. torn(0): another program has changed or removed the tables. They
- * have been made again, but what was open may be shut: open again what is still held. torn(err), a
- * positive errno: they could not be made, and nothing is fenced.
+ * Opens the sockets, but touches no table. `cluster` names the tables, and `id` marks them as this
+ * svipd's (nft_put_fenced()). Returns 0 or -errno.
+ *
+ * torn(0) is called when the tables have been re-created, for example after another program changed
+ * them. The caller must then reopen what it still holds. torn() with a positive errno means that
+ * re-creating them failed, and nothing is fenced.
  */
 int fence_init(struct ev_loop *, const char *cluster, uint64_t id, void (*torn)(int err));
 
-/* The tables' name; NULL: there is no fence. */
+/* Returns the tables' name, or NULL if there is no fence. */
 const char *fence_name(void);
 
 /* Removes the tables unless `leave` (a successor takes over, or nothing may be touched); closes the
@@ -42,24 +45,27 @@ void fence_add(int instance, const char *interface, const struct svip_addr *, in
 void fence_remove(int instance);
 
 /*
- * Makes the tables as the instances want them, in one transaction: all or nothing. Does nothing
- * before fence_init(). What is open stays open, also what a predecessor left open. But a table of
- * another shape (another version's) is replaced; then everything is shut. Also to be called when an
- * interface has come. 0 or -errno: this kernel or namespace doesn't grant it.
+ * Creates or updates the tables for the registered instances, in one transaction. Call it also when
+ * an interface has appeared. Does nothing before fence_init(). Open addresses stay open, even a
+ * previous svipd's, unless another version's table must be replaced. Returns 0, or -errno if this
+ * kernel or namespace does not permit it.
  */
 int fence_make(void);
 
-/* From now on no update lasts longer than this: one that is for longer ends early. May be called
- * at any time. */
+/* Sets the longest timeout of one update; a longer hold is cut short. May be called at any time. */
 void fence_lease(svip_ms lease_ms);
 
-/* To be called when the loop begins. From then on fence_make() doesn't wait for another program's
- * transaction: it returns 0, and torn() tells later what came of it. Until then svipd itself waits:
- * a restart while another program holds the kernel's lock may cost the hold. */
+/*
+ * Moves table changes to a worker thread; call it when the event loop starts. If fence_make() then
+ * has to wait for another program's transaction, it returns 0, and torn() reports the result later.
+ * Before this call it blocks, so a restart during such a transaction may cost the hold.
+ */
 void fence_aside(void);
 
-/* Connections whose destination is translated, to a container, say, are fenced, too. Only where
- * connections were tracked when the tables were made last. */
+/*
+ * Returns true if the tables also fence connections that go through NAT, such as to a container.
+ * They do only if conntrack was active when they were last made.
+ */
 bool fence_translated(void);
 
 /*
@@ -74,18 +80,18 @@ void fence_resets(bool on);
 bool fence_balanced(void);
 
 /*
- * fence_open() lets an instance's traffic pass until `until`, or a little less
- * (clock_kernel_span()). fence_renew() only prolongs what is still open; after an error other
- * instances may have been renewed. Both return 0 or -errno:
+ * fence_open() allows an instance's traffic until `until`, or a little less (clock_kernel_span()).
+ * fence_renew() only extends what is still open; after an error, some instances may have been
+ * renewed. Both return 0 or -errno:
  *
- * -ETIME: `until` is over, or less than 10 ms away (a tick; in older kernels a shorter time-out
- * never ends).
+ * -ETIME: `until` has passed, or is less than 10 ms away. That is one tick, and in older kernels a
+ * shorter timeout never expires.
  *
- * -ENOENT, by fence_renew(): the time requested before is over. Or, where updates are transactions,
- * an address was taken out of the set. The instance stays as it was.
+ * -ENOENT, from fence_renew(): the previous hold has expired or, with updates by transactions, an
+ * address was removed from the set. The instance is unchanged.
  *
- * -EINPROGRESS, by fence_open(): the tables can't be made before another program's transaction has
- * ended. After that torn() is called.
+ * -EINPROGRESS, from fence_open(): the tables must wait for another program's transaction. torn()
+ * is called afterwards.
  */
 enum { FENCE_UPDATES_MAX = 128 };
 struct fence_update {
@@ -95,22 +101,30 @@ struct fence_update {
 int fence_open(int instance, svip_ms until);
 int fence_renew(const struct fence_update *, int n);
 
-/* Shuts these instances. Not being open is no error. 0 or -errno. */
+/* Blocks these instances, whether or not they are open. Returns 0 or -errno. */
 int fence_close(const int *instances, int n);
 
-/* Asks the kernel until when all of the instance's addresses are open, as a predecessor has left
- * them; until then the instance can be renewed. SVIP_LONG_AGO: not all of them are. */
+/*
+ * Returns until when all of the instance's addresses are open, as a previous svipd left them. It
+ * can be renewed until then. Returns SVIP_LONG_AGO if some are not open.
+ */
 svip_ms fence_ends(int instance);
 
-/* The self-test, in scratch tables: start, and FENCE_PROBE_MS later end. */
+/*
+ * The self-test uses temporary tables. Call fence_probe_end() this long after fence_probe_start().
+ */
 enum { FENCE_PROBE_MS = 200 };
 
-/* 0 or -errno: this kernel or namespace doesn't grant it, and fence_probe_end() isn't due. *egress:
- * the kernel can filter what goes out of an interface below IP (since 5.16); else the daemon's own
- * announcements are not fenced, but everything else is. */
+/*
+ * Starts the self-test. Sets *egress if the kernel can filter outgoing frames below IP (Linux
+ * 5.16); without that, svipd's own announcements are not fenced. Returns 0, or -errno if nftables
+ * is unavailable; do not call fence_probe_end() then.
+ */
 int fence_probe_start(bool *egress);
 
-/* 0; -ETIME: the element has not timed out; other -errno. Removes the tables. */
+/*
+ * Removes the test's tables. Returns 0, -ETIME if the element has not expired, or another -errno.
+ */
 int fence_probe_end(void);
 
 #endif

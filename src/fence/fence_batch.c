@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Opens, prolongs and shuts by transactions. Must never prolong what has run out. */
+/* Allows, renews and blocks addresses by transactions. Must never renew an expired hold. */
 #include "fence_batch.h"
 
 #include <errno.h>
@@ -18,7 +18,7 @@ counts(const struct fence_batch *f, enum nft_table t)
 	return t == NFT_INET || (t == NFT_ARP ? f->arp : f->egress);
 }
 
-/* Whether the table is one where this address is let through. */
+/* Returns true if updates for this address must go to this table. */
 static bool
 concerns(const struct fence_batch *f, enum nft_table t, const struct svip_addr *addr)
 {
@@ -39,10 +39,10 @@ put_alive(struct fence_batch *f, struct nft_batch *b, const struct fence_instanc
 }
 
 /*
- * One try of a dated update: token, clock, update. -EAGAIN: refused, but worth another try. LATE:
- * it was carried out, perhaps too late: renew it. The update removes the token last: if that is
- * still valid, all time-outs before it began in time. If it were removed first, nobody would know
- * how long the kernel took for the rest.
+ * Tries an update once: adds a token, reads the clock, and commits the update. The update removes
+ * the token last, so if the token is still valid, all timeouts before it were set in time. Returns
+ * 0 or -errno; -EAGAIN is worth a retry. Returns LATE if it succeeded but perhaps too late, so that
+ * it must be repeated as a renewal.
  */
 static int
 try(struct fence_batch *f, struct fence_instance *const *s, const svip_ms *until, int n, bool renew)
@@ -69,10 +69,12 @@ try(struct fence_batch *f, struct fence_instance *const *s, const svip_ms *until
 	b->t = NFT_INET;
 	nft_put_token(b, f->token, 0);
 	rc = nft_socket_commit(f->talk);
-	for (int k = 0; k < n; k++) /* UNKNOWN: also when the answer got lost */
+	for (int k = 0; k < n; k++) /* after an error the state is unknown: the reply may be lost */
 		s[k]->ends = rc == 0 ? until[k] : FENCE_UNKNOWN;
-	/* Newer kernels judge the token as of the transaction's begin (nft_net_tstamp()): the rest
-	 * may have been held up after that. */
+	/*
+	 * Newer kernels check the token against the start of the transaction (nft_net_tstamp()), so
+	 * the rest may have been delayed unnoticed.
+	 */
 	if (rc == 0 && clock_ms() - now > FENCE_TOKEN_MS)
 		return LATE;
 	/* Refused at its last message: the token had run out, so the update was late. */
@@ -89,10 +91,10 @@ fence_batch_open(
 		renew |= rc == LATE;
 		rc = try(f, s, until, n, renew);
 	}
-	return rc == LATE ? 0 : rc; /* with a thousand addresses each try takes that long */
+	return rc == LATE ? 0 : rc; /* accept LATE: with 1000 addresses every try is that slow */
 }
 
-/* Shuts what is open. One element at a time: an address may be in one table and not in another. */
+/* Blocks an instance, one set element at a time, because an address may be in only some tables. */
 static int
 shut(struct fence_batch *f, const struct fence_instance *s)
 {
@@ -117,9 +119,8 @@ shut(struct fence_batch *f, const struct fence_instance *s)
 }
 
 /*
- * A transaction that fails makes the kernel wait for everybody (synchronize_rcu() in
- * __nf_tables_abort(), 10 ms and more), a question doesn't. So this asks before anything is
- * requested.
+ * A failed transaction takes 10 ms or more (synchronize_rcu() in __nf_tables_abort()), and a query
+ * does not. So the state is queried before any update is tried.
  */
 int
 fence_batch_look(struct fence_batch *f, struct fence_instance *s)
@@ -151,7 +152,7 @@ fence_batch_shut(struct fence_batch *f, struct fence_instance *const *s, int n)
 	struct nft_batch *b;
 	int rc, worst = 0, open = 0;
 
-	/* Questions come before the transaction, for they use the same buffer. */
+	/* Queries come before the transaction, because they use the same buffer. */
 	for (int k = 0; k < n; k++) {
 		rc = s[k]->ends == FENCE_UNKNOWN ? fence_batch_look(f, s[k]) : 0;
 		worst = rc != 0 ? rc : worst;
@@ -168,10 +169,10 @@ fence_batch_shut(struct fence_batch *f, struct fence_instance *const *s, int n)
 	for (int k = 0; k < n && open > 0; k++) {
 		int one;
 
-		/* It could not be looked at, and may still be open. */
+		/* Its state could not be read, so it may still be allowed. */
 		if (s[k]->ends == FENCE_UNKNOWN)
 			continue;
-		one = rc == 0 ? 0 : shut(f, s[k]); /* one element isn't there: each by itself */
+		one = rc == 0 ? 0 : shut(f, s[k]); /* the batch failed: remove each element alone */
 		s[k]->ends = one == 0 ? SVIP_LONG_AGO : FENCE_UNKNOWN;
 		worst = one != 0 ? one : worst;
 	}

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Updates to the fence by transactions of nftables, for kernels where packets can't carry them
- * (fence_packet.h). Each may have to wait for another program's transaction. They are dated, too:
- * the last thing that an update does is to remove a token, which has a time-out. If that has run
- * out, the whole update fails.
+ * Updates the fence by nftables transactions, where packets cannot be used (fence_packet.h). Each
+ * may have to wait for another program's transaction. These updates expire, too: the last step of
+ * each removes a token that has a timeout. If the token has expired, the whole update fails.
  */
 #ifndef FENCE_FENCE_BATCH_H
 #define FENCE_FENCE_BATCH_H
@@ -13,15 +12,15 @@
 /* The addresses of one instance. */
 struct fence_instance {
 	bool used;
-	const char *interface; /* the caller's, as are the addresses */
+	const char *interface; /* owned by the caller, like the addresses */
 	const struct svip_addr *addr;
 	int n;
 	uint16_t port, port_to; /* fence_port() */
 	svip_ms until;          /* as requested last */
-	/* by packets: until then the kernel lets them through, unless its clock is slewed */
+	/* with updates by packets: allowed until then, unless the kernel's clock is slewed */
 	svip_ms sure_until;
 	uint32_t timeout_ms; /* for fence_packet_open() */
-	svip_ms ends;        /* when its elements run out; FENCE_UNKNOWN: look */
+	svip_ms ends;        /* when its elements expire; FENCE_UNKNOWN: ask the kernel */
 };
 
 #define FENCE_UNKNOWN SVIP_NEVER
@@ -34,17 +33,21 @@ struct fence_batch {
 	uint32_t token;
 };
 
-/* Asks the kernel until when the instance is open. Shuts it if only a part of it is. 0 or
- * -errno. */
+/*
+ * Sets `ends` from the kernel's sets. If only part of the instance is allowed, it blocks all of it.
+ * Returns 0 or -errno.
+ */
 int fence_batch_look(struct fence_batch *, struct fence_instance *);
 
-/* Lets n instances through, each until its time, in one transaction. renew: they must still be let
- * through, else -ENOENT; without it they must not be, else -EEXIST. -ETIME: the time is over, or
- * nearly. 0 or -errno: nothing has changed. */
+/*
+ * Allows n instances, each until its own time, in one transaction. Returns 0 or -errno. With
+ * `renew` they must still be allowed, or it returns -ENOENT. Without it they must not be, or it
+ * returns -EEXIST. It returns -ETIME if a time has passed, or nearly.
+ */
 int fence_batch_open(
     struct fence_batch *, struct fence_instance *const *, const svip_ms *until, int n, bool renew);
 
-/* Shuts these. 0 or -errno. */
+/* Blocks these instances. Returns 0 or -errno. */
 int fence_batch_shut(struct fence_batch *, struct fence_instance *const *, int n);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends the packets that the fence's rules obey, to itself, and reads from sendto(2) what became of
- * each. Keeps no record of what is open. */
+/*
+ * Sends fence updates as packets to its own socket, and learns each result from the errno of
+ * send(2). Keeps no record of what is allowed.
+ */
 #include "fence_packet.h"
 
 #include <errno.h>
@@ -14,8 +16,10 @@
 #include "wire/fence_cmd.h"
 
 enum {
-	/* how long a token serves for more updates: it must still be valid when they arrive; each
-	 * reads the clock after the token was sent */
+	/*
+	 * How long a token is reused for further updates. It must still be valid when they arrive.
+	 * Each of them reads the clock after the token was sent.
+	 */
 	FRESH_MS = 5,
 	TRIES = 3,     /* for an update that came too late */
 	LATE_MAX = 20, /* late updates that don't count as tries */
@@ -25,9 +29,11 @@ static struct {
 	int fd; /* -1: not open */
 	uint64_t table;
 	uint32_t token;
-	svip_ms dated; /* when its token was sent */
-	/* The time-outs in the rules that were made last, and in those before, which may still be
-	 * in force: a transaction takes its time. */
+	svip_ms dated; /* when the current token was sent */
+	/*
+	 * The timeouts of the newest rules and of the previous ones. The previous ones stay active
+	 * until the transaction has finished.
+	 */
 	uint32_t step[2][FENCE_STEPS];
 	int active; /* which of the two, as far as is known */
 } p = { .fd = -1 };
@@ -41,7 +47,7 @@ open_socket(void)
 	struct sockaddr_in self;
 	socklen_t len = sizeof(self);
 
-	/* Connected to itself: what nobody stops comes back to this socket. */
+	/* Connect the socket to itself, so that a packet that no rule drops just comes back. */
 	p.fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (p.fd == -1 || setsockopt(p.fd, SOL_SOCKET, SO_MARK, &mark, sizeof(mark)) == -1 ||
 	    setsockopt(p.fd, IPPROTO_IP, IP_RECVERR, &on, sizeof(on)) == -1 ||
@@ -88,8 +94,10 @@ fence_packet_steps(svip_ms most_ms)
 	return p.step[0];
 }
 
-/* 0: both tables have carried it out. -EPERM: it was refused. -ESTALE: no rule has stopped the
- * packet, as the rules aren't there, or the token has run out on the way. */
+/*
+ * Sends one update. Returns 0 if both tables executed it, or -EPERM if it was refused. Returns
+ * -ESTALE if no rule dropped the packet: the rules are missing, or the token expired on the way.
+ */
 static int
 send_update(struct fence_cmd_packet *o)
 {
@@ -103,7 +111,7 @@ send_update(struct fence_cmd_packet *o)
 	return errno == ENOBUFS ? 0 : -errno;
 }
 
-/* A new token. Each is another number, so none needs to be taken back. */
+/* Sends a new token. Each has a new number, so old ones need no removal. Returns 0 or -errno. */
 static int
 date(void)
 {
@@ -118,8 +126,11 @@ date(void)
 	return rc;
 }
 
-/* Token, clock, update. What is refused may only have been late, so each further try has a new
- * token. The last one has the other time-outs, in case those are in force. */
+/*
+ * Sends a token if needed, reads the clock, and sends the update. A refused update may just have
+ * been late, so each retry gets a new token. The last try uses the other set of timeouts, in case
+ * those rules are active. Returns as fence_packet_open() does.
+ */
 static int
 dated_update(struct fence_cmd_packet *o, svip_ms until, svip_ms by, uint32_t timeout_ms)
 {
@@ -145,8 +156,7 @@ dated_update(struct fence_cmd_packet *o, svip_ms until, svip_ms by, uint32_t tim
 		rc = send_update(o);
 		if (rc == 0)
 			p.active = set;
-		/* The process had no processor between token and update: that says nothing of the
-		 * rules. */
+		/* A refusal after the process was descheduled does not count as a try. */
 		if (rc == -EPERM && clock_ms() - p.dated >= FENCE_TOKEN_MS / 2 && late++ < LATE_MAX)
 			i--;
 	}
@@ -166,7 +176,7 @@ fence_packet_open(
     const struct svip_addr *a, int n, svip_ms until, svip_ms by, svip_ms *end, uint32_t *timeout_ms)
 {
 	svip_ms begun = clock_ms();
-	const uint32_t before = *end > begun ? *timeout_ms : 0; /* else they may have expired */
+	const uint32_t before = *end > begun ? *timeout_ms : 0; /* 0: they may have expired */
 	int rc = 0;
 
 	*end = SVIP_NEVER;

@@ -11,8 +11,10 @@
 #include "net/ifcache.h"
 #include "wire/nft_fence.h"
 
-/* The index of the instance's interface; 0: it isn't there (a chain can't wait for one), or an
- * earlier instance has it, too. */
+/*
+ * Returns the index of the instance's interface. Returns 0 if the interface does not exist, so that
+ * no chain can use it, or if an earlier instance has the same one.
+ */
 static uint32_t
 new_device(const struct fence_tables *f, int i)
 {
@@ -26,12 +28,12 @@ new_device(const struct fence_tables *f, int i)
 }
 
 /*
- * Updates by packets never pass the ARP table, so they can't open or shut an address there. On
- * interfaces with virtual addresses the netdev table does that instead. On all others the ARP
- * table always keeps the kernel from answering for a virtual address.
+ * Writes the ARP table for updates by packets. Those never pass the ARP table, so they cannot allow
+ * or block an address there. On interfaces with virtual addresses the netdev table fences ARP
+ * instead. On all others the ARP table always blocks replies for a virtual address.
  *
- * Its set of what is let through isn't looked at then, but gets all addresses. A successor that
- * updates by transactions takes an address for open only if all tables let it through.
+ * Its set of allowed addresses is then unused, but gets all addresses. A later svipd that updates
+ * by transactions counts an address as allowed only if all tables allow it.
  */
 static void
 put_arp_elsewhere(struct nft_batch *b, const struct fence_tables *f)
@@ -76,7 +78,7 @@ static void
 put_table(struct nft_batch *b, enum nft_table t, const struct fence_tables *f,
     enum fence_grade grade, bool anew)
 {
-	char name[IFNAMSIZ]; /* not an alternative name: no chain takes one since Linux 6.16 */
+	char name[IFNAMSIZ]; /* the primary name: since Linux 6.16 a chain accepts no other */
 
 	b->t = t;
 	nft_put_table(b, f->comment);
@@ -111,8 +113,10 @@ int
 fence_tables_put(struct nft_batch *b, const struct fence_tables *f, int way, enum fence_grade best,
     enum fence_grade *grade)
 {
-	/* The netdev table of a predecessor, or of an interface that has come again, may be one
-	 * that the kernel can't change. */
+	/*
+	 * Some variants replace the netdev table. The kernel may be unable to update one from a
+	 * previous svipd, or one whose interface was re-created.
+	 */
 	static const struct {
 		enum fence_grade grade;
 		bool anew, netdev_anew;

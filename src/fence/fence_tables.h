@@ -7,31 +7,33 @@
 #include "fence_batch.h"
 #include "wire/fence_cmd.h"
 
-/* What a kernel grants, best first: updates by packets, a filter for what goes out of an interface
- * below IP (both since Linux 5.16). */
+/*
+ * Feature levels, best first: fence updates by packets; an egress filter below IP; neither. The
+ * first two need Linux 5.16.
+ */
 enum fence_grade { FENCE_BY_PACKET, FENCE_EGRESS, FENCE_PLAIN };
 
 struct fence_tables {
 	const char *comment;
 	uint64_t id;                       /* which svipd the tables belong to */
-	const struct fence_instance *inst; /* those in use are fenced */
+	const struct fence_instance *inst; /* the entries with `used` set are fenced */
 	int top;
-	bool translated;      /* what is translated is fenced, too */
-	bool ports, resets;   /* with fence_port() and fence_resets() */
-	uint64_t table;       /* for updates by packets, as are the steps */
+	bool translated;      /* also fence connections that go through NAT */
+	bool ports, resets;   /* add the rules for fence_port() and fence_resets() */
+	uint64_t table;       /* the table's id; like `step`, only for updates by packets */
 	const uint32_t *step; /* FENCE_STEPS of them */
 };
 
 /*
- * There are several ways to make the tables, numbered from 0. Writes the first one from `way` on
- * that is no better than `best`. What is open stays open, also what a predecessor has left open;
- * but a table of another shape (another version's) is replaced, and then everything is shut.
- * Returns its number, and its grade; -1: there is no other.
+ * Writes a transaction that creates or updates the tables. There are several variants, numbered
+ * from 0; it uses the first from `way` on whose grade is no better than `best`. Allowed addresses
+ * stay allowed, even a previous svipd's, unless the variant replaces the tables (as it must for
+ * another version's). Returns the variant's number and sets *grade, or returns -1 if none is left.
  */
 int fence_tables_put(struct nft_batch *, const struct fence_tables *, int way,
     enum fence_grade best, enum fence_grade *grade);
 
-/* 0 or -errno. Not being there is no error. */
+/* Remove all tables with this name, or one. Return 0 or -errno; a missing table is no error. */
 int fence_tables_remove(struct nft_socket *, const char *name);
 int fence_tables_remove_one(struct nft_socket *, enum nft_table, const char *name);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends transactions and questions, and reads what the kernel says to them. Knows no table's
- * purpose. */
+/*
+ * Sends nftables transactions and queries, and reads the replies. Knows nothing about fencing.
+ */
 #include "nft_socket.h"
 
 #include <errno.h>
@@ -31,8 +32,8 @@ struct answers {
 	bool interrupted;
 	int error;                                        /* the first refusal */
 	uint32_t refused;                                 /* and the number of its message */
-	struct nft_info told;                             /* last */
-	void (*each)(void *ctx, const struct nft_info *); /* NULL: what was told last is enough */
+	struct nft_info told;                             /* the last data received */
+	void (*each)(void *ctx, const struct nft_info *); /* NULL: only `told` is needed */
 	void *ctx;
 };
 
@@ -96,7 +97,7 @@ nft_socket_commit(struct nft_socket *t)
 	return rc;
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 static struct nft_batch *
 question(struct nft_socket *t, enum nft_table table, const char *name)
@@ -130,7 +131,7 @@ nft_socket_generation(struct nft_socket *t, uint32_t *generation)
 	return rc;
 }
 
-/* Sends the question, and tells what is answered. A table that isn't there is no error. */
+/* Sends the prepared query, and calls each() for the replies. A missing table is no error. */
 static int
 tell(struct nft_socket *t, void (*each)(void *ctx, const struct nft_info *), void *ctx)
 {

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A conversation with nftables over netlink. The kernel carries transactions out inside send(), one
- * at a time in a network namespace: one may have to wait for another program's, for seconds.
- * Questions wait for nobody.
+ * A netlink socket for nftables. The kernel executes transactions inside send(), one at a time per
+ * network namespace, so one may wait seconds for another program's. Queries never wait.
  */
 #ifndef FENCE_NFT_SOCKET_H
 #define FENCE_NFT_SOCKET_H
@@ -18,7 +17,7 @@ struct nft_socket {
 	int fd; /* below 0: not open */
 	uint32_t seq;
 	uint32_t commits; /* transactions that were carried out */
-	/* the number of the message that the last transaction has failed at; its begin is 0 */
+	/* index of the message at which the last transaction failed; its opening message is 0 */
 	uint32_t refused;
 	struct nft_batch batch;
 	struct nft_buffers *buf;
@@ -37,27 +36,39 @@ struct nft_socket {
 int nft_socket_open(struct nft_socket *); /* 0 or -errno */
 void nft_socket_close(struct nft_socket *);
 
-/* Begins a transaction about the tables of this name. One at a time, and no question before the
- * commit: they share a buffer. The commit carries out all of it, or nothing: 0 or -errno. */
+/*
+ * nft_socket_begin() starts a transaction on the tables with this name. Start no other transaction
+ * or query before the commit, because they share a buffer. nft_socket_commit() executes all of it
+ * or nothing, and returns 0 or -errno.
+ */
 struct nft_batch *nft_socket_begin(struct nft_socket *, const char *name);
 int nft_socket_commit(struct nft_socket *);
 
-/* *left: for how long the kernel still lets the address through; -1: it doesn't. 0 or -errno. */
+/*
+ * Sets *left to how long the address is still allowed, or to -1 if it is not. Returns 0 or -errno.
+ */
 int nft_socket_left(
     struct nft_socket *, enum nft_table, const char *name, const struct svip_addr *, svip_ms *left);
 
-/* A number that grows by one with each transaction in this namespace, anybody's. 0 or -errno. */
+/*
+ * Reads the ruleset's generation, which every program's transaction increments. Returns 0 or
+ * -errno.
+ */
 int nft_socket_generation(struct nft_socket *, uint32_t *);
 
-/* nft_socket_tables() tells of all tables of this family, nft_socket_fenced() of one table's fenced
- * addresses, IPv4 or IPv6. 0 or -errno: some may be missing. */
+/*
+ * nft_socket_tables() calls each() for every table of a family. nft_socket_fenced() calls it for a
+ * table's fenced IPv4 or IPv6 addresses. Both return 0, or -errno if the list may be incomplete.
+ */
 int nft_socket_tables(struct nft_socket *, enum nft_table,
     void (*each)(void *ctx, const struct nft_info *), void *ctx);
 int nft_socket_fenced(struct nft_socket *, enum nft_table, const char *name, int family,
     void (*each)(void *ctx, const struct nft_info *), void *ctx);
 
-/* A fingerprint of the tables' rules and of the addresses that are fenced there: it changes when
- * they do. 0 or -errno; -EAGAIN: they were just being changed. */
+/*
+ * Computes a fingerprint of the tables' rules and fenced addresses. Returns 0, -EAGAIN if they
+ * changed during the read, or another -errno.
+ */
 int nft_socket_print(struct nft_socket *, const char *name, uint64_t *);
 
 #endif
