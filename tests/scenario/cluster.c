@@ -1,0 +1,521 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Builds a story's cluster, and does to it what the story says. Checks nothing but the start. */
+#include <fcntl.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include "node.h"
+#include "scenario.h"
+
+enum { SETTLE_MS = 6000, HOUR_MS = 3600000, FIRST_OFFSET = 100000, FIRST_KEYS = 1000 };
+
+static struct setup setup;
+
+static bool
+has(unsigned missing, int h)
+{
+	return h < world->n_hosts && (missing >> h & 1) == 0;
+}
+
+static void
+note(const char *what, int h, const char *verb)
+{
+	world_record("== %s.%c %s", what, 'A' + h, verb);
+}
+
+/* ---- svipd ---- */
+
+static const char *
+path(int h, const char *ending)
+{
+	return text("%s/%c%s", world->directory, 'A' + h, ending);
+}
+
+static FILE *
+create(const char *name)
+{
+	FILE *f = fdopen(open(name, O_WRONLY | O_CREAT | O_TRUNC, 0600), "w");
+
+	CHECK(f != NULL);
+	return f;
+}
+
+static void
+write_list(FILE *f, const char *key, unsigned missing, const char *port)
+{
+	const char *comma = "";
+
+	fprintf(f, "%s = {", key);
+	for (int h = 0; h < HOSTS; h++) {
+		if (has(missing, h)) {
+			fprintf(f, "%s \"%s%s\"", comma, net_address(h), port);
+			comma = ",";
+		}
+	}
+	fprintf(f, " }\n");
+}
+
+static void
+signal_svipd(int h, int number)
+{
+	world->host[h].signals |= UINT64_C(1) << number;
+	world_wake(h);
+}
+
+void
+reconfigure(int h, bool manual, const char *conf)
+{
+	FILE *f = create(text("%s/key", world->directory));
+
+	fprintf(f, "8f3a61c07be2d94515c8a7e03d6b92f4e17c50ab39d8642f0b7e95c3a1d4f826\n");
+	fclose(f);
+	f = create(path(h, ".conf"));
+	if (getuid() != 0 && getpwuid(getuid()) != NULL)
+		fprintf(f, "user = \"%s\"\n", getpwuid(getuid())->pw_name);
+	write_list(f, "sentinels", setup.no_sentinel, ":26379");
+	write_list(f, "nodes", setup.no_svipd, "");
+	fprintf(f,
+	    "cluster = \"story\"\nkey-file = \"%s\"\n"
+	    "multicast = \"off\"\nauto-failover = \"%s\"\n%s\n"
+	    "vip \"" MASTER_NAME "\" {\ninterface = \"eth0\"\naddress = { \"" VIP "\" }\n}\n",
+	    text("%s/key", world->directory), manual ? "off" : "on", conf ?: "");
+	fclose(f);
+	if (world->host[h].running)
+		signal_svipd(h, SIGHUP);
+}
+
+const char *
+state_file(int h, const char *ending)
+{
+	static char content[1 << 14];
+	FILE *f = fopen(path(h, text(".conf%s", ending)), "r");
+
+	if (f == NULL)
+		return NULL;
+	content[fread(content, 1, sizeof(content) - 1, f)] = '\0';
+	fclose(f);
+	return content;
+}
+
+/* Ends the node's process, unless it has exited, and waits for it. */
+static void
+reap(int h)
+{
+	struct host *host = &world->host[h];
+	int status;
+
+	if (host->pid == 0)
+		return;
+	if (host->running) {
+		host->ending = true;
+		sem_post(&world->turn[h]);
+	}
+	CHECK(waitpid(host->pid, &status, 0) == host->pid && status == 0);
+	host->pid = 0;
+	host->running = host->ending = host->frozen = false;
+}
+
+/* The story waits for its turn, which a node that has died cannot give it. */
+static void
+on_child(int number, siginfo_t *info, void *unused)
+{
+	for (int h = 0; h < HOSTS; h++) {
+		siginfo_t how = { 0 };
+
+		if (world->host[h].pid == 0 ||
+		    waitid(P_PID, (id_t)world->host[h].pid, &how, WEXITED | WNOHANG | WNOWAIT) !=
+		        0 ||
+		    how.si_pid == 0)
+			continue;
+		if (how.si_code != CLD_EXITED)
+			world_fail("svipd.%c has died of signal %d", 'A' + h, how.si_status);
+		if (how.si_status != 0)
+			_exit(1);
+	}
+}
+
+void
+start_svipd(int h)
+{
+	struct host *host = &world->host[h];
+	pid_t pid;
+
+	CHECK(host->on && !host->running);
+	reap(h);
+	note("svipd", h, "starts");
+	host->running = true;
+	host->signals = 0;
+	host->due_us = world->now_us;
+	pid = fork();
+	if (pid == 0) {
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+		node_run(h);
+	}
+	CHECK(pid > 0);
+	host->pid = pid;
+}
+
+void
+kill_svipd(int h)
+{
+	note("svipd", h, "is killed");
+	reap(h);
+	net_close_user(h, BY_SVIPD);
+}
+
+void
+stop_svipd(int h)
+{
+	note("svipd", h, "gets SIGTERM");
+	signal_svipd(h, SIGTERM);
+}
+
+void
+leave_svipd(int h)
+{
+	note("svipd", h, "gets SIGUSR2");
+	signal_svipd(h, SIGUSR2);
+}
+
+void
+freeze_svipd(int h, bool frozen)
+{
+	note("svipd", h, frozen ? "freezes" : "thaws");
+	world->host[h].frozen = frozen;
+}
+
+/* ---- Redis ---- */
+
+void
+crash_redis(int h)
+{
+	note("redis", h, "crashes");
+	world->redis[h].running = false;
+	net_close_server(h, REDIS_PORT);
+}
+
+/* Only a snapshot keeps the position in the replication stream (loadDataFromDisk() in Redis). */
+static void
+load(struct redis *r, enum disk disk)
+{
+	struct data *d = &r->data;
+
+	r->aof = disk == AOF;
+	r->backlog = disk == SNAPSHOT;
+	if (disk == SNAPSHOT)
+		fake_data_copy(d, &r->snapshot);
+	d->previous_id = 0;
+	d->second_offset = -1;
+	if (disk == SNAPSHOT && r->master != NOBODY)
+		return;
+	if (disk == SNAPSHOT) {
+		d->previous_id = d->id;
+		d->second_offset = fake_redis_last(r)->offset + 1;
+	} else if (disk == EMPTY) {
+		d->n = 1;
+		d->write[0] = (struct write){ 0 };
+	}
+	for (int i = 0; disk == AOF && i < d->n; i++)
+		d->write[i].offset = 0;
+	d->id = fake_replication_new_id();
+}
+
+void
+start_redis(int h, enum disk disk, int loading_ms)
+{
+	static const char *const how[] = { "starts empty", "starts from its snapshot",
+		"starts from its append-only file" };
+	struct redis *r = &world->redis[h];
+
+	CHECK(world->host[h].on && !r->running);
+	note("redis", h, how[disk]);
+	r->running = true;
+	r->frozen = r->stalled = false;
+	r->run_id = fake_replication_new_id();
+	r->started = r->link_next = world_ms();
+	r->loading_until = world_ms() + loading_ms;
+	r->pause = PAUSE_OFF;
+	r->master = r->file.master;
+	r->priority = r->file.priority;
+	r->link = LINK_DOWN;
+	r->link_lost = 0;
+	r->refused_misconf = r->refused_oom = r->refused_noreplicas = 0;
+	memset(r->follower, 0, sizeof(r->follower));
+	load(r, disk);
+}
+
+static void
+serve_waiting(int h)
+{
+	EACH_LINK(l)
+	{
+		if (net_serves(l, h, REDIS_PORT))
+			fake_redis_serve(l);
+		else if (net_serves(l, h, SENTINEL_PORT))
+			fake_sentinel_serve(l);
+	}
+}
+
+void
+freeze_redis(int h, bool frozen)
+{
+	note("redis", h, frozen ? "freezes" : "thaws");
+	world->redis[h].frozen = frozen;
+	serve_waiting(h);
+}
+
+void
+tell_redis(int h, const char *line)
+{
+	note("redis", h, text("is told: %s", line));
+	fake_redis_execute(h, line);
+}
+
+void
+refuse(int h, int port, enum user user, const char *prefix, const char *error)
+{
+	struct rule *r = &world->rule[world->n_rules++];
+
+	CHECK(world->n_rules <= RULES_MAX);
+	*r = (struct rule){ .host = h, .port = port, .user = user };
+	snprintf(r->prefix, sizeof(r->prefix), "%s", prefix);
+	snprintf(r->error, sizeof(r->error), "%s", error);
+}
+
+void
+permit(int h)
+{
+	for (int i = world->n_rules - 1; i >= 0; i--) {
+		if (world->rule[i].host == h)
+			world->rule[i] = world->rule[--world->n_rules];
+	}
+	serve_waiting(h);
+}
+
+/* ---- Sentinel ---- */
+
+void
+crash_sentinel(int h)
+{
+	note("sentinel", h, "crashes");
+	world->sentinel[h].running = false;
+	net_close_server(h, SENTINEL_PORT);
+	net_close_user(h, BY_SENTINEL);
+}
+
+void
+start_sentinel(int h)
+{
+	CHECK(world->host[h].on && !world->sentinel[h].running);
+	note("sentinel", h, "starts");
+	fake_sentinel_start(h);
+}
+
+void
+freeze_sentinel(int h, bool frozen)
+{
+	note("sentinel", h, frozen ? "freezes" : "thaws");
+	world->sentinel[h].frozen = frozen;
+	if (!frozen)
+		fake_sentinel_resume(h);
+}
+
+void
+tell_sentinel(int h, const char *line)
+{
+	note("sentinel", h, text("is told: %s", line));
+	fake_sentinel_execute(h, line);
+}
+
+/* ---- hosts and the network ---- */
+
+void
+power_off(int h)
+{
+	note("host", h, "loses power");
+	reap(h);
+	world->redis[h].running = world->sentinel[h].running = false;
+	net_power_off(h);
+	(void)unlink(path(h, ".holds"));
+}
+
+void
+power_on(int h, enum disk disk)
+{
+	world->host[h].on = true;
+	if (has(setup.no_redis, h))
+		start_redis(h, disk, 0);
+	if (has(setup.no_sentinel, h))
+		start_sentinel(h);
+	if (has(setup.no_svipd, h))
+		start_svipd(h);
+}
+
+void
+set_interface(int h, bool up)
+{
+	note("host", h, up ? "has its interface up" : "has its interface down");
+	world->host[h].interface_down = !up;
+	world_wake(h);
+}
+
+void
+cut(int one, int other)
+{
+	note("host", one,
+	    other == CLIENTS ? "is cut from the clients" : text("is cut from %c", 'A' + other));
+	world->cut[one][other] = world->cut[other][one] = true;
+}
+
+void
+isolate(int h)
+{
+	for (int other = 0; other < world->n_hosts; other++) {
+		if (other != h)
+			cut(h, other);
+	}
+}
+
+void
+cut_heartbeats(int h)
+{
+	note("host", h, "loses all heartbeats");
+	for (int other = 0; other < HOSTS; other++)
+		world->heartbeats_cut[h][other] = world->heartbeats_cut[other][h] = true;
+}
+
+void
+heal(void)
+{
+	world_record("== the network heals");
+	memset(world->cut, 0, sizeof(world->cut));
+	memset(world->heartbeats_cut, 0, sizeof(world->heartbeats_cut));
+	memset(world->replication_cut, 0, sizeof(world->replication_cut));
+}
+
+void
+write_directly(int h)
+{
+	world->client[1] = (struct client){ .on = true, .host = h };
+	fake_client_tick(1);
+}
+
+/* ---- the start ---- */
+
+static void
+make_redis(int h, unsigned history)
+{
+	struct redis *r = &world->redis[h];
+
+	r->running = r->backlog = true;
+	r->priority = r->file.priority = 100;
+	r->sync_ms = 5000;                           /* repl-diskless-sync-delay */
+	r->run_id = 0x10000000u * (unsigned)(h + 1); /* so B is Sentinel's choice among equals */
+	r->started = world_ms() - HOUR_MS;
+	r->master = r->file.master = h == A ? NOBODY : A;
+	r->data.id = history;
+	r->data.second_offset = -1;
+	r->data.write[r->data.n++] = (struct write){ .offset = FIRST_OFFSET, .keys = FIRST_KEYS };
+	fake_data_copy(&r->snapshot, &r->data);
+	if (h != A) {
+		r->link = LINK_UP;
+		r->link_heard = world_ms();
+		r->link_next = world_ms() + world_random(1000);
+		world->redis[A].follower[h] =
+		    (struct follower){ LINK_UP, FIRST_OFFSET, world_ms() };
+	}
+	world_after(world_random(TICK_MS * 1000), fake_redis_tick, h);
+}
+
+/* It has been running for an hour, and its periods have drifted apart. */
+static void
+make_sentinel(int h)
+{
+	struct fake_sentinel *s = &world->sentinel[h];
+	int voters = 1;
+
+	s->host = h;
+	for (int i = 0; i < HOSTS; i++) {
+		s->redis[i].known = has(setup.no_redis, i);
+		s->peer[i].known = i != h && has(setup.no_sentinel, i);
+		voters += s->peer[i].known;
+	}
+	s->quorum = voters / 2 + 1;
+	s->down_after_ms = setup.down_after_ms ?: 30000;
+	s->failover_timeout_ms = setup.failover_timeout_ms ?: 180000;
+	fake_sentinel_start(h);
+	for (int i = 0; i < HOSTS; i++) {
+		struct watched *w = &s->redis[i];
+
+		if (!w->known)
+			continue;
+		fake_redis_report(i, &w->info);
+		w->role_since = w->master_since = world_ms() - HOUR_MS;
+		w->refreshed = world_ms() - world_random(10000);
+		w->published = world_ms() - world_random(2000);
+		w->connected = world_ms() - world_random(1000);
+	}
+	world_after(world_random(100000), fake_sentinel_tick, h);
+}
+
+void
+story_end(void)
+{
+	if (world == NULL)
+		return;
+	for (int h = 0; h < HOSTS; h++)
+		reap(h);
+}
+
+void
+story_start(const struct setup *wanted)
+{
+	static int started;
+	unsigned history;
+
+	story_end();
+	signal(SIGCHLD, SIG_DFL);
+	setup = *wanted;
+	world_create((uint64_t)setup.seed + story_seed());
+	sigaction(SIGCHLD,
+	    &(struct sigaction){ .sa_sigaction = on_child, .sa_flags = SA_SIGINFO | SA_RESTART },
+	    NULL);
+	snprintf(world->directory, sizeof(world->directory), "%s/%d", story_directory(), ++started);
+	CHECK(mkdir(world->directory, 0700) == 0);
+	world->n_hosts = setup.hosts ?: 3;
+	world->names = setup.names;
+	world->latency_us = 100;
+	world->host[CLIENTS].on = true;
+	history = fake_replication_new_id();
+	for (int h = 0; h < world->n_hosts; h++) {
+		world->host[h] = (struct host){ .on = true, .script_ms = 20 };
+		if (has(setup.no_redis, h))
+			make_redis(h, history);
+		reconfigure(h, setup.manual, setup.conf);
+	}
+	for (int h = 0; h < world->n_hosts; h++) {
+		if (has(setup.no_sentinel, h))
+			make_sentinel(h);
+	}
+	world->client[0] = (struct client){ .on = true, .host = NOBODY };
+	fake_client_tick(0);
+	mark();
+	if (setup.before != NULL)
+		setup.before();
+	if (setup.cold)
+		return;
+	for (int h = 0; h < world->n_hosts; h++) {
+		if (has(setup.no_svipd, h))
+			start_svipd(h);
+		run(20 + (int)world_random(100));
+	}
+	run(SETTLE_MS - elapsed());
+	mark();
+	world_record("== the cluster has settled");
+}

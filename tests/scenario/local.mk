@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: BSD-2-Clause
+# The real main process among fake servers, on a fake clock. scenario.h tells how to write a story.
+
+scenario_stories = \
+	%D%/test_triggers.c
+
+# The objects below take the place of those in the archives that define the same functions. The
+# sources from src are compiled once more, with the system calls that redirect.h gives them.
+check_PROGRAMS += %D%/scenarios
+TESTS += %D%/scenarios
+%C%_scenarios_SOURCES = \
+	$(scenario_stories) \
+	%D%/client.c \
+	%D%/cluster.c \
+	%D%/control.c \
+	%D%/kernel.c \
+	%D%/loop.c \
+	%D%/net.c \
+	%D%/node.c \
+	%D%/node.h \
+	%D%/redirect.h \
+	%D%/redis.c \
+	%D%/redis_info.c \
+	%D%/replication.c \
+	%D%/resp.c \
+	%D%/runner.c \
+	%D%/scenario.h \
+	%D%/sentinel.c \
+	%D%/sentinel_commands.c \
+	%D%/sentinel_failover.c \
+	%D%/sockets.c \
+	%D%/story.c \
+	%D%/unused.c \
+	%D%/world.c \
+	%D%/world.h \
+	$(svipd_SOURCES) \
+	src/control/ipc_client.c \
+	src/net/heartbeat_io.c \
+	src/net/tcp_probe.c \
+	src/node/events.c \
+	src/node/script_runs.c \
+	src/os/clock.c \
+	src/redis/rconn.c
+%C%_scenarios_CPPFLAGS = $(AM_CPPFLAGS) -include $(srcdir)/%D%/redirect.h
+if COVERAGE
+%C%_scenarios_CPPFLAGS += -DSCENARIO_COVERAGE
+endif
+%C%_scenarios_LDADD = libsvipctl.a $(SVIPD_LIBS)
+
+check-scenarios: %D%/scenarios$(EXEEXT)
+	%D%/scenarios$(EXEEXT)
+.PHONY: check-scenarios

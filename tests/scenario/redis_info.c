@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What a fake Redis says in INFO. Changes nothing. */
+#include <string.h>
+
+#include "world.h"
+
+static long long
+link_down_s(const struct redis *r)
+{
+	return r->link_lost == 0 ? -1 : (world_ms() - r->link_lost) / 1000;
+}
+
+static void
+as_replica(const struct redis *r, struct reply *text)
+{
+	reply_raw(text,
+	    "role:slave\r\nmaster_host:%s\r\nmaster_port:%d\r\nmaster_link_status:%s\r\n"
+	    "master_last_io_seconds_ago:%lld\r\nmaster_sync_in_progress:%d\r\n"
+	    "slave_read_repl_offset:%u\r\nslave_repl_offset:%u\r\n",
+	    net_name(r->master), REDIS_PORT, r->link == LINK_UP ? "up" : "down",
+	    r->link == LINK_UP ? (long long)(world_ms() - r->link_heard) / 1000 : -1,
+	    r->link == LINK_SYNCING, fake_redis_last(r)->offset, fake_redis_last(r)->offset);
+	if (r->link != LINK_UP)
+		reply_raw(text, "master_link_down_since_seconds:%lld\r\n", link_down_s(r));
+	reply_raw(text, "slave_priority:%d\r\nslave_read_only:1\r\nreplica_announced:%d\r\n",
+	    r->priority, !r->unannounced);
+}
+
+static void
+replication(const struct redis *r, struct reply *text)
+{
+	int n = 0;
+
+	reply_raw(text, "# Replication\r\n%s", r->master == NOBODY ? "role:master\r\n" : "");
+	if (r->master != NOBODY)
+		as_replica(r, text);
+	for (int i = 0; i < HOSTS; i++)
+		n += r->follower[i].link != LINK_DOWN;
+	reply_raw(text, "connected_slaves:%d\r\n", n);
+	if (r->min_replicas > 0)
+		reply_raw(text, "min_slaves_good_slaves:%d\r\n", fake_redis_good_replicas(r));
+	for (int i = n = 0; i < HOSTS; i++) {
+		const struct follower *f = &r->follower[i];
+
+		if (f->link != LINK_DOWN)
+			reply_raw(text, "slave%d:ip=%s,port=%d,state=%s,offset=%u,lag=%lld\r\n",
+			    n++, net_name(i), REDIS_PORT,
+			    f->link == LINK_UP ? "online" : "wait_bgsave", f->offset,
+			    f->link == LINK_UP
+			        ? (long long)(world_ms() / 1000 - f->acknowledged / 1000)
+			        : 0);
+	}
+	reply_raw(text,
+	    "master_failover_state:no-failover\r\nmaster_replid:%s\r\nmaster_replid2:%s\r\n"
+	    "master_repl_offset:%u\r\nsecond_repl_offset:%lld\r\nrepl_backlog_active:%d\r\n",
+	    reply_id(r->data.id), reply_id(r->data.previous_id), fake_redis_last(r)->offset,
+	    (long long)r->data.second_offset, r->backlog);
+}
+
+static void
+persistence(const struct redis *r, struct reply *text)
+{
+	reply_raw(text,
+	    "# Persistence\r\nloading:%d\r\nrdb_changes_since_last_save:%d\r\n"
+	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\nrdb_saves:0\r\n"
+	    "rdb_last_load_keys_expired:0\r\naof_enabled:%d\r\naof_last_write_status:ok\r\n",
+	    fake_redis_loading(r), r->data.n > r->snapshot.n ? r->data.n - r->snapshot.n : 0,
+	    (long long)r->started / 1000, r->disk_error ? "err" : "ok", r->aof);
+	if (r->aof)
+		reply_raw(text, "aof_current_size:%u\r\n", 89 + 40 * fake_redis_last(r)->keys);
+}
+
+static void
+errors(const struct redis *r, struct reply *text)
+{
+	reply_raw(text, "# Errorstats\r\n");
+	if (r->refused_misconf > 0)
+		reply_raw(text, "errorstat_MISCONF:count=%d\r\n", r->refused_misconf);
+	if (r->refused_oom > 0)
+		reply_raw(text, "errorstat_OOM:count=%d\r\n", r->refused_oom);
+	if (r->refused_noreplicas > 0)
+		reply_raw(text, "errorstat_NOREPLICAS:count=%d\r\n", r->refused_noreplicas);
+}
+
+static bool
+wants(const char *asked, const char *section)
+{
+	return *asked == '\0' || strcasecmp(asked, section) == 0;
+}
+
+void
+fake_redis_info(int h, const char *section, struct reply *out)
+{
+	const struct redis *r = &world->redis[h];
+	struct reply text;
+
+	text.len = 0;
+	text.bytes[0] = '\0';
+	if (wants(section, "server"))
+		reply_raw(&text,
+		    "# Server\r\nredis_version:7.0.15\r\nredis_mode:standalone\r\nrun_id:%s\r\n"
+		    "tcp_port:%d\r\nuptime_in_seconds:%lld\r\n",
+		    reply_id(r->run_id), REDIS_PORT, (long long)(world_ms() - r->started) / 1000);
+	if (wants(section, "memory"))
+		reply_raw(&text,
+		    "# Memory\r\nused_memory:2000000\r\nmaxmemory:%d\r\n"
+		    "maxmemory_policy:noeviction\r\nmem_not_counted_for_evict:0\r\n",
+		    r->out_of_memory ? 1000000 : 0);
+	if (wants(section, "persistence"))
+		persistence(r, &text);
+	if (wants(section, "stats"))
+		reply_raw(&text, "# Stats\r\nexpired_keys:0\r\n");
+	if (wants(section, "replication"))
+		replication(r, &text);
+	if (wants(section, "errorstats"))
+		errors(r, &text);
+	if (wants(section, "keyspace") && fake_redis_last(r)->keys > 0)
+		reply_raw(&text, "# Keyspace\r\ndb0:keys=%u,expires=0,avg_ttl=0\r\n",
+		    fake_redis_last(r)->keys);
+	reply_bulk(out, text.bytes);
+}
+
+void
+fake_redis_report(int h, struct redis_report *to)
+{
+	const struct redis *r = &world->redis[h];
+
+	*to = (struct redis_report){ .mark = '$',
+		.run_id = r->run_id,
+		.master = r->master,
+		.priority = r->priority,
+		.linked = r->link == LINK_UP,
+		.unannounced = r->unannounced,
+		.link_down_ms =
+		    r->master == NOBODY || r->link == LINK_UP ? 0 : link_down_s(r) * 1000,
+		.offset = fake_redis_last(r)->offset };
+	for (int i = 0; i < HOSTS; i++)
+		to->replicas |= (unsigned)(r->follower[i].link != LINK_DOWN) << i;
+}

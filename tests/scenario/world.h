@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The world around svipd: hosts, network, Redis, Sentinel, clients and the clock. It is plain data
+ * in memory that the story and all nodes share. Only one of these processes runs at a time.
+ * A story may read any field, and may set those that are marked as settings.
+ */
+#ifndef SCENARIO_WORLD_H
+#define SCENARIO_WORLD_H
+
+#include <semaphore.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+/* Hosts. The clients have one of their own. */
+enum { NOBODY = -1, A, B, C, D, E, HOSTS, CLIENTS = HOSTS };
+
+enum {
+	REDIS_PORT = 6379,
+	SENTINEL_PORT = 26379,
+	TICK_MS = 10, /* of Redis and the clients */
+	WRITES_MAX = 1 << 17,
+	MESSAGE_MAX = 8192,
+	LINKS_MAX = 512,
+	RULES_MAX = 32,
+	WORDS_MAX = 12,
+};
+
+#define MASTER_NAME "mymaster"
+#define VIP "10.0.0.50"
+#define NEVER INT64_MAX
+
+/* ---- the network ---- */
+
+enum message_kind { DATA, SYN, SYN_ACK, FIN, RST };
+
+struct message {
+	struct message *next;
+	enum message_kind kind;
+	int tag; /* a reply has that of its command */
+	int64_t due_us;
+	size_t len;
+	char bytes[]; /* a command's words with blanks between them, or a reply in RESP2 */
+};
+
+struct queue {
+	struct message *first, *last;
+};
+
+enum user { BY_SVIPD, BY_SENTINEL, BY_CLIENT };
+enum side { CALLER, SERVER };
+
+/* A TCP connection. */
+struct link {
+	struct end {
+		bool open;
+		int host;
+		struct queue flight,
+		    inbox;       /* on their way to this end; arrived, and not yet read */
+		int64_t next_us; /* of the next attempt to deliver */
+		int retry_ms;
+	} end[2];
+	enum user user;
+	int port;
+	bool to_vip, connected;
+	void (*readable)(struct link *); /* tells the caller that something has arrived */
+	/* What the server knows of this client: */
+	bool multi, multi_failed;
+	char queued[512];   /* the transaction's commands, a line each */
+	char channels[512]; /* subscriptions, each between blanks */
+};
+
+/* A server answers some commands with an error, or not at all. */
+struct rule {
+	int host, port;
+	enum user user;
+	char prefix[48], error[160];
+};
+
+/* ---- Redis ---- */
+
+/* One step of the replication stream. */
+struct write {
+	uint32_t id;           /* of a client's write; 0: other traffic */
+	uint32_t offset, keys; /* after it */
+	uint32_t at_ms;
+};
+
+struct data {
+	unsigned id, previous_id; /* replication ids; 0: none */
+	int64_t second_offset;
+	int n;
+	struct write write[WRITES_MAX];
+};
+
+enum pause { PAUSE_OFF, PAUSE_WRITE, PAUSE_ALL };
+enum replication { LINK_DOWN, LINK_SYNCING, LINK_UP };
+
+struct redis {
+	/* Settings: */
+	int priority, min_replicas;
+	int lag_ms;   /* it applies the master's writes this much later */
+	int sync_ms;  /* from the start of a full resynchronisation until it has the data */
+	bool stalled; /* its link is up, but it applies nothing */
+	bool aof, disk_error, out_of_memory, unannounced;
+	/* State: */
+	bool running, frozen, backlog;
+	unsigned run_id;
+	int64_t started, loading_until, pause_end, pinged;
+	enum pause pause;
+	int master; /* NOBODY: it is one */
+	enum replication link;
+	int64_t link_next, link_heard, link_lost; /* link_lost 0: it has never been up */
+	struct follower {
+		enum replication link;
+		uint32_t offset;
+		int64_t acknowledged;
+	} follower[HOSTS];
+	int refused_misconf, refused_oom, refused_noreplicas;
+	struct {
+		int master, priority;
+	} file; /* redis.conf */
+	struct data data, snapshot;
+};
+
+/* What a Sentinel reads in INFO. */
+struct redis_report {
+	char mark; /* '$', like the text that others get */
+	unsigned run_id, replicas;
+	int master, priority;
+	bool linked, unannounced;
+	int64_t link_down_ms;
+	uint32_t offset;
+};
+
+/* ---- Sentinel ---- */
+
+enum failover_state {
+	NO_FAILOVER,
+	WAIT_START,
+	SELECT_SLAVE,
+	SEND_SLAVEOF_NOONE,
+	WAIT_PROMOTION,
+	RECONF_SLAVES,
+	UPDATE_CONFIG,
+};
+enum reconf { RECONF_NONE, RECONF_SENT, RECONF_INPROG, RECONF_DONE };
+
+/* A Redis or another Sentinel, as a Sentinel sees it. Times are in milliseconds; 0: never. */
+struct watched {
+	bool known, s_down;
+	struct link *link;
+	int pending;
+	int64_t connected, ping_waits, ping_sent, pong, good_pong, published, s_down_since;
+	/* A Redis: */
+	struct redis_report info;
+	int64_t refreshed, role_since, master_since;
+	bool says_master;
+	enum reconf reconf;
+	/* A Sentinel: */
+	bool master_down;
+	int leader;
+	int64_t leader_epoch, answered, hello;
+};
+
+struct fake_sentinel {
+	/* Settings: */
+	int quorum, down_after_ms, failover_timeout_ms;
+	/* State: */
+	bool running, frozen, o_down, forced;
+	int host, master, promoted, leader;
+	int64_t current_epoch, config_epoch, failover_epoch, leader_epoch;
+	int64_t ticked, tilt_since, o_down_since, failover_start, state_since;
+	enum failover_state state;
+	struct watched redis[HOSTS], peer[HOSTS];
+};
+
+/* ---- hosts and clients ---- */
+
+struct host {
+	/* Settings: */
+	int track_status, mover_status, script_ms; /* how scripts end, and when */
+	bool disk_full;                            /* svipd's state files cannot be written */
+	bool cannot_reset;                         /* the kernel resets no connections */
+	bool vip_blocked;                          /* a firewall drops what comes for the VIP */
+	bool no_dns;
+	/* State: */
+	bool on, interface_down;
+	int64_t vip_until_us;
+	bool holds; /* as last recorded */
+	/* Its svipd: */
+	bool running, frozen, ending;
+	pid_t pid;
+	int64_t due_us;
+	uint64_t signals;
+	struct queue heartbeats;
+	char request[256]; /* a line for the control socket */
+};
+
+struct client {
+	bool on;
+	int host; /* where it writes; NOBODY: at the VIP */
+	struct link *link;
+	uint32_t waiting; /* the write that has no answer yet */
+	int64_t since, acknowledged, longest_gap;
+};
+
+struct world {
+	int64_t now_us, mark_us, story_due_us;
+	uint64_t random;
+	int n_hosts;
+	bool names; /* Sentinel announces host names */
+	int latency_us;
+	char directory[160];
+	sem_t turn[HOSTS + 1]; /* of each node, and of the story */
+	struct host host[HOSTS + 1];
+	bool cut[HOSTS + 1][HOSTS + 1], heartbeats_cut[HOSTS][HOSTS]; /* from, to */
+	bool replication_cut[HOSTS];                                  /* by replica */
+	int n_rules, n_links;
+	struct rule rule[RULES_MAX];
+	struct link link[LINKS_MAX];
+	struct fake_sentinel sentinel[HOSTS];
+	struct client client[2];
+	uint32_t n_writes;
+	bool acknowledged[WRITES_MAX];
+	char answer[1 << 16]; /* of the control socket */
+	struct redis redis[HOSTS];
+};
+
+extern struct world *world;
+extern int this_host; /* of this process; STORY_TURN in the story's */
+enum { STORY_TURN = HOSTS };
+
+/* ---- world.c ---- */
+
+struct line {
+	int64_t at_us;
+	const char *text;
+};
+
+/* Makes an empty world, in place of the previous one. */
+void world_create(uint64_t seed);
+/* Sets how much of the record is printed: 0 nothing, 1 all but polls, 2 all. */
+void world_trace(int level);
+int64_t world_ms(void);
+uint32_t world_random(uint32_t below);
+/* Calls event(arg) after this time. */
+void world_after(int64_t us, void (*event)(int), int arg);
+/* Lets the world and the other processes run. Returns when this process is due again. */
+void world_yield(void);
+/* Lets the others run, for a node that is about to exit. */
+void world_leave(void);
+/* Makes the host's svipd due now. */
+void world_wake(int host);
+/* Allocates a message in shared memory. */
+struct message *world_message(enum message_kind, const void *bytes, size_t len);
+void world_free(struct message *);
+/* Adds a line to the record. */
+void world_record(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+/* Returns the record, and its length in *n. */
+const struct line *world_lines(int *n);
+/* Makes the story due as soon as a line matches the pattern; NULL ends that. */
+void world_await(const char *pattern);
+/* Tests whether the pattern of fnmatch(3) occurs anywhere in the text. */
+bool world_matches(const char *pattern, const char *text);
+/* Prints the message and the end of the record, and ends the story as failed. */
+void world_fail(const char *fmt, ...) __attribute__((format(printf, 1, 2), noreturn));
+/* Ends this process without its exit handlers. */
+void world_exit(int status) __attribute__((noreturn));
+
+/* ---- net.c ---- */
+
+void queue_put(struct queue *, struct message *);
+struct message *queue_take(struct queue *); /* NULL: it is empty */
+void queue_clear(struct queue *);
+
+const char *net_address(int host);
+const char *net_name(int host); /* its name if Sentinel announces names, else its address */
+int net_host(const char *address_or_name); /* NOBODY: unknown */
+bool net_passes(int from, int to);
+bool net_both_ways(int one, int other);
+/* Returns the host that answers for the VIP now, or NOBODY. */
+int net_holder(void);
+/* Lets a host answer for the VIP until then, and fails the story if another one does. */
+void net_hold(int host, int64_t until_us);
+/* Starts to connect. to: a host, or NOBODY for the VIP. */
+struct link *net_connect(enum user, int from, int to, int port, void (*readable)(struct link *));
+void net_send(struct link *, enum side from, int tag, const void *bytes, size_t len);
+/* Closes one end, and sends FIN or RST to the other; DATA sends nothing. */
+void net_close(struct link *, enum side, enum message_kind);
+/* Closes what a server has accepted, or what a user has opened, on this host. */
+void net_close_server(int host, int port);
+void net_close_user(int host, enum user);
+/* Resets the connections that the host has accepted at the VIP. Returns their number. */
+int net_reset_vip(int host);
+void net_power_off(int host);
+void net_heartbeat(int from, int to, const void *bytes, size_t len);
+#define EACH_LINK(l) for (struct link *l = world->link; l < world->link + world->n_links; l++)
+bool net_serves(const struct link *, int host, int port);
+
+/* ---- resp.c ---- */
+
+struct reply {
+	size_t len;
+	char bytes[MESSAGE_MAX];
+};
+struct words {
+	int n;
+	char *word[WORDS_MAX], text[512];
+	const char *line;
+};
+void words_split(struct words *, const char *line);
+/* Tests whether a command begins with these words, in any case. */
+bool words_are(const struct words *, const char *prefix);
+/* Returns the error with which a rule answers the command; "" for no answer; NULL for no rule. */
+const char *words_refused(const struct link *, const struct words *);
+void reply_raw(struct reply *, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void reply_bulk(struct reply *, const char *);
+void reply_decimal(struct reply *, int64_t); /* as a bulk string */
+/* Returns 40 hexadecimal digits that stand for the number, valid for the next few calls. */
+const char *reply_id(unsigned);
+
+/* ---- redis.c, redis_info.c and replication.c ---- */
+
+/* Executes what has arrived on the connection, as far as pauses allow. */
+void fake_redis_serve(struct link *);
+void fake_redis_tick(int host);
+/* Executes a command of the operator's. */
+void fake_redis_execute(int host, const char *line);
+void fake_redis_info(int host, const char *section, struct reply *);
+void fake_redis_report(int host, struct redis_report *);
+bool fake_redis_loading(const struct redis *);
+const struct write *fake_redis_last(const struct redis *);
+int fake_redis_good_replicas(const struct redis *);
+
+void fake_data_copy(struct data *to, const struct data *from);
+/* Appends to a master's stream, and passes it on to the replicas. */
+void fake_replication_feed(int host, uint32_t id, uint32_t bytes, uint32_t keys);
+/* Makes it a replica of that master, or a master if that is NOBODY. */
+void fake_replication_follow(int host, int master);
+void fake_replication_tick(int host);
+unsigned fake_replication_new_id(void);
+
+/* ---- sentinel.c, sentinel_failover.c and sentinel_commands.c ---- */
+
+void fake_sentinel_start(int host);
+void fake_sentinel_tick(int host);
+void fake_sentinel_serve(struct link *);
+void fake_sentinel_execute(int host, const char *line);
+void fake_sentinel_resume(int host);
+/* Takes a hello: "sender,current epoch,master,config epoch". */
+void fake_sentinel_hello(struct fake_sentinel *, const char *);
+void fake_sentinel_event(struct fake_sentinel *, const char *channel, int redis);
+void fake_sentinel_publish(struct fake_sentinel *, const char *channel, const char *text);
+void fake_sentinel_reset(struct fake_sentinel *, bool forget_peers);
+void fake_sentinel_switch(struct fake_sentinel *, int master);
+void fake_sentinel_slaveof(struct fake_sentinel *, int redis, int master);
+/* Returns the master that it names, which is the promoted replica late in a failover. */
+int fake_sentinel_named(const struct fake_sentinel *);
+
+void fake_failover_start(struct fake_sentinel *);
+void fake_failover_step(struct fake_sentinel *);
+void fake_failover_enter(struct fake_sentinel *, enum failover_state);
+int fake_failover_select(const struct fake_sentinel *);
+void fake_failover_vote(struct fake_sentinel *, int64_t epoch, int candidate);
+
+/* ---- client.c ---- */
+
+void fake_client_tick(int client);
+
+#endif
