@@ -55,8 +55,8 @@ check_votes(const struct survey *f, const struct survey_sentinel *s, struct read
 	if (s->voters < f->n_sentinels || s->unreached != NULL)
 		return readiness_refuse(v, "sentinel-votes",
 		    text_of(
-		        "without %s Sentinel %s would get %d of the %d votes that a failover needs: %s",
-		        f->subject, who, s->remaining, votes_needed(s),
+		        "if %s failed, Sentinel %s could not win the election for a failover: it needs %d votes and would get %d, because %s",
+		        f->subject, who, votes_needed(s), s->remaining,
 		        s->unreached != NULL
 		            ? text_of("it cannot reach the Sentinel at %s", text_host(s->unreached))
 		            : text_of(
@@ -66,11 +66,11 @@ check_votes(const struct survey *f, const struct survey_sentinel *s, struct read
 		        name, name));
 	return readiness_refuse(v, "sentinel-quorum",
 	    text_of(
-	        "without %s only %d of %d Sentinels would remain, and a failover needs %d (the quorum of %s is %d)",
-	        f->subject, s->remaining, s->voters, votes_needed(s), who, s->monitor.quorum),
+	        "if %s failed, Sentinel could not fail over: that needs %d of the %d Sentinels (the quorum of %s is %d), and only %d would be left",
+	        f->subject, votes_needed(s), s->voters, who, s->monitor.quorum, s->remaining),
 	    s->remaining > s->voters / 2
 	        ? text_of("on each Sentinel: SENTINEL SET %s quorum %d", name, s->voters / 2 + 1)
-	        : "run a Sentinel on a further host");
+	        : "run a Sentinel on one more host");
 }
 
 /* One of the remaining Sentinels must be able to win an election. One in TILT votes, but neither
@@ -101,8 +101,8 @@ readiness_check_election(const struct survey *f, struct readiness *v)
 	return tilt == NULL ||
 	       readiness_refuse(v, "sentinel-tilt",
 	           text_of(
-	               "Sentinel %s is in TILT mode, and without %s too few others would remain to start a failover",
-	               text_host(tilt->host), f->subject),
+	               "if %s failed, too few Sentinels could start a failover, because Sentinel %s is in TILT mode",
+	               f->subject, text_host(tilt->host)),
 	           "TILT ends 30 s after the last clock step or stall; if it recurs, check the clock and the load on that host");
 }
 
@@ -117,13 +117,18 @@ readiness_check_majority(const struct survey *f, struct readiness *v)
 		if (!s->confirms && !s->local)
 			missing = s;
 	}
-	return remaining >= f->majority ||
-	       readiness_refuse(v, "sentinel-majority",
-	           text_of(
-	               "without %s only %d of %d Sentinels would confirm the master, and %d must%s",
-	               f->subject, remaining, f->n_sentinels, f->majority,
-	               missing != NULL ? text_of("; %s does not", text_host(missing->host)) : ""),
-	           missing != NULL ? "svipctl sentinels" : "run a Sentinel on a further host");
+	if (remaining >= f->majority)
+		return true;
+	return readiness_refuse(v, "sentinel-majority",
+	    text_of(
+	        "if %s failed, no node could acquire the VIP: that needs %d of the %d Sentinels, and only %d would be left%s",
+	        f->subject, f->majority, f->n_sentinels, remaining,
+	        missing == NULL
+	            ? ""
+	            : text_of(", because Sentinel %s %s", text_host(missing->host),
+	                  missing->names == NULL ? "does not answer"
+	                                         : "does not confirm the current master")),
+	    missing != NULL ? "svipctl sentinels" : "run a Sentinel on one more host");
 }
 
 /* A Sentinel in TILT still names the master, so it counts for the majority. But at least one must
@@ -239,7 +244,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	/* This says more about a replica that lacks data. */
 	if (r != NULL &&
 	    !readiness_check_sync(f, facts_connected(f, &r->listed.host),
-	        text_of("the replica %s, which Sentinel could promote without the current data,",
+	        text_of("a failover could lose data: Sentinel could promote the replica %s, which",
 	            text_host(&r->listed.host)),
 	        v))
 		return false;
@@ -295,7 +300,7 @@ readiness_check_min_replicas(const struct survey *f, struct readiness *v)
 	v->pending = f->measuring && f->n_replicas > f->min_replicas;
 	return readiness_refuse(v, "min-replicas",
 	    text_of(
-	        "without %s the master would refuse writes: min-replicas-to-write is %d, and %d would be in sync",
+	        "if %s failed, the master would refuse writes: min-replicas-to-write is %d, but the number of replicas in sync would be %d",
 	        f->subject, f->min_replicas, remaining > 0 ? remaining : 0),
 	    "add a replica or bring one back, or lower min-replicas-to-write");
 }
@@ -344,12 +349,13 @@ readiness_judge(const struct survey *f, struct readiness *v)
 	if (!v->ready)
 		return;
 	if (!f->holds) {
-		snprintf(v->text, sizeof(v->text), "%s holds, and the local Redis is in sync",
-		    f->holder);
+		snprintf(v->text, sizeof(v->text),
+		    "%s holds the VIP, and the local Redis is in sync", f->holder);
 		return;
 	}
 	snprintf(v->text, sizeof(v->text),
-	    "this node holds and can hand over; %d replica%s in sync", n, n == 1 ? " is" : "s are");
+	    "this node holds the VIP and can hand over; %d replica%s in sync", n,
+	    n == 1 ? " is" : "s are");
 	if (!f->handover_on_stop)
 		snprintf(v->next, sizeof(v->next),
 		    "before you stop this host: svipctl handover --all (handover-on-stop is off)");

@@ -97,9 +97,10 @@ check_agrees(const struct survey *f, const struct survey_sentinel *s, struct rea
 		        "if it can reach %s: on that Sentinel, SENTINEL REMOVE %s, then SENTINEL MONITOR with that address and the other Sentinels' settings",
 		        text_host(f->master), name));
 	return readiness_refuse(v, "sentinel-disagrees",
-	    text_of(s->sees_down
-	                ? "Sentinel %s sees the master, %s, down, and the majority does not"
-	                : "Sentinel %s names the master, %s, at another epoch than the majority",
+	    text_of(
+	        s->sees_down
+	            ? "Sentinel %s considers the master, %s, to be down, but the majority of the Sentinels can reach it"
+	            : "Sentinel %s reports the right master, %s, but its configuration epoch differs from that of the majority",
 	        who, text_host(f->master)),
 	    text_of(
 	        "check that it can connect to the master, and its auth-user and auth-pass; on that Sentinel: SENTINEL MASTER %s",
@@ -133,7 +134,7 @@ check_placement(const struct survey *f, struct readiness *v)
 		if (others < f->majority)
 			return readiness_refuse(v, "sentinel-placement",
 			    text_of(
-			        "if %s fails, no node can hold the address: %d of the %d Sentinels run%s there, and %d must remain",
+			        "if %s failed, no node could hold the VIP: %d of the %d Sentinels run%s on that host, and svipd needs %d to remain",
 			        text_addr(&f->node[node].addr), f->n_sentinels - others,
 			        f->n_sentinels, f->n_sentinels - others == 1 ? "s" : "",
 			        f->majority),
@@ -199,7 +200,8 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	}
 	return delay_ms(f) == 0 ||
 	       readiness_refuse(v, "failover-delayed",
-	           text_of("a failover was aborted %s ago, and Sentinel starts no other for %s",
+	           text_of(
+	               "a failover was aborted %s ago, so Sentinel will not start another one for the next %s",
 	               text_age(f->tried_ms), text_age(delay_ms(f))),
 	           text_of(
 	               "see Sentinel's log for the reason; if the master fails meanwhile, on one Sentinel: SENTINEL FAILOVER %s",

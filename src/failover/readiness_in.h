@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The checks that readiness.c shares with readiness_survey.c. Each returns true for "no obstacle",
+/* The checks that readiness.c shares with readiness_assess.c. Each returns true for "no obstacle",
  * and otherwise describes it in the verdict. */
 #ifndef FAILOVER_READINESS_IN_H
 #define FAILOVER_READINESS_IN_H

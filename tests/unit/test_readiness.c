@@ -256,6 +256,17 @@ what_was_not_measured_is_no_obstacle(void **state)
 	SURVEY(ALL(confirms = false), "unknown", 0);
 }
 
+static void
+a_missing_majority_is_explained_in_order(void **state)
+{
+	healthy(0);
+	f.sentinel[1].confirms = false;
+	f.sentinel[1].names = NULL;
+	assert_string_equal(cause(), "sentinel-majority");
+	assert_string_equal(v.text,
+	    "if this host failed, no node could acquire the VIP: that needs 2 of the 3 Sentinels, and only 1 would be left, because Sentinel 10.0.0.12:6379 does not answer");
+}
+
 int
 main(void)
 {
@@ -268,6 +279,7 @@ main(void)
 		cmocka_unit_test(the_survey_tells_a_lost_reserve_from_a_lost_failover),
 		cmocka_unit_test(refused_writes_are_found_by_state_or_by_errors),
 		cmocka_unit_test(what_was_not_measured_is_no_obstacle),
+		cmocka_unit_test(a_missing_majority_is_explained_in_order),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

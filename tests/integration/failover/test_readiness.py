@@ -79,7 +79,7 @@ def test_a_quorum_of_all_sentinels(cluster):
     c = cluster
     sentinels(c, "SET", "mymaster", "quorum", "3")
     assert answers(reported(c, "sentinel-quorum", "SENTINEL SET mymaster quorum 2"))[:2] in ((False, True), (False, None))
-    assert "failover: NOT READY: without the master's host only 2 of 3" in flat(c.svipctl("h2", "status"))
+    assert "failover: NOT READY: if the master's host failed, Sentinel could not fail over" in flat(c.svipctl("h2", "status"))
     assert 'svipd_vip_failover_ready{vip="mymaster"} 0' in c.svipctl("h1", "metrics").stdout
     sentinels(c, "SET", "mymaster", "quorum", "2")
     wait_ready(c)
