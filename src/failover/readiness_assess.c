@@ -311,6 +311,21 @@ check_reserves(const struct survey *f, const struct survey_sentinel *s, struct r
 	return true;
 }
 
+/* Returns what the plan of any Sentinel prevents: BLOCKS_... */
+static unsigned
+blocked_by_plans(const struct survey *f)
+{
+	unsigned blocked = readiness_count_in_sync(f) == 0 ? BLOCKS_BOTH : 0;
+
+	EACH_SENTINEL(s, f) {
+		struct readiness scratch = { 0 };
+
+		if (s->confirms && s->answered && !s->tilt && !check_plans(f, s, &scratch))
+			blocked |= scratch.blocks;
+	}
+	return blocked;
+}
+
 /* Its acknowledgements, which are small, reach the master, and the stream does not reach it. That
  * has lasted since the previous check already. */
 static bool
@@ -329,9 +344,10 @@ check_stream(const struct survey *f, struct readiness *v)
 		        " bytes behind, and a failover to it would lose them",
 		        text_host(&r->info.host), f->offset - r->info.offset),
 		    text_of(
-		        "unless CLIENT PAUSE is in effect there, the network probably drops large packets: check the MTU; for 1500, on the master's host: ping -M do -s %d %s; if that passes, restart that Redis",
-		        strchr(host, ':') != NULL ? 1452 : 1472, host));
-		return blocks(v, readiness_count_in_sync(f) == 0 ? BLOCKS_BOTH : 0);
+		        "check the MTU on the master's host (for 1500: ping -M do -s %d %s). If the ping works and the replica is not paused, run on the replica: MULTI, REPLICAOF NO ONE, REPLICAOF %s %u, EXEC. That causes a full resync, and needs no restart",
+		        strchr(host, ':') != NULL ? 1452 : 1472, host, f->master->name,
+		        f->master->port));
+		return blocks(v, blocked_by_plans(f));
 	}
 	return true;
 }

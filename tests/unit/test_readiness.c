@@ -209,7 +209,9 @@ the_survey_tells_a_lost_reserve_from_a_lost_failover(void **state)
 	SURVEY(f.replica[1].info.offset = 99, "replica-behind", BLOCKS_HANDOVER);
 	SURVEY(f.n_replicas = 0, "replica-behind", BLOCKS_BOTH);
 	SURVEY((f.replica[1].info.offset = f.stalled = 99, f.replica[1].info.acknowledges = true),
-	    "replica-stalled", 0);
+	    "replica-stalled", BLOCKS_HANDOVER);
+	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].next,
+	    "MULTI, REPLICAOF NO ONE, REPLICAOF 10.0.0.11 6379, EXEC"));
 	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].next, "MTU"));
 	SURVEY(f.replica[1].info.offset = f.stalled = 99, "replica-behind", BLOCKS_HANDOVER);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].linked = false)), "replica-behind", 0);
@@ -267,6 +269,17 @@ a_missing_majority_is_explained_in_order(void **state)
 	    "if this host failed, no node could acquire the VIP: that needs 2 of the 3 Sentinels, and only 1 would be left, because Sentinel 10.0.0.12:6379 does not answer");
 }
 
+static void
+a_stalled_replica_that_sentinel_prefers_blocks_a_takeover(void **state)
+{
+#define STALLED                                                                                    \
+	(f.replica[1].info.offset = f.stalled = 99, f.replica[1].info.acknowledges = true,         \
+	    ALL(replica[1].priority = 50), ALL(replica[0].run_id = 1), f.automatic = true)
+	SURVEY(STALLED, "replica-stalled", 0);
+	SURVEY(
+	    (STALLED, f.node[1].unsteerable = "CONFIG is renamed"), "replica-stalled", BLOCKS_BOTH);
+}
+
 int
 main(void)
 {
@@ -280,6 +293,7 @@ main(void)
 		cmocka_unit_test(refused_writes_are_found_by_state_or_by_errors),
 		cmocka_unit_test(what_was_not_measured_is_no_obstacle),
 		cmocka_unit_test(a_missing_majority_is_explained_in_order),
+		cmocka_unit_test(a_stalled_replica_that_sentinel_prefers_blocks_a_takeover),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
