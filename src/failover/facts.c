@@ -35,6 +35,22 @@ facts_listed(const struct survey_sentinel *s, const struct svip_host *host)
 	return NULL;
 }
 
+bool
+facts_is_redis(const struct survey *f, const struct survey_replica *r)
+{
+	bool answered = false;
+
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
+		const struct replication_candidate *c = facts_listed(s, &r->info.host);
+
+		if (s->answered &&
+		    (c != NULL ? !c->down : s->hidden > 0 || s->unannounced > 0 || s->too_many))
+			return true;
+		answered |= s->answered;
+	}
+	return !answered || f->unresolved;
+}
+
 /* ---- a replica's node ---- */
 
 /* -1: its address is no node's. */

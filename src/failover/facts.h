@@ -19,8 +19,9 @@ struct survey_sentinel {
 	bool answered; /* the fields below are recent */
 	bool listed;   /* at least its replicas are */
 	bool tilt;
-	int tilt_s;                     /* for so long already; -1: not told */
-	int hidden;                     /* replicas that it could choose, but does not list */
+	int tilt_s;      /* for so long already; -1: not told */
+	int unannounced; /* replicas that it knows but does not list, whatever their state */
+	int hidden;      /* replicas that it could choose, but does not list */
 	char refusal[REPLY_TEXT_MAX];   /* of SENTINEL REPLICAS; empty: none */
 	char no_quorum[REPLY_TEXT_MAX]; /* the refusal of SENTINEL CKQUORUM; empty: none */
 	struct readiness_monitor monitor;
@@ -111,6 +112,10 @@ enum facts_case {
  * survey->target. */
 void facts_for_plan(
     const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
+
+/* Tells a Redis from a migration or backup tool that reads the replication stream. Returns false if
+ * Sentinels have answered, and none of them reaches a replica at that address. */
+bool facts_is_redis(const struct survey *, const struct survey_replica *);
 
 const struct survey_replica *facts_connected(const struct survey *, const struct svip_host *);
 const struct survey_answer *facts_answer(const struct survey *, const struct svip_host *);

@@ -335,7 +335,7 @@ check_stream(const struct survey *f, struct readiness *v)
 		const char *host = text_shell(r->info.host.name);
 
 		if (f->stalled == 0 || !r->info.online || !r->info.acknowledges ||
-		    r->info.offset != f->stalled)
+		    r->info.offset != f->stalled || !facts_is_redis(f, r))
 			continue;
 		v->settle_ms = 0;
 		readiness_refuse(v, "replica-stalled",
@@ -360,7 +360,7 @@ lags(const struct survey *f)
 
 	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++)
 		n += r->info.online && r->info.acknowledges && r->info.offset > 0 &&
-		     !readiness_in_sync(f, r);
+		     !readiness_in_sync(f, r) && facts_is_redis(f, r);
 	return n > 0;
 }
 

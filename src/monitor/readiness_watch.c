@@ -110,7 +110,7 @@ compare(struct survey *f, struct previous *previous)
 	previous->slowest = f->offset;
 	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++) {
 		if (r->info.acknowledges && r->info.offset > 0 &&
-		    r->info.offset < previous->slowest)
+		    r->info.offset < previous->slowest && facts_is_redis(f, r))
 			previous->slowest = r->info.offset;
 	}
 	previous->history = f->history;

@@ -226,6 +226,8 @@ read_sentinel(const struct reading *r, int k)
 	to->listed = is_good(&from->asked[ASK_REPLICAS], r->since);
 	if (from->asked[ASK_REPLICAS].finished < r->since)
 		to->refusal[0] = '\0';
+	to->unannounced =
+	    to->monitor.replicas > from->listed ? to->monitor.replicas - from->listed : 0;
 	/* Without INFO-CACHE, any of those that it does not list may be eligible for it. */
 	if (to->monitor.replicas <= from->listed)
 		to->hidden = 0;

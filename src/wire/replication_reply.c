@@ -61,6 +61,38 @@ replica(struct span list, struct replication_replica *out)
 	       find(list, LIST, "port", &port) && reply_host(ip, port, &out->host) == REPLY_FINE;
 }
 
+/* During Valkey's dual-channel synchronisation a replica has a second connection, for the snapshot.
+ * Both are listed with the same address, and one of them with type=rdb-channel. */
+static bool
+is_snapshot_channel(struct span list)
+{
+	struct span type;
+
+	return find(list, LIST, "type", &type) && reply_is(type, "rdb-channel");
+}
+
+/* Adds a replica to the list. A snapshot channel stands in for its replica until that has an entry
+ * of its own. stand_ins: a bit for each entry that is such a channel. */
+static void
+add_replica(
+    struct replication_info *out, struct replication_replica one, bool channel, uint32_t *stand_ins)
+{
+	int at = 0, n = out->n < REPLICATION_MAX ? out->n : REPLICATION_MAX;
+
+	while (at < n && !((channel || (*stand_ins >> at & 1) != 0) &&
+	                     svip_host_same(&out->replica[at].host, &one.host)))
+		at++;
+	if (at < n && channel)
+		return;
+	if (at == n)
+		out->n++;
+	if (at == REPLICATION_MAX)
+		return;
+	one.online &= !channel;
+	out->replica[at] = one;
+	*stand_ins = (*stand_ins & ~(1u << at)) | (uint32_t)channel << at;
+}
+
 /* "slave0" and so on, not "slave_repl_offset". */
 static bool
 is_replica(struct span key)
@@ -142,6 +174,7 @@ replication_reply_info(const struct redisReply *r, struct replication_info *out)
 {
 	struct replication_replica one;
 	struct span info, name, value, offset;
+	uint32_t stand_ins = 0;
 
 	memset(out, 0, sizeof(*out));
 	if (!reply_span(r, &info))
@@ -156,11 +189,8 @@ replication_reply_info(const struct redisReply *r, struct replication_info *out)
 	while (next_field(&info, INFO, &name, &value)) {
 		out->keys += in_database(name, value, "keys");
 		out->expiring += in_database(name, value, "expires");
-		if (!is_replica(name) || !replica(value, &one))
-			continue;
-		if (out->n < REPLICATION_MAX)
-			out->replica[out->n] = one;
-		out->n++;
+		if (is_replica(name) && replica(value, &one))
+			add_replica(out, one, is_snapshot_channel(value), &stand_ins);
 	}
 	return REPLY_FINE;
 }

@@ -83,6 +83,16 @@ cause(void)
 
 #define ALL(change) (f.sentinel[0].change, f.sentinel[1].change, f.sentinel[2].change)
 
+/* The master lists it like a replica, but no Sentinel can connect to it. */
+static void
+add_tool(void)
+{
+	struct replication_replica *tool = &f.replica[f.n_replicas++].info;
+
+	*tool = (struct replication_replica){ .online = true, .acknowledges = true, .offset = 110 };
+	assert_true(svip_host_parse("10.0.0.99", 10007, &tool->host));
+}
+
 static void
 nodes_must_be_fit(void **state)
 {
@@ -116,6 +126,7 @@ whoever_could_be_promoted_must_be_in_sync(void **state)
 	EXPECT(f.n_replicas = 0, "replica-behind", "replica-behind");
 	EXPECT(f.min_replicas = 1, "ready", "ready");
 	EXPECT(f.min_replicas = 2, "min-replicas", "min-replicas");
+	EXPECT((f.min_replicas = 2, add_tool()), "min-replicas", "min-replicas");
 
 	healthy(0);
 	f.replica[1].info.offset = 0;
@@ -280,6 +291,17 @@ a_stalled_replica_that_sentinel_prefers_blocks_a_takeover(void **state)
 	    (STALLED, f.node[1].unsteerable = "CONFIG is renamed"), "replica-stalled", BLOCKS_BOTH);
 }
 
+static void
+a_tool_that_poses_as_a_replica_does_not_count(void **state)
+{
+	SURVEY(add_tool(), "ready", 0);
+	assert_int_equal(survey.in_sync, 2);
+	SURVEY((add_tool(), f.replica[2].info.offset = f.stalled = 99), "ready", 0);
+	/* It may be a Redis with replica-announced no. */
+	SURVEY((add_tool(), ALL(unannounced = 1)), "ready", 0);
+	assert_int_equal(survey.in_sync, 3);
+}
+
 int
 main(void)
 {
@@ -294,6 +316,7 @@ main(void)
 		cmocka_unit_test(what_was_not_measured_is_no_obstacle),
 		cmocka_unit_test(a_missing_majority_is_explained_in_order),
 		cmocka_unit_test(a_stalled_replica_that_sentinel_prefers_blocks_a_takeover),
+		cmocka_unit_test(a_tool_that_poses_as_a_replica_does_not_count),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -641,6 +641,25 @@ a_link_is_stale_only_by_two_valid_numbers(void **state)
 	assert_true(candidate_with("master-link-down-time|10001|down-after-milliseconds|x").linked);
 }
 
+static void
+a_dual_channel_sync_is_one_replica(void **state)
+{
+#define HEAD                                                                                       \
+	"role:master\nmaster_repl_offset:9\nslave0:ip=10.0.0.13,port=6379,state=online,offset=9,type=replica\n"
+#define SNAPSHOT "slave1:ip=10.0.0.12,port=6379,state=online,offset=0,lag=0,type=rdb-channel\n"
+#define STREAM "slave2:ip=10.0.0.12,port=6379,state=online,offset=7,lag=0,type=replica\n"
+	static const char *const replies[] = { HEAD SNAPSHOT, HEAD SNAPSHOT STREAM,
+		HEAD STREAM SNAPSHOT };
+	struct replication_info info;
+
+	for (int i = 0; i < 3; i++) {
+		assert_int_equal(info_of(replies[i], &info), REPLY_FINE);
+		assert_int_equal(info.n, 2);
+		assert_int_equal(info.replica[1].online, i > 0);
+		assert_int_equal(info.replica[1].offset, i > 0 ? 7 : 0);
+	}
+}
+
 int
 main(void)
 {
@@ -667,6 +686,7 @@ main(void)
 		cmocka_unit_test(only_a_replica_can_be_dead),
 		cmocka_unit_test(optional_fields_of_a_candidate_are_read_or_have_defaults),
 		cmocka_unit_test(a_link_is_stale_only_by_two_valid_numbers),
+		cmocka_unit_test(a_dual_channel_sync_is_one_replica),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
