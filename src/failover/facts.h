@@ -90,6 +90,7 @@ struct survey {
 	struct survey_answer answer[REPLICATION_MAX];
 
 	/* Only from the periodic check: */
+	bool recovering; /* it has more good replicas than at the previous check, or needs none */
 	bool refusing[REFUSALS]; /* the master has done so since the previous check */
 	uint64_t stalled; /* what the slowest replica had then, if the master had more; or 0 */
 	svip_ms tried_ms; /* since a Sentinel tried to fail this master over; -1: none */

@@ -67,7 +67,9 @@ check_writes(const struct survey *f, struct readiness *v)
 		                      : "has no keys that it may evict"),
 		    "delete keys, or raise maxmemory or change maxmemory-policy on every Redis (CONFIG SET, CONFIG REWRITE); a failover does not help");
 	v->settle_ms = SETTLE_REPLICAS_MS;
-	if (f->refusing[REFUSAL_NOREPLICAS] || f->good_replicas < f->min_replicas)
+	/* A refusal since the previous check may be over. It counts only if the setting is unknown. */
+	if (f->min_replicas > 0 ? f->good_replicas < f->min_replicas
+	                        : f->refusing[REFUSAL_NOREPLICAS] && !f->recovering)
 		return readiness_refuse(v, "writes-min-replicas",
 		    text_of(
 		        "clients can't write (NOREPLICAS): the master, %s, has %d good replica%s, and min-replicas-to-write is %s",

@@ -30,6 +30,7 @@ static struct watch {
 	struct previous {
 		uint64_t history, offset, refused[REFUSALS]; /* of the master */
 		uint64_t slowest; /* the least offset that a replica had acknowledged */
+		int good_replicas;
 	} previous;
 	bool commands_known;
 } watches[SVIP_INSTANCES_MAX];
@@ -97,7 +98,7 @@ forget_findings(struct slot *slot, uint64_t epoch)
 /* A replica is in sync if it has all that the master had at the previous check, and what
  * auto-failover would ask of it. */
 static void
-compare(struct survey *f, struct previous *previous)
+compare(struct survey *f, bool needs_replicas, struct previous *previous)
 {
 	bool same = previous->history == f->history && previous->offset <= f->offset;
 
@@ -106,6 +107,8 @@ compare(struct survey *f, struct previous *previous)
 		f->target = previous->offset;
 	for (int i = 0; i < REFUSALS; i++)
 		f->refusing[i] = same && f->writes.refused[i] > previous->refused[i];
+	f->recovering = !needs_replicas || f->good_replicas > previous->good_replicas;
+	previous->good_replicas = f->good_replicas;
 	f->stalled = same && previous->slowest < previous->offset ? previous->slowest : 0;
 	previous->slowest = f->offset;
 	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++) {
@@ -124,10 +127,11 @@ judge(int s, struct survey *f, svip_ms now)
 	struct slot *slot = &context_get()->slot[s];
 	struct readiness_status *status = &slot->readiness;
 	struct watch *w = watch_of(s);
+	const struct replication_info *master = survey_master(s, SURVEY_PERIODIC);
 	static struct readiness_assessment survey;
 
-	if (f->master_error == NULL)
-		compare(f, &w->previous);
+	if (master != NULL)
+		compare(f, master->needs_replicas, &w->previous);
 	listing_note(s, f, now);
 	f->tried_ms = w->tried == SVIP_LONG_AGO ? -1 : now - w->tried;
 	readiness_assess(f, &survey);

@@ -257,6 +257,10 @@ refused_writes_are_found_by_state_or_by_errors(void **state)
 	SURVEY(f.refusing[REFUSAL_OOM] = true, "writes-oom", BLOCKS_WRITES);
 	SURVEY(f.writes.aof_error = true, "writes-misconf", BLOCKS_WRITES);
 	SURVEY(f.refusing[REFUSAL_NOREPLICAS] = true, "writes-min-replicas", BLOCKS_WRITES);
+	SURVEY(f.refusing[REFUSAL_NOREPLICAS] = f.recovering = true, "ready", 0);
+	SURVEY((f.refusing[REFUSAL_NOREPLICAS] = true, f.min_replicas = 1, f.good_replicas = 2),
+	    "ready", 0);
+	SURVEY(f.min_replicas = 1, "writes-min-replicas", BLOCKS_WRITES);
 }
 
 static void
