@@ -109,19 +109,49 @@ check_agrees(const struct survey *f, const struct survey_sentinel *s, struct rea
 	        name));
 }
 
-/* It accepts no other failover meanwhile (INPROG), and may still monitor the previous master. */
+/* The new master serves clients, and the leader is pointing the other replicas to it. */
 static bool
-check_not_stuck(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+is_finishing(const struct survey_sentinel *s)
 {
+	return strcmp(s->monitor.failover_state, "reconf_slaves") == 0;
+}
+
+/* The leader waits for a dead replica until it considers it down (sentinelFailoverDetectEnd()). */
+static svip_ms
+wait_for_dead_ms(const struct survey_sentinel *s)
+{
+	bool dead = s->dead > 0;
+
+	for (int i = 0; i < s->n_replicas; i++)
+		dead |= s->replica[i].pong_ms > SILENT_MS;
+	return dead ? s->monitor.down_after_ms : 0;
+}
+
+/* A Sentinel in a failover accepts no other one (INPROG), and may still monitor the old master. */
+static bool
+check_not_stuck(const struct survey_sentinel *s, struct readiness *v)
+{
+	const char *who = text_host(s->host), *limit = text_age(s->monitor.failover_timeout_ms);
+
 	if (!s->answered || s->monitor.failover_state[0] == '\0')
 		return true;
 	v->settle_ms = SETTLE_FAILOVER_MS;
+	if (is_finishing(s)) {
+		v->settle_ms += wait_for_dead_ms(s);
+		return readiness_refuse(v, "failover-stuck",
+		    text_of(
+		        "Sentinel %s has promoted the new master, and is waiting for the other replicas to follow it",
+		        who),
+		    text_of(
+		        "see the logs of the replicas: each must be able to sync with the new master; Sentinel stops waiting after its failover-timeout of %s",
+		        limit));
+	}
 	return readiness_refuse(v, "failover-stuck",
+	    text_of("Sentinel %s is in the middle of a failover (state %s)", who,
+	        s->monitor.failover_state),
 	    text_of(
-	        "Sentinel %s has not finished its failover (state %s), and gives up only after its failover-timeout of %s",
-	        text_host(s->host), s->monitor.failover_state,
-	        text_age(s->monitor.failover_timeout_ms)),
-	    "see the logs of that Sentinel and of the replicas: each must be able to sync, and must permit Sentinel MULTI, SLAVEOF, CONFIG REWRITE and CLIENT KILL");
+	        "see the logs of that Sentinel and of the replicas: each replica must permit Sentinel to run MULTI, SLAVEOF, CONFIG REWRITE and CLIENT KILL; Sentinel gives up after its failover-timeout of %s",
+	        limit));
 }
 
 /* The loss of any one node must leave a majority, or it takes the address from a working master. */
@@ -172,7 +202,8 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	}
 	majority = readiness_check_majority(f, v);
 	EACH_SENTINEL(s, f) {
-		if (!check_not_stuck(f, s, v))
+		/* If a host is down, the missing Sentinel is what the operator needs to know. */
+		if ((majority || !s->confirms || !is_finishing(s)) && !check_not_stuck(s, v))
 			return blocks(v, majority ? BLOCKS_HANDOVER : BLOCKS_BOTH);
 	}
 	EACH_SENTINEL(s, f) {

@@ -306,6 +306,25 @@ a_tool_that_poses_as_a_replica_does_not_count(void **state)
 	assert_int_equal(survey.in_sync, 3);
 }
 
+static void
+a_failover_that_waits_for_a_dead_host_is_no_alarm(void **state)
+{
+	struct survey_sentinel *s = &f.sentinel[1];
+	const struct readiness *found = &survey.aspect[READINESS_SENTINELS];
+
+#define FINISHING                                                                                  \
+	(strcpy(s->monitor.failover_state, "reconf_slaves"), s->monitor.down_after_ms = 30000)
+	SURVEY(FINISHING, "failover-stuck", BLOCKS_HANDOVER);
+	assert_true(found->settle_ms < 30000);
+	SURVEY((FINISHING, s->dead = 1), "failover-stuck", BLOCKS_HANDOVER);
+	assert_true(found->settle_ms > 30000);
+	assert_non_null(strstr(found->text, "has promoted the new master"));
+	SURVEY((FINISHING, s->replica[1].pong_ms = 6000), "failover-stuck", BLOCKS_HANDOVER);
+	assert_true(found->settle_ms > 30000);
+	SURVEY((FINISHING, f.sentinel[2].confirms = false, f.sentinel[2].names = NULL),
+	    "sentinel-majority", BLOCKS_TAKEOVER);
+}
+
 int
 main(void)
 {
@@ -321,6 +340,7 @@ main(void)
 		cmocka_unit_test(a_missing_majority_is_explained_in_order),
 		cmocka_unit_test(a_stalled_replica_that_sentinel_prefers_blocks_a_takeover),
 		cmocka_unit_test(a_tool_that_poses_as_a_replica_does_not_count),
+		cmocka_unit_test(a_failover_that_waits_for_a_dead_host_is_no_alarm),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
