@@ -82,6 +82,25 @@ add_finding(struct summary *s, const struct slot *slot, enum readiness_aspect as
 		    s, f->state == FINDING_SUSPECTED ? CHECKING : UNKNOWN, NULL, words->text, NULL);
 }
 
+/* Adds what is known at this moment. The findings are some seconds old, and no check is made
+ * while a handover moves the master. */
+static void
+add_present(struct summary *s, const struct report *r, int index)
+{
+	const struct instance *in = &r->core->inst[index];
+	bool moving = r->slot[index].handover_runs;
+
+	for (int k = 0; k < r->core->conf.n_sentinels; k++)
+		moving |= core_fresh(r->core, in, &in->view[k], r->now) && in->view[k].failing;
+	if (moving) {
+		s->open |= BLOCKS_BOTH;
+		worsen(s, CHECKING, NULL, "a failover is in progress", NULL);
+	} else if (!r->core->conf.observe && core_holder(r->core, index, r->now) == -1) {
+		s->open |= BLOCKS_BOTH;
+		worsen(s, NOT_READY, NULL, "no node holds the VIP at present", "svipctl why");
+	}
+}
+
 static void
 summarize(const struct report *r, int index, struct summary *s)
 {
@@ -105,6 +124,7 @@ summarize(const struct report *r, int index, struct summary *s)
 	}
 	for (int a = 0; a < READINESS_ASPECTS; a++)
 		add_finding(s, &r->slot[index], (enum readiness_aspect)a);
+	add_present(s, r, index);
 }
 
 /* From the death of the master's host until another one holds; -1: unknown. The old lease ends
@@ -119,7 +139,8 @@ takeover_ms(const struct report *r, int index)
 
 	if (status->down_after_ms == 0)
 		return -1;
-	return r->set->auto_failover
+	return r->set->auto_failover && !report_auto_failover_paused(r) &&
+	               r->set->on_quorum_loss != SET_LOSS_HOLD
 	           ? min_ms(ms, r->set->auto_failover_after_ms + PROMOTION_MS + lease)
 	           : ms;
 }

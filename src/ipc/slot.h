@@ -142,7 +142,8 @@ struct slot {
 	struct track_status track;
 	const struct handover *handover; /* under way, or the last one; NULL: there was none */
 	struct clients clients;
-	/* These four lines are set only in a snapshot (ipc.h): */
+	/* From here to `deaf`, set only in a snapshot (ipc.h): */
+	bool handover_runs;
 	svip_ms
 	    handover_pause_until; /* when its confirmed CLIENT PAUSE expires; 0: there is none */
 	uint64_t announcements, announcement_errors;

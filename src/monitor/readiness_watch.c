@@ -170,7 +170,8 @@ on_commands(uint64_t id, const char *missing, bool disabled)
 	survey_note_command(s, missing, disabled);
 }
 
-/* The master that most Sentinels name. False: there is none, or it is being handed over. */
+/* The master that most Sentinels name. False: there is none, or it is being moved. A
+ * handover that only waits must not keep the check from finding out why. */
 static bool
 find_master(int s, svip_ms now, struct tally *named)
 {
@@ -178,7 +179,8 @@ find_master(int s, svip_ms now, struct tally *named)
 	struct slot *slot = &d->slot[s];
 
 	tally_most(&d->core, s, now, named);
-	if (named->count > 0 && (slot->handover == NULL || handover_ended(slot->handover))) {
+	if (named->count > 0 && (slot->handover == NULL || handover_ended(slot->handover) ||
+	                            slot->handover->step <= HANDOVER_WAITING)) {
 		if (named->epoch != slot->readiness.epoch) {
 			forget_findings(slot, named->epoch);
 			watch_of(s)->previous = (struct previous){ 0 };

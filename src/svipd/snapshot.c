@@ -108,6 +108,7 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 		slot.trouble = &to->trouble[i];
 	}
 	announcer_count(i, &slot.announcements, &slot.announcement_errors);
+	slot.handover_runs = slot.handover != NULL && !handover_ended(slot.handover);
 	slot.handover_pause_until = pause_until(slot.handover);
 	slot.deaf = vip_deaf(i);
 	slot.route_error = vip_route_error(i, &slot.route);

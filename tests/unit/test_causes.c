@@ -1524,6 +1524,66 @@ the_cost_grows_with_the_number_of_instances_and_no_faster(void **state)
 	}
 }
 
+/* The last check has found no obstacle. */
+static void
+checked_ready(void **state)
+{
+	fresh_cluster(state);
+	set.lease_ms = 2000;
+	slot[0].readiness =
+	    (struct readiness_status){ .checked = NOW - 1000, .epoch = 7, .down_after_ms = 30000 };
+	for (int a = 0; a < READINESS_ASPECTS; a++)
+		slot[0].readiness.finding[a].state = FINDING_NONE;
+}
+
+/* Checks the verdict. Returns the estimated duration of a takeover, or 0 if there is none. */
+static json_int_t
+failover_is(const char *want)
+{
+	json_t *status = ask("status");
+	const json_t *f =
+	    json_object_get(json_array_get(json_object_get(status, "instances"), 0), "failover");
+	json_int_t ms = json_integer_value(json_object_get(f, "takeover_ms"));
+
+	assert_string_equal(field(f, "state"), want);
+	json_decref(status);
+	return ms;
+}
+
+static void
+ready_does_not_outlast_what_is_known_now(void **state)
+{
+	checked_ready(state);
+	assert_int_equal(failover_is("ready"), 32000);
+	core.inst[0].view[1].failing = true;
+	assert_int_equal(failover_is("checking"), 0);
+
+	checked_ready(state);
+	slot[0].handover_runs = true;
+	assert_int_equal(failover_is("checking"), 0);
+
+	checked_ready(state);
+	becomes(CORE_BACKUP, WHY_MAINTENANCE);
+	core.inst[0].kernel = KERNEL_CLEAR;
+	assert_int_equal(failover_is("not-ready"), 0);
+	core.conf.observe = true;
+	(void)failover_is("ready");
+}
+
+static void
+the_estimate_counts_on_auto_failover_only_if_it_would_act(void **state)
+{
+	checked_ready(state);
+	set.auto_failover = true;
+	assert_int_equal(failover_is("ready"), 3700);
+	set.on_quorum_loss = SET_LOSS_HOLD;
+	assert_int_equal(failover_is("ready"), 32000);
+
+	checked_ready(state);
+	auto_failover_paused();
+	assert_int_equal(failover_is("ready"), 32000);
+}
+
 #define TEST(f) cmocka_unit_test_setup(f, fresh_cluster)
 
 int
@@ -1543,6 +1603,8 @@ main(void)
 		TEST(what_has_no_room_is_counted),
 		TEST(paths_in_commands_are_quoted),
 		TEST(the_cost_grows_with_the_number_of_instances_and_no_faster),
+		TEST(ready_does_not_outlast_what_is_known_now),
+		TEST(the_estimate_counts_on_auto_failover_only_if_it_would_act),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
