@@ -46,7 +46,10 @@ cause_auto_failover_failed(struct cause *c)
 	if (blocked)
 		return true;
 	cause_next(c,
-	    "bring the master back before that; or, to keep Sentinel from promoting a replica, on that replica: CONFIG SET replica-priority 0 (undo it afterwards)");
+	    "bring the master back before that; or, to keep Sentinel from promoting a replica, %s",
+	    c->slot->readiness.config_renamed
+	        ? "stop that replica"
+	        : "on that replica: CONFIG SET replica-priority 0 (undo it afterwards)");
 	return cause_say(
 	    c, "%s. Sentinel does not check this, so data may be lost: %s", c->text, when);
 }

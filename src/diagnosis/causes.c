@@ -197,6 +197,11 @@ look(const struct row *row, const struct report *r, int index, struct cause *c)
 	c->text[0] = c->next[0] = '\0';
 	if ((row->error != ERROR_NONE && cause_error(c) != row->error) || !row->look(c))
 		return false;
+	if (of_instance && c->slot->readiness.config_renamed &&
+	    strstr(c->next, "CONFIG SET") != NULL)
+		cause_next(c,
+		    "%s. Where CONFIG is renamed, use its new name, or change redis.conf and restart Redis",
+		    c->next);
 	/* A warning is as bad as what follows from it. */
 	if (c->severity == CAUSE_WARNING &&
 	    ((c->about == CAUSE_OF_INSTANCE && is_root(row, c->in) &&

@@ -53,9 +53,8 @@ facts_is_redis(const struct survey *f, const struct survey_replica *r)
 
 /* ---- a replica's node ---- */
 
-/* -1: its address is no node's. */
-static int
-node_of(const struct survey *f, const struct svip_host *host)
+int
+facts_node(const struct survey *f, const struct svip_host *host)
 {
 	struct svip_addr addr;
 
@@ -74,11 +73,11 @@ static void
 put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
     struct plan_replica *r)
 {
-	int node = node_of(f, &r->listed.host);
+	int node = facts_node(f, &r->listed.host);
 	uint32_t possible = node != -1 ? 1u << node : (1u << f->n_nodes) - 1;
 
 	for (int i = 0; node == -1 && i < s->n_replicas; i++) {
-		int other = s->replica[i].down ? -1 : node_of(f, &s->replica[i].host);
+		int other = s->replica[i].down ? -1 : facts_node(f, &s->replica[i].host);
 
 		possible &= other != -1 ? ~(1u << other) : UINT32_MAX;
 	}

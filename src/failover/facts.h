@@ -54,6 +54,8 @@ struct survey_answer {
 struct survey_node {
 	struct svip_addr addr;
 	bool master;             /* it runs the master */
+	bool refuses_clients;    /* nothing would listen at the VIP there; failovers ignore this */
+	bool config_renamed;     /* its Redis has no command of that name */
 	bool mover_fails;        /* which does not count when the master is dead */
 	const char *unfit;       /* why it could not hold the VIP; NULL: it could */
 	const char *unsteerable; /* why it could not change its replica-priority; NULL: it could */
@@ -65,7 +67,7 @@ struct survey {
 	bool holds;
 	const char *holder; /* its address; NULL: no node holds */
 	bool handover_runs, handover_on_stop;
-	bool automatic; /* auto-failover is on, and not paused */
+	bool automatic; /* auto-failover, not Sentinel, would replace a dead host */
 	const struct svip_host *master;
 	int majority, n_sentinels;
 	int n_nodes, self;
@@ -97,6 +99,7 @@ struct survey {
 
 	const char *missing_command; /* at the local Redis (command_probe.h) */
 	bool command_disabled;
+	bool demote_refused; /* the local Redis does not let svipd run REPLICAOF */
 
 	/* Last, as it is large: only the first n_sentinels are initialised. */
 	struct survey_sentinel sentinel[SVIP_SENTINELS_MAX];
@@ -113,6 +116,9 @@ enum facts_case {
  * survey->target. */
 void facts_for_plan(
     const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
+
+/* Finds the node of a replica. Returns -1 if its address is no node's. */
+int facts_node(const struct survey *, const struct svip_host *);
 
 /* Tells a Redis from a migration or backup tool that reads the replication stream. Returns false if
  * Sentinels have answered, and none of them reaches a replica at that address. */

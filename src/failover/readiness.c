@@ -31,6 +31,10 @@ check_nodes(const struct survey *f, struct readiness *v)
 		return readiness_refuse(v, "node-unfit",
 		    text_of("this node could not take the address: %s", f->node[f->self].unfit),
 		    "svipctl status");
+	if (!f->holds && f->node[f->self].refuses_clients)
+		return readiness_refuse(v, "node-unfit",
+		    "if this node held the VIP, clients would be refused: nothing would listen at that address",
+		    "svipctl status");
 	return true;
 }
 
@@ -220,6 +224,28 @@ refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struc
 	        text_shell(f->name)));
 }
 
+/* A failover to such a node works, but serves no client. The node reports that itself. */
+static bool
+check_listening(const struct survey *f, const struct plan_facts *facts, const struct plan *plan,
+    struct readiness *v)
+{
+	uint32_t choices = plan->verdict == PLAN_STEER ? 1u << plan->target : plan->choices;
+
+	for (int i = 0; i < facts->n; i++) {
+		int node = facts_node(f, &facts->replica[i].listed.host);
+
+		if ((choices >> i & 1) == 0 || node == -1 || !f->node[node].refuses_clients)
+			continue;
+		v->note = true;
+		return readiness_refuse(v, "node-unfit",
+		    text_of(
+		        "Sentinel could promote the replica on %s, where clients would be refused: nothing would listen at the VIP",
+		        text_addr(&f->node[node].addr)),
+		    "run svipctl status on that node");
+	}
+	return true;
+}
+
 bool
 readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
     struct readiness *v)
@@ -231,7 +257,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	facts_for_plan(f, s, what, &facts);
 	plan_make(&facts, &plan);
 	if (plan.verdict == PLAN_GO || plan.verdict == PLAN_STEER)
-		return true;
+		return check_listening(f, &facts, &plan, v);
 	if (plan.verdict == PLAN_NO_REPLICA)
 		return refuse_no_replica(f, s, v);
 	r = plan.culprit != -1 && plan.verdict != PLAN_TWICE ? &facts.replica[plan.culprit] : NULL;
@@ -263,15 +289,21 @@ check_role(
 	                         "wait: Sentinel converts it and notices that within about 20 s");
 }
 
-/* For the holder: a handover by this Sentinel works. */
-static bool
-check_successors(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+bool
+readiness_check_roles(const struct survey_sentinel *s, struct readiness *v)
 {
 	for (int i = 0; i < s->n_replicas; i++) {
 		if (plan_excluded(&s->replica[i]) == NULL && !check_role(s, &s->replica[i], v))
 			return false;
 	}
-	return readiness_check_plan(f, s, FACTS_LIVE, v);
+	return true;
+}
+
+/* For the holder: a handover by this Sentinel works. */
+static bool
+check_successors(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+{
+	return readiness_check_roles(s, v) && readiness_check_plan(f, s, FACTS_LIVE, v);
 }
 
 /* For other nodes: this Sentinel knows the local Redis as a working replica. Priority 0 is no
@@ -314,6 +346,19 @@ readiness_check_master(const struct survey *f, struct readiness *v)
 	           "svipctl check; every node must be able to connect to every Redis");
 }
 
+bool
+readiness_check_enabled(const struct survey *f, struct readiness *v)
+{
+	return !f->command_disabled ||
+	       readiness_refuse(v, "redis-command",
+	           text_of(
+	               "Sentinel can neither promote nor demote the local Redis: its %s command is disabled",
+	               f->missing_command),
+	           text_of(
+	               "remove rename-command %s from redis.conf on every host, and restart Redis; restrict clients with an ACL instead",
+	               f->missing_command));
+}
+
 static bool
 check_replicas(const struct survey *f, struct readiness *v)
 {
@@ -345,7 +390,8 @@ readiness_judge(const struct survey *f, struct readiness *v)
 	int n = readiness_count_in_sync(f);
 
 	*v = (struct readiness){ 0 };
-	v->ready = check_nodes(f, v) && check_sentinels(f, v) && check_replicas(f, v);
+	v->ready = check_nodes(f, v) && readiness_check_enabled(f, v) && check_sentinels(f, v) &&
+	           check_replicas(f, v);
 	if (!v->ready)
 		return;
 	if (!f->holds) {

@@ -188,6 +188,30 @@ delay_ms(const struct survey *f)
 	return 0;
 }
 
+/* The same test as SENTINEL CKQUORUM, which a handover requires of the Sentinel that it asks. */
+static bool
+has_quorum(const struct survey_sentinel *s)
+{
+	return s->reached >= s->monitor.quorum && s->reached > s->voters / 2;
+}
+
+static bool
+check_quorums(const struct survey *f, struct readiness *v)
+{
+	EACH_SENTINEL(s, f) {
+		if (!s->confirms || s->tilt || has_quorum(s))
+			continue;
+		return readiness_refuse(v, "sentinel-unready",
+		    text_of(
+		        "a handover through Sentinel %s would fail: it reaches only %d of the %d Sentinels that it knows, and its quorum is %d",
+		        text_host(s->host), s->reached, s->voters, s->monitor.quorum),
+		    text_of(
+		        "on that Sentinel: SENTINEL CKQUORUM %s; correct its quorum, or if it remembers Sentinels that are gone: SENTINEL RESET %s",
+		        text_shell(f->name), text_shell(f->name)));
+	}
+	return true;
+}
+
 static bool
 check_sentinels(const struct survey *f, struct readiness *v)
 {
@@ -225,12 +249,13 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	}
 	if (!readiness_check_election(f, v)) {
 		EACH_SENTINEL(s, f) { /* a handover needs one that passes CKQUORUM */
-			if (s->confirms && !s->tilt && s->reached >= s->monitor.quorum &&
-			    s->reached > s->voters / 2)
+			if (s->confirms && !s->tilt && has_quorum(s))
 				return blocks(v, BLOCKS_TAKEOVER);
 		}
 		return blocks(v, BLOCKS_BOTH);
 	}
+	if (!check_quorums(f, v))
+		return blocks(v, BLOCKS_HANDOVER);
 	return delay_ms(f) == 0 ||
 	       readiness_refuse(v, "failover-delayed",
 	           text_of(
@@ -266,31 +291,36 @@ down_after_ms(const struct survey *f)
 
 /* ---- Redis ---- */
 
-/* SENTINEL rename-command makes up for a renamed command, and Sentinel does not report it. */
+/* SENTINEL rename-command makes up for a renamed command, and Sentinel does not report it. So this
+ * is only a note. */
 static bool
-check_commands(const struct survey *f, struct readiness *v)
+check_renamed(const struct survey *f, struct readiness *v)
 {
-	const char *command = f->missing_command;
+	const char *command = f->missing_command, *who = "the local Redis";
 
+	for (int node = 0; node < f->n_nodes && command == NULL; node++) {
+		if (!f->node[node].config_renamed)
+			continue;
+		command = "CONFIG";
+		who = text_of("the Redis on %s", text_addr(&f->node[node].addr));
+	}
 	if (command == NULL)
 		return true;
-	v->note = !f->command_disabled;
-	v->blocks = f->command_disabled ? BLOCKS_BOTH : 0;
-	if (f->command_disabled)
-		return readiness_refuse(v, "redis-command",
-		    text_of(
-		        "Sentinel can neither promote nor demote the local Redis: its %s command is disabled",
-		        command),
-		    text_of(
-		        "remove rename-command %s from redis.conf on every host, and restart Redis; restrict clients with an ACL instead",
-		        command));
+	v->note = true;
 	return readiness_refuse(v, "redis-command",
-	    text_of(
-	        "the local Redis has no %s command: Sentinel can promote it only if it knows the new name",
-	        command),
+	    text_of("%s has no %s command: Sentinel can promote it only if it knows the new name",
+	        who, command),
 	    text_of(
 	        "check that each sentinel.conf has: sentinel rename-command %s %s NEW-NAME; if the command is disabled, enable it",
 	        f->name, command));
+}
+
+static bool
+check_commands(const struct survey *f, struct readiness *v)
+{
+	if (!readiness_check_enabled(f, v))
+		return blocks(v, BLOCKS_BOTH);
+	return check_renamed(f, v);
 }
 
 /* What stands against a takeover is reported first. */
@@ -397,10 +427,21 @@ lags(const struct survey *f)
 	return n > 0;
 }
 
+/* A handover waits while any Sentinel reports a replica as a master. */
+static bool
+has_stale_role(const struct survey *f, struct readiness *v)
+{
+	EACH_SENTINEL(s, f) {
+		if (s->confirms && s->answered && !readiness_check_roles(s, v))
+			return true;
+	}
+	return false;
+}
+
 static bool
 check_replicas(const struct survey *f, struct readiness *v)
 {
-	struct readiness unfit = { 0 };
+	struct readiness unfit = { 0 }, scratch;
 	int asked = 0;
 
 	v->settle_ms = SETTLE_REPLICAS_MS;
@@ -430,11 +471,17 @@ check_replicas(const struct survey *f, struct readiness *v)
 	if (asked == 0)
 		return unknown(v);
 	if (!readiness_check_min_replicas(f, v))
-		return blocks(v,
-		    readiness_count_in_sync(f) < f->min_replicas ? BLOCKS_BOTH : BLOCKS_TAKEOVER);
+		return blocks(v, readiness_count_in_sync(f) - f->demote_refused < f->min_replicas
+		                     ? BLOCKS_BOTH
+		                     : BLOCKS_TAKEOVER);
 	EACH_SENTINEL(s, f) {
 		if (s->confirms && s->answered && !s->tilt && !check_reserves(f, s, v))
-			return blocks(v, unfit.blocks);
+			return blocks(
+			    v, unfit.blocks | (has_stale_role(f, &scratch) ? BLOCKS_HANDOVER : 0));
+	}
+	if (has_stale_role(f, v)) {
+		v->settle_ms = SETTLE_FAILOVER_MS;
+		return blocks(v, unfit.blocks | BLOCKS_HANDOVER);
 	}
 	if (unfit.note)
 		*v = unfit;

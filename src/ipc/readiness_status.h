@@ -6,10 +6,11 @@
 #include "failover/readiness.h"
 
 struct readiness_status {
-	svip_ms checked; /* 0: never */
-	uint64_t epoch;  /* of the master that all this is about */
-	int in_sync;     /* replicas; -1: unknown */
-	bool no_replica; /* Sentinel has none to promote */
+	svip_ms checked;     /* 0: never */
+	uint64_t epoch;      /* of the master that all this is about */
+	int in_sync;         /* replicas; -1: unknown */
+	bool config_renamed; /* the Redis of some node has no CONFIG command */
+	bool no_replica;     /* Sentinel has none to promote */
 	svip_ms
 	    misconf_since; /* the master has answered MISCONF at each check; 0: not at the last */
 	int down_after_ms;

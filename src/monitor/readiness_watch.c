@@ -150,6 +150,9 @@ judge(int s, struct survey *f, svip_ms now)
 		status->misconf_since = 0;
 	else if (status->misconf_since == 0)
 		status->misconf_since = now;
+	status->config_renamed = false;
+	for (int node = 0; node < f->n_nodes; node++)
+		status->config_renamed |= f->node[node].config_renamed;
 	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;

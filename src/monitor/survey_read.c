@@ -14,6 +14,7 @@
 #include "node/movers.h"
 #include "node/redis.h"
 #include "node/steering.h"
+#include "node/steering_share.h"
 #include "node/track.h"
 #include "os/clock.h"
 #include "redis/sentinel.h"
@@ -95,6 +96,29 @@ self_unfit(const struct core *c, const struct instance *in, int holder, svip_ms 
 	           : NULL;
 }
 
+/* One peer with other safety settings keeps every node from acquiring, even while it is silent
+ * (veto_take()). */
+static const char *
+all_unfit(const struct core *c)
+{
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		if (c->peer[p].heard_config && c->peer[p].config == CONFIG_UNSAFE &&
+		    (c->joint.absent >> p & 1) == 0)
+			return "the nodes' safety settings differ, so none of them may acquire it: svipctl config diff";
+	}
+	return NULL;
+}
+
+static bool
+refuses_clients(const struct reading *r, int p)
+{
+	const struct context *d = context_get();
+	const struct clients_found *found =
+	    clients_found_by(&d->core, &d->slot[r->instance].clients, p, r->now);
+
+	return d->set->client_check && found != NULL && found->here == CLIENTS_REFUSED;
+}
+
 static void
 read_nodes(const struct reading *r)
 {
@@ -116,7 +140,10 @@ read_nodes(const struct reading *r)
 		                             : peer_unfit(c, s, p, r->now);
 		n->mover_fails = p != c->conf.self && movers_peer_fails(s, p);
 		n->unfit = n->unfit ?: track_failing(s, p);
+		n->unfit = n->unfit ?: all_unfit(c);
 		n->unsteerable = steering_unable(s, p);
+		n->config_renamed = (steering_share_flags(s, p) & STEERING_RENAMED) != 0;
+		n->refuses_clients = refuses_clients(r, p);
 		if (r->user == SURVEY_PERIODIC && d->set->observe)
 			*n = (struct survey_node){ .addr = n->addr, .master = n->master };
 	}
@@ -301,6 +328,21 @@ read_answers(const struct reading *r)
 
 /* ---- all of it ---- */
 
+/* Applies the vetoes of trigger.c that are known beforehand. Without a request nothing is steered.
+ * After read_sentinel(). */
+static bool
+replaces_dead_host(const struct survey *f)
+{
+	const struct settings *set = context_get()->set;
+	int sooner = 0;
+
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++)
+		sooner += s->answered && s->monitor.down_after_ms <
+		                             set->auto_failover_after_ms + TRIGGER_MARGIN_MS;
+	return auto_failover_active() && set->on_quorum_loss != SET_LOSS_HOLD &&
+	       sooner < f->majority;
+}
+
 const struct replication_info *
 survey_master(int s, enum survey_user user)
 {
@@ -335,7 +377,6 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 		f.holder = svip_addr_text(&d->set->node[holder], false, address);
 	f.handover_runs = h != NULL && !handover_ended(h);
 	f.handover_on_stop = d->set->handover_on_stop;
-	f.automatic = auto_failover_active();
 	f.majority = core_majority(&d->core);
 	f.n_sentinels = d->set->n_sentinels;
 	f.n_nodes = d->set->n_nodes;
@@ -343,10 +384,12 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 	f.measuring = r.now - r.of->user[user].since < WINDOW_MS;
 	f.missing_command = survey_memory(s)->missing_command;
 	f.command_disabled = survey_memory(s)->command_disabled;
+	f.demote_refused = d->slot[s].trouble->demote_error[0] != '\0';
 	f.tried_ms = -1;
 	read_nodes(&r);
 	for (int k = 0; k < f.n_sentinels; k++)
 		read_sentinel(&r, k);
+	f.automatic = replaces_dead_host(&f);
 	for (int k = 0; k < f.n_sentinels && !survey_is_urgent(user); k++)
 		count_voters(&r, k);
 	if (master == NULL && user != SURVEY_FAILOVER)

@@ -1584,6 +1584,22 @@ the_estimate_counts_on_auto_failover_only_if_it_would_act(void **state)
 	assert_int_equal(failover_is("ready"), 32000);
 }
 
+static void
+advice_allows_for_a_renamed_config_command(void **state)
+{
+	master_host_down();
+	auto_failover_fails();
+	slot[0].auto_failover.lacking = slot[0].readiness.config_renamed = true;
+	assert_null(strstr(problems_find(&input)->cause[1].next, "CONFIG"));
+	has(problems_find(&input)->cause[1].next, "stop that replica", "declined");
+
+	fresh_cluster(state);
+	clients_cant_write();
+	assert_null(strstr(causes_find(&input)->cause[0].next, "renamed"));
+	slot[0].readiness.config_renamed = true;
+	has(causes_find(&input)->cause[0].next, "Where CONFIG is renamed", "NOREPLICAS");
+}
+
 #define TEST(f) cmocka_unit_test_setup(f, fresh_cluster)
 
 int
@@ -1605,6 +1621,7 @@ main(void)
 		TEST(the_cost_grows_with_the_number_of_instances_and_no_faster),
 		TEST(ready_does_not_outlast_what_is_known_now),
 		TEST(the_estimate_counts_on_auto_failover_only_if_it_would_act),
+		TEST(advice_allows_for_a_renamed_config_command),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

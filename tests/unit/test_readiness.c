@@ -325,6 +325,32 @@ a_failover_that_waits_for_a_dead_host_is_no_alarm(void **state)
 	    "sentinel-majority", BLOCKS_TAKEOVER);
 }
 
+static void
+what_would_stop_a_handover_is_reported_beforehand(void **state)
+{
+	struct survey_sentinel *s = &f.sentinel[0];
+
+	EXPECT((f.missing_command = "CONFIG", f.command_disabled = true), "redis-command",
+	    "redis-command");
+	EXPECT(f.missing_command = "CONFIG", "ready", "ready");
+	SURVEY(s->monitor.quorum = 4, "sentinel-unready", BLOCKS_HANDOVER);
+	SURVEY(s->voters = 6, "sentinel-unready", BLOCKS_HANDOVER);
+	SURVEY(s->replica[1].master = true, "sentinel-unready", BLOCKS_HANDOVER);
+	SURVEY((f.min_replicas = f.good_replicas = 2, f.demote_refused = true), "min-replicas",
+	    BLOCKS_BOTH);
+}
+
+static void
+what_the_other_nodes_report_counts(void **state)
+{
+	SURVEY(f.node[2].config_renamed = true, "redis-command", 0);
+	assert_non_null(
+	    strstr(survey.aspect[READINESS_COMMANDS].text, "on 10.0.0.13 has no CONFIG"));
+	EXPECT(f.node[1].refuses_clients = true, "node-unfit", "node-unfit");
+	SURVEY(f.node[1].refuses_clients = true, "node-unfit", BLOCKS_BOTH);
+	SURVEY((f.node[1].refuses_clients = true, ALL(replica[0].priority = 200)), "ready", 0);
+}
+
 int
 main(void)
 {
@@ -341,6 +367,8 @@ main(void)
 		cmocka_unit_test(a_stalled_replica_that_sentinel_prefers_blocks_a_takeover),
 		cmocka_unit_test(a_tool_that_poses_as_a_replica_does_not_count),
 		cmocka_unit_test(a_failover_that_waits_for_a_dead_host_is_no_alarm),
+		cmocka_unit_test(what_would_stop_a_handover_is_reported_beforehand),
+		cmocka_unit_test(what_the_other_nodes_report_counts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
