@@ -99,6 +99,9 @@ struct survey {
 
 	const char *missing_command; /* at the local Redis (command_probe.h) */
 	bool command_disabled;
+	bool hold_writes; /* the setting */
+	const char
+	    *pause_error;    /* why the local Redis refuses to pause writes; NULL: it does not */
 	bool demote_refused; /* the local Redis does not let svipd run REPLICAOF */
 
 	/* Last, as it is large: only the first n_sentinels are initialised. */

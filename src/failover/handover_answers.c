@@ -2,6 +2,8 @@
 /* Notes what a handover hears, and what of it ends the handover. Must not take a step. */
 #include "handover_in.h"
 
+#include <string.h>
+
 static bool
 is_awaited(const struct handover *h, unsigned action)
 {
@@ -48,12 +50,22 @@ handover_info(struct handover *h, const struct replication_info *info, svip_ms n
 		    "INFO replication: %s", text);
 }
 
+/* Redis lacks the command, or the ACL forbids it. BUSY and a lost connection pass. */
+static bool
+is_lasting(const char *error)
+{
+	return strncmp(error, "ERR ", 4) == 0 || strncmp(error, "NOPERM ", 7) == 0;
+}
+
 void
 handover_writes(struct handover *h, bool wait, const char *text)
 {
 	h->pause.lapsed |= !wait && h->moved == 0;
 	if (h->step != HANDOVER_HOLDING_WRITES) /* somebody else's pause, or a renewal */
 		return;
+	/* A stop would force the failover after a minute of attempts that cannot succeed. */
+	if (!wait && h->opt.kind == HANDOVER_STOPPING && is_lasting(text))
+		h->opt.force = true;
 	if (wait || h->opt.force)
 		h->attempt.answered |= HANDOVER_HOLD_WRITES;
 	else

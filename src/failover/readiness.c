@@ -359,6 +359,27 @@ readiness_check_enabled(const struct survey *f, struct readiness *v)
 	               f->missing_command));
 }
 
+bool
+readiness_check_pause(const struct survey *f, struct readiness *v)
+{
+	if (f->writes.cannot_pause)
+		return readiness_refuse(v, "cannot-pause",
+		    text_of(
+		        "the master, %s, is older than Redis 6.2 and cannot pause writes, so every handover can lose writes",
+		        text_host(f->master)),
+		    text_of(
+		        "upgrade Redis; until then, stop the clients' writes and run: svipctl handover %s --force%s",
+		        text_shell(f->name),
+		        f->hold_writes ? "; with hold-writes = off, this is no longer a warning"
+		                       : ""));
+	return f->pause_error == NULL ||
+	       readiness_refuse(v, "cannot-pause",
+	           text_of(
+	               "the local Redis refuses to pause writes, so a handover from this host can lose writes: %s",
+	               f->pause_error),
+	           "svipd needs Redis 6.2 or later, and its user needs +client|pause and +client|unpause; then: svipctl check");
+}
+
 static bool
 check_replicas(const struct survey *f, struct readiness *v)
 {
@@ -368,6 +389,8 @@ check_replicas(const struct survey *f, struct readiness *v)
 		v->pending = f->measuring;
 		return false;
 	}
+	if (f->holds && !readiness_check_pause(f, v))
+		return false;
 	for (int i = 0; i < f->n_replicas; i++) {
 		if (f->replica[i].local)
 			own = &f->replica[i];

@@ -320,6 +320,12 @@ check_commands(const struct survey *f, struct readiness *v)
 {
 	if (!readiness_check_enabled(f, v))
 		return blocks(v, BLOCKS_BOTH);
+	if (!readiness_check_pause(f, v)) {
+		v->note = !f->hold_writes;
+		/* A lost connection looks like a refusal until the next one stands. */
+		v->settle_ms = f->writes.cannot_pause ? 0 : SETTLE_WRITES_MS;
+		return blocks(v, f->writes.cannot_pause || f->holds ? BLOCKS_HANDOVER : 0);
+	}
 	return check_renamed(f, v);
 }
 

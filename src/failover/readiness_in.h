@@ -14,6 +14,7 @@ bool readiness_check_sync(
 bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);
 bool readiness_check_master(const struct survey *f, struct readiness *v);
 bool readiness_check_enabled(const struct survey *f, struct readiness *v);
+bool readiness_check_pause(const struct survey *f, struct readiness *v);
 bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v);
 /* What the plan for this Sentinel has against the failover, if anything. */
 bool readiness_check_plan(

@@ -385,6 +385,10 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 	f.missing_command = survey_memory(s)->missing_command;
 	f.command_disabled = survey_memory(s)->command_disabled;
 	f.demote_refused = d->slot[s].trouble->demote_error[0] != '\0';
+	/* The permission is tested only with hold-writes, so an older error may be out of date. */
+	f.hold_writes = d->set->hold_writes;
+	if (f.hold_writes && d->slot[s].trouble->writes_error[0] != '\0')
+		f.pause_error = d->slot[s].trouble->writes_error;
 	f.tried_ms = -1;
 	read_nodes(&r);
 	for (int k = 0; k < f.n_sentinels; k++)

@@ -81,6 +81,20 @@ info_number(struct span value)
 	return reply_number(item, INT64_MAX, &n) ? n : 0;
 }
 
+/* "6.0.16". Valkey reports 7.2.4 here. */
+static bool
+is_before_6_2(struct span version)
+{
+	struct span part;
+	uint64_t number[2];
+
+	for (int i = 0; i < 2; i++) {
+		if (!reply_next(&version, '.', &part) || !reply_number(part, INT32_MAX, &number[i]))
+			return false;
+	}
+	return number[0] < 6 || (number[0] == 6 && number[1] < 2);
+}
+
 void
 readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 {
@@ -106,6 +120,7 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 			value.len--;
 		if (!reply_next(&value, ':', &name))
 			continue;
+		out->cannot_pause |= reply_is(name, "redis_version") && is_before_6_2(value);
 		out->noeviction |=
 		    reply_is(name, "maxmemory_policy") && reply_is(value, "noeviction");
 		out->aof_error |= reply_is(name, "aof_last_write_status") && reply_is(value, "err");

@@ -32,6 +32,7 @@ enum readiness_refusal { REFUSAL_MISCONF, REFUSAL_OOM, REFUSAL_NOREPLICAS, REFUS
 struct readiness_writes {
 	uint64_t refused[REFUSALS];      /* since the start; Redis 6.2 and later */
 	uint64_t used_memory, maxmemory; /* what counts against the limit, and the limit */
+	bool cannot_pause;               /* it is older than 6.2, and lacks CLIENT PAUSE WRITE */
 	bool noeviction, aof_error;
 };
 void readiness_reply_writes(const struct redisReply *, struct readiness_writes *);

@@ -1328,6 +1328,28 @@ a_stop_does_not_pause_again_for_a_replica_that_stands_still(void **state)
 	is_asked();
 }
 
+static void
+a_stop_does_not_retry_a_pause_that_redis_will_never_grant(void **state)
+{
+	static const char *const errors[] = { "ERR Unknown subcommand",
+		"NOPERM no 'client|pause'" };
+
+	for (int i = 0; i < 2; i++) {
+		begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
+		checked();
+		handover_writes(h, false, errors[i]);
+		assert_int_equal(next(), HANDOVER_ASK_INFO);
+		assert_non_null(strstr(h->line[h->n_lines - 1].text, "may be lost"));
+		info_told();
+		assert_true((next() & HANDOVER_FAIL_OVER) != 0);
+	}
+	begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
+	checked();
+	handover_writes(h, false, "BUSY Redis is busy running a script");
+	(void)next();
+	assert_int_equal(h->step, HANDOVER_WAITING);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 static void
@@ -1408,6 +1430,7 @@ main(void)
 		T(what_replicas_say_themselves_counts),
 		T(a_replica_that_is_lost_meanwhile_ends_it),
 		T(the_pause_is_renewed),
+		T(a_stop_does_not_retry_a_pause_that_redis_will_never_grant),
 		T(sentinel_says_no),
 		T(an_order_that_was_not_sent_goes_to_the_next_sentinel),
 		T(what_one_sentinel_gives_up_does_not_end_the_next_ones_failover),

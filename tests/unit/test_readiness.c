@@ -351,6 +351,19 @@ what_the_other_nodes_report_counts(void **state)
 	SURVEY((f.node[1].refuses_clients = true, ALL(replica[0].priority = 200)), "ready", 0);
 }
 
+static void
+a_master_that_cannot_pause_cannot_hand_over(void **state)
+{
+	EXPECT(f.writes.cannot_pause = true, "cannot-pause", "ready");
+	EXPECT(f.pause_error = "NOPERM", "cannot-pause", "ready");
+	SURVEY(f.writes.cannot_pause = f.hold_writes = true, "cannot-pause", BLOCKS_HANDOVER);
+	assert_false(survey.aspect[READINESS_COMMANDS].note);
+	SURVEY((f.writes.cannot_pause = true, f.holds = false), "cannot-pause", BLOCKS_HANDOVER);
+	assert_true(survey.aspect[READINESS_COMMANDS].note);
+	SURVEY(f.pause_error = "NOPERM", "cannot-pause", BLOCKS_HANDOVER);
+	SURVEY((f.pause_error = "NOPERM", f.holds = false), "cannot-pause", 0);
+}
+
 int
 main(void)
 {
@@ -369,6 +382,7 @@ main(void)
 		cmocka_unit_test(a_failover_that_waits_for_a_dead_host_is_no_alarm),
 		cmocka_unit_test(what_would_stop_a_handover_is_reported_beforehand),
 		cmocka_unit_test(what_the_other_nodes_report_counts),
+		cmocka_unit_test(a_master_that_cannot_pause_cannot_hand_over),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

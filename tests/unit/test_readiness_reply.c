@@ -118,6 +118,25 @@ only_one_error_means_an_unknown_command(void **state)
 	assert_false(readiness_reply_unknown_command(NULL));
 }
 
+static void
+writes_can_be_paused_from_redis_6_2_on(void **state)
+{
+	static const char *const old[] = { "redis_version:5.0.14\r\n", "redis_version:6.0.16\r\n" };
+	static const char *const others[] = { "redis_version:6.2.0\r\n", "redis_version:7.0.15\r\n",
+		"redis_version:10.0.1\r\n", "redis_version:6\r\n", "redis_version:x.0\r\n",
+		"gcc_version:4.8.5\r\n" };
+	struct readiness_writes w;
+
+	for (size_t i = 0; i < sizeof(old) / sizeof(old[0]); i++) {
+		readiness_reply_writes(text(REDIS_REPLY_STRING, old[i]), &w);
+		assert_true(w.cannot_pause);
+	}
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+		readiness_reply_writes(text(REDIS_REPLY_STRING, others[i]), &w);
+		assert_false(w.cannot_pause);
+	}
+}
+
 int
 main(void)
 {
@@ -126,6 +145,7 @@ main(void)
 		cmocka_unit_test(voters_are_down_or_have_voted),
 		cmocka_unit_test(info_tells_of_refused_writes),
 		cmocka_unit_test(only_one_error_means_an_unknown_command),
+		cmocka_unit_test(writes_can_be_paused_from_redis_6_2_on),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
