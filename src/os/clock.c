@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 enum {
-	AGAIN_US = 1000, /* the time suspended has grown by more: look again */
-	SLOWEST = 89,    /* least pace of the kernel's slewed clocks, in hundredths of this one's */
+	AGAIN_US = 1000, /* read again if the time suspended has grown by more than this */
+	SLOWEST = 89,    /* the kernel's slowest clock rate, in percent of this clock's */
 };
 
 static int64_t
@@ -22,10 +22,9 @@ read_us(clockid_t id)
 }
 
 /*
- * CLOCK_BOOTTIME minus CLOCK_MONOTONIC is the time spent suspended, less what passes between the
- * two readings, which may be long in a process that is stopped. So the difference is never too
- * large, and the largest one is right. The first one after a suspension may be too small: then
- * there is another look.
+ * CLOCK_BOOTTIME minus CLOCK_MONOTONIC is the time spent suspended, less the delay between the two
+ * readings, which is long if the process is stopped. So the difference is never too large, and the
+ * largest one seen is the best. The first one after a suspend may be too small, so it reads again.
  */
 int64_t
 clock_tell(int64_t (*read)(clockid_t), int64_t *suspended)

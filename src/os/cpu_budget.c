@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A debt that grows with work and shrinks with time. Must not sleep: that is left to the caller. */
+/* Token bucket that limits CPU time. Must not sleep: that is left to the caller. */
 #include "cpu_budget.h"
 
 #include "clock.h"
 
 enum {
-	PRICE = 5,   /* microseconds to pay for each one spent */
+	PRICE = 5,   /* 1 µs of CPU time takes this many µs to refill */
 	WAKE_US = 3, /* added for the turn of the loop itself */
 	CREDIT_US = PRICE * 50000,
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Limits the processor time that goes on what strangers can ask for without end. */
+/* Limits the CPU time spent on untrusted input. */
 #ifndef OS_CPU_BUDGET_H
 #define OS_CPU_BUDGET_H
 
@@ -7,13 +7,12 @@
 
 /* All zero: nothing was spent yet. */
 struct cpu_budget {
-	uint64_t paid_us; /* when all that was spent is paid off */
+	uint64_t paid_us; /* when the token bucket will be full again */
 };
 
 /*
- * Counts such work, which began when clock_work_us() was begin_us and ends now. Returns for how
- * many milliseconds the caller must do no more of it; 0: go on. It gets a fifth of a core in the
- * long run, and up to 50 ms at once.
+ * Charges the CPU time used since clock_work_us() was begin_us. Returns for how many ms the caller
+ * must pause such work, or 0. The budget is a fifth of a core, with bursts of 50 ms.
  */
 svip_ms cpu_budget_spent(struct cpu_budget *, uint64_t begin_us);
 

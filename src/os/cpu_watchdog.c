@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Looks from another processor whether the loop wakes up when it should. Changes nothing of it but
- * its list of processors. */
+/*
+ * Checks from another CPU whether the loop wakes up on time. Changes only its CPU affinity.
+ */
 #include "cpu_watchdog.h"
 
 #include <poll.h>
@@ -23,7 +24,9 @@ static struct {
 	atomic_int taken;
 } e = { .due = SVIP_NEVER };
 
-/* False: there is no other processor for this thread. */
+/*
+ * Sets *all to the thread's CPUs, and *others to those except `cpu`. Returns false if none is left.
+ */
 static bool
 all_but(pid_t thread, int cpu, cpu_set_t *all, cpu_set_t *others)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Moves the loop to another processor when the kernel doesn't let it run on the one it has. A
- * kernel without preemption may work for another program for seconds (on a packet filter of 300,000
- * networks, say). Meanwhile all others on that processor wait, real-time or not, and the kernel
- * doesn't move a lone real-time thread away from there.
+ * Moves the event loop to another CPU if the kernel does not let it run on its current one. A
+ * kernel without preemption may work for another program for seconds, for example on a firewall
+ * ruleset with 300,000 networks. Even real-time threads on that CPU wait meanwhile, and the kernel
+ * does not migrate a lone one.
  */
 #ifndef OS_CPU_WATCHDOG_H
 #define OS_CPU_WATCHDOG_H
@@ -14,9 +14,9 @@
  * the loop is never moved. */
 void cpu_watchdog_start(void);
 
-/* The loop goes to sleep, and will be awake by `due` at the latest. */
+/* Reports that the loop is about to sleep, and must be awake by `due`. */
 void cpu_watchdog_sleeping(svip_ms due);
-/* The loop is awake. Returns how often it was moved since the last call. */
+/* Reports that the loop is awake. Returns how often it was moved since the last call. */
 int cpu_watchdog_awake(void);
 
 #endif

@@ -141,8 +141,10 @@ crypto_fingerprint(int key, const void *secret, size_t len, char out[CRYPTO_FING
 	return sodium_bin2hex(out, CRYPTO_FINGERPRINT_MAX, hash, (CRYPTO_FINGERPRINT_MAX - 1) / 2);
 }
 
-/* Below crypto_generichash_BYTES_MIN, but libsodium makes it: BLAKE2b-64 proper, not the beginning
- * of a longer hash. */
+/*
+ * Computes a true BLAKE2b-64, not a truncated longer hash. libsodium allows that, although it is
+ * below crypto_generichash_BYTES_MIN.
+ */
 static void
 hash64(const void *what, size_t len, uint8_t hash[8])
 {

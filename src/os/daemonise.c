@@ -30,8 +30,10 @@ static struct {
 	char pid_path[4096];
 } state = { .ready_fd = -1, .pid_fd = -1 };
 
-/* The process that the user started: its exit status is the daemon's success. An empty string says
- * that it is ready, another one why not. */
+/*
+ * Runs in the process that the user started, and exits with the daemon's startup result. The daemon
+ * sends an empty string when it is ready, or else an error message.
+ */
 static _Noreturn void
 wait_for_daemon(int fd, pid_t child)
 {
@@ -89,7 +91,7 @@ daemonise_ready(void)
 	if (state.ready_fd < 0)
 		return;
 	(void)daemonise_no_terminal();
-	(void)!write(state.ready_fd, "", 1); /* who waited may be gone */
+	(void)!write(state.ready_fd, "", 1); /* the waiting process may be gone */
 	close(state.ready_fd);
 	state.ready_fd = -1;
 }
@@ -104,7 +106,7 @@ daemonise_failed(const char *why)
 	state.ready_fd = -1;
 }
 
-/* Who holds the lock, by the file's own words; 0: it doesn't say. */
+/* Returns the pid written in the file, or 0. */
 static long
 pid_in(int fd)
 {
@@ -114,9 +116,11 @@ pid_in(int fd)
 	return strtol(text, NULL, 10);
 }
 
-/* The file may have been removed between open and lock: then the lock is on a file that nobody else
- * sees. Nor may it be a hard link to another file: root writes it, in a folder of the unprivileged
- * user. */
+/*
+ * Returns true if `path` is still the open file, and has no other hard link. If it was removed
+ * between open and lock, the lock is useless. A hard link is dangerous, because root writes this
+ * file in the unprivileged user's directory.
+ */
 static bool
 still_there(int fd, const char *path)
 {
@@ -135,7 +139,10 @@ failed(const char *path, int error, const char **why)
 	return -error;
 }
 
-/* A process that was killed keeps its lock until the last of its threads has ended. */
+/*
+ * Locks the file. It retries briefly, because a killed process keeps its lock until all its threads
+ * end.
+ */
 static int
 lock(int fd)
 {
@@ -154,8 +161,10 @@ pidfile_lock(const char *path, const char **why)
 
 	for (int tries = 0; tries < 10; tries++) {
 		int fd = open(path, O_RDWR | O_CREAT | flags, 0644);
-		/* The file is root's, who has started an svipd by hand. The lock tells whether
-		 * that svipd still runs. */
+		/*
+		 * The file may belong to root, from a manual start. The lock shows whether that
+		 * svipd still runs.
+		 */
 		bool roots = fd < 0 && errno == EACCES;
 
 		if (roots && (fd = open(path, O_RDONLY | flags)) < 0)
@@ -225,7 +234,9 @@ daemonise_fini(void)
 {
 	if (state.pid_fd < 0)
 		return;
-	/* Removed while locked. Where the directory is root's, an empty file must do. */
+	/*
+	 * Remove it while it is locked. If the directory belongs to root, empty the file instead.
+	 */
 	if (unlink(state.pid_path) < 0 && ftruncate(state.pid_fd, 0) < 0)
 		errno = 0;
 	close(state.pid_fd);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Going into the background, and the pid file that keeps a second daemon out.
- * The command returns only when the daemon is ready, so that `svipd && echo up` tells the truth.
+ * Daemonising, and the pid file that keeps a second daemon out. The command returns only when the
+ * daemon is ready, so its exit status shows whether the start succeeded.
  */
 #ifndef OS_DAEMONISE_H
 #define OS_DAEMONISE_H
@@ -16,35 +16,39 @@
  */
 int daemonise_fork(void);
 
-/* The daemon is ready: lets go of the terminal and of the waiting process. No-op in the
- * foreground. */
+/*
+ * Reports readiness: detaches from the terminal, and lets the waiting process exit. No-op with -n.
+ */
 void daemonise_ready(void);
 
 /* Tells the waiting process, if there is one, why the daemon can't start. Exit soon. */
 void daemonise_failed(const char *why);
 
 /*
- * Locks and writes the pid file (flock; a stale file is taken over); the lock lasts as long as the
- * process. -EEXIST when another daemon holds it; `why` names its pid. Else 0 or -errno.
+ * Locks (flock) and writes the pid file, replacing a stale one. The lock lasts as long as the
+ * process. Returns 0 or -errno. -EEXIST means that another daemon has it, and *why names its pid.
  */
 int daemonise_pidfile(const char *path, const char **why);
 
-/* After daemonise_pidfile(): a number that no other pid file on this host has. By it a process
- * knows what its predecessor has left. */
+/*
+ * Returns an id that is unique to this pid file on this host. A process recognises its
+ * predecessor's leftovers by it. Call it after daemonise_pidfile().
+ */
 uint64_t daemonise_id(void);
 
 /* Removes the pid file, if this process wrote it. */
 void daemonise_fini(void);
 
-/* /dev/null takes the place of the terminal, or whatever the standard descriptors are. False: it
- * can't be had. */
+/* Redirects stdin, stdout and stderr to /dev/null. Returns false on failure. */
 bool daemonise_no_terminal(void);
 
-/* For a process that was forked, and goes on with these and the standard ones: closes everything
- * else. No lock file, no log may live on in it. */
+/*
+ * Closes all descriptors except these n and the standard three, so that a forked child keeps no
+ * lock file or log open.
+ */
 void daemonise_close_but(const int *fd, int n);
 
-/* No signal is handled, ignored or blocked any more. */
+/* Resets all signals to their default action, and unblocks them. */
 void daemonise_signals(void);
 
 #endif

@@ -53,7 +53,7 @@ log_level_read(const char *word, enum set_loglevel *level)
 	return false;
 }
 
-/* Who reads the log has to know that it isn't whole. */
+/* Logs how many lines were dropped, if any. Returns false if that line is dropped, too. */
 static bool
 tell_lost(void)
 {

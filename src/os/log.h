@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Log lines to stderr, syslog or the journal. Says what happened; decides nothing, and waits for
- * nobody: what the log doesn't take at once is lost, and the next line says how much.
+ * Logs to stderr, syslog or the journal, and never blocks. A line that the log does not accept at
+ * once is dropped, and the next line reports how many were.
  */
 #ifndef OS_LOG_H
 #define OS_LOG_H
 
 #include <svip/settings.h>
 
-/* to_syslog: LOG_DAEMON under the name "svipd". Else to the journal if stderr goes there; else to
- * stderr, one line each, with a level word. */
+/*
+ * Opens the log. With to_syslog it uses LOG_DAEMON and the name "svipd". Otherwise it uses the
+ * journal if stderr is connected to it, or else writes lines with their level to stderr.
+ */
 void log_init(bool to_syslog, enum set_loglevel);
 void log_level(enum set_loglevel);
 enum set_loglevel log_level_now(void);
-/* "error", "warning", …; false: none of these. */
+/* Parses a level name such as "error" or "warning". Returns false if it is unknown. */
 bool log_level_read(const char *word, enum set_loglevel *);
 
 /* Fields are for those who search the journal. Names in capitals; values without a line end. */
@@ -31,21 +33,22 @@ void log_fields(enum set_loglevel, const struct log_field *, int n, const char *
 #define log_info(...) log_at(SET_LOG_INFO, __VA_ARGS__)
 #define log_debug(...) log_at(SET_LOG_DEBUG, __VA_ARGS__)
 
-/* For messages that may repeat: one at once, the next after `every` ms at the earliest, and each
- * further one after twice the time before, up to LOG_SELDOM_MS. Counts what it holds back. */
+/*
+ * Rate limit for repeated messages. The first is logged at once, and the next no sooner than
+ * `every` ms later. The interval then doubles each time, up to LOG_SELDOM_MS.
+ */
 enum {
 	LOG_SELDOM_MS = 3600000,
-	LOG_CALM_MS = 600000, /* without a repeat: the next is a new message */
+	LOG_CALM_MS = 600000, /* after this long without a repeat, the interval is reset */
 };
 struct log_limit {
 	svip_ms last, next, wait;
 	unsigned held_back;
 };
-/* True: log now. */
+/* Returns true if the rate limit allows a message now, or else counts it as suppressed. */
 bool log_allowed(struct log_limit *, svip_ms every);
 
-/* What may come often: as log_allowed(), with "(N more of these)" behind it. log_seldom: a
- * warning. */
+/* Logs if log_allowed(), adding "(N more of these)". log_seldom() does so as a warning. */
 void log_seldom_as(enum set_loglevel, struct log_limit *, svip_ms every, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 #define log_seldom(...) log_seldom_as(SET_LOG_WARNING, __VA_ARGS__)

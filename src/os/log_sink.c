@@ -155,7 +155,9 @@ enqueue(const char *record, int len)
 	return true;
 }
 
-/* A pipe or a terminal that can be written has room for a page, which is more than a line. */
+/*
+ * Writes a line to stderr without blocking. A writable pipe or terminal has room for a whole line.
+ */
 static bool
 put_stderr(const char *word, const char *line)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Where log lines go: stderr, syslog's socket or the journal's. Each takes a line at once or not at
- * all: a log that hangs must not cost a lease, and syslog(3) would wait for it.
+ * Where log lines go: stderr, syslog's socket or the journal's. A line is written at once or
+ * dropped, because a stalled log must not cost a lease. syslog(3) would block.
  */
 #ifndef OS_LOG_SINK_H
 #define OS_LOG_SINK_H
@@ -12,8 +12,10 @@ enum { LOG_SINK_LINE_MAX = 1024 }; /* bytes of a line, with its NUL */
 
 enum log_sink { LOG_SINK_STDERR, LOG_SINK_SYSLOG, LOG_SINK_JOURNAL };
 
-/* path: of the socket (at most 107 bytes; copied); not for stderr. That nobody listens there yet is
- * no error. */
+/*
+ * Selects the sink. `path` is its socket (at most 107 bytes; copied), or NULL for stderr. The
+ * socket need not exist yet.
+ */
 void log_sink_open(enum log_sink, const char *path);
 
 /* If the log is stderr and that is a regular file, a thread writes it from now on: a write to a
@@ -21,15 +23,17 @@ void log_sink_open(enum log_sink, const char *path);
  * When to call it: as for worker_start(). */
 void log_sink_background(void);
 
-/* Its descriptor; -1: none of its own. */
+/* Returns the sink's own descriptor, or -1 if it has none. */
 int log_sink_fd(void);
 
-/* priority: LOG_ERR … of syslog(3); word: its name. The fields go to the journal, whose protocol is
- * https://systemd.io/JOURNAL_NATIVE_PROTOCOL/. False: the line is lost. */
+/*
+ * Writes one line. `priority` is a syslog(3) level, and `word` its name. The fields go only to the
+ * journal (https://systemd.io/JOURNAL_NATIVE_PROTOCOL/). Returns false if the line was dropped.
+ */
 bool log_sink_put(
     int priority, const char *word, const char *line, const struct log_field *, int n_fields);
 
-/* True when stderr is the journal's, by its word (JOURNAL_STREAM, systemd.exec(5)). */
+/* Returns true if stderr is connected to the journal (JOURNAL_STREAM, systemd.exec(5)). */
 bool log_sink_is_journal(void);
 
 #endif

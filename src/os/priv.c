@@ -147,7 +147,7 @@ priv_drop(const char *user, const char *group, bool network, const char **why)
 	return verify(&id, network, why);
 }
 
-/* An svipd that runs has locked this pid file. */
+/* Returns true if a running svipd has locked this pid file. */
 static bool
 is_locked(const char *file)
 {

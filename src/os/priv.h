@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Privileges: everything but CAP_NET_ADMIN and CAP_NET_RAW is given up, for good.
- * The only file that may use libcap-ng. Must never go on with more than it was asked to keep.
+ * Permanently drops all privileges except CAP_NET_ADMIN and CAP_NET_RAW. The only file that may use
+ * libcap-ng. Must never continue with more than it was asked to keep.
  */
 #ifndef OS_PRIV_H
 #define OS_PRIV_H
@@ -9,18 +9,18 @@
 #include <stdbool.h>
 
 /*
- * Becomes user and group, sets no_new_privs and empties the bounding set, for good. network: keeps
- * CAP_NET_ADMIN and CAP_NET_RAW, and no supplementary groups, for the daemon itself; otherwise the
- * user's groups, and no capability. Started as another user than root (systemd's User=) it must
- * already be `user`, and have both capabilities. user NULL or "": no change; group NULL or "": the
- * user's own. False: `why` says what could not be done: do not go on.
+ * Permanently switches to user and group, sets no_new_privs and empties the bounding set. With
+ * `network` it keeps CAP_NET_ADMIN and CAP_NET_RAW but no supplementary groups; without, it keeps
+ * the user's groups but no capability. If not started as root (systemd's User=), the process must
+ * already be `user` and have the capabilities to keep. A NULL or empty user means no change, and
+ * such a group means the user's own. Returns false and sets *why on failure; do not continue then.
  */
 bool priv_drop(const char *user, const char *group, bool network, const char **why);
 
 /*
- * Makes the directory of `file` (one level, 0755, owned by user and group) unless it is there.
- * PRIV_DIRECTORY, whose content is gone after a boot, is given to the user even if it is there,
- * unless svipd runs with that pid file. False: `why` says why not.
+ * priv_directory() creates the directory of `file` if it is missing (one level, 0755, owned by user
+ * and group). An existing PRIV_DIRECTORY is also given to the user, unless an svipd is running with
+ * that pid file. Returns false and sets *why on failure.
  */
 #define PRIV_DIRECTORY "/run/svipd"
 bool priv_directory(const char *file, const char *user, const char *group, const char **why);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Memory that stays, and a place in front of ordinary processes: mlockall(2), sched(7). Must never
- * fail the start. */
+/*
+ * Locks memory and selects real-time scheduling: mlockall(2), sched(7). Must never fail the start.
+ */
 #include "realtime.h"
 
 #include <errno.h>
@@ -20,8 +21,10 @@ lock_memory(void)
 	(void)setrlimit(RLIMIT_MEMLOCK, &all);
 	if (getrlimit(RLIMIT_MEMLOCK, &now) == -1 || now.rlim_cur != RLIM_INFINITY)
 		return -EPERM; /* a container's root, for example */
-	/* On fault: the tables are made for the largest cluster, and most of their pages are never
-	 * touched. */
+	/*
+	 * Lock pages only on first use: most of the tables, sized for the largest cluster, stay
+	 * untouched.
+	 */
 	return mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == -1 ? -errno : 0;
 }
 
@@ -53,7 +56,7 @@ realtime_init(struct realtime *out)
 {
 	struct rlimit files;
 
-	/* Each master takes a connection, and the usual limit is 1024, for select(2). */
+	/* Each master needs a connection, so raise the usual limit of 1024 descriptors. */
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
 		files.rlim_cur = files.rlim_max;
 		(void)setrlimit(RLIMIT_NOFILE, &files);
@@ -73,13 +76,14 @@ realtime_start(pthread_t *thread, void *(*work)(void *), void *arg)
 
 	if (rc != 0)
 		return rc;
-	(void)pthread_attr_setstacksize(&attr, REALTIME_STACK); /* else it has the usual one */
+	/* On failure it gets the default size. */
+	(void)pthread_attr_setstacksize(&attr, REALTIME_STACK);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	rc = pthread_create(thread, &attr, work, arg);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attr);
-	/* Not by its attributes: those ask for more system calls than sandbox.c lists. */
+	/* Set the policy afterwards. Thread attributes would need calls that sandbox.c forbids. */
 	if (rc == 0 && (policy == SCHED_FIFO || policy == SCHED_RR) &&
 	    syscall(SYS_sched_getparam, getpid(), &p) == 0)
 		(void)pthread_setschedparam(*thread, policy, &p);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Keeps the process going when the machine has no time and no memory left: a renewal that comes
- * late costs the hold. Must never be able to take a core for itself.
+ * Keeps the process running when the machine is short of CPU time or memory, because a late renewal
+ * costs the hold. Must never let it monopolise a core.
  */
 #ifndef OS_REALTIME_H
 #define OS_REALTIME_H
@@ -10,46 +10,47 @@
 #include <svip/types.h>
 
 enum {
-	/* the lowest of the real-time ones: before all ordinary processes, behind the kernel's */
+	/* the lowest real-time priority: above ordinary processes, below kernel threads */
 	REALTIME_PRIORITY = 1,
-	/* The kernel ends a process that computes for so long without a pause (RLIMIT_RTTIME). A
-	 * thread that waits for a kernel lock computes, too, while the lock's owner does. */
+	/*
+	 * The kernel kills a process that runs this long without sleeping (RLIMIT_RTTIME). Spinning
+	 * on a kernel lock counts as running.
+	 */
 	REALTIME_RUNAWAY_MS = 10000,
 	REALTIME_LOOK_MS = 125, /* how often realtime_turn() looks whether there was a pause */
 };
 
-/* What could be had: 0 or -errno each. */
+/* The results of realtime_init(): each is 0 or -errno. */
 struct realtime {
 	int memory;   /* every page that is in use stays in memory (mlockall, on fault) */
 	int schedule; /* SCHED_FIFO */
 };
 
 /*
- * To be called before privileges are dropped, but after forking whatever must not run like this.
- * As root both can be had. Otherwise as far as the limits allow (RLIMIT_MEMLOCK must be unlimited:
- * a part would let malloc fail later); a real-time policy that the service manager has given
- * counts.
+ * Locks memory and selects real-time scheduling. Call it before dropping privileges, but after
+ * forking the processes that must not inherit these. Without root it works as far as the limits
+ * allow. RLIMIT_MEMLOCK must be unlimited, or malloc could fail later. A real-time policy set by
+ * systemd is kept.
  */
 void realtime_init(struct realtime *);
 
 /*
- * Starts a thread that others wait for, with the scheduling of the process' first thread. It
- * inherits that, unless the service manager has set SCHED_RESET_ON_FORK: then RLIMIT_RTPRIO must
- * allow it. No signal comes to it. 0 or a positive errno.
+ * realtime_start() starts a thread with the main thread's scheduling, and with all signals blocked.
+ * If systemd has set SCHED_RESET_ON_FORK, RLIMIT_RTPRIO must allow that scheduling. Returns 0 or a
+ * positive errno.
  */
 enum { REALTIME_STACK = 64 << 10 }; /* bytes: memory is locked, and most of it is never touched */
 int realtime_start(pthread_t *, void *(*work)(void *), void *arg);
 
-/* The scheduling policy of the process' first thread: SCHED_OTHER, SCHED_FIFO, ... */
+/* Returns the main thread's scheduling policy: SCHED_OTHER, SCHED_FIFO, ... */
 int realtime_policy(void);
 
-/* For a process that is forked later: it runs as usual. */
+/* Restores ordinary scheduling in a forked child. */
 void realtime_child(void);
 
 /*
- * To be called in each turn of the event loop. In a flood there is always something to read: such a
- * loop works, but never sleeps, and the kernel would take it for a runaway. So it sleeps here, for
- * 1 ms in a quarter of a second.
+ * Sleeps for 1 ms if the thread has not slept lately. Call it in each event loop iteration. In a
+ * flood the loop always has input and never sleeps, and the kernel would kill it (RLIMIT_RTTIME).
  */
 void realtime_turn(svip_ms now);
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The list of system calls, by libseccomp. Must never end the process: a C library that is newer
- * than this list tries a new call first, and takes the old one when the kernel seems not to know
- * it. So a call that isn't listed seems not to exist.
+ * The list of allowed system calls, installed with libseccomp. Other calls fail with ENOSYS and
+ * never kill the process, so that a C library newer than this list falls back to an older call.
  */
 #include "sandbox.h"
 
@@ -45,7 +44,7 @@ static const char allowed[] =
     "sigaltstack sigprocmask sigreturn sysinfo tgkill tkill ugetrlimit uname vfork wait4 "
     "waitid waitpid ";
 
-/* No other kind of socket: the kernel would load a module for it. */
+/* Only these socket families are allowed, because others could make the kernel load a module. */
 static const int families[] = { AF_UNIX, AF_INET, AF_INET6, AF_NETLINK };
 
 static int
@@ -71,7 +70,7 @@ allow_family(scmp_filter_ctx filter, int family)
 	    SCMP_A0(SCMP_CMP_EQ, (scmp_datum_t)family));
 }
 
-/* Linux 6.3; what is older does without. */
+/* PR_SET_MDWE needs Linux 6.3; older kernels run without it. */
 #ifndef PR_SET_MDWE
 #define PR_SET_MDWE 65
 #define PR_MDWE_REFUSE_EXEC_GAIN 1UL

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Which system calls this process may make from now on, by a filter of the kernel (seccomp(2)). The
- * only file that may use libseccomp.
+ * Restricts this process's system calls with seccomp(2). The only file that may use libseccomp.
  */
 #ifndef OS_SANDBOX_H
 #define OS_SANDBOX_H
@@ -12,10 +11,10 @@ enum sandbox {
 };
 
 /*
- * For good, for this process and its children: files, sockets, memory, time, fork. Nothing else: no
- * execve(2) above all. What is refused fails with ENOSYS, and the kernel's log names it.
- * priv_drop() comes first, for that needs more. 0; -errno: there is no filter, and nothing has
- * changed.
+ * Permanently restricts this process and its children to system calls for files, sockets, memory,
+ * time and fork. In particular execve(2) is forbidden. A refused call fails with ENOSYS, and the
+ * kernel logs it. Call it after priv_drop(), which needs more. Returns 0, or -errno if no filter
+ * was installed.
  */
 int sandbox_enter(enum sandbox);
 

@@ -137,7 +137,7 @@ run_next(void)
 		helper_lost(strerror(errno));
 }
 
-/* When the backlog is full, the oldest news of the same instance to the same script gives way. */
+/* If the backlog is full, drops the oldest queued run of the same script for the same instance. */
 static void
 make_room(const struct job *newest)
 {
@@ -242,8 +242,10 @@ script_tell(const struct set_scripts *scripts, const struct script_news *news)
 
 /* ---- results ---- */
 
-/* The folder that a line like "sh: 1: cannot create /var/x/state: Read-only file system" is about,
- * by its last path. */
+/*
+ * Returns the directory of the last path in an error line such as "sh: 1: cannot create
+ * /var/x/state: Read-only file system".
+ */
 static const char *
 folder_in(const char *line)
 {
@@ -258,7 +260,7 @@ folder_in(const char *line)
 	return folder[0] != '\0' ? folder : "/";
 }
 
-/* A script that worked under keepalived may have fewer rights here. */
+/* Logs advice if a script's output shows that it lacks a privilege that it had under keepalived. */
 static void
 log_remedy(const char *path, const char *line)
 {
@@ -445,7 +447,7 @@ script_call_end(int fd, struct script_outcome *out)
 	snprintf(out->line, sizeof(out->line), "%s", line);
 }
 
-/* ---- life ---- */
+/* ---- setup ---- */
 
 void
 script_init(struct ev_loop *loop, svip_ms timeout_ms)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Notify scripts: one at a time, in order, off the loop, by a helper process that has no
- * privileges. Tells what has happened; a script can neither delay nor change a decision.
- * The same helper runs calls, such as a mover's: outside that queue, and with a result.
+ * Runs notify scripts in order, one at a time, in an unprivileged helper process. A script only
+ * learns what has happened; it can neither delay nor change a decision. The same helper runs
+ * "calls", such as a mover's, which bypass that queue and return a result.
  */
 #ifndef OS_SCRIPT_H
 #define OS_SCRIPT_H
@@ -11,13 +11,13 @@
 #include <svip/settings.h>
 
 enum {
-	/* runs queued before an instance's older news give way to its newest */
+	/* beyond this many queued runs, a new one replaces its instance's oldest */
 	SCRIPT_BACKLOG = 64,
 	SCRIPT_GRACE_MS = 2000,   /* between SIGTERM and SIGKILL */
 	SCRIPT_OUTPUT_MAX = 4096, /* bytes of one run's output that are logged */
 };
 
-/* One change of state, as scripts hear of it. All strings are copied. */
+/* One change of state, as it is passed to scripts. All strings are copied. */
 struct script_news {
 	const char *instance;
 	const char *word;  /* MASTER, BACKUP, FAULT or STOP */
@@ -38,14 +38,14 @@ struct script_counts {
 /*
  * Starts the helper. To be called before privileges are dropped (the helper takes `user`'s identity
  * and no capability) and before threads are started. The helper closes every descriptor but its
- * own, and ends with this process. False: `why` holds the cause.
+ * own, and ends with this process. Returns false and sets *why on failure.
  */
 bool script_start(const char *user, const char **why);
 
-/* Uses the helper from this loop. */
+/* Attaches the helper to this event loop, and sets the time limit for scripts. */
 void script_init(struct ev_loop *, svip_ms timeout_ms);
 
-/* A new time limit, for runs that begin from now on. */
+/* Sets the time limit for runs that start from now on. */
 void script_timeout(svip_ms timeout_ms);
 
 /*
@@ -55,7 +55,7 @@ void script_timeout(svip_ms timeout_ms);
  */
 void script_tell(const struct set_scripts *, const struct script_news *);
 
-bool script_idle(void); /* nothing runs, nothing waits */
+bool script_idle(void); /* true if no script is running or queued */
 const struct script_counts *script_counts(void);
 int script_queued(void); /* runs that wait */
 
@@ -68,16 +68,18 @@ struct script_outcome {
 	char line[256]; /* its last line of output, and what went wrong; may be empty */
 };
 
-/* Starts `program` with news->word and `argument` after its own arguments; if that is NULL, with
- * neither. Never blocks. Returns a descriptor that becomes readable when it has ended, or -errno.
- * It is killed if svipd exits. */
+/*
+ * Starts `program`, with news->word and `argument` after its own arguments, or with neither if
+ * `argument` is NULL. The program is killed if svipd exits. Never blocks. Returns a descriptor that
+ * becomes readable when the program has ended, or -errno.
+ */
 int script_call(
     const char *program, const char *argument, const struct script_news *, svip_ms limit_ms);
 void script_call_kill(int fd); /* script_call_end() must still follow */
-/* Once fd is readable; closes it. */
+/* Reads the call's outcome and closes fd. Call it once fd is readable. */
 void script_call_end(int fd, struct script_outcome *);
 
-/* Forgets what is queued and lets go of the helper, which still finishes the run under way. */
+/* Discards the queue and disconnects from the helper, which still finishes its current run. */
 void script_fini(void);
 
 #endif

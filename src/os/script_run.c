@@ -45,7 +45,7 @@ refuse(struct run_result *r, const char *what, int error)
 	r->used = (uint32_t)strlen(r->output);
 }
 
-/* NULL, or why a folder is not safe. */
+/* Returns why the directory that contains `path` is unsafe, or NULL. */
 static const char *
 folder_fault(const char *path, uid_t user)
 {
@@ -62,7 +62,7 @@ folder_fault(const char *path, uid_t user)
 	return NULL;
 }
 
-/* Cuts off the first word, and moves *at behind it. NULL: a quote has no end. */
+/* Unquotes the next word in place and advances *at. Returns it, or NULL if a quote is unclosed. */
 static char *
 next_word(char **at)
 {
@@ -85,9 +85,9 @@ next_word(char **at)
 }
 
 /*
- * Cuts a script with arguments into words, in place, as keepalived does: at blanks, except within
- * '' or "" or behind a backslash. The whole is one word if a file has that name. Returns how many;
- * 0: a quote without its end, or too many.
+ * Splits a script and its arguments into words in place, as keepalived does: at spaces, except
+ * within quotes or after a backslash. If a file has the whole text as its name, that is one word.
+ * Returns the number of words, or 0 for an unclosed quote or too many words.
  */
 static int
 cut(char *script, char *word[RUN_WORDS_MAX])
@@ -133,7 +133,7 @@ script_run_fault(const char *script, uid_t user)
 	return why != NULL ? why : folder_fault(path, user);
 }
 
-/* The kernel takes an interpreter's path as it is; env(1) looks for a name. */
+/* Returns true if the program is executable: at its path or, for a bare name, in RUN_PATH. */
 static bool
 is_there(const char *program)
 {
@@ -185,7 +185,8 @@ script_run_doubt(const char *script, const char *user)
 		rest += strspn(rest, " \t");
 		rest += strncmp(rest, "-S ", 3) == 0 ? 3 : 0;
 		program = strsep(&rest, " \t");
-		if (program[0] == '-' || strchr(program, '=') != NULL) /* for env itself */
+		/* An option of env; stop checking. */
+		if (program[0] == '-' || strchr(program, '=') != NULL)
 			return NULL;
 	}
 	if (is_there(program))
@@ -193,7 +194,7 @@ script_run_doubt(const char *script, const char *user)
 	return text_of("can't be run: its interpreter \"%s\" does not exist", program);
 }
 
-/* Cuts the text into arguments and environment. False: these n bytes aren't what script.c sends. */
+/* Splits the n-byte request into arguments and environment. Returns false if it is malformed. */
 static bool
 split(struct run *run, size_t n, char **word)
 {
@@ -211,7 +212,7 @@ split(struct run *run, size_t n, char **word)
 	return true;
 }
 
-/* The script's own arguments, then those that tell what has happened. */
+/* Builds argv: the script's own arguments, followed by svipd's where they apply. */
 static void
 put_together(const struct run *run, char **args, char **argv)
 {
@@ -235,8 +236,10 @@ become_script(int output, char **argv, char **envp)
 	_exit(127);
 }
 
-/* Keeps the beginning of the output, or of a call the end, and throws the rest away, so that the
- * script never waits for us. */
+/*
+ * Reads all available output, so that the script never blocks on the pipe. It keeps the start of
+ * the output, or for a call the end. Returns false once the pipe is closed.
+ */
 static bool
 drain(int fd, struct run_result *r)
 {
@@ -268,7 +271,10 @@ has_ended(pid_t child)
 	       info.si_pid == child;
 }
 
-/* The daemon's socket is readable while a script runs. False: nothing more will come. */
+/*
+ * Handles the daemon's socket becoming readable while a script runs. For a call that means "kill
+ * it"; otherwise it is a new call. Returns false if no more will come.
+ */
 static bool
 heed_daemon(pid_t child)
 {
@@ -276,11 +282,11 @@ heed_daemon(pid_t child)
 
 	if (!helper.call)
 		return receive(&call, &(size_t){ 0 });
-	kill(-child, SIGKILL); /* without grace: a late request would undo the next holder's */
+	kill(-child, SIGKILL); /* at once: a late mover would undo the next holder's attach */
 	return false;
 }
 
-/* Waits until the script has ended. True: it had to be stopped. */
+/* Waits for the script, and kills it after limit_ms. Returns true if it timed out. */
 static bool
 watch(pid_t child, int output, svip_ms limit_ms, struct run_result *r)
 {
@@ -309,7 +315,7 @@ watch(pid_t child, int output, svip_ms limit_ms, struct run_result *r)
 	}
 	drain(output, r);
 	if (signals > 0)
-		kill(-child, SIGKILL); /* what it has left behind */
+		kill(-child, SIGKILL); /* any processes that it left behind */
 	return signals > 0;
 }
 
@@ -350,7 +356,7 @@ carry_out(struct run *run, size_t n, struct run_result *r)
 	close(output[0]);
 }
 
-/* False: the daemon is gone. */
+/* Executes a run and sends its result. Returns false if the daemon is gone. */
 static bool
 answer(struct run *run, size_t n)
 {
@@ -363,8 +369,10 @@ answer(struct run *run, size_t n)
 	           MSG_NOSIGNAL) >= 0;
 }
 
-/* Takes one message. *n: the length of a notify script's run; 0: it was a call, which a child has
- * taken over. False: the daemon has closed its end. */
+/*
+ * Receives one request. For a notify script it sets *n to the request's length. For a call it forks
+ * a child and sets *n to 0. Returns false if the daemon has closed its end.
+ */
 static bool
 receive(struct run *run, size_t *n)
 {

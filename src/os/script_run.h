@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The helper process behind script.c: takes one run, carries it out, answers, takes the next.
- * A run that comes with a socket of its own is a call: a child carries it out beside the others,
- * answers on that socket, and kills the program when the daemon shuts the socket down.
- * Both ends are the same program, so plain structs go over a SOCK_SEQPACKET pair.
+ * The helper process behind script.c. It runs notify scripts one after another, and replies with
+ * each result. A run that comes with its own socket is a "call": a child process executes it
+ * concurrently, replies on that socket, and kills the program if the daemon shuts the socket down.
+ * Both ends are the same program, so they exchange plain structs over a SOCK_SEQPACKET pair.
  */
 #ifndef OS_SCRIPT_RUN_H
 #define OS_SCRIPT_RUN_H
@@ -23,12 +23,14 @@ enum {
 /* Where scripts, and env(1) for them, look for programs. */
 #define RUN_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-/* Strings one after the other, each with its NUL: the script, what it is told by arguments, then
- * the environment. Only `used` bytes of text are sent. */
+/*
+ * A request to run a script. `text` has NUL-terminated strings: the script, svipd's arguments for
+ * it, then the environment. Only `used` bytes of it are sent.
+ */
 struct run {
 	svip_ms limit_ms;
-	bool own_only; /* a script that is given arguments of its own gets no others */
-	bool bare;     /* it gets no others in any case */
+	bool own_only; /* omit svipd's arguments if the script has its own */
+	bool bare;     /* always omit svipd's arguments */
 	uint32_t used;
 	char text[RUN_TEXT_MAX];
 };
@@ -42,13 +44,17 @@ struct run_result {
 	char output[SCRIPT_OUTPUT_MAX];
 };
 
-/* NULL, or why a script must not be run: "is …". It, its folder, and the folder of a link to it
- * must belong to root or to this user, script-user, and nobody else may write them: else somebody
- * could put other commands there. */
+/*
+ * Checks that a script is safe to run. The script, its directory, and the directory of a link to it
+ * must belong to root or to `user`, and be writable by nobody else. Returns NULL if it is safe, or
+ * else a message to follow the path, such as "is not a file".
+ */
 const char *script_run_fault(const char *script, uid_t user);
 
-/* NULL, or why a script without a fault probably can't run as this user, for its mode, its line
- * ends or its first line: "can't be run: …". */
+/*
+ * Checks whether a script is likely to run as this user, from its mode, line endings and first
+ * line. Returns NULL if so, or else a message such as "can't be run: …".
+ */
 const char *script_run_doubt(const char *script, const char *user);
 
 /* Serves the socket until its other end is closed. Never returns. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Words to the service manager by its datagram socket. Must not block or fail the daemon. */
+/* Sends notifications to systemd's datagram socket. Must not block or make the daemon fail. */
 #include "sdnotify.h"
 
 #include <errno.h>

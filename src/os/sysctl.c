@@ -21,7 +21,7 @@ sysctl_read(const char *path, char *out, size_t size)
 	out[strcspn(out, "\n")] = '\0';
 }
 
-/* 0 when it can't be read. */
+/* Returns the number in the file, or 0 if it cannot be read. */
 static int
 read_number(const char *path)
 {
@@ -31,7 +31,7 @@ read_number(const char *path)
 	return atoi(text);
 }
 
-/* The larger one counts (IN_DEV_ARP_IGNORE() in include/linux/inetdevice.h). */
+/* The kernel uses the larger value (IN_DEV_ARP_IGNORE() in include/linux/inetdevice.h). */
 int
 sysctl_arp_ignore(const char *interface)
 {

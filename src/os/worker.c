@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A worker thread, and the thread that gives it work. Knows nothing of the work; must never keep
- * the loop longer than it was allowed to. */
+/*
+ * Hands tasks to a worker thread and collects their results. Must never block the loop for longer
+ * than the caller allows.
+ */
 #include "worker.h"
 
 #include <errno.h>
@@ -13,13 +15,15 @@
 #include "clock.h"
 #include "realtime.h"
 
-/* To sleep and be woken on another core takes some 0.1 ms, each way, and most pieces take a tenth
- * of that. So both sides look for a moment whether the other is ready, before they sleep. */
+/*
+ * Sleeping and waking on another core takes about 0.1 ms each way, and most tasks take a tenth of
+ * that. So each side spins for these times before it sleeps.
+ */
 enum {
-	DONE_US = 150, /* for the end of a piece */
-	/* for the next piece; not long, for the kernel's own work may need this core */
+	DONE_US = 150, /* for the end of a task */
+	/* for the next task; short, because the kernel's own work may need this core */
 	NEXT_US = 30,
-	CALLED_US = 1000, /* for a piece that worker_wake() has announced */
+	CALLED_US = 1000, /* for a task that worker_wake() has announced */
 };
 
 enum state {
@@ -34,20 +38,20 @@ struct aside {
 	void *ctx;
 	pthread_t thread;
 	ev_async wake;
-	bool ordinary; /* SCHED_OTHER: a yield would let everybody else go first */
+	bool ordinary; /* SCHED_OTHER: do not yield, as all other processes would run first */
 
-	pthread_mutex_t lock; /* of all that follows; the state may be looked at without */
+	pthread_mutex_t lock; /* protects all that follows; `state` may be read without it */
 	pthread_cond_t requested, done;
 	_Atomic enum state state;
 	int (*work)(void *);
 	void *arg;
 	int result;
-	bool called;       /* a piece is about to come */
-	_Atomic bool late; /* nobody waits for the piece: the loop is to be told */
+	bool called;       /* worker_wake() has announced a task */
+	_Atomic bool late; /* nobody is in worker_wait(), so the loop must be notified */
 	bool stop;
 };
 
-/* Looks until the state is this one, or the time is over. */
+/* Spins until the worker is in this state, for at most for_us. */
 static void
 look_for(struct aside *a, enum state state, unsigned for_us)
 {
@@ -60,7 +64,7 @@ look_for(struct aside *a, enum state state, unsigned for_us)
 
 /* ---- the thread ---- */
 
-/* False: the thread is to end. */
+/* Waits for the next task. Returns false if the thread must exit. */
 static bool
 next_piece(struct aside *a)
 {
@@ -70,7 +74,7 @@ next_piece(struct aside *a)
 	do {
 		look_for(a, REQUESTED, for_us);
 		pthread_mutex_lock(&a->lock);
-		/* The long look just now has served all calls of worker_wake() so far. */
+		/* The long spin just now has covered all worker_wake() calls so far. */
 		if (for_us == CALLED_US)
 			a->called = false;
 		while (a->state != REQUESTED && !a->called && !a->stop)
@@ -176,7 +180,7 @@ worker_busy(const struct aside *a)
 	return atomic_load(&a->state) != IDLE;
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 struct aside *
 worker_start(struct ev_loop *loop, void (*ended)(void *, int), void *ctx)
