@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Puts the control socket in its place. Must never leave a moment in which it is there and nobody
- * listens. */
+/*
+ * Creates the control socket. Its file must never exist without the socket listening.
+ */
 #include "control_socket.h"
 
 #include <errno.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The control socket's place among the files. Who serves it, and what is said there, is
- * ctl_server.h's. */
+/*
+ * Creates and removes the control socket's file. ctl_server.h handles its connections.
+ */
 #ifndef NET_CONTROL_SOCKET_H
 #define NET_CONTROL_SOCKET_H
 
@@ -8,9 +9,9 @@
 enum { CONTROL_PATH_MAX = 100 };
 
 /*
- * Listens at path with mode 0660, for the process' group. The socket appears at path complete and
- * listening, by rename; an old socket there is replaced, any other file is not (-EEXIST). One in a
- * process. The descriptor, or -errno (-ENAMETOOLONG: see CONTROL_PATH_MAX).
+ * Listens at `path`, with mode 0660. The socket is renamed into place once it is listening. That
+ * replaces an old socket, but no other file (-EEXIST). A process can have only one. Returns the
+ * descriptor, or -errno (-ENAMETOOLONG: see CONTROL_PATH_MAX).
  */
 int control_socket_init(const char *path);
 

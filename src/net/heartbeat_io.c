@@ -21,10 +21,11 @@
 enum {
 	BATCH = 32, /* datagrams in one system call */
 	LOG_EVERY_MS = 10000,
-	UNKNOWN_EVERY_MS = 200, /* for each node, and between two answers to strangers */
-	FLOOD = 5000,           /* within a second: more than 16 nodes with 1000 instances say */
-	FLOOD_MS = 10000,       /* then all senders are listened to again */
-	FLOOD_REST_MS = 1,      /* in a flood it is the waking that costs most */
+	/* Rate limit of unknown() per node, and of replies to non-members. */
+	UNKNOWN_EVERY_MS = 200,
+	FLOOD = 5000,      /* datagrams per second; more than 16 nodes with 1000 instances send */
+	FLOOD_MS = 10000,  /* how long the source filter stays on after a flood */
+	FLOOD_REST_MS = 1, /* pause between reads in a flood, where wake-ups cost most */
 	FLOOD_LOG_MS = 600000,
 };
 
@@ -55,15 +56,15 @@ static struct {
 	const struct settings *set; /* in force */
 	struct svip_addr group;     /* as in the settings, which rtnl's thread must not read */
 	ev_io io;
-	ev_timer rest; /* while it runs the kernel's buffers are the queue */
-	ev_timer calm; /* while it runs only the nodes' own addresses are listened to */
+	ev_timer rest; /* while it runs nothing is read, and datagrams queue in the kernel */
+	ev_timer calm; /* while it runs, only the nodes' own addresses are accepted */
 	struct cpu_budget ration;
-	uint64_t news_us; /* of this wake-up: the work that news has caused */
+	uint64_t news_us; /* CPU time spent on new, authentic heartbeats in this wake-up */
 	svip_ms flood_since;
 	int flood_count;
-	struct heartbeat answer; /* to strangers: the head of our last heartbeat, and an echo */
+	struct heartbeat answer; /* for non-members: our last heartbeat's header, and an echo */
 	svip_ms answered;
-	struct membership wanted, has, next; /* next: the work's, while it is under way */
+	struct membership wanted, has, next; /* next: what the running join request sets */
 	struct rtnl_work join;
 	bool (*heard)(int, const struct heartbeat *);
 	void (*unknown)(int);
@@ -106,7 +107,7 @@ heartbeat_io_send(const struct heartbeat *hb)
 	uint8_t bytes[HB_SIZE_MAX];
 	size_t len = hb_encode(hb, crypto_key_id(), bytes, sizeof(bytes));
 
-	assert(len != 0); /* hb_instances_fit() was heeded */
+	assert(len != 0); /* callers respect hb_instances_fit() */
 	len = crypto_mac_append(SEAL_HEARTBEAT, bytes, len);
 	memcpy(&hio.answer, hb, offsetof(struct heartbeat, n_echoes));
 	if (hio.has.ifindex != 0)
@@ -117,9 +118,11 @@ heartbeat_io_send(const struct heartbeat *hb)
 	}
 }
 
-/* The sender has our key, but is none of our `nodes`: its configuration differs from ours. Nobody
- * here would wait for the end of its lease. So it must hear that the configurations differ, for
- * then it takes nothing. It counts only heartbeats that echo one of its own, as this one does. */
+/*
+ * Replies to a sender that has our key but is not in our `nodes`. No node here would wait for its
+ * lease, so it must learn that the configurations differ, which stops it from acquiring. The reply
+ * echoes its heartbeat, because it would not count otherwise.
+ */
 static void
 answer(const struct heartbeat *its, const struct svip_addr *from)
 {
@@ -141,8 +144,10 @@ answer(const struct heartbeat *its, const struct svip_addr *from)
 
 /* ---- receiving ---- */
 
-/* A node behind NAT is heard from another address than its own. So only in a flood, in which nobody
- * could hear it, the kernel drops what doesn't come from a node's own address. */
+/*
+ * Counts a datagram, and in a flood makes the kernel drop all that are not from a node's address.
+ * That filter is normally off, because a node behind NAT sends from another address.
+ */
 static void
 count_flood(void)
 {
@@ -171,7 +176,7 @@ refuse(enum heartbeat_io_refusal kind, const char *why, const struct svip_addr *
 	hio.counters.refused[kind]++;
 	if (node != -1)
 		hio.counters.last_refused[node] = kind;
-	/* Another cluster in the same group is nothing to talk about. */
+	/* Another cluster may share the multicast group, so do not log that. */
 	if (node == -1 && kind == HEARTBEAT_IO_OTHER_CLUSTER)
 		return;
 	log_seldom_as(node != -1 ? SET_LOG_WARNING : SET_LOG_INFO, &hio.limit[node != -1][kind],
@@ -183,7 +188,7 @@ refuse(enum heartbeat_io_refusal kind, const char *why, const struct svip_addr *
 	}
 }
 
-/* The node that a heartbeat names; -1: none of ours. */
+/* Returns the index of the node with this address from a heartbeat, or -1. */
 static int
 node_named(const uint8_t name[16])
 {
@@ -192,7 +197,7 @@ node_named(const uint8_t name[16])
 	return svip_addr_find(&a, hio.set->node, hio.set->n_nodes);
 }
 
-/* HEARTBEAT_IO_ACCEPTED: *hb is filled in, and *node is its sender. */
+/* Validates a datagram. Returns the refusal, or HEARTBEAT_IO_ACCEPTED with *hb and *node set. */
 static enum heartbeat_io_refusal
 check(const struct msghdr *msg, int ttl, const uint8_t *bytes, size_t len, struct heartbeat *hb,
     int *node, const char **why)
@@ -302,8 +307,10 @@ on_calm(struct ev_loop *loop, ev_timer *w, int revents)
 	(void)heartbeat_socket_only(hio.io.fd, NULL, 0); /* there may be no filter */
 }
 
-/* No stranger can bring news, so what it causes isn't rationed: a thousand addresses that move
- * would use the ration up, and wait for the next. */
+/*
+ * Reads datagrams within the CPU budget. New, authentic heartbeats are not charged to it: an
+ * attacker cannot send them, and moving a thousand addresses would exhaust the budget.
+ */
 static void
 on_readable(struct ev_loop *loop, ev_io *w, int revents)
 {
@@ -334,7 +341,10 @@ is_wanted(const struct membership *m)
 	return m->ifindex == hio.wanted.ifindex && (m->ifindex == 0 || m->up == hio.wanted.up);
 }
 
-/* Anew even on the same interface: a switch that snoops may have forgotten us with the link. */
+/*
+ * Leaves the group and joins it again, in rtnl's thread. It does so even on the same interface,
+ * because a snooping switch may have dropped the membership when the link went down.
+ */
 static int
 change(void *ctx)
 {
@@ -357,7 +367,7 @@ complain(const char *what)
 
 static void settle(void);
 
-/* It may have taken long, and something else may be wanted by now. */
+/* Records the result of a join, and starts another if the wanted interface has changed since. */
 static void
 on_changed(void *ctx, int rc)
 {
@@ -396,7 +406,7 @@ heartbeat_io_rejoin(int ifindex, bool up)
 	settle();
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 void
 heartbeat_io_nodes(const struct settings *set)

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Heartbeats on the network: UDP over IPv4 or IPv6, as the nodes have it. Sends what it is given to
- * the group and to every other node; hands on what is authentic, well-formed and from a node.
- * Whether that is fresh, and what it means, is the core's to say.
+ * Sends and receives heartbeats by UDP, over IPv4 or IPv6. It sends each to the multicast group and
+ * to every peer, and passes on those that are authentic, well-formed and from a node. The core
+ * decides whether they are fresh, and what they mean.
  *
- * Checks of a datagram, the cheap ones first: whole? TTL? magic, version, cluster? tag? each field?
- * one of our nodes? Each refusal is counted, and logged at a limited rate. At most
- * HEARTBEAT_IO_BUDGET datagrams are read before the loop goes on, so a flood can't keep it from
- * anything else.
+ * A datagram is checked in this order, cheapest first: size; TTL; magic, version and cluster; tag;
+ * fields; sender. Each refusal is counted, and logged with a rate limit. At most
+ * HEARTBEAT_IO_BUDGET datagrams are read per loop iteration, so a flood cannot starve other work.
  */
 #ifndef NET_HEARTBEAT_IO_H
 #define NET_HEARTBEAT_IO_H
@@ -27,7 +26,7 @@ enum heartbeat_io_refusal {
 	HEARTBEAT_IO_BAD_TAG, /* another key, or forged */
 	HEARTBEAT_IO_MALFORMED,
 	HEARTBEAT_IO_NOT_A_NODE, /* authentic, but from nobody in `nodes` */
-	HEARTBEAT_IO_OWN,        /* this node's own, thrown back by the network */
+	HEARTBEAT_IO_OWN,        /* this node's own, looped back by the network */
 	HEARTBEAT_IO_REFUSALS,
 	HEARTBEAT_IO_ACCEPTED = HEARTBEAT_IO_REFUSALS,
 };
@@ -47,7 +46,9 @@ struct heartbeat_io_counters {
 	} window[SVIP_NODES_MAX];
 };
 
-/* The node's latest datagrams have several gaps. A cut or a firewall leaves only one. */
+/*
+ * Returns true if the node's recent datagrams have three or more gaps. An outage leaves only one.
+ */
 static inline bool
 heartbeat_io_lossy(const struct heartbeat_io_counters *c, int node)
 {
@@ -57,26 +58,31 @@ heartbeat_io_lossy(const struct heartbeat_io_counters *c, int node)
 }
 
 /*
- * heard(node, hb): authentic, of this cluster, from nodes[node], another node; hb isn't kept.
- * True: it was news, and no copy or recording.
- * unknown(node): a datagram from the address of nodes[node] was refused; at most a few times a
- * second. Neither may call init, nodes or fini here. The settings must stay until
- * heartbeat_io_nodes() gives others; crypto_init() comes before. 0, or -errno when a socket can't
- * be had. That the group can't be joined yet is no error.
+ * Opens the socket. Needs crypto_init(). The settings must stay valid until heartbeat_io_nodes()
+ * replaces them. Returns 0 or -errno; failing to join the group is no error.
+ *
+ * heard() gets each authentic heartbeat from a peer, and must not keep hb. It returns true if the
+ * heartbeat was new, not a duplicate or a replay. unknown() is called, at most a few times a
+ * second, when a datagram from a node's address is refused. Neither may call this module's init,
+ * nodes or fini.
  */
 int heartbeat_io_init(struct ev_loop *, const struct settings *,
     bool (*heard)(int node, const struct heartbeat *), void (*unknown)(int node));
 void heartbeat_io_fini(void);
 
-/* New settings. Of those used here only the nodes can change. */
+/* Switches to new settings. Of those used here, only the nodes may differ. */
 void heartbeat_io_nodes(const struct settings *);
 
-/* This node's own address is on this interface now (0: on none), which is up or not. If either has
- * changed, the group is joined there anew. To be called after heartbeat_io_init(), too. */
+/*
+ * Reports which interface has this node's own address (0 for none), and whether it is up. If either
+ * has changed, the group is joined again. Also call it once after heartbeat_io_init().
+ */
 void heartbeat_io_rejoin(int ifindex, bool up);
 
-/* Encodes, seals, and sends to the group and to each other node. There is nothing to be done about
- * a copy that can't leave: it is counted and logged, and the next beat comes. */
+/*
+ * Encodes and authenticates a heartbeat, and sends it to the group and to each peer. A failed send
+ * is counted and logged, but not retried.
+ */
 void heartbeat_io_send(const struct heartbeat *);
 
 const struct heartbeat_io_counters *heartbeat_io_counters(void);

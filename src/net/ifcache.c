@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Keeps what dumps and notifications have told. Must not conclude anything from it. */
+/* Stores what dumps and notifications report. Must not act on it. */
 #include "ifcache.h"
 
 #include <errno.h>
@@ -15,8 +15,8 @@
 enum {
 	LINKS_MAX = 4096,
 	TABLE_MAX = 32768,   /* addresses of this host */
-	INDEX_MAX = 4096,    /* lists in the hash table of virtual addresses */
-	COMPLAIN_MS = 10000, /* the same complaint at most this often */
+	INDEX_MAX = 4096,    /* buckets in the hash table of virtual addresses */
+	COMPLAIN_MS = 10000, /* minimum interval between identical log messages */
 	PASSING_S = 60,      /* the longest lease */
 };
 
@@ -45,7 +45,7 @@ static struct {
 	struct log_limit links_limit;
 } k;
 
-/* ---- whose an address is ---- */
+/* ---- the owner of an address ---- */
 
 static struct ifcache_member **
 list_of(const struct svip_addr *a)
@@ -156,8 +156,10 @@ ifcache_next(const struct rtnl_address *a)
 	return at(k.next[a - addresses->table]);
 }
 
-/* Another svipd's virtual address doesn't live for longer than its lease. If it counted as the
- * host's own, two svipds would move their addresses behind each other's for ever. */
+/*
+ * Returns true if the address's lifetime is too long for another svipd's virtual address. If those
+ * counted as the host's own, two svipds would reorder their addresses for ever.
+ */
 static bool
 is_own(const struct rtnl_address *a)
 {
@@ -310,8 +312,11 @@ ifcache_mac(const uint8_t mac[6])
 
 /* ---- the best source ---- */
 
-/* How well it serves as a source; 0: not at all. An address in a virtual one's own network is what
- * clients there expect; from a link-local one nothing passes a router (RFC 4291 section 2.5.6). */
+/*
+ * Rates an address as a source, from 0 (unusable) to 3. One in a virtual address's subnet is best,
+ * because clients expect it. A link-local one is worst: it passes no router (RFC 4291 section
+ * 2.5.6).
+ */
 static int
 fitness(const struct rtnl_address *a, const struct svip_addr *about, int n_about)
 {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the kernel has told of this host's links and addresses, and whose the virtual ones are.
- * Asks; changes nothing. */
+/*
+ * A cache of this host's links and addresses, and of which instance owns each virtual address. It
+ * only reads from the kernel.
+ */
 #ifndef NET_IFCACHE_H
 #define NET_IFCACHE_H
 
@@ -11,21 +13,23 @@
 struct ifcache_member {
 	const struct svip_addr *addr;
 	int owner;
-	struct ifcache_member *next; /* of the same list */
+	struct ifcache_member *next; /* in the same hash bucket */
 };
 
-/* These n addresses are the owner's (0 … SVIP_INSTANCES_MAX-1) from ifcache_join() to
- * ifcache_leave(). Until then both arrays must stay as they are. */
+/*
+ * Register and unregister n addresses as belonging to instance `owner`. Both arrays must stay
+ * unchanged until ifcache_leave().
+ */
 void ifcache_join(int owner, const struct svip_addr *, int n, struct ifcache_member *);
 void ifcache_leave(int n, const struct ifcache_member *);
 
-/* Whose it is; -1: nobody's. */
+/* Returns the instance that owns this virtual address, or -1. */
 int ifcache_owner(const struct svip_addr *);
 
 /*
- * Asks for all links or addresses; to be called from a piece of rtnl's work, or before the loop
- * runs. 0 or -errno; -E2BIG: there are more addresses than are looked at. What was read counts once
- * the loop has called known_take_…().
+ * ifcache_read_*() dump all links or addresses into a spare table. Call them from rtnl's thread, or
+ * before the loop runs. They return 0 or -errno; -E2BIG means too many addresses. The loop then
+ * calls ifcache_take_*() to make that table the current one.
  */
 int ifcache_read_links(void);
 int ifcache_read_addresses(void);
@@ -35,31 +39,45 @@ void ifcache_take_addresses(void);
 /* Sorts the addresses by owner: needed before ifcache_first() if owners have changed. */
 void ifcache_sort(void);
 
-/* A notification. */
+/* Updates the cache from a link notification. */
 void ifcache_link_news(const struct rtnl_info *);
 
-/* NULL: it isn't there. Valid until the next look or notification. */
+/*
+ * Return the link, or NULL if it does not exist. It is valid until the next dump or notification.
+ */
 const struct rtnl_link *ifcache_link(int ifindex);
 const struct rtnl_link *ifcache_link_named(const char *name);
 bool ifcache_mac(const uint8_t mac[6]);
 
-/* The interface's index by the kernel's word, also for an alternative name; 0: it isn't there. */
+/*
+ * Asks the kernel for an interface's index, also by an alternative name. Returns 0 if it is
+ * missing.
+ */
 int ifcache_index(const char *name);
 
-/* The addresses that are on this host, by the last look; of one owner, or of nobody (-1). NULL:
- * there are no more. */
+/*
+ * Iterate over the addresses in the last dump that belong to one instance, or to none (-1). Return
+ * NULL at the end.
+ */
 const struct rtnl_address *ifcache_first(int owner);
 const struct rtnl_address *ifcache_next(const struct rtnl_address *);
 
-/* The first of the interface's IPv4 addresses that are the host's own and known beyond the link;
- * NULL: it has none. Compare pointers to see which of two comes first. */
+/*
+ * Returns the interface's first IPv4 address that is the host's own and has global scope, or NULL.
+ * Comparing the pointers of two cached addresses gives their order in the kernel.
+ */
 const struct rtnl_address *ifcache_own(int ifindex);
 
-/* An own address of the interface that shares a subnet with this one; NULL: it has none. */
+/*
+ * Returns one of the host's own addresses on the interface that shares a subnet with this one, or
+ * NULL.
+ */
 const struct rtnl_address *ifcache_neighbour(int ifindex, const struct svip_addr *);
 
-/* The address of the interface, no virtual one, that is the best source for telling clients about
- * these virtual ones; NULL: there is none. */
+/*
+ * Returns the interface's non-virtual address that is the best source for ICMP errors about these
+ * virtual addresses, or NULL.
+ */
 const struct svip_addr *ifcache_source(
     int ifindex, int family, const struct svip_addr *about, int n_about);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks the kernel for listening sockets alone, which are few. Opens its socket for each question:
- * it is asked seldom. */
+/*
+ * Dumps only the listening sockets, which are few. It is rarely used, so each call opens a socket.
+ */
 #include "listen_probe.h"
 
 #include <linux/netlink.h>

@@ -23,7 +23,7 @@ static struct {
 
 static svip_ms listed_at = SVIP_LONG_AGO; /* belongs to the thread whenever nb does */
 
-/* A MAC that one host can have: neither a group's nor none. */
+/* Returns true for a unicast MAC that is not all zeros. */
 static bool
 is_somebodys(const uint8_t mac[6])
 {
@@ -32,7 +32,7 @@ is_somebodys(const uint8_t mac[6])
 	return (mac[0] & 1) == 0 && memcmp(mac, nobody, sizeof(nobody)) != 0;
 }
 
-/* The gateway's place in the list; n_gateways: it is none. */
+/* Returns the address's index among the gateways, or n_gateways if it is not one. */
 static int
 find_gateway(const struct svip_addr *a)
 {
@@ -73,7 +73,7 @@ on_neighbour(const struct rtnl_info *info)
 		nb.list[nb.n++] = *told;
 }
 
-/* ---- a look ---- */
+/* ---- dumping ---- */
 
 /* In rtnl's thread. */
 static int
@@ -88,7 +88,7 @@ look(void *ctx)
 	return rc != 0 ? rc : routes;
 }
 
-/* What has been read is used in any case. */
+/* Finishes a dump. Even an incomplete list is used. */
 static void
 on_looked(void *ctx, int rc)
 {

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Who is on a link, by the kernel's word: the gateways of its default routes, and whom its
- * neighbour cache knows.
+ * Lists the hosts on a link: the gateways of its default routes, and the kernel's neighbour cache.
  *
- * A look is a dump, asked for when somebody wants to know. A list kept by notifications would cost
- * each host the news of every client, for what is used once in a failover. And some would be lost
- * when much happens, as it does then. Decides nothing; must never be waited for.
+ * The list is dumped on demand. Following notifications instead would cost every host one for each
+ * client, for a list that is used once per failover, and some would be lost under load. Decides
+ * nothing, and must never block the loop.
  */
 #ifndef NET_NEIGHBOURS_H
 #define NET_NEIGHBOURS_H
@@ -15,14 +14,13 @@
 enum { NEIGHBOURS_MAX = 1024 }; /* of one family; more than these are not looked at */
 
 /*
- * The neighbours of one family (4, 6) on a link, gateways first, as of a look at most max_age_ms
- * ago; valid until the next call. NULL: a look is under way; ask again later. If the kernel
- * doesn't tell all, the list has what could be read, and the log says so. An entry without a MAC
- * is a gateway that the cache doesn't know.
+ * Returns the neighbours of one family (4 or 6) on a link, gateways first, from a dump at most
+ * max_age_ms old. The list is valid until the next call. Returns NULL while a dump is running; try
+ * again later. An incomplete dump is logged, and used. An entry without a MAC is a gateway that is
+ * not in the cache.
  *
- * Left out: who hasn't answered (NUD_INCOMPLETE, NUD_FAILED), entries that need no answer
- * (NUD_NOARP: multicast, loopback, point-to-point), and MACs that are nobody's. Static entries
- * (NUD_PERMANENT) are neighbours like others.
+ * It omits unresolved entries (NUD_INCOMPLETE, NUD_FAILED), those that need no resolution
+ * (NUD_NOARP), and multicast or zero MACs. Static entries (NUD_PERMANENT) are included.
  */
 const struct rtnl_neighbour *neighbours_on(int ifindex, int family, svip_ms max_age_ms, int *n);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Opens, writes and reads netlink sockets. Knows no message. */
+/* Opens, writes and reads netlink sockets. Does not parse messages. */
 #include "netlink.h"
 
 #include <errno.h>

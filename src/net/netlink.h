@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Netlink sockets, of whatever family. The kernel works on a request inside send(), so its answers
- * lie ready when that returns: nothing is waited for here but the kernel's own locks.
+ * Netlink sockets of any family. The kernel handles a request inside send(), so the replies are
+ * queued when that returns. Nothing here blocks, except on the kernel's own locks.
  */
 #ifndef NET_NETLINK_H
 #define NET_NETLINK_H
@@ -9,14 +9,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A descriptor, or -errno. groups: to listen to. bytes: room for what is sent, and for what is
- * heard; 0: the usual. */
+/*
+ * Opens a socket that subscribes to `groups`. `bytes` is the size of both buffers, or 0 for the
+ * default. Returns the descriptor or -errno.
+ */
 int netlink_open(int protocol, uint32_t groups, int bytes);
 
-/* 0 or -errno. */
+/* Sends a datagram. Returns 0 or -errno. */
 int netlink_send(int fd, const void *, size_t len);
 
-/* The next datagram's length, or -errno. -EAGAIN: there is none; -ENOBUFS: some were lost. */
+/*
+ * Reads a datagram. Returns its length, or -errno: -EAGAIN if there is none, -ENOBUFS after a loss.
+ */
 int netlink_read(int fd, void *to, size_t size);
 
 #endif

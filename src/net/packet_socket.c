@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Opens and reads packet sockets. Knows no frame. */
+/* Opens and reads packet sockets. Does not parse frames. */
 #include "packet_socket.h"
 
 #include <errno.h>
@@ -40,7 +40,7 @@ packet_socket_init(struct packet_socket *t, struct ev_loop *loop, uint16_t proto
 static int
 open_socket(struct packet_socket *t)
 {
-	/* Protocol 0: it hears nothing before it is bound, and that is after it has a filter. */
+	/* With protocol 0 it receives nothing until it is bound, and by then it has a filter. */
 	t->fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (t->fd == -1)
 		return -errno;
@@ -68,7 +68,7 @@ packet_socket_hear(struct packet_socket *t, const struct sock_filter *code, size
 	return rc;
 }
 
-/* What it has heard before is still passed on. */
+/* Frames that are already queued are still delivered. */
 void
 packet_socket_shut(struct packet_socket *t)
 {

@@ -20,7 +20,7 @@
 struct answer {
 	int n;
 	struct svip_addr list[RESOLVER_ADDRESSES_MAX];
-	char why[128]; /* there is no address */
+	char why[128]; /* the error message, if n is 0 */
 };
 
 struct resolver {
@@ -32,7 +32,7 @@ struct resolver {
 
 /* ---- the child ---- */
 
-/* It ends by itself: in time, and when it finds nobody at the other end of the pipe. */
+/* Resolves the name and writes the answer. An alarm ends the child after RESOLVER_LIMIT_S. */
 static _Noreturn void
 child_main(const char *name, int fd)
 {
@@ -48,7 +48,7 @@ child_main(const char *name, int fd)
 	daemonise_close_but(&fd, 1);
 	daemonise_signals();
 	alarm(RESOLVER_LIMIT_S);
-	/* Other people's modules will read strangers' bytes here: they need no privileges. */
+	/* Drop all capabilities, because third-party modules will parse untrusted input here. */
 	if (!priv_drop(NULL, NULL, false, &why))
 		_exit(1);
 	rc = getaddrinfo(name, NULL, &hints, &list);

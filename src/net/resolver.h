@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Looks up a host name in a child process, so that a slow name server never stops the loop. Knows
- * nothing of its use.
+ * Resolves a host name in a child process, so that a slow DNS server never blocks the loop.
  */
 #ifndef NET_RESOLVER_H
 #define NET_RESOLVER_H
@@ -16,15 +15,19 @@ enum {
 	RESOLVER_LIMIT_S = 10,      /* then the child ends */
 };
 
-/* n addresses, in the order to be tried; n = 0: none, *why says so. The resolver is gone after this
- * call. */
+/*
+ * Receives n addresses, in the order to try them. If n is 0, `why` is the error. The resolver has
+ * been freed by then.
+ */
 typedef void resolver_done(void *ctx, const struct svip_addr *, int n, const char *why);
 
-/* Starts a look-up in the default loop. NULL and errno: no child could be made. done is called
- * once, later. */
+/*
+ * Starts a lookup in the default loop. `done` is called once, later. Returns NULL and sets errno if
+ * no child process could be started.
+ */
 struct resolver *resolver_start(struct ev_loop *, const char *name, resolver_done *, void *ctx);
 
-/* Ends it without an answer; not from inside done. NULL is accepted. */
+/* Cancels a lookup without calling `done`; accepts NULL. Must not be called from `done`. */
 void resolver_cancel(struct resolver *);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks what `ip route get` asks. The kernel answers that without its lock (RTNL_FLAG_DOIT_UNLOCKED,
- * since Linux 4.14), so the loop may ask; it must not ask anything else. */
+/*
+ * Does what `ip route get` does. The kernel answers that without its lock (RTNL_FLAG_DOIT_UNLOCKED,
+ * since Linux 4.14), so the event loop may send it. Must send no other request.
+ */
 #include "route_probe.h"
 
 #include <libmnl/libmnl.h>

@@ -5,8 +5,10 @@
 
 #include <svip/types.h>
 
-/* True also if no interface has the address, but a route of type "local" covers it, as cloud agents
- * add for a load balancer's address. False if the kernel doesn't say. */
+/*
+ * Returns true if the kernel routes the address to this host. That includes a "local" route without
+ * an interface address, as cloud agents add for a load balancer. Returns false on an error.
+ */
 bool route_probe_local(const struct svip_addr *);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Talks rtnetlink. Looks at each answer of the kernel; decides nothing. */
+/* Sends rtnetlink requests and checks every reply. Decides nothing. */
 #include "rtnl.h"
 
 #include <assert.h>
@@ -20,10 +20,10 @@ enum {
 	READ_BYTES = 32768, /* NLMSG_GOODSIZE of a dump is at most this */
 	READS_MAX = 64,     /* datagrams: of notifications in a wake-up, or of a long dump */
 	DRAIN_MAX = 65536,  /* more than fit into the receive buffer */
-	DUMP_TRIES = 5,     /* a dump that another change has interrupted */
+	DUMP_TRIES = 5,     /* for a dump that a concurrent change interrupts */
 	PATIENCE_MS = 5,    /* how long the loop waits for a piece of work */
-	PAUSE_MS = 100,     /* no waiting for so long after a wait in vain: more will be slow */
-	LAST_MS = 200,      /* for a piece when the loop has ended */
+	PAUSE_MS = 100,     /* after a wait has timed out, do not wait again for this long */
+	LAST_MS = 200,      /* the wait for each work item once the loop has ended */
 };
 
 static struct {
@@ -35,10 +35,10 @@ static struct {
 	void (*settled)(bool);
 	struct aside *aside; /* while it works, the requests' socket and buffers belong to it */
 	struct rtnl_work *first, **last; /* work that waits for the thread */
-	struct rtnl_work *row;           /* work that it has now */
-	atomic_uint pieces;              /* that the thread has done */
-	bool awaited;                    /* the loop has waited for the row */
-	bool telling;                    /* the row's ended() are being called */
+	struct rtnl_work *row;           /* the batch that the thread has now */
+	atomic_uint pieces;              /* the number of work items that the thread has done */
+	bool awaited;                    /* the loop has already waited for this batch */
+	bool telling;                    /* the batch's ended() callbacks are running */
 	svip_ms hurry;                   /* until then the loop waits for no work */
 	bool leaves;                     /* there is no loop any more */
 } nl = { .ask = -1, .hear = -1 };
@@ -49,11 +49,10 @@ static _Alignas(8) char event_buf[READ_BYTES];
 static _Alignas(8) char request_buf[SVIP_ADDRESSES_MAX * RTNL_MSG_MAX];
 
 /*
- * After an overrun the kernel drops every notification, and doesn't say so again, until the queue
- * has been read empty (netlink_overrun() and netlink_rcv_wake() in net/netlink/af_netlink.c). So
- * the queue is emptied before settled() has the owner look at everything. A change after an
- * earlier look could go unnoticed. What the queue still has is older than the look, and is thrown
- * away.
+ * Passes notifications on. After an overrun the kernel silently drops all further ones until the
+ * queue has been emptied (netlink_overrun() and netlink_rcv_wake() in net/netlink/af_netlink.c). So
+ * the queue is drained before settled() makes the caller read everything again; otherwise a change
+ * after that dump could go unnoticed. The drained notifications are discarded.
  */
 static void
 on_change(struct ev_loop *loop, ev_io *w, int revents)
@@ -76,7 +75,7 @@ on_change(struct ev_loop *loop, ev_io *w, int revents)
 
 /* ---- work ---- */
 
-/* In the thread. */
+/* Runs a batch of work items, in the thread. */
 static int
 do_row(void *first)
 {
@@ -87,7 +86,10 @@ do_row(void *first)
 	return 0;
 }
 
-/* ended() can bring more work. That is done afterwards, so that all ends are told in order. */
+/*
+ * Calls the batch's ended() callbacks. Work that they queue is deferred, to keep callbacks in
+ * order.
+ */
 static void
 tell_row(void)
 {
@@ -104,7 +106,10 @@ tell_row(void)
 	nl.telling = false;
 }
 
-/* When the loop has ended, this waits for a long row, too, as long as it gets on. */
+/*
+ * Waits briefly for the current batch. After rtnl_leave() it waits as long as the batch makes
+ * progress.
+ */
 static void
 settle(void)
 {
@@ -125,8 +130,10 @@ settle(void)
 		nl.hurry = clock_ms() + PAUSE_MS;
 }
 
-/* Gives the thread all that waits: the next row may have to wait for a whole turn of the loop,
- * which is long when much moves. False: there is nothing, or the thread isn't free. */
+/*
+ * Hands all queued work to the thread as one batch, because the next chance may be a whole loop
+ * iteration away. Returns false if there is no work, or the thread is busy.
+ */
 static bool
 begin_row(void)
 {
@@ -155,7 +162,7 @@ rtnl_do_later(struct rtnl_work *w)
 	*nl.last = w;
 	nl.last = &w->next;
 	(void)begin_row();
-	if (nl.leaves) /* there is no loop to hear of it later */
+	if (nl.leaves) /* no loop will collect the result later */
 		rtnl_settle();
 }
 
@@ -198,7 +205,7 @@ rtnl_leave(void)
 	nl.awaited = false; /* also for work that the loop has given up waiting for */
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 int
 rtnl_init(
@@ -243,7 +250,7 @@ rtnl_fini(void)
 
 /* ---- queries and changes ---- */
 
-/* What is asked in one send(), and what has come of it. */
+/* The messages of one send(), and their results. */
 struct request {
 	uint32_t first; /* sequence number */
 	int n, left;    /* messages; those whose last answer hasn't come */
@@ -259,7 +266,7 @@ on_answer(void *ctx, const struct rtnl_info *info)
 {
 	struct request *r = ctx;
 
-	if (info->seq - r->first >= (uint32_t)r->n) /* an answer to one that was given up */
+	if (info->seq - r->first >= (uint32_t)r->n) /* a reply to an abandoned request */
 		return;
 	r->interrupted |= info->interrupted;
 	if (info->kind != RTNL_END) {
@@ -293,7 +300,10 @@ ask(int fd, struct request *r, size_t len)
 	return rc != 0 ? rc : -r->error;
 }
 
-/* No error counts: the kernel, too, accepts an address whose route it can't make. */
+/*
+ * Adds or removes the routes to the addresses' subnets; valid_s = 0 removes them. Errors are
+ * ignored, just as the kernel accepts an address whose route it cannot add.
+ */
 static void
 set_subnets(const struct rtnl_address *a, int n, uint32_t valid_s)
 {
@@ -409,7 +419,7 @@ rtnl_routes(struct rtnl_route_request *o, int n, bool add)
 	}
 }
 
-/* A request that can't be carried out takes the lock like any other: nobody has this address. */
+/* Deletes an address that does not exist. Even that request takes the lock. */
 int
 rtnl_wait(void *ctx)
 {
@@ -440,14 +450,14 @@ rtnl_dump(uint16_t type, void (*each)(const struct rtnl_info *))
 		if (rc != 0 || !r.interrupted)
 			return rc;
 	}
-	return -EAGAIN; /* something may be missing: nobody may take it for the truth */
+	return -EAGAIN; /* the dump may be incomplete, so it must not be used */
 }
 
 int
 rtnl_dump_on(uint16_t type, int family, int ifindex, void (*each)(const struct rtnl_info *))
 {
 	struct request r = { .first = ++nl.seq, .n = 1, .reads = READS_MAX, .each = each };
-	/* A socket of its own, for the rest of a dump would stand in the way of the next. */
+	/* Use a separate socket, because the unread rest of a dump would block the next one. */
 	int fd = netlink_open(NETLINK_ROUTE, 0, 0), on = 1, rc;
 
 	if (fd < 0)

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Two rtnetlink sockets: one for requests, answered at once (netlink.h), and one that listens to
- * changes.
+ * Two rtnetlink sockets: one for requests (netlink.h), and one for notifications.
  *
- * Whoever changes interfaces or addresses holds a lock of the kernel (RTNL), one for the whole
- * machine, and others may hold it for seconds. Most requests wait for it, dumps among them, and so
- * do the joining and leaving of groups and the end of a socket that has joined one. So a thread
- * does all of these, for the whole program, and the loop never asks for that lock.
+ * Changing interfaces or addresses takes a machine-wide kernel lock (RTNL), which other programs
+ * may hold for seconds. Most requests wait for it, including dumps. So do joining and leaving a
+ * multicast group, and closing a socket that has joined one. One worker thread therefore does all
+ * of these for the whole program, and the event loop never takes that lock.
  */
 #ifndef NET_RTNL_H
 #define NET_RTNL_H
@@ -15,8 +14,11 @@
 
 struct ev_loop;
 
-/* change(NULL, info): one notification. settled(): all that were waiting have been passed on; lost:
- * some were dropped, so look at everything. 0 or -errno. */
+/*
+ * Opens the sockets and starts the thread. change(NULL, info) is called for each notification, and
+ * settled() after each batch of them. `lost` means that some were dropped, so the caller must read
+ * everything again. Returns 0 or -errno.
+ */
 int rtnl_init(
     struct ev_loop *, void (*change)(void *, const struct rtnl_info *), void (*settled)(bool lost));
 void rtnl_fini(void);
@@ -25,7 +27,7 @@ void rtnl_fini(void);
 
 struct rtnl_work {
 	int (*work)(void *ctx); /* in the thread; see worker_do() */
-	/* in the loop, or before rtnl_do() returns; NULL: nobody wants to know */
+	/* called from the loop, or before rtnl_do() returns; may be NULL */
 	void (*ended)(void *ctx, int result);
 	void *ctx;
 	bool under_way; /* from rtnl_do() until ended() is called */
@@ -33,39 +35,44 @@ struct rtnl_work {
 	struct rtnl_work *next;
 };
 
-/* Has the work done, after all that was given before. In nearly all cases it has ended when this
- * returns. It must not be under way. */
+/*
+ * Queues the work behind all earlier work, and waits briefly for it; it has nearly always ended on
+ * return. It must not be under way already.
+ */
 void rtnl_do(struct rtnl_work *);
 
-/* The same for what isn't urgent: the loop doesn't wait for it, unless rtnl_settle() or rtnl_do()
- * makes it wait for all work. */
+/* rtnl_do_later() queues work without waiting. rtnl_settle() waits briefly for all queued work. */
 void rtnl_do_later(struct rtnl_work *);
 void rtnl_settle(void);
 
 /* Waits for all work, however long that takes. No lease is renewed meanwhile. */
 void rtnl_finish(void);
 
-/* Something for rtnl_do() is about to come: worker_wake(). */
+/* Wakes the thread ahead of an rtnl_do(); see worker_wake(). */
 void rtnl_wake(void);
 
-/* The loop has ended: work may take longer from here on. But if a piece takes too long even so,
- * the later ones aren't done. */
+/*
+ * Makes the waits longer, once the event loop has ended. If a work item takes too long even then,
+ * the later ones are not done.
+ */
 void rtnl_leave(void);
 
-/* The lock can be had now, or could a moment ago. */
+/* Returns true if the kernel's lock is free, or was a moment ago. */
 bool rtnl_free(void);
 
 /* ---- requests: only from work, or at the start, before the loop runs ---- */
 
-/* Sends n requests in one batch. 0, or -errno: the kernel's first refusal, or not all answers could
- * be had. To delete an address that isn't there is no error, and no other one ever goes with it. */
+/*
+ * Add or delete n addresses in one batch. Return 0, or -errno for the first refusal or a failed
+ * read. Deleting a missing address is no error, and a deletion never removes other addresses.
+ */
 int rtnl_set(const struct rtnl_address *, int n, uint32_t valid_s);
 int rtnl_delete(const struct rtnl_address *, int n);
 
 /*
- * The same as rtnl_set() for addresses that are there, but not as they should be. IPv4 ones are
- * made anew, behind the interface's others, with the given scope and prefix: the kernel changes
- * none of these in place. This host has each address all the time.
+ * Like rtnl_set(), for addresses that are present with the wrong attributes. IPv4 ones are
+ * re-created after the interface's others, because the kernel cannot change scope, prefix or order
+ * in place. The host never lacks an address meanwhile.
  */
 int rtnl_set_anew(const struct rtnl_address *, int n, uint32_t valid_s);
 
@@ -81,14 +88,17 @@ void rtnl_routes(struct rtnl_route_request *, int n, bool add);
 /* Waits for the lock, and changes nothing. */
 int rtnl_wait(void *);
 
-/* Asks for all addresses or links (RTM_GETADDR, RTM_GETLINK) of this network namespace: each(info)
- * for one, and each(NULL) before the first and whenever the dump has to begin again. 0 or
- * -errno. */
+/*
+ * Dumps all addresses (RTM_GETADDR) or links (RTM_GETLINK). Calls each(info) for every entry, and
+ * each(NULL) at the start and whenever the dump restarts. Returns 0 or -errno.
+ */
 int rtnl_dump(uint16_t type, void (*each)(const struct rtnl_info *));
 
-/* Asks for one family's neighbours or routes on a link (rtnl_put_dump_on()). Reads only the
- * beginning of a very long answer: a kernel that tells of all routes begins with the default ones.
- * each() may be called for others, too. Works without rtnl_init(). 0 or -errno. */
+/*
+ * Dumps one family's neighbours or routes on a link (rtnl_put_dump_on()). each() may be called for
+ * other links' entries, too. It reads only the start of a very long dump, which is where the
+ * default routes are. Works without rtnl_init(). Returns 0 or -errno.
+ */
 int rtnl_dump_on(uint16_t type, int family, int ifindex, void (*each)(const struct rtnl_info *));
 
 #endif

@@ -16,7 +16,7 @@ enum {
 static void
 set_option(int fd, int level, int name, int value)
 {
-	/* All of them only make things better: a kernel without one is no reason to fail. */
+	/* These options are all optional, so ignore a kernel that lacks one. */
 	(void)setsockopt(fd, level, name, &value, sizeof(value));
 }
 

@@ -20,7 +20,7 @@ struct tcp_probe {
 	void *ctx;
 };
 
-/* The probe must be idle, with `done` set. False: this host has no socket to spare. */
+/* Starts a probe, which must be idle and have `done` set. Returns false if there is no socket. */
 bool tcp_probe_start(struct tcp_probe *, struct ev_loop *, const struct svip_addr *, uint16_t port,
     svip_ms limit_ms);
 void tcp_probe_stop(struct tcp_probe *); /* done() is not called */
