@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Starts, wakes up, beats and stops. Must not decide anything about an instance. */
+/*
+ * The main process's startup, event loop hooks, heartbeat timer and shutdown. Must not decide
+ * anything about an instance.
+ */
 #include "daemon.h"
 
 #include <limits.h>
@@ -48,10 +51,11 @@
 #include "vip/vip.h"
 
 enum {
-	JUMP_MS = 500,       /* of the wall clock: a jump, not a correction */
-	COMPLAIN_MS = 60000, /* the same complaint at most this often */
-	/* For the last scripts, and for a kernel that won't let go. Containers are killed after
-	 * 10 s. */
+	JUMP_MS = 500,       /* a larger change of the wall clock counts as a step */
+	COMPLAIN_MS = 60000, /* minimum interval between identical log messages */
+	/*
+	 * How long a stop waits for scripts and for the kernel. Containers are killed after 10 s.
+	 */
 	STOP_LIMIT_MS = 8000,
 	CLEAR_MS = 1000, /* mostly the kernel has removed everything by then */
 };
@@ -59,7 +63,7 @@ enum {
 static ev_timer beat, watchdog, stop_limit;
 static ev_prepare before_sleep;
 static ev_check after_sleep;
-static svip_ms last_turn; /* when the loop was last seen going */
+static svip_ms last_turn; /* when the loop last ran */
 static int64_t clock_offset;
 
 /* ---- time ---- */
@@ -72,8 +76,9 @@ jumped(const char *what, long long ms)
 	    what, ms);
 }
 
-/* First of all on every wake-up, before any input is read: have we slept too long, is a lease
- * over? */
+/*
+ * Runs first at every wake-up, before any input: checks for a stall, a clock step and due leases.
+ */
 static void
 on_wake(struct ev_loop *loop, ev_check *w, int revents)
 {
@@ -109,8 +114,10 @@ on_sleep(struct ev_loop *loop, ev_prepare *w, int revents)
 	cpu_watchdog_sleeping(events_alarm());
 }
 
-/* The service manager hears that svipd is up when svipctl is answered; with the first heartbeat at
- * the latest, should the control process have trouble. */
+/*
+ * Sends READY=1 to systemd, once. That happens when the control process can answer svipctl, or at
+ * the first heartbeat if that comes sooner.
+ */
 static void
 ready(void)
 {
@@ -122,8 +129,10 @@ ready(void)
 	sdnotify_retry();
 }
 
-/* A control process has begun, and can store again. This doesn't wait for the next heartbeat: what
- * is in force has to be on the disk before svipd is started again. */
+/*
+ * Called when a control process has started and can store files. It stores the active configuration
+ * at once, because svipd may be restarted before the next heartbeat.
+ */
 static void
 on_control_started(void)
 {
@@ -149,8 +158,10 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 	vip_look_at_settings();
 }
 
-/* When svipd hangs, the service manager kills it within half the lease: the next process can still
- * take its hold over. */
+/*
+ * Pings systemd's watchdog, and limits its timeout to half a lease. If svipd hangs, it is then
+ * restarted in time to inherit its holds.
+ */
 static void
 on_watchdog(struct ev_loop *loop, ev_timer *w, int revents)
 {
@@ -163,8 +174,10 @@ on_watchdog(struct ev_loop *loop, ev_timer *w, int revents)
 
 /* ---- start ---- */
 
-/* Goes on with what this host's previous svipd held, if that lease still runs and the kernel has
- * every address as that svipd left it. */
+/*
+ * Inherits the previous svipd's hold, if its lease is still valid and all addresses are unchanged.
+ * Otherwise it starts the instance without any.
+ */
 static void
 slot_begin(struct context *d, int s)
 {
@@ -213,11 +226,11 @@ core_start(const struct settings *set)
 	for (int i = 0; i < set->n_sentinels; i++)
 		conf.entry[i] = change_entry(&set->sentinel[i]);
 	core_init(&d->core, &conf, clock_ms());
-	for (int i = 0; i < d->set->n_instances; i++) /* the slots' order */
+	for (int i = 0; i < d->set->n_instances; i++) /* in the same order as the slots */
 		core_add(&d->core, d->set->instance[i].id, clock_ms());
 }
 
-/* Beside the control socket: /run/svipd/svipd.sock has /run/svipd/svipd.holds. */
+/* Opens the lease state file next to the control socket: svipd.holds for svipd.sock. */
 static void
 holds_start(struct context *d)
 {
@@ -243,7 +256,7 @@ daemon_init(struct settings *set, const char **why)
 	char path[PATH_MAX + 16];
 	int control, rc;
 
-	d->set = set; /* says who this host is while its address is away (file_look()) */
+	d->set = set; /* lets file_look() identify this node even if its address is missing */
 	if (!config_joint_resume(&set, &before, why))
 		return false;
 	d->set = set;
@@ -252,7 +265,7 @@ daemon_init(struct settings *set, const char **why)
 		return text_refuse(why, "keys: %s", strerror(-rc));
 	if (!script_start(set->script_user, why))
 		return false;
-	realtime_init(&d->steady); /* the self-test says what couldn't be had */
+	realtime_init(&d->steady); /* the self-test reports any failure */
 	if (!priv_directory(socket, set->user, set->group_name, why) ||
 	    !priv_drop(set->user, set->group_name, true, why))
 		return false;
@@ -307,7 +320,7 @@ daemon_start(void)
 	CORE_EACH(i, &d->core)
 		slot_begin(d, i);
 	events_send(true);
-	last_turn = clock_ms(); /* the start isn't a turn of the loop */
+	last_turn = clock_ms(); /* so that startup does not count as a stall */
 	cpu_watchdog_start();
 	snapshot_nodes(ipc_server_snapshot());
 	ipc_requests_carry_out(&(struct ipc_request){ .kind = REQUEST_CHECK }, NULL);
@@ -332,13 +345,15 @@ on_stop_limit(struct ev_loop *loop, ev_timer *w, int revents)
 	static int ticks;
 	static bool told;
 
-	/* STOP is the last word that scripts hear. BACKUP comes before it, once the kernel has
-	 * removed the addresses. But STOP waits for that no longer than CLEAR_MS. */
+	/*
+	 * STOP is the last notification that scripts get. It follows BACKUP, which is sent when the
+	 * kernel has removed the addresses, but waits at most CLEAR_MS for that.
+	 */
 	if (!told && (all_clear(d) || ticks * 20 > CLEAR_MS)) {
 		told = true;
 		notify_stop();
 	}
-	/* Clients that still connect are told for a moment that nobody is here (unreachable.h). */
+	/* Also wait while late clients still get ICMP errors (unreachable.h). */
 	if (all_clear(d) && script_idle() && unreachable_idle() && translated_idle() &&
 	    steering_idle())
 		events_send(false);
@@ -400,9 +415,10 @@ daemon_leave(void)
 	ev_break(d->loop, EVBREAK_ALL);
 }
 
-/* Ends only what needs an orderly end. vip_fini() may still hear from the kernel, and the answers
- * become events. These need the core and the connections, so both are left to end with the
- * process. */
+/*
+ * Shuts down only what needs it. The core and the connections are left until the process exits,
+ * because vip_fini() may still produce events that use them.
+ */
 void
 daemon_fini(void)
 {
@@ -412,7 +428,7 @@ daemon_fini(void)
 	ipc_server_fini();
 	/* Addresses that the kernel would not remove stay fenced. */
 	vip_fini(d->phase == PHASE_LEAVING || !all_clear(d));
-	heartbeat_io_fini(); /* a successor needs the port, and begins when the pid file is free */
+	heartbeat_io_fini(); /* free the port before the pid file lets the next svipd start */
 	holds_fini();
 	control_socket_fini();
 	script_fini();

@@ -5,16 +5,19 @@
 
 #include <svip/settings.h>
 
-/* Opens everything that needs root, drops privileges, opens the rest. Owns the settings from now
- * on. False: *why says what is missing; no address has been taken. */
+/*
+ * Opens everything that needs root, drops privileges, and opens the rest. Takes ownership of the
+ * settings. Returns false and sets *why on failure; no address has been acquired then.
+ */
 bool daemon_init(struct settings *, const char **why);
 
 /* Takes over or removes what a predecessor has left in the kernel, and starts the heartbeats. */
 void daemon_start(void);
 
-/* Lets everything go, tells the peers and the scripts, and ends the loop when that is done.
- * hand_over: hands masters over first, if `handover-on-stop` is set; a second call doesn't wait for
- * that. */
+/*
+ * Releases everything, notifies the peers and the scripts, and then ends the loop. With hand_over
+ * and `handover-on-stop`, it first hands the masters over; a second call cuts that short.
+ */
 void daemon_stop(const char *cause, bool hand_over);
 
 /* Ends the loop and leaves everything in the kernel as it is, for a successor that starts at once.

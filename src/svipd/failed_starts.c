@@ -13,14 +13,16 @@
 #include "os/sdnotify.h"
 
 enum {
-	AT_ONCE_S = 3, /* a start within that time is the service manager's, not a person's */
-	/* A start that somebody requests meanwhile waits, too: for systemd one is under way. */
+	AT_ONCE_S = 3, /* a start this soon after a failure is systemd's, not an operator's */
+	/* The longest wait. A manual start meanwhile waits too, as systemd has one in progress. */
 	WAIT_MAX_S = 60,
 	MANY = 6, /* after more failures the wait is at its longest */
 };
 
-/* How many starts have failed, as the target of a symbolic link. Not a file: the folder may be
- * another user's, and opening what he has put there would be dangerous. */
+/*
+ * A symbolic link whose target is the number of failed starts. A regular file would be unsafe for
+ * root to open, because the directory may belong to another user.
+ */
 static char path[PATH_MAX];
 static int failures; /* in a row, up to this start */
 

@@ -37,7 +37,7 @@ reply(bool ok)
 	return (struct ipc_reply){ .ok = ok };
 }
 
-/* why: the reason, if the reply isn't ok. It goes into snapshot->text. */
+/* Returns the reply v. If it is not ok, `why` is copied to snapshot->text. */
 static struct ipc_reply
 said(struct ipc_reply v, const char *why, struct snapshot *snapshot)
 {
@@ -57,7 +57,10 @@ fits(const struct ipc_request *r, struct snapshot *snapshot)
 	return said((struct ipc_reply){ .ok = may, .joint = change }, why, snapshot);
 }
 
-/* One of the new keys has to be in use already: else the others would not understand this node. */
+/*
+ * Activates the keys in snapshot->text. One must already be in use, or the peers would reject this
+ * node.
+ */
 static struct ipc_reply
 use_keys(struct context *d, struct snapshot *snapshot)
 {
@@ -157,7 +160,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 			.running = !handover_ended(&snapshot->handover) };
 	case REQUEST_POLL:
 		s = core_find(&d->core, crypto_id64(r->name), 0);
-		if (s != -1) /* without this they are asked a little later */
+		if (s != -1) /* otherwise the regular poll comes a little later */
 			sentinel_poll(d->sentinels, s);
 		return reply(s != -1);
 	case REQUEST_READINESS:

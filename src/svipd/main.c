@@ -36,9 +36,9 @@
 
 enum {
 	LOOK_US = 200000,
-	RELOAD_LOOKS = 50, /* for the kernel's lock: after these a reload is refused */
+	RELOAD_LOOKS = 50, /* tries while the kernel's lock or the file system is busy */
 	FREE_LOOK_US = 20000,
-	FREE_LOOKS = 25, /* for the port of a process that was killed */
+	FREE_LOOKS = 25, /* tries while a killed process still has the port */
 };
 
 #define NOT_HERE "none of `nodes` is an address of this host yet"
@@ -67,7 +67,7 @@ usage(FILE *out)
 	    out);
 }
 
-/* The exit status: what was printed and didn't arrive is no success. */
+/* Closes stdout and returns the exit status, which is not 0 if any output was lost. */
 static int
 printed(int status)
 {
@@ -146,8 +146,7 @@ read_options(int argc, char **argv, struct daemon_options *o)
 	}
 }
 
-/* In the background the working directory is /: a name that is relative now must not mean another
- * file then. */
+/* Makes a relative path absolute, because the daemon changes its working directory to /. */
 static void
 make_absolute(const char **file)
 {
@@ -166,9 +165,10 @@ make_absolute(const char **file)
 
 /* ---- signals ---- */
 
-/* A reload may have to remove an address, which can't be done while another program changes
- * interfaces. So it waits for that, and for a stalled file system: nobody would repeat the
- * signal. */
+/*
+ * Reloads after SIGHUP. It first retries while the kernel's lock or the file system is busy,
+ * because a reload may have to remove an address, and the signal will not be repeated.
+ */
 static void
 on_reload(struct ev_loop *loop, ev_timer *w, int revents)
 {
@@ -213,8 +213,10 @@ on_signal(struct ev_loop *loop, ev_signal *w, int revents)
 	}
 }
 
-/* SIGHUP and SIGUSR1 would end svipd until it has handlers for them. Blocked, they wait, and are
- * answered after the start. */
+/*
+ * Blocks or unblocks SIGHUP and SIGUSR1. Until svipd has handlers they would kill it, so they stay
+ * pending during the start.
+ */
 static void
 hold_requests(int how)
 {
@@ -238,8 +240,10 @@ is_taken(uint16_t port, int family)
 	return fd == -EADDRINUSE;
 }
 
-/* An svipd with this configuration but another pid file has the port for heartbeats. The kernel may
- * take a moment to free the port of a process that was just killed. */
+/*
+ * Returns true if the heartbeat port is in use, as by an svipd with another pid file. It retries
+ * briefly, because the kernel needs a moment to free a killed process's port.
+ */
 static bool
 another_runs(uint16_t port)
 {
@@ -251,8 +255,10 @@ another_runs(uint16_t port)
 	return true;
 }
 
-/* Addresses and packet filter. The pid file is ours: no other one runs with it. False: something
- * stays, and the log says what. */
+/*
+ * Removes leftover addresses and nftables tables. The caller must have locked the pid file. Returns
+ * false if something remains, and logs what.
+ */
 static bool
 remove_leftovers(struct ev_loop *loop, const struct settings *set, uint64_t id)
 {
@@ -292,7 +298,7 @@ clean(struct settings *set, uint64_t id)
 	return !done;
 }
 
-/* ---- life ---- */
+/* ---- start and exit ---- */
 
 static int
 give_up(const char *why)
@@ -302,15 +308,21 @@ give_up(const char *why)
 	return 1;
 }
 
-/* Nothing is held yet. As a container's first process svipd gets no signal without a handler. */
+/*
+ * Exits on a signal before anything is held. As PID 1 of a container, svipd needs a handler for
+ * that.
+ */
 static void
 leave(int sig)
 {
 	_exit(0);
 }
 
-/* At boot this host's own address may come later than svipd. Whoever has started it needn't wait
- * for that. */
+/*
+ * Waits until this host has one of the addresses in `nodes`, which at boot may come later than
+ * svipd. It reports readiness first, so that whoever started it is not blocked. Returns the new
+ * settings.
+ */
 static struct settings *
 wait_for_address(const char *file, struct settings *set)
 {
@@ -443,8 +455,10 @@ main(int argc, char **argv)
 		rc = run(o, set);
 	} else {
 		fputs(why, stderr);
-		/* svipd -c works without a readable configuration, too. The pid file tells what in
-		 * the kernel is this svipd's, and the file's folder belongs to the user svipd. */
+		/*
+		 * svipd -c also works without a readable configuration. The pid file identifies
+		 * this svipd's leftovers, and its directory belongs to the user svipd.
+		 */
 		set = o->clean ? calloc(1, sizeof(*set)) : NULL;
 		if (set != NULL && getpwnam("svipd") != NULL)
 			strcpy(set->user, "svipd");

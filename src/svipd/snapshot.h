@@ -5,12 +5,16 @@
 
 #include "ipc/ipc.h"
 
-/* With each heartbeat: what the control process sees of the nodes without asking. */
+/*
+ * Updates the nodes' status, which the control process reads without a request. Call it with each
+ * heartbeat.
+ */
 void snapshot_nodes(struct snapshot *);
 
-/* Copies up to SNAPSHOT_AT_ONCE instances from this one on, and together with number 0 all that
- * isn't about instances. Begins at 0 anyway if instances or settings have changed since. Returns
- * the number to go on from. */
+/*
+ * Copies up to SNAPSHOT_AT_ONCE instances, starting at `from`. At 0 it also copies the node-wide
+ * state. It restarts at 0 if the instances or settings have changed. Returns the next `from`.
+ */
 int snapshot_instances(struct snapshot *, int from);
 
 #endif
