@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Addresses, host names and ports between text and struct, in one spelling each.
- * Pure: looks nothing up and must accept nothing that two readers could understand differently.
+ * Parses and formats addresses, host names and ports, each with one canonical form. Does no
+ * lookups, and must accept nothing ambiguous.
  */
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -57,7 +57,9 @@ svip_addr_loopback(const struct svip_addr *a)
 	return a->family == 4 ? a->bytes[0] == 127 : memcmp(a->bytes, one, sizeof(one)) == 0;
 }
 
-/* Digits without sign, space or leading zero, up to max. */
+/*
+ * Parses a decimal number up to max, without sign, space or leading zero. Returns false if invalid.
+ */
 static bool
 number(const char *text, long max, long *out)
 {
@@ -172,8 +174,10 @@ svip_addr_to6(const struct svip_addr *a, uint8_t out[16])
 	memcpy(out + 16 - svip_addr_len(a), a->bytes, svip_addr_len(a));
 }
 
-/* RFC 1123, 2.1, and the underscore that people use. The last label has a letter, so that
- * "10.0.0.300" is never taken for a name. */
+/*
+ * Returns true for a host name as in RFC 1123, 2.1, with underscores allowed. The last label must
+ * have a letter, so that "10.0.0.300" is not a name.
+ */
 static bool
 is_name(const char *text)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* One table of characters that are taken for others. Must not read beyond a text's NUL. */
+/* Maps look-alike Unicode characters to ASCII. Must not read beyond a text's NUL. */
 #include "charset.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Text as editors, telephones and web pages leave it: its beginning, its line ends, and the
- * characters that only look like plain ones. Pure; changes nothing that was meant as it stands.
+ * Handles what editors, phones and web pages do to text: byte-order marks, line endings, and
+ * Unicode characters that look like ASCII ones. Does no I/O.
  */
 #ifndef UTIL_CHARSET_H
 #define UTIL_CHARSET_H
@@ -10,35 +10,46 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Bytes of the byte-order mark that n bytes begin with; 0: there is none. */
+/* Returns the length of the UTF-8 byte-order mark at the start of the n bytes, or 0. */
 size_t charset_mark(const char *text, size_t n);
 
-/* NULL when n bytes are text. Else what they are, and for UTF-16 the command that converts this
- * file. */
+/*
+ * Returns NULL if the n bytes contain no NUL, or else an error, with a conversion command for
+ * UTF-16.
+ */
 const char *charset_fault(const char *file, const char *text, size_t n);
 
-/* Takes the byte-order mark away, in place, and where CR alone ends the lines makes it LF. text has
- * a NUL behind its n bytes. Returns how many are left. */
+/*
+ * Removes a byte-order mark in place, and converts CR to LF if there is no LF at all. The n bytes
+ * must be followed by a NUL. Returns the new length.
+ */
 size_t charset_text(char *text, size_t n);
 
-/* The character at `at`, which takes *len bytes. What is no UTF-8 counts as Windows-1252. */
+/*
+ * Returns the code point at `at`, and sets *len to its length. Invalid UTF-8 is read as
+ * Windows-1252.
+ */
 uint32_t charset_code(const char *at, size_t *len);
 
 /*
- * The plain character that this one is or looks like: a no-break space is a blank, a curly quote a
- * quote, a dash a hyphen. Its own first byte when there is none. '\0' for an invisible character,
- * and with *len 0 at the text's end.
+ * Returns the ASCII character that the one at `at` is or resembles, such as a space for a no-break
+ * space, and sets *len to its length. Returns '\0' for an invisible character, and also, with *len
+ * = 0, at the end of the text. For any other character it returns the first byte.
  */
 char charset_char(const char *at, size_t *len);
 
-/* True when some character only looks like a plain one, or is invisible. */
+/* Returns true if the text has an invisible character, or one that only resembles ASCII. */
 bool charset_odd(const char *text);
 
-/* Writes text for people into out, as printable ASCII: other characters by their number, <U+00A0>.
- * Returns out. */
+/*
+ * Copies text to out as printable ASCII, with other characters written like <U+00A0>. Returns out.
+ */
 const char *charset_shown(const char *text, char *out, size_t size);
 
-/* The quote to put around a text so that the configuration reads it back; '\0': no quote does. */
+/*
+ * Returns the quote character with which the configuration parser reads the text back, or '\0' if
+ * none.
+ */
 char charset_quote(const char *text);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Likeness of words, for "did you mean". Must not allocate; the table is small because words
- * are. */
+/*
+ * Spelling suggestions for "did you mean". Must not allocate.
+ */
 #include "nearest.h"
 
 #include <limits.h>
@@ -42,8 +43,10 @@ nearest_alike(const char *a, const char *b)
 {
 	size_t n = strnlen(a, WORD_MAX + 1);
 
-	/* Alike: b begins with a, of three letters or more; or they differ by one slip, in a word
-	 * of more than four letters by two. Two slips make another word of a short one. */
+	/*
+	 * Accept b if it starts with a (of three letters or more), or differs by one edit. Allow
+	 * two edits only above four letters, because they turn a short word into a different one.
+	 */
 	return (n >= 3 && strncmp(a, b, n) == 0) ||
 	       nearest_distance(a, b) <= (n <= 4 ? 1 : ALIKE_MAX);
 }

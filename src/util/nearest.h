@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Likeness of words, for "did you mean": pure, and only for short words. */
+/* Spelling suggestions for "did you mean". Pure, and only for short words. */
 #ifndef UTIL_NEAREST_H
 #define UTIL_NEAREST_H
 
 #include <stdbool.h>
 
 /*
- * How many letters have to be inserted, deleted, replaced or swapped with their neighbour to turn a
- * into b (optimal string alignment distance). INT_MAX for words of more than 31 bytes.
+ * Returns how many letters have to be inserted, deleted, replaced or swapped with their neighbour
+ * to turn a into b (optimal string alignment distance). Returns INT_MAX for words of more than 31
+ * bytes.
  */
 int nearest_distance(const char *a, const char *b);
 
-/* True when b is worth being named to somebody who wrote a. */
+/* Returns true if b is close enough to suggest to a user who wrote a. */
 bool nearest_alike(const char *a, const char *b);
 
 /* Returns the candidate if it is like the word and nearer to it than `best`; else `best` (NULL:

@@ -7,17 +7,19 @@
 
 enum { ROUTE_TABLE_MAIN = 254 };
 
-/* Reads "PREFIX|default [via IP] [dev NAME] [src IP] [metric N] [table N] [onlink]". NULL, or what
- * is wrong with the text, to follow it in a message. The family of a bare "default" is `family`. */
+/*
+ * Parses "PREFIX|default [via IP] [dev NAME] [src IP] [metric N] [table N] [onlink]". A bare
+ * "default" gets the family `family`. Returns NULL, or an error phrase to print after the text.
+ */
 const char *route_parse(const char *text, int family, struct svip_route *);
 
-/* As route_parse() reads it, by text_of(). Equal routes give equal text. */
+/* Formats a route as route_parse() reads it, with text_of(). Equal routes give equal text. */
 const char *route_text(const struct svip_route *);
 
-/* Both have the same destination in the same table. */
+/* Returns true if both routes have the same destination in the same table. */
 bool route_same_target(const struct svip_route *, const struct svip_route *);
 
-/* The place of an equal route in a list of n; -1: there is none. */
+/* Returns the index of an equal route in a list of n, or -1. */
 int route_find(const struct svip_route *, const struct svip_route *list, int n);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Writes texts into static buffers, which take turns. */
+/* Formats strings in a ring of static buffers. */
 #include "text.h"
 
 #include <inttypes.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Texts for messages, which nobody has to free. Each is valid until TEXTS more have been made. */
+/*
+ * Formats strings in static buffers, which need no freeing. Each is valid until TEXTS more are
+ * made.
+ */
 #ifndef UTIL_TEXT_H
 #define UTIL_TEXT_H
 
@@ -9,10 +12,12 @@ enum { TEXTS = 16, TEXT_MAX = 1024 };
 
 #define text_host(host) text_of("%s", svip_host_shown(host))
 #define text_addr(addr) text_of("%s", svip_addr_shown(addr)) /* without its prefix */
-/* A duration, rounded down: "1.6 s", "42 s", "12 min", "3 h 12 min", "2 d 7 h". Two numbers at
- * most: nobody reads more. Below zero: "0.0 s". */
+/*
+ * Formats a duration, rounded down: "1.6 s", "42 s", "12 min", "3 h 12 min", "2 d 7 h". A negative
+ * one gives "0.0 s".
+ */
 const char *text_age(svip_ms);
-/* Up to TEXT_MAX - 1 bytes. */
+/* Formats like printf(3), up to TEXT_MAX - 1 bytes, and returns the result. */
 const char *text_of(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Copies the text. One that does not fit ends after a whole word, with "...". size: at least 4. */
 void text_fit(char *out, size_t size, const char *text);
@@ -21,8 +26,8 @@ void text_fit(char *out, size_t size, const char *text);
 const char *text_shell(const char *word);
 
 /*
- * Says no, and why: false, and *why is the text. Every reason is such a `const char *`, which
- * nobody frees. Whoever needs one for longer than it takes to pass it on makes a copy.
+ * Sets *why to a message from text_of(), and evaluates to false. Callers never free such a message,
+ * and must copy it to keep it.
  */
 #define text_refuse(why, ...) (*(why) = text_of(__VA_ARGS__), false)
 
