@@ -112,7 +112,10 @@ mover_run(struct mover *m)
 	m->attach = m->pending[m->address];
 }
 
-/* 1, 2, 4 … 30 s, less up to a quarter: many instances share one API. */
+/*
+ * Returns the retry delay: 1, 2, 4 … 30 s, less up to 25 % of jitter, as many instances share one
+ * API.
+ */
 static svip_ms
 backoff(int count, uint32_t random)
 {
@@ -177,7 +180,7 @@ mover_done(
 	m->runs[result]++;
 	m->due = now;
 	if (result == MOVER_NOT_HERE && !m->holding)
-		result = MOVER_HERE; /* the check has worked */
+		result = MOVER_HERE; /* on a standby, "not here" means that the check worked */
 	else if (result == MOVER_NOT_HERE && m->attach)
 		result = MOVER_UNKNOWN;
 	shown = result >= m->worst;

@@ -17,10 +17,10 @@
 enum mover_state {
 	MOVER_OFF,
 	MOVER_CHECKING, /* a standby, or a resumed hold, before the first result */
-	MOVER_READY,    /* a standby whose last check has worked */
+	MOVER_READY,    /* a standby whose last check succeeded */
 	MOVER_ATTACHING,
 	MOVER_ATTACHED,
-	MOVER_ELSEWHERE, /* until an attach has repaired that */
+	MOVER_ELSEWHERE, /* the addresses are routed elsewhere, until an attach repairs that */
 	MOVER_FAILING,
 	MOVER_STATES,
 };
@@ -41,7 +41,9 @@ enum {
 	MOVER_RETRY_MAX_MS = 30000, /* retries double up to this */
 	MOVER_FATAL_MS = 60000,
 	MOVER_STANDBY_MS = 3600000,
-	/* After so many attaches in a row that the next check contradicts, none is believed. */
+	/*
+	 * If this many attaches in a row are undone by the next check, the addresses count as away.
+	 */
 	MOVER_RELAPSES = 3,
 	/* A holder gives up after so many failed rounds in a row, and no sooner than this: the
 	 * provider's brief troubles would hit the next holder as well. */
@@ -59,7 +61,7 @@ struct mover_report {
 	bool away;         /* mover_away() */
 	uint16_t epoch;    /* low bits of the hold's */
 	uint16_t request;  /* a new value asks the standbys for a check; 0: none */
-	uint16_t answered; /* the last request that a whole round has followed */
+	uint16_t answered; /* the last request for which a whole round has run */
 };
 
 uint64_t mover_report_encode(const struct mover_report *);
@@ -75,39 +77,45 @@ struct mover {
 	bool attach;    /* the run is an attach, not a check ... */
 	int address;    /* ... of this address */
 	int n_addresses;
-	bool pending[SVIP_ADDRESSES_MAX];    /* needs an attach */
-	svip_ms due;                         /* of the next run */
-	svip_ms ended;                       /* the last round */
-	svip_ms arrived;                     /* the end of this hold's first attach; 0: none yet */
-	svip_ms pause_ms;                    /* between checks; doubles after an attach */
-	int failures;                        /* rounds in a row */
-	svip_ms first_failure;               /* the end of the first of them */
-	int relapses;                        /* rounds in a row that had to repair an attach */
-	bool suspect;                        /* a peer can't reach the addresses */
-	svip_ms suspect_full;                /* when the token bucket is full again */
-	bool verified;                       /* no attach since the last round of clean checks */
-	uint16_t request, serving, answered; /* a peer's: latest, of this round, of the last one */
+	bool pending[SVIP_ADDRESSES_MAX]; /* needs an attach */
+	svip_ms due;                      /* when the next run is due */
+	svip_ms ended;                    /* when the last round ended */
+	svip_ms arrived;                  /* the end of this hold's first attach; 0: none yet */
+	svip_ms pause_ms;                 /* between checks; doubles after an attach */
+	int failures;                     /* failed rounds in a row */
+	svip_ms first_failure;            /* the end of the first of them */
+	int relapses;                     /* rounds in a row that had to repair an attach */
+	bool suspect;                     /* a peer can't reach the addresses */
+	svip_ms suspect_full;             /* when the token bucket is full again */
+	bool verified;                    /* no attach since the last round of clean checks */
+	/* A peer's requests: the latest, this round's, and the last round's. */
+	uint16_t request, serving, answered;
 	/* this round: */
 	bool begun, attached, lost;
 	enum mover_result worst;
 	uint64_t runs[MOVER_RESULTS];
 };
 
-/* Starts anew in a role; a run that is under way must be killed, and its end still reported.
- * resumed: the hold is the previous process's, so the addresses are checked first. */
+/*
+ * Restarts the state machine as holder or standby. The caller must kill a running mover, and still
+ * call mover_done() for it. `resumed` means an inherited hold, which starts with a check.
+ */
 void mover_begin(struct mover *, int n_addresses, bool holding, bool resumed, svip_ms now);
 
-/* The instance has no mover any more. The same applies to a run. */
+/* Turns the mover off. A running one must be handled as for mover_begin(). */
 void mover_stop(struct mover *, svip_ms now);
 
-/* When mover_run() is to be called; SVIP_NEVER while a run is under way. */
+/* Returns when to call mover_run(), or SVIP_NEVER while the mover is running or off. */
 svip_ms mover_due(const struct mover *);
 
-/* A run begins: m->attach and m->address say which. */
+/* Starts a run. Afterwards m->attach and m->address say what the caller must execute. */
 void mover_run(struct mover *);
 
-/* The run has ended. interval_ms: between a holder's checks. random: for jitter. True: its message
- * is the one to show; false: it was cancelled, or an earlier run of this round went worse. */
+/*
+ * Records a run's result. interval_ms is the time between a holder's checks, and `random` is for
+ * jitter. Returns true if the run's message should be shown, or false if the run was cancelled or
+ * an earlier one in this round went worse.
+ */
 bool mover_done(
     struct mover *, enum mover_result, svip_ms interval_ms, uint32_t random, svip_ms now);
 
@@ -118,11 +126,13 @@ void mover_suspect(struct mover *, svip_ms now);
 /* The holder is about to hand over: a standby checks at once. */
 void mover_request(struct mover *, uint16_t request, svip_ms now);
 
-/* This node holds, and some address is not known to have arrived. A check that merely fails does
- * not make it so. */
+/*
+ * Returns true if this node holds, and some address is not known to be routed here. A check that
+ * merely fails does not make it true.
+ */
 bool mover_away(const struct mover *);
 
-/* It is away, and further attempts on this host are unlikely to change that soon. */
+/* Returns true if mover_away() is, and further attempts on this host are unlikely to help soon. */
 bool mover_gives_up(const struct mover *);
 
 #endif
