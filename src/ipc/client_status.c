@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the nodes' findings come to: clients are served at an instance's addresses, or they aren't.
- * Must not report a fault that clients don't have. */
+/*
+ * Combines the nodes' probe results into a verdict on whether clients are served at an instance's
+ * addresses. Must not report a fault that clients do not have.
+ */
 #include "client_status.h"
 
-enum { STALE_MS = 120000 }; /* a peer's word */
+enum { STALE_MS = 120000 }; /* a peer's result is ignored after this long */
 
 static const char *const words[CLIENTS_WORDS] = { "unknown", "reachable", "refused", "no-answer",
 	"unreachable", "readonly", "loading", "maxclients", "protected-mode", "fails",

@@ -8,7 +8,7 @@
 #include <svip/settings.h>
 
 enum clients_word {
-	CLIENTS_UNKNOWN, /* not asked yet, or it can't be told */
+	CLIENTS_UNKNOWN, /* not probed yet, or the result is unknown */
 	CLIENTS_FINE,
 	CLIENTS_REFUSED,     /* nobody listens there */
 	CLIENTS_SILENT,      /* no answer to the attempt to connect */
@@ -18,7 +18,7 @@ enum clients_word {
 	CLIENTS_FULL,      /* maxclients */
 	CLIENTS_PROTECTED, /* Redis' protected mode */
 	CLIENTS_FAILS,     /* anything else: the connection broke */
-	/* served, except those who demand the virtual address in the certificate */
+	/* served, but not clients that require the virtual address in the certificate */
 	CLIENTS_CERTIFICATE,
 	CLIENTS_NO_REPLICAS, /* a master that refuses writes, as no replica follows it */
 	CLIENTS_WORDS,
@@ -30,7 +30,7 @@ const char *clients_word_text(enum clients_word); /* "refused", … */
 
 bool clients_served(enum clients_word);
 
-/* The holder's port that is probed instead of the addresses, which need not be routed; 0: none. */
+/* Returns the holder's port to probe instead of the addresses, which may not be routed; or 0. */
 static inline uint16_t
 clients_fenced_port(const struct settings *set, const struct set_instance *conf)
 {
@@ -49,7 +49,7 @@ struct clients_found {
 struct clients {
 	struct clients_found own, peer[SVIP_NODES_MAX];
 	int8_t holder; /* the node that holds, which all this is about; -1: none */
-	bool lost;     /* the history's last word: clients aren't served */
+	bool lost;     /* the last history entry says that clients are not served */
 	svip_ms next;  /* when to look again */
 };
 
@@ -57,9 +57,9 @@ struct clients {
 struct clients_verdict {
 	/* a fault that counts, else CLIENTS_FINE or CLIENTS_UNKNOWN */
 	enum clients_word word;
-	int node;      /* that says so */
+	int node;      /* the node that reports it */
 	int address;   /* index, of those of the instance */
-	int fine, bad; /* nodes */
+	int fine, bad; /* how many nodes succeed, and how many fail */
 	/* what would keep clients out if this node held; CLIENTS_FINE; CLIENTS_UNKNOWN */
 	enum clients_word here;
 	int here_address;
@@ -68,7 +68,7 @@ struct clients_verdict {
 void clients_verdict(
     const struct core *, const struct clients *, svip_ms now, struct clients_verdict *);
 
-/* A node's word, if it is young enough, and about another host than itself; else NULL. */
+/* Returns a node's result if it is recent and that node is not the holder, or else NULL. */
 const struct clients_found *clients_found_by(
     const struct core *, const struct clients *, int node, svip_ms now);
 

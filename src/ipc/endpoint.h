@@ -25,7 +25,7 @@ enum endpoint_role {
 	ENDPOINT_FOLLOWS,
 };
 
-/* How far a replica is behind, now and in the last seconds. Zeroed: never measured. */
+/* How far a replica is behind, now and in the last seconds. All zeros: never measured. */
 struct endpoint_lag {
 	bool known;
 	svip_ms synced; /* it has all that the master had then */
@@ -34,11 +34,13 @@ struct endpoint_lag {
 	} worst[ENDPOINT_RECOVER_S + 1];
 };
 
-/* The replica is found at `now` to have all that the master had at `synced`. */
+/* Records that at `now` the replica has all the data that the master had at `synced`. */
 void endpoint_lag_note(struct endpoint_lag *, svip_ms synced, svip_ms now);
 
-/* The lag at this moment, and the worst one of the last ENDPOINT_RECOVER_S seconds, this moment
- * included. Or ENDPOINT_LAG_UNKNOWN. */
+/*
+ * Return the current lag, and the worst lag of the last ENDPOINT_RECOVER_S seconds including now.
+ * Both return ENDPOINT_LAG_UNKNOWN if it was not measured.
+ */
 svip_ms endpoint_lag_ms(const struct endpoint_lag *, svip_ms now);
 svip_ms endpoint_worst_lag_ms(const struct endpoint_lag *, svip_ms now);
 
@@ -61,10 +63,16 @@ struct endpoints {
 	} entry[SVIP_INSTANCES_MAX];
 };
 
-/* By the main process, which never reads shared memory: it keeps *version, 0 at first. */
+/*
+ * Publishes an entry. The main process never reads shared memory, so it keeps *version, starting at
+ * 0.
+ */
 void endpoint_put(struct endpoints *, int index, unsigned *version, const struct endpoint *);
 
-/* 0; -ENOENT: no instance has the name; -EAGAIN: the main process stopped while it wrote. */
+/*
+ * Reads an instance's entry. Returns 0, -ENOENT for an unknown name, or -EAGAIN if the main process
+ * stalled while writing it.
+ */
 int endpoint_get(const struct endpoints *, const char *name, struct endpoint *);
 
 #endif

@@ -29,7 +29,7 @@
 
 enum {
 	SNAPSHOT_TEXT_MAX = 1 << 20, /* bytes of a text, with its NUL: a configuration fits */
-	/* instances copied for one request: the main process has other things to do */
+	/* instances copied per request, so that the main loop is not delayed */
 	SNAPSHOT_AT_ONCE = 32,
 	TICKLE_BATCH = 64,        /* tickle ACKs in one request */
 	TICKLE_ROUNDS = 5,        /* of all variants for each connection, */
@@ -85,7 +85,7 @@ struct ipc_request {
 struct ipc_reply {
 	unsigned id;
 	bool ok;
-	bool busy;    /* the kernel or the disk is: the same request may succeed in a moment */
+	bool busy;    /* the kernel or the disk is busy; a retry may succeed */
 	bool joint;   /* the old and the new configuration would both be active for a while */
 	bool running; /* a handover of the instance is under way */
 	int next;     /* `first` of the request that continues the snapshot */
@@ -93,21 +93,25 @@ struct ipc_reply {
 
 enum ipc_notification_kind {
 	NOTIFICATION_NEWS,   /* the history has grown, or the self-test has ended */
-	NOTIFICATION_STATUS, /* `status` into the log */
+	NOTIFICATION_STATUS, /* write `status` to the log */
 	NOTIFICATION_STORE,  /* store the text, as `what` says; answered by struct stored */
 };
 
 /* What is stored, beside the configuration's file. */
 enum store {
-	STORE_SENTINELS, /* FILE.sentinels: whom this node means by each entry of `sentinels` */
-	/* FILE.inforce: the configuration in force, as FILE may have been edited since. It isn't
-	 * stored while two are in force */
+	STORE_SENTINELS, /* FILE.sentinels: the Sentinel id pinned for each entry of `sentinels` */
+	/*
+	 * FILE.inforce: the active configuration, because FILE may be edited later. It is not
+	 * stored during the joint phase.
+	 */
 	STORE_INFORCE,
-	/* a change of Sentinels, nodes, lease or guard begins, to this text */
+	/*
+	 * a change of Sentinels, nodes, lease or guard starts; the text is the next configuration
+	 */
 	STORE_BEGIN,
-	STORE_SETTLE,   /* that change is over, and this text alone is in force */
-	STORE_NEXT,     /* that change goes on, to this text */
-	STORE_WITHDRAW, /* this node holds nothing, and leaves this text for FILE's */
+	STORE_SETTLE,   /* the change is over; the text is the only active configuration */
+	STORE_NEXT,     /* the change continues; the text replaces FILE.next */
+	STORE_WITHDRAW, /* this node withdraws; the text is the configuration that it leaves */
 	/* FILE.priorities: replica priorities to restore. An empty text removes the file */
 	STORE_PRIORITIES,
 };
@@ -130,7 +134,7 @@ struct snapshot_settings {
 	struct svip_addr address[SVIP_INSTANCES_MAX * SVIP_ADDRESSES_MAX];
 };
 
-/* instance: those of the settings, wherever they are. */
+/* Copies settings into a snapshot. `instance` is their array of instances. */
 static inline void
 snapshot_settings(
     struct snapshot_settings *to, const struct settings *set, const struct set_instance *instance)
@@ -177,7 +181,7 @@ struct snapshot {
 	struct heartbeat_io_counters heartbeats;
 	struct script_counts scripts;
 	int scripts_queued;
-	/* the key whose value in FILE isn't the one in force; NULL: none */
+	/* a key whose value in FILE is not the active one; NULL: none */
 	const char *file_what;
 	uint32_t file_missing; /* FILE waits until these nodes (a bit each) have it, too */
 	char disk_error[SVIP_TEXT_MAX * 2]; /* why the disk blocks a change; "": it does not */

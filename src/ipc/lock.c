@@ -17,7 +17,10 @@ lock_init(struct lock *l)
 	pthread_mutex_init(&l->mutex, &a);
 }
 
-/* What its last owner has left half done is the next one's business. */
+/*
+ * Returns true if rc means that the lock was taken. The caller must cope with a dead owner's
+ * partial work.
+ */
 static bool
 taken(struct lock *l, int rc)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A lock between the control process and its jobs, in memory that they share. A killed process
- * loses it. */
+/*
+ * A lock in memory shared by the control process and its jobs. It is freed if its owner dies.
+ */
 #ifndef IPC_LOCK_H
 #define IPC_LOCK_H
 
@@ -11,16 +12,16 @@ struct lock {
 	pthread_mutex_t mutex;
 };
 
-/* Before the first fork. */
+/* Initialises the lock. Call it before the first fork. */
 void lock_init(struct lock *);
 
-/* False: another process has it. Doesn't wait. */
+/* Takes the lock without waiting. Returns false if another process has it. */
 bool lock_try(struct lock *);
 
-/* Waits for it. */
+/* Takes the lock, waiting if necessary. */
 void lock_take(struct lock *);
 
-/* By the process that has it. */
+/* Releases the lock, which this process must have. */
 void lock_drop(struct lock *);
 
 #endif

@@ -17,11 +17,11 @@ struct mover_status {
 	} peer[SVIP_NODES_MAX];
 };
 
-/* This node's report, or a peer's if it is alive and has sent one recently; else all zero. */
+/* Returns this node's own report, or a live peer's recent one; otherwise all zeros. */
 struct mover_report mover_status_of(
     const struct core *, const struct mover_status *, int instance, int node, svip_ms now);
 
-/* The holder's mover has not brought all addresses to it yet. */
+/* Returns true if the holder's mover has not yet brought all addresses to it. */
 bool mover_status_away(const struct core *, const struct mover_status *, int instance, svip_ms now);
 
 #endif

@@ -33,7 +33,7 @@ struct node_report {
 	enum node_obstacle obstacle;
 };
 
-/* This node's own report, or a peer's if it is alive and has sent one recently; else all zero. */
+/* Returns this node's own report, or a live peer's recent one; otherwise all zeros. */
 struct node_report node_report_of(
     const struct core *, const struct slot *, int instance, int node, svip_ms now);
 

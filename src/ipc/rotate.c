@@ -17,7 +17,7 @@ rotate_find(const struct set_keys *s, const struct set_key *k)
 	return -1;
 }
 
-/* This command has made one of the two after the other. */
+/* Returns true if the set has two keys with consecutive numbers, as `key rotate` makes them. */
 static bool
 is_pair(const struct set_keys *s)
 {
@@ -25,8 +25,10 @@ is_pair(const struct set_keys *s)
 	                                   s->key[1].number + 1 == s->key[0].number);
 }
 
-/* All different keys; false: more than two. A key that was copied by hand may have lost its number
- * on one node: those of a node that has both count. */
+/*
+ * Collects the distinct keys of all nodes. Returns false if there are more than two. A manually
+ * copied key may have lost its number, so the numbers are taken from a node that has both keys.
+ */
 static bool
 collect(const struct set_keys *s, int n_nodes, struct set_keys *all)
 {

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The steps to another key: all nodes accept the new one, then all send with it, then all drop the
- * old one. Which step is next is seen in the nodes' keys alone, so any node can go on with a
- * rotation that was broken off. Also the lines in which nodes tell each other keys. Opens nothing;
- * knows no node's address.
+ * Plans the steps of a key rotation: all nodes accept the new key, then all send with it, then all
+ * drop the old one. The next step follows from the nodes' keys alone, so any node can resume an
+ * aborted rotation. Also formats and parses the key lines that nodes exchange. Does no I/O.
  */
 #ifndef IPC_ROTATE_H
 #define IPC_ROTATE_H
@@ -15,11 +14,11 @@ enum { ROTATE_MARK_LEN = 8 };
 /* All functions here take keys, or marks in their place. A mark is a hash of a key, and may be
  * shown. It stands in the first ROTATE_MARK_LEN of the key's bytes, and the others are zero. */
 
-/* The key's place in the set; -1: it isn't there. */
+/* Returns the key's index in the set, or -1. */
 int rotate_find(const struct set_keys *, const struct set_key *);
 
 enum rotate_phase {
-	ROTATE_STUCK, /* why says what somebody has to do by hand */
+	ROTATE_STUCK, /* an operator must intervene; see `why` */
 	ROTATE_ONE,   /* one key everywhere: nothing is under way */
 	ROTATE_ADD,   /* `nodes` need the new key, too */
 	ROTATE_USE,   /* `nodes` must send with it */
@@ -33,20 +32,20 @@ struct rotate_plan {
 	struct set_keys want; /* the keys that these nodes must get */
 };
 
-/* The next step, by the marks of all nodes' keys. Of two keys the higher number is the newer
- * one. */
+/*
+ * Returns the next step, given the marks of all nodes' keys. The key with the higher number is
+ * newer.
+ */
 struct rotate_plan rotate_next(const struct set_keys *, int n_nodes);
 
 /*
- * Keys or marks as the lines of a key file. Nodes send each other such lines:
+ * Keys or marks as the lines of a key file. Nodes exchange such lines in two kinds of request:
+ * - An empty request asks which keys a node has. The reply has their marks, then a public key.
+ * - Any other request has the keys that the node must use, encrypted to that public key with
+ *   crypto_box_seal().
  *
- * - An empty question asks a node which keys it has. The answer has lines with their marks, and
- *   behind them a public key.
- * - Any other question is a parcel: lines with the keys that the node is to use, encrypted to that
- *   public key by crypto_box_seal().
- *
- * Each public key serves for one parcel only. So who has recorded a parcel can't open it later,
- * even with the old key of the cluster. bytes: SVIP_KEY_LEN or ROTATE_MARK_LEN.
+ * Each public key is used only once, so a recorded request cannot be decrypted later, even with the
+ * cluster's old key. Below, `bytes` is SVIP_KEY_LEN or ROTATE_MARK_LEN.
  */
 enum { ROTATE_TEXT_MAX = SET_KEYS_MAX * (2 * SVIP_KEY_LEN + 32) };
 /* Returns the text's length, without the NUL. */

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Counts what the Sentinels say. Must not be used to decide anything. */
+/*
+ * Counts the Sentinels' reports for each master. The result need not be a majority, so a caller
+ * that acts on it must check the count.
+ */
 #include "tally.h"
 
 #include <string.h>

@@ -19,8 +19,10 @@ struct track_status {
 	int streak;    /* runs in a row that contradict the verdict */
 };
 
-/* Counts a run. It takes `fall` failures in a row to fail, and then `rise` passes to be ok again.
- * True: the verdict has changed. */
+/*
+ * Counts a run. It takes `fall` failures in a row to fail, and then `rise` passes to be ok again.
+ * Returns true if the verdict has changed.
+ */
 bool track_status_count(struct track_status *, bool passed, int fall, int rise, svip_ms now);
 
 const char *track_status_word(enum track_verdict);
