@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A heartbeat as a struct: what one node says to all others, and the codec's contract.
- * Byte layout: doc/PROTOCOL.md. One datagram is complete in itself.
+ * The heartbeat, which each node sends to all others, and its codec. doc/PROTOCOL.md has the byte
+ * layout. Each datagram is self-contained.
  */
 #ifndef SVIP_HEARTBEAT_H
 #define SVIP_HEARTBEAT_H
@@ -44,20 +44,26 @@ struct hb_instance {
 	uint64_t yield_id;    /* 0: none */
 };
 
-/* One more thing to say to peers that know its key (not 0). Two words travel as an instance with an
- * id that nobody has, so that svipd 0.1.0 skips it. */
+/*
+ * An extension field, for peers that know its key (not 0). Two of them are encoded as one instance
+ * with an unused id, so that svipd 0.1.0 skips them.
+ */
 struct hb_word {
 	uint64_t key, value;
 };
 
-/* An instance may have a second record right behind its first, for consent (src/core/consent.c).
- * Its id is the instance's XOR this: nobody has that, so 0.1.0 skips it. claim_id is the sender's
- * question, claim_epoch that of its failover, state 1 when only a holder hasn't granted it;
- * yield_id is the question that the sender has granted. */
+/*
+ * An instance's record may be followed by a second one, for consent (src/core/consent.c). Its id is
+ * the instance's XOR this value, which is unknown to 0.1.0 and so skipped. claim_id is the sender's
+ * request, and claim_epoch the epoch of its failover. state is 1 if only a holder has not granted
+ * it. yield_id is the request that the sender has granted.
+ */
 #define HB_CONSENT 0x7376697061736b73u /* "svipasks" */
 
-/* The same for a request to keep the addresses, which 0.2.0 must skip, too. claim_epoch is the one
- * at which the sender was named last; state 1: yield_id is refused, not granted. */
+/*
+ * The same for a request to keep the addresses, which 0.2.0 must skip, too. claim_epoch is the
+ * epoch at which the sender was last named. state 1 means that yield_id is refused, not granted.
+ */
 #define HB_KEEP 0x737669706b656570u /* "svipkeep" */
 
 /* The key of core_file()'s word. Other keys stand for an entry of `sentinels` or an instance. */
@@ -80,7 +86,7 @@ struct heartbeat {
 	uint8_t digest_next[SVIP_DIGEST_LEN];
 	bool maintenance;
 	bool observe; /* the sender touches nothing */
-	bool leaving; /* clean stop: it holds nothing and says goodbye */
+	bool leaving; /* the sender is stopping cleanly */
 	int n_echoes;
 	struct hb_echo echo[HB_ECHOES_MAX];
 	int n_instances;
@@ -89,24 +95,30 @@ struct heartbeat {
 	struct hb_word word[HB_WORDS_MAX];
 };
 
-/* How many instances fit beside n_echoes echoes in one datagram: 1 to HB_INSTANCES_MAX; two words
- * take the place of one. The echoes must be of SVIP_NODES_MAX nodes at most, and those of one node
- * stand together. */
+/*
+ * Returns how many instances fit into a datagram beside n_echoes echoes: 1 to HB_INSTANCES_MAX. Two
+ * extension fields take the room of one instance. The echoes must be for at most SVIP_NODES_MAX
+ * nodes, and grouped by node.
+ */
 int hb_instances_fit(int n_echoes, bool joint);
 
-/* Adds a word. False: there is no room for it. */
+/* Adds an extension field. Returns false if there is no room. */
 bool hb_say(struct heartbeat *, uint64_t key, uint64_t value);
 
 /* Writes the datagram without its tag; key_id goes into the header. Returns its length in bytes
  * (the tag's HB_TAG_LEN bytes follow there), or 0 when it does not fit into size. */
 size_t hb_encode(const struct heartbeat *, uint8_t key_id, uint8_t *out, size_t size);
 
-/* Reads a datagram whose tag has been verified and cut off. False: *why says what is wrong with it
- * (a constant string). In version 1 nothing may follow the last instance. */
+/*
+ * Decodes a datagram whose tag has been verified and removed. In version 1 nothing may follow the
+ * last instance. Returns false and sets *why to a constant string if it is invalid.
+ */
 bool hb_decode(const uint8_t *in, size_t len, struct heartbeat *, const char **why);
 
-/* Looks at the first bytes only: magic, version, cluster. False: not for us, *why says so. Needs no
- * key. */
+/*
+ * Checks only the magic, version and cluster, which needs no key. Returns false and sets *why if
+ * one is wrong.
+ */
 bool hb_peek(const uint8_t *in, size_t len, uint64_t cluster, const char **why);
 
 #endif

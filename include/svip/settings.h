@@ -26,9 +26,10 @@ struct set_tls {
 	char ca_file[SET_PATH_MAX];   /* empty: no TLS, and nothing below */
 	char cert_file[SET_PATH_MAX]; /* empty: no certificate of its own, and no key */
 	char key_file[SET_PATH_MAX];
-	char server_name[SVIP_NAME_MAX]; /* in their certificates; empty: the host that is asked */
+	/* Expected in the servers' certificates; empty: the host's name. */
+	char server_name[SVIP_NAME_MAX];
 	enum set_tls_with with;
-	struct ssl_ctx_st *files; /* their content; owned. NULL: not looked at */
+	struct ssl_ctx_st *files; /* those files, loaded; owned. NULL: not read */
 };
 
 struct set_auth {
@@ -38,7 +39,7 @@ struct set_auth {
 	struct ssl_ctx_st *tls;        /* of struct set_tls, which owns it; NULL: without TLS */
 };
 
-/* Announcements after taking: offsets from the take, then a refresh for ever. */
+/* When to announce after acquiring: at these offsets, and then at a regular interval. */
 struct set_arp {
 	int n_steps;
 	svip_ms step_ms[SET_ARP_STEPS_MAX]; /* ascending, the first is 0 */
@@ -68,7 +69,7 @@ struct set_instance {
 	struct svip_host announce;
 	/* the block's own login, complete; without a file: see set_redis_auth() */
 	struct set_auth redis_auth;
-	/* lets go when another host uses an address: the block's own, else the file's */
+	/* release if another host uses an address; the block's setting, else the file's */
 	bool yield_on_conflict;
 	/* resets clients' connections before the addresses go: the block's own, else the file's */
 	bool reset_connections;
@@ -77,11 +78,13 @@ struct set_instance {
 	struct set_scripts scripts; /* the block's own, else the file's */
 	char mover[SET_PATH_MAX];   /* the same; empty: none */
 	char track_script[SET_PATH_MAX]; /* likewise */
-	bool kept;                       /* the addresses are those of digest_kept, too */
+	bool kept; /* the addresses are unchanged from the configuration of digest_kept */
 };
 
-/* `nodes` tell whose a Redis is. Where `redis` or `announce` is set each node knows only its
- * own. */
+/*
+ * Returns true if `nodes` shows which node a Redis address belongs to. With `redis` or `announce`,
+ * each node can identify only its own.
+ */
 static inline bool
 set_nodes_tell(const struct set_instance *in)
 {
@@ -138,14 +141,14 @@ struct settings {
 	svip_ms heartbeat_ms;
 	enum set_loss on_quorum_loss;
 	bool observe;
-	bool client_check;    /* asks the virtual addresses as clients do */
+	bool client_check;    /* probe the virtual addresses as a client would */
 	uint16_t client_port; /* at this port; 0: at that of the master */
 
 	bool multicast;
 	struct svip_addr group;
 	uint16_t port;          /* heartbeats by UDP, the nodes' channel by TCP */
-	bool take_at_promotion; /* before a majority names this node, if all others agree */
-	bool hold_writes;       /* at the local Redis, while a failover of it runs */
+	bool take_at_promotion; /* acquire before a majority confirms, if all peers consent */
+	bool hold_writes;       /* pause writes on the local Redis during its failover */
 	bool handover_on_stop;
 	svip_ms expedite_ms; /* a hold ends if Redis refuses connections for so long; 0: never */
 	bool auto_failover;  /* requests a failover when the VIP is not served */
@@ -166,31 +169,36 @@ struct settings {
 	char script_user[SVIP_NAME_MAX];
 	char user[SVIP_NAME_MAX];
 	char group_name[SVIP_NAME_MAX];
-	/* the numbers of user, group and script_user, and the three as the file names them; empty:
-	 * this host wasn't asked */
+	/*
+	 * The numeric ids of user, group and script_user. `asked` has the three names from the
+	 * file, and is empty if they were not looked up on this host.
+	 */
 	struct set_ids {
 		unsigned user, group, script;
 		char asked[3 * SVIP_NAME_MAX];
 	} ids;
 	enum set_loglevel log_level;
-	/* where they are read over HTTP, a numeric address; port 0: nowhere */
+	/* the numeric address of the HTTP listener; port 0: none */
 	struct svip_host metrics;
 
 	uint64_t serial; /* of the file's first line: wire/conf_header.h */
 	bool edited;     /* the file has been edited since that line was written */
-	/* nodes that may be missing while this comes into force; from the same line */
+	/* nodes declared absent for this change (--absent-ok); also from the first line */
 	int n_absent;
 	struct svip_addr absent[SVIP_NODES_MAX];
 	uint8_t digest_safety[SVIP_DIGEST_LEN];
 	uint8_t digest_all[SVIP_DIGEST_LEN];
-	uint8_t digest_kept[SVIP_DIGEST_LEN]; /* at a start: digest_safety of what was in force */
+	/* At startup: digest_safety of the previously active configuration. */
+	uint8_t digest_kept[SVIP_DIGEST_LEN];
 
 	int n_instances;
 	struct set_instance *instance; /* in the order of the file; owned, see settings_free */
 	struct svip_addr *address;     /* of all instances; owned, too */
 };
 
-/* The port of a proxy that serves the instance's clients; 0: they connect to Redis. */
+/*
+ * Returns the port of the proxy that serves the instance's clients, or 0 if they connect to Redis.
+ */
 static inline uint16_t
 set_client_port(const struct settings *set, const struct set_instance *in)
 {
