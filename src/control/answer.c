@@ -22,8 +22,10 @@
 
 enum { HANDOVER_MOST_S = 60 };
 
-/* A command has either tell, which answers from a report (NAME is an instance), or act, which does
- * all by itself. */
+/*
+ * A command has either tell(), which answers from a report, or act(), which does all the work
+ * itself.
+ */
 struct command {
 	struct ctl_usage usage; /* must be first: see command_of() */
 	json_t *(*tell)(const struct report *);
@@ -39,7 +41,7 @@ no_main_process(void)
 	    "failed", "svipd's main process does not answer: it is stopped or overloaded");
 }
 
-/* Sends a request. Answers `done`, or the main process's reason why not. */
+/* Sends a request to the main process. Returns the reply `done`, or an error with its reason. */
 static char *
 pass_on(struct ipc_request o, const char *error, const char *done)
 {
@@ -134,7 +136,7 @@ tell_handover(const struct ctl_request *r)
 
 	if (!v.ok)
 		return report_error("bad-request", "there has been no handover of this instance");
-	/* Its success must not pass for that of a handover that has failed just before. */
+	/* An automatic failover's success must not be reported as that of a failed handover. */
 	if (h->opt.kind == HANDOVER_AUTO)
 		return report_text(json_pack("{s:s, s:b, s:b, s:s, s:s, s:s}", "name", r->name,
 		    "running", 0, "ok", 0, "error", "handover-failed", "message", replaced, "next",
@@ -187,9 +189,10 @@ handover_any(const struct ctl_request *r)
 	return node != -1 ? forward_begin(report, r, node) : handover(r);
 }
 
-/* The first request starts a measurement; those with `progress` continue it. */
-/* wait-ready must not contradict status. With many instances the periodic check takes too long to
- * wait for it. */
+/*
+ * Returns why the periodic readiness check has no result yet, or NULL, so that wait-ready does not
+ * contradict status. With many instances that check takes too long, so it returns NULL.
+ */
 static const char *
 unmeasured(const char *name)
 {
@@ -245,7 +248,7 @@ check(const struct ctl_request *r)
 	const struct report *report;
 	struct json_t *diff;
 
-	if (r->n_args > 0) { /* `again` begins a test; without it one asks how far that is */
+	if (r->n_args > 0) { /* `again` starts a test; without it this only polls */
 		(void)ipc_client_try(&(struct ipc_request){ .kind = REQUEST_CHECK }, NULL, NULL);
 		inquiry_begin(INQUIRY_DIFF, ~(1u << ipc_client_settings()->self), "all");
 	}
@@ -340,7 +343,7 @@ command_of(const struct ctl_request *r)
 	return (const struct command *)r->usage;
 }
 
-/* The history still has names that are no longer configured. */
+/* Returns true if the history mentions this instance, which may no longer be configured. */
 static bool
 was_here(const struct history *h, const char *name)
 {
@@ -385,7 +388,7 @@ answer(struct ctl_server_caller *who, const char *line)
 	report = ipc_client_report(r.name);
 	if (report == NULL)
 		return no_main_process();
-	if (command_of(&r)->stream) /* from now on: `history` has what was before */
+	if (command_of(&r)->stream) /* only new events; `history` has the old */
 		who->events = report->history->number + 1;
 	return answer_report(&r, report);
 }

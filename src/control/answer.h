@@ -12,7 +12,7 @@ struct report;
 char *answer(struct ctl_server_caller *, const char *line);
 char *answer_event(uint64_t *at);
 
-/* All commands, as ctl_request_parse() wants them. */
+/* Returns command number i for ctl_request_parse(), or NULL after the last. */
 const struct ctl_usage *answer_commands(int i);
 
 /* Answers a question from this report: one line of JSON, to be freed. */

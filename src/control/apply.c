@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * One node's part in a change of the configuration: begun here, asked for by a peer, or caught up
- * with. Must never let a node take what not all have agreed to, and never wait for another node
- * while it has files_lock().
+ * One node's part in `config apply`: starting it, answering a peer, or catching up. Must never
+ * commit a text that not all nodes have agreed to, or wait for another node under files_lock().
  */
 #include "apply.h"
 
@@ -69,8 +68,10 @@ say(const char **why, enum apply_verdict verdict, const char *text)
 	return verdict;
 }
 
-/* What is wrong when a node is heard here that the text's first line calls absent; NULL: none
- * is. */
+/*
+ * Returns an error if heartbeats arrive from a node that the text's first line declares absent,
+ * else NULL.
+ */
 static const char *
 heard_though_absent(const struct settings *set, struct conf_header *v)
 {
@@ -95,7 +96,7 @@ discard(struct apply *a, const char **why)
 	return files_discard(why) ? APPLY_DONE : APPLY_REFUSES;
 }
 
-/* The svipd that staged the text here was restarted since, and knows nothing of it. */
+/* Returns true if the svipd that staged the text has restarted since, and so has forgotten it. */
 static bool
 is_orphan(const struct apply_staged *s, const struct settings *set)
 {
@@ -105,7 +106,7 @@ is_orphan(const struct apply_staged *s, const struct settings *set)
 	       now != s->successor;
 }
 
-/* What is staged needn't wait for a decision any more. */
+/* Returns true if a text is staged, but no commit for it is expected any more. */
 static bool
 is_over(const struct apply *a, const struct settings *set)
 {
@@ -153,7 +154,9 @@ stage(struct apply *a, const struct settings *set, const struct svip_addr *by, c
 	conf_header_read(text, len, &v);
 	again = s->taken && svip_addr_same(by, &s->by);
 	heard = fetched ? NULL : heard_though_absent(set, &v);
-	/* A change that was begun here, but isn't staged here yet, doesn't hinder another one. */
+	/*
+	 * An apply that started here but has not staged anything here yet does not block another.
+	 */
 	if (!again && (s->taken || (is_running(a) && a->decided)))
 		return say(why, APPLY_BUSY, "another change is under way there");
 	if (v.serial == 0 || v.edited)
@@ -184,7 +187,7 @@ stage(struct apply *a, const struct settings *set, const struct svip_addr *by, c
 	return APPLY_REFUSES;
 }
 
-/* What is staged takes FILE's place, and the main process takes it over. */
+/* Replaces FILE with the staged text, and has the main process load it. */
 static enum apply_verdict
 commit(struct apply *a, const struct settings *set, const char **why)
 {
@@ -245,7 +248,7 @@ apply_asked(struct apply *a, const struct settings *set, int node, enum channel_
 
 /* ---- this node applies ---- */
 
-/* All nodes have said this, but for those that may be missing. */
+/* Returns true if all nodes have this verdict, except those that may be absent. */
 static bool
 unanimous(const struct apply *a, enum apply_verdict verdict)
 {
@@ -259,7 +262,7 @@ unanimous(const struct apply *a, enum apply_verdict verdict)
 static void
 note(struct apply_result *r, enum apply_verdict verdict, const char *report)
 {
-	if (verdict != APPLY_DONE) /* keeps its remarks from when it agreed */
+	if (verdict != APPLY_DONE) /* DONE keeps the warnings from staging */
 		snprintf(r->report, sizeof(r->report), "%s", report);
 	r->verdict = verdict;
 }
@@ -278,14 +281,16 @@ ask(struct apply *a, const struct settings *set, struct apply_result *r, enum ch
 	else
 		channel_client_node(set, node, kind, body, len, &answer);
 	verdict = answer.len > 0 ? (enum apply_verdict)answer.body[0] : APPLY_UNREACHABLE;
-	if (verdict > APPLY_DONE) /* by another version of svipd */
+	if (verdict > APPLY_DONE) /* an unknown verdict, from another version */
 		verdict = APPLY_REFUSES;
 	if (kind != CHANNEL_DISCARD)
 		note(r, verdict, answer.len > 0 ? (char *)answer.body + 1 : answer.why);
 	answer_free(&answer);
 }
 
-/* The verdict on a node that isn't heard; APPLY_NOT_ASKED: it is heard. */
+/*
+ * Returns APPLY_ABSENT or APPLY_UNREACHABLE for a silent node, and APPLY_NOT_ASKED for a live one.
+ */
 static enum apply_verdict
 missing(const struct apply *a, const struct settings *set, const struct svip_addr *node)
 {
@@ -295,9 +300,11 @@ missing(const struct apply *a, const struct settings *set, const struct svip_add
 	                                                          : APPLY_UNREACHABLE;
 }
 
-/* The new text's first line names the text that it replaces, so that a node that is away now can
- * follow later. But FILE was edited in place here, and has the new text already. So another node's
- * FILE tells what is replaced. */
+/*
+ * Sets *v to the header of a peer's FILE that differs from it, if there is one. The new first line
+ * must name the text that it replaces, so that an absent node can follow later. If FILE was edited
+ * in place here, only the peers still have that text.
+ */
 static void
 ask_replaced(const struct settings *set, struct conf_header *v)
 {
@@ -319,8 +326,10 @@ ask_replaced(const struct settings *set, struct conf_header *v)
 	}
 }
 
-/* The text with its new first line; to be freed. NULL: this node's file can't be read, or there is
- * no memory. */
+/*
+ * Returns the text with a new first line, which the caller frees. Returns NULL if this node's file
+ * is unreadable, or if out of memory.
+ */
 static char *
 make_text(const struct apply *a, const struct settings *set, const char *text, size_t *len)
 {
@@ -417,10 +426,12 @@ apply_run(struct apply *a, const struct settings *set, const char *text, size_t 
 	a->phase = unanimous(a, APPLY_DONE) ? APPLY_FINE : APPLY_FAILED;
 }
 
-/* ---- this node is late ---- */
+/* ---- catching up ---- */
 
-/* The node to fetch from; this one: there is none, or not now. Of several with the same serial
- * another one each time: the file of one may have been edited, or its port be shut. */
+/*
+ * Returns the peer with the highest serial, or this node if there is nothing to fetch now. It
+ * rotates among equal peers, because one may have an edited file or a blocked port.
+ */
 static int
 latest(const struct apply *a, const struct settings *set)
 {
@@ -443,7 +454,10 @@ apply_watch(struct apply *a, const struct settings *set)
 {
 	bool seen = false;
 
-	/* Others' heartbeats may come before the request to commit: note since when. */
+	/*
+	 * A peer's new serial may arrive before the request to commit, so note when it was first
+	 * seen.
+	 */
 	for (int i = 0; i < set->n_nodes; i++)
 		seen |= i != set->self && ipc_client_node(i).heard &&
 		        ipc_client_node(i).serial >= a->staged.serial;
@@ -484,7 +498,7 @@ take(struct apply *a, const struct settings *set, const char *text, size_t len)
 		verdict = commit(a, set, &why);
 	if (verdict == APPLY_DONE)
 		log_notice("configuration %" PRIu64 " was fetched from a peer", v.serial);
-	else if (v.serial != a->odd_serial) /* it is tried again and again */
+	else if (v.serial != a->odd_serial) /* log only once, as it is retried */
 		log_notice("configuration %" PRIu64 " of a peer: %s", v.serial, why);
 	a->odd_serial = verdict == APPLY_REFUSES ? v.serial : 0;
 	if (verdict == APPLY_REFUSES && a->staged.taken)

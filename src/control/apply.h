@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * One configuration for all nodes, from any of them: all take it, or none.
+ * `svipctl config apply`: distributes a configuration from any node to all, or to none.
  *
  * The applying node stages the text on every node, itself included, in the order of their
- * addresses: each checks it, and keeps it beside its own file. Of two that apply at once the first
- * node in that order accepts only one. When all have agreed, the applying node puts the text in the
- * place of its own file: this one rename(2) is the decision. Then it tells the others, who would
- * find out anyway: each node sees its peers' serials in their heartbeats, and fetches a later text
- * that follows its own (conf_header.h). A staged text is dropped when no decision comes for a
- * while, or when the svipd that staged it has been restarted. So after a crash all end up with the
- * old text, if it came before the decision, or all with the new one.
+ * addresses. Each node validates it and stores it as FILE.new. If two nodes apply at once, the
+ * first node in that order accepts only one text. When all have agreed, the applying node replaces
+ * its own file. That one rename(2) is the decision. It then tells the others to commit. They would
+ * also find out by themselves: a node that sees a higher serial in a heartbeat fetches that text,
+ * if it is a successor of its own (conf_header.h).
  *
- * What waits runs in a process of its own: it waits for the disk with files_lock(), and for other
- * nodes without.
+ * A staged text is dropped if no decision comes in time, or if the svipd that staged it restarts.
+ * So after a crash before the decision all nodes keep the old text, and after a later one all get
+ * the new text.
+ *
+ * Whatever blocks runs in a job. A job holds files_lock() while it waits for the disk, but never
+ * while it waits for another node.
  */
 #ifndef CONTROL_APPLY_H
 #define CONTROL_APPLY_H
@@ -22,16 +24,19 @@
 #include "wire/ctl_request.h"
 
 enum {
-	APPLY_STAGED_MS = 30000,  /* how long a staged text waits for the decision */
-	APPLY_DECIDED_MS = 2000,  /* how long it still waits once others have that text */
-	APPLY_LIMIT_MS = 20000,   /* by then all nodes must have been asked to agree */
-	APPLY_RETRY_MS = 5000,    /* between two tries to catch up */
-	APPLY_ABSENT_STEP = 1000, /* serials to skip: an absent node can't use up so many alone */
-	APPLY_REPORT_MAX = 8192,  /* bytes of what a node says, with the NUL */
+	APPLY_STAGED_MS = 30000, /* how long a staged text waits for the decision */
+	APPLY_DECIDED_MS = 2000, /* how long it still waits once others have that text */
+	APPLY_LIMIT_MS = 20000,  /* by then all nodes must have been asked to agree */
+	APPLY_RETRY_MS = 5000,   /* between two tries to catch up */
+	/* Serials skipped if a node is absent, so that it cannot catch up with its own changes. */
+	APPLY_ABSENT_STEP = 1000,
+	APPLY_REPORT_MAX = 8192, /* bytes of what a node says, with the NUL */
 };
 
-/* The first byte of each answer, so these numbers stay. A text follows: the reason, remarks, or the
- * file that was fetched. */
+/*
+ * The first byte of each reply, so these numbers must not change. It is followed by a text: the
+ * reason, warnings, or the fetched file.
+ */
 enum apply_verdict {
 	APPLY_NOT_ASKED,
 	APPLY_AGREES,
@@ -55,8 +60,10 @@ struct apply {
 		bool taken;          /* something is staged, or may be */
 		bool change;         /* of Sentinels, nodes, lease or guards */
 		struct svip_addr by; /* the node that staged it; family 0: fetched by this one */
-		/* That node's svipd is one of these two processes: if it had just been restarted,
-		 * this node may still have known the one before. 0: none. */
+		/*
+		 * The process of that node that staged it is one of these two, because this node
+		 * may not have noticed its restart yet. 0: none.
+		 */
 		uint64_t incarnation, successor;
 		uint64_t serial;
 		uint8_t digest[CONF_HEADER_DIGEST_LEN];
@@ -83,35 +90,48 @@ struct apply {
 	uint64_t odd_serial; /* of a peer's text that can't be taken: logged already */
 };
 
-/* To be called once. This node is busy until the first apply_catch_up(): a former svipd may have
- * left something staged. */
+/*
+ * Initialises the state, once. The node counts as busy until the first apply_catch_up(), because a
+ * previous svipd may have left a staged text.
+ */
 void apply_init(struct apply *, const struct settings *);
 
 /* ---- in the control process itself: these don't wait ---- */
 
-/* An operator applies. NULL: apply_run() must follow in another process; else why not. absent:
- * nodes that may be missing. */
+/*
+ * Starts an apply. `absent` lists the nodes that may be missing. Returns an error message, or NULL;
+ * apply_run() must then follow in a job.
+ */
 const char *apply_begin(
     struct apply *, const struct settings *, int n_absent, const char absent[][CTL_ARG_MAX]);
-/* To be called when that process has ended in any way, and at the start of the control process.
- * apply_catch_up() cleans up after it. Status 0: it has told its end itself, and the next may have
- * begun since. */
+/*
+ * Marks the apply as died if its job did; apply_catch_up() then cleans up. Call it when the job
+ * ends, and when the control process starts. Status 0 changes nothing: the job has recorded its own
+ * result.
+ */
 void apply_ended(void *apply, int status);
 
-/* Twice a second: notes what heartbeats say of a staged text. True: apply_catch_up() has something
- * to do. Only one apply_catch_up() may run at a time. */
+/*
+ * Checks the peers' serials; call it twice a second. Returns true if apply_catch_up() has work to
+ * do. Only one apply_catch_up() may run at a time.
+ */
 bool apply_watch(struct apply *, const struct settings *);
 
-/* Nothing is staged here, and nothing is being applied from here. Stays true only under
- * files_lock(). */
+/*
+ * Returns true if nothing is staged here or being applied from here. Stable only under
+ * files_lock().
+ */
 bool apply_idle(const struct apply *);
 
-/* How far it is, for svipctl. */
+/* Returns the progress of the apply, for svipctl. */
 struct json_t *apply_json(const struct apply *, const struct settings *);
 
 /* ---- in processes of their own, with the settings in force ---- */
 
-/* The text may have a version's line. The result is in struct apply. */
+/*
+ * Applies the text to all nodes, replacing any serial line in it. Leaves the result in struct
+ * apply.
+ */
 void apply_run(struct apply *, const struct settings *, const char *text, size_t len);
 
 /* Answers a node, this one or a peer, that asks to stage, commit, discard or fetch. The answer must

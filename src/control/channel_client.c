@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Calls another node, or this one's control process. Must not understand what is asked. */
+/* Sends requests to another node, or to this one's control process. Must not interpret them. */
 #include "channel_client.h"
 
 #include <assert.h>
@@ -16,7 +16,7 @@
 #include "net/tcp.h"
 
 enum {
-	CALL_ID = 1, /* one call a connection: nothing to tell apart */
+	CALL_ID = 1, /* constant, as each connection has one request */
 	OWN_S = 8,
 };
 
@@ -32,8 +32,9 @@ answer_free(struct answer *a)
 /* Notes why there is no answer. Always false. */
 #define fail(a, ...) (snprintf((a)->why, sizeof((a)->why), __VA_ARGS__), false)
 
-/* The same when reading or writing has failed. closed: what it means when the other end has closed
- * the connection. */
+/*
+ * Like fail(), after a read or write has failed. `closed` is the message for a closed connection.
+ */
 static bool
 fail_at(struct answer *a, const struct channel_io *t, const char *closed)
 {
@@ -83,7 +84,7 @@ meet(struct channel_io *t, const struct settings *set, int node, struct answer *
 	return channel_io_keys(t, 0, opening.key_id) || fail(a, "there is no key");
 }
 
-/* Says opening and question, and reads the answer. */
+/* Sends the opening and the request, and reads the reply. Returns false on failure. */
 static bool
 ask(struct channel_io *t, const struct channel_head *question, const void *body, struct answer *a)
 {

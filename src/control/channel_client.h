@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Asks other nodes over the peers' channel (doc/PROTOCOL.md), or this node's own control process,
- * and waits for what they say: for processes that may wait. One call is one connection. What is
- * asked and answered is the caller's business.
+ * Sends a request to another node over the peer channel (doc/PROTOCOL.md), or to this node's
+ * control process, and blocks for the reply. Each request uses one connection.
  */
 #ifndef CONTROL_CHANNEL_CLIENT_H
 #define CONTROL_CHANNEL_CLIENT_H
@@ -22,15 +21,16 @@ struct answer {
 void answer_free(struct answer *);
 
 /*
- * Asks nodes[node], another node, with the first key of crypto_init(). The body has up to
- * CHANNEL_BODY_MAX bytes. Takes some 12 s at most.
+ * Sends a request to the peer nodes[node], with the first key of crypto_init(). The body may have
+ * up to CHANNEL_BODY_MAX bytes. Blocks for about 12 s at most.
  */
 void channel_client_node(const struct settings *, int node, enum channel_kind, const void *body,
     size_t len, struct answer *);
 
 /*
- * Asks this node's control process, as svipctl does: a job has only an old copy of what that knows.
- * The answer is JSON. channel_client_init() comes before the first job; the path isn't copied.
+ * channel_client_own() sends a command to this node's control process as svipctl does, because a
+ * job's own copy of the state is old. The reply is JSON. Call channel_client_init() before the
+ * first job; it does not copy the path.
  */
 void channel_client_init(const char *path);
 void channel_client_own(const char *line, struct answer *);

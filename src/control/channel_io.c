@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reads, writes and seals on the peers' channel. Must not wait longer than the talk's limit. */
+/* Reads, writes and encrypts on the peer channel. Must not block beyond the deadline. */
 #include "channel_io.h"
 
 #include <errno.h>
@@ -22,7 +22,7 @@ channel_io_limit(struct channel_io *t, svip_ms limit_ms)
 	t->until = clock_ms() + limit_ms;
 }
 
-/* Always false. */
+/* Records the error, and returns false. */
 static bool
 fail(struct channel_io *t, int error)
 {
@@ -44,7 +44,7 @@ channel_io_wait(struct channel_io *t, short events)
 	return n > 0 || fail(t, n == 0 ? ETIMEDOUT : errno);
 }
 
-/* After recv(2) or send(2) returned n: whether to go on. */
+/* Handles the result n of recv(2) or send(2), waiting if needed. Returns false on failure. */
 static bool
 moved(struct channel_io *t, ssize_t n, short events)
 {

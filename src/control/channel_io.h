@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What both ends of the peers' channel do alike (doc/PROTOCOL.md): read and write with a time
- * limit, and seal what is said. Blocks; knows neither questions nor answers.
+ * Blocking I/O for both ends of the peer channel (doc/PROTOCOL.md): reads and writes with a
+ * deadline, and encrypts messages. Does not interpret them.
  */
 #ifndef CONTROL_CHANNEL_IO_H
 #define CONTROL_CHANNEL_IO_H
@@ -13,11 +13,11 @@
 #include "wire/channel_msg.h"
 
 enum {
-	CHANNEL_IO_UNPROVEN_MS = 1000, /* for a guest to show the key */
-	CHANNEL_IO_BEGIN_MS = 2000,    /* for a called node to say its first word */
+	CHANNEL_IO_UNPROVEN_MS = 1000, /* for a client to authenticate */
+	CHANNEL_IO_BEGIN_MS = 2000,    /* for the server's challenge to arrive */
 	CHANNEL_IO_SLOW_MS = 10000, /* for the rest: the other end may have to write to its disk */
 
-	CHANNEL_IO_HEAD_LEN = CHANNEL_HEAD_LEN + CHANNEL_TAG_LEN, /* sealed */
+	CHANNEL_IO_HEAD_LEN = CHANNEL_HEAD_LEN + CHANNEL_TAG_LEN, /* encrypted, with its tag */
 };
 
 enum channel_io_end { TALK_CALLER, CHANNEL_IO_CALLED };
@@ -26,36 +26,43 @@ struct channel_io {
 	int fd;    /* non-blocking: the limit holds for every byte */
 	int error; /* errno of the last function here that failed */
 	svip_ms limit_ms, until;
-	/* All that is said in the clear, and the called node. The keys are made of these bytes, in
-	 * this order. */
+	/*
+	 * All that is sent in clear text, and the server's address. The keys are derived from these
+	 * bytes.
+	 */
 	struct channel_io_said {
 		uint8_t challenge[CHANNEL_CHALLENGE_LEN];
 		uint8_t opening[CHANNEL_OPENING_LEN];
 		uint8_t called[CHANNEL_NODE_LEN];
 	} said;
-	uint8_t key[2][CRYPTO_BOX_KEY_LEN]; /* by enum channel_io_end: what each end seals with */
+	uint8_t key[2][CRYPTO_BOX_KEY_LEN]; /* each end's encryption key, by enum channel_io_end */
 };
 
-/* All that follows must be done within this time from now on. */
+/* Sets the deadline for all following I/O to limit_ms from now. */
 void channel_io_limit(struct channel_io *, svip_ms limit_ms);
 
-/* False: the error is ETIMEDOUT when the limit is over, ECONNRESET when the other end has closed,
- * or another one. */
+/*
+ * These return false on failure, and set `error`: ETIMEDOUT at the deadline, ECONNRESET if the
+ * other end has closed, or another errno.
+ */
 bool channel_io_wait(struct channel_io *, short events); /* of poll(2) */
 bool channel_io_read(struct channel_io *, void *, size_t len);
 bool channel_io_write(struct channel_io *, const void *, size_t len);
 
-/* Makes the keys from what was said and the key'th of the settings' keys. False: that one hasn't
- * this id. */
+/*
+ * Derives the connection's keys from the settings' key with this index. Returns false if its id
+ * differs.
+ */
 bool channel_io_keys(struct channel_io *, int key, uint8_t key_id);
 
-/* Sends a head and its body (head->length bytes), sealed by this end. The error may also be
- * ENOMEM. */
+/* Encrypts and sends a header and its body (head->length bytes). May also fail with ENOMEM. */
 bool channel_io_say(
     struct channel_io *, enum channel_io_end self, const struct channel_head *, const void *body);
 
-/* Reads a body that the other end has sealed: malloc'd, with a NUL behind it. NULL: the error may
- * also be ENOMEM, or EBADMSG when the body was changed on its way. */
+/*
+ * Reads and decrypts a body. Returns it malloc'd and NUL-terminated, or NULL. `error` may then also
+ * be ENOMEM, or EBADMSG if the body was modified in transit.
+ */
 uint8_t *channel_io_hear(struct channel_io *, enum channel_io_end other, size_t len);
 
 const char *channel_io_error(const struct channel_io *);
@@ -67,7 +74,7 @@ struct channel_io_shared {
 	struct log_limit refused; /* without a lock: two processes may log one line too many */
 };
 
-/* Before the first fork. Without it each process counts for itself. */
+/* Moves the counters to shared memory. Call it before the first fork. */
 void channel_io_share(struct channel_io_shared *);
 struct channel_io_shared *channel_io_shared(void);
 

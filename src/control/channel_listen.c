@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Accepts connections of other nodes. Must not wait, nor spend much on those that it turns away. */
+/* Accepts connections from other nodes. Must not block, and must reject connections cheaply. */
 #include "channel_listen.h"
 
 #include <errno.h>
@@ -21,7 +21,8 @@ enum {
 	ACCEPTS = 16, /* connections in one wake-up, and then a pause */
 	LOG_EVERY_MS = 10000,
 	GUEST_S = 30,
-	PLACES = JOBS_MAX / 2, /* for guests, and for answered ones whose jobs are yet to end */
+	/* Slots for connections, including answered ones whose jobs still run. */
+	PLACES = JOBS_MAX / 2,
 };
 static const double accept_pause_s = 0.01, again_s = 10;
 
@@ -37,15 +38,17 @@ static struct door {
 		int node;
 		_Atomic bool answered;
 	} * guest;                    /* PLACES of them, in memory that the jobs share */
-	svip_ms paid[SVIP_NODES_MAX]; /* until when a node's time is used up: pay() */
+	svip_ms paid[SVIP_NODES_MAX]; /* each node's rate limit state: see pay() */
 	struct channel_listen_counters counters;
 	struct log_limit listen_limit, closed_limit;
 } door;
 
-/* ---- who may come in ---- */
+/* ---- admission ---- */
 
-/* A free place; NULL: there are enough guests. Those who have their answer don't count: on a busy
- * host a node's next question comes before the last one's job has ended. */
+/*
+ * Returns a free connection slot, or NULL if a limit is reached. Answered connections do not count,
+ * because on a busy host a node's next request arrives before the last job has ended.
+ */
 static struct guest *
 place_for(const struct svip_addr *from)
 {
@@ -64,8 +67,10 @@ place_for(const struct svip_addr *from)
 	                                                                                : NULL;
 }
 
-/* Each guest costs its node CHANNEL_LISTEN_EVERY_MS, which an answer pays back. A node may owe for
- * up to CHANNEL_LISTEN_AHEAD guests. */
+/*
+ * Applies the per-node rate limit: one connection per CHANNEL_LISTEN_EVERY_MS, in bursts of up to
+ * CHANNEL_LISTEN_AHEAD. Returns false if it is exceeded. Answered connections are refunded later.
+ */
 static bool
 pay(int node)
 {
@@ -185,7 +190,7 @@ on_again(struct ev_loop *loop, ev_timer *w, int revents)
 		ev_io_start(loop, &door.io);
 }
 
-/* ---- life ---- */
+/* ---- setup ---- */
 
 void
 channel_listen_init(

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The door of the peers' channel, in the control process: listens on TCP at the heartbeats'
- * port, and lets nodes in as guests. Says and reads nothing itself. Closes at once what comes from
- * strangers, or is beyond the limits: few guests at once, in all and from one address, and few a
- * second that end without an answer, as each gets a process, which costs much more than the
- * connection. An answered guest only counts against a far greater limit, until its job has ended.
+ * The peer channel's listener, in the control process. It accepts TCP connections ("guests") on the
+ * heartbeats' port, and starts a job for each. It closes at once those from non-members and those
+ * beyond the limits. Because a job is costly, it limits the concurrent connections, in total and
+ * per node, and the rate of those that end without a reply. An answered connection counts only
+ * against a far higher limit until its job has ended.
  */
 #ifndef CONTROL_CHANNEL_LISTEN_H
 #define CONTROL_CHANNEL_LISTEN_H
@@ -18,8 +18,8 @@ struct ev_loop;
 enum {
 	CHANNEL_LISTEN_GUESTS_MAX = 8,      /* at once */
 	CHANNEL_LISTEN_GUESTS_NODE_MAX = 2, /* of these from one node's address */
-	CHANNEL_LISTEN_EVERY_MS = 200, /* per such guest from one node's address, in the long run */
-	CHANNEL_LISTEN_AHEAD = 20,     /* so many may come in a row after a quiet while */
+	CHANNEL_LISTEN_EVERY_MS = 200,      /* sustained rate of unanswered connections per node */
+	CHANNEL_LISTEN_AHEAD = 20,          /* burst size of that rate limit */
 };
 
 struct channel_listen_counters {
@@ -31,8 +31,10 @@ struct channel_listen_counters {
 	uint64_t answers;
 };
 
-/* Serves each guest in a job, which calls channel_server_ask. now() returns the settings in force,
- * good until its next call. While the port can't be had it is tried again, for ever. */
+/*
+ * Starts to listen. Each connection is served in a job that calls the callback. now() must return
+ * the active settings, valid until its next call. If the port is unavailable, it retries for ever.
+ */
 void channel_listen_init(
     struct ev_loop *, const struct settings *(*now)(void), channel_server_ask *);
 

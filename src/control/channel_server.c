@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Serves a node that asks this one. Must not believe a length, nor take memory for it, before the
- * node has shown the key. */
+/*
+ * Serves a peer's request. Must not trust a length, or allocate for it, before the peer has
+ * authenticated.
+ */
 #include "channel_server.h"
 
 #include <errno.h>
@@ -21,7 +23,7 @@ refuse(const struct svip_addr *node, enum channel_server_end end, const char *wh
 	return end;
 }
 
-/* The same when reading or writing has failed. */
+/* Like refuse(), after a read or write has failed. */
 static enum channel_server_end
 refuse_at(const struct svip_addr *node, const struct channel_io *t)
 {
@@ -31,8 +33,10 @@ refuse_at(const struct svip_addr *node, const struct channel_io *t)
 	    t->error == ECONNRESET ? "it closed the connection too early" : channel_io_error(t));
 }
 
-/* Finds the key that the node has, and opens its head with it. -1: none, and *why says what is
- * wrong. */
+/*
+ * Authenticates the client: finds its key, and decrypts the header with it. Returns the key's
+ * index, or -1 with *why set.
+ */
 static int
 prove(struct channel_io *t, const struct svip_addr *node, uint8_t head[CHANNEL_IO_HEAD_LEN],
     const char **why)
@@ -59,7 +63,7 @@ prove(struct channel_io *t, const struct svip_addr *node, uint8_t head[CHANNEL_I
 	return -1;
 }
 
-/* Returns what channel_io_say() does. */
+/* Sends the answer, or a refusal if it has no usable body. Returns false if sending fails. */
 static bool
 say(struct channel_io *t, uint32_t id, const struct answer *a)
 {

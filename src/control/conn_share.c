@@ -22,7 +22,7 @@ enum {
 	RETRY_MS = 5000,    /* after FAILURES_QUIET failures in a row */
 	FAILURES_QUIET = 3, /* a peer that has just died fails that often at most */
 	SCAN_SHARE =
-	    50, /* scans get one part in so many of a core: their cost grows with the sockets */
+	    50, /* scans may use 1/SCAN_SHARE of a core; their cost grows with the sockets */
 	JOB_S = 15,
 	LOG_EVERY_MS = 600000,
 };
@@ -76,7 +76,7 @@ on_socket(void *ctx, const struct diag_info *info)
 		s->conn[s->n++] = c;
 }
 
-/* 0 or -errno. Each read makes the kernel write the next part of the dump, so nothing waits. */
+/* Dumps the connections into the scan, without blocking. Returns 0 or -errno. */
 static int
 dump(struct scan *s)
 {
@@ -100,7 +100,7 @@ dump(struct scan *s)
 	return rc != 0 ? rc : s->error;
 }
 
-/* As of the last snapshot, which the tickler renews after each announcement. */
+/* Returns true if this node held a VIP in the last snapshot, which follows each announcement. */
 static bool
 holds_any(void)
 {
@@ -112,7 +112,10 @@ holds_any(void)
 	return false;
 }
 
-/* Connections stay in the list after a release that could not reset them. */
+/*
+ * Rebuilds the list from all connections to the VIPs, including those that a release could not
+ * reset.
+ */
 static void
 update_list(const struct settings *set, const struct conn_list_head *head)
 {

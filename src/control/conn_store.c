@@ -50,7 +50,7 @@ find(const struct svip_addr *node, bool previous, svip_ms now)
 	return NULL;
 }
 
-/* An unused place; or, if nodes that have left fill the store, the list that expires first. */
+/* Returns an unused entry or, if former nodes fill the store, the one that expires first. */
 static struct list *
 vacancy(svip_ms now)
 {

@@ -15,7 +15,7 @@ enum {
 	CONN_STORE_PREVIOUS_MS = 300000, /* and after a new incarnation has replaced it */
 };
 
-/* Before the first fork. False: out of memory. */
+/* Maps the store. Call it before the first fork. Returns false if out of memory. */
 bool conn_store_init(void);
 
 /* Stores a node's list and fills in the reply. A malformed list is refused and changes nothing. */

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The control socket on libev. Must not understand a request. Each client costs a bounded buffer,
- * for ten seconds, and all together a fifth of a core (cpu_budget.h).
+ * Serves the control socket with libev. Must not interpret requests. Each client gets a bounded
+ * buffer and ten seconds per request, and all together a fifth of a core (cpu_budget.h).
  *
- * Either a client's line is awaited (EV_READ), or there is something to answer or to send
- * (EV_WRITE), never both: while an answer is on its way nothing more is read, so the kernel's
- * buffer is the queue. A stream of events is a client without a time limit, which gets a line
- * whenever there is an event. It has no queue, only the number of its next event: a
- * slow reader costs nothing, and is told what it has missed.
+ * A client is either being read (EV_READ) or written (EV_WRITE), never both. Nothing is read while
+ * a reply is being sent, so further requests queue in the kernel. A client with a stream of events
+ * has no time limit. It has no queue either, only the number of its next event, so a slow reader
+ * costs nothing and is told what it has missed.
  */
 #include "ctl_server.h"
 
@@ -69,7 +68,7 @@ listen_on(void)
 		ev_io_start(ctl.loop, &ctl.io);
 }
 
-/* Neither root nor the daemon's user. */
+/* Returns true for a user that is neither root nor the daemon's. */
 static bool
 is_guest(uid_t uid)
 {
@@ -102,7 +101,7 @@ client_watch(struct client *c, int events)
 		ev_io_start(ctl.loop, &c->io);
 }
 
-/* Lets all clients wait for so long. */
+/* Stops serving all clients for this long. */
 static void
 rest(svip_ms ms)
 {
@@ -143,7 +142,10 @@ client_answer(struct client *c, char *text)
 	c->out_sent = 0;
 }
 
-/* This client gets events from now on. Returns the answer, or why there are too many. */
+/*
+ * Registers the client's stream. Returns the reply, or an error reply if there are too many
+ * streams.
+ */
 static char *
 client_stream(struct client *c, char *answer)
 {
@@ -181,7 +183,7 @@ client_answer_line(struct client *c)
 	memmove(c->line, lf + 1, c->have);
 }
 
-/* Sends what the socket takes. False: the client has gone. */
+/* Sends as much of the reply as the socket takes. Returns false if the client has gone. */
 static bool
 client_flush(struct client *c)
 {
@@ -200,7 +202,10 @@ client_flush(struct client *c)
 	return true;
 }
 
-/* Reads what has come. Of files that came along it keeps the newest. False: the client has gone. */
+/*
+ * Reads available input, and keeps the newest descriptor sent with it. Returns false if the client
+ * has gone.
+ */
 static bool
 client_read(struct client *c)
 {
@@ -263,7 +268,7 @@ on_client(struct ev_loop *loop, ev_io *w, int events)
 	uint64_t begin = clock_work_us();
 
 	client_turn(c, events);
-	/* Whoever asks without a pause, or comes again and again, must not cost a core. */
+	/* Charge the CPU budget, so that a busy client cannot use a whole core. */
 	rest(cpu_budget_spent(&ctl.ration, begin));
 }
 
@@ -300,7 +305,7 @@ take_client(void)
 	int fd = accept4(ctl.io.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
 	if (fd == -1) {
-		/* Out of descriptors: the socket stays readable, so look away for a moment. */
+		/* Out of descriptors: the socket stays readable, so pause for a moment. */
 		if (errno != EAGAIN && errno != ECONNABORTED)
 			rest(ACCEPT_PAUSE_MS);
 		return;

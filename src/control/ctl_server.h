@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The control socket: a UNIX stream server, one text line in, one JSON line out, or a stream of
- * them. Moves lines and knows who asks; what they mean, and who may ask for what, is the owner's
- * business.
+ * The control socket: a UNIX stream server that reads one line of text and replies with one line of
+ * JSON, or a stream of them. It identifies the client, but leaves parsing and permissions to its
+ * callbacks.
  */
 #ifndef CONTROL_CTL_SERVER_H
 #define CONTROL_CTL_SERVER_H
@@ -13,7 +13,7 @@
 
 enum {
 	CTL_SERVER_CLIENTS_MAX = 16, /* more wait in the kernel's queue until one has gone */
-	/* neither root nor the daemon's user; more are hung up on at once */
+	/* clients that are neither root nor the daemon's user; more are closed at once */
 	CTL_SERVER_GUESTS_MAX = 12,
 	CTL_SERVER_STREAMS_MAX = 4, /* clients that get a stream of events; they may stay */
 	CTL_SERVER_LINE_MAX = 4096, /* bytes of a request, with its LF */
@@ -22,7 +22,7 @@ enum {
 	CTL_SERVER_IDLE_S = 10, /* time to send one request and to fetch its answer */
 };
 
-/* Who asks, by the kernel's word (SO_PEERCRED). */
+/* The client, as identified by the kernel (SO_PEERCRED). */
 struct ctl_server_caller {
 	uid_t uid;
 	pid_t pid;
@@ -38,13 +38,16 @@ struct ctl_server_caller {
  */
 typedef char *ctl_server_reply(struct ctl_server_caller *, const char *line);
 
-/* The next line of a stream, to be freed like a reply; moves *at past it. NULL: nothing yet. */
+/*
+ * Returns a stream's next line, to be freed like a reply, and advances *at. Returns NULL if there
+ * is none yet.
+ */
 typedef char *ctl_server_event(uint64_t *at);
 
 /* Serves the listening socket for as long as the process lives. */
 void ctl_server_init(struct ev_loop *, int fd, ctl_server_reply *, ctl_server_event *);
 
-/* There are new events: those who wait get them when the loop turns, each at its own pace. */
+/* Wakes the clients with a stream, because there are new events. */
 void ctl_server_wake(void);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Begins jobs that change something, and hears of their end. What they do is in files of their
- * own. */
+/*
+ * Starts the jobs that change something, and handles their exit. Their work is in other files.
+ */
 #include "dispatch.h"
 
 #include <errno.h>
@@ -96,7 +97,7 @@ on_asked(const struct question *q, struct answer *a)
 	}
 }
 
-/* The settings in force or, if the main process doesn't answer, the last ones. */
+/* Returns the active settings or, if the main process does not answer, the last known ones. */
 static const struct settings *
 settings_now(void)
 {
@@ -153,7 +154,7 @@ on_caught_up(void *arg, int status)
 	catching_up = false;
 }
 
-/* ---- another key ---- */
+/* ---- key rotation ---- */
 
 static int
 rotate(void *arg, int fd)
@@ -221,7 +222,7 @@ dispatch_store(const struct ipc_notification *n, int socket)
 	job_begin(store, on_stored, &storing, socket, STORE_S);
 }
 
-/* ---- life ---- */
+/* ---- setup and timer ---- */
 
 void
 dispatch_tick(void)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the control process does for other nodes, for operators who change something, and for the
- * main process: jobs that write to the disk. */
+/*
+ * Starts the control process's jobs that write to disk, on behalf of other nodes, operators and the
+ * main process.
+ */
 #ifndef CONTROL_DISPATCH_H
 #define CONTROL_DISPATCH_H
 
@@ -20,7 +22,7 @@ void dispatch_tick(void);
 /* Stores what the main process's notification says, and answers it on this socket. */
 void dispatch_store(const struct ipc_notification *, int socket);
 
-/* svipctl's answers: the first request begins the work, those with `progress` ask how far it is. */
+/* Answer svipctl: the first request starts the work, and those with `progress` poll it. */
 char *dispatch_apply(const struct ctl_request *);
 char *dispatch_rotate(const struct ctl_request *);
 

@@ -35,7 +35,7 @@ static struct forward {
 	json_t *answer; /* the latest; NULL: this entry is unused */
 } forwards[FORWARDS_MAX];
 
-/* -1: no peer is in fault, or several are. */
+/* Returns the only live peer in the state fault, or -1 if there is none or several. */
 static int
 only_peer_in_fault(const struct report *r, int s)
 {
@@ -69,7 +69,9 @@ forward_target(const struct report *r, const char *name)
 		node = named.me ? r->set->self : tally_node(r->set, named.master);
 	if (node == -1)
 		node = core_holder(r->core, s, r->now);
-	/* A host name or an announced address does not tell the node. A wrong guess is refused. */
+	/*
+	 * A host name or an announced address identifies no node, so guess. A wrong node refuses.
+	 */
 	if (node == -1 && named.count >= core_majority(r->core))
 		node = only_peer_in_fault(r, s);
 	return node != r->set->self ? node : -1;
@@ -95,7 +97,7 @@ outcome_unknown(const struct forward *f, const char *why)
 
 /* ---- the job ---- */
 
-/* NULL: no answer, for the reason in *why. */
+/* Sends a command to the node. Returns its reply, or NULL with *why set. */
 static json_t *
 call(const struct forward *f, const char *line, const char **why)
 {
@@ -202,7 +204,10 @@ find(const char *name)
 	return NULL;
 }
 
-/* In turn, so that a result stays until its svipctl has read it. NULL: all are running. */
+/*
+ * Returns a free entry, or NULL. Entries are used in turn, so that svipctl has time to read a
+ * result.
+ */
 static struct forward *
 find_free(void)
 {

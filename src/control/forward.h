@@ -7,14 +7,16 @@
 #include "status_json.h"
 #include "wire/ctl_request.h"
 
-/* The other node that should hand this instance over; -1: this node answers the request itself. */
+/* Returns the peer that should hand this instance over, or -1 if this node answers the request. */
 int forward_target(const struct report *, const char *name);
 
 /* Starts a job that sends the request to that node and polls its progress. Returns the first
  * answer, as report_text() does. */
 char *forward_begin(const struct report *, const struct ctl_request *, int node);
 
-/* The latest answer about the last forwarded handover of this instance; NULL: there is none. */
+/*
+ * Returns the latest reply about this instance's last forwarded handover, or NULL if there is none.
+ */
 char *forward_progress(const char *name);
 
 /* A local handover of the instance has started: forward_progress() no longer applies. */

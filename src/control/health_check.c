@@ -27,7 +27,7 @@ health_check_say(struct health_check *c, unsigned status, const char *format, ..
 	strcat(c->text, "\n");
 }
 
-/* False: the verdict is in *c. */
+/* Reads the instance's endpoint. Returns false, with the error reply in *c, if it cannot. */
 static bool
 find(const struct endpoints *all, const char *name, svip_ms now, struct endpoint *e,
     struct health_check *c)
@@ -96,7 +96,7 @@ judge_replica(const struct endpoint *e, svip_ms limit, svip_ms now, struct healt
 		health_check_say(c, OK, "replica of %s, at most %lld ms behind", e->name, lag);
 }
 
-/* False: it is no number of seconds in range. */
+/* Parses a number of seconds into *ms. Returns false if it is invalid or out of range. */
 static bool
 read_lag(const char *text, svip_ms *ms)
 {

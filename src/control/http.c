@@ -18,7 +18,7 @@ enum {
 	BACKLOG = HTTP_CONNECTIONS_MAX,
 	REQUEST_MAX = 8192, /* bytes of a request's head, with what the library needs beside it */
 	PAUSE_MS = 10,
-	HEALTH_VALID_MS = 5000, /* so long the last verdict stands in for a new one */
+	HEALTH_VALID_MS = 5000, /* how long the last verdict is served without a new one */
 };
 
 static struct {
@@ -58,7 +58,8 @@ static void
 forget_page(void)
 {
 	if (http.page != NULL)
-		MHD_destroy_response(http.page); /* who still reads it keeps it */
+		/* Connections that still send it keep a reference. */
+		MHD_destroy_response(http.page);
 	http.page = NULL;
 }
 
@@ -80,7 +81,7 @@ page(void)
 	return http.page;
 }
 
-/* allow: the methods that the path has. */
+/* Queues a plain-text reply. `allow` is the value of the Allow header. */
 static enum MHD_Result
 send_text(struct MHD_Connection *c, unsigned status, const char *allow, const char *text)
 {
@@ -152,7 +153,7 @@ check_replica(struct MHD_Connection *c, const char *name, struct health_check *c
 
 /* ---- requests ---- */
 
-/* What follows the prefix; NULL: the URL has another one. */
+/* Returns the rest of the URL after the prefix, or NULL if it does not start with it. */
 static const char *
 after(const char *url, const char *prefix)
 {
@@ -221,7 +222,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		ev_io_start(loop, &http.io);
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 int
 http_init(struct ev_loop *loop, const struct svip_addr *at, uint16_t port,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * /metrics and the health checks over HTTP, read-only, by libmicrohttpd in the loop.
+ * Serves /metrics and the health checks over HTTP, read-only, with libmicrohttpd in the event loop.
  *
- * Requests must cost little: a pause of 10 ms after each turn, a limit on connections, each closed
- * after its answer; what needs the main process serves everybody for a second. There is no TLS and
- * no password: what others must not read belongs on an address that they can't reach.
+ * Requests must be cheap. So the server pauses for 10 ms after each run, limits connections, closes
+ * each after its reply, and caches for a second whatever needs the main process. There is no TLS
+ * and no password: listen on an address that only trusted hosts can reach.
  */
 #ifndef CONTROL_HTTP_H
 #define CONTROL_HTTP_H
@@ -20,15 +20,17 @@ enum {
 	HTTP_FRESH_MS = 1000,       /* /metrics and /health are made anew at most so often */
 };
 
-/* Where answers come from. Where the functions have none now, the one before serves on; they must
- * not wait for long. */
+/*
+ * The sources of the replies. The functions must not block for long. If one has no result, the
+ * previous result is served.
+ */
 struct http_source {
 	char *(*metrics)(void);                /* malloc'd, and freed by the module; NULL: none */
 	bool (*health)(struct health_check *); /* false: none, and it is untouched */
 	const struct endpoints *endpoints;
 };
 
-/* Listens. One server in a process. 0 or -errno. */
+/* Starts the server, of which a process can have only one. Returns 0 or -errno. */
 int http_init(
     struct ev_loop *, const struct svip_addr *, uint16_t port, const struct http_source *);
 

@@ -45,7 +45,7 @@ ask(void *arg, int fd)
 	return json_dumpfd(row, fd, JSON_COMPACT) == 0 ? 0 : 1;
 }
 
-/* A failed connection alone does not tell a firewall from a dead host. */
+/* Replaces a row's connection error if other evidence shows that the host is down. */
 static void
 add_evidence(json_t *row, int node)
 {

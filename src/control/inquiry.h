@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Questions of svipctl's to several nodes: a job asks each, and svipctl asks this node again until
- * all jobs have ended. */
+/*
+ * Fan-out queries for svipctl: one job queries each node, and svipctl polls until all have ended.
+ */
 #ifndef CONTROL_INQUIRY_H
 #define CONTROL_INQUIRY_H
 
@@ -13,11 +14,15 @@ enum inquiry {
 	INQUIRIES
 };
 
-/* Begins to ask these nodes (a bit each), and forgets the last inquiry of that kind, unless the
- * same one is under way. */
+/*
+ * Starts to query the nodes in this bit mask, and discards the last query of that kind. Does
+ * nothing if the same query is still running.
+ */
 void inquiry_begin(enum inquiry, uint32_t nodes, const char *about);
 
-/* "running", "nodes" and more, as in svipctl(8). NULL: the last one was about something else. */
+/*
+ * Returns the result so far, as in svipctl(8), or NULL if the last query was about something else.
+ */
 struct json_t *inquiry_answer(enum inquiry, const char *about);
 
 bool inquiry_runs(enum inquiry);

@@ -33,7 +33,10 @@ ipc_client_meanwhile(void (*call)(void))
 	meanwhile = call;
 }
 
-/* poll(), in slices. fd -1: only sleeps. False: nothing has come until then. */
+/*
+ * Waits until fd is readable, calling meanwhile() regularly; fd -1 just sleeps. Returns false on
+ * timeout.
+ */
 static bool
 wait_for(int fd, svip_ms until)
 {
@@ -51,7 +54,7 @@ wait_for(int fd, svip_ms until)
 	return false;
 }
 
-/* False: a job has the line, and the caller can't wait any longer. */
+/* Locks the IPC socket. Returns false if a job has it and the caller cannot wait any longer. */
 static bool
 take_line(void)
 {
@@ -149,7 +152,7 @@ ipc_client_line(void)
 	return line;
 }
 
-/* ---- what it shows ---- */
+/* ---- snapshots ---- */
 
 const struct report *
 ipc_client_report(const char *name)
@@ -158,7 +161,7 @@ ipc_client_report(const char *name)
 	struct ipc_reply v = { .next = 0 };
 	svip_ms now;
 
-	/* Some instances at a time: the main process has other things to do in between. */
+	/* Fetch a few instances at a time, so that the main process is not delayed. */
 	do
 		v = ipc_client_try(
 		    &(struct ipc_request){ .kind = REQUEST_SNAPSHOT, .first = v.next }, NULL, NULL);

@@ -11,56 +11,75 @@ int ipc_client_hello(struct snapshot *, int requests);
 
 int ipc_client_line(void); /* descriptor of the socket to the main process */
 
-/* Sends a request of ipc.h, with a text or NULL. The reply isn't ok if the main process refuses, or
- * doesn't answer: only then *why is set, and good until the next refusal. why may be NULL. */
+/*
+ * Sends a request (ipc.h), with a text or NULL, and returns the reply. If the main process refuses
+ * or does not answer, the reply is not ok and *why is set, valid until the next failure. `why` may
+ * be NULL.
+ */
 struct ipc_reply ipc_client_try(const struct ipc_request *, const char *text, const char **why);
-/* Has the main process load FILE. While another program changes interfaces it can't: then
- * this tries again, for some 2 s at most. */
+/*
+ * Has the main process load FILE. Retries for about 2 s while the kernel or the disk is busy.
+ * Returns false and sets *why on failure.
+ */
 bool ipc_client_reload(const char **why);
 
 /* ---- for the control process itself ---- */
 
-/* The main process's state as it is now; good until the next call. NULL: the main process doesn't
- * answer. name: only of this instance; NULL: all. */
+/*
+ * Fetches the main process's current state, valid until the next call. `name` limits the report to
+ * one instance, or is NULL. Returns NULL if the main process does not answer.
+ */
 const struct report *ipc_client_report(const char *name);
 
-/* Renews the history, the self-test and the settings, but not all instances: news comes in crowds
- * just when the main process has most to do. */
+/*
+ * Refreshes the history, the self-test and the settings, but not all instances. That is cheaper for
+ * the main process, which is busiest just when it has many events to report.
+ */
 void ipc_client_glance(void);
 
-/* The settings in force at the last ipc_client_report(), in this process's own memory: so a job
- * keeps those that it was begun with. */
+/*
+ * Returns the active settings as of the last ipc_client_report(). They are a private copy, so a job
+ * keeps those that it started with.
+ */
 struct settings *ipc_client_settings(void);
-/* The active settings. Sends a request to the main process only if they have changed. */
+/* Returns the active settings. Sends a request to the main process only if they have changed. */
 const struct settings *ipc_client_settings_current(void);
-/* As ipc_client_settings(), but while a change is under way the settings that it leads to. */
+/* Like ipc_client_settings(), but returns the next settings during a change. */
 const struct settings *ipc_client_next(void);
 
-/* The snapshot itself, for what is in no report. It is as old as the last report. */
+/* Returns the snapshot itself, as of the last report. */
 const struct snapshot *ipc_client_snapshot(void);
 
-/* Has the main process send n tickle ACKs, at most TICKLE_BATCH. Not for jobs.
- * False: it does not answer. */
+/*
+ * Has the main process send n tickle ACKs, at most TICKLE_BATCH. Not for jobs. Returns false on
+ * failure.
+ */
 bool ipc_client_tickle(const struct tickle *, size_t n);
 
 /* ---- what jobs need ---- */
 
-/* What heartbeats say of a node at this moment; -1: all zero. This node counts as heard, and has a
- * new configuration's serial as soon as REQUEST_RELOAD was ok. */
+/*
+ * Returns a node's current status from heartbeats, or all zeros for -1. This node counts as heard,
+ * and has a new configuration's serial as soon as REQUEST_RELOAD has succeeded.
+ */
 struct snapshot_node ipc_client_node(int node);
-/* Two configurations are in force: a change of Sentinels, nodes, lease or guards is under way. */
+/* Returns true during the joint phase of a configuration change. */
 bool ipc_client_changes(void);
 
-/* The keys that the main process uses at this moment, whichever process has changed them. */
+/* Returns the keys that the main process uses now, or none if it does not answer. */
 struct set_keys ipc_client_keys_now(void);
 
 /* ---- for HTTP, which must answer while the main process hangs ---- */
 
-/* Is called every few milliseconds while this process waits for the main process. Of this module it
- * may use only the function below. */
+/*
+ * Sets a function to call every few milliseconds while this process waits for the main process. Of
+ * this module, that function may use only ipc_client_report_soon().
+ */
 void ipc_client_meanwhile(void (*)(void));
 
-/* ipc_client_report(NULL), but NULL rather than a long wait. Only with metrics-listen. */
+/*
+ * Like ipc_client_report(NULL), but returns NULL instead of waiting long. Only with metrics-listen.
+ */
 const struct report *ipc_client_report_soon(void);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Forks jobs, and hears of their end. */
+/* Forks jobs and reaps them. */
 #include "job.h"
 
 #include <ev.h>
@@ -29,7 +29,9 @@ on_end(struct ev_loop *loop, ev_child *w, int revents)
 	ended(j->arg, WIFEXITED(w->rstatus) ? WEXITSTATUS(w->rstatus) : -1);
 }
 
-/* Closes all other descriptors: a connection must not stay open because a job has it, too. */
+/*
+ * Runs the job in the child. It closes all other descriptors, so that it keeps no connection open.
+ */
 static void __attribute__((noreturn)) run(job_work *work, void *arg, int fd, unsigned limit_s)
 {
 	const int keep[] = { fd, ipc_client_line(), log_sink_fd() };

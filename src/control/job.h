@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A process for each piece of work that has to wait: forked from the control process, with a
- * copy of its memory, and killed when its time is over.
+ * Jobs: processes that the control process forks for work that blocks. Each has a time limit.
  */
 #ifndef CONTROL_JOB_H
 #define CONTROL_JOB_H

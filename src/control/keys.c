@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Asks all nodes which keys they have, and leads them from step to step. Each writes its key file
- * before it uses the keys: if that fails, nothing has changed. Must not show a key. Only those
- * secrets are wiped that outlive the process.
+ * Asks all nodes which keys they have, and takes them through the steps of a rotation. Each node
+ * writes its key file before it uses the keys, so a failed write changes nothing. Must never
+ * display a key. It wipes only those secrets that outlive the job.
  */
 #include "keys.h"
 
@@ -33,7 +33,7 @@ struct rotation {
 	struct set_keys own;                   /* this node's keys */
 	struct set_keys marks[SVIP_NODES_MAX]; /* of all nodes' keys */
 	uint8_t parcel_key[SVIP_NODES_MAX][KEYS_PARCEL_LEN];
-	bool begun; /* from then on there are two keys */
+	bool begun; /* the rotation has started, so there may be two keys */
 };
 
 /* ---- keys ---- */
@@ -50,7 +50,7 @@ marks_of(const struct set_keys *keys)
 	return marks;
 }
 
-/* Finds those of the keys that the marks stand for. False: one is missing. */
+/* Sets *found to the keys that have these marks (hashes). Returns false if one is missing. */
 static bool
 find_keys(const struct set_keys *keys, const struct set_keys *marks, struct set_keys *found)
 {
@@ -67,7 +67,7 @@ find_keys(const struct set_keys *keys, const struct set_keys *marks, struct set_
 	return true;
 }
 
-/* Puts these keys into the key-file, and in force. NULL; or why not. */
+/* Writes these keys to the key file and activates them. Returns NULL or an error message. */
 static const char *
 have_keys(const struct set_keys *keys)
 {
@@ -86,7 +86,7 @@ have_keys(const struct set_keys *keys)
 
 /* ---- this node rotates ---- */
 
-/* Also to the log. */
+/* Records a step for svipctl, and logs it. */
 static void
 say(struct keys *k, const char *name, const char *text)
 {
@@ -100,7 +100,7 @@ say(struct keys *k, const char *name, const char *text)
 	log_notice("key rotate: %s", k->step[n].text);
 }
 
-/* Always false. */
+/* Records the failure, and returns false. */
 static bool
 fail(const struct rotation *r, const char *text)
 {
@@ -112,8 +112,10 @@ fail(const struct rotation *r, const char *text)
 	return false;
 }
 
-/* Gives another node this parcel, if there is one, and then asks for the marks of its keys, and
- * for the public key of its next parcel. */
+/*
+ * Sends a node the encrypted key bundle, if any. Stores its reply: the marks of its keys, and the
+ * public key for its next bundle. Returns false on failure.
+ */
 static bool
 ask(struct rotation *r, int node, const void *parcel, size_t len)
 {
@@ -171,8 +173,9 @@ set_node_keys(struct rotation *r, int node, const struct set_keys *keys)
 	return ask(r, node, parcel, len + crypto_box_SEALBYTES);
 }
 
-/* All nodes that need it take the next step, this one first: so the node that began has the new
- * key. */
+/*
+ * Applies one step to all nodes that need it. This node goes first, so it always has the new key.
+ */
 static bool
 set_all_keys(struct rotation *r, const struct rotate_plan *p)
 {
@@ -200,7 +203,7 @@ set_all_keys(struct rotation *r, const struct rotate_plan *p)
 	return ok;
 }
 
-/* A new key, for this node first. */
+/* Generates a new key, and adds it to this node's keys. */
 static bool
 make_key(struct rotation *r)
 {
@@ -281,7 +284,7 @@ keys_rotate(struct keys *k, struct settings *set)
 	/* One crypto_init() is enough: until the last step has reached them, the others accept the
 	 * key that this node sends with now. */
 	k->done = crypto_init(set) == 0 ? rotate(&r) : fail(&r, "the main process does not answer");
-	lock_drop(&k->lock); /* first: who hears of the end may begin the next rotation */
+	lock_drop(&k->lock); /* unlock first: a new rotation may start once `running` is false */
 	k->running = false;
 }
 
@@ -306,7 +309,7 @@ keys_json(const struct keys *k)
 
 /* ---- a peer asks ---- */
 
-/* Has this node use the parcel's keys. NULL; or why not. */
+/* Decrypts a key bundle and activates its keys. Returns NULL or an error message. */
 static const char *
 take_parcel(struct keys *k, const void *parcel, size_t len)
 {
@@ -323,7 +326,7 @@ take_parcel(struct keys *k, const void *parcel, size_t len)
 	explicit_bzero(k->parcel_secret, sizeof(k->parcel_secret));
 	if (!opened)
 		return "another request for its keys came in between: try again";
-	if (rotate_find(&own, &keys.key[0]) == -1) /* the others would not understand this node */
+	if (rotate_find(&own, &keys.key[0]) == -1) /* the peers would reject its heartbeats */
 		return "it would send with a key that isn't in use";
 	why = have_keys(&keys);
 	if (why != NULL)
@@ -331,7 +334,7 @@ take_parcel(struct keys *k, const void *parcel, size_t len)
 	return why;
 }
 
-/* The marks of this node's keys, and the public key for the next parcel. */
+/* Fills the reply with the marks of this node's keys, and the public key for the next bundle. */
 static void
 put_answer(struct keys *k, struct answer *a)
 {
@@ -357,7 +360,7 @@ keys_asked(struct keys *k, const void *body, size_t len, struct answer *a)
 	const char *why;
 
 	*a = (struct answer){ 0 };
-	/* If two nodes begin at once, one must hear of the other before it makes a key. */
+	/* Refuse during a local rotation, so that two nodes never both generate a key. */
 	if (!lock_try(&k->lock)) {
 		snprintf(a->why, sizeof(a->why), "a key rotation was started there too");
 		return;

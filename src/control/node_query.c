@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks a node, waits, and makes a row of its answer. */
+/* Queries a node, blocking, and converts its reply to a JSON row. */
 #include "node_query.h"
 
 #include <jansson.h>
@@ -47,7 +47,7 @@ node_query_own_config(const struct settings *set, int key, size_t *len)
 	return NULL;
 }
 
-/* A row of "nodes". read: the answer could be read. */
+/* Returns a row of "nodes". `read` is true if the reply could be parsed. */
 static json_t *
 row(const struct settings *set, int node, const struct answer *a, bool read)
 {

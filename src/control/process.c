@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The supervisor, which starts a new control process when one has died, and the control process
- * itself, a loop that answers at once and leaves to jobs what has to wait.
+ * The control process and its supervisor, which restarts it when it dies. The control process is an
+ * event loop that answers at once, and forks jobs for work that blocks.
  */
 #include "process.h"
 
@@ -105,7 +105,10 @@ make_page(void)
 	return fclose(to) == 0 ? text : NULL;
 }
 
-/* As svipctl health: the worst cause decides. */
+/*
+ * Answers /health as `svipctl health` would, from the worst cause. Returns false without a
+ * snapshot.
+ */
 static bool
 check_health(struct health_check *check)
 {
@@ -176,7 +179,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		cause_log_tell(r);
 }
 
-/* ---- life ---- */
+/* ---- startup ---- */
 
 static void __attribute__((noreturn)) serve(const struct process_args *s)
 {
@@ -201,8 +204,10 @@ static void __attribute__((noreturn)) serve(const struct process_args *s)
 	_exit(0);
 }
 
-/* Gives up the main process's rights, priority, signal handlers and descriptors. Forbids debuggers
- * and core dumps, as the keys are in this process's memory. */
+/*
+ * Drops the main process's privileges, priority, signal handlers and descriptors. Forbids debuggers
+ * and core dumps, as the keys are in this process's memory.
+ */
 static void
 settle_down(const struct process_args *s)
 {

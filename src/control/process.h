@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The control process: answers people and other nodes, from a snapshot of the main process's state
- * (ipc/ipc.h). It has no rights, may wait, and may die: then its parent starts a new one.
+ * The control process, which answers svipctl, HTTP and other nodes from a snapshot of the main
+ * process's state (ipc/ipc.h). It has no privileges and may block. If it dies, its parent starts a
+ * new one.
  */
 #ifndef CONTROL_PROCESS_H
 #define CONTROL_PROCESS_H
@@ -26,8 +27,10 @@ struct process_args {
  * dropped and before there is an event loop, unless `restarted` is set. */
 void process_run(const struct process_args *) __attribute__((noreturn));
 
-/* The delay before a process that has died is restarted. It doubles while the processes are
- * short-lived. last_ms: the previous delay, or 0. */
+/*
+ * Returns the delay before a dead process is restarted, which doubles while processes are
+ * short-lived. last_ms is the previous delay, or 0.
+ */
 svip_ms process_backoff(svip_ms last_ms, svip_ms lived_ms);
 
 #endif

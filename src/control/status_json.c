@@ -102,11 +102,13 @@ report_text(json_t *answer)
 
 /* ---- instances ---- */
 
-/* Tells of one instance. who: the Sentinel or node whose word it is, if it is about one. NULL:
- * nothing. */
+/*
+ * Builds the JSON for one instance, or returns NULL. `who` is a Sentinel or node, where one
+ * applies.
+ */
 typedef json_t *teller(const struct report *, int index, int who);
 
-/* Of those that were asked for, and that the core has (yet). */
+/* Returns an array of tell()'s results for the requested instances that the core has. */
 static json_t *
 instances(const struct report *r, teller *tell, int who)
 {
@@ -116,8 +118,10 @@ instances(const struct report *r, teller *tell, int who)
 		const struct set_instance *conf = &r->set->instance[i];
 		int index = -1;
 
-		/* From i on: core and settings have the same order, unless a reload has taken one
-		 * away. */
+		/*
+		 * Search from i: core and settings have the same order, unless a reload has changed
+		 * it.
+		 */
 		if (r->name == NULL || strcmp(r->name, conf->name) == 0)
 			index = core_find(r->core, conf->id, i);
 		if (index != -1)
@@ -168,7 +172,7 @@ put_hold(json_t *j, const struct report *r, int index)
 	put_int(j, "sentinels_fresh", core_sentinels_fresh(r->core, index, r->now));
 }
 
-/* What has happened since the start: counts, and the last errors. */
+/* Adds the instance's counters and last errors. */
 static void
 put_hands(json_t *j, const struct report *r, int index)
 {
@@ -343,7 +347,7 @@ view(const struct report *r, int index, int s)
 	return j;
 }
 
-/* The first few of n. */
+/* Returns an array of the first n hosts, at most SENTINEL_ODD_MAX. */
 static json_t *
 hosts(const struct svip_host h[SENTINEL_ODD_MAX], int n)
 {
@@ -451,7 +455,7 @@ report_peers(const struct report *r)
 
 /* ---- answers ---- */
 
-/* While two configurations are in force; else null. */
+/* Returns the state of the configuration change, or JSON null outside the joint phase. */
 static json_t *
 change(const struct report *r)
 {
@@ -508,7 +512,7 @@ put_causes(json_t *j, const struct report *r)
 	put_int(j, "problems_more", all->more);
 }
 
-/* What begins most answers. */
+/* Returns a new object with the fields that most replies start with. */
 static json_t *
 head(const struct report *r)
 {

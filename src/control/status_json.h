@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The answers of the control socket as JSON: from the core's state, the settings and a few views of
- * what the I/O modules know. Changes nothing; the fields are those of svipctl(8) and are never
- * renamed.
+ * Builds the control socket's JSON replies from a snapshot of the main process. Changes nothing.
+ * The fields are those of svipctl(8), and are never renamed.
  */
 #ifndef CONTROL_STATUS_JSON_H
 #define CONTROL_STATUS_JSON_H
@@ -10,27 +9,29 @@
 #include "diagnosis/report.h"
 
 /*
- * A char * is one line of JSON without an LF, to be freed; NULL: out of memory. Whatever came from
- * the network is printable ASCII in it.
+ * A returned char * is one line of JSON without an LF, which the caller frees; NULL means out of
+ * memory. Text from the network is reduced to printable ASCII.
  */
 
-/* The whole answers to status and history, to be given back by json_decref(). */
+/* Return the complete replies to status and history. Free them with json_decref(). */
 struct json_t *report_status(const struct report *);
 struct json_t *report_history(const struct report *); /* changes and steps, the oldest first */
 
-/* Parts of answers: a list of each. */
+/* Each of these returns one array for a reply. */
 struct json_t *report_peers(const struct report *);
 struct json_t *report_sentinels(const struct report *);
 struct json_t *report_why(const struct report *); /* of the instances */
 
-/* An answer: what begins most of them, the causes, and `value` under this key. Takes the value
- * over. */
+/*
+ * Returns a reply with the common header, the causes, and `value` (which it takes over) under
+ * `key`.
+ */
 struct json_t *report_with(const struct report *, const char *key, struct json_t *value);
 
-/* Whatever came from the network, as printable ASCII; NULL and "": null. */
+/* Returns untrusted text as a JSON string of printable ASCII, or JSON null for NULL and "". */
 struct json_t *report_string(const char *);
 
-/* An answer as text. Takes it over. "ok" is true unless it is there already. */
+/* Converts a reply to text and frees it. Adds "schema", and "ok": true if "ok" is missing. */
 char *report_text(struct json_t *);
 
 /* {"ok":true,"message":…} */
@@ -39,13 +40,12 @@ char *report_done(const char *message);
 /* {"ok":false,"error":word,"message":…}; the words are listed in svipctl(8). */
 #define report_error(word, message) report_errors(word, message, NULL)
 
-/* The same with "errors": each line of text, such as FILE:LINE: key: what is wrong. NULL: without
- * them. */
+/* Like report_error(), but adds "errors" with each line of `text`, unless that is NULL. */
 char *report_errors(const char *word, const char *message, const char *text);
 
 /*
- * The event with number *at as one line (to be freed); *at becomes the next one's. If the history
- * no longer has it, the line says how many were missed. NULL: there is none yet, or no memory.
+ * Returns event number *at as one line, and advances *at. If the history no longer has that event,
+ * the line says how many were missed. Returns NULL if there is no new event, or no memory.
  */
 char *report_event(const struct history *, uint64_t *at);
 

@@ -9,8 +9,11 @@
 #include "ipc_client.h"
 #include "os/clock.h"
 
-/* After the announcement, and again after a mover's attach, before which the clients' answers go to
- * the old host. Linux answers such a segment once in 500 ms (tcp_invalid_ratelimit). */
+/*
+ * The times of the rounds, from the announcement. They start again after a mover's attach, because
+ * the clients' replies go to the old host before that. Linux answers such a segment once in 500 ms
+ * (tcp_invalid_ratelimit).
+ */
 static const svip_ms round_ms[TICKLE_ROUNDS] = { 0, 600, 2500, 6000, 15000 };
 
 enum {
@@ -49,7 +52,7 @@ static struct progress {
 struct round {
 	const struct report *r;
 	struct svip_addr vip; /* the last one looked up; lists are sorted by it */
-	int instance;         /* that has it and is due; -1: none */
+	int instance;         /* the due instance that has this VIP; -1: none */
 };
 
 static int
@@ -64,8 +67,11 @@ due_instance(const struct report *r, const struct svip_addr *vip)
 	return -1;
 }
 
-/* The process that made a list has reported an orderly release, so it has probably reset those
- * connections. What is still in its list a little later, it has not. */
+/*
+ * Returns true if the process that made a list has just released in an orderly way, and so has
+ * probably reset those connections. After LIST_SETTLED_MS its list has only those that it could not
+ * reset.
+ */
 static bool
 was_reset(const struct report *r, int i, uint64_t incarnation)
 {
@@ -189,7 +195,8 @@ tickler_news(void)
 	static svip_ms woken = SVIP_LONG_AGO;
 	const struct history *h = &ipc_client_snapshot()->history;
 	const uint64_t newest = h->number, from = history_from(h, t.seen + 1);
-	bool announced = from > t.seen + 1; /* entries were overwritten: assume so */
+	/* If entries were overwritten, assume an announcement. */
+	bool announced = from > t.seen + 1;
 
 	for (uint64_t n = from; n <= newest; n++)
 		announced |= history_get(h, n)->step == STEP_ANNOUNCED;

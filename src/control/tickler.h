@@ -10,7 +10,7 @@ struct ev_loop;
 
 void tickler_init(struct ev_loop *);
 
-/* To be called when the snapshot's history has been renewed. */
+/* Starts the rounds if the history shows a new announcement. Call it after each history update. */
 void tickler_news(void);
 
 #endif
