@@ -445,8 +445,13 @@ files_store(enum store what, const char *text, size_t len, const char **why)
 bool
 files_history(const char *text, const char **why)
 {
-	return (find() || text_refuse(why, "%s: %s", started->file, strerror(errno))) &&
+	bool fine;
+
+	files_lock();
+	fine = (find() || text_refuse(why, "%s: %s", started->file, strerror(errno))) &&
 	       put_beside(FILES_HISTORY, text, strlen(text), why);
+	files_unlock();
+	return fine;
 }
 
 bool

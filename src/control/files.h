@@ -68,7 +68,8 @@ bool files_commit(
  */
 bool files_store(enum store, const char *text, size_t len, const char **why);
 
-/* Replaces FILE.history. Needs no lock, as only one job at a time writes it. */
+/* Replaces FILE.history. Takes the lock by itself, because another process may be moving the state
+ * files into a new state directory. */
 bool files_history(const char *text, const char **why);
 
 /* The text, which ends with a NUL and has keys that work, takes the place of FILE's key-file. */

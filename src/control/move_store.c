@@ -102,7 +102,7 @@ tell_verdicts(void)
 /* ---- the file ---- */
 
 static int
-load(void *arg, int fd)
+read_file(void)
 {
 	const char *file = files_path(FILES_HISTORY);
 	long n = conf_slurp(file, m.text, CONF_SIZE_MAX, NULL);
@@ -112,6 +112,19 @@ load(void *arg, int fd)
 	log_warning("%s: %s; moving it to %s~ and starting a new history", file,
 	    n < 0 ? strerror((int)-n) : "damaged, or written by a newer svipd", file);
 	return rename(file, text_of("%s~", file)) == 0 ? 0 : 1;
+}
+
+/* Without the lock, the file could move into a new state directory just before it is opened. It
+ * would then seem to be missing, and be replaced by an empty history. */
+static int
+load(void *arg, int fd)
+{
+	int status;
+
+	files_lock();
+	status = read_file();
+	files_unlock();
+	return status;
 }
 
 static int

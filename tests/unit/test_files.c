@@ -380,6 +380,35 @@ who_is_killed_has_the_lock_no_longer(void **state)
 	close(fd[1]);
 }
 
+/* Otherwise it could be written to the old directory after the others have left it. */
+static void
+the_history_waits_while_the_state_files_move(void **state)
+{
+	int status;
+	pid_t pid;
+
+	assert_true(files_store(STORE_SENTINELS, "ids", 3, &said));
+	assert_int_equal(mkdir(temp_path("state"), 0700), 0);
+	settings_free(started);
+	started = load_ok("state-directory = \"/DIR/state\"\n" BASE_TEXT);
+	files_init(started, lock);
+
+	files_lock();
+	pid = fork();
+	assert_int_not_equal(pid, -1);
+	if (pid == 0)
+		_exit(!files_history("moves", &said));
+	usleep(200000);
+	assert_string_equal(content("svipd.conf.history"), "");
+	assert_true(files_store(STORE_SENTINELS, "ids", 3, &said));
+	files_unlock();
+
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+	assert_string_equal(content("state/svipd.conf.history"), "moves");
+	assert_string_equal(content("svipd.conf.history"), "");
+}
+
 /* Each FILE.sentinels is whole, and of the one whose FILE.inforce it is. */
 static void
 of_several_at_once_each_waits_for_the_others(void **state)
@@ -445,6 +474,7 @@ main(void)
 		cmocka_unit_test_setup(keys_take_the_place_of_keys_alone, begin),
 		cmocka_unit_test_setup(who_is_killed_has_the_lock_no_longer, begin),
 		cmocka_unit_test_setup(of_several_at_once_each_waits_for_the_others, begin),
+		cmocka_unit_test_setup(the_history_waits_while_the_state_files_move, begin),
 	};
 
 	return cmocka_run_group_tests(tests, make, end);

@@ -35,6 +35,7 @@ def wait_stored(directory):
     eventually(lambda: set(STATE) <= set(names(directory)), lambda: f"state is stored in {directory}: {names(directory)}")
 
 
+@pytest.mark.ci("read-only")
 @pytest.mark.parametrize("read_only", [False, True], ids=["writable", "read-only"])
 def test_the_state_of_the_last_release_moves_into_a_new_directory_and_still_counts(make_cluster, read_only):
     """The lease is edited too, on this host only. It must stay as the state files have it."""
@@ -61,9 +62,12 @@ def test_the_state_of_the_last_release_moves_into_a_new_directory_and_still_coun
     assert "ignored" not in host.log()
 
 
+@pytest.mark.ci
 def test_a_change_is_stored_there_and_nodes_need_not_agree_on_the_key(make_cluster):
     c = make_cluster(lease=2.0)
     state = {name: state_directory(c.hosts[name]) for name in c.nodes}
+    wait_stored(c.hosts["h1"].dir)
+    eventually((c.hosts["h1"].dir / "svipd.conf.history").exists, "the history is stored")
     restart(c, "h1", c.config(state_directory=f'"{state["h1"]}"'))
     restart(c, "h2", c.config(state_directory=f'"{c.hosts["h2"].dir}/."'))  # where the files are already
     c.wait_peers()
@@ -75,6 +79,7 @@ def test_a_change_is_stored_there_and_nodes_need_not_agree_on_the_key(make_clust
     for directory in (state["h1"], c.hosts["h2"].dir, c.hosts["h3"].dir):
         eventually(lambda: names(directory) == STATE and '"3000ms"' in (directory / STATE[0]).read_text(), c.describe)
     assert names(c.hosts["h1"].dir) == [] and not (c.hosts["h1"].dir / "svipd.conf.history").exists()
+    assert (state["h1"] / "svipd.conf.history").exists()
     assert apply(c, "h3", c.config(lease='"4s"'))[0] != 0  # it would take h1's state away
     assert c.observer.moves(c.all_vips()[0]) == ["h1"]
 
