@@ -8,7 +8,10 @@ LOG_DRIVER = env AM_TAP_AWK='$(AWK)' CMOCKA_MESSAGE_OUTPUT=TAP $(SHELL) \
 SH_LOG_DRIVER = $(LOG_DRIVER)
 dist_check_SCRIPTS = %D%/tap.sh
 LOG_COMPILER = $(SHELL) $(srcdir)/%D%/tap.sh
+# Random tests have a fixed seed here. "bootstrap soak seeds" gives them a fresh one.
 AM_TESTS_ENVIRONMENT = NM='$(NM)'; export NM; \
+	SEED=$${SEED-1}; NFT_SEED=$${NFT_SEED-$$SEED} SVIP_SEED=$${SVIP_SEED-$$SEED}; \
+	export SEED NFT_SEED SVIP_SEED; \
 	ASAN_OPTIONS=$${ASAN_OPTIONS-detect_leaks=1}; export ASAN_OPTIONS;
 
 dist_check_SCRIPTS += %D%/lint/layers.sh

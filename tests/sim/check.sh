@@ -6,7 +6,6 @@ seeds=${SIM_SEEDS:-100}
 first=${SIM_FIRST:-1}
 n=0
 rc=0
-echo 1..37
 for mix in all cuts lives pauses flips relapses lates traps machines confs unseen changes lags tangles olds wrecks names renames successors early early-olds early-lates early-changes rivals outages keeps keeps-olds keeps-changes single; do
 	n=$((n + 1))
 	if said=$(${EMULATOR:-} tests/sim/sim -q -m "$mix" -n "$seeds" "$first" 2>&1); then
@@ -38,8 +37,28 @@ for mix in all cuts lives; do
 done
 one 'auto-failover does no harm' -m data -n "$seeds"
 one 'auto-failover waits for no Sentinel for ever' -m data-waits
+# Seeds that have found a fault, in svipd or in the simulator. Add each new one here.
+while read -r options; do
+	n=$((n + 1))
+	# shellcheck disable=SC2086 # a list
+	if said=$(${EMULATOR:-} tests/sim/sim -q $options 2>&1); then
+		echo "ok $n - once found a fault: $options"
+	else
+		echo "not ok $n - once found a fault: $options"
+		printf '%s\n' "$said" | sed 's/^/# /'
+		rc=1
+	fi
+done <<EOF
+-a -m lives 22211
+-a -m cuts 100016
+-m machines 201057
+-m flips 101752
+-m changes 572416
+-m early-changes 266
+EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))
+trap 'echo "1..$n"' EXIT
 if ! command -v patch >/dev/null; then
 	echo "ok $n - every mutant fits the core # SKIP there is no patch(1)"
 	exit $rc

@@ -177,10 +177,24 @@ carry_out(struct sim *s, int x, const struct core_action *a)
 
 static struct core_actions out[HOSTS_MAX];
 
+/* The node that was yielded to relies on the promise for at least a lease. */
+static void
+check_void(struct sim *s, int x, svip_ms ms)
+{
+	const struct node *n = &s->node[x];
+
+	if (ms - n->promised < n->core.conf.terms.lease_ms && s->violation[0] == '\0')
+		snprintf(s->violation, sizeof(s->violation),
+		    "host %d withdraws its promise after only %lld ms", x,
+		    (long long)(ms - n->promised));
+}
+
 static void
 step(struct sim *s, int x, const struct core_event *ev)
 {
 	svip_ms ms = kernel_ms(s, x), told = s->kernel[x].until;
+	const struct instance *in = &s->node[x].core.inst[0];
+	uint64_t floor_before = in->floor;
 
 	out[x].n = s->node[x].next_action = 0;
 	core_step(&s->node[x].core, ev, ms, (uint64_t)ms * 1000, &out[x]);
@@ -192,7 +206,11 @@ step(struct sim *s, int x, const struct core_event *ev)
 		if (a->kind == ACT_ANNOUNCE && told <= ms && s->violation[0] == '\0')
 			snprintf(s->violation, sizeof(s->violation),
 			    "host %d announces without a lease", x);
+		if (a->kind == ACT_VOID)
+			check_void(s, x, ms);
 	}
+	if (in->floor != 0 && in->floor != floor_before)
+		s->node[x].promised = ms;
 }
 
 /* Promises are in memory alone: a node that has just made one may be killed. */
@@ -216,7 +234,7 @@ flush(struct sim *s, int x)
 	struct node *n = &s->node[x];
 	sim_us due;
 
-	if (n->process == ENDED)
+	if (n->process == ENDED || s->violation[0] != '\0') /* a broken core may poll without end */
 		return;
 	names_store(s, x);
 	if (n->send) {

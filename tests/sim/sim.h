@@ -210,11 +210,12 @@ struct expected {
 struct node {
 	enum process { ENDED, RUNNING, STOPPED } process; /* a stopped one may go on */
 	bool link_up;
-	bool fenced;    /* the host's kernel has nftables */
-	uint64_t word;  /* the last yield and the last grant in one number: it changes with each */
-	bool was_early; /* its last order was for a hold by consent */
-	bool early;     /* take-at = "promotion" */
-	bool keeps;     /* on-quorum-loss = consent */
+	bool fenced;   /* the host's kernel has nftables */
+	uint64_t word; /* the last yield and the last grant in one number: it changes with each */
+	svip_ms promised; /* when it last yielded to a higher claim, by its own clock */
+	bool was_early;   /* its last order was for a hold by consent */
+	bool early;       /* take-at = "promotion" */
+	bool keeps;       /* on-quorum-loss = consent */
 	bool old_release; /* of svipd, which knows nothing of consent */
 	bool other;       /* has another configuration: a longer lease, fewer Sentinels */
 	int conf;         /* on its disk */
