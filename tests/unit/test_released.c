@@ -3,10 +3,13 @@
  * of holds. */
 #include <glob.h>
 #include <inttypes.h>
+#include <jansson.h>
 #include <svip/heartbeat.h>
 
 #include "conf_temp.h"
+#include "control/move_json.h"
 #include "node/context.h"
+#include "node/priority_store.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
@@ -22,6 +25,8 @@ enum {
 	AT_UNTIL = 136,    /* the same since 0.2.0; 0.1.0 writes 0 */
 	SEALED = RECORD - HB_TAG_LEN
 };
+
+enum { FIRST_WITH_PRIORITIES = 3 }; /* 0.4.0, as an index of `releases` */
 
 static glob_t releases; /* their folders */
 
@@ -210,6 +215,57 @@ stored_sentinel_ids_are_read(void **state)
 	}
 }
 
+/* The file was copied during a handover that was steered to a replica with priority 70. */
+static void
+a_priority_to_restore_is_read(void **state)
+{
+	assert_true(releases.gl_pathc > FIRST_WITH_PRIORITIES);
+	for (size_t i = FIRST_WITH_PRIORITIES; i < releases.gl_pathc; i++) {
+		const struct priority_record *r;
+
+		priority_store_start(released(i, "svipd.conf.priorities"), NULL);
+		r = priority_store_find("mymaster");
+		assert_non_null(r);
+		assert_int_equal(r->old, 70);
+		assert_int_equal(r->epoch, 0);
+		assert_true(r->in_file);
+		priority_store_remove("mymaster");
+	}
+}
+
+/* The file has a start, a handover and a crash. This version may add fields to a move. */
+static void
+the_history_keeps_every_field_when_it_is_written_again(void **state)
+{
+	static struct move_list list;
+	char text[4096];
+
+	for (size_t i = FIRST_WITH_PRIORITIES; i < releases.gl_pathc; i++) {
+		size_t len = slurp(released(i, "svipd.conf.history"), text, sizeof(text)), k;
+		json_t *before = json_loads(text, 0, NULL), *after, *move, *value;
+		const char *key;
+		char *again;
+
+		memset(&list, 0, sizeof(list));
+		assert_int_not_equal(move_json_read(&list, text, len, false), -1);
+		assert_int_equal(list.n, 3);
+		move_list_review(&list, 1);
+		again = move_json_write(&list, 65536, false);
+		after = json_loads(again, 0, NULL);
+		json_array_foreach(json_object_get(before, "moves"), k, move) {
+			json_t *kept = json_array_get(json_object_get(after, "moves"), k);
+
+			json_object_foreach(move, key, value) {
+				if (!json_equal(value, json_object_get(kept, key)))
+					fail_msg("move %zu has lost its \"%s\": %s", k, key, again);
+			}
+		}
+		json_decref(after);
+		json_decref(before);
+		free(again);
+	}
+}
+
 int
 main(void)
 {
@@ -218,6 +274,8 @@ main(void)
 		cmocka_unit_test(record_of_holds_counts),
 		cmocka_unit_test(files_of_a_pushed_change_are_read_whole),
 		cmocka_unit_test(stored_sentinel_ids_are_read),
+		cmocka_unit_test(a_priority_to_restore_is_read),
+		cmocka_unit_test(the_history_keeps_every_field_when_it_is_written_again),
 	};
 
 	log_init(false, SET_LOG_INFO);
