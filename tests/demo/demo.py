@@ -68,8 +68,8 @@ class Show:
         old = next(iter(c.holders()))
         heading(number, title.format(old))
         begin = happen(old)
-        new = c.wait_settled(but=[old], timeout=60)
-        self.writer.wait_writing(timeout=60)
+        new = c.wait_settled(but=[old], patience=60)
+        self.writer.wait_writing(patience=60)
         gap, _, went_on = self.writer.outage(begin)
         holds = c.observer.holds(VIP)
         story = [(begin, first.format(old), None)]

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Fixtures: clusters that are checked and removed at the end of each test, and the record of what was measured.
 
-    ./run                              all tests; needs root
-    ./run test_failover.py -k planned  some of them
+    ./run                              all tests, four at a time; needs root
+    ./run -j 4 --tier quick            those of ./bootstrap check
+    ./run test_failover.py -k planned  some of them, one after the other
 
 In the environment: SVIPD and SVIPCTL (the programs to test), SVIP_RESULTS (a file that gets a JSON line for each
 measurement), SVIP_KEEP (a directory that gets all files of clusters of failed tests), SVIP_LOSS_SECONDS (how long
@@ -14,6 +15,7 @@ minutes each). pytest.ini explains the marks.
 """
 
 import ctypes
+import hashlib
 import json
 import os
 import signal
@@ -22,6 +24,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
 import pytest
 from _pytest.runner import runtestprotocol
@@ -32,6 +35,8 @@ pytest.register_assert_rewrite("announcements", "certificates", "configs", "conn
                                "initscript", "nat", "restarts", "web")
 
 PR_SET_CHILD_SUBREAPER = 36
+PROGRESS_FD = 3  # opened by ./run
+TIERS = ("quick", "ci")
 
 _recorded = []
 _again = []
@@ -51,18 +56,52 @@ while True:
 """
 
 
+def pytest_addoption(parser):
+    parser.addoption("--tier", choices=TIERS, help="only the tests with this mark, with fixed seeds")
+    parser.addoption("--queue", type=Path, help="for ./run: the directory in which parallel processes claim their tests")
+    parser.addoption("--alone", action="store_true", help="for ./run: no other process runs tests now")
+
+
 def pytest_configure(config):
+    if config.option.tier:
+        for name in ("SEED", "SVIP_SEED"):
+            os.environ.setdefault(name, "1")
     for sig in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(sig, lambda *_: pytest.exit("ended by a signal", 143))
 
 
+def case_of(item):
+    """The id of a parametrized test's case, as pytest prints it in brackets."""
+    return item.name.partition("[")[2][:-1]
+
+
+def tier_of(item):
+    """The first tier whose mark the test has. A mark with arguments applies only to the cases that it names."""
+    return next((tier for tier in TIERS for mark in item.iter_markers(tier) if not mark.args or case_of(item) in mark.args), None)
+
+
+def check_named_cases(items):
+    """A case that was renamed must not drop out of its tier unnoticed."""
+    cases = {(item.function, case_of(item)) for item in items}
+    unknown = {f"{item.originalname}[{case}]" for item in items for tier in TIERS for mark in item.iter_markers(tier)
+               for case in mark.args if (item.function, case) not in cases}
+    if unknown:
+        raise pytest.UsageError(f"marks name cases that do not exist: {', '.join(sorted(unknown))}")
+
+
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
+    tier = config.option.tier
+    if tier and not any("[" in argument for argument in config.args):
+        check_named_cases(items)
     for item in items:
         if item.get_closest_marker("redis7") and server_version() < (7, 0):
             item.add_marker(pytest.mark.skip(reason="needs Redis 7.0 or later"))
-    left_out = [] if os.environ.get("SVIP_SOAK") else [i for i in items if i.get_closest_marker("soak")]
-    config.hook.pytest_deselected(items=left_out)
-    items[:] = [i for i in items if i not in left_out]
+
+    def wanted(item):
+        return tier in (None, tier_of(item)) and (os.environ.get("SVIP_SOAK") or not item.get_closest_marker("soak"))
+    config.hook.pytest_deselected(items=[item for item in items if not wanted(item)])
+    items[:] = filter(wanted, items)
 
 
 def pytest_sessionstart(session):
@@ -85,16 +124,42 @@ def stalls(since):
     return [(begin, end) for begin, end in spans if end > since]
 
 
+def claim(item):
+    """Takes a test from the queue that all processes share. Returns False if another has taken it, or if it must run alone later."""
+    queue = item.config.option.queue
+    if item.get_closest_marker("alone") and not item.config.option.alone:
+        (queue / "alone").touch()
+        return False
+    try:
+        (queue / hashlib.sha256(item.nodeid.encode()).hexdigest()).mkdir()
+    except FileExistsError:
+        return False
+    return True
+
+
+def print_progress(item, reports):
+    with open(item.config.option.queue / "done", "ab") as done:
+        done.write(b".")
+        done.flush()
+        count = done.tell()
+    outcome = "FAILED" if any(r.failed for r in reports) else "skip" if any(r.skipped for r in reports) else "ok"
+    seconds = sum(r.duration for r in reports)
+    os.write(PROGRESS_FD, f"[{count:3}/{len(item.session.items)}] {outcome:6} {seconds:3.0f} s  {item.nodeid}\n".encode())
+
+
 def pytest_runtest_protocol(item, nextitem):
     """A test that failed while the machine itself stood still for a good part of a lease is run again, and says so.
 
     Not when a checker found something: there must never be two holders, whatever the machine does.
     """
+    queue = item.config.option.queue
+    if queue and not claim(item):
+        return True
     for again in range(3):
         since = time.monotonic()
         item.problems = []
         item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
-        reports = runtestprotocol(item, nextitem=nextitem, log=False)
+        reports = runtestprotocol(item, nextitem=None if queue else nextitem, log=False)  # another process may take the next one
         stood = stalls(since)
         if again < 2 and stood and not item.problems and any(r.failed for r in reports):
             what = ", ".join(f"{end - begin:.2f} s" for begin, end in stood)
@@ -104,6 +169,8 @@ def pytest_runtest_protocol(item, nextitem):
         for report in reports:
             item.ihook.pytest_runtest_logreport(report=report)
         item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
+        if queue:
+            print_progress(item, reports)
         return True
 
 
@@ -207,10 +274,10 @@ def record(request):
     return note
 
 
-def pytest_terminal_summary(terminalreporter):
+def pytest_terminal_summary(terminalreporter, config):
     for line in _again:
         terminalreporter.write_line(line)
-    if not _recorded:
+    if not _recorded or config.option.tier:
         return
     rows = {}
     for line in _recorded:

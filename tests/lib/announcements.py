@@ -5,7 +5,7 @@ import json
 import re
 
 import netns
-from netns import eventually
+from netns import PATIENCE, eventually
 from observer import Prober
 from vips import VIP, VIP6
 
@@ -21,9 +21,9 @@ def announced(c, vip, host, since):
     return [a for a in prober_of(c).answers(vip) if a["kind"] == "announce" and a["t"] > since and a["host"] == host]
 
 
-def wait_announced(c, host, since, vips=(VIP, VIP6), timeout=5):
+def wait_announced(c, host, since, vips=(VIP, VIP6), patience=PATIENCE):
     for vip in vips:
-        eventually(lambda: announced(c, vip, host, since), lambda: f"{host} announces {vip}\n{c.describe()}", patience=timeout)
+        eventually(lambda: announced(c, vip, host, since), lambda: f"{host} announces {vip}\n{c.describe()}", patience=patience)
 
 
 def transitions(c, name):

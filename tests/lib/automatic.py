@@ -55,11 +55,23 @@ def break_replication(c, node):
     call(c, node, "CLIENT", "KILL", "TYPE", "master")
 
 
-def moves_once(c, by, trigger, timeout=20):
-    new = c.wait_settled(but=["h1"], timeout=timeout)
+def replaced_on_request(c):
+    """Waits until h1 has been replaced, which Sentinel must not have decided by itself. Returns the new holder."""
+    new = c.wait_settled(but=["h1"])
+    assert failovers(c) == c.requested_failovers() == 1
+    return new
+
+
+def wait_demoted_by_svipd(c, node="h1"):
+    """Sentinel would demote it too, 8 s later."""
+    assert eventually(lambda: c.demoted_by(node), f"Redis on {node} is demoted")[0] == "svipd", c.demoted_by(node)
+
+
+def moves_once(c, by, trigger, patience=30):
+    new = c.wait_settled(but=["h1"], patience=patience)
     eventually(lambda: requests(c, new) == [(by, trigger)], lambda: f"one request: {requests(c, new)}")
     time.sleep(2)
-    assert failovers(c) == 1 and c.holders() == {new}
+    assert failovers(c) == c.requested_failovers() == 1 and c.holders() == {new}
     eventually(lambda: "auto-failover: done" in c.hosts[by].log(), "the node that asked sees the outcome")
     return new
 

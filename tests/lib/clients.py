@@ -15,7 +15,7 @@ from pathlib import Path
 
 import netns
 import redis
-from netns import Child, now
+from netns import PATIENCE, Child, now
 
 PAUSE = 0.005  # after an error, and between writes
 
@@ -33,13 +33,13 @@ class Records:
     def ends(self):
         return [r for r in self.records() if "end" in r]
 
-    def wait_ready(self, since=None, timeout=15):
+    def wait_ready(self, since=None, patience=PATIENCE):
         """Until it is connected, and has written if it writes."""
         netns.eventually(lambda: any(("ready" in r or "ack" in r) and r["t"] > (since or 0) for r in self.records()),
-                         "a client is there", patience=timeout)
+                         "a client is there", patience=patience)
 
-    def wait_writing(self, timeout=15):
-        self.wait_ready(now(), timeout)
+    def wait_writing(self, patience=PATIENCE):
+        self.wait_ready(now(), patience)
 
     def gap(self, since, until):
         """The longest time without an acknowledgement."""

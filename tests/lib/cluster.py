@@ -31,7 +31,7 @@ import weakref
 from pathlib import Path
 
 import netns
-from netns import end_process, eventually, ip, now
+from netns import PATIENCE, end_process, eventually, ip, now, within
 from observer import Observer, Prober, SentinelPoller, Subscriber, Writer
 from resp import Resp, RespError, pairs
 
@@ -401,7 +401,7 @@ class Cluster:
         proc = self.hosts[name].procs.get(key)
         return proc is not None and proc.poll() is None
 
-    def end(self, name, key, sig=signal.SIGKILL, timeout=10):
+    def end(self, name, key, sig=signal.SIGKILL, timeout=40):
         """Ends a program ("svipd", "sentinel", "redis-6379") by a signal and waits; returns its exit status."""
         proc = self.hosts[name].procs.pop(key)
         if proc.poll() is not None:
@@ -413,8 +413,8 @@ class Cluster:
         self.end(name, f"redis-{(instance or self.instances[0]).port}")
         return now()
 
-    def stop_svipd(self, name, timeout=10):
-        """A clean stop (SIGTERM); returns the exit status."""
+    def stop_svipd(self, name, timeout=40):
+        """A clean stop (SIGTERM), which may wait for a handover; returns the exit status."""
         return self.end(name, "svipd", signal.SIGTERM, timeout)
 
     def signal(self, name, sig, key="svipd"):
@@ -459,7 +459,7 @@ class Cluster:
         """A connection to a Redis or Sentinel from inside its own host: no cut can touch it."""
         return Resp("127.0.0.1", port, ns=self.hosts[name].ns, tls=self.tls)
 
-    def wait_replicas(self, master, timeout=15):
+    def wait_replicas(self, master, patience=PATIENCE):
         """Waits until every running replica has a working link to the master, and the master has heard from it.
 
         Until then (a second, with Valkey) the master acknowledges writes that it doesn't send to this replica.
@@ -473,7 +473,7 @@ class Cluster:
         for inst in self.instances:
             for name in self.nodes:
                 if name != master and self.running(name, f"redis-{inst.port}"):
-                    eventually(lambda: linked(name, inst), f"Redis {inst.name} on {name} replicates {master}", patience=timeout)
+                    eventually(lambda: linked(name, inst), f"Redis {inst.name} on {name} replicates {master}", patience=patience)
 
     def _ask_for_acks(self):
         """Saves a start the second until replicas tell their offset by themselves: a WAIT that isn't met at once asks them."""
@@ -506,10 +506,10 @@ class Cluster:
             return " ".join(line for line in s.call("INFO", "sentinel").split() if line.startswith("sentinel_tilt"))
         return "no answer"
 
-    def wait_calm(self, timeout=45):
+    def wait_calm(self, patience=45):
         """Waits until no Sentinel is in TILT."""
         running = [n for n in self.sentinels if self.running(n, "sentinel")]
-        eventually(lambda: all("sentinel_tilt:0" in self.tilt(n) for n in running), "no Sentinel is in TILT", patience=timeout)
+        eventually(lambda: all("sentinel_tilt:0" in self.tilt(n) for n in running), "no Sentinel is in TILT", patience=patience)
 
     def views(self, instance=None):
         """sentinel_view() of each Sentinel that answers."""
@@ -525,7 +525,7 @@ class Cluster:
         """The greatest config-epoch of any Sentinel."""
         return max(v["epoch"] for v in self.views(instance).values())
 
-    def wait_sentinels(self, timeout=60):
+    def wait_sentinels(self, patience=60):
         """Waits until all running Sentinels agree, nothing is down and a failover could succeed.
 
         After a failover that takes 20 s and more: Sentinel tells the old master after 8 s, and asks for INFO every 10 s. So those
@@ -553,7 +553,7 @@ class Cluster:
             return True
         with self.hurried():
             for inst in self.instances:
-                eventually(lambda: well(inst), lambda: f"all Sentinels are well: {self.views(inst)}\n{self.replicas(inst)}", patience=timeout)
+                eventually(lambda: well(inst), lambda: f"all Sentinels are well: {self.views(inst)}\n{self.replicas(inst)}", patience=patience)
 
     @contextlib.contextmanager
     def hurried(self):
@@ -589,7 +589,7 @@ class Cluster:
             self.wait_sentinels()  # a Sentinel that a busy machine keeps waiting takes the others to be down
         assert done.returncode == 0, done.stdout + done.stderr
 
-    def sentinel_failover(self, via=None, instance=None, timeout=20):
+    def sentinel_failover(self, via=None, instance=None, patience=PATIENCE):
         """SENTINEL FAILOVER, asked again while it is refused. Returns when it was accepted."""
         inst = instance or self.instances[0]
         via = via or next(n for n in self.sentinels if self.running(n, "sentinel"))
@@ -597,12 +597,22 @@ class Cluster:
         def accepted():
             with self.redis(via, SENTINEL_PORT) as s, contextlib.suppress(RespError):
                 return s.call("SENTINEL", "FAILOVER", inst.name) == "OK" and now()
-        return eventually(accepted, "SENTINEL FAILOVER is accepted", every=0.2, patience=timeout)
+        return eventually(accepted, "SENTINEL FAILOVER is accepted", every=0.2, patience=patience)
 
-    def wait_named(self, *but, timeout=30, instance=None):
+    def requested_failovers(self):
+        """How often the Sentinels have accepted SENTINEL FAILOVER. A failover that they start by themselves does not count."""
+        return sum(self.hosts[n].log("sentinel").count("Executing user requested FAILOVER") for n in self.sentinels)
+
+    def demoted_by(self, name, instance=None):
+        """Who has made this host's Redis a replica, in order, by Redis' log: "sentinel", "svipd" or "test"."""
+        log = self.hosts[name].log(f"redis-{(instance or self.instances[0]).port}")
+        return ["sentinel" if " name=sentinel-" in client else "test" if " addr=127.0.0.1:" in client else "svipd"
+                for client in re.findall(r"REPLICAOF \S+ enabled \(user request from '(.*)'\)", log)]
+
+    def wait_named(self, *but, patience=30, instance=None):
         """Waits until a majority names a host other than those; returns its name."""
         return eventually(lambda: (n := self.named(instance)) not in (None, *but) and n,
-                          lambda: f"a majority names another master than {but}: {self.views(instance)}", patience=timeout)
+                          lambda: f"a majority names another master than {but}: {self.views(instance)}", patience=patience)
 
     # ---- svipd ----
 
@@ -613,7 +623,7 @@ class Cluster:
             return subprocess.Popen([program("svipctl", self.hosts[of or name].release), "-s", host.socket, *args], text=True,
                                     stdin=subprocess.DEVNULL, **options)
 
-    def svipctl(self, name, *args, timeout=10, of=None):
+    def svipctl(self, name, *args, timeout=PATIENCE, of=None):
         """Runs svipctl on a host, against its svipd; returns the completed process."""
         with self.begin_svipctl(name, *args, of=of, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as begun:
             try:
@@ -656,35 +666,43 @@ class Cluster:
                     lines.append(f"{name}: {error!r}")
         return "\n".join(lines)
 
-    def wait_holder(self, host, timeout=20, instance=None):
-        """Waits until exactly this host (None: no host) holds all addresses of the instance."""
+    def wait_holder(self, host, patience=PATIENCE, instance=None, deadline=None):
+        """Waits until exactly this host (None: no host) holds all addresses of the instance. A deadline is that of within()."""
         want = {host} if host else set()
         vips = (instance or self.instances[0]).vips
-        eventually(lambda: all(self.holders(v) == want for v in vips),
-                   lambda: f"{host or 'nobody'} holds {vips}\n{self.describe()}", patience=timeout)
 
-    def wait_settled(self, timeout=30, but=(), instance=None):
+        def holds():
+            return all(self.holders(v) == want for v in vips)
+
+        def what():
+            return f"{host or 'nobody'} holds {vips}\n{self.describe()}"
+        if deadline is None:
+            eventually(holds, what, patience)
+        else:
+            within(deadline, holds, what)
+
+    def wait_settled(self, patience=30, but=(), instance=None):
         """Waits until the one holder is the host that a majority names (and none of `but`); returns it."""
         inst = instance or self.instances[0]
 
         def settled():
             name = self.named(inst)
             return name not in (None, *but) and all(self.holders(v) == {name} for v in inst.vips) and name
-        return eventually(settled, lambda: f"the named master (not {but}) holds {inst.vips}\n{self.describe()}", patience=timeout)
+        return eventually(settled, lambda: f"the named master (not {but}) holds {inst.vips}\n{self.describe()}", patience=patience)
 
     def fail_over(self, holder):
         """A planned failover that comes to its end; returns the new holder. On a busy machine Sentinel gives one up now and then."""
         for left in (2, 1, 0):
             # A Sentinel that still has to demote the last move's old master would do so just when that is promoted again.
-            self.wait_sentinels(timeout=90)
-            self.sentinel_failover(via=holder, timeout=40)
+            self.wait_sentinels(patience=90)
+            self.sentinel_failover(via=holder, patience=40)
             try:
-                return self.wait_settled(but=[holder], timeout=15)
+                return self.wait_settled(but=[holder], patience=PATIENCE)
             except AssertionError:
                 if left == 0 or self.named() != holder:
                     raise
 
-    def wait_peers(self, timeout=15):
+    def wait_peers(self, patience=PATIENCE):
         """Waits until all running svipd hear each other both ways and agree on the configuration."""
         running = [n for n in self.nodes if self.running(n)]
 
@@ -694,7 +712,7 @@ class Cluster:
                     if p["state"] == "alive" and p["two_way"] and p["config"] == "same"]
             return len(good) >= len(running) - 1
         for name in running:
-            eventually(lambda: well(name), lambda: f"{name} hears its peers: {self.status(name)}", patience=timeout)
+            eventually(lambda: well(name), lambda: f"{name} hears its peers: {self.status(name)}", patience=patience)
 
     def await_offsets(self):
         """Gives the nodes time to learn the master's offset, without which auto-failover leaves a dead master to Sentinel. Some

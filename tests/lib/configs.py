@@ -51,9 +51,9 @@ def in_force(c, names, serial=None):
     return all(s["serial"] == all_[0]["serial"] for s in all_) and serial in (None, all_[0]["serial"])
 
 
-def wait_in_force(c, names, serial=None, timeout=30):
+def wait_in_force(c, names, serial=None, patience=30):
     eventually(lambda: in_force(c, names, serial) and not any((c.hosts[n].dir / "svipd.conf.before").exists() for n in names),
-               lambda: "\n".join(f"{n}: {c.status(n)}\n{c.hosts[n].log()[-2500:]}" for n in names), patience=timeout)
+               lambda: "\n".join(f"{n}: {c.status(n)}\n{c.hosts[n].log()[-2500:]}" for n in names), patience=patience)
 
 
 def without_h4(make_cluster, **options):

@@ -6,7 +6,7 @@ import errno
 import select
 import socket
 
-from netns import Child, eventually, inside, now
+from netns import PATIENCE, Child, eventually, inside, now
 from vips import VIP
 
 PORT = 7777
@@ -85,6 +85,6 @@ def idle(c, address=VIP, host="client", port=6379):
     return sock
 
 
-def wait_reset(*socks, timeout=TOLD):
+def wait_reset(*socks, patience=PATIENCE):
     for sock in socks:
-        eventually(lambda sock=sock: was_reset(sock), f"{sock} is reset", patience=timeout)
+        eventually(lambda sock=sock: was_reset(sock), f"{sock} is reset", patience=patience)

@@ -5,7 +5,7 @@ import http.client
 import socket
 
 import netns
-from netns import eventually
+from netns import PATIENCE, eventually
 
 PORT = 9478
 MASTER, REPLICA = "/master/mymaster", "/replica/mymaster"
@@ -45,9 +45,9 @@ def ask(c, name, path, method="GET", limit=5):
         return 0, repr(error)
 
 
-def wait_passing(c, path, names, timeout=10):
+def wait_passing(c, path, names, patience=PATIENCE):
     """Waits until exactly these nodes pass the check, and the others answer 503."""
     def answers():
         return {n: ask(c, n, path) for n in c.nodes}
     eventually(lambda: all(a[0] == (200 if n in names else 503) for n, a in answers().items()),
-               lambda: f"{path} passes on {names}: {answers()}", every=0.1, patience=timeout)
+               lambda: f"{path} passes on {names}: {answers()}", every=0.1, patience=patience)

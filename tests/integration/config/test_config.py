@@ -38,6 +38,7 @@ def one_of_two(make_cluster):
     return c
 
 
+@pytest.mark.quick("reload")
 @pytest.mark.parametrize("how", ["HUP", "reload"])
 def test_a_reload_adds_and_removes_an_instance_beside_one_that_stays(one_of_two, how):
     c = one_of_two
@@ -74,6 +75,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.ci("unknown key")
 @pytest.mark.parametrize("what, line, word", BROKEN, ids=[b[0] for b in BROKEN])
 def test_a_reload_of_a_broken_file_changes_nothing_and_names_the_line(cluster, what, line, word):
     text = cluster.config() + line + "\n"
@@ -163,6 +165,7 @@ def check(c, name, text=None, mode=None):
     return int(out.rsplit("status ", 1)[1]), out
 
 
+@pytest.mark.quick
 def test_t_tells_good_from_bad(make_cluster):
     c = make_cluster(start=False, probe=False)
     good = c.config()
@@ -189,6 +192,7 @@ def test_t_tells_good_from_bad(make_cluster):
     assert missing.returncode == 1 and "/nonexistent/svipd.conf" in missing.stdout + missing.stderr
 
 
+@pytest.mark.quick
 def test_bad_usage_ends_with_2():
     for args in (["--nonsense"], ["-l", "loud"], ["surplus"]):
         assert subprocess.run([program("svipd"), *args], capture_output=True, timeout=10).returncode == 2, args

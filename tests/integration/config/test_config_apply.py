@@ -80,6 +80,7 @@ def describe(c):
                              f"{c.hosts[n].log()[-1500:]}" for n in c.nodes)
 
 
+@pytest.mark.quick
 def test_a_file_is_taken_over_by_all_and_back_again(c):
     old, new = c.config(TWO[:1]), c.config(TWO)
     said = c.svipctl("h2", "config", "apply", write(c, new), timeout=60)
@@ -110,6 +111,7 @@ def test_an_earlier_file_that_is_put_back_on_one_host_stays_there(c):
     assert body(c, "h2") == old and c.status("h2")["file"]["differs"] == "address"
 
 
+@pytest.mark.ci
 def test_root_takes_back_only_what_svipd_itself_could_read(c):
     secret = c.dir / "secret"
     secret.write_text(c.config(TWO))
@@ -149,6 +151,7 @@ def test_a_file_saved_on_windows_with_quotes_in_a_value_comes_into_force(make_cl
     assert c.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.ci
 def test_what_one_node_refuses_changes_nothing_anywhere(c):
     old = c.config(TWO[:1])
     before = {n: (c.hosts[n].dir / "svipd.conf").stat().st_ino for n in c.nodes}
@@ -328,6 +331,7 @@ def test_a_kill_at_any_time_leaves_all_old_or_all_new(c):
     assert c.observer.moves(VIP)[:1] == ["h1"]
 
 
+@pytest.mark.ci
 def test_a_link_to_where_the_daemon_may_not_write_is_not_followed_there(c):
     """The folder belongs to the daemon's user: whoever is that could put any text in the place of any file, if root did it."""
     roots, file = c.dir / "roots", c.hosts["h2"].dir / "svipd.conf"

@@ -66,6 +66,7 @@ def test_a_holder_goes_from_one_list_of_sentinels_to_another(make_cluster):
     c.wait_holder(master)
 
 
+@pytest.mark.ci
 def test_a_file_that_was_pushed_to_all_waits_after_one_reload_and_is_taken_by_apply(five):
     c = five
     for name in c.nodes:
@@ -359,7 +360,7 @@ def test_who_was_away_finds_a_new_node_at_work(make_cluster):
     eventually(lambda: c.peer("h1", "h4")["state"] == "alive", c.describe)
     assert apply(c, "h1", c.config(notify_timeout='"7s"'), *away)[0] == 0
     c.start_svipd("h3")
-    wait_in_force(c, c.nodes, timeout=40)
+    wait_in_force(c, c.nodes, patience=40)
 
 
 def test_who_was_away_for_two_changes_takes_one_after_the_other(five):
@@ -373,7 +374,7 @@ def test_who_was_away_for_two_changes_takes_one_after_the_other(five):
     wait_in_force(c, c.nodes[:4])
     c.start_svipd("h5")
     eventually(lambda: c.instance("h5", more[1]), c.describe)
-    wait_in_force(c, c.nodes, timeout=40)
+    wait_in_force(c, c.nodes, patience=40)
     assert len(c.status("h5")["sentinels"]) == 5
 
 

@@ -51,6 +51,7 @@ def test_a_script_may_ask_as_often_as_it_likes(cluster):
         assert status == 0, nodes
 
 
+@pytest.mark.ci
 def test_each_difference_is_told_with_key_here_and_there(make_cluster):
     c = make_cluster(start=False, instances=[Instance(), Instance("second", 6380, (SECOND,))])
     text = c.config(c.instances[:1], lease='"2s"', notify_timeout='"20s"', hold_writes='"off"',
@@ -75,6 +76,7 @@ def test_each_difference_is_told_with_key_here_and_there(make_cluster):
     assert max(map(len, said.stdout.splitlines())) <= 80
 
 
+@pytest.mark.ci
 def test_secrets_are_compared_by_fingerprints_and_never_shown(cluster):
     c = cluster
     old, new = c.key, secrets.token_hex(32)
@@ -230,6 +232,7 @@ def test_one_that_connects_and_says_nothing_is_closed(cluster):
     assert diff(c, "h3", c.address("h1"))[0] == 0
 
 
+@pytest.mark.ci
 def test_what_was_recorded_cannot_be_played_again(cluster):
     """A caller's words, sent again on another connection, get no answer: the challenge is another one."""
     c = cluster

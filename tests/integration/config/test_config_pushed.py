@@ -41,6 +41,7 @@ def four(make_cluster):
     return c
 
 
+@pytest.mark.ci
 def test_an_edited_file_waits_until_all_nodes_have_it_and_can_be_taken_back(four):
     c = four
     push(c, ["h1"], c.new)
@@ -172,5 +173,5 @@ def test_a_node_and_its_file_can_be_added_in_any_order(newcomer):
         if name != "h4":
             c.end(name, "svipd")
         c.start_svipd(name)
-    wait_in_force(c, c.nodes, 1, timeout=40)
+    wait_in_force(c, c.nodes, 1, patience=40)
     assert c.observer.moves(VIP) == ["h1"]

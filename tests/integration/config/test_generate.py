@@ -28,6 +28,7 @@ def written(text):
     return lists, re.findall(r'^vip "([^"]+)"', text, re.M)
 
 
+@pytest.mark.quick
 def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled_in(make_cluster):
     c = make_cluster(instances=[Instance(), Instance(name="other", port=6380, vips=["10.77.0.51"])])
     c.wait_sentinels()
@@ -108,6 +109,7 @@ def test_it_asks_for_passwords_and_writes_their_lines(make_cluster):
     assert b"Redis requires a password" in said and b"hush" not in said
 
 
+@pytest.mark.ci
 def test_what_can_not_be_asked_is_said():
     def ctl(*args):
         return subprocess.run([program("svipctl"), *args], capture_output=True, text=True, timeout=20)
@@ -145,6 +147,7 @@ def test_masters_that_svipd_can_not_follow_are_left_out_and_named(make_cluster):
     assert "rc=1" in text and "vip" not in text.replace("svip", ""), text
 
 
+@pytest.mark.ci
 def test_whatever_it_writes_svipd_reads_as_the_same(make_cluster):
     """Users and paths of any characters, relative ones, too. SEED repeats a run."""
     seed = int(os.environ.get("SEED", random.randrange(1 << 32)))

@@ -52,6 +52,7 @@ def rotate(c, name):
     return done.returncode, json.loads(done.stdout)
 
 
+@pytest.mark.quick
 def test_a_key_is_changed_and_nobody_notices(c):
     old = keys(c, "h1")
     mode = (c.hosts["h2"].dir / "key").stat()

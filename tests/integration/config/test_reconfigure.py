@@ -262,7 +262,7 @@ def test_a_rollout_of_addresses_that_stops_halfway_does_not_block_a_failover(mak
     if stopped:
         c.stop_svipd("h3")
     c.kill_redis("h1")
-    c.wait_holder("h2", timeout=40)
+    c.wait_holder("h2", patience=40)
     push(c, text)
     wait_converged(c, text)
     c.wait_holder("h2")

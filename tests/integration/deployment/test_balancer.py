@@ -49,6 +49,7 @@ def test_the_fenced_port_follows_a_handover_and_resets_idle_clients(make_cluster
     assert idle.ended()
 
 
+@pytest.mark.ci
 def test_the_fenced_port_closes_with_the_lease_of_a_frozen_svipd(make_cluster):
     c = fronted(make_cluster)
     old = [connect(c, a, source=s) for a in (c.hosts["h1"].ip4, c.hosts["h1"].ip6) for s in ("client", "h1")]

@@ -10,7 +10,7 @@ from pathlib import Path
 import netns
 import pytest
 from cluster import REPO, program
-from netns import eventually, ip, now
+from netns import PATIENCE, eventually, ip, now, within
 from routed import VIP, VIP6, Subnets
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -81,8 +81,8 @@ def with_bgp(make_cluster, speaker, bfd=True, router="connect delay time 1; conn
     return c
 
 
-def wait_routed(c, name, timeout=15):
-    eventually(lambda: c.routed_to(VIP) == c.routed_to(VIP6) == name, f"both addresses are routed to {name}", every=0.05, patience=timeout)
+def wait_routed(c, name, patience=PATIENCE):
+    eventually(lambda: c.routed_to(VIP) == c.routed_to(VIP6) == name, f"both addresses are routed to {name}", every=0.05, patience=patience)
 
 
 def restart(c, name):
@@ -151,7 +151,7 @@ def test_the_router_drops_the_route_of_a_silent_holder(make_cluster, record, spe
     writer = c.writer()
     began = now()
     c.silence("h1")
-    eventually(lambda: c.routed_to() != "h1", "the route is dropped", every=0.05, patience=5 if bfd else 20)  # 5 s: before the hold time
+    within(5 if bfd else 20, lambda: c.routed_to() != "h1", "the route is dropped", every=0.05)  # 5 s: before the hold time
     wait_routed(c, c.wait_settled(but=["h1"]))
     writer.wait_writing()
     record(f"outage of a writer, {speaker}, {'BFD' if bfd else 'hold time'}", writer.outage(began)[0] * 1000)
@@ -169,7 +169,7 @@ def test_the_route_is_back_soon_after_a_blip(make_cluster, record, speaker, blip
     eventually(lambda: c.routed_to() is None, "BFD has noticed", every=0.05)
     time.sleep(max(0, began + blip - now()))
     netns.run(c.switch, "nft", "delete table inet silence")
-    wait_routed(c, "h1", timeout=20)
+    wait_routed(c, "h1")
     writer.wait_writing()
     record(f"outage of a writer, {speaker}, blip of {blip} s", writer.outage(began)[0] * 1000)
     assert c.epoch() == 0

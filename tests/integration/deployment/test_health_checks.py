@@ -12,16 +12,17 @@ import netns
 import pytest
 from balancer import fronted
 from cluster import REPO
-from netns import eventually, now
+from netns import PATIENCE, eventually, now
 from resp import Resp, RespError
 from web import LISTEN, MASTER, REPLICA, Web, ask, served, wait_passing
 
 
-def wait_answer(c, name, path, status, words, timeout=10):
+def wait_answer(c, name, path, status, words, patience=PATIENCE):
     eventually(lambda: (a := ask(c, name, path))[0] == status and words in a[1],
-               lambda: f"{status} {words}: {ask(c, name, path)}", every=0.1, patience=timeout)
+               lambda: f"{status} {words}: {ask(c, name, path)}", every=0.1, patience=patience)
 
 
+@pytest.mark.quick
 def test_each_method_gets_the_verdict_and_a_bad_request_the_reason(make_cluster):
     c = served(make_cluster, probe=False, lease=2.0, down_after=3000)
     wait_passing(c, MASTER, ["h1"])
@@ -116,8 +117,8 @@ def test_a_replica_that_lags_fails_although_its_link_is_up_and_recovers_slowly(m
     wait_passing(c, tight, [])
     netns.run(c.hosts["h2"].ns, "nft", "delete", "table", "ip", "stall")
     healed = now()
-    wait_answer(c, "h2", tight, 503, "recovering", timeout=20)
-    wait_passing(c, fallback, ["h2"], timeout=20)
+    wait_answer(c, "h2", tight, 503, "recovering")
+    wait_passing(c, fallback, ["h2"])
     assert now() - healed >= 10
 
 
@@ -149,17 +150,17 @@ def haproxy(c):
     c._spawn(c.hosts["client"], "haproxy", [program, "-db", "-f", str(c.dir / "haproxy.cfg")])
 
 
-def wait_proxied(c, port, names, timeout=30):
+def wait_proxied(c, port, names, patience=30):
     """Waits until new connections to HAProxy's port reach all of these hosts, and no other."""
     def reached():
         found = set()
         for _ in range(6):
             host = None
-            with contextlib.suppress(OSError, RespError, ValueError), Resp("127.0.0.1", port, ns=c.hosts["client"].ns, timeout=2) as r:
+            with contextlib.suppress(OSError, RespError, ValueError), Resp("127.0.0.1", port, ns=c.hosts["client"].ns, patience=PATIENCE) as r:
                 host = Path(r.call("CONFIG", "GET", "dir")[1]).parent.name
             found.add(host)
         return found
-    eventually(lambda: reached() == set(names), lambda: f"port {port} leads to {names}: {reached()}", every=0.3, patience=timeout)
+    eventually(lambda: reached() == set(names), lambda: f"port {port} leads to {names}: {reached()}", every=0.3, patience=patience)
 
 
 def test_haproxy_follows_master_and_replicas_through_a_handover_and_crashes(make_cluster, record):

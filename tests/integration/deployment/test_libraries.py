@@ -46,7 +46,7 @@ def back_after_a_power_loss(c, clients, patience):
     c.power_off("h1")
     time.sleep(0.5)
     before = {name: progress(c, name) for name in ("h2", "h3")}
-    new = c.wait_settled(but=["h1"], timeout=60)
+    new = c.wait_settled(but=["h1"], patience=60)
     since, back = c.observer.holds(VIP)[-1].start, {}
     while len(back) < len(clients) and now() < since + patience:
         for client, count in progress(c, new).items():

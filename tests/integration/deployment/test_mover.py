@@ -12,7 +12,7 @@ import pytest
 from clouds import Aws, Hetzner, Plain
 from cluster import Instance
 from connections import SHARED, idle, wait_reset
-from netns import eventually
+from netns import eventually, within
 from routed import VIP, VIP6, Subnets
 
 pytestmark = [pytest.mark.auto_failover_off,
@@ -43,9 +43,9 @@ def cloud(make_cluster):
         api.close()
 
 
-def wait_mover(c, timeout=30, **states):
+def wait_mover(c, patience=30, **states):
     eventually(lambda: all(c.instance(name).get("mover") == state for name, state in states.items()),
-               lambda: f"movers are {states}\n{c.describe()}", patience=timeout)
+               lambda: f"movers are {states}\n{c.describe()}", patience=patience)
 
 
 def causes(c, name):
@@ -83,7 +83,7 @@ def test_idle_clients_of_a_dead_host_are_reset_after_a_slow_attach(cloud):
     api.fault = lambda host, what: what == "attach" and time.sleep(32)  # beyond all rounds, and their time limit
     c.power_off("h1")
     wait_mover(c, 60, **{c.wait_settled(but=["h1"]): "attached"})
-    wait_reset(client, timeout=20)
+    wait_reset(client)
 
 
 def test_failing_attach_is_shown_everywhere_and_retried_without_touching_the_lease(cloud):
@@ -109,7 +109,7 @@ def test_failing_client_check_finds_a_foreign_change(cloud):
     # The fifth check comes 31 s after the attach, the sixth 32 s later.
     eventually(lambda: api.calls[api.calls.index(("h1", "attach")):].count(("h1", "check")) == 5, "five checks", patience=60)
     api.route("h2")
-    eventually(lambda: c.routed_to() == "h1", "repaired before the next scheduled check", patience=28)
+    within(28, lambda: c.routed_to() == "h1", "repaired before the next scheduled check")
     assert [host for host, what in api.calls if what == "attach"] == ["h1", "h1"]
 
 
@@ -154,6 +154,7 @@ def test_mover_is_killed_at_its_timeout_and_when_the_hold_ends(cloud):
         hang.set()
 
 
+@pytest.mark.ci
 def test_restart_checks_first_and_a_reload_removes_the_mover(cloud):
     c, api = cloud()
     c.end("h1", "svipd", signal.SIGUSR2)

@@ -80,7 +80,7 @@ def test_the_package_from_installation_to_removal(make_cluster, record):
         """No write is lost, except those acknowledged within a second before unreplicated()."""
         since = now()
         action()
-        writer.wait_writing(timeout=120)
+        writer.wait_writing(patience=120)
         for host in hosts.values():
             host.sh("svipctl wait-ready 120", timeout=140)
         holder = c.wait_settled()

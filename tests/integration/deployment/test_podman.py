@@ -75,7 +75,7 @@ def test_its_clients_leave_with_the_address_and_lose_nothing(make_cluster, recor
     c = make_cluster(kind=Podman)
     wait_fenced(c, "h1")
     writer, idle = c.writer(), c.subscriber()
-    c.wait_sentinels(timeout=60)
+    c.wait_sentinels(patience=60)
     asked = now()
     status, answer = handover(c, "h1")
     assert (status, answer["ok"]) == (0, True), answer

@@ -7,7 +7,7 @@ import signal
 import time
 
 import pytest
-from automatic import DEFAULTS, ON, QUIET, assert_nothing_lost, call, causes, failovers, firewall, make_automatic, moves_once, requests, stays
+from automatic import DEFAULTS, ON, QUIET, assert_nothing_lost, call, causes, failovers, firewall, make_automatic, moves_once, replaced_on_request, requests, stays
 from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -26,6 +26,7 @@ def wait_probed(c):
 
 # ---- triggers ----
 
+@pytest.mark.quick
 def test_a_dead_host_is_replaced_and_everybody_says_why(auto):
     c = auto()
     c.power_off("h1")
@@ -45,6 +46,7 @@ def test_the_next_node_asks_if_the_first_does_not(auto):
     moves_once(c, "h3", "host-down")
 
 
+@pytest.mark.quick
 def test_a_crashed_redis_is_replaced_and_the_script_is_told(auto):
     c = auto()
     out, script = c.hosts["h1"].dir / "told", c.dir / "notify"
@@ -63,8 +65,7 @@ def test_a_redis_that_crashes_right_after_the_start_is_replaced(make_cluster):
     c.status("h1")         # svipd has sent what it had to send, ...
     call(c, "h1", "PING")  # ... and Redis has answered it
     c.kill_redis("h1")
-    c.wait_settled(but=["h1"], timeout=20)
-    assert failovers(c) == 1
+    replaced_on_request(c)
 
 
 def test_redis_and_svipd_crash_together(auto):
@@ -81,9 +82,10 @@ def test_the_replica_with_the_most_data_is_promoted(auto):
         r.call("SET", "last", "write")
         assert r.call("WAIT", 1, 2000) == 1
     c.power_off("h1")
-    assert c.wait_settled(but=["h1"]) == "h3"
+    assert replaced_on_request(c) == "h3"
 
 
+@pytest.mark.ci("True")
 @pytest.mark.parametrize("snapshot", [True, False])
 def test_a_redis_that_restarts_with_less_data_is_replaced(auto, snapshot):
     c = auto({"expedite-failover": '"5s"'}, redis="repl-diskless-sync-delay 1\n")
@@ -103,7 +105,8 @@ def test_a_redis_that_restarts_with_less_data_is_replaced(auto, snapshot):
         assert r.call("ROLE")[0] == "slave"
 
 
-@pytest.mark.parametrize("sig", [signal.SIGKILL, signal.SIGSTOP])
+@pytest.mark.ci("killed")
+@pytest.mark.parametrize("sig", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "stopped"])
 def test_another_node_conducts_the_handover_when_svipd_is_gone(auto, sig):
     c = auto()
     writer = c.writer(vip=c.address("h1"))  # still served while the VIP is down
@@ -148,7 +151,7 @@ def test_a_firewall_on_the_holder(auto):
     c = auto()
     wait_probed(c)
     firewall(c, "h1", f"ip daddr {c.all_vips()[0]} drop")
-    moves_once(c, "h1", "clients-blocked", timeout=30)
+    moves_once(c, "h1", "clients-blocked")
 
 
 def test_a_failover_that_does_not_help_is_not_repeated(auto):
@@ -156,7 +159,7 @@ def test_a_failover_that_does_not_help_is_not_repeated(auto):
     wait_probed(c)
     for node in c.nodes:
         firewall(c, node, f"ip daddr {c.all_vips()[0]} drop")
-    new = c.wait_settled(but=["h1"], timeout=30)
+    new = c.wait_settled(but=["h1"], patience=30)
     eventually(lambda: "auto-failover-back-off" in causes(c, new), "it backs off", patience=30)
     time.sleep(QUIET)
     assert failovers(c) == 1
@@ -219,6 +222,7 @@ def test_not_for_a_redis_that_restarts_with_all_its_data(auto):
     assert_nothing_lost(c, writer, "h1")
 
 
+@pytest.mark.redis7
 @pytest.mark.parametrize("lost", [False, True])
 def test_an_append_only_file_is_trusted_unless_it_is_lost(auto, lost):
     c = auto({"expedite-failover": '"5s"'}, redis="appendonly yes\nrepl-diskless-sync-delay 1\n")
@@ -275,7 +279,7 @@ def test_not_without_a_majority_of_the_sentinels(auto):
 def test_not_when_sentinel_is_about_to(auto):
     c = auto(down_after=3000, failover_timeout=4000)
     c.power_off("h1")
-    new = c.wait_settled(but=["h1"], timeout=40)
+    new = c.wait_settled(but=["h1"], patience=40)
     assert requests(c, new) == []
 
 
@@ -298,7 +302,7 @@ def test_not_if_no_other_node_could_serve(auto):
     assert "auto-failover-failed" in causes(c, "h1")
     for node in "h2", "h3":
         c.svipctl(node, "maintenance", "off")
-    c.wait_settled(but=["h1"])
+    replaced_on_request(c)
 
 
 def test_not_while_paused_on_any_node(auto):

@@ -5,7 +5,7 @@ import signal
 import time
 
 import pytest
-from automatic import assert_nothing_lost, break_replication, call, failovers, info, make_automatic, moves_once, requests, stays
+from automatic import assert_nothing_lost, break_replication, call, info, make_automatic, moves_once, replaced_on_request, requests, stays, wait_demoted_by_svipd
 from handovers import handover, refused
 from netns import eventually
 
@@ -31,6 +31,7 @@ def priorities_return(c, **expected):
     eventually(lambda: same("h2") and same("h3"), "every priority is as it was")
 
 
+@pytest.mark.ci("crash")
 @pytest.mark.parametrize("how", ["crash", "stop"])
 def test_a_node_in_maintenance_is_passed_over(auto, how):
     c = auto()
@@ -38,8 +39,8 @@ def test_a_node_in_maintenance_is_passed_over(auto, how):
     c.svipctl(bad, "maintenance", "on")
     eventually(lambda: c.peer("h1", bad)["maintenance"], "h1 knows of it")
     writer = c.writer()
-    c.kill_redis("h1") if how == "crash" else c.stop_svipd("h1", timeout=40)
-    assert c.wait_settled(but=["h1"]) == good and failovers(c) == 1
+    c.kill_redis("h1") if how == "crash" else c.stop_svipd("h1")
+    assert replaced_on_request(c) == good
     assert_nothing_lost(c, writer, good, but=2 if how == "crash" else 0)
     priorities_return(c)
 
@@ -56,6 +57,7 @@ def test_a_preferred_replica_that_is_behind_is_passed_over(auto):
     priorities_return(c, h2=10)
 
 
+@pytest.mark.quick
 def test_the_operator_names_the_target(auto):
     c = auto()
     other, target = by_run_id(c)
@@ -73,6 +75,7 @@ def test_the_operator_names_the_target(auto):
     priorities_return(c)
 
 
+@pytest.mark.ci
 def test_a_master_that_hangs_is_replaced_only_by_force(auto):
     c = auto()
     c.signal("h1", signal.SIGSTOP, "redis-6379")
@@ -83,7 +86,7 @@ def test_a_master_that_hangs_is_replaced_only_by_force(auto):
     finally:
         c.signal("h1", signal.SIGCONT, "redis-6379")
     c.wait_settled(but=["h1"])
-    eventually(lambda: info(c, "h1")["role"] == "slave", "it is demoted")
+    wait_demoted_by_svipd(c)
 
 
 def test_a_host_that_is_heard_but_hears_nothing_is_replaced(auto):
@@ -100,6 +103,7 @@ def break_snapshots(c, node):
     eventually(lambda: info(c, node)["rdb_last_bgsave_status"] == "err", "the snapshot has failed")
 
 
+@pytest.mark.redis7
 @pytest.mark.parametrize("everywhere", [False, True])
 def test_a_master_that_cannot_write_hands_over_unless_all_have_that_trouble(auto, everywhere):
     c = auto()
@@ -113,6 +117,6 @@ def test_a_master_that_cannot_write_hands_over_unless_all_have_that_trouble(auto
         eventually(lambda: "cannot write to its disk either" in c.hosts["h1"].log(), "it says why it stays")
         stays(c, 1)
     else:
-        new = c.wait_settled(but=["h1"], timeout=30)
+        new = c.wait_settled(but=["h1"], patience=30)
         assert requests(c, "h1") == [("h1", "cannot-write")]
         assert_nothing_lost(c, writer, new)

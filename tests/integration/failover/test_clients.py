@@ -4,12 +4,13 @@
 import os
 import re
 import signal
+import statistics
 
 import clients
 import pytest
 from netns import eventually, now
 
-pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+pytestmark = [pytest.mark.auto_failover_off, pytest.mark.alone]
 
 VIP = "10.77.0.50"
 MOVES = int(os.environ.get("SVIP_MOVES", "2"))  # of each kind
@@ -17,6 +18,11 @@ MOVES = int(os.environ.get("SVIP_MOVES", "2"))  # of each kind
 WRITERS = {"redis-py's writes": clients.writes, "redis-py's pipelines": clients.pipelines,
            "redis-py's transactions": clients.transactions}
 WAITERS = {"a blocked BLPOP": clients.blocked, "a subscriber": clients.subscribed}
+
+# Upper bounds in seconds, for the better half of the moves.
+PLANNED = 1.5   # a writer waits, with Sentinel's part
+BEYOND = 0.5    # the address comes later than Sentinel's word
+NOTICED = 0.5   # from the release of the address until an idle client is reset
 
 
 class Crowd:
@@ -88,15 +94,15 @@ def get_ready(c, master):
     for name in c.nodes:
         if name != master:
             eventually(lambda name=name: follow(name), f"Redis on {name} answers")
-    c.wait_replicas(master, timeout=90)
-    c.wait_sentinels(timeout=90)
+    c.wait_replicas(master, patience=90)
+    c.wait_sentinels(patience=90)
     c.wait_calm()
     c.wait_peers()
 
 
 def planned_moves(c, record, order, afterwards=lambda old: None):
     """Moves the address away from its holder by order(holder), MOVES times; nothing may be lost, and all are told."""
-    crowd, holder, moved = Crowd(c), "h1", 0
+    crowd, holder, longest, told = Crowd(c), "h1", [], []
     for _ in range(MOVES):
         since, given_up = now(), aborts(c)
         try:
@@ -106,11 +112,11 @@ def planned_moves(c, record, order, afterwards=lambda old: None):
             if aborts(c) == given_up:
                 raise
             record("given up by Sentinel", 1)  # as it does when it was stopped for a moment (TILT); still nothing may be lost
-            new = c.wait_settled(timeout=60)
+            new = c.wait_settled(patience=60)
             crowd.wait_writing()
             crowd.assert_nothing_lost(new)
             afterwards(holder)
-            holder = c.wait_settled(timeout=60)
+            holder = c.wait_settled(patience=60)
             get_ready(c, holder)
             continue
         left, gaps = gone(c, holder, since), crowd.gaps(since)
@@ -123,18 +129,21 @@ def planned_moves(c, record, order, afterwards=lambda old: None):
             record(f"address gone until {name} was told", after * 1000)
         crowd.assert_nothing_lost(new)
         assert_no_lease_ran_out(c, new)
-        moved += 1
+        longest.append(max(gaps.values()))
+        told.append(max(notices.values()))
         afterwards(holder)
         get_ready(c, new)
         holder = new
     crowd.assert_nothing_lost(holder)
     record("acknowledged writes, none lost", crowd.writes())
-    assert moved, "Sentinel has given up each"
+    assert longest, "Sentinel has given up each"
+    assert statistics.median_low(longest) <= PLANNED, longest
+    assert statistics.median_low(told) <= NOTICED, told
 
 
 def test_bare_failovers_lose_no_acknowledged_write(make_cluster, record):
     c = make_cluster(failover_timeout=4000)
-    planned_moves(c, record, lambda h: c.sentinel_failover(via=h, timeout=40))
+    planned_moves(c, record, lambda h: c.sentinel_failover(via=h, patience=40))
 
 
 def test_handovers_lose_no_acknowledged_write(make_cluster, record):
@@ -144,7 +153,7 @@ def test_handovers_lose_no_acknowledged_write(make_cluster, record):
 
 def test_shutdowns_of_the_host_lose_no_acknowledged_write(make_cluster, record):
     def shut_down(holder):  # in the order of the units
-        assert c.stop_svipd(holder, timeout=25) == 0
+        assert c.stop_svipd(holder) == 0
         c.end(holder, "redis-6379", signal.SIGTERM)
         c.end(holder, "sentinel", signal.SIGTERM)
         c.power_off(holder)
@@ -154,9 +163,8 @@ def test_shutdowns_of_the_host_lose_no_acknowledged_write(make_cluster, record):
 
 
 def test_a_killed_master_costs_clients_little_more_than_sentinel_needs(make_cluster, record):
-    # With 1 s a Sentinel may take the new master for dead, whose first PING it sends late.
-    c = make_cluster(down_after=3000, failover_timeout=4000)
-    crowd, poller, holder = Crowd(c), c.poller(), "h1"
+    c = make_cluster()
+    crowd, poller, holder, beyond = Crowd(c), c.poller(), "h1", []
     for _ in range(MOVES):
         since = now()
         c.kill_redis(holder)
@@ -170,8 +178,10 @@ def test_a_killed_master_costs_clients_little_more_than_sentinel_needs(make_clus
             first = next(t for _, t in client.acks() if t > named)
             record(f"majority's word until {name} go on", (first - named) * 1000)
         assert_no_lease_ran_out(c, new)
+        beyond.append(taken - named)
         record("longest gap of any writer", max(gaps.values()) * 1000)
         crowd.told(since, gone(c, holder, since))
         c.start_redis(holder)
         get_ready(c, new)
         holder = new
+    assert statistics.median_low(beyond) <= BEYOND, beyond

@@ -5,6 +5,8 @@ import pytest
 from cluster import SENTINEL_PORT
 from netns import eventually
 
+pytestmark = pytest.mark.alone
+
 
 def causes(c, name):
     return {cause["cause"]: cause for cause in c.status(name)["causes"]}

@@ -28,6 +28,7 @@ def moved(c, record, poller, writer, since, but):
     return new
 
 
+@pytest.mark.quick
 def test_first_start_gives_the_address_to_the_master_alone(make_cluster, record):
     c = make_cluster(start=False)
     c.start(svipd=False)
@@ -41,6 +42,7 @@ def test_first_start_gives_the_address_to_the_master_alone(make_cluster, record)
     c.writer()
 
 
+@pytest.mark.quick
 def test_status_tells_what_is(cluster):
     eventually(lambda: all(p["instances"][0]["state"] == "backup" for p in cluster.status("h1")["peers"]),
                "the peers have told that they are backup")
@@ -76,17 +78,20 @@ def test_the_address_is_renewed_and_nothing_else_happens_while_all_is_well(clust
     assert f"{VIP}/32" in text and "valid_lft forever" not in text, "with a lifetime"
 
 
+@pytest.mark.ci("off")
 @ON_AND_OFF
 def test_a_killed_master_moves_the_address(cluster, record, auto):
     poller, writer = cluster.poller(), cluster.writer()
     killed = cluster.kill_redis("h1")
     new = moved(cluster, record, poller, writer, killed, "h1")
     assert cluster.observer.moves(VIP)[-1] == new
+    assert cluster.requested_failovers() == (auto == "on")
     eventually(lambda: cluster.instance("h1")["state"] == "backup", "h1 is backup")
     with cluster.redis(new) as r:
         record("acknowledged writes lost", writer.lost(r))
 
 
+@pytest.mark.quick("off")
 @ON_AND_OFF
 def test_a_host_without_power_loses_the_address_to_the_new_master(cluster, record, auto):
     poller, writer = cluster.poller(), cluster.writer()
@@ -110,6 +115,7 @@ def test_no_master_of_a_dead_host_waits_for_a_whole_lease(make_cluster):
         assert before != "waiting" or int(waited) < 2100, "the lease counts from when its Redis was seen down"
 
 
+@pytest.mark.quick("on")
 @ON_AND_OFF
 def test_a_planned_failover_moves_the_address(cluster, record, auto):
     poller, writer = cluster.poller(), cluster.writer()
@@ -152,6 +158,7 @@ def test_planned_failovers_one_after_the_other_never_make_two_holders(make_clust
         last = c.fail_over(last)
 
 
+@pytest.mark.ci
 def test_cold_boot_of_all_hosts_brings_the_address_back(cluster, record):
     for name in cluster.nodes:
         cluster.power_off(name)
@@ -159,7 +166,7 @@ def test_cold_boot_of_all_hosts_brings_the_address_back(cluster, record):
     start = now()
     for name in cluster.nodes:
         cluster.boot(name)
-    cluster.wait_settled(timeout=60)
+    cluster.wait_settled(patience=60)
     record("cold boot to address", (cluster.observer.holds(VIP)[-1].start - start) * 1000)
     cluster.writer()
 
@@ -187,19 +194,22 @@ def test_a_master_that_sentinel_names_but_that_is_dead_gets_no_address(make_clus
         c.start_svipd(name)
     c.wait_holder("h1")
     c.kill_redis("h1")
-    c.wait_holder(None, timeout=15)
+    c.wait_holder(None)
     i = eventually(lambda: (x := c.instance("h1"))["state"] in ("fault", "backup") and x, "h1 says so")
     assert i["reason"] in ("redis-not-master", "master-down")
     c.start_redis("h1")
     c.wait_holder("h1")
 
 
+@pytest.mark.ci("TERM")
 @pytest.mark.auto_failover_off
 @pytest.mark.parametrize("signal_name", ["TERM", "INT"])
 def test_a_clean_stop_releases_at_once_and_nobody_else_takes(cluster, signal_name):
+    before = now()
     status = cluster.end("h1", "svipd", getattr(signal, "SIG" + signal_name))
     assert status == 0
     assert cluster.holders() == set(), "gone when the process is gone"
+    assert cluster.observer.holds(VIP)[-1].end - before < 2
     assert "master -> backup reason=stopping" in cluster.hosts["h1"].log()
     assert not os.path.exists(cluster.hosts["h1"].socket)
     time.sleep(2)
@@ -234,4 +244,4 @@ def test_started_before_names_can_be_looked_up_it_waits_and_says_so(make_cluster
     eventually(lambda: "sentinel s1.example:26379: waiting for its address: " in c.hosts["h1"].log(), c.hosts["h1"].log)
     assert c.holders() == set()
     hosts.write_text("".join(f"{c.address(n)} s{i}.example\n" for i, n in enumerate(c.nodes, 1)))
-    c.wait_holder("h1", timeout=60)
+    c.wait_holder("h1", patience=60)

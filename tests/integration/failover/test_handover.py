@@ -43,7 +43,7 @@ def test_handovers_there_and_back_lose_nothing(cluster, record):
     c, last = cluster, "h1"
     writer = c.writer()
     for _ in range(2 * MOVES):
-        c.wait_sentinels(timeout=60)
+        c.wait_sentinels(patience=60)
         c.wait_peers()
         asked = now()
         status, answer = handover(c, last)
@@ -128,6 +128,7 @@ def test_the_lowest_priority_alone_counts(cluster):
         assert writer.lost(r) == 0
 
 
+@pytest.mark.redis7
 def test_a_backup_is_no_replica(cluster):
     """redis-cli --replica, as --rdb, reads from the master as replicas do and listens nowhere. Sentinel remembers it for good."""
     c, client = cluster, cluster.hosts["client"]
@@ -203,12 +204,12 @@ def test_a_redis_that_dies_ends_it(make_cluster):
 
 # ---- handover-on-stop ----
 
+@pytest.mark.quick
 def test_a_stop_hands_over(make_cluster, record):
-    # Sentinels that start side by side reach each other after a second only, and an order isn't repeated.
-    c = make_cluster(down_after=3000, settings={"handover-on-stop": '"on"'})
+    c = make_cluster(settings={"handover-on-stop": '"on"'})
     writer = c.writer()
     asked = now()
-    assert c.stop_svipd("h1", timeout=20) == 0
+    assert c.stop_svipd("h1") == 0
     assert "handover: done" in c.hosts["h1"].log("svipd")
     new = c.wait_settled(but=["h1"])
     writer.wait_writing()
@@ -257,13 +258,13 @@ def test_a_redis_that_is_gone_is_not_waited_for(make_cluster, record):
     c = make_cluster(down_after=20000, settings={"expedite-failover": '"300ms"'})
     writer = c.writer()
     killed = c.kill_redis("h1")
-    new = c.wait_settled(but=["h1"], timeout=15)
+    new = c.wait_settled(but=["h1"])
     writer.wait_writing()
     record("outage of a writer", writer.outage(killed)[0] * 1000)
     log = c.hosts["h1"].log()
-    assert "reason=redis-gone" in log and log.count("is asked to fail over at once") == 1
+    assert "reason=redis-gone" in log and log.count("is asked to fail over at once") == c.requested_failovers() == 1
     c.start_redis("h1")
-    c.wait_replicas(new, timeout=40)
+    c.wait_replicas(new, patience=40)
     time.sleep(1)
     assert c.holders() == {new}
 
@@ -390,7 +391,7 @@ def test_a_replica_that_is_not_announced_is_waited_for_unless_its_priority_is_0(
     stopped(moved)
 
 
-def test_a_master_that_is_made_a_replica_by_hand_is_told_at_once(cluster):
+def test_a_master_that_is_made_a_replica_by_hand_is_reported(cluster):
     c = cluster
     with c.redis("h1") as r:
         r.call("REPLICAOF", c.address("h2"), "6379")
@@ -399,6 +400,7 @@ def test_a_master_that_is_made_a_replica_by_hand_is_told_at_once(cluster):
         r.call("REPLICAOF", "NO", "ONE")
 
 
+@pytest.mark.redis7
 def test_a_restart_amid_a_handover_gives_the_writes_back(make_cluster):
     c = make_cluster(down_after=5000)  # a replica that is stopped stays one
     c.writer()

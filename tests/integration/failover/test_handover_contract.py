@@ -55,6 +55,7 @@ def begin_and_stall(c, seconds):
     return process
 
 
+@pytest.mark.redis7
 def test_writes_stay_paused_while_a_slow_promotion_can_complete(make_cluster):
     c = make_cluster(lease=2.0, settings={"hold-writes": '"off"'}, **DEFAULTS)
     writer = c.writer()
@@ -63,6 +64,7 @@ def test_writes_stay_paused_while_a_slow_promotion_can_complete(make_cluster):
     nothing_lost(c, writer, "h1")
 
 
+@pytest.mark.redis7
 def test_writes_that_get_past_the_pause_are_reported_as_lost(make_cluster):
     c = make_cluster(lease=2.0, **DEFAULTS)
     process = begin_and_stall(c, 4)
@@ -152,11 +154,17 @@ def test_it_waits_while_a_sentinel_reports_a_replica_as_master(make_cluster):
 def test_a_failover_that_is_under_way_is_followed(make_cluster, via):
     c = make_cluster(down_after=10000)
     writer = c.writer()
-    c.sentinel_failover(via=via)
-    status, answer = handover(c, "h1", "--now")
-    if answer.get("node", c.address("h1")) != c.address("h1"):
-        pytest.skip("the failover had ended, so the request was forwarded to the new holder")
-    assert answer.get("error") == "not-holder" or (status == 0 and "asked" not in steps(answer)), answer
+    for name in "h2", "h3":  # so that the failover cannot end before the handover has begun
+        c.signal(name, signal.SIGSTOP, "redis-6379")
+    try:
+        c.sentinel_failover(via=via)
+        process = begin(c)
+        eventually(lambda: "handover: checking" in c.hosts["h1"].log(), "the handover has begun")
+    finally:
+        for name in "h2", "h3":
+            c.signal(name, signal.SIGCONT, "redis-6379")
+    status, answer = outcome(process)
+    assert status == 0 and "asked" not in steps(answer), answer
     nothing_lost(c, writer, "h1")
     assert sum(c.hosts[n].log("sentinel").count("+elected-leader") for n in c.nodes) == 1
 
@@ -171,12 +179,12 @@ def test_replicas_that_still_replicate_are_not_paused(make_cluster):
     assert commands and not [words for words in commands if words[:2] == ["CLIENT", "PAUSE"] and words[2] != "0"]
 
 
+@pytest.mark.ci
 def test_the_old_master_resynchronises_partially_and_remembers_its_role(make_cluster):
     c = make_cluster(down_after=5000, redis=RARE_PINGS)
     writer = c.writer()
     assert handover(c, "h1", "--now")[0] == 0
-    with c.redis("h1") as r:
-        assert r.call("ROLE")[0] == "slave"
+    assert c.demoted_by("h1") == ["svipd"]
     new = nothing_lost(c, writer, "h1")
     c.wait_replicas(new)
     with c.redis(new) as r:
@@ -203,8 +211,10 @@ def test_without_permission_for_replicaof_sentinel_demotes_and_check_says_so(mak
     assert "+replicaof" in c.svipctl("h1", "check").stdout
     assert handover(c, "h1", "--now")[0] == 0
     nothing_lost(c, writer, "h1")
+    assert eventually(lambda: c.demoted_by("h1"), "the old master is demoted", patience=40) == ["sentinel"]
 
 
+@pytest.mark.ci
 def test_with_min_replicas_and_a_host_down_the_new_master_accepts_writes(make_cluster):
     c = make_cluster(down_after=3000, redis="min-replicas-to-write 1\n")
     writer = c.writer()
@@ -254,6 +264,7 @@ def test_a_long_refusal_is_shown_whole_with_a_next_step(make_cluster):
     assert " ".join(str(refusal.value).split()[-8:]) + " next: " in shown
 
 
+@pytest.mark.redis7
 def test_a_demoted_master_is_not_unpaused_while_it_has_the_address(make_cluster):
     """As in a coordinated failover, where the pause is Sentinel's."""
     c = make_cluster(redis='rename-command CONFIG ""\n', **DEFAULTS)  # the failover goes nowhere

@@ -19,6 +19,7 @@ def run(c, name, *args, of=None):
     return done.returncode, " ".join((done.stdout + done.stderr).split())
 
 
+@pytest.mark.quick
 def test_it_is_forwarded_to_the_holder_and_needs_no_name(make_cluster):
     c = make_cluster(down_after=5000)
     writer = c.writer()

@@ -7,10 +7,10 @@ import time
 
 import pytest
 from automatic import (assert_nothing_lost, break_replication, call, declines, failovers, firewall, info, make_automatic, moves_once,
-                       stays)
+                       stays, wait_demoted_by_svipd)
 from cluster import Instance, server
 from handovers import handover
-from netns import eventually
+from netns import eventually, within
 from resp import RespError
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -59,6 +59,7 @@ def erase(c, node):
 
 # ---- replicas that lack the data ----
 
+@pytest.mark.redis7
 @pytest.mark.parametrize("replicas, words", [("behind", "bytes behind"), ("rebuilt", "no replica is eligible")])
 def test_a_restart_is_waited_for_if_no_replica_has_the_data(auto, replicas, words):
     c = auto(redis=AOF)
@@ -181,7 +182,7 @@ def test_a_restarted_master_serves_soon_if_no_failover_can_follow(auto):
     c.kill_redis("h1")
     erase(c, "h1")
     c.start_redis("h1")
-    eventually(lambda: "no failover has replaced" in c.hosts["h1"].log(), "it gives up well before 30 s")
+    within(20, lambda: "no failover has replaced" in c.hosts["h1"].log(), "it gives up well before 30 s")
     c.wait_holder("h1")
     assert failovers(c) == 0
 
@@ -198,17 +199,15 @@ def test_a_redis_that_is_loading_is_down(auto):
 
 # ---- time ----
 
-def test_short_cuts_cause_no_failover(auto):
-    c = auto({"auto-failover-after": '"3s"'})
+def test_short_cuts_do_not_add_up_to_a_failover(auto):
+    c = auto({"auto-failover-after": '"6s"'})
     for _ in range(3):
-        began = time.monotonic()
         c.isolate("h1")
-        time.sleep(2)
+        time.sleep(3)
         c.heal()
-        if time.monotonic() - began >= 3:
-            pytest.skip("this machine is too slow to make so short a cut")
-        time.sleep(2.5)
-        assert failovers(c) == 0
+        c.wait_peers()
+        c.wait_holder("h1")
+    assert failovers(c) == 0
 
 
 def test_a_sentinel_that_cannot_fail_over_is_not_waited_for_for_ever(auto):
@@ -217,11 +216,12 @@ def test_a_sentinel_that_cannot_fail_over_is_not_waited_for_for_ever(auto):
         with c.redis(node, 26379) as r:
             r.call("SENTINEL", "IS-MASTER-DOWN-BY-ADDR", c.address("h1"), 6379, 1, "f" * 40)
     c.power_off("h1")
-    moves_once(c, "h2", "host-down", timeout=40)
+    moves_once(c, "h2", "host-down", patience=40)
 
 
 # ---- a master that may be replaced ----
 
+@pytest.mark.quick
 def test_a_master_that_is_cut_off_takes_no_writes_and_is_demoted_on_its_return(auto):
     c = auto()
     direct = c.writer(vip=c.address("h1"))
@@ -229,18 +229,19 @@ def test_a_master_that_is_cut_off_takes_no_writes_and_is_demoted_on_its_return(a
     eventually(lambda: is_paused(c, "h1"), "writes are paused")
     new = c.wait_settled(but=["h1"])
     c.heal()
-    eventually(lambda: role(c, "h1") == "slave", "it is demoted before Sentinel would")
+    wait_demoted_by_svipd(c)
     with c.redis(new) as r:
         assert direct.lost(r) <= 2
 
 
+@pytest.mark.ci
 def test_the_pause_ends_with_the_cut(auto):
     c = auto({"auto-failover-after": '"60s"'})
     writer = c.writer()
     c.isolate("h1")
     eventually(lambda: is_paused(c, "h1"), "writes are paused")
     c.heal()
-    eventually(lambda: not is_paused(c, "h1"), "writes resume")
+    within(8, lambda: not is_paused(c, "h1"), "writes resume")  # at the latest, the pause would end after 20 s
     c.wait_holder("h1")
     assert_nothing_lost(c, writer, "h1")
 
@@ -265,13 +266,14 @@ def test_no_pause_while_all_peers_are_heard(auto):
     assert not is_paused(c, "h1")
 
 
+@pytest.mark.ci("redis")
 @pytest.mark.parametrize("how", ["redis", "host"])
-def test_a_former_master_that_starts_again_is_demoted_at_once(auto, how):
+def test_a_former_master_that_starts_again_is_demoted_by_svipd(auto, how):
     c = auto()
     c.kill_redis("h1") if how == "redis" else c.power_off("h1")
     c.wait_settled(but=["h1"])
     c.start_redis("h1") if how == "redis" else c.boot("h1")
-    eventually(lambda: "demoting it" in c.hosts["h1"].log() and role(c, "h1") == "slave", "svipd demotes it")
+    wait_demoted_by_svipd(c)
 
 
 def test_a_redis_that_once_crashed_as_master_gets_the_vip_when_it_is_promoted_again(auto):
@@ -318,7 +320,7 @@ def test_a_stop_while_auto_failover_is_paused_does_not_promote_a_replica_that_is
     assert_nothing_lost(c, writer, "h1")
 
 
-def test_the_last_node_to_stop_takes_no_writes_without_replicas(auto):
+def test_the_last_node_to_stop_requests_no_failover(auto):
     c = auto()
     for node in "h2", "h3":
         c.stop_svipd(node)

@@ -67,6 +67,7 @@ def leave_steered(c, name, text=None):
     record(c, name).chmod(0o644)
 
 
+@pytest.mark.redis7
 def test_a_record_is_kept_until_redis_is_back_and_allows_everything(ranked):
     c = ranked
     leave_steered(c, "h3")
@@ -164,5 +165,5 @@ def test_every_priority_is_restored_after_a_kill(ranked, stopatconfig, victim, p
         c.start_svipd("h1")
     handover.communicate(timeout=120)
     wait_restored(c)
-    c.wait_settled(timeout=90)
+    c.wait_settled(patience=90)
     wait_restored(c)

@@ -38,6 +38,7 @@ def test_a_killed_master_moves_the_address_before_a_majority_names_the_new_one(e
         assert writer.lost(r) == 0
 
 
+@pytest.mark.quick
 def test_a_planned_failover_moves_it_at_the_promotion_and_loses_nothing(early, record):
     c = early
     poller, writer = c.poller(), c.writer()

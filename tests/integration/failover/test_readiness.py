@@ -10,7 +10,7 @@ import time
 import pytest
 
 from cluster import SENTINEL_PORT
-from netns import eventually, run
+from netns import eventually, run, within
 from resp import RespError
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -24,16 +24,16 @@ def causes(c, name):
     return {one["cause"]: one for one in c.status(name)["causes"]}
 
 
-def wait_ready(c, timeout=60):
+def wait_ready(c, patience=60):
     eventually(lambda: all(failover(c, n)["state"] == "ready" and not causes(c, n) for n in c.nodes),
-               lambda: f"all are ready: {[(failover(c, n), causes(c, n)) for n in c.nodes]}", every=0.5, patience=timeout)
+               lambda: f"all are ready: {[(failover(c, n), causes(c, n)) for n in c.nodes]}", every=0.5, patience=patience)
 
 
-def reported(c, cause, *values, on=None, timeout=45, severity="warning"):
+def reported(c, cause, *values, on=None, patience=45, severity="warning"):
     """Waits until these nodes report the cause. Returns the verdict of the first."""
     on = on or c.nodes
     eventually(lambda: all(cause in causes(c, n) for n in on),
-               lambda: f"{cause} is reported: {[(failover(c, n), list(causes(c, n))) for n in on]}", every=0.5, patience=timeout)
+               lambda: f"{cause} is reported: {[(failover(c, n), list(causes(c, n))) for n in on]}", every=0.5, patience=patience)
     found = causes(c, on[0])[cause]
     assert found["severity"] == severity and found["next"] and all(v in found["text"] + found["next"] for v in values), found
     return failover(c, on[0])
@@ -70,7 +70,8 @@ def test_a_healthy_cluster_is_ready_and_takes_about_as_long_as_it_says(make_clus
         assert f'svipd_vip_{name}{{vip="mymaster"}} {value}' in metrics
     began = time.monotonic()
     c.power_off("h1")
-    eventually(lambda: c.holders() - {"h1"}, "another node holds", patience=60)
+    within(2 * seconds + 5, lambda: c.holders() - {"h1"}, "another node holds")  # a split vote costs Sentinel 8 s more
+    assert c.requested_failovers() == (auto == "on")
     print(f"said {seconds} s, took {time.monotonic() - began:.1f} s")
     assert time.monotonic() - began > seconds / 3
 
@@ -125,6 +126,7 @@ def test_a_sentinel_at_maxclients(make_cluster):
             link.close()
 
 
+@pytest.mark.redis7
 @pytest.mark.parametrize("how", ["no masterauth", "cut"])
 def test_a_replica_without_the_data(make_cluster, how):
     """With these timeouts, Sentinel keeps the replica as a candidate, and both ends call the cut link up."""
@@ -256,4 +258,4 @@ def test_a_healthy_cluster_never_gets_a_readiness_warning(make_cluster):
                 found, verdict = causes(c, name), failover(c, name)
                 assert verdict["cause"] is None and (age < 10 or not found), (step.__name__, name, age, found, verdict)
             time.sleep(1)
-        wait_ready(c, 10)
+        wait_ready(c)

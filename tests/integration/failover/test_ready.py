@@ -11,6 +11,7 @@ from netns import eventually
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
 
+@pytest.mark.quick
 def test_a_healthy_cluster_is_ready_and_maintenance_is_not(cluster):
     c = cluster
     assert [verdict(c, name, 20) for name in c.nodes] == [None] * 3

@@ -63,6 +63,7 @@ def cause(c, name):
     return next(found for found in c.status(name)["causes"] if found["cause"] == "track-script")
 
 
+@pytest.mark.quick
 def test_a_failing_script_is_reported_and_never_releases_the_vip(tracked):
     c = tracked(instances=[Instance(), Instance("other", 6380, ("10.77.0.51",))], settings={"track-timeout": '"1s"'})
     assert set(runs(c, "h1")) == {"1"}, "svipd appends no arguments"
@@ -95,7 +96,7 @@ def test_the_master_moves_only_to_a_node_whose_script_passes(tracked):
     wait_runs(c, "h1", 20)
     assert c.holders() == {"h1"} and c.epoch() == 0
     behave(c, "h3", "true")
-    c.wait_holder("h3", timeout=60)
+    c.wait_holder("h3", patience=60)
     assert c.epoch() == 1
 
 

@@ -43,6 +43,8 @@ def ends():
         yield pytest.param(fence, sig, SLOW_KERNEL if slow else 1, marks=marks, id=f"{fence}-{sig.name}-{'slewed' if slow else 'true'}")
 
 
+@pytest.mark.ci("nftables-SIGSTOP-slewed", "lifetime-SIGKILL-true")
+@pytest.mark.quick("nftables-SIGKILL-true")
 @pytest.mark.auto_failover_off
 @pytest.mark.parametrize("fence, sig, rate", ends())
 def test_the_last_answer_is_no_later_than_the_fence_allows(make_cluster, record, fence, sig, slewed, rate):
@@ -82,6 +84,7 @@ def test_the_last_answer_is_no_later_than_the_fence_allows(make_cluster, record,
     assert min(min(found) for found in late.values()) > -c.lease, "it did answer while it held"
 
 
+@pytest.mark.ci
 def test_a_killed_holder_falls_silent_whatever_name_its_interface_has_or_gets(make_cluster):
     """Since Linux 6.16 a filter for what leaves an interface knows only the interface's own name, and goes when that changes."""
     c = make_cluster(probe=False, start=False)
@@ -139,6 +142,7 @@ def rules(c, name):
 FENCED = "elements = { 10.77.0.50 }"
 
 
+@pytest.mark.quick
 @pytest.mark.auto_failover_off
 def test_the_tables_are_there_and_go_with_a_clean_stop(cluster):
     assert sorted(tables(cluster, "h1")) == sorted(OURS) == sorted(tables(cluster, "h2"))
@@ -175,9 +179,10 @@ def test_another_hand_is_noticed_and_mended_and_nobody_feels_it(make_cluster, ha
     assert set(cluster.observer.moves(VIP)) == {"h1"}
     assert statistics.median(gaps) < (0.5 if flushed else 0.25), "a lost SYN or segment at most, or two"
     cluster.end("h1", "svipd", signal.SIGKILL)
-    cluster.wait_holder(None, timeout=cluster.bound)
+    cluster.wait_holder(None, deadline=cluster.bound)
 
 
+@pytest.mark.ci
 def test_nft_loads_what_it_shows(make_cluster):
     """People save their ruleset with svipd's tables in it. Of a file with one line that it doesn't understand nft loads nothing."""
     c = make_cluster(hosts=1, sentinels=["h1"], settings={"cluster": f'"{63 * "c"}"'})
@@ -187,6 +192,7 @@ def test_nft_loads_what_it_shows(make_cluster):
     netns.run(ns, "nft", "-c", "-f", "-", text="flush ruleset\n" + saved)
 
 
+@pytest.mark.ci
 def test_an_address_added_by_hand_where_it_does_not_belong_answers_nobody(cluster):
     """Not even in the moment before svipd takes it away: its svipd can't, here."""
     cluster.signal("h2", signal.SIGSTOP)
@@ -202,6 +208,7 @@ def test_an_address_added_by_hand_where_it_does_not_belong_answers_nobody(cluste
     eventually(lambda: cluster.observer.holders(VIP) == {"h1"}, "svipd removes it")
 
 
+@pytest.mark.ci
 def test_what_is_only_forwarded_passes(cluster):
     """h2 is a router between the client and the holder: its packet filter is not for this traffic."""
     client, h2 = cluster.hosts["client"], cluster.hosts["h2"]
@@ -249,6 +256,7 @@ def half(tmp_path_factory):
     return preload(tmp_path_factory, "halfnft")
 
 
+@pytest.mark.ci
 @no_asan
 def test_without_nftables_the_lifetime_serves_and_the_others_wait_for_it(make_cluster, without):
     c = make_cluster(settle=False, start=False)
@@ -331,6 +339,7 @@ def test_who_is_fenced_otherwise_than_the_one_before_takes_nothing_over(make_clu
     eventually(lambda: c.instance("h1")["holding"], lambda: f"earned anew\n{c.describe()}")
 
 
+@pytest.mark.ci
 @no_asan
 def test_what_cannot_be_fenced_is_not_held(make_cluster, half, monkeypatch):
     """Another hand breaks the tables and they can't be made again, though their sets go on."""

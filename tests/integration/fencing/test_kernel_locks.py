@@ -15,6 +15,8 @@ from netns import eventually, ip, now
 from scale import Many
 from preload import no_asan, preload
 
+pytestmark = pytest.mark.alone
+
 VIP = "10.77.0.50"
 HANGS = ("lease-expired", "clock-jump", "was stalled", "redis-gone")
 
@@ -149,7 +151,7 @@ def test_a_holder_killed_while_its_order_waits_leaves_no_address_behind(make_clu
     assert lock.held()
     c.end("h1", "svipd", signal.SIGKILL, timeout=60)
     free = lock.wait()
-    c.wait_holder(None, timeout=c.bound)
+    c.wait_holder(None, deadline=c.bound)
     end = c.observer.holds(VIP)[-1].end
     record("lock free to no address", (end - free) * 1000)
     assert end - free < c.lease

@@ -53,7 +53,7 @@ def test_subscribers_are_reset_when_the_blocked_redis_is_replaced(make_cluster, 
     c.redis("h3", 6379).call("CONFIG", "SET", "replica-priority", "0")
     time.sleep(SHARED)
     c.signal("h1", signal.SIGSTOP, "redis-6379")
-    c.wait_holder("h2", timeout=40)
+    c.wait_holder("h2", patience=40)
     wait_reset(*clients)
     record(f"subscribers reset after a lapse ({why})", (now() - c.observer.holds(VIP)[-1].start) * 1000)
     c.signal("h1", signal.SIGCONT, "redis-6379")

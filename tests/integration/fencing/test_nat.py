@@ -147,6 +147,7 @@ def chat(socks, until):
     return last, reset
 
 
+@pytest.mark.ci("SIGKILL")
 @pytest.mark.auto_failover_off
 @pytest.mark.parametrize("sig", [signal.SIGKILL, signal.SIGSTOP], ids=["SIGKILL", "SIGSTOP"])
 def test_nothing_is_answered_after_the_leases_end(make_cluster, sig):
@@ -170,6 +171,7 @@ def test_nothing_is_answered_after_the_leases_end(make_cluster, sig):
         c.signal("h1", signal.SIGCONT)
 
 
+@pytest.mark.ci
 def test_who_only_listens_is_reset_when_the_address_moves(make_cluster, record):
     """On both sides: a server must not keep somebody who has gone. Others go on."""
     c = make_cluster(instances=BOTH)
@@ -186,10 +188,10 @@ def test_who_only_listens_is_reset_when_the_address_moves(make_cluster, record):
         for key, sock in socks.items():
             within(SOON, lambda sock=sock: was_reset(sock), f"{key} hears of the move", every=0.001)
         record("all have heard of it, after the address's end", (now() - gone) * 1000)
-        within(SOON, lambda: len(servers.near) == 1, "the servers hear of it, too")
+        eventually(lambda: len(servers.near) == 1, "the servers hear of it, too")
         own.send(b"!")
-        within(SOON, lambda: own.recv(1) == b"!", "a connection to the host's own address is as it was")
-    within(SOON, lambda: c.instance("h1")["resets"] >= len(socks), "all are counted")
+        eventually(lambda: own.recv(1) == b"!", "a connection to the host's own address is as it was")
+    eventually(lambda: c.instance("h1")["resets"] >= len(socks), "all are counted")
 
 
 def test_ten_thousand_connections_to_a_container_are_reset(make_cluster, record):
@@ -252,7 +254,7 @@ def test_a_redis_in_a_container_is_handed_over_and_no_write_is_lost(make_cluster
         time.sleep(c.lease / 2)
     for _ in range(2):
         last = c.wait_settled()
-        c.wait_sentinels(timeout=60)
+        c.wait_sentinels(patience=60)
         c.wait_peers()
         asked = now()
         status, answer = handover(c, last)

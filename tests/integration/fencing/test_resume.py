@@ -63,6 +63,7 @@ def said_after(c, host, when):
     return [a for a in prober.answers(VIP) if a["host"] == host and a["t"] > when]
 
 
+@pytest.mark.quick("SIGSTOP")
 @pytest.mark.parametrize("pause", [stopped, frozen], ids=["SIGSTOP", "freezer"])
 def test_who_was_paused_while_another_took_over_says_not_a_word(cluster, pause):
     with pause(cluster, "h1"):
@@ -144,6 +145,7 @@ class WrongClock:
         self._map[:] = struct.pack("=q", ms)
 
 
+@pytest.mark.ci("3600000")
 @pytest.mark.auto_failover_off
 @no_asan
 @pytest.mark.parametrize("by", [3600_000, -3600_000, 800])

@@ -75,6 +75,7 @@ def never_released(c):
     return c.holders() == {"h1"} and len(c.observer.holds(VIP)) == 1
 
 
+@pytest.mark.ci
 def test_a_stalled_lease_file_does_not_cost_the_lease(c):
     start(c)
     with c.volume.frozen():

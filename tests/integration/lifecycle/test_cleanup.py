@@ -58,6 +58,7 @@ def again(c, sig, text):
     c.start_svipd("h1")
 
 
+@pytest.mark.ci
 def test_what_the_one_before_had_is_found_whatever_it_was(one):
     c, ns = one, one.hosts["h1"].ns
     assert tables(c) == {"svipd-test": 3}
@@ -165,6 +166,7 @@ def network(c):
     return netns.run(c.hosts["h1"].ns, "sh", "-c", NETWORK).splitlines()
 
 
+@pytest.mark.ci
 @pytest.mark.auto_failover_off
 def test_a_host_is_after_svipd_as_it_was_before(make_cluster, slow_first_process):
     c = make_cluster(hosts=1, sentinels=["h1"], start=False, instances=[Instance(vips=(VIP, "fd77::50"))])

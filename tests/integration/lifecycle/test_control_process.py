@@ -30,6 +30,7 @@ def c(make_cluster):
     return c
 
 
+@pytest.mark.ci
 def test_an_office_that_dies_is_followed_by_another_and_the_address_stays(c):
     for _ in range(3):
         parent, (office,) = offices(c, "h1")

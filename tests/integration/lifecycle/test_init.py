@@ -33,6 +33,7 @@ def changes(c):
     return [e["what"] for e in c.observer.events() if e.get("host") == "h1" and e.get("vip") == VIP and e["what"] in ("add", "del")]
 
 
+@pytest.mark.quick
 def test_each_action_has_its_effect_and_the_status_that_the_lsb_wants(init):
     c = init.c
     assert init("status") == 3
@@ -105,6 +106,7 @@ def test_a_reload_that_the_daemon_refuses_fails(init):
         assert init(action) == 1 and "port" in init.said, init.said
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("file, key", [("svipd", "Should-Start:"), ("svipd", "Should-Stop:"), ("svipd.service", "After="),
                                        ("svipd.openrc", "\tafter ")])
 def test_svipd_is_ordered_after_valkey_as_after_redis(file, key):

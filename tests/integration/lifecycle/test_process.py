@@ -18,11 +18,12 @@ from netns import eventually, now
 VIP = "10.77.0.50"
 
 
+@pytest.mark.ci
 @pytest.mark.auto_failover_off
 def test_a_killed_holder_loses_the_address_by_the_kernels_hand(cluster, record):
     killed = now()
     cluster.end("h1", "svipd", signal.SIGKILL)
-    cluster.wait_holder(None, timeout=cluster.bound + 2)
+    cluster.wait_holder(None, deadline=cluster.bound + 2)
     end = cluster.observer.holds(VIP)[-1].end
     record("kill -9 of svipd to no address", (end - killed) * 1000)
     assert end - killed < cluster.bound
@@ -157,7 +158,7 @@ def test_who_hangs_is_ended_by_the_service_manager_while_its_hold_is_good(make_c
         monkeypatch.setenv("WATCHDOG_USEC", "10000000")
         c.start_svipd("h1")
         monkeypatch.undo()
-        c.wait_holder("h1", timeout=40)
+        c.wait_holder("h1", patience=40)
         c.signal("h1", signal.SIGSTOP)
         limit = 10
         try:
@@ -172,11 +173,12 @@ def test_who_hangs_is_ended_by_the_service_manager_while_its_hold_is_good(make_c
     assert len(c.observer.holds(VIP)) == 1, "the next process goes on with it"
 
 
+@pytest.mark.quick
 def test_an_address_deleted_by_hand_is_put_back_at_once(cluster, record):
     writer = cluster.writer()
     for _ in range(3):
         cluster.delete_vip("h1")
-        cluster.wait_holder("h1", timeout=5)
+        cluster.wait_holder("h1")
         time.sleep(0.2)
     holds = cluster.observer.holds(VIP)
     assert [h.host for h in holds] == ["h1"] * 4
@@ -189,11 +191,12 @@ def test_an_address_deleted_by_hand_is_put_back_at_once(cluster, record):
     assert i["state"] == "master" and i["holding"]
 
 
+@pytest.mark.ci
 def test_an_address_added_by_hand_on_the_wrong_host_is_removed_at_once(cluster, record):
     for name in ("h2", "h3"):
         cluster.observer.excuse(name, VIP, "added by hand")
         cluster.add_vip(name)
-        cluster.wait_holder("h1", timeout=5)
+        cluster.wait_holder("h1")
     for hold in [h for h in cluster.observer.holds(VIP) if h.excuse]:
         record("added by hand: time until removed", (hold.end - hold.start) * 1000)
         assert hold.end - hold.start < 1

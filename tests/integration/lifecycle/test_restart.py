@@ -26,6 +26,8 @@ def record_of(c, name):
     return next(c.hosts[name].dir.glob("*.holds"))
 
 
+@pytest.mark.ci("KILL-lifetime")
+@pytest.mark.quick("USR2-nftables")
 @pytest.mark.parametrize("fence", ["nftables", "lifetime"])
 @pytest.mark.parametrize("sig", [signal.SIGUSR2, signal.SIGKILL], ids=["USR2", "KILL"])
 def test_a_restart_within_the_lease_is_noticed_by_nobody(make_cluster, record, sig, fence):
@@ -67,6 +69,7 @@ def flip(data):
     data[112] ^= 1  # the epoch's lowest byte
 
 
+@pytest.mark.ci("flipped")
 @pytest.mark.parametrize("what,expect", [
     (lambda p: rewrite(p, flip), "damaged"),
     (lambda p: rewrite(p, lambda d: d.__delitem__(slice(100, None))), "truncated"),

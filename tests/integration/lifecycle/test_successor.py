@@ -91,7 +91,7 @@ def test_an_upgrade_of_all_nodes_moves_nothing(lasting):
 def test_who_leaves_without_a_successor_loses_the_address_in_time(cluster):
     cluster.end("h1", "svipd", signal.SIGUSR2)
     left = now()
-    cluster.wait_holder(None, timeout=cluster.bound + 2)
+    cluster.wait_holder(None, deadline=cluster.bound + 2)
     assert cluster.observer.holds(VIP)[-1].end - left < cluster.bound
 
 
@@ -223,7 +223,7 @@ def test_a_successor_that_comes_after_the_lease_earns_it_anew(lasting):
 
 def test_a_successor_that_comes_after_all_is_over_earns_it_anew(cluster):
     cluster.end("h1", "svipd", signal.SIGKILL)
-    cluster.wait_holder(None, timeout=cluster.bound + 2)
+    cluster.wait_holder(None, deadline=cluster.bound + 2)
     cluster.start_svipd("h1")
     is_earned_anew(cluster)
 

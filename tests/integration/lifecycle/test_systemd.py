@@ -66,10 +66,11 @@ def others(make_cluster):
     return c
 
 
+@pytest.mark.ci
 def test_it_runs_with_what_a_container_gets_and_restarts_unnoticed(others):
     c = others
     m = with_svipd(c, CAPABILITIES, "--drop-capability=CAP_SYS_NICE,CAP_SYS_RESOURCE", more='notify-master = "/etc/svipd/moved.sh master"\n')
-    c.wait_holder("h1", timeout=30)
+    c.wait_holder("h1", patience=30)
     eventually(lambda: m.says("self-test: scheduling degraded"), "it says what it lacks", every=0.2)
     eventually(lambda: m.says("[Service]: ReadWritePaths=/etc"), "the log has the remedy for a script", every=0.2)
     assert (m.root / "var/tmp/moved").read_text() == "1 master\n", "scripts write where others read"

@@ -40,7 +40,7 @@ def change_to(c, name, release):
     replace(c, name, release)
     c.wait_peers()
     said = c.hosts[name].log()[before:]
-    assert not re.search(r"svipd\.conf\.(inforce|before|next|sentinels|history)", said), said
+    assert not re.search(r"svipd\.conf\.(inforce|before|next|sentinels|history|priorities)", said), said
 
 
 def push(c, text, names):
@@ -78,6 +78,7 @@ def hand_over(c, holder):
     return new
 
 
+@pytest.mark.ci("0.4.0-holder first")
 @pytest.mark.parametrize("holder_first", [True, pytest.param(False, marks=soak)], ids=["holder first", "holder last"])
 def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_cluster, old, holder_first):
     c = make_released(make_cluster, old)
@@ -101,6 +102,7 @@ def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_
     assert_nothing_lost(c, writer, holder)
 
 
+@pytest.mark.ci("0.4.0")
 def test_a_pause_and_a_half_pushed_change_outlast_the_upgrade(make_cluster, old):
     c = make_released(make_cluster, old)
     writer, pushed = c.writer(timeout=3), c.config(lease='"5s"')
@@ -165,7 +167,7 @@ def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, o
         c.kill_redis("h1")
     else:
         c.power_off("h1")
-    new = c.wait_settled(but=["h1"], timeout=60)
+    new = c.wait_settled(but=["h1"], patience=60)
     writer.wait_writing()
     if informed:
         eventually(lambda: requests(c, new), "svipd has requested the failover")
@@ -176,7 +178,7 @@ def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, o
     else:
         c.boot("h1")
     with c.hurried():
-        c.wait_replicas(new, timeout=40)
+        c.wait_replicas(new, patience=40)
     c.wait_peers()
     assert failovers(c) == 1 and c.observer.moves(c.all_vips()[0]) == ["h1", new]
     with c.redis(new) as r:

@@ -29,6 +29,7 @@ def run(*argv, **options):
     return subprocess.run(argv, text=True, stdout=subprocess.PIPE, check=True, **options).stdout
 
 
+@pytest.mark.ci
 @no_asan
 @pytest.mark.parametrize("name", ["svipd", "svipctl"])
 def test_large_static_buffers_are_not_in_the_executable(name):
@@ -39,11 +40,13 @@ def test_large_static_buffers_are_not_in_the_executable(name):
     assert [s for s in symbols if s[1] in "dD" and int(s[0]) > 16384] == []
 
 
+@pytest.mark.ci
 def test_no_source_uses_the_scheduling_calls_that_musl_lacks():
     calls = re.compile(r"\bsched_[gs]et(scheduler|param)\([^)]")
     assert [file.name for file in REPO.glob("src/**/*.c") if calls.search(file.read_text())] == []
 
 
+@pytest.mark.ci
 @pytest.mark.skipif(not shutil.which("musl-gcc"), reason="needs musl-gcc (Debian: musl-tools)")
 def test_real_time_priority_is_set_and_dropped_with_musl(tmp_path):
     if subprocess.run(["chrt", "--fifo", "1", "true"]).returncode != 0:

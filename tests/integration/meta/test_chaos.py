@@ -24,6 +24,7 @@ SEED = int(os.environ.get("SVIP_CHAOS_SEED", "70"))
 VIP = "10.77.0.50"
 
 
+@pytest.mark.ci
 def test_a_round_of_chaos_shows_no_violation(tmp_path):
     found = chaos.one(plan.shape(SEED), SECONDS, tmp_path)
     keep = os.environ.get("SVIP_KEEP")
@@ -226,6 +227,7 @@ STORIES = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", STORIES)
 def test_the_checker_judges_a_story(name):
     lines, expected = STORIES[name]
@@ -245,6 +247,7 @@ WELL = [(0.2, "health", {"host": h, "instance": "mymaster", **what}) for h in ("
 STEADY = tuple(x / 10 for x in range(10, 50))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("more,expected", [
     ((), None),
     ((gone(9), add(9.5, "h1")), "consent: h1 doesn't hold"),
@@ -260,6 +263,7 @@ def test_without_sentinels_consent_is_needed_and_is_enough(more, expected):
     assert len(found) == bool(expected) and all(expected in text for text in found), found
 
 
+@pytest.mark.ci
 def test_outages_and_lost_writes_are_counted_for_each_kind_of_fault():
     lines = story(fault(5, 0, "redis kill redis-6379 h1"), fault(7, 0, "redis kill", "end"), fault(6, 1, "svipd pause svipd h3"),
                   fault(6.2, 1, "svipd pause", "end"), fault(9, 2, "redis kill redis-6379 h2"), fault(9.5, 2, "redis kill", "end"),
@@ -273,6 +277,7 @@ def test_outages_and_lost_writes_are_counted_for_each_kind_of_fault():
     assert checker.figures.sums["of these lost"] == 2
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("more,what", [
     ((), "named, nothing broken there, not held"),
     ((down(5, "h1", key="svipd"),), "named, but svipd is down there"),
@@ -301,6 +306,7 @@ def test_an_outage_is_explained_by_what_was_broken(more, what):
     assert bool(checker.long) == (what in ("held", "named, nothing broken there, not held"))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("more,why,riddle", [
     ((), "reason unknown", True),
     (((5.0, "log", {"host": "h1", "line": "info: mymaster: master -> backup reason=newer-epoch epoch=2 waited_ms=9"}),),
@@ -319,6 +325,7 @@ def test_a_subscriber_that_nobody_told_is_a_riddle_unless_svipd_could_not(more, 
     assert any("subscriber" in text for _, text in checker.long) == riddle
 
 
+@pytest.mark.ci
 def test_a_seed_is_a_plan():
     for seed in range(30):
         shape = plan.shape(seed)
@@ -360,6 +367,7 @@ class Paper:
         pass
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("what", ["wrong", "refused"])
 @pytest.mark.parametrize("after", ["power", "revive", None])
 def test_no_svipd_is_started_with_a_file_that_was_refused(what, after):
@@ -395,6 +403,7 @@ def leader(t, host):
     return (t, "leader", {"host": host, "instance": "mymaster", "master": "10.77.0.11", "until": t + 1})
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("more, want", [
     ([WRITES], ["needless"]),
     ([], []),
@@ -453,6 +462,7 @@ LOSSES = {
 }
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("name", LOSSES)
 def test_a_requested_failover_may_lose_only_the_last_writes(name):
     more, harm = LOSSES[name]
@@ -460,6 +470,7 @@ def test_a_requested_failover_may_lose_only_the_last_writes(name):
     assert len(found) == harm, found
 
 
+@pytest.mark.ci
 def test_what_an_operators_failover_loses_is_not_held_against_svipd():
     ordered = fault(10.1, 0, "sentinel failover mymaster by h2")
     assert Checker(story(request()[2], ordered, *ACKNOWLEDGED, CRASH, promoted_with(10))).check() == []
@@ -475,6 +486,7 @@ def test_a_real_request_is_recognised_and_its_loss_is_judged(tmp_path):
     assert checker.figures.sums["automatic failovers whose loss was judged"] >= 1
 
 
+@pytest.mark.ci
 def test_a_requested_failover_is_told_from_a_later_one_of_the_sentinel_itself():
     selected = "+selected-slave slave 10.77.0.1{0}:6379 10.77.0.1{0} 6379 @ mymaster 10.77.0.11 6379"
     lines = ["Executing user requested FAILOVER of 'mymaster'", "+try-failover master mymaster 10.77.0.11 6379", selected.format(2),

@@ -20,6 +20,7 @@ def bare():
         yield c
 
 
+@pytest.mark.quick
 @pytest.mark.parametrize("vip", VIPS)
 def test_two_holders_added_by_hand_are_flagged(bare, vip):
     bare.add_vip("h1", vip)

@@ -48,9 +48,9 @@ def test_the_takeover_path_stays_short(make_cluster, record, tmp_path_factory):
         start_counted(c, "h2")
     least = None
     for taken in range(1, 4):  # what comes while the machine is busy is read, and counted, at once
-        c.wait_holder("h1", timeout=60)
+        c.wait_holder("h1", patience=60)
         c.sentinel_failover(via="h2")
-        c.wait_holder("h2", timeout=60)
+        c.wait_holder("h2", patience=60)
         eventually(lambda: len(counts(c.hosts["h2"])) >= taken, "the count is written down")
         least = min(counts(c.hosts["h2"]))
         if least < CEILING:

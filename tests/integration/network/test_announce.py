@@ -112,6 +112,7 @@ def move(c):
     return c.wait_settled(but=["h1"]), since
 
 
+@pytest.mark.quick("deaf-stale")
 @pytest.mark.parametrize("deaf, state", [
     pytest.param(True, "stale", id="deaf-stale"), pytest.param(False, "reachable", id="hears-reachable"),
     pytest.param(True, "reachable", id="deaf-reachable"),
@@ -183,6 +184,7 @@ def test_a_crowd_of_neighbours_is_asked_within_bounds_and_the_hold_goes_on(make_
 
 # ---- how soon ----
 
+@pytest.mark.alone
 def test_the_first_announcement_follows_the_deciding_reply_within_a_millisecond(make_cluster, record):
     """One node, so that nobody has to be waited for; one Sentinel that names it and another in turn. The deciding reply
     is the last thing that reached the host before; nothing else speaks to it."""
@@ -207,5 +209,4 @@ def test_the_first_announcement_follows_the_deciding_reply_within_a_millisecond(
         for delay in delays:
             record(f"deciding reply to first announcement, IPv{6 if ':' in vip else 4}", delay)
         # An IPv6 address can be reached, and is announced, when a worker of the kernel has had the time to make its route.
-        # A wait on the path delays every take, a busy machine only some. The median is the benchmark's figure.
-        assert min(delays) < (20 if ":" in vip else 1) and statistics.median(delays) < 20, sorted(delays)
+        assert statistics.median(delays) < (20 if ":" in vip else 1), sorted(delays)

@@ -12,10 +12,11 @@ import netns
 import pytest
 from announcements import announced, prober_of, transitions, wait_announced
 from cluster import program
-from netns import eventually, ip, now
+from netns import PATIENCE, eventually, ip, now, within
 from vips import BOTH, VIP, VIP6
 
 
+@pytest.mark.quick
 def test_a_stranger_with_the_addresses_is_seen_counted_shown_and_answered(make_cluster, record):
     c = make_cluster(extra=["stranger"], instances=BOTH)
     mac = c.hosts["stranger"].mac
@@ -24,7 +25,7 @@ def test_a_stranger_with_the_addresses_is_seen_counted_shown_and_answered(make_c
         since = now()
         before = c.instance("h1")["conflicts"]
         c.add_vip("stranger", vip)
-        i = eventually(lambda: (x := c.instance("h1"))["conflicts"] > before and x, f"{vip}: a conflict is counted", every=0.01)
+        i = within(3, lambda: (x := c.instance("h1"))["conflicts"] > before and x, f"{vip}: svipd probes once a second")
         record(f"a stranger with {vip}: until it is seen", (now() - since) * 1000)
         assert i["conflict"] == f"{vip} at {mac}"
         eventually(lambda: announced(c, vip, "h1", since), f"{vip} is announced again")
@@ -149,9 +150,9 @@ def test_a_second_interface_of_the_holder_on_the_same_network_is_no_conflict(clu
 YIELD = {"on-conflict": '"yield-and-fault"'}
 
 
-def wait_yielded(c, name, timeout=10):
+def wait_yielded(c, name, patience=PATIENCE):
     eventually(lambda: (c.instance(name)["state"], c.instance(name)["reason"]) == ("fault", "conflict"),
-               lambda: f"{name} has yielded\n{c.describe()}", patience=timeout)
+               lambda: f"{name} has yielded\n{c.describe()}", patience=patience)
 
 
 @pytest.mark.auto_failover_off
@@ -176,7 +177,7 @@ def test_a_holder_yields_to_a_stranger_and_comes_back_after_a_long_silence(make_
     assert c.named() == "h1" and c.holders(VIP) == {"stranger"}, "nobody else takes"
     silent = now()
     c.delete_vip("stranger")
-    c.wait_holder("h1", timeout=40)
+    c.wait_holder("h1", patience=40)
     back = c.observer.holds(VIP)[-1].start
     record("the stranger has gone: until the holder is back", (back - silent) * 1000)
     assert back - silent > 28

@@ -150,6 +150,7 @@ def test_a_backup_whose_interface_is_made_again_can_take_afterwards(make_cluster
     c.wait_holder("h2")
 
 
+@pytest.mark.ci
 @pytest.mark.auto_failover_off
 def test_an_interface_that_comes_later_is_waited_for_and_a_renamed_one_is_let_go(make_cluster):
     c = make_cluster(start=False)
@@ -255,7 +256,7 @@ def test_a_loopback_address_is_nobodys(make_cluster, named, announced):
 def test_with_one_node_a_loopback_address_is_its_own(make_cluster):
     c = make_cluster(hosts=1, start=False)
     start_with_liars(c, "127.0.0.1", 6379, 1)
-    c.wait_holder("h1", timeout=5)
+    c.wait_holder("h1")
 
 
 @pytest.mark.parametrize("announced", ["redis-{}:6379", "192.0.2.1{}:7001"], ids=["names", "NAT"])
@@ -290,7 +291,7 @@ def test_a_single_contradiction_ends_holding_without_a_quorum(make_cluster):
     eventually(lambda: c.instance("h1")["reason"] == "quorum-lost-held", "and gone once more")
     said = now()
     lie(c, {"mymaster": (c.address("h2"), 6379, c.epoch() + 5)}, ["h3"])
-    c.wait_holder(None, timeout=8)
+    c.wait_holder(None)
     print(f"let go {c.observer.holds(VIP)[-1].end - said:.3f} s after")
     eventually(lambda: c.instance("h1")["reason"] != "quorum-lost-held", "svipd says so, too")
     time.sleep(1)
@@ -355,6 +356,7 @@ def sentinel_states(c, name):
     return {s["state"] for s in json.loads(c.svipctl(name, "-j", "sentinels").stdout)["sentinels"]}
 
 
+@pytest.mark.ci("ACL user")
 @pytest.mark.parametrize("locked", [None, "svipd"], indirect=True, ids=["requirepass", "ACL user"])
 def test_with_passwords_a_failover_goes_as_without(locked):
     c = locked

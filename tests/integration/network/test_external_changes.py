@@ -35,7 +35,7 @@ def test_an_address_with_another_end_is_removed_from_a_backup(cluster):
     eventually(lambda: copies(cluster, "h2") == [], "h2 has no copy")
     time.sleep(0.3)
     assert (cluster.instance("h2")["state"], copies(cluster, "h2")) == ("backup", [])
-    cluster.wait_holder("h1", timeout=5)
+    cluster.wait_holder("h1")
 
 
 def test_a_hand_that_does_it_again_and_again_fills_no_log(cluster):

@@ -32,7 +32,7 @@ def test_a_short_loss_of_the_holders_link_ends_with_its_addresses_back_and_annou
     time.sleep(0.3)
     up = now()
     take_away(c, "h1", False)
-    c.wait_holder("h1", timeout=5)
+    c.wait_holder("h1")
     wait_announced(c, "h1", up)
     eventually(lambda: copies(c, "h1") == OURS, lambda: f"{copies(c, 'h1')}")
     for vip in (VIP, VIP6):
@@ -49,7 +49,7 @@ def test_a_link_that_flaps_at_once_ends_with_the_addresses_back_and_announced(ma
         up = now()
         take_away(c, "h1", True)
         take_away(c, "h1", False)
-        c.wait_holder("h1", timeout=5)
+        c.wait_holder("h1")
     if take_away is down:
         wait_announced(c, "h1", up)
     eventually(lambda: copies(c, "h1") == OURS, lambda: f"{copies(c, 'h1')}")
@@ -58,6 +58,7 @@ def test_a_link_that_flaps_at_once_ends_with_the_addresses_back_and_announced(ma
     eventually(lambda: c.instance("h1")["state"] == "master", "master again")
 
 
+@pytest.mark.ci("pull")
 @pytest.mark.parametrize("take_away", [pull, down])
 def test_a_long_loss_of_the_holders_link_moves_the_addresses(make_cluster, take_away):
     c = make_cluster(instances=BOTH)
@@ -149,6 +150,7 @@ def test_an_address_deleted_without_a_pause_is_there_in_the_end(make_cluster):
 OWN = ["addr replace 10.77.0.11/24 dev eth0", "addr replace fd77::11/64 dev eth0 nodad"]
 
 
+@pytest.mark.ci("flush")
 @pytest.mark.parametrize("lines", [
     ["addr flush dev eth0", *OWN],
     ["addr flush dev eth0 scope host", "addr flush dev eth0 scope global deprecated", *OWN],

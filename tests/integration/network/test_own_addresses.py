@@ -115,6 +115,7 @@ def test_a_virtual_address_alone_in_its_subnet_has_a_route_until_the_host_has_on
     eventually(lambda: routes(c) == before, lambda: f"{routes(c)}")
 
 
+@pytest.mark.ci
 def test_a_virtual_address_that_is_removed_takes_none_of_the_hosts_with_it(cluster):
     """Added by hand before the host's own, it is the first one of the subnet. The kernel's default takes the others away with that."""
     c = cluster

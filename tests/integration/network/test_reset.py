@@ -41,6 +41,7 @@ def gone(c, vip=VIP):
     return next(h.end for h in c.observer.holds(vip) if h.host == "h1")
 
 
+@pytest.mark.quick
 @pytest.mark.auto_failover_off
 def test_an_idle_subscriber_is_reset_in_a_planned_failover(make_cluster, record):
     c = make_cluster(instances=BOTH)
@@ -70,6 +71,7 @@ def test_connections_that_sockets_for_both_families_have_are_reset(make_cluster)
         assert listener.fileno() != -1 and connected(c, listener, "10.77.0.11"), "the listener is as it was"
 
 
+@pytest.mark.ci
 def test_another_instances_connections_are_not_touched(make_cluster):
     first, second = Instance(), Instance("other", 6380, (OTHER,))
     c = make_cluster(instances=[first, second])
@@ -108,7 +110,7 @@ def test_a_carrier_that_comes_back_finds_the_connections_as_they_were(make_clust
     ip("link set h1 down", ns=c.switch)
     eventually(lambda: c.instance("h1")["reason"] == "link-down", "the loss is noticed")
     ip("link set h1 up", ns=c.switch)
-    c.wait_holder("h1", timeout=10)
+    c.wait_holder("h1")
     assert resets(c, "h1") == 0
     with c.redis("h1") as r:
         assert r.call("PUBLISH", "quiet", "word") == 1, "the subscriber is still known"

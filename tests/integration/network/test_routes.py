@@ -85,6 +85,7 @@ def test_routes_follow_the_address_and_serve_clients_in_a_second_hold(make_clust
     assert "can't be" not in c.hosts["h1"].log()
 
 
+@pytest.mark.quick
 def test_a_route_is_restored_and_a_restart_or_reload_touches_only_what_has_changed(make_cluster):
     c = make_cluster(kind=SecondLink, probe=False, routes=[REPLIES, f"fd05::/32 via {GATEWAY6}"])
     host, both = c.hosts["h1"], (f"default {GATEWAY}", f"fd05::/32 {GATEWAY6}")

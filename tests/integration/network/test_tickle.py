@@ -35,6 +35,7 @@ def nft(c, name, text):
     netns.run(c.hosts[name].ns, "nft", "-f", "-", text=text)
 
 
+@pytest.mark.quick
 def test_idle_clients_of_a_dead_host_are_reset(make_cluster):
     c = make_cluster(instances=BOTH, probe=False)
     with server(c, "h1", dual=True) as listener:
@@ -92,7 +93,7 @@ def test_lost_tickles_are_repeated(make_cluster):
     within(TOLD, lambda: tickles(c, new) > 0, "the first round")
     assert not was_reset(client)
     nft(c, "client", "delete table ip lossy")
-    wait_reset(client, timeout=20)
+    wait_reset(client)
 
 
 def test_only_instances_with_reset_connections_are_tickled(make_cluster):
@@ -106,7 +107,7 @@ def test_only_instances_with_reset_connections_are_tickled(make_cluster):
         c.wait_holder("h1", instance=instance)
     on, off = idle(c), idle(c, OTHER, port=6380)
     new = die(c, second)
-    wait_reset(on, timeout=30)
+    wait_reset(on, patience=30)
     time.sleep(1)
     assert not was_reset(off) and tickles(c, new, second) == 0
 
@@ -132,7 +133,7 @@ def test_a_holder_that_is_cut_off_cannot_reset_so_its_successor_does(make_cluste
     c.wait_peers()
     time.sleep(SHARED)
     c.isolate("h1")
-    wait_reset(client, timeout=30)
+    wait_reset(client, patience=30)
 
 
 def test_a_holder_that_stops_after_a_lapse_has_not_reset_so_its_successor_does(make_cluster):
@@ -148,7 +149,7 @@ def test_a_holder_that_stops_after_a_lapse_has_not_reset_so_its_successor_does(m
     assert not was_reset(client)
     for name in ("h2", "h3"):
         c.start_sentinel(name)
-    c.wait_settled(timeout=60, but=["h1"])
+    c.wait_settled(patience=60, but=["h1"])
     wait_reset(client)
 
 
@@ -161,8 +162,8 @@ def test_a_host_that_reboots_before_a_failover_tells_its_own_old_clients(make_cl
     c.power_off("h1")
     netns.run(c.hosts["h1"].ns, "ss", "-K", "-t")  # a namespace keeps its sockets; a real host does not
     c.boot("h1")
-    c.wait_holder("h1", timeout=40)
-    wait_reset(client, timeout=10)
+    c.wait_holder("h1", patience=40)
+    wait_reset(client)
     assert tickles(c, "h1") > 0
 
 

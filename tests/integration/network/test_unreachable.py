@@ -211,6 +211,7 @@ def wait_gone(c, name, since):
     return end
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("fence", ["nftables", "lifetime"])
 def test_who_connects_after_the_drop_is_told_at_once_by_the_own_address(make_cluster, record, fence):
     c = alone(make_cluster, settings={"fence": f'"{fence}"'})
@@ -328,7 +329,7 @@ def test_no_connect_hangs_across_planned_failovers(make_cluster, record, vip):
         longest.append(max(t["took"] for t in tries))
         record("longest connect()", longest[-1] * 1000)
         record("told EHOSTUNREACH", sum(t["error"] == errno.EHOSTUNREACH for t in tries))
-        c.wait_replicas(new, timeout=90)
+        c.wait_replicas(new, patience=90)
         holder = new
     # Who is kept from the processor in the midst of connect() doesn't hear that nobody is there, and tries again after a second.
     assert statistics.median_low(longest) < 0.2 and max(longest) < 1.5, longest

@@ -7,7 +7,7 @@ import time
 
 import pytest
 from fakesentinel import FakeSentinel
-from netns import eventually, now
+from netns import PATIENCE, eventually, now
 
 VIP = "10.77.0.50"
 LEASED = ("all-yielded", "quorum-confirmed")
@@ -32,8 +32,8 @@ class Watch:
         assert self.c.instance("h1")["resets"] == 0
 
 
-def reason(c, *words, host="h1", timeout=20):
-    eventually(lambda: c.instance(host)["reason"] in words, lambda: f"{words} on {host}: {c.instance(host)}", patience=timeout)
+def reason(c, *words, host="h1", patience=PATIENCE):
+    eventually(lambda: c.instance(host)["reason"] in words, lambda: f"{words} on {host}: {c.instance(host)}", patience=patience)
 
 
 def by_consent(c):
@@ -60,6 +60,7 @@ def released(c):
 
 # ---- what used to be an outage ----
 
+@pytest.mark.quick("all")
 @pytest.mark.parametrize("stopped", [("h2", "h3"), ("h1", "h2", "h3")], ids=["two", "all"])
 def test_stopped_sentinels_cost_nothing_and_their_return_makes_a_lease(make, stopped):
     c = make()
@@ -292,5 +293,5 @@ def test_a_holder_in_maintenance_keeps_and_resumes(make):
     released(c)
     for name in c.sentinels:
         c.start_sentinel(name)
-    c.wait_holder("h1", timeout=30)
+    c.wait_holder("h1", patience=30)
     reason(c, *LEASED)

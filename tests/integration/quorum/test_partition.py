@@ -26,6 +26,7 @@ def after_heal(c, new):
     assert c.holders() == {new}
 
 
+@pytest.mark.quick
 def test_a_cut_off_master_loses_the_address_client_with_the_majority(cluster, record):
     writer = cluster.writer()
     cluster.isolate("h1")
@@ -39,6 +40,7 @@ def test_a_cut_off_master_loses_the_address_client_with_the_majority(cluster, re
     after_heal(cluster, new)
 
 
+@pytest.mark.ci
 def test_a_cut_off_master_loses_the_address_client_with_the_master(cluster, record):
     writer = cluster.writer()
     cluster.isolate("h1", keep=["client"])
@@ -49,7 +51,7 @@ def test_a_cut_off_master_loses_the_address_client_with_the_master(cluster, reco
     assert writer.acks()[-1][1] < gone + 0.05, "nothing is written after that; an answer may have been on its way"
     healed = now()
     cluster.heal()
-    writer.wait_writing(timeout=60)
+    writer.wait_writing(patience=60)
     record("heal to first write", (next(a[2] for a in writer.acks() if a[2] > healed) - healed) * 1000)
     after_heal(cluster, new)
 
@@ -80,6 +82,7 @@ def test_a_cut_between_the_nodes_alone_moves_nothing(make_cluster):
     cluster.wait_peers()
 
 
+@pytest.mark.ci
 def test_without_a_majority_of_sentinels_or_consent_nobody_holds(make_cluster, record):
     cluster = make_cluster(settings={"on-quorum-loss": '"release"'})
     cluster.end("h2", "sentinel")
@@ -157,5 +160,5 @@ def test_under_random_loss_the_address_moves_only_with_sentinel(make_cluster, re
     if percent == 10 and max(epochs) == 0:
         assert moves == ["h1"], "neither moved nor dropped"
     c.loss(0)
-    c.wait_settled(timeout=60)
+    c.wait_settled(patience=60)
     c.wait_peers()

@@ -9,6 +9,7 @@ from netns import eventually, now
 from restarts import restart
 
 
+@pytest.mark.ci
 def test_a_sentinel_that_comes_back_with_old_state_makes_no_second_holder(cluster):
     """It is one of those that had named the new master, and stands on the old one's side now. The checkers say whether two answered."""
     files = {n: (cluster.hosts[n].dir / "sentinel.d/sentinel.conf").read_text() for n in cluster.sentinels}
@@ -45,7 +46,7 @@ def test_a_cold_start_with_a_host_missing_waits_once(make_cluster, record):
     c.boot("h1")
     c.boot("h2")
     start = now()
-    c.wait_settled(timeout=60)
+    c.wait_settled(patience=60)
     took = c.observer.holds("10.77.0.50")[-1].start - start
     record("cold start with a host missing", took * 1000)
     assert wait - 1 < took < 2 * wait - 1

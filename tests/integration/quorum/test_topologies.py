@@ -11,6 +11,7 @@ VIP, VIP6 = "10.77.0.50", "fd77::50"
 FIRST, SECOND = Instance(), Instance("second", 6380, ("10.77.0.51",))
 
 
+@pytest.mark.ci
 def test_two_instances_move_apart(make_cluster):
     c = make_cluster(instances=[FIRST, SECOND])
     c.sentinel_failover(via="h2", instance=SECOND)
@@ -31,7 +32,7 @@ def test_both_families_move_together(make_cluster):
     new = c.wait_settled(but=["h1"])
     writer.wait_writing()
     c.delete_vip(new, VIP6)
-    c.wait_holder(new, timeout=5)
+    c.wait_holder(new)
     c.link(new, False)
     within(c.bound, lambda: new not in c.holders(VIP) | c.holders(VIP6), f"{new} has let both go")
     c.wait_settled(but=[new])
@@ -41,7 +42,7 @@ def test_two_nodes_and_a_third_sentinel_on_the_clients_host(make_cluster):
     c = make_cluster(hosts=2, sentinels=["h1", "h2", "client"])
     c.writer()
     c.power_off("h1")
-    c.wait_holder("h2", timeout=40)
+    c.wait_holder("h2", patience=40)
     c.boot("h1")
     c.wait_peers()
     time.sleep(1)
@@ -51,13 +52,14 @@ def test_two_nodes_and_a_third_sentinel_on_the_clients_host(make_cluster):
 def test_two_nodes_cut_apart_leave_the_address_with_the_witness_side(make_cluster):
     c = make_cluster(hosts=2, sentinels=["h1", "h2", "client"])
     c.isolate("h1")
-    c.wait_holder("h2", timeout=40)
+    c.wait_holder("h2", patience=40)
     c.heal()
     c.wait_peers()
     time.sleep(1)
     assert c.holders() == {"h2"}
 
 
+@pytest.mark.quick
 def test_ipv6_alone(make_cluster):
     c = make_cluster(family=6, instances=[Instance(vips=(VIP6,))], settings={"multicast": '"off"'})
     writer = c.writer(VIP6)
@@ -70,7 +72,7 @@ def test_ipv6_alone(make_cluster):
 def test_one_node_with_one_sentinel(make_cluster):
     c = make_cluster(hosts=1, settings={"on-quorum-loss": '"release"'})
     c.end("h1", "sentinel")
-    c.wait_holder(None, timeout=c.bound + 2)
+    c.wait_holder(None, deadline=c.bound + 2)
     c.start_sentinel("h1")
     c.wait_holder("h1")
 

@@ -4,10 +4,12 @@
 import re
 import shutil
 import time
+from pathlib import Path
 
 import pytest
 
-from cluster import REPO, SENTINEL_PORT
+from automatic import assert_nothing_lost, call, wait_demoted_by_svipd
+from cluster import REPO, SENTINEL_PORT, program
 from netns import eventually, now
 from resp import RespError
 from web import wait_passing
@@ -17,9 +19,9 @@ pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 PASSWORD = "a-password-of-this-test"
 
 
-def documented():
+def documented(tree=REPO):
     """The two lines of svipd.conf(5): for redis.conf and for sentinel.conf."""
-    lines = re.findall(r"^user svipd .*$", (REPO / "doc/svipd.conf.5").read_text(), re.M)
+    lines = re.findall(r"^user svipd .*$", (tree / "doc/svipd.conf.5").read_text(), re.M)
     assert len(lines) == 2, lines
     return [line.replace("PASSWORD", PASSWORD) + "\n" for line in lines]
 
@@ -55,6 +57,7 @@ def limited(make_cluster):
     return c
 
 
+@pytest.mark.quick
 def test_every_command_in_the_source_is_in_the_documented_users():
     redis, sentinel = (set(line.split()) for line in documented())
     sent = {words for path in (REPO / "src").rglob("*.c")
@@ -74,7 +77,7 @@ def test_the_documented_users_suffice_for_every_feature(make_cluster):
 
     def settle(but=()):
         """Returns the holder. A Redis forgets its ACL LOG when it is killed, so that is read at every step."""
-        holder = c.wait_settled(but=but, timeout=60)
+        holder = c.wait_settled(but=but, patience=60)
         assert logs(c) == []
         return holder
 
@@ -91,7 +94,7 @@ def test_the_documented_users_suffice_for_every_feature(make_cluster):
     eventually(lambda: all(logins(n) >= 2 * len(c.nodes) for n in c.nodes), "each svipd polls and listens as that user")
     holder = ready()
     eventually(lambda: c.instance(holder)["reachable"], "a client check has passed", patience=30)
-    wait_passing(c, "/replica/mymaster", {"h2", "h3"}, timeout=30)
+    wait_passing(c, "/replica/mymaster", {"h2", "h3"}, patience=30)
     for command in ("check", "health", "why"):
         c.svipctl(holder, command, timeout=60)
     done = c.svipctl("h2", "handover", "mymaster", "--to", c.address("h3"), timeout=70)  # forwarded, and steered
@@ -106,11 +109,40 @@ def test_the_documented_users_suffice_for_every_feature(make_cluster):
 
     holder = ready()
     c.kill_redis(holder)
-    c.wait_settled(but=[holder], timeout=60)
+    c.wait_settled(but=[holder], patience=60)
     c.start_redis(holder)
     ready()
 
 
+@pytest.mark.ci
+@pytest.mark.parametrize("event", ["handover", "crash"])
+def test_the_users_that_0_4_0_documented_keep_its_features(make_cluster, event):
+    """An upgrade of svipd does not change the ACLs."""
+    try:
+        redis, sentinel = documented(Path(program("svipd", "0.4.0")).parent)
+    except FileNotFoundError as error:
+        pytest.skip(str(error))
+    c = make_cluster(start=False, redis=redis, sentinel=sentinel, lease=2.0, down_after=30000, settings={"auto-failover": "on"})
+    use_own_user(c)
+    c.start()
+    c.wait_holder("h1")
+    c.wait_peers()
+    call(c, "h2", "CONFIG", "SET", "replica-priority", 50)
+    writer = c.writer()
+    if event == "handover":
+        done = c.svipctl("h2", "handover", "mymaster", "--to", c.address("h3"), timeout=70)  # forwarded, and steered
+        assert done.returncode == 0 and c.holders() == {"h3"}, done.stdout + done.stderr
+        assert_nothing_lost(c, writer, "h3")
+    else:
+        eventually(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), "all know the master's offset")
+        c.kill_redis("h1")
+        c.wait_settled(but=["h1"])
+        c.start_redis("h1")
+    assert c.requested_failovers() == 1
+    wait_demoted_by_svipd(c)
+
+
+@pytest.mark.redis7
 def test_the_documented_user_can_tell_a_renamed_command(make_cluster):
     redis, sentinel = documented()
     c = make_cluster(start=False, redis=redis + "rename-command SLAVEOF other\n", sentinel=sentinel, settings={"auto-failover": "on"})
@@ -124,6 +156,7 @@ def test_the_documented_user_can_tell_a_renamed_command(make_cluster):
     assert logs(c) == []
 
 
+@pytest.mark.ci
 def test_the_documented_users_may_do_nothing_else(limited):
     c = limited
     redis = ("SET a b", "GET a", "CONFIG RESETSTAT", "ACL LIST", "CLIENT LIST", "FLUSHALL", "SHUTDOWN", "PUBLISH a b", "KEYS *")
@@ -144,6 +177,7 @@ def test_the_documented_right_to_end_connections_suffices(limited):
         assert r.call("CLIENT", "KILL", "LADDR", "10.77.0.50:6379") == 0
 
 
+@pytest.mark.redis7
 def test_a_right_that_a_reload_makes_necessary_is_missed_at_once(make_cluster):
     """Not only at the first failover."""
     c = make_cluster(hosts=1, settings={"hold-writes": '"off"'})
@@ -154,6 +188,7 @@ def test_a_right_that_a_reload_makes_necessary_is_missed_at_once(make_cluster):
     eventually(lambda: "client|pause" in c.svipctl("h1", "check").stdout, c.describe)
 
 
+@pytest.mark.redis7
 def test_the_user_that_a_reload_has_brought_asks_once_the_old_one_may_not(make_cluster):
     """A connection keeps the user that it was made as."""
     redis, sentinel = documented()

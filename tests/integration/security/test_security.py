@@ -24,6 +24,7 @@ def status(pid):
     return {k: v.strip() for k, _, v in (line.partition(":") for line in Path(f"/proc/{pid}/status").read_text().splitlines())}
 
 
+@pytest.mark.quick
 def test_each_process_has_what_it_needs_and_no_more(cluster):
     found = processes(cluster.hosts["h1"])
     assert set(found) == {"svipd", "svipd-office", "svipd-scripts"}
@@ -38,6 +39,7 @@ def test_each_process_has_what_it_needs_and_no_more(cluster):
         assert limit.split()[4:6] == ["1", "1"], "no core, not even one for a program"
 
 
+@pytest.mark.ci
 def test_the_key_is_neither_in_arguments_nor_the_environment_nor_answers_nor_logs(cluster):
     host = cluster.hosts["h1"]
     for command in (["status"], ["why"], ["config", "diff"], ["peers"], ["-j", "status"], ["metrics"]):

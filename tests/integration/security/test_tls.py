@@ -33,6 +33,7 @@ def sentinels(c, name):
     return json.loads(c.svipctl(name, "-j", "sentinels").stdout)["sentinels"]
 
 
+@pytest.mark.ci
 def test_failovers_and_a_handover_go_by_tls_as_without(secured):
     c = secured
     start(c)
@@ -96,6 +97,7 @@ def test_a_master_whose_certificate_svipd_refuses_is_followed_by_the_sentinels_w
     assert "certificate's issuer is not in ca-file" in c.instance(new)["redis_error"]
 
 
+@pytest.mark.quick
 def test_renewed_certificates_are_taken_over_by_a_reload_and_nothing_moves(secured):
     c = secured
     start(c)

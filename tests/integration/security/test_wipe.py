@@ -41,6 +41,7 @@ def memory_at_exit(process):
     return found
 
 
+@pytest.mark.ci
 def test_keygen_wipes_the_key(svipctl, tmp_path):
     memory = memory_at_exit(svipctl("keygen", str(tmp_path / "key")))
     key = (tmp_path / "key").read_text()
@@ -48,6 +49,7 @@ def test_keygen_wipes_the_key(svipctl, tmp_path):
     assert not any(part in memory for part in (key[32:64].encode(), bytes.fromhex(key[32:64])))
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("user", [(), ("--sentinel-user", "admin")], ids=["default user", "named user"])
 def test_config_generate_wipes_the_password(svipctl, tmp_path, user):
     password = secrets.token_hex(48).encode()

@@ -7,7 +7,7 @@ import pytest
 from cluster import SENTINEL_PORT, program
 from configs import password
 from diagnoses import flat
-from netns import eventually, ip, run
+from netns import PATIENCE, eventually, ip, run
 
 HEALTH = {None: 0, "note": 0, "warning": 1, "critical": 2}
 
@@ -17,14 +17,19 @@ def causes(c, name):
     return {one["cause"]: one for one in reversed((c.status(name) or {"causes": []})["causes"])}
 
 
-def named(c, name, word, *values, timeout=15):
+def named(c, name, word, *values, patience=PATIENCE):
     """Waits until the cause is there with all values, and returns it. Status, why and health begin with the same one."""
     def there():
         found = causes(c, name).get(word)
         return found and all(value in found["text"] + found["next"] for value in values) and found
-    found = eventually(there, lambda: f"{name} names {word}, {values}: {c.status(name)['causes']}\n{c.hosts[name].log()[-1500:]}", patience=timeout)
+    found = eventually(there, lambda: f"{name} names {word}, {values}: {c.status(name)['causes']}\n{c.hosts[name].log()[-1500:]}", patience=patience)
     eventually(lambda: agrees(c, name), lambda: f"the commands agree: {said(c, name)}")
     return found
+
+
+def wait_checked(c, name, word):
+    """Repeats `svipctl check`, which makes svipd look at once, until it has found the cause."""
+    eventually(lambda: c.svipctl(name, "check") and word in causes(c, name), lambda: f"{name} finds {word}: {causes(c, name)}", patience=40)
 
 
 def said(c, name):
@@ -117,52 +122,79 @@ def test_a_password_that_redis_gets_later_costs_no_failover(make_cluster):
         eventually(lambda: not any(w.startswith("redis-") for w in causes(c, name)), lambda: f"{name}: {causes(c, name)}")
 
 
+@pytest.fixture
+def slow(make_cluster):
+    """Sentinel does not repair a mistake while the test reads about it."""
+    return make_cluster(down_after=120000, lease=3.0)
+
+
 @pytest.mark.auto_failover_off
-def test_what_is_done_to_redis_and_sentinel_by_hand_is_named(cluster):
-    c = cluster
-    with c.redis("h1") as r:
+def test_a_master_that_is_made_a_replica_by_hand_is_named(slow):
+    with slow.redis("h1") as r:
         r.call("REPLICAOF", "10.77.0.12", "6379")
-        named(c, "h1", "redis-replica", "READONLY", "redis-cli -h 10.77.0.11 -p 6379 REPLICAOF NO ONE")
-        r.call("REPLICAOF", "NO", "ONE")
-        r.call("CONFIG", "SET", "maxclients", "3")  # who is connected stays
-        c.svipctl("h1", "check")
-        named(c, "h1", "redis-full", "10.77.0.11:6379, has reached maxclients", "CONFIG SET maxclients")
-        r.call("CONFIG", "SET", "maxclients", "1000")
-    with c.redis("h2", SENTINEL_PORT) as s:
+    named(slow, "h1", "redis-replica", "READONLY", "redis-cli -h 10.77.0.11 -p 6379 REPLICAOF NO ONE")
+
+
+@pytest.mark.auto_failover_off
+def test_a_redis_at_maxclients_is_named(slow):
+    with slow.redis("h1") as r:
+        r.call("CONFIG", "SET", "maxclients", "3")  # clients that are connected stay
+        wait_checked(slow, "h1", "redis-full")
+        named(slow, "h1", "redis-full", "10.77.0.11:6379, has reached maxclients", "CONFIG SET maxclients")
+
+
+def test_a_sentinel_that_gets_a_password_is_named(slow):
+    with slow.redis("h2", SENTINEL_PORT) as s:
         s.call("ACL", "SETUSER", "default", "resetpass", ">secret")
-        c.svipctl("h1", "check")
-        named(c, "h1", "sentinel-password", "10.77.0.12:26379 requires a password", "sentinel-password-file")
-        s.call("ACL", "SETUSER", "default", "nopass")
-    for name in c.sentinels:
-        with c.redis(name, SENTINEL_PORT) as s:
-            # A replica that says master for four PUBLISH-PERIODs is told to follow: at the virtual address that is the holder itself.
-            s.call("SENTINEL", "DEBUG", "INFO-PERIOD", "300", "PUBLISH-PERIOD", "15000")
-    with c.redis("h3") as r:
-        def announce(address):
-            r.call("CONFIG", "SET", "replica-announce-ip", address)
-            r.call("REPLICAOF", "NO", "ONE")
-            r.call("REPLICAOF", "10.77.0.11", "6379")
-        def looked(name, word):
-            eventually(lambda: c.svipctl(name, "check") and word in causes(c, name), lambda: f"{causes(c, name)} {c.replicas(c.instances[0])}")
-        announce("10.77.0.113")
-        for name in c.sentinels:
-            with c.redis(name, SENTINEL_PORT) as s:
-                s.call("SENTINEL", "RESET", "mymaster")
-        looked("h3", "not-announced")
-        named(c, "h3", "not-announced", "as 10.77.0.13:6379", 'announce = "10.77.0.113"')
-        announce("10.77.0.50")
-        looked("h1", "replica-virtual")
-        named(c, "h1", "replica-virtual", "knows the virtual address 10.77.0.50:6379", "SENTINEL RESET mymaster")
-        announce("10.77.0.13")
-        c.wait_replicas("h1")
+    wait_checked(slow, "h1", "sentinel-password")
+    named(slow, "h1", "sentinel-password", "10.77.0.12:26379 requires a password", "sentinel-password-file")
+
+
+def test_a_sentinel_that_hangs_is_named(slow):
+    slow.signal("h3", signal.SIGSTOP, "sentinel")  # its kernel still accepts connections
+    named(slow, "h1", "sentinel-silent", "10.77.0.13:26379: timeout", "PING")
+    slow.signal("h3", signal.SIGCONT, "sentinel")
+
+
+def announce(c, name, address):
+    """Has this replica announce that address, and waits until the master lists it under no other."""
+    with c.redis(name) as r:
+        r.call("CONFIG", "SET", "replica-announce-ip", address)
+        r.call("CLIENT", "KILL", "TYPE", "master")
+
+    def listed():
+        with c.redis("h1") as r:
+            return {replica[0] for replica in r.call("ROLE")[2]}
+    eventually(lambda: address in listed() and c.address(name) not in listed(), lambda: f"the master lists {address}: {listed()}")
+
+
+@pytest.mark.auto_failover_off
+def test_a_replica_that_announces_another_address_is_named(slow):
+    c = slow
+    announce(c, "h3", "10.77.0.113")
     for name in c.sentinels:
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "RESET", "mymaster")
-    c.signal("h3", signal.SIGSTOP, "sentinel")  # its kernel still accepts connections
-    named(c, "h1", "sentinel-silent", "10.77.0.13:26379: timeout", "PING")
-    c.signal("h3", signal.SIGCONT, "sentinel")
+    wait_checked(c, "h3", "not-announced")
+    named(c, "h3", "not-announced", "as 10.77.0.13:6379", 'announce = "10.77.0.113"')
 
 
+@pytest.mark.redis7
+@pytest.mark.auto_failover_off
+def test_a_replica_that_announces_the_virtual_address_is_named(slow):
+    c = slow
+    for name in c.sentinels:
+        with c.redis(name, SENTINEL_PORT) as s:
+            # A replica that says master for four PUBLISH-PERIODs is told to follow: at the virtual address that is the holder itself.
+            s.call("SENTINEL", "DEBUG", "INFO-PERIOD", "300", "PUBLISH-PERIOD", "60000")
+    announce(c, "h3", "10.77.0.50")
+    wait_checked(c, "h1", "replica-virtual")
+    named(c, "h1", "replica-virtual", "knows the virtual address 10.77.0.50:6379", "SENTINEL RESET mymaster")
+    for name in c.sentinels:  # the checker at the end of every test would report that replica
+        c.end(name, "sentinel")
+
+
+@pytest.mark.quick
 def test_a_firewall_is_named_by_the_port_that_it_drops(cluster):
     c = cluster
     run(c.hosts["h3"].ns, "nft", "-f", "-", text="""

@@ -25,6 +25,7 @@ def ctl(*args, **kw):
     return subprocess.run([program("svipctl"), *args], capture_output=True, text=True, timeout=10, **kw)
 
 
+@pytest.mark.quick
 def test_svipctl_without_a_daemon_fails_with_1():
     for command in (["status"], ["peers"], ["why"], ["reload"], ["-j", "status"], ["config", "rollback"], ["key", "rotate"]):
         done = ctl("-s", "/nonexistent/svipd.sock", *command)
@@ -32,16 +33,19 @@ def test_svipctl_without_a_daemon_fails_with_1():
         assert done.stderr.count("\n") == 1, done.stderr
 
 
+@pytest.mark.quick
 def test_svipctl_used_wrongly_ends_with_2():
     for args in ([], ["nonsense"], ["-x"], ["maintenance"], ["maintenance", "perhaps"], ["status", "a", "b"]):
         assert ctl("-s", "/nonexistent/svipd.sock", *args).returncode == 2, args
 
 
+@pytest.mark.quick
 def test_keygen_makes_a_key():
     keys = {ctl("keygen").stdout.strip() for _ in range(3)}
     assert len(keys) == 3 and all(len(bytes.fromhex(k)) == 32 for k in keys)
 
 
+@pytest.mark.quick
 def test_svipctl_answers_in_text_and_json(cluster):
     for command in ("status", "peers", "sentinels", "why", "history", "version"):
         plain, as_json = cluster.svipctl("h1", command), cluster.svipctl("h1", "-j", command)
@@ -63,6 +67,7 @@ def test_history_tells_the_changes_with_their_reasons(cluster):
     assert "backup" in said and "EPOCH" in said
 
 
+@pytest.mark.ci
 def test_only_root_and_the_service_may_change_something(cluster):
     sock = cluster.hosts["h1"].socket
 
@@ -185,6 +190,7 @@ def test_client_reconfig_is_a_hint_that_moves_nothing(cluster):
     assert cluster.observer.moves(VIP) == ["h1"]
 
 
+@pytest.mark.quick
 @pytest.mark.auto_failover_off
 def test_notify_scripts_run_in_order_as_the_script_user(make_cluster):
     c = make_cluster(start=False)
@@ -274,6 +280,7 @@ def test_random_altered_and_repeated_heartbeats_do_no_harm(cluster):
         assert cluster.status(name)
 
 
+@pytest.mark.ci
 def test_garbage_on_the_control_socket_does_no_harm(cluster):
     path = cluster.hosts["h1"].socket
     idle = []

@@ -40,7 +40,7 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(make_cluste
     c.wait_sentinels()
     lost = time.monotonic()
     c.power_off(second)
-    third = c.wait_settled(but=[second], timeout=60)
+    third = c.wait_settled(but=[second], patience=60)
     outage = time.monotonic() - lost
     alive = [n for n in c.nodes if n != second]
     for name in alive:
@@ -72,7 +72,7 @@ def test_a_move_names_the_node_that_requested_it(make_cluster):
     c = make_cluster(settings={"auto-failover": '"on"'}, down_after=30000, failover_timeout=180000)
     eventually(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), "all know the master's offset")
     c.power_off("h1")
-    new = c.wait_settled(but=["h1"], timeout=30)
+    new = c.wait_settled(but=["h1"], patience=30)
     for name in ("h2", "h3"):
         last(c, name, "h1", new, "host-down")
         move = json.loads(c.svipctl(name, "-j", "history").stdout)["moves"][-1]
@@ -83,7 +83,7 @@ def test_a_move_names_the_node_that_requested_it(make_cluster):
     c.boot("h1")
     c.wait_sentinels()
     c.sentinel_failover()
-    newest = c.wait_settled(but=[new], timeout=60)
+    newest = c.wait_settled(but=[new], patience=60)
     for name in c.nodes:
         last(c, name, new, newest, "switchover")
         assert "requested" not in c.svipctl(name, "why").stdout
@@ -110,6 +110,7 @@ def test_an_outage_is_a_line_and_a_lost_heartbeat_is_none(cluster):
     last(c, "h3", "h1", c.wait_settled(but=["h1"]), "redis-down")
 
 
+@pytest.mark.ci
 def test_a_file_that_cannot_be_read_is_kept(cluster):
     c = cluster
     path = stored(c, "h2")

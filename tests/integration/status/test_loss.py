@@ -44,6 +44,7 @@ def test_a_handover_loses_nothing(cluster):
     assert 'svipd_vip_last_move_lossless{vip="mymaster"} 1' in c.svipctl("h1", "metrics").stdout
 
 
+@pytest.mark.quick
 def test_the_last_moments_of_a_crash_cannot_be_seen(make_cluster):
     c = make_automatic(make_cluster)
     writer = c.writer()
@@ -67,7 +68,7 @@ def test_a_master_that_returns_from_a_partition_makes_the_answer_exact(make_clus
     time.sleep(2.5)
     c.isolate("h1", keep=["client"])
     began = time.monotonic()
-    new = c.wait_settled(but=["h1"], timeout=60)
+    new = c.wait_settled(but=["h1"], patience=60)
     verdict(c, new, new, "none-known")
     c.heal()
     moves = [verdict(c, name, new, "lost" if writes else "none", loss_final=True) for name in c.nodes]
@@ -95,7 +96,7 @@ def test_a_stale_replica_loses_what_it_lacks_and_everybody_is_told(make_cluster)
     time.sleep(4)
     c.power_off("h1")
     seconds = time.monotonic() - began
-    c.wait_holder("h2", timeout=60)
+    c.wait_holder("h2", patience=60)
     count = lost(c, writer, "h2")
     move, _ = (verdict(c, name, "h2", "lost", loss_final=False) for name in ("h2", "h3"))
     print(count, "writes in", seconds, "s:", move["loss_text"], c.svipctl("h3", "history").stdout, c.svipctl("h3", "status").stdout)

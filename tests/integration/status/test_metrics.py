@@ -44,6 +44,7 @@ def metrics(c, name):
     return samples(done.stdout)
 
 
+@pytest.mark.quick
 def test_metrics_say_what_the_status_says(make_cluster):
     c = served(make_cluster)
 
@@ -71,16 +72,19 @@ def test_metrics_say_what_the_status_says(make_cluster):
     assert done.returncode == 0 and not (done.stdout + done.stderr).strip(), done.stdout + done.stderr
 
 
+@pytest.mark.quick
 def test_alerts_are_rules_that_prometheus_takes():
     done = promtool("check", "rules", str(REPO / "doc" / "alerts.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.quick
 def test_alerts_find_what_they_are_for():
     done = promtool("test", "rules", str(REPO / "tests" / "metrics" / "alerts_test.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.quick
 def test_alerts_and_dashboard_know_no_other_names_than_the_manual():
     known = set(re.findall(r"^\.Ql ([a-z_]+)", (REPO / "doc" / "svipctl.8").read_text(), re.M))
     dashboard = json.loads((REPO / "doc" / "grafana.json").read_text())

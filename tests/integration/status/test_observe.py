@@ -3,6 +3,7 @@
 
 import json
 
+import pytest
 from netns import eventually
 
 VIP = "10.77.0.50"
@@ -22,6 +23,7 @@ def words(c, name):
     return [s["step"] for s in steps if "agrees" in s["step"]]
 
 
+@pytest.mark.ci
 def test_history_says_where_todays_holder_disagrees(make_cluster, tmp_path):
     script = tmp_path / "reconfigure"
     script.write_text(SCRIPT)

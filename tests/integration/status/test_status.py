@@ -21,14 +21,14 @@ def top(c, name):
     return flat(" ".join(c.svipctl(name, "status").stdout.splitlines()[:3]))
 
 
-def reads(c, names, headline, remedy, timeout=25, alone=True):
+def reads(c, names, headline, remedy, patience=25, alone=True):
     """Waits until status on these hosts begins so (regular expressions), and health with the same words."""
     for name in names:
         def right():
             problems = c.status(name)["problems"]
             return (re.match(f"! {headline}.* next: .*{remedy}", top(c, name)) and (len(problems) == 1 or not alone)
                     and re.match(f"SVIPD [A-Z]+: {headline}", c.svipctl(name, "health").stdout))
-        eventually(right, lambda: f"{name}: {headline} / {remedy}:\n{c.svipctl(name, 'status').stdout}", patience=timeout)
+        eventually(right, lambda: f"{name}: {headline} / {remedy}:\n{c.svipctl(name, 'status').stdout}", patience=patience)
         print(f"--- {name}", *c.svipctl(name, "status").stdout.splitlines()[:3], sep="\n")
         status = c.status(name)
         assert [x["severity"] for x in status["problems"][:1]] == [x["severity"] for x in status["causes"][:1]]
@@ -40,7 +40,7 @@ def test_a_dead_master_host_is_one_line_that_says_when_the_failover_comes(make_c
     c.power_off("h1")
     reads(c, ["h2", "h3"], rf"{VIP} is DOWN: host {H1} unreachable for [\d.]+ s; Sentinel fails over in about \d+ s", "power and network")
     promised, begun = int(re.search(r"about (\d+) s", top(c, "h2"))[1]), c.status("h2")["uptime_ms"]
-    c.wait_settled(but=["h1"], timeout=60)
+    c.wait_settled(but=["h1"], patience=60)
     assert (c.status("h2")["uptime_ms"] - begun) / 1000 > promised - 4  # under load it may well be later
     reads(c, ["h2", "h3"], rf"{VIP} is up; host {H1} unreachable for", "power and network")
     assert {"host-down", "peer-silent", "sentinel-silent"} <= {x["cause"] for x in c.status("h2")["causes"]}
@@ -55,7 +55,7 @@ def test_with_auto_failover_the_promised_time_is_not_sentinels(make_cluster):
     c.power_off("h1")
     reads(c, ["h2"], rf"{VIP} is DOWN: host {H1} unreachable for [\d.]+ s; Sentinel fails over in about \d s", "power and network")
     promised, begun = int(re.search(r"about (\d+) s", top(c, "h2"))[1]), time.monotonic()
-    c.wait_settled(but=["h1"], timeout=40)
+    c.wait_settled(but=["h1"], patience=40)
     print(f"promised {promised} s, took {time.monotonic() - begun:.1f} s")
     assert time.monotonic() - begun > promised - 4
 
@@ -193,6 +193,7 @@ def test_client_check_can_be_pointed_at_a_proxy(make_cluster):
     assert not {"clients", "standby"} & {x["cause"] for n in c.nodes for x in c.status(n)["causes"]}
 
 
+@pytest.mark.ci
 def test_health_as_a_monitoring_plugin(cluster):
     c = cluster
     for wrong in (["health", "--bogus"], ["-w", "5", "health"], ["health", "extra"], ["--cluster", "health"], ["health", "-s"]):

@@ -7,6 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
+import pytest
 from cluster import program
 from netns import eventually
 
@@ -98,6 +99,7 @@ def test_watch_fits_a_terminal_and_gives_it_back(cluster):
     assert "INSTANCE" not in text
 
 
+@pytest.mark.ci
 def test_watch_ends_when_it_is_told_to_and_wants_a_terminal(cluster):
     c = cluster
     screen = c.add(Screen(c, f"{program('svipctl')} -s {c.hosts['h1'].socket} watch"))
