@@ -111,6 +111,7 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		{ "errorstat_NOREPLICAS", &out->refused[REFUSAL_NOREPLICAS] },
 	};
 	struct span info, name, value;
+	bool aof = false;
 
 	memset(out, 0, sizeof(*out));
 	if (!reply_span(r, &info))
@@ -123,12 +124,15 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		out->cannot_pause |= reply_is(name, "redis_version") && is_before_6_2(value);
 		out->noeviction |=
 		    reply_is(name, "maxmemory_policy") && reply_is(value, "noeviction");
+		aof |= reply_is(name, "aof_enabled") && reply_is(value, "1");
 		out->aof_error |= reply_is(name, "aof_last_write_status") && reply_is(value, "err");
 		for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
 			if (reply_is(name, numbers[i].name))
 				*numbers[i].to = info_number(value);
 		}
 	}
+	/* The status stays "err" when appendonly is turned off, but writes are accepted again. */
+	out->aof_error &= aof;
 	out->used_memory -= uncounted < out->used_memory ? uncounted : out->used_memory;
 }
 

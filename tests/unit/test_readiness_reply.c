@@ -90,7 +90,7 @@ info_tells_of_refused_writes(void **state)
 	readiness_reply_writes(
 	    text(REDIS_REPLY_STRING,
 	        "# Memory\r\nused_memory:900\r\nused_memory_rss:5\r\nmaxmemory:800\r\nmaxmemory_policy:noeviction\r\n"
-	        "mem_not_counted_for_evict:200\r\n\r\n\naof_last_write_status:err\r\nerrorstat_OOM:count=12,new=1\r\n"
+	        "mem_not_counted_for_evict:200\r\n\r\n\naof_enabled:1\r\naof_last_write_status:err\r\nerrorstat_OOM:count=12,new=1\r\n"
 	        "errorstat_MISCONF:count=x\nerrorstat_NOREPLICAS:"),
 	    &w);
 	assert_true(w.used_memory == 700 && w.maxmemory == 800 && w.noeviction && w.aof_error);
@@ -100,6 +100,9 @@ info_tells_of_refused_writes(void **state)
 	        "used_memory:1\nmem_not_counted_for_evict:2\nmaxmemory_policy:allkeys-lru\naof_last_write_status:ok\n"),
 	    &w);
 	assert_true(w.used_memory == 0 && !w.noeviction && !w.aof_error);
+	readiness_reply_writes(
+	    text(REDIS_REPLY_STRING, "aof_enabled:0\r\naof_last_write_status:err\r\n"), &w);
+	assert_false(w.aof_error);
 	readiness_reply_writes(NULL, &w);
 	assert_int_equal(w.maxmemory, 0);
 }
