@@ -23,6 +23,8 @@ dataset_read(struct dataset *d, const struct replication_info *info)
 		.fork = { history_of(info->previous_id), info->promoted_at },
 		.keys = info->keys,
 		.expiring = info->expiring,
+		.partly_expiring = info->partly_expiring,
+		.changes = info->changes,
 		.expired = info->expired,
 		.master = info->master,
 		.aof = info->aof,
@@ -151,6 +153,36 @@ restored_its_offset(const struct dataset *master)
 	return master->fork.history != 0 && !master->aof;
 }
 
+/* Returns the master's offset without the DEL that it has sent for each expired key, also while it
+ * loaded (RDBFLAGS_FEED_REPL). Redis counts those apart from the clients' changes, but not their
+ * bytes, so both are taken to be of one size. */
+static uint64_t
+offset_of_writes(const struct dataset *master)
+{
+	if (master->expired == 0 || master->at.offset < master->fork.offset)
+		return master->at.offset;
+	return master->fork.offset + (master->at.offset - master->fork.offset) /
+	                                 (master->changes + master->expired) * master->changes;
+}
+
+/* These two return the bounds of how many keys never expire. A key may have a time to live both for
+ * itself and for a field, and is then counted twice. */
+static uint64_t
+lasting_at_most(const struct dataset *d)
+{
+	uint64_t expiring = d->expiring > d->partly_expiring ? d->expiring : d->partly_expiring;
+
+	return d->keys > expiring ? d->keys - expiring : 0;
+}
+
+static uint64_t
+lasting_at_least(const struct dataset *d)
+{
+	uint64_t expiring = d->expiring + d->partly_expiring;
+
+	return d->keys > expiring ? d->keys - expiring : 0;
+}
+
 /* The master has at most half of so many keys. */
 static bool
 lacks_most(uint64_t has, uint64_t of)
@@ -165,7 +197,7 @@ has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bo
 {
 	const struct dataset *master = &r->now;
 	uint64_t loaded = master->keys + master->expired;
-	uint64_t lasting = master->keys - master->expiring, its = replica->keys - replica->expiring;
+	uint64_t lasting = lasting_at_most(master), its = lasting_at_least(replica);
 
 	/* An append-only file has the last deletions, which a replica may just lack. */
 	if (current && its > lasting + (master->aof ? LAST_DELETIONS + lasting / 100 : 0))
@@ -195,6 +227,6 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 		return has_more_keys(r, replica, current);
 	/* Offsets continue across promotions, so the snapshot may be of an earlier history. */
 	if (current || dataset_contains(replica, &master->fork))
-		return replica->at.offset > master->at.offset;
+		return replica->at.offset > offset_of_writes(master);
 	return has_more_keys(r, replica, false);
 }

@@ -23,8 +23,10 @@ struct dataset {
 	/* Where its history continues an earlier one: it was promoted there, or loaded a snapshot
 	 * that was taken there. */
 	struct position fork;
-	uint64_t keys, expiring; /* all; those with a time to live */
-	uint64_t expired;        /* since its start, also while it loaded */
+	uint64_t keys, expiring;  /* all; those with a time to live */
+	uint64_t partly_expiring; /* those with a field that has one */
+	uint64_t changes;         /* by clients, since its start or its last snapshot */
+	uint64_t expired;         /* since its start, also while it loaded */
 	uint64_t aof_size;
 	bool master, aof, loading, syncing;
 };

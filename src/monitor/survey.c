@@ -189,6 +189,27 @@ ask_master(struct surveyor *v, const struct tally *named, svip_ms now)
 
 /* ---- the replicas ---- */
 
+/* A failed snapshot stops writes only if both are on (writeCommandsDeniedByDiskError()). */
+static const char *const stop_settings[] = { "stop-writes-on-bgsave-error", "save" };
+
+/* Reads those settings in turn, and ends the query. n_read: how many have been asked for. A setting
+ * that cannot be read counts as on, which is its default. */
+static void
+check_stop_settings(void *ctx, uint64_t n_read, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
+	bool off = n_read > 0 && replication_reply_setting_off(reply);
+
+	if (reply == NULL)
+		return;
+	if (!off && n_read < sizeof(stop_settings) / sizeof(stop_settings[0]) &&
+	    rconn_ask(r->probe.conn, RCONN_WORDS("CONFIG", "GET", stop_settings[n_read]),
+	        check_stop_settings, n_read + 1) == 0)
+		return;
+	r->answer.disk_error = !off;
+	finish(r->of, &r->asked, true);
+}
+
 static void
 on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -202,8 +223,12 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	dataset_read(&r->answer.data, &info);
 	r->answer.priority = info.priority;
 	r->answer.rated_offset = info.rated_offset;
-	r->answer.disk_error = info.disk_error;
 	r->answer.linked = info.linked;
+	if (good && info.snapshot_error && !info.aof_error) {
+		check_stop_settings(ctx, 0, reply, asked);
+		return;
+	}
+	r->answer.disk_error = info.aof_error;
 	finish(r->of, &r->asked, good);
 }
 

@@ -132,14 +132,18 @@ process_fields(struct span info, struct replication_info *out)
 	svip_clean(value.at, value.len, out->run_id, sizeof(out->run_id));
 	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
 		out->uptime_s = (int)n;
-	out->disk_error =
-	    (find(info, INFO, "rdb_last_bgsave_status", &value) && !reply_is(value, "ok")) ||
-	    (find(info, INFO, "aof_last_write_status", &value) && !reply_is(value, "ok"));
+	out->snapshot_error =
+	    find(info, INFO, "rdb_last_bgsave_status", &value) && !reply_is(value, "ok");
+	/* The status keeps its last value when appendonly is turned off. */
+	out->aof_error =
+	    out->aof && find(info, INFO, "aof_last_write_status", &value) && !reply_is(value, "ok");
 	out->aof_size = count(info, INFO, "aof_current_size");
 	out->changes = count(info, INFO, "rdb_changes_since_last_save");
 	out->saves = count(info, INFO, "rdb_last_save_time") + count(info, INFO, "rdb_saves");
 	out->expired =
 	    count(info, INFO, "expired_keys") + count(info, INFO, "rdb_last_load_keys_expired");
+	/* Redis 7.4 and Valkey 9 have different names for this. */
+	out->expired += count(info, INFO, "expired_subkeys") + count(info, INFO, "expired_fields");
 }
 
 /* The fields that may be missing. */
@@ -189,6 +193,8 @@ replication_reply_info(const struct redisReply *r, struct replication_info *out)
 	while (next_field(&info, INFO, &name, &value)) {
 		out->keys += in_database(name, value, "keys");
 		out->expiring += in_database(name, value, "expires");
+		out->partly_expiring += in_database(name, value, "subexpiry") +
+		                        in_database(name, value, "keys_with_volatile_items");
 		if (is_replica(name) && replica(value, &one))
 			add_replica(out, one, is_snapshot_channel(value), &stand_ins);
 	}
@@ -418,6 +424,15 @@ replication_reply_setting(const struct redisReply *r)
 	               reply_number(value, INT32_MAX, &n)
 	           ? (int)n
 	           : 0;
+}
+
+bool
+replication_reply_setting_off(const struct redisReply *r)
+{
+	struct span value;
+
+	return reply_is_array(r, 2) && reply_span(r->element[1], &value) &&
+	       (value.len == 0 || reply_is(value, "no"));
 }
 
 bool

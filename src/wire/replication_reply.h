@@ -36,12 +36,17 @@ struct replication_info {
 	char run_id[REPLICATION_ID_MAX];
 	int uptime_s; /* -1: not reported */
 	bool aof, loading;
-	bool disk_error; /* its last snapshot, or write to the append-only file, has failed */
+	bool aof_error; /* it has an append-only file, and cannot write to it */
+	/* Its last snapshot has failed. Whether that stops writes depends on two settings. */
+	bool snapshot_error;
 	uint64_t aof_size;
-	uint64_t keys, expiring; /* in all databases; those with a time to live */
-	uint64_t expired;        /* keys since its start, also while it loaded a snapshot */
-	uint64_t changes;        /* since the last snapshot */
-	uint64_t saves;          /* differs after each snapshot; 0: not reported */
+	uint64_t keys, expiring;  /* in all databases; those with a time to live */
+	uint64_t partly_expiring; /* keys with a field that has a time to live */
+	/* Keys that have expired since its start, also while it loaded a snapshot. Each expired
+	 * field counts as one, because it may have been the last of its key. */
+	uint64_t expired;
+	uint64_t changes; /* since the last snapshot */
+	uint64_t saves;   /* differs after each snapshot; 0: not reported */
 
 	bool needs_replicas; /* min-replicas-to-write is in use, ... */
 	int good_replicas;   /* ... and so many count for it */
@@ -101,6 +106,10 @@ enum replication_verdict replication_reply_verdict(const struct redisReply *);
 
 /* CONFIG GET of one setting that is a number; 0: it can't be read. */
 int replication_reply_setting(const struct redisReply *);
+
+/* Reads CONFIG GET of one setting. Returns true if its value is "no" or empty; false for any other
+ * value, and for an error. */
+bool replication_reply_setting_off(const struct redisReply *);
 
 /* The command is denied by an ACL, or has been renamed. */
 bool replication_reply_forbidden(const struct redisReply *);

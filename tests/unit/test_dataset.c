@@ -48,6 +48,20 @@ static void
 a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 {
 	static const struct dataset snapshot = { .at = { B, 520 }, .fork = { A, 500 }, .keys = 90 };
+	/* 100 keys had expired when it loaded the snapshot; 20 writes may have followed. */
+	static const struct dataset purged = {
+		.at = { B, 3500 }, .fork = { A, 500 }, .keys = 90, .expired = 100
+	};
+	static const struct dataset purged_and_used = {
+		.at = { B, 4100 }, .fork = { A, 500 }, .keys = 90, .expired = 100, .changes = 20
+	};
+	/* 60 hashes have lost their last field while Redis was down. */
+	static const struct dataset fields = {
+		.at = { B, 0 }, .aof = true, .keys = 30, .expired = 60
+	};
+	static const struct dataset both = {
+		.at = { B, 0 }, .aof = true, .keys = 150, .expiring = 60, .partly_expiring = 60
+	};
 	static const struct dataset older = { .at = { B, 100 }, .fork = { C, 100 }, .keys = 90 };
 	static const struct dataset empty = { .at = { B, 0 } }, few = { .at = { B, 0 }, .keys = 3 };
 	static const struct dataset aof = { .at = { B, 0 }, .aof = true, .keys = 90 };
@@ -66,6 +80,13 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 		{ &snapshot, 90, { .at = { A, 400 }, .keys = 999 }, false },
 		{ &snapshot, 90, { .at = { B, 950 }, .keys = 95 }, false },
 		{ &snapshot, 90, { .at = { C, 950 }, .keys = 95 }, false }, /* a former master */
+		{ &purged, 190, { .at = { A, 550 }, .keys = 191 }, true },
+		{ &purged, 190, { .at = { A, 500 }, .keys = 190 }, false },
+		{ &purged_and_used, 190, { .at = { A, 700 }, .keys = 191 }, false },
+		{ &purged_and_used, 190, { .at = { A, 2000 }, .keys = 240 }, true },
+		{ &fields, 90, { .at = { A, 600 }, .keys = 90, .partly_expiring = 60 }, false },
+		{ &fields, 190, { .at = { A, 600 }, .keys = 190, .partly_expiring = 60 }, true },
+		{ &both, 150, { .at = { A, 600 }, .keys = 90 }, false },
 		{ &older, 90, { .at = { A, 600 }, .keys = 90 }, true },
 		{ &empty, 90, { .at = { A, 600 }, .keys = 1 }, true },
 		{ &empty, 90, { .at = { A, 10 }, .keys = 50 }, true },

@@ -404,11 +404,68 @@ a_plain_info_tells_what_a_redis_has(void **state)
 
 	assert_int_equal(replication_reply_info(reply, &info), REPLY_FINE);
 	assert_string_equal(info.run_id, "abc");
-	assert_true(info.uptime_s == 7 && !info.loading && info.syncing && info.disk_error);
+	assert_true(info.uptime_s == 7 && !info.loading && info.syncing);
+	assert_true(info.aof_error && !info.snapshot_error);
 	assert_true(info.aof && info.aof_size == 88 && info.priority == 10);
 	assert_true(info.offset == 17 && info.rated_offset == 16);
 	assert_true(info.keys == 9 && info.expiring == 3 && info.expired == 5);
 	resp_free(reply);
+}
+
+static const struct replication_info *
+info_with(const char *fields)
+{
+	static const char start[] = "role:master\r\nmaster_repl_offset:1\r\nrun_id:a\r\n";
+	static struct replication_info info;
+	char text[512];
+	int len = snprintf(
+	    text, sizeof(text), "$%zu\r\n%s%s\r\n", strlen(start) + strlen(fields), start, fields);
+	struct redisReply *reply = parse(text, (size_t)len);
+
+	assert_int_equal(replication_reply_info(reply, &info), REPLY_FINE);
+	resp_free(reply);
+	return &info;
+}
+
+static void
+the_error_of_a_disabled_append_only_file_is_ignored(void **state)
+{
+	assert_false(info_with("aof_enabled:0\r\naof_last_write_status:err")->aof_error);
+	assert_true(info_with("rdb_last_bgsave_status:err")->snapshot_error);
+}
+
+static void
+fields_with_a_time_to_live_are_counted(void **state)
+{
+	assert_int_equal(
+	    info_with("db0:keys=9,expires=1,avg_ttl=0,subexpiry=4")->partly_expiring, 4);
+	assert_int_equal(
+	    info_with("db0:keys=9,expires=1,keys_with_volatile_items=5")->partly_expiring, 5);
+	assert_int_equal(info_with("expired_subkeys:7\r\nexpired_keys:1")->expired, 8);
+	assert_int_equal(info_with("expired_keys:1\r\nexpired_fields:6")->expired, 7);
+}
+
+static void
+a_setting_is_off_only_if_redis_says_so(void **state)
+{
+	static const struct {
+		const char *text;
+		bool off;
+	} cases[] = {
+		{ "*2\r\n$4\r\nsave\r\n$0\r\n\r\n", true },
+		{ "*2\r\n$1\r\nx\r\n$2\r\nno\r\n", true },
+		{ "*2\r\n$1\r\nx\r\n$3\r\nyes\r\n", false },
+		{ "*2\r\n$4\r\nsave\r\n$6\r\n3600 1\r\n", false },
+		{ "*0\r\n", false },
+		{ "-NOPERM\r\n", false },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct redisReply *reply = parse(cases[i].text, strlen(cases[i].text));
+
+		assert_int_equal(replication_reply_setting_off(reply), cases[i].off);
+		resp_free(reply);
+	}
 }
 
 static void
@@ -677,6 +734,9 @@ main(void)
 		cmocka_unit_test(more_candidates_than_fit_are_counted),
 		cmocka_unit_test(dead_replicas_never_displace_live_ones),
 		cmocka_unit_test(a_plain_info_tells_what_a_redis_has),
+		cmocka_unit_test(the_error_of_a_disabled_append_only_file_is_ignored),
+		cmocka_unit_test(fields_with_a_time_to_live_are_counted),
+		cmocka_unit_test(a_setting_is_off_only_if_redis_says_so),
 		cmocka_unit_test(verdicts_are_read),
 		cmocka_unit_test(who_still_loads_says_so),
 		cmocka_unit_test(info_tells_of_keys_persistence_and_the_link),

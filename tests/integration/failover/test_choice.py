@@ -104,14 +104,20 @@ def break_snapshots(c, node):
 
 
 @pytest.mark.redis7
-@pytest.mark.parametrize("everywhere", [False, True])
-def test_a_master_that_cannot_write_hands_over_unless_all_have_that_trouble(auto, everywhere):
+@pytest.mark.parametrize("replicas", ["would accept writes", "may refuse writes"])
+def test_a_master_that_cannot_write_hands_over_unless_all_have_that_trouble(auto, replicas):
     c = auto()
     writer = c.writer()
-    call(c, "h1", "CONFIG", "SET", "save", "3600 1")
-    # By default a replica with a disk error aborts at the next write from its master.
-    call(c, "h1", "CONFIG", "SET", "replica-ignore-disk-write-errors", "yes")
-    for node in reversed(c.nodes) if everywhere else ["h1"]:
+    everywhere = replicas == "may refuse writes"
+    for node in reversed(c.nodes):
+        call(c, node, "CONFIG", "SET", "save", "3600 1")
+        # By default a replica with a disk error aborts at the next write from its master.
+        call(c, node, "CONFIG", "SET", "replica-ignore-disk-write-errors", "yes")
+        if node != "h1":  # its INFO reports the failed snapshot all the same
+            call(c, node, "CONFIG", "SET", "stop-writes-on-bgsave-error", "no")
+        # With that setting on, Redis 7.0 refuses Sentinel's PING, too. So svipd is only kept from reading it.
+        if node != "h1" and everywhere:
+            call(c, node, "ACL", "SETUSER", "default", "-config|get")
         break_snapshots(c, node)
     if everywhere:
         eventually(lambda: "cannot write to its disk either" in c.hosts["h1"].log(), "it says why it stays")
