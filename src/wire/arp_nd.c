@@ -202,7 +202,7 @@ arp_nd_ask(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *a,
 	    ND_NEIGHBOR_SOLICIT, mac, a, whom_mac != NULL ? whom : &group, whom, whom_mac, out);
 }
 
-/* A question from the unspecified address. */
+/* A probe is a request from the unspecified address. */
 size_t
 arp_nd_probe(
     const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *a, uint8_t out[ARP_ND_LEN_MAX])
@@ -392,7 +392,7 @@ read_ipv6(struct cursor *c, struct arp_nd_syn *syn, size_t *header)
 	return ip.ip6_vfc >> 4 == 6 && ip.ip6_nxt == IPPROTO_TCP ? ntohs(ip.ip6_plen) : 0;
 }
 
-/* Returns the length of the TCP header; 0: it isn't a whole one, or opens no connection. */
+/* Returns the length of the TCP header, or 0 if it is incomplete or not a plain SYN. */
 static size_t
 read_tcp(struct cursor *c, size_t segment)
 {

@@ -39,11 +39,12 @@ typedef size_t arp_nd_about(
 arp_nd_about arp_nd_arp_reply, arp_nd_na, arp_nd_probe;
 
 /*
- * A question of the address's holder to one neighbour, of the same family: "who has `whom`? Tell
- * the address at `mac`." The neighbour corrects its own entry for the address before it answers,
- * even if it ignores announcements (RFC 826, "merge flag"; RFC 4861 section 7.2.3; arp_process() in
- * net/ipv4/arp.c, ndisc_recv_ns() in net/ipv6/ndisc.c). Goes to whom_mac alone; if that is NULL,
- * for unknown, to all (ARP) or to the solicited-node group. About itself it is an ARP announcement.
+ * Builds an ARP request or neighbour solicitation for `whom`, from the virtual address at `mac`.
+ * The neighbour updates its entry for the virtual address before it replies, even if it ignores
+ * announcements (RFC 826, "merge flag"; RFC 4861 section 7.2.3; arp_process() in net/ipv4/arp.c,
+ * ndisc_recv_ns() in net/ipv6/ndisc.c). The frame goes to whom_mac or, if that is NULL, to the
+ * broadcast address or the solicited-node group. If `whom` is the address itself, the result is an
+ * ARP announcement. Returns the length.
  */
 size_t arp_nd_ask(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *,
     const struct svip_addr *whom, const uint8_t *whom_mac, uint8_t out[ARP_ND_LEN_MAX]);
@@ -54,9 +55,11 @@ struct arp_nd_claim {
 	uint8_t mac[ARP_ND_MAC_LEN];
 };
 
-/* Reads a frame as received (bytes after the first ARP_ND_LEN_MAX or so don't matter). True: an ARP
- * packet of either kind with a sender address, or a neighbour advertisement. False: it claims
- * nothing. Checksums are the receiving hardware's and kernel's business. */
+/*
+ * Parses a received frame; about ARP_ND_LEN_MAX bytes are enough. Returns true if it claims an
+ * address: it is an ARP packet with a sender address, or a neighbour advertisement. Checksums are
+ * not verified.
+ */
 bool arp_nd_claim_read(const uint8_t *frame, size_t len, struct arp_nd_claim *);
 
 /* A first segment of a connection (SYN without ACK), as it came in. */
@@ -86,22 +89,21 @@ size_t arp_nd_unreachable(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_a
     const struct arp_nd_syn *, uint8_t out[ARP_ND_UNREACHABLE_MAX]);
 
 /*
- * An IP packet to one end of a TCP connection in the name of the other, of the same family: two
- * bytes at this sequence number. Outside of the receiver's window they are answered at once by an
- * ACK with the right numbers, and nothing else comes of them (RFC 9293 section 3.10.7.4, "if an
- * incoming segment is not acceptable"). Without data Linux might not answer: it does so once in
- * half a second (tcp_oow_rate_limited() in net/ipv4/tcp_input.c). Returns the length.
+ * Builds an IP packet to one end of a TCP connection, as if from the other, with two bytes at this
+ * sequence number. If they are outside the receiver's window, it discards them and at once sends an
+ * ACK with the right numbers (RFC 9293 section 3.10.7.4). Linux would answer an empty segment only
+ * once in half a second (tcp_oow_rate_limited() in net/ipv4/tcp_input.c). Returns the length.
  */
 struct ct_end;
 size_t arp_nd_tcp_probe(const struct ct_end *from, const struct ct_end *to, uint32_t number,
     uint8_t out[ARP_ND_TCP_PROBE_MAX]);
 
 /*
- * A tickle ACK: the same without data, at arbitrary numbers. Since Linux 6.1, connection tracking
- * on the way passes such a segment if both its sequence and its ACK number are behind the
- * connection's, and calls it invalid if one is ahead (tcp_in_window() in
- * net/netfilter/nf_conntrack_proto_tcp.c). The variants' numbers are half of all numbers apart, so
- * one variant has both behind.
+ * arp_nd_tickle() builds a tickle ACK: a segment without data, at arbitrary numbers. Since Linux
+ * 6.1, connection tracking on the way passes such a segment if both its sequence and its ACK number
+ * are behind the connection's, and calls it invalid if one is ahead (tcp_in_window() in
+ * net/netfilter/nf_conntrack_proto_tcp.c). The variants' numbers are half of the sequence space
+ * apart, so one variant has both behind.
  */
 enum { ARP_ND_TICKLE_VARIANTS = 4 };
 size_t arp_nd_tickle(const struct ct_end *from, const struct ct_end *to, unsigned variant,

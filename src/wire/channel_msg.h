@@ -65,7 +65,7 @@ void channel_put_challenge(const struct channel_challenge *, uint8_t out[CHANNEL
 void channel_put_opening(const struct channel_opening *, uint8_t out[CHANNEL_OPENING_LEN]);
 void channel_put_head(const struct channel_head *, uint8_t out[CHANNEL_HEAD_LEN]);
 
-/* False: *why (a constant text) says what is wrong; the struct isn't to be used then. */
+/* Decode a message. If it is invalid they return false and set *why to a constant string. */
 bool channel_get_challenge(
     const uint8_t in[CHANNEL_CHALLENGE_LEN], struct channel_challenge *, const char **why);
 bool channel_get_opening(

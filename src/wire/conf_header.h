@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The version of a configuration file: its first line, which `svipctl config apply` writes. The
- * line is a comment, so it is in no other tool's way:
+ * Parses and formats the serial header of a configuration file: its first line, which `svipctl
+ * config apply` writes. The line is a comment, so other tools ignore it:
  *
- *   # svipd: configuration SERIAL DIGEST after DIGEST... absent ADDRESS...
+ * 	# svipd: configuration SERIAL DIGEST after DIGEST... absent ADDRESS...
  *
- * A digest is BLAKE2b-128 of everything behind that line, in hexadecimal. The first is of this
- * text: when it isn't, somebody has edited the file since. Those behind "after" are of texts that
- * this one replaces, the youngest first. The addresses are of nodes that may be missing when it
- * comes into force, by an operator's word that svipd runs there with this configuration, or not at
- * all. Reads and writes no file.
+ * A digest is the BLAKE2b-128 of everything after that line, in hexadecimal. The first is this
+ * text's own; if it does not match, the file has been edited. Those following "after" are of the
+ * texts that this one replaces, newest first. The addresses are the nodes that may be missing when
+ * it takes effect, because an operator has asserted that svipd runs there with this configuration
+ * or not at all. Does no I/O.
  */
 #ifndef WIRE_CONF_HEADER_H
 #define WIRE_CONF_HEADER_H
@@ -41,14 +41,18 @@ struct conf_header {
 /* Reads the version of any text. A first line that isn't as above is a part of the text. */
 void conf_header_read(const char *text, size_t len, struct conf_header *);
 
-/* Writes the first line for the text that has the version `text`, and returns its length without
- * the NUL. before: the version that it replaces, and what that one has replaced; NULL: none.
- * absent: as above, "" for none. */
+/*
+ * Writes the first line for the text whose header is `text`. `before` is the header of the text
+ * that it replaces, or NULL. `absent` is the list of addresses, or "". Returns the length without
+ * the NUL.
+ */
 int conf_header_line(char out[CONF_HEADER_LINE_MAX], const struct conf_header *text,
     uint64_t serial, const struct conf_header *before, const char *absent);
 
-/* Whether a node with `old` may take `next` without being asked: a later serial, and nothing that
- * was edited by hand is lost. */
+/*
+ * Returns true if a node with `old` may adopt `next` by itself: the serial is higher, and no manual
+ * edit would be lost.
+ */
 bool conf_header_follows(const struct conf_header *next, const struct conf_header *old);
 
 #endif

@@ -27,7 +27,7 @@ conn_list_valid(const struct conn *c)
 
 /* ---- writing ---- */
 
-/* 0: they differ in the client's port at most, and so belong to one group. */
+/* Compares two connections, ignoring the client's port. Those that compare equal form one group. */
 static int
 group_order(const struct conn *a, const struct conn *b)
 {

@@ -49,7 +49,7 @@ is_over(const struct nlattr *info)
 	       state >= TCP_CONNTRACK_TIME_WAIT;
 }
 
-/* False: it isn't a TCP connection with a translated destination, or it is over. */
+/* Fills *info and returns true if the entry is an open TCP connection that goes through DNAT. */
 static bool
 read_connection(const struct nlattr *attr[NL_TYPES], struct ct_info *info)
 {

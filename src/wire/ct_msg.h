@@ -31,7 +31,7 @@ struct ct_info {
 	    client; /* as the server sees both: translated, and the client perhaps masqueraded */
 };
 
-/* Calls each() for every message. False: malformed. */
+/* Calls each() for every message. Returns false if the buffer is malformed. */
 bool ct_parse(
     const void *in, size_t len, void (*each)(void *ctx, const struct ct_info *), void *ctx);
 

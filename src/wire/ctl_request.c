@@ -13,7 +13,7 @@
 /* Notes what is wrong with the line. Always false. */
 #define bad(err, what, ...) ((err)->word = (what), text_refuse(&(err)->message, __VA_ARGS__))
 
-/* Takes the next word of *rest. False when it is too long; an empty word: there is none. */
+/* Takes the next word from *rest; it is empty at the end. Returns false if it is too long. */
 static bool
 next_word(const char **rest, char word[CTL_ARG_MAX])
 {
@@ -77,7 +77,7 @@ read_arguments(const char *rest, struct ctl_request *r, struct ctl_error *err)
 	return true;
 }
 
-/* False: it is none, or was given already. */
+/* Parses "now", "force" or "to=ADDRESS". Returns false for any other word, or a repeated one. */
 static bool
 read_option(const char *word, struct ctl_request *r)
 {

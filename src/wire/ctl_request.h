@@ -28,7 +28,7 @@ struct ctl_usage {
 	const char *help;
 	enum ctl_who who;
 	int args_min, args_max;
-	bool progress;   /* the word "progress" may follow: only tell how far the last one is */
+	bool progress;   /* "progress" may follow, to poll the last such command */
 	bool choice;     /* the first argument is one of those in `arguments`: "on|off" */
 	int seconds_max; /* the second argument is a number of seconds, up to this; 0: it isn't */
 };
@@ -56,7 +56,10 @@ struct ctl_error {
 	const char *message; /* printable ASCII */
 };
 
-/* Reads one line without its LF. False: *err says what is wrong with it. r->name points into *r. */
+/*
+ * Parses one line without its LF. r->name points into *r. Returns false and sets *err if it is
+ * invalid.
+ */
 bool ctl_request_parse(
     ctl_commands *, const char *line, struct ctl_request *r, struct ctl_error *err);
 

@@ -22,8 +22,10 @@ cursor_left(const struct cursor *c)
 	return c->bad ? 0 : c->size - c->at;
 }
 
-/* Claims the next len bytes; their offset goes to *at. may: the cursor is for this direction,
- * reading or writing. False: it isn't, or fewer bytes are left. */
+/*
+ * Advances by len bytes, and sets *at to their offset. `may` is false if the cursor is for the
+ * other direction. Returns false and sets `bad` in that case, or if too few bytes are left.
+ */
 static bool
 advance(struct cursor *c, bool may, size_t len, size_t *at)
 {

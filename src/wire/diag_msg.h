@@ -24,12 +24,11 @@ struct diag_socket {
 };
 
 /*
- * Asks for the TCP sockets whose local address is one of these n, up to SVIP_ADDRESSES_MAX; n 0:
- * for all. An IPv4 address also stands for its IPv6 form (::ffff:10.0.0.50). state: such as
- * TCP_LISTEN; 0: all but listeners, and connections whose end the client has confirmed. Returns the
- * length; out has DIAG_DUMP_MAX bytes. This is the older kind of request, which covers both
- * families: sock_diag(7) would take one for each, and each walks through the kernel's whole table
- * of connections.
+ * Builds a dump request for the TCP sockets with one of these n local addresses (at most
+ * SVIP_ADDRESSES_MAX), or for all if n is 0. An IPv4 address also matches its IPv4-mapped form.
+ * `state` is one such as TCP_LISTEN, or 0 for all except listeners and connections whose end the
+ * client has acknowledged. Writes up to DIAG_DUMP_MAX bytes, and returns the length. It uses the
+ * older request type, which covers both families in one walk of the kernel's connection table.
  */
 size_t diag_put_dump(void *out, uint32_t seq, int state, const struct svip_addr *, int n);
 
@@ -51,7 +50,7 @@ struct diag_info {
 	struct diag_socket socket;
 };
 
-/* Calls each() for every message. False: malformed. */
+/* Calls each() for every message. Returns false if the buffer is malformed. */
 bool diag_parse(
     const void *in, size_t len, void (*each)(void *ctx, const struct diag_info *), void *ctx);
 

@@ -18,7 +18,7 @@
 
 enum {
 	PRIORITY = -600, /* before any other program's rules, and before connection tracking */
-	IPV6 = 1 << 30,  /* in `what`, beside the time-out: so a rule needs one look for both */
+	IPV6 = 1 << 30,  /* flag in `what`, so that one comparison matches timeout and family */
 	/* Places in the packet. */
 	AT_TABLE = 0,
 	AT_TOKEN = 8,
@@ -113,9 +113,11 @@ load_address(struct nft_batch *b, int family)
 	load(b, AT_ADDRESS, family == 4 ? 4 : 16);
 }
 
-/* The rule goes on only if the token is valid, with `over` only if it isn't. Makes the token the
- * packet's mark, and looks for that: nft would refuse a saved ruleset in which bytes without a
- * type are looked for in a set. */
+/*
+ * Matches only if the token is valid or, with `over`, only if it is not. It copies the token to the
+ * packet's mark and looks that up, because nft refuses to load a saved ruleset that looks up
+ * untyped bytes in a set.
+ */
 static void
 token_must_be(struct nft_batch *b, bool over)
 {
@@ -166,8 +168,10 @@ delete_first(struct nft_batch *b, int family)
 	nft_rule_go_on(b);
 }
 
-/* The token is looked at after the change, too: a kernel may stop working on a packet in
- * between. */
+/*
+ * Adds one rule per timeout that allows the address. Each checks the token again after the change,
+ * because the kernel may be preempted in between.
+ */
 static void
 let_through(struct nft_batch *b, int family, const uint32_t *step, uint32_t done)
 {
@@ -176,15 +180,18 @@ let_through(struct nft_batch *b, int family, const uint32_t *step, uint32_t done
 		load_address(b, family);
 		change(b, nft_set_name(NFT_ALIVE, family), NFT_DYNSET_OP_UPDATE, step[i]);
 		token_must_be(b, false);
-		nft_rule_load(b, &mark, sizeof(mark)); /* by which the other table knows updates */
+		/* Restore the mark, which the other table needs. */
+		nft_rule_load(b, &mark, sizeof(mark));
 		nft_rule_set_mark(b);
 		nft_rule_end(b, done);
 	}
 }
 
-/* Shuts the address within a tick if the update's token ran out during the change. Updates with an
- * unknown time-out come here, too: the sender's steps may be those of before or after a
- * transaction. But their token is valid, so what is let through stays so. */
+/*
+ * Blocks the address within a tick if the update's token expired during the change. Updates with an
+ * unknown timeout also get here, because the sender may use the steps of other rules. Their token
+ * is valid, so they change nothing.
+ */
 static void
 take_back(struct nft_batch *b, int family)
 {
@@ -200,7 +207,10 @@ take_back(struct nft_batch *b, int family)
 	nft_rule_go_on(b);
 }
 
-/* done, late: what becomes of an update that was carried out, and of one that came too late. */
+/*
+ * Adds the rules that execute updates. `done` and `late` are the verdicts for an executed and a
+ * late one.
+ */
 static void
 obey(struct nft_batch *b, const uint32_t *step, uint32_t done, uint32_t late)
 {

@@ -27,9 +27,11 @@
 
 enum {
 	FENCE_CMD_LEN = 36,
-	/* The socket's mark: only CAP_NET_ADMIN and CAP_NET_RAW can set one. Others change marks on
-	 * the way. So it has none of Calico's bits (the upper half) or kube-proxy's (0xc000), and
-	 * Cilium's (0xf00) as Cilium sets them. */
+	/*
+	 * The socket's mark, which only CAP_NET_ADMIN or CAP_NET_RAW can set. Other programs change
+	 * marks in transit. So this one has none of Calico's bits (the upper half) or kube-proxy's
+	 * (0xc000), and has Cilium's (0xf00) as Cilium would set them.
+	 */
 	FENCE_CMD_MARK = 0x3c56,
 	FENCE_TOKEN_MS = 20, /* how old an update may be: two ticks */
 	/* A tick of the slowest kernel clock. Before Linux 6.12 a shorter time-out never ends. */
@@ -37,7 +39,7 @@ enum {
 	FENCE_STEPS = 19,
 };
 
-/* Values of ms that are no time-outs: make the token valid, and shut the address. */
+/* Values of `ms` that are not timeouts: FENCE_DATE makes the token valid, FENCE_SHUT blocks. */
 enum { FENCE_DATE = 0, FENCE_SHUT = 1 };
 
 struct fence_cmd_packet {
@@ -60,7 +62,7 @@ void fence_cmd_write(const struct fence_cmd_packet *, uint8_t out[FENCE_CMD_LEN]
  */
 void fence_cmd_steps(svip_ms most_ms, uint32_t step[FENCE_STEPS]);
 
-/* The longest of the steps that isn't longer than span_ms; 0: none. */
+/* Returns the longest step that does not exceed span_ms, or 0. */
 uint32_t fence_cmd_step(const uint32_t step[FENCE_STEPS], svip_ms span_ms);
 
 /* The rules, for NFT_INET and NFT_NETDEV (since Linux 5.16). Before them come nft_put_sets(), and

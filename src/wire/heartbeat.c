@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Heartbeats between bytes and struct, as doc/PROTOCOL.md has it to the byte. Must not believe
- * anything: whatever the encoder below would not have written is refused, with a constant text that
- * says why.
+ * Encodes and decodes heartbeats exactly as in doc/PROTOCOL.md. The decoder refuses, with a
+ * constant message, anything that the encoder would not have written.
  *
- *   header 112, or 128 when joint | n_echoes × (21, or 37 with the node's address) | n_instances ×
- *   56 | tag 32
+ *   header 112, or 128 when joint | n_echoes × (21, or 37 with the node's address) |
+ *   n_instances × 56 | tag 32
  */
 #include <svip/heartbeat.h>
 
@@ -32,7 +31,7 @@ enum {
 	INSTANCE_HOLDING = 0x01,
 };
 
-/* An id that no instance has ("svipword"): the record carries words instead. */
+/* An id that no instance has ("svipword"). Such a record carries extension fields instead. */
 #define WORDS_ID 0x73766970776f7264u
 
 static const uint8_t magic[4] = { 'S', 'V', 'I', 'P' };
@@ -183,7 +182,7 @@ get_start(struct cursor *c, uint16_t *flags, uint64_t *cluster)
 
 	cursor_get(c, m, sizeof(m));
 	version = cursor_get8(c);
-	cursor_skip(c, 1); /* the key id: who checks the tag tries all keys */
+	cursor_skip(c, 1); /* the key id is unused, as the tag is checked with all keys */
 	*flags = cursor_get16(c);
 	*cluster = cursor_get64(c);
 	return memcmp(m, magic, sizeof(m)) != 0 ? "not an svipd heartbeat"

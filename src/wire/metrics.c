@@ -222,7 +222,7 @@ integer(const json_t *object, const char *key)
 	return json_integer_value(json_object_get(object, key));
 }
 
-/* Whom a line is about. */
+/* The object that a line of metrics describes. */
 struct about {
 	const json_t *object;
 	const char *label, *value; /* NULL: about the node as a whole */
@@ -392,7 +392,7 @@ health(FILE *to, const json_t *all)
 	    strcmp(worst, "critical") == 0 ? 2 : strcmp(worst, "warning") == 0);
 }
 
-/* The list of that name. A cause that several Sentinels have, say, is one line. */
+/* Writes the counts of the causes in this list, with one line for each cause and severity. */
 static void
 causes(FILE *to, const json_t *status, const char *list, const char *help)
 {

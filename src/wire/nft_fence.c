@@ -142,9 +142,8 @@ put_inet(struct nft_batch *b)
 }
 
 /*
- * ARP: only what goes out is dropped. A question that comes in does no harm without an answer. The
- * holder's announcements look like one, as the address is their target, too: this host must hear
- * them.
+ * Drops only outgoing ARP. An incoming request is harmless without a reply. It must also pass,
+ * because the holder's announcements are requests for the address, and this host must see them.
  */
 static void
 put_arp(struct nft_batch *b)
@@ -162,7 +161,7 @@ from_vip(struct nft_batch *b, uint32_t offset)
 	nft_rule_must_be_in(b, nft_set_name(NFT_VIPS, 4), false);
 }
 
-/* Questions pass: the holder may have to ask there for a client that it reaches by that way. */
+/* ARP requests pass, because the holder may have to resolve a client on those interfaces. */
 void
 nft_put_arp_elsewhere(struct nft_batch *b, const uint32_t *index, int n)
 {
@@ -180,7 +179,7 @@ nft_put_arp_elsewhere(struct nft_batch *b, const uint32_t *index, int n)
 	nft_rule_must_be(b, &reply, sizeof(reply));
 	from_vip(b, ARP_SENDER);
 	nft_rule_end(b, NF_DROP);
-	nft_rule_begin(b, "out"); /* an announcement has the form of a question */
+	nft_rule_begin(b, "out"); /* an announcement has the form of a request */
 	from_vip(b, ARP_SENDER);
 	from_vip(b, ARP_TARGET);
 	nft_rule_end(b, NF_DROP);
@@ -201,12 +200,14 @@ begin_frame(struct nft_batch *b, const char *chain, uint16_t protocol)
 		fenced(b, 6, 8);
 }
 
-/* What packet sockets send, which no rule above sees: announcements and the questions that go with
- * them. Whatever else comes from the address passes: it may be merely forwarded here. */
+/*
+ * Fences what packet sockets send, which the other rules do not see: ARP and neighbour discovery.
+ * Other traffic from the address passes, because this host may merely be forwarding it.
+ */
 static void
 put_egress(struct nft_batch *b, const char *device)
 {
-	/* A question tells its sender's MAC, too. */
+	/* A solicitation also advertises its sender's MAC. */
 	static const uint8_t tells[] = { ND_NEIGHBOR_SOLICIT, ND_NEIGHBOR_ADVERT };
 	char chain[NFT_NAME_MAX] = "out-";
 
@@ -292,7 +293,9 @@ mark_told(struct nft_batch *b)
 	    nft_rule_add(b, "ct", NFTNL_EXPR_CT_SREG), NFTNL_EXPR_CT_KEY, NFT_CT_MARK);
 }
 
-/* Writes what was loaded last into the TCP header. right: and keeps the checksum right. */
+/*
+ * Writes the value loaded last into the TCP header. With `right` the kernel updates the checksum.
+ */
 static void
 write_tcp(struct nft_batch *b, uint32_t offset, uint32_t len, bool right)
 {

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The rules of the fence, which drop traffic for a virtual address that isn't let through.
- * Time-outs are nftables' own: BPF wants more rights, and nft doesn't show it; ipset counts whole
- * seconds; one long time-out for all updates would end a hold too late. */
+/*
+ * The fence's rules, which drop traffic for a virtual address that is not allowed. They use
+ * nftables' own timeouts. BPF would need more privileges and is invisible to nft, and ipset counts
+ * whole seconds. One fixed timeout for all updates would end a hold too late.
+ */
 #ifndef WIRE_NFT_FENCE_H
 #define WIRE_NFT_FENCE_H
 
 #include "nft_msg.h"
 
-/* After nft_put_sets(), and nft_put() with NFT_MSG_DELRULE. device: only for NFT_NETDEV, with a
- * call for each device. */
+/*
+ * Adds the fence's rules to the current table. Call it after nft_put_sets() and nft_put() with
+ * NFT_MSG_DELRULE. `device` is only for NFT_NETDEV, which needs a call for each device.
+ */
 void nft_put_fence(struct nft_batch *, const char *device);
 
 /* Rules for NFT_ARP in place of nft_put_fence(), if updates go by packets: such packets never pass
@@ -20,9 +24,11 @@ void nft_put_arp_elsewhere(struct nft_batch *, const uint32_t *index, int n);
 /* The mark of probes (arp_nd_tcp_probe()), which connection tracking must leave alone. */
 enum { NFT_MARK_PROBE = 0x53560100 };
 
-/* More rules for NFT_INET, after nft_put_fence(): for connections whose destination the kernel
- * translates (a container's published port, another address of this host). They turn connection
- * tracking on for the whole network namespace: only for where it is on already. */
+/*
+ * Adds rules to NFT_INET, after nft_put_fence(), for connections that go through DNAT, such as to a
+ * container's published port. They turn on conntrack for the whole network namespace, so use them
+ * only where it is already on.
+ */
 void nft_put_translated(struct nft_batch *);
 
 /* More rules for NFT_INET: TCP to `port` at any address of this host goes to port `to` at the first

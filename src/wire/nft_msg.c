@@ -42,7 +42,7 @@ nft_has_family(enum nft_table t, int family)
 
 /* ---- the transaction ---- */
 
-/* Begins a message. Those that don't fit any more all go to the same place, behind the others. */
+/* Starts a message. Once the batch is full, further ones overwrite each other in its spare room. */
 static struct nlmsghdr *
 message(struct nft_batch *b, uint16_t type, uint8_t family, uint16_t flags)
 {
@@ -158,7 +158,7 @@ put_key(struct nlmsghdr *h, const void *key, size_t len, svip_ms left, uint64_t 
 	k = mnl_attr_nest_start(h, NFTA_SET_ELEM_KEY);
 	mnl_attr_put(h, NFTA_DATA_VALUE, len, key);
 	mnl_attr_nest_end(h, k);
-	assert(left >= 0); /* a lease that is over must not become one without an end, which is 0 */
+	assert(left >= 0); /* an expired lease must not become 0, which means no timeout */
 	if (left > 0)
 		mnl_attr_put_u64(h, NFTA_SET_ELEM_TIMEOUT, htobe64((uint64_t)left));
 	if (owner != 0)

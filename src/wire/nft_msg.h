@@ -19,8 +19,10 @@ enum nft_table { NFT_INET, NFT_ARP, NFT_NETDEV, NFT_TABLES };
 struct nlmsghdr;
 struct nftnl_rule;
 
-/* A transaction under construction, or one question. Message number k of it has the sequence number
- * first + k. */
+/*
+ * A transaction or a single query under construction. Its message k has the sequence number first +
+ * k.
+ */
 struct nft_batch {
 	char *buf; /* NFT_BATCH_MAX bytes, the caller's */
 	size_t len;
@@ -28,15 +30,17 @@ struct nft_batch {
 	uint32_t first, seq;     /* of the begin message; the last one used */
 	bool full;               /* something didn't fit: don't send it */
 	const char *name;        /* of the tables that it is about, the caller's */
-	enum nft_table t;        /* of the messages from now on, the caller's to set */
+	enum nft_table t;        /* the table for the following messages; set by the caller */
 	struct nftnl_rule *rule; /* under construction: nft_rule.h */
 };
 
 void nft_begin(struct nft_batch *, char *buf, uint32_t seq, const char *name);
 void nft_end(struct nft_batch *); /* asks for an acknowledgement of the last message before it */
 
-/* A message (NFT_MSG_*) that names the table, and says no more. NFT_MSG_DELRULE removes all its
- * rules. */
+/*
+ * Adds a message (NFT_MSG_*) with only the table's name. NFT_MSG_DELRULE then removes all its
+ * rules.
+ */
 void nft_put(struct nft_batch *, int what, uint16_t flags);
 
 /* ---- setting up: creates, or leaves as it is what is there already ---- */
@@ -44,8 +48,10 @@ void nft_put(struct nft_batch *, int what, uint16_t flags);
 /* comment: of up to 254 bytes; or NULL. */
 void nft_put_table(struct nft_batch *, const char *comment);
 
-/* The sets: addresses that are fenced, those let through, and the tokens of dated updates (the last
- * two with time-outs). */
+/*
+ * Creates the sets: fenced addresses, allowed addresses, and the tokens of updates. The last two
+ * have timeouts.
+ */
 void nft_put_sets(struct nft_batch *);
 
 /* ---- elements ---- */
@@ -55,26 +61,34 @@ enum nft_set { NFT_VIPS, NFT_ALIVE };
 
 void nft_put_none(struct nft_batch *, enum nft_set);
 
-/* owner: a number for the svipd that fences them; 0: none. nft doesn't show it, so a ruleset that
- * was saved and loaded again has none. */
+/*
+ * Adds addresses to the fenced set. `owner` identifies the svipd that fences them, or is 0. nft
+ * does not show it, so it is lost when a ruleset is saved and loaded.
+ */
 void nft_put_fenced(struct nft_batch *, const struct svip_addr *, int n, uint64_t owner);
 
-/* Lets the addresses through for `left` ms, 0: without an end. The kernel refuses with EEXIST if
- * one is let through already. The reverse: ENOENT if one isn't let through. */
+/*
+ * nft_put_alive() allows the addresses for `left` ms, or for ever if that is 0; the kernel returns
+ * EEXIST if one is already allowed. nft_put_not_alive() blocks them, with ENOENT if one already is.
+ */
 void nft_put_alive(struct nft_batch *, const struct svip_addr *, int n, svip_ms left);
 void nft_put_not_alive(struct nft_batch *, const struct svip_addr *, int n);
 
-/* Makes a token valid for `left` ms (EEXIST: it is already); 0: void (ENOENT: it is already). In
- * NFT_INET. */
+/*
+ * Adds a token for `left` ms (EEXIST if it exists), or removes it if `left` is 0 (ENOENT if it has
+ * expired). For NFT_INET.
+ */
 void nft_put_token(struct nft_batch *, uint32_t token, svip_ms left);
 
 /* True when the table has addresses of this family: NFT_ARP has only IPv4. */
 bool nft_has_family(enum nft_table, int family);
 
-/* ---- questions: no transactions, and the kernel answers them while one is under way ---- */
+/* ---- queries, which the kernel answers even during another program's transaction ---- */
 
-/* Begins a question, as nft_begin() begins a transaction; then comes one of the two below, or
- * nft_put(). name NULL: about all tables. */
+/*
+ * Starts a query; one of the two functions below, or nft_put(), must follow. A NULL name means all
+ * tables.
+ */
 void nft_ask(struct nft_batch *, char *buf, uint32_t seq, enum nft_table, const char *name);
 
 /* For how much longer is this address let through? */
@@ -113,7 +127,7 @@ struct nft_info {
 	svip_ms left;          /* ms until its end; NFT_NO_END: it has none */
 };
 
-/* Calls each() for every message, and for every element that one tells of. False: malformed. */
+/* Calls each() for every message, and for every set element in one. Returns false if malformed. */
 bool nft_parse(
     const void *in, size_t len, void (*each)(void *ctx, const struct nft_info *), void *ctx);
 

@@ -11,7 +11,9 @@
 #include <linux/netfilter/nf_tables.h>
 #include <stdlib.h>
 
-/* For what libnftnl allocates. Without memory for the fence's rules svipd can't go on. */
+/*
+ * Aborts if a libnftnl allocation has failed, because svipd cannot run without the fence's rules.
+ */
 static void *
 need(void *p)
 {

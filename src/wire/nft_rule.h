@@ -26,8 +26,10 @@ void nft_put_side_chain(struct nft_batch *, const char *chain);
 /* Begins a rule at the end of this chain. One at a time. */
 void nft_rule_begin(struct nft_batch *, const char *chain);
 
-/* Ends it by a verdict (NF_ACCEPT, NF_DROP). Or the packet goes on to the next rule: by way of a
- * side chain, or at once. */
+/*
+ * End the rule with a verdict (NF_ACCEPT, NF_DROP), with a jump to a side chain, or with neither,
+ * so that the packet continues to the next rule.
+ */
 void nft_rule_end(struct nft_batch *, uint32_t verdict);
 void nft_rule_jump(struct nft_batch *, const char *chain);
 void nft_rule_go_on(struct nft_batch *);
@@ -46,8 +48,10 @@ void nft_rule_set_mark(struct nft_batch *);
 /* Keeps only the bits in mask of what was loaded last. */
 void nft_rule_mask(struct nft_batch *, const void *mask, uint32_t len);
 
-/* The rule goes on only if what was loaded last is this, isn't this, or is in the set (inverse:
- * isn't). how: NFT_CMP_*. */
+/*
+ * The rule matches only if the value loaded last equals this, differs from it, or is in the set
+ * (with `inverse`, is not). `how` is an NFT_CMP_* value.
+ */
 #define nft_rule_must_be(b, value, len) nft_rule_compare(b, NFT_CMP_EQ, value, len)
 #define nft_rule_must_not_be(b, value, len) nft_rule_compare(b, NFT_CMP_NEQ, value, len)
 void nft_rule_compare(struct nft_batch *, uint32_t how, const void *value, uint32_t len);

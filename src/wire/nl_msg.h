@@ -14,27 +14,33 @@ enum { NL_TYPES = 32 }; /* attributes of this type and above are ignored */
 struct nlmsghdr *nl_put(
     void *out, uint16_t type, uint16_t flags, uint32_t seq, const void *head, size_t len);
 
-/* Returns the first of the messages at *in, and moves *in and *left on to the next one. NULL: there
- * are no more, or, if *left isn't 0, the rest is malformed. */
+/*
+ * Returns the message at *in, and advances *in and *left. Returns NULL at the end; if *left is not
+ * 0 then, the rest is malformed.
+ */
 const struct nlmsghdr *nl_next(const void **in, size_t *left);
 
-/* The family's own header, of len bytes, and the attributes behind it. NULL: the message is
- * shorter. */
+/*
+ * Returns a message's family header of len bytes and fills attr, or returns NULL if it is too
+ * short.
+ */
 const void *nl_read(const struct nlmsghdr *, size_t len, const struct nlattr *attr[NL_TYPES]);
 
-/* Sorts attributes by type. Of several of one type the last counts. NULL: there is none. */
+/* Indexes attributes by type, with NULL for missing ones. Of duplicates the last counts. */
 void nl_attrs(const void *in, size_t len, const struct nlattr *attr[NL_TYPES]);
 
-/* The attribute of this type within another one. NULL: one of them isn't there. */
+/* Returns the attribute of this type nested in `outer`, or NULL if either is missing. */
 const struct nlattr *nl_inside(const struct nlattr *outer, int type);
 
-/* Copies an attribute's value. False: the attribute is NULL, or its value has another length. */
+/* Copies an attribute's value. Returns false if the attribute is NULL or has another length. */
 bool nl_get(const struct nlattr *, void *to, size_t len);
 
-/* The same of an address, whose length tells its family. */
+/* Like nl_get(), for an address whose length gives its family. */
 bool nl_get_addr(const struct nlattr *, struct svip_addr *);
 
-/* Reads the result from NLMSG_ERROR or NLMSG_DONE: 0 or a positive errno. False: malformed. */
+/*
+ * Sets *error to 0 or the positive errno in NLMSG_ERROR or NLMSG_DONE. Returns false if malformed.
+ */
 bool nl_error(const struct nlmsghdr *, int *error);
 
 #endif

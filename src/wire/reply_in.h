@@ -14,25 +14,27 @@ struct span {
 bool reply_is(struct span, const char *word);
 bool reply_begins(struct span, const char *word);
 
-/* The text of a string or a status. False: it is none. */
+/* Gets the text of a string or status reply. Returns false for any other reply. */
 bool reply_span(const struct redisReply *, struct span *);
 bool reply_says(const struct redisReply *, const char *word); /* it is this text */
 bool reply_is_array(const struct redisReply *, size_t at_least);
 
-/* What is wrong with a reply that should have been an array of so many elements or more. */
+/* Returns REPLY_FINE for an array of at least this many elements, or else the fault. */
 enum reply_fault reply_array_fault(const struct redisReply *, size_t at_least);
 
-/* Plain decimal digits only. */
+/* Parses plain decimal digits up to max. Returns false for anything else. */
 bool reply_number(struct span, uint64_t max, uint64_t *out);
 
 /* Sentinel gives name and port separately: "1.2.3.4:5" or "[::1]" as a name is refused. */
 enum reply_fault reply_host(struct span name, struct span port, struct svip_host *out);
 
-/* The value of a field in a flat array of names and values. False: it is not there. */
+/* Finds a field's value in a flat array of names and values. Returns false if it is missing. */
 bool reply_field(const struct redisReply *, const char *name, struct span *value);
 
-/* Takes the text before the next `end` off *rest, together with that `end`. False: nothing is
- * left. */
+/*
+ * Splits the text before the next `end` off *rest, and skips that `end`. Returns false if *rest is
+ * empty.
+ */
 bool reply_next(struct span *rest, char end, struct span *piece);
 
 /* True when flag is one of the words, which commas separate. */

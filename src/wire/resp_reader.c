@@ -60,8 +60,10 @@ resp_free(void *reply)
 		    (struct resp_piece *)((char *)reply - offsetof(struct resp_piece, bytes)));
 }
 
-/* Another entry of the filtered list begins, so the previous one is complete: keeps it, or rewinds
- * memory and limits to where it began. False: too many are kept. */
+/*
+ * Called when the next entry of the filtered list starts. Keeps the previous entry, or discards it
+ * by rewinding memory and limits to its start. Returns false if too many are kept.
+ */
 static bool
 next_entry(struct resp_reader *r)
 {
@@ -120,7 +122,7 @@ create_string(const redisReadTask *task, char *str, size_t len)
 	return o;
 }
 
-/* What is above the limits fails as if there were no memory. */
+/* Allocates an array. One beyond the limits fails as if out of memory. */
 static void *
 create_array(const redisReadTask *task, codec_count elements)
 {
@@ -132,7 +134,7 @@ create_array(const redisReadTask *task, codec_count elements)
 
 	if (o == NULL)
 		return NULL;
-	/* Not a long way: the first array that is too deep ends the reader. */
+	/* This loop is short, because the first array that is too deep stops the reader. */
 	for (const redisReadTask *t = task; t != NULL; t = t->parent)
 		depth++;
 	if (!filtered) /* else next_entry() counts those that are kept */
@@ -175,7 +177,7 @@ create_nil(const redisReadTask *task)
 }
 
 #if HIREDIS_MAJOR >= 1
-/* RESP3's own, which nobody has asked for. */
+/* Reject the types of RESP3, which svipd never asks for. */
 static void *
 create_double(const redisReadTask *task, double value, char *str, size_t len)
 {

@@ -51,17 +51,20 @@ enum resp_result {
 	RESP_PROTOCOL,  /* no RESP */
 };
 
-/* The struct must not move while it is in use. False: no memory. */
+/* Initialises a reader, which must not move while in use. Returns false if out of memory. */
 bool resp_reader_init(struct resp_reader *);
 void resp_reader_fini(struct resp_reader *);
 
-/* False: no memory. */
+/* Appends bytes from the stream. Returns false if out of memory. */
 bool resp_reader_feed(struct resp_reader *, const char *bytes, size_t len);
 
-/* *why: a sentence, with RESP_TOO_LARGE and RESP_PROTOCOL; valid until resp_reader_fini(). */
+/*
+ * Takes the next complete reply. With RESP_TOO_LARGE or RESP_PROTOCOL it sets *why, which is valid
+ * until resp_reader_fini().
+ */
 enum resp_result resp_reader_next(struct resp_reader *, struct redisReply **, const char **why);
 
-/* Not for replies of hiredis' own making. NULL is accepted. */
+/* Frees a reply from resp_reader_next(), but not one that hiredis allocated. Accepts NULL. */
 void resp_free(void *reply);
 
 #endif

@@ -15,8 +15,10 @@
 
 enum { LATE_S = 2 }; /* how late an address may end; its route must not end before it */
 
-/* A metric behind those of all routes that people make. Neighbouring addresses differ in it: one
- * that goes must not take away the other's route to their subnet. */
+/*
+ * Returns a metric above those of normal routes. It differs between neighbouring addresses, so that
+ * removing one does not remove the other's route to their subnet.
+ */
 static uint32_t
 metric(const struct svip_addr *a)
 {
@@ -131,8 +133,10 @@ rtnl_put_route(void *out, uint32_t seq, bool add, const struct svip_route *r, in
 	return nlh->nlmsg_len;
 }
 
-/* Sets by netlink what is in /proc/sys/net/ipv4/conf, too, where svipd may not write
- * (inet_set_link_af() in net/ipv4/devinet.c). */
+/*
+ * This uses netlink, because svipd may not write to /proc/sys/net/ipv4/conf (inet_set_link_af() in
+ * net/ipv4/devinet.c).
+ */
 size_t
 rtnl_put_promotes(void *out, uint32_t seq, int ifindex, bool promotes)
 {
@@ -173,7 +177,7 @@ rtnl_put_dump_on(void *out, uint32_t seq, uint16_t type, int family, int ifindex
 
 /* ---- reading ---- */
 
-/* 4, 6, or 0: none of ours. */
+/* Converts AF_INET and AF_INET6 to 4 and 6, and any other family to 0. */
 static uint8_t
 family_of(uint8_t told)
 {

@@ -19,9 +19,9 @@ struct rtnl_address {
 	uint32_t flags;   /* IFA_F_* */
 	uint32_t valid_s; /* UINT32_MAX: for ever */
 	/* Only when written: */
-	uint8_t was; /* the prefix length that the kernel has for it now */
+	uint8_t was; /* the prefix length that it has in the kernel now */
 	uint8_t net; /* the prefix length of its subnet; 0: it has none */
-	bool routed; /* the route to that subnet comes and goes with it */
+	bool routed; /* add and remove the route to that subnet with it */
 };
 
 struct rtnl_link {
@@ -50,7 +50,7 @@ struct rtnl_route {
 	int ifindex;             /* 0: it has several next hops, or none */
 	uint8_t protocol;        /* RTPROT_* */
 	bool unicast;
-	bool is_default; /* to everywhere, by unicast, in the main table; not learnt for one host */
+	bool is_default; /* a unicast default route in the main table, and not a cached one */
 	int n_hops;
 	struct {
 		int ifindex;
@@ -59,10 +59,10 @@ struct rtnl_route {
 };
 
 /*
- * "Have this address for valid_s seconds from now": created, or its lifetime replaced. IPv6 gets
- * preferred lifetime 0, so that it is never chosen as a source address, and no duplicate address
- * detection. What is built here asks for an acknowledgement. Return the length; out has
- * RTNL_MSG_MAX bytes.
+ * Build requests to add an address (or replace its lifetime) for valid_s seconds, and to delete
+ * one. An IPv6 address gets no duplicate address detection, and a preferred lifetime of 0 so that
+ * it is never chosen as a source. Both ask for an acknowledgement, write up to RTNL_MSG_MAX bytes
+ * to out, and return the length.
  */
 size_t rtnl_put_address(void *out, uint32_t seq, const struct rtnl_address *, uint32_t valid_s);
 size_t rtnl_put_delete(void *out, uint32_t seq, const struct rtnl_address *);
@@ -82,16 +82,20 @@ enum { RTNL_PROTOCOL = 83 };
  */
 size_t rtnl_put_route(void *out, uint32_t seq, bool add, const struct svip_route *, int ifindex);
 
-/* Whether an interface keeps a subnet's other IPv4 addresses when the first one is removed; else
- * the kernel removes them, too (promote_secondaries). */
+/*
+ * Builds a request to set promote_secondaries. Without that setting, removing a subnet's first IPv4
+ * address also removes its others.
+ */
 size_t rtnl_put_promotes(void *out, uint32_t seq, int ifindex, bool promotes);
 
 /* A dump of all addresses of all interfaces (RTM_GETADDR), or of all links (RTM_GETLINK). */
 size_t rtnl_put_dump(void *out, uint32_t seq, uint16_t type);
 
-/* Dumps of one family (4, 6): neighbours on a link (RTM_GETNEIGH); routes that leave by it
- * (RTM_GETROUTE). A kernel that doesn't filter (neighbours before 4.4, routes before 4.20 or
- * without NETLINK_GET_STRICT_CHK) tells of all, as does ifindex 0. */
+/*
+ * Builds a request to dump one family's (4 or 6) neighbours (RTM_GETNEIGH) or routes (RTM_GETROUTE)
+ * on a link. All links are dumped with ifindex 0, and by kernels that do not filter (neighbours
+ * before 4.4; routes before 4.20, or without NETLINK_GET_STRICT_CHK).
+ */
 size_t rtnl_put_dump_on(void *out, uint32_t seq, uint16_t type, int family, int ifindex);
 
 enum rtnl_kind {
@@ -116,7 +120,7 @@ struct rtnl_info {
 	struct rtnl_route route;
 };
 
-/* Calls each(ctx, info) for every message in the buffer. False: malformed. */
+/* Calls each(ctx, info) for every message in the buffer. Returns false if it is malformed. */
 bool rtnl_parse(
     const void *in, size_t len, void (*each)(void *ctx, const struct rtnl_info *), void *ctx);
 

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ROLE_MS_MAX ((uint64_t)1 << 48) /* of milliseconds: longer than there have been computers */
+#define ROLE_MS_MAX ((uint64_t)1 << 48) /* about 9000 years */
 
 enum { EVENT_WORDS_MAX = 9 }; /* "slave NAME IP PORT @ MASTER IP PORT rest" */
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What Sentinel and Redis answered, as structs. Reads replies that hiredis has parsed; never does
- * I/O, never trusts.
+ * Converts replies of Sentinel and Redis, as parsed by hiredis, to structs. Does no I/O.
  *
- * Every reply is hostile until it has been looked at: type, count, length and range are checked,
- * and whatever isn't as expected becomes one word of a closed list. Nothing is kept of a reply
- * after a function has returned.
+ * Every reply is untrusted: its type, count, length and range are checked, and anything unexpected
+ * becomes an enum reply_fault. No pointer into a reply is kept.
  */
 #ifndef WIRE_SENTINEL_REPLY_H
 #define WIRE_SENTINEL_REPLY_H
@@ -41,8 +39,8 @@ enum {
 };
 
 /*
- * Why a reply is at fault, for people: its error text, or the fault's word, "" for REPLY_FINE.
- * Printable ASCII only. reply may be NULL. Returns out.
+ * Describes a fault in printable ASCII: the reply's error text, or else the fault's name, or "" for
+ * REPLY_FINE. `reply` may be NULL. Returns out.
  */
 const char *reply_text(const struct redisReply *reply, enum reply_fault, char out[REPLY_TEXT_MAX]);
 
@@ -64,9 +62,11 @@ struct sentinel_master {
 	struct svip_host host;        /* during a failover, on its leader: still the old master */
 	uint64_t epoch;               /* config-epoch, at most INT64_MAX */
 	bool s_down, o_down, failing; /* failing: it leads a failover, or tries to */
-	/* role-reported-time, of Redis 2.8 and later: how long ago Sentinel started, switched or
-	 * reset the master, or heard of another role from it, whichever was last; 0 when it isn't
-	 * told, or the clock was set back. */
+	/*
+	 * role-reported-time (Redis 2.8 and later): the time since Sentinel started, switched or
+	 * reset the master, or saw its role change, whichever was last. 0 if it is missing or the
+	 * clock was stepped back.
+	 */
 	svip_ms role_ms;
 	struct sentinel_ping ping;
 };
@@ -77,8 +77,9 @@ enum reply_fault sentinel_reply_addr(const struct redisReply *, struct svip_host
 
 /* SENTINEL SENTINELS name: the other Sentinels, at most REPLY_SENTINELS_MAX. */
 struct sentinel_other {
-	struct svip_host host; /* as it announces itself: maybe none that others reach it by */
-	char id[41];           /* its SENTINEL MYID; "": not told */
+	/* The address that it announces, which may not be the one svipd uses. */
+	struct svip_host host;
+	char id[41]; /* its SENTINEL MYID; "": not told */
 };
 enum reply_fault sentinel_reply_sentinels(
     const struct redisReply *, struct sentinel_other out[REPLY_SENTINELS_MAX], int *n);
@@ -100,8 +101,8 @@ struct sentinel_message {
 };
 
 /*
- * Reads a message about a master. False: it is about none, or can't be read.
- * A switch whose address can't be read becomes NEWS_RESET: it ends evidence and grants none.
+ * Parses a pub/sub message. Returns false if it is malformed or not about a master. A switch with
+ * an invalid address becomes NEWS_RESET, which discards evidence and proves nothing.
  */
 bool sentinel_reply_message(const struct redisReply *, struct sentinel_message *);
 
