@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* One connection, one question. Must not keep the connection, nor say more than the ACL of
- * svipd.conf(5) allows. */
+/*
+ * Sends one command on a new connection. Must not keep the connection, or send more than the ACL in
+ * svipd.conf(5) allows.
+ */
 #include "auth_probe.h"
 
 #include "probe.h"

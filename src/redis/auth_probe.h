@@ -12,12 +12,14 @@
 /* text: empty when the command was answered, else the error or why there is no answer; not kept. */
 typedef void auth_probe_told(int tag, enum conn_error, const char *text);
 
-/* Connects, gives this command of one word, closes. One at a time: false while one is under way, or
- * without memory. host: numeric. */
+/*
+ * Connects to a numeric host, sends a one-word command, and closes. Returns false if a probe is
+ * running, or if out of memory.
+ */
 bool auth_probe_try(struct ev_loop *, const struct svip_host *, const struct set_auth *,
     const char *command, auth_probe_told *, int tag);
 
-/* Gives it up; nothing is told. */
+/* Cancels the probe without calling its callback. */
 void auth_probe_stop(void);
 
 #endif

@@ -10,8 +10,10 @@
  * either; false also if Redis does not tell. */
 typedef void command_probe_result(uint64_t tag, const char *missing, bool disabled);
 
-/* One at a time: false while one is running. There is no result if the connection fails. host:
- * numeric. */
+/*
+ * Starts a probe of a numeric host. Returns false if one is running. A failed connection gives no
+ * result.
+ */
 bool command_probe_start(struct ev_loop *, const struct svip_host *, const struct set_auth *,
     command_probe_result *, uint64_t tag);
 

@@ -22,7 +22,7 @@ on_down(void *ctx, enum rconn_why why, const char *text)
 	struct probe *p = ctx;
 	char copy[RCONN_TEXT_MAX];
 
-	snprintf(copy, sizeof(copy), "%s", text); /* it ends with the connection */
+	snprintf(copy, sizeof(copy), "%s", text); /* closing the connection frees `text` */
 	p->error = rconn_error(p->conn);
 	p->retry = clock_ms() + p->owner->retry_ms;
 	probe_close(p);

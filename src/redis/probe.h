@@ -28,11 +28,13 @@ struct probe {
 	enum conn_error error; /* of the last failure */
 };
 
-/* Connects, unless it is open to this address already. False: it is closed, as it must not retry
- * yet, or memory is short. */
+/*
+ * Connects, unless it is already open to this address. Returns false if it stays closed, because it
+ * must not retry yet or is out of memory.
+ */
 bool probe_open(struct probe *, struct ev_loop *, const struct probe_owner *,
     const struct set_auth *, const struct svip_addr *, uint16_t port);
-/* The same for a host. False also if that is not numeric. */
+/* Like probe_open(), for a host. Also returns false if the host is not numeric. */
 bool probe_open_host(struct probe *, struct ev_loop *, const struct probe_owner *,
     const struct set_auth *, const struct svip_host *);
 

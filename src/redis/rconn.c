@@ -38,13 +38,13 @@ struct command {
 	char bytes[];
 };
 
-/* A connection only moves down this list, and may leave some out. */
+/* A connection only moves down this list, and may skip states. */
 enum state {
 	REACHING, /* the socket isn't connected yet */
 	SHAKING,  /* TLS' handshake is under way */
-	GREETING, /* what is said first has no answer yet */
+	GREETING, /* the first AUTH or PING has no reply yet */
 	UP,
-	ENDED,  /* by itself; the owner may still have to be told */
+	ENDED,  /* failed; down() may still have to be called */
 	CLOSED, /* by the owner */
 };
 
@@ -105,8 +105,10 @@ leave(struct rconn *c)
 	free(c);
 }
 
-/* Redis turns a client away with an error before it has read any command (its networking.c,
- * acceptCommonHandler()). RCONN_FINE: it is another error. */
+/*
+ * Classifies an error with which Redis rejects a client before reading a command
+ * (acceptCommonHandler() in its networking.c). Returns RCONN_FINE for any other error.
+ */
 static enum rconn_why
 turned_away(const char *text)
 {
@@ -117,8 +119,10 @@ turned_away(const char *text)
 	return strncmp(text, denied, sizeof(denied) - 1) == 0 ? RCONN_DENIED : RCONN_FINE;
 }
 
-/* The other side has hung up at the first command. If it was a write that failed, what it said
- * before may still be unread. */
+/*
+ * Explains a connection that was closed at the first command. If a write failed, the server's error
+ * may still be unread, so this reads it. Fills `text`, and returns the reason.
+ */
 static enum rconn_why
 last_words(const struct rconn *c, enum rconn_why why, char text[RCONN_TEXT_MAX])
 {
@@ -183,7 +187,7 @@ end(struct rconn *c, enum rconn_why why, const char *text)
 static void
 end_errno(struct rconn *c, int error)
 {
-	/* Over TLS Redis can't say it (acceptCommonHandler() in its networking.c). */
+	/* With TLS, Redis cannot send this error; it just closes (acceptCommonHandler()). */
 	static const char full[] =
 	    "ERR max number of clients reached, most likely: connection closed before the TLS handshake";
 	enum rconn_why why = RCONN_SYSTEM;
@@ -263,7 +267,7 @@ next_limit(const struct rconn *c)
 	return c->n > 0 ? c->first->queued + c->command_ms : SVIP_NEVER;
 }
 
-/* For the next time limit; at once, if the owner is to be told of the end. */
+/* Sets the timer to the next deadline, or to fire at once if down() must be called. */
 static void
 arm(struct rconn *c)
 {
@@ -324,7 +328,7 @@ gather(const struct rconn *c, char out[OUT_MAX])
 	return len;
 }
 
-/* n more bytes are in the socket. Dates the commands whose first byte is among them. */
+/* Marks n more bytes as sent, and timestamps the commands whose first byte is among them. */
 static void
 note_sent(struct rconn *c, size_t n, svip_ms asked)
 {
@@ -397,7 +401,10 @@ put_head(char *at, char kind, size_t n)
 	return mempcpy(at, "\r\n", 2);
 }
 
-/* hiredis' own formatter takes ten times as long, and there are thousands in a second. */
+/*
+ * Formats a command in RESP. hiredis's formatter is ten times slower, and there are thousands a
+ * second.
+ */
 static struct command *
 write_command(const char **words)
 {
@@ -431,7 +438,7 @@ queue_command(struct rconn *c, const char **words, rconn_answer *answer, uint64_
 		return -ENOBUFS;
 	cmd->answer = answer;
 	cmd->tag = tag;
-	/* What is about to leave together has one date. */
+	/* Commands that are sent together share one timestamp. */
 	together = c->unsent != NULL && (c->io.events & EV_WRITE) == 0;
 	cmd->queued = together ? c->unsent->queued : clock_ms();
 	cmd->asked = SVIP_NEVER;
@@ -469,7 +476,7 @@ rconn_wait(struct rconn *c, svip_ms ms)
 	rconn_flush(c);
 	if (ms <= 0 || c->state != UP)
 		return 0;
-	/* poll() is to overlook those. */
+	/* Make poll() ignore the bytes that are already there. */
 	(void)setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &(int){ unread + 1 }, sizeof(int));
 	n = poll(&(struct pollfd){ .fd = c->fd, .events = POLLIN }, 1, (int)ms);
 	(void)setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &(int){ 1 }, sizeof(int));
@@ -517,13 +524,13 @@ on_auth(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 static void
 on_ping(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
-	if (reply != NULL) /* errors such as NOAUTH are for the owner to meet */
+	if (reply != NULL) /* the owner's own commands will get errors such as NOAUTH */
 		begin((struct rconn *)(uintptr_t)tag);
 }
 
 /*
- * Queues what is said first, if anything. With TLS 1.3 the server checks this side's certificate
- * after the handshake has ended here: only its first answer shows that it accepts the connection.
+ * Queues AUTH if there is a password, or else PING with TLS. In TLS 1.3 the server checks the
+ * client's certificate after the client's handshake has ended, so only a reply shows acceptance.
  */
 static int
 queue_first(struct rconn *c, const struct set_auth *auth)
@@ -537,8 +544,10 @@ queue_first(struct rconn *c, const struct set_auth *auth)
 	return queue_command(c, RCONN_WORDS("AUTH", auth->user, auth->password), on_auth, tag);
 }
 
-/* A step of a handshake takes up to a millisecond: a few in a turn of the loop, so that a thousand
- * connections don't stop it for a second. */
+/*
+ * Returns true if another TLS handshake step may run in this loop iteration. Each takes up to 1 ms,
+ * so a thousand connections would otherwise block the loop for a second.
+ */
 static bool
 may_shake_hands(const struct rconn *c)
 {
@@ -570,7 +579,7 @@ on_connected(struct rconn *c)
 	if (rc != 0)
 		return;
 	c->state = GREETING;
-	if (c->n > 0) /* what is said first: its time counts from here */
+	if (c->n > 0) /* the first command's timeout starts now */
 		c->first->queued = clock_ms();
 	arm(c);
 	if (c->n > 0)
@@ -678,7 +687,7 @@ rconn_open(
 	ev_init(&c->timer, on_timer);
 	c->io.data = c->timer.data = c;
 	if (owner->message != NULL)
-		ev_set_priority(&c->io, 1); /* read what was published before what was asked */
+		ev_set_priority(&c->io, 1); /* read events before replies to polls */
 	if (!resp_reader_init(&c->reader)) {
 		free(c);
 		return NULL;

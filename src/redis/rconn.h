@@ -57,7 +57,7 @@ typedef void rconn_answer(void *ctx, uint64_t tag, const struct redisReply *repl
 /* Called from the event loop only, never from within a function below (except answers, in
  * rconn_close()). */
 struct rconn_owner {
-	/* Connected, and AUTH accepted if there was one; with TLS: something has been answered. */
+	/* Connected and authenticated. With TLS, the server has also replied to something. */
 	void (*up)(void *ctx);
 	void (*message)(void *ctx, const struct redisReply *); /* to a subscriber; else NULL */
 	void (*down)(void *ctx, enum rconn_why,
@@ -105,9 +105,9 @@ int rconn_ask(struct rconn *, const char **words, rconn_answer *, uint64_t tag);
  * all); the loop reads it later. 0, -ENOTCONN or -ETIMEDOUT. */
 int rconn_wait(struct rconn *, svip_ms ms);
 
-/* How many commands may be queued now. */
+/* Returns how many more commands can be queued. */
 int rconn_room(const struct rconn *);
-/* When the oldest command without an answer was queued; SVIP_NEVER: there is none. */
+/* Returns when the oldest unanswered command was queued, or SVIP_NEVER. */
 svip_ms rconn_oldest(const struct rconn *);
 
 #endif

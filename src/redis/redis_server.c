@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Must not decide what a reply means, nor ever write to Redis' data. */
+/*
+ * Sends commands to each instance's Redis and reports the replies. Must not act on a reply, or
+ * write to Redis's data.
+ */
 #include "redis_server.h"
 
 #include "os/clock.h"
@@ -26,11 +29,11 @@ struct link {
 	struct svip_host host;
 	struct rkeep keep;
 	int out;
-	bool again;         /* asked for while too many were out */
+	bool again;         /* a poll was requested while too many were pending */
 	bool said_up, said; /* as logged: it answers */
 	struct log_limit limit;
 	enum reply_fault fault; /* of the last answer */
-	bool loaded;            /* on each connection: Redis has read its data */
+	bool loaded;            /* Redis has finished loading; checked on each connection */
 	bool no_aof;            /* as read with `loaded` */
 	int min_replicas;       /* min-replicas-to-write, as last read; 0: unknown */
 	enum redis_server_result config_access;
@@ -45,14 +48,16 @@ struct redis_server {
 	struct link link[SVIP_INSTANCES_MAX]; /* by instance */
 };
 
-/* Once for each change. Only an answer counts as connected: a Redis that turns svipd away accepts
- * the connection, too. */
+/*
+ * Logs a change of the connection's state. Only a reply counts as connected, because a Redis that
+ * rejects svipd also accepts the connection first.
+ */
 static void
 say(struct link *l, bool up, const char *word, const char *error)
 {
 	if (l->said && l->said_up == up)
 		return;
-	if (!up && !log_allowed(&l->limit, LOG_EVERY_MS)) /* it comes and goes */
+	if (!up && !log_allowed(&l->limit, LOG_EVERY_MS)) /* rate-limit a flapping connection */
 		return;
 	l->said = true;
 	l->said_up = up;
@@ -62,9 +67,10 @@ say(struct link *l, bool up, const char *word, const char *error)
 		log_warning("redis %s: %s: %s", svip_host_shown(&l->host), word, error);
 }
 
-/* While Redis reads its data it refuses every client, but its ROLE may be master already. So INFO
- * persistence has to say that the data is there. If Redis doesn't let svipd ask for that, its ROLE
- * is believed. */
+/*
+ * Handles INFO persistence. A Redis that is loading refuses clients, but ROLE may already say
+ * master. If svipd may not send INFO, ROLE alone is believed.
+ */
 static void
 on_loading(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -346,9 +352,11 @@ redis_server_config_access(const struct redis_server *set, int instance)
 
 /* ---- permissions ---- */
 
-/* Sends commands that change nothing: a pause of no time (Redis' networking.c, pauseClients), and
- * the end of all connections to an address that no connection has, and REPLICAOF and CONFIG SET
- * with a value that is no number. Redis refuses them if it would refuse real ones. */
+/*
+ * Sends commands that change nothing, but that Redis refuses if it would refuse the real ones: a
+ * pause of 0 ms, a CLIENT KILL that matches no connection, and REPLICAOF and CONFIG SET with a
+ * value that is not a number.
+ */
 void
 redis_server_try(struct redis_server *set, int instance)
 {
@@ -427,7 +435,7 @@ redis_server_eager(struct redis_server *set, int instance, bool eager)
 	set->link[instance].keep.cap_ms = eager ? REDIS_SERVER_EAGER_MS : 0;
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 static const struct set_auth *
 auth_of(const struct link *l)
@@ -470,7 +478,7 @@ on_down(struct rkeep *k, bool was_up, enum rconn_why why, const char *error)
 
 	l->set->owner->refused(l->instance, !was_up && why == RCONN_REFUSED);
 	say(l, false, rconn_why_word(why), error);
-	/* A Redis whose certificate isn't accepted is there all the same. */
+	/* A Redis with a TLS or AUTH failure is still running, so report it as refusing. */
 	l->fault = why == RCONN_AUTH_REFUSED || why == RCONN_TLS ? REPLY_NO_AUTH
 	           : why == RCONN_FULL                           ? REPLY_FULL
 	                                                         : REPLY_NO_CONNECTION;
@@ -495,8 +503,10 @@ on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 	}
 }
 
-/* The core takes nothing when Redis' answer is older than a lease, so Redis is asked a bit more
- * often. When it matters the core asks in between, and a lost connection is noticed at once. */
+/*
+ * The core does not acquire if Redis's last reply is older than a lease, so poll a bit more often
+ * than that. The core also polls when it matters, and a lost connection is noticed at once.
+ */
 void
 redis_server_follow(struct redis_server *set, const struct settings *conf)
 {
@@ -512,7 +522,7 @@ redis_server_follow(struct redis_server *set, const struct settings *conf)
 		if (l->keep.up && (l->fault == REPLY_NO_AUTH || l->fault == REPLY_NO_PERMISSION))
 			rkeep_fail(&l->keep, RCONN_CLOSED, "the credentials have changed", false);
 		rkeep_retry(&l->keep);
-		redis_server_try(set, i); /* perhaps writes are to be held from now on */
+		redis_server_try(set, i); /* hold-writes may have been turned on */
 	}
 }
 

@@ -21,10 +21,15 @@ struct redis_server_owner {
 	 */
 	void (*role)(int instance, svip_ms asked, bool master, enum reply_fault, enum conn_error,
 	    const char *text);
-	/* Redis' answer to a request about writes, or why there is none. ms: as requested; 0: to
-	 * give them back; -1: it was only asked whether such requests would be followed. */
+	/*
+	 * Reports the result of pausing or resuming writes. `ms` is the requested pause, 0 for
+	 * resuming, or -1 if the result is only about the permission.
+	 */
 	void (*writes)(int instance, svip_ms ms, enum reply_fault, const char *text);
-	/* Redis has ended n connections, or refuses that; n -1: it was only asked. */
+	/*
+	 * Reports that Redis has closed n connections, or refused to. n is -1 for a permission
+	 * check.
+	 */
 	void (*ended)(int instance, int n, enum reply_fault, const char *text);
 	/* Redis' answer to redis_server_demote(). tried: only the permission was checked. */
 	void (*demoted)(int instance, bool tried, enum reply_fault, const char *text);
@@ -40,9 +45,11 @@ struct redis_server *redis_server_init(
 /* Adds an instance; its number is the caller's to choose. `id` finds its login in the settings.
  * The host is numeric. */
 void redis_server_add(struct redis_server *, int instance, uint64_t id, const struct svip_host *);
-/* Asks whether Redis would pause writes, close connections and accept REPLICAOF for this user:
- * owner->writes() and ended() with -1, and demoted(). That changes nothing. New connections and
- * settings do it by themselves, so that a missing permission is reported before it matters. */
+/*
+ * Checks whether this user may pause writes, close connections and send REPLICAOF, without changing
+ * anything. The results go to writes() and ended() with -1, and to demoted(). New connections and
+ * settings trigger this check, so that a missing permission is reported before it matters.
+ */
 void redis_server_try(struct redis_server *, int instance);
 void redis_server_remove(struct redis_server *, int instance);
 /* Connects to this host instead, if it is another one. */
@@ -52,19 +59,19 @@ void redis_server_follow(struct redis_server *, const struct settings *);
 void redis_server_poll(struct redis_server *, int instance); /* asks now */
 
 /*
- * Clients' writes wait (CLIENT PAUSE ms WRITE, Redis 6.2), for that long at most, or are given back
- * (CLIENT UNPAUSE). Reads and replication go on. But PUBLISH waits like a write, and each Sentinel
- * sends a PUBLISH every 2 s. The Sentinel's later commands on the same connection then wait, too,
- * even its PINGs and its commands to Redis. 0: sent, the answer follows; -ENOTCONN, -ENOBUFS.
+ * Pause clients' writes for at most `ms` (CLIENT PAUSE WRITE, Redis 6.2), or resume them (CLIENT
+ * UNPAUSE). Reads and replication continue. But PUBLISH is paused like a write, and each Sentinel
+ * sends one every 2 s. Its later commands on that connection then wait too, even PINGs. Both return
+ * 0 if the command was sent, -ENOTCONN or -ENOBUFS.
  */
 int redis_server_hold_writes(struct redis_server *, int instance, svip_ms ms);
 int redis_server_give_writes_back(struct redis_server *, int instance);
 /* The same pause, for a caller that needs no answer. The owner hears only of a refusal. */
 int redis_server_guard_writes(struct redis_server *, int instance, svip_ms ms);
 /*
- * For a kernel that doesn't reset connections: Redis ends those that clients have to the
- * instance's addresses and its port (CLIENT KILL LADDR, Redis 6.2). Waits for the answer outside
- * the loop, for ms at most (0: not at all). 0; -ENOTCONN; -ETIMEDOUT: it may come later.
+ * Has Redis close the client connections to the instance's addresses (CLIENT KILL LADDR, Redis
+ * 6.2), for kernels that cannot reset them. Blocks for the reply for at most `ms`, which may be 0.
+ * Returns 0, -ENOTCONN, or -ETIMEDOUT if the reply may still come.
  */
 int redis_server_end(struct redis_server *, int instance, const struct set_instance *, svip_ms ms);
 
@@ -76,7 +83,7 @@ enum redis_server_info {
 /* The answer, or why there is none. */
 typedef void redis_server_told(int instance, svip_ms asked, const struct replication_info *,
     enum reply_fault, const char *text);
-/* 0: sent, the answer follows; -ENOTCONN, -ENOBUFS. */
+/* Sends INFO; the callback gets the reply. Returns 0, -ENOTCONN or -ENOBUFS. */
 int redis_server_info(
     struct redis_server *, int instance, enum redis_server_info, redis_server_told *);
 
@@ -111,7 +118,7 @@ enum redis_server_result redis_server_config_access(const struct redis_server *,
 
 /* ---- the connection ---- */
 
-/* Redis had no append-only file when it was last asked. */
+/* Returns true if Redis had no append-only file when it was last asked. */
 bool redis_server_volatile(const struct redis_server *, int instance);
 
 /* eager: after a lost connection or a failed attempt the next attempt begins within
@@ -119,7 +126,7 @@ bool redis_server_volatile(const struct redis_server *, int instance);
 enum { REDIS_SERVER_EAGER_MS = 50 };
 void redis_server_eager(struct redis_server *, int instance, bool eager);
 
-/* Why it can't be asked now: "connecting", "refused", "auth-refused", …; NULL: it can. */
+/* Returns why Redis cannot be queried now ("connecting", "refused", …), or NULL if it can. */
 const char *redis_server_trouble(const struct redis_server *, int instance);
 
 #endif

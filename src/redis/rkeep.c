@@ -8,7 +8,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
-/* Half of it is random, so that many connections don't come back in one burst. */
+/* Returns the retry delay. Half of it is random, so that connections do not all return at once. */
 static svip_ms
 backoff(const struct rkeep *k, bool slow)
 {

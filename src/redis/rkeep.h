@@ -11,11 +11,11 @@
 enum {
 	RKEEP_RETRY_MS = 50, /* first retry; doubles up to the cap */
 	RKEEP_RETRY_CAP_MS = 2000,
-	/* after AUTH was refused, or another refusal that only people can mend */
+	/* retry delay after a refusal that needs an operator, such as of AUTH */
 	RKEEP_REFUSED_MS = 5000,
 	/* a hint connects at once, but not sooner than this after the last attempt */
 	RKEEP_HINT_MS = 200,
-	/* limit of the first attempt, doubled twice: a fresh SYN beats the kernel's own retry */
+	/* timeout of the first attempt, doubled twice; a new SYN is faster than a retransmission */
 	RKEEP_CONNECT_MS = 500,
 };
 
@@ -42,7 +42,7 @@ struct rkeep {
 	struct ev_timer retry;
 	bool on, up;
 	svip_ms cap_ms;     /* of the back-off; 0: RKEEP_RETRY_CAP_MS */
-	int failures;       /* since the last proof of life */
+	int failures;       /* failures since the last good reply */
 	svip_ms attempted;  /* last attempt */
 	unsigned connects;  /* how often it came up */
 	enum rconn_why why; /* of the last loss; RCONN_FINE: none since the last proof */
@@ -55,13 +55,13 @@ void rkeep_start(struct rkeep *); /* the first attempt comes with the next turn 
 void rkeep_stop(struct rkeep *);  /* closes; down() is not called */
 void rkeep_retry(struct rkeep *); /* if it waits, tries at once: another password may help */
 
-void rkeep_hint(struct rkeep *);   /* ends a back-off, within bounds */
+void rkeep_hint(struct rkeep *);   /* shortens the back-off to RKEEP_HINT_MS */
 void rkeep_proved(struct rkeep *); /* a good answer has come: the next back-off starts small */
 
 /* Ends the connection as if it had been lost; slow: retry as after a refusal. down() is called. */
 void rkeep_fail(struct rkeep *, enum rconn_why, const char *text, bool slow);
 
-/* One word for people: "off", "connecting", "connected", "refused", … */
+/* Returns the state for display: "off", "connecting", "connected", "refused", … */
 const char *rkeep_word(const struct rkeep *);
 
 #endif

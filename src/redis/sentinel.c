@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The set of Sentinels: instances, life, status. Must not talk to them: the files beside do. */
+/* The set of Sentinels: instances, setup and status. The other sentinel_*.c files talk to them. */
 #include "sentinel_in.h"
 
 #include "os/clock.h"
@@ -37,7 +37,7 @@ sentinel_poll(struct sentinels *set, int instance)
 		sentinel_poll_hint(set->server[i], instance);
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 static struct server *
 server_new(struct sentinels *set, const struct svip_host *host)
@@ -124,7 +124,7 @@ sentinel_follow(struct sentinels *set, const struct settings *conf, const unsign
 		rkeep_retry(&s->sub);
 		if (same)
 			continue;
-		/* What they knew was compared with another list. */
+		/* The membership findings were for the previous list. */
 		s->unknown.n = s->missing.n = 0;
 		s->ifcache_next = clock_ms() + KNOWN_FIRST_MS;
 	}
@@ -159,9 +159,11 @@ sentinel_status(const struct sentinels *set, int sentinel, svip_ms now, struct s
 	const struct rkeep *k = &s->query[s->current].keep;
 	const char *error = k->up ? s->sub.text : k->text;
 	enum conn_error code = k->up ? s->sub.error : k->error;
-	/* A Sentinel that hangs may still be connected, as its host's kernel accepts connections
-	 * for it. So its last answer counts, too. And one on which sentinel_renew() has just hung
-	 * up isn't connected, but isn't down either. */
+	/*
+	 * A Sentinel that hangs may stay connected, because its kernel accepts connections, so the
+	 * time of its last reply counts too. One that sentinel_renew() has just disconnected is not
+	 * down.
+	 */
 	bool hangs = now - s->replied >= set->command_ms;
 
 	memset(out, 0, sizeof(*out));

@@ -23,11 +23,13 @@ struct sentinels;
 /* Called from the event loop. sentinel is an index. In all of them the owner may call
  * both polls, send commands and ask sentinel_connected(), and nothing else of this module. */
 struct sentinel_owner {
-	/* An answer. All of the view is set, except what the core sets. In the order of asking, for
-	 * one sentinel and instance; also in the order in which the Sentinel has answered. */
+	/*
+	 * Delivers a view, complete except for the fields that the core sets. For one Sentinel and
+	 * instance, views come in the order of both the queries and the replies.
+	 */
 	void (*view)(
 	    int sentinel, int instance, const struct view *, const struct svip_host *master);
-	/* An answer that is no view. text is clean. */
+	/* Reports a reply that gives no view. `text` is printable ASCII. */
 	void (*fault)(int sentinel, int instance, enum reply_fault, const char *text);
 	/* An event about the instance. to: the new master, with NEWS_SWITCH and NEWS_SELECTED. */
 	void (*news)(int sentinel, int instance, enum sentinel_news, const struct svip_host *to);
@@ -54,19 +56,24 @@ struct sentinels *sentinel_init(
 void sentinel_add(struct sentinels *, int instance, const char *name);
 void sentinel_remove(struct sentinels *, int instance);
 
-/* Other settings, which must stay until the next ones. Sentinels that are still listed keep their
- * connections, whatever their index; new ones are connected to; the others are hung up on, and
- * nothing more is told of them. lists: for each Sentinel the lists that it is in, a bit for each;
- * no Sentinel may have two names in one list. NULL: there is one list. */
+/*
+ * Switches to new settings, which must stay valid until the next call. Sentinels that are still
+ * listed keep their connections, even if their index changes. New ones are connected to, and
+ * removed ones are closed without further callbacks. `lists` has, for each Sentinel, a bit mask of
+ * the lists that it is in, or is NULL for a single list. No Sentinel may have two names in one
+ * list.
+ */
 void sentinel_follow(struct sentinels *, const struct settings *, const unsigned *lists);
 
-/* Connects to this one anew, and looks its name up before. */
+/* Resolves this Sentinel's name again, and reconnects. */
 void sentinel_renew(struct sentinels *, int sentinel);
 /* Asks every Sentinel about the instance now. Cheap to call often: many hints become one
  * question. */
 void sentinel_poll(struct sentinels *, int instance);
-/* The same, without those that name another node as a living master, in no failover, and will tell
- * by an event when that changes. False: none is left. */
+/*
+ * Like sentinel_poll(), but skips Sentinels that report another node as a live master, are in no
+ * failover, and would announce a change by an event. Returns false if all were skipped.
+ */
 bool sentinel_poll_unsure(struct sentinels *, int instance);
 
 /* A command's reply, as for rconn_answer. It comes once, unless the instance is removed. */
@@ -78,10 +85,11 @@ typedef void sentinel_told(
 int sentinel_ask(
     struct sentinels *, int sentinel, int instance, const char **words, sentinel_told *, int tag);
 void sentinel_flush(struct sentinels *, int sentinel);
-/* Both, for "SENTINEL subcommand NAME". */
+/* Queues and sends "SENTINEL subcommand NAME". */
 int sentinel_command(
     struct sentinels *, int sentinel, int instance, const char *subcommand, sentinel_told *);
-bool sentinel_is_busy(const struct sentinels *, int sentinel); /* leave the rest to the polls */
+/* true: keep the remaining queue for polls. */
+bool sentinel_is_busy(const struct sentinels *, int sentinel);
 bool sentinel_connected(const struct sentinels *, int sentinel);
 /* That Sentinel's pings of the instance's master, as of its last view. */
 struct sentinel_ping sentinel_master_ping(const struct sentinels *, int sentinel, int instance);
@@ -93,7 +101,7 @@ enum { SENTINEL_ODD_MAX = 4 };
 struct sentinel_status {
 	/* "connected", "connecting", "resolving", "refused", "auth-refused", "timeout", … */
 	const char *state;
-	bool up; /* has answered lately, and no fault is known: a connection may just be renewed */
+	bool up;                     /* it has replied recently, and no fault is known */
 	const char *listening_state; /* the same words, of the connection for events */
 	char error[REPLY_TEXT_MAX];  /* why one of the two is missing; empty: both are there */
 	enum conn_error error_code;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What all connections to one Sentinel share: where it is, who answers there, and which instance an
- * answer is about. Must not ask it anything.
+ * What all connections to one Sentinel share: its address, its identity, and the tags that match
+ * replies to instances. Must send no command but SENTINEL MYID.
  */
 #include "sentinel_in.h"
 
@@ -12,8 +12,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Comes back with each answer. Its lowest 16 bits are the instance's number, the next 16 are for
- * who asks, and the rest is a serial, as another instance may have the number by then. */
+/*
+ * Returns the tag that identifies an instance in replies. The low 16 bits are its index. The high
+ * 32 bits are a serial, because the index may be reused before the reply arrives.
+ */
 uint64_t
 sentinel_tag(const struct sentinels *set, int instance)
 {
@@ -30,7 +32,7 @@ sentinel_of_tag(const struct sentinels *set, uint64_t tag)
 	return (int)i;
 }
 
-/* ---- where ---- */
+/* ---- address ---- */
 
 static void
 add_address(struct server *s, const struct svip_addr *a)
@@ -103,17 +105,20 @@ sentinel_where_failed(struct rkeep *k, bool was_up)
 {
 	struct server *s = k->ctx;
 
-	/* Who accepts connections, but never answers, may not be there any more either. */
+	/*
+	 * Resolve the name again once all its addresses have failed, even if they accept
+	 * connections.
+	 */
 	if (k->failures >= s->n_addrs + was_up)
 		s->stale = !s->numeric;
 }
 
-/* ---- who ---- */
+/* ---- identity ---- */
 
 /*
- * Two configured names may lead to one Sentinel, whose vote would count twice; and the connections
- * to one name may lead to two Sentinels: events of one prove nothing about the other. SENTINEL MYID
- * tells, since Redis 6.2. Returns why a connection is refused; NULL: it isn't.
+ * Checks the reply to SENTINEL MYID (Redis 6.2). Two entries must not reach one Sentinel, whose
+ * vote would count twice. One entry's connections must not reach two, because the events of one
+ * prove nothing about the other. Returns why the connection is refused, or NULL.
  */
 static const char *
 refusal(const struct rkeep *k, const struct redisReply *reply, enum conn_error *code)
@@ -134,7 +139,7 @@ refusal(const struct rkeep *k, const struct redisReply *reply, enum conn_error *
 		return "the connections to this entry reach different Sentinels";
 	set->owner->identity(s->index, id);
 	for (int i = 0; i < set->n_servers; i++) {
-		/* In two lists it may have two names. */
+		/* A Sentinel may have different names in the old and the next list. */
 		if (i == s->index || (set->server[i]->lists & s->lists) == 0 ||
 		    strcmp(set->server[i]->id, id) != 0)
 			continue;

@@ -22,15 +22,15 @@
 enum {
 	QUERIES = 2,        /* connections for questions: one, and the spare */
 	POLLS_OUT_MAX = 12, /* questions without an answer about one instance on one connection */
-	HINT_GAP_MS = 2,    /* between two questions that hints have caused */
-	LAG_MIN_MS = 250,   /* or 1.5 polls, if longer: a later answer opens the spare */
-	CALM_MS = 5000,     /* no answer late for so long: the spare is closed */
-	COMMAND_MIN_MS = 2000,  /* or two leases, if longer: a later answer ends the connection */
+	HINT_GAP_MS = 2,    /* minimum interval between polls triggered by events */
+	LAG_MIN_MS = 250,   /* or 1.5 polls if longer: a slower reply opens the spare connection */
+	CALM_MS = 5000,     /* the spare is closed after this long without a slow reply */
+	COMMAND_MIN_MS = 2000,  /* or two leases if longer: a slower reply closes the connection */
 	PING_MS = 1000,         /* probe of the connection for events */
 	KNOWN_FIRST_MS = 10000, /* a Sentinel finds the others in the seconds after its start */
 	KNOWN_EVERY_MS = 60000,
 	SAY_MS = 600000,         /* between two warnings of one kind */
-	SAY_DOWN_MS = 10000,     /* that it doesn't answer: at first, then ever more seldom */
+	SAY_DOWN_MS = 10000,     /* initial interval of warnings that it does not answer */
 	RESOLVE_AGAIN_MS = 2000, /* between two look-ups */
 	ID_MAX = 41,
 };
@@ -59,7 +59,7 @@ struct query {
 	struct server *server;
 	int n;
 	struct rkeep keep;
-	bool old;     /* from before the last reload, which may have brought another user */
+	bool old;     /* opened before the last reload, which may have changed the user */
 	bool starved; /* instances had to wait for room */
 	int next;     /* instance to begin with */
 	/* The answer to SENTINEL MASTER, until that for the address comes. */
@@ -105,7 +105,7 @@ struct server {
 	struct name_check name;
 
 	struct query query[QUERIES];
-	int current; /* the connection that the views come by: up if any is */
+	int current; /* the connection that views come from; it is up if any is */
 	struct ev_timer soon, lag;
 	svip_ms hinted, lagged;
 	svip_ms replied, rtt_ms;
@@ -114,7 +114,7 @@ struct server {
 	struct rkeep sub;
 	bool listening;
 	svip_ms pinged;
-	svip_ms named; /* when it last named this node anew */
+	svip_ms named; /* when it last began to name this node at a new epoch */
 
 	svip_ms ifcache_next;
 	int known_turn;     /* instance to ask about next */
@@ -148,7 +148,7 @@ struct sentinels {
 /* sentinel_conn.c */
 uint64_t sentinel_tag(const struct sentinels *, int instance);
 int sentinel_of_tag(const struct sentinels *, uint64_t tag); /* -1: gone */
-/* For a rkeep whose ctx is the server: where to connect; it has come up; it has gone down. */
+/* Helpers for an rkeep whose ctx is the server: choose its address, handle "up", handle "down". */
 bool sentinel_where(struct rkeep *, struct rconn_conf *);
 void sentinel_greet(struct rkeep *);
 void sentinel_where_failed(struct rkeep *, bool was_up);

@@ -5,14 +5,17 @@
 
 #include <string.h>
 
-/* The configured Sentinels that this one is, a bit each: one may have a name in each of two lists.
- * By its id, as it may announce an address or port that svipd doesn't use; and by these, as the id
- * of one that doesn't answer isn't known. */
+/*
+ * Returns a bit mask of the configured entries that match this Sentinel; it may be in two lists. It
+ * matches by id, because the Sentinel may announce an address that svipd does not use. It also
+ * matches by address, because the id of an entry that does not answer is unknown.
+ */
 static unsigned
 configured(const struct sentinels *set, const struct sentinel_other *other)
 {
 	const struct svip_host *host = &other->host;
-	struct svip_addr addr = { .family = 0 }; /* a name leaves it so, and is at no address */
+	/* Stays empty for a name, and then matches no address. */
+	struct svip_addr addr = { .family = 0 };
 	unsigned which = 0;
 
 	(void)svip_host_addr(host, &addr);
@@ -36,13 +39,16 @@ note(struct odd *odd, const struct svip_host *host)
 	odd->n++;
 }
 
-/* Compares these n with the configuration. False: that can't be done. */
+/*
+ * Compares the n Sentinels that s knows with the configuration. Returns false if names prevent
+ * that.
+ */
 static bool
 compare(const struct server *s, const struct sentinel_other *list, int n, struct odd *unknown,
     struct odd *missing)
 {
 	const struct sentinels *set = s->set;
-	unsigned known = 1u << s->index; /* it doesn't tell of itself */
+	unsigned known = 1u << s->index; /* its list omits itself */
 	struct svip_addr addr;
 
 	for (int i = 0; i < n; i++) {
@@ -87,8 +93,7 @@ on_known(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	if (instance == -1 || sentinel_reply_sentinels(reply, list, &n) != REPLY_FINE ||
 	    !compare(s, list, n, &unknown, &missing))
 		return;
-	/* What was found for one instance stays until that one is compared again, or another has a
-	 * fault. */
+	/* Keep an instance's findings until it is compared again, or another one has findings. */
 	if (unknown.n + missing.n == 0 && s->known_tag != tag &&
 	    sentinel_of_tag(s->set, s->known_tag) != -1)
 		return;

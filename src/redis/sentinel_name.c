@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A name with several addresses: asks at each of them which Sentinel is there. One Sentinel may
- * have two (IPv4 and IPv6); a name that leads to several Sentinels is refused, for each node would
- * listen to another one.
+ * Checks that all addresses of a DNS name reach the same Sentinel, as its IPv4 and IPv6 addresses
+ * may. A name that reaches several is refused, because each node could use a different one.
  */
 #include "sentinel_in.h"
 
@@ -48,7 +47,7 @@ answered(struct server *s, const char *id)
 		return;
 	}
 	before = &s->addr[n->first];
-	/* Redis before 6.2 doesn't say who it is: then one address of each family is fine. */
+	/* Redis before 6.2 has no id, so accept one address of each family. */
 	if (strcmp(n->id, id) == 0 && (*id != '\0' || at->family != before->family))
 		return;
 	snprintf(n->found, sizeof(n->found), "resolves to several %s: list %.39s and %.39s instead",

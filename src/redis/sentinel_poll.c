@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Questions to one Sentinel and their answers. Makes one view of two answers; must not judge it.
+ * Polls one Sentinel, and combines each pair of replies into a view. Must not interpret the view.
  *
- * Two things keep the views in the order in which the Sentinel has answered. On one connection
- * answers come in the order of the questions. An answer on the other connection counts only if it
- * was asked for after the last view was heard.
+ * Views stay in the order in which the Sentinel replied. On one connection, replies come in the
+ * order of the queries. A reply on the other connection counts only if its query was sent after the
+ * last view arrived.
  */
 #include "sentinel_in.h"
 
@@ -26,8 +26,10 @@ query_of(const struct rkeep *k)
 
 /* ---- answers ---- */
 
-/* A Sentinel that leads a failover may name two masters. True: the pair of answers before was the
- * same; *asked becomes the time of its question. */
+/*
+ * Records a pair of replies that name two masters, as a failover's leader may. Returns true if the
+ * previous pair was the same. Sets *asked to the time of the previous pair's query.
+ */
 static bool
 same_disagreement(struct disagreement *odd, const struct sentinel_master *m,
     const struct svip_host *addr, svip_ms *asked)
@@ -51,8 +53,7 @@ tell_fault(struct query *q, int instance, enum reply_fault fault, const char *te
 	s->track[instance].calm = false;
 	s->set->owner->fault(s->index, instance, fault, text);
 	if (fault == REPLY_WRONG_TYPE || fault == REPLY_MISSING_FIELD)
-		/* Not the answer to this question: the next ones may be out of step, and dated
-		 * wrongly. */
+		/* This is not the reply to this query, so later ones may be misattributed. */
 		rkeep_fail(&q->keep, RCONN_PROTOCOL, text, false);
 	else if (fault == REPLY_NO_AUTH || (fault == REPLY_NO_PERMISSION && q->old))
 		rkeep_fail(&q->keep, RCONN_AUTH_REFUSED, text, fault == REPLY_NO_AUTH);
@@ -61,11 +62,11 @@ tell_fault(struct query *q, int instance, enum reply_fault fault, const char *te
 }
 
 /*
- * Notes since when the Sentinel's process has been running, or a later time, but never an earlier
- * one. role-reported-time counts from the process' start, but begins anew at each switch. So the
- * earliest start that was told on this connection counts, as one connection leads to one process.
- * After a reconnect a Sentinel that has switched lately looks younger than it is. An eighth of the
- * time is taken off, as the Sentinel's clock may run a tenth too fast.
+ * Updates the estimate of when the Sentinel's process started, which may be too late but never too
+ * early. role-reported-time counts from that start, but is reset by each switch. One connection
+ * reaches one process, so the earliest estimate on it is kept. After a reconnect, a Sentinel that
+ * switched recently looks younger than it is. The time is reduced by an eighth, because the
+ * Sentinel's clock may run a tenth fast.
  */
 static void
 note_age(struct query *q)
@@ -73,7 +74,7 @@ note_age(struct query *q)
 	q->alive = min_ms(q->alive, clock_ms() - q->half.role_ms + q->half.role_ms / 8);
 }
 
-/* When the question that has waited longest was asked; SVIP_NEVER: none waits. */
+/* Returns when the oldest unanswered query was queued, or SVIP_NEVER. */
 static svip_ms
 oldest(const struct server *s)
 {
@@ -99,12 +100,11 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	s->said_up = true;
 	s->rtt_ms = now - q->half_asked;
 	/*
-	 * If the answers name two masters, the Sentinel leads a failover, or it has switched
-	 * between them, and the address belongs to a later epoch than the one told. So ask again.
-	 * If the next pair says the same, its epoch was told after the first pair's address, and
-	 * they belong together. The view is dated by the first pair's question: there may have
-	 * been a SENTINEL RESET between the pairs and a switch within the second one, and the
-	 * answers would be the same.
+	 * If the replies name two masters, either the Sentinel leads a failover, or it switched
+	 * between them and the address belongs to a later epoch. So ask again. If the next pair is
+	 * the same, its epoch was read after the first pair's address, and they belong together.
+	 * The view gets the time of the first pair's query, because a SENTINEL RESET between the
+	 * pairs and a switch within the second would give the same replies.
 	 */
 	if (!agree && !same_disagreement(&tr->odd[q->n], m, addr, &asked)) {
 		tr->wanted |= 1u << q->n;
@@ -125,11 +125,12 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	v.down = agree && (m->s_down || m->o_down);
 	v.failing = agree && m->failing;
 	v.alive = q->alive;
-	/* A failover has steps without an event: who takes at the promotion keeps asking. */
+	/* Some steps of a failover have no event, so keep polling unless all is stable. */
 	tr->calm = agree && !v.me && !v.down && !v.failing;
 	tr->mine = v.me ? v.epoch : 0;
 	s->set->owner->view(s->index, instance, &v, addr);
-	if (tr->mine != 0 && tr->mine != before) { /* are there older events on their way? */
+	/* Check that no older event is still on its way. */
+	if (tr->mine != 0 && tr->mine != before) {
 		s->named = clock_ms();
 		sentinel_ping(s, s->named);
 	}
@@ -163,7 +164,7 @@ on_addr(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	if (instance == -1 || reply == NULL)
 		return;
 	q->server->replied = clock_ms();
-	if (!q->keep.up) /* the first answer has ended the connection */
+	if (!q->keep.up) /* handling an earlier reply has closed the connection */
 		return;
 	fault = sentinel_reply_addr(reply, &addr);
 	if (q->half_fault != REPLY_FINE)
@@ -210,8 +211,7 @@ ask(struct query *q, int instance)
 	return true;
 }
 
-/* Asks about all instances that are wanted, in one write, in turn where there is no room for
- * all. */
+/* Polls all wanted instances in one write. If the queue fills up, the next call continues there. */
 static void
 pump(struct query *q)
 {
@@ -264,7 +264,7 @@ sentinel_poll_hint(struct server *s, int instance)
 	}
 }
 
-/* Its last view was calm, and its events come: they tell at once when this changes. */
+/* Returns true if the last view was stable, and the Sentinel's events would report any change. */
 static bool
 is_sure(const struct server *s, int instance)
 {
@@ -326,8 +326,10 @@ close_spare(struct server *s, svip_ms now)
 		rkeep_stop(&spare->keep);
 }
 
-/* Every other tick is enough where it is sure. With fewer than four polls a lease each one is
- * needed. */
+/*
+ * Returns true if this tick may skip the poll. A stable instance is polled every other tick, unless
+ * there are fewer than four polls per lease.
+ */
 static bool
 may_skip(const struct server *s, int instance)
 {
@@ -351,7 +353,7 @@ tick(struct server *s, svip_ms now)
 		sentinel_members_tick(s, &s->query[s->current].keep, now);
 }
 
-/* All are asked at once: to wake up costs more than to ask. */
+/* Polls all Sentinels together, because a wake-up costs more than a query. */
 static void
 on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
@@ -395,7 +397,7 @@ on_down(struct rkeep *k, bool was_up, enum rconn_why why, const char *text)
 
 	sentinel_where_failed(k, was_up);
 	q->starved = false;
-	if (other->keep.on) { /* that one goes on; another spare is opened when answers are late */
+	if (other->keep.on) { /* the other connection takes over */
 		s->current = other->n;
 		rkeep_stop(k);
 	} else if (log_allowed(&s->log_limit, SAY_DOWN_MS)) {

@@ -8,8 +8,11 @@
 
 #include <string.h>
 
-/* The first six are evidence: every way in which a Sentinel changes its master or no longer takes
- * it for down. The next tell of failovers under way. The others are worth a question at once. */
+/*
+ * The first six events cover every way in which a Sentinel changes its master or stops seeing it
+ * down, which the core needs as evidence. The next seven report failovers. The last two only
+ * trigger a poll.
+ */
 static const char *const channels[] = { "+switch-master", "+promoted-slave", "-sdown",
 	"+reset-master", "+monitor", "-monitor", "+try-failover", "+elected-leader",
 	"+selected-slave", "-failover-abort-not-elected", "-failover-abort-no-good-slave",
@@ -35,7 +38,7 @@ on_subscribed(void *ctx, uint64_t channel, const struct redisReply *reply, svip_
 	rkeep_proved(&s->sub);
 	s->listening = true;
 	s->set->owner->listening(s->index);
-	for (int i = 0; i < s->set->instances_end; i++) /* what happened before it listened */
+	for (int i = 0; i < s->set->instances_end; i++) /* poll for what happened before */
 		sentinel_poll_hint(s, i);
 }
 
@@ -75,8 +78,7 @@ on_down(struct rkeep *k, bool was_up, enum rconn_why why, const char *text)
 
 	sentinel_where_failed(k, was_up);
 	s->listening = false;
-	/* If it answers no questions either, that has been logged already. This is for one that
-	 * answers, but can't be listened to. */
+	/* Log only if the Sentinel answers polls; otherwise its failure is logged already. */
 	if (s->said_up)
 		log_seldom(&s->news_limit, SAY_MS, "sentinel %s: no events: %s: %s", s->text,
 		    rconn_why_word(why), text);
@@ -93,7 +95,7 @@ sentinel_pubsub_init(struct server *s)
 	rkeep_start(&s->sub);
 }
 
-/* ---- PINGs: an answer proves that all earlier events have been told ---- */
+/* ---- PINGs: a reply proves that all earlier events have arrived ---- */
 
 static void
 on_pong(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
