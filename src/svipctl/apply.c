@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Has a file applied, waits for the end, and prints a table. Ending this program ends nothing: the
- * nodes finish what they have begun. */
+/*
+ * Has a file applied, waits for the end, and prints a table. Interrupting svipctl does not stop the
+ * nodes.
+ */
 #include "commands.h"
 
 #include <err.h>
@@ -17,8 +19,10 @@
 #include "util/charset.h"
 #include "wire/conf_header.h"
 
-/* Copies the file into memory, so that svipd waits for no disk; of one that is too large, just
- * enough for svipd to notice. versioned: it has a version's line. */
+/*
+ * Copies the file into a memfd, so that svipd waits for no disk, and returns that. An oversized
+ * file is cut just above the limit. Sets *versioned if it has a serial header.
+ */
 static int
 copy(const char *file, bool *versioned)
 {
@@ -28,8 +32,10 @@ copy(const char *file, bool *versioned)
 	int to = from != NULL && ferror(from) == 0 ? memfd_create("svipd.conf", MFD_CLOEXEC) : -1;
 	struct conf_header v;
 
-	/* Where CR alone ends the lines, it becomes LF. For svipd puts a line in front that ends
-	 * with LF, and would then take all the others for a single one. */
+	/*
+	 * Convert CR-only line endings. svipd prepends a line that ends with LF, and would then
+	 * read the rest as a single line.
+	 */
 	if (strchr(text, '\n') == NULL)
 		n = charset_text(text, n);
 	/* svipd 0.1.0 reads from the descriptor's position. */
@@ -49,9 +55,11 @@ colour_of(const char *verdict)
 	                                                                           : OUT_BAD;
 }
 
-/* Shows a node's "FILE:LINE: text" with the line of the file that was given here: `shift` less
- * than the node says. An included file keeps its name and line. file: of the node that was asked;
- * others may have it in another folder. */
+/*
+ * Prints a node's "FILE:LINE: text" messages with the line numbers of the user's file, which are
+ * `shift` lower. An included file keeps its name and line. `file` is the local node's path; other
+ * nodes may use another directory.
+ */
 static void
 show_report(const char *file, const char *node, const char *line, int shift)
 {
@@ -73,7 +81,7 @@ show_report(const char *file, const char *node, const char *line, int shift)
 	}
 }
 
-/* All nodes have the same to say: once is enough. */
+/* Returns true if there are several nodes, and all have the same report. */
 static bool
 all_say(const json_t *all)
 {

@@ -46,7 +46,7 @@ check_saved_ruleset(void)
 	return found;
 }
 
-/* The daemon waits for no disk, so this is looked at here, and added to its last answer. */
+/* Adds the check for a saved ruleset to the last reply. The daemon must not wait for a disk. */
 static void
 add_saved(json_t *answer)
 {

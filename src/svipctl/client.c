@@ -17,9 +17,9 @@
 
 static char why_none[256]; /* why there is no answer */
 static bool denied;
-static struct ucred svipd; /* who has answered */
+static struct ucred svipd; /* the credentials of the process that answered */
 
-/* What an error means here; 0: the other end has closed. */
+/* Records an explanation of this errno for client_no(). 0 means that the other end has closed. */
 static void
 explain(const struct client *c, int error)
 {
@@ -69,7 +69,7 @@ client_no(const json_t *answer)
 	return answer != NULL ? field_text(answer, "message", "no") : why_none;
 }
 
-/* From now on no call waits longer; 0: for ever. */
+/* Sets the socket's send and receive timeouts; 0 means none. */
 static bool
 set_limit(int fd, int limit_s)
 {
@@ -79,7 +79,7 @@ set_limit(int fd, int limit_s)
 	       setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) == 0;
 }
 
-/* file: goes along; 0: none. */
+/* Sends the line, with the descriptor `file` unless that is 0. Returns false on failure. */
 static bool
 sent(int fd, const char *line, int file)
 {
@@ -192,7 +192,10 @@ client_line(const char *name, int n, char *const *arg)
 
 /* ---- what takes longer than an answer ---- */
 
-/* Enough for all but a change on all nodes: that may take svipd 300 s, and goes on alone. */
+/*
+ * This is enough except for a change on all nodes, which may take 300 s and continues without
+ * svipctl.
+ */
 enum { LIMIT_MS = 90000, PAUSE_MS = 50 };
 
 json_t *

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A question to the daemon's control socket, and its answer, with a time limit. Knows no
- * command. */
+/*
+ * Sends a request to the daemon's control socket and reads the reply, with a timeout.
+ */
 #ifndef SVIPCTL_CLIENT_H
 #define SVIPCTL_CLIENT_H
 
@@ -11,27 +12,31 @@
 /* Bytes of a request, with the NUL; how long to wait for an answer. */
 enum { CLIENT_LINE_MAX = 4096, CLIENT_LIMIT_S = 5 };
 
-/* A request: the words parted by blanks. Good until the next one. Wrong usage ends the program. */
+/*
+ * Joins a command and its arguments into a request, valid until the next call. Exits on a bad
+ * argument.
+ */
 const char *client_line(const char *name, int n, char *const *arg);
 
 /*
- * Sends line and returns the answer, to be given to json_decref(). Waits limit_s seconds for it.
- * file: a descriptor that goes along; 0: none. NULL: there is no answer.
+ * Sends a request, with the descriptor `file` unless that is 0, and waits up to limit_s seconds.
+ * Returns the reply, to be freed with json_decref(), or NULL if there is none.
  */
 json_t *client_ask(const char *path, const char *line, int file, int limit_s);
 
-/* What to print when svipd refuses: its own message. With NULL: why the last question got no
- * answer, and from which socket. */
+/* Returns a refusal's message or, for NULL, why the last request got no reply. */
 const char *client_no(const json_t *answer);
 
-/* Root gives up its rights for those of svipd's user, who has answered. To be called before a file
- * in that user's folder is opened: the user could have put a link there. */
+/*
+ * Switches from root to the user of the svipd that answered. Call it before opening a file in that
+ * user's directory, where the user could have put a link.
+ */
 void client_step_down(void);
 
-/* The last question got no answer because this user may not open the socket. */
+/* Returns true if the last request failed because this user may not open the socket. */
 bool client_denied(void);
 
-/* For --json: as it came. */
+/* Prints a reply as one line of JSON. */
 void client_print(const json_t *answer);
 
 /* A question that is answered by more than one line. */
@@ -58,8 +63,11 @@ struct wait {
 	void (*each)(json_t *answer); /* may add to it; NULL: only the last one counts */
 };
 
-/* The last answer, to be given to json_decref(); "running" is still true if it took too long. NULL:
- * there is none. Prints why, and svipd's message if it refuses without details. */
+/*
+ * Starts the work and polls until it ends. Returns the last reply, to be freed with json_decref();
+ * "running" is still true after a timeout. Returns NULL if there is no reply. It prints that error,
+ * and also a refusal that has no details.
+ */
 json_t *wait_for_end(const char *socket, const struct wait *);
 
 #endif

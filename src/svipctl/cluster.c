@@ -13,7 +13,9 @@
 
 enum { SAME_US = 1000000 };
 
-/* Whether another node has told of this. Every node hears what a Sentinel tells: once is enough. */
+/*
+ * Returns true if another node has already reported this Sentinel event, which all nodes receive.
+ */
 static bool
 told(const json_t *all, const json_t *entry)
 {
@@ -79,7 +81,7 @@ cluster(const struct given *g, const char *question, show_answer *show)
 			merge(all, "steps", said, node);
 		} else {
 			fputs(i > 0 ? "\n" : "", stdout);
-			/* The other answers begin with the node, unless it has problems. */
+			/* Other replies start with the node's name, unless it has problems. */
 			if (show == show_why ||
 			    json_array_size(json_object_get(said, "causes")) > 0)
 				printf("%s:\n", node);

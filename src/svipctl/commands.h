@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Commands that are more than a question and its answer. */
+/* The commands that need more than one request and its reply. */
 #ifndef SVIPCTL_COMMANDS_H
 #define SVIPCTL_COMMANDS_H
 
@@ -27,48 +27,60 @@ enum { DONE, FAILED, USAGE };
 
 typedef int command(const struct given *);
 
-/* `--cluster status|why|history`: what every node answers to that, by way of the local svipd. show:
- * for one node's answer; a history is merged from all. FAILED: not every node has answered. */
+/*
+ * Shows every node's reply to `--cluster status|why|history`, through the local svipd. `show`
+ * formats one reply; histories are merged. Returns FAILED unless every node has answered.
+ */
 int cluster(const struct given *, const char *question, show_answer *show);
 
-/* Has the daemon test itself, waits for that, and shows it. 0 ok, 1 degraded, 2 missing, 3 it can't
- * be told. */
+/* Runs and shows the daemon's self-test. Returns 0 for ok, 1 degraded, 2 missing, 3 unknown. */
 command check;
 
 /* This node's health in one line, as monitoring plugins have it. */
 enum health { HEALTH_OK, HEALTH_WARNING, HEALTH_CRITICAL, HEALTH_UNKNOWN };
 command health;
 
-/* Writes that line, with its numbers behind a bar, and below it every problem. answer: to
- * status. */
+/*
+ * Writes that line for a reply to status, with performance data and then every problem. Returns the
+ * verdict.
+ */
 enum health health_write(const struct out *, const json_t *answer);
 
-/* The boot-time nftables file, if it was saved with svipd's tables; else NULL. Then `check` and
- * `health` print its name and these texts. */
+/*
+ * Returns the boot-time nftables file if it contains svipd's tables, or NULL. `check` and `health`
+ * print that name with the texts below.
+ */
 const char *check_saved_ruleset(void);
 #define SAVED_RULESET_TEXT                                                                         \
 	" contains svipd's tables: after a boot they block the virtual addresses until svipd runs, and an older kernel refuses the whole file"
 #define SAVED_RULESET_NEXT "save it without them: svipd(8), \"Saving the firewall ruleset\""
 
-/* Status and the last of the history on the whole terminal, until "q" or a signal. USAGE: there is
- * no terminal. */
+/*
+ * Shows status and recent history full-screen until "q" or a signal. Returns USAGE without a
+ * terminal.
+ */
 command watch;
 
-/* What takes svipd some steps: each is shown. */
+/* Commands that run in steps, and print each one. */
 command handover, key_rotate;
 
 void steps_show(struct json_t *answer); /* those that have not been shown since steps_reset() */
 void steps_reset(void);
 int steps_status(const struct json_t *last_answer); /* the exit status */
 
-/* Waits until this host could be taken down. FAILED: it could not, within the time given. */
+/* Waits until this host could be taken down. Returns FAILED if the time runs out. */
 command wait_ready;
 
-/* Compares with a node, or all others. 0 same, 1 differs, 2 not known. */
+/*
+ * Compares the configuration with one peer's or all. Returns 0 if same, 1 if different, 2 if
+ * unknown.
+ */
 command config_diff;
 
-/* One file for all nodes, and what each says to it. A rollback takes what the last change has
- * replaced on this host. */
+/*
+ * Apply a file to all nodes, and print each node's verdict. A rollback applies the file that the
+ * last change replaced on this host.
+ */
 command config_apply, config_rollback;
 
 /*
@@ -78,8 +90,10 @@ command config_apply, config_rollback;
  */
 command config_generate;
 
-/* 64 hexadecimal digits and an LF into a new file (mode 0600), or to stdout. A file that is there
- * is never touched. */
+/*
+ * Writes a new key, as 64 hexadecimal digits, to a new file (mode 0600) or stdout. Never
+ * overwrites.
+ */
 command keygen;
 
 #endif

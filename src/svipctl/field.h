@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Fields of the daemon's answers, read so that a missing or odd one is "not known" and never a
- * crash. */
+/*
+ * Reads fields of the daemon's replies. A missing field, or one of the wrong type, gives a default.
+ */
 #ifndef SVIPCTL_FIELD_H
 #define SVIPCTL_FIELD_H
 
@@ -17,7 +18,7 @@ bool field_is(const json_t *object, const char *key, const char *word);
 /* The first text of an array. */
 const char *field_first(const json_t *object, const char *key, const char *otherwise);
 
-/* The texts below are as util/text.h has them: good until some more have been asked for. */
+/* The strings below come from text_of(), so they are valid only briefly (util/text.h). */
 
 /* A number of milliseconds as a duration; "-" when it is missing or null. */
 const char *field_age(const json_t *object, const char *key);

@@ -16,7 +16,7 @@
 /* "handover" applies to this node only; svipd forwards "handover-any" if necessary. */
 static const char here[] = "handover", anywhere[] = "handover-any";
 
-/* The address of --to. */
+/* Resolves the argument of --to to a numeric address. Exits if it cannot. */
 static const char *
 target(const char *host)
 {

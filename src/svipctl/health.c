@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A verdict out of the answer to status. The judging is problem.c's; must not have an opinion of
- * its own. */
+/*
+ * `svipctl health`: formats the worst problem from problem.c as a monitoring plugin's verdict.
+ */
 #include "commands.h"
 
 #include <stdio.h>
@@ -12,7 +13,7 @@
 
 static const char *const words[] = { "OK", "WARNING", "CRITICAL", "UNKNOWN" };
 
-/* In a monitoring plugin's output a bar begins the numbers, so the text must have none. */
+/* Writes text with '|' replaced, because in a plugin's output that starts the performance data. */
 static void
 put_text(FILE *to, const char *text)
 {
@@ -61,7 +62,9 @@ health_write(const struct out *o, const json_t *answer)
 	return verdict;
 }
 
-/* The daemon never waits for a disk, so this cause is added here. */
+/*
+ * Adds the cause saved-ruleset. svipctl checks for it, because the daemon must not wait for a disk.
+ */
 static void
 add_saved_ruleset(json_t *answer)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Makes a key. Must never leave half of one, nor replace one that is in use. */
+/* Generates a key. Must never leave a partial file, or replace an existing one. */
 #include "commands.h"
 
 #include <err.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Looks a MAC address up. Must not be asked without need: the list of vendors has 4 MB. */
+/* Looks up a MAC address. Call it only when needed, because the list of vendors has 4 MB. */
 #include "show.h"
 
 #include <dirent.h>
@@ -15,7 +15,7 @@
 #define VENDORS "/usr/lib/udev/hwdb.d/20-OUI.hwdb"
 #define NET "/sys/class/net"
 
-/* False: that is no MAC address. */
+/* Parses a MAC address. Returns false if it is invalid. */
 static bool
 read_mac(const char *text, uint8_t mac[6])
 {
@@ -53,7 +53,7 @@ mac_lookup_vendor(FILE *hwdb, const char *mac, char out[WHOSE_MAX])
 	return out;
 }
 
-/* The number of the bridge's port where this address was seen last; 0: none, or no bridge. */
+/* Returns the number of the bridge port on which this MAC was last seen, or 0. */
 static unsigned
 port_number(const char *bridge, const char *mac)
 {

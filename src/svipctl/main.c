@@ -32,7 +32,7 @@ static struct given given = { .socket = SOCKET_PATH };
 struct entry {
 	struct ctl_usage usage; /* its name is one word, or two */
 	show_answer *show;      /* for the daemon's answer; NULL: run does all */
-	command *run;           /* for what is more than a question and its answer */
+	command *run;           /* for commands that need more than one request */
 	const char *more;       /* further sentences for COMMAND --help; NULL: none */
 };
 
@@ -63,7 +63,7 @@ refused(const json_t *answer)
 	return strcmp(error, "bad-request") == 0 ? USAGE : FAILED;
 }
 
-/* Looks at an answer. Returns the exit status: DONE for a yes that can be shown. */
+/* Checks a reply's schema, and prints its error, if any. Returns the exit status. */
 static int
 judge(const json_t *answer)
 {
@@ -95,13 +95,14 @@ events(const struct given *g)
 	errx(FAILED, "%s", client_no(NULL));
 }
 
-/* Never returns 1: Sentinel would repeat the hint for hours, but an old one is worth nothing.
- * A name that is unknown here is no error, as Sentinel tells of all its masters. */
+/*
+ * client-reconfig: makes svipd poll the Sentinels. It never returns 1, because Sentinel would then
+ * retry for hours. An unknown name is no error, because Sentinel calls it for all its masters.
+ */
 static int
 hint(const struct given *g)
 {
-	/* svipd needs the name alone. Sentinel also tells host names, and a long one would be
-	 * refused. */
+	/* Send only the name. svipd needs no more, and would refuse a long host name. */
 	static char none[] = "-";
 	char *const arg[] = { g->arg[0], none, none, none, none, none, none };
 	const char *line = client_line("client-reconfig", 7, arg);
@@ -191,8 +192,10 @@ print_command_help(const struct entry *c)
 	printf("\nSee svipctl(8).\n");
 }
 
-/* The help of the command that these words begin with, or of all that begin with the first word, as
- * with "config". Otherwise the list of commands. */
+/*
+ * Prints the help of the command that these words name, or of all commands that start with the
+ * first word, such as "config". Otherwise it prints the list of commands.
+ */
 static int
 help(int n, char **word)
 {
@@ -226,7 +229,10 @@ usage(void)
 	return USAGE;
 }
 
-/* Monitoring takes exit status 2 for CRITICAL, and reads only standard output. */
+/*
+ * Returns the exit status for a usage error. For `health` that is UNKNOWN, printed on stdout,
+ * because monitoring would take 2 for CRITICAL.
+ */
 static int
 usage_status(const struct entry *c)
 {
@@ -236,7 +242,10 @@ usage_status(const struct entry *c)
 	return HEALTH_UNKNOWN;
 }
 
-/* After an unknown option, whose argument may precede the command. NULL: there is none. */
+/*
+ * Returns the first word that names a command, or NULL. An unknown option's argument may precede
+ * it.
+ */
 static const struct entry *
 first_command(int n, char **word)
 {
@@ -292,7 +301,7 @@ run(const struct entry *c, int n, char **arg)
 {
 	given.n = n;
 	given.arg = arg;
-	/* A wrong word is wrong with or without a daemon. */
+	/* Check the arguments here, so that usage errors do not depend on a running daemon. */
 	if (n < c->usage.args_min || n > c->usage.args_max ||
 	    (strchr(c->usage.arguments, '|') != NULL &&
 	        !ctl_request_choice(c->usage.arguments, arg[0])) ||
@@ -312,8 +321,7 @@ run(const struct entry *c, int n, char **arg)
 	return c->show != NULL ? ask(c) : c->run(&given);
 }
 
-/* For "config" alone, or with an unknown second word: prints those that there are. False: no
- * command begins so. */
+/* Prints the subcommands of a first word such as "config". Returns false if it has none. */
 static bool
 say_second_words(const char *first)
 {
@@ -393,7 +401,7 @@ start(int argc, char **argv)
 	int o;
 
 	setlocale(LC_ALL, "");
-	/* Sentinel runs a file, and can't add a command: a link with the command's name will do. */
+	/* Sentinel cannot pass a command to its script, so accept a link with that name. */
 	if (strcmp(program_invocation_short_name, "client-reconfig") == 0) {
 		argv[0] = program_invocation_short_name;
 		program_invocation_short_name = name;
@@ -401,7 +409,7 @@ start(int argc, char **argv)
 	}
 	while ((o = getopt_long(argc, argv, "s:jvVh", options, NULL)) != -1) {
 		switch (o) {
-		case 0: /* it is noted already */
+		case 0: /* getopt_long() has set the flag */
 			break;
 		case 'j':
 			given.json = true;

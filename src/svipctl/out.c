@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Lays text out on a terminal. Must not know what it says. */
+/* Lays out text for a terminal, without interpreting it. */
 #include "out.h"
 
 #include <err.h>
@@ -31,7 +31,7 @@ out_stdout(void)
 	return &o;
 }
 
-/* Columns of a text whose letters are one column wide each. */
+/* Returns the number of UTF-8 characters, each taken as one column. */
 static int
 width(const char *text)
 {
@@ -42,7 +42,7 @@ width(const char *text)
 	return n;
 }
 
-/* Bytes of the first `columns` columns. */
+/* Returns the length in bytes of the first `columns` characters. */
 static int
 bytes_of(const char *text, int columns)
 {

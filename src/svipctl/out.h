@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Plain text for people: at most 80 columns, wrapped lines, tables, colour and symbols where they
- * are welcome. */
+/*
+ * Terminal output: lines wrapped at 80 columns, tables, and colour and symbols where supported.
+ */
 #ifndef SVIPCTL_OUT_H
 #define SVIPCTL_OUT_H
 
@@ -21,7 +22,10 @@ struct out {
 	bool symbols; /* the locale is UTF-8 */
 };
 
-/* Colour on a terminal without NO_COLOR (https://no-color.org), symbols in a UTF-8 locale. */
+/*
+ * Returns the output for stdout. It has colour on a terminal without NO_COLOR
+ * (https://no-color.org), and symbols in a UTF-8 locale.
+ */
 const struct out *out_stdout(void);
 
 /*
@@ -30,7 +34,7 @@ const struct out *out_stdout(void);
  */
 void out_wrap(const struct out *, enum out_colour, const char *first, const char *text);
 
-/* What to do, likely a command to copy: so it isn't wrapped on standard output. */
+/* Prints the next step. It is not wrapped on stdout, because it is often a command to copy. */
 void out_next(const struct out *, const char *text);
 
 /* A table under construction: rows are added, then it is written at once and emptied. */
@@ -50,8 +54,7 @@ struct out_table {
 
 /* heads: n_columns titles, NULL at the end; "#TITLE": aligned right. */
 void out_table_init(struct out_table *, const char *const *heads);
-/* A new row of empty cells. The first row holds the titles. Ends the program when memory runs
- * out. */
+/* Appends and returns an empty row. Exits if out of memory. */
 struct out_row *out_table_row(struct out_table *);
 void out_cell(struct out_row *, int column, enum out_colour, const char *text);
 /* Narrows the widest columns until the table fits, writes it, frees it. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Says what is wrong, each with the next step: the daemon's causes or, as 0.1.0 tells none, what
- * can be found in its answer. Must not cry wolf.
+ * Prints problems, each with its next step. They are the daemon's causes or, for 0.1.0, which has
+ * none, derived from its reply. Must not raise false alarms.
  */
 #include <string.h>
 
@@ -137,7 +137,7 @@ show_causes(const json_t *answer)
 	return p;
 }
 
-/* Who contests the address of this cause's instance, as far as this host can tell. */
+/* Describes the host behind an address conflict, or returns "" for any other cause. */
 static const char *
 contender(const json_t *answer, const json_t *cause)
 {

@@ -40,7 +40,10 @@ timer_expired(int fd)
 	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, 0) != 0;
 }
 
-/* NULL: no answer. A refusal becomes a verdict. */
+/*
+ * Asks for an instance's readiness. Returns NULL if svipd does not answer; an error becomes a
+ * verdict.
+ */
 static json_t *
 verdict(const struct given *g, const char *name, bool first)
 {
@@ -59,7 +62,7 @@ verdict(const struct given *g, const char *name, bool first)
 	return v;
 }
 
-/* Tells a person who waits what for, when that changes. */
+/* Prints what is being waited for, whenever that changes. */
 static void
 show_waiting(const json_t *v)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Lays the daemon's answers out. Must not hide what is wrong, nor judge what the daemon has
- * judged. */
+/*
+ * Formats the daemon's replies. Must not hide a problem, or override the daemon's verdicts.
+ */
 #include "show.h"
 
 #include <err.h>
@@ -28,7 +29,7 @@ show_table(const struct out *o, const struct show_table *kind, const json_t *ans
 	out_table_write(o, &t);
 }
 
-/* "10.0.0.50", or "10.0.0.50 +2" where there are more; a host's prefix says nothing in a table. */
+/* Sets the cell to "10.0.0.50", or "10.0.0.50 +2" if there are more. It omits /32 and /128. */
 static void
 addresses_cell(struct out_row *r, int column, const json_t *in)
 {
@@ -92,7 +93,7 @@ change_text(const json_t *change)
 	    json_array_size(json_object_get(change, "waits_for")) > 1 ? " and others" : "");
 }
 
-/* What begins most answers. */
+/* Prints the problems and the summary line that start most replies. */
 static void
 head(const struct out *o, const json_t *a)
 {
@@ -118,7 +119,7 @@ head(const struct out *o, const json_t *a)
 	fputc('\n', o->file);
 }
 
-/* One thing that is known of an instance. */
+/* Prints one labelled line of an instance's details. */
 #define detail(o, what, ...) out_wrap(o, OUT_PLAIN, text_of("  %-11s", what), text_of(__VA_ARGS__))
 
 static void
@@ -304,8 +305,10 @@ show_sentinels(const struct out *o, const json_t *a)
 	show_table(o, &sentinels, a);
 }
 
-/* One of this instance's causes says the same, and was shown: its field `key` is the instance's
- * field `of`. */
+/*
+ * Returns true if a cause that was shown for this instance has its field `key` equal to the
+ * instance's field `of`.
+ */
 static bool
 is_told(const json_t *causes, const char *key, const json_t *in, const char *of)
 {
@@ -332,7 +335,10 @@ show_why(const struct out *o, const json_t *a)
 		const char *name = field_text(in, "name", "?"), *first = text_of("%s: ", name),
 		           *next = field_text(in, "next", NULL);
 
-		/* A problem above may be shorter, but a cause has the whole sentence. */
+		/*
+		 * Skip the sentence if a cause above has it in full. A problem's text may be
+		 * shorter.
+		 */
 		if (json_object_get(a, "problems") == NULL &&
 		    is_told(causes, "cause", in, "reason"))
 			continue;
@@ -342,7 +348,7 @@ show_why(const struct out *o, const json_t *a)
 		}
 		out_wrap(o, field_state_colour(field_text(in, "state", "")), first,
 		    field_text(in, "why", "?"));
-		/* With a problem, its next step rests on more evidence. */
+		/* If a problem was shown, its next step is better founded than this one. */
 		if (next != NULL && !is_told(causes, "next", in, "next") &&
 		    json_array_size(json_object_get(a, "problems")) == 0)
 			out_next(o, next);
@@ -374,7 +380,7 @@ by_time(const void *a, const void *b)
 	                            : is_step(x) - is_step(y);
 }
 
-/* With the time since the instance's last line, as steps may follow each other quickly. */
+/* Fills the row of a step, with the time since the instance's previous entry. */
 static void
 step_row(struct out_row *r, const json_t *const *all, size_t i)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The "failover:" lines of status. Only formats: svipd judges. */
+/* The "failover:" lines of status. It only formats svipd's verdict. */
 #include "field.h"
 #include "show.h"
 #include "util/text.h"

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Follows what svipd does in steps, and prints each once. Ending this program ends nothing in
- * svipd. */
+/*
+ * Prints each step of a handover or key rotation once. Interrupting svipctl does not stop svipd's
+ * work.
+ */
 #include "commands.h"
 
 #include <err.h>
@@ -12,7 +14,7 @@
 #include "field.h"
 #include "util/text.h"
 
-static size_t shown; /* steps */
+static size_t shown; /* the number of steps printed so far */
 
 void
 steps_reset(void)

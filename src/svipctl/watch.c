@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Draws the same texts as `status` and `history` again and again. Must leave the terminal as it
- * was, and go on when svipd doesn't answer: that is when somebody watches.
+ * `svipctl watch`: redraws `status` and `history` every second. Must restore the terminal, and keep
+ * running when svipd does not answer.
  */
 #include "commands.h"
 
@@ -37,8 +37,10 @@ on_signal(int sig)
 		ended = 1;
 }
 
-/* The answer to a question, laid out; or why there is none. To be freed. *now: svipd's clock, when
- * it has told it. */
+/*
+ * Returns the formatted reply to a command, or the error; the caller frees it. Sets *now to svipd's
+ * time, or to 0 if the reply has none.
+ */
 static char *
 ask(const char *socket, const char *question, show_answer *show, time_t *now)
 {
@@ -62,7 +64,7 @@ ask(const char *socket, const char *question, show_answer *show, time_t *now)
 	return text;
 }
 
-/* NULL has none. */
+/* Counts the lines of a text, which may be NULL. */
 static int
 lines_of(const char *text)
 {
@@ -107,12 +109,12 @@ draw_all(const char *socket, int rows)
 	fputs(home, stdout);
 	printf("\033[7m %-10s svipctl watch%48s \033[0m", clock, "q: quit");
 	fputs(line_end, stdout);
-	/* The sentences only where there is room for all of them. */
+	/* Show the output of `why` only if all of it fits. */
 	n_why = lines_of(why);
 	if (n_now + 1 + n_why + 1 + PAST_LINES > room)
 		n_why = 0;
 	room -= n_why > 0 ? n_why + 1 : 0;
-	/* The past gets what the present leaves, but a few lines at least. */
+	/* The history gets the rows that the status leaves, but at least a third of them. */
 	n_past = lines_of(past);
 	for_past = room - n_now - 1 > room / 3 ? room - n_now - 1 : room / 3;
 	for_past = for_past < n_past ? for_past : n_past;
@@ -126,7 +128,7 @@ draw_all(const char *socket, int rows)
 		fputs(line_end, stdout);
 	draw(why, 0, n_why);
 	fputs(line_end, stdout);
-	/* The titles, and the newest. */
+	/* Draw the history's title line and its newest entries. */
 	draw(past, 0, for_past > 1);
 	draw(past, 1 + n_past - for_past, for_past - 1);
 	fputs(rest, stdout);
@@ -171,7 +173,7 @@ watch(const struct given *g)
 		char c;
 
 		draw_all(g->socket, rows_of_terminal());
-		/* Any key but q draws at once; without a keyboard it ends. */
+		/* Any key but q redraws at once. End of input quits. */
 		if (ppoll(&key, 1, &pause, &others) > 0 &&
 		    (read(STDIN_FILENO, &c, 1) != 1 || c == 'q'))
 			break;
