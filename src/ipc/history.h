@@ -13,20 +13,20 @@ enum { HISTORY_MAX = 512 };
 enum history_step {
 	/* a change of state; all others happen on the way from one state to another */
 	STEP_STATE,
-	STEP_TRIES,    /* a Sentinel wants to fail over, or was told to */
-	STEP_ELECTED,  /* and is the one that may */
-	STEP_ABORTED,  /* and has given it up */
+	STEP_TRIES,    /* a Sentinel tries to fail over, or was asked to */
+	STEP_ELECTED,  /* a Sentinel was elected to lead the failover */
+	STEP_ABORTED,  /* the leader has aborted the failover */
 	STEP_SWITCHED, /* a Sentinel names another master */
 	STEP_WRITES_WAIT,
 	STEP_WRITES_GO_ON,
 	STEP_RELEASED, /* the kernel has confirmed that the addresses are gone */
-	STEP_TAKEN,    /* … that they are there */
+	STEP_TAKEN,    /* the kernel has confirmed that the addresses are present */
 	STEP_ANNOUNCED,
 	/* Under observe: what another program does with the addresses isn't what svipd would do. */
 	STEP_DISAGREES_HERE,
 	STEP_DISAGREES_MISSING,
-	STEP_AGREES,       /* … again */
-	STEP_CLIENTS_LOST, /* they don't get to the address, as far as the nodes can tell */
+	STEP_AGREES,       /* the other program and svipd agree again */
+	STEP_CLIENTS_LOST, /* clients cannot reach the address, according to the nodes' probes */
 	STEP_CLIENTS_BACK,
 	STEP_AUTO_FAILOVER, /* a node has requested a failover */
 	HISTORY_STEPS,      /* how many */
@@ -60,8 +60,9 @@ history_add(struct history *h, const struct history_entry *e)
 	h->entry[++h->number % HISTORY_MAX] = *e;
 }
 
-/* The number of the oldest one that is kept and has at least this number; above h->number: there is
- * none. */
+/*
+ * Returns the number of the oldest stored entry from `number` on; above h->number if there is none.
+ */
 static inline uint64_t
 history_from(const struct history *h, uint64_t number)
 {
@@ -70,7 +71,7 @@ history_from(const struct history *h, uint64_t number)
 	return number > oldest ? number : oldest;
 }
 
-/* One that is kept. */
+/* Returns the entry with this number, which must still be stored. */
 static inline const struct history_entry *
 history_get(const struct history *h, uint64_t number)
 {

@@ -29,7 +29,9 @@ struct readiness_status {
 	} finding[READINESS_ASPECTS];
 };
 
-/* Of a finding. Kept apart, in struct trouble, as most instances never need it. */
+/*
+ * The texts of a finding. They are kept in struct trouble, because most instances never need them.
+ */
 struct readiness_text {
 	char text[READINESS_TEXT_MAX], next[READINESS_TEXT_MAX];
 };
