@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Writes a new file beside the old one, syncs it, and renames it. Must never leave FILE in pieces,
- * nor put in place what it hasn't checked. */
+/*
+ * Writes a new file beside the old one, syncs it, and renames it. Must never leave FILE incomplete,
+ * or install an unchecked text.
+ */
 #include "files.h"
 
 #include <errno.h>
@@ -36,7 +38,7 @@ files_init(const struct settings *set, struct lock *lock)
 void
 files_lock(void)
 {
-	/* If its owner was killed no file is in pieces: each step here ends with a rename. */
+	/* A killed owner leaves no partial file, because each step ends with a rename. */
 	lock_take(shared);
 }
 
@@ -59,7 +61,7 @@ find(void)
 	return true;
 }
 
-/* To be freed. NULL: errno says why. */
+/* Returns the file's content, which the caller frees, or NULL with errno set. */
 static char *
 slurp(const char *file, size_t max, size_t *len)
 {
@@ -82,7 +84,7 @@ remove_file(const char *file, const char **why)
 	       text_refuse(why, "%s: can't be removed: %s", file, strerror(errno));
 }
 
-/* A new file, on the disk when this returns, with owner and mode of another one. */
+/* Writes and syncs a new file, with the owner and mode of the file `like`. */
 static bool
 write_file(const char *file, const char *like, const char *text, size_t len, const char **why)
 {
@@ -139,7 +141,7 @@ move(const char *from, const char *to, const char **why)
 	       sync_folder(to, why);
 }
 
-/* It is a configuration that this host can read. */
+/* Returns true if the file is a valid configuration for this host. */
 static bool
 reads(const char *file, const char *name, const char **why)
 {
@@ -150,7 +152,7 @@ reads(const char *file, const char *name, const char **why)
 	return fine;
 }
 
-/* Puts the text in the file's place, whole or not at all. */
+/* Replaces the file with the text, atomically. */
 static bool
 put(const char *file, const char *like, const char *text, size_t len, const char **why)
 {
@@ -192,8 +194,10 @@ copy_state(enum files_name name, const char **why)
 	return fine;
 }
 
-/* Moves the state files into a new state directory. They only make sense together, so the copies
- * count from when the mark is on the disk. It stays if the originals can't be removed. */
+/*
+ * Moves the state files into a new state directory. They are valid only together, so the copies
+ * count once the marker file is on disk. The marker stays if the originals cannot be removed.
+ */
 static bool
 move_state(const char **why)
 {
@@ -215,7 +219,7 @@ move_state(const char **why)
 	return find() || text_refuse(why, "%s: %s", started->file, strerror(errno));
 }
 
-/* Before state files are written. */
+/* Prepares for writing state files: finds their paths, and moves them if the directory is new. */
 static bool
 start_state(const char **why)
 {
@@ -227,7 +231,7 @@ start_state(const char **why)
 	return state.now == state.wanted || move_state(why);
 }
 
-/* Before any other file is. */
+/* Prepares for writing any other file, and checks that FILE can be replaced. */
 static bool
 start(const char **why)
 {
@@ -254,7 +258,7 @@ files_path(enum files_name name)
 char *
 files_read(size_t *len)
 {
-	/* The answer's first byte is the verdict. */
+	/* Leave room for the verdict, which is the reply's first byte. */
 	return slurp(started->file, CHANNEL_BODY_MAX - 1, len);
 }
 
@@ -267,7 +271,7 @@ judge_new(const char **why)
 	for (int i = 0; i < found.n; i++) {
 		struct conf_message *m = &found.message[i];
 
-		if (strcmp(m->file, new) == 0) /* people know it as FILE */
+		if (strcmp(m->file, new) == 0) /* report it under FILE's name */
 			snprintf(m->file, sizeof(m->file), "%.255s", path[FILES_CONF]);
 		else if (set == NULL) /* an included file may be secret: don't quote it to peers */
 			snprintf(m->text, sizeof(m->text),
@@ -276,7 +280,7 @@ judge_new(const char **why)
 	*why = conf_report_text(&found);
 	if (set == NULL)
 		return false;
-	what = conf_needs_restart(started, set); /* among them the user: no peer may set it */
+	what = conf_needs_restart(started, set); /* includes `user`, which no peer may change */
 	settings_free(set);
 	return what == NULL ||
 	       text_refuse(why,
@@ -284,8 +288,10 @@ judge_new(const char **why)
 	           started->file, what);
 }
 
-/* FILE.new is a good name for an administrator's copy, too. What svipd writes has a version, and
- * nobody has edited it. */
+/*
+ * Returns true if FILE.new exists and is not svipd's; an administrator may use that name, too.
+ * svipd's own has a serial in its first line, and is unedited.
+ */
 static bool
 is_foreign(void)
 {
@@ -345,7 +351,7 @@ look(enum files_name name, struct conf_header *v, char **text, size_t *len, cons
 	return true;
 }
 
-/* Keeps what the change leads to as FILE.next: FILE may be edited meanwhile. */
+/* Stores the next configuration as FILE.next, because FILE may be edited during the change. */
 static void
 keep_next(const char **why)
 {
@@ -397,7 +403,7 @@ files_commit(const uint8_t digest[CONF_HEADER_DIGEST_LEN], const char *before, c
 	free(text);
 	free(new);
 	if (!fine && before != NULL)
-		unlink(path[FILES_BEFORE]); /* else svipd would take the change for begun */
+		unlink(path[FILES_BEFORE]); /* or svipd would think that the change has started */
 	if (!fine)
 		return false;
 	/* FILE is the new text, even if the rest fails. */
@@ -408,7 +414,7 @@ files_commit(const uint8_t digest[CONF_HEADER_DIGEST_LEN], const char *before, c
 	return true;
 }
 
-/* ---- what is in force ---- */
+/* ---- state files ---- */
 
 bool
 files_store(enum store what, const char *text, size_t len, const char **why)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * FILE, the configuration, and the files beside it, for processes that may wait. A crash at any
- * point leaves FILE whole, old or new. Must not be used by root: the folder is the service's
- * user's, who could place a link there and have root write anywhere.
+ * Writes FILE, the configuration, and its companion files, from processes that may block. A crash
+ * at any point leaves FILE complete, either old or new. Must not be used as root: the directory
+ * belongs to the service's user, who could redirect a write with a link.
  */
 #ifndef CONTROL_FILES_H
 #define CONTROL_FILES_H
@@ -28,35 +28,40 @@ enum files_name {
 	FILES_HISTORY,    /* .history    the last moves */
 };
 
-/* Before anything else here, with the settings of the daemon's start: a new FILE mustn't differ
- * from them in what needs a restart. The lock lies in memory that all these processes share. */
+/*
+ * Initialises the module with the daemon's startup settings, against which a new FILE is checked
+ * for changes that need a restart. The lock must be in shared memory. Call it first.
+ */
 void files_init(const struct settings *, struct lock *);
 
 /* Around every call below that writes. */
 void files_lock(void);
 void files_unlock(void);
 
-/* "": FILE is gone. Overwritten by the next call of any function here. */
+/* Returns a file's path, or "" if FILE is gone. The next call into this module overwrites it. */
 const char *files_path(enum files_name);
 
-/* FILE's text, to be freed. NULL: it can't be read, or is too large for the peers' channel. */
+/*
+ * Returns FILE's text, which the caller frees, or NULL if it is unreadable or too large for the
+ * peer channel.
+ */
 char *files_read(size_t *len);
 
 /*
- * True: done. False: nothing that is in use has changed. *why is always set: what is wrong or,
- * with a staged text, worth knowing; a line each.
+ * The functions below return true on success; after a failure nothing in use has changed. They
+ * always set *why, to the errors or to a staged text's warnings, one per line.
  */
 
-/* Moves an administrator's FILE.new aside: a node that catches up must not wait for people. */
+/* Renames a FILE.new that svipd did not write, so that catching up needs no operator. */
 void files_make_room(void);
 
-/* Keeps a text as FILE.new if it is a configuration for this host that doesn't need a restart. */
+/* Stores a text as FILE.new, if it is a valid configuration for this host that needs no restart. */
 bool files_stage(const char *text, size_t len, const char **why);
 bool files_discard(const char **why);
 
 /*
- * FILE.new takes FILE's place if it still has that digest. before: the text for FILE.before, if a
- * change of Sentinels, nodes, lease or guards begins with it; else NULL.
+ * Replaces FILE with FILE.new, if that still has this digest. `before` is the text for FILE.before
+ * if this starts a change of Sentinels, nodes, lease or guards, or else NULL.
  */
 bool files_commit(
     const uint8_t digest[CONF_HEADER_DIGEST_LEN], const char *before, const char **why);
@@ -72,7 +77,7 @@ bool files_store(enum store, const char *text, size_t len, const char **why);
  * files into a new state directory. */
 bool files_history(const char *text, const char **why);
 
-/* The text, which ends with a NUL and has keys that work, takes the place of FILE's key-file. */
+/* Replaces FILE's key-file with this text, which must have valid keys. */
 bool files_keys(const char *text, const char **why);
 
 #endif
