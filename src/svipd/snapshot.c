@@ -90,7 +90,10 @@ pause_until(const struct handover *h)
 	return h->pause.at + h->pause.ms;
 }
 
-/* Each thing in one piece, and `used` last: a job may be reading. */
+/*
+ * Copies an instance, each struct in one assignment. The caller sets `used` last, because a job may
+ * be reading.
+ */
 static void
 copy_instance(const struct context *d, struct snapshot *to, int i)
 {
