@@ -2,6 +2,7 @@
 # The real main process among fake servers, on a fake clock. scenario.h tells how to write a story.
 
 scenario_stories = \
+	%D%/test_readiness.c \
 	%D%/test_triggers.c
 
 # The objects below take the place of those in the archives that define the same functions. The

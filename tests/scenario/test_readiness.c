@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What status says about the next failover and about paused writes, and that it is true. */
+#include <string.h>
+
+#include "scenario.h"
+
+static bool
+says(int host, const char *words)
+{
+	return strstr(svipctl_status(host), words) != NULL;
+}
+
+STORY(a_pause_is_the_first_thing_that_status_says)
+{
+	start();
+	isolate(A);
+	expect(3000, PAUSE);
+	run(3000);
+	SAYS(svipctl_health(A), "SVIPD CRITICAL: svipd has paused writes to mymaster");
+	heal();
+	run(40000);
+	CHECK(!says(A, "paused"));
+}
+
+STORY(the_pause_of_a_handover_is_reported)
+{
+	start();
+	stop_svipd(A);
+	expect(2000, FAILOVER);
+	SAYS(svipctl_health(A), "svipd has paused writes to mymaster: a handover");
+}
+
+static void
+forbid_the_pause(void)
+{
+	refuse(A, 6379, BY_SVIPD, "CLIENT PAUSE", NOPERM);
+}
+
+STORY(a_refused_pause_is_known_beforehand_and_not_retried)
+{
+	start(.before = forbid_the_pause);
+	run(12000);
+	SAYS(svipctl_status(A), "failover: degraded*refuses to pause writes");
+	stop_svipd(A);
+	expect(1000, FAILOVER);
+	expect(5000, "svipd.A exits");
+	run(1000);
+	CHECK(holder() == B || holder() == C);
+}
+
+STORY(status_is_not_ready_while_a_failover_hangs)
+{
+	start();
+	refuse(B, 6379, BY_SENTINEL, "SLAVEOF", NOPERM);
+	refuse(C, 6379, BY_SENTINEL, "SLAVEOF", NOPERM);
+	crash_redis(A);
+	expect(1000, FAILOVER);
+	for (int i = 0; i < 60; i++) {
+		run(700);
+		for (int host = A; host <= C; host++)
+			CHECK(!says(host, "failover: ready"));
+	}
+}
+
+STORY(a_failover_that_waits_for_a_dead_host_raises_no_alarm)
+{
+	start();
+	power_off(C);
+	run(1000);
+	crash_redis(A);
+	expect(10000, "host.B takes the VIP");
+	for (int i = 0; i < 40; i++) {
+		run(1000);
+		CHECK(!says(B, "gives up") && !says(B, "middle of a failover"));
+		CHECK(strstr(svipctl(B, "status"), "failover-stuck") == NULL);
+	}
+}
+
+static void
+rename_config_on_the_replicas(void)
+{
+	refuse(B, 6379, BY_SVIPD, "CONFIG", UNKNOWN_COMMAND);
+	refuse(C, 6379, BY_SVIPD, "CONFIG", UNKNOWN_COMMAND);
+}
+
+STORY(the_holder_knows_that_config_is_renamed_on_the_replicas)
+{
+	start(.before = rename_config_on_the_replicas);
+	run(5000);
+	SAYS(svipctl_status(A), "failover: unknown: the Redis on * has no CONFIG command");
+}
+
+STORY(one_node_with_other_safety_settings_blocks_every_failover)
+{
+	start(.cold = true);
+	start_svipd(A);
+	start_svipd(B);
+	expect(20000, "host.A takes the VIP");
+	reconfigure(C, false, "clock-drift = \"5%\"\n");
+	start_svipd(C);
+	run(20000);
+	SAYS(svipctl_status(A), "different safety settings");
+	SAYS(svipctl_status(A), "failover: NOT READY");
+	stop_svipd(A);
+	run(30000);
+	never(FAILOVER);
+	CHECK(holder() == A);
+}
