@@ -64,7 +64,9 @@ class Provider:
         return self.fault(host, what)
 
     def install(self, name):
-        return shutil.copy(ROOT / "etc" / name, self.cluster.dir)
+        copy = shutil.copy(ROOT / "etc" / name, self.cluster.dir)
+        Path(copy).chmod(0o755)  # a checkout may be writable by its group, which svipd refuses
+        return copy
 
     def secret_file(self, name, text):
         path = self.cluster.dir / name

@@ -104,6 +104,7 @@ def test_a_host_without_power_loses_the_address_to_the_new_master(cluster, recor
     assert cluster.holders() == {new}, "a booted old master doesn't take it back"
 
 
+@pytest.mark.auto_failover_off
 def test_no_master_of_a_dead_host_waits_for_a_whole_lease(make_cluster):
     """Each failover takes the next epoch, whichever master it is for."""
     both = [Instance(), Instance("second", 6380, ("10.77.0.51",))]

@@ -78,7 +78,7 @@ def test_alerts_are_rules_that_prometheus_takes():
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_alerts_find_what_they_are_for():
     done = promtool("test", "rules", str(REPO / "tests" / "metrics" / "alerts_test.yml"))
     assert done.returncode == 0, done.stdout + done.stderr
