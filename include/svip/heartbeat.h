@@ -66,7 +66,10 @@ struct hb_word {
  */
 #define HB_KEEP 0x737669706b656570u /* "svipkeep" */
 
-/* The key of core_file()'s word. Other keys stand for an entry of `sentinels` or an instance. */
+/*
+ * The key of core_file()'s extension field. Other keys stand for an entry of `sentinels` or an
+ * instance.
+ */
 #define HB_WORD_FILE 0x7376697066696c65u /* "svipfile" */
 
 struct heartbeat {
@@ -81,7 +84,7 @@ struct heartbeat {
 	uint64_t serial;                        /* of the configuration */
 	uint8_t digest_safety[SVIP_DIGEST_LEN]; /* of its safety part: doc/PROTOCOL.md */
 	uint8_t digest_all[SVIP_DIGEST_LEN];
-	bool joint; /* on the way to another configuration, with both in force */
+	bool joint; /* the sender is changing its configuration, and both are active */
 	/* the next digest_safety, when joint; else not read */
 	uint8_t digest_next[SVIP_DIGEST_LEN];
 	bool maintenance;

@@ -15,7 +15,7 @@ char *answer_event(uint64_t *at);
 /* Returns command number i for ctl_request_parse(), or NULL after the last. */
 const struct ctl_usage *answer_commands(int i);
 
-/* Answers a question from this report: one line of JSON, to be freed. */
+/* Answers a query from this report. Returns one line of JSON, which the caller frees. */
 char *answer_report(const struct ctl_request *, const struct report *);
 
 #endif

@@ -126,7 +126,7 @@ bool apply_idle(const struct apply *);
 /* Returns the progress of the apply, for svipctl. */
 struct json_t *apply_json(const struct apply *, const struct settings *);
 
-/* ---- in processes of their own, with the settings in force ---- */
+/* ---- in jobs, with the active settings ---- */
 
 /*
  * Applies the text to all nodes, replacing any serial line in it. Leaves the result in struct

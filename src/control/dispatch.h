@@ -9,14 +9,19 @@
 #include "process.h"
 #include "wire/ctl_request.h"
 
-/* In the supervisor, before the first control process: maps what all processes share. */
+/*
+ * Maps the memory that all control processes share. Call it in the supervisor, before the first
+ * one.
+ */
 void dispatch_share(const struct process_args *);
 
-/* In each control process, after the first ipc_client_report(). Other nodes may ask the commands of
- * CTL_NODES. */
+/*
+ * Starts the peer channel, on which other nodes may use the CTL_NODES commands. Call it in each
+ * control process, after the first ipc_client_report().
+ */
 void dispatch_init(struct ev_loop *, ctl_commands *);
 
-/* Twice a second: begins apply_catch_up() when there is something to do. */
+/* Starts apply_catch_up() in a job if there is something to do. Call it twice a second. */
 void dispatch_tick(void);
 
 /* Stores what the main process's notification says, and answers it on this socket. */

@@ -436,7 +436,7 @@ files_store(enum store what, const char *text, size_t len, const char **why)
 		       sync_folder(path[FILES_PRIORITIES], why);
 	if (!put_beside(names[what], text, len, why))
 		return false;
-	if (what == STORE_BEGIN) /* from now on two configurations are in force */
+	if (what == STORE_BEGIN) /* both configurations are active from now on */
 		return move(path[FILES_INFORCE], path[FILES_BEFORE], why);
 	if (what == STORE_WITHDRAW)
 		return remove_file(path[FILES_INFORCE], why);

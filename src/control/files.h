@@ -18,10 +18,11 @@ enum files_name {
 	FILES_OLD,  /* .old        what the last commit has replaced */
 	/* From here on, state files (conf/state_files.h): */
 	FILES_SENTINELS, /* .sentinels  which Sentinel each entry of `sentinels` means */
-	/* .inforce the Sentinels, nodes, lease and guards in force: FILE may have been edited
-	 * since */
+	/*
+	 * .inforce  the active Sentinels, nodes, lease and guards; FILE may have been edited since
+	 */
 	FILES_INFORCE,
-	/* .before while a change of these is under way: the old ones, still in force */
+	/* .before   during a change of these: the old ones, which are still active */
 	FILES_BEFORE,
 	FILES_NEXT,       /* .next       and the new ones */
 	FILES_PRIORITIES, /* .priorities replica priorities to restore */
@@ -34,7 +35,7 @@ enum files_name {
  */
 void files_init(const struct settings *, struct lock *);
 
-/* Around every call below that writes. */
+/* Take and release the lock that every writing function below needs. */
 void files_lock(void);
 void files_unlock(void);
 

@@ -13,11 +13,11 @@ struct health_check {
 	char text[HEALTH_CHECK_TEXT_MAX]; /* one line, with its LF */
 };
 
-/* /master/NAME */
+/* Answers /master/NAME. */
 void health_check_master(
     const struct endpoints *, const char *name, svip_ms now, struct health_check *);
 
-/* /replica/NAME. lag, fallback: the values in the query; NULL: not given. */
+/* Answers /replica/NAME. `lag` and `fallback` are the query's parameters, or NULL. */
 void health_check_replica(const struct endpoints *, const char *name, const char *lag,
     const char *fallback, svip_ms now, struct health_check *);
 

@@ -37,7 +37,7 @@ static struct {
 
 /* ---- answers ---- */
 
-/* NULL: no memory. */
+/* Creates a response with this body and one header. Returns NULL if out of memory. */
 static struct MHD_Response *
 response(const char *text, enum MHD_ResponseMemoryMode mode, const char *header, const char *value)
 {
@@ -203,8 +203,7 @@ http_serve(void)
 	clock_alarm(http.loop, &http.timer, PAUSE_MS);
 }
 
-/* After each turn all connections wait for a pause: so a flood costs a hundred turns a second at
- * most. */
+/* Serves the connections, and then pauses, so that a flood causes at most 100 runs a second. */
 static void
 on_ready(struct ev_loop *loop, ev_io *w, int revents)
 {

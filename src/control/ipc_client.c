@@ -20,7 +20,7 @@ enum { BRIEF_MS = 200, MEANWHILE_MS = 10 };
 static struct snapshot *snapshot;
 static int line = -1;
 static int control = -1; /* the control socket: comes with the first reply */
-/* next: only while two configurations are in force */
+/* next: only during the joint phase */
 static struct snapshot_settings active, next;
 static bool two;
 static unsigned made;

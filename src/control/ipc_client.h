@@ -6,7 +6,7 @@
 
 #include "status_json.h"
 
-/* At the start of each control process. Returns the control socket, or -errno. */
+/* Connects a new control process to the main process. Returns the control socket, or -errno. */
 int ipc_client_hello(struct snapshot *, int requests);
 
 int ipc_client_line(void); /* descriptor of the socket to the main process */

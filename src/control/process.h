@@ -15,7 +15,7 @@ struct process_args {
 	pid_t holder;
 	struct snapshot *snapshot;
 	int requests, notifications; /* sockets to the main process */
-	const struct settings *set;  /* in force at the start */
+	const struct settings *set;  /* the active settings at startup */
 	const char *socket;          /* path of the control socket */
 	bool to_syslog;              /* else the log goes to stderr */
 	/* Forked from the running main process: it has that one's user, system call filter and

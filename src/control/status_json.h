@@ -34,7 +34,7 @@ struct json_t *report_string(const char *);
 /* Converts a reply to text and frees it. Adds "schema", and "ok": true if "ok" is missing. */
 char *report_text(struct json_t *);
 
-/* {"ok":true,"message":…} */
+/* Returns {"ok":true,"message":…}. */
 char *report_done(const char *message);
 
 /* {"ok":false,"error":word,"message":…}; the words are listed in svipctl(8). */

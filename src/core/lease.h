@@ -19,7 +19,10 @@ int lease_blocking(int n);
  */
 svip_ms lease_wait(svip_ms lease_ms, svip_ms guard_ms, int drift_ppm);
 
-/* True when the view confirms this node at the epoch, and was asked no earlier than not_before. */
+/*
+ * Returns true if the view confirms this node at the epoch, from a query sent at not_before or
+ * later.
+ */
 bool lease_confirms(const struct view *, uint64_t epoch, svip_ms not_before);
 
 /*

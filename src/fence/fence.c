@@ -567,7 +567,7 @@ renew_one(struct fence_instance *s, svip_ms until)
 	s->ends = FENCE_UNKNOWN;
 	if (rc == -ENOENT && s->until > clock_ms()) /* refused, though nothing has run out */
 		rc = is_torn() ? -ESTALE : -EPERM;
-	if (rc != -ENOENT && rc != -ETIME) /* else the last update is still in force */
+	if (rc != -ENOENT && rc != -ETIME) /* otherwise the previous update still applies */
 		s->until = until;
 	return rc;
 }

@@ -156,7 +156,7 @@ struct snapshot {
 		uint64_t successor;
 		uint32_t version; /* of a peer's svipd, as in heartbeats */
 	} node[SVIP_NODES_MAX];
-	bool two; /* two configurations are in force */
+	bool two; /* two configurations are active (the joint phase) */
 	/* What `made` would be in a new snapshot; written in each loop iteration */
 	_Atomic unsigned settings_made;
 	struct endpoints endpoints; /* written when they change */
@@ -167,7 +167,7 @@ struct snapshot {
 	enum set_loglevel level;
 	/* changes when instances come or go, or the settings change */
 	unsigned made;
-	struct snapshot_settings active, next; /* next: while two are in force */
+	struct snapshot_settings active, next; /* next: only during the joint phase */
 	struct core core;
 	struct slot slot[SVIP_INSTANCES_MAX];
 	struct trouble none, trouble[SVIP_INSTANCES_MAX]; /* the slots point there */

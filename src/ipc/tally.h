@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Finds the master that most Sentinels report. The result is displayed, and also selects the master
- * that svipd queries or hands over. It must not decide who holds the VIP: only the core does that.
+ * that svipd surveys and, after a handover, the target of REPLICAOF. It must not decide who holds
+ * the VIP: only the core does that.
  */
 #ifndef IPC_TALLY_H
 #define IPC_TALLY_H

@@ -42,7 +42,7 @@ enum {
 	MOVER_FATAL_MS = 60000,
 	MOVER_STANDBY_MS = 3600000,
 	/*
-	 * If this many attaches in a row are undone by the next check, the addresses count as away.
+	 * The addresses count as away once checks find this many attaches in a row undone.
 	 */
 	MOVER_RELAPSES = 3,
 	/* A holder gives up after so many failed rounds in a row, and no sooner than this: the
@@ -119,11 +119,13 @@ void mover_run(struct mover *);
 bool mover_done(
     struct mover *, enum mover_result, svip_ms interval_ms, uint32_t random, svip_ms now);
 
-/* A peer's client check has failed: a holder checks at once, unless it is backing off or has
- * used up its tokens. */
+/*
+ * Makes a holder check at once after a peer's client check has failed, unless it is backing off or
+ * has used up its tokens.
+ */
 void mover_suspect(struct mover *, svip_ms now);
 
-/* The holder is about to hand over: a standby checks at once. */
+/* Makes a standby check at once, because the holder is about to hand over. */
 void mover_request(struct mover *, uint16_t request, svip_ms now);
 
 /*

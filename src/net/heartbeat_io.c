@@ -53,7 +53,7 @@ struct membership {
 
 static struct {
 	struct ev_loop *loop;
-	const struct settings *set; /* in force */
+	const struct settings *set; /* the active settings */
 	struct svip_addr group;     /* as in the settings, which rtnl's thread must not read */
 	ev_io io;
 	ev_timer rest; /* while it runs nothing is read, and datagrams queue in the kernel */

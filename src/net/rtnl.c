@@ -372,9 +372,9 @@ rtnl_delete(const struct rtnl_address *a, int n)
 }
 
 /*
- * Removes the address and adds it anew. Meanwhile a copy with the peer 0.0.0.0 stands in, so that
- * no packet finds the address missing. All this is one system call. With several, a process that
- * is stopped in between could add the address when its lease is over.
+ * Removes the address and adds it again. A copy with the peer address 0.0.0.0 stands in meanwhile,
+ * so that no packet finds the address missing. All of this is one system call, because a process
+ * that is stopped between several could add the address after its lease has expired.
  */
 static int
 set_anew(const struct rtnl_address *a, uint32_t valid_s)

@@ -50,7 +50,7 @@ void clock_after(svip_ms, struct timespec *);
 
 /* Sets the timer to go off once, so many milliseconds from now; below 0: as soon as it can. */
 void clock_alarm(struct ev_loop *, struct ev_timer *, svip_ms);
-/* The same, but a timer that runs already stays as it is. */
+/* Like clock_alarm(), but leaves a running timer alone. */
 void clock_alarm_unless_set(struct ev_loop *, struct ev_timer *, svip_ms);
 
 /*

@@ -6,7 +6,7 @@
 
 enum {
 	PRICE = 5,   /* 1 µs of CPU time takes this many µs to refill */
-	WAKE_US = 3, /* added for the turn of the loop itself */
+	WAKE_US = 3, /* charged for the loop iteration itself */
 	CREDIT_US = PRICE * 50000,
 };
 

@@ -14,7 +14,7 @@
 
 enum {
 	LATE_MS = 10,  /* a loop that isn't stuck may be this late on a busy host */
-	AWAKE_MS = 50, /* until the next look at a loop that is awake */
+	AWAKE_MS = 50, /* interval of checks while the loop is awake */
 };
 
 static struct {

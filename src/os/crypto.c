@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Keys, tags, ids and random numbers by libsodium. Must not log, nor keep a key that is no longer
- * in force. */
+/*
+ * Keys, tags, ids and random numbers by libsodium. Must not log, nor keep a key that is no longer
+ * active.
+ */
 #include "crypto.h"
 
 #include <assert.h>

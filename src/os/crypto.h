@@ -34,8 +34,10 @@ enum crypto_use {
  * Returns the length with the tag. */
 size_t crypto_mac_append(enum crypto_use, uint8_t *bytes, size_t len);
 
-/* True when the last HB_TAG_LEN bytes of the len bytes are the tag of those before, made with one
- * of the keys. Compares in constant time. */
+/*
+ * Returns true if the last HB_TAG_LEN of the len bytes are the tag of those before, under one of
+ * the keys. Compares in constant time.
+ */
 bool crypto_mac_verify(enum crypto_use, const uint8_t *bytes, size_t len);
 
 /*

@@ -18,9 +18,11 @@ enum log_sink { LOG_SINK_STDERR, LOG_SINK_SYSLOG, LOG_SINK_JOURNAL };
  */
 void log_sink_open(enum log_sink, const char *path);
 
-/* If the log is stderr and that is a regular file, a thread writes it from now on: a write to a
- * stalled file system blocks, and poll(2) does not show that. exit(3) waits briefly for the thread.
- * When to call it: as for worker_start(). */
+/*
+ * Starts a thread to write the log if stderr is a regular file, because a stalled file system
+ * blocks a write without poll(2) showing it. exit(3) waits briefly for that thread. Call it at the
+ * same stage as worker_start().
+ */
 void log_sink_background(void);
 
 /* Returns the sink's own descriptor, or -1 if it has none. */

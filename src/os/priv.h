@@ -25,7 +25,7 @@ bool priv_drop(const char *user, const char *group, bool network, const char **w
 #define PRIV_DIRECTORY "/run/svipd"
 bool priv_directory(const char *file, const char *user, const char *group, const char **why);
 
-/* For a child of a process that has called priv_drop(): drops the network capabilities, too. */
+/* Drops the network capabilities, too, in a child of a process that has called priv_drop(). */
 bool priv_drop_network(const char **why);
 
 #endif

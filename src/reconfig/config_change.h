@@ -4,7 +4,7 @@
 #ifndef RECONFIG_CONFIG_CHANGE_H
 #define RECONFIG_CONFIG_CHANGE_H
 
-/* With each heartbeat: begins, ends or abandons a change, and keeps on disk what is active. */
+/* Starts, ends or abandons a change, and stores what is active. Call it with each heartbeat. */
 void config_change_tick(void);
 
 /* Schedules a tick after a peer's heartbeat, in case a pending file was waiting for it. */

@@ -55,7 +55,7 @@ struct rconn {
 	const struct rconn_owner *owner;
 	void *ctx;
 	int fd;
-	struct ssl_st *tls; /* NULL: without */
+	struct ssl_st *tls; /* NULL: no TLS */
 	enum state state;
 	enum rconn_why why; /* it has ended */
 	enum conn_error error;

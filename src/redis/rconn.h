@@ -101,8 +101,10 @@ int rconn_command(struct rconn *, const char **words, rconn_answer *, uint64_t t
 void rconn_flush(struct rconn *);
 int rconn_ask(struct rconn *, const char **words, rconn_answer *, uint64_t tag); /* both */
 
-/* rconn_flush(), and blocks the caller until a new answer has arrived, for ms at most (0: not at
- * all); the loop reads it later. 0, -ENOTCONN or -ETIMEDOUT. */
+/*
+ * Flushes, and blocks for at most `ms` until a new reply has arrived, which the loop reads later.
+ * With `ms` 0 it does not block. Returns 0, -ENOTCONN or -ETIMEDOUT.
+ */
 int rconn_wait(struct rconn *, svip_ms ms);
 
 /* Returns how many more commands can be queued. */

@@ -41,7 +41,7 @@ struct link {
 
 struct redis_server {
 	struct ev_loop *loop;
-	const struct settings *conf; /* in force */
+	const struct settings *conf; /* the active settings */
 	struct ev_timer tick;
 	unsigned ticks;
 	const struct redis_server_owner *owner;

@@ -38,7 +38,7 @@ struct redis_server_owner {
 	void (*refused)(int instance, bool yes);
 };
 
-/* The settings must stay until redis_server_follow() gives others. NULL: no memory. */
+/* Creates the set, or returns NULL. The settings must stay valid until redis_server_follow(). */
 struct redis_server *redis_server_init(
     struct ev_loop *, const struct settings *, const struct redis_server_owner *);
 
@@ -66,7 +66,7 @@ void redis_server_poll(struct redis_server *, int instance); /* asks now */
  */
 int redis_server_hold_writes(struct redis_server *, int instance, svip_ms ms);
 int redis_server_give_writes_back(struct redis_server *, int instance);
-/* The same pause, for a caller that needs no answer. The owner hears only of a refusal. */
+/* Like redis_server_hold_writes(), but writes() is called only if Redis refuses. */
 int redis_server_guard_writes(struct redis_server *, int instance, svip_ms ms);
 /*
  * Has Redis close the client connections to the instance's addresses (CLIENT KILL LADDR, Redis
@@ -108,7 +108,7 @@ enum redis_server_result {
 /* value: the priority, for redis_server_get_priority(). */
 typedef void redis_server_configured(
     int instance, enum redis_server_result, int value, const char *text);
-/* CONFIG GET, SET and REWRITE. 0: sent, the answer follows; -ENOTCONN, -ENOBUFS. */
+/* Send CONFIG GET, SET and REWRITE. Return 0 if the command was sent, -ENOTCONN or -ENOBUFS. */
 int redis_server_get_priority(struct redis_server *, int instance, redis_server_configured *);
 int redis_server_set_priority(struct redis_server *, int instance, int, redis_server_configured *);
 int redis_server_rewrite(struct redis_server *, int instance, redis_server_configured *);

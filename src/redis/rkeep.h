@@ -23,8 +23,10 @@ struct rkeep;
 
 /* Answers and messages get the rkeep as their ctx. */
 struct rkeep_owner {
-	/* Where to connect now, and how; connect_ms is set here. False: not known yet, it is asked
-	 * again soon. */
+	/*
+	 * Fills in where and how to connect, except connect_ms. Returns false to be called again
+	 * soon.
+	 */
 	bool (*where)(struct rkeep *, struct rconn_conf *);
 	void (*up)(struct rkeep *);
 	void (*message)(void *ctx, const struct redisReply *); /* NULL: not a subscriber */

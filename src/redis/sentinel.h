@@ -91,7 +91,7 @@ int sentinel_command(
 /* true: keep the remaining queue for polls. */
 bool sentinel_is_busy(const struct sentinels *, int sentinel);
 bool sentinel_connected(const struct sentinels *, int sentinel);
-/* That Sentinel's pings of the instance's master, as of its last view. */
+/* Returns the state of that Sentinel's pings to the instance's master, as of its last view. */
 struct sentinel_ping sentinel_master_ping(const struct sentinels *, int sentinel, int instance);
 
 /* ---- for status ---- */

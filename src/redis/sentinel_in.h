@@ -20,7 +20,7 @@
 #include "sentinel.h"
 
 enum {
-	QUERIES = 2,        /* connections for questions: one, and the spare */
+	QUERIES = 2,        /* connections for polls: the main one and the spare */
 	POLLS_OUT_MAX = 12, /* questions without an answer about one instance on one connection */
 	HINT_GAP_MS = 2,    /* minimum interval between polls triggered by events */
 	LAG_MIN_MS = 250,   /* or 1.5 polls if longer: a slower reply opens the spare connection */
@@ -134,7 +134,7 @@ struct instance_name {
 struct sentinels {
 	struct ev_loop *loop;
 	const struct sentinel_owner *owner;
-	const struct settings *conf; /* in force */
+	const struct settings *conf; /* the active settings */
 	svip_ms command_ms;          /* a connection on which an answer takes longer is closed */
 	struct ev_timer tick;
 	unsigned ticks;

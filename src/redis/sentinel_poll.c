@@ -185,7 +185,7 @@ sentinel_master_ping(const struct sentinels *set, int sentinel, int instance)
 	return set->server[sentinel]->track[instance].ping;
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 static bool
 ask(struct query *q, int instance)
@@ -414,7 +414,7 @@ sentinel_poll_timing(struct sentinels *set)
 	double every = (double)set->conf->poll_ms / 1000.0;
 
 	if (ev_is_active(&set->tick) && set->tick.repeat == every)
-		return; /* a reload must not put off the next questions */
+		return; /* a reload must not delay the next poll */
 	ev_set_cb(&set->tick, on_tick);
 	set->tick.data = set;
 	set->tick.repeat = every;

@@ -49,7 +49,7 @@ struct client {
 /* Sends line, and returns the first answer as client_ask() does. */
 json_t *client_open(struct client *, const char *line, int file);
 
-/* The next answer, as above. */
+/* Reads the next reply, and returns it as client_ask() does. */
 json_t *client_next(struct client *);
 
 /* Work that takes svipd longer than an answer: one request begins it, and others ask how far it is

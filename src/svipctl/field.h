@@ -15,15 +15,15 @@ json_int_t field_int(const json_t *object, const char *key, json_int_t otherwise
 bool field_true(const json_t *object, const char *key);
 bool field_is(const json_t *object, const char *key, const char *word);
 
-/* The first text of an array. */
+/* Returns the first string of an array field, or `otherwise`. */
 const char *field_first(const json_t *object, const char *key, const char *otherwise);
 
 /* The strings below come from text_of(), so they are valid only briefly (util/text.h). */
 
-/* A number of milliseconds as a duration; "-" when it is missing or null. */
+/* Formats a field of milliseconds as a duration, or returns "-" if it is missing or null. */
 const char *field_age(const json_t *object, const char *key);
 
-/* An instance's state: its word behind a symbol, and its colour. */
+/* Return an instance's state with its symbol, and its colour. */
 const char *field_state(const struct out *, const char *state);
 enum out_colour field_state_colour(const char *state);
 

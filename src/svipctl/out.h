@@ -52,7 +52,7 @@ struct out_table {
 	struct out_row *row;
 };
 
-/* heads: n_columns titles, NULL at the end; "#TITLE": aligned right. */
+/* Starts a table with these titles, which end with NULL. A leading '#' aligns a column right. */
 void out_table_init(struct out_table *, const char *const *heads);
 /* Appends and returns an empty row. Exits if out of memory. */
 struct out_row *out_table_row(struct out_table *);

@@ -107,7 +107,7 @@ on_sleep(struct ev_loop *loop, ev_prepare *w, int revents)
 	on_wake(loop, &after_sleep, revents);
 	if (context_get()->phase == PHASE_HANDING_OVER && !failover_runs())
 		daemon_stop("the handovers have finished", false);
-	/* Once for this whole turn of the loop: many instances may have moved in it. */
+	/* Do this once per loop iteration, because many instances may have moved in it. */
 	vip_confirm();
 	events_send(false);
 	realtime_turn(last_turn);
@@ -269,7 +269,10 @@ daemon_init(struct settings *set, const char **why)
 	if (!priv_directory(socket, set->user, set->group_name, why) ||
 	    !priv_drop(set->user, set->group_name, true, why))
 		return false;
-	/* Not as root, for the folder is the user's, who could put a link in the socket's place. */
+	/*
+	 * Do this after dropping root: the directory's owner could put a link in the socket's
+	 * place.
+	 */
 	control = control_socket_init(socket);
 	if (control < 0)
 		return text_refuse(why, "%s: %s", socket, strerror(-control));

@@ -21,8 +21,10 @@ const char *text_age(svip_ms);
 const char *text_of(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Copies the text. One that does not fit ends after a whole word, with "...". size: at least 4. */
 void text_fit(char *out, size_t size, const char *text);
-/* `word` as one argument of a POSIX shell, for commands that users paste: in single quotes unless
- * it needs none. What doesn't fit into TEXT_MAX is cut, and the quotes are still closed. */
+/*
+ * Quotes `word` as one argument of a POSIX shell, if it needs that, and returns it. What does not
+ * fit into TEXT_MAX is cut off, and the quotes are still closed.
+ */
 const char *text_shell(const char *word);
 
 /*

@@ -174,7 +174,7 @@ const struct svip_addr *vip_ours(const struct vip *, const struct rtnl_address *
 void vip_place(struct rtnl_address *, const struct vip *, const struct svip_addr *);
 bool vip_placed(const struct rtnl_address *, const struct vip *, const struct svip_addr *);
 
-/* Whether vip_as_before() makes a difference to one of the instance's addresses. */
+/* Returns true if vip_as_before() affects the attributes of one of the instance's addresses. */
 bool vip_place_varies(const struct vip *);
 
 /* vip_routes.c */

@@ -148,14 +148,18 @@ finish(struct cursor *c, size_t len, uint8_t proto, size_t addresses)
 	return done(c);
 }
 
-/* One message of neighbour discovery: an advertisement or a question. ether: the MAC that it goes
- * to; NULL: that of the group `to`. */
+/*
+ * Builds a neighbour advertisement or solicitation, to the MAC `ether` or, if NULL, that of the
+ * group `to`.
+ */
 static size_t
 nd(uint8_t type, const uint8_t *mac, const struct svip_addr *from, const struct svip_addr *to,
     const struct svip_addr *target, const uint8_t *ether, uint8_t *out)
 {
 	const bool advert = type == ND_NEIGHBOR_ADVERT;
-	/* A question from the unspecified address must not tell a MAC: RFC 4861 section 4.3. */
+	/*
+	 * A solicitation from the unspecified address must not include a MAC: RFC 4861 section 4.3.
+	 */
 	const bool tells = memcmp(from->bytes, unspecified, IP6_LEN) != 0;
 	const size_t len = tells ? ND_TELLS_LEN : ND_LEN;
 	/* RFC 2464 section 7: 33:33 and the last four bytes of the group. */

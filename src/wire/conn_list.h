@@ -26,8 +26,10 @@ struct conn_list_head {
 	bool wants_previous;  /* asks for the last list of the sender's previous incarnation */
 };
 
-/* Both ends are of one family and have a port, and the client is a single host other than the
- * server: no unspecified, loopback, multicast, reserved or IPv4-mapped address. */
+/*
+ * Returns true if both ends have a port and the same family, and the client is a single host other
+ * than the server: not an unspecified, loopback, multicast, reserved or IPv4-mapped address.
+ */
 bool conn_list_valid(const struct conn *);
 
 void conn_list_put_head(const struct conn_list_head *, uint8_t out[CONN_LIST_HEAD_LEN]);

@@ -63,11 +63,10 @@ struct ctl_error {
 bool ctl_request_parse(
     ctl_commands *, const char *line, struct ctl_request *r, struct ctl_error *err);
 
-/* True when word is one of the choices, which '|' separates. */
+/* Returns true if `word` is one of the choices, which are separated by '|'. */
 bool ctl_request_choice(const char *choices, const char *word);
 
-/* True when the caller may: anybody who could open the socket may ask, and root and own_uid may
- * change. */
+/* Returns true if the caller may send this request. Only root and own_uid may make changes. */
 bool ctl_request_permitted(const struct ctl_request *, uid_t caller, uid_t own_uid);
 
 #endif

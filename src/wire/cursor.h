@@ -21,7 +21,7 @@ struct cursor {
 	bool bad;
 };
 
-/* Neither copies nor owns the bytes. */
+/* Start reading or writing these bytes, which the cursor neither copies nor owns. */
 void cursor_read(struct cursor *, const uint8_t *in, size_t size);
 void cursor_write(struct cursor *, uint8_t *out, size_t size);
 

@@ -36,7 +36,7 @@ size_t diag_put_dump(void *out, uint32_t seq, int state, const struct svip_addr 
  * only when it refuses. Returns the length; out has DIAG_DESTROY_MAX bytes. */
 size_t diag_put_destroy(void *out, uint32_t seq, const struct diag_socket *);
 
-/* The connection's local address; ::ffff:10.0.0.50 becomes 10.0.0.50. */
+/* Returns the connection's local address, with ::ffff:10.0.0.50 converted to 10.0.0.50. */
 struct svip_addr diag_local(const struct diag_socket *);
 struct svip_addr diag_remote(const struct diag_socket *); /* likewise */
 

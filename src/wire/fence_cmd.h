@@ -56,17 +56,19 @@ struct fence_cmd_packet {
 void fence_cmd_write(const struct fence_cmd_packet *, uint8_t out[FENCE_CMD_LEN]);
 
 /*
- * The time-outs that can be requested, up to most_ms, the longest first. Each needs a rule of its
- * own, so there are few: at most a sixteenth of most_ms apart, and closer together near most_ms,
- * where a lease is when it has just been renewed.
+ * Computes the timeouts that an update can request, up to most_ms, longest first. Each needs its
+ * own rule, so there are few. They are at most a sixteenth of most_ms apart, and closer near
+ * most_ms, which is what a fresh renewal needs.
  */
 void fence_cmd_steps(svip_ms most_ms, uint32_t step[FENCE_STEPS]);
 
 /* Returns the longest step that does not exceed span_ms, or 0. */
 uint32_t fence_cmd_step(const uint32_t step[FENCE_STEPS], svip_ms span_ms);
 
-/* The rules, for NFT_INET and NFT_NETDEV (since Linux 5.16). Before them come nft_put_sets(), and
- * nft_put() with NFT_MSG_DELRULE. */
+/*
+ * Adds the rules that execute updates, to NFT_INET or NFT_NETDEV (Linux 5.16). Call it after
+ * nft_put_sets(), and nft_put() with NFT_MSG_DELRULE.
+ */
 void fence_cmd_rules(struct nft_batch *, uint64_t table, const uint32_t step[FENCE_STEPS]);
 
 #endif

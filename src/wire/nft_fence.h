@@ -31,14 +31,18 @@ enum { NFT_MARK_PROBE = 0x53560100 };
  */
 void nft_put_translated(struct nft_batch *);
 
-/* More rules for NFT_INET: TCP to `port` at any address of this host goes to port `to` at the first
- * address of its family, and is reset unless that is let through. The chains come once, before the
- * first port. These rules turn connection tracking on. */
+/*
+ * Add rules to NFT_INET that forward TCP for `port`, at any address of this host, to port `to` at
+ * the first virtual address of that family. The connection is reset unless that address is allowed.
+ * Call nft_put_port_chains() once, before the first port. These rules turn conntrack on.
+ */
 void nft_put_port_chains(struct nft_batch *);
 void nft_put_port(struct nft_batch *, uint16_t port, const struct svip_addr *, int n, uint16_t to);
 
-/* More rules for NFT_INET: segments of established TCP connections to an address that is not let
- * through are answered with a reset. index: the n interfaces of the virtual addresses. */
+/*
+ * Adds rules to NFT_INET that reset established TCP connections to a blocked address. `index` lists
+ * the n interfaces of the virtual addresses.
+ */
 void nft_put_resets(struct nft_batch *, const uint32_t *index, int n);
 
 #endif

@@ -241,7 +241,7 @@ nft_put_token(struct nft_batch *b, uint32_t token, svip_ms left)
 	nft_done(b, h);
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 void
 nft_ask(struct nft_batch *b, char *buf, uint32_t seq, enum nft_table t, const char *name)

@@ -45,7 +45,7 @@ void nft_put(struct nft_batch *, int what, uint16_t flags);
 
 /* ---- setting up: creates, or leaves as it is what is there already ---- */
 
-/* comment: of up to 254 bytes; or NULL. */
+/* Creates the table, with a comment of up to 254 bytes or NULL. */
 void nft_put_table(struct nft_batch *, const char *comment);
 
 /*
@@ -80,7 +80,7 @@ void nft_put_not_alive(struct nft_batch *, const struct svip_addr *, int n);
  */
 void nft_put_token(struct nft_batch *, uint32_t token, svip_ms left);
 
-/* True when the table has addresses of this family: NFT_ARP has only IPv4. */
+/* Returns true if the table handles this address family; NFT_ARP has only IPv4. */
 bool nft_has_family(enum nft_table, int family);
 
 /* ---- queries, which the kernel answers even during another program's transaction ---- */
@@ -91,10 +91,10 @@ bool nft_has_family(enum nft_table, int family);
  */
 void nft_ask(struct nft_batch *, char *buf, uint32_t seq, enum nft_table, const char *name);
 
-/* For how much longer is this address let through? */
+/* Asks for how much longer this address is allowed. */
 void nft_ask_left(struct nft_batch *, const struct svip_addr *);
 
-/* Which addresses of this family are fenced? NFT_ANSWER comes behind the last one. */
+/* Asks which addresses of this family are fenced. NFT_ANSWER follows the last one. */
 void nft_ask_fenced(struct nft_batch *, int family);
 
 /* ---- for the files that write rules ---- */

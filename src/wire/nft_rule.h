@@ -13,14 +13,14 @@ enum { NFT_HOOK_EGRESS = 1 }; /* NF_NETDEV_EGRESS, in the headers since Linux 5.
 
 struct nftnl_expr;
 
-/* A base chain with the policy "accept". device: for NFT_NETDEV; else NULL. */
+/* Adds a base chain with the policy "accept". `device` is for NFT_NETDEV, and otherwise NULL. */
 void nft_put_chain(
     struct nft_batch *, const char *chain, uint32_t hook, int priority, const char *device);
 
-/* A base chain for nft_rule_dnat(). Only the first packet of a connection passes it. */
+/* Adds a base chain for nft_rule_dnat(). Only a connection's first packet passes through it. */
 void nft_put_nat_chain(struct nft_batch *, const char *chain, uint32_t hook, int priority);
 
-/* A chain that packets come to by nft_rule_jump() only. */
+/* Adds a chain that packets reach only through nft_rule_jump(). */
 void nft_put_side_chain(struct nft_batch *, const char *chain);
 
 /* Begins a rule at the end of this chain. One at a time. */

@@ -9,8 +9,9 @@
 
 enum { NL_TYPES = 32 }; /* attributes of this type and above are ignored */
 
-/* A request that begins with the family's own header, of len bytes. Attributes may be put behind
- * it. */
+/*
+ * Starts a request with a family header of len bytes, and returns it. Attributes may be appended.
+ */
 struct nlmsghdr *nl_put(
     void *out, uint16_t type, uint16_t flags, uint32_t seq, const void *head, size_t len);
 

@@ -37,7 +37,7 @@ struct readiness_writes {
 };
 void readiness_reply_writes(const struct redisReply *, struct readiness_writes *);
 
-/* The server does not know the command, whatever the ACL permits. */
+/* Returns true if the reply says that the command does not exist. */
 bool readiness_reply_unknown_command(const struct redisReply *);
 
 #endif

@@ -17,7 +17,7 @@ enum { INFO_VALID_MS = 3 * 10000 };
 #define INFO "\n:"
 #define LIST ",="
 
-/* The next field, which is taken off *rest. False: there is none. */
+/* Splits the next field off *rest. Returns false if there is none. */
 static bool
 next_field(struct span *rest, const char *ends, struct span *name, struct span *value)
 {
@@ -30,7 +30,10 @@ next_field(struct span *rest, const char *ends, struct span *name, struct span *
 	return false;
 }
 
-/* A plain INFO has some 200 fields, and is read several times a second. */
+/*
+ * Finds a field by name. It uses memmem(), because a plain INFO has about 200 fields and is read
+ * several times a second.
+ */
 static bool
 find(struct span text, const char *ends, const char *wanted, struct span *value)
 {
@@ -46,8 +49,10 @@ find(struct span text, const char *ends, const char *wanted, struct span *value)
 	return false;
 }
 
-/* "ip=10.0.0.12,port=6379,state=online,offset=4711,lag=0". False: nothing that could be promoted.
- * A backup (redis-cli --rdb or --replica) reads as replicas do and has port 0. */
+/*
+ * Parses "ip=10.0.0.12,port=6379,state=online,offset=4711,lag=0". Returns false unless it is a
+ * replica that could be promoted; a backup (redis-cli --rdb or --replica) has port 0.
+ */
 static bool
 replica(struct span list, struct replication_replica *out)
 {
@@ -100,7 +105,7 @@ is_replica(struct span key)
 	return key.len > 5 && reply_begins(key, "slave") && key.at[5] >= '0' && key.at[5] <= '9';
 }
 
-/* 0 if it is missing. */
+/* Returns the value of a numeric field, or 0 if it is missing. */
 static uint64_t
 count(struct span text, const char *ends, const char *name)
 {
@@ -213,7 +218,7 @@ is_down(const struct redisReply *r, struct span flags)
 	       (reply_field(r, "runid", &id) && id.len == 0);
 }
 
-/* Has lost its master for so long that Sentinel doesn't choose it. */
+/* Returns true if the replica's link has been down so long that Sentinel will not choose it. */
 static bool
 is_stale(const struct redisReply *r)
 {
@@ -325,8 +330,10 @@ replication_reply_count(const struct redisReply *r, int *listed, int *dead)
 		*dead += replication_reply_is_dead(r->element[i]);
 }
 
-/* "name=mymaster,status=ok,address=10.0.0.11:6379,slaves=2,sentinels=3": how many replicas; -1: it
- * is another master. */
+/*
+ * Returns the number of replicas in "name=mymaster,status=ok,address=10.0.0.11:6379,slaves=2", or
+ * -1 if the line is about another master.
+ */
 static int
 replicas_of(struct span list, const char *master)
 {
@@ -363,7 +370,10 @@ replication_reply_sentinel(
 	return REPLY_FINE;
 }
 
-/* r: how old the replica's last INFO is, in ms, and that INFO. */
+/*
+ * Returns true for an INFO-CACHE entry (age in ms, INFO) of a promotable replica that is not
+ * announced.
+ */
 static bool
 is_hidden(const struct redisReply *r)
 {

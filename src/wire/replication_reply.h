@@ -15,7 +15,7 @@ enum { REPLICATION_ID_MAX = 41 }; /* bytes of a replication id, with the NUL */
 struct replication_replica {
 	struct svip_host host;
 	bool online;
-	bool acknowledges; /* it has done so within about the last second */
+	bool acknowledges; /* its last acknowledgement is at most about a second old */
 	uint64_t offset;   /* that it has acknowledged, at most INT64_MAX */
 };
 
@@ -48,8 +48,8 @@ struct replication_info {
 	uint64_t changes; /* since the last snapshot */
 	uint64_t saves;   /* differs after each snapshot; 0: not reported */
 
-	bool needs_replicas; /* min-replicas-to-write is in use, ... */
-	int good_replicas;   /* ... and so many count for it */
+	bool needs_replicas; /* min-replicas-to-write is in use */
+	int good_replicas;   /* the replicas that count towards it */
 	int min_replicas;    /* its value, which INFO lacks: for the caller to set; 0: unknown */
 	int n;               /* may be above REPLICATION_MAX: the rest isn't in the list */
 	struct replication_replica replica[REPLICATION_MAX];
@@ -63,23 +63,31 @@ struct replication_candidate {
 	bool down;       /* s_down, o_down, disconnected, or has never answered */
 	bool master;     /* role-reported: by its last INFO it is a master */
 	bool linked;     /* to its master, or was until not long ago: Sentinel may choose it */
-	svip_ms age_ms;  /* of what Sentinel knows of it; -1: not told */
+	svip_ms age_ms;  /* age of Sentinel's last INFO from it; -1: not reported */
 	svip_ms pong_ms; /* age of its last valid reply to PING; 0: not reported */
 	uint64_t offset; /* by its last INFO */
 	uint64_t run_id; /* svip_hash() of it, with the lowest bit set; 0: not told */
 };
 
-/* SENTINEL REPLICAS name. Replicas that are down come last, as far as there is room. *n is above
- * REPLICATION_MAX only if that many are up: the rest isn't in the list. One that can't be read is
- * left out if Sentinel never chooses it; else all is refused, as it may be promoted. */
+/*
+ * Parses SENTINEL REPLICAS. Replicas that are down come last, as far as there is room. *n exceeds
+ * REPLICATION_MAX only if that many are up; the rest are not in the list. A malformed entry is
+ * skipped if Sentinel would never choose it. Otherwise the whole reply is refused, because that
+ * replica might be promoted.
+ */
 enum reply_fault replication_reply_candidates(
     const struct redisReply *, struct replication_candidate out[REPLICATION_MAX], int *n);
 
-/* An entry of SENTINEL REPLICAS or SENTINEL INFO-CACHE is about a dead replica. Sentinel remembers
- * those until SENTINEL RESET, so there may be thousands: this is the filter for resp_reader.h. */
+/*
+ * Returns true if an entry of SENTINEL REPLICAS or INFO-CACHE is a dead replica. This is the filter
+ * for resp_reader.h: Sentinel remembers dead replicas until SENTINEL RESET, so there may be
+ * thousands.
+ */
 bool replication_reply_is_dead(const struct redisReply *entry);
 
-/* Of a valid reply to SENTINEL REPLICAS: how many entries Sentinel sent, and how many are dead. */
+/*
+ * Counts the entries that Sentinel sent in a valid reply to SENTINEL REPLICAS, and the dead ones.
+ */
 void replication_reply_count(const struct redisReply *, int *listed, int *dead);
 
 /* INFO sentinel. */
@@ -91,8 +99,10 @@ struct replication_sentinel {
 enum reply_fault replication_reply_sentinel(
     const struct redisReply *, const char *master, struct replication_sentinel *);
 
-/* SENTINEL INFO-CACHE name: *n replicas that have `replica-announced no`, so that SENTINEL REPLICAS
- * leaves them out, and could be promoted all the same. */
+/*
+ * Counts, from SENTINEL INFO-CACHE, the replicas with `replica-announced no`. SENTINEL REPLICAS
+ * omits those, but they can still be promoted.
+ */
 enum reply_fault replication_reply_hidden(const struct redisReply *, int *n);
 
 /* SENTINEL CKQUORUM name, SENTINEL FAILOVER name (Redis' sentinel.c, sentinelCommand()). */
@@ -104,25 +114,28 @@ enum replication_verdict {
 };
 enum replication_verdict replication_reply_verdict(const struct redisReply *);
 
-/* CONFIG GET of one setting that is a number; 0: it can't be read. */
+/* Returns the number in a reply to CONFIG GET of one setting, or 0 if there is none. */
 int replication_reply_setting(const struct redisReply *);
 
 /* Reads CONFIG GET of one setting. Returns true if its value is "no" or empty; false for any other
  * value, and for an error. */
 bool replication_reply_setting_off(const struct redisReply *);
 
-/* The command is denied by an ACL, or has been renamed. */
+/* Returns true if the reply says that an ACL denies the command, or that it is unknown. */
 bool replication_reply_forbidden(const struct redisReply *);
 
-/* INFO persistence: true when the server still reads its data, and refuses clients. False also when
- * the reply doesn't say. */
+/* Returns true if INFO persistence says that the server is still loading its data. */
 bool replication_reply_loading(const struct redisReply *);
 
-/* INFO persistence: true when the server has no append-only file, so that a crash loses all writes
- * since its last snapshot. */
+/*
+ * Returns true if INFO persistence says that there is no append-only file. A crash then loses all
+ * writes since the last snapshot.
+ */
 bool replication_reply_volatile(const struct redisReply *);
 
-/* INFO replication: true when min-replicas-to-write is set, and no replica counts for it. */
+/*
+ * Returns true if INFO replication says that min-replicas-to-write is set, and no replica counts.
+ */
 bool replication_reply_lonely(const struct redisReply *);
 
 #endif

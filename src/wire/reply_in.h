@@ -37,7 +37,7 @@ bool reply_field(const struct redisReply *, const char *name, struct span *value
  */
 bool reply_next(struct span *rest, char end, struct span *piece);
 
-/* True when flag is one of the words, which commas separate. */
+/* Returns true if the comma-separated list has this flag. */
 bool reply_has_flag(struct span flags, const char *flag);
 
 #endif

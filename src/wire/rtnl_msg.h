@@ -88,7 +88,7 @@ size_t rtnl_put_route(void *out, uint32_t seq, bool add, const struct svip_route
  */
 size_t rtnl_put_promotes(void *out, uint32_t seq, int ifindex, bool promotes);
 
-/* A dump of all addresses of all interfaces (RTM_GETADDR), or of all links (RTM_GETLINK). */
+/* Builds a request to dump all addresses (RTM_GETADDR) or all links (RTM_GETLINK). */
 size_t rtnl_put_dump(void *out, uint32_t seq, uint16_t type);
 
 /*

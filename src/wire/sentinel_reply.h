@@ -87,10 +87,10 @@ enum reply_fault sentinel_reply_sentinels(
 /* ROLE: *master is true for a master, false for a replica and whatever else there is. */
 enum reply_fault sentinel_reply_role(const struct redisReply *, bool *master);
 
-/* True for the confirmation of SUBSCRIBE channel. */
+/* Returns true if the reply confirms SUBSCRIBE for this channel. */
 bool sentinel_reply_subscribed(const struct redisReply *, const char *channel);
 
-/* True for a message to a subscriber, false for the answer to a command. */
+/* Returns true for a message to a subscriber, and false for the reply to a command. */
 bool sentinel_reply_is_message(const struct redisReply *);
 
 /* An event of Sentinel's (Redis documentation, "Sentinel", Pub/Sub messages). */
