@@ -48,7 +48,8 @@ struct survey_answer {
 	int priority;
 	uint64_t rated_offset;
 	bool disk_error;
-	bool linked; /* its link to its master is up */
+	bool linked;      /* its link to its master is up */
+	int min_replicas; /* its min-replicas-to-write; 1 if that is set but cannot be read */
 };
 
 struct survey_node {

@@ -111,6 +111,8 @@ struct handover_facts {
 		bool is_master;      /* by its last answer */
 		bool gone;           /* it refuses connections */
 		bool may_demote;     /* it permits REPLICAOF */
+		bool may_return;     /* only its Redis is down, and a restart would serve clients */
+		bool follows_itself; /* it replicates its own address or the VIP */
 		/* If it accepts no writes, as in struct plan_facts: */
 		struct position needed;
 		const struct dataset_restart *restart;
@@ -144,6 +146,7 @@ struct handover_options {
 	enum handover_kind kind;
 	svip_ms limit_ms;
 	bool dead;           /* the master accepts no writes */
+	bool demoted;        /* that is because it has been made a replica */
 	bool force;          /* it may lose writes */
 	bool now;            /* it does not wait for a shorter pause */
 	bool disk_full;      /* the master can't write its files, so its successor must */
@@ -177,6 +180,7 @@ struct handover {
 		unsigned asked, answered; /* actions */
 		uint32_t tried;           /* bit for each Sentinel that can't be asked any more */
 		bool waits;               /* for Sentinel to read the new priority */
+		bool awaits_role;         /* for a Sentinel to see that a replica is no master */
 		bool following;           /* a failover that somebody else has started */
 		char refusal[HANDOVER_TEXT_MAX]; /* an answer that ends it; empty: none */
 		const char *refusal_next;

@@ -3,7 +3,14 @@
  * replica itself: plan.c does. */
 #include "handover_in.h"
 
+#include <string.h>
+
 #include "util/text.h"
+
+enum {
+	INFO_PERIOD_MS = 10000, /* between two of a Sentinel's INFOs to a replica */
+	SPREAD_MS = 3000,       /* from a request until every Sentinel knows the new master */
+};
 
 /* ---- the Sentinel ---- */
 
@@ -48,6 +55,14 @@ pick_sentinel(struct handover *h, const struct handover_facts *f)
 	return first != -1;
 }
 
+/* The leader of the previous failover answers INPROG until all replicas follow the new master. If
+ * that master has died, this lasts for failover-timeout. */
+static bool
+is_reconfiguring(const struct survey_sentinel *s)
+{
+	return strcmp(s->monitor.failover_state, "reconf_slaves") == 0;
+}
+
 const struct survey_sentinel *
 handover_sentinel(struct handover *h, const struct handover_facts *f)
 {
@@ -62,14 +77,20 @@ handover_sentinel(struct handover *h, const struct handover_facts *f)
 		return NULL;
 	/* One in TILT would answer OK to a request, but obey only when TILT is over. It also keeps
 	 * to whom it took for down before, so its CKQUORUM says nothing. */
-	for (s = &f->survey->sentinel[h->request.sentinel]; s->answered && s->tilt;
+	for (s = &f->survey->sentinel[h->request.sentinel];
+	     s->answered && (s->tilt || is_reconfiguring(s));
 	     s = &f->survey->sentinel[h->request.sentinel]) {
 		handover_drop_sentinel(h);
 		if (pick_sentinel(h, f))
 			continue;
-		handover_fail(h, "try again in 30 s",
-		    "Sentinel %s is in TILT: its clock was stepped or its process stalled, so it does nothing for 30 s",
-		    h->request.name);
+		if (s->tilt)
+			handover_fail(h, "try again in 30 s",
+			    "Sentinel %s is in TILT: its clock was stepped or its process stalled, so it does nothing for 30 s",
+			    h->request.name);
+		else
+			handover_postpone(
+			    h, text_of("Sentinel %s has not finished the previous failover",
+			           h->request.name));
 		return NULL;
 	}
 	if (s->refusal[0] != '\0')
@@ -157,23 +178,79 @@ handover_recheck(struct handover *h, const struct handover_facts *f,
 
 /* ---- other obstacles ---- */
 
-/* A Sentinel that has seen a replica as a master for 8 s demotes it with the next INFO that says
- * so, even if another Sentinel has just promoted it (sentinelRefreshInstanceInfo()). The leader of
- * a failover also lists its choice as a master until it has reconfigured all replicas. */
+static bool
+is_choice(const struct svip_host *host)
+{
+	for (int i = 0; i < facts.n; i++) {
+		if ((plan.choices >> i & 1) != 0 &&
+		    svip_host_same(&facts.replica[i].listed.host, host))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Returns a sentence about a Sentinel that still lists a replica as a master, or NULL. After 8 s
+ * such a Sentinel demotes the replica at the next INFO that confirms the role, even if another
+ * Sentinel has just promoted it (sentinelRefreshInstanceInfo()). The leader of a failover also
+ * lists its choice as a master until it has reconfigured all replicas.
+ *
+ * urgent: clients are failing, so only an INFO that is due during this failover counts.
+ */
 static const char *
-stale_role(const struct handover_facts *f)
+stale_role(const struct handover *h, const struct handover_facts *f, bool urgent)
 {
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct survey_sentinel *s = &f->survey->sentinel[k];
 
-		for (int i = 0; f->usable[k] && s->answered && i < s->n_replicas; i++) {
-			if (s->replica[i].master && plan_excluded(&s->replica[i]) == NULL)
+		if (!f->usable[k] || !s->answered ||
+		    (urgent && (k == h->request.sentinel || s->sees_down)))
+			continue;
+		for (const struct replication_candidate *c = s->replica;
+		     c < s->replica + s->n_replicas; c++) {
+			if (c->master && plan_excluded(c) == NULL &&
+			    (!urgent ||
+			        (c->age_ms >= INFO_PERIOD_MS - SPREAD_MS && is_choice(&c->host))))
 				return text_of(
 				    "Sentinel %s still reports the replica %s as a master",
-				    text_host(&f->sentinel[k]), text_host(&s->replica[i].host));
+				    text_host(&f->sentinel[k]), text_host(&c->host));
 		}
 	}
 	return NULL;
+}
+
+/* Holds an urgent request back until that INFO has come. Returns true while it does. */
+static bool
+awaits_role(struct handover *h, const struct handover_facts *f)
+{
+	const char *stale = stale_role(h, f, true);
+
+	if (stale == NULL || h->now - h->attempt.surveyed > HANDOVER_CHOICE_MS + SPREAD_MS)
+		return false;
+	if (!h->attempt.awaits_role)
+		handover_enter(h, h->step,
+		    "waiting up to 3 s: %s, and would demote it right after its promotion", stale);
+	h->attempt.awaits_role = true;
+	return true;
+}
+
+/* If the successor of a dead master would refuse writes, clients are served sooner when that master
+ * is restarted. No such hope exists for a host that is down, or a master that has lost data. */
+static bool
+check_writable(struct handover *h, const struct handover_facts *f)
+{
+	const struct survey_answer *target =
+	    facts_answer(f->survey, &facts.replica[plan.target].listed.host);
+	int others = -1;
+
+	for (int i = 0; i < facts.n; i++)
+		others += facts.replica[i].answered && !facts.replica[i].listed.down;
+	if (!f->master.may_return || target == NULL || others >= target->min_replicas)
+		return true;
+	return handover_fail(h,
+	    "start the master's Redis again, or bring the missing replicas back",
+	    "the new master would refuse writes: min-replicas-to-write needs %d, and it would have %d; waiting for the master to restart",
+	    target->min_replicas, others);
 }
 
 /* The new master gets the other replicas at once, and the old one only if svipd may demote it. */
@@ -182,10 +259,12 @@ check_min_replicas(struct handover *h, const struct handover_facts *f)
 {
 	int online = handover_online(h), left = online - 1 + f->master.may_demote;
 
+	if (h->opt.dead)
+		return check_writable(h, f);
 	/* If the number can't be read, it is at least 1. */
-	h->min_replicas = h->opt.dead || !h->info.needs_replicas ? 0
-	                  : h->info.min_replicas > 0             ? h->info.min_replicas
-	                                                         : 1;
+	h->min_replicas = !h->info.needs_replicas    ? 0
+	                  : h->info.min_replicas > 0 ? h->info.min_replicas
+	                                             : 1;
 	if (left >= h->min_replicas || h->min_replicas == 0 || h->opt.force)
 		return true;
 	return handover_fail(h,
@@ -196,10 +275,34 @@ check_min_replicas(struct handover *h, const struct handover_facts *f)
 	    h->min_replicas, left);
 }
 
+/* A master that follows a Redis outside the cluster is being migrated. A failover would undo that,
+ * and lose what has been written to the other Redis. */
 static bool
-check_commands(struct handover *h, const struct survey *survey)
+check_upstream(struct handover *h, const struct handover_facts *f)
 {
-	return !survey->command_disabled || h->opt.kind == HANDOVER_AUTO || h->opt.force ||
+	bool inside = !h->opt.demoted || f->master.follows_itself;
+
+	for (int i = 0; i < facts.n; i++)
+		inside |= !facts.replica[i].outside &&
+		          svip_host_same(&facts.replica[i].listed.host, &h->info.upstream);
+	if (inside)
+		return true;
+	if (h->info.master)
+		return handover_fail(h, SEE_WHY, "the local Redis is a master again");
+	return handover_fail(h, "if that was a mistake, run REPLICAOF NO ONE on the master",
+	    "the master replicates %s, which is outside the cluster: svipd takes that for a migration, and does not undo it",
+	    text_host(&h->info.upstream));
+}
+
+/* Only the local Redis is known to lack the command. So the failover is tried all the same if
+ * nothing else can bring the clients' service back. */
+static bool
+check_commands(struct handover *h, const struct handover_facts *f)
+{
+	const struct survey *survey = f->survey;
+
+	return !survey->command_disabled || h->opt.force ||
+	       (h->opt.kind == HANDOVER_AUTO && !f->master.may_return) ||
 	       handover_fail(h,
 	           "remove rename-command from redis.conf on every host, and restart Redis; restrict clients with an ACL instead",
 	           "Sentinel can neither promote nor demote a Redis whose %s command is disabled, as it is here",
@@ -227,13 +330,14 @@ static bool
 judge(struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
 {
 	svip_ms waited = h->now - h->attempt.surveyed;
-	const char *stale = h->opt.dead || h->opt.force ? NULL : stale_role(f);
+	bool urgent = h->opt.dead || h->opt.force;
+	const char *stale = urgent ? NULL : stale_role(h, f, false);
 
 	if (stale != NULL)
 		return handover_postpone(h, stale);
-	if (!check_commands(h, f->survey))
-		return false;
 	make_plan(h, f, s);
+	if (!check_upstream(h, f) || !check_commands(h, f))
+		return false;
 	if (plan.verdict == PLAN_NO_REPLICA) {
 		/* Another Sentinel may know better: each reads a replica's state every 10 s. */
 		handover_drop_sentinel(h);
@@ -257,6 +361,8 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	             plan.flaw[plan.culprit] <= FLAW_BEHIND;
 	if (plan.verdict != PLAN_GO)
 		return handover_fail(h, plan_next(&facts, &plan), "%s", plan_text(&facts, &plan));
+	if (urgent && awaits_role(h, f))
+		return false;
 	if (is_worth_waiting(h)) {
 		if (!h->attempt.waits)
 			handover_enter(h, HANDOVER_WAITING,
@@ -279,7 +385,7 @@ is_complete(const struct handover *h, const struct handover_facts *f)
 {
 	svip_ms waited = h->now - h->attempt.surveyed;
 
-	for (int k = 0; k < f->n_sentinels && !h->opt.dead; k++) {
+	for (int k = 0; k < f->n_sentinels; k++) {
 		if (f->usable[k] && !f->survey->sentinel[k].answered &&
 		    waited <= HANDOVER_OTHERS_MS)
 			return false;
@@ -291,7 +397,7 @@ unsigned
 handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 {
 	const struct survey_sentinel *s;
-	unsigned actions;
+	unsigned actions, of_master;
 	bool informed;
 
 	if (h->now < h->attempt.at)
@@ -310,8 +416,9 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	    (f->master.trouble != NULL || handover_answered(h, HANDOVER_ASK_INFO) ||
 	        h->now - h->attempt.surveyed > HANDOVER_OTHERS_MS))
 		h->opt.dead = true;
-	actions = handover_ask(h, HANDOVER_SURVEY | (h->opt.dead ? 0 : HANDOVER_ASK_INFO));
-	informed = h->opt.dead || handover_answered(h, HANDOVER_ASK_INFO);
+	of_master = h->opt.dead && !h->opt.demoted ? 0 : HANDOVER_ASK_INFO;
+	actions = handover_ask(h, HANDOVER_SURVEY | of_master);
+	informed = handover_answered(h, of_master);
 	s = handover_sentinel(h, f);
 	if (h->attempt.asked == 0 || handover_ended(h))
 		return 0;

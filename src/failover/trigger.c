@@ -106,8 +106,8 @@ is_recent(const struct trigger *t, const struct view *v, svip_ms now)
 	return names(t, v) && v->asked >= t->suspect && now - v->asked <= TRIGGER_RECENT_MS;
 }
 
-static bool
-is_overdue(const struct trigger *t, svip_ms now)
+bool
+trigger_overdue(const struct trigger *t, svip_ms now)
 {
 	return t->due != SVIP_NEVER && now - t->due >= TRIGGER_OVERDUE_MS;
 }
@@ -115,7 +115,7 @@ is_overdue(const struct trigger *t, svip_ms now)
 bool
 trigger_may_ask(const struct trigger *t, const struct view *v, svip_ms now)
 {
-	return names(t, v) && (!v->down || is_overdue(t, now)) &&
+	return names(t, v) && (!v->down || trigger_overdue(t, now)) &&
 	       now - v->asked <= TRIGGER_RECENT_MS;
 }
 
@@ -474,7 +474,7 @@ veto(struct trigger *t, const struct core *c, const struct instance *in,
 	 * CKQUORUM succeeds there until down-after-milliseconds have passed. */
 	if (t->quorate == SVIP_NEVER)
 		return "no majority of the Sentinels answers this node";
-	if (t->due != SVIP_NEVER && !is_overdue(t, now))
+	if (t->due != SVIP_NEVER && !trigger_overdue(t, now))
 		return "Sentinel is about to fail over by itself";
 	return NULL;
 }

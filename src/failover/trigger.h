@@ -158,6 +158,9 @@ bool trigger_has_left(const struct core *, int node, svip_ms now);
 /* When heartbeats last passed both ways with that node. */
 svip_ms trigger_exchanged(const struct core *, int node);
 
+/* Returns true if Sentinel's own failover should long have begun, and is no longer waited for. */
+bool trigger_overdue(const struct trigger *, svip_ms now);
+
 /* When the back-off ends. */
 svip_ms trigger_back_off_end(const struct trigger *);
 

@@ -329,6 +329,17 @@ withhold_consent(int s)
 		events_post(.kind = EV_HANDOVER, .instance = s, .yes = is);
 }
 
+static const struct survey *
+read_survey(int s)
+{
+	struct handover *h = &failover[s]->handover;
+	struct survey *survey = survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL);
+
+	if (survey != NULL && h->opt.demoted && h->info.upstream.port != 0)
+		survey->resolving |= !host_names_resolve(&h->info.upstream);
+	return survey;
+}
+
 /* Actions first: the log may take time. */
 static void
 go_on(int s)
@@ -348,8 +359,7 @@ go_on(int s)
 	failover_facts(s, &f->subject, h, &facts);
 	if (f->subject.remote)
 		remote_master_facts(s, &facts.master);
-	if (f->surveying)
-		facts.survey = survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL);
+	facts.survey = f->surveying ? read_survey(s) : NULL;
 	f->surveying = facts.survey != NULL;
 	if (facts.successor.epoch != 0) {
 		f->successor = facts.successor.host;
@@ -452,6 +462,7 @@ failover_automatic(int s, const struct trigger *t, const struct failover_owner *
 	begin(s, &(struct handover_options){ .kind = HANDOVER_AUTO,
 	             .limit_ms = HANDOVER_LIMIT_MS,
 	             .dead = !trigger_master_lives(t->kind),
+	             .demoted = t->kind == TRIGGER_REDIS_REPLICA,
 	             .disk_full = t->kind == TRIGGER_CANNOT_WRITE });
 	return true;
 }

@@ -8,6 +8,7 @@
 #include "ipc/tally.h"
 #include "node/context.h"
 #include "node/movers.h"
+#include "node/redis.h"
 #include "os/clock.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
@@ -79,6 +80,7 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	struct handover_master *m = &f->master;
 
 	m->epoch = t->epoch;
+	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&a->trigger, now);
 	m->needed = dataset_log_needed(&a->positions, t->epoch, t->alive);
 	if (t->kind == TRIGGER_REDIS_RESTARTED) {
 		m->restart = &a->restart;
@@ -93,6 +95,19 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 		f->local[k] = strcmp(f->sentinel[k].name, subject->host.name) == 0;
 	}
 	m->named = m->confirmations >= f->majority;
+}
+
+static bool
+follows_itself(int s, const struct svip_host *upstream)
+{
+	const struct set_instance *conf = context_get()->slot[s].conf;
+	struct svip_addr addr;
+	const char *why;
+
+	if (upstream->port != conf->redis.port || !svip_host_addr(upstream, &addr))
+		return false;
+	return svip_addr_loopback(&addr) || redis_is_own(s, upstream, &why) ||
+	       svip_addr_find(&addr, conf->address, conf->n_addresses) != -1;
 }
 
 /* ---- the other nodes ---- */
@@ -162,6 +177,7 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 		read_own_master(s, now, f);
 	else
 		read_suspect(s, subject, now, f);
+	f->master.follows_itself = h->opt.demoted && follows_itself(s, &h->info.upstream);
 	f->failover = failover_progress(s, h->n_lines == 0 ? f->master.epoch : h->epoch,
 	    subject->cause.kind != TRIGGER_NONE ? subject->cause.hung : 0);
 	read_successor(s, subject, now, &f->successor);

@@ -210,6 +210,20 @@ check_stop_settings(void *ctx, uint64_t n_read, const struct redisReply *reply, 
 	finish(r->of, &r->asked, true);
 }
 
+static void on_replica_up(struct probe *);
+
+/* The setting is read once, and then the query begins again. */
+static void
+on_replica_minimum(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
+
+	if (reply == NULL)
+		return;
+	r->answer.min_replicas = replication_reply_setting(reply) ?: 1;
+	on_replica_up(&r->probe);
+}
+
 static void
 on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -224,6 +238,10 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	r->answer.priority = info.priority;
 	r->answer.rated_offset = info.rated_offset;
 	r->answer.linked = info.linked;
+	if (info.needs_replicas && r->answer.min_replicas == 0 &&
+	    rconn_ask(r->probe.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
+	        on_replica_minimum, 0) == 0)
+		return;
 	if (good && info.snapshot_error && !info.aof_error) {
 		check_stop_settings(ctx, 0, reply, asked);
 		return;

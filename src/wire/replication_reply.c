@@ -155,9 +155,12 @@ process_fields(struct span info, struct replication_info *out)
 static void
 optional_fields(struct span info, struct replication_info *out)
 {
-	struct span value;
+	struct span value, port;
 	uint64_t n;
 
+	if (!find(info, INFO, "master_host", &value) || !find(info, INFO, "master_port", &port) ||
+	    reply_host(value, port, &out->upstream) != REPLY_FINE)
+		out->upstream.port = 0;
 	out->syncing = count(info, INFO, "master_sync_in_progress") != 0;
 	out->rated_offset = count(info, INFO, "slave_repl_offset");
 	out->priority = -1;

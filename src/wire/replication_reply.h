@@ -23,7 +23,8 @@ struct replication_replica {
 struct replication_info {
 	uint64_t offset; /* master_repl_offset: of all that it has written, at most INT64_MAX */
 	bool master;
-	bool linked; /* a replica whose link to its master is up */
+	bool linked;               /* a replica whose link to its master is up */
+	struct svip_host upstream; /* a replica's master; port 0: not reported */
 	/* master_replid, master_replid2, and the offset that it had when it was promoted
 	 * (second_repl_offset - 1). Empty and 0: not reported. */
 	char id[REPLICATION_ID_MAX], previous_id[REPLICATION_ID_MAX];

@@ -983,6 +983,114 @@ a_master_that_hangs_is_replaced_only_by_force(void **state)
 	assert_non_null(strstr(h->line[h->n_lines - 1].text, "will be lost"));
 }
 
+static void
+a_stale_role_delays_a_dead_masters_failover_only_if_its_info_is_due(void **state)
+{
+	struct replication_candidate *stale = &survey.sentinel[2].replica[0];
+
+	dead(900, 900);
+	replicas_report(900, 900);
+	stale->master = true;
+	stale->age_ms = 9500;
+	assert_int_equal(after(500), 0);
+	assert_non_null(strstr(h->line[h->n_lines - 1].text, "10.0.0.12:6379 as a master"));
+	stale->age_ms = 2000;
+	assert_true(next() & HANDOVER_FAIL_OVER);
+
+	list[0].priority = 200; /* it is not chosen */
+	dead(900, 900);
+	replicas_report(900, 900);
+	stale->master = true;
+	stale->age_ms = 9500;
+	assert_true(next() & HANDOVER_FAIL_OVER);
+
+	list[0].priority = 100; /* the INFO never comes */
+	dead(900, 900);
+	replicas_report(900, 900);
+	stale->master = true;
+	stale->age_ms = 9500;
+	assert_true(after(6100) & HANDOVER_FAIL_OVER);
+}
+
+static void
+the_leader_of_the_previous_failover_is_not_asked(void **state)
+{
+	dead(900, 900);
+	replicas_report(900, 900);
+	strcpy(survey.sentinel[1].monitor.failover_state, "reconf_slaves");
+	assert_true(next() & HANDOVER_FAIL_OVER);
+	assert_int_equal(h->request.sentinel, 2);
+}
+
+static void
+a_master_that_may_restart_is_not_replaced_by_one_that_refuses_writes(void **state)
+{
+	static const struct {
+		bool may_return, other_down;
+		int min_replicas;
+		bool goes;
+	} cases[] = { { true, true, 1, false }, { true, false, 2, false }, { true, false, 1, true },
+		{ true, true, 0, true }, { false, true, 1, true } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		f->master.may_return = cases[i].may_return;
+		list[1].down = cases[i].other_down;
+		dead(900, 900);
+		replicas_report(900, 900);
+		survey.answer[0].min_replicas = survey.answer[1].min_replicas =
+		    cases[i].min_replicas;
+		assert_int_equal((next() & HANDOVER_FAIL_OVER) != 0, cases[i].goes);
+		if (!cases[i].goes)
+			failed("the new master would refuse writes");
+	}
+}
+
+static void
+a_master_that_may_restart_is_not_replaced_without_the_commands(void **state)
+{
+	survey.missing_command = "CONFIG";
+	survey.command_disabled = true;
+	dead(900, 900);
+	replicas_report(900, 900);
+	assert_true(next() & HANDOVER_FAIL_OVER);
+	f->master.may_return = true;
+	dead(900, 900);
+	replicas_report(900, 900);
+	assert_int_equal(next(), 0);
+	failed("CONFIG command is disabled");
+}
+
+static void
+a_master_that_follows_a_redis_outside_the_cluster_is_left_alone(void **state)
+{
+	static const struct {
+		const char *upstream;
+		bool itself, goes;
+	} cases[] = { { "10.0.0.12:6379", false, true }, { "10.0.0.50:6379", true, true },
+		{ "10.0.0.12:6380", false, false }, { "10.0.0.98:6379", false, false },
+		{ "10.0.0.99:6379", false, false } };
+
+	list[2] = (struct replication_candidate){ .priority = 0 }; /* listed, but on no node */
+	assert_true(svip_host_parse("10.0.0.99", 6379, &list[2].host));
+	info.master = false;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		handover_begin(h,
+		    &(struct handover_options){
+		        HANDOVER_AUTO, HANDOVER_LIMIT_MS, .dead = true, .demoted = true },
+		    now);
+		assert_int_equal(next(), CHECKS);
+		assert_true(svip_host_parse(cases[i].upstream, 0, &info.upstream));
+		f->master.follows_itself = cases[i].itself;
+		all_surveyed(3);
+		replicas_report(900, 900);
+		assert_int_equal(next(), 0);
+		info_told();
+		assert_int_equal((next() & HANDOVER_FAIL_OVER) != 0, cases[i].goes);
+		if (!cases[i].goes)
+			failed("which is outside the cluster");
+	}
+}
+
 /* ---- the request ---- */
 
 /* It may have been heard: a second one would move the master twice. */
@@ -1416,6 +1524,11 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(all_steps_one_after_the_other),
+		T(a_stale_role_delays_a_dead_masters_failover_only_if_its_info_is_due),
+		T(the_leader_of_the_previous_failover_is_not_asked),
+		T(a_master_that_may_restart_is_not_replaced_by_one_that_refuses_writes),
+		T(a_master_that_may_restart_is_not_replaced_without_the_commands),
+		T(a_master_that_follows_a_redis_outside_the_cluster_is_left_alone),
 		T(what_can_not_work_is_said_at_once),
 		T(sentinels_that_are_lost_are_replaced),
 		T(answers_that_are_a_no_end_it),
