@@ -3,11 +3,15 @@
  * nor demote one that has just been promoted. */
 #include "write_guard.h"
 
+#include "dataset.h"
+
 enum {
 	REQUEST_SHOWS_MS = 300, /* until the Sentinel that was asked shows the failover */
 	REQUEST_MS = 5000, /* a request that no Sentinel confirms or refutes counts for so long */
 	REST_MS = 300,     /* for the pings that have waited to be answered */
 	NEWS_MS = 1000,    /* after a cut, for the remaining Sentinels and peers to be heard */
+	/* From this release on, a node requests no failover without the master's position. */
+	CHECKS_POSITION = 4 << 8,
 };
 
 const char *
@@ -28,37 +32,88 @@ write_guard_text(enum write_guard_reason reason)
 
 /* ---- who is heard ---- */
 
-/* The latest time at which a majority named the local Redis. Whether it sees it down is Sentinel's
- * own affair. */
+/* Returns the latest time that a majority of the Sentinels' times has reached. */
 static svip_ms
-named_at(const struct write_guard *g, const struct core *c, const struct instance *in)
+majority_time(const struct core *c, const svip_ms *at)
 {
 	svip_ms latest = SVIP_LONG_AGO;
 
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		int n = 0;
 
-		for (int j = 0; j < c->conf.n_sentinels; j++) {
-			const struct view *v = &in->view[j];
-
-			n += v->valid && v->me && v->epoch == g->epoch &&
-			     v->asked >= in->view[k].asked;
-		}
+		for (int j = 0; j < c->conf.n_sentinels; j++)
+			n += at[j] >= at[k];
 		if (2 * n > c->conf.n_sentinels)
-			latest = max_ms(latest, in->view[k].asked);
+			latest = max_ms(latest, at[k]);
 	}
 	return latest;
 }
 
-/* The latest time at which heartbeats passed both ways with every peer. None of those requests a
- * failover without a handover's pause. */
-static svip_ms
-peers_at(const struct core *c)
+static bool
+names_me(const struct write_guard *g, const struct view *v)
 {
-	svip_ms at = SVIP_NEVER;
+	return v->valid && v->me && v->epoch == g->epoch;
+}
+
+/* The latest time at which a majority named the local Redis. Whether it sees it down is Sentinel's
+ * own affair. */
+static svip_ms
+named_at(const struct write_guard *g, const struct core *c, const struct instance *in)
+{
+	svip_ms at[SVIP_SENTINELS_MAX];
+
+	for (int k = 0; k < c->conf.n_sentinels; k++)
+		at[k] = names_me(g, &in->view[k]) ? in->view[k].asked : SVIP_LONG_AGO;
+	return majority_time(c, at);
+}
+
+/* Returns the latest time at which a majority of the Sentinels had an answer from the local Redis.
+ * A Sentinel that is stopped will count its next start as one (createInstanceLink()). */
+static svip_ms
+answered_at(const struct write_guard *g, const struct core *c, const struct instance *in,
+    const struct write_guard_facts *f, svip_ms now)
+{
+	svip_ms at[SVIP_SENTINELS_MAX];
+
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		if ((f->stopped >> k & 1) != 0)
+			at[k] = now;
+		else if (names_me(g, &in->view[k]) && f->ping[k].down_after_ms > 0)
+			at[k] = in->view[k].asked - f->ping[k].pong_ms;
+		else
+			at[k] = SVIP_LONG_AGO;
+	}
+	return majority_time(c, at);
+}
+
+/*
+ * Returns true if that peer cannot replace this master without pausing it. It would need a position
+ * that is at most lag_ms older than the master's last answer to any of the Sentinels that it asks.
+ * But it accepts positions only while heartbeats pass both ways, and a new process has none.
+ */
+static bool
+lacks_position(const struct write_guard *g, const struct core *c, int node,
+    const struct write_guard_facts *f, svip_ms now)
+{
+	const struct peer *p = &c->peer[node];
+	svip_ms newest = max_ms(p->heard, c->started) + c->conf.heartbeat_ms + DATASET_POLL_MS;
+
+	if (p->version != 0 && p->version < CHECKS_POSITION)
+		return false;
+	return trigger_has_left(c, node, now) ||
+	       g->answered > max_ms(newest, g->first_named) + f->lag_ms;
+}
+
+/* Returns the latest time at which heartbeats passed both ways with every peer that could replace
+ * this master. A peer that is heard requests no failover without a handover's pause. */
+static svip_ms
+peers_at(const struct write_guard *g, const struct core *c, const struct write_guard_facts *f,
+    svip_ms now)
+{
+	svip_ms at = now;
 
 	for (int p = 0; p < c->conf.n_nodes; p++) {
-		if (p != c->conf.self)
+		if (p != c->conf.self && !lacks_position(g, c, p, f, now))
 			at = min_ms(at, trigger_exchanged(c, p));
 	}
 	return at;
@@ -113,9 +168,13 @@ static bool
 is_alone(struct write_guard *g, const struct core *c, const struct instance *in,
     const struct write_guard_facts *f, svip_ms now)
 {
-	svip_ms named = named_at(g, c, in), peers = peers_at(c);
 	svip_ms recent = now - max_ms(GUARD_ALONE_MS, 2 * f->poll_ms);
+	svip_ms named = named_at(g, c, in), peers;
 
+	/* After a cut, an answer comes too late to rule out a request. */
+	if (g->reason != GUARD_ALONE)
+		g->answered = max_ms(g->answered, answered_at(g, c, in, f, now));
+	peers = peers_at(g, c, f, now);
 	g->in_touch = max_ms(g->in_touch, max_ms(named, peers));
 	if (g->in_touch < recent) {
 		g->back = 0;
@@ -141,6 +200,8 @@ is_replaced(struct write_guard *g, const struct core *c, const struct instance *
 		g->named = false;
 		g->was_replica = true;
 	} else if (k != -1 && in->view[k].me) {
+		if (!g->named || g->epoch != in->view[k].epoch)
+			g->first_named = now;
 		g->named = true;
 		g->was_replica = false;
 		g->epoch = in->view[k].epoch;
@@ -198,22 +259,30 @@ static unsigned
 tend_pause(struct write_guard *g, bool replaced, svip_ms now)
 {
 	svip_ms end = limit(g);
-	bool paused = g->until != 0;
+	bool paused = g->until != 0, brief = g->reason == GUARD_ALONE;
+	svip_ms length = brief ? GUARD_SHORT_MS : GUARD_PAUSE_MS;
 
 	if (!paused)
 		g->began = now;
 	if (!replaced)
 		end = min_ms(end, g->began + longest_ms(g));
 	if (g->reason == GUARD_NONE || now >= end || now < g->rest) {
+		bool unpause = paused && now <= g->long_until;
+
 		if (paused && now >= g->began + longest_ms(g))
 			g->rest = now + REST_MS;
-		g->sent = g->until = 0;
-		return paused ? GUARD_RESUME : 0;
+		g->sent = g->until = g->long_until = 0;
+		return unpause ? GUARD_RESUME : 0;
 	}
-	if (g->sent != 0 && now - g->sent < GUARD_RENEW_MS && now < g->until)
+	if (g->sent != 0 && now < g->until &&
+	    now - g->sent <
+	        (g->until - g->sent <= GUARD_SHORT_MS ? GUARD_SHORT_RENEW_MS : GUARD_RENEW_MS))
 		return 0;
 	g->sent = now;
-	g->until = min_ms(now + GUARD_PAUSE_MS, end);
+	/* The pause of a replaced master must not expire before the caller has acted on its end. */
+	g->until = replaced ? now + length : min_ms(now + length, end);
+	if (!brief)
+		g->long_until = g->until;
 	return GUARD_PAUSE;
 }
 
@@ -224,8 +293,9 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 	const struct instance *in = &c->inst[instance];
 	bool replaced = is_replaced(g, c, in, f, now);
 	bool alone = g->named && is_alone(g, c, in, f, now) && !f->hold;
-	enum write_guard_reason reason = g->named && (replaced || is_moving(g, c, in, f, now))
-	                                     ? GUARD_MOVING
+	/* Sentinel's commands for a promotion would wait behind its paused PUBLISH. */
+	bool moving = g->named && !f->selected && (replaced || is_moving(g, c, in, f, now));
+	enum write_guard_reason reason = moving       ? GUARD_MOVING
 	                                 : alone      ? GUARD_ALONE
 	                                 : f->suspect ? GUARD_SUSPECT
 	                                              : GUARD_NONE;
@@ -236,7 +306,7 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 		g->since = now;
 	g->reason = reason;
 	if (f->connected)
-		return tend_pause(g, replaced, now) | (replaced ? GUARD_DEMOTE : 0);
+		return tend_pause(g, replaced, now) | (replaced && !f->selected ? GUARD_DEMOTE : 0);
 	g->sent = 0; /* it may be another process by now */
 	if (f->starting)
 		g->until = 0;

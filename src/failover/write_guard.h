@@ -17,6 +17,10 @@ enum {
 	GUARD_MOVING_MS = 10000, /* at most, for one failover */
 	GUARD_PAUSE_MS = 3000,   /* of each CLIENT PAUSE: if svipd dies, writes resume after that */
 	GUARD_RENEW_MS = 1000,
+	/* CLIENT UNPAUSE would also end a pause that an operator has begun. So a master that is
+	 * merely out of touch gets short pauses, and the last one expires by itself. */
+	GUARD_SHORT_MS = 600,
+	GUARD_SHORT_RENEW_MS = 200,
 };
 
 enum write_guard_reason {
@@ -34,6 +38,10 @@ struct write_guard_facts {
 	bool suspect;    /* see GUARD_SUSPECT */
 	bool hold;       /* on-quorum-loss = hold: clients are served whatever the others do */
 	bool requesting; /* this node has asked Sentinel to replace it */
+	bool selected;   /* a Sentinel is about to promote it */
+	svip_ms lag_ms;  /* how many of a dead master's last writes a peer may give up */
+	/* A bit for each Sentinel that refuses connections while its host's svipd is heard. */
+	uint32_t stopped;
 	const struct sentinel_ping *ping;      /* for each Sentinel */
 	const struct trigger_request *request; /* the last one of any node */
 };
@@ -45,23 +53,26 @@ struct write_guard {
 	uint64_t epoch;
 	bool was_replica; /* since it was last named; a master now has just been promoted */
 	int32_t down_after_ms;
-	svip_ms in_touch; /* when a majority or all peers were last heard */
-	svip_ms back;     /* since when they are again, after GUARD_ALONE; 0: they are not */
+	svip_ms first_named; /* at this epoch */
+	svip_ms answered;    /* a majority of the Sentinels has had an answer from it since then */
+	svip_ms in_touch;    /* when a majority, or all peers that matter, were last heard */
+	svip_ms back;        /* since when they are again, after GUARD_ALONE; 0: they are not */
 
 	enum write_guard_reason reason;
-	svip_ms since; /* of the reason */
-	svip_ms began; /* of the unbroken pause, whatever its reasons */
-	svip_ms rest;  /* no pause before this: the last one was as long as one may be */
-	svip_ms sent;  /* the last CLIENT PAUSE, ... */
-	svip_ms until; /* ... and its end; 0: writes are not paused */
-	int successor; /* with GUARD_DEMOTE: a Sentinel that names it */
+	svip_ms since;      /* of the reason */
+	svip_ms began;      /* of the unbroken pause, whatever its reasons */
+	svip_ms rest;       /* no pause before this: the last one was as long as one may be */
+	svip_ms sent;       /* the last CLIENT PAUSE, ... */
+	svip_ms until;      /* ... and its end; 0: writes are not paused */
+	svip_ms long_until; /* the end of the last pause that was not a short one */
+	int successor;      /* with GUARD_DEMOTE: a Sentinel that names it */
 };
 
 enum write_guard_action {
-	GUARD_PAUSE = 1, /* until g->until */
-	GUARD_RESUME = 2,
+	GUARD_PAUSE = 1,  /* until g->until */
+	GUARD_RESUME = 2, /* with CLIENT UNPAUSE; it does not come after a short pause */
 	/* A majority names another Redis at a later epoch. The caller checks that it is a master,
-	 * and, unless g->named, that the local Redis belongs to it. */
+	 * and that Sentinel lists the local Redis as its replica. */
 	GUARD_DEMOTE = 4,
 };
 

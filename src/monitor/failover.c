@@ -182,9 +182,9 @@ failover_demoted(int s)
 }
 
 void
-failover_news(int s, int sentinel, enum sentinel_news news)
+failover_news(int s, int sentinel, enum sentinel_news news, bool me)
 {
-	failover_progress_news(s, sentinel, news);
+	failover_progress_news(s, sentinel, news, me);
 	if (failover[s] != NULL)
 		handover_news(&failover[s]->handover, sentinel, news);
 }

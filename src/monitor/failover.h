@@ -39,7 +39,7 @@ void failover_forget(int instance);
 
 /* ---- what is heard ---- */
 
-void failover_news(int instance, int sentinel, enum sentinel_news);
+void failover_news(int instance, int sentinel, enum sentinel_news, bool me);
 /* true: the answer was for a handover, which tells people of it */
 bool failover_writes(int instance, bool wait, const char *text);
 void failover_demoted(int instance); /* REPLICAOF has been answered */

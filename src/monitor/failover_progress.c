@@ -8,9 +8,10 @@
 static struct progress {
 	svip_ms elected; /* when a Sentinel was; 0: none was, or it has given up */
 	int leader;
-	uint64_t epoch; /* the master's, at that time */
-	svip_ms tried;  /* the last +try-failover, ... */
-	int trier;      /* ... and whose */
+	uint64_t epoch;  /* the master's, at that time */
+	svip_ms tried;   /* the last +try-failover, ... */
+	int trier;       /* ... and whose */
+	bool selects_me; /* that leader has chosen the local Redis */
 	bool expedited;
 } progress[SVIP_INSTANCES_MAX];
 
@@ -18,6 +19,12 @@ bool
 failover_progress_elected(int s)
 {
 	return progress[s].elected != 0 && clock_ms() - progress[s].elected < HANDOVER_MOVE_MS;
+}
+
+bool
+failover_progress_selects_me(int s)
+{
+	return failover_progress_elected(s) && progress[s].selects_me;
 }
 
 enum handover_failover
@@ -52,7 +59,7 @@ failover_progress_under_way(int s)
 }
 
 void
-failover_progress_news(int s, int sentinel, enum sentinel_news news)
+failover_progress_news(int s, int sentinel, enum sentinel_news news, bool me)
 {
 	struct progress *p = &progress[s];
 
@@ -62,7 +69,10 @@ failover_progress_news(int s, int sentinel, enum sentinel_news news)
 	} else if (news == NEWS_ELECTED) {
 		p->elected = clock_ms();
 		p->leader = sentinel;
+		p->selects_me = false;
 		p->epoch = context_get()->core.inst[s].view[sentinel].epoch;
+	} else if (news == NEWS_SELECTED && sentinel == p->leader) {
+		p->selects_me = me;
 	} else if ((news == NEWS_ABORTED || news == NEWS_RESET) && sentinel == p->leader) {
 		p->elected = 0;
 	}

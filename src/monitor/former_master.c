@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "failover.h"
+#include "failover_progress.h"
+#include "ipc/tally.h"
 #include "node/auto_failover_share.h"
 #include "node/context.h"
 #include "node/redis.h"
@@ -49,15 +51,15 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 	survey_end(s, SURVEY_DEMOTION);
 }
 
-/* A Redis that this node has never seen named may be any: Sentinel must list it as a replica. */
+/* Sentinel demotes only a Redis that it lists as a replica, and reaches. An operator may have
+ * hidden this one from it, for example to rescue writes from its append-only file. */
 static void
 on_survey(int s)
 {
 	const struct replication_info *successor = survey_master(s, SURVEY_DEMOTION);
 
 	if (successor != NULL && successor->master && !successor->loading && !demotion[s].asked &&
-	    (auto_failover_of(s)->guard.named ||
-	        survey_read(s, SURVEY_DEMOTION, NULL)->own.port != 0))
+	    survey_read(s, SURVEY_DEMOTION, NULL)->own.port != 0)
 		demotion[s].asked =
 		    redis_server_info(context_get()->redis, s, INFO_ALL, on_local) == 0;
 }
@@ -89,6 +91,24 @@ former_master_forget(int s)
 
 /* ---- the guard ---- */
 
+static uint32_t
+stopped_sentinels(svip_ms now)
+{
+	const struct context *d = context_get();
+	uint32_t stopped = 0;
+
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		int node = sentinel_refuses(d->sentinels, k)
+		               ? tally_node(d->set, &d->set->sentinel[k])
+		               : -1;
+
+		if (node != -1 && node != d->core.conf.self &&
+		    now - trigger_exchanged(&d->core, node) < GUARD_ALONE_MS)
+			stopped |= 1u << k;
+	}
+	return stopped;
+}
+
 static unsigned
 consult(int s, struct auto_failover *a, svip_ms now)
 {
@@ -101,6 +121,9 @@ consult(int s, struct auto_failover *a, svip_ms now)
 		.suspect = a->checking || a->restarted,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
 		.requesting = failover_requested(s),
+		.selected = failover_progress_selects_me(s),
+		.lag_ms = DATASET_LAG_MS,
+		.stopped = stopped_sentinels(now),
 		.ping = ping,
 		.request = &a->trigger.last };
 	unsigned actions = a->guard.until != 0 ? GUARD_RESUME : 0;

@@ -73,14 +73,14 @@ on_news(int sentinel, int i, enum sentinel_news news, const struct svip_host *to
 		[NEWS_ABORTED] = STEP_ABORTED,
 		[NEWS_SWITCH] = STEP_SWITCHED,
 	};
+	bool me = (news == NEWS_SWITCH || news == NEWS_SELECTED) && is_me(i, to);
 
 	if (steps[news] != STEP_STATE)
 		notify_step(i, steps[news], &context_get()->set->sentinel[sentinel]);
-	events_post(.kind = EV_NEWS, .sentinel = sentinel, .instance = i, .news = news,
-	    .yes = (news == NEWS_SWITCH || news == NEWS_SELECTED) && is_me(i, to));
+	events_post(.kind = EV_NEWS, .sentinel = sentinel, .instance = i, .news = news, .yes = me);
 	if (news == NEWS_TRIES)
 		readiness_watch_failover_tried(i);
-	failover_news(i, sentinel, news);
+	failover_news(i, sentinel, news, me);
 }
 
 static void

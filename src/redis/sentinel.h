@@ -91,6 +91,8 @@ int sentinel_command(
 /* true: keep the remaining queue for polls. */
 bool sentinel_is_busy(const struct sentinels *, int sentinel);
 bool sentinel_connected(const struct sentinels *, int sentinel);
+/* Returns true if the last attempt to connect to it was refused: its host is up, but it is not. */
+bool sentinel_refuses(const struct sentinels *, int sentinel);
 /* Returns the state of that Sentinel's pings to the instance's master, as of its last view. */
 struct sentinel_ping sentinel_master_ping(const struct sentinels *, int sentinel, int instance);
 

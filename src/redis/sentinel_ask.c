@@ -78,3 +78,12 @@ sentinel_connected(const struct sentinels *set, int sentinel)
 
 	return s->query[s->current].keep.up;
 }
+
+bool
+sentinel_refuses(const struct sentinels *set, int sentinel)
+{
+	const struct server *s = set->server[sentinel];
+	const struct rkeep *k = &s->query[s->current].keep;
+
+	return !k->up && k->why == RCONN_REFUSED;
+}

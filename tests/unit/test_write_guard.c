@@ -63,6 +63,21 @@ until_paused(bool paused)
 	return NEVER;
 }
 
+/* Returns after how many ms the guard stops renewing a short pause, and lets that expire. */
+static svip_ms
+until_last_renewal(void)
+{
+	svip_ms began = now, took;
+
+	while (g.until != 0 && now - began < 60000) {
+		step();
+		assert_int_equal(actions & GUARD_RESUME, 0);
+	}
+	took = now - began;
+	assert_in_range(until_paused(false), STEP_MS, GUARD_SHORT_MS);
+	return took;
+}
+
 static int
 start(void **state)
 {
@@ -74,7 +89,7 @@ start(void **state)
 		ping[k] = (struct sentinel_ping){ .down_after_ms = 30000 };
 	request = (struct trigger_request){ 0 };
 	f = (struct write_guard_facts){
-		.poll_ms = 400, .connected = true, .ping = ping, .request = &request
+		.poll_ms = 400, .lag_ms = 1250, .connected = true, .ping = ping, .request = &request
 	};
 	g = (struct write_guard){ 0 };
 	now = 100000;
@@ -159,10 +174,12 @@ after_a_cut_the_leader_or_the_requester_is_waited_for(void **state)
 {
 	cut_off();
 	answering = 3;
-	assert_in_range(until_paused(false), 1000, 1200); /* but not for ever */
+	assert_in_range(until_last_renewal(), 1000, 1200); /* but not for ever */
+	heard = 7;
+	step();
 	cut_off();
 	heard = answering = 7;
-	assert_int_equal(until_paused(false), STEP_MS);
+	assert_int_equal(until_last_renewal(), STEP_MS);
 	cut_off();
 	heard = 7;
 	answering = 3;
@@ -222,6 +239,68 @@ a_master_that_was_never_named_is_not_paused(void **state)
 	assert_int_equal(actions, 0);
 }
 
+static void
+pass(svip_ms ms)
+{
+	for (svip_ms end = now + ms; now < end;)
+		step();
+}
+
+static void
+a_peer_that_lacks_the_masters_position_is_not_waited_for(void **state)
+{
+	heard = answering = 3;
+	pass(2300);
+	answering = 1;
+	assert_int_equal(until_paused(true), NEVER);
+	heard = 1;
+	assert_in_range(until_paused(true), 1000, 1200);
+}
+
+static void
+a_peer_that_may_have_the_position_is_waited_for(void **state)
+{
+	static const struct {
+		svip_ms silent_ms, lag_ms;
+		uint32_t version;
+	} cases[] = { { 2100, 1250, 0x400 }, { 6000, 6000, 0x400 }, { 6000, 1250, 0x300 } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		start(state);
+		f.lag_ms = cases[i].lag_ms;
+		c.peer[2].version = cases[i].version;
+		heard = answering = 3;
+		pass(cases[i].silent_ms);
+		answering = 1;
+		assert_in_range(until_paused(true), 1000, 1200);
+	}
+}
+
+static void
+a_stopped_sentinel_or_svipd_cannot_help_to_replace_the_master(void **state)
+{
+	heard = answering = 3;
+	pass(1700);
+	answering = 1;
+	f.stopped = 2;
+	assert_int_equal(until_paused(true), NEVER);
+	start(state);
+	c.peer[2].leaving = true;
+	heard = 3;
+	answering = 1;
+	assert_int_equal(until_paused(true), NEVER);
+}
+
+static void
+a_former_master_that_is_being_promoted_is_left_to_sentinel(void **state)
+{
+	switched = 7;
+	assert_int_equal(until_paused(true), STEP_MS);
+	f.selected = true;
+	step();
+	assert_int_equal(actions, GUARD_RESUME);
+}
+
 int
 main(void)
 {
@@ -230,6 +309,13 @@ main(void)
 		cmocka_unit_test_setup(the_pause_ends_well_before_sentinel_would_fail_over, start),
 		cmocka_unit_test_setup(pauses_for_several_reasons_do_not_add_up, start),
 		cmocka_unit_test_setup(a_long_restart_does_not_use_up_the_pause, start),
+		cmocka_unit_test_setup(
+		    a_peer_that_lacks_the_masters_position_is_not_waited_for, start),
+		cmocka_unit_test_setup(a_peer_that_may_have_the_position_is_waited_for, start),
+		cmocka_unit_test_setup(
+		    a_stopped_sentinel_or_svipd_cannot_help_to_replace_the_master, start),
+		cmocka_unit_test_setup(
+		    a_former_master_that_is_being_promoted_is_left_to_sentinel, start),
 		cmocka_unit_test_setup(not_with_on_quorum_loss_hold, start),
 		cmocka_unit_test_setup(
 		    after_a_cut_the_leader_or_the_requester_is_waited_for, start),
