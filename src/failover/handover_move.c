@@ -59,8 +59,10 @@ tend_moved(struct handover *h, const struct handover_facts *f)
 		h->pause.on = false;
 		return 0;
 	}
-	/* A paused replica applies nothing. A master must not accept writes until it has to. */
-	if (!f->master.is_master || h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS)
+	/* A paused replica applies nothing. A master must not accept writes until it has to, but its
+	 * pause does not simply expire: the caller discards the commands that have waited. */
+	if (!f->master.is_master || h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS ||
+	    (!f->master.may_demote && h->now >= h->pause.at + h->pause.ms - MARGIN_MS))
 		return resume(h);
 	return 0;
 }

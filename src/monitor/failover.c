@@ -245,10 +245,13 @@ command_master(int s, unsigned actions, bool may_demote)
 
 	if ((actions & HANDOVER_HOLD_WRITES) != 0 && redis != NULL)
 		redis_server_hold_writes(redis, s, h->pause.ms);
-	if ((actions & HANDOVER_GIVE_BACK) != 0 && !f->subject.remote)
+	if ((actions & HANDOVER_GIVE_BACK) != 0 && !f->subject.remote) {
 		redis_give_writes_back(s);
-	else if ((actions & HANDOVER_GIVE_BACK) != 0 && redis != NULL)
+	} else if ((actions & HANDOVER_GIVE_BACK) != 0 && redis != NULL) {
+		if (h->moved != 0 && !may_demote) /* for the reason, see node/redis.c */
+			redis_server_drop_clients(redis, s);
 		redis_server_give_writes_back(redis, s);
+	}
 	if ((actions & HANDOVER_ASK_INFO) != 0 &&
 	    (redis == NULL ||
 	        redis_server_info(redis, s,

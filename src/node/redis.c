@@ -5,6 +5,7 @@
 
 #include "context.h"
 #include "failover/handover.h"
+#include "ipc/tally.h"
 #include "net/ifcache.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -60,6 +61,20 @@ redis_hold_writes(int i, svip_ms ms)
 
 static bool resume_due[SVIP_INSTANCES_MAX];
 
+/* Returns true for a replaced master that svipd may not demote. While it is paused, each Sentinel
+ * queues another hello message with every tick. Executing those would raise its offset above that
+ * of the real replicas, and Sentinel would prefer it at the next failover. */
+static bool
+is_left_behind(int i)
+{
+	const struct context *d = context_get();
+	struct tally named;
+
+	tally_most(&d->core, i, clock_ms(), &named);
+	return named.count >= core_majority(&d->core) && !named.me && !d->slot[i].redis_replica &&
+	       d->slot[i].trouble->demote_error[0] != '\0';
+}
+
 /* The core, a handover and the write guard pause writes: the last one resumes them. Redis has one
  * pause for everybody, and in a coordinated failover Sentinel's keeps the clients of a demoted
  * master from READONLY errors. So a replica is not unpaused while it has the addresses. */
@@ -70,12 +85,16 @@ redis_give_writes_back(int i)
 	const struct instance *in = &d->core.inst[i];
 	const struct handover *h = d->slot[i].handover;
 
-	if ((d->set->hold_writes && in->writes_until > clock_ms()) || (h != NULL && h->pause.on) ||
-	    d->slot[i].auto_failover.guard.until > clock_ms())
+	/* The core's pause would simply expire. */
+	if ((d->set->hold_writes && in->writes_until > clock_ms() && !is_left_behind(i)) ||
+	    (h != NULL && h->pause.on) || d->slot[i].auto_failover.guard.until > clock_ms())
 		return;
 	resume_due[i] = core_holds(&d->core, in) && !in->role_master;
-	if (!resume_due[i])
-		(void)redis_server_give_writes_back(d->redis, i);
+	if (resume_due[i])
+		return;
+	if (is_left_behind(i))
+		redis_server_drop_clients(d->redis, i);
+	(void)redis_server_give_writes_back(d->redis, i);
 }
 
 void

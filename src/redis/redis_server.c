@@ -249,8 +249,7 @@ on_replicaof(void *ctx, uint64_t tried, const struct redisReply *reply, svip_ms 
 	} else if (tried) {
 		l->set->owner->demoted(l->instance, true, REPLY_FINE, "");
 	} else {
-		rconn_command(
-		    l->keep.conn, RCONN_WORDS("CLIENT", "KILL", "TYPE", "normal"), on_ignored, 0);
+		redis_server_drop_clients(l->set, l->instance);
 		rconn_command(
 		    l->keep.conn, RCONN_WORDS("CLIENT", "KILL", "TYPE", "pubsub"), on_ignored, 0);
 		ask(l);
@@ -266,6 +265,13 @@ redis_server_demote(struct redis_server *set, int instance, const struct svip_ho
 	snprintf(port, sizeof(port), "%u", master->port);
 	return rconn_ask(set->link[instance].keep.conn,
 	    RCONN_WORDS("REPLICAOF", master->name, port), on_replicaof, false);
+}
+
+void
+redis_server_drop_clients(struct redis_server *set, int instance)
+{
+	(void)rconn_command(set->link[instance].keep.conn,
+	    RCONN_WORDS("CLIENT", "KILL", "TYPE", "normal"), on_ignored, 0);
 }
 
 int

@@ -92,6 +92,10 @@ int redis_server_info(
  * same. */
 int redis_server_demote(struct redis_server *, int instance, const struct svip_host *master);
 
+/* Closes the connections of all other clients, Sentinels among them, and so discards the commands
+ * that a pause has held back. This is only queued: it is sent with the next command. */
+void redis_server_drop_clients(struct redis_server *, int instance);
+
 /* Closes the replicas' connections, which aborts a full resynchronisation. They reconnect within a
  * second. Returns the same. */
 int redis_server_drop_replicas(struct redis_server *, int instance);
