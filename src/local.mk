@@ -289,6 +289,8 @@ libfailover_a_SOURCES = \
 	%D%/failover/expedite.h \
 	%D%/failover/facts.c \
 	%D%/failover/facts.h \
+	%D%/failover/followup.c \
+	%D%/failover/followup.h \
 	%D%/failover/handover.c \
 	%D%/failover/handover.h \
 	%D%/failover/handover_answers.c \
@@ -488,6 +490,8 @@ libmonitor_a_SOURCES = \
 	%D%/monitor/failover.h \
 	%D%/monitor/failover_facts.c \
 	%D%/monitor/failover_facts.h \
+	%D%/monitor/failover_followup.c \
+	%D%/monitor/failover_followup.h \
 	%D%/monitor/failover_progress.c \
 	%D%/monitor/failover_progress.h \
 	%D%/monitor/former_master.c \

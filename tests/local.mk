@@ -209,6 +209,7 @@ unit_tests = \
 	%D%/unit/test_listing \
 	%D%/unit/test_facts \
 	%D%/unit/test_channel_server \
+	%D%/unit/test_followup \
 	%D%/unit/test_handover \
 	%D%/unit/test_dataset \
 	%D%/unit/test_plan \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Why auto-failover does not act. */
+/* Why auto-failover does not act, and what is wrong with a failover that svipd has requested. */
 #include "cause_in.h"
 
 bool
@@ -52,4 +52,78 @@ cause_auto_failover_failed(struct cause *c)
 	        : "on that replica: CONFIG SET replica-priority 0 (undo it afterwards)");
 	return cause_say(
 	    c, "%s. Sentinel does not check this, so data may be lost: %s", c->text, when);
+}
+
+/* ---- failovers that svipd has requested (failover/followup.h) ---- */
+
+static const char *
+set_timeout_command(const struct cause *c, int k, int ms)
+{
+	return text_of(
+	    "%s SENTINEL SET %s failover-timeout %d", cause_cli(c, k), c->conf->name, ms);
+}
+
+bool
+cause_failover_pending(struct cause *c)
+{
+	const struct followup *f = &c->slot->followup;
+	int k = followup_leader(f, c->core);
+	svip_ms now = c->report->now;
+
+	if (!followup_holds(f, now) || k == -1 || k >= c->set->n_sentinels ||
+	    (!f->denied && now - f->at < FOLLOWUP_PROMOTION_MS + FOLLOWUP_SEEN_MS))
+		return false;
+	if (now - f->seen >= FOLLOWUP_SEEN_MS) {
+		cause_next(c,
+		    "bring that Sentinel back; otherwise svipd stops waiting for it in %s",
+		    text_age(f->hold_until - now));
+		return cause_say(c,
+		    "%s: the master acknowledges no writes, because they could be lost: Sentinel %s was asked to fail over, may have promoted a replica, and has not told the other Sentinels",
+		    c->conf->name, text_host(&c->set->sentinel[k]));
+	}
+	if (f->denied)
+		cause_next(c,
+		    "cancel it: %s; sleep 1; %s; then give sentinel-user the permission +sentinel|set",
+		    set_timeout_command(c, k, 1),
+		    set_timeout_command(c, k, c->report->snapshot->ping[c->index][k].timeout_ms));
+	else
+		cause_next(c, "see that Sentinel's log; in TILT it obeys only after 30 s");
+	return cause_say(c,
+	    "%s: the master acknowledges no writes, because they could be lost: a failover that svipd has requested is still pending on Sentinel %s%s",
+	    c->conf->name, text_host(&c->set->sentinel[k]),
+	    f->denied ? text_of(". It will not work, as %s, but svipd may not cancel it",
+	                    followup_fault_text(f->fault))
+	              : "");
+}
+
+bool
+cause_failover_timeout(struct cause *c)
+{
+	int k = __builtin_ffs((int)c->slot->unrestored) - 1;
+
+	if (k == -1 || k >= c->set->n_sentinels)
+		return false;
+	cause_next(c, "set the usual value again, for example: %s",
+	    set_timeout_command(c, k, FOLLOWUP_DEFAULT_TIMEOUT_MS));
+	return cause_say(c,
+	    "%s: Sentinel %s cannot complete a failover: svipd has lowered its failover-timeout to %d ms to cancel one, and cannot restore it",
+	    c->conf->name, text_host(&c->set->sentinel[k]), FOLLOWUP_TIMEOUT_MS);
+}
+
+bool
+cause_cancel_permission(struct cause *c)
+{
+	uint32_t denied = 0;
+	int k;
+
+	CORE_EACH(i, c->core)
+		denied |= c->report->slot[i].may_not_cancel;
+	k = __builtin_ffs((int)denied) - 1;
+	if (k == -1 || k >= c->set->n_sentinels)
+		return false;
+	cause_next(c,
+	    "add +sentinel|set to svipd's user on every Sentinel, in sentinel.conf and with ACL SETUSER; then run svipctl check");
+	return cause_say(c,
+	    "svipd could not cancel a failover that hangs, so clients could wait for minutes: Sentinel %s denies it SENTINEL SET",
+	    text_host(&c->set->sentinel[k]));
 }

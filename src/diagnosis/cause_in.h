@@ -123,7 +123,8 @@ cause_look cause_master_loopback, cause_master_virtual, cause_master_stranger, c
     cause_redis_apart, cause_not_announced, cause_stranger, cause_replica_virtual,
     cause_dead_replicas;
 /* cause_failover.c */
-cause_look cause_auto_failover_paused, cause_auto_failover_back_off, cause_auto_failover_failed;
+cause_look cause_auto_failover_paused, cause_auto_failover_back_off, cause_auto_failover_failed,
+    cause_failover_pending, cause_failover_timeout, cause_cancel_permission;
 /* cause_clients.c */
 cause_look cause_clients, cause_fence_rules, cause_standby;
 /* cause_mover.c */

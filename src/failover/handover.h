@@ -116,6 +116,8 @@ struct handover_facts {
 		/* If it accepts no writes, as in struct plan_facts: */
 		struct position needed;
 		const struct dataset_restart *restart;
+		/* If it has only just been promoted, this will do as well; else history is 0. */
+		struct position promoted;
 	} master;
 	struct handover_successor {
 		uint64_t epoch; /* at which a majority confirms another master; 0: none does */
@@ -126,6 +128,8 @@ struct handover_facts {
 		const char *unattached; /* its mover "is failing", …; NULL: it is done */
 	} successor;
 	enum handover_failover failover;
+	/* Why this handover's request can no longer move the master (followup.h); NULL: it can. */
+	const char *given_up;
 	const struct survey *survey; /* NULL: there is none, or not yet */
 
 	int majority, n_sentinels, n_nodes;
@@ -133,6 +137,9 @@ struct handover_facts {
 	/* connected, and it has just named the master at this epoch */
 	bool usable[SVIP_SENTINELS_MAX];
 	bool local[SVIP_SENTINELS_MAX]; /* runs on the master's host */
+	/* A Sentinel that has aborted a failover starts none of its own for twice failover-timeout.
+	 * So that one is asked again, and the others remain free to act. */
+	bool aborted[SVIP_SENTINELS_MAX];
 	bool alone;           /* svipd has been stopped on another node, and runs on none */
 	bool movers_checking; /* a standby has not finished the check of its mover */
 	bool takes_early;     /* the next holder does not wait for Sentinel (take-at) */
@@ -200,7 +207,10 @@ struct handover {
 		svip_ms at;
 		/* what it has said since: NEWS_TRIES: nothing yet; NEWS_ELECTED; NEWS_ABORTED */
 		enum sentinel_news said;
-		bool in_tilt; /* an earlier one was, and may still fail over */
+		bool in_tilt;           /* an earlier one was, and may still fail over */
+		uint64_t choices;       /* as in struct followup */
+		bool beside;            /* the same */
+		struct position chosen; /* what each of the choices has at least */
 	} request;
 
 	struct handover_pause {

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "followup.h"
 #include "util/text.h"
 
 enum {
@@ -35,8 +36,26 @@ may_ask(const struct handover *h, const struct handover_facts *f, int sentinel)
 	return is_left(h, f, sentinel);
 }
 
-/* False: there is none left. All nodes pick the same one, whatever the order of their lists: it
- * refuses a second request. */
+static void
+turn_to(struct handover *h, const struct handover_facts *f, int sentinel)
+{
+	h->request.sentinel = sentinel;
+	if (sentinel != -1)
+		svip_host_text(&f->sentinel[sentinel], h->request.name);
+}
+
+static bool
+comes_first(const struct handover *h, const struct handover_facts *f, int a, int b)
+{
+	if (f->aborted[a] != f->aborted[b])
+		return f->aborted[a];
+	if (f->local[a] != f->local[b] && h->opt.kind != HANDOVER_OPERATOR)
+		return f->local[b];
+	return svip_host_order(&f->sentinel[a], &f->sentinel[b]) < 0;
+}
+
+/* Returns false if none is left. All nodes pick the same one, whatever the order of their lists, so
+ * that it refuses a second request. */
 static bool
 pick_sentinel(struct handover *h, const struct handover_facts *f)
 {
@@ -45,13 +64,11 @@ pick_sentinel(struct handover *h, const struct handover_facts *f)
 	if (h->request.sentinel >= 0 && f->usable[h->request.sentinel])
 		return true;
 	for (int i = 0; i < f->n_sentinels; i++) {
-		if (may_ask(h, f, i) &&
-		    (first == -1 || svip_host_order(&f->sentinel[i], &f->sentinel[first]) < 0))
+		if ((may_ask(h, f, i) || (is_left(h, f, i) && f->aborted[i])) &&
+		    (first == -1 || comes_first(h, f, i, first)))
 			first = i;
 	}
-	h->request.sentinel = first;
-	if (first != -1)
-		svip_host_text(&f->sentinel[first], h->request.name);
+	turn_to(h, f, first);
 	return first != -1;
 }
 
@@ -61,6 +78,13 @@ static bool
 is_reconfiguring(const struct survey_sentinel *s)
 {
 	return strcmp(s->monitor.failover_state, "reconf_slaves") == 0;
+}
+
+/* Returns true if it has answered the survey, and would carry a request out. */
+static bool
+is_able(const struct survey_sentinel *s)
+{
+	return s->answered && !s->tilt && !is_reconfiguring(s) && s->no_quorum[0] == '\0';
 }
 
 const struct survey_sentinel *
@@ -147,6 +171,10 @@ make_plan(const struct handover *h, const struct handover_facts *f, const struct
 		facts.needed.offset = h->lacked;
 	}
 	plan_make(&facts, &plan);
+	if (!allows() && h->opt.dead && f->master.promoted.history != 0) {
+		facts.needed = f->master.promoted;
+		plan_make(&facts, &plan);
+	}
 	if (allows() || strict || (h->opt.dead && !h->opt.force))
 		return;
 	if (h->opt.dead)
@@ -154,6 +182,79 @@ make_plan(const struct handover *h, const struct handover_facts *f, const struct
 	else
 		facts.needed.offset = h->opt.force ? 0 : h->lacked;
 	plan_make(&facts, &plan);
+}
+
+/* If a paused replica receives data, and then Sentinel's REPLICAOF, Redis may cache the link with
+ * CLIENT_PENDING_COMMAND set (replicationCacheMaster()). It then applies nothing more. The promoted
+ * replica discards its link, so a single choice is safe. */
+static bool
+pause_could_stall(const struct survey *survey)
+{
+	for (int i = 0; i < facts.n && (plan.choices & (plan.choices - 1)) != 0; i++) {
+		const struct survey_answer *a = facts_answer(survey, &facts.replica[i].listed.host);
+
+		if ((plan.choices >> i & 1) != 0 && (a == NULL || a->linked))
+			return true;
+	}
+	return false;
+}
+
+/* The pause also delays the promotion itself, at which the successor of a dead master may
+ * acquire. */
+static bool
+may_hasten(const struct handover *h, const struct handover_facts *f)
+{
+	return !plan.needs_refresh && !(h->opt.dead && f->takes_early) &&
+	       !pause_could_stall(f->survey);
+}
+
+/* Returns true if that Sentinel will probably promote the replica on its own host. */
+static bool
+is_beside(const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
+{
+	int likely = plan_likely(&facts, &plan, !may_hasten(h, f));
+	struct svip_addr addr;
+
+	return s->node != -1 && svip_host_addr(&facts.replica[likely].listed.host, &addr) &&
+	       svip_addr_same(&addr, &f->survey->node[s->node].addr);
+}
+
+/* A leader that is cut off together with its target completes the failover where no other node can
+ * see it. So another Sentinel is asked if its plan is as good. Leaves the plan of the one that is
+ * to be asked. */
+static void
+avoid_beside(struct handover *h, const struct handover_facts *f)
+{
+	int first = h->request.sentinel, best = -1;
+
+	if (f->aborted[first] || !is_beside(h, f, &f->survey->sentinel[first]))
+		return;
+	for (int k = 0; k < f->n_sentinels; k++) {
+		const struct survey_sentinel *s = &f->survey->sentinel[k];
+
+		if (!is_left(h, f, k) || !is_able(s) || (best != -1 && !comes_first(h, f, k, best)))
+			continue;
+		make_plan(h, f, s);
+		if (plan.verdict == PLAN_GO && !is_beside(h, f, s))
+			best = k;
+	}
+	turn_to(h, f, best != -1 ? best : first);
+	make_plan(h, f, &f->survey->sentinel[h->request.sentinel]);
+}
+
+static void
+describe_request(
+    struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
+{
+	h->request.choices = 0;
+	for (int i = 0; i < facts.n; i++) {
+		if ((plan.choices >> i & 1) != 0)
+			h->request.choices |= followup_choice(facts.replica[i].listed.run_id);
+	}
+	h->request.beside = is_beside(h, f, s);
+	h->request.chosen = facts.replica[plan.target].data.at;
+	if (!h->opt.dead && h->target < h->request.chosen.offset)
+		h->request.chosen.offset = h->target;
 }
 
 bool
@@ -172,7 +273,8 @@ handover_recheck(struct handover *h, const struct handover_facts *f,
 			    "%s could choose the replica %s, which was not waited for",
 			    h->request.name, text_host(host));
 	}
-	*hasten = !plan.needs_refresh;
+	describe_request(h, f, s);
+	*hasten = may_hasten(h, f);
 	return true;
 }
 
@@ -361,6 +463,8 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	             plan.flaw[plan.culprit] <= FLAW_BEHIND;
 	if (plan.verdict != PLAN_GO)
 		return handover_fail(h, plan_next(&facts, &plan), "%s", plan_text(&facts, &plan));
+	if (h->opt.dead && h->opt.kind == HANDOVER_AUTO)
+		avoid_beside(h, f);
 	if (urgent && awaits_role(h, f))
 		return false;
 	if (is_worth_waiting(h)) {

@@ -51,8 +51,9 @@ unsigned handover_check(struct handover *, const struct handover_facts *, bool *
 /* The Sentinel to ask, once it has answered the survey. NULL: not yet, or the attempt is over. */
 const struct survey_sentinel *handover_sentinel(struct handover *, const struct handover_facts *);
 
-/* Right before the request: Sentinel can still promote only one of h->choice. Else the attempt
- * fails. *hasten: even without another INFO from the replicas. */
+/* Checks right before the request that Sentinel can still promote only one of h->choice, and
+ * describes the request in h->request. Returns false if the attempt has failed. *hasten: the
+ * choices may be paused (HANDOVER_HASTEN), once they have caught up. */
 bool handover_recheck(
     struct handover *, const struct handover_facts *, const struct survey_sentinel *, bool *hasten);
 

@@ -235,7 +235,7 @@ handover_overdue(struct handover *h, const struct handover_facts *f)
 
 	if (h->moved == 0)
 		handover_fail(h,
-		    "see the logs of Sentinel and the replicas; SENTINEL RESET NAME on the Sentinel that is failing over cancels it",
+		    "see the logs of Sentinel and the replicas; svipctl status shows whether the failover is still pending",
 		    "%s: no majority reports a new master; probably the chosen replica is frozen or rejects Sentinel's commands (rename-command CONFIG or REPLICAOF, an ACL), or %s has stopped",
 		    late, h->attempt.following ? "the leading Sentinel" : h->request.name);
 	else if (!acquired(h, f))

@@ -155,21 +155,6 @@ handover_catching_up(struct handover *h, const struct handover_facts *f)
 	return handover_ask(h, HANDOVER_ASK_INFO);
 }
 
-/* If a paused replica receives data, and then Sentinel's REPLICAOF, Redis 7.0 may cache the link
- * with CLIENT_PENDING_COMMAND set (replicationCacheMaster()). It then applies nothing until it is
- * restarted. The promoted replica discards its link, so a single choice is safe. */
-static bool
-pause_could_stall(const struct handover *h, const struct survey *survey)
-{
-	for (int i = 0; i < h->n_choices && h->n_choices > 1; i++) {
-		const struct survey_answer *a = facts_answer(survey, &h->choice[i]);
-
-		if (a == NULL || a->linked)
-			return true;
-	}
-	return false;
-}
-
 /* The Sentinel need not be the one that was checked before writes were paused. */
 static unsigned
 request(struct handover *h, const struct handover_facts *f)
@@ -185,10 +170,8 @@ request(struct handover *h, const struct handover_facts *f)
 		return 0;
 	h->request.at = h->now;
 	h->request.said = NEWS_TRIES;
-	/* The pause holds replication back, too. And it delays the promotion itself, at which the
-	 * successor of a dead master may acquire. */
-	hasten &= h->opt.dead ? !f->takes_early : behind(h, f->survey, &which) == 0;
-	hasten &= !pause_could_stall(h, f->survey);
+	/* The pause holds replication back, too. */
+	hasten &= h->opt.dead || behind(h, f->survey, &which) == 0;
 	(void)handover_ask(h, HANDOVER_FAIL_OVER);
 	return HANDOVER_FAIL_OVER | (hasten ? HANDOVER_HASTEN : 0) |
 	       (h->opt.dead ? 0 : handover_pause(h, f));
@@ -240,12 +223,15 @@ handover_moving(struct handover *h, const struct handover_facts *f)
 	const struct survey_sentinel *s;
 
 	/* Another Sentinel may have started a failover of its own meanwhile. */
-	if (h->moved == 0 && (h->request.said == NEWS_ABORTED || h->attempt.following) &&
-	    f->failover == FAILOVER_NONE) {
+	if (h->moved == 0 && f->failover == FAILOVER_NONE &&
+	    (h->request.said == NEWS_ABORTED || h->attempt.following || f->given_up != NULL)) {
+		const char *why = h->attempt.following ? NULL : f->given_up;
+
 		h->request.said = NEWS_ABORTED;
 		h->attempt.following = false;
-		return handover_fail(h, "Sentinel's log has the reason (-failover-abort-...)",
-		    "Sentinel has aborted the failover");
+		return handover_fail(h,
+		    "see the logs of Sentinel (-failover-abort-...) and of the replicas; Sentinel's user must be allowed SLAVEOF, CONFIG and CLIENT there",
+		    "%s", why ?: "Sentinel has aborted the failover");
 	}
 	if (h->moved != 0 || h->request.said != NEWS_TRIES || h->attempt.following ||
 	    !(f->master.named || f->master.holds) || f->master.epoch != h->epoch ||

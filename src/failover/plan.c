@@ -241,3 +241,29 @@ plan_make(const struct plan_facts *f, struct plan *p)
 		decide(f, true, p);
 	p->needs_refresh = p->verdict == PLAN_GO && !holds_as_listed(f, salvage);
 }
+
+static struct rank
+likely_rank(const struct plan_replica *r, bool refreshed)
+{
+	if (refreshed && r->listed.age_ms > REFRESHED_MS && r->answered && !r->data.master)
+		return (struct rank){ priority_of(r), r->rated_offset };
+	return (struct rank){ r->listed.priority, r->listed.offset };
+}
+
+int
+plan_likely(const struct plan_facts *f, const struct plan *p, bool refreshed)
+{
+	const struct plan_replica *best = NULL;
+
+	for (const struct plan_replica *r = f->replica; r < f->replica + f->n; r++) {
+		struct rank its = likely_rank(r, refreshed);
+
+		if ((p->choices >> (r - f->replica) & 1) == 0)
+			continue;
+		if (best == NULL || precedes(its, likely_rank(best, refreshed)) ||
+		    (!precedes(likely_rank(best, refreshed), its) &&
+		        r->listed.run_order < best->listed.run_order))
+			best = r;
+	}
+	return best != NULL ? (int)(best - f->replica) : p->target;
+}

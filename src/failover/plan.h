@@ -80,6 +80,10 @@ struct plan {
 
 void plan_make(const struct plan_facts *, struct plan *);
 
+/* Returns the choice that Sentinel will most probably make, if the verdict is PLAN_GO. refreshed:
+ * the replicas answer the INFO that Sentinel sends when the failover begins. */
+int plan_likely(const struct plan_facts *, const struct plan *, bool refreshed);
+
 /* The verdict as a clause for people (util/text.h). */
 const char *plan_text(const struct plan_facts *, const struct plan *);
 

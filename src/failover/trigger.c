@@ -195,7 +195,7 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 	/* Redis is down from its first refusal until it reports its role, or refuses to. */
 	if (f->redis_down)
 		t->down = min_ms(t->down, now);
-	else if (in->role_master || in->role_refused || f->redis_replica)
+	else if (in->role_master || in->role_refused || f->redis_replica || f->redis_withheld)
 		t->down = SVIP_NEVER;
 	*delay = f->after_ms;
 	if (f->redis_restarted) {
@@ -209,6 +209,8 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 	}
 	if (f->redis_replica)
 		return TRIGGER_REDIS_REPLICA;
+	if (f->redis_withheld)
+		return TRIGGER_NONE;
 	if (cannot_hold(in))
 		return TRIGGER_CANNOT_HOLD;
 	if (f->reported)

@@ -86,6 +86,7 @@ struct trigger_facts {
 
 	/* On the master's node: */
 	bool redis_down;      /* the local Redis refuses connections, or is loading its data */
+	bool redis_withheld;  /* it is back with its data, but a failover is still under way */
 	bool redis_replica;   /* it says that it is a replica */
 	bool redis_restarted; /* it came back with less data than a replica */
 	bool blocked;         /* every node that checks the VIP as a client fails to connect */

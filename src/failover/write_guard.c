@@ -157,7 +157,7 @@ is_moving(const struct write_guard *g, const struct core *c, const struct instan
 		        (pi->claim_id != 0 && pi->claim_epoch > g->epoch)))
 			return true;
 	}
-	return f->requesting ||
+	return f->requesting || f->pending ||
 	       (r->kind != TRIGGER_NONE && r->epoch == g->epoch && now - r->at < REQUEST_MS &&
 	           !all_calm(c, in, r->at + REQUEST_SHOWS_MS));
 }
@@ -242,7 +242,7 @@ note_down_after(struct write_guard *g, const struct core *c, const struct instan
 static svip_ms
 longest_ms(const struct write_guard *g)
 {
-	return (svip_ms)g->down_after_ms * 2 / 3;
+	return write_guard_longest_ms(g->down_after_ms);
 }
 
 /* When the pause for the present reason ends at the latest. Sentinel counts from the cut. */
@@ -256,7 +256,7 @@ limit(const struct write_guard *g)
 
 /* No majority watches a master that has been replaced, so its pauses may add up. */
 static unsigned
-tend_pause(struct write_guard *g, bool replaced, svip_ms now)
+tend_pause(struct write_guard *g, bool replaced, bool pending, svip_ms now)
 {
 	svip_ms end = limit(g);
 	bool paused = g->until != 0, brief = g->reason == GUARD_ALONE;
@@ -266,6 +266,10 @@ tend_pause(struct write_guard *g, bool replaced, svip_ms now)
 		g->began = now;
 	if (!replaced)
 		end = min_ms(end, g->began + longest_ms(g));
+	if (pending && g->reason == GUARD_MOVING) {
+		end = SVIP_NEVER;
+		g->rest = 0;
+	}
 	if (g->reason == GUARD_NONE || now >= end || now < g->rest) {
 		bool unpause = paused && now <= g->long_until;
 
@@ -302,11 +306,12 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 
 	note_down_after(g, c, in, f);
 	/* No ping waits at a Redis that has only just started. */
-	if (reason != g->reason || (f->starting && (replaced || !f->connected)))
+	if (reason != g->reason || f->pending || (f->starting && (replaced || !f->connected)))
 		g->since = now;
 	g->reason = reason;
 	if (f->connected)
-		return tend_pause(g, replaced, now) | (replaced && !f->selected ? GUARD_DEMOTE : 0);
+		return tend_pause(g, replaced, f->pending, now) |
+		       (replaced && !f->selected ? GUARD_DEMOTE : 0);
 	g->sent = 0; /* it may be another process by now */
 	if (f->starting)
 		g->until = 0;

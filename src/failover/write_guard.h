@@ -5,7 +5,8 @@
  *
  * A requested failover comes long before Sentinel's own, so the master is often alive, and what it
  * acknowledges from then on is lost. Every pause has a limit: Sentinel's pings wait behind its
- * paused PUBLISH, and must never be what makes it fail over.
+ * paused PUBLISH, and must never be what makes it fail over. The one exception is a failover that
+ * svipd has requested and cannot cancel: the pause lasts as long as that does.
  */
 #ifndef FAILOVER_WRITE_GUARD_H
 #define FAILOVER_WRITE_GUARD_H
@@ -38,6 +39,7 @@ struct write_guard_facts {
 	bool suspect;    /* see GUARD_SUSPECT */
 	bool hold;       /* on-quorum-loss = hold: clients are served whatever the others do */
 	bool requesting; /* this node has asked Sentinel to replace it */
+	bool pending;    /* a failover that any node has requested may still replace it */
 	bool selected;   /* a Sentinel is about to promote it */
 	svip_ms lag_ms;  /* how many of a dead master's last writes a peer may give up */
 	/* A bit for each Sentinel that refuses connections while its host's svipd is heard. */
@@ -75,6 +77,13 @@ enum write_guard_action {
 	 * and that Sentinel lists the local Redis as its replica. */
 	GUARD_DEMOTE = 4,
 };
+
+/* Returns how long a pause may last without making Sentinel fail over. */
+static inline svip_ms
+write_guard_longest_ms(int32_t down_after_ms)
+{
+	return (svip_ms)down_after_ms * 2 / 3;
+}
 
 /* Returns actions. Call it a few times a second, and when there is news. */
 unsigned write_guard_next(struct write_guard *, const struct core *, int instance,

@@ -11,6 +11,7 @@
 
 #include "client_status.h"
 #include "failover/dataset.h"
+#include "failover/followup.h"
 #include "failover/trigger.h"
 #include "failover/write_guard.h"
 #include "mover_status.h"
@@ -34,6 +35,12 @@ struct listing {
 struct auto_failover {
 	struct trigger trigger;
 	struct write_guard guard;
+	/* The master of this epoch had this when it began to take writes, at that time. */
+	struct promoted {
+		uint64_t epoch;
+		struct position position; /* history 0: unknown */
+		svip_ms at;
+	} promoted;
 	struct dataset_log positions;     /* of the master, wherever it runs */
 	svip_ms polled;                   /* when this node last asked its own master for one */
 	uint64_t keys;                    /* of that master, then */
@@ -43,7 +50,8 @@ struct auto_failover {
 	bool blind;                       /* this node has never reached the VIP, though held */
 	struct dataset_restart restart;   /* of the local Redis, while it is checked or replaced */
 	bool checking;                    /* it has restarted, and the replicas are being asked */
-	bool restarted;                   /* the local Redis has less data than a replica */
+	bool withheld;  /* it has its data, but must not serve while a failover is under way */
+	bool restarted; /* the local Redis has less data than a replica */
 	bool lacking; /* svipd has declined, as Sentinel could choose a replica without the data */
 	bool no_aof;  /* a crash of the local Redis loses writes */
 };
@@ -138,6 +146,9 @@ struct slot {
 	struct listing listing;
 	struct readiness_status readiness;
 	struct auto_failover auto_failover;
+	struct followup followup; /* the last failover that any node has requested */
+	/* A bit for each Sentinel that denies SENTINEL SET; that keeps a lowered failover-timeout. */
+	uint32_t may_not_cancel, unrestored;
 	struct mover_status mover;
 	struct track_status track;
 	const struct handover *handover; /* under way, or the last one; NULL: there was none */

@@ -177,6 +177,7 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 		.paused = auto_failover_paused(),
 		.busy = failover_busy(s, &a->trigger),
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
+		.redis_withheld = a->withheld,
 		.redis_replica = d->slot[s].redis_replica,
 		.redis_restarted = a->restarted,
 		.track_fails = track_failing(s, d->core.conf.self) != NULL,

@@ -5,6 +5,7 @@
 
 #include "failover/expedite.h"
 #include "failover_facts.h"
+#include "failover_followup.h"
 #include "failover_progress.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -22,6 +23,8 @@ on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms a
 	enum replication_verdict verdict = replication_reply_verdict(reply);
 	char text[REPLY_TEXT_MAX];
 
+	if (reply != NULL || asked == SVIP_NEVER)
+		failover_followup_replied(s, verdict == REPLICATION_YES);
 	if (!expedite_answer(
 	        &expedite[s], sentinel, verdict, reply == NULL, asked != SVIP_NEVER, clock_ms()))
 		return;
@@ -51,11 +54,15 @@ ask(int s)
 	failover_progress_expedited(s, e->asking);
 	if (k < 0)
 		return;
-	if (sentinel_command(d->sentinels, k, s, "FAILOVER", on_reply) == 0)
+	failover_followup_begin(s,
+	    &(struct failover_request){ .sentinel = k, .epoch = e->epoch, .choices = UINT64_MAX });
+	if (sentinel_command(d->sentinels, k, s, "FAILOVER", on_reply) == 0) {
 		log_notice("%s: Sentinel %s is asked to fail over at once", d->slot[s].name,
 		    svip_host_shown(&d->set->sentinel[k]));
-	else /* the next one is asked with the next tick */
-		expedite_answer(e, k, REPLICATION_NO, true, false, now);
+		return;
+	}
+	failover_followup_replied(s, false);
+	expedite_answer(e, k, REPLICATION_NO, true, false, now); /* the next tick asks another */
 }
 
 static void

@@ -9,6 +9,7 @@
 
 #include "expedite_failover.h"
 #include "failover_facts.h"
+#include "failover_followup.h"
 #include "failover_progress.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -141,6 +142,8 @@ on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms a
 
 	if (f == NULL)
 		return;
+	if ((!r.lost || !r.sent) && sentinel == f->handover.request.sentinel)
+		failover_followup_replied(s, !r.lost && r.verdict == REPLICATION_YES);
 	if (is_automatic(s) && handover_requested(&f->handover) &&
 	    (r.lost ? r.sent : r.verdict == REPLICATION_YES))
 		f->owner->requested(s, f->subject.cause.kind, f->subject.cause.epoch);
@@ -185,6 +188,7 @@ void
 failover_news(int s, int sentinel, enum sentinel_news news, bool me)
 {
 	failover_progress_news(s, sentinel, news, me);
+	failover_followup_news(s, sentinel, news);
 	if (failover[s] != NULL)
 		handover_news(&failover[s]->handover, sentinel, news);
 }
@@ -264,18 +268,29 @@ command_master(int s, unsigned actions, bool may_demote)
 }
 
 static void
+request(int s, struct handover *h)
+{
+	const struct handover_request *r = &h->request;
+
+	failover_followup_begin(s,
+	    &(struct failover_request){ r->sentinel, h->epoch, r->choices, r->beside, r->chosen });
+	if (sentinel_command(context_get()->sentinels, r->sentinel, s, "FAILOVER", on_reply) == 0)
+		return;
+	failover_followup_replied(s, false);
+	handover_replied(h, r->sentinel, &(struct handover_reply){ .lost = true });
+}
+
+static void
 carry_out(int s, unsigned actions, bool may_demote)
 {
 	struct failover *f = failover[s];
 	struct handover *h = &f->handover;
-	int sentinel = h->request.sentinel;
 
 	command_master(s, actions, may_demote);
 	for (int i = 0; (actions & HANDOVER_HASTEN) != 0 && i < h->n_choices; i++)
 		survey_pause(s, &h->choice[i], HANDOVER_HASTEN_MS);
-	if ((actions & HANDOVER_FAIL_OVER) != 0 &&
-	    sentinel_command(context_get()->sentinels, sentinel, s, "FAILOVER", on_reply) != 0)
-		handover_replied(h, sentinel, &(struct handover_reply){ .lost = true });
+	if ((actions & HANDOVER_FAIL_OVER) != 0)
+		request(s, h);
 	steer(s);
 	tend_survey(s, (actions & HANDOVER_SURVEY) != 0);
 	f->probing |= (actions & HANDOVER_PROBE) != 0;
@@ -493,5 +508,6 @@ failover_forget(int s)
 	context_get()->slot[s].handover = NULL;
 	survey_forget(s);
 	failover_progress_forget(s);
+	failover_followup_forget(s);
 	expedite_failover_forget(s);
 }

@@ -15,13 +15,23 @@
 #include "util/text.h"
 #include "vip/vip.h"
 
+/* A Sentinel whose failover-timeout is still lowered would abort halfway. */
+static bool
+is_ready(int s, int k)
+{
+	const struct sentinels *all = context_get()->sentinels;
+
+	return sentinel_connected(all, k) &&
+	       sentinel_master_ping(all, k, s).timeout_ms != FOLLOWUP_TIMEOUT_MS;
+}
+
 bool
 failover_facts_names_me(int s, int k, uint64_t epoch, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct view *v = &d->core.inst[s].view[k];
 
-	return sentinel_connected(d->sentinels, k) && v->valid && v->me && v->epoch == epoch &&
+	return is_ready(s, k) && v->valid && v->me && v->epoch == epoch &&
 	       v->asked > now - d->core.conf.terms.lease_ms;
 }
 
@@ -78,10 +88,15 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	const struct auto_failover *a = &d->slot[s].auto_failover;
 	const struct trigger *t = &subject->cause;
 	struct handover_master *m = &f->master;
+	svip_ms alive = t->alive;
 
 	m->epoch = t->epoch;
 	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&a->trigger, now);
 	m->needed = dataset_log_needed(&a->positions, t->epoch, t->alive);
+	if (a->positions.epoch == t->epoch && a->positions.n > 0)
+		alive = max_ms(alive, a->positions.sample[a->positions.n - 1].at);
+	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS)
+		m->promoted = a->promoted.position;
 	if (t->kind == TRIGGER_REDIS_RESTARTED) {
 		m->restart = &a->restart;
 		m->needed = a->restart.needed;
@@ -90,8 +105,7 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 		bool names = trigger_may_ask(t, &d->core.inst[s].view[k], now);
 
 		m->confirmations += names;
-		f->usable[k] =
-		    names && sentinel_connected(d->sentinels, k) && (t->hung >> k & 1) == 0;
+		f->usable[k] = names && is_ready(s, k) && (t->hung >> k & 1) == 0;
 		f->local[k] = strcmp(f->sentinel[k].name, subject->host.name) == 0;
 	}
 	m->named = m->confirmations >= f->majority;
@@ -108,6 +122,31 @@ follows_itself(int s, const struct svip_host *upstream)
 		return false;
 	return svip_addr_loopback(&addr) || redis_is_own(s, upstream, &why) ||
 	       svip_addr_find(&addr, conf->address, conf->n_addresses) != -1;
+}
+
+/* ---- the last request ---- */
+
+static void
+read_request(int s, const struct handover *h, svip_ms now, struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	const struct followup *r = &d->slot[s].followup;
+	int leader;
+
+	if (r->state == REQUEST_NONE || r->superseded || followup_holds(r, now))
+		return;
+	leader = followup_leader(r, &d->core);
+	if (leader != -1 && r->begun && r->epoch == f->master.epoch)
+		f->aborted[leader] = true;
+	if (!r->own || !handover_requested(h))
+		return;
+	if (r->state != REQUEST_ENDED)
+		f->given_up = text_of("%s no longer answers", h->request.name);
+	else if (r->fault != FOLLOWUP_FINE)
+		f->given_up =
+		    text_of("the failover was cancelled: %s", followup_fault_text(r->fault));
+	else
+		f->given_up = "Sentinel has aborted the failover";
 }
 
 /* ---- the other nodes ---- */
@@ -180,6 +219,7 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 	f->master.follows_itself = h->opt.demoted && follows_itself(s, &h->info.upstream);
 	f->failover = failover_progress(s, h->n_lines == 0 ? f->master.epoch : h->epoch,
 	    subject->cause.kind != TRIGGER_NONE ? subject->cause.hung : 0);
+	read_request(s, h, now, f);
 	read_successor(s, subject, now, &f->successor);
 	read_peers(now, f);
 }

@@ -27,21 +27,38 @@ failover_progress_selects_me(int s)
 	return failover_progress_elected(s) && progress[s].selects_me;
 }
 
+/* Returns the leader of a request that has been given up, if nothing has been heard from that
+ * Sentinel since; else -1. Its last view and events no longer count. */
+static int
+silent_leader(int s, uint64_t epoch, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct followup *r = &d->slot[s].followup;
+	int k;
+
+	if (r->state != REQUEST_OPEN || r->epoch != epoch || followup_holds(r, now))
+		return -1;
+	k = followup_leader(r, &d->core);
+	return k != -1 && d->core.inst[s].view[k].asked <= r->seen ? k : -1;
+}
+
 enum handover_failover
 failover_progress(int s, uint64_t epoch, uint32_t hung)
 {
 	const struct core *c = &context_get()->core;
 	const struct instance *in = &c->inst[s];
 	const struct progress *p = &progress[s];
-	bool pending = p->expedited;
+	const struct followup *request = &context_get()->slot[s].followup;
 	svip_ms now = clock_ms();
+	int gone = silent_leader(s, epoch, now);
+	bool pending = p->expedited || followup_bars_request(request, now);
 
-	if (failover_progress_elected(s) && p->epoch == epoch)
+	if (failover_progress_elected(s) && p->epoch == epoch && p->leader != gone)
 		return FAILOVER_RUNNING;
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		const struct view *v = &in->view[k];
 
-		if (!core_fresh(c, in, v, now))
+		if (k == gone || !core_fresh(c, in, v, now))
 			continue;
 		/* One that stays ahead on its own belongs to another cluster. */
 		if (v->epoch > epoch && now - v->since < HANDOVER_PAUSE_MAX_MS)

@@ -113,6 +113,11 @@ static unsigned
 consult(int s, struct auto_failover *a, svip_ms now)
 {
 	const struct context *d = context_get();
+	static const struct trigger_request none;
+	const struct followup *request = &d->slot[s].followup;
+	/* A node that runs 0.4.0 reports only that it has made a request. */
+	bool followed = request->state != REQUEST_NONE && request->epoch == a->trigger.last.epoch &&
+	                request->at >= a->trigger.last.at - FOLLOWUP_LOST_MS;
 	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
 	struct write_guard_facts facts = { .poll_ms = d->set->poll_ms,
 		.connected = redis_server_trouble(d->redis, s) == NULL,
@@ -121,14 +126,15 @@ consult(int s, struct auto_failover *a, svip_ms now)
 		.suspect = a->checking || a->restarted,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
 		.requesting = failover_requested(s),
+		.pending = followup_holds(request, now),
 		.selected = failover_progress_selects_me(s),
 		.lag_ms = DATASET_LAG_MS,
 		.stopped = stopped_sentinels(now),
 		.ping = ping,
-		.request = &a->trigger.last };
+		.request = followed ? &none : &a->trigger.last };
 	unsigned actions = a->guard.until != 0 ? GUARD_RESUME : 0;
 
-	if (!auto_failover_active()) {
+	if (!auto_failover_active() && !facts.pending) {
 		a->guard =
 		    (struct write_guard){ .was_replica = a->guard.was_replica || facts.replica };
 		return actions;

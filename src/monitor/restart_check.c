@@ -51,6 +51,7 @@ enter(int s, enum step step)
 		survey_end(s, SURVEY_RESTART);
 	c->step = step;
 	auto_failover_of(s)->checking = step == COMPARING;
+	auto_failover_of(s)->withheld = false;
 	auto_failover_of(s)->restarted = step == STALE;
 }
 
@@ -247,9 +248,13 @@ restart_check_role(int s, bool master)
 	}
 	/* Whatever its data: writes are lost if it came back while Sentinel replaces it. If it has
 	 * been a replica since, the failover is the one that promotes it. */
-	return c->step == TRUSTED &&
-	       !(d->core.inst[s].redis_gone && !c->demoted && failover_progress_under_way(s) &&
-	           clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS);
+	if (c->step != TRUSTED)
+		return false;
+	auto_failover_of(s)->withheld = d->core.inst[s].redis_gone && !c->demoted &&
+	                                failover_progress_under_way(s) &&
+	                                (clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS ||
+	                                    followup_holds(&d->slot[s].followup, clock_ms()));
+	return !auto_failover_of(s)->withheld;
 }
 
 void

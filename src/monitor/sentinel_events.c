@@ -6,6 +6,7 @@
 
 #include "auto_failover.h"
 #include "failover.h"
+#include "failover_followup.h"
 #include "former_master.h"
 #include "node/auto_failover_share.h"
 #include "node/context.h"
@@ -28,7 +29,9 @@ on_view(int sentinel, int i, const struct view *view, const struct svip_host *ma
 	trouble_say(d->slot[i].trouble->fault[sentinel], "");
 	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = *view,
 	    .to = *master);
-	if (view->failing || view->epoch != t->epoch)
+	failover_followup_view(i, sentinel);
+	if (view->failing || view->epoch != t->epoch || d->slot[i].auto_failover.guard.until != 0 ||
+	    followup_holds(&d->slot[i].followup, view->asked))
 		former_master_check(i);
 	/* A new master's offset is to be read at once, as in redis_events.c. */
 	if (view->me && t->node != d->core.conf.self && auto_failover_active())

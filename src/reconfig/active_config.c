@@ -15,6 +15,7 @@
 #include "fencing.h"
 #include "monitor/auto_failover.h"
 #include "monitor/failover.h"
+#include "monitor/failover_followup.h"
 #include "monitor/login_check.h"
 #include "monitor/readiness_watch.h"
 #include "monitor/redis_events.h"
@@ -166,6 +167,7 @@ active_config_tell_io(void)
 	addresses_rejoin();
 	announcer_schedule(&set->arp);
 	login_check_soon();
+	failover_followup_recheck();
 	readiness_watch_restart();
 	script_timeout(set->script_timeout_ms);
 	holds_guard(fencing_terms(set).guard.own_ms);
@@ -266,6 +268,7 @@ on_heard(int node, const struct heartbeat *hb)
 	auto_failover_heard(node, hb);
 	movers_heard(node, hb);
 	steering_heard(node, hb);
+	failover_followup_heard(hb);
 	after_heartbeat();
 	return true;
 }

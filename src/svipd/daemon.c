@@ -14,6 +14,7 @@
 #include "monitor/auto_failover.h"
 #include "monitor/failover.h"
 #include "monitor/failover_facts.h"
+#include "monitor/failover_followup.h"
 #include "monitor/login_check.h"
 #include "monitor/readiness_watch.h"
 #include "net/control_socket.h"
@@ -152,6 +153,7 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 	move_log_tick();
 	readiness_watch_tick();
 	login_check_tick();
+	failover_followup_tick();
 	auto_failover_tick();
 	steering_tick();
 	addresses_choose_mark();
@@ -358,7 +360,7 @@ on_stop_limit(struct ev_loop *loop, ev_timer *w, int revents)
 	}
 	/* Also wait while late clients still get ICMP errors (unreachable.h). */
 	if (all_clear(d) && script_idle() && unreachable_idle() && translated_idle() &&
-	    steering_idle())
+	    steering_idle() && failover_followup_idle())
 		events_send(false);
 	else if (++ticks * 20 <= STOP_LIMIT_MS)
 		return;

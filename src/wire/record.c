@@ -5,6 +5,15 @@
 
 enum { WRITE_END_PRESENT = 1 << 0, WRITE_END_FINAL = 1 << 1, WRITE_END_RATE_SHIFT = 2 };
 
+enum {
+	REQUEST_STATE_MASK = 3,
+	REQUEST_BESIDE = 1 << 2,
+	REQUEST_BEGUN = 1 << 3,
+	REQUEST_SEEN_SHIFT = 16,
+	REQUEST_AGE_SHIFT = 40,
+	REQUEST_AGE_MAX = (1 << 24) - 1,
+};
+
 #define NO_SPAN UINT32_MAX
 
 /* Named by their byte offsets in doc/PROTOCOL.md. The heartbeat's encoder clears at24 if at32 is 0,
@@ -20,6 +29,8 @@ record_id(enum record_kind kind, uint64_t id)
 		[RECORD_POSITION] = 0x706f736974696f6eu,  /* "position" */
 		[RECORD_STEERING] = 0x7374656572696e67u,  /* "steering" */
 		[RECORD_WRITE_END] = 0x7772697465656e64u, /* "writeend" */
+		[RECORD_REQUEST] = 0x666f6c6c6f777570u,   /* "followup" */
+		[RECORD_CHOSEN] = 0x70726f6d6f746564u,    /* "promoted" */
 	};
 
 	return id ^ masks[kind];
@@ -79,6 +90,33 @@ get_write_end(const struct fields *f, struct record_write_end *e)
 	return e->most <= INT64_MAX;
 }
 
+static struct fields
+put_request(const struct record_request *r)
+{
+	uint64_t age = (uint64_t)min_ms(r->age_ms, REQUEST_AGE_MAX);
+	uint64_t seen = (uint64_t)min_ms(r->seen_ms, REQUEST_AGE_MAX);
+
+	return (struct fields){ r->epoch, (uint64_t)r->id << 32 | r->leader, r->choices,
+		age << REQUEST_AGE_SHIFT | seen << REQUEST_SEEN_SHIFT |
+		    (r->begun ? REQUEST_BEGUN : 0u) | (r->beside ? REQUEST_BESIDE : 0u) |
+		    r->state };
+}
+
+static bool
+get_request(const struct fields *f, struct record_request *r)
+{
+	*r = (struct record_request){ .state = f->at48 & REQUEST_STATE_MASK,
+		.id = (uint32_t)(f->at32 >> 32),
+		.leader = (uint32_t)f->at32,
+		.epoch = f->at24,
+		.choices = f->at40,
+		.beside = (f->at48 & REQUEST_BESIDE) != 0,
+		.begun = (f->at48 & REQUEST_BEGUN) != 0,
+		.age_ms = (svip_ms)(f->at48 >> REQUEST_AGE_SHIFT),
+		.seen_ms = (svip_ms)(f->at48 >> REQUEST_SEEN_SHIFT & REQUEST_AGE_MAX) };
+	return r->state != REQUEST_NONE && r->id != 0;
+}
+
 struct hb_instance
 record_encode(const struct record *r, uint64_t instance_id)
 {
@@ -86,10 +124,14 @@ record_encode(const struct record *r, uint64_t instance_id)
 
 	switch (r->kind) {
 	case RECORD_POSITION:
+	case RECORD_CHOSEN:
 		f = put_position(&r->position);
 		break;
 	case RECORD_STEERING:
 		f = put_steering(&r->steering);
+		break;
+	case RECORD_REQUEST:
+		f = put_request(&r->request);
 		break;
 	case RECORD_WRITE_END:
 		f = put_write_end(&r->write_end);
@@ -112,9 +154,12 @@ record_decode(enum record_kind kind, const struct hb_instance *in, struct record
 	r->kind = kind;
 	switch (kind) {
 	case RECORD_POSITION:
+	case RECORD_CHOSEN:
 		return get_position(&f, &r->position);
 	case RECORD_STEERING:
 		return get_steering(&f, &r->steering);
+	case RECORD_REQUEST:
+		return get_request(&f, &r->request);
 	case RECORD_WRITE_END:
 		return get_write_end(&f, &r->write_end);
 	case RECORD_KINDS:

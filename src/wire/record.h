@@ -8,7 +8,14 @@
 
 #include <svip/heartbeat.h>
 
-enum record_kind { RECORD_POSITION, RECORD_STEERING, RECORD_WRITE_END, RECORD_KINDS };
+enum record_kind {
+	RECORD_POSITION,
+	RECORD_STEERING,
+	RECORD_WRITE_END,
+	RECORD_REQUEST,
+	RECORD_CHOSEN, /* what the target of that request had, as a position */
+	RECORD_KINDS
+};
 
 /* How much the sender's master has written. */
 struct record_position {
@@ -34,12 +41,29 @@ struct record_write_end {
 	bool final;     /* that Redis is a replica now */
 };
 
+/* A failover that some node has requested. failover/followup.h explains the fields. */
+struct record_request {
+	enum record_request_state {
+		REQUEST_NONE,
+		REQUEST_OPEN,
+		REQUEST_PROMOTED,
+		REQUEST_ENDED
+	} state;
+	uint32_t id; /* not 0 */
+	uint32_t leader;
+	uint64_t epoch, choices;
+	bool beside, begun;
+	svip_ms age_ms;  /* since the request */
+	svip_ms seen_ms; /* since its leader was last seen in that failover */
+};
+
 struct record {
 	enum record_kind kind;
 	union {
 		struct record_position position;
 		struct record_steering steering;
 		struct record_write_end write_end;
+		struct record_request request;
 	};
 };
 

@@ -250,6 +250,7 @@ candidate(const struct redisReply *r, struct replication_candidate *out)
 		return REPLY_BAD_NUMBER;
 	out->priority = (int)number;
 	out->down = is_down(r, flags);
+	out->promoted = reply_has_flag(flags, "promoted");
 	out->master = reply_field(r, "role-reported", &role) && reply_is(role, "master");
 	out->linked = reply_is(link, "ok") || !is_stale(r);
 	out->age_ms = reply_field(r, "info-refresh", &age) &&
@@ -267,6 +268,9 @@ candidate(const struct redisReply *r, struct replication_candidate *out)
 	out->run_id = reply_field(r, "runid", &value) && value.len > 0
 	                  ? svip_hash(value.at, value.len) | 1
 	                  : 0;
+	out->run_order = 0;
+	for (size_t i = 0; out->run_id != 0 && i < value.len && i < sizeof(out->run_order); i++)
+		out->run_order = out->run_order << 8 | (uint8_t)value.at[i];
 	return reply_host(ip, port, &out->host);
 }
 

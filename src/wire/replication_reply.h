@@ -60,14 +60,16 @@ enum reply_fault replication_reply_info(const struct redisReply *, struct replic
 /* A replica as a Sentinel sees it. */
 struct replication_candidate {
 	struct svip_host host;
-	int priority;    /* the lowest is chosen; 0: never */
-	bool down;       /* s_down, o_down, disconnected, or has never answered */
-	bool master;     /* role-reported: by its last INFO it is a master */
-	bool linked;     /* to its master, or was until not long ago: Sentinel may choose it */
-	svip_ms age_ms;  /* age of Sentinel's last INFO from it; -1: not reported */
-	svip_ms pong_ms; /* age of its last valid reply to PING; 0: not reported */
-	uint64_t offset; /* by its last INFO */
-	uint64_t run_id; /* svip_hash() of it, with the lowest bit set; 0: not told */
+	int priority;       /* the lowest is chosen; 0: never */
+	bool down;          /* s_down, o_down, disconnected, or has never answered */
+	bool master;        /* role-reported: by its last INFO it is a master */
+	bool promoted;      /* Sentinel has chosen it in the failover that it leads */
+	bool linked;        /* to its master, or was until not long ago: Sentinel may choose it */
+	svip_ms age_ms;     /* age of Sentinel's last INFO from it; -1: not reported */
+	svip_ms pong_ms;    /* age of its last valid reply to PING; 0: not reported */
+	uint64_t offset;    /* by its last INFO */
+	uint64_t run_id;    /* svip_hash() of it, with the lowest bit set; 0: not told */
+	uint64_t run_order; /* its first bytes, by which Sentinel breaks a tie */
 };
 
 /*

@@ -78,6 +78,8 @@ sentinel_reply_master(const struct redisReply *r, struct sentinel_master *out)
 		.info_ms = optional_number(r, "info-refresh"),
 		.down_after_ms = optional_number(r, "down-after-milliseconds"),
 		.quorum = optional_number(r, "quorum"),
+		.timeout_ms = optional_number(r, "failover-timeout"),
+		.forced = reply_has_flag(flags, "force_failover"),
 		.elected =
 		    reply_field(r, "failover-state", &state) && !reply_is(state, "wait_start") };
 	out->s_down = reply_has_flag(flags, "s_down");

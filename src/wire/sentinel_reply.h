@@ -54,7 +54,9 @@ struct sentinel_ping {
 	int32_t info_ms;    /* info-refresh: age of the last INFO */
 	int32_t down_after_ms;
 	int32_t quorum;
-	bool elected; /* it leads a failover, and is past the election */
+	int32_t timeout_ms; /* failover-timeout */
+	bool elected;       /* it leads a failover, and is past the election */
+	bool forced;        /* SENTINEL FAILOVER has begun that; old releases do not tell */
 };
 
 /* SENTINEL MASTER name. */

@@ -1091,6 +1091,62 @@ a_master_that_follows_a_redis_outside_the_cluster_is_left_alone(void **state)
 	}
 }
 
+static void
+a_leader_on_another_host_than_its_likely_choice_is_preferred(void **state)
+{
+	for (int likely = 0; likely < 2; likely++) {
+		list[likely].run_order = 1;
+		list[!likely].run_order = 2;
+		dead(900, 900);
+		for (int k = 0; k < 3; k++)
+			survey.sentinel[k].node = k;
+		replicas_report(900, 900);
+		assert_true(next() & HANDOVER_FAIL_OVER);
+		assert_int_equal(h->request.sentinel, 2 - likely);
+		assert_false(h->request.beside);
+	}
+	f->usable[0] = f->usable[1] = false;
+	dead(900, 900);
+	survey.sentinel[2].node = 2;
+	replicas_report(900, 900);
+	assert_true(next() & HANDOVER_FAIL_OVER);
+	assert_true(h->request.beside);
+}
+
+static void
+the_sentinel_that_has_aborted_is_asked_again(void **state)
+{
+	f->aborted[2] = true;
+	dead(900, 900);
+	replicas_report(900, 900);
+	assert_true(next() & HANDOVER_FAIL_OVER);
+	assert_int_equal(h->request.sentinel, 2);
+}
+
+static void
+a_master_that_was_just_promoted_has_the_position_it_was_chosen_with(void **state)
+{
+	f->master.needed.history = 0;
+	f->master.promoted = (struct position){ HISTORY, 900 };
+	dead(899, 899);
+	replicas_report(899, 899);
+	assert_int_equal(next(), 0);
+	failed("no replica is eligible");
+	dead(950, 950);
+	replicas_report(950, 950);
+	assert_true(next() & HANDOVER_FAIL_OVER);
+	assert_int_equal(h->request.chosen.offset, 950);
+}
+
+static void
+a_request_that_is_given_up_ends_the_pause(void **state)
+{
+	is_moving();
+	f->given_up = "its Sentinel no longer answers";
+	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	failed("its Sentinel no longer answers");
+}
+
 /* ---- the request ---- */
 
 /* It may have been heard: a second one would move the master twice. */
@@ -1524,6 +1580,10 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(all_steps_one_after_the_other),
+		T(a_leader_on_another_host_than_its_likely_choice_is_preferred),
+		T(the_sentinel_that_has_aborted_is_asked_again),
+		T(a_master_that_was_just_promoted_has_the_position_it_was_chosen_with),
+		T(a_request_that_is_given_up_ends_the_pause),
 		T(a_stale_role_delays_a_dead_masters_failover_only_if_its_info_is_due),
 		T(the_leader_of_the_previous_failover_is_not_asked),
 		T(a_master_that_may_restart_is_not_replaced_by_one_that_refuses_writes),

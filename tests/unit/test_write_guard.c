@@ -301,6 +301,16 @@ a_former_master_that_is_being_promoted_is_left_to_sentinel(void **state)
 	assert_int_equal(actions, GUARD_RESUME);
 }
 
+static void
+a_pending_request_pauses_writes_without_a_break(void **state)
+{
+	f.pending = true;
+	assert_int_equal(until_paused(true), STEP_MS);
+	assert_int_equal(until_paused(false), NEVER);
+	f.pending = false;
+	assert_int_equal(until_paused(false), STEP_MS);
+}
+
 int
 main(void)
 {
@@ -316,6 +326,7 @@ main(void)
 		    a_stopped_sentinel_or_svipd_cannot_help_to_replace_the_master, start),
 		cmocka_unit_test_setup(
 		    a_former_master_that_is_being_promoted_is_left_to_sentinel, start),
+		cmocka_unit_test_setup(a_pending_request_pauses_writes_without_a_break, start),
 		cmocka_unit_test_setup(not_with_on_quorum_loss_hold, start),
 		cmocka_unit_test_setup(
 		    after_a_cut_the_leader_or_the_requester_is_waited_for, start),

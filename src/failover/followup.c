@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Decides whether a requested failover is still pending, and when to cancel it. Must never cancel
+ * a failover that svipd did not request. */
+#include "followup.h"
+
+enum {
+	CHOICE_BITS = 4,
+	/* A node that does not know the usual failover-timeout leaves the setting to those that do
+	 * for so long. It waits as long for a cancellation that it has not heard of. */
+	UNINFORMED_MS = 2000,
+};
+
+uint64_t
+followup_choice(uint64_t run_id)
+{
+	uint64_t bits = 0;
+
+	for (int i = 1; i <= CHOICE_BITS; i++)
+		bits |= (uint64_t)1 << (run_id >> (8 * i) & 63);
+	return run_id != 0 ? bits : UINT64_MAX;
+}
+
+int
+followup_leader(const struct followup *f, const struct core *c)
+{
+	int k = c->conf.n_sentinels - 1;
+
+	while (k >= 0 && followup_leader_id(c, k) != f->leader)
+		k--;
+	return k;
+}
+
+const char *
+followup_fault_text(enum followup_fault fault)
+{
+	switch (fault) {
+	case FOLLOWUP_FINE:
+		break;
+	case FOLLOWUP_OVERDUE:
+		return "no replica has been promoted within 4 s";
+	case FOLLOWUP_TARGET_DOWN:
+		return "the chosen replica has stopped";
+	case FOLLOWUP_TARGET_UNJUDGED:
+		return "the chosen replica has restarted, or is not one that svipd has checked";
+	}
+	return "";
+}
+
+/* ---- the request ---- */
+
+static void
+adopt(struct followup *f, const struct record_request *r, svip_ms now)
+{
+	*f = (struct followup){ .state = r->state,
+		.id = r->id,
+		.previous_id = f->id,
+		.leader = r->leader,
+		.epoch = r->epoch,
+		.choices = r->choices,
+		.beside = r->beside,
+		.begun = r->begun,
+		.at = now - r->age_ms,
+		.seen = now - r->seen_ms };
+	f->viewed = f->watched = f->at;
+	f->hold_until = f->state != REQUEST_ENDED ? f->seen + FOLLOWUP_SEEN_MS : 0;
+}
+
+static void
+end(struct followup *f)
+{
+	f->state = REQUEST_ENDED;
+	f->hold_until = 0;
+}
+
+static void
+sight(struct followup *f, svip_ms at)
+{
+	f->begun = true;
+	f->seen = max_ms(f->seen, at);
+}
+
+static void
+find_fault(struct followup *f, enum followup_fault fault, svip_ms now)
+{
+	if (f->fault != FOLLOWUP_FINE)
+		return;
+	f->fault = fault;
+	f->fault_at = now;
+}
+
+void
+followup_begin(struct followup *f, const struct record_request *r, svip_ms now)
+{
+	adopt(f, r, now);
+	f->own = true;
+}
+
+void
+followup_replied(struct followup *f, bool accepted, svip_ms now)
+{
+	if (f->state != REQUEST_OPEN || !f->own)
+		return;
+	if (accepted)
+		sight(f, now);
+	else
+		end(f);
+}
+
+/* An abort counts only after the failover's own first event, as the two come in their order. */
+void
+followup_news(struct followup *f, enum sentinel_news news, svip_ms now)
+{
+	if (f->state != REQUEST_OPEN)
+		return;
+	if (news == NEWS_TRIES && !f->tried && (!f->begun || now - f->at < FOLLOWUP_LOST_MS)) {
+		f->tried = true;
+		sight(f, now);
+	} else if (news == NEWS_TRIES ||
+	           ((news == NEWS_ABORTED || news == NEWS_RESET) && f->tried)) {
+		end(f);
+	}
+}
+
+void
+followup_target(struct followup *f, uint64_t run_id, bool down, svip_ms now)
+{
+	if (f->state != REQUEST_OPEN)
+		return;
+	if (down)
+		find_fault(f, FOLLOWUP_TARGET_DOWN, now);
+	else if (run_id != 0 && (followup_choice(run_id) & ~f->choices) != 0)
+		find_fault(f, FOLLOWUP_TARGET_UNJUDGED, now);
+}
+
+/* ---- the leader ---- */
+
+static void
+read_leader(struct followup *f, const struct followup_facts *facts, svip_ms now)
+{
+	const struct view *v = facts->view;
+
+	if (v == NULL || !v->valid || v->asked <= f->viewed)
+		return;
+	if (v->epoch > f->epoch) {
+		f->state = REQUEST_PROMOTED;
+		sight(f, v->asked);
+		return;
+	}
+	if (!v->failing) {
+		if (v->asked > (f->begun ? f->seen : f->at + FOLLOWUP_LOST_MS))
+			end(f);
+		return;
+	}
+	/* While this node was not looking, the failover may have ended and another one begun. */
+	if (v->asked - f->viewed > FOLLOWUP_SEEN_MS && !facts->ping.forced) {
+		if (v->asked - f->seen > FOLLOWUP_SEEN_MS)
+			end(f);
+		return;
+	}
+	if (v->asked - f->viewed > FOLLOWUP_SEEN_MS) {
+		f->watched = now;
+		f->fault = FOLLOWUP_FINE;
+	}
+	f->viewed = v->asked;
+	sight(f, v->asked);
+}
+
+/*
+ * Returns when the master may serve again if nobody sees the leader any more. A leader that is cut
+ * off cannot promote a replica on another host, and the svipd beside it cancels the failover. But
+ * it can promote one on its own host. Its epoch then wins when the cut ends, and all that the old
+ * master has acknowledged meanwhile is lost.
+ */
+static svip_ms
+hold_end(const struct followup *f, const struct followup_facts *facts)
+{
+	svip_ms until = f->seen + FOLLOWUP_SEEN_MS;
+
+	if (f->state == REQUEST_NONE || f->state == REQUEST_ENDED || f->superseded)
+		return 0;
+	if (f->state == REQUEST_PROMOTED || (f->beside && !facts->stopped))
+		until = max_ms(until, f->seen + facts->patience_ms);
+	if (!facts->stopped)
+		until = max_ms(until, f->at + FOLLOWUP_PROMOTION_MS + FOLLOWUP_SEEN_MS);
+	return until;
+}
+
+bool
+followup_next(struct followup *f, const struct followup_facts *facts, svip_ms now)
+{
+	if (f->state == REQUEST_OPEN)
+		read_leader(f, facts, now);
+	f->superseded |= facts->epoch > f->epoch;
+	f->hold_until = hold_end(f, facts);
+	if (f->state != REQUEST_OPEN || f->viewed == f->at || now - f->viewed > FOLLOWUP_RETRY_MS)
+		return false;
+	if (now - f->watched >= FOLLOWUP_PROMOTION_MS)
+		find_fault(f, FOLLOWUP_OVERDUE, now);
+	if (f->fault == FOLLOWUP_FINE || facts->ping.timeout_ms == FOLLOWUP_TIMEOUT_MS ||
+	    (now - f->fault_at < FOLLOWUP_TURN_MS && !(f->own && f->watched == f->at)) ||
+	    (f->cancelled != 0 && now - f->cancelled < FOLLOWUP_RETRY_MS))
+		return false;
+	f->cancelled = now;
+	return true;
+}
+
+/* If the failover cannot be cancelled and its target is gone, another Sentinel's failover ends it
+ * by a later epoch. Otherwise the second one would hang for the same reason as the first. */
+bool
+followup_bars_request(const struct followup *f, svip_ms now)
+{
+	return followup_holds(f, now) &&
+	       !(f->denied && f->fault != FOLLOWUP_OVERDUE && now - f->at >= FOLLOWUP_BYPASS_MS);
+}
+
+/* ---- between the nodes ---- */
+
+void
+followup_tell(const struct followup *f, svip_ms now, struct record_request *r)
+{
+	*r = (struct record_request){ .state = f->state,
+		.id = f->id,
+		.leader = f->leader,
+		.epoch = f->epoch,
+		.choices = f->choices,
+		.beside = f->beside,
+		.begun = f->begun,
+		.age_ms = now - f->at,
+		.seen_ms = now - f->seen };
+}
+
+/* Of two requests at once, the one that a Sentinel has taken up counts. */
+static bool
+replaces(const struct followup *f, const struct record_request *r, svip_ms now)
+{
+	if (r->id == f->previous_id || r->state == REQUEST_ENDED)
+		return false;
+	return !followup_holds(f, now) || r->epoch > f->epoch ||
+	       (r->epoch == f->epoch && r->begun && (!f->begun || now - r->age_ms > f->at));
+}
+
+bool
+followup_heard(struct followup *f, const struct record_request *r, svip_ms now)
+{
+	if (r->id != f->id) {
+		if (replaces(f, r, now))
+			adopt(f, r, now);
+		return false;
+	}
+	if (f->state != REQUEST_OPEN)
+		return r->state == REQUEST_OPEN;
+	f->beside |= r->beside;
+	if (r->begun)
+		sight(f, now - r->seen_ms);
+	if (r->state == REQUEST_ENDED)
+		end(f);
+	else
+		f->state = r->state;
+	return false;
+}
+
+/* ---- the leader's failover-timeout ---- */
+
+bool
+followup_timeout_next(struct followup_timeout *t, const struct view *v,
+    const struct sentinel_ping *ping, bool cancelling, svip_ms now)
+{
+	if (!v->valid || ping->timeout_ms == 0)
+		return false;
+	if (ping->timeout_ms != FOLLOWUP_TIMEOUT_MS) {
+		t->usual_ms = ping->timeout_ms;
+		t->lowered &= t->since == 0 && cancelling;
+		t->since = t->free = t->restored = 0;
+		return false;
+	}
+	if (t->since == 0)
+		t->since = now;
+	if (v->failing && (cancelling || (ping->forced && now - t->since < UNINFORMED_MS))) {
+		t->free = 0;
+		return false;
+	}
+	if (t->free == 0)
+		t->free = now;
+	if (now - t->free < (t->usual_ms == 0 ? UNINFORMED_MS
+	                        : t->lowered  ? 0
+	                                      : FOLLOWUP_TURN_MS) ||
+	    now - v->asked > FOLLOWUP_RETRY_MS ||
+	    (t->restored != 0 && now - t->restored < FOLLOWUP_RETRY_MS))
+		return false;
+	t->restored = now;
+	return true;
+}

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Follows a failover that svipd has requested until it is complete, or cancels it. Pure: facts and
+ * time in, decisions out.
+ *
+ * Sentinel cannot be told to forget a request. If the chosen replica stops answering, the leader
+ * promotes it whenever it returns within failover-timeout, with whatever data it has then. So every
+ * node keeps a copy of the request, and watches its leader:
+ *
+ *   OPEN ──the leader names a new master──► PROMOTED
+ *     └────it refuses, aborts or restarts──► ENDED
+ *
+ * To cancel, a node sets the leader's failover-timeout to FOLLOWUP_TIMEOUT_MS, so that the leader
+ * aborts at its next tick. No operator uses that value. So any node that finds it can restore the
+ * setting, even if it knows of no request.
+ */
+#ifndef FAILOVER_FOLLOWUP_H
+#define FAILOVER_FOLLOWUP_H
+
+#include <svip/core.h>
+
+#include "wire/record.h"
+#include "wire/replication_reply.h"
+
+enum {
+	FOLLOWUP_TIMEOUT_MS = 7,
+	FOLLOWUP_DEFAULT_TIMEOUT_MS = 180000, /* Sentinel's */
+	/* The leader sees a promotion that works within 1.3 s. */
+	FOLLOWUP_PROMOTION_MS = 4000,
+	/* A node leaves a step to the one that is responsible for it for so long. */
+	FOLLOWUP_TURN_MS = 300,
+	FOLLOWUP_SEEN_MS = 1500, /* a sighting of the leader in the failover counts for so long */
+	FOLLOWUP_LOST_MS = 2500, /* a request that has not reached the leader by then never will */
+	FOLLOWUP_RETRY_MS = 500, /* between two attempts to cancel or to restore */
+	FOLLOWUP_BYPASS_MS = 12000, /* see followup_bars_request() */
+};
+
+/* Why the failover must be cancelled. */
+enum followup_fault {
+	FOLLOWUP_FINE,
+	FOLLOWUP_OVERDUE,
+	FOLLOWUP_TARGET_DOWN,
+	FOLLOWUP_TARGET_UNJUDGED, /* it has restarted, or Sentinel has chosen another replica */
+};
+
+/* All zero: no request is known. */
+struct followup {
+	enum record_request_state state;
+	uint32_t id, previous_id;
+	uint32_t leader;  /* followup_leader_id() */
+	uint64_t epoch;   /* of the master that is to be replaced */
+	uint64_t choices; /* followup_choice() of each replica that may be promoted, ORed */
+	bool beside;      /* the target runs on the leader's host */
+	bool begun;       /* some node has seen the leader in this failover */
+	svip_ms at;       /* when it was requested */
+	svip_ms seen;     /* when some node last saw the leader in it; at first `at` */
+
+	/* What only this node knows: */
+	bool own;        /* it has made the request */
+	bool tried;      /* it has had the leader's +try-failover */
+	bool superseded; /* a majority names a master at a later epoch */
+	svip_ms viewed;  /* when it last saw the leader in this failover itself */
+	svip_ms watched; /* since when it has without a break */
+	enum followup_fault fault;
+	svip_ms fault_at;
+	svip_ms cancelled;  /* when it last told the leader to; 0: never */
+	bool denied;        /* the leader has refused that */
+	svip_ms hold_until; /* followup_holds() */
+};
+
+/* The leader's latest view. */
+struct followup_facts {
+	const struct view *view; /* NULL: that Sentinel is not configured here */
+	struct sentinel_ping ping;
+	bool stopped;        /* it refuses connections */
+	uint64_t epoch;      /* that a majority names; 0 also if there is none */
+	svip_ms patience_ms; /* how long a master may be paused for a leader that is not heard */
+};
+
+/* Returns the number by which all nodes know this entry of `sentinels`. */
+static inline uint32_t
+followup_leader_id(const struct core *c, int sentinel)
+{
+	return (uint32_t)(c->conf.entry[sentinel] ^ c->conf.entry[sentinel] >> 32);
+}
+
+/* Returns the index of the Sentinel that was asked, or -1 if it is not configured here. */
+int followup_leader(const struct followup *, const struct core *);
+
+/* Returns a few bits that stand for a replica's run id. An unknown run id (0) matches any. */
+uint64_t followup_choice(uint64_t run_id);
+
+/* Begins to follow this node's own request, right before it is sent. */
+void followup_begin(struct followup *, const struct record_request *, svip_ms now);
+
+/* Notes Sentinel's reply to it. A reply that was lost is not reported. */
+void followup_replied(struct followup *, bool accepted, svip_ms now);
+
+/* Notes one of the leader's events. */
+void followup_news(struct followup *, enum sentinel_news, svip_ms now);
+
+/* Checks the replica that the leader has chosen. down: it is known not to run. */
+void followup_target(struct followup *, uint64_t run_id, bool down, svip_ms now);
+
+/* Brings the state up to date. Returns true if the leader is to be told to cancel now. */
+bool followup_next(struct followup *, const struct followup_facts *, svip_ms now);
+
+/* Returns true while the failover may still replace the master. That master must then acknowledge
+ * no write. */
+static inline bool
+followup_holds(const struct followup *f, svip_ms now)
+{
+	return now < f->hold_until;
+}
+
+/* Returns true while no other Sentinel may be asked to fail over. */
+bool followup_bars_request(const struct followup *, svip_ms now);
+
+/* Returns why it is cancelled, as a clause for people. */
+const char *followup_fault_text(enum followup_fault);
+
+/* ---- between the nodes ---- */
+
+void followup_tell(const struct followup *, svip_ms now, struct record_request *);
+
+/* Merges a peer's record. Returns true if this node knows better, and should send its own. */
+bool followup_heard(struct followup *, const struct record_request *, svip_ms now);
+
+/* ---- the leader's failover-timeout ---- */
+
+/* One Sentinel's setting. All zero at first. */
+struct followup_timeout {
+	int32_t usual_ms; /* as last seen; 0: not known */
+	bool lowered;     /* by this node */
+	svip_ms since;    /* this node has seen FOLLOWUP_TIMEOUT_MS there; 0: it does not */
+	svip_ms free;     /* since when no cancellation needs that; 0: one does */
+	svip_ms restored; /* when this node last tried to */
+};
+
+/* Takes in that Sentinel's view. cancelling: it leads the open request. Returns true if the setting
+ * is to be restored now. */
+bool followup_timeout_next(struct followup_timeout *, const struct view *,
+    const struct sentinel_ping *, bool cancelling, svip_ms now);
+
+#endif

@@ -1,0 +1,512 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Gathers the facts for failover/followup.c, and sends its commands to the leader. Must change no
+ * setting of a Sentinel but failover-timeout. */
+#include "failover_followup.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "failover/write_guard.h"
+#include "net/tcp_probe.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/host_names.h"
+#include "node/records.h"
+#include "os/clock.h"
+#include "os/crypto.h"
+#include "os/log.h"
+#include "redis/rconn.h"
+#include "redis/redis_server.h"
+#include "redis/sentinel.h"
+
+enum {
+	TICK_MS = 50,
+	TELL_MS = 200,   /* between two records for the other nodes */
+	CALM_MS = 10000, /* a request that is so old is watched only once in TELL_MS */
+	PROBE_MS = 500,
+	PROMOTED_MS = 1500, /* after the request, by when the leader names the new master */
+	UNRESTORED_MS = 5000,
+	COMPLAIN_MS = 60000,
+	DENIED_MS = 600000, /* a permission that is missing is checked again after so long */
+};
+
+/* Exists from the first request on. */
+static struct watch {
+	int instance;
+	uint32_t id;            /* of the request that the following is about */
+	struct position chosen; /* by its RECORD_CHOSEN */
+	svip_ms told, polled;
+	bool listing, held, noted;
+	struct tcp_probe probe; /* of the target */
+} * watches[SVIP_INSTANCES_MAX];
+
+static struct followup_timeout timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
+static svip_ms next_check[SVIP_SENTINELS_MAX];
+static ev_timer timer;
+
+static void wake(void);
+
+static struct followup *
+followup_of(int s)
+{
+	return &context_get()->slot[s].followup;
+}
+
+/* Returns the watch of the instance's present request, or NULL if memory is short. */
+static struct watch *
+watch_of(int s)
+{
+	struct watch *w = watches[s] = watches[s] ?: calloc(1, sizeof(*w));
+
+	if (w != NULL && w->id != followup_of(s)->id) {
+		tcp_probe_stop(&w->probe);
+		*w = (struct watch){ .instance = s, .id = followup_of(s)->id, .held = w->held };
+	}
+	return w;
+}
+
+/* ---- commands ---- */
+
+static int
+set_timeout(int s, int k, const char *value, sentinel_told *told)
+{
+	const struct context *d = context_get();
+	int rc = sentinel_ask(d->sentinels, k, s,
+	    RCONN_WORDS("SENTINEL", "SET", d->slot[s].name, "failover-timeout", value), told, 0);
+
+	sentinel_flush(d->sentinels, k);
+	return rc;
+}
+
+/* The permission is the same for all instances. */
+static void
+on_checked(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct context *d = context_get();
+	bool denied = replication_reply_forbidden(reply);
+
+	if (reply == NULL)
+		return;
+	next_check[k] = denied ? clock_ms() + DENIED_MS : SVIP_NEVER;
+	CORE_EACH(i, &d->core)
+		d->slot[i].may_not_cancel = (d->slot[i].may_not_cancel & ~(1u << k)) | denied << k;
+}
+
+static void
+on_cancelled(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	const struct context *d = context_get();
+	struct followup *f = followup_of(s);
+	char text[REPLY_TEXT_MAX];
+
+	on_checked(s, k, tag, reply, asked);
+	if (replication_reply_forbidden(reply) && !f->denied)
+		log_error("%s: Sentinel %s does not let svipd cancel the failover: %s",
+		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]),
+		    reply_text(reply, REPLY_ERROR, text));
+	if (reply != NULL)
+		f->denied = replication_reply_forbidden(reply);
+	sentinel_poll(d->sentinels, s);
+}
+
+static void
+cancel(int s, int k, struct watch *w)
+{
+	const struct context *d = context_get();
+
+	if (set_timeout(s, k, text_of("%d", FOLLOWUP_TIMEOUT_MS), on_cancelled) != 0)
+		return;
+	timeouts[k][s].lowered = true;
+	if (!w->noted)
+		log_warning(
+		    "%s: cancelling the failover that svipd has requested of Sentinel %s: %s",
+		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]),
+		    followup_fault_text(followup_of(s)->fault));
+	w->noted = true;
+}
+
+static void
+on_restored(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	sentinel_poll(context_get()->sentinels, s);
+}
+
+/* A node that has started since the setting was lowered takes another Sentinel's. */
+static void
+restore(int s, int k)
+{
+	const struct context *d = context_get();
+	static struct log_limit limit;
+	const struct followup_timeout *t = &timeouts[k][s];
+	int32_t ms = t->usual_ms;
+
+	for (int j = 0; j < d->set->n_sentinels && ms == 0; j++)
+		ms = timeouts[j][s].usual_ms;
+	ms = ms ?: FOLLOWUP_DEFAULT_TIMEOUT_MS;
+	if (set_timeout(s, k, text_of("%d", ms), on_restored) != 0 || t->lowered)
+		return;
+	log_seldom_as(t->usual_ms != 0 ? SET_LOG_NOTICE : SET_LOG_WARNING, &limit, COMPLAIN_MS,
+	    "%s: a cancelled failover has left Sentinel %s with a failover-timeout of %d ms: setting it to %d ms%s",
+	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]), FOLLOWUP_TIMEOUT_MS, ms,
+	    t->usual_ms != 0 ? ""
+	                     : "; its earlier value is not known, so check that this is right");
+}
+
+/* Returns true while that Sentinel's setting is lowered. */
+static bool
+tend_timeout(int s, int k, svip_ms now)
+{
+	struct context *d = context_get();
+	const struct followup *f = followup_of(s);
+	const struct view *v = &d->core.inst[s].view[k];
+	struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
+	struct followup_timeout *t = &timeouts[k][s];
+	bool cancelling = f->state == REQUEST_OPEN && followup_leader(f, &d->core) == k;
+	bool stuck;
+
+	if (followup_timeout_next(t, v, &ping, cancelling, now))
+		restore(s, k);
+	stuck = t->free != 0 && now - t->free > UNRESTORED_MS;
+	if (stuck != (d->slot[s].unrestored >> k & 1))
+		d->slot[s].unrestored ^= 1u << k;
+	return t->since != 0 && !stuck && core_fresh(&d->core, &d->core.inst[s], v, now);
+}
+
+/* ---- the target ---- */
+
+static void
+on_probe(struct tcp_probe *p, int error)
+{
+	const struct watch *w = p->ctx;
+
+	if (error != ECONNREFUSED || w->id != followup_of(w->instance)->id)
+		return;
+	followup_target(followup_of(w->instance), 0, true, clock_ms());
+	wake();
+}
+
+static void
+check_target(int s, int k, struct watch *w, struct replication_candidate *c)
+{
+	const struct context *d = context_get();
+	struct followup *f = followup_of(s);
+	struct svip_addr addr;
+
+	followup_target(f, c->run_id, false, clock_ms());
+	if (!host_names_resolve(&c->host) || !svip_host_addr(&c->host, &addr))
+		return;
+	if (strcmp(c->host.name, d->set->sentinel[k].name) == 0)
+		f->beside = true;
+	/* The promotion itself closes the leader's connection, so that alone proves nothing. */
+	if (c->down && !w->probe.running) {
+		w->probe.done = on_probe;
+		w->probe.ctx = w;
+		(void)tcp_probe_start(&w->probe, d->loop, &addr, c->host.port, PROBE_MS);
+	}
+}
+
+static void
+on_replicas(int s, int k, int id, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_candidate list[REPLICATION_MAX];
+	struct watch *w = watch_of(s);
+	int n;
+
+	if (w == NULL || w->id != (uint32_t)id)
+		return;
+	w->listing = false;
+	if (replication_reply_candidates(reply, list, &n) != REPLY_FINE)
+		return;
+	for (int i = 0; i < n && i < REPLICATION_MAX; i++) {
+		if (list[i].promoted)
+			check_target(s, k, w, &list[i]);
+	}
+	if (followup_of(s)->fault != FOLLOWUP_FINE)
+		wake();
+}
+
+static void
+poll_leader(int s, int k, struct watch *w, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct followup *f = followup_of(s);
+
+	if (now - w->polled < (now - f->at < CALM_MS ? TICK_MS * 3 / 4 : TELL_MS))
+		return;
+	w->polled = now;
+	sentinel_poll(d->sentinels, s);
+	if (k == -1 || w->listing || f->state != REQUEST_OPEN || f->fault != FOLLOWUP_FINE ||
+	    sentinel_is_busy(d->sentinels, k))
+		return;
+	w->listing =
+	    sentinel_ask(d->sentinels, k, s, RCONN_WORDS("SENTINEL", "REPLICAS", d->slot[s].name),
+	        on_replicas, (int)w->id) == 0;
+	sentinel_flush(d->sentinels, k);
+}
+
+/* ---- the other nodes ---- */
+
+static bool
+fill_request(int s, struct record *r)
+{
+	followup_tell(followup_of(s), clock_ms(), &r->request);
+	return followup_of(s)->state != REQUEST_NONE;
+}
+
+static bool
+fill_chosen(int s, struct record *r)
+{
+	const struct watch *w = watch_of(s);
+
+	if (w == NULL || w->chosen.history == 0)
+		return false;
+	r->position = (struct record_position){ .epoch = followup_of(s)->epoch,
+		.history = w->chosen.history,
+		.offset = w->chosen.offset };
+	return true;
+}
+
+static void
+tell(int s, struct watch *w, svip_ms now)
+{
+	w->told = now;
+	records_queue(RECORD_REQUEST, s, fill_request);
+	records_queue(RECORD_CHOSEN, s, fill_chosen);
+}
+
+void
+failover_followup_heard(const struct heartbeat *hb)
+{
+	struct records_reader r = { 0 };
+	struct watch *w;
+
+	if (context_get()->set->observe)
+		return;
+	while (records_next(&r, hb, RECORD_REQUEST)) {
+		if (followup_heard(followup_of(r.instance), &r.record.request, clock_ms()))
+			records_queue(RECORD_REQUEST, r.instance, fill_request);
+		wake();
+	}
+	r = (struct records_reader){ 0 };
+	while (records_next(&r, hb, RECORD_CHOSEN)) {
+		const struct record_position *p = &r.record.position;
+
+		w = followup_of(r.instance)->state != REQUEST_NONE ? watch_of(r.instance) : NULL;
+		if (w != NULL && w->chosen.history == 0 &&
+		    p->epoch == followup_of(r.instance)->epoch)
+			w->chosen = (struct position){ p->history, p->offset };
+	}
+}
+
+/* ---- the request ---- */
+
+static void
+gather(int s, int k, svip_ms now, struct followup_facts *facts)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	int named = trigger_majority(&d->core, in, now);
+
+	*facts = (struct followup_facts){ .epoch = named != -1 ? in->view[named].epoch : 0 };
+	for (int j = 0; j < d->set->n_sentinels; j++)
+		facts->patience_ms = max_ms(facts->patience_ms,
+		    write_guard_longest_ms(sentinel_master_ping(d->sentinels, j, s).down_after_ms));
+	if (k == -1)
+		return;
+	facts->view = &in->view[k];
+	facts->ping = sentinel_master_ping(d->sentinels, k, s);
+	facts->stopped = sentinel_refuses(d->sentinels, k);
+}
+
+/* Clients write to the new master once a majority names it or, with take-at = promotion, from its
+ * promotion on. Until then it has what it was chosen with. */
+static void
+note_successor(int s, struct watch *w, uint64_t epoch, svip_ms now)
+{
+	struct context *d = context_get();
+	const struct followup *f = followup_of(s);
+
+	if (f->state != REQUEST_PROMOTED || epoch <= f->epoch || w->chosen.history == 0)
+		return;
+	d->slot[s].auto_failover.promoted = (struct promoted){ epoch, w->chosen,
+		d->set->take_at_promotion ? f->at : min_ms(now, f->at + PROMOTED_MS) };
+	w->chosen.history = 0;
+}
+
+/* Returns true if it has to be looked at again soon. */
+static bool
+tend_request(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct followup *f = followup_of(s);
+	struct watch *w = f->state != REQUEST_NONE ? watch_of(s) : NULL;
+	struct followup_facts facts;
+	bool holds, open;
+	int k;
+
+	if (w == NULL || (f->state != REQUEST_OPEN && !w->held && !followup_holds(f, now)))
+		return false;
+	k = followup_leader(f, &d->core);
+	gather(s, k, now, &facts);
+	if (followup_next(f, &facts, now))
+		cancel(s, k, w);
+	note_successor(s, w, facts.epoch, now);
+	holds = followup_holds(f, now);
+	open = f->state == REQUEST_OPEN && now - f->seen < FOLLOWUP_SEEN_MS;
+	if (holds ? now - w->told >= TELL_MS : w->held)
+		tell(s, w, now);
+	if (w->held && !holds) /* a master that has restarted may serve again */
+		redis_server_poll(d->redis, s);
+	w->held = holds;
+	if (holds || open)
+		poll_leader(s, k, w, now);
+	return holds || open;
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	const struct context *d = context_get();
+	svip_ms now = clock_ms();
+	bool busy = false;
+
+	CORE_EACH(s, &d->core) {
+		busy |= tend_request(s, now);
+		for (int k = 0; k < d->set->n_sentinels; k++) {
+			if (timeouts[k][s].since == 0 || !tend_timeout(s, k, now))
+				continue;
+			busy = true;
+			if (now - d->core.inst[s].view[k].asked >= TICK_MS)
+				sentinel_poll(d->sentinels, s);
+		}
+	}
+	if (busy)
+		clock_alarm_unless_set(loop, w, TICK_MS);
+}
+
+static void
+wake(void)
+{
+	if (!ev_is_active(&timer) && !ev_is_pending(&timer))
+		ev_init(&timer, on_timer);
+	clock_alarm(context_get()->loop, &timer, 0);
+}
+
+void
+failover_followup_begin(int s, const struct failover_request *r)
+{
+	const struct core *c = &context_get()->core;
+	svip_ms now = clock_ms();
+	struct watch *w;
+
+	followup_begin(followup_of(s),
+	    &(struct record_request){ .state = REQUEST_OPEN,
+	        .id = (uint32_t)crypto_random64() | 1,
+	        .leader = followup_leader_id(c, r->sentinel),
+	        .epoch = r->epoch,
+	        .choices = r->choices,
+	        .beside = r->beside },
+	    now);
+	w = watch_of(s);
+	if (w == NULL)
+		return;
+	w->chosen = r->chosen;
+	w->held = true;
+	tell(s, w, now);
+	events_send(false);
+	wake();
+}
+
+void
+failover_followup_replied(int s, bool accepted)
+{
+	followup_replied(followup_of(s), accepted, clock_ms());
+	wake();
+}
+
+void
+failover_followup_view(int s, int k)
+{
+	const struct context *d = context_get();
+	svip_ms now = clock_ms();
+	bool busy;
+
+	if (d->set->observe)
+		return;
+	busy = tend_request(s, now);
+	busy |= tend_timeout(s, k, now);
+	if (busy && !ev_is_active(&timer))
+		wake();
+}
+
+void
+failover_followup_news(int s, int k, enum sentinel_news news)
+{
+	struct followup *f = followup_of(s);
+
+	if (f->state == REQUEST_OPEN && followup_leader(f, &context_get()->core) == k)
+		followup_news(f, news, clock_ms());
+}
+
+/* ---- life ---- */
+
+/* Sentinel rejects the value, unless it denies the command first. */
+void
+failover_followup_tick(void)
+{
+	const struct context *d = context_get();
+	int s = core_after(&d->core, -1);
+	svip_ms now = clock_ms();
+
+	if (s == -1 || d->set->observe || d->set->n_nodes == 1 ||
+	    !(d->set->auto_failover || d->set->handover_on_stop || d->set->expedite_ms > 0))
+		return;
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		if (!sentinel_connected(d->sentinels, k))
+			next_check[k] = 0;
+		else if (now >= next_check[k] &&
+		         set_timeout(s, k, "permission-check", on_checked) == 0)
+			next_check[k] = now + FOLLOWUP_LOST_MS;
+	}
+}
+
+void
+failover_followup_recheck(void)
+{
+	memset(next_check, 0, sizeof(next_check));
+}
+
+bool
+failover_followup_idle(void)
+{
+	const struct context *d = context_get();
+
+	CORE_EACH(s, &d->core) {
+		for (int k = 0; k < d->set->n_sentinels; k++) {
+			const struct followup_timeout *t = &timeouts[k][s];
+
+			if (t->lowered && sentinel_connected(d->sentinels, k) &&
+			    clock_ms() - followup_of(s)->cancelled < FOLLOWUP_SEEN_MS &&
+			    !followup_of(s)->denied)
+				return false;
+		}
+	}
+	return true;
+}
+
+void
+failover_followup_forget(int s)
+{
+	if (watches[s] != NULL)
+		tcp_probe_stop(&watches[s]->probe);
+	free(watches[s]);
+	watches[s] = NULL;
+	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
+		if (timeouts[k][s].usual_ms != 0 || timeouts[k][s].since != 0)
+			timeouts[k][s] = (struct followup_timeout){ 0 };
+	}
+	context_get()->slot[s].may_not_cancel = context_get()->slot[s].unrestored = 0;
+	failover_followup_recheck();
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Watches the failovers that any node has requested, cancels those that hang, and restores the
+ * leader's failover-timeout. failover/followup.h decides when. */
+#ifndef MONITOR_FAILOVER_FOLLOWUP_H
+#define MONITOR_FAILOVER_FOLLOWUP_H
+
+#include "failover/dataset.h"
+#include "failover/followup.h"
+
+/* What svipd knows of a failover when it requests it. */
+struct failover_request {
+	int sentinel;
+	uint64_t epoch;         /* of the master */
+	uint64_t choices;       /* as in struct followup */
+	bool beside;            /* the same */
+	struct position chosen; /* what the target has; history 0: unknown */
+};
+
+/* Tells the other nodes of a request. Call it right before the request is sent, so that they know
+ * of it even if this node dies. */
+void failover_followup_begin(int instance, const struct failover_request *);
+/* Notes that Sentinel has accepted the request, or has certainly not. */
+void failover_followup_replied(int instance, bool accepted);
+
+/* These three pass on what is heard. */
+void failover_followup_view(int instance, int sentinel);
+void failover_followup_news(int instance, int sentinel, enum sentinel_news);
+void failover_followup_heard(const struct heartbeat *);
+
+/* Checks one Sentinel's permission to cancel, if that is due. Call it with each heartbeat. */
+void failover_followup_tick(void);
+void failover_followup_recheck(void); /* makes all these checks due */
+
+/* Returns false while this node has still to restore a failover-timeout that it has lowered. */
+bool failover_followup_idle(void);
+
+/* Forgets what is kept by the Sentinels' numbers, when those change or the instance is removed. */
+void failover_followup_forget(int instance);
+
+#endif

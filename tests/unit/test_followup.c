@@ -1,0 +1,321 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* When a requested failover counts as pending, who cancels it, and who restores the setting. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "failover/followup.h"
+
+enum { STEP_MS = 50, NEVER = -1, EPOCH = 5, USUAL_MS = 60000, PATIENCE_MS = 20000 };
+
+#define TARGET 0x0102030405060709u
+#define RESTARTED 0x1112131415161719u
+
+static struct followup f;
+static struct followup_timeout timeout;
+static struct view view;
+static struct followup_facts facts;
+static struct record_request request;
+static bool answers;
+static svip_ms now;
+
+static bool
+step(void)
+{
+	now += STEP_MS;
+	if (answers)
+		view.asked = now;
+	return followup_next(&f, &facts, now);
+}
+
+static svip_ms
+until_cancel(void)
+{
+	for (svip_ms began = now; now - began < 60000;) {
+		if (step())
+			return now - began;
+	}
+	return NEVER;
+}
+
+static svip_ms
+until_free(void)
+{
+	for (svip_ms began = now; now - began < 60000;) {
+		step();
+		if (!followup_holds(&f, now))
+			return now - began;
+	}
+	return NEVER;
+}
+
+/* A peer's request has arrived, and its leader is in the failover. */
+static int
+start(void **state)
+{
+	now = 100000;
+	f = (struct followup){ 0 };
+	timeout = (struct followup_timeout){ 0 };
+	view = (struct view){ .valid = true, .asked = now, .epoch = EPOCH, .failing = true };
+	facts = (struct followup_facts){ .view = &view,
+		.ping = { .timeout_ms = USUAL_MS, .forced = true },
+		.epoch = EPOCH,
+		.patience_ms = PATIENCE_MS };
+	request = (struct record_request){
+		.state = REQUEST_OPEN, .id = 1, .epoch = EPOCH, .choices = followup_choice(TARGET)
+	};
+	answers = true;
+	assert_false(followup_heard(&f, &request, now));
+	assert_true(followup_holds(&f, now));
+	return 0;
+}
+
+static void
+the_requester_cancels_first_and_any_node_soon_after(void **state)
+{
+	assert_int_equal(until_cancel(), 4300);
+	start(state);
+	followup_begin(&f, &request, now);
+	followup_replied(&f, true, now);
+	assert_int_equal(until_cancel(), 4000);
+	assert_int_equal(f.fault, FOLLOWUP_OVERDUE);
+	assert_int_equal(until_cancel(), FOLLOWUP_RETRY_MS);
+	facts.ping.timeout_ms = FOLLOWUP_TIMEOUT_MS;
+	assert_int_equal(until_cancel(), NEVER);
+	assert_true(followup_holds(&f, now));
+	view.failing = false;
+	assert_int_equal(until_free(), STEP_MS);
+}
+
+static void
+a_target_that_stops_or_restarts_is_not_waited_for(void **state)
+{
+	followup_begin(&f, &request, now);
+	followup_target(&f, TARGET, false, now);
+	followup_target(&f, 0, false, now);
+	assert_false(step());
+	followup_target(&f, RESTARTED, false, now);
+	assert_int_equal(until_cancel(), STEP_MS);
+	assert_int_equal(f.fault, FOLLOWUP_TARGET_UNJUDGED);
+	start(state);
+	followup_target(&f, 0, true, now);
+	assert_int_equal(until_cancel(), FOLLOWUP_TURN_MS);
+	assert_int_equal(f.fault, FOLLOWUP_TARGET_DOWN);
+}
+
+static void
+a_promotion_is_never_cancelled_and_counts_until_a_majority_knows(void **state)
+{
+	view = (struct view){ .valid = true, .epoch = EPOCH + 1 };
+	assert_int_equal(until_free(), PATIENCE_MS + STEP_MS);
+	assert_int_equal(until_cancel(), NEVER);
+	start(state);
+	view.epoch = facts.epoch = EPOCH + 1;
+	assert_int_equal(until_free(), STEP_MS);
+}
+
+static void
+somebody_elses_failover_is_never_cancelled(void **state)
+{
+	followup_begin(&f, &request, now);
+	followup_replied(&f, false, now); /* INPROG */
+	assert_int_equal(until_cancel(), NEVER);
+
+	start(state); /* it is aborted, and an operator begins another between two views */
+	followup_news(&f, NEWS_TRIES, now);
+	followup_news(&f, NEWS_ABORTED, now);
+	assert_int_equal(until_cancel(), NEVER);
+
+	start(state); /* the same, and the abort is missed */
+	followup_news(&f, NEWS_TRIES, now);
+	followup_news(&f, NEWS_TRIES, now);
+	assert_int_equal(until_cancel(), NEVER);
+
+	start(state); /* this node was cut off, and Sentinel has begun one of its own */
+	step();
+	now += 30000;
+	facts.ping.forced = false;
+	assert_int_equal(until_cancel(), NEVER);
+
+	start(state); /* the same with an operator's, but a peer has seen the end */
+	step();
+	now += 30000;
+	assert_false(step());
+	request.state = REQUEST_ENDED;
+	followup_heard(&f, &request, now);
+	assert_int_equal(until_cancel(), NEVER);
+}
+
+static void
+an_abort_from_before_the_request_does_not_count(void **state)
+{
+	followup_news(&f, NEWS_ABORTED, now);
+	assert_int_equal(until_free(), NEVER);
+}
+
+static void
+a_request_that_never_arrives_is_given_up(void **state)
+{
+	view.failing = false;
+	assert_int_equal(until_free(), FOLLOWUP_LOST_MS + STEP_MS);
+}
+
+static void
+a_silent_leader_is_waited_for_as_long_as_it_could_promote(void **state)
+{
+	static const struct {
+		bool beside, stopped;
+		svip_ms ms;
+	} cases[] = { { false, false, 5450 }, { true, false, PATIENCE_MS },
+		{ true, true, FOLLOWUP_SEEN_MS } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		start(state);
+		step();
+		answers = false;
+		f.beside = cases[i].beside;
+		facts.stopped = cases[i].stopped;
+		assert_int_equal(until_free(), cases[i].ms);
+		assert_int_equal(until_cancel(), NEVER);
+		answers = true; /* it was only cut off, and is still in the failover */
+		assert_int_equal(until_cancel(), 4350);
+		assert_true(followup_holds(&f, now));
+	}
+}
+
+static void
+a_peer_that_sees_the_leader_keeps_the_request_pending(void **state)
+{
+	answers = false;
+	request.begun = true;
+	for (int i = 0; i < 400; i++) {
+		followup_heard(&f, &request, now);
+		assert_false(step());
+		assert_true(followup_holds(&f, now));
+	}
+}
+
+static void
+a_node_that_knows_the_end_tells_one_that_does_not(void **state)
+{
+	struct record_request ended = request, next = request;
+
+	ended.state = REQUEST_ENDED;
+	next.id = 3;
+	followup_heard(&f, &next, now); /* at the same time, and no Sentinel has begun it */
+	assert_int_equal(f.id, 1);
+	assert_false(followup_heard(&f, &ended, now));
+	assert_true(followup_heard(&f, &request, now));
+	followup_heard(&f, &next, now);
+	next.state = REQUEST_ENDED;
+	followup_heard(&f, &next, now);
+	followup_heard(&f, &request, now); /* late */
+	assert_false(followup_holds(&f, now));
+}
+
+static void
+another_sentinel_is_asked_only_if_nothing_else_can_help(void **state)
+{
+	assert_int_equal(until_free(), NEVER);
+	f.denied = true;
+	assert_true(followup_bars_request(&f, now));
+	start(state);
+	followup_target(&f, 0, true, now);
+	until_cancel();
+	assert_true(followup_bars_request(&f, now));
+	assert_int_equal(until_free(), NEVER);
+	assert_true(followup_bars_request(&f, now));
+	f.denied = true;
+	assert_false(followup_bars_request(&f, now));
+}
+
+static void
+a_request_survives_the_wire(void **state)
+{
+	struct record sent = { .kind = RECORD_REQUEST }, got;
+	struct hb_instance in;
+
+	f.beside = true;
+	f.leader = 0xfedcba98;
+	now += 70000;
+	step();
+	followup_tell(&f, now + 9, &sent.request);
+	in = record_encode(&sent, 42);
+	assert_true(record_decode(RECORD_REQUEST, &in, &got));
+	assert_true(got.request.state == REQUEST_OPEN && got.request.id == 1 &&
+	            got.request.leader == 0xfedcba98 && got.request.epoch == EPOCH &&
+	            got.request.choices == f.choices && got.request.beside && got.request.begun);
+	assert_int_equal(got.request.age_ms, 70059);
+	assert_int_equal(got.request.seen_ms, 9);
+	in.yield_id &= ~(uint64_t)3;
+	assert_false(record_decode(RECORD_REQUEST, &in, &got));
+}
+
+static svip_ms
+until_restore(bool cancelling)
+{
+	for (svip_ms began = now; now - began < 60000; now += STEP_MS) {
+		view.asked = now;
+		if (followup_timeout_next(&timeout, &view, &facts.ping, cancelling, now))
+			return now - began;
+	}
+	return NEVER;
+}
+
+static void
+the_setting_is_restored_by_whoever_knows_best(void **state)
+{
+	static const struct {
+		bool knows, lowered;
+		svip_ms ms;
+	} cases[] = { { true, true, 0 }, { true, false, FOLLOWUP_TURN_MS },
+		{ false, false, 2000 } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		start(state);
+		if (cases[i].knows)
+			assert_int_equal(until_restore(true), NEVER);
+		timeout.lowered = cases[i].lowered;
+		facts.ping.timeout_ms = FOLLOWUP_TIMEOUT_MS;
+		assert_int_equal(until_restore(true), NEVER);
+		view.failing = false;
+		assert_int_equal(until_restore(false), cases[i].ms);
+		assert_int_equal(timeout.usual_ms, cases[i].knows ? USUAL_MS : 0);
+		assert_int_equal(until_restore(false), FOLLOWUP_RETRY_MS);
+	}
+}
+
+static void
+sentinels_own_failover_gets_its_timeout_back_at_once(void **state)
+{
+	timeout = (struct followup_timeout){ .usual_ms = USUAL_MS, .lowered = true };
+	facts.ping = (struct sentinel_ping){ .timeout_ms = FOLLOWUP_TIMEOUT_MS };
+	assert_int_equal(until_restore(false), 0);
+}
+
+#define T(name) cmocka_unit_test_setup(name, start)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		T(the_requester_cancels_first_and_any_node_soon_after),
+		T(a_target_that_stops_or_restarts_is_not_waited_for),
+		T(a_promotion_is_never_cancelled_and_counts_until_a_majority_knows),
+		T(somebody_elses_failover_is_never_cancelled),
+		T(an_abort_from_before_the_request_does_not_count),
+		T(a_request_that_never_arrives_is_given_up),
+		T(a_silent_leader_is_waited_for_as_long_as_it_could_promote),
+		T(a_peer_that_sees_the_leader_keeps_the_request_pending),
+		T(a_node_that_knows_the_end_tells_one_that_does_not),
+		T(another_sentinel_is_asked_only_if_nothing_else_can_help),
+		T(a_request_survives_the_wire),
+		T(the_setting_is_restored_by_whoever_knows_best),
+		T(sentinels_own_failover_gets_its_timeout_back_at_once),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
