@@ -301,6 +301,8 @@ libfailover_a_SOURCES = \
 	%D%/failover/loss.c \
 	%D%/failover/loss.h \
 	%D%/failover/handover_request.c \
+	%D%/failover/moment.c \
+	%D%/failover/moment.h \
 	%D%/failover/plan.c \
 	%D%/failover/plan.h \
 	%D%/failover/plan_text.c \

@@ -14,10 +14,11 @@ struct survey_sentinel {
 	int node;                      /* that it runs on; -1: none, or unknown */
 	const struct svip_host *names; /* as master; NULL: it does not answer */
 	bool sees_down;
-	bool confirms; /* it names the majority's master, and does not see it down */
-	bool failing;  /* it is running a failover */
-	bool answered; /* the fields below are recent */
-	bool listed;   /* at least its replicas are */
+	bool confirms;     /* it names the majority's master, and does not see it down */
+	bool failing;      /* it is running a failover */
+	bool answered;     /* the fields below are recent */
+	bool listed;       /* at least its replicas are */
+	svip_ms listed_ms; /* since it was asked for them */
 	bool tilt;
 	int tilt_s;      /* for so long already; -1: not told */
 	int unannounced; /* replicas that it knows but does not list, whatever their state */

@@ -106,6 +106,9 @@ reconsider(struct handover *h, const struct handover_facts *f)
 	if (h->opt.kind == HANDOVER_STOPPING && !h->opt.force &&
 	    h->step < HANDOVER_HOLDING_WRITES && h->now - h->began >= patience)
 		force(h);
+	/* Clients are no longer served, or this handover stands in the way of auto-failover. */
+	if (a->sleeps && (!f->master.holds || f->master.trouble != NULL))
+		h->attempt.at = min_ms(a->at, h->now);
 	if (h->now < a->at)
 		return 0;
 	if (f->failover == FAILOVER_PENDING)

@@ -5,7 +5,7 @@
  *
  *   CHECKING ──► HOLDING_WRITES ──► CATCHING_UP ──► ASKED ──► MOVING ──► DONE
  *     ▲  └─────────────┴────────────────┴─────────────┴─────────┴──────► FAILED
- *     └── WAITING, for an obstacle to go away
+ *     └── WAITING, for an obstacle to go away, or for Sentinel's best moment (moment.h)
  *
  * CHECKING takes a fresh survey, and ends when the plan (plan.h) allows the request. Writes are
  * paused from HOLDING_WRITES on. ASKED begins when every replica that Sentinel could choose has all
@@ -177,7 +177,9 @@ struct handover {
 	bool lacking;      /* Sentinel could choose a replica that lacks data */
 	uint64_t epoch;    /* of the master */
 	svip_ms now, began, step_began, limit;
-	uint64_t lacked;  /* the offset that an earlier attempt has waited for in vain; 0: none */
+	svip_ms
+	    patience;    /* a better moment is not waited for beyond this; 0: it has not been yet */
+	uint64_t lacked; /* the offset that an earlier attempt has waited for in vain; 0: none */
 	uint64_t steered; /* replication_candidate's run_id that is to have priority 1; 0: none */
 
 	/* Forgotten when the handover tries again. */
@@ -186,7 +188,8 @@ struct handover {
 		svip_ms surveyed;         /* when its survey began; 0: not yet */
 		unsigned asked, answered; /* actions */
 		uint32_t tried;           /* bit for each Sentinel that can't be asked any more */
-		bool waits;               /* for Sentinel to read the new priority */
+		bool waits;               /* for a better moment, and keeps its survey */
+		bool sleeps;              /* until shortly before that moment, without a survey */
 		bool awaits_role;         /* for a Sentinel to see that a replica is no master */
 		bool following;           /* a failover that somebody else has started */
 		char refusal[HANDOVER_TEXT_MAX]; /* an answer that ends it; empty: none */

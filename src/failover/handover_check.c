@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "followup.h"
+#include "moment.h"
 #include "util/text.h"
 
 enum {
@@ -411,21 +412,111 @@ check_commands(struct handover *h, const struct handover_facts *f)
 	           survey->missing_command);
 }
 
-/* ---- the step ---- */
+/* ---- the moment ---- */
 
-/* A steered failover cannot be hastened while the choice depends on Sentinel's next INFO, or that
- * is not due within the replica's pause. Where clients are served, waiting saves them most of a
- * second. */
+/* Returns when this Sentinel should be asked, by its plan. */
+static struct moment
+moment_of(const struct survey_sentinel *s)
+{
+	svip_ms age[REPLICATION_MAX];
+	int n = 0;
+
+	for (int i = 0; i < facts.n; i++) {
+		if ((plan.choices >> i & 1) != 0)
+			age[n++] = max_ms(facts.replica[i].listed.age_ms, 0) + s->listed_ms;
+	}
+	return moment_find(age, n);
+}
+
+/* Turns to the Sentinel whose moment is most worth waiting for, and leaves its plan. Returns the
+ * time until that moment, or 0 if none comes in time. */
+static svip_ms
+turn_to_moment(struct handover *h, const struct handover_facts *f)
+{
+	enum { WORTH = 20 }; /* so many ms of waiting are worth one ms less of pause */
+	svip_ms least = SVIP_NEVER, wait = 0;
+
+	for (int k = 0; k < f->n_sentinels; k++) {
+		const struct survey_sentinel *s = &f->survey->sentinel[k];
+		struct moment m;
+
+		if (!may_ask(h, f, k) || !is_able(s))
+			continue;
+		make_plan(h, f, s);
+		m = moment_of(s);
+		if (plan.verdict != PLAN_GO || m.in_ms > h->patience - h->now ||
+		    m.in_ms + WORTH * m.loss_ms >= least)
+			continue;
+		least = m.in_ms + WORTH * m.loss_ms;
+		wait = m.in_ms;
+		turn_to(h, f, k);
+	}
+	make_plan(h, f, &f->survey->sentinel[h->request.sentinel]);
+	return wait;
+}
+
+/* A single choice is paused (HANDOVER_HASTEN). That helps only if Sentinel's choice does not depend
+ * on its next INFO, and an INFO falls due within that pause. */
 static bool
-is_worth_waiting(const struct handover *h)
+is_too_early_to_hasten(void)
 {
 	enum { DUE_MS = 1000 - HANDOVER_HASTEN_MS / 2 };
 	svip_ms age = facts.replica[plan.target].listed.age_ms;
 
-	return h->steered != 0 && h->opt.kind != HANDOVER_AUTO && !h->opt.force && !h->opt.now &&
-	       h->now - h->began <= HANDOVER_LISTED_MS &&
-	       (plan.needs_refresh || (age >= 0 && age < DUE_MS));
+	return plan.needs_refresh || (age >= 0 && age < DUE_MS);
 }
+
+static void
+say_waiting(struct handover *h, svip_ms ms)
+{
+	const char *skip = h->opt.kind == HANDOVER_OPERATOR ? "; --now skips this" : "";
+
+	if (h->steered != 0)
+		handover_enter(h, HANDOVER_WAITING,
+		    "waiting up to 11 s for Sentinel to read that priority, for a shorter pause of writes%s",
+		    skip);
+	else
+		handover_enter(h, HANDOVER_WAITING,
+		    "waiting about %lld s for the moment at which Sentinel fails over fastest, for a shorter pause of writes; clients are served meanwhile%s",
+		    (long long)(ms + 999) / 1000, skip);
+}
+
+/* While clients are served, waiting for the right moment saves them most of a second. Returns true
+ * while the handover waits. */
+static bool
+awaits_moment(struct handover *h, const struct handover_facts *f)
+{
+	enum {
+		WAKE_MS = 450
+	}; /* before the moment: after Sentinel's INFO, and in time to survey */
+	bool said = h->patience != 0;
+	svip_ms wait;
+
+	if (h->opt.kind == HANDOVER_AUTO || h->opt.force || h->opt.now || !f->master.holds ||
+	    (said && h->now > h->patience))
+		return false;
+	if (!said)
+		h->patience = h->now + HANDOVER_LISTED_MS;
+	if ((plan.choices & (plan.choices - 1)) == 0)
+		wait = is_too_early_to_hasten() ? WAKE_MS : 0;
+	else
+		wait = turn_to_moment(h, f);
+	if (wait == 0)
+		return false;
+	if (!said)
+		say_waiting(h, wait);
+	/* Only a few instances can be surveyed at once. */
+	if (wait > 2 * WAKE_MS && h->steered == 0) {
+		handover_restart(h, h->now + wait - WAKE_MS);
+		h->attempt.sleeps = true;
+	} else {
+		h->attempt.waits = true;
+		h->attempt.surveyed = 0;
+	}
+	return true;
+}
+
+/* ---- the step ---- */
 
 /* True: the failover may be requested. */
 static bool
@@ -467,14 +558,8 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		avoid_beside(h, f);
 	if (urgent && awaits_role(h, f))
 		return false;
-	if (is_worth_waiting(h)) {
-		if (!h->attempt.waits)
-			handover_enter(h, HANDOVER_WAITING,
-			    "waiting up to 11 s for Sentinel to read that priority, for a shorter pause of writes");
-		h->attempt.waits = true;
-		h->attempt.surveyed = 0;
+	if (awaits_moment(h, f))
 		return false;
-	}
 	h->n_choices = 0;
 	for (int i = 0; i < facts.n; i++) {
 		if ((plan.choices >> i & 1) != 0)

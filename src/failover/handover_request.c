@@ -13,6 +13,7 @@ pause_writes(struct handover *h, const struct handover_facts *f, const char *tex
 {
 	if (h->opt.kind == HANDOVER_STOPPING)
 		h->limit = h->now + HANDOVER_PAUSE_MAX_MS;
+	h->patience = 0;
 	handover_enter(h, HANDOVER_HOLDING_WRITES, "%s", text);
 	return handover_pause(h, f);
 }

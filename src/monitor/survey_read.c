@@ -251,6 +251,7 @@ read_sentinel(const struct reading *r, int k)
 	to->tilt_s = survey_state(k)->info.tilt_s;
 	to->answered = has_answered(r, k);
 	to->listed = is_good(&from->asked[ASK_REPLICAS], r->since);
+	to->listed_ms = r->now - from->asked[ASK_REPLICAS].finished;
 	if (from->asked[ASK_REPLICAS].finished < r->since)
 		to->refusal[0] = '\0';
 	to->unannounced =

@@ -30,7 +30,8 @@ enum {
 static void
 begin(svip_ms limit_ms, enum handover_kind kind)
 {
-	handover_begin(h, &(struct handover_options){ .kind = kind, .limit_ms = limit_ms }, now);
+	handover_begin(
+	    h, &(struct handover_options){ .kind = kind, .limit_ms = limit_ms, .now = true }, now);
 }
 
 /* This node holds at epoch 7; two replicas on two nodes, both with all. */
@@ -760,7 +761,6 @@ sentinel_is_steered_past_a_replica_that_is_not_eligible(void **state)
 {
 	survey.node[1].unsteerable = NULL;
 	survey.node[2].unfit = "maintenance is on there";
-	h->opt.now = true;
 	assert_int_equal(checked(), 0);
 	assert_int_equal(h->steered, list[0].run_id);
 	replica_told(0, 500)->priority = 1;
@@ -783,6 +783,7 @@ a_planned_handover_waits_until_sentinel_has_read_the_priority(void **state)
 	survey.node[1].unsteerable = NULL;
 	survey.node[2].unfit = "maintenance is on there";
 	list[0].age_ms = 2000;
+	h->opt.now = false;
 	checked();
 	replica_told(0, 500)->priority = 1;
 	for (int i = 0; i < 80; i++) {
@@ -843,6 +844,84 @@ a_replica_outside_the_nodes_is_not_eligible(void **state)
 	info_told();
 	assert_int_equal(next(), 0);
 	failed("10.0.0.99:6379, which is on a host that is not in `nodes`");
+}
+
+/* ---- Sentinel's best moment ---- */
+
+static void
+read_ago(int sentinel_index, svip_ms first, svip_ms second)
+{
+	survey.sentinel[sentinel_index].replica[0].age_ms = first;
+	survey.sentinel[sentinel_index].replica[1].age_ms = second;
+}
+
+static void
+a_handover_sleeps_until_the_soonest_sentinels_moment(void **state)
+{
+	h->opt.now = false;
+	list[0].age_ms = list[1].age_ms = 2000;
+	next();
+	all_surveyed(2);
+	read_ago(2, 8000, 8050);
+	info_told();
+	assert_int_equal(next(), 0);
+	assert_non_null(strstr(h->line[h->n_lines - 1].text, "waiting about 3 s for the moment"));
+	assert_false(handover_surveys(h));
+	assert_int_equal(after(2300), 0);
+	assert_int_equal(after(20), CHECKS);
+	all_surveyed(2);
+	read_ago(2, 270, 320);
+	info_told();
+	assert_int_equal(after(400) & HANDOVER_HOLD_WRITES, 0);
+	info_told();
+	survey.sentinel[2].listed_ms = 420;
+	assert_int_equal(next() & HANDOVER_HOLD_WRITES, HANDOVER_HOLD_WRITES);
+	assert_int_equal(h->request.sentinel, 2);
+	handover_writes(h, true, "");
+	next();
+	info_told();
+	assert_int_equal(next(), REQUEST); /* two replicas that replicate are never paused */
+}
+
+static void
+only_a_master_that_serves_waits_for_the_moment(void **state)
+{
+	list[0].age_ms = list[1].age_ms = 2000;
+	for (enum handover_kind kind = HANDOVER_OPERATOR; kind <= HANDOVER_AUTO; kind++) {
+		for (int holds = 0; holds < 2; holds++) {
+			begin(HANDOVER_STOP_MS, kind);
+			h->opt.now = false;
+			f->master.holds = holds;
+			assert_int_equal(
+			    checked(), holds && kind != HANDOVER_AUTO ? 0 : HANDOVER_HOLD_WRITES);
+		}
+	}
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR); /* it crashes during the wait */
+	h->opt.now = false;
+	assert_int_equal(checked(), 0);
+	f->master.trouble = "refused";
+	assert_int_equal(next(), 0);
+	failed("cannot query the local Redis");
+}
+
+static void
+a_moment_that_is_missed_again_and_again_is_given_up(void **state)
+{
+	h->opt.now = false;
+	list[0].age_ms = list[1].age_ms = 9000;
+	while (h->step != HANDOVER_HOLDING_WRITES) {
+		assert_true(now - h->began <= HANDOVER_LISTED_MS && !handover_ended(h));
+		if (after(HANDOVER_LOOK_MS) == CHECKS)
+			all_told();
+	}
+}
+
+static void
+replicas_that_are_read_far_apart_have_no_moment(void **state)
+{
+	h->opt.now = false;
+	list[1].age_ms = 3000;
+	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
 }
 
 /* ---- a master that accepts no writes ---- */
@@ -1580,6 +1659,10 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(all_steps_one_after_the_other),
+		T(a_handover_sleeps_until_the_soonest_sentinels_moment),
+		T(only_a_master_that_serves_waits_for_the_moment),
+		T(a_moment_that_is_missed_again_and_again_is_given_up),
+		T(replicas_that_are_read_far_apart_have_no_moment),
 		T(a_leader_on_another_host_than_its_likely_choice_is_preferred),
 		T(the_sentinel_that_has_aborted_is_asked_again),
 		T(a_master_that_was_just_promoted_has_the_position_it_was_chosen_with),
