@@ -2,7 +2,11 @@
 # The real main process among fake servers, on a fake clock. scenario.h tells how to write a story.
 
 scenario_stories = \
+	%D%/test_followup.c \
+	%D%/test_moment.c \
+	%D%/test_operator.c \
 	%D%/test_readiness.c \
+	%D%/test_second_fault.c \
 	%D%/test_triggers.c
 
 # The objects below take the place of those in the archives that define the same functions. The

@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* A failover that svipd has requested is completed or cancelled, whatever happens next. */
+#include "scenario.h"
+
+#define CANCEL "svipd.? > sentinel.?: SENTINEL SET mymaster failover-timeout 7"
+#define RESTORE "svipd.? > sentinel.?: SENTINEL SET mymaster failover-timeout [1-9][0-9]"
+#define ABORTED "sentinel.? event: -failover-abort"
+#define PROMOTED "sentinel.? event: +promoted-slave"
+
+enum { TIMEOUT_MS = 123456 };
+
+static int
+leader(void)
+{
+	for (int host = A; host <= C; host++) {
+		if (world->sentinel[host].running && world->sentinel[host].state != NO_FAILOVER)
+			return host;
+	}
+	return NOBODY;
+}
+
+static bool
+timeouts_are(int ms)
+{
+	for (int host = A; host <= C; host++) {
+		if (world->sentinel[host].failover_timeout_ms != ms)
+			return false;
+	}
+	return true;
+}
+
+static void
+refuse_promotions(void)
+{
+	for (int host = A; host <= C; host++)
+		refuse(host, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+}
+
+static void
+refuse_cancelling(void)
+{
+	for (int host = A; host <= C; host++)
+		refuse(host, SENTINEL_PORT, BY_SVIPD, "SENTINEL SET", NOPERM);
+}
+
+/* Crashes the master, and then the replica that Sentinel has chosen. Returns that one. */
+static int
+lose_the_target(void)
+{
+	int target;
+
+	crash_redis(A);
+	expect(1000, "sentinel.? event: +selected-slave");
+	target = world->sentinel[leader()].promoted;
+	crash_redis(target);
+	return target;
+}
+
+STORY(a_failover_that_works_is_not_cancelled)
+{
+	start();
+	crash_redis(A);
+	expect(2000, "host.[BC] takes the VIP");
+	run(10000);
+	never(CANCEL);
+	never(RESTORE);
+}
+
+STORY(the_other_replica_is_promoted_when_the_target_dies)
+{
+	int target;
+
+	start(.failover_timeout_ms = TIMEOUT_MS);
+	target = lose_the_target();
+	expect(200, CANCEL);
+	expect(200, ABORTED);
+	expect(50, RESTORE);
+	expect(1000, FAILOVER);
+	expect(2000, "host.[BC] takes the VIP");
+	start_redis(target, SNAPSHOT, 0);
+	run(20000);
+	CHECK(master() != target && count(FAILOVER) == 2 && count(CANCEL) == 1);
+	CHECK(lost_writes() == 0 && timeouts_are(TIMEOUT_MS));
+}
+
+SWEEP(redis_is_restarted_on_all_hosts, 0, 1500)
+{
+	start();
+	crash_redis(A);
+	run(at);
+	crash_redis(B);
+	crash_redis(C);
+	run(at < 1000 ? 1000 - at : 0);
+	start_redis(A, AOF, 0);
+	run(20000);
+	start_redis(B, AOF, 0);
+	start_redis(C, AOF, 0);
+	run(25000);
+	CHECK(healthy() && lost_writes() == 0 && timeouts_are(180000));
+	if (count(PROMOTED) == 0)
+		BETWEEN(longest_outage(), 1000, 2500);
+	BETWEEN(count(FAILOVER), 0, 1);
+}
+
+STORY(no_second_sentinel_is_left_hanging_when_no_replica_obeys)
+{
+	int first_leader;
+
+	start(.before = refuse_promotions);
+	crash_redis(A);
+	expect(500, FAILOVER);
+	run(100);
+	first_leader = leader();
+	BETWEEN(expect(5000, CANCEL), 4300, 4500);
+	run(20000);
+	CHECK(count(FAILOVER) > 2 && count(FAILOVER) - count(ABORTED) <= 1);
+	CHECK(
+	    count(text("> sentinel.%c: SENTINEL FAILOVER", 'A' + first_leader)) == count(FAILOVER));
+	for (int host = A; host <= C; host++)
+		permit(host);
+	expect(20000, "host.[BC] takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
+STORY(a_handover_that_hangs_is_cancelled_before_writes_resume)
+{
+	start(.manual = true);
+	refuse_promotions();
+	svipctl(A, "handover mymaster now");
+	expect(1000, FAILOVER);
+	expect(4100, CANCEL);
+	never(UNPAUSE);
+	expect(200, ABORTED);
+	expect(200, UNPAUSE);
+	run(1000);
+	CHECK(healthy() && holder() == A && timeouts_are(180000));
+	CHECK(count("svipd.A warning: *handover: failed*cancelled: no replica has been promoted") ==
+	      1);
+}
+
+SWEEP_BY(the_peers_finish_what_a_killed_requester_has_begun, 0, 4400, 200)
+{
+	start(.failover_timeout_ms = TIMEOUT_MS, .before = refuse_promotions);
+	crash_redis(A);
+	expect(500, "svipd.A > sentinel.?: SENTINEL FAILOVER");
+	run(at);
+	kill_svipd(A);
+	run(5000 - at);
+	CHECK(count(ABORTED) == 1 && timeouts_are(TIMEOUT_MS));
+}
+
+STORY(a_timeout_that_all_nodes_have_left_lowered_is_taken_from_another_sentinel)
+{
+	start(.failover_timeout_ms = TIMEOUT_MS);
+	lose_the_target();
+	expect(200, CANCEL);
+	run(1);
+	for (int host = A; host <= C; host++)
+		kill_svipd(host);
+	run(5000);
+	CHECK(!timeouts_are(TIMEOUT_MS));
+	start_svipd(C);
+	expect(3000, RESTORE);
+	run(100);
+	CHECK(timeouts_are(TIMEOUT_MS) && count("its earlier value is not known") == 1);
+}
+
+STORY(a_timeout_that_cannot_be_restored_is_reported)
+{
+	start(.before = refuse_cancelling);
+	tell_sentinel(B, "SENTINEL SET mymaster failover-timeout 7");
+	run(7000);
+	SAYS(svipctl_status(A), "Sentinel 10.0.0.12:26379 cannot complete a failover");
+	crash_redis(A);
+	expect(3000, "host.[BC] takes the VIP");
+	never("> sentinel.B: SENTINEL FAILOVER");
+}
+
+STORY(an_operators_failover_is_never_cancelled)
+{
+	start(.before = refuse_promotions);
+	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	run(30000);
+	never(CANCEL);
+	CHECK(leader() == B);
+}
+
+STORY(an_operators_failover_right_after_a_cancelled_one_is_not_cancelled)
+{
+	int asked;
+
+	start(.manual = true, .before = refuse_promotions);
+	svipctl(A, "handover mymaster now");
+	expect(1000, "+elected-leader");
+	asked = leader();
+	isolate(asked == C ? B : C); /* that node does not see the end */
+	expect(5000, RESTORE);
+	run(100);
+	mark();
+	tell_sentinel(asked, "SENTINEL FAILOVER mymaster");
+	heal();
+	run(30000);
+	never(CANCEL);
+}
+
+STORY(without_the_permission_no_write_is_acknowledged_that_would_be_lost)
+{
+	int target, asked;
+
+	start(.before = refuse_cancelling);
+	SAYS(svipctl_status(B), "could not cancel a failover*+sentinel|set");
+	SAYS(svipctl_health(B), "SVIPD OK");
+	write_directly(A);
+	target = lose_the_target();
+	asked = leader();
+	crash_redis(B + C - target);
+	run(500);
+	start_redis(A, AOF, 0);
+	run(60000);
+	SAYS(svipctl_status(A),
+	    text(
+	        "still pending on Sentinel 10.0.0.1%d:26379*SENTINEL SET mymaster failover-timeout 1;*failover-timeout 180000",
+	        1 + asked));
+	start_redis(target, AOF, 0);
+	run(20000);
+	CHECK(healthy() && holder() == target && count(FAILOVER) == 1);
+	BETWEEN(lost_writes(), 0, 6); /* at its own address, before svipd has connected */
+}
+
+STORY(without_the_permission_another_sentinel_replaces_a_dead_master)
+{
+	start(.before = refuse_cancelling);
+	lose_the_target();
+	BETWEEN(expect(15000, FAILOVER), 12000, 14000);
+	expect(3000, "host.[BC] takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
+STORY(a_permission_that_is_granted_meanwhile_is_used)
+{
+	start(.before = refuse_cancelling);
+	lose_the_target();
+	start_redis(A, AOF, 0);
+	run(8000);
+	for (int host = A; host <= C; host++)
+		permit(host);
+	expect(1000, ABORTED);
+	run(1500);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
+}
+
+STORY(an_expedited_failover_is_cancelled_too)
+{
+	start(.manual = true, .conf = "expedite-failover = 300ms");
+	lose_the_target();
+	expect(200, CANCEL);
+	start_redis(A, AOF, 0);
+	expect(1000, "host.A takes the VIP");
+}
+
+STORY(a_node_that_stops_restores_the_timeout_first)
+{
+	start(.failover_timeout_ms = TIMEOUT_MS, .conf = "handover-on-stop = off");
+	lose_the_target();
+	expect(200, CANCEL);
+	kill_svipd(B);
+	kill_svipd(C);
+	stop_svipd(A);
+	expect(3000, "svipd.A exits");
+	run(100);
+	CHECK(timeouts_are(TIMEOUT_MS));
+}

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What svipd must leave alone: an operator's own work, and a master that nobody can replace. */
+#include "scenario.h"
+
+#define DROP_CLIENTS "svipd.A > redis.A: CLIENT KILL TYPE normal"
+
+STORY(a_former_master_that_no_sentinel_lists_is_not_demoted)
+{
+	start();
+	crash_redis(A);
+	expect(2000, "host.[BC] takes the VIP");
+	run(3000);
+	for (int host = A; host <= C; host++) {
+		tell_sentinel(host, "SENTINEL RESET mymaster");
+		run(3000);
+	}
+	start_redis(A, AOF, 0);
+	run(60000);
+	never(DEMOTE);
+	never(DROP_CLIENTS);
+}
+
+STORY(a_former_master_that_no_sentinel_reaches_is_not_demoted)
+{
+	start();
+	crash_redis(A);
+	expect(2000, "host.[BC] takes the VIP");
+	refuse(A, REDIS_PORT, BY_SENTINEL, "", "");
+	start_redis(A, AOF, 0);
+	run(20000);
+	never(DEMOTE);
+}
+
+STORY(a_master_that_follows_a_redis_outside_the_cluster_is_not_replaced)
+{
+	start(.hosts = 4, .no_svipd = 1 << D, .no_sentinel = 1 << D);
+	tell_redis(D, "REPLICAOF NO ONE");
+	tell_redis(A, "REPLICAOF 10.0.0.14 6379");
+	run(8000);
+	never(FAILOVER);
+	SAYS(svipctl_status(A), "replicates 10.0.0.14:6379, which is outside the cluster");
+}
+
+SWEEP_BY(a_blip_does_not_end_an_operators_pause, 1100, 1900, 200)
+{
+	start();
+	tell_redis(A, "CLIENT PAUSE 20000 WRITE");
+	run(2000);
+	isolate(A);
+	run(at);
+	heal();
+	run(10000);
+	CHECK(count(PAUSE) > 0 && world->redis[A].pause == PAUSE_WRITE);
+	never(UNPAUSE);
+}
+
+SWEEP_BY(
+    a_master_is_not_paused_for_a_host_that_is_off_and_a_sentinel_that_restarts, 2500, 4000, 300)
+{
+	start();
+	power_off(C);
+	run(at);
+	crash_sentinel(B);
+	run(5000);
+	hands_off();
+}
+
+STORY(a_master_is_paused_if_it_loses_its_last_peer_too)
+{
+	start();
+	power_off(C);
+	run(10000);
+	mark();
+	isolate(A);
+	BETWEEN(expect(2000, PAUSE), 500, 1200);
+}
+
+/* Its offset would otherwise exceed that of the replica which has the new master's writes. */
+STORY(a_master_that_cannot_be_demoted_does_not_run_the_queued_hellos)
+{
+	for (int manual = 0; manual < 2; manual++) {
+		uint32_t before;
+
+		start(.manual = manual);
+		refuse(A, REDIS_PORT, BY_SVIPD, "REPLICAOF", UNKNOWN_COMMAND);
+		svipctl(A, "handover mymaster now");
+		expect(3000, "host.[BC] takes the VIP");
+		before = world->redis[A].data.write[world->redis[A].data.n - 1].offset;
+		expect(11000, DROP_CLIENTS);
+		expect(1, UNPAUSE);
+		run(500);
+		BETWEEN(world->redis[A].data.write[world->redis[A].data.n - 1].offset - before, 0,
+		    1000);
+	}
+}
