@@ -27,12 +27,16 @@ dist_examples_SCRIPTS = %D%/notify.example
 
 ansibledir = $(examplesdir)/ansible
 dist_ansible_DATA = \
+	%D%/ansible/cutover.yml \
 	%D%/ansible/install.yml \
 	%D%/ansible/inventory.yml \
 	%D%/ansible/reboot.yml \
-	%D%/ansible/remove.yml
+	%D%/ansible/remove.yml \
+	%D%/ansible/rollback.yml
 role_defaultsdir = $(examplesdir)/ansible/roles/svipd/defaults
 dist_role_defaults_DATA = %D%/ansible/roles/svipd/defaults/main.yml
+role_filesdir = $(examplesdir)/ansible/roles/svipd/files
+dist_role_files_SCRIPTS = %D%/ansible/roles/svipd/files/keepalived-switch
 role_handlersdir = $(examplesdir)/ansible/roles/svipd/handlers
 dist_role_handlers_DATA = %D%/ansible/roles/svipd/handlers/main.yml
 role_metadir = $(examplesdir)/ansible/roles/svipd/meta
@@ -40,13 +44,20 @@ dist_role_meta_DATA = %D%/ansible/roles/svipd/meta/main.yml
 role_tasksdir = $(examplesdir)/ansible/roles/svipd/tasks
 dist_role_tasks_DATA = \
 	%D%/ansible/roles/svipd/tasks/configure.yml \
+	%D%/ansible/roles/svipd/tasks/cutover.yml \
 	%D%/ansible/roles/svipd/tasks/drain.yml \
 	%D%/ansible/roles/svipd/tasks/main.yml \
+	%D%/ansible/roles/svipd/tasks/mode.yml \
 	%D%/ansible/roles/svipd/tasks/package.yml \
 	%D%/ansible/roles/svipd/tasks/ready.yml \
-	%D%/ansible/roles/svipd/tasks/remove.yml
+	%D%/ansible/roles/svipd/tasks/remove.yml \
+	%D%/ansible/roles/svipd/tasks/rollback.yml \
+	%D%/ansible/roles/svipd/tasks/survey.yml
 role_templatesdir = $(examplesdir)/ansible/roles/svipd/templates
-dist_role_templates_DATA = %D%/ansible/roles/svipd/templates/svipd.conf.j2
+dist_role_templates_DATA = \
+	%D%/ansible/roles/svipd/templates/obstacles.j2 \
+	%D%/ansible/roles/svipd/templates/svipd.conf.j2 \
+	%D%/ansible/roles/svipd/templates/unreached.j2
 role_varsdir = $(examplesdir)/ansible/roles/svipd/vars
 dist_role_vars_DATA = %D%/ansible/roles/svipd/vars/main.yml
 

@@ -19,7 +19,7 @@ svipd_sentinel_password: ""
 svipd_sentinel_user: ""
 
 # Further keys of svipd.conf(5), for example { lease: 1s, tls: { ca-file: /etc/redis/ca.crt } }.
-# auto-failover is on unless it is set here.
+# auto-failover is on unless it is set here. { observe: true } begins a dry run, which cutover.yml ends.
 svipd_settings: {}
 
 # How long "svipctl wait-ready" may take, in seconds; more than a full resync of your data.
@@ -27,8 +27,16 @@ svipd_ready_timeout: 300
 # Turn this off for a cluster that cannot be ready, such as two hosts with two Sentinels.
 svipd_wait_ready: true
 
+# Whether to run "apt-get update" before a package is installed, so that apt finds the libraries that svipd needs.
+svipd_update_cache: true
+
 # A package from ./bootstrap rpm is not signed.
 svipd_rpm_signed: false
 
 # Whether the holder keeps the VIP as a static address when svipd is removed.
 svipd_keep_address: true
+
+# keepalived's configuration, for cutover.yml and rollback.yml. They only read it.
+svipd_keepalived_conf: /etc/keepalived/keepalived.conf
+# Whether cutover.yml may stop a keepalived that manages other addresses, too. Those addresses then disappear.
+svipd_keepalived_drop_others: false

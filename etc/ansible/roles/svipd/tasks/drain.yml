@@ -1,4 +1,13 @@
 ---
+- name: Look at this host
+  ansible.builtin.import_tasks: survey.yml
+
+- name: Refuse during a dry run
+  ansible.builtin.assert:
+    that: not svipd_observes
+    fail_msg: svipd only observes here, so it cannot hand over a master. Run cutover.yml first.
+    quiet: true
+
 - name: Wait until the other hosts can do without this one
   ansible.builtin.import_tasks: ready.yml
 

@@ -19,6 +19,18 @@
     mode: "0644"
   register: svipd_copy
 
+# A repository that is out of reach is no reason to stop: the libraries may be installed, or come from another one.
+- name: Update the package lists
+  ansible.builtin.apt:
+    update_cache: true
+    update_cache_retries: 1
+  register: svipd_lists
+  changed_when: false
+  ignore_errors: true
+  when:
+    - svipd_package.endswith('.deb') and svipd_update_cache | bool and not ansible_check_mode
+    - svipd_copy is changed or svipd_before.rc != 0
+
 # The package restarts a running svipd, and the new process continues the lease.
 - name: Install the Debian package
   ansible.builtin.apt:

@@ -4,3 +4,23 @@ svipd_secret_files:
   key: svipd_key
   redis.password: svipd_redis_password
   sentinel.password: svipd_sentinel_password
+
+# Whether the inventory asks for a dry run.
+svipd_observe_wanted: "{{ svipd_settings.observe | default(false) | bool }}"
+
+# What tasks/survey.yml has found. On this host:
+svipd_here: "{{ svipd_survey.stdout | from_json }}"
+svipd_instances: "{{ svipd_here.svipd.instances | default([]) }}"
+svipd_observes: "{{ svipd_here.svipd.observe | default(false) }}"
+svipd_mastered: "{{ svipd_instances | selectattr('state', 'eq', 'master') | list }}"
+# On all hosts on which svipd runs:
+svipd_statuses: "{{ ansible_play_batch | map('extract', hostvars, ['svipd_survey', 'stdout']) | map('from_json') | map(attribute='svipd') | select | list }}"
+svipd_any_observes: "{{ svipd_statuses | selectattr('observe') | list | length > 0 }}"
+svipd_all_instances: "{{ svipd_statuses | map(attribute='instances') | flatten }}"
+svipd_all_mastered: "{{ svipd_all_instances | selectattr('state', 'eq', 'master') | list }}"
+svipd_all_addresses: "{{ svipd_all_instances | map(attribute='addresses') | flatten | map('regex_replace', '/.*', '') | unique }}"
+svipd_only_holder: "{{ svipd_mastered | length > 0 and svipd_mastered | length == svipd_all_mastered | length }}"
+
+# The addresses as the inventory spells them, without prefix lengths.
+svipd_addresses: >-
+  {{ svipd_vips | default({}) | dict2items | map(attribute='value.address') | flatten | map('regex_replace', '/.*', '') | map('lower') | list }}
