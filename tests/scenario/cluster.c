@@ -13,7 +13,7 @@
 #include "node.h"
 #include "scenario.h"
 
-enum { SETTLE_MS = 6000, HOUR_MS = 3600000, FIRST_OFFSET = 100000, FIRST_KEYS = 1000 };
+enum { SETTLE_MS = 4000, HOUR_MS = 3600000, FIRST_OFFSET = 100000, FIRST_KEYS = 1000 };
 
 static struct setup setup;
 

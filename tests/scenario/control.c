@@ -10,6 +10,7 @@
 
 #include "control/answer.h"
 #include "control/files.h"
+#include "control/health_check.h"
 #include "control/ipc_client.h"
 #include "control/job.h"
 #include "control/move_store.h"
@@ -53,15 +54,29 @@ control_reply(void *to)
 	return sizeof(reply);
 }
 
+static char *
+check_replica(void)
+{
+	struct health_check check;
+	char *text;
+
+	health_check_replica(&snapshot->endpoints, MASTER_NAME, NULL, NULL, clock_ms(), &check);
+	if (asprintf(&text, "%u %s", check.status, check.text) == -1)
+		abort();
+	return text;
+}
+
 static void
 on_asked(struct ev_loop *loop, ev_io *w, int revents)
 {
+	struct ctl_server_caller caller = { .uid = getuid(), .fd = -1 };
 	char *text;
 
 	if (!there)
 		return;
 	answering = true;
-	text = answer(&(struct ctl_server_caller){ .uid = getuid(), .fd = -1 }, HERE->request);
+	text = strcmp(HERE->request, "GET /replica") == 0 ? check_replica()
+	                                                  : answer(&caller, HERE->request);
 	answering = false;
 	snprintf(world->answer, sizeof(world->answer), "%s", text);
 	free(text);

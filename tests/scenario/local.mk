@@ -2,11 +2,20 @@
 # The real main process among fake servers, on a fake clock. scenario.h tells how to write a story.
 
 scenario_stories = \
+	%D%/test_demotion.c \
+	%D%/test_expedite.c \
 	%D%/test_followup.c \
+	%D%/test_guard.c \
+	%D%/test_handover.c \
+	%D%/test_holding.c \
 	%D%/test_moment.c \
 	%D%/test_operator.c \
 	%D%/test_readiness.c \
+	%D%/test_refusals.c \
+	%D%/test_restart.c \
 	%D%/test_second_fault.c \
+	%D%/test_status.c \
+	%D%/test_steering.c \
 	%D%/test_triggers.c
 
 # The objects below take the place of those in the archives that define the same functions. The
@@ -55,3 +64,17 @@ endif
 check-scenarios: %D%/scenarios$(EXEEXT)
 	%D%/scenarios$(EXEEXT)
 .PHONY: check-scenarios
+
+# How many random mistakes the stories find: make check-scenario-mutants SAMPLES=50 SEED=1
+EXTRA_DIST += %D%/mutate
+check-scenario-mutants:
+	MAKE='$(MAKE)' $(SHELL) $(srcdir)/%D%/mutate $(if $(SAMPLES),-n $(SAMPLES)) $(if $(SEED),-s $(SEED))
+.PHONY: check-scenario-mutants
+
+# For that script: the program with mutant.c in the place of the source MUTATED.
+%D%/mutant: %D%/mutant.c %D%/scenarios$(EXEEXT)
+	$(CC) $(DEFS) $(%C%_scenarios_CPPFLAGS) -I$(srcdir)/$(dir $(MUTATED)) $(AM_CFLAGS) $(CFLAGS) -w -O0 -c -o $@.o $<
+	$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS) -o $@ $@.o \
+	    $(filter-out $(dir $(MUTATED))%-$(notdir $(MUTATED:.c=.o)),$(%C%_scenarios_OBJECTS)) \
+	    $(%C%_scenarios_LDADD) $(LIBS)
+CLEANFILES += %D%/mutant %D%/mutant.c %D%/mutant.log %D%/mutant.o

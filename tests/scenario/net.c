@@ -308,6 +308,7 @@ net_reset_vip(int host)
 			n++;
 		}
 	}
+	world_record("host.%c resets %d connections", 'A' + host, n);
 	return n;
 }
 

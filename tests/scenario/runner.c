@@ -14,7 +14,8 @@
 
 #undef main
 
-enum { STORIES_MAX = 1024, CPU_LIMIT_S = 60, EVERY = -1 };
+enum { STORIES_MAX = 1024, CPU_LIMIT_S = 60, JOBS_MAX = 16 };
+enum { EVERY = -1, FIRST = -2 };
 
 static struct story stories[STORIES_MAX];
 static int n_stories;
@@ -90,7 +91,7 @@ static bool
 all_pass(const struct story *s, int only)
 {
 	if (only != EVERY)
-		return passes(s, only);
+		return passes(s, only == FIRST ? s->from : only);
 	for (int at = s->from; at <= s->to; at += s->step) {
 		if (!passes(s, at))
 			return false;
@@ -117,14 +118,64 @@ by_place(const void *one, const void *other)
 	return strcmp(a->file, b->file) ?: a->line - b->line;
 }
 
+/* ---- several at a time ---- */
+
+static struct job {
+	pid_t pid;
+	const struct story *story;
+	FILE *output; /* NULL: it writes to the standard output itself */
+} jobs[JOBS_MAX];
+static int n_jobs, n_ended, n_failed;
+
+static void
+begin_job(const struct story *s, int only, bool alone)
+{
+	struct job *j = &jobs[n_jobs++];
+	bool ok;
+
+	fflush(stdout);
+	*j = (struct job){ .story = s, .output = alone ? NULL : tmpfile() };
+	j->pid = fork();
+	if (j->pid == -1)
+		abort();
+	if (j->pid > 0)
+		return;
+	if (j->output != NULL)
+		dup2(fileno(j->output), STDOUT_FILENO);
+	ok = all_pass(s, only);
+	fflush(stdout);
+	_exit(!ok);
+}
+
+static void
+end_job(void)
+{
+	struct job *j = jobs;
+	int status, c;
+	pid_t pid = wait(&status);
+
+	while (j < jobs + n_jobs - 1 && j->pid != pid)
+		j++;
+	if (j->output != NULL) {
+		for (rewind(j->output); (c = getc(j->output)) != EOF;)
+			putchar(c);
+		fclose(j->output);
+	}
+	n_failed += status != 0;
+	printf("%sok %d - %s\n", status == 0 ? "" : "not ", ++n_ended, j->story->name);
+	*j = jobs[--n_jobs];
+}
+
 static void
 usage(void)
 {
-	fputs("usage: scenarios [-vx] [-a AT] [-s SEED] [NAME...]\n"
+	fputs("usage: scenarios [-1vx] [-a AT] [-j JOBS] [-s SEED] [NAME...]\n"
+	      "  -1       run only the first step of each sweep\n"
+	      "  -a AT    run only this step of each sweep\n"
+	      "  -j JOBS  run so many stories at a time; the default is one for each processor\n"
+	      "  -s SEED  shift the periods of svipd, Redis and Sentinel against each other\n"
 	      "  -v       print the record; twice: with the polls\n"
 	      "  -x       stop at the first story that fails\n"
-	      "  -a AT    run only this step of a sweep\n"
-	      "  -s SEED  shift the periods of svipd, Redis and Sentinel against each other\n"
 	      "  NAME     run the stories that have this in their own or their file's name\n",
 	    stderr);
 	exit(2);
@@ -133,12 +184,14 @@ usage(void)
 int
 main(int argc, char **argv)
 {
-	int c, verbose = 0, only = EVERY, n = 0, failed = 0;
+	int c, verbose = 0, only = EVERY, most = (int)sysconf(_SC_NPROCESSORS_ONLN);
 	bool stop = false;
 
-	while ((c = getopt(argc, argv, "a:s:vx")) != -1) {
-		if (c == 'a')
-			only = atoi(optarg);
+	while ((c = getopt(argc, argv, "1a:j:s:vx")) != -1) {
+		if (c == '1' || c == 'a')
+			only = c == '1' ? FIRST : atoi(optarg);
+		else if (c == 'j')
+			most = atoi(optarg);
 		else if (c == 's')
 			seed = (unsigned)atoi(optarg);
 		else if (c == 'v')
@@ -148,18 +201,18 @@ main(int argc, char **argv)
 		else
 			usage();
 	}
+	most = verbose > 0 || most < 1 ? 1 : most > JOBS_MAX ? JOBS_MAX : most;
 	qsort(stories, (size_t)n_stories, sizeof(stories[0]), by_place);
-	for (const struct story *s = stories; s < stories + n_stories && !(stop && failed); s++) {
-		bool ok;
-
-		if (!is_wanted(s, argv + optind))
-			continue;
-		ok = all_pass(s, only);
-		failed += !ok;
-		printf("%sok %d - %s\n", ok ? "" : "not ", ++n, s->name);
+	for (const struct story *s = stories; s < stories + n_stories && !(stop && n_failed); s++) {
+		if (is_wanted(s, argv + optind))
+			begin_job(s, only, most == 1);
+		if (n_jobs == most)
+			end_job();
 	}
-	printf("1..%d\n", n);
-	if (n == 0)
+	while (n_jobs > 0)
+		end_job();
+	printf("1..%d\n", n_ended);
+	if (n_ended == 0)
 		fprintf(stderr, "scenarios: no story has such a name\n");
-	return failed > 0 || n == 0;
+	return n_failed > 0 || n_ended == 0;
 }

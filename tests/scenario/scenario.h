@@ -95,6 +95,10 @@ void story_end(void);
 #define DEMOTE "svipd.? > redis.?: REPLICAOF * 6379"
 #define STEER "svipd.? > redis.?: CONFIG SET replica-priority [0-9]"
 
+/* In the JSON of svipctl(): */
+#define SUCCESS "\"ok\":true"
+#define FAILURE "\"ok\":false"
+
 /* Lets time pass. */
 void run(int ms);
 /* Starts the times, the counts and longest_outage() anew. */
@@ -127,7 +131,9 @@ const char *text(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Checks low <= value <= high, and prints the value if not. */
 #define BETWEEN(value, low, high) story_between(__FILE__, __LINE__, #value, value, low, high)
 void story_between(const char *file, int line, const char *what, int64_t, int64_t, int64_t);
-/* Checks that the pattern occurs in a text, and prints the text if not. */
+/* Tests whether the pattern occurs in a text; after a leading "!", whether it does not. */
+bool story_contains(const char *answer, const char *pattern);
+/* Checks that, and prints the text if it fails. */
 #define SAYS(answer, pattern) story_says(__FILE__, __LINE__, answer, pattern)
 void story_says(const char *file, int line, const char *answer, const char *pattern);
 
@@ -162,6 +168,12 @@ const char *svipctl(int host, const char *line);
 const char *svipctl_status(int host);
 const char *svipctl_why(int host);
 const char *svipctl_health(int host);
+/* Runs `svipctl handover` with these options, such as "now", to its end. Returns the last JSON. */
+const char *svipctl_handover(int host, const char *options);
+/* Runs `svipctl wait-ready` for at most so long. Returns the last JSON. */
+const char *svipctl_wait_ready(int host, int ms);
+/* Returns the status and text of the HTTP check /replica/NAME, which needs metrics-listen. */
+#define replica_check(host) svipctl(host, "GET /replica")
 /* Returns the text of a state file, such as ".priorities"; NULL if there is none. */
 const char *state_file(int host, const char *ending);
 

@@ -129,6 +129,12 @@ on_readable(struct link *l)
 	world_wake(l->end[CALLER].host);
 }
 
+static const char *
+server_word(bool vip, int port)
+{
+	return vip ? "vip" : port == SENTINEL_PORT ? "sentinel" : "redis";
+}
+
 int
 tcp_connect(const struct svip_addr *from, const struct svip_addr *addr, uint16_t port,
     svip_ms user_timeout_ms, int *fd)
@@ -138,6 +144,8 @@ tcp_connect(const struct svip_addr *from, const struct svip_addr *addr, uint16_t
 
 	if (to == NOBODY && strcmp(text, VIP) != 0)
 		world_fail("svipd.%c connects to the unknown host %s", 'A' + this_host, text);
+	world_record("svipd.%c connects to %s.%c", 'A' + this_host, server_word(to == NOBODY, port),
+	    to == NOBODY ? '-' : 'A' + to);
 	*fd =
 	    FD_LINKS + (int)(net_connect(BY_SVIPD, this_host, to, port, on_readable) - world->link);
 	return 0;
@@ -195,10 +203,7 @@ fake_send(int fd, const void *bytes, size_t len)
 
 		at = read_command(at, line, sizeof(line));
 		world_record("svipd.%c > %s.%c: %s", 'A' + this_host,
-		    l->to_vip               ? "vip"
-		    : l->port == REDIS_PORT ? "redis"
-		                            : "sentinel",
-		    'A' + l->end[SERVER].host, line);
+		    server_word(l->to_vip, l->port), 'A' + l->end[SERVER].host, line);
 		net_send(l, CALLER, 0, line, strlen(line));
 	}
 	return (ssize_t)len;

@@ -149,10 +149,17 @@ story_between(
 		    (long long)value, (long long)low, (long long)high);
 }
 
+bool
+story_contains(const char *answer, const char *pattern)
+{
+	return *pattern == '!' ? !world_matches(pattern + 1, answer)
+	                       : world_matches(pattern, answer);
+}
+
 void
 story_says(const char *file, int line, const char *answer, const char *pattern)
 {
-	if (answer == NULL || !world_matches(pattern, answer))
+	if (answer == NULL || !story_contains(answer, pattern))
 		world_fail(
 		    "%s:%d: \"%s\" is not in: %s", file, line, pattern, answer ?: "(nothing)");
 }
@@ -230,6 +237,32 @@ svipctl(int h, const char *line)
 	if (host->request[0] != '\0')
 		world_fail("svipd.%c does not answer \"%s\"", 'A' + h, line);
 	return world->answer;
+}
+
+const char *
+svipctl_handover(int h, const char *options)
+{
+	const char *answer =
+	    svipctl(h, text("handover " MASTER_NAME "%s%s", *options != '\0' ? " " : "", options));
+
+	while (strstr(answer, "\"running\":true") != NULL) {
+		CHECK(elapsed() < 600000);
+		run(100);
+		answer = svipctl(h, "handover " MASTER_NAME " progress");
+	}
+	return answer;
+}
+
+const char *
+svipctl_wait_ready(int h, int ms)
+{
+	const char *answer = svipctl(h, "ready " MASTER_NAME);
+
+	for (; ms > 0 && strstr(answer, "\"ready\":true") == NULL; ms -= 200) {
+		run(200);
+		answer = svipctl(h, "ready " MASTER_NAME " progress");
+	}
+	return answer;
 }
 
 static const char *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What makes auto-failover replace a master, and what does not. */
+/* What makes auto-failover replace a master. */
 #include "scenario.h"
 
 STORY(a_healthy_cluster_is_left_alone)
@@ -46,14 +46,219 @@ SWEEP(a_host_without_power_is_replaced, 0, 500)
 	CHECK(count(FAILOVER) == 1 && lost_writes() == 0 && healthy());
 }
 
-STORY(a_stop_hands_the_master_over)
+/* Checks that one failover was requested for this reason, and has ended well. */
+static void
+replaced_once(const char *trigger, int within_ms)
+{
+	expect(within_ms, text("replacing the master 10.0.0.11:6379: trigger=%s", trigger));
+	expect(12000, FAILOVER);
+	expect(4000, "host.[BC] takes the VIP");
+	run(3000);
+	CHECK(count(FAILOVER) == 1 && healthy());
+	CHECK(count("notifies FAILOVER") == 1);
+}
+
+STORY(everybody_learns_who_has_asked_and_why)
 {
 	start();
-	stop_svipd(A);
-	expect(2000, PAUSE);
-	expect(100, FAILOVER);
-	expect(2000, DEMOTE);
-	expect(2000, "svipd.A exits");
-	run(1000);
-	CHECK(lost_writes() == 0 && healthy() && holder() != A);
+	crash_redis(A);
+	run(3000);
+	CHECK(count("svipd.? warning: *10.0.0.11 requested a failover: trigger=redis-down") == 3);
+	CHECK(
+	    count("svipd.A notifies FAILOVER: redis-down") == 1 && count("notifies FAILOVER") == 1);
+	CHECK(count("auto-failover: done after") == 1 && count("auto-failover: failed") == 0);
+	never("handover:");
+}
+
+STORY(the_replicas_of_a_dead_master_are_paused_so_that_sentinel_sees_the_promotion_at_once)
+{
+	start();
+	crash_redis(A);
+	expect(500, FAILOVER);
+	CHECK(count(HASTEN) == 2);
+	BETWEEN(expect(2000, "host.[BC] takes the VIP") - first(FAILOVER), 0, 500);
+}
+
+STORY(the_next_node_asks_if_the_first_is_gone)
+{
+	start(.hosts = 5);
+	kill_svipd(B);
+	run(3000);
+	mark();
+	power_off(A);
+	expect(4000, "svipd.C > sentinel.?: SENTINEL FAILOVER");
+	expect(6000, "host.[CDE] takes the VIP");
+	run(2000);
+	CHECK(count(FAILOVER) == 1 && lost_writes() == 0);
+}
+
+STORY(a_failover_waits_until_a_majority_of_the_sentinels_is_reached)
+{
+	start();
+	cut(B, C);
+	power_off(A);
+	run(4000);
+	never(FAILOVER);
+	heal();
+	expect(8000, FAILOVER);
+	expect(5000, "host.[BC] takes the VIP");
+	CHECK(count(FAILOVER) == 1);
+}
+
+STORY(redis_and_svipd_crash_together)
+{
+	start();
+	kill_svipd(A);
+	crash_redis(A);
+	replaced_once("redis-down", 4000);
+	CHECK(lost_writes() == 0);
+	never("> redis.A: CLIENT PAUSE");
+}
+
+STORY(a_master_that_crashes_right_after_the_start_is_replaced)
+{
+	start(.cold = true);
+	for (int h = A; h <= C; h++)
+		start_svipd(h);
+	expect(3000, "host.A takes the VIP");
+	run(20);
+	crash_redis(A);
+	replaced_once("redis-down", 500);
+}
+
+STORY(a_master_that_loads_for_long_is_replaced)
+{
+	start();
+	crash_redis(A);
+	run(100);
+	start_redis(A, AOF, 20000);
+	expect(1000, FAILOVER);
+	expect(2000, "host.[BC] takes the VIP");
+	run(22000);
+	CHECK(count(FAILOVER) == 1 && lost_writes() == 0 && healthy());
+}
+
+STORY(another_node_hands_the_master_over_when_its_svipd_is_killed)
+{
+	start();
+	kill_svipd(A);
+	write_directly(A);
+	replaced_once("svipd-down", 6000);
+	BETWEEN(first("svipd.B > redis.A: CLIENT PAUSE [1-9]* WRITE"), 2000, first(FAILOVER));
+	CHECK(count("svipd.B > redis.A: REPLICAOF 10.0.0.1[23] 6379") == 1 && lost_writes() == 0);
+	CHECK(count("svipd.B notice: *auto-failover: done") == 1);
+	CHECK(world->redis[A].pause == PAUSE_OFF);
+}
+
+STORY(a_frozen_svipd_counts_as_a_dead_one)
+{
+	start();
+	freeze_svipd(A, true);
+	replaced_once("svipd-down", 6000);
+	freeze_svipd(A, false);
+	run(3000);
+	CHECK(count(FAILOVER) == 1 && lost_writes() == 0 && healthy());
+	never("host.A takes");
+}
+
+STORY(a_master_whose_interface_is_down_is_handed_over)
+{
+	start();
+	set_interface(A, false);
+	BETWEEN(expect(100, "host.A drops the VIP"), 0, 0);
+	replaced_once("cannot-hold", 3000);
+	CHECK(lost_writes() == 0 && count("svipd.A > sentinel.?: SENTINEL FAILOVER") == 1);
+}
+
+STORY(a_node_in_maintenance_that_sentinel_promotes_hands_over_once)
+{
+	start();
+	svipctl(B, "maintenance on");
+	tell_redis(B, "CONFIG SET replica-priority 10");
+	run(10500);
+	tell_sentinel(C, "SENTINEL FAILOVER mymaster");
+	expect(1000, "redis.B becomes a master");
+	expect(5000, "trigger=cannot-hold");
+	expect(25000, FAILOVER);
+	expect(3000, "host.[AC] takes the VIP");
+	run(5000);
+	CHECK(count(FAILOVER) == 1 && healthy());
+	never("host.B takes");
+}
+
+STORY(roles_that_are_swapped_by_hand_are_followed)
+{
+	start();
+	tell_redis(B, "REPLICAOF NO ONE");
+	tell_redis(A, "REPLICAOF 10.0.0.12 6379");
+	tell_redis(C, "REPLICAOF 10.0.0.12 6379");
+	expect(
+	    500, "svipd.A warning: *clients can't write: the local Redis has been made a replica");
+	expect(3000, "trigger=redis-replica");
+	expect(15000, "host.[BC] takes the VIP");
+	run(3000);
+	CHECK(count(FAILOVER) == 1 && count("has been made a replica, although") == 1 && healthy());
+}
+
+STORY(a_firewall_on_the_holder_moves_the_master)
+{
+	start();
+	world->host[A].vip_blocked = true;
+	replaced_once("clients-blocked", 20000);
+	CHECK(lost_writes() == 0);
+}
+
+STORY(a_failover_that_does_not_help_is_not_repeated_at_once)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		world->host[h].vip_blocked = true;
+	expect(20000, FAILOVER);
+	run(25000);
+	CHECK(count(FAILOVER) == 1);
+	SAYS(svipctl(master(), "status"), "auto-failover-back-off");
+}
+
+STORY(a_master_that_cannot_write_to_its_disk_is_handed_over)
+{
+	start();
+	world->redis[A].disk_error = true;
+	replaced_once("cannot-write", 12000);
+	CHECK(lost_writes() == 0);
+}
+
+STORY(a_failing_track_script_moves_the_master)
+{
+	start(.conf = "track-script = \"/bin/sh -c :\"");
+	world->host[A].track_status = 1;
+	replaced_once("track-script", 10000);
+	CHECK(lost_writes() == 0);
+	BETWEEN(longest_outage(), 0, 1500);
+}
+
+STORY(a_holder_whose_mover_fails_hands_the_master_over)
+{
+	start(.conf = "mover = \"/bin/sh -c :\"\nmover-interval = \"2s\"\nclient-check = \"off\"");
+	world->host[A].mover_status = 1;
+	replaced_once("cannot-serve", 40000);
+	CHECK(count("this node cannot serve clients") == 1 && lost_writes() == 0);
+}
+
+STORY(a_master_that_is_known_by_name_is_replaced)
+{
+	start(.names = true, .cold = true);
+	for (int h = A; h <= C; h++) {
+		reconfigure(h, false, text("announce = \"%s:6379\"", net_name(h)));
+		start_svipd(h);
+	}
+	run(6000);
+	CHECK(healthy());
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	CHECK(count(DEMOTE) == 1 && count("REPLICAOF [bc].test 6379") == 1);
+	run(12000);
+	mark();
+	power_off(holder());
+	expect(4000, FAILOVER);
+	expect(4000, "takes the VIP");
+	CHECK(lost_writes() == 0);
 }

@@ -188,7 +188,8 @@ is_poll(const char *text)
 	static const char *const polls[] = { ": INFO", ": ROLE", ": PING", ": SUBSCRIBE",
 		": SENTINEL MASTER", ": SENTINEL GET-", ": SENTINEL REPLICAS",
 		": SENTINEL SENTINELS", ": SENTINEL CKQUORUM", ": SENTINEL MYID", ": CONFIG GET",
-		"permission-check", ": CLIENT PAUSE 0 ", "LADDR 0.0.0.0" };
+		"permission-check", ": CLIENT PAUSE 0 ", "LADDR 0.0.0.0", " connects to ",
+		" looks up " };
 
 	for (size_t i = 0; i < sizeof(polls) / sizeof(polls[0]); i++) {
 		if (strstr(text, polls[i]) != NULL)

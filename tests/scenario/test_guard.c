@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The write guard: a master that may be replaced takes no writes, and only for a limited time. */
+#include "scenario.h"
+
+#define PAUSED "redis.A pauses writes"
+#define RESUMED "redis.A resumes"
+
+STORY(a_master_that_is_cut_off_takes_no_writes)
+{
+	start();
+	write_directly(A);
+	isolate(A);
+	BETWEEN(expect(1500, PAUSED), 500, 1300);
+	expect(7000, "host.[BC] takes the VIP");
+	run(3000);
+	never(RESUMED);
+	CHECK(count("svipd.A notice: *pausing writes: this node reaches neither") == 1);
+	heal();
+	run(3000);
+	BETWEEN(lost_writes(), 1, 2 * 1300 / TICK_MS); /* two clients, until the pause */
+	CHECK(healthy());
+}
+
+SWEEP_BY(the_pause_ends_with_the_cut, 1400, 3400, 250)
+{
+	start(.conf = "auto-failover-after = \"6s\"");
+	isolate(A);
+	run(at);
+	CHECK(count(PAUSED) == 1 && count(RESUMED) == 0);
+	heal();
+	mark();
+	expect(1500, RESUMED);
+	run(4000);
+	never(PAUSED);
+	never(FAILOVER);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
+}
+
+STORY(the_pause_never_makes_sentinel_fail_over)
+{
+	start(.down_after_ms = 6000);
+	cut_heartbeats(A);
+	refuse(B, SENTINEL_PORT, BY_SVIPD, "", "");
+	refuse(C, SENTINEL_PORT, BY_SVIPD, "", "");
+	expect(1500, PAUSED);
+	BETWEEN(expect(4000, RESUMED), 3000, 4000 + TICK_MS);
+	run(10000);
+	never("event: +sdown");
+}
+
+STORY(the_pause_ends_by_itself_if_svipd_dies)
+{
+	start(.conf = "auto-failover-after = \"10s\"");
+	isolate(A);
+	expect(1500, PAUSED);
+	kill_svipd(A);
+	expect(3100, RESUMED);
+}
+
+STORY(no_pause_while_all_peers_are_heard)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		crash_sentinel(h);
+	run(10000);
+	hands_off();
+}
+
+STORY(no_pause_while_a_majority_of_the_sentinels_is_heard)
+{
+	start();
+	power_off(C);
+	run(10000);
+	hands_off();
+	CHECK(longest_outage() <= TICK_MS + 1);
+}
+
+STORY(no_pause_where_the_operator_has_ruled_it_out)
+{
+	start(.conf = "hold-writes = \"off\"");
+	isolate(A);
+	run(2000);
+	heal();
+	run(2000);
+	never("svipd.A > redis.A: CLIENT *PAUSE");
+
+	start(.conf = "on-quorum-loss = \"hold\"");
+	isolate(A);
+	run(6000);
+	hands_off();
+
+	start(.manual = true);
+	isolate(A);
+	run(6000);
+	hands_off();
+}
+
+STORY(turning_auto_failover_off_ends_the_pause)
+{
+	start(.conf = "auto-failover-after = \"10s\"");
+	isolate(A);
+	expect(1500, PAUSED);
+	reconfigure(A, true, NULL);
+	expect(1500, RESUMED);
+	mark();
+	run(4000);
+	never(PAUSED);
+}
+
+STORY(a_redis_that_refuses_the_pause_is_reported_once)
+{
+	start();
+	refuse(A, REDIS_PORT, BY_SVIPD, "CLIENT PAUSE", NOPERM);
+	isolate(A);
+	run(5000);
+	CHECK(count("svipd.A warning: *the local Redis can't pause writes: NOPERM") == 1);
+}
+
+/* The client's writes would be lost from the promotion until the VIP moves. */
+SWEEP_BY(a_failover_that_an_operator_asks_sentinel_for_loses_nothing, 0, 1, 1)
+{
+	start(.manual = at == 0);
+	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	expect(200, PAUSED);
+	expect(2000, "host.[BC] takes the VIP");
+	CHECK(first(PAUSED) <= first("becomes a master"));
+	run(20000);
+	never(FAILOVER);
+	never("has been made a replica, although");
+	CHECK(lost_writes() == 0 && healthy() && world->redis[A].pause == PAUSE_OFF);
+	CHECK(count("svipd.A info: *Sentinel is failing over: writes paused") >= 1);
+}
+
+STORY(writes_resume_when_sentinel_finds_no_replica_after_all)
+{
+	start(.manual = true);
+	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	world->sentinel[B].redis[B].info.priority = world->sentinel[B].redis[C].info.priority = 0;
+	world->redis[B].priority = world->redis[C].priority = 0;
+	expect(200, PAUSED);
+	expect(200, "-failover-abort-no-good-slave");
+	expect(100, RESUMED);
+	expect(100, "svipd.A info: *writes resumed");
+	run(1000);
+	CHECK(healthy() && holder() == A);
+}

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The check of a master that has restarted: it serves only if no replica has more data. */
+#include "scenario.h"
+
+#define DISTRUSTED "svipd.A warning: *the local Redis has restarted with less data"
+
+static void
+restart_a(int down_ms, enum disk disk)
+{
+	crash_redis(A);
+	run(down_ms);
+	start_redis(A, disk, 0);
+}
+
+/* It may return before the request, during the failover, or after it. */
+SWEEP(a_master_that_returns_empty_never_serves, 0, 900)
+{
+	start();
+	restart_a(at, EMPTY);
+	run(3000);
+	CHECK(count(FAILOVER) == 1 && healthy() && holder() != A);
+	/* Without a refused connection, it has the VIP until svipd has reconnected. */
+	BETWEEN(lost_writes(), 0, at < 50 ? 5 : 0);
+	BETWEEN(longest_outage(), 0, 2000);
+}
+
+STORY(a_master_that_returns_with_an_old_snapshot_is_replaced)
+{
+	start();
+	restart_a(100, SNAPSHOT);
+	expect(100, DISTRUSTED);
+	expect(10, "svipd.A > redis.A: CLIENT KILL TYPE slave");
+	expect(300, "trigger=redis-restarted");
+	expect(2000, "host.[BC] takes the VIP");
+	run(8000);
+	never("redis.[BC] has replaced its data with that of redis.A");
+	never("no failover has replaced");
+	CHECK(count(DISTRUSTED) == 1 && count(DEMOTE) == 1 && lost_writes() == 0 && healthy());
+}
+
+STORY(sentinel_alone_lets_an_empty_master_wipe_the_replicas)
+{
+	start(.manual = true);
+	SAYS(svipctl_status(A), "Redis has no append-only file");
+	restart_a(100, EMPTY);
+	run(8000);
+	hands_off();
+	CHECK(lost_writes() > 300 && count("has replaced its data with that of redis.A") == 2);
+}
+
+SWEEP(a_master_that_returns_with_all_its_data_loses_nothing, 0, 900)
+{
+	start();
+	restart_a(at, AOF);
+	run(3000);
+	CHECK(lost_writes() == 0 && healthy());
+	BETWEEN(count(FAILOVER), 0, at < 250 ? 0 : 1);
+	BETWEEN(longest_outage(), 0, at < 250 ? at + 150 : 2000);
+	never(DISTRUSTED);
+}
+
+STORY(a_snapshot_from_a_clean_shutdown_is_trusted)
+{
+	start();
+	tell_redis(A, "SAVE");
+	restart_a(100, SNAPSHOT);
+	expect(100, "host.A takes the VIP");
+	run(3000);
+	never(FAILOVER);
+	CHECK(lost_writes() == 0 && healthy() && world->redis[A].pause == PAUSE_OFF);
+}
+
+STORY(a_restarted_master_serves_soon_if_no_failover_can_follow)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL FAILOVER", NOPERM);
+	restart_a(100, EMPTY);
+	expect(100, DISTRUSTED);
+	BETWEEN(expect(5000, "svipd.A error: *no failover has replaced the restarted Redis"), 3000,
+	    5000);
+	CHECK(count("CLIENT KILL TYPE slave") > 100);
+	expect(100, "host.A takes the VIP");
+	never("has replaced its data");
+}
+
+STORY(replicas_that_cannot_be_promoted_keep_no_client_waiting)
+{
+	start();
+	world->redis[B].priority = world->redis[C].priority = 0;
+	run(10500);
+	mark();
+	restart_a(100, EMPTY);
+	expect(100, "host.A takes the VIP");
+	never(DISTRUSTED);
+}
+
+STORY(replicas_that_do_not_answer_are_waited_for_for_a_second)
+{
+	start();
+	freeze_redis(B, true);
+	freeze_redis(C, true);
+	restart_a(100, AOF);
+	BETWEEN(expect(1500, "host.A takes the VIP"), 1100, 1250);
+	never(FAILOVER);
+}
+
+STORY(a_restart_that_svipd_has_missed_is_noticed_by_the_uptime)
+{
+	start();
+	kill_svipd(A);
+	restart_a(100, EMPTY);
+	start_svipd(A);
+	expect(200, DISTRUSTED);
+	expect(3000, "host.[BC] takes the VIP");
+	CHECK(fake_redis_last(&world->redis[master()])->keys > 1300);
+}
+
+STORY(a_restart_that_svipd_has_missed_is_noticed_by_the_loading)
+{
+	start();
+	svipctl(B, "auto-failover pause");
+	run(100);
+	kill_svipd(A);
+	crash_redis(A);
+	start_redis(A, SNAPSHOT, 12000);
+	run(11000);
+	start_svipd(A);
+	run(500);
+	svipctl(B, "auto-failover resume");
+	expect(2000, DISTRUSTED);
+}
+
+STORY(a_master_that_has_run_for_long_is_not_compared)
+{
+	start();
+	tell_redis(A, "FLUSHALL");
+	world->replication_cut[B] = true;
+	kill_svipd(A);
+	start_svipd(A);
+	run(1000);
+	tell_redis(A, "CLIENT KILL TYPE normal");
+	run(3000);
+	hands_off();
+	never("drops the VIP");
+}
+
+STORY(a_stale_replica_is_better_than_an_empty_master)
+{
+	start();
+	world->replication_cut[B] = world->replication_cut[C] = true;
+	run(3000);
+	restart_a(100, EMPTY);
+	expect(3000, "host.[BC] takes the VIP");
+	CHECK(fake_redis_last(&world->redis[master()])->keys > 1300);
+}
+
+STORY(keys_that_only_a_stale_replica_has_are_not_lost_data)
+{
+	start();
+	world->replication_cut[B] = world->replication_cut[C] = true;
+	tell_redis(A, "FLUSHALL");
+	run(3000);
+	restart_a(100, AOF);
+	expect(200, "host.A takes the VIP");
+	run(2000);
+	never(FAILOVER);
+}
+
+STORY(a_new_master_that_restarts_empty_is_replaced_too)
+{
+	int second;
+
+	start();
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	run(12000);
+	mark();
+	second = holder();
+	crash_redis(second);
+	run(100);
+	start_redis(second, EMPTY, 0);
+	run(4000);
+	CHECK(count(FAILOVER) == 1 && healthy() && holder() != second && lost_writes() == 0);
+}
