@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/context.h"
+#include "node/host_names.h"
 #include "os/clock.h"
 #include "redis/auth_probe.h"
 #include "redis/sentinel.h"
@@ -14,13 +15,52 @@
 /* Between two looks at an instance; with one per heartbeat a thousand take some minutes. */
 enum { LOOK_MS = 10000 };
 
+/* The certificates that a server showed at its last successful handshake. An open connection would
+ * not show a renewed one. */
+static struct shown {
+	uint64_t host; /* svip_host_id(): after a reload, the index may mean another server */
+	struct tls_expiry expiry;
+} by_sentinel[SVIP_SENTINELS_MAX], by_redis[SVIP_INSTANCES_MAX];
+
 static void
-on_login(int s, enum conn_error code, const char *text)
+remember(struct shown *to, const struct svip_host *host, struct tls_expiry expiry)
+{
+	if (expiry.certificate != 0)
+		*to = (struct shown){ svip_host_id(host), expiry };
+}
+
+static struct tls_expiry
+recall(const struct shown *from, const struct svip_host *host, const struct set_auth *auth)
+{
+	return auth->tls != NULL && from->host == svip_host_id(host) ? from->expiry
+	                                                             : (struct tls_expiry){ 0 };
+}
+
+struct tls_expiry
+login_check_sentinel_expiry(int k)
+{
+	const struct settings *set = context_get()->set;
+
+	return recall(&by_sentinel[k], &set->sentinel[k], &set->sentinel_auth);
+}
+
+struct tls_expiry
+login_check_redis_expiry(int s)
+{
+	const struct context *d = context_get();
+
+	return recall(
+	    &by_redis[s], &d->slot[s].conf->redis, set_redis_auth(d->set, d->slot[s].conf));
+}
+
+static void
+on_login(int s, enum conn_error code, const char *text, struct tls_expiry expiry)
 {
 	struct context *d = context_get();
 
 	if (!d->core.inst[s].used)
 		return;
+	remember(&by_redis[s], &d->slot[s].conf->redis, expiry);
 	trouble_say(d->slot[s].trouble->login, text);
 	if (d->slot[s].trouble->login_code != code) /* see trouble_say() */
 		d->slot[s].trouble->login_code = code;
@@ -29,15 +69,40 @@ on_login(int s, enum conn_error code, const char *text)
 static svip_ms next_login[SVIP_SENTINELS_MAX]; /* when to try it anew at each Sentinel */
 static svip_ms next_redis[SVIP_INSTANCES_MAX];
 
-static void
-on_sentinel_login(int sentinel, enum conn_error code, const char *text)
+static bool
+has_name(const struct svip_host *host)
 {
-	context_get()->sentinel_login_code[sentinel] = code;
-	snprintf(context_get()->sentinel_login[sentinel], SVIP_TEXT_MAX, "%s", text);
+	return !svip_host_addr(host, &(struct svip_addr){ 0 });
 }
 
-/* Would a Sentinel let this node in anew? True: one is being tried. Only those listed by address
- * are, as names are looked up elsewhere. */
+/* The permanent connection may use another address of a name, so a failure there proves nothing. */
+static void
+on_sentinel_login(int sentinel, enum conn_error code, const char *text, struct tls_expiry expiry)
+{
+	struct context *d = context_get();
+
+	remember(&by_sentinel[sentinel], &d->set->sentinel[sentinel], expiry);
+	if (has_name(&d->set->sentinel[sentinel]))
+		return;
+	d->sentinel_login_code[sentinel] = code;
+	snprintf(d->sentinel_login[sentinel], SVIP_TEXT_MAX, "%s", text);
+}
+
+/* A Sentinel that is listed by name is probed only for its certificate. */
+static bool
+probe_sentinel(const struct context *d, int k)
+{
+	struct svip_host host = d->set->sentinel[k];
+	const char *name = has_name(&host) ? d->set->sentinel[k].name : NULL;
+
+	if (name != NULL && (d->set->sentinel_auth.tls == NULL || !host_names_resolve(&host)))
+		return false;
+	return auth_probe_try(
+	    d->loop, &host, name, &d->set->sentinel_auth, "PING", on_sentinel_login, k);
+}
+
+/* Tests whether the next Sentinel that is due would accept a new connection. Returns true if a
+ * probe has begun. */
 static bool
 try_sentinel(const struct context *d, svip_ms now)
 {
@@ -47,8 +112,7 @@ try_sentinel(const struct context *d, svip_ms now)
 		int sentinel = at = (at + 1) % d->set->n_sentinels;
 
 		if (now < next_login[sentinel] || !sentinel_connected(d->sentinels, sentinel) ||
-		    !auth_probe_try(d->loop, &d->set->sentinel[sentinel], &d->set->sentinel_auth,
-		        "PING", on_sentinel_login, sentinel))
+		    !probe_sentinel(d, sentinel))
 			continue;
 		next_login[sentinel] = now + LOOK_MS;
 		return true;
@@ -73,8 +137,8 @@ login_check_tick(void)
 
 		if (!d->core.inst[s].used || now < next_redis[s])
 			continue;
-		if (auth_probe_try(d->loop, &slot->conf->redis, set_redis_auth(d->set, slot->conf),
-		        "ROLE", on_login, s))
+		if (auth_probe_try(d->loop, &slot->conf->redis, NULL,
+		        set_redis_auth(d->set, slot->conf), "ROLE", on_login, s))
 			next_redis[s] = now + LOOK_MS;
 		return;
 	}

@@ -370,3 +370,60 @@ tls_write(SSL *s, const void *bytes, size_t len)
 		rc = outcome(s, rc, SSL_ERROR_WANT_WRITE);
 	return rc != 0 ? rc : -EPIPE;
 }
+
+/* ---- expiry ---- */
+
+/* Moves *earliest back to the expiry of this certificate, if that is earlier. */
+static void
+note_expiry(int64_t *earliest, const X509 *cert)
+{
+	ASN1_TIME *epoch = ASN1_TIME_set(NULL, 0);
+	int days, seconds;
+
+	if (epoch != NULL &&
+	    ASN1_TIME_diff(&days, &seconds, epoch, X509_get0_notAfter(cert)) == 1) {
+		int64_t at = (int64_t)days * 86400 + seconds;
+
+		if (*earliest == 0 || at < *earliest)
+			*earliest = at;
+	}
+	ASN1_TIME_free(epoch);
+}
+
+struct tls_expiry
+tls_own_expiry(SSL_CTX *c)
+{
+	X509 *cert = c != NULL ? SSL_CTX_get0_certificate(c) : NULL, *issuer = NULL;
+	STACK_OF(X509) *chain = NULL;
+	struct tls_expiry e = { 0 };
+	X509_STORE_CTX *lookup;
+
+	if (cert == NULL)
+		return e;
+	note_expiry(&e.certificate, cert);
+	(void)SSL_CTX_get0_chain_certs(c, &chain);
+	for (int i = 0; i < sk_X509_num(chain); i++) {
+		cert = sk_X509_value(chain, i);
+		note_expiry(&e.certificate, cert);
+	}
+	lookup = X509_STORE_CTX_new();
+	if (lookup != NULL &&
+	    X509_STORE_CTX_init(lookup, SSL_CTX_get_cert_store(c), cert, NULL) == 1 &&
+	    X509_STORE_CTX_get1_issuer(&issuer, lookup, cert) == 1)
+		note_expiry(&e.ca, issuer);
+	X509_free(issuer);
+	X509_STORE_CTX_free(lookup);
+	return e;
+}
+
+struct tls_expiry
+tls_peer_expiry(SSL *s)
+{
+	STACK_OF(X509) *chain = s != NULL ? SSL_get0_verified_chain(s) : NULL;
+	struct tls_expiry e = { 0 };
+	int n = sk_X509_num(chain);
+
+	for (int i = 0; i < n; i++)
+		note_expiry(i > 0 && i == n - 1 ? &e.ca : &e.certificate, sk_X509_value(chain, i));
+	return e;
+}

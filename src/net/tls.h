@@ -46,6 +46,15 @@ int tls_handshake(struct ssl_st *);
 ssize_t tls_read(struct ssl_st *, void *, size_t);
 ssize_t tls_write(struct ssl_st *, const void *, size_t);
 
+/* When certificates expire, in seconds since 1970; 0: unknown, or there is none. */
+struct tls_expiry {
+	int64_t certificate; /* the earliest of a certificate and its intermediate ones */
+	int64_t ca;          /* of their issuer in ca-file; the others in that file do not count */
+};
+struct tls_expiry tls_own_expiry(
+    struct ssl_ctx_st *);                           /* of cert-file as loaded; NULL is accepted */
+struct tls_expiry tls_peer_expiry(struct ssl_st *); /* after the handshake; NULL is accepted */
+
 /* After -EPROTO: what is wrong, in a sentence for people. Until the next call. */
 const char *tls_error(void);
 enum conn_error tls_error_code(void);

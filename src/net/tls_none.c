@@ -64,3 +64,15 @@ tls_error(void)
 {
 	return "";
 }
+
+struct tls_expiry
+tls_own_expiry(struct ssl_ctx_st *c)
+{
+	return (struct tls_expiry){ 0 };
+}
+
+struct tls_expiry
+tls_peer_expiry(struct ssl_st *s)
+{
+	return (struct tls_expiry){ 0 };
+}

@@ -16,6 +16,7 @@ static struct {
 	const char *command;
 	auth_probe_told *told;
 	int tag;
+	struct tls_expiry expiry;
 } at;
 
 void
@@ -33,24 +34,25 @@ on_answer(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 		return;
 	reply_text(reply, reply->type == REDIS_REPLY_ERROR ? REPLY_ERROR : REPLY_FINE, text);
 	probe_close(&at.probe);
-	at.told(at.tag, CONN_ERROR_NONE, text);
+	at.told(at.tag, CONN_ERROR_NONE, text, at.expiry);
 }
 
 static void
 on_up(struct probe *p)
 {
+	at.expiry = rconn_expiry(p->conn);
 	rconn_ask(p->conn, RCONN_WORDS(at.command), on_answer, 0);
 }
 
 static void
 on_down(struct probe *p, enum rconn_why why, const char *text)
 {
-	at.told(at.tag, p->error, text);
+	at.told(at.tag, p->error, text, at.expiry);
 }
 
 bool
-auth_probe_try(struct ev_loop *loop, const struct svip_host *host, const struct set_auth *auth,
-    const char *command, auth_probe_told *told, int tag)
+auth_probe_try(struct ev_loop *loop, const struct svip_host *host, const char *name,
+    const struct set_auth *auth, const char *command, auth_probe_told *told, int tag)
 {
 	static const struct probe_owner owner = { LIMIT_MS, 0, on_up, on_down };
 
@@ -59,5 +61,7 @@ auth_probe_try(struct ev_loop *loop, const struct svip_host *host, const struct 
 	at.command = command;
 	at.told = told;
 	at.tag = tag;
+	at.probe.name = name;
+	at.expiry = (struct tls_expiry){ 0 };
 	return probe_open_host(&at.probe, loop, &owner, auth, host);
 }

@@ -8,16 +8,18 @@
 #include <svip/settings.h>
 
 #include "net/conn_error.h"
+#include "net/tls.h"
 
-/* text: empty when the command was answered, else the error or why there is no answer; not kept. */
-typedef void auth_probe_told(int tag, enum conn_error, const char *text);
+/* text: empty when the command was answered, else the error or why there is no answer; not kept.
+ * expiry: of the server's certificates; all zero without TLS, or if the connection has failed. */
+typedef void auth_probe_told(int tag, enum conn_error, const char *text, struct tls_expiry expiry);
 
 /*
  * Connects to a numeric host, sends a one-word command, and closes. Returns false if a probe is
- * running, or if out of memory.
+ * running, or if out of memory. name: whom the certificate must be for; NULL: the host.
  */
-bool auth_probe_try(struct ev_loop *, const struct svip_host *, const struct set_auth *,
-    const char *command, auth_probe_told *, int tag);
+bool auth_probe_try(struct ev_loop *, const struct svip_host *, const char *name,
+    const struct set_auth *, const char *command, auth_probe_told *, int tag);
 
 /* Cancels the probe without calling its callback. */
 void auth_probe_stop(void);

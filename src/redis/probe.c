@@ -49,6 +49,7 @@ probe_open(struct probe *p, struct ev_loop *loop, const struct probe_owner *owne
 	p->conn = rconn_open(loop,
 	    &(struct rconn_conf){ .addr = *addr,
 	        .port = port,
+	        .host = p->name,
 	        .auth = auth,
 	        .connect_ms = owner->limit_ms,
 	        .command_ms = owner->limit_ms },

@@ -19,7 +19,8 @@ struct probe_owner {
 /* All zero: closed. */
 struct probe {
 	const struct probe_owner *owner;
-	void *ctx;          /* the owner's */
+	void *ctx;        /* the owner's */
+	const char *name; /* set by the owner: whom a certificate must be for; NULL: the address */
 	struct rconn *conn; /* NULL: closed */
 	struct svip_addr addr;
 	uint16_t port;

@@ -708,3 +708,9 @@ rconn_open(
 	arm(c);
 	return c;
 }
+
+struct tls_expiry
+rconn_expiry(const struct rconn *c)
+{
+	return tls_peer_expiry(c->tls);
+}

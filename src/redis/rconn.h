@@ -14,6 +14,7 @@
 #include <svip/settings.h>
 
 #include "net/conn_error.h"
+#include "net/tls.h"
 
 struct redisReply;
 struct rconn;
@@ -88,6 +89,9 @@ void rconn_close(struct rconn *);
 
 /* The code that goes with the text of down(). NULL is accepted. */
 enum conn_error rconn_error(const struct rconn *);
+
+/* Returns when the server's certificates expire; all zero without TLS. Valid while it is up. */
+struct tls_expiry rconn_expiry(const struct rconn *);
 
 /* All of these take NULL for a connection that isn't up. */
 

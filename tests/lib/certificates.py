@@ -22,12 +22,12 @@ def openssl(*args):
 class Authority:
     """Signs certificates into its folder."""
 
-    def __init__(self, folder, name):
+    def __init__(self, folder, name, days=400):
         self.folder, self.crt, self.key = folder, folder / f"{name}.crt", folder / f"{name}.key"
-        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", 2,
+        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", days,
                 "-subj", f"/CN={name}", "-keyout", self.key, "-out", self.crt)
 
-    def sign(self, name, *names, days=2, folder=None):
+    def sign(self, name, *names, days=100, folder=None):
         """NAME.crt and NAME.key, for these ("IP:10.77.0.11", "DNS:a.example.com"). Readable by svipd's user."""
         path = (folder or self.folder) / name
         request = path.with_suffix(".csr")

@@ -20,11 +20,13 @@ static const struct set_auth *with_tls(const struct set_auth *);
 #define MORE_TESTS                                                                                 \
 	cmocka_unit_test(other_ends_without_good_tls_are_told_apart),                              \
 	    cmocka_unit_test(a_handshake_byte_by_byte_is_put_together),                            \
+	    cmocka_unit_test(the_expiry_of_the_servers_certificate_is_known),                      \
 	    cmocka_unit_test(what_is_no_data_leaves_the_loop_its_turns),                           \
 	    cmocka_unit_test(nothing_is_read_before_the_write_that_tells_of_it),
 
 static void other_ends_without_good_tls_are_told_apart(void **);
 static void a_handshake_byte_by_byte_is_put_together(void **);
+static void the_expiry_of_the_servers_certificate_is_known(void **);
 static void what_is_no_data_leaves_the_loop_its_turns(void **);
 static void nothing_is_read_before_the_write_that_tells_of_it(void **);
 
@@ -260,6 +262,19 @@ a_handshake_byte_by_byte_is_put_together(void **state)
 	drips = false;
 	client_run(&c);
 	assert_int_equal(c.nulls, 0);
+	client_close(&c);
+}
+
+static void
+the_expiry_of_the_servers_certificate_is_known(void **state)
+{
+	struct client c = { .at_up = DO_ASK, .enough = 1 };
+
+	start(&c, serve_pong, NULL, LONG_MS, &plain_owner);
+	client_run(&c);
+	assert_int_equal(rconn_expiry(c.conn).certificate, 4922899200); /* 1 January 2126 */
+	assert_int_equal(rconn_expiry(c.conn).ca, 0);                   /* it has signed itself */
+	assert_int_equal(tls_own_expiry(with_tls(NULL)->tls).certificate, 0);
 	client_close(&c);
 }
 
