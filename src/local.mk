@@ -300,11 +300,14 @@ libfailover_a_SOURCES = \
 	%D%/failover/handover_move.c \
 	%D%/failover/loss.c \
 	%D%/failover/loss.h \
+	%D%/failover/max_loss.c \
+	%D%/failover/max_loss.h \
 	%D%/failover/handover_request.c \
 	%D%/failover/moment.c \
 	%D%/failover/moment.h \
 	%D%/failover/plan.c \
 	%D%/failover/plan.h \
+	%D%/failover/plan_blocked.c \
 	%D%/failover/plan_text.c \
 	%D%/failover/readiness.c \
 	%D%/failover/readiness.h \
@@ -327,6 +330,7 @@ libipc_a_SOURCES = \
 	%D%/ipc/ipc.h \
 	%D%/ipc/lock.c \
 	%D%/ipc/lock.h \
+	%D%/ipc/max_loss_status.h \
 	%D%/ipc/mover_status.c \
 	%D%/ipc/mover_status.h \
 	%D%/ipc/moves.h \
@@ -350,6 +354,7 @@ libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/cause_log.c \
 	%D%/diagnosis/cause_login.c \
 	%D%/diagnosis/cause_master.c \
+	%D%/diagnosis/cause_max_loss.c \
 	%D%/diagnosis/cause_mover.c \
 	%D%/diagnosis/cause_node.c \
 	%D%/diagnosis/cause_outage.c \
@@ -458,6 +463,8 @@ libnode_a_SOURCES = \
 	%D%/node/loss_watch.h \
 	%D%/node/move_log.c \
 	%D%/node/move_log.h \
+	%D%/node/max_loss_watch.c \
+	%D%/node/max_loss_watch.h \
 	%D%/node/movers.c \
 	%D%/node/movers.h \
 	%D%/node/notify.c \

@@ -78,6 +78,7 @@ struct set_instance {
 	struct set_scripts scripts; /* the block's own, else the file's */
 	char mover[SET_PATH_MAX];   /* the same; empty: none */
 	char track_script[SET_PATH_MAX]; /* likewise */
+	svip_ms max_loss_ms;             /* max-data-loss, likewise; 0: off */
 	bool kept; /* the addresses are unchanged from the configuration of digest_kept */
 };
 

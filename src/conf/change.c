@@ -177,17 +177,24 @@ change_text(const struct settings *set, const char *remarks)
 {
 	size_t len;
 	char line[CONF_HEADER_LINE_MAX] = "", *text = NULL, *all = NULL;
-	FILE *to = open_memstream(&text, &len);
+	struct set_instance *instances = calloc((size_t)set->n_instances + 1, sizeof(*instances));
+	FILE *to = instances != NULL ? open_memstream(&text, &len) : NULL;
 	struct settings stored = *set;
 	struct conf_header v;
 
 	/* The text must stay valid when it is moved elsewhere, or read by an older release. */
 	stored.state_directory[0] = '\0';
+	stored.instance = instances;
 	if (to != NULL) {
+		for (int i = 0; i < set->n_instances; i++) {
+			instances[i] = set->instance[i];
+			instances[i].max_loss_ms = 0;
+		}
 		fputs(remarks, to);
 		conf_write(&stored, CONF_OWN, to);
 	}
 	explicit_bzero(&stored, sizeof(stored)); /* it has the keys */
+	free(instances);
 	if (to != NULL && fclose(to) == 0) {
 		conf_header_read(text, len, &v);
 		if (set->serial > 0)

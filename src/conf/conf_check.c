@@ -75,6 +75,22 @@ check_auto_failover(struct conf_loader *l)
 		s->expedite_ms = AUTO_EXPEDITE_MS;
 }
 
+static void
+check_max_loss(struct conf_loader *l)
+{
+	const struct conf_block *b = l->vip;
+
+	for (int i = 0; i < l->set->n_instances && !l->set->auto_failover; i++, b = b->next) {
+		const struct conf_value *v =
+		    conf_one(b, "max-data-loss") ?: conf_one(&l->global, "max-data-loss");
+
+		if (v == NULL || l->set->instance[i].max_loss_ms == 0)
+			continue;
+		conf_say(l, CONF_WARNING, v->at, "is not enforced without auto-failover = on");
+		return;
+	}
+}
+
 /* ---- times ---- */
 
 void
@@ -267,6 +283,7 @@ conf_check(struct conf_loader *l)
 
 	check_addresses(l);
 	check_balancers(l);
+	check_max_loss(l);
 	if (l->report->n_faults > 0 || more <= 0)
 		return;
 	conf_say(l, CONF_NOTE,

@@ -71,6 +71,8 @@ static const struct conf_key keys[] = {
 	    .words = on_off, .omit_default = true },
 	{ "auto-failover-after", CONF_GLOBAL, conf_duration, .to = SET(auto_failover_after_ms),
 	    "2s", 1000, 600000, .omit_default = true },
+	{ "max-data-loss", ANYWHERE, conf_expedite, .to = VIP(max_loss_ms), "off", 2000, 3600000,
+	    .omit_default = true },
 	{ "reset-connections", ANYWHERE, conf_switch, .to = VIP(reset_connections), "on",
 	    .words = on_off },
 	{ "observe", CONF_GLOBAL, conf_switch, .to = SET(observe), "off", .words = on_off,

@@ -185,7 +185,7 @@ handover_any(const struct ctl_request *r)
 	report = ipc_client_report(r->name);
 	if (report == NULL)
 		return no_main_process();
-	node = forward_target(report, r->name);
+	node = forward_target(report, r->name, r->force);
 	return node != -1 ? forward_begin(report, r, node) : handover(r);
 }
 

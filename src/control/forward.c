@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "channel_client.h"
+#include "failover/max_loss.h"
 #include "ipc/tally.h"
 #include "ipc_client.h"
 #include "job.h"
@@ -53,8 +54,16 @@ only_peer_in_fault(const struct report *r, int s)
 	return n == 1 ? node : -1;
 }
 
+/* Neither svipd nor Redis answers on the master's host. */
+static bool
+is_lost(const struct report *r, int s, int node)
+{
+	return (!core_peer_two_way(r->core, node, r->now) || r->core->peer[node].leaving) &&
+	       max_loss_master(r->core, &r->core->inst[s], r->snapshot->ping[s], r->now).down;
+}
+
 int
-forward_target(const struct report *r, const char *name)
+forward_target(const struct report *r, const char *name, bool force)
 {
 	int s = -1, node = -1;
 	struct tally named;
@@ -74,7 +83,9 @@ forward_target(const struct report *r, const char *name)
 	 */
 	if (node == -1 && named.count >= core_majority(r->core))
 		node = only_peer_in_fault(r, s);
-	return node != r->set->self ? node : -1;
+	if (node == -1 || node == r->set->self || (force && is_lost(r, s, node)))
+		return -1;
+	return node;
 }
 
 static json_t *

@@ -7,8 +7,9 @@
 #include "status_json.h"
 #include "wire/ctl_request.h"
 
-/* Returns the peer that should hand this instance over, or -1 if this node answers the request. */
-int forward_target(const struct report *, const char *name);
+/* Returns the peer that should hand this instance over, or -1 if this node answers the request.
+ * It answers a forced one itself if the master's host is down. */
+int forward_target(const struct report *, const char *name, bool force);
 
 /* Starts a job that sends the request to that node and polls its progress. Returns the first
  * answer, as report_text() does. */

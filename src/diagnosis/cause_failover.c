@@ -34,7 +34,8 @@ cause_auto_failover_failed(struct cause *c)
 	const char *when;
 	bool blocked;
 
-	if (t->kind == TRIGGER_NONE || c->slot->trouble->auto_error[0] == '\0')
+	if (t->kind == TRIGGER_NONE || c->slot->trouble->auto_error[0] == '\0' ||
+	    cause_max_loss_forbids(c))
 		return false;
 	cause_next(c, "fix that, or the fault itself; svipd keeps trying");
 	cause_say(c, "%s: auto-failover (%s) cannot replace the master: %s", c->conf->name,

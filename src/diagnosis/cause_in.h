@@ -99,6 +99,12 @@ const char *outage_split_next(const struct report *, int index);
 
 int cause_master_node(const struct report *, int index); /* where the master runs; -1: not known */
 
+/* ---- cause_max_loss.c ---- */
+
+/* Returns true if the master is down, and max-data-loss keeps every replica from Sentinel. */
+bool cause_max_loss_forbids(const struct cause *);
+const char *cause_max_loss_way_out(const struct cause *); /* a clause with the command */
+
 /* ---- the rows' functions ---- */
 
 /* causes.c */
@@ -125,6 +131,9 @@ cause_look cause_master_loopback, cause_master_virtual, cause_master_stranger, c
 /* cause_failover.c */
 cause_look cause_auto_failover_paused, cause_auto_failover_back_off, cause_auto_failover_failed,
     cause_failover_pending, cause_failover_timeout, cause_cancel_permission;
+/* cause_max_loss.c */
+cause_look cause_max_loss, cause_max_loss_exceeded, cause_max_loss_blocked,
+    cause_max_loss_unenforced;
 /* cause_clients.c */
 cause_look cause_clients, cause_fence_rules, cause_standby;
 /* cause_mover.c */

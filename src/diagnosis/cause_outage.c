@@ -295,7 +295,8 @@ outage_find(const struct report *r, int index, struct outage *o)
 		return false;
 	o->nodes = o->sentinels = 0;
 	o->shared = o->unsure = false;
-	if (causes_look(r, cause_master_dead, index, c)) {
+	if (causes_look(r, cause_max_loss, index, c) ||
+	    causes_look(r, cause_master_dead, index, c)) {
 		o->effect = EFFECT_DOWN;
 		return true;
 	}

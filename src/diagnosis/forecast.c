@@ -101,6 +101,8 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 	if (fresh < o.quorum)
 		return text_of("no failover is possible: Sentinel's quorum is %d, and %d answer",
 		    o.quorum, fresh);
+	if (cause_max_loss_forbids(c))
+		return "max-data-loss forbids a failover";
 	if (o.left_ms < -OVERDUE_MS && c->slot->readiness.no_replica)
 		return "no failover is possible: Sentinel has no replica to promote";
 	if (o.left_ms < -OVERDUE_MS)
@@ -126,6 +128,8 @@ forecast_next(const struct cause *c)
 	if (fresh < o.quorum)
 		return text_of("on each Sentinel: %s SENTINEL SET %s quorum %d",
 		    cause_cli(c, o.sentinel), c->conf->name, core_majority(c->core));
+	if (cause_max_loss_forbids(c))
+		return cause_max_loss_way_out(c);
 	if (c->slot->readiness.no_replica)
 		return text_of(
 		    "start a replica, or give one a replica-priority above 0: %s SENTINEL REPLICAS %s",

@@ -49,7 +49,7 @@ is_symptom(const struct cause *c)
 	if (root == NULL)
 		return false;
 	return is(c, root) || c->follows ||
-	       (strcmp(root, "master-dead") == 0 &&
+	       ((strcmp(root, "master-dead") == 0 || strcmp(root, "max-data-loss") == 0) &&
 	           (is(c, "clients") ||
 	               (c->local && cause_master_node(c->report, c->index) == c->core->conf.self)));
 }

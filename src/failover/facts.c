@@ -90,6 +90,7 @@ put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_cas
 		if (r->unfit == NULL && f->node[n].mover_fails && what != FACTS_DEAD)
 			r->unfit = "its mover is failing: run svipctl why there";
 		r->unsteerable = r->unsteerable ?: f->node[n].unsteerable;
+		r->blocked |= f->node[n].blocks && (r->priority == 0 || r->listed.priority == 0);
 	}
 	if (r->outside)
 		r->unfit = "it is not in `nodes`";

@@ -61,6 +61,7 @@ struct survey_node {
 	bool mover_fails;        /* which does not count when the master is dead */
 	const char *unfit;       /* why it could not hold the VIP; NULL: it could */
 	const char *unsteerable; /* why it could not change its replica-priority; NULL: it could */
+	bool blocks;             /* it has given its Redis priority 0 for max-data-loss */
 };
 
 struct survey {

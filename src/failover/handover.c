@@ -58,7 +58,7 @@ first_step(struct handover *h, const struct handover_facts *f)
 		handover_end(h, SEE_SENTINELS,
 		    text_of("%d of %d Sentinels confirm this node, %d needed", m->confirmations,
 		        f->n_sentinels, f->majority));
-	else if (h->opt.kind == HANDOVER_AUTO)
+	else if (h->opt.kind == HANDOVER_AUTO || h->opt.dead)
 		handover_enter(h, HANDOVER_CHECKING,
 		    "%d of %d Sentinels name the master at epoch %" PRIu64, m->confirmations,
 		    f->n_sentinels, m->epoch);

@@ -118,6 +118,8 @@ struct handover_facts {
 		const struct dataset_restart *restart;
 		/* If it has only just been promoted, this will do as well; else history is 0. */
 		struct position promoted;
+		/* What max-data-loss needs; its history is 0 if that is off, or unknown. */
+		struct position tolerated;
 	} master;
 	struct handover_successor {
 		uint64_t epoch; /* at which a majority confirms another master; 0: none does */

@@ -141,22 +141,48 @@ allows(void)
 	return plan.verdict == PLAN_GO || plan.verdict == PLAN_STEER;
 }
 
-/* What the most advanced replica has. */
+/* Returns what the most advanced replica has, among those that could take over. Replicas that have
+ * not synchronised since their start are all at offset 0, and differ only in their keys. */
 static struct position
-best_position(const struct survey *survey)
+best_position(void)
 {
-	struct position best = { 0 };
+	struct dataset best = { 0 };
 
-	for (const struct survey_answer *a = survey->answer; a < survey->answer + survey->n_answers;
-	     a++) {
-		if (!a->data.master && !a->data.loading && a->data.at.offset > best.offset)
-			best = a->data.at;
+	for (const struct plan_replica *r = facts.replica; r < facts.replica + facts.n; r++) {
+		const struct dataset *d = &r->data;
+
+		if (!r->answered || d->master || d->loading || r->unfit != NULL ||
+		    (r->priority == 0 && !r->blocked))
+			continue;
+		if (d->at.offset != best.at.offset ? d->at.offset > best.at.offset
+		                                   : best.at.history == 0 || d->keys > best.keys)
+			best = *d;
 	}
-	return best;
+	return best.at;
+}
+
+/* Only an operator may end a block of max-data-loss, or a master that has returned with even less
+ * data than the blocked replica. */
+static void
+plan_for(const struct handover *h, const struct handover_facts *f)
+{
+	bool forced = h->opt.force && h->opt.kind == HANDOVER_OPERATOR;
+
+	for (struct plan_replica *r = facts.replica; r < facts.replica + facts.n; r++) {
+		/* Sentinel lists the priority 0 for a while after the block has ended. */
+		r->blocked |= h->steered != 0 && r->listed.run_id == h->steered &&
+		              (r->listed.priority == 0 || r->priority == 0);
+		/* The master may be down for hours, and Sentinel allows for that time. */
+		r->listed.linked |= facts.seen_down && (forced || f->master.tolerated.history != 0);
+	}
+	if (forced || facts.restart != NULL)
+		plan_make_unblocking(&facts, &plan);
+	else
+		plan_make(&facts, &plan);
 }
 
 /* First for a replica that is in sync. If there is none, a handover's pause may let one catch up,
- * and a forced failover takes what there is. But no stop may lose more than auto-failover would. */
+ * one within max-data-loss may replace a dead master, and a forced failover takes what there is. But no stop may lose more than about a second. */
 static void
 make_plan(const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
 {
@@ -171,18 +197,19 @@ make_plan(const struct handover *h, const struct handover_facts *f, const struct
 	} else if (!h->opt.force && h->lacked > facts.needed.offset) {
 		facts.needed.offset = h->lacked;
 	}
-	plan_make(&facts, &plan);
+	plan_for(h, f);
 	if (!allows() && h->opt.dead && f->master.promoted.history != 0) {
 		facts.needed = f->master.promoted;
-		plan_make(&facts, &plan);
+		plan_for(h, f);
 	}
-	if (allows() || strict || (h->opt.dead && !h->opt.force))
+	if (allows() || strict ||
+	    (h->opt.dead && !h->opt.force && f->master.tolerated.history == 0))
 		return;
 	if (h->opt.dead)
-		facts.needed = best_position(f->survey);
+		facts.needed = h->opt.force ? best_position() : f->master.tolerated;
 	else
 		facts.needed.offset = h->opt.force ? 0 : h->lacked;
-	plan_make(&facts, &plan);
+	plan_for(h, f);
 }
 
 /* If a paused replica receives data, and then Sentinel's REPLICAOF, Redis may cache the link with
@@ -543,6 +570,12 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		h->steered = facts.replica[plan.target].listed.run_id;
 		handover_enter(h, h->step, "giving the replica %s priority 1 for this failover: %s",
 		    text_host(&facts.replica[plan.target].listed.host), plan_text(&facts, &plan));
+	}
+	/* It refuses the request until its next INFO has shown the end of a block. */
+	if (plan.verdict == PLAN_STEER && facts.replica[plan.target].blocked &&
+	    h->now - h->began <= HANDOVER_LISTED_MS) {
+		h->attempt.surveyed = 0;
+		return false;
 	}
 	/* Sentinel sees a new priority, or a dead master's final offsets, within a second. */
 	if (plan.verdict != PLAN_GO &&

@@ -27,6 +27,7 @@ struct plan_replica {
 	bool disk_error;         /* it can't write its snapshot or its append-only file */
 	bool steerable;          /* its svipd can give it priority 1 for one failover, ... */
 	const char *unsteerable; /* ... or why not; may be NULL */
+	bool blocked;            /* its priority is 0 only because of max-data-loss */
 };
 
 struct plan_facts {
@@ -79,6 +80,10 @@ struct plan {
 };
 
 void plan_make(const struct plan_facts *, struct plan *);
+
+/* Does the same, but a blocked replica may be the target. The verdict is then PLAN_STEER, because
+ * steering ends the block. */
+void plan_make_unblocking(const struct plan_facts *, struct plan *);
 
 /* Returns the choice that Sentinel will most probably make, if the verdict is PLAN_GO. refreshed:
  * the replicas answer the INFO that Sentinel sends when the failover begins. */

@@ -82,7 +82,11 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 	case PLAN_NONE_ELIGIBLE:
 		return text_of("no replica is eligible: %s", culprit_text(f, p));
 	case PLAN_STEER:
-		return culprit_text(f, p);
+		return f->replica[p->target].blocked
+		           ? text_of(
+		                 "Sentinel still sees the priority 0 that max-data-loss has given %s",
+		                 text_host(&f->replica[p->target].listed.host))
+		           : culprit_text(f, p);
 	case PLAN_RIVAL:
 		return rival_text(f, p);
 	case PLAN_NOT_TARGET:

@@ -38,6 +38,8 @@ static const struct {
 	[TRIGGER_CANNOT_WRITE] = { "cannot-write",
 	    "the master refused writes, because it could not write to its disk" },
 	[TRIGGER_TRACK_SCRIPT] = { "track-script", "track-script failed on the master's host" },
+	[TRIGGER_MASTER_DOWN] = { "master-down",
+	    "the master had not answered the Sentinels for longer than their timeout, and they had not replaced it" },
 };
 
 const char *
@@ -314,6 +316,17 @@ host_is_down(const struct trigger *t, const struct core *c, const struct instanc
 	       f->host.latest >= t->quorate;
 }
 
+/* This Sentinel has started while a majority was watching the master already, and has had no answer.
+ * It reports its start as the time of both the last answer and the first ping. */
+static bool
+is_newcomer(const struct trigger *t, const struct view *v, const struct sentinel_ping *p)
+{
+	enum { SAME_MS = 20 };
+
+	return p->waiting_ms > SAME_MS && p->pong_ms - p->waiting_ms <= SAME_MS &&
+	       v->asked - p->pong_ms > t->quorate;
+}
+
 /* A Redis that is loading answers pings, too. So nothing counts after the fault began. */
 static svip_ms
 last_alive(const struct trigger *t, const struct core *c, const struct instance *in,
@@ -326,7 +339,7 @@ last_alive(const struct trigger *t, const struct core *c, const struct instance 
 	svip_ms alive = SVIP_LONG_AGO;
 
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		if (is_recent(t, &in->view[k], now))
+		if (is_recent(t, &in->view[k], now) && !is_newcomer(t, &in->view[k], &f->ping[k]))
 			alive = max_ms(alive, in->view[k].asked - f->ping[k].pong_ms);
 	}
 	return alive == SVIP_LONG_AGO ? fault : min_ms(alive, fault);
@@ -370,6 +383,10 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 	    lasted(&f->host, REACH_REFUSED, max_ms(f->after_ms, f->expedite_ms)) &&
 	    unanswered(t, c, in, f, 0, now))
 		return TRIGGER_REDIS_DOWN;
+	/* A Redis that hangs is left to Sentinel first: see veto(). */
+	if (f->bounded && f->ping[t->sentinel].down_after_ms > 0 &&
+	    unanswered(t, c, in, f, f->ping[t->sentinel].down_after_ms, now))
+		return TRIGGER_MASTER_DOWN;
 	/* A silent VIP is evidence only while its host answers: else a cut has just healed. */
 	if (!lasted(&f->host, REACH_CONNECTED, f->after_ms) ||
 	    !lasted(&f->vip, REACH_SILENT, f->after_ms) || f->vip_seen || !in->link_up)
@@ -486,7 +503,7 @@ veto(struct trigger *t, const struct core *c, const struct instance *in,
 static bool
 shows_late(enum trigger_kind kind)
 {
-	return kind >= TRIGGER_CLIENTS_BLOCKED;
+	return kind >= TRIGGER_CLIENTS_BLOCKED && trigger_master_lives(kind);
 }
 
 svip_ms

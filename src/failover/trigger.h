@@ -30,6 +30,7 @@ enum trigger_kind {
 	TRIGGER_CANNOT_SERVE,
 	TRIGGER_CANNOT_WRITE,
 	TRIGGER_TRACK_SCRIPT,
+	TRIGGER_MASTER_DOWN,
 	TRIGGER_KINDS /* how many */
 };
 
@@ -40,7 +41,7 @@ const char *trigger_evidence(enum trigger_kind); /* a clause for people */
 static inline bool
 trigger_master_lives(enum trigger_kind kind)
 {
-	return kind >= TRIGGER_SVIPD_DOWN;
+	return kind >= TRIGGER_SVIPD_DOWN && kind != TRIGGER_MASTER_DOWN;
 }
 
 enum trigger_verdict { TRIGGER_IDLE, TRIGGER_WAIT, TRIGGER_BACK_OFF, TRIGGER_ASK };
@@ -79,7 +80,8 @@ void trigger_probed(struct trigger_probe *, enum trigger_reach, svip_ms began);
 struct trigger_facts {
 	svip_ms after_ms, expedite_ms; /* as in the settings */
 	bool paused;
-	bool busy; /* a failover or a handover of this master is under way */
+	bool bounded; /* max-data-loss is set, and may have made Sentinel give up */
+	bool busy;    /* a failover or a handover of this master is under way */
 	/* for each Sentinel, as of its view: */
 	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
 	int node[SVIP_SENTINELS_MAX]; /* that has the address of the master it names; -1: none */

@@ -14,6 +14,7 @@
 #include "failover/followup.h"
 #include "failover/trigger.h"
 #include "failover/write_guard.h"
+#include "max_loss_status.h"
 #include "mover_status.h"
 #include "net/conn_error.h"
 #include "os/log.h"
@@ -149,6 +150,8 @@ struct slot {
 	struct followup followup; /* the last failover that any node has requested */
 	/* A bit for each Sentinel that denies SENTINEL SET; that keeps a lowered failover-timeout. */
 	uint32_t may_not_cancel, unrestored;
+	struct max_loss_status max_loss;
+	bool priority_in_file; /* this process has made Redis write replica-priority to its file */
 	struct mover_status mover;
 	struct track_status track;
 	const struct handover *handover; /* under way, or the last one; NULL: there was none */

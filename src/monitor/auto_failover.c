@@ -175,6 +175,7 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
 		.expedite_ms = d->set->expedite_ms,
 		.paused = auto_failover_paused(),
+		.bounded = d->slot[s].conf->max_loss_ms != 0,
 		.busy = failover_busy(s, &a->trigger),
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.redis_withheld = a->withheld,

@@ -427,6 +427,7 @@ bool
 failover_hand_over(int s, const struct handover_options *opt)
 {
 	struct failover *f = failover_of(s);
+	struct handover_options options = *opt;
 
 	/* A stop adopts the handover that is running, so that it is retried if it fails. */
 	if (runs(s) && opt->kind == HANDOVER_STOPPING && !f->subject.remote &&
@@ -441,13 +442,14 @@ failover_hand_over(int s, const struct handover_options *opt)
 		failover_abandon(s, "a handover was forced");
 	if (f == NULL || runs(s) || (f->handover.pause.on && f->handover.moved == 0))
 		return false;
-	f->subject = (struct failover_subject){ .cause.kind = TRIGGER_NONE };
+	f->subject = failover_facts_subject(s, opt->force);
+	options.dead = f->subject.remote;
 	f->repeated = false;
 	if (!failover_runs())
 		host_names_forget();
 	redis_server_try(
 	    context_get()->redis, s); /* a permission may have been granted meanwhile */
-	begin(s, opt);
+	begin(s, &options);
 	return true;
 }
 

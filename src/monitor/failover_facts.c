@@ -7,6 +7,7 @@
 #include "failover_progress.h"
 #include "ipc/tally.h"
 #include "node/context.h"
+#include "node/max_loss_watch.h"
 #include "node/movers.h"
 #include "node/redis.h"
 #include "os/clock.h"
@@ -45,6 +46,24 @@ failover_facts_is_master(int s)
 	           !c->conf.observe);
 }
 
+struct failover_subject
+failover_facts_subject(int s, bool force)
+{
+	const struct core *c = &context_get()->core;
+	struct max_loss_master m = max_loss_watch_master(s);
+	const struct view *v = &c->inst[s].view[m.sentinel];
+
+	if (!force || !m.down || c->conf.observe || failover_facts_is_master(s))
+		return (struct failover_subject){ .cause.kind = TRIGGER_NONE };
+	/* The operator does not wait for Sentinel's own failover, so that counts as overdue. */
+	return (struct failover_subject){ .cause = { .epoch = m.epoch,
+		                              .master = v->master,
+		                              .alive = m.alive,
+		                              .due = SVIP_LONG_AGO },
+		.host = c->master[m.sentinel][s],
+		.remote = !v->me };
+}
+
 /* ---- the master ---- */
 
 static void
@@ -80,7 +99,7 @@ read_own_master(int s, svip_ms now, struct handover_facts *f)
 	}
 }
 
-/* For an automatic failover: the master is the trigger's. */
+/* For an automatic failover, or a forced one of a master that is down: the master is the trigger's. */
 static void
 read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
 {
@@ -97,6 +116,9 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 		alive = max_ms(alive, a->positions.sample[a->positions.n - 1].at);
 	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS)
 		m->promoted = a->promoted.position;
+	if (t->kind != TRIGGER_REDIS_RESTARTED)
+		m->tolerated =
+		    max_loss_needed(&a->positions, t->epoch, t->alive, max_loss_watch_bound(s));
 	if (t->kind == TRIGGER_REDIS_RESTARTED) {
 		m->restart = &a->restart;
 		m->needed = a->restart.needed;
@@ -212,7 +234,7 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 	    d->core.conf.observe ? "observe is on" : core_reason_word(in->reason));
 	if (!subject->remote)
 		read_local_redis(s, &f->master);
-	if (subject->cause.kind == TRIGGER_NONE)
+	if (subject->host.port == 0)
 		read_own_master(s, now, f);
 	else
 		read_suspect(s, subject, now, f);

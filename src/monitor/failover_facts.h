@@ -9,10 +9,15 @@
 
 /* The master that a handover replaces. */
 struct failover_subject {
-	struct trigger cause;  /* of an automatic failover; else its kind is TRIGGER_NONE */
-	struct svip_host host; /* with a cause: as Sentinel names it */
-	bool remote;           /* it is not the local Redis */
+	struct trigger cause; /* of an automatic failover; else its kind is TRIGGER_NONE */
+	struct svip_host
+	    host;    /* as Sentinel names it; port 0: the local Redis, if it is confirmed */
+	bool remote; /* it is not the local Redis */
 };
+
+/* Returns the master that an operator or a stop replaces. That is the local Redis, unless the
+ * handover is forced and the master is down: then it may run on any node. */
+struct failover_subject failover_facts_subject(int instance, bool force);
 
 /* All facts but the survey, and what the connection to a remote master knows. */
 void failover_facts(int instance, const struct failover_subject *, const struct handover *,

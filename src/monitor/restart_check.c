@@ -12,6 +12,7 @@
 #include "node/auto_failover_share.h"
 #include "node/context.h"
 #include "node/events.h"
+#include "node/max_loss_watch.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
@@ -97,14 +98,18 @@ may_be_named(int s)
 	return me || !any;
 }
 
-/* Only a replica that Sentinel could promote is worth keeping clients waiting. */
+/* Only a replica that Sentinel could promote is worth keeping clients waiting. With
+ * max-data-loss, a priority 0 may be a block that the failover ends. The replica's node may not have
+ * said so yet to a svipd that has just started. */
 static bool
-could_be_promoted(const struct survey *f, const struct svip_host *host)
+could_be_promoted(int s, const struct survey *f, const struct svip_host *host)
 {
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct replication_candidate *c = facts_listed(&f->sentinel[k], host);
 
-		if (f->sentinel[k].listed && c != NULL && plan_excluded(c) == NULL)
+		if (f->sentinel[k].listed && c != NULL &&
+		    (plan_excluded(c) == NULL ||
+		        (c->priority == 0 && !c->down && max_loss_watch_bound(s) != 0)))
 			return true;
 	}
 	return false;
@@ -122,7 +127,7 @@ compare(int s)
 		return;
 	}
 	for (const struct survey_answer *a = f->answer; a < f->answer + f->n_answers; a++) {
-		if (!a->data.loading && could_be_promoted(f, &a->host) &&
+		if (!a->data.loading && could_be_promoted(s, f, &a->host) &&
 		    dataset_restart_lost(&auto_failover_of(s)->restart, &a->data)) {
 			distrust(s, a);
 			return;

@@ -142,6 +142,7 @@ read_nodes(const struct reading *r)
 		n->unfit = n->unfit ?: track_failing(s, p);
 		n->unfit = n->unfit ?: all_unfit(c);
 		n->unsteerable = steering_unable(s, p);
+		n->blocks = steering_blocks(s, p);
 		n->config_renamed = (steering_share_flags(s, p) & STEERING_RENAMED) != 0;
 		n->refuses_clients = refuses_clients(r, p);
 		if (r->user == SURVEY_PERIODIC && d->set->observe)

@@ -17,7 +17,7 @@ enum { COMPLAIN_MS = 60000 };
 
 static struct priority_entry entry[SVIP_INSTANCES_MAX];
 static int n_entries;
-static char text[sizeof(PRIORITY_FILE_HEADER) + SVIP_INSTANCES_MAX * PRIORITY_FILE_LINE_MAX];
+static char text[PRIORITY_FILE_HEADER_MAX + SVIP_INSTANCES_MAX * PRIORITY_FILE_LINE_MAX];
 static bool dirty, writing;
 static svip_ms again; /* after an error */
 static void (*stored)(void);
@@ -46,7 +46,7 @@ priority_store_put(const char *name, const struct priority_record *r)
 	struct priority_entry *e = find(name);
 
 	if (e != NULL && e->record.old == r->old && e->record.epoch == r->epoch &&
-	    e->record.in_file == r->in_file)
+	    e->record.in_file == r->in_file && e->record.blocks == r->blocks)
 		return true;
 	if (e == NULL && n_entries == SVIP_INSTANCES_MAX)
 		return false;
@@ -87,17 +87,13 @@ on_stored(const struct stored *a)
 enum priority_store_state
 priority_store_sync(void)
 {
-	size_t len;
-
 	if (!dirty && !writing)
 		return PRIORITY_STORE_SYNCED;
 	if (clock_ms() < again)
 		return PRIORITY_STORE_FAILED;
 	if (ipc_server_busy())
 		return PRIORITY_STORE_PENDING;
-	len = strlen(strcpy(text, n_entries > 0 ? PRIORITY_FILE_HEADER : ""));
-	for (int i = 0; i < n_entries; i++)
-		len += priority_file_format(&entry[i], text + len);
+	priority_file_format(entry, n_entries, text);
 	writing = ipc_server_store(STORE_PRIORITIES, text, on_stored);
 	dirty = !writing;
 	return PRIORITY_STORE_PENDING;
@@ -106,27 +102,27 @@ priority_store_sync(void)
 static void
 load(const char *path)
 {
-	size_t header = strlen(PRIORITY_FILE_HEADER);
 	long n = conf_slurp(path, text, sizeof(text) - 1, NULL);
-	char *at = text + header, *line;
+	char *at = text, *line;
 	struct priority_entry e;
-	int damaged = 0;
+	int version, damaged = 0;
 
 	text[n > 0 ? n : 0] = '\0';
-	if (strncmp(text, PRIORITY_FILE_HEADER, header) != 0) {
+	version = priority_file_version(strsep(&at, "\n"));
+	if (version == 0) {
 		log_warning(
-		    "%s: unreadable or in an unknown format: ignored; check that replica-priority of the local Redis is not left at 1, and remove the file",
+		    "%s: unreadable or in an unknown format: ignored; check that replica-priority of the local Redis is not left at 0 or 1, and remove the file",
 		    path);
 		return;
 	}
 	while ((line = strsep(&at, "\n")) != NULL) {
-		if (line[0] != '\0' &&
-		    (!priority_file_parse(line, &e) || !priority_store_put(e.name, &e.record)))
+		if (line[0] != '\0' && (!priority_file_parse(line, version, &e) ||
+		                           !priority_store_put(e.name, &e.record)))
 			damaged++;
 	}
 	if (damaged > 0)
 		log_warning(
-		    "%s: damaged lines are ignored; check that replica-priority of the local Redis is not left at 1",
+		    "%s: damaged lines are ignored; check that replica-priority of the local Redis is not left at 0 or 1",
 		    path);
 	dirty = n_entries == 0;
 }

@@ -8,6 +8,7 @@
 #include "context.h"
 #include "ipc/tally.h"
 #include "ipc_server.h"
+#include "max_loss_watch.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority_store.h"
@@ -25,6 +26,7 @@ static struct target {
 	uint64_t run_id; /* of the local Redis, as last read */
 	bool identified; /* that was on the present connection */
 	bool changed;    /* the log says that the priority is not the operator's */
+	bool warned;     /* and that a stop leaves it so */
 	struct log_limit limit;
 } target[SVIP_INSTANCES_MAX];
 
@@ -48,17 +50,28 @@ log_result(int s, enum priority_result result, int value, const char *text)
 	const char *name = context_get()->slot[s].name;
 	bool done = result == PRIORITY_DONE;
 
-	if (done && p->step == PRIORITY_RAISE) {
+	if (done && p->step == PRIORITY_RAISE && p->record.blocks) {
+		t->changed = true;
+		log_warning(
+		    "%s: replica-priority %d -> %d, so that Sentinel does not promote the local Redis: it %s, and max-data-loss is %s",
+		    name, p->record.old, PRIORITY_BLOCKED, max_loss_watch_text(s),
+		    text_age(max_loss_watch_bound(s)));
+	} else if (done && p->step == PRIORITY_RAISE) {
 		t->changed = true;
 		log_notice(
 		    "%s: replica-priority %d -> %d, so that Sentinel promotes the local Redis",
 		    name, p->record.old, PRIORITY_STEERED);
 	} else if (done && p->step == PRIORITY_RESTORE) {
 		t->changed = false;
-		log_notice("%s: replica-priority %d -> %d: restored", name, PRIORITY_STEERED,
-		    p->record.old);
-	} else if (done && p->step == PRIORITY_COMPARE && value != PRIORITY_STEERED) {
-		if (t->changed && value != p->record.old)
+		log_notice("%s: replica-priority %d -> %d: restored", name,
+		    priority_value(&p->record), p->record.old);
+		context_get()->slot[s].priority_in_file |= p->record.in_file;
+	} else if (done && p->step == PRIORITY_COMPARE && value != priority_value(&p->record)) {
+		if (p->overridden)
+			log_warning(
+			    "%s: somebody has changed replica-priority to %d: Sentinel may promote the local Redis despite max-data-loss",
+			    name, value);
+		else if (t->changed && value != p->record.old)
 			log_notice("%s: replica-priority has been changed to %d: not restoring %d",
 			    name, value, p->record.old);
 		t->changed = false;
@@ -66,7 +79,8 @@ log_result(int s, enum priority_result result, int value, const char *text)
 	if (done || result == PRIORITY_LOST)
 		return;
 	if (result == PRIORITY_FAILED &&
-	    (p->step == PRIORITY_TRY_SAVE || (p->step == PRIORITY_SAVE && !p->record.in_file)))
+	    (p->step == PRIORITY_TRY_SAVE ||
+	        ((p->step == PRIORITY_SAVE || p->step == PRIORITY_PERSIST) && !p->record.in_file)))
 		return;
 	if (p->step > PRIORITY_RAISED)
 		log_seldom(&t->limit, COMPLAIN_MS, "%s: cannot %s replica-priority %d yet: %s",
@@ -141,16 +155,19 @@ perform(int s, enum priority_step step)
 	case PRIORITY_IDENTIFY:
 		return redis_server_info(redis, s, INFO_ALL, on_info);
 	case PRIORITY_TRY_SAVE:
+	case PRIORITY_PERSIST:
 	case PRIORITY_SAVE:
 		return redis_server_rewrite(redis, s, on_config);
 	case PRIORITY_RECORD:
 		record(s);
 		break;
 	case PRIORITY_VERIFY:
+	case PRIORITY_CHECK:
 	case PRIORITY_COMPARE:
 		return redis_server_get_priority(redis, s, on_config);
 	case PRIORITY_RAISE:
-		return redis_server_set_priority(redis, s, PRIORITY_STEERED, on_config);
+		return redis_server_set_priority(
+		    redis, s, priority_value(&target[s].priority.record), on_config);
 	case PRIORITY_RESTORE:
 		return redis_server_set_priority(
 		    redis, s, target[s].priority.record.old, on_config);
@@ -161,6 +178,12 @@ perform(int s, enum priority_step step)
 	return 0;
 }
 
+static void
+on_judged(void)
+{
+	wake(0);
+}
+
 static struct priority_facts
 gather(int s, svip_ms now)
 {
@@ -169,17 +192,19 @@ gather(int s, svip_ms now)
 	const struct target *t = &target[s];
 	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
 	bool unknown = !t->identified && t->priority.step <= PRIORITY_IDENTIFY;
+	uint64_t own = max_loss_watch_run_id(s) ?: t->run_id;
 	struct tally named;
 
+	f.block = max_loss_watch_blocks(s, &t->priority, on_judged);
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {
 		uint64_t epoch, run_id = steering_share_requested(s, node, &epoch);
 
-		if (run_id == 0 || (run_id != t->run_id && !unknown))
+		if (run_id == 0 || (run_id != own && !unknown))
 			continue;
 		f.requested = true;
 		f.request_epoch = epoch > f.request_epoch ? epoch : f.request_epoch;
 	}
-	if (!f.requested && !priority_active(&t->priority))
+	if (!f.requested && !f.block && !priority_active(&t->priority))
 		return f;
 	tally_most(&d->core, s, now, &named);
 	f.epoch = named.epoch;
@@ -208,7 +233,7 @@ advance(int s, svip_ms now)
 		finish(s, PRIORITY_LOST, 0, "");
 	if (!priority_recorded(&t->priority))
 		priority_store_remove(name);
-	return f.requested || priority_active(&t->priority);
+	return f.requested || priority_active(&t->priority) || max_loss_watch_bound(s) != 0;
 }
 
 static void
@@ -219,6 +244,19 @@ share_flags(int s)
 	steering_share_flag(s, STEERING_DENIED, access == CONFIG_DENIED);
 	steering_share_flag(s, STEERING_RENAMED, access == CONFIG_RENAMED);
 	steering_share_flag(s, STEERING_NO_STORE, ipc_server_cannot_store());
+}
+
+static void
+warn_of_stop(int s)
+{
+	struct target *t = &target[s];
+
+	if (context_get()->phase < PHASE_STOPPING || !priority_blocks(&t->priority) || t->warned)
+		return;
+	t->warned = true;
+	log_warning(
+	    "%s: replica-priority stays 0 for max-data-loss until svipd runs again; to end that without svipd, on the local Redis: CONFIG SET replica-priority %d, and CONFIG REWRITE",
+	    context_get()->slot[s].name, t->priority.record.old);
 }
 
 void
@@ -234,6 +272,8 @@ steering_tick(void)
 	CORE_EACH(s, &d->core) {
 		soon |= advance(s, now);
 		share_flags(s);
+		max_loss_watch_share(s, priority_blocks(&target[s].priority), steering_unable);
+		warn_of_stop(s);
 	}
 	soon |= steering_share_repeat(now);
 	if (priority_store_sync() == PRIORITY_STORE_PENDING)
@@ -282,6 +322,12 @@ steering_unable(int s, int node)
 	return NULL;
 }
 
+bool
+steering_blocks(int s, int node)
+{
+	return (steering_share_flags(s, node) & STEERING_BLOCKED) != 0;
+}
+
 /* ---- for the daemon ---- */
 
 void
@@ -301,15 +347,18 @@ steering_forget(int s)
 	if (priority_recorded(p))
 		log_warning(
 		    "%s: replica-priority may be left at %d until this instance is configured again; it was %d",
-		    context_get()->slot[s].name, PRIORITY_STEERED, p->record.old);
+		    context_get()->slot[s].name, priority_value(&p->record), p->record.old);
 	target[s] = (struct target){ .begun = false };
 	steering_share_forget(s);
+	max_loss_watch_forget(s);
 }
 
 void
 steering_connection(int s)
 {
 	target[s].identified = false;
+	priority_reconnected(&target[s].priority);
+	max_loss_watch_forget(s);
 }
 
 void
@@ -325,7 +374,8 @@ steering_idle(void)
 	CORE_EACH(s, &context_get()->core) {
 		const struct priority *p = &target[s].priority;
 
-		if (p->busy || (priority_active(p) && p->retry <= clock_ms()))
+		if (p->busy ||
+		    (priority_active(p) && !priority_blocks(p) && p->retry <= clock_ms()))
 			return false;
 	}
 	return true;

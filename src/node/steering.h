@@ -2,7 +2,7 @@
 /*
  * Makes Sentinel promote a chosen replica. The node that conducts the failover asks for it in
  * heartbeats; the replica's own node gives it replica-priority 1, and restores the old value
- * (steering/priority.h).
+ * (steering/priority.h). In the same way a node blocks its replica for max-data-loss.
  */
 #ifndef NODE_STEERING_H
 #define NODE_STEERING_H
@@ -15,13 +15,17 @@
  * Asks the node whose Redis has this run id, svip_hash(run_id, strlen(run_id)) | 1, to give it
  * priority 1 for the failover of the master at this epoch. That may be this node. The request is
  * repeated until run_id 0 withdraws it. There is no acknowledgement: the replica's INFO shows the
- * effect. A master and a replica with priority 0 are left alone.
+ * effect. A master and a replica with priority 0 are left alone, unless that 0 is a block: the
+ * request ends it.
  */
 void steering_request(int instance, uint64_t epoch, uint64_t run_id);
 
 /* Why that node, which may be this one, could not comply: a clause that says what would help. NULL:
  * it could. It may change during a request, as CONFIG REWRITE can be tested only by running it. */
 const char *steering_unable(int instance, int node);
+
+/* Returns true if that node says that it has given its Redis priority 0 for max-data-loss. */
+bool steering_blocks(int instance, int node);
 
 /* ---- for the daemon ---- */
 

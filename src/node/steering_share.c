@@ -50,14 +50,29 @@ mark_all(void)
 		mark(s);
 }
 
+static void
+set_flags(int s, unsigned flags)
+{
+	if (own[s].flags == flags)
+		return;
+	own[s].flags = flags;
+	own[s].changed = clock_ms();
+	mark(s);
+}
+
 void
 steering_share_flag(int s, enum steering_flag flag, bool set)
 {
-	if (((own[s].flags & flag) != 0) == set)
-		return;
-	own[s].flags ^= flag;
-	own[s].changed = clock_ms();
-	mark(s);
+	set_flags(s, set ? own[s].flags | flag : own[s].flags & ~(unsigned)flag);
+}
+
+void
+steering_share_lag(int s, svip_ms ms)
+{
+	unsigned seconds = (unsigned)min_ms(ms / 1000, UINT16_MAX);
+
+	set_flags(
+	    s, (own[s].flags & ((1u << STEERING_LAG_SHIFT) - 1)) | seconds << STEERING_LAG_SHIFT);
 }
 
 void

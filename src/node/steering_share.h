@@ -14,13 +14,20 @@ enum steering_flag {
 	STEERING_NO_STORE = 1 << 3,
 	STEERING_TRACK_FAILS = 1 << 4,
 	STEERING_TRACK_UNSURE = 1 << 5, /* its last run has failed, or none has ended yet */
+	/* max-data-loss: */
+	STEERING_BOUNDED = 1 << 6, /* the node applies it */
+	STEERING_BEYOND = 1 << 7,  /* its Redis provably lacks more, ... */
+	STEERING_EMPTY = 1 << 8,   /* ... as it has never synchronised */
+	STEERING_BLOCKED = 1 << 9,
 };
 
+enum { STEERING_LAG_SHIFT = 16 };  /* from this bit on: the seconds that its Redis lacks */
 enum { STEERING_REPEAT_MS = 250 }; /* of a request */
 
 /* ---- this node's record; a change is sent in this turn of the loop ---- */
 
 void steering_share_flag(int instance, enum steering_flag, bool set);
+void steering_share_lag(int instance, svip_ms ms);
 void steering_share_request(int instance, uint64_t epoch, uint64_t run_id); /* run_id 0: none */
 void steering_share_forget(int instance); /* with what the peers said; it is being removed */
 

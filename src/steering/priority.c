@@ -23,6 +23,25 @@ priority_recorded(const struct priority *p)
 	return p->step >= PRIORITY_RECORD;
 }
 
+int
+priority_value(const struct priority_record *r)
+{
+	return r->blocks ? PRIORITY_BLOCKED : PRIORITY_STEERED;
+}
+
+bool
+priority_blocks(const struct priority *p)
+{
+	return p->record.blocks && p->step <= PRIORITY_RAISED &&
+	       p->step >= (p->raised != 0 ? PRIORITY_RAISE : PRIORITY_CHECK);
+}
+
+void
+priority_reconnected(struct priority *p)
+{
+	p->confirmed = false;
+}
+
 static bool
 is_over(const struct priority *p, const struct priority_facts *f, svip_ms now)
 {
@@ -30,17 +49,9 @@ is_over(const struct priority *p, const struct priority_facts *f, svip_ms now)
 	       (!f->failing && now - p->requested >= PRIORITY_LINGER_MS);
 }
 
-enum priority_step
-priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
+static void
+tend_steering(struct priority *p, const struct priority_facts *f, bool wanted, svip_ms now)
 {
-	bool wanted = f->requested && f->request_epoch >= f->epoch && !f->stopping;
-
-	if (wanted)
-		p->requested = now;
-	else
-		p->spent = false;
-	if (p->busy)
-		return PRIORITY_IDLE;
 	if (p->step <= PRIORITY_RAISE &&
 	    (!wanted || p->spent || f->request_epoch != p->record.epoch))
 		p->step = PRIORITY_IDLE;
@@ -48,16 +59,64 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
 		p->spent = true;
 	if (p->step == PRIORITY_RAISED && (p->spent || is_over(p, f, now)))
 		p->step = PRIORITY_COMPARE;
-	if (p->step == PRIORITY_IDLE && !wanted)
+}
+
+static void
+tend_block(struct priority *p, const struct priority_facts *f, bool wanted, svip_ms now)
+{
+	if (!wanted && p->step <= PRIORITY_RAISED) {
+		p->step = priority_blocks(p) ? PRIORITY_COMPARE : PRIORITY_IDLE;
+		p->retry = 0;
+	}
+	if (p->step == PRIORITY_RAISED && !f->stopping && now - p->raised >= PRIORITY_CHECK_MS)
+		p->step = PRIORITY_CHECK;
+}
+
+enum priority_step
+priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
+{
+	bool steer = f->requested && f->request_epoch >= f->epoch && !f->stopping;
+	bool block = f->block && !steer && !p->overridden;
+
+	if (steer)
+		p->requested = now;
+	else
+		p->spent = false;
+	p->overridden &= f->block;
+	if (p->busy)
+		return PRIORITY_IDLE;
+	if (p->step != PRIORITY_IDLE && p->record.blocks)
+		tend_block(p, f, block, now);
+	else
+		tend_steering(p, f, steer, now);
+	if (p->step == PRIORITY_IDLE && !steer && !block)
 		p->retry = 0;
 	if (p->step == PRIORITY_RAISED || now < p->retry)
 		return PRIORITY_IDLE;
-	if (p->step == PRIORITY_IDLE && wanted && !p->spent) {
+	if (p->step == PRIORITY_IDLE && (block || (steer && !p->spent))) {
 		p->step = PRIORITY_IDENTIFY;
-		p->record.epoch = f->request_epoch;
+		p->record.epoch = block ? f->epoch : f->request_epoch;
+		p->record.blocks = block;
+		p->raised = 0;
 	}
 	p->busy = p->step != PRIORITY_IDLE && p->step != PRIORITY_RECORD;
 	return p->step;
+}
+
+/* Redis has this priority during a block. Its old one, on a new connection, means that it has
+ * restarted without the block. Any other change is an operator's, and stays. */
+static enum priority_step
+follow_check(struct priority *p, int value)
+{
+	bool confirmed = p->confirmed;
+
+	p->confirmed = value == PRIORITY_BLOCKED;
+	if (value == PRIORITY_BLOCKED)
+		return confirmed ? PRIORITY_RAISED : PRIORITY_PERSIST;
+	if (value == p->record.old && !confirmed)
+		return PRIORITY_RAISE;
+	p->overridden = true;
+	return PRIORITY_COMPARE;
 }
 
 /* The step after this result. One that is not later means: try again after a while. */
@@ -69,7 +128,8 @@ follow(struct priority *p, enum priority_result result, int value)
 	switch (p->step) {
 	case PRIORITY_IDENTIFY:
 		p->record.old = value;
-		return done && value > PRIORITY_STEERED ? PRIORITY_TRY_SAVE : PRIORITY_IDLE;
+		return done && value > priority_value(&p->record) ? PRIORITY_TRY_SAVE
+		                                                  : PRIORITY_IDLE;
 	case PRIORITY_TRY_SAVE:
 		/* Without a file that it can write, Sentinel's CONFIG REWRITE fails, too. */
 		p->record.in_file = done;
@@ -79,14 +139,21 @@ follow(struct priority *p, enum priority_result result, int value)
 	case PRIORITY_VERIFY:
 		return done && value == p->record.old ? PRIORITY_RAISE : PRIORITY_IDLE;
 	case PRIORITY_RAISE:
+		if (p->record.blocks && (done || result == PRIORITY_LOST || p->raised != 0))
+			return PRIORITY_CHECK;
 		return done                      ? PRIORITY_RAISED
 		       : result == PRIORITY_LOST ? PRIORITY_COMPARE
 		                                 : PRIORITY_IDLE;
+	case PRIORITY_CHECK:
+		return done ? follow_check(p, value) : PRIORITY_RAISED;
+	case PRIORITY_PERSIST:
+		/* If this has failed, CHECK repeats the block after a restart of Redis. */
+		return PRIORITY_RAISED;
 	case PRIORITY_COMPARE:
 		/* Somebody else's value stays, but the file may still have ours. */
-		return !done                       ? PRIORITY_COMPARE
-		       : value == PRIORITY_STEERED ? PRIORITY_RESTORE
-		                                   : PRIORITY_SAVE;
+		return !done                                 ? PRIORITY_COMPARE
+		       : value == priority_value(&p->record) ? PRIORITY_RESTORE
+		                                             : PRIORITY_SAVE;
 	case PRIORITY_RESTORE:
 		return done ? PRIORITY_SAVE : PRIORITY_COMPARE;
 	case PRIORITY_SAVE:
@@ -107,9 +174,13 @@ priority_done(struct priority *p, enum priority_result result, int value, svip_m
 	bool finished = p->step == PRIORITY_SAVE && next == PRIORITY_IDLE;
 	bool refused = result == PRIORITY_DENIED || result == PRIORITY_FAILED;
 
-	if (next <= p->step && !finished)
+	if (refused && p->step == PRIORITY_RAISE)
+		p->retry = now + PRIORITY_REFUSED_MS;
+	else if (next <= p->step && !finished && p->step != PRIORITY_CHECK)
 		p->retry = now + (refused ? PRIORITY_REFUSED_MS : PRIORITY_RETRY_MS);
-	if (next == PRIORITY_RAISED)
+	if (p->step == PRIORITY_RAISE)
+		p->confirmed = false;
+	if (next == PRIORITY_RAISED || next == PRIORITY_CHECK)
 		p->raised = now;
 	p->step = next;
 	p->busy = false;

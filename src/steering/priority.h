@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The steps by which a node gives its own Redis replica-priority 1 for one failover, and restores
- * the old value. No I/O: the caller performs each step and reports its result.
+ * The steps by which a node changes the replica-priority of its own Redis, and restores the old
+ * value. It sets 1 to steer one failover, or 0 to block a promotion (failover/max_loss.h). No I/O:
+ * the caller performs each step and reports its result.
  *
  *   IDLE > IDENTIFY > TRY_SAVE > RECORD > VERIFY > RAISE > RAISED > COMPARE > RESTORE > SAVE > IDLE
  *
  * Sentinel sends CONFIG REWRITE during a failover, so the temporary value reaches redis.conf. The
  * record is therefore on the disk before RAISE, and stays until SAVE has succeeded. A process that
  * finds a record resumes at RAISED: from there on every step can be repeated.
+ *
+ * A block has no time limit, and must outlast a restart of Redis. It is therefore written to
+ * redis.conf (PERSIST), and read back regularly (CHECK). A request to steer ends it.
  */
 #ifndef STEERING_PRIORITY_H
 #define STEERING_PRIORITY_H
@@ -16,6 +20,8 @@
 
 enum {
 	PRIORITY_STEERED = 1, /* the best that there is; 0 means never */
+	PRIORITY_BLOCKED = 0,
+	PRIORITY_CHECK_MS = 500, /* between two checks of a block */
 	/* After the request has ceased: Sentinel's failover may not have been seen yet. */
 	PRIORITY_LINGER_MS = 500,
 	PRIORITY_LIMIT_MS = 60000, /* Sentinel chooses within a second of the request */
@@ -29,7 +35,9 @@ enum priority_step {
 	PRIORITY_TRY_SAVE, /* CONFIG REWRITE, to learn whether it is allowed */
 	PRIORITY_RECORD,   /* store the record; asked for until its result is reported */
 	PRIORITY_VERIFY,   /* CONFIG GET, as the disk may have taken long. Value: the priority */
-	PRIORITY_RAISE,    /* CONFIG SET to PRIORITY_STEERED */
+	PRIORITY_RAISE,    /* CONFIG SET to priority_value() */
+	PRIORITY_CHECK,    /* CONFIG GET. Value: the priority */
+	PRIORITY_PERSIST,  /* CONFIG REWRITE */
 	PRIORITY_RAISED,
 	PRIORITY_COMPARE, /* CONFIG GET. Value: the priority */
 	PRIORITY_RESTORE, /* CONFIG SET to the old value */
@@ -48,16 +56,19 @@ struct priority_record {
 	int old;
 	uint64_t epoch; /* of the master that is being replaced */
 	bool in_file;   /* Redis can write its configuration file */
+	bool blocks;    /* the temporary value is PRIORITY_BLOCKED */
 };
 
 struct priority {
 	enum priority_step step;
 	bool busy; /* the step's result is awaited */
 	struct priority_record record;
-	svip_ms raised;    /* when */
+	svip_ms raised;    /* when; for a block, when it was last checked */
 	svip_ms requested; /* when the request was last in force */
 	svip_ms retry;     /* no step before this */
 	bool spent;        /* the present request has reached the limit */
+	bool confirmed;    /* the block has been seen on the present connection to Redis */
+	bool overridden;   /* somebody else has changed the priority during the present block */
 };
 
 struct priority_facts {
@@ -66,6 +77,7 @@ struct priority_facts {
 	uint64_t epoch;         /* as the Sentinels report it; 0 if they do not */
 	bool failing;           /* a Sentinel is failing over */
 	bool stopping;          /* svipd is */
+	bool block;             /* max-data-loss calls for one; a stop does not end it */
 };
 
 /* A zeroed struct priority is idle. This one continues with the record of an earlier process. */
@@ -75,6 +87,12 @@ void priority_resume(struct priority *, const struct priority_record *, svip_ms 
  * after each result and at least every PRIORITY_RETRY_MS. */
 enum priority_step priority_next(struct priority *, const struct priority_facts *, svip_ms now);
 void priority_done(struct priority *, enum priority_result, int value, svip_ms now);
+
+/* Notes that the connection to Redis has begun or ended: it may have restarted. */
+void priority_reconnected(struct priority *);
+
+int priority_value(const struct priority_record *); /* the temporary one */
+bool priority_blocks(const struct priority *); /* a block is in place, and is not being ended */
 
 bool priority_active(const struct priority *);
 bool priority_recorded(const struct priority *); /* the disk must have the record */

@@ -9,11 +9,34 @@
 #include <stdlib.h>
 #include <string.h>
 
-size_t
-priority_file_format(const struct priority_entry *e, char out[PRIORITY_FILE_LINE_MAX])
+static const char *const headers[] = {
+	[1] = "# svipd 1: replica-priority to restore",
+	[2] = "# svipd 2: replica-priority to restore",
+};
+
+void
+priority_file_format(const struct priority_entry *entries, int n, char *out)
 {
-	return (size_t)snprintf(out, PRIORITY_FILE_LINE_MAX, "%d %" PRIu64 " %s %s\n",
-	    e->record.old, e->record.epoch, e->record.in_file ? "file" : "memory", e->name);
+	int version = 1;
+
+	for (int i = 0; i < n; i++)
+		version = entries[i].record.blocks ? 2 : version;
+	*out = '\0';
+	if (n > 0)
+		out += snprintf(out, PRIORITY_FILE_HEADER_MAX, "%s\n", headers[version]);
+	for (const struct priority_entry *e = entries; e < entries + n; e++) {
+		const char *kind = e->record.blocks ? "blocked " : "steered ";
+
+		out += snprintf(out, PRIORITY_FILE_LINE_MAX, "%d %" PRIu64 " %s %s%s\n",
+		    e->record.old, e->record.epoch, e->record.in_file ? "file" : "memory",
+		    version == 2 ? kind : "", e->name);
+	}
+}
+
+int
+priority_file_version(const char *line)
+{
+	return strcmp(line, headers[1]) == 0 ? 1 : strcmp(line, headers[2]) == 0 ? 2 : 0;
 }
 
 /* These two consume the field and the blank behind it. */
@@ -42,17 +65,19 @@ word(const char **at, const char *wanted)
 }
 
 bool
-priority_file_parse(const char *line, struct priority_entry *e)
+priority_file_parse(const char *line, int version, struct priority_entry *e)
 {
 	uint64_t old;
 
-	if (!number(&line, &old) || old <= PRIORITY_STEERED || old > INT32_MAX ||
-	    !number(&line, &e->record.epoch))
+	if (!number(&line, &old) || old > INT32_MAX || !number(&line, &e->record.epoch))
 		return false;
 	e->record.old = (int)old;
 	e->record.in_file = word(&line, "file");
 	if (!e->record.in_file && !word(&line, "memory"))
 		return false;
-	return line[0] != '\0' &&
+	e->record.blocks = version == 2 && word(&line, "blocked");
+	if (version == 2 && !e->record.blocks && !word(&line, "steered"))
+		return false;
+	return e->record.old > priority_value(&e->record) && line[0] != '\0' &&
 	       (size_t)snprintf(e->name, sizeof(e->name), "%s", line) < sizeof(e->name);
 }

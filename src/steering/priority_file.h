@@ -6,25 +6,31 @@
  *   100 7 file mymaster
  *
  * The fields are the old priority, the epoch, `file` or `memory` (in_file), and the master name.
+ *
+ * Version 2 has `steered` or `blocked` before the name. It is written only while there is a block.
+ * svipd 0.4.0 cannot end one: it warns of this version, and leaves the file for a later upgrade.
  */
 #ifndef STEERING_PRIORITY_FILE_H
 #define STEERING_PRIORITY_FILE_H
 
 #include "priority.h"
 
-#define PRIORITY_FILE_HEADER "# svipd 1: replica-priority to restore\n"
-
-enum { PRIORITY_FILE_LINE_MAX = SVIP_NAME_MAX + 48 }; /* bytes, with the NUL */
+/* Bytes of the first line and of any other, with the NUL. */
+enum { PRIORITY_FILE_HEADER_MAX = 48, PRIORITY_FILE_LINE_MAX = SVIP_NAME_MAX + 56 };
 
 struct priority_entry {
 	char name[SVIP_NAME_MAX];
 	struct priority_record record;
 };
 
-/* Writes a line with its end, and returns its length. */
-size_t priority_file_format(const struct priority_entry *, char out[PRIORITY_FILE_LINE_MAX]);
+/* Writes the whole file, in the lowest version that can hold these n entries. It is empty if n is
+ * 0. `out` must have room for the header and n lines. */
+void priority_file_format(const struct priority_entry *, int n, char *out);
 
-/* Reads a line without its end. False: it is damaged. */
-bool priority_file_parse(const char *line, struct priority_entry *);
+/* Reads the first line of a file. Returns its version, or 0 if that is unknown. */
+int priority_file_version(const char *line);
+
+/* Reads any other line. Both take it without its end. Returns false if it is damaged. */
+bool priority_file_parse(const char *line, int version, struct priority_entry *);
 
 #endif

@@ -567,6 +567,8 @@ print_file(struct found *f, const struct given *g)
 	printf(
 	    "key-file  = \"/etc/svipd/key\" # svipctl keygen /etc/svipd/key, once; chown it to svipd, and copy it to every node\n");
 	printf("auto-failover = \"on\" # do not wait for Sentinel's down-after-milliseconds\n");
+	printf(
+	    "#max-data-loss = \"10s\" # rather stay down than promote a replica that lacks more; not for a cache\n");
 	print_passwords(f, g);
 	print_tls(g);
 	for (size_t i = 0; i < f->n_masters; i++)

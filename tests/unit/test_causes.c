@@ -811,6 +811,49 @@ holder_reports_dead_redis(void)
 }
 
 static void
+no_replica_is_within_the_bound(void)
+{
+	set.auto_failover = true;
+	conf[0].max_loss_ms = 6000;
+	slot[0].max_loss.node[1] = (struct max_loss_node){ .beyond = true, .everything = true };
+	slot[0].max_loss.node[2] = (struct max_loss_node){ .beyond = true, .lacks_s = 12 };
+}
+
+static void
+a_replica_is_still_blocked(void)
+{
+	set.auto_failover = true;
+	conf[0].max_loss_ms = 6000;
+	slot[0].max_loss.node[2].blocked = true;
+}
+
+static void
+the_bound_forbids_a_failover(void)
+{
+	holder_reports_dead_redis();
+	no_replica_is_within_the_bound();
+	slot[0].max_loss.node[0] = slot[0].max_loss.node[1];
+	slot[0].max_loss.node[1] = (struct max_loss_node){ .beyond = false };
+	slot[0].max_loss.node[0].blocked = slot[0].max_loss.node[2].blocked = true;
+	slot[0].max_loss.master_down = true;
+}
+
+static void
+the_bound_lacks_auto_failover(void)
+{
+	conf[0].max_loss_ms = 6000;
+}
+
+static void
+a_node_cannot_enforce_the_bound(void)
+{
+	set.auto_failover = true;
+	conf[0].max_loss_ms = 6000;
+	slot[0].max_loss.node[2].unable = "its Redis has CONFIG renamed";
+	slot[0].max_loss.unenforced_since = NOW - 6000;
+}
+
+static void
 holder_reports_nonsense(void)
 {
 	another_holds();
@@ -936,6 +979,17 @@ static const struct {
 	{ host_down, "host-down", HEALTH_WARNING, "host 10.0.0.13 unreachable for 60 s", "power" },
 	{ holder_reports_dead_redis, "master-dead", HEALTH_CRITICAL,
 	    "Redis on 10.0.0.12 is not running", "start Redis" },
+	{ the_bound_forbids_a_failover, "max-data-loss", HEALTH_CRITICAL,
+	    "forbids a failover: the best replica, on 10.0.0.13, lacks at least 12 s",
+	    "svipctl handover mymaster --force" },
+	{ no_replica_is_within_the_bound, "max-data-loss-exceeded", HEALTH_WARNING,
+	    "on 10.0.0.13, lacks at least 12 s", "INFO replication" },
+	{ a_replica_is_still_blocked, "max-data-loss-blocked", HEALTH_WARNING,
+	    "10.0.0.13 has replica-priority 0", "caught up" },
+	{ the_bound_lacks_auto_failover, "max-data-loss-unenforced", HEALTH_WARNING,
+	    "auto-failover is off", "auto-failover = on" },
+	{ a_node_cannot_enforce_the_bound, "max-data-loss-unenforced", HEALTH_WARNING,
+	    "not enforced on 10.0.0.13", "CONFIG renamed" },
 	{ holder_reports_nonsense, NULL, HEALTH_OK, "", "" },
 	{ no_auth_pass, "auth-pass", HEALTH_CRITICAL, "can't log in",
 	    "SENTINEL SET mymaster auth-pass" },

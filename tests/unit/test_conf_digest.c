@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Canonical form and digests; keys, sample and manual page agree. */
+#include "conf/change.h"
 #include "conf/conf_in.h"
 #include "conf_temp.h"
 #include "os/crypto.h"
@@ -280,6 +281,27 @@ auto_failover_changes_two_defaults_and_only_then_the_digest(void **state)
 }
 
 static void
+max_data_loss_is_compared_if_set_and_never_stored_for_an_older_release(void **state)
+{
+	struct settings *none = sample_with(""), *off = sample_with("max-data-loss = off"),
+	                *on = sample_with("auto-failover = on"),
+	                *set = sample_with("auto-failover = on max-data-loss = 1m");
+	char *stored = change_text(set, "");
+
+	assert_true(off->instance[0].max_loss_ms == 0 && set->instance[0].max_loss_ms == 60000);
+	assert_memory_equal(none->digest_all, off->digest_all, SVIP_DIGEST_LEN);
+	assert_memory_not_equal(on->digest_all, set->digest_all, SVIP_DIGEST_LEN);
+	assert_memory_equal(none->digest_safety, set->digest_safety, SVIP_DIGEST_LEN);
+	assert_non_null(strstr(stored, "vip "));
+	assert_null(strstr(stored, "max-data-loss"));
+	free(stored);
+	settings_free(none);
+	settings_free(off);
+	settings_free(on);
+	settings_free(set);
+}
+
+static void
 sample_configuration_shows_keys_with_their_defaults(void **state)
 {
 	char *text = source_file("etc/svipd.conf"), line[256];
@@ -372,6 +394,8 @@ main(void)
 		cmocka_unit_test(digests_and_ids_keep_their_values),
 		cmocka_unit_test(sample_configuration_is_valid),
 		cmocka_unit_test(auto_failover_changes_two_defaults_and_only_then_the_digest),
+		cmocka_unit_test(
+		    max_data_loss_is_compared_if_set_and_never_stored_for_an_older_release),
 		cmocka_unit_test(sample_configuration_shows_keys_with_their_defaults),
 		cmocka_unit_test(defaults_of_the_table_are_the_defaults),
 		cmocka_unit_test(the_manual_page_has_every_key_with_its_default),

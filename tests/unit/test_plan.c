@@ -192,10 +192,28 @@ with_a_go_sentinel_can_choose_only_an_eligible_replica(void **state)
 	assert_true(goes > 2000);
 }
 
+static void
+a_blocked_replica_is_a_target_only_on_request_and_by_steering(void **state)
+{
+	start();
+	has(0, A, 700);
+	r[1].blocked = true;
+	r[1].priority = r[1].listed.priority = 0;
+	plan_make(&f, &p);
+	assert_int_equal(p.verdict, PLAN_NONE_ELIGIBLE);
+	plan_make_unblocking(&f, &p);
+	assert_true(p.verdict == PLAN_STEER && p.target == 1);
+	assert_non_null(strstr(plan_text(&f, &p), "max-data-loss"));
+	has(0, A, 950);
+	plan_make_unblocking(&f, &p);
+	assert_true(p.verdict == PLAN_GO && p.choices == 1);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_blocked_replica_is_a_target_only_on_request_and_by_steering),
 		cmocka_unit_test(missing_evidence_means_no),
 		cmocka_unit_test(each_flaw_makes_a_replica_ineligible),
 		cmocka_unit_test(sentinel_goes_by_priority_then_by_offset),

@@ -31,7 +31,8 @@ setup(void **state)
 	memset(&p, 0, sizeof(p));
 	memset(&w, 0, sizeof(w));
 	w.memory = w.file = OLD;
-	facts = (struct priority_facts){ true, EPOCH, EPOCH, false, false };
+	facts =
+	    (struct priority_facts){ .requested = true, .request_epoch = EPOCH, .epoch = EPOCH };
 	now = 1000000;
 	return 0;
 }
@@ -43,7 +44,7 @@ perform(enum priority_step step)
 		return PRIORITY_LOST;
 	if (w.answer[step] != PRIORITY_DONE)
 		return w.answer[step];
-	if (step == PRIORITY_TRY_SAVE || step == PRIORITY_SAVE)
+	if (step == PRIORITY_TRY_SAVE || step == PRIORITY_PERSIST || step == PRIORITY_SAVE)
 		w.file = w.memory;
 	if (step == PRIORITY_RECORD) {
 		w.recorded = true;
@@ -51,7 +52,7 @@ perform(enum priority_step step)
 	}
 	if (step == PRIORITY_RAISE) {
 		assert_true(w.recorded);
-		w.memory = PRIORITY_STEERED;
+		w.memory = priority_value(&p.record);
 		w.raises++;
 	}
 	if (step == PRIORITY_RESTORE)
@@ -245,6 +246,7 @@ crash(int whom, bool mid_step)
 	}
 	if (whom & 2) {
 		w.down = true;
+		priority_reconnected(&p);
 		run(3000);
 		w.down = false;
 		w.memory = w.file;
@@ -270,24 +272,158 @@ any_crash_at_any_step_ends_with_the_old_value(void **state)
 	}
 }
 
+/* ---- blocks ---- */
+
 static void
-a_line_has_the_documented_format(void **state)
+want_block(void)
 {
+	facts.requested = false;
+	facts.block = true;
+}
+
+static void
+assert_blocked(void)
+{
+	assert_int_equal(w.memory, PRIORITY_BLOCKED);
+	assert_int_equal(w.file, PRIORITY_BLOCKED);
+	assert_true(w.recorded && w.record.blocks && priority_blocks(&p));
+}
+
+static void
+a_block_has_no_time_limit_and_outlasts_a_stop(void **state)
+{
+	w.memory = w.file = 1;
+	want_block();
+	run(10 * PRIORITY_LIMIT_MS);
+	assert_blocked();
+	facts.stopping = true;
+	run(1000);
+	assert_blocked();
+	assert_int_equal(w.raises, 1);
+	facts.block = false;
+	run(500);
+	assert_settled(1);
+}
+
+static void
+any_crash_at_any_step_keeps_a_block_until_it_is_over(void **state)
+{
+	for (int i = 0; i < 3 * 2 * 40; i++) {
+		setup(state);
+		want_block();
+		for (int t = 0; t < 40; t++) {
+			if (t == 25) {
+				run(2000);
+				assert_blocked();
+				facts.block = false;
+			}
+			if (t == i / 6)
+				crash(i % 3 + 1, i % 2);
+			tick();
+		}
+		run(2000);
+		assert_settled(OLD);
+	}
+}
+
+static void
+a_redis_without_a_file_is_blocked_again_after_its_restart(void **state)
+{
+	w.answer[PRIORITY_TRY_SAVE] = w.answer[PRIORITY_PERSIST] = PRIORITY_FAILED;
+	want_block();
+	run(1000);
+	crash(2, false);
+	assert_int_equal(w.memory, OLD);
+	run(PRIORITY_CHECK_MS + 3 * TICK_MS);
+	assert_int_equal(w.memory, PRIORITY_BLOCKED);
+}
+
+static void
+a_request_to_steer_ends_a_block_only_while_it_lasts(void **state)
+{
+	want_block();
+	run(1000);
+	facts.requested = true;
+	steer();
+	assert_true(w.record.old == OLD && !w.record.blocks);
+	facts.requested = false;
+	run(2000);
+	assert_blocked();
+	assert_int_equal(w.record.old, OLD);
+}
+
+static void
+an_operator_may_override_a_block_and_owns_priority_0(void **state)
+{
+	want_block();
+	run(1000);
+	w.memory = OLD;
+	run(10000);
+	assert_settled(OLD);
+	facts.block = false;
+	tick();
+	w.memory = w.file = 0;
+	facts.block = true;
+	run(1000);
+	facts.block = false;
+	run(1000);
+	assert_settled(0);
+}
+
+static void
+a_refused_block_leaves_nothing_behind(void **state)
+{
+	for (int step = PRIORITY_IDENTIFY; step <= PRIORITY_RAISE; step++) {
+		setup(state);
+		want_block();
+		w.answer[step] = PRIORITY_DENIED;
+		run(2000);
+		assert_settled(OLD);
+		assert_false(priority_blocks(&p));
+	}
+}
+
+/* ---- the file ---- */
+
+static void
+without_a_block_the_file_is_that_of_0_4_0(void **state)
+{
+	char out[PRIORITY_FILE_HEADER_MAX + PRIORITY_FILE_LINE_MAX];
 	struct priority_entry e;
-	char out[PRIORITY_FILE_LINE_MAX];
 
-	assert_true(priority_file_parse("100 7 file mymaster", &e));
+	assert_int_equal(priority_file_version("# svipd 1: replica-priority to restore"), 1);
+	assert_true(priority_file_parse("100 7 file blocked", 1, &e));
 	assert_true(e.record.old == 100 && e.record.epoch == 7 && e.record.in_file);
-	assert_int_equal(priority_file_format(&e, out), 20);
-	assert_string_equal(out, "100 7 file mymaster\n");
+	assert_false(e.record.blocks);
+	priority_file_format(&e, 1, out);
+	assert_string_equal(out, "# svipd 1: replica-priority to restore\n100 7 file blocked\n");
+	priority_file_format(&e, 0, out);
+	assert_string_equal(out, "");
+}
 
-	e.record = (struct priority_record){ INT32_MAX, UINT64_MAX, false };
-	memset(e.name, 'x', sizeof(e.name) - 1);
-	e.name[sizeof(e.name) - 1] = '\0';
-	out[priority_file_format(&e, out) - 1] = '\0';
-	assert_true(priority_file_parse(out, &e));
-	assert_true(e.record.epoch == UINT64_MAX && !e.record.in_file);
-	assert_false(priority_file_parse(strcat(out, "x"), &e));
+static void
+a_block_makes_the_file_version_2(void **state)
+{
+	char out[PRIORITY_FILE_HEADER_MAX + 2 * PRIORITY_FILE_LINE_MAX], *at = out;
+	struct priority_entry e[2] = { { "a", { 100, 7, true, false } },
+		{ "b", { 1, 8, false, true } } };
+
+	priority_file_format(e, 2, out);
+	assert_string_equal(out,
+	    "# svipd 2: replica-priority to restore\n100 7 file steered a\n1 8 memory blocked b\n");
+	assert_false(priority_file_parse("100 7 file m", 2, e));
+	assert_false(priority_file_parse("0 7 file blocked m", 2, e));
+	assert_int_equal(priority_file_version("# svipd 3: replica-priority to restore"), 0);
+
+	e->record = (struct priority_record){ INT32_MAX, UINT64_MAX, false, true };
+	memset(e->name, 'x', sizeof(e->name) - 1);
+	priority_file_format(e, 1, out);
+	out[strlen(out) - 1] = '\0';
+	assert_int_equal(priority_file_version(strsep(&at, "\n")), 2);
+	assert_true(priority_file_parse(at, 2, &e[1]));
+	assert_true(e[1].record.epoch == UINT64_MAX && e[1].record.blocks && !e[1].record.in_file);
+	assert_string_equal(e[1].name, e->name);
+	assert_false(priority_file_parse(strcat(at, "x"), 2, e));
 }
 
 static void
@@ -299,7 +435,7 @@ damaged_lines_are_refused(void **state)
 	struct priority_entry e;
 
 	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
-		assert_false(priority_file_parse(lines[i], &e));
+		assert_false(priority_file_parse(lines[i], 1, &e));
 }
 
 int
@@ -319,7 +455,15 @@ main(void)
 		cmocka_unit_test_setup(a_refusal_to_restore_keeps_the_record, setup),
 		cmocka_unit_test_setup(a_redis_without_a_file_is_steered_too, setup),
 		cmocka_unit_test_setup(any_crash_at_any_step_ends_with_the_old_value, setup),
-		cmocka_unit_test_setup(a_line_has_the_documented_format, setup),
+		cmocka_unit_test_setup(a_block_has_no_time_limit_and_outlasts_a_stop, setup),
+		cmocka_unit_test_setup(any_crash_at_any_step_keeps_a_block_until_it_is_over, setup),
+		cmocka_unit_test_setup(
+		    a_redis_without_a_file_is_blocked_again_after_its_restart, setup),
+		cmocka_unit_test_setup(a_request_to_steer_ends_a_block_only_while_it_lasts, setup),
+		cmocka_unit_test_setup(an_operator_may_override_a_block_and_owns_priority_0, setup),
+		cmocka_unit_test_setup(a_refused_block_leaves_nothing_behind, setup),
+		cmocka_unit_test_setup(without_a_block_the_file_is_that_of_0_4_0, setup),
+		cmocka_unit_test_setup(a_block_makes_the_file_version_2, setup),
 		cmocka_unit_test_setup(damaged_lines_are_refused, setup),
 	};
 

@@ -463,10 +463,47 @@ a_crash_before_the_first_look_is_not_taken_for_a_boot(void **state)
 	}
 }
 
+static void
+with_max_data_loss_a_hung_master_is_replaced_once_sentinel_is_overdue(void **state)
+{
+	for (int bounded = 0; bounded < 2; bounded++) {
+		start(1);
+		f.bounded = bounded;
+		vip = REACH_SILENT;
+		f.vip_seen = true; /* or else a handover would be tried, in vain */
+		unanswered = 7;
+		in->peer[0].holding = false;
+		assert_int_equal(asks(30000 + TRIGGER_OVERDUE_MS - 1000), NEVER);
+		assert_int_equal(asks(10000) != NEVER, bounded);
+	}
+	assert_true(t.kind == TRIGGER_MASTER_DOWN && !trigger_master_lives(t.kind));
+}
+
+static void
+a_sentinel_that_starts_during_the_outage_shows_no_sign_of_life(void **state)
+{
+	svip_ms alive;
+
+	start(1);
+	heard = answering = 6;
+	unanswered = 7;
+	host = vip = REACH_SILENT;
+	assert_int_not_equal(asks(10000), NEVER);
+	alive = t.alive;
+	now += 500;
+	f.ping[2].waiting_ms = f.ping[2].pong_ms = f.ping[2].reply_ms = 300;
+	in->view[2].asked = now;
+	trigger_next(&t, &c, 0, &f, now);
+	assert_int_equal(t.alive, alive);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+		    with_max_data_loss_a_hung_master_is_replaced_once_sentinel_is_overdue),
+		cmocka_unit_test(a_sentinel_that_starts_during_the_outage_shows_no_sign_of_life),
 		cmocka_unit_test(a_crash_before_the_first_look_is_not_taken_for_a_boot),
 		cmocka_unit_test(a_dead_host_is_replaced_by_one_node_after_the_other),
 		cmocka_unit_test(each_part_of_the_evidence_for_a_dead_host_is_needed),

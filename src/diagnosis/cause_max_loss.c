@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What max-data-loss prevents, and where it cannot. Must blame it for an outage only if no replica
+ * is left that Sentinel could promote. */
+#include "cause_in.h"
+#include "ipc/node_report.h"
+#include "ipc/tally.h"
+
+enum { SETTLE_MS = 5000 }; /* for a node that has started to report */
+
+static bool
+is_in_effect(const struct cause *c)
+{
+	return c->conf->max_loss_ms != 0 && c->set->auto_failover && !c->set->observe &&
+	       c->set->n_nodes > 1;
+}
+
+static bool
+has_more(const struct max_loss_node *a, const struct max_loss_node *b)
+{
+	if (a->everything != b->everything)
+		return b->everything;
+	return a->lacks_s != 0 && (b->lacks_s == 0 || a->lacks_s < b->lacks_s);
+}
+
+/* Returns the node with the best replica among those that are blocked, or else among those that are
+ * beyond the bound; -1 if there is none. *others: some other replica is running. */
+static int
+find_best(const struct cause *c, bool blocked, bool *others)
+{
+	const struct max_loss_node *node = c->slot->max_loss.node;
+	int best = -1;
+
+	*others = false;
+	for (int p = 0; p < c->set->n_nodes && is_in_effect(c); p++) {
+		if (!(blocked ? node[p].blocked : node[p].beyond))
+			*others |=
+			    node_report_of(c->core, c->slot, c->index, p, c->report->now).redis ==
+			    NODE_REDIS_REPLICA;
+		else if (best == -1 || has_more(&node[p], &node[best]))
+			best = p;
+	}
+	return best;
+}
+
+static const char *
+lack_text(const struct cause *c, int node)
+{
+	const struct max_loss_node *n = &c->slot->max_loss.node[node];
+
+	if (n->everything)
+		return "has never synchronised, and is empty";
+	if (n->lacks_s == 0)
+		return "lacked more than that, and has not caught up since";
+	return text_of("lacks at least %s of writes", text_age((svip_ms)n->lacks_s * 1000));
+}
+
+/* Returns the node with the best replica if none may be promoted; else -1. */
+static int
+find_forbidden(const struct cause *c)
+{
+	bool others;
+	int best = find_best(c, true, &others);
+
+	return c->slot->max_loss.master_down && (!others || c->slot->readiness.no_replica) ? best
+	                                                                                   : -1;
+}
+
+bool
+cause_max_loss_forbids(const struct cause *c)
+{
+	return find_forbidden(c) != -1;
+}
+
+const char *
+cause_max_loss_way_out(const struct cause *c)
+{
+	return text_of("accept the loss: svipctl handover %s --force", text_shell(c->conf->name));
+}
+
+bool
+cause_max_loss(struct cause *c)
+{
+	int best = find_forbidden(c);
+	struct tally named;
+
+	tally_most(c->core, c->index, c->report->now, &named);
+	if (best == -1 || named.count == 0)
+		return false;
+	cause_next(c, "bring the master back with its data; or %s", cause_max_loss_way_out(c));
+	return cause_say(c,
+	    "the master of %s, %s, does not answer, and max-data-loss (%s) forbids a failover: the best replica, on %s, %s",
+	    c->conf->name, text_host(named.master), text_age(c->conf->max_loss_ms),
+	    text_addr(&c->set->node[best]), lack_text(c, best));
+}
+
+bool
+cause_max_loss_exceeded(struct cause *c)
+{
+	bool others;
+	int best = find_best(c, false, &others);
+
+	if (best == -1 || others || c->slot->max_loss.master_down)
+		return false;
+	cause_next(c, "on each replica: INFO replication, and the log of Redis");
+	return cause_say(c,
+	    "%s: no replica is within max-data-loss (%s), so there would be no failover: the best one, on %s, %s",
+	    c->conf->name, text_age(c->conf->max_loss_ms), text_addr(&c->set->node[best]),
+	    lack_text(c, best));
+}
+
+bool
+cause_max_loss_blocked(struct cause *c)
+{
+	bool others;
+	int best = find_best(c, true, &others);
+
+	if (best == -1 || cause_max_loss_forbids(c))
+		return false;
+	cause_next(c,
+	    "svipd restores the priority when that replica has caught up; if it does not, see INFO replication and the log of Redis there");
+	return cause_say(c,
+	    "%s: the replica on %s has replica-priority 0 because of max-data-loss (%s): it %s",
+	    c->conf->name, text_addr(&c->set->node[best]), text_age(c->conf->max_loss_ms),
+	    lack_text(c, best));
+}
+
+bool
+cause_max_loss_unenforced(struct cause *c)
+{
+	const struct max_loss_status *status = &c->slot->max_loss;
+	const struct svip_host *stranger = &c->slot->trouble->stranger;
+
+	if (c->conf->max_loss_ms == 0 || c->set->n_nodes == 1)
+		return false;
+	if (!is_in_effect(c))
+		return cause_next(
+		           c, "set %s", c->set->observe ? "observe = off" : "auto-failover = on") &&
+		       cause_say(c, "%s: max-data-loss is not enforced, because %s", c->conf->name,
+		           c->set->observe ? "observe is on" : "auto-failover is off");
+	if (stranger->port != 0)
+		return cause_next(
+		           c, "set replica-priority 0 on that Redis, or add its host to `nodes`") &&
+		       cause_say(c,
+		           "%s: max-data-loss is not enforced for the replica %s, which is on no node",
+		           c->conf->name, text_host(stranger));
+	if (status->unenforced_since == 0 || c->report->now - status->unenforced_since < SETTLE_MS)
+		return false;
+	for (int p = 0; p < c->set->n_nodes; p++) {
+		if (status->node[p].unable == NULL || cause_host_is_down(c->report, p))
+			continue;
+		cause_next(c, "%s", status->node[p].unable);
+		return cause_say(c,
+		    "%s: max-data-loss is not enforced on %s: Sentinel may promote its Redis whatever that lacks",
+		    c->conf->name, text_addr(&c->set->node[p]));
+	}
+	return false;
+}

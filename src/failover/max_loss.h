@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The rules of max-data-loss: which replicas may replace a dead master, and which ones are kept
+ * from Sentinel with replica-priority 0. Such a replica is called blocked. Pure.
+ *
+ * Both rules need proof. A replica for which neither can be shown is left to Sentinel.
+ */
+#ifndef FAILOVER_MAX_LOSS_H
+#define FAILOVER_MAX_LOSS_H
+
+#include <svip/core.h>
+
+#include "dataset.h"
+
+/* ---- the master ---- */
+
+/* How the master that a majority names answers the Sentinels. */
+struct max_loss_master {
+	bool named; /* a majority names one; else all below is zero */
+	uint64_t epoch;
+	int sentinel;  /* one that names it */
+	bool down;     /* enough of them for a failover have been without an answer for a while */
+	bool well;     /* it answers a majority */
+	svip_ms alive; /* when it last answered any */
+};
+
+/* Reads that from the Sentinels' views. ping has an entry for each Sentinel. */
+struct max_loss_master max_loss_master(
+    const struct core *, const struct instance *, const struct sentinel_ping *ping, svip_ms now);
+
+/* Returns what a replica needs to be within the bound, like dataset_log_needed(). The history is 0
+ * if that is unknown, or if bound_ms is 0. */
+struct position max_loss_needed(
+    const struct dataset_log *, uint64_t epoch, svip_ms alive, svip_ms bound_ms);
+
+/* ---- a node's own Redis ---- */
+
+struct max_loss_replica {
+	struct dataset data;
+	bool linked; /* it says that its link is up, which may outlast a dead host by a minute */
+	svip_ms started; /* its process had started by then; SVIP_NEVER: unknown */
+};
+
+struct max_loss_lack {
+	enum { LACK_UNKNOWN, LACK_WITHIN, LACK_BEYOND } verdict;
+	bool everything; /* it has never synchronised, and is empty */
+	svip_ms ms;      /* else it lacks at least so much, if it is beyond the bound */
+	bool follows;    /* it is a master, or receives the stream of one that is well */
+};
+
+/* Compares a replica with the samples of its master. Returns what it provably lacks. */
+struct max_loss_lack max_loss_judge(const struct dataset_log *, const struct max_loss_master *,
+    const struct max_loss_replica *, svip_ms bound_ms);
+
+/* Decides whether the replica is to be blocked now. blocked: it is already, since blocked_epoch. A
+ * block outlasts its proof, which a restart of svipd or of Redis destroys. */
+bool max_loss_blocks(const struct max_loss_master *, const struct max_loss_lack *, bool blocked,
+    uint64_t blocked_epoch);
+
+#endif
