@@ -296,6 +296,25 @@ put_down_after(struct table *t, const struct report *r)
 	}
 }
 
+/* Advice, too: svipd cannot see redis.conf. CONFIG REWRITE appends a setting that is not at its
+ * default, and never removes the line (rewriteConfigRewriteLine() in Redis' config.c). */
+static void
+put_priority(struct table *t, const struct report *r)
+{
+	const char *written = NULL;
+
+	if (r->set->observe || r->set->n_nodes == 1)
+		return;
+	CORE_EACH(i, r->core)
+		written = r->slot[i].priority_in_file ? r->slot[i].name : written;
+	put(t, "replica-priority", OK, NULL,
+	    "%s, where it overrides an included file: change it with CONFIG SET and CONFIG REWRITE",
+	    written != NULL
+	        ? text_of("svipd has changed and restored it for %s, so it is now in redis.conf",
+	              written)
+	        : "a failover or handover may have left it in redis.conf");
+}
+
 /* Whether multicast works. Nodes that aren't heard at all are among the causes. */
 static void
 put_peers(struct table *t, const struct report *r)
@@ -377,6 +396,7 @@ make_table(const struct report *r)
 	put_steady(t, r);
 	put_writes(t, r);
 	put_down_after(t, r);
+	put_priority(t, r);
 	put_peers(t, r);
 	return made;
 }
