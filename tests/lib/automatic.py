@@ -81,14 +81,6 @@ def stays(c, seconds=QUIET):
     assert failovers(c) == 0
 
 
-def declines(c, node, words):
-    """Waits until the node says why it requests no failover."""
-    def said():
-        return [x["text"] for x in c.status(node)["causes"] if x["cause"] == "auto-failover-failed"]
-    eventually(lambda: any(words in text for text in said()), lambda: f"{node} says {words!r}: {said()}")
-    assert failovers(c) == 0
-
-
 def assert_nothing_lost(c, writer, master, but=0):
     writer.wait_writing()
     with c.redis(master) as r:

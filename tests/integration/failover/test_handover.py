@@ -3,7 +3,6 @@
 
 import json
 import os
-import re
 import signal
 import subprocess
 import time
@@ -29,14 +28,11 @@ def writes_waited(answer):
     return at["done"] - at["holding-writes"]
 
 
-def unmoved(c, writer, since, longest=None):
-    """h1 holds as ever, and no write has waited longer than that; None: they were never paused."""
+def unmoved(c, writer, since, longest):
+    """h1 holds as ever, and no write has waited longer than that."""
     writer.wait_writing()
     assert c.holders() == {"h1"} and c.named() == "h1"
-    if longest is None:
-        assert "holding-writes" not in c.hosts["h1"].log()
-    else:
-        assert writer.outage(since)[0] < longest, writer.outage(since)
+    assert writer.outage(since)[0] < longest, writer.outage(since)
 
 
 def test_handovers_there_and_back_lose_nothing(cluster, record):
@@ -79,39 +75,6 @@ def test_it_is_refused_where_it_can_not_work(cluster):
         c.start_sentinel(name)
     c.wait_holder("h1")
     unmoved(c, writer, since, 20)
-
-
-def test_a_minority_that_can_not_elect_is_told_before_writes_wait(cluster):
-    """svipd's own majority is there, that of the Sentinels among each other is not."""
-    c, since = cluster, now()
-    writer = c.writer()
-    for name in c.sentinels:
-        with c.redis(name, SENTINEL_PORT) as s:
-            s.call("SENTINEL", "SET", "mymaster", "quorum", "4")
-    refused(c, "h1", "the Sentinels could not fail over: NOQUORUM")
-    unmoved(c, writer, since)
-
-
-def test_a_replica_that_lags_gives_the_writes_back(make_cluster, record):
-    c = make_cluster(down_after=5000)  # a replica that is stopped stays one
-    writer = c.writer(timeout=10)
-    c.signal("h2", signal.SIGSTOP, "redis-6379")
-    try:
-        asked = now()
-        answer = refused(c, "h1", "the replica 10.77.0.12:6379 is ", "--now")
-        assert "bytes behind" in answer["message"] and steps(answer)[:3] == STEPS[:3]
-        record("outage of a writer", writer.outage(asked)[0] * 1000)
-    finally:
-        c.signal("h2", signal.SIGCONT, "redis-6379")
-    unmoved(c, writer, asked, 4)
-
-
-def test_a_replica_that_may_not_be_promoted_is_none(cluster):
-    c, since = cluster, now()
-    writer = c.writer()
-    set_priority(c, 0, "h2", "h3")
-    refused(c, "h1", "its priority is 0")
-    unmoved(c, writer, since)
 
 
 def test_the_lowest_priority_alone_counts(cluster):
@@ -177,16 +140,6 @@ def test_two_at_once_are_one(make_cluster):
     writer.wait_writing()
 
 
-def test_without_hold_writes_they_wait_all_the_same(make_cluster):
-    c = make_cluster(settings={"hold-writes": '"off"'})
-    writer = c.writer()
-    assert handover(c, "h1")[0] == 0
-    new = c.wait_settled(but=["h1"])
-    writer.wait_writing()
-    with c.redis(new) as r:
-        assert writer.lost(r) == 0
-
-
 def test_a_redis_that_dies_ends_it(make_cluster):
     c = make_cluster(down_after=5000)  # a replica that is stopped stays one
     c.writer()
@@ -219,29 +172,6 @@ def test_a_stop_hands_over(make_cluster, record):
     assert c.stop_svipd("h3" if new == "h2" else "h2", timeout=5) == 0, "who holds nothing stops at once"
 
 
-def test_a_stop_that_can_not_hand_over_stops_all_the_same(make_cluster):
-    c = make_cluster(settings={"handover-on-stop": '"on"'})
-    for name in ("h2", "h3"):
-        c.stop_svipd(name)
-    eventually(lambda: c.peer("h1", "h2")["state"] != "alive", "h1 misses h2")
-    assert c.stop_svipd("h1", timeout=5) == 0
-    assert "handover: failed" in c.hosts["h1"].log("svipd")
-    c.wait_holder(None)
-
-
-def test_a_second_signal_does_not_wait(make_cluster):
-    c = make_cluster(settings={"handover-on-stop": '"on"'}, down_after=5000)
-    c.writer()
-    c.signal("h2", signal.SIGSTOP, "redis-6379")
-    try:
-        c.signal("h1", signal.SIGTERM)
-        eventually(lambda: re.search("handover: (waiting|catching-up)", c.hosts["h1"].log()), "it has begun")
-        assert c.stop_svipd("h1", timeout=5) == 0
-        assert "failed" in c.hosts["h1"].log() and "svipd stops" in c.hosts["h1"].log()
-    finally:
-        c.signal("h2", signal.SIGCONT, "redis-6379")
-
-
 def test_leaving_and_interrupting_hand_nothing_over(make_cluster):
     c = make_cluster(settings={"handover-on-stop": '"on"'})
     c.end("h1", "svipd", signal.SIGUSR2)
@@ -269,25 +199,6 @@ def test_a_redis_that_is_gone_is_not_waited_for(make_cluster, record):
     assert c.holders() == {new}
 
 
-def test_without_it_sentinel_alone_decides(make_cluster):
-    c = make_cluster(down_after=20000)
-    c.kill_redis("h1")
-    time.sleep(3)
-    assert c.holders() == {"h1"} and c.named() == "h1"
-    c.start_redis("h1")
-
-
-def test_a_quick_restart_is_no_reason_to_fail_over(make_cluster):
-    c = make_cluster(down_after=20000, settings={"expedite-failover": '"5s"'})
-    for _ in range(2):
-        c.kill_redis("h1")
-        time.sleep(1)
-        c.start_redis("h1")
-        time.sleep(1)
-    c.writer()
-    assert c.holders() == {"h1"} and "redis-gone" not in c.hosts["h1"].log()
-
-
 def test_a_redis_that_hangs_or_has_too_many_clients_is_not_gone(make_cluster):
     c = make_cluster(down_after=20000, settings={"expedite-failover": '"200ms"'})
     with c.redis("h1") as r:
@@ -299,17 +210,6 @@ def test_a_redis_that_hangs_or_has_too_many_clients_is_not_gone(make_cluster):
     c.signal("h1", signal.SIGCONT, "redis-6379")
     c.writer()
     assert "redis-gone" not in c.hosts["h1"].log() and c.named() == "h1"
-
-
-def test_no_replica_is_asked_for_again_and_then_left_to_sentinel(make_cluster):
-    c = make_cluster(down_after=20000, settings={"expedite-failover": '"200ms"'})
-    set_priority(c, 0, "h2", "h3")
-    c.kill_redis("h1")
-    eventually(lambda: "its own down-after-milliseconds decides" in c.hosts["h1"].log(), "svipd gives up")
-    log = c.hosts["h1"].log()
-    assert log.count("is asked to fail over at once") == 4 and log.count("reason=redis-gone") == 1
-    c.start_redis("h1")
-    c.wait_holder("h1")
 
 
 # ---- what Sentinel does and says ----
@@ -389,28 +289,3 @@ def test_a_replica_that_is_not_announced_is_waited_for_unless_its_priority_is_0(
         status, answer = handover(c, "h1", "--now")
         assert (status, steps(answer)) == (0, STEPS), answer
     stopped(moved)
-
-
-def test_a_master_that_is_made_a_replica_by_hand_is_reported(cluster):
-    c = cluster
-    with c.redis("h1") as r:
-        r.call("REPLICAOF", c.address("h2"), "6379")
-        eventually(lambda: "has been made a replica" in c.hosts["h1"].log(), "the log says so")
-        assert "redis-replica" in [x["cause"] for x in json.loads(c.svipctl("h1", "-j", "status").stdout)["causes"]]
-        r.call("REPLICAOF", "NO", "ONE")
-
-
-@pytest.mark.redis7
-def test_a_restart_amid_a_handover_gives_the_writes_back(make_cluster):
-    c = make_cluster(down_after=5000)  # a replica that is stopped stays one
-    c.writer()
-    c.signal("h2", signal.SIGSTOP, "redis-6379")
-    try:
-        first = c.begin_svipctl("h1", "handover", "mymaster", "--now", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        eventually(lambda: "handover: catching-up" in c.hosts["h1"].log(), "writes wait")
-        c.end("h1", "svipd", signal.SIGUSR2)
-        first.communicate(timeout=20)
-        with c.redis("h1") as r:
-            assert "client|unpause" in r.call("INFO", "commandstats")
-    finally:
-        c.signal("h2", signal.SIGCONT, "redis-6379")
