@@ -77,7 +77,8 @@ move_json_line(const struct move_entry *e)
 {
 	const struct loss *l = &e->loss;
 	json_t *j = common(e);
-	bool counted = l->verdict != LOSS_UNKNOWN && l->verdict != LOSS_UNRELATED;
+	bool counted =
+	    l->verdict == LOSS_NONE || l->verdict == LOSS_NONE_KNOWN || l->verdict == LOSS_CERTAIN;
 
 	if (!e->replaces)
 		return j;
@@ -86,6 +87,22 @@ move_json_line(const struct move_entry *e)
 	json_object_set_new(j, "lost_bytes", number(counted ? (int64_t)l->bytes : -1));
 	json_object_set_new(j, "lost_ms", number(l->ms));
 	json_object_set_new(j, "loss_final", json_boolean(l->final || l->verdict == LOSS_NONE));
+	if (l->verdict == LOSS_RESTART) {
+		json_object_set_new(j, "keys_left", number((int64_t)l->restart.keys_left));
+		json_object_set_new(j, "keys_before", number((int64_t)l->restart.keys_before));
+	}
+	return j;
+}
+
+static json_t *
+links(const struct loss_links *all)
+{
+	json_t *j = json_array();
+
+	for (const struct loss_link *l = all->link; l < all->link + LOSS_LINKS && l->history != 0;
+	     l++)
+		json_array_append_new(j, json_pack("[s, s, I]", hex(l->history),
+		                             hex(l->parent.history), (json_int_t)l->parent.offset));
 	return j;
 }
 
@@ -108,6 +125,12 @@ record(const struct move_entry *e)
 		    json_pack("[s, I, I, I, b, I]", hex(m->end.history), (json_int_t)m->end.least,
 		        (json_int_t)m->end.most, (json_int_t)m->end.rate, m->end.final,
 		        (json_int_t)m->end_us));
+	if (m->links.link[0].history != 0)
+		json_object_set_new(j, "links", links(&m->links));
+	if (m->restart.happened)
+		json_object_set_new(j, "restart",
+		    json_pack("[I, I]", (json_int_t)m->restart.keys_left,
+		        (json_int_t)m->restart.keys_before));
 	return j;
 }
 
@@ -189,6 +212,32 @@ get_positions(json_t *j, struct move *m)
 	m->end_us = us;
 }
 
+static void
+get_links(const json_t *j, struct move *m)
+{
+	for (size_t i = 0; i < LOSS_LINKS; i++) {
+		json_t *link = json_array_get(json_object_get(j, "links"), i);
+		const char *history, *parent;
+		json_int_t offset;
+
+		if (link != NULL &&
+		    json_unpack(link, "[s, s, I]", &history, &parent, &offset) == 0 && offset >= 0)
+			(void)loss_links_add(
+			    &m->links, &(struct loss_link){ strtoull(history, NULL, 16),
+			                   { strtoull(parent, NULL, 16), (uint64_t)offset } });
+	}
+}
+
+static void
+get_restart(json_t *j, struct move *m)
+{
+	json_int_t left, before;
+
+	if (json_unpack(j, "{s:[I, I]}", "restart", &left, &before) == 0 && left >= 0 &&
+	    before >= 0)
+		m->restart = (struct loss_restart){ true, (uint64_t)left, (uint64_t)before };
+}
+
 static bool
 get_record(json_t *j, struct move *m)
 {
@@ -219,6 +268,8 @@ get_record(json_t *j, struct move *m)
 		m->process = strtoull(process, NULL, 16);
 		m->stamp_ms = stamp;
 		get_positions(j, m);
+		get_links(j, m);
+		get_restart(j, m);
 	}
 	return get_address(j, "to", &m->to);
 }

@@ -148,6 +148,12 @@ merge_positions(struct move *into, const struct move *m)
 		into->end_us = m->end_us;
 		news = true;
 	}
+	for (int i = 0; i < LOSS_LINKS; i++)
+		news |= loss_links_add(&into->links, &m->links.link[i]);
+	if (m->restart.happened && !into->restart.happened) {
+		into->restart = m->restart;
+		news = true;
+	}
 	return news;
 }
 
@@ -220,9 +226,9 @@ move_list_add(struct move_list *l, const struct move *m)
 /* The record of the master that this one's replaced; NULL: there is none. A clock that is off, or a
  * late sighting, may have put it behind. */
 static const struct move *
-predecessor(const struct move_list *l, int at)
+predecessor(const struct move_list *l, const struct move *m)
 {
-	const struct move *m = &l->entry[at].move, *found = NULL;
+	const struct move *found = NULL;
 
 	for (int i = 0; i < l->n && l->entry[i].move.wall_us < m->wall_us + SKEW_US; i++) {
 		const struct move *e = &l->entry[i].move;
@@ -238,12 +244,28 @@ predecessor(const struct move_list *l, int at)
 	return found;
 }
 
+/* Judges the change from the old master to m's. A master that was replaced before it was sampled or
+ * held the VIP is skipped, and the one before it is compared instead. */
+static struct loss
+judge(const struct move_list *l, const struct move *old, const struct move *m)
+{
+	const struct move *before =
+	    old->end.history == 0 && !old->held ? predecessor(l, old) : NULL;
+	struct loss_end end;
+
+	if (before == NULL)
+		return loss_judge(&old->end, &old->links, &m->fork);
+	end = before->end;
+	end.final = false; /* clients that ask Sentinel may have written to the skipped one */
+	return loss_judge(&end, &before->links, &m->fork);
+}
+
 static void
 review(struct move_list *l, int at, svip_ms now)
 {
 	struct move_entry *e = &l->entry[at];
 	const struct move *m = &e->move, *line = NULL;
-	const struct move *old = m->legacy || m->resumed ? NULL : predecessor(l, at);
+	const struct move *old = m->legacy || m->resumed ? NULL : predecessor(l, m);
 	struct loss loss = { .ms = -1 };
 	bool again = false; /* an earlier record has the beginning of this epoch */
 
@@ -260,8 +282,11 @@ review(struct move_list *l, int at, svip_ms now)
 	e->from = m->legacy || m->gap_ms >= 0 || line == NULL ? m->from : line->to;
 	e->replaces = old != NULL && !svip_addr_same(&old->to, &m->to) &&
 	              (!again || m->fork.history != 0 || m->gap_ms >= 0);
-	if (e->replaces)
-		loss = loss_judge(&old->end, &m->fork);
+	if (m->restart.happened)
+		loss = (struct loss){ .verdict = LOSS_RESTART, .ms = -1, .restart = m->restart };
+	else if (e->replaces)
+		loss = judge(l, old, m);
+	e->replaces |= m->restart.happened;
 	if (loss.verdict != e->loss.verdict || loss.bytes != e->loss.bytes ||
 	    loss.final != e->loss.final)
 		e->changed = now;

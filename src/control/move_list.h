@@ -15,7 +15,7 @@ struct move_entry {
 	/* Set by move_list_review(), as they depend on other records: */
 	bool shown;    /* it is a line of the history */
 	bool first;    /* no earlier line is about this instance */
-	bool replaces; /* the master has changed, so `loss` applies */
+	bool replaces; /* the master has changed, or lost data in a restart, so `loss` applies */
 	struct svip_addr from;
 	struct loss loss;
 	/* The owner's: */

@@ -73,9 +73,9 @@ tell(const struct move_entry *e)
 	struct ipc_request r = { .kind = REQUEST_LOSS, .epoch = e->move.epoch, .loss = *l };
 
 	log_fields(loss_alarming(l) ? SET_LOG_WARNING : SET_LOG_INFO, fields,
-	    sizeof(fields) / sizeof(fields[0]),
-	    "%s: the master moved to %s at epoch %" PRIu64 ": %s", e->move.name,
-	    text_addr(&e->move.to), e->move.epoch, loss_text(l));
+	    sizeof(fields) / sizeof(fields[0]), "%s: the master %s %s at epoch %" PRIu64 ": %s",
+	    e->move.name, l->verdict == LOSS_RESTART ? "is on" : "moved to", text_addr(&e->move.to),
+	    e->move.epoch, loss_text(l));
 	if (!loss_alarming(l) || !svip_addr_same(&e->move.to, &set->node[set->self]))
 		return;
 	memcpy(r.name, e->move.name, sizeof(r.name));

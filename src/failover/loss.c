@@ -92,24 +92,74 @@ loss_track_add(
 	return true;
 }
 
+/* ---- related histories ---- */
+
+bool
+loss_links_add(struct loss_links *all, const struct loss_link *link)
+{
+	if (link->history == 0 || link->parent.history == 0)
+		return false;
+	for (int i = 0; i < LOSS_LINKS; i++) {
+		if (all->link[i].history == link->history)
+			return false;
+	}
+	for (int i = 0; i < LOSS_LINKS; i++) {
+		struct loss_link *at = &all->link[i];
+
+		if (at->history == 0 || link->parent.offset > at->parent.offset ||
+		    (link->parent.offset == at->parent.offset && link->history > at->history)) {
+			memmove(at + 1, at, (size_t)(LOSS_LINKS - 1 - i) * sizeof(*at));
+			*at = *link;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Finds how much of a history a Redis has that is at this position. used: the links that have been
+ * followed, one bit each. Returns false if no chain of links connects the two histories. */
+static bool
+share_of(const struct loss_links *all, unsigned used, struct position at, uint64_t history,
+    uint64_t *offset)
+{
+	if (at.history == history) {
+		*offset = at.offset;
+		return true;
+	}
+	for (int i = 0; i < LOSS_LINKS; i++) {
+		const struct loss_link *l = &all->link[i];
+		struct position next = l->parent;
+
+		if (at.history == l->parent.history)
+			next.history = l->history;
+		else if (at.history != l->history)
+			continue;
+		next.offset = at.offset < next.offset ? at.offset : next.offset;
+		if ((used >> i & 1) == 0 && share_of(all, used | 1u << i, next, history, offset))
+			return true;
+	}
+	return false;
+}
+
 /* ---- the verdict ---- */
 
 struct loss
-loss_judge(const struct loss_end *end, const struct position *fork)
+loss_judge(const struct loss_end *end, const struct loss_links *links, const struct position *fork)
 {
 	struct loss l = { .verdict = LOSS_UNKNOWN, .ms = -1 };
+	uint64_t kept;
 
 	if (end->history == 0 || fork->history == 0)
 		return l;
-	if (end->history != fork->history) {
+	if (!share_of(links, 0, *fork, end->history, &kept)) {
 		l.verdict = LOSS_UNRELATED;
-	} else if (end->most <= fork->offset || end->most - fork->offset == PING_BYTES) {
+	} else if (end->most <= kept || end->most - kept == PING_BYTES) {
 		l.verdict = end->final ? LOSS_NONE : LOSS_NONE_KNOWN;
-	} else if (end->least <= fork->offset) {
+	} else if (end->least <= kept) {
 		l.verdict = LOSS_NONE_KNOWN;
 	} else {
 		l.verdict = LOSS_CERTAIN;
-		l.bytes = end->most - fork->offset;
+		l.bytes = end->most - kept;
 		l.final = end->final;
 		if (end->rate != 0 && l.bytes < INT64_MAX / 1000)
 			l.ms = (svip_ms)(l.bytes * 1000 / end->rate);
@@ -124,7 +174,8 @@ loss_word(enum loss_verdict verdict)
 		[LOSS_NONE] = "none",
 		[LOSS_NONE_KNOWN] = "none-known",
 		[LOSS_CERTAIN] = "lost",
-		[LOSS_UNRELATED] = "unrelated" };
+		[LOSS_UNRELATED] = "unrelated",
+		[LOSS_RESTART] = "restart" };
 
 	return words[verdict];
 }
@@ -141,6 +192,10 @@ loss_text(const struct loss *l)
 		return "no loss is known, but the old master's last moments cannot be seen";
 	case LOSS_UNRELATED:
 		return "any data may be lost: the new master was not replicating the old one";
+	case LOSS_RESTART:
+		return text_of("data was lost in a restart: the master came back with %" PRIu64
+		               " keys and older data than a replica, which had %" PRIu64,
+		    l->restart.keys_left, l->restart.keys_before);
 	case LOSS_CERTAIN:
 		break;
 	}

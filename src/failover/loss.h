@@ -38,29 +38,56 @@ struct loss_track {
 bool loss_track_add(
     struct loss_track *, const struct replication_info *, int n_sentinels, svip_ms at);
 
+/* A history that continues another one: both are the same up to the parent's offset. That happens
+ * at a promotion, and when a master restarts from a snapshot. */
+struct loss_link {
+	uint64_t history; /* 0: none */
+	struct position parent;
+};
+
+/* The links that one Redis has reported, the latest first. */
+enum { LOSS_LINKS = 4 };
+struct loss_links {
+	struct loss_link link[LOSS_LINKS];
+};
+
+/* Adds a link, and drops the earliest if there is no room. Returns false if nothing has changed. */
+bool loss_links_add(struct loss_links *, const struct loss_link *);
+
+/* A master has restarted with less data than a replica, and was not replaced. */
+struct loss_restart {
+	bool happened;
+	uint64_t keys_left, keys_before; /* the master's, and that replica's */
+};
+
 enum loss_verdict {
 	LOSS_UNKNOWN,    /* one of the two positions is missing */
 	LOSS_NONE,       /* the new master has every write */
 	LOSS_NONE_KNOWN, /* the old master's last moments were not seen */
 	LOSS_CERTAIN,
 	LOSS_UNRELATED, /* the new master did not replicate the old one, so it may lack anything */
+	LOSS_RESTART,   /* see struct loss_restart */
 };
 
 struct loss {
 	enum loss_verdict verdict;
 	/* With LOSS_CERTAIN: */
-	uint64_t bytes; /* of the replication stream, at least */
-	svip_ms ms;     /* in which they were written, roughly; -1: unknown */
-	bool final;     /* it will not turn out to be more */
+	uint64_t bytes;              /* of the replication stream, at least */
+	svip_ms ms;                  /* in which they were written, roughly; -1: unknown */
+	bool final;                  /* it will not turn out to be more */
+	struct loss_restart restart; /* with LOSS_RESTART */
 };
 
-/* fork: where the new master was promoted. */
-struct loss loss_judge(const struct loss_end *, const struct position *fork);
+/* Compares the end of the old master's writes with `fork`, where the new master was promoted. The
+ * links are needed if the two are in different histories. */
+struct loss loss_judge(
+    const struct loss_end *, const struct loss_links *, const struct position *fork);
 
 static inline bool
 loss_alarming(const struct loss *l)
 {
-	return l->verdict == LOSS_CERTAIN || l->verdict == LOSS_UNRELATED;
+	return l->verdict == LOSS_CERTAIN || l->verdict == LOSS_UNRELATED ||
+	       l->verdict == LOSS_RESTART;
 }
 
 const char *loss_word(enum loss_verdict);   /* stable: "none", "lost", … */

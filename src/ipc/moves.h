@@ -47,9 +47,11 @@ struct move {
 	uint64_t process;
 	svip_ms stamp_ms;
 
-	struct position fork; /* where the new master was promoted */
-	struct loss_end end;  /* of its own writes, for the verdict on the next move */
-	int64_t end_us;       /* when that was noted */
+	struct position fork;        /* where the new master was promoted */
+	struct loss_end end;         /* of its own writes, for the verdict on the next move */
+	int64_t end_us;              /* when that was noted */
+	struct loss_links links;     /* of its Redis, for the same verdict */
+	struct loss_restart restart; /* just before this hold */
 };
 
 struct moves {

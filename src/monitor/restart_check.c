@@ -13,6 +13,7 @@
 #include "node/context.h"
 #include "node/events.h"
 #include "node/max_loss_watch.h"
+#include "node/move_log.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
@@ -37,8 +38,9 @@ static struct check {
 	char run_id[REPLICATION_ID_MAX],
 	    checked_id[REPLICATION_ID_MAX]; /* trusted; being checked */
 	svip_ms lost;                       /* when the connection to the trusted process ended */
-	svip_ms since;   /* it first said on this connection that it is a master */
-	svip_ms hopeful; /* STALE: a failover last seemed possible */
+	svip_ms since;         /* it first said on this connection that it is a master */
+	svip_ms hopeful;       /* STALE: a failover last seemed possible */
+	uint64_t replica_keys; /* STALE: of the replica that has more data */
 } check[SVIP_INSTANCES_MAX];
 
 static ev_timer tick;
@@ -76,6 +78,7 @@ distrust(int s, const struct survey_answer *replica)
 	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
 	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
 	check[s].hopeful = clock_ms();
+	check[s].replica_keys = replica->data.keys;
 	enter(s, STALE);
 	(void)redis_server_drop_replicas(context_get()->redis, s);
 	events_post(.kind = EV_GONE, .instance = s);
@@ -155,10 +158,13 @@ tend_stale(int s, svip_ms now)
 			(void)redis_server_drop_replicas(d->redis, s);
 		return;
 	}
-	if (t->node == d->core.conf.self)
+	if (t->node == d->core.conf.self) {
 		log_error(
 		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
 		    d->slot[s].name);
+		move_log_restart_lost(
+		    s, auto_failover_of(s)->restart.now.keys, check[s].replica_keys);
+	}
 	trust(s);
 }
 

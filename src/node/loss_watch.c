@@ -15,6 +15,7 @@
 enum {
 	POLL_MS = 700,    /* unless auto-failover's samples come sooner */
 	REPEAT_MS = 5000, /* an unchanged record */
+	ACCEPT_MS = 1000, /* a Sentinel has read a request by then */
 };
 
 static struct watch {
@@ -24,6 +25,8 @@ static struct watch {
 	struct move master;  /* its record; `to` may be unknown */
 	bool promoted;       /* this process has seen it replace another; its fork is unread */
 	int64_t previous_us; /* of the record before */
+	/* The time of auto-failover's last request, and until when a new master is its result. */
+	svip_ms request_at, request_until;
 
 	/* The local Redis, since it was last that master. */
 	bool tracking;
@@ -81,16 +84,21 @@ send_end(int s, struct watch *w)
 }
 
 static void
-read_fork(int s, struct watch *w, const struct replication_info *info)
+read_fork(int s, struct watch *w, const struct dataset *data)
 {
-	struct dataset data;
-
-	dataset_read(&data, info);
-	if (!w->promoted || !data.master)
+	if (!w->promoted || !data->master || data->loading)
 		return;
 	w->promoted = false;
-	w->master.fork = data.fork;
+	/* Without a fork it has never been a replica, and has only its own history. */
+	w->master.fork = data->fork.history != 0 ? data->fork : data->at;
 	move_log_put(s, &w->master);
+}
+
+static void
+read_link(int s, struct watch *w, const struct dataset *data)
+{
+	if (loss_links_add(&w->own.links, &(struct loss_link){ data->at.history, data->fork }))
+		move_log_put(s, &w->own);
 }
 
 void
@@ -98,11 +106,14 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 {
 	const struct context *d = context_get();
 	struct watch *w = watch_of(s);
+	struct dataset data;
 
 	if (!d->core.inst[s].used || !w->tracking)
 		return;
 	w->polled = max_ms(w->polled, asked);
-	read_fork(s, w, info);
+	dataset_read(&data, info);
+	read_fork(s, w, &data);
+	read_link(s, w, &data);
 	if (!loss_track_add(&w->track, info, d->set->n_sentinels, asked)) {
 		w->tracking = w->me;
 		w->track = (struct loss_track){ 0 };
@@ -194,6 +205,48 @@ next_master(int s, struct watch *w, const struct tally *named)
 	poll_redis(s, w);
 }
 
+/* A requested failover may complete minutes late, or be cancelled. So the request explains a new
+ * master while a Sentinel is failing over, and no longer once all have said that they are not. */
+static void
+follow_request(int s, struct watch *w, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	const struct trigger_request *r = &d->slot[s].auto_failover.trigger.last;
+	bool running = false, over = true;
+
+	if (r->kind == TRIGGER_NONE || r->epoch != w->master.epoch)
+		return;
+	if (r->at != w->request_at) {
+		w->request_at = r->at;
+		w->request_until = r->at + TRIGGER_OVERDUE_MS;
+	}
+	if (now >= w->request_until)
+		return;
+	for (int k = 0; k < d->core.conf.n_sentinels; k++) {
+		const struct view *v = &in->view[k];
+
+		running |= core_fresh(&d->core, in, v, now) && (v->failing || v->epoch > r->epoch);
+		over &= v->valid && !v->failing && v->asked > r->at + ACCEPT_MS;
+	}
+	if (running)
+		w->request_until = now + TRIGGER_OVERDUE_MS;
+	else if (over)
+		w->request_until = now;
+}
+
+bool
+loss_watch_requested(int s)
+{
+	const struct slot *slot = &context_get()->slot[s];
+	const struct trigger_request *r = &slot->auto_failover.trigger.last;
+	const struct watch *w = watch_of(s);
+
+	if (r->kind == TRIGGER_NONE || r->at != w->request_at) /* it was heard after the change */
+		return slot_epochs_requested(&slot->epochs, r);
+	return r->epoch == slot->epochs.previous && slot->epochs.since < w->request_until;
+}
+
 void
 loss_watch_look(int s)
 {
@@ -202,6 +255,7 @@ loss_watch_look(int s)
 	svip_ms now = clock_ms();
 	struct tally named;
 
+	follow_request(s, w, now);
 	tally_most(&d->core, s, now, &named);
 	if (named.count < core_majority(&d->core))
 		return;

@@ -11,6 +11,9 @@
 void loss_watch_look(int instance); /* which master a majority names may have changed */
 void loss_watch_tick(int instance); /* with each heartbeat */
 
+/* Returns true if the present master is the result of auto-failover's last request. */
+bool loss_watch_requested(int instance);
+
 /* The local Redis has paused writes, or has become a replica: now its offset is that of its last
  * write. A full resynchronisation will overwrite it. */
 void loss_watch_poll(int instance);

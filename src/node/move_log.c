@@ -25,7 +25,8 @@ static struct watch {
 	svip_ms since;           /* when it was first seen to hold */
 	svip_ms until;           /* when it was last known to hold */
 	enum move_why why;
-	bool pending; /* `move` is unpublished */
+	struct loss_restart restart; /* of the local Redis, since that hold */
+	bool pending;                /* `move` is unpublished */
 	struct move move;
 } watches[SVIP_INSTANCES_MAX];
 
@@ -115,8 +116,8 @@ publish(const struct context *d, int i)
 
 	m->resumed = m->resumed && m->epoch == w->epoch;
 	m->epoch = w->epoch;
-	if (!m->resumed && m->epoch == epochs->current && slot_epochs_requested(epochs, r) &&
-	    r->node >= 0 && r->node < d->set->n_nodes) {
+	if (!m->resumed && m->epoch == epochs->current && loss_watch_requested(i) && r->node >= 0 &&
+	    r->node < d->set->n_nodes) {
 		m->trigger = r->kind;
 		m->requested_by = d->set->node[r->node];
 	}
@@ -143,6 +144,8 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 		.gap_ms = -1,
 		.held = true,
 		.resumed = holder == last };
+	if (self)
+		m->restart = w->restart;
 	if (last == -1) {
 		if (self && d->core.inst[i].take_reason != WHY_TAKEN_OVER) {
 			m->why = MOVE_STARTED;
@@ -201,6 +204,13 @@ move_log_look(int i)
 	w->epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
 	if (w->pending && d->slot[i].epochs.known && w->epoch == d->slot[i].epochs.current)
 		publish(d, i);
+}
+
+void
+move_log_restart_lost(int i, uint64_t keys_left, uint64_t keys_before)
+{
+	move_log_look(i);
+	watches[i].restart = (struct loss_restart){ true, keys_left, keys_before };
 }
 
 void

@@ -11,6 +11,10 @@ void move_log_look(int instance);                        /* this node's state ha
 void move_log_heard(int node, const struct heartbeat *); /* one that the core has accepted */
 void move_log_tick(void);                                /* with each heartbeat */
 
+/* Notes that the local master keeps its role although it has lost data in a restart. The loss is
+ * recorded with the next hold, if that is this node's. */
+void move_log_restart_lost(int instance, uint64_t keys_left, uint64_t keys_before);
+
 /* Passes an observation to the control process, with the instance's name. */
 void move_log_put(int instance, const struct move *);
 

@@ -91,6 +91,18 @@ size_text(json_int_t bytes)
 	                        : text_of("%lld MB", bytes / 1000000);
 }
 
+/* The numbers of keys give only an estimate: keys may also have been changed or deleted. */
+static const char *
+restart_text(const json_t *move)
+{
+	json_int_t left = field_int(move, "keys_left", 0),
+	           before = field_int(move, "keys_before", 0);
+
+	if (left >= before)
+		return "recent writes";
+	return left == 0 ? "all keys" : text_of("~%lld of %lld keys", before - left, before);
+}
+
 static const char *
 lost_text(const json_t *move)
 {
@@ -102,6 +114,8 @@ lost_text(const json_t *move)
 		return "none known";
 	if (field_is(move, "loss", "unrelated"))
 		return "maybe all";
+	if (field_is(move, "loss", "restart"))
+		return restart_text(move);
 	if (!field_is(move, "loss", "lost"))
 		return field_text(move, "loss", "-");
 	return text_of("%s%s%s", field_true(move, "loss_final") ? "" : ">= ",
@@ -208,7 +222,8 @@ show_moves_loss(const json_t *status)
 	}
 	if (latest == NULL)
 		return NULL;
-	return text_of("%s failed over %s ago, and %s%s", field_text(latest, "name", "?"),
+	return text_of("%s %s %s ago, and %s%s", field_text(latest, "name", "?"),
+	    field_is(latest, "loss", "restart") ? "resumed" : "failed over",
 	    field_age(latest, "age_ms"), field_text(latest, "loss_text", "?"),
 	    n > 1 ? text_of(" (%zu more in svipctl history)", n - 1) : "");
 }

@@ -12,6 +12,7 @@
 
 static struct loss_track track;
 static struct replication_info info;
+static struct loss_links links;
 static svip_ms now;
 
 /* Half a second passes, in which the stream grows by so much. */
@@ -28,6 +29,7 @@ static int
 setup(void **state)
 {
 	track = (struct loss_track){ 0 };
+	links = (struct loss_links){ 0 };
 	info = (struct replication_info){
 		.master = true, .id = "aa", .run_id = "1", .offset = 1000, .saves = 7
 	};
@@ -37,7 +39,7 @@ setup(void **state)
 static struct loss
 promoted_at(uint64_t offset)
 {
-	return loss_judge(&track.end, &(struct position){ track.end.history, offset });
+	return loss_judge(&track.end, &links, &(struct position){ track.end.history, offset });
 }
 
 static void
@@ -131,10 +133,57 @@ static void
 offsets_of_different_histories_are_not_compared(void **state)
 {
 	assert_int_equal(
-	    loss_judge(&track.end, &(struct position){ 3, 9000 }).verdict, LOSS_UNRELATED);
-	assert_int_equal(loss_judge(&track.end, &(struct position){ 0 }).verdict, LOSS_UNKNOWN);
+	    loss_judge(&track.end, &links, &(struct position){ 3, 9000 }).verdict, LOSS_UNRELATED);
 	assert_int_equal(
-	    loss_judge(&(struct loss_end){ 0 }, &(struct position){ 3, 0 }).verdict, LOSS_UNKNOWN);
+	    loss_judge(&track.end, &links, &(struct position){ 0 }).verdict, LOSS_UNKNOWN);
+	assert_int_equal(
+	    loss_judge(&(struct loss_end){ 0 }, &links, &(struct position){ 3, 0 }).verdict,
+	    LOSS_UNKNOWN);
+}
+
+static void
+link_to(uint64_t history, uint64_t parent, uint64_t offset)
+{
+	assert_true(loss_links_add(&links, &(struct loss_link){ history, { parent, offset } }));
+}
+
+/* As after FAILOVER TO: another Redis is the master in between. */
+static void
+a_later_history_has_the_writes_of_those_that_it_continues(void **state)
+{
+	sample(5000, 100);
+	demote();
+	link_to(3, track.end.history, 6000);
+	link_to(5, 3, 7000);
+	assert_int_equal(
+	    loss_judge(&track.end, &links, &(struct position){ 3, 6500 }).verdict, LOSS_NONE);
+	assert_int_equal(
+	    loss_judge(&track.end, &links, &(struct position){ 5, 9000 }).verdict, LOSS_NONE);
+	assert_int_equal(
+	    loss_judge(&track.end, &links, &(struct position){ 7, 9000 }).verdict, LOSS_UNRELATED);
+}
+
+static void
+a_replica_from_before_a_restart_lacks_the_writes_since(void **state)
+{
+	const struct position fork = { 3, 50000 };
+
+	link_to(track.end.history, 3, 1000);
+	assert_int_equal(loss_judge(&track.end, &links, &fork).verdict, LOSS_NONE_KNOWN);
+	sample(5000, 100);
+	assert_int_equal(loss_judge(&track.end, &links, &fork).bytes, 5000);
+}
+
+static void
+the_latest_links_are_kept_in_any_order(void **state)
+{
+	for (uint64_t i = 1; i <= LOSS_LINKS + 1; i++)
+		link_to(i, 99, i == 2 ? 1 : 100 * i);
+	assert_false(loss_links_add(&links, &(struct loss_link){ 2, { 99, 1 } }));
+	assert_false(loss_links_add(&links, &(struct loss_link){ 3, { 99, 300 } }));
+	assert_false(loss_links_add(&links, &(struct loss_link){ 9, { 0, 900 } }));
+	assert_int_equal(links.link[0].history, LOSS_LINKS + 1);
+	assert_int_equal(links.link[LOSS_LINKS - 1].history, 1);
 }
 
 int
@@ -150,6 +199,11 @@ main(void)
 		cmocka_unit_test_setup(a_partial_resynchronisation_shows_the_end, setup),
 		cmocka_unit_test_setup(a_restart_or_a_full_resynchronisation_shows_nothing, setup),
 		cmocka_unit_test_setup(offsets_of_different_histories_are_not_compared, setup),
+		cmocka_unit_test_setup(
+		    a_later_history_has_the_writes_of_those_that_it_continues, setup),
+		cmocka_unit_test_setup(
+		    a_replica_from_before_a_restart_lacks_the_writes_since, setup),
+		cmocka_unit_test_setup(the_latest_links_are_kept_in_any_order, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -245,6 +245,47 @@ malformed_records_are_skipped(void **state)
 	assert_string_equal(story(&list), ">1 unknown -1 -; ");
 }
 
+static void
+links_from_the_old_masters_node_relate_the_two_histories(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 1), witnessed(200, 1, 1, 3, MOVE_SWITCHOVER, 1),
+		sighting(100, 0, 1) };
+
+	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000, .final = true };
+	m[0].end_us = 200 * S;
+	m[1].fork = (struct position){ 7, 1200 };
+	m[2].links.link[0] = (struct loss_link){ 7, { 5, 1000 } };
+	tells(m, 2, ">1 svipd-started -1 -; 1>3 switchover 1 unrelated; ");
+	tells(m, 3, ">1 svipd-started -1 -; 1>3 switchover 1 none; ");
+}
+
+static void
+a_master_that_never_served_does_not_hide_a_loss(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 1), sighting(150, 1, 2),
+		witnessed(200, 2, 1, 3, MOVE_REDIS_DOWN, 60000) };
+
+	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[1].held = false;
+	m[2].fork = (struct position){ 5, 300 };
+	tells(m, 3, ">1 svipd-started -1 -; 1>3 redis-down 60000 lost; ");
+}
+
+static void
+a_loss_in_a_restart_is_shown_although_the_master_stays(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 1), witnessed(200, 0, 1, 1, MOVE_REDIS_DOWN, 3000),
+		witnessed(200, 0, 1, 1, MOVE_REDIS_DOWN, 3000) };
+	json_t *line;
+
+	m[2].restart = (struct loss_restart){ true, 0, 1000 };
+	tells(m, 3, ">1 svipd-started -1 -; 1>1 redis-down 3000 restart; ");
+	line = move_json_line(&other.entry[1]);
+	assert_int_equal(json_integer_value(json_object_get(line, "keys_before")), 1000);
+	assert_true(json_is_null(json_object_get(line, "lost_bytes")));
+	json_decref(line);
+}
+
 int
 main(void)
 {
@@ -258,6 +299,9 @@ main(void)
 		cmocka_unit_test(a_full_list_refuses_what_it_has_dropped),
 		cmocka_unit_test(the_file_of_0_3_0_opens_whole),
 		cmocka_unit_test(malformed_records_are_skipped),
+		cmocka_unit_test(links_from_the_old_masters_node_relate_the_two_histories),
+		cmocka_unit_test(a_master_that_never_served_does_not_hide_a_loss),
+		cmocka_unit_test(a_loss_in_a_restart_is_shown_although_the_master_stays),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What the history says about the cause of a move, and about lost data. */
+#include "scenario.h"
+
+/* Lets A's Redis crash, and stops the replicas just before Sentinel promotes one. svipd is not
+ * allowed to cancel that failover. */
+static void
+begin_a_failover_that_hangs(void)
+{
+	start();
+	for (int h = A; h <= C; h++) {
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL SET", NOPERM);
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL RESET", NOPERM);
+	}
+	crash_redis(A);
+	expect(1000, FAILOVER);
+	expect(1000, "+selected-slave");
+	freeze_redis(B, true);
+	freeze_redis(C, true);
+}
+
+STORY(a_failover_that_completes_late_names_its_requester)
+{
+	begin_a_failover_that_hangs();
+	run(20000);
+	freeze_redis(B, false);
+	freeze_redis(C, false);
+	expect(5000, "host.[BC] takes the VIP");
+	run(2000);
+	CHECK(count(FAILOVER) == 1);
+	SAYS(svipctl(B, "history"), "\"gap_ms\":?????,\"requested_by\":\"10.0.0.11\"");
+}
+
+STORY(a_switchover_after_an_aborted_failover_names_no_requester)
+{
+	begin_a_failover_that_hangs();
+	crash_redis(B);
+	crash_redis(C);
+	for (int h = A; h <= C; h++)
+		tell_sentinel(h, "SENTINEL SET mymaster failover-timeout 1");
+	expect(1000, "failover-abort");
+	for (int h = A; h <= C; h++) {
+		tell_sentinel(h, "SENTINEL SET mymaster failover-timeout 180000");
+		start_redis(h, SNAPSHOT, 0);
+	}
+	run(8000);
+	CHECK(holder() == A && count(FAILOVER) == 1);
+	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	expect(3000, "host.[BC] takes the VIP");
+	run(2000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl(h, "history"), "\"why\":\"switchover\"");
+}
+
+STORY(a_master_that_restarts_empty_and_stays_has_lost_its_keys)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL FAILOVER", NOPERM);
+	crash_redis(A);
+	run(100);
+	start_redis(A, EMPTY, 0);
+	expect(31000, "no failover has replaced the restarted Redis");
+	expect(3000, "host.A takes the VIP");
+	expect(10000, "svipd.A notifies LOSS");
+	SAYS(svipctl_status(A),
+	    "mymaster resumed * ago, and data was lost in a restart: the master came back with 0 keys");
+}
