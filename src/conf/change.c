@@ -81,6 +81,17 @@ take_lists(struct settings *to, const struct settings *from)
 	to->self = from->self;
 }
 
+/* Instances that were copied from other settings must not use their certificates, which are freed
+ * with them. */
+static void
+adopt_logins(struct settings *set)
+{
+	for (int i = 0; i < set->n_instances; i++) {
+		if (set->instance[i].redis_auth.file[0] != '\0')
+			set->instance[i].redis_auth.tls = set->redis_auth.tls;
+	}
+}
+
 struct settings *
 change_both(const struct settings *now, const struct settings *next, const char **why)
 {
@@ -102,6 +113,7 @@ change_both(const struct settings *now, const struct settings *next, const char 
 		return NULL;
 	}
 	settings_instances(b->instance, b->address, of->instance, of->n_instances);
+	adopt_logins(b);
 	take_lists(b, now);
 	for (int i = 0; i < next->n_sentinels; i++) {
 		if (svip_host_find(&next->sentinel[i], now->sentinel, now->n_sentinels) != -1)
@@ -189,6 +201,7 @@ change_text(const struct settings *set, const char *remarks)
 		for (int i = 0; i < set->n_instances; i++) {
 			instances[i] = set->instance[i];
 			instances[i].max_loss_ms = 0;
+			explicit_bzero(instances[i].redis_auth.password, SET_SECRET_MAX);
 		}
 		fputs(remarks, to);
 		conf_write(&stored, CONF_OWN, to);
@@ -246,11 +259,11 @@ take_addresses(struct settings *set, const struct settings *kept)
 		instance[i] = in != NULL && change_same_addresses(in, was) ? *in : *was;
 	}
 	settings_instances(instance, address, instance, kept->n_instances);
-	free(set->instance);
-	free(set->address);
+	conf_instances_free(set);
 	set->instance = instance;
 	set->address = address;
 	set->n_instances = kept->n_instances;
+	adopt_logins(set);
 	return true;
 }
 
@@ -262,7 +275,7 @@ change_keep(const struct settings *file, const struct settings *kept, bool addre
 
 	/* Settings without this node can't say which Redis is this node's. */
 	if (set != NULL && file->self == -1)
-		set->n_instances = 0;
+		conf_instances_free(set);
 	if (set != NULL && (!(other || file->self == -1) || take_addresses(set, kept)) &&
 	    change_take_safety(set, kept))
 		return set;

@@ -114,6 +114,7 @@ read_vips(struct conf_loader *l)
 		snprintf(in->name, sizeof(in->name), "%s", b->title);
 		in->id = crypto_id64(in->name);
 		take(l, b, in);
+		conf_secrets_read_vip(l, b, in);
 		n_addresses += in->n_addresses;
 		/* Redis must listen anyway at the address at which other nodes reach this one. */
 		if (in->redis.name[0] == '\0' && s->self >= 0)
@@ -207,12 +208,23 @@ conf_load(const char *file, const struct conf_host *host, struct conf_report *re
 }
 
 void
+conf_instances_free(struct settings *s)
+{
+	for (int i = 0; s->instance != NULL && i < s->n_instances; i++)
+		sodium_memzero(&s->instance[i].redis_auth, sizeof(s->instance[i].redis_auth));
+	free(s->instance);
+	free(s->address);
+	s->instance = NULL;
+	s->address = NULL;
+	s->n_instances = 0;
+}
+
+void
 settings_free(struct settings *s)
 {
 	if (s == NULL)
 		return;
-	free(s->instance);
-	free(s->address);
+	conf_instances_free(s);
 	tls_free(s->tls.files);
 	sodium_memzero(s, sizeof(*s));
 	free(s);
@@ -228,6 +240,7 @@ settings_instances(
 		in.address = memcpy(address, in.address, (size_t)in.n_addresses * sizeof(*address));
 		address += in.n_addresses;
 		to[i] = in;
+		sodium_memzero(&in.redis_auth, sizeof(in.redis_auth));
 	}
 }
 

@@ -103,6 +103,9 @@ enum conf_part {
  */
 void conf_write(const struct settings *, enum conf_part, FILE *);
 
+/* Wipes the passwords of the instances and frees them. The settings then have none. */
+void conf_instances_free(struct settings *);
+
 /* Puts the lists into the canonical order. */
 void conf_settings_sort(struct settings *);
 

@@ -222,6 +222,8 @@ conf_judge conf_redis, conf_address, conf_route;   /* struct set_instance */
 
 void conf_users_read(struct conf_loader *);   /* conf_secret.c: user, group, script-user */
 void conf_secrets_read(struct conf_loader *); /* conf_secret.c: keys, passwords, certificates */
+/* conf_secret.c: completes the login of a vip block with the file's, and reads its password */
+void conf_secrets_read_vip(struct conf_loader *, const struct conf_block *, struct set_instance *);
 /* conf_iface.c: interfaces and addresses as they are on this host */
 void conf_iface_check(struct conf_loader *);
 /* conf_hosts.c: nodes, Sentinels, which of them this host is */

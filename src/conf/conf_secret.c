@@ -191,20 +191,58 @@ read_keys(struct conf_loader *l, const struct conf_value *v, char *text)
 }
 
 static void
-read_password(
-    struct conf_loader *l, const char *user_key, const char *file_key, struct set_auth *auth)
+read_password(struct conf_loader *l, const struct conf_value *v, struct set_auth *auth)
 {
-	const struct conf_entry *user = conf_get(&l->global, user_key);
-	const struct conf_value *v = conf_one(&l->global, file_key);
-
-	if (user != NULL && conf_missing(&l->global, file_key))
-		conf_fault(l, user->at, "needs %s, too", file_key);
-	if (v == NULL || l->host == NULL ||
-	    read_secret(l, v, auth->password, sizeof(auth->password) - 1) < 0)
+	if (v == NULL || l->host == NULL)
 		return;
+	if (read_secret(l, v, auth->password, sizeof(auth->password) - 1) < 0) {
+		sodium_memzero(auth->password, sizeof(auth->password)); /* it may have no NUL */
+		return;
+	}
 	auth->password[strcspn(auth->password, "\r\n")] = '\0';
 	if (auth->password[0] == '\0')
 		conf_wrong(l, v, "has an empty first line: the password must be on the first line");
+}
+
+static void
+need_password(
+    struct conf_loader *l, const struct conf_block *b, const char *user_key, const char *file_key)
+{
+	const struct conf_entry *user = conf_get(b, user_key);
+
+	if (user != NULL && conf_missing(b, file_key))
+		conf_fault(l, user->at, "needs %s, too", file_key);
+}
+
+static bool
+all_vips_have_passwords(const struct conf_loader *l)
+{
+	for (const struct conf_block *b = l->vip; b != NULL; b = b->next) {
+		if (conf_missing(b, "redis-password-file"))
+			return false;
+	}
+	return true;
+}
+
+void
+conf_secrets_read_vip(struct conf_loader *l, const struct conf_block *b, struct set_instance *in)
+{
+	const struct set_auth *common = &l->set->redis_auth;
+	struct set_auth *own = &in->redis_auth;
+
+	if (conf_missing(&l->global, "redis-password-file"))
+		need_password(l, b, "redis-user", "redis-password-file");
+	read_password(l, conf_one(b, "redis-password-file"), own);
+	if (own->user[0] == '\0')
+		strcpy(own->user, common->user);
+	if (own->file[0] == '\0') {
+		strcpy(own->file, common->file);
+		strcpy(own->password, common->password);
+	}
+	own->tls = common->tls;
+	/* A block that repeats the file's values has the same digest as one without them. */
+	if (strcmp(own->user, common->user) == 0 && strcmp(own->file, common->file) == 0)
+		sodium_memzero(own, sizeof(*own));
 }
 
 /* Refuses what OpenSSL would read for ever, such as a pipe, and a key that others may read. About a
@@ -282,7 +320,10 @@ conf_secrets_read(struct conf_loader *l)
 	if (v != NULL && l->host != NULL && read_secret(l, v, text, KEY_FILE_MAX) > 0)
 		read_keys(l, v, text);
 	sodium_memzero(text, sizeof(text));
-	read_password(l, "sentinel-user", "sentinel-password-file", &l->set->sentinel_auth);
-	read_password(l, "redis-user", "redis-password-file", &l->set->redis_auth);
+	need_password(l, &l->global, "sentinel-user", "sentinel-password-file");
+	read_password(l, conf_one(&l->global, "sentinel-password-file"), &l->set->sentinel_auth);
+	if (!all_vips_have_passwords(l))
+		need_password(l, &l->global, "redis-user", "redis-password-file");
+	read_password(l, conf_one(&l->global, "redis-password-file"), &l->set->redis_auth);
 	read_tls(l);
 }

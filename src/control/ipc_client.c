@@ -22,6 +22,7 @@ static int line = -1;
 static int control = -1; /* the control socket: comes with the first reply */
 /* next: only during the joint phase */
 static struct snapshot_settings active, next;
+static int n_active, n_next; /* their instances */
 static bool two;
 static unsigned made;
 static void (*meanwhile)(void);
@@ -169,10 +170,12 @@ ipc_client_report(const char *name)
 	if (!v.ok)
 		return NULL;
 	if (made != snapshot->made || active.set.n_nodes == 0) {
-		snapshot_settings(&active, &snapshot->active.set, snapshot->active.instance);
+		snapshot_settings(
+		    &active, &snapshot->active.set, snapshot->active.instance, &n_active);
 		two = snapshot->core.joint.on;
 		if (two)
-			snapshot_settings(&next, &snapshot->next.set, snapshot->next.instance);
+			snapshot_settings(
+			    &next, &snapshot->next.set, snapshot->next.instance, &n_next);
 		made = snapshot->made;
 		(void)crypto_init(&active.set);
 	}

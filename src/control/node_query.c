@@ -41,6 +41,12 @@ node_query_own_config(const struct settings *set, int key, size_t *len)
 	    strlen(set->sentinel_auth.password));
 	put_secret(
 	    to, "redis-password", key, set->redis_auth.password, strlen(set->redis_auth.password));
+	for (int i = 0; i < set->n_instances; i++) {
+		const struct set_instance *in = &set->instance[i];
+
+		put_secret(to, text_of("vip \"%s\": redis-password", in->name), key,
+		    in->redis_auth.password, strlen(in->redis_auth.password));
+	}
 	if (fclose(to) == 0)
 		return text;
 	free(text);

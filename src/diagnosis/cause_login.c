@@ -37,6 +37,72 @@ is_odd(const struct cause *c)
 	return good > n / 2;
 }
 
+/* The refused password file also applies to another instance, whose Redis has no complaint. */
+static bool
+serves_another(const struct cause *c)
+{
+	if (c->about == CAUSE_OF_SENTINEL)
+		return false;
+	CORE_EACH(i, c->core) {
+		const struct slot *other = &c->report->slot[i];
+
+		if (i != c->index && other->trouble->redis_error[0] == '\0' &&
+		    other->trouble->login[0] == '\0' &&
+		    strcmp(set_redis_auth(c->set, other->conf)->file,
+		        set_redis_auth(c->set, c->conf)->file) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The next step where masters have different passwords. */
+static void
+advise_own_password(struct cause *c)
+{
+	const char *file = text_of("/etc/svipd/redis-%s.password", c->conf->name);
+
+	cause_next(c,
+	    "its password differs from that of another master: on every node (umask 027; echo PASSWORD >%s; chgrp svipd %s); in svipd.conf, vip \"%s\": redis-password-file = \"%s\"; then: svipctl config apply %s",
+	    file, file, c->conf->name, file, text_shell(c->set->file));
+}
+
+static bool
+needless_password(struct cause *c, const struct server *s, const char *error)
+{
+	if (c->about != CAUSE_OF_SENTINEL && s->auth == &c->conf->redis_auth)
+		cause_next(c,
+		    "in svipd.conf, remove redis-user and redis-password-file from vip \"%s\", or set a password on the server (requirepass)",
+		    c->conf->name);
+	else if (serves_another(c))
+		cause_next(c,
+		    "in svipd.conf, move redis-password-file into the vip blocks of the masters that have a password, or set one on this server (requirepass)");
+	else
+		cause_next(c,
+		    "remove %s-password-file from svipd.conf, or set a password on the server (requirepass)",
+		    s->keys);
+	return cause_say(c, "%s %s has no password, but svipd.conf sets one for it: %s", s->who,
+	    s->address, error);
+}
+
+static bool
+wrong_password(struct cause *c, const struct server *s, const char *error)
+{
+	if (serves_another(c))
+		advise_own_password(c);
+	else if (is_odd(c))
+		cause_next(c,
+		    "svipd uses one password for all Sentinels: give this Sentinel the same one as the others, which is in %s",
+		    s->auth->file);
+	else
+		cause_next(c,
+		    "put its password into %s (svipd uses one for all %s), then: svipctl reload",
+		    s->auth->file,
+		    c->about == CAUSE_OF_SENTINEL ? "Sentinels"
+		                                  : text_of("servers of %s", c->conf->name));
+	return cause_say(
+	    c, "%s %s rejects the password in %s: %s", s->who, s->address, s->auth->file, error);
+}
+
 /* Connections older than the password go on, so all looks well until the next one: after a
  * failover, say. */
 bool
@@ -46,25 +112,16 @@ cause_password(struct cause *c)
 	const char *error = cause_said(c), *what = s.keys;
 
 	if (strstr(error, "without any password") != NULL ||
-	    strstr(error, "no password is set") != NULL) {
+	    strstr(error, "no password is set") != NULL)
+		return needless_password(c, &s, error);
+	if (s.auth->file[0] != '\0')
+		return wrong_password(c, &s, error);
+	if (serves_another(c))
+		advise_own_password(c);
+	else
 		cause_next(c,
-		    "remove %s-password-file from svipd.conf, or set a password on the server (requirepass)",
-		    what);
-		return cause_say(c, "%s %s has no password, but svipd.conf sets one for it: %s",
-		    s.who, s.address, error);
-	}
-	if (s.auth->file[0] != '\0') {
-		cause_next(c,
-		    is_odd(c)
-		        ? "svipd uses one password for all Sentinels: give this Sentinel the same one as the others, which is in %s"
-		        : "put its password into %s (svipd uses one for all), then: svipctl reload",
-		    s.auth->file);
-		return cause_say(c, "%s %s rejects the password in %s: %s", s.who, s.address,
-		    s.auth->file, error);
-	}
-	cause_next(c,
-	    "(umask 027; echo PASSWORD >/etc/svipd/%s.password; chgrp svipd /etc/svipd/%s.password); in svipd.conf: %s-password-file = \"/etc/svipd/%s.password\"; then: svipctl reload",
-	    what, what, what, what);
+		    "(umask 027; echo PASSWORD >/etc/svipd/%s.password; chgrp svipd /etc/svipd/%s.password); in svipd.conf: %s-password-file = \"/etc/svipd/%s.password\"; then: svipctl reload",
+		    what, what, what, what);
 	return cause_say(c, "%s %s requires a password, but svipd.conf sets none for it: %s", s.who,
 	    s.address, error);
 }

@@ -103,26 +103,42 @@ cause_file_waits(struct cause *c)
 	    snapshot->file_what, who, hint);
 }
 
+/* *known: it could be read at some time. */
+static bool
+is_lost(struct cause *c, const char *file, bool *known)
+{
+	if (file[0] == '\0')
+		return false;
+	if (access(file, R_OK) == 0) {
+		*known = true;
+		return false;
+	}
+	return *known &&
+	       cause_say(c,
+	           "svipd can't read %s any more (%s): a reload will fail, and the next start may fail",
+	           file, strerror(errno)) &&
+	       cause_next(c,
+	           "let svipd's user read it and its directories (chown root:svipd, chmod 0640); then: svipctl reload");
+}
+
 /* A file that svipd's user could read, and can't any more, such as a certificate that root has
  * renewed. Files that only root could ever read do no harm: svipd reads them when it starts, while
  * it is still root. */
 bool
 cause_unreadable(struct cause *c)
 {
-	static unsigned known; /* files that could be read, a bit each */
 	const struct settings *s = c->set;
 	const char *const files[] = { s->file, s->key_file, s->sentinel_auth.file,
 		s->redis_auth.file, s->tls.ca_file, s->tls.cert_file, s->tls.key_file };
+	static bool known[sizeof(files) / sizeof(files[0])], known_own[SVIP_INSTANCES_MAX];
 
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		if (access(files[i], R_OK) == 0)
-			known |= 1u << i;
-		else if (files[i][0] != '\0' && (known >> i & 1) != 0)
-			return cause_next(c,
-			           "let svipd's user read it and its directories (chown root:svipd, chmod 0640); then: svipctl reload") &&
-			       cause_say(c,
-			           "svipd can't read %s any more (%s): a reload will fail, and the next start may fail",
-			           files[i], strerror(errno));
+		if (is_lost(c, files[i], &known[i]))
+			return true;
+	}
+	for (int i = 0; i < s->n_instances; i++) {
+		if (is_lost(c, s->instance[i].redis_auth.file, &known_own[i]))
+			return true;
 	}
 	return false;
 }

@@ -134,14 +134,18 @@ struct snapshot_settings {
 	struct svip_addr address[SVIP_INSTANCES_MAX * SVIP_ADDRESSES_MAX];
 };
 
-/* Copies settings into a snapshot. `instance` is their array of instances. */
+/* Copies settings into a snapshot. `instance` is their array of instances. *n_copied is the number
+ * of instances in the previous copy, so that the passwords of those that are gone can be wiped. */
 static inline void
-snapshot_settings(
-    struct snapshot_settings *to, const struct settings *set, const struct set_instance *instance)
+snapshot_settings(struct snapshot_settings *to, const struct settings *set,
+    const struct set_instance *instance, int *n_copied)
 {
 	to->set = *set;
 	to->set.instance = to->instance;
 	settings_instances(to->instance, to->address, instance, set->n_instances);
+	for (int i = set->n_instances; i < *n_copied; i++)
+		explicit_bzero(&to->instance[i].redis_auth, sizeof(to->instance[i].redis_auth));
+	*n_copied = set->n_instances;
 }
 
 struct snapshot {

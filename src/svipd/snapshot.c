@@ -23,6 +23,7 @@
 
 static uint64_t copied;          /* number of the newest entry of the history that was copied */
 static unsigned head = UINT_MAX; /* settings_made when the head was last copied */
+static int n_active, n_next;     /* instances that were copied then */
 
 void
 snapshot_nodes(struct snapshot *to)
@@ -51,9 +52,9 @@ copy_head(const struct context *d, struct snapshot *to)
 
 	memcpy(&to->core, &d->core, offsetof(struct core, inst));
 	if (head != d->settings_made) {
-		snapshot_settings(&to->active, d->set, d->set->instance);
+		snapshot_settings(&to->active, d->set, d->set->instance, &n_active);
 		if (d->next != NULL)
-			snapshot_settings(&to->next, d->next, d->next->instance);
+			snapshot_settings(&to->next, d->next, d->next->instance, &n_next);
 	}
 	to->made = head = d->settings_made;
 	to->pid = getpid();

@@ -4,10 +4,12 @@
 
 #include <pwd.h>
 
+#include "conf/change.h"
 #include "conf/conf_in.h"
 #include "conf_temp.h"
 #include "leave_out.h"
 #include "tls_pem.h"
+#include "util/text.h"
 
 static void
 write_text(const char *name, const char *text, mode_t mode)
@@ -235,6 +237,97 @@ passwords_are_the_first_line_and_never_told(void **state)
 	assert_null(load(text));
 	assert_told("is too large");
 	assert_null(strstr(told(), "s3cret"));
+}
+
+#define QUEUES(keys) "vip \"queues\" { interface = eth0 address = 10.0.0.51 " keys " }\n"
+#define COMMON_LOGIN "redis-user = common redis-password-file = /DIR/r.pass\n"
+#define OWN_FILE "redis-password-file = /DIR/q.pass"
+
+static void
+a_vip_block_has_its_own_login_and_inherits_the_rest(void **state)
+{
+	static const struct {
+		const char *text, *first, *second; /* the logins of both instances */
+	} cases[] = {
+		{ BASE_TEXT COMMON_LOGIN QUEUES(""), "common:one", "common:one" },
+		{ BASE_TEXT COMMON_LOGIN QUEUES(OWN_FILE), "common:one", "common:two" },
+		{ BASE_TEXT COMMON_LOGIN QUEUES("redis-user = q"), "common:one", "q:one" },
+		{ BASE_TEXT QUEUES("redis-user = q " OWN_FILE) COMMON_LOGIN, "common:one",
+		    "q:two" },
+		{ BASE_TEXT QUEUES(OWN_FILE), ":", ":two" },
+		{ GLOBAL_TEXT "redis-user = common\n" QUEUES(OWN_FILE), "common:two",
+		    "common:two" },
+	};
+
+	write_text("r.pass", "one\n", 0600);
+	write_text("q.pass", "two\r\n", 0600);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct settings *s = load_ok(cases[i].text);
+		const struct set_auth *a = set_redis_auth(s, &s->instance[0]),
+		                      *b = set_redis_auth(s, &s->instance[s->n_instances - 1]);
+
+		assert_string_equal(text_of("%s:%s", a->user, a->password), cases[i].first);
+		assert_string_equal(text_of("%s:%s", b->user, b->password), cases[i].second);
+		settings_free(s);
+	}
+	assert_null(load(BASE_TEXT QUEUES("redis-user = q")));
+	assert_told("svipd.conf:9: redis-user: needs redis-password-file, too");
+	assert_null(load(BASE_TEXT "redis-user = common\n" QUEUES(OWN_FILE)));
+	assert_told("svipd.conf:9: redis-user: needs redis-password-file, too");
+	write_text("q.pass", "two", 0644);
+	assert_null(load(BASE_TEXT QUEUES(OWN_FILE)));
+	assert_told("svipd.conf:9: redis-password-file: ");
+	assert_told("may be read or written by others");
+}
+
+static void
+a_blocks_login_is_stored_without_its_password_and_is_no_matter_of_safety(void **state)
+{
+	struct settings *none, *same, *own, *stored;
+	char *text;
+
+	write_text("r.pass", "one\n", 0600);
+	write_text("q.pass", "hush-hush\n", 0600);
+	none = load_ok(BASE_TEXT COMMON_LOGIN QUEUES(""));
+	same = load_ok(BASE_TEXT COMMON_LOGIN QUEUES(COMMON_LOGIN));
+	own = load_ok(BASE_TEXT COMMON_LOGIN QUEUES(OWN_FILE));
+	assert_memory_equal(none->digest_all, same->digest_all, SVIP_DIGEST_LEN);
+	assert_memory_not_equal(none->digest_all, own->digest_all, SVIP_DIGEST_LEN);
+	assert_memory_equal(none->digest_safety, own->digest_safety, SVIP_DIGEST_LEN);
+	/* Older releases reject the keys in a block, and compute their digest without them. */
+	text = change_text(none, "");
+	assert_null(strstr(strstr(text, "\nvip "), "redis-"));
+	free(text);
+	text = change_text(own, "");
+	assert_null(strstr(text, "hush-hush"));
+	stored = load_ok(text);
+	assert_memory_equal(stored->digest_all, own->digest_all, SVIP_DIGEST_LEN);
+	assert_string_equal(set_redis_auth(stored, &stored->instance[1])->password, "hush-hush");
+	free(text);
+	settings_free(none);
+	settings_free(same);
+	settings_free(own);
+	settings_free(stored);
+}
+
+static void
+an_instance_that_outlives_its_file_uses_the_new_certificates(void **state)
+{
+	struct settings *old, *file, *kept;
+
+	write_text("crt", TLS_CERTIFICATE, 0644);
+	write_text("q.pass", "two\n", 0600);
+	old = load(BASE_TEXT "tls { ca-file = /DIR/crt }\n" QUEUES(OWN_FILE));
+	if (old == NULL && strstr(told(), "was built without OpenSSL") != NULL)
+		return;
+	assert_ptr_equal(set_redis_auth(old, &old->instance[1])->tls, old->tls.files);
+	file = load_ok(BASE_TEXT "tls { ca-file = /DIR/crt }\n");
+	kept = change_keep(file, old, true);
+	settings_free(old);
+	assert_string_equal(set_redis_auth(kept, &kept->instance[1])->password, "two");
+	assert_ptr_equal(set_redis_auth(kept, &kept->instance[1])->tls, file->tls.files);
+	settings_free(file);
+	settings_free(kept);
 }
 
 static void
@@ -597,6 +690,10 @@ main(void)
 		cmocka_unit_test(a_key_file_is_strict),
 		cmocka_unit_test(a_secret_of_a_foreign_group_or_user_is_refused),
 		cmocka_unit_test(passwords_are_the_first_line_and_never_told),
+		cmocka_unit_test(a_vip_block_has_its_own_login_and_inherits_the_rest),
+		cmocka_unit_test(
+		    a_blocks_login_is_stored_without_its_password_and_is_no_matter_of_safety),
+		cmocka_unit_test(an_instance_that_outlives_its_file_uses_the_new_certificates),
 		cmocka_unit_test(certificates_and_their_key_are_judged_together),
 		cmocka_unit_test(scripts_that_others_may_change_are_refused),
 		cmocka_unit_test(a_script_belongs_to_root_or_to_the_user_that_runs_it),

@@ -79,6 +79,33 @@ no_secret_is_shown(void **state)
 }
 
 static void
+a_blocks_password_is_compared_but_not_shown(void **state)
+{
+	static const char block[] =
+	    "vip \"queues\" { interface = eth0 address = 10.0.0.51 redis-password-file = /DIR/q }\n";
+	struct settings *here, *there;
+	size_t len;
+	char *other;
+	json_t *row, *list;
+
+	temp_write("q", "elsewhere\n", 10, 0600);
+	there = load_node(block);
+	temp_write("q", "locally\n", 8, 0600);
+	here = load_node(block);
+	said[1] = other = node_query_own_config(there, 0, &len);
+	assert_null(strstr(other, "elsewhere"));
+	row = node_query_diff(here, here, 1);
+	list = json_object_get(row, "differences");
+	assert_int_equal(json_array_size(list), 1);
+	assert_string_equal(json_string_value(json_object_get(json_array_get(list, 0), "key")),
+	    "vip \"queues\": redis-password");
+	json_decref(row);
+	free(other);
+	settings_free(here);
+	settings_free(there);
+}
+
+static void
 what_differs_is_told(void **state)
 {
 	struct settings *there = load_node("log-level = \"debug\"\n"), *here = load_node("");
@@ -184,6 +211,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_secret_is_shown),
+		cmocka_unit_test(a_blocks_password_is_compared_but_not_shown),
 		cmocka_unit_test(what_differs_is_told),
 		cmocka_unit_test(who_is_meant_is_told_by_address),
 		cmocka_unit_test(of_many_differences_the_rest_is_counted),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""svipctl leaves no key or password in its memory, from where it could reach swap or a core dump."""
+"""svipctl and svipd leave no key or password in memory after its use, from where it could reach swap or a core dump."""
 
 import os
 import secrets
@@ -8,7 +8,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from cluster import program
+from cluster import Instance, program
+from netns import eventually
 from preload import no_asan, preload
 
 pytestmark = no_asan
@@ -29,14 +30,19 @@ def svipctl(tmp_path_factory):
         process.wait()
 
 
-def memory_at_exit(process):
-    assert os.WIFSTOPPED(os.waitpid(process.pid, os.WUNTRACED)[1])
-    found = b""
-    with open(f"/proc/{process.pid}/mem", "rb", 0) as memory:
-        for line in Path(f"/proc/{process.pid}/maps").read_text().splitlines():
+def memory_of(pid):
+    found = []
+    with open(f"/proc/{pid}/mem", "rb", 0) as memory:
+        for line in Path(f"/proc/{pid}/maps").read_text().splitlines():
             if line.split()[1].startswith("rw"):
                 begin, end = (int(n, 16) for n in line.split()[0].split("-"))
-                found += os.pread(memory.fileno(), end - begin, begin)
+                found.append(os.pread(memory.fileno(), end - begin, begin))
+    return b"".join(found)
+
+
+def memory_at_exit(process):
+    assert os.WIFSTOPPED(os.waitpid(process.pid, os.WUNTRACED)[1])
+    found = memory_of(process.pid)
     assert process.args[-1].encode() in found, "the search finds what is there"
     return found
 
@@ -64,3 +70,23 @@ def test_config_generate_wipes_the_password(svipctl, tmp_path, user):
             assert lines.readline(), "the next command"
             client.sendall(b"-ERR that is all\r\n")
             assert (password[48:] in memory_at_exit(process)) is False
+
+
+def family_of(pid):
+    return [pid, *(p for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split() for p in family_of(int(child)))]
+
+
+@pytest.mark.auto_failover_off
+def test_svipd_wipes_the_password_of_a_block_that_is_removed(make_cluster):
+    c = make_cluster(hosts=1, start=False, probe=False)
+    c.start_svipd("h1")
+    password = secrets.token_hex(48)
+    block = f'vip "queues" {{\n\tredis-password-file = "{c.write_key(password, name="password")}"'
+
+    def load(text, instances):
+        c.write_config("h1", text)
+        assert c.svipctl("h1", "reload").returncode == 0
+        eventually(lambda: len(c.status("h1")["instances"]) == instances, "the file is active")
+        return [pid for pid in family_of(c.hosts["h1"].procs["svipd"].pid) if password[48:].encode() in memory_of(pid)]
+    assert load(c.config([Instance(), Instance("queues", 6380, ("10.77.0.51",))]).replace('vip "queues" {', block), 2), "the search finds it"
+    assert load(c.config(), 1) == []
