@@ -32,7 +32,7 @@ groups:
           description: "Neither its svipd nor its Sentinel or Redis responds. Run on another node: svipctl status"
       - alert: SvipdCause
         # The problems from svipctl health, with their severity; before 0.3.0, its causes. Those left out have their own alerts.
-        expr: (svipd_problems{severity!="note",cause!~"maintenance|observe|host-down"} or (svipd_causes{severity!="note",cause!~"maintenance|observe"} unless on (job, instance) svipd_sentinel_host_down)) > 0
+        expr: (svipd_problems{severity!="note",cause!~"maintenance|observe|host-down|certificate-expiry"} or (svipd_causes{severity!="note",cause!~"maintenance|observe"} unless on (job, instance) svipd_sentinel_host_down)) > 0
         for: 2m
         annotations:
           summary: "{{ $labels.instance }} reports a problem: {{ $labels.cause }}"
@@ -131,6 +131,14 @@ groups:
         annotations:
           summary: "A failover of {{ $labels.vip }} has lost writes, or promoted an unrelated Redis"
           description: "For how much, run on any node: svipctl history {{ $labels.vip }}"
+      - alert: SvipdCertificateExpires
+        expr: svipd_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A TLS certificate that {{ $labels.instance }} depends on expires within two weeks: {{ $labels.certificate }}"
+          description: "After that, new connections fail, and failovers are slow or fail. For the next step, run on that node: svipctl status"
       - alert: SvipdBadKey
         expr: increase(svipd_heartbeats_refused_total{reason="bad-tag"}[5m]) > 0
         for: 5m

@@ -365,6 +365,8 @@ libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/cause_words.c \
 	%D%/diagnosis/causes.c \
 	%D%/diagnosis/causes.h \
+	%D%/diagnosis/certificates.c \
+	%D%/diagnosis/certificates.h \
 	%D%/diagnosis/check.c \
 	%D%/diagnosis/check.h \
 	%D%/diagnosis/forecast.c \

@@ -9,6 +9,7 @@
 #include "channel_io.h"
 #include "channel_listen.h"
 #include "diagnosis/causes.h"
+#include "diagnosis/certificates.h"
 #include "diagnosis/readiness_report.h"
 #include "diagnosis/write_pause.h"
 #include "ipc/tally.h"
@@ -597,6 +598,7 @@ report_status(const struct report *r)
 	    : report_auto_failover_paused(r) ? "paused"
 	                                     : "on");
 	put_counters(j, r);
+	put(j, "certificates", certificates_json(r));
 	put(j, "instances", instances(r, instance, 0));
 	put(j, "sentinels", report_sentinels(r));
 	put(j, "peers", report_peers(r));

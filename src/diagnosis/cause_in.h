@@ -139,6 +139,8 @@ cause_look cause_clients, cause_fence_rules, cause_standby;
 /* cause_mover.c */
 cause_look cause_mover, cause_mover_check;
 
+/* certificates.c */
+cause_look cause_certificate_expiry;
 /* write_pause.c */
 cause_look cause_writes_paused;
 /* cause_track.c */

@@ -92,6 +92,7 @@ static const struct row {
 	{ "dead-replicas", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_dead_replicas },
 	{ "observe", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_observe },
 	{ "file-unreadable", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_unreadable },
+	{ "certificate-expiry", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_certificate_expiry },
 	{ "config-disk", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_config_disk },
 	{ "change-waits", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_change_waits },
 	{ "file-waits", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_file_waits },

@@ -20,6 +20,7 @@
 #include "lock.h"
 #include "moves.h"
 #include "net/heartbeat_io.h"
+#include "net/tls.h"
 #include "os/realtime.h"
 #include "os/script.h"
 #include "redis/sentinel.h"
@@ -181,6 +182,9 @@ struct snapshot {
 	/* why a Sentinel would refuse a new connection; empty: it wouldn't, or wasn't asked */
 	char sentinel_login[SVIP_SENTINELS_MAX][SVIP_TEXT_MAX];
 	enum conn_error sentinel_login_code[SVIP_SENTINELS_MAX];
+	/* of cert-file, of each Sentinel, and of each instance's local Redis */
+	struct tls_expiry own_expiry, sentinel_expiry[SVIP_SENTINELS_MAX];
+	struct tls_expiry redis_expiry[SVIP_INSTANCES_MAX];
 	struct sentinel_ping ping[SVIP_INSTANCES_MAX][SVIP_SENTINELS_MAX];
 	struct heartbeat_io_counters heartbeats;
 	struct script_counts scripts;

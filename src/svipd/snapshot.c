@@ -11,6 +11,7 @@
 
 #include "conf/change.h"
 #include "fence/fence.h"
+#include "monitor/login_check.h"
 #include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -68,8 +69,11 @@ copy_head(const struct context *d, struct snapshot *to)
 	snprintf(to->disk_error, sizeof(to->disk_error), "%s", config_store_error());
 	memcpy(to->sentinel_login, d->sentinel_login, sizeof(to->sentinel_login));
 	memcpy(to->sentinel_login_code, d->sentinel_login_code, sizeof(to->sentinel_login_code));
-	for (int k = 0; k < d->set->n_sentinels; k++)
+	for (int k = 0; k < d->set->n_sentinels; k++) {
 		sentinel_status(d->sentinels, k, now, &to->sentinel[k]);
+		to->sentinel_expiry[k] = login_check_sentinel_expiry(k);
+	}
+	to->own_expiry = tls_own_expiry(d->set->tls.files);
 	to->heartbeats = *heartbeat_io_counters();
 	to->scripts = *script_counts();
 	to->scripts_queued = script_queued();
@@ -105,6 +109,7 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 		if (s < d->set->n_sentinels)
 			to->ping[i][s] = sentinel_master_ping(d->sentinels, s, i);
 	}
+	to->redis_expiry[i] = login_check_redis_expiry(i);
 	slot.conf = &to->active.instance[slot.conf - d->set->instance];
 	slot.trouble = &to->none;
 	if (trouble_any(&d->trouble[i])) {

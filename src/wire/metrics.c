@@ -21,7 +21,7 @@ enum kind {
 
 /* What a metric is about: the answer itself, or a field of it. If that is an array, each of its
  * objects has a line, with a label that tells it from the others. */
-enum group { NODE, VIP, FAILOVER, MOVE, LOSS, SENTINEL, PEER, HEARTBEATS, CHANNEL, SCRIPTS };
+enum group { NODE, VIP, FAILOVER, MOVE, LOSS, SENTINEL, PEER, HEARTBEATS, CHANNEL, SCRIPTS, TLS };
 
 static const struct {
 	const char *field, *label, *value;
@@ -37,6 +37,7 @@ static const struct {
 	[HEARTBEATS] = { "heartbeats", NULL, NULL, NULL },
 	[CHANNEL] = { "channel", NULL, NULL, NULL },
 	[SCRIPTS] = { "scripts", NULL, NULL, NULL },
+	[TLS] = { "certificates", "certificate", "name", NULL },
 };
 
 struct metric {
@@ -133,6 +134,8 @@ static const struct metric metrics[] = {
 	    "1 if it is certain that it lost nothing." },
 	{ LOSS, "vip_last_loss_timestamp_seconds", US, "time_us", NULL,
 	    "Time of the last change of master that lost writes, or promoted an unrelated Redis." },
+	{ TLS, "certificate_expiry_timestamp_seconds", US, "expires_us", NULL,
+	    "Time at which a TLS certificate expires: svipd's own, a CA's, a Sentinel's or the local Redis'." },
 	{ SENTINEL, "sentinel_up", WORD, "state", "connected", "1 if the Sentinel is connected." },
 	{ SENTINEL, "sentinel_host_down", TRUTH, "host_down", NULL,
 	    "1 if the Sentinel runs on a node whose whole host is unreachable." },

@@ -232,3 +232,22 @@ tests:
               description: "For how much, run on any node: svipctl history a"
       - eval_time: 70m
         alertname: SvipdWritesLost
+  - name: a certificate is one alert, from two weeks before it expires
+    interval: 1m
+    input_series:
+      # Two weeks and 10 minutes after the start; and a year.
+      - { series: 'svipd_certificate_expiry_timestamp_seconds{job="svipd",instance="h1",certificate="cert-file"}', values: '1210200x30' }
+      - { series: 'svipd_certificate_expiry_timestamp_seconds{job="svipd",instance="h1",certificate="ca-file"}', values: '31536000x30' }
+      - { series: 'svipd_problems{job="svipd",instance="h1",cause="certificate-expiry",severity="warning"}', values: '_x10 1x20' }
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: SvipdCertificateExpires
+      - eval_time: 20m
+        alertname: SvipdCause
+      - eval_time: 20m
+        alertname: SvipdCertificateExpires
+        exp_alerts:
+          - exp_labels: { severity: warning, job: svipd, instance: h1, certificate: cert-file }
+            exp_annotations:
+              summary: "A TLS certificate that h1 depends on expires within two weeks: cert-file"
+              description: "After that, new connections fail, and failovers are slow or fail. For the next step, run on that node: svipctl status"

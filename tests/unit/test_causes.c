@@ -895,6 +895,49 @@ stopped(void)
 	core.peer[2].leaving = true;
 }
 
+static int64_t
+in_days(int days)
+{
+	return input.wall_ms / 1000 + days * 86400;
+}
+
+static void
+certificates_are_good(void)
+{
+	strcpy(set.tls.cert_file, "/etc/svipd/svipd.crt");
+	strcpy(set.tls.ca_file, "/etc/svipd/ca.crt");
+	board.own_expiry = board.sentinel_expiry[1] = board.redis_expiry[0] =
+	    (struct tls_expiry){ in_days(14), in_days(900) };
+}
+
+static void
+own_certificate_expires(void)
+{
+	certificates_are_good();
+	board.own_expiry.certificate = in_days(13);
+}
+
+static void
+ca_expires(void)
+{
+	own_certificate_expires();
+	board.redis_expiry[0].ca = in_days(5);
+}
+
+static void
+sentinel_certificate_expires(void)
+{
+	certificates_are_good();
+	board.sentinel_expiry[1].certificate = in_days(3);
+}
+
+static void
+redis_certificate_expired(void)
+{
+	certificates_are_good();
+	board.redis_expiry[0].certificate = in_days(-2);
+}
+
 static void
 guard_pauses(void)
 {
@@ -945,6 +988,15 @@ static const struct {
 } mistakes[] = {
 	{ nothing, NULL, HEALTH_OK, "", "" },
 	{ another_holds, NULL, HEALTH_OK, "", "" },
+	{ certificates_are_good, NULL, HEALTH_OK, "", "" },
+	{ own_certificate_expires, "certificate-expiry", HEALTH_WARNING,
+	    "/etc/svipd/svipd.crt, expires in 13 days", "svipctl reload" },
+	{ ca_expires, "certificate-expiry", HEALTH_WARNING,
+	    "ca.crt expires in 5 days; new connections will fail then (and 1 more", "new CA" },
+	{ sentinel_certificate_expires, "certificate-expiry", HEALTH_WARNING,
+	    "Sentinel 10.0.0.12:26379 expires in 3 days", "restart it" },
+	{ redis_certificate_expired, "certificate-expiry", HEALTH_WARNING,
+	    "10.0.0.11:6379, expired 2 days ago", "CONFIG SET tls-cert-file" },
 	{ guard_pauses, "writes-paused", HEALTH_CRITICAL,
 	    "paused writes to mymaster: this node reaches neither", "two thirds" },
 	{ handover_pauses, "writes-paused", HEALTH_WARNING, "a handover", "at most 10 s" },
@@ -1139,6 +1191,8 @@ fresh_cluster(void **state)
 {
 	make_cluster();
 	unreadable = NULL;
+	board.own_expiry = board.sentinel_expiry[1] = board.redis_expiry[0] =
+	    (struct tls_expiry){ 0 };
 	memset(board.ping[0], 0, sizeof(board.ping[0]));
 	set.n_instances = core.end = 1;
 	set.port = 8386;
@@ -1654,6 +1708,27 @@ advice_allows_for_a_renamed_config_command(void **state)
 	has(causes_find(&input)->cause[0].next, "Where CONFIG is renamed", "NOREPLICAS");
 }
 
+static void
+each_certificate_has_its_metric(void **state)
+{
+	static const char *const names[] = { "cert-file", "10.0.0.12:26379", "10.0.0.11:6379",
+		"ca-file" };
+	json_t *status;
+	char *out;
+
+	certificates_are_good();
+	status = ask("status");
+	assert_int_equal(json_array_size(json_object_get(status, "certificates")), 4);
+	out = shown(status, show_metrics);
+	for (int i = 0; i < 4; i++)
+		has(out,
+		    text_of("svipd_certificate_expiry_timestamp_seconds{certificate=\"%s\"} %lld.0",
+		        names[i], (long long)in_days(i < 3 ? 14 : 900)),
+		    "metrics");
+	free(out);
+	json_decref(status);
+}
+
 #define TEST(f) cmocka_unit_test_setup(f, fresh_cluster)
 
 int
@@ -1676,6 +1751,7 @@ main(void)
 		TEST(ready_does_not_outlast_what_is_known_now),
 		TEST(the_estimate_counts_on_auto_failover_only_if_it_would_act),
 		TEST(advice_allows_for_a_renamed_config_command),
+		TEST(each_certificate_has_its_metric),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -137,6 +137,31 @@ def test_a_sentinel_whose_certificate_is_not_good_is_one_less(secured):
     assert [h.host for h in c.observer.holds()] == ["h1"]
 
 
+def test_an_expiry_is_reported_two_weeks_ahead(secured):
+    c = secured
+    unused = Authority(c.dir, "unused", days=1)
+    (c.dir / "ca.crt").write_text(c.authority.crt.read_text() + unused.crt.read_text())
+    start(c)
+
+    def days():
+        return {x["name"]: round((x["expires_us"] / 1e6 - time.time()) / 86400) for x in c.status("h1")["certificates"]}
+
+    def warning():
+        return " ".join(x["text"] for x in c.status("h1")["causes"] if x["cause"] == "certificate-expiry")
+
+    good = {"cert-file": 100, "ca-file": 400, "10.77.0.11:6379": 100, **{f"{c.address(n)}:{SENTINEL_PORT}": 100 for n in c.nodes}}
+    eventually(lambda: days() == good, lambda: f"{days()}")
+    assert not warning()
+
+    c.authority.sign("svipd", days=10)
+    c.authority.sign("host", f"IP:{c.address('h1')}", folder=c.hosts["h1"].dir, days=5)
+    with c.redis("h1") as r:  # svipd's connection stays open, with the old certificate
+        r.call("CONFIG", "SET", "tls-cert-file", str(c.hosts["h1"].dir / "host.crt"))
+    assert c.svipctl("h1", "reload").returncode == 0
+    eventually(lambda: days() == {**good, "cert-file": 10, "10.77.0.11:6379": 5}, lambda: f"{days()}", patience=30)
+    assert "the local Redis, 10.77.0.11:6379, expires in" in warning() and "and 1 more" in warning()
+
+
 def test_sentinel_alone_may_speak_it(make_cluster):
     c = make_cluster(start=False, sentinel="tls-port 26380\ntls-auth-clients no\ntls-cert-file ../host.crt\n"
                      "tls-key-file ../host.key\ntls-ca-cert-file ../../ca.crt\n")
