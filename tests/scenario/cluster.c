@@ -68,8 +68,8 @@ signal_svipd(int h, int number)
 	world_wake(h);
 }
 
-void
-reconfigure(int h, bool manual, const char *conf)
+static void
+configure(int h, bool manual, const char *conf, const char *interface)
 {
 	FILE *f = create(text("%s/key", world->directory));
 
@@ -83,11 +83,24 @@ reconfigure(int h, bool manual, const char *conf)
 	fprintf(f,
 	    "cluster = \"story\"\nkey-file = \"%s\"\n"
 	    "multicast = \"off\"\nauto-failover = \"%s\"\n%s\n"
-	    "vip \"" MASTER_NAME "\" {\ninterface = \"eth0\"\naddress = { \"" VIP "\" }\n}\n",
-	    text("%s/key", world->directory), manual ? "off" : "on", conf ?: "");
+	    "vip \"" MASTER_NAME "\" {\ninterface = \"%s\"\naddress = { \"" VIP "\" }\n%s\n}\n",
+	    text("%s/key", world->directory), manual ? "off" : "on", conf ?: "", interface,
+	    setup.vip ?: "");
 	fclose(f);
 	if (world->host[h].running)
 		signal_svipd(h, SIGHUP);
+}
+
+void
+reconfigure(int h, bool manual, const char *conf)
+{
+	configure(h, manual, conf, "eth0");
+}
+
+void
+rewire(int h, const char *interface)
+{
+	configure(h, setup.manual, setup.conf, interface);
 }
 
 const char *

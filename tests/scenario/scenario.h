@@ -67,6 +67,7 @@ struct setup {
 	int hosts;               /* 0: three */
 	bool manual;             /* auto-failover = off */
 	const char *conf;        /* further lines of svipd.conf */
+	const char *vip;         /* further lines of its vip block */
 	int down_after_ms;       /* 0: Sentinel's default, 30 s */
 	int failover_timeout_ms; /* 0: Sentinel's default, 180 s */
 	unsigned no_svipd;       /* hosts that are not in `nodes`, as in 1 << C */
@@ -161,6 +162,8 @@ void leave_svipd(int host); /* SIGUSR2, which leaves the VIP for a successor */
 void freeze_svipd(int host, bool frozen);
 /* Writes the host's svipd.conf anew from these lines and .manual, and sends SIGHUP if svipd runs. */
 void reconfigure(int host, bool manual, const char *conf);
+/* Reloads with another interface, which removes the instance and adds it anew. */
+void rewire(int host, const char *interface);
 /* Sends a line of wire/commands.def to the control socket, such as "handover mymaster", and returns
  * the JSON. Commands that involve other nodes are not supported. */
 const char *svipctl(int host, const char *line);

@@ -182,3 +182,12 @@ STORY(a_new_master_that_restarts_empty_is_replaced_too)
 	run(4000);
 	CHECK(count(FAILOVER) == 1 && healthy() && holder() != second && lost_writes() == 0);
 }
+
+STORY(a_restarted_master_that_cannot_be_checked_serves_clients)
+{
+	start();
+	refuse(A, REDIS_PORT, BY_SVIPD, "INFO", NOPERM);
+	restart_a(100, AOF);
+	expect(1200, "host.A takes the VIP");
+	never(FAILOVER);
+}

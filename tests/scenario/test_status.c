@@ -251,6 +251,35 @@ STORY(a_vip_that_clients_cannot_reach_is_reported)
 	SAYS(svipctl(A, "history"), "clients-lost*clients-back");
 }
 
+STORY(a_proxy_is_asked_for_a_pong_first)
+{
+	start(.conf = "client-check = \"6379\"");
+	expect(6000, "svipd.B > vip.A: PING");
+	expect(10, "svipd.B > vip.A: ROLE");
+	SAYS(svipctl_health(B), "SVIPD OK");
+}
+
+STORY(with_fenced_port_the_holders_own_address_is_checked)
+{
+	start(.vip = "fenced-port = 6380");
+	expect(6000, "svipd.B connects to redis.A");
+	never("connects to vip");
+}
+
+STORY(a_check_of_clients_ends_with_its_instance)
+{
+	start(.manual = true);
+	world->host[A].vip_blocked = true;
+	expect(16000, "svipd.B connects to vip");
+	rewire(B, "eth1");
+	expect(100, "svipd.B notice: *removed from the configuration");
+	run(10);
+	EACH_LINK(l)
+	CHECK(!(l->to_vip && l->end[CALLER].open && l->end[CALLER].host == B));
+	run(2500);
+	SAYS(svipctl_status(B), "backup");
+}
+
 /* ---- the history ---- */
 
 STORY(the_history_says_that_a_handover_has_lost_nothing)

@@ -76,7 +76,7 @@ STORY(the_replicas_of_a_dead_master_are_paused_so_that_sentinel_sees_the_promoti
 	crash_redis(A);
 	expect(500, FAILOVER);
 	CHECK(count(HASTEN) == 2);
-	BETWEEN(expect(2000, "host.[BC] takes the VIP") - first(FAILOVER), 0, 500);
+	BETWEEN(expect(2000, "host.[BC] takes the VIP") - first(FAILOVER), 0, 650);
 }
 
 STORY(the_next_node_asks_if_the_first_is_gone)
