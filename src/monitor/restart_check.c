@@ -122,7 +122,7 @@ static void
 compare(int s)
 {
 	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL);
-	bool listed = false;
+	int listed = 0;
 
 	if (f == NULL) { /* it waits for its turn */
 		if (survey_begin(s, SURVEY_RESTART, compare))
@@ -137,8 +137,9 @@ compare(int s)
 		}
 	}
 	for (int k = 0; k < f->n_sentinels; k++)
-		listed |= f->sentinel[k].listed;
-	if ((listed && !f->asking && !f->resolving) || !may_be_named(s) ||
+		listed += f->sentinel[k].listed;
+	/* After a boot the local Sentinel answers first, and has not reached any replica yet. */
+	if ((listed >= f->majority && !f->asking && !f->resolving) || !may_be_named(s) ||
 	    clock_ms() - check[s].since > COMPARE_MS)
 		trust(s);
 }
