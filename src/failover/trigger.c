@@ -189,6 +189,21 @@ cannot_hold(const struct instance *in)
 	return in->reason == WHY_MAINTENANCE || in->reason == WHY_NOT_MEMBER;
 }
 
+/* The local Redis answers nobody, and a majority of the Sentinels sees it down. This node may still
+ * hold by consent, so the other nodes suspect nothing. */
+static bool
+hangs(const struct trigger *t, const struct core *c, const struct instance *in,
+    const struct trigger_facts *f, svip_ms now)
+{
+	int n = 0;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++)
+		n += names(t, &in->view[k]) && core_fresh(c, in, &in->view[k], now) &&
+		     in->view[k].down && f->ping[k].reply_ms >= f->ping[k].down_after_ms;
+	return 2 * n > c->conf.n_sentinels && !in->role_refused &&
+	       (!in->role_master || now - in->role_asked > c->conf.terms.lease_ms);
+}
+
 /* What is wrong here, and for how long that must last (*delay). */
 static enum trigger_kind
 own_fault(struct trigger *t, const struct core *c, const struct instance *in,
@@ -213,6 +228,8 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 		return TRIGGER_REDIS_REPLICA;
 	if (f->redis_withheld)
 		return TRIGGER_NONE;
+	if (f->bounded && hangs(t, c, in, f, now))
+		return TRIGGER_MASTER_DOWN;
 	if (cannot_hold(in))
 		return TRIGGER_CANNOT_HOLD;
 	if (f->reported)
