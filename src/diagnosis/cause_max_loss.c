@@ -59,10 +59,17 @@ static int
 find_forbidden(const struct cause *c)
 {
 	bool others;
-	int best = find_best(c, true, &others);
+	int best = find_best(c, true, &others),
+	    holder = core_holder(c->core, c->index, c->report->now);
 
-	return c->slot->max_loss.master_down && (!others || c->slot->readiness.no_replica) ? best
-	                                                                                   : -1;
+	if (best == -1 || !c->slot->max_loss.master_down)
+		return -1;
+	/* A master that only the Sentinels cannot reach still serves clients, by consent. */
+	if (holder != -1 &&
+	    node_report_of(c->core, c->slot, c->index, holder, c->report->now).redis ==
+	        NODE_REDIS_MASTER)
+		return -1;
+	return !others || c->slot->readiness.no_replica ? best : -1;
 }
 
 bool

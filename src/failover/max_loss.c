@@ -9,6 +9,9 @@
  * master is down. The rest of that time is left for the block to reach Sentinel. */
 enum { UNANSWERED_MS = 2000 };
 
+/* Within this time a replica notices that its link leads to a master that has restarted. */
+enum { STALE_LINK_MS = 2000 };
+
 static bool
 is_unanswered(const struct view *v, const struct sentinel_ping *p)
 {
@@ -80,11 +83,11 @@ max_loss_judge(const struct dataset_log *log, const struct max_loss_master *m,
 {
 	const struct dataset *d = &r->data;
 	struct position needed = max_loss_needed(log, m->epoch, m->alive, bound_ms);
-	struct max_loss_lack lack = { .follows = d->master };
+	struct max_loss_lack lack = { .master = d->master };
 
 	if (d->master || d->loading || !m->named)
 		return lack;
-	lack.follows = r->linked && m->well;
+	lack.linked = r->linked && (needed.history == 0 || needed.history == d->at.history);
 	lack.everything = !r->linked && d->at.offset == 0 && d->keys == 0;
 	lack.ms = dataset_log_lag(log, offset_at_most(log, m, r));
 	if (dataset_contains(d, &needed))
@@ -95,12 +98,22 @@ max_loss_judge(const struct dataset_log *log, const struct max_loss_master *m,
 }
 
 bool
-max_loss_blocks(const struct max_loss_master *m, const struct max_loss_lack *lack, bool blocked,
-    uint64_t blocked_epoch)
+max_loss_blocks(struct max_loss_memory *memory, const struct max_loss_master *m,
+    const struct max_loss_lack *lack, bool blocked, svip_ms now)
 {
-	bool same_master = blocked && m->epoch <= blocked_epoch;
+	svip_ms well_ms;
 
-	if (lack->verdict == LACK_BEYOND)
-		return m->down || same_master;
-	return same_master && lack->verdict == LACK_UNKNOWN && !lack->follows;
+	if (m->down || !m->named)
+		memory->well_since = 0;
+	else if (m->well && memory->well_since == 0)
+		memory->well_since = now;
+	well_ms = memory->well_since != 0 ? now - memory->well_since : 0;
+	if (m->epoch > memory->epoch || lack->verdict == LACK_WITHIN || lack->master ||
+	    (lack->verdict == LACK_UNKNOWN && lack->linked && well_ms >= STALE_LINK_MS))
+		memory->behind = false;
+	if (lack->verdict == LACK_BEYOND && m->down) {
+		memory->behind = true;
+		memory->epoch = m->epoch;
+	}
+	return memory->behind && (m->down || (blocked && well_ms < MAX_LOSS_WELL_MS));
 }

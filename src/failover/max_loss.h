@@ -45,16 +45,27 @@ struct max_loss_lack {
 	enum { LACK_UNKNOWN, LACK_WITHIN, LACK_BEYOND } verdict;
 	bool everything; /* it has never synchronised, and is empty */
 	svip_ms ms;      /* else it lacks at least so much, if it is beyond the bound */
-	bool follows;    /* it is a master, or receives the stream of one that is well */
+	bool master;     /* it is one */
+	bool linked;     /* its link is up, and the samples do not show that to be stale */
 };
 
 /* Compares a replica with the samples of its master. Returns what it provably lacks. */
 struct max_loss_lack max_loss_judge(const struct dataset_log *, const struct max_loss_master *,
     const struct max_loss_replica *, svip_ms bound_ms);
 
-/* Decides whether the replica is to be blocked now. blocked: it is already, since blocked_epoch. A
- * block outlasts its proof, which a restart of svipd or of Redis destroys. */
-bool max_loss_blocks(const struct max_loss_master *, const struct max_loss_lack *, bool blocked,
-    uint64_t blocked_epoch);
+/* What is remembered about a replica. All zero: nothing. */
+struct max_loss_memory {
+	/* It was beyond the bound while the master was down, and has not caught up since. This
+	 * outlasts the proof, which a restart of svipd or of either Redis destroys. */
+	bool behind;
+	uint64_t epoch;     /* of that master */
+	svip_ms well_since; /* of the master; 0: it is not well */
+};
+
+enum { MAX_LOSS_WELL_MS = 10000 }; /* a master that has been well for so long ends a block */
+
+/* Decides whether the replica is to be blocked now, and returns true if so. blocked: it is. */
+bool max_loss_blocks(struct max_loss_memory *, const struct max_loss_master *,
+    const struct max_loss_lack *, bool blocked, svip_ms now);
 
 #endif

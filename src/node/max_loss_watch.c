@@ -16,6 +16,7 @@ enum { POLL_MS = 1000, URGENT_POLL_MS = 200 };
 static struct watch {
 	struct max_loss_master master; /* as of the last look */
 	struct max_loss_lack lack;
+	struct max_loss_memory memory;
 	uint64_t run_id;
 	svip_ms polled;
 	bool asking;
@@ -78,13 +79,17 @@ max_loss_watch_blocks(int s, const struct priority *p, void (*judged)(void))
 	struct max_loss_master was = w->master;
 	svip_ms now = clock_ms();
 
-	if (max_loss_watch_bound(s) == 0)
+	if (max_loss_watch_bound(s) == 0) {
+		max_loss_watch_forget(s);
 		return false;
+	}
+	if (priority_blocks(p) && w->polled == 0) /* the block of an earlier process */
+		w->memory = (struct max_loss_memory){ .behind = true, .epoch = p->record.epoch };
 	w->master = max_loss_watch_master(s);
 	/* Nobody could end the block after this process. It stays only if it is still needed. */
 	if (d->phase >= PHASE_STOPPING)
 		return priority_blocks(p) && !w->master.well &&
-		       max_loss_blocks(&w->master, &w->lack, true, p->record.epoch);
+		       max_loss_blocks(&w->memory, &w->master, &w->lack, true, now);
 	if (w->master.down != was.down || w->master.epoch != was.epoch) {
 		w->lack = (struct max_loss_lack){ .verdict = LACK_UNKNOWN };
 		w->polled = SVIP_LONG_AGO;
@@ -94,7 +99,7 @@ max_loss_watch_blocks(int s, const struct priority *p, void (*judged)(void))
 		w->polled = now;
 		w->asking = redis_server_info(d->redis, s, INFO_ALL, on_info) == 0;
 	}
-	return max_loss_blocks(&w->master, &w->lack, priority_blocks(p), p->record.epoch);
+	return max_loss_blocks(&w->memory, &w->master, &w->lack, priority_blocks(p), now);
 }
 
 uint64_t
@@ -141,7 +146,7 @@ max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
 	bool enforced = true;
 
 	steering_share_flag(s, STEERING_BOUNDED, on && !w->refused);
-	steering_share_flag(s, STEERING_BEYOND, beyond);
+	steering_share_flag(s, STEERING_BEYOND, beyond || w->memory.behind);
 	steering_share_flag(s, STEERING_EMPTY, beyond && w->lack.everything);
 	steering_share_flag(s, STEERING_BLOCKED, blocked);
 	steering_share_lag(s, beyond ? w->lack.ms : 0);
@@ -153,6 +158,16 @@ max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
 	}
 	status->master_down = w->master.down;
 	status->unenforced_since = enforced ? 0 : status->unenforced_since ?: clock_ms();
+}
+
+void
+max_loss_watch_connection(int s)
+{
+	if (watches[s].polled == 0)
+		return;
+	watches[s].lack = (struct max_loss_lack){ .verdict = LACK_UNKNOWN };
+	watches[s].run_id = 0;
+	watches[s].asking = false;
 }
 
 void

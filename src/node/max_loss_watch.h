@@ -28,7 +28,9 @@ const char *max_loss_watch_text(int instance);
 void max_loss_watch_share(
     int instance, bool blocked, const char *(*unable)(int instance, int node));
 
-/* Forgets the last answer, because the connection to Redis or the instance has changed. */
+/* Forgets the last answer, because the connection to Redis has begun or ended. */
+void max_loss_watch_connection(int instance);
+/* Forgets everything, because the instance is being removed. */
 void max_loss_watch_forget(int instance);
 
 #endif

@@ -358,7 +358,7 @@ steering_connection(int s)
 {
 	target[s].identified = false;
 	priority_reconnected(&target[s].priority);
-	max_loss_watch_forget(s);
+	max_loss_watch_connection(s);
 }
 
 void

@@ -5,6 +5,7 @@ scenario_stories = \
 	%D%/test_demotion.c \
 	%D%/test_expedite.c \
 	%D%/test_followup.c \
+	%D%/test_max_loss.c \
 	%D%/test_history.c \
 	%D%/test_guard.c \
 	%D%/test_handover.c \

@@ -39,8 +39,10 @@ static bool
 blocks(bool blocked)
 {
 	struct max_loss_lack l = lack();
+	struct max_loss_memory memory = { .behind = blocked, .epoch = EPOCH };
 
-	return max_loss_blocks(&master, &l, blocked, EPOCH);
+	(void)max_loss_blocks(&memory, &master, &l, blocked, END);
+	return max_loss_blocks(&memory, &master, &l, blocked, END + 3000);
 }
 
 static void
@@ -120,6 +122,21 @@ a_block_outlasts_its_proof_until_the_replica_follows_a_master(void **state)
 }
 
 static void
+a_master_that_stays_well_ends_the_block_until_its_next_fault(void **state)
+{
+	struct max_loss_memory memory = { 0 };
+	struct max_loss_lack beyond = { .verdict = LACK_BEYOND },
+	                     unknown = { .verdict = LACK_UNKNOWN };
+	struct max_loss_master well = { .named = true, .epoch = EPOCH, .well = true };
+
+	assert_true(max_loss_blocks(&memory, &master, &beyond, false, END));
+	assert_true(max_loss_blocks(&memory, &well, &unknown, true, END + 1000));
+	assert_false(
+	    max_loss_blocks(&memory, &well, &unknown, true, END + 1000 + MAX_LOSS_WELL_MS));
+	assert_true(max_loss_blocks(&memory, &master, &unknown, false, END + 60000));
+}
+
+static void
 the_master_is_down_when_a_quorum_has_waited(void **state)
 {
 	static struct core c = { .conf = { .terms.lease_ms = 2000, .n_sentinels = 3 } };
@@ -144,6 +161,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(
+		    a_master_that_stays_well_ends_the_block_until_its_next_fault, setup),
 		cmocka_unit_test_setup(each_verdict_is_true_and_few_replicas_get_none, setup),
 		cmocka_unit_test_setup(
 		    an_empty_replica_that_never_synchronised_needs_no_samples, setup),

@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* max-data-loss: a failover within the bound, none beyond it, and how each block ends. */
+#include "scenario.h"
+
+#define BOUND "max-data-loss = 6s"
+#define BLOCK "svipd.? > redis.?: CONFIG SET replica-priority 0"
+#define PROMOTION "redis.? becomes a master"
+
+/* Both replicas stop replicating, B a second after C. B lacks so much when this returns. */
+static void
+fall_behind(int ms)
+{
+	world->replication_cut[C] = true;
+	run(1000);
+	world->replication_cut[B] = true;
+	run(ms);
+	mark();
+}
+
+static void
+mend_replication(void)
+{
+	world->replication_cut[B] = world->replication_cut[C] = false;
+}
+
+static bool
+is_blocked(int host)
+{
+	return world->redis[host].priority == 0 && world->redis[host].file.priority == 0;
+}
+
+static bool
+is_restored(int host)
+{
+	return world->redis[host].priority == 100 && world->redis[host].file.priority == 100 &&
+	       state_file(host, ".priorities") == NULL;
+}
+
+/* The master's host is off, both replicas are blocked, and Sentinel has given up. It tries
+ * again after twice that timeout. */
+static void
+start_blocked(int failover_timeout_ms)
+{
+	start(.conf = BOUND, .down_after_ms = 8000, .failover_timeout_ms = failover_timeout_ms);
+	fall_behind(12000);
+	power_off(A);
+	run(25000);
+	CHECK(is_blocked(B) && is_blocked(C));
+	CHECK(count("-failover-abort-no-good-slave") > 0);
+	never(PROMOTION);
+	mend_replication();
+	mark();
+}
+
+static void
+empty_replicas(void)
+{
+	for (int host = B; host <= C; host++) {
+		world->replication_cut[host] = true;
+		crash_redis(host);
+		start_redis(host, EMPTY, 0);
+	}
+	run(3000);
+	mark();
+}
+
+/* ---- within the bound ---- */
+
+SWEEP_BY(a_dead_master_is_replaced_at_once_within_the_bound, 2000, 5000, 1000)
+{
+	start(.conf = BOUND);
+	fall_behind(at);
+	crash_redis(A);
+	mend_replication();
+	expect(3000, "host.B takes the VIP");
+	run(15000);
+	BETWEEN(lost_writes(), 1, at / 10 + 5);
+	CHECK(is_restored(B) && is_restored(C));
+}
+
+STORY(without_the_key_nothing_is_blocked_or_tolerated)
+{
+	start();
+	fall_behind(3000);
+	power_off(A);
+	run(25000);
+	never(FAILOVER);
+	never(STEER);
+}
+
+STORY(a_replica_in_sync_goes_before_a_preferred_one_within_the_bound)
+{
+	start(.conf = BOUND);
+	tell_redis(C, "CONFIG SET replica-priority 10");
+	run(11000);
+	world->replication_cut[C] = true;
+	run(4000);
+	crash_redis(A);
+	expect(4000, "host.B takes the VIP");
+	BETWEEN(lost_writes(), 0, 2);
+}
+
+STORY(a_handover_still_loses_nothing)
+{
+	start(.conf = BOUND);
+	fall_behind(2000);
+	svipctl(A, "handover mymaster now");
+	run(10000);
+	never(FAILOVER);
+}
+
+/* ---- beyond it ---- */
+
+SWEEP_BY(nobody_is_promoted_beyond_the_bound_and_the_master_keeps_its_data, 0, 2, 1)
+{
+	start(.conf = BOUND, .failover_timeout_ms = 10000);
+	if (at == 2)
+		svipctl(B, "auto-failover pause");
+	if (at == 1)
+		empty_replicas();
+	else
+		fall_behind(12000);
+	power_off(A);
+	expect(5000, BLOCK);
+	run(55000); /* Sentinel tries twice */
+	never(PROMOTION);
+	SAYS(svipctl_status(C), "is DOWN*max-data-loss*on 10.0.0.12*handover mymaster --force");
+	SAYS(svipctl_health(B),
+	    at == 1 ? "max-data-loss*never synchronised" : "max-data-loss*lacks at least 1[01] s");
+	mend_replication();
+	power_on(A, AOF);
+	run(20000);
+	CHECK(healthy() && master() == A && lost_writes() == 0);
+	CHECK(is_restored(B) && is_restored(C));
+}
+
+STORY(a_master_that_is_well_gets_only_a_warning)
+{
+	start(.conf = BOUND);
+	fall_behind(60000);
+	SAYS(svipctl_status(A), "no replica is within max-data-loss");
+	CHECK(is_restored(B) && is_restored(C));
+}
+
+STORY(only_the_replica_beyond_the_bound_is_blocked_and_a_new_master_ends_that)
+{
+	start(.conf = BOUND);
+	svipctl(B, "auto-failover pause");
+	tell_redis(C, "CONFIG SET replica-priority 10");
+	world->replication_cut[C] = true;
+	run(12000);
+	power_off(A);
+	run(10000);
+	CHECK(is_blocked(C) && is_restored(B));
+	expect(30000, "host.B takes the VIP");
+	run(3000);
+	CHECK(world->redis[C].priority == 10 && state_file(C, ".priorities") == NULL);
+}
+
+SWEEP_BY(a_block_outlasts_a_crash_of_svipd_redis_or_the_host, 0, 3, 1)
+{
+	start_blocked(10000);
+	if (at == 0 || at == 1) {
+		(at == 0 ? kill_svipd : stop_svipd)(B);
+		run(3000);
+		start_svipd(B);
+	} else if (at == 2) {
+		crash_redis(B);
+		start_redis(B, AOF, 500);
+	} else {
+		power_off(B);
+		run(3000);
+		power_on(B, AOF);
+	}
+	run(45000);
+	never(PROMOTION);
+	CHECK(is_blocked(B));
+	power_on(A, AOF);
+	run(20000);
+	CHECK(is_restored(B) && is_restored(C) && lost_writes() == 0);
+}
+
+STORY(a_replica_that_stays_behind_is_blocked_again_at_the_next_fault)
+{
+	start(.conf = "max-data-loss = 30s");
+	fall_behind(40000);
+	power_off(A);
+	run(10000);
+	power_on(A, AOF);
+	run(15000);
+	CHECK(is_restored(B) && is_restored(C));
+	power_off(A);
+	run(45000);
+	never(PROMOTION);
+}
+
+STORY(a_master_that_returns_empty_does_not_empty_the_blocked_replicas)
+{
+	start_blocked(180000);
+	power_on(A, EMPTY);
+	expect(20000, "host.B takes the VIP");
+	run(20000);
+	BETWEEN(lost_writes(), 1, 1250);
+	CHECK(is_restored(B) && is_restored(C));
+}
+
+STORY(a_node_that_may_not_use_config_says_so_beforehand)
+{
+	start(.conf = BOUND);
+	refuse(B, REDIS_PORT, BY_SVIPD, "CONFIG", NOPERM);
+	kill_svipd(B);
+	start_svipd(B);
+	run(10000);
+	SAYS(svipctl_status(C), "max-data-loss is not enforced on 10.0.0.12");
+	fall_behind(12000);
+	power_off(A);
+	expect(40000, "host.B takes the VIP");
+}
+
+STORY(a_node_without_the_key_is_reported)
+{
+	start(.conf = BOUND);
+	reconfigure(C, false, "");
+	run(10000);
+	SAYS(svipctl_status(A), "max-data-loss is not enforced on 10.0.0.13");
+}
+
+/* ---- after Sentinel has given up ---- */
+
+/* at 0: the master's host is off; 1: its Redis hangs. */
+SWEEP_BY(svipd_acts_for_sentinel_when_an_eligible_replica_appears, 0, 1, 1)
+{
+	start(.conf = BOUND);
+	world->replication_cut[C] = true;
+	run(12000);
+	freeze_redis(B, true);
+	if (at == 0)
+		power_off(A);
+	else
+		freeze_redis(A, true);
+	run(60000);
+	CHECK(count("-failover-abort-no-good-slave") > 0);
+	never(PROMOTION);
+	freeze_redis(B, false);
+	expect(32000, "host.B takes the VIP");
+}
+
+/* ---- the ways out ---- */
+
+/* Later, the replicas have been without a link for over ten times down-after-milliseconds. */
+SWEEP_BY(a_forced_handover_promotes_the_best_replica_from_any_node, 0, 120000, 120000)
+{
+	start_blocked(180000);
+	run(at);
+	svipctl(C, "handover mymaster force");
+	expect(5000, "host.B takes the VIP");
+	run(15000);
+	CHECK(healthy() && is_restored(B) && is_restored(C));
+}
+
+/* at 0: while Sentinel still confirms the master; then long after. */
+SWEEP_BY(a_forced_handover_works_on_the_host_of_a_stopped_master, 5000, 45000, 40000)
+{
+	start(.conf = BOUND);
+	empty_replicas();
+	crash_redis(A);
+	run(at);
+	never(PROMOTION);
+	mend_replication();
+	svipctl(A, "handover mymaster force");
+	expect(12000, "host.[BC] takes the VIP");
+	run(15000);
+	CHECK(is_restored(B) && is_restored(C));
+}
+
+STORY(a_forced_handover_that_fails_leaves_the_block)
+{
+	start_blocked(180000);
+	for (int host = B; host <= C; host++)
+		refuse(host, SENTINEL_PORT, BY_SVIPD, "SENTINEL FAILOVER", NOPERM);
+	svipctl(C, "handover mymaster force");
+	expect(3000, "redis.B: CONFIG SET replica-priority 1");
+	run(10000);
+	CHECK(is_blocked(B));
+}
+
+SWEEP_BY(a_reload_that_raises_or_removes_the_bound_ends_the_block, 0, 1, 1)
+{
+	start_blocked(180000);
+	for (int host = B; host <= C; host++)
+		reconfigure(host, false, at == 0 ? "" : "max-data-loss = 1m");
+	run(3000);
+	CHECK(world->redis[B].priority != 0 && world->redis[C].priority != 0);
+	if (at == 1)
+		expect(32000, "host.B takes the VIP");
+}
