@@ -37,6 +37,7 @@ for mix in all cuts lives; do
 done
 one 'auto-failover does no harm' -m data -n "$seeds"
 one 'auto-failover waits for no Sentinel for ever' -m data-waits
+one 'no promotion exceeds max-data-loss, and every block ends' -m data-bound
 # Seeds that have found a fault, in svipd or in the simulator. Add each new one here.
 while read -r options; do
 	n=$((n + 1))

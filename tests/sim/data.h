@@ -4,7 +4,7 @@
  *
  * redis.c        writes, replication, persistence, restarts
  * replicas.c     what the Sentinels know of the replicas, and which one they choose
- * data_daemon.c  what the daemon does around dataset.c, plan.c and write_guard.c
+ * data_daemon.c  what the daemon does around dataset.c, max_loss.c, plan.c and write_guard.c
  * harm.c         the checks of doc/SAFETY.md, "What a failover can lose"
  */
 #ifndef TESTS_SIM_DATA_H
@@ -35,6 +35,8 @@ struct image {
 struct redis {
 	enum { KEEPS_AOF, KEEPS_SNAPSHOT, KEEPS_NOTHING } keeps;
 	int priority;
+	int unblocked; /* its priority before svipd set 0 for max-data-loss; 0: svipd has not */
+	uint64_t blocked_epoch;
 	struct image snapshot;
 	sim_us saves; /* the next snapshot */
 
@@ -62,6 +64,8 @@ struct data {
 	sim_us load, sync;  /* at most */
 	uint64_t backlog;   /* bytes */
 	uint64_t histories; /* so far */
+	sim_us bound;       /* max-data-loss; 0: off */
+	bool fell_behind;
 	struct redis redis[HOSTS_MAX];
 	int n_writes;
 	struct write write[WRITES_MAX];
@@ -80,6 +84,8 @@ void redis_promote(struct sim *, int x);
 void redis_follow(struct sim *, int x, int master);
 /* A replica lags or loses its link for so long, or restarts, perhaps without its files. */
 void redis_ail(struct sim *, int x, sim_us lasts);
+/* A replica loses its link for so long, and perhaps restarts. */
+void redis_fall_behind(struct sim *, int x, sim_us lasts);
 
 /* replicas.c */
 void replicas_start(void);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "data.h"
+#include "failover/max_loss.h"
 #include "failover/plan.h"
 #include "failover/write_guard.h"
 
@@ -17,6 +18,8 @@ static struct daemon {
 	svip_ms polled;
 	uint64_t keys;
 	struct write_guard guard;
+	struct max_loss_memory memory;
+	bool resumed; /* it has looked for a block of an earlier process */
 
 	enum { UNCHECKED, COMPARING, STALE, TRUSTED } step;
 	bool known, saw_loading;
@@ -154,11 +157,50 @@ sample(struct sim *s, int x, const struct trigger *t, svip_ms now)
 	}
 }
 
+/* ---- max-data-loss ---- */
+
+/* The record of the block is on the disk, so it is kept with Redis and outlasts svipd. */
+static void
+tend_block(struct sim *s, int x, const struct trigger_facts *f)
+{
+	const struct core *c = &s->node[x].core;
+	struct redis *r = &s->data->redis[x];
+	struct max_loss_master master = max_loss_master(c, &c->inst[0], f->ping, kernel_ms(s, x));
+	struct max_loss_replica replica = { .linked = r->link == LINK_UP,
+		.started = kernel_ms(s, x) - (s->now - r->started) / MS + 1000 };
+	struct max_loss_lack lack;
+	bool blocks;
+
+	if (!s->redis_up[x] || !r->up)
+		return;
+	redis_info(s, x, &replica.data);
+	lack = max_loss_judge(&daemons[x].positions, &master, &replica, s->data->bound / MS);
+	if (r->unblocked != 0 && !daemons[x].resumed)
+		daemons[x].memory =
+		    (struct max_loss_memory){ .behind = true, .epoch = r->blocked_epoch };
+	daemons[x].resumed = true;
+	blocks =
+	    max_loss_blocks(&daemons[x].memory, &master, &lack, r->unblocked != 0, kernel_ms(s, x));
+	if (blocks && r->priority != 0) {
+		say(s, "node %d blocks its redis", x);
+		r->unblocked = r->priority;
+		r->blocked_epoch = master.epoch;
+		r->priority = 0;
+	} else if (!blocks && r->unblocked != 0) {
+		say(s, "node %d unblocks its redis", x);
+		r->priority = r->unblocked;
+		r->unblocked = 0;
+	}
+}
+
 void
 daemon_gather(struct sim *s, int x, const struct trigger *t, struct trigger_facts *f)
 {
 	check_restart(s, x, t, kernel_ms(s, x));
 	sample(s, x, t, kernel_ms(s, x));
+	f->bounded = s->data->bound != 0;
+	if (f->bounded)
+		tend_block(s, x, f);
 	f->redis_down = !redis_ready(s, x);
 	f->redis_replica = redis_ready(s, x) && !s->redis_master[x];
 	f->redis_restarted = daemons[x].step == STALE;
@@ -211,6 +253,10 @@ daemon_may_request(struct sim *s, int x, const struct trigger *t, int sentinel)
 		r->rated_offset = redis_rated_offset(s, y);
 	}
 	plan_make(&f, &plan);
+	if (plan.verdict != PLAN_GO && s->data->bound != 0 && f.restart == NULL) {
+		f.needed = max_loss_needed(&d->positions, t->epoch, t->alive, s->data->bound / MS);
+		plan_make(&f, &plan);
+	}
 	say(s, "node %d needs offset %llu of history %llu: verdict %d, choices %#x", x,
 	    (unsigned long long)f.needed.offset, (unsigned long long)f.needed.history, plan.verdict,
 	    plan.choices);

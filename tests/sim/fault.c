@@ -48,6 +48,7 @@ enum fault {
 	AIL,      /* a replica lags, loses its link, or restarts */
 	LOSE,     /* a story: trouble with the replicas, then the master goes */
 	STUCK,    /* a story: the master goes, and Sentinel's own failover never comes */
+	BEHIND,   /* a story: the master goes while its replicas are behind */
 	FAULTS
 };
 
@@ -215,6 +216,7 @@ const struct mix fault_mixes[] = {
 	        [MUTE] = 1,
 	        [STALL] = 1 } },
 	{ "data-waits", true, false, { [STUCK] = 1 } },
+	{ "data-bound", true, false, { [BEHIND] = 12, [AIL] = 1, [RESTART] = 1, [SENTINEL] = 1 } },
 	{ 0 },
 };
 
@@ -227,7 +229,13 @@ fault_changes(const struct mix *m)
 bool
 fault_has_data(const struct mix *m)
 {
-	return m->weight[LOSE] > 0 || m->weight[STUCK] > 0;
+	return m->weight[LOSE] > 0 || m->weight[STUCK] > 0 || fault_has_bound(m);
+}
+
+bool
+fault_has_bound(const struct mix *m)
+{
+	return m->weight[BEHIND] > 0;
 }
 
 bool
@@ -383,6 +391,7 @@ mend(struct sim *s, struct event *e)
 	case AIL:
 	case LOSE:
 	case STUCK:
+	case BEHIND:
 	case FAULTS:
 		return;
 	}
@@ -856,6 +865,25 @@ stuck(struct sim *s, int x)
 	strike_later(s, 0, chance(s, 0.5) ? REDIS : CRASH, x, s->calm_at - s->now);
 }
 
+/* The replicas fall behind, some by more than max-data-loss, and then the master is lost for long
+ * enough that Sentinel may act. Once in a run. */
+static void
+behind(struct sim *s, int x)
+{
+	static const enum fault how[] = { REDIS, CRASH, ISOLATE };
+	sim_us at = draw_us(s, SECOND, 3 * s->data->bound);
+
+	if (s->now < 5 * SECOND || s->data->fell_behind)
+		return;
+	s->data->fell_behind = true;
+	for (int y = 0; y < s->n_nodes; y++) {
+		if (y != x && chance(s, 0.9))
+			redis_fall_behind(s, y, at + SECOND);
+	}
+	strike_later(
+	    s, at, how[draw(s, 3)], x, draw_us(s, 4 * SECOND, s->down_after + 15 * SECOND));
+}
+
 /* x: at this host; -1: where it hurts. */
 static void
 strike(struct sim *s, enum fault f, int x, sim_us lasts)
@@ -866,7 +894,7 @@ strike(struct sim *s, enum fault f, int x, sim_us lasts)
 		"mute", "late", "reset", "tilt", "clock set", "freeze", "another configuration",
 		"unseen", "change", "lag", "old state", "old states", "name", "promotion", "names",
 		"abort", "unseen return", "outage", "blind", "keep", "ailing replica", "loss",
-		"stuck" };
+		"stuck", "replicas behind" };
 	static const bool uncut[HOSTS_MAX][HOSTS_MAX];
 	int at = x != -1 ? x : victim(s), i = draw(s, s->n_sentinels);
 	struct event e = { .run = mend, .a = at, .b = (int)f };
@@ -1019,6 +1047,9 @@ strike(struct sim *s, enum fault f, int x, sim_us lasts)
 		return;
 	case STUCK:
 		stuck(s, named(s));
+		return;
+	case BEHIND:
+		behind(s, named(s));
 		return;
 	case FAULTS:
 		return;

@@ -16,6 +16,11 @@ enum {
 	 * master last answered a majority of the Sentinels. */
 	LOSS_US = 1800 * MS,
 	LOSS_UNHEARD_US = 2400 * MS,
+	/* With max-data-loss: */
+	STRICT_US = 1650 * MS,   /* the part of those two that the bound replaces */
+	UNPROVEN_US = 2500 * MS, /* beyond the bound, for the gaps between samples */
+	BLOCK_US = 4500 * MS,    /* from the loss of the master until Sentinel sees a block */
+	UNBLOCK_US = 3 * SECOND,
 	ALONE_US = 1200 * MS,   /* until a master that is cut off takes no writes */
 	RETURN_US = 150 * MS,   /* the same for a replaced master that has just come back */
 	DEMOTE_US = 2 * SECOND, /* for a node that hears everybody */
@@ -46,6 +51,9 @@ static struct {
 		struct spell answers[HOSTS_MAX]; /* that Sentinel's pings */
 		struct spell others;             /* all other hosts are well without it */
 		struct spell replaceable;
+		struct spell blocked;  /* its Redis has priority 0 from svipd, ... */
+		struct spell needless; /* ... although it is in sync */
+		int had;               /* its last write, a tick ago */
 		bool hindered;   /* a Sentinel has been due or failing over since it was lost */
 		sim_us replaced; /* at svipd's request, and it has been a master since; 0: no */
 		int successor;
@@ -61,7 +69,7 @@ static struct {
 } world;
 
 static struct {
-	unsigned promotions, raced, saved;
+	unsigned promotions, raced, saved, blocks;
 } count;
 
 static void __attribute__((format(printf, 2, 3))) fail(struct sim *s, const char *format, ...)
@@ -144,11 +152,36 @@ harm_requested(struct sim *s, int x, int i, enum trigger_kind kind)
 		.node = x,
 		.master = master,
 		.kind = kind,
-		.keep = heard > unheard ? heard : unheard,
+		.keep = (heard > unheard ? heard : unheard) -
+		        (s->data->bound != 0 ? s->data->bound - STRICT_US : 0),
 		.state = state(s, i) };
 	if (kind == TRIGGER_HOST_DOWN && s->now - h->well.last < AFTER_US)
 		fail(s, "too early: node %d replaces host %d, which was well %.3f s ago", x, master,
 		    seconds(s->now - h->well.last));
+}
+
+/* Whoever has started the failover: a replica whose svipd has seen the master go on writing for
+ * longer than max-data-loss, and has had time to act since, must not be promoted. */
+static void
+check_bound(struct sim *s, int m, int x)
+{
+	const struct data *d = s->data;
+	const struct host *h = &world.host[m];
+	const struct spell *seen = &h->serves[x];
+	const struct redis *new = &d->redis[x];
+	int lost = redis_lacks(s, d->redis[m].has.last, new->has.last);
+	sim_us from = d->write[lost].at > seen->since ? d->write[lost].at : seen->since;
+
+	if (lost == 0 || new->master || seen->on || s->now - seen->last < BLOCK_US ||
+	    !h->others.on || h->others.since > seen->last || h->ready.since > seen->last)
+		return;
+	/* What a replica has loaded from an append-only file is unknown. */
+	if (new->has.at.history != d->redis[m].has.at.history &&new->started + SECOND > from)
+		from = new->started + SECOND;
+	if (new->has.last == 0 || seen->last - from > d->bound + UNPROVEN_US)
+		fail(s,
+		    "beyond the bound: redis %d is promoted, and lacks %d's writes from %.3f s on",
+		    x, m, seconds(d->write[lost].at));
 }
 
 void
@@ -162,6 +195,8 @@ harm_promotes(struct sim *s, int i, int x)
 	/* Sentinel's own failover may have promoted an empty replica, too. */
 	bool saves = d->write[gained].dropped || gained == FIRST_WRITE;
 
+	if (d->bound != 0)
+		check_bound(s, s->sentinel[i].master, x);
 	if (q->gen == 0 || q->gen != s->sentinel[i].failover_gen)
 		return;
 	if (redis_ready(s, x) && old->master) {
@@ -186,6 +221,38 @@ harm_promotes(struct sim *s, int i, int x)
 		    "data lost: node %d (%s) has had redis %d promoted, which lacks %d's writes "
 		    "from %.3f s on",
 		    q->node, trigger_word(q->kind), x, q->master, seconds(d->write[lost].at));
+}
+
+/* ---- blocks ---- */
+
+/* A block begins only for a master that is lost and a replica beyond the bound, and it ends. */
+static void
+check_block(struct sim *s, int x)
+{
+	const struct data *d = s->data;
+	const struct redis *r = &d->redis[x], *m = &d->redis[r->follows];
+	struct host *h = &world.host[x];
+	bool blocked = r->unblocked != 0, begins = blocked && !h->blocked.on;
+	bool empty = h->had == 0 || r->has.last == 0;
+	int lost = redis_lacks(s, m->has.last, h->had); /* it may have caught up in this tick */
+
+	h->had = r->has.last;
+	note(s, &h->blocked, blocked, 0);
+	note(s, &h->needless,
+	    blocked && h->informed.on && h->ready.on && r->link == LINK_UP &&
+	        world.host[r->follows].serves[x].on && s->now - d->write[r->has.last].at < SECOND,
+	    0);
+	count.blocks += begins;
+	if (begins && length(s, &world.host[r->follows].guarded) > UNBLOCK_US)
+		fail(s, "needless block: redis %d, although its master is well", x);
+	/* A master that has restarted may have lost the writes in question. */
+	if (begins && !empty && m->started < m->acknowledged &&
+	    r->has.at.history == m->has.at.history &&
+	    (lost == 0 || m->acknowledged - d->write[lost].at < d->bound * 98 / 100))
+		fail(s, "needless block: redis %d is within the bound", x);
+	if (length(s, &h->needless) > UNBLOCK_US)
+		fail(s, "endless block: redis %d has been in sync since %.3f s", x,
+		    seconds(h->needless.since));
 }
 
 /* ---- pauses ---- */
@@ -378,6 +445,7 @@ harm_tick(struct sim *s)
 		observe(s, x);
 	for (int x = 0; x < s->n_nodes; x++) {
 		check_pause(s, x);
+		check_block(s, x);
 		check_former(s, x);
 		check_wait(s, x, world.sentinels != before);
 	}
@@ -395,4 +463,6 @@ harm_summary(void)
 	printf("data: %u requested promotions did no harm (%u saved data that a restart had lost); "
 	       "%u more raced with a fault\n",
 	    count.promotions, count.saved, count.raced);
+	if (count.blocks > 0)
+		printf("max-data-loss: %u replicas were blocked\n", count.blocks);
 }

@@ -152,6 +152,14 @@ redis_ail(struct sim *s, int x, sim_us lasts)
 	}
 }
 
+void
+redis_fall_behind(struct sim *s, int x, sim_us lasts)
+{
+	if (chance(s, 0.3))
+		redis_ail(s, x, lasts);
+	s->data->redis[x].broken_until = s->now + lasts;
+}
+
 /* ---- replication ---- */
 
 /* masterTryPartialResynchronization() */
@@ -290,6 +298,8 @@ redis_start(struct sim *s)
 	d->sync = 500 * MS + loads[draw(s, 3)];
 	d->backlog = (chance(s, 0.5) ? 40 : 4000) * WRITE_BYTES;
 	d->histories = 1;
+	if (fault_has_bound(s->mix))
+		d->bound = (2 + draw(s, 6)) * (sim_us)SECOND;
 	d->write[FIRST_WRITE] = (struct write){ .at = -3600 * (sim_us)SECOND, .keys = FIRST_KEYS };
 	d->n_writes = FIRST_WRITE + 1;
 	for (int x = 0; x < s->n_nodes; x++) {

@@ -426,12 +426,13 @@ void names_story(struct sim *, int master);
 
 /* fault.c */
 extern const struct mix fault_mixes[];
-bool fault_changes(const struct mix *);  /* it changes configurations */
-bool fault_promotes(const struct mix *); /* all nodes take at the promotion */
-bool fault_keeps(const struct mix *);    /* all nodes keep by consent */
-bool fault_has_data(const struct mix *); /* see data.h */
-bool fault_names(const struct mix *);    /* about entries that lead elsewhere */
-bool fault_relapses(const struct mix *); /* it is about Sentinels with old state */
+bool fault_changes(const struct mix *);   /* it changes configurations */
+bool fault_promotes(const struct mix *);  /* all nodes take at the promotion */
+bool fault_keeps(const struct mix *);     /* all nodes keep by consent */
+bool fault_has_data(const struct mix *);  /* see data.h */
+bool fault_has_bound(const struct mix *); /* and max-data-loss is set */
+bool fault_names(const struct mix *);     /* about entries that lead elsewhere */
+bool fault_relapses(const struct mix *);  /* it is about Sentinels with old state */
 void fault_start(struct sim *);
 void fault_forget(struct sim *, int x); /* kills x, which has just promised something */
 void fault_ambush(struct sim *);        /* a Sentinel has just switched: the worst moment */
