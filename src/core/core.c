@@ -86,6 +86,7 @@ core_add(struct core *c, uint64_t id, svip_ms now)
 	if (i == c->end)
 		c->end++;
 	instance_init(&c->inst[i], id, now);
+	c->id_filter[id % CORE_ID_FILTER_BITS / 8] |= (uint8_t)(1u << id % 8);
 	c->due[i] = now;
 	c->next_due = now;
 	return i;
@@ -186,6 +187,10 @@ fold_session(struct core *c, int s)
 int
 core_find(const struct core *c, uint64_t id, int from)
 {
+	if (from < c->end && c->inst[from].used && c->inst[from].id == id)
+		return from;
+	if ((c->id_filter[id % CORE_ID_FILTER_BITS / 8] >> id % 8 & 1) == 0)
+		return -1;
 	for (int k = 0; k < c->end; k++) {
 		int i = (from + k) % c->end;
 
