@@ -134,7 +134,7 @@ auto_failover_poll_position(int s, svip_ms now)
 	    (now - a->polled < DATASET_POLL_MS * 7 / 8 && a->polled != 0))
 		return;
 	a->polled = now;
-	(void)redis_server_info(d->redis, s, INFO_ALL, on_position);
+	(void)redis_server_info(d->redis, s, INFO_SAMPLE, on_position);
 }
 
 static void

@@ -147,7 +147,7 @@ static void
 poll_redis(int s, struct watch *w)
 {
 	w->polled = clock_ms();
-	(void)redis_server_info(context_get()->redis, s, INFO_ALL, on_info);
+	(void)redis_server_info(context_get()->redis, s, INFO_SAMPLE, on_info);
 }
 
 void

@@ -37,6 +37,9 @@ struct link {
 	bool no_aof;            /* as read with `loaded` */
 	int min_replicas;       /* min-replicas-to-write, as last read; 0: unknown */
 	enum redis_server_result config_access;
+	/* Both are for this connection, which reaches one process. */
+	char run_id[REPLICATION_ID_MAX]; /* empty until a plain INFO has been read */
+	bool one_section;                /* INFO takes only one section, as before Redis 7.0 */
 };
 
 struct redis_server {
@@ -406,6 +409,10 @@ on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	char text[REPLY_TEXT_MAX];
 
 	info.min_replicas = l->min_replicas;
+	if (info.run_id[0] != '\0')
+		strcpy(l->run_id, info.run_id);
+	else if (fault == REPLY_FINE)
+		strcpy(info.run_id, l->run_id);
 	((redis_server_told *)(uintptr_t)tag)(
 	    l->instance, asked, &info, fault, reply_text(reply, fault, text));
 }
@@ -423,13 +430,32 @@ on_info_for_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip
 		on_info(ctx, tag, reply, asked);
 }
 
+static void
+on_sample(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	if (reply != NULL && reply->type == REDIS_REPLY_ERROR &&
+	    strncmp(reply->str, "ERR", 3) == 0) {
+		l->one_section = true;
+		if (rconn_ask(l->keep.conn, RCONN_WORDS("INFO"), on_info, tag) == 0)
+			return;
+	}
+	on_info(ctx, tag, reply, asked);
+}
+
 int
 redis_server_info(
     struct redis_server *set, int instance, enum redis_server_info what, redis_server_told *told)
 {
-	struct rconn *conn = set->link[instance].keep.conn;
+	const struct link *l = &set->link[instance];
+	struct rconn *conn = l->keep.conn;
 
-	if (what == INFO_ALL)
+	if (what == INFO_SAMPLE && l->run_id[0] != '\0' && !l->one_section)
+		return rconn_ask(conn,
+		    RCONN_WORDS("INFO", "persistence", "replication", "keyspace"), on_sample,
+		    (uintptr_t)told);
+	if (what == INFO_ALL || what == INFO_SAMPLE)
 		return rconn_ask(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told);
 	return rconn_ask(conn, RCONN_WORDS("INFO", "replication"),
 	    what == INFO_CONFIG ? on_info_for_config : on_info, (uintptr_t)told);
@@ -471,6 +497,8 @@ on_up(struct rkeep *k)
 {
 	struct link *l = k->ctx;
 
+	l->run_id[0] = '\0';
+	l->one_section = false;
 	l->set->owner->refused(l->instance, false);
 	l->loaded = false;
 	ask(l);

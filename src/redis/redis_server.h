@@ -79,6 +79,8 @@ enum redis_server_info {
 	INFO_REPLICATION,
 	INFO_CONFIG, /* and min-replicas-to-write, if that is in use */
 	INFO_ALL,    /* a plain INFO */
+	/* For frequent polls: run_id, and the sections persistence, replication and keyspace. */
+	INFO_SAMPLE,
 };
 /* The answer, or why there is none. */
 typedef void redis_server_told(int instance, svip_ms asked, const struct replication_info *,

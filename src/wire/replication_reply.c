@@ -122,21 +122,35 @@ in_database(struct span name, struct span list, const char *what)
 	return reply_begins(name, "db") ? count(list, LIST, what) : 0;
 }
 
-/* What only a plain INFO has. */
+/* Reads the fields that only a plain INFO has. */
 static void
-process_fields(struct span info, struct replication_info *out)
+server_fields(struct span info, struct span run_id, struct replication_info *out)
 {
 	struct span value;
 	uint64_t n;
 
+	svip_clean(run_id.at, run_id.len, out->run_id, sizeof(out->run_id));
+	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
+		out->uptime_s = (int)n;
+	out->expired =
+	    count(info, INFO, "expired_keys") + count(info, INFO, "rdb_last_load_keys_expired");
+	/* Redis 7.4 and Valkey 9 have different names for this. */
+	out->expired += count(info, INFO, "expired_subkeys") + count(info, INFO, "expired_fields");
+}
+
+/* Reads the fields that INFO replication lacks. */
+static void
+process_fields(struct span info, struct replication_info *out)
+{
+	struct span value;
+
 	out->aof = count(info, INFO, "aof_enabled") != 0;
 	out->loading = count(info, INFO, "loading") != 0;
 	out->uptime_s = -1;
-	if (!find(info, INFO, "run_id", &value))
+	if (find(info, INFO, "run_id", &value))
+		server_fields(info, value, out);
+	else if (!find(info, INFO, "loading", &value)) /* the reply has no section persistence */
 		return;
-	svip_clean(value.at, value.len, out->run_id, sizeof(out->run_id));
-	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
-		out->uptime_s = (int)n;
 	out->snapshot_error =
 	    find(info, INFO, "rdb_last_bgsave_status", &value) && !reply_is(value, "ok");
 	/* The status keeps its last value when appendonly is turned off. */
@@ -145,10 +159,6 @@ process_fields(struct span info, struct replication_info *out)
 	out->aof_size = count(info, INFO, "aof_current_size");
 	out->changes = count(info, INFO, "rdb_changes_since_last_save");
 	out->saves = count(info, INFO, "rdb_last_save_time") + count(info, INFO, "rdb_saves");
-	out->expired =
-	    count(info, INFO, "expired_keys") + count(info, INFO, "rdb_last_load_keys_expired");
-	/* Redis 7.4 and Valkey 9 have different names for this. */
-	out->expired += count(info, INFO, "expired_subkeys") + count(info, INFO, "expired_fields");
 }
 
 /* The fields that may be missing. */

@@ -171,7 +171,7 @@ execute(int h, const struct link *l, const struct words *w, struct reply *out)
 		fake_redis_report(h, &report);
 		memcpy(out->bytes, &report, out->len = sizeof(report));
 	} else if (words_are(w, "INFO")) {
-		fake_redis_info(h, w->word[1], out);
+		fake_redis_info(h, w, out);
 	} else if (words_are(w, "ROLE")) {
 		role(r, out);
 	} else if (words_are(w, "PUBLISH")) {

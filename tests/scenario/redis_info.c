@@ -83,38 +83,42 @@ errors(const struct redis *r, struct reply *text)
 }
 
 static bool
-wants(const char *asked, const char *section)
+wants(const struct words *asked, const char *section)
 {
-	return *asked == '\0' || strcasecmp(asked, section) == 0;
+	for (int i = 1; i < asked->n; i++) {
+		if (strcasecmp(asked->word[i], section) == 0)
+			return true;
+	}
+	return asked->n == 1;
 }
 
 void
-fake_redis_info(int h, const char *section, struct reply *out)
+fake_redis_info(int h, const struct words *asked, struct reply *out)
 {
 	const struct redis *r = &world->redis[h];
 	struct reply text;
 
 	text.len = 0;
 	text.bytes[0] = '\0';
-	if (wants(section, "server"))
+	if (wants(asked, "server"))
 		reply_raw(&text,
 		    "# Server\r\nredis_version:7.0.15\r\nredis_mode:standalone\r\nrun_id:%s\r\n"
 		    "tcp_port:%d\r\nuptime_in_seconds:%lld\r\n",
 		    reply_id(r->run_id), REDIS_PORT, (long long)(world_ms() - r->started) / 1000);
-	if (wants(section, "memory"))
+	if (wants(asked, "memory"))
 		reply_raw(&text,
 		    "# Memory\r\nused_memory:2000000\r\nmaxmemory:%d\r\n"
 		    "maxmemory_policy:noeviction\r\nmem_not_counted_for_evict:0\r\n",
 		    r->out_of_memory ? 1000000 : 0);
-	if (wants(section, "persistence"))
+	if (wants(asked, "persistence"))
 		persistence(r, &text);
-	if (wants(section, "stats"))
+	if (wants(asked, "stats"))
 		reply_raw(&text, "# Stats\r\nexpired_keys:0\r\n");
-	if (wants(section, "replication"))
+	if (wants(asked, "replication"))
 		replication(r, &text);
-	if (wants(section, "errorstats"))
+	if (wants(asked, "errorstats"))
 		errors(r, &text);
-	if (wants(section, "keyspace") && fake_redis_last(r)->keys > 0)
+	if (wants(asked, "keyspace") && fake_redis_last(r)->keys > 0)
 		reply_raw(&text, "# Keyspace\r\ndb0:keys=%u,expires=0,avg_ttl=0\r\n",
 		    fake_redis_last(r)->keys);
 	reply_bulk(out, text.bytes);

@@ -66,3 +66,17 @@ STORY(a_master_that_restarts_empty_and_stays_has_lost_its_keys)
 	SAYS(svipctl_status(A),
 	    "mymaster resumed * ago, and data was lost in a restart: the master came back with 0 keys");
 }
+
+/* Without the samples, a crash would be left to Sentinel, and the loss would be unknown. */
+SWEEP_BY(the_master_is_sampled_whether_or_not_info_takes_several_sections, 0, 1, 1)
+{
+	start();
+	if (at == 1)
+		refuse(A, REDIS_PORT, BY_SVIPD, "INFO persistence replication", "ERR syntax error");
+	run(5000);
+	crash_redis(A);
+	expect(500, FAILOVER);
+	expect(1500, "host.[BC] takes the VIP");
+	run(2000);
+	SAYS(svipctl(holder(), "history"), "\"loss\":\"none-known\"");
+}

@@ -328,7 +328,7 @@ void fake_redis_serve(struct link *);
 void fake_redis_tick(int host);
 /* Executes a command of the operator's. */
 void fake_redis_execute(int host, const char *line);
-void fake_redis_info(int host, const char *section, struct reply *);
+void fake_redis_info(int host, const struct words *command, struct reply *);
 void fake_redis_report(int host, struct redis_report *);
 bool fake_redis_loading(const struct redis *);
 const struct write *fake_redis_last(const struct redis *);
