@@ -72,7 +72,13 @@ failover_progress(int s, uint64_t epoch, uint32_t hung)
 bool
 failover_progress_under_way(int s)
 {
-	return failover_progress(s, context_get()->core.inst[s].hold_epoch, 0) != FAILOVER_NONE;
+	const struct core *c = &context_get()->core;
+	const struct instance *in = &c->inst[s];
+	int k = trigger_majority(c, in, clock_ms());
+
+	/* Another failover may have brought the master back here since this node held the VIP. */
+	return failover_progress(s, k != -1 && in->view[k].me ? in->view[k].epoch : in->hold_epoch,
+	           0) != FAILOVER_NONE;
 }
 
 void

@@ -102,6 +102,29 @@ SWEEP(redis_is_restarted_on_all_hosts, 0, 1500)
 	BETWEEN(count(FAILOVER), 0, 1);
 }
 
+/* A failover that completes is followed by one back to A, which has never been a replica. */
+SWEEP(redis_is_restarted_on_all_hosts_from_snapshots, 300, 1000)
+{
+	start();
+	tell_redis(A, "SAVE");
+	crash_redis(A);
+	run(at);
+	for (int host = B; host <= C; host++) {
+		tell_redis(host, "SAVE");
+		crash_redis(host);
+	}
+	run(1000 - at);
+	start_redis(A, SNAPSHOT, 300);
+	run(at);
+	start_redis(B, SNAPSHOT, 1000);
+	start_redis(C, SNAPSHOT, 1000);
+	run(20000);
+	CHECK(healthy());
+	BETWEEN(
+	    lost_writes(), 0, count(FAILOVER) == 2 ? at / TICK_MS : 0); /* of the second master */
+	BETWEEN(longest_outage(), 0, 4000);
+}
+
 STORY(no_second_sentinel_is_left_hanging_when_no_replica_obeys)
 {
 	int first_leader;
