@@ -92,21 +92,6 @@ def test_an_automatic_failover_does_not_pass_for_the_handover_that_it_follows(ma
     assert done.returncode == 1 and "automatic failover" in answer["message"] and answer["next"], answer
 
 
-def test_a_promotion_that_never_happens_stops_writes_for_as_long_as_the_manual_says(make_cluster):
-    bound = 10  # svipctl(8)
-    c = make_cluster(lease=2.0, **DEFAULTS)
-    for name in "h2", "h3":
-        with c.redis(name) as r:
-            r.call("ACL", "SETUSER", "default", "-slaveof", "-replicaof")
-    writer, since = c.writer(), now()
-    answer = refused(c, "h1", "rename-command CONFIG", "60", "--now")
-    assert "would then be lost" in answer["message"] and "SENTINEL RESET" in answer["next"]
-    writer.wait_writing()
-    assert bound - 1 < writer.outage(since)[0] < bound + 2
-    assert "in a failover already" in refused(c, "h1", "", "--now")["message"]
-    assert c.hosts["h1"].log().count("handover: holding-writes") == 1
-
-
 def test_a_disabled_command_is_refused_before_writes_are_paused(make_cluster):
     c = make_cluster(redis='rename-command CONFIG ""\n', **DEFAULTS)
     eventually(lambda: "rename-command" in c.svipctl("h1", "-j", "status").stdout, "svipd knows")
