@@ -120,6 +120,99 @@ SWEEP(a_cut_and_then_the_requesters_crash, SILENT_MS, SILENT_MS + FIRST_MS)
 	play(CUT, SVIPD, at);
 }
 
+/* ---- random sequences, played with auto-failover and with Sentinel alone ---- */
+
+struct sequence {
+	int n, min_replicas;
+	struct {
+		enum fault fault;
+		int host, from, until;
+	} step[3];
+};
+
+struct outcome {
+	int lost, outage_ms, requests;
+	bool unlucky; /* a later fault has hit the new master's host, or a second Sentinel */
+};
+
+static int
+draw(uint64_t *state, int below)
+{
+	*state = *state * 6364136223846793005u + 1442695040888963407u;
+	return (int)(*state >> 33) % below;
+}
+
+static struct sequence
+draw_sequence(uint64_t seed)
+{
+	static const int lengths[][3] = { [CRASH] = { 300, 3000, 12000 },
+		[POWER] = { 5000, 10000, 16000 },
+		[CUT] = { 1400, 4000, 8000 },
+		[SENTINEL] = { 1000, 3000, 8000 } };
+	static const enum fault faults[] = { CRASH, CRASH, CRASH, POWER, CUT, SENTINEL };
+	struct sequence s = { .n = 2 + draw(&seed, 2), .min_replicas = draw(&seed, 2) };
+	int second = B + draw(&seed, 2), from = 0;
+
+	for (int i = 0; i < s.n; i++) {
+		enum fault fault = faults[draw(&seed, i == 0 ? 5 : 6)];
+
+		if (i == 1)
+			from = (s.step[0].fault == CRASH ? 0 : SILENT_MS) +
+			       10 * (20 + draw(&seed, 130));
+		else if (i == 2 && draw(&seed, 2) == 0)
+			from += 10 * draw(&seed, 300);
+		s.step[i].fault = fault;
+		s.step[i].host = i == 0 ? A : i == 1 ? second : B + C - second;
+		s.step[i].from = from;
+		s.step[i].until = from + lengths[fault][draw(&seed, 3)];
+	}
+	return s;
+}
+
+static struct outcome
+play_sequence(const struct sequence *s, bool manual, int seed)
+{
+	struct outcome o = { 0 };
+	int stopped = 0;
+
+	start(.manual = manual, .seed = seed);
+	for (int host = A; host <= C; host++)
+		world->redis[host].min_replicas = s->min_replicas;
+	for (int left = s->n; left > 0; run(10)) {
+		for (int i = 0; i < s->n; i++) {
+			int host = s->step[i].host;
+
+			if (elapsed() == s->step[i].from) {
+				stopped += s->step[i].fault == SENTINEL;
+				o.unlucky |= stopped > 1 || (i > 0 && master() == host);
+				begin(s->step[i].fault, host);
+			} else if (elapsed() == s->step[i].until) {
+				end(s->step[i].fault, host);
+				left--;
+			}
+		}
+	}
+	for (int i = 0; i < 60 && (i < 3 || !healthy()); i++)
+		run(1000);
+	CHECK(healthy());
+	o.lost = lost_writes();
+	o.outage_ms = longest_outage();
+	o.requests = count(FAILOVER);
+	return o;
+}
+
+SWEEP_BY(a_sequence_of_faults_does_no_more_harm_than_with_sentinel_alone, 1, 20, 1)
+{
+	struct sequence s = draw_sequence((uint64_t)story_seed() << 32 | (unsigned)at);
+	struct outcome alone = play_sequence(&s, true, at), with = play_sequence(&s, false, at);
+
+	if (with.unlucky)
+		return;
+	BETWEEN(with.lost, 0, alone.lost + SECOND_OF_WRITES * with.requests);
+	if (with.lost > alone.lost - SECOND_OF_WRITES)
+		BETWEEN(with.outage_ms, 0, alone.outage_ms + 7000);
+}
+
 /* ---- the new master fails at once ---- */
 
 SWEEP(a_master_that_crashes_right_after_its_promotion_is_replaced, 0, 600)
