@@ -10,6 +10,7 @@
 #include "ipc/tally.h"
 #include "node/auto_failover_share.h"
 #include "node/context.h"
+#include "node/max_loss_watch.h"
 #include "node/redis.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -128,7 +129,7 @@ consult(int s, struct auto_failover *a, svip_ms now)
 		.requesting = failover_requested(s),
 		.pending = followup_holds(request, now),
 		.selected = failover_progress_selects_me(s),
-		.lag_ms = DATASET_LAG_MS,
+		.lag_ms = max_ms(DATASET_LAG_MS, max_loss_watch_bound(s)),
 		.stopped = stopped_sentinels(now),
 		.ping = ping,
 		.request = followed ? &none : &a->trigger.last };
