@@ -56,6 +56,16 @@ local f = {
 	position_history = ProtoField.uint64("svip.position.history", "Replication id (hash)", base.HEX),
 	position_offset = ProtoField.uint64("svip.position.offset", "Replication offset"),
 	position_age = ProtoField.uint64("svip.position.age", "Age (ms, plus 1)"),
+	request = ProtoField.none("svip.request", "Requested failover"),
+	request_epoch = ProtoField.uint64("svip.request.epoch", "Epoch"),
+	request_id = ProtoField.uint32("svip.request.id", "Id", base.HEX),
+	request_leader = ProtoField.uint32("svip.request.leader", "Leader (hash)", base.HEX),
+	request_choices = ProtoField.uint64("svip.request.choices", "Choices (Bloom filter)", base.HEX),
+	request_age = ProtoField.uint24("svip.request.age", "Age (ms)"),
+	request_seen = ProtoField.uint24("svip.request.seen", "Leader last seen (ms)"),
+	request_state = ProtoField.uint8("svip.request.state", "State", base.DEC, { "open", "promoted", "ended" }, 0x03),
+	request_beside = ProtoField.bool("svip.request.beside", "Target on the leader's host", 8, nil, 0x04),
+	request_begun = ProtoField.bool("svip.request.begun", "Begun", 8, nil, 0x08),
 	writes = ProtoField.none("svip.writes", "End of writes"),
 	writes_epoch = ProtoField.uint64("svip.writes.epoch", "Epoch"),
 	writes_history = ProtoField.uint64("svip.writes.history", "Replication id (hash)", base.HEX),
@@ -122,7 +132,7 @@ local function echo(tree, b, at, last)
 	return at + len
 end
 
--- Position, write and steering records are known by their ids: an instance's XOR a constant. So they are recognised once
+-- Position, write, steering and request records are known by their ids: an instance's XOR a constant. So they are recognised once
 -- that instance has been seen in the capture.
 local seen = {}
 
@@ -160,13 +170,29 @@ local function steering(tree, b, at)
 	return at + INSTANCE
 end
 
+local function request(tree, b, at)
+	local t = tree:add(f.request, b(at, INSTANCE))
+	t:add(f.request_epoch, b(at + 24, 8))
+	t:add(f.request_id, b(at + 32, 4))
+	t:add(f.request_leader, b(at + 36, 4))
+	t:add(f.request_choices, b(at + 40, 8))
+	t:add(f.request_age, b(at + 48, 3))
+	t:add(f.request_seen, b(at + 51, 3))
+	for _, flag in ipairs({ f.request_state, f.request_beside, f.request_begun }) do
+		t:add(flag, b(at + 55, 1))
+	end
+	return at + INSTANCE
+end
+
 local function instance(tree, b, at, last)
 	if at + INSTANCE > last then
 		return nil
 	end
 	local id = b(at, 8):uint64()
-	if derived(id, "706f736974696f6e") then
+	if derived(id, "706f736974696f6e") or derived(id, "70726f6d6f746564") then
 		return position(tree, b, at)
+	elseif derived(id, "666f6c6c6f777570") then
+		return request(tree, b, at)
 	elseif derived(id, "7772697465656e64") then
 		return writes(tree, b, at)
 	elseif derived(id, "7374656572696e67") then

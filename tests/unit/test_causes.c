@@ -581,6 +581,31 @@ auto_failover_backs_off(void)
 }
 
 static void
+failover_cannot_be_cancelled(void)
+{
+	core.conf.entry[1] = 42;
+	slot[0].followup = (struct followup){ .state = REQUEST_OPEN,
+		.leader = followup_leader_id(&core, 1),
+		.at = NOW - 1000,
+		.seen = NOW,
+		.hold_until = NOW + 1000,
+		.fault = FOLLOWUP_TARGET_DOWN,
+		.denied = true };
+}
+
+static void
+failover_timeout_stays_lowered(void)
+{
+	slot[0].unrestored = 2;
+}
+
+static void
+sentinel_set_is_denied(void)
+{
+	slot[0].may_not_cancel = 2;
+}
+
+static void
 auto_failover_fails(void)
 {
 	slot[0].auto_failover.trigger.kind = TRIGGER_REDIS_DOWN;
@@ -1121,6 +1146,12 @@ static const struct {
 	    "can't read /etc/svipd/key any more (Permission denied)", "chown root:svipd" },
 	{ auto_failover_backs_off, "auto-failover-back-off", HEALTH_CRITICAL,
 	    "1 failover did not help (clients-blocked", "svipctl auto-failover resume" },
+	{ failover_cannot_be_cancelled, "failover-pending", HEALTH_CRITICAL,
+	    "the chosen replica has stopped, but svipd may not cancel it", "failover-timeout 1;" },
+	{ failover_timeout_stays_lowered, "failover-timeout", HEALTH_WARNING,
+	    "cannot complete a failover", "failover-timeout 180000" },
+	{ sentinel_set_is_denied, "cancel-permission", HEALTH_OK, "denies it SENTINEL SET",
+	    "+sentinel|set" },
 	{ auto_failover_fails, "auto-failover-failed", HEALTH_CRITICAL,
 	    "(redis-down) cannot replace the master: Sentinel knows of no replica",
 	    "keeps trying" },
@@ -1327,7 +1358,10 @@ the_commands_agree(void **state)
 		first = json_array_get(json_object_get(status, "problems"), 0);
 		snprintf(text, sizeof(text), "%s", field(first, "text"));
 		flat(text);
-		assert_string_equal(field(first, "severity"), severities[mistakes[i].health]);
+		assert_string_equal(field(first, "severity"),
+		    mistakes[i].health == HEALTH_OK && mistakes[i].word != NULL
+		        ? "note"
+		        : severities[mistakes[i].health]);
 		begins(shown(status, show_status), text, "status");
 		begins(shown(why, show_why), text, "why");
 		out = shown(status, show_health);

@@ -14,7 +14,7 @@ import subprocess
 import netns
 import pytest
 from cluster import HEARTBEAT_PORT, REPO
-from netns import now
+from netns import eventually, now
 
 HEADER, INSTANCE, TAG = 112, 56, 32
 FLAG_JOINT = 0x0008
@@ -89,7 +89,8 @@ def check(layer, payload):
     instances = as_list(layer.get("svip.instance"))
     steering = as_list(layer.get("svip.steering"))
     positions = as_list(layer.get("svip.position"))
-    assert (len(echoes), len(instances + steering + positions + as_list(layer.get("svip.writes")))) == (n_echoes, n_instances)
+    requests = as_list(layer.get("svip.request"))
+    assert (len(echoes), len(instances + steering + positions + requests + as_list(layer.get("svip.writes")))) == (n_echoes, n_instances)
     at = HEADER
     if flags & FLAG_JOINT:
         assert layer["svip.digest_next"].replace(":", "") == payload[at:at + 16].hex()
@@ -115,6 +116,11 @@ def check(layer, payload):
         assert [number(one[f"svip.writes.{k}"]) for k in names] == list(u("!3QI", payload, at + 24))
         assert number(one["svip.writes.rate"]) == u("!I", payload, at + 52)[0] >> 2
         at += INSTANCE
+    for one in requests:
+        assert [number(one[f"svip.request.{k}"]) for k in ("epoch", "id", "leader", "choices")] == list(u("!QIIQ", payload, at + 24))
+        ages = [int.from_bytes(payload[i:i + 3], "big") for i in (at + 48, at + 51)]
+        assert [number(one[f"svip.request.{k}"]) for k in ("age", "seen", "state")] == [*ages, payload[at + 55] & 3]
+        at += INSTANCE
     for one in positions:
         names = "epoch", "history", "offset", "age"
         assert [number(one[f"svip.position.{k}"]) for k in names] == list(u("!4Q", payload, at + 24))
@@ -127,8 +133,8 @@ def test_the_dissector_reads_a_move_to_the_last_field(make_cluster, tmp_path):
 
     def move():
         assert c.svipctl("h1", "maintenance", "on").returncode == 0
-        c.sentinel_failover(via="h2")
-    seen = frames(c, 4, move)
+        eventually(c.requested_failovers, "svipd hands the master over")
+    seen = frames(c, 7, move)
     layers = dissected(tmp_path / "move.pcap", seen)
     assert len(layers) == len(seen) > 20
     for layer, frame in zip(layers, seen):
@@ -137,7 +143,7 @@ def test_the_dissector_reads_a_move_to_the_last_field(make_cluster, tmp_path):
     text = json.dumps(layers)
     assert '"svip.instance.holding": "1"' in text or '"svip.instance.holding": "True"' in text
     assert any(number(i["svip.instance.claim_epoch"]) > 0 for layer in layers for i in as_list(layer.get("svip.instance")))
-    assert "svip.steering" in text
+    assert "svip.steering" in text and "svip.request" in text
 
 
 def test_the_dissector_knows_a_joint_heartbeat_and_what_is_none(make_cluster, tmp_path):
