@@ -64,6 +64,7 @@ trigger_init(struct trigger *t)
 		.quorate = SVIP_NEVER,
 		.due = SVIP_NEVER,
 		.retry = SVIP_LONG_AGO,
+		.pong = SVIP_LONG_AGO,
 		.served = SVIP_NEVER };
 }
 
@@ -346,20 +347,20 @@ is_newcomer(const struct trigger *t, const struct view *v, const struct sentinel
 
 /* A Redis that is loading answers pings, too. So nothing counts after the fault began. */
 static svip_ms
-last_alive(const struct trigger *t, const struct core *c, const struct instance *in,
+last_alive(struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
 {
 	/* Silence towards this node does not show that Redis had stopped; only a refusal does. */
 	svip_ms fault = !t->probe                         ? min_ms(t->down, t->suspect)
 	                : f->host.result == REACH_REFUSED ? f->host.since
 	                                                  : now;
-	svip_ms alive = SVIP_LONG_AGO;
 
+	/* A Sentinel that stops or restarts does not take its answer back. */
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		if (is_recent(t, &in->view[k], now) && !is_newcomer(t, &in->view[k], &f->ping[k]))
-			alive = max_ms(alive, in->view[k].asked - f->ping[k].pong_ms);
+			t->pong = max_ms(t->pong, in->view[k].asked - f->ping[k].pong_ms);
 	}
-	return alive == SVIP_LONG_AGO ? fault : min_ms(alive, fault);
+	return t->pong == SVIP_LONG_AGO ? fault : min_ms(t->pong, fault);
 }
 
 bool
@@ -599,6 +600,8 @@ weigh(struct trigger *t, const struct core *c, int instance, const struct trigge
 	/* Another fault starts its own delay. */
 	t->suspect = !suspect ? SVIP_NEVER : own && kind != t->own ? now : min_ms(t->suspect, now);
 	t->own = kind;
+	if (t->suspect >= now)
+		t->pong = SVIP_LONG_AGO;
 	t->probe = suspect && !own;
 	t->quorate = is_quorate(t, c, in, now) ? min_ms(t->quorate, now) : SVIP_NEVER;
 	t->alive = last_alive(t, c, in, f, now);

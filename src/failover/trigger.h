@@ -122,7 +122,8 @@ struct trigger {
 	svip_ms ready;         /* since when the evidence is complete */
 	svip_ms retry;         /* no attempt before this */
 	svip_ms alive;         /* with a dead master: its last sign of life before the fault */
-	svip_ms quorate;       /* since when a majority answers, while something is suspected */
+	svip_ms pong;     /* its last answer to any Sentinel that was heard since the suspicion */
+	svip_ms quorate;  /* since when a majority answers, while something is suspected */
 	svip_ms due;      /* since when Sentinel is about to fail over; SVIP_NEVER: it is not */
 	uint32_t failing; /* a bit for each Sentinel that is in a failover, ... */
 	svip_ms failing_since; /* ... since then */

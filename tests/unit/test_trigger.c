@@ -497,6 +497,27 @@ a_sentinel_that_starts_during_the_outage_shows_no_sign_of_life(void **state)
 	assert_int_equal(t.alive, alive);
 }
 
+static void
+a_sentinel_that_restarts_does_not_take_a_sign_of_life_back(void **state)
+{
+	svip_ms alive;
+
+	start(1);
+	heard = answering = 6;
+	unanswered = 7;
+	host = vip = REACH_SILENT;
+	assert_int_not_equal(asks(10000), NEVER);
+	f.ping[2] = (struct sentinel_ping){ .pong_ms = 100 };
+	trigger_next(&t, &c, 0, &f, now);
+	alive = t.alive;
+	assert_int_equal(alive, in->view[2].asked - 100);
+	now += 500;
+	f.ping[2].waiting_ms = f.ping[2].pong_ms = f.ping[2].reply_ms = 300;
+	in->view[2].asked = now;
+	trigger_next(&t, &c, 0, &f, now);
+	assert_int_equal(t.alive, alive);
+}
+
 int
 main(void)
 {
@@ -504,6 +525,7 @@ main(void)
 		cmocka_unit_test(
 		    with_max_data_loss_a_hung_master_is_replaced_once_sentinel_is_overdue),
 		cmocka_unit_test(a_sentinel_that_starts_during_the_outage_shows_no_sign_of_life),
+		cmocka_unit_test(a_sentinel_that_restarts_does_not_take_a_sign_of_life_back),
 		cmocka_unit_test(a_crash_before_the_first_look_is_not_taken_for_a_boot),
 		cmocka_unit_test(a_dead_host_is_replaced_by_one_node_after_the_other),
 		cmocka_unit_test(each_part_of_the_evidence_for_a_dead_host_is_needed),
