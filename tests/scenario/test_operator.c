@@ -75,6 +75,17 @@ STORY(a_master_is_paused_if_it_loses_its_last_peer_too)
 	BETWEEN(expect(2000, PAUSE), 500, 1200);
 }
 
+SWEEP_BY(the_requester_does_not_pause_its_own_redis_once_that_is_promoted, 0, 300, 100)
+{
+	start(.seed = at / 100);
+	tell_redis(B, "CONFIG SET replica-priority 10");
+	run(11000);
+	power_off(A);
+	expect(3000, "svipd.B > sentinel.?: SENTINEL FAILOVER");
+	expect(5000, "host.B takes the VIP");
+	never("svipd.B > redis.B: CLIENT PAUSE [1-9]* WRITE");
+}
+
 /* Its offset would otherwise exceed that of the replica which has the new master's writes. */
 STORY(a_master_that_cannot_be_demoted_does_not_run_the_queued_hellos)
 {
