@@ -571,6 +571,10 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/field.c \
 	%D%/svipctl/field.h \
 	%D%/svipctl/generate.c \
+	%D%/svipctl/generate_conn.c \
+	%D%/svipctl/generate_in.h \
+	%D%/svipctl/generate_login.c \
+	%D%/svipctl/generate_tls.c \
 	%D%/svipctl/handover.c \
 	%D%/svipctl/health.c \
 	%D%/svipctl/keygen.c \

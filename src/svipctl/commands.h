@@ -15,6 +15,7 @@ struct given {
 	const char *to;                                  /* for `handover`; NULL: not given */
 	/* for `config generate`; NULL: not given */
 	const char *sentinel, *user, *password_file, *ca_file, *cert_file, *key_file;
+	const char *server_name, *redis_user, *redis_password_file;
 	int n_absent; /* for `config apply`: nodes that may be missing */
 	char *absent[ABSENT_MAX];
 	int n; /* arguments of the command */

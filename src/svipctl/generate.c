@@ -1,26 +1,24 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Asks a Sentinel what there is, and writes it down as a configuration. Changes nothing
  * anywhere. */
-#include "commands.h"
+#include "generate_in.h"
 
 #include <err.h>
 #include <errno.h>
-#include <hiredis/hiredis.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <svip/settings.h>
-
 #include "util/charset.h"
 #include "util/text.h"
 
-enum { LIMIT_S = 5, SENTINEL_PORT = 26379, REDIS_PORT = 6379, DOWN_MAX = 32, REDIS_TRIES = 2 };
+enum { SENTINEL_PORT = 26379, REDIS_PORT = 6379, DOWN_MAX = 32 };
 
 enum { SILENT_MS = 3000 }; /* a Sentinel that has answered since is only reconnecting, or busy */
 
@@ -28,10 +26,11 @@ enum { SILENT_MS = 3000 }; /* a Sentinel that has answered since is only reconne
 enum { ADVISED_DOWN_AFTER_MS = 5000 };
 
 #define SENTINEL_PASSWORD_FILE "/etc/svipd/sentinel.password"
-#define REDIS_PASSWORD_FILE "/etc/svipd/redis.password"
 
 struct found {
-	redisContext *sentinel;
+	struct generate_conn sentinel;
+	struct generate_tls tls;
+	bool redis_plain;         /* only the Sentinels use TLS */
 	struct svip_host asked;   /* the Sentinel, at an address that others can reach */
 	int own;                  /* this host among the nodes; -1: it is none of them */
 	char interface[IFNAMSIZ]; /* this host's, with that address */
@@ -41,42 +40,30 @@ struct found {
 	struct svip_host
 	    down[DOWN_MAX];  /* Sentinels that are down for one of the masters at least */
 	bool password_typed; /* Sentinel's */
-	bool redis_password; /* Redis requires one */
+	bool by_name;        /* Sentinel knows a Redis by a host name */
+	struct generate_logins logins;
 	struct svip_addr node[SVIP_NODES_MAX];
-	bool node_up[SVIP_NODES_MAX]; /* for one of the masters at least */
-	size_t n_masters;             /* those that svipd can follow */
+	bool node_up[SVIP_NODES_MAX];       /* for one of the masters at least */
+	uint16_t node_port[SVIP_NODES_MAX]; /* of such a Redis */
+	size_t n_masters;                   /* those that svipd can follow */
 	const redisReply *master[SVIP_INSTANCES_MAX];
 };
 
 /* ---- asking ---- */
 
-/* Both texts may come from a server. */
-static void
-complain(const char *about, const char *why)
-{
-	char text[2][TEXT_MAX];
-
-	warnx("%s: %s", charset_shown(about, text[0], sizeof(text[0])),
-	    charset_shown(why, text[1], sizeof(text[1])));
-}
-
-/* Only before anything is printed: there is a whole file or none. */
-static void __attribute__((noreturn)) fail(const char *about, const char *why)
-{
-	complain(about, why);
-	exit(FAILED);
-}
-
 /* What a command is answered, to be freed. Ends the program if that is an error, or nothing. */
-#define ask(c, about, ...) need_answer(c, about, redisCommand(c, __VA_ARGS__))
+#define ask(c, about, ...) need_answer(c, about, generate_command(c, __VA_ARGS__))
 static redisReply *
-need_answer(redisContext *c, const char *about, redisReply *r)
+need_answer(struct generate_conn *c, const char *about, redisReply *r)
 {
-	if (r == NULL)
-		fail(about,
-		    c->err == REDIS_ERR_IO && errno == EAGAIN ? "no answer in time" : c->errstr);
+	const char *why;
+
+	if (r == NULL) {
+		(void)generate_fault(c, &why);
+		generate_fail(text_host(&c->host), why);
+	}
 	if (r->type == REDIS_REPLY_ERROR)
-		fail(about, r->str);
+		generate_fail(about, r->str);
 	return r;
 }
 
@@ -93,129 +80,50 @@ field(const redisReply *r, const char *name)
 	return "";
 }
 
-/* The first line of a file, without its end. */
+/* Sends Sentinel's password, and wipes it. */
 static void
-read_password(const char *file, char out[SET_SECRET_MAX])
+log_in(struct found *f, const struct given *g, char password[SET_SECRET_MAX])
 {
-	FILE *f = fopen(file, "re");
-	const char *why;
-	size_t n = 0;
+	redisReply *r = generate_auth(&f->sentinel, g->user, password);
 
-	if (f != NULL && setvbuf(f, NULL, _IONBF, 0) == 0) /* a buffer would keep a copy */
-		n = fread(out, 1, SET_SECRET_MAX - 1, f);
-	if (n == 0)
-		fail(file, f == NULL || ferror(f) != 0 ? strerror(errno) : "is empty");
-	fclose(f);
-	out[n] = '\0';
-	why = charset_fault(file, out, n);
-	if (why != NULL)
-		fail(file, why);
-	charset_text(out, n);
-	out[strcspn(out, "\r\n")] = '\0';
+	explicit_bzero(password, SET_SECRET_MAX);
+	freeReplyObject(need_answer(&f->sentinel, text_host(&f->asked), r));
 }
 
-/*
- * Leaves TLS to openssl(1): linked in, its library would double the time of every call of svipctl.
- * The program tells people itself what is wrong, and ends with the connection.
- */
-static redisContext *
-connect_by_tls(const struct given *g, const struct svip_host *host)
+static void
+connect_to_sentinel(struct found *f, const struct given *g)
 {
-	struct svip_addr a;
-	const char *argv[] = { "openssl", "s_client", "-quiet", "-no_ign_eof", "-verify_quiet",
-		"-verify_return_error", "-CAfile", g->ca_file,
-		svip_host_addr(host, &a) ? "-verify_ip" : "-verify_hostname", host->name,
-		"-connect", text_host(host), g->cert_file != NULL ? "-cert" : NULL, g->cert_file,
-		"-key", g->key_file, NULL };
-	int pair[2];
+	char password[SET_SECRET_MAX];
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == -1)
-		return NULL;
-	if (fork() == 0) {
-		dup2(pair[1], STDIN_FILENO);
-		dup2(pair[1], STDOUT_FILENO);
-		execvp(argv[0], (char *const *)argv);
-		complain(argv[0], strerror(errno));
-		_exit(1);
+	f->tls = (struct generate_tls){ g->ca_file, g->cert_file, g->key_file, g->server_name };
+	if (g->ca_file != NULL)
+		generate_tls_begin(&f->tls, &f->asked);
+	if (g->password_file != NULL) {
+		generate_tls_confirm(&f->tls, g->server_name, &f->asked);
+		generate_read_password(g->password_file, password);
 	}
-	close(pair[1]);
-	return redisConnectFd(pair[0]);
-}
-
-/* Writes the command itself: hiredis would free its copies of the password without wiping them. */
-static void
-send_auth(redisContext *c, const char *about, const char *user, const char *password)
-{
-	void *reply = NULL;
-	size_t len = strlen(password);
-
-	if ((user == NULL ? dprintf(c->fd, "*2\r\n$4\r\nAUTH\r\n$%zu\r\n", len)
-	                  : dprintf(c->fd, "*3\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n$%zu\r\n",
-	                        strlen(user), user, len)) < 0 ||
-	    write(c->fd, password, len) != (ssize_t)len || write(c->fd, "\r\n", 2) != 2)
-		fail(about, strerror(errno));
-	(void)redisGetReply(c, &reply);
-	freeReplyObject(need_answer(c, about, reply));
-}
-
-/* NULL, or a context with an error, if it fails. */
-static redisContext *
-open_connection(const struct given *g, const struct svip_host *host)
-{
-	struct timeval limit = { .tv_sec = LIMIT_S };
-	redisContext *c = g->ca_file != NULL
-	                      ? connect_by_tls(g, host)
-	                      : redisConnectWithTimeout(host->name, host->port, limit);
-
-	if (c != NULL && c->err == 0)
-		(void)redisSetTimeout(c, limit); /* sets c->err */
-	return c;
-}
-
-static redisContext *
-connect_to(const struct given *g, const struct svip_host *host)
-{
-	const char *about = text_host(host);
-	char password[SET_SECRET_MAX] = "";
-	redisContext *c;
-
+	generate_open(&f->sentinel, &f->tls, &f->asked);
 	if (g->password_file != NULL)
-		read_password(g->password_file, password);
-	c = open_connection(g, host);
-	if (c == NULL || c->err != 0)
-		fail(about, c == NULL ? "out of memory" : c->errstr);
-	if (password[0] != '\0')
-		send_auth(c, about, g->user, password);
-	explicit_bzero(password, sizeof(password));
-	return c;
-}
-
-static bool
-is_noauth(const redisReply *r)
-{
-	return r != NULL && r->type == REDIS_REPLY_ERROR && strncmp(r->str, "NOAUTH", 6) == 0;
+		log_in(f, g, password);
 }
 
 /* SENTINEL MASTERS. Prompts for the password if Sentinel requires one and no file was given. */
 static redisReply *
 ask_masters(struct found *f, const struct given *g)
 {
-	redisReply *r = redisCommand(f->sentinel, "SENTINEL MASTERS");
-	char *password;
+	redisReply *r = generate_command(&f->sentinel, "SENTINEL MASTERS");
+	char password[SET_SECRET_MAX];
 
-	if (!is_noauth(r) || g->password_file != NULL)
-		return need_answer(f->sentinel, g->sentinel, r);
+	if (!generate_is_noauth(r) || g->password_file != NULL)
+		return need_answer(&f->sentinel, g->sentinel, r);
 	freeReplyObject(r);
-	password = isatty(STDIN_FILENO)
-	               ? getpass(text_of("Password of Sentinel %s: ", text_host(&f->asked)))
-	               : NULL;
-	if (password == NULL || password[0] == '\0')
-		fail(g->sentinel,
+	generate_tls_confirm(&f->tls, g->server_name, &f->asked);
+	if (!generate_prompt(text_of("Password of Sentinel %s: ", text_host(&f->asked)), password))
+		generate_fail(g->sentinel,
 		    "requires a password (NOAUTH): put it into a file, and add --sentinel-password-file " SENTINEL_PASSWORD_FILE);
-	send_auth(f->sentinel, g->sentinel, g->user, password);
-	explicit_bzero(password, strlen(password));
+	log_in(f, g, password);
 	f->password_typed = true;
-	return ask(f->sentinel, g->sentinel, "SENTINEL MASTERS");
+	return ask(&f->sentinel, g->sentinel, "SENTINEL MASTERS");
 }
 
 /* ---- what there is ---- */
@@ -227,63 +135,61 @@ is_down(const redisReply *r)
 	       strstr(field(r, "flags"), "disconnected") != NULL;
 }
 
-/* Sends PING, without a password, to the first master that answers. */
-static void
-ask_redis(struct found *f, const struct given *g)
-{
-	bool answered = false;
-	int tries = 0;
-
-	for (size_t i = 0; i < f->n_masters && !answered && tries < REDIS_TRIES; i++) {
-		const redisReply *master = f->master[i];
-		struct svip_host host;
-		redisContext *c;
-		redisReply *r;
-
-		if (!svip_host_parse(
-		        field(master, "ip"), (uint16_t)atoi(field(master, "port")), &host))
-			continue;
-		tries++;
-		c = open_connection(g, &host);
-		r = c != NULL && c->err == 0 ? redisCommand(c, "PING") : NULL;
-		answered = r != NULL;
-		f->redis_password = is_noauth(r);
-		freeReplyObject(r);
-		redisFree(c);
-	}
-}
-
+/* Looks a name up. Returns a loopback address only if the name has no other, and prefers the family
+ * of the nodes, which must all have the same. */
 static struct svip_addr
-resolve(const char *name)
+resolve(const struct found *f, const char *name)
 {
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM }, *list;
-	struct svip_addr a;
-	int rc;
+	struct svip_addr best, a;
+	int rc, most = -1;
 
-	if (svip_addr_parse(name, &a))
-		return a;
+	if (svip_addr_parse(name, &best))
+		return best;
 	rc = getaddrinfo(name, NULL, &hints, &list);
 	if (rc != 0)
-		fail(name, gai_strerror(rc));
-	svip_addr_from(list->ai_addr, &a);
+		generate_fail(name,
+		    text_of(
+		        "this name does not resolve here (%s): put it into /etc/hosts on every node",
+		        gai_strerror(rc)));
+	for (const struct addrinfo *one = list; one != NULL; one = one->ai_next) {
+		int merit;
+
+		if (!svip_addr_from(one->ai_addr, &a))
+			continue;
+		merit = 2 * !svip_addr_loopback(&a) + (a.family == f->node[0].family);
+		if (merit > most) {
+			most = merit;
+			best = a;
+		}
+	}
 	freeaddrinfo(list);
-	return a;
+	return best;
 }
 
 static void
 add_node(struct found *f, const redisReply *r)
 {
-	struct svip_addr a = resolve(field(r, "ip"));
+	struct svip_addr a = resolve(f, field(r, "ip"));
 	int i = svip_addr_find(&a, f->node, f->n_nodes);
+	bool named = !svip_addr_parse(field(r, "ip"), &(struct svip_addr){ 0 });
 
+	f->by_name |= named;
+	if (svip_addr_loopback(&a) && named && strcasecmp(field(r, "ip"), "localhost") != 0)
+		generate_fail(field(r, "ip"),
+		    text_of(
+		        "this name resolves to %s here, which does not tell one node from another: in /etc/hosts, give it the host's network address instead",
+		        text_addr(&a)));
 	if (svip_addr_loopback(&a))
-		fail(field(r, "ip"),
+		generate_fail(field(r, "ip"),
 		    "Sentinel monitors it at a loopback address, which other hosts can't reach: \"sentinel monitor\" must use the host's network address");
 	if (i == -1 && f->n_nodes == SVIP_NODES_MAX)
-		fail(field(r, "ip"), "more nodes than svipd supports");
+		generate_fail(field(r, "ip"), "more nodes than svipd supports");
 	if (i == -1)
 		i = f->n_nodes++;
 	f->node[i] = a;
+	if (!f->node_up[i])
+		f->node_port[i] = (uint16_t)atoi(field(r, "port"));
 	f->node_up[i] = f->node_up[i] || !is_down(r);
 }
 
@@ -293,7 +199,7 @@ add_sentinel(struct found *f, const struct svip_host *h)
 	if (svip_host_find(h, f->sentinels, f->n_sentinels) != -1)
 		return;
 	if (f->n_sentinels == SVIP_SENTINELS_MAX)
-		fail(h->name, "more Sentinels than svipd supports");
+		generate_fail(h->name, "more Sentinels than svipd supports");
 	f->sentinels[f->n_sentinels++] = *h;
 }
 
@@ -307,10 +213,10 @@ look_at_master(struct found *f, const redisReply *master)
 
 	for (size_t i = 0; i < sizeof(told) / sizeof(told[0]); i++) {
 		if (svip_name_fault(field(master, told[i])) != NULL)
-			fail(text_host(&f->asked),
+			generate_fail(text_host(&f->asked),
 			    text_of("a master's %s is not valid for svipd", told[i]));
 	}
-	r = ask(f->sentinel, name, "SENTINEL REPLICAS %s", name);
+	r = ask(&f->sentinel, name, "SENTINEL REPLICAS %s", name);
 	add_node(f, master);
 	for (size_t i = 0; i < r->elements; i++) {
 		/* Port 0: it was a backup (redis-cli --rdb), which Sentinel remembers. */
@@ -318,7 +224,7 @@ look_at_master(struct found *f, const redisReply *master)
 			add_node(f, r->element[i]);
 	}
 	freeReplyObject(r);
-	r = ask(f->sentinel, name, "SENTINEL SENTINELS %s", name); /* the others that it knows */
+	r = ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name); /* the others that it knows */
 	for (size_t i = 0; i < r->elements; i++) {
 		uint16_t port = (uint16_t)atoi(field(r->element[i], "port"));
 		struct svip_host h;
@@ -377,14 +283,51 @@ is_routed(const struct found *f)
 static void
 add_asked(struct found *f)
 {
-	struct svip_addr a = resolve(f->asked.name);
+	struct svip_addr a = resolve(f, f->asked.name);
 
 	if (svip_addr_loopback(&a) && f->own == -1)
-		fail(text_host(&f->asked),
+		generate_fail(text_host(&f->asked),
 		    "a loopback address, and this host is not a node: give the Sentinel's network address");
 	if (svip_addr_loopback(&a))
 		snprintf(f->asked.name, sizeof(f->asked.name), "%s", text_addr(&f->node[f->own]));
 	add_sentinel(f, &f->asked);
+}
+
+/* svipd connects to a Redis by its address, whatever Sentinel calls it. */
+static struct svip_host
+host_at(struct svip_addr a, uint16_t port)
+{
+	struct svip_host h = { .port = port };
+
+	snprintf(h.name, sizeof(h.name), "%s", svip_addr_shown(&a));
+	return h;
+}
+
+/* Checks the certificates of the Sentinels, and of one Redis on each node. */
+static void
+check_certificates(struct found *f, const struct given *g)
+{
+	struct generate_servers servers = { .n = f->n_sentinels, .n_sentinels = f->n_sentinels };
+
+	memcpy(servers.host, f->sentinels, sizeof(f->sentinels));
+	for (int i = 0; i < f->n_nodes; i++) {
+		if (f->node_up[i])
+			servers.host[servers.n++] = host_at(f->node[i], f->node_port[i]);
+	}
+	f->redis_plain = !generate_tls_settle(&f->tls, g->server_name, &servers);
+}
+
+static void
+check_passwords(struct found *f, const struct given *g)
+{
+	static struct svip_host master[SVIP_INSTANCES_MAX];
+	static const struct generate_tls without;
+
+	for (size_t i = 0; i < f->n_masters; i++)
+		master[i] = host_at(resolve(f, field(f->master[i], "ip")),
+		    (uint16_t)atoi(field(f->master[i], "port")));
+	generate_login_find(
+	    &f->logins, g, f->redis_plain ? &without : &f->tls, master, (int)f->n_masters);
 }
 
 static int
@@ -406,7 +349,7 @@ choose_masters(struct found *f, const redisReply *masters)
 		if (svip_name_fault(name) == NULL && f->n_masters < SVIP_INSTANCES_MAX)
 			f->master[f->n_masters++] = masters->element[i];
 		else
-			complain(name,
+			generate_complain(name,
 			    "this master is skipped: svipd supports up to 1024, with names of at most 63 letters, digits, '_', '.' and '-'");
 	}
 	qsort(f->master, f->n_masters, sizeof(f->master[0]), name_order);
@@ -426,10 +369,38 @@ full_path(const char *file)
 		return NULL;
 	if (asprintf(&full, "%s%s%s", dir != NULL ? dir : "", dir != NULL ? "/" : "", file) == -1 ||
 	    strlen(full) >= SET_PATH_MAX || charset_quote(full) == '\0')
-		fail(file,
+		generate_fail(file,
 		    "this path can't be written in svipd.conf: it is too long, or has a character that can't be quoted");
 	free(dir);
 	return full;
+}
+
+static void
+check_user(const char *user)
+{
+	if (user != NULL && (charset_quote(user) == '\0' || strpbrk(user, " \t") != NULL ||
+	                        strlen(user) >= SVIP_NAME_MAX))
+		generate_fail(user,
+		    "this user can't be written in svipd.conf: it is too long, or has a space or a character that can't be quoted");
+}
+
+static void
+check_tls_options(const struct given *g)
+{
+	const char *const files[] = { g->ca_file, g->cert_file, g->key_file };
+
+	if ((g->cert_file == NULL) != (g->key_file == NULL))
+		generate_fail("--cert and --key", "must be given together");
+	if (g->ca_file == NULL && (g->cert_file != NULL || g->server_name != NULL))
+		generate_fail(
+		    g->cert_file != NULL ? "--cert" : "--server-name", "needs --cacert, too");
+	if (g->server_name != NULL && svip_name_fault(g->server_name) != NULL)
+		generate_fail(text_of("--server-name \"%s\"", g->server_name),
+		    svip_name_fault(g->server_name));
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		if (files[i] != NULL && access(files[i], R_OK) == -1)
+			generate_fail(files[i], strerror(errno));
+	}
 }
 
 /* The same, with its files by their full paths. */
@@ -438,23 +409,17 @@ checked(const struct given *g)
 {
 	struct given full = *g;
 
-	if (g->user != NULL && (charset_quote(g->user) == '\0' || strpbrk(g->user, " \t") != NULL ||
-	                           strlen(g->user) >= SVIP_NAME_MAX))
-		fail(g->user,
-		    "this user can't be written in svipd.conf: it is too long, or has a space or a character that can't be quoted");
+	check_user(g->user);
+	check_user(g->redis_user);
+	check_tls_options(g);
+	if (g->redis_user != NULL && g->redis_password_file == NULL)
+		generate_fail("--redis-user", "needs --redis-password-file, too");
+	full.redis_password_file = full_path(g->redis_password_file);
 	full.password_file = full_path(g->password_file);
 	full.ca_file = full_path(g->ca_file);
 	full.cert_file = full_path(g->cert_file);
 	full.key_file = full_path(g->key_file);
 	return full;
-}
-
-/* A line, unless there is no such text. */
-static void
-print_text(const char *key, const char *text)
-{
-	if (text != NULL && text[0] != '\0')
-		printf("%s = %c%s%c\n", key, charset_quote(text), text, charset_quote(text));
 }
 
 static void
@@ -477,6 +442,9 @@ print_lists(struct found *f)
 			    "# %s: Sentinel can't reach its Redis now. Is it still one of these hosts?\n",
 			    text_addr(&f->node[i]));
 	}
+	if (f->by_name)
+		printf(
+		    "# Sentinel knows these hosts by name. Each must resolve its own name to its address below, not to 127.0.1.1.\n");
 	qsort(f->node, (size_t)f->n_nodes, sizeof(f->node[0]), svip_addr_order);
 	printf("nodes     = {");
 	for (int i = 0; i < f->n_nodes; i++)
@@ -487,21 +455,13 @@ print_lists(struct found *f)
 static void
 print_passwords(const struct found *f, const struct given *g)
 {
-	print_text("sentinel-user", g->user);
-	print_text("sentinel-password-file",
+	generate_print_text("sentinel-user", g->user);
+	generate_print_text("sentinel-password-file",
 	    f->password_typed ? SENTINEL_PASSWORD_FILE : g->password_file);
 	if (f->password_typed)
 		warnx("put Sentinel's password into %s on every node (owner svipd, mode 0600)",
 		    SENTINEL_PASSWORD_FILE);
-	if (!f->redis_password) {
-		printf("#redis-password-file = \"%s\" # if Redis requires a password\n",
-		    REDIS_PASSWORD_FILE);
-		return;
-	}
-	print_text("redis-password-file", REDIS_PASSWORD_FILE);
-	printf("#redis-user = \"svipd\" # if that is the password of an ACL user\n");
-	warnx("Redis requires a password: put it into %s on every node (owner svipd, mode 0600)",
-	    REDIS_PASSWORD_FILE);
+	generate_login_print(&f->logins, g);
 }
 
 static void
@@ -515,20 +475,28 @@ print_routed(const struct found *f)
 }
 
 static void
-print_tls(const struct given *g)
+print_tls(const struct found *f, const struct given *g)
 {
 	if (g->ca_file == NULL)
 		return;
-	printf("tls { # also used for Redis, unless you set  with = \"sentinel\"\n");
-	print_text("\tca-file  ", g->ca_file);
-	print_text("\tcert-file", g->cert_file);
-	print_text("\tkey-file ", g->key_file);
+	printf("tls {\n");
+	generate_print_text("\tca-file  ", g->ca_file);
+	generate_print_text("\tcert-file", g->cert_file);
+	generate_print_text("\tkey-file ", g->key_file);
+	if (f->tls.name != NULL && g->server_name == NULL)
+		printf(
+		    "\t# The certificates are not for the servers' addresses, but all match this name.\n");
+	generate_print_text("\tserver-name", f->tls.name);
+	if (f->redis_plain)
+		printf("\twith      = \"sentinel\" # Redis does not use TLS\n");
 	printf("}\n");
 }
 
 static void
-print_instance(const redisReply *master, const char *interface, bool routed)
+print_instance(const struct found *f, const struct given *g, int i, bool routed)
 {
+	const redisReply *master = f->master[i];
+	const char *interface = f->own != -1 ? f->interface : NULL;
 	const char *name = field(master, "name"), *port = field(master, "port"),
 	           *quorum = field(master, "quorum");
 
@@ -547,6 +515,7 @@ print_instance(const redisReply *master, const char *interface, bool routed)
 	           : "an unused one in the interface's subnet");
 	if (strtol(port, NULL, 10) != REDIS_PORT)
 		printf("\tredis     = \"%s\"\n", port);
+	generate_login_print_own(&f->logins, g, i, name);
 	printf("}\n");
 }
 
@@ -570,9 +539,9 @@ print_file(struct found *f, const struct given *g)
 	printf(
 	    "#max-data-loss = \"10s\" # rather stay down than promote a replica that lacks more; not for a cache\n");
 	print_passwords(f, g);
-	print_tls(g);
+	print_tls(f, g);
 	for (size_t i = 0; i < f->n_masters; i++)
-		print_instance(f->master[i], f->own != -1 ? f->interface : NULL, routed);
+		print_instance(f, g, (int)i, routed);
 }
 
 int
@@ -583,20 +552,24 @@ config_generate(const struct given *g)
 	redisReply *masters;
 
 	if (!svip_host_parse(g->sentinel, SENTINEL_PORT, &f.asked))
-		fail(g->sentinel, "not HOST:PORT");
+		generate_fail(g->sentinel, "not HOST:PORT");
 	given = checked(g);
-	f.sentinel = connect_to(&given, &f.asked);
+	signal(SIGPIPE, SIG_IGN); /* a server may hang up before a command is sent */
+	connect_to_sentinel(&f, &given);
 	masters = ask_masters(&f, &given);
 	choose_masters(&f, masters);
 	if (f.n_masters == 0)
-		fail(text_host(&f.asked), "monitors no master that svipd could follow");
+		generate_fail(text_host(&f.asked), "monitors no master that svipd could follow");
 	for (size_t i = 0; i < f.n_masters; i++)
 		look_at_master(&f, f.master[i]);
 	find_own(&f);
 	add_asked(&f);
-	ask_redis(&f, &given);
+	generate_close(&f.sentinel);
+	if (given.ca_file != NULL)
+		check_certificates(&f, &given);
+	check_passwords(&f, &given);
+	signal(SIGPIPE, SIG_DFL);
 	print_file(&f, &given);
 	freeReplyObject(masters);
-	redisFree(f.sentinel);
 	return DONE;
 }

@@ -146,6 +146,9 @@ static const struct option_help {
 	    "if it requires a password" },
 	{ "      --cacert FILE, --cert FILE, --key FILE", "config generate",
 	    "if it uses TLS, as for redis-cli" },
+	{ "      --server-name NAME", "config generate", "the name in the servers' certificates" },
+	{ "      --redis-user USER, --redis-password-file FILE", "config generate",
+	    "to find out which masters accept this password" },
 };
 
 enum { OPTIONS = sizeof(option_help) / sizeof(option_help[0]) };
@@ -365,7 +368,19 @@ find_and_run(int n, char **word)
 static int
 start(int argc, char **argv)
 {
-	enum { SENTINEL = 1, USER, PASSWORD, CACERT, CERT, KEY, TO, ABSENT };
+	enum {
+		SENTINEL = 1,
+		USER,
+		PASSWORD,
+		CACERT,
+		CERT,
+		KEY,
+		SERVER_NAME,
+		REDIS_USER,
+		REDIS_PASSWORD,
+		TO,
+		ABSENT
+	};
 	static const char **const word[] = {
 		['s'] = &given.socket,
 		[SENTINEL] = &given.sentinel,
@@ -374,6 +389,9 @@ start(int argc, char **argv)
 		[CACERT] = &given.ca_file,
 		[CERT] = &given.cert_file,
 		[KEY] = &given.key_file,
+		[SERVER_NAME] = &given.server_name,
+		[REDIS_USER] = &given.redis_user,
+		[REDIS_PASSWORD] = &given.redis_password_file,
 		[TO] = &given.to,
 	};
 	static const struct option options[] = {
@@ -385,6 +403,9 @@ start(int argc, char **argv)
 		{ "cacert", required_argument, NULL, CACERT },
 		{ "cert", required_argument, NULL, CERT },
 		{ "key", required_argument, NULL, KEY },
+		{ "server-name", required_argument, NULL, SERVER_NAME },
+		{ "redis-user", required_argument, NULL, REDIS_USER },
+		{ "redis-password-file", required_argument, NULL, REDIS_PASSWORD },
 		{ "absent-ok", required_argument, NULL, ABSENT },
 		{ "cluster", no_argument, &given.cluster, true },
 		{ "now", no_argument, &given.now, true },

@@ -46,13 +46,13 @@ def block(c, **changes):
     return "tls {\n" + "".join(f'\t{k} = "{v}"\n' for k, v in values.items() if v is not None) + "}\n"
 
 
-def secure(c):
-    """Issues the certificates, and starts Redis and Sentinel."""
+def secure(c, names=None):
+    """Issues the certificates, for each host's address or for names(host), and starts Redis and Sentinel."""
     c.authority = Authority(c.dir, "ca")
     c.authority.sign("svipd")
     for name in c.nodes:
         shutil.copy(c.authority.crt, c.hosts[name].dir)
-        c.authority.sign("host", f"IP:{c.address(name)}", folder=c.hosts[name].dir)
+        c.authority.sign("host", *(names(name) if names else [f"IP:{c.address(name)}"]), folder=c.hosts[name].dir)
         c.write_config(name, c.config() + block(c))
     c.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     c.tls.check_hostname = False

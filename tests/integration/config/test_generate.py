@@ -12,7 +12,9 @@ from contextlib import contextmanager
 
 import netns
 import pytest
-from cluster import Instance, program
+from certificates import SERVER, Authority, secure
+from cluster import SENTINEL_PORT, Instance, program
+from diagnoses import verdict
 from fakesentinel import FakeSentinel
 
 SENTINEL = "10.77.0.11:26379"
@@ -43,13 +45,13 @@ def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled
     text = text.replace("/etc/svipd/key\"", f"{key}\"", 1)
     file = host.dir / "generated.conf"
 
-    def verdict():
+    def judged():
         file.write_text(text)
         return netns.run(host.ns, "sh", "-c", f"{program('svipd')} -t -f {file} 2>&1; echo rc=$?")
-    answer = verdict()
+    answer = judged()
     assert "CHANGE-ME" in answer and "rc=0" not in answer, "it is not taken as it is"
     text = text.replace("CHANGE-ME", "10.77.0.60", 1).replace("CHANGE-ME", "10.77.0.61", 1)
-    answer = verdict()
+    answer = judged()
     assert "rc=0" in answer, answer
 
 
@@ -174,3 +176,84 @@ def test_whatever_it_writes_svipd_reads_as_the_same(make_cluster):
             file.write_text(done.replace("CHANGE-ME", "10.77.0.60").replace("/etc/svipd/key", str(key), 1))
             answer = netns.run(host.ns, "sh", "-c", f"{program('svipd')} -t -f {file} 2>&1; echo rc=$?")
             assert "rc=0" in answer, (user, name, answer)
+
+
+def attempt(c, *args):
+    with netns.inside(c.hosts["h2"].ns):
+        return subprocess.run([program("svipctl"), "config", "generate", "--sentinel", SENTINEL, *map(str, args)],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+
+
+def password_files(text):
+    """{block: the name of its password file}; "" is the file's own."""
+    parts = ["", *re.split(r'^vip "(\w+)"', text, flags=re.M)]
+    return {name: file for name, part in zip(parts[::2], parts[1::2]) for file in re.findall(r'^\t?redis-password-file = ".*/(.*)"', part, re.M)}
+
+
+@pytest.mark.ci
+def test_it_finds_out_which_masters_share_a_password(make_cluster):
+    masters = [Instance(name, 6379 + i, (f"10.77.0.{50 + i}",)) for i, name in enumerate("abc")]
+    c = make_cluster(start=False, instances=masters)
+    c.start_redis("h1")
+    c.add(FakeSentinel(c.hosts["h1"].ns, {i.name: (c.address("h1"), i.port, 1) for i in masters}))
+    admin = [netns.eventually(lambda: c.redis("h1", i.port), "Redis listens") for i in masters]
+    netns.eventually(lambda: attempt(c).returncode == 0, "Sentinel answers")
+    given = ("--redis-password-file", c.write_key("one", name="given"))
+
+    def with_passwords(words, *args):
+        for r, word in zip(admin, words):
+            r.call("CONFIG", "SET", "requirepass", word)
+            word and r.call("AUTH", word)
+        return attempt(c, *args)
+    assert password_files(with_passwords(["one", "one", "one"], *given).stdout) == {"": "given"}
+    done = with_passwords(["one", "two", "one"], *given)
+    assert password_files(done.stdout) == {"": "given", "b": "redis-b.password"} and "b has another password" in done.stderr
+    done = attempt(c)
+    assert password_files(done.stdout) == {"": "redis.password"} and "assumes that 3 masters share" in done.stderr
+    assert password_files(with_passwords(["one", "two", ""], *given).stdout) == {"a": "given", "b": "redis-b.password"}
+    assert password_files(with_passwords(["", "two", ""]).stdout) == {"b": "redis.password"}
+    done = attempt(c, *given)
+    assert done.returncode == 1 and "no master accepts this password" in done.stderr and not done.stdout
+    for r in admin:
+        r.close()
+
+
+@pytest.mark.ci
+def test_certificates_with_only_names_give_a_file_that_works_or_a_plain_error(make_cluster):
+    c = make_cluster(start=False, probe=False, redis=SERVER.format(port=6379), sentinel=SERVER.format(port=SENTINEL_PORT), lease=4.0)
+    secure(c, names=lambda host: [f"DNS:{host}.example.test"])
+    other = Authority(c.dir, "other")
+    other.sign("foreign")
+    ca, cert, key = ("--cacert", c.authority.crt), ("--cert", c.dir / "svipd.crt"), ("--key", c.dir / "svipd.key")
+    good = (*ca, *cert, *key)
+    for args, words in [
+            ((), "if it uses TLS, add --cacert"),
+            (ca, "requires a client certificate"),
+            ((*ca, *cert), "must be given together"),
+            (("--cacert", other.crt, *cert, *key), "not issued by the CA in --cacert"),
+            (("--cacert", c.dir / "key", *cert, *key), "--cacert is not a certificate"),
+            (("--cacert", c.dir / "missing", *cert, *key), "missing: No such file"),
+            ((*ca, "--cert", c.dir / "foreign.crt", "--key", c.dir / "foreign.key"), "rejects the certificate in --cert"),
+            ((*ca, *cert, "--key", c.dir / "foreign.key"), "--key is not the key of"),
+            ((*good, "--server-name", "wrong.test"), "its certificate is for h1.example.test, not for wrong.test"),
+            ((*good, "--server-name", "h1.example.test"), "all certificates match --server-name .example.test"),
+            ((*good, "--sentinel-password-file", c.dir / "key"), "no password is sent"),
+            ((*good, "--redis-password-file", c.dir / "key"), "no password is sent")]:
+        done = attempt(c, *args)
+        assert done.returncode == 1 and words in done.stderr and done.stderr.count("\n") == 1 and not done.stdout, (args, done)
+    assert 'server-name = ".example.test"' in attempt(c, *good, "--server-name", ".example.test").stdout
+    done = attempt(c, *good)
+    assert done.returncode == 0 and not done.stderr, done
+    for name in c.nodes:
+        c.write_config(name, 'user = nobody\ngroup = nogroup\n' + done.stdout.replace("CHANGE-ME", c.all_vips()[0]).replace("/etc/svipd", str(c.dir)))
+        c.start_svipd(name)
+    assert verdict(c, "h1", 40) is None
+
+
+def test_a_redis_without_tls_beside_sentinels_with_it_is_noticed(make_cluster):
+    c = make_cluster(start=False, probe=False, sentinel=SERVER.format(port=SENTINEL_PORT).replace("tls-replication yes", "tls-auth-clients no"))
+    authority = Authority(c.hosts["h1"].dir, "ca")
+    authority.sign("host", "DNS:redis.example.test")
+    c.start_redis("h1")
+    c.start_sentinel("h1")
+    netns.eventually(lambda: 'with      = "sentinel"' in attempt(c, "--cacert", authority.crt).stdout, lambda: f"{attempt(c, '--cacert', authority.crt)}")

@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The connections of `config generate`, and why they fail, in plain words. Must not leave a
+ * password in memory. */
+#include "generate_in.h"
+
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "util/charset.h"
+#include "util/text.h"
+
+enum { LIMIT_S = 5, OUTPUT_MAX = 8192 };
+
+/* ---- the user ---- */
+
+void
+generate_complain(const char *about, const char *why)
+{
+	char text[2][TEXT_MAX];
+
+	warnx("%s: %s", charset_shown(about, text[0], sizeof(text[0])),
+	    charset_shown(why, text[1], sizeof(text[1])));
+}
+
+void
+generate_fail(const char *about, const char *why)
+{
+	generate_complain(about, why);
+	exit(FAILED);
+}
+
+void
+generate_print_text(const char *key, const char *text)
+{
+	if (text != NULL && text[0] != '\0')
+		printf("%s = %c%s%c\n", key, charset_quote(text), text, charset_quote(text));
+}
+
+void
+generate_read_password(const char *file, char out[SET_SECRET_MAX])
+{
+	FILE *f = fopen(file, "re");
+	const char *why;
+	size_t n = 0;
+
+	if (f != NULL && setvbuf(f, NULL, _IONBF, 0) == 0) /* a buffer would keep a copy */
+		n = fread(out, 1, SET_SECRET_MAX - 1, f);
+	if (n == 0)
+		generate_fail(file, f == NULL || ferror(f) != 0 ? strerror(errno) : "is empty");
+	fclose(f);
+	out[n] = '\0';
+	why = charset_fault(file, out, n);
+	if (why != NULL)
+		generate_fail(file, why);
+	charset_text(out, n);
+	out[strcspn(out, "\r\n")] = '\0';
+	if (out[0] != '\0')
+		return;
+	explicit_bzero(out, SET_SECRET_MAX);
+	generate_fail(file, "has an empty first line: the password must be on the first line");
+}
+
+bool
+generate_prompt(const char *prompt, char out[SET_SECRET_MAX])
+{
+	char *typed = isatty(STDIN_FILENO) ? getpass(prompt) : NULL;
+
+	if (typed == NULL)
+		return false;
+	snprintf(out, SET_SECRET_MAX, "%s", typed);
+	explicit_bzero(typed, strlen(typed));
+	return out[0] != '\0';
+}
+
+/* ---- openssl(1): linked in, its library would double the time of every call of svipctl ---- */
+
+static int
+scratch_file(void)
+{
+	int fd = memfd_create("openssl", MFD_CLOEXEC);
+
+	if (fd == -1)
+		generate_fail("memfd_create", strerror(errno));
+	return fd;
+}
+
+/* The text is good until the next call. */
+static char *
+read_scratch(int fd)
+{
+	static char text[OUTPUT_MAX];
+	ssize_t n = pread(fd, text, sizeof(text) - 1, 0);
+
+	text[n > 0 ? n : 0] = '\0';
+	return text;
+}
+
+/* limit_s: the program is ended after so long; 0: never. */
+static pid_t
+run(const char **argv, int in, int out, int errors, unsigned limit_s)
+{
+	pid_t pid = fork();
+
+	if (pid == -1)
+		generate_fail("fork", strerror(errno));
+	if (pid > 0)
+		return pid;
+	dup2(in, STDIN_FILENO);
+	dup2(out, STDOUT_FILENO);
+	dup2(errors, STDERR_FILENO);
+	alarm(limit_s);
+	setenv("LC_ALL", "C", 1);
+	execvp(argv[0], (char *const *)argv);
+	dprintf(STDERR_FILENO, "cannot run openssl: %s\n", strerror(errno));
+	_exit(1);
+}
+
+/* A quiet client passes data through, and checks the name. The other kind prints the
+ * certificate. */
+static pid_t
+run_client(const struct generate_tls *tls, const struct svip_host *host, bool quiet, int in,
+    int out, int errors)
+{
+	const char *name = tls->name ?: host->name;
+	bool numeric = svip_addr_parse(name, &(struct svip_addr){ 0 });
+	const char *argv[24] = { "openssl", "s_client", "-verify_quiet", "-verify_return_error",
+		"-CAfile", tls->ca_file, "-no-CApath", "-no-CAstore", "-connect", text_host(host) };
+	int n = 0;
+
+	while (argv[n] != NULL)
+		n++;
+	if (quiet) {
+		argv[n++] = "-quiet";
+		argv[n++] = "-no_ign_eof";
+		argv[n++] = numeric ? "-verify_ip" : "-verify_hostname";
+		argv[n++] = name;
+	}
+	if (!numeric && name[0] != '.') {
+		argv[n++] = "-servername";
+		argv[n++] = name;
+	}
+	if (tls->cert_file != NULL) {
+		argv[n++] = "-cert";
+		argv[n++] = tls->cert_file;
+		argv[n++] = "-key";
+		argv[n++] = tls->key_file;
+		argv[n++] = "-pass"; /* svipd can't prompt for a passphrase either */
+		argv[n++] = "pass:";
+	}
+	return run(argv, in, out, errors, quiet ? 0 : LIMIT_S);
+}
+
+int
+generate_certificate_names(const struct generate_tls *tls, const struct svip_host *host,
+    char names[GENERATE_NAMES_MAX][SVIP_HOST_MAX])
+{
+	const char *argv[] = { "openssl", "x509", "-noout", "-ext", "subjectAltName", NULL };
+	int null = open("/dev/null", O_RDWR | O_CLOEXEC), pem = scratch_file(),
+	    out = scratch_file(), n = 0;
+	char *text, *word;
+
+	waitpid(run_client(tls, host, false, null, pem, null), NULL, 0);
+	lseek(pem, 0, SEEK_SET);
+	waitpid(run(argv, pem, out, null, LIMIT_S), NULL, 0);
+	text = read_scratch(out);
+	while ((word = strsep(&text, ",\n")) != NULL && n < GENERATE_NAMES_MAX) {
+		word += strspn(word, " ");
+		if (strncmp(word, "DNS:", 4) == 0 || strncmp(word, "IP Address:", 11) == 0)
+			snprintf(names[n++], SVIP_HOST_MAX, "%s", strchr(word, ':') + 1);
+	}
+	close(null);
+	close(pem);
+	close(out);
+	return n;
+}
+
+/* What openssl prints, and what that means. The numbers are X509_V_ERR_… of x509_vfy.h. */
+static const struct {
+	const char *said[6];
+	enum generate_fault fault;
+	const char *why;
+} tls_faults[] = {
+	{ { "num=62:", "num=64:" }, GENERATE_WRONG_NAME, "its certificate is for another name" },
+	{ { "num=10:" }, GENERATE_REFUSED,
+	    "its certificate, or that of its CA, has expired: renew it" },
+	{ { "num=9:" }, GENERATE_REFUSED,
+	    "its certificate is not valid yet: check the clock of this host" },
+	{ { "num=2:", "num=18:", "num=19:", "num=20:", "num=21:" }, GENERATE_REFUSED,
+	    "its certificate was not issued by the CA in --cacert: give the file that is the server's tls-ca-cert-file" },
+	{ { "alert certificate required", "alert handshake failure" }, GENERATE_REFUSED,
+	    "it requires a client certificate: add --cert FILE --key FILE" },
+	{ { "alert certificate expired" }, GENERATE_REFUSED,
+	    "it rejects the certificate in --cert, which has expired: renew it" },
+	{ { "alert unknown ca", "alert bad certificate", "alert unsupported certificate" },
+	    GENERATE_REFUSED,
+	    "it rejects the certificate in --cert: that must be a client certificate from the CA in the server's tls-ca-cert-file" },
+	{ { "key values mismatch" }, GENERATE_REFUSED,
+	    "--key is not the key of the certificate in --cert" },
+	{ { "private key" }, GENERATE_REFUSED,
+	    "--key is not a private key in PEM format, or it has a passphrase, which svipd can't prompt for" },
+	{ { "client certificate" }, GENERATE_REFUSED, "--cert is not a certificate in PEM format" },
+	{ { "no certificate or crl found" }, GENERATE_REFUSED,
+	    "--cacert is not a certificate in PEM format" },
+	{ { "cannot run openssl" }, GENERATE_REFUSED,
+	    "TLS needs the program openssl, which can't be run: install it" },
+	{ { "Connection refused" }, GENERATE_SILENT, "Connection refused" },
+	{ { "No route to host" }, GENERATE_SILENT, "No route to host" },
+	{ { "BIO_lookup" }, GENERATE_SILENT, "its name does not resolve" },
+	{ { "wrong version number", "packet length too long", "unexpected eof" }, GENERATE_SILENT,
+	    "it does not use TLS on that port: give its tls-port, or leave out --cacert" },
+};
+
+static enum generate_fault
+tls_fault(struct generate_conn *c, const char **why)
+{
+	const char *said = read_scratch(c->errors);
+
+	for (size_t i = 0; i < sizeof(tls_faults) / sizeof(tls_faults[0]); i++) {
+		for (const char *const *part = tls_faults[i].said; *part != NULL; part++) {
+			if (strstr(said, *part) == NULL)
+				continue;
+			*why = tls_faults[i].why;
+			return tls_faults[i].fault;
+		}
+	}
+	*why = *said != '\0'
+	           ? text_of("TLS fails, and openssl says: %.*s", (int)strcspn(said, "\n"), said)
+	           : "no answer to TLS: is that its tls-port?";
+	return strstr(said, "verify error") != NULL ? GENERATE_REFUSED : GENERATE_SILENT;
+}
+
+/* ---- connections ---- */
+
+void
+generate_open(struct generate_conn *c, const struct generate_tls *tls, const struct svip_host *host)
+{
+	struct timeval limit = { .tv_sec = LIMIT_S };
+	int pair[2];
+
+	*c = (struct generate_conn){ .host = *host };
+	if (tls->ca_file == NULL) {
+		c->redis = redisConnectWithTimeout(host->name, host->port, limit);
+	} else if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0) {
+		c->errors = scratch_file();
+		c->openssl = run_client(tls, host, true, pair[1], pair[1], c->errors);
+		close(pair[1]);
+		c->redis = redisConnectFd(pair[0]);
+	}
+	if (c->redis == NULL)
+		generate_fail(text_host(host), strerror(errno));
+	if (c->redis->err == 0)
+		(void)redisSetTimeout(c->redis, limit); /* sets err */
+}
+
+void
+generate_close(struct generate_conn *c)
+{
+	redisFree(c->redis);
+	if (c->openssl == 0)
+		return;
+	kill(c->openssl, SIGKILL); /* it may still be waiting for the server */
+	waitpid(c->openssl, NULL, 0);
+	close(c->errors);
+}
+
+redisReply *
+generate_command(struct generate_conn *c, const char *format, ...)
+{
+	redisReply *r;
+	va_list args;
+
+	if (c->redis->err != 0)
+		return NULL;
+	va_start(args, format);
+	r = redisvCommand(c->redis, format, args);
+	va_end(args);
+	return r;
+}
+
+/* Writes the command itself: hiredis would free its copies of the password without wiping them. */
+redisReply *
+generate_auth(struct generate_conn *c, const char *user, const char *password)
+{
+	void *reply = NULL;
+	size_t len = strlen(password);
+	int fd = c->redis->fd;
+
+	if (c->redis->err != 0 ||
+	    (user == NULL ? dprintf(fd, "*2\r\n$4\r\nAUTH\r\n$%zu\r\n", len)
+	                  : dprintf(fd, "*3\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n$%zu\r\n", strlen(user),
+	                        user, len)) < 0 ||
+	    write(fd, password, len) != (ssize_t)len || write(fd, "\r\n", 2) != 2)
+		return NULL;
+	(void)redisGetReply(c->redis, &reply);
+	return reply;
+}
+
+enum generate_fault
+generate_fault(struct generate_conn *c, const char **why)
+{
+	int err = c->redis->err;
+
+	if (c->openssl != 0)
+		return tls_fault(c, why);
+	if (err == REDIS_ERR_IO && errno == EAGAIN)
+		*why = "no answer in time";
+	else if (err == REDIS_ERR_EOF || (err == REDIS_ERR_IO && errno == ECONNRESET))
+		*why = "it closes the connection: if it uses TLS, add --cacert FILE";
+	else
+		*why = text_of("%s", err != 0 ? c->redis->errstr : strerror(errno));
+	return GENERATE_SILENT;
+}
+
+enum generate_fault
+generate_try(const struct generate_tls *tls, const struct svip_host *host, const char **why)
+{
+	struct generate_conn c;
+	enum generate_fault fault;
+	redisReply *r;
+
+	generate_open(&c, tls, host);
+	r = generate_command(&c, "PING");
+	fault = r != NULL ? GENERATE_FINE : generate_fault(&c, why);
+	freeReplyObject(r);
+	generate_close(&c);
+	return fault;
+}
+
+bool
+generate_is_noauth(const redisReply *r)
+{
+	return r != NULL && r->type == REDIS_REPLY_ERROR && strncmp(r->str, "NOAUTH", 6) == 0;
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What the files of `config generate` share. Each needs only those below it:
+ *
+ *   generate        asks a Sentinel what there is, and prints the file
+ *   generate_login  which masters take which password
+ *   generate_tls    which server-name fits all certificates
+ *   generate_conn   connections, plain or with TLS, and why they fail
+ */
+#ifndef SVIPCTL_GENERATE_IN_H
+#define SVIPCTL_GENERATE_IN_H
+
+#include <hiredis/hiredis.h>
+#include <sys/types.h>
+
+#include <svip/settings.h>
+
+#include "commands.h"
+
+/* ---- generate_conn.c ---- */
+
+/* How to connect. */
+struct generate_tls {
+	const char *ca_file;              /* NULL: without TLS */
+	const char *cert_file, *key_file; /* NULL: no client certificate */
+	const char *name;                 /* what the certificate must match; NULL: the host */
+};
+
+struct generate_conn {
+	redisContext *redis; /* has an error if it could not connect */
+	struct svip_host host;
+	pid_t openssl; /* with TLS; else 0 */
+	int errors;    /* a file with openssl's standard error */
+};
+
+enum generate_fault {
+	GENERATE_FINE,
+	GENERATE_SILENT,     /* no connection, or no answer */
+	GENERATE_WRONG_NAME, /* the certificate is trusted, but not for that name */
+	GENERATE_REFUSED,    /* one side does not accept the other's certificate */
+};
+
+/* Warns. Both texts may come from a server. */
+void generate_complain(const char *about, const char *why);
+/* Warns, and ends the program. Only before anything is printed: there is a whole file or none. */
+_Noreturn void generate_fail(const char *about, const char *why);
+
+/* Prints a key with a quoted text, unless the text is NULL or empty. */
+void generate_print_text(const char *key, const char *text);
+
+/* Reads the first line of a file, without its end. Ends the program if it can't. */
+void generate_read_password(const char *file, char out[SET_SECRET_MAX]);
+/* Prompts for a password. Returns false if there is no terminal, or nothing is typed. */
+bool generate_prompt(const char *prompt, char out[SET_SECRET_MAX]);
+
+/* Connects. A failure shows as a missing reply to the first command. */
+void generate_open(struct generate_conn *, const struct generate_tls *, const struct svip_host *);
+void generate_close(struct generate_conn *);
+/* Sends a command, formatted as for redisCommand(). Returns the reply, to be freed, or NULL. */
+redisReply *generate_command(struct generate_conn *, const char *format, ...);
+/* Sends AUTH; user may be NULL. Returns the same. */
+redisReply *generate_auth(struct generate_conn *, const char *user, const char *password);
+/* Finds out why a reply is missing. Returns the kind of fault; *why is a text for people. */
+enum generate_fault generate_fault(struct generate_conn *, const char **why);
+/* Connects, sends PING and closes. Returns GENERATE_FINE for any reply, else as above. */
+enum generate_fault generate_try(
+    const struct generate_tls *, const struct svip_host *, const char **why);
+bool generate_is_noauth(const redisReply *);
+
+enum { GENERATE_NAMES_MAX = 16 };
+
+/* Reads the DNS names and addresses in the certificate of a server, if the CA has signed it.
+ * Returns how many there are. */
+int generate_certificate_names(const struct generate_tls *, const struct svip_host *,
+    char names[GENERATE_NAMES_MAX][SVIP_HOST_MAX]);
+
+/* ---- generate_tls.c ---- */
+
+enum { GENERATE_SERVERS_MAX = SVIP_SENTINELS_MAX + SVIP_NODES_MAX };
+
+/* The servers whose certificates are checked, as svipd will address them. The Sentinels come
+ * first. */
+struct generate_servers {
+	int n, n_sentinels;
+	struct svip_host host[GENERATE_SERVERS_MAX];
+};
+
+/* Checks the first Sentinel's certificate. Unless a name is given, tls->name becomes one from the
+ * certificate if that is not for the host. Ends the program if TLS can't work. */
+void generate_tls_begin(struct generate_tls *, const struct svip_host *sentinel);
+
+/* Sets tls->name to a server-name that fits every server which answers, or to NULL if none is
+ * needed. Ends the program if there is no such name, or `given` is not one. Returns false if Redis
+ * does not use TLS. */
+bool generate_tls_settle(struct generate_tls *, const char *given, const struct generate_servers *);
+
+/* Ends the program if tls->name was only read from a certificate: no password may be sent to a
+ * server whose name nobody has confirmed. */
+void generate_tls_confirm(const struct generate_tls *, const char *given, const struct svip_host *);
+
+/* ---- generate_login.c ---- */
+
+enum generate_login {
+	LOGIN_UNKNOWN, /* the master does not answer */
+	LOGIN_OPEN,    /* it requires no password */
+	LOGIN_COMMON,  /* it accepts the password that was given; if none was, it requires one */
+	LOGIN_OWN,     /* it requires another one */
+};
+
+struct generate_logins {
+	enum generate_login master[SVIP_INSTANCES_MAX];
+	int count[LOGIN_OWN + 1];
+	bool tried; /* a password was given or typed */
+};
+
+/* Asks each of n masters whether it requires a password, and tries the one that is given. Ends the
+ * program if all that require one reject it. */
+void generate_login_find(struct generate_logins *, const struct given *,
+    const struct generate_tls *, const struct svip_host *master, int n);
+/* Prints the keys for Redis' login outside the blocks, and says what remains to be done. */
+void generate_login_print(const struct generate_logins *, const struct given *);
+/* The same within the block of master i. */
+void generate_login_print_own(
+    const struct generate_logins *, const struct given *, int i, const char *name);
+
+#endif

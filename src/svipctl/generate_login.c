@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Finds out which masters require a password and whether they share it, and prints the keys for
+ * that. Must send no password but the one that the user has given for Redis. */
+#include "generate_in.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "util/text.h"
+
+#define COMMON_FILE "/etc/svipd/redis.password"
+#define OWN_FILE "/etc/svipd/redis-%s.password"
+
+enum { SILENT_MAX = 3 }; /* each may take seconds: after so many, the others are not asked */
+
+/* ---- asking ---- */
+
+static enum generate_login
+ask(const struct generate_tls *tls, const struct svip_host *master, const char *user,
+    const char *password)
+{
+	enum generate_login login = LOGIN_UNKNOWN;
+	struct generate_conn c;
+	redisReply *r = NULL;
+
+	generate_open(&c, tls, master);
+	if (password[0] != '\0')
+		r = generate_auth(&c, user, password);
+	if (r != NULL && r->type == REDIS_REPLY_STATUS) {
+		login = LOGIN_COMMON;
+	} else {
+		freeReplyObject(r);
+		r = generate_command(&c, "PING");
+		if (generate_is_noauth(r))
+			login = password[0] != '\0' ? LOGIN_OWN : LOGIN_COMMON;
+		else if (r != NULL && r->type == REDIS_REPLY_STATUS)
+			login = LOGIN_OPEN;
+	}
+	freeReplyObject(r);
+	generate_close(&c);
+	return login;
+}
+
+static void
+ask_all(struct generate_logins *found, const struct given *g, const struct generate_tls *tls,
+    const struct svip_host *master, int n, const char *password)
+{
+	*found = (struct generate_logins){ .tried = password[0] != '\0' };
+	for (int i = 0; i < n; i++) {
+		if (found->count[LOGIN_UNKNOWN] < SILENT_MAX)
+			found->master[i] = ask(tls, &master[i], g->redis_user, password);
+		found->count[found->master[i]]++;
+	}
+}
+
+void
+generate_login_find(struct generate_logins *found, const struct given *g,
+    const struct generate_tls *tls, const struct svip_host *master, int n)
+{
+	char password[SET_SECRET_MAX] = "";
+
+	if (g->redis_password_file != NULL) {
+		generate_tls_confirm(tls, g->server_name, &master[0]);
+		generate_read_password(g->redis_password_file, password);
+	}
+	ask_all(found, g, tls, master, n, password);
+	/* Only a password can show whether several masters share it. */
+	if (!found->tried && found->count[LOGIN_COMMON] > 1 &&
+	    (tls->name == NULL || g->server_name != NULL) &&
+	    generate_prompt(
+	        "Password of Redis, to see which masters share it (Enter to skip): ", password))
+		ask_all(found, g, tls, master, n, password);
+	explicit_bzero(password, sizeof(password));
+	if (found->count[LOGIN_COMMON] == 0 && found->count[LOGIN_OWN] > 0)
+		generate_fail(g->redis_password_file ?: "Redis",
+		    g->redis_user != NULL
+		        ? text_of("no master accepts this password for the user %s", g->redis_user)
+		        : "no master accepts this password: if it belongs to an ACL user, add --redis-user USER");
+}
+
+/* ---- printing ---- */
+
+/* A Redis without a password refuses AUTH, so the keys must not apply to it. */
+static bool
+is_for_all(const struct generate_logins *found)
+{
+	return found->count[LOGIN_OPEN] == 0;
+}
+
+static void
+print_keys(const char *indent, const char *user, const char *file)
+{
+	generate_print_text(text_of("%sredis-password-file", indent), file);
+	if (user != NULL)
+		generate_print_text(text_of("%sredis-user", indent), user);
+	else
+		printf(
+		    "%s#redis-user = \"svipd\" # if that is the password of an ACL user\n", indent);
+}
+
+void
+generate_login_print(const struct generate_logins *found, const struct given *g)
+{
+	int common = found->count[LOGIN_COMMON];
+
+	if (is_for_all(found) && (common > 0 || found->tried))
+		print_keys("", g->redis_user, g->redis_password_file ?: COMMON_FILE);
+	else if (common == 0)
+		printf(
+		    "#redis-password-file = \"%s\" # if Redis requires a password\n", COMMON_FILE);
+	if (common > 0 && g->redis_password_file == NULL)
+		warnx(
+		    "Redis requires a password: put it into %s on every node (owner svipd, mode 0600)",
+		    COMMON_FILE);
+	if (common > 1 && !found->tried)
+		warnx(
+		    "this file assumes that %d masters share that password: to find out, add --redis-password-file %s",
+		    common, COMMON_FILE);
+}
+
+void
+generate_login_print_own(
+    const struct generate_logins *found, const struct given *g, int i, const char *name)
+{
+	switch (found->master[i]) {
+	case LOGIN_UNKNOWN:
+		printf(
+		    "\t# This master could not be asked whether it requires a password, or TLS.\n");
+		break;
+	case LOGIN_OPEN:
+		break;
+	case LOGIN_COMMON:
+		if (!is_for_all(found))
+			print_keys("\t", g->redis_user, g->redis_password_file ?: COMMON_FILE);
+		else if (!found->tried && found->count[LOGIN_COMMON] > 1)
+			printf("\t#redis-password-file = \"" OWN_FILE
+			       "\" # if its password differs\n",
+			    name);
+		break;
+	case LOGIN_OWN:
+		print_keys("\t", g->redis_user, text_of(OWN_FILE, name));
+		warnx("%s has another password: put it into " OWN_FILE
+		      " on every node (owner svipd, mode 0600)",
+		    name, name);
+		break;
+	}
+}
