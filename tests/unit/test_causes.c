@@ -699,6 +699,46 @@ needless_password(void)
 	    "ERR AUTH <password> called without any password configured for the default user.");
 }
 
+/* The first master's Redis complains, and the second one's does not. */
+static void
+add_content_master(void)
+{
+	core.inst[1] = core.inst[0];
+	core.inst[1].id = 1001;
+	set.n_instances = core.end = 2;
+	for (int s = 0; s < 3; s++)
+		core.master[s][1] = core.master[s][0];
+}
+
+static void
+passwords_differ(void)
+{
+	add_content_master();
+	wrong_password();
+}
+
+static void
+wrong_own_password(void)
+{
+	passwords_differ();
+	strcpy(conf[0].redis_auth.file, "/etc/svipd/own");
+}
+
+static void
+password_only_for_another(void)
+{
+	add_content_master();
+	needless_password();
+	strcpy(set.redis_auth.file, "/etc/svipd/pw");
+}
+
+static void
+needless_own_password(void)
+{
+	needless_password();
+	strcpy(conf[0].redis_auth.file, "/etc/svipd/own");
+}
+
 static void
 redis_acl(void)
 {
@@ -1165,6 +1205,15 @@ static const struct {
 	    "/etc/svipd/pw" },
 	{ needless_password, "redis-password", HEALTH_WARNING, "has no password",
 	    "remove redis-password-file" },
+	{ passwords_differ, "redis-password", HEALTH_WARNING,
+	    "rejects the password in /etc/svipd/pw",
+	    "vip \"mymaster\": redis-password-file = \"/etc/svipd/redis-mymaster.password\"" },
+	{ wrong_own_password, "redis-password", HEALTH_WARNING,
+	    "rejects the password in /etc/svipd/own", "put its password into /etc/svipd/own" },
+	{ password_only_for_another, "redis-password", HEALTH_WARNING, "has no password",
+	    "move redis-password-file into the vip blocks" },
+	{ needless_own_password, "redis-password", HEALTH_WARNING, "has no password",
+	    "redis-password-file from vip \"mymaster\"" },
 	{ redis_acl, "redis-acl", HEALTH_WARNING, "'role'", "ACL SETUSER svipd +role" },
 	{ redis_full, "redis-full", HEALTH_CRITICAL, "has reached maxclients",
 	    "CONFIG SET maxclients" },
