@@ -511,6 +511,8 @@ libmonitor_a_SOURCES = \
 	%D%/monitor/listing.h \
 	%D%/monitor/login_check.c \
 	%D%/monitor/login_check.h \
+	%D%/monitor/named_master.c \
+	%D%/monitor/named_master.h \
 	%D%/monitor/readiness_watch.c \
 	%D%/monitor/readiness_watch.h \
 	%D%/monitor/redis_events.c \

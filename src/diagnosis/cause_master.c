@@ -18,6 +18,24 @@ named_in_vain(const struct cause *c)
 	                                                                         : NULL;
 }
 
+/* Finds the node that has this address, or to which the master's name resolves. Returns -1 if there
+ * is none. */
+static int
+node_of(const struct cause *c, const struct svip_host *h)
+{
+	const struct slot_names *names = &c->slot->names;
+
+	return names->master != 0 && names->master == svip_host_id(h)
+	           ? svip_addr_find(&names->node, c->set->node, c->set->n_nodes)
+	           : tally_node(c->set, h);
+}
+
+static bool
+has_name_fault(const struct cause *c)
+{
+	return c->slot->names.fault != NAME_FINE && c->report->now < c->slot->names.fault_until;
+}
+
 static uint16_t
 hash_of(const struct svip_addr *a)
 {
@@ -98,6 +116,41 @@ cause_master_virtual(struct cause *c)
 	           "a virtual address, which must follow the master and can't be its address");
 }
 
+/* A host name that Sentinel reports can't identify a node. */
+bool
+cause_host_name(struct cause *c)
+{
+	const char *vip = c->conf->name, *name = c->slot->trouble->name.name;
+
+	if (!has_name_fault(c))
+		return false;
+	cause_next(c,
+	    "in /etc/hosts on every node, give %s only the address in `nodes` of the host that it stands for",
+	    name);
+	switch (c->slot->names.fault) {
+	case NAME_FINE:
+		break;
+	case NAME_VIRTUAL:
+		return cause_say(c,
+		    "%s: Sentinel knows a Redis as %s, which resolves to a virtual address: no node treats it as its own",
+		    vip, name);
+	case NAME_LOOPBACK:
+		return cause_say(c,
+		    "%s: Sentinel knows a Redis as %s, which resolves only to a loopback address here: this node can't tell by the name whether that is its own",
+		    vip, name);
+	case NAME_SHARED:
+		return cause_say(c,
+		    "%s: Sentinel knows a Redis as %s, which resolves to this host and to another one: this node can't tell by the name whether that is its own",
+		    vip, name);
+	case NAME_OTHER_REDIS:
+		cause_next(c, "if this lasts longer than 10 s: %s", text_of("%s", c->next));
+		return cause_say(c,
+		    "%s: the master's name, %s, resolves to this host here, but a Sentinel last reached another Redis by that name: this node does not count that Sentinel",
+		    vip, name);
+	}
+	return false;
+}
+
 /* The right host, but another port than in svipd.conf. */
 bool
 cause_redis_port(struct cause *c)
@@ -109,7 +162,7 @@ cause_redis_port(struct cause *c)
 
 	if (!set_nodes_tell(conf))
 		return false;
-	if (master != NULL && tally_node(c->set, master) != -1)
+	if (master != NULL && node_of(c, master) != -1)
 		port = master->port;
 	else if (check->absent >= SURE)
 		port = check->other_port;
@@ -142,7 +195,7 @@ list_it(struct cause *c, const struct svip_host *h)
 
 	if (!svip_host_addr(h, &a))
 		return cause_next(c,
-		    "on that host, in a per-host file that svipd.conf includes: announce = \"%s\"; then: svipctl reload",
+		    "on that host, let the name resolve to its address in `nodes` (/etc/hosts); or set there, in a per-host file that svipd.conf includes: announce = \"%s\"; then: svipctl reload",
 		    announced(c, h));
 	return cause_next(c,
 	    "add \"%s\" to `nodes`: svipctl config apply %s --absent-ok %s; then copy the file there and start svipd. If it is a node behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
@@ -156,8 +209,9 @@ cause_master_stranger(struct cause *c)
 	const struct svip_host *master = named_in_vain(c);
 	struct svip_addr a;
 
-	if (master == NULL || !set_nodes_tell(c->conf) || tally_node(c->set, master) != -1 ||
-	    is_virtual(c->report, master) || svip_host_loopback(master) ||
+	if (master == NULL || !set_nodes_tell(c->conf) || has_name_fault(c) ||
+	    node_of(c, master) != -1 || is_virtual(c->report, master) ||
+	    svip_host_loopback(master) ||
 	    (svip_host_addr(master, &a) && a.family != c->set->node[0].family))
 		return false;
 	return list_it(c, master) &&
@@ -199,10 +253,10 @@ cause_redis_apart(struct cause *c)
 	int node;
 
 	tally_most(c->core, c->index, c->report->now, &named);
-	node = named.count > 0 ? tally_node(c->set, named.master) : -1;
+	node = named.count > 0 ? node_of(c, named.master) : -1;
 	/* A master that svipd.conf lacks may be this one. */
 	if (check->absent < SURE || check->other_port != 0 || !c->in->role_master ||
-	    named.count == 0 || named.me || is_anothers(c) ||
+	    named.count == 0 || named.me || is_anothers(c) || has_name_fault(c) ||
 	    ((node == -1 || node == c->core->conf.self) && set_nodes_tell(c->conf)))
 		return false;
 	cause_next(c, "this replaces all its data: %s REPLICAOF %s %u", cause_cli(c, CLI_REDIS),
@@ -221,9 +275,9 @@ cause_not_announced(struct cause *c)
 	const char *own = text_host(conf->announce.port != 0 ? &conf->announce : &conf->redis);
 
 	if (c->slot->listing.absent < SURE || c->slot->trouble->redis_error[0] != '\0' ||
-	    cause_redis_apart(c) || cause_redis_port(c) || is_anothers(c))
+	    has_name_fault(c) || cause_redis_apart(c) || cause_redis_port(c) || is_anothers(c))
 		return false;
-	if (tally_node(c->set, known) != -1)
+	if (node_of(c, known) != -1)
 		return cause_next(c, "%s INFO replication", cause_cli(c, CLI_REDIS)) &&
 		       cause_say(c,
 		           "%s: no Sentinel lists the local Redis, %s: it can't be promoted, unless it is only hidden by replica-announced no",

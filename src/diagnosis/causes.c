@@ -42,6 +42,7 @@ static const struct row {
 	{ "sentinel-fault", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_sentinel_fault },
 	{ "master-loopback", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_master_loopback },
 	{ "master-virtual", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_master_virtual },
+	{ "host-name", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_host_name },
 	{ "redis-port", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_redis_port },
 	{ "master-stranger", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_master_stranger },
 	{ "auth-pass", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_auth_pass },

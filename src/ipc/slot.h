@@ -32,6 +32,23 @@ struct listing {
 	int dead, dead_at;   /* the most dead replicas that a Sentinel lists, and which one */
 };
 
+/* Why a host name that Sentinel reports does not identify the local Redis. */
+enum name_fault {
+	NAME_FINE,
+	NAME_VIRTUAL,     /* it resolves to a virtual address */
+	NAME_LOOPBACK,    /* it resolves only to loopback addresses */
+	NAME_SHARED,      /* it resolves to this host and to another one */
+	NAME_OTHER_REDIS, /* it resolves to this host, but Sentinel reports another run id */
+};
+
+/* Host names that Sentinel reports (node/redis.c, monitor/named_master.c). */
+struct slot_names {
+	enum name_fault fault; /* of trouble.name */
+	svip_ms fault_until;   /* it is over then, unless it is found again */
+	uint64_t master;       /* svip_host_id() of a master whose name resolves to a node; or 0 */
+	struct svip_addr node; /* that node */
+};
+
 /* auto-failover (monitor/auto_failover.c) */
 struct auto_failover {
 	struct trigger trigger;
@@ -94,6 +111,7 @@ struct trouble {
 	/* Sentinel doesn't know the local Redis by its address. But it knows this one, which may be
 	 * the same Redis: a replica at no node's address or, if there is none, the master. */
 	struct svip_host known;
+	struct svip_host name; /* see struct slot_names */
 	struct readiness_text readiness[READINESS_ASPECTS];
 };
 
@@ -145,6 +163,7 @@ struct slot {
 		svip_ms until; /* the series ends then, unless another follows */
 	} redis_breaks;
 	struct listing listing;
+	struct slot_names names;
 	struct readiness_status readiness;
 	struct auto_failover auto_failover;
 	struct followup followup; /* the last failover that any node has requested */

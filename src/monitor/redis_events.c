@@ -11,6 +11,7 @@
 #include "failover_progress.h"
 #include "former_master.h"
 #include "ipc/tally.h"
+#include "named_master.h"
 #include "node/context.h"
 #include "node/events.h"
 #include "node/loss_watch.h"
@@ -113,6 +114,7 @@ static void
 on_refusal(int i, bool yes)
 {
 	context_get()->slot[i].redis_refused = yes;
+	named_master_connection(i);
 	redis_eager(i);
 	readiness_watch_redis_connected(i);
 	expedite_failover_refused(i, yes);

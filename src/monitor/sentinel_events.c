@@ -8,6 +8,7 @@
 #include "failover.h"
 #include "failover_followup.h"
 #include "former_master.h"
+#include "named_master.h"
 #include "node/auto_failover_share.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -21,20 +22,24 @@
 enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* the same complaint at most this often */
 
 static void
-on_view(int sentinel, int i, const struct view *view, const struct svip_host *master)
+on_view(int sentinel, int i, const struct view *told, const struct svip_host *master)
 {
 	const struct context *d = context_get();
 	const struct trigger *t = &d->slot[i].auto_failover.trigger;
+	struct view view = *told;
 
+	if (redis_goes_by_name(i, master))
+		view.me = named_master_is_own(
+		    i, master, sentinel_master_ping(d->sentinels, sentinel, i).run_id);
 	trouble_say(d->slot[i].trouble->fault[sentinel], "");
-	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = *view,
+	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = view,
 	    .to = *master);
 	failover_followup_view(i, sentinel);
-	if (view->failing || view->epoch != t->epoch || d->slot[i].auto_failover.guard.until != 0 ||
-	    followup_holds(&d->slot[i].followup, view->asked))
+	if (view.failing || view.epoch != t->epoch || d->slot[i].auto_failover.guard.until != 0 ||
+	    followup_holds(&d->slot[i].followup, view.asked))
 		former_master_check(i);
 	/* A new master's offset is to be read at once, as in redis_events.c. */
-	if (view->me && t->node != d->core.conf.self && auto_failover_active())
+	if (view.me && t->node != d->core.conf.self && auto_failover_active())
 		auto_failover_soon();
 }
 

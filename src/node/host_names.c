@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Looks each name up until it has an address. Must not judge which replica it is, nor keep an
- * address for the next handover. */
+/* Looks names up in the background, and remembers the last answer for each. Must not judge which
+ * Redis a name stands for, nor connect a handover to an address from before it. */
 #include "host_names.h"
 
 #include <string.h>
@@ -10,70 +10,123 @@
 #include "os/clock.h"
 #include "os/log.h"
 
-enum { NAMES_MAX = 64, RETRY_MS = 5000 };
+enum {
+	NAMES_MAX = 64,
+	RETRY_MS = 5000,
+	REFRESH_MS = 30000,
+	UNUSED_MS = 60000, /* a name that nobody has asked for makes room for another */
+};
 
 static struct name {
 	char name[SVIP_HOST_MAX];
 	struct resolver *resolver; /* NULL: it has answered */
-	struct svip_addr addr;     /* family 0: there is none */
-	bool failed;               /* callers do not wait for further lookups */
-	svip_ms retry;
+	int n_addrs;               /* of the last lookup that succeeded */
+	struct svip_addr addr[RESOLVER_ADDRESSES_MAX];
+	bool current; /* that lookup was made after host_names_forget() */
+	bool failed;  /* callers do not wait for further lookups */
+	svip_ms next; /* of the lookups */
+	svip_ms used;
 } names[NAMES_MAX];
 static int n_names;
 
-/* Of several addresses the one that is a node's. */
 static void
 on_done(void *ctx, const struct svip_addr *addr, int n, const char *why)
 {
-	const struct settings *set = context_get()->set;
 	struct name *one = ctx;
-	int i = 0;
 
 	one->resolver = NULL;
-	if (n == 0) {
-		if (!one->failed)
-			log_warning("the name of replica %s does not resolve: %s", one->name, why);
-		one->failed = true;
-		one->retry = clock_ms() + RETRY_MS;
+	one->next = clock_ms() + (n > 0 ? REFRESH_MS : RETRY_MS);
+	if (n == 0 && !one->failed)
+		log_warning("the name %s does not resolve: %s", one->name, why);
+	one->failed = n == 0;
+	if (n == 0)
 		return;
+	one->current = true;
+	one->n_addrs = n;
+	memcpy(one->addr, addr, (size_t)n * sizeof(addr[0]));
+}
+
+/* Finds the name's entry, or makes one. Returns NULL if there is no room. */
+static struct name *
+find(const char *name)
+{
+	struct name *oldest = names;
+	svip_ms now = clock_ms();
+
+	for (struct name *one = names; one < names + n_names; one++) {
+		if (strcmp(one->name, name) == 0) {
+			one->used = now;
+			return one;
+		}
+		if (one->used < oldest->used)
+			oldest = one;
 	}
-	while (i < n && svip_addr_find(&addr[i], set->node, set->n_nodes) == -1)
-		i++;
-	one->addr = addr[i < n ? i : 0];
+	if (n_names < NAMES_MAX)
+		oldest = &names[n_names++];
+	else if (now - oldest->used < UNUSED_MS)
+		return NULL;
+	resolver_cancel(oldest->resolver);
+	*oldest = (struct name){ .next = SVIP_LONG_AGO, .used = now };
+	strcpy(oldest->name, name);
+	return oldest;
+}
+
+static void
+look_up_if_due(struct name *one)
+{
+	if (one->resolver != NULL || clock_ms() < one->next)
+		return;
+	one->next = clock_ms() + RETRY_MS;
+	one->resolver = resolver_start(context_get()->loop, one->name, on_done, one);
+}
+
+/* Chooses the address that is a node's, or else the first. */
+static const struct svip_addr *
+preferred(const struct name *one)
+{
+	const struct settings *set = context_get()->set;
+
+	for (int i = 0; i < one->n_addrs; i++) {
+		if (svip_addr_find(&one->addr[i], set->node, set->n_nodes) != -1)
+			return &one->addr[i];
+	}
+	return &one->addr[0];
 }
 
 bool
 host_names_resolve(struct svip_host *h)
 {
-	struct svip_addr addr;
-	struct name *one = names;
+	struct name *one = svip_host_addr(h, &(struct svip_addr){ 0 }) ? NULL : find(h->name);
 
-	if (svip_host_addr(h, &addr))
+	if (one == NULL)
 		return true;
-	while (one < names + n_names && strcmp(one->name, h->name) != 0)
-		one++;
-	if (one == names + NAMES_MAX)
-		return true;
-	if (one == names + n_names) {
-		n_names++;
-		*one = (struct name){ .retry = SVIP_LONG_AGO };
-		strcpy(one->name, h->name);
+	if (!one->current) {
+		look_up_if_due(one);
+		return one->resolver == NULL || one->failed;
 	}
-	if (one->addr.family == 0 && one->resolver == NULL && clock_ms() >= one->retry) {
-		one->retry = clock_ms() + RETRY_MS;
-		one->resolver = resolver_start(context_get()->loop, one->name, on_done, one);
-	}
-	if (one->resolver != NULL)
-		return one->failed;
-	if (one->addr.family != 0)
-		svip_host_parse(svip_addr_shown(&one->addr), h->port, h);
+	svip_host_parse(svip_addr_shown(preferred(one)), h->port, h);
 	return true;
+}
+
+int
+host_names_last(const char *name, const struct svip_addr **addr)
+{
+	struct name *one = find(name);
+
+	if (one == NULL)
+		return 0;
+	look_up_if_due(one);
+	*addr = one->addr;
+	return one->n_addrs;
 }
 
 void
 host_names_forget(void)
 {
-	for (int i = 0; i < n_names; i++)
-		resolver_cancel(names[i].resolver);
-	n_names = 0;
+	for (struct name *one = names; one < names + n_names; one++) {
+		resolver_cancel(one->resolver);
+		one->resolver = NULL;
+		one->current = one->failed = false;
+		one->next = SVIP_LONG_AGO;
+	}
 }

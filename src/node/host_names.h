@@ -9,6 +9,11 @@
  * without an address stays, and is retried in the background. Never waits for a name server. */
 bool host_names_resolve(struct svip_host *);
 
-void host_names_forget(void); /* all: an address may have changed */
+/* Points *addr to the addresses from the last lookup of the name that succeeded, however old, and
+ * repeats the lookup in the background when that is due. Returns how many there are. */
+int host_names_last(const char *name, const struct svip_addr **addr);
+
+/* Makes host_names_resolve() look every name up again: an address may have changed. */
+void host_names_forget(void);
 
 #endif

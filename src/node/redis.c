@@ -5,6 +5,7 @@
 
 #include "context.h"
 #include "failover/handover.h"
+#include "host_names.h"
 #include "ipc/tally.h"
 #include "net/ifcache.h"
 #include "os/clock.h"
@@ -12,36 +13,102 @@
 #include "redis/redis_server.h"
 #include "vip/vip.h"
 
-bool
-redis_is_own(int i, const struct svip_host *host, const char **why)
+/* Replicas' names are judged only with each readiness check. */
+enum { NAME_FAULT_MS = 25000 };
+
+static bool
+address_is_own(int i, const struct svip_addr *a, uint16_t port, const char **why)
 {
 	const struct settings *set = context_get()->set;
 	const struct set_instance *conf = context_get()->slot[i].conf;
 	const struct rtnl_link *link = vip_link(i);
-	struct svip_addr a;
-	int on;
+	struct svip_addr given;
+	int on = vip_local_on(a);
 
 	*why = NULL;
-	if (set->n_nodes > 1 && svip_host_loopback(host)) { /* whatever `announce` says */
+	if (ifcache_owner(a) != -1)
+		*why = "that is a virtual address; a replica or a Sentinel was pointed at it";
+	else if (on != 0 && !conf->redis_given && set->n_nodes > 1 &&
+	         (link == NULL || on != link->ifindex) && on != vip_local_on(&set->node[set->self]))
+		*why =
+		    "that address is on this host, but not on the interface of its virtual addresses or of its address in nodes; if Redis uses it, set redis = \"ADDRESS:PORT\" here";
+	if (*why != NULL || on == 0 || port != conf->redis.port)
+		return false;
+	return !conf->redis_given ||
+	       (svip_host_addr(&conf->redis, &given) && svip_addr_same(a, &given));
+}
+
+bool
+redis_goes_by_name(int i, const struct svip_host *host)
+{
+	const struct context *d = context_get();
+
+	return d->slot[i].conf->announce.port == 0 &&
+	       !svip_host_addr(host, &(struct svip_addr){ 0 }) &&
+	       (d->set->n_nodes == 1 || !svip_host_loopback(host));
+}
+
+void
+redis_note_name(int i, const struct svip_host *host, enum name_fault fault)
+{
+	const struct context *d = context_get();
+	struct slot *slot = &context_get()->slot[i];
+
+	if (fault != NAME_FINE) {
+		slot->trouble->name = *host;
+		slot->names.fault = fault;
+		slot->names.fault_until =
+		    clock_ms() + (fault == NAME_OTHER_REDIS ? d->set->lease_ms : NAME_FAULT_MS);
+	} else if (slot->names.fault != NAME_FINE && slot->names.fault != NAME_OTHER_REDIS &&
+	           svip_host_same(host, &slot->trouble->name)) {
+		slot->names.fault = NAME_FINE;
+	}
+}
+
+bool
+redis_name_is_own(int i, const struct svip_host *host, enum name_fault *fault)
+{
+	const struct svip_addr *addr;
+	int n = host_names_last(host->name, &addr), loopback = 0;
+	bool own = false, elsewhere = false, virtual = false;
+	const char *why;
+
+	for (int k = 0; k < n; k++) {
+		if (svip_addr_loopback(&addr[k]) && context_get()->set->n_nodes > 1) {
+			loopback++;
+			continue;
+		}
+		virtual |= ifcache_owner(&addr[k]) != -1;
+		elsewhere |= vip_local_on(&addr[k]) == 0;
+		own |= address_is_own(i, &addr[k], host->port, &why);
+	}
+	*fault = virtual                  ? NAME_VIRTUAL
+	         : n > 0 && loopback == n ? NAME_LOOPBACK
+	         : own && elsewhere       ? NAME_SHARED
+	                                  : NAME_FINE;
+	redis_note_name(i, host, *fault);
+	return own && *fault == NAME_FINE;
+}
+
+bool
+redis_is_own(int i, const struct svip_host *host, const char **why)
+{
+	const struct set_instance *conf = context_get()->slot[i].conf;
+	enum name_fault fault;
+	struct svip_addr a;
+
+	*why = NULL;
+	if (context_get()->set->n_nodes > 1 &&
+	    svip_host_loopback(host)) { /* whatever `announce` says */
 		*why =
 		    "every host has that loopback address; 'sentinel monitor' needs the master's own address";
 		return false;
 	}
 	if (conf->announce.port != 0 && svip_host_same(host, &conf->announce))
 		return true;
-	if (!svip_host_addr(host, &a))
-		return false;
-	on = vip_local_on(&a);
-	if (ifcache_owner(&a) != -1)
-		*why = "that is a virtual address; a replica or a Sentinel was pointed at it";
-	else if (on != 0 && !conf->redis_given && set->n_nodes > 1 &&
-	         (link == NULL || on != link->ifindex) && on != vip_local_on(&set->node[set->self]))
-		*why =
-		    "that address is on this host, but not on the interface of its virtual addresses or of its address in nodes; if Redis uses it, set redis = \"ADDRESS:PORT\" here";
-	if (*why != NULL || on == 0)
-		return false;
-	return conf->redis_given ? svip_host_same(host, &conf->redis)
-	                         : host->port == conf->redis.port;
+	if (redis_goes_by_name(i, host))
+		return redis_name_is_own(i, host, &fault);
+	return svip_host_addr(host, &a) && address_is_own(i, &a, host->port, why);
 }
 
 void

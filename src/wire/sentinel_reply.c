@@ -58,7 +58,7 @@ enum reply_fault
 sentinel_reply_master(const struct redisReply *r, struct sentinel_master *out)
 {
 	enum reply_fault fault = reply_array_fault(r, 2);
-	struct span ip, port, flags, epoch, role, state;
+	struct span ip, port, flags, epoch, role, state, id;
 	uint64_t role_ms;
 
 	if (fault != REPLY_FINE)
@@ -82,6 +82,8 @@ sentinel_reply_master(const struct redisReply *r, struct sentinel_master *out)
 		.forced = reply_has_flag(flags, "force_failover"),
 		.elected =
 		    reply_field(r, "failover-state", &state) && !reply_is(state, "wait_start") };
+	if (reply_field(r, "runid", &id) && id.len > 0)
+		out->ping.run_id = svip_hash(id.at, id.len) | 1;
 	out->s_down = reply_has_flag(flags, "s_down");
 	out->o_down = reply_has_flag(flags, "o_down");
 	out->failing = reply_has_flag(flags, "failover_in_progress");

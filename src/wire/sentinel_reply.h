@@ -57,6 +57,7 @@ struct sentinel_ping {
 	int32_t timeout_ms; /* failover-timeout */
 	bool elected;       /* it leads a failover, and is past the election */
 	bool forced;        /* SENTINEL FAILOVER has begun that; old releases do not tell */
+	uint64_t run_id;    /* of the Redis that answered the last INFO: svip_hash() | 1 */
 };
 
 /* SENTINEL MASTER name. */

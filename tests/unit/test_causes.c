@@ -523,6 +523,47 @@ other_port_at_a_replica(void)
 }
 
 static void
+name_has(enum name_fault fault)
+{
+	named_by_name();
+	trouble[0].name = core.master[0][0];
+	slot[0].names = (struct slot_names){ .fault = fault, .fault_until = NOW + 1 };
+}
+
+static void
+name_is_loopback(void)
+{
+	name_has(NAME_LOOPBACK);
+}
+
+static void
+name_is_virtual(void)
+{
+	name_has(NAME_VIRTUAL);
+}
+
+static void
+name_is_shared(void)
+{
+	name_has(NAME_SHARED);
+}
+
+static void
+name_is_another_redis(void)
+{
+	name_has(NAME_OTHER_REDIS);
+}
+
+static void
+name_is_a_node_with_another_port(void)
+{
+	named_by_name();
+	conf[0].redis.port = 6380;
+	slot[0].names =
+	    (struct slot_names){ .master = svip_host_id(&core.master[0][0]), .node = set.node[1] };
+}
+
+static void
 stranger(void)
 {
 	svip_host_parse("10.0.0.19", 6379, &trouble[0].stranger);
@@ -1171,6 +1212,16 @@ static const struct {
 	    "10.0.0.19:6379, is not in `nodes`", "\"10.0.0.19\"" },
 	{ named_by_name, "master-stranger", HEALTH_CRITICAL, "db1.example.org:6379",
 	    "announce = \"db1.example.org\"" },
+	{ name_is_loopback, "host-name", HEALTH_CRITICAL,
+	    "db1.example.org, which resolves only to a loopback address", "/etc/hosts" },
+	{ name_is_virtual, "host-name", HEALTH_CRITICAL, "resolves to a virtual address",
+	    "/etc/hosts" },
+	{ name_is_shared, "host-name", HEALTH_CRITICAL, "to this host and to another one",
+	    "/etc/hosts" },
+	{ name_is_another_redis, "host-name", HEALTH_CRITICAL, "reached another Redis",
+	    "/etc/hosts" },
+	{ name_is_a_node_with_another_port, "redis-port", HEALTH_CRITICAL,
+	    "port 6379, but svipd.conf has 6380", "redis = \"6379\"" },
 	{ other_port, "redis-port", HEALTH_CRITICAL, "port 6380, but svipd.conf has 6379",
 	    "redis = \"6380\"" },
 	{ other_port_at_a_replica, "redis-port", HEALTH_WARNING, "port 6380", "port 6379, as on" },

@@ -215,6 +215,21 @@ each_odd_reply_has_its_word(void **state)
 }
 
 static void
+the_masters_run_id_is_read_and_an_empty_one_is_none(void **state)
+{
+	struct redisReply *r =
+	    parse_words("ip|db1|port|6379|runid|ab12|flags|master|config-epoch|1");
+	struct sentinel_master m;
+
+	assert_int_equal(sentinel_reply_master(r, &m), REPLY_FINE);
+	assert_true(m.ping.run_id == (svip_hash("ab12", 4) | 1));
+	r->element[5]->len = 0;
+	assert_int_equal(sentinel_reply_master(r, &m), REPLY_FINE);
+	assert_true(m.ping.run_id == 0);
+	resp_free(r);
+}
+
+static void
 master_address_is_read(void **state)
 {
 	static const struct {
@@ -705,6 +720,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(sentinel_master_is_read),
 		cmocka_unit_test(each_odd_reply_has_its_word),
+		cmocka_unit_test(the_masters_run_id_is_read_and_an_empty_one_is_none),
 		cmocka_unit_test(master_address_is_read),
 		cmocka_unit_test(a_nul_inside_an_address_is_refused),
 		cmocka_unit_test(role_is_read),
