@@ -143,7 +143,7 @@ def test_dry_run_cutover_and_rollback(make_cluster, record):
             hosts[name].sh(script)
     gap = pause(writer, since)
     record("pause at the cutover by hand", gap * 1000)
-    assert gap < 3 and managers(c, hosts) == SWITCHED and c.instance(master)["holding"]
+    assert gap < 3 and managers(c, hosts) == SWITCHED and c.instance(master)["reason"] == "all-yielded", "it has not waited for a lease"
     assert c.epoch() == 1 and {h.host for h in c.observer.holds(VIP)} == {"h1", master}
     with c.redis(master) as r:
         assert writer.lost(r) == 0
@@ -179,7 +179,7 @@ def test_refusals_and_failures(make_cluster, record):
         assert f"The switch failed on {name}, so keepalived manages the VIP again" in ansible.play("cutover.yml", fails=True)
         record(f"pause when svipd does not start on {name}", pause(writer, since) * 1000)
         assert managers(c, hosts) == DRY_RUN and c.holders() == {"h1"}
-        assert name == "h1" or len(c.observer.holds(VIP)) == holds, "a standby's failure does not touch the VIP"
+        assert [h.host for h in c.observer.holds(VIP)[holds:]] == ["h1"] * (name == "h1"), "the VIP has not been on another host"
         hosts[name].sh("rm /etc/systemd/system/svipd.service.d/broken.conf; systemctl daemon-reload")
 
     # A run is interrupted after the standbys, and Sentinel fails over. Nothing takes the VIP from the last keepalived.
@@ -230,6 +230,9 @@ def test_two_masters_on_different_hosts(make_cluster, record):
     writers = {"h1": c.writer(rate=50, timeout=0.3), "h2": c.writer(vip=OTHER_VIP, port=6380, rate=50, timeout=0.3)}
     configure(ansible, *OBSERVE)
     for playbook, state in (("cutover.yml", SWITCHED), ("rollback.yml", DRY_RUN)):
+        if playbook == "rollback.yml":
+            c.observer.excuse("h1", VIP, "keepalived may preempt")
+            c.observer.excuse("h2", OTHER_VIP, "keepalived may preempt")
         since = now()
         ansible.play(playbook)
         record(f"pause in {playbook}", max(pause(writer, since) for writer in writers.values()) * 1000)

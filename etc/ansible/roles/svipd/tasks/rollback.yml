@@ -32,6 +32,13 @@
   when: not svipd_observes and svipd_only_holder
 
 # A host of the cluster may never have had keepalived.
+- name: Start keepalived on the master's host first, if it is not running there yet
+  ansible.builtin.script:
+    cmd: keepalived-switch first {{ svipd_all_addresses | join(' ') }}
+  register: svipd_first
+  changed_when: "'started' in svipd_first.stdout"
+  when: svipd_here.addresses | length > 0
+
 - name: Start keepalived on the other hosts
   ansible.builtin.systemd:
     name: keepalived
