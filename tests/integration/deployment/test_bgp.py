@@ -12,6 +12,7 @@ import pytest
 from cluster import REPO, program
 from netns import PATIENCE, eventually, ip, now, within
 from routed import VIP, VIP6, Subnets
+from servers import built
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 
@@ -20,7 +21,8 @@ FRR = Path("/usr/lib/frr")
 
 needs_bird = pytest.mark.skipif(not shutil.which("bird"), reason="bird2 isn't installed")
 SPEAKERS = [pytest.param("bird", marks=needs_bird),
-            pytest.param("frr", marks=[needs_bird, pytest.mark.skipif(not (FRR / "bgpd").exists(), reason="frr isn't installed")])]
+            pytest.param("frr", marks=[needs_bird, pytest.mark.skipif(not (FRR / "bgpd").exists(), reason="frr isn't installed")]),
+            pytest.param("frr10", marks=[needs_bird, pytest.mark.soak])]
 
 
 def example(name, host):
@@ -33,18 +35,29 @@ def run_bird(host, ns, text):
                                      host.dir / "bird.log")
 
 
-def run_frr(host):
+def run_frr(host, root=None):
+    """Runs this machine's FRR, or the one in another Debian's `root`."""
     place = host.dir / "frr"
     place.mkdir()
-    shutil.chown(place, "frr", "frr")
+    place.chmod(0o777)  # the user frr has another id in each root
     (place / "frr.conf").write_text(example("frr.conf", host))
     (place / "vtysh.conf").touch()
-    for daemon, more in (("zebra", []), ("bfdd", ["--bfdctl", f"{place}/bfd"]), ("bgpd", [])):
+    enter = []
+    if root:
+        # FRR 10 also keeps files in /run/frr and /var/lib/frr. The mounts end with the process.
+        mounts = 'for d in run/frr var/lib/frr; do mkdir -p "$0/$d"; mount --bind "$1" "$0/$d"; done; mount --rbind /dev "$0/dev"; mount -t proc proc "$0/proc"'
+        enter = ["unshare", "-m", "sh", "-ec", f'{mounts}; shift; exec chroot "$0" "$@"', str(root), str(place)]
+    inside = "/run/frr" if root else place
+    for daemon, more in [("mgmtd", [])] * bool(root) + [("zebra", []), ("bfdd", [] if root else ["--bfdctl", f"{place}/bfd"]), ("bgpd", [])]:
         host.procs[daemon] = netns.spawn(
-            host.ns, [str(FRR / daemon), "--config_file=/dev/null", f"--pid_file={place}/{daemon}.pid", f"--socket={place}/zserv",
-                      f"--vty_socket={place}", "--vty_port=0", "--log=stdout", *more], host.dir / f"{daemon}.log")
-        eventually((place / f"{daemon}.vty").exists, f"{daemon} listens")
-    netns.run(host.ns, "vtysh", f"--vty_socket={place}", f"--config_dir={place}", "-f", str(place / "frr.conf"))
+            host.ns, [*enter, str(FRR / daemon), *["--config_file=/dev/null"] * (not root), f"--pid_file={inside}/{daemon}.pid",
+                      f"--socket={inside}/zserv", f"--vty_socket={inside}", "--vty_port=0", "--log=stdout", *more], host.dir / f"{daemon}.log")
+        eventually((place / f"{daemon}.vty").exists, lambda: f"{daemon} listens: {host.log(daemon)}")
+    said = netns.run(host.ns, *enter, "sh", "-c", 'vtysh --vty_socket="$0" --config_dir="$0" -f "$0/frr.conf" 2>&1 && echo accepted', str(inside),
+                     check=False, timeout=60)
+    if not said.endswith("accepted\n"):
+        rejected = re.findall(r"^line \d+: .*", said, re.M)
+        assert not root and rejected and all("redistribute local" in line for line in rejected), said
 
 
 def ask_router(c, *words):
@@ -70,7 +83,7 @@ def with_bgp(make_cluster, speaker, bfd=True, router="connect delay time 1; conn
         if speaker == "bird":
             run_bird(host, host.ns, example("bird.conf", host))
         else:
-            run_frr(host)
+            run_frr(host, built("soak/frr10").resolve() if speaker == "frr10" else None)
     run_bird(c.hosts["client"], c.switch, text)
     c.start()
     c.wait_holder("h1")
