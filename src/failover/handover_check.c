@@ -387,10 +387,15 @@ check_writable(struct handover *h, const struct handover_facts *f)
 static bool
 check_min_replicas(struct handover *h, const struct handover_facts *f)
 {
-	int online = handover_online(h), left = online - 1 + f->master.may_demote;
+	const struct survey *survey = f->survey;
+	int online = 0, left;
 
 	if (h->opt.dead)
 		return check_writable(h, f);
+	for (int i = 0; i < survey->n_replicas; i++)
+		online +=
+		    survey->replica[i].info.online && facts_is_redis(survey, &survey->replica[i]);
+	left = online - 1 + f->master.may_demote;
 	/* If the number can't be read, it is at least 1. */
 	h->min_replicas = !h->info.needs_replicas    ? 0
 	                  : h->info.min_replicas > 0 ? h->info.min_replicas

@@ -1410,6 +1410,10 @@ too_few_replicas_afterwards_are_refused_before_the_pause(void **state)
 	assert_int_equal(checked(), 0);
 	failed("would refuse writes");
 	assert_non_null(strstr(h->next, "+replicaof"));
+	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
+	info.n = 2; /* the second one is a migration tool, which no Sentinel reaches */
+	assert_int_equal(checked(), 0);
+	failed("would refuse writes");
 }
 
 static void
