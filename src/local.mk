@@ -302,7 +302,10 @@ libfailover_a_SOURCES = \
 	%D%/failover/loss.h \
 	%D%/failover/max_loss.c \
 	%D%/failover/max_loss.h \
+	%D%/failover/handover_moment.c \
+	%D%/failover/handover_plan.c \
 	%D%/failover/handover_request.c \
+	%D%/failover/handover_sentinel.c \
 	%D%/failover/moment.c \
 	%D%/failover/moment.h \
 	%D%/failover/plan.c \

@@ -43,19 +43,66 @@ handover_answered(const struct handover *h, unsigned actions)
 	return (h->attempt.answered & actions) == actions;
 }
 
-/* ---- handover_check.c: which Sentinel is asked, and whom it could promote ---- */
+/* ---- handover_check.c: whether the failover may be requested ---- */
 
-/* The step CHECKING, and WAITING. Returns actions; sets *go if the failover may be requested. */
+/* Runs the step CHECKING or WAITING. Returns actions, and sets *go if the failover may be
+ * requested. */
 unsigned handover_check(struct handover *, const struct handover_facts *, bool *go);
 
-/* The Sentinel to ask, once it has answered the survey. NULL: not yet, or the attempt is over. */
+/* ---- handover_sentinel.c: which Sentinel is asked ---- */
+
+/* Returns the Sentinel to ask, once it has answered the survey. Returns NULL until then, and if the
+ * attempt is over. */
 const struct survey_sentinel *handover_sentinel(struct handover *, const struct handover_facts *);
+
+/* Sets h->request.sentinel, unless it is still usable. Returns false if no Sentinel is left. */
+bool handover_pick_sentinel(struct handover *, const struct handover_facts *);
+/* Makes this Sentinel the one to ask. */
+void handover_turn_to(struct handover *, const struct handover_facts *, int sentinel);
+
+/* Returns true if the Sentinel is usable, and this attempt has not given it up. */
+bool handover_is_left(const struct handover *, const struct handover_facts *, int sentinel);
+/* Returns the same, but false for the Sentinel on the master's host if that one is to be avoided. */
+bool handover_may_ask(const struct handover *, const struct handover_facts *, int sentinel);
+/* Returns true if the Sentinel has answered the survey, and would carry a request out. */
+bool handover_is_able(const struct survey_sentinel *);
+/* Returns true if Sentinel a is to be asked rather than b. */
+bool handover_comes_first(const struct handover *, const struct handover_facts *, int a, int b);
+
+/* ---- handover_plan.c: which replicas that Sentinel could promote ---- */
+
+struct handover_plan {
+	struct plan_facts facts;
+	struct plan plan;
+};
+
+/* Makes the plan for asking this Sentinel. Always returns the same memory. */
+const struct handover_plan *handover_plan(
+    const struct handover *, const struct handover_facts *, const struct survey_sentinel *);
+
+static inline bool
+handover_plan_allows(const struct handover_plan *p)
+{
+	return p->plan.verdict == PLAN_GO || p->plan.verdict == PLAN_STEER;
+}
+
+/* Turns to another Sentinel if the present one would probably promote the replica on its own host,
+ * and the other's plan is as good. A leader that is cut off together with its target completes the
+ * failover where no other node can see it. Leaves the plan of the Sentinel that is to be asked. */
+void handover_avoid_beside(struct handover *, const struct handover_facts *);
 
 /* Checks right before the request that Sentinel can still promote only one of h->choice, and
  * describes the request in h->request. Returns false if the attempt has failed. *hasten: the
  * choices may be paused (HANDOVER_HASTEN), once they have caught up. */
 bool handover_recheck(
     struct handover *, const struct handover_facts *, const struct survey_sentinel *, bool *hasten);
+
+/* ---- handover_moment.c ---- */
+
+/* Waits for Sentinel's best moment if clients are served, which saves them most of a second. May
+ * turn to another Sentinel, and leaves its plan. Returns true while the handover waits. */
+bool handover_awaits_moment(
+    struct handover *, const struct handover_facts *, const struct handover_plan *);
 
 /* ---- handover_request.c: from the pause until Sentinel has promoted a replica ---- */
 

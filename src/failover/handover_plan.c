@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Makes a handover's plan for one Sentinel, and describes the request that follows from it. Must not
+ * judge a replica itself: plan.c does. */
+#include "handover_in.h"
+
+#include "followup.h"
+#include "util/text.h"
+
+static struct handover_plan last;
+
+/* Returns what the most advanced replica has, among those that could take over. Replicas that have
+ * not synchronised since their start are all at offset 0, and differ only in their keys. */
+static struct position
+best_position(void)
+{
+	struct dataset best = { 0 };
+
+	for (const struct plan_replica *r = last.facts.replica;
+	     r < last.facts.replica + last.facts.n; r++) {
+		const struct dataset *d = &r->data;
+
+		if (!r->answered || d->master || d->loading || r->unfit != NULL ||
+		    (r->priority == 0 && !r->blocked))
+			continue;
+		if (d->at.offset != best.at.offset ? d->at.offset > best.at.offset
+		                                   : best.at.history == 0 || d->keys > best.keys)
+			best = *d;
+	}
+	return best.at;
+}
+
+/* Only an operator may end a block of max-data-loss, or a master that has returned with even less
+ * data than the blocked replica. */
+static void
+plan_for(const struct handover *h, const struct handover_facts *f)
+{
+	bool forced = h->opt.force && h->opt.kind == HANDOVER_OPERATOR;
+
+	for (struct plan_replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
+	     r++) {
+		/* Sentinel lists the priority 0 for a while after the block has ended. */
+		r->blocked |= h->steered != 0 && r->listed.run_id == h->steered &&
+		              (r->listed.priority == 0 || r->priority == 0);
+		/* The master may be down for hours, and Sentinel allows for that time. */
+		r->listed.linked |=
+		    last.facts.seen_down && (forced || f->master.tolerated.history != 0);
+	}
+	if (forced || last.facts.restart != NULL)
+		plan_make_unblocking(&last.facts, &last.plan);
+	else
+		plan_make(&last.facts, &last.plan);
+}
+
+/* The first plan is for a replica that is in sync. If there is none, the demand is lowered: a
+ * handover's pause may let a replica catch up, one within max-data-loss may replace a dead master,
+ * and a forced failover takes what there is. A stop must not lose more than auto-failover would. */
+const struct handover_plan *
+handover_plan(
+    const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
+{
+	bool strict = h->opt.force && h->opt.kind == HANDOVER_STOPPING && f->auto_failover;
+
+	facts_for_plan(f->survey, s, h->opt.dead ? FACTS_DEAD : FACTS_LIVE, &last.facts);
+	last.facts.to = h->opt.to;
+	last.facts.avoid_disk_errors = h->opt.disk_full;
+	if (h->opt.dead) {
+		last.facts.needed = f->master.needed;
+		last.facts.restart = f->master.restart;
+	} else if (!h->opt.force && h->lacked > last.facts.needed.offset) {
+		last.facts.needed.offset = h->lacked;
+	}
+	plan_for(h, f);
+	if (!handover_plan_allows(&last) && h->opt.dead && f->master.promoted.history != 0) {
+		last.facts.needed = f->master.promoted;
+		plan_for(h, f);
+	}
+	if (handover_plan_allows(&last) || strict ||
+	    (h->opt.dead && !h->opt.force && f->master.tolerated.history == 0))
+		return &last;
+	if (h->opt.dead)
+		last.facts.needed = h->opt.force ? best_position() : f->master.tolerated;
+	else
+		last.facts.needed.offset = h->opt.force ? 0 : h->lacked;
+	plan_for(h, f);
+	return &last;
+}
+
+/* If a paused replica receives data, and then Sentinel's REPLICAOF, Redis may cache the link with
+ * CLIENT_PENDING_COMMAND set (replicationCacheMaster()). It then applies nothing more. The promoted
+ * replica discards its link, so a single choice is safe. */
+static bool
+pause_could_stall(const struct survey *survey)
+{
+	for (int i = 0; i < last.facts.n && (last.plan.choices & (last.plan.choices - 1)) != 0;
+	     i++) {
+		const struct survey_answer *a =
+		    facts_answer(survey, &last.facts.replica[i].listed.host);
+
+		if ((last.plan.choices >> i & 1) != 0 && (a == NULL || a->linked))
+			return true;
+	}
+	return false;
+}
+
+/* The pause also delays the promotion itself, at which the successor of a dead master may
+ * acquire. */
+static bool
+may_hasten(const struct handover *h, const struct handover_facts *f)
+{
+	return !last.plan.needs_refresh && !(h->opt.dead && f->takes_early) &&
+	       !pause_could_stall(f->survey);
+}
+
+/* Returns true if that Sentinel will probably promote the replica on its own host. */
+static bool
+is_beside(const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
+{
+	int likely = plan_likely(&last.facts, &last.plan, !may_hasten(h, f));
+	struct svip_addr addr;
+
+	return s->node != -1 && svip_host_addr(&last.facts.replica[likely].listed.host, &addr) &&
+	       svip_addr_same(&addr, &f->survey->node[s->node].addr);
+}
+
+void
+handover_avoid_beside(struct handover *h, const struct handover_facts *f)
+{
+	int first = h->request.sentinel, best = -1;
+
+	if (f->aborted[first] || !is_beside(h, f, &f->survey->sentinel[first]))
+		return;
+	for (int k = 0; k < f->n_sentinels; k++) {
+		const struct survey_sentinel *s = &f->survey->sentinel[k];
+
+		if (!handover_is_left(h, f, k) || !handover_is_able(s) ||
+		    (best != -1 && !handover_comes_first(h, f, k, best)))
+			continue;
+		handover_plan(h, f, s);
+		if (last.plan.verdict == PLAN_GO && !is_beside(h, f, s))
+			best = k;
+	}
+	handover_turn_to(h, f, best != -1 ? best : first);
+	handover_plan(h, f, &f->survey->sentinel[h->request.sentinel]);
+}
+
+static void
+describe_request(
+    struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
+{
+	h->request.choices = 0;
+	for (int i = 0; i < last.facts.n; i++) {
+		if ((last.plan.choices >> i & 1) != 0)
+			h->request.choices |= followup_choice(last.facts.replica[i].listed.run_id);
+	}
+	h->request.beside = is_beside(h, f, s);
+	h->request.chosen = last.facts.replica[last.plan.target].data.at;
+	if (!h->opt.dead && h->target < h->request.chosen.offset)
+		h->request.chosen.offset = h->target;
+}
+
+bool
+handover_recheck(struct handover *h, const struct handover_facts *f,
+    const struct survey_sentinel *s, bool *hasten)
+{
+	handover_plan(h, f, s);
+	if (last.plan.verdict != PLAN_GO)
+		return handover_fail(h, plan_next(&last.facts, &last.plan), "%s",
+		    plan_text(&last.facts, &last.plan));
+	for (int i = 0; i < last.facts.n; i++) {
+		const struct svip_host *host = &last.facts.replica[i].listed.host;
+
+		if ((last.plan.choices >> i & 1) != 0 &&
+		    svip_host_find(host, h->choice, h->n_choices) == -1)
+			return handover_fail(h, SEE_REPLICAS,
+			    "%s could choose the replica %s, which was not waited for",
+			    h->request.name, text_host(host));
+	}
+	describe_request(h, f, s);
+	*hasten = may_hasten(h, f);
+	return true;
+}

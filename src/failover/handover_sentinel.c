@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Picks the Sentinel that a handover asks to fail over. Must not look at the replicas. */
+#include "handover_in.h"
+
+#include <string.h>
+
+#include "util/text.h"
+
+bool
+handover_is_left(const struct handover *h, const struct handover_facts *f, int sentinel)
+{
+	return f->usable[sentinel] && (h->attempt.tried & 1u << sentinel) == 0;
+}
+
+/* At a shutdown the local Sentinel stops next. Replicas that it had not reconfigured by then would
+ * be left alone by the others for failover-timeout. So it is the last choice. The same
+ * goes for the Sentinel on a failing host, which some nodes may reach and others not. */
+bool
+handover_may_ask(const struct handover *h, const struct handover_facts *f, int sentinel)
+{
+	bool avoid = h->opt.kind != HANDOVER_OPERATOR;
+
+	for (int i = 0; avoid && f->local[sentinel] && i < f->n_sentinels; i++) {
+		if (handover_is_left(h, f, i) && !f->local[i])
+			return false;
+	}
+	return handover_is_left(h, f, sentinel);
+}
+
+void
+handover_turn_to(struct handover *h, const struct handover_facts *f, int sentinel)
+{
+	h->request.sentinel = sentinel;
+	if (sentinel != -1)
+		svip_host_text(&f->sentinel[sentinel], h->request.name);
+}
+
+bool
+handover_comes_first(const struct handover *h, const struct handover_facts *f, int a, int b)
+{
+	if (f->aborted[a] != f->aborted[b])
+		return f->aborted[a];
+	if (f->local[a] != f->local[b] && h->opt.kind != HANDOVER_OPERATOR)
+		return f->local[b];
+	return svip_host_order(&f->sentinel[a], &f->sentinel[b]) < 0;
+}
+
+/* All nodes pick the same one, whatever the order of their lists, so that it refuses a second
+ * request. */
+bool
+handover_pick_sentinel(struct handover *h, const struct handover_facts *f)
+{
+	int first = -1;
+
+	if (h->request.sentinel >= 0 && f->usable[h->request.sentinel])
+		return true;
+	for (int i = 0; i < f->n_sentinels; i++) {
+		if ((handover_may_ask(h, f, i) || (handover_is_left(h, f, i) && f->aborted[i])) &&
+		    (first == -1 || handover_comes_first(h, f, i, first)))
+			first = i;
+	}
+	handover_turn_to(h, f, first);
+	return first != -1;
+}
+
+/* The leader of the previous failover answers INPROG until all replicas follow the new master. If
+ * that master has died, this lasts for failover-timeout. */
+static bool
+is_reconfiguring(const struct survey_sentinel *s)
+{
+	return strcmp(s->monitor.failover_state, "reconf_slaves") == 0;
+}
+
+bool
+handover_is_able(const struct survey_sentinel *s)
+{
+	return s->answered && !s->tilt && !is_reconfiguring(s) && s->no_quorum[0] == '\0';
+}
+
+const struct survey_sentinel *
+handover_sentinel(struct handover *h, const struct handover_facts *f)
+{
+	const struct survey_sentinel *s;
+
+	if (!handover_pick_sentinel(h, f)) {
+		handover_fail(
+		    h, SEE_SENTINELS, "no Sentinel that reports this node as master is reachable");
+		return NULL;
+	}
+	if (f->survey == NULL)
+		return NULL;
+	/* One in TILT would answer OK to a request, but obey only when TILT is over. It also keeps
+	 * to whom it took for down before, so its CKQUORUM says nothing. */
+	for (s = &f->survey->sentinel[h->request.sentinel];
+	     s->answered && (s->tilt || is_reconfiguring(s));
+	     s = &f->survey->sentinel[h->request.sentinel]) {
+		handover_drop_sentinel(h);
+		if (handover_pick_sentinel(h, f))
+			continue;
+		if (s->tilt)
+			handover_fail(h, "try again in 30 s",
+			    "Sentinel %s is in TILT: its clock was stepped or its process stalled, so it does nothing for 30 s",
+			    h->request.name);
+		else
+			handover_postpone(
+			    h, text_of("Sentinel %s has not finished the previous failover",
+			           h->request.name));
+		return NULL;
+	}
+	if (s->refusal[0] != '\0')
+		handover_fail(h, "check sentinel-user and its permissions: svipd.conf(5)",
+		    "SENTINEL REPLICAS: %s", s->refusal);
+	else if (s->answered && s->no_quorum[0] != '\0')
+		handover_fail(h,
+		    "svipctl status shows which Sentinels are missing; check their quorum setting",
+		    "the Sentinels could not fail over: %s", s->no_quorum);
+	else if (s->answered && !f->survey->resolving)
+		return s;
+	return NULL;
+}
