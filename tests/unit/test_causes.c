@@ -1445,9 +1445,11 @@ every_mistake_is_named_with_its_next_step(void **state)
 static void
 the_commands_agree(void **state)
 {
-	static const char *const severities[] = { "", "warning", "critical" };
+	static const char *const severities[] = { "note", "warning", "critical" };
 
 	for (int i = 0; i < MISTAKES; i++) {
+		const char *severity =
+		    mistakes[i].word != NULL ? severities[mistakes[i].health] : "";
 		json_t *status, *why, *first;
 		char text[WHY_TEXT_MAX], *out, want[64];
 
@@ -1458,10 +1460,7 @@ the_commands_agree(void **state)
 		first = json_array_get(json_object_get(status, "problems"), 0);
 		snprintf(text, sizeof(text), "%s", field(first, "text"));
 		flat(text);
-		assert_string_equal(field(first, "severity"),
-		    mistakes[i].health == HEALTH_OK && mistakes[i].word != NULL
-		        ? "note"
-		        : severities[mistakes[i].health]);
+		assert_string_equal(field(first, "severity"), severity);
 		begins(shown(status, show_status), text, "status");
 		begins(shown(why, show_why), text, "why");
 		out = shown(status, show_health);
@@ -1472,7 +1471,7 @@ the_commands_agree(void **state)
 		snprintf(want, sizeof(want), "svipd_health %d", (int)mistakes[i].health);
 		has(out, want, "metrics");
 		snprintf(want, sizeof(want), "svipd_causes{cause=\"%s\",severity=\"%s\"}",
-		    mistakes[i].word, severities[mistakes[i].health]);
+		    mistakes[i].word, severity);
 		has(out, mistakes[i].word != NULL ? want : "", "metrics");
 		free(out);
 		json_decref(status);
