@@ -9,7 +9,9 @@
 #include "node.h"
 #include "os/clock.h"
 #include "vip/announcer.h"
+#include "vip/conflict.h"
 #include "vip/selftest.h"
+#include "vip/translated.h"
 #include "vip/vip.h"
 
 static struct vip_calls call;
@@ -17,13 +19,14 @@ static struct rtnl_link interface = { 2, "eth0", true, true, { 2, 0, 0, 0, 0, 1 
 static int instance = -1;
 static bool held, going, observes, resets;
 static ev_io news;
+static void (*on_conflict)(int, const struct svip_addr *, const uint8_t[6], unsigned);
 
 /* ---- the interface ---- */
 
 bool
 kernel_has_news(void)
 {
-	return instance != -1 && interface.up == HERE->interface_down;
+	return instance != -1 && (interface.up == HERE->interface_down || HERE->contested);
 }
 
 static void
@@ -36,7 +39,21 @@ look_at_link(void)
 static void
 on_news(struct ev_loop *loop, ev_io *w, int revents)
 {
-	look_at_link();
+	static const uint8_t foreign[6] = { 2, 0, 0, 0, 0, 0x99 };
+	struct svip_addr vip;
+
+	if (!HERE->contested)
+		look_at_link();
+	else if (svip_addr_parse(VIP, &vip))
+		on_conflict(instance, &vip, foreign, 1);
+	HERE->contested = false;
+}
+
+void
+conflict_init(
+    struct ev_loop *loop, void (*found)(int, const struct svip_addr *, const uint8_t[6], unsigned))
+{
+	on_conflict = found;
 }
 
 const struct rtnl_link *
@@ -160,6 +177,18 @@ void
 announcer_start(int i, const struct rtnl_link *link)
 {
 	world_record("host.%c announces the VIP", 'A' + this_host);
+}
+
+void
+announcer_defend(int i, const struct svip_addr *addr)
+{
+	world_record("host.%c defends the VIP", 'A' + this_host);
+}
+
+void
+translated_end(int i)
+{
+	world_record("host.%c ends its NAT connections", 'A' + this_host);
 }
 
 const struct selftest *

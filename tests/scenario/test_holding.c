@@ -21,6 +21,10 @@ STORY(the_vip_moves_at_the_moment_when_a_majority_names_the_new_master)
 	BETWEEN(expect(100, "host.[BC] takes the VIP") - named, -1, 2);
 	CHECK(first("announces the VIP") == first("takes the VIP"));
 	BETWEEN(first("host.A resets 1 connection"), 0, first("host.A drops the VIP"));
+	CHECK(count("svipd.A info: mymaster: 1 client connections reset") == 1);
+	CHECK(count("host.A ends its NAT connections") == 1);
+	never("can't be reset");
+	never("no time to reset");
 }
 
 STORY(after_a_crash_of_redis_the_vip_follows_sentinel_at_once)
@@ -61,6 +65,19 @@ SWEEP_BY(a_successor_goes_on_with_the_lease_and_no_client_notices, 0, 1, 1)
 	run(5000);
 	hands_off();
 	CHECK(longest_outage() <= TICK_MS + 1);
+}
+
+STORY(the_holder_defends_the_vip_against_a_foreign_host_and_warns_once)
+{
+	start();
+	for (int i = 0; i < 3; i++) {
+		world->host[A].contested = true;
+		run(1000);
+	}
+	CHECK(count("host.A defends the VIP") == 3);
+	CHECK(count("svipd.A warning: *another host answers for 10.0.0.50 at 02:00:00:00:00:99") ==
+	      1);
+	never("drops the VIP");
 }
 
 STORY(a_reload_disturbs_nothing)

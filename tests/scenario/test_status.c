@@ -290,6 +290,10 @@ STORY(the_history_says_that_a_handover_has_lost_nothing)
 	CHECK(count(text("svipd.%c info: *the master moved to * at epoch 1: nothing was lost",
 	          'A' + holder())) == 1);
 	SAYS(svipctl(A, "history"), "failover-tried*failover-begun*master-switched");
+	SAYS(svipctl(A, "history"), "writes-wait*\"released\"");
+	SAYS(svipctl(holder(), "history"), "\"taken\"*\"announced\"");
+	SAYS(svipctl(holder(), "history"), "!\"announced\"*\"announced\"");
+	SAYS(svipctl(holder(), "history"), "!\"released\"");
 	never("notifies LOSS");
 }
 

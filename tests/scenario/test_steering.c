@@ -136,6 +136,17 @@ STORY(a_stop_restores_the_priority_first)
 	CHECK(world->redis[C].priority == 50 && world->redis[C].file.priority == 50);
 }
 
+STORY(a_priority_is_restored_when_its_instance_is_removed_and_added_again)
+{
+	start(.before = prefer_b, .manual = true);
+	svipctl(A, "handover mymaster to=10.0.0.13");
+	expect(500, "replica-priority 50 -> 1");
+	rewire(C, "eth1");
+	expect(100, "svipd.C warning: *replica-priority may be left at 1 until * it was 50");
+	run(15000);
+	restored();
+}
+
 STORY(a_priority_that_the_operator_sets_meanwhile_stays)
 {
 	start(.before = prefer_b);

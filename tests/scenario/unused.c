@@ -158,23 +158,12 @@ announcer_ready(int instance)
 }
 
 void
-announcer_defend(int instance, const struct svip_addr *addr)
-{
-}
-
-void
 announcer_stop(int instance)
 {
 }
 
 void
 announcer_count(int instance, uint64_t *sent, uint64_t *errors)
-{
-}
-
-void
-conflict_init(struct ev_loop *loop,
-    void (*found)(int instance, const struct svip_addr *, const uint8_t mac[6], unsigned n))
 {
 }
 
@@ -190,11 +179,6 @@ conflict_stop(int instance)
 
 void
 translated_init(struct ev_loop *loop, void (*ended)(int instance, int n, int err, svip_ms took_ms))
-{
-}
-
-void
-translated_end(int instance)
 {
 }
 

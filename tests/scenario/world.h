@@ -185,6 +185,7 @@ struct host {
 	bool cannot_reset;                         /* the kernel resets no connections */
 	bool vip_blocked;                          /* a firewall drops what comes for the VIP */
 	bool no_dns;
+	bool contested; /* a foreign host claims the VIP once, in the next turn of svipd */
 	/* State: */
 	bool on, interface_down;
 	int64_t vip_until_us;
