@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # Prometheus alerts for the metrics in svipctl(8). They assume a job named "svipd" whose instances are the nodes.
 # "for" spans several scrapes, because nodes are scraped at different times and a move may look like two holders or none.
+# Each runbook_url is relative to svipd's documentation directory. To make the links work in notifications, publish RUNBOOK.md
+# and put its address in front of them: see "Monitoring" in OPERATE.md.
 groups:
   - name: svipd
     rules:
@@ -12,6 +14,7 @@ groups:
         annotations:
           summary: "No node holds the addresses of {{ $labels.vip }}"
           description: "Clients cannot reach this Redis. Run on any node: svipctl why {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#svipdnoholder"
       - alert: SvipdTwoHolders
         expr: sum by (job, vip) (svipd_vip_held) > 1
         for: 1m
@@ -20,6 +23,7 @@ groups:
         annotations:
           summary: "{{ $value }} nodes hold the addresses of {{ $labels.vip }}"
           description: "Split brain. This should only be possible with on-quorum-loss = hold. Run on each node: svipctl status {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#svipdtwoholders"
       - alert: SvipdHostDown
         # One alert for a dead host: the rules below leave out its symptoms. A node that is cut off sees all others as
         # down, so a host whose svipd can be scraped is left out; it is then reported by SvipdPeerSilent.
@@ -30,6 +34,7 @@ groups:
         annotations:
           summary: "Host {{ $labels.peer }} is down"
           description: "Neither its svipd nor its Sentinel or Redis responds. Run on another node: svipctl status"
+          runbook_url: "RUNBOOK.md#svipdhostdown"
       - alert: SvipdCause
         # The problems from svipctl health, with their severity; before 0.3.0, its causes. Those left out have their own alerts.
         expr: (svipd_problems{severity!="note",cause!~"maintenance|observe|host-down|certificate-expiry"} or (svipd_causes{severity!="note",cause!~"maintenance|observe"} unless on (job, instance) svipd_sentinel_host_down)) > 0
@@ -37,6 +42,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports a problem: {{ $labels.cause }}"
           description: "For the next step, run on that node: svipctl why"
+          runbook_url: "RUNBOOK.md#svipdcause"
       - alert: SvipdDown
         expr: up{job="svipd"} == 0 unless on (job, instance) (last_over_time(svipd_build_info[1w]) and on (job, node) label_replace(svipd_peer_host_down == 1, "node", "$1", "peer", "(.*)"))
         for: 1m
@@ -45,6 +51,7 @@ groups:
         annotations:
           summary: "svipd on {{ $labels.instance }} cannot be scraped"
           description: "The host or svipd is down, or metrics-listen is not set. The node cannot acquire addresses while svipd is down."
+          runbook_url: "RUNBOOK.md#svipddown"
       - alert: SvipdNoQuorum
         expr: max by (job, instance) (svipd_vip_sentinels_fresh - svipd_vip_majority) < 0
         for: 30s
@@ -53,6 +60,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach a majority of the Sentinels"
           description: "It can hold addresses only with the consent of all other nodes. Run on that node: svipctl sentinels"
+          runbook_url: "RUNBOOK.md#svipdnoquorum"
       - alert: SvipdHeldByConsent
         expr: svipd_vip_held_by_consent == 1
         for: 30s
@@ -61,6 +69,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} holds {{ $labels.vip }} by consent: no failover is possible"
           description: "No majority of the Sentinels confirms the master. Clients are served until any node fails. Run on that node: svipctl why {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#svipdheldbyconsent"
       - alert: SvipdFailoverNotReady
         expr: min by (job, vip) (svipd_vip_failover_ready) == 0 unless on (job) svipd_peer_host_down == 1
         for: 10m
@@ -69,6 +78,7 @@ groups:
         annotations:
           summary: "The next failover of {{ $labels.vip }} may not work"
           description: "For the obstacle and the next step, run on any node: svipctl status {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#svipdfailovernotready"
       - alert: SvipdFault
         expr: svipd_vip_state{state="fault"} == 1
         for: 1m
@@ -77,6 +87,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is unable to hold {{ $labels.vip }}"
           description: "Run on that node: svipctl why {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#svipdfault"
       - alert: SvipdSentinelDown
         expr: svipd_sentinel_up == 0 unless svipd_sentinel_host_down == 1
         for: 5m
@@ -85,6 +96,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach the Sentinel {{ $labels.sentinel }}"
           description: "If another Sentinel fails, the majority may be lost."
+          runbook_url: "RUNBOOK.md#svipdsentineldown"
       - alert: SvipdPeerSilent
         expr: (svipd_peer_up == 0 or svipd_peer_two_way == 0) unless (svipd_peer_host_down == 1 unless on (job, peer) label_replace(svipd_build_info, "peer", "$1", "node", "(.*)"))
         for: 2m
@@ -93,6 +105,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and {{ $labels.peer }} are not exchanging heartbeats"
           description: "Moves take up to a lease longer. Run on that node: svipctl peers"
+          runbook_url: "RUNBOOK.md#svipdpeersilent"
       - alert: SvipdConfigUnsafe
         expr: svipd_peer_config_unsafe == 1
         for: 30s
@@ -101,6 +114,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot acquire addresses: {{ $labels.peer }} has a different configuration"
           description: "Sentinels, nodes, lease, fence, guard, clock-drift or addresses differ. Run on that node: svipctl config diff"
+          runbook_url: "RUNBOOK.md#svipdconfigunsafe"
       - alert: SvipdConfigDiffers
         expr: svipd_peer_config_match == 0
         for: 10m
@@ -109,6 +123,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and {{ $labels.peer }} have different configurations"
           description: "Run on that node: svipctl config diff"
+          runbook_url: "RUNBOOK.md#svipdconfigdiffers"
       - alert: SvipdConflict
         expr: increase(svipd_vip_conflicts_total[5m]) > 0
         labels:
@@ -116,6 +131,7 @@ groups:
         annotations:
           summary: "Another host answers for an address of {{ $labels.vip }}"
           description: "On {{ $labels.instance }}: svipctl status {{ $labels.vip }} shows its MAC address."
+          runbook_url: "RUNBOOK.md#svipdconflict"
       - alert: SvipdMovesOften
         # Each failover gives the holder a new epoch. A restart of svipd does not.
         expr: changes(max by (job, vip) (svipd_vip_epoch and svipd_vip_held == 1)[30m:15s]) > 3
@@ -124,6 +140,7 @@ groups:
         annotations:
           summary: "The addresses of {{ $labels.vip }} have moved {{ $value | humanize }} times in 30 minutes"
           description: "Run on any node: svipctl --cluster history {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#svipdmovesoften"
       - alert: SvipdWritesLost
         expr: time() - max by (job, vip) (svipd_vip_last_loss_timestamp_seconds) < 3600
         labels:
@@ -131,6 +148,7 @@ groups:
         annotations:
           summary: "A failover of {{ $labels.vip }} has lost writes, or promoted an unrelated Redis"
           description: "For how much, run on any node: svipctl history {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#svipdwriteslost"
       - alert: SvipdCertificateExpires
         expr: svipd_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m
@@ -139,6 +157,7 @@ groups:
         annotations:
           summary: "A TLS certificate that {{ $labels.instance }} depends on expires within two weeks: {{ $labels.certificate }}"
           description: "After that, new connections fail, and failovers are slow or fail. For the next step, run on that node: svipctl status"
+          runbook_url: "RUNBOOK.md#svipdcertificateexpires"
       - alert: SvipdBadKey
         expr: increase(svipd_heartbeats_refused_total{reason="bad-tag"}[5m]) > 0
         for: 5m
@@ -147,6 +166,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} receives heartbeats that fail authentication"
           description: "A node has a different key, or heartbeats are being forged."
+          runbook_url: "RUNBOOK.md#svipdbadkey"
       - alert: SvipdNotifyFails
         expr: increase(svipd_notify_runs_total{result!="done"}[15m]) > 0
         labels:
@@ -154,6 +174,7 @@ groups:
         annotations:
           summary: "Notify scripts on {{ $labels.instance }}: {{ $labels.result }}"
           description: "Their output is in svipd's log."
+          runbook_url: "RUNBOOK.md#svipdnotifyfails"
       - alert: SvipdSlowFence
         expr: svipd_build_info{fence="lifetime"} == 1
         for: 5m
@@ -162,6 +183,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no nftables: if it crashes, the VIP moves a few seconds later"
           description: "Run on that node: svipctl check"
+          runbook_url: "RUNBOOK.md#svipdslowfence"
       - alert: SvipdMaintenance
         expr: svipd_maintenance == 1
         for: 4h
@@ -170,6 +192,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is in maintenance and acquires no addresses"
           description: "Run on that node: svipctl maintenance off"
+          runbook_url: "RUNBOOK.md#svipdmaintenance"
       - alert: SvipdObserve
         expr: svipd_observe == 1
         for: 4h
@@ -178,3 +201,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is in observe mode and acquires no addresses"
           description: "On that node, remove `observe` from svipd.conf, and restart svipd"
+          runbook_url: "RUNBOOK.md#svipdobserve"

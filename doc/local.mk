@@ -12,6 +12,7 @@ dist_doc_DATA += \
 	%D%/OPERATE.md \
 	%D%/PROTOCOL.md \
 	%D%/RESULTS.md \
+	%D%/RUNBOOK.md \
 	%D%/SAFETY.md \
 	%D%/SECURITY.md \
 	%D%/alerts.yml \

@@ -51,6 +51,7 @@ tests:
             exp_annotations:
               summary: "No node holds the addresses of a"
               description: "Clients cannot reach this Redis. Run on any node: svipctl why a"
+              runbook_url: "RUNBOOK.md#svipdnoholder"
   - name: a node names a cause, and is in maintenance
     interval: 15s
     input_series:
@@ -66,6 +67,7 @@ tests:
             exp_annotations:
               summary: "h1 reports a problem: redis-password"
               description: "For the next step, run on that node: svipctl why"
+              runbook_url: "RUNBOOK.md#svipdcause"
   - name: a dead host is one alert
     interval: 15s
     input_series:
@@ -131,6 +133,7 @@ tests:
             exp_annotations:
               summary: "2 nodes hold the addresses of a"
               description: "Split brain. This should only be possible with on-quorum-loss = hold. Run on each node: svipctl status a"
+              runbook_url: "RUNBOOK.md#svipdtwoholders"
   - name: everything else that can be wrong
     interval: 15s
     input_series:
@@ -193,6 +196,7 @@ tests:
             exp_annotations:
               summary: "The next failover of a may not work"
               description: "For the obstacle and the next step, run on any node: svipctl status a"
+              runbook_url: "RUNBOOK.md#svipdfailovernotready"
   - name: four moves raise an alert; three do not, and neither do restarts of svipd
     interval: 1m
     input_series:
@@ -230,6 +234,7 @@ tests:
             exp_annotations:
               summary: "A failover of a has lost writes, or promoted an unrelated Redis"
               description: "For how much, run on any node: svipctl history a"
+              runbook_url: "RUNBOOK.md#svipdwriteslost"
       - eval_time: 70m
         alertname: SvipdWritesLost
   - name: a certificate is one alert, from two weeks before it expires
@@ -251,3 +256,4 @@ tests:
             exp_annotations:
               summary: "A TLS certificate that h1 depends on expires within two weeks: cert-file"
               description: "After that, new connections fail, and failovers are slow or fail. For the next step, run on that node: svipctl status"
+              runbook_url: "RUNBOOK.md#svipdcertificateexpires"

@@ -85,6 +85,14 @@ def test_alerts_find_what_they_are_for():
 
 
 @pytest.mark.quick
+def test_every_alert_links_to_its_entry_in_the_runbook():
+    rules = (REPO / "doc" / "alerts.yml").read_text().split("- alert: ")[1:]
+    links = {rule.split()[0]: re.findall(r'runbook_url: "(.*)"', rule) for rule in rules}
+    entries = re.findall(r"^### (Svipd\w+)$", (REPO / "doc" / "RUNBOOK.md").read_text(), re.M)
+    assert links and links == {name: [f"RUNBOOK.md#{name.lower()}"] for name in entries}
+
+
+@pytest.mark.quick
 def test_alerts_and_dashboard_know_no_other_names_than_the_manual():
     known = set(re.findall(r"^\.Ql ([a-z_]+)", (REPO / "doc" / "svipctl.8").read_text(), re.M))
     dashboard = json.loads((REPO / "doc" / "grafana.json").read_text())
