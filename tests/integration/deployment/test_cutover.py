@@ -226,7 +226,7 @@ def test_two_masters_on_different_hosts(make_cluster, record):
     start_keepalived(c, hosts, ["h1", "h2"])
     ansible = with_package(c, hosts)
     with open(ansible.dir / "inventory.yml", "a") as inventory:
-        inventory.write(f"      other:\n        interface: eth0\n        address: [{OTHER_VIP}]\n")
+        inventory.write(f"      other:\n        interface: eth0\n        redis: 6380\n        address: [{OTHER_VIP}]\n")
     writers = {"h1": c.writer(rate=50, timeout=0.3), "h2": c.writer(vip=OTHER_VIP, port=6380, rate=50, timeout=0.3)}
     configure(ansible, *OBSERVE)
     for playbook, state in (("cutover.yml", SWITCHED), ("rollback.yml", DRY_RUN)):
