@@ -81,6 +81,11 @@ local f = {
 	steering_no_store = ProtoField.bool("svip.steering.no_store", "Cannot store state", 8, nil, 0x08),
 	steering_track = ProtoField.bool("svip.steering.track_fails", "track-script fails", 8, nil, 0x10),
 	steering_unsure = ProtoField.bool("svip.steering.track_unsure", "track-script has not passed", 8, nil, 0x20),
+	steering_bounded = ProtoField.bool("svip.steering.bounded", "Applies max-data-loss", 16, nil, 0x40),
+	steering_beyond = ProtoField.bool("svip.steering.beyond", "Redis lacks more than max-data-loss", 16, nil, 0x80),
+	steering_empty = ProtoField.bool("svip.steering.empty", "Redis has never synchronised", 16, nil, 0x100),
+	steering_blocked = ProtoField.bool("svip.steering.blocked", "Redis is blocked", 16, nil, 0x200),
+	steering_lacks = ProtoField.uint16("svip.steering.lacks", "Seconds that Redis lacks"),
 	tag = ProtoField.bytes("svip.tag", "Tag (BLAKE2b, not verified)"),
 }
 svip.fields = f
@@ -167,6 +172,10 @@ local function steering(tree, b, at)
 	for _, flag in ipairs({ f.steering_denied, f.steering_renamed, f.steering_no_store, f.steering_track, f.steering_unsure }) do
 		t:add(flag, b(at + 55, 1))
 	end
+	for _, flag in ipairs({ f.steering_bounded, f.steering_beyond, f.steering_empty, f.steering_blocked }) do
+		t:add(flag, b(at + 54, 2))
+	end
+	t:add(f.steering_lacks, b(at + 52, 2))
 	return at + INSTANCE
 end
 
