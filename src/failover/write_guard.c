@@ -299,11 +299,15 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 	bool alone = g->named && is_alone(g, c, in, f, now) && !f->hold;
 	/* Sentinel's commands for a promotion would wait behind its paused PUBLISH. */
 	bool moving = g->named && !f->selected && (replaced || is_moving(g, c, in, f, now));
-	enum write_guard_reason reason = moving       ? GUARD_MOVING
-	                                 : alone      ? GUARD_ALONE
+	enum write_guard_reason reason = alone        ? GUARD_ALONE
 	                                 : f->suspect ? GUARD_SUSPECT
 	                                              : GUARD_NONE;
 
+	/* A failover can hang for minutes. Once its pause is over, it must not hide another reason. */
+	g->hung = moving && !replaced && !f->pending &&
+	          (g->hung || (g->reason == GUARD_MOVING && now >= limit(g)));
+	if (moving && (!g->hung || reason == GUARD_NONE))
+		reason = GUARD_MOVING;
 	note_down_after(g, c, in, f);
 	/* No ping waits at a Redis that has only just started. */
 	if (reason != g->reason || f->pending || (f->starting && (replaced || !f->connected)))

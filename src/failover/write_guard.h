@@ -60,6 +60,7 @@ struct write_guard {
 	svip_ms in_touch;    /* when a majority, or all peers that matter, were last heard */
 	svip_ms back;        /* since when they are again, after GUARD_ALONE; 0: they are not */
 
+	bool hung; /* a failover goes on, but has used up its pause */
 	enum write_guard_reason reason;
 	svip_ms since;      /* of the reason */
 	svip_ms began;      /* of the unbroken pause, whatever its reasons */

@@ -311,6 +311,23 @@ a_pending_request_pauses_writes_without_a_break(void **state)
 	assert_int_equal(until_paused(false), STEP_MS);
 }
 
+static void
+a_failover_that_hangs_does_not_prevent_a_later_pause(void **state)
+{
+	failing = 1;
+	ping[0].elected = true;
+	assert_int_equal(until_paused(true), STEP_MS);
+	assert_int_equal(until_paused(false), GUARD_MOVING_MS);
+	assert_int_equal(until_paused(true), NEVER);
+	f.suspect = true;
+	assert_int_equal(until_paused(true), STEP_MS);
+	f.suspect = false;
+	assert_in_range(until_paused(false), STEP_MS, GUARD_MOVING_MS + STEP_MS);
+	assert_int_equal(until_paused(true), NEVER);
+	cut_off();
+	assert_in_range(until_paused(false), 18800, 19000);
+}
+
 int
 main(void)
 {
@@ -327,6 +344,7 @@ main(void)
 		cmocka_unit_test_setup(
 		    a_former_master_that_is_being_promoted_is_left_to_sentinel, start),
 		cmocka_unit_test_setup(a_pending_request_pauses_writes_without_a_break, start),
+		cmocka_unit_test_setup(a_failover_that_hangs_does_not_prevent_a_later_pause, start),
 		cmocka_unit_test_setup(not_with_on_quorum_loss_hold, start),
 		cmocka_unit_test_setup(
 		    after_a_cut_the_leader_or_the_requester_is_waited_for, start),
