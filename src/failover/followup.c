@@ -48,11 +48,19 @@ followup_fault_text(enum followup_fault fault)
 
 /* ---- the request ---- */
 
+/* A promotion counts for longer than a sighting does, and followup_next() knows for how long. */
+static void
+hear_state(struct followup *f, enum record_request_state state, svip_ms now)
+{
+	f->state = state;
+	if (state == REQUEST_PROMOTED)
+		f->hold_until = max_ms(f->hold_until, now + FOLLOWUP_TURN_MS);
+}
+
 static void
 adopt(struct followup *f, const struct record_request *r, svip_ms now)
 {
-	*f = (struct followup){ .state = r->state,
-		.id = r->id,
+	*f = (struct followup){ .id = r->id,
 		.previous_id = f->id,
 		.leader = r->leader,
 		.epoch = r->epoch,
@@ -62,7 +70,8 @@ adopt(struct followup *f, const struct record_request *r, svip_ms now)
 		.at = now - r->age_ms,
 		.seen = now - r->seen_ms };
 	f->viewed = f->watched = f->at;
-	f->hold_until = f->state != REQUEST_ENDED ? f->seen + FOLLOWUP_SEEN_MS : 0;
+	f->hold_until = r->state != REQUEST_ENDED ? f->seen + FOLLOWUP_SEEN_MS : 0;
+	hear_state(f, r->state, now);
 }
 
 static void
@@ -255,7 +264,7 @@ followup_heard(struct followup *f, const struct record_request *r, svip_ms now)
 	if (r->state == REQUEST_ENDED)
 		end(f);
 	else
-		f->state = r->state;
+		hear_state(f, r->state, now);
 	return false;
 }
 

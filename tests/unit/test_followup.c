@@ -117,6 +117,25 @@ a_promotion_is_never_cancelled_and_counts_until_a_majority_knows(void **state)
 	assert_int_equal(until_free(), STEP_MS);
 }
 
+/* The caller looks at a promoted request only while it holds. */
+static void
+a_promotion_counts_for_a_node_that_hears_of_it_late(void **state)
+{
+	for (uint32_t id = 1; id <= 2; id++) { /* it has given this request up, or never known it */
+		start(state);
+		answers = false;
+		assert_in_range(until_free(), 5000, 6000);
+		request.id = id;
+		request.state = REQUEST_PROMOTED;
+		request.begun = true;
+		request.age_ms = 5500;
+		request.seen_ms = 2000;
+		assert_false(followup_heard(&f, &request, now));
+		assert_true(followup_holds(&f, now));
+		assert_int_equal(until_free(), PATIENCE_MS - request.seen_ms);
+	}
+}
+
 static void
 somebody_elses_failover_is_never_cancelled(void **state)
 {
@@ -305,6 +324,7 @@ main(void)
 		T(the_requester_cancels_first_and_any_node_soon_after),
 		T(a_target_that_stops_or_restarts_is_not_waited_for),
 		T(a_promotion_is_never_cancelled_and_counts_until_a_majority_knows),
+		T(a_promotion_counts_for_a_node_that_hears_of_it_late),
 		T(somebody_elses_failover_is_never_cancelled),
 		T(an_abort_from_before_the_request_does_not_count),
 		T(a_request_that_never_arrives_is_given_up),
