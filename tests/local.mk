@@ -56,14 +56,18 @@ check_PROGRAMS += %D%/sim/sim
 	%D%/sim/change.c \
 	%D%/sim/data.h \
 	%D%/sim/data_daemon.c \
+	%D%/sim/data_followup.c \
 	%D%/sim/fault.c \
 	%D%/sim/harm.c \
+	%D%/sim/harm.h \
+	%D%/sim/harm_request.c \
 	%D%/sim/vip_io.c \
 	%D%/sim/keep.c \
 	%D%/sim/kernel.c \
 	%D%/sim/names.c \
 	%D%/sim/net.c \
 	%D%/sim/node.c \
+	%D%/sim/pending.c \
 	%D%/sim/promote.c \
 	%D%/sim/queue.c \
 	%D%/sim/redis.c \

@@ -125,7 +125,8 @@ run_watch(struct sim *s, struct event *e)
 		any |= was_asked(s, i);
 		for (int j = 0; j < s->n_sentinels && was_asked(s, i) && !world.doubled; j++) {
 			if (j != i && leads(s, j) && s->sentinel[j].down && !was_asked(s, j) &&
-			    s->sentinel[j].master == s->sentinel[i].master)
+			    s->sentinel[j].master == s->sentinel[i].master &&
+			    (s->data == NULL || !harm_excuses_rival(s, i)))
 				two_leaders(s, world.asker[i], i, j);
 		}
 	}
@@ -166,6 +167,8 @@ is_busy(const struct sim *s, int x)
 	const struct node *n = &s->node[x];
 	const struct instance *in = &n->core.inst[0];
 
+	if (s->data != NULL && followup_bars_request(watch_request(s, x), kernel_ms(s, x)))
+		return true;
 	for (int i = 0; i < s->n_sentinels; i++) {
 		const struct view *v = &in->view[i];
 
@@ -190,6 +193,7 @@ pick_sentinel(const struct sim *s, int x)
 
 	for (int i = s->n_sentinels - 1; i >= 0; i--) {
 		if (trigger_may_ask(t, &s->node[x].core.inst[0].view[i], kernel_ms(s, x)) &&
+		    s->node[x].ping[i].timeout_ms != FOLLOWUP_TIMEOUT_MS &&
 		    (t->hung >> i & 1) == 0 && s->now >= s->sentinel[i].tilt_until &&
 		    (found == -1 || i != t->node))
 			found = i;
@@ -220,6 +224,7 @@ run_request(struct sim *s, struct event *e)
 	struct agent *a = &agent[x];
 	struct trigger_request r = { a->trigger.kind, x, a->trigger.epoch, kernel_ms(s, x) };
 	struct sentinel *t = &s->sentinel[i];
+	struct record_request record;
 
 	if (a->life != e->gen || s->node[x].life != e->gen)
 		return;
@@ -228,16 +233,21 @@ run_request(struct sim *s, struct event *e)
 	if (!runs(s, x) || r.kind == TRIGGER_NONE || a->trigger.veto != NULL || is_busy(s, x) ||
 	    !t->up || !both_ways(s, x, i) || t->failing_over || t->epoch != r.epoch)
 		return;
-	if (s->data != NULL && !daemon_may_request(s, x, &a->trigger, i))
+	if (s->data != NULL &&
+	    (!net_answers(s, x, i) || !daemon_may_request(s, x, &a->trigger, i, &record)))
 		return;
 	say(s, "node %d asks sentinel %d to fail over: %s", x, i, trigger_word(r.kind));
 	judge_request(s, x, i);
 	force(s, i);
+	if (s->data != NULL)
+		watch_begin(s, x, &record, t->failing_over);
 	if (!t->failing_over)
 		return; /* NOGOODSLAVE */
 	count.requests[r.kind]++;
-	if (s->data != NULL)
-		harm_requested(s, x, i, r.kind);
+	if (s->data != NULL) {
+		harm_requested(s, x, i, r.kind, &record);
+		fault_within(s, x, i);
+	}
 	world.asker[i] = x;
 	world.gen[i] = t->failover_gen;
 	trigger_requested(&a->trigger, &r);
@@ -332,7 +342,7 @@ run_tick(struct sim *s, struct event *e)
 	if (a->trigger.epoch != epoch)
 		forget_probes(a);
 	if (s->data != NULL)
-		daemon_guard(s, x, &a->trigger, &a->facts);
+		daemon_guard(s, x, &a->facts);
 	i = a->trigger.verdict == TRIGGER_ASK ? pick_sentinel(s, x) : -1;
 	if (i == -1)
 		return;

@@ -36,6 +36,7 @@ for mix in all cuts lives; do
 	one "auto-failover: none needless, none with two leaders ($mix)" -a -m $mix
 done
 one 'auto-failover does no harm' -m data -n "$seeds"
+one 'a requested failover is seen through, or cancelled' -m data-requests
 one 'auto-failover waits for no Sentinel for ever' -m data-waits
 one 'no promotion exceeds max-data-loss, and every block ends' -m data-bound
 # Seeds that have found a fault, in svipd or in the simulator. Add each new one here.

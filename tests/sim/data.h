@@ -4,13 +4,17 @@
  *
  * redis.c        writes, replication, persistence, restarts
  * replicas.c     what the Sentinels know of the replicas, and which one they choose
+ * pending.c      a failover from that choice until its end
  * data_daemon.c  what the daemon does around dataset.c, max_loss.c, plan.c and write_guard.c
+ * data_followup.c   what it does around followup.c
  * harm.c         the checks of doc/SAFETY.md, "What a failover can lose"
+ * harm_request.c those of what happens after a request, and their exceptions
  */
 #ifndef TESTS_SIM_DATA_H
 #define TESTS_SIM_DATA_H
 
 #include "failover/dataset.h"
+#include "failover/followup.h"
 #include "failover/trigger.h"
 #include "sim.h"
 
@@ -43,6 +47,7 @@ struct redis {
 	/* As of the last tick; the faults and the Sentinels change those in struct sim. */
 	bool up, master;
 	sim_us started, loaded; /* it is loading until then */
+	uint64_t run_id;
 	struct image has;
 	struct position fork;
 	sim_us acknowledged; /* its last write from a client */
@@ -93,21 +98,45 @@ void replicas_tick(struct sim *, int sentinel);
 uint32_t replicas_selectable(const struct sim *, int sentinel); /* a bit for each host */
 int replicas_choose(struct sim *, int sentinel);                /* -1: there is none */
 struct replication_candidate replicas_listed(const struct sim *, int sentinel, int x);
+/* Returns the run id of the process to which that Sentinel believes it is connected, or 0. */
+uint64_t replicas_connection(int sentinel, int x);
+
+/* pending.c */
+void pending_begin(struct sim *, int sentinel, int target);
+int pending_target(const struct sim *, int sentinel);    /* -1: it has chosen none */
+void pending_reports_master(struct sim *, int sentinel); /* its target does, in an INFO */
 
 /* data_daemon.c */
 void daemon_start(int x);
 bool daemon_withholds_role(const struct sim *, int x); /* Redis is loading, or not yet trusted */
 void daemon_gather(struct sim *, int x, const struct trigger *, struct trigger_facts *);
-void daemon_guard(struct sim *, int x, const struct trigger *, const struct trigger_facts *);
+void daemon_guard(struct sim *, int x, const struct trigger_facts *);
 void daemon_pause(struct sim *, int x); /* the core or the guard has changed its pause */
-/* By the plan. */
-bool daemon_may_request(struct sim *, int x, const struct trigger *, int sentinel);
+/* Returns true if the plan allows the request, and then describes it. */
+bool daemon_may_request(
+    struct sim *, int x, const struct trigger *, int sentinel, struct record_request *);
 
-/* harm.c */
+/* data_followup.c */
+void watch_start(void);
+void watch_begin(struct sim *, int x, const struct record_request *, bool accepted);
+void watch_view(struct sim *, int x, int sentinel);
+void watch_news(struct sim *, int x, int sentinel, enum sentinel_news, bool me);
+const struct followup *watch_request(const struct sim *, int x);
+bool watch_selected(const struct sim *, int x); /* a leader is about to promote the local Redis */
+
+/* harm.c and harm_request.c */
 void harm_start(void);
 void harm_tick(struct sim *);
-void harm_requested(struct sim *, int x, int sentinel, enum trigger_kind);
-void harm_promotes(struct sim *, int sentinel, int x); /* before Redis x obeys, or refuses */
+void harm_requested(
+    struct sim *, int x, int sentinel, enum trigger_kind, const struct record_request *);
+void harm_told(struct sim *, int x, const struct record_request *); /* the record reaches node x */
+void harm_chooses(struct sim *, int sentinel, int x);
+void harm_promotes(struct sim *, int sentinel, int x); /* right before that Sentinel names x */
+void harm_sets_timeout(struct sim *, int x, int sentinel, int32_t ms); /* before it is set */
+void harm_times_out(struct sim *, int sentinel);                       /* before it aborts */
+/* Returns true, and counts the exception, if a second fault has delayed the failover that was
+ * requested of that Sentinel, so that another one may begin its own. */
+bool harm_excuses_rival(struct sim *, int sentinel);
 void harm_summary(void);
 
 #endif

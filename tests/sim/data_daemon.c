@@ -151,8 +151,8 @@ sample(struct sim *s, int x, const struct trigger *t, svip_ms now)
 	d->keys = data.keys;
 	for (int y = 0; y < s->n_nodes; y++) {
 		if (y == x ||
-		    (reach(s, x, y) && s->now >= s->mute[x] && s->node[y].process == RUNNING &&
-		        t->epoch >= daemons[y].positions.epoch))
+		    (both_ways(s, x, y) && s->now >= s->mute[x] && s->now >= s->mute[y] &&
+		        s->node[y].process == RUNNING && t->epoch >= daemons[y].positions.epoch))
 			dataset_log_add(&daemons[y].positions, t->epoch, &data.at, kernel_ms(s, y));
 	}
 }
@@ -208,22 +208,13 @@ daemon_gather(struct sim *s, int x, const struct trigger *t, struct trigger_fact
 
 /* ---- the plan ---- */
 
-static const char *
-unfit(const struct sim *s, int x, int y)
-{
-	const struct core *c = &s->node[x].core;
-
-	return c->inst[0].peer[y].state == CORE_FAULT ||
-	               (y != x && !core_peer_two_way(c, y, kernel_ms(s, x)))
-	           ? "unfit"
-	           : NULL;
-}
-
 /* A master that lives is replaced by a handover, which is not simulated. */
 bool
-daemon_may_request(struct sim *s, int x, const struct trigger *t, int sentinel)
+daemon_may_request(
+    struct sim *s, int x, const struct trigger *t, int sentinel, struct record_request *request)
 {
 	static struct plan_facts f;
+	int host[HOSTS_MAX];
 	struct daemon *d = &daemons[x];
 	struct plan plan;
 
@@ -241,9 +232,8 @@ daemon_may_request(struct sim *s, int x, const struct trigger *t, int sentinel)
 
 		if (y == s->sentinel[sentinel].master)
 			continue;
-		f.n++;
+		host[f.n++] = y;
 		r->listed = replicas_listed(s, sentinel, y);
-		r->unfit = unfit(s, x, y);
 		r->priority = -1;
 		r->answered = !r->listed.down && s->redis_up[y] && both_ways(s, x, y);
 		if (!r->answered)
@@ -264,7 +254,18 @@ daemon_may_request(struct sim *s, int x, const struct trigger *t, int sentinel)
 		d->refused = 0;
 	else if (d->refused == 0)
 		d->refused = kernel_ms(s, x);
-	return plan.verdict == PLAN_GO;
+	if (plan.verdict != PLAN_GO)
+		return false;
+	*request = (struct record_request){ .state = REQUEST_OPEN,
+		.id = (uint32_t)(s->now / MS) * HOSTS_MAX + (uint32_t)x,
+		.leader = followup_leader_id(&s->node[x].core, sentinel),
+		.epoch = t->epoch,
+		.beside = host[plan_likely(&f, &plan, true)] == sentinel };
+	for (int k = 0; k < f.n; k++) {
+		if ((plan.choices >> k & 1) != 0)
+			request->choices |= followup_choice(f.replica[k].listed.run_id);
+	}
+	return true;
 }
 
 /* ---- the guard ---- */
@@ -282,17 +283,35 @@ daemon_pause(struct sim *s, int x)
 		r->paused_until = kernel_when(s, x, until);
 }
 
-void
-daemon_guard(struct sim *s, int x, const struct trigger *t, const struct trigger_facts *f)
+static uint32_t
+stopped_sentinels(const struct sim *s, int x)
 {
+	uint32_t stopped = 0;
+
+	for (int i = 0; i < s->n_sentinels && i < s->n_nodes; i++) {
+		if (i != x && net_refuses(s, x, i) &&
+		    kernel_ms(s, x) - trigger_exchanged(&s->node[x].core, i) < GUARD_ALONE_MS)
+			stopped |= 1u << i;
+	}
+	return stopped;
+}
+
+void
+daemon_guard(struct sim *s, int x, const struct trigger_facts *f)
+{
+	static const struct trigger_request none; /* the followup knows better */
 	struct daemon *d = &daemons[x];
 	struct write_guard_facts facts = { .poll_ms = s->lease_ms / 5,
 		.connected = s->redis_up[x] && s->data->redis[x].up,
 		.starting = f->redis_down,
 		.replica = f->redis_replica,
 		.suspect = d->step == COMPARING || d->step == STALE,
+		.pending = followup_holds(watch_request(s, x), kernel_ms(s, x)),
+		.selected = watch_selected(s, x),
+		.lag_ms = DATASET_LAG_MS,
+		.stopped = stopped_sentinels(s, x),
 		.ping = f->ping,
-		.request = &t->last };
+		.request = &none };
 	bool paused = d->guard.until != 0;
 	unsigned actions =
 	    write_guard_next(&d->guard, &s->node[x].core, 0, &facts, kernel_ms(s, x));

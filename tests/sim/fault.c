@@ -49,6 +49,8 @@ enum fault {
 	LOSE,     /* a story: trouble with the replicas, then the master goes */
 	STUCK,    /* a story: the master goes, and Sentinel's own failover never comes */
 	BEHIND,   /* a story: the master goes while its replicas are behind */
+	HALT,     /* a Sentinel stops for a while */
+	BRIEF,    /* a story: the master goes just long enough for a request */
 	FAULTS
 };
 
@@ -214,7 +216,9 @@ const struct mix fault_mixes[] = {
 	        [SENTINEL] = 1,
 	        [FORCE] = 1,
 	        [MUTE] = 1,
-	        [STALL] = 1 } },
+	        [STALL] = 1,
+	        [HALT] = 1 } },
+	{ "data-requests", true, false, { [BRIEF] = 1 } },
 	{ "data-waits", true, false, { [STUCK] = 1 } },
 	{ "data-bound", true, false, { [BEHIND] = 12, [AIL] = 1, [RESTART] = 1, [SENTINEL] = 1 } },
 	{ 0 },
@@ -229,7 +233,8 @@ fault_changes(const struct mix *m)
 bool
 fault_has_data(const struct mix *m)
 {
-	return m->weight[LOSE] > 0 || m->weight[STUCK] > 0 || fault_has_bound(m);
+	return m->weight[LOSE] > 0 || m->weight[STUCK] > 0 || m->weight[BRIEF] > 0 ||
+	       fault_has_bound(m);
 }
 
 bool
@@ -362,6 +367,12 @@ mend(struct sim *s, struct event *e)
 		s->node[x].link_up = true;
 		node_post(s, x, &(struct core_event){ .kind = EV_LINK, .yes = true });
 		return;
+	case HALT:
+		if (s->host_up[x] && !s->sentinel[x].up) {
+			sentinel_restart(s, x);
+			sentinel_up(s, x, true);
+		}
+		return;
 	case SENTINEL:
 	case FORCE:
 	case REMOVE:
@@ -392,6 +403,7 @@ mend(struct sim *s, struct event *e)
 	case LOSE:
 	case STUCK:
 	case BEHIND:
+	case BRIEF:
 	case FAULTS:
 		return;
 	}
@@ -847,6 +859,16 @@ lose(struct sim *s, int x)
 	strike_later(s, at, how[draw(s, 5)], x, lasts);
 }
 
+/* The master is back while the failover that its loss has caused may still be pending. */
+static void
+brief(struct sim *s, int x)
+{
+	bool host = chance(s, 0.4);
+	sim_us lasts = draw_us(s, 500 * MS, 4 * SECOND) + (host ? 2 * SECOND : 0);
+
+	strike_later(s, 0, !host ? REDIS : chance(s, 0.5) ? CRASH : ISOLATE, x, lasts);
+}
+
 /* The Sentinels have just voted, so they begin no failover for minutes; their leader may hang. Or
  * they take no request until they see the master down. Once in a run. */
 static void
@@ -894,7 +916,7 @@ strike(struct sim *s, enum fault f, int x, sim_us lasts)
 		"mute", "late", "reset", "tilt", "clock set", "freeze", "another configuration",
 		"unseen", "change", "lag", "old state", "old states", "name", "promotion", "names",
 		"abort", "unseen return", "outage", "blind", "keep", "ailing replica", "loss",
-		"stuck", "replicas behind" };
+		"stuck", "replicas behind", "sentinel stop", "brief loss" };
 	static const bool uncut[HOSTS_MAX][HOSTS_MAX];
 	int at = x != -1 ? x : victim(s), i = draw(s, s->n_sentinels);
 	struct event e = { .run = mend, .a = at, .b = (int)f };
@@ -1051,6 +1073,17 @@ strike(struct sim *s, enum fault f, int x, sim_us lasts)
 	case BEHIND:
 		behind(s, named(s));
 		return;
+	case BRIEF:
+		brief(s, named(s));
+		return;
+	case HALT:
+		if (x >= s->n_sentinels || !s->sentinel[x].up)
+			return;
+		sentinel_restart(s, x); /* it closes its connections */
+		sentinel_up(s, x, false);
+		if (lasts > s->calm_at - s->now)
+			lasts = s->calm_at - s->now;
+		break;
 	case FAULTS:
 		return;
 	}
@@ -1087,6 +1120,46 @@ fault_ambush(struct sim *s)
 		enum fault one = f[draw(s, 10)];
 
 		strike(s, one, x, length(one, drawn));
+	}
+}
+
+/* e->a has asked the Sentinel e->b. Before its choice, any replica may be the target. */
+static void
+run_within(struct sim *s, struct event *e)
+{
+	static const enum fault at_target[] = { REDIS, REDIS, REDIS, CRASH, ISOLATE },
+	                        at_leader[] = { HALT, CRASH, ISOLATE, ISOLATE, FORCE },
+	                        at_requester[] = { KILL, KILL, RESTART, CRASH, ISOLATE };
+	static const sim_us most[] = { 300 * MS, 2 * SECOND, 8 * SECOND, 25 * SECOND };
+	int leader = e->b, target = pending_target(s, leader), whom = draw(s, 8), how = draw(s, 5);
+	sim_us lasts = draw_us(s, 50 * MS, most[draw(s, 4)]);
+
+	if (s->now >= s->calm_at)
+		return;
+	if (target == -1)
+		target = (s->sentinel[leader].master + 1 + draw(s, s->n_nodes - 1)) % s->n_nodes;
+	if (whom < 3)
+		strike(s, at_target[how], target, lasts);
+	else if (whom == 3)
+		redis_ail(s, target, lasts);
+	else if (whom > 5)
+		strike(s, at_requester[how], e->a, lasts);
+	else if (at_leader[how] == FORCE) /* an operator asks as soon as the leader is free */
+		fault_force(s, 1u << leader, lasts % (5 * SECOND));
+	else
+		strike(s, at_leader[how], leader, lasts);
+}
+
+/* The choice and the promotion take 0.3 s, and the leader sees the result within a second more. */
+void
+fault_within(struct sim *s, int x, int i)
+{
+	if (s->mix->weight[BRIEF] == 0 && (s->mix->weight[LOSE] == 0 || chance(s, 0.7)))
+		return;
+	for (int k = draw(s, 3); k >= 0; k--) {
+		sim_us wait = draw_us(s, 0, chance(s, 0.6) ? 300 * MS : 1400 * MS);
+
+		queue_add(s, s->now + wait, (struct event){ .run = run_within, .a = x, .b = i });
 	}
 }
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "data.h"
+#include "harm.h"
 
 /* The promise, in numbers of its own: a change of the daemon's constants must not move it. */
 enum {
@@ -22,7 +22,6 @@ enum {
 	BLOCK_US = 4500 * MS,    /* from the loss of the master until Sentinel sees a block */
 	UNBLOCK_US = 3 * SECOND,
 	ALONE_US = 1200 * MS,   /* until a master that is cut off takes no writes */
-	RETURN_US = 150 * MS,   /* the same for a replaced master that has just come back */
 	DEMOTE_US = 2 * SECOND, /* for a node that hears everybody */
 	PROMPT_US = 9 * SECOND, /* to replace a master: the fault, and every node's turn */
 	/* The same after a leader that hangs, and Sentinels that are due. */
@@ -30,13 +29,6 @@ enum {
 	/* What lasts less long may go unnoticed: */
 	BEAT_US = 1100 * MS,
 	PING_US = 2200 * MS, /* a ping, and a view of it */
-};
-
-/* Of a condition. */
-struct spell {
-	bool on;
-	sim_us since;
-	sim_us last; /* when it had last been true for long enough */
 };
 
 static struct {
@@ -62,17 +54,19 @@ static struct {
 		uint64_t gen; /* of that Sentinel's failover; 0: none */
 		int node, master;
 		enum trigger_kind kind;
-		sim_us keep; /* writes from before then must survive */
-		uint64_t state;
+		sim_us at;
+		sim_us keep;      /* writes from before then must survive */
+		uint32_t unready; /* a bit for each Redis that was loading, or in a full sync */
 	} request[HOSTS_MAX];
 	uint64_t sentinels; /* their lives, and the failovers that they have begun */
 } world;
 
 static struct {
-	unsigned promotions, raced, saved, blocks;
+	unsigned promotions, saved, blocks;
 } count;
 
-static void __attribute__((format(printf, 2, 3))) fail(struct sim *s, const char *format, ...)
+void
+fail(struct sim *s, const char *format, ...)
 {
 	va_list ap;
 
@@ -83,45 +77,18 @@ static void __attribute__((format(printf, 2, 3))) fail(struct sim *s, const char
 	va_end(ap);
 }
 
-static double
-seconds(sim_us us)
-{
-	return (double)us / SECOND;
-}
-
-static void
-note(const struct sim *s, struct spell *p, bool on, sim_us enough)
-{
-	if (on && !p->on)
-		p->since = s->now;
-	p->on = on;
-	if (on && s->now - p->since >= enough)
-		p->last = s->now;
-}
-
-static sim_us
-length(const struct sim *s, const struct spell *p)
-{
-	return p->on ? s->now - p->since : -1;
-}
-
 /* ---- a request, and its promotion ---- */
 
-/* All that can change between a plan and the promotion: svipd cannot take a request back. */
-static uint64_t
-state(const struct sim *s, int sentinel)
+static uint32_t
+unready(const struct sim *s)
 {
-	uint64_t h = replicas_selectable(s, sentinel);
+	uint32_t set = 0;
 
 	for (int x = 0; x < s->n_nodes; x++) {
-		const struct redis *r = &s->data->redis[x];
-
-		h = h * 31 + (uint64_t)r->loaded;
-		h = h * 8 + 4 * s->redis_up[x] + 2 * r->master + (r->link == LINK_SYNC);
-		for (int y = 0; y < s->n_hosts; y++)
-			h = h * 3 + reach(s, x, y);
+		if (s->redis_up[x] && (!redis_ready(s, x) || s->data->redis[x].link == LINK_SYNC))
+			set |= 1u << x;
 	}
-	return h;
+	return set;
 }
 
 /* When a majority of the Sentinels last had answers from it. */
@@ -142,7 +109,8 @@ answered(const struct sim *s, const struct host *h)
 }
 
 void
-harm_requested(struct sim *s, int x, int i, enum trigger_kind kind)
+harm_requested(
+    struct sim *s, int x, int i, enum trigger_kind kind, const struct record_request *record)
 {
 	int master = s->sentinel[i].master;
 	const struct host *h = &world.host[master];
@@ -152,16 +120,18 @@ harm_requested(struct sim *s, int x, int i, enum trigger_kind kind)
 		.node = x,
 		.master = master,
 		.kind = kind,
+		.at = s->now,
 		.keep = (heard > unheard ? heard : unheard) -
 		        (s->data->bound != 0 ? s->data->bound - STRICT_US : 0),
-		.state = state(s, i) };
+		.unready = unready(s) };
+	request_begin(s, x, i, record, answered(s, h));
 	if (kind == TRIGGER_HOST_DOWN && s->now - h->well.last < AFTER_US)
 		fail(s, "too early: node %d replaces host %d, which was well %.3f s ago", x, master,
 		    seconds(s->now - h->well.last));
 }
 
 /* Whoever has started the failover: a replica whose svipd has seen the master go on writing for
- * longer than max-data-loss, and has had time to act since, must not be promoted. */
+ * longer than max-data-loss, and has had time to act since, must not be chosen. */
 static void
 check_bound(struct sim *s, int m, int x)
 {
@@ -180,8 +150,31 @@ check_bound(struct sim *s, int m, int x)
 		from = new->started + SECOND;
 	if (new->has.last == 0 || seen->last - from > d->bound + UNPROVEN_US)
 		fail(s,
-		    "beyond the bound: redis %d is promoted, and lacks %d's writes from %.3f s on",
-		    x, m, seconds(d->write[lost].at));
+		    "beyond the bound: redis %d is chosen, and lacks %d's writes from %.3f s on", x,
+		    m, seconds(d->write[lost].at));
+}
+
+void
+harm_chooses(struct sim *s, int i, int x)
+{
+	const struct request *q = &world.request[i];
+	const struct redis *new = &s->data->redis[x];
+
+	if (s->data->bound != 0)
+		check_bound(s, s->sentinel[i].master, x);
+	if (q->gen == 0 || q->gen != s->sentinel[i].failover_gen)
+		return;
+	request_chooses(s, i, x);
+	if (request_surprised(i) || !s->redis_up[x] || new->started > q->at)
+		return;
+	if (((q->unready & unready(s)) >> x & 1) != 0)
+		fail(s, "unready: node %d has had redis %d chosen, which is %s", q->node, x,
+		    new->link == LINK_SYNC ? "in a full sync" : "loading");
+	/* A replica that lacks the last deletions looks like one with more data. */
+	if (q->kind == TRIGGER_REDIS_RESTARTED && s->data->growth >= 0 &&
+	    redis_lacks(s, new->has.last, s->data->redis[q->master].has.last) == 0)
+		fail(s, "needless: node %d replaces its restarted redis by %d, which has no more",
+		    q->node, x);
 }
 
 void
@@ -194,29 +187,21 @@ harm_promotes(struct sim *s, int i, int x)
 	int gained = redis_lacks(s, new->has.last, old->has.last);
 	/* Sentinel's own failover may have promoted an empty replica, too. */
 	bool saves = d->write[gained].dropped || gained == FIRST_WRITE;
+	bool loses;
 
-	if (d->bound != 0)
-		check_bound(s, s->sentinel[i].master, x);
 	if (q->gen == 0 || q->gen != s->sentinel[i].failover_gen)
 		return;
-	if (redis_ready(s, x) && old->master) {
+	request_promotes(s, i);
+	if (old->master) {
 		world.host[q->master].replaced = s->now;
 		world.host[q->master].successor = x;
 	}
-	if (q->state != state(s, i)) {
-		count.raced++;
+	loses = lost != 0 && !saves && d->write[lost].at < q->keep;
+	if (loses && request_excuses_target(s, i))
 		return;
-	}
 	count.promotions++;
 	count.saved += saves;
-	if (!redis_ready(s, x) || new->link == LINK_SYNC)
-		fail(s, "unready: node %d has had redis %d promoted, which is %s", q->node, x,
-		    new->link == LINK_SYNC ? "in a full sync" : "loading");
-	/* A replica that lacks the last deletions looks like one with more data. */
-	if (q->kind == TRIGGER_REDIS_RESTARTED && d->growth >= 0 && gained == 0)
-		fail(s, "needless: node %d replaces its restarted redis by %d, which has no more",
-		    q->node, x);
-	if (lost != 0 && !saves && d->write[lost].at < q->keep)
+	if (loses)
 		fail(s,
 		    "data lost: node %d (%s) has had redis %d promoted, which lacks %d's writes "
 		    "from %.3f s on",
@@ -281,7 +266,7 @@ check_pause(struct sim *s, int x)
 
 		down += t->up && t->blocked && s->now - t->unanswered > s->down_after;
 	}
-	if (down >= 2)
+	if (down >= 2 && !request_excuses_pause(s, x))
 		fail(s, "the pause of redis %d, since %.3f s, makes Sentinel fail over", x,
 		    seconds(h->paused.since));
 }
@@ -295,10 +280,8 @@ check_former(struct sim *s, int x)
 	struct host *h = &world.host[x];
 	bool writes = r->acknowledged == s->now, named = false, agreed = true;
 	sim_us alone = length(s, &h->alone);
-	/* Two thirds, by a fast clock, from the last answer before the cut. */
-	sim_us limit = s->down_after * 65 / 100 - 600 * MS;
 
-	if (writes && alone > ALONE_US && alone < limit && h->runs.on &&
+	if (writes && alone > ALONE_US && alone < patience(s) && h->runs.on &&
 	    h->runs.since < h->alone.since && h->ready.since < h->alone.since &&
 	    h->guarded.last >= h->alone.since - DATA_TICK_US)
 		fail(s, "redis %d takes writes %.3f s after it was cut off", x, seconds(alone));
@@ -443,6 +426,7 @@ harm_tick(struct sim *s)
 		world.sentinels += s->sentinel[i].failover_gen;
 	for (int x = 0; x < s->n_nodes; x++)
 		observe(s, x);
+	request_tick(s);
 	for (int x = 0; x < s->n_nodes; x++) {
 		check_pause(s, x);
 		check_block(s, x);
@@ -455,14 +439,16 @@ void
 harm_start(void)
 {
 	memset(&world, 0, sizeof(world));
+	request_start();
 }
 
 void
 harm_summary(void)
 {
-	printf("data: %u requested promotions did no harm (%u saved data that a restart had lost); "
-	       "%u more raced with a fault\n",
-	    count.promotions, count.saved, count.raced);
+	printf(
+	    "data: %u requested promotions did no harm (%u saved data that a restart had lost)\n",
+	    count.promotions, count.saved);
+	request_summary();
 	if (count.blocks > 0)
 		printf("max-data-loss: %u replicas were blocked\n", count.blocks);
 }

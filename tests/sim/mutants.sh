@@ -62,7 +62,8 @@ build()
 	done
 	for file in "$work"/src/core/*.c "$top"/src/util/address.c "$top"/src/util/state_names.c "$top"/src/wire/heartbeat.c \
 	    "$top"/src/wire/cursor.c "$top"/src/util/text.c "$work"/src/failover/dataset.c \
-	    "$work"/src/failover/max_loss.c "$work"/src/failover/plan.c "$work"/src/failover/trigger.c \
+	    "$work"/src/failover/followup.c "$work"/src/failover/max_loss.c \
+	    "$work"/src/failover/plan.c "$work"/src/failover/trigger.c \
 	    "$work"/src/failover/write_guard.c; do
 		objects="$objects $(object "$file")" || return 1
 	done

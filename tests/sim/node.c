@@ -82,6 +82,15 @@ ask(struct sim *s, int x, int i)
 }
 
 void
+node_poll(struct sim *s, int x)
+{
+	for (int k = 0; k < s->node[x].n_asked; k++) {
+		if (s->node[x].connection[s->node[x].asked[k]][QUERY].asked == 0)
+			ask(s, x, s->node[x].asked[k]);
+	}
+}
+
+void
 node_ask_redis(struct sim *s, int x)
 {
 	bool withheld = s->data != NULL && daemon_withholds_role(s, x);
@@ -439,6 +448,8 @@ receive_message(struct sim *s, const struct message *m)
 		    alive(s, x, m->late ? &before : &n->connection[i][QUERY], m->role_ms);
 		node_post(s, x, &ev);
 		prove(s, x, i);
+		if (s->data != NULL)
+			watch_view(s, x, i);
 		return;
 	case PONG:
 		node_post(s, x,
@@ -459,6 +470,8 @@ receive_message(struct sim *s, const struct message *m)
 	case NEWS:
 		ev.kind = EV_NEWS;
 		ev.yes = m->to == x;
+		if (s->data != NULL && n->listening[i])
+			watch_news(s, x, i, m->news, ev.yes);
 		if (n->old_release && m->news == NEWS_SELECTED) /* doesn't listen to that */
 			return;
 		if (n->listening[i])
@@ -641,7 +654,7 @@ configuration(struct sim *s, int x)
 	c.serial = change_serial(s, n) - (n->in_force == CONF_JOINT);
 	c.joining = !(old->nodes >> x & 1);
 	c.n_nodes = n->n_known;
-	c.version = n->old_release ? 2 << 8 : 3 << 8;
+	c.version = n->old_release ? 2 << 8 : 4 << 8;
 	c.consent_on_quorum_loss = n->keeps && !n->old_release;
 	c.incarnation = draw64(s) | 1;
 	c.seed = draw64(s);

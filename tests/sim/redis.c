@@ -122,6 +122,7 @@ restart(struct sim *s, int x)
 	for (int w = had; r->master && w > r->has.last; w = d->write[w].parent)
 		d->write[w].dropped = true;
 	r->started = s->now;
+	r->run_id = draw64(s) | 1;
 	r->loaded = s->now + (r->has.last != 0 ? draw_us(s, 0, d->load) : 0);
 	r->link = LINK_DOWN;
 	r->linked = SIM_NEVER;
@@ -310,8 +311,10 @@ redis_start(struct sim *s)
 			.started = d->write[FIRST_WRITE].at,
 			.has = { FIRST_WRITE, { d->histories, 0 } },
 			.link = x == 0 ? LINK_DOWN : LINK_UP };
+		d->redis[x].run_id = draw64(s) | 1;
 	}
 	replicas_start();
+	watch_start();
 	harm_start();
 	queue_add(s, 0, (struct event){ .run = run_tick });
 }

@@ -13,7 +13,7 @@
 #include "data.h"
 #include "sim.h"
 
-enum { QUORUM = 2, REPLICA_US = 8 * SECOND, FAILOVER_TIMEOUT_US = 45 * SECOND };
+enum { QUORUM = 2, REPLICA_US = 8 * SECOND, FAILOVER_TIMEOUT_MS = 45000 };
 
 static void
 run_after(struct sim *s, sim_us wait, void (*run)(struct sim *, struct event *), int i, int b,
@@ -132,19 +132,24 @@ give_up(struct sim *s, struct sentinel *t)
 	t->next_failover = s->now + draw_us(s, 1 * SECOND, 5 * SECOND);
 }
 
-static void
-run_switch(struct sim *s, struct event *e)
+void
+sentinel_switch(struct sim *s, int i)
 {
-	struct sentinel *t = &s->sentinel[e->a];
+	struct sentinel *t = &s->sentinel[i];
 
-	if (!t->up || t->failover_gen != e->gen)
-		return;
 	give_up(s, t);
 	t->master = t->get;
 	t->role_since = s->now;
 	store(t);
 	forget_down(t);
-	publish(s, e->a, NEWS_SWITCH, t->get);
+	publish(s, i, NEWS_SWITCH, t->get);
+}
+
+static void
+run_switch(struct sim *s, struct event *e)
+{
+	if (s->sentinel[e->a].up && s->sentinel[e->a].failover_gen == e->gen)
+		sentinel_switch(s, e->a);
 }
 
 static void
@@ -207,6 +212,21 @@ run_hellos(struct sim *s, struct event *e)
 }
 
 /* The promoted replica has said that it is a master: named from now on, and soon known to all. */
+void
+sentinel_promoted(struct sim *s, int i, int x)
+{
+	struct sentinel *t = &s->sentinel[i];
+
+	t->promoted = true;
+	name(s, i, x);
+	t->epoch = t->failover_epoch;
+	t->changed = s->now;
+	store(t);
+	publish(s, i, NEWS_SWITCH, t->get);
+	sentinel_hello(s, i, draw_us(s, 10 * MS, 150 * MS));
+	run_after(s, draw_us(s, 300 * MS, 6 * SECOND), run_switch, i, 0, t->failover_gen, 0);
+}
+
 static void
 run_promoted(struct sim *s, struct event *e)
 {
@@ -219,23 +239,10 @@ run_promoted(struct sim *s, struct event *e)
 		publish(s, e->a, NEWS_ABORTED, t->get);
 		return;
 	}
-	t->promoted = true;
-	name(s, e->a, e->b);
-	t->epoch = t->failover_epoch;
-	t->changed = s->now;
-	store(t);
-	publish(s, e->a, NEWS_SWITCH, t->get);
-	sentinel_hello(s, e->a, draw_us(s, 10 * MS, 150 * MS));
-	run_after(s, draw_us(s, 300 * MS, 6 * SECOND), run_switch, e->a, 0, t->failover_gen, 0);
+	sentinel_promoted(s, e->a, e->b);
 }
 
-static void
-run_timeout(struct sim *s, struct event *e)
-{
-	if (s->sentinel[e->a].failover_gen == e->gen)
-		sentinel_abort(s, e->a);
-}
-
+/* Without data, a leader gives up a replica that it does not reach. With data, see pending.c. */
 static void
 run_promote(struct sim *s, struct event *e)
 {
@@ -247,14 +254,6 @@ run_promote(struct sim *s, struct event *e)
 		give_up(s, t);
 		publish(s, e->a, NEWS_ABORTED, t->get);
 		return;
-	}
-	if (s->data != NULL) {
-		harm_promotes(s, e->a, e->b);
-		if (!redis_ready(s, e->b)) { /* it refuses, and is not asked again */
-			run_after(s, FAILOVER_TIMEOUT_US, run_timeout, e->a, 0, t->failover_gen, 0);
-			return;
-		}
-		redis_promote(s, e->b);
 	}
 	s->redis_master[e->b] = true;
 	s->promoted[e->b] = s->now;
@@ -275,7 +274,11 @@ run_select(struct sim *s, struct event *e)
 		return;
 	}
 	publish(s, e->a, NEWS_SELECTED, e->b);
-	run_after(s, draw_us(s, 10 * MS, 200 * MS), run_promote, e->a, e->b, t->failover_gen, 0);
+	if (s->data != NULL)
+		pending_begin(s, e->a, e->b);
+	else
+		run_after(
+		    s, draw_us(s, 10 * MS, 200 * MS), run_promote, e->a, e->b, t->failover_gen, 0);
 }
 
 static void
@@ -288,6 +291,8 @@ fail_over(struct sim *s, int i, bool forced)
 	t->failing_over = true;
 	t->failover_gen++;
 	t->failover_began = s->now;
+	t->forced = forced;
+	t->step = STEP_SELECT;
 	publish(s, i, NEWS_TRIES, t->get);
 	for (int j = 0; j < s->n_sentinels; j++) {
 		struct sentinel *u = &s->sentinel[j];
@@ -316,8 +321,8 @@ fail_over(struct sim *s, int i, bool forced)
 		return;
 	}
 	publish(s, i, NEWS_ELECTED, t->get);
-	run_after(s, draw_us(s, 10 * MS, 100 * MS), run_select, i, candidate[draw(s, n)],
-	    t->failover_gen, 0);
+	run_after(s, draw_us(s, 10 * MS, 100 * MS) + (s->data != NULL ? 75 * MS : 0), run_select, i,
+	    candidate[draw(s, n)], t->failover_gen, 0);
 }
 
 void
@@ -337,7 +342,9 @@ sentinel_hang(struct sim *s, int i)
 	say(s, "sentinel %d hangs in a failover", i);
 	t->failing_over = true;
 	t->failover_began = s->now;
-	run_after(s, FAILOVER_TIMEOUT_US, run_timeout, i, 0, ++t->failover_gen, 0);
+	t->forced = false;
+	t->failover_gen++;
+	pending_begin(s, i, -1);
 }
 
 /* Its failover comes to nothing: a replica may be a master by now, and nobody names it. */
@@ -370,7 +377,7 @@ sentinel_reset(struct sim *s, int i)
 }
 
 /* A master that isn't named any more is made a replica by whoever reaches it, not before some
- * seconds. */
+ * seconds. With data, replicas.c does that. */
 static void
 demote(struct sim *s, int i)
 {
@@ -385,12 +392,9 @@ demote(struct sim *s, int i)
 	}
 	for (int x = 0; x < s->n_nodes; x++) {
 		if (x != t->get && s->redis_up[x] && s->redis_master[x] && both_ways(s, i, x) &&
-		    s->now - s->promoted[x] > REPLICA_US &&
-		    (s->data == NULL || s->now - s->data->redis[x].loaded > REPLICA_US)) {
+		    s->now - s->promoted[x] > REPLICA_US) {
 			s->redis_master[x] = false;
 			say(s, "redis %d is a replica", x);
-			if (s->data != NULL)
-				redis_follow(s, x, t->get);
 		}
 	}
 }
@@ -418,7 +422,8 @@ run_timer(struct sim *s, struct event *e)
 		t->down = down;
 		publish(s, i, down ? NEWS_OTHER : NEWS_CLEARED, t->master);
 	}
-	demote(s, i);
+	if (s->data == NULL)
+		demote(s, i);
 	if (!down || t->failing_over || s->now < t->next_failover ||
 	    (s->blind_until != 0 && s->now < s->blind_until + 2 * SECOND))
 		return;
@@ -441,6 +446,7 @@ sentinel_start(struct sim *s, int i)
 
 	memset(t, 0, sizeof(*t));
 	t->up = true;
+	t->timeout_ms = FAILOVER_TIMEOUT_MS + i; /* each has its own */
 	t->role_since = s->now;
 	store(t);
 	forget_down(t);
@@ -543,7 +549,9 @@ ping_of(const struct sim *s, const struct sentinel *t)
 		.pong_ms = (int32_t)((s->now - answered) / MS),
 		.down_after_ms = (int32_t)(s->down_after / MS),
 		.quorum = s->n_sentinels > 1 ? QUORUM : 1,
-		.elected = t->failing_over
+		.timeout_ms = t->timeout_ms,
+		.elected = t->failing_over,
+		.forced = t->failing_over && t->forced
 	};
 }
 

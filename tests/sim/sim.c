@@ -27,7 +27,7 @@ static const char usage[] =
     "  -m  all cuts lives pauses flips relapses lates traps successors machines confs unseen "
     "changes lags olds wrecks early early-olds early-lates early-changes rivals renames outages "
     "keeps keeps-olds keeps-changes single\n"
-    "      data data-waits: Redis has data, and auto-failover is on\n"
+    "      data data-requests data-waits: Redis has data, and auto-failover is on\n"
     "      data-bound: the same with max-data-loss\n";
 
 /* What the command line says of a run, besides the seed. */

@@ -107,6 +107,9 @@ struct disk {
 
 enum { DISKS_MAX = 32 };
 
+/* Of a failover in the mixes with data. */
+enum failover_step { STEP_SELECT, STEP_SEND, STEP_WAIT, STEP_RECONFIGURE };
+
 struct sentinel {
 	bool up;
 	bool moved; /* to another address: nobody is left at the old one to close connections */
@@ -128,6 +131,11 @@ struct sentinel {
 	bool failing_over, promoted;
 	uint64_t failover_gen, failover_epoch;
 	sim_us failover_began;
+	bool forced;
+	enum failover_step step;
+	sim_us step_since;
+	int target;         /* after STEP_SELECT; -1: a replica that is not simulated */
+	int32_t timeout_ms; /* failover-timeout, which is on its disk */
 	/* deaf: hears of no other Sentinel's epoch */
 	sim_us next_failover, tilt_until, deaf_until;
 	sim_us named[HOSTS_MAX]; /* when it last stopped naming each host */
@@ -332,6 +340,9 @@ void say(struct sim *, const char *, ...) __attribute__((format(printf, 2, 3)));
 bool reach(const struct sim *, int a, int b);
 bool both_ways(const struct sim *, int a, int b);
 sim_us net_delay(struct sim *, int from, int to);
+/* Returns true if that Sentinel would answer a command of this node now. */
+bool net_answers(const struct sim *, int node, int sentinel);
+bool net_refuses(const struct sim *, int node, int sentinel); /* only its host answers */
 void net_datagram(struct sim *, int from, int to, const uint8_t *bytes, size_t len);
 void net_connect(struct sim *, int node, int sentinel, int connection);
 void net_break(struct sim *, int node, int sentinel, int connection);
@@ -354,6 +365,8 @@ void sentinel_up(struct sim *, int i, bool up);
 sim_us sentinel_named(const struct sim *, int i, int x); /* when it named x last; 0: never */
 void sentinel_force(struct sim *, int i);                /* SENTINEL FAILOVER */
 void sentinel_hang(struct sim *, int i);                 /* it leads a failover that gets nowhere */
+void sentinel_promoted(struct sim *, int i, int x); /* it has seen that its choice is a master */
+void sentinel_switch(struct sim *, int i);          /* it ends that failover */
 void sentinel_receive(struct sim *, const struct message *);
 
 /* kernel.c */
@@ -385,6 +398,7 @@ void node_start(struct sim *, int x);
 void node_end(struct sim *, int x);
 void node_kind(struct sim *, int x, bool fenced);
 void node_ask_redis(struct sim *, int x);
+void node_poll(struct sim *, int x); /* asks all Sentinels */
 void node_resume(struct sim *, int x);
 void node_post(struct sim *, int x, const struct core_event *);
 void node_receive(struct sim *,
@@ -436,6 +450,8 @@ bool fault_relapses(const struct mix *);  /* it is about Sentinels with old stat
 void fault_start(struct sim *);
 void fault_forget(struct sim *, int x); /* kills x, which has just promised something */
 void fault_ambush(struct sim *);        /* a Sentinel has just switched: the worst moment */
+/* Node x has just asked this Sentinel: perhaps strikes one of them, or the target. */
+void fault_within(struct sim *, int x, int sentinel);
 /* a fault of the mix other than a promotion, at any host, after `wait` */
 void fault_beside(struct sim *, sim_us wait, sim_us lasts);
 bool fault_trap(struct sim *, int x); /* before each call; true: stopped or killed now */
