@@ -8,6 +8,8 @@ enum {
 	/* A node that does not know the usual failover-timeout leaves the setting to those that do
 	 * for so long. It waits as long for a cancellation that it has not heard of. */
 	UNINFORMED_MS = 2000,
+	/* Another node may give a request up so much sooner, and make the next one at once. */
+	SKEW_MS = 500,
 };
 
 uint64_t
@@ -115,15 +117,20 @@ followup_replied(struct followup *f, bool accepted, svip_ms now)
 		end(f);
 }
 
-/* An abort counts only after the failover's own first event, as the two come in their order. */
+/* An abort counts only after the failover's own first event, as the two come in their order. If the
+ * first event is late, a cut may have delayed it, or it may be about another failover. Then
+ * read_leader() decides, as after any break. */
 void
 followup_news(struct followup *f, enum sentinel_news news, svip_ms now)
 {
 	if (f->state != REQUEST_OPEN)
 		return;
-	if (news == NEWS_TRIES && !f->tried && (!f->begun || now - f->at < FOLLOWUP_LOST_MS)) {
+	if (news == NEWS_TRIES && !f->tried) {
 		f->tried = true;
-		sight(f, now);
+		if (!f->begun || now - f->at < FOLLOWUP_LOST_MS)
+			sight(f, now);
+		else
+			f->viewed = f->at;
 	} else if (news == NEWS_TRIES ||
 	           ((news == NEWS_ABORTED || news == NEWS_RESET) && f->tried)) {
 		end(f);
@@ -242,10 +249,12 @@ followup_tell(const struct followup *f, svip_ms now, struct record_request *r)
 static bool
 replaces(const struct followup *f, const struct record_request *r, svip_ms now)
 {
+	bool newer = now - r->age_ms > f->at;
+
 	if (r->id == f->previous_id || r->state == REQUEST_ENDED)
 		return false;
-	return !followup_holds(f, now) || r->epoch > f->epoch ||
-	       (r->epoch == f->epoch && r->begun && (!f->begun || now - r->age_ms > f->at));
+	return !followup_holds(f, newer ? now + SKEW_MS : now) || r->epoch > f->epoch ||
+	       (r->epoch == f->epoch && r->begun && (!f->begun || newer));
 }
 
 bool

@@ -169,6 +169,32 @@ somebody_elses_failover_is_never_cancelled(void **state)
 }
 
 static void
+the_leaders_first_event_may_come_late(void **state)
+{
+	for (int i = 0; i < 3000 / STEP_MS; i++)
+		step();
+	followup_news(&f, NEWS_TRIES, now);
+	assert_true(followup_holds(&f, now));
+	/* It might also be an operator's failover, which gets its own time to finish. */
+	assert_int_equal(until_cancel(), 4350);
+	assert_true(followup_holds(&f, now));
+	followup_news(&f, NEWS_ABORTED, now);
+	assert_false(followup_holds(&f, now));
+}
+
+static void
+the_next_request_counts_although_the_last_one_holds_a_little_longer(void **state)
+{
+	answers = false;
+	for (int i = 0; i < 5300 / STEP_MS; i++)
+		step();
+	assert_true(followup_holds(&f, now));
+	request.id = 2;
+	assert_false(followup_heard(&f, &request, now));
+	assert_int_equal(f.id, 2);
+}
+
+static void
 an_abort_from_before_the_request_does_not_count(void **state)
 {
 	followup_news(&f, NEWS_ABORTED, now);
@@ -326,6 +352,8 @@ main(void)
 		T(a_promotion_is_never_cancelled_and_counts_until_a_majority_knows),
 		T(a_promotion_counts_for_a_node_that_hears_of_it_late),
 		T(somebody_elses_failover_is_never_cancelled),
+		T(the_leaders_first_event_may_come_late),
+		T(the_next_request_counts_although_the_last_one_holds_a_little_longer),
 		T(an_abort_from_before_the_request_does_not_count),
 		T(a_request_that_never_arrives_is_given_up),
 		T(a_silent_leader_is_waited_for_as_long_as_it_could_promote),
