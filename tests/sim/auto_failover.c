@@ -237,6 +237,8 @@ run_request(struct sim *s, struct event *e)
 	    (!net_answers(s, x, i) || !daemon_may_request(s, x, &a->trigger, i, &record)))
 		return;
 	say(s, "node %d asks sentinel %d to fail over: %s", x, i, trigger_word(r.kind));
+	if (s->data != NULL && record.beside)
+		say(s, "node %d expects that sentinel to choose its own host", x);
 	judge_request(s, x, i);
 	force(s, i);
 	if (s->data != NULL)

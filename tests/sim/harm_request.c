@@ -277,6 +277,8 @@ why_it_writes(const struct sim *s, int i)
 	const struct observer *o = &world.node[q->master];
 	sim_us told = q->told[q->master],
 	       sighted = q->sighted.last > q->at ? q->sighted.last : q->at;
+	/* The nodes have expected that the leader chooses its own host, or have seen it. */
+	bool beside = q->target == i && (q->record.beside || q->sighted.last > q->at + NOTICE_US);
 
 	if (q->promoted != 0 && q->promoted < sighted)
 		sighted = q->promoted;
@@ -294,7 +296,7 @@ why_it_writes(const struct sim *s, int i)
 		return o->named.on || o->runs.since > q->lost || s->now - q->lost > patience(s)
 		           ? MASTER_UNTOLD
 		           : NO_EXCEPTION;
-	if (q->target == i || (q->promoted != 0 && q->sighted.last > q->promoted + NOTICE_US))
+	if (beside || (q->promoted != 0 && q->sighted.last > q->promoted + NOTICE_US))
 		return s->now - sighted > patience(s) ? LEADER_AWAY : NO_EXCEPTION;
 	if (q->promoted != 0)
 		return PROMOTION_UNSEEN;
