@@ -278,7 +278,9 @@ tend_pause(struct write_guard *g, bool replaced, bool pending, svip_ms now)
 		g->sent = g->until = g->long_until = 0;
 		return unpause ? GUARD_RESUME : 0;
 	}
+	/* A pause that was cut to an earlier limit must not expire before its renewal. */
 	if (g->sent != 0 && now < g->until &&
+	    (g->until >= end || g->until - now > GUARD_SHORT_MS - GUARD_SHORT_RENEW_MS) &&
 	    now - g->sent <
 	        (g->until - g->sent <= GUARD_SHORT_MS ? GUARD_SHORT_RENEW_MS : GUARD_RENEW_MS))
 		return 0;

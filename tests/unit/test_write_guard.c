@@ -312,6 +312,21 @@ a_pending_request_pauses_writes_without_a_break(void **state)
 }
 
 static void
+a_pause_that_is_about_to_end_is_renewed_in_time_for_a_request(void **state)
+{
+	for (int k = 0; k < 3; k++)
+		ping[k].down_after_ms = 5700;
+	f.suspect = true;
+	for (int i = 0; i < 3200 / STEP_MS; i++)
+		step();
+	f.pending = true;
+	for (int i = 0; i < 3000 / STEP_MS; i++) {
+		step();
+		assert_true(paused_until > now + STEP_MS);
+	}
+}
+
+static void
 a_failover_that_hangs_does_not_prevent_a_later_pause(void **state)
 {
 	failing = 1;
@@ -345,6 +360,8 @@ main(void)
 		    a_former_master_that_is_being_promoted_is_left_to_sentinel, start),
 		cmocka_unit_test_setup(a_pending_request_pauses_writes_without_a_break, start),
 		cmocka_unit_test_setup(a_failover_that_hangs_does_not_prevent_a_later_pause, start),
+		cmocka_unit_test_setup(
+		    a_pause_that_is_about_to_end_is_renewed_in_time_for_a_request, start),
 		cmocka_unit_test_setup(not_with_on_quorum_loss_hold, start),
 		cmocka_unit_test_setup(
 		    after_a_cut_the_leader_or_the_requester_is_waited_for, start),
