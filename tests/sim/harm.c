@@ -278,10 +278,13 @@ check_former(struct sim *s, int x)
 {
 	const struct redis *r = &s->data->redis[x];
 	struct host *h = &world.host[x];
-	bool writes = r->acknowledged == s->now, named = false, agreed = true;
+	bool writes = r->acknowledged == s->now, named = false, agreed = true, followed = false;
 	sim_us alone = length(s, &h->alone);
 
-	if (writes && alone > ALONE_US && alone < patience(s) && h->runs.on &&
+	/* A node that has long been silent has no position with which to replace it. */
+	for (int y = 0; y < s->n_nodes; y++)
+		followed |= y != x && h->serves[y].last >= h->alone.since - DATA_TICK_US;
+	if (writes && followed && alone > ALONE_US && alone < patience(s) && h->runs.on &&
 	    h->runs.since < h->alone.since && h->ready.since < h->alone.since &&
 	    h->guarded.last >= h->alone.since - DATA_TICK_US)
 		fail(s, "redis %d takes writes %.3f s after it was cut off", x, seconds(alone));
