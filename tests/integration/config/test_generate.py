@@ -218,7 +218,6 @@ def test_it_finds_out_which_masters_share_a_password(make_cluster):
         r.close()
 
 
-@pytest.mark.ci
 def test_certificates_with_only_names_give_a_file_that_works_or_a_plain_error(make_cluster):
     c = make_cluster(start=False, probe=False, redis=SERVER.format(port=6379), sentinel=SERVER.format(port=SENTINEL_PORT), lease=4.0)
     secure(c, names=lambda host: [f"DNS:{host}.example.test"])
