@@ -30,7 +30,6 @@ include src/local.mk
 include etc/local.mk
 include doc/local.mk
 include tests/local.mk
-include tests/scenario/local.mk
 
 # Where the installed files are mentioned in a text.
 SUBSTITUTE = $(SED) -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@bindir[@]|$(bindir)|g' \

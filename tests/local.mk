@@ -80,6 +80,8 @@ check_PROGRAMS += %D%/sim/sim
 TESTS += %D%/sim/check.sh
 %D%/sim/check.log: %D%/sim/sim
 
+include tests/scenario/local.mk
+
 # Each deliberate mistake in the core has to be found. Takes its time.
 check-mutants:
 	CC='$(CC)' $(SHELL) $(srcdir)/%D%/sim/mutants.sh
