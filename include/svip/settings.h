@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A valid configuration as plain data. The parser makes it whole or not at all. Once it is in
- * force, only its keys and its serial may still change.
+ * A valid configuration as plain data. The parser makes it whole or not at all. Once it is active,
+ * only its keys and its serial may still change.
  */
 #ifndef SVIP_SETTINGS_H
 #define SVIP_SETTINGS_H

@@ -20,7 +20,7 @@ char *forward_begin(const struct report *, const struct ctl_request *, int node)
  */
 char *forward_progress(const char *name);
 
-/* A local handover of the instance has started: forward_progress() no longer applies. */
+/* Forgets the instance's forwarded handover, because a local one has started. */
 void forward_forget(const char *name);
 
 #endif

@@ -11,7 +11,7 @@
 
 enum { MOVES_MAX = 4 * SVIP_INSTANCES_MAX }; /* all VIPs may move at once */
 
-/* If several apply, the last one is the root. */
+/* Why a VIP moved. If several apply, the last in this list is the root cause. */
 enum move_why {
 	MOVE_FOUND,   /* this process has not seen it happen */
 	MOVE_STARTED, /* the first holder that this process has seen is this node, just now */
@@ -42,8 +42,11 @@ struct move {
 
 	bool held;    /* `to` was seen to hold, and not only to be the master */
 	bool resumed; /* the same node holds again at the same epoch */
-	/* These tell holds at one epoch apart without the wall clock: the holder's incarnation (0:
-	 * the beginning was not seen), and its own clock (0: it is that process's first hold). */
+	/*
+	 * These distinguish holds at one epoch without the wall clock: the holder's incarnation (0
+	 * if the start was not seen), and a time by its own clock (0 for that process's first
+	 * hold).
+	 */
 	uint64_t process;
 	svip_ms stamp_ms;
 

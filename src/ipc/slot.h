@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* One instance as the daemon knows it beside the core: its settings, and what people are told of
- * it. Plain data. */
+/*
+ * An instance's settings and status outside the core, as plain data.
+ */
 #ifndef IPC_SLOT_H
 #define IPC_SLOT_H
 
@@ -22,7 +23,7 @@
 #include "track_status.h"
 #include "util/text.h"
 
-/* What is odd about the replicas that Sentinel lists (monitor/listing.c). */
+/* Anomalies among the replicas that Sentinel lists (monitor/listing.c). */
 struct listing {
 	svip_ms next;        /* when to look again */
 	unsigned turn;       /* which Sentinel is asked */
@@ -81,8 +82,10 @@ struct slot_epochs {
 	svip_ms since;
 };
 
-/* The present master is the result of this request. A master that outlasts a request for long was
- * not replaced by it. */
+/*
+ * Returns true if the current master resulted from this request: it directly follows the master
+ * that the request was for, and appeared soon enough after it.
+ */
 static inline bool
 slot_epochs_requested(const struct slot_epochs *e, const struct trigger_request *r)
 {
@@ -92,12 +95,14 @@ slot_epochs_requested(const struct slot_epochs *e, const struct trigger_request 
 
 enum { TROUBLE_MAX = SVIP_TEXT_MAX + 32 };
 
-/* What is wrong with an instance, in words; empty: nothing. Nobody writes here without need:
- * memory that was never written to costs nothing. */
+/*
+ * An instance's error messages; empty if there is none. They are written only when needed, so that
+ * their pages normally stay untouched.
+ */
 struct trouble {
 	char conflict[TROUBLE_MAX]; /* the last other host that answered for an address */
 	char redis_error[TROUBLE_MAX];
-	/* why its Redis would not hold writes, end clients' connections, let this node in anew */
+	/* why its Redis refuses to pause writes, to close connections, or a new login */
 	char writes_error[TROUBLE_MAX], end_error[TROUBLE_MAX], login[TROUBLE_MAX];
 	enum conn_error redis_error_code, login_code;
 	char demote_error[TROUBLE_MAX]; /* why it would not accept REPLICAOF */
@@ -131,19 +136,19 @@ trouble_any(const struct trouble *t)
 }
 
 struct slot {
-	const struct set_instance *conf; /* in the settings in force */
+	const struct set_instance *conf; /* in the active settings */
 	struct trouble *trouble;
 	char name[SVIP_NAME_MAX]; /* a copy of conf's, for whoever keeps a pointer */
 	bool inherited;           /* the hold began in the previous process */
-	bool announced;           /* since it was taken */
+	bool announced;           /* since the VIP was acquired */
 	svip_ms announced_at;     /* the first time in this hold */
 	uint32_t tickles_left;    /* tickle ACKs that the control process may still ask for */
 	uint64_t tickles;         /* sent */
 	/* while held: when the kernel is to be told the rest of the lease (addresses_due()) */
 	svip_ms again;
-	/* observe: 1: an address is here, and svipd wouldn't have it here; -1: the reverse */
+	/* With observe: 1 if an address is here that svipd would not hold, -1 for the reverse. */
 	int differs;
-	/* MASTER, BACKUP or FAULT as scripts heard it last; NULL: nothing yet */
+	/* MASTER, BACKUP or FAULT, as last passed to scripts; NULL: none yet */
 	const char *word;
 	struct svip_host master; /* as most Sentinels name it; port 0: nobody yet */
 	struct svip_host master_before;

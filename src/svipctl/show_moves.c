@@ -23,14 +23,14 @@ same(const json_t *a, const json_t *b, const char *key)
 	return field_is(a, key, field_text(b, key, ""));
 }
 
-/* The node has seen the move happen, rather than found its result. */
+/* Returns true if the node saw the move happen, rather than only finding its result. */
 static bool
 witnessed(const json_t *move)
 {
 	return field_int(move, "gap_ms", -1) >= 0;
 }
 
-/* Since 0.4.0: the nodes have completed the record from each other. */
+/* Returns true if the nodes have completed the record from each other, as they do since 0.4.0. */
 static bool
 dated(const json_t *move)
 {
