@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Clients don't get to a virtual address, or wouldn't if this node held it. node/client_probe.c
- * finds that out. */
+/*
+ * Diagnoses why clients cannot reach a virtual address, or could not if this node held it. The
+ * measurements come from node/client_probe.c.
+ */
 #include "cause_in.h"
 #include "ipc/node_report.h"
 
@@ -12,7 +14,7 @@ static const char proxy_line[] =
 
 static const char on_holder[] = "on the holder: svipctl why";
 
-/* What to do about each answer that a client gets. */
+/* For each result of the client probe: its description, and the operator's next step. */
 static const struct {
 	const char *text, *next;
 } answers[CLIENTS_WORDS] = {
@@ -36,7 +38,7 @@ address(const struct cause *c, int i)
 	return text_addr(&c->conf->address[i < c->conf->n_addresses ? i : 0]);
 }
 
-/* Where the probe connects. */
+/* Returns a description of the address or port to which the client probe connects. */
 static const char *
 target(const struct cause *c, int i)
 {
@@ -45,7 +47,7 @@ target(const struct cause *c, int i)
 	return port != 0 ? text_of("the holder's fenced port %u", port) : address(c, i);
 }
 
-/* Nothing listens at the address, though Redis may listen at others. */
+/* Writes the next step for when nothing listens at the VIP. Always returns true. */
 static bool
 listen_there(struct cause *c)
 {
@@ -56,7 +58,10 @@ listen_there(struct cause *c)
 	return cause_next(c, "%s; %s", bind_line, proxy_line);
 }
 
-/* The holder's Redis listens nowhere: it says so, or the Sentinels have lost it, too. */
+/*
+ * Returns true if the holder's Redis is not running: the holder reports that, or it reports nothing
+ * and the Sentinels get no answer from that Redis either.
+ */
 static bool
 holder_stopped(const struct cause *c, int holder)
 {
@@ -70,7 +75,10 @@ holder_stopped(const struct cause *c, int holder)
 	return says == NODE_REDIS_STOPPED || (says == NODE_REDIS_UNKNOWN && o.lost && !o.errors);
 }
 
-/* The holder has looked again since this node was sure that clients are refused. */
+/*
+ * Returns true if the holder finds its own port listening, although the probes of `node` are
+ * refused. It waits for more than CLIENTS_SURE failures, so that the holder's report is recent.
+ */
 static bool
 holder_listens(const struct cause *c, int node)
 {
@@ -96,7 +104,7 @@ cause_clients(struct cause *c)
 		return false;
 	clients_verdict(c->core, &c->slot->clients, c->report->now, &v);
 	if (core_holds(c->core, c->in) &&
-	    v.here == CLIENTS_REFUSED) { /* needs nobody else's word */
+	    v.here == CLIENTS_REFUSED) { /* no peer has to confirm this */
 		listen_there(c);
 		return cause_say(c,
 		    "clients are refused at %s: %s listens on port %u, but only at other addresses",

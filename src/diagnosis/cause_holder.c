@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Causes on other hosts, above all on the master's. Must not blame a host on one observation:
- * heartbeats, the Sentinels and the host's own report have to agree. */
+/*
+ * Diagnoses faults on other hosts, above all on the master's. Must not blame a host because of one
+ * observation: heartbeats, the Sentinels and the host's own report have to agree.
+ */
 #include <string.h>
 
 #include "cause_in.h"
@@ -18,7 +20,10 @@ cause_master_node(const struct report *r, int index)
 	if (named.count == 0)
 		return -1;
 	node = named.me ? r->core->conf.self : tally_node(r->set, named.master);
-	/* Under a name or behind NAT, the master is where the VIP was last held at this epoch. */
+	/*
+	 * If the master's address is no node's (a host name, or NAT), assume the node that last
+	 * held the VIP at this epoch.
+	 */
 	for (int p = 0; node == -1 && p < r->core->conf.n_nodes; p++) {
 		if (in->peer[p].known && in->peer[p].holding &&
 		    in->peer[p].hold_epoch == named.epoch)
@@ -29,7 +34,10 @@ cause_master_node(const struct report *r, int index)
 
 /* ---- a host that is gone ---- */
 
-/* Not even the host's kernel answers. A refused connection is an answer. */
+/*
+ * Returns true if not even the kernel of the Sentinel's host answers. A refused connection counts
+ * as an answer.
+ */
 static bool
 no_sign_of_life(const struct sentinel_status *st)
 {
@@ -59,7 +67,10 @@ cause_host_is_down(const struct report *r, int node)
 	}
 	if (sentinels > 0)
 		return true;
-	/* Without a Sentinel there, a master that fell silent along with the heartbeats tells. */
+	/*
+	 * The host has no Sentinel. It counts as down if the master that it ran has stopped
+	 * answering the Sentinels, too.
+	 */
 	CORE_EACH(i, r->core) {
 		struct forecast o;
 
@@ -79,7 +90,7 @@ cause_host_down(struct cause *c)
 
 	if (!cause_host_is_down(c->report, c->index))
 		return false;
-	for (int s = 0; s < c->core->conf.n_sentinels; s++) { /* it may have outlived svipd */
+	for (int s = 0; s < c->core->conf.n_sentinels; s++) { /* it may have answered later */
 		if (tally_node(c->set, &c->set->sentinel[s]) == c->index &&
 		    c->report->sentinel[s].last_reply_ms >= 0)
 			silent = min_ms(silent, c->report->sentinel[s].last_reply_ms);
@@ -114,7 +125,7 @@ cause_master_dead(struct cause *c)
 	if (texts[redis] == NULL || (redis != NODE_REDIS_LOADING && (!o.lost || o.errors)))
 		return false;
 	host = text_addr(&c->set->node[node]);
-	if (redis == NODE_REDIS_LOADING) /* Sentinel takes LOADING for a good reply */
+	if (redis == NODE_REDIS_LOADING) /* Sentinel does not fail over for that */
 		return cause_next(c, "wait; to see the progress, on %s: INFO persistence", host) &&
 		       cause_say(c, "Redis on %s %s", host, texts[redis]);
 	forecast = forecast_text(
@@ -138,8 +149,10 @@ cause_master_dead(struct cause *c)
 	return true;
 }
 
-/* The master answers the Sentinels' PING and INFO with errors, and Redis has a password. With
- * MISCONF, the other common error, INFO still works. */
+/*
+ * Reports that the Sentinels lack the master's password: it answers both their PING and their INFO
+ * with errors. With MISCONF, the other common error, INFO would still work.
+ */
 bool
 cause_auth_pass(struct cause *c)
 {

@@ -7,21 +7,26 @@
 #include "causes.h"
 #include "util/text.h"
 
-/* A row's function. True: the cause applies; text and next are written, and the severity may have
- * changed. */
+/*
+ * Checks the cause in one row of the table. Returns true if it applies; it has then written `text`
+ * and `next`, and may have changed the severity.
+ */
 typedef bool cause_look(struct cause *);
 
-/* Write the text, and the next step, as text_of() makes them. Always true. */
+/* Format the cause's text, or its next step, like printf. Both always return true. */
 #define cause_say(c, ...) cause_write((c)->text, sizeof((c)->text), text_of(__VA_ARGS__))
 #define cause_next(c, ...) cause_write((c)->next, sizeof((c)->next), text_of(__VA_ARGS__))
 bool cause_write(char *out, size_t size, const char *text);
 
-/* What to put before a command that people copy: "redis-cli -h HOST -p PORT" and what else it
- * needs, for set->sentinel[i] or the instance's Redis. */
+/*
+ * cause_cli() returns the start of a command for the operator to copy: "redis-cli -h HOST -p PORT",
+ * with options for TLS and a password. It addresses set->sentinel[i], or the instance's Redis if i
+ * is CLI_REDIS.
+ */
 enum { CLI_REDIS = -1 };
 const char *cause_cli(const struct cause *, int i);
 
-/* What cause_said() is about. */
+/* The kinds of error into which cause_error() classifies the text of cause_said(). */
 enum cause_error {
 	ERROR_NONE,
 	ERROR_PASSWORD,
@@ -31,47 +36,58 @@ enum cause_error {
 	ERROR_LOADING,
 	ERROR_BUSY,
 	ERROR_REFUSED,
-	ERROR_NO_SENTINEL, /* only of a Sentinel: a Redis answers there */
+	ERROR_NO_SENTINEL, /* a Sentinel's address leads to a Redis */
 	ERROR_TLS,
 	ERROR_TWIN, /* another entry leads to a Sentinel with this id */
 	ERROR_OTHER,
 };
 enum cause_error cause_error(const struct cause *);
 
-/* The error of svipd's connection to a Sentinel or the local Redis, or else that of a new one, made
- * as a test; "": none. */
+/*
+ * Returns the error of svipd's connection to the Sentinel or the local Redis, or else that of a new
+ * connection made as a test. Returns "" if there is none.
+ */
 const char *cause_said(const struct cause *);
-enum conn_error cause_conn_error(const struct cause *); /* its code */
+enum conn_error cause_conn_error(const struct cause *); /* the code of that error */
 
 /* ---- causes.c ---- */
 
 /* Calls `found` for every cause that applies, in the table's order. */
 void causes_each(const struct report *, void (*found)(const struct cause *));
-void causes_insert(struct causes *, const struct cause *); /* behind those that are as bad */
-/* The first row that applies to that Sentinel or peer. */
+/* Sorted by severity; last among equals. */
+void causes_insert(struct causes *, const struct cause *);
+/* Finds the first cause that applies to a Sentinel or peer. Returns false if none does. */
 bool causes_first(const struct report *, enum cause_about, int index, struct cause *);
-/* The row with that function, if it applies. */
+/* Checks only the row that has this function. Returns true if its cause applies. */
 bool causes_look(const struct report *, cause_look *, int index, struct cause *);
 
 /* ---- forecast.c ---- */
 
-/* How the master that most Sentinels report answers them. The flags hold for most of them. */
+/*
+ * How the master that most Sentinels report answers their pings. `lost`, `errors` and `rejected`
+ * are true if they apply to more than half of the Sentinels that report it.
+ */
 struct forecast {
-	int sentinel;     /* one that answers svipd */
-	int quorum;       /* the largest that any of them has */
+	int sentinel;     /* index of a Sentinel that answers svipd */
+	int quorum;       /* the largest quorum setting among them */
 	bool lost;        /* no good reply to PING */
-	bool errors;      /* but error replies */
-	bool rejected;    /* to INFO, too */
+	bool errors;      /* PING is answered, but with errors */
+	bool rejected;    /* PING is answered with errors, and INFO fails, too */
 	bool failing;     /* any of them is failing over */
 	svip_ms answered; /* when any of them last had a good reply */
-	svip_ms left_ms;  /* until all of them see it down; negative: since */
+	svip_ms left_ms;  /* until all of them see it down; negative if that has passed */
 };
 void forecast_of(const struct report *, int index, struct forecast *);
-/* For an instance whose master is lost: "Sentinel fails over in about 20 s". fault: what svipd
- * itself may request a failover for. *blocked: there will be none; then forecast_next() says what
- * to do. */
+/*
+ * Returns a forecast for a master that does not answer, such as "Sentinel fails over in about 20
+ * s". `fault` is the trigger for which svipd itself may request a failover. Sets *blocked if no
+ * failover will come; forecast_next() then returns the operator's next step.
+ */
 const char *forecast_text(const struct cause *, enum trigger_kind fault, bool *blocked);
-/* What auto-failover does about a fault of the master's node; NULL: nothing, so far. */
+/*
+ * Returns a clause on what auto-failover is doing about a fault of the master's node, or NULL if it
+ * does nothing so far.
+ */
 const char *forecast_automatic(const struct cause *);
 const char *forecast_next(const struct cause *);
 
@@ -85,25 +101,28 @@ struct outage {
 		EFFECT_NO_FAILOVER,
 		EFFECT_CONSENT
 	} effect;
-	struct cause cause;        /* the root, as a cause of the instance */
-	uint32_t nodes, sentinels; /* a bit each: their causes are part of it */
+	struct cause cause;        /* the root cause, attributed to the instance */
+	uint32_t nodes, sentinels; /* bit sets: those whose causes the outage includes */
 	bool shared;               /* the text applies to other instances, too */
-	bool unsure;               /* a node that isn't heard may hold */
+	bool unsure;               /* a silent node may be holding the VIP */
 };
-/* False: the VIP is held with a lease, and the master isn't known to be dead. */
+/*
+ * Finds the effect and root cause of an instance's outage. Returns false if there is none, as when
+ * the VIP is held with a lease and the master is not known to be dead.
+ */
 bool outage_find(const struct report *, int index, struct outage *);
-/* The next step when the Sentinels disagree; it changes when they have for long. */
+/* Returns the operator's next step when the Sentinels disagree: wait, or repair after 10 s. */
 const char *outage_split_next(const struct report *, int index);
 
 /* ---- cause_holder.c ---- */
 
-int cause_master_node(const struct report *, int index); /* where the master runs; -1: not known */
+int cause_master_node(const struct report *, int index); /* the master's node, or -1 */
 
 /* ---- cause_max_loss.c ---- */
 
-/* Returns true if the master is down, and max-data-loss keeps every replica from Sentinel. */
+/* Returns true if the master is down, and max-data-loss blocks the promotion of every replica. */
 bool cause_max_loss_forbids(const struct cause *);
-const char *cause_max_loss_way_out(const struct cause *); /* a clause with the command */
+const char *cause_max_loss_way_out(const struct cause *); /* returns the command to override it */
 
 /* ---- the rows' functions ---- */
 

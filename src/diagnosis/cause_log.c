@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Tells the log when a cause has lasted for a while, and when it is over. The words are the
- * cause's own. */
+/*
+ * Logs a cause when it has lasted for a while, and again when it is resolved.
+ */
 #include <stdio.h>
 #include <string.h>
 
 #include "causes.h"
 
-enum { LAST_MS = 10000 }; /* a cause must last so long: a move is over by then */
+enum { LAST_MS = 10000 }; /* shorter causes are not logged: a normal move takes less */
 
 static struct entry {
-	char name[SVIP_TEXT_MAX + 32]; /* "" : free */
+	char name[SVIP_TEXT_MAX + 32]; /* empty if the entry is free */
 	svip_ms since, seen;
 	bool said;
 } entry[CAUSES_MAX];
 
-/* Its entry, or a new one if `create`; NULL: there is none, or no room. */
+/* Returns the cause's entry, creating it if `create` is set; NULL if there is none or no room. */
 static struct entry *
 entry_of(const struct cause *c, svip_ms now, bool create)
 {

@@ -6,7 +6,7 @@
 
 /* A Sentinel, or the local Redis. */
 struct server {
-	const char *who, *keys; /* keys: how its keys in svipd.conf begin */
+	const char *who, *keys; /* keys: the prefix of its keys in svipd.conf */
 	const char *address;
 	const struct set_auth *auth;
 };
@@ -23,21 +23,21 @@ server(const struct cause *c)
 		set_redis_auth(set, c->conf) };
 }
 
-/* Most of the other Sentinels take the password that this one refuses. */
+/* Returns true if most Sentinels accept the password that this Sentinel refuses. */
 static bool
 is_odd(const struct cause *c)
 {
 	int n = c->set->n_sentinels, good = 0;
 	struct svip_addr a;
 
-	/* Those with names are never asked whether they would take a new connection. */
+	/* A Sentinel that is listed by host name gets no test login, so it does not count. */
 	for (int s = 0; c->about == CAUSE_OF_SENTINEL && s < n; s++)
 		good += svip_host_addr(&c->set->sentinel[s], &a) && c->report->sentinel[s].up &&
 		        *c->report->snapshot->sentinel_login[s] == '\0';
 	return good > n / 2;
 }
 
-/* The refused password file also applies to another instance, whose Redis has no complaint. */
+/* Returns true if another instance uses the same password file, and its Redis accepts it. */
 static bool
 serves_another(const struct cause *c)
 {
@@ -55,7 +55,7 @@ serves_another(const struct cause *c)
 	return false;
 }
 
-/* The next step where masters have different passwords. */
+/* Writes the next step for a master that needs a password of its own. */
 static void
 advise_own_password(struct cause *c)
 {
@@ -103,8 +103,10 @@ wrong_password(struct cause *c, const struct server *s, const char *error)
 	    c, "%s %s rejects the password in %s: %s", s->who, s->address, s->auth->file, error);
 }
 
-/* Connections older than the password go on, so all looks well until the next one: after a
- * failover, say. */
+/*
+ * Reports a password that is missing, wrong or not needed. Connections that were opened before the
+ * password changed keep working, so the error may otherwise show only at a failover.
+ */
 bool
 cause_password(struct cause *c)
 {
@@ -126,7 +128,7 @@ cause_password(struct cause *c)
 	    s.address, error);
 }
 
-/* svipd and the server don't agree on TLS, or only one of them speaks it. */
+/* Reports that the TLS handshake fails, or that only one of svipd and the server uses TLS. */
 bool
 cause_tls(struct cause *c)
 {

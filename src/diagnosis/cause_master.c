@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What is wrong with the master that Sentinel names, or with those that it could name next. */
+/* Diagnoses the master that Sentinel reports, and the replicas that it could promote next. */
 #include "cause_in.h"
 
 #include "ipc/tally.h"
 #include <string.h>
 
-enum { SURE = 2 }; /* looks in a row: Sentinel hears of a replica within 10 s */
+enum { SURE = 2 }; /* consecutive checks needed: Sentinel takes up to 10 s to learn of a replica */
 
-/* The master that most Sentinels name, if it isn't this node and no node holds; else NULL. */
+/*
+ * Returns the master that most Sentinels report, provided that it is not this node and that no node
+ * holds the VIP. Otherwise returns NULL.
+ */
 static const struct svip_host *
 named_in_vain(const struct cause *c)
 {
@@ -42,8 +45,10 @@ hash_of(const struct svip_addr *a)
 	return (uint16_t)svip_hash(a->bytes, svip_addr_len(a));
 }
 
-/* False: `a` is no virtual address. This is asked for each instance that nobody holds, so it uses
- * a table of hashes that is filled once per report. */
+/*
+ * Returns false if `a` is certainly not a virtual address. It is called for each instance without a
+ * holder, so for speed it uses a table of hashes that is filled once per report.
+ */
 static bool
 may_be_virtual(const struct report *r, const struct svip_addr *a)
 {
@@ -82,7 +87,10 @@ is_virtual(const struct report *r, const struct svip_host *h)
 	return false;
 }
 
-/* If the local Redis is a master, it is likely the right one. */
+/*
+ * Reports that Sentinel monitors an unusable address, and how to monitor the right one. If the
+ * local Redis is a master, its address is suggested. Always returns true.
+ */
 static bool
 monitors_wrong(struct cause *c, const struct svip_host *master, const char *why)
 {
@@ -116,7 +124,7 @@ cause_master_virtual(struct cause *c)
 	           "a virtual address, which must follow the master and can't be its address");
 }
 
-/* A host name that Sentinel reports can't identify a node. */
+/* Reports that a host name that Sentinel uses for a Redis cannot identify a node. */
 bool
 cause_host_name(struct cause *c)
 {
@@ -151,7 +159,7 @@ cause_host_name(struct cause *c)
 	return false;
 }
 
-/* The right host, but another port than in svipd.conf. */
+/* Reports that Sentinel knows a node's Redis at another port than the one in svipd.conf. */
 bool
 cause_redis_port(struct cause *c)
 {
@@ -180,14 +188,17 @@ cause_redis_port(struct cause *c)
 	    conf->name, port, conf->redis.port);
 }
 
-/* As `announce` needs it: a port would count for the other vips, too. */
+/*
+ * Returns the value to suggest for `announce`. The port is left out if possible, because it would
+ * apply to the other vip blocks, too.
+ */
 static const char *
 announced(const struct cause *c, const struct svip_host *h)
 {
 	return h->port == c->conf->redis.port ? h->name : text_host(h);
 }
 
-/* The next step: how svipd gets to know this host. Always true. */
+/* Writes the next step: how to make svipd recognise host h as a node. Always returns true. */
 static bool
 list_it(struct cause *c, const struct svip_host *h)
 {
@@ -202,7 +213,7 @@ list_it(struct cause *c, const struct svip_host *h)
 	    h->name, text_shell(c->set->file), h->name, announced(c, h));
 }
 
-/* No node takes the master for its own. */
+/* Reports a master that no node recognises as its local Redis. */
 bool
 cause_master_stranger(struct cause *c)
 {
@@ -220,7 +231,7 @@ cause_master_stranger(struct cause *c)
 	           c->conf->name, text_host(master));
 }
 
-/* If Sentinel promoted this replica, no node would take it for its own. */
+/* Reports a replica that no node would recognise as its local Redis if it were promoted. */
 bool
 cause_stranger(struct cause *c)
 {
@@ -232,19 +243,24 @@ cause_stranger(struct cause *c)
 	           c->conf->name, text_host(h));
 }
 
-/* Another vip has the same local Redis. So that Redis is likely the other vip's, and no lost
- * replica of this vip's master: to make it a replica would cost its data. */
+/*
+ * Returns true if another instance has the same local Redis. That Redis then probably belongs to
+ * the other instance, and advice to make it a replica of this master would destroy its data.
+ */
 static bool
 is_anothers(const struct cause *c)
 {
-	int same = 0; /* with itself */
+	int same = 0; /* counts this instance, too */
 
 	for (int i = 0; i < c->set->n_instances; i++)
 		same += svip_host_same(&c->set->instance[i].redis, &c->conf->redis);
 	return same > 1;
 }
 
-/* The local Redis is a master of its own, as an old one is for seconds after a failover. */
+/*
+ * Reports that the local Redis is a separate master instead of a replica. For a few seconds after a
+ * failover that is normal, so it must be seen in several checks.
+ */
 bool
 cause_redis_apart(struct cause *c)
 {
@@ -254,7 +270,9 @@ cause_redis_apart(struct cause *c)
 
 	tally_most(c->core, c->index, c->report->now, &named);
 	node = named.count > 0 ? node_of(c, named.master) : -1;
-	/* A master that svipd.conf lacks may be this one. */
+	/*
+	 * If the reported master matches no other node, it may be this Redis under another address.
+	 */
 	if (check->absent < SURE || check->other_port != 0 || !c->in->role_master ||
 	    named.count == 0 || named.me || is_anothers(c) || has_name_fault(c) ||
 	    ((node == -1 || node == c->core->conf.self) && set_nodes_tell(c->conf)))
@@ -266,7 +284,10 @@ cause_redis_apart(struct cause *c)
 	    c->conf->name, text_host(&c->conf->redis), text_host(named.master));
 }
 
-/* Behind NAT or in a container Redis tells Sentinel another address than it has here. */
+/*
+ * Reports that no Sentinel lists the local Redis under the address that svipd expects. Behind NAT
+ * or in a container, Redis announces another address than it has here.
+ */
 bool
 cause_not_announced(struct cause *c)
 {
@@ -290,14 +311,20 @@ cause_not_announced(struct cause *c)
 	    conf->name, own, text_host(known));
 }
 
-/* At a failover Redis is then ordered to follow itself (Redis' issue 6536). */
+/*
+ * Reports that a Sentinel lists a virtual address as a replica. At a failover it would tell the new
+ * master to replicate itself (Redis issue 6536).
+ */
 bool
 cause_replica_virtual(struct cause *c)
 {
 	const struct listing *check = &c->slot->listing;
 	struct tally named;
 
-	/* With the master down, a reset would leave no replica to promote. */
+	/*
+	 * Advise SENTINEL RESET only while the master is up: otherwise Sentinel would forget the
+	 * replicas for good.
+	 */
 	tally_most(c->core, c->index, c->report->now, &named);
 	if (c->slot->trouble->virtual.port == 0 || check->virtual_at >= c->set->n_sentinels ||
 	    named.up < core_majority(c->core))
@@ -311,7 +338,7 @@ cause_replica_virtual(struct cause *c)
 	    c->conf->name);
 }
 
-/* A few are normal: hosts that are down, or were replaced. */
+/* Reports a Sentinel that lists many dead replicas. A few are normal, after hosts were replaced. */
 bool
 cause_dead_replicas(struct cause *c)
 {

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What max-data-loss prevents, and where it cannot. Must blame it for an outage only if no replica
- * is left that Sentinel could promote. */
+/*
+ * Reports failovers that max-data-loss prevents, and nodes where it is not enforced. Must blame it
+ * for an outage only if no replica is left that Sentinel could promote.
+ */
 #include "cause_in.h"
 #include "ipc/node_report.h"
 #include "ipc/tally.h"
 
-enum { SETTLE_MS = 5000 }; /* for a node that has started to report */
+enum { SETTLE_MS = 5000 }; /* time for a node that has just started to send its report */
 
 static bool
 is_in_effect(const struct cause *c)
@@ -22,8 +24,10 @@ has_more(const struct max_loss_node *a, const struct max_loss_node *b)
 	return a->lacks_s != 0 && (b->lacks_s == 0 || a->lacks_s < b->lacks_s);
 }
 
-/* Returns the node with the best replica among those that are blocked, or else among those that are
- * beyond the bound; -1 if there is none. *others: some other replica is running. */
+/*
+ * Returns the node with the best replica among those that are blocked (if `blocked`) or beyond the
+ * bound (otherwise); -1 if there is none. Sets *others if some other replica is running.
+ */
 static int
 find_best(const struct cause *c, bool blocked, bool *others)
 {

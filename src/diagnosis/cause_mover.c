@@ -68,7 +68,7 @@ cause_mover_check(struct cause *c)
 {
 	const struct mover *m = &c->slot->mover.own;
 
-	/* One failed request is ordinary. */
+	/* A single failed request is not worth a warning. */
 	if (m->state != MOVER_FAILING || mover_away(m) || (m->failures < 2 && !m->fatal))
 		return false;
 	next_step(c);

@@ -8,7 +8,7 @@
 #include "cause_in.h"
 
 enum { STALLED_MS = 1500 }; /* by then every running node has joined a change */
-enum { SOON_MS = 5000 };    /* since the start: by then a peer should be heard */
+enum { SOON_MS = 5000 };    /* after this long, a missing heartbeat is a fault */
 
 /* ---- this node ---- */
 
@@ -28,8 +28,11 @@ cause_observe(struct cause *c)
 	       cause_say(c, "observe is on: this node decides, but changes no address");
 }
 
-/* A change waits for these nodes, a bit each. If all of them are silent, the next step is a command
- * that goes on without them. Returns the one to name; *hint is the warning for that command. */
+/*
+ * Writes the next step for a configuration change that waits for `nodes` (a bit set): a command
+ * that names every silent node as absent. Sets *hint to a warning about that, or to "". Returns the
+ * address of one of `nodes`, preferring one that is alive.
+ */
 static const char *
 waits_for(struct cause *c, uint32_t nodes, const char **hint)
 {
@@ -42,7 +45,7 @@ waits_for(struct cause *c, uint32_t nodes, const char **hint)
 		if (p == c->core->conf.self ||
 		    core_peer_state(c->core, p, c->report->now) == PEER_ALIVE)
 			alive |= 1u << p;
-		else /* `config apply` needs all of them named */
+		else /* `config apply` needs every silent node named */
 			snprintf(absent + n, sizeof(absent) - n, " --absent-ok %s",
 			    text_addr(&c->set->node[p]));
 	}
@@ -88,7 +91,10 @@ cause_change_waits(struct cause *c)
 	    core->joint.withdrawn ? ", and this node holds nothing until then" : "", hint);
 }
 
-/* Mostly configuration management has pushed the file, and not to all hosts yet. */
+/*
+ * Reports a changed file that waits for other nodes. Usually configuration management has not
+ * delivered it to all hosts yet.
+ */
 bool
 cause_file_waits(struct cause *c)
 {
@@ -103,7 +109,10 @@ cause_file_waits(struct cause *c)
 	    snapshot->file_what, who, hint);
 }
 
-/* *known: it could be read at some time. */
+/*
+ * Reports a file that was readable earlier and no longer is, and then returns true. *known
+ * remembers whether it has ever been readable.
+ */
 static bool
 is_lost(struct cause *c, const char *file, bool *known)
 {
@@ -121,9 +130,11 @@ is_lost(struct cause *c, const char *file, bool *known)
 	           "let svipd's user read it and its directories (chown root:svipd, chmod 0640); then: svipctl reload");
 }
 
-/* A file that svipd's user could read, and can't any more, such as a certificate that root has
- * renewed. Files that only root could ever read do no harm: svipd reads them when it starts, while
- * it is still root. */
+/*
+ * Reports a file that svipd's user could read, and can't any more, such as a certificate that root
+ * has renewed. Files that only root could ever read do no harm: svipd reads them when it starts,
+ * while it is still root.
+ */
 bool
 cause_unreadable(struct cause *c)
 {
@@ -171,7 +182,7 @@ cause_away(struct cause *c)
 	return cause_say(c, "this host no longer has its address from `nodes`, %s", own);
 }
 
-/* ---- peers; a node that is taken out needs none ---- */
+/* ---- peers; a node that is being removed reports nothing about them ---- */
 
 static bool
 differs(struct cause *c, enum core_peer_config config)
@@ -204,7 +215,7 @@ hears(const struct cause *c, enum core_peer_state state)
 	return !is_removed(c->core) && core_peer_state(c->core, c->index, c->report->now) == state;
 }
 
-/* Datagrams come from the peer's address, and are refused for this reason. */
+/* Returns true if the datagrams from the peer's address are rejected for the reason `kind`. */
 static bool
 refused(const struct cause *c, enum heartbeat_io_refusal kind)
 {
@@ -234,7 +245,9 @@ cause_router(struct cause *c)
 	           cause_whose(c), c->set->ttl_min);
 }
 
-/* Several other nodes have another key, and none this one's. */
+/*
+ * Returns true if this node's key is the odd one: several peers fail authentication, none passes.
+ */
 static bool
 is_odd(const struct cause *c)
 {
@@ -284,8 +297,10 @@ cause_peer_refused(struct cause *c)
 	           heartbeat_io_refusal_word(kind));
 }
 
-/* The next step when heartbeats fail, in one direction since `last`. Heartbeats are UDP; what the
- * nodes ask each other is TCP at the same port. */
+/*
+ * Writes the next step for heartbeats that have failed in one direction since `last`. The firewall
+ * advice includes TCP, because the peer channel uses the same port. Always returns true.
+ */
 static bool
 advise_on_heartbeats(struct cause *c, svip_ms last)
 {
@@ -296,7 +311,7 @@ advise_on_heartbeats(struct cause *c, svip_ms last)
 		return cause_next(c,
 		    "its heartbeats show packet loss; check the network: ping -c 100 -i 0.1 %s",
 		    peer);
-	/* It takes some seconds to tell a dead host or lost packets from a firewall. */
+	/* In the first seconds, a dead host or packet loss cannot be told from a firewall. */
 	if (c->report->now - last < SOON_MS)
 		return cause_next(c,
 		    "check that host, its svipd, and the network for packet loss: ping %s", peer);
@@ -305,7 +320,10 @@ advise_on_heartbeats(struct cause *c, svip_ms last)
 	    port, peer, port);
 }
 
-/* Its heartbeats come, but never answer this process, so the core doesn't count them. */
+/*
+ * Returns true if the peer's heartbeats arrive but have never echoed this process, so that the core
+ * still treats the peer as silent.
+ */
 static bool
 greets(const struct cause *c)
 {

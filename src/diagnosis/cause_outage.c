@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Finds the one root cause of an instance that serves no clients, or can't fail over. Must not say
- * that a VIP is down when a node that this one doesn't hear may hold it. */
+/*
+ * Finds the root cause when an instance serves no clients or cannot fail over. Must not say that a
+ * VIP is down when a silent node may be holding it.
+ */
 #include <string.h>
 
 #include "cause_in.h"
@@ -11,7 +13,10 @@ enum {
 	SETTLE_MS = 10000, /* Sentinels exchange their configurations every 2 s */
 };
 
-/* Takes over a row's code and words. False: none of the rows applies to that Sentinel or node. */
+/*
+ * Copies the first cause that applies to a Sentinel or peer into the outage. Returns false if none
+ * applies.
+ */
 static bool
 adopt(struct outage *o, enum cause_about about, int index)
 {
@@ -43,7 +48,7 @@ too_few_sentinels(struct outage *o)
 		node = tally_node(c->set, &c->set->sentinel[s]);
 		if (node != -1 && cause_host_is_down(r, node))
 			o->nodes |= 1u << node;
-		else if (first == -1) /* the cheapest to repair */
+		else if (first == -1) /* on a live host, so easiest to repair */
 			first = s;
 	}
 	for (int p = 0; p < c->core->conf.n_nodes; p++)
@@ -65,7 +70,9 @@ too_few_sentinels(struct outage *o)
 	    c->core->conf.n_sentinels, fresh == 1 ? "s" : "", c->text);
 }
 
-/* The only node whose Redis is a master; NULL: there are several, or none. */
+/*
+ * Returns the address of the only node whose Redis is a master; NULL if there are several or none.
+ */
 static const char *
 only_master(const struct cause *c)
 {
@@ -128,7 +135,10 @@ sentinels_disagree(struct outage *o, const struct tally *named)
 
 /* ---- on the master's host ---- */
 
-/* No valid heartbeats come from the master's node. */
+/*
+ * Explains an outage in which the master's node sends no valid heartbeats. Returns false if no
+ * cause is known for that node.
+ */
 static bool
 master_unheard(struct outage *o, int node)
 {
@@ -162,7 +172,10 @@ master_unheard(struct outage *o, int node)
 	    (o->unsure ? NULL : forecast_automatic(c)) ?: "the master still runs there");
 }
 
-/* The master's node is heard, and tells why it doesn't hold. */
+/*
+ * Explains an outage by what the master's node reports in its heartbeats. Returns false if it
+ * reports no obstacle.
+ */
 static bool
 master_unable(struct outage *o, int node)
 {
@@ -205,7 +218,7 @@ master_unable(struct outage *o, int node)
 	           automatic != NULL ? "; " : "", automatic ?: "");
 }
 
-/* Redis runs, but the Sentinels see it down. */
+/* Explains an outage in which the Sentinels see the master down. Returns false if they do not. */
 static bool
 master_seen_down(struct outage *o, const struct tally *named)
 {
@@ -268,7 +281,10 @@ find_root(struct outage *o, bool held)
 	return master_seen_down(o, &named);
 }
 
-/* A node that isn't heard may hold, unless the Sentinels rule that out. */
+/*
+ * Returns true if a silent node may be holding the VIP, and too few Sentinels answer to rule it
+ * out.
+ */
 static bool
 may_be_held(const struct cause *c)
 {

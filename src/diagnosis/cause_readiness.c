@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The confirmed findings of the periodic readiness check, as causes. failover/readiness.h judges
- * and words them. */
+/*
+ * Turns the confirmed findings of the periodic readiness check (failover/readiness.h) into causes.
+ */
 #include <string.h>
 
 #include "cause_in.h"
@@ -32,7 +33,7 @@ cause_readiness_writes(struct cause *c)
 	struct clients_verdict v;
 
 	clients_verdict(c->core, &c->slot->clients, c->report->now, &v);
-	return !(c->set->client_check && v.word == CLIENTS_NO_REPLICAS) && /* cause_clients() */
+	return !(c->set->client_check && v.word == CLIENTS_NO_REPLICAS) && /* see cause_clients() */
 	       finding(c, READINESS_WRITES);
 }
 
@@ -48,14 +49,17 @@ cause_readiness_commands(struct cause *c)
 	return finding(c, READINESS_COMMANDS);
 }
 
-/* Another row says some of it more precisely. */
+/* Reports the finding about the replicas, unless cause_replica_virtual() has a more exact one. */
 bool
 cause_readiness_replicas(struct cause *c)
 {
 	return !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS);
 }
 
-/* An error of the local Redis has its own cause, and usually applies to the master, too. */
+/*
+ * Reports that readiness has been unknown for a while. It stays quiet if the local Redis has an
+ * error: that has its own cause, and usually explains why the master cannot be queried either.
+ */
 bool
 cause_readiness_unknown(struct cause *c)
 {
@@ -81,7 +85,10 @@ cause_readiness_unknown(struct cause *c)
 	return false;
 }
 
-/* Open connections work, so nothing else shows it. */
+/*
+ * Reports a Sentinel that has reached maxclients. svipd's open connections still work, so no other
+ * cause shows it.
+ */
 bool
 cause_sentinel_full(struct cause *c)
 {

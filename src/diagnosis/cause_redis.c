@@ -13,7 +13,7 @@ enum { CONFLICT_RECENT_MS = 600000, RECONNECT_MS = 1000, BREAKS_MANY = 10 };
 
 /* ---- Redis ---- */
 
-/* The local Redis answers with an error, or not at all. */
+/* Reports that the local Redis answers with an error, or not at all. */
 bool
 cause_redis_says(struct cause *c)
 {
@@ -71,9 +71,9 @@ cause_redis_says(struct cause *c)
 		cause_next(c, "%s ROLE", cli);
 		return cause_say(
 		    c, "the local Redis, %s, does not answer correctly: %s", redis, said);
-	case ERROR_PASSWORD: /* cause_login.c has this one and the next */
+	case ERROR_PASSWORD: /* cause_login.c reports this and ERROR_TLS */
 	case ERROR_TLS:
-	case ERROR_NO_SENTINEL: /* only Sentinels have this one and the next */
+	case ERROR_NO_SENTINEL: /* this and ERROR_TWIN apply only to Sentinels */
 	case ERROR_TWIN:
 	case ERROR_NONE:
 		break;
@@ -81,7 +81,7 @@ cause_redis_says(struct cause *c)
 	return false;
 }
 
-/* Each break is over too soon for cause_redis_says(). */
+/* Reports a connection that keeps breaking, each time too briefly for cause_redis_says(). */
 bool
 cause_redis_breaks(struct cause *c)
 {
@@ -98,7 +98,10 @@ cause_redis_breaks(struct cause *c)
 	    text_host(&c->conf->redis), b->n);
 }
 
-/* Somebody or a tool has said REPLICAOF there. Sentinel takes its time to mend it. */
+/*
+ * Reports that the Sentinels' master, the local Redis, has been made a replica by an operator or a
+ * tool. Sentinel takes a long time to react to that.
+ */
 bool
 cause_redis_replica(struct cause *c)
 {

@@ -83,7 +83,10 @@ cause_sentinel_silent(struct cause *c)
 	    colon, st->error);
 }
 
-/* Hosts that were copied with their sentinel.conf; or one Sentinel is listed under two names. */
+/*
+ * Reports two entries with one Sentinel id: either a host was cloned with its sentinel.conf, or one
+ * Sentinel is listed under two names.
+ */
 bool
 cause_sentinel_twin(struct cause *c)
 {
@@ -95,7 +98,10 @@ cause_sentinel_twin(struct cause *c)
 	    cause_whose(c), status(c)->error);
 }
 
-/* The Sentinel answers here, but another one may answer the other nodes. */
+/*
+ * Reports a Sentinel that answers but does not count yet, because some peer has not confirmed that
+ * this entry leads it to the same Sentinel.
+ */
 bool
 cause_sentinel_waits(struct cause *c)
 {
@@ -138,7 +144,7 @@ cause_sentinel_missing(struct cause *c)
 /* Why a Sentinel that answers names no master. */
 enum fault { UNKNOWN_MASTER, OTHER_FAULT };
 
-/* The first Sentinel with this fault; -1: none. *n: how many there are. */
+/* Returns the first Sentinel with this fault, or -1. Sets *n to the number of such Sentinels. */
 static int
 faulty(const struct cause *c, enum fault fault, int *n)
 {

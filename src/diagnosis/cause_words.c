@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Words for the rows of the table of causes. Knows no row, and finds nothing wrong. */
+/* Helpers for the table of causes: they format texts and classify errors, but diagnose nothing. */
 #include <string.h>
 
 #include "cause_in.h"
@@ -34,7 +34,7 @@ cause_whose(const struct cause *c)
 enum cause_error
 cause_error(const struct cause *c)
 {
-	/* Texts of Redis, Sentinel and the C library. None of svipd's own belongs here. */
+	/* Prefixes of error texts from Redis, Sentinel and the C library; never svipd's own. */
 	static const struct {
 		const char *begin;
 		enum cause_error error;
@@ -43,7 +43,7 @@ cause_error(const struct cause *c)
 		{ "WRONGPASS", ERROR_PASSWORD },
 		{ "ERR AUTH", ERROR_PASSWORD },
 		{ "ERR Client sent AUTH", ERROR_PASSWORD }, /* Redis 5 */
-		{ "ERR invalid password", ERROR_PASSWORD }, /* the same */
+		{ "ERR invalid password", ERROR_PASSWORD }, /* Redis 5 */
 		{ "NOPERM", ERROR_ACL },
 		{ "ERR max number of clients", ERROR_FULL },
 		{ "DENIED", ERROR_PROTECTED },
@@ -67,7 +67,7 @@ cause_error(const struct cause *c)
 	case CONN_ERROR_NONE:
 		break;
 	}
-	if (strcmp(text, reply_fault_word(REPLY_LOADING)) == 0) /* by INFO */
+	if (strcmp(text, reply_fault_word(REPLY_LOADING)) == 0) /* seen in INFO */
 		return ERROR_LOADING;
 	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
 		if (strncmp(text, codes[i].begin, strlen(codes[i].begin)) != 0)
@@ -88,8 +88,10 @@ last_error(const struct cause *c, enum conn_error *code)
 		const struct sentinel_status *st = &c->report->sentinel[c->index];
 		const char *login = c->report->snapshot->sentinel_login[c->index];
 
-		/* A Sentinel that is up answers questions: then st->error is about its events at
-		 * most, and the error of a new connection tells more. */
+		/*
+		 * If the Sentinel is up, st->error can only be about its event connection. The
+		 * error of a test login is then more informative.
+		 */
 		if (!st->up || *login == '\0') {
 			*code = st->error_code;
 			return st->error;

@@ -5,10 +5,14 @@
 
 #include "cause_in.h"
 
-/* Causes stand above what follows from them: of two equally bad ones the upper one is told first.
- * cause_state() tells the core's own reason for an instance's state. A cause above it, about the
- * same instance, counts as the root of that reason (is_root()). So it becomes as bad as the state
- * is, and people are told its next step instead of the reason's. */
+/*
+ * A cause is listed above its consequences, because of two equally severe causes the upper one is
+ * shown first.
+ *
+ * cause_state() reports the core's own reason for an instance's state. A cause above it, about the
+ * same instance, counts as the root of that reason (is_root()). It then becomes as severe as the
+ * state, and its next step replaces that of the reason.
+ */
 static const struct row {
 	const char *word;
 	enum cause_about about;
@@ -66,9 +70,9 @@ static const struct row {
 	{ "track-script", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_track_script },
 	{ "conflict", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_conflict },
 	{ "maintenance", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_maintenance },
-	/* Its word is the core's reason. */
+	/* cause_state() sets the code to that of the core's reason. */
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_state },
-	/* It is no root of the state, but problems_find() puts it first. */
+	/* Listed here because it never causes the state; problems_find() still shows it first. */
 	{ "writes-paused", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_writes_paused },
 	/* From here on: what may go wrong later, or could go better. */
 	{ "auto-failover-back-off", CAUSE_OF_INSTANCE, CAUSE_CRITICAL,
@@ -104,7 +108,10 @@ static const struct row {
 	{ "sentinel-missing", CAUSE_OF_SENTINEL, CAUSE_WARNING, .look = cause_sentinel_missing },
 	{ "max-data-loss-unenforced", CAUSE_OF_INSTANCE, CAUSE_WARNING,
 	    .look = cause_max_loss_unenforced },
-	/* The readiness check has their words. Much of the above would explain them. */
+	/*
+	 * The readiness check supplies these codes. They come last, as many causes above would
+	 * explain them.
+	 */
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_sentinels },
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_commands },
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_replicas },
@@ -113,9 +120,9 @@ static const struct row {
 
 enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
 
-/* ---- how bad it is ---- */
+/* ---- severity ---- */
 
-/* How bad an instance's state is; CAUSE_NOTE: as it should be. */
+/* Returns the severity of an instance's state; CAUSE_NOTE means that all is well. */
 static enum cause_severity
 ails(const struct report *r, int index)
 {
@@ -132,7 +139,10 @@ ails(const struct report *r, int index)
 	           : CAUSE_NOTE;
 }
 
-/* The core's own reason, which follows from the causes above it, if there are any. */
+/*
+ * Reports the core's own reason for an unhealthy state. A cause above it in the table may be its
+ * root.
+ */
 bool
 cause_state(struct cause *c)
 {
@@ -157,13 +167,15 @@ cause_state(struct cause *c)
 	    c->conf->name, why);
 }
 
-/* An instance is in a critical state and too few Sentinels answer: then whatever is wrong with one
- * of them is critical, too. */
+/*
+ * Returns true if some instance is in a critical state while too few Sentinels answer. Any fault of
+ * a Sentinel is then critical, too.
+ */
 static bool
 wants_majority(const struct report *r)
 {
 	CORE_EACH(i, r->core) {
-		if (r->core->inst[i].reason != WHY_LINK_DOWN && /* then they can't be asked */
+		if (r->core->inst[i].reason != WHY_LINK_DOWN && /* not their fault */
 		    core_sentinels_fresh(r->core, i, r->now) < core_majority(r->core) &&
 		    ails(r, i) == CAUSE_CRITICAL)
 			return true;
@@ -171,7 +183,10 @@ wants_majority(const struct report *r)
 	return false;
 }
 
-/* The row stands above the core's own reason, and may be what that follows from. */
+/*
+ * Returns true if the row is above cause_state() in the table, and can explain the instance's
+ * reason.
+ */
 static bool
 is_root(const struct row *row, const struct instance *in)
 {
@@ -214,7 +229,7 @@ look(const struct row *row, const struct report *r, int index, struct cause *c)
 		cause_next(c,
 		    "%s. Where CONFIG is renamed, use its new name, or change redis.conf and restart Redis",
 		    c->next);
-	/* A warning is as bad as what follows from it. */
+	/* A warning becomes critical if it explains a critical state. */
 	if (c->severity == CAUSE_WARNING &&
 	    ((c->about == CAUSE_OF_INSTANCE && is_root(row, c->in) &&
 	         ails(r, index) == CAUSE_CRITICAL) ||
@@ -223,7 +238,10 @@ look(const struct row *row, const struct report *r, int index, struct cause *c)
 	return true;
 }
 
-/* This node is no peer, and who asks for one instance hears nothing of others. */
+/*
+ * Returns true if the report covers subject i. It leaves out this node as a peer, and the other
+ * instances if only one was asked for.
+ */
 static bool
 asked_for(const struct report *r, enum cause_about about, int i)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What can be wrong, as one table: `status`, `why`, `health`, `check`, the journal and the metrics
- * all say it in the words from here. Judges for people; decides nothing.
+ * The table of everything that can be wrong. `status`, `why`, `health`, `check`, the journal and
+ * the metrics all take their texts from it. It only informs the operator, and decides nothing.
  */
 #ifndef DIAGNOSIS_CAUSES_H
 #define DIAGNOSIS_CAUSES_H
@@ -9,7 +9,7 @@
 #include "why.h"
 
 enum {
-	CAUSES_MAX = 32,      /* told one by one; the others are counted */
+	CAUSES_MAX = 32,      /* this many are listed; further ones are only counted */
 	CAUSE_NEXT_MAX = 512, /* bytes of a next step, with the NUL */
 };
 
@@ -25,7 +25,7 @@ struct cause {
 	enum cause_about about;
 	int index; /* in core->inst, set->sentinel or set->node; CAUSE_OF_NODE: 0 */
 	const struct report *report;
-	/* the report's */
+	/* copied from the report */
 	const struct core *core;
 	const struct settings *set;
 	/* NULL when it isn't about an instance */
@@ -33,35 +33,46 @@ struct cause {
 	const struct slot *slot;
 	const struct set_instance *conf;
 	/* Set by the row's function for problems_find(), which folds symptoms: */
-	bool local;              /* it is about this host's Redis or interface */
-	bool follows;            /* it only restates the instance's state */
-	bool redundancy;         /* it is about the next failover, and a dead host explains it */
+	bool local;      /* the cause is in this host's Redis or interface */
+	bool follows;    /* the cause only restates the instance's state */
+	bool redundancy; /* the cause only concerns the next failover; a dead host explains it */
 	char text[WHY_TEXT_MAX]; /* one sentence, without a full stop */
 	/* what to do, a line to copy where there is one; empty: nothing */
 	char next[CAUSE_NEXT_MAX];
 };
 
 struct causes {
-	int n, more; /* in the list; beyond it */
+	int n, more; /* how many are listed, and how many did not fit */
 	struct cause cause[CAUSES_MAX];
 };
 
-/* The worst first; of equally bad ones the one nearest to the root. Good until the next call. */
+/*
+ * Returns all causes, the most severe first; among equals, root causes come before their symptoms.
+ * The result is valid until the next call.
+ */
 const struct causes *causes_find(const struct report *);
 
-/* The same for people (problems.c): an outage is one entry that begins with its effect, and
- * symptoms are left out. The worst severity is that of the causes. Good until the next call. */
+/*
+ * Returns the causes condensed for the operator (problems.c): an outage is one entry that begins
+ * with its effect, and symptoms are left out. The worst severity equals that of causes_find(). The
+ * result is valid until the next call.
+ */
 const struct causes *problems_find(const struct report *);
 
-/* The root of an instance's trouble, other than the core's own reason. False: none is known. */
+/*
+ * Finds the cause behind the core's reason for an instance's state. Returns false if none is known.
+ */
 bool causes_root(const struct report *, int index, struct cause *);
 
-/* Neither heartbeats nor any other sign of life come from that node's host. */
+/* Returns true if neither heartbeats nor any other sign of life come from the node's host. */
 bool cause_host_is_down(const struct report *, int node);
 
 const char *cause_severity_word(enum cause_severity);
 
-/* Whose it is: an instance's name, the address of a Sentinel or node; empty: this node's. */
+/*
+ * Returns the cause's subject: an instance's name, a Sentinel's or peer's address, or "" for this
+ * node.
+ */
 const char *cause_whose(const struct cause *);
 
 /* ---- cause_log.c ---- */

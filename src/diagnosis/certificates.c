@@ -31,7 +31,7 @@ add(struct certificates *all, struct certificate c, struct tls_expiry expiry)
 		all->ca = expiry.ca;
 }
 
-/* The result is valid until the next call. */
+/* Lists the certificates in use. The result is valid until the next call. */
 static const struct certificates *
 list(const struct report *r)
 {

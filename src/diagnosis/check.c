@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What the self-test (vip/selftest.c) and this node can tell of itself, as a table for people.
- * "missing": svipd can't keep its promises without it; "degraded": it keeps them less well. Only
- * `check` and the log tell these rows: what `status` and `why` are to say is a cause (causes.c).
- * Decides nothing: svipd works with what there is.
+ * Builds the table of `svipctl check` from the self-test (vip/selftest.c) and this node's state.
+ * "missing" means that svipd cannot keep its promises; "degraded" that it keeps them less well.
+ * These rows appear only in `check` and the log: whatever `status` and `why` should show belongs in
+ * causes.c. No decision depends on them.
  */
 #include "check.h"
 
@@ -31,7 +31,9 @@ struct table {
 	enum grade worst;
 };
 
-/* remedy: what to do, unless all is OK. Then how things are, as a format and its values. */
+/*
+ * Adds a row. `remedy` is shown unless the grade is OK. The remaining arguments format the detail.
+ */
 #define put(t, name, grade, remedy, ...) add_row(t, name, grade, remedy, text_of(__VA_ARGS__))
 static void
 add_row(struct table *t, const char *name, enum grade v, const char *remedy, const char *detail)
@@ -90,7 +92,10 @@ put_arp(struct table *t, const struct report *r)
 	}
 }
 
-/* Not during a self-test, which may be waiting for the kernel's lock: this would, too. */
+/*
+ * Adds a row for each route that a release would delete. It is skipped during a self-test, which
+ * may be waiting for the kernel's RTNL lock: reading the routes would then block, too.
+ */
 static void
 put_routes(struct table *t, const struct report *r)
 {
@@ -158,7 +163,7 @@ put_nftables(struct table *t, const struct report *r)
 	}
 }
 
-/* Connections whose destination is translated, such as those to a container's published port. */
+/* Adds the row on the fencing of NAT connections, such as those to a container's published port. */
 static void
 put_translated(struct table *t, const struct report *r)
 {
@@ -186,7 +191,7 @@ put_translated(struct table *t, const struct report *r)
 /* What svipd has asked of Redis. */
 enum request { END_CONNECTIONS, HOLD_WRITES, DEMOTE };
 
-/* Why some instance's Redis doesn't do it; NULL: all do. */
+/* Returns the error with which some instance's Redis has refused the request, or NULL. */
 static const char *
 refused(const struct report *r, enum request request)
 {
@@ -212,7 +217,7 @@ put_sockets(struct table *t, const struct report *r)
 	        ? "svipd needs CAP_NET_ADMIN in this network namespace"
 	        : "CONFIG_INET_DIAG_DESTROY in the kernel (module tcp_diag); or Redis 6.2, and for redis-user: ACL SETUSER ... '+client|kill'";
 
-	/* svipd doesn't start without one. */
+	/* Always OK, because svipd does not start without a packet socket. */
 	put(t, "packet-socket", OK, NULL, "announcements and conflict detection are available");
 	if (s->destroy == 0)
 		put(t, "sock-destroy", OK, NULL,
@@ -227,7 +232,7 @@ put_sockets(struct table *t, const struct report *r)
 		    strerror(s->destroy), error);
 }
 
-/* What keeps a lease from being renewed in time. */
+/* Adds the rows on what could delay the renewal of a lease: clock, swapping and scheduling. */
 static void
 put_steady(struct table *t, const struct report *r)
 {
@@ -278,7 +283,10 @@ put_writes(struct table *t, const struct report *r)
 		    refused(r, DEMOTE));
 }
 
-/* Advice, not a fault: a short timeout also finds a hung Redis sooner. */
+/*
+ * Adds advice if down-after-milliseconds is too short for auto-failover to act first. It is graded
+ * OK, because a short timeout has the advantage of detecting a hung Redis sooner.
+ */
 static void
 put_down_after(struct table *t, const struct report *r)
 {
@@ -296,8 +304,11 @@ put_down_after(struct table *t, const struct report *r)
 	}
 }
 
-/* Advice, too: svipd cannot see redis.conf. CONFIG REWRITE appends a setting that is not at its
- * default, and never removes the line (rewriteConfigRewriteLine() in Redis' config.c). */
+/*
+ * Adds advice that replica-priority may have been left in redis.conf, which svipd cannot read.
+ * CONFIG REWRITE appends a setting that is not at its default, and never removes the line
+ * (rewriteConfigRewriteLine() in Redis' config.c).
+ */
 static void
 put_priority(struct table *t, const struct report *r)
 {
@@ -315,7 +326,7 @@ put_priority(struct table *t, const struct report *r)
 	        : "a failover or handover may have left it in redis.conf");
 }
 
-/* Whether multicast works. Nodes that aren't heard at all are among the causes. */
+/* Adds a row for each peer, on whether multicast works. Silent peers are left to put_causes(). */
 static void
 put_peers(struct table *t, const struct report *r)
 {
@@ -348,7 +359,10 @@ put_peers(struct table *t, const struct report *r)
 	}
 }
 
-/* Nobody notices that the channel is shut until `config`, `key rotate` or --cluster needs it. */
+/*
+ * Adds a row for each peer that cannot be reached over TCP. That would otherwise go unnoticed until
+ * `config`, `key rotate` or --cluster needs the peer channel. Frees `diff`.
+ */
 static void
 put_channel(struct table *t, const struct report *r, json_t *diff)
 {
@@ -365,7 +379,7 @@ put_channel(struct table *t, const struct report *r, json_t *diff)
 	json_decref(diff);
 }
 
-/* What `status` and `health` say. */
+/* Adds a row for each cause that `status` and `health` report. */
 static void
 put_causes(struct table *t, const struct report *r)
 {
@@ -391,7 +405,7 @@ make_table(const struct report *r)
 	put_nftables(t, r);
 	put_translated(t, r);
 	put_sockets(t, r);
-	/* svipd doesn't start without these. */
+	/* Always OK, because svipd does not start without these capabilities. */
 	put(t, "capabilities", OK, NULL, "CAP_NET_ADMIN and CAP_NET_RAW, and no other");
 	put_steady(t, r);
 	put_writes(t, r);
@@ -413,7 +427,7 @@ check_has_news(const struct selftest *test)
 void
 check_tell(const struct report *report)
 {
-	/* The last self-test's verdicts but for ok, by name; NULL: there was none. */
+	/* The previous self-test's verdicts other than ok, by row name; NULL before the first. */
 	static json_t *said;
 	const struct selftest *test = &report->snapshot->selftest;
 	const char *name, *verdict, *detail, *remedy;

@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* `svipctl check`: the self-test, and what else this node can tell of itself. Decides nothing. */
+/* `svipctl check`: reports the self-test and other checks of this node. Decides nothing. */
 #ifndef DIAGNOSIS_CHECK_H
 #define DIAGNOSIS_CHECK_H
 
 #include "report.h"
 
-/* `svipctl check`: "running", "age_ms", "verdict", "checks". diff: the other nodes' answers to
- * `config diff`, which show whom the peer channel reaches; it is taken over. diff_runs: some are
- * still to come. */
+/*
+ * Builds the JSON reply of `svipctl check`. `diff` holds the other nodes' answers to `config diff`,
+ * which show whom the peer channel reaches; it is freed. `diff_runs` is true while answers are
+ * still outstanding.
+ */
 struct json_t *check_json(const struct report *, struct json_t *diff, bool diff_runs);
 
-/* A self-test has ended that check_tell() has not seen. */
+/* Returns true if a self-test has ended that check_tell() has not logged yet. */
 bool check_has_news(const struct selftest *);
 
-/* Tells the log, once, what is new when a self-test has ended. */
+/* Logs the verdicts that have changed, once after each self-test. */
 void check_tell(const struct report *);
 
 #endif

@@ -67,8 +67,10 @@ forecast_automatic(const struct cause *c)
 	return NULL;
 }
 
-/* Until the failover that svipd requests has moved the VIP; SVIP_NEVER: it requests none, or
- * should have long ago. */
+/*
+ * Returns the time until a failover that svipd requests will have moved the VIP. Returns SVIP_NEVER
+ * if svipd requests none, or if it is long overdue.
+ */
 static svip_ms
 requested_in(const struct cause *c, enum trigger_kind fault, const struct forecast *o)
 {

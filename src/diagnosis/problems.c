@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The causes as people read them: the effect first, then one root cause, without its symptoms. Must
- * not make anything look less severe than the causes say. */
+/*
+ * Condenses the causes for the operator: the effect first, then one root cause, without its
+ * symptoms. Must not make anything look less severe than the causes say.
+ */
 #include <string.h>
 
 #include "cause_in.h"
@@ -11,10 +13,11 @@ static struct {
 	struct outage outage[CAUSES_MAX];
 	int n, vips[CAUSES_MAX];
 	/* What the outages and dead hosts account for: */
-	const char *root[SVIP_INSTANCES_MAX]; /* its code; NULL: the instance has no outage */
+	/* The root's code; NULL if the instance has no outage. */
+	const char *root[SVIP_INSTANCES_MAX];
 	uint32_t nodes, sentinels, hosts_down;
-	struct cause pause; /* the first instance whose writes are paused, ... */
-	int paused;         /* ... of so many */
+	struct cause pause; /* the most severe "writes-paused" cause */
+	int paused;         /* number of instances whose writes are paused */
 } p;
 
 static bool
@@ -65,8 +68,10 @@ add_unless_symptom(const struct cause *c)
 	}
 }
 
-/* A pause is svipd's own doing, and explains why clients hang, so it precedes everything else. The
- * first problem determines the health, so it takes on the worst severity. */
+/*
+ * Puts the pause of writes at the head of the list, because it explains why clients hang. The first
+ * problem determines the health, so the pause takes on the worst severity in the list.
+ */
 static void
 put_pause_first(void)
 {
@@ -85,7 +90,7 @@ put_pause_first(void)
 	all->cause[0] = p.pause;
 }
 
-/* Outages of several instances with one root are one problem. */
+/* Records an outage. Outages of several instances with one root cause are merged. */
 static void
 add_outage(const struct outage *o)
 {
@@ -106,7 +111,7 @@ add_outage(const struct outage *o)
 			return;
 		}
 	}
-	if (p.n == CAUSES_MAX) { /* leave it to the causes, where the worst come first */
+	if (p.n == CAUSES_MAX) { /* full: its causes will be listed singly */
 		p.root[o->cause.index] = NULL;
 		return;
 	}
@@ -143,8 +148,10 @@ effect_text(const struct outage *o, int n)
 	return text_of("%s %s DOWN", vips, are);
 }
 
-/* If there are only warnings, one about another host or an instance says that clients are
- * served. */
+/*
+ * Prefixes a warning with "VIP is up", provided that every VIP has a holder and no client probe
+ * fails.
+ */
 static void
 say_served(const struct report *r, struct cause *c)
 {
@@ -186,7 +193,7 @@ problems_find(const struct report *r)
 		struct cause c = out->cause;
 
 		cause_say(&c, "%s: %s", effect_text(out, p.vips[k]), out->cause.text);
-		if (out->nodes != 0 && out->sentinels == 0) { /* the same subject as afterwards */
+		if (out->nodes != 0 && out->sentinels == 0) { /* blame the host */
 			c.about = CAUSE_OF_PEER;
 			c.index = __builtin_ctz(out->nodes);
 		}

@@ -20,7 +20,7 @@ static const char unmeasured[] = "the first measurement is not complete";
 struct summary {
 	enum grade verdict;
 	const char *cause, *text, *next;
-	unsigned blocked, open; /* BLOCKS_...: the answer is no; it is not known */
+	unsigned blocked, open; /* BLOCKS_* bits: known to be impossible; not known either way */
 };
 
 bool
@@ -127,8 +127,11 @@ summarize(const struct report *r, int index, struct summary *s)
 	add_present(s, r, index);
 }
 
-/* From the death of the master's host until another one holds; -1: unknown. The old lease ends
- * while the Sentinels wait, but after a requested failover it has yet to run out. */
+/*
+ * Estimates the time from the death of the master's host until another host holds the VIP; -1 if
+ * unknown. When Sentinel detects the fault, the old lease runs out during that wait. When svipd
+ * requests the failover, the lease is added to it.
+ */
 static svip_ms
 takeover_ms(const struct report *r, int index)
 {

@@ -5,13 +5,13 @@
 
 #include "report.h"
 
-/* The last check was about the master that the Sentinels name now. */
+/* Returns true if the last readiness check was about the master that the Sentinels report now. */
 bool readiness_report_current(const struct report *, int index);
 
 /* Adds "failover" to the instance's JSON object. */
 void readiness_report_put(struct json_t *instance, const struct report *, int index);
 
-/* Says so if the periodic check has no result yet; else NULL. */
+/* Returns an explanation if the periodic check has no complete result yet; otherwise NULL. */
 const char *readiness_report_unmeasured(const struct report *, int index);
 
 #endif

@@ -8,15 +8,15 @@
 struct channel_listen_counters;
 struct json_t;
 
-/* What answers are built from. */
+/* The input of every diagnosis and status reply. */
 struct report {
-	const struct snapshot *snapshot; /* of the main process: all that isn't below */
+	const struct snapshot *snapshot; /* the main process's state */
 	const struct core *core;
 	const struct settings *set;
-	const struct slot *slot; /* of the core's instance with the same number */
+	const struct slot *slot; /* indexed like core->inst */
 	const struct history *history;
-	const struct sentinel_status *sentinel;     /* set->n_sentinels */
-	const struct channel_listen_counters *door; /* the peers' channel: who asks here */
+	const struct sentinel_status *sentinel;     /* set->n_sentinels elements */
+	const struct channel_listen_counters *door; /* inbound connections of the peer channel */
 	svip_ms now;
 	int64_t wall_ms;  /* the wall clock at now, since 1970 */
 	const char *name; /* only this instance; NULL: all */

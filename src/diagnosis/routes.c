@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Diagnoses routes: those that a release would take with it, and configured ones that the kernel
- * refuses. Changes none. */
+/*
+ * Diagnoses routes: those that the kernel would delete when a VIP is released, and configured ones
+ * that it refuses. Changes none.
+ */
 #include "routes.h"
 
 #include <errno.h>
@@ -12,7 +14,7 @@
 #include "net/rtnl.h"
 #include "util/route.h"
 
-/* rtnl_dump_on() passes no context. */
+/* The state of a search. It is static because rtnl_dump_on() passes no context to its callback. */
 static struct {
 	const struct settings *set;
 	int ifindex[SVIP_INSTANCES_MAX];

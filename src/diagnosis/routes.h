@@ -7,14 +7,16 @@
 
 enum { ROUTES_AT_RISK_MAX = 16 };
 
-/* The kernel deletes the route when the instance releases, and svipd would not add it again. */
+/* A route that the kernel deletes when the instance releases, and that svipd would not restore. */
 struct routes_at_risk {
 	const struct set_instance *instance;
 	struct svip_route route;
 	bool by_source; /* its src is a virtual address; else the interface has no other address */
 };
 
-/* Returns how many it has found. Waits for the kernel's lock (net/rtnl.h). */
+/*
+ * Fills `found` and returns the number of routes. May block on the kernel's RTNL lock (net/rtnl.h).
+ */
 int routes_at_risk(const struct settings *, struct routes_at_risk found[ROUTES_AT_RISK_MAX]);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Puts the rule that decides into a sentence: an opening by state, then one clause per reason, then
- * who says otherwise; and says what a person can do. Must not judge anew: the reason is the core's,
- * only the numbers are looked up.
+ * Explains the core's decision in one sentence: an opening for the state, a clause for the reason,
+ * and the Sentinels that disagree. Also suggests the operator's next step. Must not decide again:
+ * the reason comes from the core, and only the numbers are looked up here.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -25,8 +25,8 @@ struct sentence {
 	const struct instance *in;
 	const struct slot *slot;
 	svip_ms now;
-	int confirmations; /* Sentinels that confirm this node ... */
-	uint64_t epoch;    /* ... at this epoch */
+	int confirmations; /* number of Sentinels that confirm this node */
+	uint64_t epoch;    /* the epoch at which they confirm it */
 	int n, m, fresh;   /* Sentinels, how many make a majority, and how many answer */
 };
 
@@ -40,7 +40,7 @@ node(const struct sentence *s, int i)
 	return text_addr(&s->report->set->node[i]);
 }
 
-/* The port is said only where two Sentinels live on one host. */
+/* Returns the name of Sentinel i, with its port only if another Sentinel is on the same host. */
 static const char *
 sentinel(const struct sentence *s, int i)
 {
@@ -53,7 +53,6 @@ sentinel(const struct sentence *s, int i)
 	return all[i].name;
 }
 
-/* "named at epoch 8 by 3 of 3 Sentinels" */
 static const char *
 named_here(const struct sentence *s)
 {
@@ -61,7 +60,6 @@ named_here(const struct sentence *s)
 	    s->confirmations, s->n);
 }
 
-/* "1 of 3 Sentinels names this node at epoch 8" */
 static const char *
 confirmed(const struct sentence *s)
 {
@@ -114,8 +112,10 @@ put_view(struct sentence *s, int i, const struct view *v)
 		    v->down ? ", and sees it down" : "");
 }
 
-/* The Sentinels that don't confirm this node, one by one: all of them, or those without a fresh
- * word. */
+/*
+ * Which Sentinels put_dissent() lists: all that do not confirm this node, or only those without a
+ * recent reply.
+ */
 enum dissent { ALL, SILENT };
 static void
 put_dissent(struct sentence *s, enum dissent which)
@@ -152,7 +152,7 @@ put_starting(struct sentence *s)
 	put_dissent(s, SILENT);
 }
 
-/* Too few Sentinels confirm; who says otherwise. */
+/* Writes that too few Sentinels confirm this node, and what the others report. */
 static void
 put_few(struct sentence *s, const char *before)
 {
@@ -171,7 +171,7 @@ put_consent(struct sentence *s)
 		put_few(s, "");
 }
 
-/* Why the node that was named last doesn't hold by consent. */
+/* Writes which peer keeps the last confirmed node, this one, from holding by consent, if any. */
 static void
 put_no_consent(struct sentence *s)
 {
@@ -192,7 +192,7 @@ put_no_consent(struct sentence *s)
 		    node(s, p));
 }
 
-/* What keeps the named node from holding, as its heartbeats have told; and what to do. */
+/* Why the master's node does not hold the VIP, according to its heartbeats; and the next step. */
 struct absence {
 	const char *text, *next;
 };
@@ -358,7 +358,10 @@ put_redis(struct sentence *s)
 		put(s, "has not answered for %s", text_age(s->now - s->in->role_asked));
 }
 
-/* The core keeps this reason until Redis is trusted as a master again. */
+/*
+ * Explains WHY_REDIS_GONE. The core keeps that reason until Redis is trusted as a master again, so
+ * Redis may be running by now.
+ */
 static void
 put_redis_gone(struct sentence *s)
 {
@@ -561,7 +564,7 @@ put_reason(struct sentence *s, enum core_reason reason)
 	}
 }
 
-/* The kernel still removes the addresses: drop_reason says why. */
+/* Returns true if the kernel is still removing the addresses; drop_reason then has the reason. */
 static bool
 letting_go(const struct instance *in)
 {
@@ -609,7 +612,7 @@ why_by_consent(const struct report *r, int index)
 	       named.up < core_majority(r->core);
 }
 
-/* What auto-failover is about to do, or else the request that made the present master. */
+/* Writes why auto-failover is waiting, or else which request led to the present master. */
 static void
 put_auto_failover(struct sentence *s)
 {
@@ -644,7 +647,7 @@ why_text(const struct report *r, int index, char out[WHY_TEXT_MAX])
 	};
 
 	if (s.to == NULL)
-		abort(); /* a new control process may have memory again */
+		abort(); /* out of memory; this process is restarted */
 	s.confirmations = core_confirmations(s.core, index, s.now, &s.epoch);
 	put_opening(&s);
 	put_reason(&s, letting_go(s.in) ? s.in->drop_reason : s.in->reason);
@@ -677,7 +680,10 @@ cli(const struct report *r, int index, int i)
 	return cause_cli(&(struct cause){ .set = r->set, .conf = r->slot[index].conf }, i);
 }
 
-/* By which a Sentinel that answers says whether it can move the master. */
+/*
+ * Returns a SENTINEL CKQUORUM command for a Sentinel that answers, to test whether it can fail
+ * over.
+ */
 static const char *
 ckquorum(const struct report *r, int index)
 {
@@ -698,7 +704,7 @@ seen_down(const struct report *r, int index)
 	return named.count >= core_majority(r->core) && named.up < core_majority(r->core);
 }
 
-/* Another node is named, and none holds. */
+/* Returns the next step when another node is reported as master, but no node holds the VIP. */
 static const char *
 next_elsewhere(const struct report *r, int index)
 {
@@ -715,7 +721,7 @@ why_next(const struct report *r, int index)
 {
 	static const char check_sentinels[] =
 	    "check the Sentinels, and the network to them: svipctl sentinels";
-	/* Reasons that are missing here pass by themselves. */
+	/* Reasons that are handled neither here nor below end without the operator's help. */
 	static const char *const steps[WHY_REASONS] = {
 		[WHY_NO_QUORUM] = check_sentinels,
 		[WHY_QUORUM_LOST_HELD] = check_sentinels,
@@ -738,7 +744,7 @@ why_next(const struct report *r, int index)
 	const struct instance *in = &r->core->inst[index];
 	const struct set_instance *conf = r->slot[index].conf;
 
-	/* what is wrong with the named master, if anything, is a cause of its own */
+	/* A fault of the reported master is a separate cause, with its own next step. */
 	if (in->reason == WHY_OTHER_NAMED)
 		return r->core->conf.observe || core_holder(r->core, index, r->now) != -1
 		           ? NULL

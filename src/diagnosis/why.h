@@ -8,15 +8,18 @@
 enum { WHY_TEXT_MAX = 1024 };
 
 /*
- * Why the core's instance of that number is in its state: one English sentence with the numbers of
- * the rule that decides, in printable ASCII, without a full stop. Returns out.
+ * Writes why the instance is in its state: one English sentence with the numbers of the deciding
+ * rule, in printable ASCII, without a full stop. Returns out.
  */
 const char *why_text(const struct report *, int index, char out[WHY_TEXT_MAX]);
 
-/* This node or another holds by consent, as no majority of the Sentinels confirms it. */
+/*
+ * Returns true if some node holds the VIP by consent, because no majority of the Sentinels confirms
+ * it.
+ */
 bool why_by_consent(const struct report *, int index);
 
-/* What a person can do about it, as a text of text.h; NULL: nothing needs to be done. */
+/* Returns the operator's next step as a temporary text (text.h), or NULL if none is needed. */
 const char *why_next(const struct report *, int index);
 
 #endif
