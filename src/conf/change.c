@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Lists of two configurations. They are short, so they are searched one by one. */
+/* Compares and merges two configurations. Their lists are short, so they are searched linearly. */
 #include "change.h"
 
 #include <stdio.h>
@@ -14,7 +14,7 @@
 const char *
 change_what(const struct settings *a, const struct settings *b)
 {
-	int sentinels = 0, nodes = 0; /* that both have */
+	int sentinels = 0, nodes = 0; /* how many are in both */
 
 	for (int i = 0; i < a->n_sentinels; i++)
 		sentinels += svip_host_find(&a->sentinel[i], b->sentinel, b->n_sentinels) != -1;
@@ -49,7 +49,7 @@ change_find(const struct settings *s, uint64_t id)
 	return NULL;
 }
 
-/* conf_settings_sort() has put both lists into the same order. */
+/* memcmp() is enough, because conf_settings_sort() has sorted both lists. */
 bool
 change_same_addresses(const struct set_instance *a, const struct set_instance *b)
 {
@@ -70,7 +70,7 @@ change_same_addresses_all(const struct settings *a, const struct settings *b)
 	return a->n_instances == b->n_instances;
 }
 
-/* Sentinels and nodes, in the places where `from` has them. */
+/* Copies the lists of Sentinels and nodes, keeping the order that they have in `from`. */
 static void
 take_lists(struct settings *to, const struct settings *from)
 {
@@ -81,8 +81,10 @@ take_lists(struct settings *to, const struct settings *from)
 	to->self = from->self;
 }
 
-/* Instances that were copied from other settings must not use their certificates, which are freed
- * with them. */
+/*
+ * Points the instances' logins at the TLS context of `set`. Instances that were copied from other
+ * settings still refer to the context of those, which is freed with them.
+ */
 static void
 adopt_logins(struct settings *set)
 {
@@ -95,7 +97,9 @@ adopt_logins(struct settings *set)
 struct settings *
 change_both(const struct settings *now, const struct settings *next, const char **why)
 {
-	/* Settings without this node can't say which Redis is this node's. */
+	/*
+	 * If `next` does not list this node, it lacks the local Redis: keep the present instances.
+	 */
 	const struct settings *of = next->self == -1 ? now : next;
 	size_t n = (size_t)of->n_instances;
 	struct settings *b = malloc(sizeof(*b));
@@ -231,7 +235,7 @@ change_take_safety(struct settings *set, const struct settings *kept)
 	set->serial = kept->serial;
 	set->edited = false;
 	set->n_absent = 0;
-	/* Lists in force grow at their end, but digests are of sorted ones. */
+	/* Sort only to compute the digests. The active lists must keep their order. */
 	conf_settings_sort(set);
 	if (!conf_digests(set))
 		return false;
@@ -273,7 +277,7 @@ change_keep(const struct settings *file, const struct settings *kept, bool addre
 	struct settings *set = change_both(file, file, &(const char *){ NULL });
 	bool other = addresses && !change_same_addresses_all(file, kept);
 
-	/* Settings without this node can't say which Redis is this node's. */
+	/* If the file does not list this node, it lacks the local Redis: use kept's instances. */
 	if (set != NULL && file->self == -1)
 		conf_instances_free(set);
 	if (set != NULL && (!(other || file->self == -1) || take_addresses(set, kept)) &&

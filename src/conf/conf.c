@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The configuration from file to settings, step by step; all or nothing. Holds no rules of its
- * own. */
+/*
+ * Runs the steps that turn a file into settings; any error fails the whole load. The rules for the
+ * values are in the other files.
+ */
 #include <assert.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -11,9 +13,9 @@
 #include "os/crypto.h"
 #include "wire/conf_header.h"
 
-/* ---- each key to where it belongs ---- */
+/* ---- storing each key's values ---- */
 
-/* A default is judged as if it had been written. */
+/* Stores a key's default, by parsing it as if it had been written in the file. */
 static void
 take_standard(struct conf_loader *l, const struct conf_key *key, void *to)
 {
@@ -62,8 +64,10 @@ missing(struct conf_loader *l, const struct conf_block *b, const struct conf_key
 		    "is missing in %s: %s", conf_block_words(b), key->example);
 }
 
-/* Stores the values of a block in `to`: the settings, or an instance. What isn't given gets its
- * default, but not in a vip block: there the value holds that was found outside of all blocks. */
+/*
+ * Stores the values of a block in `to`, which is the settings or an instance. A missing key gets
+ * its default, except in a vip block: there it keeps the value from outside the blocks.
+ */
 static void
 take(struct conf_loader *l, struct conf_block *b, void *to)
 {
@@ -90,7 +94,7 @@ static void
 read_vips(struct conf_loader *l)
 {
 	struct settings *s = l->set;
-	struct set_instance common = { .n_addresses = 0 }; /* what holds outside of the blocks */
+	struct set_instance common = { .n_addresses = 0 }; /* values set outside the blocks */
 	int n_addresses = 0;
 
 	take(l, &l->global, &common);
@@ -116,7 +120,7 @@ read_vips(struct conf_loader *l)
 		take(l, b, in);
 		conf_secrets_read_vip(l, b, in);
 		n_addresses += in->n_addresses;
-		/* Redis must listen anyway at the address at which other nodes reach this one. */
+		/* By default use this node's own address, where Redis must listen anyway. */
 		if (in->redis.name[0] == '\0' && s->self >= 0)
 			snprintf(in->redis.name, sizeof(in->redis.name), "%s",
 			    svip_addr_shown(&s->node[s->self]));
@@ -127,13 +131,13 @@ read_vips(struct conf_loader *l)
 
 /* ---- from file to settings ---- */
 
-/* In this order: later ones look at what earlier ones have read. */
+/* Turns the parsed blocks into settings. The order matters: later steps use earlier results. */
 static void
 read_settings(struct conf_loader *l)
 {
 	const struct conf_file *f = &l->file[0];
 	struct settings *s = l->set;
-	struct conf_header version; /* its first line */
+	struct conf_header version; /* from the file's first line */
 	char *words = version.absent;
 
 	conf_header_read(f->text, f->size, &version);
@@ -235,7 +239,8 @@ settings_instances(
     struct set_instance *to, struct svip_addr *address, const struct set_instance *from, int n)
 {
 	for (int i = 0; i < n; i++) {
-		struct set_instance in = from[i]; /* nobody may see half of it (ipc/ipc.h) */
+		/* Finish it in a copy: `to` may be shared (ipc/ipc.h). */
+		struct set_instance in = from[i];
 
 		in.address = memcpy(address, in.address, (size_t)in.n_addresses * sizeof(*address));
 		address += in.n_addresses;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The configuration file: read whole, judged whole, and made into settings or into a list of
- * faults. Must not act on anything it reads, and never gives half of a configuration.
+ * Reads and validates the whole configuration, and produces either settings or a list of errors.
+ * Must not act on anything that it reads, and never returns a partial configuration.
  */
 #ifndef CONF_CONF_H
 #define CONF_CONF_H
@@ -23,8 +23,8 @@ enum conf_kind {
 
 struct conf_message {
 	enum conf_kind kind;
-	int order; /* of the files, as they were read */
-	int line;  /* 0: about no line */
+	int order; /* the file's position in the order of reading */
+	int line;  /* 0 if the message is not about a line */
 	char file[SET_PATH_MAX];
 	char text[CONF_TEXT_MAX]; /* "key: what is wrong"; printable ASCII, else <U+00A0> */
 };
@@ -46,60 +46,70 @@ conf_report_full(const struct conf_report *r)
 struct conf_host {
 	const struct svip_addr *address; /* all local addresses; VIPs among them do no harm */
 	int n_addresses;
-	/* the kernel may be asked for all interfaces, which can take seconds when another program
-	 * keeps it busy */
+	/*
+	 * Listing the interfaces is allowed. It can block for seconds while another program holds
+	 * the kernel's lock.
+	 */
 	bool may_wait;
-	/* settings read before, whose users aren't looked up again, and which say who this host is
-	 * while it has no node's address; NULL: none */
+	/*
+	 * Settings loaded earlier, or NULL. Their users are not looked up again, and they identify
+	 * this node while the host has none of the addresses in `nodes`.
+	 */
 	const struct settings *known;
 };
 
 /*
- * Reads and judges a file with what it includes. Returns settings, to be given to settings_free(),
- * or NULL when the report holds a fault. With host NULL nothing about this host is looked at:
- * neither addresses, interfaces, users, scripts, nor files with secrets; then there are no keys and
- * `self` is -1, as it is when no node is this host. Writes nothing, prints nothing. Whatever a file
- * holds, the report says what is wrong.
+ * Reads and validates a file and those that it includes. Returns settings, to be freed with
+ * settings_free(), or NULL if the report has an error. Writes and prints nothing.
+ *
+ * If `host` is NULL, nothing on this host is examined: no addresses, interfaces, users, scripts or
+ * secret files. The settings then have no keys, and `self` is -1, as it is when this host is not a
+ * node.
  */
 struct settings *conf_load(
     const char *file, const struct conf_host *host, struct conf_report *report);
 
 /* ---- host.c: this host as it is now, with its addresses, interfaces, users and files ---- */
 
-/* conf_load() for this host. known: as in struct conf_host. */
+/* Calls conf_load() with this host's addresses. For `known`, see struct conf_host. */
 struct settings *host_load(const char *file, const struct settings *known, struct conf_report *);
 
-/* Where self is -1: which addresses this host has, and what belongs into `nodes`; by text_of(). */
+/*
+ * Returns advice for a host that is not in `nodes`: which addresses it has, and which one to add.
+ * The text is temporary (text_of()).
+ */
 const char *host_advice(const struct settings *);
 
 /* ---- for people ---- */
 
-/* "FILE:LINE: key: what is wrong", by text_of(); warnings and notes say so. */
+/* Formats a message as "FILE:LINE: key: what is wrong", marking warnings and notes (text_of()). */
 const char *conf_message_text(const struct conf_message *);
 
-/* All messages, one a line: the faults, with how many were left out, then warnings and notes. */
+/* Prints the errors to `faults`, then the warnings and notes to `others`, one per line. */
 void conf_report_print(const struct conf_report *, FILE *faults, FILE *others);
-/* The same as one text, good until the next call. */
+/* Returns the output of conf_report_print() as one text, valid until the next call. */
 const char *conf_report_text(const struct conf_report *);
 
-/* One paragraph: what this node is, in which company, and how long things may take. */
+/* Prints a summary: the cluster, the VIPs, the Sentinels and the resulting waiting times. */
 void conf_summary(const struct settings *, FILE *);
 
-/* How late a hold may end where an address's lifetime is all that ends it: `guard`, or more if that
- * is too short for `clock-drift`. Digests leave it out, as 0.1.0 has no such rule; heartbeats tell
- * it. */
+/*
+ * Returns how late a release may be without nftables, when only the address lifetime ends a hold:
+ * `guard`, or more if that is too short for `clock-drift`. The value is sent in heartbeats. It is
+ * not part of the digests, because 0.1.0 lacks this rule.
+ */
 svip_ms conf_guard_lifetime_ms(const struct settings *);
 
-/* Who must have the same value of a key. */
+/* Whether a key must have the same value on all nodes. */
 enum conf_part {
-	CONF_SAFETY = -1, /* every node, before one of them may take: digest_safety is of these */
-	CONF_SHARED,      /* every node, for order's sake: digest_all is of these and the above */
-	CONF_OWN,         /* nobody: it is a host's own */
+	CONF_SAFETY = -1, /* must match, or no node acquires; covered by both digests */
+	CONF_SHARED,      /* should match; covered by digest_all */
+	CONF_OWN,         /* may differ between hosts; in no digest */
 };
 
 /*
- * The configuration in its canonical form: every value up to this part written out, in one order
- * and spelling. With CONF_OWN it is a file that conf_load() reads again. No secrets.
+ * Writes the keys of `part` and of the stricter parts in canonical order and spelling, without
+ * secrets. With CONF_OWN, the output is a file that conf_load() can read.
  */
 void conf_write(const struct settings *, enum conf_part, FILE *);
 
@@ -109,22 +119,22 @@ void conf_instances_free(struct settings *);
 /* Puts the lists into the canonical order. */
 void conf_settings_sort(struct settings *);
 
-/* Computes digest_safety and digest_all. False: out of memory. */
+/* Computes digest_safety and digest_all. Returns false if out of memory. */
 bool conf_digests(struct settings *);
 
-/* The first key that differs and that a running daemon can't take over. NULL: none. */
+/* Returns the first key that differs and whose change needs a restart, or NULL. */
 const char *conf_needs_restart(const struct settings *, const struct settings *);
 
-/* One thing that differs between two texts of conf_write(). NULL: not there. */
+/* One difference between two outputs of conf_write(). A value is NULL if that text lacks it. */
 struct conf_difference {
 	const char *key; /* "lease", "sentinels" or, in a block, "vip \"mymaster\": interface" */
 	const char *here, *there;
 };
 
 /*
- * Calls each() for everything that differs, sorted by block and key. Of a list it tells only the
- * elements that one text lacks, and of a block that one text lacks only that. Overwrites both
- * texts. False: one of them is no such text, or there is no memory.
+ * Calls each() for every difference, sorted by block and key. For a list it reports only the
+ * elements that one text lacks. A block that one text lacks is reported once, without its keys.
+ * Overwrites both texts. Returns false if one is not output of conf_write(), or if out of memory.
  */
 bool conf_compare(
     char *here, char *there, void (*each)(void *ctx, const struct conf_difference *), void *ctx);
@@ -133,7 +143,8 @@ enum { CONF_SIZE_MAX = 1024 * 1024 }; /* bytes of one file */
 
 /*
  * Reads at most max bytes of a regular file into buf, which is then NUL-terminated (max + 1 bytes),
- * and fills *stat unless NULL. Bytes read, or -errno; -EFBIG: longer; -EINVAL: not a regular file.
+ * and fills *stat unless NULL. Returns the number of bytes or -errno: -EFBIG if the file is longer,
+ * -EINVAL if it is not a regular file.
  */
 struct stat;
 long conf_slurp(const char *name, char *buf, size_t max, struct stat *);

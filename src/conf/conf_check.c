@@ -26,7 +26,10 @@ conf_wait_ms(const struct settings *s)
 
 /* ---- heartbeats ---- */
 
-/* The group is of the nodes' family, and its port is written once. */
+/*
+ * Checks that the multicast group has the nodes' address family, and that its port does not
+ * contradict the key `port`. Sets the default group for IPv6.
+ */
 static void
 check_group(struct conf_loader *l)
 {
@@ -57,7 +60,7 @@ check_group(struct conf_loader *l)
 /* Longer than a supervisor needs to restart Redis; short enough for a failover within 2.5 s. */
 enum { AUTO_EXPEDITE_MS = 300 };
 
-/* It changes the defaults of two other keys. */
+/* Applies the defaults that auto-failover implies for handover-on-stop and expedite-failover. */
 static void
 check_auto_failover(struct conf_loader *l)
 {
@@ -129,7 +132,7 @@ conf_settings_check(struct conf_loader *l)
 
 /* ---- addresses ---- */
 
-/* An address and whose it is. */
+/* An address from the configuration, and what it belongs to. */
 struct owned {
 	struct svip_addr address;
 	/* where it was written as a virtual address; NULL: it isn't one */
@@ -137,7 +140,7 @@ struct owned {
 	const char *whose; /* the vip's name, or what else has the address */
 };
 
-/* By address. Where several are the same, virtual ones come first, as they were written. */
+/* Orders by address. Among equal addresses the virtual ones come first, in the file's order. */
 static int
 owned_order(const void *a, const void *b)
 {
@@ -159,7 +162,7 @@ own(struct owned **to, const struct svip_host *h, const char *whose)
 		*(*to)++ = (struct owned){ a, NULL, whose };
 }
 
-/* Everybody's addresses; returns the end of the list. */
+/* Lists every address in the configuration at `to`. Returns the end of the list. */
 static struct owned *
 list_owned(struct conf_loader *l, struct owned *to)
 {
@@ -186,7 +189,7 @@ list_owned(struct conf_loader *l, struct owned *to)
 	return to;
 }
 
-/* A virtual address is one instance's, and what is fixed to one host can't move between hosts. */
+/* Rejects a virtual address that is given twice, or that is also a host's own address. */
 static void
 check_addresses(struct conf_loader *l)
 {
@@ -219,7 +222,7 @@ check_addresses(struct conf_loader *l)
 
 /* ---- load balancers ---- */
 
-/* What else uses the fenced port of instance i; NULL: nothing that the file names. */
+/* Returns what else in the configuration uses the fenced port of instance i, or NULL. */
 static const char *
 port_user(const struct settings *s, int i)
 {
@@ -278,7 +281,10 @@ conf_check(struct conf_loader *l)
 {
 	const struct settings *s = l->set;
 	const struct conf_value *v = conf_one(&l->global, "lease");
-	/* A requested failover does not wait for s_down, from which the lease would count. */
+	/*
+	 * With Sentinel's own failover, the wait for the old lease starts at s_down and overlaps
+	 * the switch. A failover that svipd requests has no such head start.
+	 */
 	svip_ms more = conf_wait_ms(s) - (s->auto_failover ? 0 : SENTINEL_SWITCH_MS);
 
 	check_addresses(l);

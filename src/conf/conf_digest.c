@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The canonical form of a configuration, its digests, and in what two such texts differ. Equal
- * settings give equal text, however they were written. Must not print secrets, nor mix what is this
- * host's alone into a digest.
+ * Writes a configuration in canonical form, computes its digests, and compares two such texts.
+ * Equal settings give equal text, however they were written. Must not print secrets, nor include
+ * host-specific values in a digest.
  */
 #include <inttypes.h>
 #include <sodium.h>
@@ -35,8 +35,10 @@ conf_settings_sort(struct settings *s)
 		    sizeof(s->instance[i].address[0]), svip_addr_order);
 }
 
-/* The local Redis: its port, or the address that was written. That is this host's own, so only
- * CONF_OWN has it, unless it is a loopback one. */
+/*
+ * Returns the value of `redis` to write: a port, or the configured address. An address other than
+ * loopback is specific to this host, so it is written only for CONF_OWN.
+ */
 static const char *
 redis_text(const struct set_instance *in, enum conf_part part)
 {
@@ -47,7 +49,7 @@ redis_text(const struct set_instance *in, enum conf_part part)
 	return text_of("%d", in->redis.port);
 }
 
-/* The i-th value of a key, from where its judge has put it; "": there is none. */
+/* Formats the i-th value of a key from its stored form at `from`. Returns "" if there is none. */
 static const char *
 value_text(const struct conf_key *key, const void *from, int i, enum conf_part part)
 {
@@ -100,7 +102,7 @@ value_text(const struct conf_key *key, const void *from, int i, enum conf_part p
 		return key->words[*(const bool *)from];
 	if (key->judge == conf_drift)
 		return text_of("%d.%04d%%", *n / 10000, *n % 10000);
-	return from; /* a text */
+	return from; /* stored as a string */
 }
 
 const char *
@@ -126,7 +128,7 @@ is_default(const struct conf_key *key, const void *at, const char *value)
 	return strcmp(value, key->standard) == 0;
 }
 
-/* The keys of a block, from the settings or an instance. */
+/* Writes the keys of one block. `from` is the settings, or an instance for a vip block. */
 static void
 put_keys(unsigned where, const void *from, enum conf_part part, FILE *to)
 {
@@ -144,7 +146,9 @@ put_keys(unsigned where, const void *from, enum conf_part part, FILE *to)
 		value = value_text(key, at, 0, part);
 		if (*value == '\0' || (key->omit_default && is_default(key, at, value)))
 			continue;
-		/* '"' must stay so, as digests are of this text */
+		/*
+		 * Digests are computed from this text, so their quote character must never change.
+		 */
 		quote = part == CONF_OWN ? charset_quote(value) : '"';
 		fprintf(
 		    to, "%s = %s%c%s%c", key->name, key->list > 0 ? "{ " : "", quote, value, quote);
@@ -200,7 +204,7 @@ conf_digests(struct settings *s)
 	return digest(s, CONF_SAFETY, s->digest_safety) && digest(s, CONF_SHARED, s->digest_all);
 }
 
-/* ---- two of them ---- */
+/* ---- comparing two canonical texts ---- */
 
 /* One of the texts comes from another node, perhaps of another version: it may be anything, and
  * have unknown keys. */
@@ -229,7 +233,10 @@ entry_order(const void *a, const void *b)
 	return c != 0 || !x->element || !y->element ? c : strcmp(x->value, y->value);
 }
 
-/* `key = "value"`, with any quotes in it, or `key = { "value", … }`. */
+/*
+ * Parses `key = "value"`, where the value may contain quotes, or `key = { "value", … }`. Returns
+ * false if the line is malformed.
+ */
 static bool
 read_key(struct entries *to, const char *block, char *line)
 {
@@ -255,7 +262,7 @@ read_key(struct entries *to, const char *block, char *line)
 	return true;
 }
 
-/* Takes the text apart; false: it is none, or too much. */
+/* Splits the text into sorted entries. Returns false if it is malformed or too large. */
 static bool
 read_text(struct entries *to, char *text)
 {
@@ -285,8 +292,10 @@ read_text(struct entries *to, char *text)
 	return *block == '\0' && *line == '\0';
 }
 
-/* The next entry to compare. both: both texts have entry i. Of a block that only one text has, that
- * alone is worth telling: its keys are skipped. */
+/*
+ * Returns the index of the entry to compare after i. If entry i opens a block that only one text
+ * has (`both` is false), the block's keys are skipped.
+ */
 static size_t
 behind(const struct entries *e, size_t i, bool both)
 {

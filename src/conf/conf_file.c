@@ -20,7 +20,9 @@ slurp(int fd, char *buf, size_t max)
 	size_t n = 0;
 	ssize_t got;
 
-	/* The room for the NUL takes the first byte that is too many. */
+	/*
+	 * Try to read one byte more than max, into the room for the NUL, to detect a longer file.
+	 */
 	while (n <= max && (got = read(fd, buf + n, max + 1 - n)) != 0) {
 		if (got > 0)
 			n += (size_t)got;
@@ -42,8 +44,7 @@ conf_slurp(const char *name, char *buf, size_t max, struct stat *st)
 
 	if (st == NULL)
 		st = &own;
-	/* Looked at before it is opened: opening a device may have effects, and a pipe would
-	 * wait. */
+	/* Check the type first: opening a device may have side effects, and a pipe could block. */
 	if (stat(name, st) != 0)
 		return -errno;
 	if (!S_ISREG(st->st_mode))
@@ -75,7 +76,7 @@ read_text(struct conf_loader *l, struct conf_file *f)
 	why = charset_fault(f->name, f->text, (size_t)n);
 	if (why != NULL)
 		return why;
-	/* Under any name it must not be read twice: its keys would all be given twice. */
+	/* Reject a file that was already read under any name: its keys would all be duplicates. */
 	for (const struct conf_file *same = l->file; same < f; same++) {
 		if (same->device == st.st_dev && same->inode == st.st_ino)
 			return strcmp(same->name, f->name) == 0
@@ -115,8 +116,10 @@ conf_file_add(struct conf_loader *l, const char *name, struct conf_at by)
 	free(f->text);
 }
 
-/* A relative pattern starts at the folder of the file that has it. Characters in that folder's name
- * that are special to glob(3) get a backslash. */
+/*
+ * Builds the glob(3) pattern for an include. A relative pattern starts at the directory of the
+ * including file, whose special characters are escaped.
+ */
 static void
 full_pattern(const char *file, const char *text, char *out, size_t size)
 {
@@ -131,7 +134,7 @@ full_pattern(const char *file, const char *text, char *out, size_t size)
 	snprintf(out + n, size - n, "%s", text);
 }
 
-/* Only a folder that isn't there has no files; one that can't be read may have many. */
+/* Error callback for glob(3): a missing directory counts as empty, any other error aborts. */
 static int
 is_fault(const char *folder, int error)
 {
@@ -147,7 +150,7 @@ include_pattern(struct conf_loader *l, const struct conf_value *v)
 
 	full_pattern(l->file[v->at.file].name, v->text, pattern, sizeof(pattern));
 	rc = glob(pattern, 0, is_fault, &found);
-	/* a folder may be empty; a file that is named must be there */
+	/* A wildcard may match nothing, but a file that is named literally must exist. */
 	if (rc == GLOB_NOMATCH && strpbrk(v->text, "*?[") == NULL)
 		conf_fault(l, v->at, "\"%s\": there is no such file", v->text);
 	else if (rc != 0 && rc != GLOB_NOMATCH)
@@ -170,5 +173,5 @@ conf_file_includes(struct conf_loader *l)
 	for (int i = 0; i < e->n && e->state != CONF_SPOILT; i++)
 		include_pattern(l, &e->value[i]);
 	free(e->value);
-	*e = (struct conf_entry){ 0 }; /* each file may have one */
+	*e = (struct conf_entry){ 0 }; /* so that the next file may use `include`, too */
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Who is where: Sentinels and nodes, which of them this host is, each instance's Redis, interface
- * and virtual addresses. Refuses what would break a majority, and addresses that can't be virtual
- * ones.
+ * Parses and checks hosts and addresses: the Sentinels, the nodes and which of them this host is,
+ * and each instance's Redis, interface and virtual addresses. Refuses what would break a majority,
+ * and addresses that cannot be virtual ones.
  */
 #include <net/if.h>
 #include <string.h>
@@ -45,7 +45,7 @@ conf_sentinel(struct conf_loader *l, const struct conf_value *v, void *to)
 	return NULL;
 }
 
-/* NULL, or why no host can have this address. */
+/* Returns why no host can have this address, or NULL if it is valid. */
 static const char *
 host_fault(const struct svip_addr *a)
 {
@@ -88,7 +88,10 @@ conf_node(struct conf_loader *l, const struct conf_value *v, void *to)
 	return NULL;
 }
 
-/* An entry that leads each node to another Sentinel would void every majority. */
+/*
+ * Checks the list of Sentinels. A loopback entry is an error, because each node would reach a
+ * different Sentinel there. A list that tolerates few failures gets a warning.
+ */
 static void
 check_sentinels(struct conf_loader *l)
 {
@@ -203,7 +206,7 @@ conf_redis(struct conf_loader *l, const struct conf_value *v, void *to)
 	if (!svip_host_parse(v->text, REDIS_PORT, &h) || !svip_host_addr(&h, &a))
 		return "is neither a port nor an IP address and port, such as 10.0.0.11:6379";
 	if (!svip_addr_loopback(&a) && l->set->self >= 0 && !is_local(l->host, &a) &&
-	    is_local(l->host, &l->set->node[l->set->self])) /* else the network is restarting */
+	    is_local(l->host, &l->set->node[l->set->self])) /* skip during a network restart */
 		return "is not an address of this host; in a file shared by all nodes, write only the port";
 	in->redis = h;
 	in->redis_given = !svip_addr_loopback(&a);
@@ -217,7 +220,7 @@ conf_announce(struct conf_loader *l, const struct conf_value *v, void *to)
 	return svip_host_parse(v->text, 0, to) ? NULL : "is not HOST or HOST:PORT";
 }
 
-/* The network's own address, or its broadcast. */
+/* Returns true if the address is its IPv4 subnet's network address or broadcast address. */
 static bool
 is_border(const struct svip_addr *a)
 {
@@ -257,7 +260,9 @@ conf_address(struct conf_loader *l, const struct conf_value *v, void *to)
 	return NULL;
 }
 
-/* After `address`, whose row comes first. */
+/*
+ * Parses a route. It needs the instance's addresses, so `address` must precede it in the key table.
+ */
 const char *
 conf_route(struct conf_loader *l, const struct conf_value *v, void *to)
 {
@@ -277,7 +282,7 @@ conf_route(struct conf_loader *l, const struct conf_value *v, void *to)
 	return NULL;
 }
 
-/* "; there are eth0, …", or nothing. */
+/* Returns a hint such as "; there are eth0, eth1", or "" if listing them must not block. */
 static const char *
 other_interfaces(struct conf_loader *l, const char *name)
 {

@@ -10,7 +10,7 @@
 #include "conf_in.h"
 #include "os/sysctl.h"
 
-/* A port of a bridge or bond has no addresses of its own: the kernel drops what comes for them. */
+/* Warns if the interface is a port of a bridge or bond: such a port receives no IP traffic. */
 static void
 check_port(struct conf_loader *l, const struct conf_value *v)
 {
@@ -28,7 +28,7 @@ check_port(struct conf_loader *l, const struct conf_value *v)
 	    v->text, name, name);
 }
 
-/* The address is in the network of this entry. */
+/* Returns true if `a` is in the subnet of the interface address i. */
 static bool
 is_in(const struct svip_addr *a, const struct ifaddrs *i)
 {
@@ -40,8 +40,10 @@ is_in(const struct svip_addr *a, const struct ifaddrs *i)
 	       mask.bytes[svip_addr_len(&mask) - 1] != 0xff && svip_addr_beside(a, &own, &mask);
 }
 
-/* Warns only if the address is of another interface's network. If it is of none, it may be routed
- * to this host. */
+/*
+ * Warns if a virtual address is in the subnet of another interface, or needs IPv6 where that is
+ * disabled. An address in no local subnet is fine: it may be routed to this host.
+ */
 static void
 check_network(struct conf_loader *l, const struct conf_value *v, const char *interface,
     const struct ifaddrs *all)

@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What the files of the configuration share: the text as blocks with their keys and values, each
- * with its place, and the table of keys. Private to src/conf.
+ * Declarations shared within src/conf: the parsed text as blocks, keys and values with their
+ * positions, and the table of keys. A "judge" is a function that validates and stores one value.
  *
  * Each file needs only those below it, but conf_hosts also needs conf_get() of conf_keys:
  *
- *   conf         all in order: keys to where they belong, a summary
- *   conf_check   what values mean together; conf_link: on this host; conf_secret: in other files
- *   conf_digest  canonical form, digests, differences
- *   conf_parse   words and signs -> blocks, keys, values
- *   conf_token   text -> words and signs
- *   conf_file    files, included ones -> text
- *   conf_keys    the table of keys: where each stands, who judges it, where its value goes
- *   conf_hosts   judges of hosts and addresses
- *   conf_value   judges of usual values
- *   conf_report  what is wrong
+ *   conf          runs all steps in order; prints a summary
+ *   conf_check    checks values against each other
+ *   conf_iface    checks interfaces and addresses against this host
+ *   conf_secret   reads users, keys, passwords and certificates
+ *   conf_digest   canonical form, digests, differences
+ *   conf_parse    tokens -> blocks, keys, values
+ *   conf_token    text -> tokens
+ *   conf_file     files and includes -> text
+ *   conf_keys     the table of keys
+ *   conf_hosts    judges for hosts and addresses
+ *   conf_value    judges for durations, numbers, keywords and paths
+ *   conf_report   error messages
  */
 #ifndef CONF_CONF_IN_H
 #define CONF_CONF_IN_H
@@ -38,49 +40,57 @@ struct conf_loader;
 struct conf_value;
 
 /*
- * Gets a value and its place: `to` is key->to bytes into struct set_instance, for a key that may
- * stand in a vip block, else into struct settings. Stores the value and returns NULL, or returns
- * what is wrong with it: "is …", by text_of() if it has to be put together. value_text() in
- * conf_digest.c writes the value back, and has to know each judge.
+ * Validates one value and stores it at `to`. That is key->to bytes into struct set_instance for a
+ * key that is allowed in a vip block, and otherwise into struct settings. Returns NULL, or an error
+ * that completes a sentence about the value ("is not …"). value_text() in conf_digest.c formats
+ * stored values, so it must know every judge.
  */
 typedef const char *conf_judge(struct conf_loader *, const struct conf_value *, void *to);
 
 struct conf_key {
 	const char *name;
 	unsigned where;
-	conf_judge *judge; /* of each of its values */
+	conf_judge *judge; /* called for each value */
 	size_t to;
 	const char *standard; /* the default as it would be written; NULL: none, or it depends */
 	svip_ms least, most;  /* of a number or a duration */
-	const char *const *words; /* allowed, in the order of their numbers; NULL ends them */
-	int list;                 /* { "a", "b" } is allowed, up to so many */
+	const char *const *words; /* the allowed keywords, by value; ends with NULL */
+	int list;                 /* maximum length of a list; 0 if no list is allowed */
 	enum conf_part part;
 	/* a new value needs a restart, and can't come from another node */
 	bool restart;
 	/* not written while it equals `standard`: releases that lack the key compute the same
 	 * digest, and can read what is stored */
 	bool omit_default;
-	const char *example; /* told when the key is missing; NULL: it may be missing */
+	const char *example; /* shown if the key is missing; NULL for an optional key */
 };
 
-/* All keys; *n of them. */
+/* Returns the table of keys, and sets *n to its length. */
 const struct conf_key *conf_keys(int *n);
-/* The index of the key that may stand there, else of one for another place; -1: none. */
+/*
+ * Returns the index of the key with this name, preferring one that is allowed in `where`; -1 if
+ * there is none.
+ */
 int conf_key_find(const char *name, unsigned where);
-/* The key, or the name of a block, that was most likely meant; NULL: none is alike. */
+/* Returns the key or block name that a misspelt name most resembles, or NULL. */
 const char *conf_key_guess(const char *name);
-/* What a word of keepalived's is called here; "": nothing is like it. NULL: not keepalived's. */
+/*
+ * Returns svipd's key for a keepalived keyword, "" if it has no equivalent, or NULL if the name is
+ * not a keepalived keyword.
+ */
 const char *conf_key_instead(const char *name);
-/* CONF_VIP for "vip" and so on, 0 when there is no such block; and back. */
+/*
+ * Convert between a block's name and its kind, such as "vip" and CONF_VIP. An unknown name gives 0.
+ */
 unsigned conf_block_kind(const char *name);
 const char *conf_block_name(unsigned kind);
 
 /* ---- the text as it was written ---- */
 
-/* A place, for messages. */
+/* A position in the configuration, for messages. */
 struct conf_at {
 	const char *name; /* of the key or block; NULL: none */
-	int file, line;   /* line 0: nowhere */
+	int file, line;   /* line is 0 if there is no position */
 };
 
 struct conf_value {
@@ -111,7 +121,7 @@ struct conf_block {
 
 struct conf_file {
 	char name[SET_PATH_MAX];
-	uint64_t device, inode; /* a file is read once */
+	uint64_t device, inode; /* to detect a file that is included twice */
 	char *text; /* with a NUL behind it, then as much room for the texts of its words */
 	size_t size;
 };
@@ -124,15 +134,15 @@ struct conf_loader {
 	struct conf_file file[CONF_FILES_MAX];
 	struct conf_block global, arp, tls, *vip;
 	int n_vips;
-	int n_refused; /* blocks that were refused and complained about */
+	int n_refused; /* number of blocks that were rejected with an error */
 	struct settings *set;
 	const struct conf_value *sentinel[SVIP_SENTINELS_MAX],
 	    *node[SVIP_NODES_MAX]; /* where each was written */
 };
 
-/* The block's entry; NULL: the key is not there. */
+/* Returns the block's entry for a key, or NULL if the key is not given. */
 const struct conf_entry *conf_get(const struct conf_block *, const char *key);
-/* The key's value, if there is one only, and a usable one; else NULL. */
+/* Returns the key's value if it has exactly one and that is valid; otherwise NULL. */
 const struct conf_value *conf_one(const struct conf_block *, const char *key);
 /* True when a key is not there, not even misspelt. */
 bool conf_missing(const struct conf_block *, const char *key);
@@ -142,28 +152,30 @@ bool conf_missing(const struct conf_block *, const char *key);
 void conf_say(struct conf_loader *, enum conf_kind, struct conf_at, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 #define conf_fault(l, ...) conf_say(l, CONF_FAULT, __VA_ARGS__)
-/* A fault: the value in quotes, then why. */
+/* Reports an error of the form: "VALUE" why. */
 void conf_wrong(struct conf_loader *, const struct conf_value *, const char *why);
 
-/* "line 3" or, seen from another file, "FILE:3". This and the other texts below are for a message
- * right away: they are text_of()'s. */
+/*
+ * Formats a position as "line 3", or as "FILE:3" if it is in another file than `from`. The text is
+ * temporary (text_of()), like the others that this header's functions return.
+ */
 const char *conf_place(const struct conf_loader *, struct conf_at from, struct conf_at);
 
 /* ---- files (conf_file.c) ---- */
 
-/* Reads a file into the list; by: where it is included, line 0 for the first one. */
+/* Reads a file into the loader's list. `by` is where it is included; line 0 for the main file. */
 void conf_file_add(struct conf_loader *, const char *name, struct conf_at by);
 /* Adds the files that the file read last includes. */
 void conf_file_includes(struct conf_loader *);
 
 /* ---- tokens (conf_token.c) ---- */
 
-/* The kinds of tokens. A sign, such as '=', is its own kind. */
+/* The kinds of tokens. For punctuation, such as '=', the kind is the character itself. */
 enum {
 	TOKEN_END = '\0',
 	TOKEN_WORD = 'a',
 	TOKEN_QUOTED = '"',
-	TOKEN_BAD = '!', /* has been reported */
+	TOKEN_BAD = '!', /* invalid, and already reported */
 };
 
 /* A file while it is read. */
@@ -174,21 +186,21 @@ struct conf_parse {
 	int at_line;
 	char *words; /* room for the text of the next word */
 
-	int kind; /* of the token that is looked at */
+	int kind; /* of the current token */
 	int line;
 	const char *text; /* of a word, without its quotes */
-	bool spoilt;      /* a word that has been complained about */
+	bool spoilt;      /* the current word has an error that was already reported */
 
-	struct conf_block *block;  /* where statements go */
-	struct conf_entry nowhere; /* for keys that were refused */
+	struct conf_block *block;  /* the block being read */
+	struct conf_entry nowhere; /* dummy entry for keys that were rejected */
 };
 
-/* The place of a name in that file. */
+/* Returns the position of `name` at this line of the file being parsed. */
 struct conf_at conf_token_at(const struct conf_parse *, const char *name, int line);
-/* Looks at the next token. */
+/* Advances to the next token. */
 void conf_token_next(struct conf_parse *);
 bool conf_token_is_text(const struct conf_parse *);
-/* After a fault in a statement: the rest of its line is not read. */
+/* Skips the rest of `line` after an error, unless the parser is already past it. */
 void conf_token_recover(struct conf_parse *, int line);
 
 /* ---- structure (conf_parse.c) ---- */
@@ -196,7 +208,7 @@ void conf_token_recover(struct conf_parse *, int line);
 /* Reads the statements of one file into the blocks. */
 void conf_parse(struct conf_loader *, int file);
 
-/* "arp" or "vip \"NAME\"". */
+/* Returns the block's name for messages, such as: arp, or: vip "NAME". */
 const char *conf_block_words(const struct conf_block *);
 
 /* ---- values ---- */
@@ -206,10 +218,10 @@ const char *conf_duration_text(svip_ms); /* "2s", "500ms" */
 
 /* Judges, by the type that they write. */
 conf_judge conf_duration, conf_expedite, conf_refresh; /* svip_ms; expedite: 0 is off */
-/* int; drift: ppm; word: its place among the key's */
+/* int; conf_drift stores ppm, and conf_word the index in key->words */
 conf_judge conf_number, conf_drift, conf_word;
 conf_judge conf_port;                              /* uint16_t */
-conf_judge conf_switch, conf_client_check;         /* bool: every second word */
+conf_judge conf_switch, conf_client_check;         /* bool: odd indexes in key->words are true */
 conf_judge conf_name, conf_login;                  /* char[SVIP_NAME_MAX] */
 conf_judge conf_path, conf_directory, conf_script; /* char[SET_PATH_MAX] */
 conf_judge conf_interface;                         /* char[IF_NAMESIZE] */

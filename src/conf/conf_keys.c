@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The table of all keys: where each may stand, what it may be, where it goes and what holds without
- * it. Also finds a key's values in a block. */
+/*
+ * The table of all keys: the blocks in which each is allowed, its valid values, where it is stored,
+ * and its default. Also finds a key's values in a block.
+ */
 #include <string.h>
 
 #include "conf_in.h"
@@ -33,9 +35,11 @@ static const char *const fences[] = {
 
 #define HOSTS "{ \"10.0.0.11\", \"10.0.0.12\", \"10.0.0.13\" }"
 
-/* Every key is described in doc/svipd.conf.5: a test checks that. A new one is CONF_OWN, has
- * omit_default, or is a text that is empty by default. Else it changes digest_all, and in the
- * middle of an upgrade all nodes say that their files differ. */
+/*
+ * Every key is described in doc/svipd.conf.5: a test checks that. A new key must be CONF_OWN, have
+ * omit_default, or be a text that is empty by default. Otherwise it changes digest_all, and in the
+ * middle of an upgrade all nodes say that their files differ.
+ */
 static const struct conf_key keys[] = {
 	{ "cluster", CONF_GLOBAL, conf_name, .to = SET(cluster),
 	    .example = "a unique name for the cluster, the same on all nodes", .restart = true },
@@ -58,8 +62,7 @@ static const struct conf_key keys[] = {
 	{ "on-quorum-loss", CONF_GLOBAL, conf_word, .to = SET(on_quorum_loss), "consent",
 	    .words = quorum, .restart = true },
 	{ "take-at", CONF_GLOBAL, conf_switch, .to = SET(take_at_promotion), "majority",
-	    .words = take_at,
-	    .part = CONF_OWN }, /* others grant whatever their value is; 0.1.0 has no such key */
+	    .words = take_at, .part = CONF_OWN }, /* may differ between nodes */
 	{ "on-conflict", ANYWHERE, conf_switch, .to = VIP(yield_on_conflict), "defend",
 	    .words = conflict },
 	{ "hold-writes", CONF_GLOBAL, conf_switch, .to = SET(hold_writes), "on", .words = on_off },
@@ -78,8 +81,7 @@ static const struct conf_key keys[] = {
 	{ "observe", CONF_GLOBAL, conf_switch, .to = SET(observe), "off", .words = on_off,
 	    .restart = true },
 	{ "client-check", CONF_GLOBAL, conf_client_check, .to = 0, "on", 1, UINT16_MAX,
-	    .words = on_off,
-	    .part = CONF_OWN }, /* 0.1.0 has no such key, and must get the same digest */
+	    .words = on_off, .part = CONF_OWN }, /* keeps 0.1.0's digest */
 	{ "client-check", CONF_VIP, conf_port, .to = VIP(client_port), NULL, 1, UINT16_MAX,
 	    .part = CONF_OWN },
 	{ "heartbeat", CONF_GLOBAL, conf_duration, .to = SET(heartbeat_ms), "500ms", 50, 10000,
@@ -97,7 +99,7 @@ static const struct conf_key keys[] = {
 	{ "redis-user", CONF_VIP, conf_login, .to = VIP(redis_auth.user) },
 	{ "redis-password-file", CONF_VIP, conf_path, .to = VIP(redis_auth.file) },
 	{ "redis", ANYWHERE, conf_redis, .to = 0, "6379", 1, UINT16_MAX },
-	/* as Sentinel knows the Redis here; gratuitous ARP has keys in its own block */
+	/* The address by which Sentinel knows the local Redis; unrelated to ARP announcements. */
 	{ "announce", ANYWHERE, conf_announce, .to = VIP(announce), .part = CONF_OWN },
 	{ "notify", ANYWHERE, conf_script, .to = VIP(scripts.any) },
 	{ "notify-master", ANYWHERE, conf_script, .to = VIP(scripts.master) },

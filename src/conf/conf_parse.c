@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The text of a file into blocks, keys and values. Goes on after a fault so that all are told: a
- * file that is cut off, keys given twice, whatever two readers could understand differently. Judges
- * no value.
+ * Parses a file into blocks, keys and values. It continues after an error, so that all errors are
+ * reported: a truncated file, duplicate keys, ambiguous syntax. Does not validate the values.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "conf_in.h"
 
-/* A fault that leaves the entry without a value. */
+/* Reports an error and marks the entry as unusable. */
 #define spoil(p, e, at, ...) (conf_fault((p)->l, at, __VA_ARGS__), (e)->state = CONF_SPOILT)
 
 const char *
@@ -18,7 +17,7 @@ conf_block_words(const struct conf_block *b)
 	return *b->title == '\0' ? b->at.name : text_of("%s \"%s\"", b->at.name, b->title);
 }
 
-/* key: the index of what was most likely meant; -1: not known. */
+/* Marks a key as misspelt, so that it is not also reported as missing. Does nothing for -1. */
 static void
 misspelt(struct conf_parse *p, int key)
 {
@@ -29,7 +28,7 @@ misspelt(struct conf_parse *p, int key)
 static void
 unknown(struct conf_parse *p, struct conf_at at, const char *what)
 {
-	/* only search for a guess that will be told */
+	/* Search for a suggestion only if the report still has room for this error. */
 	bool told = p->l->report->n_faults < CONF_FAULTS_MAX;
 	const char *instead = conf_key_instead(at.name);
 	const char *guess = instead != NULL ? instead : told ? conf_key_guess(at.name) : NULL;
@@ -61,7 +60,7 @@ misplaced(struct conf_parse *p, struct conf_at at, unsigned where)
 		    conf_block_words(p->block), p->block->at.line);
 }
 
-/* The entry for a key; one that leads nowhere when it is refused. */
+/* Returns the entry for a key's values. For a rejected key it reports why, and returns a dummy. */
 static struct conf_entry *
 new_entry(struct conf_parse *p, struct conf_at at)
 {
@@ -87,7 +86,7 @@ new_entry(struct conf_parse *p, struct conf_at at)
 	return &p->nowhere;
 }
 
-/* Adds the word that is looked at. */
+/* Adds the current token to the entry's values. */
 static void
 add_value(struct conf_parse *p, struct conf_entry *e)
 {
@@ -108,8 +107,10 @@ add_value(struct conf_parse *p, struct conf_entry *e)
 	e->value = v;
 }
 
-/* True when the word can only be the beginning of the next statement: the list before was not
- * closed. */
+/*
+ * Returns true if the current word must begin a new statement, so the list before it was not
+ * closed.
+ */
 static bool
 begins_statement(const struct conf_parse *p)
 {
@@ -120,7 +121,7 @@ begins_statement(const struct conf_parse *p)
 	       (next == '=' || next == '{' || (conf_block_kind(p->text) != 0 && next == '"'));
 }
 
-/* From the brace on. Once a list is spoilt only its end is looked for. */
+/* Reads a list, starting at its '{'. After an error it only looks for the list's end. */
 static void
 read_list(struct conf_parse *p, struct conf_entry *e)
 {
@@ -153,7 +154,7 @@ read_list(struct conf_parse *p, struct conf_entry *e)
 	conf_token_next(p);
 }
 
-/* From '=' on, which the value follows on the same line. */
+/* Reads a value or list, starting at the '='. It must begin on the same line. */
 static void
 read_value(struct conf_parse *p, struct conf_entry *e)
 {
@@ -204,7 +205,7 @@ new_vip(struct conf_parse *p, struct conf_at at, const char *title)
 	return b;
 }
 
-/* title NULL: without one. Returns NULL when the block is refused. */
+/* Returns the block that is being opened, or NULL if it is rejected. `title` may be NULL. */
 static struct conf_block *
 new_block(struct conf_parse *p, struct conf_at at, const char *title)
 {
@@ -228,7 +229,7 @@ new_block(struct conf_parse *p, struct conf_at at, const char *title)
 static const char never_closed[] =
     "the block that begins here is never closed: '}' is missing (was the file cut off?)";
 
-/* Skips what stands in a block that was refused, from its brace on. */
+/* Skips a rejected block, starting at its '{'. */
 static void
 skip_block(struct conf_parse *p, struct conf_at at)
 {
@@ -242,7 +243,7 @@ skip_block(struct conf_parse *p, struct conf_at at)
 		conf_fault(p->l, at, "%s", never_closed);
 }
 
-/* From the brace on. */
+/* Enters a block, starting at its '{'. A rejected block is skipped. */
 static void
 open_block(struct conf_parse *p, struct conf_at at, const char *title, bool spoilt)
 {
@@ -266,7 +267,7 @@ open_block(struct conf_parse *p, struct conf_at at, const char *title, bool spoi
 	conf_token_next(p);
 }
 
-/* From its first word on. */
+/* Reads one assignment, or the opening of a block, starting at its first word. */
 static void
 statement(struct conf_parse *p)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What is wrong with a configuration, in the order of its files. Knows no key and judges
- * nothing. */
+/*
+ * Collects and prints the messages about a configuration, in the order of its files and lines.
+ */
 #include <limits.h>
 #include <stdarg.h>
 
@@ -39,7 +40,7 @@ conf_say(struct conf_loader *l, enum conf_kind kind, struct conf_at at, const ch
 	charset_shown(
 	    text, m.text, sizeof(m.text)); /* it quotes the file, which may hold anything */
 	charset_shown(l->file[at.file].name, m.file, sizeof(m.file));
-	/* goes behind the messages about earlier lines and its own line */
+	/* Insert it after the messages about this line and earlier ones. */
 	for (i = r->n++; i > 0 && comes_after(&r->message[i - 1], &m); i--)
 		r->message[i] = r->message[i - 1];
 	r->message[i] = m;

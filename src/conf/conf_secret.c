@@ -61,8 +61,10 @@ read_group(struct conf_loader *l)
 		conf_wrong(l, v, "is not a group on this host");
 }
 
-/* Users and groups may be in a directory on another host, for which a reload must not wait. So as
- * long as the file names the same ones, they aren't looked up again. */
+/*
+ * Resolves user, group and script-user. A lookup may go to a directory service on another host, and
+ * a reload must not wait for that. So names that have not changed are not looked up again.
+ */
 void
 conf_users_read(struct conf_loader *l)
 {
@@ -93,8 +95,10 @@ conf_users_read(struct conf_loader *l)
 
 /* ---- secrets ---- */
 
-/* True: svipd's own user can read the file. A reload reads as that user, and so does a start by
- * systemd. Root can read every file, so only for root the mode has to tell. */
+/*
+ * Returns true if svipd's own user can read a file that this process has just read. Reloads and
+ * starts by systemd read it as that user. Only root needs to check the mode.
+ */
 static bool
 user_reads(const struct conf_loader *l, const struct stat *st)
 {
@@ -106,7 +110,7 @@ user_reads(const struct conf_loader *l, const struct stat *st)
 	return geteuid() != 0 || (st->st_mode & may) != 0;
 }
 
-/* NULL, or why a file's owner and mode don't keep a secret. */
+/* Returns why the file's owner or mode is unsafe for a secret, or NULL if they are safe. */
 static const char *
 leaks(struct conf_loader *l, const struct conf_value *v, const struct stat *st)
 {
@@ -154,7 +158,7 @@ read_secret(struct conf_loader *l, const struct conf_value *v, char *buf, size_t
 	return -1;
 }
 
-/* The keys of a file, one a line. */
+/* Parses the text of the key file, which has one key per line. */
 static void
 read_keys(struct conf_loader *l, const struct conf_value *v, char *text)
 {
@@ -245,8 +249,10 @@ conf_secrets_read_vip(struct conf_loader *l, const struct conf_block *b, struct 
 		sodium_memzero(own, sizeof(*own));
 }
 
-/* Refuses what OpenSSL would read for ever, such as a pipe, and a key that others may read. About a
- * file that can't be read OpenSSL says enough itself. */
+/*
+ * Rejects a TLS file on which OpenSSL would block, such as a pipe, and a private key that others
+ * may read. An unreadable file is left to OpenSSL, whose error is clear enough.
+ */
 static void
 check_file(struct conf_loader *l, const struct conf_value *v, bool secret)
 {
@@ -292,7 +298,7 @@ read_tls(struct conf_loader *l)
 	if (l->host == NULL || l->report->n_faults > faults)
 		return;
 	t->files = tls_new(t, &which, &why);
-	if (t->files == NULL && conf_one(b, which) != NULL) /* else that is told already */
+	if (t->files == NULL && conf_one(b, which) != NULL) /* else already reported */
 		conf_wrong(l, conf_one(b, which), why);
 	l->set->sentinel_auth.tls = t->with != SET_TLS_REDIS ? t->files : NULL;
 	l->set->redis_auth.tls = t->with != SET_TLS_SENTINEL ? t->files : NULL;

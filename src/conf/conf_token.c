@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Takes the text of a file apart into words and signs, and says what is wrong with one. Knows no
- * key, nor how words and signs belong together. */
+/*
+ * Splits the text of a file into words and punctuation, and reports invalid tokens. Knows nothing
+ * of keys or grammar.
+ */
 #include <string.h>
 
 #include "conf_in.h"
@@ -17,7 +19,7 @@ begins(const char *at, const char *with)
 	return strncmp(at, with, strlen(with)) == 0;
 }
 
-/* Bytes that may stand in a word without quotes. */
+/* Returns true if c is allowed in an unquoted word. */
 static bool
 is_plain(char c)
 {
@@ -25,7 +27,7 @@ is_plain(char c)
 	       (c != '\0' && strchr("_.:/%@[]-", c) != NULL);
 }
 
-/* NULL, or why this can't stand in a word, or in quotes. */
+/* Returns why the character at `at` is not allowed in a word or quoted text, or NULL if it is. */
 static const char *
 text_fault(const char *at, bool quoted)
 {
@@ -46,8 +48,10 @@ text_fault(const char *at, bool quoted)
 	return NULL;
 }
 
-/* Copies the word that begins here (quote '\0'), or the text up to this quote. Makes characters
- * plain that only look so, unless as_is. Returns the character that ends the text. */
+/*
+ * Copies an unquoted word (`quote` is '\0'), or the text up to `quote`. Unicode look-alikes are
+ * replaced by ASCII unless as_is is set. Returns the character that ends the text.
+ */
 static char
 copy_text(struct conf_parse *p, char quote, bool as_is)
 {
@@ -84,7 +88,7 @@ has_alike(const char *text, char quote)
 	return false;
 }
 
-/* A word, or what stands between two quotes. */
+/* Reads a word or a quoted text as the current token. */
 static void
 read_text(struct conf_parse *p)
 {
@@ -115,7 +119,7 @@ read_text(struct conf_parse *p)
 	p->spoilt = why != NULL;
 	if (why != NULL)
 		conf_fault(p->l, conf_token_at(p, NULL, p->line), "%s (\"%.40s\")", why, p->text);
-	if (open) { /* a '}' on this line most likely ends a list or block, not the text */
+	if (open) { /* a '}' on this line probably closes a list or block */
 		p->at = begin + strcspn(begin, "}\n");
 		size = size < (size_t)(p->at - begin) ? size : (size_t)(p->at - begin);
 		p->words = p->words - strlen(p->text) + size;
@@ -123,7 +127,7 @@ read_text(struct conf_parse *p)
 	}
 }
 
-/* Skips a comment that goes to its closing sign. */
+/* Skips a C-style block comment. */
 static void
 skip_comment(struct conf_parse *p)
 {
@@ -157,7 +161,8 @@ skip_blanks(struct conf_parse *p)
 
 		if (c == '\n')
 			p->at_line++;
-		if (len > 0 && strchr(" \t\r\n", c) != NULL) /* also '\0', an invisible one */
+		/* '\0' stands for an invisible character. */
+		if (len > 0 && strchr(" \t\r\n", c) != NULL)
 			p->at += len;
 		else if (c == '#' || begins(p->at, "//"))
 			skip_remark(p);
@@ -168,7 +173,7 @@ skip_blanks(struct conf_parse *p)
 	}
 }
 
-/* A byte that begins nothing. */
+/* Reports a character that cannot begin a token, and skips the rest of its line. */
 static void
 refuse_byte(struct conf_parse *p)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Judges of the usual values: text into times, numbers, words. Explain what is wrong and never
- * guess a unit. */
+/*
+ * Parsers for durations, numbers, keywords and paths. They explain errors, and never guess a unit.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,8 +18,10 @@ enum {
 	DRIFT_MOST_PPM = 200000,
 };
 
-/* A whole number without a sign, and what stands behind it. False: there is none, or it is too
- * large for anything here. */
+/*
+ * Parses an unsigned integer, and points *rest behind it. Returns false if there is none or it is
+ * too large.
+ */
 static bool
 read_number(const char *s, long *out, char **rest)
 {
@@ -26,7 +29,7 @@ read_number(const char *s, long *out, char **rest)
 	return *s >= '0' && *s <= '9' && *out <= NUMBER_MOST;
 }
 
-/* "500ms", "2s", "1m"; NULL, or what is wrong with it. */
+/* Parses a duration such as "500ms", "2s" or "1m". Returns NULL, or what is wrong with it. */
 static const char *
 read_ms(const char *s, svip_ms *out)
 {
@@ -162,7 +165,7 @@ conf_port(struct conf_loader *l, const struct conf_value *v, void *to)
 	return why;
 }
 
-/* Which of the key's words it is; -1: none. */
+/* Returns the value's index among the key's keywords, or -1. */
 static int
 find_word(const struct conf_value *v)
 {
@@ -233,7 +236,7 @@ conf_path(struct conf_loader *l, const struct conf_value *v, void *to)
 	return NULL;
 }
 
-/* A missing one is a fault: svipd must not start without the state that it has kept there. */
+/* Parses `state-directory`. It must exist: svipd must not start without the state kept there. */
 const char *
 conf_directory(struct conf_loader *l, const struct conf_value *v, void *to)
 {
@@ -255,8 +258,10 @@ conf_script(struct conf_loader *l, const struct conf_value *v, void *to)
 	const char *why =
 	    l->host != NULL ? script_run_fault(v->text, l->set->ids.script) : conf_path(l, v, to);
 
-	/* A script that would do for `user`, but not for script-user, isn't run. It is no fault of
-	 * the file, as svipd 0.1.0 has accepted such files. */
+	/*
+	 * A script that is acceptable for `user` but not for script-user is not run. That is only a
+	 * warning, because svipd 0.1.0 accepted such files.
+	 */
 	if (l->host == NULL || (why != NULL && script_run_fault(v->text, l->set->ids.user) != NULL))
 		return why;
 	strcpy(to, v->text);

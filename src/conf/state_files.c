@@ -17,7 +17,9 @@ exists(const char *path, const char *end)
 	return access(name, F_OK) == 0;
 }
 
-/* Not by FILE.before or FILE.next: administrators give their own copies such names. */
+/*
+ * FILE.before and FILE.next do not count, because administrators give their own copies such names.
+ */
 bool
 state_files_exist(const char *path)
 {
@@ -44,7 +46,7 @@ state_files_find(const char *file, const char *directory, struct state_files *s)
 		strcpy(s->wanted, s->beside);
 		return true;
 	}
-	/* By the name that svipd was given: a link's target may be another after each change. */
+	/* Use the name that svipd was given, because a symbolic link's target may change. */
 	snprintf(s->wanted, sizeof(s->wanted), "%s/%s", directory, basename(file));
 	if (state_files_exist(s->beside) && !exists(s->wanted, STATE_FILES_MOVED))
 		s->now = s->beside;

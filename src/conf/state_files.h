@@ -10,20 +10,26 @@
 #include <limits.h>
 #include <stdbool.h>
 
-/* In the state directory: it has the copies, and the files still beside FILE no longer count. */
+/*
+ * This marker in the state directory means that the copying is complete, and that the files beside
+ * FILE no longer count.
+ */
 #define STATE_FILES_MOVED ".moved"
 
 /* Paths without their endings. */
 struct state_files {
-	char beside[PATH_MAX]; /* FILE, wherever a link points */
+	char beside[PATH_MAX]; /* FILE, with symbolic links resolved */
 	char wanted[PATH_MAX]; /* in the state directory; without one, the same as `beside` */
-	const char *now;       /* the one of the two that counts */
+	const char *now;       /* `beside` or `wanted`, whichever is in use */
 };
 
-/* directory: empty if there is none. False: FILE or the directory is gone, and errno says why. */
+/*
+ * Finds the paths of the state files. `directory` is empty if none is configured. Returns false,
+ * with errno set, if the file or the directory is missing.
+ */
 bool state_files_find(const char *file, const char *directory, struct state_files *);
 
-/* svipd has kept state under this path. */
+/* Returns true if svipd has kept state under this path. */
 bool state_files_exist(const char *path);
 
 #endif
