@@ -103,8 +103,11 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
 	return p->step;
 }
 
-/* Redis has this priority during a block. Its old one, on a new connection, means that it has
- * restarted without the block. Any other change is an operator's, and stays. */
+/*
+ * Returns the next step after reading the priority `value` during a block. The old priority on a
+ * new connection means that Redis has restarted, so the block is repeated. Any other change is an
+ * operator's, and is left alone.
+ */
 static enum priority_step
 follow_check(struct priority *p, int value)
 {
@@ -119,7 +122,7 @@ follow_check(struct priority *p, int value)
 	return PRIORITY_COMPARE;
 }
 
-/* The step after this result. One that is not later means: try again after a while. */
+/* Returns the step that follows this result. If it is not a later step, the caller delays it. */
 static enum priority_step
 follow(struct priority *p, enum priority_result result, int value)
 {
@@ -131,7 +134,10 @@ follow(struct priority *p, enum priority_result result, int value)
 		return done && value > priority_value(&p->record) ? PRIORITY_TRY_SAVE
 		                                                  : PRIORITY_IDLE;
 	case PRIORITY_TRY_SAVE:
-		/* Without a file that it can write, Sentinel's CONFIG REWRITE fails, too. */
+		/*
+		 * If Redis cannot write its file, Sentinel's CONFIG REWRITE fails too, so it is
+		 * safe to continue.
+		 */
 		p->record.in_file = done;
 		return done || result == PRIORITY_FAILED ? PRIORITY_RECORD : PRIORITY_IDLE;
 	case PRIORITY_RECORD:
@@ -150,7 +156,9 @@ follow(struct priority *p, enum priority_result result, int value)
 		/* If this has failed, CHECK repeats the block after a restart of Redis. */
 		return PRIORITY_RAISED;
 	case PRIORITY_COMPARE:
-		/* Somebody else's value stays, but the file may still have ours. */
+		/*
+		 * Keep a value that somebody else has set, but save: the file may still have ours.
+		 */
 		return !done                                 ? PRIORITY_COMPARE
 		       : value == priority_value(&p->record) ? PRIORITY_RESTORE
 		                                             : PRIORITY_SAVE;

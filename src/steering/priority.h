@@ -19,12 +19,15 @@
 #include <svip/types.h>
 
 enum {
-	PRIORITY_STEERED = 1, /* the best that there is; 0 means never */
+	PRIORITY_STEERED = 1, /* the most preferred value */
 	PRIORITY_BLOCKED = 0,
 	PRIORITY_CHECK_MS = 500, /* between two checks of a block */
-	/* After the request has ceased: Sentinel's failover may not have been seen yet. */
+	/*
+	 * How long the priority stays after the request has ended, because Sentinel's failover may
+	 * not have been seen yet.
+	 */
 	PRIORITY_LINGER_MS = 500,
-	PRIORITY_LIMIT_MS = 60000, /* Sentinel chooses within a second of the request */
+	PRIORITY_LIMIT_MS = 60000, /* longest steering; Sentinel normally chooses within a second */
 	PRIORITY_RETRY_MS = 250,
 	PRIORITY_REFUSED_MS = 5000, /* between attempts that Redis or the disk refuses */
 };
@@ -61,37 +64,39 @@ struct priority_record {
 
 struct priority {
 	enum priority_step step;
-	bool busy; /* the step's result is awaited */
+	bool busy; /* the step has started, and its result is outstanding */
 	struct priority_record record;
-	svip_ms raised;    /* when; for a block, when it was last checked */
+	svip_ms raised;    /* when the priority was set, or a block last checked */
 	svip_ms requested; /* when the request was last in force */
 	svip_ms retry;     /* no step before this */
-	bool spent;        /* the present request has reached the limit */
+	bool spent;        /* the present request has lasted for PRIORITY_LIMIT_MS */
 	bool confirmed;    /* the block has been seen on the present connection to Redis */
 	bool overridden;   /* somebody else has changed the priority during the present block */
 };
 
 struct priority_facts {
-	bool requested;         /* for this Redis, or for one that IDENTIFY may show to be it */
-	uint64_t request_epoch; /* the greatest, if there are several */
+	bool requested; /* steering is requested for this Redis, or possibly (IDENTIFY decides) */
+	uint64_t request_epoch; /* the request's epoch; the greatest if there are several */
 	uint64_t epoch;         /* as the Sentinels report it; 0 if they do not */
 	bool failing;           /* a Sentinel is failing over */
-	bool stopping;          /* svipd is */
-	bool block;             /* max-data-loss calls for one; a stop does not end it */
+	bool stopping;          /* svipd is stopping */
+	bool block;             /* svipd is stopping */
 };
 
-/* A zeroed struct priority is idle. This one continues with the record of an earlier process. */
+/* Resumes with the record of an earlier process. Without a record, a zeroed struct is idle. */
 void priority_resume(struct priority *, const struct priority_record *, svip_ms now);
 
-/* The step to perform now; PRIORITY_IDLE: none. Unless priority_active() is false, call it again
- * after each result and at least every PRIORITY_RETRY_MS. */
+/*
+ * Returns the step to perform now, or PRIORITY_IDLE. While priority_active() is true, call it again
+ * after each result and at least every PRIORITY_RETRY_MS.
+ */
 enum priority_step priority_next(struct priority *, const struct priority_facts *, svip_ms now);
 void priority_done(struct priority *, enum priority_result, int value, svip_ms now);
 
 /* Notes that the connection to Redis has begun or ended: it may have restarted. */
 void priority_reconnected(struct priority *);
 
-int priority_value(const struct priority_record *); /* the temporary one */
+int priority_value(const struct priority_record *); /* returns the temporary priority */
 bool priority_blocks(const struct priority *); /* a block is in place, and is not being ended */
 
 bool priority_active(const struct priority *);

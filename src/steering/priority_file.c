@@ -39,7 +39,7 @@ priority_file_version(const char *line)
 	return strcmp(line, headers[1]) == 0 ? 1 : strcmp(line, headers[2]) == 0 ? 2 : 0;
 }
 
-/* These two consume the field and the blank behind it. */
+/* number() and word() consume a field and the space after it. They return false on a mismatch. */
 static bool
 number(const char **at, uint64_t *n)
 {

@@ -30,7 +30,7 @@ void priority_file_format(const struct priority_entry *, int n, char *out);
 /* Reads the first line of a file. Returns its version, or 0 if that is unknown. */
 int priority_file_version(const char *line);
 
-/* Reads any other line. Both take it without its end. Returns false if it is damaged. */
+/* Parses a record's line, without its newline. Returns false if it is damaged. */
 bool priority_file_parse(const char *line, int version, struct priority_entry *);
 
 #endif
