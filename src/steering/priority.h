@@ -80,7 +80,7 @@ struct priority_facts {
 	uint64_t epoch;         /* as the Sentinels report it; 0 if they do not */
 	bool failing;           /* a Sentinel is failing over */
 	bool stopping;          /* svipd is stopping */
-	bool block;             /* svipd is stopping */
+	bool block;             /* max-data-loss calls for a block; stopping does not end it */
 };
 
 /* Resumes with the record of an earlier process. Without a record, a zeroed struct is idle. */
