@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Carries out the core's decisions about addresses. Turns the kernel's answers and other hosts'
- * claims into events. Must not decide whether an address is held. */
+/*
+ * Carries out the core's decisions about addresses. Turns the kernel's answers and address
+ * conflicts into events. Must not decide whether an address is held.
+ */
 #include "addresses.h"
 
 #include <errno.h>
@@ -26,24 +28,24 @@
 #include "wire/conn_list.h"
 
 enum {
-	/* with less than this left, telling the kernel again would come too late */
+	/* With less than this left of a lease, updating the kernel again would come too late. */
 	AGAIN_MS = 400,
-	HEARD_MS = 10000,        /* after a start: by then every living node has been heard */
-	SECOND_RELEASE = 2 << 8, /* 0.2.0, as heartbeats say it */
-	END_WAIT_MS = 20,  /* for Redis to end its clients' connections, before the addresses go */
-	REPEAT_MS = 10000, /* the same complaint at most this often */
+	HEARD_MS = 10000,        /* this long after a start, every live peer has been heard */
+	SECOND_RELEASE = 2 << 8, /* version 0.2.0, as encoded in heartbeats */
+	END_WAIT_MS = 20,        /* wait for Redis to close client connections before a release */
+	REPEAT_MS = 10000,       /* minimum interval between equal log messages */
 };
 
 static svip_ms again = SVIP_NEVER; /* the earliest `again` of all slots */
 
-/* Reports to the core that wait for the lease file: see report_gone(). */
+/* Releases that are not reported to the core until the lease file is updated (report_gone()). */
 static struct deferred {
 	bool waits;
-	enum core_kernel kernel; /* the core's state that it answers */
+	enum core_kernel kernel; /* the core's kernel state when the report was deferred */
 	int error;               /* 0: removed; else why the kernel refused to add them */
 } deferred[SVIP_INSTANCES_MAX];
 static ev_timer deferred_timer;
-static svip_ms deferred_until = SVIP_NEVER; /* the earliest of them; SVIP_NEVER: there are none */
+static svip_ms deferred_until = SVIP_NEVER; /* the earliest deadline, or SVIP_NEVER */
 
 void
 addresses_announce(int s)
@@ -74,8 +76,11 @@ addresses_watch(int s)
 		conflict_stop(s);
 }
 
-/* During a rolling upgrade an operator may go back to 0.1.0 on this host. As long as some node runs
- * 0.1.0, or hasn't said yet what it runs, addresses are marked so that 0.1.0 can take them over. */
+/*
+ * Chooses the address marking that 0.1.0 understands while any peer runs 0.1.0, or has not yet
+ * reported its version. During a rolling upgrade this host may be downgraded, and 0.1.0 must then
+ * be able to take the addresses over.
+ */
 void
 addresses_choose_mark(void)
 {
@@ -94,9 +99,11 @@ addresses_choose_mark(void)
 	vip_as_before(first);
 }
 
-/* A successor may go on with a lease, or with a hold that is kept by consent. It can't follow a
- * promotion, of which it knows nothing. If the core has released in the step that renewed, it no
- * longer says which of these it was. */
+/*
+ * Records the hold in the lease file, so that the next process can continue it. Only a lease or a
+ * hold by consent can be continued. The record is cleared for an early hold after a promotion, and
+ * also if a release has begun, because the kind of hold is then no longer known.
+ */
 static void
 record(const struct instance *in, svip_ms until)
 {
@@ -108,9 +115,11 @@ record(const struct instance *in, svip_ms until)
 		holds_note(in->id, in->hold_epoch, until);
 }
 
-/* The record for a successor (holds.h) must never claim more than is held. So a longer lease is
- * recorded here only if the addresses are there already. Else on_held() records it, once the kernel
- * has confirmed them: the kernel may refuse, and then this node may yield to another one. */
+/*
+ * Acquires or renews the addresses until `until`. The lease file (holds.h) must never claim more
+ * than is held, so the lease is recorded here only if the addresses are already present. Otherwise
+ * on_held() records it later: the kernel may refuse them, and this node may then yield.
+ */
 void
 addresses_hold(int s, svip_ms until)
 {
@@ -131,17 +140,21 @@ addresses_hold(int s, svip_ms until)
 	again = min_ms(again, d->slot[s].again);
 }
 
-/* After a step of the clock the addresses are back within a round trip, and clients' connections
- * survive that. */
+/*
+ * Returns true if the release is due to a clock step. The addresses are then back within a round
+ * trip, so client connections need not be reset.
+ */
 static bool
 comes_back(int s)
 {
 	return context_get()->core.inst[s].drop_reason == WHY_CLOCK_JUMP;
 }
 
-/* The lease has lapsed, but no Sentinel names another master, so the addresses may return here. If
- * they move after all, the next holder resets the clients with tickle ACKs; this host cannot, once
- * the addresses are gone. So all nodes must be able to send those. */
+/*
+ * Returns true if client connections should survive this release: the lease has lapsed, but no
+ * Sentinel reports another master, so the addresses may return here. If they move after all, the
+ * next holder must reset the clients with tickle ACKs, so every node has to support those.
+ */
 static bool
 may_come_back(int s)
 {
@@ -193,7 +206,10 @@ addresses_renew(svip_ms now)
 	}
 }
 
-/* The announcer asks this before each volley. The tick ends a lease that is over. */
+/*
+ * Returns true if this node still holds. It first lets the core expire a lease that is over. The
+ * announcer calls it before each burst.
+ */
 static bool
 may_announce(int s)
 {
@@ -211,7 +227,10 @@ report_when_filed(int s)
 	struct deferred *r = &deferred[s];
 	svip_ms until = holds_filed_until(in->id), now = clock_ms();
 
-	/* An instance that a reload removes tells nobody anything, and the reload cannot wait. */
+	/*
+	 * Wait for the file, unless a reload is removing the instance: that yields to nobody, and
+	 * cannot wait.
+	 */
 	if (until > now && !in->forgotten) {
 		if (until < deferred_until)
 			clock_alarm(d->loop, &deferred_timer, until - now);
@@ -224,9 +243,10 @@ report_when_filed(int s)
 }
 
 /*
- * The kernel has none of the addresses. The core learns that only when no successor could find the
- * hold in the lease file any more, because from then on it may yield, grant or acquire them again.
- * That is at once, unless the file system stalls; at the latest when the recorded lease ends.
+ * Reports to the core that the kernel has none of the addresses. The core may then yield, grant or
+ * acquire again, so the report is deferred until a new process could no longer find the hold in the
+ * lease file. That is immediate unless the file system stalls, and at the latest when the recorded
+ * lease ends.
  */
 static void
 report_gone(int s, int error)
@@ -247,7 +267,7 @@ report_deferred(void)
 		return;
 	deferred_until = SVIP_NEVER;
 	CORE_EACH(i, c) {
-		deferred[i].waits &= deferred[i].kernel == c->inst[i].kernel; /* else outdated */
+		deferred[i].waits &= deferred[i].kernel == c->inst[i].kernel; /* still current? */
 		if (deferred[i].waits)
 			report_when_filed(i);
 	}
@@ -291,7 +311,7 @@ on_lost(int s, const char *what)
 {
 	struct slot *slot = &context_get()->slot[s];
 
-	events_post(.kind = EV_LOST, .instance = s); /* before the log: that may take time */
+	events_post(.kind = EV_LOST, .instance = s); /* first, as logging may be slow */
 	log_seldom(&slot->lost_limit, REPEAT_MS, "%s: an address was lost: %s", slot->name, what);
 }
 
@@ -330,7 +350,7 @@ on_link(int s, bool up)
 	addresses_rejoin();
 }
 
-/* The link has another MAC than its neighbours know. */
+/* Announces the addresses again, because the interface's MAC address has changed. */
 static void
 on_relinked(int s)
 {
@@ -348,9 +368,11 @@ on_locals(void)
 
 /* ---- clients' connections ---- */
 
-/* The kernel can't reset clients' connections, so the local Redis has to end them, before the
- * addresses go: else clients wouldn't hear of it. If Redis doesn't answer in time, no instance
- * waits for its Redis during the next second. */
+/*
+ * Has the local Redis close its client connections, because the kernel cannot reset them. This must
+ * precede the removal of the addresses, or clients would not notice. If Redis does not answer in
+ * time, no instance waits for its Redis during the next second.
+ */
 static void
 on_unreset(int s, int err, svip_ms left)
 {
@@ -365,7 +387,7 @@ on_unreset(int s, int err, svip_ms left)
 		busy_until = clock_ms() + 1000;
 }
 
-/* Connections to a container's published port, and others that the kernel translates. */
+/* Counts and logs the NAT connections that were closed, such as those to a container's port. */
 static void
 on_translated_ended(int s, int n, int err, svip_ms took_ms)
 {

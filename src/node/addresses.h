@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Holds, drops and announces an instance's virtual addresses as the core decides, and records for a
- * successor on this host what is held. */
+/*
+ * Adds, removes and announces an instance's virtual addresses as the core decides, and records the
+ * lease for the next svipd process on this host.
+ */
 #ifndef NODE_ADDRESSES_H
 #define NODE_ADDRESSES_H
 
 #include <svip/types.h>
 
-/* Opens the netlink and packet sockets. 0; or -errno, and *what names the one that failed. */
+/*
+ * Opens the netlink and packet sockets. Returns 0, or -errno with *what naming the part that
+ * failed.
+ */
 int addresses_open(const char **what);
 
 /* Joins the heartbeats' multicast group on the link that has this node's own address now. */
@@ -18,15 +23,17 @@ void addresses_drop(int instance);
 /* Starts a burst of announcements, if this node holds. */
 void addresses_announce(int instance);
 
-/* Listens for other hosts with these addresses while this node holds them, and while it has yielded
- * to one. */
+/*
+ * Starts or stops conflict detection. It runs while this node holds the addresses, and while it has
+ * yielded them to a conflicting host.
+ */
 void addresses_watch(int instance);
 
 /*
- * The kernel may count slowly, so it is told a shorter lifetime than the lease has
- * (clock_kernel_span()). Whenever half of what was left has passed without a renewal,
- * addresses_renew() tells it the rest, so that the addresses stay until the lease really ends.
- * addresses_due(): when that is next.
+ * The kernel's clock may run slow, so it is given a shorter lifetime than the lease
+ * (clock_kernel_span()). Whenever half of the remaining time has passed without a renewal,
+ * addresses_renew() passes it the rest, so that the addresses stay until the lease really ends.
+ * addresses_due() returns when that is next needed.
  */
 svip_ms addresses_due(void);
 void addresses_renew(svip_ms now);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Encodes and decodes auto-failover's words in heartbeats. Must not start a failover. */
+/* Encodes and decodes auto-failover's fields in heartbeats. Must not start a failover. */
 #include "auto_failover_share.h"
 
 #include "context.h"
@@ -10,7 +10,7 @@
 #include "records.h"
 #include "redis/redis_server.h"
 
-/* Keys of heartbeat words (doc/PROTOCOL.md). */
+/* Keys of heartbeat extension fields (doc/PROTOCOL.md). */
 #define KEY_PAUSE 0x7376697070617573u   /* "svippaus" */
 #define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */
 
@@ -59,7 +59,10 @@ adopt_pause(uint64_t word)
 void
 auto_failover_pause(bool pause)
 {
-	/* The wall clock orders this after switches that a restarted node has not heard of yet. */
+	/*
+	 * Count by the wall clock, so that this change also wins over earlier ones that a restarted
+	 * node has not heard of yet.
+	 */
 	uint64_t wall = (uint64_t)max_ms(clock_wall_us() / 1000, 0), next = (pause_word >> 1) + 1;
 
 	adopt_pause((wall > next ? wall : next) << 1 | pause);
@@ -110,7 +113,10 @@ on_position(int s, svip_ms asked, const struct replication_info *info, enum repl
 	struct auto_failover *a = auto_failover_of(s);
 	struct dataset data;
 
-	/* The fault is dated from the answer to ROLE, which must not lag behind the samples. */
+	/*
+	 * Redis has become a replica. Ask for ROLE at once, because the fault is dated from that
+	 * answer.
+	 */
 	if (fault == REPLY_FINE && !info->master)
 		redis_server_poll(context_get()->redis, s);
 	if (fault != REPLY_FINE || !info->master ||
@@ -146,8 +152,10 @@ hear_positions(const struct heartbeat *hb)
 		const struct record_position *p = &r.record.position;
 		struct auto_failover *a = auto_failover_of(r.instance);
 
-		/* A former master goes on until it learns of its successor. The age was rounded
-		 * down. */
+		/*
+		 * Ignore older epochs: a former master keeps sending until it learns of its
+		 * successor. Add 1 ms to the age, which was rounded down.
+		 */
 		if (p->epoch >= a->trigger.epoch)
 			dataset_log_add(&a->positions, p->epoch,
 			    &(struct position){ p->history, p->offset },
@@ -160,8 +168,10 @@ auto_failover_heard(int node, const struct heartbeat *hb)
 {
 	const struct core *c = &context_get()->core;
 
-	/* A master that hears nobody replicates nothing either. It has paused its writes, and its
-	 * last positions from before count. */
+	/*
+	 * Accept positions only from a peer that hears this node. A master that hears nobody cannot
+	 * replicate either and has paused its writes, so its earlier positions are the ones to use.
+	 */
 	if (context_get()->set->auto_failover &&
 	    clock_ms() - trigger_exchanged(c, node) < DATASET_POLL_MS)
 		hear_positions(hb);

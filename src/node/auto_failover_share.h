@@ -6,7 +6,7 @@
 
 #include "ipc/slot.h"
 
-struct auto_failover *auto_failover_of(int instance); /* in its slot, initialised */
+struct auto_failover *auto_failover_of(int instance); /* initialised on first use */
 
 bool auto_failover_paused(void);
 bool auto_failover_active(void); /* on, not paused, and not under observe */
@@ -16,6 +16,6 @@ void auto_failover_pause(bool);  /* the next heartbeat tells the other nodes */
 void auto_failover_poll_position(int instance, svip_ms now);
 
 void auto_failover_say(struct heartbeat *);
-void auto_failover_heard(int node, const struct heartbeat *); /* one that the core has accepted */
+void auto_failover_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
 
 #endif

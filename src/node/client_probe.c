@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* One connection at a time, closed as soon as it has its answer. Sends only ROLE and INFO, which
- * the Redis user in the manual may use, and PING to a proxy. Must not report a fault that
- * clients don't have. */
+/*
+ * Connects to the VIPs as a client would, one connection at a time. Sends only ROLE and INFO, which
+ * svipd's documented ACL permits, and PING to a proxy. Must not report a fault that clients do not
+ * have.
+ */
 #include "client_probe.h"
 
 #include <string.h>
@@ -23,23 +25,25 @@ enum {
 	OFTEN_MS = 5000, /* with auto-failover, which acts on the result */
 	SOON_MS = 1000,  /* after a move, and after a failure */
 	ANSWER_MS = 2000,
-	/* instances looked at with one heartbeat: each costs a question to the kernel */
+	/* Instances checked per heartbeat; each check costs a query to the kernel. */
 	AT_ONCE_MAX = 50,
 };
 
-/* "clients": with an instance's id it makes the key of a word in heartbeats */
+/* "clients". XORed with an instance's id, it is the key of a heartbeat extension field. */
 #define KEY 0x636c69656e747300u
 
 static struct {
 	struct probe probe;
 	bool ponged; /* a proxy has answered PING; it may hang up on other commands */
 	int slot;    /* the instance that the probe is about */
-	/* the next instance to look at, and the next to tell other nodes of. Both only count up,
-	 * and are taken modulo the number of instances */
+	/*
+	 * The next instance to probe, and the next to report to the peers. Both only count up, and
+	 * are taken modulo the number of instances.
+	 */
 	unsigned turn, told;
 } c;
 
-/* ---- one question ---- */
+/* ---- one probe ---- */
 
 static void
 end(enum clients_word w)
@@ -93,7 +97,10 @@ on_role(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	if (fault == REPLY_LOADING) {
 		end(CLIENTS_LOADING);
 	} else if (fault != REPLY_FINE) {
-		/* svipd lacks a password or a right; clients have their own */
+		/*
+		 * svipd lacks a password or permission. That is no fault for clients, who have
+		 * their own.
+		 */
 		end(CLIENTS_FINE);
 	} else {
 		rconn_ask(c.probe.conn, RCONN_WORDS("INFO", "persistence"), on_info, master);
@@ -125,7 +132,7 @@ on_down(struct probe *p, enum rconn_why why, const char *text)
 		[RCONN_REFUSED] = CLIENTS_REFUSED,
 		[RCONN_UNREACHABLE] = CLIENTS_UNREACHABLE,
 		[RCONN_CONNECT_TIMEOUT] = CLIENTS_SILENT,
-		[RCONN_AUTH_REFUSED] = CLIENTS_FINE, /* as above */
+		[RCONN_AUTH_REFUSED] = CLIENTS_FINE, /* clients have their own password */
 		[RCONN_FULL] = CLIENTS_FULL,
 		[RCONN_DENIED] = CLIENTS_PROTECTED,
 		[RCONN_TLS] = CLIENTS_CERTIFICATE,
@@ -139,7 +146,10 @@ struct target {
 	uint16_t port;
 };
 
-/* Where clients connect. False: this node's failure there would say nothing about clients. */
+/*
+ * Chooses the address and port to probe. Returns false if a failure there would say nothing about
+ * clients.
+ */
 static bool
 choose_target(const struct context *d, struct slot *slot, struct target *to)
 {
@@ -183,10 +193,12 @@ ask(struct context *d, int s)
 	    &c.probe, d->loop, &owner, set_redis_auth(d->set, slot->conf), &to.addr, to.port);
 }
 
-/* ---- if this node held ---- */
+/* ---- would clients be served if this node held the VIP? ---- */
 
-/* Would clients be served here? A program has to listen at each address. If nobody listens at the
- * port at all, that isn't known: it may be a container's published port. */
+/*
+ * Checks that a local program listens at each virtual address. If nothing listens on the port at
+ * all, the result is unknown: it may be a container's published port.
+ */
 static void
 look_here(struct slot *slot)
 {
@@ -203,9 +215,9 @@ look_here(struct slot *slot)
 	}
 }
 
-/* ---- whose turn it is ---- */
+/* ---- scheduling ---- */
 
-/* Into the history, once for each change. */
+/* Adds a history entry when clients lose or regain access to an instance. */
 static void
 note_changes(struct context *d, svip_ms now)
 {
@@ -233,7 +245,7 @@ client_probe_tick(void)
 		struct clients *about = &d->slot[i].clients;
 		int holder = core_holder(&d->core, i, now);
 
-		/* When another node holds, what was found before says nothing about it. */
+		/* Discard the earlier results if the holder has changed. */
 		if (about->next != 0 && about->holder == holder)
 			continue;
 		about->holder = (int8_t)holder;
@@ -249,7 +261,10 @@ client_probe_tick(void)
 		if (!d->core.inst[s].used || now < d->slot[s].clients.next)
 			continue;
 		look_here(&d->slot[s]);
-		/* Under observe another program holds; ifcache.h tells whether it does so here. */
+		/*
+		 * With observe, another program manages the address; ask the kernel's cache whether
+		 * it is here.
+		 */
 		elsewhere = d->core.conf.observe ? ifcache_first(s) == NULL
 		                                 : holder != -1 && holder != d->core.conf.self;
 		d->slot[s].clients.next = now + EVERY_MS;
@@ -266,10 +281,10 @@ client_probe_soon(void)
 	struct context *d = context_get();
 
 	CORE_EACH(i, &d->core)
-		d->slot[i].clients.next = 1; /* at once; 0 would mean that it hasn't begun */
+		d->slot[i].clients.next = 1; /* due at once; 0 means "not initialised" */
 }
 
-/* ---- what the others are told, and tell ---- */
+/* ---- exchanging results with the peers ---- */
 
 void
 client_probe_say(struct heartbeat *hb)

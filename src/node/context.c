@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Owns what the main process knows. Needs none of the files that use it. */
+/* Owns the main process's global state. Depends on none of the files that use it. */
 #include "context.h"
 
 #include "os/clock.h"

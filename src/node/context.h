@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the main process knows, in one place: the settings in force, the core, and beside it a slot
- * for each instance. */
+/*
+ * The main process's global state: the active settings, the core, and a slot for each instance.
+ */
 #ifndef NODE_CONTEXT_H
 #define NODE_CONTEXT_H
 
@@ -12,7 +13,7 @@
 #include "ipc/slot.h"
 #include "os/realtime.h"
 
-/* How the command line has it. */
+/* The command-line options. */
 struct daemon_options {
 	const char *file;   /* configuration */
 	const char *socket; /* control socket */
@@ -20,32 +21,37 @@ struct daemon_options {
 	bool foreground, test, clean;
 	bool level_given; /* -l: the file's log-level doesn't count */
 	enum set_loglevel level;
-	uint64_t id; /* of this svipd among those of this host: daemonise_id() */
+	uint64_t id; /* tells this svipd from others on the host: daemonise_id() */
 };
 
 enum phase {
 	PHASE_RUNNING,
-	PHASE_HANDING_OVER, /* all masters; it stops when they have moved */
-	PHASE_STOPPING,     /* everything is let go */
-	PHASE_LEAVING,      /* everything stays for a successor */
+	PHASE_HANDING_OVER, /* handing over all masters, and stopping afterwards */
+	PHASE_STOPPING,     /* releasing all addresses */
+	PHASE_LEAVING,      /* exiting, but leaving the addresses for the next process */
 };
 
 struct context {
 	struct ev_loop *loop;
-	/* what is in force; while there are two, both together (conf/change.h) */
+	/*
+	 * The active settings. In the joint phase of a change, the old and new ones merged
+	 * (conf/change.h).
+	 */
 	struct settings *set;
-	struct settings *next;  /* while there are two: the one to come; else NULL */
-	unsigned settings_made; /* changes when the settings in force, or their instances, do */
-	/* FILE, when it waits until all nodes have it (reconfig/pending.h); else NULL */
+	struct settings *next;  /* the new settings in a joint phase; otherwise NULL */
+	unsigned settings_made; /* changes whenever the active settings or instances do */
+	/* A changed file that waits until all nodes have it (reconfig/pending.h), or NULL. */
 	struct settings *file;
 	struct daemon_options options;
 	struct core core;
-	struct slot slot[SVIP_INSTANCES_MAX]; /* of the core's instance with the same number */
+	struct slot slot[SVIP_INSTANCES_MAX]; /* indexed like core.inst */
 	struct trouble trouble[SVIP_INSTANCES_MAX];
 	struct history history;
-	struct sentinels *sentinels; /* connections to them, */
-	struct redis_server *redis;  /* and to each instance's Redis on this host */
-	/* why a Sentinel would refuse a new connection; empty: it wouldn't, or wasn't asked */
+	struct sentinels *sentinels; /* connections to the Sentinels */
+	struct redis_server *redis;  /* connections to each instance's local Redis */
+	/*
+	 * The error of the last test login at each Sentinel; empty if it worked or was not tried.
+	 */
 	char sentinel_login[SVIP_SENTINELS_MAX][SVIP_TEXT_MAX];
 	enum conn_error sentinel_login_code[SVIP_SENTINELS_MAX];
 	struct realtime steady;
@@ -54,7 +60,9 @@ struct context {
 
 struct context *context_get(void);
 
-/* The kernel has confirmed the instance's addresses, and the lease is good at this moment. */
+/*
+ * Returns true if the kernel has confirmed the instance's addresses and the lease is still valid.
+ */
 bool context_holds(int instance);
 bool context_holds_any(void);
 

@@ -10,15 +10,18 @@
 #include "replica_lag.h"
 
 enum {
-	/* A replica in sync appears to lag by up to two periods: lag=1 must be attainable. */
+	/*
+	 * Even a replica in sync appears to lag by up to two periods, and it must pass a check with
+	 * lag=1.
+	 */
 	PERIOD_MS = 300,
 	PERIOD_MANY_MS = 1000, /* with more than MANY instances */
 	MANY = 32,
-	LATE_MS = 2000, /* a main process that is so late with a period counts as hung */
-	WORDS_LEFT = 2, /* of a heartbeat, for others */
+	LATE_MS = 2000, /* a main process that publishes this late counts as hung */
+	WORDS_LEFT = 2, /* extension fields of a heartbeat left for other modules */
 };
 
-/* "repl-lag": with an instance's id it makes the key of a word in heartbeats */
+/* "repl-lag". XORed with an instance's id, it is the key of a heartbeat extension field. */
 #define KEY 0x7265706c2d6c6167u
 
 static ev_timer timer;
@@ -115,7 +118,10 @@ endpoints_follow(void)
 
 /* ---- heartbeats ---- */
 
-/* Instances take turns. Where room is short, one is told with every other heartbeat. */
+/*
+ * Adds the local replicas' lag to a heartbeat; the instances take turns. If there is little room,
+ * it adds only one, to every second heartbeat.
+ */
 void
 endpoints_say(struct heartbeat *hb)
 {
@@ -144,7 +150,7 @@ void
 endpoints_heard(int node, const struct heartbeat *hb)
 {
 	const struct context *d = context_get();
-	/* the instance's next turn, and two lost heartbeats */
+	/* Long enough for the instance's next turn, plus two lost heartbeats. */
 	svip_ms valid_ms = (2 * d->core.end + 3) * d->set->heartbeat_ms;
 
 	for (int w = 0; on && w < hb->n_words; w++) {

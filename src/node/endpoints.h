@@ -6,14 +6,19 @@
 
 struct heartbeat;
 
-void endpoints_follow(void); /* the settings or the instances have changed */
+void endpoints_follow(void); /* call when the settings or instances have changed */
 void endpoints_forget(int instance);
 
-/* Before each of the core's actions is carried out: a release shows here before a peer hears of
- * it. */
+/*
+ * Publishes the instance's state. It is called before each of the core's actions, so that health
+ * checks show a release before a peer learns of it.
+ */
 void endpoints_publish(int instance);
 
-/* Nodes tell each other their replicas' lag, so that the master knows when to be the fallback. */
+/*
+ * Send and receive the replicas' lag, so that the master knows when it must serve reads in their
+ * place.
+ */
 void endpoints_say(struct heartbeat *);
 void endpoints_heard(int node, const struct heartbeat *);
 

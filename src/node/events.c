@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Carries events to the core and its decisions to whoever does them. Must not decide anything
- * itself. */
+/*
+ * Passes events to the core, and its decisions to the modules that carry them out. Must not decide
+ * anything itself.
+ */
 #include "events.h"
 
 #include <assert.h>
@@ -26,25 +28,25 @@
 #include "redis/sentinel.h"
 
 enum {
-	SEND_EARLY = HB_INSTANCES_MAX, /* instances with news; fewer wait for the end of the turn */
+	SEND_EARLY = HB_INSTANCES_MAX, /* with fewer changed instances, sending is deferred */
 	QUEUE_MAX = 2 * SVIP_INSTANCES_MAX + 64,
 };
 
 static struct core_actions decided;
-static bool busy; /* carrying out: events wait in the queue */
+static bool busy; /* actions are being carried out, so new events are queued */
 static int n_queued, first_queued;
 static struct core_event queue[QUEUE_MAX];                            /* a ring */
 static bool to_send[SVIP_INSTANCES_MAX], to_poll[SVIP_INSTANCES_MAX]; /* by instance */
 static int n_to_send;
 static int n_told;
-static struct core_action told[CORE_ACTIONS_MAX]; /* states to tell once everything else is done */
+static struct core_action told[CORE_ACTIONS_MAX]; /* state changes, reported last */
 static ev_io timer_watch;
 static int timer_fd = -1;
 static svip_ms armed = SVIP_NEVER; /* what timer_fd is set to */
 
 /* ---- decisions ---- */
 
-/* The first instance that is marked from this one on; -1: none. */
+/* Returns the first marked instance at index `from` or later, or -1. */
 static int
 marked(const bool *marks, int from)
 {
@@ -140,13 +142,13 @@ carry_out(const struct core_action *a)
 	}
 }
 
-/* Has the core judge the next event that waits. False: there is none. */
+/* Passes the next queued event to the core. Returns false if the queue is empty. */
 static bool
 judge_next(void)
 {
 	decided.n = 0;
 	if (n_queued == 0) {
-		first_queued = 0; /* so the rest of the queue is hardly ever touched */
+		first_queued = 0; /* reuse the start, to keep the other pages untouched */
 		return false;
 	}
 	core_step(&context_get()->core, &queue[first_queued], clock_ms(), clock_us(), &decided);
@@ -171,13 +173,15 @@ arm_timer(void)
 	t.it_value.tv_nsec = at % 1000 * 1000000;
 	if (timerfd_settime(timer_fd, TFD_TIMER_ABSTIME, &t, NULL) == -1) {
 		log_error("timer: %s; releasing all addresses", strerror(errno));
-		abort(); /* the kernel's lifetimes do the rest */
+		abort(); /* the kernel's timeouts then fence the addresses */
 	}
 	armed = due;
 }
 
-/* Also carries out what is decided on the events that this causes; then everything that may
- * wait. */
+/*
+ * Carries out the core's decisions, including those on events that this causes. Then does the less
+ * urgent work: heartbeats, polls, logs and scripts.
+ */
 void
 events_carry_out(void)
 {
@@ -192,7 +196,7 @@ events_carry_out(void)
 		events_send(false);
 	for (int i = marked(to_poll, 0); i != -1; i = marked(to_poll, i + 1)) {
 		to_poll[i] = false;
-		/* While all name another node, it is not urgent what the local Redis is. */
+		/* The local Redis' role is not urgent while all Sentinels report another node. */
 		if (sentinel_poll_unsure(d->sentinels, i))
 			redis_server_poll(d->redis, i);
 	}

@@ -1,31 +1,38 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Gives an event to the core and carries out what it decides. The order of things is here and
- * nowhere else: what the kernel must do comes first, then words to the peers, then questions to the
- * Sentinels, then logs and scripts.
+ * Passes an event to the core and carries out its decisions. This file alone sets their order:
+ * first changes in the kernel, then heartbeats, then queries to the Sentinels, then logs and
+ * scripts.
  */
 #ifndef NODE_EVENTS_H
 #define NODE_EVENTS_H
 
 #include <svip/core.h>
 
-/* Begins to wake up in time for the core. 0 or -errno. */
+/* Starts the timer for the core's deadlines. Returns 0 or -errno. */
 int events_start(void);
 
-/* What has happened, as the members of struct core_event: events_post(.kind = EV_TICK). While
- * decisions are being carried out it is queued. */
+/*
+ * Posts an event, given as members of struct core_event: events_post(.kind = EV_TICK). It is queued
+ * if decisions are being carried out.
+ */
 #define events_post(...) events_take(&(struct core_event){ __VA_ARGS__ })
 void events_take(const struct core_event *);
 
-/* An empty list, for the decisions of any call to the core but core_step(). Events wait until
- * events_carry_out() has carried them out. */
+/*
+ * Returns an empty list for the actions of a core function other than core_step(). New events are
+ * queued until the caller has called events_carry_out().
+ */
 struct core_actions *events_list(void);
 void events_carry_out(void);
 
-/* all: sends all instances; else those that have news, if any, with what fits beside them. */
+/*
+ * Sends heartbeats for all instances if `all` is set. Otherwise sends only those that have changed,
+ * plus whatever fits in the same datagrams.
+ */
 void events_send(bool all);
 
-/* When the alarm is set for. */
+/* Returns the time for which the timer is set, or SVIP_NEVER. */
 svip_ms events_alarm(void);
 
 #endif

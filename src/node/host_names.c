@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Looks names up in the background, and remembers the last answer for each. Must not judge which
- * Redis a name stands for, nor connect a handover to an address from before it. */
+/*
+ * Looks names up in the background, and remembers the last answer for each. Must not judge which
+ * Redis a name stands for, nor give a handover an address that was looked up before it began.
+ */
 #include "host_names.h"
 
 #include <string.h>
@@ -14,17 +16,17 @@ enum {
 	NAMES_MAX = 64,
 	RETRY_MS = 5000,
 	REFRESH_MS = 30000,
-	UNUSED_MS = 60000, /* a name that nobody has asked for makes room for another */
+	UNUSED_MS = 60000, /* a name that is unused for this long may be evicted */
 };
 
 static struct name {
 	char name[SVIP_HOST_MAX];
-	struct resolver *resolver; /* NULL: it has answered */
+	struct resolver *resolver; /* the running lookup, or NULL */
 	int n_addrs;               /* of the last lookup that succeeded */
 	struct svip_addr addr[RESOLVER_ADDRESSES_MAX];
 	bool current; /* that lookup was made after host_names_forget() */
-	bool failed;  /* callers do not wait for further lookups */
-	svip_ms next; /* of the lookups */
+	bool failed;  /* the last lookup failed: callers do not wait for retries */
+	svip_ms next; /* when the next lookup is due */
 	svip_ms used;
 } names[NAMES_MAX];
 static int n_names;

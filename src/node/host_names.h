@@ -5,8 +5,10 @@
 
 #include <svip/types.h>
 
-/* Puts the address in place of a name, once it is known. False: it is being looked up. A name
- * without an address stays, and is retried in the background. Never waits for a name server. */
+/*
+ * Replaces a host name by its address if that is known. Returns false while the lookup is running.
+ * A name that does not resolve is left as it is, and retried in the background. Never blocks.
+ */
 bool host_names_resolve(struct svip_host *);
 
 /* Points *addr to the addresses from the last lookup of the name that succeeded, however old, and

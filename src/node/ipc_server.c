@@ -18,7 +18,7 @@
 #include "os/log.h"
 #include "util/text.h"
 
-/* for the control process to end, half a second in all */
+/* At exit, wait for the control process in steps of WAIT_US, half a second in all. */
 enum { WAIT_US = 2000, WAIT_TURNS = 250 };
 enum { COMPLAIN_MS = 10000 };
 
@@ -29,17 +29,17 @@ static struct {
 	ev_io requested, answered;
 	ev_prepare turn;
 	ev_timer restart;
-	svip_ms started, delay; /* of the supervisor, and before it */
+	svip_ms started, delay; /* when the supervisor started; the last restart delay */
 	struct log_limit died_limit, gone_limit;
 	bool there, news, cannot_store;
-	/* the newest entry of the history that the control process has been told of */
+	/* The newest history entry of which the control process has been notified. */
 	uint64_t notified;
 	ipc_server_handler *carry_out;
 	void (*came)(void);
 	ipc_server_stored *done; /* not NULL while a text is being stored */
 } o = { .requests = -1, .notifications = -1, .control = -1 };
 
-/* Forks the parent of the control processes. 0 or -errno. */
+/* Forks the supervisor, which starts and restarts the control process. Returns 0 or -errno. */
 static int
 spawn(struct settings *set, bool restarted)
 {
@@ -116,7 +116,10 @@ on_restart(struct ev_loop *loop, ev_timer *w, int revents)
 		restart_later(loop, strerror(-rc));
 }
 
-/* The sockets are closed: the parent, the control process and all its jobs have exited. */
+/*
+ * Handles the closing of the sockets, which means that the supervisor, the control process and all
+ * its jobs have exited. Schedules a restart.
+ */
 static void
 gone(struct ev_loop *loop)
 {
@@ -131,7 +134,7 @@ gone(struct ev_loop *loop)
 
 /* ---- requests ---- */
 
-/* fd: the control socket, for a new control process; else -1. */
+/* Sends a reply. `fd` is the control socket to pass to a new control process, or -1. */
 static void
 reply(const struct ipc_reply *v, int fd)
 {
@@ -186,8 +189,10 @@ on_request(struct ev_loop *loop, ev_io *w, int revents)
 		reply(&v, -1);
 		return;
 	}
-	/* A control process has begun. If the one before was storing something, nobody knows
-	 * whether it has done so. */
+	/*
+	 * A control process has started. If the previous one was storing a file, the outcome is
+	 * unknown.
+	 */
 	if (o.there)
 		log_seldom(&o.died_limit, COMPLAIN_MS, "control process died and was restarted");
 	o.there = true;
@@ -272,7 +277,7 @@ on_turn(struct ev_loop *loop, ev_prepare *w, int revents)
 	o.notified = newest;
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 void
 ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void))
@@ -296,8 +301,10 @@ ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void))
 void
 ipc_server_fini(void)
 {
-	/* The control process ends when its sockets are closed. That is waited for, as a successor
-	 * of this process needs its ports. */
+	/*
+	 * The control process exits when its sockets are closed. Wait for that, because the next
+	 * svipd needs its ports.
+	 */
 	close(o.requests);
 	close(o.notifications);
 	for (int i = 0; o.pid > 0 && waitpid(o.pid, NULL, WNOHANG) == 0; i++) {

@@ -8,26 +8,37 @@
 
 #include "ipc/ipc.h"
 
-/* Starts the control process, before privileges are dropped and before there is an event loop.
- * False: *why says what is wrong. It is restarted whenever it dies, with a back-off. */
+/*
+ * Starts the control process, which is then restarted with a back-off whenever it dies. Call it
+ * before dropping privileges and creating the event loop. Returns false with the error in *why.
+ */
 bool ipc_server_start(struct settings *, const char **why);
 
-/* Serves the control process from the loop. control: the control socket, which each new control
- * process gets. carry_out(): carries out a request; its text, and the reply's, are in
- * snapshot->text. came(): a control process has begun, and people are answered. */
+/*
+ * ipc_server_init() starts serving the control process from the event loop. `control` is the
+ * control socket, which each new control process receives. carry_out() executes a request; the
+ * texts of the request and the reply are in snapshot->text. came() is called whenever a control
+ * process has started.
+ */
 typedef struct ipc_reply ipc_server_handler(const struct ipc_request *, struct snapshot *);
 void ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void));
-void ipc_server_fini(void); /* returns when it has ended */
+void ipc_server_fini(void); /* waits until the control process has exited */
 
-/* something has happened that isn't in the history; told at the end of the turn */
+/*
+ * Notifies the control process, at the end of this loop iteration, of a change that is not in the
+ * history.
+ */
 void ipc_server_news(void);
 void ipc_server_status(void);
 
-/* Stores a text, which is copied; one at a time. True: done is called later, once; with EPIPE when
- * the control process has ended, and nobody knows how far it got. Never blocks. */
+/*
+ * ipc_server_store() has the control process write a copy of `text` to a file, one at a time, and
+ * never blocks. If it returns true, done() is called once later. The error EPIPE there means that
+ * the control process exited, and the outcome is unknown.
+ */
 typedef void ipc_server_stored(const struct stored *);
 bool ipc_server_store(enum store, const char *text, ipc_server_stored *done);
-enum { IPC_SERVER_AGAIN_MS = 1000 }; /* after an error: the disk may have room by then */
+enum { IPC_SERVER_AGAIN_MS = 1000 }; /* retry delay after a failed store */
 bool ipc_server_busy(void);
 bool ipc_server_cannot_store(void); /* the disk has refused the last text */
 

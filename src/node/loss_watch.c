@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Samples the local Redis from its promotion until it is a replica again, and tells the peers where
- * its writes end, as this host may be gone when that matters. Sends only INFO. */
+/*
+ * Samples the local Redis from its promotion until it is a replica again, and sends the peers the
+ * offset of its last write, because this host may be dead by the time they need it. Sends only
+ * INFO.
+ */
 #include "loss_watch.h"
 
 #include <string.h>
@@ -14,28 +17,30 @@
 
 enum {
 	POLL_MS = 700,    /* unless auto-failover's samples come sooner */
-	REPEAT_MS = 5000, /* an unchanged record */
-	ACCEPT_MS = 1000, /* a Sentinel has read a request by then */
+	REPEAT_MS = 5000, /* interval for resending an unchanged record */
+	ACCEPT_MS = 1000, /* time for a Sentinel to receive a failover request */
 };
 
 static struct watch {
 	uint64_t id; /* of the instance */
-	/* The master that a majority named last. */
+	/*
+	 * The master that a majority reported last: whether there is one, and whether it is local.
+	 */
 	bool named, me;
-	struct move master;  /* its record; `to` may be unknown */
-	bool promoted;       /* this process has seen it replace another; its fork is unread */
-	int64_t previous_us; /* of the record before */
+	struct move master;  /* its history record; `to` may be unknown */
+	bool promoted;       /* just promoted here; its fork offset is still to be read */
+	int64_t previous_us; /* wall_us of the previous master's record */
 	/* The time of auto-failover's last request, and until when a new master is its result. */
 	svip_ms request_at, request_until;
 
-	/* The local Redis, since it was last that master. */
+	/* Tracking of the local Redis, from when it last became the master. */
 	bool tracking;
 	struct move own;
 	struct loss_track track;
 	svip_ms polled, sent;
 } watches[SVIP_INSTANCES_MAX];
 
-static uint64_t greeted[SVIP_NODES_MAX]; /* incarnations */
+static uint64_t greeted[SVIP_NODES_MAX]; /* each peer's incarnation when last heard */
 
 static struct watch *
 watch_of(int s)
@@ -47,7 +52,7 @@ watch_of(int s)
 	return &watches[s];
 }
 
-/* False: that is no news. */
+/* Stores in the record where the master's writes end. Returns false if `end` is not newer. */
 static bool
 note_end(struct move *m, const struct loss_end *end)
 {
@@ -89,7 +94,7 @@ read_fork(int s, struct watch *w, const struct dataset *data)
 	if (!w->promoted || !data->master || data->loading)
 		return;
 	w->promoted = false;
-	/* Without a fork it has never been a replica, and has only its own history. */
+	/* A Redis without a fork point has never been a replica; use its current position. */
 	w->master.fork = data->fork.history != 0 ? data->fork : data->at;
 	move_log_put(s, &w->master);
 }
@@ -119,8 +124,10 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 		w->track = (struct loss_track){ 0 };
 		return;
 	}
-	/* After a restart the replicas have the earlier history. It is still the one to compare
-	 * them with, until the new one has a write or a replica. */
+	/*
+	 * After a restart the replicas still have the earlier replication history. Keep comparing
+	 * them with that one until the new history has a write or a replica.
+	 */
 	if (w->own.end.history != 0 && w->own.end.history != w->track.end.history &&
 	    w->track.end.least == 0 && (info->n == 0 || !info->replica[0].online))
 		return;
@@ -161,7 +168,10 @@ loss_watch_poll(int s)
 
 /* ---- changes of master ---- */
 
-/* Under a name or behind NAT, the master is where the VIP is held at its epoch. */
+/*
+ * Finds the master's node and records it. If the master's address is no node's (a host name, or
+ * NAT), it takes the node that holds the VIP at the master's epoch.
+ */
 static void
 locate(int s, struct watch *w, const struct tally *named, svip_ms now)
 {
@@ -205,8 +215,11 @@ next_master(int s, struct watch *w, const struct tally *named)
 	poll_redis(s, w);
 }
 
-/* A requested failover may complete minutes late, or be cancelled. So the request explains a new
- * master while a Sentinel is failing over, and no longer once all have said that they are not. */
+/*
+ * Updates until when a new master counts as the result of auto-failover's last request. A requested
+ * failover may complete minutes late, or be cancelled. So that time is extended while a Sentinel is
+ * failing over, and ends once all report that they are not.
+ */
 static void
 follow_request(int s, struct watch *w, svip_ms now)
 {
@@ -242,7 +255,7 @@ loss_watch_requested(int s)
 	const struct trigger_request *r = &slot->auto_failover.trigger.last;
 	const struct watch *w = watch_of(s);
 
-	if (r->kind == TRIGGER_NONE || r->at != w->request_at) /* it was heard after the change */
+	if (r->kind == TRIGGER_NONE || r->at != w->request_at) /* heard too late to follow */
 		return slot_epochs_requested(&slot->epochs, r);
 	return r->epoch == slot->epochs.previous && slot->epochs.since < w->request_until;
 }
@@ -298,7 +311,10 @@ hear_end(int node, int s, const struct record_write_end *r)
 		return;
 	if (r->epoch == w->master.epoch && svip_addr_same(&former.to, &w->master.to))
 		(void)note_end(&w->master, &end);
-	/* Its svipd may stop after a handover, before its own records have been sent. */
+	/*
+	 * Record the previous master's last write, too: its svipd may stop after a handover, before
+	 * it has sent its history.
+	 */
 	else if (epochs->follows && r->epoch == epochs->previous && note_end(&former, &end))
 		move_log_put(s, &former);
 }
@@ -309,7 +325,7 @@ loss_watch_heard(int node, const struct heartbeat *hb)
 	const struct core *core = &context_get()->core;
 	struct records_reader r = { 0 };
 
-	if (greeted[node] != hb->incarnation) { /* it has missed the records so far */
+	if (greeted[node] != hb->incarnation) { /* a new process lacks our records */
 		greeted[node] = hb->incarnation;
 		CORE_EACH(s, core) {
 			if (watch_of(s)->me)

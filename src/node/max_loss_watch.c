@@ -86,7 +86,10 @@ max_loss_watch_blocks(int s, const struct priority *p, void (*judged)(void))
 	if (priority_blocks(p) && w->polled == 0) /* the block of an earlier process */
 		w->memory = (struct max_loss_memory){ .behind = true, .epoch = p->record.epoch };
 	w->master = max_loss_watch_master(s);
-	/* Nobody could end the block after this process. It stays only if it is still needed. */
+	/*
+	 * svipd is stopping, so nobody could end the block later. Keep it only if it is still
+	 * needed.
+	 */
 	if (d->phase >= PHASE_STOPPING)
 		return priority_blocks(p) && !w->master.well &&
 		       max_loss_blocks(&w->memory, &w->master, &w->lack, true, now);
@@ -173,6 +176,6 @@ max_loss_watch_connection(int s)
 void
 max_loss_watch_forget(int s)
 {
-	if (watches[s].polled != 0) /* memory that was never written to costs nothing */
+	if (watches[s].polled != 0) /* avoid touching unused pages */
 		watches[s] = (struct watch){ .asking = false };
 }

@@ -23,8 +23,10 @@ uint64_t max_loss_watch_run_id(int instance);
 /* Returns what the local Redis lacks, as a clause for the log (util/text.h). */
 const char *max_loss_watch_text(int instance);
 
-/* Tells the other nodes about the local Redis, and copies all nodes' reports into the slot.
- * unable: steering_unable(). */
+/*
+ * Tells the other nodes about the local Redis, and copies all nodes' reports into the slot. The
+ * caller passes steering_unable() as `unable`.
+ */
 void max_loss_watch_share(
     int instance, bool blocked, const char *(*unable)(int instance, int node));
 

@@ -10,18 +10,20 @@
 #include "loss_watch.h"
 #include "os/clock.h"
 
-/* A hold by consent begins with a provisional epoch. So a hold is published when a majority names
- * its epoch, or after so long. */
+/*
+ * A hold by consent begins with a provisional epoch. A move is therefore published only when a
+ * majority reports its epoch, or after CONFIRM_MS.
+ */
 enum { CONFIRM_MS = 3000 };
 
 static struct watch {
 	uint64_t id;             /* of the instance */
-	struct svip_addr holder; /* the last one; family 0: none yet */
-	uint64_t incarnation;    /* of its svipd */
-	uint64_t epoch;          /* of its hold */
-	bool lost;               /* it doesn't hold any more, or isn't heard */
-	bool released;           /* it has said so */
-	bool blind;              /* meanwhile another node may have held unseen */
+	struct svip_addr holder; /* the last holder; family 0 if there was none */
+	uint64_t incarnation;    /* of that holder's svipd */
+	uint64_t epoch;          /* of that holder's hold */
+	bool lost;               /* that holder no longer holds, or is silent */
+	bool released;           /* that holder has reported its release */
+	bool blind;              /* another node may have held meanwhile, unseen from here */
 	svip_ms since;           /* when it was first seen to hold */
 	svip_ms until;           /* when it was last known to hold */
 	enum move_why why;
@@ -30,7 +32,7 @@ static struct watch {
 	struct move move;
 } watches[SVIP_INSTANCES_MAX];
 
-/* Most Sentinels have no reply from the Redis on that node. */
+/* Returns true if a majority of the Sentinels gets no reply from the Redis on that node. */
 static bool
 redis_is_lost(const struct context *d, int i, int node, svip_ms now)
 {
@@ -47,7 +49,7 @@ redis_is_lost(const struct context *d, int i, int node, svip_ms now)
 	return n >= core_majority(&d->core);
 }
 
-/* What is wrong with the last holder at this moment. */
+/* Returns what is wrong at this moment with `node`, the last holder. */
 static enum move_why
 evidence(const struct context *d, int i, int node, svip_ms now)
 {
@@ -97,7 +99,7 @@ void
 move_log_put(int i, const struct move *m)
 {
 	struct moves *to = &ipc_server_snapshot()->moves;
-	static uint64_t n; /* the control process may have written to the snapshot */
+	static uint64_t n; /* a private count: the control process can write to the snapshot */
 
 	if (m->to.family == 0)
 		return;
@@ -125,8 +127,10 @@ publish(const struct context *d, int i)
 	w->pending = false;
 }
 
-/* What this node can say of a hold that it has just noticed. False: it is the same hold as before,
- * which was out of sight. */
+/*
+ * Fills in the record of a hold that this node has just noticed. Returns false if it is the
+ * previous hold, which was merely out of sight for a while.
+ */
 static bool
 describe(const struct context *d, int i, int last, int holder, svip_ms now, struct move *m)
 {
@@ -180,7 +184,10 @@ move_log_look(int i)
 		*w = (struct watch){ .id = in->id };
 	loss_watch_look(i);
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
-	/* A former holder that is heard again seems to hold until its record has come. */
+	/*
+	 * Ignore a former holder that is heard again: it seems to hold until its current state
+	 * arrives.
+	 */
 	if (holder != -1 && holder != last && holder != self && last != -1 &&
 	    in->peer[holder].hold_epoch <= w->epoch &&
 	    in->peer[holder].hold_epoch < d->slot[i].epochs.current)

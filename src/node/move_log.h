@@ -7,8 +7,8 @@
 
 #include "ipc/moves.h"
 
-void move_log_look(int instance);                        /* this node's state has changed */
-void move_log_heard(int node, const struct heartbeat *); /* one that the core has accepted */
+void move_log_look(int instance); /* call when this node's state has changed */
+void move_log_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
 void move_log_tick(void);                                /* with each heartbeat */
 
 /* Notes that the local master keeps its role although it has lost data in a restart. The loss is

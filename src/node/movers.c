@@ -15,16 +15,16 @@
 
 enum {
 	RUNS_MAX = 32,        /* at once */
-	STANDBY_RUNS_MAX = 8, /* standbys wait from here on, so that attaches need not */
+	STANDBY_RUNS_MAX = 8, /* standbys start no run beyond this, to leave room for attaches */
 	SETTLE_MS = 10000,    /* from an attach until the peers' client checks have seen it */
 	NEWS_MS = 50,         /* between two extra heartbeats */
-	LAST_WORD_EVERY = 7,  /* heartbeats; odd, as endpoints_say() takes every other one */
+	LAST_WORD_EVERY = 7,  /* in heartbeats; odd, as endpoints_say() uses every second one */
 };
 
-/* "mover": with an instance's id it makes the key of a word in heartbeats */
+/* "mover". XORed with an instance's id, it is the key of a heartbeat extension field. */
 #define KEY 0x6d6f766572000000u
 
-/* Made when an instance gets a mover. */
+/* The state of one instance's mover. It is allocated when the instance first gets one. */
 struct runner {
 	int instance;
 	struct script_run run;
@@ -78,7 +78,10 @@ log_state(struct runner *r)
 	    mover_state_word(m->state), line[0] != '\0' ? ": " : "", line);
 }
 
-/* Only if clients are affected: with the API down they may well be served. */
+/*
+ * Reports to auto-failover that the mover has given up, unless clients are known to be served: the
+ * address may well be attached although the provider's API is down.
+ */
 static void
 tell_auto_failover(struct runner *r)
 {
@@ -142,7 +145,9 @@ start(struct runner *r)
 		finish(r, &out);
 }
 
-/* Follows the hold and the settings. */
+/*
+ * Restarts or stops the mover when this node has acquired or released, or the program has changed.
+ */
 static void
 follow(struct runner *r, svip_ms now)
 {
@@ -186,12 +191,12 @@ on_due(void)
 		room = runs.running < (m->holding ? RUNS_MAX : STANDBY_RUNS_MAX);
 		if (room && mover_due(m) <= now)
 			start(r);
-		if (room) /* else the end of a run wakes it */
+		if (room) /* otherwise the end of a run calls on_due() again */
 			next = min_ms(next, mover_due(m));
 		tell_auto_failover(r);
 		news |= own_word(s) != r->told;
 	}
-	/* A handover waits for these reports. */
+	/* Send changed reports at once, because a handover may be waiting for them. */
 	if (news && now >= news_sent + NEWS_MS) {
 		news_sent = now;
 		owner->send_heartbeat(true);
@@ -246,7 +251,10 @@ movers_forget_peers(void)
 		memset(d->slot[s].mover.peer, 0, sizeof(d->slot[s].mover.peer));
 }
 
-/* False: there is room for no more. Two words are left for client_probe_say(). */
+/*
+ * Adds the instance's mover report to a heartbeat. Returns false if no more should be added: two
+ * fields are left for client_probe_say().
+ */
 static bool
 say(struct heartbeat *hb, int s)
 {
@@ -258,8 +266,11 @@ say(struct heartbeat *hb, int s)
 	return hb->n_words < HB_WORDS_MAX - 2;
 }
 
-/* Changes first; then all in turn, as heartbeats get lost. A repetition seldom takes the last free
- * word: those who speak later would never get one. */
+/*
+ * Adds mover reports to a heartbeat: first those that have changed, then the others in turn,
+ * because heartbeats get lost. A repetition only rarely takes the last free field, or the modules
+ * that add theirs later would never get one.
+ */
 void
 movers_say(struct heartbeat *hb)
 {
@@ -280,7 +291,7 @@ movers_say(struct heartbeat *hb)
 	}
 }
 
-/* Each new failure of that peer's client check counts once. */
+/* Makes the mover suspect its attachment once for each new failure of that peer's client probe. */
 static void
 heed_clients(struct runner *r, int node, svip_ms now)
 {
@@ -311,9 +322,9 @@ movers_heard(int node, const struct heartbeat *hb)
 		peer = &d->slot[s].mover.peer[node];
 		before = peer->report;
 		*peer = (struct mover_peer){ mover_report_decode(hb->word[w].value), now };
-		if (before.away && !peer->report.away) { /* earlier failures are explained */
+		if (before.away && !peer->report.away) { /* it has just arrived */
 			d->slot[s].clients.own.failures = 0;
-			d->slot[s].clients.next = 1; /* at once */
+			d->slot[s].clients.next = 1; /* probe again at once */
 		}
 		if (peer->report.request != before.request) {
 			mover_request(&d->slot[s].mover.own, peer->report.request, now);

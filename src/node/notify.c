@@ -44,7 +44,7 @@ run_script(struct slot *s, const char *word, const char *state, const char *reas
 {
 	struct script_news news = notify_news(s, word, state, reason, epoch);
 
-	if (!context_get()->core.conf.observe) /* a script may move an address, too */
+	if (!context_get()->core.conf.observe) /* a script might move an address */
 		script_tell(&s->conf->scripts, &news);
 }
 
@@ -58,7 +58,7 @@ manager_status(struct context *d)
 	sdnotify_send(text_of("STATUS=holding %d of %d", held, d->set->n_instances));
 }
 
-/* error: why the kernel refused to add or remove an address; 0: it didn't. */
+/* Logs a change of state. `error` is why the kernel refused to add or remove an address, or 0. */
 static void
 log_change(const char *name, const struct history_entry *h, int error)
 {
@@ -76,8 +76,10 @@ log_change(const char *name, const struct history_entry *h, int error)
 	    error != 0 ? strerror(error) : "");
 }
 
-/* While svipd would wait, a program that has taken already is only quicker: that is no
- * disagreement. */
+/*
+ * Nothing is compared while svipd is waiting: a program that already has the address is merely
+ * quicker.
+ */
 void
 notify_compare(int s)
 {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Keeps the list of priorities to restore, and has the control process write it. Must not drop the
- * record of an instance that is not configured: it may be again. */
+/*
+ * Keeps the list of priorities to restore, and has the control process write it. Must not drop the
+ * record of an instance that is not configured: the instance may be added again later.
+ */
 #include "priority_store.h"
 
 #include <errno.h>
@@ -19,7 +21,7 @@ static struct priority_entry entry[SVIP_INSTANCES_MAX];
 static int n_entries;
 static char text[PRIORITY_FILE_HEADER_MAX + SVIP_INSTANCES_MAX * PRIORITY_FILE_LINE_MAX];
 static bool dirty, writing;
-static svip_ms again; /* after an error */
+static svip_ms again; /* no new attempt before this time, after an error */
 static void (*stored)(void);
 
 static struct priority_entry *

@@ -12,7 +12,7 @@ void priority_store_start(const char *path, void (*stored)(void));
 
 const struct priority_record *priority_store_find(const char *name); /* NULL: there is none */
 
-/* These two change the list in memory. False: it is full. */
+/* These two change only the list in memory. priority_store_put() returns false if it is full. */
 bool priority_store_put(const char *name, const struct priority_record *);
 void priority_store_remove(const char *name);
 
@@ -22,7 +22,7 @@ enum priority_store_state {
 	PRIORITY_STORE_FAILED, /* the disk has refused it; that is logged, and retried */
 };
 
-/* Has the list written if that is due. Never blocks. */
+/* Starts writing the list if it has changed, and returns the state of the file. Never blocks. */
 enum priority_store_state priority_store_sync(void);
 
 #endif

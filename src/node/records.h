@@ -9,8 +9,10 @@
 /* Fills in the instance's record just before it is sent. Returns false to send nothing. */
 typedef bool records_fill(int instance, struct record *);
 
-/* Has the instance's record of this kind sent once, in this iteration of the event loop. A kind
- * always has the same function. */
+/*
+ * Queues the instance's record of this kind, to be sent once in this iteration of the event loop.
+ * Always pass the same function for a kind.
+ */
 void records_queue(enum record_kind, int instance, records_fill *);
 
 bool records_queued(void);
@@ -22,7 +24,7 @@ void records_put(struct heartbeat *);
 /* Where records_next() is in a heartbeat. Start with all zero. */
 struct records_reader {
 	int next;
-	int instance; /* that `record` is about */
+	int instance; /* the instance that `record` is about */
 	struct record record;
 };
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Knows the local Redis by its addresses, and passes the core's wishes on to it. Must not wait for
- * its answer: that is an event (redis_events.c). */
+/*
+ * Recognises the local Redis by its address or name, and pauses and resumes its writes. Must not
+ * wait for replies: monitor/redis_events.c handles those.
+ */
 #include "redis.h"
 
 #include "context.h"
@@ -13,7 +15,10 @@
 #include "redis/redis_server.h"
 #include "vip/vip.h"
 
-/* Replicas' names are judged only with each readiness check. */
+/*
+ * How long a name's fault stays on record. Replicas' names are checked only with each readiness
+ * check.
+ */
 enum { NAME_FAULT_MS = 25000 };
 
 static bool
@@ -98,8 +103,7 @@ redis_is_own(int i, const struct svip_host *host, const char **why)
 	struct svip_addr a;
 
 	*why = NULL;
-	if (context_get()->set->n_nodes > 1 &&
-	    svip_host_loopback(host)) { /* whatever `announce` says */
+	if (context_get()->set->n_nodes > 1 && svip_host_loopback(host)) { /* despite `announce` */
 		*why =
 		    "every host has that loopback address; 'sentinel monitor' needs the master's own address";
 		return false;
@@ -142,9 +146,12 @@ is_left_behind(int i)
 	       d->slot[i].trouble->demote_error[0] != '\0';
 }
 
-/* The core, a handover and the write guard pause writes: the last one resumes them. Redis has one
- * pause for everybody, and in a coordinated failover Sentinel's keeps the clients of a demoted
- * master from READONLY errors. So a replica is not unpaused while it has the addresses. */
+/*
+ * The core, a handover and the write guard share Redis' single pause, so writes resume only when
+ * none of them needs it. In a coordinated failover Sentinel uses that pause too, to spare the
+ * clients of a demoted master READONLY errors. So a replica stays paused while this node has the
+ * addresses.
+ */
 void
 redis_give_writes_back(int i)
 {
@@ -152,7 +159,10 @@ redis_give_writes_back(int i)
 	const struct instance *in = &d->core.inst[i];
 	const struct handover *h = d->slot[i].handover;
 
-	/* The core's pause would simply expire. */
+	/*
+	 * Keep the pause while anyone needs it. For a replaced master the core's need is ignored:
+	 * letting its pause expire would execute the queued commands.
+	 */
 	if ((d->set->hold_writes && in->writes_until > clock_ms() && !is_left_behind(i)) ||
 	    (h != NULL && h->pause.on) || d->slot[i].auto_failover.guard.until > clock_ms())
 		return;
@@ -181,8 +191,8 @@ redis_eager(int s)
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
 	bool awaited =
-	    in->redis_gone && in->reason != WHY_OTHER_NAMED; /* without a replica it stays master */
-	/* A former master takes writes from the moment that it listens again. */
+	    in->redis_gone && in->reason != WHY_OTHER_NAMED; /* it may come back as master */
+	/* Reconnect quickly to a former master: it accepts writes as soon as it listens again. */
 	bool guarded = d->slot[s].auto_failover.guard.named &&
 	               clock_ms() - d->slot[s].auto_failover.guard.in_touch <
 	                   2 * (svip_ms)d->slot[s].auto_failover.guard.down_after_ms;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* An instance's Redis on this host: which one it is, and requests to it. */
+/* Recognises an instance's local Redis, and controls its write pause and reconnection. */
 #ifndef NODE_REDIS_H
 #define NODE_REDIS_H
 
@@ -8,12 +8,12 @@
 #include "ipc/slot.h"
 
 /*
- * Is this endpoint, as Sentinel knows it, this node's Redis? No address may be taken for that on
- * two nodes. So a loopback address doesn't count, nor one on an interface that may be the same on
- * every host (docker0, virbr0): only those on the interface of this node's own address, or of the
- * virtual ones. A virtual address never counts: that would be following one's own tail. *why: what
- * is wrong with such an address, for people; else NULL. A host name is judged by
- * redis_name_is_own().
+ * Returns true if the endpoint that Sentinel reports is this node's Redis.
+ *
+ * No address may pass on two nodes. So only addresses on the interface of this node's own address
+ * or of the virtual ones count: not loopback, nor those that every host may have (docker0, virbr0).
+ * A virtual address never counts, because it follows the master. *why is set to a message for such
+ * a rejected address, and otherwise to NULL. A host name is judged by redis_name_is_own().
  */
 bool redis_is_own(int instance, const struct svip_host *, const char **why);
 
@@ -27,16 +27,20 @@ bool redis_name_is_own(int instance, const struct svip_host *, enum name_fault *
 /* Notes that the name has this fault now, or none. */
 void redis_note_name(int instance, const struct svip_host *, enum name_fault);
 
-/* If `hold-writes` is on, clients' writes wait for so long at most; 0 or less: the core no longer
- * needs them to wait. */
+/*
+ * Pauses clients' writes for at most `ms`, if `hold-writes` is on. With 0 or less it ends the
+ * core's pause.
+ */
 void redis_hold_writes(int instance, svip_ms ms);
 
-/* Clients' writes go on, unless the core or a handover still needs them to wait. */
+/* Resumes clients' writes, unless the core, a handover or the write guard still needs the pause. */
 void redis_give_writes_back(int instance);
 
-/* With `expedite-failover` svipd tries often to connect to a local Redis that it has lost: while
- * this node holds, and after it has let go because that Redis was gone, until the Sentinels name
- * another master. */
+/*
+ * Decides whether to reconnect to the local Redis at a high rate. With `expedite-failover` that
+ * applies while this node holds, and after it has released because Redis was gone, until the
+ * Sentinels report another master. It also applies while the write guard watches a recent master.
+ */
 void redis_eager(int instance);
 
 /* After a change of state: resumes writes if that was put off until the addresses are released. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Asks the master for its replication offset, then the local Redis: a replica that has reached an
- * offset is as fresh as the question for it. Sends only INFO. Must not trust master_link_status,
- * which stays "up" until repl-timeout.
+ * Measures the lag by reading the master's replication offset, then the local one. A replica that
+ * has reached an offset has all writes from before that offset was requested. Sends only INFO. Must
+ * not trust master_link_status, which stays "up" until repl-timeout.
  */
 #include "replica_lag.h"
 
@@ -100,7 +100,7 @@ compare(struct watch *w, const struct replication_info *info)
 		return ENDPOINT_LOADING;
 	if (w->id[0] == '\0')
 		return ENDPOINT_UNKNOWN;
-	if (strcmp(w->id, info->id) != 0) /* offsets of different histories say nothing */
+	if (strcmp(w->id, info->id) != 0) /* offsets of different histories are not comparable */
 		return ENDPOINT_STRAY;
 	while (reached < w->n_samples && w->sample[reached].offset <= info->offset)
 		reached++;
@@ -132,7 +132,10 @@ ask_local(struct watch *w)
 
 /* ---- the master ---- */
 
-/* When the list is full, every other sample goes: that can only overstate the lag. */
+/*
+ * Appends a sample. If the list is full it drops every second one, which can only overstate the
+ * lag.
+ */
 static void
 add_sample(struct watch *w, struct sample s)
 {

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Awaits runs of movers and track scripts, and has the timer that starts the next ones. */
+/*
+ * Waits for the runs of movers and track scripts, and provides the timer that starts the next ones.
+ */
 #ifndef NODE_SCRIPT_RUNS_H
 #define NODE_SCRIPT_RUNS_H
 
@@ -19,16 +21,18 @@ struct script_run {
 	ev_io ended;
 };
 
-/* Calls due() after so long, instead of when it would have been called. */
+/* Schedules due() in after_ms, replacing any earlier schedule. */
 void script_runs_wake(struct script_runs *, svip_ms after_ms);
 
-/* Awaits the result of script_call(), and passes its outcome to finish(). False: that call has
- * failed; *out has the reason, and finish() is not called. */
+/*
+ * Awaits the result of script_call(), and passes its outcome to finish(). Returns false if that
+ * call failed (fd < 0); then *out has the reason, and finish() is not called.
+ */
 bool script_runs_await(
     struct script_runs *, struct script_run *, void *ctx, int fd, struct script_outcome *out);
 
 bool script_runs_active(const struct script_run *);
-void script_runs_kill(const struct script_run *); /* an active one; finish() still follows */
+void script_runs_kill(const struct script_run *); /* kills an active run; finish() follows */
 void script_runs_cancel(struct script_run *);     /* kills it, if it is active, without finish() */
 
 #endif

@@ -24,9 +24,9 @@ static struct target {
 	struct priority priority;
 	bool begun;      /* the record of an earlier process has been looked for */
 	uint64_t run_id; /* of the local Redis, as last read */
-	bool identified; /* that was on the present connection */
-	bool changed;    /* the log says that the priority is not the operator's */
-	bool warned;     /* and that a stop leaves it so */
+	bool identified; /* run_id was read on the present connection */
+	bool changed;    /* a change of the priority has been logged, but not yet its end */
+	bool warned;     /* the warning that a stop leaves the block has been logged */
 	struct log_limit limit;
 } target[SVIP_INSTANCES_MAX];
 
@@ -145,7 +145,7 @@ record(int s)
 		finish(s, PRIORITY_FAILED, 0, "the old value cannot be stored");
 }
 
-/* 0 or -errno. */
+/* Starts the step's command. Returns 0 or -errno. */
 static int
 perform(int s, enum priority_step step)
 {
@@ -213,7 +213,7 @@ gather(int s, svip_ms now)
 	return f;
 }
 
-/* True: it has to be looked at again soon. */
+/* Performs the instance's next step, if any. Returns true if it must be called again soon. */
 static bool
 advance(int s, svip_ms now)
 {
@@ -288,7 +288,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	steering_tick();
 }
 
-/* ---- for the conductor ---- */
+/* ---- for the node that requests the failover ---- */
 
 void
 steering_request(int s, uint64_t epoch, uint64_t run_id)

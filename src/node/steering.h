@@ -9,7 +9,7 @@
 
 #include <svip/heartbeat.h>
 
-/* ---- for the conductor ---- */
+/* ---- for the node that requests the failover ---- */
 
 /*
  * Asks the node whose Redis has this run id, svip_hash(run_id, strlen(run_id)) | 1, to give it
@@ -20,8 +20,11 @@
  */
 void steering_request(int instance, uint64_t epoch, uint64_t run_id);
 
-/* Why that node, which may be this one, could not comply: a clause that says what would help. NULL:
- * it could. It may change during a request, as CONFIG REWRITE can be tested only by running it. */
+/*
+ * Returns why that node, which may be this one, cannot change its replica's priority, and what
+ * would help; NULL if it can. The result may change during a request, because CONFIG REWRITE can be
+ * tested only by running it.
+ */
 const char *steering_unable(int instance, int node);
 
 /* Returns true if that node says that it has given its Redis priority 0 for max-data-loss. */
@@ -29,12 +32,12 @@ bool steering_blocks(int instance, int node);
 
 /* ---- for the daemon ---- */
 
-/* After the instances have been added. path: FILE.priorities; NULL: there is none. */
+/* Starts steering, after the instances have been added. `path` is FILE.priorities, or NULL. */
 void steering_start(const char *path);
 void steering_tick(void);               /* with each heartbeat, and when svipd begins to stop */
-void steering_forget(int instance);     /* it is about to be removed; its record stays */
-void steering_connection(int instance); /* to the local Redis: one has begun or ended */
-void steering_heard(int node, const struct heartbeat *); /* one that the core has accepted */
-bool steering_idle(void);                                /* a stop has restored all that it can */
+void steering_forget(int instance);     /* before its removal; the record on disk stays */
+void steering_connection(int instance); /* the local Redis was connected or lost */
+void steering_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
+bool steering_idle(void); /* true once a stopping svipd has restored all that it can */
 
 #endif

@@ -8,17 +8,18 @@
 
 enum {
 	REFRESH_MS = 2000,
-	REFRESH_MAX = 16, /* records for each heartbeat: hundreds of instances take turns */
-	CHANGE_MS = 3 * REFRESH_MS,                /* a changed record need not wait for its turn */
-	REQUEST_VALID_MS = 6 * STEERING_REPEAT_MS, /* in case its withdrawal is lost */
+	REFRESH_MAX = 16,           /* records per heartbeat; further instances take turns */
+	CHANGE_MS = 3 * REFRESH_MS, /* a changed record is repeated out of turn for this long */
+	/* A request expires, as its withdrawal may be lost. */
+	REQUEST_VALID_MS = 6 * STEERING_REPEAT_MS,
 };
 
 struct report {
 	uint64_t epoch, run_id;
 	unsigned flags;
-	uint64_t incarnation; /* of the peer; it also tells when nodes have got new numbers */
+	uint64_t incarnation; /* the sender's; also reveals that node indexes have changed */
 	svip_ms at;           /* when it was heard, or sent */
-	svip_ms changed;      /* this node's flags */
+	svip_ms changed;      /* when this node's flags last changed */
 };
 
 static struct report own[SVIP_INSTANCES_MAX], heard[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
@@ -142,7 +143,7 @@ steering_share_heard(int node, const struct heartbeat *hb)
 	return requests;
 }
 
-/* NULL: there is none that counts. */
+/* Returns the node's last record, or NULL if the node is silent or has restarted since. */
 static const struct report *
 record_of(int s, int node)
 {

@@ -6,43 +6,50 @@
 
 #include <svip/heartbeat.h>
 
-/* As on the wire. */
+/* The values are part of the protocol. */
 enum steering_flag {
 	STEERING_PRESENT = 1 << 0, /* always set */
 	STEERING_DENIED = 1 << 1,  /* an ACL denies CONFIG GET, SET or REWRITE */
-	STEERING_RENAMED = 1 << 2, /* CONFIG is */
+	STEERING_RENAMED = 1 << 2, /* CONFIG is renamed */
 	STEERING_NO_STORE = 1 << 3,
 	STEERING_TRACK_FAILS = 1 << 4,
-	STEERING_TRACK_UNSURE = 1 << 5, /* its last run has failed, or none has ended yet */
+	STEERING_TRACK_UNSURE = 1 << 5, /* the track-script's last run failed, or none has ended */
 	/* max-data-loss: */
-	STEERING_BOUNDED = 1 << 6, /* the node applies it */
-	STEERING_BEYOND = 1 << 7,  /* its Redis provably lacks more, ... */
-	STEERING_EMPTY = 1 << 8,   /* ... as it has never synchronised */
+	STEERING_BOUNDED = 1 << 6, /* the node enforces max-data-loss */
+	STEERING_BEYOND = 1 << 7,  /* its Redis provably lacks more than max-data-loss */
+	STEERING_EMPTY = 1 << 8,   /* its Redis has never synchronised */
 	STEERING_BLOCKED = 1 << 9,
 };
 
 enum { STEERING_LAG_SHIFT = 16 };  /* from this bit on: the seconds that its Redis lacks */
-enum { STEERING_REPEAT_MS = 250 }; /* of a request */
+enum { STEERING_REPEAT_MS = 250 }; /* interval for repeating a request */
 
 /* ---- this node's record; a change is sent in this turn of the loop ---- */
 
 void steering_share_flag(int instance, enum steering_flag, bool set);
 void steering_share_lag(int instance, svip_ms ms);
 void steering_share_request(int instance, uint64_t epoch, uint64_t run_id); /* run_id 0: none */
-void steering_share_forget(int instance); /* with what the peers said; it is being removed */
+void steering_share_forget(int instance); /* also forgets the peers' records */
 
-/* Has the records repeated that are due. Call it with each heartbeat, and every STEERING_REPEAT_MS
- * while it returns true: this node has a request. */
+/*
+ * Queues the records whose repetition is due. Call it with each heartbeat. Returns true while this
+ * node has a request; then call it every STEERING_REPEAT_MS, too.
+ */
 bool steering_share_repeat(svip_ms now);
 
 /* ---- any node's, this one included ---- */
 
-/* A heartbeat that the core has accepted. True: it begins, repeats or withdraws a request. */
+/*
+ * Stores the records of an accepted heartbeat. Returns true if one begins, repeats or withdraws a
+ * request.
+ */
 bool steering_share_heard(int node, const struct heartbeat *);
 
-/* 0: its present process has sent no record, or is not heard any more. */
+/* Returns the node's flags, or 0 if it is silent or its present process has sent no record. */
 unsigned steering_share_flags(int instance, int node);
-/* The run id of its request, and *epoch; 0: it has none. */
+/*
+ * Returns the run id that the node wants promoted, and sets *epoch. Returns 0 if it has no request.
+ */
 uint64_t steering_share_requested(int instance, int node, uint64_t *epoch);
 
 #endif

@@ -56,7 +56,7 @@ tickle_request_run(const struct tickle *shared, int n)
 	for (int i = 0; i < n; i++) {
 		struct tickle t = shared[i];
 
-		atomic_signal_fence(memory_order_seq_cst); /* what is checked is what is sent */
+		atomic_signal_fence(memory_order_seq_cst); /* check and send the same copy */
 		send_if_allowed(&t);
 	}
 }

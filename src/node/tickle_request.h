@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The main process's part in tickling a previous holder's clients: it has the raw sockets. */
+/*
+ * The main process's part in sending tickle ACKs, which make a previous holder's clients reset
+ * their connections. Only this process has the raw sockets.
+ */
 #ifndef NODE_TICKLE_REQUEST_H
 #define NODE_TICKLE_REQUEST_H
 

@@ -14,12 +14,12 @@
 
 enum { RUNS_MAX = 16 }; /* at once */
 
-/* Instances with the same command share one. */
+/* One track-script. Instances with the same command share a runner. */
 struct runner {
 	char command[SET_PATH_MAX];
 	int users;
 	struct track_status status;
-	char line[TROUBLE_MAX]; /* of the last run that agrees with the verdict */
+	char line[TROUBLE_MAX]; /* output of the last run that agrees with the verdict */
 	struct script_run run;
 	svip_ms last; /* when the last run ended */
 };
@@ -81,7 +81,7 @@ start(struct runner *r, int s)
 		finish(r, &out);
 }
 
-/* An instance of the runner that has waited longest; -1: all are running. */
+/* Returns an instance whose script has been idle for longest, or -1 if all are running. */
 static int
 next_in_turn(void)
 {
@@ -103,7 +103,7 @@ on_due(void)
 	svip_ms left;
 
 	if (s == -1 || runs.running == RUNS_MAX || d->phase >= PHASE_STOPPING)
-		return; /* the end of a run wakes it */
+		return; /* the end of a run calls this again */
 	left = runner[s]->last + d->set->track_interval_ms - clock_ms();
 	if (left <= 0)
 		start(runner[s], s);
@@ -112,7 +112,7 @@ on_due(void)
 
 /* ---- instances ---- */
 
-/* NULL: no memory. */
+/* Returns the runner of this command, creating it if necessary; NULL if out of memory. */
 static struct runner *
 runner_for(const char *command)
 {

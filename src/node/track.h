@@ -3,11 +3,11 @@
 #ifndef NODE_TRACK_H
 #define NODE_TRACK_H
 
-void track_look(int instance);   /* it is new, or its settings may have changed */
-void track_forget(int instance); /* it is about to be removed */
+void track_look(int instance);   /* call when it is new, or its settings may have changed */
+void track_forget(int instance); /* call before the instance is removed */
 
 /*
- * Why its track-script makes that node, which may be this one, ineligible; NULL: it does not.
+ * Returns why its track-script makes that node, which may be this one, ineligible; or NULL.
  *
  * When a script fails or recovers on all nodes, their verdicts change one after another. That must
  * not move the master. So while this node's script fails, a peer must also have passed its last
