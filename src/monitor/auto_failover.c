@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Probes, and carries out the verdicts of trigger.c. Must not weigh evidence itself. */
+/*
+ * Probes a suspect master, gathers the other evidence, and acts on the verdicts of
+ * failover/trigger.c. Must not weigh the evidence itself.
+ */
 #include "auto_failover.h"
 
 #include <errno.h>
@@ -22,16 +25,16 @@
 #include "remote_master.h"
 
 enum {
-	IDLE_MS = 200,  /* between two evaluations, ... */
-	ALERT_MS = 50,  /* ... and while something is suspected */
+	IDLE_MS = 200,  /* between two evaluations, normally */
+	ALERT_MS = 50,  /* between two evaluations while a fault is suspected */
 	PROBE_MS = 500, /* timeout of a probe, and its period */
-	QUICK_MS = 80,  /* the same, plus some round trips, for a host that is known to be silent */
-	POLL_MS = 200,  /* of the Sentinels, while something is suspected */
+	QUICK_MS = 80,  /* replaces PROBE_MS for a silent host, plus four round trips */
+	POLL_MS = 200,  /* between polls of the Sentinels while a fault is suspected */
 	/* Once a suspicion is this old and the VIP still answers, probes are less frequent. */
 	CALM_MS = 10000,
 	CALM_PROBE_MS = 2000,
 	MISCONF_VALID_MS = 4000, /* the periodic survey comes every 3 s */
-	/* With many instances, so many are probed or failed over at a time. */
+	/* Limits on the probes and the failovers that run at the same time. */
 	PROBES_MAX = 64,
 	FAILOVERS_MAX = 16,
 };
@@ -42,7 +45,7 @@ struct target {
 	bool is_vip;
 };
 
-/* Exists while something is suspected. */
+/* The probes of one instance. It is allocated only while a fault is suspected. */
 struct watch {
 	struct target host, vip;
 	svip_ms polled;
@@ -59,7 +62,10 @@ on_probe(struct tcp_probe *p, int error)
 	struct target *t = p->ctx;
 
 	n_probes--;
-	/* A VIP that refuses connections serves nobody either. */
+	/*
+	 * A refused connection shows that a host is alive. At the VIP it counts as silence, because
+	 * no client is served.
+	 */
 	trigger_probed(&t->found,
 	    error == 0                            ? REACH_CONNECTED
 	    : error == ECONNREFUSED && !t->is_vip ? REACH_REFUSED
@@ -91,7 +97,10 @@ unwatch(int s)
 	trouble_say(context_get()->slot[s].trouble->auto_error, "");
 }
 
-/* The master as Sentinel names it, with a numeric address. False: that is not known yet. */
+/*
+ * Gets the master that Sentinel reports, with a numeric address. Returns false if its name is not
+ * resolved yet.
+ */
 static bool
 master_host(int s, struct svip_host *host, struct svip_addr *addr)
 {
@@ -99,7 +108,10 @@ master_host(int s, struct svip_host *host, struct svip_addr *addr)
 	return host_names_resolve(host) && svip_host_addr(host, addr);
 }
 
-/* The request waits for a probe that began after auto-failover-after. */
+/*
+ * Returns the timeout and period for probing the master's host. They are short for a silent host,
+ * because the request must wait for a probe that began after auto-failover-after.
+ */
 static svip_ms
 host_probe_ms(const struct trigger *t, const struct watch *w, svip_ms now)
 {
@@ -131,7 +143,10 @@ keep_watch(int s, const struct trigger *t, svip_ms now)
 	}
 	if (!t->probe || !master_host(s, &host, &addr))
 		return;
-	/* Heartbeats may be blocked for good. */
+	/*
+	 * Probe less often if the VIP keeps answering: a firewall may block the heartbeats
+	 * permanently.
+	 */
 	if (w->vip.found.result == REACH_CONNECTED && now - t->suspect > CALM_MS &&
 	    now - w->vip.probe.began < CALM_PROBE_MS)
 		return;
@@ -141,7 +156,7 @@ keep_watch(int s, const struct trigger *t, svip_ms now)
 
 /* ---- facts ---- */
 
-/* What the nodes find when they connect to the VIP as clients. */
+/* Adds the results of the nodes' client probes to the facts. */
 static void
 gather_clients(int s, svip_ms now, struct trigger_facts *f)
 {
@@ -222,8 +237,10 @@ on_requested(int s, enum trigger_kind kind, uint64_t epoch)
 	notify_auto_failover(s, &r);
 }
 
-/* Brings the trigger up to date. Returns why a failover that it has called for must not be
- * requested any more; NULL: it still may. */
+/*
+ * Updates the trigger with fresh facts. Returns why a failover must not be requested now, or NULL
+ * if it may.
+ */
 static const char *
 weigh(int s)
 {
@@ -272,7 +289,10 @@ ask(int s, const struct trigger *t)
 	(void)failover_automatic(s, t, &owner);
 }
 
-/* True: something is suspected. */
+/*
+ * Evaluates one instance and acts on the verdict. Returns true if it should be evaluated again
+ * soon.
+ */
 static bool
 evaluate(int s, svip_ms now)
 {
@@ -297,7 +317,7 @@ static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	const struct context *d = context_get();
-	static unsigned first; /* instances take turns where there are limits */
+	static unsigned first; /* rotates, so that all instances get probes and failovers */
 	svip_ms now = clock_ms();
 	bool alert = false;
 
@@ -333,7 +353,7 @@ auto_failover_tick(void)
 		a->no_aof = redis_server_volatile(d->redis, s);
 		if (d->set->auto_failover)
 			continue;
-		/* A reload may have turned it off. */
+		/* auto-failover is off, perhaps since a reload: clean up. */
 		a->trigger.verdict = TRIGGER_IDLE;
 		a->trigger.kind = TRIGGER_NONE;
 		a->trigger.suspect = a->trigger.down = SVIP_NEVER;
@@ -347,8 +367,10 @@ auto_failover_tick(void)
 		auto_failover_soon();
 }
 
-/* A supervisor may restart Redis from an old snapshot at any moment. Clients are refused anyway, so
- * the VIP is released now, and comes back when restart_check.c has seen the data. */
+/*
+ * Releases the VIP at once, because a supervisor may restart Redis from an old snapshot at any
+ * moment. Clients are refused anyway. The VIP returns when restart_check.c has checked the data.
+ */
 void
 auto_failover_refused(int s)
 {

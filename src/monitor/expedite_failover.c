@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Carries out what failover/expedite.c decides. Must not ask beside a failover that is under way:
- * that would move the master twice. */
+/*
+ * Carries out what failover/expedite.c decides. Must not request a failover while another is under
+ * way: that would move the master twice.
+ */
 #include "expedite_failover.h"
 
 #include "failover/expedite.h"

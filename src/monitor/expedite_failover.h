@@ -6,7 +6,10 @@
 
 #include <stdbool.h>
 
-/* An attempt to connect to the local Redis has ended. */
+/*
+ * Notes the result of an attempt to connect to the local Redis. After it has been refused for long
+ * enough, releases the addresses and requests the failover.
+ */
 void expedite_failover_refused(int instance, bool refused);
 void expedite_failover_forget(int instance);
 

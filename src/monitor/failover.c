@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Carries out a handover's actions, passes the answers on to it, and logs its steps. Must not
- * decide anything. */
+/*
+ * Carries out a handover's actions, passes the answers on to it, and logs its steps. The steps are
+ * decided in failover/handover.h. This file decides only when this node withholds its consent, and
+ * when a new handover adopts or replaces a running one.
+ */
 #include "failover.h"
 
 #include <ev.h>
@@ -32,18 +35,18 @@ enum {
 	REPEAT_MS = 10000, /* between two logged attempts of auto-failover that fail */
 };
 
-/* What is under way for one instance. Made when it is first needed. */
+/* One instance's handover and what it needs for I/O. It is allocated on first use. */
 struct failover {
 	struct handover handover;
 	struct failover_subject subject;
 	const struct failover_owner *owner;
-	int logged;                 /* so many of its lines are in the log */
+	int logged;                 /* number of the handover's lines already logged */
 	bool repeated;              /* the previous attempt has failed for the same fault */
-	bool surveying;             /* it has got its turn */
-	struct svip_host successor; /* as Sentinel spells it */
-	struct probe probe;         /* of the successor */
+	bool surveying;             /* its survey has started */
+	struct svip_host successor; /* the new master, as Sentinel reports it */
+	struct probe probe;         /* connection to the new master */
 	bool probing;
-	uint64_t steered; /* as last requested */
+	uint64_t steered; /* run id in the last steering request, or 0 */
 	struct log_limit limit;
 };
 
@@ -166,7 +169,10 @@ failover_writes(int s, bool wait, const char *text)
 {
 	if (!is_active(s))
 		return false;
-	/* later answers are to renewals */
+	/*
+	 * Only the first confirmation goes into the history; later ones answer renewals of the
+	 * pause.
+	 */
 	if (wait && !failover[s]->subject.remote &&
 	    failover[s]->handover.step == HANDOVER_HOLDING_WRITES)
 		notify_step(s, STEP_WRITES_WAIT, NULL);
@@ -227,7 +233,10 @@ tend_survey(int s, bool anew)
 	}
 }
 
-/* The target keeps its priority for as long as Sentinel may still choose. */
+/*
+ * Requests priority 1 for the handover's target, and withdraws the request once the master has
+ * moved or the handover has ended.
+ */
 static void
 steer(int s)
 {
@@ -252,7 +261,7 @@ command_master(int s, unsigned actions, bool may_demote)
 	if ((actions & HANDOVER_GIVE_BACK) != 0 && !f->subject.remote) {
 		redis_give_writes_back(s);
 	} else if ((actions & HANDOVER_GIVE_BACK) != 0 && redis != NULL) {
-		if (h->moved != 0 && !may_demote) /* for the reason, see node/redis.c */
+		if (h->moved != 0 && !may_demote) /* see is_left_behind() in node/redis.c */
 			redis_server_drop_clients(redis, s);
 		redis_server_give_writes_back(redis, s);
 	}
@@ -297,7 +306,10 @@ carry_out(int s, unsigned actions, bool may_demote)
 	probe_successor(s, f);
 }
 
-/* While auto-failover tries again and again, only a new outcome is logged. */
+/*
+ * Returns true if a line should be logged. While auto-failover keeps retrying, its early steps are
+ * left out and its failures are rate-limited.
+ */
 static bool
 is_news(int s, const struct handover_line *l)
 {
@@ -332,8 +344,11 @@ log_lines(int s)
 	}
 }
 
-/* Sentinel may abandon a promotion, and with it the writes of a node that has acquired the
- * addresses early. So this node consents to nothing while its own failover can complete. */
+/*
+ * Tells the core to withhold consent while this node's own handover can still complete. Otherwise
+ * another node could acquire the addresses early, and would lose its writes if Sentinel abandoned
+ * the promotion.
+ */
 static void
 withhold_consent(int s)
 {
@@ -358,7 +373,10 @@ read_survey(int s)
 	return survey;
 }
 
-/* Actions first: the log may take time. */
+/*
+ * Advances the instance's handover with fresh facts. It acts before it logs, as logging may be
+ * slow.
+ */
 static void
 go_on(int s)
 {
@@ -388,7 +406,7 @@ go_on(int s)
 	log_lines(s);
 }
 
-/* ---- life ---- */
+/* ---- starting and ending ---- */
 
 static void
 on_look(struct ev_loop *loop, struct ev_timer *w, int revents)

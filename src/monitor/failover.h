@@ -7,40 +7,48 @@
 #include "failover/handover.h"
 #include "failover/trigger.h"
 
-/* Begins to hand the local master over. False: a handover of it is under way already, or no
- * memory. */
+/*
+ * Starts a handover of the local master. Returns false if one is already running, or out of memory.
+ */
 bool failover_hand_over(int instance, const struct handover_options *);
 
-/* Of an automatic failover. */
+/* Callbacks from an automatic failover to auto-failover. */
 struct failover_owner {
-	/* Asked right before the request: why it is no longer wanted; NULL: it still is. */
+	/* Called until Sentinel is asked. Returns why the failover is no longer wanted, or NULL. */
 	const char *(*withdrawn)(int instance);
-	void (*requested)(int instance, enum trigger_kind, uint64_t epoch); /* Sentinel accepts */
-	void (*failed)(int instance, const char *why, bool paused); /* paused: it paused writes */
+	/* Sentinel has accepted. */
+	void (*requested)(int instance, enum trigger_kind, uint64_t epoch);
+	void (*failed)(int instance, const char *why, bool paused); /* paused: writes were paused */
 };
 
-/* Begins the failover that the trigger calls for. For a live master on another node,
- * remote_master_open() must have been called. False: no memory. */
+/*
+ * Begins the failover that the trigger calls for. For a live master on another node,
+ * remote_master_open() must have been called. Returns false if out of memory.
+ */
 bool failover_automatic(int instance, const struct trigger *, const struct failover_owner *);
 /* Ends an automatic failover, unless Sentinel has been asked already. */
 void failover_abandon(int instance, const char *why);
 
-/* A handover or a failover of the trigger's master is under way, and does not hang. */
+/*
+ * Returns true if a handover or failover of the trigger's master is under way, and does not hang.
+ */
 bool failover_busy(int instance, const struct trigger *);
-/* This node has asked Sentinel to replace a master that it could not pause, and that can still
- * happen. */
+/*
+ * Returns true if this node has asked Sentinel to replace a master that it could not pause, and
+ * that failover can still complete.
+ */
 bool failover_requested(int instance);
 bool failover_pauses(int instance); /* a handover has paused the local Redis, and will demote it */
 bool failover_is_remote(int instance); /* a handover of another node's Redis is active */
 bool failover_runs(void);              /* a handover is under way */
 
-void failover_cancel(void); /* all that run */
+void failover_cancel(void); /* cancels every running handover */
 void failover_forget(int instance);
 
-/* ---- what is heard ---- */
+/* ---- replies and events ---- */
 
 void failover_news(int instance, int sentinel, enum sentinel_news, bool me);
-/* true: the answer was for a handover, which tells people of it */
+/* Passes on the reply to CLIENT PAUSE. Returns true if a handover is active, which then logs it. */
 bool failover_writes(int instance, bool wait, const char *text);
 void failover_demoted(int instance); /* REPLICAOF has been answered */
 

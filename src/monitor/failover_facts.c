@@ -16,7 +16,10 @@
 #include "util/text.h"
 #include "vip/vip.h"
 
-/* A Sentinel whose failover-timeout is still lowered would abort halfway. */
+/*
+ * Returns true if Sentinel k can be asked to fail over: it is connected, and its failover-timeout
+ * is not still lowered from a cancellation, which would make it abort halfway.
+ */
 static bool
 is_ready(int s, int k)
 {
@@ -78,7 +81,7 @@ read_local_redis(int s, struct handover_master *m)
 	m->may_demote = d->slot[s].trouble->demote_error[0] == '\0';
 }
 
-/* For an operator or a stop: the master is whichever the Sentinels confirm on this node. */
+/* Reads the facts about the local master, for a handover by an operator or a stop. */
 static void
 read_own_master(int s, svip_ms now, struct handover_facts *f)
 {
@@ -99,7 +102,10 @@ read_own_master(int s, svip_ms now, struct handover_facts *f)
 	}
 }
 
-/* For an automatic failover, or a forced one of a master that is down: the master is the trigger's. */
+/*
+ * Reads the facts about the master that subject->cause names. That is for an automatic failover, or
+ * a forced one of a master that is down.
+ */
 static void
 read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
 {

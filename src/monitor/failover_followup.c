@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Gathers the facts for failover/followup.c, and sends its commands to the leader. Must change no
- * setting of a Sentinel but failover-timeout. */
+/*
+ * Gathers the facts for failover/followup.c, and sends its commands to the Sentinel that leads the
+ * failover. Must change no setting of a Sentinel but failover-timeout.
+ */
 #include "failover_followup.h"
 
 #include <errno.h>
@@ -24,19 +26,23 @@
 enum {
 	TICK_MS = 50,
 	TELL_MS = 200,   /* between two records for the other nodes */
-	CALM_MS = 10000, /* a request that is so old is watched only once in TELL_MS */
+	CALM_MS = 10000, /* an older request is polled only every TELL_MS */
 	PROBE_MS = 500,
-	PROMOTED_MS = 1500, /* after the request, by when the leader names the new master */
+	/* The leader normally reports the new master this long after a request. */
+	PROMOTED_MS = 1500,
 	UNRESTORED_MS = 5000,
 	COMPLAIN_MS = 60000,
 	DENIED_MS = 600000, /* a permission that is missing is checked again after so long */
 };
 
-/* Exists from the first request on. */
+/*
+ * The I/O state for following an instance's failover request. It is allocated with the first
+ * request.
+ */
 static struct watch {
 	int instance;
-	uint32_t id;            /* of the request that the following is about */
-	struct position chosen; /* by its RECORD_CHOSEN */
+	uint32_t id;            /* of the request that the fields below are about */
+	struct position chosen; /* the target's position, from RECORD_CHOSEN */
 	svip_ms told, polled;
 	bool listing, held, noted;
 	struct tcp_probe probe; /* of the target */
@@ -80,7 +86,9 @@ set_timeout(int s, int k, const char *value, sentinel_told *told)
 	return rc;
 }
 
-/* The permission is the same for all instances. */
+/*
+ * Notes from the reply to SENTINEL SET whether Sentinel k permits it. That holds for all instances.
+ */
 static void
 on_checked(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -133,7 +141,10 @@ on_restored(int s, int k, int tag, const struct redisReply *reply, svip_ms asked
 	sentinel_poll(context_get()->sentinels, s);
 }
 
-/* A node that has started since the setting was lowered takes another Sentinel's. */
+/*
+ * Restores Sentinel k's failover-timeout. If this node never saw the original value, it uses
+ * another Sentinel's, or else the default.
+ */
 static void
 restore(int s, int k)
 {
@@ -154,7 +165,10 @@ restore(int s, int k)
 	                     : "; its earlier value is not known, so check that this is right");
 }
 
-/* Returns true while that Sentinel's setting is lowered. */
+/*
+ * Restores Sentinel k's failover-timeout when that is due. Returns true while it is lowered and
+ * worth polling.
+ */
 static bool
 tend_timeout(int s, int k, svip_ms now)
 {
@@ -199,7 +213,10 @@ check_target(int s, int k, struct watch *w, struct replication_candidate *c)
 		return;
 	if (strcmp(c->host.name, d->set->sentinel[k].name) == 0)
 		f->beside = true;
-	/* The promotion itself closes the leader's connection, so that alone proves nothing. */
+	/*
+	 * Probe the target. That the leader has lost its connection proves nothing, because the
+	 * promotion itself closes it.
+	 */
 	if (c->down && !w->probe.running) {
 		w->probe.done = on_probe;
 		w->probe.ctx = w;
@@ -320,8 +337,11 @@ gather(int s, int k, svip_ms now, struct followup_facts *facts)
 	facts->stopped = sentinel_refuses(d->sentinels, k);
 }
 
-/* Clients write to the new master once a majority names it or, with take-at = promotion, from its
- * promotion on. Until then it has what it was chosen with. */
+/*
+ * Records the position with which the new master was chosen, as its first sample. It is dated to
+ * when clients can first write: when a majority reports it, or at its promotion with take-at =
+ * promotion.
+ */
 static void
 note_successor(int s, struct watch *w, uint64_t epoch, svip_ms now)
 {
@@ -335,7 +355,10 @@ note_successor(int s, struct watch *w, uint64_t epoch, svip_ms now)
 	w->chosen.history = 0;
 }
 
-/* Returns true if it has to be looked at again soon. */
+/*
+ * Follows the instance's request: polls the leader, cancels if needed, and informs the peers.
+ * Returns true if it must be called again soon.
+ */
 static bool
 tend_request(int s, svip_ms now)
 {
@@ -450,9 +473,12 @@ failover_followup_news(int s, int k, enum sentinel_news news)
 		followup_news(f, news, clock_ms());
 }
 
-/* ---- life ---- */
+/* ---- permission check and teardown ---- */
 
-/* Sentinel rejects the value, unless it denies the command first. */
+/*
+ * Tests the permission for SENTINEL SET with an invalid value. That changes nothing, and the error
+ * shows whether the command or only the value was rejected.
+ */
 void
 failover_followup_tick(void)
 {

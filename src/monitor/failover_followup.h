@@ -12,8 +12,8 @@ struct failover_request {
 	int sentinel;
 	uint64_t epoch;         /* of the master */
 	uint64_t choices;       /* as in struct followup */
-	bool beside;            /* the same */
-	struct position chosen; /* what the target has; history 0: unknown */
+	bool beside;            /* as in struct followup */
+	struct position chosen; /* the target's position; history 0 if unknown */
 };
 
 /* Tells the other nodes of a request. Call it right before the request is sent, so that they know
@@ -22,19 +22,22 @@ void failover_followup_begin(int instance, const struct failover_request *);
 /* Notes that Sentinel has accepted the request, or has certainly not. */
 void failover_followup_replied(int instance, bool accepted);
 
-/* These three pass on what is heard. */
+/* These three pass on a Sentinel's reply, a Sentinel's event, and a peer's heartbeat. */
 void failover_followup_view(int instance, int sentinel);
 void failover_followup_news(int instance, int sentinel, enum sentinel_news);
 void failover_followup_heard(const struct heartbeat *);
 
-/* Checks one Sentinel's permission to cancel, if that is due. Call it with each heartbeat. */
+/* Checks whether each Sentinel permits cancelling, if that is due. Call it with each heartbeat. */
 void failover_followup_tick(void);
 void failover_followup_recheck(void); /* makes all these checks due */
 
 /* Returns false while this node has still to restore a failover-timeout that it has lowered. */
 bool failover_followup_idle(void);
 
-/* Forgets what is kept by the Sentinels' numbers, when those change or the instance is removed. */
+/*
+ * Forgets the state that is indexed by Sentinel. Call it when those indexes change, or the instance
+ * is removed.
+ */
 void failover_followup_forget(int instance);
 
 #endif

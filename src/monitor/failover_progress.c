@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Joins Sentinel's events with its views, which follow some ms later. Must not request anything. */
+/*
+ * Combines Sentinel's events with its replies to polls, which follow some milliseconds later. Must
+ * not request anything.
+ */
 #include "failover_progress.h"
 
 #include "node/context.h"
 #include "os/clock.h"
 
 static struct progress {
-	svip_ms elected; /* when a Sentinel was; 0: none was, or it has given up */
+	svip_ms elected; /* when a leader was elected; 0 if none was, or it has aborted */
 	int leader;
 	uint64_t epoch;  /* the master's, at that time */
-	svip_ms tried;   /* the last +try-failover, ... */
-	int trier;       /* ... and whose */
+	svip_ms tried;   /* time of the last +try-failover event */
+	int trier;       /* the Sentinel that sent it */
 	bool selects_me; /* that leader has chosen the local Redis */
 	bool expedited;
 } progress[SVIP_INSTANCES_MAX];
@@ -60,7 +63,10 @@ failover_progress(int s, uint64_t epoch, uint32_t hung)
 
 		if (k == gone || !core_fresh(c, in, v, now))
 			continue;
-		/* One that stays ahead on its own belongs to another cluster. */
+		/*
+		 * A newer epoch means a running failover, but only for a while: a Sentinel that
+		 * stays ahead on its own belongs to another cluster.
+		 */
 		if (v->epoch > epoch && now - v->since < HANDOVER_PAUSE_MAX_MS)
 			return FAILOVER_RUNNING;
 		pending |=

@@ -5,16 +5,19 @@
 
 #include "failover/handover.h"
 
-/* Of the master at this epoch. hung: Sentinels (a bit each) whose failover does not count. */
+/*
+ * Returns how far a failover of the master at this epoch has got. Failovers pending on the
+ * Sentinels in the bit set `hung` are ignored.
+ */
 enum handover_failover failover_progress(int instance, uint64_t epoch, uint32_t hung);
-/* Some Sentinel is moving the master away from this node, or trying to. */
+/* Returns true if some Sentinel is moving the master away from this node, or trying to. */
 bool failover_progress_under_way(int instance);
-bool failover_progress_elected(int instance);    /* a Sentinel has just been */
-bool failover_progress_selects_me(int instance); /* and it has chosen the local Redis */
+bool failover_progress_elected(int instance);    /* a leader was elected recently */
+bool failover_progress_selects_me(int instance); /* that leader chose the local Redis */
 
-/* me: the event names the local Redis as the new master. */
+/* Notes a Sentinel's event. `me` is true if it names the local Redis as the new master. */
 void failover_progress_news(int instance, int sentinel, enum sentinel_news, bool me);
-void failover_progress_expedited(int instance, bool asking); /* by expedite-failover */
+void failover_progress_expedited(int instance, bool asking); /* expedite-failover is asking */
 void failover_progress_forget(int instance);
 
 #endif

@@ -19,15 +19,15 @@
 #include "survey.h"
 
 enum {
-	ATTEMPT_MS = 500, /* doubles with each one that demotes nothing */
+	ATTEMPT_MS = 500, /* between attempts to demote; doubles each time */
 	ATTEMPT_MAX_MS = 32000,
 };
 
-/* While the guard asks for a demotion. */
+/* The state of demoting the local Redis, while the write guard asks for that. */
 static struct demotion {
-	uint64_t epoch; /* of the successor; 0: there is none */
+	uint64_t epoch; /* the new master's epoch; 0 if no demotion is under way */
 	svip_ms next, attempt_ms;
-	bool asked; /* the local Redis, in this attempt */
+	bool asked; /* INFO has been sent to the local Redis in this attempt */
 } demotion[SVIP_INSTANCES_MAX];
 
 /* ---- demotion ---- */
@@ -40,7 +40,10 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 	const struct replication_info *successor = survey_master(s, SURVEY_DEMOTION);
 	const struct svip_host *host = &d->core.master[auto_failover_of(s)->guard.successor][s];
 
-	/* Sentinel may know the local Redis by a second address, or have just promoted it. */
+	/*
+	 * Do not demote if the "new master" is the local Redis under another address, or if the
+	 * local Redis has just been promoted in its place.
+	 */
 	if (fault == REPLY_FINE && successor != NULL && successor->master && local->master &&
 	    !local->loading && strcmp(local->run_id, successor->run_id) != 0 &&
 	    strcmp(local->previous_id, successor->id) != 0) {
@@ -52,8 +55,11 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 	survey_end(s, SURVEY_DEMOTION);
 }
 
-/* Sentinel demotes only a Redis that it lists as a replica, and reaches. An operator may have
- * hidden this one from it, for example to rescue writes from its append-only file. */
+/*
+ * Goes on with the demotion once the new master answers and Sentinel lists the local Redis as a
+ * live replica. Sentinel itself demotes no other, and an operator may have hidden this one on
+ * purpose, for example to rescue writes from its append-only file.
+ */
 static void
 on_survey(int s)
 {

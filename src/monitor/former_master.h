@@ -6,7 +6,7 @@
 
 #include <svip/types.h>
 
-void former_master_check(int instance); /* a few times a second, and when there is news */
+void former_master_check(int instance); /* call a few times a second, and after events */
 bool former_master_alert(int instance, svip_ms now); /* a pause may begin or end soon */
 void former_master_forget(int instance);
 

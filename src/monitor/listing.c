@@ -23,7 +23,10 @@ look(int s, int sentinel, const struct survey *f)
 	struct trouble *t = slot->trouble;
 	const struct svip_host *known = &d->core.master[sentinel][s];
 	const char *why;
-	/* A master that is named by a wrong address may be this one. People hear of that anyway. */
+	/*
+	 * If the master is reported under a rejected address, it may be the local Redis. That fault
+	 * is reported elsewhere.
+	 */
 	bool here = redis_is_own(s, known, &why) || why != NULL;
 
 	here |= f->own.port != 0;
@@ -41,7 +44,7 @@ look(int s, int sentinel, const struct survey *f)
 		const struct replication_candidate *r = &a->replica[i];
 		bool good = plan_excluded(r) == NULL;
 		int node = tally_node(d->set, &r->host);
-		struct svip_addr addr = { .family = 0 }; /* of a name: stays so */
+		struct svip_addr addr = { .family = 0 }; /* stays unset for a host name */
 
 		if (svip_host_addr(&r->host, &addr) && ifcache_owner(&addr) != -1) {
 			t->virtual = r->host;
@@ -51,7 +54,10 @@ look(int s, int sentinel, const struct survey *f)
 		here |= redis_is_own(s, &r->host, &why);
 		if (!r->down && node != -1 && node == d->core.conf.self)
 			check->other_port = r->host.port;
-		/* People are told to announce `known`: a loopback address would be every host's. */
+		/*
+		 * `known` is suggested to the operator for `announce`, so it must not be a node's
+		 * or a loopback address.
+		 */
 		if (node != -1 || svip_host_loopback(&r->host))
 			continue;
 		known = &r->host;

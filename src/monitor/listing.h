@@ -6,7 +6,7 @@
 
 #include "failover/facts.h"
 
-/* With each periodic survey. Every 10 s it looks at another Sentinel's list. */
+/* Examines one Sentinel's list from a periodic survey; about every 10 s, a different Sentinel's. */
 void listing_note(int instance, const struct survey *, svip_ms now);
 
 #endif

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Tries one Sentinel or Redis with each heartbeat. `svipctl why` tells what is found. Must not
- * decide anything, nor ask more often. */
+/*
+ * Tests a new login at one Sentinel or Redis per heartbeat, and never more often. The results
+ * appear in `svipctl why`. Must not decide anything.
+ */
 #include "login_check.h"
 
 #include <stdio.h>
@@ -12,7 +14,10 @@
 #include "redis/auth_probe.h"
 #include "redis/sentinel.h"
 
-/* Between two looks at an instance; with one per heartbeat a thousand take some minutes. */
+/*
+ * Minimum interval between two tests of one server. With a thousand instances a round takes
+ * minutes.
+ */
 enum { LOOK_MS = 10000 };
 
 /* The certificates that a server showed at its last successful handshake. An open connection would
@@ -62,11 +67,11 @@ on_login(int s, enum conn_error code, const char *text, struct tls_expiry expiry
 		return;
 	remember(&by_redis[s], &d->slot[s].conf->redis, expiry);
 	trouble_say(d->slot[s].trouble->login, text);
-	if (d->slot[s].trouble->login_code != code) /* see trouble_say() */
+	if (d->slot[s].trouble->login_code != code) /* avoid touching the page */
 		d->slot[s].trouble->login_code = code;
 }
 
-static svip_ms next_login[SVIP_SENTINELS_MAX]; /* when to try it anew at each Sentinel */
+static svip_ms next_login[SVIP_SENTINELS_MAX]; /* when each Sentinel's next test is due */
 static svip_ms next_redis[SVIP_INSTANCES_MAX];
 
 static bool
@@ -75,7 +80,10 @@ has_name(const struct svip_host *host)
 	return !svip_host_addr(host, &(struct svip_addr){ 0 });
 }
 
-/* The permanent connection may use another address of a name, so a failure there proves nothing. */
+/*
+ * Records a Sentinel's test login. An error is ignored if the Sentinel is listed by name, because
+ * svipd's permanent connection may use another address of that name.
+ */
 static void
 on_sentinel_login(int sentinel, enum conn_error code, const char *text, struct tls_expiry expiry)
 {
@@ -149,7 +157,7 @@ login_check_soon(void)
 {
 	struct context *d = context_get();
 
-	/* the list may be another one now */
+	/* The list of servers may have changed. */
 	auth_probe_stop();
 	memset(next_login, 0, sizeof(next_login));
 	memset(d->sentinel_login, 0, sizeof(d->sentinel_login));

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Tries now and then whether the local Redis and the Sentinels would let this node log in anew. */
+/* Periodically tests whether the local Redis and the Sentinels would accept a new login. */
 #ifndef MONITOR_LOGIN_CHECK_H
 #define MONITOR_LOGIN_CHECK_H
 
 #include "net/tls.h"
 
 void login_check_tick(void); /* with each heartbeat */
-void login_check_soon(void); /* all are tried anew, as after a reload */
+void login_check_soon(void); /* makes all tests due, for example after a reload */
 
 /* Both return when the certificates expire that the server showed last; all zero: unknown. */
 struct tls_expiry login_check_sentinel_expiry(int sentinel);

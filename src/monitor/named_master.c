@@ -21,7 +21,7 @@ enum {
 static struct local {
 	uint64_t id[IDS_MAX]; /* run ids that the local Redis has had, the newest first */
 	bool current;         /* id[0] was read on the present connection */
-	svip_ms next;         /* of the attempts to read it */
+	svip_ms next;         /* when the next attempt to read it is allowed */
 } local[SVIP_INSTANCES_MAX];
 
 static void
@@ -61,7 +61,10 @@ is_local(int s, uint64_t run_id)
 	return false;
 }
 
-/* Diagnoses run in another process, which looks nothing up. */
+/*
+ * Stores which node the master's name resolves to, for the diagnoses: they run in the control
+ * process, which does no lookups.
+ */
 static void
 note_node(struct slot *slot, const struct svip_host *host)
 {

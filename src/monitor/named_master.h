@@ -6,9 +6,11 @@
 
 #include <svip/types.h>
 
-/* Decides whether a Sentinel means the local Redis, and notes a conflict for `svipctl status`.
- * run_id: the one that it reports with the name, as in struct sentinel_ping. Never waits. Only for
- * a host of which redis_goes_by_name() is true. */
+/*
+ * Returns true if a Sentinel that reports this host name and run id means the local Redis, and
+ * notes a conflict for `svipctl status`. run_id is as in struct sentinel_ping. Call it only if
+ * redis_goes_by_name() is true for the host. Never blocks.
+ */
 bool named_master_is_own(int instance, const struct svip_host *, uint64_t run_id);
 
 /* Notes that the connection to the local Redis is new or lost: it may be another process now. */

@@ -26,7 +26,7 @@ enum {
 static struct watch {
 	uint64_t id; /* of the instance */
 	svip_ms next, began, tried;
-	svip_ms polled; /* by wait-ready; 0: it has no survey */
+	svip_ms polled; /* when wait-ready last polled; 0 if it has no survey */
 	struct previous {
 		uint64_t history, offset, refused[REFUSALS]; /* of the master */
 		uint64_t slowest; /* the least offset that a replica had acknowledged */
@@ -61,12 +61,15 @@ record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *
 			f->since = now;
 		f->state = v->ready ? FINDING_NONE : FINDING_UNKNOWN;
 	} else if (f->state < FINDING_SUSPECTED || strcmp(f->cause, v->cause) != 0) {
-		/* Another obstacle may be a stage of the recovery from a confirmed one. */
+		/*
+		 * A different obstacle must be confirmed afresh: it may be a stage in the recovery
+		 * from the previous one.
+		 */
 		f->state = FINDING_SUSPECTED;
 		f->since = now;
 		f->settle_ms = 0;
 		f->progressed = v->progressing;
-	} else if (v->progressing && !f->progressed) { /* once: a sync may fail again and again */
+	} else if (v->progressing && !f->progressed) { /* only once: a sync may fail repeatedly */
 		f->since = now;
 		f->settle_ms = 0;
 		f->progressed = true;
@@ -80,7 +83,7 @@ record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *
 	if (!v->ready) {
 		memcpy(words->text, v->text, sizeof(words->text));
 		memcpy(words->next, v->next, sizeof(words->next));
-	} else if (words->text[0] != '\0') { /* see trouble_say() */
+	} else if (words->text[0] != '\0') { /* avoid touching the page */
 		memset(words, 0, sizeof(*words));
 	}
 }
@@ -95,8 +98,10 @@ forget_findings(struct slot *slot, uint64_t epoch)
 	slot->readiness = (struct readiness_status){ .epoch = epoch, .in_sync = -1 };
 }
 
-/* A replica is in sync if it has all that the master had at the previous check, and what
- * auto-failover would ask of it. */
+/*
+ * Completes the survey by comparing it with the previous check, and stores its values for the next.
+ * A replica counts as in sync only if it has at least what the master had at the previous check.
+ */
 static void
 compare(struct survey *f, bool needs_replicas, struct previous *previous)
 {
@@ -135,13 +140,19 @@ judge(int s, struct survey *f, svip_ms now)
 	listing_note(s, f, now);
 	f->tried_ms = w->tried == SVIP_LONG_AGO ? -1 : now - w->tried;
 	readiness_assess(f, &survey);
-	/* The address of a replica's name may have changed. */
+	/*
+	 * On a new problem with the replicas, look their names up again: an address may have
+	 * changed.
+	 */
 	if (!survey.aspect[READINESS_REPLICAS].ready &&
 	    !survey.aspect[READINESS_REPLICAS].pending &&
 	    status->finding[READINESS_REPLICAS].state == FINDING_NONE && !failover_runs())
 		host_names_forget();
 	for (int a = 0; a < READINESS_ASPECTS; a++) {
-		/* What stood against a failover explains why it does not come. */
+		/*
+		 * While the master is down, keep the confirmed findings: they explain why no
+		 * failover comes.
+		 */
 		if (!survey.master_down || a == READINESS_WRITES ||
 		    status->finding[a].state != FINDING_CONFIRMED)
 			record(slot, (enum readiness_aspect)a, &survey.aspect[a], now);
@@ -173,8 +184,10 @@ on_commands(uint64_t id, const char *missing, bool disabled)
 	survey_note_command(s, missing, disabled);
 }
 
-/* The master that most Sentinels name. False: there is none, or it is being moved. A
- * handover that only waits must not keep the check from finding out why. */
+/*
+ * Finds the master that most Sentinels report. Returns false if there is none, or a handover is
+ * moving it. A handover that is only waiting does not count, so that the check can find out why.
+ */
 static bool
 find_master(int s, svip_ms now, struct tally *named)
 {
@@ -196,7 +209,7 @@ find_master(int s, svip_ms now, struct tally *named)
 	return false;
 }
 
-/* False: answers are still missing. */
+/* Judges and ends the periodic survey. Returns false if it is still waiting for answers. */
 static bool
 finish(int s, svip_ms now)
 {
@@ -236,8 +249,10 @@ begin(int s, svip_ms now)
 	return survey_begin(s, SURVEY_PERIODIC, NULL);
 }
 
-/* The instance that has been due for longest, with a head start for a suspicion, which is to be
- * confirmed soon however many instances there are. -1: none is due. */
+/*
+ * Returns the instance that has been due for longest, or -1. Every second call prefers those with a
+ * finding, so that it is confirmed soon however many instances there are.
+ */
 static int
 most_due(svip_ms now)
 {

@@ -9,7 +9,10 @@
 void readiness_watch_tick(void);    /* with each heartbeat */
 void readiness_watch_restart(void); /* the settings have changed */
 
-/* For wait-ready, which polls: judges the answers so far. afresh: discard earlier ones. */
+/*
+ * Judges the answers so far, for wait-ready, which calls it repeatedly. `afresh` discards earlier
+ * ones.
+ */
 void readiness_watch_poll(int instance, bool afresh, struct readiness *);
 
 void readiness_watch_redis_connected(int instance);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Turns the local Redis' answers into events, and tells people what it refuses. Must not decide
- * what follows from them. */
+/*
+ * Turns the local Redis' answers into events, and logs the commands that it refuses. Must not
+ * decide what follows from them.
+ */
 #include "redis_events.h"
 
 #include <errno.h>
@@ -26,7 +28,10 @@
 
 enum { BREAKS_APART_MS = 10000 };
 
-/* Each failover closes the connection a few times, so a new epoch begins a new series. */
+/*
+ * Counts a lost connection in the present series of losses. A new epoch starts a new series,
+ * because every failover closes the connection a few times.
+ */
 static void
 count_break(int i, svip_ms now)
 {
@@ -60,7 +65,7 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 			count_break(i, s->redis_error_since);
 	}
 	trouble_say(s->trouble->redis_error, text);
-	if (s->trouble->redis_error_code != code) /* see trouble_say() */
+	if (s->trouble->redis_error_code != code) /* avoid touching the page */
 		s->trouble->redis_error_code = code;
 	if (fault == REPLY_FINE && !master)
 		loss_watch_poll(i);
@@ -71,13 +76,17 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	if (fault == REPLY_FINE && !restart_check_role(i, master)) {
 		events_post(.kind = EV_ROLE, .instance = i, .asked = asked, .error = EAGAIN);
 	} else {
-		/* A refused connection is an answer: no master is there. Any other error leaves it
-		 * open. */
+		/*
+		 * A refused connection proves that no master is there. After any other error the
+		 * role is unknown.
+		 */
 		events_post(.kind = EV_ROLE, .instance = i, .asked = asked,
 		    .yes = master || refuses,
 		    .error = fault == REPLY_FINE || s->redis_refused ? 0 : EAGAIN);
 	}
-	/* Until its offset has been read, a crash of this master would be left to Sentinel. */
+	/*
+	 * Sample a new master's offset at once: without a sample, auto-failover cannot replace it.
+	 */
 	if (in->role_master && !was_master)
 		auto_failover_soon();
 	former_master_check(i);

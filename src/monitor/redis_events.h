@@ -3,7 +3,7 @@
 #ifndef MONITOR_REDIS_EVENTS_H
 #define MONITOR_REDIS_EVENTS_H
 
-/* NULL: out of memory. */
+/* Opens the connections to the local Redis servers. Returns NULL if out of memory. */
 struct redis_server *redis_events_open(void);
 
 #endif

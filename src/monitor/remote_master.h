@@ -7,16 +7,18 @@
 #include "failover/handover.h"
 #include "redis/redis_server.h"
 
-/* Connects, unless it is connected to this host already. The host is numeric. True: the first
- * answer, or the first error, has arrived. */
+/*
+ * Connects to the host, which must be numeric, unless it is already connected. Returns true once
+ * the first answer or error has arrived.
+ */
 bool remote_master_open(int instance, const struct svip_host *);
 void remote_master_close(int instance);
 void remote_master_follow(const struct settings *); /* as redis_server_follow() */
 
-/* For commands, with the instance's number; NULL: it is not open. */
+/* Returns the handle for commands to the instance's remote master, or NULL if it is not open. */
 struct redis_server *remote_master(int instance);
 
-/* Sets what the connection knows. */
+/* Fills in the remote master's connection error, its role, and whether it permits REPLICAOF. */
 void remote_master_facts(int instance, struct handover_master *);
 
 #endif

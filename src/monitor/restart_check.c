@@ -21,9 +21,9 @@
 
 enum {
 	TICK_MS = 10,      /* shorter than any full resynchronisation that matters */
-	COMPARE_MS = 1000, /* for the list of replicas, and their answers */
-	STALE_MS = 30000,  /* for the failover, ... */
-	REFUSED_MS = 3000, /* ... or so long while every attempt fails */
+	COMPARE_MS = 1000, /* limit for getting the list of replicas and their answers */
+	STALE_MS = 30000,  /* limit for the failover that replaces a stale master */
+	REFUSED_MS = 3000, /* shorter limit, while every attempt at that failover fails */
 	/* A Redis that svipd has not seen before has restarted if it is this young. */
 	YOUNG_S = 10,
 };
@@ -32,15 +32,15 @@ enum step { UNCHECKED, READING, COMPARING, STALE, TRUSTED };
 
 static struct check {
 	enum step step;
-	bool replica; /* its last answer to ROLE */
-	bool demoted; /* this process has been a replica */
+	bool replica; /* Redis' last answer to ROLE was "replica" */
+	bool demoted; /* this Redis process has been a replica */
 	bool loading; /* it has been seen loading since it was last trusted */
 	char run_id[REPLICATION_ID_MAX],
-	    checked_id[REPLICATION_ID_MAX]; /* trusted; being checked */
+	    checked_id[REPLICATION_ID_MAX]; /* trusted, and being checked */
 	svip_ms lost;                       /* when the connection to the trusted process ended */
-	svip_ms since;         /* it first said on this connection that it is a master */
-	svip_ms hopeful;       /* STALE: a failover last seemed possible */
-	uint64_t replica_keys; /* STALE: of the replica that has more data */
+	svip_ms since;                      /* when Redis first answered ROLE on this connection */
+	svip_ms hopeful;                    /* in STALE: when a failover last seemed possible */
+	uint64_t replica_keys; /* in STALE: number of keys on the replica with more data */
 } check[SVIP_INSTANCES_MAX];
 
 static ev_timer tick;
@@ -85,7 +85,7 @@ distrust(int s, const struct survey_answer *replica)
 	auto_failover_soon();
 }
 
-/* Some Sentinel names the local Redis, or none has answered yet. */
+/* Returns true if some Sentinel reports the local Redis as master, or none has answered yet. */
 static bool
 may_be_named(int s)
 {
@@ -101,9 +101,11 @@ may_be_named(int s)
 	return me || !any;
 }
 
-/* Only a replica that Sentinel could promote is worth keeping clients waiting. With
- * max-data-loss, a priority 0 may be a block that the failover ends. The replica's node may not have
- * said so yet to a svipd that has just started. */
+/*
+ * Returns true if Sentinel could promote this replica; no other is worth keeping clients waiting
+ * for. With max-data-loss, priority 0 counts too: it may be a block that the failover would end,
+ * and the replica's node may not have reported that yet.
+ */
 static bool
 could_be_promoted(int s, const struct survey *f, const struct svip_host *host)
 {
@@ -124,7 +126,7 @@ compare(int s)
 	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL);
 	int listed = 0;
 
-	if (f == NULL) { /* it waits for its turn */
+	if (f == NULL) { /* the survey has not started yet */
 		if (survey_begin(s, SURVEY_RESTART, compare))
 			check[s].since = clock_ms();
 		return;
@@ -192,7 +194,10 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		ev_timer_stop(loop, w);
 }
 
-/* A lost connection proves nothing: svipd may have been restarted, or Redis been slow. */
+/*
+ * Returns true if Redis has provably restarted: it has another run id or, if none was known, it is
+ * young or was loading. A lost connection alone proves nothing.
+ */
 static bool
 has_restarted(const struct check *c, const struct replication_info *info)
 {
@@ -223,7 +228,10 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		return;
 	}
 	dataset_read(&a->restart.now, info);
-	/* Only this node's own samples: a former master may have sent others. */
+	/*
+	 * Use the samples only if this node has taken some itself: others may come from a former
+	 * master.
+	 */
 	a->restart.needed = a->polled != 0
 	                        ? dataset_log_needed(&a->positions, a->trigger.epoch, c->lost)
 	                        : (struct position){ 0 };
@@ -245,7 +253,7 @@ restart_check_role(int s, bool master)
 	if (c->step == UNCHECKED)
 		c->since = clock_ms();
 	if (!master || promoted || !auto_failover_active()) {
-		if (c->step != TRUSTED) /* for its run_id */
+		if (c->step != TRUSTED) /* read its run id */
 			(void)redis_server_info(d->redis, s, INFO_ALL, on_info);
 		c->loading = false;
 		enter(s, TRUSTED);
@@ -258,8 +266,11 @@ restart_check_role(int s, bool master)
 			ev_timer_start(d->loop, &tick);
 		}
 	}
-	/* Whatever its data: writes are lost if it came back while Sentinel replaces it. If it has
-	 * been a replica since, the failover is the one that promotes it. */
+	/*
+	 * Even with its data intact, a master that returns while Sentinel is replacing it must not
+	 * serve: those writes would be lost. If it has been a replica since, the failover is
+	 * promoting it instead.
+	 */
 	if (c->step != TRUSTED)
 		return false;
 	auto_failover_of(s)->withheld = d->core.inst[s].redis_gone && !c->demoted &&

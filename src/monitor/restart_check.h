@@ -9,8 +9,8 @@
 
 #include <stdbool.h>
 
-void restart_check_connection(int instance); /* one was made, lost or refused */
-/* The local Redis has answered ROLE. False: the core must not learn of it yet. */
+void restart_check_connection(int instance); /* a connection was made, lost or refused */
+/* Handles the local Redis' answer to ROLE. Returns false if the core must not learn of it yet. */
 bool restart_check_role(int instance, bool master);
 void restart_check_loading(int instance); /* it is a master, and loads its data */
 void restart_check_forget(int instance);

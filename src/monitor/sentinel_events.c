@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Turns the Sentinels' words into events. Must not count votes. */
+/* Turns the Sentinels' replies and messages into events for the core. Must not count votes. */
 #include "sentinel_events.h"
 
 #include <string.h>
@@ -19,7 +19,7 @@
 #include "readiness_watch.h"
 #include "redis/sentinel.h"
 
-enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* the same complaint at most this often */
+enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* rate limits for log messages */
 
 static void
 on_view(int sentinel, int i, const struct view *told, const struct svip_host *master)
@@ -38,12 +38,17 @@ on_view(int sentinel, int i, const struct view *told, const struct svip_host *ma
 	if (view.failing || view.epoch != t->epoch || d->slot[i].auto_failover.guard.until != 0 ||
 	    followup_holds(&d->slot[i].followup, view.asked))
 		former_master_check(i);
-	/* A new master's offset is to be read at once, as in redis_events.c. */
+	/*
+	 * Sample a new local master's offset at once: auto-failover needs a sample to replace it.
+	 */
 	if (view.me && t->node != d->core.conf.self && auto_failover_active())
 		auto_failover_soon();
 }
 
-/* cause_log.c logs what lasts. But what costs the address may be over before. */
+/*
+ * Records a Sentinel's error. On the holder it is logged at once, because it may cost the VIP and
+ * yet be over before cause_log.c would log it.
+ */
 static void
 on_fault(int sentinel, int i, enum reply_fault fault, const char *text)
 {
@@ -56,7 +61,10 @@ on_fault(int sentinel, int i, enum reply_fault fault, const char *text)
 		    svip_host_shown(&context_get()->set->sentinel[sentinel]), text);
 }
 
-/* Complains of an address that can't be followed, such as a virtual one. */
+/*
+ * Returns true if the host is the local Redis. Logs an address that is unusable, such as a virtual
+ * one.
+ */
 static bool
 is_me(int i, const struct svip_host *host)
 {
@@ -74,7 +82,7 @@ is_me(int i, const struct svip_host *host)
 static void
 on_news(int sentinel, int i, enum sentinel_news news, const struct svip_host *to)
 {
-	/* the others aren't noted: 0 is STEP_STATE */
+	/* Events that are not listed get 0, which is STEP_STATE, and stay out of the history. */
 	static const enum history_step steps[NEWS_SELECTED + 1] = {
 		[NEWS_TRIES] = STEP_TRIES,
 		[NEWS_ELECTED] = STEP_ELECTED,

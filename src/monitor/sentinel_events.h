@@ -3,7 +3,7 @@
 #ifndef MONITOR_SENTINEL_EVENTS_H
 #define MONITOR_SENTINEL_EVENTS_H
 
-/* Opens the connections to all Sentinels. NULL: out of memory. */
+/* Opens the connections to all Sentinels. Returns NULL if out of memory. */
 struct sentinels *sentinel_events_open(void);
 
 #endif

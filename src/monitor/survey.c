@@ -14,7 +14,7 @@
 
 enum {
 	WAITING_MAX = 16, /* instances that wait-ready surveys at once */
-	URGENT_MAX = 24,  /* the same for all urgent users */
+	URGENT_MAX = 24,  /* limit on the surveys of all urgent users together */
 	TICK_MS = 10,
 	SLOW_TICK_MS = 100,
 	LIST_EVERY_MS = 50, /* SENTINEL REPLICAS, if it is urgent */
@@ -50,7 +50,7 @@ survey_memory(int s)
 
 /* ---- queries ---- */
 
-/* When the latest of these users began; 0: there is none. */
+/* Returns when the latest of these users (a bit set) began, or 0 if none of them is active. */
 static svip_ms
 began(const struct surveyor *v, unsigned users)
 {
@@ -70,7 +70,10 @@ enum {
 	OF_MASTER = 1 << SURVEY_PERIODIC | 1 << SURVEY_WAIT | 1 << SURVEY_DEMOTION,
 };
 
-/* One at a time, unless the reply has been given up. every_ms 0: only once since then. */
+/*
+ * Returns true if the query should be sent now: once after `since`, and then every every_ms unless
+ * that is 0. It is not repeated while a reply is outstanding, until that times out.
+ */
 static bool
 is_due(const struct query *q, svip_ms since, svip_ms every_ms, svip_ms now)
 {
@@ -96,7 +99,10 @@ add_sample(struct surveyor *v, svip_ms at, uint64_t offset)
 {
 	int old = v->n_samples == SAMPLES;
 
-	/* A smaller offset: Redis has restarted. */
+	/*
+	 * Drop samples that are too old, or have a greater offset, which means that Redis has
+	 * restarted.
+	 */
 	while (old < v->n_samples &&
 	       (v->sample[old].at < at - WINDOW_MS || v->sample[old].offset > offset))
 		old++;
@@ -105,7 +111,7 @@ add_sample(struct surveyor *v, svip_ms at, uint64_t offset)
 	v->sample[v->n_samples++] = (struct sample){ at, offset };
 }
 
-/* The ACL may forbid CONFIG GET. */
+/* Stores the master's min-replicas-to-write, and remembers if the ACL forbids CONFIG GET. */
 static void
 on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -192,8 +198,10 @@ ask_master(struct surveyor *v, const struct tally *named, svip_ms now)
 /* A failed snapshot stops writes only if both are on (writeCommandsDeniedByDiskError()). */
 static const char *const stop_settings[] = { "stop-writes-on-bgsave-error", "save" };
 
-/* Reads those settings in turn, and ends the query. n_read: how many have been asked for. A setting
- * that cannot be read counts as on, which is its default. */
+/*
+ * Reads the stop_settings in turn, and ends the query. n_read is how many have been asked for. A
+ * setting that cannot be read counts as on, which is its default.
+ */
 static void
 check_stop_settings(void *ctx, uint64_t n_read, const struct redisReply *reply, svip_ms asked)
 {
@@ -212,7 +220,7 @@ check_stop_settings(void *ctx, uint64_t n_read, const struct redisReply *reply, 
 
 static void on_replica_up(struct probe *);
 
-/* The setting is read once, and then the query begins again. */
+/* Stores a replica's min-replicas-to-write, which is read only once, and repeats its INFO. */
 static void
 on_replica_minimum(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -300,7 +308,7 @@ ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
 		finish(v, &r->asked, false);
 }
 
-/* If it is refused, the failover only takes longer. */
+/* Ignores the reply to CLIENT PAUSE: if it is refused, the failover only takes longer. */
 static void
 on_paused(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -437,7 +445,7 @@ ask_sentinel(struct surveyor *v, int k, svip_ms now)
 	}
 }
 
-/* ---- life ---- */
+/* ---- starting and ending ---- */
 
 static void
 ask_all(struct surveyor *v, svip_ms now)
@@ -471,7 +479,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 			continue;
 		surveyors[s]->news = false;
 		ask_all(surveyors[s], now);
-		/* A user may end the survey. */
+		/* A callback may end the survey, so check it each time. */
 		for (int u = 0; news && u < SURVEY_USERS && surveyors[s] != NULL; u++) {
 			if (surveyors[s]->user[u].changed != NULL)
 				surveyors[s]->user[u].changed(s);
@@ -490,7 +498,7 @@ survey_begin(int s, enum survey_user user, void (*changed)(int))
 	if ((v == NULL || v->user[user].since == 0) &&
 	    (survey_is_urgent(user) ? n_urgent() >= URGENT_MAX : n_users[user] >= WAITING_MAX))
 		return false;
-	/* calloc() would touch the pages of all Sentinels that there could be. */
+	/* Use mmap(): calloc() would touch the pages for the maximum number of Sentinels. */
 	if (v == NULL)
 		v = mmap(
 		    NULL, sizeof(*v), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -11,34 +11,38 @@
 
 enum survey_user {
 	SURVEY_PERIODIC, /* one round of queries */
-	SURVEY_WAIT,     /* wait-ready: repeated slowly; about this host, not the master's */
+	SURVEY_WAIT,     /* for wait-ready: repeated slowly; assesses the loss of this host */
 	/* Urgent: repeated quickly, and the replicas are asked, too. */
-	SURVEY_FAILOVER, /* the master is not asked: see survey_read() */
-	SURVEY_RESTART,  /* the same */
+	SURVEY_FAILOVER, /* does not query the master: see survey_read() */
+	SURVEY_RESTART,  /* does not query the master either */
 	SURVEY_DEMOTION,
 	SURVEY_USERS /* how many */
 };
 
-enum { SURVEY_VALID_MS = 2500 }; /* an answer counts for so long, and is waited for as long */
+enum { SURVEY_VALID_MS = 2500 }; /* how long an answer is valid, and the timeout of a query */
 
-/* Begins, or begins anew. changed: called from the event loop after new answers; may be NULL.
- * False: too many instances are being surveyed, or memory is short. */
+/*
+ * Starts or restarts the survey for this user. changed(), which may be NULL, is called from the
+ * event loop after new answers. Returns false if too many surveys are running, or memory is short.
+ */
 bool survey_begin(int instance, enum survey_user, void (*changed)(int instance));
 void survey_end(int instance, enum survey_user);
-void survey_forget(int instance);       /* for all users, as the Sentinels' numbers change */
+void survey_forget(int instance); /* ends it for all users; the Sentinels' indexes may change */
 void survey_retry_denied(int instance); /* what an ACL has denied is asked again */
 
-/* The facts so far, valid until the next call; NULL: that user has no survey. master: the master's
- * INFO, for a user with a connection of its own; else NULL. */
+/*
+ * Returns the facts so far, valid until the next call, or NULL if that user has no survey. A user
+ * with its own connection to the master passes its INFO as `master`; the others pass NULL.
+ */
 struct survey *survey_read(int instance, enum survey_user, const struct replication_info *master);
-/* The named master's INFO; NULL: it has not answered that user. */
+/* Returns the reported master's INFO, or NULL if there is no valid answer for that user. */
 const struct replication_info *survey_master(int instance, enum survey_user);
 bool survey_complete(int instance, enum survey_user); /* every query was answered, or has failed */
 
-/* CLIENT PAUSE ms ALL, if the survey is connected to that replica. */
+/* Sends CLIENT PAUSE ms ALL to the replica, if the survey is connected to it. */
 void survey_pause(int instance, const struct svip_host *replica, svip_ms ms);
 
-/* The local Redis lacks a command that Sentinel needs (command_probe.h); NULL: it does not. */
+/* Records a command that Sentinel needs and the local Redis lacks (command_probe.h), or NULL. */
 void survey_note_command(int instance, const char *missing, bool disabled);
 
 #endif

@@ -18,21 +18,21 @@ enum question { ASK_MASTER, ASK_REPLICAS, ASK_SENTINELS, ASK_CKQUORUM, ASK_HIDDE
 
 /* A query that is repeated. All zero: never sent. */
 struct query {
-	svip_ms sent;     /* the last one */
-	svip_ms finished; /* when the last one was sent that has a reply, or has failed */
+	svip_ms sent;     /* when it was last sent */
+	svip_ms finished; /* the value of `sent` for the last query that was answered or failed */
 	bool good;        /* that reply could be read */
 };
 
 struct surveyor {
 	int instance;
 	struct {
-		svip_ms since; /* 0: it is no user */
+		svip_ms since; /* when this user began; 0 if it is inactive */
 		void (*changed)(int);
 	} user[SURVEY_USERS];
 	bool news;
 
 	struct svip_host master;
-	struct probe probe; /* to it */
+	struct probe probe; /* connection to the master */
 	struct query asked;
 	char error[REPLY_TEXT_MAX];
 	struct replication_info info;
@@ -54,16 +54,16 @@ struct surveyor {
 	/* Last, as it is large: only the pages in use cost memory. */
 	struct surveyed_sentinel {
 		struct query asked[QUESTIONS];
-		int listed; /* replicas, with those that are dead or can't be read */
+		int listed; /* number of replicas, including dead and unreadable entries */
 		struct readiness_voters voters;
 		struct survey_sentinel facts;
 	} sentinel[SVIP_SENTINELS_MAX];
 };
 
-/* INFO sentinel is the same for all instances, and has a line for each. */
+/* A Sentinel's reply to INFO sentinel. All instances share it, because it has a line for each. */
 struct surveyed_state {
 	struct query asked;
-	svip_ms denied; /* by the ACL, until then */
+	svip_ms denied; /* the ACL denies it: do not ask again before this time */
 	struct replication_sentinel info;
 };
 

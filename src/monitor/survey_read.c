@@ -47,7 +47,9 @@ is_good(const struct query *q, svip_ms since)
 	return q->finished >= since && q->good;
 }
 
-/* Puts the address in place of a replica's name. */
+/*
+ * Replaces a replica's host name by its address, and notes whether that replica is the local Redis.
+ */
 static void
 resolve(const struct reading *r, struct svip_host *host)
 {
@@ -96,8 +98,10 @@ self_unfit(const struct core *c, const struct instance *in, int holder, svip_ms 
 	           : NULL;
 }
 
-/* One peer with other safety settings keeps every node from acquiring, even while it is silent
- * (veto_take()). */
+/*
+ * Returns why no node can acquire the VIP, or NULL. One peer with different safety settings is
+ * enough for that, even while it is silent (veto_take()).
+ */
 static const char *
 all_unfit(const struct core *c)
 {
@@ -152,8 +156,10 @@ read_nodes(const struct reading *r)
 
 /* ---- Sentinels ---- */
 
-/* Whether this is an address of the host in question: this one for wait-ready, else the
- * master's. */
+/*
+ * Returns true if the address is on the host whose loss is being assessed: this host for
+ * wait-ready, otherwise the master's.
+ */
 static bool
 on_subject(const struct reading *r, const struct svip_host *host)
 {
@@ -172,7 +178,10 @@ on_subject(const struct reading *r, const struct svip_host *host)
 	       (node != -1 && node == core_holder(&d->core, r->instance, r->now));
 }
 
-/* Another Sentinel may announce an address that is not its host's, so its id is tried first. */
+/*
+ * Returns true if that Sentinel runs on the host whose loss is being assessed. It is matched by id
+ * first, because it may announce an address that is not its host's.
+ */
 static bool
 voter_is_local(const struct reading *r, const struct readiness_voter *v)
 {
@@ -186,7 +195,10 @@ voter_is_local(const struct reading *r, const struct readiness_voter *v)
 	return on_subject(r, &v->who.host);
 }
 
-/* After read_sentinel() for all of them. */
+/*
+ * Counts the votes that Sentinel k could get, with and without the assessed host. read_sentinel()
+ * must have been called for all Sentinels.
+ */
 static void
 count_voters(const struct reading *r, int k)
 {
@@ -257,7 +269,9 @@ read_sentinel(const struct reading *r, int k)
 		to->refusal[0] = '\0';
 	to->unannounced =
 	    to->monitor.replicas > from->listed ? to->monitor.replicas - from->listed : 0;
-	/* Without INFO-CACHE, any of those that it does not list may be eligible for it. */
+	/*
+	 * Without INFO-CACHE, assume that Sentinel could promote any replica that it does not list.
+	 */
 	if (to->monitor.replicas <= from->listed)
 		to->hidden = 0;
 	else if (!is_good(&from->asked[ASK_HIDDEN], r->since))
@@ -270,7 +284,10 @@ read_sentinel(const struct reading *r, int k)
 
 /* ---- Redis ---- */
 
-/* For wait-ready. */
+/*
+ * Returns the offset that a replica needs for wait-ready: what the master had LAG_MS before the
+ * last sample, and more than at the first one.
+ */
 static uint64_t
 target_of_samples(const struct surveyor *v)
 {
@@ -284,7 +301,7 @@ target_of_samples(const struct surveyor *v)
 	return target;
 }
 
-/* What auto-failover would ask of a replica now; 0: the master's positions are not known. */
+/* Returns the offset that auto-failover would require of a replica now, or 0 if that is unknown. */
 static uint64_t
 target_of_positions(const struct reading *r)
 {
@@ -330,8 +347,11 @@ read_answers(const struct reading *r)
 
 /* ---- all of it ---- */
 
-/* Applies the vetoes of trigger.c that are known beforehand. Without a request nothing is steered.
- * After read_sentinel(). */
+/*
+ * Returns true if auto-failover would replace a dead master's host before Sentinel does, as far as
+ * the settings show (see the vetoes in trigger.c). Otherwise nothing steers Sentinel's choice. Call
+ * it after read_sentinel().
+ */
 static bool
 replaces_dead_host(const struct survey *f)
 {
