@@ -14,7 +14,7 @@ enum { MOVES_MAX = 4 * SVIP_INSTANCES_MAX }; /* all VIPs may move at once */
 /* Why a VIP moved. If several apply, the last in this list is the root cause. */
 enum move_why {
 	MOVE_FOUND,   /* this process has not seen it happen */
-	MOVE_STARTED, /* the first holder that this process has seen is this node, just now */
+	MOVE_STARTED, /* this node has just acquired, and knows no earlier holder */
 	MOVE_UNKNOWN,
 	MOVE_SWITCHOVER,
 	MOVE_NO_QUORUM,
@@ -50,15 +50,15 @@ struct move {
 	uint64_t process;
 	svip_ms stamp_ms;
 
-	struct position fork;        /* where the new master was promoted */
-	struct loss_end end;         /* of its own writes, for the verdict on the next move */
-	int64_t end_us;              /* when that was noted */
-	struct loss_links links;     /* of its Redis, for the same verdict */
-	struct loss_restart restart; /* just before this hold */
+	struct position fork; /* where the new master was promoted */
+	struct loss_end end;  /* where the new master's writes end; used to judge the next move */
+	int64_t end_us;       /* when that was noted */
+	struct loss_links links;     /* its replication histories; used to judge the next move */
+	struct loss_restart restart; /* data lost in a restart just before this hold */
 };
 
 struct moves {
-	_Atomic uint64_t n;          /* so far; raised after the move has been written */
+	_Atomic uint64_t n;          /* moves written so far; incremented after each write */
 	struct move move[MOVES_MAX]; /* a ring */
 };
 

@@ -27,9 +27,9 @@
 struct listing {
 	svip_ms next;        /* when to look again */
 	unsigned turn;       /* which Sentinel is asked */
-	int virtual_at;      /* the Sentinel that told of trouble.virtual */
+	int virtual_at;      /* the Sentinel that listed trouble.virtual */
 	uint16_t other_port; /* of a replica at this node's address; 0: there is none */
-	int absent;          /* looks in a row that found the local Redis nowhere */
+	int absent;          /* consecutive checks that did not find the local Redis listed */
 	int dead, dead_at;   /* the most dead replicas that a Sentinel lists, and which one */
 };
 
@@ -54,22 +54,22 @@ struct slot_names {
 struct auto_failover {
 	struct trigger trigger;
 	struct write_guard guard;
-	/* The master of this epoch had this when it began to take writes, at that time. */
+	/* The position of this epoch's master when it began to accept writes, and that time. */
 	struct promoted {
 		uint64_t epoch;
 		struct position position; /* history 0: unknown */
 		svip_ms at;
 	} promoted;
 	struct dataset_log positions;     /* of the master, wherever it runs */
-	svip_ms polled;                   /* when this node last asked its own master for one */
-	uint64_t keys;                    /* of that master, then */
+	svip_ms polled;                   /* when this node last sampled its own master */
+	uint64_t keys;                    /* that master's number of keys in the last sample */
 	uint32_t requests[TRIGGER_KINDS]; /* by this node */
 	bool paused;                      /* the same in all slots */
 	bool reported;                    /* auto_failover_report() */
-	bool blind;                       /* this node has never reached the VIP, though held */
+	bool blind;                       /* this node's probes have never reached the held VIP */
 	struct dataset_restart restart;   /* of the local Redis, while it is checked or replaced */
 	bool checking;                    /* it has restarted, and the replicas are being asked */
-	bool withheld;  /* it has its data, but must not serve while a failover is under way */
+	bool withheld;  /* the local Redis is intact, but must not serve during a failover */
 	bool restarted; /* the local Redis has less data than a replica */
 	bool lacking; /* svipd has declined, as Sentinel could choose a replica without the data */
 	bool no_aof;  /* a crash of the local Redis loses writes */
@@ -77,7 +77,7 @@ struct auto_failover {
 
 /* The last two masters that a majority has named (node/loss_watch.c). */
 struct slot_epochs {
-	bool known, follows; /* `current` is; `previous` is */
+	bool known, follows; /* whether `current` and `previous`, respectively, are valid */
 	uint64_t current, previous;
 	svip_ms since;
 };
@@ -105,16 +105,18 @@ struct trouble {
 	/* why its Redis refuses to pause writes, to close connections, or a new login */
 	char writes_error[TROUBLE_MAX], end_error[TROUBLE_MAX], login[TROUBLE_MAX];
 	enum conn_error redis_error_code, login_code;
-	char demote_error[TROUBLE_MAX]; /* why it would not accept REPLICAOF */
-	char mover[TROUBLE_MAX];        /* its last message, good or bad */
-	char track[TROUBLE_MAX];        /* the same of the track-script */
+	char demote_error[TROUBLE_MAX]; /* why its Redis refuses REPLICAOF */
+	char mover[TROUBLE_MAX];        /* the mover's last message, good or bad */
+	char track[TROUBLE_MAX];        /* the track-script's last message */
 	char auto_error[TROUBLE_MAX];   /* why the last automatic failover attempt failed */
-	char fault[SVIP_SENTINELS_MAX][TROUBLE_MAX]; /* of a Sentinel's answers */
-	/* By the last look at what a failover would meet; port 0: there is none. */
+	char fault[SVIP_SENTINELS_MAX][TROUBLE_MAX]; /* each Sentinel's error for this instance */
+	/* These three are from the last check of Sentinel's list of replicas. Port 0 means none. */
 	struct svip_host virtual;  /* a replica at a virtual address */
-	struct svip_host stranger; /* could be promoted, and is none of the nodes */
-	/* Sentinel doesn't know the local Redis by its address. But it knows this one, which may be
-	 * the same Redis: a replica at no node's address or, if there is none, the master. */
+	struct svip_host stranger; /* a promotable replica that is on no node */
+	/*
+	 * Set if Sentinel does not list the local Redis by its address: the entry that may be that
+	 * Redis. It is a replica at no node's address or, if there is none, the master.
+	 */
 	struct svip_host known;
 	struct svip_host name; /* see struct slot_names */
 	struct readiness_text readiness[READINESS_ASPECTS];
@@ -141,9 +143,9 @@ struct slot {
 	char name[SVIP_NAME_MAX]; /* a copy of conf's, for whoever keeps a pointer */
 	bool inherited;           /* the hold began in the previous process */
 	bool announced;           /* since the VIP was acquired */
-	svip_ms announced_at;     /* the first time in this hold */
+	svip_ms announced_at;     /* time of this hold's first announcement */
 	uint32_t tickles_left;    /* tickle ACKs that the control process may still ask for */
-	uint64_t tickles;         /* sent */
+	uint64_t tickles;         /* tickle ACKs sent */
 	/* while held: when the kernel is to be told the rest of the lease (addresses_due()) */
 	svip_ms again;
 	/* With observe: 1 if an address is here that svipd would not hold, -1 for the reverse. */
@@ -154,12 +156,12 @@ struct slot {
 	struct svip_host master_before;
 	struct slot_epochs epochs;
 	uint64_t conflicts;
-	svip_ms conflict_at;              /* the last one, if there was any */
-	uint32_t entered[CORE_FAULT + 1]; /* changes of state, by the state after */
-	uint32_t released[WHY_REASONS];   /* holds that have ended, by their reason */
-	uint64_t resets;                  /* connections of clients */
-	int reset_error;    /* why they could not be reset by the kernel, the last time */
-	bool redis_refused; /* nobody listens where it should be */
+	svip_ms conflict_at;               /* the last one, if there was any */
+	uint32_t entered[CORE_FAULT + 1];  /* changes of state, by the state after */
+	uint32_t released[WHY_REASONS];    /* holds that have ended, by their reason */
+	uint64_t resets;                   /* client connections that were reset or closed */
+	int reset_error;                   /* the kernel's last error when resetting them */
+	bool redis_refused;                /* the local Redis refuses connections */
 	bool redis_loading, redis_replica; /* by its last answer on this connection */
 	svip_ms redis_error_since; /* when trouble->redis_error was last set after being empty */
 	/* Losses of the connection to the local Redis, in close succession and at one epoch. */
@@ -172,7 +174,10 @@ struct slot {
 	struct readiness_status readiness;
 	struct auto_failover auto_failover;
 	struct followup followup; /* the last failover that any node has requested */
-	/* A bit for each Sentinel that denies SENTINEL SET; that keeps a lowered failover-timeout. */
+	/*
+	 * Bit sets of the Sentinels that deny SENTINEL SET, and of those whose failover-timeout is
+	 * still lowered.
+	 */
 	uint32_t may_not_cancel, unrestored;
 	struct max_loss_status max_loss;
 	bool priority_in_file; /* this process has made Redis write replica-priority to its file */
