@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks a Sentinel what there is, and writes it down as a configuration. Changes nothing
- * anywhere. */
+/*
+ * `svipctl config generate`: queries a Sentinel for the masters, replicas and other Sentinels, and
+ * prints a configuration for them. Changes nothing.
+ */
 #include "generate_in.h"
 
 #include <err.h>
@@ -20,7 +22,7 @@
 
 enum { SENTINEL_PORT = 26379, REDIS_PORT = 6379, DOWN_MAX = 32 };
 
-enum { SILENT_MS = 3000 }; /* a Sentinel that has answered since is only reconnecting, or busy */
+enum { SILENT_MS = 3000 }; /* a Sentinel that has answered within this time is not down */
 
 /* What `svipctl check` advises with the default of auto-failover-after. */
 enum { ADVISED_DOWN_AFTER_MS = 5000 };
@@ -32,26 +34,26 @@ struct found {
 	struct generate_tls tls;
 	bool redis_plain;         /* only the Sentinels use TLS */
 	struct svip_host asked;   /* the Sentinel, at an address that others can reach */
-	int own;                  /* this host among the nodes; -1: it is none of them */
-	char interface[IFNAMSIZ]; /* this host's, with that address */
-	struct svip_addr mask;    /* of that address; family 0: not known */
+	int own;                  /* this host's index among the nodes, or -1 */
+	char interface[IFNAMSIZ]; /* the interface that has this node's address */
+	struct svip_addr mask;    /* that address's netmask; family 0 if unknown */
 	int n_sentinels, n_down, n_nodes;
 	struct svip_host sentinels[SVIP_SENTINELS_MAX];
 	struct svip_host
 	    down[DOWN_MAX];  /* Sentinels that are down for one of the masters at least */
-	bool password_typed; /* Sentinel's */
+	bool password_typed; /* Sentinel's password was typed at the prompt */
 	bool by_name;        /* Sentinel knows a Redis by a host name */
 	struct generate_logins logins;
 	struct svip_addr node[SVIP_NODES_MAX];
-	bool node_up[SVIP_NODES_MAX];       /* for one of the masters at least */
-	uint16_t node_port[SVIP_NODES_MAX]; /* of such a Redis */
+	bool node_up[SVIP_NODES_MAX];       /* at least one Redis on that node is up */
+	uint16_t node_port[SVIP_NODES_MAX]; /* the port of such a Redis */
 	size_t n_masters;                   /* those that svipd can follow */
 	const redisReply *master[SVIP_INSTANCES_MAX];
 };
 
 /* ---- asking ---- */
 
-/* What a command is answered, to be freed. Ends the program if that is an error, or nothing. */
+/* Sends a command and returns the reply, which the caller frees. Exits on an error or no reply. */
 #define ask(c, about, ...) need_answer(c, about, generate_command(c, __VA_ARGS__))
 static redisReply *
 need_answer(struct generate_conn *c, const char *about, redisReply *r)
@@ -67,7 +69,7 @@ need_answer(struct generate_conn *c, const char *about, redisReply *r)
 	return r;
 }
 
-/* The value of a field in a flat array of names and values; "" when it isn't there. */
+/* Returns a field's value from a flat array of names and values, or "" if it is missing. */
 static const char *
 field(const redisReply *r, const char *name)
 {
@@ -107,7 +109,10 @@ connect_to_sentinel(struct found *f, const struct given *g)
 		log_in(f, g, password);
 }
 
-/* SENTINEL MASTERS. Prompts for the password if Sentinel requires one and no file was given. */
+/*
+ * Returns the reply to SENTINEL MASTERS. Prompts for the password if Sentinel requires one and no
+ * file was given.
+ */
 static redisReply *
 ask_masters(struct found *f, const struct given *g)
 {
@@ -126,7 +131,7 @@ ask_masters(struct found *f, const struct given *g)
 	return ask(&f->sentinel, g->sentinel, "SENTINEL MASTERS");
 }
 
-/* ---- what there is ---- */
+/* ---- discovering the cluster ---- */
 
 static bool
 is_down(const redisReply *r)
@@ -206,7 +211,7 @@ add_sentinel(struct found *f, const struct svip_host *h)
 static void
 look_at_master(struct found *f, const redisReply *master)
 {
-	/* They go into the file as Sentinel tells them, so they are checked like names. */
+	/* These fields are copied into the file verbatim, so validate them like names. */
 	static const char *const told[] = { "port", "quorum", "down-after-milliseconds" };
 	const char *name = field(master, "name");
 	redisReply *r;
@@ -240,7 +245,7 @@ look_at_master(struct found *f, const redisReply *master)
 	freeReplyObject(r);
 }
 
-/* This host among the nodes, and its interface. */
+/* Finds this host among the nodes, with its interface and netmask. */
 static void
 find_own(struct found *f)
 {
@@ -262,7 +267,10 @@ find_own(struct found *f)
 	freeifaddrs(list);
 }
 
-/* Heartbeats will cross a router. A host that is not a node has to assume the usual prefixes. */
+/*
+ * Returns true if the nodes are in different subnets. If this host is not a node, it assumes /24 or
+ * /64.
+ */
 static bool
 is_routed(const struct found *f)
 {
@@ -279,7 +287,10 @@ is_routed(const struct found *f)
 	return false;
 }
 
-/* Adds the Sentinel itself, which tells only of the others. A loopback address is this host's. */
+/*
+ * Adds the Sentinel that was queried, because it lists only the others. A loopback address is
+ * replaced by this node's address.
+ */
 static void
 add_asked(struct found *f)
 {
@@ -293,7 +304,10 @@ add_asked(struct found *f)
 	add_sentinel(f, &f->asked);
 }
 
-/* svipd connects to a Redis by its address, whatever Sentinel calls it. */
+/*
+ * Returns the endpoint at a numeric address: svipd connects to a Redis that way, even if Sentinel
+ * uses a name.
+ */
 static struct svip_host
 host_at(struct svip_addr a, uint16_t port)
 {
@@ -345,7 +359,7 @@ choose_masters(struct found *f, const redisReply *masters)
 	for (size_t i = 0; masters->type == REDIS_REPLY_ARRAY && i < masters->elements; i++) {
 		const char *name = field(masters->element[i], "name");
 
-		/* A Sentinel's word must not become lines of a configuration. */
+		/* Validate the name, or a Sentinel could inject lines into the configuration. */
 		if (svip_name_fault(name) == NULL && f->n_masters < SVIP_INSTANCES_MAX)
 			f->master[f->n_masters++] = masters->element[i];
 		else
@@ -357,8 +371,10 @@ choose_masters(struct found *f, const redisReply *masters)
 
 /* ---- writing it down ---- */
 
-/* svipd reads the file from another folder, so a relative path gets the current folder in front.
- * Links in it stay, as they may lead elsewhere later. */
+/*
+ * Returns the path made absolute, because svipd runs in another directory. Symbolic links are kept,
+ * as they may lead elsewhere later. Exits if the path cannot be written in svipd.conf.
+ */
 static const char *
 full_path(const char *file)
 {
@@ -403,7 +419,7 @@ check_tls_options(const struct given *g)
 	}
 }
 
-/* The same, with its files by their full paths. */
+/* Validates the options, and returns a copy of them with absolute paths. */
 static struct given
 checked(const struct given *g)
 {

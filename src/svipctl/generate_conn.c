@@ -82,7 +82,7 @@ generate_prompt(const char *prompt, char out[SET_SECRET_MAX])
 	return out[0] != '\0';
 }
 
-/* ---- openssl(1): linked in, its library would double the time of every call of svipctl ---- */
+/* ---- TLS runs openssl(1): linking its library would double svipctl's start-up time ---- */
 
 static int
 scratch_file(void)
@@ -94,7 +94,7 @@ scratch_file(void)
 	return fd;
 }
 
-/* The text is good until the next call. */
+/* Returns the contents of a scratch file, valid until the next call. */
 static char *
 read_scratch(int fd)
 {
@@ -105,7 +105,7 @@ read_scratch(int fd)
 	return text;
 }
 
-/* limit_s: the program is ended after so long; 0: never. */
+/* Starts a program and returns its pid. It is killed after limit_s seconds, unless that is 0. */
 static pid_t
 run(const char **argv, int in, int out, int errors, unsigned limit_s)
 {
@@ -125,8 +125,10 @@ run(const char **argv, int in, int out, int errors, unsigned limit_s)
 	_exit(1);
 }
 
-/* A quiet client passes data through, and checks the name. The other kind prints the
- * certificate. */
+/*
+ * Starts `openssl s_client`, and returns its pid. With `quiet` it passes data through and verifies
+ * the name; otherwise it prints the certificate.
+ */
 static pid_t
 run_client(const struct generate_tls *tls, const struct svip_host *host, bool quiet, int in,
     int out, int errors)

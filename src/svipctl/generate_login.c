@@ -12,7 +12,7 @@
 #define COMMON_FILE "/etc/svipd/redis.password"
 #define OWN_FILE "/etc/svipd/redis-%s.password"
 
-enum { SILENT_MAX = 3 }; /* each may take seconds: after so many, the others are not asked */
+enum { SILENT_MAX = 3 }; /* after this many silent masters, the rest are skipped to save time */
 
 /* ---- asking ---- */
 
@@ -81,7 +81,10 @@ generate_login_find(struct generate_logins *found, const struct given *g,
 
 /* ---- printing ---- */
 
-/* A Redis without a password refuses AUTH, so the keys must not apply to it. */
+/*
+ * Returns true if the password keys can go outside the vip blocks. They cannot if some master has
+ * no password, because it would refuse AUTH.
+ */
 static bool
 is_for_all(const struct generate_logins *found)
 {

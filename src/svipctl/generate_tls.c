@@ -35,9 +35,11 @@ mismatch_text(const struct generate_tls *tls, const struct svip_host *host)
 	    "its certificate is for %s, not for %s", names_text(&names), tls->name ?: host->name);
 }
 
-/* Makes a server-name of a certificate's name: the name itself, or with `domain` that of any host
- * in its domain. Returns NULL if svipd.conf can't have it, or a whole top-level domain would
- * match. */
+/*
+ * Turns a name from a certificate into a server-name: the name itself or, with `domain`, a pattern
+ * for any host in its domain. Returns NULL if svipd.conf cannot hold it, or if it would match a
+ * whole top-level domain.
+ */
 static const char *
 usable(const char *name, bool domain)
 {
@@ -119,8 +121,10 @@ common_name(const struct generate_tls *tls, const struct generate_servers *serve
 	return NULL;
 }
 
-/* Copies the servers that speak TLS now, and finds the first whose certificate does not match.
- * Returns -1 if there is none. *plain: a Redis answers without TLS. */
+/*
+ * Copies the servers that answer with TLS to `reached`. Returns the index there of the first whose
+ * certificate does not match, or -1. Sets *plain if a Redis answers without TLS.
+ */
 static int
 reach(const struct generate_tls *tls, const struct generate_servers *all,
     struct generate_servers *reached, bool *plain)
@@ -172,7 +176,7 @@ generate_tls_settle(struct generate_tls *tls, const char *given, const struct ge
 	else
 		next =
 		    "svipd needs each server's address in its certificate, or one name or domain in all of them";
-	next = strdup(next); /* many other texts are made before it is used */
+	next = strdup(next); /* temporary texts are reused before it is printed */
 	why = mismatch_text(tls, &reached.host[wrong]);
 	generate_fail(text_host(&reached.host[wrong]), text_of("%s: %s", why, next ?: ""));
 }

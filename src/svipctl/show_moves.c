@@ -9,7 +9,7 @@
 #include "util/text.h"
 
 enum { RECENT_MS = 86400000 }; /* status and health mention a loss for so long */
-enum { SAME_US = 3000000 };    /* nodes see a move at once, but their clocks differ */
+enum { SAME_US = 3000000 };    /* reports this close are of one move: the nodes' clocks differ */
 
 static json_int_t
 us_of(const json_t *move)
@@ -130,7 +130,10 @@ cell(const json_t *move, const char *key)
 
 	if (strcmp(key, "loss") == 0)
 		return lost_text(move);
-	/* Where 0.3.0 saw no fault, the node that requested the failover did. */
+	/*
+	 * 0.3.0 records a requested failover as "switchover"; show the trigger instead if there is
+	 * one.
+	 */
 	return strcmp(key, "why") == 0 && strcmp(text, "switchover") == 0
 	           ? field_text(move, "trigger", text)
 	           : text;
