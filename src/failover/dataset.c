@@ -5,11 +5,12 @@
 #include <string.h>
 
 enum {
-	NEW_AOF_BYTES = 4096, /* an empty snapshot, and the first few writes */
+	/* Size of an append-only file with an empty snapshot and a few writes. */
+	NEW_AOF_BYTES = 4096,
 	LAST_DELETIONS = 10,
 };
 
-/* Redis reports forty zeros for "none". */
+/* Returns the hash of a replication id, or 0 for "none", which Redis reports as forty zeros. */
 static uint64_t
 history_of(const char *id)
 {
@@ -53,7 +54,7 @@ count(const struct dataset_log *log)
 	return log->n_older + log->n;
 }
 
-/* Numbers all samples, from the oldest one. */
+/* Returns sample i, counting from the oldest across both arrays. */
 static const struct dataset_sample *
 nth(const struct dataset_log *log, int i)
 {
@@ -145,17 +146,22 @@ dataset_log_offset_at(const struct dataset_log *log, svip_ms at)
 
 /* ---- a master that has restarted ---- */
 
-/* Since Redis 7.0 a master that loads a snapshot keeps its id and offset as those of its previous
- * history (loadDataFromDisk()). With an append-only file they would not cover the file's end. */
+/*
+ * Returns true if the master has kept its previous id and offset over the restart. Since Redis 7.0
+ * it does so when it loads a snapshot (loadDataFromDisk()). With an append-only file they are
+ * useless, because they do not cover the file's end.
+ */
 static bool
 restored_its_offset(const struct dataset *master)
 {
 	return master->fork.history != 0 && !master->aof;
 }
 
-/* Returns the master's offset without the DEL that it has sent for each expired key, also while it
- * loaded (RDBFLAGS_FEED_REPL). Redis counts those apart from the clients' changes, but not their
- * bytes, so both are taken to be of one size. */
+/*
+ * Estimates the master's offset without the DEL that it has sent for each expired key, also while
+ * loading (RDBFLAGS_FEED_REPL). Redis counts those DELs apart from the clients' changes, but does
+ * not count their bytes, so all commands are assumed to be of equal size.
+ */
 static uint64_t
 offset_of_writes(const struct dataset *master)
 {
@@ -183,15 +189,18 @@ lasting_at_least(const struct dataset *d)
 	return d->keys > expiring ? d->keys - expiring : 0;
 }
 
-/* The master has at most half of so many keys. */
+/* Returns true if `has` is at most half of `of`, and `of` is not 0. */
 static bool
 lacks_most(uint64_t has, uint64_t of)
 {
 	return has <= of / 2 && has < of;
 }
 
-/* Without offsets only the keys tell. A replica keeps those that have expired until its master
- * deletes them, so they prove nothing. */
+/*
+ * Returns true if the key counts prove that the master has lost data; for when offsets cannot be
+ * compared. `current` means that the replica was in sync before the restart. Keys that can expire
+ * prove little, because a replica keeps them until its master deletes them.
+ */
 static bool
 has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bool current)
 {
@@ -199,11 +208,15 @@ has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bo
 	uint64_t loaded = master->keys + master->expired;
 	uint64_t lasting = lasting_at_most(master), its = lasting_at_least(replica);
 
-	/* An append-only file has the last deletions, which a replica may just lack. */
+	/*
+	 * Allow a margin: an append-only file has the last deletions, which the replica may lack.
+	 */
 	if (current && its > lasting + (master->aof ? LAST_DELETIONS + lasting / 100 : 0))
 		return true;
-	/* A replica that is behind also has the keys that were deleted since. So only the loss of
-	 * most of the data set counts, and only if nothing shows that they were deleted. */
+	/*
+	 * A lagging replica still has keys that clients have deleted since. So only the loss of
+	 * most keys counts, and only if nothing suggests that they were deleted before the restart.
+	 */
 	if (r->keys_before != UINT64_MAX ? !lacks_most(loaded, r->keys_before)
 	                                 : master->aof && master->aof_size > NEW_AOF_BYTES)
 		return false;

@@ -17,31 +17,33 @@ struct position {
 	uint64_t offset;
 };
 
-/* A Redis, by its own INFO. */
+/* The state of a Redis' data, from its own INFO. */
 struct dataset {
 	struct position at;
 	/* Where its history continues an earlier one: it was promoted there, or loaded a snapshot
 	 * that was taken there. */
 	struct position fork;
-	uint64_t keys, expiring;  /* all; those with a time to live */
-	uint64_t partly_expiring; /* those with a field that has one */
+	uint64_t keys, expiring;  /* all keys, and those with a time to live */
+	uint64_t partly_expiring; /* keys in which a field has a time to live */
 	uint64_t changes;         /* by clients, since its start or its last snapshot */
-	uint64_t expired;         /* since its start, also while it loaded */
+	uint64_t expired;         /* keys expired since its start, also while loading */
 	uint64_t aof_size;
 	bool master, aof, loading, syncing;
 };
 
 void dataset_read(struct dataset *, const struct replication_info *);
 
-/* It has every write of that history up to that offset. */
+/* Returns true if the Redis has every write of that history up to that offset. */
 bool dataset_contains(const struct dataset *, const struct position *);
 
 /* ---- what the master had ---- */
 
 enum {
 	DATASET_POLL_MS = 400, /* between two samples */
-	/* A requested failover may lose the writes of so long before the master's last sign of
-	 * life. The quarter is for a late sample. */
+	/*
+	 * A requested failover may lose the writes of this span before the master's last sign of
+	 * life: one second, plus 250 ms for a late sample.
+	 */
 	DATASET_LAG_MS = 1250,
 	DATASET_SAMPLES = 4,
 	/* Earlier samples are thinned out: two neighbours are at most about a sixth of their age
@@ -59,17 +61,23 @@ struct dataset_log {
 		uint64_t offset;
 	} sample[DATASET_SAMPLES]; /* the oldest first */
 	int n_older;
-	struct dataset_sample older[DATASET_OLDER]; /* those before, in the same order */
+	/* Earlier samples, thinned out; the oldest first. */
+	struct dataset_sample older[DATASET_OLDER];
 };
 
-/* Another epoch or history replaces all samples. */
+/* Adds a sample. If its epoch or history is new, all earlier samples are discarded. */
 void dataset_log_add(struct dataset_log *, uint64_t epoch, const struct position *, svip_ms at);
 
-/* What a replica must have to replace the master of this epoch, which last showed a sign of life
- * at `alive`. The history is 0 if no sample is recent enough to tell. */
+/*
+ * Returns the position that a replica needs to replace the master of this epoch, which last showed
+ * a sign of life at `alive`. The history is 0 if no sample is recent enough.
+ */
 struct position dataset_log_needed(const struct dataset_log *, uint64_t epoch, svip_ms alive);
 
-/* Returns the same, if the replica may lack the writes of lag_ms before the last sign of life. */
+/*
+ * Like dataset_log_needed(), but the replica may lack the writes of lag_ms before the last sign of
+ * life.
+ */
 struct position dataset_log_within(
     const struct dataset_log *, uint64_t epoch, svip_ms alive, svip_ms lag_ms);
 
@@ -83,12 +91,12 @@ uint64_t dataset_log_offset_at(const struct dataset_log *, svip_ms at);
 /* ---- a master that has restarted ---- */
 
 struct dataset_restart {
-	struct dataset now;     /* of the master */
+	struct dataset now;     /* the master's data after the restart */
 	struct position needed; /* dataset_log_needed(), as of before the restart */
-	uint64_t keys_before;   /* UINT64_MAX: unknown */
+	uint64_t keys_before;   /* its keys before the restart; UINT64_MAX if unknown */
 };
 
-/* The replica provably has data that the master lost in its restart. */
+/* Returns true if the replica provably has data that the master lost in its restart. */
 bool dataset_restart_lost(const struct dataset_restart *, const struct dataset *replica);
 
 #endif

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Counts refusals, and has Sentinel fail over only once. A Redis that can't be heard is not a Redis
- * that is gone: only a refusal is counted. */
+/*
+ * Counts refused connections, and makes sure that only one failover is requested. Only a refusal
+ * counts: a Redis that does not answer may still be running.
+ */
 #include "expedite.h"
 
 bool
 expedite_tried(struct expedite *e, bool refused, svip_ms limit_ms, svip_ms now)
 {
 	if (!refused) {
-		e->begun = false; /* Redis is back: a hold at this epoch may be given up again */
+		e->begun = false; /* Redis is back, so a later fault may expedite again */
 		e->n = 0;
 		return false;
 	}
@@ -62,7 +64,10 @@ expedite_answer(struct expedite *e, int sentinel, enum replication_verdict verdi
 		return false;
 	}
 	e->asked++;
-	/* lost: the request may have been heard; another one would be a second failover */
+	/*
+	 * Never repeat a request whose reply was lost: it may have arrived, and would cause a
+	 * second failover.
+	 */
 	e->asking = !lost && verdict == REPLICATION_NO_REPLICA && e->asked < EXPEDITE_ASK_MAX;
 	e->again = now + EXPEDITE_AGAIN_MS;
 	return true;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * When a master's Redis counts as certainly gone, and how Sentinel is asked to fail over then.
- * Pure: no sockets, clock, log. Must not give the same hold up twice.
+ * Decides when a local master is certainly gone, and which Sentinel is then asked to fail over.
+ * Pure: no sockets, clock or log. Must not act twice on one fault.
  */
 #ifndef FAILOVER_EXPEDITE_H
 #define FAILOVER_EXPEDITE_H
@@ -11,44 +11,57 @@
 #include "wire/replication_reply.h"
 
 enum {
-	/* A run of refusals ends when nobody has tried to connect for so long: Redis may have been
-	 * there meanwhile. */
+	/*
+	 * A series of refusals ends if no attempt is made for this long: Redis may have been up
+	 * meanwhile.
+	 */
 	EXPEDITE_GAP_MS = 500,
-	EXPEDITE_REFUSALS = 3,    /* in a run, at least */
-	EXPEDITE_AGAIN_MS = 1000, /* after NOGOODSLAVE */
+	EXPEDITE_REFUSALS = 3,    /* minimum length of a series */
+	EXPEDITE_AGAIN_MS = 1000, /* retry delay after NOGOODSLAVE */
 	EXPEDITE_ASK_MAX = 4,
-	EXPEDITE_ASK_FOR_MS = 10000, /* after that Sentinel fails over by itself, or never will */
+	EXPEDITE_ASK_FOR_MS = 10000, /* after this long, the failover is left to Sentinel */
 };
 
 struct expedite {
-	svip_ms since, last; /* of the run of refusals */
-	int n;               /* in it */
+	svip_ms since, last; /* times of the first and last refusal in the series */
+	int n;               /* refusals in the series */
 	/* the hold at `epoch` was given up, and Redis has only refused since */
 	bool begun;
 	uint64_t epoch;
-	/* Sentinel is to be asked; to be cleared when Redis says that it is a master */
+	/*
+	 * A request is still to be made. The caller clears this when Redis reports that it is a
+	 * master.
+	 */
 	bool asking;
-	int sentinel;   /* that is asked at this moment; -1: none */
-	int asked;      /* so many answers came */
+	int sentinel;   /* the Sentinel whose reply is awaited, or -1 */
+	int asked;      /* number of requests that were sent and have ended */
 	uint32_t tried; /* bit for each Sentinel that couldn't be asked */
 	svip_ms again, until;
 };
 
-/* An attempt to connect has ended. True: all have been refused for `limit_ms` now. limit_ms 0:
- * never true. */
+/*
+ * Notes the result of an attempt to connect. Returns true if all attempts have been refused for
+ * limit_ms; never if limit_ms is 0.
+ */
 bool expedite_tried(struct expedite *, bool refused, svip_ms limit_ms, svip_ms now);
 
-/* The hold of that epoch is to be given up. False: it was already. */
+/*
+ * Starts requesting a failover of the master at this epoch. Returns false if that was done before.
+ */
 bool expedite_begin(struct expedite *, uint64_t epoch, svip_ms now);
 
-/* The Sentinel to be asked to fail over now; -1: none. usable: n of them. Call it every 10 ms while
- * e->asking. */
+/*
+ * Returns the Sentinel to ask now, or -1. `usable` has n elements. Call it every 10 ms while
+ * e->asking is set.
+ */
 int expedite_ask(struct expedite *, const bool *usable, int n, svip_ms now);
 
-/* A Sentinel's answer. lost: none came, but if `sent` it may have heard the request. False: nobody
- * waits for this answer, or the request never left, and the next Sentinel is asked. True: the
- * request is settled, unless e->asking is still set: then no replica can be promoted yet, and
- * Sentinel is asked again. */
+/*
+ * Notes the outcome of a request. `lost` means that no reply came; with `sent`, the request may
+ * still have arrived. Returns false if the reply was not awaited, or the request never left and the
+ * next Sentinel is to be asked. Otherwise returns true; if e->asking is then still set, no replica
+ * could be promoted yet and the request will be repeated.
+ */
 bool expedite_answer(
     struct expedite *, int sentinel, enum replication_verdict, bool lost, bool sent, svip_ms now);
 

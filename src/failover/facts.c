@@ -67,8 +67,11 @@ facts_node(const struct survey *f, const struct svip_host *host)
 	return -1;
 }
 
-/* Behind NAT a replica may run on any node that Sentinel knows no other Redis of. Then all of those
- * must be fit. If there is none, it is outside the cluster. */
+/*
+ * Fills in what the replica's node can do. Behind NAT that node is unknown: it may be any for which
+ * Sentinel lists no other Redis, so all of those must be fit. If there is no such node, the replica
+ * is outside the cluster.
+ */
 static void
 put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
     struct plan_replica *r)
@@ -109,7 +112,10 @@ put_answer(const struct survey_answer *own, struct plan_replica *r)
 	r->disk_error = own->disk_error;
 }
 
-/* The master hears of a replica's offset once a second, so the replica's own answer is newer. */
+/*
+ * Fills in the replica's offset from the master's INFO. The master learns it only once a second, so
+ * the replica's own answer is used if that is greater.
+ */
 static void
 put_acknowledged(const struct survey *f, struct plan_replica *r)
 {
@@ -127,8 +133,10 @@ put_acknowledged(const struct survey *f, struct plan_replica *r)
 	r->rated_offset = r->data.at.offset;
 }
 
-/* By the time of a failover, replicas that are in sync have the same offset, and Sentinel's last
- * INFO of them is old enough to be refreshed. */
+/*
+ * Adjusts a replica to how it would look at a future failover: replicas that are in sync then have
+ * the same offset, and Sentinel's last INFO of them is old enough to be refreshed.
+ */
 static void
 forecast(const struct survey *f, struct plan_replica *r)
 {
@@ -173,7 +181,7 @@ facts_for_plan(const struct survey *f, const struct survey_sentinel *s, enum fac
 	to->needed = (struct position){ f->history, f->target };
 	for (int i = 0; i < s->n_replicas; i++)
 		add(f, s, what, &s->replica[i], false, to);
-	/* Those that it does not list are known from their master alone. */
+	/* Add the replicas that Sentinel hides from its list. Only their master reports them. */
 	for (int i = 0; s->hidden > 0 && i < f->n_replicas && to->n < REPLICATION_MAX; i++) {
 		struct replication_candidate c = { .host = f->replica[i].info.host,
 			.priority = 100,

@@ -10,28 +10,31 @@
 /* What one Sentinel reports about the instance. */
 struct survey_sentinel {
 	const struct svip_host *host;
-	bool local;                    /* it runs on the host in question, and goes down with it */
-	int node;                      /* that it runs on; -1: none, or unknown */
-	const struct svip_host *names; /* as master; NULL: it does not answer */
+	bool local;                    /* it runs on the host whose loss is being assessed */
+	int node;                      /* the node that it runs on; -1 if none or unknown */
+	const struct svip_host *names; /* the master that it reports; NULL if it does not answer */
 	bool sees_down;
 	bool confirms;     /* it names the majority's master, and does not see it down */
 	bool failing;      /* it is running a failover */
 	bool answered;     /* the fields below are recent */
-	bool listed;       /* at least its replicas are */
-	svip_ms listed_ms; /* since it was asked for them */
+	bool listed;       /* at least its list of replicas is recent */
+	svip_ms listed_ms; /* age of that list */
 	bool tilt;
-	int tilt_s;      /* for so long already; -1: not told */
+	int tilt_s;      /* seconds in TILT so far; -1 if not reported */
 	int unannounced; /* replicas that it knows but does not list, whatever their state */
 	int hidden;      /* replicas that it could choose, but does not list */
-	char refusal[REPLY_TEXT_MAX];   /* of SENTINEL REPLICAS; empty: none */
-	char no_quorum[REPLY_TEXT_MAX]; /* the refusal of SENTINEL CKQUORUM; empty: none */
+	char refusal[REPLY_TEXT_MAX];   /* its error reply to SENTINEL REPLICAS, or empty */
+	char no_quorum[REPLY_TEXT_MAX]; /* its error reply to SENTINEL CKQUORUM, or empty */
 	struct readiness_monitor monitor;
-	/* The Sentinels that it knows, with itself; those of them that it reaches; those of these
-	 * that are not local; those of these that have voted since the last failover. */
+	/*
+	 * Numbers of Sentinels, each a subset of the one before. voters: those that it knows,
+	 * including itself. reached: those that it reaches. remaining: those that are not `local`.
+	 * voted: those that have voted since the last failover.
+	 */
 	int voters, reached, remaining, voted;
-	const struct svip_host *unreached; /* one of the others; NULL: none */
+	const struct svip_host *unreached; /* a non-local Sentinel that it cannot reach, or NULL */
 	int dead;                          /* replicas that it lists as down */
-	bool too_many;                     /* more are up than fit below */
+	bool too_many;                     /* it lists more live replicas than fit in `replica` */
 	int n_replicas;
 	struct replication_candidate replica[REPLICATION_MAX];
 };
@@ -57,8 +60,8 @@ struct survey_node {
 	struct svip_addr addr;
 	bool master;             /* it runs the master */
 	bool refuses_clients;    /* nothing would listen at the VIP there; failovers ignore this */
-	bool config_renamed;     /* its Redis has no command of that name */
-	bool mover_fails;        /* which does not count when the master is dead */
+	bool config_renamed;     /* its Redis has the CONFIG command renamed */
+	bool mover_fails;        /* ignored when the master is dead */
 	const char *unfit;       /* why it could not hold the VIP; NULL: it could */
 	const char *unsteerable; /* why it could not change its replica-priority; NULL: it could */
 	bool blocks;             /* it has given its Redis priority 0 for max-data-loss */
@@ -66,7 +69,7 @@ struct survey_node {
 
 struct survey {
 	const char *name;
-	const char *subject; /* the host in question, for messages: "this host" */
+	const char *subject; /* the assessed host, for messages: "this host" */
 	bool holds;
 	const char *holder; /* its address; NULL: no node holds */
 	bool handover_runs, handover_on_stop;
@@ -84,7 +87,7 @@ struct survey {
 	uint64_t target;          /* a replica that has acknowledged this offset is in sync */
 	uint64_t history, offset; /* of the master */
 	int min_replicas;         /* min-replicas-to-write; 0 also if it is unknown */
-	int good_replicas;        /* that count for it */
+	int good_replicas;        /* replicas that count towards min_replicas */
 	struct readiness_writes writes;
 	int n_replicas;
 	struct survey_replica replica[REPLICATION_MAX];
@@ -95,9 +98,12 @@ struct survey {
 	struct survey_answer answer[REPLICATION_MAX];
 
 	/* Only from the periodic check: */
-	bool recovering; /* it has more good replicas than at the previous check, or needs none */
-	bool refusing[REFUSALS]; /* the master has done so since the previous check */
-	uint64_t stalled; /* what the slowest replica had then, if the master had more; or 0 */
+	bool recovering; /* more good replicas than at the previous check, or none are needed */
+	bool refusing[REFUSALS]; /* the master has refused writes since the previous check */
+	/*
+	 * The slowest replica's offset at the previous check, if it was behind then; otherwise 0.
+	 */
+	uint64_t stalled;
 	svip_ms tried_ms; /* since a Sentinel tried to fail this master over; -1: none */
 
 	const char *missing_command; /* at the local Redis (command_probe.h) */
@@ -115,11 +121,13 @@ struct survey {
 enum facts_case {
 	FACTS_LIVE,    /* a handover: the replicas catch up while writes are paused */
 	FACTS_DEAD,    /* the master accepts no writes: only the replicas' own answers count */
-	FACTS_IF_DEAD, /* a forecast of that, from what the master reports */
+	FACTS_IF_DEAD, /* a forecast of FACTS_DEAD, from what the master reports */
 };
 
-/* Fills in the replicas as this Sentinel would choose among them. Except for FACTS_DEAD, they need
- * survey->target. */
+/*
+ * Fills in a plan's facts with the replicas among which this Sentinel would choose. Except with
+ * FACTS_DEAD, a replica must have reached survey->target.
+ */
 void facts_for_plan(
     const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
 

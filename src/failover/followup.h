@@ -24,12 +24,12 @@
 
 enum {
 	FOLLOWUP_TIMEOUT_MS = 7,
-	FOLLOWUP_DEFAULT_TIMEOUT_MS = 180000, /* Sentinel's */
+	FOLLOWUP_DEFAULT_TIMEOUT_MS = 180000, /* Sentinel's default */
 	/* The leader sees a promotion that works within 1.3 s. */
 	FOLLOWUP_PROMOTION_MS = 4000,
-	/* A node leaves a step to the one that is responsible for it for so long. */
+	/* Head start for the node that is responsible for a step, before the others take it. */
 	FOLLOWUP_TURN_MS = 300,
-	FOLLOWUP_SEEN_MS = 1500, /* a sighting of the leader in the failover counts for so long */
+	FOLLOWUP_SEEN_MS = 1500, /* validity of a report that the leader is in the failover */
 	FOLLOWUP_LOST_MS = 2500, /* a request that has not reached the leader by then never will */
 	FOLLOWUP_RETRY_MS = 500, /* between two attempts to cancel or to restore */
 	FOLLOWUP_BYPASS_MS = 12000, /* see followup_bars_request() */
@@ -56,15 +56,15 @@ struct followup {
 	svip_ms seen;     /* when some node last saw the leader in it; at first `at` */
 
 	/* What only this node knows: */
-	bool own;        /* it has made the request */
-	bool tried;      /* it has had the leader's +try-failover */
+	bool own;        /* this node made the request */
+	bool tried;      /* this node has received the leader's +try-failover */
 	bool superseded; /* a majority names a master at a later epoch */
-	svip_ms viewed;  /* when it last saw the leader in this failover itself */
-	svip_ms watched; /* since when it has without a break */
+	svip_ms viewed;  /* when this node itself last saw the leader in this failover */
+	svip_ms watched; /* since when this node has seen that without a gap */
 	enum followup_fault fault;
 	svip_ms fault_at;
-	svip_ms cancelled;  /* when it last told the leader to; 0: never */
-	bool denied;        /* the leader has refused that */
+	svip_ms cancelled;  /* when this node last told the leader to cancel; 0 if never */
+	bool denied;        /* the leader has refused to cancel */
 	svip_ms hold_until; /* followup_holds() */
 };
 
@@ -73,7 +73,7 @@ struct followup_facts {
 	const struct view *view; /* NULL: that Sentinel is not configured here */
 	struct sentinel_ping ping;
 	bool stopped;        /* it refuses connections */
-	uint64_t epoch;      /* that a majority names; 0 also if there is none */
+	uint64_t epoch;      /* the epoch that a majority reports; 0 without a majority */
 	svip_ms patience_ms; /* how long a master may be paused for a leader that is not heard */
 };
 
@@ -93,7 +93,7 @@ uint64_t followup_choice(uint64_t run_id);
 /* Begins to follow this node's own request, right before it is sent. */
 void followup_begin(struct followup *, const struct record_request *, svip_ms now);
 
-/* Notes Sentinel's reply to it. A reply that was lost is not reported. */
+/* Notes Sentinel's reply to this node's request. Do not call it for a reply that was lost. */
 void followup_replied(struct followup *, bool accepted, svip_ms now);
 
 /* Notes one of the leader's events. */
@@ -131,10 +131,10 @@ bool followup_heard(struct followup *, const struct record_request *, svip_ms no
 /* One Sentinel's setting. All zero at first. */
 struct followup_timeout {
 	int32_t usual_ms; /* as last seen; 0: not known */
-	bool lowered;     /* by this node */
-	svip_ms since;    /* this node has seen FOLLOWUP_TIMEOUT_MS there; 0: it does not */
-	svip_ms free;     /* since when no cancellation needs that; 0: one does */
-	svip_ms restored; /* when this node last tried to */
+	bool lowered;     /* this node has lowered it */
+	svip_ms since;    /* since when this node has seen it lowered; 0 if it is not */
+	svip_ms free;     /* since when no cancellation needs it lowered; 0 while one does */
+	svip_ms restored; /* when this node last tried to restore it */
 };
 
 /* Takes in that Sentinel's view. cancelling: it leads the open request. Returns true if the setting

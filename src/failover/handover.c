@@ -25,7 +25,7 @@ handover_cancel(struct handover *h, const char *why, svip_ms now)
 	bool resume = h->pause.on && h->moved == 0 && !handover_may_move(h);
 
 	h->now = now;
-	h->pause.on = false; /* unless it is ended here, it expires after the lease */
+	h->pause.on = false; /* if writes are not resumed here, the pause expires by itself */
 	if (!handover_ended(h))
 		handover_end(h, SEE_WHY, why);
 	return resume ? HANDOVER_GIVE_BACK : 0;
@@ -69,7 +69,10 @@ first_step(struct handover *h, const struct handover_facts *f)
 		    m->epoch, m->confirmations, f->n_sentinels);
 }
 
-/* A stop has run out of time. Without a failover clients would be left without a master. */
+/*
+ * Switches a stop that has run out of time to a forced failover. Without one, clients would be left
+ * without a master.
+ */
 static void
 force(struct handover *h)
 {
@@ -81,7 +84,10 @@ force(struct handover *h)
 	handover_restart(h, h->now);
 }
 
-/* What changes the course of a handover as long as Sentinel hasn't been asked to fail over. */
+/*
+ * Checks for events that change the handover's course before Sentinel has been asked. Returns
+ * actions.
+ */
 static unsigned
 reconsider(struct handover *h, const struct handover_facts *f)
 {
@@ -90,7 +96,10 @@ reconsider(struct handover *h, const struct handover_facts *f)
 
 	if (a->following)
 		return 0;
-	/* A second request would make two leaders, whose choices may replicate each other. */
+	/*
+	 * Join a running failover. A second request would make two leaders, whose chosen replicas
+	 * could end up replicating each other.
+	 */
 	if (f->failover == FAILOVER_RUNNING)
 		return handover_join(h, f);
 	if (!is_master(h, f)) {
@@ -98,7 +107,10 @@ reconsider(struct handover *h, const struct handover_facts *f)
 		    h, SEE_WHY, text_of("this node is no longer the master: %s", f->master.state));
 		return 0;
 	}
-	/* The replicas are about to stop, too: each moment more would cost writes. */
+	/*
+	 * All other nodes have stopped, so their replicas are about to stop too. Waiting would only
+	 * cost writes.
+	 */
 	if (h->opt.kind == HANDOVER_STOPPING && f->alone && h->step < HANDOVER_HOLDING_WRITES) {
 		handover_end(h, "start svipd on another node first", "svipd runs on no other node");
 		return 0;
@@ -106,7 +118,10 @@ reconsider(struct handover *h, const struct handover_facts *f)
 	if (h->opt.kind == HANDOVER_STOPPING && !h->opt.force &&
 	    h->step < HANDOVER_HOLDING_WRITES && h->now - h->began >= patience)
 		force(h);
-	/* Clients are no longer served, or this handover stands in the way of auto-failover. */
+	/*
+	 * Stop waiting for the best moment if clients are no longer served, or if the master has a
+	 * fault that auto-failover should handle.
+	 */
 	if (a->sleeps && (!f->master.holds || f->master.trouble != NULL))
 		h->attempt.at = min_ms(a->at, h->now);
 	if (h->now < a->at)
@@ -180,7 +195,7 @@ handover_next(struct handover *h, const struct handover_facts *f, svip_ms now)
 	do {
 		before = h->step;
 		actions |= h->step < HANDOVER_ASKED ? reconsider(h, f) : 0;
-		if (!handover_surveys(h)) /* it is of an earlier attempt */
+		if (!handover_surveys(h)) /* ignore an earlier attempt's survey */
 			current.survey = NULL;
 		actions |= step(h, &current);
 	} while (h->step != before);

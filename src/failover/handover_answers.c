@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Notes what a handover hears, and what of it ends the handover. Must not take a step. */
+/*
+ * Records the replies and events that a handover receives, and notes those that end it. Must not
+ * advance a step.
+ */
 #include "handover_in.h"
 
 #include <string.h>
@@ -16,7 +19,10 @@ handover_replied(struct handover *h, int sentinel, const struct handover_reply *
 	if (sentinel != h->request.sentinel || !is_awaited(h, HANDOVER_FAIL_OVER))
 		return;
 	h->attempt.answered |= HANDOVER_FAIL_OVER;
-	/* A request whose reply is lost may have been heard: another would be a second failover. */
+	/*
+	 * Try another Sentinel only if the request never left. One whose reply was lost may have
+	 * arrived, and a second would cause a second failover.
+	 */
 	if (r->lost && !r->sent)
 		handover_drop_sentinel(h);
 	if (r->lost || r->verdict == REPLICATION_YES)
@@ -50,7 +56,10 @@ handover_info(struct handover *h, const struct replication_info *info, svip_ms n
 		    "INFO replication: %s", text);
 }
 
-/* Redis lacks the command, or the ACL forbids it. BUSY and a lost connection pass. */
+/*
+ * Returns true if the error is permanent: Redis lacks the command, or the ACL forbids it. BUSY and
+ * a lost connection are temporary.
+ */
 static bool
 is_lasting(const char *error)
 {
@@ -63,7 +72,10 @@ handover_writes(struct handover *h, bool wait, const char *text)
 	h->pause.lapsed |= !wait && h->moved == 0;
 	if (h->step != HANDOVER_HOLDING_WRITES) /* somebody else's pause, or a renewal */
 		return;
-	/* A stop would force the failover after a minute of attempts that cannot succeed. */
+	/*
+	 * If a stop can never pause writes, force the failover now instead of after a minute of
+	 * attempts.
+	 */
 	if (!wait && h->opt.kind == HANDOVER_STOPPING && is_lasting(text))
 		h->opt.force = true;
 	if (wait || h->opt.force)
@@ -90,7 +102,7 @@ handover_probed(struct handover *h, const struct replication_info *info)
 void
 handover_news(struct handover *h, int sentinel, enum sentinel_news news)
 {
-	if (news == NEWS_RESET) /* that ends its failover, too */
+	if (news == NEWS_RESET) /* a reset aborts its failover, too */
 		news = NEWS_ABORTED;
 	if (sentinel == h->request.sentinel && (h->attempt.asked & HANDOVER_FAIL_OVER) != 0 &&
 	    (news == NEWS_ELECTED || news == NEWS_ABORTED))

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A handover's steps, each with its line for people, and how an attempt ends. Must not try again
- * while Sentinel can still act on an earlier request. */
+/*
+ * Records a handover's steps with their messages, and ends or retries an attempt. Must not try
+ * again while Sentinel can still act on an earlier request.
+ */
 #include "handover_in.h"
 
 #include <stdarg.h>
@@ -94,7 +96,7 @@ handover_restart(struct handover *h, svip_ms at)
 	h->info.master = false;
 }
 
-/* The same obstacle gets one line. */
+/* Schedules another attempt at `at`. An unchanged obstacle adds no new line. */
 static void
 retry(struct handover *h, svip_ms at, const char *why)
 {

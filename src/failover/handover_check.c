@@ -55,7 +55,10 @@ stale_role(
 	return NULL;
 }
 
-/* Holds an urgent request back until that INFO has come. Returns true while it does. */
+/*
+ * Delays an urgent request until a Sentinel that lists the target as a master has refreshed its
+ * INFO (see stale_role()). Returns true while the request must wait.
+ */
 static bool
 awaits_role(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
@@ -70,8 +73,11 @@ awaits_role(struct handover *h, const struct handover_facts *f, const struct han
 	return true;
 }
 
-/* If the successor of a dead master would refuse writes, clients are served sooner when that master
- * is restarted. No such hope exists for a host that is down, or a master that has lost data. */
+/*
+ * Fails the attempt and returns false if a dead master's successor would refuse writes for lack of
+ * replicas. Clients are then served sooner by a restart of that master. The check is skipped if no
+ * restart would help: the host is down, or the master has lost data.
+ */
 static bool
 check_writable(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
@@ -89,7 +95,11 @@ check_writable(struct handover *h, const struct handover_facts *f, const struct 
 	    target->min_replicas, others);
 }
 
-/* The new master gets the other replicas at once, and the old one only if svipd may demote it. */
+/*
+ * Fails the attempt and returns false if the new master would have too few replicas for
+ * min-replicas-to-write. It gets the other replicas at once, and the old master only if svipd may
+ * demote that.
+ */
 static bool
 check_min_replicas(
     struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
@@ -117,8 +127,10 @@ check_min_replicas(
 	    h->min_replicas, left);
 }
 
-/* A master that follows a Redis outside the cluster is being migrated. A failover would undo that,
- * and lose what has been written to the other Redis. */
+/*
+ * Fails the attempt and returns false if a demoted master replicates a Redis outside the cluster.
+ * That is taken for a migration: a failover would undo it, and lose the writes to the other Redis.
+ */
 static bool
 check_upstream(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
@@ -136,8 +148,10 @@ check_upstream(struct handover *h, const struct handover_facts *f, const struct 
 	    text_host(&h->info.upstream));
 }
 
-/* Only the local Redis is known to lack the command. So the failover is tried all the same if
- * nothing else can bring the clients' service back. */
+/*
+ * Fails the attempt and returns false if a command that Sentinel needs is disabled. That is known
+ * only of the local Redis, so the failover is still tried if nothing else can restore service.
+ */
 static bool
 check_commands(struct handover *h, const struct handover_facts *f)
 {
@@ -153,7 +167,7 @@ check_commands(struct handover *h, const struct handover_facts *f)
 
 /* ---- the step ---- */
 
-/* True: the failover may be requested. */
+/* Checks the plan and all other obstacles. Returns true if the failover may be requested now. */
 static bool
 judge(struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
 {
@@ -182,7 +196,7 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		    text_host(&p->facts.replica[p->plan.target].listed.host),
 		    plan_text(&p->facts, &p->plan));
 	}
-	/* It refuses the request until its next INFO has shown the end of a block. */
+	/* Wait: Sentinel refuses the request until its next INFO shows that the block has ended. */
 	if (p->plan.verdict == PLAN_STEER && p->facts.replica[p->plan.target].blocked &&
 	    h->now - h->began <= HANDOVER_LISTED_MS) {
 		h->attempt.surveyed = 0;
@@ -213,7 +227,10 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	return true;
 }
 
-/* The replicas and the other Sentinels are waited for, but need not answer. */
+/*
+ * Returns true if the replicas and the other Sentinels have answered the survey, or their time is
+ * up.
+ */
 static bool
 is_complete(const struct handover *h, const struct handover_facts *f)
 {
@@ -256,7 +273,7 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	s = handover_sentinel(h, f);
 	if (h->attempt.asked == 0 || handover_ended(h))
 		return 0;
-	/* The master's list of its replicas must keep up with the wait. */
+	/* While waiting for the best moment, keep the master's list of replicas fresh. */
 	if (h->attempt.waits && informed && h->now - h->info_heard >= HANDOVER_RETRY_MS)
 		handover_forget(h, HANDOVER_ASK_INFO);
 	if (s != NULL && informed && (h->attempt.waits || is_complete(h, f)))

@@ -24,18 +24,21 @@ void handover_enter(struct handover *, enum handover_step, const char *fmt, ...)
 unsigned handover_fail(struct handover *, const char *next, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void handover_end(struct handover *, const char *next, const char *why); /* without a retry */
-/* For an obstacle that Sentinel removes by itself: every handover waits for that. Returns 0. */
+/*
+ * Retries after an obstacle that Sentinel removes by itself, for up to HANDOVER_SETTLE_MS. Returns
+ * 0.
+ */
 unsigned handover_postpone(struct handover *, const char *why);
 void handover_restart(struct handover *, svip_ms at); /* forgets all answers */
 
-/* Notes an answer that ends the attempt: the first one counts. */
+/* Notes an error reply that ends the attempt. Only the first one is kept. */
 void handover_refuse(struct handover *, const char *next, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Returns those of these actions that have not been asked for yet. */
+/* Marks these actions as requested, and returns those that were not requested before. */
 unsigned handover_ask(struct handover *, unsigned actions);
-void handover_forget(struct handover *, unsigned actions); /* these are to be asked anew */
-void handover_drop_sentinel(struct handover *);            /* the next one is asked */
+void handover_forget(struct handover *, unsigned actions); /* allows requesting these again */
+void handover_drop_sentinel(struct handover *);            /* gives up on the chosen Sentinel */
 
 static inline bool
 handover_answered(const struct handover *h, unsigned actions)
@@ -62,7 +65,10 @@ void handover_turn_to(struct handover *, const struct handover_facts *, int sent
 
 /* Returns true if the Sentinel is usable, and this attempt has not given it up. */
 bool handover_is_left(const struct handover *, const struct handover_facts *, int sentinel);
-/* Returns the same, but false for the Sentinel on the master's host if that one is to be avoided. */
+/*
+ * Like handover_is_left(), but returns false for a Sentinel on the master's host if that is to be
+ * avoided and another one is left.
+ */
 bool handover_may_ask(const struct handover *, const struct handover_facts *, int sentinel);
 /* Returns true if the Sentinel has answered the survey, and would carry a request out. */
 bool handover_is_able(const struct survey_sentinel *);
@@ -86,9 +92,12 @@ handover_plan_allows(const struct handover_plan *p)
 	return p->plan.verdict == PLAN_GO || p->plan.verdict == PLAN_STEER;
 }
 
-/* Turns to another Sentinel if the present one would probably promote the replica on its own host,
+/*
+ * Turns to another Sentinel if the present one would probably promote the replica on its own host,
  * and the other's plan is as good. A leader that is cut off together with its target completes the
- * failover where no other node can see it. Leaves the plan of the Sentinel that is to be asked. */
+ * failover where no other node can see it. Afterwards, the memory that handover_plan() returns has
+ * the plan of the Sentinel to ask.
+ */
 void handover_avoid_beside(struct handover *, const struct handover_facts *);
 
 /* Checks right before the request that Sentinel can still promote only one of h->choice, and
@@ -99,8 +108,11 @@ bool handover_recheck(
 
 /* ---- handover_moment.c ---- */
 
-/* Waits for Sentinel's best moment if clients are served, which saves them most of a second. May
- * turn to another Sentinel, and leaves its plan. Returns true while the handover waits. */
+/*
+ * Waits for Sentinel's best moment if clients are served, which saves them most of a second. May
+ * choose another Sentinel, and then overwrites the plan with that one's. Returns true while the
+ * handover waits.
+ */
 bool handover_awaits_moment(
     struct handover *, const struct handover_facts *, const struct handover_plan *);
 
@@ -116,17 +128,20 @@ unsigned handover_moving(struct handover *, const struct handover_facts *);
 
 /* ---- handover_move.c: the pause of writes, and the outcome of the failover ---- */
 
-/* Starts, renews and ends the pause, and demotes the old master. Both return actions. */
+/*
+ * handover_pause() starts or renews the pause of writes. handover_tend() renews or ends it when
+ * that is due, and demotes the old master. Both return actions.
+ */
 unsigned handover_pause(struct handover *, const struct handover_facts *);
 unsigned handover_tend(struct handover *, const struct handover_facts *);
 
 /* After h->moved: ends the handover once its outcome is known. Returns actions. */
 unsigned handover_verify(struct handover *, const struct handover_facts *);
 
-/* Fails because time is up in MOVING. */
+/* Fails the handover because its time limit has passed in the step MOVING. */
 void handover_overdue(struct handover *, const struct handover_facts *);
 
-/* How many replicas are online, by their master. */
+/* Returns how many replicas the master's last INFO lists as online. */
 static inline int
 handover_online(const struct handover *h)
 {

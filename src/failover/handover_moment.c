@@ -5,7 +5,10 @@
 
 #include "moment.h"
 
-/* A handover wakes so long before its moment: after Sentinel's INFO, and in time for a survey. */
+/*
+ * A sleeping handover wakes this long before its moment: after Sentinel's INFO, and in time for a
+ * survey.
+ */
 enum { WAKE_MS = 450 };
 
 /* Returns when this Sentinel should be asked, by its plan. */
@@ -22,12 +25,14 @@ moment_of(const struct handover_plan *p, const struct survey_sentinel *s)
 	return moment_find(age, n);
 }
 
-/* Turns to the Sentinel whose moment is most worth waiting for, and leaves its plan. Returns the
- * time until that moment, or 0 if none comes in time. */
+/*
+ * Chooses the Sentinel whose moment is most worth waiting for, and makes the plan for it. Returns
+ * the time until that moment, or 0 if none comes in time.
+ */
 static svip_ms
 turn_to_moment(struct handover *h, const struct handover_facts *f)
 {
-	enum { WORTH = 20 }; /* so many ms of waiting are worth one ms less of pause */
+	enum { WORTH = 20 }; /* this many ms of waiting are worth 1 ms less of pause */
 	svip_ms least = SVIP_NEVER, wait = 0;
 
 	for (int k = 0; k < f->n_sentinels; k++) {
@@ -50,8 +55,11 @@ turn_to_moment(struct handover *h, const struct handover_facts *f)
 	return wait;
 }
 
-/* A single choice is paused (HANDOVER_HASTEN). That helps only if Sentinel's choice does not depend
- * on its next INFO, and an INFO falls due within that pause. */
+/*
+ * Returns true if pausing the only possible replica (HANDOVER_HASTEN) would not help yet. It helps
+ * only if Sentinel's choice does not depend on its next INFO, and an INFO falls due within the
+ * pause.
+ */
 static bool
 is_too_early_to_hasten(const struct handover_plan *p)
 {
@@ -96,7 +104,10 @@ handover_awaits_moment(
 		return false;
 	if (!said)
 		say_waiting(h, wait);
-	/* Only a few instances can be surveyed at once. */
+	/*
+	 * Give up the survey during a long wait, because only a few instances can be surveyed at
+	 * once.
+	 */
 	if (wait > 2 * WAKE_MS && h->steered == 0) {
 		handover_restart(h, h->now + wait - WAKE_MS);
 		h->attempt.sleeps = true;

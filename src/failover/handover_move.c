@@ -17,7 +17,10 @@ enum {
 
 /* ---- the pause ---- */
 
-/* Once Sentinel may promote, the pause must outlast the addresses if svipd is killed. */
+/*
+ * Returns the length of the next CLIENT PAUSE. Once Sentinel may promote, the pause must outlast
+ * the addresses in case svipd is killed.
+ */
 static svip_ms
 pause_length(const struct handover *h, const struct handover_facts *f)
 {
@@ -46,8 +49,11 @@ resume(struct handover *h)
 	return HANDOVER_GIVE_BACK;
 }
 
-/* A master that stays one until Sentinel demotes it, 10 s later, diverges by Sentinel's hello
- * messages and needs a full resynchronisation. Its last offset is read first. */
+/*
+ * After the move: reads the old master's last offset, demotes it, and ends the pause. Returns
+ * actions. If the demotion were left to Sentinel, 10 s later, hello messages would make the old
+ * master diverge and need a full resynchronisation.
+ */
 static unsigned
 tend_moved(struct handover *h, const struct handover_facts *f)
 {
@@ -59,8 +65,11 @@ tend_moved(struct handover *h, const struct handover_facts *f)
 		h->pause.on = false;
 		return 0;
 	}
-	/* A paused replica applies nothing. A master must not accept writes until it has to, but its
-	 * pause does not simply expire: the caller discards the commands that have waited. */
+	/*
+	 * Resume at once for a replica, which applies nothing while it is paused. For a Redis that
+	 * is still a master, resume as late as possible, but before the pause expires, so that the
+	 * caller can discard the queued commands.
+	 */
 	if (!f->master.is_master || h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS ||
 	    (!f->master.may_demote && h->now >= h->pause.at + h->pause.ms - MARGIN_MS))
 		return resume(h);
@@ -93,11 +102,14 @@ handover_tend(struct handover *h, const struct handover_facts *f)
 
 /* ---- the outcome ---- */
 
-/* The replication stream has no write between these offsets. */
+/* Returns true if the bytes between these offsets can only be the master's pings, not writes. */
 static bool
 only_pings(const struct handover *h, uint64_t from, uint64_t to)
 {
-	/* hold-writes may have paused a failover that is followed before this handover did. */
+	/*
+	 * If this handover joined a running failover, hold-writes may have paused the master
+	 * earlier.
+	 */
 	svip_ms ms = h->now - h->pause.since + (h->attempt.following ? HANDOVER_MOVE_MS : 0);
 
 	return to <= from || ((to - from) % PING_BYTES == 0 &&
@@ -114,12 +126,15 @@ was_waited_for(const struct handover *h, const struct svip_host *host)
 	return false;
 }
 
-/* Why acknowledged writes may be lost; NULL: none is. */
+/* Returns why acknowledged writes may be lost, or NULL if none is. */
 static const char *
 loss(const struct handover *h, const struct handover_facts *f)
 {
 	const struct replication_info *old = &h->info, *new = &h->promoted;
-	/* If it is a replica or dead by now, it has acknowledged nothing since the pause. */
+	/*
+	 * If the old master is a replica or dead by now, it has acknowledged nothing since the
+	 * pause.
+	 */
 	uint64_t last = old->master ? old->offset : h->target;
 	uint64_t has = new->promoted_at;
 
@@ -142,7 +157,7 @@ loss(const struct handover *h, const struct handover_facts *f)
 	    last - has);
 }
 
-/* Why the new master is not known to accept writes; NULL: it does. */
+/* Returns why the new master is not known to accept writes, or NULL if it does. */
 static const char *
 unwritable(const struct handover *h)
 {
@@ -150,7 +165,10 @@ unwritable(const struct handover *h)
 	int needed = h->min_replicas > 0 ? h->min_replicas : 1;
 	bool patient = h->now - h->moved <= HANDOVER_ANSWER_MS;
 
-	/* Its node has seen ROLE master before it acquired the addresses. */
+	/*
+	 * A missing answer is tolerated after a while: the new holder saw ROLE master before it
+	 * acquired.
+	 */
 	if (!handover_answered(h, HANDOVER_PROBE))
 		return patient || h->min_replicas > 0 ? "it does not answer INFO" : NULL;
 	if (!new->master)
@@ -170,7 +188,10 @@ acquired(const struct handover *h, const struct handover_facts *f)
 	       f->successor.hold_epoch >= f->successor.epoch;
 }
 
-/* The mover has a time limit of its own. A stop does not wait longer for it: it can't help. */
+/*
+ * Starts waiting for the new holder's mover, and extends the time limit by the mover's timeout. A
+ * stop gets no extension, because staying would not help the mover.
+ */
 static void
 await_attach(struct handover *h, const struct handover_facts *f)
 {
@@ -182,7 +203,10 @@ await_attach(struct handover *h, const struct handover_facts *f)
 	handover_enter(h, HANDOVER_MOVING, "waiting for the mover on %s", f->successor.node);
 }
 
-/* Nothing is known of a dead master's last writes. If it is back, the write guard demotes it. */
+/*
+ * Ends the handover of a dead master once another node holds. Its last writes cannot be verified.
+ * If it comes back, the write guard demotes it.
+ */
 static unsigned
 verify_dead(struct handover *h, const struct handover_facts *f)
 {

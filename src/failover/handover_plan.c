@@ -8,8 +8,10 @@
 
 static struct handover_plan last;
 
-/* Returns what the most advanced replica has, among those that could take over. Replicas that have
- * not synchronised since their start are all at offset 0, and differ only in their keys. */
+/*
+ * Returns the position of the most advanced replica that could take over. Replicas that have not
+ * synchronised since their start are all at offset 0, and are ranked by their number of keys.
+ */
 static struct position
 best_position(void)
 {
@@ -29,8 +31,10 @@ best_position(void)
 	return best.at;
 }
 
-/* Only an operator may end a block of max-data-loss, or a master that has returned with even less
- * data than the blocked replica. */
+/*
+ * Makes the plan from last.facts. It may end a block of max-data-loss only if an operator forces
+ * the handover, or if the master has restarted with even less data than the blocked replica.
+ */
 static void
 plan_for(const struct handover *h, const struct handover_facts *f)
 {
@@ -41,7 +45,10 @@ plan_for(const struct handover *h, const struct handover_facts *f)
 		/* Sentinel lists the priority 0 for a while after the block has ended. */
 		r->blocked |= h->steered != 0 && r->listed.run_id == h->steered &&
 		              (r->listed.priority == 0 || r->priority == 0);
-		/* The master may be down for hours, and Sentinel allows for that time. */
+		/*
+		 * Sentinel tolerates a broken link for as long as it has seen the master down, even
+		 * for hours.
+		 */
 		r->listed.linked |=
 		    last.facts.seen_down && (forced || f->master.tolerated.history != 0);
 	}
@@ -102,8 +109,10 @@ pause_could_stall(const struct survey *survey)
 	return false;
 }
 
-/* The pause also delays the promotion itself, at which the successor of a dead master may
- * acquire. */
+/*
+ * Returns true if the replicas may be paused to speed up the failover. With a dead master and
+ * take-at = promotion they are not, because the pause would delay the promotion and thus the VIP.
+ */
 static bool
 may_hasten(const struct handover *h, const struct handover_facts *f)
 {

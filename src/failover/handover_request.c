@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The steps from the pause of writes until Sentinel has promoted a replica. Must not begin the next
- * one on hope: every step waits for a fact. */
+/*
+ * The steps from the pause of writes until Sentinel has promoted a replica. Each step must wait for
+ * proof that the one before is complete.
+ */
 #include "handover_in.h"
 
 #include <inttypes.h>
@@ -78,8 +80,11 @@ handover_holding_writes(struct handover *h, const struct handover_facts *f)
 	return 0;
 }
 
-/* How many bytes the choice that is farthest behind lacks; UINT64_MAX: it isn't connected. What a
- * replica says itself is newer than what its master knows, which is told once a second. */
+/*
+ * Returns how many bytes the most lagging of the possible choices lacks, and sets *which to it.
+ * Returns UINT64_MAX if one is not connected. A replica's own offset is preferred, because the
+ * master learns it only once a second.
+ */
 static uint64_t
 behind(const struct handover *h, const struct survey *survey, const struct svip_host **which)
 {
@@ -156,7 +161,10 @@ handover_catching_up(struct handover *h, const struct handover_facts *f)
 	return handover_ask(h, HANDOVER_ASK_INFO);
 }
 
-/* The Sentinel need not be the one that was checked before writes were paused. */
+/*
+ * Rechecks the plan and requests the failover; returns actions. The Sentinel may be another one
+ * than was checked before writes were paused.
+ */
 static unsigned
 request(struct handover *h, const struct handover_facts *f)
 {
@@ -171,7 +179,9 @@ request(struct handover *h, const struct handover_facts *f)
 		return 0;
 	h->request.at = h->now;
 	h->request.said = NEWS_TRIES;
-	/* The pause holds replication back, too. */
+	/*
+	 * Pause the replicas only if they have caught up, because the pause also stops replication.
+	 */
 	hasten &= h->opt.dead || behind(h, f->survey, &which) == 0;
 	(void)handover_ask(h, HANDOVER_FAIL_OVER);
 	return HANDOVER_FAIL_OVER | (hasten ? HANDOVER_HASTEN : 0) |
@@ -198,9 +208,11 @@ handover_asked(struct handover *h, const struct handover_facts *f)
 	return sent ? 0 : request(h, f);
 }
 
-/* The Sentinel has answered OK, but is in TILT. It will fail over when TILT ends, unless it has
- * heard of a later epoch by then. So another Sentinel may fail over if there is time enough before
- * that: two that promote at once would leave two masters. */
+/*
+ * Handles a Sentinel that has answered OK but is in TILT. It will fail over when TILT ends, unless
+ * it has heard of a later epoch by then. So another Sentinel is asked only if there is enough time
+ * before that: two that promote at once would leave two masters.
+ */
 static unsigned
 in_tilt(struct handover *h, const struct handover_facts *f, int tilt_s)
 {

@@ -12,9 +12,11 @@ handover_is_left(const struct handover *h, const struct handover_facts *f, int s
 	return f->usable[sentinel] && (h->attempt.tried & 1u << sentinel) == 0;
 }
 
-/* At a shutdown the local Sentinel stops next. Replicas that it had not reconfigured by then would
- * be left alone by the others for failover-timeout. So it is the last choice. The same
- * goes for the Sentinel on a failing host, which some nodes may reach and others not. */
+/*
+ * Except for an operator's handover, a Sentinel on the master's host is the last choice. At a
+ * shutdown it stops next, and the others would leave the replicas that it had not reconfigured
+ * alone for failover-timeout. On a failing host, some nodes may reach it and others not.
+ */
 bool
 handover_may_ask(const struct handover *h, const struct handover_facts *f, int sentinel)
 {
@@ -45,8 +47,10 @@ handover_comes_first(const struct handover *h, const struct handover_facts *f, i
 	return svip_host_order(&f->sentinel[a], &f->sentinel[b]) < 0;
 }
 
-/* All nodes pick the same one, whatever the order of their lists, so that it refuses a second
- * request. */
+/*
+ * All nodes pick the same Sentinel, whatever the order of their lists, so that it refuses a second
+ * request.
+ */
 bool
 handover_pick_sentinel(struct handover *h, const struct handover_facts *f)
 {
@@ -63,8 +67,10 @@ handover_pick_sentinel(struct handover *h, const struct handover_facts *f)
 	return first != -1;
 }
 
-/* The leader of the previous failover answers INPROG until all replicas follow the new master. If
- * that master has died, this lasts for failover-timeout. */
+/*
+ * Returns true if the Sentinel is still finishing the previous failover. It answers INPROG until
+ * all replicas follow the new master; if that master has died, until failover-timeout.
+ */
 static bool
 is_reconfiguring(const struct survey_sentinel *s)
 {
@@ -89,8 +95,10 @@ handover_sentinel(struct handover *h, const struct handover_facts *f)
 	}
 	if (f->survey == NULL)
 		return NULL;
-	/* One in TILT would answer OK to a request, but obey only when TILT is over. It also keeps
-	 * to whom it took for down before, so its CKQUORUM says nothing. */
+	/*
+	 * Skip a Sentinel in TILT: it would answer OK, but obey only when TILT is over. Its
+	 * CKQUORUM is stale, too. Also skip one that is still finishing a failover.
+	 */
 	for (s = &f->survey->sentinel[h->request.sentinel];
 	     s->answered && (s->tilt || is_reconfiguring(s));
 	     s = &f->survey->sentinel[h->request.sentinel]) {

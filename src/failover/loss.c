@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Finds the end of a master's writes, and compares it with a promotion. Must claim neither a loss
- * nor its absence without proof. */
+/*
+ * Finds where a master's writes end, and compares that with the offset of its successor's
+ * promotion. Must claim neither a loss nor its absence without proof.
+ */
 #include "loss.h"
 
 #include <inttypes.h>
@@ -10,9 +12,9 @@
 
 enum {
 	PING_BYTES = 14,   /* "*1 $4 PING", once a second at most; no write is as short */
-	HELLO_BYTES = 400, /* with long names */
-	HELLO_MS = 2000,   /* from each Sentinel */
-	WINDOW_MS = 5000,  /* of the rate */
+	HELLO_BYTES = 400, /* largest size of a hello message */
+	HELLO_MS = 2000,   /* period of each Sentinel's hello messages */
+	WINDOW_MS = 5000,  /* the write rate is averaged over about this span */
 };
 
 bool
@@ -25,7 +27,7 @@ loss_end_newer(const struct loss_end *a, const struct loss_end *b)
 
 /* ---- samples ---- */
 
-/* The most that the offset advances in so long without clients. */
+/* Returns the most that the offset can advance in `ms` without client writes. */
 static uint64_t
 idle_bytes(svip_ms ms, int n_sentinels)
 {
@@ -39,7 +41,10 @@ note_write(struct loss_track *t, uint64_t offset, int n_sentinels, svip_ms at)
 	uint64_t idle = idle_bytes(at - t->at, n_sentinels);
 	bool steady = t->end.least != 0 && at - t->written_at < WINDOW_MS;
 
-	/* A lull is left out, and one late write after it must not set the rate. */
+	/*
+	 * Update the rate as a decaying average. Idle time is left out, and a single write after it
+	 * must not dominate.
+	 */
 	if (t->window_ms > WINDOW_MS) {
 		t->window_bytes /= 2;
 		t->window_ms /= 2;
@@ -73,10 +78,13 @@ loss_track_add(
 		/* A snapshot resets the counter, and may hide a write. */
 		if (info->changes != t->changes || info->saves != t->saves || info->saves == 0)
 			t->end.most = now.at.offset;
-		/* It keeps its id and offset until it has resynchronised. */
+		/* A demoted master keeps its id and offset until it has resynchronised. */
 		t->end.final = !now.master;
 	} else if (!now.master && now.fork.history == t->end.history) {
-		/* A partial resynchronisation: the counter has the new master's writes, too. */
+		/*
+		 * It has resynchronised partially. Its counter of changes now includes the new
+		 * master's writes, so use the fork offset instead.
+		 */
 		if (now.fork.offset > t->offset)
 			t->end.most = now.fork.offset;
 		t->end.final = true;
@@ -116,8 +124,10 @@ loss_links_add(struct loss_links *all, const struct loss_link *link)
 	return false;
 }
 
-/* Finds how much of a history a Redis has that is at this position. used: the links that have been
- * followed, one bit each. Returns false if no chain of links connects the two histories. */
+/*
+ * Sets *offset to how much of `history` a Redis at position `at` has. `used` is the bit set of the
+ * links already followed. Returns false if no chain of links connects the two histories.
+ */
 static bool
 share_of(const struct loss_links *all, unsigned used, struct position at, uint64_t history,
     uint64_t *offset)

@@ -17,12 +17,12 @@ enum { LOSS_RATE_MAX = (1 << 30) - 1 };
 struct loss_end {
 	uint64_t history; /* as in struct position; 0: nothing is known */
 	uint64_t least;   /* a write ends at this offset or later; 0: none was seen */
-	uint64_t most;    /* none ends later, up to the last sample */
+	uint64_t most;    /* no write up to the last sample ends after this offset */
 	uint32_t rate;    /* of the latest writes, in bytes a second; 0: unknown */
-	bool final;       /* it has become a replica, so there are no more */
+	bool final;       /* the master has become a replica, so no writes follow */
 };
 
-/* Of two reports on one history, the first says more. */
+/* Returns true if the first of two reports on one history is the more complete. */
 bool loss_end_newer(const struct loss_end *, const struct loss_end *);
 
 /* Follows one Redis process in one history. All zero: no sample yet. */
@@ -34,7 +34,10 @@ struct loss_track {
 	svip_ms window_ms;
 };
 
-/* Adds a plain INFO. False: that is another process or history, and nothing has changed. */
+/*
+ * Adds a sample from an INFO reply. Returns false, and changes nothing, if it is from another
+ * process or history.
+ */
 bool loss_track_add(
     struct loss_track *, const struct replication_info *, int n_sentinels, svip_ms at);
 
@@ -73,8 +76,8 @@ struct loss {
 	enum loss_verdict verdict;
 	/* With LOSS_CERTAIN: */
 	uint64_t bytes;              /* of the replication stream, at least */
-	svip_ms ms;                  /* in which they were written, roughly; -1: unknown */
-	bool final;                  /* it will not turn out to be more */
+	svip_ms ms;                  /* roughly the time span of the lost writes; -1 if unknown */
+	bool final;                  /* the loss cannot turn out to be greater */
 	struct loss_restart restart; /* with LOSS_RESTART */
 };
 

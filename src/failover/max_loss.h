@@ -16,15 +16,17 @@
 
 /* How the master that a majority names answers the Sentinels. */
 struct max_loss_master {
-	bool named; /* a majority names one; else all below is zero */
+	bool named; /* a majority reports a master; otherwise all fields are zero */
 	uint64_t epoch;
-	int sentinel;  /* one that names it */
-	bool down;     /* enough of them for a failover have been without an answer for a while */
+	int sentinel;  /* a Sentinel that reports it */
+	bool down;     /* a quorum of the Sentinels has had no answer for a while */
 	bool well;     /* it answers a majority */
-	svip_ms alive; /* when it last answered any */
+	svip_ms alive; /* when it last answered any Sentinel */
 };
 
-/* Reads that from the Sentinels' views. ping has an entry for each Sentinel. */
+/*
+ * Returns how the master answers, from the Sentinels' views. `ping` has an entry for each Sentinel.
+ */
 struct max_loss_master max_loss_master(
     const struct core *, const struct instance *, const struct sentinel_ping *ping, svip_ms now);
 
@@ -44,8 +46,8 @@ struct max_loss_replica {
 struct max_loss_lack {
 	enum { LACK_UNKNOWN, LACK_WITHIN, LACK_BEYOND } verdict;
 	bool everything; /* it has never synchronised, and is empty */
-	svip_ms ms;      /* else it lacks at least so much, if it is beyond the bound */
-	bool master;     /* it is one */
+	svip_ms ms;      /* a lower bound on the time span of the writes that it lacks */
+	bool master;     /* the local Redis is a master */
 	bool linked;     /* its link is up, and the samples do not show that to be stale */
 };
 
@@ -59,12 +61,12 @@ struct max_loss_memory {
 	 * outlasts the proof, which a restart of svipd or of either Redis destroys. */
 	bool behind;
 	uint64_t epoch;     /* of that master */
-	svip_ms well_since; /* of the master; 0: it is not well */
+	svip_ms well_since; /* since when the master is well; 0 if it is not */
 };
 
 enum { MAX_LOSS_WELL_MS = 10000 }; /* a master that has been well for so long ends a block */
 
-/* Decides whether the replica is to be blocked now, and returns true if so. blocked: it is. */
+/* Returns true if the replica is to be blocked now. `blocked` tells whether it already is. */
 bool max_loss_blocks(struct max_loss_memory *, const struct max_loss_master *,
     const struct max_loss_lack *, bool blocked, svip_ms now);
 

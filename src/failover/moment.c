@@ -4,10 +4,10 @@
 #include "moment.h"
 
 enum {
-	BEST_MS = 715,   /* the age of the youngest answer at the request, ... */
-	OLDEST_MS = 850, /* ... unless the oldest one would then be older than this */
-	EARLY_MS = 35,   /* a request may come so much before the moment, ... */
-	LATE_MS = 50,    /* ... or so much after it */
+	BEST_MS = 715,   /* best age of the youngest INFO answer at the request */
+	OLDEST_MS = 850, /* the oldest answer must then be no older than this */
+	EARLY_MS = 35,   /* a request may come this much before the moment */
+	LATE_MS = 50,    /* a request may come this much after the moment */
 	APART_MS = 400,  /* with answers that are further apart, no moment is good */
 	PERIOD_MS = 10050,
 	OVERDUE_MS = 10300, /* a replica with an older answer is not asked regularly */

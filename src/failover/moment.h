@@ -23,8 +23,10 @@ struct moment {
 	svip_ms loss_ms; /* how much longer the failover takes than it does at best */
 };
 
-/* Returns the next moment. age: how old one Sentinel's last INFO is, for each of the n replicas
- * that it could choose. */
+/*
+ * Returns the next good moment. For each of the n replicas that a Sentinel could choose, age[] has
+ * the age of its last INFO.
+ */
 struct moment moment_find(const svip_ms *age, int n);
 
 #endif

@@ -7,8 +7,10 @@
 
 enum {
 	PONG_VALID_MS = 5000, /* five ping periods */
-	/* The first tick of a failover refreshes every INFO that is older, and the second one
-	 * chooses (sentinelSendPeriodicCommands()). */
+	/*
+	 * A failover's first tick refreshes every INFO that is older than this, and its second tick
+	 * chooses the replica (sentinelSendPeriodicCommands()).
+	 */
 	REFRESHED_MS = 1000,
 };
 
@@ -32,7 +34,10 @@ is_named(const struct plan_facts *f, const struct plan_replica *r)
 	return svip_host_addr(&r->listed.host, &addr) && svip_addr_same(&addr, &f->to);
 }
 
-/* salvage: it need only have more than the restarted master. */
+/*
+ * Returns why a replica is not eligible, or FLAW_NONE. With `salvage` it need not have f->needed,
+ * only more data than the restarted master.
+ */
 static enum plan_flaw
 judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
 {
@@ -79,8 +84,11 @@ priority_of(const struct plan_replica *r)
 	return r->priority >= 0 ? r->priority : r->listed.priority;
 }
 
-/* Sentinel chooses by what it has listed, or by the next INFO. That one is certain to come in time
- * only if the last one is old. best: the better of the two, else the worse. */
+/*
+ * Returns the best or the worst rank that Sentinel could give a replica, depending on `best`.
+ * Sentinel goes by the values that it has listed or by its next INFO, which is certain to come in
+ * time only if the last one is old.
+ */
 static struct rank
 rank_of(const struct plan_facts *f, const struct plan_replica *r, bool best)
 {
@@ -111,7 +119,7 @@ may_be_chosen(const struct plan_facts *f, const struct plan_replica *r)
 	return plan_excluded(&c) == NULL;
 }
 
-/* By the operator's priorities, then by the data. */
+/* Returns true if a is a better target than b: by the operator's priorities, then by the data. */
 static bool
 is_better(const struct plan_facts *f, const struct plan_replica *a, const struct plan_replica *b)
 {
@@ -122,7 +130,10 @@ is_better(const struct plan_facts *f, const struct plan_replica *a, const struct
 	return a->steerable && !b->steerable;
 }
 
-/* An eligible replica with less data than the target would lose writes that can be saved. */
+/*
+ * Returns true if replica i is an acceptable choice. It must be eligible and, once offsets have
+ * settled, have no less data than the target, or writes would be lost needlessly.
+ */
 static bool
 is_wanted(const struct plan_facts *f, const struct plan *p, int i)
 {
@@ -130,7 +141,7 @@ is_wanted(const struct plan_facts *f, const struct plan *p, int i)
 	                                                      f->replica[p->target].data.at.offset);
 }
 
-/* Some eligible replica is certain to come before it. */
+/* Returns true if Sentinel is certain to prefer some eligible replica to replica i. */
 static bool
 is_outranked(const struct plan_facts *f, const struct plan *p, int i)
 {
@@ -168,7 +179,10 @@ make(const struct plan_facts *f, bool salvage, struct plan *p)
 	                                                  : PLAN_GO;
 }
 
-/* Priority 1 would put the target before every replica that is not eligible. */
+/*
+ * Returns true if the target can get priority 1, and that would put it before every ineligible
+ * replica.
+ */
 static bool
 can_steer(const struct plan_facts *f, const struct plan *p)
 {
@@ -185,7 +199,10 @@ can_steer(const struct plan_facts *f, const struct plan *p)
 	return needed && target->steerable && target->listed.run_id != 0;
 }
 
-/* It would make the promoted replica a replica of itself. -1: there is none. */
+/*
+ * Returns a replica that Sentinel lists twice, or -1. Sentinel would make such a replica replicate
+ * itself after promoting it.
+ */
 static int
 known_twice(const struct plan_facts *f)
 {
@@ -216,7 +233,7 @@ decide(const struct plan_facts *f, bool salvage, struct plan *p)
 	}
 }
 
-/* The verdict holds even if no INFO is answered before Sentinel chooses. */
+/* Returns true if the verdict is PLAN_GO even if Sentinel gets no new INFO before it chooses. */
 static bool
 holds_as_listed(const struct plan_facts *f, bool salvage)
 {

@@ -22,11 +22,11 @@ struct plan_replica {
 	int priority; /* -1: unknown */
 	uint64_t rated_offset;
 	const char *unfit;       /* why its node could not hold the VIP; NULL: it could */
-	bool outside;            /* that is because it runs on no node */
-	bool disconnected;       /* from its master, which lives */
+	bool outside;            /* it is unfit because it runs on no node */
+	bool disconnected;       /* its master is alive, but it is not connected to it */
 	bool disk_error;         /* it can't write its snapshot or its append-only file */
-	bool steerable;          /* its svipd can give it priority 1 for one failover, ... */
-	const char *unsteerable; /* ... or why not; may be NULL */
+	bool steerable;          /* its svipd can give it priority 1 for one failover */
+	const char *unsteerable; /* why it is not steerable; may be NULL */
 	bool blocked;            /* its priority is 0 only because of max-data-loss */
 };
 
@@ -35,7 +35,7 @@ struct plan_facts {
 	bool settled;
 	bool seen_down;         /* Sentinel sees the master down, and accepts longer broken links */
 	bool unlisted;          /* it could choose a replica that is not among those below */
-	struct position needed; /* history 0: unknown */
+	struct position needed; /* what a replica must have; history 0 if unknown */
 	const struct dataset_restart *restart; /* NULL: the master has not lost its data */
 	bool avoid_disk_errors;
 	struct svip_addr to; /* only this replica may be promoted; family 0: any */
@@ -55,7 +55,7 @@ enum plan_flaw {
 	FLAW_BEHIND,
 	FLAW_DISK,
 	FLAW_UNFIT,
-	FLAW_OTHER, /* than the one that was named */
+	FLAW_OTHER, /* the operator has named another replica */
 };
 
 enum plan_verdict {
@@ -63,10 +63,10 @@ enum plan_verdict {
 	PLAN_NO_POSITION, /* nothing shows what the master had */
 	PLAN_NO_REPLICA,  /* Sentinel has none to choose */
 	PLAN_NONE_ELIGIBLE,
-	PLAN_RIVAL, /* Sentinel could choose another one than it should */
+	PLAN_RIVAL, /* Sentinel could choose the wrong replica */
 	PLAN_UNLISTED,
-	PLAN_STEER,      /* as PLAN_RIVAL, until the target has priority 1 */
-	PLAN_NOT_TARGET, /* the replica that was named is not eligible, or is none */
+	PLAN_STEER,      /* like PLAN_RIVAL, but priority 1 for the target solves it */
+	PLAN_NOT_TARGET, /* the operator's target is not eligible, or is no replica */
 	PLAN_TWICE,      /* Sentinel knows one replica under two names */
 };
 
@@ -75,26 +75,29 @@ struct plan {
 	int target;         /* the best eligible replica; -1: none */
 	int culprit;        /* the replica that the verdict is about; -1: none */
 	uint32_t choices;   /* with PLAN_GO: a bit for each replica that Sentinel could choose */
-	bool needs_refresh; /* with PLAN_GO: only if Sentinel reads the replicas once more */
+	bool needs_refresh; /* PLAN_GO holds only if Sentinel refreshes its INFO first */
 	enum plan_flaw flaw[REPLICATION_MAX];
 };
 
 void plan_make(const struct plan_facts *, struct plan *);
 
-/* Does the same, but a blocked replica may be the target. The verdict is then PLAN_STEER, because
- * steering ends the block. */
+/*
+ * Like plan_make(), but a blocked replica may be the target. The verdict is then PLAN_STEER,
+ * because steering ends the block.
+ */
 void plan_make_unblocking(const struct plan_facts *, struct plan *);
 
 /* Returns the choice that Sentinel will most probably make, if the verdict is PLAN_GO. refreshed:
  * the replicas answer the INFO that Sentinel sends when the failover begins. */
 int plan_likely(const struct plan_facts *, const struct plan *, bool refreshed);
 
-/* The verdict as a clause for people (util/text.h). */
+/* Returns the verdict as a clause for messages (util/text.h). */
 const char *plan_text(const struct plan_facts *, const struct plan *);
 
-const char *plan_next(const struct plan_facts *, const struct plan *); /* what helps; a constant */
+/* The operator's next step. */
+const char *plan_next(const struct plan_facts *, const struct plan *);
 
-/* Why Sentinel would not choose this replica; NULL: it could. */
+/* Returns why Sentinel would not choose this replica, or NULL if it could. */
 const char *plan_excluded(const struct replication_candidate *);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A plan's verdict for people. Must not judge. */
+/* Puts a plan's verdict into words. Must not judge. */
 #include "plan.h"
 
 #include <inttypes.h>

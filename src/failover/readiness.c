@@ -9,7 +9,7 @@
 #include "readiness_in.h"
 #include "util/text.h"
 
-/* Records an obstacle. Always false, as all checks below return true for "no obstacle". */
+/* Records an obstacle. Always returns false, because the checks return true for "no obstacle". */
 bool
 readiness_refuse(struct readiness *v, const char *cause, const char *text, const char *next)
 {
@@ -38,9 +38,11 @@ check_nodes(const struct survey *f, struct readiness *v)
 	return true;
 }
 
-/* Sentinel needs `quorum` that see the master down (sentinelCheckObjectivelyDown()), and the votes
- * of a majority of all that it has ever known, or of `quorum` if that is more
- * (sentinelGetLeader()). */
+/*
+ * Returns how many Sentinels a failover needs: `quorum` must see the master down
+ * (sentinelCheckObjectivelyDown()), and a majority of all that this one has ever known must vote,
+ * or `quorum` if that is more (sentinelGetLeader()).
+ */
 static int
 votes_needed(const struct survey_sentinel *s)
 {
@@ -77,8 +79,10 @@ check_votes(const struct survey *f, const struct survey_sentinel *s, struct read
 	        : "run a Sentinel on one more host");
 }
 
-/* One of the remaining Sentinels must be able to win an election. One in TILT votes, but neither
- * starts a failover nor tells the others that the master is down. */
+/*
+ * Checks that one of the remaining Sentinels could win an election. One in TILT votes, but neither
+ * starts a failover nor tells the others that the master is down.
+ */
 bool
 readiness_check_election(const struct survey *f, struct readiness *v)
 {
@@ -135,8 +139,10 @@ readiness_check_majority(const struct survey *f, struct readiness *v)
 	    missing != NULL ? "svipctl sentinels" : "run a Sentinel on one more host");
 }
 
-/* A Sentinel in TILT still names the master, so it counts for the majority. But at least one must
- * be able to run a failover. */
+/*
+ * Checks that a majority of the Sentinels would remain, and that they could fail over now. One in
+ * TILT counts for the majority, but at least one must not be in TILT.
+ */
 static bool
 check_sentinels(const struct survey *f, struct readiness *v)
 {
@@ -187,7 +193,10 @@ readiness_count_in_sync(const struct survey *f)
 	return n;
 }
 
-/* r: NULL if the master does not list the replica. who: its name in messages. */
+/*
+ * Checks that a replica is connected and in sync. `r` is NULL if the master does not list it. `who`
+ * is its name in messages.
+ */
 bool
 readiness_check_sync(
     const struct survey *f, const struct survey_replica *r, const char *who, struct readiness *v)
@@ -224,7 +233,10 @@ refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struc
 	        text_shell(f->name)));
 }
 
-/* A failover to such a node works, but serves no client. The node reports that itself. */
+/*
+ * Checks that something would listen at the VIP on each node that Sentinel could choose. It is only
+ * a note, because that node reports the problem itself.
+ */
 static bool
 check_listening(const struct survey *f, const struct plan_facts *facts, const struct plan *plan,
     struct readiness *v)
@@ -262,12 +274,12 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 		return refuse_no_replica(f, s, v);
 	r = plan.culprit != -1 && plan.verdict != PLAN_TWICE ? &facts.replica[plan.culprit] : NULL;
 	if (r != NULL && plan.flaw[plan.culprit] == FLAW_UNFIT) {
-		v->note = true; /* the node, or the cause `stranger`, reports its own trouble */
+		v->note = true; /* another cause reports the problem itself */
 		return readiness_refuse(v, "node-unfit", plan_text(&facts, &plan),
 		    r->outside ? plan_next(&facts, &plan) : "svipctl --cluster status");
 	}
 	v->former_master = r != NULL && r->listed.master;
-	/* This says more about a replica that lacks data. */
+	/* If the replica is out of sync, report that instead: it is more specific. */
 	if (r != NULL &&
 	    !readiness_check_sync(f, facts_connected(f, &r->listed.host),
 	        text_of("a failover could lose data: Sentinel could promote the replica %s, which",
@@ -278,7 +290,10 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	    v, "sentinel-unready", plan_text(&facts, &plan), plan_next(&facts, &plan));
 }
 
-/* A former master is reported as one until Sentinel's next INFO. A handover waits for that. */
+/*
+ * Checks that Sentinel does not list the replica as a master, as it does for a former master until
+ * its next INFO. A handover would wait for that.
+ */
 static bool
 check_role(
     const struct survey_sentinel *s, const struct replication_candidate *c, struct readiness *v)
@@ -299,15 +314,17 @@ readiness_check_roles(const struct survey_sentinel *s, struct readiness *v)
 	return true;
 }
 
-/* For the holder: a handover by this Sentinel works. */
+/* On the holder: checks that a handover through this Sentinel would work. */
 static bool
 check_successors(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
 	return readiness_check_roles(s, v) && readiness_check_plan(f, s, FACTS_LIVE, v);
 }
 
-/* For other nodes: this Sentinel knows the local Redis as a working replica. Priority 0 is no
- * obstacle: it is a setting, and waiting does not change it. */
+/*
+ * On a standby: checks that this Sentinel knows the local Redis as a working replica. Priority 0 is
+ * no obstacle: it is a setting, and waiting does not change it.
+ */
 static bool
 check_known(const struct survey_sentinel *s, const struct svip_host *own, struct readiness *v)
 {

@@ -19,9 +19,9 @@ struct readiness {
 	/* Only from readiness_assess(): */
 	unsigned blocks;
 	bool progressing;   /* the replica has begun to sync */
-	bool former_master; /* the replica is one, and Sentinel has yet to convert it */
+	bool former_master; /* the replica is a former master that Sentinel has yet to convert */
 	bool note;         /* deliberate, or possibly no obstacle at all: no reason for a warning */
-	svip_ms settle_ms; /* a failover or a restart may cause it for so long */
+	svip_ms settle_ms; /* how long a normal failover or restart may cause this obstacle */
 };
 
 enum readiness_aspect {
@@ -36,16 +36,16 @@ struct readiness_assessment {
 	bool master_down; /* no majority confirms it: only the writes were checked */
 	struct readiness aspect[READINESS_ASPECTS]; /* pending: it could not be measured */
 	bool no_replica;   /* Sentinel has none to promote, whether or not the master is down */
-	int in_sync;       /* -1: unknown */
+	int in_sync;       /* number of replicas in sync; -1 if unknown */
 	int down_after_ms; /* until a quorum of the remaining Sentinels sees the master down */
 	svip_ms delay_ms;  /* until they may start a failover again */
 };
 
 /* Both are pure: no I/O, no clock. */
 
-/* For this host: the first obstacle. */
+/* Assesses the loss of this host, and reports the first obstacle. */
 void readiness_judge(const struct survey *, struct readiness *);
-/* For the master's host: the worst obstacle of each aspect. */
+/* Assesses the loss of the master's host, and reports the worst obstacle of each aspect. */
 void readiness_assess(const struct survey *, struct readiness_assessment *);
 
 #endif

@@ -22,7 +22,7 @@ enum { SILENT_MS = 5000 };
 	for (const struct survey_sentinel *s = (f)->sentinel;                                      \
 	     s < (f)->sentinel + (f)->n_sentinels; s++)
 
-/* Both are always false, like readiness_refuse(). */
+/* Both mark the verdict and return false, like readiness_refuse(). */
 static bool
 blocks(struct readiness *v, unsigned what)
 {
@@ -67,7 +67,10 @@ check_writes(const struct survey *f, struct readiness *v)
 		                      : "has no keys that it may evict"),
 		    "delete keys, or raise maxmemory or change maxmemory-policy on every Redis (CONFIG SET, CONFIG REWRITE); a failover does not help");
 	v->settle_ms = SETTLE_REPLICAS_MS;
-	/* A refusal since the previous check may be over. It counts only if the setting is unknown. */
+	/*
+	 * Prefer the current replica count. Use NOREPLICAS errors only if min-replicas-to-write is
+	 * unknown, because they may have stopped since.
+	 */
 	if (f->min_replicas > 0 ? f->good_replicas < f->min_replicas
 	                        : f->refusing[REFUSAL_NOREPLICAS] && !f->recovering)
 		return readiness_refuse(v, "writes-min-replicas",
@@ -109,14 +112,20 @@ check_agrees(const struct survey *f, const struct survey_sentinel *s, struct rea
 	        name));
 }
 
-/* The new master serves clients, and the leader is pointing the other replicas to it. */
+/*
+ * Returns true if the Sentinel has promoted the new master, and is pointing the other replicas to
+ * it.
+ */
 static bool
 is_finishing(const struct survey_sentinel *s)
 {
 	return strcmp(s->monitor.failover_state, "reconf_slaves") == 0;
 }
 
-/* The leader waits for a dead replica until it considers it down (sentinelFailoverDetectEnd()). */
+/*
+ * Returns how long the leader may wait for a dead replica: until it considers it down
+ * (sentinelFailoverDetectEnd()). Returns 0 if no replica is dead.
+ */
 static svip_ms
 wait_for_dead_ms(const struct survey_sentinel *s)
 {
@@ -127,7 +136,10 @@ wait_for_dead_ms(const struct survey_sentinel *s)
 	return dead ? s->monitor.down_after_ms : 0;
 }
 
-/* A Sentinel in a failover accepts no other one (INPROG), and may still monitor the old master. */
+/*
+ * Checks that the Sentinel is not in a failover. It would accept no other one (INPROG), and may
+ * still monitor the old master.
+ */
 static bool
 check_not_stuck(const struct survey_sentinel *s, struct readiness *v)
 {
@@ -154,7 +166,10 @@ check_not_stuck(const struct survey_sentinel *s, struct readiness *v)
 	        limit));
 }
 
-/* The loss of any one node must leave a majority, or it takes the address from a working master. */
+/*
+ * Checks that a majority of the Sentinels survives the loss of any one node. Otherwise that loss
+ * would take the VIP from a working master.
+ */
 static bool
 check_placement(const struct survey *f, struct readiness *v)
 {
@@ -175,8 +190,11 @@ check_placement(const struct survey *f, struct readiness *v)
 	return true;
 }
 
-/* A Sentinel that has voted starts no failover for twice failover-timeout, unless the master is
- * switched (sentinelStartFailoverIfNeeded(), sentinelVoteLeader()). */
+/*
+ * Returns how long Sentinel will not start a failover after an aborted one, or 0. A Sentinel that
+ * has voted starts none for twice failover-timeout, unless the master is switched
+ * (sentinelStartFailoverIfNeeded(), sentinelVoteLeader()).
+ */
 static svip_ms
 delay_ms(const struct survey *f)
 {
@@ -188,7 +206,7 @@ delay_ms(const struct survey *f)
 	return 0;
 }
 
-/* The same test as SENTINEL CKQUORUM, which a handover requires of the Sentinel that it asks. */
+/* Returns true if the Sentinel would pass SENTINEL CKQUORUM, which a handover requires. */
 static bool
 has_quorum(const struct survey_sentinel *s)
 {
@@ -266,7 +284,10 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	               text_shell(f->name)));
 }
 
-/* The time after which one of the remaining Sentinels has a quorum that sees the master down. */
+/*
+ * Returns how long after the master's death a quorum of the remaining Sentinels sees it down, or 0
+ * if that is unknown.
+ */
 static int
 down_after_ms(const struct survey *f)
 {
@@ -291,8 +312,10 @@ down_after_ms(const struct survey *f)
 
 /* ---- Redis ---- */
 
-/* SENTINEL rename-command makes up for a renamed command, and Sentinel does not report it. So this
- * is only a note. */
+/*
+ * Checks that no command that Sentinel needs is renamed. It is only a note, because `sentinel
+ * rename-command` may make up for it, and Sentinel does not report that setting.
+ */
 static bool
 check_renamed(const struct survey *f, struct readiness *v)
 {
@@ -322,14 +345,17 @@ check_commands(const struct survey *f, struct readiness *v)
 		return blocks(v, BLOCKS_BOTH);
 	if (!readiness_check_pause(f, v)) {
 		v->note = !f->hold_writes;
-		/* A lost connection looks like a refusal until the next one stands. */
+		/* A lost connection looks like a refusal until svipd has reconnected. */
 		v->settle_ms = f->writes.cannot_pause ? 0 : SETTLE_WRITES_MS;
 		return blocks(v, f->writes.cannot_pause || f->holds ? BLOCKS_HANDOVER : 0);
 	}
 	return check_renamed(f, v);
 }
 
-/* What stands against a takeover is reported first. */
+/*
+ * Checks this Sentinel's plans for a dead master and for a handover. An obstacle to the first is
+ * reported in preference.
+ */
 static bool
 check_plans(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
@@ -343,7 +369,10 @@ check_plans(const struct survey *f, const struct survey_sentinel *s, struct read
 	       blocks(v, (takes_over ? 0 : BLOCKS_TAKEOVER) | (hands_over ? 0 : BLOCKS_HANDOVER));
 }
 
-/* It needs no answer from the master. */
+/*
+ * Returns a Sentinel if none of those that answer has a replica to promote; otherwise NULL. This
+ * works even while the master does not answer.
+ */
 static const struct survey_sentinel *
 without_replica(const struct survey *f)
 {
@@ -363,7 +392,10 @@ without_replica(const struct survey *f)
 	return found;
 }
 
-/* A replica that answers, but that would be passed over. A silent one has its own cause. */
+/*
+ * Checks that every live, promotable replica is in sync, even if Sentinel would not choose it. A
+ * silent replica is reported by another cause.
+ */
 static bool
 check_reserves(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
@@ -380,7 +412,7 @@ check_reserves(const struct survey *f, const struct survey_sentinel *s, struct r
 	return true;
 }
 
-/* Returns what the plan of any Sentinel prevents: BLOCKS_... */
+/* Returns the BLOCKS_* bits for what the plan of any Sentinel prevents. */
 static unsigned
 blocked_by_plans(const struct survey *f)
 {
@@ -395,8 +427,10 @@ blocked_by_plans(const struct survey *f)
 	return blocked;
 }
 
-/* Its acknowledgements, which are small, reach the master, and the stream does not reach it. That
- * has lasted since the previous check already. */
+/*
+ * Checks that no replica is stalled: its small acknowledgements reach the master, but it has
+ * received nothing since the previous check.
+ */
 static bool
 check_stream(const struct survey *f, struct readiness *v)
 {
@@ -421,7 +455,10 @@ check_stream(const struct survey *f, struct readiness *v)
 	return true;
 }
 
-/* A replica that has synchronised, and still reports to its master, has no excuse. */
+/*
+ * Returns true if some replica has synchronised and still acknowledges, but is behind. A recent
+ * failover or restart does not explain that.
+ */
 static bool
 lags(const struct survey *f)
 {
@@ -433,7 +470,7 @@ lags(const struct survey *f)
 	return n > 0;
 }
 
-/* A handover waits while any Sentinel reports a replica as a master. */
+/* Returns true if some Sentinel lists a replica as a master, which makes a handover wait. */
 static bool
 has_stale_role(const struct survey *f, struct readiness *v)
 {
@@ -517,7 +554,10 @@ readiness_assess(const struct survey *f, struct readiness_assessment *out)
 	for (int a = 0; a < READINESS_ASPECTS; a++) {
 		struct readiness *v = &out->aspect[a];
 
-		/* Otherwise no failover is intended, or it is due now, and other causes say so. */
+		/*
+		 * Check only the writes if there is a single node or the master is down; other
+		 * causes report that. A missing replica is reported even while the master is down.
+		 */
 		if (a == READINESS_WRITES ||
 		    (f->n_nodes > 1 &&
 		        (!out->master_down || (a == READINESS_REPLICAS && out->no_replica))))

@@ -16,7 +16,7 @@ bool readiness_check_master(const struct survey *f, struct readiness *v);
 bool readiness_check_enabled(const struct survey *f, struct readiness *v);
 bool readiness_check_pause(const struct survey *f, struct readiness *v);
 bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v);
-/* What the plan for this Sentinel has against the failover, if anything. */
+/* Checks the plan for a failover through this Sentinel. */
 bool readiness_check_plan(
     const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);
 int readiness_count_in_sync(const struct survey *f);

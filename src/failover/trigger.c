@@ -6,12 +6,15 @@
 #include <string.h>
 
 enum {
-	LATE_MS = 250,     /* a heartbeat that is so late starts the probes */
-	SERVED_MS = 2000,  /* with a holder: the failover has helped, ... */
-	PROVEN_MS = 60000, /* ... but faults that only clients notice take longer to show */
+	LATE_MS = 250,     /* a heartbeat that is this late starts the probes */
+	SERVED_MS = 2000,  /* a failover has helped once the VIP is served for this long */
+	PROVEN_MS = 60000, /* replaces SERVED_MS for faults that only clients notice */
 	CLIENTS_MS = 1500, /* for the other nodes to check the VIP once more */
-	OWN_TURNS = 2,     /* the master's node, if it is heard, has this head start */
-	/* Sentinel accepts a master that reports the role replica for this much longer. */
+	OWN_TURNS = 2,     /* turns that the other nodes leave to the master's node */
+	/*
+	 * Sentinel tolerates a master that reports "replica" for this long beyond
+	 * down-after-milliseconds.
+	 */
 	REPLICA_ROLE_MS = 20000,
 	FUTILE_MAX = 100,
 };
@@ -88,7 +91,10 @@ probed(const struct trigger_probe *p, enum trigger_reach result)
 	return p->result == result && p->count >= TRIGGER_PROBES;
 }
 
-/* Even a probe that began so long after the first one had that result. */
+/*
+ * Returns true if the probes have had this result for at least `ms`, from the first one's start to
+ * the last one's.
+ */
 static bool
 lasted(const struct trigger_probe *p, enum trigger_reach result, svip_ms ms)
 {
@@ -140,7 +146,10 @@ trigger_majority(const struct core *c, const struct instance *in, svip_ms now)
 	return -1;
 }
 
-/* Evidence is about one master at one epoch. False: no majority names any. */
+/*
+ * Tracks the master that a majority reports and its node, and discards the evidence when the master
+ * or the epoch changes. Returns false if there is no majority.
+ */
 static bool
 follow_master(struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
@@ -165,7 +174,10 @@ follow_master(struct trigger *t, const struct core *c, const struct instance *in
 		t->node = f->node[k];
 	else if (t->node == c->conf.self || t->node >= c->conf.n_nodes)
 		t->node = -1;
-	/* Behind NAT or a host name, only the node itself knows that it is meant. */
+	/*
+	 * Behind NAT or with a host name, find the master's node by who holds or claims at this
+	 * epoch.
+	 */
 	for (int p = 0; p < c->conf.n_nodes && t->node == -1; p++) {
 		const struct peer_instance *pi = &in->peer[p];
 
@@ -190,8 +202,10 @@ cannot_hold(const struct instance *in)
 	return in->reason == WHY_MAINTENANCE || in->reason == WHY_NOT_MEMBER;
 }
 
-/* The local Redis answers nobody, and a majority of the Sentinels sees it down. This node may still
- * hold by consent, so the other nodes suspect nothing. */
+/*
+ * Returns true if the local Redis answers nobody, and a majority of the Sentinels sees it down.
+ * This node must notice that itself: it may still hold by consent, so its peers suspect nothing.
+ */
 static bool
 hangs(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
@@ -205,12 +219,18 @@ hangs(const struct trigger *t, const struct core *c, const struct instance *in,
 	       (!in->role_master || now - in->role_asked > c->conf.terms.lease_ms);
 }
 
-/* What is wrong here, and for how long that must last (*delay). */
+/*
+ * Returns the trigger for a fault on this node, or TRIGGER_NONE. Sets *delay to how long the fault
+ * must last.
+ */
 static enum trigger_kind
 own_fault(struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now, svip_ms *delay)
 {
-	/* Redis is down from its first refusal until it reports its role, or refuses to. */
+	/*
+	 * Redis counts as down from its first refused connection until it answers ROLE, even with
+	 * an error.
+	 */
 	if (f->redis_down)
 		t->down = min_ms(t->down, now);
 	else if (in->role_master || in->role_refused || f->redis_replica || f->redis_withheld)
@@ -265,14 +285,17 @@ trigger_exchanged(const struct core *c, int node)
 	return min_ms(p->heard, (svip_ms)(p->echo_us / 1000) + c->conf.heartbeat_ms);
 }
 
-/* It is heard, but has stopped hearing this node, as behind a one-way link. */
+/*
+ * Returns true if the node has not echoed this node's heartbeats recently, for example behind a
+ * one-way link.
+ */
 static bool
 is_deaf(const struct core *c, int node, svip_ms now)
 {
 	return node != -1 && now - trigger_exchanged(c, node) > c->conf.heartbeat_ms + LATE_MS;
 }
 
-/* The master's node says that it holds the VIP, or is about to. */
+/* Returns true if the master's node reports that it holds the VIP, or is about to. */
 static bool
 is_well(const struct trigger *t, const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -283,7 +306,9 @@ is_well(const struct trigger *t, const struct core *c, const struct instance *in
 	           (pi->known && (pi->state == CORE_WAITING || pi->state == CORE_INIT)));
 }
 
-/* A majority of the Sentinels has had no reply from the master for so long. */
+/*
+ * Returns true if a majority of the Sentinels has had no reply from the master for at least `ms`.
+ */
 static bool
 unanswered(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms ms, svip_ms now)
@@ -296,8 +321,10 @@ unanswered(const struct trigger *t, const struct core *c, const struct instance 
 	return 2 * n > c->conf.n_sentinels;
 }
 
-/* When the host fell silent, at the latest: at the first heartbeat, ping or probe that was missed
- * after its last answer of any kind. */
+/*
+ * Returns by when the master's host had fallen silent: the first heartbeat, ping or probe that was
+ * missed after its last answer of any kind.
+ */
 static svip_ms
 silent_since(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
@@ -324,7 +351,10 @@ silent_since(const struct trigger *t, const struct core *c, const struct instanc
 	return max_ms(since, answered);
 }
 
-/* The host has been silent for long enough, and still was when this node could reach a majority. */
+/*
+ * Returns true if the master's host has been silent for auto-failover-after, and a probe still
+ * failed after this node could reach a majority of the Sentinels.
+ */
 static bool
 host_is_down(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
@@ -334,8 +364,10 @@ host_is_down(const struct trigger *t, const struct core *c, const struct instanc
 	       f->host.latest >= t->quorate;
 }
 
-/* This Sentinel has started while a majority was watching the master already, and has had no answer.
- * It reports its start as the time of both the last answer and the first ping. */
+/*
+ * Returns true if this Sentinel started during the fault and has never had an answer from the
+ * master. It reports its own start as the time of both the last answer and the first ping.
+ */
 static bool
 is_newcomer(const struct trigger *t, const struct view *v, const struct sentinel_ping *p)
 {
@@ -345,7 +377,10 @@ is_newcomer(const struct trigger *t, const struct view *v, const struct sentinel
 	       v->asked - p->pong_ms > t->quorate;
 }
 
-/* A Redis that is loading answers pings, too. So nothing counts after the fault began. */
+/*
+ * Returns the master's last sign of life: its last answer to a Sentinel's ping, but no later than
+ * the start of the fault, because a Redis that is loading answers pings too.
+ */
 static svip_ms
 last_alive(struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
@@ -355,7 +390,9 @@ last_alive(struct trigger *t, const struct core *c, const struct instance *in,
 	                : f->host.result == REACH_REFUSED ? f->host.since
 	                                                  : now;
 
-	/* A Sentinel that stops or restarts does not take its answer back. */
+	/*
+	 * Keep the latest answer ever seen, even if that Sentinel has since stopped or restarted.
+	 */
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		if (is_recent(t, &in->view[k], now) && !is_newcomer(t, &in->view[k], &f->ping[k]))
 			t->pong = max_ms(t->pong, in->view[k].asked - f->ping[k].pong_ms);
@@ -369,7 +406,10 @@ trigger_has_left(const struct core *c, int node, svip_ms now)
 	return node != -1 && c->peer[node].leaving && core_peer_state(c, node, now) != PEER_UNKNOWN;
 }
 
-/* A node whose heartbeats are lost acquires the VIP only when the previous lease has run out. */
+/*
+ * Returns true if the master's node may still be waiting to acquire. If its heartbeats are lost, it
+ * has to wait until the previous lease has run out.
+ */
 static bool
 may_still_acquire(const struct trigger *t, const struct core *c, svip_ms now)
 {
@@ -405,7 +445,10 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 	if (f->bounded && f->ping[t->sentinel].down_after_ms > 0 &&
 	    unanswered(t, c, in, f, f->ping[t->sentinel].down_after_ms, now))
 		return TRIGGER_MASTER_DOWN;
-	/* A silent VIP is evidence only while its host answers: else a cut has just healed. */
+	/*
+	 * A silent VIP is evidence only if its host has answered for just as long. Otherwise a
+	 * partition may just have healed.
+	 */
 	if (!lasted(&f->host, REACH_CONNECTED, f->after_ms) ||
 	    !lasted(&f->vip, REACH_SILENT, f->after_ms) || f->vip_seen || !in->link_up)
 		return TRIGGER_NONE;
@@ -415,7 +458,10 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 	                                                               : TRIGGER_SVIPD_DOWN;
 }
 
-/* How many nodes go before this one: the master's, then the others by address. */
+/*
+ * Returns how many turns this node waits before it asks: the master's node goes first, then the
+ * others in the order of their addresses.
+ */
 static int
 turns(const struct trigger *t, const struct core *c, svip_ms now)
 {
@@ -432,7 +478,10 @@ turns(const struct trigger *t, const struct core *c, svip_ms now)
 
 /* ---- vetoes ---- */
 
-/* This Sentinel sees the master down, or soon will (sentinelCheckSubjectivelyDown()). */
+/*
+ * Returns true if this Sentinel sees the master down, or soon will
+ * (sentinelCheckSubjectivelyDown()).
+ */
 static bool
 is_due(const struct trigger *t, const struct view *v, const struct sentinel_ping *p, svip_ms now)
 {
@@ -447,8 +496,11 @@ is_due(const struct trigger *t, const struct view *v, const struct sentinel_ping
 	       p->waiting_ms + now - v->asked >= left;
 }
 
-/* Enough of them for a failover of their own. One that this node does not hear at present may still
- * vote, so its last answer counts, unless it may have failed with the master's host. */
+/*
+ * Returns true if enough Sentinels see the master down, or soon will, to fail over by themselves.
+ * One that this node does not hear may still vote, so its last answer counts, unless it may have
+ * failed with the master's host.
+ */
 static bool
 sentinel_is_due(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
@@ -480,8 +532,11 @@ is_quorate(const struct trigger *t, const struct core *c, const struct instance 
 	return 2 * n > c->conf.n_sentinels;
 }
 
-/* A leader whose replica refuses the promotion, as one that is loading does, waits for
- * failover-timeout (sentinelFailoverWaitPromotion()). A later epoch ends that. */
+/*
+ * Tracks which Sentinels are in a failover, and marks them as hung once it is overdue. A leader
+ * whose replica refuses the promotion, for example while loading, waits for failover-timeout
+ * (sentinelFailoverWaitPromotion()), unless a later epoch ends that.
+ */
 static void
 note_failing(struct trigger *t, const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -527,8 +582,10 @@ shows_late(enum trigger_kind kind)
 svip_ms
 trigger_back_off_end(const struct trigger *t)
 {
-	/* Sentinel may choose a node that cannot hold, so that gets a second failover at once. A
-	 * master that is gone is always replaced. */
+	/*
+	 * Allow a second failover at once, because Sentinel may have chosen a node that cannot
+	 * hold; but not for faults that only clients notice. A dead master is always replaced.
+	 */
 	int excess = t->futile - (shows_late(t->kind) ? 1 : 2);
 	svip_ms ms = TRIGGER_BACK_OFF_MS;
 
@@ -553,7 +610,10 @@ trigger_failed(struct trigger *t, bool paused, svip_ms now)
 {
 	svip_ms ms = t->suspect != SVIP_NEVER ? (now - t->suspect) / 8 : 0;
 
-	/* Clients may also reach the master at its own address. */
+	/*
+	 * Retry less often after a pause of writes, which also delays clients at the master's own
+	 * address.
+	 */
 	ms = max_ms(ms, paused ? 8 * TRIGGER_RETRY_MS : TRIGGER_RETRY_MS);
 	t->retry = now + min_ms(ms, TRIGGER_RETRY_MAX_MS);
 }
@@ -569,7 +629,10 @@ trigger_requested(struct trigger *t, const struct trigger_request *r)
 bool
 trigger_heard(struct trigger *t, const struct trigger_request *r, int futile)
 {
-	/* Each request is repeated for a while, so two nodes' reports may alternate. */
+	/*
+	 * Ignore repetitions. Each request is repeated for a while, so two nodes' reports may
+	 * alternate.
+	 */
 	if (t->last.kind != TRIGGER_NONE && r->epoch <= t->last.epoch &&
 	    !(r->epoch == t->last.epoch && r->node == t->last.node && t->futile > 0 &&
 	        futile > t->futile) &&
@@ -595,7 +658,7 @@ weigh(struct trigger *t, const struct core *c, int instance, const struct trigge
 	bool suspect = own ? kind != TRIGGER_NONE : !is_well(t, c, in, now);
 
 	t->held |= held;
-	t->ever_held |= held || in->has_held; /* it may have ended before this was called */
+	t->ever_held |= held || in->has_held; /* a hold may have ended between two calls */
 	note_served(t, held && !suspect, now);
 	/* Another fault starts its own delay. */
 	t->suspect = !suspect ? SVIP_NEVER : own && kind != t->own ? now : min_ms(t->suspect, now);

@@ -15,8 +15,8 @@
 
 enum {
 	GUARD_ALONE_MS = 1000,   /* without a majority or all peers, before writes are paused */
-	GUARD_MOVING_MS = 10000, /* at most, for one failover */
-	GUARD_PAUSE_MS = 3000,   /* of each CLIENT PAUSE: if svipd dies, writes resume after that */
+	GUARD_MOVING_MS = 10000, /* longest pause for one failover */
+	GUARD_PAUSE_MS = 3000,   /* length of each CLIENT PAUSE, in case svipd dies */
 	GUARD_RENEW_MS = 1000,
 	/* CLIENT UNPAUSE would also end a pause that an operator has begun. So a master that is
 	 * merely out of touch gets short pauses, and the last one expires by itself. */
@@ -26,8 +26,8 @@ enum {
 
 enum write_guard_reason {
 	GUARD_NONE,
-	GUARD_ALONE,   /* the other nodes may be replacing it */
-	GUARD_MOVING,  /* they are, or they have */
+	GUARD_ALONE,   /* out of touch: the other nodes may be replacing this master */
+	GUARD_MOVING,  /* this master is being replaced, or has been */
 	GUARD_SUSPECT, /* it has restarted, and may have lost its data */
 };
 
@@ -35,17 +35,17 @@ struct write_guard_facts {
 	svip_ms poll_ms;
 	bool connected;  /* to the local Redis */
 	bool starting;   /* it refuses connections, or loads its data */
-	bool replica;    /* it says that it is one */
+	bool replica;    /* it reports that it is a replica */
 	bool suspect;    /* see GUARD_SUSPECT */
 	bool hold;       /* on-quorum-loss = hold: clients are served whatever the others do */
 	bool requesting; /* this node has asked Sentinel to replace it */
 	bool pending;    /* a failover that any node has requested may still replace it */
 	bool selected;   /* a Sentinel is about to promote it */
-	svip_ms lag_ms;  /* how many of a dead master's last writes a peer may give up */
+	svip_ms lag_ms;  /* time span of writes that a peer's failover may lose */
 	/* A bit for each Sentinel that refuses connections while its host's svipd is heard. */
 	uint32_t stopped;
 	const struct sentinel_ping *ping;      /* for each Sentinel */
-	const struct trigger_request *request; /* the last one of any node */
+	const struct trigger_request *request; /* the last failover request of any node */
 };
 
 /* All zero at first. */
@@ -53,29 +53,32 @@ struct write_guard {
 	/* A majority has named the local Redis at this epoch, and it has been a master since. */
 	bool named;
 	uint64_t epoch;
-	bool was_replica; /* since it was last named; a master now has just been promoted */
+	bool was_replica; /* it has been a replica since a majority last reported it */
 	int32_t down_after_ms;
-	svip_ms first_named; /* at this epoch */
-	svip_ms answered;    /* a majority of the Sentinels has had an answer from it since then */
+	svip_ms first_named; /* when a majority first reported it at this epoch */
+	svip_ms answered;    /* when a majority of the Sentinels last had an answer from it */
 	svip_ms in_touch;    /* when a majority, or all peers that matter, were last heard */
-	svip_ms back;        /* since when they are again, after GUARD_ALONE; 0: they are not */
+	svip_ms back;        /* when contact returned after GUARD_ALONE; 0 if it has not */
 
 	bool hung; /* a failover goes on, but has used up its pause */
 	enum write_guard_reason reason;
-	svip_ms since;      /* of the reason */
-	svip_ms began;      /* of the unbroken pause, whatever its reasons */
+	svip_ms since;      /* when the present reason began */
+	svip_ms began;      /* when the unbroken pause began, whatever its reasons */
 	svip_ms rest;       /* no pause before this: the last one was as long as one may be */
-	svip_ms sent;       /* the last CLIENT PAUSE, ... */
-	svip_ms until;      /* ... and its end; 0: writes are not paused */
+	svip_ms sent;       /* when the last CLIENT PAUSE was sent */
+	svip_ms until;      /* when that pause expires; 0 if writes are not paused */
 	svip_ms long_until; /* the end of the last pause that was not a short one */
-	int successor;      /* with GUARD_DEMOTE: a Sentinel that names it */
+	int successor;      /* with GUARD_DEMOTE: a Sentinel that reports the new master */
 };
 
 enum write_guard_action {
-	GUARD_PAUSE = 1,  /* until g->until */
-	GUARD_RESUME = 2, /* with CLIENT UNPAUSE; it does not come after a short pause */
-	/* A majority names another Redis at a later epoch. The caller checks that it is a master,
-	 * and that Sentinel lists the local Redis as its replica. */
+	GUARD_PAUSE = 1,  /* pause writes until g->until */
+	GUARD_RESUME = 2, /* send CLIENT UNPAUSE; not used after a short pause */
+	/*
+	 * Demote the local Redis: a majority reports another one at a later epoch. The caller first
+	 * checks that the other is a master, and that Sentinel lists the local Redis as its
+	 * replica.
+	 */
 	GUARD_DEMOTE = 4,
 };
 
