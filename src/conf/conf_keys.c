@@ -95,7 +95,9 @@ static const struct conf_key keys[] = {
 	{ "sentinel-password-file", CONF_GLOBAL, conf_path, .to = SET(sentinel_auth.file) },
 	{ "redis-user", CONF_GLOBAL, conf_login, .to = SET(redis_auth.user) },
 	{ "redis-password-file", CONF_GLOBAL, conf_path, .to = SET(redis_auth.file) },
-	/* Rows of their own: a file that has these keys only outside the blocks keeps its digest. */
+	/*
+	 * Separate rows, so that a file with these keys only outside the blocks keeps its digest.
+	 */
 	{ "redis-user", CONF_VIP, conf_login, .to = VIP(redis_auth.user) },
 	{ "redis-password-file", CONF_VIP, conf_path, .to = VIP(redis_auth.file) },
 	{ "redis", ANYWHERE, conf_redis, .to = 0, "6379", 1, UINT16_MAX },
