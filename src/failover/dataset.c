@@ -120,8 +120,11 @@ dataset_log_within(const struct dataset_log *log, uint64_t epoch, svip_ms alive,
 	return (struct position){ 0 };
 }
 
-/* The first missing write is no later than the first sample above the offset. The last write is
- * later than every sample below the final offset. */
+/*
+ * The first missing write came no later than the first sample above `offset`. The master's last
+ * write came after every sample below its final offset. The time between those two samples is the
+ * result.
+ */
 svip_ms
 dataset_log_lag(const struct dataset_log *log, uint64_t offset)
 {

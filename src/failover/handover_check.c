@@ -29,8 +29,8 @@ is_choice(const struct handover_plan *p, const struct svip_host *host)
  * Sentinel has just promoted it (sentinelRefreshInstanceInfo()). The leader of a failover also
  * lists its choice as a master until it has reconfigured all replicas.
  *
- * urgent is the plan if clients are failing, and else NULL. With a plan, only an INFO counts that is
- * due during this failover, and that goes to a replica which Sentinel could choose.
+ * If clients are failing, `urgent` is the plan; otherwise it is NULL. With a plan, only an INFO
+ * counts that is due during this failover, and that goes to a replica which Sentinel could choose.
  */
 static const char *
 stale_role(

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Lets a planned handover wait for the moment at which Sentinel fails over fastest. Must not delay a
- * failover while clients are failing. */
+/*
+ * Lets a planned handover wait for the moment at which Sentinel fails over fastest. Must not delay
+ * a failover while clients are failing.
+ */
 #include "handover_in.h"
 
 #include "moment.h"

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Makes a handover's plan for one Sentinel, and describes the request that follows from it. Must not
- * judge a replica itself: plan.c does. */
+/*
+ * Makes a handover's plan for one Sentinel, and describes the request that follows from it. Must
+ * not judge a replica itself: plan.c does.
+ */
 #include "handover_in.h"
 
 #include "followup.h"
@@ -58,9 +60,11 @@ plan_for(const struct handover *h, const struct handover_facts *f)
 		plan_make(&last.facts, &last.plan);
 }
 
-/* The first plan is for a replica that is in sync. If there is none, the demand is lowered: a
- * handover's pause may let a replica catch up, one within max-data-loss may replace a dead master,
- * and a forced failover takes what there is. A stop must not lose more than auto-failover would. */
+/*
+ * First plans for a replica that is in sync. If there is none, the demand is lowered: a handover's
+ * pause may let a replica catch up, one within max-data-loss may replace a dead master, and a
+ * forced failover takes what there is. A stop must not lose more than auto-failover would.
+ */
 const struct handover_plan *
 handover_plan(
     const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
@@ -92,9 +96,12 @@ handover_plan(
 	return &last;
 }
 
-/* If a paused replica receives data, and then Sentinel's REPLICAOF, Redis may cache the link with
- * CLIENT_PENDING_COMMAND set (replicationCacheMaster()). It then applies nothing more. The promoted
- * replica discards its link, so a single choice is safe. */
+/*
+ * Returns true if pausing the replicas could stall one of them. If a paused replica receives data,
+ * and then Sentinel's REPLICAOF, Redis may cache the link with CLIENT_PENDING_COMMAND set
+ * (replicationCacheMaster()). It then applies nothing more. The promoted replica discards its link,
+ * so a single choice is safe.
+ */
 static bool
 pause_could_stall(const struct survey *survey)
 {

@@ -49,7 +49,10 @@ max_loss_master(
 	return m;
 }
 
-/* The master may have lived on until its next sample was due. */
+/*
+ * The bound is reduced by one sample period, because the master may have lived on until its next
+ * sample was due.
+ */
 struct position
 max_loss_needed(const struct dataset_log *log, uint64_t epoch, svip_ms alive, svip_ms bound_ms)
 {
@@ -58,7 +61,10 @@ max_loss_needed(const struct dataset_log *log, uint64_t epoch, svip_ms alive, sv
 	return dataset_log_within(log, epoch, alive, bound_ms - DATASET_POLL_MS);
 }
 
-/* Returns an offset of the master's history that the replica has not passed; UINT64_MAX: unknown. */
+/*
+ * Returns an offset in the master's history that the replica has not passed, or UINT64_MAX if none
+ * is known.
+ */
 static uint64_t
 offset_at_most(const struct dataset_log *log, const struct max_loss_master *m,
     const struct max_loss_replica *r)
@@ -72,8 +78,10 @@ offset_at_most(const struct dataset_log *log, const struct max_loss_master *m,
 	if (r->linked || r->data.fork.history == log->history ||
 	    dataset_log_needed(log, m->epoch, m->alive).history == 0)
 		return UINT64_MAX;
-	/* This process has never synchronised with the master. It may have loaded any of the earlier
-	 * writes, because an append-only file has no replication offset. */
+	/*
+	 * This process has never synchronised with the master. It may have loaded any of the
+	 * earlier writes, because an append-only file has no replication offset.
+	 */
 	return dataset_log_offset_at(log, r->started);
 }
 
