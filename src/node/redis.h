@@ -20,8 +20,10 @@ bool redis_is_own(int instance, const struct svip_host *, const char **why);
 /* Tells whether the host is a name that this node has to look up: `announce` is not set. */
 bool redis_goes_by_name(int instance, const struct svip_host *);
 
-/* Judges such a name by its last lookup, and notes a fault for `svipctl status`. Returns true if all
- * its addresses are on this host, and one of them is the local Redis'. Never waits. */
+/*
+ * Judges a host name by its last lookup, and notes a fault for `svipctl status`. Returns true if
+ * all its addresses are on this host, and one of them is the local Redis'. Never waits.
+ */
 bool redis_name_is_own(int instance, const struct svip_host *, enum name_fault *);
 
 /* Notes that the name has this fault now, or none. */
