@@ -524,8 +524,10 @@ struct core {
 	struct core_joint joint;
 	svip_ms next_due;
 	int end; /* all instance indexes are below this */
-	/* One bit for the low bits of each id that was ever added. Many ids in heartbeats are those of
-	 * other records, and this rules nearly all of them out without a search. */
+	/*
+	 * One bit for the low bits of each id that was ever added. Many ids in heartbeats are those
+	 * of other records, and this rules nearly all of them out without a search.
+	 */
 	uint8_t id_filter[CORE_ID_FILTER_BITS / 8];
 	svip_ms due[SVIP_INSTANCES_MAX];
 	struct instance inst[SVIP_INSTANCES_MAX]; /* see CORE_EACH() */
