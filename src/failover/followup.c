@@ -5,8 +5,11 @@
 
 enum {
 	CHOICE_BITS = 4,
-	/* A node that does not know the usual failover-timeout leaves the setting to those that do
-	 * for so long. It waits as long for a cancellation that it has not heard of. */
+	/*
+	 * How long a node that does not know the usual failover-timeout leaves restoring it to
+	 * nodes that do. It is also the time allowed for a cancellation that this node has not
+	 * heard of.
+	 */
 	UNINFORMED_MS = 2000,
 	/* Another node may give a request up so much sooner, and make the next one at once. */
 	SKEW_MS = 500,
@@ -245,7 +248,10 @@ followup_tell(const struct followup *f, svip_ms now, struct record_request *r)
 		.seen_ms = now - f->seen };
 }
 
-/* Of two requests at once, the one that a Sentinel has taken up counts. */
+/*
+ * Returns true if the peer's request should replace the one that this node follows. Of two
+ * concurrent requests, the one that a Sentinel has started on wins.
+ */
 static bool
 replaces(const struct followup *f, const struct record_request *r, svip_ms now)
 {
