@@ -6,9 +6,9 @@
 #include "dataset.h"
 
 enum {
-	REQUEST_SHOWS_MS = 300, /* until the Sentinel that was asked shows the failover */
+	REQUEST_SHOWS_MS = 300, /* time until the Sentinel that was asked shows the failover */
 	REQUEST_MS = 5000, /* a request that no Sentinel confirms or refutes counts for so long */
-	REST_MS = 300,     /* for the pings that have waited to be answered */
+	REST_MS = 300,     /* break between long pauses, so that queued pings are answered */
 	NEWS_MS = 1000,    /* after a cut, for the remaining Sentinels and peers to be heard */
 	/* From this release on, a node requests no failover without the master's position. */
 	CHECKS_POSITION = 4 << 8,
@@ -32,7 +32,7 @@ write_guard_text(enum write_guard_reason reason)
 
 /* ---- who is heard ---- */
 
-/* Returns the latest time that a majority of the Sentinels' times has reached. */
+/* Returns the latest time t such that a majority of the values in at[] are t or later. */
 static svip_ms
 majority_time(const struct core *c, const svip_ms *at)
 {
@@ -55,8 +55,9 @@ names_me(const struct write_guard *g, const struct view *v)
 	return v->valid && v->me && v->epoch == g->epoch;
 }
 
-/* The latest time at which a majority named the local Redis. Whether it sees it down is Sentinel's
- * own affair. */
+/*
+ * Returns the latest time at which a majority reported the local Redis as master, even if as down.
+ */
 static svip_ms
 named_at(const struct write_guard *g, const struct core *c, const struct instance *in)
 {
@@ -119,7 +120,7 @@ peers_at(const struct write_guard *g, const struct core *c, const struct write_g
 	return at;
 }
 
-/* Every Sentinel has been asked since then, and shows no failover. */
+/* Returns true if every Sentinel has answered a query sent after `since`, and shows no failover. */
 static bool
 all_calm(const struct core *c, const struct instance *in, svip_ms since)
 {
@@ -145,7 +146,10 @@ is_moving(const struct write_guard *g, const struct core *c, const struct instan
 			continue;
 		if (v->me && v->failing && f->ping[k].elected)
 			return true;
-		/* One that stays ahead on its own belongs to another cluster. */
+		/*
+		 * A newer epoch counts only for a while: a Sentinel that stays ahead on its own
+		 * belongs to another cluster.
+		 */
 		if (!v->me && v->epoch > g->epoch && now - v->since < GUARD_MOVING_MS)
 			return true;
 	}
@@ -162,8 +166,11 @@ is_moving(const struct write_guard *g, const struct core *c, const struct instan
 	           !all_calm(c, in, r->at + REQUEST_SHOWS_MS));
 }
 
-/* After a cut, the first Sentinels that answer need not know of a failover: only its leader and
- * the node that asked for it do. */
+/*
+ * Returns true if this node is out of touch with both a majority and its peers. After a cut that
+ * stays true for up to NEWS_MS, because the first Sentinels to answer need not know of a failover:
+ * only its leader and the requesting node do.
+ */
 static bool
 is_alone(struct write_guard *g, const struct core *c, const struct instance *in,
     const struct write_guard_facts *f, svip_ms now)
@@ -171,7 +178,7 @@ is_alone(struct write_guard *g, const struct core *c, const struct instance *in,
 	svip_ms recent = now - max_ms(GUARD_ALONE_MS, 2 * f->poll_ms);
 	svip_ms named = named_at(g, c, in), peers;
 
-	/* After a cut, an answer comes too late to rule out a request. */
+	/* Ignore answers that come after a cut: a peer may have requested a failover by then. */
 	if (g->reason != GUARD_ALONE)
 		g->answered = max_ms(g->answered, answered_at(g, c, in, f, now));
 	peers = peers_at(g, c, f, now);
@@ -188,8 +195,10 @@ is_alone(struct write_guard *g, const struct core *c, const struct instance *in,
 	       (named < recent || (peers < recent && !all_calm(c, in, recent)));
 }
 
-/* Follows the majority. True: it names another Redis at a later epoch, and no Sentinel is about to
- * name this one again. */
+/*
+ * Tracks which master the majority reports. Returns true if that is another Redis at a later epoch,
+ * and no Sentinel may be about to report the local one again.
+ */
 static bool
 is_replaced(struct write_guard *g, const struct core *c, const struct instance *in,
     const struct write_guard_facts *f, svip_ms now)
@@ -245,7 +254,10 @@ longest_ms(const struct write_guard *g)
 	return write_guard_longest_ms(g->down_after_ms);
 }
 
-/* When the pause for the present reason ends at the latest. Sentinel counts from the cut. */
+/*
+ * Returns when the pause for the present reason must end. With GUARD_ALONE that is measured from
+ * the cut, as Sentinel's timeout is.
+ */
 static svip_ms
 limit(const struct write_guard *g)
 {
@@ -254,7 +266,10 @@ limit(const struct write_guard *g)
 	return g->since + min_ms(longest_ms(g), GUARD_MOVING_MS);
 }
 
-/* No majority watches a master that has been replaced, so its pauses may add up. */
+/*
+ * Starts, renews or ends the pause, and returns actions. The total length of consecutive pauses is
+ * limited, except for a replaced master, which no majority watches any more.
+ */
 static unsigned
 tend_pause(struct write_guard *g, bool replaced, bool pending, svip_ms now)
 {
@@ -299,26 +314,35 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 	const struct instance *in = &c->inst[instance];
 	bool replaced = is_replaced(g, c, in, f, now);
 	bool alone = g->named && is_alone(g, c, in, f, now) && !f->hold;
-	/* Sentinel's commands for a promotion would wait behind its paused PUBLISH. */
+	/*
+	 * Do not pause a Redis that is about to be promoted: Sentinel's commands would wait behind
+	 * its paused PUBLISH.
+	 */
 	bool moving = g->named && !f->selected && (replaced || is_moving(g, c, in, f, now));
 	enum write_guard_reason reason = alone        ? GUARD_ALONE
 	                                 : f->suspect ? GUARD_SUSPECT
 	                                              : GUARD_NONE;
 
-	/* A failover can hang for minutes. Once its pause is over, it must not hide another reason. */
+	/*
+	 * A failover can hang for minutes. Once it has used up its pause, it must not prevent a
+	 * pause for another reason.
+	 */
 	g->hung = moving && !replaced && !f->pending &&
 	          (g->hung || (g->reason == GUARD_MOVING && now >= limit(g)));
 	if (moving && (!g->hung || reason == GUARD_NONE))
 		reason = GUARD_MOVING;
 	note_down_after(g, c, in, f);
-	/* No ping waits at a Redis that has only just started. */
+	/*
+	 * Restart the time limit, also for a Redis that has only just started: no ping is waiting
+	 * there yet.
+	 */
 	if (reason != g->reason || f->pending || (f->starting && (replaced || !f->connected)))
 		g->since = now;
 	g->reason = reason;
 	if (f->connected)
 		return tend_pause(g, replaced, f->pending, now) |
 		       (replaced && !f->selected ? GUARD_DEMOTE : 0);
-	g->sent = 0; /* it may be another process by now */
+	g->sent = 0; /* Redis may have restarted, so send the pause again */
 	if (f->starting)
 		g->until = 0;
 	return 0;
