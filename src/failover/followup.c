@@ -11,7 +11,7 @@ enum {
 	 * heard of.
 	 */
 	UNINFORMED_MS = 2000,
-	/* Another node may give a request up so much sooner, and make the next one at once. */
+	/* Another node may give a request up this much earlier, and make the next one at once. */
 	SKEW_MS = 500,
 };
 
@@ -53,7 +53,10 @@ followup_fault_text(enum followup_fault fault)
 
 /* ---- the request ---- */
 
-/* A promotion counts for longer than a sighting does, and followup_next() knows for how long. */
+/*
+ * Adopts the state that a peer reports. After a promotion it keeps the old master paused for a
+ * moment, until followup_next() has computed the real end of the pause.
+ */
 static void
 hear_state(struct followup *f, enum record_request_state state, svip_ms now)
 {
@@ -120,9 +123,11 @@ followup_replied(struct followup *f, bool accepted, svip_ms now)
 		end(f);
 }
 
-/* An abort counts only after the failover's own first event, as the two come in their order. If the
- * first event is late, a cut may have delayed it, or it may be about another failover. Then
- * read_leader() decides, as after any break. */
+/*
+ * An abort counts only after this failover's own +try-failover: events arrive in order, so an
+ * earlier abort belongs to an earlier failover. A late +try-failover may have been delayed by a
+ * cut, or be about another failover. Then read_leader() decides, as after any gap in watching.
+ */
 void
 followup_news(struct followup *f, enum sentinel_news news, svip_ms now)
 {
