@@ -148,7 +148,7 @@ int master(void);
 int lost_writes(void);
 /* Returns the longest time since the mark in which no write at the VIP was acknowledged. */
 int longest_outage(void);
-/* Tests that master() has the VIP, has just acknowledged a write, and is the only running master. */
+/* Tests that master() has the VIP, has just acknowledged a write, and is the only live master. */
 bool healthy(void);
 /* Starts a second client, which writes at this host's own address. */
 void write_directly(int host);
@@ -160,7 +160,7 @@ void kill_svipd(int host);  /* SIGKILL */
 void stop_svipd(int host);  /* SIGTERM; "svipd.A exits" follows */
 void leave_svipd(int host); /* SIGUSR2, which leaves the VIP for a successor */
 void freeze_svipd(int host, bool frozen);
-/* Writes the host's svipd.conf anew from these lines and .manual, and sends SIGHUP if svipd runs. */
+/* Rewrites the host's svipd.conf from these lines and .manual, and sends SIGHUP if svipd runs. */
 void reconfigure(int host, bool manual, const char *conf);
 /* Reloads with another interface, which removes the instance and adds it anew. */
 void rewire(int host, const char *interface);

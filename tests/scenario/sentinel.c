@@ -254,7 +254,7 @@ on_info(struct fake_sentinel *s, int h, const struct message *m)
 	if (w->says_master != (info.master == NOBODY))
 		w->role_since = w->master_since = world_ms();
 	w->says_master = info.master == NOBODY;
-	if (w->says_master) { /* A master's INFO lacks a replica's fields, so the old values stay. */
+	if (w->says_master) { /* A master's INFO lacks a replica's fields; the old values stay. */
 		w->info.run_id = info.run_id;
 		w->info.link_down_ms = 0;
 	} else {

@@ -44,7 +44,7 @@ STORY(a_former_master_is_demoted_when_its_host_has_booted)
 	power_off(A);
 	replace_a();
 	power_on(A, AOF);
-	/* A new svipd waits until the Sentinels have reconnected, and list its Redis as a replica. */
+	/* A new svipd waits until the Sentinels reconnect and list its Redis as a replica. */
 	demoted_within(4000);
 }
 

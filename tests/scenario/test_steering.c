@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* svipd changes the local replica-priority so that Sentinel chooses well, and always restores it. */
+/* svipd changes the local replica-priority to steer Sentinel's choice, and always restores it. */
 #include "scenario.h"
 
 #define RAISED "svipd.C > redis.C: CONFIG SET replica-priority 1"

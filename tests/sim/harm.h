@@ -55,9 +55,14 @@ void request_chooses(struct sim *, int sentinel, int x);
 void request_promotes(struct sim *, int sentinel);
 /* Returns true if Sentinel has chosen a replica that svipd could not expect. */
 bool request_surprised(int sentinel);
-/* Returns true, and counts the exception, if svipd could not prevent that this target lacks data. */
+/*
+ * Returns true, and counts the exception, if svipd could not prevent that this target lacks data.
+ */
 bool request_excuses_target(struct sim *, int sentinel);
-/* The same if a short down-after has passed for Redis x, and it was paused for a request meanwhile. */
+/*
+ * Returns true, and counts the exception, if a short down-after has passed for Redis x, and it was
+ * paused for a request meanwhile.
+ */
 bool request_excuses_pause(struct sim *, int x);
 void request_tick(struct sim *);
 void request_summary(void);

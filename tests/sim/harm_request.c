@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The checks of what is promised after a request: the failover is seen through or cancelled, the old
- * master acknowledges nothing meanwhile, and the leader is left as it was. They see commands,
+ * The checks of what is promised after a request: the failover is seen through or cancelled, the
+ * old master acknowledges nothing meanwhile, and the leader is left as it was. They see commands,
  * records on the network and acknowledged writes. They must not look into a node.
  */
 #include <stdio.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * What each Sentinel knows of the replicas, by PINGs and by an INFO that may be ten seconds old,
- * which one it chooses (sentinelSelectSlave()), and which one it demotes. The choice must not look at a Redis itself.
+ * which one it chooses (sentinelSelectSlave()), and which one it demotes. The choice must not look
+ * at a Redis itself.
  */
 #include <string.h>
 
