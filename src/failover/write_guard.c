@@ -219,7 +219,9 @@ is_replaced(struct write_guard *g, const struct core *c, const struct instance *
 		g->epoch = in->hold_epoch;
 		g->in_touch = now;
 	}
-	if (k == -1 || in->view[k].me || in->view[k].epoch <= g->epoch || g->was_replica)
+	g->overtaken =
+	    k != -1 && !in->view[k].me && in->view[k].epoch > g->epoch && !g->was_replica;
+	if (!g->overtaken)
 		return false;
 	g->successor = k;
 	for (int j = 0; j < c->conf.n_sentinels; j++) {
@@ -279,7 +281,7 @@ tend_pause(struct write_guard *g, bool replaced, bool pending, svip_ms now)
 
 	if (!paused)
 		g->began = now;
-	if (!replaced)
+	if (!g->overtaken)
 		end = min_ms(end, g->began + longest_ms(g));
 	if (pending && g->reason == GUARD_MOVING) {
 		end = SVIP_NEVER;

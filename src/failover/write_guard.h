@@ -60,7 +60,8 @@ struct write_guard {
 	svip_ms in_touch;    /* when a majority, or all peers that matter, were last heard */
 	svip_ms back;        /* when contact returned after GUARD_ALONE; 0 if it has not */
 
-	bool hung; /* a failover goes on, but has used up its pause */
+	bool overtaken; /* a majority names another master at a later epoch */
+	bool hung;      /* a failover goes on, but has used up its pause */
 	enum write_guard_reason reason;
 	svip_ms since;      /* when the present reason began */
 	svip_ms began;      /* when the unbroken pause began, whatever its reasons */

@@ -327,6 +327,24 @@ a_pause_that_is_about_to_end_is_renewed_in_time_for_a_request(void **state)
 }
 
 static void
+a_long_pause_goes_on_while_the_leader_reconfigures_the_replicas(void **state)
+{
+	f.pending = true;
+	assert_int_equal(until_paused(true), STEP_MS);
+	assert_int_equal(until_paused(false), NEVER);
+	f.pending = false;
+	switched = 7;
+	failing = 2;
+	for (int ms = 0; ms < 2000; ms += STEP_MS) {
+		step();
+		assert_true(now < paused_until);
+	}
+	failing = 0;
+	step();
+	assert_true((actions & GUARD_DEMOTE) != 0);
+}
+
+static void
 a_failover_that_hangs_does_not_prevent_a_later_pause(void **state)
 {
 	failing = 1;
@@ -359,6 +377,8 @@ main(void)
 		cmocka_unit_test_setup(
 		    a_former_master_that_is_being_promoted_is_left_to_sentinel, start),
 		cmocka_unit_test_setup(a_pending_request_pauses_writes_without_a_break, start),
+		cmocka_unit_test_setup(
+		    a_long_pause_goes_on_while_the_leader_reconfigures_the_replicas, start),
 		cmocka_unit_test_setup(a_failover_that_hangs_does_not_prevent_a_later_pause, start),
 		cmocka_unit_test_setup(
 		    a_pause_that_is_about_to_end_is_renewed_in_time_for_a_request, start),
