@@ -68,8 +68,14 @@ hear_state(struct followup *f, enum record_request_state state, svip_ms now)
 static void
 adopt(struct followup *f, const struct record_request *r, svip_ms now)
 {
+	struct record_request displaced = { 0 };
+
+	if (f->state == REQUEST_OPEN && f->begun && f->epoch == r->epoch && followup_holds(f, now))
+		followup_tell(f, now, &displaced);
 	*f = (struct followup){ .id = r->id,
 		.previous_id = f->id,
+		.displaced = displaced,
+		.displaced_at = f->at,
 		.leader = r->leader,
 		.epoch = r->epoch,
 		.choices = r->choices,
@@ -83,10 +89,17 @@ adopt(struct followup *f, const struct record_request *r, svip_ms now)
 }
 
 static void
-end(struct followup *f)
+end(struct followup *f, svip_ms now)
 {
+	struct record_request earlier = f->displaced;
+
 	f->state = REQUEST_ENDED;
 	f->hold_until = 0;
+	if (earlier.state != REQUEST_OPEN || f->superseded)
+		return;
+	earlier.age_ms = now - f->displaced_at;
+	earlier.seen_ms = 0;
+	adopt(f, &earlier, now);
 }
 
 static void
@@ -117,10 +130,11 @@ followup_replied(struct followup *f, bool accepted, svip_ms now)
 {
 	if (f->state != REQUEST_OPEN || !f->own)
 		return;
+	f->accepted = accepted;
 	if (accepted)
 		sight(f, now);
 	else
-		end(f);
+		end(f, now);
 }
 
 /*
@@ -141,7 +155,7 @@ followup_news(struct followup *f, enum sentinel_news news, svip_ms now)
 			f->viewed = f->at;
 	} else if (news == NEWS_TRIES ||
 	           ((news == NEWS_ABORTED || news == NEWS_RESET) && f->tried)) {
-		end(f);
+		end(f, now);
 	}
 }
 
@@ -172,13 +186,13 @@ read_leader(struct followup *f, const struct followup_facts *facts, svip_ms now)
 	}
 	if (!v->failing) {
 		if (v->asked > (f->begun ? f->seen : f->at + FOLLOWUP_LOST_MS))
-			end(f);
+			end(f, now);
 		return;
 	}
 	/* While this node was not looking, the failover may have ended and another one begun. */
 	if (v->asked - f->viewed > FOLLOWUP_SEEN_MS && !facts->ping.forced) {
 		if (v->asked - f->seen > FOLLOWUP_SEEN_MS)
-			end(f);
+			end(f, now);
 		return;
 	}
 	if (v->asked - f->viewed > FOLLOWUP_SEEN_MS) {
@@ -216,7 +230,11 @@ followup_next(struct followup *f, const struct followup_facts *facts, svip_ms no
 		read_leader(f, facts, now);
 	f->superseded |= facts->epoch > f->epoch;
 	f->hold_until = hold_end(f, facts);
-	if (f->state != REQUEST_OPEN || f->viewed == f->at || now - f->viewed > FOLLOWUP_RETRY_MS)
+	if (f->state != REQUEST_OPEN || facts->view == NULL || f->viewed == f->at ||
+	    now - f->viewed > FOLLOWUP_RETRY_MS)
+		return false;
+	/* The leader may have begun a failover of its own just before the request arrived. */
+	if (!facts->ping.forced && !f->accepted)
 		return false;
 	if (now - f->watched >= FOLLOWUP_PROMOTION_MS)
 		find_fault(f, FOLLOWUP_OVERDUE, now);
@@ -282,7 +300,7 @@ followup_heard(struct followup *f, const struct record_request *r, svip_ms now)
 	if (r->begun)
 		sight(f, now - r->seen_ms);
 	if (r->state == REQUEST_ENDED)
-		end(f);
+		end(f, now);
 	else
 		hear_state(f, r->state, now);
 	return false;

@@ -57,6 +57,7 @@ struct followup {
 
 	/* What only this node knows: */
 	bool own;        /* this node made the request */
+	bool accepted;   /* the leader has replied OK to this node */
 	bool tried;      /* this node has received the leader's +try-failover */
 	bool superseded; /* a majority names a master at a later epoch */
 	svip_ms viewed;  /* when this node itself last saw the leader in this failover */
@@ -66,6 +67,10 @@ struct followup {
 	svip_ms cancelled;  /* when this node last told the leader to cancel; 0 if never */
 	bool denied;        /* the leader has refused to cancel */
 	svip_ms hold_until; /* followup_holds() */
+	/* An earlier request that was still open when this one was made, and when it was made. It
+	 * counts again if this one ends without a promotion. */
+	struct record_request displaced;
+	svip_ms displaced_at;
 };
 
 /* The leader's latest view. */
@@ -81,7 +86,7 @@ struct followup_facts {
 static inline uint32_t
 followup_leader_id(const struct core *c, int sentinel)
 {
-	return (uint32_t)(c->conf.entry[sentinel] ^ c->conf.entry[sentinel] >> 32);
+	return (uint32_t)(c->who[sentinel].entry ^ c->who[sentinel].entry >> 32);
 }
 
 /* Returns the index of the Sentinel that was asked, or -1 if it is not configured here. */

@@ -47,11 +47,12 @@ ask(int s)
 	struct expedite *e = &expedite[s];
 	bool may[SVIP_SENTINELS_MAX];
 	svip_ms now = clock_ms();
+	bool barred = followup_bars_request(&d->slot[s].followup, now);
 	int k;
 
 	e->asking &= !d->core.inst[s].role_master;
 	for (k = 0; k < d->set->n_sentinels; k++)
-		may[k] = failover_facts_names_me(s, k, e->epoch, now);
+		may[k] = !barred && failover_facts_names_me(s, k, e->epoch, now);
 	k = expedite_ask(e, may, d->set->n_sentinels, now);
 	failover_progress_expedited(s, e->asking);
 	if (k < 0)

@@ -624,7 +624,7 @@ auto_failover_backs_off(void)
 static void
 failover_cannot_be_cancelled(void)
 {
-	core.conf.entry[1] = 42;
+	core.who[1].entry = 42;
 	slot[0].followup = (struct followup){ .state = REQUEST_OPEN,
 		.leader = followup_leader_id(&core, 1),
 		.at = NOW - 1000,

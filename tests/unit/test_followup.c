@@ -143,6 +143,10 @@ somebody_elses_failover_is_never_cancelled(void **state)
 	followup_replied(&f, false, now); /* INPROG */
 	assert_int_equal(until_cancel(), NEVER);
 
+	start(state); /* the same, but the requester dies before it has the reply */
+	facts.ping.forced = false;
+	assert_int_equal(until_cancel(), NEVER);
+
 	start(state); /* it is aborted, and an operator begins another between two views */
 	followup_news(&f, NEWS_TRIES, now);
 	followup_news(&f, NEWS_ABORTED, now);
@@ -192,6 +196,49 @@ the_next_request_counts_although_the_last_one_holds_a_little_longer(void **state
 	request.id = 2;
 	assert_false(followup_heard(&f, &request, now));
 	assert_int_equal(f.id, 2);
+}
+
+static void
+the_requester_cancels_where_sentinel_has_no_flag_for_forced_failovers(void **state)
+{
+	facts.ping.forced = false;
+	followup_begin(&f, &request, now);
+	followup_replied(&f, true, now);
+	assert_int_equal(until_cancel(), 4000);
+}
+
+static void
+a_leader_that_is_no_longer_configured_is_not_told_to_cancel(void **state)
+{
+	step();
+	followup_target(&f, 0, true, now);
+	facts.view = NULL;
+	assert_int_equal(until_cancel(), NEVER);
+}
+
+static void
+an_open_request_counts_again_when_a_second_one_ends(void **state)
+{
+	struct record_request second = request;
+
+	step();
+	second.id = 3;
+	followup_begin(&f, &second, now);
+	followup_replied(&f, false, now);
+	assert_int_equal(f.id, 1);
+	assert_true(followup_holds(&f, now));
+	assert_int_equal(until_cancel(), 4250);
+
+	second.id = 5; /* a peer's, which is accepted and then aborted */
+	second.begun = true;
+	followup_heard(&f, &second, now);
+	assert_int_equal(f.id, 5);
+	second.state = REQUEST_ENDED;
+	followup_heard(&f, &second, now);
+	assert_int_equal(f.id, 1);
+	assert_int_equal(until_free(), NEVER);
+	view.failing = false;
+	assert_int_equal(until_free(), STEP_MS);
 }
 
 static void
@@ -354,6 +401,9 @@ main(void)
 		T(somebody_elses_failover_is_never_cancelled),
 		T(the_leaders_first_event_may_come_late),
 		T(the_next_request_counts_although_the_last_one_holds_a_little_longer),
+		T(the_requester_cancels_where_sentinel_has_no_flag_for_forced_failovers),
+		T(a_leader_that_is_no_longer_configured_is_not_told_to_cancel),
+		T(an_open_request_counts_again_when_a_second_one_ends),
 		T(an_abort_from_before_the_request_does_not_count),
 		T(a_request_that_never_arrives_is_given_up),
 		T(a_silent_leader_is_waited_for_as_long_as_it_could_promote),
