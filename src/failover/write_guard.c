@@ -61,7 +61,7 @@ names_me(const struct write_guard *g, const struct view *v)
 static svip_ms
 named_at(const struct write_guard *g, const struct core *c, const struct instance *in)
 {
-	svip_ms at[SVIP_SENTINELS_MAX];
+	svip_ms at[SVIP_SENTINELS_MAX] = { 0 };
 
 	for (int k = 0; k < c->conf.n_sentinels; k++)
 		at[k] = names_me(g, &in->view[k]) ? in->view[k].asked : SVIP_LONG_AGO;
@@ -74,7 +74,7 @@ static svip_ms
 answered_at(const struct write_guard *g, const struct core *c, const struct instance *in,
     const struct write_guard_facts *f, svip_ms now)
 {
-	svip_ms at[SVIP_SENTINELS_MAX];
+	svip_ms at[SVIP_SENTINELS_MAX] = { 0 };
 
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		if ((f->stopped >> k & 1) != 0)
