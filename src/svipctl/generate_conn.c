@@ -235,6 +235,15 @@ tls_fault(struct generate_conn *c, const char **why)
 			return tls_faults[i].fault;
 		}
 	}
+	/* If the server closes with unread data, the reset can overtake the alert that says why. */
+	if (strstr(said, text_of(":errno=%d\n", ECONNRESET)) != NULL ||
+	    strstr(said, text_of(":errno=%d\n", EPIPE)) != NULL) {
+		*why =
+		    c->has_cert
+		        ? "it resets the connection: either it rejects the certificate in --cert, or it does not use TLS on that port"
+		        : "it resets the connection: either it requires a client certificate (add --cert FILE --key FILE), or it does not use TLS on that port";
+		return GENERATE_SILENT;
+	}
 	*why = *said != '\0'
 	           ? text_of("TLS fails, and openssl says: %.*s", (int)strcspn(said, "\n"), said)
 	           : "no answer to TLS: is that its tls-port?";
@@ -249,7 +258,7 @@ generate_open(struct generate_conn *c, const struct generate_tls *tls, const str
 	struct timeval limit = { .tv_sec = LIMIT_S };
 	int pair[2];
 
-	*c = (struct generate_conn){ .host = *host };
+	*c = (struct generate_conn){ .host = *host, .has_cert = tls->cert_file != NULL };
 	if (tls->ca_file == NULL) {
 		c->redis = redisConnectWithTimeout(host->name, host->port, limit);
 	} else if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0) {

@@ -31,6 +31,7 @@ struct generate_conn {
 	struct svip_host host;
 	pid_t openssl; /* with TLS; else 0 */
 	int errors;    /* a file with openssl's standard error */
+	bool has_cert; /* it offers a client certificate */
 };
 
 enum generate_fault {
