@@ -28,21 +28,24 @@
 #include "wire/conn_list.h"
 
 enum {
-	/* With less than this left of a lease, updating the kernel again would come too late. */
+	/* The kernel's timeout is not extended again once this little of a lease is left. */
 	AGAIN_MS = 400,
-	HEARD_MS = 10000,        /* this long after a start, every live peer has been heard */
+	/* Every live peer's heartbeats have arrived this long after svipd's start. */
+	HEARD_MS = 10000,
 	SECOND_RELEASE = 2 << 8, /* version 0.2.0, as encoded in heartbeats */
-	END_WAIT_MS = 20,        /* wait for Redis to close client connections before a release */
-	REPEAT_MS = 10000,       /* minimum interval between equal log messages */
+	/* The longest wait for Redis to close its client connections before a VIP is released. */
+	END_WAIT_MS = 20,
+	REPEAT_MS = 10000, /* minimum interval between equal log messages */
 };
 
-static svip_ms again = SVIP_NEVER; /* the earliest `again` of all slots */
+/* The earliest time at which addresses_renew() has work for any instance. */
+static svip_ms again = SVIP_NEVER;
 
 /* Releases that are not reported to the core until the lease file is updated (report_gone()). */
 static struct deferred {
 	bool waits;
 	enum core_kernel kernel; /* the core's kernel state when the report was deferred */
-	int error;               /* 0: removed; else why the kernel refused to add them */
+	int error; /* 0: the addresses were removed; else why the kernel refused them */
 } deferred[SVIP_INSTANCES_MAX];
 static ev_timer deferred_timer;
 static svip_ms deferred_until = SVIP_NEVER; /* the earliest deadline, or SVIP_NEVER */
@@ -77,9 +80,9 @@ addresses_watch(int s)
 }
 
 /*
- * Chooses the address marking that 0.1.0 understands while any peer runs 0.1.0, or has not yet
- * reported its version. During a rolling upgrade this host may be downgraded, and 0.1.0 must then
- * be able to take the addresses over.
+ * Chooses how addresses are marked in the kernel. The marking of svipd 0.1.0 is used while any peer
+ * runs 0.1.0, or has not yet reported its version. During a rolling upgrade this host may be
+ * downgraded, and 0.1.0 must then be able to take the addresses over.
  */
 void
 addresses_choose_mark(void)
@@ -100,9 +103,10 @@ addresses_choose_mark(void)
 }
 
 /*
- * Records the hold in the lease file, so that the next process can continue it. Only a lease or a
- * hold by consent can be continued. The record is cleared for an early hold after a promotion, and
- * also if a release has begun, because the kind of hold is then no longer known.
+ * Records in the lease file that this node holds the VIP until `until`, so that a restarted svipd
+ * can keep it. That is allowed only for a VIP held by a lease or by the peers' consent. The entry
+ * is cleared instead if the VIP was acquired early, at a promotion, and also if a release has
+ * begun, because it is then no longer known on which grounds the VIP is held.
  */
 static void
 record(const struct instance *in, svip_ms until)
@@ -207,8 +211,8 @@ addresses_renew(svip_ms now)
 }
 
 /*
- * Returns true if this node still holds. It first lets the core expire a lease that is over. The
- * announcer calls it before each burst.
+ * Returns true if this node still holds the VIP. It first lets the core expire a lease that is
+ * over. Called before each burst of gratuitous ARP or neighbour advertisements.
  */
 static bool
 may_announce(int s)
@@ -228,8 +232,8 @@ report_when_filed(int s)
 	svip_ms until = holds_filed_until(in->id), now = clock_ms();
 
 	/*
-	 * Wait for the file, unless a reload is removing the instance: that yields to nobody, and
-	 * cannot wait.
+	 * Put the report off while the lease file still shows this node as the holder. An instance
+	 * that a reload is removing cannot wait, and is not handed to a peer anyway.
 	 */
 	if (until > now && !in->forgotten) {
 		if (until < deferred_until)
@@ -243,10 +247,10 @@ report_when_filed(int s)
 }
 
 /*
- * Reports to the core that the kernel has none of the addresses. The core may then yield, grant or
- * acquire again, so the report is deferred until a new process could no longer find the hold in the
- * lease file. That is immediate unless the file system stalls, and at the latest when the recorded
- * lease ends.
+ * Reports to the core that the kernel has none of the addresses. The core may then let a peer have
+ * them, or acquire them again, so the report is deferred until a restarted svipd could no longer
+ * find the lease in the lease file. That is immediate unless the file system stalls, and at the
+ * latest when the recorded lease ends.
  */
 static void
 report_gone(int s, int error)
@@ -267,7 +271,8 @@ report_deferred(void)
 		return;
 	deferred_until = SVIP_NEVER;
 	CORE_EACH(i, c) {
-		deferred[i].waits &= deferred[i].kernel == c->inst[i].kernel; /* still current? */
+		/* Drop the deferred report if the kernel state has changed since. */
+		deferred[i].waits &= deferred[i].kernel == c->inst[i].kernel;
 		if (deferred[i].waits)
 			report_when_filed(i);
 	}
@@ -311,7 +316,8 @@ on_lost(int s, const char *what)
 {
 	struct slot *slot = &context_get()->slot[s];
 
-	events_post(.kind = EV_LOST, .instance = s); /* first, as logging may be slow */
+	/* Tell the core first, because logging may be slow. */
+	events_post(.kind = EV_LOST, .instance = s);
 	log_seldom(&slot->lost_limit, REPEAT_MS, "%s: an address was lost: %s", slot->name, what);
 }
 
@@ -344,7 +350,8 @@ on_link(int s, bool up)
 	struct context *d = context_get();
 
 	events_post(.kind = EV_LINK, .instance = s, .yes = up);
-	addresses_watch(s); /* the interface may be a new one with the old name */
+	/* Restart conflict detection, because the interface may be a new one with the old name. */
+	addresses_watch(s);
 	log_info("%s: %s is %s", d->slot[s].name, d->slot[s].conf->interface,
 	    up ? "up" : "down or missing");
 	addresses_rejoin();

@@ -14,32 +14,34 @@
  */
 int addresses_open(const char **what);
 
-/* Joins the heartbeats' multicast group on the link that has this node's own address now. */
+/* Joins the heartbeats' multicast group on the interface that now has this node's own address. */
 void addresses_rejoin(void);
 
 void addresses_hold(int instance, svip_ms until);
 void addresses_drop(int instance);
 
-/* Starts a burst of announcements, if this node holds. */
+/* Starts a burst of gratuitous ARP or neighbour advertisements, if this node holds the VIP. */
 void addresses_announce(int instance);
 
 /*
  * Starts or stops conflict detection. It runs while this node holds the addresses, and while it has
- * yielded them to a conflicting host.
+ * released them because another host answers for them.
  */
 void addresses_watch(int instance);
 
 /*
- * The kernel's clock may run slow, so it is given a shorter lifetime than the lease
- * (clock_kernel_span()). Whenever half of the remaining time has passed without a renewal,
- * addresses_renew() passes it the rest, so that the addresses stay until the lease really ends.
- * addresses_due() returns when that is next needed.
+ * The kernel's clock may run slow, so addresses get a lifetime shorter than the lease
+ * (clock_kernel_span()). Whenever half of the remaining lease has passed without a renewal,
+ * addresses_renew() sets the lifetime again from what is left, so that the addresses stay until the
+ * lease really ends. addresses_due() returns when that is next needed.
  */
 svip_ms addresses_due(void);
 void addresses_renew(svip_ms now);
 
-/* With each heartbeat: chooses how addresses are marked in the kernel. As long as some node may run
- * 0.1.0, they are marked as that version understands it. */
+/*
+ * Chooses how addresses are marked in the kernel: as svipd 0.1.0 does, as long as some node may run
+ * that version. Call it with each heartbeat.
+ */
 void addresses_choose_mark(void);
 
 #endif

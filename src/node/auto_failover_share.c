@@ -14,7 +14,10 @@
 #define KEY_PAUSE 0x7376697070617573u   /* "svippaus" */
 #define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */
 
-/* A counter, and in its lowest bit whether auto-failover is paused. The greatest value wins. */
+/*
+ * The cluster-wide pause switch: the lowest bit is set if auto-failover is paused, and the other
+ * bits count changes. All nodes adopt the greatest value that they receive.
+ */
 static uint64_t pause_word;
 
 struct auto_failover *
@@ -90,7 +93,7 @@ auto_failover_say(struct heartbeat *hb)
 	}
 }
 
-/* ---- the master's position ---- */
+/* ---- the master's replication id and offset ---- */
 
 static bool
 fill_position(int s, struct record *r)
@@ -114,8 +117,8 @@ on_position(int s, svip_ms asked, const struct replication_info *info, enum repl
 	struct dataset data;
 
 	/*
-	 * Redis has become a replica. Ask for ROLE at once, because the fault is dated from that
-	 * answer.
+	 * If the local Redis has become a replica, send ROLE at once. The master counts as failed
+	 * only from the time of that reply.
 	 */
 	if (fault == REPLY_FINE && !info->master)
 		redis_server_poll(context_get()->redis, s);
@@ -135,7 +138,10 @@ auto_failover_poll_position(int s, svip_ms now)
 	const struct context *d = context_get();
 	struct auto_failover *a = auto_failover_of(s);
 
-	/* A Redis that has restarted is not a master for the core until its data is trusted. */
+	/*
+	 * Poll only a local master, and only when due. A Redis that has restarted does not count as
+	 * a master (role_master) until its data is trusted.
+	 */
 	if (a->trigger.node != d->core.conf.self || !d->core.inst[s].role_master ||
 	    (now - a->polled < DATASET_POLL_MS * 7 / 8 && a->polled != 0))
 		return;
@@ -169,8 +175,9 @@ auto_failover_heard(int node, const struct heartbeat *hb)
 	const struct core *c = &context_get()->core;
 
 	/*
-	 * Accept positions only from a peer that hears this node. A master that hears nobody cannot
-	 * replicate either and has paused its writes, so its earlier positions are the ones to use.
+	 * Accept the master's replication offsets only from a peer that receives this node's
+	 * heartbeats. A master that is cut off cannot replicate either and has paused its writes,
+	 * so its earlier offsets are the ones to use.
 	 */
 	if (context_get()->set->auto_failover &&
 	    clock_ms() - trigger_exchanged(c, node) < DATASET_POLL_MS)

@@ -1,18 +1,25 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The part of auto-failover that all nodes share: the pause switch, the master's position, and who
- * has requested what. */
+/*
+ * The state of auto-failover that nodes exchange: the pause switch, the master's replication
+ * offset, and which node has requested a failover.
+ */
 #ifndef NODE_AUTO_FAILOVER_SHARE_H
 #define NODE_AUTO_FAILOVER_SHARE_H
 
 #include "ipc/slot.h"
 
-struct auto_failover *auto_failover_of(int instance); /* initialised on first use */
+/* Returns the instance's auto-failover state, which is initialised on first use. */
+struct auto_failover *auto_failover_of(int instance);
 
 bool auto_failover_paused(void);
-bool auto_failover_active(void); /* on, not paused, and not under observe */
-void auto_failover_pause(bool);  /* the next heartbeat tells the other nodes */
+/* Returns true if auto-failover is on and not paused, `observe` is off, and there are peers. */
+bool auto_failover_active(void);
+/* Pauses or resumes auto-failover on all nodes; the next heartbeat tells the peers. */
+void auto_failover_pause(bool);
 
-/* On the master's node: reads the position of its Redis if that is due, for the next heartbeat. */
+/*
+ * If the master is local and a poll is due, reads its replication offset and sends it to the peers.
+ */
 void auto_failover_poll_position(int instance, svip_ms now);
 
 void auto_failover_say(struct heartbeat *);

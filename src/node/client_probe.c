@@ -22,10 +22,12 @@
 
 enum {
 	EVERY_MS = 15000,
-	OFTEN_MS = 5000, /* with auto-failover, which acts on the result */
-	SOON_MS = 1000,  /* after a move, and after a failure */
+	/* The interval between probes with auto-failover, which acts on their results. */
+	OFTEN_MS = 5000,
+	/* The delay of the next probe after the VIP has moved, or after a probe has failed. */
+	SOON_MS = 1000,
 	ANSWER_MS = 2000,
-	/* Instances checked per heartbeat; each check costs a query to the kernel. */
+	/* The most instances that one tick checks; each check costs a query to the kernel. */
 	AT_ONCE_MAX = 50,
 };
 
@@ -61,7 +63,8 @@ end(enum clients_word w)
 	else
 		slot->clients.next =
 		    f->at + (f->failures > 0 && f->failures < CLIENTS_SURE ? SOON_MS : EVERY_MS);
-	if (clients_served(w)) /* after a failure the same address is tried again */
+	/* Go on to the instance's next address, but after a failure probe the same one again. */
+	if (clients_served(w))
 		f->address = (uint8_t)((f->address + 1) % slot->conf->n_addresses);
 }
 
@@ -161,7 +164,10 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 	if (clients_fenced_port(d->set, conf) == 0) {
 		to->addr = conf->address[own->address];
 		to->port = set_client_port(d->set, conf) ?: slot->master.port;
-		/* If it is local here, the probe would end at this node's own fence. */
+		/*
+		 * Skip an address that is routed locally: the probe would only reach this node's
+		 * own nftables rules. Also skip IPv6 where it is disabled.
+		 */
 		return !(to->addr.family == 6 && sysctl_ipv6_disabled(conf->interface)) &&
 		       !route_probe_local(&to->addr);
 	}
@@ -262,8 +268,8 @@ client_probe_tick(void)
 			continue;
 		look_here(&d->slot[s]);
 		/*
-		 * With observe, another program manages the address; ask the kernel's cache whether
-		 * it is here.
+		 * Find out whether another host has the VIP. With `observe` another program manages
+		 * it, so look at the cached list of local addresses.
 		 */
 		elsewhere = d->core.conf.observe ? ifcache_first(s) == NULL
 		                                 : holder != -1 && holder != d->core.conf.self;

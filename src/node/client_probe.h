@@ -10,7 +10,8 @@
 
 #include "ipc/client_status.h"
 
-void client_probe_tick(void); /* with each heartbeat */
+/* Starts a probe if one is due. Call it with each heartbeat. */
+void client_probe_tick(void);
 void client_probe_soon(void); /* makes every instance's probe due */
 void client_probe_say(struct heartbeat *);
 void client_probe_heard(int node, const struct heartbeat *); /* only accepted heartbeats */

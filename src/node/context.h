@@ -19,9 +19,10 @@ struct daemon_options {
 	const char *socket; /* control socket */
 	const char *pidfile;
 	bool foreground, test, clean;
-	bool level_given; /* -l: the file's log-level doesn't count */
+	bool level_given; /* -l was given, and overrides log-level in the file */
 	enum set_loglevel level;
-	uint64_t id; /* tells this svipd from others on the host: daemonise_id() */
+	/* Distinguishes this svipd from others on the same host (daemonise_id()). */
+	uint64_t id;
 };
 
 enum phase {
@@ -34,8 +35,8 @@ enum phase {
 struct context {
 	struct ev_loop *loop;
 	/*
-	 * The active settings. In the joint phase of a change, the old and new ones merged
-	 * (conf/change.h).
+	 * The active settings. While the old and the new configuration are both active during a
+	 * change (the joint phase), these are the two merged (conf/change.h).
 	 */
 	struct settings *set;
 	struct settings *next;  /* the new settings in a joint phase; otherwise NULL */

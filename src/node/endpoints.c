@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Keeps the endpoints in shared memory up to date. Must never read them, nor influence the core. */
+/*
+ * Keeps the data for HTTP health checks up to date in shared memory. Must never read that data
+ * back, nor influence the core.
+ */
 #include "endpoints.h"
 
 #include <string.h>
@@ -11,14 +14,17 @@
 
 enum {
 	/*
-	 * Even a replica in sync appears to lag by up to two periods, and it must pass a check with
-	 * lag=1.
+	 * The interval between lag measurements. It is short because even a replica in sync appears
+	 * to lag by up to two periods, and must still pass a health check with lag=1.
 	 */
 	PERIOD_MS = 300,
-	PERIOD_MANY_MS = 1000, /* with more than MANY instances */
+	/* The interval if there are more than MANY instances. */
+	PERIOD_MANY_MS = 1000,
 	MANY = 32,
-	LATE_MS = 2000, /* a main process that publishes this late counts as hung */
-	WORDS_LEFT = 2, /* extension fields of a heartbeat left for other modules */
+	/* Health checks treat the main process as hung if an update is this much overdue. */
+	LATE_MS = 2000,
+	/* endpoints_say() leaves this many extension fields of a heartbeat for other modules. */
+	WORDS_LEFT = 2,
 };
 
 /* "repl-lag". XORed with an instance's id, it is the key of a heartbeat extension field. */
@@ -150,7 +156,10 @@ void
 endpoints_heard(int node, const struct heartbeat *hb)
 {
 	const struct context *d = context_get();
-	/* Long enough for the instance's next turn, plus two lost heartbeats. */
+	/*
+	 * A peer's report of its lag stays valid until the peer's next report on the same instance
+	 * is due, plus two lost heartbeats.
+	 */
 	svip_ms valid_ms = (2 * d->core.end + 3) * d->set->heartbeat_ms;
 
 	for (int w = 0; on && w < hb->n_words; w++) {

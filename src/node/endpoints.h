@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Publishes what HTTP health checks are answered from (ipc/endpoint.h). Does nothing without
- * metrics-listen, and nothing per request. */
+/*
+ * Publishes the data from which HTTP health checks are answered (ipc/endpoint.h). Does nothing
+ * without metrics-listen, and does no work per HTTP request.
+ */
 #ifndef NODE_ENDPOINTS_H
 #define NODE_ENDPOINTS_H
 
 struct heartbeat;
 
-void endpoints_follow(void); /* call when the settings or instances have changed */
+/* Starts or stops publishing. Call it when the settings or instances have changed. */
+void endpoints_follow(void);
 void endpoints_forget(int instance);
 
 /*

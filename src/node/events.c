@@ -28,18 +28,20 @@
 #include "redis/sentinel.h"
 
 enum {
-	SEND_EARLY = HB_INSTANCES_MAX, /* with fewer changed instances, sending is deferred */
+	/* A heartbeat is sent at once if this many instances have changed; fewer are sent later. */
+	SEND_EARLY = HB_INSTANCES_MAX,
 	QUEUE_MAX = 2 * SVIP_INSTANCES_MAX + 64,
 };
 
 static struct core_actions decided;
 static bool busy; /* actions are being carried out, so new events are queued */
 static int n_queued, first_queued;
-static struct core_event queue[QUEUE_MAX];                            /* a ring */
+static struct core_event queue[QUEUE_MAX];                            /* a ring buffer */
 static bool to_send[SVIP_INSTANCES_MAX], to_poll[SVIP_INSTANCES_MAX]; /* by instance */
 static int n_to_send;
 static int n_told;
-static struct core_action told[CORE_ACTIONS_MAX]; /* state changes, reported last */
+/* State changes wait here, to be logged after all other actions have been carried out. */
+static struct core_action told[CORE_ACTIONS_MAX];
 static ev_io timer_watch;
 static int timer_fd = -1;
 static svip_ms armed = SVIP_NEVER; /* what timer_fd is set to */
@@ -55,7 +57,7 @@ marked(const bool *marks, int from)
 	return at != NULL ? (int)(at - marks) : -1;
 }
 
-/* Sends the queued records, in datagrams without instances. */
+/* Sends the queued records (records.h) in extra heartbeats, which carry no instance states. */
 static void
 send_records(struct heartbeat *hb)
 {
@@ -148,7 +150,8 @@ judge_next(void)
 {
 	decided.n = 0;
 	if (n_queued == 0) {
-		first_queued = 0; /* reuse the start, to keep the other pages untouched */
+		/* Restart at index 0, so that the queue's other memory pages stay untouched. */
+		first_queued = 0;
 		return false;
 	}
 	core_step(&context_get()->core, &queue[first_queued], clock_ms(), clock_us(), &decided);
@@ -163,17 +166,26 @@ arm_timer(void)
 	svip_ms due = min_ms(core_deadline(&context_get()->core), addresses_due()), at;
 	struct itimerspec t = { 0 };
 
-	/* An alarm that comes too early is harmless, and cheaper than setting it at each
-	 * renewal. */
+	/*
+	 * Leave the timer alone if it fires early: that is harmless, and cheaper than setting it at
+	 * each lease renewal.
+	 */
 	if (due >= armed)
 		return;
-	/* The kernel's timers are slewed: better some early alarms than a late one. */
+	/*
+	 * Convert the deadline to CLOCK_BOOTTIME. That clock may be slewed, so the conversion
+	 * prefers firing early to firing late.
+	 */
 	at = clock_boottime(due) + 1;
 	t.it_value.tv_sec = at / 1000;
 	t.it_value.tv_nsec = at % 1000 * 1000000;
 	if (timerfd_settime(timer_fd, TFD_TIMER_ABSTIME, &t, NULL) == -1) {
 		log_error("timer: %s; releasing all addresses", strerror(errno));
-		abort(); /* the kernel's timeouts then fence the addresses */
+		/*
+		 * Without a timer leases cannot be ended. Exit; the kernel's timeouts then end
+		 * them.
+		 */
+		abort();
 	}
 	armed = due;
 }
@@ -196,7 +208,10 @@ events_carry_out(void)
 		events_send(false);
 	for (int i = marked(to_poll, 0); i != -1; i = marked(to_poll, i + 1)) {
 		to_poll[i] = false;
-		/* The local Redis' role is not urgent while all Sentinels report another node. */
+		/*
+		 * Poll the Sentinels, and the local Redis too unless all of them report a master on
+		 * another node.
+		 */
 		if (sentinel_poll_unsure(d->sentinels, i))
 			redis_server_poll(d->redis, i);
 	}
@@ -215,8 +230,10 @@ events_carry_out(void)
 void
 events_take(const struct core_event *ev)
 {
-	/* While decisions are carried out only the kernel's answers come, and an instance has one
-	 * request under way at a time: so there is room in the queue. */
+	/*
+	 * The queue cannot overflow: while decisions are carried out, the only new events are the
+	 * kernel's replies, and each instance has one kernel request under way at a time.
+	 */
 	assert(n_queued < QUEUE_MAX && (!busy || ev->kind != EV_HEARTBEAT));
 	queue[(first_queued + n_queued++) % QUEUE_MAX] = *ev;
 	if (busy)

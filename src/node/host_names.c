@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Looks names up in the background, and remembers the last answer for each. Must not judge which
- * Redis a name stands for, nor give a handover an address that was looked up before it began.
+ * Redis a name stands for, nor let a handover use an address that was looked up before the handover
+ * began.
  */
 #include "host_names.h"
 
@@ -22,9 +23,9 @@ enum {
 static struct name {
 	char name[SVIP_HOST_MAX];
 	struct resolver *resolver; /* the running lookup, or NULL */
-	int n_addrs;               /* of the last lookup that succeeded */
+	int n_addrs;               /* number of addresses from the last successful lookup */
 	struct svip_addr addr[RESOLVER_ADDRESSES_MAX];
-	bool current; /* that lookup was made after host_names_forget() */
+	bool current; /* the addresses were looked up since host_names_forget() */
 	bool failed;  /* the last lookup failed: callers do not wait for retries */
 	svip_ms next; /* when the next lookup is due */
 	svip_ms used;

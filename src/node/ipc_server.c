@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The main process's end of the IPC sockets. Must never wait for the control process, nor trust
- * what it says: each request is validated (ipc_requests.c). */
+/*
+ * The main process's end of the IPC sockets. Must never wait for the control process, nor trust its
+ * messages: each request is validated (ipc_requests.c).
+ */
 #include "ipc_server.h"
 
 #include <errno.h>
@@ -24,7 +26,8 @@ enum { COMPLAIN_MS = 10000 };
 
 static struct {
 	struct snapshot *snapshot;
-	pid_t pid; /* of the supervisor */
+	/* The pid of the supervisor, which starts and restarts the control process. */
+	pid_t pid;
 	int requests, notifications, control;
 	ev_io requested, answered;
 	ev_prepare turn;
@@ -55,7 +58,10 @@ spawn(struct settings *set, bool restarted)
 	if (o.pid == 0) {
 		close(requests[0]);
 		close(notifications[0]);
-		/* The active settings may have been read from a companion file. */
+		/*
+		 * Give the control process the configuration file's own name, because the active
+		 * settings may have been read from a state file such as FILE.inforce.
+		 */
 		snprintf(set->file, sizeof(set->file), "%s", options->file);
 		process_run(&(struct process_args){ self, o.snapshot, requests[1], notifications[1],
 		    set, options->socket, !options->foreground, restarted });
@@ -127,7 +133,8 @@ gone(struct ev_loop *loop)
 	ev_io_stop(loop, &o.answered);
 	close(o.requests);
 	close(o.notifications);
-	o.requests = o.notifications = o.pid = -1; /* the default loop reaps every child */
+	/* No waitpid() is needed: libev's default loop reaps every child. */
+	o.requests = o.notifications = o.pid = -1;
 	o.there = false;
 	restart_later(loop, "its parent died");
 }
@@ -291,7 +298,8 @@ ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void))
 	ev_init(&o.answered, on_answer);
 	ev_init(&o.restart, on_restart);
 	ev_prepare_init(&o.turn, on_turn);
-	ev_set_priority(&o.requested, EV_MINPRI); /* leases first */
+	/* Serve the control process at the lowest priority, so that lease renewals come first. */
+	ev_set_priority(&o.requested, EV_MINPRI);
 	ev_set_priority(&o.answered, EV_MINPRI);
 	ev_set_priority(&o.turn, EV_MINPRI);
 	watch(loop);

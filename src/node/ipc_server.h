@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Starts the control process, replies to its requests and sends it notifications (ipc.h). The main
- * process goes on whether it is there or not.
+ * process goes on whether or not the control process is running.
  */
 #ifndef NODE_IPC_SERVER_H
 #define NODE_IPC_SERVER_H
@@ -38,9 +38,11 @@ void ipc_server_status(void);
  */
 typedef void ipc_server_stored(const struct stored *);
 bool ipc_server_store(enum store, const char *text, ipc_server_stored *done);
-enum { IPC_SERVER_AGAIN_MS = 1000 }; /* retry delay after a failed store */
+/* The delay before a failed ipc_server_store() is tried again. */
+enum { IPC_SERVER_AGAIN_MS = 1000 };
 bool ipc_server_busy(void);
-bool ipc_server_cannot_store(void); /* the disk has refused the last text */
+/* Returns true if the last ipc_server_store() failed with a disk error. */
+bool ipc_server_cannot_store(void);
 
 struct snapshot *ipc_server_snapshot(void);
 

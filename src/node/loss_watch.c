@@ -16,21 +16,32 @@
 #include "redis/redis_server.h"
 
 enum {
-	POLL_MS = 700,    /* unless auto-failover's samples come sooner */
-	REPEAT_MS = 5000, /* interval for resending an unchanged record */
-	ACCEPT_MS = 1000, /* time for a Sentinel to receive a failover request */
+	/* The interval between INFO polls of a local master. Auto-failover's polls count, too. */
+	POLL_MS = 700,
+	/* The interval for resending an unchanged offset of the last write to the peers. */
+	REPEAT_MS = 5000,
+	/* A Sentinel is assumed to have received a failover request after this long. */
+	ACCEPT_MS = 1000,
 };
 
 static struct watch {
 	uint64_t id; /* of the instance */
 	/*
-	 * The master that a majority reported last: whether there is one, and whether it is local.
+	 * `named`: a majority of the Sentinels has reported a master. `me`: the last such master is
+	 * the local Redis.
 	 */
 	bool named, me;
-	struct move master;  /* its history record; `to` may be unknown */
-	bool promoted;       /* just promoted here; its fork offset is still to be read */
-	int64_t previous_us; /* wall_us of the previous master's record */
-	/* The time of auto-failover's last request, and until when a new master is its result. */
+	/* The history entry of that master. Its node, `to`, may still be unknown. */
+	struct move master;
+	/*
+	 * The local Redis was just promoted, and its offset at the promotion is still to be read.
+	 */
+	bool promoted;
+	int64_t previous_us; /* wall_us of the previous master's history entry */
+	/*
+	 * When auto-failover last requested a failover, and until when a new master counts as the
+	 * result of that request.
+	 */
 	svip_ms request_at, request_until;
 
 	/* Tracking of the local Redis, from when it last became the master. */
@@ -52,7 +63,10 @@ watch_of(int s)
 	return &watches[s];
 }
 
-/* Stores in the record where the master's writes end. Returns false if `end` is not newer. */
+/*
+ * Stores the offset of a master's last write in its history entry. Returns false if `end` is not
+ * newer than what is stored.
+ */
 static bool
 note_end(struct move *m, const struct loss_end *end)
 {
@@ -94,7 +108,10 @@ read_fork(int s, struct watch *w, const struct dataset *data)
 	if (!w->promoted || !data->master || data->loading)
 		return;
 	w->promoted = false;
-	/* A Redis without a fork point has never been a replica; use its current position. */
+	/*
+	 * Record the offset at which Redis was promoted. One that has never been a replica reports
+	 * none, so use its current offset.
+	 */
 	w->master.fork = data->fork.history != 0 ? data->fork : data->at;
 	move_log_put(s, &w->master);
 }
@@ -125,8 +142,8 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 		return;
 	}
 	/*
-	 * After a restart the replicas still have the earlier replication history. Keep comparing
-	 * them with that one until the new history has a write or a replica.
+	 * After the master has restarted, the replicas still have its earlier replication id. So
+	 * keep the last write under that id until there is a write or a replica under the new one.
 	 */
 	if (w->own.end.history != 0 && w->own.end.history != w->track.end.history &&
 	    w->track.end.least == 0 && (info->n == 0 || !info->replica[0].online))
@@ -255,7 +272,8 @@ loss_watch_requested(int s)
 	const struct trigger_request *r = &slot->auto_failover.trigger.last;
 	const struct watch *w = watch_of(s);
 
-	if (r->kind == TRIGGER_NONE || r->at != w->request_at) /* heard too late to follow */
+	/* If follow_request() has not seen this request, decide by its epoch and time alone. */
+	if (r->kind == TRIGGER_NONE || r->at != w->request_at)
 		return slot_epochs_requested(&slot->epochs, r);
 	return r->epoch == slot->epochs.previous && slot->epochs.since < w->request_until;
 }
@@ -325,7 +343,8 @@ loss_watch_heard(int node, const struct heartbeat *hb)
 	const struct core *core = &context_get()->core;
 	struct records_reader r = { 0 };
 
-	if (greeted[node] != hb->incarnation) { /* a new process lacks our records */
+	/* Resend the last-write offsets to a peer that has restarted, and so has lost them. */
+	if (greeted[node] != hb->incarnation) {
 		greeted[node] = hb->incarnation;
 		CORE_EACH(s, core) {
 			if (watch_of(s)->me)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Gathers the facts for failover/max_loss.c about the local Redis. Sends only INFO, and must not
- * begin a block on an answer from before the master failed. */
+/*
+ * Gathers the facts for failover/max_loss.c about the local Redis. Sends only INFO, and must not
+ * bar the Redis from promotion on a reply from before the master failed.
+ */
 #include "max_loss_watch.h"
 
 #include <string.h>
@@ -14,7 +16,7 @@
 enum { POLL_MS = 1000, URGENT_POLL_MS = 200 };
 
 static struct watch {
-	struct max_loss_master master; /* as of the last look */
+	struct max_loss_master master; /* the master's state at the last check */
 	struct max_loss_lack lack;
 	struct max_loss_memory memory;
 	uint64_t run_id;
@@ -61,7 +63,10 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		return;
 	dataset_read(&replica.data, info);
 	replica.linked = info->linked;
-	/* The uptime is the difference of two times in whole seconds. */
+	/*
+	 * Estimate when Redis started. Its uptime may be a second too long, because it is the
+	 * difference of two times in whole seconds.
+	 */
 	if (info->uptime_s >= 0)
 		replica.started = clock_ms() - ((svip_ms)info->uptime_s - 1) * 1000;
 	w->run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
@@ -83,12 +88,15 @@ max_loss_watch_blocks(int s, const struct priority *p, void (*judged)(void))
 		max_loss_watch_forget(s);
 		return false;
 	}
-	if (priority_blocks(p) && w->polled == 0) /* the block of an earlier process */
+	/*
+	 * If the previous svipd process left replica-priority at 0, assume that Redis still lags.
+	 */
+	if (priority_blocks(p) && w->polled == 0)
 		w->memory = (struct max_loss_memory){ .behind = true, .epoch = p->record.epoch };
 	w->master = max_loss_watch_master(s);
 	/*
-	 * svipd is stopping, so nobody could end the block later. Keep it only if it is still
-	 * needed.
+	 * svipd is stopping, so nobody could restore replica-priority later. Leave it at 0 only if
+	 * that is still needed.
 	 */
 	if (d->phase >= PHASE_STOPPING)
 		return priority_blocks(p) && !w->master.well &&
@@ -176,6 +184,7 @@ max_loss_watch_connection(int s)
 void
 max_loss_watch_forget(int s)
 {
-	if (watches[s].polled != 0) /* avoid touching unused pages */
+	/* Clear only an entry that was used, so that unused memory pages stay untouched. */
+	if (watches[s].polled != 0)
 		watches[s] = (struct watch){ .asking = false };
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Watches the local Redis for max-data-loss, and shares the result with the other nodes.
- * node/steering.c carries out the block. */
+/*
+ * Checks whether the local replica lacks more writes than max-data-loss allows, and shares the
+ * result with the other nodes. node/steering.c then blocks its promotion with replica-priority 0.
+ */
 #ifndef NODE_MAX_LOSS_WATCH_H
 #define NODE_MAX_LOSS_WATCH_H
 
@@ -10,11 +12,14 @@
 /* Returns the instance's max-data-loss; 0 if it is off, or has no effect on this node. */
 svip_ms max_loss_watch_bound(int instance);
 
-/* Returns how the master answers the Sentinels now. */
+/* Returns whether the master currently replies to the Sentinels' pings. */
 struct max_loss_master max_loss_watch_master(int instance);
 
-/* Reads the local Redis if that is due, and decides whether it is to be blocked. judged() is called
- * from the loop when a new answer calls for a block. */
+/*
+ * Polls the local Redis if that is due, and returns true if it must have replica-priority 0 because
+ * of max-data-loss. judged() is called from the event loop when a new reply shows that the Redis
+ * lacks too much while the master is down.
+ */
 bool max_loss_watch_blocks(int instance, const struct priority *, void (*judged)(void));
 
 /* Returns the hash of the local Redis' run id; 0 if this connection has not shown it. */
@@ -24,13 +29,13 @@ uint64_t max_loss_watch_run_id(int instance);
 const char *max_loss_watch_text(int instance);
 
 /*
- * Tells the other nodes about the local Redis, and copies all nodes' reports into the slot. The
- * caller passes steering_unable() as `unable`.
+ * Tells the other nodes about the local Redis, and copies all nodes' reports into the instance's
+ * struct slot. The caller passes steering_unable() as `unable`.
  */
 void max_loss_watch_share(
     int instance, bool blocked, const char *(*unable)(int instance, int node));
 
-/* Forgets the last answer, because the connection to Redis has begun or ended. */
+/* Forgets the last INFO reply. Call it when the connection to Redis has opened or closed. */
 void max_loss_watch_connection(int instance);
 /* Forgets everything, because the instance is being removed. */
 void max_loss_watch_forget(int instance);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Follows the holder of each instance, and collects evidence while there is none. Must not report
- * an outage when this node has merely lost sight of the holder. */
+/*
+ * Tracks which node holds each instance's VIP, and while none does, collects evidence of why. Must
+ * not report an outage when this node has merely lost contact with the holder.
+ */
 #include "move_log.h"
 
 #include "context.h"
@@ -11,24 +13,26 @@
 #include "os/clock.h"
 
 /*
- * A hold by consent begins with a provisional epoch. A move is therefore published only when a
- * majority reports its epoch, or after CONFIRM_MS.
+ * A node that holds the VIP by its peers' consent starts with a provisional epoch. A move of the
+ * VIP is therefore published only when a majority of the Sentinels reports the holder's epoch, or
+ * after CONFIRM_MS.
  */
 enum { CONFIRM_MS = 3000 };
 
 static struct watch {
-	uint64_t id;             /* of the instance */
+	uint64_t id;             /* the instance's id */
 	struct svip_addr holder; /* the last holder; family 0 if there was none */
-	uint64_t incarnation;    /* of that holder's svipd */
-	uint64_t epoch;          /* of that holder's hold */
+	uint64_t incarnation;    /* identifies that holder's svipd process */
+	uint64_t epoch;          /* the epoch at which that holder has the VIP */
 	bool lost;               /* that holder no longer holds, or is silent */
 	bool released;           /* that holder has reported its release */
-	bool blind;              /* another node may have held meanwhile, unseen from here */
-	svip_ms since;           /* when it was first seen to hold */
-	svip_ms until;           /* when it was last known to hold */
+	bool blind;    /* another node may have held the VIP meanwhile, unseen from here */
+	svip_ms since; /* when it was first seen to hold */
+	svip_ms until; /* when it was last known to hold */
 	enum move_why why;
-	struct loss_restart restart; /* of the local Redis, since that hold */
-	bool pending;                /* `move` is unpublished */
+	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
+	struct loss_restart restart;
+	bool pending; /* `move` is unpublished */
 	struct move move;
 } watches[SVIP_INSTANCES_MAX];
 
@@ -99,7 +103,11 @@ void
 move_log_put(int i, const struct move *m)
 {
 	struct moves *to = &ipc_server_snapshot()->moves;
-	static uint64_t n; /* a private count: the control process can write to the snapshot */
+	/*
+	 * Count here rather than trust to->n, because the control process can write to the
+	 * snapshot.
+	 */
+	static uint64_t n;
 
 	if (m->to.family == 0)
 		return;
@@ -128,8 +136,8 @@ publish(const struct context *d, int i)
 }
 
 /*
- * Fills in the record of a hold that this node has just noticed. Returns false if it is the
- * previous hold, which was merely out of sight for a while.
+ * Fills in the history entry *m for a holder of the VIP that this node has just noticed. Returns
+ * false if the VIP has not moved, and the last holder was merely out of contact for a while.
  */
 static bool
 describe(const struct context *d, int i, int last, int holder, svip_ms now, struct move *m)
@@ -185,8 +193,8 @@ move_log_look(int i)
 	loss_watch_look(i);
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
 	/*
-	 * Ignore a former holder that is heard again: it seems to hold until its current state
-	 * arrives.
+	 * Ignore a former holder whose heartbeats resume: it seems to have the VIP until its
+	 * current state arrives.
 	 */
 	if (holder != -1 && holder != last && holder != self && last != -1 &&
 	    in->peer[holder].hold_epoch <= w->epoch &&

@@ -7,15 +7,19 @@
 
 #include "ipc/moves.h"
 
-void move_log_look(int instance); /* call when this node's state has changed */
+/* Checks whether the VIP has moved. Call it when this node's state has changed. */
+void move_log_look(int instance);
 void move_log_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
-void move_log_tick(void);                                /* with each heartbeat */
+/* Checks all instances for moves. Call it with each heartbeat. */
+void move_log_tick(void);
 
-/* Notes that the local master keeps its role although it has lost data in a restart. The loss is
- * recorded with the next hold, if that is this node's. */
+/*
+ * Notes that the local master keeps its role although it has lost data in a restart. The loss is
+ * recorded with the next acquisition of the VIP, if this node makes it.
+ */
 void move_log_restart_lost(int instance, uint64_t keys_left, uint64_t keys_before);
 
-/* Passes an observation to the control process, with the instance's name. */
+/* Passes a history entry to the control process, adding the instance's name. */
 void move_log_put(int instance, const struct move *);
 
 #endif

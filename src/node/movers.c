@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Starts and kills movers through the script helper, and logs what becomes of them. Must not
- * block, nor post an event to the core. */
+/*
+ * Starts and kills movers, the scripts that attach a VIP to this host at a cloud provider, and logs
+ * their results. Must not block, nor post an event to the core.
+ */
 #include "movers.h"
 
 #include <stdlib.h>
@@ -14,31 +16,47 @@
 #include "util/text.h"
 
 enum {
-	RUNS_MAX = 32,        /* at once */
-	STANDBY_RUNS_MAX = 8, /* standbys start no run beyond this, to leave room for attaches */
-	SETTLE_MS = 10000,    /* from an attach until the peers' client checks have seen it */
-	NEWS_MS = 50,         /* between two extra heartbeats */
-	LAST_WORD_EVERY = 7,  /* in heartbeats; odd, as endpoints_say() uses every second one */
+	/* The most mover scripts that run at once. */
+	RUNS_MAX = 32,
+	/*
+	 * Checks on a node without the VIP start only while fewer scripts than this are running, to
+	 * leave room for those that attach a VIP.
+	 */
+	STANDBY_RUNS_MAX = 8,
+	/*
+	 * After a mover script has attached the VIP to this host, the peers' test connections to
+	 * the VIP get this long to succeed.
+	 */
+	SETTLE_MS = 10000,
+	/* The minimum interval between the extra heartbeats that report a mover's new state. */
+	NEWS_MS = 50,
+	/*
+	 * An unchanged report takes a heartbeat's last free field only once in this many
+	 * heartbeats. The number is odd, because endpoints_say() needs that field in every second
+	 * one.
+	 */
+	LAST_WORD_EVERY = 7,
 };
 
 /* "mover". XORed with an instance's id, it is the key of a heartbeat extension field. */
 #define KEY 0x6d6f766572000000u
 
-/* The state of one instance's mover. It is allocated when the instance first gets one. */
+/* The state of one instance's mover script. It is allocated when `mover` is first configured. */
 struct runner {
 	int instance;
 	struct script_run run;
 	char program[SET_PATH_MAX];
-	uint64_t told;           /* the report in the last heartbeat */
-	enum mover_state logged; /* the state in the log */
+	uint64_t told;           /* the report that was last sent to the peers */
+	enum mover_state logged; /* the state that was last logged */
 	uint8_t client_failures[SVIP_NODES_MAX];
-	bool cannot_serve; /* as auto-failover was told */
+	/* Auto-failover was last told that the mover script has given up. */
+	bool cannot_serve;
 };
 
 static const struct movers_owner *owner;
 static struct runner *runner[SVIP_INSTANCES_MAX];
 static unsigned turn;     /* the next instance to tell the peers of */
-static svip_ms news_sent; /* the last extra heartbeat */
+static svip_ms news_sent; /* when the last extra heartbeat was sent */
 
 static void on_due(void);
 static void finish(void *, const struct script_outcome *);
@@ -79,8 +97,8 @@ log_state(struct runner *r)
 }
 
 /*
- * Reports to auto-failover that the mover has given up, unless clients are known to be served: the
- * address may well be attached although the provider's API is down.
+ * Reports to auto-failover that the mover script has given up attaching the VIP, unless clients are
+ * known to be served: the address may well be attached although the cloud provider's API is down.
  */
 static void
 tell_auto_failover(struct runner *r)
@@ -146,7 +164,8 @@ start(struct runner *r)
 }
 
 /*
- * Restarts or stops the mover when this node has acquired or released, or the program has changed.
+ * Restarts or stops the mover script when this node has acquired or released the VIP, or when
+ * another script has been configured.
  */
 static void
 follow(struct runner *r, svip_ms now)
@@ -191,7 +210,8 @@ on_due(void)
 		room = runs.running < (m->holding ? RUNS_MAX : STANDBY_RUNS_MAX);
 		if (room && mover_due(m) <= now)
 			start(r);
-		if (room) /* otherwise the end of a run calls on_due() again */
+		/* Without room no timer is needed: the end of a run calls on_due() again. */
+		if (room)
 			next = min_ms(next, mover_due(m));
 		tell_auto_failover(r);
 		news |= own_word(s) != r->told;
@@ -291,7 +311,10 @@ movers_say(struct heartbeat *hb)
 	}
 }
 
-/* Makes the mover suspect its attachment once for each new failure of that peer's client probe. */
+/*
+ * Has the mover script check again that the VIP is attached here, once for each new failure of that
+ * peer's test connection to the VIP.
+ */
 static void
 heed_clients(struct runner *r, int node, svip_ms now)
 {
@@ -322,7 +345,11 @@ movers_heard(int node, const struct heartbeat *hb)
 		peer = &d->slot[s].mover.peer[node];
 		before = peer->report;
 		*peer = (struct mover_peer){ mover_report_decode(hb->word[w].value), now };
-		if (before.away && !peer->report.away) { /* it has just arrived */
+		/*
+		 * The peer's mover has just attached the VIP, so earlier probe failures no longer
+		 * count.
+		 */
+		if (before.away && !peer->report.away) {
 			d->slot[s].clients.own.failures = 0;
 			d->slot[s].clients.next = 1; /* probe again at once */
 		}

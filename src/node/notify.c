@@ -14,7 +14,7 @@
 #include "os/sdnotify.h"
 #include "util/text.h"
 
-/* Marks each change of state in the systemd journal; svipd(8) names it. */
+/* The MESSAGE_ID of state changes in the systemd journal. It is documented in svipd(8). */
 static const char message_id[] = "8b74b05ebecf4762ac49740659ffb0e2";
 
 struct script_news
@@ -44,7 +44,8 @@ run_script(struct slot *s, const char *word, const char *state, const char *reas
 {
 	struct script_news news = notify_news(s, word, state, reason, epoch);
 
-	if (!context_get()->core.conf.observe) /* a script might move an address */
+	/* With `observe` run no script, because a script might move an address. */
+	if (!context_get()->core.conf.observe)
 		script_tell(&s->conf->scripts, &news);
 }
 
@@ -145,7 +146,7 @@ notify_state(const struct core_action *a)
 	move_log_look(a->instance);
 	manager_status(d);
 	notify_compare(a->instance);
-	/* keepalived's words, which its scripts expect. */
+	/* Name the state as keepalived does, because scripts written for it expect that. */
 	word = a->to == CORE_MASTER ? "MASTER" : a->to == CORE_FAULT ? "FAULT" : "BACKUP";
 	if (s->word != NULL && strcmp(s->word, word) == 0)
 		return;

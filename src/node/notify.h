@@ -12,8 +12,10 @@
 #include "ipc/slot.h"
 #include "os/script.h"
 
-void notify_state(const struct core_action *); /* ACT_STATE */
-void notify_abandon(void); /* before a stop: warns of the VIPs that are still held */
+/* Reports a change of an instance's state (ACT_STATE). */
+void notify_state(const struct core_action *);
+/* Warns of the VIPs that this node still holds. Call it before svipd stops. */
+void notify_abandon(void);
 void notify_stop(void);
 
 /* Builds the data that a script gets about an instance. Use it at once: its texts are temporary. */
@@ -29,11 +31,12 @@ void notify_step(int instance, enum history_step, const struct svip_host *who);
  */
 void notify_auto_failover(int instance, const struct trigger_request *);
 
-/* Tells the `notify` script that the move at this epoch has lost writes, or may have. */
+/* Tells the `notify` script that the failover at this epoch has lost writes, or may have. */
 void notify_loss(int instance, uint64_t epoch, const struct loss *);
 
 /*
- * With observe: logs when the address's presence starts or stops differing from svipd's decision.
+ * With `observe`, where another program manages the VIP: logs when the address's presence on this
+ * host starts or stops differing from what svipd would do.
  */
 void notify_compare(int instance);
 

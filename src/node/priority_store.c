@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Keeps the list of priorities to restore, and has the control process write it. Must not drop the
- * record of an instance that is not configured: the instance may be added again later.
+ * Keeps the list of original replica-priority values to restore, and has the control process write
+ * it. Must not drop the entry of an instance that is not configured: the instance may be added
+ * again later.
  */
 #include "priority_store.h"
 

@@ -6,8 +6,10 @@
 
 #include "steering/priority.h"
 
-/* Reads the file of an earlier process, if path is not NULL. stored() is called from the loop after
- * each attempt to write it. */
+/*
+ * Loads the priorities that the previous svipd process saved, if path is not NULL. stored() is
+ * called from the event loop after each attempt to write the file.
+ */
 void priority_store_start(const char *path, void (*stored)(void));
 
 const struct priority_record *priority_store_find(const char *name); /* NULL: there is none */
@@ -17,9 +19,9 @@ bool priority_store_put(const char *name, const struct priority_record *);
 void priority_store_remove(const char *name);
 
 enum priority_store_state {
-	PRIORITY_STORE_SYNCED, /* the disk has the list */
+	PRIORITY_STORE_SYNCED, /* the file matches the list in memory */
 	PRIORITY_STORE_PENDING,
-	PRIORITY_STORE_FAILED, /* the disk has refused it; that is logged, and retried */
+	PRIORITY_STORE_FAILED, /* the write has failed; that is logged, and retried */
 };
 
 /* Starts writing the list if it has changed, and returns the state of the file. Never blocks. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Keeps one mark for each kind of record and each instance. Stores no contents, so a record that is
- * queued twice is sent once, with its latest values. */
+/*
+ * Marks which records (wire/record.h) are due to be sent, by kind and instance. Stores no contents,
+ * so a record that is queued twice is sent once, with its latest values.
+ */
 #include "records.h"
 
 #include "context.h"

@@ -17,8 +17,10 @@ void records_queue(enum record_kind, int instance, records_fill *);
 
 bool records_queued(void);
 
-/* Moves queued records into an empty heartbeat, as many as fit. They are all of one kind, because
- * 0.4.0 stops reading at a record of another. */
+/*
+ * Moves queued records into an empty heartbeat, as many as fit. They are all of one kind, because
+ * svipd 0.4.0 stops reading at a record of another kind.
+ */
 void records_put(struct heartbeat *);
 
 /* Where records_next() is in a heartbeat. Start with all zero. */

@@ -16,8 +16,8 @@
 #include "vip/vip.h"
 
 /*
- * How long a name's fault stays on record. Replicas' names are checked only with each readiness
- * check.
+ * How long a problem with a Redis's host name is reported after it was last seen. It is long
+ * because replicas' names are checked only with each readiness check.
  */
 enum { NAME_FAULT_MS = 25000 };
 
@@ -103,7 +103,8 @@ redis_is_own(int i, const struct svip_host *host, const char **why)
 	struct svip_addr a;
 
 	*why = NULL;
-	if (context_get()->set->n_nodes > 1 && svip_host_loopback(host)) { /* despite `announce` */
+	/* With several nodes a loopback address is rejected, even if `announce` matches it. */
+	if (context_get()->set->n_nodes > 1 && svip_host_loopback(host)) {
 		*why =
 		    "every host has that loopback address; 'sentinel monitor' needs the master's own address";
 		return false;
@@ -132,9 +133,12 @@ redis_hold_writes(int i, svip_ms ms)
 
 static bool resume_due[SVIP_INSTANCES_MAX];
 
-/* Returns true for a replaced master that svipd may not demote. While it is paused, each Sentinel
- * queues another hello message with every tick. Executing those would raise its offset above that
- * of the real replicas, and Sentinel would prefer it at the next failover. */
+/*
+ * Returns true if the local Redis is a replaced master that svipd has failed to demote. While its
+ * writes are paused, each Sentinel queues another hello message with every tick. Executing those
+ * would raise its offset above that of the real replicas, and Sentinel would prefer it at the next
+ * failover.
+ */
 static bool
 is_left_behind(int i)
 {
@@ -147,8 +151,8 @@ is_left_behind(int i)
 }
 
 /*
- * The core, a handover and the write guard share Redis' single pause, so writes resume only when
- * none of them needs it. In a coordinated failover Sentinel uses that pause too, to spare the
+ * The core, a handover and the write guard share Redis' single CLIENT PAUSE, so writes resume only
+ * when none of them needs it. In a coordinated failover Sentinel uses that pause too, to spare the
  * clients of a demoted master READONLY errors. So a replica stays paused while this node has the
  * addresses.
  */
@@ -160,8 +164,9 @@ redis_give_writes_back(int i)
 	const struct handover *h = d->slot[i].handover;
 
 	/*
-	 * Keep the pause while anyone needs it. For a replaced master the core's need is ignored:
-	 * letting its pause expire would execute the queued commands.
+	 * Keep writes paused while the core, a handover or the write guard needs that. The core is
+	 * ignored for a replaced master that could not be demoted: if its pause just expired, Redis
+	 * would execute the queued commands, so its clients are disconnected below instead.
 	 */
 	if ((d->set->hold_writes && in->writes_until > clock_ms() && !is_left_behind(i)) ||
 	    (h != NULL && h->pause.on) || d->slot[i].auto_failover.guard.until > clock_ms())
@@ -190,8 +195,8 @@ redis_eager(int s)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
-	bool awaited =
-	    in->redis_gone && in->reason != WHY_OTHER_NAMED; /* it may come back as master */
+	/* A Redis that is gone may come back as the master, unless the Sentinels report another. */
+	bool awaited = in->redis_gone && in->reason != WHY_OTHER_NAMED;
 	/* Reconnect quickly to a former master: it accepts writes as soon as it listens again. */
 	bool guarded = d->slot[s].auto_failover.guard.named &&
 	               clock_ms() - d->slot[s].auto_failover.guard.in_touch <

@@ -10,28 +10,33 @@
 /*
  * Returns true if the endpoint that Sentinel reports is this node's Redis.
  *
- * No address may pass on two nodes. So only addresses on the interface of this node's own address
- * or of the virtual ones count: not loopback, nor those that every host may have (docker0, virbr0).
- * A virtual address never counts, because it follows the master. *why is set to a message for such
- * a rejected address, and otherwise to NULL. A host name is judged by redis_name_is_own().
+ * No address may be accepted by two nodes. So only addresses on the interface of this node's own
+ * address or of the virtual addresses count: not loopback, nor those that every host may have
+ * (docker0, virbr0). A virtual address never counts, because it follows the master. *why is set to
+ * a message for such a rejected address, and otherwise to NULL. A host name is judged by
+ * redis_name_is_own().
  */
 bool redis_is_own(int instance, const struct svip_host *, const char **why);
 
-/* Tells whether the host is a name that this node has to look up: `announce` is not set. */
+/*
+ * Returns true if the host is a DNS name that must be resolved to tell whether it is the local
+ * Redis. That is not needed if `announce` is set.
+ */
 bool redis_goes_by_name(int instance, const struct svip_host *);
 
 /*
- * Judges a host name by its last lookup, and notes a fault for `svipctl status`. Returns true if
- * all its addresses are on this host, and one of them is the local Redis'. Never waits.
+ * Checks a host name against its last DNS lookup, and records any problem for `svipctl status`.
+ * Returns true if all its addresses are on this host, and one of them is the local Redis'. Never
+ * waits.
  */
 bool redis_name_is_own(int instance, const struct svip_host *, enum name_fault *);
 
-/* Notes that the name has this fault now, or none. */
+/* Records the host name's current problem for `svipctl status`; NAME_FINE clears it. */
 void redis_note_name(int instance, const struct svip_host *, enum name_fault);
 
 /*
- * Pauses clients' writes for at most `ms`, if `hold-writes` is on. With 0 or less it ends the
- * core's pause.
+ * Pauses clients' writes for at most `ms`, if `hold-writes` is on. With 0 or less, writes resume as
+ * in redis_give_writes_back().
  */
 void redis_hold_writes(int instance, svip_ms ms);
 
@@ -40,8 +45,9 @@ void redis_give_writes_back(int instance);
 
 /*
  * Decides whether to reconnect to the local Redis at a high rate. With `expedite-failover` that
- * applies while this node holds, and after it has released because Redis was gone, until the
- * Sentinels report another master. It also applies while the write guard watches a recent master.
+ * applies while this node holds the VIP, and after it has released the VIP because Redis was gone,
+ * until the Sentinels report another master. It also applies while the write guard watches a recent
+ * master.
  */
 void redis_eager(int instance);
 

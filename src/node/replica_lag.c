@@ -17,13 +17,14 @@
 
 enum {
 	ANSWER_MS = 2000,
-	RETRY_MS = 1000, /* between two attempts to connect */
+	/* The delay between two attempts to connect. */
+	RETRY_MS = 1000,
 	SAMPLES_MAX = 32,
 };
 
 static struct watch {
 	struct probe master, local;
-	uint64_t master_id;          /* svip_host_id() */
+	uint64_t master_id;          /* svip_host_id() of the master */
 	char id[REPLICATION_ID_MAX]; /* the master's replication id; empty: not known */
 	/* the master's offsets that the replica has not reached yet, the oldest first */
 	struct sample {

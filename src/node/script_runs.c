@@ -81,6 +81,7 @@ script_runs_cancel(struct script_run *run)
 	if (!script_runs_active(run))
 		return;
 	stop(run);
-	close(run->ended.fd); /* which kills the script */
+	/* Closing the descriptor kills the script. */
+	close(run->ended.fd);
 	script_runs_wake(run->all, 0);
 }

@@ -9,7 +9,10 @@
 
 /* All runs of one kind. The owner sets the functions; the rest starts as zeros. */
 struct script_runs {
-	void (*due)(void); /* after script_runs_wake(), and after a run has ended */
+	/*
+	 * Starts the runs that are due. Called after script_runs_wake(), and after a run has ended.
+	 */
+	void (*due)(void);
 	void (*finish)(void *ctx, const struct script_outcome *);
 	int running;
 	ev_timer timer;
@@ -33,6 +36,7 @@ bool script_runs_await(
 
 bool script_runs_active(const struct script_run *);
 void script_runs_kill(const struct script_run *); /* kills an active run; finish() follows */
-void script_runs_cancel(struct script_run *);     /* kills it, if it is active, without finish() */
+/* Kills the run if it is active; finish() is not called. */
+void script_runs_cancel(struct script_run *);
 
 #endif

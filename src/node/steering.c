@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Performs the steps of steering/priority.c on the local Redis and the disk, and logs each change.
- * Must not request a failover, nor touch another node's Redis. */
+/*
+ * Changes and restores the local Redis's replica-priority as steering/priority.c decides, and logs
+ * each change. Must not request a failover, nor touch another node's Redis.
+ */
 #include "steering.h"
 
 #include <string.h>
@@ -16,17 +18,25 @@
 #include "steering_share.h"
 
 enum {
-	STORE_POLL_MS = 10, /* while the control process stores something else */
+	/*
+	 * The retry interval for saving priorities while the control process writes another file.
+	 */
+	STORE_POLL_MS = 10,
 	COMPLAIN_MS = 60000,
 };
 
 static struct target {
 	struct priority priority;
-	bool begun;      /* the record of an earlier process has been looked for */
-	uint64_t run_id; /* of the local Redis, as last read */
+	/*
+	 * FILE.priorities has been searched for a replica-priority that the previous svipd process
+	 * changed and did not restore.
+	 */
+	bool begun;
+	uint64_t run_id; /* hash of the local Redis's run id, as last read */
 	bool identified; /* run_id was read on the present connection */
-	bool changed;    /* a change of the priority has been logged, but not yet its end */
-	bool warned;     /* the warning that a stop leaves the block has been logged */
+	bool changed;    /* a change of replica-priority was logged, but not yet its end */
+	/* svipd is stopping, and has warned that replica-priority stays 0 for max-data-loss. */
+	bool warned;
 	struct log_limit limit;
 } target[SVIP_INSTANCES_MAX];
 
@@ -109,7 +119,8 @@ on_config(int s, enum redis_server_result result, int value, const char *text)
 		[CONFIG_FAILED] = PRIORITY_FAILED,
 	};
 
-	if (target[s].priority.busy) /* else the instance is being removed */
+	/* Ignore the reply if no step waits for it: the instance is being removed. */
+	if (target[s].priority.busy)
 		finish(s, results[result], value, text);
 }
 
@@ -213,7 +224,10 @@ gather(int s, svip_ms now)
 	return f;
 }
 
-/* Performs the instance's next step, if any. Returns true if it must be called again soon. */
+/*
+ * Performs the next step, if any, of changing or restoring the instance's replica-priority. Returns
+ * true if it must be called again soon.
+ */
 static bool
 advance(int s, svip_ms now)
 {

@@ -2,7 +2,8 @@
 /*
  * Makes Sentinel promote a chosen replica. The node that conducts the failover asks for it in
  * heartbeats; the replica's own node gives it replica-priority 1, and restores the old value
- * (steering/priority.h). In the same way a node blocks its replica for max-data-loss.
+ * (steering/priority.h). In the same way a node sets replica-priority 0 while its replica lacks
+ * more than max-data-loss allows.
  */
 #ifndef NODE_STEERING_H
 #define NODE_STEERING_H
@@ -12,11 +13,11 @@
 /* ---- for the node that requests the failover ---- */
 
 /*
- * Asks the node whose Redis has this run id, svip_hash(run_id, strlen(run_id)) | 1, to give it
- * priority 1 for the failover of the master at this epoch. That may be this node. The request is
- * repeated until run_id 0 withdraws it. There is no acknowledgement: the replica's INFO shows the
- * effect. A master and a replica with priority 0 are left alone, unless that 0 is a block: the
- * request ends it.
+ * Asks the node whose Redis has this run id, svip_hash(run_id, strlen(run_id)) | 1, to give that
+ * Redis replica-priority 1 for the failover of the master at this epoch. That node may be this one.
+ * The request is repeated until run_id 0 withdraws it. There is no acknowledgement: the replica's
+ * INFO shows the effect. A master and a replica with priority 0 are left alone, unless svipd set
+ * that 0 for max-data-loss: the request overrides that.
  */
 void steering_request(int instance, uint64_t epoch, uint64_t run_id);
 
@@ -32,12 +33,19 @@ bool steering_blocks(int instance, int node);
 
 /* ---- for the daemon ---- */
 
-/* Starts steering, after the instances have been added. `path` is FILE.priorities, or NULL. */
+/*
+ * Starts managing replica-priority. Call it after the instances have been added. `path` is
+ * FILE.priorities, where the original values are saved, or NULL.
+ */
 void steering_start(const char *path);
-void steering_tick(void);               /* with each heartbeat, and when svipd begins to stop */
-void steering_forget(int instance);     /* before its removal; the record on disk stays */
-void steering_connection(int instance); /* the local Redis was connected or lost */
+/* Takes the steps that are due. Call it with each heartbeat, and when svipd begins to stop. */
+void steering_tick(void);
+/* Call it before the instance is removed. Its saved priority stays in FILE.priorities. */
+void steering_forget(int instance);
+/* Call it when the connection to the local Redis has opened or closed. */
+void steering_connection(int instance);
 void steering_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
-bool steering_idle(void); /* true once a stopping svipd has restored all that it can */
+/* Returns true once a stopping svipd has restored every replica-priority that it can. */
+bool steering_idle(void);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Encodes and decodes steering records, and keeps each node's last one. Must not act on them. */
+/*
+ * Sends and receives the heartbeat records about replica-priority (steering_share.h), and keeps
+ * each node's last one. Must not act on them.
+ */
 #include "steering_share.h"
 
 #include "context.h"
@@ -8,22 +11,26 @@
 
 enum {
 	REFRESH_MS = 2000,
-	REFRESH_MAX = 16,           /* records per heartbeat; further instances take turns */
-	CHANGE_MS = 3 * REFRESH_MS, /* a changed record is repeated out of turn for this long */
-	/* A request expires, as its withdrawal may be lost. */
+	/* The most unchanged records that are repeated per heartbeat; the instances take turns. */
+	REFRESH_MAX = 16,
+	/* After a change, a record is repeated regardless of REFRESH_MAX for this long. */
+	CHANGE_MS = 3 * REFRESH_MS,
+	/* A request to promote a replica expires after this long, as its withdrawal may be lost. */
 	REQUEST_VALID_MS = 6 * STEERING_REPEAT_MS,
 };
 
 struct report {
 	uint64_t epoch, run_id;
 	unsigned flags;
-	uint64_t incarnation; /* the sender's; also reveals that node indexes have changed */
-	svip_ms at;           /* when it was heard, or sent */
-	svip_ms changed;      /* when this node's flags last changed */
+	/* Identifies the sender's process. A mismatch shows a restart, or changed node indexes. */
+	uint64_t incarnation;
+	svip_ms at;      /* when it was heard, or sent */
+	svip_ms changed; /* when this node's flags last changed */
 };
 
 static struct report own[SVIP_INSTANCES_MAX], heard[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
-static uint64_t greeted[SVIP_NODES_MAX]; /* the incarnation that has been sent all records */
+/* For each peer, the process (incarnation) that has been sent all of this node's records. */
+static uint64_t greeted[SVIP_NODES_MAX];
 
 static bool
 fill(int s, struct record *r)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The steering record of heartbeats (doc/PROTOCOL.md): for each instance, what a node says about
- * itself as a target of failovers, and which Redis it wants promoted. */
+/*
+ * The steering record of heartbeats (doc/PROTOCOL.md). For each instance, a node reports in it
+ * whether its own Redis can be promoted, and which Redis it wants Sentinel to promote.
+ */
 #ifndef NODE_STEERING_SHARE_H
 #define NODE_STEERING_SHARE_H
 
@@ -14,17 +16,19 @@ enum steering_flag {
 	STEERING_NO_STORE = 1 << 3,
 	STEERING_TRACK_FAILS = 1 << 4,
 	STEERING_TRACK_UNSURE = 1 << 5, /* the track-script's last run failed, or none has ended */
-	/* max-data-loss: */
+	/* The remaining flags are about max-data-loss. */
 	STEERING_BOUNDED = 1 << 6, /* the node enforces max-data-loss */
 	STEERING_BEYOND = 1 << 7,  /* its Redis provably lacks more than max-data-loss */
 	STEERING_EMPTY = 1 << 8,   /* its Redis has never synchronised */
 	STEERING_BLOCKED = 1 << 9,
 };
 
-enum { STEERING_LAG_SHIFT = 16 };  /* from this bit on: the seconds that its Redis lacks */
-enum { STEERING_REPEAT_MS = 250 }; /* interval for repeating a request */
+/* The flags' bits from this one up hold the seconds of writes that the node's Redis lacks. */
+enum { STEERING_LAG_SHIFT = 16 };
+/* The interval for repeating a request to promote a replica. */
+enum { STEERING_REPEAT_MS = 250 };
 
-/* ---- this node's record; a change is sent in this turn of the loop ---- */
+/* ---- this node's record; a change is sent in the same event loop iteration ---- */
 
 void steering_share_flag(int instance, enum steering_flag, bool set);
 void steering_share_lag(int instance, svip_ms ms);
@@ -33,15 +37,15 @@ void steering_share_forget(int instance); /* also forgets the peers' records */
 
 /*
  * Queues the records whose repetition is due. Call it with each heartbeat. Returns true while this
- * node has a request; then call it every STEERING_REPEAT_MS, too.
+ * node requests a promotion; then call it every STEERING_REPEAT_MS, too.
  */
 bool steering_share_repeat(svip_ms now);
 
-/* ---- any node's, this one included ---- */
+/* ---- the records of any node, including this one ---- */
 
 /*
  * Stores the records of an accepted heartbeat. Returns true if one begins, repeats or withdraws a
- * request.
+ * request to promote a replica.
  */
 bool steering_share_heard(int node, const struct heartbeat *);
 

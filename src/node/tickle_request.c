@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends the tickle ACKs that the control process asks for. Must not trust it: a packet leaves only
- * from a VIP that this node has just acquired, and its content is not the requester's choice. */
+/*
+ * Sends the tickle ACKs that the control process asks for. Must not trust that process: a packet
+ * leaves only from a VIP that this node has just acquired, and the requester cannot choose its
+ * content.
+ */
 #include "tickle_request.h"
 
 #include <stdatomic.h>
@@ -18,7 +21,10 @@ void
 tickle_request_allow(int s)
 {
 	struct context *d = context_get();
-	/* After a restart within the lease the connections are still alive, on this host. */
+	/*
+	 * Allow none if the VIP was taken over from the previous svipd process on this host: the
+	 * clients' connections are still alive then.
+	 */
 	bool resumed = d->core.inst[s].take_reason == WHY_TAKEN_OVER;
 
 	d->slot[s].announced_at = clock_ms();
@@ -56,7 +62,10 @@ tickle_request_run(const struct tickle *shared, int n)
 	for (int i = 0; i < n; i++) {
 		struct tickle t = shared[i];
 
-		atomic_signal_fence(memory_order_seq_cst); /* check and send the same copy */
+		/*
+		 * Force a real copy, so that the control process cannot change it after the checks.
+		 */
+		atomic_signal_fence(memory_order_seq_cst);
 		send_if_allowed(&t);
 	}
 }

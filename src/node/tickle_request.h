@@ -8,8 +8,10 @@
 
 #include "vip/tickle.h"
 
-/* At the first announcement of a hold: allows tickle ACKs for the instance, for a limited time and
- * number. Makes no system call. */
+/*
+ * Allows tickle ACKs for the instance, for a limited time and number. Call it when a newly acquired
+ * VIP is first announced. Makes no system call.
+ */
 void tickle_request_allow(int instance);
 
 /* Sends each of these n tickle ACKs that passes the checks. The array may be in

@@ -12,7 +12,8 @@
 #include "script_runs.h"
 #include "steering_share.h"
 
-enum { RUNS_MAX = 16 }; /* at once */
+/* The most track scripts that run at once. */
+enum { RUNS_MAX = 16 };
 
 /* One track-script. Instances with the same command share a runner. */
 struct runner {
@@ -103,7 +104,8 @@ on_due(void)
 	svip_ms left;
 
 	if (s == -1 || runs.running == RUNS_MAX || d->phase >= PHASE_STOPPING)
-		return; /* the end of a run calls this again */
+		/* No timer is needed here: the end of a run calls this function again. */
+		return;
 	left = runner[s]->last + d->set->track_interval_ms - clock_ms();
 	if (left <= 0)
 		start(runner[s], s);

@@ -3,11 +3,13 @@
 #ifndef NODE_TRACK_H
 #define NODE_TRACK_H
 
-void track_look(int instance);   /* call when it is new, or its settings may have changed */
+/* Starts, replaces or stops the instance's script. Call it when its settings are new or changed. */
+void track_look(int instance);
 void track_forget(int instance); /* call before the instance is removed */
 
 /*
- * Returns why its track-script makes that node, which may be this one, ineligible; or NULL.
+ * Returns why a node's track-script makes it unfit to have the master, or NULL. The node may be
+ * this one.
  *
  * When a script fails or recovers on all nodes, their verdicts change one after another. That must
  * not move the master. So while this node's script fails, a peer must also have passed its last
