@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends each command without its arguments: Redis checks the name first, then the arguments, then
- * the ACL (processCommand() in server.c). Must never send one that could be executed. */
+/*
+ * Tests whether Redis knows a command by sending it without arguments: Redis checks the name first,
+ * then the arguments, then the ACL (processCommand() in server.c). Must never send a command that
+ * could be executed.
+ */
 #include "command_probe.h"
 
 #include "probe.h"
@@ -9,7 +12,10 @@
 
 enum { LIMIT_MS = 2000 };
 
-/* Sentinel sends these in one transaction, which fails as a whole (sentinelSendSlaveOf()). */
+/*
+ * The commands that Sentinel needs to promote a replica. It sends them in one transaction, which
+ * fails as a whole (sentinelSendSlaveOf()).
+ */
 static const char *const needed[] = { "SLAVEOF", "CONFIG", "CLIENT" };
 enum { NEEDED = sizeof(needed) / sizeof(needed[0]) };
 
@@ -19,7 +25,10 @@ static struct {
 	uint64_t tag;
 } caller;
 
-/* COMMAND LIST (Redis 7.0) shows a renamed command under its original name. */
+/*
+ * Reports an unknown command as renamed or disabled. COMMAND LIST (Redis 7.0) shows a renamed
+ * command under its original name, so an empty reply means disabled.
+ */
 static void
 on_list(void *ctx, uint64_t i, const struct redisReply *reply, svip_ms asked)
 {

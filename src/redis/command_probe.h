@@ -6,8 +6,10 @@
 #include <ev.h>
 #include <svip/settings.h>
 
-/* missing: a constant, such as "CONFIG"; NULL: none. disabled: it exists under no other name
- * either; false also if Redis does not tell. */
+/*
+ * Reports a probe's result. `missing` is a string constant such as "CONFIG", or NULL if no command
+ * is missing. `disabled` is true if Redis confirms that the command has no other name either.
+ */
 typedef void command_probe_result(uint64_t tag, const char *missing, bool disabled);
 
 /*

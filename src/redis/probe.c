@@ -22,7 +22,8 @@ on_down(void *ctx, enum rconn_why why, const char *text)
 	struct probe *p = ctx;
 	char copy[RCONN_TEXT_MAX];
 
-	snprintf(copy, sizeof(copy), "%s", text); /* closing the connection frees `text` */
+	/* Copy `text`, because closing the connection frees it. */
+	snprintf(copy, sizeof(copy), "%s", text);
 	p->error = rconn_error(p->conn);
 	p->retry = clock_ms() + p->owner->retry_ms;
 	probe_close(p);

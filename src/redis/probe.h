@@ -8,25 +8,31 @@
 
 struct probe;
 
-/* Answers get the probe as their ctx. probe_close() may be called in all callbacks. */
+/*
+ * A probe's settings and callbacks. Reply callbacks get the probe as their ctx. probe_close() may
+ * be called in all callbacks.
+ */
 struct probe_owner {
-	svip_ms limit_ms;           /* for connecting, and for each answer */
+	svip_ms limit_ms;           /* timeout for connecting, and for each reply */
 	svip_ms retry_ms;           /* probe_open() does nothing for so long after a failure */
 	void (*up)(struct probe *); /* may be NULL */
 	void (*down)(struct probe *, enum rconn_why, const char *text); /* may be NULL */
 };
 
-/* All zero: closed. */
+/* A probe that is all zero is closed. */
 struct probe {
 	const struct probe_owner *owner;
-	void *ctx;        /* the owner's */
-	const char *name; /* set by the owner: whom a certificate must be for; NULL: the address */
+	void *ctx; /* for the caller's use */
+	/*
+	 * The name that the server's certificate must have; NULL: its address. The caller sets it.
+	 */
+	const char *name;
 	struct rconn *conn; /* NULL: closed */
 	struct svip_addr addr;
 	uint16_t port;
 	bool up;
 	svip_ms retry;
-	enum conn_error error; /* of the last failure */
+	enum conn_error error; /* the code of the last failure */
 };
 
 /*
@@ -39,9 +45,10 @@ bool probe_open(struct probe *, struct ev_loop *, const struct probe_owner *,
 bool probe_open_host(struct probe *, struct ev_loop *, const struct probe_owner *,
     const struct set_auth *, const struct svip_host *);
 
-/* Queries without an answer get NULL; down() is not called. */
+/* Closes the connection. Pending commands get a NULL reply; down() is not called. */
 void probe_close(struct probe *);
 
-bool probe_idle(const struct probe *); /* up, and no answer is missing */
+/* Returns true if the probe is connected and no reply is pending. */
+bool probe_idle(const struct probe *);
 
 #endif

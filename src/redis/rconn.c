@@ -21,20 +21,22 @@
 #include <unistd.h>
 
 enum {
-	OUT_MAX = 65536, /* bytes in one write: all questions about 256 instances */
-	HEAD_MAX = 32,   /* "$", a length, and two line ends */
+	/* The most bytes in one write: enough for the polls of 256 instances. */
+	OUT_MAX = 65536,
+	/* Room for the RESP framing of one argument: "$", a length, and two line ends. */
+	HEAD_MAX = 32,
 	STEPS_IN_A_TURN = 10,
 };
 
 _Static_assert((int)RCONN_READ_MAX >= TLS_RECORD_MAX, "a record is read whole");
 
-/* A command without an answer. */
+/* A queued command that has no reply yet. */
 struct command {
 	struct command *next;
 	rconn_answer *answer;
 	uint64_t tag;
 	svip_ms queued, asked;
-	size_t len, sent; /* bytes; and how many of them are in the socket */
+	size_t len, sent; /* the length of `bytes`, and how much of it has been written */
 	char bytes[];
 };
 
@@ -45,28 +47,30 @@ enum state {
 	GREETING, /* the first AUTH or PING has no reply yet */
 	UP,
 	ENDED,  /* failed; down() may still have to be called */
-	CLOSED, /* by the owner */
+	CLOSED, /* rconn_close() was called */
 };
 
 struct rconn {
 	struct ev_loop *loop;
 	struct ev_io io;
-	struct ev_timer timer; /* the next time limit; at once, to tell the owner of the end */
+	/* Fires at the next timeout, or at once if down() must be called. */
+	struct ev_timer timer;
 	const struct rconn_owner *owner;
 	void *ctx;
 	int fd;
 	struct ssl_st *tls; /* NULL: no TLS */
 	enum state state;
-	enum rconn_why why; /* it has ended */
+	enum rconn_why why; /* why the connection has ended */
 	enum conn_error error;
-	int busy; /* callbacks on the stack: not to be freed now */
+	/* The number of running callbacks. The connection is freed only when this is 0. */
+	int busy;
 	char text[RCONN_TEXT_MAX];
-	svip_ms connect_by, command_ms; /* time limits */
+	svip_ms connect_by, command_ms; /* the deadline for connecting; the timeout of a command */
 	struct resp_reader reader;
-	struct command *first, **last; /* in their order */
-	struct command *unsent;        /* the first that isn't wholly in the socket; NULL: none */
+	struct command *first, **last; /* the queue of commands, oldest first */
+	struct command *unsent;        /* the first command not completely written, or NULL */
 	int n;
-	bool answered; /* at least one command has been */
+	bool answered; /* at least one command has been answered */
 };
 
 const char *
@@ -94,7 +98,7 @@ rconn_why_word(enum rconn_why why)
 	return words[why];
 }
 
-/* ---- the end ---- */
+/* ---- closing ---- */
 
 static void
 leave(struct rconn *c)
@@ -156,8 +160,7 @@ rconn_error(const struct rconn *c)
 	return c != NULL ? c->error : CONN_ERROR_NONE;
 }
 
-/* Notes the end. From now on nothing is read or sent. The timer may still have to tell the
- * owner. */
+/* Closes the socket and records why. The owner's down() is called later, by tell_end(). */
 static void
 end(struct rconn *c, enum rconn_why why, const char *text)
 {
@@ -170,7 +173,8 @@ end(struct rconn *c, enum rconn_why why, const char *text)
 	    !c->answered) {
 		why = last_words(c, why, last);
 		text = last;
-		if (why == RCONN_RESET || why == RCONN_EOF) /* as a TLS port does */
+		/* Suspect a TLS port: it closes a plain-text connection without any message. */
+		if (why == RCONN_RESET || why == RCONN_EOF)
 			c->error = CONN_ERROR_TLS;
 	}
 	c->state = ENDED;
@@ -187,7 +191,10 @@ end(struct rconn *c, enum rconn_why why, const char *text)
 static void
 end_errno(struct rconn *c, int error)
 {
-	/* With TLS, Redis cannot send this error; it just closes (acceptCommonHandler()). */
+	/*
+	 * With TLS, Redis cannot send its maxclients error; it just closes the connection
+	 * (acceptCommonHandler()).
+	 */
 	static const char full[] =
 	    "ERR max number of clients reached, most likely: connection closed before the TLS handshake";
 	enum rconn_why why = RCONN_SYSTEM;
@@ -219,7 +226,8 @@ answer_first(struct rconn *c, const struct redisReply *reply)
 		c->last = &c->first;
 	c->n--;
 	c->answered = true;
-	explicit_bzero(cmd->bytes, cmd->len); /* a password may be in it */
+	/* Wipe the command, because it may contain a password. */
+	explicit_bzero(cmd->bytes, cmd->len);
 	free(cmd);
 	answer(c->ctx, tag, reply, asked);
 }
@@ -232,7 +240,10 @@ answer_all_null(struct rconn *c)
 		answer_first(c, NULL);
 }
 
-/* Tells the owner, once, if the connection has ended by itself. `busy` must be above 0. */
+/*
+ * If the connection has failed, answers the pending commands with NULL and calls down(). The caller
+ * must have incremented `busy`.
+ */
 static void
 tell_end(struct rconn *c)
 {
@@ -312,7 +323,7 @@ watch(struct rconn *c, int events)
 	ev_io_start(c->loop, &c->io);
 }
 
-/* Copies what is to be sent, as much as has room. Returns how much. */
+/* Copies as many unsent bytes as fit into `out`, and returns their number. */
 static size_t
 gather(const struct rconn *c, char out[OUT_MAX])
 {
@@ -345,7 +356,7 @@ note_sent(struct rconn *c, size_t n, svip_ms asked)
 	}
 }
 
-/* What a system call has returned, or -errno. */
+/* Returns a system call's result n, or -errno if it is -1. */
 static ssize_t
 or_errno(ssize_t n)
 {
@@ -387,7 +398,9 @@ rconn_flush(struct rconn *c)
 		arm(c);
 }
 
-/* Writes a line: the kind of what follows, and its length. Returns the end of the line. */
+/*
+ * Writes a RESP header line: the type character `kind`, and the length n. Returns the line's end.
+ */
 static char *
 put_head(char *at, char kind, size_t n)
 {
@@ -402,8 +415,8 @@ put_head(char *at, char kind, size_t n)
 }
 
 /*
- * Formats a command in RESP. hiredis's formatter is ten times slower, and there are thousands a
- * second.
+ * Formats a command in RESP. hiredis's formatter is ten times slower, and there are thousands of
+ * commands a second.
  */
 static struct command *
 write_command(const char **words)
@@ -480,7 +493,10 @@ rconn_wait(struct rconn *c, svip_ms ms)
 	(void)setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &(int){ unread + 1 }, sizeof(int));
 	n = poll(&(struct pollfd){ .fd = c->fd, .events = POLLIN }, 1, (int)ms);
 	(void)setsockopt(c->fd, SOL_SOCKET, SO_RCVLOWAT, &(int){ 1 }, sizeof(int));
-	if (n == 1 && c->n > 1) /* an older answer may have been on its way */
+	/*
+	 * Wait 1 ms more if other commands are pending: what arrived may be an earlier one's reply.
+	 */
+	if (n == 1 && c->n > 1)
 		poll(NULL, 0, 1);
 	return n == 1 ? 0 : -ETIMEDOUT;
 }
@@ -509,7 +525,8 @@ begin(struct rconn *c)
 static void
 on_auth(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
-	struct rconn *c = (struct rconn *)(uintptr_t)tag; /* ctx is the owner's */
+	/* The connection comes in the tag, because ctx is the owner's pointer. */
+	struct rconn *c = (struct rconn *)(uintptr_t)tag;
 
 	if (reply == NULL)
 		return;
@@ -524,7 +541,8 @@ on_auth(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 static void
 on_ping(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
-	if (reply != NULL) /* the owner's own commands will get errors such as NOAUTH */
+	/* Any reply counts, even an error such as NOAUTH: the owner's commands will get it too. */
+	if (reply != NULL)
 		begin((struct rconn *)(uintptr_t)tag);
 }
 
@@ -687,7 +705,11 @@ rconn_open(
 	ev_init(&c->timer, on_timer);
 	c->io.data = c->timer.data = c;
 	if (owner->message != NULL)
-		ev_set_priority(&c->io, 1); /* read events before replies to polls */
+		/*
+		 * Give subscribers a higher priority, so that events are read before replies to
+		 * polls.
+		 */
+		ev_set_priority(&c->io, 1);
 	if (!resp_reader_init(&c->reader)) {
 		free(c);
 		return NULL;

@@ -3,9 +3,10 @@
  * One non-blocking connection that speaks RESP2, to a Sentinel or a Redis. Never decides, blocks or
  * looks up names.
  *
- * hiredis parses replies (within the limits of wire/resp_reader.h); socket and time limits are
- * here, because hiredis' own connections abort, stall or grow on replies that anybody on the path
- * can send. Once it has ended a connection stays ended: its owner closes it and opens another.
+ * hiredis parses replies (within the limits of wire/resp_reader.h); the socket and the timeouts are
+ * handled here, because hiredis' own connections abort, stall or grow on replies that anybody on
+ * the path can send. Once it has ended a connection stays ended: its owner closes it and opens
+ * another.
  */
 #ifndef REDIS_RCONN_H
 #define REDIS_RCONN_H
@@ -20,63 +21,72 @@ struct redisReply;
 struct rconn;
 
 enum {
-	RCONN_QUEUE_MAX = 512, /* commands in flight: 256 polls of two commands */
-	/* bytes read in one wake-up, so that a flood can't starve the loop */
+	/* The most commands in flight: enough for 256 polls of two commands each. */
+	RCONN_QUEUE_MAX = 512,
+	/* The most bytes read in one wake-up, so that a flood cannot starve the event loop. */
 	RCONN_READ_MAX = 16384,
-	RCONN_TEXT_MAX = 128, /* bytes of an error text, with the NUL */
+	RCONN_TEXT_MAX = 128, /* size of an error text, including the NUL */
 };
 
 /* Why a connection has ended. */
 enum rconn_why {
-	RCONN_FINE,            /* it has not */
-	RCONN_CLOSED,          /* by rconn_close() */
+	RCONN_FINE,            /* the connection has not ended */
+	RCONN_CLOSED,          /* closed by rconn_close() */
 	RCONN_REFUSED,         /* nobody listens there */
 	RCONN_UNREACHABLE,     /* no route */
 	RCONN_CONNECT_TIMEOUT, /* no answer to the connection attempt */
 	RCONN_TIMEOUT,         /* a command got no answer in time */
-	RCONN_RESET,           /* by the other side */
+	RCONN_RESET,           /* reset by the other side */
 	RCONN_EOF,             /* closed by the other side */
 	RCONN_AUTH_REFUSED,
-	RCONN_FULL,      /* turned away at once: maxclients is reached */
-	RCONN_DENIED,    /* turned away at once: protected-mode */
-	RCONN_TLS,       /* no TLS, or a certificate that isn't accepted: the text says whose */
-	RCONN_PROTOCOL,  /* no RESP2 */
+	RCONN_FULL,   /* rejected at once: maxclients is reached */
+	RCONN_DENIED, /* rejected at once: protected-mode */
+	/*
+	 * The TLS handshake failed, or a certificate was rejected. The error text has the details.
+	 */
+	RCONN_TLS,
+	RCONN_PROTOCOL,  /* the reply is not valid RESP2 */
 	RCONN_TOO_LARGE, /* a reply above the limits */
 	RCONN_UNASKED,   /* a reply without a command */
-	RCONN_SYSTEM,    /* an error of this host: the text says which */
+	RCONN_SYSTEM,    /* a local error, which the error text names */
 };
 
 const char *rconn_why_word(enum rconn_why); /* "refused", "connect-timeout", … */
 
 /*
- * A command's answer. reply: valid during the call only; NULL: the connection has ended first.
- * asked: clock_ms() just before the write that took the command's first byte into the socket;
- * SVIP_NEVER: never sent.
+ * Receives a command's reply, which is valid only during the call, or NULL if the connection has
+ * ended first. `asked` is clock_ms() just before the command's first byte was written, or
+ * SVIP_NEVER if it was never sent.
  */
 typedef void rconn_answer(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked);
 
-/* Called from the event loop only, never from within a function below (except answers, in
- * rconn_close()). */
+/*
+ * These callbacks are called only from the event loop, never from within a function below. Only
+ * reply callbacks are also called from rconn_close().
+ */
 struct rconn_owner {
 	/* Connected and authenticated. With TLS, the server has also replied to something. */
 	void (*up)(void *ctx);
-	void (*message)(void *ctx, const struct redisReply *); /* to a subscriber; else NULL */
-	void (*down)(void *ctx, enum rconn_why,
-	    const char *text); /* ended; every command has been answered */
+	/* Receives pub/sub messages. NULL if the connection does not subscribe. */
+	void (*message)(void *ctx, const struct redisReply *);
+	/* The connection has ended. All pending commands have already been answered with NULL. */
+	void (*down)(void *ctx, enum rconn_why, const char *text);
 };
 
 struct rconn_conf {
 	struct svip_addr addr;
 	uint16_t port;
-	const char *host;            /* whom a certificate must be for; NULL: addr */
-	const struct set_auth *auth; /* not kept; an empty password: no AUTH */
-	svip_ms connect_ms;          /* limit for connecting, with TLS' handshake */
-	svip_ms command_ms;          /* limit for the answer to a command, AUTH among them */
+	/* The name that the server's certificate must have; NULL: addr. */
+	const char *host;
+	/* Read only during rconn_open(). With an empty password no AUTH is sent. */
+	const struct set_auth *auth;
+	svip_ms connect_ms; /* timeout for connecting, including the TLS handshake */
+	svip_ms command_ms; /* timeout for each command's reply, including AUTH's */
 };
 
 /*
- * Starts to connect. Failures of any kind come as down(), later. NULL: no memory.
- * Must be closed with rconn_close(), also after down().
+ * Starts to connect. Returns NULL if out of memory; all other failures are reported later, by
+ * down(). The connection must be closed with rconn_close(), even after down().
  */
 struct rconn *rconn_open(
     struct ev_loop *, const struct rconn_conf *, const struct rconn_owner *, void *ctx);
@@ -87,23 +97,27 @@ struct rconn *rconn_open(
  */
 void rconn_close(struct rconn *);
 
-/* The code that goes with the text of down(). NULL is accepted. */
+/* Returns the error code that goes with down()'s text. The connection may be NULL. */
 enum conn_error rconn_error(const struct rconn *);
 
-/* Returns when the server's certificates expire; all zero without TLS. Valid while it is up. */
+/*
+ * Returns when the server's certificates expire; all zero without TLS. Call it only while the
+ * connection is up.
+ */
 struct tls_expiry rconn_expiry(const struct rconn *);
 
-/* All of these take NULL for a connection that isn't up. */
+/* The functions below accept NULL, and treat it as a connection that is not up. */
 
 /*
  * Queues a command, RCONN_WORDS("SENTINEL", "MYID") for example; rconn_flush() sends what is queued
- * in one write. The answer comes exactly once.
- * 0; -ENOTCONN before up() or after the end; -ENOBUFS: the queue is full, nothing was queued.
+ * in one write. The callback is called exactly once. Returns 0, -ENOTCONN if the connection is not
+ * up, or -ENOBUFS if the queue is full; nothing is queued then.
  */
 int rconn_command(struct rconn *, const char **words, rconn_answer *, uint64_t tag);
 #define RCONN_WORDS(...) ((const char *[]){ __VA_ARGS__, NULL })
 void rconn_flush(struct rconn *);
-int rconn_ask(struct rconn *, const char **words, rconn_answer *, uint64_t tag); /* both */
+/* Calls rconn_command(), then rconn_flush(). */
+int rconn_ask(struct rconn *, const char **words, rconn_answer *, uint64_t tag);
 
 /*
  * Flushes, and blocks for at most `ms` until a new reply has arrived, which the loop reads later.

@@ -18,26 +18,30 @@
 enum {
 	COMMAND_MS = 2000,
 	LOG_EVERY_MS = 10000,
-	AOF_TICKS = 10,    /* between two checks whether appendonly has been turned on */
-	ROLES_OUT_MAX = 4, /* questions without an answer */
+	/* A Redis without AOF is checked once in this many ticks for whether it has one now. */
+	AOF_TICKS = 10,
+	/* The most ROLE commands that may be pending on one connection. */
+	ROLES_OUT_MAX = 4,
 };
 
 struct link {
 	struct redis_server *set; /* NULL: no instance has this number */
 	int instance;
-	uint64_t id; /* of the instance in the settings */
+	uint64_t id; /* the instance's id in the settings */
 	struct svip_host host;
 	struct rkeep keep;
 	int out;
-	bool again;         /* a poll was requested while too many were pending */
-	bool said_up, said; /* as logged: it answers */
+	bool again; /* a poll was requested while too many were pending */
+	/* Whether Redis was last logged as connected, and whether anything has been logged yet. */
+	bool said_up, said;
 	struct log_limit limit;
-	enum reply_fault fault; /* of the last answer */
+	enum reply_fault fault; /* what was wrong with the last ROLE reply, or the connection */
 	bool loaded;            /* Redis has finished loading; checked on each connection */
-	bool no_aof;            /* as read with `loaded` */
-	int min_replicas;       /* min-replicas-to-write, as last read; 0: unknown */
+	/* The last INFO persistence showed no append-only file. */
+	bool no_aof;
+	int min_replicas; /* min-replicas-to-write, as last read; 0: unknown */
 	enum redis_server_result config_access;
-	/* Both are for this connection, which reaches one process. */
+	/* The next two fields are reset with each connection, because Redis may have restarted. */
 	char run_id[REPLICATION_ID_MAX]; /* empty until a plain INFO has been read */
 	bool one_section;                /* INFO takes only one section, as before Redis 7.0 */
 };
@@ -124,7 +128,7 @@ ask(struct link *l)
 
 /* ---- writes ---- */
 
-/* tag: the milliseconds that the owner is told. */
+/* Handles the reply to CLIENT PAUSE or UNPAUSE. `tag` is the `ms` to pass to writes(). */
 static void
 on_writes(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -192,7 +196,7 @@ on_ended(void *ctx, uint64_t only_asked, const struct redisReply *reply, svip_ms
 	    reply_text(reply, fault, text));
 }
 
-/* Only queues the command. */
+/* Queues CLIENT KILL LADDR, without flushing. `only_ask` marks it as a permission check. */
 static int
 end(struct link *l, const char *laddr, bool only_ask)
 {
@@ -211,15 +215,17 @@ redis_server_end(
 		const char *addr = svip_addr_shown(&conf->address[i]);
 		bool v6 = conf->address[i].family == 6;
 
-		/* As Redis writes them (its anet.c, anetFormatAddr); IPv4 at a socket for both
-		 * families has the longer form. */
+		/*
+		 * Format the address as Redis does (anetFormatAddr() in anet.c). On a dual-stack
+		 * socket an IPv4 address appears as ::ffff:ADDRESS, so send that form too.
+		 */
 		snprintf(laddr, sizeof(laddr), v6 ? "[%s]:%u" : "%s:%u", addr, l->host.port);
 		if (end(l, laddr, false) != 0 || v6)
 			continue;
 		snprintf(laddr, sizeof(laddr), "[::ffff:%s]:%u", addr, l->host.port);
 		end(l, laddr, false);
 	}
-	/* all in one write: Redis carries them out in one go, and answers then */
+	/* Send all commands in one write, so that Redis executes them all before it replies. */
 	return rconn_wait(l->keep.conn, ms);
 }
 
@@ -300,7 +306,7 @@ config_result(const struct redisReply *reply)
 	return strncmp(reply->str, "ERR", 3) == 0 ? CONFIG_FAILED : CONFIG_NO_ANSWER;
 }
 
-/* tag: the caller's function; 0: only the permission is tested. */
+/* Handles a reply to CONFIG. `tag` is the caller's callback, or 0 for a permission check. */
 static void
 on_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -317,7 +323,7 @@ on_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 		    l->instance, result, replication_reply_setting(reply), text);
 }
 
-/* The first answer to redis_server_try(). */
+/* Handles the reply to redis_server_try()'s CONFIG GET, which discards earlier refusals. */
 static void
 on_config_tried(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -399,7 +405,7 @@ on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms
 	l->min_replicas = replication_reply_setting(reply);
 }
 
-/* tag: the caller's function. */
+/* Handles a reply to INFO. `tag` is the caller's callback. */
 static void
 on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -512,7 +518,10 @@ on_down(struct rkeep *k, bool was_up, enum rconn_why why, const char *error)
 
 	l->set->owner->refused(l->instance, !was_up && why == RCONN_REFUSED);
 	say(l, false, rconn_why_word(why), error);
-	/* A Redis with a TLS or AUTH failure is still running, so report it as refusing. */
+	/*
+	 * A Redis with a TLS or AUTH failure is still running, so report REPLY_NO_AUTH rather than
+	 * REPLY_NO_CONNECTION.
+	 */
 	l->fault = why == RCONN_AUTH_REFUSED || why == RCONN_TLS ? REPLY_NO_AUTH
 	           : why == RCONN_FULL                           ? REPLY_FULL
 	                                                         : REPLY_NO_CONNECTION;
@@ -538,8 +547,9 @@ on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 }
 
 /*
- * The core does not acquire if Redis's last reply is older than a lease, so poll a bit more often
- * than that. The core also polls when it matters, and a lost connection is noticed at once.
+ * Applies new settings. The core does not acquire a VIP if Redis's last reply is older than a
+ * lease, so ROLE is polled a bit more often than that. That is enough: the core asks for extra
+ * polls when it matters, and a lost connection is noticed at once.
  */
 void
 redis_server_follow(struct redis_server *set, const struct settings *conf)
@@ -552,11 +562,15 @@ redis_server_follow(struct redis_server *set, const struct settings *conf)
 
 		if (l->set == NULL)
 			continue;
-		/* connected without a password, with the old one, or as another user */
+		/* Reconnect if Redis refused the old credentials, because the new ones may work. */
 		if (l->keep.up && (l->fault == REPLY_NO_AUTH || l->fault == REPLY_NO_PERMISSION))
 			rkeep_fail(&l->keep, RCONN_CLOSED, "the credentials have changed", false);
 		rkeep_retry(&l->keep);
-		redis_server_try(set, i); /* hold-writes may have been turned on */
+		/*
+		 * Test the ACL permissions again: the new settings may turn on hold-writes, which
+		 * needs CLIENT PAUSE.
+		 */
+		redis_server_try(set, i);
 	}
 }
 

@@ -12,12 +12,15 @@
 
 struct redis_server;
 
-/* Called from the event loop. text: "", or what is wrong, clean; not kept. */
+/*
+ * Callbacks, called from the event loop. `text` is "" or a printable error message, and is valid
+ * only during the call.
+ */
 struct redis_server_owner {
 	/*
-	 * An answer, or why there is none (fault other than REPLY_FINE; master is false then).
-	 * asked: when it was asked; without a connection: now. The owner may call
-	 * redis_server_poll() in it.
+	 * Reports the reply to ROLE, or why there is none; `master` is false unless the fault is
+	 * REPLY_FINE. `asked` is when ROLE was sent, or the current time if there is no connection.
+	 * The callback may call redis_server_poll().
 	 */
 	void (*role)(int instance, svip_ms asked, bool master, enum reply_fault, enum conn_error,
 	    const char *text);
@@ -33,8 +36,10 @@ struct redis_server_owner {
 	void (*ended)(int instance, int n, enum reply_fault, const char *text);
 	/* Redis' answer to redis_server_demote(). tried: only the permission was checked. */
 	void (*demoted)(int instance, bool tried, enum reply_fault, const char *text);
-	/* An attempt to connect has ended, or a connection was lost. yes: nobody listens there
-	 * (ECONNREFUSED). */
+	/*
+	 * Reports that an attempt to connect has succeeded or failed, or that a connection was
+	 * lost. `yes` is true if nobody listens there (ECONNREFUSED).
+	 */
 	void (*refused)(int instance, bool yes);
 };
 
@@ -52,11 +57,12 @@ void redis_server_add(struct redis_server *, int instance, uint64_t id, const st
  */
 void redis_server_try(struct redis_server *, int instance);
 void redis_server_remove(struct redis_server *, int instance);
-/* Connects to this host instead, if it is another one. */
+/* Reconnects the instance to `host`, unless that is its host already. */
 void redis_server_move(struct redis_server *, int instance, const struct svip_host *);
 void redis_server_follow(struct redis_server *, const struct settings *);
 
-void redis_server_poll(struct redis_server *, int instance); /* asks now */
+/* Sends ROLE now, or hastens the reconnection if there is no connection. */
+void redis_server_poll(struct redis_server *, int instance);
 
 /*
  * Pause clients' writes for at most `ms` (CLIENT PAUSE WRITE, Redis 6.2), or resume them (CLIENT
@@ -77,29 +83,33 @@ int redis_server_end(struct redis_server *, int instance, const struct set_insta
 
 enum redis_server_info {
 	INFO_REPLICATION,
-	INFO_CONFIG, /* and min-replicas-to-write, if that is in use */
+	INFO_CONFIG, /* INFO replication, plus min-replicas-to-write if that is in use */
 	INFO_ALL,    /* a plain INFO */
 	/* For frequent polls: run_id, and the sections persistence, replication and keyspace. */
 	INFO_SAMPLE,
 };
-/* The answer, or why there is none. */
+/* Receives the parsed reply to INFO, or the reason why there is none. */
 typedef void redis_server_told(int instance, svip_ms asked, const struct replication_info *,
     enum reply_fault, const char *text);
 /* Sends INFO; the callback gets the reply. Returns 0, -ENOTCONN or -ENOBUFS. */
 int redis_server_info(
     struct redis_server *, int instance, enum redis_server_info, redis_server_told *);
 
-/* Does what Sentinel does to a former master (sentinelSendSlaveOf()): REPLICAOF and, if that is
- * accepted, CONFIG REWRITE and CLIENT KILL, so that clients look the master up again. Returns the
- * same. */
+/*
+ * Does what Sentinel does to a former master (sentinelSendSlaveOf()): REPLICAOF and, if that is
+ * accepted, CONFIG REWRITE and CLIENT KILL, so that clients look the master up again. Returns 0,
+ * -ENOTCONN or -ENOBUFS.
+ */
 int redis_server_demote(struct redis_server *, int instance, const struct svip_host *master);
 
 /* Closes the connections of all other clients, Sentinels among them, and so discards the commands
  * that a pause has held back. This is only queued: it is sent with the next command. */
 void redis_server_drop_clients(struct redis_server *, int instance);
 
-/* Closes the replicas' connections, which aborts a full resynchronisation. They reconnect within a
- * second. Returns the same. */
+/*
+ * Closes the replicas' connections, which aborts a full resynchronisation. They reconnect within a
+ * second. Returns 0, -ENOTCONN or -ENOBUFS.
+ */
 int redis_server_drop_replicas(struct redis_server *, int instance);
 
 /* ---- replica-priority ---- */
@@ -107,19 +117,21 @@ int redis_server_drop_replicas(struct redis_server *, int instance);
 enum redis_server_result {
 	CONFIG_DONE,
 	CONFIG_NO_ANSWER, /* the connection has ended, or Redis is loading or busy: ask again */
-	CONFIG_DENIED,    /* by an ACL */
+	CONFIG_DENIED,    /* an ACL denies the command */
 	CONFIG_RENAMED,
 	CONFIG_FAILED,
 };
-/* value: the priority, for redis_server_get_priority(). */
+/* Receives the result of a CONFIG command. `value` is the priority after CONFIG GET. */
 typedef void redis_server_configured(
     int instance, enum redis_server_result, int value, const char *text);
 /* Send CONFIG GET, SET and REWRITE. Return 0 if the command was sent, -ENOTCONN or -ENOBUFS. */
 int redis_server_get_priority(struct redis_server *, int instance, redis_server_configured *);
 int redis_server_set_priority(struct redis_server *, int instance, int, redis_server_configured *);
 int redis_server_rewrite(struct redis_server *, int instance, redis_server_configured *);
-/* CONFIG_DENIED or CONFIG_RENAMED if that was the answer to one of these since redis_server_try(),
- * which tests the first two; else CONFIG_DONE. */
+/*
+ * Returns CONFIG_DENIED or CONFIG_RENAMED if a CONFIG command has had that result since the last
+ * redis_server_try(), which itself tests CONFIG GET and SET. Otherwise returns CONFIG_DONE.
+ */
 enum redis_server_result redis_server_config_access(const struct redis_server *, int instance);
 
 /* ---- the connection ---- */
@@ -127,8 +139,10 @@ enum redis_server_result redis_server_config_access(const struct redis_server *,
 /* Returns true if Redis had no append-only file when it was last asked. */
 bool redis_server_volatile(const struct redis_server *, int instance);
 
-/* eager: after a lost connection or a failed attempt the next attempt begins within
- * REDIS_SERVER_EAGER_MS, unless Redis has refused the password. */
+/*
+ * With `eager` set, a lost connection or a failed attempt is retried within REDIS_SERVER_EAGER_MS,
+ * unless Redis has refused the password.
+ */
 enum { REDIS_SERVER_EAGER_MS = 50 };
 void redis_server_eager(struct redis_server *, int instance, bool eager);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Back-off and jitter around rconn. Must not hold policy: what to ask and what a loss means is the
- * owner's. */
+/*
+ * Reconnects an rconn with back-off and jitter. The caller decides what to send, and what a lost
+ * connection means.
+ */
 #include "rkeep.h"
 
 #include "os/clock.h"

@@ -9,19 +9,23 @@
 #include "rconn.h"
 
 enum {
-	RKEEP_RETRY_MS = 50, /* first retry; doubles up to the cap */
+	/* The first retry delay. It doubles with each failure, up to RKEEP_RETRY_CAP_MS. */
+	RKEEP_RETRY_MS = 50,
 	RKEEP_RETRY_CAP_MS = 2000,
-	/* retry delay after a refusal that needs an operator, such as of AUTH */
+	/* The retry delay after a refusal that an operator must fix, such as a wrong password. */
 	RKEEP_REFUSED_MS = 5000,
-	/* a hint connects at once, but not sooner than this after the last attempt */
+	/* rkeep_hint() reconnects at once, but no sooner than this after the last attempt. */
 	RKEEP_HINT_MS = 200,
-	/* timeout of the first attempt, doubled twice; a new SYN is faster than a retransmission */
+	/*
+	 * The connect timeout of the first attempt; it doubles after each of the first two
+	 * failures. It is short because a new SYN is faster than a retransmission.
+	 */
 	RKEEP_CONNECT_MS = 500,
 };
 
 struct rkeep;
 
-/* Answers and messages get the rkeep as their ctx. */
+/* The caller's callbacks. Reply and message callbacks get the rkeep as their ctx. */
 struct rkeep_owner {
 	/*
 	 * Fills in where and how to connect, except connect_ms. Returns false to be called again
@@ -30,37 +34,48 @@ struct rkeep_owner {
 	bool (*where)(struct rkeep *, struct rconn_conf *);
 	void (*up)(struct rkeep *);
 	void (*message)(void *ctx, const struct redisReply *); /* NULL: not a subscriber */
-	/* An attempt has failed (was_up false) or a connection was lost. The next attempt is on its
-	 * way unless the owner stops it. */
+	/*
+	 * An attempt has failed (was_up false) or a connection was lost. The next attempt is
+	 * already scheduled; rkeep_stop() cancels it.
+	 */
 	void (*down)(struct rkeep *, bool was_up, enum rconn_why, const char *text);
 };
 
 struct rkeep {
 	struct ev_loop *loop;
 	const struct rkeep_owner *owner;
-	void *ctx; /* the owner's */
+	void *ctx; /* for the caller's use */
 	struct rconn_owner events;
-	struct rconn *conn; /* NULL: off, or waiting */
+	struct rconn *conn; /* NULL while stopped, or waiting to retry */
 	struct ev_timer retry;
 	bool on, up;
-	svip_ms cap_ms;     /* of the back-off; 0: RKEEP_RETRY_CAP_MS */
-	int failures;       /* failures since the last good reply */
-	svip_ms attempted;  /* last attempt */
-	unsigned connects;  /* how often it came up */
-	enum rconn_why why; /* of the last loss; RCONN_FINE: none since the last proof */
+	svip_ms cap_ms;    /* the longest retry delay; 0: RKEEP_RETRY_CAP_MS */
+	int failures;      /* failures since the last good reply */
+	svip_ms attempted; /* when the last attempt to connect began */
+	unsigned connects; /* number of successful connections */
+	/* Why the connection last failed; RCONN_FINE if it has not since rkeep_proved(). */
+	enum rconn_why why;
 	char text[RCONN_TEXT_MAX];
-	enum conn_error error; /* goes with text */
+	enum conn_error error; /* the code for the error in `text` */
 };
 
 void rkeep_init(struct rkeep *, struct ev_loop *, const struct rkeep_owner *, void *ctx);
-void rkeep_start(struct rkeep *); /* the first attempt comes with the next turn of the loop */
-void rkeep_stop(struct rkeep *);  /* closes; down() is not called */
-void rkeep_retry(struct rkeep *); /* if it waits, tries at once: another password may help */
+/* Starts connecting in the next event loop iteration. */
+void rkeep_start(struct rkeep *);
+/* Closes the connection and stops retrying; down() is not called. */
+void rkeep_stop(struct rkeep *);
+/* Retries at once if a retry is pending, as when the password has changed. */
+void rkeep_retry(struct rkeep *);
 
-void rkeep_hint(struct rkeep *);   /* shortens the back-off to RKEEP_HINT_MS */
-void rkeep_proved(struct rkeep *); /* a good answer has come: the next back-off starts small */
+/* Shortens the current retry delay to at most RKEEP_HINT_MS. */
+void rkeep_hint(struct rkeep *);
+/* Resets the back-off. Call it when a good reply has arrived. */
+void rkeep_proved(struct rkeep *);
 
-/* Ends the connection as if it had been lost; slow: retry as after a refusal. down() is called. */
+/*
+ * Ends the connection as if it had been lost, and calls down(). With `slow`, the retry delay is
+ * RKEEP_REFUSED_MS.
+ */
 void rkeep_fail(struct rkeep *, enum rconn_why, const char *text, bool slow);
 
 /* Returns the state for display: "off", "connecting", "connected", "refused", … */

@@ -45,7 +45,11 @@ server_new(struct sentinels *set, const struct svip_host *host)
 	struct server *s = calloc(1, sizeof(*s));
 
 	if (s == NULL)
-		abort(); /* only at a start or a reload; the kernel's lifetimes end what is held */
+		/*
+		 * This can happen only at a start or a reload. The kernel's timeouts then end the
+		 * leases.
+		 */
+		abort();
 	s->set = set;
 	s->host = *host;
 	svip_host_text(host, s->text);
@@ -118,13 +122,16 @@ sentinel_follow(struct sentinels *set, const struct settings *conf, const unsign
 		s->index = i;
 		s->lists = lists != NULL ? lists[i] : 1;
 		for (int k = 0; k < QUERIES; k++) {
-			rkeep_retry(&s->query[k].keep); /* another password may help */
+			/* Retry at once, because the new settings may have another password. */
+			rkeep_retry(&s->query[k].keep);
 			s->query[k].old = s->query[k].keep.up;
 		}
 		rkeep_retry(&s->sub);
 		if (same)
 			continue;
-		/* The membership findings were for the previous list. */
+		/*
+		 * The list has changed, so discard the unknown and missing Sentinels found so far.
+		 */
 		s->unknown.n = s->missing.n = 0;
 		s->ifcache_next = clock_ms() + KNOWN_FIRST_MS;
 	}
@@ -146,7 +153,8 @@ sentinel_renew(struct sentinels *set, int sentinel)
 			continue;
 		rkeep_fail(&q->keep, RCONN_CLOSED,
 		    "reconnecting to check which Sentinel is at this address", false);
-		rkeep_proved(&q->keep); /* it was no fault */
+		/* Reset the back-off, because this disconnection was no failure. */
+		rkeep_proved(&q->keep);
 	}
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Commands to one Sentinel, each with its reply for whoever sent it. Must not repeat any: the
- * sender may. */
+/*
+ * Sends single commands to one Sentinel, and passes each reply to the caller's callback. Must not
+ * retry a command: that is up to the caller.
+ */
 #include "sentinel_in.h"
 
 #include <errno.h>

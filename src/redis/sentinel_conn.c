@@ -50,7 +50,8 @@ on_resolved(void *ctx, const struct svip_addr *list, int n, const char *why)
 
 	s->resolver = NULL;
 	s->lookup_error[0] = '\0';
-	if (n == 0) { /* what was known before stays in use */
+	/* The lookup has failed. The previous addresses stay in use. */
+	if (n == 0) {
 		svip_clean(why, strlen(why), s->lookup_error, sizeof(s->lookup_error));
 		if (!known)
 			log_warning(
@@ -59,7 +60,10 @@ on_resolved(void *ctx, const struct svip_addr *list, int n, const char *why)
 	}
 	s->n_addrs = 0;
 	for (int i = 0; i < n; i++) {
-		/* Debian's /etc/hosts has the host's own name at 127.0.1.1. */
+		/*
+		 * For a loopback address try this node's own address first, because Debian's
+		 * /etc/hosts maps the host's own name to 127.0.1.1.
+		 */
 		if (conf->n_nodes > 1 && svip_addr_loopback(&list[i]))
 			add_address(s, &conf->node[conf->self]);
 		add_address(s, &list[i]);
@@ -82,7 +86,10 @@ look_up(struct server *s)
 		snprintf(s->lookup_error, sizeof(s->lookup_error), "%s", strerror(errno));
 }
 
-/* The addresses are tried in turn, from the one that worked last. */
+/*
+ * Chooses the address to connect to. They are tried in turn, starting with the one that worked
+ * last.
+ */
 bool
 sentinel_where(struct rkeep *k, struct rconn_conf *conf)
 {
@@ -116,9 +123,9 @@ sentinel_where_failed(struct rkeep *k, bool was_up)
 /* ---- identity ---- */
 
 /*
- * Checks the reply to SENTINEL MYID (Redis 6.2). Two entries must not reach one Sentinel, whose
- * vote would count twice. One entry's connections must not reach two, because the events of one
- * prove nothing about the other. Returns why the connection is refused, or NULL.
+ * Checks the reply to SENTINEL MYID (Redis 6.2). Two entries of `sentinels` must not reach one
+ * Sentinel, whose vote would count twice. One entry's connections must not reach two, because the
+ * events of one prove nothing about the other. Returns why the connection is refused, or NULL.
  */
 static const char *
 refusal(const struct rkeep *k, const struct redisReply *reply, enum conn_error *code)
@@ -132,14 +139,18 @@ refusal(const struct rkeep *k, const struct redisReply *reply, enum conn_error *
 	if (s->name.why[0] != '\0')
 		return s->name.why;
 	if (reply->type != REDIS_REPLY_STRING || reply->len == 0 || reply->len >= sizeof(id))
-		return NULL; /* an older Sentinel, or its ACL forbids the question */
+		/* Accept a Sentinel that gives no id: it is too old, or its ACL forbids MYID. */
+		return NULL;
 	svip_clean(reply->str, reply->len, id, sizeof(id));
 	another = s->id[0] != '\0' && strcmp(s->id, id) != 0;
 	if (second && another)
 		return "the connections to this entry reach different Sentinels";
 	set->owner->identity(s->index, id);
 	for (int i = 0; i < set->n_servers; i++) {
-		/* A Sentinel may have different names in the old and the next list. */
+		/*
+		 * Look for another entry with this id in the same configuration only: during a
+		 * change, the old and the new one may list a Sentinel under different names.
+		 */
 		if (i == s->index || (set->server[i]->lists & s->lists) == 0 ||
 		    strcmp(set->server[i]->id, id) != 0)
 			continue;

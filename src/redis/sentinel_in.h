@@ -20,38 +20,55 @@
 #include "sentinel.h"
 
 enum {
-	QUERIES = 2,        /* connections for polls: the main one and the spare */
-	POLLS_OUT_MAX = 12, /* questions without an answer about one instance on one connection */
-	HINT_GAP_MS = 2,    /* minimum interval between polls triggered by events */
-	LAG_MIN_MS = 250,   /* or 1.5 polls if longer: a slower reply opens the spare connection */
-	CALM_MS = 5000,     /* the spare is closed after this long without a slow reply */
-	COMMAND_MIN_MS = 2000,  /* or two leases if longer: a slower reply closes the connection */
-	PING_MS = 1000,         /* probe of the connection for events */
-	KNOWN_FIRST_MS = 10000, /* a Sentinel finds the others in the seconds after its start */
+	QUERIES = 2, /* connections for polls: the main one and the spare */
+	/* The most pending polls for one instance on one connection. */
+	POLLS_OUT_MAX = 12,
+	HINT_GAP_MS = 2, /* minimum interval between polls triggered by events */
+	/* The spare connection is opened if a reply takes longer than this, and than 1.5 polls. */
+	LAG_MIN_MS = 250,
+	/* The spare connection is closed after this long without a slow reply. */
+	CALM_MS = 5000,
+	/* A connection is closed if a reply takes longer than this, and than two leases. */
+	COMMAND_MIN_MS = 2000,
+	/* The interval between PINGs on the pub/sub connection. */
+	PING_MS = 1000,
+	/*
+	 * The delay of the first SENTINEL SENTINELS, because a Sentinel that has just started needs
+	 * some seconds to find the others.
+	 */
+	KNOWN_FIRST_MS = 10000,
 	KNOWN_EVERY_MS = 60000,
-	SAY_MS = 600000,         /* between two warnings of one kind */
-	SAY_DOWN_MS = 10000,     /* initial interval of warnings that it does not answer */
-	RESOLVE_AGAIN_MS = 2000, /* between two look-ups */
+	/* The minimum interval between two warnings of one kind. */
+	SAY_MS = 600000,
+	/* The initial interval between warnings that a Sentinel does not answer. */
+	SAY_DOWN_MS = 10000,
+	/* The minimum interval between two DNS lookups of a Sentinel's name. */
+	RESOLVE_AGAIN_MS = 2000,
 	ID_MAX = 41,
 };
 
-/* The last two answers of one connection, if they named two masters. */
+/*
+ * The last poll on one connection, if SENTINEL MASTER and GET-MASTER-ADDR-BY-NAME reported
+ * different masters.
+ */
 struct disagreement {
 	bool set;
 	uint64_t epoch;
-	uint64_t master, addr; /* svip_host_id() */
+	uint64_t master, addr; /* svip_host_id() of the master in each of the two replies */
 	svip_ms asked;
 };
 
-/* One instance at one Sentinel. */
+/* The state of polling one Sentinel about one instance. A view is the result of one poll. */
 struct track {
-	unsigned wanted;  /* bit for each connection: to be asked */
-	int out[QUERIES]; /* questions without an answer */
+	unsigned wanted;  /* a bit for each connection on which a poll is due */
+	int out[QUERIES]; /* pending polls on each connection */
 	struct disagreement odd[QUERIES];
-	int from;      /* connection of the last view */
-	svip_ms heard; /* when it came; 0: none yet */
-	bool calm;     /* the last view named another node, as a living master, and no failover */
-	uint64_t mine; /* the epoch at which it named this node; 0: another one */
+	int from;      /* the connection that the last view came from */
+	svip_ms heard; /* when the last view arrived; 0: none yet */
+	/* The last view showed a live master on another node, and no failover. */
+	bool calm;
+	/* The last view's epoch if its master is the local Redis; otherwise 0. */
+	uint64_t mine;
 	struct sentinel_ping ping; /* as of the last view */
 };
 
@@ -60,27 +77,29 @@ struct query {
 	int n;
 	struct rkeep keep;
 	bool old;     /* opened before the last reload, which may have changed the user */
-	bool starved; /* instances had to wait for room */
-	int next;     /* instance to begin with */
-	/* The answer to SENTINEL MASTER, until that for the address comes. */
+	bool starved; /* some polls had to wait for room in the queue */
+	int next;     /* the instance that the next round of polls starts with */
+	/* The reply to SENTINEL MASTER, kept until the reply to GET-MASTER-ADDR-BY-NAME arrives. */
 	struct sentinel_master half;
 	enum reply_fault half_fault;
 	char half_text[REPLY_TEXT_MAX];
 	svip_ms half_asked;
-	svip_ms alive; /* the process at the other end has been running since then at least */
+	/* The Sentinel process on this connection has been running at least since this time. */
+	svip_ms alive;
 };
 
-/* Sentinels that only one side has. */
+/* Sentinels that are configured but unknown to one Sentinel, or the reverse. */
 struct odd {
 	int n;
-	struct svip_host host[SENTINEL_ODD_MAX]; /* the first of them */
+	struct svip_host host[SENTINEL_ODD_MAX]; /* the first few of the n */
 };
 
-/* A name with several addresses, and who answers there. */
+/* The check that all addresses of a Sentinel's DNS name reach the same Sentinel. */
 struct name_check {
-	struct rconn *conn; /* NULL: not under way */
-	int at, first;      /* index of the address asked now; the first to answer, -1: none yet */
-	char id[ID_MAX];    /* who answered first */
+	struct rconn *conn; /* NULL while no check is running */
+	/* Indexes of the address being queried, and of the first that answered (-1: none yet). */
+	int at, first;
+	char id[ID_MAX]; /* the id of the Sentinel that answered first */
 	char found[REPLY_TEXT_MAX];
 	char why[REPLY_TEXT_MAX]; /* why the name is refused; empty: it isn't */
 	svip_ms again;
@@ -89,7 +108,8 @@ struct name_check {
 struct server {
 	struct sentinels *set;
 	int index;
-	unsigned lists; /* the lists that it is in, a bit each */
+	/* A bit for each active configuration (old, new) that lists this Sentinel. */
+	unsigned lists;
 	struct svip_host host;
 	char text[SVIP_TEXT_MAX];
 	char id[ID_MAX];
@@ -105,24 +125,28 @@ struct server {
 	struct name_check name;
 
 	struct query query[QUERIES];
-	int current; /* the connection that views come from; it is up if any is */
+	/* The index in `query` of the connection in use. It is up if either of them is. */
+	int current;
 	struct ev_timer soon, lag;
 	svip_ms hinted, lagged;
 	svip_ms replied, rtt_ms;
-	bool said_up; /* as logged */
+	bool said_up; /* the Sentinel was last logged as answering */
 
 	struct rkeep sub;
 	bool listening;
 	svip_ms pinged;
-	svip_ms named; /* when it last began to name this node at a new epoch */
+	/* When this Sentinel last began to report the local Redis as the master at a new epoch. */
+	svip_ms named;
 
 	svip_ms ifcache_next;
-	int known_turn;     /* instance to ask about next */
-	uint64_t known_tag; /* of the instance that the findings are about; 0: none */
+	/* The instance for which SENTINEL SENTINELS was last due; the instances take turns. */
+	int known_turn;
+	/* The sentinel_tag() of the instance that `unknown` and `missing` are about; 0: none. */
+	uint64_t known_tag;
 	struct odd unknown, missing;
 	struct log_limit known_limit, news_limit, log_limit;
 
-	/* for each instance; most of it is never touched, and so takes no memory */
+	/* Indexed by instance. Most of the array is never touched, and so takes no memory. */
 	struct track track[SVIP_INSTANCES_MAX];
 };
 
@@ -147,12 +171,14 @@ struct sentinels {
 
 /* sentinel_conn.c */
 uint64_t sentinel_tag(const struct sentinels *, int instance);
-int sentinel_of_tag(const struct sentinels *, uint64_t tag); /* -1: gone */
+/* Returns the instance that the tag identifies, or -1 if it has been removed. */
+int sentinel_of_tag(const struct sentinels *, uint64_t tag);
 /* Helpers for an rkeep whose ctx is the server: choose its address, handle "up", handle "down". */
 bool sentinel_where(struct rkeep *, struct rconn_conf *);
 void sentinel_greet(struct rkeep *);
 void sentinel_where_failed(struct rkeep *, bool was_up);
-void sentinel_session(struct server *); /* calls session(), and listening() if events come */
+/* Calls the owner's session(), and then listening() if the subscription is active. */
+void sentinel_session(struct server *);
 
 /* sentinel_poll.c */
 void sentinel_poll_init(struct server *);
@@ -161,7 +187,8 @@ void sentinel_poll_timing(struct sentinels *);
 
 /* sentinel_pubsub.c */
 void sentinel_pubsub_init(struct server *);
-void sentinel_ping(struct server *, svip_ms now); /* unless one is unanswered */
+/* Sends a PING on the pub/sub connection, unless a reply is still pending there. */
+void sentinel_ping(struct server *, svip_ms now);
 
 /* sentinel_name.c */
 void sentinel_name_tick(struct server *, svip_ms now);

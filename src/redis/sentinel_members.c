@@ -6,9 +6,10 @@
 #include <string.h>
 
 /*
- * Returns a bit mask of the configured entries that match this Sentinel; it may be in two lists. It
- * matches by id, because the Sentinel may announce an address that svipd does not use. It also
- * matches by address, because the id of an entry that does not answer is unknown.
+ * Returns a bit mask of the configured entries that match the Sentinel `other`; during a
+ * configuration change there may be two. It matches by id, because the Sentinel may announce an
+ * address that svipd does not use. It also matches by address, because the id of an entry that does
+ * not answer is unknown.
  */
 static unsigned
 configured(const struct sentinels *set, const struct sentinel_other *other)
@@ -40,15 +41,16 @@ note(struct odd *odd, const struct svip_host *host)
 }
 
 /*
- * Compares the n Sentinels that s knows with the configuration. Returns false if names prevent
- * that.
+ * Compares the n Sentinels that s knows with the configuration. Returns false if a host name on
+ * either side cannot be matched to an address.
  */
 static bool
 compare(const struct server *s, const struct sentinel_other *list, int n, struct odd *unknown,
     struct odd *missing)
 {
 	const struct sentinels *set = s->set;
-	unsigned known = 1u << s->index; /* its list omits itself */
+	/* Count s as known, because a Sentinel does not list itself. */
+	unsigned known = 1u << s->index;
 	struct svip_addr addr;
 
 	for (int i = 0; i < n; i++) {
@@ -93,7 +95,10 @@ on_known(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	if (instance == -1 || sentinel_reply_sentinels(reply, list, &n) != REPLY_FINE ||
 	    !compare(s, list, n, &unknown, &missing))
 		return;
-	/* Keep an instance's findings until it is compared again, or another one has findings. */
+	/*
+	 * Keep the mismatches found for one instance until that instance is compared again, or
+	 * another instance has mismatches.
+	 */
 	if (unknown.n + missing.n == 0 && s->known_tag != tag &&
 	    sentinel_of_tag(s->set, s->known_tag) != -1)
 		return;
@@ -104,7 +109,10 @@ on_known(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 		say(s, s->set->instance[instance].name);
 }
 
-/* One instance at a time, each once a minute, but not more than one with each poll. */
+/*
+ * Sends SENTINEL SENTINELS for the next instance if that is due. Each instance gets a turn once a
+ * minute, but at most one per call.
+ */
 void
 sentinel_members_tick(struct server *s, struct rkeep *k, svip_ms now)
 {

@@ -13,8 +13,10 @@
 
 enum {
 	CONNECT_MS = 1000,
-	CHECK_MS = 60000,        /* between two checks */
-	CHECK_REFUSED_MS = 5000, /* while the name is refused */
+	/* The interval between two checks of a name. */
+	CHECK_MS = 60000,
+	/* The interval while the name is refused. */
+	CHECK_REFUSED_MS = 5000,
 };
 
 static void next(struct server *);
@@ -97,7 +99,8 @@ next(struct server *s)
 	rconn_close(n->conn);
 	n->conn = NULL;
 	while (n->found[0] == '\0' && ++n->at < s->n_addrs) {
-		if (svip_addr_loopback(&s->addr[n->at])) /* it has its real address, too */
+		/* Skip loopback: on_resolved() has added this host's real address, too. */
+		if (svip_addr_loopback(&s->addr[n->at]))
 			continue;
 		conf.addr = s->addr[n->at];
 		n->conn = rconn_open(s->set->loop, &conf, &owner, s);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Polls one Sentinel, and combines each pair of replies into a view. Must not interpret the view.
+ * Polls one Sentinel, and combines each pair of replies into a view: its report of an instance's
+ * master. Must not interpret the view.
  *
  * Views stay in the order in which the Sentinel replied. On one connection, replies come in the
  * order of the queries. A reply on the other connection counts only if its query was sent after the
@@ -27,8 +28,9 @@ query_of(const struct rkeep *k)
 /* ---- answers ---- */
 
 /*
- * Records a pair of replies that name two masters, as a failover's leader may. Returns true if the
- * previous pair was the same. Sets *asked to the time of the previous pair's query.
+ * Records a poll whose two replies name different masters, as those of a Sentinel that leads a
+ * failover may. Returns true if the previous poll's replies were the same. Sets *asked to when the
+ * previous poll was sent.
  */
 static bool
 same_disagreement(struct disagreement *odd, const struct sentinel_master *m,
@@ -53,7 +55,9 @@ tell_fault(struct query *q, int instance, enum reply_fault fault, const char *te
 	s->track[instance].calm = false;
 	s->set->owner->fault(s->index, instance, fault, text);
 	if (fault == REPLY_WRONG_TYPE || fault == REPLY_MISSING_FIELD)
-		/* This is not the reply to this query, so later ones may be misattributed. */
+		/*
+		 * Reconnect: the reply does not fit the query, so later ones may be misattributed.
+		 */
 		rkeep_fail(&q->keep, RCONN_PROTOCOL, text, false);
 	else if (fault == REPLY_NO_AUTH || (fault == REPLY_NO_PERMISSION && q->old))
 		rkeep_fail(&q->keep, RCONN_AUTH_REFUSED, text, fault == REPLY_NO_AUTH);
@@ -63,10 +67,10 @@ tell_fault(struct query *q, int instance, enum reply_fault fault, const char *te
 
 /*
  * Updates the estimate of when the Sentinel's process started, which may be too late but never too
- * early. role-reported-time counts from that start, but is reset by each switch. One connection
- * reaches one process, so the earliest estimate on it is kept. After a reconnect, a Sentinel that
- * switched recently looks younger than it is. The time is reduced by an eighth, because the
- * Sentinel's clock may run a tenth fast.
+ * early. role-reported-time counts from that start, but is reset whenever the Sentinel switches to
+ * a new master. One connection reaches one process, so the earliest estimate on it is kept. After a
+ * reconnect, a Sentinel that switched recently looks younger than it is. The time is reduced by an
+ * eighth, because the Sentinel's clock may run a tenth fast.
  */
 static void
 note_age(struct query *q)
@@ -113,7 +117,8 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	}
 	tr->odd[q->n].set = !agree;
 	if (tr->from != q->n && q->half_asked <= tr->heard)
-		return; /* perhaps answered before the last view */
+		/* Drop a reply from the other connection if it may be older than the last view. */
+		return;
 	tr->from = s->current = q->n;
 	tr->heard = now;
 	tr->ping = agree ? m->ping : (struct sentinel_ping){ 0 };
@@ -121,7 +126,10 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	v.epoch = m->epoch;
 	v.valid = true;
 	v.me = s->set->owner->is_me(instance, addr);
-	/* During a failover its leader shows the old master's flags beside the new epoch. */
+	/*
+	 * Use the flags only if both replies name the same master: a Sentinel that leads a failover
+	 * shows the old master's flags beside the new epoch.
+	 */
 	v.down = agree && (m->s_down || m->o_down);
 	v.failing = agree && m->failing;
 	v.alive = q->alive;
@@ -129,7 +137,10 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	tr->calm = agree && !v.me && !v.down && !v.failing;
 	tr->mine = v.me ? v.epoch : 0;
 	s->set->owner->view(s->index, instance, &v, addr);
-	/* Check that no older event is still on its way. */
+	/*
+	 * The local Redis is newly reported as the master. Send a PING on the pub/sub connection,
+	 * whose reply proves that no older event is still on its way.
+	 */
 	if (tr->mine != 0 && tr->mine != before) {
 		s->named = clock_ms();
 		sentinel_ping(s, s->named);
@@ -196,10 +207,12 @@ ask(struct query *q, int instance)
 
 	if (rconn_room(q->keep.conn) < 2)
 		return false;
-	/* The epoch first, then the address. If the Sentinel switches in between, the two answers
-	 * name two masters, and tell_view() notices. In the reverse order the leader of a failover
-	 * could tell the old address, then the new epoch, still with the old master: that would
-	 * look right. */
+	/*
+	 * Ask for the epoch first, then for the address. If the Sentinel switches in between, the
+	 * two answers name two masters, and tell_view() notices. In the reverse order the leader of
+	 * a failover could tell the old address, then the new epoch, still with the old master:
+	 * that would look right.
+	 */
 	if (rconn_command(q->keep.conn, RCONN_WORDS("SENTINEL", "MASTER", name), on_master, tag) ||
 	    rconn_command(q->keep.conn, RCONN_WORDS("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name),
 	        on_addr, tag)) {
@@ -211,7 +224,9 @@ ask(struct query *q, int instance)
 	return true;
 }
 
-/* Polls all wanted instances in one write. If the queue fills up, the next call continues there. */
+/*
+ * Sends all polls that are due, in one write. If the queue fills up, the next call continues there.
+ */
 static void
 pump(struct query *q)
 {
@@ -264,7 +279,10 @@ sentinel_poll_hint(struct server *s, int instance)
 	}
 }
 
-/* Returns true if the last view was stable, and the Sentinel's events would report any change. */
+/*
+ * Returns true if the last poll showed a live master on another node and no failover, and the
+ * Sentinel's events would report any change.
+ */
 static bool
 is_sure(const struct server *s, int instance)
 {
@@ -294,7 +312,7 @@ on_soon(struct ev_loop *loop, struct ev_timer *w, int revents)
 	pump_all(s);
 }
 
-/* ---- the spare ---- */
+/* ---- the spare connection ---- */
 
 static void
 on_lag(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -321,8 +339,10 @@ close_spare(struct server *s, svip_ms now)
 
 	if (!spare->keep.on || !s->query[s->current].keep.up || now - s->lagged < CALM_MS)
 		return;
-	if (now - rconn_oldest(s->query[s->current].keep.conn) <
-	    lag_ms(s->set)) /* negative: none waits */
+	/*
+	 * Close the spare unless a reply is overdue. With none pending, the difference is negative.
+	 */
+	if (now - rconn_oldest(s->query[s->current].keep.conn) < lag_ms(s->set))
 		rkeep_stop(&spare->keep);
 }
 
@@ -375,7 +395,8 @@ on_up(struct rkeep *k)
 
 	q->alive = SVIP_NEVER;
 	q->old = false;
-	sentinel_greet(k); /* its answer comes before any view */
+	/* Send SENTINEL MYID first, so that the id is known before any poll is answered. */
+	sentinel_greet(k);
 	if (!s->query[1 - q->n].keep.up) {
 		s->current = q->n;
 		sentinel_session(s);
@@ -414,7 +435,8 @@ sentinel_poll_timing(struct sentinels *set)
 	double every = (double)set->conf->poll_ms / 1000.0;
 
 	if (ev_is_active(&set->tick) && set->tick.repeat == every)
-		return; /* a reload must not delay the next poll */
+		/* Leave a running timer alone, so that a reload does not delay the next poll. */
+		return;
 	ev_set_cb(&set->tick, on_tick);
 	set->tick.data = set;
 	set->tick.repeat = every;

@@ -9,9 +9,9 @@
 #include <string.h>
 
 /*
- * The first six events cover every way in which a Sentinel changes its master or stops seeing it
- * down, which the core needs as evidence. The next seven report failovers. The last two only
- * trigger a poll.
+ * The first six events cover every way in which a Sentinel changes its master or stops seeing it as
+ * down; the core relies on missing none of these. The next seven report failovers. The last two
+ * only trigger a poll.
  */
 static const char *const channels[] = { "+switch-master", "+promoted-slave", "-sdown",
 	"+reset-master", "+monitor", "-monitor", "+try-failover", "+elected-leader",
@@ -38,7 +38,8 @@ on_subscribed(void *ctx, uint64_t channel, const struct redisReply *reply, svip_
 	rkeep_proved(&s->sub);
 	s->listening = true;
 	s->set->owner->listening(s->index);
-	for (int i = 0; i < s->set->instances_end; i++) /* poll for what happened before */
+	/* Poll all instances, to catch up on what happened before the subscription. */
+	for (int i = 0; i < s->set->instances_end; i++)
 		sentinel_poll_hint(s, i);
 }
 
@@ -108,7 +109,11 @@ on_pong(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 		rkeep_fail(&s->sub, RCONN_PROTOCOL, "PING was answered with an error", true);
 	else
 		s->set->owner->pong(s->index, asked);
-	if (asked <= s->named) /* sent before this node was named, so it proves too little */
+	/*
+	 * Ping again if this PING was sent before the Sentinel reported the local Redis as the
+	 * master: older events could still be on their way.
+	 */
+	if (asked <= s->named)
 		sentinel_ping(s, clock_ms());
 }
 
