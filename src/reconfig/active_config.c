@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Opens the I/O modules, and passes instances and settings to them and to the core. An instance
- * whose interface and addresses stay the same keeps its hold. Must not validate the settings: the
+ * whose interface and addresses stay the same keeps its VIP. Must not validate the settings: the
  * caller has done so.
  */
 #include "active_config.h"
@@ -84,7 +84,8 @@ active_config_add(int s, const struct set_instance *conf)
 	struct slot *slot = &d->slot[s];
 
 	*slot = (struct slot){ .conf = conf, .trouble = &d->trouble[s] };
-	if (trouble_any(slot->trouble)) /* left by an earlier instance with this index */
+	/* Clear the errors left by an earlier instance with this index. */
+	if (trouble_any(slot->trouble))
 		memset(slot->trouble, 0, sizeof(*slot->trouble));
 	memcpy(slot->name, conf->name, sizeof(conf->name));
 	vip_add(s, conf->interface, conf->address, conf->n_addresses);
@@ -112,7 +113,7 @@ active_config_ends(int i, const struct settings *new)
 /*
  * Removes an instance after EV_FORGET. The nftables rules will no longer cover its addresses, so
  * this waits until they are gone, even if other leases expire meanwhile. That is rare, because a
- * reload starts only when the kernel's lock is free.
+ * reload starts only when the kernel's network configuration lock (RTNL) is free.
  */
 static void
 take_away(struct context *d, int s)
@@ -247,7 +248,8 @@ active_config_tell_absent(const struct settings *next)
 	struct context *d = context_get();
 	uint32_t absent = change_absent(d->set, next, &(int){ 0 });
 
-	if ((absent & ~d->core.joint.absent) != 0) /* repeating it must not restart the wait */
+	/* Tell the core only of newly absent nodes, because each call restarts its wait. */
+	if ((absent & ~d->core.joint.absent) != 0)
 		core_absent(&d->core, absent, clock_ms());
 }
 

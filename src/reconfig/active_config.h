@@ -15,7 +15,9 @@
  */
 int active_config_open(void (*heard)(void), const char **what);
 
-/* Sets up the slot of a new instance, and tells the I/O modules of it. */
+/*
+ * Initialises the struct slot of a new instance, and registers the instance with the I/O modules.
+ */
 void active_config_add(int instance, const struct set_instance *);
 
 /* Makes these settings active, and frees the previous ones. */
@@ -30,12 +32,15 @@ bool active_config_ends(int instance, const struct settings *);
 /*
  * Pass on changed settings when the instances stay the same. active_config_tell_io() updates the
  * I/O modules, and keeps the connections that are still needed. active_config_tell_core() gives the
- * core the new digests, except during the joint phase.
+ * core the new digests, except while the old and the new configuration are both active.
  */
 void active_config_tell_io(void);
 void active_config_tell_core(void);
 
-/* Tells the core not to wait for the nodes that the file's first line declares absent. */
+/*
+ * Tells the core not to wait for the nodes that the operator has declared absent with --absent-ok.
+ * They are listed in the configuration file's first line.
+ */
 void active_config_tell_absent(const struct settings *);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Chooses how to reach the pending file: by an ordinary change, or by first leaving another change.
- * Must not withdraw before an ordinary change has had time to finish.
+ * Chooses how to activate a changed configuration file that waits for the other nodes (pending.h):
+ * by an ordinary change, or by first cancelling another change. Must not give up the VIPs
+ * (withdraw) before an ordinary change has had time to finish.
  */
 #include "config_approach.h"
 
@@ -18,11 +19,17 @@
 
 enum {
 	SELDOM_MS = 600000,
-	/* a holder waits this many times as long as a standby */
+	/*
+	 * Before it forces a stuck change, a node that holds a VIP waits this many times as long as
+	 * one that holds none.
+	 */
 	HOLDER_PATIENCE = 3,
 };
 
-static uint64_t beginning; /* stamp of the file that a change is about to begin with */
+/*
+ * The config_store_stamp() of the configuration whose change is being stored and will begin next.
+ */
+static uint64_t beginning;
 
 /*
  * Returns true if the Sentinels and nodes of the old configuration and of `next` together are
@@ -55,8 +62,8 @@ on_begun(void)
 }
 
 /*
- * Stores the start of the change to the pending file. It uses the serial of a peer that has already
- * started that change, or else one above all known serials.
+ * Writes to disk that the change to the pending file (d->file) begins. The file gets the serial
+ * number of a peer that has already started that change, or else one above all known serials.
  */
 static void
 store_begin(const struct context *d)
@@ -77,8 +84,8 @@ store_begin(const struct context *d)
 }
 
 /*
- * Returns true if a peer already runs the pending file, and cannot acquire because this node's
- * configuration differs.
+ * Returns true if a peer already runs the pending file, and cannot acquire a VIP because this
+ * node's configuration differs.
  */
 static bool
 blocks_a_peer(const struct context *d)
@@ -94,8 +101,9 @@ blocks_a_peer(const struct context *d)
 }
 
 /*
- * Returns true if the pending file has been stuck for longer than a normal change takes. Standbys
- * time out first. Holders follow one at a time, because the next step may cost their addresses.
+ * Returns true if the pending file has been stuck for longer than a normal change takes. Nodes
+ * without a VIP time out first. Those with one follow one at a time, because the next step may cost
+ * their addresses.
  */
 static bool
 patience_over(const struct context *d)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Brings this node to the pending file (pending.h), in step with its peers. */
+/*
+ * Activates a changed configuration file that waits for the other nodes (pending.h), in step with
+ * those nodes.
+ */
 #ifndef RECONFIG_CONFIG_APPROACH_H
 #define RECONFIG_CONFIG_APPROACH_H
 
@@ -9,8 +12,9 @@
 void config_approach_step(struct context *);
 
 /*
- * Raises this node's serial where peers wait for that. It adopts the serial of peers that are
- * changing to its configuration, and exceeds the serial of peers that want to abandon a change.
+ * Raises the serial number of this node's configuration if peers are waiting for that. This node
+ * adopts the serial of peers that are changing to its configuration, and exceeds the serial of
+ * peers that want to abandon a change.
  */
 void config_approach_serial(struct context *);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Abandons a change, or withdraws this node. Must not tell the core of either before it is
- * stored. */
+/*
+ * Cancels a configuration change in one of the two ways described in config_cancel.h. Must not tell
+ * the core before the step is on disk.
+ */
 #include "config_cancel.h"
 
 #include <stdlib.h>
@@ -16,7 +18,10 @@
 #include "os/log.h"
 #include "pending.h"
 
-/* Returns a copy of the active settings with the old safety part, or NULL if out of memory. */
+/*
+ * Returns a copy of the active settings with the old configuration's Sentinels, nodes and other
+ * safety settings, or NULL if out of memory.
+ */
 static struct settings *
 old_alone(const struct context *d)
 {
@@ -37,7 +42,8 @@ on_abandoned(void)
 		return;
 	log_notice("the change to configuration %llu cannot finish, and is abandoned",
 	    (unsigned long long)d->next->serial);
-	if (d->file == NULL) /* the abandoned configuration is FILE, so it is pending again */
+	/* The configuration file still has the abandoned settings, so make them pending again. */
+	if (d->file == NULL)
 		d->file = change_both(d->next, d->next, &(const char *){ NULL });
 	config_joint_end(d, old);
 	if (d->file != NULL)
@@ -55,15 +61,17 @@ on_withdrawn(void)
 
 	if (d->next != NULL && d->core.joint.cancelled == CORE_CANCEL_NO) {
 		/*
-		 * Either this node started withdrawn and is in its change already, or `config
-		 * apply` has started a change meanwhile and rewritten FILE.before.
+		 * Nothing to do: a change is already under way. Either svipd started in the
+		 * withdrawn state and has resumed it, or `config apply` has started one meanwhile
+		 * and rewritten FILE.before.
 		 */
 		return;
 	}
 	next = change_both(file, file, &why);
 	old = d->next != NULL ? old_alone(d) : NULL;
 	if (next == NULL || (d->next != NULL && old == NULL))
-		abort(); /* out of memory; the next process continues from the disk */
+		/* Out of memory. A restarted svipd continues from the state files. */
+		abort();
 	if (next->serial <= config_peers_serial_max(d))
 		next->serial = config_peers_serial_max(d) + 1;
 	core_withdraw(&d->core, clock_ms(), events_list());
@@ -71,7 +79,8 @@ on_withdrawn(void)
 	if (old != NULL)
 		config_joint_end(d, old);
 	if (!config_joint_begin(d, next, &why))
-		abort(); /* out of memory too: config_approach.c has checked the lists */
+		/* This can only be out of memory: can_join() has checked the lists' sizes. */
+		abort();
 }
 
 void
@@ -86,7 +95,10 @@ config_cancel_store(const struct context *d, bool withdraw)
 	settings_free(old);
 }
 
-/* Returns true if a peer is in a different change, and its release is too old to abandon it. */
+/*
+ * Returns true if a peer is in a different configuration change, and runs an svipd version that is
+ * too old to abandon a change.
+ */
 static bool
 old_release_blocks(const struct context *d)
 {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The state machine of a configuration change: finds the state, and takes its next step. Must not
- * start a new change, or commit one, during a failover or a stop. */
+/*
+ * The state machine of a configuration change: finds the state, and takes its next step. Must not
+ * start a new change, or commit one, during a failover or while svipd is stopping.
+ */
 #include "config_change.h"
 
 #include "conf/change.h"
@@ -18,25 +20,28 @@
 #include "pending.h"
 
 /*
- * The state follows from the core, the pending file and what is known to be on the disk. It is
- * derived, not recorded, because a reload, a heartbeat or a restart may change any of these.
+ * The states of a configuration change. FILE is the configuration file. The state is computed each
+ * time from the core, the pending FILE and the state files, because a reload, a heartbeat or a
+ * restart may change any of these.
  *
  *   STABLE -> PENDING -> JOINT -> COMMITTING -> COMMITTED -> STABLE
  *             PENDING <- ABANDONING <- JOINT
- *                        JOINT -> WITHDRAWING -> JOINT, towards the pending file
+ *                        JOINT -> WITHDRAWING -> JOINT (a new change, to the pending FILE)
+ *   LEFTOVER -> STABLE or PENDING
  *
- * `config apply` goes from STABLE to JOINT at once. A PENDING node that withdraws stays PENDING
- * until that is stored. COMMITTING and COMMITTED return to JOINT if the core has to wait again.
+ * `config apply` goes from STABLE to JOINT at once. A PENDING node may also withdraw, that is, give
+ * up its VIPs to force the change; it stays PENDING until that step is on disk. COMMITTING and
+ * COMMITTED return to JOINT if the core must again wait for a peer, or for old leases to expire.
  */
 enum change_state {
 	CHANGE_STABLE,      /* one configuration is active, and it is FILE's */
-	CHANGE_PENDING,     /* one is active, and FILE waits for the other nodes */
+	CHANGE_PENDING,     /* one is active; a changed FILE waits for the other nodes */
 	CHANGE_LEFTOVER,    /* one is active, but FILE.before exists and must be removed */
-	CHANGE_JOINT,       /* both are active, and some node may still have the old one alone */
+	CHANGE_JOINT,       /* old and new are active; a node may still have only the old */
 	CHANGE_COMMITTING,  /* all nodes have the new one: store it as the only one */
 	CHANGE_COMMITTED,   /* that is stored: the core may drop the old one */
 	CHANGE_ABANDONING,  /* the change cannot finish: store the return to the old one */
-	CHANGE_WITHDRAWING, /* the change cannot finish: store that this node holds nothing */
+	CHANGE_WITHDRAWING, /* the change cannot finish: store that this node holds no VIP */
 };
 
 static enum change_state
@@ -70,12 +75,18 @@ config_change_addresses(void)
 
 	if (!addresses_due(d))
 		return;
-	/* Removing an address would block while another program changes interfaces. */
+	/*
+	 * If this node holds a VIP, wait until the kernel's RTNL lock is free: removing an address
+	 * would block while another program changes interfaces.
+	 */
 	if ((!context_holds_any() || rtnl_free()) && config_joint_put_one(d, d->file, true))
 		log_notice("all nodes have %s: its virtual addresses are active", d->options.file);
 }
 
-/* Stores at most one file for the next step. Unless `calm`, it starts and commits no change. */
+/*
+ * Stores at most one file for the next step. A change is started or committed only if `calm`, which
+ * means that no failover is running and svipd is not stopping.
+ */
 static void
 store_step(struct context *d, bool calm)
 {
@@ -98,7 +109,11 @@ store_step(struct context *d, bool calm)
 	case CHANGE_COMMITTED:
 		break;
 	}
-	/* Activate the addresses first, as the peers do, or they could not join the change. */
+	/*
+	 * Store the active configuration if necessary, or else go on towards the pending file. The
+	 * file's virtual addresses must be active first, as on the peers, or those could not join
+	 * the change.
+	 */
 	if (!config_store_active(config_peers_heard()) && calm && d->file != NULL &&
 	    !addresses_due(d))
 		config_approach_step(d);

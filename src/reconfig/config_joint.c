@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Takes the core and the I/O modules into the joint phase and out of it. Must not take a step that
- * is not on the disk yet. */
+/*
+ * Takes the core and the I/O modules into and out of the joint phase, in which the old and the new
+ * configuration are both active. Must not take a step that is not on the disk yet.
+ */
 #include "config_joint.h"
 
 #include <assert.h>
@@ -134,7 +136,7 @@ config_joint_end(struct context *d, struct settings *set)
 		failover_forget(i);
 		for (int s = 0; s < SVIP_SENTINELS_MAX; s++)
 			trouble_say(slot->trouble->fault[s], "");
-		/* No Sentinel reports a virtual address yet. */
+		/* Reset the index of the Sentinel that reports a virtual address to "none". */
 		slot->listing.virtual_at = SVIP_SENTINELS_MAX;
 	}
 	change_reorder(both, set);
@@ -152,7 +154,8 @@ config_joint_end(struct context *d, struct settings *set)
 	       d->core.conf.n_sentinels == set->n_sentinels);
 	active_config_tell_io();
 	events_carry_out();
-	active_config_tell_core(); /* a reload during the change may have changed other keys */
+	/* Update the core's digests: a reload during the change may have changed other keys. */
+	active_config_tell_core();
 	settings_free(both);
 	settings_free(previous);
 	previous = NULL;

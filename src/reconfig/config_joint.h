@@ -11,14 +11,15 @@
  * core starts with it, and the caller frees it. Otherwise *before is NULL.
  */
 bool config_joint_resume(struct settings **set, struct settings **before, const char **why);
-void config_joint_go_on(void); /* Resumes that change in the core. Call it after core_init(). */
+/* Resumes in the core the change that config_joint_resume() found. Call it after core_init(). */
+void config_joint_go_on(void);
 
 /* Returns the old configuration during a change, or else NULL. */
 const struct settings *config_joint_before(void);
 
 /*
- * Starts the joint phase. FILE.before must already be stored. Takes ownership of `next`, unless it
- * returns false; nothing has changed then.
+ * Makes `next` active beside the old configuration. FILE.before must already be stored. Takes
+ * ownership of `next` on success. Returns false, with nothing changed, on failure.
  */
 bool config_joint_begin(struct context *, struct settings *next, const char **why);
 
@@ -29,13 +30,13 @@ bool config_joint_begin(struct context *, struct settings *next, const char **wh
  */
 void config_joint_end(struct context *, struct settings *set);
 
-/* Ends a change with the next configuration. */
+/* Completes a change: the new configuration becomes the only active one. */
 void config_joint_settle(struct context *);
 
 /*
- * Applies FILE outside the joint phase, but keeps the active safety part. With `addresses`, FILE's
- * virtual addresses take effect now. Takes ownership of `file`, unless it returns false because it
- * is out of memory.
+ * Applies the configuration `file` while no change is under way, but keeps the active safety
+ * settings (pending.h). With `addresses`, the file's virtual addresses take effect now. Takes
+ * ownership of `file`, or returns false if out of memory.
  */
 bool config_joint_put_one(struct context *, struct settings *file, bool addresses);
 

@@ -19,8 +19,8 @@
 #include "util/text.h"
 
 /*
- * Returns true if every added node is declared absent, or else sets *why. svipd must not run on a
- * new node before all others know that node.
+ * Returns true if every added node is declared absent with --absent-ok, or else sets *why. svipd
+ * must not run on a new node before all others know that node.
  */
 static bool
 joins_unseen(const struct settings *both, const struct settings *next, const char **why)
@@ -66,8 +66,10 @@ config_load_fits(const struct settings *next, bool decided, bool *change, const 
 	bool fine;
 
 	*change = false;
-	/* A change that cannot finish may be superseded. The same file may always be applied again,
-	 * with --absent-ok for a lost node. */
+	/*
+	 * Refuse a different file while a change is under way, unless that change cannot finish.
+	 * The same file may always be applied again, with --absent-ok for a lost node.
+	 */
 	if (d->next != NULL && !change_same_safety(next, d->next) && !known &&
 	    core_change_at(&d->core) != SVIP_NEVER)
 		return text_refuse(why,
@@ -113,8 +115,9 @@ is_committed(const struct context *d, const struct settings *file)
 }
 
 /*
- * Loads FILE during a change. It either updates the next configuration, or becomes pending until
- * the change is over. Returns false if out of memory.
+ * Loads the configuration file while a change is under way. The file updates the configuration
+ * being changed to; if its safety settings differ, it stays pending until the change is over.
+ * Returns false if out of memory.
  */
 static bool
 load_next(struct context *d, struct settings *file)
@@ -127,7 +130,10 @@ load_next(struct context *d, struct settings *file)
 	if (next == NULL)
 		return false;
 	if (both == NULL)
-		abort(); /* can only be out of memory: these lists are active already */
+		/*
+		 * This can only be out of memory: the merged lists are active already, so they fit.
+		 */
+		abort();
 	settings_free(d->next);
 	d->next = next;
 	active_config_put(both);

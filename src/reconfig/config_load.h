@@ -7,8 +7,8 @@
 
 /*
  * Checks for `config apply` whether the daemon can change to `next`. Returns false and sets *why if
- * not. `decided` means that all nodes have agreed to it. *change is set if a joint phase would
- * start at once.
+ * not. `decided` means that all nodes have agreed to `next`. *change is set if a change, with the
+ * old and the new configuration both active, would start at once.
  */
 bool config_load_fits(const struct settings *next, bool decided, bool *change, const char **why);
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reads the peers' configurations and serials from the core. Must not change it. */
+/* Reads the peers' configurations and serials from the core. Must not change the core. */
 #include "config_peers.h"
 
 #include <string.h>
 
 #include "os/clock.h"
 
-static uint32_t heard; /* added nodes that this host has heard */
+/* A bit mask of the nodes being added from which this host has received a heartbeat. */
+static uint32_t heard;
 
 static bool
 same_digest(const uint8_t *a, const uint8_t *b)

@@ -24,20 +24,29 @@ enum {
 
 static struct {
 	/*
-	 * FILE.before exists. It is removed before the core settles, so that a crash cannot bring
-	 * back the old configuration.
+	 * FILE.before exists. It is removed before the core drops the old configuration, so that a
+	 * crash cannot bring back that configuration.
 	 */
 	bool before_there;
-	bool removing; /* its removal is requested, and no other change has begun since */
-	bool unmarked; /* this node has withdrawn, and FILE.before may not say so yet */
-	uint64_t kept; /* stamp of the last write to FILE.inforce or FILE.next; 0: none */
-	svip_ms again; /* nothing is stored before this, after an error */
+	/* FILE.before is being removed, and no other change has begun since that was requested. */
+	bool removing;
+	/*
+	 * This node has given up its VIPs (core_withdraw()), and FILE.before may not record that
+	 * yet.
+	 */
+	bool unmarked;
+	/* The config_store_stamp() of the last write to FILE.inforce or FILE.next; 0: none. */
+	uint64_t kept;
+	svip_ms again;                /* after an error, nothing is stored before this time */
 	char disk[SVIP_TEXT_MAX * 2]; /* the error message of the last write; "": it succeeded */
 	config_store_done *then;      /* called when the current step has been stored */
 	struct log_limit limit;
 } t;
 
-/* Asks the control process to store the settings. If that returns false, `done` is not called. */
+/*
+ * Asks the control process to store the settings. Returns false if the request could not be made;
+ * `done` is not called then.
+ */
 static bool
 store(enum store what, const struct settings *set, const char *remarks, ipc_server_stored *done)
 {

@@ -2,8 +2,8 @@
 /*
  * Stores the steps of a configuration change on disk. While both configurations are active,
  * FILE.before has the old one and FILE.next the new one; otherwise FILE.inforce has the active one.
- * Each step is stored before it is advertised. A restart therefore continues where this process
- * was, or one step further, which no peer has seen yet (resume.h).
+ * Each step is stored before heartbeats show it to the peers. A restart therefore continues where
+ * this process was, or one step further, which no peer has seen yet (resume.h).
  */
 #ifndef RECONFIG_CONFIG_STORE_H
 #define RECONFIG_CONFIG_STORE_H
@@ -16,7 +16,10 @@ void config_store_init(bool before_there, bool withdrawn);
 /* Returns true if FILE.before exists, as far as this process knows. */
 bool config_store_has_before(void);
 
-/* Returns true if this node started withdrawn, and FILE.before may not record that yet. */
+/*
+ * Returns true if svipd started in the withdrawn state, in which it holds no VIP (core_withdraw()),
+ * and FILE.before may not record that yet.
+ */
 bool config_store_lacks_withdrawal(void);
 
 /* Returns true if a write failed recently, so the caller should not store anything yet. */
@@ -25,10 +28,16 @@ bool config_store_backs_off(void);
 /* Returns the disk error that blocks a change, or "" if there is none. */
 const char *config_store_error(void);
 
-/* Calls pending_advertise(), with whether a disk error blocks. Call it when FILE has changed. */
+/*
+ * Tells the peers which configuration file is pending here, and whether a disk error blocks the
+ * change (pending_advertise()). Call it when the file has changed.
+ */
 void config_store_advertise(void);
 
-/* Record that the core has entered or left the joint phase. Store FILE.before before it enters. */
+/*
+ * Record that the core has entered or left the joint phase, in which both configurations are
+ * active. FILE.before must be stored before the core enters it.
+ */
 void config_store_joint_began(void);
 void config_store_joint_ended(void);
 
@@ -61,7 +70,10 @@ void config_store_commit(const struct settings *set, config_store_done *then);
 /* Like config_store_commit(), but keeps the old configuration of a cancelled change. */
 void config_store_abandon(const struct settings *old, config_store_done *then);
 
-/* Stores `old` as FILE.before, with a comment line saying that this node has withdrawn. */
+/*
+ * Stores `old` as FILE.before, with a comment line saying that this node holds no VIP until the
+ * change is over.
+ */
 void config_store_withdraw(const struct settings *old, config_store_done *then);
 
 #endif

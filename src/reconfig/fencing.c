@@ -15,7 +15,10 @@
 #include "util/text.h"
 #include "vip/vip.h"
 
-/* FILE as it was last loaded. Only a restart changes its `fence`. */
+/*
+ * Returns the configuration file as it was last loaded, even if it is not active yet. Its `fence`
+ * changes only with a restart.
+ */
 static const struct settings *
 file_of(const struct context *d)
 {
@@ -28,7 +31,7 @@ wants_filter(const struct settings *set)
 	return set != NULL && set->fence != SET_FENCE_LIFETIME;
 }
 
-/* Returns true if this `fence` setting lets a node hold only with nftables. */
+/* Returns true if this `fence` setting lets a node hold a VIP only with nftables. */
 static bool
 needs_filter(const struct settings *set)
 {
@@ -71,7 +74,8 @@ fencing_follow(void)
 }
 
 /*
- * The only place that computes a guard. The guard depends on the fencing that is really in place.
+ * The only place that computes the guard: the time that peers wait after this node's lease has
+ * ended, until its addresses are surely gone. It depends on the fencing that is really in place.
  */
 struct core_terms
 fencing_terms(const struct settings *set)
@@ -81,7 +85,8 @@ fencing_terms(const struct settings *set)
 	svip_ms late = conf_guard_lifetime_ms(set),
 	        least = set->fence == SET_FENCE_LIFETIME ? late : set->guard_ms;
 
-	assert(exact || !sure); /* peers assume the short guard of every node */
+	/* If `fence` demands nftables, peers assume the short guard, so it must be true here. */
+	assert(exact || !sure);
 	return (struct core_terms){ .lease_ms = set->lease_ms,
 		.guard = { .own_ms = exact ? least : late,
 		    .least_ms = least,

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Decides whether this node fences with nftables, and computes the guard that follows from that. */
+/*
+ * Decides whether this node fences with nftables, and computes the resulting guard: the time that
+ * peers must wait after this node's lease has ended.
+ */
 #ifndef RECONFIG_FENCING_H
 #define RECONFIG_FENCING_H
 

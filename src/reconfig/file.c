@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reads the configuration file and its companion files. Must not apply any of them. */
+/*
+ * Reads the configuration file and its companion files, such as FILE.inforce. Must not apply any of
+ * them.
+ */
 #include "file.h"
 
 #include <fcntl.h>
@@ -98,18 +101,25 @@ file_read_beside(const char *end)
 
 enum {
 	PROBE_WAIT_MS = 20,
-	PROBE_VALID_MS = 300, /* longer than callers wait before they ask again */
+	/* How long a late result of probe_read() counts. Callers ask again sooner than this. */
+	PROBE_VALID_MS = 300,
 	PROBE_BYTES = 1 << 20,
 };
 
 static struct {
 	struct aside *thread;
 	char path[2][SET_PATH_MAX];
-	atomic_int at;       /* the one being read */
-	svip_ms valid_until; /* a probe that finished after its caller gave up counts until then */
+	atomic_int at; /* index of the path being read */
+	/*
+	 * If a read finished after its caller gave up, the files count as readable until this time.
+	 */
+	svip_ms valid_until;
 } probe;
 
-/* Reads both files in the worker thread. It ignores errors, because the parser reports them. */
+/*
+ * Reads the configuration file and the key file in the worker thread. It ignores errors, because
+ * the parser reports them.
+ */
 static int
 probe_read(void *arg)
 {

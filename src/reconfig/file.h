@@ -16,7 +16,8 @@ struct settings *file_look(const char *file, const char **why);
 
 /* Writes the path of FILE's companion with the suffix `end`. Returns true if that file exists. */
 bool file_beside(const char *end, char *out, size_t size);
-const char *file_beside_name(const char *end); /* Returns that path in a buffer from text_of(). */
+/* Returns the path that file_beside() writes, in a temporary buffer from text_of(). */
+const char *file_beside_name(const char *end);
 
 /*
  * Sets the directory for state files (conf/state_files.h); "" keeps them next to FILE. Call it at

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Keeps the file that waits for the other nodes, and compares it with theirs. Must not change what
- * is active. */
+/*
+ * Keeps a changed configuration file until the other nodes have it too, and compares it with their
+ * files. Must not change what is active.
+ */
 #include "pending.h"
 
 #include <string.h>
@@ -14,7 +16,10 @@
 
 static svip_ms stuck_since; /* when pending_stuck_ms() began to count; 0: it has not */
 
-/* Returns the number by which heartbeats identify a safety part; see core_file(). */
+/*
+ * Returns the first 8 bytes of a digest of the safety settings. Heartbeats identify a pending file
+ * by this number; see core_file().
+ */
 static uint64_t
 part_of(const uint8_t digest[SVIP_DIGEST_LEN])
 {
@@ -34,9 +39,8 @@ pending_split(struct settings *file, const struct settings *now, bool addresses)
 	if (set == NULL)
 		return NULL;
 	/*
-	 * --absent-ok applies only to the file that was applied, not to an edited or older one. A
-	 * restored older file gets the active serial, because the peers' file would otherwise
-	 * replace it.
+	 * If the file does not come from a newer `config apply`, ignore its --absent-ok nodes. Also
+	 * give it the active serial number, or the peers' file would replace a restored older one.
 	 */
 	if (!pending_applied(file, now)) {
 		file->n_absent = 0;

@@ -29,11 +29,16 @@ pending_applied(const struct settings *file, const struct settings *now)
  */
 struct settings *pending_split(struct settings *file, const struct settings *now, bool addresses);
 
-/* Tells the peers which file is pending. blocked: this node cannot store its next step, so they
- * must not begin a change. */
+/*
+ * Tells the peers which configuration file is pending here. `blocked` means that this node cannot
+ * write its state files, so the peers must not begin a change.
+ */
 void pending_advertise(bool blocked);
 
-/* Returns true if the peer's heartbeats show that its FILE has this safety part. */
+/*
+ * Returns true if the peer's heartbeats show that its configuration file has the same safety
+ * settings as `set`.
+ */
 bool pending_peer_has(const struct peer *, const struct settings *);
 
 /*

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Validates a new file, and has it loaded (config_load.c). Must refuse one that changes a key
- * which only a restart can change. */
+/*
+ * Validates a new file, and has it loaded (config_load.c). Must refuse a file that changes a key
+ * which only a restart can change.
+ */
 #include "reload.h"
 
 #include <net/if.h>
@@ -42,7 +44,10 @@ fits(const struct settings *new, bool decided, bool *change, const char **why)
 {
 	const struct context *d = context_get();
 
-	/* Nodes load the file one after another, and must accept each other's keys meanwhile. */
+	/*
+	 * Each of the old and new key files must contain the other's first key, because nodes load
+	 * the file one after another, and must accept each other's heartbeats meanwhile.
+	 */
 	if (rotate_find(&d->set->keys, &new->keys.key[0]) == -1 ||
 	    rotate_find(&new->keys, &d->set->keys.key[0]) == -1)
 		return text_refuse(why,
@@ -82,7 +87,10 @@ reload_file(const char **why, bool *busy)
 	what = conf_needs_restart(d->file ?: d->set, new);
 	CORE_EACH(i, &d->core)
 		any |= d->core.inst[i].kernel != KERNEL_CLEAR && active_config_ends(i, new);
-	/* The kernel lets only one program at a time change addresses. */
+	/*
+	 * Refuse for now if an address must be removed while another program holds the kernel's
+	 * RTNL lock, because the removal would block.
+	 */
 	*busy = what == NULL && any && !rtnl_free();
 	if (what != NULL)
 		*why = text_of(

@@ -14,7 +14,8 @@ bool reload_file(const char **why, bool *busy);
 /*
  * Checks whether this process would accept the file if all nodes loaded it. Returns false and sets
  * *why if not. `decided` means that all nodes have agreed to the file, so it may name an interface
- * that does not exist yet. *change is set if loading it starts a joint phase.
+ * that does not exist yet. *change is set if loading it starts a change in which the old and the
+ * new configuration are both active.
  */
 bool reload_fits(const char *file, bool decided, bool *change, const char **why);
 

@@ -63,8 +63,8 @@ lists_this_host(const struct settings *s, const struct settings *file)
 }
 
 /*
- * Marks the instances whose addresses are the same as in `kept`. Their holds can be resumed
- * although FILE has changed other virtual addresses (vip/holds.h).
+ * Marks the instances whose addresses are the same as in `kept`. They can keep their VIPs across
+ * this restart although FILE has changed other virtual addresses (vip/holds.h).
  */
 static void
 note_kept(struct settings *set, const struct settings *kept)
@@ -79,8 +79,8 @@ note_kept(struct settings *set, const struct settings *kept)
 }
 
 /*
- * Returns the settings to run with when no change is under way. Their safety part is that of
- * `kept`, or FILE's if `kept` is NULL or does not list this host.
+ * Returns the settings to run with when no change is under way. The safety settings (pending.h) are
+ * those of `kept`, or those of `file` if `kept` is NULL or does not list this host.
  */
 static struct settings *
 resume_one(struct settings *file, const struct settings *kept)
@@ -97,7 +97,7 @@ resume_one(struct settings *file, const struct settings *kept)
 
 /*
  * Resumes a change, and returns the settings of both configurations combined, or NULL. FILE may
- * have been replaced since, but this node has advertised the change and must continue it.
+ * have been replaced since, but this node has told its peers of the change and must continue it.
  */
 static struct settings *
 resume_both(struct settings *file, const struct settings *before, const struct settings *next,
@@ -112,7 +112,9 @@ resume_both(struct settings *file, const struct settings *before, const struct s
 	d->next = r->before != NULL ? pending_split(file, next, false) : NULL;
 	if (d->next == NULL)
 		return NULL;
-	/* The absent nodes in FILE's first line still count if it is the file of this change. */
+	/*
+	 * Keep the --absent-ok nodes from FILE's first line if FILE is the target of this change.
+	 */
 	if (d->next == file)
 		file->n_absent = n_absent;
 	if (d->next->serial <= serial)
@@ -143,7 +145,10 @@ resume_change(struct settings *file, struct settings *before, struct settings *n
 
 	r->withdrawn = has_remark(".before", RESUME_WITHDRAWN);
 	if (!r->withdrawn && !exists(".next")) {
-		/* Earlier releases, and a crash in `config apply`, leave no FILE.next. */
+		/*
+		 * FILE.next is missing after an older svipd, or a crash in `config apply`. Use FILE
+		 * in its place if that gives a valid change.
+		 */
 		if (before != NULL && pending_applied(file, before) && is_change(before, file))
 			next = copy = change_both(file, file, why);
 		else if (inforce != NULL || (before != NULL && change_what(before, file) == NULL))

@@ -13,7 +13,7 @@
 struct resumed {
 	struct settings *before; /* the old configuration if a change is under way; else NULL */
 	bool before_there;       /* FILE.before exists, perhaps as a leftover */
-	bool withdrawn;          /* this node has withdrawn; see core_withdraw() */
+	bool withdrawn;          /* this node holds no VIP for now; see core_withdraw() */
 	uint32_t heard;          /* added nodes from which an earlier process received heartbeats */
 };
 

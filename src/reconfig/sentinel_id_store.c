@@ -33,12 +33,13 @@ enum { RENEW_MS = 10000 };
 
 static char stored[FILE_MAX], requested[FILE_MAX];
 static uint64_t ids[SVIP_SENTINELS_MAX]; /* the ids that are in `requested` */
-static svip_ms again = SVIP_NEVER;       /* when to retry a failed write */
+static svip_ms again = SVIP_NEVER; /* when to retry a failed write; SVIP_NEVER: none has failed */
 
 static void
 on_stored(const struct stored *a)
 {
-	if (a->error == EPIPE) /* the next heartbeat writes the file again */
+	/* The control process has exited. The next tick writes the file again. */
+	if (a->error == EPIPE)
 		return;
 	if (a->error != 0 && again == SVIP_NEVER)
 		log_notice(
@@ -51,8 +52,8 @@ on_stored(const struct stored *a)
 }
 
 /*
- * Reconnects to entries at which a peer reaches a different Sentinel. The name may resolve to
- * another address by now.
+ * Reconnects to each entry of `sentinels` at which a peer reaches a different Sentinel than this
+ * node, because the entry's DNS name may resolve to another address by now.
  */
 static void
 look_again(const struct context *d)
