@@ -98,7 +98,8 @@ struct settings *
 change_both(const struct settings *now, const struct settings *next, const char **why)
 {
 	/*
-	 * If `next` does not list this node, it lacks the local Redis: keep the present instances.
+	 * If `next` removes this node, take the instances from `now`: those of `next` lack the
+	 * address of the local Redis, which defaults to this node's entry in `nodes`.
 	 */
 	const struct settings *of = next->self == -1 ? now : next;
 	size_t n = (size_t)of->n_instances;
@@ -198,7 +199,10 @@ change_text(const struct settings *set, const char *remarks)
 	struct settings stored = *set;
 	struct conf_header v;
 
-	/* The text must stay valid when it is moved elsewhere, or read by an older release. */
+	/*
+	 * Leave out state-directory and max-data-loss, so that the text stays valid when it is
+	 * moved elsewhere, or read by an older svipd.
+	 */
 	stored.state_directory[0] = '\0';
 	stored.instance = instances;
 	if (to != NULL) {
@@ -210,7 +214,8 @@ change_text(const struct settings *set, const char *remarks)
 		fputs(remarks, to);
 		conf_write(&stored, CONF_OWN, to);
 	}
-	explicit_bzero(&stored, sizeof(stored)); /* it has the keys */
+	/* Wipe the copy, because it contains the secret keys. */
+	explicit_bzero(&stored, sizeof(stored));
 	free(instances);
 	if (to != NULL && fclose(to) == 0) {
 		conf_header_read(text, len, &v);
@@ -243,7 +248,10 @@ change_take_safety(struct settings *set, const struct settings *kept)
 	return true;
 }
 
-/* Gives `set` the instances of `kept`. Those whose addresses are the same keep their other keys. */
+/*
+ * Gives `set` the instances of `kept`. An instance that has the same addresses in both keeps its
+ * other settings from `set`.
+ */
 static bool
 take_addresses(struct settings *set, const struct settings *kept)
 {
@@ -277,7 +285,10 @@ change_keep(const struct settings *file, const struct settings *kept, bool addre
 	struct settings *set = change_both(file, file, &(const char *){ NULL });
 	bool other = addresses && !change_same_addresses_all(file, kept);
 
-	/* If the file does not list this node, it lacks the local Redis: use kept's instances. */
+	/*
+	 * If `file` removes this node, take the instances from `kept`: those of `file` lack the
+	 * address of the local Redis.
+	 */
 	if (set != NULL && file->self == -1)
 		conf_instances_free(set);
 	if (set != NULL && (!(other || file->self == -1) || take_addresses(set, kept)) &&

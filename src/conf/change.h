@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Compares and merges settings for the joint phase, in which the nodes go from one configuration to
- * the next (core_change() in core.h; doc/SAFETY.md, "Changes"). Acts on nothing.
+ * Compares and merges settings for the joint phase, in which the old and the new configuration are
+ * both active (core_change() in core.h; doc/SAFETY.md, "Changes"). Acts on nothing.
  *
  * Sentinels and nodes are identified by their index in the active settings, and keep that index
  * while those are active. These lists are therefore not sorted.
@@ -14,7 +14,10 @@
 
 #include <string.h>
 
-/* Returns the first key that differs and whose change needs a joint phase, or NULL. */
+/*
+ * Returns the first key that differs and whose change needs a phase with both configurations
+ * active, or NULL.
+ */
 const char *change_what(const struct settings *, const struct settings *);
 
 /*
@@ -39,10 +42,10 @@ change_same_safety(const struct settings *a, const struct settings *b)
 bool change_same_addresses_all(const struct settings *, const struct settings *);
 
 /*
- * Builds the settings of the joint phase: `next`, but with the Sentinels and nodes of both (those
- * of `now` first, at their present indexes), the smaller lease, poll and guard, and the
- * digest_safety of `now`. If `next` does not list this node, the instances are those of `now`.
- * Returns allocated settings, or NULL with the error in *why.
+ * Builds the settings for the time when both configurations are active: `next`, but with the
+ * Sentinels and nodes of both (those of `now` first, at their present indexes), the smaller lease,
+ * poll and guard, and the digest_safety of `now`. If `next` does not list this node, the instances
+ * are those of `now`. Returns allocated settings, or NULL with the error in *why.
  */
 struct settings *change_both(
     const struct settings *now, const struct settings *next, const char **why);
@@ -77,9 +80,9 @@ struct settings *change_keep(
 void change_reorder(const struct settings *in_force, struct settings *next);
 
 /*
- * Returns the nodes that next's first line declares absent (wire/conf_header.h), except this one,
- * as a bit set by their index in `both`. Sets *stranger to the index in next->absent of an address
- * that is no node, or to -1.
+ * Returns a bit mask, by index in `both`, of the nodes that `next` declares absent with --absent-ok
+ * (wire/conf_header.h). This node is left out. Sets *stranger to the index in next->absent of an
+ * address that is not in `both`, or to -1.
  */
 uint32_t change_absent(const struct settings *both, const struct settings *next, int *stranger);
 

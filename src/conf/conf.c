@@ -71,7 +71,7 @@ missing(struct conf_loader *l, const struct conf_block *b, const struct conf_key
 static void
 take(struct conf_loader *l, struct conf_block *b, void *to)
 {
-	struct conf_entry *e = b->entry; /* in the order of the keys */
+	struct conf_entry *e = b->entry; /* the entries are in the order of the key table */
 	int n;
 
 	for (const struct conf_key *key = conf_keys(&n); n > 0; n--, key++, e++) {
@@ -239,7 +239,10 @@ settings_instances(
     struct set_instance *to, struct svip_addr *address, const struct set_instance *from, int n)
 {
 	for (int i = 0; i < n; i++) {
-		/* Finish it in a copy: `to` may be shared (ipc/ipc.h). */
+		/*
+		 * Set the pointer in a local copy, because `to` may be memory that another process
+		 * can write (ipc/ipc.h).
+		 */
 		struct set_instance in = from[i];
 
 		in.address = memcpy(address, in.address, (size_t)in.n_addresses * sizeof(*address));
@@ -249,7 +252,7 @@ settings_instances(
 	}
 }
 
-/* ---- for people ---- */
+/* ---- output for users ---- */
 
 void
 conf_summary(const struct settings *s, FILE *to)

@@ -10,9 +10,11 @@
 #include <svip/settings.h>
 
 enum {
-	CONF_FAULTS_MAX = 50,    /* in one report; the parser stops at the next */
-	CONF_MESSAGES_MAX = 100, /* faults, warnings and notes */
-	CONF_TEXT_MAX = 400,     /* bytes of one message, with the NUL */
+	/* The most errors in one report. The parser stops at the next one. */
+	CONF_FAULTS_MAX = 50,
+	/* The most messages in one report: errors, warnings and notes together. */
+	CONF_MESSAGES_MAX = 100,
+	CONF_TEXT_MAX = 400, /* size of one message, including the NUL */
 };
 
 enum conf_kind {
@@ -26,10 +28,11 @@ struct conf_message {
 	int order; /* the file's position in the order of reading */
 	int line;  /* 0 if the message is not about a line */
 	char file[SET_PATH_MAX];
-	char text[CONF_TEXT_MAX]; /* "key: what is wrong"; printable ASCII, else <U+00A0> */
+	/* "key: what is wrong", in printable ASCII. Other characters are written like <U+00A0>. */
+	char text[CONF_TEXT_MAX];
 };
 
-/* What was found, sorted by file and line. Large: not for the stack of a deep call. */
+/* The messages about a configuration, sorted by file and line. It is large, so avoid the stack. */
 struct conf_report {
 	int n;
 	struct conf_message message[CONF_MESSAGES_MAX];
@@ -48,7 +51,7 @@ struct conf_host {
 	int n_addresses;
 	/*
 	 * Listing the interfaces is allowed. It can block for seconds while another program holds
-	 * the kernel's lock.
+	 * the kernel's RTNL lock.
 	 */
 	bool may_wait;
 	/*
@@ -80,7 +83,7 @@ struct settings *host_load(const char *file, const struct settings *known, struc
  */
 const char *host_advice(const struct settings *);
 
-/* ---- for people ---- */
+/* ---- output for users ---- */
 
 /* Formats a message as "FILE:LINE: key: what is wrong", marking warnings and notes (text_of()). */
 const char *conf_message_text(const struct conf_message *);
@@ -94,15 +97,15 @@ const char *conf_report_text(const struct conf_report *);
 void conf_summary(const struct settings *, FILE *);
 
 /*
- * Returns how late a release may be without nftables, when only the address lifetime ends a hold:
- * `guard`, or more if that is too short for `clock-drift`. The value is sent in heartbeats. It is
- * not part of the digests, because 0.1.0 lacks this rule.
+ * Returns how long a VIP may outlast its lease without nftables, when only the address lifetime
+ * removes it: `guard`, or more if that is too short for `clock-drift`. The value is sent in
+ * heartbeats. It is not part of the digests, because svipd 0.1.0 lacks this rule.
  */
 svip_ms conf_guard_lifetime_ms(const struct settings *);
 
 /* Whether a key must have the same value on all nodes. */
 enum conf_part {
-	CONF_SAFETY = -1, /* must match, or no node acquires; covered by both digests */
+	CONF_SAFETY = -1, /* must match, or no node acquires a VIP; covered by both digests */
 	CONF_SHARED,      /* should match; covered by digest_all */
 	CONF_OWN,         /* may differ between hosts; in no digest */
 };
@@ -113,7 +116,7 @@ enum conf_part {
  */
 void conf_write(const struct settings *, enum conf_part, FILE *);
 
-/* Wipes the passwords of the instances and frees them. The settings then have none. */
+/* Wipes the instances' passwords, and frees the instances. The settings then have no instances. */
 void conf_instances_free(struct settings *);
 
 /* Puts the lists into the canonical order. */
@@ -139,7 +142,8 @@ struct conf_difference {
 bool conf_compare(
     char *here, char *there, void (*each)(void *ctx, const struct conf_difference *), void *ctx);
 
-enum { CONF_SIZE_MAX = 1024 * 1024 }; /* bytes of one file */
+/* The maximum size of one configuration file, in bytes. */
+enum { CONF_SIZE_MAX = 1024 * 1024 };
 
 /*
  * Reads at most max bytes of a regular file into buf, which is then NUL-terminated (max + 1 bytes),

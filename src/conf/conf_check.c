@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The configuration as a whole: addresses that are given twice, values that depend on others, and
- * what the times add up to. */
+/*
+ * Checks the configuration as a whole: addresses that are given twice, values that depend on
+ * others, and the resulting failover delay.
+ */
 #include <stdlib.h>
 
 #include "conf_in.h"
 
-/* Measured on Redis 7, median: from a majority's s_down until a majority names the new master. */
+/*
+ * The time from when a majority of the Sentinels sees the master down (s_down) until a majority
+ * reports the new one. It is the median measured on Redis 7.
+ */
 enum { SENTINEL_SWITCH_MS = 1200 };
 
 svip_ms
@@ -57,7 +62,10 @@ check_group(struct conf_loader *l)
 
 /* ---- auto-failover ---- */
 
-/* Longer than a supervisor needs to restart Redis; short enough for a failover within 2.5 s. */
+/*
+ * The default of expedite-failover with auto-failover. It is longer than a supervisor needs to
+ * restart Redis, and short enough for a failover within 2.5 s.
+ */
 enum { AUTO_EXPEDITE_MS = 300 };
 
 /* Applies the defaults that auto-failover implies for handover-on-stop and expedite-failover. */
@@ -135,9 +143,9 @@ conf_settings_check(struct conf_loader *l)
 /* An address from the configuration, and what it belongs to. */
 struct owned {
 	struct svip_addr address;
-	/* where it was written as a virtual address; NULL: it isn't one */
+	/* Where the address is written in a vip block; NULL if it is not a virtual address. */
 	const struct conf_value *vip;
-	const char *whose; /* the vip's name, or what else has the address */
+	const char *whose; /* the vip block's name, or a text like "a Sentinel's address" */
 };
 
 /* Orders by address. Among equal addresses the virtual ones come first, in the file's order. */
@@ -282,8 +290,9 @@ conf_check(struct conf_loader *l)
 	const struct settings *s = l->set;
 	const struct conf_value *v = conf_one(&l->global, "lease");
 	/*
-	 * With Sentinel's own failover, the wait for the old lease starts at s_down and overlaps
-	 * the switch. A failover that svipd requests has no such head start.
+	 * Compute how long a new holder may still wait after Sentinel's switch. With Sentinel's own
+	 * failover, the wait for the old lease starts at s_down and overlaps the switch. A failover
+	 * that svipd requests has no such head start.
 	 */
 	svip_ms more = conf_wait_ms(s) - (s->auto_failover ? 0 : SENTINEL_SWITCH_MS);
 

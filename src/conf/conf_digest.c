@@ -91,8 +91,11 @@ value_text(const struct conf_key *key, const void *from, int i, enum conf_part p
 		return text_of("%d", *n);
 	if (key->judge == conf_port)
 		return *(const uint16_t *)from != 0 ? text_of("%d", *(const uint16_t *)from) : "";
-	/* Up to 0.2.0 the default was `release`, and `consent` an error. An unchanged file must
-	 * keep its digest, and those versions must be able to read what is stored. */
+	/*
+	 * Write on-quorum-loss = consent, the default, as `release` in digests and not at all in
+	 * files. Up to svipd 0.2.0 the default was `release`, and `consent` an error. An unchanged
+	 * file must keep its digest, and those versions must be able to read what is stored.
+	 */
 	if (key->to == offsetof(struct settings, on_quorum_loss) && key->where == CONF_GLOBAL &&
 	    *n == SET_LOSS_CONSENT)
 		return part == CONF_OWN ? "" : key->words[SET_LOSS_RELEASE];
@@ -206,15 +209,17 @@ conf_digests(struct settings *s)
 
 /* ---- comparing two canonical texts ---- */
 
-/* One of the texts comes from another node, perhaps of another version: it may be anything, and
- * have unknown keys. */
+/*
+ * Limits for the texts being compared. One comes from another node, perhaps of another version, so
+ * it may be malformed or have unknown keys.
+ */
 enum { ENTRIES_MAX = 100000, KEY_MAX = 2 * CONF_WORD_MAX };
 
 struct entry {
-	const char *block; /* "arp" or "vip \"NAME\""; "": none */
+	const char *block; /* "arp" or "vip \"NAME\""; "" outside the blocks */
 	const char *key;   /* "": the block itself */
 	const char *value;
-	bool element; /* of a list */
+	bool element; /* the value is one element of a list */
 };
 
 struct entries {

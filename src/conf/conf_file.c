@@ -173,5 +173,6 @@ conf_file_includes(struct conf_loader *l)
 	for (int i = 0; i < e->n && e->state != CONF_SPOILT; i++)
 		include_pattern(l, &e->value[i]);
 	free(e->value);
-	*e = (struct conf_entry){ 0 }; /* so that the next file may use `include`, too */
+	/* Clear the entry, so that the next file may use `include`, too. */
+	*e = (struct conf_entry){ 0 };
 }

@@ -205,15 +205,19 @@ conf_redis(struct conf_loader *l, const struct conf_value *v, void *to)
 	}
 	if (!svip_host_parse(v->text, REDIS_PORT, &h) || !svip_host_addr(&h, &a))
 		return "is neither a port nor an IP address and port, such as 10.0.0.11:6379";
+	/*
+	 * Reject another host's address, unless even this node's own address is missing, as during
+	 * a network restart.
+	 */
 	if (!svip_addr_loopback(&a) && l->set->self >= 0 && !is_local(l->host, &a) &&
-	    is_local(l->host, &l->set->node[l->set->self])) /* skip during a network restart */
+	    is_local(l->host, &l->set->node[l->set->self]))
 		return "is not an address of this host; in a file shared by all nodes, write only the port";
 	in->redis = h;
 	in->redis_given = !svip_addr_loopback(&a);
 	return NULL;
 }
 
-/* The port stays 0 when none is written. */
+/* Parses `announce`. The port stays 0 if none is written. */
 const char *
 conf_announce(struct conf_loader *l, const struct conf_value *v, void *to)
 {
@@ -282,7 +286,10 @@ conf_route(struct conf_loader *l, const struct conf_value *v, void *to)
 	return NULL;
 }
 
-/* Returns a hint such as "; there are eth0, eth1", or "" if listing them must not block. */
+/*
+ * Returns a hint such as "; there are eth0, eth1". Listing interfaces may block, so it returns ""
+ * unless the caller allows that.
+ */
 static const char *
 other_interfaces(struct conf_loader *l, const char *name)
 {

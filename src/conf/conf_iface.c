@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Whether interfaces and virtual addresses fit this host as it is now. Only warns, and refuses
- * nothing, as all of that may change. */
+/*
+ * Checks whether interfaces and virtual addresses fit this host as it is now. Only warns, because
+ * the host's network setup may change.
+ */
 #include <ifaddrs.h>
 #include <limits.h>
 #include <net/if.h>
@@ -34,7 +36,7 @@ is_in(const struct svip_addr *a, const struct ifaddrs *i)
 {
 	struct svip_addr own, mask;
 
-	/* Not a network of one address (/32, /128): no other address is in it. */
+	/* Skip /32 and /128 addresses, because no other address is in their subnet. */
 	return i->ifa_addr != NULL && i->ifa_netmask != NULL && svip_addr_from(i->ifa_addr, &own) &&
 	       svip_addr_from(i->ifa_netmask, &mask) &&
 	       mask.bytes[svip_addr_len(&mask) - 1] != 0xff && svip_addr_beside(a, &own, &mask);
@@ -60,7 +62,7 @@ check_network(struct conf_loader *l, const struct conf_value *v, const char *int
 	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
 		if (!is_in(&a, i))
 			continue;
-		/* an interface may have several names */
+		/* Compare indexes, because an interface may have several names. */
 		if (if_nametoindex(i->ifa_name) == if_nametoindex(interface))
 			return;
 		other = i->ifa_name;

@@ -26,8 +26,8 @@
 #include "util/text.h"
 
 enum {
-	CONF_FILES_MAX = 64,               /* files read, all includes together */
-	CONF_WORD_MAX = SVIP_TEXT_MAX - 1, /* bytes of one word */
+	CONF_FILES_MAX = 64,               /* the most files, including all included ones */
+	CONF_WORD_MAX = SVIP_TEXT_MAX - 1, /* the maximum length of one word, in bytes */
 	CONF_KEYS_MAX = 72,
 };
 
@@ -50,17 +50,20 @@ typedef const char *conf_judge(struct conf_loader *, const struct conf_value *, 
 struct conf_key {
 	const char *name;
 	unsigned where;
-	conf_judge *judge; /* called for each value */
+	conf_judge *judge; /* validates and stores each value */
 	size_t to;
-	const char *standard; /* the default as it would be written; NULL: none, or it depends */
-	svip_ms least, most;  /* of a number or a duration */
+	/* The default, written as in a file. NULL if there is none, or it depends on other keys. */
+	const char *standard;
+	svip_ms least, most;      /* the range of a number or a duration */
 	const char *const *words; /* the allowed keywords, by value; ends with NULL */
 	int list;                 /* maximum length of a list; 0 if no list is allowed */
 	enum conf_part part;
-	/* a new value needs a restart, and can't come from another node */
+	/* A new value needs a restart of svipd, and cannot come from another node. */
 	bool restart;
-	/* not written while it equals `standard`: releases that lack the key compute the same
-	 * digest, and can read what is stored */
+	/*
+	 * conf_write() omits the key while it has its default, so that svipd versions that lack the
+	 * key compute the same digest, and can read what is stored.
+	 */
 	bool omit_default;
 	const char *example; /* shown if the key is missing; NULL for an optional key */
 };
@@ -89,7 +92,7 @@ const char *conf_block_name(unsigned kind);
 
 /* A position in the configuration, for messages. */
 struct conf_at {
-	const char *name; /* of the key or block; NULL: none */
+	const char *name; /* the key's or block's name, or NULL */
 	int file, line;   /* line is 0 if there is no position */
 };
 
@@ -99,8 +102,10 @@ struct conf_value {
 	const char *text;
 };
 
-/* Misspelt: a faulty line most likely means this key, so it isn't reported as missing. Spoilt: the
- * key is there, but can't be used, and that was reported. */
+/*
+ * The state of a key in a block. CONF_MISSPELT: a faulty line most likely means this key, so it is
+ * not reported as missing. CONF_SPOILT: the key is given but invalid, and that has been reported.
+ */
 enum conf_state { CONF_MISSING, CONF_MISSPELT, CONF_GIVEN, CONF_SPOILT };
 
 struct conf_entry {
@@ -115,14 +120,15 @@ struct conf_block {
 	struct conf_block *next; /* the next vip block, in the order written */
 	unsigned where;
 	struct conf_at at;
-	const char *title; /* "" without one */
+	const char *title; /* the NAME of vip "NAME"; "" for other blocks */
 	struct conf_entry entry[CONF_KEYS_MAX];
 };
 
 struct conf_file {
 	char name[SET_PATH_MAX];
 	uint64_t device, inode; /* to detect a file that is included twice */
-	char *text; /* with a NUL behind it, then as much room for the texts of its words */
+	/* The file's content and a NUL, followed by as much room again for copies of its words. */
+	char *text;
 	size_t size;
 };
 
@@ -136,8 +142,8 @@ struct conf_loader {
 	int n_vips;
 	int n_refused; /* number of blocks that were rejected with an error */
 	struct settings *set;
-	const struct conf_value *sentinel[SVIP_SENTINELS_MAX],
-	    *node[SVIP_NODES_MAX]; /* where each was written */
+	/* Where each Sentinel and each node is written, for messages. */
+	const struct conf_value *sentinel[SVIP_SENTINELS_MAX], *node[SVIP_NODES_MAX];
 };
 
 /* Returns the block's entry for a key, or NULL if the key is not given. */
@@ -147,7 +153,7 @@ const struct conf_value *conf_one(const struct conf_block *, const char *key);
 /* True when a key is not there, not even misspelt. */
 bool conf_missing(const struct conf_block *, const char *key);
 
-/* ---- messages (conf_report.c); they may quote anything ---- */
+/* ---- messages (conf_report.c); unprintable characters in them are escaped ---- */
 
 void conf_say(struct conf_loader *, enum conf_kind, struct conf_at, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
@@ -165,7 +171,7 @@ const char *conf_place(const struct conf_loader *, struct conf_at from, struct c
 
 /* Reads a file into the loader's list. `by` is where it is included; line 0 for the main file. */
 void conf_file_add(struct conf_loader *, const char *name, struct conf_at by);
-/* Adds the files that the file read last includes. */
+/* Reads the files named by `include` in the file that was parsed last. */
 void conf_file_includes(struct conf_loader *);
 
 /* ---- tokens (conf_token.c) ---- */
@@ -182,13 +188,13 @@ enum {
 struct conf_parse {
 	struct conf_loader *l;
 	int file;
-	const char *at; /* what follows the token */
+	const char *at; /* the text after the current token */
 	int at_line;
 	char *words; /* room for the text of the next word */
 
-	int kind; /* of the current token */
+	int kind; /* the current token's kind */
 	int line;
-	const char *text; /* of a word, without its quotes */
+	const char *text; /* the current word, without its quotes */
 	bool spoilt;      /* the current word has an error that was already reported */
 
 	struct conf_block *block;  /* the block being read */
@@ -213,10 +219,14 @@ const char *conf_block_words(const struct conf_block *);
 
 /* ---- values ---- */
 
-bool conf_off(const char *);             /* "off", or another word for it */
-const char *conf_duration_text(svip_ms); /* "2s", "500ms" */
+/* Returns true for "off", "no" and "false". */
+bool conf_off(const char *);
+/* Formats a duration, such as "2s" or "500ms". */
+const char *conf_duration_text(svip_ms);
 
-/* Judges, by the type that they write. */
+/*
+ * The functions that validate and store one value. Each comment names the type that `to` points to.
+ */
 conf_judge conf_duration, conf_expedite, conf_refresh; /* svip_ms; expedite: 0 is off */
 /* int; conf_drift stores ppm, and conf_word the index in key->words */
 conf_judge conf_number, conf_drift, conf_word;
@@ -234,7 +244,10 @@ conf_judge conf_redis, conf_address, conf_route;   /* struct set_instance */
 
 void conf_users_read(struct conf_loader *);   /* conf_secret.c: user, group, script-user */
 void conf_secrets_read(struct conf_loader *); /* conf_secret.c: keys, passwords, certificates */
-/* conf_secret.c: completes the login of a vip block with the file's, and reads its password */
+/*
+ * conf_secret.c: reads a vip block's Redis password. A user or password that the block lacks is
+ * taken from outside the blocks.
+ */
 void conf_secrets_read_vip(struct conf_loader *, const struct conf_block *, struct set_instance *);
 /* conf_iface.c: interfaces and addresses as they are on this host */
 void conf_iface_check(struct conf_loader *);
@@ -242,6 +255,10 @@ void conf_iface_check(struct conf_loader *);
 void conf_nodes_check(struct conf_loader *);
 void conf_settings_check(struct conf_loader *); /* conf_check.c: values that depend on others */
 void conf_check(struct conf_loader *);          /* conf_check.c: everything together */
-svip_ms conf_wait_ms(const struct settings *); /* conf_check.c: L (1+rho)/(1-rho) + G, rounded up */
+/*
+ * conf_check.c: returns how long a new holder waits for a dead one's lease to end: lease * (1 +
+ * drift) / (1 - drift) + guard, rounded up.
+ */
+svip_ms conf_wait_ms(const struct settings *);
 
 #endif

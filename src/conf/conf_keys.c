@@ -38,7 +38,7 @@ static const char *const fences[] = {
 /*
  * Every key is described in doc/svipd.conf.5: a test checks that. A new key must be CONF_OWN, have
  * omit_default, or be a text that is empty by default. Otherwise it changes digest_all, and in the
- * middle of an upgrade all nodes say that their files differ.
+ * middle of an upgrade all nodes report that their files differ.
  */
 static const struct conf_key keys[] = {
 	{ "cluster", CONF_GLOBAL, conf_name, .to = SET(cluster),
@@ -62,7 +62,7 @@ static const struct conf_key keys[] = {
 	{ "on-quorum-loss", CONF_GLOBAL, conf_word, .to = SET(on_quorum_loss), "consent",
 	    .words = quorum, .restart = true },
 	{ "take-at", CONF_GLOBAL, conf_switch, .to = SET(take_at_promotion), "majority",
-	    .words = take_at, .part = CONF_OWN }, /* may differ between nodes */
+	    .words = take_at, .part = CONF_OWN },
 	{ "on-conflict", ANYWHERE, conf_switch, .to = VIP(yield_on_conflict), "defend",
 	    .words = conflict },
 	{ "hold-writes", CONF_GLOBAL, conf_switch, .to = SET(hold_writes), "on", .words = on_off },
@@ -80,8 +80,9 @@ static const struct conf_key keys[] = {
 	    .words = on_off },
 	{ "observe", CONF_GLOBAL, conf_switch, .to = SET(observe), "off", .words = on_off,
 	    .restart = true },
+	/* client-check is in no digest, so that the digest stays as svipd 0.1.0 computes it. */
 	{ "client-check", CONF_GLOBAL, conf_client_check, .to = 0, "on", 1, UINT16_MAX,
-	    .words = on_off, .part = CONF_OWN }, /* keeps 0.1.0's digest */
+	    .words = on_off, .part = CONF_OWN },
 	{ "client-check", CONF_VIP, conf_port, .to = VIP(client_port), NULL, 1, UINT16_MAX,
 	    .part = CONF_OWN },
 	{ "heartbeat", CONF_GLOBAL, conf_duration, .to = SET(heartbeat_ms), "500ms", 50, 10000,
@@ -96,7 +97,8 @@ static const struct conf_key keys[] = {
 	{ "redis-user", CONF_GLOBAL, conf_login, .to = SET(redis_auth.user) },
 	{ "redis-password-file", CONF_GLOBAL, conf_path, .to = SET(redis_auth.file) },
 	/*
-	 * Separate rows, so that a file with these keys only outside the blocks keeps its digest.
+	 * In vip blocks these two keys have rows of their own, so that a file that sets them only
+	 * outside the blocks keeps its digest.
 	 */
 	{ "redis-user", CONF_VIP, conf_login, .to = VIP(redis_auth.user) },
 	{ "redis-password-file", CONF_VIP, conf_path, .to = VIP(redis_auth.file) },
@@ -139,8 +141,10 @@ static const struct conf_key keys[] = {
 	    .example = " address = { \"10.0.0.50\" }", .part = CONF_SAFETY },
 	{ "fenced-port", CONF_VIP, conf_port, .to = VIP(fenced_port), NULL, 1, UINT16_MAX },
 	{ "route", CONF_VIP, conf_route, .list = SVIP_ROUTES_MAX },
-	/* The steps go on for more than a second: kernels ignore an announcement that comes within
-	 * a second of their entry's last change. */
+	/*
+	 * The default times of gratuitous ARP span more than a second, because a neighbour's kernel
+	 * ignores one that comes within a second of the last change to its ARP entry.
+	 */
 	{ "at", CONF_ARP, conf_step, .to = SET(arp),
 	    "{ \"0s\", \"100ms\", \"300ms\", \"1100ms\", \"2200ms\", \"5s\", \"10s\" }",
 	    .list = SET_ARP_STEPS_MAX },

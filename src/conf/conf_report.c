@@ -37,10 +37,10 @@ conf_say(struct conf_loader *l, enum conf_kind kind, struct conf_at at, const ch
 	va_start(ap, fmt);
 	vsnprintf(text + used, sizeof(text) - (size_t)used, fmt, ap);
 	va_end(ap);
-	charset_shown(
-	    text, m.text, sizeof(m.text)); /* it quotes the file, which may hold anything */
+	/* Escape unprintable characters, because the message may quote the file. */
+	charset_shown(text, m.text, sizeof(m.text));
 	charset_shown(l->file[at.file].name, m.file, sizeof(m.file));
-	/* Insert it after the messages about this line and earlier ones. */
+	/* Insert the message after those about the same line and earlier lines. */
 	for (i = r->n++; i > 0 && comes_after(&r->message[i - 1], &m); i--)
 		r->message[i] = r->message[i - 1];
 	r->message[i] = m;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Users, keys, passwords and certificates. Files with secrets that others may read are refused, and
- * no secret is ever part of a message.
+ * Reads users, keys, passwords and certificates. Refuses a secret's file if other users may read
+ * it, and never puts a secret into a message.
  */
 #include <errno.h>
 #include <grp.h>
@@ -97,7 +97,8 @@ conf_users_read(struct conf_loader *l)
 
 /*
  * Returns true if svipd's own user can read a file that this process has just read. Reloads and
- * starts by systemd read it as that user. Only root needs to check the mode.
+ * starts by systemd read it as that user. The file's mode is checked only if this process runs as
+ * root.
  */
 static bool
 user_reads(const struct conf_loader *l, const struct stat *st)
@@ -129,8 +130,10 @@ leaks(struct conf_loader *l, const struct conf_value *v, const struct stat *st)
 	return NULL;
 }
 
-/* Reads a file with a secret, unless others may read it. Returns the bytes read, or -1 when it was
- * refused. buf has max + 1 bytes. */
+/*
+ * Reads a file that contains a secret into buf, which has max + 1 bytes. Returns the length, or -1
+ * after reporting an error, such as that other users may read the file.
+ */
 static long
 read_secret(struct conf_loader *l, const struct conf_value *v, char *buf, size_t max)
 {
@@ -200,7 +203,8 @@ read_password(struct conf_loader *l, const struct conf_value *v, struct set_auth
 	if (v == NULL || l->host == NULL)
 		return;
 	if (read_secret(l, v, auth->password, sizeof(auth->password) - 1) < 0) {
-		sodium_memzero(auth->password, sizeof(auth->password)); /* it may have no NUL */
+		/* Wipe the buffer: after an error it may hold part of the file, without a NUL. */
+		sodium_memzero(auth->password, sizeof(auth->password));
 		return;
 	}
 	auth->password[strcspn(auth->password, "\r\n")] = '\0';
@@ -244,7 +248,10 @@ conf_secrets_read_vip(struct conf_loader *l, const struct conf_block *b, struct 
 		strcpy(own->password, common->password);
 	}
 	own->tls = common->tls;
-	/* A block that repeats the file's values has the same digest as one without them. */
+	/*
+	 * Clear a login that merely repeats the global one, so that the block has the same digest
+	 * as one without these keys.
+	 */
 	if (strcmp(own->user, common->user) == 0 && strcmp(own->file, common->file) == 0)
 		sodium_memzero(own, sizeof(*own));
 }
@@ -298,7 +305,10 @@ read_tls(struct conf_loader *l)
 	if (l->host == NULL || l->report->n_faults > faults)
 		return;
 	t->files = tls_new(t, &which, &why);
-	if (t->files == NULL && conf_one(b, which) != NULL) /* else already reported */
+	/*
+	 * Report the error, unless the key that it is about has been reported as invalid already.
+	 */
+	if (t->files == NULL && conf_one(b, which) != NULL)
 		conf_wrong(l, conf_one(b, which), why);
 	l->set->sentinel_auth.tls = t->with != SET_TLS_REDIS ? t->files : NULL;
 	l->set->redis_auth.tls = t->with != SET_TLS_SENTINEL ? t->files : NULL;

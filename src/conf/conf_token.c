@@ -77,7 +77,7 @@ copy_text(struct conf_parse *p, char quote, bool as_is)
 	return *p->at == '\0' ? '\0' : c;
 }
 
-/* True when the text has a character that looks like this quote. */
+/* Returns true if the text has a Unicode look-alike of this quote character. */
 static bool
 has_alike(const char *text, char quote)
 {
@@ -119,7 +119,11 @@ read_text(struct conf_parse *p)
 	p->spoilt = why != NULL;
 	if (why != NULL)
 		conf_fault(p->l, conf_token_at(p, NULL, p->line), "%s (\"%.40s\")", why, p->text);
-	if (open) { /* a '}' on this line probably closes a list or block */
+	/*
+	 * After an unclosed quote, resume at a '}' on this line: it probably closes a list or
+	 * block.
+	 */
+	if (open) {
 		p->at = begin + strcspn(begin, "}\n");
 		size = size < (size_t)(p->at - begin) ? size : (size_t)(p->at - begin);
 		p->words = p->words - strlen(p->text) + size;
@@ -161,7 +165,10 @@ skip_blanks(struct conf_parse *p)
 
 		if (c == '\n')
 			p->at_line++;
-		/* '\0' stands for an invisible character. */
+		/*
+		 * Skip white space and invisible characters. For those c is '\0', which strchr()
+		 * matches.
+		 */
 		if (len > 0 && strchr(" \t\r\n", c) != NULL)
 			p->at += len;
 		else if (c == '#' || begins(p->at, "//"))

@@ -14,7 +14,8 @@ enum {
 	NUMBER_MOST = 999999999,
 	STEP_MOST_MS = 300000,
 	REFRESH_LEAST_MS = 1000,
-	DRIFT_LEAST_PPM = 500, /* what a host may be slewed by NTP */
+	/* The minimum of clock-drift, because NTP alone may slew a clock by this much. */
+	DRIFT_LEAST_PPM = 500,
 	DRIFT_MOST_PPM = 200000,
 };
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Looks at this host's addresses once. For the configuration only; the daemon follows netlink. */
+/*
+ * Lists this host's addresses with getifaddrs(), only for loading a configuration. The running
+ * daemon tracks them through netlink instead.
+ */
 #include "conf.h"
 
 #include <ifaddrs.h>
@@ -8,7 +11,10 @@
 
 #include "util/text.h"
 
-enum { HOST_ADDRESSES_MAX = 32768, LIST_MAX = 200 /* bytes of addresses in an advice */ };
+enum {
+	HOST_ADDRESSES_MAX = 32768,
+	LIST_MAX = 200 /* size of the list of addresses in host_advice() */
+};
 
 struct settings *
 host_load(const char *file, const struct settings *known, struct conf_report *report)

@@ -17,9 +17,7 @@ exists(const char *path, const char *end)
 	return access(name, F_OK) == 0;
 }
 
-/*
- * FILE.before and FILE.next do not count, because administrators give their own copies such names.
- */
+/* Ignores FILE.before and FILE.next, because administrators give their own copies such names. */
 bool
 state_files_exist(const char *path)
 {

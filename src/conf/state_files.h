@@ -16,10 +16,10 @@
  */
 #define STATE_FILES_MOVED ".moved"
 
-/* Paths without their endings. */
+/* The paths of the state files, without suffixes such as ".inforce". */
 struct state_files {
 	char beside[PATH_MAX]; /* FILE, with symbolic links resolved */
-	char wanted[PATH_MAX]; /* in the state directory; without one, the same as `beside` */
+	char wanted[PATH_MAX]; /* the path in state-directory; without that key, `beside` */
 	const char *now;       /* `beside` or `wanted`, whichever is in use */
 };
 
