@@ -162,8 +162,8 @@ restored_its_offset(const struct dataset *master)
 
 /*
  * Estimates the master's offset without the DEL that it has sent for each expired key, also while
- * loading (RDBFLAGS_FEED_REPL). Redis counts those DELs apart from the clients' changes, but does
- * not count their bytes, so all commands are assumed to be of equal size.
+ * loading (RDBFLAGS_FEED_REPL). Redis counts those DELs separately from the clients' changes, but
+ * does not count their bytes, so all commands are assumed to be of equal size.
  */
 static uint64_t
 offset_of_writes(const struct dataset *master)

@@ -11,7 +11,7 @@
 
 #include "wire/replication_reply.h"
 
-/* A place in a replication stream. */
+/* A point in a replication stream: a replication id and an offset. */
 struct position {
 	uint64_t history; /* hash of the replication id; 0: unknown */
 	uint64_t offset;
@@ -20,13 +20,17 @@ struct position {
 /* The state of a Redis' data, from its own INFO. */
 struct dataset {
 	struct position at;
-	/* Where its history continues an earlier one: it was promoted there, or loaded a snapshot
-	 * that was taken there. */
+	/*
+	 * The previous replication id, and the offset up to which the data follows that id. The
+	 * Redis was promoted at that offset, or loaded a snapshot that was taken there.
+	 */
 	struct position fork;
 	uint64_t keys, expiring;  /* all keys, and those with a time to live */
 	uint64_t partly_expiring; /* keys in which a field has a time to live */
-	uint64_t changes;         /* by clients, since its start or its last snapshot */
-	uint64_t expired;         /* keys expired since its start, also while loading */
+	/* The number of changes by clients since the Redis started or last saved a snapshot. */
+	uint64_t changes;
+	/* The number of keys that have expired since the Redis started, also while loading. */
+	uint64_t expired;
 	uint64_t aof_size;
 	bool master, aof, loading, syncing;
 };
@@ -39,7 +43,7 @@ bool dataset_contains(const struct dataset *, const struct position *);
 /* ---- what the master had ---- */
 
 enum {
-	DATASET_POLL_MS = 400, /* between two samples */
+	DATASET_POLL_MS = 400, /* interval between two samples of the master's offset */
 	/*
 	 * A requested failover may lose the writes of this span before the master's last sign of
 	 * life: one second, plus 250 ms for a late sample.
@@ -52,7 +56,7 @@ enum {
 	DATASET_SPAN_MS = 3600000,
 };
 
-/* The latest positions of the master at one epoch. All zero: none is known. */
+/* The latest samples of the master's replication offset at one epoch. All zero: there is none. */
 struct dataset_log {
 	uint64_t epoch, history;
 	int n;
@@ -69,8 +73,9 @@ struct dataset_log {
 void dataset_log_add(struct dataset_log *, uint64_t epoch, const struct position *, svip_ms at);
 
 /*
- * Returns the position that a replica needs to replace the master of this epoch, which last showed
- * a sign of life at `alive`. The history is 0 if no sample is recent enough.
+ * Returns the replication id and offset that a replica needs to replace the master of this epoch.
+ * `alive` is the time of that master's last sign of life. The result's history is 0 if no sample is
+ * recent enough.
  */
 struct position dataset_log_needed(const struct dataset_log *, uint64_t epoch, svip_ms alive);
 
@@ -85,7 +90,7 @@ struct position dataset_log_within(
  * offset lacks. That is a lower bound, and 0 if the samples show nothing. */
 svip_ms dataset_log_lag(const struct dataset_log *, uint64_t offset);
 
-/* Returns an offset that the master had not passed at that time; UINT64_MAX if there is none. */
+/* Returns an offset that the master had not passed at time `at`; UINT64_MAX if none is known. */
 uint64_t dataset_log_offset_at(const struct dataset_log *, svip_ms at);
 
 /* ---- a master that has restarted ---- */

@@ -12,11 +12,12 @@
 
 enum {
 	/*
-	 * A series of refusals ends if no attempt is made for this long: Redis may have been up
-	 * meanwhile.
+	 * A series of refused connections ends if svipd does not try to connect for this long,
+	 * because Redis may have been up meanwhile.
 	 */
 	EXPEDITE_GAP_MS = 500,
-	EXPEDITE_REFUSALS = 3,    /* minimum length of a series */
+	/* A series of refused connections counts only if it has at least this many. */
+	EXPEDITE_REFUSALS = 3,
 	EXPEDITE_AGAIN_MS = 1000, /* retry delay after NOGOODSLAVE */
 	EXPEDITE_ASK_MAX = 4,
 	EXPEDITE_ASK_FOR_MS = 10000, /* after this long, the failover is left to Sentinel */
@@ -25,12 +26,12 @@ enum {
 struct expedite {
 	svip_ms since, last; /* times of the first and last refusal in the series */
 	int n;               /* refusals in the series */
-	/* the hold at `epoch` was given up, and Redis has only refused since */
+	/* The VIP was released at `epoch`, and Redis has refused every connection since. */
 	bool begun;
 	uint64_t epoch;
 	/*
-	 * A request is still to be made. The caller clears this when Redis reports that it is a
-	 * master.
+	 * SENTINEL FAILOVER is still to be sent. monitor/expedite_failover.c clears this flag when
+	 * Redis reports that it is a master.
 	 */
 	bool asking;
 	int sentinel;   /* the Sentinel whose reply is awaited, or -1 */
@@ -51,8 +52,8 @@ bool expedite_tried(struct expedite *, bool refused, svip_ms limit_ms, svip_ms n
 bool expedite_begin(struct expedite *, uint64_t epoch, svip_ms now);
 
 /*
- * Returns the Sentinel to ask now, or -1. `usable` has n elements. Call it every 10 ms while
- * e->asking is set.
+ * Returns the Sentinel to send SENTINEL FAILOVER to now, or -1. `usable` has n elements. Call this
+ * function every 10 ms while the field `asking` is set.
  */
 int expedite_ask(struct expedite *, const bool *usable, int n, svip_ms now);
 

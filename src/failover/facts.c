@@ -68,9 +68,9 @@ facts_node(const struct survey *f, const struct svip_host *host)
 }
 
 /*
- * Fills in what the replica's node can do. Behind NAT that node is unknown: it may be any for which
- * Sentinel lists no other Redis, so all of those must be fit. If there is no such node, the replica
- * is outside the cluster.
+ * Fills in whether the replica's node could hold the VIP and change its replica-priority. Behind
+ * NAT that node is unknown: it may be any node for which Sentinel lists no other Redis, so all of
+ * those must be fit. If there is no such node, the replica is outside the cluster.
  */
 static void
 put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
@@ -100,7 +100,7 @@ put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_cas
 	r->steerable = r->unsteerable == NULL && !r->hidden;
 }
 
-/* ---- its data ---- */
+/* ---- a replica's data ---- */
 
 static void
 put_answer(const struct survey_answer *own, struct plan_replica *r)
@@ -113,8 +113,8 @@ put_answer(const struct survey_answer *own, struct plan_replica *r)
 }
 
 /*
- * Fills in the replica's offset from the master's INFO. The master learns it only once a second, so
- * the replica's own answer is used if that is greater.
+ * Fills in the replica's offset from the master's INFO. The master learns that offset only once a
+ * second, so the one from the replica's own INFO is used if it is greater.
  */
 static void
 put_acknowledged(const struct survey *f, struct plan_replica *r)
@@ -162,7 +162,7 @@ add(const struct survey *f, const struct survey_sentinel *s, enum facts_case wha
 	if (what == FACTS_IF_DEAD)
 		forecast(f, r);
 	put_node(f, s, what, r);
-	/* Only a failover that svipd requests is steered. */
+	/* svipd changes no replica-priority for a failover that Sentinel starts by itself. */
 	if (what == FACTS_IF_DEAD && !f->automatic) {
 		r->steerable = false;
 		r->unsteerable = NULL;

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The result of a survey (monitor/survey.h): what is known about a master, its replicas, the
- * Sentinels and the nodes. Plain data, from which readiness and every failover take their plan. */
+/*
+ * What is known about a master, its replicas, the Sentinels and the nodes, as collected by querying
+ * them (a survey, monitor/survey.h). Plain data, on which the readiness checks and the plan of
+ * every failover are based.
+ */
 #ifndef FAILOVER_FACTS_H
 #define FAILOVER_FACTS_H
 
@@ -14,10 +17,12 @@ struct survey_sentinel {
 	int node;                      /* the node that it runs on; -1 if none or unknown */
 	const struct svip_host *names; /* the master that it reports; NULL if it does not answer */
 	bool sees_down;
-	bool confirms;     /* it names the majority's master, and does not see it down */
-	bool failing;      /* it is running a failover */
-	bool answered;     /* the fields below are recent */
-	bool listed;       /* at least its list of replicas is recent */
+	bool confirms; /* it names the majority's master, and does not see it down */
+	bool failing;  /* it is running a failover */
+	/* The Sentinel has recently answered all queries, so the fields below are valid. */
+	bool answered;
+	/* The Sentinel has recently answered SENTINEL REPLICAS, if not the other queries. */
+	bool listed;
 	svip_ms listed_ms; /* age of that list */
 	bool tilt;
 	int tilt_s;      /* seconds in TILT so far; -1 if not reported */
@@ -45,7 +50,7 @@ struct survey_replica {
 	bool local; /* this node's Redis */
 };
 
-/* A replica by its own INFO. */
+/* A replica as it reports itself in INFO. */
 struct survey_answer {
 	struct svip_host host;
 	struct dataset data;
@@ -58,31 +63,34 @@ struct survey_answer {
 
 struct survey_node {
 	struct svip_addr addr;
-	bool master;             /* it runs the master */
-	bool refuses_clients;    /* nothing would listen at the VIP there; failovers ignore this */
-	bool config_renamed;     /* its Redis has the CONFIG command renamed */
-	bool mover_fails;        /* ignored when the master is dead */
+	bool master;          /* it runs the master */
+	bool refuses_clients; /* nothing would listen at the VIP there; failovers ignore this */
+	bool config_renamed;  /* its Redis has the CONFIG command renamed */
+	/* The node's mover script fails. That is ignored when the master is dead. */
+	bool mover_fails;
 	const char *unfit;       /* why it could not hold the VIP; NULL: it could */
 	const char *unsteerable; /* why it could not change its replica-priority; NULL: it could */
-	bool blocks;             /* it has given its Redis priority 0 for max-data-loss */
+	/* The node has given its Redis replica-priority 0 because of max-data-loss. */
+	bool blocks;
 };
 
 struct survey {
 	const char *name;
 	const char *subject; /* the assessed host, for messages: "this host" */
 	bool holds;
-	const char *holder; /* its address; NULL: no node holds */
+	const char *holder; /* address of the node that holds the VIP; NULL if none does */
 	bool handover_runs, handover_on_stop;
 	bool automatic; /* auto-failover, not Sentinel, would replace a dead host */
 	const struct svip_host *master;
 	int majority, n_sentinels;
 	int n_nodes, self;
 	struct survey_node node[SVIP_NODES_MAX];
-	struct svip_host own; /* the local Redis among the replicas; port 0: it is not */
-	bool resolving;       /* a name is still being looked up */
-	bool unresolved;      /* a replica is known by a name without an address */
+	/* The local Redis' address in the lists of replicas. The port is 0 if it is not listed. */
+	struct svip_host own;
+	bool resolving;  /* a name is still being looked up */
+	bool unresolved; /* a replica is known by a name without an address */
 
-	const char *master_error; /* why the master's INFO is missing; NULL: it isn't */
+	const char *master_error; /* why the master's INFO is missing; NULL if it has arrived */
 	bool measuring;           /* answers and acknowledgements may still be on their way */
 	uint64_t target;          /* a replica that has acknowledged this offset is in sync */
 	uint64_t history, offset; /* of the master */
@@ -92,28 +100,30 @@ struct survey {
 	int n_replicas;
 	struct survey_replica replica[REPLICATION_MAX];
 
-	/* Only for a failover: */
+	/* These fields are filled in only for a failover: */
 	bool asking; /* a replica that Sentinel could choose has not answered yet */
 	int n_answers;
 	struct survey_answer answer[REPLICATION_MAX];
 
-	/* Only from the periodic check: */
+	/* These fields are filled in only by the periodic readiness check: */
 	bool recovering; /* more good replicas than at the previous check, or none are needed */
 	bool refusing[REFUSALS]; /* the master has refused writes since the previous check */
 	/*
 	 * The slowest replica's offset at the previous check, if it was behind then; otherwise 0.
 	 */
 	uint64_t stalled;
-	svip_ms tried_ms; /* since a Sentinel tried to fail this master over; -1: none */
+	/* The time since a Sentinel last tried to fail this master over; -1 if none has tried. */
+	svip_ms tried_ms;
 
-	const char *missing_command; /* at the local Redis (command_probe.h) */
+	/* A command that Sentinel needs and the local Redis lacks (command_probe.h), or NULL. */
+	const char *missing_command;
 	bool command_disabled;
-	bool hold_writes; /* the setting */
+	bool hold_writes; /* the setting hold-writes */
 	const char
 	    *pause_error;    /* why the local Redis refuses to pause writes; NULL: it does not */
 	bool demote_refused; /* the local Redis does not let svipd run REPLICAOF */
 
-	/* Last, as it is large: only the first n_sentinels are initialised. */
+	/* This array comes last because it is large: only n_sentinels elements are initialised. */
 	struct survey_sentinel sentinel[SVIP_SENTINELS_MAX];
 };
 
@@ -126,7 +136,7 @@ enum facts_case {
 
 /*
  * Fills in a plan's facts with the replicas among which this Sentinel would choose. Except with
- * FACTS_DEAD, a replica must have reached survey->target.
+ * FACTS_DEAD, a replica is required to have reached the offset survey->target.
  */
 void facts_for_plan(
     const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
@@ -134,8 +144,11 @@ void facts_for_plan(
 /* Finds the node of a replica. Returns -1 if its address is no node's. */
 int facts_node(const struct survey *, const struct svip_host *);
 
-/* Tells a Redis from a migration or backup tool that reads the replication stream. Returns false if
- * Sentinels have answered, and none of them reaches a replica at that address. */
+/*
+ * Distinguishes a real replica from a migration or backup tool that reads the replication stream.
+ * Returns false if Sentinels have answered, and none of them reaches a Redis at the replica's
+ * address.
+ */
 bool facts_is_redis(const struct survey *, const struct survey_replica *);
 
 const struct survey_replica *facts_connected(const struct survey *, const struct svip_host *);

@@ -6,12 +6,14 @@
 enum {
 	CHOICE_BITS = 4,
 	/*
-	 * How long a node that does not know the usual failover-timeout leaves restoring it to
-	 * nodes that do. It is also the time allowed for a cancellation that this node has not
-	 * heard of.
+	 * How long a node that does not know the usual failover-timeout waits for other nodes to
+	 * restore it. A cancellation that this node has not heard of is given the same time.
 	 */
 	UNINFORMED_MS = 2000,
-	/* Another node may give a request up this much earlier, and make the next one at once. */
+	/*
+	 * Another node may give up on a failover request this much earlier than this node does, and
+	 * make the next request at once.
+	 */
 	SKEW_MS = 500,
 };
 
@@ -138,9 +140,10 @@ followup_replied(struct followup *f, bool accepted, svip_ms now)
 }
 
 /*
- * An abort counts only after this failover's own +try-failover: events arrive in order, so an
- * earlier abort belongs to an earlier failover. A late +try-failover may have been delayed by a
- * cut, or be about another failover. Then read_leader() decides, as after any gap in watching.
+ * Handles an event of the leading Sentinel. An abort counts only after this failover's own
+ * +try-failover: events arrive in order, so an earlier abort belongs to an earlier failover. A late
+ * +try-failover may have been delayed by a partition, or be about another failover. Then
+ * read_leader() decides, as after any gap in watching.
  */
 void
 followup_news(struct followup *f, enum sentinel_news news, svip_ms now)
@@ -204,10 +207,11 @@ read_leader(struct followup *f, const struct followup_facts *facts, svip_ms now)
 }
 
 /*
- * Returns when the master may serve again if nobody sees the leader any more. A leader that is cut
- * off cannot promote a replica on another host, and the svipd beside it cancels the failover. But
- * it can promote one on its own host. Its epoch then wins when the cut ends, and all that the old
- * master has acknowledged meanwhile is lost.
+ * Returns when the old master may accept writes again if no node sees the leading Sentinel any
+ * more. A leader that is cut off cannot promote a replica on another host, and the svipd on the
+ * leader's host cancels the failover. But the leader can promote a replica on its own host. Its
+ * epoch then wins when the partition ends, and all writes that the old master has acknowledged
+ * meanwhile are lost.
  */
 static svip_ms
 hold_end(const struct followup *f, const struct followup_facts *facts)
@@ -233,7 +237,10 @@ followup_next(struct followup *f, const struct followup_facts *facts, svip_ms no
 	if (f->state != REQUEST_OPEN || facts->view == NULL || f->viewed == f->at ||
 	    now - f->viewed > FOLLOWUP_RETRY_MS)
 		return false;
-	/* The leader may have begun a failover of its own just before the request arrived. */
+	/*
+	 * Cancel only a failover that svipd has requested: the Sentinel may have begun one of its
+	 * own just before the request arrived.
+	 */
 	if (!facts->ping.forced && !f->accepted)
 		return false;
 	if (now - f->watched >= FOLLOWUP_PROMOTION_MS)
@@ -246,8 +253,11 @@ followup_next(struct followup *f, const struct followup_facts *facts, svip_ms no
 	return true;
 }
 
-/* If the failover cannot be cancelled and its target is gone, another Sentinel's failover ends it
- * by a later epoch. Otherwise the second one would hang for the same reason as the first. */
+/*
+ * A second request is allowed early only if the pending failover cannot be cancelled and its chosen
+ * replica is gone: another Sentinel's failover then ends it by a later epoch. In any other case the
+ * second failover would hang for the same reason as the first.
+ */
 bool
 followup_bars_request(const struct followup *f, svip_ms now)
 {

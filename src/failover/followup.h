@@ -25,14 +25,24 @@
 enum {
 	FOLLOWUP_TIMEOUT_MS = 7,
 	FOLLOWUP_DEFAULT_TIMEOUT_MS = 180000, /* Sentinel's default */
-	/* The leader sees a promotion that works within 1.3 s. */
+	/*
+	 * The failover is cancelled if the leading Sentinel has seen no promotion after this long.
+	 * It normally sees one within 1.3 s.
+	 */
 	FOLLOWUP_PROMOTION_MS = 4000,
 	/* Head start for the node that is responsible for a step, before the others take it. */
 	FOLLOWUP_TURN_MS = 300,
-	FOLLOWUP_SEEN_MS = 1500, /* validity of a report that the leader is in the failover */
-	FOLLOWUP_LOST_MS = 2500, /* a request that has not reached the leader by then never will */
-	FOLLOWUP_RETRY_MS = 500, /* between two attempts to cancel or to restore */
-	FOLLOWUP_BYPASS_MS = 12000, /* see followup_bars_request() */
+	/* A report that the leading Sentinel is in the failover is valid for this long. */
+	FOLLOWUP_SEEN_MS = 1500,
+	/* A request that has not reached the Sentinel after this long is taken to be lost. */
+	FOLLOWUP_LOST_MS = 2500,
+	/* The interval between two attempts to cancel a failover or to restore failover-timeout. */
+	FOLLOWUP_RETRY_MS = 500,
+	/*
+	 * If a failover cannot be cancelled and its chosen replica is gone, another Sentinel may be
+	 * asked this long after the request.
+	 */
+	FOLLOWUP_BYPASS_MS = 12000,
 };
 
 /* Why the failover must be cancelled. */
@@ -43,17 +53,21 @@ enum followup_fault {
 	FOLLOWUP_TARGET_UNJUDGED, /* it has restarted, or Sentinel has chosen another replica */
 };
 
-/* All zero: no request is known. */
+/*
+ * A SENTINEL FAILOVER that some node has sent. The leader is the Sentinel that was asked. All zero:
+ * no request is known.
+ */
 struct followup {
 	enum record_request_state state;
 	uint32_t id, previous_id;
 	uint32_t leader;  /* followup_leader_id() */
 	uint64_t epoch;   /* of the master that is to be replaced */
 	uint64_t choices; /* followup_choice() of each replica that may be promoted, ORed */
-	bool beside;      /* the target runs on the leader's host */
+	bool beside;      /* the replica to be promoted runs on the leader's host */
 	bool begun;       /* some node has seen the leader in this failover */
 	svip_ms at;       /* when it was requested */
-	svip_ms seen;     /* when some node last saw the leader in it; at first `at` */
+	/* When some node last saw the leader in this failover. Initially equal to `at`. */
+	svip_ms seen;
 
 	/* What only this node knows: */
 	bool own;        /* this node made the request */
@@ -61,25 +75,28 @@ struct followup {
 	bool tried;      /* this node has received the leader's +try-failover */
 	bool superseded; /* a majority names a master at a later epoch */
 	svip_ms viewed;  /* when this node itself last saw the leader in this failover */
-	svip_ms watched; /* since when this node has seen that without a gap */
+	/* Since when this node has seen the leader in this failover without a gap. */
+	svip_ms watched;
 	enum followup_fault fault;
 	svip_ms fault_at;
-	svip_ms cancelled;  /* when this node last told the leader to cancel; 0 if never */
-	bool denied;        /* the leader has refused to cancel */
-	svip_ms hold_until; /* followup_holds() */
+	svip_ms cancelled; /* when this node last told the leader to cancel; 0 if never */
+	bool denied;       /* the leader has refused to cancel */
+	/* Until this time the failover may still replace the master: see followup_holds(). */
+	svip_ms hold_until;
 	/* An earlier request that was still open when this one was made, and when it was made. It
 	 * counts again if this one ends without a promotion. */
 	struct record_request displaced;
 	svip_ms displaced_at;
 };
 
-/* The leader's latest view. */
+/* The latest that is known about the Sentinel that leads the failover. */
 struct followup_facts {
 	const struct view *view; /* NULL: that Sentinel is not configured here */
 	struct sentinel_ping ping;
-	bool stopped;        /* it refuses connections */
-	uint64_t epoch;      /* the epoch that a majority reports; 0 without a majority */
-	svip_ms patience_ms; /* how long a master may be paused for a leader that is not heard */
+	bool stopped;   /* the leader refuses connections */
+	uint64_t epoch; /* the epoch that a majority reports; 0 without a majority */
+	/* How long the master's writes may stay paused while no node hears from the leader. */
+	svip_ms patience_ms;
 };
 
 /* Returns the number by which all nodes know this entry of `sentinels`. */
@@ -92,7 +109,10 @@ followup_leader_id(const struct core *c, int sentinel)
 /* Returns the index of the Sentinel that was asked, or -1 if it is not configured here. */
 int followup_leader(const struct followup *, const struct core *);
 
-/* Returns a few bits that stand for a replica's run id. An unknown run id (0) matches any. */
+/*
+ * Returns a 64-bit mask with a few bits set, derived from a replica's run id as in a Bloom filter.
+ * An unknown run id (0) sets all bits, and so matches any replica.
+ */
 uint64_t followup_choice(uint64_t run_id);
 
 /* Begins to follow this node's own request, right before it is sent. */
@@ -104,10 +124,13 @@ void followup_replied(struct followup *, bool accepted, svip_ms now);
 /* Notes one of the leader's events. */
 void followup_news(struct followup *, enum sentinel_news, svip_ms now);
 
-/* Checks the replica that the leader has chosen. down: it is known not to run. */
+/*
+ * Checks the replica that the leading Sentinel has chosen, and marks the failover for cancellation
+ * if that replica is `down` or is not among the expected choices.
+ */
 void followup_target(struct followup *, uint64_t run_id, bool down, svip_ms now);
 
-/* Brings the state up to date. Returns true if the leader is to be told to cancel now. */
+/* Updates the request's state. Returns true if this node is to cancel the failover now. */
 bool followup_next(struct followup *, const struct followup_facts *, svip_ms now);
 
 /* Returns true while the failover may still replace the master. That master must then acknowledge
@@ -121,29 +144,38 @@ followup_holds(const struct followup *f, svip_ms now)
 /* Returns true while no other Sentinel may be asked to fail over. */
 bool followup_bars_request(const struct followup *, svip_ms now);
 
-/* Returns why it is cancelled, as a clause for people. */
+/* Returns why a failover is cancelled, as a clause for messages. */
 const char *followup_fault_text(enum followup_fault);
 
 /* ---- between the nodes ---- */
 
 void followup_tell(const struct followup *, svip_ms now, struct record_request *);
 
-/* Merges a peer's record. Returns true if this node knows better, and should send its own. */
+/*
+ * Merges a peer's report of a failover request. Returns true if this node knows a later state of
+ * that request, and should send its own report.
+ */
 bool followup_heard(struct followup *, const struct record_request *, svip_ms now);
 
 /* ---- the leader's failover-timeout ---- */
 
-/* One Sentinel's setting. All zero at first. */
+/*
+ * Tracks one Sentinel's failover-timeout, which svipd lowers to cancel a failover and then
+ * restores. All zero at first.
+ */
 struct followup_timeout {
-	int32_t usual_ms; /* as last seen; 0: not known */
+	int32_t usual_ms; /* the value last seen while it was not lowered; 0: not known */
 	bool lowered;     /* this node has lowered it */
 	svip_ms since;    /* since when this node has seen it lowered; 0 if it is not */
 	svip_ms free;     /* since when no cancellation needs it lowered; 0 while one does */
 	svip_ms restored; /* when this node last tried to restore it */
 };
 
-/* Takes in that Sentinel's view. cancelling: it leads the open request. Returns true if the setting
- * is to be restored now. */
+/*
+ * Updates the state from a Sentinel's latest reply. `cancelling` means that this Sentinel leads the
+ * requested failover that is still open. Returns true if its failover-timeout is to be restored
+ * now.
+ */
 bool followup_timeout_next(struct followup_timeout *, const struct view *,
     const struct sentinel_ping *, bool cancelling, svip_ms now);
 

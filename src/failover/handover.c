@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Runs a handover's steps, and watches for what changes its course. Must not let any step outlast
- * the limit. */
+/*
+ * Runs a handover's steps, and watches for events that change its course. Must not let any step
+ * outlast the handover's time limit.
+ */
 #include "handover_in.h"
 
 #include <inttypes.h>
@@ -70,8 +72,8 @@ first_step(struct handover *h, const struct handover_facts *f)
 }
 
 /*
- * Switches a stop that has run out of time to a forced failover. Without one, clients would be left
- * without a master.
+ * Forces the failover when svipd is stopping and has found no lossless handover in time. Without a
+ * failover, clients would be left without a master.
  */
 static void
 force(struct handover *h)
@@ -108,8 +110,8 @@ reconsider(struct handover *h, const struct handover_facts *f)
 		return 0;
 	}
 	/*
-	 * All other nodes have stopped, so their replicas are about to stop too. Waiting would only
-	 * cost writes.
+	 * Give up if svipd has stopped on all other nodes: their replicas are about to stop too,
+	 * and waiting would only cost writes.
 	 */
 	if (h->opt.kind == HANDOVER_STOPPING && f->alone && h->step < HANDOVER_HOLDING_WRITES) {
 		handover_end(h, "start svipd on another node first", "svipd runs on no other node");
@@ -119,8 +121,8 @@ reconsider(struct handover *h, const struct handover_facts *f)
 	    h->step < HANDOVER_HOLDING_WRITES && h->now - h->began >= patience)
 		force(h);
 	/*
-	 * Stop waiting for the best moment if clients are no longer served, or if the master has a
-	 * fault that auto-failover should handle.
+	 * Stop waiting for the moment at which Sentinel fails over fastest, if clients are no
+	 * longer served or the master has a fault that auto-failover should handle.
 	 */
 	if (a->sleeps && (!f->master.holds || f->master.trouble != NULL))
 		h->attempt.at = min_ms(a->at, h->now);

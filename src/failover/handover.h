@@ -38,48 +38,74 @@ enum handover_step {
 const char *handover_step_word(enum handover_step); /* "checking", "waiting", … */
 
 enum {
-	HANDOVER_LIMIT_MS = 10000,  /* for all steps but WAITING, unless told otherwise */
-	HANDOVER_SETTLE_MS = 12000, /* for every Sentinel to refresh what it knows of a replica */
-	HANDOVER_ANSWER_MS = 2000,  /* for the answers of a step */
+	/* The default time limit for all steps together, not counting WAITING. */
+	HANDOVER_LIMIT_MS = 10000,
+	/* How long to wait for every Sentinel to refresh what it knows of a replica. */
+	HANDOVER_SETTLE_MS = 12000,
+	/* How long a step waits for the replies to its commands. */
+	HANDOVER_ANSWER_MS = 2000,
 	HANDOVER_CATCH_UP_MS = 2000,
-	HANDOVER_MOVERS_MS = 5000,  /* for the standbys' mover checks; then older results count */
-	HANDOVER_OTHERS_MS = 1000,  /* for the other Sentinels' lists of replicas */
-	HANDOVER_REPLICAS_MS = 500, /* for the replicas' own answers */
-	HANDOVER_CHOICE_MS = 3000,  /* for Sentinel to see a new offset or priority */
-	HANDOVER_LISTED_MS = 11500, /* for Sentinel's next INFO of a replica, with a margin */
-	HANDOVER_LOOK_MS = 10,      /* between two calls of handover_next() */
 	/*
-	 * Length of the pause that speeds up a failover. Sentinel learns of a promotion only from
-	 * its next INFO, up to a second later, but it repeats an unanswered INFO with each tick. So
-	 * if the replica is paused for the three ticks until the promotion, an INFO is queued right
-	 * behind it.
+	 * How long to wait for the standby nodes to check their mover scripts. After that, their
+	 * older results are used.
+	 */
+	HANDOVER_MOVERS_MS = 5000,
+	/* How long to wait for the other Sentinels' lists of replicas. */
+	HANDOVER_OTHERS_MS = 1000,
+	/* How long to wait for the replicas' replies to INFO. */
+	HANDOVER_REPLICAS_MS = 500,
+	/* How long to wait for Sentinel to see a replica's new offset or priority. */
+	HANDOVER_CHOICE_MS = 3000,
+	/* How long to wait for Sentinel's next periodic INFO of a replica, with a margin. */
+	HANDOVER_LISTED_MS = 11500,
+	/* The interval between two calls of handover_next(). */
+	HANDOVER_LOOK_MS = 10,
+	/*
+	 * How long the replica that is to be promoted is paused, to speed up the failover. Sentinel
+	 * learns of a promotion only from its next INFO, up to a second later, but it repeats an
+	 * unanswered INFO with each tick. So if the replica is paused for the three ticks until the
+	 * promotion, an INFO is queued right behind the promotion.
 	 */
 	HANDOVER_HASTEN_MS = 330,
 	/*
-	 * If the Sentinel has announced no failover this long after the request, check it for TILT.
+	 * If the Sentinel that was asked has announced no failover this long after the request,
+	 * svipd checks whether it is in TILT.
 	 */
 	HANDOVER_BEGIN_MS = 500,
-	/* TILT lasts 30 s. If no more than this has passed, another Sentinel has time to fail over
-	 * before the one in TILT does so. */
+	/*
+	 * If the Sentinel that was asked has been in TILT for at most this many seconds, another
+	 * one is asked. TILT lasts 30 s, so the second has time to fail over before the first does.
+	 */
 	HANDOVER_TILT_S = 20,
-	HANDOVER_MOVE_MS = 5000, /* after its election a Sentinel is assumed to make progress */
-	/* The one bound on the pause of writes. Sentinel's own is failover-timeout, 3 min. */
+	/* For this long after its election, a Sentinel is assumed to make progress. */
+	HANDOVER_MOVE_MS = 5000,
+	/*
+	 * The longest time for which a handover keeps writes paused. Sentinel's own limit,
+	 * failover-timeout, is 3 min by default.
+	 */
 	HANDOVER_PAUSE_MAX_MS = 10000,
 	/* Minimum length of each CLIENT PAUSE. If svipd dies, writes resume when it expires. */
 	HANDOVER_PAUSE_MS = 3000,
-	HANDOVER_RENEW_MS = 1000,    /* between two renewals of the pause */
-	HANDOVER_RETRY_MS = 250,     /* between two attempts that pause nothing */
-	HANDOVER_BACKOFF_MS = 10000, /* after an attempt that has paused writes in vain */
-	/* Sentinel needs up to 20 s to make a rebooted master a replica, and 10 s more to see that.
-	 * The rest is for its synchronisation. */
+	/* The interval between two renewals of CLIENT PAUSE. */
+	HANDOVER_RENEW_MS = 1000,
+	/* The delay before a retry, if the failed attempt has not paused writes. */
+	HANDOVER_RETRY_MS = 250,
+	/* The delay before a retry, if the failed attempt has paused writes. */
+	HANDOVER_BACKOFF_MS = 10000,
+	/*
+	 * The time limit for a handover when svipd stops. Sentinel needs up to 20 s to make a
+	 * rebooted master a replica, and 10 s more to see the new role. The rest is for that
+	 * replica's synchronisation.
+	 */
 	HANDOVER_STOP_MS = 60000,
 	HANDOVER_TEXT_MAX = 896,
 	HANDOVER_LINES_MAX = 12,
 };
 
-/* Actions for the caller, as bits. */
+/* Actions that handover_next() returns as bits, and that its caller carries out. */
 enum handover_action {
-	HANDOVER_SURVEY = 1,      /* start a new survey, and keep it while handover_surveys() */
+	/* Start querying the Sentinels and replicas afresh, and go on while handover_surveys(). */
+	HANDOVER_SURVEY = 1,
 	HANDOVER_ASK_INFO = 2,    /* send INFO to the master */
 	HANDOVER_HOLD_WRITES = 4, /* pause writes for h->pause.ms */
 	HANDOVER_GIVE_BACK = 8,   /* resume writes */
@@ -92,7 +118,10 @@ enum handover_action {
 /* Who has asked for the handover. */
 enum handover_kind {
 	HANDOVER_OPERATOR,
-	HANDOVER_STOPPING, /* svipd stops: retries until the limit, then accepts a loss of writes */
+	/*
+	 * svipd is stopping. The handover retries until its limit, then accepts a loss of writes.
+	 */
+	HANDOVER_STOPPING,
 	HANDOVER_AUTO,
 };
 
@@ -107,28 +136,35 @@ enum handover_failover {
 struct handover_facts {
 	/* The master that is to be replaced, on this node or another. */
 	struct handover_master {
-		bool holds;          /* it runs on this node, which holds the addresses */
-		bool named;          /* a majority confirms it, whether or not its node holds */
-		uint64_t epoch;      /* of the hold, or else of that majority */
+		bool holds; /* it runs on this node, which holds the addresses */
+		bool named; /* a majority confirms it, whether or not its node holds */
+		/*
+		 * The epoch at which this node holds the VIP, or else at which the majority reports
+		 * the master.
+		 */
+		uint64_t epoch;
 		int confirmations;   /* number of Sentinels that confirm it */
 		const char *state;   /* this node's state and reason, for messages */
-		const char *trouble; /* why it can't be asked; NULL: it can */
-		bool is_master;      /* by its last answer */
+		const char *trouble; /* why svipd cannot query it; NULL if it can */
+		bool is_master;      /* its last reply to ROLE was "master" */
 		bool gone;           /* it refuses connections */
 		bool may_demote;     /* it permits REPLICAOF */
 		bool may_return;     /* only its Redis is down, and a restart would serve clients */
 		bool follows_itself; /* it replicates its own address or the VIP */
-		/* For a master that accepts no writes; see struct plan_facts. */
+		/*
+		 * What a replica must have to replace a master that accepts no writes; see struct
+		 * plan_facts.
+		 */
 		struct position needed;
 		const struct dataset_restart *restart;
 		/*
-		 * If the master was only just promoted: its position then, which is accepted in
-		 * place of `needed`. Otherwise the history is 0.
+		 * If the master was only just promoted: its replication id and offset at the
+		 * promotion, which are accepted in place of `needed`. Otherwise the history is 0.
 		 */
 		struct position promoted;
 		/*
-		 * The position that keeps the loss within max-data-loss. The history is 0 if that
-		 * is off or unknown.
+		 * The replication id and offset that a replica needs to keep the loss within
+		 * max-data-loss. The history is 0 if that setting is off or the offset is unknown.
 		 */
 		struct position tolerated;
 	} master;
@@ -138,42 +174,59 @@ struct handover_facts {
 		bool holds; /* a node other than the old master's holds the VIP */
 		uint64_t hold_epoch;
 		char node[SVIP_TEXT_MAX];
-		const char *unattached; /* e.g. "is failing", of its mover; NULL if attached */
+		/*
+		 * Why the new holder's mover script has not attached the VIP, e.g. "is failing".
+		 * NULL if it has.
+		 */
+		const char *unattached;
 	} successor;
 	enum handover_failover failover;
 	/* Why this handover's request can no longer move the master (followup.h); NULL: it can. */
 	const char *given_up;
-	const struct survey *survey; /* NULL: there is none, or not yet */
+	/* The replies of the Sentinels and replicas; NULL if they are not being queried yet. */
+	const struct survey *survey;
 
 	int majority, n_sentinels, n_nodes;
 	const struct svip_host *sentinel; /* n_sentinels elements */
 	/* The Sentinel is connected, and has recently reported the master at this epoch. */
 	bool usable[SVIP_SENTINELS_MAX];
 	bool local[SVIP_SENTINELS_MAX]; /* runs on the master's host */
-	/* A Sentinel that has aborted a failover starts none of its own for twice failover-timeout.
-	 * So that one is asked again, and the others remain free to act. */
+	/*
+	 * The Sentinel has aborted the last requested failover, and so starts none of its own for
+	 * twice failover-timeout. It is preferred for the next request, so that the other Sentinels
+	 * remain free to act.
+	 */
 	bool aborted[SVIP_SENTINELS_MAX];
-	bool alone;           /* svipd has been stopped on another node, and runs on none */
+	/* svipd has been stopped on some other node, and no other node still runs it. */
+	bool alone;
 	bool movers_checking; /* a standby has not finished the check of its mover */
-	bool takes_early;     /* the next holder does not wait for Sentinel (take-at) */
-	bool auto_failover;   /* it is on, even if paused, so the master's offset is sampled */
-	svip_ms hold_ms;      /* how long the addresses may outlive svipd: lease and guard */
-	svip_ms attach_ms;    /* how long a mover may take */
+	/*
+	 * The next holder acquires the VIP at the promotion, without waiting for Sentinel
+	 * (take-at).
+	 */
+	bool takes_early;
+	/* auto-failover is on, though perhaps paused, so the master's offset is being sampled. */
+	bool auto_failover;
+	/* How long the VIP may stay on this host after svipd has died: lease plus guard time. */
+	svip_ms hold_ms;
+	svip_ms attach_ms; /* how long a mover may take */
 };
 
 /* What is asked of a handover. */
 struct handover_options {
 	enum handover_kind kind;
 	svip_ms limit_ms;
-	bool dead;           /* the master accepts no writes */
-	bool demoted;        /* `dead` because it has been made a replica */
-	bool force;          /* the handover may lose writes */
-	bool now;            /* do not wait for the moment with the shortest pause */
-	bool disk_full;      /* the master can't write its files, so its successor must */
-	struct svip_addr to; /* of the replica that is to be promoted; family 0: any */
+	bool dead;    /* the master accepts no writes */
+	bool demoted; /* `dead` because it has been made a replica */
+	bool force;   /* the handover may lose writes */
+	bool now;     /* do not wait for the moment with the shortest pause */
+	/* The master cannot write its files, so the new master must be one that can. */
+	bool disk_full;
+	/* The address of the replica that is to be promoted; family 0 allows any. */
+	struct svip_addr to;
 };
 
-/* One line of what has happened. */
+/* One line of a handover's progress report. */
 struct handover_line {
 	enum handover_step step;
 	svip_ms after_ms; /* time since the handover began */
@@ -181,8 +234,11 @@ struct handover_line {
 };
 
 struct handover {
-	/* As given to handover_begin(). But a stop that runs out of time sets `force`, and a master
-	 * that does not answer a forced handover is `dead`. */
+	/*
+	 * The options given to handover_begin(), with two later changes. `force` is set if svipd is
+	 * stopping and has run out of time. `dead` is set if the handover is forced and the master
+	 * does not answer.
+	 */
 	struct handover_options opt;
 	enum handover_step step;
 	const char *error; /* error code, once it has failed */
@@ -190,18 +246,24 @@ struct handover {
 	bool lacking;      /* Sentinel could choose a replica that lacks data */
 	uint64_t epoch;    /* of the master */
 	svip_ms now, began, step_began, limit;
-	svip_ms patience; /* deadline for waiting for the best moment; 0 if not waiting yet */
+	/*
+	 * The deadline for waiting for the moment at which Sentinel fails over fastest (moment.h);
+	 * 0 if that wait has not begun.
+	 */
+	svip_ms patience;
 	uint64_t lacked;  /* the offset that an earlier attempt has waited for in vain; 0: none */
 	uint64_t steered; /* run id of the replica that is to get priority 1, or 0 */
 
-	/* Forgotten when the handover tries again. */
+	/* The state of one attempt. It is cleared when the handover tries again. */
 	struct handover_attempt {
 		svip_ms at;               /* when the attempt begins */
-		svip_ms surveyed;         /* when its survey began; 0: not yet */
+		svip_ms surveyed;         /* when its queries began; 0: not yet */
 		unsigned asked, answered; /* bit sets of enum handover_action */
 		uint32_t tried;           /* bit for each Sentinel that can't be asked any more */
-		bool waits;               /* waiting for the best moment, with a survey */
-		bool sleeps;      /* waiting until shortly before that moment, without a survey */
+		/* Waiting for the best moment to ask (moment.h), and still querying. */
+		bool waits;
+		/* Waiting until shortly before that moment, without querying. */
+		bool sleeps;
 		bool awaits_role; /* waiting for a Sentinel to see that a replica is no master */
 		bool following;   /* following a failover that somebody else has started */
 		/* An error reply that ends the attempt, or empty. */
@@ -218,34 +280,44 @@ struct handover {
 	struct svip_host choice[REPLICATION_MAX]; /* Sentinel could promote these */
 
 	struct handover_request {
-		int sentinel;             /* the Sentinel to ask; -1 if none is chosen yet */
-		char name[SVIP_TEXT_MAX]; /* of that Sentinel, or of the one before */
+		int sentinel; /* the Sentinel to ask; -1 if none is chosen yet */
+		/*
+		 * The address of that Sentinel as text, or of the previous one while none is
+		 * chosen.
+		 */
+		char name[SVIP_TEXT_MAX];
 		svip_ms at;
 		/*
-		 * Its last event since the request: NEWS_ELECTED or NEWS_ABORTED. NEWS_TRIES means
-		 * none yet.
+		 * That Sentinel's last event since the request: NEWS_ELECTED or NEWS_ABORTED.
+		 * NEWS_TRIES means none yet.
 		 */
 		enum sentinel_news said;
 		bool in_tilt;     /* a Sentinel asked earlier is in TILT, and may still fail over */
 		uint64_t choices; /* as in struct followup */
 		bool beside;      /* as in struct followup */
-		struct position chosen; /* a position that every possible choice has reached */
+		/* An offset that every replica which Sentinel could choose has reached. */
+		struct position chosen;
 	} request;
 
 	struct handover_pause {
 		bool on;           /* this handover has paused writes; may outlast the handover */
 		svip_ms since, at; /* the first and the last CLIENT PAUSE */
 		svip_ms ms;        /* length of the last CLIENT PAUSE */
-		/* It was not renewed in time, and the master has not reported its final offset. */
+		/*
+		 * The pause was not renewed in time, and the master has not reported its final
+		 * offset.
+		 */
 		bool lapsed;
 	} pause;
 
 	/* since when a majority names another master and the addresses are released; 0: not yet */
 	svip_ms moved;
-	bool attaching;                   /* only the new holder's mover is still awaited */
+	/* The handover waits only for the new holder's mover script to attach the VIP. */
+	bool attaching;
 	struct replication_info promoted; /* the new master's INFO, from HANDOVER_PROBE */
 
-	int n_entered; /* lines ever added; if `line` is full, line[1] is dropped */
+	/* The number of lines ever added to `line`. When that is full, line[1] is dropped. */
+	int n_entered;
 	int n_lines;
 	struct handover_line line[HANDOVER_LINES_MAX];
 };
@@ -285,7 +357,10 @@ handover_requested(const struct handover *h)
 	return (h->attempt.asked & HANDOVER_FAIL_OVER) != 0 || h->request.in_tilt;
 }
 
-/* Returns true if the handover has started a survey and still needs it. */
+/*
+ * Returns true if the handover has started querying the Sentinels and replicas (HANDOVER_SURVEY),
+ * and still needs their replies.
+ */
 static inline bool
 handover_surveys(const struct handover *h)
 {
@@ -295,7 +370,7 @@ handover_surveys(const struct handover *h)
 /* Returns true if a failover that was requested or followed can still complete. */
 bool handover_may_move(const struct handover *);
 
-/* ---- answers; handover_next() follows ---- */
+/* ---- replies and events; call handover_next() after each ---- */
 
 /* Sentinel's reply to HANDOVER_FAIL_OVER, or why there is none. */
 struct handover_reply {
@@ -310,7 +385,7 @@ void handover_info(struct handover *, const struct replication_info *, svip_ms n
     enum reply_fault, const char *text);
 void handover_writes(struct handover *, bool wait, const char *text);
 void handover_demoted(struct handover *); /* REPLICAOF was answered, even if refused */
-/* The new master's INFO. */
+/* Records the new master's reply to INFO. */
 void handover_probed(struct handover *, const struct replication_info *);
 
 /* NEWS_ELECTED: a Sentinel has begun a failover; NEWS_ABORTED: it has given it up. */

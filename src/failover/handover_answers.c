@@ -70,11 +70,12 @@ void
 handover_writes(struct handover *h, bool wait, const char *text)
 {
 	h->pause.lapsed |= !wait && h->moved == 0;
-	if (h->step != HANDOVER_HOLDING_WRITES) /* somebody else's pause, or a renewal */
+	if (h->step !=
+	    HANDOVER_HOLDING_WRITES) /* the reply is to a renewal, or to another module's pause */
 		return;
 	/*
-	 * If a stop can never pause writes, force the failover now instead of after a minute of
-	 * attempts.
+	 * If svipd is stopping and Redis will never accept CLIENT PAUSE, force the failover now
+	 * instead of after a minute of attempts.
 	 */
 	if (!wait && h->opt.kind == HANDOVER_STOPPING && is_lasting(text))
 		h->opt.force = true;
@@ -102,7 +103,7 @@ handover_probed(struct handover *h, const struct replication_info *info)
 void
 handover_news(struct handover *h, int sentinel, enum sentinel_news news)
 {
-	if (news == NEWS_RESET) /* a reset aborts its failover, too */
+	if (news == NEWS_RESET) /* SENTINEL RESET also aborts a failover */
 		news = NEWS_ABORTED;
 	if (sentinel == h->request.sentinel && (h->attempt.asked & HANDOVER_FAIL_OVER) != 0 &&
 	    (news == NEWS_ELECTED || news == NEWS_ABORTED))

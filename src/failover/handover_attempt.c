@@ -96,7 +96,10 @@ handover_restart(struct handover *h, svip_ms at)
 	h->info.master = false;
 }
 
-/* Schedules another attempt at `at`. An unchanged obstacle adds no new line. */
+/*
+ * Schedules another attempt at `at`. Adds a line to the progress report only if the reason differs
+ * from the last one.
+ */
 static void
 retry(struct handover *h, svip_ms at, const char *why)
 {

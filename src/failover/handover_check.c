@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Decides from a fresh survey whether the failover may be requested. Must not judge a replica
- * itself: plan.c does. */
+/*
+ * Decides from fresh replies of the Sentinels and replicas whether the failover may be requested.
+ * Must not judge a replica itself: plan.c does.
+ */
 #include "handover_in.h"
 
 #include "util/text.h"
 
 enum {
-	INFO_PERIOD_MS = 10000, /* between two of a Sentinel's INFOs to a replica */
-	SPREAD_MS = 3000,       /* from a request until every Sentinel knows the new master */
+	/* Sentinel sends INFO to each replica at this interval. */
+	INFO_PERIOD_MS = 10000,
+	/* Every Sentinel knows the new master within this time after SENTINEL FAILOVER. */
+	SPREAD_MS = 3000,
 };
 
 /* ---- obstacles besides the plan ---- */
@@ -29,8 +33,9 @@ is_choice(const struct handover_plan *p, const struct svip_host *host)
  * Sentinel has just promoted it (sentinelRefreshInstanceInfo()). The leader of a failover also
  * lists its choice as a master until it has reconfigured all replicas.
  *
- * If clients are failing, `urgent` is the plan; otherwise it is NULL. With a plan, only an INFO
- * counts that is due during this failover, and that goes to a replica which Sentinel could choose.
+ * `urgent` is the failover's plan if clients are failing, and otherwise NULL. With a plan, a
+ * Sentinel counts only if its next INFO is due during this failover, and goes to a replica that
+ * could be promoted.
  */
 static const char *
 stale_role(
@@ -56,8 +61,9 @@ stale_role(
 }
 
 /*
- * Delays an urgent request until a Sentinel that lists the target as a master has refreshed its
- * INFO (see stale_role()). Returns true while the request must wait.
+ * Delays an urgent failover request while some Sentinel lists the replica to be promoted as a
+ * master, until that Sentinel has refreshed its INFO (see stale_role()). Returns true while the
+ * request must wait.
  */
 static bool
 awaits_role(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
@@ -97,8 +103,8 @@ check_writable(struct handover *h, const struct handover_facts *f, const struct 
 
 /*
  * Fails the attempt and returns false if the new master would have too few replicas for
- * min-replicas-to-write. It gets the other replicas at once, and the old master only if svipd may
- * demote that.
+ * min-replicas-to-write. The other replicas follow the new master at once; the old master does so
+ * only if svipd may send it REPLICAOF.
  */
 static bool
 check_min_replicas(
@@ -113,7 +119,7 @@ check_min_replicas(
 		online +=
 		    survey->replica[i].info.online && facts_is_redis(survey, &survey->replica[i]);
 	left = online - 1 + f->master.may_demote;
-	/* If the number can't be read, it is at least 1. */
+	/* If min-replicas-to-write is set but cannot be read, assume 1. */
 	h->min_replicas = !h->info.needs_replicas    ? 0
 	                  : h->info.min_replicas > 0 ? h->info.min_replicas
 	                                             : 1;
@@ -129,7 +135,8 @@ check_min_replicas(
 
 /*
  * Fails the attempt and returns false if a demoted master replicates a Redis outside the cluster.
- * That is taken for a migration: a failover would undo it, and lose the writes to the other Redis.
+ * svipd takes that for a migration: a failover would undo the migration, and lose the writes made
+ * to the outside Redis.
  */
 static bool
 check_upstream(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
@@ -149,8 +156,8 @@ check_upstream(struct handover *h, const struct handover_facts *f, const struct 
 }
 
 /*
- * Fails the attempt and returns false if a command that Sentinel needs is disabled. That is known
- * only of the local Redis, so the failover is still tried if nothing else can restore service.
+ * Fails the attempt and returns false if a command that Sentinel needs is disabled. svipd tests
+ * this only on the local Redis, so the failover is still tried if nothing else can restore service.
  */
 static bool
 check_commands(struct handover *h, const struct handover_facts *f)
@@ -182,7 +189,10 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	if (!check_upstream(h, f, p) || !check_commands(h, f))
 		return false;
 	if (p->plan.verdict == PLAN_NO_REPLICA) {
-		/* Another Sentinel may know better: each reads a replica's state every 10 s. */
+		/*
+		 * Try another Sentinel: it may have newer data, as each reads a replica's state
+		 * only every 10 s.
+		 */
 		handover_drop_sentinel(h);
 		if (handover_pick_sentinel(h, f))
 			return false;
@@ -196,13 +206,19 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		    text_host(&p->facts.replica[p->plan.target].listed.host),
 		    plan_text(&p->facts, &p->plan));
 	}
-	/* Wait: Sentinel refuses the request until its next INFO shows that the block has ended. */
+	/*
+	 * The target had replica-priority 0 because of max-data-loss. Wait, because Sentinel
+	 * refuses the request until its next INFO shows the new priority.
+	 */
 	if (p->plan.verdict == PLAN_STEER && p->facts.replica[p->plan.target].blocked &&
 	    h->now - h->began <= HANDOVER_LISTED_MS) {
 		h->attempt.surveyed = 0;
 		return false;
 	}
-	/* Sentinel sees a new priority, or a dead master's final offsets, within a second. */
+	/*
+	 * Wait for Sentinel to see the new priority, or the replicas' final offsets after the
+	 * master's death. That takes up to a second.
+	 */
 	if (p->plan.verdict != PLAN_GO &&
 	    (p->plan.verdict == PLAN_STEER || (p->plan.verdict == PLAN_RIVAL && h->opt.dead)) &&
 	    waited <= HANDOVER_CHOICE_MS)
@@ -228,8 +244,8 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 }
 
 /*
- * Returns true if the replicas and the other Sentinels have answered the survey, or their time is
- * up.
+ * Returns true if the replicas and all usable Sentinels have answered this attempt's queries, or
+ * their time is up.
  */
 static bool
 is_complete(const struct handover *h, const struct handover_facts *f)
@@ -253,7 +269,10 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 
 	if (h->now < h->attempt.at)
 		return 0;
-	/* Waiting for the movers' checks, or for a turn to survey, does not count. */
+	/*
+	 * Restart the time limits until the queries have begun. Waiting for the checks of the mover
+	 * scripts, or for other instances' queries to end, does not count.
+	 */
 	if (h->attempt.surveyed == 0 || f->survey == NULL) {
 		h->attempt.surveyed = h->now;
 		h->limit = h->opt.kind == HANDOVER_STOPPING && !h->opt.force
@@ -273,7 +292,10 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	s = handover_sentinel(h, f);
 	if (h->attempt.asked == 0 || handover_ended(h))
 		return 0;
-	/* While waiting for the best moment, keep the master's list of replicas fresh. */
+	/*
+	 * While the request waits for its best moment (moment.h), repeat INFO to keep the master's
+	 * list of replicas fresh.
+	 */
 	if (h->attempt.waits && informed && h->now - h->info_heard >= HANDOVER_RETRY_MS)
 		handover_forget(h, HANDOVER_ASK_INFO);
 	if (s != NULL && informed && (h->attempt.waits || is_complete(h, f)))

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the files of a handover share. Nobody else includes this. */
+/* Declarations shared by the handover*.c files, and private to them. */
 #ifndef FAILOVER_HANDOVER_IN_H
 #define FAILOVER_HANDOVER_IN_H
 
 #include "handover.h"
 
-/* Next steps that several failures share. */
+/* Advice to the operator that several failures share. */
 #define SEE_SENTINELS "svipctl status shows the Sentinels; try again when all answer"
 #define SEE_REDIS "check the local Redis, redis-user and redis-password-file: svipctl check"
 #define SEE_HUNG "if Redis hangs: svipctl handover NAME --force, which may lose writes"
@@ -15,12 +15,14 @@
 
 /* ---- handover_attempt.c: steps, failures, and what has been asked ---- */
 
-/* Enters a step, with its line. */
+/* Enters a step, and adds a formatted line to the progress report. */
 void handover_enter(struct handover *, enum handover_step, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Ends this attempt, and usually the handover. next: what to do about it; a constant string.
- * Returns 0, for no actions. */
+/*
+ * Ends this attempt, and usually the handover. `next` is the advice to the operator, a constant
+ * string. Returns 0, for no actions.
+ */
 unsigned handover_fail(struct handover *, const char *next, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void handover_end(struct handover *, const char *next, const char *why); /* without a retry */
@@ -54,11 +56,16 @@ unsigned handover_check(struct handover *, const struct handover_facts *, bool *
 
 /* ---- handover_sentinel.c: which Sentinel is asked ---- */
 
-/* Returns the Sentinel to ask, once it has answered the survey. Returns NULL until then, and if the
- * attempt is over. */
+/*
+ * Returns the Sentinel to ask for the failover, once it has answered this attempt's queries.
+ * Returns NULL until then, and if the attempt is over.
+ */
 const struct survey_sentinel *handover_sentinel(struct handover *, const struct handover_facts *);
 
-/* Sets h->request.sentinel, unless it is still usable. Returns false if no Sentinel is left. */
+/*
+ * Chooses the Sentinel to ask (h->request.sentinel), keeping the present one if it is still usable.
+ * Returns false if no Sentinel is left.
+ */
 bool handover_pick_sentinel(struct handover *, const struct handover_facts *);
 /* Makes this Sentinel the one to ask. */
 void handover_turn_to(struct handover *, const struct handover_facts *, int sentinel);
@@ -66,11 +73,11 @@ void handover_turn_to(struct handover *, const struct handover_facts *, int sent
 /* Returns true if the Sentinel is usable, and this attempt has not given it up. */
 bool handover_is_left(const struct handover *, const struct handover_facts *, int sentinel);
 /*
- * Like handover_is_left(), but returns false for a Sentinel on the master's host if that is to be
- * avoided and another one is left.
+ * Like handover_is_left(), but returns false for a Sentinel on the master's host if one on another
+ * host is left. An operator's handover makes no such exception.
  */
 bool handover_may_ask(const struct handover *, const struct handover_facts *, int sentinel);
-/* Returns true if the Sentinel has answered the survey, and would carry a request out. */
+/* Returns true if the Sentinel has answered the queries, and would carry out a failover now. */
 bool handover_is_able(const struct survey_sentinel *);
 /* Returns true if Sentinel a is to be asked rather than b. */
 bool handover_comes_first(const struct handover *, const struct handover_facts *, int a, int b);
@@ -82,7 +89,10 @@ struct handover_plan {
 	struct plan plan;
 };
 
-/* Makes the plan for asking this Sentinel. Always returns the same memory. */
+/*
+ * Works out which replicas this Sentinel could promote, and whether they are eligible. The result
+ * is in static memory, which the next call overwrites.
+ */
 const struct handover_plan *handover_plan(
     const struct handover *, const struct handover_facts *, const struct survey_sentinel *);
 
@@ -93,25 +103,27 @@ handover_plan_allows(const struct handover_plan *p)
 }
 
 /*
- * Turns to another Sentinel if the present one would probably promote the replica on its own host,
- * and the other's plan is as good. A leader that is cut off together with its target completes the
- * failover where no other node can see it. Afterwards, the memory that handover_plan() returns has
- * the plan of the Sentinel to ask.
+ * Switches to another Sentinel if the present one would probably promote the replica on its own
+ * host, and the other one would also choose only an eligible replica. The reason: a Sentinel that
+ * is cut off together with its chosen replica completes the failover where no other node can see
+ * it. Afterwards, the static result of handover_plan() is the plan for the Sentinel to ask.
  */
 void handover_avoid_beside(struct handover *, const struct handover_facts *);
 
-/* Checks right before the request that Sentinel can still promote only one of h->choice, and
- * describes the request in h->request. Returns false if the attempt has failed. *hasten: the
- * choices may be paused (HANDOVER_HASTEN), once they have caught up. */
+/*
+ * Checks right before the request that Sentinel can still promote only one of h->choice, and
+ * describes the request in h->request. Returns false if the attempt has failed. Sets *hasten if
+ * those replicas may be paused to speed up the failover (HANDOVER_HASTEN) once they have caught up.
+ */
 bool handover_recheck(
     struct handover *, const struct handover_facts *, const struct survey_sentinel *, bool *hasten);
 
 /* ---- handover_moment.c ---- */
 
 /*
- * Waits for Sentinel's best moment if clients are served, which saves them most of a second. May
- * choose another Sentinel, and then overwrites the plan with that one's. Returns true while the
- * handover waits.
+ * Delays the request until the moment at which Sentinel fails over fastest, which shortens the
+ * pause of writes by most of a second. Waits only while clients are served. May choose another
+ * Sentinel, and then overwrites the plan with that one's. Returns true while the handover waits.
  */
 bool handover_awaits_moment(
     struct handover *, const struct handover_facts *, const struct handover_plan *);
@@ -135,7 +147,10 @@ unsigned handover_moving(struct handover *, const struct handover_facts *);
 unsigned handover_pause(struct handover *, const struct handover_facts *);
 unsigned handover_tend(struct handover *, const struct handover_facts *);
 
-/* After h->moved: ends the handover once its outcome is known. Returns actions. */
+/*
+ * Ends the handover once its outcome is known. Call it after the master has moved (h->moved).
+ * Returns actions.
+ */
 unsigned handover_verify(struct handover *, const struct handover_facts *);
 
 /* Fails the handover because its time limit has passed in the step MOVING. */

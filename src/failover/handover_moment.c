@@ -8,12 +8,15 @@
 #include "moment.h"
 
 /*
- * A sleeping handover wakes this long before its moment: after Sentinel's INFO, and in time for a
- * survey.
+ * A handover that sleeps until the best moment for its request wakes this long before that moment.
+ * Sentinel has sent its INFO by then, and there is still time to query it.
  */
 enum { WAKE_MS = 450 };
 
-/* Returns when this Sentinel should be asked, by its plan. */
+/*
+ * Returns the best moment to ask this Sentinel for the failover, from the ages of its last INFO of
+ * the replicas that it could choose.
+ */
 static struct moment
 moment_of(const struct handover_plan *p, const struct survey_sentinel *s)
 {
@@ -28,8 +31,9 @@ moment_of(const struct handover_plan *p, const struct survey_sentinel *s)
 }
 
 /*
- * Chooses the Sentinel whose moment is most worth waiting for, and makes the plan for it. Returns
- * the time until that moment, or 0 if none comes in time.
+ * Chooses the Sentinel with the best trade-off between waiting for its fastest moment (moment.h)
+ * and the length of the pause of writes, and makes the plan for that Sentinel. Returns the time
+ * until its moment, or 0 if no moment comes in time.
  */
 static svip_ms
 turn_to_moment(struct handover *h, const struct handover_facts *f)
@@ -106,10 +110,7 @@ handover_awaits_moment(
 		return false;
 	if (!said)
 		say_waiting(h, wait);
-	/*
-	 * Give up the survey during a long wait, because only a few instances can be surveyed at
-	 * once.
-	 */
+	/* Stop querying during a long wait, because only a few instances can be queried at once. */
 	if (wait > 2 * WAKE_MS && h->steered == 0) {
 		handover_restart(h, h->now + wait - WAKE_MS);
 		h->attempt.sleeps = true;

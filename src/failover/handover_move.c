@@ -12,14 +12,15 @@ enum {
 	/* A paused master still sends its replicas "*1 $4 PING", once a second at most
 	 * (replicationCron()). Nothing else advances its offset. */
 	PING_BYTES = 14,
-	MARGIN_MS = 500, /* for a late renewal */
+	/* A safety margin on the pause of writes, in case a timer fires late. */
+	MARGIN_MS = 500,
 };
 
 /* ---- the pause ---- */
 
 /*
- * Returns the length of the next CLIENT PAUSE. Once Sentinel may promote, the pause must outlast
- * the addresses in case svipd is killed.
+ * Returns the length of the next CLIENT PAUSE. Once Sentinel may promote a replica, the pause must
+ * last longer than the VIP would stay on this host if svipd were killed.
  */
 static svip_ms
 pause_length(const struct handover *h, const struct handover_facts *f)
@@ -50,9 +51,9 @@ resume(struct handover *h)
 }
 
 /*
- * After the move: reads the old master's last offset, demotes it, and ends the pause. Returns
- * actions. If the demotion were left to Sentinel, 10 s later, hello messages would make the old
- * master diverge and need a full resynchronisation.
+ * After the master has moved: reads the old master's last offset, demotes it, and ends the pause of
+ * writes. Returns actions. If the demotion were left to Sentinel, 10 s later, hello messages would
+ * make the old master diverge and need a full resynchronisation.
  */
 static unsigned
 tend_moved(struct handover *h, const struct handover_facts *f)
@@ -67,8 +68,8 @@ tend_moved(struct handover *h, const struct handover_facts *f)
 	}
 	/*
 	 * Resume at once for a replica, which applies nothing while it is paused. For a Redis that
-	 * is still a master, resume as late as possible, but before the pause expires, so that the
-	 * caller can discard the queued commands.
+	 * is still a master, resume as late as possible, but before the pause expires, so that
+	 * svipd can first close the clients' connections and so discard their queued commands.
 	 */
 	if (!f->master.is_master || h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS ||
 	    (!f->master.may_demote && h->now >= h->pause.at + h->pause.ms - MARGIN_MS))
@@ -91,7 +92,10 @@ handover_tend(struct handover *h, const struct handover_facts *f)
 	                   (f->master.is_master || f->master.trouble != NULL);
 	if (h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS && handover_ended(h)) {
 		h->pause.on = false;
-		/* A stop releases the addresses next: no write may slip in before that. */
+		/*
+		 * Do not resume writes if svipd is stopping: it releases the VIP next, and no write
+		 * may slip in before that.
+		 */
 		return h->opt.kind == HANDOVER_STOPPING ? 0 : HANDOVER_GIVE_BACK;
 	}
 	if (f->master.trouble == NULL && f->master.is_master &&
@@ -166,14 +170,17 @@ unwritable(const struct handover *h)
 	bool patient = h->now - h->moved <= HANDOVER_ANSWER_MS;
 
 	/*
-	 * A missing answer is tolerated after a while: the new holder saw ROLE master before it
-	 * acquired.
+	 * If the new master does not answer INFO, assume after a while that it accepts writes: its
+	 * node saw ROLE master before it acquired the VIP.
 	 */
 	if (!handover_answered(h, HANDOVER_PROBE))
 		return patient || h->min_replicas > 0 ? "it does not answer INFO" : NULL;
 	if (!new->master)
 		return "it is a replica again";
-	/* Its own min-replicas-to-write is unknown: give all replicas some time. */
+	/*
+	 * The new master's min-replicas-to-write may differ from the old one's, so give all
+	 * replicas some time to connect.
+	 */
 	if (new->needs_replicas &&
 	    (new->good_replicas < needed || (patient && new->good_replicas < h->replicas_before)))
 		return text_of("min-replicas-to-write is set, and %d replicas count for it",
@@ -189,8 +196,9 @@ acquired(const struct handover *h, const struct handover_facts *f)
 }
 
 /*
- * Starts waiting for the new holder's mover, and extends the time limit by the mover's timeout. A
- * stop gets no extension, because staying would not help the mover.
+ * Starts waiting for the new holder's mover script to attach the VIP, and extends the time limit by
+ * that script's timeout. There is no extension if svipd is stopping, because staying would not help
+ * the script.
  */
 static void
 await_attach(struct handover *h, const struct handover_facts *f)
@@ -204,8 +212,8 @@ await_attach(struct handover *h, const struct handover_facts *f)
 }
 
 /*
- * Ends the handover of a dead master once another node holds. Its last writes cannot be verified.
- * If it comes back, the write guard demotes it.
+ * Ends the handover of a dead master once another node holds the VIP. The dead master's last writes
+ * cannot be verified. If it comes back, write_guard.c has it demoted.
  */
 static unsigned
 verify_dead(struct handover *h, const struct handover_facts *f)

@@ -11,8 +11,9 @@
 static struct handover_plan last;
 
 /*
- * Returns the position of the most advanced replica that could take over. Replicas that have not
- * synchronised since their start are all at offset 0, and are ranked by their number of keys.
+ * Returns the replication id and offset of the most advanced replica that could take over. Replicas
+ * that have not synchronised since their start are all at offset 0, and are ranked by their number
+ * of keys.
  */
 static struct position
 best_position(void)
@@ -34,8 +35,9 @@ best_position(void)
 }
 
 /*
- * Makes the plan from last.facts. It may end a block of max-data-loss only if an operator forces
- * the handover, or if the master has restarted with even less data than the blocked replica.
+ * Makes the plan from last.facts. A replica that has replica-priority 0 because it exceeds
+ * max-data-loss (`blocked`) may be the target only if an operator forces the handover, or if the
+ * master has restarted with even less data than that replica.
  */
 static void
 plan_for(const struct handover *h, const struct handover_facts *f)
@@ -44,12 +46,16 @@ plan_for(const struct handover *h, const struct handover_facts *f)
 
 	for (struct plan_replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
 	     r++) {
-		/* Sentinel lists the priority 0 for a while after the block has ended. */
+		/*
+		 * Keep the target marked as blocked while priority 0 is still reported: Sentinel
+		 * lists that for a while after the target's node has changed it.
+		 */
 		r->blocked |= h->steered != 0 && r->listed.run_id == h->steered &&
 		              (r->listed.priority == 0 || r->priority == 0);
 		/*
-		 * Sentinel tolerates a broken link for as long as it has seen the master down, even
-		 * for hours.
+		 * Count a replica with a broken link as one that Sentinel could choose. Sentinel
+		 * tolerates a broken link for as long as it has seen the master down, even for
+		 * hours.
 		 */
 		r->listed.linked |=
 		    last.facts.seen_down && (forced || f->master.tolerated.history != 0);
@@ -61,9 +67,10 @@ plan_for(const struct handover *h, const struct handover_facts *f)
 }
 
 /*
- * First plans for a replica that is in sync. If there is none, the demand is lowered: a handover's
- * pause may let a replica catch up, one within max-data-loss may replace a dead master, and a
- * forced failover takes what there is. A stop must not lose more than auto-failover would.
+ * First plans for a replica that is in sync. If there is none, a lower offset is accepted: a
+ * replica may catch up while a handover pauses writes, one within max-data-loss may replace a dead
+ * master, and a forced failover takes the best there is. A failover that is forced because svipd is
+ * stopping must not lose more than auto-failover would.
  */
 const struct handover_plan *
 handover_plan(
@@ -99,8 +106,8 @@ handover_plan(
 /*
  * Returns true if pausing the replicas could stall one of them. If a paused replica receives data,
  * and then Sentinel's REPLICAOF, Redis may cache the link with CLIENT_PENDING_COMMAND set
- * (replicationCacheMaster()). It then applies nothing more. The promoted replica discards its link,
- * so a single choice is safe.
+ * (replicationCacheMaster()). The replica then applies nothing more. The promoted replica discards
+ * its link, so the pause is safe if Sentinel can choose only one replica.
  */
 static bool
 pause_could_stall(const struct survey *survey)

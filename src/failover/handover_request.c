@@ -81,9 +81,9 @@ handover_holding_writes(struct handover *h, const struct handover_facts *f)
 }
 
 /*
- * Returns how many bytes the most lagging of the possible choices lacks, and sets *which to it.
- * Returns UINT64_MAX if one is not connected. A replica's own offset is preferred, because the
- * master learns it only once a second.
+ * Among the replicas that Sentinel could promote, finds the one that is furthest behind h->target.
+ * Sets *which to it and returns how many bytes it lacks, or UINT64_MAX if it is not connected. The
+ * offset from a replica's own INFO is preferred, because the master learns it only once a second.
  */
 static uint64_t
 behind(const struct handover *h, const struct survey *survey, const struct svip_host **which)
@@ -162,8 +162,8 @@ handover_catching_up(struct handover *h, const struct handover_facts *f)
 }
 
 /*
- * Rechecks the plan and requests the failover; returns actions. The Sentinel may be another one
- * than was checked before writes were paused.
+ * Rechecks the plan and requests the failover; returns actions. The recheck is needed because the
+ * Sentinel may not be the one that was checked before writes were paused.
  */
 static unsigned
 request(struct handover *h, const struct handover_facts *f)
@@ -180,7 +180,8 @@ request(struct handover *h, const struct handover_facts *f)
 	h->request.at = h->now;
 	h->request.said = NEWS_TRIES;
 	/*
-	 * Pause the replicas only if they have caught up, because the pause also stops replication.
+	 * `hasten` pauses the replicas briefly, so that Sentinel sees the promotion sooner
+	 * (HANDOVER_HASTEN_MS). That also stops replication, so do it only if they have caught up.
 	 */
 	hasten &= h->opt.dead || behind(h, f->survey, &which) == 0;
 	(void)handover_ask(h, HANDOVER_FAIL_OVER);
@@ -235,7 +236,10 @@ handover_moving(struct handover *h, const struct handover_facts *f)
 {
 	const struct survey_sentinel *s;
 
-	/* Another Sentinel may have started a failover of its own meanwhile. */
+	/*
+	 * Fail after an abort only if no failover is under way: another Sentinel may have started
+	 * one of its own meanwhile.
+	 */
 	if (h->moved == 0 && f->failover == FAILOVER_NONE &&
 	    (h->request.said == NEWS_ABORTED || h->attempt.following || f->given_up != NULL)) {
 		const char *why = h->attempt.following ? NULL : f->given_up;

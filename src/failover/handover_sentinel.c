@@ -13,9 +13,10 @@ handover_is_left(const struct handover *h, const struct handover_facts *f, int s
 }
 
 /*
- * Except for an operator's handover, a Sentinel on the master's host is the last choice. At a
- * shutdown it stops next, and the others would leave the replicas that it had not reconfigured
- * alone for failover-timeout. On a failing host, some nodes may reach it and others not.
+ * Except for an operator's handover, a Sentinel on the master's host is the last choice. If that
+ * host is shutting down, the Sentinel stops next, and replicas that it has not reconfigured by then
+ * stay as they are for failover-timeout. If the host is failing, some nodes may reach the Sentinel
+ * and others not.
  */
 bool
 handover_may_ask(const struct handover *h, const struct handover_facts *f, int sentinel)
@@ -48,8 +49,8 @@ handover_comes_first(const struct handover *h, const struct handover_facts *f, i
 }
 
 /*
- * All nodes pick the same Sentinel, whatever the order of their lists, so that it refuses a second
- * request.
+ * All nodes pick the same Sentinel, whatever the order of their lists. If two nodes request a
+ * failover, that Sentinel then refuses the second request.
  */
 bool
 handover_pick_sentinel(struct handover *h, const struct handover_facts *f)

@@ -11,7 +11,11 @@
 #include "util/text.h"
 
 enum {
-	PING_BYTES = 14,   /* "*1 $4 PING", once a second at most; no write is as short */
+	/*
+	 * The size of the "*1 $4 PING" that a master sends its replicas at most once a second. No
+	 * write is as short.
+	 */
+	PING_BYTES = 14,
 	HELLO_BYTES = 400, /* largest size of a hello message */
 	HELLO_MS = 2000,   /* period of each Sentinel's hello messages */
 	WINDOW_MS = 5000,  /* the write rate is averaged over about this span */
@@ -75,15 +79,19 @@ loss_track_add(
 	} else if (now.at.history == t->end.history && now.at.offset >= t->offset) {
 		if (now.at.offset > t->offset && info->changes > t->changes && !now.loading)
 			note_write(t, now.at.offset, n_sentinels, at);
-		/* A snapshot resets the counter, and may hide a write. */
+		/*
+		 * Assume a write up to here unless the counter of changes rules one out. A snapshot
+		 * resets that counter, and may hide a write.
+		 */
 		if (info->changes != t->changes || info->saves != t->saves || info->saves == 0)
 			t->end.most = now.at.offset;
 		/* A demoted master keeps its id and offset until it has resynchronised. */
 		t->end.final = !now.master;
 	} else if (!now.master && now.fork.history == t->end.history) {
 		/*
-		 * It has resynchronised partially. Its counter of changes now includes the new
-		 * master's writes, so use the fork offset instead.
+		 * The old master has resynchronised partially with the new one. Its counter of
+		 * changes now includes the new master's writes, so use the offset at which its
+		 * replication id changed instead.
 		 */
 		if (now.fork.offset > t->offset)
 			t->end.most = now.fork.offset;
@@ -125,8 +133,9 @@ loss_links_add(struct loss_links *all, const struct loss_link *link)
 }
 
 /*
- * Sets *offset to how much of `history` a Redis at position `at` has. `used` is the bit set of the
- * links already followed. Returns false if no chain of links connects the two histories.
+ * Sets *offset to how much of the replication stream `history` a Redis at `at` has. `used` is the
+ * bit set of the links already followed. Returns false if no chain of links connects the two
+ * replication ids.
  */
 static bool
 share_of(const struct loss_links *all, unsigned used, struct position at, uint64_t history,

@@ -18,37 +18,40 @@ struct loss_end {
 	uint64_t history; /* as in struct position; 0: nothing is known */
 	uint64_t least;   /* a write ends at this offset or later; 0: none was seen */
 	uint64_t most;    /* no write up to the last sample ends after this offset */
-	uint32_t rate;    /* of the latest writes, in bytes a second; 0: unknown */
+	uint32_t rate;    /* of the latest writes, in bytes per second; 0: unknown */
 	bool final;       /* the master has become a replica, so no writes follow */
 };
 
-/* Returns true if the first of two reports on one history is the more complete. */
+/* Returns true if the first of two reports on the same replication id is the more complete. */
 bool loss_end_newer(const struct loss_end *, const struct loss_end *);
 
-/* Follows one Redis process in one history. All zero: no sample yet. */
+/* Tracks the writes of one Redis process under one replication id. All zero: no sample yet. */
 struct loss_track {
 	struct loss_end end;
 	uint64_t process, offset, changes, saves; /* of the last sample */
 	svip_ms at, written_at;
-	uint64_t window_bytes; /* for the rate */
+	/* The write rate is window_bytes per window_ms. */
+	uint64_t window_bytes;
 	svip_ms window_ms;
 };
 
 /*
- * Adds a sample from an INFO reply. Returns false, and changes nothing, if it is from another
- * process or history.
+ * Adds a sample from an INFO reply. Returns false, and changes nothing, if the reply is from
+ * another Redis process or has an unrelated replication id.
  */
 bool loss_track_add(
     struct loss_track *, const struct replication_info *, int n_sentinels, svip_ms at);
 
-/* A history that continues another one: both are the same up to the parent's offset. That happens
- * at a promotion, and when a master restarts from a snapshot. */
+/*
+ * A replication id that continues another one: both streams are the same up to the parent's offset.
+ * That happens at a promotion, and when a master restarts from a snapshot.
+ */
 struct loss_link {
 	uint64_t history; /* 0: none */
 	struct position parent;
 };
 
-/* The links that one Redis has reported, the latest first. */
+/* The changes of replication id that one Redis has reported, the latest first. */
 enum { LOSS_LINKS = 4 };
 struct loss_links {
 	struct loss_link link[LOSS_LINKS];
@@ -81,8 +84,10 @@ struct loss {
 	struct loss_restart restart; /* with LOSS_RESTART */
 };
 
-/* Compares the end of the old master's writes with `fork`, where the new master was promoted. The
- * links are needed if the two are in different histories. */
+/*
+ * Compares the end of the old master's writes with `fork`, the offset at which the new master was
+ * promoted. The links are needed if the two have different replication ids.
+ */
 struct loss loss_judge(
     const struct loss_end *, const struct loss_links *, const struct position *fork);
 
@@ -93,7 +98,7 @@ loss_alarming(const struct loss *l)
 	       l->verdict == LOSS_RESTART;
 }
 
-const char *loss_word(enum loss_verdict);   /* stable: "none", "lost", … */
-const char *loss_text(const struct loss *); /* a clause for people (util/text.h) */
+const char *loss_word(enum loss_verdict);   /* a stable code: "none", "lost", … */
+const char *loss_text(const struct loss *); /* a clause for messages (util/text.h) */
 
 #endif

@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Applies max-data-loss to a master and one replica. Must not call a replica within the bound, or
- * beyond it, without proof. */
+/*
+ * Applies max-data-loss to a master and one replica. Must not call a replica within that limit, or
+ * beyond it, without proof.
+ */
 #include "max_loss.h"
 
 #include "trigger.h"
 
-/* A ping that has waited for so long, or for a third of down-after-milliseconds, shows that the
- * master is down. The rest of that time is left for the block to reach Sentinel. */
+/*
+ * The master counts as down for a Sentinel whose ping has waited for this long, or for a third of
+ * down-after-milliseconds if that is less. The rest of down-after-milliseconds is left for Sentinel
+ * to see the replica-priority 0 of a lagging replica.
+ */
 enum { UNANSWERED_MS = 2000 };
 
 /* Within this time a replica notices that its link leads to a master that has restarted. */
@@ -50,7 +55,7 @@ max_loss_master(
 }
 
 /*
- * The bound is reduced by one sample period, because the master may have lived on until its next
+ * bound_ms is reduced by one sample period, because the master may have lived on until its next
  * sample was due.
  */
 struct position
@@ -73,14 +78,17 @@ offset_at_most(const struct dataset_log *log, const struct max_loss_master *m,
 		return UINT64_MAX;
 	if (r->data.at.history == log->history)
 		return r->data.at.offset;
-	/* It may have a later history than the samples: that of a master that has just been
-	 * promoted, or of this one after a restart that no sample shows. */
+	/*
+	 * No offset is known if the replica may have a later replication id than the samples: that
+	 * of a master that has just been promoted, or of the same master after a restart that no
+	 * sample shows.
+	 */
 	if (r->linked || r->data.fork.history == log->history ||
 	    dataset_log_needed(log, m->epoch, m->alive).history == 0)
 		return UINT64_MAX;
 	/*
-	 * This process has never synchronised with the master. It may have loaded any of the
-	 * earlier writes, because an append-only file has no replication offset.
+	 * The replica has not synchronised with the master since it started. It may have loaded any
+	 * write from before its start, because an append-only file has no replication offset.
 	 */
 	return dataset_log_offset_at(log, r->started);
 }

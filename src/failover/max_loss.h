@@ -30,8 +30,10 @@ struct max_loss_master {
 struct max_loss_master max_loss_master(
     const struct core *, const struct instance *, const struct sentinel_ping *ping, svip_ms now);
 
-/* Returns what a replica needs to be within the bound, like dataset_log_needed(). The history is 0
- * if that is unknown, or if bound_ms is 0. */
+/*
+ * Returns the replication id and offset that a replica needs to lose at most bound_ms of writes,
+ * like dataset_log_needed(). The history is 0 if they are unknown, or if bound_ms is 0.
+ */
 struct position max_loss_needed(
     const struct dataset_log *, uint64_t epoch, svip_ms alive, svip_ms bound_ms);
 
@@ -39,8 +41,13 @@ struct position max_loss_needed(
 
 struct max_loss_replica {
 	struct dataset data;
-	bool linked; /* it says that its link is up, which may outlast a dead host by a minute */
-	svip_ms started; /* its process had started by then; SVIP_NEVER: unknown */
+	/*
+	 * The replica reports its link as up. It may do so for a minute after the master's host
+	 * died.
+	 */
+	bool linked;
+	/* A time by which the Redis process had started; SVIP_NEVER if unknown. */
+	svip_ms started;
 };
 
 struct max_loss_lack {
@@ -57,16 +64,27 @@ struct max_loss_lack max_loss_judge(const struct dataset_log *, const struct max
 
 /* What is remembered about a replica. All zero: nothing. */
 struct max_loss_memory {
-	/* It was beyond the bound while the master was down, and has not caught up since. This
-	 * outlasts the proof, which a restart of svipd or of either Redis destroys. */
+	/*
+	 * The replica lacked more than max-data-loss allows while the master was down, and has not
+	 * caught up since. This is remembered because a restart of svipd or of either Redis
+	 * destroys the evidence.
+	 */
 	bool behind;
-	uint64_t epoch;     /* of that master */
-	svip_ms well_since; /* since when the master is well; 0 if it is not */
+	uint64_t epoch; /* of that master */
+	/* Since when the master answers a majority of the Sentinels; 0 if it does not. */
+	svip_ms well_since;
 };
 
-enum { MAX_LOSS_WELL_MS = 10000 }; /* a master that has been well for so long ends a block */
+/*
+ * A replica that got replica-priority 0 for max-data-loss gets its priority back once the master
+ * has answered the Sentinels for this long.
+ */
+enum { MAX_LOSS_WELL_MS = 10000 };
 
-/* Returns true if the replica is to be blocked now. `blocked` tells whether it already is. */
+/*
+ * Returns true if the replica is to have replica-priority 0 now, because it exceeds max-data-loss.
+ * `blocked` tells whether svipd has set that priority already.
+ */
 bool max_loss_blocks(struct max_loss_memory *, const struct max_loss_master *,
     const struct max_loss_lack *, bool blocked, svip_ms now);
 

@@ -4,16 +4,26 @@
 #include "moment.h"
 
 enum {
-	BEST_MS = 715,   /* best age of the youngest INFO answer at the request */
-	OLDEST_MS = 850, /* the oldest answer must then be no older than this */
-	EARLY_MS = 35,   /* a request may come this much before the moment */
-	LATE_MS = 50,    /* a request may come this much after the moment */
-	APART_MS = 400,  /* with answers that are further apart, no moment is good */
+	/*
+	 * The failover is fastest if Sentinel's youngest INFO reply from a replica is this old at
+	 * the request.
+	 */
+	BEST_MS = 715,
+	/* Sentinel's oldest INFO reply must be no older than this at the request. */
+	OLDEST_MS = 850,
+	EARLY_MS = 35, /* a request may come this much before the moment */
+	LATE_MS = 50,  /* a request may come this much after the moment */
+	/* If the replicas' INFO replies are further apart than this, no moment is good. */
+	APART_MS = 400,
 	PERIOD_MS = 10050,
-	OVERDUE_MS = 10300, /* a replica with an older answer is not asked regularly */
+	/* If a replica's INFO reply is older than this, Sentinel is not polling it regularly. */
+	OVERDUE_MS = 10300,
 };
 
-/* Returns how long a round of INFOs lasts, if the answer of this age is its last one. */
+/*
+ * Sentinel polls the replicas in rounds. Returns the time from a round's first INFO reply to its
+ * last, assuming that the last is the one with the age `last`.
+ */
 static svip_ms
 round_ms(const svip_ms *age, int n, svip_ms last)
 {

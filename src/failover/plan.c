@@ -6,7 +6,8 @@
 #include <limits.h>
 
 enum {
-	PONG_VALID_MS = 5000, /* five ping periods */
+	/* Sentinel promotes no replica whose last reply to PING is older than this. */
+	PONG_VALID_MS = 5000,
 	/*
 	 * A failover's first tick refreshes every INFO that is older than this, and its second tick
 	 * chooses the replica (sentinelSendPeriodicCommands()).
@@ -35,8 +36,8 @@ is_named(const struct plan_facts *f, const struct plan_replica *r)
 }
 
 /*
- * Returns why a replica is not eligible, or FLAW_NONE. With `salvage` it need not have f->needed,
- * only more data than the restarted master.
+ * Returns why a replica is not eligible, or FLAW_NONE. With `salvage`, the replica need not have
+ * reached f->needed; it only needs more data than the restarted master.
  */
 static enum plan_flaw
 judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
@@ -86,8 +87,8 @@ priority_of(const struct plan_replica *r)
 
 /*
  * Returns the best or the worst rank that Sentinel could give a replica, depending on `best`.
- * Sentinel goes by the values that it has listed or by its next INFO, which is certain to come in
- * time only if the last one is old.
+ * Sentinel uses either the priority and offset that it lists now, or those from its next INFO. That
+ * INFO is certain to come before the choice only if the last one is older than REFRESHED_MS.
  */
 static struct rank
 rank_of(const struct plan_facts *f, const struct plan_replica *r, bool best)

@@ -15,10 +15,11 @@
 
 struct plan_replica {
 	struct replication_candidate listed; /* as Sentinel knows it */
-	bool hidden;   /* Sentinel does not list it: its priority may be any */
+	/* Sentinel does not list it (replica-announced no), so its priority may be anything. */
+	bool hidden;
 	bool answered; /* `data` is known */
 	struct dataset data;
-	/* What Sentinel's next INFO will show. */
+	/* The priority and offset that Sentinel's next INFO of the replica will show. */
 	int priority; /* -1: unknown */
 	uint64_t rated_offset;
 	const char *unfit;       /* why its node could not hold the VIP; NULL: it could */
@@ -33,9 +34,10 @@ struct plan_replica {
 struct plan_facts {
 	/* The master's offset no longer advances, so the replicas' offsets decide. */
 	bool settled;
-	bool seen_down;         /* Sentinel sees the master down, and accepts longer broken links */
-	bool unlisted;          /* it could choose a replica that is not among those below */
-	struct position needed; /* what a replica must have; history 0 if unknown */
+	bool seen_down; /* Sentinel sees the master down, and accepts longer broken links */
+	/* Sentinel could choose a replica that is missing from replica[]. */
+	bool unlisted;
+	struct position needed;                /* what a replica must have; history 0 if unknown */
 	const struct dataset_restart *restart; /* NULL: the master has not lost its data */
 	bool avoid_disk_errors;
 	struct svip_addr to; /* only this replica may be promoted; family 0: any */
@@ -72,29 +74,32 @@ enum plan_verdict {
 
 struct plan {
 	enum plan_verdict verdict;
-	int target;         /* the best eligible replica; -1: none */
-	int culprit;        /* the replica that the verdict is about; -1: none */
-	uint32_t choices;   /* with PLAN_GO: a bit for each replica that Sentinel could choose */
-	bool needs_refresh; /* PLAN_GO holds only if Sentinel refreshes its INFO first */
+	int target;       /* the best eligible replica; -1: none */
+	int culprit;      /* the replica that the verdict is about; -1: none */
+	uint32_t choices; /* with PLAN_GO: a bit for each replica that Sentinel could choose */
+	/* The verdict is PLAN_GO only if Sentinel refreshes its INFO before it chooses. */
+	bool needs_refresh;
 	enum plan_flaw flaw[REPLICATION_MAX];
 };
 
 void plan_make(const struct plan_facts *, struct plan *);
 
 /*
- * Like plan_make(), but a blocked replica may be the target. The verdict is then PLAN_STEER,
- * because steering ends the block.
+ * Like plan_make(), but the target may be a replica that has replica-priority 0 because of
+ * max-data-loss. The verdict is then PLAN_STEER: giving the target priority 1 replaces the 0.
  */
 void plan_make_unblocking(const struct plan_facts *, struct plan *);
 
-/* Returns the choice that Sentinel will most probably make, if the verdict is PLAN_GO. refreshed:
- * the replicas answer the INFO that Sentinel sends when the failover begins. */
+/*
+ * Returns the replica that Sentinel will most probably choose, if the verdict is PLAN_GO.
+ * `refreshed` means that the replicas answer the INFO that Sentinel sends when the failover begins.
+ */
 int plan_likely(const struct plan_facts *, const struct plan *, bool refreshed);
 
 /* Returns the verdict as a clause for messages (util/text.h). */
 const char *plan_text(const struct plan_facts *, const struct plan *);
 
-/* The operator's next step. */
+/* Returns advice on what the operator should do about the verdict. */
 const char *plan_next(const struct plan_facts *, const struct plan *);
 
 /* Returns why Sentinel would not choose this replica, or NULL if it could. */

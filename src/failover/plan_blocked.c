@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Plans a failover that may end a block of max-data-loss. Must never allow the request while the
- * target's priority is 0: Sentinel would refuse it, or choose another replica. */
+/*
+ * Plans a failover whose target may be a replica that has replica-priority 0 because of
+ * max-data-loss. Must never allow the request while the target's priority is still 0: Sentinel
+ * would refuse the request, or choose another replica.
+ */
 #include "plan.h"
 
-enum { DEFAULT_PRIORITY = 100 }; /* only the blocked replica's node knows the real one */
+/* The priority assumed in place of the 0. Only the replica's own node knows the original value. */
+enum { DEFAULT_PRIORITY = 100 };
 
 void
 plan_make_unblocking(const struct plan_facts *f, struct plan *p)

@@ -40,7 +40,7 @@ check_nodes(const struct survey *f, struct readiness *v)
 
 /*
  * Returns how many Sentinels a failover needs: `quorum` must see the master down
- * (sentinelCheckObjectivelyDown()), and a majority of all that this one has ever known must vote,
+ * (sentinelCheckObjectivelyDown()), and a majority of all that Sentinel s has ever known must vote,
  * or `quorum` if that is more (sentinelGetLeader()).
  */
 static int
@@ -234,8 +234,8 @@ refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struc
 }
 
 /*
- * Checks that something would listen at the VIP on each node that Sentinel could choose. It is only
- * a note, because that node reports the problem itself.
+ * Checks that something would listen at the VIP on each node whose replica Sentinel could promote.
+ * A failure is only a note, not a warning, because that node reports the problem itself.
  */
 static bool
 check_listening(const struct survey *f, const struct plan_facts *facts, const struct plan *plan,
@@ -274,7 +274,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 		return refuse_no_replica(f, s, v);
 	r = plan.culprit != -1 && plan.verdict != PLAN_TWICE ? &facts.replica[plan.culprit] : NULL;
 	if (r != NULL && plan.flaw[plan.culprit] == FLAW_UNFIT) {
-		v->note = true; /* another cause reports the problem itself */
+		v->note = true; /* no warning: the unfit node is reported separately */
 		return readiness_refuse(v, "node-unfit", plan_text(&facts, &plan),
 		    r->outside ? plan_next(&facts, &plan) : "svipctl --cluster status");
 	}
@@ -292,7 +292,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 
 /*
  * Checks that Sentinel does not list the replica as a master, as it does for a former master until
- * its next INFO. A handover would wait for that.
+ * its next INFO. A handover would have to wait for that INFO.
  */
 static bool
 check_role(
@@ -314,7 +314,7 @@ readiness_check_roles(const struct survey_sentinel *s, struct readiness *v)
 	return true;
 }
 
-/* On the holder: checks that a handover through this Sentinel would work. */
+/* On the node that holds the VIP: checks that a handover through this Sentinel would work. */
 static bool
 check_successors(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
@@ -341,8 +341,8 @@ check_known(const struct survey_sentinel *s, const struct svip_host *own, struct
 bool
 readiness_check_min_replicas(const struct survey *f, struct readiness *v)
 {
-	int remaining =
-	    readiness_count_in_sync(f) - 1; /* one is promoted, or goes down with this host */
+	/* Subtract one replica: it is promoted, or goes down with this host. */
+	int remaining = readiness_count_in_sync(f) - 1;
 
 	if (remaining >= f->min_replicas || f->min_replicas == 0)
 		return true;

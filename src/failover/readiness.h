@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Whether a host could be lost now without an outage or a lost write: this host, for wait-ready,
- * or the master's, for status. For operators; the core never uses the verdicts. */
+/*
+ * Whether a host could be lost now without an outage or a lost write. `svipctl wait-ready` asks
+ * that about this host, and `svipctl status` about the master's. The verdicts are for operators;
+ * the core never uses them.
+ */
 #ifndef FAILOVER_READINESS_H
 #define FAILOVER_READINESS_H
 
@@ -16,11 +19,12 @@ struct readiness {
 	bool pending;      /* not ready only because the measurement is incomplete */
 	const char *cause; /* a constant code, listed in svipctl(8); NULL: ready */
 	char text[READINESS_TEXT_MAX], next[READINESS_TEXT_MAX];
-	/* Only from readiness_assess(): */
+	/* Only readiness_assess() sets the fields below. `blocks` has BLOCKS_* bits. */
 	unsigned blocks;
 	bool progressing;   /* the replica has begun to sync */
 	bool former_master; /* the replica is a former master that Sentinel has yet to convert */
-	bool note;         /* deliberate, or possibly no obstacle at all: no reason for a warning */
+	/* The obstacle is deliberate, or may be none at all, so it gets no warning. */
+	bool note;
 	svip_ms settle_ms; /* how long a normal failover or restart may cause this obstacle */
 };
 
@@ -33,15 +37,22 @@ enum readiness_aspect {
 };
 
 struct readiness_assessment {
-	bool master_down; /* no majority confirms it: only the writes were checked */
-	struct readiness aspect[READINESS_ASPECTS]; /* pending: it could not be measured */
-	bool no_replica;   /* Sentinel has none to promote, whether or not the master is down */
-	int in_sync;       /* number of replicas in sync; -1 if unknown */
-	int down_after_ms; /* until a quorum of the remaining Sentinels sees the master down */
-	svip_ms delay_ms;  /* until they may start a failover again */
+	/* No majority of the Sentinels confirms the master, so most checks were skipped. */
+	bool master_down;
+	/* The verdict for each aspect. `pending` means that it could not be measured. */
+	struct readiness aspect[READINESS_ASPECTS];
+	/* Sentinel has no replica to promote. This is set even while the master is down. */
+	bool no_replica;
+	int in_sync; /* number of replicas in sync; -1 if unknown */
+	/*
+	 * The time from the master's death until a quorum of the remaining Sentinels sees it down.
+	 */
+	int down_after_ms;
+	/* The time until the Sentinels may start a failover again, after an aborted one. */
+	svip_ms delay_ms;
 };
 
-/* Both are pure: no I/O, no clock. */
+/* The next two functions are pure: no I/O, no clock. */
 
 /* Assesses the loss of this host, and reports the first obstacle. */
 void readiness_judge(const struct survey *, struct readiness *);

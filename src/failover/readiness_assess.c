@@ -7,12 +7,14 @@
 #include "readiness_in.h"
 #include "util/text.h"
 
-/* How long an obstacle must last before readiness_assess()'s callers report it. */
+/* How long each kind of obstacle must last before it is reported. */
 enum {
 	SETTLE_WRITES_MS = 5000,
 	SETTLE_LAG_MS = 5000,
-	SETTLE_SENTINELS_MS = 8000, /* a restart, and some hello periods */
-	SETTLE_REPLICAS_MS = 14000, /* Sentinel's INFO period, or the delay of a diskless sync */
+	/* Long enough for a Sentinel to restart and exchange a few hello messages. */
+	SETTLE_SENTINELS_MS = 8000,
+	/* Longer than Sentinel's INFO period, or the delay of a diskless sync. */
+	SETTLE_REPLICAS_MS = 14000,
 	SETTLE_FAILOVER_MS = 23000, /* Sentinel converts a former master after two INFO periods */
 };
 
@@ -22,7 +24,7 @@ enum { SILENT_MS = 5000 };
 	for (const struct survey_sentinel *s = (f)->sentinel;                                      \
 	     s < (f)->sentinel + (f)->n_sentinels; s++)
 
-/* Both mark the verdict and return false, like readiness_refuse(). */
+/* blocks() and unknown() mark the verdict and return false, like readiness_refuse(). */
 static bool
 blocks(struct readiness *v, unsigned what)
 {
@@ -69,7 +71,7 @@ check_writes(const struct survey *f, struct readiness *v)
 	v->settle_ms = SETTLE_REPLICAS_MS;
 	/*
 	 * Prefer the current replica count. Use NOREPLICAS errors only if min-replicas-to-write is
-	 * unknown, because they may have stopped since.
+	 * unknown, because the errors may have stopped since they were counted.
 	 */
 	if (f->min_replicas > 0 ? f->good_replicas < f->min_replicas
 	                        : f->refusing[REFUSAL_NOREPLICAS] && !f->recovering)
@@ -123,8 +125,8 @@ is_finishing(const struct survey_sentinel *s)
 }
 
 /*
- * Returns how long the leader may wait for a dead replica: until it considers it down
- * (sentinelFailoverDetectEnd()). Returns 0 if no replica is dead.
+ * Returns how long the Sentinel that leads a failover may wait for a dead replica, which is
+ * down-after-milliseconds (sentinelFailoverDetectEnd()). Returns 0 if no replica is dead.
  */
 static svip_ms
 wait_for_dead_ms(const struct survey_sentinel *s)
@@ -137,8 +139,8 @@ wait_for_dead_ms(const struct survey_sentinel *s)
 }
 
 /*
- * Checks that the Sentinel is not in a failover. It would accept no other one (INPROG), and may
- * still monitor the old master.
+ * Checks that the Sentinel is not in a failover. During one it refuses SENTINEL FAILOVER (INPROG),
+ * and may still monitor the old master.
  */
 static bool
 check_not_stuck(const struct survey_sentinel *s, struct readiness *v)
@@ -244,7 +246,10 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	}
 	majority = readiness_check_majority(f, v);
 	EACH_SENTINEL(s, f) {
-		/* If a host is down, the missing Sentinel is what the operator needs to know. */
+		/*
+		 * Skip a Sentinel that is only finishing a failover if too few Sentinels would
+		 * remain: the missing Sentinel is then what the operator needs to know.
+		 */
 		if ((majority || !s->confirms || !is_finishing(s)) && !check_not_stuck(s, v))
 			return blocks(v, majority ? BLOCKS_HANDOVER : BLOCKS_BOTH);
 	}
@@ -266,7 +271,8 @@ check_sentinels(const struct survey *f, struct readiness *v)
 		return unknown(v);
 	}
 	if (!readiness_check_election(f, v)) {
-		EACH_SENTINEL(s, f) { /* a handover needs one that passes CKQUORUM */
+		/* A handover still works if some Sentinel passes CKQUORUM. */
+		EACH_SENTINEL(s, f) {
 			if (s->confirms && !s->tilt && has_quorum(s))
 				return blocks(v, BLOCKS_TAKEOVER);
 		}
@@ -345,7 +351,10 @@ check_commands(const struct survey *f, struct readiness *v)
 		return blocks(v, BLOCKS_BOTH);
 	if (!readiness_check_pause(f, v)) {
 		v->note = !f->hold_writes;
-		/* A lost connection looks like a refusal until svipd has reconnected. */
+		/*
+		 * Delay the report: a lost connection looks like a refused CLIENT PAUSE until svipd
+		 * has reconnected.
+		 */
 		v->settle_ms = f->writes.cannot_pause ? 0 : SETTLE_WRITES_MS;
 		return blocks(v, f->writes.cannot_pause || f->holds ? BLOCKS_HANDOVER : 0);
 	}
@@ -353,8 +362,8 @@ check_commands(const struct survey *f, struct readiness *v)
 }
 
 /*
- * Checks this Sentinel's plans for a dead master and for a handover. An obstacle to the first is
- * reported in preference.
+ * Checks that this Sentinel would promote an eligible replica, both if the master died and in a
+ * handover. If both checks fail, the obstacle for a dead master is reported.
  */
 static bool
 check_plans(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
@@ -370,8 +379,8 @@ check_plans(const struct survey *f, const struct survey_sentinel *s, struct read
 }
 
 /*
- * Returns a Sentinel if none of those that answer has a replica to promote; otherwise NULL. This
- * works even while the master does not answer.
+ * If none of the Sentinels that answer has a replica to promote, returns one of those Sentinels;
+ * otherwise NULL. This works even while the master does not answer.
  */
 static const struct survey_sentinel *
 without_replica(const struct survey *f)
@@ -394,7 +403,7 @@ without_replica(const struct survey *f)
 
 /*
  * Checks that every live, promotable replica is in sync, even if Sentinel would not choose it. A
- * silent replica is reported by another cause.
+ * replica that does not answer is skipped, because it is reported separately.
  */
 static bool
 check_reserves(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
@@ -412,7 +421,10 @@ check_reserves(const struct survey *f, const struct survey_sentinel *s, struct r
 	return true;
 }
 
-/* Returns the BLOCKS_* bits for what the plan of any Sentinel prevents. */
+/*
+ * Returns the BLOCKS_* bits for the kinds of failover that check_plans() finds unsafe or impossible
+ * through any Sentinel.
+ */
 static unsigned
 blocked_by_plans(const struct survey *f)
 {
@@ -555,8 +567,9 @@ readiness_assess(const struct survey *f, struct readiness_assessment *out)
 		struct readiness *v = &out->aspect[a];
 
 		/*
-		 * Check only the writes if there is a single node or the master is down; other
-		 * causes report that. A missing replica is reported even while the master is down.
+		 * Check only the writes if there is a single node or the master is down; those two
+		 * conditions are reported elsewhere. A missing replica is reported even while the
+		 * master is down.
 		 */
 		if (a == READINESS_WRITES ||
 		    (f->n_nodes > 1 &&

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The checks that readiness.c shares with readiness_assess.c. Each returns true for "no obstacle",
- * and otherwise describes it in the verdict. */
+/*
+ * The checks that readiness.c shares with readiness_assess.c. Each returns true for "no obstacle",
+ * and otherwise describes the obstacle in *v.
+ */
 #ifndef FAILOVER_READINESS_IN_H
 #define FAILOVER_READINESS_IN_H
 
@@ -16,7 +18,7 @@ bool readiness_check_master(const struct survey *f, struct readiness *v);
 bool readiness_check_enabled(const struct survey *f, struct readiness *v);
 bool readiness_check_pause(const struct survey *f, struct readiness *v);
 bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v);
-/* Checks the plan for a failover through this Sentinel. */
+/* Checks that a failover through this Sentinel could promote only an eligible replica. */
 bool readiness_check_plan(
     const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);
 int readiness_count_in_sync(const struct survey *f);

@@ -6,11 +6,18 @@
 #include <string.h>
 
 enum {
-	LATE_MS = 250,     /* a heartbeat that is this late starts the probes */
+	/* Probing starts once a heartbeat of the master's node is this late. */
+	LATE_MS = 250,
 	SERVED_MS = 2000,  /* a failover has helped once the VIP is served for this long */
 	PROVEN_MS = 60000, /* replaces SERVED_MS for faults that only clients notice */
-	CLIENTS_MS = 1500, /* for the other nodes to check the VIP once more */
-	OWN_TURNS = 2,     /* turns that the other nodes leave to the master's node */
+	/*
+	 * Extra delay before clients-blocked, so that the other nodes can check the VIP once more.
+	 */
+	CLIENTS_MS = 1500,
+	/*
+	 * If the master's node is heard, the others wait this many extra turns for it to ask first.
+	 */
+	OWN_TURNS = 2,
 	/*
 	 * Sentinel tolerates a master that reports "replica" for this long beyond
 	 * down-after-milliseconds.
@@ -175,8 +182,8 @@ follow_master(struct trigger *t, const struct core *c, const struct instance *in
 	else if (t->node == c->conf.self || t->node >= c->conf.n_nodes)
 		t->node = -1;
 	/*
-	 * Behind NAT or with a host name, find the master's node by who holds or claims at this
-	 * epoch.
+	 * Behind NAT or with a host name, the master's address identifies no node. Take the node
+	 * that holds or claims the VIP at this epoch.
 	 */
 	for (int p = 0; p < c->conf.n_nodes && t->node == -1; p++) {
 		const struct peer_instance *pi = &in->peer[p];
@@ -204,7 +211,8 @@ cannot_hold(const struct instance *in)
 
 /*
  * Returns true if the local Redis answers nobody, and a majority of the Sentinels sees it down.
- * This node must notice that itself: it may still hold by consent, so its peers suspect nothing.
+ * This node must notice the hang itself: it may still hold the VIP by its peers' consent, and then
+ * they suspect nothing.
  */
 static bool
 hangs(const struct trigger *t, const struct core *c, const struct instance *in,
@@ -241,7 +249,7 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 		return TRIGGER_REDIS_RESTARTED;
 	}
 	if (t->down != SVIP_NEVER) {
-		/* At a boot svipd may be running before Redis is. */
+		/* Wait longer if the VIP was never held: at boot, svipd may start before Redis. */
 		*delay = t->ever_held ? f->expedite_ms : max_ms(f->expedite_ms, TRIGGER_START_MS);
 		return f->expedite_ms > 0 ? TRIGGER_REDIS_DOWN : TRIGGER_NONE;
 	}
@@ -261,7 +269,10 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 		*delay = 0;
 		return TRIGGER_CANNOT_WRITE;
 	}
-	/* A Redis that is too busy to accept connections is slow, not blocked. */
+	/*
+	 * Report blocked clients only if Redis has answered ROLE recently. A Redis that is too busy
+	 * to accept connections is slow, not blocked.
+	 */
 	if (!core_holds(c, in) || !in->role_master || now - in->role_asked > c->conf.terms.lease_ms)
 		return TRIGGER_NONE;
 	*delay += CLIENTS_MS;
@@ -281,7 +292,10 @@ trigger_exchanged(const struct core *c, int node)
 {
 	const struct peer *p = &c->peer[node];
 
-	/* An echo is up to a heartbeat older than its datagram. */
+	/*
+	 * The timestamp that the peer echoes is up to one heartbeat interval older than the
+	 * datagram that carries it, so add that interval.
+	 */
 	return min_ms(p->heard, (svip_ms)(p->echo_us / 1000) + c->conf.heartbeat_ms);
 }
 
@@ -322,15 +336,18 @@ unanswered(const struct trigger *t, const struct core *c, const struct instance 
 }
 
 /*
- * Returns by when the master's host had fallen silent: the first heartbeat, ping or probe that was
- * missed after its last answer of any kind.
+ * Returns a time by which the master's host had fallen silent. That is the time of the first
+ * heartbeat, ping or probe that was missed after the host's last answer of any kind.
  */
 static svip_ms
 silent_since(const struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
 {
 	svip_ms heard = t->node != -1 ? trigger_exchanged(c, t->node) : SVIP_LONG_AGO;
-	/* Until it suspected something, this node may have been the one that was cut off. */
+	/*
+	 * Do not count silence from well before the suspicion began: until then, this node may have
+	 * been the one that was cut off.
+	 */
 	svip_ms answered = max_ms(
 	    max_ms(heard, f->host.answered), t->suspect - c->conf.heartbeat_ms - 2 * LATE_MS);
 	svip_ms since = f->host.since;
@@ -366,7 +383,8 @@ host_is_down(const struct trigger *t, const struct core *c, const struct instanc
 
 /*
  * Returns true if this Sentinel started during the fault and has never had an answer from the
- * master. It reports its own start as the time of both the last answer and the first ping.
+ * master. Such a Sentinel reports its own start as the time of both the last answer and the first
+ * ping.
  */
 static bool
 is_newcomer(const struct trigger *t, const struct view *v, const struct sentinel_ping *p)
@@ -385,7 +403,10 @@ static svip_ms
 last_alive(struct trigger *t, const struct core *c, const struct instance *in,
     const struct trigger_facts *f, svip_ms now)
 {
-	/* Silence towards this node does not show that Redis had stopped; only a refusal does. */
+	/*
+	 * Find when the fault began. On another node than the master's, only a refused connection
+	 * shows that Redis had stopped; silence does not.
+	 */
 	svip_ms fault = !t->probe                         ? min_ms(t->down, t->suspect)
 	                : f->host.result == REACH_REFUSED ? f->host.since
 	                                                  : now;
@@ -407,8 +428,8 @@ trigger_has_left(const struct core *c, int node, svip_ms now)
 }
 
 /*
- * Returns true if the master's node may still be waiting to acquire. If its heartbeats are lost, it
- * has to wait until the previous lease has run out.
+ * Returns true if the master's node may still be waiting to acquire the VIP. If its heartbeats are
+ * lost, it has to wait until the previous holder's lease has run out.
  */
 static bool
 may_still_acquire(const struct trigger *t, const struct core *c, svip_ms now)
@@ -459,8 +480,8 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 }
 
 /*
- * Returns how many turns this node waits before it asks: the master's node goes first, then the
- * others in the order of their addresses.
+ * Returns how many turns of TRIGGER_STAGGER_MS this node waits before it requests the failover. The
+ * master's node goes first, then the others in the order of their addresses.
  */
 static int
 turns(const struct trigger *t, const struct core *c, svip_ms now)
@@ -497,9 +518,9 @@ is_due(const struct trigger *t, const struct view *v, const struct sentinel_ping
 }
 
 /*
- * Returns true if enough Sentinels see the master down, or soon will, to fail over by themselves.
- * One that this node does not hear may still vote, so its last answer counts, unless it may have
- * failed with the master's host.
+ * Returns true if enough Sentinels see the master down, or soon will, to fail over by themselves. A
+ * Sentinel that this node no longer hears may still vote, so its last answer counts, unless it may
+ * have failed with the master's host.
  */
 static bool
 sentinel_is_due(const struct trigger *t, const struct core *c, const struct instance *in,
@@ -562,8 +583,11 @@ veto(struct trigger *t, const struct core *c, const struct instance *in,
 		return "the master's node only observes";
 	if (t->kind == TRIGGER_HOST_DOWN && c->conf.hold_on_quorum_loss)
 		return "with on-quorum-loss = hold, a master that is only cut off goes on taking writes";
-	/* Views from before the fault are still fresh on the minority side of a partition, and
-	 * CKQUORUM succeeds there until down-after-milliseconds have passed. */
+	/*
+	 * Require replies from a majority since the fault began. On the minority side of a
+	 * partition, earlier replies still count as fresh, and CKQUORUM succeeds until
+	 * down-after-milliseconds have passed.
+	 */
 	if (t->quorate == SVIP_NEVER)
 		return "no majority of the Sentinels answers this node";
 	if (t->due != SVIP_NEVER && !trigger_overdue(t, now))
@@ -611,8 +635,8 @@ trigger_failed(struct trigger *t, bool paused, svip_ms now)
 	svip_ms ms = t->suspect != SVIP_NEVER ? (now - t->suspect) / 8 : 0;
 
 	/*
-	 * Retry less often after a pause of writes, which also delays clients at the master's own
-	 * address.
+	 * Retry less often if the attempt paused writes, because a pause also delays clients that
+	 * connect to the master's own address.
 	 */
 	ms = max_ms(ms, paused ? 8 * TRIGGER_RETRY_MS : TRIGGER_RETRY_MS);
 	t->retry = now + min_ms(ms, TRIGGER_RETRY_MAX_MS);
@@ -630,8 +654,8 @@ bool
 trigger_heard(struct trigger *t, const struct trigger_request *r, int futile)
 {
 	/*
-	 * Ignore repetitions. Each request is repeated for a while, so two nodes' reports may
-	 * alternate.
+	 * Ignore a request that is already known. Each node repeats its request in heartbeats for a
+	 * while, so two nodes' reports may alternate.
 	 */
 	if (t->last.kind != TRIGGER_NONE && r->epoch <= t->last.epoch &&
 	    !(r->epoch == t->last.epoch && r->node == t->last.node && t->futile > 0 &&
@@ -658,9 +682,10 @@ weigh(struct trigger *t, const struct core *c, int instance, const struct trigge
 	bool suspect = own ? kind != TRIGGER_NONE : !is_well(t, c, in, now);
 
 	t->held |= held;
-	t->ever_held |= held || in->has_held; /* a hold may have ended between two calls */
+	/* has_held covers a VIP that this node acquired and released between two calls. */
+	t->ever_held |= held || in->has_held;
 	note_served(t, held && !suspect, now);
-	/* Another fault starts its own delay. */
+	/* Restart the delay if the local fault is now of a different kind. */
 	t->suspect = !suspect ? SVIP_NEVER : own && kind != t->own ? now : min_ms(t->suspect, now);
 	t->own = kind;
 	if (t->suspect >= now)

@@ -35,7 +35,7 @@ enum trigger_kind {
 };
 
 const char *trigger_word(enum trigger_kind);     /* "host-down", … */
-const char *trigger_evidence(enum trigger_kind); /* a clause for people */
+const char *trigger_evidence(enum trigger_kind); /* a clause for messages */
 
 /*
  * Returns true if the master is still alive with this trigger, so that the failover must be a
@@ -50,25 +50,36 @@ trigger_master_lives(enum trigger_kind kind)
 enum trigger_verdict { TRIGGER_IDLE, TRIGGER_WAIT, TRIGGER_BACK_OFF, TRIGGER_ASK };
 
 enum {
-	TRIGGER_RECENT_MS = 1000,  /* a Sentinel's answer counts for so long */
-	TRIGGER_STAGGER_MS = 1500, /* between the turns of two nodes */
-	TRIGGER_PROBES = 2,        /* consecutive probes needed with the same result */
+	/* A Sentinel's reply counts as evidence for this long. */
+	TRIGGER_RECENT_MS = 1000,
+	/* The nodes take turns to request the failover, this far apart. */
+	TRIGGER_STAGGER_MS = 1500,
+	TRIGGER_PROBES = 2, /* consecutive probes needed with the same result */
 	/* Sentinel pings once a second, so a healthy master's last reply is never this old. */
 	TRIGGER_NO_REPLY_MS = 1500,
-	/* A forced failover publishes its epoch within this time. If Sentinel started its own
-	 * before that, there would be two leaders. */
+	/*
+	 * svipd requests no failover if Sentinel's own is due within this time. A requested
+	 * failover needs that long to publish its epoch, and two at once would have two leaders.
+	 */
 	TRIGGER_MARGIN_MS = 2000,
 	/*
 	 * After this long, svipd stops waiting for a failover of Sentinel's own. That normally
 	 * begins within a few seconds of being due, and is over a second later.
 	 */
 	TRIGGER_OVERDUE_MS = 12000,
-	TRIGGER_START_MS = 10000,    /* for the other nodes to start, if no holder was seen yet */
-	TRIGGER_BACK_OFF_MS = 60000, /* doubles with each failover that does not help */
+	/*
+	 * If this node has never seen the VIP held, it allows this long for the other nodes, or its
+	 * own Redis, to start.
+	 */
+	TRIGGER_START_MS = 10000,
+	/* The wait after failovers that did not help. It doubles with each further one. */
+	TRIGGER_BACK_OFF_MS = 60000,
 	TRIGGER_BACK_OFF_MAX_MS = 3600000,
-	TRIGGER_RETRY_MS = 250, /* after a failed attempt; grows with the age of the fault */
+	/* The shortest delay after a failed attempt. The delay grows with the age of the fault. */
+	TRIGGER_RETRY_MS = 250,
 	TRIGGER_RETRY_MAX_MS = 30000,
-	TRIGGER_REPORT_MS = 10000, /* a node repeats its request in heartbeats for so long */
+	/* A node reports its failover request in its heartbeats for this long. */
+	TRIGGER_REPORT_MS = 10000,
 };
 
 /* The latest run of equal results of TCP connection attempts. */
@@ -76,30 +87,34 @@ struct trigger_probe {
 	enum trigger_reach { REACH_UNKNOWN, REACH_CONNECTED, REACH_REFUSED, REACH_SILENT } result;
 	int count;
 	svip_ms since, latest; /* when the first and the last attempt of the run began */
-	svip_ms answered;      /* when the last one began that was not silent; 0: none */
+	/* When the last attempt began that was accepted or refused; 0 if none was. */
+	svip_ms answered;
 };
 
 void trigger_probed(struct trigger_probe *, enum trigger_reach, svip_ms began);
 
 /* The evidence that does not come from the core. */
 struct trigger_facts {
-	svip_ms after_ms, expedite_ms; /* as in the settings */
+	svip_ms after_ms, expedite_ms; /* the settings auto-failover-after and expedite-failover */
 	bool paused;
-	bool bounded; /* max-data-loss is set, and may have made Sentinel give up */
-	bool busy;    /* a failover or a handover of this master is under way */
-	/* for each Sentinel, as of its view: */
+	/* max-data-loss is set, so Sentinel may have given up for lack of a replica to promote. */
+	bool bounded;
+	bool busy; /* a failover or a handover of this master is under way */
+	/* For each Sentinel, from its latest reply: */
 	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
 	int node[SVIP_SENTINELS_MAX]; /* node of the master that it reports, or -1 */
 
 	/* On the master's node: */
-	bool redis_down;      /* the local Redis refuses connections, or is loading its data */
-	bool redis_withheld;  /* it is back with its data, but a failover is still under way */
+	bool redis_down; /* the local Redis refuses connections, or is loading its data */
+	/* Redis is back with its data, but gets no VIP because a failover is still under way. */
+	bool redis_withheld;
 	bool redis_replica;   /* it says that it is a replica */
 	bool redis_restarted; /* it came back with less data than a replica */
 	bool blocked;         /* every node that checks the VIP as a client fails to connect */
 	bool track_fails;     /* this node's track-script fails */
 	svip_ms misconf_ms;   /* how long Redis has refused writes because of its disk */
-	bool reported;        /* another module says that clients are not served */
+	/* auto_failover_report() has reported that clients are not served. */
+	bool reported;
 
 	/* On the other nodes: */
 	struct trigger_probe host, vip; /* probes of the master's own address, and of the VIP */
@@ -111,10 +126,12 @@ struct trigger {
 	bool initialised;
 	enum trigger_verdict verdict;
 	enum trigger_kind kind; /* TRIGGER_NONE while the evidence is incomplete */
-	const char *veto; /* why nobody may ask despite the evidence, a constant; NULL: one may */
-	bool probe;       /* the caller is to probe the master's address and the VIP */
+	/* Why no failover may be requested despite the evidence, as a constant string; or NULL. */
+	const char *veto;
+	/* The master's address and the VIP are to be probed with TCP connections. */
+	bool probe;
 
-	/* The master that a majority named last. */
+	/* The master that a majority of the Sentinels reported last. */
 	uint64_t epoch, master;
 	int sentinel; /* a Sentinel that reports it */
 	int node;     /* where it runs; -1: unknown */
@@ -128,34 +145,38 @@ struct trigger {
 	svip_ms retry;         /* no attempt before this */
 	svip_ms alive;         /* with a dead master: its last sign of life before the fault */
 	svip_ms pong;          /* the master's last answer to any Sentinel's ping */
-	svip_ms quorate;       /* since when a majority answers, while something is suspected */
+	/* Since when a majority of the Sentinels answers, during the present suspicion. */
+	svip_ms quorate;
 	svip_ms due;      /* since when Sentinel is about to fail over; SVIP_NEVER: it is not */
 	uint32_t failing; /* bit set of the Sentinels that are in a failover */
 	svip_ms failing_since; /* when the latest of those failovers was first seen */
-	uint32_t hung;         /* equals `failing` once that is overdue; otherwise 0 */
+	/* Equals `failing` once those failovers have lasted for TRIGGER_OVERDUE_MS; otherwise 0. */
+	uint32_t hung;
 
-	/* The last request of any node. */
+	/* The last failover request of any node. */
 	struct trigger_request {
 		enum trigger_kind kind; /* TRIGGER_NONE: there was none */
 		int node;
 		uint64_t epoch; /* of the master that it replaces */
 		svip_ms at;
 	} last;
-	int futile;     /* requests since the VIP was last served reliably */
+	/* The number of failover requests since the VIP was last served reliably. */
+	int futile;
 	svip_ms served; /* since when the VIP is served; SVIP_NEVER if it is not */
 };
 
 void trigger_init(struct trigger *);
 
 /*
- * Weighs the evidence and returns the verdict. Call it a few times a second, and with fresh views
- * while the verdict is not TRIGGER_IDLE.
+ * Weighs the evidence and returns the verdict. Call it a few times a second. While the verdict is
+ * not TRIGGER_IDLE, also keep the Sentinels' replies fresh by polling.
  */
 enum trigger_verdict trigger_next(
     struct trigger *, const struct core *, int instance, const struct trigger_facts *, svip_ms now);
 
 /*
- * Schedules a retry after an attempt that made no new master. `paused` is true if it paused writes.
+ * Schedules a retry after an attempt that made no new master. `paused` is true if that attempt
+ * paused writes.
  */
 void trigger_failed(struct trigger *, bool paused, svip_ms now);
 
@@ -163,14 +184,14 @@ void trigger_failed(struct trigger *, bool paused, svip_ms now);
 void trigger_requested(struct trigger *, const struct trigger_request *);
 
 /*
- * Records another node's request and its count of futile ones. Returns false if it was already
- * known.
+ * Records another node's failover request, and that node's count of failovers that did not help.
+ * Returns false if the request was already known.
  */
 bool trigger_heard(struct trigger *, const struct trigger_request *, int futile);
 
 /*
  * Returns true if the node's last heartbeat announced a clean stop, and no rejected heartbeats show
- * a new process there, which might hold. `node` may be -1.
+ * a new svipd there, which might hold the VIP. `node` may be -1.
  */
 bool trigger_has_left(const struct core *, int node, svip_ms now);
 

@@ -6,11 +6,21 @@
 #include "dataset.h"
 
 enum {
-	REQUEST_SHOWS_MS = 300, /* time until the Sentinel that was asked shows the failover */
-	REQUEST_MS = 5000, /* a request that no Sentinel confirms or refutes counts for so long */
-	REST_MS = 300,     /* break between long pauses, so that queued pings are answered */
-	NEWS_MS = 1000,    /* after a cut, for the remaining Sentinels and peers to be heard */
-	/* From this release on, a node requests no failover without the master's position. */
+	/* A Sentinel shows a requested failover in its replies within this time. */
+	REQUEST_SHOWS_MS = 300,
+	/* A failover request that no Sentinel confirms or refutes counts for this long. */
+	REQUEST_MS = 5000,
+	/* The break between two long pauses, in which Redis answers Sentinel's queued pings. */
+	REST_MS = 300,
+	/*
+	 * After a partition, writes stay paused for up to this long, until the remaining Sentinels
+	 * and peers are heard.
+	 */
+	NEWS_MS = 1000,
+	/*
+	 * svipd 0.4.0, encoded like a peer's version. From that version on, a node requests no
+	 * failover unless it knows the master's replication offset.
+	 */
 	CHECKS_POSITION = 4 << 8,
 };
 
@@ -68,8 +78,11 @@ named_at(const struct write_guard *g, const struct core *c, const struct instanc
 	return majority_time(c, at);
 }
 
-/* Returns the latest time at which a majority of the Sentinels had an answer from the local Redis.
- * A Sentinel that is stopped will count its next start as one (createInstanceLink()). */
+/*
+ * Returns the latest time at which a majority of the Sentinels had an answer from the local Redis.
+ * A stopped Sentinel counts as answered now, because it will take its next start for an answer
+ * (createInstanceLink()).
+ */
 static svip_ms
 answered_at(const struct write_guard *g, const struct core *c, const struct instance *in,
     const struct write_guard_facts *f, svip_ms now)
@@ -88,9 +101,10 @@ answered_at(const struct write_guard *g, const struct core *c, const struct inst
 }
 
 /*
- * Returns true if that peer cannot replace this master without pausing it. It would need a position
- * that is at most lag_ms older than the master's last answer to any of the Sentinels that it asks.
- * But it accepts positions only while heartbeats pass both ways, and a new process has none.
+ * Returns true if that peer cannot replace this master without pausing it. The peer would need a
+ * sample of the master's replication offset that is at most lag_ms older than the master's last
+ * answer to any Sentinel that the peer queries. But the peer accepts samples only while heartbeats
+ * pass both ways, and a restarted svipd has none.
  */
 static bool
 lacks_position(const struct write_guard *g, const struct core *c, int node,
@@ -105,8 +119,11 @@ lacks_position(const struct write_guard *g, const struct core *c, int node,
 	       g->answered > max_ms(newest, g->first_named) + f->lag_ms;
 }
 
-/* Returns the latest time at which heartbeats passed both ways with every peer that could replace
- * this master. A peer that is heard requests no failover without a handover's pause. */
+/*
+ * Returns the latest time at which heartbeats passed both ways with every peer that could replace
+ * this master. A peer that is in contact requests no failover without pausing the master's writes
+ * first.
+ */
 static svip_ms
 peers_at(const struct write_guard *g, const struct core *c, const struct write_guard_facts *f,
     svip_ms now)
@@ -167,9 +184,9 @@ is_moving(const struct write_guard *g, const struct core *c, const struct instan
 }
 
 /*
- * Returns true if this node is out of touch with both a majority and its peers. After a cut that
- * stays true for up to NEWS_MS, because the first Sentinels to answer need not know of a failover:
- * only its leader and the requesting node do.
+ * Returns true if this node hears neither a majority of the Sentinels nor all its peers. After a
+ * partition ends, the result stays true for up to NEWS_MS, because the first Sentinels to answer
+ * may not know of a failover: only its leader and the requesting node do.
  */
 static bool
 is_alone(struct write_guard *g, const struct core *c, const struct instance *in,
@@ -178,7 +195,10 @@ is_alone(struct write_guard *g, const struct core *c, const struct instance *in,
 	svip_ms recent = now - max_ms(GUARD_ALONE_MS, 2 * f->poll_ms);
 	svip_ms named = named_at(g, c, in), peers;
 
-	/* Ignore answers that come after a cut: a peer may have requested a failover by then. */
+	/*
+	 * Do not advance g->answered once this node has been cut off: a peer may have requested a
+	 * failover by then.
+	 */
 	if (g->reason != GUARD_ALONE)
 		g->answered = max_ms(g->answered, answered_at(g, c, in, f, now));
 	peers = peers_at(g, c, f, now);
@@ -257,8 +277,8 @@ longest_ms(const struct write_guard *g)
 }
 
 /*
- * Returns when the pause for the present reason must end. With GUARD_ALONE that is measured from
- * the cut, as Sentinel's timeout is.
+ * Returns when the pause for the present reason must end. With GUARD_ALONE the limit counts from
+ * the loss of contact, as Sentinel's down-after-milliseconds does.
  */
 static svip_ms
 limit(const struct write_guard *g)
@@ -295,14 +315,20 @@ tend_pause(struct write_guard *g, bool replaced, bool pending, svip_ms now)
 		g->sent = g->until = g->long_until = 0;
 		return unpause ? GUARD_RESUME : 0;
 	}
-	/* A pause that was cut to an earlier limit must not expire before its renewal. */
+	/*
+	 * Send nothing until the renewal is due. Renew early if the running pause was shortened to
+	 * a limit that has since moved, so that it does not expire first.
+	 */
 	if (g->sent != 0 && now < g->until &&
 	    (g->until >= end || g->until - now > GUARD_SHORT_MS - GUARD_SHORT_RENEW_MS) &&
 	    now - g->sent <
 	        (g->until - g->sent <= GUARD_SHORT_MS ? GUARD_SHORT_RENEW_MS : GUARD_RENEW_MS))
 		return 0;
 	g->sent = now;
-	/* The pause of a replaced master must not expire before the caller has acted on its end. */
+	/*
+	 * Do not shorten a replaced master's pause to the limit. It must not expire before svipd
+	 * has acted on GUARD_RESUME.
+	 */
 	g->until = replaced ? now + length : min_ms(now + length, end);
 	if (!brief)
 		g->long_until = g->until;
@@ -326,8 +352,8 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 	                                              : GUARD_NONE;
 
 	/*
-	 * A failover can hang for minutes. Once it has used up its pause, it must not prevent a
-	 * pause for another reason.
+	 * A failover can hang for minutes. Once it has reached its time limit for pausing writes,
+	 * mark it as hung, so that it does not prevent a pause for another reason.
 	 */
 	g->hung = moving && !replaced && !f->pending &&
 	          (g->hung || (g->reason == GUARD_MOVING && now >= limit(g)));
@@ -335,7 +361,8 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 		reason = GUARD_MOVING;
 	note_down_after(g, c, in, f);
 	/*
-	 * Restart the time limit, also for a Redis that has only just started: no ping is waiting
+	 * Restart the pause's time limit for a new reason or a pending failover request. Also
+	 * restart it for a Redis that is only just starting, because no Sentinel's ping is waiting
 	 * there yet.
 	 */
 	if (reason != g->reason || f->pending || (f->starting && (replaced || !f->connected)))

@@ -14,41 +14,51 @@
 #include "trigger.h"
 
 enum {
-	GUARD_ALONE_MS = 1000,   /* without a majority or all peers, before writes are paused */
+	/*
+	 * Writes are paused once this node has heard neither a majority of the Sentinels nor all
+	 * peers for this long.
+	 */
+	GUARD_ALONE_MS = 1000,
 	GUARD_MOVING_MS = 10000, /* longest pause for one failover */
-	GUARD_PAUSE_MS = 3000,   /* length of each CLIENT PAUSE, in case svipd dies */
+	/* The length of each CLIENT PAUSE. If svipd dies, writes resume when it expires. */
+	GUARD_PAUSE_MS = 3000,
 	GUARD_RENEW_MS = 1000,
-	/* CLIENT UNPAUSE would also end a pause that an operator has begun. So a master that is
-	 * merely out of touch gets short pauses, and the last one expires by itself. */
+	/*
+	 * The length and renewal interval of the pauses for GUARD_ALONE. They are short so that the
+	 * last one can expire by itself: CLIENT UNPAUSE would also end a pause that an operator has
+	 * begun.
+	 */
 	GUARD_SHORT_MS = 600,
 	GUARD_SHORT_RENEW_MS = 200,
 };
 
 enum write_guard_reason {
 	GUARD_NONE,
-	GUARD_ALONE,   /* out of touch: the other nodes may be replacing this master */
+	/* This node is cut off, so the other nodes may be replacing its master. */
+	GUARD_ALONE,
 	GUARD_MOVING,  /* this master is being replaced, or has been */
 	GUARD_SUSPECT, /* it has restarted, and may have lost its data */
 };
 
 struct write_guard_facts {
 	svip_ms poll_ms;
-	bool connected;  /* to the local Redis */
+	bool connected;  /* svipd is connected to the local Redis */
 	bool starting;   /* it refuses connections, or loads its data */
 	bool replica;    /* it reports that it is a replica */
 	bool suspect;    /* see GUARD_SUSPECT */
 	bool hold;       /* on-quorum-loss = hold: clients are served whatever the others do */
-	bool requesting; /* this node has asked Sentinel to replace it */
+	bool requesting; /* this node has asked Sentinel to replace the local Redis */
 	bool pending;    /* a failover that any node has requested may still replace it */
 	bool selected;   /* a Sentinel is about to promote it */
-	svip_ms lag_ms;  /* time span of writes that a peer's failover may lose */
+	/* The time span of writes that a failover requested by a peer may lose. */
+	svip_ms lag_ms;
 	/* A bit for each Sentinel that refuses connections while its host's svipd is heard. */
 	uint32_t stopped;
 	const struct sentinel_ping *ping;      /* for each Sentinel */
 	const struct trigger_request *request; /* the last failover request of any node */
 };
 
-/* All zero at first. */
+/* The state for pausing and demoting one instance's local master. All zero at first. */
 struct write_guard {
 	/* A majority has named the local Redis at this epoch, and it has been a master since. */
 	bool named;
@@ -57,28 +67,35 @@ struct write_guard {
 	int32_t down_after_ms;
 	svip_ms first_named; /* when a majority first reported it at this epoch */
 	svip_ms answered;    /* when a majority of the Sentinels last had an answer from it */
-	svip_ms in_touch;    /* when a majority, or all peers that matter, were last heard */
-	svip_ms back;        /* when contact returned after GUARD_ALONE; 0 if it has not */
+	/*
+	 * When this node last heard a majority of the Sentinels, or all peers that could replace
+	 * its master.
+	 */
+	svip_ms in_touch;
+	svip_ms back; /* when contact returned after GUARD_ALONE; 0 if it has not */
 
 	bool overtaken; /* a majority names another master at a later epoch */
-	bool hung;      /* a failover goes on, but has used up its pause */
+	/* A failover is still going on, but has reached the time limit for pausing writes. */
+	bool hung;
 	enum write_guard_reason reason;
-	svip_ms since;      /* when the present reason began */
-	svip_ms began;      /* when the unbroken pause began, whatever its reasons */
-	svip_ms rest;       /* no pause before this: the last one was as long as one may be */
-	svip_ms sent;       /* when the last CLIENT PAUSE was sent */
-	svip_ms until;      /* when that pause expires; 0 if writes are not paused */
-	svip_ms long_until; /* the end of the last pause that was not a short one */
-	int successor;      /* with GUARD_DEMOTE: a Sentinel that reports the new master */
+	svip_ms since; /* when the present reason began */
+	svip_ms began; /* when the unbroken pause began, whatever its reasons */
+	/* No pause may begin before this time, because the last one reached the maximum length. */
+	svip_ms rest;
+	svip_ms sent;  /* when the last CLIENT PAUSE was sent */
+	svip_ms until; /* when that pause expires; 0 if writes are not paused */
+	/* When the last pause expires whose reason was not GUARD_ALONE. */
+	svip_ms long_until;
+	int successor; /* with GUARD_DEMOTE: a Sentinel that reports the new master */
 };
 
 enum write_guard_action {
 	GUARD_PAUSE = 1,  /* pause writes until g->until */
 	GUARD_RESUME = 2, /* send CLIENT UNPAUSE; not used after a short pause */
 	/*
-	 * Demote the local Redis: a majority reports another one at a later epoch. The caller first
-	 * checks that the other is a master, and that Sentinel lists the local Redis as its
-	 * replica.
+	 * Demote the local Redis: a majority reports another master at a later epoch.
+	 * monitor/former_master.c first checks that the other Redis is a master, and that Sentinel
+	 * lists the local Redis as its replica.
 	 */
 	GUARD_DEMOTE = 4,
 };
@@ -90,10 +107,13 @@ write_guard_longest_ms(int32_t down_after_ms)
 	return (svip_ms)down_after_ms * 2 / 3;
 }
 
-/* Returns actions. Call it a few times a second, and when there is news. */
+/*
+ * Returns bits of enum write_guard_action. Call it a few times a second, and after events from
+ * Sentinel or the local Redis.
+ */
 unsigned write_guard_next(struct write_guard *, const struct core *, int instance,
     const struct write_guard_facts *, svip_ms now);
 
-const char *write_guard_text(enum write_guard_reason); /* a clause for people */
+const char *write_guard_text(enum write_guard_reason); /* a clause for messages */
 
 #endif
