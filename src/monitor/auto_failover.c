@@ -25,15 +25,18 @@
 #include "remote_master.h"
 
 enum {
-	IDLE_MS = 200,  /* between two evaluations, normally */
+	IDLE_MS = 200,  /* normal interval between two evaluations */
 	ALERT_MS = 50,  /* between two evaluations while a fault is suspected */
 	PROBE_MS = 500, /* timeout of a probe, and its period */
-	QUICK_MS = 80,  /* replaces PROBE_MS for a silent host, plus four round trips */
-	POLL_MS = 200,  /* between polls of the Sentinels while a fault is suspected */
+	/* The timeout and period of probes to a silent host are this plus four round trips. */
+	QUICK_MS = 80,
+	/* The interval between polls of the Sentinels while a fault is suspected. */
+	POLL_MS = 200,
 	/* Once a suspicion is this old and the VIP still answers, probes are less frequent. */
 	CALM_MS = 10000,
 	CALM_PROBE_MS = 2000,
-	MISCONF_VALID_MS = 4000, /* the periodic survey comes every 3 s */
+	/* How long the readiness check's finding of MISCONF is valid. That check runs every 3 s. */
+	MISCONF_VALID_MS = 4000,
 	/* Limits on the probes and the failovers that run at the same time. */
 	PROBES_MAX = 64,
 	FAILOVERS_MAX = 16,
@@ -45,7 +48,7 @@ struct target {
 	bool is_vip;
 };
 
-/* The probes of one instance. It is allocated only while a fault is suspected. */
+/* The TCP probes of one instance. The struct is allocated only while a fault is suspected. */
 struct watch {
 	struct target host, vip;
 	svip_ms polled;
@@ -109,8 +112,9 @@ master_host(int s, struct svip_host *host, struct svip_addr *addr)
 }
 
 /*
- * Returns the timeout and period for probing the master's host. They are short for a silent host,
- * because the request must wait for a probe that began after auto-failover-after.
+ * Returns the timeout and period for probing the master's host. Both are short for a silent host,
+ * because the failover request must wait for the failure of a probe that began after
+ * auto-failover-after had passed.
  */
 static svip_ms
 host_probe_ms(const struct trigger *t, const struct watch *w, svip_ms now)
@@ -156,7 +160,7 @@ keep_watch(int s, const struct trigger *t, svip_ms now)
 
 /* ---- facts ---- */
 
-/* Adds the results of the nodes' client probes to the facts. */
+/* Adds to the facts whether the nodes could connect to the VIP as clients. */
 static void
 gather_clients(int s, svip_ms now, struct trigger_facts *f)
 {
@@ -170,7 +174,7 @@ gather_clients(int s, svip_ms now, struct trigger_facts *f)
 		if (p == c->conf.self || found == NULL || !core_peer_two_way(c, p, now))
 			continue;
 		f->vip_seen |= clients_served(found->word);
-		/* A node that has never reached the VIP may have no route to it. */
+		/* Ignore a node that has never reached the VIP: it may have no route. */
 		f->blocked |= found->ever && found->failures >= CLIENTS_SURE &&
 		              (found->word == CLIENTS_SILENT || found->word == CLIENTS_REFUSED ||
 		                  found->word == CLIENTS_UNREACHABLE);
@@ -368,8 +372,9 @@ auto_failover_tick(void)
 }
 
 /*
- * Releases the VIP at once, because a supervisor may restart Redis from an old snapshot at any
- * moment. Clients are refused anyway. The VIP returns when restart_check.c has checked the data.
+ * Releases the VIP at once when the local Redis refuses a connection, because a supervisor may
+ * restart Redis from an old snapshot at any moment. Clients are refused anyway. The VIP returns
+ * when restart_check.c has checked the data.
  */
 void
 auto_failover_refused(int s)

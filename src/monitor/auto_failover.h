@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* auto-failover: gathers the evidence for failover/trigger.c, and starts the failover that it
- * calls for. */
+/*
+ * auto-failover: gathers the evidence for failover/trigger.c, and starts a failover when that
+ * module calls for one.
+ */
 #ifndef MONITOR_AUTO_FAILOVER_H
 #define MONITOR_AUTO_FAILOVER_H
 
@@ -11,7 +13,7 @@
  */
 void auto_failover_report(int instance, const char *why);
 
-void auto_failover_tick(void);            /* with each heartbeat */
+void auto_failover_tick(void);            /* call it with each heartbeat */
 void auto_failover_soon(void);            /* evaluates at once, for new evidence */
 void auto_failover_refused(int instance); /* the local Redis has refused a connection */
 void auto_failover_forget(int instance);

@@ -88,7 +88,10 @@ expedite_failover_refused(int s, bool refused)
 	const struct handover *h = d->slot[s].handover;
 	svip_ms now = clock_ms();
 
-	/* With auto-failover, expedite-failover is the delay of one of its triggers. */
+	/*
+	 * Do nothing with auto-failover: expedite-failover then only sets the delay of the trigger
+	 * redis-down.
+	 */
 	if (d->set->auto_failover || d->set->expedite_ms == 0 ||
 	    !expedite_tried(&expedite[s], refused, d->set->expedite_ms, now) || !context_holds(s))
 		return;

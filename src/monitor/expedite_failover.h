@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* expedite-failover without auto-failover: a holder whose Redis refuses connections releases the
- * addresses and asks Sentinel to fail over, without a survey or a plan (svipd.conf(5)). */
+/*
+ * expedite-failover without auto-failover: a holder whose Redis refuses connections releases the
+ * addresses and asks Sentinel to fail over, without checking the replicas first (svipd.conf(5)).
+ */
 #ifndef MONITOR_EXPEDITE_FAILOVER_H
 #define MONITOR_EXPEDITE_FAILOVER_H
 
 #include <stdbool.h>
 
 /*
- * Notes the result of an attempt to connect to the local Redis. After it has been refused for long
- * enough, releases the addresses and requests the failover.
+ * Notes the result of an attempt to connect to the local Redis. Once connections have been refused
+ * for long enough, releases the addresses and requests the failover.
  */
 void expedite_failover_refused(int instance, bool refused);
 void expedite_failover_forget(int instance);

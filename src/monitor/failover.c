@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Carries out a handover's actions, passes the answers on to it, and logs its steps. The steps are
- * decided in failover/handover.h. This file decides only when this node withholds its consent, and
- * when a new handover adopts or replaces a running one.
+ * decided in failover/handover.h. This file decides only when this node withholds its consent to
+ * another node's acquiring the VIP, and when a new handover adopts or replaces a running one.
  */
 #include "failover.h"
 
@@ -32,21 +32,23 @@
 enum {
 	PROBE_MS = 1000,
 	PROBE_RETRY_MS = 200,
-	REPEAT_MS = 10000, /* between two logged attempts of auto-failover that fail */
+	/* While auto-failover keeps failing, one attempt is logged per this interval. */
+	REPEAT_MS = 10000,
 };
 
-/* One instance's handover and what it needs for I/O. It is allocated on first use. */
+/* One instance's handover, with the state needed for its I/O. Allocated on first use. */
 struct failover {
 	struct handover handover;
 	struct failover_subject subject;
 	const struct failover_owner *owner;
 	int logged;                 /* number of the handover's lines already logged */
 	bool repeated;              /* the previous attempt has failed for the same fault */
-	bool surveying;             /* its survey has started */
+	bool surveying;             /* survey_begin() has succeeded for this handover */
 	struct svip_host successor; /* the new master, as Sentinel reports it */
 	struct probe probe;         /* connection to the new master */
 	bool probing;
-	uint64_t steered; /* run id in the last steering request, or 0 */
+	/* The run id of the replica for which replica-priority 1 is being requested, or 0. */
+	uint64_t steered;
 	struct log_limit limit;
 };
 
@@ -234,8 +236,8 @@ tend_survey(int s, bool anew)
 }
 
 /*
- * Requests priority 1 for the handover's target, and withdraws the request once the master has
- * moved or the handover has ended.
+ * Requests replica-priority 1 for the replica that the handover wants promoted, and withdraws the
+ * request once the master has moved or the handover has ended.
  */
 static void
 steer(int s)
@@ -307,8 +309,8 @@ carry_out(int s, unsigned actions, bool may_demote)
 }
 
 /*
- * Returns true if a line should be logged. While auto-failover keeps retrying, its early steps are
- * left out and its failures are rate-limited.
+ * Returns true if a line of the handover's progress should be logged. While auto-failover keeps
+ * retrying, the early steps are left out and the failures are rate-limited.
  */
 static bool
 is_news(int s, const struct handover_line *l)
@@ -345,9 +347,9 @@ log_lines(int s)
 }
 
 /*
- * Tells the core to withhold consent while this node's own handover can still complete. Otherwise
- * another node could acquire the addresses early, and would lose its writes if Sentinel abandoned
- * the promotion.
+ * Tells the core not to consent to another node's acquiring the VIP while this node's own handover
+ * can still complete. Otherwise that node could acquire the VIP early, and would lose its writes if
+ * Sentinel abandoned the promotion.
  */
 static void
 withhold_consent(int s)
@@ -373,10 +375,7 @@ read_survey(int s)
 	return survey;
 }
 
-/*
- * Advances the instance's handover with fresh facts. It acts before it logs, as logging may be
- * slow.
- */
+/* Advances the instance's handover with fresh facts. Acts before logging, which may be slow. */
 static void
 go_on(int s)
 {
@@ -447,7 +446,10 @@ failover_hand_over(int s, const struct handover_options *opt)
 	struct failover *f = failover_of(s);
 	struct handover_options options = *opt;
 
-	/* A stop adopts the handover that is running, so that it is retried if it fails. */
+	/*
+	 * If svipd is stopping, convert the running handover to HANDOVER_STOPPING, so that it is
+	 * retried if it fails.
+	 */
 	if (runs(s) && opt->kind == HANDOVER_STOPPING && !f->subject.remote &&
 	    !f->handover.opt.dead) {
 		f->subject.cause.kind = TRIGGER_NONE;
@@ -455,7 +457,10 @@ failover_hand_over(int s, const struct handover_options *opt)
 		f->handover.opt.kind = opt->kind;
 		f->handover.opt.limit_ms = opt->limit_ms;
 	}
-	/* An attempt of auto-failover that has got nowhere must not stand in an operator's way. */
+	/*
+	 * A forced handover cancels an automatic failover that has not yet paused writes or asked
+	 * Sentinel.
+	 */
 	if (runs(s) && opt->force && f->handover.step < HANDOVER_HOLDING_WRITES)
 		failover_abandon(s, "a handover was forced");
 	if (f == NULL || runs(s) || (f->handover.pause.on && f->handover.moved == 0))
@@ -465,8 +470,8 @@ failover_hand_over(int s, const struct handover_options *opt)
 	f->repeated = false;
 	if (!failover_runs())
 		host_names_forget();
-	redis_server_try(
-	    context_get()->redis, s); /* a permission may have been granted meanwhile */
+	/* Test again which commands Redis permits: its ACL may have changed. */
+	redis_server_try(context_get()->redis, s);
 	begin(s, &options);
 	return true;
 }

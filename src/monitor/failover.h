@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Conducts the failovers that svipd requests, with the steps of failover/handover.h: for an
- * operator, for a stop, and for auto-failover. The core decides who holds the addresses. */
+/*
+ * Conducts the failovers that svipd requests, with the steps of failover/handover.h: for an
+ * operator, when svipd stops, and for auto-failover. The core decides who holds the addresses.
+ */
 #ifndef MONITOR_FAILOVER_H
 #define MONITOR_FAILOVER_H
 
@@ -12,11 +14,11 @@
  */
 bool failover_hand_over(int instance, const struct handover_options *);
 
-/* Callbacks from an automatic failover to auto-failover. */
+/* The callbacks by which an automatic failover reports to auto_failover.c. */
 struct failover_owner {
 	/* Called until Sentinel is asked. Returns why the failover is no longer wanted, or NULL. */
 	const char *(*withdrawn)(int instance);
-	/* Sentinel has accepted. */
+	/* Called when Sentinel has accepted the request, or its reply was lost. */
 	void (*requested)(int instance, enum trigger_kind, uint64_t epoch);
 	void (*failed)(int instance, const char *why, bool paused); /* paused: writes were paused */
 };
@@ -48,7 +50,10 @@ void failover_forget(int instance);
 /* ---- replies and events ---- */
 
 void failover_news(int instance, int sentinel, enum sentinel_news, bool me);
-/* Passes on the reply to CLIENT PAUSE. Returns true if a handover is active, which then logs it. */
+/*
+ * Passes the reply to CLIENT PAUSE on to the instance's handover. Returns true if one is active;
+ * that handover then logs the reply.
+ */
 bool failover_writes(int instance, bool wait, const char *text);
 void failover_demoted(int instance); /* REPLICAOF has been answered */
 

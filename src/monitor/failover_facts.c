@@ -58,7 +58,9 @@ failover_facts_subject(int s, bool force)
 
 	if (!force || !m.down || c->conf.observe || failover_facts_is_master(s))
 		return (struct failover_subject){ .cause.kind = TRIGGER_NONE };
-	/* The operator does not wait for Sentinel's own failover, so that counts as overdue. */
+	/*
+	 * Mark Sentinel's own failover as overdue, so that a forced handover does not wait for it.
+	 */
 	return (struct failover_subject){ .cause = { .epoch = m.epoch,
 		                              .master = v->master,
 		                              .alive = m.alive,
@@ -81,7 +83,7 @@ read_local_redis(int s, struct handover_master *m)
 	m->may_demote = d->slot[s].trouble->demote_error[0] == '\0';
 }
 
-/* Reads the facts about the local master, for a handover by an operator or a stop. */
+/* Reads the facts about the local master, for a handover by an operator or when svipd stops. */
 static void
 read_own_master(int s, svip_ms now, struct handover_facts *f)
 {
@@ -103,8 +105,8 @@ read_own_master(int s, svip_ms now, struct handover_facts *f)
 }
 
 /*
- * Reads the facts about the master that subject->cause names. That is for an automatic failover, or
- * a forced one of a master that is down.
+ * Reads the facts about the master in subject->cause. Used for an automatic failover, and for a
+ * forced handover of a master that is down.
  */
 static void
 read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)

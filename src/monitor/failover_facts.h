@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the core and the connections know about a handover's master, its successor and the
- * Sentinels. The survey has the rest. */
+/*
+ * What the core and the connections know about a handover's master, the new master and the
+ * Sentinels. Facts that need extra queries come from survey.h.
+ */
 #ifndef MONITOR_FAILOVER_FACTS_H
 #define MONITOR_FAILOVER_FACTS_H
 
@@ -9,13 +11,16 @@
 
 /* The master that a handover replaces. */
 struct failover_subject {
-	struct trigger cause;  /* of an automatic failover; else its kind is TRIGGER_NONE */
+	/* Why an automatic failover began. For any other, its kind is TRIGGER_NONE. */
+	struct trigger cause;
 	struct svip_host host; /* as Sentinel reports it; port 0 means the local master */
 	bool remote;           /* it is not the local Redis */
 };
 
-/* Returns the master that an operator or a stop replaces. That is the local Redis, unless the
- * handover is forced and the master is down: then it may run on any node. */
+/*
+ * Returns the master to replace in a handover by an operator, or when svipd stops. That is the
+ * local Redis, unless the handover is forced and the master is down: then it may run on any node.
+ */
 struct failover_subject failover_facts_subject(int instance, bool force);
 
 /* Fills in all facts except the survey and those that remote_master_facts() supplies. */
@@ -23,7 +28,8 @@ void failover_facts(int instance, const struct failover_subject *, const struct 
     struct handover_facts *);
 
 /*
- * Returns true if this node has a master to hand over: it holds, or a majority confirms its Redis.
+ * Returns true if this node has a master to hand over: the node holds the VIP, or a majority of the
+ * Sentinels confirms its Redis.
  */
 bool failover_facts_is_master(int instance);
 /*

@@ -25,14 +25,17 @@
 
 enum {
 	TICK_MS = 50,
-	TELL_MS = 200,   /* between two records for the other nodes */
-	CALM_MS = 10000, /* an older request is polled only every TELL_MS */
+	/* The interval at which the request's state is sent to the other nodes. */
+	TELL_MS = 200,
+	/* Once a request is this old, its Sentinel is polled only every TELL_MS. */
+	CALM_MS = 10000,
 	PROBE_MS = 500,
 	/* The leader normally reports the new master this long after a request. */
 	PROMOTED_MS = 1500,
 	UNRESTORED_MS = 5000,
 	COMPLAIN_MS = 60000,
-	DENIED_MS = 600000, /* a permission that is missing is checked again after so long */
+	/* If a Sentinel denies SENTINEL SET, the permission is tested again after this long. */
+	DENIED_MS = 600000,
 };
 
 /*
@@ -41,11 +44,12 @@ enum {
  */
 static struct watch {
 	int instance;
-	uint32_t id;            /* of the request that the fields below are about */
-	struct position chosen; /* the target's position, from RECORD_CHOSEN */
+	uint32_t id; /* of the request that the fields below are about */
+	/* The chosen replica's replication id and offset, from RECORD_CHOSEN. */
+	struct position chosen;
 	svip_ms told, polled;
 	bool listing, held, noted;
-	struct tcp_probe probe; /* of the target */
+	struct tcp_probe probe; /* probes the chosen replica */
 } * watches[SVIP_INSTANCES_MAX];
 
 static struct followup_timeout timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
@@ -60,7 +64,7 @@ followup_of(int s)
 	return &context_get()->slot[s].followup;
 }
 
-/* Returns the watch of the instance's present request, or NULL if memory is short. */
+/* Returns the I/O state for the instance's present failover request, or NULL if out of memory. */
 static struct watch *
 watch_of(int s)
 {
@@ -87,7 +91,8 @@ set_timeout(int s, int k, const char *value, sentinel_told *told)
 }
 
 /*
- * Notes from the reply to SENTINEL SET whether Sentinel k permits it. That holds for all instances.
+ * Notes from the reply to SENTINEL SET whether Sentinel k permits that command. The result applies
+ * to all instances.
  */
 static void
 on_checked(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
@@ -166,8 +171,8 @@ restore(int s, int k)
 }
 
 /*
- * Restores Sentinel k's failover-timeout when that is due. Returns true while it is lowered and
- * worth polling.
+ * Restores Sentinel k's failover-timeout when that is due. Returns true while the timeout is still
+ * lowered and the Sentinel is worth polling.
  */
 static bool
 tend_timeout(int s, int k, svip_ms now)
@@ -214,8 +219,8 @@ check_target(int s, int k, struct watch *w, struct replication_candidate *c)
 	if (strcmp(c->host.name, d->set->sentinel[k].name) == 0)
 		f->beside = true;
 	/*
-	 * Probe the target. That the leader has lost its connection proves nothing, because the
-	 * promotion itself closes it.
+	 * Probe the chosen replica directly if Sentinel lists it as down. Sentinel's lost
+	 * connection proves nothing, because the promotion itself closes that connection.
 	 */
 	if (c->down && !w->probe.running) {
 		w->probe.done = on_probe;
@@ -338,9 +343,9 @@ gather(int s, int k, svip_ms now, struct followup_facts *facts)
 }
 
 /*
- * Records the position with which the new master was chosen, as its first sample. It is dated to
- * when clients can first write: when a majority reports it, or at its promotion with take-at =
- * promotion.
+ * Records the replication offset that the new master had when it was chosen, as the first sample of
+ * its offset. The sample is dated to when clients can first write: when a majority reports the new
+ * master, or at its promotion with take-at = promotion.
  */
 static void
 note_successor(int s, struct watch *w, uint64_t epoch, svip_ms now)
@@ -380,7 +385,10 @@ tend_request(int s, svip_ms now)
 	open = f->state == REQUEST_OPEN && now - f->seen < FOLLOWUP_SEEN_MS;
 	if (holds ? now - w->told >= TELL_MS : w->held)
 		tell(s, w, now);
-	if (w->held && !holds) /* a master that has restarted may serve again */
+	/*
+	 * Poll the local Redis: a restarted master may serve again now that no failover is pending.
+	 */
+	if (w->held && !holds)
 		redis_server_poll(d->redis, s);
 	w->held = holds;
 	if (holds || open)

@@ -10,16 +10,19 @@
 /* What svipd knows of a failover when it requests it. */
 struct failover_request {
 	int sentinel;
-	uint64_t epoch;         /* of the master */
-	uint64_t choices;       /* as in struct followup */
-	bool beside;            /* as in struct followup */
-	struct position chosen; /* the target's position; history 0 if unknown */
+	uint64_t epoch;   /* of the master */
+	uint64_t choices; /* as in struct followup */
+	bool beside;      /* as in struct followup */
+	/* The chosen replica's replication id and offset; history 0 if unknown. */
+	struct position chosen;
 };
 
-/* Tells the other nodes of a request. Call it right before the request is sent, so that they know
- * of it even if this node dies. */
+/*
+ * Tells the other nodes of a failover request. Call it right before SENTINEL FAILOVER is sent, so
+ * that they know of the request even if this node dies.
+ */
 void failover_followup_begin(int instance, const struct failover_request *);
-/* Notes that Sentinel has accepted the request, or has certainly not. */
+/* Notes whether Sentinel has accepted the request. Call it only if that is certain. */
 void failover_followup_replied(int instance, bool accepted);
 
 /* These three pass on a Sentinel's reply, a Sentinel's event, and a peer's heartbeat. */
@@ -27,9 +30,12 @@ void failover_followup_view(int instance, int sentinel);
 void failover_followup_news(int instance, int sentinel, enum sentinel_news);
 void failover_followup_heard(const struct heartbeat *);
 
-/* Checks whether each Sentinel permits cancelling, if that is due. Call it with each heartbeat. */
+/*
+ * Tests whether each Sentinel permits the SENTINEL SET that cancels a failover, if that test is
+ * due. Call it with each heartbeat.
+ */
 void failover_followup_tick(void);
-void failover_followup_recheck(void); /* makes all these checks due */
+void failover_followup_recheck(void); /* makes those tests due for all Sentinels */
 
 /* Returns false while this node has still to restore a failover-timeout that it has lowered. */
 bool failover_followup_idle(void);

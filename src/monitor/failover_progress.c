@@ -11,7 +11,7 @@
 static struct progress {
 	svip_ms elected; /* when a leader was elected; 0 if none was, or it has aborted */
 	int leader;
-	uint64_t epoch;  /* the master's, at that time */
+	uint64_t epoch;  /* the master's epoch at that election */
 	svip_ms tried;   /* time of the last +try-failover event */
 	int trier;       /* the Sentinel that sent it */
 	bool selects_me; /* that leader has chosen the local Redis */
@@ -30,8 +30,10 @@ failover_progress_selects_me(int s)
 	return failover_progress_elected(s) && progress[s].selects_me;
 }
 
-/* Returns the leader of a request that has been given up, if nothing has been heard from that
- * Sentinel since; else -1. Its last view and events no longer count. */
+/*
+ * Returns the Sentinel that leads a requested failover which svipd has given up on, if nothing has
+ * been heard from that Sentinel since; else -1. Its last reply and events no longer count.
+ */
 static int
 silent_leader(int s, uint64_t epoch, svip_ms now)
 {
@@ -82,7 +84,10 @@ failover_progress_under_way(int s)
 	const struct instance *in = &c->inst[s];
 	int k = trigger_majority(c, in, clock_ms());
 
-	/* Another failover may have brought the master back here since this node held the VIP. */
+	/*
+	 * Prefer the majority's epoch to hold_epoch: another failover may have brought the master
+	 * back here since this node held the VIP.
+	 */
 	return failover_progress(s, k != -1 && in->view[k].me ? in->view[k].epoch : in->hold_epoch,
 	           0) != FAILOVER_NONE;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Carries out the write guard's actions. REPLICAOF destroys data, so it must never go to a Redis
- * that Sentinel would not demote itself. */
+/*
+ * Carries out the actions of failover/write_guard.c. REPLICAOF destroys data, so it must never go
+ * to a Redis that Sentinel would not demote itself.
+ */
 #include "former_master.h"
 
 #include <string.h>
@@ -19,11 +21,12 @@
 #include "survey.h"
 
 enum {
-	ATTEMPT_MS = 500, /* between attempts to demote; doubles each time */
+	/* The first delay between attempts to demote the local Redis. It doubles each time. */
+	ATTEMPT_MS = 500,
 	ATTEMPT_MAX_MS = 32000,
 };
 
-/* The state of demoting the local Redis, while the write guard asks for that. */
+/* The state of demoting the local Redis, while write_guard_next() returns GUARD_DEMOTE. */
 static struct demotion {
 	uint64_t epoch; /* the new master's epoch; 0 if no demotion is under way */
 	svip_ms next, attempt_ms;
@@ -57,8 +60,8 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 
 /*
  * Goes on with the demotion once the new master answers and Sentinel lists the local Redis as a
- * live replica. Sentinel itself demotes no other, and an operator may have hidden this one on
- * purpose, for example to rescue writes from its append-only file.
+ * live replica. Sentinel itself demotes only a Redis that it lists so, and an operator may have
+ * hidden the local one on purpose, for example to rescue writes from its append-only file.
  */
 static void
 on_survey(int s)
@@ -116,8 +119,10 @@ stopped_sentinels(svip_ms now)
 	return stopped;
 }
 
-/* Returns true if a majority names a later master than the one that this node has asked to replace.
- * That may be the local Redis. */
+/*
+ * Returns true if a majority reports a master at a later epoch than the master that this node has
+ * asked to replace. The later master may be the local Redis.
+ */
 static bool
 is_outdated(int s, svip_ms now)
 {
@@ -133,7 +138,10 @@ consult(int s, struct auto_failover *a, svip_ms now)
 	const struct context *d = context_get();
 	static const struct trigger_request none;
 	const struct followup *request = &d->slot[s].followup;
-	/* A node that runs 0.4.0 reports only that it has made a request. */
+	/*
+	 * Is the last failover request tracked in detail by followup.c? If not, use the bare report
+	 * in trigger.last, which is all that a node with svipd 0.4.0 sends.
+	 */
 	bool followed = request->state != REQUEST_NONE && request->epoch == a->trigger.last.epoch &&
 	                request->at >= a->trigger.last.at - FOLLOWUP_LOST_MS;
 	struct sentinel_ping ping[SVIP_SENTINELS_MAX];

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Notes what is odd about a Sentinel's list of replicas. Must not judge a failover: the plan
- * does. */
+/*
+ * Notes what is odd about a Sentinel's list of replicas. Must not judge whether a failover would
+ * work: failover/plan.c does.
+ */
 #include "listing.h"
 
 #include "ipc/tally.h"
@@ -10,7 +12,11 @@
 #include "os/clock.h"
 #include "vip/vip.h"
 
-enum { LOOK_MS = 9000 }; /* about as often as Sentinel asks the master for its replicas */
+/*
+ * The interval between two examinations: about as often as Sentinel asks the master for its
+ * replicas.
+ */
+enum { LOOK_MS = 9000 };
 
 static void
 look(int s, int sentinel, const struct survey *f)
@@ -24,8 +30,8 @@ look(int s, int sentinel, const struct survey *f)
 	const struct svip_host *known = &d->core.master[sentinel][s];
 	const char *why;
 	/*
-	 * If the master is reported under a rejected address, it may be the local Redis. That fault
-	 * is reported elsewhere.
+	 * Count the local Redis as listed if the master is reported under an address that svipd
+	 * rejects, because it may be that master. The rejected address is reported elsewhere.
 	 */
 	bool here = redis_is_own(s, known, &why) || why != NULL;
 

@@ -6,7 +6,10 @@
 
 #include "failover/facts.h"
 
-/* Examines one Sentinel's list from a periodic survey; about every 10 s, a different Sentinel's. */
+/*
+ * Examines one Sentinel's list of replicas from the periodic readiness check. Does so about every
+ * 10 s, taking the Sentinels in turn.
+ */
 void listing_note(int instance, const struct survey *, svip_ms now);
 
 #endif

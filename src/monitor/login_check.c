@@ -23,7 +23,11 @@ enum { LOOK_MS = 10000 };
 /* The certificates that a server showed at its last successful handshake. An open connection would
  * not show a renewed one. */
 static struct shown {
-	uint64_t host; /* svip_host_id(): after a reload, the index may mean another server */
+	/*
+	 * The server's svip_host_id(). After a reload, the same array index may mean another
+	 * server.
+	 */
+	uint64_t host;
 	struct tls_expiry expiry;
 } by_sentinel[SVIP_SENTINELS_MAX], by_redis[SVIP_INSTANCES_MAX];
 
@@ -67,7 +71,8 @@ on_login(int s, enum conn_error code, const char *text, struct tls_expiry expiry
 		return;
 	remember(&by_redis[s], &d->slot[s].conf->redis, expiry);
 	trouble_say(d->slot[s].trouble->login, text);
-	if (d->slot[s].trouble->login_code != code) /* avoid touching the page */
+	/* Write only on a change, so that an unused memory page stays unallocated. */
+	if (d->slot[s].trouble->login_code != code)
 		d->slot[s].trouble->login_code = code;
 }
 
@@ -96,7 +101,10 @@ on_sentinel_login(int sentinel, enum conn_error code, const char *text, struct t
 	snprintf(d->sentinel_login[sentinel], SVIP_TEXT_MAX, "%s", text);
 }
 
-/* A Sentinel that is listed by name is probed only for its certificate. */
+/*
+ * Starts a test login at Sentinel k, and returns true if it has begun. A Sentinel that is listed by
+ * host name is probed only with TLS, to read its certificate.
+ */
 static bool
 probe_sentinel(const struct context *d, int k)
 {

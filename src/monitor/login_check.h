@@ -5,11 +5,14 @@
 
 #include "net/tls.h"
 
-void login_check_tick(void); /* with each heartbeat */
+void login_check_tick(void); /* call it with each heartbeat */
 void login_check_soon(void); /* makes all tests due, for example after a reload */
 
-/* Both return when the certificates expire that the server showed last; all zero: unknown. */
+/*
+ * Both return the expiry times of the TLS certificates that the server last presented; all zero if
+ * unknown.
+ */
 struct tls_expiry login_check_sentinel_expiry(int sentinel);
-struct tls_expiry login_check_redis_expiry(int instance); /* the local one */
+struct tls_expiry login_check_redis_expiry(int instance); /* of the local Redis */
 
 #endif

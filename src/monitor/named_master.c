@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Compares the run id that a Sentinel reports for a name with those of the local Redis. Must not
- * trust a lookup where the run ids contradict it: hosts may get different answers. */
+/*
+ * Compares the run id that a Sentinel reports for a host name with the run ids of the local Redis.
+ * Must not trust a DNS lookup that the run ids contradict: hosts may get different answers.
+ */
 #include "named_master.h"
 
 #include <string.h>
@@ -13,7 +15,10 @@
 #include "redis/sentinel.h"
 
 enum {
-	/* Sentinel learns of a restart only with its next INFO, up to 10 s later. */
+	/*
+	 * How many run ids of the local Redis are remembered. After a restart of Redis, Sentinel
+	 * reports the old run id until its next INFO.
+	 */
 	IDS_MAX = 4,
 	RETRY_MS = 10000,
 };
@@ -21,7 +26,7 @@ enum {
 static struct local {
 	uint64_t id[IDS_MAX]; /* run ids that the local Redis has had, the newest first */
 	bool current;         /* id[0] was read on the present connection */
-	svip_ms next;         /* when the next attempt to read it is allowed */
+	svip_ms next;         /* earliest time for the next attempt to read the run id */
 } local[SVIP_INSTANCES_MAX];
 
 static void

@@ -15,18 +15,26 @@
 #include "survey.h"
 
 enum {
-	/* Between two checks of an instance. Longer than Sentinel's hello period (2 s), so that the
-	 * offset of an idle master advances in between. */
+	/*
+	 * The interval between two checks of an instance. It is longer than Sentinel's hello period
+	 * (2 s), so that the offset of an idle master advances in between.
+	 */
 	PERIOD_MS = 3000,
-	STEP_MS = 200,  /* between two checks of any instances */
-	IDLE_MS = 2000, /* the survey for wait-ready ends this long after its last poll */
+	/* The interval between two checks, across all instances. */
+	STEP_MS = 200,
+	/*
+	 * svipd stops querying Redis and the Sentinels for `svipctl wait-ready` once that command
+	 * has not polled svipd for this long.
+	 */
+	IDLE_MS = 2000,
 };
 
-/* What one check leaves for the next. */
+/* The state that is kept between two readiness checks of an instance. */
 static struct watch {
 	uint64_t id; /* of the instance */
 	svip_ms next, began, tried;
-	svip_ms polled; /* when wait-ready last polled; 0 if it has no survey */
+	/* When `svipctl wait-ready` last polled svipd; 0 if no queries run for it. */
+	svip_ms polled;
 	struct previous {
 		uint64_t history, offset, refused[REFUSALS]; /* of the master */
 		uint64_t slowest; /* the least offset that a replica had acknowledged */
@@ -69,7 +77,8 @@ record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *
 		f->since = now;
 		f->settle_ms = 0;
 		f->progressed = v->progressing;
-	} else if (v->progressing && !f->progressed) { /* only once: a sync may fail repeatedly */
+	} else if (v->progressing && !f->progressed) {
+		/* Restart the wait when a sync begins, but only once: it may fail repeatedly. */
 		f->since = now;
 		f->settle_ms = 0;
 		f->progressed = true;
@@ -83,7 +92,8 @@ record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *
 	if (!v->ready) {
 		memcpy(words->text, v->text, sizeof(words->text));
 		memcpy(words->next, v->next, sizeof(words->next));
-	} else if (words->text[0] != '\0') { /* avoid touching the page */
+	} else if (words->text[0] != '\0') {
+		/* Clear only text that is set, so that an unused memory page stays unallocated. */
 		memset(words, 0, sizeof(*words));
 	}
 }
@@ -99,8 +109,9 @@ forget_findings(struct slot *slot, uint64_t epoch)
 }
 
 /*
- * Completes the survey by comparing it with the previous check, and stores its values for the next.
- * A replica counts as in sync only if it has at least what the master had at the previous check.
+ * Fills in the fields of *f that compare this check with the previous one, and updates *previous
+ * for the next. A replica counts as in sync only if it has at least what the master had at the
+ * previous check.
  */
 static void
 compare(struct survey *f, bool needs_replicas, struct previous *previous)
@@ -186,7 +197,8 @@ on_commands(uint64_t id, const char *missing, bool disabled)
 
 /*
  * Finds the master that most Sentinels report. Returns false if there is none, or a handover is
- * moving it. A handover that is only waiting does not count, so that the check can find out why.
+ * moving it. A handover that is only waiting does not count, so that the readiness check can find
+ * out what it waits for.
  */
 static bool
 find_master(int s, svip_ms now, struct tally *named)
@@ -209,7 +221,10 @@ find_master(int s, svip_ms now, struct tally *named)
 	return false;
 }
 
-/* Judges and ends the periodic survey. Returns false if it is still waiting for answers. */
+/*
+ * Judges the replies to the periodic readiness check, and ends its queries. Returns false if
+ * replies are still awaited.
+ */
 static bool
 finish(int s, svip_ms now)
 {
@@ -341,7 +356,8 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 void
 readiness_watch_redis_connected(int s)
 {
-	watch_of(s)->commands_known = false; /* it may have been restarted */
+	/* Probe its commands again: Redis may have restarted with another configuration. */
+	watch_of(s)->commands_known = false;
 }
 
 void

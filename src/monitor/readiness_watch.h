@@ -6,12 +6,12 @@
 
 #include "failover/readiness.h"
 
-void readiness_watch_tick(void);    /* with each heartbeat */
-void readiness_watch_restart(void); /* the settings have changed */
+void readiness_watch_tick(void);    /* call it with each heartbeat */
+void readiness_watch_restart(void); /* call it when the settings have changed */
 
 /*
- * Judges the answers so far, for wait-ready, which calls it repeatedly. `afresh` discards earlier
- * ones.
+ * Judges this host's readiness from the replies so far. `svipctl wait-ready` causes repeated calls.
+ * `afresh` discards the earlier replies.
  */
 void readiness_watch_poll(int instance, bool afresh, struct readiness *);
 

@@ -65,7 +65,8 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 			count_break(i, s->redis_error_since);
 	}
 	trouble_say(s->trouble->redis_error, text);
-	if (s->trouble->redis_error_code != code) /* avoid touching the page */
+	/* Write only on a change, so that an unused memory page stays unallocated. */
+	if (s->trouble->redis_error_code != code)
 		s->trouble->redis_error_code = code;
 	if (fault == REPLY_FINE && !master)
 		loss_watch_poll(i);

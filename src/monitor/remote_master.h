@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A connection to the master on another node, for a handover that its own svipd does not conduct.
- * It uses this node's Redis credentials. */
+/*
+ * A connection to the master on another node, for a handover that this node conducts in place of
+ * the svipd there. The connection uses this node's Redis credentials.
+ */
 #ifndef MONITOR_REMOTE_MASTER_H
 #define MONITOR_REMOTE_MASTER_H
 
@@ -13,7 +15,8 @@
  */
 bool remote_master_open(int instance, const struct svip_host *);
 void remote_master_close(int instance);
-void remote_master_follow(const struct settings *); /* as redis_server_follow() */
+/* Applies new settings to the connections, like redis_server_follow(). */
+void remote_master_follow(const struct settings *);
 
 /* Returns the handle for commands to the instance's remote master, or NULL if it is not open. */
 struct redis_server *remote_master(int instance);

@@ -20,11 +20,19 @@
 #include "survey.h"
 
 enum {
-	TICK_MS = 10,      /* shorter than any full resynchronisation that matters */
+	/*
+	 * The timer's period. It is shorter than any full resynchronisation that matters, so a
+	 * stale master's replicas are disconnected before they lose their data.
+	 */
+	TICK_MS = 10,
 	COMPARE_MS = 1000, /* limit for getting the list of replicas and their answers */
 	STALE_MS = 30000,  /* limit for the failover that replaces a stale master */
-	REFUSED_MS = 3000, /* shorter limit, while every attempt at that failover fails */
-	/* A Redis that svipd has not seen before has restarted if it is this young. */
+	/* Replaces STALE_MS while every attempt at that failover fails. */
+	REFUSED_MS = 3000,
+	/*
+	 * A Redis that svipd has not seen before counts as restarted if its uptime is at most this
+	 * many seconds.
+	 */
 	YOUNG_S = 10,
 };
 
@@ -34,12 +42,16 @@ static struct check {
 	enum step step;
 	bool replica; /* Redis' last answer to ROLE was "replica" */
 	bool demoted; /* this Redis process has been a replica */
-	bool loading; /* it has been seen loading since it was last trusted */
+	bool loading; /* Redis was seen loading since it last passed this check */
 	char run_id[REPLICATION_ID_MAX],
-	    checked_id[REPLICATION_ID_MAX]; /* trusted, and being checked */
-	svip_ms lost;                       /* when the connection to the trusted process ended */
-	svip_ms since;                      /* when Redis first answered ROLE on this connection */
-	svip_ms hopeful;                    /* in STALE: when a failover last seemed possible */
+	    /*
+	     * The run ids of the Redis process that last passed this check, and of the one being
+	     * checked.
+	     */
+	    checked_id[REPLICATION_ID_MAX];
+	svip_ms lost;          /* when the connection to the trusted process ended */
+	svip_ms since;         /* when Redis first answered ROLE on this connection */
+	svip_ms hopeful;       /* in STALE: when a failover last seemed possible */
 	uint64_t replica_keys; /* in STALE: number of keys on the replica with more data */
 } check[SVIP_INSTANCES_MAX];
 
@@ -103,8 +115,8 @@ may_be_named(int s)
 
 /*
  * Returns true if Sentinel could promote this replica; no other is worth keeping clients waiting
- * for. With max-data-loss, priority 0 counts too: it may be a block that the failover would end,
- * and the replica's node may not have reported that yet.
+ * for. With max-data-loss, a replica with priority 0 counts too. Its svipd may have set that
+ * priority without having reported so yet, and would lift it for this failover.
  */
 static bool
 could_be_promoted(int s, const struct survey *f, const struct svip_host *host)
@@ -126,7 +138,7 @@ compare(int s)
 	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL);
 	int listed = 0;
 
-	if (f == NULL) { /* the survey has not started yet */
+	if (f == NULL) { /* the queries have not started yet */
 		if (survey_begin(s, SURVEY_RESTART, compare))
 			check[s].since = clock_ms();
 		return;
@@ -140,7 +152,10 @@ compare(int s)
 	}
 	for (int k = 0; k < f->n_sentinels; k++)
 		listed += f->sentinel[k].listed;
-	/* After a boot the local Sentinel answers first, and has not reached any replica yet. */
+	/*
+	 * Wait for a majority of the Sentinels to list the replicas. After a boot the local
+	 * Sentinel answers first, and has not reached any replica yet.
+	 */
 	if ((listed >= f->majority && !f->asking && !f->resolving) || !may_be_named(s) ||
 	    clock_ms() - check[s].since > COMPARE_MS)
 		trust(s);
@@ -195,8 +210,8 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 /*
- * Returns true if Redis has provably restarted: it has another run id or, if none was known, it is
- * young or was loading. A lost connection alone proves nothing.
+ * Returns true if Redis has provably restarted: it has another run id or, if none was known, it has
+ * a short uptime or was loading. A lost connection alone proves nothing.
  */
 static bool
 has_restarted(const struct check *c, const struct replication_info *info)
@@ -229,8 +244,8 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	}
 	dataset_read(&a->restart.now, info);
 	/*
-	 * Use the samples only if this node has taken some itself: others may come from a former
-	 * master.
+	 * Use the samples of the master's offset only if this node has taken some itself: samples
+	 * from peers may be of a former master.
 	 */
 	a->restart.needed = a->polled != 0
 	                        ? dataset_log_needed(&a->positions, a->trigger.epoch, c->lost)

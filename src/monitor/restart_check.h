@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * With auto-failover: after a restart of the local master, compares it with its replicas
- * before the core learns that it is a master. One that has lost data in a restart gets no VIP, and
- * its replicas are kept from resynchronising, until the failover is done.
+ * With auto-failover: after a restart of the local master, compares it with its replicas before the
+ * core learns that it is a master. A master that has lost data in a restart gets no VIP, and its
+ * replicas are kept from resynchronising, until the failover is done.
  */
 #ifndef MONITOR_RESTART_CHECK_H
 #define MONITOR_RESTART_CHECK_H
@@ -12,7 +12,8 @@
 void restart_check_connection(int instance); /* a connection was made, lost or refused */
 /* Handles the local Redis' answer to ROLE. Returns false if the core must not learn of it yet. */
 bool restart_check_role(int instance, bool master);
-void restart_check_loading(int instance); /* it is a master, and loads its data */
+/* Notes that the local Redis is a master that is still loading its data. */
+void restart_check_loading(int instance);
 void restart_check_forget(int instance);
 
 #endif

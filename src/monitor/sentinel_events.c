@@ -46,8 +46,8 @@ on_view(int sentinel, int i, const struct view *told, const struct svip_host *ma
 }
 
 /*
- * Records a Sentinel's error. On the holder it is logged at once, because it may cost the VIP and
- * yet be over before cause_log.c would log it.
+ * Records a Sentinel's error. The node that holds the VIP logs it at once, because the error may
+ * cost the VIP and yet be over before cause_log.c would log it.
  */
 static void
 on_fault(int sentinel, int i, enum reply_fault fault, const char *text)

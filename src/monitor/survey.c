@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends a survey's queries and keeps the answers. Must not crowd out the queries that renew
- * leases. */
+/*
+ * Sends a survey's queries and keeps the answers. Must not crowd out the Sentinel queries that
+ * renew the leases of the VIPs.
+ */
 #include "survey_in.h"
 
 #include <string.h>
@@ -13,14 +15,18 @@
 #include "redis/sentinel.h"
 
 enum {
-	WAITING_MAX = 16, /* instances that wait-ready surveys at once */
-	URGENT_MAX = 24,  /* limit on the surveys of all urgent users together */
+	/* The most instances that are queried at once for `svipctl wait-ready`. */
+	WAITING_MAX = 16,
+	/* The most surveys at once for failovers, restart checks and demotions together. */
+	URGENT_MAX = 24,
 	TICK_MS = 10,
 	SLOW_TICK_MS = 100,
-	LIST_EVERY_MS = 50, /* SENTINEL REPLICAS, if it is urgent */
+	/* The interval of SENTINEL REPLICAS during a failover, restart check or demotion. */
+	LIST_EVERY_MS = 50,
 	SENTINEL_EVERY_MS = 1000,
 	STATE_EVERY_MS = 5000,
-	DENIED_MS = 600000, /* a query that the ACL denies is repeated after so long */
+	/* A query that an ACL denies is repeated after this long. */
+	DENIED_MS = 600000,
 	RETRY_MS = 100,
 };
 
@@ -50,7 +56,10 @@ survey_memory(int s)
 
 /* ---- queries ---- */
 
-/* Returns when the latest of these users (a bit set) began, or 0 if none of them is active. */
+/*
+ * Returns the latest time at which one of these users (a bit set of enum survey_user) called
+ * survey_begin(), or 0 if none of them is active.
+ */
 static svip_ms
 began(const struct surveyor *v, unsigned users)
 {
@@ -195,12 +204,16 @@ ask_master(struct surveyor *v, const struct tally *named, svip_ms now)
 
 /* ---- the replicas ---- */
 
-/* A failed snapshot stops writes only if both are on (writeCommandsDeniedByDiskError()). */
+/*
+ * A failed snapshot stops writes only if both of these settings are on
+ * (writeCommandsDeniedByDiskError()).
+ */
 static const char *const stop_settings[] = { "stop-writes-on-bgsave-error", "save" };
 
 /*
- * Reads the stop_settings in turn, and ends the query. n_read is how many have been asked for. A
- * setting that cannot be read counts as on, which is its default.
+ * Reads a replica's stop_settings one by one, and then records whether its failed snapshot would
+ * stop writes. n_read is how many have been asked for. A setting that cannot be read counts as on,
+ * which is its default.
  */
 static void
 check_stop_settings(void *ctx, uint64_t n_read, const struct redisReply *reply, svip_ms asked)
@@ -351,7 +364,7 @@ on_sentinel(int s, int k, int question, const struct redisReply *reply, svip_ms 
 
 	if (to == NULL || to->asked[question].sent == 0 || asked < to->asked[question].sent)
 		return;
-	if (reply == NULL) { /* it is asked again on the next connection */
+	if (reply == NULL) { /* no reply: repeat the query on the next connection */
 		to->asked[question].sent = to->asked[question].finished;
 		return;
 	}
@@ -479,7 +492,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 			continue;
 		surveyors[s]->news = false;
 		ask_all(surveyors[s], now);
-		/* A callback may end the survey, so check it each time. */
+		/* A callback may end the survey, so test surveyors[s] in each iteration. */
 		for (int u = 0; news && u < SURVEY_USERS && surveyors[s] != NULL; u++) {
 			if (surveyors[s]->user[u].changed != NULL)
 				surveyors[s]->user[u].changed(s);

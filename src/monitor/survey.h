@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The one collector of facts about a master, its replicas and the Sentinels. An instance has one
- * survey, shared by all its users; each sees only answers to queries sent since it began. Changes
- * nothing, apart from survey_pause(), and never blocks.
+ * A survey queries a master, its replicas and the Sentinels, and collects their replies. An
+ * instance has one survey, shared by all its users (enum survey_user). Each user sees only replies
+ * to queries sent since that user called survey_begin(). Changes nothing, apart from
+ * survey_pause(), and never blocks.
  */
 #ifndef MONITOR_SURVEY_H
 #define MONITOR_SURVEY_H
@@ -10,9 +11,12 @@
 #include "failover/facts.h"
 
 enum survey_user {
-	SURVEY_PERIODIC, /* one round of queries */
+	SURVEY_PERIODIC, /* for the periodic readiness check: one round of queries */
 	SURVEY_WAIT,     /* for wait-ready: repeated slowly; assesses the loss of this host */
-	/* Urgent: repeated quickly, and the replicas are asked, too. */
+	/*
+	 * The users below are urgent: their queries are repeated quickly, and also go to the
+	 * replicas.
+	 */
 	SURVEY_FAILOVER, /* does not query the master: see survey_read() */
 	SURVEY_RESTART,  /* does not query the master either */
 	SURVEY_DEMOTION,
@@ -27,12 +31,15 @@ enum { SURVEY_VALID_MS = 2500 }; /* how long an answer is valid, and the timeout
  */
 bool survey_begin(int instance, enum survey_user, void (*changed)(int instance));
 void survey_end(int instance, enum survey_user);
-void survey_forget(int instance); /* ends it for all users; the Sentinels' indexes may change */
-void survey_retry_denied(int instance); /* what an ACL has denied is asked again */
+/* Ends the survey for all users, and forgets the Sentinels' state, as their indexes may change. */
+void survey_forget(int instance);
+/* Lets the queries that an ACL has denied be sent again. */
+void survey_retry_denied(int instance);
 
 /*
  * Returns the facts so far, valid until the next call, or NULL if that user has no survey. A user
- * with its own connection to the master passes its INFO as `master`; the others pass NULL.
+ * that has its own connection to the master passes the master's INFO as `master`; the others pass
+ * NULL.
  */
 struct survey *survey_read(int instance, enum survey_user, const struct replication_info *master);
 /* Returns the reported master's INFO, or NULL if there is no valid answer for that user. */

@@ -8,8 +8,11 @@
 
 enum {
 	INFO_EVERY_MS = 200,
-	/* A replica is in sync only if it has acknowledged something written within this time, or a
-	 * frozen replica of an idle master would pass. Hellos are replicated every 2 s. */
+	/*
+	 * A replica is in sync only if it has acknowledged something written within this time.
+	 * Otherwise a frozen replica of an idle master would count as in sync. Even an idle master
+	 * replicates Sentinel's hello messages every 2 s.
+	 */
 	WINDOW_MS = 4000,
 	SAMPLES = WINDOW_MS / INFO_EVERY_MS + 1,
 };
@@ -51,7 +54,7 @@ struct surveyor {
 		struct survey_answer answer;
 	} replica[REPLICATION_MAX];
 
-	/* Last, as it is large: only the pages in use cost memory. */
+	/* This array comes last because it is large: only the pages in use cost memory. */
 	struct surveyed_sentinel {
 		struct query asked[QUESTIONS];
 		int listed; /* number of replicas, including dead and unreadable entries */
@@ -60,14 +63,14 @@ struct surveyor {
 	} sentinel[SVIP_SENTINELS_MAX];
 };
 
-/* A Sentinel's reply to INFO sentinel. All instances share it, because it has a line for each. */
+/* A Sentinel's reply to INFO sentinel. The reply covers all instances, so they share one copy. */
 struct surveyed_state {
 	struct query asked;
-	svip_ms denied; /* the ACL denies it: do not ask again before this time */
+	svip_ms denied; /* the ACL denies INFO: do not ask again before this time */
 	struct replication_sentinel info;
 };
 
-/* What outlasts a survey. */
+/* What is remembered about an instance from one survey (survey.h) to the next. */
 struct survey_memory {
 	const char *missing_command;
 	bool command_disabled, config_denied;

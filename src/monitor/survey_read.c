@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Turns a survey's answers, and what the core knows of the nodes, into facts. Must not send
- * anything, nor pass on an answer from before its user began. */
+/*
+ * Turns a survey's answers, and what the core knows of the nodes, into facts. Must not send
+ * anything, nor give a user an answer from before that user's survey_begin().
+ */
 #include "survey_in.h"
 
 #include <stddef.h>
@@ -20,11 +22,13 @@
 #include "redis/sentinel.h"
 #include "vip/vip.h"
 
-/* A replica acknowledges its offset once a second. It is in sync if it has what the master had so
- * long ago. */
+/*
+ * A replica is in sync if it has what the master had this long ago. It acknowledges its offset only
+ * once a second.
+ */
 enum { LAG_MS = 1500 };
 
-/* One call of survey_read(). */
+/* The state of one call of survey_read(). */
 struct reading {
 	const struct surveyor *of;
 	int instance;
@@ -99,8 +103,8 @@ self_unfit(const struct core *c, const struct instance *in, int holder, svip_ms 
 }
 
 /*
- * Returns why no node can acquire the VIP, or NULL. One peer with different safety settings is
- * enough for that, even while it is silent (veto_take()).
+ * Returns why no node can acquire the VIP, or NULL. One peer with different safety settings stops
+ * all nodes from acquiring, even while that peer is silent (veto_take()).
  */
 static const char *
 all_unfit(const struct core *c)
@@ -138,7 +142,10 @@ read_nodes(const struct reading *r)
 
 		n->addr = d->set->node[p];
 		n->master = p == (master != -1 ? master : holder);
-		/* A holder that is being replaced need not hear its successor. */
+		/*
+		 * In a failover, this node is fit even without contact to the holder that is being
+		 * replaced.
+		 */
 		n->unfit = p == c->conf.self ? self_unfit(c, &c->inst[s],
 		                                   survey_is_urgent(r->user) ? -1 : holder, r->now)
 		                             : peer_unfit(c, s, p, r->now);
@@ -348,9 +355,9 @@ read_answers(const struct reading *r)
 /* ---- all of it ---- */
 
 /*
- * Returns true if auto-failover would replace a dead master's host before Sentinel does, as far as
- * the settings show (see the vetoes in trigger.c). Otherwise nothing steers Sentinel's choice. Call
- * it after read_sentinel().
+ * Returns true if auto-failover would replace a master whose host has died before Sentinel does, as
+ * far as the settings show (see the vetoes in trigger.c). Otherwise svipd cannot influence which
+ * replica Sentinel chooses. Call it after read_sentinel().
  */
 static bool
 replaces_dead_host(const struct survey *f)
@@ -407,7 +414,10 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 	f.missing_command = survey_memory(s)->missing_command;
 	f.command_disabled = survey_memory(s)->command_disabled;
 	f.demote_refused = d->slot[s].trouble->demote_error[0] != '\0';
-	/* The permission is tested only with hold-writes, so an older error may be out of date. */
+	/*
+	 * Report a refused CLIENT PAUSE only with hold-writes. Without that setting the permission
+	 * is not tested, so an older error may be out of date.
+	 */
 	f.hold_writes = d->set->hold_writes;
 	if (f.hold_writes && d->slot[s].trouble->writes_error[0] != '\0')
 		f.pause_error = d->slot[s].trouble->writes_error;
