@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Decides when to raise and restore the local replica-priority. Must not do I/O, nor give up a
- * record while Redis or its file may have the temporary value. */
+/*
+ * Decides when to change and restore the local replica-priority. Must not do I/O, nor discard the
+ * saved old priority while Redis or redis.conf may have the temporary value.
+ */
 #include "priority.h"
 
 void
@@ -104,8 +106,8 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
 }
 
 /*
- * Returns the next step after reading the priority `value` during a block. The old priority on a
- * new connection means that Redis has restarted, so the block is repeated. Any other change is an
+ * Returns the next step after reading back `value` while the priority should be 0. The old priority
+ * on a new connection means that Redis has restarted, so 0 is set again. Any other change is an
  * operator's, and is left alone.
  */
 static enum priority_step
@@ -122,7 +124,10 @@ follow_check(struct priority *p, int value)
 	return PRIORITY_COMPARE;
 }
 
-/* Returns the step that follows this result. If it is not a later step, the caller delays it. */
+/*
+ * Returns the step that follows this result. If that is not a later step, priority_done() usually
+ * delays it.
+ */
 static enum priority_step
 follow(struct priority *p, enum priority_result result, int value)
 {
@@ -135,8 +140,8 @@ follow(struct priority *p, enum priority_result result, int value)
 		                                                  : PRIORITY_IDLE;
 	case PRIORITY_TRY_SAVE:
 		/*
-		 * If Redis cannot write its file, Sentinel's CONFIG REWRITE fails too, so it is
-		 * safe to continue.
+		 * Go on even if Redis cannot write redis.conf: Sentinel's CONFIG REWRITE then fails
+		 * too, so the temporary priority cannot reach the file.
 		 */
 		p->record.in_file = done;
 		return done || result == PRIORITY_FAILED ? PRIORITY_RECORD : PRIORITY_IDLE;
@@ -153,11 +158,15 @@ follow(struct priority *p, enum priority_result result, int value)
 	case PRIORITY_CHECK:
 		return done ? follow_check(p, value) : PRIORITY_RAISED;
 	case PRIORITY_PERSIST:
-		/* If this has failed, CHECK repeats the block after a restart of Redis. */
+		/*
+		 * Ignore a failed CONFIG REWRITE: if Redis restarts, PRIORITY_CHECK finds the old
+		 * priority, and 0 is set again.
+		 */
 		return PRIORITY_RAISED;
 	case PRIORITY_COMPARE:
 		/*
-		 * Keep a value that somebody else has set, but save: the file may still have ours.
+		 * Keep a priority that somebody else has set, but run CONFIG REWRITE: redis.conf
+		 * may still have svipd's temporary value.
 		 */
 		return !done                                 ? PRIORITY_COMPARE
 		       : value == priority_value(&p->record) ? PRIORITY_RESTORE
@@ -165,7 +174,10 @@ follow(struct priority *p, enum priority_result result, int value)
 	case PRIORITY_RESTORE:
 		return done ? PRIORITY_SAVE : PRIORITY_COMPARE;
 	case PRIORITY_SAVE:
-		/* Redis may have restarted from its file, so a failure leads to COMPARE. */
+		/*
+		 * After a failure, read the priority again: Redis may have restarted with the
+		 * temporary value from redis.conf.
+		 */
 		return done || (result == PRIORITY_FAILED && !p->record.in_file) ? PRIORITY_IDLE
 		                                                                 : PRIORITY_COMPARE;
 	case PRIORITY_IDLE:

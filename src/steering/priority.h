@@ -19,30 +19,38 @@
 #include <svip/types.h>
 
 enum {
-	PRIORITY_STEERED = 1, /* the most preferred value */
+	PRIORITY_STEERED = 1, /* the replica-priority that Sentinel prefers most */
 	PRIORITY_BLOCKED = 0,
-	PRIORITY_CHECK_MS = 500, /* between two checks of a block */
+	/* While the priority is to be 0, it is read back at this interval. */
+	PRIORITY_CHECK_MS = 500,
 	/*
-	 * How long the priority stays after the request has ended, because Sentinel's failover may
-	 * not have been seen yet.
+	 * How long priority 1 stays after no node requests it any more, because this node may not
+	 * have seen Sentinel's failover yet.
 	 */
 	PRIORITY_LINGER_MS = 500,
-	PRIORITY_LIMIT_MS = 60000, /* longest steering; Sentinel normally chooses within a second */
+	/* Priority 1 stays for at most this long. Sentinel normally chooses within a second. */
+	PRIORITY_LIMIT_MS = 60000,
 	PRIORITY_RETRY_MS = 250,
-	PRIORITY_REFUSED_MS = 5000, /* between attempts that Redis or the disk refuses */
+	/* The retry delay after Redis has refused a step, or the disk has failed. */
+	PRIORITY_REFUSED_MS = 5000,
 };
 
 enum priority_step {
 	PRIORITY_IDLE,
-	PRIORITY_IDENTIFY, /* INFO. Value: a replica's priority; -1: it is a master */
+	PRIORITY_IDENTIFY, /* INFO; yields a replica's priority, or -1 for a master */
 	PRIORITY_TRY_SAVE, /* CONFIG REWRITE, to learn whether it is allowed */
-	PRIORITY_RECORD,   /* store the record; asked for until its result is reported */
-	PRIORITY_VERIFY,   /* CONFIG GET, as the disk may have taken long. Value: the priority */
-	PRIORITY_RAISE,    /* CONFIG SET to priority_value() */
-	PRIORITY_CHECK,    /* CONFIG GET. Value: the priority */
-	PRIORITY_PERSIST,  /* CONFIG REWRITE */
+	/*
+	 * Write struct priority_record to disk. priority_next() returns this step until its result
+	 * is reported.
+	 */
+	PRIORITY_RECORD,
+	/* CONFIG GET; yields the priority, which may have changed during the disk write. */
+	PRIORITY_VERIFY,
+	PRIORITY_RAISE,   /* CONFIG SET to priority_value() */
+	PRIORITY_CHECK,   /* CONFIG GET; yields the priority */
+	PRIORITY_PERSIST, /* CONFIG REWRITE */
 	PRIORITY_RAISED,
-	PRIORITY_COMPARE, /* CONFIG GET. Value: the priority */
+	PRIORITY_COMPARE, /* CONFIG GET; yields the priority */
 	PRIORITY_RESTORE, /* CONFIG SET to the old value */
 	PRIORITY_SAVE,    /* CONFIG REWRITE */
 };
@@ -54,7 +62,7 @@ enum priority_result {
 	PRIORITY_FAILED, /* any other error */
 };
 
-/* What must survive a crash. */
+/* What is stored on disk, so that the old replica-priority can be restored after a crash. */
 struct priority_record {
 	int old;
 	uint64_t epoch; /* of the master that is being replaced */
@@ -66,24 +74,33 @@ struct priority {
 	enum priority_step step;
 	bool busy; /* the step has started, and its result is outstanding */
 	struct priority_record record;
-	svip_ms raised;    /* when the priority was set, or a block last checked */
-	svip_ms requested; /* when the request was last in force */
-	svip_ms retry;     /* no step before this */
-	bool spent;        /* the present request has lasted for PRIORITY_LIMIT_MS */
-	bool confirmed;    /* the block has been seen on the present connection to Redis */
-	bool overridden;   /* somebody else has changed the priority during the present block */
+	/* When the temporary priority was set or, if it is 0, last read back. */
+	svip_ms raised;
+	/* When priority 1 was last being requested. */
+	svip_ms requested;
+	svip_ms retry; /* no step before this */
+	bool spent;    /* the present request has lasted for PRIORITY_LIMIT_MS */
+	/* Priority 0 has been read back on the present connection to Redis. */
+	bool confirmed;
+	/* Somebody else has changed the priority while svipd wanted it to be 0. */
+	bool overridden;
 };
 
 struct priority_facts {
-	bool requested; /* steering is requested for this Redis, or possibly (IDENTIFY decides) */
+	/* A node requests priority 1 for this Redis, or may do so: PRIORITY_IDENTIFY finds out. */
+	bool requested;
 	uint64_t request_epoch; /* the request's epoch; the greatest if there are several */
 	uint64_t epoch;         /* as the Sentinels report it; 0 if they do not */
 	bool failing;           /* a Sentinel is failing over */
 	bool stopping;          /* svipd is stopping */
-	bool block;             /* max-data-loss calls for a block; stopping does not end it */
+	/* max-data-loss calls for priority 0. That priority stays when svipd stops. */
+	bool block;
 };
 
-/* Resumes with the record of an earlier process. Without a record, a zeroed struct is idle. */
+/*
+ * Resumes a change of priority from the record that an earlier svipd process left on disk. If there
+ * is no record, zero the struct instead, which makes it idle.
+ */
 void priority_resume(struct priority *, const struct priority_record *, svip_ms now);
 
 /*
@@ -93,13 +110,15 @@ void priority_resume(struct priority *, const struct priority_record *, svip_ms 
 enum priority_step priority_next(struct priority *, const struct priority_facts *, svip_ms now);
 void priority_done(struct priority *, enum priority_result, int value, svip_ms now);
 
-/* Notes that the connection to Redis has begun or ended: it may have restarted. */
+/* Notes that the connection to Redis has begun or ended: Redis may have restarted. */
 void priority_reconnected(struct priority *);
 
 int priority_value(const struct priority_record *); /* returns the temporary priority */
-bool priority_blocks(const struct priority *); /* a block is in place, and is not being ended */
+/* Returns true if svipd has set priority 0 for max-data-loss, and is not restoring the old one. */
+bool priority_blocks(const struct priority *);
 
 bool priority_active(const struct priority *);
-bool priority_recorded(const struct priority *); /* the disk must have the record */
+/* Returns true if the old priority (struct priority_record) must be on disk now. */
+bool priority_recorded(const struct priority *);
 
 #endif

@@ -15,7 +15,7 @@
 
 #include "priority.h"
 
-/* Bytes of the first line and of any other, with the NUL. */
+/* The maximum sizes of the first line and of any other line, including the NUL. */
 enum { PRIORITY_FILE_HEADER_MAX = 48, PRIORITY_FILE_LINE_MAX = SVIP_NAME_MAX + 56 };
 
 struct priority_entry {
@@ -23,8 +23,10 @@ struct priority_entry {
 	struct priority_record record;
 };
 
-/* Writes the whole file, in the lowest version that can hold these n entries. It is empty if n is
- * 0. `out` must have room for the header and n lines. */
+/*
+ * Formats the whole file into `out`, in the lowest version that can hold these n entries. The text
+ * is empty if n is 0. `out` must have room for the header and n lines.
+ */
 void priority_file_format(const struct priority_entry *, int n, char *out);
 
 /* Reads the first line of a file. Returns its version, or 0 if that is unknown. */
