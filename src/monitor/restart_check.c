@@ -43,12 +43,8 @@ static struct check {
 	bool replica; /* Redis' last answer to ROLE was "replica" */
 	bool demoted; /* this Redis process has been a replica */
 	bool loading; /* Redis was seen loading since it last passed this check */
-	char run_id[REPLICATION_ID_MAX],
-	    /*
-	     * The run ids of the Redis process that last passed this check, and of the one being
-	     * checked.
-	     */
-	    checked_id[REPLICATION_ID_MAX];
+	/* The run ids of the Redis that last passed this check, and of the one being checked. */
+	char run_id[REPLICATION_ID_MAX], checked_id[REPLICATION_ID_MAX];
 	svip_ms lost;          /* when the connection to the trusted process ended */
 	svip_ms since;         /* when Redis first answered ROLE on this connection */
 	svip_ms hopeful;       /* in STALE: when a failover last seemed possible */
