@@ -55,8 +55,10 @@ clients_verdict(
 			v->node = p;
 		}
 	}
-	/* A node that has never reached the address may itself be cut off. That is no excuse when
-	 * all nodes fail. */
+	/*
+	 * A node that has never reached the address may itself be cut off, so its failures count
+	 * only if all probing nodes fail.
+	 */
 	if (sure != NULL && (v->bad == tried || sure->ever)) {
 		v->word = (enum clients_word)sure->word;
 		v->address = sure->address;

@@ -18,49 +18,72 @@ enum clients_word {
 	CLIENTS_FULL,      /* maxclients */
 	CLIENTS_PROTECTED, /* Redis' protected mode */
 	CLIENTS_FAILS,     /* anything else: the connection broke */
-	/* served, but not clients that require the virtual address in the certificate */
+	/*
+	 * Clients are served, except those that require the virtual address in the server's
+	 * certificate.
+	 */
 	CLIENTS_CERTIFICATE,
 	CLIENTS_NO_REPLICAS, /* a master that refuses writes, as no replica follows it */
 	CLIENTS_WORDS,
 };
 
-enum { CLIENTS_SURE = 3 }; /* so many failures in a row count as a fault */
+/* This many failed probes in a row count as a fault. */
+enum { CLIENTS_SURE = 3 };
 
 const char *clients_word_text(enum clients_word); /* "refused", … */
 
 bool clients_served(enum clients_word);
 
-/* Returns the holder's port to probe instead of the addresses, which may not be routed; or 0. */
+/*
+ * Returns the port to probe at the VIP holder's node address, in place of the virtual addresses,
+ * which may not be routed. Returns 0 if the virtual addresses are probed.
+ */
 static inline uint16_t
 clients_fenced_port(const struct settings *set, const struct set_instance *conf)
 {
 	return set->observe || set_client_port(set, conf) != 0 ? 0 : conf->fenced_port;
 }
 
-/* What one node has found. The first eight bytes are sent in its heartbeats as they are. */
+/*
+ * One node's probe results for an instance. The first eight bytes are sent in that node's
+ * heartbeats as they are.
+ */
 struct clients_found {
 	uint8_t word, address, failures, ever; /* ever: this node has reached the address before */
-	uint8_t here, here_address;            /* what would keep clients out if that node held */
-	uint8_t redis, obstacle;               /* node_report.h */
-	svip_ms at;                            /* 0: never */
+	/*
+	 * What would keep clients out if that node held the VIP (enum clients_word), and the index
+	 * of the affected address.
+	 */
+	uint8_t here, here_address;
+	/* These are an enum node_redis and an enum node_obstacle (node_report.h). */
+	uint8_t redis, obstacle;
+	/* The time of this result, or 0 if there is none. */
+	svip_ms at;
 };
 
-/* What is known of one instance: a part of its slot. */
+/* All nodes' probe results for one instance. This is a member of struct slot. */
 struct clients {
 	struct clients_found own, peer[SVIP_NODES_MAX];
-	int8_t holder; /* the node that holds, which all this is about; -1: none */
-	bool lost;     /* the last history entry says that clients are not served */
-	svip_ms next;  /* when to look again */
+	/* The index of the node that holds the VIP, to which the results apply; -1 if none does. */
+	int8_t holder;
+	bool lost; /* the last history entry says that clients are not served */
+	/* The time of the next probe. */
+	svip_ms next;
 };
 
-/* What all nodes say of one instance. */
+/* The summary of all nodes' probe results for one instance. */
 struct clients_verdict {
-	/* a fault that counts, else CLIENTS_FINE or CLIENTS_UNKNOWN */
+	/* A confirmed fault, or else CLIENTS_FINE or CLIENTS_UNKNOWN. */
 	enum clients_word word;
-	int node;      /* the node that reports it */
-	int address;   /* index, of those of the instance */
+	/* The index of the node that reports the fault. */
+	int node;
+	/* The index of the failing address among the instance's addresses. */
+	int address;
 	int fine, bad; /* how many nodes succeed, and how many fail */
-	/* what would keep clients out if this node held; CLIENTS_FINE; CLIENTS_UNKNOWN */
+	/*
+	 * What would keep clients out if this node held the VIP: a fault, CLIENTS_FINE if nothing
+	 * would, or CLIENTS_UNKNOWN.
+	 */
 	enum clients_word here;
 	int here_address;
 };

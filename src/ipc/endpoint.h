@@ -9,26 +9,31 @@
 
 #include <svip/types.h>
 
-/* A replica that has lagged fails its check for so many seconds more. */
+/* A replica that has lagged too much keeps failing its health check for this many seconds. */
 enum { ENDPOINT_RECOVER_S = 10 };
 
 #define ENDPOINT_LAG_UNKNOWN SVIP_NEVER
 
 /* What the local Redis is. */
 enum endpoint_role {
-	ENDPOINT_UNKNOWN,   /* not compared with the named master yet */
-	ENDPOINT_NO_MASTER, /* no majority of the Sentinels names one */
-	ENDPOINT_MASTER,    /* it is one, or is named as one */
-	ENDPOINT_SILENT,    /* it doesn't answer INFO */
+	/* It has not been compared yet with the master that the Sentinels report. */
+	ENDPOINT_UNKNOWN,
+	/* No majority of the Sentinels agrees on a master. */
+	ENDPOINT_NO_MASTER,
+	/* It is a master, or the Sentinels report it as the master. */
+	ENDPOINT_MASTER,
+	ENDPOINT_SILENT, /* it doesn't answer INFO */
 	ENDPOINT_LOADING,
-	ENDPOINT_STRAY, /* its replication id is not the named master's */
+	/* Its replication id is not that of the master that the Sentinels report. */
+	ENDPOINT_STRAY,
 	ENDPOINT_FOLLOWS,
 };
 
 /* How far a replica is behind, now and in the last seconds. All zeros: never measured. */
 struct endpoint_lag {
 	bool known;
-	svip_ms synced; /* it has all that the master had then */
+	/* The replica has all the data that the master had at this time. */
+	svip_ms synced;
 	struct {
 		svip_ms second, lag_ms;
 	} worst[ENDPOINT_RECOVER_S + 1];
@@ -46,9 +51,10 @@ svip_ms endpoint_worst_lag_ms(const struct endpoint_lag *, svip_ms now);
 
 struct endpoint {
 	char name[SVIP_NAME_MAX]; /* empty: no instance */
-	svip_ms held_until;       /* SVIP_LONG_AGO: this node does not hold */
-	int reason;               /* enum core_reason */
-	bool not_master;          /* the local Redis is a replica, or nobody listens there */
+	/* When this node's lease of the VIP ends; SVIP_LONG_AGO if it does not hold the VIP. */
+	svip_ms held_until;
+	int reason;      /* enum core_reason */
+	bool not_master; /* the local Redis is a replica, or nobody listens there */
 	enum endpoint_role role;
 	struct endpoint_lag lag;
 	svip_ms peer_lag_ms; /* the least endpoint_worst_lag_ms() among the other nodes */
@@ -58,14 +64,15 @@ struct endpoints {
 	_Atomic svip_ms valid_until; /* later than this, the main process counts as hung */
 	_Atomic int end;             /* no entry has this index or a greater one */
 	struct {
-		_Atomic unsigned version; /* odd while it is being written */
+		/* A sequence counter, which is odd while the entry is being written. */
+		_Atomic unsigned version;
 		struct endpoint e;
 	} entry[SVIP_INSTANCES_MAX];
 };
 
 /*
- * Publishes an entry. The main process never reads shared memory, so it keeps *version, starting at
- * 0.
+ * Publishes an entry. *version is the caller's private copy of the entry's sequence counter,
+ * initially 0, because the main process never reads shared memory.
  */
 void endpoint_put(struct endpoints *, int index, unsigned *version, const struct endpoint *);
 

@@ -11,7 +11,9 @@
 enum { HISTORY_MAX = 512 };
 
 enum history_step {
-	/* a change of state; all others happen on the way from one state to another */
+	/*
+	 * An instance has changed its state. All other steps are events between two such changes.
+	 */
 	STEP_STATE,
 	STEP_TRIES,    /* a Sentinel tries to fail over, or was asked to */
 	STEP_ELECTED,  /* a Sentinel was elected to lead the failover */
@@ -22,35 +24,47 @@ enum history_step {
 	STEP_RELEASED, /* the kernel has confirmed that the addresses are gone */
 	STEP_TAKEN,    /* the kernel has confirmed that the addresses are present */
 	STEP_ANNOUNCED,
-	/* Under observe: what another program does with the addresses isn't what svipd would do. */
+	/*
+	 * In observe mode, another program has put an address here that svipd would not hold
+	 * (HERE), or an address is missing that svipd would hold (MISSING).
+	 */
 	STEP_DISAGREES_HERE,
 	STEP_DISAGREES_MISSING,
 	STEP_AGREES,       /* the other program and svipd agree again */
 	STEP_CLIENTS_LOST, /* clients cannot reach the address, according to the nodes' probes */
 	STEP_CLIENTS_BACK,
 	STEP_AUTO_FAILOVER, /* a node has requested a failover */
-	HISTORY_STEPS,      /* how many */
+	/* The number of kinds of step. */
+	HISTORY_STEPS,
 };
 
 struct history_entry {
-	int64_t wall_us;          /* since 1970, as the wall clock was then */
-	char name[SVIP_NAME_MAX]; /* of the instance, which a reload may have taken away since */
+	int64_t wall_us; /* since 1970, as the wall clock was then */
+	/* The instance's name. A reload may have removed that instance since. */
+	char name[SVIP_NAME_MAX];
 	enum history_step step;
-	struct svip_host who; /* the Sentinel; port 0: none */
-	/* Of STEP_AUTO_FAILOVER, with `epoch`: */
+	/* The Sentinel that caused this step; port 0 if none did. */
+	struct svip_host who;
+	/*
+	 * For STEP_AUTO_FAILOVER: the node that requested the failover, and why. That step also
+	 * sets `epoch`.
+	 */
 	struct svip_addr node;
 	enum trigger_kind trigger;
-	/* Of a change of state: */
+	/* The remaining members are for STEP_STATE. */
 	enum core_state from, to;
 	enum core_reason reason;
-	uint64_t epoch;    /* of the hold, or the highest seen; 0: none */
-	svip_ms waited_ms; /* spent in `from` */
-	/* Sentinels that named the same master as most did then, and didn't see it down */
+	/* The Sentinel epoch at which the VIP is held, or else the highest one seen; 0 if none. */
+	uint64_t epoch;
+	/* The time that the instance spent in the state `from`. */
+	svip_ms waited_ms;
+	/* How many Sentinels then reported the most-reported master, and did not see it down. */
 	int confirmations;
 };
 
 struct history {
-	uint64_t number; /* of the newest; the first one is 1 */
+	/* The sequence number of the newest entry. The first entry has number 1. */
+	uint64_t number;
 	struct history_entry entry[HISTORY_MAX];
 };
 

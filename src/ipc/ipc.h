@@ -32,45 +32,69 @@ enum {
 	SNAPSHOT_TEXT_MAX = 1 << 20, /* bytes of a text, with its NUL: a configuration fits */
 	/* instances copied per request, so that the main loop is not delayed */
 	SNAPSHOT_AT_ONCE = 32,
-	TICKLE_BATCH = 64,        /* tickle ACKs in one request */
-	TICKLE_ROUNDS = 5,        /* of all variants for each connection, */
-	TICKLE_WINDOW_MS = 30000, /* within this time after the first announcement */
+	TICKLE_BATCH = 64, /* tickle ACKs in one request */
+	/*
+	 * The number of rounds of tickle ACKs. Each round sends all variants to each client
+	 * connection.
+	 */
+	TICKLE_ROUNDS = 5,
+	/*
+	 * The rounds must fall within this time after the VIP was first announced, or after the
+	 * mover program routed it to this host.
+	 */
+	TICKLE_WINDOW_MS = 30000,
 };
 
 enum ipc_request_kind {
-	REQUEST_HELLO, /* from a new control process, which gets the control socket */
+	/* A new control process has started. The reply passes it the control socket. */
+	REQUEST_HELLO,
 	/* copy the instances from `first` on. Reply: `next` */
 	REQUEST_SNAPSHOT,
 	/* load FILE. Reply: `busy`; if it is refused, the text says why */
 	REQUEST_RELOAD,
-	/* could FILE.new be loaded? With `agreed`. Reply: `joint` */
+	/*
+	 * Check whether FILE.new, the staged configuration, could be loaded. Uses `agreed`. Reply:
+	 * `joint`.
+	 */
 	REQUEST_FITS,
-	/* text: keys by rotate_put(). They are in the key-file, and active from now on */
+	/*
+	 * Activate the keys in snapshot->text, which are formatted by rotate_put() and have been
+	 * written to the key file already.
+	 */
 	REQUEST_KEYS,
-	REQUEST_MAINTENANCE,   /* turn it `on` or off */
-	REQUEST_AUTO_FAILOVER, /* `pause` or resume it, on all nodes */
-	REQUEST_LOG,           /* log down to `level` */
+	/* Turn maintenance mode on or off, as `on` says. */
+	REQUEST_MAINTENANCE,
+	/* Pause or resume auto-failover on all nodes, as `pause` says. */
+	REQUEST_AUTO_FAILOVER,
+	/* Set the log level to `level`. */
+	REQUEST_LOG,
 	/* hand over the master of the instance `name`, with `limit_ms`, `now`, `force` and `to`.
 	 * Reply: `running` */
 	REQUEST_HANDOVER,
 	/* copy the steps of the last handover of `name`. Reply: `running` */
 	REQUEST_HANDOVER_STEPS,
-	REQUEST_POLL,      /* query the Sentinels about `name` now */
-	REQUEST_CHECK,     /* begin the self-test */
-	REQUEST_READINESS, /* copy the readiness of `name`. With `afresh` */
-	REQUEST_TICKLE,    /* send the first `count` entries of snapshot->tickle */
-	REQUEST_LOSS,      /* tell `notify` that the move of `name` at `epoch` has caused `loss` */
+	REQUEST_POLL,  /* query the Sentinels about `name` now */
+	REQUEST_CHECK, /* begin the self-test */
+	/* Copy the failover readiness of the instance `name` to the snapshot. Uses `afresh`. */
+	REQUEST_READINESS,
+	REQUEST_TICKLE, /* send the first `count` entries of snapshot->tickle */
+	/* Tell the notify script that the master change of `name` at `epoch` has caused `loss`. */
+	REQUEST_LOSS,
 };
 
 /* Each kind uses only the members that its comment names. */
 struct ipc_request {
-	/* The reply repeats it. So the sender tells its own reply from a late one, which was meant
-	 * for a process that has died. */
+	/*
+	 * The reply repeats this id, so that the sender can tell its own reply from a late one that
+	 * was meant for a process that has died.
+	 */
 	unsigned id;
 	enum ipc_request_kind kind;
-	char name[SVIP_NAME_MAX]; /* of an instance */
-	int first;                /* an instance's number */
-	int level;                /* enum set_loglevel */
+	/* The name of the instance that the request is about. */
+	char name[SVIP_NAME_MAX];
+	/* The index of the first instance to copy. */
+	int first;
+	int level; /* enum set_loglevel */
 	int limit_ms;
 	int count;
 	uint64_t epoch;
@@ -95,24 +119,37 @@ struct ipc_reply {
 enum ipc_notification_kind {
 	NOTIFICATION_NEWS,   /* the history has grown, or the self-test has ended */
 	NOTIFICATION_STATUS, /* write `status` to the log */
-	NOTIFICATION_STORE,  /* store the text, as `what` says; answered by struct stored */
+	/*
+	 * Write snapshot->store_text to the file that `what` selects. The answer is a struct
+	 * stored.
+	 */
+	NOTIFICATION_STORE,
 };
 
-/* What is stored, beside the configuration's file. */
+/*
+ * The state files that the main process can have written. FILE is the path of the configuration
+ * file.
+ */
 enum store {
 	STORE_SENTINELS, /* FILE.sentinels: the Sentinel id pinned for each entry of `sentinels` */
 	/*
 	 * FILE.inforce: the active configuration, because FILE may be edited later. It is not
-	 * stored during the joint phase.
+	 * stored while an old and a new configuration are both active.
 	 */
 	STORE_INFORCE,
 	/*
 	 * a change of Sentinels, nodes, lease or guard starts; the text is the next configuration
 	 */
 	STORE_BEGIN,
-	STORE_SETTLE,   /* the change is over; the text is the only active configuration */
-	STORE_NEXT,     /* the change continues; the text replaces FILE.next */
-	STORE_WITHDRAW, /* this node withdraws; the text is the configuration that it leaves */
+	/* The configuration change is over. The text is the only active configuration. */
+	STORE_SETTLE,
+	/* The configuration change continues. The text replaces FILE.next. */
+	STORE_NEXT,
+	/*
+	 * This node withdraws from a configuration change that cannot finish, and holds no VIP
+	 * meanwhile. The text is the configuration that it leaves.
+	 */
+	STORE_WITHDRAW,
 	/* FILE.priorities: replica priorities to restore. An empty text removes the file */
 	STORE_PRIORITIES,
 };
@@ -124,7 +161,11 @@ struct ipc_notification {
 };
 
 struct stored {
-	int error; /* 0: it is stored; else perhaps not */
+	/*
+	 * 0 if the text was stored. Otherwise an errno, and the file may or may not have been
+	 * written.
+	 */
+	int error;
 	char why[512];
 };
 
@@ -152,57 +193,79 @@ snapshot_settings(struct snapshot_settings *to, const struct settings *set,
 struct snapshot {
 	struct lock line; /* the control process and its jobs send one request at a time */
 	unsigned last_request;
-	/* Of each node, written with each heartbeat and each snapshot: */
+	/* The status of each node, which is updated with each heartbeat and each snapshot. */
 	struct snapshot_node {
 		bool heard;
 		uint64_t serial;
-		uint64_t incarnation; /* of its process; 0: not known */
-		/* of a newer process, heard, but not yet proven alive; 0: none */
+		/* The random id of the node's current svipd process; 0 if unknown. */
+		uint64_t incarnation;
+		/*
+		 * The incarnation of a newer svipd process on that node, whose heartbeats have
+		 * arrived but are not yet proven to be fresh; 0 if there is none.
+		 */
 		uint64_t successor;
-		uint32_t version; /* of a peer's svipd, as in heartbeats */
+		/* The peer's svipd release, as major << 16 | minor << 8 | patch. */
+		uint32_t version;
 	} node[SVIP_NODES_MAX];
 	bool two; /* two configurations are active (the joint phase) */
-	/* What `made` would be in a new snapshot; written in each loop iteration */
+	/*
+	 * The current value of the counter that `made` copies. It is written in each loop
+	 * iteration, so that a reader can detect new settings without a request.
+	 */
 	_Atomic unsigned settings_made;
-	struct endpoints endpoints; /* written when they change */
-	struct moves moves;         /* written as they happen */
+	/* The data for HTTP health checks, written without a request whenever it changes. */
+	struct endpoints endpoints;
+	/* The observed moves of masters and VIPs, written without a request as they happen. */
+	struct moves moves;
 
 	/* For REQUEST_SNAPSHOT: */
 	pid_t pid; /* of the main process */
 	enum set_loglevel level;
-	/* changes when instances come or go, or the settings change */
+	/* A counter that changes when instances are added or removed, or the settings change. */
 	unsigned made;
-	struct snapshot_settings active, next; /* next: only during the joint phase */
+	/* `next` is valid only while an old and a new configuration are both active. */
+	struct snapshot_settings active, next;
 	struct core core;
 	struct slot slot[SVIP_INSTANCES_MAX];
-	struct trouble none, trouble[SVIP_INSTANCES_MAX]; /* the slots point there */
+	/* Each slot's `trouble` points to its element of this array, or to the empty `none`. */
+	struct trouble none, trouble[SVIP_INSTANCES_MAX];
 	struct history history;
 	/* From the I/O modules: */
 	struct sentinel_status sentinel[SVIP_SENTINELS_MAX];
 	/* why a Sentinel would refuse a new connection; empty: it wouldn't, or wasn't asked */
 	char sentinel_login[SVIP_SENTINELS_MAX][SVIP_TEXT_MAX];
 	enum conn_error sentinel_login_code[SVIP_SENTINELS_MAX];
-	/* of cert-file, of each Sentinel, and of each instance's local Redis */
+	/*
+	 * When the certificates expire: that in cert-file, each Sentinel's, and that of each
+	 * instance's local Redis.
+	 */
 	struct tls_expiry own_expiry, sentinel_expiry[SVIP_SENTINELS_MAX];
 	struct tls_expiry redis_expiry[SVIP_INSTANCES_MAX];
 	struct sentinel_ping ping[SVIP_INSTANCES_MAX][SVIP_SENTINELS_MAX];
 	struct heartbeat_io_counters heartbeats;
 	struct script_counts scripts;
 	int scripts_queued;
-	/* a key whose value in FILE is not the active one; NULL: none */
+	/*
+	 * A configuration key whose value in FILE differs from the active one; NULL if there is
+	 * none.
+	 */
 	const char *file_what;
-	uint32_t file_missing; /* FILE waits until these nodes (a bit each) have it, too */
-	char disk_error[SVIP_TEXT_MAX * 2]; /* why the disk blocks a change; "": it does not */
+	/* A bit mask of the nodes that must also get the new FILE before it can take effect. */
+	uint32_t file_missing;
+	/* The disk error that holds up a configuration change; "" if there is none. */
+	char disk_error[SVIP_TEXT_MAX * 2];
 	struct selftest selftest;
 	struct realtime steady;
 	bool fenced, fence_translated, tracks_connections;
 	bool fence_balanced; /* the kernel has the rules of fenced-port and fence-action */
 	bool away;           /* no interface has this node's address */
 	int n_translated;
-	struct handover handover;           /* REQUEST_HANDOVER_STEPS */
-	struct readiness readiness;         /* REQUEST_READINESS */
-	char text[SNAPSHOT_TEXT_MAX];       /* of a request or a reply */
-	char store_text[SNAPSHOT_TEXT_MAX]; /* of NOTIFICATION_STORE */
+	struct handover handover;   /* REQUEST_HANDOVER_STEPS */
+	struct readiness readiness; /* REQUEST_READINESS */
+	/* The text that accompanies a request or a reply. */
+	char text[SNAPSHOT_TEXT_MAX];
+	/* The text that NOTIFICATION_STORE asks to store. */
+	char store_text[SNAPSHOT_TEXT_MAX];
 	struct tickle tickle[TICKLE_BATCH]; /* REQUEST_TICKLE */
 };
 

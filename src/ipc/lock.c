@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A robust mutex: the kernel gives it back for a process that has ended. */
+/* Implements the lock as a robust mutex, which the kernel releases if its owner dies. */
 #include "lock.h"
 
 #include <errno.h>
@@ -10,7 +10,10 @@ lock_init(struct lock *l)
 {
 	pthread_mutexattr_t a;
 
-	/* Linux has all of these, and they take no memory: they can't fail. */
+	/*
+	 * The results are not checked: Linux supports all these attributes, and the calls allocate
+	 * no memory.
+	 */
 	pthread_mutexattr_init(&a);
 	pthread_mutexattr_setpshared(&a, PTHREAD_PROCESS_SHARED);
 	pthread_mutexattr_setrobust(&a, PTHREAD_MUTEX_ROBUST);

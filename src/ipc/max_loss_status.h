@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What each node reports about max-data-loss and its own Redis (node/max_loss_watch.c). Plain data,
- * which is kept up to date only while the key is set. */
+/*
+ * What each node reports about max-data-loss and its own Redis (node/max_loss_watch.c). Plain data,
+ * which is kept up to date only while max-data-loss is set.
+ */
 #ifndef IPC_MAX_LOSS_STATUS_H
 #define IPC_MAX_LOSS_STATUS_H
 
@@ -8,14 +10,27 @@
 
 struct max_loss_status {
 	bool master_down;
-	svip_ms unenforced_since; /* some node has been unable since then; 0: all are able */
+	/* Since when some node has been unable to enforce max-data-loss; 0 if all nodes can. */
+	svip_ms unenforced_since;
 	struct max_loss_node {
-		const char
-		    *unable;      /* why it could not block its Redis, a constant; NULL: it could */
-		bool beyond;      /* its Redis provably lacks more than the bound, ... */
-		bool everything;  /* ... as it has never synchronised, ... */
-		uint16_t lacks_s; /* ... or at least so much; 0: unknown */
-		bool blocked;     /* svipd has set its replica-priority to 0 */
+		/*
+		 * Why the node could not set its Redis's replica-priority to 0, as a string
+		 * constant; NULL if it could.
+		 */
+		const char *unable;
+		/*
+		 * The node's Redis provably lacks more of the master's writes than max-data-loss
+		 * allows.
+		 */
+		bool beyond;
+		/* With `beyond`: that Redis has never synchronised with the master. */
+		bool everything;
+		/*
+		 * With `beyond`: that Redis lacks at least this many seconds of writes; 0 if
+		 * unknown.
+		 */
+		uint16_t lacks_s;
+		bool blocked; /* svipd has set its replica-priority to 0 */
 	} node[SVIP_NODES_MAX];
 };
 

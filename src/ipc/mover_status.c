@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reads the nodes' reports about their movers. Must not use one that may be outdated. */
+/*
+ * Reads the nodes' reports about their movers, the programs that make the network deliver a VIP to
+ * a host. Must not use a report that may be outdated.
+ */
 #include "mover_status.h"
 
-enum { STALE_MS = 120000 }; /* reports take turns in heartbeats */
+/*
+ * A peer's report is ignored after this time. It is long, because one heartbeat carries the reports
+ * of only some instances.
+ */
+enum { STALE_MS = 120000 };
 
 struct mover_report
 mover_status_of(

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The movers of one instance on all nodes: a part of its slot. Does no I/O: node/movers.c runs
- * them. */
+/*
+ * The status of one instance's mover on all nodes. A mover is the program that makes the network
+ * deliver the VIP to a host. Does no I/O: node/movers.c runs the mover.
+ */
 #ifndef IPC_MOVER_STATUS_H
 #define IPC_MOVER_STATUS_H
 
@@ -10,18 +12,27 @@
 
 struct mover_status {
 	struct mover own;
-	uint16_t request; /* this node's, as in struct mover_report */
+	/*
+	 * This node's request that the standby nodes check their movers, as in struct mover_report.
+	 */
+	uint16_t request;
 	struct mover_peer {
 		struct mover_report report;
 		svip_ms at;
 	} peer[SVIP_NODES_MAX];
 };
 
-/* Returns this node's own report, or a live peer's recent one; otherwise all zeros. */
+/*
+ * Returns the mover report of `node`: this node's own, or a live peer's recent one. Otherwise
+ * returns all zeros.
+ */
 struct mover_report mover_status_of(
     const struct core *, const struct mover_status *, int instance, int node, svip_ms now);
 
-/* Returns true if the holder's mover has not yet brought all addresses to it. */
+/*
+ * Returns true if the mover of the node that holds the VIP has not yet routed all addresses to that
+ * node.
+ */
 bool mover_status_away(const struct core *, const struct mover_status *, int instance, svip_ms now);
 
 #endif

@@ -9,12 +9,15 @@
 #include "failover/loss.h"
 #include "failover/trigger.h"
 
-enum { MOVES_MAX = 4 * SVIP_INSTANCES_MAX }; /* all VIPs may move at once */
+/* The size of the ring of observations, which leaves room for all VIPs to move at once. */
+enum { MOVES_MAX = 4 * SVIP_INSTANCES_MAX };
 
 /* Why a VIP moved. If several apply, the last in this list is the root cause. */
 enum move_why {
-	MOVE_FOUND,   /* this process has not seen it happen */
-	MOVE_STARTED, /* this node has just acquired, and knows no earlier holder */
+	/* This process found the result of the move, but did not see it happen. */
+	MOVE_FOUND,
+	/* This node has just acquired the VIP, and knows of no earlier holder. */
+	MOVE_STARTED,
 	MOVE_UNKNOWN,
 	MOVE_SWITCHOVER,
 	MOVE_NO_QUORUM,
@@ -31,30 +34,49 @@ enum move_why {
 struct move {
 	int64_t wall_us; /* when the new holder was seen */
 	char name[SVIP_NAME_MAX];
-	uint64_t epoch;            /* of the new master */
-	bool legacy;               /* from svipd 0.3.0, which recorded no epoch */
-	struct svip_addr from, to; /* family 0: not known */
+	/* The Sentinel epoch of the new master. */
+	uint64_t epoch;
+	bool legacy; /* from svipd 0.3.0, which recorded no epoch */
+	/* The nodes that the VIP moved from and to; family 0 if unknown. */
+	struct svip_addr from, to;
 	enum move_why why;
-	svip_ms gap_ms; /* without a holder; -1: not known */
-	/* The request of auto-failover that caused it; TRIGGER_NONE: there was none. */
+	/* How long no node held the VIP; -1 if unknown. */
+	svip_ms gap_ms;
+	/*
+	 * Why auto-failover requested the failover that caused this move; TRIGGER_NONE if it did
+	 * not.
+	 */
 	enum trigger_kind trigger;
 	struct svip_addr requested_by;
 
-	bool held;    /* `to` was seen to hold, and not only to be the master */
-	bool resumed; /* the same node holds again at the same epoch */
+	/* The node `to` was seen to hold the VIP, and not only to run the master. */
+	bool held;
+	/* The same node has acquired the VIP again at the same epoch. */
+	bool resumed;
 	/*
-	 * These distinguish holds at one epoch without the wall clock: the holder's incarnation (0
-	 * if the start was not seen), and a time by its own clock (0 for that process's first
-	 * hold).
+	 * These two tell repeated acquisitions of the VIP at one epoch apart, without the wall
+	 * clock. `process` is the id of the holder's svipd process, or 0 if the acquisition was not
+	 * seen. `stamp_ms` is the time by that process's clock, or 0 for its first acquisition.
 	 */
 	uint64_t process;
 	svip_ms stamp_ms;
 
-	struct position fork; /* where the new master was promoted */
-	struct loss_end end;  /* where the new master's writes end; used to judge the next move */
-	int64_t end_us;       /* when that was noted */
-	struct loss_links links;     /* its replication histories; used to judge the next move */
-	struct loss_restart restart; /* data lost in a restart just before this hold */
+	/* The replication id and offset at which the new master was promoted. */
+	struct position fork;
+	/*
+	 * The last known replication offset of the new master, from which the data loss of the next
+	 * move is computed.
+	 */
+	struct loss_end end;
+	/* The wall clock time at which `end` was recorded. */
+	int64_t end_us;
+	/*
+	 * The new master's replication ids and their ancestry, also used for the next move's data
+	 * loss.
+	 */
+	struct loss_links links;
+	/* The data that Redis lost in a restart just before the VIP was acquired. */
+	struct loss_restart restart;
 };
 
 struct moves {

@@ -5,7 +5,10 @@
 
 #include <errno.h>
 
-enum { RECENT_MS = 10000 }; /* with many instances, each is reported only now and then */
+/*
+ * A peer's report is valid for this long, because with many instances not every heartbeat has it.
+ */
+enum { RECENT_MS = 10000 };
 
 static enum node_redis
 own_redis(const struct instance *in, const struct slot *slot)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What a node tells its peers about its Redis, and about what keeps it from holding. Only for
- * diagnosis: no decision rests on it. */
+/*
+ * What a node tells its peers about its Redis, and about what keeps it from holding the VIP. Only
+ * for diagnosis: no decision rests on it.
+ */
 #ifndef IPC_NODE_REPORT_H
 #define IPC_NODE_REPORT_H
 
@@ -19,7 +21,8 @@ enum node_redis {
 };
 
 enum node_obstacle {
-	NODE_FREE, /* or not known */
+	/* Nothing is known to keep the node from holding the VIP. */
+	NODE_FREE,
 	NODE_LINK_DOWN,
 	NODE_ADDRESS_REFUSED,
 	NODE_IPV6_DISABLED,
@@ -33,10 +36,14 @@ struct node_report {
 	enum node_obstacle obstacle;
 };
 
-/* Returns this node's own report, or a live peer's recent one; otherwise all zeros. */
+/*
+ * Returns the report of `node`: this node's own, or a live peer's recent one. Otherwise returns all
+ * zeros.
+ */
 struct node_report node_report_of(
     const struct core *, const struct slot *, int instance, int node, svip_ms now);
 
-bool node_needs_ipv6(const struct set_instance *); /* one of its addresses is IPv6 */
+/* Returns true if one of the instance's virtual addresses is an IPv6 address. */
+bool node_needs_ipv6(const struct set_instance *);
 
 #endif

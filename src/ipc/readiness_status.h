@@ -6,20 +6,32 @@
 #include "failover/readiness.h"
 
 struct readiness_status {
-	svip_ms checked;     /* 0: never */
-	uint64_t epoch;      /* of the master that all this is about */
-	int in_sync;         /* replicas; -1: unknown */
+	/* The time of the last check; 0 if there was none. */
+	svip_ms checked;
+	/* The Sentinel epoch of the master to which these results apply. */
+	uint64_t epoch;
+	/* The number of replicas that are in sync; -1 if unknown. */
+	int in_sync;
 	bool config_renamed; /* the Redis of some node has no CONFIG command */
-	bool no_replica;     /* Sentinel has none to promote */
-	svip_ms
-	    misconf_since; /* the master has answered MISCONF at each check; 0: not at the last */
+	/* Sentinel has no replica that it could promote. */
+	bool no_replica;
+	/*
+	 * Since when the master has answered MISCONF at every check; 0 if it did not at the last
+	 * one.
+	 */
+	svip_ms misconf_since;
 	int down_after_ms;
-	svip_ms delayed_until; /* Sentinel starts no failover of its own before */
+	/* Sentinel starts no failover of its own before this time. */
+	svip_ms delayed_until;
 	struct readiness_finding {
 		enum {
 			FINDING_UNKNOWN, /* not measured; the text may say why */
 			FINDING_NONE,
-			FINDING_SUSPECTED, /* it may be part of a failover or a restart */
+			/*
+			 * A problem was seen, but may be a passing effect of a failover or a
+			 * restart.
+			 */
+			FINDING_SUSPECTED,
 			FINDING_CONFIRMED,
 		} state;
 		const char *cause;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* No node may ever send with a key that another one doesn't accept: each phase begins when the one
- * before has ended everywhere. */
+/*
+ * Plans a key rotation. No node may ever send with a key that another node does not accept, so each
+ * phase begins only when the previous one has ended on all nodes.
+ */
 #include "rotate.h"
 
 #include <sodium.h>

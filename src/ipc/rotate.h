@@ -21,20 +21,22 @@ enum rotate_phase {
 	ROTATE_STUCK, /* an operator must intervene; see `why` */
 	ROTATE_ONE,   /* one key everywhere: nothing is under way */
 	ROTATE_ADD,   /* `nodes` need the new key, too */
-	ROTATE_USE,   /* `nodes` must send with it */
-	ROTATE_DROP,  /* `nodes` still have the old key */
+	/* The nodes in `nodes` must start to send with the new key. */
+	ROTATE_USE,
+	ROTATE_DROP, /* `nodes` still have the old key */
 };
 
 struct rotate_plan {
 	enum rotate_phase phase;
 	const char *why;
-	uint32_t nodes;       /* a bit each */
+	/* A bit mask of the nodes that need this step. */
+	uint32_t nodes;
 	struct set_keys want; /* the keys that these nodes must get */
 };
 
 /*
- * Returns the next step, given the marks of all nodes' keys. The key with the higher number is
- * newer.
+ * Returns the next step, given the marks (hashes) of all nodes' keys. The key with the higher
+ * number is newer.
  */
 struct rotate_plan rotate_next(const struct set_keys *, int n_nodes);
 

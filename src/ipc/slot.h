@@ -25,12 +25,18 @@
 
 /* Anomalies among the replicas that Sentinel lists (monitor/listing.c). */
 struct listing {
-	svip_ms next;        /* when to look again */
-	unsigned turn;       /* which Sentinel is asked */
-	int virtual_at;      /* the Sentinel that listed trouble.virtual */
-	uint16_t other_port; /* of a replica at this node's address; 0: there is none */
-	int absent;          /* consecutive checks that did not find the local Redis listed */
-	int dead, dead_at;   /* the most dead replicas that a Sentinel lists, and which one */
+	/* When to read Sentinel's list of replicas again. */
+	svip_ms next;
+	/* A round-robin counter that selects the Sentinel to query. */
+	unsigned turn;
+	int virtual_at; /* the Sentinel that listed trouble.virtual */
+	/*
+	 * The port of another replica that Sentinel lists at this node's address; 0 if there is
+	 * none.
+	 */
+	uint16_t other_port;
+	int absent;        /* consecutive checks that did not find the local Redis listed */
+	int dead, dead_at; /* the most dead replicas that a Sentinel lists, and which one */
 };
 
 /* Why a host name that Sentinel reports does not identify the local Redis. */
@@ -44,38 +50,63 @@ enum name_fault {
 
 /* Host names that Sentinel reports (node/redis.c, monitor/named_master.c). */
 struct slot_names {
-	enum name_fault fault; /* of trouble.name */
-	svip_ms fault_until;   /* it is over then, unless it is found again */
-	uint64_t master;       /* svip_host_id() of a master whose name resolves to a node; or 0 */
-	struct svip_addr node; /* that node */
+	/* What is wrong with the host name in trouble.name. */
+	enum name_fault fault;
+	/* The fault expires at this time, unless it is found again. */
+	svip_ms fault_until;
+	uint64_t master; /* svip_host_id() of a master whose name resolves to a node; or 0 */
+	/* The node to which the name of `master` resolves. */
+	struct svip_addr node;
 };
 
-/* auto-failover (monitor/auto_failover.c) */
+/* An instance's state for auto-failover (monitor/auto_failover.c). */
 struct auto_failover {
 	struct trigger trigger;
 	struct write_guard guard;
-	/* The position of this epoch's master when it began to accept writes, and that time. */
+	/*
+	 * The replication id and offset of this epoch's master when it began to accept writes, and
+	 * that time.
+	 */
 	struct promoted {
 		uint64_t epoch;
-		struct position position; /* history 0: unknown */
+		/* Its member `history` is 0 if the offset is unknown. */
+		struct position position;
 		svip_ms at;
 	} promoted;
-	struct dataset_log positions;     /* of the master, wherever it runs */
-	svip_ms polled;                   /* when this node last sampled its own master */
-	uint64_t keys;                    /* that master's number of keys in the last sample */
-	uint32_t requests[TRIGGER_KINDS]; /* by this node */
-	bool paused;                      /* the same in all slots */
-	bool reported;                    /* auto_failover_report() */
-	bool blind;                       /* this node's probes have never reached the held VIP */
-	struct dataset_restart restart;   /* of the local Redis, while it is checked or replaced */
-	bool checking;                    /* it has restarted, and the replicas are being asked */
+	/* Recent samples of the master's replication offset, on whichever node it runs. */
+	struct dataset_log positions;
+	svip_ms polled; /* when this node last sampled its own master */
+	/* The number of keys that the local master had in the last sample. */
+	uint64_t keys;
+	/* How many failovers this node has requested, for each kind of trigger. */
+	uint32_t requests[TRIGGER_KINDS];
+	/* An operator has paused auto-failover. The value is the same for all instances. */
+	bool paused;
+	/* auto_failover_report() has reported that clients cannot reach the master on this node. */
+	bool reported;
+	bool blind; /* this node's probes have never reached the held VIP */
+	/*
+	 * The last restart of the local Redis, while its data is checked or it is replaced as
+	 * master.
+	 */
+	struct dataset_restart restart;
+	/* The local Redis has restarted, and its data is being compared with the replicas'. */
+	bool checking;
 	bool withheld;  /* the local Redis is intact, but must not serve during a failover */
 	bool restarted; /* the local Redis has less data than a replica */
-	bool lacking; /* svipd has declined, as Sentinel could choose a replica without the data */
-	bool no_aof;  /* a crash of the local Redis loses writes */
+	/*
+	 * svipd has declined to request a failover, because Sentinel could promote a replica that
+	 * lacks the data.
+	 */
+	bool lacking;
+	/* The local Redis has no append-only file, so a crash loses writes. */
+	bool no_aof;
 };
 
-/* The last two masters that a majority has named (node/loss_watch.c). */
+/*
+ * The epochs of the last two masters that a majority of the Sentinels has reported
+ * (node/loss_watch.c).
+ */
 struct slot_epochs {
 	bool known, follows; /* whether `current` and `previous`, respectively, are valid */
 	uint64_t current, previous;
@@ -102,13 +133,18 @@ enum { TROUBLE_MAX = SVIP_TEXT_MAX + 32 };
 struct trouble {
 	char conflict[TROUBLE_MAX]; /* the last other host that answered for an address */
 	char redis_error[TROUBLE_MAX];
-	/* why its Redis refuses to pause writes, to close connections, or a new login */
+	/* Why the local Redis refuses to pause writes, to close connections, or a new login. */
 	char writes_error[TROUBLE_MAX], end_error[TROUBLE_MAX], login[TROUBLE_MAX];
 	enum conn_error redis_error_code, login_code;
-	char demote_error[TROUBLE_MAX]; /* why its Redis refuses REPLICAOF */
-	char mover[TROUBLE_MAX];        /* the mover's last message, good or bad */
-	char track[TROUBLE_MAX];        /* the track-script's last message */
-	char auto_error[TROUBLE_MAX];   /* why the last automatic failover attempt failed */
+	/* Why the local Redis refuses REPLICAOF. */
+	char demote_error[TROUBLE_MAX];
+	/*
+	 * The last message, good or bad, of the mover (the program that routes the VIP to this
+	 * host).
+	 */
+	char mover[TROUBLE_MAX];
+	char track[TROUBLE_MAX];      /* the track-script's last message */
+	char auto_error[TROUBLE_MAX]; /* why the last automatic failover attempt failed */
 	char fault[SVIP_SENTINELS_MAX][TROUBLE_MAX]; /* each Sentinel's error for this instance */
 	/* These three are from the last check of Sentinel's list of replicas. Port 0 means none. */
 	struct svip_host virtual;  /* a replica at a virtual address */
@@ -118,7 +154,8 @@ struct trouble {
 	 * Redis. It is a replica at no node's address or, if there is none, the master.
 	 */
 	struct svip_host known;
-	struct svip_host name; /* see struct slot_names */
+	/* The host name from Sentinel to which slot_names.fault applies. */
+	struct svip_host name;
 	struct readiness_text readiness[READINESS_ASPECTS];
 };
 
@@ -140,34 +177,51 @@ trouble_any(const struct trouble *t)
 struct slot {
 	const struct set_instance *conf; /* in the active settings */
 	struct trouble *trouble;
-	char name[SVIP_NAME_MAX]; /* a copy of conf's, for whoever keeps a pointer */
-	bool inherited;           /* the hold began in the previous process */
-	bool announced;           /* since the VIP was acquired */
-	svip_ms announced_at;     /* time of this hold's first announcement */
-	uint32_t tickles_left;    /* tickle ACKs that the control process may still ask for */
-	uint64_t tickles;         /* tickle ACKs sent */
-	/* while held: when the kernel is to be told the rest of the lease (addresses_due()) */
+	/* A copy of conf->name, for code that keeps a pointer to the name across a reload. */
+	char name[SVIP_NAME_MAX];
+	/* The VIP was acquired by the previous svipd process. */
+	bool inherited;
+	/* The VIP has been announced (by ARP or neighbour advertisement) since it was acquired. */
+	bool announced;
+	/* When the VIP was first announced after it was acquired. */
+	svip_ms announced_at;
+	uint32_t tickles_left; /* tickle ACKs that the control process may still ask for */
+	uint64_t tickles;      /* tickle ACKs sent */
+	/*
+	 * While the VIP is held: when to extend the address lifetime in the kernel to the rest of
+	 * the lease (see addresses_due()).
+	 */
 	svip_ms again;
-	/* With observe: 1 if an address is here that svipd would not hold, -1 for the reverse. */
+	/*
+	 * In observe mode: 1 if an address is here that svipd would not hold, -1 if one is missing
+	 * that svipd would hold, and otherwise 0.
+	 */
 	int differs;
 	/* MASTER, BACKUP or FAULT, as last passed to scripts; NULL: none yet */
 	const char *word;
-	struct svip_host master; /* as most Sentinels name it; port 0: nobody yet */
+	/* The master that most Sentinels report; port 0 if none has been reported yet. */
+	struct svip_host master;
 	struct svip_host master_before;
 	struct slot_epochs epochs;
 	uint64_t conflicts;
-	svip_ms conflict_at;               /* the last one, if there was any */
-	uint32_t entered[CORE_FAULT + 1];  /* changes of state, by the state after */
-	uint32_t released[WHY_REASONS];    /* holds that have ended, by their reason */
-	uint64_t resets;                   /* client connections that were reset or closed */
-	int reset_error;                   /* the kernel's last error when resetting them */
-	bool redis_refused;                /* the local Redis refuses connections */
-	bool redis_loading, redis_replica; /* by its last answer on this connection */
+	/* The time of the last address conflict, if there was one. */
+	svip_ms conflict_at;
+	/* How often the instance has entered each state. */
+	uint32_t entered[CORE_FAULT + 1];
+	/* How often the VIP was released, for each reason. */
+	uint32_t released[WHY_REASONS];
+	uint64_t resets; /* client connections that were reset or closed */
+	/* The kernel's last error from resetting client connections. */
+	int reset_error;
+	bool redis_refused; /* the local Redis refuses connections */
+	/* The state of the local Redis, according to its last answer on the current connection. */
+	bool redis_loading, redis_replica;
 	svip_ms redis_error_since; /* when trouble->redis_error was last set after being empty */
 	/* Losses of the connection to the local Redis, in close succession and at one epoch. */
 	struct redis_breaks {
 		uint64_t n, epoch;
-		svip_ms until; /* the series ends then, unless another follows */
+		/* The series ends at this time, unless the connection is lost again before. */
+		svip_ms until;
 	} redis_breaks;
 	struct listing listing;
 	struct slot_names names;
@@ -175,23 +229,28 @@ struct slot {
 	struct auto_failover auto_failover;
 	struct followup followup; /* the last failover that any node has requested */
 	/*
-	 * Bit sets of the Sentinels that deny SENTINEL SET, and of those whose failover-timeout is
-	 * still lowered.
+	 * Bit sets of the Sentinels that deny SENTINEL SET, and of those whose failover-timeout
+	 * svipd has lowered and not yet restored.
 	 */
 	uint32_t may_not_cancel, unrestored;
 	struct max_loss_status max_loss;
 	bool priority_in_file; /* this process has made Redis write replica-priority to its file */
 	struct mover_status mover;
 	struct track_status track;
-	const struct handover *handover; /* under way, or the last one; NULL: there was none */
+	/* The running handover or else the last one; NULL if there has been none. */
+	const struct handover *handover;
 	struct clients clients;
 	/* From here to `deaf`, set only in a snapshot (ipc.h): */
 	bool handover_runs;
-	svip_ms
-	    handover_pause_until; /* when its confirmed CLIENT PAUSE expires; 0: there is none */
+	/*
+	 * When the handover's CLIENT PAUSE, which Redis has confirmed, expires; 0 if there is none.
+	 */
+	svip_ms handover_pause_until;
 	uint64_t announcements, announcement_errors;
-	int route_error, route; /* vip_route_error() */
-	int deaf;               /* vip_deaf() */
+	/* The errno and the index of a route that cannot be added (vip_route_error()). */
+	int route_error, route;
+	/* The interface's arp_ignore if that suppresses ARP replies for a VIP, and otherwise 0. */
+	int deaf;
 	struct log_limit named_limit, conflict_limit, lost_limit, fault_limit;
 };
 

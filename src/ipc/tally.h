@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Finds the master that most Sentinels report. The result is displayed, and also selects the master
- * that svipd surveys and, after a handover, the target of REPLICAOF. It must not decide who holds
- * the VIP: only the core does that.
+ * whose replicas svipd inspects and, after a handover, the target of REPLICAOF. It must not decide
+ * who holds the VIP: only the core does that.
  */
 #ifndef IPC_TALLY_H
 #define IPC_TALLY_H
@@ -10,11 +10,13 @@
 #include <svip/core.h>
 #include <svip/settings.h>
 
-/* One master at one epoch, as reported by fresh views (see core_fresh()). */
+/* One master at one epoch, as the Sentinels have recently reported it (see core_fresh()). */
 struct tally {
 	int count; /* Sentinels that report it; if 0, the other fields are meaningless */
-	int up;    /* those among them that don't see it down: they confirm it */
-	bool me;   /* it is this node */
+	/* How many of those Sentinels do not see the master down, and so confirm it. */
+	int up;
+	/* The master runs on this node. */
+	bool me;
 	uint64_t epoch;
 	const struct svip_host *master; /* points into the core */
 };

@@ -7,16 +7,19 @@
 
 enum track_verdict {
 	TRACK_OFF,
-	TRACK_CHECKING, /* it has neither passed once nor failed often enough */
+	/* The script has not passed yet, and has not failed often enough to count as failing. */
+	TRACK_CHECKING,
 	TRACK_OK,
 	TRACK_FAILING,
 };
 
 struct track_status {
 	enum track_verdict verdict;
-	svip_ms since; /* of the verdict */
-	bool passed;   /* the last run */
-	int streak;    /* runs in a row that contradict the verdict */
+	/* When the verdict last changed. */
+	svip_ms since;
+	/* The script's last run succeeded. */
+	bool passed;
+	int streak; /* runs in a row that contradict the verdict */
 };
 
 /*
