@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Answers the control socket: queries from a snapshot of the main process, commands by passing them
- * on to it, and what has to wait by a job. wire/commands.def has all commands. Decides nothing.
+ * Answers requests on the control socket. Queries are answered from a snapshot of the main process,
+ * commands are passed on to the main process, and work that blocks runs in a forked job.
+ * wire/commands.def lists all commands. Decides nothing.
  */
 #include "answer.h"
 
@@ -29,8 +30,11 @@ enum { HANDOVER_MOST_S = 60 };
 struct command {
 	struct ctl_usage usage; /* must be first: see command_of() */
 	json_t *(*tell)(const struct report *);
-	const char *key; /* where tell's value goes; NULL: it is the whole answer */
-	bool stream;     /* events follow tell's answer */
+	/*
+	 * The JSON key for the value that tell() returns; NULL if that value is the whole answer.
+	 */
+	const char *key;
+	bool stream; /* events follow tell's answer */
 	char *(*act)(const struct ctl_request *);
 };
 
@@ -152,7 +156,7 @@ tell_handover(const struct ctl_request *r)
 	    "next", h->next));
 }
 
-/* The first request begins the handover; those with `progress` ask how far it is. */
+/* Starts a handover or, if the request has `progress`, reports how far the handover is. */
 static char *
 handover(const struct ctl_request *r)
 {
@@ -190,8 +194,9 @@ handover_any(const struct ctl_request *r)
 }
 
 /*
- * Returns why the periodic readiness check has no result yet, or NULL, so that wait-ready does not
- * contradict status. With many instances that check takes too long, so it returns NULL.
+ * Returns why the periodic readiness check has no result yet, or NULL if it has one. wait-ready
+ * waits for that result, so as not to contradict `status`. With more than FEW instances the wait
+ * would be too long, so this always returns NULL.
  */
 static const char *
 unmeasured(const char *name)
@@ -259,7 +264,10 @@ check(const struct ctl_request *r)
 	return report_text(check_json(report, diff, inquiry_runs(INQUIRY_DIFF)));
 }
 
-/* The first request begins the inquiry; those with `progress` ask how far it is. */
+/*
+ * Starts a query of the given nodes or, if the request has `progress`, polls it. Returns the result
+ * so far.
+ */
 static char *
 inquire(const struct ctl_request *r, enum inquiry kind, uint32_t nodes, const char *about)
 {
@@ -388,7 +396,8 @@ answer(struct ctl_server_caller *who, const char *line)
 	report = ipc_client_report(r.name);
 	if (report == NULL)
 		return no_main_process();
-	if (command_of(&r)->stream) /* only new events; `history` has the old */
+	/* A stream has only new events; the command `history` returns the old ones. */
+	if (command_of(&r)->stream)
 		who->events = report->history->number + 1;
 	return answer_report(&r, report);
 }

@@ -43,7 +43,10 @@ void
 apply_init(struct apply *a, const struct settings *set)
 {
 	list_nodes(a, set);
-	/* A former svipd may have left FILE.new: apply_catch_up() drops it at once. */
+	/*
+	 * Assume that a previous svipd has left FILE.new, so that apply_catch_up() removes it at
+	 * once.
+	 */
 	a->staged.taken = true;
 }
 
@@ -126,8 +129,10 @@ drop(struct apply *a, const struct settings *set)
 	struct apply_staged *s = &a->staged;
 	struct conf_header v;
 
-	/* It may be FILE already, if whoever put it there was killed before telling the main
-	 * process. */
+	/*
+	 * The staged text may have replaced FILE already, in a job that was killed before it told
+	 * the main process. In that case, have the main process load it now.
+	 */
 	if (own_version(&v) && v.serial == s->serial &&
 	    memcmp(v.digest, s->digest, CONF_HEADER_DIGEST_LEN) == 0) {
 		a->decided |= svip_addr_same(&s->by, &set->node[set->self]);
@@ -200,7 +205,8 @@ commit(struct apply *a, const struct settings *set, const char **why)
 	fine = files_commit(s->digest, before, why);
 	free(before);
 	if (!fine)
-		return APPLY_REFUSES; /* it stays staged */
+		/* The text stays staged. */
+		return APPLY_REFUSES;
 	a->decided |= svip_addr_same(&s->by, &set->node[set->self]);
 	fine = ipc_client_reload(why);
 	s->taken = false;
@@ -262,12 +268,13 @@ unanimous(const struct apply *a, enum apply_verdict verdict)
 static void
 note(struct apply_result *r, enum apply_verdict verdict, const char *report)
 {
-	if (verdict != APPLY_DONE) /* DONE keeps the warnings from staging */
+	/* After APPLY_DONE, keep the old report, which has the warnings from staging. */
+	if (verdict != APPLY_DONE)
 		snprintf(r->report, sizeof(r->report), "%s", report);
 	r->verdict = verdict;
 }
 
-/* Asks a node, this one like the others, and notes what it says. */
+/* Sends a request to a node, which may be this one, and records its verdict in *r. */
 static void
 ask(struct apply *a, const struct settings *set, struct apply_result *r, enum channel_kind kind,
     const void *body, size_t len)
@@ -301,9 +308,10 @@ missing(const struct apply *a, const struct settings *set, const struct svip_add
 }
 
 /*
- * Sets *v to the header of a peer's FILE that differs from it, if there is one. The new first line
- * must name the text that it replaces, so that an absent node can follow later. If FILE was edited
- * in place here, only the peers still have that text.
+ * Replaces the header *v with that of the first peer whose configuration file differs from it, if
+ * there is one. The first line of a new configuration must name the text that it replaces, so that
+ * an absent node can follow later. If the file was edited in place here, only the peers still have
+ * the replaced text.
  */
 static void
 ask_replaced(const struct settings *set, struct conf_header *v)
@@ -343,7 +351,8 @@ make_text(const struct apply *a, const struct settings *set, const char *text, s
 	serial = own.serial;
 	for (int i = 0; i < set->n_nodes; i++)
 		serial = ipc_client_node(i).serial > serial ? ipc_client_node(i).serial : serial;
-	for (int i = 0; i < a->n_absent; i++) { /* list those that are really missing */
+	/* List the --absent-ok nodes from which no heartbeats arrive. */
+	for (int i = 0; i < a->n_absent; i++) {
 		int node = svip_addr_find(&a->absent[i], set->node, set->n_nodes);
 
 		if (ipc_client_node(node).heard)
@@ -382,7 +391,11 @@ stage_everywhere(struct apply *a, const struct settings *set, const char *text, 
 		else
 			note(r, verdict, "it does not respond");
 		if (r->verdict == APPLY_BUSY)
-			return; /* another change came first: leave the others alone */
+			/*
+			 * Another change reached this node first, so do not stage on the remaining
+			 * nodes.
+			 */
+			return;
 	}
 }
 
@@ -402,7 +415,8 @@ apply_run(struct apply *a, const struct settings *set, const char *text, size_t 
 			        "it does not respond; if svipd does not run there: --absent-ok %s",
 			        text_addr(&a->result[i].node)));
 	}
-	if (unanimous(a, APPLY_NOT_ASKED)) { /* else none is asked */
+	/* Go on only if every node is alive or may be absent. */
+	if (unanimous(a, APPLY_NOT_ASKED)) {
 		next = make_text(a, set, text, &len);
 		if (next == NULL)
 			note(own, APPLY_REFUSES, "this node's own file can't be read");
@@ -478,7 +492,10 @@ take(struct apply *a, const struct settings *set, const char *text, size_t len)
 	conf_header_read(text, len, &v);
 	if (!own_version(&own))
 		return;
-	/* FILE is this text, but the main process has refused it. */
+	/*
+	 * If FILE already has this text but the main process has not loaded it, try the reload
+	 * again.
+	 */
 	if (v.serial == own.serial && memcmp(v.digest, own.digest, CONF_HEADER_DIGEST_LEN) == 0 &&
 	    !own.edited && v.serial > ipc_client_node(set->self).serial && !ipc_client_reload(&why))
 		log_notice("configuration %" PRIu64 ": %s", v.serial, why);
@@ -563,10 +580,16 @@ apply_json(const struct apply *a, const struct settings *set)
 	static const char *const words[] = { "not-asked", "agrees", "busy", "refuses",
 		"unreachable", "absent", "done" };
 	json_t *all = json_array();
-	/* Read first: if the work ends meanwhile, svipctl still sees `running`, and asks again. */
+	/*
+	 * Read the phase before the results. If the job ends in between, svipctl still sees
+	 * `running`, and asks again.
+	 */
 	bool running = is_running(a), failed = a->phase == APPLY_FAILED;
 	uint64_t serial = ipc_client_node(set->self).serial;
-	/* The file is pending: the nodes first have to agree on what is active. */
+	/*
+	 * The new file may be stored everywhere but not active yet, while the nodes still have to
+	 * agree on the active configuration.
+	 */
 	bool pending = a->phase == APPLY_FINE && serial < a->staged.serial;
 	const char *message = a->decided ? "applied, but not on all nodes yet"
 	                                 : "nothing has been changed on any node";

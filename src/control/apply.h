@@ -25,26 +25,34 @@
 
 enum {
 	APPLY_STAGED_MS = 30000, /* how long a staged text waits for the decision */
-	APPLY_DECIDED_MS = 2000, /* how long it still waits once others have that text */
-	APPLY_LIMIT_MS = 20000,  /* by then all nodes must have been asked to agree */
-	APPLY_RETRY_MS = 5000,   /* between two tries to catch up */
-	/* Serials skipped if a node is absent, so that it cannot catch up with its own changes. */
+	/* How long a staged text still waits for the commit request once a peer has its serial. */
+	APPLY_DECIDED_MS = 2000,
+	/* The time within which the text must have been sent to all nodes for staging. */
+	APPLY_LIMIT_MS = 20000,
+	/* The pause between two attempts to fetch a peer's newer configuration. */
+	APPLY_RETRY_MS = 5000,
+	/*
+	 * The serial grows by this much if a node is absent, so that changes made on the absent
+	 * node do not reach the same serial.
+	 */
 	APPLY_ABSENT_STEP = 1000,
-	APPLY_REPORT_MAX = 8192, /* bytes of what a node says, with the NUL */
+	/* The size of a node's report in bytes, with the NUL. */
+	APPLY_REPORT_MAX = 8192,
 };
 
 /*
- * The first byte of each reply, so these numbers must not change. It is followed by a text: the
- * reason, warnings, or the fetched file.
+ * A node's verdict is the first byte of its reply, so these numbers must not change. That byte is
+ * followed by a text: the reason, warnings, or the fetched file.
  */
 enum apply_verdict {
 	APPLY_NOT_ASKED,
 	APPLY_AGREES,
 	APPLY_BUSY,
 	APPLY_REFUSES,
-	APPLY_UNREACHABLE, /* noted here for a node that doesn't answer */
-	APPLY_ABSENT,      /* missing, as the operator allowed */
-	APPLY_DONE,        /* has done as asked */
+	/* The applying node records this for a node that does not answer. */
+	APPLY_UNREACHABLE,
+	APPLY_ABSENT, /* missing, as the operator allowed */
+	APPLY_DONE,   /* has done as asked */
 };
 
 struct apply_result {
@@ -53,16 +61,22 @@ struct apply_result {
 	char report[APPLY_REPORT_MAX];
 };
 
-/* What the control process and its jobs share, zeroed at first. It outlives them, so a text stays
- * staged here when the control process crashes. */
+/*
+ * What the control process and its jobs share, zeroed at first. This shared memory outlives them,
+ * so a text stays staged here when the control process crashes.
+ */
 struct apply {
-	struct apply_staged {        /* only changed with files_lock() */
-		bool taken;          /* something is staged, or may be */
-		bool change;         /* of Sentinels, nodes, lease or guards */
-		struct svip_addr by; /* the node that staged it; family 0: fetched by this one */
+	/* The staged configuration. It is changed only under files_lock(). */
+	struct apply_staged {
+		bool taken; /* something is staged, or may be */
+		/* The text changes the Sentinels, the nodes, the lease or the guard times. */
+		bool change;
+		/* The node that staged the text; family 0 if this node fetched it from a peer. */
+		struct svip_addr by;
 		/*
-		 * The process of that node that staged it is one of these two, because this node
-		 * may not have noticed its restart yet. 0: none.
+		 * The ids of the current and of a possible newer svipd process on the node `by`; 0
+		 * if there is none. Either may have staged the text, because this node may not have
+		 * confirmed a restart yet.
 		 */
 		uint64_t incarnation, successor;
 		uint64_t serial;
@@ -74,20 +88,32 @@ struct apply {
 	enum apply_phase {
 		APPLY_NEVER, /* there was none */
 		APPLY_RUNS,
-		APPLY_DIED,   /* its process has died: apply_catch_up() sees how far it got */
+		/* The job has died; apply_catch_up() finds out how far it got. */
+		APPLY_DIED,
 		APPLY_FAILED, /* over, but not all nodes have the text; perhaps none has */
 		APPLY_FINE,
 	} phase;
-	bool decided; /* the text is FILE now: no way back */
-	int n_absent; /* nodes that may be missing, of FILE or of the new text */
+	/* The new text has replaced FILE on this node, so the change can no longer be aborted. */
+	bool decided;
+	/*
+	 * The nodes that --absent-ok allows to be missing. They may be in the old or the new
+	 * configuration.
+	 */
+	int n_absent;
 	struct svip_addr absent[SVIP_NODES_MAX];
 	int n_nodes;
 	struct apply_result result[SVIP_NODES_MAX]; /* in the order of addresses */
 
-	/* For catching up. */
-	svip_ms seen; /* since when others have what is staged here; 0: none has */
+	/* The remaining members are for catching up with a peer's newer configuration. */
+
+	/* When a peer was first seen with the staged serial or a later one; 0 if none has been. */
+	svip_ms seen;
 	svip_ms next_fetch;
-	uint64_t odd_serial; /* of a peer's text that can't be taken: logged already */
+	/*
+	 * The serial of a peer's configuration that was refused, kept so that this is logged only
+	 * once.
+	 */
+	uint64_t odd_serial;
 };
 
 /*
@@ -139,8 +165,10 @@ void apply_run(struct apply *, const struct settings *, const char *text, size_t
 void apply_asked(struct apply *, const struct settings *, int node, enum channel_kind,
     const void *body, size_t len, struct answer *);
 
-/* Drops a staged text that no decision will come for. Fetches a peer's later configuration, and
- * takes it over if it follows this node's file. */
+/*
+ * Drops a staged text that no decision will come for. Fetches a peer's later configuration, and
+ * applies it if it is a successor of this node's file.
+ */
 void apply_catch_up(struct apply *, const struct settings *);
 
 #endif

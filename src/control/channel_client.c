@@ -29,7 +29,7 @@ answer_free(struct answer *a)
 	*a = (struct answer){ 0 };
 }
 
-/* Notes why there is no answer. Always false. */
+/* Formats the reason for a missing answer into a->why, and evaluates to false. */
 #define fail(a, ...) (snprintf((a)->why, sizeof((a)->why), __VA_ARGS__), false)
 
 /*
@@ -43,7 +43,7 @@ fail_at(struct answer *a, const struct channel_io *t, const char *closed)
 	return fail(a, "%s", t->error == ECONNRESET ? closed : channel_io_error(t));
 }
 
-/* Connects from this node's own address, by which the other end knows who calls. */
+/* Connects to a node from this node's own address, by which the server identifies the client. */
 static bool
 reach(struct channel_io *t, const struct settings *set, int node, struct answer *a)
 {
@@ -62,7 +62,10 @@ reach(struct channel_io *t, const struct settings *set, int node, struct answer 
 	return rc == 0 || fail(a, "%s", strerror(-rc));
 }
 
-/* Reads the challenge, and makes the opening and this call's keys. */
+/*
+ * Reads the server's challenge, builds the client's hello (`opening`), and derives the connection's
+ * keys. Returns false on failure.
+ */
 static bool
 meet(struct channel_io *t, const struct settings *set, int node, struct answer *a)
 {
@@ -84,7 +87,7 @@ meet(struct channel_io *t, const struct settings *set, int node, struct answer *
 	return channel_io_keys(t, 0, opening.key_id) || fail(a, "there is no key");
 }
 
-/* Sends the opening and the request, and reads the reply. Returns false on failure. */
+/* Sends the client's hello and the request, and reads the reply. Returns false on failure. */
 static bool
 ask(struct channel_io *t, const struct channel_head *question, const void *body, struct answer *a)
 {

@@ -13,9 +13,13 @@
 enum { ANSWER_WHY_MAX = 256 };
 
 struct answer {
-	uint8_t *body; /* malloc'd, with a NUL behind it; NULL: none, for the reason in why */
+	/*
+	 * The reply, malloc'd and NUL-terminated. NULL if there is none; `why` then has the reason.
+	 */
+	uint8_t *body;
 	size_t len;
-	char why[ANSWER_WHY_MAX]; /* printable */
+	/* An error message, with printable characters only. */
+	char why[ANSWER_WHY_MAX];
 };
 
 void answer_free(struct answer *);
@@ -29,8 +33,8 @@ void channel_client_node(const struct settings *, int node, enum channel_kind, c
 
 /*
  * channel_client_own() sends a command to this node's control process as svipctl does, because a
- * job's own copy of the state is old. The reply is JSON. Call channel_client_init() before the
- * first job; it does not copy the path.
+ * forked job has only an outdated copy of the state. The reply is JSON. Call channel_client_init()
+ * with the socket's path before the first job; the path is not copied.
  */
 void channel_client_init(const char *path);
 void channel_client_own(const char *line, struct answer *);

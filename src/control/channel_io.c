@@ -117,7 +117,8 @@ channel_io_hear(struct channel_io *t, enum channel_io_end other, size_t len)
 		fail(t, ENOMEM);
 	} else if (channel_io_read(t, in, len + CHANNEL_TAG_LEN)) {
 		if (crypto_decrypt(t->key[other], 1, in, len)) {
-			in[len] = '\0'; /* where the tag was */
+			/* The NUL overwrites the first byte of the authentication tag. */
+			in[len] = '\0';
 			return in;
 		}
 		fail(t, EBADMSG);

@@ -13,17 +13,25 @@
 #include "wire/channel_msg.h"
 
 enum {
-	CHANNEL_IO_UNPROVEN_MS = 1000, /* for a client to authenticate */
-	CHANNEL_IO_BEGIN_MS = 2000,    /* for the server's challenge to arrive */
-	CHANNEL_IO_SLOW_MS = 10000, /* for the rest: the other end may have to write to its disk */
+	/* The time that a client has to authenticate. */
+	CHANNEL_IO_UNPROVEN_MS = 1000,
+	/* The time that a client waits for the connection and the server's challenge. */
+	CHANNEL_IO_BEGIN_MS = 2000,
+	/*
+	 * The time for the rest of the exchange, in which the other end may have to write to its
+	 * disk.
+	 */
+	CHANNEL_IO_SLOW_MS = 10000,
 
-	CHANNEL_IO_HEAD_LEN = CHANNEL_HEAD_LEN + CHANNEL_TAG_LEN, /* encrypted, with its tag */
+	/* The size of an encrypted message header, with its authentication tag. */
+	CHANNEL_IO_HEAD_LEN = CHANNEL_HEAD_LEN + CHANNEL_TAG_LEN,
 };
 
 enum channel_io_end { TALK_CALLER, CHANNEL_IO_CALLED };
 
 struct channel_io {
-	int fd;    /* non-blocking: the limit holds for every byte */
+	/* The socket. It is non-blocking, so that no read or write can outlast the deadline. */
+	int fd;
 	int error; /* errno of the last function here that failed */
 	svip_ms limit_ms, until;
 	/*
@@ -42,16 +50,16 @@ struct channel_io {
 void channel_io_limit(struct channel_io *, svip_ms limit_ms);
 
 /*
- * These return false on failure, and set `error`: ETIMEDOUT at the deadline, ECONNRESET if the
- * other end has closed, or another errno.
+ * These wait for poll(2) events, read and write. They return false on failure, and set `error`:
+ * ETIMEDOUT at the deadline, ECONNRESET if the other end has closed, or another errno.
  */
-bool channel_io_wait(struct channel_io *, short events); /* of poll(2) */
+bool channel_io_wait(struct channel_io *, short events);
 bool channel_io_read(struct channel_io *, void *, size_t len);
 bool channel_io_write(struct channel_io *, const void *, size_t len);
 
 /*
- * Derives the connection's keys from the settings' key with this index. Returns false if its id
- * differs.
+ * Derives the connection's keys from the cluster key with the index `key`. Returns false if that
+ * key's id is not key_id.
  */
 bool channel_io_keys(struct channel_io *, int key, uint8_t key_id);
 
@@ -70,8 +78,13 @@ const char *channel_io_error(const struct channel_io *);
 /* What the control process and its jobs count together, in memory that they share (MAP_SHARED). All
  * zero at first. */
 struct channel_io_shared {
-	_Atomic unsigned long calls, calls_failed; /* of all processes */
-	struct log_limit refused; /* without a lock: two processes may log one line too many */
+	/* The outgoing requests of all processes, and how many of them failed. */
+	_Atomic unsigned long calls, calls_failed;
+	/*
+	 * Limits the logging of rejected peers. It has no lock, so two processes may log one line
+	 * too many.
+	 */
+	struct log_limit refused;
 };
 
 /* Moves the counters to shared memory. Call it before the first fork. */

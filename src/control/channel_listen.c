@@ -18,7 +18,8 @@
 
 enum {
 	BACKLOG = 64,
-	ACCEPTS = 16, /* connections in one wake-up, and then a pause */
+	/* At most this many connections are accepted in one wake-up; a pause follows. */
+	ACCEPTS = 16,
 	LOG_EVERY_MS = 10000,
 	GUEST_S = 30,
 	/* Slots for connections, including answered ones whose jobs still run. */
@@ -30,11 +31,13 @@ static struct door {
 	struct ev_loop *loop;
 	ev_io io;
 	ev_timer again;
-	int fd; /* -1: the port can't be had, yet */
+	/* The listening socket; -1 while the port cannot be bound. */
+	int fd;
 	const struct settings *(*now)(void), *set;
 	channel_server_ask *ask;
 	struct guest {
-		struct svip_addr from; /* family 0: the place is free */
+		/* The client's address; family 0 if this connection slot is free. */
+		struct svip_addr from;
 		int node;
 		_Atomic bool answered;
 	} * guest;                    /* PLACES of them, in memory that the jobs share */
@@ -200,9 +203,13 @@ channel_listen_init(
 	door.guest = mmap(NULL, PLACES * sizeof(*door.guest), PROT_READ | PROT_WRITE,
 	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (door.guest == MAP_FAILED)
-		abort(); /* a new control process may have memory again */
+		/* The supervisor then starts a new control process, which tries again. */
+		abort();
 	ev_init(&door.io, on_accept);
-	ev_set_priority(&door.io, EV_MINPRI); /* so ended jobs free their places first */
+	/*
+	 * Accept last in each loop iteration, so that ended jobs free their connection slots first.
+	 */
+	ev_set_priority(&door.io, EV_MINPRI);
 	ev_init(&door.again, on_again);
 	begin_to_listen();
 }

@@ -16,17 +16,26 @@
 struct ev_loop;
 
 enum {
-	CHANNEL_LISTEN_GUESTS_MAX = 8,      /* at once */
-	CHANNEL_LISTEN_GUESTS_NODE_MAX = 2, /* of these from one node's address */
-	CHANNEL_LISTEN_EVERY_MS = 200,      /* sustained rate of unanswered connections per node */
-	CHANNEL_LISTEN_AHEAD = 20,          /* burst size of that rate limit */
+	/* The most unanswered connections at one time. */
+	CHANNEL_LISTEN_GUESTS_MAX = 8,
+	/* The most unanswered connections at one time from one node's address. */
+	CHANNEL_LISTEN_GUESTS_NODE_MAX = 2,
+	CHANNEL_LISTEN_EVERY_MS = 200, /* sustained rate of unanswered connections per node */
+	CHANNEL_LISTEN_AHEAD = 20,     /* burst size of that rate limit */
 };
 
 struct channel_listen_counters {
-	uint64_t guests;    /* let in */
-	uint64_t strangers; /* no node's address: closed at once */
-	uint64_t crowded;   /* beyond the limits: closed at once */
-	uint64_t unproven;  /* how guests have ended: enum channel_server_end */
+	/* Connections that were admitted. */
+	uint64_t guests;
+	/* Connections that were closed at once because they came from no peer's address. */
+	uint64_t strangers;
+	/* Connections that were closed at once because a limit was reached. */
+	uint64_t crowded;
+	/*
+	 * Admitted connections that failed authentication, timed out or were answered,
+	 * respectively.
+	 */
+	uint64_t unproven;
 	uint64_t late;
 	uint64_t answers;
 };

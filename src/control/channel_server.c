@@ -52,7 +52,7 @@ prove(struct channel_io *t, const struct svip_addr *node, uint8_t head[CHANNEL_I
 		return -1;
 	}
 	memcpy(sealed, head, sizeof(sealed));
-	/* Two keys may have the same id. */
+	/* Try every key, because two keys may have the same id. */
 	for (int key = 0; key < SET_KEYS_MAX; key++) {
 		memcpy(head, sealed, sizeof(sealed));
 		if (channel_io_keys(t, key, opening.key_id) &&

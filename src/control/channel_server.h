@@ -11,9 +11,10 @@
 #include "channel_client.h"
 
 struct question {
-	int node, key;       /* the client's node index, and the index of the key that it used */
-	uint8_t kind;        /* enum channel_kind, or one that isn't known here */
-	const uint8_t *body; /* with a NUL behind it */
+	int node, key; /* the client's node index, and the index of the key that it used */
+	uint8_t kind;  /* enum channel_kind, or one that isn't known here */
+	/* The request's body, followed by a NUL. */
+	const uint8_t *body;
 	size_t len;
 };
 
@@ -25,8 +26,9 @@ enum channel_server_end {
 };
 
 /*
- * Fills a zeroed answer with a malloc'd body or an error; neither means out of memory. It may
- * block, but the client waits only for CHANNEL_IO_SLOW_MS.
+ * Answers a request by filling the zeroed answer with a malloc'd body or an error message. An
+ * answer that has neither stands for "out of memory". The callback may block, but the client waits
+ * only for CHANNEL_IO_SLOW_MS.
  */
 typedef void channel_server_ask(const struct question *, struct answer *);
 

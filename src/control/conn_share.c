@@ -17,10 +17,17 @@
 #include "wire/diag_msg.h"
 
 enum {
-	EVERY_MS = 950,     /* every other tick, even if that comes a little early */
-	REFRESH_MS = 30000, /* an unchanged list: the peer may have lost it */
-	RETRY_MS = 5000,    /* after FAILURES_QUIET failures in a row */
-	FAILURES_QUIET = 3, /* a peer that has just died fails that often at most */
+	/*
+	 * The interval of updates. It is just under two 500 ms ticks, because a tick may come
+	 * early.
+	 */
+	EVERY_MS = 950,
+	/* An unchanged list is sent again after this time, because the peer may have lost it. */
+	REFRESH_MS = 30000,
+	/* The pause between attempts once more than FAILURES_QUIET have failed in a row. */
+	RETRY_MS = 5000,
+	/* This many failures in a row are not logged: they are normal when a peer has just died. */
+	FAILURES_QUIET = 3,
 	SCAN_SHARE =
 	    50, /* scans may use 1/SCAN_SHARE of a core; their cost grows with the sockets */
 	JOB_S = 15,
@@ -30,12 +37,14 @@ enum {
 static struct {
 	uint8_t bytes[CONN_LIST_BYTES];
 	size_t len;
-	uint64_t hash; /* of what follows the head */
+	/* The hash of the list without its header. */
+	uint64_t hash;
 } list;
 
 /* What a peer has been sent. */
 static struct peer_share {
-	uint64_t incarnation; /* of the peer; the rest is about that process */
+	/* The id of the peer's svipd process, to which the other members apply. */
+	uint64_t incarnation;
 	bool busy, delivered;
 	uint64_t hash;
 	svip_ms sent;
@@ -100,7 +109,10 @@ dump(struct scan *s)
 	return rc != 0 ? rc : s->error;
 }
 
-/* Returns true if this node held a VIP in the last snapshot, which follows each announcement. */
+/*
+ * Returns true if this node held a VIP in the last snapshot. A snapshot is taken whenever a newly
+ * acquired VIP is announced.
+ */
 static bool
 holds_any(void)
 {
@@ -113,8 +125,8 @@ holds_any(void)
 }
 
 /*
- * Rebuilds the list from all connections to the VIPs, including those that a release could not
- * reset.
+ * Rebuilds the list from all connections to the VIPs, including those that could not be reset when
+ * a VIP was released.
  */
 static void
 update_list(const struct settings *set, const struct conn_list_head *head)
@@ -146,7 +158,10 @@ update_list(const struct settings *set, const struct conn_list_head *head)
 		    s.n, s.found);
 }
 
-/* Returns the earliest time for the next scan. */
+/*
+ * Rebuilds the list of connections. Returns the earliest time for the next scan, which depends on
+ * the CPU time that this one took.
+ */
 static svip_ms
 scan(const struct settings *set, svip_ms now)
 {
@@ -237,7 +252,8 @@ conn_share_tick(void)
 		return;
 	set = ipc_client_settings_current();
 	if (last == SVIP_LONG_AGO)
-		list.len = CONN_LIST_HEAD_LEN; /* an initialiser would put the list into .data */
+		/* Start empty. An initialiser would put the large buffer into .data. */
+		list.len = CONN_LIST_HEAD_LEN;
 	if (now >= next_scan &&
 	    (last == SVIP_LONG_AGO || list.len > CONN_LIST_HEAD_LEN || holds_any()))
 		next_scan = scan(set, now);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends the list of client connections to this node's VIPs to the other nodes, so that the next
- * holder can tell those clients if this host dies (tickler.h). */
+/*
+ * Sends the other nodes a list of the client connections that this node's VIPs have. If this host
+ * dies, the VIP's next holder can then make those clients reconnect (tickler.h).
+ */
 #ifndef CONTROL_CONN_SHARE_H
 #define CONTROL_CONN_SHARE_H
 
@@ -10,6 +12,7 @@
  * each node whose list is out of date. */
 void conn_share_tick(void);
 
-bool conn_share_busy(int node); /* a list is being sent to it */
+/* Returns true while a list is being sent to that node. */
+bool conn_share_busy(int node);
 
 #endif

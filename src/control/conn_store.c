@@ -14,7 +14,8 @@ enum { LISTS = 2 * SVIP_NODES_MAX };
 static struct store {
 	struct lock lock;
 	struct list {
-		struct svip_addr node; /* not its index, which a reload may change */
+		/* The sender's address. Its index is not used, because a reload may change that. */
+		struct svip_addr node;
 		bool previous;
 		uint64_t incarnation;
 		svip_ms expires;
@@ -83,7 +84,8 @@ replace(const struct list *new, const uint8_t *bytes, svip_ms now)
 	if (new->len == CONN_LIST_HEAD_LEN)
 		return;
 	l = vacancy(now);
-	l->len = 0; /* in case this process is killed while it copies */
+	/* Mark the entry as unused during the copy, in case this process is killed meanwhile. */
+	l->len = 0;
 	memcpy(store->bytes[l - store->list], bytes, new->len);
 	*l = *new;
 }

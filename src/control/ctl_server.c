@@ -19,16 +19,18 @@
 #include "os/clock.h"
 #include "os/cpu_budget.h"
 
-enum { ACCEPT_PAUSE_MS = 100 }; /* after a failed accept, such as EMFILE */
+/* The server pauses for this long after accept() has failed, as with EMFILE. */
+enum { ACCEPT_PAUSE_MS = 100 };
 
 struct client {
 	ev_io io;
 	ev_timer idle;
-	struct ctl_server_caller caller; /* events != 0: it has a stream */
-	int fd;                          /* -1: free */
-	bool last;                       /* no more requests: close when the answer is out */
-	size_t have;                     /* bytes in line */
-	char *out;                       /* the answer on its way; NULL: none */
+	/* Who the client is. If caller.events is not 0, the client gets a stream of events. */
+	struct ctl_server_caller caller;
+	int fd;      /* -1: free */
+	bool last;   /* no more requests: close when the answer is out */
+	size_t have; /* bytes in line */
+	char *out;   /* the answer on its way; NULL: none */
 	size_t out_len, out_sent;
 	char line[CTL_SERVER_LINE_MAX];
 };
@@ -36,7 +38,8 @@ struct client {
 static struct {
 	struct ev_loop *loop;
 	ev_io io;
-	ev_timer rest; /* while it runs no client is served */
+	/* No client is served while this timer runs. */
+	ev_timer rest;
 	struct cpu_budget ration;
 	ctl_server_reply *reply;
 	ctl_server_event *event;
@@ -122,7 +125,10 @@ on_rested(struct ev_loop *loop, ev_timer *w, int events)
 			ev_io_start(loop, &ctl.client[i].io);
 }
 
-/* Takes text over; NULL, or more than the limit, becomes an error reply. */
+/*
+ * Queues `text` as the client's reply, and takes ownership of it. NULL or an oversized text becomes
+ * an error reply.
+ */
 static void
 client_answer(struct client *c, char *text)
 {
@@ -138,7 +144,8 @@ client_answer(struct client *c, char *text)
 	}
 	c->out = text;
 	c->out_len = strlen(text);
-	text[c->out_len++] = '\n'; /* the string's NUL makes room for it */
+	/* The LF replaces the string's NUL. */
+	text[c->out_len++] = '\n';
 	c->out_sent = 0;
 }
 
@@ -217,8 +224,10 @@ client_read(struct client *c)
 	struct msghdr m = { .msg_iov = &iov,
 		.msg_iovlen = 1,
 		.msg_control = &control,
-		/* Not sizeof(control): its padding has room for one more file, which would stay
-		 * open. */
+		/*
+		 * Not sizeof(control): its padding has room for a second descriptor, which would
+		 * never be closed.
+		 */
 		.msg_controllen = CMSG_LEN(sizeof(int)) };
 	ssize_t n = recvmsg(c->fd, &m, MSG_CMSG_CLOEXEC);
 	struct cmsghdr *h = n >= 0 ? CMSG_FIRSTHDR(&m) : NULL;

@@ -12,10 +12,15 @@
 #include <sys/types.h>
 
 enum {
-	CTL_SERVER_CLIENTS_MAX = 16, /* more wait in the kernel's queue until one has gone */
-	/* clients that are neither root nor the daemon's user; more are closed at once */
+	/* The most clients at one time. Further ones wait in the listen queue. */
+	CTL_SERVER_CLIENTS_MAX = 16,
+	/*
+	 * The most clients that are neither root nor the daemon's user. Further ones are closed at
+	 * once.
+	 */
 	CTL_SERVER_GUESTS_MAX = 12,
-	CTL_SERVER_STREAMS_MAX = 4, /* clients that get a stream of events; they may stay */
+	/* The most clients with a stream of events. These have no idle timeout. */
+	CTL_SERVER_STREAMS_MAX = 4,
 	CTL_SERVER_LINE_MAX = 4096, /* bytes of a request, with its LF */
 	/* bytes of a reply, with its LF: status of 1024 instances fits */
 	CTL_SERVER_REPLY_MAX = 4 << 20,
@@ -26,15 +31,19 @@ enum {
 struct ctl_server_caller {
 	uid_t uid;
 	pid_t pid;
-	int fd; /* a file that came with the line (SCM_RIGHTS), the module's to close; -1: none */
-	/* set by the reply: after it comes a stream of events from this number on; 0: no stream */
+	/* A descriptor that came with the request (SCM_RIGHTS), or -1. ctl_server.c closes it. */
+	int fd;
+	/*
+	 * The reply callback sets this to the number of the first event to stream after the reply.
+	 * 0 means no stream.
+	 */
 	uint64_t events;
 };
 
 /*
- * Answers one line (without its LF; it may hold any byte but NUL and LF). Returns one line of JSON,
- * with no LF in it, that the module frees with free(); NULL: out of memory, the caller is told so.
- * Runs inside the loop: must not block.
+ * Answers one request line, which comes without its LF and may hold any byte but NUL and LF.
+ * Returns one malloc'd line of JSON without an LF, which the server frees. After NULL, the client
+ * gets an out-of-memory error. It runs in the event loop, so it must not block.
  */
 typedef char *ctl_server_reply(struct ctl_server_caller *, const char *line);
 

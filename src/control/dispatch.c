@@ -25,7 +25,8 @@
 
 enum {
 	STORE_S = 60,
-	CHANGE_S = 300, /* all nodes, one after the other */
+	/* The time limit of a job that changes all nodes, one after the other. */
+	CHANGE_S = 300,
 };
 
 static struct shared {
@@ -39,7 +40,7 @@ static ctl_commands *commands;
 
 /* ---- other nodes ---- */
 
-/* Answers a request line of svipctl's, if nodes may ask it. */
+/* Answers a svipctl command that a peer has sent, if peers may use that command. */
 static void
 answer_question(const struct question *q, struct answer *a)
 {
@@ -107,7 +108,10 @@ settings_now(void)
 
 /* ---- a configuration for all nodes ---- */
 
-/* file: the new text, in memory, so reading it never waits. */
+/*
+ * The job that applies a configuration to all nodes. `file` is a memfd with the new text, so
+ * reading it never blocks.
+ */
 static int
 apply(void *arg, int file)
 {
@@ -181,7 +185,8 @@ dispatch_rotate(const struct ctl_request *r)
 
 struct storing {
 	struct ipc_notification notification;
-	int socket; /* for the answer */
+	/* The socket on which the main process gets the result. */
+	int socket;
 };
 
 static int
@@ -189,10 +194,12 @@ store(void *arg, int socket)
 {
 	const struct ipc_notification *n = &((struct storing *)arg)->notification;
 	const char *why = "a configuration change or key rotation is in progress";
-	struct stored answer = { .error = EBUSY }; /* until it is stored */
+	/* The answer is EBUSY unless the text can be stored now. */
+	struct stored answer = { .error = EBUSY };
 	bool change =
 	    n->what != STORE_SENTINELS && n->what != STORE_INFORCE && n->what != STORE_PRIORITIES;
-	bool may = !change || lock_try(&shared->keys.lock); /* no rotation runs */
+	/* A step of a configuration change is stored only while no key rotation runs. */
+	bool may = !change || lock_try(&shared->keys.lock);
 
 	files_lock();
 	if (may && (!change || apply_idle(&shared->apply)))
@@ -216,7 +223,8 @@ on_stored(void *arg, int status)
 void
 dispatch_store(const struct ipc_notification *n, int socket)
 {
-	static struct storing storing; /* one at a time */
+	/* One variable is enough, because the main process has only one text stored at a time. */
+	static struct storing storing;
 
 	storing = (struct storing){ *n, socket };
 	job_begin(store, on_stored, &storing, socket, STORE_S);
@@ -237,7 +245,11 @@ void
 dispatch_init(struct ev_loop *loop, ctl_commands *all)
 {
 	commands = all;
-	apply_ended(&shared->apply, -1); /* the last control process's jobs died with it */
+	/*
+	 * Mark any running apply or rotation as ended: the previous control process's jobs died
+	 * with it.
+	 */
+	apply_ended(&shared->apply, -1);
 	keys_ended(&shared->keys, -1);
 	channel_listen_init(loop, ipc_client_settings_current, on_asked);
 }

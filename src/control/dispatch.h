@@ -11,7 +11,7 @@
 
 /*
  * Maps the memory that all control processes share. Call it in the supervisor, before the first
- * one.
+ * control process is forked.
  */
 void dispatch_share(const struct process_args *);
 
@@ -24,7 +24,10 @@ void dispatch_init(struct ev_loop *, ctl_commands *);
 /* Starts apply_catch_up() in a job if there is something to do. Call it twice a second. */
 void dispatch_tick(void);
 
-/* Stores what the main process's notification says, and answers it on this socket. */
+/*
+ * Starts a job that writes the state file which the main process's notification asks for, and sends
+ * the result on this socket.
+ */
 void dispatch_store(const struct ipc_notification *, int socket);
 
 /* Answer svipctl: the first request starts the work, and those with `progress` poll it. */

@@ -20,7 +20,8 @@
 #include "util/text.h"
 #include "wire/channel_msg.h"
 
-static const struct settings *started; /* as at the daemon's start */
+/* The settings with which the daemon started. */
+static const struct settings *started;
 static struct lock *shared;
 static char path[FILES_HISTORY + 1][PATH_MAX + 16];
 static struct state_files state;
@@ -38,7 +39,10 @@ files_init(const struct settings *set, struct lock *lock)
 void
 files_lock(void)
 {
-	/* A killed owner leaves no partial file, because each step ends with a rename. */
+	/*
+	 * If the lock's last owner was killed, there is nothing to repair, because each step ends
+	 * with an atomic rename.
+	 */
 	lock_take(shared);
 }
 
@@ -105,8 +109,10 @@ write_file(const char *file, const char *like, const char *text, size_t len, con
 		return text_refuse(why, "%s: can't be created: %s%s", file, strerror(errno),
 		    errno == EACCES ? " (svipd's user needs write permission on the directory)"
 		                    : "");
-	/* As readable as the old file. If that was root's, or a user's outside of a container, its
-	 * owner can't be kept. */
+	/*
+	 * Give the new file the mode and, if possible, the owner of the old one. fchown() may fail
+	 * if the old file belonged to root, or to a user outside this container.
+	 */
 	fine = (fwrite(text, 1, len, to) == len && fflush(to) == 0 &&
 	           fchmod(fd, st.st_mode & 0777) == 0 &&
 	           (fchown(fd, st.st_uid, st.st_gid) == 0 || errno == EPERM || errno == EINVAL) &&
@@ -173,7 +179,10 @@ put_beside(enum files_name name, const char *text, size_t len, const char **why)
 	return put(path[name], path[FILES_CONF], text, len, why);
 }
 
-/* Copies a state file from beside FILE as it is, whether or not it is damaged. */
+/*
+ * Copies a state file from the configuration file's directory to the new state directory, whether
+ * or not it is damaged.
+ */
 static bool
 copy_state(enum files_name name, const char **why)
 {
@@ -258,7 +267,7 @@ files_path(enum files_name name)
 char *
 files_read(size_t *len)
 {
-	/* Leave room for the verdict, which is the reply's first byte. */
+	/* The text is sent to peers after a status byte, so leave room for that byte. */
 	return slurp(started->file, CHANNEL_BODY_MAX - 1, len);
 }
 
@@ -271,7 +280,8 @@ judge_new(const char **why)
 	for (int i = 0; i < found.n; i++) {
 		struct conf_message *m = &found.message[i];
 
-		if (strcmp(m->file, new) == 0) /* report it under FILE's name */
+		/* Report an error in FILE.new under the name of FILE. */
+		if (strcmp(m->file, new) == 0)
 			snprintf(m->file, sizeof(m->file), "%.255s", path[FILES_CONF]);
 		else if (set == NULL) /* an included file may be secret: don't quote it to peers */
 			snprintf(m->text, sizeof(m->text),
@@ -280,7 +290,8 @@ judge_new(const char **why)
 	*why = conf_report_text(&found);
 	if (set == NULL)
 		return false;
-	what = conf_needs_restart(started, set); /* includes `user`, which no peer may change */
+	/* Refuse settings that need a restart. They include `user`, which no peer may change. */
+	what = conf_needs_restart(started, set);
 	settings_free(set);
 	return what == NULL ||
 	       text_refuse(why,
@@ -403,10 +414,11 @@ files_commit(const uint8_t digest[CONF_HEADER_DIGEST_LEN], const char *before, c
 	free(text);
 	free(new);
 	if (!fine && before != NULL)
-		unlink(path[FILES_BEFORE]); /* or svipd would think that the change has started */
+		/* Remove FILE.before, or svipd would think that the change has started. */
+		unlink(path[FILES_BEFORE]);
 	if (!fine)
 		return false;
-	/* FILE is the new text, even if the rest fails. */
+	/* FILE has the new text now, so the commit succeeds even if the following steps fail. */
 	sync_folder(path[FILES_CONF], why);
 	if (before != NULL)
 		keep_next(why);
@@ -440,7 +452,10 @@ files_store(enum store what, const char *text, size_t len, const char **why)
 		return move(path[FILES_INFORCE], path[FILES_BEFORE], why);
 	if (what == STORE_WITHDRAW)
 		return remove_file(path[FILES_INFORCE], why);
-	/* Without FILE.next, FILE.before may be an administrator's own copy. */
+	/*
+	 * Without FILE.next, FILE.before may be an administrator's own copy, so rename it instead
+	 * of removing it.
+	 */
 	if (what == STORE_SETTLE && access(path[FILES_NEXT], F_OK) != 0)
 		(void)rename(path[FILES_BEFORE], text_of("%s~", path[FILES_BEFORE]));
 	return what != STORE_SETTLE ||

@@ -22,11 +22,16 @@ enum files_name {
 	 * .inforce  the active Sentinels, nodes, lease and guards; FILE may have been edited since
 	 */
 	FILES_INFORCE,
-	/* .before   during a change of these: the old ones, which are still active */
+	/*
+	 * .before: during a change of the Sentinels, nodes, lease or guards, their old values,
+	 * which are still active
+	 */
 	FILES_BEFORE,
-	FILES_NEXT,       /* .next       and the new ones */
+	/* .next: during such a change, the new values */
+	FILES_NEXT,
 	FILES_PRIORITIES, /* .priorities replica priorities to restore */
-	FILES_HISTORY,    /* .history    the last moves */
+	/* .history: the last moves of the VIPs */
+	FILES_HISTORY,
 };
 
 /*
@@ -53,7 +58,10 @@ char *files_read(size_t *len);
  * always set *why, to the errors or to a staged text's warnings, one per line.
  */
 
-/* Renames a FILE.new that svipd did not write, so that catching up needs no operator. */
+/*
+ * Renames a FILE.new that svipd did not write, so that a newer configuration can be fetched from a
+ * peer without an operator's help.
+ */
 void files_make_room(void);
 
 /* Stores a text as FILE.new, if it is a valid configuration for this host that needs no restart. */
@@ -68,9 +76,10 @@ bool files_commit(
     const uint8_t digest[CONF_HEADER_DIGEST_LEN], const char *before, const char **why);
 
 /*
- * Stores a text for the main process. STORE_BEGIN: such a change begins, and FILE stays:
- * FILE.inforce becomes FILE.before, and the text FILE.next. STORE_SETTLE: the change is over: the
- * text becomes FILE.inforce, and FILE.before and FILE.next are removed.
+ * Writes a state file for the main process. STORE_BEGIN starts a change of Sentinels, nodes, lease
+ * or guards without touching FILE: FILE.inforce becomes FILE.before, and the text becomes
+ * FILE.next. STORE_SETTLE ends the change: the text becomes FILE.inforce, and FILE.before and
+ * FILE.next are removed.
  */
 bool files_store(enum store, const char *text, size_t len, const char **why);
 
@@ -78,7 +87,7 @@ bool files_store(enum store, const char *text, size_t len, const char **why);
  * files into a new state directory. */
 bool files_history(const char *text, const char **why);
 
-/* Replaces FILE's key-file with this text, which must have valid keys. */
+/* Replaces the key file that the configuration names with this text, which must have valid keys. */
 bool files_keys(const char *text, const char **why);
 
 #endif

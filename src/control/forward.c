@@ -19,21 +19,28 @@
 
 enum {
 	FORWARDS_MAX = 8,
-	FIRST_VERSION = 0x000300, /* that accepts a forwarded handover */
+	/* svipd 0.3.0 is the first release that accepts a forwarded handover. */
+	FIRST_VERSION = 0x000300,
 	POLL_MS = 100,
-	RETRY_MS = 5000, /* for polls that fail */
-	LIMIT_S = 88,    /* svipctl waits for 90 s */
+	/* Polls that fail are retried for this long. */
+	RETRY_MS = 5000,
+	/* The job's time limit, just below the 90 s that svipctl waits. */
+	LIMIT_S = 88,
 	ANSWER_MAX = 32768,
 };
 
 static struct forward {
 	char name[SVIP_NAME_MAX];
 	char line[3 * CTL_ARG_MAX];
-	char address[SVIP_TEXT_MAX]; /* of the node */
+	/* The address of the node to which the handover is forwarded. */
+	char address[SVIP_TEXT_MAX];
 	int node;
-	bool running;   /* its job */
-	int fd;         /* while it runs: where its answers arrive */
-	json_t *answer; /* the latest; NULL: this entry is unused */
+	/* The job that forwards the handover is running. */
+	bool running;
+	/* The socket on which the running job sends the other node's answers. */
+	int fd;
+	/* The other node's latest answer; NULL if this entry is unused. */
+	json_t *answer;
 } forwards[FORWARDS_MAX];
 
 /* Returns the only live peer in the state fault, or -1 if there is none or several. */
@@ -54,7 +61,7 @@ only_peer_in_fault(const struct report *r, int s)
 	return n == 1 ? node : -1;
 }
 
-/* Neither svipd nor Redis answers on the master's host. */
+/* Returns true if neither svipd nor Redis answers on `node`, the master's host. */
 static bool
 is_lost(const struct report *r, int s, int node)
 {
@@ -79,7 +86,8 @@ forward_target(const struct report *r, const char *name, bool force)
 	if (node == -1)
 		node = core_holder(r->core, s, r->now);
 	/*
-	 * A host name or an announced address identifies no node, so guess. A wrong node refuses.
+	 * If Sentinel knows the master by a host name or an announced address, no node matches, so
+	 * guess the node. If the guess is wrong, that node refuses the handover.
 	 */
 	if (node == -1 && named.count >= core_majority(r->core))
 		node = only_peer_in_fault(r, s);

@@ -7,8 +7,10 @@
 #include "status_json.h"
 #include "wire/ctl_request.h"
 
-/* Returns the peer that should hand this instance over, or -1 if this node answers the request.
- * It answers a forced one itself if the master's host is down. */
+/*
+ * Returns the peer that should hand this instance over, or -1 if this node answers the request.
+ * This node answers a forced handover itself if the master's host is down.
+ */
 int forward_target(const struct report *, const char *name, bool force);
 
 /* Starts a job that sends the request to that node and polls its progress. Returns the first

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Compares what the main process has published with the time of the request. Must not ask the main
- * process, nor repeat any part of the request in the answer. */
+/*
+ * Answers health checks by comparing the times that the main process has published with the current
+ * time. Must not query the main process, nor repeat any part of the request in the answer.
+ */
 #include "health_check.h"
 
 #include <errno.h>

@@ -9,7 +9,8 @@
 enum { HEALTH_CHECK_TEXT_MAX = 1100 };
 
 struct health_check {
-	unsigned status;                  /* of HTTP */
+	/* The HTTP status code. */
+	unsigned status;
 	char text[HEALTH_CHECK_TEXT_MAX]; /* one line, with its LF */
 };
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Serves metrics and health checks over HTTP. The only file that knows libmicrohttpd; must not hold
- * anything else up. */
+/*
+ * Serves metrics and health checks over HTTP. The only file that knows libmicrohttpd; must not
+ * block the event loop.
+ */
 #include "http.h"
 
 #include <errno.h>
@@ -16,9 +18,11 @@
 
 enum {
 	BACKLOG = HTTP_CONNECTIONS_MAX,
-	REQUEST_MAX = 8192, /* bytes of a request's head, with what the library needs beside it */
+	/* The memory for one connection: the request's headers, and libmicrohttpd's own data. */
+	REQUEST_MAX = 8192,
 	PAUSE_MS = 10,
-	HEALTH_VALID_MS = 5000, /* how long the last verdict is served without a new one */
+	/* How long the last /health result is served if no new one can be computed. */
+	HEALTH_VALID_MS = 5000,
 };
 
 static struct {
@@ -26,7 +30,8 @@ static struct {
 	struct MHD_Daemon *server; /* NULL: not in use */
 	ev_io io;
 	ev_timer timer;
-	pid_t pid; /* of the process that serves: its jobs inherit all this */
+	/* The process that serves HTTP. Its forked jobs inherit this state, but must not serve. */
+	pid_t pid;
 	bool serving;
 	struct http_source source;
 	struct MHD_Response *page;
@@ -58,7 +63,7 @@ static void
 forget_page(void)
 {
 	if (http.page != NULL)
-		/* Connections that still send it keep a reference. */
+		/* Connections that are still sending the page keep their own reference to it. */
 		MHD_destroy_response(http.page);
 	http.page = NULL;
 }
@@ -136,7 +141,10 @@ on_parameter(void *ctx, enum MHD_ValueKind kind, const char *key, const char *va
 	return MHD_YES;
 }
 
-/* A misspelt parameter is refused: ignoring it would pass a replica that lags too much. */
+/*
+ * Answers /replica/NAME. An unknown parameter is refused, because ignoring a misspelt `lag` could
+ * pass a replica that lags too much.
+ */
 static void
 check_replica(struct MHD_Connection *c, const char *name, struct health_check *check)
 {
@@ -160,7 +168,10 @@ after(const char *url, const char *prefix)
 	return strncmp(url, prefix, strlen(prefix)) == 0 ? url + strlen(prefix) : NULL;
 }
 
-/* MHD_NO closes the connection. OPTIONS gets the verdict, too: it is HAProxy's default method. */
+/*
+ * Answers one HTTP request; returning MHD_NO closes the connection. The health checks also accept
+ * OPTIONS, which is HAProxy's default method.
+ */
 static enum MHD_Result
 answer(void *ctx, struct MHD_Connection *c, const char *url, const char *method,
     const char *version, const char *data, size_t *size, void **of_request)

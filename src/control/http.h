@@ -14,10 +14,14 @@
 struct ev_loop;
 
 enum {
-	HTTP_CONNECTIONS_MAX = 256, /* more wait in the kernel's queue */
-	HTTP_OF_ADDRESS_MAX = 64,   /* of one address; more are closed at once */
-	HTTP_IDLE_S = 10,           /* without a byte; then a connection is closed */
-	HTTP_FRESH_MS = 1000,       /* /metrics and /health are made anew at most so often */
+	/* The most connections at one time. Further ones wait in the listen queue. */
+	HTTP_CONNECTIONS_MAX = 256,
+	/* The most connections from one address. Further ones are closed at once. */
+	HTTP_OF_ADDRESS_MAX = 64,
+	/* A connection is closed after this long without traffic. */
+	HTTP_IDLE_S = 10,
+	/* The replies to /metrics and /health are cached for this long. */
+	HTTP_FRESH_MS = 1000,
 };
 
 /*
@@ -25,8 +29,13 @@ enum {
  * previous result is served.
  */
 struct http_source {
-	char *(*metrics)(void);                /* malloc'd, and freed by the module; NULL: none */
-	bool (*health)(struct health_check *); /* false: none, and it is untouched */
+	/* Returns the metrics as a malloc'd text, which http.c frees, or NULL if there are none. */
+	char *(*metrics)(void);
+	/*
+	 * Fills in the reply to /health. Returns false, and leaves it untouched, if there is no
+	 * result.
+	 */
+	bool (*health)(struct health_check *);
 	const struct endpoints *endpoints;
 };
 
@@ -38,7 +47,7 @@ int http_init(
  * in a job, or within a request. */
 void http_serve(void);
 
-/* Closes everything; nothing to do without http_init(). */
+/* Stops the server and closes its connections. Does nothing if it is not running. */
 void http_fini(void);
 
 #endif

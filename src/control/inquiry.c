@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Has a job ask each node, and keeps their last answers. */
+/* Starts one job for each node to query, and keeps the answers to the last query of each kind. */
 #include "inquiry.h"
 
 #include <jansson.h>
@@ -21,16 +21,23 @@ enum { LIMIT_S = 30 };
 /* The last question of each kind. */
 static struct question_to_all {
 	char about[2 * CTL_ARG_MAX];
-	unsigned turn; /* counts questions: late answers to older ones are dropped */
-	int running;   /* jobs */
-	json_t *rows;  /* NULL: there was no question */
+	/*
+	 * The number of this query, by which late answers to older queries are recognised and
+	 * dropped.
+	 */
+	unsigned turn;
+	/* The number of jobs that are still running. */
+	int running;
+	/* A JSON array with one result for each queried node; NULL before the first query. */
+	json_t *rows;
 } last[INQUIRIES];
 
 /* What one job asks. */
 struct asked {
 	enum inquiry kind;
 	unsigned turn;
-	int node, fd; /* fd: a file in memory, where the job leaves the row */
+	/* `fd` is a memfd, to which the job writes the node's result as JSON. */
+	int node, fd;
 	size_t row;
 };
 

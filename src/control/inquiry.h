@@ -9,8 +9,10 @@
 #include <stdint.h>
 
 enum inquiry {
-	INQUIRY_DIFF,    /* in what configurations differ; about: a node's address, or "all" */
-	INQUIRY_CLUSTER, /* what each node answers; about: svipctl's question */
+	/* Compares configurations. `about` is a node's address, or "all". */
+	INQUIRY_DIFF,
+	/* Sends a svipctl command to each node. `about` is that command. */
+	INQUIRY_CLUSTER,
 	INQUIRIES
 };
 

@@ -13,16 +13,22 @@
 #include "os/clock.h"
 #include "os/crypto.h"
 
-enum { ANSWER_MS = 4000, RELOADS_MAX = 40, RELOAD_PAUSE_US = 50000 }; /* svipctl waits for 5 s */
+/* The main process gets 4 s to answer, which is less than the 5 s that svipctl waits. */
+enum { ANSWER_MS = 4000, RELOADS_MAX = 40, RELOAD_PAUSE_US = 50000 };
 
 enum { BRIEF_MS = 200, MEANWHILE_MS = 10 };
 
 static struct snapshot *snapshot;
 static int line = -1;
-static int control = -1; /* the control socket: comes with the first reply */
-/* next: only during the joint phase */
+/* The listening control socket, which the main process passes with its first reply. */
+static int control = -1;
+/*
+ * Private copies of the settings. `next` is valid only while an old and a new configuration are
+ * both active.
+ */
 static struct snapshot_settings active, next;
-static int n_active, n_next; /* their instances */
+/* The numbers of instances in `active` and `next`. */
+static int n_active, n_next;
 static bool two;
 static unsigned made;
 static void (*meanwhile)(void);
@@ -103,7 +109,8 @@ hear(unsigned id, struct ipc_reply *v)
 struct ipc_reply
 ipc_client_try(const struct ipc_request *o, const char *text, const char **why)
 {
-	static char said[SNAPSHOT_TEXT_MAX]; /* another process may write snapshot->text next */
+	/* *why points to this copy, because another process may overwrite snapshot->text. */
+	static char said[SNAPSHOT_TEXT_MAX];
 	struct ipc_request request = *o;
 	struct ipc_reply v = { .ok = false };
 	bool heard;

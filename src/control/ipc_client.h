@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* How the control process and its jobs ask the main process. Each call may wait some seconds for
- * it. */
+/*
+ * Sends requests to the main process, for the control process and its jobs. Each call may block for
+ * some seconds.
+ */
 #ifndef CONTROL_IPC_CLIENT_H
 #define CONTROL_IPC_CLIENT_H
 
@@ -47,7 +49,7 @@ const struct settings *ipc_client_settings_current(void);
 /* Like ipc_client_settings(), but returns the next settings during a change. */
 const struct settings *ipc_client_next(void);
 
-/* Returns the snapshot itself, as of the last report. */
+/* Returns the snapshot in shared memory, as the last ipc_client_report() has left it. */
 const struct snapshot *ipc_client_snapshot(void);
 
 /*
@@ -63,7 +65,7 @@ bool ipc_client_tickle(const struct tickle *, size_t n);
  * and has a new configuration's serial as soon as REQUEST_RELOAD has succeeded.
  */
 struct snapshot_node ipc_client_node(int node);
-/* Returns true during the joint phase of a configuration change. */
+/* Returns true while an old and a new configuration are both active during a change. */
 bool ipc_client_changes(void);
 
 /* Returns the keys that the main process uses now, or none if it does not answer. */
@@ -72,13 +74,14 @@ struct set_keys ipc_client_keys_now(void);
 /* ---- for HTTP, which must answer while the main process hangs ---- */
 
 /*
- * Sets a function to call every few milliseconds while this process waits for the main process. Of
- * this module, that function may use only ipc_client_report_soon().
+ * Sets a function to call every few milliseconds while this process waits for the main process. The
+ * only function of this module that it may call is ipc_client_report_soon().
  */
 void ipc_client_meanwhile(void (*)(void));
 
 /*
- * Like ipc_client_report(NULL), but returns NULL instead of waiting long. Only with metrics-listen.
+ * Like ipc_client_report(NULL), but returns NULL instead of waiting long. It works only if
+ * metrics-listen is set.
  */
 const struct report *ipc_client_report_soon(void);
 

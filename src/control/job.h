@@ -7,7 +7,10 @@
 
 enum { JOBS_MAX = 64 };
 
-/* status: what work() returned; -1: the process was killed, or has died. */
+/*
+ * A job's work function, and the callback for its end. `status` is what the work function returned,
+ * or -1 if the process was killed or could not be started.
+ */
 typedef int job_work(void *arg, int fd);
 typedef void job_ended(void *arg, int status);
 

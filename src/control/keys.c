@@ -21,7 +21,8 @@
 #include "os/log.h"
 #include "util/text.h"
 
-enum { PHASES = 3 }; /* add, use, drop */
+/* A rotation has three phases: add the new key, send with it, and drop the old key. */
+enum { PHASES = 3 };
 
 _Static_assert((int)KEYS_PARCEL_LEN == (int)crypto_box_PUBLICKEYBYTES &&
                    (int)KEYS_PARCEL_LEN == (int)crypto_box_SECRETKEYBYTES,
@@ -30,8 +31,9 @@ _Static_assert((int)KEYS_PARCEL_LEN == (int)crypto_box_PUBLICKEYBYTES &&
 struct rotation {
 	struct keys *keys;
 	struct settings *set;
-	struct set_keys own;                   /* this node's keys */
-	struct set_keys marks[SVIP_NODES_MAX]; /* of all nodes' keys */
+	struct set_keys own; /* this node's keys */
+	/* The marks (hashes) of each node's keys. */
+	struct set_keys marks[SVIP_NODES_MAX];
 	uint8_t parcel_key[SVIP_NODES_MAX][KEYS_PARCEL_LEN];
 	bool begun; /* the rotation has started, so there may be two keys */
 };
@@ -254,7 +256,8 @@ keys_begin(struct keys *k)
 		return "a configuration change is in progress: wait until it has finished (svipctl status)";
 	if (k->running || !lock_try(&k->lock))
 		return "a rotation is already in progress";
-	lock_drop(&k->lock); /* keys_rotate() takes it */
+	/* The lock was only tested here; keys_rotate() takes it in the job. */
+	lock_drop(&k->lock);
 	k->n_steps = 0;
 	k->since = clock_ms();
 	k->running = true;
@@ -291,7 +294,8 @@ keys_rotate(struct keys *k, struct settings *set)
 json_t *
 keys_json(const struct keys *k)
 {
-	bool running = k->running; /* read before the steps: once it is false, they are all there */
+	/* Read `running` before the steps: once it is false, all steps have been recorded. */
+	bool running = k->running;
 	const char *last = "there has been no rotation";
 	json_t *steps = json_array();
 	int n = k->n_steps;
@@ -326,7 +330,11 @@ take_parcel(struct keys *k, const void *parcel, size_t len)
 	explicit_bzero(k->parcel_secret, sizeof(k->parcel_secret));
 	if (!opened)
 		return "another request for its keys came in between: try again";
-	if (rotate_find(&own, &keys.key[0]) == -1) /* the peers would reject its heartbeats */
+	/*
+	 * Refuse to send with a key that is not in use yet: the peers would reject this node's
+	 * heartbeats.
+	 */
+	if (rotate_find(&own, &keys.key[0]) == -1)
 		return "it would send with a key that isn't in use";
 	why = have_keys(&keys);
 	if (why != NULL)

@@ -13,7 +13,10 @@
 
 enum { KEYS_PARCEL_LEN = 32, KEYS_STEPS_MAX = 8, KEYS_TEXT_MAX = 512 };
 
-/* What the control process and its jobs share: mapped by the caller, and 0 at first. */
+/*
+ * The rotation state that the control process and its jobs share. It must be in shared memory, and
+ * zeroed at first.
+ */
 struct keys {
 	/* Held by whatever changes this node's keys: a rotation or a peer's request. */
 	struct lock lock;
@@ -23,7 +26,8 @@ struct keys {
 	svip_ms since;
 	_Atomic int n_steps; /* incremented after a step is completely written */
 	struct {
-		char name[8]; /* "done" and "failed" are the last ones */
+		/* The step's name. The last step is "done" or "failed". */
+		char name[8];
 		char text[KEYS_TEXT_MAX];
 		svip_ms after_ms;
 	} step[KEYS_STEPS_MAX];

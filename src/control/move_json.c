@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Encodes and decodes records of moves. svipd 0.3.0 shows the file's "moves" as they are, so these
- * must stay lines for people; all else goes into members that it ignores. */
+/*
+ * Encodes and decodes the records of VIP moves. svipd 0.3.0 displays every element of "moves" in
+ * the history file, so that array must have only the records that users should see. All other data
+ * goes into members that 0.3.0 ignores.
+ */
 #include "move_json.h"
 
 #include <inttypes.h>
@@ -11,7 +14,8 @@
 #include "util/text.h"
 
 enum { FORMAT = 1, FRAME_BYTES = 64 };
-#define TIME_MAX (INT64_MAX / 4) /* sums and differences do not overflow */
+/* The largest time that is accepted, so that sums and differences of times cannot overflow. */
+#define TIME_MAX (INT64_MAX / 4)
 
 static const char *const whys[MOVE_WHYS] = {
 	[MOVE_FOUND] = "first-seen",
@@ -42,7 +46,10 @@ hex(uint64_t n)
 	return text_of("%" PRIx64, n);
 }
 
-/* Where no node has seen a fault, the one that requested the failover has. */
+/*
+ * Returns the name of the move's cause. If no node has recorded a fault but auto-failover requested
+ * the move, the cause is that request's trigger.
+ */
 static const char *
 why_word(const struct move_entry *e)
 {

@@ -5,15 +5,20 @@
 
 #include "move_list.h"
 
-/* An element of "moves" in svipctl(8). */
+/* Returns the entry as an element of the array "moves" that svipctl(8) describes. */
 struct json_t *move_json_line(const struct move_entry *);
 
-/* The text of the file (doc/PROTOCOL.md, "Moves"), with the newest records that fit into so many
- * bytes. For a peer, records without an epoch are left out. malloc'd; NULL: no memory. */
+/*
+ * Returns the text of the history file (doc/PROTOCOL.md, "Moves"), with the newest records that fit
+ * into `size` bytes. With for_peer, records without an epoch are left out. The caller frees the
+ * text; NULL means out of memory.
+ */
 char *move_json_write(const struct move_list *, size_t size, bool for_peer);
 
-/* Adds the records of such a text, and skips malformed ones. Returns how many were news; -1: it is
- * not a history of this format. */
+/*
+ * Adds the records in a text from move_json_write() to the list, and skips malformed ones. Returns
+ * how many of a peer's records changed the list, or -1 if the text does not have this format.
+ */
 int move_json_read(struct move_list *, const char *text, size_t len, bool from_peer);
 
 #endif

@@ -7,9 +7,15 @@
 #include <string.h>
 
 enum {
-	SAME_MS = 2000,     /* by the holder's clock: all nodes have heard of a hold by then */
-	SAME_US = 3000000,  /* the same by wall clocks */
-	SKEW_US = 60000000, /* between the wall clocks of a cluster that is run badly */
+	/*
+	 * Two records of a VIP's acquisition are of the same one if their times by the holder's
+	 * clock are this close. All nodes hear of an acquisition within this time.
+	 */
+	SAME_MS = 2000,
+	/* The same tolerance, for records that can be compared only by wall clock times. */
+	SAME_US = 3000000,
+	/* The largest difference between the nodes' wall clocks that is allowed for. */
+	SKEW_US = 60000000,
 };
 
 static bool
@@ -18,7 +24,10 @@ same_name(const struct move *a, const struct move *b)
 	return strcmp(a->name, b->name) == 0;
 }
 
-/* Only its result was seen, at some later time. */
+/*
+ * Returns true if the record is a mere sighting: the node did not see the move happen, but found
+ * its result later.
+ */
 static bool
 is_sighting(const struct move *m)
 {
@@ -27,7 +36,10 @@ is_sighting(const struct move *m)
 
 /* ---- which record it belongs to ---- */
 
-/* Sentinels that have lost their state count again from 0: a later epoch lies between the two. */
+/*
+ * Returns true if a record with a higher epoch lies between the two in time. Their epoch number has
+ * then been used twice, because Sentinels that lose their state count from 0 again.
+ */
 static bool
 epoch_reused(const struct move_list *l, const struct move *early, const struct move *late)
 {
@@ -41,13 +53,20 @@ epoch_reused(const struct move_list *l, const struct move *early, const struct m
 	return false;
 }
 
-/* Both are of one epoch and holder. */
+/*
+ * Returns true if two records, which have the same epoch and holder, describe the same acquisition
+ * of the VIP.
+ */
 static bool
 same_hold(const struct move *a, const struct move *b)
 {
 	if (is_sighting(a) && is_sighting(b))
 		return true;
-	if (is_sighting(a)) /* a start that follows it has ended an outage */
+	/*
+	 * If b is a start of svipd well after the sighting a, it has ended an outage and is a
+	 * separate event.
+	 */
+	if (is_sighting(a))
 		return !b->resumed &&
 		       (b->why != MOVE_STARTED || !a->held || b->wall_us < a->wall_us + SAME_US);
 	if (is_sighting(b))
@@ -73,7 +92,11 @@ same_move(const struct move_list *l, const struct move *a, const struct move *b)
 
 /* ---- merging ---- */
 
-/* A node that has seen both holders knows best. The shortest gap is that of the best view. */
+/*
+ * Merges the cause, the time without a holder and the auto-failover request of m into `into`. It
+ * prefers a record whose node saw both the old and the new holder, and of those the shortest gap.
+ * Returns true if `into` has changed.
+ */
 static bool
 merge_account(struct move *into, const struct move *m)
 {
@@ -99,7 +122,11 @@ merge_account(struct move *into, const struct move *m)
 	return news;
 }
 
-/* A master is named before its node holds, and a sighting may be late. */
+/*
+ * Ranks how accurate a record's time is: 2 if the move was seen to happen, 1 if the VIP's holder
+ * was only found later, and 0 if only the master was known, which is before its node acquires the
+ * VIP.
+ */
 static int
 time_rank(const struct move *m)
 {
@@ -140,7 +167,10 @@ merge_positions(struct move *into, const struct move *m)
 		into->fork = m->fork;
 		news = true;
 	}
-	/* A master that restarts begins another history. */
+	/*
+	 * Keep the newer end offset. A master that restarts gets a new replication id; offsets
+	 * under different ids are ordered by when they were recorded.
+	 */
 	if (m->end.history != 0 &&
 	    (m->end.history == into->end.history ? loss_end_newer(&m->end, &into->end)
 	                                         : m->end_us > into->end_us)) {
@@ -175,7 +205,10 @@ merge(struct move *into, const struct move *m)
 	return merge_positions(into, m) || news;
 }
 
-/* A sighting that has learnt whose hold it was may turn out to be another record's move. */
+/*
+ * Merges another record of the same move into `into`, and removes that record. Such a duplicate can
+ * show once `into` has learnt which svipd process acquired the VIP.
+ */
 static void
 absorb(struct move_list *l, struct move *into)
 {
@@ -223,8 +256,10 @@ move_list_add(struct move_list *l, const struct move *m)
 
 /* ---- what follows from other records ---- */
 
-/* The record of the master that this one's replaced; NULL: there is none. A clock that is off, or a
- * late sighting, may have put it behind. */
+/*
+ * Returns the record of the master that m's master replaced, or NULL. It also searches slightly
+ * later records, because a wrong clock or a late observation may have put that record after m.
+ */
 static const struct move *
 predecessor(const struct move_list *l, const struct move *m)
 {
@@ -244,8 +279,10 @@ predecessor(const struct move_list *l, const struct move *m)
 	return found;
 }
 
-/* Judges the change from the old master to m's. A master that was replaced before it was sampled or
- * held the VIP is skipped, and the one before it is compared instead. */
+/*
+ * Returns the data loss of the change from the old master to m's. A master that was replaced before
+ * it was sampled or held the VIP is skipped, and the one before it is compared instead.
+ */
 static struct loss
 judge(const struct move_list *l, const struct move *old, const struct move *m)
 {
@@ -256,7 +293,11 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 	if (before == NULL)
 		return loss_judge(&old->end, &old->links, &m->fork);
 	end = before->end;
-	end.final = false; /* clients that ask Sentinel may have written to the skipped one */
+	/*
+	 * The result is not final: clients that ask Sentinel may have written to the skipped
+	 * master.
+	 */
+	end.final = false;
 	return loss_judge(&end, &before->links, &m->fork);
 }
 
@@ -267,7 +308,8 @@ review(struct move_list *l, int at, svip_ms now)
 	const struct move *m = &e->move, *line = NULL;
 	const struct move *old = m->legacy || m->resumed ? NULL : predecessor(l, m);
 	struct loss loss = { .ms = -1 };
-	bool again = false; /* an earlier record has the beginning of this epoch */
+	/* `again` is set if an earlier record of this instance has the same epoch. */
+	bool again = false;
 
 	for (int i = at; i-- > 0 && line == NULL;) {
 		const struct move *before = &l->entry[i].move;

@@ -13,14 +13,18 @@ enum { MOVE_LIST_MAX = 1000 };
 struct move_entry {
 	struct move move;
 	/* Set by move_list_review(), as they depend on other records: */
-	bool shown;    /* it is a line of the history */
-	bool first;    /* no earlier line is about this instance */
+
+	/* `svipctl history` shows this record. */
+	bool shown;
+	/* No earlier record that is shown is about this instance. */
+	bool first;
 	bool replaces; /* the master has changed, or lost data in a restart, so `loss` applies */
 	struct svip_addr from;
 	struct loss loss;
-	/* The owner's: */
+	/* The loss as last handled by move_store.c, which logs each result only once. */
 	struct loss told;
-	svip_ms changed; /* when `loss` last did; 0: it has been told */
+	/* When `loss` last changed; 0 once move_store.c has handled that change. */
+	svip_ms changed;
 };
 
 struct move_list {
@@ -28,10 +32,16 @@ struct move_list {
 	struct move_entry entry[MOVE_LIST_MAX]; /* the oldest first */
 };
 
-/* False: that was no news. A full list drops its oldest record. */
+/*
+ * Adds a record, or merges it into an existing record of the same move. Returns false if the list
+ * is unchanged. A full list drops its oldest record.
+ */
 bool move_list_add(struct move_list *, const struct move *);
 
-/* To be called after additions. now: for `changed`. */
+/*
+ * Sorts the list, and recomputes the members that depend on other records. Call it after adding
+ * records. `now` is stored in `changed` where the loss has changed.
+ */
 void move_list_review(struct move_list *, svip_ms now);
 
 #endif

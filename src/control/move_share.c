@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Pushes the whole list whenever it or a peer's process is new. Must stay quiet about failures: a
- * release without this request refuses it, and the history matters less than any other request. */
+/*
+ * Sends the whole list of moves to a peer whenever the list has changed or the peer has restarted.
+ * Must not log failures: older releases refuse this request, and the history matters less than any
+ * other request.
+ */
 #include "move_share.h"
 
 #include <stdatomic.h>
@@ -16,15 +19,26 @@
 #include "os/clock.h"
 
 enum {
-	EVERY_MS = 950, /* every other tick; doubles with each failure in a row */
+	/*
+	 * The least time between two sends to a peer, about two ticks. It doubles with each failure
+	 * in a row.
+	 */
+	EVERY_MS = 950,
 	DOUBLINGS_MAX = 8,
 	JOB_S = 15,
-	MOVES_SINCE = 0 << 16 | 3 << 8 | 0, /* older releases have no history to complete */
+	/*
+	 * svipd 0.3.0 is the first release that keeps a history of moves; older peers are sent
+	 * none.
+	 */
+	MOVES_SINCE = 0 << 16 | 3 << 8 | 0,
 };
 
 enum { EMPTY, FILLING, FULL };
 
-/* One for each node, shared with the jobs. */
+/*
+ * Holds the records that a peer has sent until they are merged. There is one inbox for each node,
+ * in memory shared with the jobs.
+ */
 static struct inbox {
 	_Atomic int state;
 	size_t len;
@@ -32,7 +46,8 @@ static struct inbox {
 } * inbox;
 
 static struct peer_share {
-	uint64_t incarnation; /* of the peer; the rest is about that process */
+	/* The id of the peer's svipd process, to which the other members apply. */
+	uint64_t incarnation;
 	uint64_t sending, delivered;
 	bool busy;
 	int failures;
@@ -94,12 +109,19 @@ move_share_send(const struct move_list *list, uint64_t version)
 		const struct snapshot_node heard = ipc_client_node(node);
 		struct peer_share *p = &peers[node];
 
-		/* A node serves two requests of another at a time: leave one to the operator. */
+		/*
+		 * A peer serves only two requests from this node at a time. Do not send while the
+		 * connection list is being sent, so that one is left for svipctl.
+		 */
 		if (node == set->self || p->busy || conn_share_busy(node))
 			continue;
 		if (p->incarnation != heard.incarnation)
 			*p = (struct peer_share){ .incarnation = heard.incarnation };
-		if (!heard.heard) { /* the end of a cut is worth a new attempt */
+		/*
+		 * Reset the back-off of a silent peer, so that it gets the list as soon as it is
+		 * back.
+		 */
+		if (!heard.heard) {
 			p->failures = 0;
 			p->next = 0;
 		}

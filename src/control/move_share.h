@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends the records of moves to the other nodes, and receives theirs (doc/PROTOCOL.md, "Moves").
- * Never waits: jobs do. */
+/*
+ * Sends the records of VIP moves to the other nodes, and receives theirs (doc/PROTOCOL.md,
+ * "Moves"). Never blocks: the network I/O runs in forked jobs.
+ */
 #ifndef CONTROL_MOVE_SHARE_H
 #define CONTROL_MOVE_SHARE_H
 
 #include "channel_client.h"
 #include "move_list.h"
 
-bool move_share_init(void); /* before the first job. False: no memory */
+/*
+ * Maps the memory for received records. Call it before the first job. Returns false if out of
+ * memory.
+ */
+bool move_share_init(void);
 
 /* Sends the list to each live peer that lacks this version of it. To be called regularly. */
 void move_share_send(const struct move_list *, uint64_t version);
@@ -15,7 +21,7 @@ void move_share_send(const struct move_list *, uint64_t version);
 /* In the job that serves a peer: keeps its records for move_share_receive(). */
 void move_share_put(int node, const uint8_t *body, size_t len, struct answer *);
 
-/* Merges what has come. False: there was no news. */
+/* Merges the records that peers have sent into the list. Returns false if the list is unchanged. */
 bool move_share_receive(struct move_list *);
 
 #endif

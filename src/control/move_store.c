@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Keeps the list of moves and its file, and reports each verdict once it has settled. Must not
- * overwrite a file that it can't read. */
+/*
+ * Keeps the list of VIP moves and its file, and reports the data loss of each move once that result
+ * is stable. Must not overwrite a file that it can't read.
+ */
 #include "move_store.h"
 
 #include <errno.h>
@@ -24,17 +26,25 @@
 enum {
 	JOB_S = 60,
 	RETRY_MS = 60000,
-	SETTLE_MS = 2000, /* for the other nodes' records, before a verdict is reported */
-	NEWS_S = 3600,    /* an older move that a peer tells of is not reported */
+	/*
+	 * A move's data loss is reported only after it has been unchanged for this long, so that
+	 * the other nodes' records can arrive.
+	 */
+	SETTLE_MS = 2000,
+	/* The data loss of a move that is older than this is not reported. */
+	NEWS_S = 3600,
 };
 
 static struct move_list list;
 
 static struct {
 	const struct moves *ring;
-	uint64_t taken;   /* from the ring */
-	uint64_t version; /* of the list */
-	char *text;       /* shared with the job that reads */
+	/* How many of the ring's observations have been read. */
+	uint64_t taken;
+	/* Incremented whenever the list changes. */
+	uint64_t version;
+	/* The file's text, in memory shared with the job that reads the file. */
+	char *text;
 	bool loaded, busy, dirty, failed;
 	svip_ms retry_at;
 } m;
@@ -114,8 +124,11 @@ read_file(void)
 	return rename(file, text_of("%s~", file)) == 0 ? 0 : 1;
 }
 
-/* Without the lock, the file could move into a new state directory just before it is opened. It
- * would then seem to be missing, and be replaced by an empty history. */
+/*
+ * The job that reads the history file. Without the lock, the file could move into a new state
+ * directory just before it is opened. It would then seem to be missing, and be replaced by an empty
+ * history.
+ */
 static int
 load(void *arg, int fd)
 {
@@ -148,7 +161,10 @@ job_done(int status)
 	m.retry_at = m.failed ? clock_ms() + RETRY_MS : 0;
 }
 
-/* So far the list has had only what the ring still has. */
+/*
+ * Rebuilds the list from the file that the job has read. The list's earlier content came only from
+ * the ring of observations, which is read again.
+ */
 static void
 on_loaded(void *arg, int status)
 {

@@ -6,18 +6,25 @@
 
 #include "ipc/moves.h"
 
-/* Starts to read the file. The ring must stay. */
+/* Starts a job that reads the history file. The ring of observations must remain valid. */
 void move_store_init(const struct moves *);
 
 /* Takes new observations from the ring and from peers, reports losses, and has the records written.
  * To be called regularly. */
 void move_store_tick(void);
-void move_store_share(void); /* sends them to the peers; after conn_share_tick() */
+/* Sends the records to the peers. Call it after conn_share_tick(). */
+void move_store_share(void);
 
-/* "moves" of svipctl(8), the oldest first. name: only of this instance; NULL: all. */
+/*
+ * Returns the array "moves" of svipctl(8), the oldest first, for the instance `name` or, with NULL,
+ * for all instances.
+ */
 struct json_t *move_store_json(const char *name);
 
-/* The last of them that changed the master, and the last that lost writes; NULL: there is none. */
+/*
+ * Returns the instance's last move that changed the master or, with `lost`, its last move that lost
+ * writes. Returns NULL if there is none.
+ */
 struct json_t *move_store_last(const char *name, bool lost);
 
 #endif

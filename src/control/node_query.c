@@ -53,7 +53,10 @@ node_query_own_config(const struct settings *set, int key, size_t *len)
 	return NULL;
 }
 
-/* Returns a row of "nodes". `read` is true if the reply could be parsed. */
+/*
+ * Returns one node's element of the JSON array "nodes". `read` says whether its reply could be
+ * parsed.
+ */
 static json_t *
 row(const struct settings *set, int node, const struct answer *a, bool read)
 {

@@ -23,13 +23,15 @@ char *node_query_own_config(const struct settings *, int key, size_t *len);
  */
 const char *node_query_select(const struct settings *, const char *node, uint32_t *nodes);
 
-/* These ask a node, wait, and return its row of "nodes" as in svipctl(8). */
+/* The two functions below block, and return the node's element of "nodes" as in svipctl(8). */
 
 /* Compares another node's configuration with `here`, this node's active or next one. */
 struct json_t *node_query_diff(const struct settings *, const struct settings *here, int node);
 
-/* Asks any node, also this one: "status", "why" or "history", with an instance's name or
- * without. */
+/*
+ * Sends "status", "why" or "history", with or without an instance's name, to a node, which may be
+ * this one.
+ */
 struct json_t *node_query_command(const struct settings *, const char *line, int node);
 
 #endif

@@ -40,9 +40,17 @@ enum {
 	LOG_EVERY_MS = 60000,
 	TICK_MS = 500,
 	JOURNAL_MS = 5000,
-	JOURNAL_MANY_MS = 60000, /* with more than MANY instances */
+	/*
+	 * The interval at which problems are checked and logged, instead of JOURNAL_MS, with more
+	 * than MANY instances.
+	 */
+	JOURNAL_MANY_MS = 60000,
 	MANY = 32,
-	RESTART_MIN_MS = 200, /* svipctl's requests wait meanwhile */
+	/*
+	 * The shortest delay before the control process is restarted. svipctl's requests wait
+	 * meanwhile.
+	 */
+	RESTART_MIN_MS = 200,
 	RESTART_MAX_MS = 5000,
 	STABLE_MS = 10000, /* a process that has run this long resets the back-off */
 };
@@ -99,15 +107,16 @@ make_page(void)
 	status = report_status(report);
 	to = open_memstream(&text, &size);
 	if (to == NULL)
-		abort(); /* a new control process may have memory again */
+		/* The supervisor then starts a new control process, which tries again. */
+		abort();
 	metrics_write(to, status);
 	json_decref(status);
 	return fclose(to) == 0 ? text : NULL;
 }
 
 /*
- * Answers /health as `svipctl health` would, from the worst cause. Returns false without a
- * snapshot.
+ * Answers /health as `svipctl health` would, from the worst diagnosed problem. Returns false if the
+ * main process provides no snapshot in time.
  */
 static bool
 check_health(struct health_check *check)
@@ -235,7 +244,11 @@ settle_down(const struct process_args *s)
 		daemonise_no_terminal();
 	log_init(s->to_syslog, s->set->log_level);
 	umask(077);
-	if (!s->restarted) /* the main process logs it if there is no filter */
+	/*
+	 * Install the system call filter. A failure is ignored, because the main process logs its
+	 * own.
+	 */
+	if (!s->restarted)
 		(void)sandbox_enter(SANDBOX_CONTROL);
 }
 
@@ -258,7 +271,10 @@ process_run(const struct process_args *s)
 	lock_init(&s->snapshot->line);
 	dispatch_share(s);
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	/* If the main process ended before that call, no signal comes. */
+	/*
+	 * Check the parent too: if the main process ended before the prctl() above, no signal
+	 * comes.
+	 */
 	while (getppid() == s->holder) {
 		svip_ms started = clock_ms();
 

@@ -18,13 +18,18 @@ struct process_args {
 	const struct settings *set;  /* the active settings at startup */
 	const char *socket;          /* path of the control socket */
 	bool to_syslog;              /* else the log goes to stderr */
-	/* Forked from the running main process: it has that one's user, system call filter and
-	 * event loop. */
+	/*
+	 * The supervisor is forked from the running main process, and so inherits its user, system
+	 * call filter and event loop.
+	 */
 	bool restarted;
 };
 
-/* Runs until the main process exits. To be called in a child of it, forked before privileges are
- * dropped and before there is an event loop, unless `restarted` is set. */
+/*
+ * Runs the supervisor of the control process until the main process exits. Call it in a child of
+ * the main process. Unless `restarted` is set, that child must be forked before privileges are
+ * dropped and before there is an event loop.
+ */
 void process_run(const struct process_args *) __attribute__((noreturn));
 
 /*

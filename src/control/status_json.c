@@ -20,7 +20,7 @@ enum { SCHEMA = 1 };
 
 /* ---- values ---- */
 
-/* Takes the value over. */
+/* Sets a member of the object, and takes ownership of the value. */
 static void
 put(json_t *object, const char *key, json_t *value)
 {
@@ -39,7 +39,10 @@ put_bool(json_t *object, const char *key, bool yes)
 	put(object, key, json_boolean(yes));
 }
 
-/* jansson refuses what is no UTF-8; hostile bytes become '?'. NULL and "" are null. */
+/*
+ * Replaces unprintable bytes with '?', because jansson refuses invalid UTF-8. NULL and "" become
+ * JSON null.
+ */
 json_t *
 report_string(const char *s)
 {
@@ -62,7 +65,7 @@ host(const struct svip_host *h)
 	return h->name[0] == '\0' ? json_null() : report_string(text_host(h));
 }
 
-/* The nodes whose bits are set. */
+/* Returns an array with the addresses of the nodes in the bit mask `which`. */
 static json_t *
 nodes(const struct report *r, uint32_t which)
 {
@@ -75,7 +78,7 @@ nodes(const struct report *r, uint32_t which)
 	return all;
 }
 
-/* How long ago; null: never. */
+/* Returns the milliseconds since t, or JSON null if t is SVIP_LONG_AGO, which means never. */
 static json_t *
 age(const struct report *r, svip_ms t)
 {
@@ -120,8 +123,8 @@ instances(const struct report *r, teller *tell, int who)
 		int index = -1;
 
 		/*
-		 * Search from i: core and settings have the same order, unless a reload has changed
-		 * it.
+		 * Start the search at index i: the core and the settings have their instances in
+		 * the same order, unless a reload has changed that order.
 		 */
 		if (r->name == NULL || strcmp(r->name, conf->name) == 0)
 			index = core_find(r->core, conf->id, i);
@@ -131,7 +134,7 @@ instances(const struct report *r, teller *tell, int who)
 	return all;
 }
 
-/* What `why` tells of an instance, and `status`, too. */
+/* Returns an instance's state and its explanation, for the replies to `why` and `status`. */
 static json_t *
 instance_why(const struct report *r, int index, int who)
 {
@@ -150,7 +153,7 @@ instance_why(const struct report *r, int index, int who)
 	return j;
 }
 
-/* Who is the master, who holds, and for how long. */
+/* Adds the instance's master, the VIP's holder, the remaining lease and the Sentinels' votes. */
 static void
 put_hold(json_t *j, const struct report *r, int index)
 {
@@ -201,7 +204,7 @@ put_hands(json_t *j, const struct report *r, int index)
 	put(j, "released", released);
 }
 
-/* What clients get at the instance's addresses. */
+/* Adds the results of the probes that test whether clients can reach the instance's addresses. */
 static void
 put_clients(json_t *j, const struct report *r, const struct clients *about)
 {
@@ -380,7 +383,10 @@ report_sentinels(const struct report *r)
 		put_text(j, "listening_state", st->listening_state);
 		put(j, "rtt_ms", heard ? json_integer(st->rtt_ms) : json_null());
 		put_text(j, "id", st->id);
-		/* The nodes that have yet to say that the same Sentinel answers there. */
+		/*
+		 * List the nodes that have yet to confirm that they see the same Sentinel id at
+		 * this address.
+		 */
 		put(j, "waits_for",
 		    nodes(r,
 		        core_identity_counts(r->core, s) ? 0 : core_identity_missing(r->core, s)));
@@ -402,7 +408,8 @@ peer_instance(const struct report *r, int index, int node)
 	const struct peer_instance *p = &r->core->inst[index].peer[node];
 	json_t *j;
 
-	if (!p->known || p->state > CORE_FAULT) /* a byte from the network */
+	/* The state comes from a peer's heartbeat, so check its range. */
+	if (!p->known || p->state > CORE_FAULT)
 		return NULL;
 	j = json_object();
 	put_text(j, "name", r->slot[index].conf->name);
@@ -456,7 +463,10 @@ report_peers(const struct report *r)
 
 /* ---- answers ---- */
 
-/* Returns the state of the configuration change, or JSON null outside the joint phase. */
+/*
+ * Returns the state of the configuration change, or JSON null unless an old and a new configuration
+ * are both active.
+ */
 static json_t *
 change(const struct report *r)
 {
@@ -499,7 +509,10 @@ cause_list(const struct causes *all)
 	return list;
 }
 
-/* What is wrong, the worst first: the same lists in every answer that has them. */
+/*
+ * Adds the lists "causes" and "problems", each with the worst first. They are the same in every
+ * reply that has them.
+ */
 static void
 put_causes(json_t *j, const struct report *r)
 {
@@ -535,7 +548,10 @@ head(const struct report *r)
 	put_int(j, "guard_ms", c->conf.terms.guard.own_ms);
 	put_int(j, "serial", r->set->serial);
 	put(j, "change", change(r));
-	/* A file whose safety part waits for other nodes. */
+	/*
+	 * Report an edited configuration file whose safety settings cannot take effect until other
+	 * nodes have them too.
+	 */
 	put(j, "file",
 	    differs == NULL ? json_null()
 	                    : json_pack("{s:s, s:o}", "differs", differs, "waits_for",
@@ -553,7 +569,7 @@ report_with(const struct report *r, const char *key, json_t *value)
 	return j;
 }
 
-/* Of the heartbeats, the peers' channel and the scripts, since the start. */
+/* Adds the counters of the heartbeats, the peer channel and the scripts, since svipd started. */
 static void
 put_counters(json_t *j, const struct report *r)
 {

@@ -20,11 +20,12 @@ struct json_t *report_history(const struct report *); /* changes and steps, the 
 /* Each of these returns one array for a reply. */
 struct json_t *report_peers(const struct report *);
 struct json_t *report_sentinels(const struct report *);
-struct json_t *report_why(const struct report *); /* of the instances */
+/* Each instance's state, with an explanation. */
+struct json_t *report_why(const struct report *);
 
 /*
- * Returns a reply with the common header, the causes, and `value` (which it takes over) under
- * `key`.
+ * Returns a reply with the common header, the causes, and `value` (of which it takes ownership)
+ * under `key`.
  */
 struct json_t *report_with(const struct report *, const char *key, struct json_t *value);
 
@@ -37,7 +38,7 @@ char *report_text(struct json_t *);
 /* Returns {"ok":true,"message":…}. */
 char *report_done(const char *message);
 
-/* {"ok":false,"error":word,"message":…}; the words are listed in svipctl(8). */
+/* Returns {"ok":false,"error":word,"message":…}. svipctl(8) lists the error codes for `word`. */
 #define report_error(word, message) report_errors(word, message, NULL)
 
 /* Like report_error(), but adds "errors" with each line of `text`, unless that is NULL. */

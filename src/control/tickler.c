@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Decides which clients get a tickle ACK, and when. Must ask the main process for small batches
- * with pauses between them, because it has leases to renew. */
+/*
+ * Decides which clients get a tickle ACK, and when. That is a TCP segment which makes a client of
+ * the VIP's previous holder notice that its connection is gone. Must ask the main process for small
+ * batches with pauses between them, because the main process has leases to renew.
+ */
 #include "tickler.h"
 
 #include <ev.h>
@@ -10,39 +13,57 @@
 #include "os/clock.h"
 
 /*
- * The times of the rounds, from the announcement. They start again after a mover's attach, because
- * the clients' replies go to the old host before that. Linux answers such a segment once in 500 ms
+ * The times of the rounds of tickle ACKs, counted from the VIP's announcement. If a mover program
+ * routes the VIP to this host, the rounds start again once it has done so, because until then the
+ * clients' replies go to the old host. Linux answers such a segment only once in 500 ms
  * (tcp_invalid_ratelimit).
  */
 static const svip_ms round_ms[TICKLE_ROUNDS] = { 0, 600, 2500, 6000, 15000 };
 
 enum {
-	/* By then a previous holder that is alive has sent a list of what it could not reset. */
+	/*
+	 * Within this time after the announcement, a previous holder that is alive has sent a new
+	 * list, with only the connections that it could not reset.
+	 */
 	LIST_SETTLED_MS = 2500,
-	/* A release for a move is followed by the announcement at once. One that came earlier than
-	 * this may have been a lapse, which resets nothing. */
+	/*
+	 * If the previous holder released the VIP within this time before this node announced it,
+	 * the release was orderly. An earlier release may have been an expired lease, which resets
+	 * no connections.
+	 */
 	MOVE_MS = 200,
-	ATTACH_POLL_MS = 1000, /* while a mover has not attached the VIP yet */
+	/*
+	 * The interval of checks while the mover program has not yet routed the VIP to this host.
+	 */
+	ATTACH_POLL_MS = 1000,
 	BATCH_PAUSE_MS = 1,
-	ROUND_PAUSE_MS = 50, /* many instances that move together share a snapshot */
+	/*
+	 * The least pause between two rounds, so that instances that move together share one
+	 * snapshot.
+	 */
+	ROUND_PAUSE_MS = 50,
 };
 
 static struct {
 	struct ev_loop *loop;
 	ev_timer timer;
 	uint64_t seen; /* the newest history entry that has been examined */
-	bool news;     /* an announcement since the last snapshot */
+	/* A VIP has been announced since the last snapshot. */
+	bool news;
 	svip_ms planned;
-	size_t n;           /* connections in the queue */
-	size_t sent, total; /* packets of this round */
+	size_t n; /* connections in the queue */
+	/* How many packets of this round have been sent, and how many it has in all. */
+	size_t sent, total;
 } t;
 
 static struct conn queue[CONN_LIST_MAX];
 
 static struct progress {
-	svip_ms announced_at; /* identifies the hold */
-	svip_ms from;         /* round_ms counts from here */
-	int rounds;           /* begun */
+	/* When the VIP was announced. A new value means that it was acquired again. */
+	svip_ms announced_at;
+	svip_ms from; /* round_ms counts from here */
+	/* The number of rounds that have begun. */
+	int rounds;
 	bool due, logged;
 	int queued;
 } progress[SVIP_INSTANCES_MAX];
@@ -51,8 +72,13 @@ static struct progress {
 
 struct round {
 	const struct report *r;
-	struct svip_addr vip; /* the last one looked up; lists are sorted by it */
-	int instance;         /* the due instance that has this VIP; -1: none */
+	/*
+	 * The last VIP that was looked up. It is cached, because the connection lists are sorted by
+	 * VIP.
+	 */
+	struct svip_addr vip;
+	/* The instance that has this VIP, if its round is due; otherwise -1. */
+	int instance;
 };
 
 static int
@@ -68,9 +94,9 @@ due_instance(const struct report *r, const struct svip_addr *vip)
 }
 
 /*
- * Returns true if the process that made a list has just released in an orderly way, and so has
- * probably reset those connections. After LIST_SETTLED_MS its list has only those that it could not
- * reset.
+ * Returns true if the svipd process `incarnation` has just released the VIP in an orderly way, and
+ * so has probably reset the connections that it had listed. Returns false after LIST_SETTLED_MS,
+ * when its list has only the connections that it could not reset.
  */
 static bool
 was_reset(const struct report *r, int i, uint64_t incarnation)
@@ -103,7 +129,10 @@ enqueue(void *ctx, uint64_t incarnation, const struct conn *c)
 	progress[round->instance].queued++;
 }
 
-/* Notes whether a round of the instance is due. Returns when to look again, or SVIP_NEVER. */
+/*
+ * Records whether a round of tickle ACKs is due for instance i. Returns the time of the next check,
+ * or SVIP_NEVER.
+ */
 static svip_ms
 advance(const struct report *r, int i)
 {
@@ -161,7 +190,10 @@ plan(void)
 	}
 }
 
-/* All clients get the first variant before any gets the second: most need no other. */
+/*
+ * Sends the next batch of tickle ACKs. All clients get the first variant of the packet before any
+ * gets the second, because most need only the first.
+ */
 static void
 send_batch(void)
 {
@@ -215,5 +247,9 @@ tickler_init(struct ev_loop *loop)
 	t.loop = loop;
 	t.planned = SVIP_NEVER;
 	ev_init(&t.timer, on_timer);
-	tickler_news(); /* a restarted control process continues the rounds */
+	/*
+	 * Look for earlier announcements, so that a restarted control process continues their
+	 * rounds.
+	 */
+	tickler_news();
 }
