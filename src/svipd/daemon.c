@@ -55,10 +55,15 @@ enum {
 	JUMP_MS = 500,       /* a larger change of the wall clock counts as a step */
 	COMPLAIN_MS = 60000, /* minimum interval between identical log messages */
 	/*
-	 * How long a stop waits for scripts and for the kernel. Containers are killed after 10 s.
+	 * How long svipd waits for scripts and for the kernel when it stops. Containers are killed
+	 * after 10 s.
 	 */
 	STOP_LIMIT_MS = 8000,
-	CLEAR_MS = 1000, /* mostly the kernel has removed everything by then */
+	/*
+	 * When svipd stops, the STOP notification waits at most this long for the kernel to remove
+	 * the addresses.
+	 */
+	CLEAR_MS = 1000,
 };
 
 static ev_timer beat, watchdog, stop_limit;
@@ -162,7 +167,7 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 
 /*
  * Pings systemd's watchdog, and limits its timeout to half a lease. If svipd hangs, it is then
- * restarted in time to inherit its holds.
+ * restarted while its leases are still valid, and can keep its VIPs.
  */
 static void
 on_watchdog(struct ev_loop *loop, ev_timer *w, int revents)
@@ -177,8 +182,8 @@ on_watchdog(struct ev_loop *loop, ev_timer *w, int revents)
 /* ---- start ---- */
 
 /*
- * Inherits the previous svipd's hold, if its lease is still valid and all addresses are unchanged.
- * Otherwise it starts the instance without any.
+ * Keeps the VIP that the previous svipd process held, if its lease is still valid and all addresses
+ * are unchanged. Otherwise it starts the instance without any address.
  */
 static void
 slot_begin(struct context *d, int s)
@@ -228,7 +233,8 @@ core_start(const struct settings *set)
 	for (int i = 0; i < set->n_sentinels; i++)
 		conf.entry[i] = change_entry(&set->sentinel[i]);
 	core_init(&d->core, &conf, clock_ms());
-	for (int i = 0; i < d->set->n_instances; i++) /* in the same order as the slots */
+	/* Add the instances in order, so that each has the same index in the core as in d->slot. */
+	for (int i = 0; i < d->set->n_instances; i++)
 		core_add(&d->core, d->set->instance[i].id, clock_ms());
 }
 
@@ -267,13 +273,14 @@ daemon_init(struct settings *set, const char **why)
 		return text_refuse(why, "keys: %s", strerror(-rc));
 	if (!script_start(set->script_user, why))
 		return false;
-	realtime_init(&d->steady); /* the self-test reports any failure */
+	/* Lock memory and select real-time scheduling. The self-test reports any failure. */
+	realtime_init(&d->steady);
 	if (!priv_directory(socket, set->user, set->group_name, why) ||
 	    !priv_drop(set->user, set->group_name, true, why))
 		return false;
 	/*
-	 * Do this after dropping root: the directory's owner could put a link in the socket's
-	 * place.
+	 * Create the control socket only after dropping root, because the directory's owner could
+	 * put a link in the socket's place.
 	 */
 	control = control_socket_init(socket);
 	if (control < 0)
@@ -325,7 +332,8 @@ daemon_start(void)
 	CORE_EACH(i, &d->core)
 		slot_begin(d, i);
 	events_send(true);
-	last_turn = clock_ms(); /* so that startup does not count as a stall */
+	/* Set this last, so that the time that startup took does not count as a stall. */
+	last_turn = clock_ms();
 	cpu_watchdog_start();
 	snapshot_nodes(ipc_server_snapshot());
 	ipc_requests_carry_out(&(struct ipc_request){ .kind = REQUEST_CHECK }, NULL);
@@ -351,8 +359,9 @@ on_stop_limit(struct ev_loop *loop, ev_timer *w, int revents)
 	static bool told;
 
 	/*
-	 * STOP is the last notification that scripts get. It follows BACKUP, which is sent when the
-	 * kernel has removed the addresses, but waits at most CLEAR_MS for that.
+	 * STOP is the last notification that scripts get. It should follow BACKUP, which is sent
+	 * when the kernel has removed the addresses. After CLEAR_MS, STOP is sent without waiting
+	 * any longer.
 	 */
 	if (!told && (all_clear(d) || ticks * 20 > CLEAR_MS)) {
 		told = true;
@@ -431,7 +440,10 @@ daemon_fini(void)
 
 	selftest_fini();
 	ipc_server_fini();
-	/* Addresses that the kernel would not remove stay fenced. */
+	/*
+	 * Keep the nftables rules for the next process, or if the kernel has not removed all
+	 * addresses.
+	 */
 	vip_fini(d->phase == PHASE_LEAVING || !all_clear(d));
 	heartbeat_io_fini(); /* free the port before the pid file lets the next svipd start */
 	holds_fini();

@@ -11,7 +11,10 @@
  */
 bool daemon_init(struct settings *, const char **why);
 
-/* Takes over or removes what a predecessor has left in the kernel, and starts the heartbeats. */
+/*
+ * Keeps or removes the addresses that the previous svipd process has left in the kernel, and starts
+ * the heartbeats.
+ */
 void daemon_start(void);
 
 /*

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Counts starts that fail, and waits. Must not hold up a start that somebody has just requested. */
+/*
+ * Counts the failed starts of svipd, and delays the next automatic start. Must not delay a start
+ * that an operator has just requested.
+ */
 #include "failed_starts.h"
 
 #include <limits.h>
@@ -16,7 +19,8 @@ enum {
 	AT_ONCE_S = 3, /* a start this soon after a failure is systemd's, not an operator's */
 	/* The longest wait. A manual start meanwhile waits too, as systemd has one in progress. */
 	WAIT_MAX_S = 60,
-	MANY = 6, /* after more failures the wait is at its longest */
+	/* After more failures than this, the wait is WAIT_MAX_S. */
+	MANY = 6,
 };
 
 /*
@@ -24,7 +28,8 @@ enum {
  * root to open, because the directory may belong to another user.
  */
 static char path[PATH_MAX];
-static int failures; /* in a row, up to this start */
+/* The number of consecutive failed starts before this one. */
+static int failures;
 
 static bool
 same(const struct stat *a, const struct stat *b)
@@ -44,7 +49,11 @@ failed_starts_wait(const char *pidfile, const char *conf)
 	if (lstat(path, &link) == 0 && clock_wall_us() / 1000000 - link.st_mtime <= AT_ONCE_S &&
 	    readlink(path, text, sizeof(text) - 1) > 0)
 		failures = atoi(text);
-	unlink(path); /* if somebody stops svipd while it waits, the next start doesn't wait */
+	/*
+	 * Remove the count now, so that the next start does not wait if svipd is stopped during
+	 * this wait.
+	 */
+	unlink(path);
 	if (failures <= 0)
 		return;
 	left = failures <= MANY ? 1 << (failures - 1) : WAIT_MAX_S;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Validates and executes the requests of the control process. No request can take an address, or
- * name the master. */
+/*
+ * Validates and executes the requests of the control process. No request can make this node acquire
+ * a VIP, or tell it which Redis is the master.
+ */
 #include "ipc_requests.h"
 
 #include <limits.h>
@@ -161,7 +163,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 			.running = !handover_ended(&snapshot->handover) };
 	case REQUEST_POLL:
 		s = core_find(&d->core, crypto_id64(r->name), 0);
-		if (s != -1) /* otherwise the regular poll comes a little later */
+		if (s != -1)
 			sentinel_poll(d->sentinels, s);
 		return reply(s != -1);
 	case REQUEST_READINESS:

@@ -36,9 +36,13 @@
 
 enum {
 	LOOK_US = 200000,
-	RELOAD_LOOKS = 50, /* tries while the kernel's lock or the file system is busy */
+	/*
+	 * How often a reload is tried while the kernel's rtnetlink lock or the file system is busy.
+	 */
+	RELOAD_LOOKS = 50,
 	FREE_LOOK_US = 20000,
-	FREE_LOOKS = 25, /* tries while a killed process still has the port */
+	/* How often the heartbeat port is tried, in case a killed process still has it. */
+	FREE_LOOKS = 25,
 };
 
 #define NOT_HERE "none of `nodes` is an address of this host yet"
@@ -166,8 +170,8 @@ make_absolute(const char **file)
 /* ---- signals ---- */
 
 /*
- * Reloads after SIGHUP. It first retries while the kernel's lock or the file system is busy,
- * because a reload may have to remove an address, and the signal will not be repeated.
+ * Reloads after SIGHUP. It first retries while the kernel's rtnetlink lock or the file system is
+ * busy, because a reload may have to remove an address, and the signal will not be repeated.
  */
 static void
 on_reload(struct ev_loop *loop, ev_timer *w, int revents)
@@ -309,8 +313,8 @@ give_up(const char *why)
 }
 
 /*
- * Exits on a signal before anything is held. As PID 1 of a container, svipd needs a handler for
- * that.
+ * Exits on a signal that arrives before svipd holds any VIP. As PID 1 of a container, svipd would
+ * ignore the signal without a handler.
  */
 static void
 leave(int sig)
@@ -369,7 +373,8 @@ run(struct daemon_options *o, struct settings *set)
 		(void)sdnotify_init();
 	if (set->self < 0)
 		set = wait_for_address(o->file, set);
-	log_level(o->level_given ? o->level : set->log_level); /* it may have been edited */
+	/* Set the log level again: the file may have been edited during the wait for an address. */
+	log_level(o->level_given ? o->level : set->log_level);
 	if (!ipc_server_start(set, &why))
 		return give_up(why);
 	loop = context_get()->loop = ev_default_loop(EVFLAG_AUTO);
@@ -392,8 +397,10 @@ run(struct daemon_options *o, struct settings *set)
 	return 0;
 }
 
-/* svipd -t: every fault as FILE:LINE: key: what is wrong, to stderr; then warnings, notes and a
- * summary to stdout. */
+/*
+ * Implements svipd -t. Prints each error in the configuration to stderr, as "FILE:LINE: key:
+ * message", and then warnings, notes and a summary to stdout. Returns the exit status.
+ */
 static int
 test(const char *file)
 {
@@ -433,23 +440,33 @@ main(int argc, char **argv)
 	umask(S_IWGRP | S_IWOTH);
 	signal(SIGPIPE, SIG_IGN);
 	hold_requests(SIG_BLOCK);
-	/* A core dump would contain the keys. The limit is one byte, not zero: only that also stops
-	 * a dump that the kernel pipes to a program, such as apport (its fs/coredump.c). If the
-	 * hard limit is lower already, nothing more can be done. */
+	/*
+	 * Disable core dumps, which would contain the keys. The limit is one byte, not zero,
+	 * because only that value also stops a dump that the kernel pipes to a program, such as
+	 * apport (its fs/coredump.c). If the hard limit is lower already, nothing more can be done.
+	 */
 	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 1, 1 });
-	/* If svipd is started with stdin, stdout or stderr closed, the next file it opens gets that
-	 * number, and messages would be written into it. */
+	/*
+	 * Open /dev/null in place of a closed stdin, stdout or stderr. Otherwise the next file that
+	 * svipd opens would get that descriptor, and messages would be written into it.
+	 */
 	do
 		fd = open("/dev/null", O_RDWR);
 	while (fd >= 0 && fd <= STDERR_FILENO);
 	close(fd);
-	/* svipd -c needs no warnings about the configuration: the start has logged them. */
+	/*
+	 * svipd -c logs only errors, because the daemon logged the configuration's warnings when it
+	 * started.
+	 */
 	log_init(false, o->level_given ? o->level : o->clean ? SET_LOG_ERROR : SET_LOG_INFO);
 	managed = o->foreground && !o->clean && sdnotify_init();
 	if (managed)
 		failed_starts_wait(o->pidfile, o->file);
-	/* A file is accepted even if this host has none of the addresses in `nodes`: its own may
-	 * come later, and at a shutdown, when svipd -c runs, it may have gone already. */
+	/*
+	 * The configuration is accepted even if this host has none of the addresses in `nodes`. At
+	 * boot the host's address may come later, and at shutdown, when svipd -c runs, it may have
+	 * gone already.
+	 */
 	set = file_read(&why);
 	if (set != NULL) {
 		rc = run(o, set);

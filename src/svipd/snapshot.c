@@ -22,9 +22,11 @@
 #include "vip/translated.h"
 #include "vip/vip.h"
 
-static uint64_t copied;          /* number of the newest entry of the history that was copied */
-static unsigned head = UINT_MAX; /* settings_made when the head was last copied */
-static int n_active, n_next;     /* instances that were copied then */
+static uint64_t copied; /* number of the newest entry of the history that was copied */
+/* The value of settings_made when copy_head() last ran. */
+static unsigned head = UINT_MAX;
+/* The numbers of instances in the active and the next settings, as last copied. */
+static int n_active, n_next;
 
 void
 snapshot_nodes(struct snapshot *to)
@@ -96,8 +98,9 @@ pause_until(const struct handover *h)
 }
 
 /*
- * Copies an instance, each struct in one assignment. The caller sets `used` last, because a job may
- * be reading.
+ * Copies an instance's status to the snapshot, each struct in one assignment. snapshot_instances()
+ * copies the core's instance, with its `used` flag, only afterwards, because a job of the control
+ * process may be reading.
  */
 static void
 copy_instance(const struct context *d, struct snapshot *to, int i)
