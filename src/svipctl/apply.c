@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Has a file applied, waits for the end, and prints a table. Interrupting svipctl does not stop the
- * nodes.
+ * `svipctl config apply` and `config rollback`: has svipd apply a file on all nodes, waits for the
+ * end, and prints each node's verdict. Interrupting svipctl does not stop the change.
  */
 #include "commands.h"
 
@@ -20,8 +20,8 @@
 #include "wire/conf_header.h"
 
 /*
- * Copies the file into a memfd, so that svipd waits for no disk, and returns that. An oversized
- * file is cut just above the limit. Sets *versioned if it has a serial header.
+ * Copies the file into a memfd, so that svipd need not wait for a disk, and returns the memfd. An
+ * oversized file is cut just above the limit. Sets *versioned if it has a serial header.
  */
 static int
 copy(const char *file, bool *versioned)
@@ -38,7 +38,9 @@ copy(const char *file, bool *versioned)
 	 */
 	if (strchr(text, '\n') == NULL)
 		n = charset_text(text, n);
-	/* svipd 0.1.0 reads from the descriptor's position. */
+	/*
+	 * Rewind after writing, because svipd 0.1.0 reads from the descriptor's current position.
+	 */
 	if (to == -1 || write(to, text, n) != (ssize_t)n || lseek(to, 0, SEEK_SET) == -1)
 		err(FAILED, "%s", file);
 	conf_header_read(text, n, &v);

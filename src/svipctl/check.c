@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks until the self-test has ended. The exit statuses are those of monitoring plugins. */
+/*
+ * `svipctl check`: starts svipd's self-test, and polls until it has ended. The exit statuses are
+ * those of monitoring plugins.
+ */
 #include "commands.h"
 
 #include <err.h>
@@ -25,7 +28,10 @@ status_of(const char *verdict)
 const char *
 check_saved_ruleset(void)
 {
-	/* Where Debian and Arch, Red Hat, Alpine and Gentoo load it from at a boot. */
+	/*
+	 * The files from which Debian and Arch, Red Hat, Alpine and Gentoo load the nftables
+	 * ruleset at boot.
+	 */
 	static const char *const files[] = { "/etc/nftables.conf", "/etc/sysconfig/nftables.conf",
 		"/etc/nftables.nft", "/var/lib/nftables/rules-save" };
 	const char *found = NULL;
@@ -46,7 +52,10 @@ check_saved_ruleset(void)
 	return found;
 }
 
-/* Adds the check for a saved ruleset to the last reply. The daemon must not wait for a disk. */
+/*
+ * Adds a failed check to the final reply if the saved nftables ruleset contains svipd's tables.
+ * svipctl reads that file, because the daemon must not wait for a disk.
+ */
 static void
 add_saved(json_t *answer)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Talks to the control socket. Must not wait longer for the other end than it was told. */
+/*
+ * The client end of svipd's control socket. Must not wait for svipd longer than the given time
+ * limit.
+ */
 #include "client.h"
 
 #include <err.h>
@@ -109,7 +112,10 @@ client_open(struct client *c, const char *line, int file)
 
 	if (snprintf(to.sun_path, sizeof(to.sun_path), "%s", c->path) >= (int)sizeof(to.sun_path))
 		errno = ENAMETOOLONG;
-	/* connect() waits while the daemon's queue is full (unix(7)). */
+	/*
+	 * Set the timeout first, because connect() blocks while the daemon's listen queue is full
+	 * (unix(7)).
+	 */
 	else if (fd != -1 && set_limit(fd, c->limit_s) &&
 	         connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0 &&
 	         getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &svipd, &(socklen_t){ sizeof(svipd) }) ==
@@ -193,8 +199,8 @@ client_line(const char *name, int n, char *const *arg)
 /* ---- what takes longer than an answer ---- */
 
 /*
- * This is enough except for a change on all nodes, which may take 300 s and continues without
- * svipctl.
+ * svipctl polls for up to LIMIT_MS. That is enough except for a change on all nodes, which may take
+ * 300 s and continues without svipctl.
  */
 enum { LIMIT_MS = 90000, PAUSE_MS = 50 };
 

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-/* Bytes of a request, with the NUL; how long to wait for an answer. */
+/* The size of a request in bytes, with the NUL, and the usual timeout for a reply in seconds. */
 enum { CLIENT_LINE_MAX = 4096, CLIENT_LIMIT_S = 5 };
 
 /*
@@ -39,11 +39,12 @@ bool client_denied(void);
 /* Prints a reply as one line of JSON. */
 void client_print(const json_t *answer);
 
-/* A question that is answered by more than one line. */
+/* A connection for a request that is answered by more than one line. */
 struct client {
 	const char *path;
-	int limit_s; /* for the first line */
-	FILE *in;    /* NULL: not open; close it with fclose(3) */
+	/* The timeout for the first line of the reply. Later lines have none. */
+	int limit_s;
+	FILE *in; /* NULL: not open; close it with fclose(3) */
 };
 
 /* Sends line, and returns the first answer as client_ask() does. */
@@ -56,17 +57,20 @@ json_t *client_next(struct client *);
  * until it has ended. */
 struct wait {
 	const char *line; /* the first request */
-	/* the others; NULL: the first with "progress" behind it */
+	/* The request that polls for progress; NULL means `line` with " progress" appended. */
 	const char *progress;
-	int file;                     /* goes along with the first one; 0: none */
-	bool json;                    /* the last answer is printed as it is */
-	void (*each)(json_t *answer); /* may add to it; NULL: only the last one counts */
+	/* A descriptor to send with the first request; 0 if there is none. */
+	int file;
+	/* Print the last reply as JSON. */
+	bool json;
+	/* Called with each reply, to which it may add members. May be NULL. */
+	void (*each)(json_t *answer);
 };
 
 /*
  * Starts the work and polls until it ends. Returns the last reply, to be freed with json_decref();
- * "running" is still true after a timeout. Returns NULL if there is no reply. It prints that error,
- * and also a refusal that has no details.
+ * "running" is still true after a timeout. Returns NULL if there is no reply. It prints why there
+ * is no reply, and also the message of a refusal that has no "steps" or "nodes".
  */
 json_t *wait_for_end(const char *socket, const struct wait *);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Waits until every node has answered or was given up, then shows one after the other. Makes one
- * history of all, by time. */
+/*
+ * `svipctl --cluster`: waits until every node has answered or timed out, and then shows their
+ * replies one after the other. The nodes' histories are merged into one, by time.
+ */
 #include "commands.h"
 
 #include <jansson.h>
@@ -81,7 +83,10 @@ cluster(const struct given *g, const char *question, show_answer *show)
 			merge(all, "steps", said, node);
 		} else {
 			fputs(i > 0 ? "\n" : "", stdout);
-			/* Other replies start with the node's name, unless it has problems. */
+			/*
+			 * Print the node's name, unless the output starts with it anyway. That is
+			 * not so for `why`, or if the node has problems.
+			 */
 			if (show == show_why ||
 			    json_array_size(json_object_get(said, "causes")) > 0)
 				printf("%s:\n", node);

@@ -10,7 +10,8 @@ enum { ABSENT_MAX = 7 };
 /* What the command line says. */
 struct given {
 	const char *socket;
-	int json; /* the answer as it is, instead of a text */
+	/* Print svipd's reply as JSON instead of text. */
+	int json;
 	int cluster, now, force, all, verbose, must_run; /* int, as getopt_long() sets them */
 	const char *to;                                  /* for `handover`; NULL: not given */
 	/* for `config generate`; NULL: not given */
@@ -18,7 +19,8 @@ struct given {
 	const char *server_name, *redis_user, *redis_password_file;
 	int n_absent; /* for `config apply`: nodes that may be missing */
 	char *absent[ABSENT_MAX];
-	int n; /* arguments of the command */
+	/* The number of the command's arguments, which are in `arg`. */
+	int n;
 	char **arg;
 };
 
@@ -42,8 +44,8 @@ enum health { HEALTH_OK, HEALTH_WARNING, HEALTH_CRITICAL, HEALTH_UNKNOWN };
 command health;
 
 /*
- * Writes that line for a reply to status, with performance data and then every problem. Returns the
- * verdict.
+ * Writes a monitoring plugin's status line for a reply to `status`, with performance data, and then
+ * every problem. Returns the verdict.
  */
 enum health health_write(const struct out *, const json_t *answer);
 
@@ -65,9 +67,11 @@ command watch;
 /* Commands that run in steps, and print each one. */
 command handover, key_rotate;
 
-void steps_show(struct json_t *answer); /* those that have not been shown since steps_reset() */
+/* Prints the steps in a reply that have not been printed since steps_reset(). */
+void steps_show(struct json_t *answer);
 void steps_reset(void);
-int steps_status(const struct json_t *last_answer); /* the exit status */
+/* Returns the exit status for the last reply of such a command. */
+int steps_status(const struct json_t *last_answer);
 
 /* Waits until this host could be taken down. Returns FAILED if the time runs out. */
 command wait_ready;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Asks until every node has been compared. The exit statuses are those of diff(1). */
+/*
+ * `svipctl config diff`: polls svipd until it has compared its configuration with the other nodes',
+ * and prints the differences. The exit statuses are those of diff(1).
+ */
 #include "commands.h"
 
 #include <jansson.h>

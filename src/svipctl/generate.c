@@ -32,8 +32,9 @@ enum { ADVISED_DOWN_AFTER_MS = 5000 };
 struct found {
 	struct generate_conn sentinel;
 	struct generate_tls tls;
-	bool redis_plain;         /* only the Sentinels use TLS */
-	struct svip_host asked;   /* the Sentinel, at an address that others can reach */
+	bool redis_plain; /* only the Sentinels use TLS */
+	/* The Sentinel that is queried, at an address that other hosts can reach. */
+	struct svip_host asked;
 	int own;                  /* this host's index among the nodes, or -1 */
 	char interface[IFNAMSIZ]; /* the interface that has this node's address */
 	struct svip_addr mask;    /* that address's netmask; family 0 if unknown */
@@ -47,7 +48,8 @@ struct found {
 	struct svip_addr node[SVIP_NODES_MAX];
 	bool node_up[SVIP_NODES_MAX];       /* at least one Redis on that node is up */
 	uint16_t node_port[SVIP_NODES_MAX]; /* the port of such a Redis */
-	size_t n_masters;                   /* those that svipd can follow */
+	/* The number of Sentinel's masters that svipd can manage; they are in `master`. */
+	size_t n_masters;
 	const redisReply *master[SVIP_INSTANCES_MAX];
 };
 
@@ -140,8 +142,10 @@ is_down(const redisReply *r)
 	       strstr(field(r, "flags"), "disconnected") != NULL;
 }
 
-/* Looks a name up. Returns a loopback address only if the name has no other, and prefers the family
- * of the nodes, which must all have the same. */
+/*
+ * Looks a name up. Returns a loopback address only if the name has no other, and prefers the first
+ * node's address family, because all nodes must have the same family.
+ */
 static struct svip_addr
 resolve(const struct found *f, const char *name)
 {
@@ -224,12 +228,16 @@ look_at_master(struct found *f, const redisReply *master)
 	r = ask(&f->sentinel, name, "SENTINEL REPLICAS %s", name);
 	add_node(f, master);
 	for (size_t i = 0; i < r->elements; i++) {
-		/* Port 0: it was a backup (redis-cli --rdb), which Sentinel remembers. */
+		/*
+		 * Skip a replica with port 0: it was a backup client (redis-cli --rdb), which
+		 * Sentinel remembers.
+		 */
 		if (atoi(field(r->element[i], "port")) != 0)
 			add_node(f, r->element[i]);
 	}
 	freeReplyObject(r);
-	r = ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name); /* the others that it knows */
+	/* Collect the other Sentinels that this Sentinel knows. */
+	r = ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name);
 	for (size_t i = 0; i < r->elements; i++) {
 		uint16_t port = (uint16_t)atoi(field(r->element[i], "port"));
 		struct svip_host h;
@@ -261,8 +269,9 @@ find_own(struct found *f)
 			f->own = svip_addr_find(&own, f->node, f->n_nodes);
 		if (f->own != -1 && a->ifa_netmask != NULL)
 			svip_addr_from(a->ifa_netmask, &f->mask);
-		snprintf(f->interface, IFNAMSIZ, "%.*s", (int)strcspn(a->ifa_name, ":"),
-		    a->ifa_name); /* a label, "eth0:1", is no interface */
+		/* Cut an address label such as "eth0:1" down to the interface's name. */
+		snprintf(
+		    f->interface, IFNAMSIZ, "%.*s", (int)strcspn(a->ifa_name, ":"), a->ifa_name);
 	}
 	freeifaddrs(list);
 }
@@ -538,7 +547,8 @@ print_instance(const struct found *f, const struct given *g, int i, bool routed)
 static void
 print_file(struct found *f, const struct given *g)
 {
-	bool routed = is_routed(f); /* before the nodes are sorted */
+	/* Call this before print_lists() sorts the nodes, which makes the index f->own invalid. */
+	bool routed = is_routed(f);
 
 	printf(
 	    "# /etc/svipd/svipd.conf, generated from the Sentinel at %s.\n"

@@ -53,7 +53,8 @@ generate_read_password(const char *file, char out[SET_SECRET_MAX])
 	const char *why;
 	size_t n = 0;
 
-	if (f != NULL && setvbuf(f, NULL, _IONBF, 0) == 0) /* a buffer would keep a copy */
+	/* Read without a stdio buffer, which would keep a copy of the password. */
+	if (f != NULL && setvbuf(f, NULL, _IONBF, 0) == 0)
 		n = fread(out, 1, SET_SECRET_MAX - 1, f);
 	if (n == 0)
 		generate_fail(file, f == NULL || ferror(f) != 0 ? strerror(errno) : "is empty");
@@ -156,7 +157,11 @@ run_client(const struct generate_tls *tls, const struct svip_host *host, bool qu
 		argv[n++] = tls->cert_file;
 		argv[n++] = "-key";
 		argv[n++] = tls->key_file;
-		argv[n++] = "-pass"; /* svipd can't prompt for a passphrase either */
+		/*
+		 * Give an empty passphrase, so that openssl does not prompt for one. svipd could
+		 * not either.
+		 */
+		argv[n++] = "-pass";
 		argv[n++] = "pass:";
 	}
 	return run(argv, in, out, errors, quiet ? 0 : LIMIT_S);
@@ -235,7 +240,10 @@ tls_fault(struct generate_conn *c, const char **why)
 			return tls_faults[i].fault;
 		}
 	}
-	/* If the server closes with unread data, the reset can overtake the alert that says why. */
+	/*
+	 * A reset may hide a TLS error: if the server closes with unread data, the reset can
+	 * overtake the alert that says why.
+	 */
 	if (strstr(said, text_of(":errno=%d\n", ECONNRESET)) != NULL ||
 	    strstr(said, text_of(":errno=%d\n", EPIPE)) != NULL) {
 		*why =
@@ -270,7 +278,8 @@ generate_open(struct generate_conn *c, const struct generate_tls *tls, const str
 	if (c->redis == NULL)
 		generate_fail(text_host(host), strerror(errno));
 	if (c->redis->err == 0)
-		(void)redisSetTimeout(c->redis, limit); /* sets err */
+		/* A failure is recorded in c->redis->err. */
+		(void)redisSetTimeout(c->redis, limit);
 }
 
 void
@@ -279,7 +288,8 @@ generate_close(struct generate_conn *c)
 	redisFree(c->redis);
 	if (c->openssl == 0)
 		return;
-	kill(c->openssl, SIGKILL); /* it may still be waiting for the server */
+	/* Kill openssl, which may still be waiting for the server. */
+	kill(c->openssl, SIGKILL);
 	waitpid(c->openssl, NULL, 0);
 	close(c->errors);
 }
@@ -298,7 +308,7 @@ generate_command(struct generate_conn *c, const char *format, ...)
 	return r;
 }
 
-/* Writes the command itself: hiredis would free its copies of the password without wiping them. */
+/* Sends AUTH without hiredis, which would free its copies of the password without wiping them. */
 redisReply *
 generate_auth(struct generate_conn *c, const char *user, const char *password)
 {

@@ -29,9 +29,11 @@ struct generate_tls {
 struct generate_conn {
 	redisContext *redis; /* has an error if it could not connect */
 	struct svip_host host;
-	pid_t openssl; /* with TLS; else 0 */
-	int errors;    /* a file with openssl's standard error */
-	bool has_cert; /* it offers a client certificate */
+	/* The `openssl s_client` process that carries a TLS connection; 0 without TLS. */
+	pid_t openssl;
+	int errors; /* a file with openssl's standard error */
+	/* The connection offers a client certificate. */
+	bool has_cert;
 };
 
 enum generate_fault {
@@ -41,15 +43,20 @@ enum generate_fault {
 	GENERATE_REFUSED,    /* one side does not accept the other's certificate */
 };
 
-/* Warns. Both texts may come from a server. */
+/*
+ * Prints "about: why" as a warning. Both texts are sanitised, because they may come from a server.
+ */
 void generate_complain(const char *about, const char *why);
-/* Warns, and ends the program. Only before anything is printed: there is a whole file or none. */
+/*
+ * Prints a warning like generate_complain(), and exits. Call it only before any of the
+ * configuration is printed, so that the output is a whole file or nothing.
+ */
 _Noreturn void generate_fail(const char *about, const char *why);
 
 /* Prints a key with a quoted text, unless the text is NULL or empty. */
 void generate_print_text(const char *key, const char *text);
 
-/* Reads the first line of a file, without its end. Ends the program if it can't. */
+/* Reads the first line of a file, without the line ending. Exits if it can't. */
 void generate_read_password(const char *file, char out[SET_SECRET_MAX]);
 /* Prompts for a password. Returns false if there is no terminal, or nothing is typed. */
 bool generate_prompt(const char *prompt, char out[SET_SECRET_MAX]);
@@ -59,11 +66,14 @@ void generate_open(struct generate_conn *, const struct generate_tls *, const st
 void generate_close(struct generate_conn *);
 /* Sends a command, formatted as for redisCommand(). Returns the reply, to be freed, or NULL. */
 redisReply *generate_command(struct generate_conn *, const char *format, ...);
-/* Sends AUTH; user may be NULL. Returns the same. */
+/* Sends AUTH; `user` may be NULL. Returns the reply, to be freed, or NULL. */
 redisReply *generate_auth(struct generate_conn *, const char *user, const char *password);
 /* Finds out why a reply is missing. Returns the kind of fault; *why is a text for people. */
 enum generate_fault generate_fault(struct generate_conn *, const char **why);
-/* Connects, sends PING and closes. Returns GENERATE_FINE for any reply, else as above. */
+/*
+ * Connects, sends PING and closes. Returns GENERATE_FINE for any reply, and otherwise the result of
+ * generate_fault().
+ */
 enum generate_fault generate_try(
     const struct generate_tls *, const struct svip_host *, const char **why);
 bool generate_is_noauth(const redisReply *);
@@ -86,13 +96,18 @@ struct generate_servers {
 	struct svip_host host[GENERATE_SERVERS_MAX];
 };
 
-/* Checks the first Sentinel's certificate. Unless a name is given, tls->name becomes one from the
- * certificate if that is not for the host. Ends the program if TLS can't work. */
+/*
+ * Checks the first Sentinel's certificate. If no server name was given and the certificate does not
+ * match the Sentinel's host, sets tls->name to a name from the certificate. Exits if TLS can't
+ * work.
+ */
 void generate_tls_begin(struct generate_tls *, const struct svip_host *sentinel);
 
-/* Sets tls->name to a server-name that fits every server which answers, or to NULL if none is
- * needed. Ends the program if there is no such name, or `given` is not one. Returns false if Redis
- * does not use TLS. */
+/*
+ * Sets tls->name to a server-name that fits every server which answers, or to NULL if none is
+ * needed. Exits if there is no such name, or if `given` (from --server-name) does not fit. Returns
+ * false if Redis does not use TLS.
+ */
 bool generate_tls_settle(struct generate_tls *, const char *given, const struct generate_servers *);
 
 /* Ends the program if tls->name was only read from a certificate: no password may be sent to a
@@ -104,8 +119,10 @@ void generate_tls_confirm(const struct generate_tls *, const char *given, const 
 enum generate_login {
 	LOGIN_UNKNOWN, /* the master does not answer */
 	LOGIN_OPEN,    /* it requires no password */
-	LOGIN_COMMON,  /* it accepts the password that was given; if none was, it requires one */
-	LOGIN_OWN,     /* it requires another one */
+	/* The master accepts the given password or, if none was given, requires a password. */
+	LOGIN_COMMON,
+	/* The master requires a password other than the given one. */
+	LOGIN_OWN,
 };
 
 struct generate_logins {
@@ -118,9 +135,12 @@ struct generate_logins {
  * program if all that require one reject it. */
 void generate_login_find(struct generate_logins *, const struct given *,
     const struct generate_tls *, const struct svip_host *master, int n);
-/* Prints the keys for Redis' login outside the blocks, and says what remains to be done. */
+/*
+ * Prints the configuration keys for the Redis login that go outside the vip blocks, and tells the
+ * user on stderr which password file to create.
+ */
 void generate_login_print(const struct generate_logins *, const struct given *);
-/* The same within the block of master i. */
+/* Like generate_login_print(), but for the keys inside the vip block of master i. */
 void generate_login_print_own(
     const struct generate_logins *, const struct given *, int i, const char *name);
 

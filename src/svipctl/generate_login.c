@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Finds out which masters require a password and whether they share it, and prints the keys for
- * that. Must send no password but the one that the user has given for Redis. */
+/*
+ * Finds out which masters require a password and whether they share it, and prints the
+ * configuration keys for those passwords. Must send no password but the one that the user has given
+ * for Redis.
+ */
 #include "generate_in.h"
 
 #include <err.h>
@@ -65,7 +68,10 @@ generate_login_find(struct generate_logins *found, const struct given *g,
 		generate_read_password(g->redis_password_file, password);
 	}
 	ask_all(found, g, tls, master, n, password);
-	/* Only a password can show whether several masters share it. */
+	/*
+	 * If several masters require a password and none was given, prompt for one: only trying it
+	 * can show whether they share it.
+	 */
 	if (!found->tried && found->count[LOGIN_COMMON] > 1 &&
 	    (tls->name == NULL || g->server_name != NULL) &&
 	    generate_prompt(

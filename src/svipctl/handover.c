@@ -13,7 +13,10 @@
 #include "field.h"
 #include "util/text.h"
 
-/* "handover" applies to this node only; svipd forwards "handover-any" if necessary. */
+/*
+ * The two requests to svipd. "handover" applies only to a master on this node; svipd forwards
+ * "handover-any" to the master's node if necessary.
+ */
 static const char here[] = "handover", anywhere[] = "handover-any";
 
 /* Resolves the argument of --to to a numeric address. Exits if it cannot. */
@@ -35,7 +38,10 @@ target(const char *host)
 	return text_addr(&addr);
 }
 
-/* option: a number of seconds, "progress", or NULL. */
+/*
+ * Returns the request line for a handover of `name`. `option` is a number of seconds, "progress",
+ * or NULL.
+ */
 static const char *
 request(const struct given *g, const char *verb, const char *name, const char *option)
 {
@@ -53,8 +59,10 @@ request(const struct given *g, const char *verb, const char *name, const char *o
 	return client_line(verb, n, (char *const *)word);
 }
 
-/* Follows the handover that gave this first answer (NULL: none) to its end. Returns the last
- * answer. */
+/*
+ * Polls a handover until it ends, and prints its steps. `answer` is the reply to the request that
+ * started it, or NULL if none came. Returns the last reply.
+ */
 static json_t *
 follow(const struct given *g, const char *verb, const char *name, json_t *answer)
 {
@@ -106,7 +114,10 @@ hand_over_one(const struct given *g, const char *name, const char *option)
 	return status;
 }
 
-/* All start together, as at a stop, so that their failovers overlap. */
+/*
+ * Hands over every master on this node, and returns the exit status. All handovers start together,
+ * as when svipd stops, so that their failovers overlap.
+ */
 static int
 hand_over_all(const struct given *g, const json_t *instances, const char *option)
 {

@@ -55,7 +55,8 @@ health_write(const struct out *o, const json_t *answer)
 	    json_array_size(sentinels), show_count(peers, "state", "alive"),
 	    json_array_size(peers));
 	if (size > 0)
-		text[size - 1] = '\0'; /* the empty line at the end */
+		/* Remove the empty line at the end. */
+		text[size - 1] = '\0';
 	put_text(o->file, text);
 	free(text);
 	json_decref(causes);
@@ -63,7 +64,8 @@ health_write(const struct out *o, const json_t *answer)
 }
 
 /*
- * Adds the cause saved-ruleset. svipctl checks for it, because the daemon must not wait for a disk.
+ * Adds the problem "saved-ruleset" if the saved nftables ruleset contains svipd's tables. svipctl
+ * reads that file, because the daemon must not wait for a disk.
  */
 static void
 add_saved_ruleset(json_t *answer)

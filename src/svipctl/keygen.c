@@ -34,8 +34,10 @@ keygen(const struct given *g)
 	randombytes_buf(key, sizeof(key));
 	sodium_bin2hex(text, sizeof(text), key, sizeof(key));
 	text[sizeof(text) - 1] = '\n';
-	errno = ENOSPC;                                          /* for a short write */
-	written = write(fd, text, sizeof(text)) == sizeof(text); /* stdio would keep a copy */
+	/* A short write sets no errno, so preset the error to report. */
+	errno = ENOSPC;
+	/* Use write(), because stdio would keep a copy of the key in its buffer. */
+	written = write(fd, text, sizeof(text)) == sizeof(text);
 	sodium_memzero(key, sizeof(key));
 	sodium_memzero(text, sizeof(text));
 	if (written && (path == NULL || fsync(fd) == 0))

@@ -23,8 +23,10 @@ read_mac(const char *text, uint8_t mac[6])
 	           &mac[3], &mac[4], &mac[5]) == 6;
 }
 
-/* The file has "OUI:525400*", and on the next line " ID_OUI_FROM_DATABASE=NAME". The longest prefix
- * that fits counts. */
+/*
+ * Looks up a MAC's vendor in udev's list, which has lines such as "OUI:525400*", each followed by "
+ * ID_OUI_FROM_DATABASE=NAME". The longest matching prefix wins.
+ */
 const char *
 mac_lookup_vendor(FILE *hwdb, const char *mac, char out[WHOSE_MAX])
 {

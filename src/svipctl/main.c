@@ -30,10 +30,13 @@ enum { SCHEMA = 1, RELOAD_LIMIT_S = 30, HINT_LIMIT_S = 1, HELP_INDENT = 27 };
 static struct given given = { .socket = SOCKET_PATH };
 
 struct entry {
-	struct ctl_usage usage; /* its name is one word, or two */
-	show_answer *show;      /* for the daemon's answer; NULL: run does all */
-	command *run;           /* for commands that need more than one request */
-	const char *more;       /* further sentences for COMMAND --help; NULL: none */
+	/* The command's name, which is one word or two, and its arguments and help text. */
+	struct ctl_usage usage;
+	/* Formats the daemon's reply. If it is NULL, `run` does all the work. */
+	show_answer *show;
+	/* Runs a command that needs more than one request. */
+	command *run;
+	const char *more; /* further sentences for COMMAND --help; NULL: none */
 };
 
 static void
@@ -74,7 +77,10 @@ judge(const json_t *answer)
 	return field_true(answer, "ok") ? DONE : refused(answer);
 }
 
-/* The first line is the answer, the others are events. */
+/*
+ * `svipctl events`: prints svipd's events as they happen. The first line from svipd is the reply to
+ * the request, and each further line is an event.
+ */
 static int
 events(const struct given *g)
 {
@@ -97,7 +103,8 @@ events(const struct given *g)
 
 /*
  * client-reconfig: makes svipd poll the Sentinels. It never returns 1, because Sentinel would then
- * retry for hours. An unknown name is no error, because Sentinel calls it for all its masters.
+ * retry for hours. An unknown name is no error, because Sentinel runs this script for all its
+ * masters.
  */
 static int
 hint(const struct given *g)
@@ -125,7 +132,10 @@ static const struct entry commands[] = {
 
 enum { COMMANDS = sizeof(commands) / sizeof(commands[0]) };
 
-/* commands: those that take the option, separated by '|'; NULL: all. */
+/*
+ * The help for each option. `commands` lists the commands that take the option, separated by '|';
+ * NULL means all.
+ */
 static const struct option_help {
 	const char *usage, *commands, *help;
 } option_help[] = {
@@ -417,12 +427,16 @@ start(int argc, char **argv)
 		{ "help", no_argument, NULL, 'h' },
 		{ NULL, 0, NULL, 0 },
 	};
-	static char name[] = "svipctl"; /* in every message */
+	/* The program name for error messages, also when run as client-reconfig. */
+	static char name[] = "svipctl";
 	bool wants_help = false, wrong = false;
 	int o;
 
 	setlocale(LC_ALL, "");
-	/* Sentinel cannot pass a command to its script, so accept a link with that name. */
+	/*
+	 * Sentinel cannot give its script a subcommand, so svipctl acts as `svipctl
+	 * client-reconfig` when it is run through a link named client-reconfig.
+	 */
 	if (strcmp(program_invocation_short_name, "client-reconfig") == 0) {
 		argv[0] = program_invocation_short_name;
 		program_invocation_short_name = name;
@@ -467,15 +481,18 @@ start(int argc, char **argv)
 	return optind == argc ? usage() : find_and_run(argc - optind, argv + optind);
 }
 
-/* A command whose output can't be written has failed. */
+/* Runs the command, and fails if its output could not be written. */
 int
 main(int argc, char **argv)
 {
 	int fd, status;
 	bool lost;
 
-	/* If standard output is closed, the next file opened would get its number, and the text.
-	 * /dev/null takes the number instead, opened for reading only, so that writing fails. */
+	/*
+	 * Open /dev/null in place of a closed stdin, stdout or stderr, or the next file opened
+	 * would get that descriptor and svipctl's output. It is opened read-only, so that writing
+	 * still fails.
+	 */
 	do
 		fd = open("/dev/null", O_RDONLY);
 	while (fd >= 0 && fd <= STDERR_FILENO);

@@ -8,7 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { GAP = 2, NARROW = 6 }; /* blanks between columns; the least width of one that is narrowed */
+/* GAP is the number of spaces between columns. No column is narrowed to less than NARROW. */
+enum { GAP = 2, NARROW = 6 };
 
 static const char *const codes[] = {
 	[OUT_PLAIN] = "",

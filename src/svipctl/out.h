@@ -29,12 +29,15 @@ struct out {
 const struct out *out_stdout(void);
 
 /*
- * Writes first, then text from the same line on, wrapped at blanks; lines after the first are
- * indented by as many columns as first has.
+ * Writes the prefix `first`, and then `text`, wrapped at spaces. Continuation lines are indented by
+ * the width of the prefix.
  */
 void out_wrap(const struct out *, enum out_colour, const char *first, const char *text);
 
-/* Prints the next step. It is not wrapped on stdout, because it is often a command to copy. */
+/*
+ * Prints the advice "next: TEXT". It is not wrapped on stdout, because it is often a command to
+ * copy.
+ */
 void out_next(const struct out *, const char *text);
 
 /* A table under construction: rows are added, then it is written at once and emptied. */
@@ -48,7 +51,8 @@ struct out_row {
 };
 struct out_table {
 	int n_columns, n_rows;
-	bool right[OUT_COLUMNS_MAX]; /* numbers */
+	/* The columns that are aligned right, as for numbers. */
+	bool right[OUT_COLUMNS_MAX];
 	struct out_row *row;
 };
 

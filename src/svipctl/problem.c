@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Prints problems, each with its next step. They are the daemon's causes or, for 0.1.0, which has
- * none, derived from its reply. Must not raise false alarms.
+ * Prints problems, each with advice on what to do next. The daemon lists the problems in its reply;
+ * for svipd 0.1.0, which does not, they are derived from the other fields. Must not raise false
+ * alarms.
  */
 #include <string.h>
 
@@ -13,7 +14,7 @@ enum { CONFLICT_RECENT_MS = 600000 };
 
 static const char warning[] = "warning", critical[] = "critical";
 
-/* Adds a cause in the daemon's form and order: the worst comes first. */
+/* Adds a problem to the list, in the daemon's JSON form and order: the worst comes first. */
 #define add(causes, severity, next, ...) insert(causes, severity, next, text_of(__VA_ARGS__))
 static void
 insert(json_t *causes, const char *severity, const char *next, const char *text)
@@ -34,7 +35,8 @@ about_instance(json_t *p, const json_t *in)
 	const char *why = field_text(in, "why", field_text(in, "reason", "?"));
 	const char *redis_error = field_text(in, "redis_error", NULL);
 	json_int_t conflicts = field_int(in, "conflicts", 0);
-	const json_t *agrees = json_object_get(in, "agrees"); /* null unless svipd observes */
+	/* "agrees" is null unless svipd runs in observe mode. */
+	const json_t *agrees = json_object_get(in, "agrees");
 
 	if (field_is(in, "state", "fault") || field_is(in, "reason", "quorum-lost-held"))
 		add(p, critical, next, "%s: %s", name, why);
@@ -118,7 +120,8 @@ show_causes(const json_t *answer)
 
 	if (p != NULL)
 		return json_incref(p);
-	p = json_array(); /* 0.1.0 names none */
+	/* svipd 0.1.0 lists no problems, so derive them from the other fields. */
+	p = json_array();
 	if (field_true(answer, "maintenance"))
 		add(p, warning, "svipctl maintenance off",
 		    "maintenance is on: this node acquires no VIP");

@@ -19,8 +19,13 @@ enum {
 	DEFAULT_S = 60,
 	SECONDS_MAX = 86400,
 	POLL_MS = 200,
-	MEASURE_MS = 9000, /* a measurement may take this long, whatever SECONDS says */
-	BATCH = 8,         /* instances at once: svipd limits its probes */
+	/*
+	 * svipctl waits this long for a pending readiness measurement, even if the user's time
+	 * limit has passed.
+	 */
+	MEASURE_MS = 9000,
+	/* This many instances are polled at a time, because svipd limits its probes. */
+	BATCH = 8,
 };
 
 static int

@@ -54,7 +54,8 @@ add_instance(const struct out *o, struct out_table *t, const json_t *in)
 	out_cell(r, 1, field_state_colour(state), field_state(o, state));
 	addresses_cell(r, 2, in);
 	if (holder == NULL && json_is_boolean(json_object_get(in, "agrees")))
-		holder = "-"; /* while svipd observes, another program may hold */
+		/* In observe mode another program may hold the VIP, so do not show "nobody". */
+		holder = "-";
 	out_cell(r, 3, holder == NULL ? OUT_BAD : OUT_PLAIN, holder != NULL ? holder : "nobody");
 	out_cell(r, 4, OUT_PLAIN,
 	    text_of("%s%s", master != NULL ? master : "-", master == NULL || sure ? "" : "?"));
@@ -215,7 +216,10 @@ add_sentinel(const struct out *o, struct out_table *t, const json_t *s)
 static const struct show_table sentinels = { "sentinels", add_sentinel, NULL,
 	{ "SENTINEL", "STATE", "#REPLY", "INSTANCE", "NAMES", "#EPOCH", "" } };
 
-/* "cache, sessions" or "-"; what doesn't fit is cut off by the table. */
+/*
+ * Sets the cell to the instances whose VIPs the peer holds, such as "cache, sessions", or to "-".
+ * The table cuts off what does not fit.
+ */
 static void
 holds_cell(struct out_row *r, int column, const json_t *peer)
 {
@@ -336,8 +340,8 @@ show_why(const struct out *o, const json_t *a)
 		           *next = field_text(in, "next", NULL);
 
 		/*
-		 * Skip the sentence if a cause above has it in full. A problem's text may be
-		 * shorter.
+		 * Skip the instance's explanation if it was printed above as one of the "causes".
+		 * An entry of "problems" does not count, because its text may be shorter.
 		 */
 		if (json_object_get(a, "problems") == NULL &&
 		    is_told(causes, "cause", in, "reason"))
@@ -348,7 +352,10 @@ show_why(const struct out *o, const json_t *a)
 		}
 		out_wrap(o, field_state_colour(field_text(in, "state", "")), first,
 		    field_text(in, "why", "?"));
-		/* If a problem was shown, its next step is better founded than this one. */
+		/*
+		 * Print the instance's advice only if no problem was shown, because a problem's
+		 * advice is better founded.
+		 */
 		if (next != NULL && !is_told(causes, "next", in, "next") &&
 		    json_array_size(json_object_get(a, "problems")) == 0)
 			out_next(o, next);
@@ -433,7 +440,8 @@ show_history(const struct out *o, const json_t *a)
 	size_t i, k = 0;
 	struct out_table t;
 	bool of_nodes;
-	int spare; /* left empty, to make room for the nodes */
+	/* The column that is left empty to make room for the NODE column. */
+	int spare;
 
 	if (n == 0) {
 		fputs("nothing has changed since the start\n", o->file);
@@ -482,7 +490,8 @@ show_history(const struct out *o, const json_t *a)
 			int unit = 0;
 
 			out_cell(r, spare, OUT_PLAIN, "");
-			sscanf(after, "%*s %*s%n", &unit); /* "21 h", without "45 min" */
+			/* Keep only the duration's first unit: "21 h 45 min" becomes "21 h". */
+			sscanf(after, "%*s %*s%n", &unit);
 			after[unit] = '\0';
 			out_cell(r, 6, OUT_PLAIN, field_text(all[i], "node", "?"));
 		}

@@ -13,27 +13,35 @@
 typedef void show_answer(const struct out *, const json_t *answer);
 
 show_answer show_status;
-show_answer show_instance; /* to status NAME: all about it */
+/* Shows the details of one instance, for `status NAME`. */
+show_answer show_instance;
 show_answer show_peers;
 show_answer show_sentinels;
 show_answer show_why;
 show_answer show_history; /* state changes and steps */
-show_answer show_event;   /* one of a stream */
-show_answer show_message; /* reload, maintenance */
+/* Shows one event of a stream. */
+show_answer show_event;
+/* Shows a reply that is only a message, as to `reload` or `maintenance`. */
+show_answer show_message;
 
-/* A table of an answer: each object of one of its arrays adds a row, or several. */
+/*
+ * Describes a table made from an array in a reply. Each object in the array adds one or more rows.
+ */
 struct show_table {
-	const char *key; /* of the array */
+	/* The array's key in the reply. */
+	const char *key;
 	void (*add)(const struct out *, struct out_table *, const json_t *object);
 	const char *nothing; /* printed for an empty array; NULL: print only the titles */
-	const char *heads[OUT_COLUMNS_MAX + 1]; /* as out_table_init() has them */
+	/* The column titles, as out_table_init() takes them. */
+	const char *heads[OUT_COLUMNS_MAX + 1];
 };
 void show_table(const struct out *, const struct show_table *, const json_t *answer);
 
 /* Counts the objects of an array whose field `key` equals `word`, or is true if `word` is NULL. */
 size_t show_count(const json_t *all, const char *key, const char *word);
 
-enum { PROBLEMS_MAX = 8 }; /* causes that are shown; the others are counted */
+/* At most this many problems are shown; the others are only counted. */
+enum { PROBLEMS_MAX = 8 };
 
 /* Prints the problems, each with its next step. Prints nothing if there are none. */
 void show_problems(const struct out *, const json_t *answer);
@@ -48,7 +56,10 @@ json_t *show_causes(const json_t *answer);
 
 show_answer show_moves, show_moves_and_steps;
 
-/* Inserts another node's moves by time; then removes those that several nodes have reported. */
+/*
+ * show_moves_merge() inserts another node's moves into `all`, by time. show_moves_fold() then
+ * removes the duplicates of moves that several nodes have reported.
+ */
 void show_moves_merge(json_t *all, const json_t *more);
 void show_moves_fold(json_t *all);
 /* Describes the latest move of the last day that lost writes. Returns NULL if there is none. */

@@ -4,7 +4,8 @@
 #include "show.h"
 #include "util/text.h"
 
-enum { LINES_MAX = 8 }; /* more instances than this are summed up */
+/* At most this many instances get a line each. With more instances, a summary line is added. */
+enum { LINES_MAX = 8 };
 
 const char *
 show_failover_text(const json_t *in)

@@ -30,7 +30,10 @@ witnessed(const json_t *move)
 	return field_int(move, "gap_ms", -1) >= 0;
 }
 
-/* Returns true if the nodes have completed the record from each other, as they do since 0.4.0. */
+/*
+ * Returns true if the move was witnessed and its record has an epoch. Such records, from svipd
+ * 0.4.0 on, have been merged with those of the other nodes.
+ */
 static bool
 dated(const json_t *move)
 {
@@ -71,7 +74,7 @@ show_moves_fold(json_t *all)
 		    ((witnessed(move) || field_is(move, "why", "svipd-started")) &&
 		        us_of(move) - us_of(before) > SAME_US))
 			continue;
-		/* Keep the one that says more. */
+		/* Of two reports of the same move, keep the one with more information. */
 		json_array_remove(all,
 		    dated(move) != dated(before) ? (dated(move) ? k - 1 : i)
 		    : witnessed(move) != witnessed(before)
@@ -91,7 +94,10 @@ size_text(json_int_t bytes)
 	                        : text_of("%lld MB", bytes / 1000000);
 }
 
-/* The numbers of keys give only an estimate: keys may also have been changed or deleted. */
+/*
+ * Describes the data that a Redis restart has lost. The key counts give only an estimate, because
+ * keys may also have been changed or deleted.
+ */
 static const char *
 restart_text(const json_t *move)
 {

@@ -22,8 +22,10 @@
 
 enum { LIMIT_S = 2, PAUSE_S = 1, PAST_LINES = 5 };
 
-/* ECMA-48, and the private modes of xterm that every terminal has: another screen, no cursor, lines
- * are cut off. */
+/*
+ * Terminal control sequences, from ECMA-48 and xterm's widely supported private modes. screen_on
+ * selects the alternate screen, hides the cursor and turns line wrapping off.
+ */
 static const char screen_on[] = "\033[?1049h\033[?25l\033[?7l",
                   screen_off[] = "\033[?7h\033[?25h\033[?1049l", home[] = "\033[H",
                   line_end[] = "\033[K\r\n", rest[] = "\033[0m\033[K\033[J";
@@ -163,7 +165,8 @@ watch(const struct given *g)
 		sigaction(signals[i], &action, NULL);
 		sigaddset(&ours, signals[i]);
 	}
-	sigprocmask(SIG_BLOCK, &ours, &others); /* they come during ppoll() only */
+	/* Block the signals, so that they are delivered only during ppoll(). */
+	sigprocmask(SIG_BLOCK, &ours, &others);
 	raw = before;
 	raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
 	raw.c_cc[VSUSP] = _POSIX_VDISABLE;
