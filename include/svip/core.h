@@ -4,7 +4,8 @@
  * or log.
  *
  * struct core is plain data without pointers, so it can be copied, compared, hashed and replayed.
- * The rules are in doc/SAFETY.md, and the arithmetic is in src/core/lease.c.
+ * An "instance" is one monitored master with its virtual addresses, and a node "holds" while it has
+ * those addresses. The rules are in doc/SAFETY.md, and the arithmetic is in src/core/lease.c.
  *
  * A Sentinel "names" a node if it reports that node's Redis as master. It "confirms" the node if it
  * also does not consider that Redis down.
@@ -21,20 +22,22 @@ enum core_state { CORE_INIT, CORE_BACKUP, CORE_WAITING, CORE_MASTER, CORE_FAULT 
 enum core_reason {
 	WHY_STARTING,    /* the kernel or a majority of the Sentinels has not been heard yet */
 	WHY_NO_QUORUM,   /* fewer than a majority of the Sentinels answer */
-	WHY_SPLIT,       /* they answer, but no majority names one node at one epoch */
+	WHY_SPLIT,       /* Sentinels answer, but no majority names one node at one epoch */
 	WHY_OTHER_NAMED, /* a majority names another node */
 	WHY_MASTER_DOWN, /* this node is named, but Sentinels see its Redis down */
-	WHY_LEASE_RUNS,  /* named; the previous holder's lease may still run */
-	/* named, but by Sentinels that have just started and may have old state */
+	/* this node is named, but the previous holder's lease may not have expired */
+	WHY_LEASE_RUNS,
+	/* this node is named, but by Sentinels that have just started and may have old state */
 	WHY_SENTINELS_NEW,
 	WHY_NEWER_EPOCH, /* a Sentinel or a peer has shown a newer epoch */
-	WHY_PROMISED,    /* yielded to a claim at this epoch or a later one */
-	/* has granted consent to another node, which may still hold */
+	WHY_PROMISED,    /* this node has promised a claiming peer never to hold at this epoch */
+	/* this node has consented to a peer's hold, which may not have ended yet */
 	WHY_GRANTED,
 	WHY_TAKING,           /* the kernel has been asked to add the addresses */
 	WHY_QUORUM_CONFIRMED, /* holding: older leases have run out */
 	WHY_ALL_YIELDED,      /* holding: every other node has said that it holds nothing */
-	WHY_ALL_GRANTED,      /* holding by everybody's consent, until a majority names this node */
+	/* holding with the consent of all peers, until a majority names this node */
+	WHY_ALL_GRANTED,
 	/* holding: continues the unexpired lease of a previous svipd on this host */
 	WHY_TAKEN_OVER,
 	WHY_QUORUM_LOST_HELD, /* holding without a lease, because on-quorum-loss = hold */
@@ -49,18 +52,24 @@ enum core_reason {
 	WHY_ADDRESS_REFUSED,  /* the kernel would not add an address */
 	WHY_ADDRESS_STUCK,    /* the kernel would not remove an address */
 	WHY_CONFIG_MISMATCH,  /* a peer's safety-relevant settings differ */
-	/* `nodes` is being changed, and this node is not in both the old and the new list */
+	/*
+	 * the `nodes` setting is being changed, and this node is not in both the old and the new
+	 * list
+	 */
 	WHY_NOT_MEMBER,
-	/* this node's guard is longer than its peers assume, and not all have received it yet */
+	/*
+	 * this node may release later than its peers assume (struct core_guards), and not all of
+	 * them have been informed yet
+	 */
 	WHY_GUARD_UNKNOWN,
 	/* a peer holds at the same epoch: both nodes identify themselves as the same master */
 	WHY_TWIN,
-	/* another host answers for an address, and the configuration says to yield */
+	/* another host answers for an address, and the configuration says to release it then */
 	WHY_CONFLICT,
 	WHY_MAINTENANCE,
 	WHY_STOPPING,
 	WHY_CONSENT,         /* holding without a lease, by the consent of all other nodes */
-	WHY_CONSENT_REFUSED, /* released: another node refuses that consent */
+	WHY_CONSENT_REFUSED, /* released: a peer refuses to let this node hold without a lease */
 	WHY_REASONS          /* the number of reasons */
 };
 
@@ -76,11 +85,12 @@ core_unconfirmed(enum core_reason why)
 
 /* ---- configuration ---- */
 
-/* How late a node may release its addresses after the end of its lease. */
+/* A node's "guard" is how long after the end of its lease it may still have the addresses. */
 struct core_guards {
-	svip_ms own_ms;     /* this node's guard, which its heartbeats advertise */
-	svip_ms least_ms;   /* the smallest guard assumed of any node; <= own_ms */
-	svip_ms unheard_ms; /* assumed of a node that has not been heard; >= least_ms */
+	svip_ms own_ms;   /* this node's guard, which its heartbeats advertise */
+	svip_ms least_ms; /* the smallest guard that any node is assumed to have; <= own_ms */
+	/* The guard assumed for a peer that has sent no heartbeat yet; >= least_ms. */
+	svip_ms unheard_ms;
 };
 
 /* The settings that determine how long a lease can last; see lease_wait(). */
@@ -94,19 +104,25 @@ struct core_conf {
 	struct core_terms terms;
 	svip_ms heartbeat_ms;
 	int n_sentinels, n_nodes, self;
-	/* At most one is set; with neither, the node releases. */
+	/*
+	 * The on-quorum-loss setting. At most one is true. With neither, a holder releases when no
+	 * majority of the Sentinels confirms it.
+	 */
 	bool hold_on_quorum_loss, consent_on_quorum_loss;
 	bool observe;
-	/* this node is only in the next configuration: core_change() follows at once */
+	/*
+	 * A configuration change is adding this node. The call of core_change() follows core_init()
+	 * at once.
+	 */
 	bool joining;
 	uint64_t cluster;
-	uint64_t incarnation; /* random, not 0 */
-	uint64_t seed;        /* for claim ids */
+	uint64_t incarnation; /* a random id of this svipd process, never 0 */
+	uint64_t seed;        /* seeds the random ids of claims and consent requests */
 	uint32_t version;
 	uint64_t serial;
 	uint8_t digest_safety[SVIP_DIGEST_LEN], digest_all[SVIP_DIGEST_LEN];
 	uint8_t node[SVIP_NODES_MAX][16]; /* node addresses, in the form that heartbeats use */
-	/* a hash of each entry of `sentinels`, which is the same on all nodes */
+	/* A hash of each entry of the `sentinels` setting. All nodes compute the same hashes. */
 	uint64_t entry[SVIP_SENTINELS_MAX];
 };
 
@@ -114,15 +130,20 @@ struct core_conf {
 
 /* One Sentinel's report about one instance, from one poll. */
 struct view {
-	svip_ms asked;   /* the time just before the query was sent, rounded down */
-	svip_ms heard;   /* when the reply arrived, rounded up; set by the core */
-	svip_ms since;   /* set by the core: `heard` of the first view with this master and epoch */
+	svip_ms asked; /* the time just before the query was sent, rounded down */
+	svip_ms heard; /* when the reply arrived, rounded up; set by the core */
+	/* When the Sentinel's first reply with this master and epoch arrived. The core sets it. */
+	svip_ms since;
 	uint64_t epoch;  /* config-epoch */
 	uint64_t master; /* set by the core: svip_host_id() of the master that it reports */
-	bool valid;      /* false: nothing usable has been heard since the start */
+	bool valid;      /* false: no usable reply has arrived since svipd started */
 	bool me;         /* the Sentinel names this node's Redis */
-	bool down;       /* s_down or o_down, and SENTINEL MASTER has the same address */
-	bool failing;    /* that Sentinel is failing over, and hasn't named a new master yet */
+	/*
+	 * The Sentinel flags its master s_down or o_down, in a SENTINEL MASTER reply that has the
+	 * same master address as this view.
+	 */
+	bool down;
+	bool failing; /* the Sentinel is running a failover, and has not named a new master yet */
 	/*
 	 * The Sentinel's process started at this time or earlier. SVIP_NEVER means that this reply
 	 * must not count. The core sets SVIP_LONG_AGO once the start is too long ago to matter.
@@ -135,13 +156,14 @@ enum sentinel_news {
 	NEWS_SWITCH,   /* +switch-master, or +promoted-slave on the leader */
 	NEWS_CLEARED,  /* -sdown of the master */
 	NEWS_RESET,    /* +reset-master, or the master was removed or monitored again */
-	NEWS_TRIES,    /* +try-failover: wants to fail over, or has been told to */
+	NEWS_TRIES,    /* +try-failover: the Sentinel starts a failover, by itself or on request */
 	NEWS_ELECTED,  /* +elected-leader: this Sentinel will lead the failover */
 	NEWS_ABORTED,  /* -failover-abort-…: the master stays the same */
 	NEWS_OTHER,    /* any other event about this instance; only triggers a poll */
 	NEWS_SELECTED, /* +selected-slave: the leader has chosen the new master */
 };
 
+/* The comment of each kind begins with the fields of struct core_event that it uses. */
 enum core_event_kind {
 	EV_TICK, /* only time has passed */
 	/* instance, sentinel, view (except the fields that the core sets), to = its master */
@@ -158,8 +180,8 @@ enum core_event_kind {
 	EV_PONG,
 	/* sentinel, id: the reply to SENTINEL MYID; precedes that Sentinel's first view */
 	EV_IDENTITY,
-	EV_STORED,  /* sentinel, id: the caller has stored this id, or has failed to */
-	EV_SESSION, /* sentinel: one of its connections was lost (or is new) */
+	EV_STORED,  /* sentinel, id: the daemon has saved this Sentinel id to disk, or failed to */
+	EV_SESSION, /* sentinel: a connection to this Sentinel was lost or newly opened */
 	/*
 	 * instance, asked, yes, error: the local Redis's role. `yes` alone means master, and
 	 * neither means not a master. `error` alone means that the role is unknown. Both mean that
@@ -175,35 +197,39 @@ enum core_event_kind {
 	EV_HELD,    /* instance: the kernel has confirmed all addresses */
 	EV_REFUSED, /* instance, error: the kernel refused; none of the addresses is there */
 	EV_CLEAR,   /* instance: the kernel has confirmed that none of the addresses is there */
-	EV_STUCK,   /* instance, error: the kernel refused to remove; they may be there */
+	EV_STUCK, /* instance, error: the kernel refused to remove the addresses; they may remain */
 	/*
-	 * instance, epoch, until, yes: replaces EV_CLEAR at startup if the kernel has all addresses
-	 * and a dead svipd on this host held them. Its hold was at `epoch` and ends at `until`; yes
-	 * = it held by consent.
+	 * instance, epoch, until, yes: replaces EV_CLEAR at startup if the kernel still has all
+	 * addresses that a dead svipd on this host held. That hold was at `epoch` and ends at
+	 * `until`. `yes` means that it was based on the peers' consent, not on a lease.
 	 */
 	EV_INHERIT,
 	/* instance: a held address has disappeared (it was removed, or its lifetime ended) */
 	EV_LOST,
-	EV_HEARTBEAT, /* hb: authenticated, of this cluster; not yet checked for freshness */
-	EV_UNKNOWN,   /* peer: a datagram from its address that could not be authenticated */
-	EV_JUMP,      /* the clock was stepped, or the event loop slept too long */
+	/* hb: an authenticated heartbeat of this cluster, which may still be a replay */
+	EV_HEARTBEAT,
+	EV_UNKNOWN, /* peer: a datagram from its address that could not be authenticated */
+	EV_JUMP,    /* the clock was stepped, or the event loop slept too long */
 	/* instance, yes = the local Redis has paused writes, as ACT_WRITES asked */
 	EV_WRITES,
 	EV_MAINTENANCE, /* yes = on */
-	/* instance, yes = this node conducts a handover: it grants no promotion meanwhile */
+	/*
+	 * instance, yes = this node is running a handover (a planned switchover). Meanwhile it does
+	 * not consent to a promoted peer taking the addresses early.
+	 */
 	EV_HANDOVER,
 	/*
 	 * instance: another host answers for one of the addresses; yes = this node should give way
 	 * to it. Posted at most once a second.
 	 */
 	EV_CONFLICT,
-	EV_FORGET, /* instance: release it permanently; core_remove() follows */
+	EV_FORGET, /* instance: release its addresses permanently; core_remove() follows */
 	EV_STOP,   /* release all instances */
 };
 
 struct core_event {
 	enum core_event_kind kind;
-	int instance, sentinel, peer; /* as the kind says; otherwise 0 */
+	int instance, sentinel, peer; /* set if the event's kind uses them; otherwise 0 */
 	bool yes;
 	int error; /* positive errno */
 	svip_ms asked, until;
@@ -216,6 +242,7 @@ struct core_event {
 
 /* ---- decisions ---- */
 
+/* The comment of each kind begins with the fields of struct core_action that it uses. */
 enum core_action_kind {
 	/*
 	 * instance, until: add or keep all addresses until that time. The kernel must fence them
@@ -224,7 +251,7 @@ enum core_action_kind {
 	ACT_HOLD,
 	/* instance: stop announcing, then remove all addresses; answer EV_CLEAR or EV_STUCK */
 	ACT_DROP,
-	ACT_ANNOUNCE, /* instance: start a burst of announcements */
+	ACT_ANNOUNCE, /* instance: start a burst of gratuitous ARP or neighbour advertisements */
 	ACT_POLL,     /* instance: ask Sentinels and the local Redis now, if they may have news */
 	ACT_SEND,     /* instance: send a heartbeat with this instance now */
 	/*
@@ -242,11 +269,16 @@ enum core_action_kind {
 	 * "promotion". The reply is EV_QUORUM.
 	 */
 	ACT_QUORUM,
-	ACT_VOID, /* instance: warn that a promise was cancelled because the Sentinels were reset */
+	/*
+	 * instance: warn that this node's promise not to hold at old epochs was cancelled, because
+	 * the Sentinels were reset
+	 */
+	ACT_VOID,
 };
 
 struct core_action {
-	uint8_t kind, from, to, reason, sentinel; /* as the kind says; otherwise 0 */
+	/* Set if the action's kind uses them; otherwise 0. */
+	uint8_t kind, from, to, reason, sentinel;
 	int16_t instance;
 	svip_ms until; /* a time, or with ACT_STATE a duration */
 };
@@ -260,28 +292,48 @@ struct core_actions {
 
 /* ---- state (read it freely; only src/core writes it) ---- */
 
-/* Which Sentinel an entry of `sentinels` leads to: src/core/identity.c */
+/* Which Sentinel process an entry of the `sentinels` setting reaches; see src/core/identity.c. */
 struct identity {
+	/* The entry's hash, as in core_conf.entry. */
 	uint64_t entry;
-	uint64_t id;   /* the Sentinel id pinned for this entry; 0: none is known yet */
-	bool stored;   /* on the disk */
-	bool seen;     /* it has replied to this process; advertised only if stored and seen */
-	bool counts;   /* all nodes have pinned the same id, as far as is known */
+	uint64_t id; /* the Sentinel id pinned for this entry; 0: none is known yet */
+	bool stored; /* `id` has been saved to disk */
+	/*
+	 * The Sentinel has replied to this svipd process. Heartbeats advertise `id` only if it is
+	 * both stored and seen.
+	 */
+	bool seen;
+	/*
+	 * The Sentinel's replies count, because all nodes have pinned the same id as far as is
+	 * known.
+	 */
+	bool counts;
 	svip_ms since; /* when id was set; earlier reports from peers are ignored */
-	svip_ms alive; /* treat it as started at this time; SVIP_LONG_AGO: use its real start */
+	/*
+	 * The Sentinel is treated as if it had started at this time. SVIP_LONG_AGO means that its
+	 * real start time is used.
+	 */
+	svip_ms alive;
 };
 
-/* What establishes a Sentinel's cut-off time, d_i: see src/core/evidence.c. */
+/*
+ * What is known about a Sentinel's cut-off time d_i: the time since which it cannot have confirmed
+ * any other node. See src/core/evidence.c.
+ */
 struct evidence {
 	/*
 	 * When the first view arrived in which the Sentinel sees another node's master down. Reset
 	 * to SVIP_NEVER by any sign that it may have confirmed another node since.
 	 */
 	svip_ms down;
-	svip_ms doubt; /* when the last such sign arrived on its event stream */
-	svip_ms since; /* the cut-off time d_i; SVIP_NEVER: it does not name this node */
+	svip_ms doubt; /* when the last event arrived that resets `down` */
+	svip_ms since; /* the cut-off time d_i; SVIP_NEVER: the Sentinel does not name this node */
 	uint64_t since_epoch;
-	svip_ms named; /* like `since`, but also by views that don't count yet */
+	/*
+	 * Since when the Sentinel has named this node. Unlike `since`, this includes replies that
+	 * do not count yet because the Sentinel has just started.
+	 */
+	svip_ms named;
 };
 
 enum core_kernel {
@@ -302,42 +354,49 @@ struct peer_instance {
 	uint32_t lease_left_ms;
 	uint64_t claim_epoch, claim_id;
 	uint64_t yield_epoch, yield_id;
-	uint64_t want_epoch, want_id; /* its request for consent; id 0: none */
-	bool want_all;                /* every node that does not hold has granted the request */
+	uint64_t want_epoch, want_id; /* the peer's request for consent to hold; id 0: none */
+	bool want_all;     /* every node except the holder has granted the peer's request */
 	bool want_keep;    /* the request is to keep the addresses, not for a promotion */
-	uint64_t grant_id; /* the request that it has answered */
-	bool refuses;      /* its answer to grant_id is a refusal */
-	svip_ms released;  /* when it was last heard to release; 0: never */
+	uint64_t grant_id; /* the id of the consent request that the peer has answered */
+	bool refuses;      /* the peer's answer to that request is a refusal */
+	svip_ms released;  /* when a heartbeat last showed that the peer had released; 0: never */
 };
 
-/* Holds by the consent of all other nodes: src/core/consent.c */
+/* The state for holding without a lease, by the consent of all peers; see src/core/consent.c. */
 struct consent {
 	bool named; /* this node is the one that a majority named last */
 	uint64_t named_epoch;
 
-	/* the Sentinel that was elected for a failover; -1: none, or it has given up */
+	/*
+	 * the Sentinel that was elected to lead a failover; -1: none, or the failover was aborted
+	 */
 	int leader;
 	bool chosen; /* the leader has chosen this node's Redis */
 	svip_ms chosen_at;
-	bool quorum;    /* the leader reaches a majority */
+	bool quorum;    /* the leader can reach a majority of the Sentinels */
 	uint64_t epoch; /* a lower bound of the failover's epoch */
 
-	uint64_t id;      /* of this node's request; 0: none */
+	uint64_t id;      /* the id of this node's request for consent; 0: none */
 	bool keep;        /* the request is to keep the addresses, not for a promotion */
 	svip_ms asked;    /* the time just before the request was first sent */
 	svip_ms until;    /* asked + lease: when a hold based on this request ends */
 	uint32_t granted; /* one bit for each node that has granted */
-	uint32_t refused; /* likewise for refusals; a bit stays until that node grants */
-	bool all;         /* last value sent to peers: every node that does not hold has granted */
+	uint32_t refused; /* one bit for each node that has refused, until that node grants */
+	/* Every node except the holder has granted, according to this node's last heartbeat. */
+	bool all;
 	svip_ms next, step; /* when to repeat the request, and the current interval */
 
-	bool holds;   /* this node holds, or is adding the addresses, without a lease */
-	bool ordered; /* lease_end is based on consent; a lease may also still be valid */
+	bool holds; /* this node holds, or is adding the addresses, without a lease */
+	/* The current lease_end is based on consent, though a lease may still be valid too. */
+	bool ordered;
 
-	uint64_t given;       /* the request of another node that it has answered last; 0: none */
-	bool refuses;         /* this node's answer to `given` is a refusal */
+	uint64_t given; /* the id of the peer's request that this node answered last; 0: none */
+	bool refuses;   /* this node's answer to `given` is a refusal */
 	uint64_t given_epoch; /* the epoch of the last request that this node granted */
-	/* After a grant, this node must not acquire by waiting until then. Never shortened. */
+	/*
+	 * Having granted a peer's request, this node must not acquire before this time unless all
+	 * peers yield to its claim. The time never moves earlier.
+	 */
 	svip_ms bar;
 };
 
@@ -360,49 +419,73 @@ struct instance {
 	struct peer_instance peer[SVIP_NODES_MAX];
 
 	bool role_master; /* the local Redis last reported that it is a master */
-	/* It last reported another role, or is not running. A timeout does not set this. */
+	/*
+	 * The local Redis last reported another role, or is not running. A timeout does not set
+	 * this.
+	 */
 	bool role_other;
-	bool role_refused;  /* it refuses to report its role, so the Sentinels' reports suffice */
-	svip_ms role_asked; /* SVIP_LONG_AGO: none yet */
-	bool redis_gone;    /* from EV_GONE until Redis is a master again, or refuses to say */
+	/* The local Redis refuses to report its role, so the Sentinels' reports suffice. */
+	bool role_refused;
+	/* When the last role query with a result was sent; SVIP_LONG_AGO: none yet. */
+	svip_ms role_asked;
+	/* Set from EV_GONE until Redis reports that it is a master, or refuses the query. */
+	bool redis_gone;
 	bool link_up;
-	bool handover; /* EV_HANDOVER */
+	bool handover; /* this node is running a planned switchover (EV_HANDOVER) */
 	enum core_kernel kernel;
 	int error;        /* errno of the kernel's last refusal */
 	svip_ms retry_at; /* after a refusal, the earliest time to try again */
 
-	uint64_t hold_epoch; /* while ADDING, HELD, REMOVING or STUCK */
+	uint64_t hold_epoch; /* the epoch of the hold; valid from KERNEL_ADDING to KERNEL_STUCK */
 	svip_ms lease_end;   /* when the hold ends, as last sent to the kernel */
 	bool has_held;       /* this process has held the addresses, most recently at held_epoch */
 	uint64_t held_epoch;
-	/* end of a lease from a dead svipd on this host, or from before core_change();
-	 * SVIP_LONG_AGO: none */
+	/*
+	 * The end of a lease that was carried over from a dead svipd on this host, or from before
+	 * core_change(). SVIP_LONG_AGO if there is none.
+	 */
 	svip_ms inherited;
-	enum core_reason take_reason; /* while ADDING or HELD */
-	enum core_reason drop_reason; /* while REMOVING */
+	/* Why this node holds; valid in KERNEL_ADDING and KERNEL_HELD. */
+	enum core_reason take_reason;
+	enum core_reason drop_reason; /* why it releases; valid in KERNEL_REMOVING */
 	/* when an address conflict was last seen, oldest first; SVIP_LONG_AGO: unused */
 	svip_ms foreign[CORE_FOREIGN_MAX];
-	/* Gives way to a conflicting host until then; SVIP_LONG_AGO: none. */
+	/*
+	 * Until this time the node must not hold, because another host uses an address.
+	 * SVIP_LONG_AGO if there is no such conflict.
+	 */
 	svip_ms conflict_until;
-	/* views asked before this don't count (the clocks jumped, or core_settle()) */
+	/*
+	 * Replies to Sentinel queries sent before this time do not count. It is set after a clock
+	 * step, and at the end of a configuration change.
+	 */
 	svip_ms earn_after;
 
 	svip_ms named_since; /* since when a majority confirms this node; SVIP_NEVER: it does not */
-	uint64_t claim_epoch, claim_id; /* id 0: none */
-	svip_ms claim_next;             /* when to repeat the claim */
+	/*
+	 * This node's claim, which asks the peers to promise not to hold at claim_epoch or below
+	 * ("to yield"). claim_id is 0 if there is none.
+	 */
+	uint64_t claim_epoch, claim_id;
+	svip_ms claim_next; /* when to repeat the claim */
 	svip_ms claim_step;
 	uint32_t yields;    /* bit per node: has yielded to this claim */
 	svip_ms claim_made; /* when the current claim was first made */
-	/* claim_made of the last claim that all have yielded to; SVIP_LONG_AGO: none */
+	/* When the last claim was made that all peers yielded to; SVIP_LONG_AGO: none. */
 	svip_ms agreed;
 
 	struct consent consent;
 
-	/* promised: never to hold at an epoch below this; 0: nothing promised */
+	/*
+	 * This node has promised its peers never to hold at an epoch below this. 0 means no
+	 * promise.
+	 */
 	uint64_t floor;
-	bool forgotten;                 /* EV_FORGET: never to be taken again */
+	bool forgotten;                 /* set by EV_FORGET: never acquire the addresses again */
 	uint64_t yield_epoch, yield_id; /* the claim last yielded to; id 0: none */
-	/* when this node last yielded; earlier cut-off times (d_i) no longer count */
+	/*
+	 * When this node last yielded to a peer's claim. The wait for older leases restarts then.
+	 */
 	svip_ms yielded;
 	/* writes are paused until then; SVIP_LONG_AGO: they are not paused */
 	svip_ms writes_until;
@@ -416,8 +499,8 @@ struct instance {
 	uint64_t moves_from;
 
 	/*
-	 * since when a majority's reports would void the promise (claim_void()); SVIP_NEVER: not
-	 * now
+	 * Since when a majority of the Sentinels has been reporting epochs that cancel the promise
+	 * in `floor` (see claim_void()). SVIP_NEVER if no majority does.
 	 */
 	svip_ms below_since;
 
@@ -432,19 +515,24 @@ enum core_peer_config { CONFIG_SAME, CONFIG_DIFFERS, CONFIG_UNSAFE };
 enum { CORE_RETIRED_MAX = 4 };
 
 struct peer {
-	uint64_t incarnation; /* of its established process, which has echoed this one; 0: none */
-	uint64_t sequence;    /* of the last datagram accepted from it */
-	uint64_t sent_us;     /* that datagram's own time stamp, to be echoed */
-	uint64_t heard_us;    /* when that datagram was heard, by this node's clock */
+	/*
+	 * The random id of the peer's established process: the one that has echoed a heartbeat of
+	 * this process. 0 if there is none.
+	 */
+	uint64_t incarnation;
+	uint64_t sequence; /* the sequence number of the last datagram accepted from the peer */
+	uint64_t sent_us;  /* that datagram's own time stamp, to be echoed */
+	uint64_t heard_us; /* when that datagram was heard, by this node's clock */
 	/* The same four values for a new process of the peer, which is not established yet. */
 	uint64_t cand_incarnation, cand_sequence, cand_sent_us, cand_heard_us;
 	uint64_t retired[CORE_RETIRED_MAX];
 	int retired_next;
-	svip_ms heard; /* last accepted datagram; SVIP_LONG_AGO: none */
-	/* when it last echoed this process freshly; SVIP_LONG_AGO: never */
+	svip_ms heard; /* when its last datagram was accepted; SVIP_LONG_AGO: never */
+	/* When the peer last echoed a recent heartbeat of this process; SVIP_LONG_AGO: never. */
 	svip_ms echoed;
-	uint64_t echo_us; /* stamp of this process's latest datagram that it has echoed */
-	svip_ms unknown;  /* last datagram from it that failed authentication */
+	/* The timestamp of this process's latest heartbeat that the peer has echoed. */
+	uint64_t echo_us;
+	svip_ms unknown; /* when a datagram from the peer last failed authentication */
 	uint32_t rtt_us;
 	uint32_t version;
 	uint64_t serial;
@@ -452,19 +540,20 @@ struct peer {
 	bool joint;
 	uint8_t digest_next[SVIP_DIGEST_LEN];
 	/*
-	 * While this node is joint: since when the peer is known to have left the old
-	 * configuration. SVIP_NEVER if that is not known.
+	 * During a configuration change: since when the peer is known to run no longer with the old
+	 * configuration alone. SVIP_NEVER if that is not known.
 	 */
 	svip_ms joined;
 	uint32_t cand_guard_ms; /* the largest guard advertised by a process not yet established */
 	uint8_t digest_safety[SVIP_DIGEST_LEN], digest_all[SVIP_DIGEST_LEN];
 	enum core_peer_config config;
-	bool heard_config; /* `config` is from an established peer */
+	bool heard_config; /* a heartbeat of the peer has been accepted, so `config` is valid */
 	bool maintenance, observe, leaving;
-	uint64_t refused_count; /* replayed, stale or out of order */
-	/* The Sentinel id that it advertises for each entry; 0: none. */
+	/* How many datagrams were refused as replayed, stale or out of order. */
+	uint64_t refused_count;
+	/* The Sentinel id that the peer advertises for each entry of `sentinels`; 0: none. */
 	uint64_t who[SVIP_SENTINELS_MAX];
-	uint64_t file; /* the value that the peer passed to core_file() */
+	uint64_t file; /* identifies the peer's pending configuration file; see core_file() */
 };
 
 /*
@@ -473,7 +562,7 @@ struct peer {
  */
 struct core_next {
 	struct core_terms terms;
-	int n_sentinels, n_nodes;  /* of both configurations together */
+	int n_sentinels, n_nodes;  /* the counts for both configurations together */
 	uint32_t sentinels, nodes; /* one bit for each member of the next configuration */
 	uint64_t serial;           /* greater than the current serial */
 	uint8_t digest_safety[SVIP_DIGEST_LEN], digest_all[SVIP_DIGEST_LEN];
@@ -481,27 +570,32 @@ struct core_next {
 	uint64_t entry[SVIP_SENTINELS_MAX]; /* only those of new Sentinels are read */
 };
 
-/* How a change that cannot finish is left: core_cancel(). */
+/* The ways to leave a configuration change that cannot finish; see core_cancel(). */
 enum core_cancel { CORE_CANCEL_NO, CORE_CANCEL_RETURN, CORE_CANCEL_WITHDRAW };
 
-enum { CORE_ABANDONS_SINCE = 0 << 16 | 3 << 8 | 0 }; /* earlier releases never leave a change */
+/* svipd 0.3.0 is the first version that can abandon a configuration change. */
+enum { CORE_ABANDONS_SINCE = 0 << 16 | 3 << 8 | 0 };
 
 /*
- * The state while both configurations are active. Meanwhile core.conf has the smaller lease and
- * guards, and the Sentinels and nodes of both configurations.
+ * The state during a configuration change, while the old and the next configuration are both active
+ * ("joint"). Meanwhile core.conf has the smaller lease and guards, and the Sentinels and nodes of
+ * both configurations.
  */
 struct core_joint {
 	bool on;
 	svip_ms since;  /* when the change began or was renumbered, or of the last core_absent() */
 	uint32_t nodes; /* one bit for each node of the old configuration */
-	/* nodes that core_absent() has named, until they are heard; also when not joint */
+	/*
+	 * One bit for each node that an operator has declared absent (core_absent()), until a
+	 * heartbeat arrives from it. This is also used when no change is running.
+	 */
 	uint32_t absent;
-	/* The larger values of both configurations, which peers may be using. */
+	/* The larger lease and guards of the two configurations, which peers may be using. */
 	struct core_terms terms;
 	struct core_next next;
 	struct core_terms old_terms;
 	enum core_cancel cancelled;
-	bool withdrawn; /* holds nothing until core_settle() */
+	bool withdrawn; /* this node holds nothing until core_settle(); see core_withdraw() */
 };
 
 enum { CORE_ID_FILTER_BITS = 1 << 16 };
@@ -509,24 +603,29 @@ enum { CORE_ID_FILTER_BITS = 1 << 16 };
 struct core {
 	struct core_conf conf;
 	uint64_t rng;
-	uint64_t sequence; /* last one used in a heartbeat */
+	uint64_t sequence; /* the sequence number of the last heartbeat */
 	svip_ms started;
-	svip_ms listening[SVIP_SENTINELS_MAX]; /* subscribed since; SVIP_NEVER: not */
+	/* Since when each Sentinel's events are subscribed to; SVIP_NEVER: they are not. */
+	svip_ms listening[SVIP_SENTINELS_MAX];
 	struct identity who[SVIP_SENTINELS_MAX];
-	uint64_t file;      /* set by core_file() */
+	uint64_t file;      /* identifies the pending configuration file; see core_file() */
 	unsigned next_word; /* which extension field (struct hb_word) to send next */
 	svip_ms words_at;   /* no extension fields are sent before this time */
 	struct peer peer[SVIP_NODES_MAX];
 	bool maintenance, stopping;
-	/* Bit masks of Sentinels: the active list, and the next one while joint. */
+	/*
+	 * Bit masks of Sentinels: the active list and, during a configuration change, the next
+	 * list.
+	 */
 	uint32_t list[2];
 	int n_lists;
 	struct core_joint joint;
 	svip_ms next_due;
 	int end; /* all instance indexes are below this */
 	/*
-	 * One bit for the low bits of each id that was ever added. Many ids in heartbeats are those
-	 * of other records, and this rules nearly all of them out without a search.
+	 * A bitmap with a bit set for the low bits of each instance id that was ever added. Many
+	 * records in heartbeats have ids that are no instance's, and core_find() rejects nearly all
+	 * of those without a search.
 	 */
 	uint8_t id_filter[CORE_ID_FILTER_BITS / 8];
 	svip_ms due[SVIP_INSTANCES_MAX];
@@ -566,8 +665,8 @@ core_holds(const struct core *c, const struct instance *in)
 }
 
 /*
- * Returns true if the hold is based on consent. A restarted svipd must not treat such a hold as a
- * lease.
+ * Returns true if the hold is based on the peers' consent, not on the Sentinels' confirmation. A
+ * restarted svipd must not treat such a hold as a lease.
  */
 static inline bool
 core_by_consent(const struct instance *in)
@@ -587,8 +686,8 @@ void core_step(struct core *, const struct core_event *, svip_ms now, uint64_t n
     struct core_actions *out);
 
 /*
- * Restores the Sentinel id that a previous svipd on this host pinned for an entry, and whether the
- * entry counted. Call it before the entry's first event.
+ * Restores the Sentinel id that a previous svipd on this host saved for an entry of `sentinels`,
+ * and whether that Sentinel's replies counted. Call it before the entry's first event.
  */
 void core_identity(struct core *, int sentinel, uint64_t id, bool counts);
 
@@ -604,7 +703,8 @@ svip_ms core_deadline(const struct core *);
 
 /*
  * Applies a configuration change that needs no core_change(): sets the serial and digests, and
- * compares the peers' configurations again. Must not be called while joint.
+ * compares the peers' configurations again. Must not be called between core_change() and
+ * core_settle().
  */
 void core_config(struct core *, uint64_t serial, const uint8_t safety[SVIP_DIGEST_LEN],
     const uint8_t all[SVIP_DIGEST_LEN], svip_ms now, struct core_actions *out);
@@ -676,7 +776,10 @@ int core_heartbeat(struct core *, int first, svip_ms now, uint64_t now_us, struc
 /* ---- queries, for status and why ---- */
 
 int core_majority(const struct core *); /* returns how many Sentinels are a majority */
-/* Returns true if the view's query was sent within the last lease, and not before earn_after. */
+/*
+ * Returns true if the view's query was sent within the last lease period, and not before the
+ * instance's earn_after.
+ */
 bool core_fresh(const struct core *, const struct instance *, const struct view *, svip_ms now);
 /*
  * Returns the largest number of Sentinels that confirm this node at one epoch. Stores that epoch in
@@ -689,7 +792,7 @@ enum core_peer_state core_peer_state(const struct core *, int peer, svip_ms now)
 bool core_peer_two_way(const struct core *, int peer, svip_ms now);
 /*
  * Returns a bit mask of the peers that cannot consent to this node keeping an address, because
- * heartbeats do not pass both ways or because their version is too old.
+ * heartbeats do not pass both ways or because their svipd version is too old.
  */
 uint32_t core_consent_unable(const struct core *, svip_ms now);
 /* Returns the index of the node that holds the instance as far as this one knows, or -1. */

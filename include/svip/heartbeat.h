@@ -14,34 +14,42 @@ enum {
 	HB_TAG_LEN = 32,       /* keyed BLAKE2b over all bytes before it */
 	HB_INSTANCES_MAX = 20, /* instances in one datagram, at most */
 	HB_ECHOES_MAX = 2 * SVIP_NODES_MAX,
-	HB_WORDS_MAX = 8, /* in one datagram */
+	HB_WORDS_MAX = 8, /* extension fields (struct hb_word) in one datagram, at most */
 };
 
-/* Two of hb_peek()'s reasons, which receivers count apart. */
+/* Two of hb_peek()'s error messages. Receivers count these errors separately. */
 #define HB_WHY_VERSION "unknown protocol version"
 #define HB_WHY_CLUSTER "it belongs to another cluster"
 
-/* What the sender last heard from another node; proves to that node that the sender is alive
- * now. */
+/*
+ * Echoes the last heartbeat that the sender received from another node. This proves to that node
+ * that the sender's heartbeat is recent, and not a replay.
+ */
 struct hb_echo {
 	uint8_t node[16];     /* the other node's address, IPv4 as ::ffff:a.b.c.d */
-	uint64_t incarnation; /* of the other node's process */
-	uint64_t sent_us;     /* the other node's own time stamp of the datagram heard */
-	uint32_t held_us;     /* time between hearing it and sending this; UINT32_MAX: longer */
+	uint64_t incarnation; /* the random id of the other node's process */
+	uint64_t sent_us;     /* the echoed heartbeat's timestamp, by the other node's clock */
+	/* Time from receiving that heartbeat to sending this echo; UINT32_MAX: too long. */
+	uint32_t held_us;
 };
 
-/* One instance, as the sender sees itself. */
+/* The sender's state for one instance. */
 struct hb_instance {
 	uint64_t id;   /* keyless BLAKE2b of the instance's name, 8 bytes */
 	uint8_t state; /* enum core_state */
 	/* the kernel was told to have the addresses, and hasn't confirmed that they are gone */
 	bool holding;
-	uint64_t hold_epoch;    /* while holding */
+	uint64_t hold_epoch;    /* the epoch of the hold; valid while holding */
 	uint32_t lease_left_ms; /* while holding; 0 otherwise */
-	uint64_t claim_epoch;   /* 0 with claim_id 0: no claim */
+	/*
+	 * The sender's claim, which asks its peers to promise not to hold at this epoch or below.
+	 * Both fields are 0 if there is none.
+	 */
+	uint64_t claim_epoch;
 	uint64_t claim_id;
-	uint64_t yield_epoch; /* the claim that the sender has yielded to; ids are unique */
-	uint64_t yield_id;    /* 0: none */
+	/* The peer's claim to which the sender has yielded, by making that promise. */
+	uint64_t yield_epoch;
+	uint64_t yield_id; /* 0: none */
 };
 
 /*
@@ -53,42 +61,49 @@ struct hb_word {
 };
 
 /*
- * An instance's record may be followed by a second one, for consent (src/core/consent.c). Its id is
- * the instance's XOR this value, which is unknown to 0.1.0 and so skipped. claim_id is the sender's
- * request, and claim_epoch the epoch of its failover. state is 1 if only a holder has not granted
- * it. yield_id is the request that the sender has granted.
+ * An instance's record may be followed by a second struct hb_instance, for holding by the peers'
+ * consent (src/core/consent.c). Its id is the instance's id XOR HB_CONSENT; svipd 0.1.0 does not
+ * know that id, and skips the record. claim_id is the sender's request for consent, and claim_epoch
+ * the epoch of the failover that promotes the sender. state is 1 if every node except the holder
+ * has granted the request. yield_id is the peer's request that the sender has granted.
  */
 #define HB_CONSENT 0x7376697061736b73u /* "svipasks" */
 
 /*
- * The same for a request to keep the addresses, which 0.2.0 must skip, too. claim_epoch is the
- * epoch at which the sender was last named. state 1 means that yield_id is refused, not granted.
+ * Like HB_CONSENT, for a request to keep the addresses without a majority of the Sentinels. It has
+ * its own value so that svipd 0.2.0 skips it, too. claim_epoch is the epoch at which the Sentinels
+ * last reported the sender as master. state 1 means that the request in yield_id is refused, not
+ * granted.
  */
 #define HB_KEEP 0x737669706b656570u /* "svipkeep" */
 
 /*
- * The key of core_file()'s extension field. Other keys stand for an entry of `sentinels` or an
- * instance.
+ * The key of the extension field that identifies a pending configuration file (core_file()). Other
+ * keys stand for an entry of `sentinels` or an instance.
  */
 #define HB_WORD_FILE 0x7376697066696c65u /* "svipfile" */
 
 struct heartbeat {
 	uint64_t cluster;     /* keyless BLAKE2b of the cluster's name, 8 bytes */
 	uint8_t node[16];     /* sender's address as in `nodes`, IPv4 as ::ffff:a.b.c.d */
-	uint64_t incarnation; /* random at start of the process, never 0 */
-	uint64_t sequence;    /* of this process, counts up with each datagram's content */
-	uint64_t sent_us;     /* clock_us() there: no time of day, means nothing on other hosts */
-	uint32_t version;     /* program version, major << 16 | minor << 8 | patch */
+	uint64_t incarnation; /* a random id of the sender's process, never 0 */
+	/* Counts this process's heartbeats; copies of one heartbeat share a number. */
+	uint64_t sequence;
+	/* The sender's clock_us(); not a time of day, and meaningless on other hosts. */
+	uint64_t sent_us;
+	uint32_t version; /* program version, major << 16 | minor << 8 | patch */
 	uint32_t lease_ms;
 	uint32_t guard_ms;
-	uint64_t serial;                        /* of the configuration */
-	uint8_t digest_safety[SVIP_DIGEST_LEN]; /* of its safety part: doc/PROTOCOL.md */
+	uint64_t serial; /* the serial number of the sender's configuration */
+	/* Hash of the safety-relevant settings: doc/PROTOCOL.md. */
+	uint8_t digest_safety[SVIP_DIGEST_LEN];
 	uint8_t digest_all[SVIP_DIGEST_LEN];
-	bool joint; /* the sender is changing its configuration, and both are active */
-	/* the next digest_safety, when joint; else not read */
+	/* The sender is changing its configuration: the old and the next one are both active. */
+	bool joint;
+	/* The next configuration's digest_safety; read only if `joint` is set. */
 	uint8_t digest_next[SVIP_DIGEST_LEN];
 	bool maintenance;
-	bool observe; /* the sender touches nothing */
+	bool observe; /* the sender only observes, and never adds or removes an address */
 	bool leaving; /* the sender is stopping cleanly */
 	int n_echoes;
 	struct hb_echo echo[HB_ECHOES_MAX];

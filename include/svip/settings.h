@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * A valid configuration as plain data. The parser makes it whole or not at all. Once it is active,
- * only its keys and its serial may still change.
+ * only its cluster keys and its serial number may still change.
  */
 #ifndef SVIP_SETTINGS_H
 #define SVIP_SETTINGS_H
@@ -13,7 +13,11 @@ enum {
 	SET_PATH_MAX = 256,
 	SET_SECRET_MAX = 256,
 	SET_KEYS_MAX = 2,
-	SET_FENCED_PORTS_MAX = 128, /* their rules must fit into one transaction with the fence */
+	/*
+	 * The most fenced ports. Their nftables rules must fit into one transaction with the other
+	 * fencing rules.
+	 */
+	SET_FENCED_PORTS_MAX = 128,
 };
 
 enum set_loglevel { SET_LOG_ERROR, SET_LOG_WARNING, SET_LOG_NOTICE, SET_LOG_INFO, SET_LOG_DEBUG };
@@ -23,23 +27,30 @@ struct ssl_ctx_st; /* OpenSSL's SSL_CTX: net/tls.h */
 enum set_tls_with { SET_TLS_BOTH, SET_TLS_SENTINEL, SET_TLS_REDIS };
 
 struct set_tls {
-	char ca_file[SET_PATH_MAX];   /* empty: no TLS, and nothing below */
-	char cert_file[SET_PATH_MAX]; /* empty: no certificate of its own, and no key */
+	char ca_file[SET_PATH_MAX];   /* empty: TLS is off, and the fields below are unused */
+	char cert_file[SET_PATH_MAX]; /* empty: svipd has no client certificate, and no key */
 	char key_file[SET_PATH_MAX];
-	/* Expected in the servers' certificates; empty: the host's name. */
+	/*
+	 * The name expected in the servers' certificates. If empty, each server's host name is
+	 * expected.
+	 */
 	char server_name[SVIP_NAME_MAX];
 	enum set_tls_with with;
-	struct ssl_ctx_st *files; /* those files, loaded; owned. NULL: not read */
+	/* The context loaded from these files; owned. NULL: they were not read. */
+	struct ssl_ctx_st *files;
 };
 
 struct set_auth {
 	char user[SVIP_NAME_MAX];      /* empty: the default user */
 	char file[SET_PATH_MAX];       /* where the password was read; empty: none */
 	char password[SET_SECRET_MAX]; /* empty: no AUTH; never printed */
-	struct ssl_ctx_st *tls;        /* of struct set_tls, which owns it; NULL: without TLS */
+	struct ssl_ctx_st *tls;        /* borrowed from struct set_tls; NULL: no TLS */
 };
 
-/* When to announce after acquiring: at these offsets, and then at a regular interval. */
+/*
+ * When to send gratuitous ARP or neighbour advertisements after acquiring an address: at the
+ * offsets in step_ms, and then every refresh_ms.
+ */
 struct set_arp {
 	int n_steps;
 	svip_ms step_ms[SET_ARP_STEPS_MAX]; /* ascending, the first is 0 */
@@ -61,30 +72,53 @@ struct set_instance {
 	struct svip_addr *address; /* within struct settings' `address` */
 	int n_routes;
 	struct svip_route route[SVIP_ROUTES_MAX]; /* in the order of the file */
-	/* the local Redis: numeric address (this node's unless written) and port */
+	/* The local Redis's numeric address and port. The address defaults to this node's. */
 	struct svip_host redis;
-	/* `redis` was written as "IP:PORT", not of loopback: only this endpoint is this node's */
+	/*
+	 * The `redis` setting has an IP address other than loopback. Only a master at exactly that
+	 * address and port then counts as this node's.
+	 */
 	bool redis_given;
 	/* the name or address under which Sentinel knows this node; port 0: none */
 	struct svip_host announce;
-	/* the block's own login, complete; without a file: see set_redis_auth() */
+	/*
+	 * The Redis login from this instance's vip block. If its `file` is empty, the global login
+	 * applies; see set_redis_auth().
+	 */
 	struct set_auth redis_auth;
-	/* release if another host uses an address; the block's setting, else the file's */
+	/*
+	 * Release if another host uses an address. This is the vip block's setting, or else the
+	 * global one.
+	 */
 	bool yield_on_conflict;
-	/* resets clients' connections before the addresses go: the block's own, else the file's */
+	/*
+	 * Reset clients' connections before removing the addresses. This is the vip block's
+	 * setting, or else the global one.
+	 */
 	bool reset_connections;
-	uint16_t fenced_port;       /* forwarded to the Redis port of a virtual address; 0: none */
-	uint16_t client_port;       /* `client-check` in the block; 0: see set_client_port() */
-	struct set_scripts scripts; /* the block's own, else the file's */
-	char mover[SET_PATH_MAX];   /* the same; empty: none */
-	char track_script[SET_PATH_MAX]; /* likewise */
-	svip_ms max_loss_ms;             /* max-data-loss, likewise; 0: off */
-	bool kept; /* the addresses are unchanged from the configuration of digest_kept */
+	/*
+	 * TCP to this port on any address of the host is forwarded to Redis at a virtual address,
+	 * for load balancers. 0: none.
+	 */
+	uint16_t fenced_port;
+	/* The port of `client-check` in the vip block; 0: see set_client_port(). */
+	uint16_t client_port;
+	/* These four are the vip block's settings, or else the global ones. */
+	struct set_scripts scripts;
+	/* The program that moves the address, as in a cloud; empty: none. */
+	char mover[SET_PATH_MAX];
+	char track_script[SET_PATH_MAX]; /* empty: none */
+	svip_ms max_loss_ms;             /* max-data-loss; 0: off */
+	/*
+	 * The instance's addresses are the same as in the previously active configuration
+	 * (settings.digest_kept).
+	 */
+	bool kept;
 };
 
 /*
- * Returns true if `nodes` shows which node a Redis address belongs to. With `redis` or `announce`,
- * each node can identify only its own.
+ * Returns true if the `nodes` setting shows which node a Redis address belongs to. If the instance
+ * sets `announce`, or an address in `redis`, each node can recognise only its own Redis.
  */
 static inline bool
 set_nodes_tell(const struct set_instance *in)
@@ -95,24 +129,34 @@ set_nodes_tell(const struct set_instance *in)
 /* What a holder does when no majority of the Sentinels confirms it. */
 enum set_loss { SET_LOSS_RELEASE, SET_LOSS_HOLD, SET_LOSS_CONSENT };
 
-/* What ends a hold when the process can't: `auto` takes what this kernel has. */
+/*
+ * The `fence` setting: how the kernel ends a hold if svipd hangs or dies, by nftables or by the
+ * address's lifetime. `auto` uses nftables if the kernel has it.
+ */
 enum set_fence { SET_FENCE_AUTO, SET_FENCE_NFTABLES, SET_FENCE_REQUIRED, SET_FENCE_LIFETIME };
 
 enum {
-	/* with nftables: an update may be 20 ms old, and its time-out a tick late */
+	/*
+	 * How long an address may outlast its lease with nftables. An update may take effect 20 ms
+	 * late, and its timeout may expire one kernel tick late.
+	 */
 	SET_GUARD_MS = 60,
-	/* without: an address's lifetime is in whole seconds, so it may be longer than the lease,
-	 * and the kernel removes the address up to 1.08 s late. With a large clock-drift more is
-	 * needed: conf_guard_lifetime_ms() */
+	/*
+	 * How long an address may outlast its lease without nftables. Its lifetime is in whole
+	 * seconds, so it may be longer than the lease, and the kernel removes the address up to
+	 * 1.08 s late. A large clock-drift needs more; see conf_guard_lifetime_ms().
+	 */
 	SET_GUARD_LIFETIME_MS = 2200,
-	SET_LATE_LIFETIME_MS = 2140, /* how late such a hold ends, by the holder's clock */
+	/* The same delay by the holder's own clock, without any allowance for drift. */
+	SET_LATE_LIFETIME_MS = 2140,
 };
 
-/* This node sends with the first, and accepts both. */
+/* The cluster keys. This node sends with the first key, and accepts either. */
 struct set_keys {
 	int n;
 	struct set_key {
-		uint32_t number; /* "# key N" behind it, by `svipctl key rotate`; 0: none */
+		/* N from the "# key N" that `svipctl key rotate` writes after the key; 0: none */
+		uint32_t number;
 		uint8_t bytes[SVIP_KEY_LEN];
 	} key[SET_KEYS_MAX];
 };
@@ -123,10 +167,13 @@ struct settings {
 	uint64_t cluster_id; /* keyless BLAKE2b of the name, 8 bytes */
 
 	int n_sentinels;
-	struct svip_host sentinel[SVIP_SENTINELS_MAX]; /* sorted until they change at run time */
+	/* sorted, unless a change at run time has appended entries */
+	struct svip_host sentinel[SVIP_SENTINELS_MAX];
 	int n_nodes;
-	struct svip_addr node[SVIP_NODES_MAX]; /* sorted until they change at run time */
-	int self; /* index in node[]; -1: this host isn't there, as in a file that takes it out */
+	/* sorted, unless a change at run time has appended entries */
+	struct svip_addr node[SVIP_NODES_MAX];
+	/* This host's index in node[]; -1: not listed, as in a file that removes this node. */
+	int self;
 
 	char state_directory[SET_PATH_MAX]; /* empty: state files are beside `file` */
 	char key_file[SET_PATH_MAX];
@@ -134,7 +181,7 @@ struct settings {
 
 	svip_ms lease_ms;
 	svip_ms poll_ms;
-	/* how late a hold may end, with the fence that is asked for */
+	/* How long an address may outlast its lease, with the configured `fence`. */
 	svip_ms guard_ms;
 	enum set_fence fence;
 	bool fence_resets; /* fence-action = "reset" */
@@ -143,17 +190,18 @@ struct settings {
 	enum set_loss on_quorum_loss;
 	bool observe;
 	bool client_check;    /* probe the virtual addresses as a client would */
-	uint16_t client_port; /* at this port; 0: at that of the master */
+	uint16_t client_port; /* the port to probe; 0: the master's port */
 
 	bool multicast;
 	struct svip_addr group;
-	uint16_t port;          /* heartbeats by UDP, the nodes' channel by TCP */
+	uint16_t port;          /* for heartbeats (UDP) and the peer channel (TCP) */
 	bool take_at_promotion; /* acquire before a majority confirms, if all peers consent */
 	bool hold_writes;       /* pause writes on the local Redis during its failover */
 	bool handover_on_stop;
-	svip_ms expedite_ms; /* a hold ends if Redis refuses connections for so long; 0: never */
-	bool auto_failover;  /* requests a failover when the VIP is not served */
-	bool auto_failover_given; /* the file has the key, on or off */
+	/* Release if the local Redis refuses connections for this long; 0: never. */
+	svip_ms expedite_ms;
+	bool auto_failover;       /* requests a failover when the VIP is not served */
+	bool auto_failover_given; /* the file sets auto-failover explicitly, to on or off */
 	svip_ms auto_failover_after_ms;
 	bool unicast;
 	int ttl_min; /* least TTL accepted; 255 by default */
@@ -182,9 +230,12 @@ struct settings {
 	/* the numeric address of the HTTP listener; port 0: none */
 	struct svip_host metrics;
 
-	uint64_t serial; /* of the file's first line: wire/conf_header.h */
+	uint64_t serial; /* the serial number from the file's first line; see wire/conf_header.h */
 	bool edited;     /* the file has been edited since that line was written */
-	/* nodes declared absent for this change (--absent-ok); also from the first line */
+	/*
+	 * The nodes declared absent (--absent-ok) in the change that led to this file. They are
+	 * read from its first line, too.
+	 */
 	int n_absent;
 	struct svip_addr absent[SVIP_NODES_MAX];
 	uint8_t digest_safety[SVIP_DIGEST_LEN];
@@ -213,7 +264,7 @@ set_redis_auth(const struct settings *set, const struct set_instance *in)
 	return in->redis_auth.file[0] != '\0' ? &in->redis_auth : &set->redis_auth;
 }
 
-void settings_free(struct settings *); /* wipes secrets; accepts NULL */
+void settings_free(struct settings *); /* wipes the secrets before freeing; accepts NULL */
 
 /* Copies n instances, and their addresses one after another into `address`. */
 void settings_instances(

@@ -45,9 +45,9 @@ drifted_ms(svip_ms ms, int drift_ppm)
 }
 
 enum {
-	SVIP_SENTINELS_MAX = 15,   /* Sentinels asked */
+	SVIP_SENTINELS_MAX = 15,   /* Sentinels in the configuration */
 	SVIP_NODES_MAX = 16,       /* svipd hosts in a cluster */
-	SVIP_INSTANCES_MAX = 1024, /* masters followed */
+	SVIP_INSTANCES_MAX = 1024, /* monitored masters */
 	SVIP_ADDRESSES_MAX = 128,  /* virtual addresses of one instance */
 	SVIP_ROUTES_MAX = 8,       /* routes of one instance */
 	SVIP_NAME_MAX = 64,        /* bytes of a cluster's or instance's name, with the NUL */
@@ -66,7 +66,7 @@ struct svip_host {
 /* An IP address with a prefix length. */
 struct svip_addr {
 	uint8_t family;    /* 4, 6, or 0 for none */
-	uint8_t prefix;    /* 32 or 128 unless said otherwise */
+	uint8_t prefix;    /* 32 or 128 unless a prefix length was given */
 	uint8_t bytes[16]; /* network order; IPv4 uses the first four */
 };
 
@@ -113,7 +113,10 @@ bool svip_addr_parse(const char *text, struct svip_addr *);
 /* Writes the address, with "/prefix" when asked, into out (SVIP_TEXT_MAX bytes); returns out. */
 const char *svip_addr_text(const struct svip_addr *, bool prefix, char *out);
 
-/* Formats an address without its prefix, in a buffer that lasts until the end of the block. */
+/*
+ * Formats an address without its prefix, in a buffer that lasts until the end of the enclosing C
+ * block.
+ */
 #define svip_addr_shown(addr) svip_addr_text((addr), false, (char[SVIP_TEXT_MAX]){ "" })
 
 /* Converts from a sockaddr. Returns false, with family 0, if it is neither IPv4 nor IPv6. */
