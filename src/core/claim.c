@@ -12,7 +12,8 @@
 #include "peer.h"
 #include "sentinel_restart.h"
 
-enum { REPEAT_MS = 10 }; /* the first repeat; then twice as long each time, up to a heartbeat */
+/* The delay before a claim is first repeated. It then doubles, up to the heartbeat interval. */
+enum { REPEAT_MS = 10 };
 
 /* splitmix64 (Steele, Lea, Flood 2014): ids must differ, but may be guessed. */
 uint64_t
@@ -27,8 +28,9 @@ claim_new_id(struct core *c)
 }
 
 /*
- * Sets `agreed` once all peers have yielded. No peer then holds, or relies on earlier replies from
- * Sentinels. So a Sentinel that started before the claim counts, whatever state it has lost.
+ * Sets `agreed` to the claim's time once all peers have yielded. No peer then holds, or relies on
+ * earlier replies from Sentinels. So the replies of a Sentinel that started before the claim can
+ * count at once, even if it lost its state in a restart.
  */
 static void
 agree(const struct core *c, struct instance *in)
@@ -41,7 +43,8 @@ bool
 claim_make(struct core *c, struct instance *in, uint64_t epoch, svip_ms now)
 {
 	/*
-	 * Yields do not cover a Sentinel that started after the claim, so that needs a new claim.
+	 * Make a new claim if a Sentinel has started since the current one. Yields to the current
+	 * claim would not let that Sentinel's replies count.
 	 */
 	bool outlived =
 	    now > in->claim_made && sentinel_restart_youngest(c, in, epoch) > in->claim_made;
@@ -112,7 +115,9 @@ claim_answer(const struct core *c, struct instance *in, svip_ms now)
 	in->yielded = now + 1; /* rounded up */
 	if (in->floor <= best->claim_epoch)
 		in->floor = best->claim_epoch + 1;
-	/* The claimer relies on this yield, so restart the wait in claim_void(). */
+	/*
+	 * The peer relies on this yield, so restart the wait after which claim_void() cancels it.
+	 */
 	in->below_since = SVIP_NEVER;
 	if (in->claim_id != 0 && in->claim_epoch < in->floor)
 		claim_end(in);

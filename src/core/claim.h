@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Claims and yields, which let a node acquire without waiting (doc/SAFETY.md, "Yields").
+ * Claims and yields, which let a node acquire without waiting for older leases to expire
+ * (doc/SAFETY.md, "Yields"). A node "claims" an epoch in its heartbeats. A peer "yields" by
+ * promising that it holds nothing, and never will at that epoch or below.
  */
 #ifndef CORE_CLAIM_H
 #define CORE_CLAIM_H
@@ -32,8 +34,8 @@ void claim_yielded(const struct core *, struct instance *, int p, uint64_t epoch
 bool claim_answer(const struct core *, struct instance *, svip_ms now);
 
 /*
- * Cancels this node's promise once no other node can hold at the promised epoch. For longer than W,
- * a majority must have reported one of these:
+ * Cancels the promise that this node made by yielding, once no other node can hold at the promised
+ * epoch. For longer than peer_wait(), a majority of the Sentinels must have reported one of these:
  * - Lower epochs, because an operator has reset the Sentinels.
  * - This node at the promised epoch. A SENTINEL RESET during a failover gives the old master the
  *   new epoch, and Sentinels never switch back from it to the node that claimed.

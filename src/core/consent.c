@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Requests for consent, grants and refusals. A grant means that this node holds nothing, and will
- * not acquire by time for as long as the requester may hold by that grant. A late or duplicated
- * grant is harmless: it answers one request, which is timestamped before it is sent. Only a node
- * that Sentinel has promoted or named last may request, but safety does not depend on that.
+ * not acquire merely because older leases have expired, for as long as the requester may hold by
+ * that grant. A late or duplicated grant is harmless: it answers one request, which is timestamped
+ * before it is sent. Only a node that Sentinel has promoted or named last may request, but safety
+ * does not depend on that.
  */
 #include "consent.h"
 
@@ -16,12 +17,20 @@
 #include "sentinel_restart.h"
 
 enum {
-	REPEAT_MS = 10,   /* the first repeat; then twice as long each time, up to a heartbeat */
-	LEASES = 3,       /* a promoted node keeps requesting for this many leases */
+	/*
+	 * The delay before a request is first repeated. It then doubles, up to the heartbeat
+	 * interval.
+	 */
+	REPEAT_MS = 10,
+	LEASES = 3,       /* a promoted node keeps requesting consent for this many lease periods */
 	PROMOTED_MS = 20, /* interval of polling whether the local Redis is a master yet */
-	/* the longest wait from Sentinel's choice to the promotion; 0.2 s was measured */
+	/*
+	 * How long to wait for the local Redis to become a master after Sentinel has chosen it. 0.2
+	 * s was measured.
+	 */
 	PROMOTION_MS = 1000,
-	KEEPS_SINCE = 0 << 16 | 3 << 8 | 0, /* older versions don't answer requests to keep */
+	/* svipd 0.3.0 is the first version that answers requests to keep the addresses. */
+	KEEPS_SINCE = 0 << 16 | 3 << 8 | 0,
 };
 
 static void
@@ -43,8 +52,8 @@ consent_end(struct instance *in)
 }
 
 /*
- * Returns true if this node may request or grant at all. It may not while the set of nodes is
- * uncertain, or in a mode in which a node might hold without a lease.
+ * Returns true if this node may request or grant consent at all. It may not while the set of nodes
+ * is uncertain, or in a mode in which a node might hold without a lease.
  */
 static bool
 may_consent(const struct core *c, const struct instance *in, svip_ms now)
@@ -57,7 +66,10 @@ may_consent(const struct core *c, const struct instance *in, svip_ms now)
 
 /* ---- the node that the Sentinels named last ---- */
 
-/* Returns true if a majority has recently named this node at one epoch, up or down. Sets *epoch. */
+/*
+ * Returns true if a majority of the Sentinels has recently reported this node as master at one
+ * epoch, even if as down. Sets *epoch.
+ */
 static bool
 named_now(const struct core *c, const struct instance *in, svip_ms now, uint64_t *epoch)
 {
@@ -78,8 +90,9 @@ named_now(const struct core *c, const struct instance *in, svip_ms now, uint64_t
 }
 
 /*
- * Returns true if a majority names other masters. A Sentinel with an older epoch is ignored if it
- * has just started or its view is stale, because the others may yet correct it.
+ * Returns true if a majority of the Sentinels reports other masters. A Sentinel whose epoch is
+ * below consent.named_epoch is ignored if it has just started or its reply is stale, because the
+ * other Sentinels may yet correct it.
  */
 static bool
 others_named(const struct core *c, const struct instance *in, svip_ms now)
@@ -145,7 +158,10 @@ entitled(const struct core *c, const struct instance *in, svip_ms now)
 	       !in->redis_gone && may_consent(c, in, now);
 }
 
-/* Make no request that cannot succeed, because partial grants would delay a failover. */
+/*
+ * Request only if every peer can answer. Otherwise the request cannot succeed, and the peers that
+ * granted it would delay a failover for nothing.
+ */
 bool
 consent_may_keep(const struct core *c, const struct instance *in, svip_ms now)
 {
@@ -178,8 +194,9 @@ failover_epoch(const struct core *c, const struct instance *in)
 }
 
 /*
- * Returns true if the failover that chose this node is still valid. The event may have been old, so
- * the leader must have been polled since, and must still be failing over or name this node.
+ * Returns true if the failover that chose this node's Redis is still valid. The +selected-slave
+ * event may have been old, so the leading Sentinel must have been polled since then. It must still
+ * be failing over, or report this node as master.
  */
 static bool
 goes_on(const struct instance *in)
@@ -190,7 +207,10 @@ goes_on(const struct instance *in)
 	return v->valid && v->asked >= n->chosen_at && (v->me || v->failing);
 }
 
-/* Returns true if another node has been named since, or the failover ended without this one. */
+/*
+ * Returns true if the failover that chose this node's Redis ended without promoting it, or a
+ * Sentinel has since reported another master.
+ */
 static bool
 overtaken(const struct core *c, const struct instance *in)
 {
@@ -260,8 +280,8 @@ consent_quorum(struct instance *in, int sentinel, bool yes, svip_ms now)
 }
 
 /*
- * Returns true if this node may request or grant a promotion. That moves the address, so it is
- * stricter than may_consent().
+ * Returns true if this node may request or grant consent for a promoted node to take the addresses.
+ * That moves them, so this is stricter than may_consent().
  */
 static bool
 may_move(const struct core *c, const struct instance *in, svip_ms now)
@@ -270,8 +290,8 @@ may_move(const struct core *c, const struct instance *in, svip_ms now)
 }
 
 /*
- * Returns true if the local Redis has reported, recently and since it was chosen, that it is a
- * master.
+ * Returns true if the local Redis has reported that it is a master, recently and after Sentinel
+ * chose it for promotion.
  */
 static bool
 promoted(const struct core *c, const struct instance *in, svip_ms now)
@@ -362,8 +382,9 @@ holder_is_last(const struct core *c, const struct instance *in)
 }
 
 /*
- * Returns when to replace the request with a new one. A fully granted request to keep is renewed
- * sooner, so that a long hold survives the restart of a peer.
+ * Returns when to replace the consent request with a new one. A request to keep the addresses is
+ * replaced sooner once all peers have granted it, so that a long hold survives the restart of a
+ * peer.
  */
 static svip_ms
 renew_at(const struct core *c, const struct consent *n)
@@ -384,7 +405,8 @@ request(struct core *c, struct instance *in, bool keep, svip_ms now)
 	if (anew) {
 		n->id = claim_new_id(c);
 		n->keep = keep;
-		n->asked = now; /* before any peer can have received it */
+		/* The lease counts from before any peer can have received the request. */
+		n->asked = now;
 		n->until = now + c->conf.terms.lease_ms;
 		n->granted = 0;
 		n->step = REPEAT_MS;
@@ -440,8 +462,9 @@ consent_given(const struct core *c, const struct instance *in, svip_ms now, svip
 /* ---- answers ---- */
 
 /*
- * Returns the peer whose request is to be answered, or NULL. All nodes choose alike: a promotion
- * comes before a request to keep, and then the greatest id wins.
+ * Returns the peer whose request for consent is to be answered, or NULL. All nodes choose alike: a
+ * promoted node's request comes before a request to keep the addresses, and then the greatest id
+ * wins.
  */
 static const struct peer_instance *
 question(const struct core *c, const struct instance *in, svip_ms now)
@@ -463,8 +486,9 @@ question(const struct core *c, const struct instance *in, svip_ms now)
 }
 
 /*
- * Returns true if this node, rather than a peer named at `epoch`, is or is becoming the master.
- * Each node must check this for itself, because no other node knows the address of its Redis.
+ * Returns true if this node is or is becoming the master, and so must refuse a peer that Sentinel
+ * reported as master at `epoch`. Each node must check this for itself, because no other node knows
+ * the address of its Redis.
  */
 static bool
 challenges(const struct core *c, const struct instance *in, uint64_t epoch, svip_ms now)
@@ -528,7 +552,8 @@ consent_wanted(const struct core *c, const struct instance *in, svip_ms now)
 
 	/*
 	 * Ignore the request that this node granted last: it expired before this node could
-	 * acquire. If a peer still seems to make it, that is the last heartbeat of a dead process.
+	 * acquire. If a peer still seems to make that request, it is from the last heartbeat of a
+	 * dead process.
 	 */
 	return q != NULL && q->want_all && q->want_id != in->consent.given &&
 	       in->hold_epoch < q->want_epoch;

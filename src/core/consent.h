@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Holds by the consent of all other nodes (doc/SAFETY.md, "Consent"). One mechanism has two uses:
- * the node that was named last keeps the addresses while the Sentinels can't confirm it, and a
- * promoted node takes them before a majority names it.
+ * the node that the Sentinels last reported as master keeps the addresses while the Sentinels can't
+ * confirm it, and a promoted node takes them before a majority names it.
  */
 #ifndef CORE_CONSENT_H
 #define CORE_CONSENT_H
@@ -51,8 +51,8 @@ void consent_ask(
     struct core *, int instance, bool keep, svip_ms now, svip_ms *due, struct core_actions *);
 
 /*
- * Drops this node's request with all its grants, and forgets a promotion. A hold that is based on
- * the request continues until it expires.
+ * Drops this node's request for consent with all its grants, and forgets that Sentinel has chosen
+ * this node for promotion. A hold that is based on the request continues until it expires.
  */
 void consent_end(struct instance *);
 
@@ -73,7 +73,10 @@ bool consent_given(const struct core *, const struct instance *, svip_ms now, sv
  */
 bool consent_answer(const struct core *, struct instance *, svip_ms now);
 
-/* Returns true if this holder should release, because all others have granted a promotion. */
+/*
+ * Returns true if this holder should release, because a peer has been promoted and all other nodes
+ * have consented to it taking the addresses.
+ */
 bool consent_wanted(const struct core *, const struct instance *, svip_ms now);
 
 /* ---- in heartbeats ---- */

@@ -120,7 +120,7 @@ void
 core_file(struct core *c, uint64_t file)
 {
 	if (file != c->file)
-		c->words_at = SVIP_LONG_AGO; /* send it in the next heartbeat */
+		c->words_at = SVIP_LONG_AGO; /* send the new value in the next heartbeat */
 	c->file = file;
 }
 
@@ -218,14 +218,17 @@ fold_heartbeat(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t
 	}
 	for (int k = 0; k < hb->n_instances; k++) {
 		const struct hb_instance *h = &hb->instance[k];
-		/* Peers usually list their instances in the same order, so search from the last. */
+		/*
+		 * Peers usually list their instances in the same order, so start the search after
+		 * the previous match.
+		 */
 		int i = core_find(c, h->id, last + 1);
 		struct instance *in;
 		struct peer_instance *pi;
 
 		/*
-		 * Sentinel prints epochs as signed numbers, so one this large is not real. Yielding
-		 * to it would block all real epochs.
+		 * Skip unknown instances, and epochs too large for Sentinel's signed numbers.
+		 * Yielding to a claim at such an epoch would rule out holding at any real epoch.
 		 */
 		if (i == -1 || h->claim_epoch >= INT64_MAX || h->hold_epoch >= INT64_MAX)
 			continue;
@@ -250,7 +253,9 @@ fold_heartbeat(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t
 			.yield_id = h->yield_id };
 		k += consent_hear(hb, k, pi);
 		/*
-		 * An observing peer's yield says nothing about the program that has the addresses.
+		 * Ignore the yield of a peer in observe mode, unless this node observes too.
+		 * Another program manages the addresses on that host, and is not bound by the
+		 * yield.
 		 */
 		if (verdict == PEER_FRESH && (!c->peer[p].observe || c->conf.observe))
 			claim_yielded(c, in, p, h->yield_epoch, h->yield_id);
@@ -448,7 +453,10 @@ core_step(struct core *c, const struct core_event *ev, svip_ms now, uint64_t now
 		expire(c, now, out);
 	if (fold(c, ev, now, now_us, out))
 		decide(c, ev->instance, now, out);
-	/* next_due may now be too early. That costs only one extra tick, which recomputes it. */
+	/*
+	 * Recompute next_due only if it has come, or on a tick. If it is too early, that costs only
+	 * one extra tick.
+	 */
 	if (c->next_due > now && ev->kind != EV_TICK)
 		return;
 	c->next_due = SVIP_NEVER;
@@ -461,7 +469,8 @@ core_step(struct core *c, const struct core_event *ev, svip_ms now, uint64_t now
 int
 core_majority(const struct core *c)
 {
-	return lease_majority(joint_size(c->list[0])); /* of the old list, while joint */
+	/* During a configuration change, list[0] is the old list. */
+	return lease_majority(joint_size(c->list[0]));
 }
 
 int

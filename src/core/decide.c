@@ -19,8 +19,8 @@
 #include "writes.h"
 
 enum {
-	REFUSED_RETRY_MS = 1000, /* after the kernel refused an address */
-	STUCK_RETRY_MS = 100,    /* after the kernel refused to remove one */
+	REFUSED_RETRY_MS = 1000, /* retry delay after the kernel refused to add an address */
+	STUCK_RETRY_MS = 100,    /* retry delay after the kernel refused to remove one */
 };
 
 /* Sets an instance's state and reason, and reports a change. Nothing else writes the state. */
@@ -76,7 +76,10 @@ let_go(struct core *c, int i, enum core_reason why, struct core_actions *out)
 	act(out, ACT_POLL, i);
 }
 
-/* Tells the kernel to hold until `until`. Every renewal passes through this check of the lease. */
+/*
+ * Tells the kernel to hold the addresses until `until`. Every renewal passes through here, and so
+ * through the assertion that it lasts at most one lease.
+ */
 static void
 keep_until(struct core *c, int i, svip_ms until, svip_ms now, struct core_actions *out)
 {
@@ -89,7 +92,9 @@ keep_until(struct core *c, int i, svip_ms until, svip_ms now, struct core_action
 		act(out, ACT_HOLD, i)->until = until;
 }
 
-/* Extends the hold if all peers have granted a time beyond lease_end. Returns true if it did. */
+/*
+ * Extends the hold if all peers have consented to a time beyond lease_end. Returns true if it did.
+ */
 static bool
 keep_by_consent(struct core *c, int i, svip_ms now, struct core_actions *out)
 {
@@ -120,9 +125,9 @@ bridge(struct core *c, int i, svip_ms end, svip_ms now, struct core_actions *out
 }
 
 /*
- * Makes a holder claim while a Sentinel that confirms it has just started. Once all peers have
- * yielded, that Sentinel counts at once instead of after W. The lease then survives even if more
- * Sentinels restart.
+ * Makes a holder send a claim while a Sentinel that confirms it has just started. Once all peers
+ * have yielded, that Sentinel's replies count at once instead of after peer_wait(). The lease then
+ * survives even if more Sentinels restart.
  */
 static void
 keep_claim(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions *out)
@@ -141,9 +146,10 @@ keep_claim(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions
 }
 
 /*
- * For on-quorum-loss = consent: requests consent from half a lease before `end`, so that there is
- * no gap. It also does so if a Sentinel reports a newer epoch, to learn whether that Sentinel names
- * a peer. Returns when to check again.
+ * For on-quorum-loss = consent: asks the peers for consent to keep the addresses, starting half a
+ * lease before the lease ends at `end`, so that the hold has no gap. It also asks if a Sentinel
+ * reports a newer epoch, because a peer that is the new master will refuse. Returns when to check
+ * again.
  */
 static svip_ms
 cover(struct core *c, int i, svip_ms end, svip_ms now, struct core_actions *out)
@@ -181,7 +187,8 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 	    sentinel_restart_youngest(c, in, in->hold_epoch) != SVIP_LONG_AGO)
 		end = in->lease_end;
 	/*
-	 * The lease has lapsed, so hold by consent. A new lease must be acquired like a first one.
+	 * The lease has expired, so go on by the peers' consent. To get a lease again, this node
+	 * must meet the same conditions as a node that holds nothing.
 	 */
 	if (answered && now >= end && consent_keeps(c, in, now)) {
 		in->consent.holds = true;
@@ -192,16 +199,19 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 		return false;
 	}
 	if (now >= end) {
-		/* on-quorum-loss = hold gives up the promise of at most one holder. */
+		/*
+		 * The lease has expired, but on-quorum-loss = hold keeps the addresses, at the risk
+		 * of two holders.
+		 */
 		if (answered && in->lease_end - now <= c->conf.terms.lease_ms / 2)
 			keep_until(c, i, now + c->conf.terms.lease_ms, now, out);
 		in->take_reason = WHY_QUORUM_LOST_HELD;
 		*due = in->lease_end - (answered ? c->conf.terms.lease_ms / 2 : 0);
 	} else {
 		/*
-		 * Each view extends the lease a little, but kernel updates are costly. Renew only
-		 * to gain at least a quarter of a lease, or if at most half of one is left, or if
-		 * the hold was inherited.
+		 * Each Sentinel reply extends the lease a little, but kernel updates are costly.
+		 * Renew only to gain at least a quarter of a lease, or if at most half of one is
+		 * left, or if the hold was inherited.
 		 */
 		if (answered && end > in->lease_end &&
 		    (in->take_reason == WHY_TAKEN_OVER ||
@@ -213,7 +223,8 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 		if (answered && c->conf.hold_on_quorum_loss && in->lease_end <= end)
 			*due = bridge(c, i, end, now, out);
 		/*
-		 * A renewal was skipped above. Make up for it then, even if no more views arrive.
+		 * If the renewal was skipped above, check again when half a lease is left, even if
+		 * no more replies arrive.
 		 */
 		if (answered && end > in->lease_end)
 			*due = in->lease_end - c->conf.terms.lease_ms / 2;
@@ -236,9 +247,9 @@ judge_leased(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actio
 /* The result of earn(): whether a node that a majority confirms may start a lease now. */
 struct earned {
 	bool yes, blocked;
-	enum core_reason why; /* if blocked */
-	svip_ms due;          /* if blocked: when the veto may end */
-	svip_ms end;          /* the end of the lease, from the Sentinels that count */
+	enum core_reason why; /* if blocked: what forbids acquiring */
+	svip_ms due;          /* if blocked: when that reason may end */
+	svip_ms end;          /* the end of the new lease, from the Sentinels whose replies count */
 	svip_ms free_at;
 };
 
@@ -248,8 +259,9 @@ earn(struct core *c, int i, uint64_t epoch, svip_ms now, struct core_actions *ou
 {
 	struct instance *in = &c->inst[i];
 	/*
-	 * Having granted delays only acquiring by time. It does not delay acquiring by yields,
-	 * because a peer that yields gives up the grants that it has received.
+	 * After consenting to a peer's hold, this node must also wait until consent.bar. That does
+	 * not apply once all peers yield to its claim, because a peer that yields gives up the
+	 * consent that it has received.
 	 */
 	struct earned e = { .free_at = max_ms(core_free_at(c, i, epoch, now), in->consent.bar) };
 
@@ -304,8 +316,9 @@ consent_lost(
 }
 
 /*
- * Checks a hold by consent; returns like judge_hold(). A majority does not simply renew such a
- * hold: the node must obtain a lease as if it held nothing.
+ * Renews or releases a hold that is based on the peers' consent; returns like judge_hold().
+ * Confirmation by a majority of the Sentinels does not simply renew such a hold: the node must
+ * obtain a lease as if it held nothing.
  */
 static bool
 judge_consented(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions *out)
@@ -321,7 +334,8 @@ judge_consented(struct core *c, int i, svip_ms now, svip_ms *due, struct core_ac
 		return false;
 	}
 	*due = in->lease_end;
-	if (in->kernel != KERNEL_HELD) /* one kernel request at a time */
+	/* Send no request while the kernel is still adding the addresses. */
+	if (in->kernel != KERNEL_HELD)
 		return true;
 	until = SVIP_NEVER;
 	if (claim_void(c, in, now, &until))
@@ -363,8 +377,9 @@ judge_hold(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions
 }
 
 /*
- * Tries to acquire by consent while no majority confirms this node. That applies if it is the node
- * that was named last, or if Sentinel has promoted its Redis.
+ * Tries to acquire by the peers' consent while no majority of the Sentinels confirms this node.
+ * That is possible if a majority last reported this node as master, or if Sentinel has promoted its
+ * Redis.
  */
 static void
 judge_unconfirmed(struct core *c, int i, svip_ms now, svip_ms *due, struct core_actions *out)
@@ -408,15 +423,15 @@ take(struct core *c, int i, uint64_t epoch, svip_ms end, svip_ms now, struct cor
 }
 
 /*
- * Returns the state for a node that a majority confirms but `why` keeps from acquiring. `lately` is
- * true during the first lease after it was confirmed.
+ * Returns the state of a node that a majority of the Sentinels confirms, but that cannot acquire
+ * for the reason `why`. `lately` is true during the first lease period after the confirmation.
  */
 static enum core_state
 state_of(enum core_reason why, bool lately)
 {
 	switch (why) {
 	case WHY_REDIS_NOT_MASTER: /* Sentinel and Redis report the new role a moment apart */
-	case WHY_GUARD_UNKNOWN:    /* at the start, before the first heartbeats */
+	case WHY_GUARD_UNKNOWN:    /* normal at startup, until the first heartbeats are exchanged */
 		return lately ? CORE_WAITING : CORE_FAULT;
 	case WHY_CONFIG_MISMATCH:
 	case WHY_TWIN:
@@ -429,8 +444,9 @@ state_of(enum core_reason why, bool lately)
 }
 
 /*
- * Acquires or waits, for a node that a majority confirms until `end`. Some of those Sentinels may
- * not count yet. Returns when to check again.
+ * Acquires or waits, for a node that a majority of the Sentinels confirms until `end`. That
+ * majority may include Sentinels that started too recently to count for a lease. Returns when to
+ * check again.
  */
 static svip_ms
 judge_named(
@@ -529,7 +545,10 @@ decide(struct core *c, int i, svip_ms now, struct core_actions *out)
 			if (in->kernel == KERNEL_HELD)
 				transition(c, i, CORE_MASTER, in->take_reason, now, out);
 		} else if (in->kernel == KERNEL_CLEAR) {
-			/* With `observe` there is no kernel to wait for. */
+			/*
+			 * In observe mode no address is removed, so the release is complete at
+			 * once.
+			 */
 			decide_clear(c, i, now, out);
 			return;
 		}
@@ -559,7 +578,7 @@ decide_held(struct core *c, int i, svip_ms now, struct core_actions *out)
 	svip_ms due;
 
 	if (in->kernel == KERNEL_CLEAR) {
-		/* The addresses aren't wanted any more. */
+		/* The kernel has added addresses that are no longer wanted, so remove them. */
 		let_go(c, i, in->reason, out);
 		return;
 	}
@@ -605,7 +624,8 @@ decide_clear(struct core *c, int i, svip_ms now, struct core_actions *out)
 		transition(c, i, fault ? CORE_FAULT : CORE_BACKUP, why, now, out);
 	}
 	act(out, ACT_SEND, i);
-	act(out, ACT_POLL, i); /* after a clock step, only new replies count */
+	/* Poll again, because after a clock step earlier replies do not count. */
+	act(out, ACT_POLL, i);
 	decide(c, i, now, out);
 }
 
@@ -675,7 +695,7 @@ decide_jump(struct core *c, int i, svip_ms now, struct core_actions *out)
 			decide_clear(c, i, now, out);
 		return;
 	}
-	consent_end(&c->inst[i]); /* the age of the request is now unknown */
+	consent_end(&c->inst[i]); /* after a clock step, the age of a consent request is unknown */
 	act(out, ACT_POLL, i);
 	decide(c, i, now, out);
 }

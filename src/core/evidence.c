@@ -40,8 +40,9 @@ evidence_view(struct evidence *e, const struct view *v, svip_ms listening)
 	}
 	e->since = SVIP_NEVER;
 	/*
-	 * A doubt that arrived after the query was sent may concern something that happened after
-	 * the reply. Such a reply proves nothing.
+	 * Record when the Sentinel first saw the master down. Skip a reply if an invalidating event
+	 * (`doubt`) arrived after the query was sent, because that event may be newer than the
+	 * reply.
 	 */
 	if (!v->down)
 		e->down = SVIP_NEVER;
@@ -56,7 +57,7 @@ evidence_news(struct evidence *e, enum sentinel_news news, bool me, svip_ms now)
 		return;
 	e->doubt = now;
 	e->down = SVIP_NEVER;
-	if (news == NEWS_RESET) /* its memory of epochs may be gone, too */
+	if (news == NEWS_RESET) /* the Sentinel may have forgotten its epochs, too */
 		evidence_forget(e);
 }
 

@@ -10,7 +10,10 @@
 
 void evidence_init(struct evidence *);
 
-/* Updates `named` from a new view of the Sentinel, whether or not the view counts yet. */
+/*
+ * Updates evidence.named from a new view, even if the Sentinel has just started and so does not
+ * count yet.
+ */
 void evidence_named(struct evidence *, const struct view *);
 
 /*
@@ -20,8 +23,8 @@ void evidence_named(struct evidence *, const struct view *);
 void evidence_view(struct evidence *, const struct view *, svip_ms listening);
 
 /*
- * Discards the evidence that an event from the Sentinel invalidates. `me` is true if it switches to
- * this node. The caller rounds `now` up.
+ * Discards the evidence that an event from the Sentinel invalidates. `me` is true if the event
+ * reports this node's Redis as the new master. The caller rounds `now` up.
  */
 void evidence_news(struct evidence *, enum sentinel_news, bool me, svip_ms now);
 

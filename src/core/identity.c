@@ -14,7 +14,10 @@
 
 #include "evidence.h"
 
-/* svipd 0.2.0. Older versions do not advertise Sentinel ids, so they are not waited for. */
+/*
+ * svipd 0.2.0 is the first version that advertises Sentinel ids. Older peers need not agree on
+ * them.
+ */
 enum { TELLS_SINCE = 0 << 16 | 2 << 8 | 0 };
 
 void
@@ -26,7 +29,7 @@ identity_init(struct identity *who, uint64_t entry)
 bool
 core_identity_counts(const struct core *c, int s)
 {
-	/* Sentinels without ids (Redis before 6.2) can't be told apart. */
+	/* A Sentinel without an id (before Redis 6.2) always counts, as it cannot be checked. */
 	return c->who[s].id == 0 || c->who[s].counts;
 }
 
@@ -40,7 +43,10 @@ forget(struct core *c, int s)
 	}
 }
 
-/* Returns true if node p must agree on Sentinel ids: it is a peer, not absent and not too old. */
+/*
+ * Returns true if node p must agree on Sentinel ids: it is a peer, is not declared absent, and runs
+ * a version that advertises them.
+ */
 static bool
 asked(const struct core *c, int p)
 {
@@ -68,7 +74,10 @@ core_identity_contradicted(const struct core *c, int s)
 	return false;
 }
 
-/* Returns true if this Sentinel already counts through another entry of the same list. */
+/*
+ * Returns true if the Sentinel at entry s already counts through another entry of the same list of
+ * Sentinels.
+ */
 static bool
 counted_elsewhere(const struct core *c, int s)
 {
@@ -96,7 +105,8 @@ judge(struct core *c, int s, svip_ms now)
 	if (!who->counts && who->stored && core_identity_missing(c, s) == 0 &&
 	    !counted_elsewhere(c, s)) {
 		who->counts = true;
-		who->alive = now + 1; /* as if it had started just now: it counts W later */
+		/* Treat it as just started, so that it counts only after peer_wait(). */
+		who->alive = now + 1;
 	}
 	return false;
 }

@@ -2,7 +2,8 @@
 /*
  * Tracks which Sentinel each entry of `sentinels` reaches. A DNS name, a load balancer or a
  * forwarded port may lead each node to a different one, and then two majorities need not overlap.
- * So an entry counts only while all nodes reach the same (doc/SAFETY.md, "Sentinel identity").
+ * So an entry's replies count only while all nodes reach the same Sentinel there (doc/SAFETY.md,
+ * "Sentinel identity").
  */
 #ifndef CORE_IDENTITY_H
 #define CORE_IDENTITY_H
@@ -17,12 +18,15 @@ void identity_init(struct identity *, uint64_t entry);
  */
 bool identity_seen(struct core *, int sentinel, uint64_t id, svip_ms now);
 
-/* Records that the id is on disk. It may now be advertised, because a restart cannot undo it. */
+/*
+ * Records that the Sentinel id is on disk. Heartbeats may now advertise it, because svipd will
+ * still use it after a restart.
+ */
 void identity_stored(struct core *, int sentinel, uint64_t id, svip_ms now);
 
 /*
- * Records the Sentinel ids in a peer's heartbeat, which must have a fresh echo. Returns true if an
- * entry has stopped counting.
+ * Records the Sentinel ids in a peer's heartbeat, which must echo a recent heartbeat of this node.
+ * Returns true if the replies of an entry of `sentinels` have stopped counting.
  */
 bool identity_told(struct core *, int peer, const struct heartbeat *, svip_ms now);
 

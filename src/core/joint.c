@@ -59,7 +59,10 @@ joint_fresh(const struct core *c, const struct instance *in, svip_ms now)
 	return fresh;
 }
 
-/* As joint_lease_end(), if all other nodes had yielded to a claim that was made at `agreed`. */
+/*
+ * Like joint_lease_end(), but also counts every Sentinel that started no later than `agreed`, as if
+ * all peers had yielded to a claim made then.
+ */
 static svip_ms
 end_by(const struct core *c, const struct instance *in, uint64_t epoch, svip_ms agreed)
 {
@@ -105,7 +108,7 @@ core_free_at(const struct core *c, int i, uint64_t epoch, svip_ms now)
 {
 	const struct instance *in = &c->inst[i];
 	svip_ms wait_ms = peer_wait(c);
-	svip_ms at = in->yielded + wait_ms; /* a yield discards all earlier cut-off times */
+	svip_ms at = in->yielded + wait_ms; /* after yielding to a peer, wait in full again */
 
 	for (int l = 0; l < c->n_lists; l++) {
 		struct evidence e[SVIP_SENTINELS_MAX];
@@ -115,7 +118,10 @@ core_free_at(const struct core *c, int i, uint64_t epoch, svip_ms now)
 			if (!(c->list[l] >> s & 1))
 				continue;
 			e[n] = in->evidence[s];
-			/* A Sentinel that has not replied for half a lease may have restarted. */
+			/*
+			 * Ignore a Sentinel that has not replied for half a lease: it may have
+			 * restarted.
+			 */
 			if (in->view[s].asked < now - c->conf.terms.lease_ms / 2)
 				e[n].since = SVIP_NEVER;
 			n++;
@@ -179,7 +185,7 @@ joint_shared(const struct core *c, const struct peer *p)
 {
 	const uint8_t *mine = c->conf.digest_safety, *next = c->joint.next.digest_safety;
 
-	if (joint_withdrawn(p)) /* it holds nothing */
+	if (joint_withdrawn(p)) /* a withdrawn peer holds nothing, so any configuration is safe */
 		return true;
 	return same(p->digest_safety, mine) || (p->joint && same(p->digest_next, mine)) ||
 	       (c->joint.on && same(p->digest_safety, next)) ||
@@ -199,12 +205,15 @@ joint_follows(const struct core *c, const struct peer *p)
 {
 	const struct core_next *next = &c->joint.next;
 
-	/* A report at a lower serial may be stale, because a configuration can recur (A, B, A). */
+	/*
+	 * Ignore a peer with a lower serial. Its heartbeat may be from an earlier use of the same
+	 * configuration (A, then B, then A again).
+	 */
 	if (!joint_has_next(c, p) || p->serial < next->serial)
 		return false;
 	/*
-	 * A peer that is leaving the next configuration counts only if it does so in a later
-	 * change, which in turn waits for this node.
+	 * If the peer is already changing from our next configuration to yet another, it counts
+	 * only if that change has a higher serial. Such a change in turn waits for this node.
 	 */
 	return !p->joint || same(p->digest_next, next->digest_safety) ||
 	       (p->serial > next->serial && !c->joint.withdrawn);

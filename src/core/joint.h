@@ -9,7 +9,8 @@
 #include <svip/core.h>
 
 /*
- * Sets up a single list of all Sentinels. Every node is a member, except this one if it is joining.
+ * Sets up the state for a single configuration, with all Sentinels and nodes. This node is left out
+ * if conf.joining is set.
  */
 void joint_init(struct core *);
 
@@ -36,12 +37,15 @@ svip_ms joint_lease_end(const struct core *, const struct instance *, uint64_t e
 svip_ms joint_named_until(const struct core *, const struct instance *, uint64_t *epoch);
 
 /*
- * Returns true if this node is in every active configuration and has not withdrawn. Only such a
- * node may hold.
+ * Returns true if this node is in every active configuration and has not withdrawn
+ * (core_withdraw()). Only such a node may hold.
  */
 bool joint_member(const struct core *);
 
-/* Returns true if the peer shares a configuration with this node, or has withdrawn. */
+/*
+ * Returns true if the peer shares a configuration with this node, or has withdrawn and so holds
+ * nothing.
+ */
 bool joint_shared(const struct core *, const struct peer *);
 
 /* Returns true if the peer has exactly the same active configurations as this node. */
@@ -49,7 +53,7 @@ bool joint_same(const struct core *, const struct peer *);
 
 /*
  * Returns true if the peer can no longer have the old configuration alone: it is changing to this
- * node's next one, or already has it.
+ * node's next configuration, or already has it.
  */
 bool joint_follows(const struct core *, const struct peer *);
 
@@ -59,7 +63,10 @@ bool joint_withdrawn(const struct peer *);
 /* Returns true if one of the peer's active configurations is this node's next one. */
 bool joint_has_next(const struct core *, const struct peer *);
 
-/* Marks a filled heartbeat, through its digests, if this node has withdrawn. */
+/*
+ * If this node has withdrawn (core_withdraw()), changes the heartbeat's configuration digests to
+ * show that.
+ */
 void joint_tell(const struct core *, struct heartbeat *);
 
 #endif

@@ -43,22 +43,23 @@ check_next(const struct core *c, const struct core_next *next)
 }
 
 /*
- * Lets a holder keep the rest of its lease, up to lease_ms, as the joint phase starts. To hold
- * beyond that, it needs a majority of the new Sentinels as well.
+ * Lets a holder keep the rest of its lease, up to lease_ms, when a configuration change starts. To
+ * hold beyond that, it needs a majority of the new Sentinels as well.
  */
 static void
 carry_over(const struct core *c, struct instance *in, svip_ms now, svip_ms lease_ms)
 {
 	/*
-	 * Cap it at what the kernel was told: the old Sentinels alone may no longer extend a hold.
+	 * Carry over no more than lease_end, which the kernel already has. The old Sentinels alone
+	 * may no longer extend a hold.
 	 */
 	if (in->kernel == KERNEL_HELD)
 		in->inherited = min_ms(
 		    in->lease_end, max_ms(in->inherited, joint_lease_end(c, in, in->hold_epoch)));
 	in->inherited = min_ms(in->inherited, now + lease_ms);
 	/*
-	 * End the claim and the request, so that the next ones include the new nodes. `agreed`
-	 * stays valid, because the new nodes held nothing.
+	 * End the claim and the consent request, so that the next ones include the new nodes.
+	 * `agreed` stays valid, because the new nodes held nothing.
 	 */
 	claim_end(in);
 	consent_end(in);
@@ -66,8 +67,9 @@ carry_over(const struct core *c, struct instance *in, svip_ms now, svip_ms lease
 }
 
 /*
- * Merges the next terms into this node's. `own` gets the smaller lease and guards, which satisfy
- * both configurations. `most` gets the larger ones, which peers may be using.
+ * Merges the next configuration's lease, guards and drift into this node's. `own` gets the smaller
+ * lease and guards, which satisfy both configurations. `most` gets the larger ones, which peers may
+ * be using.
  */
 static void
 join_terms(struct core_terms *own, struct core_terms *most, const struct core_terms *next)
@@ -104,7 +106,8 @@ core_change(struct core *c, const struct core_next *next, svip_ms now, struct co
 		memcpy(conf->node[i], next->node[i], sizeof(conf->node[i]));
 	for (int i = conf->n_sentinels; i < next->n_sentinels; i++) {
 		identity_init(&c->who[i], next->entry[i]);
-		for (int p = 0; p < SVIP_NODES_MAX; p++) /* these ids were for an earlier entry */
+		/* Clear ids left from the slot's previous entry. */
+		for (int p = 0; p < SVIP_NODES_MAX; p++)
 			c->peer[p].who[i] = 0;
 	}
 	conf->n_sentinels = next->n_sentinels;
@@ -125,7 +128,7 @@ core_absent(struct core *c, uint32_t nodes, svip_ms now)
 {
 	c->joint.absent |= nodes;
 	c->joint.since = now;
-	(void)identity_judge(c, now); /* an absence never stops an entry from counting */
+	(void)identity_judge(c, now); /* an absent node can only make more Sentinels count */
 }
 
 /* ---- from joint to new ---- */
@@ -224,14 +227,14 @@ leave_joint(struct core *c, svip_ms now, struct core_actions *out)
 		struct instance *in = &c->inst[i];
 
 		/*
-		 * Expire holds first: one that has ended under both lists must not continue under
-		 * one.
+		 * Expire holds first. A hold that has ended while both lists of Sentinels were
+		 * needed must not continue under one list.
 		 */
 		if (c->due[i] <= now)
 			decide(c, i, now, out);
 		claim_end(in);
 		consent_end(in); /* node indexes are about to change */
-		/* The index of a removed Sentinel may be reused for another. */
+		/* Forget indexes of Sentinels, because they may be reused for others. */
 		in->consent.leader = -1;
 		if (in->writes_for >= 0 && !(next->sentinels >> in->writes_for & 1))
 			in->writes_for = -1;
@@ -285,9 +288,10 @@ core_renumber(struct core *c, uint64_t serial, svip_ms now)
 /* ---- out of a change that cannot finish ---- */
 
 /*
- * Returns true if this peer can never settle on the next configuration of a cancelled change. That
- * is so if it lacks that configuration at a higher serial: it would need this node's report at a
- * still higher one, which never comes. It is also true if both nodes have withdrawn.
+ * Returns true if this peer can never complete the change that is to be cancelled. That is so if
+ * the peer has a higher serial and lacks the change's next configuration: to complete it, the peer
+ * would need a heartbeat from this node with a still higher serial, which never comes. It is also
+ * so if both nodes have withdrawn.
  */
 static bool
 lets_cancel(const struct core *c, const struct peer *p)
@@ -305,7 +309,10 @@ core_cancel(struct core *c, enum core_cancel how, uint32_t skip, svip_ms now)
 	assert(j->on && j->cancelled == CORE_CANCEL_NO && how != CORE_CANCEL_NO);
 	if (how == CORE_CANCEL_RETURN && (j->withdrawn || c->conf.joining))
 		return false;
-	/* A withdrawn node holds nothing, and its next change waits for the old nodes anyway. */
+	/*
+	 * To withdraw, do not wait for the old configuration's nodes. A withdrawn node holds
+	 * nothing, and its next change waits for them anyway.
+	 */
 	if (how == CORE_CANCEL_WITHDRAW)
 		skip |= j->nodes;
 	if (now >= j->since + peer_wait(c))

@@ -11,10 +11,10 @@
  *                                                ├──── L(1+ρ)/(1−ρ) + G ────┤ X may take
  *
  * O's lease rests on m of the n Sentinels, a majority. X's wait rests on k = n − m + 1. So there is
- * a Sentinel i on which both rest. From its date d_i on, i confirms nobody but X below X's epoch.
- * O's epoch is below that, so O has asked i before d_i. O counts L from its question, by its own
- * clock. X counts from d_i, and a little longer, as its clock may be the quicker one: ρ is
- * `clock-drift`. G is for a release that comes late.
+ * a Sentinel i on which both rest. From its cut-off time d_i on, i confirms nobody but X below X's
+ * epoch. O's epoch is below that, so O has asked i before d_i. O counts the lease L from its query,
+ * by its own clock. X counts from d_i, and a little longer, as its clock may be the quicker one: ρ
+ * is `clock-drift`. The guard G allows for a release that comes late.
  */
 #include "lease.h"
 

@@ -14,8 +14,8 @@ int lease_majority(int n);
 int lease_blocking(int n);
 
 /*
- * Returns W, the longest time by this host's clock that another host's lease and guard can last: L
- * * (1 + rho) / (1 - rho) + G, rounded up.
+ * Returns W, the longest time by this host's clock that another host's lease L and guard G can
+ * last. With rho as the clock drift, W = L(1 + rho)/(1 - rho) + G, rounded up.
  */
 svip_ms lease_wait(svip_ms lease_ms, svip_ms guard_ms, int drift_ppm);
 
@@ -26,15 +26,16 @@ svip_ms lease_wait(svip_ms lease_ms, svip_ms guard_ms, int drift_ppm);
 bool lease_confirms(const struct view *, uint64_t epoch, svip_ms not_before);
 
 /*
- * Returns when the lease at the epoch ends: the m-th largest `asked` of the confirming views, plus
- * lease_ms. Returns SVIP_LONG_AGO if no majority confirms.
+ * Returns when the lease at the epoch ends: lease_ms after the latest time since which a majority
+ * of the Sentinels was queried and confirmed this node. Returns SVIP_LONG_AGO if no majority
+ * confirms.
  */
 svip_ms lease_end(const struct view *, int n, uint64_t epoch, svip_ms not_before, svip_ms lease_ms);
 
 /*
- * Returns when all leases of earlier epochs will have expired: the k-th smallest cut-off time d_i
- * of the Sentinels that name this node at the epoch, plus wait_ms. Returns SVIP_NEVER if fewer than
- * k name it.
+ * Returns when all leases of earlier epochs will have expired: wait_ms after the k-th smallest
+ * cut-off time (evidence.h) of the Sentinels that name this node at the epoch, where k is
+ * lease_blocking(n). Returns SVIP_NEVER if fewer than k name this node.
  */
 svip_ms lease_free_at(const struct evidence *, int n, uint64_t epoch, svip_ms wait_ms);
 

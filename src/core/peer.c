@@ -13,11 +13,19 @@
 #include "lease.h"
 
 enum {
-	FRESH_MS = 5000, /* an echo is stale after this, or after two heartbeats if longer */
+	/*
+	 * An echo of one of our heartbeats is stale after this time, or after two heartbeat
+	 * intervals if that is longer.
+	 */
+	FRESH_MS = 5000,
 	/* Minimum interval between replies to different new processes of a peer. */
 	GREET_US = 100000,
-	SILENT_MS_MIN = 1500, /* a peer counts as silent only after this long */
-	SILENT_BEATS = 3,     /* and only after this many missed heartbeats */
+	/*
+	 * A peer counts as not responding after SILENT_MS_MIN or SILENT_BEATS heartbeat intervals,
+	 * whichever is longer.
+	 */
+	SILENT_MS_MIN = 1500,
+	SILENT_BEATS = 3,
 };
 
 void
@@ -44,7 +52,7 @@ fresh_us(const struct core *c)
 	return (uint64_t)max_ms(FRESH_MS, 2 * c->conf.heartbeat_ms) * 1000;
 }
 
-/* Returns the heartbeat's echo of this process if it is fresh, or else NULL. */
+/* Returns the heartbeat's echo of a recent heartbeat of this process, or NULL if it has none. */
 static const struct hb_echo *
 fresh_echo(const struct core *c, const struct heartbeat *hb, uint64_t now_us)
 {
@@ -71,8 +79,8 @@ retired(const struct peer *p, uint64_t incarnation)
 }
 
 /*
- * Remembers a peer's process that is not established yet, so that the next heartbeat echoes it.
- * Returns PEER_NEW the first time, and otherwise PEER_REFUSED.
+ * Remembers a new process of a peer that has not echoed our heartbeats yet, so that our next
+ * heartbeat echoes that process. Returns PEER_NEW the first time, and otherwise PEER_REFUSED.
  */
 static enum peer_verdict
 hear_candidate(struct peer *p, const struct heartbeat *hb, uint64_t now_us)
@@ -90,8 +98,8 @@ hear_candidate(struct peer *p, const struct heartbeat *hb, uint64_t now_us)
 	p->cand_sent_us = hb->sent_us;
 	p->cand_heard_us = now_us;
 	/*
-	 * The next heartbeat echoes the new process, which then assumes that this node knows its
-	 * guard. So this node must allow for that guard from now on.
+	 * Allow for the new process's guard (how late it may release) from now on. Our next
+	 * heartbeat echoes that process, which then assumes that this node knows its guard.
 	 */
 	if (hb->guard_ms > p->cand_guard_ms)
 		p->cand_guard_ms = hb->guard_ms;
@@ -184,14 +192,17 @@ peer_hear(struct core *c, const struct heartbeat *hb, svip_ms now, uint64_t now_
 			return v;
 		establish(c, i, hb);
 	} else if (hb->sequence <= p->sequence) {
-		/* An equal one is normal: it came by multicast and by unicast. */
+		/*
+		 * Count only lower numbers as errors. A heartbeat arrives twice if it is sent by
+		 * both multicast and unicast.
+		 */
 		if (hb->sequence < p->sequence)
 			p->refused_count++;
 		return PEER_REFUSED;
 	}
 	/*
-	 * An operator may have declared the node absent. It is running after all if this heartbeat
-	 * was sent after that declaration; merely arriving after it proves nothing.
+	 * An operator may have declared the peer absent. Cancel that if this heartbeat was sent
+	 * after the declaration; merely arriving after it proves nothing.
 	 */
 	if (now_us > joint_us + FRESH_MS * 1000 || (echo != NULL && echo->sent_us > joint_us))
 		c->joint.absent &= ~(1u << i);
@@ -269,7 +280,7 @@ peer_guard_max(const struct core *c)
 		 */
 		if (!p->heard_config || theirs > guard->least_ms)
 			theirs = max_ms(theirs, guard->unheard_ms);
-		/* The peer may already use the next configuration, with that one's guard. */
+		/* The peer may already use the next configuration, so allow for that guard too. */
 		if (j->on && p->joined == SVIP_NEVER)
 			theirs = max_ms(theirs, j->next.terms.guard.unheard_ms);
 		max = max_ms(max, max_ms(theirs, p->cand_guard_ms));
@@ -288,7 +299,10 @@ peer_guard_known(const struct core *c)
 {
 	if (c->conf.terms.guard.own_ms <= c->conf.terms.guard.least_ms)
 		return true;
-	/* An established peer has echoed this process, so it has received this node's guard. */
+	/*
+	 * Each peer must have echoed a heartbeat of this process, which proves that it has received
+	 * this node's guard.
+	 */
 	for (int i = 0; i < c->conf.n_nodes; i++) {
 		if (i != c->conf.self && c->peer[i].incarnation == 0)
 			return false;
@@ -301,8 +315,8 @@ peer_config_unsafe(const struct core *c, svip_ms now)
 {
 	svip_ms wait = peer_wait(c);
 	/*
-	 * Ignore absent nodes once their leases have expired. They will come back with this
-	 * configuration.
+	 * Ignore nodes that an operator has declared absent, once their leases have expired. They
+	 * will come back with this node's configuration.
 	 */
 	uint32_t gone = now >= c->joint.since + wait ? c->joint.absent : 0;
 
@@ -332,7 +346,7 @@ put_words(struct core *c, struct heartbeat *hb, int fit)
 		if (c->who[s].stored && c->who[s].seen)
 			all[n++] = (struct hb_word){ c->who[s].entry, c->who[s].id };
 	}
-	/* Send 0 as well, because a pending file may have been reverted. */
+	/* Send c->file even if it is 0, so that peers learn when a pending file is reverted. */
 	all[n++] = (struct hb_word){ HB_WORD_FILE, c->file };
 	while (hb->n_words < (int)n && hb->n_words < HB_WORDS_MAX - OTHERS &&
 	       hb->n_words / 2 + RECORDS < fit)
@@ -352,10 +366,16 @@ core_heartbeat(struct core *c, int first, svip_ms now, uint64_t now_us, struct h
 	hb->sent_us = now_us;
 	hb->version = c->conf.version;
 	hb->lease_ms = (uint32_t)c->conf.terms.lease_ms;
-	/* While joint, advertise the larger guard, because peers rely on the value later. */
+	/*
+	 * During a configuration change, advertise the larger of the two guards, because peers keep
+	 * relying on the value afterwards.
+	 */
 	hb->guard_ms =
 	    (uint32_t)(c->joint.on ? c->joint.terms.guard.own_ms : c->conf.terms.guard.own_ms);
-	/* Advertise the next serial, so that nodes without that configuration learn of it. */
+	/*
+	 * During a change, advertise the next configuration's serial, so that nodes without that
+	 * configuration learn of it.
+	 */
 	hb->serial = c->joint.on ? c->joint.next.serial : c->conf.serial;
 	memcpy(hb->digest_safety, c->conf.digest_safety, SVIP_DIGEST_LEN);
 	memcpy(hb->digest_all, c->conf.digest_all, SVIP_DIGEST_LEN);
@@ -392,8 +412,8 @@ core_heartbeat(struct core *c, int first, svip_ms now, uint64_t now_us, struct h
 	fit = hb_instances_fit(n, hb->joint);
 	hb->n_instances = hb->n_words = 0;
 	/*
-	 * Extension fields are not urgent, so they are sent at most twice per interval, and not
-	 * with every claim or yield. Some room is left for the caller's hb_say().
+	 * Extension fields are not urgent, so they are sent at most twice per heartbeat interval,
+	 * and not with every claim or yield. Some room is left for the caller's hb_say().
 	 */
 	if (first == 0 && now >= c->words_at) {
 		c->words_at = now + c->conf.heartbeat_ms / 2;

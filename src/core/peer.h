@@ -12,9 +12,9 @@ void peer_init(struct peer *);
 
 enum peer_verdict {
 	PEER_REFUSED, /* a replay, a duplicate, out of order, or not a node */
-	PEER_NEW,     /* from a new process that has not echoed this one yet; reply to it */
-	PEER_KNOWN,   /* valid for status and for releasing, but has no fresh echo */
-	PEER_FRESH,   /* also has a fresh echo of this process, so its yields count */
+	PEER_NEW, /* from a new peer process that has not echoed our heartbeats yet; reply to it */
+	PEER_KNOWN, /* valid for status and for releasing, but echoes no recent heartbeat of ours */
+	PEER_FRESH, /* also echoes a recent heartbeat of ours, so its yields and grants count */
 };
 
 /*
@@ -40,8 +40,9 @@ svip_ms peer_lease_max(const struct core *);
 svip_ms peer_wait(const struct core *);
 
 /*
- * peer_guard_max() returns the largest guard that any peer may have. peer_guard_known() returns
- * true if every peer allows for this node's guard.
+ * A guard is how long a node's addresses may outlast its lease. peer_guard_max() returns the
+ * largest guard that any peer may have. peer_guard_known() returns true if every peer allows for
+ * this node's guard.
  */
 svip_ms peer_guard_max(const struct core *);
 bool peer_guard_known(const struct core *);

@@ -23,8 +23,8 @@ sentinel_restart_fold(const struct view *old, struct view *v, svip_ms wait_ms)
 		bool lost = v->epoch < old->epoch || old->alive == SVIP_NEVER;
 
 		/*
-		 * If this process was already running when the previous query was sent, it also
-		 * answered that query, so it has not restarted.
+		 * If the Sentinel's current process was already running when the previous query was
+		 * sent, it also answered that query, so it has not restarted.
 		 */
 		anew = lost || v->alive > old->asked;
 		if (lost)

@@ -14,12 +14,12 @@
 
 /*
  * Detects a Sentinel's restart by comparing a new view with the previous one, `old`, and updates
- * the new view's `alive`. wait_ms is W. Returns true if the Sentinel may have restarted or lost its
- * state, so that its earlier replies must be discarded.
+ * the new view's `alive`. wait_ms is the result of peer_wait(). Returns true if the Sentinel may
+ * have restarted or lost its state, so that its earlier replies must be discarded.
  */
 bool sentinel_restart_fold(const struct view *old, struct view *, svip_ms wait_ms);
 
-/* Returns true if the view's query was sent at least W after the Sentinel started. */
+/* Returns true if the view's query was sent at least peer_wait() after the Sentinel started. */
 bool sentinel_restart_old(const struct view *);
 
 /*
@@ -35,10 +35,10 @@ bool sentinel_restart_count(const struct view *, svip_ms agreed);
 svip_ms sentinel_restart_youngest(const struct core *, const struct instance *, uint64_t epoch);
 
 /*
- * An alternative to lease_free_at() that also uses Sentinels that have just started. All older
- * leases have expired if k Sentinels of the list have named this node at the epoch since a time D,
- * and each has done so again for a query sent at D + W or later. Returns D + W, which is then in
- * the past, or SVIP_NEVER.
+ * An alternative to lease_free_at() that also uses Sentinels that have just started. With k =
+ * lease_blocking() and W = peer_wait(), all older leases have expired if k Sentinels of the list
+ * have named this node at the epoch since a time D, and each has done so again for a query sent at
+ * D + W or later. Returns D + W, which is then in the past, or SVIP_NEVER.
  */
 svip_ms sentinel_restart_free_at(
     const struct core *, const struct instance *, uint32_t list, uint64_t epoch, svip_ms now);

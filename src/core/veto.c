@@ -13,9 +13,10 @@
 #include "writes.h"
 
 /*
- * How long a single Sentinel with a newer epoch is believed. Sentinels of one cluster update each
- * other within about 2 s (SENTINEL_PUBLISH_PERIOD). Releasing early only shortens the next holder's
- * wait, so a Sentinel of another cluster must not keep the addresses down for ever.
+ * How long one Sentinel's newer epoch forbids holding. Sentinels of one cluster update each other
+ * within about 2 s (SENTINEL_PUBLISH_PERIOD), so one that stays ahead for longer may belong to
+ * another cluster, and must not keep the addresses down for ever. The limit is safe, because
+ * releasing early only shortens the next holder's wait.
  */
 enum { AHEAD_MS = 10000 };
 
@@ -58,14 +59,15 @@ outdated(const struct core *c, const struct instance *in, svip_ms now)
 	uint32_t newer = 0;
 
 	/*
-	 * With consent, the node that this Sentinel names will refuse. If no node refuses, the
-	 * Sentinel belongs to another cluster or names this node.
+	 * Keep holding while the peers' consent is available. If the Sentinel with the newer epoch
+	 * names a peer, that peer will refuse. If no peer refuses, the Sentinel belongs to another
+	 * cluster or names this node.
 	 */
 	if (!veto_epoch(c, in, now) || consent_keeps(c, in, now))
 		return false;
 	/*
-	 * A Redis that does not answer may still accept writes: at its client limit, it keeps
-	 * serving the clients that it has.
+	 * Release unless the local Redis is known to accept no writes. One that does not answer may
+	 * still accept them: at its client limit, it keeps serving the clients that it has.
 	 */
 	if (!writes_wait(in, now, &until) &&
 	    (!in->role_other || now - in->role_asked > c->conf.terms.lease_ms))
@@ -166,7 +168,10 @@ veto_take(const struct core *c, const struct instance *in, uint64_t epoch, svip_
 	} else if (epoch < in->floor) {
 		*why = WHY_PROMISED;
 	} else if (now < in->consent.bar && epoch < in->consent.given_epoch) {
-		/* A claim now would take the addresses back from the node that got the grant. */
+		/*
+		 * This node has consented to a peer's hold at a newer epoch. A claim now would take
+		 * the addresses back from that peer.
+		 */
 		*why = WHY_GRANTED;
 		*until = in->consent.bar;
 	} else if (newer_view(c, in, epoch, now, until)) {

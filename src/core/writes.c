@@ -13,13 +13,14 @@
 
 enum {
 	/*
-	 * The pause after +try-failover. It is short, because a Sentinel in a minority retries
-	 * again and again without being elected.
+	 * How long writes are paused after +try-failover. That is short, because a Sentinel in a
+	 * minority retries again and again without being elected.
 	 */
 	TRY_MS = 500,
 	/*
-	 * The pause after +elected-leader. It must last until a majority reports the new master,
-	 * which took at most 1.3 s in measurements. Sentinel's only limit is failover-timeout.
+	 * How long writes are paused after +elected-leader. The pause must last until a majority
+	 * reports the new master, which took at most 1.3 s in measurements. Sentinel's only limit
+	 * is failover-timeout.
 	 */
 	MOVE_MS = 5000,
 };

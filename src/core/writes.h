@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Decides when to pause writes on the local Redis: while it is still a master and a failover away
- * from it is running. Writes that it acknowledged after its successor's promotion would be lost.
- * The guarantee of a single holder does not depend on this, and each pause has a time limit.
+ * from it is running. Writes that it acknowledged after a replica's promotion would be lost. The
+ * guarantee of a single holder does not depend on this, and each pause has a time limit.
  */
 #ifndef CORE_WRITES_H
 #define CORE_WRITES_H
