@@ -21,21 +21,26 @@
 #include "wire/arp_nd.h"
 
 enum {
-	SEND_BUFFER = 4 << 20, /* bytes: the first frames of a thousand instances, at once */
+	/* The socket's buffer in bytes; holds the first frames of 1000 instances. */
+	SEND_BUFFER = 4 << 20,
 	LOG_EVERY_MS = 10000,
-	REFRESH_JITTER = 10, /* percent */
-	ASK_AGAIN = 2,       /* the step of the schedule at which the neighbours are asked again */
-	ASKS_TURN = 256,     /* questions in one wake-up */
-	ASKS_ONCE = 64,      /* questions between two calls of may() */
-	ASK_PAUSE_MS = 10,   /* between two such wake-ups */
-	ASKS_MAX = 4096,     /* questions of one instance, each time */
-	LOOK_AGE_MS = 200,   /* how old the list of neighbours may be when questions begin */
-	DEFEND_MS = 10000,   /* DEFEND_INTERVAL of RFC 5227 */
+	REFRESH_JITTER = 10, /* random variation of the refresh interval, in percent */
+	/*
+	 * A "question" is an ARP request or neighbour solicitation from a virtual address, which
+	 * updates the neighbour's cache.
+	 */
+	ASK_AGAIN = 2,   /* the step of the schedule at which the questions are repeated */
+	ASKS_TURN = 256, /* the most questions sent in one timer callback */
+	ASKS_ONCE = 64,  /* the most questions between two checks that the address is still held */
+	ASK_PAUSE_MS = 10, /* the pause between two of those timer callbacks */
+	ASKS_MAX = 4096,   /* the most questions for one instance in one round */
+	LOOK_AGE_MS = 200, /* maximum age of the cached neighbour list at the start of a round */
+	DEFEND_MS = 10000, /* DEFEND_INTERVAL of RFC 5227 */
 };
 
 /* Progress of the ARP requests and neighbour solicitations ("questions") to the neighbours. */
 struct asking {
-	int family; /* 4, then 6; 0: none are due */
+	int family; /* the address family in progress: 4, then 6; 0: no questions are due */
 	bool begun; /* this family's questions have started */
 	int at;     /* the next question: about address at % n_addr, to neighbour at / n_addr */
 	int n;      /* questions so far */
@@ -50,9 +55,12 @@ struct announcement {
 	int step; /* the next step of the schedule; n_steps: the refresh */
 	ev_timer timer;
 	struct asking ask;
-	bool again;  /* the questions are to come once more */
-	bool late;   /* IPv6 addresses have to wait: vip_ready() */
-	svip_ms due; /* when a defence that had to wait is sent; SVIP_NEVER: none */
+	/* The questions to the neighbours are still to be repeated, at step ASK_AGAIN. */
+	bool again;
+	/* The IPv6 addresses are not reachable yet, so are not announced; see vip_ready(). */
+	bool late;
+	/* When to send a rate-limited reply to an address conflict; SVIP_NEVER: none. */
+	svip_ms due;
 	uint64_t frames, errors;
 	struct log_limit limit;
 	bool said; /* "not Ethernet" has been logged */
@@ -65,8 +73,11 @@ static struct {
 	bool (*may)(int);
 	ev_timer ask_timer;
 	struct announcement inst[SVIP_INSTANCES_MAX];
-	/* When each address was last defended; 0: never. The outer index is the address's place in
-	 * its instance: few instances have many, and memory that isn't written to costs nothing. */
+	/*
+	 * When each address was last announced in reply to a conflict; 0: never. The first index is
+	 * the address's index within its instance. Few instances have many addresses, so most pages
+	 * of this array are never touched.
+	 */
 	svip_ms defended[SVIP_ADDRESSES_MAX][SVIP_INSTANCES_MAX];
 } an;
 
@@ -134,8 +145,8 @@ next_asking(void)
 }
 
 /*
- * Schedules the questions for the next loop iteration, so that all announcements go first. A
- * running timer is left alone, so that no pause is shortened.
+ * Schedules ARP requests or neighbour solicitations to the neighbours for the next loop iteration,
+ * so that all announcements go first. A running timer is left alone, so that no pause is shortened.
  */
 static void
 ask_neighbours(struct announcement *a, int family)
@@ -150,7 +161,7 @@ next_family(struct asking *k)
 	*k = (struct asking){ .family = k->family == 4 ? 6 : 0, .n = k->n };
 }
 
-/* Asks `max` questions at most, and returns how many. */
+/* Sends at most `max` ARP requests or neighbour solicitations, and returns how many. */
 static int
 ask_some(struct announcement *a, const struct rtnl_neighbour *list, int n_list, int max)
 {
@@ -163,7 +174,10 @@ ask_some(struct announcement *a, const struct rtnl_neighbour *list, int n_list, 
 		const struct rtnl_neighbour *to = &list[k->at / a->n_addr];
 		const uint8_t *mac = to->has_mac ? to->mac : NULL;
 
-		/* Skip a neighbour's virtual address; that host is asked at its own address. */
+		/*
+		 * Skip entries for a virtual address or with our own MAC. A peer that had the
+		 * virtual address is asked at its own address.
+		 */
 		if (addr->family != k->family || ifcache_owner(&to->addr) != -1 ||
 		    memcmp(to->mac, a->link.mac, sizeof(a->link.mac)) == 0)
 			continue;
@@ -207,7 +221,7 @@ on_ask(struct ev_loop *loop, ev_timer *w, int revents)
 		a->ask.begun = true;
 		if (a->ask.at >= n * a->n_addr) /* no neighbours, or the list has shrunk */
 			next_family(&a->ask);
-		/* Call may() just before sending. It may stop or restart the questions. */
+		/* Check the hold just before sending. may() can stop or restart the burst. */
 		else if (!an.may(instance))
 			announcer_stop(instance);
 		else if (a->ask.begun)
@@ -219,8 +233,10 @@ on_ask(struct ev_loop *loop, ev_timer *w, int revents)
 
 /* ---- the schedule ---- */
 
-/* Sets the timer to the next step that is still ahead: those that a late wake-up has missed are
- * left out. */
+/*
+ * Sets the timer to the next announcement of the schedule, skipping steps whose time has already
+ * passed.
+ */
 static void
 arm(struct announcement *a)
 {
@@ -253,7 +269,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		announcer_stop(instance);
 		return;
 	}
-	if (ev_is_active(w)) /* may() has led to a new burst */
+	if (ev_is_active(w)) /* may() has started a new burst, which has sent its own frames */
 		return;
 	send_all(a, true);
 	for (int i = 0; a->due != SVIP_NEVER && i < a->n_addr; i++)
@@ -274,7 +290,7 @@ announcer_init(struct ev_loop *loop, const struct set_arp *arp, bool (*may)(int)
 	int bytes = SEND_BUFFER;
 
 	assert(an.loop == NULL);
-	/* Protocol 0: it sends and never receives. */
+	/* With protocol 0 the socket receives nothing. */
 	an.fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (an.fd == -1)
 		return -errno;
@@ -303,7 +319,7 @@ announcer_add(int instance, const char *name)
 	ev_timer_init(&a->timer, on_timer, 0, 0);
 	a->timer.data = a;
 	for (int i = 0; i < SVIP_ADDRESSES_MAX; i++) {
-		if (an.defended[i][instance] != 0) /* by an earlier instance of this number */
+		if (an.defended[i][instance] != 0) /* left by an earlier instance with this index */
 			an.defended[i][instance] = 0;
 	}
 }
@@ -338,11 +354,12 @@ announcer_ready(int instance)
 {
 	struct announcement *a = &an.inst[instance];
 
-	if (!a->late || !an.may(instance) || !a->late) /* may() may have ended the burst */
+	/* Check `late` again, as may() can end the burst. */
+	if (!a->late || !an.may(instance) || !a->late)
 		return;
 	a->late = false;
 	send_all(a, false);
-	if (a->ask.family == 0) /* else IPv6 comes after IPv4 anyway */
+	if (a->ask.family == 0) /* a running IPv4 round goes on to IPv6 by itself */
 		ask_neighbours(a, 6);
 }
 

@@ -23,9 +23,9 @@ struct ev_loop;
 struct rtnl_link;
 
 /*
- * Opens the socket and copies the schedule. may() must return whether this node holds the
- * instance's addresses right now; false ends the burst. It may itself start and stop bursts.
- * Returns 0, or -errno if there is no packet socket (CAP_NET_RAW).
+ * Opens the packet socket and copies the schedule of announcements. may() must return whether this
+ * node holds the instance's addresses right now; false ends the burst. may() is allowed to start
+ * and stop bursts. Returns 0, or -errno if there is no packet socket (CAP_NET_RAW).
  */
 int announcer_init(struct ev_loop *, const struct set_arp *, bool (*may)(int instance));
 

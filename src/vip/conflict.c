@@ -18,13 +18,14 @@
 
 enum {
 	/*
-	 * The most instructions in a filter. Each uses up to 16 bytes of optmem_max, which is 20 KB
-	 * before Linux 6.8. While a filter is replaced, both count.
+	 * The most instructions in a socket filter. Each uses up to 16 bytes of optmem_max, which
+	 * is 20 KB before Linux 6.8. While a filter is replaced, the old and the new one both
+	 * count.
 	 */
 	FILTER_MAX = 512,
 	PROBE_MS = 1000,
 	SETTLE_MS = 10,
-	PROBES_MAX = 128, /* in each PROBE_MS; the rest comes in the next */
+	PROBES_MAX = 128, /* the most probes per PROBE_MS; the rest are sent in the next interval */
 	TELL_MS = 1000,
 	LOG_EVERY_MS = 10000,
 
@@ -54,8 +55,11 @@ static struct {
 
 /* ---- the filter ---- */
 
-/* How the two filters begin: they load the last four bytes of the address that a frame claims. nd
- * refuses all IPv6 frames but neighbour advertisements, as the others claim nothing. */
+/*
+ * The first instructions of the ARP and ND socket filters. They load the last four bytes of the
+ * address that a frame claims. The ND filter first rejects all IPv6 frames but neighbour
+ * advertisements, as the others claim nothing.
+ */
 static const struct sock_filter arp[] = {
 	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, AT_SPA),
 };
@@ -69,8 +73,9 @@ static const struct sock_filter nd[] = {
 };
 
 /*
- * Builds a filter that accepts claims of the watched addresses, or all claims if there are too many
- * addresses; hear() checks them again. Returns its length, or 0 if nothing is watched.
+ * Builds a socket filter that accepts ARP or ND frames that claim a watched address. If there are
+ * too many addresses it accepts all claims; hear() checks them again. Returns the filter's length,
+ * or 0 if nothing is watched.
  */
 static size_t
 build_filter(int family, struct sock_filter code[FILTER_MAX])

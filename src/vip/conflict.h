@@ -15,7 +15,7 @@ struct rtnl_link;
 
 /*
  * Initialises the module. found() is called when another MAC claims an address, at most once a
- * second per instance; n counts the claims since the last call. It may start, stop and remove
+ * second per instance; n counts the claims since the last call. found() may start, stop and remove
  * instances. This host's own MACs are ignored, because a second interface on the same network
  * answers for all of the host's addresses (arp_ignore = 0 in Linux's ip-sysctl).
  */

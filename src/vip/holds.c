@@ -31,17 +31,17 @@ enum {
 	EXIT_MS = 200,     /* how long an exit waits for a write */
 };
 
-/* Versions up to 0.2.0 take every value but HELD_LEASE for HELD_NOT. */
+/* svipd up to 0.2.0 treats every value except HELD_LEASE as HELD_NOT. */
 enum held { HELD_NOT, HELD_LEASE, HELD_CONSENT };
 
 /*
- * In the host's own byte order: it never leaves the host. Its size divides the page size: a write
- * that doesn't cross a page is whole or not at all, whatever becomes of the process
- * (generic_perform_write() of the kernel's mm/filemap.c).
+ * One instance's record in the lease state file. It is in host byte order, because the file never
+ * leaves the host. Its size divides the page size, because a write within one page is atomic even
+ * if the process is killed (generic_perform_write() in the kernel's mm/filemap.c).
  */
 struct record {
 	char magic[8];
-	char boot[40]; /* as the kernel writes it, then zeros */
+	char boot[40]; /* the kernel's boot id as text, padded with zeros */
 	uint64_t net_dev, net_ino;
 	uint8_t node[16];
 	uint8_t node_family;
@@ -49,10 +49,11 @@ struct record {
 	uint8_t zero[6];
 	uint8_t digest[SVIP_DIGEST_LEN];
 	uint64_t id, epoch;
-	svip_ms boottime;  /* for 0.1.0: by CLOCK_BOOTTIME, and not after `until` */
-	uint32_t guard_ms; /* the guard that the peers rely on */
+	/* The end of the hold by CLOCK_BOOTTIME, for svipd 0.1.0; never after `until`. */
+	svip_ms boottime;
+	uint32_t guard_ms; /* how long the addresses may outlast the lease, as told to the peers */
 	uint8_t none[4];
-	svip_ms until; /* by clock_ms(); 0: svipd 0.1.0 has written the record */
+	svip_ms until; /* the end of the hold by clock_ms(); 0: svipd 0.1.0 wrote the record */
 	uint8_t spare[80];
 	uint8_t tag[HB_TAG_LEN];
 };
@@ -60,9 +61,9 @@ struct record {
 _Static_assert(sizeof(struct record) == 256, "a divisor of the page size, without holes");
 
 static const char magic[8] = { 'S', 'V', 'I', 'P', 'H', 'L', 'D',
-	'1' }; /* the format's number comes last */
+	'1' }; /* the last byte is the format's version */
 
-/* Why a record doesn't count. */
+/* Why a record in the lease state file is ignored. */
 enum fault {
 	FAULT_LARGE,
 	FAULT_SHORT,
@@ -95,30 +96,31 @@ static const char *const fault_words[FAULTS] = {
 /* These faults occur in normal operation, so they get no warning. */
 static const unsigned ordinary = 1u << FAULT_BOOT | 1u << FAULT_DIGEST | 1u << FAULT_OVER;
 
-static int file_fd = -1; /* -1: nothing is inherited, nothing is written */
+static int file_fd = -1; /* the lease state file; -1: nothing is inherited or written */
 
 static struct {
-	struct record self; /* what is the same in every record */
+	struct record self; /* a template with the fields that all records share */
 	svip_ms lease_ms;
 	int top;  /* records in use are below this */
 	int last; /* where the last search ended; the next one starts there */
 	struct log_limit limit, stall_limit;
 	bool known;                    /* every record of the previous svipd was usable */
-	bool left[SVIP_INSTANCES_MAX]; /* the record is the previous svipd's */
-	struct record record[SVIP_INSTANCES_MAX]; /* as the file should have them */
+	bool left[SVIP_INSTANCES_MAX]; /* true where record[i] was written by the previous svipd */
+	struct record record[SVIP_INSTANCES_MAX]; /* what the file should contain */
 	int dirty_from, dirty_to;                 /* this range is yet to be written */
 	struct {
 		uint64_t id;
 		svip_ms until;       /* 0: not held */
-	} filed[SVIP_INSTANCES_MAX]; /* as the file had them after the last completed write */
-	svip_ms doubt_until;         /* failed writes may have left records that last until then */
-	struct aside *writer;        /* NULL: writes are synchronous */
+	} filed[SVIP_INSTANCES_MAX]; /* what the file contained after the last completed write */
+	/* A failed write may have left holds in the file that last until then. */
+	svip_ms doubt_until;
+	struct aside *writer; /* NULL: writes are synchronous */
 	void (*written)(void);
 } h;
 
 /* The write in progress. The worker thread reads it, and sets `emptied`. */
 static struct {
-	int fd, from, n; /* n = 0: there is none */
+	int fd, from, n; /* n records from index `from`; n = 0: no write is in progress */
 	svip_ms started;
 	bool emptied;
 	struct record record[SVIP_INSTANCES_MAX];
@@ -157,7 +159,9 @@ open_file(const char *path, off_t *size)
 	int fd = open(path, flags, 0600), rc = 0;
 	struct stat st;
 
-	/* The file belongs to a previously configured `user`. Discard it and create a new one. */
+	/*
+	 * On EACCES the file belongs to a previously configured `user`. Replace it with a new one.
+	 */
 	if (fd == -1 && errno == EACCES && unlink(path) == 0) {
 		log_notice("%s: owned by another user, re-created", path);
 		fd = open(path, flags, 0600);
@@ -194,8 +198,8 @@ note_filed(int i, const struct record *r)
 }
 
 /*
- * Writes the batch, and may block. After an error it empties the file, because no record is safer
- * than a stale one. Returns 0 or -errno.
+ * Writes the batch of records, and may block. After an error it empties the file, because a missing
+ * record is safer than a stale one. Returns 0 or -errno.
  */
 static int
 write_batch(void *arg)
@@ -248,7 +252,7 @@ flush(void)
 	memcpy(batch.record, &h.record[batch.from], (size_t)batch.n * sizeof(batch.record[0]));
 	h.dirty_to = 0;
 	if (h.writer != NULL)
-		/* The worker is idle: no batch was running. */
+		/* This cannot fail: no write is in progress, so the worker is idle. */
 		(void)worker_do(h.writer, write_batch, NULL);
 	else
 		end_batch(write_batch(NULL));
@@ -285,7 +289,7 @@ put(int i, enum held held, uint64_t id, uint64_t epoch, svip_ms until)
 	flush();
 }
 
-/* ---- what the predecessor has left ---- */
+/* ---- the previous svipd's records ---- */
 
 /*
  * Returns when a hold recorded by svipd 0.1.0 ends, by this process's clock. That version wrote the
@@ -361,8 +365,9 @@ complain(const char *path, unsigned faults)
 }
 
 /*
- * Checks the loaded records and erases those that do not count, because one that is too far in the
- * future now would count later. Returns 0 or -errno.
+ * Checks the records read from the lease state file, and erases the invalid ones. Otherwise a
+ * record that is rejected now for expiring too far ahead would become valid later. Returns 0 or
+ * -errno.
  */
 static int
 take_in(const struct settings *set, unsigned *faults)
@@ -452,7 +457,8 @@ holds_fini(void)
 	}
 	worker_stop(h.writer);
 	h.writer = NULL;
-	if (file_fd != -1 && batch.n == 0) /* else the thread still uses it */
+	/* During a write, the worker thread still uses the descriptor. */
+	if (file_fd != -1 && batch.n == 0)
 		close(file_fd);
 	file_fd = -1;
 	h.dirty_to = 0;
@@ -527,7 +533,7 @@ note(enum held held, uint64_t id, uint64_t epoch, svip_ms until)
 		while (++i < SVIP_INSTANCES_MAX && h.record[i].held)
 			;
 	}
-	if (i == SVIP_INSTANCES_MAX) /* full of holds that were released without holds_clear() */
+	if (i == SVIP_INSTANCES_MAX) /* no free record: holds were released without holds_clear() */
 		return;
 	put(i, held, id, epoch, until);
 }

@@ -26,7 +26,7 @@ struct ev_loop;
  * After an error the other functions still work, but store and inherit nothing.
  */
 int holds_init(const char *path, const struct settings *);
-void holds_fini(void); /* closes the file, and leaves its records as they are */
+void holds_fini(void); /* closes the lease state file, and leaves its records as they are */
 
 /*
  * Moves writing to a worker thread. After that only holds_fini() blocks on the file, and only
@@ -36,22 +36,24 @@ void holds_fini(void); /* closes the file, and leaves its records as they are */
 int holds_background(struct ev_loop *, void (*written)(void));
 
 /*
- * Rewrites the records of current holds after the configuration or the key has changed, because a
- * restart may come before the next renewal. This node's address must be unchanged.
+ * Rewrites the lease state file's records of current holds after the configuration or the cluster
+ * key has changed, because svipd may restart before the next renewal. This node's address must be
+ * unchanged.
  */
 void holds_config(const struct settings *);
 
 /*
- * Sets this process's guard, which each record stores. A hold with a different guard is not
- * inherited, because the peers rely on the guard that the previous process advertised. Call it
- * before holds_left() and holds_note(), and before holds_config() if the guard has changed.
+ * Sets this process's guard (how long its addresses may outlast a lease), which each record stores.
+ * A hold with a different guard is not inherited, because the peers rely on the guard that the
+ * previous process advertised. Call it before holds_left() and holds_note(), and before
+ * holds_config() if the guard has changed.
  */
 void holds_guard(svip_ms guard_ms);
 
 /* Looks up the previous svipd's hold on this instance. Returns false if there is no valid one. */
 bool holds_left(uint64_t id, uint64_t *epoch, svip_ms *until);
 
-/* Returns true if the instance's recorded hold is by consent, not by a lease. */
+/* Returns true if the instance's recorded hold is based on the peers' consent, not on a lease. */
 bool holds_by_consent(uint64_t id);
 
 /*
@@ -68,8 +70,9 @@ void holds_note_consent(uint64_t id, uint64_t epoch, svip_ms until);
 void holds_clear(uint64_t id);
 
 /*
- * Returns until when the next svipd might still find this instance held in the file, after
- * holds_clear(). That is never after the released lease, and is in the past once the write is done.
+ * Returns until when, after holds_clear(), the lease state file might still show the instance as
+ * held to the next svipd. That time is never after the end of the released lease, and is in the
+ * past once the write is done.
  */
 svip_ms holds_filed_until(uint64_t id);
 

@@ -17,19 +17,20 @@
 
 enum {
 	/*
-	 * The size of one part of a dump: about 70 connections. Destroying them takes about 2 ms,
-	 * and the error replies fit into any receive buffer.
+	 * The bytes in one part of a connection dump, which is about 70 connections. Destroying
+	 * them takes about 2 ms, and the error replies fit into any receive buffer.
 	 */
 	READ_BYTES = 8192,
 	REQUESTS_MAX = READ_BYTES / (sizeof(struct nlmsghdr) + sizeof(struct inet_diag_msg)),
 	ATTEMPTS_MS = 2,
-	PAUSE = 4, /* the budget refills by 1 ms in this many ms */
+	PAUSE = 4, /* the time budget for resets refills by 1 ms in this many ms */
 };
 
 static struct {
 	int fd;
 	uint32_t seq;
-	svip_ms spent, when; /* what earlier resets have used of the budget, as of `when` */
+	/* Earlier resets have used `spent` ms of the time budget, as of `when`. */
+	svip_ms spent, when;
 } r = { .fd = -1 };
 
 static _Alignas(8) char answer_buf[READ_BYTES];
@@ -39,10 +40,10 @@ static _Alignas(8) char request_buf[REQUESTS_MAX * DIAG_DESTROY_MAX];
 struct look {
 	bool (*mine)(const struct svip_addr *);
 	svip_ms end;
-	uint32_t seq; /* of the dump */
+	uint32_t seq; /* the dump request's netlink sequence number */
 	bool done;    /* the dump has ended, or there is none */
-	int error;    /* of the dump, -errno */
-	int refused;  /* why a request was refused last, -errno */
+	int error;    /* the dump's result, 0 or -errno */
+	int refused;  /* -errno of the last destroy request that the kernel refused */
 	int ended;    /* connections destroyed: requests minus refusals */
 	size_t len;   /* bytes of requests in request_buf */
 };
@@ -75,8 +76,9 @@ on_answer(void *ctx, const struct diag_info *info)
 
 /*
  * Sends the dump request (len bytes of request_buf), and destroys the matching connections after
- * each part of the dump. The kernel holds no lock between parts. It need not wait: each read makes
- * the kernel write the next part, and errors are queued before send() returns. Returns 0 or -errno.
+ * each part of the dump. The kernel holds no lock between parts. This function never has to wait:
+ * each read makes the kernel write the next part, and errors are queued before send() returns.
+ * Returns 0 or -errno.
  */
 static int
 look(struct look *l, size_t len)
@@ -102,7 +104,7 @@ look(struct look *l, size_t len)
 	return rc != 0 || l->ended > 0 ? rc : l->refused;
 }
 
-/* Returns how much of the budget the earlier resets have left. */
+/* Refills the time budget for resets, and returns how much of budget_ms is available now. */
 static svip_ms
 granted(svip_ms budget_ms, svip_ms now)
 {

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Resets the TCP connections that clients have to addresses of this host (SOCK_DESTROY), so that an
- * idle client hears of a move at once. Knows no instances, and must never take longer than it was
- * given.
+ * idle client notices at once that the VIP has moved. Knows nothing of instances, and must never
+ * exceed its time budget.
  */
 #ifndef VIP_RESET_H
 #define VIP_RESET_H
 
 #include <svip/types.h>
 
-/* Opens the socket. 0 or -errno; after an error reset_clients() tries again. */
+/* Opens the sock_diag socket. Returns 0 or -errno; after an error, reset_clients() tries again. */
 int reset_init(void);
 
 /*
@@ -29,7 +29,7 @@ int reset_clients(const struct svip_addr *, int n_addr, svip_ms budget_ms,
 
 /*
  * Aborts local programs' connection attempts from an address for which mine() is true. Takes as
- * long as the search above. Returns 0 or -errno.
+ * long as the search in reset_clients(). Returns 0 or -errno.
  */
 int reset_attempts(bool (*mine)(const struct svip_addr *));
 

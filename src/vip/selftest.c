@@ -25,12 +25,13 @@ static struct {
 	ev_timer timer;
 	bool fence_open, egress;
 	struct rtnl_work work;
-	svip_ms added; /* when the addresses were added */
+	svip_ms added; /* when the test addresses were added */
 	svip_ms end;   /* the deadline for the kernel to remove them */
-	/* IPv4, IPv6: */
+	/* In these arrays, index 0 is for IPv4 and 1 for IPv6. */
 	struct rtnl_address addr[2];
-	int set[2];             /* 0 or -errno */
-	bool waits[2], seen[2]; /* waits: for it to go; seen: it was there */
+	int set[2]; /* the result of adding the address, 0 or -errno */
+	/* waits: its expiry is awaited; seen: it has appeared in the cache */
+	bool waits[2], seen[2];
 } t = { .is = { .when = SVIP_LONG_AGO } };
 
 /* Picks test addresses from the documentation and discard ranges (RFC 5737, RFC 6666). */
@@ -82,7 +83,10 @@ look_for_addresses(svip_ms now)
 	int *expiry[2] = { &t.is.expiry4, &t.is.expiry6 };
 	bool stays = false;
 
-	/* While another program has the lock the kernel can't remove an address either. */
+	/*
+	 * Extend the deadline while another program holds the RTNL lock, because the kernel cannot
+	 * remove an expired address meanwhile.
+	 */
 	if (!rtnl_free())
 		t.end = now + SELFTEST_MS;
 	for (int i = 0; i < 2; i++) {
@@ -136,7 +140,7 @@ selftest_start(struct ev_loop *loop, bool touch, void (*done)(void))
 {
 	/*
 	 * Skip the nftables test once it has passed. Its transaction may have to wait for another
-	 * program's, and would then delay renewals.
+	 * program's, and would then delay lease renewals.
 	 */
 	bool proven = t.is.when != SVIP_LONG_AGO && t.is.nftables == 0;
 	int rc;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Tests what this kernel and network namespace permit, with temporary addresses and tables: a call
- * that exists may still be refused. Runs in the event loop for up to SELFTEST_MS without blocking.
- * It only reports results; diagnosis/check.c interprets them.
+ * Tests what this kernel and network namespace permit, with temporary addresses and tables: a
+ * feature that the kernel has may still be refused. Runs in the event loop for up to SELFTEST_MS
+ * without blocking. It only reports results; diagnosis/check.c interprets them.
  */
 #ifndef VIP_SELFTEST_H
 #define VIP_SELFTEST_H
@@ -12,7 +12,10 @@
 struct ev_loop;
 
 enum {
-	/* total duration, unless another program holds the kernel's lock (rtnl.h) */
+	/*
+	 * The longest duration of the self-test, unless another program holds the kernel's RTNL
+	 * lock (rtnl.h).
+	 */
 	SELFTEST_MS = 2600,
 	SELFTEST_SKIPPED = -1, /* not tried */
 };
@@ -22,12 +25,13 @@ struct selftest {
 	bool running;
 	svip_ms when;           /* when the test started; SVIP_LONG_AGO: never */
 	int address4, address6; /* adding an address with a lifetime of 1 s to lo */
-	int expiry4, expiry6;   /* the kernel removes it when it expires; ETIME: too late */
-	svip_ms gone4;          /* after how many ms the IPv4 address expired */
-	int nftables;           /* a table, and an element that times out */
-	int egress;             /* frames from packet sockets can be filtered */
-	int destroy;            /* SOCK_DESTROY ends a TCP connection */
-	char clocksource[32];   /* the kernel's clock source; "": unreadable */
+	/* The kernel removes that address when it expires; ETIME: not in time. */
+	int expiry4, expiry6;
+	svip_ms gone4;        /* after how many ms the IPv4 address expired */
+	int nftables;         /* creating a table, and a set element that times out */
+	int egress;           /* frames from packet sockets can be filtered */
+	int destroy;          /* SOCK_DESTROY ends a TCP connection */
+	char clocksource[32]; /* the kernel's clock source; "": unreadable */
 };
 
 /*

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends tickle ACKs through raw sockets, which the fence filters like any other. Must not mark them
- * as untracked: a stateful firewall on this host then lets the client's answer in. */
+/*
+ * Sends tickle ACKs through raw sockets; svipd's nftables rules filter them like any other packet.
+ * Must not hide them from conntrack, so that a stateful firewall on this host lets the client's
+ * answer in.
+ */
 #include "tickle.h"
 
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
 
-/* Packets for a neighbour that does not answer count against the socket until ARP gives up. With
- * the default size, one dead client host would keep the packets from all other clients. */
+/*
+ * The raw sockets' send buffer. Packets for a neighbour that does not answer stay in it until ARP
+ * gives up. With the default size, one dead client host would block the packets to all other
+ * clients.
+ */
 enum { SEND_BUFFER_BYTES = 16 << 20 };
 
 /* Returns the raw socket, which it opens on first use, or -errno. */
@@ -23,7 +29,7 @@ raw_socket(bool six)
 	raw[six] = socket(six ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
 	if (raw[six] == -1)
 		return -errno;
-	/* In a user namespace only the first is allowed, up to net.core.wmem_max. */
+	/* Try both options: a user namespace allows only SO_SNDBUF, up to net.core.wmem_max. */
 	(void)setsockopt(raw[six], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 	(void)setsockopt(raw[six], SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes));
 	return raw[six];
@@ -57,7 +63,10 @@ tickle_send(const struct tickle *t, int ifindex)
 
 	if (fd < 0)
 		return fd;
-	/* Routing ignores the header that we wrote, and rules may select by source address. */
+	/*
+	 * Pass the source address as packet info too. Routing rules may select by source address,
+	 * and they ignore the IP header that we wrote.
+	 */
 	if (six) {
 		struct sockaddr_in6 *to6 = (struct sockaddr_in6 *)&to;
 		struct in6_pktinfo info = { .ipi6_ifindex = 0 };

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Sends tickle ACKs. A client answers one with an ACK that has the connection's real numbers; this
- * host does not know the connection, so its kernel replies with a reset that the client accepts
- * (RFC 9293 sections 3.10.7.4 and 3.10.7.1). Does not decide who gets one, and never blocks.
+ * Sends "tickle" ACKs, which make clients of the previous holder drop their connections. A client
+ * answers a tickle with an ACK that has the connection's real sequence numbers. This host does not
+ * know the connection, so its kernel replies with a reset that the client accepts (RFC 9293
+ * sections 3.10.7.4 and 3.10.7.1). Does not decide who gets one, and never blocks.
  */
 #ifndef VIP_TICKLE_H
 #define VIP_TICKLE_H
@@ -12,7 +13,7 @@
 
 struct tickle {
 	struct conn conn;
-	unsigned variant; /* of arp_nd_tickle() */
+	unsigned variant; /* passed to arp_nd_tickle() */
 };
 
 /*

@@ -27,7 +27,8 @@
 enum {
 	LOOK_MS = 1000,     /* interval of checking whether conntrack has become active */
 	READ_BYTES = 16384, /* about 70 connections per loop iteration */
-	AGAIN_MS = 20,      /* first delay before listing again, because probes may be lost */
+	/* First delay before listing the connections again, in case probes were lost. */
+	AGAIN_MS = 20,
 	TIME_MAX_MS = 3000, /* time limit for closing an instance's connections */
 	LOG_EVERY_MS = 10000,
 	REFUSED_MS = 60000,
@@ -39,13 +40,14 @@ static struct {
 	struct ev_loop *loop;
 	void (*ended)(int, int, int, svip_ms);
 	ev_timer timer;
-	svip_ms asked; /* when the rules were last asked for; the kernel may refuse them */
+	/* When tables with NAT rules were last requested; the kernel may refuse them. */
+	svip_ms asked;
 	bool looked;
 	int raw[2]; /* for IPv4 and IPv6; -1: not open */
 	int fd;     /* netlink socket of the running dump; -1: none */
 	ev_io watch;
 	ev_timer again;
-	svip_ms pause_ms; /* before the next list */
+	svip_ms pause_ms; /* the delay before the next conntrack dump */
 	uint32_t seq;
 	bool done;
 	int error; /* -errno if the dump is incomplete */
@@ -56,7 +58,8 @@ static struct {
 static struct {
 	enum due due;
 	svip_ms since;
-	int n, left; /* connections: the most in any dump, and those in this one */
+	/* The instance's connections: the most in any dump, and those in the current one. */
+	int n, left;
 } entries[SVIP_INSTANCES_MAX];
 
 static _Alignas(8) char answer_buf[READ_BYTES];
@@ -127,7 +130,8 @@ on_again(struct ev_loop *loop, ev_timer *w, int revents)
 	t.error = t.now = 0;
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
 		entries[i].left = 0;
-		if (entries[i].due == DUE) /* those released during this dump wait for the next */
+		/* An instance released during a dump waits for the next. */
+		if (entries[i].due == DUE)
 			entries[i].due = ENDING;
 	}
 	t.fd = netlink_open(NETLINK_NETFILTER, 0, 0);
@@ -170,7 +174,7 @@ end_list(void)
 	}
 	if (again) {
 		clock_alarm(t.loop, &t.again, t.pause_ms);
-		t.pause_ms *= 2; /* a server that doesn't answer must not keep this busy */
+		t.pause_ms *= 2; /* back off, in case a server never answers */
 	}
 }
 
@@ -225,8 +229,8 @@ translated_count(void)
 
 /*
  * Detects conntrack becoming active after svipd has started, as with Docker, and re-creates the
- * tables with the NAT rules. It then lists the connections once, because that may load a kernel
- * module, which must not delay a release.
+ * nftables tables with the NAT rules. It then lists the connections once, because the first listing
+ * may load a kernel module, and that delay must not happen during a release.
  */
 static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)

@@ -5,8 +5,8 @@
  * both ends after a release, even of idle connections. reset.c cannot do that, because their
  * sockets are in other network namespaces or have another local address.
  *
- * If the server is unreachable, or its host lets no untracked packet out, an idle client keeps its
- * connection for a while; ended() reports that.
+ * If the server is unreachable, or its host's firewall drops outgoing packets that conntrack does
+ * not know, an idle client keeps its connection for a while; ended() reports that.
  *
  * Works in small steps from the event loop. Must never block, or touch a connection to a held
  * address.

@@ -20,17 +20,21 @@
 
 enum {
 	/*
-	 * Delay of each answer. A client ignores an ICMP error while connect() still owns the
-	 * socket (sock_owned_by_user in tcp_v4_err()). It would also retry here if the error came
-	 * before the new holder's announcement.
+	 * The delay before each ICMP error is sent. A client ignores the error while connect()
+	 * still owns the socket (sock_owned_by_user in tcp_v4_err()). And if the error came before
+	 * the new holder's announcement, the client would connect to this host again.
 	 */
 	WAIT_MS = 3,
 	/* After the addresses are back, earlier SYNs are still answered for this long. */
 	BACK_MS = 5,
 	LATE_MS = 2 * WAIT_MS + BACK_MS,
-	GONE_MS = 20, /* delay, so that one pass over the connections covers all releases */
-	QUEUE_MAX = UNREACHABLE_MAX, /* answers that wait */
-	SENDS_TURN = 64,             /* for each wake-up */
+	/*
+	 * The delay from a release to on_gone(), so that one pass over the connections covers
+	 * several releases.
+	 */
+	GONE_MS = 20,
+	QUEUE_MAX = UNREACHABLE_MAX, /* the most ICMP errors in the queue */
+	SENDS_TURN = 64,             /* the most ICMP errors sent in one timer callback */
 	LOG_EVERY_MS = 10000,
 	SECOND_MS = 1000,
 
@@ -42,17 +46,17 @@ enum {
 };
 
 struct parted {
-	bool expected;         /* its addresses are about to go */
+	bool expected;         /* the instance's addresses are about to be removed */
 	struct rtnl_link link; /* the link that they are removed from */
 	/* Index 0 is for IPv4, and 1 for IPv6: */
 	/* answer SYNs until then; SVIP_LONG_AGO: do not, as the addresses may be present */
 	svip_ms until[2];
-	struct svip_addr own[2]; /* family 0: none */
+	struct svip_addr own[2]; /* the source of the ICMP errors; family 0: none */
 	svip_ms second;          /* start of the current second of the rate limit */
 	int left;                /* answers left in this second */
 };
 
-/* An answer that waits for its time. */
+/* An ICMP error that is queued until `due`. */
 struct waiting {
 	svip_ms due;
 	int instance;
@@ -65,14 +69,18 @@ static struct {
 	struct ev_loop *loop;
 	struct parted inst[SVIP_INSTANCES_MAX];
 	struct packet_socket tap[2];     /* for IPv4 and IPv6 */
-	struct waiting queue[QUEUE_MAX]; /* a ring, in the order of their times */
+	struct waiting queue[QUEUE_MAX]; /* a ring buffer, ordered by `due` */
 	int first, n;
-	ev_timer end, send; /* UNREACHABLE_MS after last_release; when the first answer is due */
-	ev_timer gone;      /* soon after last_release */
+	/*
+	 * `end` closes the sockets UNREACHABLE_MS after the last release. `send` fires when the
+	 * first queued ICMP error is due.
+	 */
+	ev_timer end, send;
+	ev_timer gone; /* calls on_gone() soon after a release */
 	struct log_limit limit;
 } u;
 
-static svip_ms last_release = SVIP_LONG_AGO; /* of any instance */
+static svip_ms last_release = SVIP_LONG_AGO; /* when any instance was last released */
 
 static void
 complain(const char *what, int rc)
@@ -110,7 +118,9 @@ static const struct sock_filter ipv6_syn[] = {
 	BPF_STMT(BPF_RET | BPF_K, 0),
 };
 
-/* Returns true for the first or last address of own's subnet (RFC 1812 section 5.3.5). */
+/*
+ * Returns true if `a` is the first or last address of the subnet of `own` (RFC 1812 section 5.3.5).
+ */
 static bool
 is_directed_broadcast(const struct svip_addr *a, const struct svip_addr *own)
 {

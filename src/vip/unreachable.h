@@ -18,13 +18,18 @@ struct rtnl_link;
 
 enum {
 	/*
-	 * How long to answer, from the confirmed removal. A holder whose Redis is dead releases at
-	 * the first newer epoch, and this is longer than the Sentinels then need to name the next
-	 * master. A client repeats a lost SYN only after 1 s, 3 s and 7 s.
+	 * How long SYNs are answered after the kernel has confirmed the removal. A holder whose
+	 * Redis is dead releases as soon as one Sentinel reports a newer epoch, and this time must
+	 * last until a majority reports the next master. A client repeats a lost SYN only after 1
+	 * s, 3 s and 7 s.
 	 */
 	UNREACHABLE_MS = 10000,
-	UNREACHABLE_FIRST_MS = 1000, /* by then a planned move has announced the new holder */
-	UNREACHABLE_MAX = 2000,      /* answers in each second */
+	/*
+	 * How long an exiting svipd keeps answering after a release. In a planned switchover the
+	 * new holder has announced the addresses by then.
+	 */
+	UNREACHABLE_FIRST_MS = 1000,
+	UNREACHABLE_MAX = 2000, /* the most ICMP errors per second for one instance */
 };
 
 void unreachable_init(struct ev_loop *);
@@ -41,14 +46,14 @@ void unreachable_expect(int instance, const struct rtnl_link *, const struct svi
  * an earlier unreachable_expect().
  *
  * The kernel may also have accepted a captured SYN. Answering it is harmless: a connected client
- * treats an ICMP error as a hint (RFC 1122 section 4.2.3.9), and any other is no longer served
- * here. So no timestamps need comparing, and no SYN is missed.
+ * treats an ICMP error as a hint (RFC 1122 section 4.2.3.9), and a client that is not connected can
+ * no longer be served here. So no timestamps need comparing, and no SYN is missed.
  */
 void unreachable_begin(int instance, const struct svip_addr *own4, const struct svip_addr *own6);
 
 /*
- * Stops answering for this family, because the addresses are back and reachable. SYNs from just
- * before are still answered, which is harmless as explained above.
+ * Stops answering SYNs of this address family, because the addresses are back and reachable. SYNs
+ * from just before are still answered, which is harmless; see unreachable_begin().
  */
 void unreachable_back(int instance, int family);
 

@@ -16,8 +16,12 @@
 #include "vip_in.h"
 
 enum {
-	LATE_MS = 100,   /* a request that takes longer has waited for a lock: it is sent again */
-	REMOVAL_MS = 20, /* reserved at the end of a hold for the removal itself */
+	/*
+	 * A request that takes longer than this has waited for a kernel lock, so its lifetime
+	 * started late. It is sent again.
+	 */
+	LATE_MS = 100,
+	REMOVAL_MS = 20, /* time reserved at the end of a hold for removing the addresses */
 };
 
 static struct vips v;
@@ -44,10 +48,9 @@ vip_link(int i)
 
 /*
  * The lifetime is at most 0.89 of `left` plus 0.75 s. The kernel removes an address up to 1.08 s
- * after its lifetime (check_lifetime() in net/ipv4/devinet.c: not within a second of its last
- * look, and when the timer wheel comes to it). The kernel's clock may also be a tenth slow.
- * Together that is 2.04 s after `left` at most. The rest of SET_GUARD_LIFETIME_MS is for LATE_MS
- * and the clocks' drift.
+ * after its lifetime (check_lifetime() in net/ipv4/devinet.c: it runs at most once a second, and
+ * its timer may fire late). The kernel's clock may also be a tenth slow. Together that is 2.04 s
+ * after `left` at most. The rest of SET_GUARD_LIFETIME_MS is for LATE_MS and the clocks' drift.
  */
 svip_ms
 vip_lifetime_s(svip_ms left)
@@ -75,8 +78,8 @@ set_addresses(struct vip_request *o, svip_ms until)
 	if (rc == 0)
 		o->expires = expires;
 	/*
-	 * A lifetime starts when the kernel gets its lock. If that was late, have on_done() set it
-	 * again.
+	 * The lifetime starts only when the request gets the kernel's RTNL lock. If that took too
+	 * long, have on_done() set the lifetime again.
 	 */
 	if (rc == 0 && clock_ms() - now > LATE_MS)
 		o->expires = SVIP_LONG_AGO;
@@ -84,9 +87,10 @@ set_addresses(struct vip_request *o, svip_ms until)
 }
 
 /*
- * Executes a request in rtnl's thread. Without nftables, it waits for the kernel's lock before it
- * reads the clock, so a process killed while waiting leaves no request to be executed late. The
- * addresses outlast the hold only if it is delayed after reading the clock, and then killed.
+ * Adds, renews or removes the addresses, in the netlink worker thread (rtnl.h). Without nftables,
+ * it waits for the kernel's RTNL lock before it reads the clock, so a process killed while waiting
+ * leaves no request to be executed late. The addresses outlast the hold only if the process is
+ * delayed after reading the clock, and then killed.
  */
 static int
 carry_out(void *ctx)
@@ -134,7 +138,7 @@ vip_tell_kernel(struct vip *p)
 {
 	struct rtnl_work *w;
 
-	rtnl_settle(); /* a renewal may be under way */
+	rtnl_settle(); /* first let a running renewal finish */
 	w = prepare_request(p);
 	if (w != NULL)
 		rtnl_do(w);
@@ -143,7 +147,7 @@ vip_tell_kernel(struct vip *p)
 static void
 refuse(int i, int err)
 {
-	vip_clear(i, NULL); /* all or none */
+	vip_clear(i, NULL); /* remove the other addresses too: an instance has all or none */
 	v.vip[i].refused = err;
 }
 
@@ -162,7 +166,10 @@ kept(int i)
 	v.call.held(i);
 }
 
-/* Handles a finished request. What is wanted may have changed while it was running. */
+/*
+ * Handles a finished request to add, renew or remove addresses. The instance's state may have
+ * changed while the request was running.
+ */
 static void
 on_done(void *ctx, int rc)
 {
@@ -182,7 +189,7 @@ on_done(void *ctx, int rc)
 		vip_tell_kernel(p);
 		return;
 	}
-	if (p->state == VIP_LATER) /* it will be requested again */
+	if (p->state == VIP_LATER) /* vip_hold_later() will request the addresses again */
 		return;
 	p->expires = rc == 0 ? o->expires : SVIP_LONG_AGO;
 	p->astray &= rc != 0 || !o->anew;
@@ -194,7 +201,10 @@ on_done(void *ctx, int rc)
 		vip_lose(o->owner, "the kernel refused to renew it");
 	else if (rc != 0 && rc != -ETIME)
 		refuse(o->owner, -rc);
-	/* Send a newer or repeated request. After -ETIME, the core's next lease check releases. */
+	/*
+	 * Send another request if the hold's end has changed, or the lifetime was set late. After
+	 * -ETIME nothing more is needed: the core's next lease check releases.
+	 */
 	again = p->until != o->until || (rc == 0 && p->expires == SVIP_LONG_AGO);
 	if (again && p->state >= VIP_WANTED && p->until > p->expires && p->until > clock_ms())
 		vip_tell_kernel(p);
@@ -312,9 +322,9 @@ reset_parting(void)
 }
 
 /*
- * The fence closes first, so that no client can reconnect here; it still lets resets out. The
- * addresses are removed after the resets, because the kernel sends nothing from an IPv4 address
- * that it does not have.
+ * Blocks the addresses in nftables first, so that no client can reconnect here; outgoing resets
+ * still pass. Then resets the clients' connections. The addresses are removed last, because the
+ * kernel sends nothing from an IPv4 address that it does not have.
  */
 void
 vip_part(void)
@@ -328,7 +338,7 @@ vip_part(void)
 	rtnl_wake();
 	rc = reset_parting();
 	took = clock_ms() - began;
-	rtnl_settle(); /* renewals may be under way */
+	rtnl_settle(); /* first let running renewals finish */
 	for (int i = 0; i < v.top; i++) {
 		struct rtnl_work *w = v.vip[i].parting_ms > 0 ? prepare_request(&v.vip[i]) : NULL;
 
@@ -369,14 +379,15 @@ vip_leave(void)
 {
 	vip_as_before(true);
 	rtnl_leave();
-	rtnl_settle(); /* the results of earlier requests would undo what is set below */
+	rtnl_settle(); /* finish earlier requests, whose results would undo what is set below */
 	for (int i = 0; i < v.top; i++) {
 		struct vip *p = &v.vip[i];
 
 		if (p->state != VIP_HELD)
 			continue;
 		/*
-		 * Re-create an address only if needed, because a routing daemon then withdraws it.
+		 * Re-create an address only if svipd 0.1.0 needs other attributes, because a
+		 * routing daemon withdraws its route when the address is removed.
 		 */
 		p->astray |= vip_place_varies(p);
 		p->expires = SVIP_LONG_AGO;
@@ -394,8 +405,8 @@ vip_lose(int i, const char *what)
 }
 
 /*
- * Handles the result rc of renewing the fence. The address lifetimes are renewed only if that
- * succeeded, so a renewal that came too late extends nothing.
+ * Handles the result rc of renewing the instance's nftables timeout. The address lifetimes are
+ * renewed only if that succeeded, so a renewal that came too late extends nothing.
  */
 static void
 renewed(int i, int rc)
@@ -462,7 +473,7 @@ take(int i, svip_ms until)
 		err = -fence_open(i, until);
 	if (err == 0)
 		vip_tell_kernel(p);
-	else if (err == EINPROGRESS) /* waits for another program; on_torn() retries */
+	else if (err == EINPROGRESS) /* another program delays the tables; on_torn() retries */
 		vip_turn(i, VIP_LATER);
 	else
 		refuse(i, err);
@@ -471,7 +482,7 @@ take(int i, svip_ms until)
 void
 vip_hold(int i, svip_ms until)
 {
-	if (vip_is_going(&v.vip[i])) { /* a copy that another program added is being removed */
+	if (vip_is_going(&v.vip[i])) { /* a duplicate that another program added is being removed */
 		v.vip[i].refused = EBUSY;
 		return;
 	}

@@ -12,23 +12,25 @@
 struct ev_loop;
 struct rtnl_link;
 
-/* All of them are called from the loop or from within the functions below. i: the instance's
- * number. */
+/*
+ * Callbacks, which run from the event loop or from within the functions below. i is the instance's
+ * index.
+ */
 struct vip_calls {
 	void (*held)(int i); /* the kernel has confirmed that all addresses are present */
-	void (*refused)(int i, int err); /* the kernel refused one; none is there */
+	void (*refused)(int i, int err); /* the kernel refused to add an address; none is present */
 	void (*clear)(int i);            /* the kernel has confirmed that none is present */
-	void (*stuck)(int i, int err);   /* the kernel refused to remove one */
-	/* one has gone, or is fenced, though it should be held */
+	void (*stuck)(int i, int err);   /* the kernel refused to remove an address */
+	/* An address that should be held has disappeared, or nftables blocks it. */
 	void (*lost)(int i, const char *what);
-	void (*link)(int i, bool up); /* the interface went up or down, came or went */
-	/* same link, but another MAC or index: announce again */
+	void (*link)(int i, bool up); /* the interface went up or down, appeared or disappeared */
+	/* The interface has a new MAC or index, so the addresses must be announced again. */
 	void (*relinked)(int i);
-	void (*ready)(int i); /* its IPv6 addresses can be reached now */
+	void (*ready)(int i); /* the instance's IPv6 addresses have become reachable */
 	void (*locals)(void); /* this host's own addresses have changed */
 	/*
 	 * Called before the addresses are removed if the kernel cannot reset connections (err is a
-	 * positive errno). The callee has left_ms to close them by other means.
+	 * positive errno). The callee has left_ms to close the clients' connections by other means.
 	 */
 	void (*unreset)(int i, int err, svip_ms left_ms);
 	/*
@@ -54,14 +56,14 @@ void vip_fini(bool leave);
 /*
  * Fences all addresses with nftables from now on, including those of later vip_add() calls.
  * `cluster` names the tables. Other tables left by a previous svipd are removed. Returns 0 or
- * -errno. After an error only address lifetimes end a hold or, with `must`, every hold is refused
- * with that errno.
+ * -errno. After an error, if `must` is set, every hold is refused with that errno. Otherwise only
+ * the addresses' lifetimes end a hold when svipd fails.
  */
 int vip_fence(const char *cluster, bool must);
 
 /*
- * Removes the addresses and then the tables that a previous svipd left, if this one runs without
- * nftables. Those tables would block the addresses, whichever program holds them now.
+ * If this svipd runs without nftables, removes the addresses and then the nftables tables that a
+ * previous svipd left. Those tables would block the addresses, whichever program holds them now.
  */
 void vip_fence_sweep(const char *cluster);
 
@@ -78,8 +80,9 @@ bool vip_fenced(void);
 bool vip_refuses(void); /* true if every hold is refused for lack of nftables */
 
 /*
- * Removes an address that no instance has, if a previous svipd left it, which its limited lifetime
- * shows. Call it after vip_add() and before vip_fence(), whose tables would not cover it.
+ * Removes an address that no instance has, if its limited lifetime shows that a previous svipd left
+ * it. Call it after vip_add() and before vip_fence(), whose new tables would not fence that
+ * address.
  */
 void vip_sweep(const struct svip_addr *);
 
@@ -128,21 +131,22 @@ void vip_hold(int i, svip_ms until);
 
 /*
  * Returns the address lifetime in whole seconds for a hold of `left` more ms, or 0 if that is too
- * short. The addresses disappear at most SET_GUARD_LIFETIME_MS after the hold, perhaps before its
- * end.
+ * short. The addresses then expire at most SET_GUARD_LIFETIME_MS after the hold ends, and possibly
+ * before it ends.
  */
 svip_ms vip_lifetime_s(svip_ms left);
 
 /*
- * Releases the addresses. vip_confirm() then resets their clients (if `reset`), completes the
- * removal and reports the result.
+ * Starts to release the addresses. vip_confirm() then resets the clients' connections (if `reset`),
+ * completes the removal and reports the result.
  */
 void vip_drop(int i, bool reset);
 
 /*
  * Sends the queued renewals, and removes the addresses of all instances that were dropped or
- * started. One dump then shows any remaining copies, on any interface and with any prefix, and
- * those are removed too. Calls clear() or stuck(). Call it at the end of each loop iteration.
+ * started. One netlink dump of the addresses then shows any remaining copies, on any interface and
+ * with any prefix, and those are removed too. Calls clear() or stuck(). Call it at the end of each
+ * loop iteration.
  */
 void vip_confirm(void);
 
@@ -151,7 +155,8 @@ void vip_await(int i);
 
 /*
  * Sets how long a release may spend resetting client connections, though never beyond the end of
- * the hold. That blocks the loop and delays the removal. The default is 0, for no resets.
+ * the hold. Resetting blocks the event loop and delays the removal of the addresses. The default is
+ * 0, for no resets.
  */
 void vip_reset_clients(int i, svip_ms ms);
 
@@ -171,8 +176,8 @@ int vip_local_on(const struct svip_addr *);
 int vip_locals(struct svip_addr *out, int max);
 
 /*
- * Sets whether the next svipd may be 0.1.0, and so whether addresses get the attributes that it
- * expects. The default is true.
+ * Sets whether addresses get the prefix and scope that svipd 0.1.0 expects, so that it could
+ * inherit them after a downgrade. The default is true.
  */
 void vip_as_before(bool yes);
 

@@ -23,7 +23,7 @@ vip_ours(const struct vip *p, const struct rtnl_address *a)
 	return &p->addr[k];
 }
 
-static bool as_before = true; /* until vip_as_before() says otherwise */
+static bool as_before = true; /* add addresses as svipd 0.1.0 expects them; see vip_as_before() */
 
 /*
  * Sets the attributes that svipd 0.1.0 expects, so that it can inherit the address. But an IPv4
@@ -84,7 +84,8 @@ place(struct rtnl_address *a, const struct vip *p, const struct svip_addr *addr,
 	if (old_way)
 		place_as_before(a, addr);
 	a->was = a->net != 0 ? prefix_now(a) : alone;
-	if (addr->family == 6) /* changing the prefix would remove the address for a moment */
+	/* Keep the current prefix: a change would briefly remove the address. */
+	if (addr->family == 6)
 		a->addr.prefix = a->was;
 }
 
@@ -109,9 +110,9 @@ vip_place_varies(const struct vip *p)
 }
 
 /*
- * Returns true if an address that vip_ours() accepts had the attributes and position of vip_place()
- * in the last dump. That is always true for IPv6, where the order does not affect the choice of a
- * source.
+ * For an address `a` from the last dump that vip_ours() accepts, returns true if it has the prefix
+ * and scope that vip_place() chooses, and is not listed ahead of the host's own address. That is
+ * always true for IPv6, where the order does not affect the choice of a source.
  */
 bool
 vip_placed(const struct rtnl_address *a, const struct vip *p, const struct svip_addr *addr)

@@ -26,19 +26,23 @@ enum { VIP_COMPLAIN_MS = 10000 }; /* minimum interval between identical log mess
 enum vip_state {
 	VIP_UNUSED, /* no instance has this number */
 	VIP_GONE,
-	/* Being released, until a dump shows that they are gone: */
+	/*
+	 * In the next three states the addresses are being released, until a dump of the kernel's
+	 * addresses shows that they are gone.
+	 */
 	VIP_LEAVES, /* to be fenced, and clients reset, at the end of this loop iteration */
 	VIP_TO_LOOK,
 	VIP_LOOKED, /* the dump is running */
-	/* Wanted, in this and all later states: */
+	/* In this and all later states the addresses should be present. */
 	VIP_WANTED,
-	VIP_LATER, /* waits for the next repair, or for the nftables tables */
-	VIP_HELD,  /* all are there */
+	VIP_LATER, /* adding them must wait for the repair rate limit, or for the nftables tables */
+	VIP_HELD,  /* all addresses are present */
 };
 
 /*
- * An instance's request to the kernel. While rtnl's thread executes it, the thread owns all fields
- * but `owner`. It is allocated separately, because the instance may be removed meanwhile.
+ * A request to add, renew or remove an instance's addresses. While the netlink worker thread
+ * (rtnl.h) executes it, the thread owns all fields but `owner`. It is allocated separately, because
+ * the instance may be removed meanwhile.
  */
 struct vip_request {
 	struct rtnl_work work;
@@ -47,9 +51,9 @@ struct vip_request {
 	svip_ms until;
 	bool alone; /* no nftables: only the address lifetime ends the hold */
 	bool anew;  /* use rtnl_set_anew() instead of rtnl_set() */
-	/* the result: when the kernel will remove them, at the earliest */
+	/* The result: the earliest time at which the addresses' lifetime can end. */
 	svip_ms expires;
-	int n_routes; /* added after the addresses */
+	int n_routes; /* the routes are added after the addresses */
 	struct rtnl_route_request route[SVIP_ROUTES_MAX];
 	int n;
 	struct rtnl_address addr[];
@@ -57,33 +61,37 @@ struct vip_request {
 
 struct vip {
 	enum vip_state state;
-	const char *what; /* during a release: how the log describes leftovers; NULL: no message */
-	uint8_t mac[6];   /* of the interface, when it was there last */
+	/*
+	 * During a release: how the log describes addresses that a dump still finds. NULL: they are
+	 * not logged.
+	 */
+	const char *what;
+	uint8_t mac[6]; /* the interface's last known MAC */
 	char interface[IFNAMSIZ];
 	int ifindex; /* 0: the interface isn't there */
 	char
-	    /* Its last known primary name; `interface` may be an alternative one. */
+	    /* The interface's last known primary name; `interface` may be an altname. */
 	    device[IFNAMSIZ];
 	int arp_ignore;
 	bool up;
 	int n;
 	struct svip_addr *addr;        /* owned */
 	struct ifcache_member *member; /* owned; one for each address */
-	struct vip_routes *routes;     /* owned; NULL: it has never had any */
-	svip_ms until;                 /* as requested last */
+	struct vip_routes *routes;     /* owned; NULL: the instance has never had routes */
+	svip_ms until;                 /* the end of the hold, as last requested */
 	bool renews; /* `until` is sent to the kernel at the end of this loop iteration */
 	/* owned; frees itself if it is still running when the instance is removed */
 	struct vip_request *request;
-	svip_ms expires;  /* when the kernel will remove them, at the earliest */
-	bool astray;      /* they are present, but their attributes differ from vip_place()'s */
-	svip_ms mended;   /* time of the last repair after an external change */
-	int refused;      /* positive errno if they are released because adding one failed */
-	int stays;        /* positive errno if removing one failed */
-	svip_ms reset_ms; /* set by vip_reset_clients() */
+	svip_ms expires; /* the earliest time at which the addresses' lifetime can end */
+	bool astray; /* the addresses are present, but their attributes differ from vip_place()'s */
+	svip_ms mended; /* time of the last repair after an external change */
+	int refused;    /* positive errno if the addresses are released because adding one failed */
+	int stays;      /* positive errno if removing an address failed */
+	svip_ms reset_ms; /* the time allowed for resetting clients; see vip_reset_clients() */
 	/* During a release: the time allowed for resetting clients before removal; 0: no resets. */
 	svip_ms parting_ms;
 	int n_reset;
-	int n_late; /* IPv6 addresses that can't be reached yet */
+	int n_late; /* how many of the IPv6 addresses are not reachable yet */
 	struct log_limit removed_limit, copy_limit, endless_limit;
 };
 
@@ -97,10 +105,10 @@ struct vips {
 	struct ev_loop *loop;
 	ev_timer again, mend;
 	struct log_limit overrun_limit, open_limit, read_limit;
-	int top;       /* numbers in use are below this */
+	int top;       /* all instance indexes are below this */
 	int n_going;   /* the number of instances being released */
-	unsigned news; /* notifications so far */
-	int unreset;   /* why no connection can be reset, a positive errno */
+	unsigned news; /* counts the kernel's link and address notifications */
+	int unreset;   /* a positive errno if this kernel cannot reset connections, or else 0 */
 	int n_renewals;
 	struct vip vip[SVIP_INSTANCES_MAX];
 };
@@ -108,9 +116,9 @@ struct vips {
 struct vips *vip_all(void);
 
 /*
- * Starts to release the instance. A dump at the end of this loop iteration, or later, finds the
- * remaining addresses; they are removed, and then a callback reports the result. For `what`, see
- * struct vip.
+ * Starts to release the instance. A dump of the kernel's addresses, at the end of this loop
+ * iteration or later, finds those that remain. They are removed, and then a callback reports the
+ * result. `what` describes them in the log, or is NULL for no message.
  */
 void vip_clear(int i, const char *what);
 
@@ -139,35 +147,38 @@ void vip_tell_kernel(struct vip *);
 void vip_part(void);
 
 struct vip_request *vip_request_new(int owner, int n);
-void vip_request_free(struct vip_request *); /* safe while it is running */
+void vip_request_free(struct vip_request *); /* may be called while the request is running */
 
-/* Prepares the held addresses so that the next svipd, of any release, can inherit them. */
+/* Prepares the held addresses so that the next svipd, of any version, can inherit them. */
 void vip_leave(void);
 
 /* vip_left.c */
 
 /*
- * Finds leftover tables, and removes the addresses that they fence. With `fenced`, new tables will
- * follow, so it removes only addresses that no instance has. Returns false if another svipd's
- * tables block an instance's address.
+ * Finds nftables tables that an earlier svipd left, and removes the addresses that they fence. With
+ * `fenced`, this process will create its own tables, so only addresses that no instance has are
+ * removed. Returns false if another svipd's tables block an instance's address.
  */
 bool vip_left_look(const char *cluster, bool fenced);
 
 /*
- * Returns the name for fence_init(); call it after vip_left_look(). That is the cluster's name, or
- * a unique one built in buf if another svipd on this host already uses the cluster's.
+ * Returns the table name for fence_init(); call it after vip_left_look(). The result is the
+ * cluster's name or, if another svipd on this host already uses that, a unique name built in buf.
  */
 const char *vip_left_name(const char *cluster, char *buf, size_t size);
 
-/* Removes the leftover tables, except those in use. Returns false if some could not be removed. */
+/*
+ * Removes the leftover nftables tables, except those that this process uses. Returns false if some
+ * could not be removed.
+ */
 bool vip_left_remove(void);
 
 /* vip_attrs.c */
 
 /*
- * Returns the instance's address that matches this one, if svipd may have added it: it is on the
- * same interface, has the configured prefix or /32 or /128, and has no peer address. Returns NULL
- * if another program added it.
+ * Returns the instance's configured address that matches this kernel address, if svipd may have
+ * added it: it is on the instance's interface, has the configured prefix or /32 or /128, and has no
+ * point-to-point peer. Returns NULL if another program added it.
  */
 const struct svip_addr *vip_ours(const struct vip *, const struct rtnl_address *);
 

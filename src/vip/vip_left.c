@@ -16,17 +16,18 @@
 #include "vip_in.h"
 
 enum {
-	TABLES_MAX = 64, /* tables of all running or dead svipds on this host */
-	TRIES = 5,       /* for a read that another program's change interrupts */
+	/* The most table names tracked, of all running or dead svipds on this host. */
+	TABLES_MAX = 64,
+	TRIES = 5, /* tries of a read that another program's change keeps interrupting */
 };
 
-/* The tables with this name, one in each family. */
+/* The nftables tables that share one name: at most one each for inet, arp and netdev. */
 struct left {
 	char name[NFT_NAME_MAX];
-	bool fences; /* it fences at least one address */
+	bool fences; /* they fence at least one address */
 	bool ours;
-	bool others; /* another svipd's, but it fences an address of ours */
-	bool needed; /* keep it: an address that it fences could not be removed */
+	bool others; /* they belong to another svipd, but fence an address of ours */
+	bool needed; /* keep them, because an address that they fence could not be removed */
 };
 
 static struct {
@@ -39,14 +40,14 @@ static struct nft_socket talk = NFT_SOCKET_CLOSED;
 /* What judge() and empty() need to know while a table's fenced addresses are read. */
 struct reading {
 	struct left *table;
-	const char *cluster; /* of this svipd */
+	const char *cluster; /* this svipd's cluster name */
 	bool all;            /* this svipd will have no nftables tables, so remove all addresses */
 	bool any;            /* at least one address was listed */
 };
 
 /*
  * Removes the address from every interface where it looks like svipd's: it has a limited lifetime
- * and no peer address. Returns false if the kernel refuses.
+ * and no point-to-point peer. Returns false if the kernel refuses.
  */
 static bool
 take_away(const struct svip_addr *a)
@@ -91,9 +92,9 @@ has_name(const struct left *t, const char *cluster)
 }
 
 /*
- * Decides from one fenced address whether a table is ours. Owner 0 means that 0.1.0 made it, or
- * that it comes from a saved ruleset. Such a table is ours if it has our cluster's name, or fences
- * an address of ours.
+ * Decides from one fenced address whether a table is ours. Each such set element has the id of the
+ * svipd that owns it. Owner 0 means that svipd 0.1.0 made the table, or that it comes from a saved
+ * ruleset. Such a table is ours if it has our cluster's name, or fences an address of ours.
  */
 static void
 judge(void *ctx, const struct nft_info *info)
@@ -195,8 +196,8 @@ vip_left_look(const char *cluster, bool fenced)
 }
 
 /*
- * Once the name with the id is in use, keep it even if the other svipd is gone. The next process
- * must find the tables that allow its addresses.
+ * If tables named with this svipd's id exist, keep that name even if the svipd that used the plain
+ * cluster name is gone. A restarted process must find the tables that allow its addresses.
  */
 const char *
 vip_left_name(const char *cluster, char *buf, size_t size)

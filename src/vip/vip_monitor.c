@@ -11,7 +11,8 @@
 #include "unreachable.h"
 #include "vip_in.h"
 
-enum { LOOKS = 8 }; /* an interface's settings are read at most once in this many calls */
+/* vip_look_at_settings() reads an instance's arp_ignore at most once in this many calls. */
+enum { LOOKS = 8 };
 
 void
 vip_refresh_link(int i, bool first)
@@ -23,7 +24,7 @@ vip_refresh_link(int i, bool first)
 	bool up = l != NULL && l->up, moved = p->ifindex != ifindex;
 	bool new_mac = l != NULL && memcmp(p->mac, l->mac, sizeof(p->mac)) != 0;
 
-	if (moved && p->state == VIP_HELD) /* the addresses went with the interface */
+	if (moved && p->state == VIP_HELD) /* the old interface took the addresses with it */
 		v->dirty = true;
 	p->ifindex = ifindex;
 	if (new_mac)
@@ -79,7 +80,8 @@ vip_refresh_links(void)
 
 /*
  * Counts n more of the instance's IPv6 addresses as reachable, and reports when all are. svipd adds
- * them without duplicate address detection, so the kernel notifies of one when it is reachable.
+ * them without duplicate address detection, so the kernel's notification about an address means
+ * that it is reachable.
  */
 static void
 be_ready(int i, int n)
@@ -107,7 +109,10 @@ on_address(const struct rtnl_info *info)
 	if (a->addr.family == 0)
 		return;
 	i = ifcache_owner(&a->addr);
-	/* Expect notifications for renewals and removals; anything else needs a dump. */
+	/*
+	 * Request a dump of the addresses, unless the notification is for our own renewal or
+	 * removal.
+	 */
 	v->dirty |= i == -1 || v->observe || appeared != (v->vip[i].state >= VIP_WANTED) ||
 	            !vip_ours(&v->vip[i], a) || (appeared && (a->flags & IFA_F_PERMANENT) != 0);
 	if (i != -1 && appeared && a->addr.family == 6)
@@ -122,7 +127,7 @@ on_change(void *ctx, const struct rtnl_info *info)
 	v->news++;
 	if (info->kind == RTNL_LINK || info->kind == RTNL_LINK_GONE) {
 		ifcache_link_news(info);
-		if (!v->links_dirty) /* otherwise the cache is incomplete, and a dump follows */
+		if (!v->links_dirty) /* with an outdated link cache, the next dump does this */
 			vip_refresh_links();
 	} else if (info->kind == RTNL_ADDRESS || info->kind == RTNL_ADDRESS_GONE) {
 		on_address(info);
@@ -137,7 +142,7 @@ on_settled(bool lost)
 	if (!lost)
 		return;
 	v->links_dirty = v->dirty = true;
-	v->news++; /* a running dump may miss the lost changes, too */
+	v->news++; /* mark a running dump as outdated, as it may miss the lost changes */
 	log_seldom(&v->overrun_limit, VIP_COMPLAIN_MS,
 	    "netlink: notifications were lost, reading everything again");
 	for (int i = 0; i < v->top; i++)

@@ -13,7 +13,8 @@
 #include "vip_in.h"
 
 enum {
-	LOOKS_MAX = 8,  /* per loop iteration, in case another program keeps adding addresses */
+	/* The most dumps per loop iteration, in case another program keeps adding addresses. */
+	LOOKS_MAX = 8,
 	SLOW_MS = 10,   /* a dump that takes this long counts as slow */
 	AGAIN_MS = 100, /* pause after a slow or failed dump */
 	MEND_MS = 100,  /* minimum interval between repairs of external changes */
@@ -22,11 +23,11 @@ enum {
 /* The current dump of the kernel's addresses. */
 static struct {
 	struct rtnl_work work;
-	bool compares; /* compare all instances with what was requested */
+	bool compares; /* afterwards, compare each instance's addresses with what was requested */
 	bool links;    /* dump the links, too */
-	unsigned news; /* the value of vips.news when it started */
+	unsigned news; /* the count of notifications (vips.news) when the dump started */
 	svip_ms began;
-	int n_gone; /* addresses to be removed before it */
+	int n_gone; /* how many addresses in `gone` are to be removed before the dump */
 	struct rtnl_address gone[SVIP_ADDRESSES_MAX];
 } look;
 
@@ -51,7 +52,7 @@ tell_clear(int i, int err)
 	vip_turn(i, VIP_GONE);
 	vip_routes_remove(p);
 	if (err != 0) {
-		unreachable_stop(i); /* one of them may still be here */
+		unreachable_stop(i); /* send no ICMP errors: an address may still be here */
 		v->call.stuck(i, err);
 	} else if (p->refused != 0) {
 		v->call.refused(i, p->refused);
@@ -64,7 +65,7 @@ tell_clear(int i, int err)
 
 /*
  * Removes the instance's addresses that the dump still shows. Returns true if another dump must
- * confirm that, or false if the kernel has refused to remove one.
+ * confirm the removal, or false if the kernel has refused to remove one.
  */
 static bool
 remove_found(int i)
@@ -86,8 +87,8 @@ remove_found(int i)
 }
 
 /*
- * Handles the instances being released after a dump; err is 0 or a positive errno. Reports each as
- * clear or stuck, or removes what is left and waits for another dump.
+ * Handles the instances being released after a dump of the addresses; err is the dump's errno, or
+ * 0. For each it calls clear() or stuck(), or removes what is left and waits for another dump.
  */
 static void
 judge(int err)
@@ -117,9 +118,9 @@ judge(int err)
 /* ---- addresses being held ---- */
 
 /*
- * Returns true if an external change may be repaired now, or else schedules a retry. Repairs are
- * rate-limited, because `ip addr flush` repeats until nothing is left, and fails after a few
- * rounds.
+ * Returns true if another program's change to the addresses may be undone now, or else schedules a
+ * retry. Repairs are rate-limited, because `ip addr flush` repeats until nothing is left, and would
+ * fail if the address came back at once.
  */
 static bool
 mends_now(struct vip *p)
@@ -166,7 +167,7 @@ reconcile(int i)
 
 		if (ours == NULL) {
 			foreign = true;
-			/* This copy may have no lifetime, and would outlive the hold. */
+			/* Remove another program's copy: it could outlive the hold. */
 			if (p->state >= VIP_WANTED)
 				v->dirty |= look_without(a);
 			continue;
@@ -202,7 +203,7 @@ on_mend(struct ev_loop *loop, ev_timer *w, int revents)
 
 /* ---- dumps ---- */
 
-/* In rtnl's thread. */
+/* Removes the queued addresses, then dumps links and addresses. Runs in the netlink thread. */
 static int
 read_all(void *ctx)
 {
@@ -216,8 +217,9 @@ read_all(void *ctx)
 }
 
 /*
- * Handles a finished dump. It pauses after a slow one; otherwise a host with thousands of changing
- * addresses would keep this process from all other work.
+ * Handles a finished dump of the addresses. After a slow dump it delays the next comparison.
+ * Otherwise a host with thousands of changing addresses would keep this process from all other
+ * work.
  */
 static void
 on_looked(void *ctx, int rc)
@@ -231,7 +233,7 @@ on_looked(void *ctx, int rc)
 	if (rc == 0) {
 		ifcache_take_addresses();
 		v->dirty = !newest || (v->dirty && !look.compares);
-		/* Skip this if notifications since the dump are newer. */
+		/* Use the dumped links only if no notification has arrived since the dump began. */
 		if (look.links && newest) {
 			ifcache_take_links();
 			v->links_dirty = false;
@@ -263,7 +265,7 @@ begin_look(void)
 
 	if (look.work.under_way)
 		return false;
-	/* A dump proves nothing about a request that is still running. */
+	/* Skip an instance whose removal is still running: the dump would prove nothing. */
 	for (int i = 0; i < v->top && v->n_going > 0; i++) {
 		if (v->vip[i].state != VIP_TO_LOOK || v->vip[i].request->work.under_way)
 			continue;
@@ -294,7 +296,7 @@ vip_confirm(void)
 	}
 	for (int i = 0; i < v->top && v->n_going > 0; i++) {
 		if (vip_is_going(&v->vip[i]) && !v->vip[i].request->work.under_way)
-			tell_clear(i, EBUSY); /* another program keeps adding it again */
+			tell_clear(i, EBUSY); /* another program keeps re-adding the address */
 	}
 }
 

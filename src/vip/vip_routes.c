@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Adds and removes routes together with an instance's addresses. Every renewal adds them again,
- * which repairs them without monitoring all of the host's routes. A failed route must never cost
- * the address, and another program's route must never be changed.
+ * which repairs them without monitoring all of the host's routes. A route that cannot be added must
+ * never cause a release, and another program's route must never be changed.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -11,7 +11,10 @@
 #include "util/route.h"
 #include "vip_in.h"
 
-/* Report only the second failure: a new IPv6 address cannot be a route's source at once. */
+/*
+ * A route counts as failed only after this many failures in a row, because a new IPv6 address
+ * cannot be a route's source at once.
+ */
 enum { FAILURES_SURE = 2 };
 
 struct vip_routes {
@@ -19,8 +22,8 @@ struct vip_routes {
 	struct svip_route route[SVIP_ROUTES_MAX];
 	struct outcome {
 		bool there;
-		int failures; /* in a row, up to FAILURES_SURE */
-		int error;    /* of the last, a positive errno */
+		int failures; /* consecutive failures to add the route, up to FAILURES_SURE */
+		int error;    /* the positive errno of the last failure */
 	} outcome[SVIP_ROUTES_MAX];
 	struct log_limit restored_limit;
 };
@@ -71,7 +74,7 @@ vip_routes_done(struct vip *p, const struct vip_request *o)
 		int at = route_find(r, p->routes->route, p->routes->n), error = o->route[k].error;
 		struct outcome *was;
 
-		if (at == -1) /* a reload has dropped it meanwhile */
+		if (at == -1) /* a reload has removed the route meanwhile */
 			continue;
 		was = &p->routes->outcome[at];
 		if (error == 0 && was->there)
@@ -105,7 +108,7 @@ vip_route_error(int i, int *which)
 
 /* ---- removing ---- */
 
-/* In rtnl's thread. */
+/* Removes the routes. Runs in the netlink worker thread (rtnl.h). */
 static int
 remove_all(void *ctx)
 {

@@ -14,7 +14,11 @@
 #include "unreachable.h"
 #include "vip_in.h"
 
-enum { START_READS = 50 }; /* each has up to five tries; about 0.1 s with 100 interfaces */
+/*
+ * The most times that read_all() calls the ifcache readers, each of which makes up to five tries
+ * itself. With 100 interfaces, all the calls together take about 0.1 s.
+ */
+enum { START_READS = 50 };
 
 /*
  * Reads all links and addresses. It retries, because the lists can change during the read while
@@ -42,7 +46,7 @@ vip_init(struct ev_loop *loop, const struct vip_calls *call, bool observe, uint6
 	vip_reconcile_init(loop);
 	(void)reset_init();
 	v->unreset = reset_probe();
-	if (v->unreset == EADDRNOTAVAIL) /* "lo" isn't up yet, so nothing is known */
+	if (v->unreset == EADDRNOTAVAIL) /* "lo" is not up yet, so assume that resets work */
 		v->unreset = 0;
 	unreachable_init(loop);
 	rc = vip_monitor_listen() ?: read_all();
@@ -185,7 +189,7 @@ vip_inherit(int i)
 	if (found != p->n || (vip_fenced() && fence_ends(i) <= now))
 		return false;
 	vip_turn(i, VIP_HELD);
-	p->until = p->expires = now; /* the first renewal extends both */
+	p->until = p->expires = now; /* so that the first renewal sets both anew */
 	return true;
 }
 
@@ -194,7 +198,7 @@ vip_start(int i)
 {
 	vip_refresh_link(i, true);
 	if (vip_all()->observe)
-		ifcache_sort(); /* as of vip_init(), for ifcache_first() */
+		ifcache_sort(); /* lets ifcache_first() find them in vip_init()'s dump */
 	vip_clear(i, "left over");
 }
 
