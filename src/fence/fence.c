@@ -25,38 +25,46 @@ enum {
 	PATIENCE_MS = 20, /* how long the loop waits for the transaction that makes the tables */
 	/* interval of checks for external changes, and of retries to make the tables */
 	LOOK_MS = 250,
-	IDLE_MS = 1000, /* interval of those checks while nothing is open */
+	IDLE_MS = 1000, /* interval of those checks while no address is held */
 	COMPLAIN_MS = 10000,
-	/* Until packets that failed are tried again; doubled each time. firewalld drops them while
-	 * it reloads. */
+	/*
+	 * After updates by packets (fence_packet.h) have failed, they are tried again after this
+	 * delay, which doubles each time. The failure may be temporary: firewalld drops the packets
+	 * while it reloads.
+	 */
 	RETRY_MS = 5000,
 	RETRY_MOST_MS = 3600000,
-	COMMENT_MAX = 129, /* bytes; nft loads no file with a longer one */
+	/* The size of a table's comment; nft cannot load a saved ruleset with a longer one. */
+	COMMENT_MAX = 129,
 };
 
 static struct {
-	struct ev_loop *loop; /* NULL: not open */
+	struct ev_loop *loop; /* NULL until fence_init() */
 	void (*tell_torn)(int);
 	ev_timer watch;
 	uint64_t id; /* which svipd the tables belong to */
 	char name[NFT_NAME_MAX];
 	char comment[COMMENT_MAX];
 	svip_ms lease_ms;
-	bool packets;     /* updates go by packets; else by transactions */
-	svip_ms retry;    /* when packets are tried again; SVIP_NEVER: never */
+	bool packets;     /* true: update by packets (fence_packet.h); false: by transactions */
+	svip_ms retry;    /* when updates by packets are tried again; SVIP_NEVER: never */
 	svip_ms retry_ms; /* the retry delay after their next failure */
 	struct fence_batch batch;
-	struct aside *aside; /* makes the tables once the loop runs; NULL: the caller does */
-	int way;             /* the variant being tried: see fence_tables_put() */
+	/*
+	 * The worker thread that commits the transaction that makes the tables. It is NULL until
+	 * fence_aside(); the main thread then commits, and may block.
+	 */
+	struct aside *aside;
+	int way; /* the ruleset variant being tried; see fence_tables_put() */
 	enum fence_grade grade;
 	bool translating; /* the tables being made also fence NAT connections */
-	bool translated;  /* so do those that were made last */
-	bool resets;      /* fence_resets() */
+	bool translated;  /* the tables that were made last fence NAT connections */
+	bool resets;      /* set by fence_resets() */
 	bool balancing;   /* the tables that are being made have the rules for load balancers */
-	bool balanced;    /* so have those that were made last */
+	bool balanced;    /* the tables that were made last have those rules */
 	bool again;       /* make_tables() was called while the worker was busy */
-	svip_ms made;     /* when making them was tried last */
-	int failure;      /* its result; -ENOENT: an instance is not in the tables yet */
+	svip_ms made;     /* when the last attempt to make the tables ended */
+	int failure;      /* that attempt's result; -ENOENT: an instance is not in the tables yet */
 	bool torn;
 	svip_ms looked; /* time of the last check for external changes */
 	/* the ruleset's generation at that check, minus this process's own transactions */
@@ -89,7 +97,8 @@ try_packets(void)
 }
 
 /*
- * Falls back to transactions, and schedules a retry of packets. The caller must remake the tables.
+ * Switches from updates by packets to updates by transactions, and schedules another try of
+ * packets. The caller must then re-create the tables.
  */
 static void
 no_packets(int rc)
@@ -113,8 +122,9 @@ no_packets(int rc)
 }
 
 /*
- * Returns true if this fingerprint shows that another program has changed the tables. If it removed
- * them before f.print was read, both fingerprints are 0.
+ * Returns true if `print`, a new fingerprint of the nftables tables, shows that another program has
+ * changed them. A fingerprint of 0 also counts if the tables should exist, because they may have
+ * been removed before f.print was read.
  */
 static bool
 changed(uint64_t print)
@@ -146,15 +156,18 @@ have_made(int rc)
 	int refused;
 
 	f.made = clock_ms();
-	/* With f.again set, these tables may lack an address that was added meanwhile. */
+	/*
+	 * If f.again is set, these tables may lack an address that was added meanwhile, so they do
+	 * not count as finished.
+	 */
 	f.failure = rc == 0 && f.again ? -EINPROGRESS : rc;
-	for (int i = 0; i < f.top; i++) { /* another program may have shut them */
+	for (int i = 0; i < f.top; i++) { /* forget the timeouts: the sets may have been emptied */
 		entries[i].ends = FENCE_UNKNOWN;
 		entries[i].timeout_ms = 0;
 	}
 	if (rc != 0)
 		return rc;
-	if (f.grade == FENCE_PLAIN) /* an old netdev table would let nothing through */
+	if (f.grade == FENCE_PLAIN) /* remove an old netdev table, which would block everything */
 		(void)fence_tables_remove_one(&f.make, NFT_NETDEV, f.name);
 	f.translated = f.translating;
 	f.balanced = f.balancing;
@@ -165,15 +178,16 @@ have_made(int rc)
 	refused = f.packets ? try_packets() : 0;
 	if (refused != 0)
 		(void)nft_socket_print(&f.talk, f.name, &print);
-	if (refused == 0 || changed(print)) /* if changed again, look_for_hands() repairs them */
+	if (refused == 0 || changed(print)) /* look_for_hands() repairs tables that were changed */
 		return 0;
 	no_packets(refused);
 	return make_tables();
 }
 
 /*
- * Tries the remaining variants of the tables until one succeeds. rc is the previous try's result.
- * Returns 0 or -errno. -EINPROGRESS means that it waits for another program; on_ended() follows.
+ * Tries the remaining ruleset variants (fence_tables_put()) until the kernel accepts one. rc is the
+ * previous try's result. Returns 0 or -errno. -EINPROGRESS means that the worker thread is waiting
+ * for another program's transaction; on_ended() follows.
  */
 static int
 make_on(int rc)
@@ -191,13 +205,13 @@ make_on(int rc)
 	while (rc != 0 && rc != -EPERM) {
 		f.way = fence_tables_put(nft_socket_begin(&f.make, f.name), &tables, f.way + 1,
 		    f.packets ? FENCE_BY_PACKET : FENCE_EGRESS, &f.grade);
-		if (f.way == -1 && f.balancing) { /* a kernel without nft_nat or nft_reject */
+		if (f.way == -1 && f.balancing) { /* the kernel may lack nft_nat or nft_reject */
 			tables.ports = tables.resets = f.balancing = false;
 			continue;
 		}
 		if (f.way == -1 && !f.translating)
 			break;
-		if (f.way == -1) { /* a kernel without nft_ct or nft_reject */
+		if (f.way == -1) { /* the kernel may lack nft_ct or nft_reject */
 			tables.translated = f.translating = false;
 			continue;
 		}
@@ -238,7 +252,7 @@ fence_lease(svip_ms lease_ms)
 	if (lease_ms == f.lease_ms)
 		return;
 	f.lease_ms = lease_ms;
-	if (f.packets && f.failure == 0) /* the rules' timeouts depend on the lease */
+	if (f.packets && f.failure == 0) /* remake the rules, whose timeouts depend on the lease */
 		(void)make_tables();
 }
 
@@ -269,7 +283,10 @@ fence_balanced(void)
 
 /* ---- what other programs do ---- */
 
-/* Reopens every instance that should be open. A failure is reported by the next renewal. */
+/*
+ * Allows traffic again for every instance whose hold has not ended. A failure is reported by the
+ * next renewal.
+ */
 static void
 open_again(void)
 {
@@ -282,8 +299,9 @@ open_again(void)
 }
 
 /*
- * Reopens the instances and calls torn() after make_tables() has returned rc. With -EINPROGRESS
- * that is left to on_ended(). Returns rc.
+ * Finishes a repair of the tables, for which make_tables() has returned rc: allows the held
+ * addresses again, and calls the torn() callback. With -EINPROGRESS that is left to on_ended().
+ * Returns rc.
  */
 static int
 have_repaired(int rc)
@@ -344,7 +362,7 @@ look_for_hands(void)
 	f.generation = generation;
 	if (changed(print) || f.torn)
 		(void)repair();
-	else if (f.packets) /* an address may have been taken out of a set */
+	else if (f.packets) /* the fingerprint misses addresses removed from the allowed set */
 		open_again();
 }
 
@@ -365,8 +383,9 @@ try_packets_again(void)
 }
 
 /*
- * Checks for external changes, more often while something is open. It also extends holds that are
- * longer than the current lease, because one update by packets covers at most a lease.
+ * Checks whether another program has changed the tables, more often while an address is held. It
+ * also extends holds that are longer than the current lease, because one update by packets covers
+ * at most a lease.
  */
 static void
 on_watch(struct ev_loop *loop, ev_timer *w, int revents)
@@ -495,8 +514,8 @@ open_by_batch(struct fence_instance *s, svip_ms until)
 }
 
 /*
- * Opens an instance by packets. If they fail, it falls back to transactions and returns -ESTALE,
- * which means that the tables must be remade first.
+ * Allows an instance's traffic with updates by packets. If they fail, it switches to transactions
+ * and returns -ESTALE, which means that the tables must be re-created first.
  */
 static int
 open_by_packets(struct fence_instance *s, svip_ms until)
@@ -529,9 +548,10 @@ fence_open(int instance, svip_ms until)
 		if (rc != -ENOENT && rc != -EEXIST && rc != -ESTALE)
 			return rc;
 		/*
-		 * The next try first asks the kernel what is open. If that does not help, or after
-		 * -ESTALE, remake the tables. Another program may have removed them, or they were
-		 * made for packets and transactions are used now.
+		 * Retry. After the first failure that needs no more than a query of the kernel's
+		 * sets. After a second one, or after -ESTALE, re-create the tables: another program
+		 * may have removed them, or they were made for updates by packets and transactions
+		 * are used now.
 		 */
 		rc = i > 0 || rc == -ESTALE ? make_tables() : 0;
 		if (rc != 0)
@@ -558,14 +578,17 @@ renew_one(struct fence_instance *s, svip_ms until)
 	svip_ms now = clock_ms(), end = fence_packet_end(until);
 	int rc;
 
-	/* Timeouts are rounded down to steps. Send nothing if the new one would end no later. */
+	/*
+	 * The rules offer only fixed timeouts, and `until` is rounded down to one of them. Send
+	 * nothing if that would not extend the current timeout.
+	 */
 	if (end <= s->sure_until && until >= s->until && s->sure_until > now) {
 		s->until = until;
 		return 0;
 	}
 	rc = fence_packet_open(s->addr, s->n, until, s->until, &s->sure_until, &s->timeout_ms);
 	s->ends = FENCE_UNKNOWN;
-	if (rc == -ENOENT && s->until > clock_ms()) /* refused, though nothing has run out */
+	if (rc == -ENOENT && s->until > clock_ms()) /* refused, although the hold has not expired */
 		rc = is_torn() ? -ESTALE : -EPERM;
 	if (rc != -ENOENT && rc != -ETIME) /* otherwise the previous update still applies */
 		s->until = until;
@@ -573,8 +596,8 @@ renew_one(struct fence_instance *s, svip_ms until)
 }
 
 /*
- * Renews by packets. Like renew_by_batch(), it returns -ESTALE if the tables were changed
- * externally.
+ * Renews the instances' timeouts with updates by packets. Like renew_by_batch(), it returns -ESTALE
+ * if another program has changed the tables.
  */
 static int
 renew_by_packets(const struct fence_update *o, int n)
@@ -628,7 +651,7 @@ fence_renew(const struct fence_update *o, int n)
 
 	if (rc == -ESTALE)
 		rc = repair();
-	return rc == -EINPROGRESS ? 0 : rc; /* without the tables nothing is dropped */
+	return rc == -EINPROGRESS ? 0 : rc; /* missing tables block nothing, so the hold goes on */
 }
 
 int
@@ -640,7 +663,8 @@ fence_close(const int *instances, int n)
 	for (int k = 0; k < n; k++) {
 		inst[k] = &entries[instances[k]];
 		inst[k]->until = inst[k]->sure_until = SVIP_LONG_AGO;
-		inst[k]->ends = FENCE_UNKNOWN; /* packets don't update it, nor do other programs */
+		/* The cached expiry may be wrong, so ask the kernel. */
+		inst[k]->ends = FENCE_UNKNOWN;
 		if (f.packets && rc == 0)
 			rc = fence_packet_shut(inst[k]->addr, inst[k]->n);
 	}

@@ -17,8 +17,10 @@
 
 struct ev_loop;
 
-/* A table's name is FENCE_NAME and the cluster's name; in a self-test it is FENCE_PROBE_NAME with
- * the process' number. */
+/*
+ * A table's name is FENCE_NAME followed by the cluster's name. The self-test's tables use
+ * FENCE_PROBE_NAME with the process id.
+ */
 #define FENCE_NAME "svipd-"
 #define FENCE_PROBE_NAME FENCE_NAME "check-%d"
 
@@ -27,38 +29,46 @@ struct ev_loop;
  * svipd's (nft_put_fenced()). Returns 0 or -errno.
  *
  * torn(0) is called when the tables have been re-created, for example after another program changed
- * them. The caller must then reopen what it still holds. torn() with a positive errno means that
- * re-creating them failed, and nothing is fenced.
+ * them. The callback must then call fence_open() for each instance that is still held. torn() with
+ * a positive errno means that re-creating them failed, and nothing is fenced.
  */
 int fence_init(struct ev_loop *, const char *cluster, uint64_t id, void (*torn)(int err));
 
 /* Returns the tables' name, or NULL if there is no fence. */
 const char *fence_name(void);
 
-/* Removes the tables unless `leave` (a successor takes over, or nothing may be touched); closes the
- * sockets. */
+/*
+ * Closes the sockets, and removes the nftables tables unless `leave` is set. Set it if the next
+ * svipd inherits the tables, or if nothing may be changed.
+ */
 void fence_fini(bool leave);
 
-/* Makes the instance's addresses and interface known to fence_make(), also before fence_init().
- * They aren't copied, and must stay until fence_remove(). */
+/*
+ * Registers the instance's addresses and interface for fence_make(). May be called before
+ * fence_init(). They are not copied, and must stay valid until fence_remove().
+ */
 void fence_add(int instance, const char *interface, const struct svip_addr *, int n);
 void fence_remove(int instance);
 
 /*
  * Creates or updates the tables for the registered instances, in one transaction. Call it also when
- * an interface has appeared. Does nothing before fence_init(). Open addresses stay open, even a
- * previous svipd's, unless another version's table must be replaced. Returns 0, or -errno if this
- * kernel or namespace does not permit it.
+ * an interface has appeared. Does nothing before fence_init(). Addresses whose traffic is allowed
+ * stay allowed, even a previous svipd's, unless a table from another svipd version must be
+ * replaced. Returns 0, or -errno if this kernel or namespace does not permit it.
  */
 int fence_make(void);
 
-/* Sets the longest timeout of one update; a longer hold is cut short. May be called at any time. */
+/*
+ * Sets the longest time for which one update allows an address; a longer hold is cut short. May be
+ * called at any time.
+ */
 void fence_lease(svip_ms lease_ms);
 
 /*
  * Moves table changes to a worker thread; call it when the event loop starts. If fence_make() then
  * has to wait for another program's transaction, it returns 0, and torn() reports the result later.
- * Before this call it blocks, so a restart during such a transaction may cost the hold.
+ * Before this call fence_make() blocks, so a lease may expire if svipd restarts during such a
+ * transaction.
  */
 void fence_aside(void);
 
@@ -69,11 +79,13 @@ void fence_aside(void);
 bool fence_translated(void);
 
 /*
- * For load balancers; both take effect with the next fence_make(). fence_port(): TCP to `port` at
- * any address of this host goes to port `to` at a virtual address of the instance; 0: none.
- * fence_resets(): established connections to a shut address get a reset instead of silence.
+ * These add rules for load balancers with the next fence_make(). fence_port() forwards TCP for
+ * `port` at any address of this host to port `to` at a virtual address of the instance; port 0
+ * turns that off. With fence_resets(), packets of established connections to a blocked address are
+ * answered with a reset instead of being dropped.
  *
- * A kernel that refuses their rules gets the fence without them: fence_balanced() is false then.
+ * If the kernel refuses these rules, the tables are created without them, and fence_balanced()
+ * returns false.
  */
 void fence_port(int instance, uint16_t port, uint16_t to);
 void fence_resets(bool on);
@@ -101,12 +113,15 @@ struct fence_update {
 int fence_open(int instance, svip_ms until);
 int fence_renew(const struct fence_update *, int n);
 
-/* Blocks these instances, whether or not they are open. Returns 0 or -errno. */
+/*
+ * Blocks traffic for these instances' addresses, even if it is blocked already. Returns 0 or
+ * -errno.
+ */
 int fence_close(const int *instances, int n);
 
 /*
- * Returns until when all of the instance's addresses are open, as a previous svipd left them. It
- * can be renewed until then. Returns SVIP_LONG_AGO if some are not open.
+ * Returns until when the nftables tables that a previous svipd left allow all of the instance's
+ * addresses. The hold can be renewed until then. Returns SVIP_LONG_AGO if an address is blocked.
  */
 svip_ms fence_ends(int instance);
 
@@ -123,7 +138,8 @@ enum { FENCE_PROBE_MS = 200 };
 int fence_probe_start(bool *egress);
 
 /*
- * Removes the test's tables. Returns 0, -ETIME if the element has not expired, or another -errno.
+ * Ends the self-test and removes its tables. Returns 0, -ETIME if the test's set element has failed
+ * to expire, or another -errno.
  */
 int fence_probe_end(void);
 

@@ -8,8 +8,8 @@
 #include "wire/fence_cmd.h"
 
 enum {
-	TRIES = 3, /* for an update that came too late */
-	LATE = 1,  /* it was carried out, perhaps too late */
+	TRIES = 3, /* tries of an update that reaches the kernel too late */
+	LATE = 1,  /* a result of try(): the update was executed, but perhaps too late */
 };
 
 static bool
@@ -39,10 +39,10 @@ put_alive(struct fence_batch *f, struct nft_batch *b, const struct fence_instanc
 }
 
 /*
- * Tries an update once: adds a token, reads the clock, and commits the update. The update removes
- * the token last, so if the token is still valid, all timeouts before it were set in time. Returns
- * 0 or -errno; -EAGAIN is worth a retry. Returns LATE if it succeeded but perhaps too late, so that
- * it must be repeated as a renewal.
+ * Tries an update once: adds a token (a set element with a short timeout), reads the clock, and
+ * commits the update. The update removes the token last, so if the token is still valid, all
+ * timeouts before it were set in time. Returns 0 or -errno; -EAGAIN is worth a retry. Returns LATE
+ * if it succeeded but perhaps too late, so that it must be repeated as a renewal.
  */
 static int
 try(struct fence_batch *f, struct fence_instance *const *s, const svip_ms *until, int n, bool renew)
@@ -72,12 +72,12 @@ try(struct fence_batch *f, struct fence_instance *const *s, const svip_ms *until
 	for (int k = 0; k < n; k++) /* after an error the state is unknown: the reply may be lost */
 		s[k]->ends = rc == 0 ? until[k] : FENCE_UNKNOWN;
 	/*
-	 * Newer kernels check the token against the start of the transaction (nft_net_tstamp()), so
-	 * the rest may have been delayed unnoticed.
+	 * Check the delay here as well. Newer kernels compare the token's timeout with the start of
+	 * the transaction (nft_net_tstamp()), and so miss a delay within it.
 	 */
 	if (rc == 0 && clock_ms() - now > FENCE_TOKEN_MS)
 		return LATE;
-	/* Refused at its last message: the token had run out, so the update was late. */
+	/* If the last message failed, the token had expired. The update was late, so retry it. */
 	return rc == -ENOENT && f->talk->refused == b->seq - b->first ? -EAGAIN : rc;
 }
 
@@ -152,14 +152,16 @@ fence_batch_shut(struct fence_batch *f, struct fence_instance *const *s, int n)
 	struct nft_batch *b;
 	int rc, worst = 0, open = 0;
 
-	/* Queries come before the transaction, because they use the same buffer. */
+	/*
+	 * Query unknown states before starting the transaction, because both use the same buffer.
+	 */
 	for (int k = 0; k < n; k++) {
 		rc = s[k]->ends == FENCE_UNKNOWN ? fence_batch_look(f, s[k]) : 0;
 		worst = rc != 0 ? rc : worst;
 	}
 	b = nft_socket_begin(f->talk, f->name);
 	for (int k = 0; k < n; k++) {
-		/* What has run out needs no removing. */
+		/* Skip an instance whose set elements have expired, or could not be read. */
 		if (s[k]->ends <= clock_ms() || s[k]->ends == FENCE_UNKNOWN)
 			continue;
 		put_alive(f, b, s[k], 0);
@@ -169,7 +171,7 @@ fence_batch_shut(struct fence_batch *f, struct fence_instance *const *s, int n)
 	for (int k = 0; k < n && open > 0; k++) {
 		int one;
 
-		/* Its state could not be read, so it may still be allowed. */
+		/* This instance's state could not be read, so do not record it as blocked. */
 		if (s[k]->ends == FENCE_UNKNOWN)
 			continue;
 		one = rc == 0 ? 0 : shut(f, s[k]); /* the batch failed: remove each element alone */

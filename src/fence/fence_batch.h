@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Updates the fence by nftables transactions, where packets cannot be used (fence_packet.h). Each
- * may have to wait for another program's transaction. These updates expire, too: the last step of
- * each removes a token that has a timeout. If the token has expired, the whole update fails.
+ * may have to wait for another program's transaction. A delayed update has no effect: the last step
+ * of each removes a token, which is a set element with a short timeout that was added just before.
+ * If the token has expired, the whole update fails.
  */
 #ifndef FENCE_FENCE_BATCH_H
 #define FENCE_FENCE_BATCH_H
@@ -15,12 +16,15 @@ struct fence_instance {
 	const char *interface; /* owned by the caller, like the addresses */
 	const struct svip_addr *addr;
 	int n;
-	uint16_t port, port_to; /* fence_port() */
-	svip_ms until;          /* as requested last */
-	/* with updates by packets: allowed until then, unless the kernel's clock is slewed */
+	uint16_t port, port_to; /* set by fence_port() */
+	svip_ms until;          /* the end of the hold, as last requested */
+	/*
+	 * With updates by packets: the addresses are certainly allowed until then, unless the
+	 * kernel's clock is slewed.
+	 */
 	svip_ms sure_until;
-	uint32_t timeout_ms; /* for fence_packet_open() */
-	svip_ms ends;        /* when its elements expire; FENCE_UNKNOWN: ask the kernel */
+	uint32_t timeout_ms; /* state that fence_packet_open() keeps between calls */
+	svip_ms ends; /* when the addresses' set elements expire; FENCE_UNKNOWN: ask the kernel */
 };
 
 #define FENCE_UNKNOWN SVIP_NEVER
@@ -34,15 +38,15 @@ struct fence_batch {
 };
 
 /*
- * Sets `ends` from the kernel's sets. If only part of the instance is allowed, it blocks all of it.
- * Returns 0 or -errno.
+ * Reads from the kernel's sets until when the instance's addresses are allowed, and stores that in
+ * `ends`. If only some of them are allowed, it blocks them all. Returns 0 or -errno.
  */
 int fence_batch_look(struct fence_batch *, struct fence_instance *);
 
 /*
  * Allows n instances, each until its own time, in one transaction. Returns 0 or -errno. With
  * `renew` they must still be allowed, or it returns -ENOENT. Without it they must not be, or it
- * returns -EEXIST. It returns -ETIME if a time has passed, or nearly.
+ * returns -EEXIST. It returns -ETIME if one of the times in `until` has passed, or is about to.
  */
 int fence_batch_open(
     struct fence_batch *, struct fence_instance *const *, const svip_ms *until, int n, bool renew);

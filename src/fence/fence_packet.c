@@ -17,12 +17,13 @@
 
 enum {
 	/*
-	 * How long a token is reused for further updates. It must still be valid when they arrive.
-	 * Each of them reads the clock after the token was sent.
+	 * How long one token (see fence_packet.h) is reused for further updates. It must still be
+	 * valid when they arrive. Reuse is safe, because each update reads the clock after the
+	 * token was sent.
 	 */
 	FRESH_MS = 5,
-	TRIES = 3,     /* for an update that came too late */
-	LATE_MAX = 20, /* late updates that don't count as tries */
+	TRIES = 3,     /* tries of an update that reaches the kernel too late */
+	LATE_MAX = 20, /* the most extra tries after this process was descheduled */
 };
 
 static struct {
@@ -31,11 +32,11 @@ static struct {
 	uint32_t token;
 	svip_ms dated; /* when the current token was sent */
 	/*
-	 * The timeouts of the newest rules and of the previous ones. The previous ones stay active
-	 * until the transaction has finished.
+	 * The fixed timeouts that the newest nftables rules offer, and those of the previous rules.
+	 * The previous rules stay active until the transaction that replaces them has finished.
 	 */
 	uint32_t step[2][FENCE_STEPS];
-	int active; /* which of the two, as far as is known */
+	int active; /* the index in `step` of the rules that are believed to be active */
 } p = { .fd = -1 };
 
 static int
@@ -95,8 +96,9 @@ fence_packet_steps(svip_ms most_ms)
 }
 
 /*
- * Sends one update. Returns 0 if both tables executed it, or -EPERM if it was refused. Returns
- * -ESTALE if no rule dropped the packet: the rules are missing, or the token expired on the way.
+ * Sends one update packet. Returns 0 if both the inet and the netdev table executed it, or -EPERM
+ * if it was refused. The rules drop a packet that they have executed, so a successful send() gives
+ * -ESTALE: the rules are missing, or the token expired on the way.
  */
 static int
 send_update(struct fence_cmd_packet *o)
@@ -111,7 +113,10 @@ send_update(struct fence_cmd_packet *o)
 	return errno == ENOBUFS ? 0 : -errno;
 }
 
-/* Sends a new token. Each has a new number, so old ones need no removal. Returns 0 or -errno. */
+/*
+ * Sends a new token, which lets updates pass for FENCE_TOKEN_MS. Each has a new number, so old ones
+ * need no removal. Returns 0 or -errno.
+ */
 static int
 date(void)
 {
@@ -128,8 +133,8 @@ date(void)
 
 /*
  * Sends a token if needed, reads the clock, and sends the update. A refused update may just have
- * been late, so each retry gets a new token. The last try uses the other set of timeouts, in case
- * those rules are active. Returns as fence_packet_open() does.
+ * been late, so each retry gets a new token. The last try uses the other row of p.step, in case the
+ * rules were being replaced. Returns as fence_packet_open() does.
  */
 static int
 dated_update(struct fence_cmd_packet *o, svip_ms until, svip_ms by, uint32_t timeout_ms)
@@ -176,7 +181,8 @@ fence_packet_open(
     const struct svip_addr *a, int n, svip_ms until, svip_ms by, svip_ms *end, uint32_t *timeout_ms)
 {
 	svip_ms begun = clock_ms();
-	const uint32_t before = *end > begun ? *timeout_ms : 0; /* 0: they may have expired */
+	/* 0: the elements may have expired */
+	const uint32_t before = *end > begun ? *timeout_ms : 0;
 	int rc = 0;
 
 	*end = SVIP_NEVER;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Updates the fence by packets (wire/fence_cmd.h). They never wait for another program's
- * transaction, and take about 5 µs each.
+ * Updates the fence by sending loopback packets that make svipd's nftables rules change the set of
+ * allowed addresses (wire/fence_cmd.h). They never wait for another program's transaction, and take
+ * about 5 µs each.
  *
  * Every update expires quickly. svipd first sends a token that is valid for FENCE_TOKEN_MS, then
  * reads the clock, then sends the update with the token. The kernel checks the token before and
@@ -21,8 +22,9 @@ int fence_packet_init(const char *name);
 void fence_packet_fini(void);
 
 /*
- * Returns the FENCE_STEPS timeouts that the rules need (fence_cmd_rules()) for holds of up to
- * most_ms. The table id for those rules is crypto_id64() of the name.
+ * The nftables rules offer only FENCE_STEPS fixed timeouts. Returns those for holds of up to
+ * most_ms, for fence_cmd_rules(). The table id for those rules is crypto_id64() of the tables'
+ * name.
  */
 const uint32_t *fence_packet_steps(svip_ms most_ms);
 
@@ -44,7 +46,8 @@ int fence_packet_open(
     const struct svip_addr *, int n, svip_ms until, svip_ms by, svip_ms *end, uint32_t *timeout_ms);
 
 /*
- * Returns when an update sent now for `until` would expire, after rounding down to a timeout step.
+ * Returns when an update sent now for `until` would expire, after rounding down to one of the
+ * rules' fixed timeouts.
  */
 svip_ms fence_packet_end(svip_ms until);
 

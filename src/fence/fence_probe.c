@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The self-test of the fence, in tables of its own. Everything made here is gone at its end. */
+/* Tests nftables fencing in temporary tables, which are removed at the end of the test. */
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Builds the fence's tables as the instances want them. Must not know what is held, nor touch any
- * other table. */
+/*
+ * Builds svipd's nftables tables for the registered instances. Must not know what is held, nor
+ * touch any other table.
+ */
 #include "fence_tables.h"
 
 #include <errno.h>
@@ -28,12 +30,14 @@ new_device(const struct fence_tables *f, int i)
 }
 
 /*
- * Writes the ARP table for updates by packets. Those never pass the ARP table, so they cannot allow
- * or block an address there. On interfaces with virtual addresses the netdev table fences ARP
- * instead. On all others the ARP table always blocks replies for a virtual address.
+ * Writes the ARP table for use with updates by packets (fence_packet.h). Those packets never pass
+ * the ARP table, so they cannot allow or block an address there. On interfaces with virtual
+ * addresses the netdev table fences ARP instead. On all others the ARP table always blocks replies
+ * for a virtual address.
  *
- * Its set of allowed addresses is then unused, but gets all addresses. A later svipd that updates
- * by transactions counts an address as allowed only if all tables allow it.
+ * The ARP table's set of allowed addresses is then unused. It still gets all addresses, because a
+ * later svipd that updates by transactions counts an address as allowed only if all tables allow
+ * it.
  */
 static void
 put_arp_elsewhere(struct nft_batch *b, const struct fence_tables *f)
@@ -78,7 +82,8 @@ static void
 put_table(struct nft_batch *b, enum nft_table t, const struct fence_tables *f,
     enum fence_grade grade, bool anew)
 {
-	char name[IFNAMSIZ]; /* the primary name: since Linux 6.16 a chain accepts no other */
+	/* The interface's primary name: since Linux 6.16 a chain accepts no altname. */
+	char name[IFNAMSIZ];
 
 	b->t = t;
 	nft_put_table(b, f->comment);

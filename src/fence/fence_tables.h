@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Builds the transaction that makes the fence's tables. The caller sends it, which may take as long
- * as other programs' transactions do. */
+/*
+ * Builds the transaction that creates svipd's nftables tables. Does not send it, because sending
+ * may have to wait for other programs' transactions.
+ */
 #ifndef FENCE_FENCE_TABLES_H
 #define FENCE_FENCE_TABLES_H
 
@@ -18,10 +20,11 @@ struct fence_tables {
 	uint64_t id;                       /* which svipd the tables belong to */
 	const struct fence_instance *inst; /* the entries with `used` set are fenced */
 	int top;
-	bool translated;      /* also fence connections that go through NAT */
-	bool ports, resets;   /* add the rules for fence_port() and fence_resets() */
-	uint64_t table;       /* the table's id; like `step`, only for updates by packets */
-	const uint32_t *step; /* FENCE_STEPS of them */
+	bool translated;    /* also fence connections that go through NAT */
+	bool ports, resets; /* add the rules for fence_port() and fence_resets() */
+	/* The table id in update packets; like `step`, only for updates by packets. */
+	uint64_t table;
+	const uint32_t *step; /* the FENCE_STEPS timeouts that the rules offer */
 };
 
 /*

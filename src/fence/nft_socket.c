@@ -30,9 +30,9 @@ struct answers {
 	const struct nft_batch *to;
 	bool done; /* the last message was answered */
 	bool interrupted;
-	int error;                                        /* the first refusal */
-	uint32_t refused;                                 /* and the number of its message */
-	struct nft_info told;                             /* the last data received */
+	int error;            /* the errno of the first refused message */
+	uint32_t refused;     /* that message's index in the batch */
+	struct nft_info told; /* the last data received */
 	void (*each)(void *ctx, const struct nft_info *); /* NULL: only `told` is needed */
 	void *ctx;
 };
@@ -56,8 +56,11 @@ on_answer(void *ctx, const struct nft_info *info)
 	a->done |= info->seq == a->to->seq && !info->more;
 }
 
-/* Sends the batch and reads the answers. The kernel answers the last message last, or not at all
- * when it gives up earlier. In a dump each read makes it write the next part. */
+/*
+ * Sends the batch and reads the replies, until the reply to the last message arrives or none is
+ * left. The kernel does not reply to the last message if it aborts earlier. In a dump, each read
+ * makes the kernel write the next part.
+ */
 static int
 exchange(struct nft_socket *t, struct answers *a)
 {

@@ -16,15 +16,17 @@ struct nft_buffers {
 struct nft_socket {
 	int fd; /* below 0: not open */
 	uint32_t seq;
-	uint32_t commits; /* transactions that were carried out */
+	uint32_t commits; /* how many transactions on this socket have succeeded */
 	/* index of the message at which the last transaction failed; its opening message is 0 */
 	uint32_t refused;
 	struct nft_batch batch;
 	struct nft_buffers *buf;
 };
 
-/* Initialiser for a struct nft_socket at file scope. The buffers are an object of their own, all
- * zeros, so that they lie in .bss. */
+/*
+ * Initialiser for a struct nft_socket at file scope. The buffers are a separate, all-zero object,
+ * so that they go into .bss.
+ */
 #define NFT_SOCKET_CLOSED                                                                          \
 	{                                                                                          \
 		.fd = -1, .buf = &(struct nft_buffers)                                             \
