@@ -76,8 +76,9 @@ holder_stopped(const struct cause *c, int holder)
 }
 
 /*
- * Returns true if the holder finds its own port listening, although the probes of `node` are
- * refused. It waits for more than CLIENTS_SURE failures, so that the holder's report is recent.
+ * Returns true if the VIP's holder finds its own port listening, although the client probes from
+ * `node` are refused. More than CLIENTS_SURE probes must have failed, so that the holder's report
+ * is recent.
  */
 static bool
 holder_listens(const struct cause *c, int node)
@@ -104,7 +105,7 @@ cause_clients(struct cause *c)
 		return false;
 	clients_verdict(c->core, &c->slot->clients, c->report->now, &v);
 	if (core_holds(c->core, c->in) &&
-	    v.here == CLIENTS_REFUSED) { /* no peer has to confirm this */
+	    v.here == CLIENTS_REFUSED) { /* seen locally: no peer needs to confirm */
 		listen_there(c);
 		return cause_say(c,
 		    "clients are refused at %s: %s listens on port %u, but only at other addresses",

@@ -90,7 +90,8 @@ cause_host_down(struct cause *c)
 
 	if (!cause_host_is_down(c->report, c->index))
 		return false;
-	for (int s = 0; s < c->core->conf.n_sentinels; s++) { /* it may have answered later */
+	/* Shorten the time of silence if a Sentinel on that host has answered more recently. */
+	for (int s = 0; s < c->core->conf.n_sentinels; s++) {
 		if (tally_node(c->set, &c->set->sentinel[s]) == c->index &&
 		    c->report->sentinel[s].last_reply_ms >= 0)
 			silent = min_ms(silent, c->report->sentinel[s].last_reply_ms);
@@ -125,7 +126,7 @@ cause_master_dead(struct cause *c)
 	if (texts[redis] == NULL || (redis != NODE_REDIS_LOADING && (!o.lost || o.errors)))
 		return false;
 	host = text_addr(&c->set->node[node]);
-	if (redis == NODE_REDIS_LOADING) /* Sentinel does not fail over for that */
+	if (redis == NODE_REDIS_LOADING) /* loading causes no failover, so forecast none */
 		return cause_next(c, "wait; to see the progress, on %s: INFO persistence", host) &&
 		       cause_say(c, "Redis on %s %s", host, texts[redis]);
 	forecast = forecast_text(
@@ -150,8 +151,8 @@ cause_master_dead(struct cause *c)
 }
 
 /*
- * Reports that the Sentinels lack the master's password: it answers both their PING and their INFO
- * with errors. With MISCONF, the other common error, INFO would still work.
+ * Reports that the Sentinels lack the master's password: the master answers both their PING and
+ * their INFO with errors. With MISCONF, the other common error, INFO would still work.
  */
 bool
 cause_auth_pass(struct cause *c)

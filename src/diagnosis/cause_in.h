@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the table of causes and its rows share. Private to causes.c, cause_*.c, forecast.c,
- * problems.c and why.c. */
+/*
+ * Declarations shared by the table of causes (causes.c) and the functions that check each cause.
+ * Private to causes.c, cause_*.c, forecast.c, problems.c and why.c.
+ */
 #ifndef DIAGNOSIS_CAUSE_IN_H
 #define DIAGNOSIS_CAUSE_IN_H
 
@@ -38,7 +40,7 @@ enum cause_error {
 	ERROR_REFUSED,
 	ERROR_NO_SENTINEL, /* a Sentinel's address leads to a Redis */
 	ERROR_TLS,
-	ERROR_TWIN, /* another entry leads to a Sentinel with this id */
+	ERROR_TWIN, /* another entry of `sentinels` has the same Sentinel id */
 	ERROR_OTHER,
 };
 enum cause_error cause_error(const struct cause *);
@@ -54,11 +56,14 @@ enum conn_error cause_conn_error(const struct cause *); /* the code of that erro
 
 /* Calls `found` for every cause that applies, in the table's order. */
 void causes_each(const struct report *, void (*found)(const struct cause *));
-/* Sorted by severity; last among equals. */
+/* Inserts a cause into the list, which is sorted by severity, after those of equal severity. */
 void causes_insert(struct causes *, const struct cause *);
 /* Finds the first cause that applies to a Sentinel or peer. Returns false if none does. */
 bool causes_first(const struct report *, enum cause_about, int index, struct cause *);
-/* Checks only the row that has this function. Returns true if its cause applies. */
+/*
+ * Checks the one row of the table of causes that has this function. Returns true if that cause
+ * applies.
+ */
 bool causes_look(const struct report *, cause_look *, int index, struct cause *);
 
 /* ---- forecast.c ---- */
@@ -69,13 +74,13 @@ bool causes_look(const struct report *, cause_look *, int index, struct cause *)
  */
 struct forecast {
 	int sentinel;     /* index of a Sentinel that answers svipd */
-	int quorum;       /* the largest quorum setting among them */
+	int quorum;       /* the largest quorum setting of those Sentinels */
 	bool lost;        /* no good reply to PING */
 	bool errors;      /* PING is answered, but with errors */
 	bool rejected;    /* PING is answered with errors, and INFO fails, too */
-	bool failing;     /* any of them is failing over */
-	svip_ms answered; /* when any of them last had a good reply */
-	svip_ms left_ms;  /* until all of them see it down; negative if that has passed */
+	bool failing;     /* some Sentinel is failing over */
+	svip_ms answered; /* when any Sentinel last had a good reply */
+	svip_ms left_ms;  /* until all Sentinels see the master down; may be negative */
 };
 void forecast_of(const struct report *, int index, struct forecast *);
 /*
@@ -101,10 +106,11 @@ struct outage {
 		EFFECT_NO_FAILOVER,
 		EFFECT_CONSENT
 	} effect;
-	struct cause cause;        /* the root cause, attributed to the instance */
-	uint32_t nodes, sentinels; /* bit sets: those whose causes the outage includes */
-	bool shared;               /* the text applies to other instances, too */
-	bool unsure;               /* a silent node may be holding the VIP */
+	struct cause cause; /* the root cause, attributed to the instance */
+	/* Bit sets of the nodes and Sentinels whose own faults this outage already covers. */
+	uint32_t nodes, sentinels;
+	bool shared; /* the text applies to other instances, too */
+	bool unsure; /* a node that sends no heartbeats may hold the VIP */
 };
 /*
  * Finds the effect and root cause of an instance's outage. Returns false if there is none, as when
@@ -120,9 +126,10 @@ int cause_master_node(const struct report *, int index); /* the master's node, o
 
 /* ---- cause_max_loss.c ---- */
 
-/* Returns true if the master is down, and max-data-loss blocks the promotion of every replica. */
+/* Returns true if the master is down, and max-data-loss forbids the promotion of every replica. */
 bool cause_max_loss_forbids(const struct cause *);
-const char *cause_max_loss_way_out(const struct cause *); /* returns the command to override it */
+/* Returns advice with the command that fails over in spite of max-data-loss. */
+const char *cause_max_loss_way_out(const struct cause *);
 
 /* ---- the rows' functions ---- */
 

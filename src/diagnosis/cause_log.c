@@ -7,7 +7,8 @@
 
 #include "causes.h"
 
-enum { LAST_MS = 10000 }; /* shorter causes are not logged: a normal move takes less */
+/* A cause is logged once it has lasted this long. A normal failover takes less. */
+enum { LAST_MS = 10000 };
 
 static struct entry {
 	char name[SVIP_TEXT_MAX + 32]; /* empty if the entry is free */
@@ -57,7 +58,10 @@ cause_log_tell(const struct report *r)
 
 	if (now - r->core->started < LAST_MS)
 		return;
-	/* A cause that has become the symptom of another is not resolved. */
+	/*
+	 * Keep the entries of logged causes that still apply, even if they are now only symptoms of
+	 * another cause. Otherwise they would be logged as resolved.
+	 */
 	all = causes_find(r);
 	full = all->more > 0;
 	for (int i = 0; i < all->n; i++) {
@@ -79,7 +83,10 @@ cause_log_tell(const struct report *r)
 	for (int i = 0; i < CAUSES_MAX; i++) {
 		struct entry *e = &entry[i];
 
-		/* If the list is full, a cause that isn't in it may still last. */
+		/*
+		 * Log the causes that are gone as resolved. Skip that if the list of causes has
+		 * overflowed, because a cause that is missing from it may still apply.
+		 */
 		if (e->seen == now || full)
 			continue;
 		if (e->said)

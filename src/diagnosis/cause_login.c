@@ -6,7 +6,7 @@
 
 /* A Sentinel, or the local Redis. */
 struct server {
-	const char *who, *keys; /* keys: the prefix of its keys in svipd.conf */
+	const char *who, *keys; /* keys: "sentinel" or "redis", as in svipd.conf's keys */
 	const char *address;
 	const struct set_auth *auth;
 };

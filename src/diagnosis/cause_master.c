@@ -5,7 +5,11 @@
 #include "ipc/tally.h"
 #include <string.h>
 
-enum { SURE = 2 }; /* consecutive checks needed: Sentinel takes up to 10 s to learn of a replica */
+/*
+ * The local Redis must be missing from Sentinel's list in this many consecutive checks before that
+ * is reported, because Sentinel takes up to 10 s to learn of a replica.
+ */
+enum { SURE = 2 };
 
 /*
  * Returns the master that most Sentinels report, provided that it is not this node and that no node
@@ -176,7 +180,7 @@ cause_redis_port(struct cause *c)
 		port = check->other_port;
 	if (port == 0 || port == conf->redis.port)
 		return false;
-	if (master == NULL) /* a node holds, so svipd.conf is right */
+	if (master == NULL) /* a node holds the VIP, so svipd.conf's port is right */
 		cause_next(
 		    c, "in this host's redis.conf: port %u, as on the master", conf->redis.port);
 	else
@@ -244,8 +248,9 @@ cause_stranger(struct cause *c)
 }
 
 /*
- * Returns true if another instance has the same local Redis. That Redis then probably belongs to
- * the other instance, and advice to make it a replica of this master would destroy its data.
+ * Returns true if another instance is configured with the same local Redis. That Redis then
+ * probably belongs to the other instance, and advice to make it a replica of this instance's master
+ * would destroy its data.
  */
 static bool
 is_anothers(const struct cause *c)
@@ -271,7 +276,8 @@ cause_redis_apart(struct cause *c)
 	tally_most(c->core, c->index, c->report->now, &named);
 	node = named.count > 0 ? node_of(c, named.master) : -1;
 	/*
-	 * If the reported master matches no other node, it may be this Redis under another address.
+	 * Among other cases, report nothing if the Sentinels' master matches no other node: it may
+	 * be the local Redis under another address.
 	 */
 	if (check->absent < SURE || check->other_port != 0 || !c->in->role_master ||
 	    named.count == 0 || named.me || is_anothers(c) || has_name_fault(c) ||

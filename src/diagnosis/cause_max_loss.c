@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Reports failovers that max-data-loss prevents, and nodes where it is not enforced. Must blame it
- * for an outage only if no replica is left that Sentinel could promote.
+ * Reports failovers that max-data-loss prevents, and nodes where that setting is not enforced. Must
+ * blame max-data-loss for an outage only if no replica is left that Sentinel could promote.
  */
 #include "cause_in.h"
 #include "ipc/node_report.h"
 #include "ipc/tally.h"
 
-enum { SETTLE_MS = 5000 }; /* time for a node that has just started to send its report */
+/*
+ * A node must have failed to enforce max-data-loss for this long before that is reported. One that
+ * has just started needs time to send its status.
+ */
+enum { SETTLE_MS = 5000 };
 
 static bool
 is_in_effect(const struct cause *c)
@@ -25,8 +29,9 @@ has_more(const struct max_loss_node *a, const struct max_loss_node *b)
 }
 
 /*
- * Returns the node with the best replica among those that are blocked (if `blocked`) or beyond the
- * bound (otherwise); -1 if there is none. Sets *others if some other replica is running.
+ * Returns the node whose replica lacks the least data, or -1. With `blocked` it considers the
+ * replicas that max-data-loss has set to replica-priority 0; otherwise those that lag by more than
+ * max-data-loss. Sets *others if some other replica is running.
  */
 static int
 find_best(const struct cause *c, bool blocked, bool *others)
@@ -58,7 +63,10 @@ lack_text(const struct cause *c, int node)
 	return text_of("lacks at least %s of writes", text_age((svip_ms)n->lacks_s * 1000));
 }
 
-/* Returns the node with the best replica if none may be promoted; else -1. */
+/*
+ * If the master is down and max-data-loss forbids promoting any replica, returns the node with the
+ * best replica. Otherwise returns -1.
+ */
 static int
 find_forbidden(const struct cause *c)
 {
@@ -68,7 +76,10 @@ find_forbidden(const struct cause *c)
 
 	if (best == -1 || !c->slot->max_loss.master_down)
 		return -1;
-	/* A master that only the Sentinels cannot reach still serves clients, by consent. */
+	/*
+	 * No failover is needed if the VIP's holder still runs a master. Only the Sentinels cannot
+	 * reach it, and it keeps the VIP with the other nodes' consent.
+	 */
 	if (holder != -1 &&
 	    node_report_of(c->core, c->slot, c->index, holder, c->report->now).redis ==
 	        NODE_REDIS_MASTER)

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A mover has not brought the addresses to the holder, or would not after a failover. Must not
- * report an outage for a check that merely fails. */
+/*
+ * Reports that a mover has not routed the VIP to its holder, or would fail to after a failover. A
+ * mover is an external program that does this, usually through a cloud API. Must not report an
+ * outage only because the mover's check fails.
+ */
 #include "cause_in.h"
 
-enum { SLOW_MS = 5000 }; /* an attach that takes longer is worth a warning */
+/* Warn if the mover takes longer than this to route the VIP to this host. */
+enum { SLOW_MS = 5000 };
 
 static bool
 next_step(struct cause *c)

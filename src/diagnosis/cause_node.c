@@ -7,8 +7,12 @@
 
 #include "cause_in.h"
 
-enum { STALLED_MS = 1500 }; /* by then every running node has joined a change */
-enum { SOON_MS = 5000 };    /* after this long, a missing heartbeat is a fault */
+/*
+ * A configuration change is reported as waiting after this long. By then every running node has
+ * joined it.
+ */
+enum { STALLED_MS = 1500 };
+enum { SOON_MS = 5000 }; /* after this long, a missing heartbeat is a fault */
 
 /* ---- this node ---- */
 
@@ -246,7 +250,8 @@ cause_router(struct cause *c)
 }
 
 /*
- * Returns true if this node's key is the odd one: several peers fail authentication, none passes.
+ * Returns true if this node is probably the one with the wrong key: several peers fail
+ * authentication, and none passes.
  */
 static bool
 is_odd(const struct cause *c)
@@ -311,7 +316,10 @@ advise_on_heartbeats(struct cause *c, svip_ms last)
 		return cause_next(c,
 		    "its heartbeats show packet loss; check the network: ping -c 100 -i 0.1 %s",
 		    peer);
-	/* In the first seconds, a dead host or packet loss cannot be told from a firewall. */
+	/*
+	 * Give only general advice in the first seconds, when a dead host or packet loss looks the
+	 * same as a firewall.
+	 */
 	if (c->report->now - last < SOON_MS)
 		return cause_next(c,
 		    "check that host, its svipd, and the network for packet loss: ping %s", peer);
@@ -321,8 +329,8 @@ advise_on_heartbeats(struct cause *c, svip_ms last)
 }
 
 /*
- * Returns true if the peer's heartbeats arrive but have never echoed this process, so that the core
- * still treats the peer as silent.
+ * Returns true if the peer's heartbeats arrive, but none has acknowledged a heartbeat of this svipd
+ * process. The core then still treats the peer as silent.
  */
 static bool
 greets(const struct cause *c)

@@ -10,7 +10,11 @@
 #include "ipc/tally.h"
 
 enum {
-	SETTLE_MS = 10000, /* Sentinels exchange their configurations every 2 s */
+	/*
+	 * Sentinels that disagree get this long to converge before a repair is advised. They
+	 * exchange their configurations every 2 s.
+	 */
+	SETTLE_MS = 10000,
 };
 
 /*
@@ -48,7 +52,7 @@ too_few_sentinels(struct outage *o)
 		node = tally_node(c->set, &c->set->sentinel[s]);
 		if (node != -1 && cause_host_is_down(r, node))
 			o->nodes |= 1u << node;
-		else if (first == -1) /* on a live host, so easiest to repair */
+		else if (first == -1) /* prefer one on a live host: easiest to repair */
 			first = s;
 	}
 	for (int p = 0; p < c->core->conf.n_nodes; p++)
@@ -252,7 +256,10 @@ find_root(struct outage *o, bool held)
 	struct tally named;
 
 	tally_most(c->core, c->index, r->now, &named);
-	/* A local fault is the root only if the master is here, or is not known. */
+	/*
+	 * A fault of this host's Redis or interface is the root cause only if the master is on this
+	 * host, or if the link is down and the master's node is unknown.
+	 */
 	if (causes_root(r, c->index, &root) &&
 	    (!root.local || node == self || (node == -1 && c->in->reason == WHY_LINK_DOWN))) {
 		*c = root;

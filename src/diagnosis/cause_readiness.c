@@ -7,7 +7,11 @@
 #include "cause_in.h"
 #include "readiness_report.h"
 
-enum { UNKNOWN_MS = 12000 }; /* longer than a restart of Redis or Sentinel explains */
+/*
+ * Unknown readiness is reported after this long, which is more than a restart of Redis or Sentinel
+ * takes.
+ */
+enum { UNKNOWN_MS = 12000 };
 
 static bool
 finding(struct cause *c, enum readiness_aspect aspect)
@@ -33,7 +37,8 @@ cause_readiness_writes(struct cause *c)
 	struct clients_verdict v;
 
 	clients_verdict(c->core, &c->slot->clients, c->report->now, &v);
-	return !(c->set->client_check && v.word == CLIENTS_NO_REPLICAS) && /* see cause_clients() */
+	/* Leave NOREPLICAS to cause_clients() if the client probe has seen it. */
+	return !(c->set->client_check && v.word == CLIENTS_NO_REPLICAS) &&
 	       finding(c, READINESS_WRITES);
 }
 
@@ -57,8 +62,8 @@ cause_readiness_replicas(struct cause *c)
 }
 
 /*
- * Reports that readiness has been unknown for a while. It stays quiet if the local Redis has an
- * error: that has its own cause, and usually explains why the master cannot be queried either.
+ * Reports that it has been unknown for a while whether a failover would work. Reports nothing if
+ * the local Redis has an error, which is a cause of its own and usually explains this one.
  */
 bool
 cause_readiness_unknown(struct cause *c)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What can be wrong at the local Redis, the interface and the virtual addresses. Must judge an
- * error of Redis by cause_error() alone. */
+/*
+ * Diagnoses faults of the local Redis, the interface and the virtual addresses. Must classify
+ * Redis' errors only with cause_error().
+ */
 #include <inttypes.h>
 #include <net/if.h>
 
@@ -21,7 +23,7 @@ cause_redis_says(struct cause *c)
 	           *cli = cause_cli(c, CLI_REDIS), *user = set_redis_auth(c->set, c->conf)->user;
 	enum cause_error error = cause_error(c);
 
-	/* These errors keep clients out, too: critical on the node that clients are sent to. */
+	/* These errors also keep clients out, so they are critical if this node holds the VIP. */
 	if (core_holds(c->core, c->in) &&
 	    (error == ERROR_PROTECTED || error == ERROR_LOADING || error == ERROR_REFUSED ||
 	        error == ERROR_FULL || error == ERROR_BUSY))
@@ -65,7 +67,10 @@ cause_redis_says(struct cause *c)
 		return cause_say(c, "nothing listens at %s, where the local Redis of %s should be",
 		    redis, c->conf->name);
 	case ERROR_OTHER:
-		/* Sentinel closes all connections to a Redis whose role it changes. */
+		/*
+		 * Allow time to reconnect, because Sentinel closes all connections to a Redis whose
+		 * role it changes.
+		 */
 		if (c->report->now - c->slot->redis_error_since < RECONNECT_MS)
 			return false;
 		cause_next(c, "%s ROLE", cli);
@@ -152,7 +157,7 @@ cause_ipv6(struct cause *c)
 	    (!node_needs_ipv6(c->conf) || !sysctl_ipv6_disabled(interface)))
 		return false;
 	c->local = true;
-	/* With slashes, as the name of a VLAN interface has a dot. */
+	/* Write the sysctl's name with slashes, because a VLAN interface has a dot in its name. */
 	cause_next(c, "sysctl %s; and correct it in /etc/sysctl.d",
 	    text_shell(text_of("net/ipv6/conf/%s/disable_ipv6=0", interface)));
 	return cause_say(c, "IPv6 is disabled on %s, so this node can't hold the addresses of %s",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Causes at the Sentinels: whether they answer, and whether they are the right ones. */
+/* Diagnoses the Sentinels: whether they answer, and whether they are the configured ones. */
 #include <string.h>
 
 #include "cause_in.h"
@@ -99,8 +99,8 @@ cause_sentinel_twin(struct cause *c)
 }
 
 /*
- * Reports a Sentinel that answers but does not count yet, because some peer has not confirmed that
- * this entry leads it to the same Sentinel.
+ * Reports a Sentinel that answers but does not count towards the majority yet. Some peer has not
+ * confirmed that it reaches the same Sentinel through this entry of `sentinels`.
  */
 bool
 cause_sentinel_waits(struct cause *c)
@@ -139,9 +139,9 @@ cause_sentinel_missing(struct cause *c)
 	           text_host(&status(c)->missing[0]));
 }
 
-/* ---- of an instance ---- */
+/* ---- what the Sentinels answer about one instance ---- */
 
-/* Why a Sentinel that answers names no master. */
+/* Why a Sentinel that answers reports no master for the instance. */
 enum fault { UNKNOWN_MASTER, OTHER_FAULT };
 
 /* Returns the first Sentinel with this fault, or -1. Sets *n to the number of such Sentinels. */

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* This node's track-script fails. Must not claim an outage: the script itself may be broken. */
+/*
+ * Reports that this node's track-script (the operator's health check) fails. Must not claim an
+ * outage: the script itself may be broken.
+ */
 #include "cause_in.h"
 
 bool

@@ -67,7 +67,7 @@ cause_error(const struct cause *c)
 	case CONN_ERROR_NONE:
 		break;
 	}
-	if (strcmp(text, reply_fault_word(REPLY_LOADING)) == 0) /* seen in INFO */
+	if (strcmp(text, reply_fault_word(REPLY_LOADING)) == 0) /* taken from INFO, not an error */
 		return ERROR_LOADING;
 	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
 		if (strncmp(text, codes[i].begin, strlen(codes[i].begin)) != 0)
@@ -89,8 +89,8 @@ last_error(const struct cause *c, enum conn_error *code)
 		const char *login = c->report->snapshot->sentinel_login[c->index];
 
 		/*
-		 * If the Sentinel is up, st->error can only be about its event connection. The
-		 * error of a test login is then more informative.
+		 * Prefer the error of the last test login if the Sentinel is up. st->error can then
+		 * only be about the pub/sub connection, and says less.
 		 */
 		if (!st->up || *login == '\0') {
 			*code = st->error_code;

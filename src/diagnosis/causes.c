@@ -17,7 +17,7 @@ static const struct row {
 	const char *word;
 	enum cause_about about;
 	enum cause_severity severity;
-	enum cause_error error; /* applies to this error only; ERROR_NONE: look alone decides */
+	enum cause_error error; /* if not ERROR_NONE, look() is called only for this error */
 	cause_look *look;
 } rows[] = {
 	{ "removed", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_removed },
@@ -70,9 +70,12 @@ static const struct row {
 	{ "track-script", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_track_script },
 	{ "conflict", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_conflict },
 	{ "maintenance", CAUSE_OF_NODE, CAUSE_WARNING, .look = cause_maintenance },
-	/* cause_state() sets the code to that of the core's reason. */
+	/* This row has no fixed code: cause_state() uses the name of the core's reason. */
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_state },
-	/* Listed here because it never causes the state; problems_find() still shows it first. */
+	/*
+	 * A pause of writes never explains an instance's state, so it is listed below
+	 * cause_state(). problems_find() still shows it first.
+	 */
 	{ "writes-paused", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_writes_paused },
 	/* From here on: what may go wrong later, or could go better. */
 	{ "auto-failover-back-off", CAUSE_OF_INSTANCE, CAUSE_CRITICAL,
@@ -109,8 +112,8 @@ static const struct row {
 	{ "max-data-loss-unenforced", CAUSE_OF_INSTANCE, CAUSE_WARNING,
 	    .look = cause_max_loss_unenforced },
 	/*
-	 * The readiness check supplies these codes. They come last, as many causes above would
-	 * explain them.
+	 * These rows take their codes from the periodic check of whether a failover would work.
+	 * They come last, because many causes above would explain them.
 	 */
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_sentinels },
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_commands },
@@ -132,7 +135,7 @@ ails(const struct report *r, int index)
 		return CAUSE_CRITICAL;
 	if (in->state == CORE_WAITING || why_by_consent(r, index))
 		return CAUSE_WARNING;
-	if (r->core->conf.observe) /* another program holds the addresses */
+	if (r->core->conf.observe) /* another program manages the addresses */
 		return r->slot[index].differs != 0 ? CAUSE_WARNING : CAUSE_NOTE;
 	return in->state != CORE_MASTER && core_holder(r->core, index, r->now) == -1
 	           ? CAUSE_CRITICAL
@@ -140,8 +143,8 @@ ails(const struct report *r, int index)
 }
 
 /*
- * Reports the core's own reason for an unhealthy state. A cause above it in the table may be its
- * root.
+ * Reports the reason that the core state machine gives for an instance's unhealthy state. A cause
+ * higher up in the table may be the root cause of that.
  */
 bool
 cause_state(struct cause *c)
@@ -160,7 +163,7 @@ cause_state(struct cause *c)
 	                               : c->in->reason);
 	c->follows = true;
 	why_text(c->report, c->index, why);
-	if (!causes_root(c->report, c->index, &root)) /* else the root's next step counts */
+	if (!causes_root(c->report, c->index, &root)) /* else use only the root's next step */
 		cause_next(c, "%s", why_next(c->report, c->index) ?: "");
 	return cause_say(c,
 	    unheld ? "%s has no holder among the nodes that this one can reach; %s" : "%s: %s",
@@ -175,7 +178,7 @@ static bool
 wants_majority(const struct report *r)
 {
 	CORE_EACH(i, r->core) {
-		if (r->core->inst[i].reason != WHY_LINK_DOWN && /* not their fault */
+		if (r->core->inst[i].reason != WHY_LINK_DOWN && /* else no Sentinel is to blame */
 		    core_sentinels_fresh(r->core, i, r->now) < core_majority(r->core) &&
 		    ails(r, i) == CAUSE_CRITICAL)
 			return true;
@@ -184,8 +187,8 @@ wants_majority(const struct report *r)
 }
 
 /*
- * Returns true if the row is above cause_state() in the table, and can explain the instance's
- * reason.
+ * Returns true if this row's cause can be the root cause of the instance's state: it fits the
+ * core's reason, and is above cause_state() in the table.
  */
 static bool
 is_root(const struct row *row, const struct instance *in)

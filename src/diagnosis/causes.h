@@ -13,14 +13,14 @@ enum {
 	CAUSE_NEXT_MAX = 512, /* bytes of a next step, with the NUL */
 };
 
-/* A note leaves `health` at OK. */
+/* With CAUSE_NOTE, `svipctl health` still reports OK. */
 enum cause_severity { CAUSE_NOTE, CAUSE_WARNING, CAUSE_CRITICAL };
 
-/* What a row is about: its function is called for each of them. */
+/* The kind of subject that a cause is about. Its check runs once for each subject of that kind. */
 enum cause_about { CAUSE_OF_NODE, CAUSE_OF_INSTANCE, CAUSE_OF_SENTINEL, CAUSE_OF_PEER };
 
 struct cause {
-	const char *word; /* stable: for JSON and the metrics' label */
+	const char *word; /* the cause's code in JSON and metrics; never changes */
 	enum cause_severity severity;
 	enum cause_about about;
 	int index; /* in core->inst, set->sentinel or set->node; CAUSE_OF_NODE: 0 */
@@ -32,12 +32,12 @@ struct cause {
 	const struct instance *in;
 	const struct slot *slot;
 	const struct set_instance *conf;
-	/* Set by the row's function for problems_find(), which folds symptoms: */
+	/* Set by the cause's check. problems_find() uses them to leave out mere symptoms: */
 	bool local;      /* the cause is in this host's Redis or interface */
 	bool follows;    /* the cause only restates the instance's state */
 	bool redundancy; /* the cause only concerns the next failover; a dead host explains it */
 	char text[WHY_TEXT_MAX]; /* one sentence, without a full stop */
-	/* what to do, a line to copy where there is one; empty: nothing */
+	/* The operator's next step, if possible a command to copy; empty if there is none. */
 	char next[CAUSE_NEXT_MAX];
 };
 
@@ -60,7 +60,8 @@ const struct causes *causes_find(const struct report *);
 const struct causes *problems_find(const struct report *);
 
 /*
- * Finds the cause behind the core's reason for an instance's state. Returns false if none is known.
+ * Finds the root cause of an instance's state, such as the Redis error behind "redis-not-master".
+ * Returns false if none is known.
  */
 bool causes_root(const struct report *, int index, struct cause *);
 

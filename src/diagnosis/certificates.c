@@ -11,14 +11,14 @@ enum { DAY_S = 86400, WARN_S = 14 * DAY_S };
 
 struct certificate {
 	enum { OWN, CA, SENTINEL, REDIS } kind;
-	const struct svip_host *server; /* NULL: it is in one of svipd's files */
+	const struct svip_host *server; /* NULL for svipd's own cert-file or ca-file */
 	int64_t expires;                /* in seconds since 1970 */
 };
 
 struct certificates {
 	int n;
 	struct certificate one[2 + SVIP_SENTINELS_MAX + SVIP_INSTANCES_MAX];
-	int64_t ca; /* the earliest expiry of their CAs so far; 0: none */
+	int64_t ca; /* the earliest expiry among the issuing CAs; 0: none */
 };
 
 static void
@@ -104,7 +104,10 @@ duration(int64_t seconds)
 	                            : text_age(seconds * 1000);
 }
 
-/* Certificates are often issued together, so only the first one to expire is named. */
+/*
+ * Warns of certificates that expire within WARN_S. They are often issued together, so only the
+ * first one to expire is named.
+ */
 bool
 cause_certificate_expiry(struct cause *c)
 {

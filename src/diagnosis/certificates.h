@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* When the TLS certificates expire that this node depends on. */
+/* Reports the expiry times of the TLS certificates that this node depends on. */
 #ifndef DIAGNOSIS_CERTIFICATES_H
 #define DIAGNOSIS_CERTIFICATES_H
 

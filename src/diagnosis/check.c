@@ -18,14 +18,21 @@
 #include "util/text.h"
 
 enum {
-	SOON_MS = 10000, /* a peer has had time for some heartbeats */
-	PROBE_MS = 1000, /* for the last probe of a silent host to time out */
+	/*
+	 * A peer's heartbeats are expected within this time; until then their absence is no fault.
+	 */
+	SOON_MS = 10000,
+	/*
+	 * Time for the last probe of a silent host to time out; part of the advised
+	 * down-after-milliseconds.
+	 */
+	PROBE_MS = 1000,
 };
 
 enum grade { OK, DEGRADED, MISSING }; /* in the order of enum cause_severity */
 static const char *const words[] = { "ok", "degraded", "missing" };
 
-/* The table as it is being made. */
+/* The output table of `svipctl check`, while it is being built. */
 struct table {
 	json_t *rows;
 	enum grade worst;
@@ -93,8 +100,9 @@ put_arp(struct table *t, const struct report *r)
 }
 
 /*
- * Adds a row for each route that a release would delete. It is skipped during a self-test, which
- * may be waiting for the kernel's RTNL lock: reading the routes would then block, too.
+ * Adds a row for each route that the kernel would delete when a VIP is released. Adds none during a
+ * self-test, which may be waiting for the kernel's RTNL lock: reading the routes would then block,
+ * too.
  */
 static void
 put_routes(struct table *t, const struct report *r)
@@ -188,7 +196,7 @@ put_translated(struct table *t, const struct report *r)
 		    now);
 }
 
-/* What svipd has asked of Redis. */
+/* The kinds of command that svipd sends to the local Redis, and that Redis may refuse. */
 enum request { END_CONNECTIONS, HOLD_WRITES, DEMOTE };
 
 /* Returns the error with which some instance's Redis has refused the request, or NULL. */
@@ -423,7 +431,10 @@ check_has_news(const struct selftest *test)
 	return !test->running && test->when != told;
 }
 
-/* Logs only what is new, as monitoring may ask for a self-test every minute. */
+/*
+ * Logs only the self-test verdicts that have changed, because monitoring may run a self-test every
+ * minute.
+ */
 void
 check_tell(const struct report *report)
 {
@@ -443,7 +454,7 @@ check_tell(const struct report *report)
 	json_array_foreach(t.rows, i, row) {
 		if (json_unpack(row, "{s:s, s:s, s:s, s:s}", "name", &name, "verdict", &verdict,
 		        "detail", &detail, "remedy", &remedy) != 0)
-			continue; /* no remedy: it is ok */
+			continue; /* a row without a remedy is ok */
 		json_object_set(now, name, json_object_get(row, "verdict"));
 		if (!json_equal(json_object_get(now, name), json_object_get(said, name)))
 			log_warning("self-test: %s %s: %s; %s", name, verdict, detail, remedy);

@@ -6,9 +6,9 @@
 #include "report.h"
 
 /*
- * Builds the JSON reply of `svipctl check`. `diff` holds the other nodes' answers to `config diff`,
- * which show whom the peer channel reaches; it is freed. `diff_runs` is true while answers are
- * still outstanding.
+ * Builds the JSON reply of `svipctl check`, and frees `diff`. `diff` holds the other nodes' answers
+ * to `config diff`, which show which nodes are reachable over TCP. `diff_runs` is true while
+ * answers are still outstanding.
  */
 struct json_t *check_json(const struct report *, struct json_t *diff, bool diff_runs);
 

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* How the master answers the Sentinels' pings, and when a failover follows if it doesn't. Must not
- * promise a failover that is known to be impossible, or overdue. */
+/*
+ * Sums up how the master answers the Sentinels' pings, and predicts when a failover follows if it
+ * does not. Must not promise a failover that is known to be impossible, or is overdue.
+ */
 #include "cause_in.h"
 #include "ipc/tally.h"
 
 enum {
-	INFO_LATE_MS = 11000, /* Sentinel sends INFO every 10 s */
-	ELECTION_MS = 2000,   /* from s_down to the new master's holding the VIP */
+	/* Sentinel sends INFO every 10 s, so a last reply older than this means that INFO fails. */
+	INFO_LATE_MS = 11000,
+	/* Estimated time from s_down until the new master's node holds the VIP. */
+	ELECTION_MS = 2000,
 	REQUEST_LATE_MS = 4000,
 	OVERDUE_MS = 10000,
 };

@@ -12,8 +12,8 @@ static struct {
 	struct causes list;
 	struct outage outage[CAUSES_MAX];
 	int n, vips[CAUSES_MAX];
-	/* What the outages and dead hosts account for: */
-	/* The root's code; NULL if the instance has no outage. */
+	/* The following fields record which causes an outage or a dead host already explains. */
+	/* Per instance: the code of its outage's root cause, or NULL if it has no outage. */
 	const char *root[SVIP_INSTANCES_MAX];
 	uint32_t nodes, sentinels, hosts_down;
 	struct cause pause; /* the most severe "writes-paused" cause */
@@ -95,7 +95,10 @@ static void
 add_outage(const struct outage *o)
 {
 	p.root[o->cause.index] = o->cause.word;
-	/* If all other hosts vanish while this one's link is down, they are not to blame. */
+	/*
+	 * If this host's link is down and all other hosts seem dead, hide their faults as symptoms
+	 * of this outage.
+	 */
 	if (o->cause.in->reason == WHY_LINK_DOWN &&
 	    __builtin_popcount(p.hosts_down) == o->cause.core->conf.n_nodes - 1)
 		p.nodes |= p.hosts_down;
@@ -111,7 +114,7 @@ add_outage(const struct outage *o)
 			return;
 		}
 	}
-	if (p.n == CAUSES_MAX) { /* full: its causes will be listed singly */
+	if (p.n == CAUSES_MAX) { /* no room: list the outage's causes singly */
 		p.root[o->cause.index] = NULL;
 		return;
 	}
@@ -119,7 +122,7 @@ add_outage(const struct outage *o)
 	p.outage[p.n++] = *o;
 }
 
-/* "10.0.0.50", or "10.0.0.50 and 2 more VIPs" */
+/* Returns a text such as "10.0.0.50" or "10.0.0.50 and 2 more VIPs". */
 static const char *
 vips_text(const struct set_instance *first, int n)
 {

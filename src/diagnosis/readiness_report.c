@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sums the findings up: would another host take over, would a handover work, can clients write?
- * Must not say "ready" about anything that was not measured. */
+/*
+ * Sums up the findings of the periodic readiness check: would another host take over, would a
+ * handover work, can clients write? Must not say "ready" about anything that was not measured.
+ */
 #include "readiness_report.h"
 
 #include <jansson.h>
@@ -8,8 +10,16 @@
 #include "ipc/tally.h"
 
 enum {
-	ELECTION_MS = 2000,  /* the last ping period, the election and the promotion */
-	PROMOTION_MS = 1700, /* the last probe of a silent host, and the failover */
+	/*
+	 * Estimated time that Sentinel's failover takes beyond down-after-milliseconds: the last
+	 * ping period, the election and the promotion.
+	 */
+	ELECTION_MS = 2000,
+	/*
+	 * Estimated time that auto-failover takes beyond auto-failover-after: the last probe of the
+	 * silent host, and the failover itself.
+	 */
+	PROMOTION_MS = 1700,
 };
 
 /* From best to worst. */
@@ -20,7 +30,11 @@ static const char unmeasured[] = "the first measurement is not complete";
 struct summary {
 	enum grade verdict;
 	const char *cause, *text, *next;
-	unsigned blocked, open; /* BLOCKS_* bits: known to be impossible; not known either way */
+	/*
+	 * Sets of BLOCKS_* bits: `blocked` is what cannot work, and `open` is what is not known
+	 * yet.
+	 */
+	unsigned blocked, open;
 };
 
 bool
@@ -82,8 +96,10 @@ add_finding(struct summary *s, const struct slot *slot, enum readiness_aspect as
 		    s, f->state == FINDING_SUSPECTED ? CHECKING : UNKNOWN, NULL, words->text, NULL);
 }
 
-/* Adds what is known at this moment. The findings are some seconds old, and no check is made
- * while a handover moves the master. */
+/*
+ * Adds a running failover, or a VIP without a holder, to the summary. The periodic check misses
+ * these: its findings are some seconds old, and it pauses during a handover.
+ */
 static void
 add_present(struct summary *s, const struct report *r, int index)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* An instance's readiness verdict as status shows it. */
+/* Reports in `svipctl status` whether a failover of an instance would work. */
 #ifndef DIAGNOSIS_READINESS_REPORT_H
 #define DIAGNOSIS_READINESS_REPORT_H
 

@@ -16,10 +16,10 @@ struct report {
 	const struct slot *slot; /* indexed like core->inst */
 	const struct history *history;
 	const struct sentinel_status *sentinel;     /* set->n_sentinels elements */
-	const struct channel_listen_counters *door; /* inbound connections of the peer channel */
+	const struct channel_listen_counters *door; /* counters of inbound peer connections */
 	svip_ms now;
-	int64_t wall_ms;  /* the wall clock at now, since 1970 */
-	const char *name; /* only this instance; NULL: all */
+	int64_t wall_ms;  /* the wall clock at `now`, in ms since 1970 */
+	const char *name; /* report only on this instance; NULL: on all */
 };
 
 bool report_auto_failover_paused(const struct report *);

@@ -18,7 +18,8 @@
 static struct {
 	const struct settings *set;
 	int ifindex[SVIP_INSTANCES_MAX];
-	bool alone[SVIP_INSTANCES_MAX]; /* its interface has only virtual IPv4 addresses */
+	/* Per instance: true if its interface has no IPv4 address other than virtual ones. */
+	bool alone[SVIP_INSTANCES_MAX];
 	int n_found;
 	struct routes_at_risk *found;
 } search;
@@ -69,9 +70,10 @@ is_configured(const struct set_instance *in, const struct svip_route *r)
 }
 
 /*
- * The kernel deletes an interface's IPv4 routes with its last IPv4 address, and a route with its
- * source address (fib_inetaddr_event() in net/ipv4/fib_frontend.c). Only routes that somebody added
- * by hand or at boot count: the kernel and routing daemons restore theirs.
+ * Records a route if releasing a VIP would delete it. The kernel deletes an interface's IPv4 routes
+ * with its last IPv4 address, and a route with its source address (fib_inetaddr_event() in
+ * net/ipv4/fib_frontend.c). Only routes that were added manually or at boot count, because the
+ * kernel and routing daemons restore theirs.
  */
 static void
 on_route(const struct rtnl_info *info)

@@ -7,11 +7,18 @@
 
 enum { ROUTES_AT_RISK_MAX = 16 };
 
-/* A route that the kernel deletes when the instance releases, and that svipd would not restore. */
+/*
+ * A route that the kernel deletes when the instance's VIP is released, and that svipd would not
+ * restore.
+ */
 struct routes_at_risk {
 	const struct set_instance *instance;
 	struct svip_route route;
-	bool by_source; /* its src is a virtual address; else the interface has no other address */
+	/*
+	 * True if the route's source is a virtual address. False if the route is at risk because
+	 * its interface has only virtual IPv4 addresses.
+	 */
+	bool by_source;
 };
 
 /*

@@ -14,20 +14,22 @@
 #include "ipc/tally.h"
 #include "util/text.h"
 
-enum { LIST_MAX = 4 }; /* nodes or Sentinels named one by one */
+/* A sentence names at most this many nodes or Sentinels, and only counts the rest. */
+enum { LIST_MAX = 4 };
 
 /* A sentence being written. */
 struct sentence {
 	FILE *to; /* WHY_TEXT_MAX bytes; what doesn't fit is cut off */
 	const struct report *report;
 	const struct core *core;
-	int index; /* in core->inst, of the instance */
+	int index; /* the instance's index in core->inst */
 	const struct instance *in;
 	const struct slot *slot;
 	svip_ms now;
-	int confirmations; /* number of Sentinels that confirm this node */
-	uint64_t epoch;    /* the epoch at which they confirm it */
-	int n, m, fresh;   /* Sentinels, how many make a majority, and how many answer */
+	int confirmations; /* Sentinels that report this node as master */
+	uint64_t epoch;    /* the config-epoch that they report */
+	/* The number of Sentinels: in all (n), needed for a majority (m), and answering (fresh). */
+	int n, m, fresh;
 };
 
 #define put(s, ...) fprintf((s)->to, __VA_ARGS__)
@@ -171,7 +173,10 @@ put_consent(struct sentence *s)
 		put_few(s, "");
 }
 
-/* Writes which peer keeps the last confirmed node, this one, from holding by consent, if any. */
+/*
+ * Without a Sentinel majority, the last confirmed node may keep the VIP if all peers consent. If
+ * that is this node, writes which peer prevents it.
+ */
 static void
 put_no_consent(struct sentence *s)
 {
@@ -240,7 +245,7 @@ put_other_named(struct sentence *s)
 		put(s, ", seen down by %d", named.count - named.up);
 	if (holder >= 0 && holder != s->core->conf.self)
 		put(s, "; %s holds the VIP", node(s, holder));
-	else if (!s->core->conf.observe) /* else another program may hold */
+	else if (!s->core->conf.observe) /* in observe mode another program may hold it */
 		put(s, "; no node reports holding the VIP%s",
 		    absence(s->report, named.master).text);
 }
@@ -564,7 +569,10 @@ put_reason(struct sentence *s, enum core_reason reason)
 	}
 }
 
-/* Returns true if the kernel is still removing the addresses; drop_reason then has the reason. */
+/*
+ * Returns true if the kernel is still removing the addresses. in->drop_reason then says why they
+ * are released.
+ */
 static bool
 letting_go(const struct instance *in)
 {
@@ -673,7 +681,10 @@ why_text(const struct report *r, int index, char out[WHY_TEXT_MAX])
 
 /* ---- what a person can do ---- */
 
-/* cause_cli() for an instance's Redis, or a Sentinel. */
+/*
+ * Returns the start of a redis-cli command for Sentinel i, or for the instance's Redis if i is
+ * CLI_REDIS.
+ */
 static const char *
 cli(const struct report *r, int index, int i)
 {
@@ -721,7 +732,10 @@ why_next(const struct report *r, int index)
 {
 	static const char check_sentinels[] =
 	    "check the Sentinels, and the network to them: svipctl sentinels";
-	/* Reasons that are handled neither here nor below end without the operator's help. */
+	/*
+	 * The operator's next step for each reason. A reason that is handled neither here nor below
+	 * clears without help.
+	 */
 	static const char *const steps[WHY_REASONS] = {
 		[WHY_NO_QUORUM] = check_sentinels,
 		[WHY_QUORUM_LOST_HELD] = check_sentinels,
@@ -744,7 +758,10 @@ why_next(const struct report *r, int index)
 	const struct instance *in = &r->core->inst[index];
 	const struct set_instance *conf = r->slot[index].conf;
 
-	/* A fault of the reported master is a separate cause, with its own next step. */
+	/*
+	 * If another node is the master, advise only when no node holds the VIP. A fault of that
+	 * master is reported as a separate cause.
+	 */
 	if (in->reason == WHY_OTHER_NAMED)
 		return r->core->conf.observe || core_holder(r->core, index, r->now) != -1
 		           ? NULL

@@ -14,8 +14,8 @@ enum { WHY_TEXT_MAX = 1024 };
 const char *why_text(const struct report *, int index, char out[WHY_TEXT_MAX]);
 
 /*
- * Returns true if some node holds the VIP by consent, because no majority of the Sentinels confirms
- * it.
+ * Returns true if some node holds the VIP only by the consent of all other nodes, without the
+ * confirmation of a majority of the Sentinels.
  */
 bool why_by_consent(const struct report *, int index);
 

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reports a pause of writes by a handover, the write guard or hold-writes. Must not report a pause
- * that Redis has refused. */
+/*
+ * Reports that svipd has paused a master's writes with CLIENT PAUSE. Must not report a pause that
+ * Redis has refused.
+ */
 #include "write_pause.h"
 
 #include "cause_in.h"
 
-/* When the pause of each origin expires; 0: there is none. */
+/*
+ * When each kind of write pause expires, or 0: that of a handover, that of the write guard (the
+ * master may be getting replaced), and that during a failover by Sentinel.
+ */
 struct pauses {
 	svip_ms handover, guard, sentinel;
 };
@@ -46,7 +51,10 @@ guard_next(enum write_guard_reason reason)
 	return "wait a few seconds: the pause ends when this Redis has become a replica, or the failover is over";
 }
 
-/* A pause for a failover is expected and brief, so it is only a warning. */
+/*
+ * Reports that svipd has paused the master's writes. A pause for a failover is expected and brief,
+ * so it is only a warning; other pauses are critical.
+ */
 bool
 cause_writes_paused(struct cause *c)
 {
