@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Codes for the connection errors that svipd words itself. They are stored beside the text, so that
- * no diagnosis depends on the wording of a message. */
+/*
+ * Codes for the connection errors whose messages svipd writes itself. They are stored beside the
+ * text, so that no diagnosis depends on the wording of a message.
+ */
 #ifndef NET_CONN_ERROR_H
 #define NET_CONN_ERROR_H
 
@@ -10,7 +12,7 @@ enum conn_error {
 	CONN_ERROR_TLS,             /* a TLS mismatch other than the next two */
 	CONN_ERROR_TLS_UNSUPPORTED, /* the server does not answer with TLS */
 	CONN_ERROR_TLS_OWN_EXPIRED, /* the server rejects this node's certificate as expired */
-	CONN_ERROR_DUPLICATE,       /* another entry leads to a Sentinel with the same id */
+	CONN_ERROR_DUPLICATE,       /* two entries of `sentinels` have the same id */
 };
 
 #endif

@@ -41,7 +41,10 @@ control_socket_init(const char *path)
 		rc = -errno;
 	} else if (chmod(sun.sun_path, 0660) == -1 || lstat(sun.sun_path, &own.file) == -1 ||
 	           listen(fd, BACKLOG) == -1 || rename(sun.sun_path, path) == -1) {
-		/* Nobody can connect before listen(), so the order of these leaves no gap. */
+		/*
+		 * One of these has failed. (chmod() after bind() is safe, because nobody can
+		 * connect before listen().)
+		 */
 		rc = -errno;
 		unlink(sun.sun_path);
 	}
@@ -62,7 +65,10 @@ control_socket_fini(void)
 	if (own.fd == -1)
 		return;
 	close(own.fd);
-	/* Another daemon may have put its own socket there since. */
+	/*
+	 * Remove the file only if it is still ours: another daemon may have put its own socket
+	 * there.
+	 */
 	if (lstat(own.path, &st) == 0 && st.st_dev == own.file.st_dev &&
 	    st.st_ino == own.file.st_ino)
 		unlink(own.path);

@@ -5,7 +5,10 @@
 #ifndef NET_CONTROL_SOCKET_H
 #define NET_CONTROL_SOCKET_H
 
-/* bytes of the socket's path, with the NUL: sun_path less ".new" */
+/*
+ * The size limit of the socket's path, with the NUL. It leaves room in sun_path for the suffix
+ * ".new".
+ */
 enum { CONTROL_PATH_MAX = 100 };
 
 /*

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends and receives heartbeats. Must not judge them beyond their form: freshness and meaning are
- * the core's. */
+/*
+ * Sends and receives heartbeats. Checks only their form and authenticity: the core decides whether
+ * they are fresh, and what they mean.
+ */
 #include "heartbeat_io.h"
 
 #include <assert.h>
@@ -21,11 +23,23 @@
 enum {
 	BATCH = 32, /* datagrams in one system call */
 	LOG_EVERY_MS = 10000,
-	/* Rate limit of unknown() per node, and of replies to non-members. */
+	/*
+	 * The minimum interval between two unknown() calls for one node, and between two replies to
+	 * senders that are not in `nodes`.
+	 */
 	UNKNOWN_EVERY_MS = 200,
-	FLOOD = 5000,      /* datagrams per second; more than 16 nodes with 1000 instances send */
-	FLOOD_MS = 10000,  /* how long the source filter stays on after a flood */
-	FLOOD_REST_MS = 1, /* pause between reads in a flood, where wake-ups cost most */
+	/*
+	 * This many datagrams per second count as a flood. Even a cluster of 16 nodes with 1000
+	 * instances sends fewer.
+	 */
+	FLOOD = 5000,
+	/* After a flood, only datagrams from the nodes' addresses are accepted for this long. */
+	FLOOD_MS = 10000,
+	/*
+	 * During a flood, reading pauses this long between batches, because wake-ups are the main
+	 * cost.
+	 */
+	FLOOD_REST_MS = 1,
 	FLOOD_LOG_MS = 600000,
 };
 
@@ -48,29 +62,43 @@ static const struct {
 /* The interface on which the group is joined. */
 struct membership {
 	int ifindex; /* 0: none */
-	bool up;     /* it was, when the group was joined */
+	bool up;     /* the interface was up when the group was joined */
 };
 
 static struct {
 	struct ev_loop *loop;
 	const struct settings *set; /* the active settings */
-	struct svip_addr group;     /* as in the settings, which rtnl's thread must not read */
+	/* The multicast group, copied because the rtnl worker thread must not read the settings. */
+	struct svip_addr group;
 	ev_io io;
-	ev_timer rest; /* while it runs nothing is read, and datagrams queue in the kernel */
-	ev_timer calm; /* while it runs, only the nodes' own addresses are accepted */
+	/* While this timer runs, nothing is read, and datagrams queue in the kernel. */
+	ev_timer rest;
+	/*
+	 * While this timer runs after a flood, only datagrams from the nodes' addresses are
+	 * accepted.
+	 */
+	ev_timer calm;
 	struct cpu_budget ration;
 	uint64_t news_us; /* CPU time spent on new, authentic heartbeats in this wake-up */
 	svip_ms flood_since;
 	int flood_count;
-	struct heartbeat answer; /* for non-members: our last heartbeat's header, and an echo */
+	/*
+	 * The reply to senders that are not in `nodes`: the header of our last heartbeat, and an
+	 * echo of theirs.
+	 */
+	struct heartbeat answer;
 	svip_ms answered;
-	struct membership wanted, has, next; /* next: what the running join request sets */
+	/*
+	 * The multicast membership that is wanted, the current one, and the one that the running
+	 * join request will set.
+	 */
+	struct membership wanted, has, next;
 	struct rtnl_work join;
 	bool (*heard)(int, const struct heartbeat *);
 	void (*unknown)(int);
 	struct heartbeat_io_counters counters;
 	svip_ms unknown_next[SVIP_NODES_MAX];
-	/* of refusals: 0 for strangers' addresses, 1 for the nodes' */
+	/* Log rate limits for each kind of refusal: [0] for unknown senders, [1] for nodes. */
 	struct log_limit limit[2][HEARTBEAT_IO_REFUSALS];
 	struct log_limit send_limit, receive_limit, join_limit, flood_limit;
 } hio;
@@ -89,7 +117,7 @@ send_one(const uint8_t *bytes, size_t len, const struct svip_addr *to)
 		.msg_iovlen = 1,
 		.msg_control = control.bytes };
 
-	/* The source is never a virtual address, whatever the routes prefer. */
+	/* Send from this node's own address, because the routes might prefer a virtual one. */
 	heartbeat_socket_source(
 	    &msg, &hio.set->node[hio.set->self], to == &hio.group ? hio.has.ifindex : 0);
 	if (sendmsg(hio.io.fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL) != -1) {
@@ -119,9 +147,9 @@ heartbeat_io_send(const struct heartbeat *hb)
 }
 
 /*
- * Replies to a sender that has our key but is not in our `nodes`. No node here would wait for its
- * lease, so it must learn that the configurations differ, which stops it from acquiring. The reply
- * echoes its heartbeat, because it would not count otherwise.
+ * Replies to a sender that has our key but is not in our `nodes`. No node here would wait for that
+ * sender's lease to expire. The reply shows the sender that the configurations differ, which stops
+ * it from acquiring a VIP. The reply echoes the sender's heartbeat, or the sender would ignore it.
  */
 static void
 answer(const struct heartbeat *its, const struct svip_addr *from)
@@ -131,7 +159,7 @@ answer(const struct heartbeat *its, const struct svip_addr *from)
 	svip_ms now = clock_ms();
 	size_t len;
 
-	/* a heartbeat without instances is such an answer itself */
+	/* Never reply to such a reply, which is recognised by having no instances. */
 	if (hb->incarnation == 0 || its->n_instances == 0 || now - hio.answered < UNKNOWN_EVERY_MS)
 		return;
 	hio.answered = now;
@@ -188,7 +216,7 @@ refuse(enum heartbeat_io_refusal kind, const char *why, const struct svip_addr *
 	}
 }
 
-/* Returns the index of the node with this address from a heartbeat, or -1. */
+/* Returns the index of the node whose address a heartbeat gives as its sender, or -1. */
 static int
 node_named(const uint8_t name[16])
 {
@@ -304,7 +332,7 @@ static void
 on_calm(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	ev_timer_stop(loop, w);
-	(void)heartbeat_socket_only(hio.io.fd, NULL, 0); /* there may be no filter */
+	(void)heartbeat_socket_only(hio.io.fd, NULL, 0); /* fails if no filter is set */
 }
 
 /*
@@ -342,14 +370,15 @@ is_wanted(const struct membership *m)
 }
 
 /*
- * Leaves the group and joins it again, in rtnl's thread. It does so even on the same interface,
- * because a snooping switch may have dropped the membership when the link went down.
+ * Leaves the multicast group and joins it again, in the rtnl worker thread. It does so even on the
+ * same interface, because a snooping switch may have dropped the membership when the link went
+ * down.
  */
 static int
 change(void *ctx)
 {
 	if (hio.has.ifindex != 0)
-		/* The interface may be gone, and the membership with it. */
+		/* Ignore errors: the interface may be gone, and the membership with it. */
 		(void)heartbeat_socket_group(
 		    hio.io.fd, MCAST_LEAVE_GROUP, &hio.group, hio.has.ifindex);
 	if (hio.next.ifindex == 0)
@@ -445,7 +474,8 @@ heartbeat_io_init(struct ev_loop *loop, const struct settings *set,
 void
 heartbeat_io_fini(void)
 {
-	close(hio.io.fd); /* may wait for the kernel's lock, as the end of the process would */
+	/* This may wait for the kernel's RTNL lock, but so would exiting with the socket open. */
+	close(hio.io.fd);
 }
 
 const struct heartbeat_io_counters *

@@ -25,29 +25,32 @@ enum heartbeat_io_refusal {
 	HEARTBEAT_IO_OTHER_CLUSTER,
 	HEARTBEAT_IO_BAD_TAG, /* another key, or forged */
 	HEARTBEAT_IO_MALFORMED,
-	HEARTBEAT_IO_NOT_A_NODE, /* authentic, but from nobody in `nodes` */
+	HEARTBEAT_IO_NOT_A_NODE, /* authentic, but the sender is not in `nodes` */
 	HEARTBEAT_IO_OWN,        /* this node's own, looped back by the network */
 	HEARTBEAT_IO_REFUSALS,
 	HEARTBEAT_IO_ACCEPTED = HEARTBEAT_IO_REFUSALS,
 };
 
 struct heartbeat_io_counters {
-	uint64_t sent, send_errors; /* datagrams: each destination counts */
-	uint64_t received;          /* all that came */
+	uint64_t sent, send_errors; /* datagrams, counted once per destination */
+	uint64_t received;          /* all datagrams, accepted or not */
 	uint64_t accepted;
 	uint64_t refused[HEARTBEAT_IO_REFUSALS];
-	/* Of each node, by its index: why its last refused datagram was refused; when it was last
-	 * heard by multicast, 0: never. */
+	/*
+	 * Per node: why its last refused datagram was refused, and when its last multicast
+	 * heartbeat arrived (0: never).
+	 */
 	enum heartbeat_io_refusal last_refused[SVIP_NODES_MAX];
 	svip_ms group_heard[SVIP_NODES_MAX];
 	struct heartbeat_io_window {
 		uint64_t incarnation, sequence; /* of the node's latest datagram */
-		uint64_t missing;               /* bit n: the nth before it has not arrived */
+		uint64_t missing;               /* bit n: datagram `sequence` - n has not arrived */
 	} window[SVIP_NODES_MAX];
 };
 
 /*
- * Returns true if the node's recent datagrams have three or more gaps. An outage leaves only one.
+ * Returns true if the node's last 64 sequence numbers have three or more gaps, which indicates
+ * packet loss. An outage leaves only one gap.
  */
 static inline bool
 heartbeat_io_lossy(const struct heartbeat_io_counters *c, int node)
@@ -70,7 +73,9 @@ int heartbeat_io_init(struct ev_loop *, const struct settings *,
     bool (*heard)(int node, const struct heartbeat *), void (*unknown)(int node));
 void heartbeat_io_fini(void);
 
-/* Switches to new settings. Of those used here, only the nodes may differ. */
+/*
+ * Switches to new settings. Of the settings that this module uses, only `nodes` may have changed.
+ */
 void heartbeat_io_nodes(const struct settings *);
 
 /*
@@ -86,6 +91,7 @@ void heartbeat_io_rejoin(int ifindex, bool up);
 void heartbeat_io_send(const struct heartbeat *);
 
 const struct heartbeat_io_counters *heartbeat_io_counters(void);
-const char *heartbeat_io_refusal_word(enum heartbeat_io_refusal); /* "low-ttl", …: for metrics */
+/* Returns the refusal's name in the metrics, such as "low-ttl". */
+const char *heartbeat_io_refusal_word(enum heartbeat_io_refusal);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sockets for heartbeats, as ip(7) and ipv6(7) have it. Must neither read nor send a datagram. */
+/* Sets up the heartbeat sockets; see ip(7) and ipv6(7). Must neither read nor send a datagram. */
 #include "heartbeat_socket.h"
 
 #include <errno.h>
@@ -15,15 +15,23 @@
 #endif
 
 enum {
-	TTL = 255,            /* so that a receiver on the link sees that no router was between */
+	/*
+	 * Heartbeats are sent with the highest TTL, so that a receiver can tell if they passed a
+	 * router.
+	 */
+	TTL = 255,
 	TRAFFIC_CLASS = 0xc0, /* CS6, network control (RFC 4594 section 3.1) */
 	PRIORITY = 6,         /* TC_PRIO_INTERACTIVE: the highest that needs no privilege */
-	RECEIVE_BUFFER = 1 << 20, /* bytes: a heartbeat round of 15 peers with many instances */
+	/*
+	 * The receive buffer, in bytes. It holds one round of heartbeats from 15 peers with many
+	 * instances.
+	 */
+	RECEIVE_BUFFER = 1 << 20,
 };
 
 static const struct {
 	int level, name, value;
-	bool needed; /* otherwise an old kernel may go without */
+	bool needed; /* false: carry on if the kernel lacks the option */
 	const char *what;
 } options[] = {
 	{ IPPROTO_IP, IP_TTL, TTL, true, "IP_TTL" },
@@ -104,7 +112,7 @@ heartbeat_socket_group(int fd, int what, const struct svip_addr *group, int ifin
 int
 heartbeat_socket_only(int fd, const struct svip_addr *from, int n)
 {
-	enum { SOURCE4 = 12, SOURCE6 = 8 }; /* in the IP header */
+	enum { SOURCE4 = 12, SOURCE6 = 8 }; /* offsets of the source address */
 	struct sock_filter f[SVIP_NODES_MAX * 9 + 1];
 	struct sock_fprog p = { .filter = f };
 	int rc = 0;

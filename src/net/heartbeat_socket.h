@@ -35,8 +35,10 @@ union heartbeat_socket_control {
 	uint8_t bytes[64];
 };
 
-/* Makes `from` the source of the message, whose msg_control is such a union. It leaves by that
- * interface; 0: the kernel's choice. */
+/*
+ * Sets the source address and outgoing interface (0: the kernel's choice) of a message. Its
+ * msg_control must point to a union heartbeat_socket_control.
+ */
 void heartbeat_socket_source(struct msghdr *, const struct svip_addr *from, int ifindex);
 
 /* Returns a received message's TTL or hop limit, or -1. Sets *group if it came by multicast. */

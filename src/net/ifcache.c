@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Stores what dumps and notifications report. Must not act on it. */
+/*
+ * Caches the links and addresses that netlink dumps and notifications report. Must not change any.
+ */
 #include "ifcache.h"
 
 #include <errno.h>
@@ -14,10 +16,14 @@
 
 enum {
 	LINKS_MAX = 4096,
-	TABLE_MAX = 32768,   /* addresses of this host */
+	TABLE_MAX = 32768,   /* the most addresses that this host may have */
 	INDEX_MAX = 4096,    /* buckets in the hash table of virtual addresses */
 	COMPLAIN_MS = 10000, /* minimum interval between identical log messages */
-	PASSING_S = 60,      /* the longest lease */
+	/*
+	 * The longest possible lease. An address with a longer lifetime cannot be an svipd's
+	 * virtual address.
+	 */
+	PASSING_S = 60,
 };
 
 struct links {
@@ -39,8 +45,16 @@ static struct addresses address_tables[2];
 static struct addresses *addresses = &address_tables[0], *dumped_addresses = &address_tables[1];
 
 static struct {
-	int next[TABLE_MAX];               /* index + 1 of the same owner's next address; 0: none */
-	int first[1 + SVIP_INSTANCES_MAX]; /* the same of its first one; [0]: without owner */
+	/*
+	 * Links the cached addresses of each instance: the table index + 1 of the next one, or 0 at
+	 * the end.
+	 */
+	int next[TABLE_MAX];
+	/*
+	 * The table index + 1 of each instance's first address, at [1 + instance]. [0] starts the
+	 * list of addresses that belong to no instance.
+	 */
+	int first[1 + SVIP_INSTANCES_MAX];
 	struct ifcache_member *index[INDEX_MAX];
 	struct log_limit links_limit;
 } k;
@@ -112,7 +126,9 @@ ifcache_read_addresses(void)
 {
 	int rc = rtnl_dump(RTM_GETADDR, on_dumped_address);
 
-	/* A virtual one may be among those left out. */
+	/*
+	 * Fail if the table has overflowed, because a virtual address may be among those left out.
+	 */
 	return rc == 0 && dumped_addresses->too_many ? -E2BIG : rc;
 }
 
@@ -157,8 +173,9 @@ ifcache_next(const struct rtnl_address *a)
 }
 
 /*
- * Returns true if the address's lifetime is too long for another svipd's virtual address. If those
- * counted as the host's own, two svipds would reorder their addresses for ever.
+ * Returns true if the address is the host's own: its lifetime is too long for a virtual address of
+ * another svipd. If such virtual addresses counted as the host's own, two svipds on one host would
+ * reorder their addresses for ever.
  */
 static bool
 is_own(const struct rtnl_address *a)
@@ -276,8 +293,11 @@ ifcache_link(int ifindex)
 	return find_link(links, ifindex);
 }
 
-/* Binds a socket to the name. if_nametoindex(3) would have the kernel look for a module when there
- * is no such interface, and wait for it (dev_load() in net/core/dev_ioctl.c). */
+/*
+ * Finds an interface's index by binding a socket to its name. For a missing interface,
+ * if_nametoindex(3) would make the kernel try to load a module, and wait for that (dev_load() in
+ * net/core/dev_ioctl.c).
+ */
 int
 ifcache_index(const char *name)
 {
@@ -297,7 +317,7 @@ ifcache_link_named(const char *name)
 		if (strcmp(links->link[i].name, name) == 0)
 			return &links->link[i];
 	}
-	return find_link(links, ifcache_index(name)); /* it may be an alternative name */
+	return find_link(links, ifcache_index(name)); /* may be an altname */
 }
 
 bool

@@ -8,8 +8,10 @@
 
 #include "wire/rtnl_msg.h"
 
-/* An entry in ifcache_owner()'s hash table: there may be many thousands, and the kernel sends news
- * of each. */
+/*
+ * An entry in the hash table that maps virtual addresses to instances. A hash table is used because
+ * there may be thousands of addresses, and the kernel sends a notification for each.
+ */
 struct ifcache_member {
 	const struct svip_addr *addr;
 	int owner;
@@ -36,7 +38,10 @@ int ifcache_read_addresses(void);
 void ifcache_take_links(void);
 void ifcache_take_addresses(void);
 
-/* Sorts the addresses by owner: needed before ifcache_first() if owners have changed. */
+/*
+ * Rebuilds the per-instance lists of cached addresses. Call it before ifcache_first() if
+ * ifcache_join() or ifcache_leave() has been called.
+ */
 void ifcache_sort(void);
 
 /* Updates the cache from a link notification. */
@@ -63,8 +68,8 @@ const struct rtnl_address *ifcache_first(int owner);
 const struct rtnl_address *ifcache_next(const struct rtnl_address *);
 
 /*
- * Returns the interface's first IPv4 address that is the host's own and has global scope, or NULL.
- * Comparing the pointers of two cached addresses gives their order in the kernel.
+ * Returns the interface's first non-virtual IPv4 address with global scope, or NULL. Comparing the
+ * pointers of two cached addresses gives their order in the kernel.
  */
 const struct rtnl_address *ifcache_own(int ifindex);
 

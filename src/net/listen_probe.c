@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Dumps only the listening sockets, which are few. It is rarely used, so each call opens a socket.
+ * Finds listening sockets with a sock_diag dump. This is rarely needed, so each call opens its own
+ * netlink socket.
  */
 #include "listen_probe.h"
 
@@ -14,7 +15,7 @@
 struct search {
 	const struct svip_addr *addr;
 	uint16_t port;
-	int there; /* as listen_probe_at() returns it */
+	int there; /* the result for listen_probe_at() */
 	bool done;
 };
 

@@ -14,14 +14,17 @@
 enum { LOG_EVERY_MS = 60000 };
 
 static struct {
-	struct rtnl_work work; /* while it is under way, all but the limit is the thread's */
-	int ifindex, family;   /* what the list is about */
-	int n, n_gateways;     /* the gateways come first */
+	/*
+	 * While this work is under way, only the worker thread may touch the list and its counts.
+	 */
+	struct rtnl_work work;
+	int ifindex, family; /* the link and family that were dumped */
+	int n, n_gateways;   /* the gateways come first */
 	struct rtnl_neighbour list[NEIGHBOURS_MAX];
 	struct log_limit limit;
 } nb;
 
-static svip_ms listed_at = SVIP_LONG_AGO; /* belongs to the thread whenever nb does */
+static svip_ms listed_at = SVIP_LONG_AGO; /* when the last dump ended */
 
 /* Returns true for a unicast MAC that is not all zeros. */
 static bool
@@ -75,7 +78,7 @@ on_neighbour(const struct rtnl_info *info)
 
 /* ---- dumping ---- */
 
-/* In rtnl's thread. */
+/* Dumps the link's gateways and neighbours into nb.list. Runs in the rtnl worker thread. */
 static int
 look(void *ctx)
 {

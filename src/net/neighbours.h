@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Lists the hosts on a link: the gateways of its default routes, and the kernel's neighbour cache.
- *
- * The list is dumped on demand. Following notifications instead would cost every host one for each
- * client, for a list that is used once per failover, and some would be lost under load. Decides
- * nothing, and must never block the loop.
+ * The list is dumped on demand, because it is used only once per failover. Following notifications
+ * instead would cost every host a message for each client, and some would be lost under load.
+ * Decides nothing, and must never block the loop.
  */
 #ifndef NET_NEIGHBOURS_H
 #define NET_NEIGHBOURS_H
 
 #include "wire/rtnl_msg.h"
 
-enum { NEIGHBOURS_MAX = 1024 }; /* of one family; more than these are not looked at */
+/* At most this many neighbours of one family are listed; the rest are ignored. */
+enum { NEIGHBOURS_MAX = 1024 };
 
 /*
  * Returns the neighbours of one family (4 or 6) on a link, gateways first, from a dump at most

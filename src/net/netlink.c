@@ -10,7 +10,10 @@
 int
 netlink_open(int protocol, uint32_t groups, int bytes)
 {
-	/* Without CAP_NET_ADMIN the usual limit has to do. */
+	/*
+	 * Set the buffer sizes both ways. The FORCE options exceed the system's limit, but fail
+	 * without CAP_NET_ADMIN.
+	 */
 	static const int sizes[] = { SO_SNDBUF, SO_RCVBUF, SO_SNDBUFFORCE, SO_RCVBUFFORCE };
 	const struct sockaddr_nl self = { .nl_family = AF_NETLINK, .nl_groups = groups };
 	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol), on = 1, rc;

@@ -7,8 +7,13 @@
 #include <sys/socket.h>
 
 enum {
-	READS_MAX = 64,           /* frames for each wake-up: some 0.5 ms */
-	RECEIVE_BUFFER = 2 << 20, /* bytes, for many frames at once; used only when they come */
+	/* At most this many frames are read per wake-up, which takes about 0.5 ms. */
+	READS_MAX = 64,
+	/*
+	 * The receive buffer, in bytes, sized for bursts. The kernel uses the memory only for
+	 * queued frames.
+	 */
+	RECEIVE_BUFFER = 2 << 20,
 };
 
 static void
@@ -40,7 +45,10 @@ packet_socket_init(struct packet_socket *t, struct ev_loop *loop, uint16_t proto
 static int
 open_socket(struct packet_socket *t)
 {
-	/* With protocol 0 it receives nothing until it is bound, and by then it has a filter. */
+	/*
+	 * With protocol 0 the socket receives nothing until it is bound, and by then it has a
+	 * filter.
+	 */
 	t->fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (t->fd == -1)
 		return -errno;
@@ -59,7 +67,7 @@ packet_socket_hear(struct packet_socket *t, const struct sock_filter *code, size
 		.sll_protocol = htons(t->protocol) };
 	int rc = t->fd == -1 ? open_socket(t) : 0;
 
-	/* To bind it once more costs nothing. */
+	/* Attach the filter, then bind. Binding a socket that is already bound costs nothing. */
 	if (rc == 0 &&
 	    (setsockopt(t->fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog, sizeof(prog)) == -1 ||
 	        bind(t->fd, (const struct sockaddr *)&all, sizeof(all)) == -1))
@@ -68,7 +76,7 @@ packet_socket_hear(struct packet_socket *t, const struct sock_filter *code, size
 	return rc;
 }
 
-/* Frames that are already queued are still delivered. */
+/* Installs a filter that accepts nothing. Frames that are already queued are still delivered. */
 void
 packet_socket_shut(struct packet_socket *t)
 {

@@ -26,7 +26,7 @@ struct packet_socket {
 	struct ev_loop *loop;
 	void (*heard)(int ifindex, const uint8_t *frame, size_t len);
 	uint16_t protocol; /* ETH_P_* */
-	int fd;            /* -1: not needed yet */
+	int fd;            /* -1: not opened yet */
 	bool hears;        /* its filter accepts some frames */
 	ev_io io;
 };

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* getaddrinfo() in a child, its answer through a pipe. Must not block the loop, nor leak
- * descriptors into the child. */
+/*
+ * Runs getaddrinfo() in a child process, which replies through a pipe. Must not block the loop, nor
+ * leak descriptors into the child.
+ */
 #include "resolver.h"
 
 #include <errno.h>
@@ -16,7 +18,7 @@
 #include "os/priv.h"
 #include "os/realtime.h"
 
-/* What the child says, in one write: a pipe takes it whole (PIPE_BUF). */
+/* The child's reply. It is smaller than PIPE_BUF, so one write sends it atomically. */
 struct answer {
 	int n;
 	struct svip_addr list[RESOLVER_ADDRESSES_MAX];
@@ -101,7 +103,7 @@ resolver_start(struct ev_loop *loop, const char *name, resolver_done *done, void
 		free(r);
 		return NULL;
 	}
-	pid = fork(); /* the default loop reaps every child */
+	pid = fork(); /* no waitpid(): libev's default loop reaps every child */
 	if (pid == 0)
 		child_main(name, fds[1]);
 	error = errno;

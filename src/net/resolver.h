@@ -11,8 +11,8 @@
 struct resolver;
 
 enum {
-	RESOLVER_ADDRESSES_MAX = 8, /* the rest is ignored */
-	RESOLVER_LIMIT_S = 10,      /* then the child ends */
+	RESOLVER_ADDRESSES_MAX = 8, /* further addresses of a name are ignored */
+	RESOLVER_LIMIT_S = 10,      /* the child process gives up after this long */
 };
 
 /*

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Does what `ip route get` does. The kernel answers that without its lock (RTNL_FLAG_DOIT_UNLOCKED,
- * since Linux 4.14), so the event loop may send it. Must send no other request.
+ * Looks up a route like `ip route get`. The kernel answers that without the RTNL lock
+ * (RTNL_FLAG_DOIT_UNLOCKED, since Linux 4.14), so the event loop may ask. Must send no other
+ * request.
  */
 #include "route_probe.h"
 

@@ -16,14 +16,28 @@
 #include "os/worker.h"
 
 enum {
-	BUFFER = 4 << 20,   /* bytes: room for notifications while the daemon is busy */
-	READ_BYTES = 32768, /* NLMSG_GOODSIZE of a dump is at most this */
-	READS_MAX = 64,     /* datagrams: of notifications in a wake-up, or of a long dump */
-	DRAIN_MAX = 65536,  /* more than fit into the receive buffer */
-	DUMP_TRIES = 5,     /* for a dump that a concurrent change interrupts */
-	PATIENCE_MS = 5,    /* how long the loop waits for a piece of work */
-	PAUSE_MS = 100,     /* after a wait has timed out, do not wait again for this long */
-	LAST_MS = 200,      /* the wait for each work item once the loop has ended */
+	/*
+	 * The size of the socket buffers, in bytes. Notifications queue there while the daemon is
+	 * busy.
+	 */
+	BUFFER = 4 << 20,
+	/* The size of a read buffer. No datagram of a dump is larger (NLMSG_GOODSIZE). */
+	READ_BYTES = 32768,
+	/*
+	 * The most datagrams that are read in one wake-up for notifications, or in one
+	 * rtnl_dump_on().
+	 */
+	READS_MAX = 64,
+	/*
+	 * The most notifications that are discarded after an overrun. The receive buffer holds
+	 * fewer.
+	 */
+	DRAIN_MAX = 65536,
+	/* How often a dump is tried if concurrent changes keep interrupting it. */
+	DUMP_TRIES = 5,
+	PATIENCE_MS = 5, /* how long the event loop waits for the worker thread */
+	PAUSE_MS = 100,  /* after a wait has timed out, do not wait again for this long */
+	LAST_MS = 200,   /* the wait for each work item once the loop has ended */
 };
 
 static struct {
@@ -33,18 +47,25 @@ static struct {
 	ev_io watch;
 	void (*change)(void *, const struct rtnl_info *);
 	void (*settled)(bool);
-	struct aside *aside; /* while it works, the requests' socket and buffers belong to it */
+	/*
+	 * The worker thread. While it is busy, only it may use the socket `ask` and the request and
+	 * answer buffers.
+	 */
+	struct aside *aside;
 	struct rtnl_work *first, **last; /* work that waits for the thread */
-	struct rtnl_work *row;           /* the batch that the thread has now */
+	struct rtnl_work *row;           /* the batch of work that the thread is running */
 	atomic_uint pieces;              /* the number of work items that the thread has done */
 	bool awaited;                    /* the loop has already waited for this batch */
 	bool telling;                    /* the batch's ended() callbacks are running */
-	svip_ms hurry;                   /* until then the loop waits for no work */
-	bool leaves;                     /* there is no loop any more */
+	svip_ms hurry;                   /* until this time the loop does not wait for work */
+	bool leaves;                     /* the event loop has ended: rtnl_leave() */
 } nl = { .ask = -1, .hear = -1 };
 
 static _Alignas(8) char answer_buf[READ_BYTES];
-/* Handling a notification may ask the kernel, which needs answer_buf. */
+/*
+ * Notifications have their own buffer, because handling one may send a request that uses
+ * answer_buf.
+ */
 static _Alignas(8) char event_buf[READ_BYTES];
 static _Alignas(8) char request_buf[SVIP_ADDRESSES_MAX * RTNL_MSG_MAX];
 
@@ -107,8 +128,8 @@ tell_row(void)
 }
 
 /*
- * Waits briefly for the current batch. After rtnl_leave() it waits as long as the batch makes
- * progress.
+ * Waits briefly for the worker thread's current batch. After rtnl_leave() it waits as long as the
+ * batch makes progress.
  */
 static void
 settle(void)
@@ -162,7 +183,7 @@ rtnl_do_later(struct rtnl_work *w)
 	*nl.last = w;
 	nl.last = &w->next;
 	(void)begin_row();
-	if (nl.leaves) /* no loop will collect the result later */
+	if (nl.leaves) /* wait now: no event loop will collect the result */
 		rtnl_settle();
 }
 
@@ -202,7 +223,7 @@ void
 rtnl_leave(void)
 {
 	nl.leaves = true;
-	nl.awaited = false; /* also for work that the loop has given up waiting for */
+	nl.awaited = false; /* wait again for a batch that has timed out before */
 }
 
 /* ---- setup and teardown ---- */
@@ -242,7 +263,7 @@ rtnl_fini(void)
 	ev_io_stop(nl.loop, &nl.watch);
 	worker_stop(nl.aside);
 	nl.aside = NULL;
-	if (nl.ask >= 0 && !busy) /* else the thread still uses it */
+	if (nl.ask >= 0 && !busy) /* a busy worker thread still uses the socket */
 		close(nl.ask);
 	close(nl.hear);
 	nl.ask = nl.hear = -1;
@@ -252,13 +273,13 @@ rtnl_fini(void)
 
 /* The messages of one send(), and their results. */
 struct request {
-	uint32_t first; /* sequence number */
-	int n, left;    /* messages; those whose last answer hasn't come */
-	int reads;      /* datagrams that are read at most; 0: all */
-	bool deletes;   /* what isn't there is no error */
+	uint32_t first; /* the sequence number of the first message */
+	int n, left;    /* messages sent, and those not fully answered yet */
+	int reads;      /* the most datagrams to read; 0: no limit */
+	bool deletes;   /* a missing address or interface is no error */
 	int error;      /* the first refusal, a positive errno */
 	bool interrupted;
-	void (*each)(const struct rtnl_info *); /* of a dump */
+	void (*each)(const struct rtnl_info *); /* called for each entry of a dump */
 };
 
 static void
@@ -287,8 +308,10 @@ ask(int fd, struct request *r, size_t len)
 	int rc = netlink_send(fd, request_buf, len);
 
 	r->left = r->n;
-	/* Each read makes the kernel fill in the next part of a dump, so there is always something
-	 * to read. */
+	/*
+	 * Read until all is answered. No waiting is needed: each read makes the kernel queue the
+	 * next part of a dump.
+	 */
 	for (int i = 0; rc == 0 && r->left > 0 && (r->reads == 0 || i < r->reads); i++) {
 		int n = netlink_read(fd, answer_buf, sizeof(answer_buf));
 
@@ -337,10 +360,10 @@ rtnl_set(const struct rtnl_address *a, int n, uint32_t valid_s)
 }
 
 /*
- * Appends to the len bytes in request_buf; returns the new length. When the first address of an
- * IPv4 subnet goes, the kernel removes the subnet's others, too, even the host's own, unless
- * promote_secondaries is on (__inet_del_ifa() in net/ipv4/devinet.c). So that is turned on for the
- * removal, and set back after it.
+ * Appends a request to delete the address to the len bytes in request_buf, and returns the new
+ * length. When the first address of an IPv4 subnet is deleted, the kernel removes the subnet's
+ * others, too, even the host's own, unless promote_secondaries is on (__inet_del_ifa() in
+ * net/ipv4/devinet.c). So that setting is turned on for the deletion, and restored afterwards.
  */
 static size_t
 put_delete(struct request *r, size_t len, const struct rtnl_address *a)
@@ -384,7 +407,7 @@ set_anew(const struct rtnl_address *a, uint32_t valid_s)
 	size_t len;
 
 	copy.has_end = true;
-	copy.end.family = 4; /* 0.0.0.0: the kernel makes no route there */
+	copy.end.family = 4; /* peer 0.0.0.0, for which the kernel adds no route */
 	copy.addr.prefix = 32;
 	old.addr.prefix = a->was;
 	set_subnets(a, 1, valid_s);
@@ -419,7 +442,7 @@ rtnl_routes(struct rtnl_route_request *o, int n, bool add)
 	}
 }
 
-/* Deletes an address that does not exist. Even that request takes the lock. */
+/* Waits for the kernel's RTNL lock by deleting an address that does not exist. */
 int
 rtnl_wait(void *ctx)
 {
@@ -462,9 +485,9 @@ rtnl_dump_on(uint16_t type, int family, int ifindex, void (*each)(const struct r
 
 	if (fd < 0)
 		return fd;
-	/* Without it the kernel tells of all routes, and most are thrown away here. */
+	/* Ask the kernel to filter the dump. Otherwise it sends the routes of all interfaces. */
 	(void)setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof(on));
 	rc = ask(fd, &r, rtnl_put_dump_on(request_buf, r.first, type, family, ifindex));
 	close(fd);
-	return rc == -ENOENT ? 0 : rc; /* no such table: no route */
+	return rc == -ENOENT ? 0 : rc; /* a missing routing table just has no routes */
 }

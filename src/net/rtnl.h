@@ -26,18 +26,18 @@ void rtnl_fini(void);
 /* ---- work ---- */
 
 struct rtnl_work {
-	int (*work)(void *ctx); /* in the thread; see worker_do() */
+	int (*work)(void *ctx); /* runs in the worker thread; see worker_do() */
 	/* called from the loop, or before rtnl_do() returns; may be NULL */
 	void (*ended)(void *ctx, int result);
 	void *ctx;
 	bool under_way; /* from rtnl_do() until ended() is called */
-	int result;     /* rtnl's own, as is `next` */
+	int result;     /* private to rtnl.c, as is `next` */
 	struct rtnl_work *next;
 };
 
 /*
- * Queues the work behind all earlier work, and waits briefly for it; it has nearly always ended on
- * return. It must not be under way already.
+ * Queues the work for the worker thread, behind all earlier work, and waits briefly. The work has
+ * nearly always ended on return. It must not be under way already.
  */
 void rtnl_do(struct rtnl_work *);
 
@@ -52,15 +52,15 @@ void rtnl_finish(void);
 void rtnl_wake(void);
 
 /*
- * Makes the waits longer, once the event loop has ended. If a work item takes too long even then,
- * the later ones are not done.
+ * Call this once the event loop has ended: it makes rtnl_do() wait longer for each work item. If
+ * one item exceeds even that wait, the later ones are not done.
  */
 void rtnl_leave(void);
 
-/* Returns true if the kernel's lock is free, or was a moment ago. */
+/* Returns true if the kernel's RTNL lock is free, or was a moment ago. */
 bool rtnl_free(void);
 
-/* ---- requests: only from work, or at the start, before the loop runs ---- */
+/* ---- requests: only from the worker thread, or before the loop runs ---- */
 
 /*
  * Add or delete n addresses in one batch. Return 0, or -errno for the first refusal or a failed
@@ -85,7 +85,7 @@ struct rtnl_route_request {
 /* Adds or deletes n routes, in this order. */
 void rtnl_routes(struct rtnl_route_request *, int n, bool add);
 
-/* Waits for the lock, and changes nothing. */
+/* A work function that waits for the kernel's RTNL lock, and changes nothing. */
 int rtnl_wait(void *);
 
 /*

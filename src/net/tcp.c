@@ -31,8 +31,10 @@ tcp_connect(const struct svip_addr *from, const struct svip_addr *addr, uint16_t
 	if (*fd == -1)
 		return -errno;
 	set_option(*fd, IPPROTO_TCP, TCP_NODELAY, 1);
-	/* Few packets are in flight: retransmit them every RTO, without the back-off that outlasts
-	 * leases. */
+	/*
+	 * Retransmit at a constant interval while few packets are in flight. Exponential back-off
+	 * would soon wait longer than a lease.
+	 */
 	set_option(*fd, IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, 1);
 	set_option(*fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)user_timeout_ms);
 	set_option(*fd, SOL_SOCKET, SO_KEEPALIVE, 1);

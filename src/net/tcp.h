@@ -21,8 +21,10 @@ int tcp_connect(const struct svip_addr *from, const struct svip_addr *, uint16_t
  */
 int tcp_listen(const struct svip_addr *, uint16_t port, int backlog, int *fd);
 
-/* Accepts a connection, non-blocking and close-on-exec, and tells whose address it comes from.
- * Returns it or -errno. */
+/*
+ * Accepts a connection, non-blocking and close-on-exec, and stores the client's address in *from.
+ * Returns the descriptor or -errno.
+ */
 int tcp_accept(int fd, struct svip_addr *from);
 
 /* Returns the result of a connection attempt: 0 or -errno. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Connects and closes at once. Must not judge the result. */
+/* Opens a TCP connection and closes it at once. The caller interprets the result. */
 #include "tcp_probe.h"
 
 #include <errno.h>
@@ -52,7 +52,11 @@ tcp_probe_start(struct tcp_probe *p, struct ev_loop *loop, const struct svip_add
 	p->running = true;
 	ev_io_init(&p->io, on_writable, fd, EV_WRITE);
 	ev_init(&p->limit, on_limit);
-	ev_set_priority(&p->limit, EV_MINPRI); /* after a stall the answer is read first */
+	/*
+	 * Give the timeout the lowest priority, so that after a stall a pending result is handled
+	 * first.
+	 */
+	ev_set_priority(&p->limit, EV_MINPRI);
 	p->io.data = p->limit.data = p;
 	if (p->error == 0)
 		ev_io_start(loop, &p->io);

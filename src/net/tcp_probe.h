@@ -7,7 +7,7 @@
 #include <ev.h>
 #include <svip/types.h>
 
-/* All zero: idle. */
+/* A probe that is all zeros is idle. */
 struct tcp_probe {
 	struct ev_loop *loop;
 	ev_io io;
@@ -15,7 +15,9 @@ struct tcp_probe {
 	svip_ms began;
 	int error;
 	bool running;
-	/* error: 0, ECONNREFUSED, ETIMEDOUT, EHOSTUNREACH, … Called from the event loop. */
+	/*
+	 * Called from the event loop with the result: 0, ECONNREFUSED, ETIMEDOUT, EHOSTUNREACH, …
+	 */
 	void (*done)(struct tcp_probe *, int error);
 	void *ctx;
 };

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* OpenSSL on a socket that others watch. What is wrong is told in words that a person can act upon;
- * must not block, log or trust. */
+/*
+ * Runs OpenSSL over a non-blocking socket that the caller polls. Error messages tell the operator
+ * what to fix. Must not block, log, or trust the server.
+ */
 #include "tls.h"
 
 #include <errno.h>
@@ -32,9 +34,9 @@ tls_error(void)
 /* ---- the socket ---- */
 
 /*
- * How many reads a call may still make: a record takes two. OpenSSL skips records without a meaning
- * for as long as more of them come: a flood of these would keep the loop from its turns, even
- * before the other end has shown a certificate.
+ * How many more socket reads the current OpenSSL call may make; one record takes two. Without a
+ * limit, OpenSSL skips meaningless records for as long as they keep coming. A server could then
+ * stall the event loop, even before it has shown a certificate.
  */
 static int reads_left;
 
@@ -74,7 +76,7 @@ on_control(BIO *b, int what, long number, void *to)
 	return what == BIO_CTRL_FLUSH;
 }
 
-/* NULL: no memory. */
+/* Creates a BIO for the socket. Returns NULL if out of memory. */
 static BIO *
 new_socket(int fd)
 {
@@ -95,9 +97,12 @@ new_socket(int fd)
 	return b;
 }
 
-/* ---- who is there ---- */
+/* ---- verifying the server ---- */
 
-/* The name or address that the certificate must be for; to be freed. NULL: none is set. */
+/*
+ * Returns the name or address that the server's certificate must match, or NULL if none is set. The
+ * caller frees it.
+ */
 static char *
 wanted(X509_VERIFY_PARAM *p)
 {
@@ -125,8 +130,10 @@ print_names(BIO *to, X509 *cert)
 		X509_NAME_print_ex(to, X509_get_subject_name(cert), 0, XN_FLAG_ONELINE);
 }
 
-/* Called by OpenSSL for each certificate of the other end, and for what is wrong with one: that
- * ends the handshake. */
+/*
+ * OpenSSL's callback for each certificate of the server. If verification has failed, it stores an
+ * error message and aborts the handshake.
+ */
 static int
 on_verify(int fine, X509_STORE_CTX *x)
 {
@@ -175,7 +182,7 @@ on_verify(int fine, X509_STORE_CTX *x)
 
 /* ---- what all connections share ---- */
 
-/* What went wrong first. */
+/* Returns a message for the first error in OpenSSL's error queue. */
 static const char *
 reason_text(void)
 {
@@ -191,14 +198,17 @@ reason_text(void)
 	return t != NULL ? t : "OpenSSL has failed";
 }
 
-/* A key with a passphrase: there is nobody to ask. */
+/* Refuses to supply a private key's passphrase, because a daemon cannot prompt for one. */
 static int
 no_passphrase(char *buf, int size, int writing, void *ctx)
 {
 	return -1;
 }
 
-/* *key is ca-file at first. */
+/*
+ * Loads ca-file, and cert-file and key-file if they are set. On failure *key names the one at
+ * fault; the caller must preset it to "ca-file".
+ */
 static bool
 read_files(SSL_CTX *c, const struct set_tls *t, const char **key)
 {
@@ -259,7 +269,7 @@ tls_open(SSL_CTX *c, int fd, const char *host)
 	BIO *b = new_socket(fd);
 	SSL *s = b != NULL ? SSL_new(c) : NULL;
 	X509_VERIFY_PARAM *p = s != NULL ? SSL_get0_param(s) : NULL;
-	char *name = p != NULL ? wanted(p) : NULL; /* server-name */
+	char *name = p != NULL ? wanted(p) : NULL; /* set if server-name is configured */
 	bool fine = s != NULL && (name != NULL || want(p, host));
 
 	OPENSSL_free(name);
@@ -283,7 +293,10 @@ tls_close(SSL *s)
 	SSL_free(s);
 }
 
-/* Before each call: outcome() must see only what this call has left. */
+/*
+ * Clears old errors and resets the read limit before an OpenSSL call, so that outcome() sees only
+ * that call's errors.
+ */
 static void
 begin(void)
 {
@@ -292,8 +305,10 @@ begin(void)
 	reads_left = 2;
 }
 
-/* What came of a call that has returned rc. -EAGAIN: it has to wait, as its SSL_get_error() is
- * `wait`; 0: the other end has hung up; else what has failed. */
+/*
+ * Interprets the result rc of an OpenSSL call that did not succeed. Returns -EAGAIN if
+ * SSL_get_error() equals `wait`, 0 if the server has closed the connection, or else -errno.
+ */
 static int
 outcome(SSL *s, int rc, int wait)
 {
@@ -313,14 +328,14 @@ outcome(SSL *s, int rc, int wait)
 	else if (reason == SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED ||
 	         (reason == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE &&
 	             SSL_get0_peer_CA_list(s) != NULL &&
-	             SSL_get_certificate(s) == NULL)) /* as TLS 1.2 says it */
+	             SSL_get_certificate(s) == NULL)) /* TLS 1.2 has no specific alert */
 		snprintf(text, sizeof(text),
 		    "it requires a client certificate (cert-file and key-file)");
 	else if (reason > SSL_AD_REASON_OFFSET)
 		snprintf(text, sizeof(text), "it refuses this node%s: %s",
 		    about_certificate ? "'s certificate" : "",
 		    SSL_alert_desc_string_long(reason - SSL_AD_REASON_OFFSET));
-	else if (reason != SSL_R_CERTIFICATE_VERIFY_FAILED) /* on_verify() has told */
+	else if (reason != SSL_R_CERTIFICATE_VERIFY_FAILED) /* else on_verify() has set `text` */
 		snprintf(text, sizeof(text), "%s", reason_text());
 	return -EPROTO;
 }
@@ -351,9 +366,10 @@ tls_read(SSL *s, void *bytes, size_t size)
 }
 
 /*
- * Writes one record in a call, and the same again after -EAGAIN. Given more, OpenSSL would finish
- * the one that waited and begin the next, and if that had to wait, it would report neither. What is
- * reported late is dated late, and a lease would end late.
+ * Writes at most one TLS record per call, and retries the same record after -EAGAIN. Given more,
+ * OpenSSL would finish the pending record and begin the next; if that blocked, it would report
+ * neither as written. The caller would then record too late a send time for a query, and the lease
+ * that is counted from that time would end too late.
  */
 ssize_t
 tls_write(SSL *s, const void *bytes, size_t len)

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * TLS for the connections to Sentinel and Redis, by OpenSSL. Knows neither the event loop nor what
- * is said; lets nobody through who hasn't shown a certificate of ca-file's authorities, for the
- * host that was asked.
- *
- * Whoever builds without OpenSSL has tls_none.c, where tls_new() fails.
+ * TLS for the connections to Sentinel and Redis, with OpenSSL. Knows neither the event loop nor the
+ * protocol. Accepts only a server whose certificate is issued by a CA in ca-file, for the requested
+ * host. A build without OpenSSL uses tls_none.c, where tls_new() fails.
  */
 #ifndef NET_TLS_H
 #define NET_TLS_H
@@ -14,48 +12,60 @@
 
 #include "conn_error.h"
 
-struct ssl_st; /* OpenSSL's SSL: one connection; SSL_CTX, ssl_ctx_st, is in svip/settings.h */
+/* OpenSSL's SSL, which is one connection. ssl_ctx_st (SSL_CTX) is declared in svip/settings.h. */
+struct ssl_st;
 
 enum {
 	TLS_RECORD_MAX = 16384, /* bytes in one record: RFC 8446, 5.1 */
 };
 
-/* Reads the files. NULL: *key names the configuration's key at fault, and why says what is wrong.
- * TLS 1.2 is the least. */
+/*
+ * Loads the certificate files into a new context that requires TLS 1.2 or later. On failure it
+ * returns NULL, sets *key to the configuration key at fault, and *why to the error.
+ */
 struct ssl_ctx_st *tls_new(const struct set_tls *, const char **key, const char **why);
-/* Keeps it for one more owner: each must call tls_free(). NULL is accepted. */
+/* tls_keep() adds a reference to the context, and tls_free() drops one. Both accept NULL. */
 void tls_keep(struct ssl_ctx_st *);
 void tls_free(struct ssl_ctx_st *);
 
-/* A connection over this socket to this host, a name or an IP address as text. If the settings have
- * a server-name, that counts instead. NULL: no memory. */
+/*
+ * Creates a TLS connection over the socket. The server's certificate must match `host` (a name or
+ * an IP address), or server-name if that is configured. Returns NULL if out of memory.
+ */
 struct ssl_st *tls_open(struct ssl_ctx_st *, int fd, const char *host);
-void tls_close(struct ssl_st *); /* says good-bye; the socket stays open */
+void tls_close(struct ssl_st *); /* sends close_notify; the socket stays open */
 
-/* A call reads one record at most. 0: the other end is who it should be; POLLIN, POLLOUT: call
- * again when the socket is ready for that; -errno as below. */
+/*
+ * Advances the handshake, reading at most one record. Returns 0 once the server is verified, POLLIN
+ * or POLLOUT if it must be called again when the socket is ready for that, or -errno as for
+ * tls_read().
+ */
 int tls_handshake(struct ssl_st *);
 
 /*
- * As recv(2) and send(2) with MSG_NOSIGNAL, but -errno: -EAGAIN, when nothing can be read or
- * written now; -EPROTO, when TLS has failed. A read with room for TLS_RECORD_MAX bytes leaves
- * nothing behind in OpenSSL, so that poll(2) on the socket tells whether there is more. After
- * -EAGAIN the next write must begin with the same bytes, all of them. The other end can read none
- * of them before the call that returns their number.
+ * Like recv(2) and send(2) with MSG_NOSIGNAL, but they return -errno: -EAGAIN if they would block,
+ * -EPROTO if TLS has failed. A read with room for TLS_RECORD_MAX bytes leaves nothing buffered in
+ * OpenSSL, so poll(2) on the socket shows whether there is more. After -EAGAIN the next write must
+ * begin with all of the same bytes. The server can read none of those bytes before the call that
+ * reports them as written.
  */
 ssize_t tls_read(struct ssl_st *, void *, size_t);
 ssize_t tls_write(struct ssl_st *, const void *, size_t);
 
 /* When certificates expire, in seconds since 1970; 0: unknown, or there is none. */
 struct tls_expiry {
-	int64_t certificate; /* the earliest of a certificate and its intermediate ones */
-	int64_t ca;          /* of their issuer in ca-file; the others in that file do not count */
+	int64_t certificate; /* the earliest among a certificate and its intermediates */
+	int64_t ca;          /* of the issuing CA; other CAs in ca-file do not count */
 };
-struct tls_expiry tls_own_expiry(
-    struct ssl_ctx_st *);                           /* of cert-file as loaded; NULL is accepted */
-struct tls_expiry tls_peer_expiry(struct ssl_st *); /* after the handshake; NULL is accepted */
+/* Returns the expiry of svipd's own cert-file, as it was loaded. Accepts NULL. */
+struct tls_expiry tls_own_expiry(struct ssl_ctx_st *);
+/* Returns the expiry of the server's certificate, after the handshake. Accepts NULL. */
+struct tls_expiry tls_peer_expiry(struct ssl_st *);
 
-/* After -EPROTO: what is wrong, in a sentence for people. Until the next call. */
+/*
+ * After -EPROTO, these return the error message and its code. The message is valid until the next
+ * call of a TLS function.
+ */
 const char *tls_error(void);
 enum conn_error tls_error_code(void);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* In place of tls.c where svipd is built without OpenSSL: a configuration with TLS is refused, so
- * nothing else is ever called. */
+/*
+ * Replaces tls.c if svipd is built without OpenSSL. tls_new() fails, so a configuration with TLS is
+ * refused and no connection is ever opened.
+ */
 #include "tls.h"
 
 #include <errno.h>
