@@ -6,8 +6,10 @@
 #include <stdlib.h>
 
 enum {
-	AGAIN_US = 1000, /* read again if the time suspended has grown by more than this */
-	SLOWEST = 89,    /* the kernel's slowest clock rate, in percent of this clock's */
+	/* The clocks are read again if the time spent suspended has grown by more than this. */
+	AGAIN_US = 1000,
+	/* The slowest rate of the kernel's slewed clocks, in percent of CLOCK_MONOTONIC_RAW's. */
+	SLOWEST = 89,
 };
 
 static int64_t
@@ -15,16 +17,20 @@ read_us(clockid_t id)
 {
 	struct timespec ts;
 
-	/* Without a clock no lease can be kept: stop, and let the kernel's lifetimes run out. */
+	/*
+	 * Abort, because no lease can be timed without a clock. The kernel removes the addresses
+	 * when their lifetimes expire.
+	 */
 	if (clock_gettime(id, &ts) == -1)
 		abort();
 	return (int64_t)ts.tv_sec * 1000000 + ts.tv_nsec / 1000;
 }
 
 /*
- * CLOCK_BOOTTIME minus CLOCK_MONOTONIC is the time spent suspended, less the delay between the two
- * readings, which is long if the process is stopped. So the difference is never too large, and the
- * largest one seen is the best. The first one after a suspend may be too small, so it reads again.
+ * Returns CLOCK_MONOTONIC_RAW plus the time spent suspended, in µs. That time is CLOCK_BOOTTIME
+ * minus CLOCK_MONOTONIC. A delay between the two readings can only make the difference too small,
+ * so the largest difference seen is kept. The first one after a suspend may be too small, so the
+ * clocks are then read again.
  */
 int64_t
 clock_tell(int64_t (*read)(clockid_t), int64_t *suspended)
@@ -57,7 +63,7 @@ clock_ms(void)
 svip_ms
 clock_kernel_span(svip_ms span)
 {
-	return span / 100 * SLOWEST + span % 100 * SLOWEST / 100; /* any span: no overflow */
+	return span / 100 * SLOWEST + span % 100 * SLOWEST / 100; /* split, to avoid overflow */
 }
 
 svip_ms
@@ -69,7 +75,10 @@ clock_kernel_most(svip_ms span)
 svip_ms
 clock_boottime(svip_ms when)
 {
-	/* In this order: a stop of the process in between makes the result earlier, not later. */
+	/*
+	 * Read CLOCK_BOOTTIME before clock_ms(). If the process is stalled in between, the result
+	 * is then too early, never too late.
+	 */
 	svip_ms boottime = read_us(CLOCK_BOOTTIME) / 1000;
 
 	return boottime + clock_kernel_span(when - clock_ms());

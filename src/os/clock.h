@@ -21,13 +21,17 @@ uint64_t clock_us(void);      /* microseconds, rounded down */
 uint64_t clock_work_us(void); /* processor time used by this process; costs a system call */
 
 /*
- * Returns 0.89 of a duration. A kernel timeout of that length ends within the original duration,
- * even at the kernel's slowest rate of 0.899. The result is also the least that a duration measured
- * by the kernel has lasted on this clock, because its fastest rate is 1.101.
+ * Returns 0.89 of a duration, because the kernel's clocks run at 0.899 to 1.101 times the rate of
+ * clock_ms(). A kernel timeout of the returned length therefore ends within the original duration.
+ * Likewise, a duration that the kernel has measured has lasted at least the returned length on
+ * clock_ms().
  */
 svip_ms clock_kernel_span(svip_ms);
 
-/* Returns the longest that a duration measured by the kernel can last on this clock. */
+/*
+ * Returns the longest time on clock_ms() that a duration measured by the kernel's slewed clocks can
+ * take.
+ */
 svip_ms clock_kernel_most(svip_ms);
 
 /*
@@ -48,14 +52,17 @@ int64_t clock_wall_us(void);
 /* Computes the CLOCK_MONOTONIC time this many ms from now, for timed waits between threads. */
 void clock_after(svip_ms, struct timespec *);
 
-/* Sets the timer to go off once, so many milliseconds from now; below 0: as soon as it can. */
+/*
+ * Sets the timer to fire once, this many milliseconds from now. A negative time fires it as soon as
+ * possible.
+ */
 void clock_alarm(struct ev_loop *, struct ev_timer *, svip_ms);
 /* Like clock_alarm(), but leaves a running timer alone. */
 void clock_alarm_unless_set(struct ev_loop *, struct ev_timer *, svip_ms);
 
 /*
- * clock_tell() is clock_us() with the clocks passed in as read(). *suspended keeps the time spent
- * suspended, and must start as CLOCK_NEVER_READ.
+ * clock_tell() implements clock_us(), and reads the kernel's clocks through read(). *suspended
+ * keeps the time spent suspended, and must start as CLOCK_NEVER_READ.
  */
 #define CLOCK_NEVER_READ (INT64_MIN / 2)
 int64_t clock_tell(int64_t (*read)(clockid_t), int64_t *suspended);

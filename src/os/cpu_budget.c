@@ -5,8 +5,8 @@
 #include "clock.h"
 
 enum {
-	PRICE = 5,   /* 1 µs of CPU time takes this many µs to refill */
-	WAKE_US = 3, /* charged for the loop iteration itself */
+	PRICE = 5,   /* each µs of CPU time takes this many µs to refill */
+	WAKE_US = 3, /* CPU time added to each charge, for the wake-up itself */
 	CREDIT_US = PRICE * 50000,
 };
 

@@ -5,7 +5,7 @@
 
 #include <svip/types.h>
 
-/* All zero: nothing was spent yet. */
+/* A token bucket for CPU time. All zeros is a full bucket. */
 struct cpu_budget {
 	uint64_t paid_us; /* when the token bucket will be full again */
 };

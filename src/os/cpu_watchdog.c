@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Checks from another CPU whether the loop wakes up on time. Changes only its CPU affinity.
+ * A thread that checks, from another CPU, whether the event loop wakes up on time. It changes
+ * nothing but the CPU affinity of the loop's thread and of itself.
  */
 #include "cpu_watchdog.h"
 
@@ -13,14 +14,18 @@
 #include "realtime.h"
 
 enum {
-	LATE_MS = 10,  /* a loop that isn't stuck may be this late on a busy host */
+	/*
+	 * The event loop is moved to another CPU if it wakes up more than this late. A shorter
+	 * delay is normal on a busy host.
+	 */
+	LATE_MS = 10,
 	AWAKE_MS = 50, /* interval of checks while the loop is awake */
 };
 
 static struct {
-	pid_t loop; /* its thread */
+	pid_t loop; /* the id of the event loop's thread */
 	_Atomic svip_ms due;
-	atomic_int cpu; /* where it went to sleep */
+	atomic_int cpu; /* the CPU on which the loop went to sleep */
 	atomic_int taken;
 } e = { .due = SVIP_NEVER };
 
@@ -54,7 +59,10 @@ watch(void *arg)
 		if (due != SVIP_NEVER)
 			left = due + LATE_MS - clock_ms();
 		if (left <= 0) {
-			/* A waiting thread is moved when its processor is taken off the list. */
+			/*
+			 * Force the loop's thread onto another CPU by removing its current one from
+			 * its affinity mask. Then restore the mask.
+			 */
 			if (all_but(e.loop, cpu, &all, &others) &&
 			    sched_setaffinity(e.loop, sizeof(others), &others) == 0) {
 				(void)sched_setaffinity(e.loop, sizeof(all), &all);

@@ -12,16 +12,20 @@
 #include <string.h>
 #include <svip/heartbeat.h>
 
-/* Context and numbers are part of the protocols, except CRYPTO_RECORD: only this host uses it. */
+/*
+ * The context and the subkey numbers are part of the wire protocols and must not change.
+ * CRYPTO_RECORD is the exception: only this host uses it.
+ */
 static const char context[] = "svip-hb_";
-enum { ID = 2, CHANNEL = 4, FINGERPRINT, SUBKEYS }; /* and those of enum crypto_use */
+enum { ID = 2, CHANNEL = 4, FINGERPRINT, SUBKEYS }; /* enum crypto_use has subkeys 1 and 3 */
 
 _Static_assert(sizeof(context) - 1 == crypto_kdf_CONTEXTBYTES, "as libsodium wants it");
 _Static_assert(SVIP_KEY_LEN == crypto_kdf_KEYBYTES, "the file's key is a master key of crypto_kdf");
 
 static struct {
 	int n;
-	uint8_t key[SET_KEYS_MAX][SUBKEYS][SVIP_KEY_LEN]; /* of the ID only the first byte counts */
+	/* The subkeys of each configured key. Of subkey ID, only the first byte is used. */
+	uint8_t key[SET_KEYS_MAX][SUBKEYS][SVIP_KEY_LEN];
 } keys;
 
 int

@@ -24,14 +24,16 @@ void crypto_fini(void); /* wipes the keys */
 /* Returns the id of the key that crypto_mac_append() uses. */
 uint8_t crypto_key_id(void);
 
-/* What a tag is for: it is valid for that only. */
+/* The purpose of an authentication tag. A tag made for one purpose is invalid for any other. */
 enum crypto_use {
 	SEAL_HEARTBEAT = 1,
 	CRYPTO_RECORD = 3, /* a record in the lease state file */
 };
 
-/* Writes the tag of the first len bytes behind them; there must be room for HB_TAG_LEN more.
- * Returns the length with the tag. */
+/*
+ * Appends the authentication tag of the first len bytes; there must be room for HB_TAG_LEN more.
+ * Returns the length with the tag.
+ */
 size_t crypto_mac_append(enum crypto_use, uint8_t *bytes, size_t len);
 
 /*

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Background and pid file. Must never say "ready" before the daemon says so. */
+/*
+ * Forks into the background, and manages the pid file. The starting command must not report success
+ * before the daemon is ready.
+ */
 #include "daemonise.h"
 
 #include <errno.h>
@@ -20,12 +23,13 @@
 
 enum {
 	PID_TEXT_MAX = 32,
-	LOCK_TRIES = 25, /* half a second */
+	/* Locking the pid file is retried this often, for half a second in all. */
+	LOCK_TRIES = 25,
 	LOCK_AGAIN_US = 20000,
 };
 
 static struct {
-	int ready_fd; /* to the waiting process; -1: nobody waits */
+	int ready_fd; /* the pipe to the original process; -1: none waits */
 	int pid_fd;
 	char pid_path[4096];
 } state = { .ready_fd = -1, .pid_fd = -1 };
@@ -162,8 +166,8 @@ pidfile_lock(const char *path, const char **why)
 	for (int tries = 0; tries < 10; tries++) {
 		int fd = open(path, O_RDWR | O_CREAT | flags, 0644);
 		/*
-		 * The file may belong to root, from a manual start. The lock shows whether that
-		 * svipd still runs.
+		 * If the file is not writable, root may have left it after a manual start. Open it
+		 * read-only, to see by its lock whether that svipd still runs.
 		 */
 		bool roots = fd < 0 && errno == EACCES;
 
@@ -201,8 +205,10 @@ daemonise_pidfile(const char *path, const char **why)
 	fd = pidfile_lock(path, why);
 	if (fd < 0)
 		return fd;
-	/* On a full disk the lock alone is enough for an svipd in the foreground. One that goes
-	 * into the background is mostly started by an init script, which needs the number. */
+	/*
+	 * Write the pid. A full disk is tolerated in the foreground, where the lock is enough. In
+	 * the background it is an error, because an init script needs the pid.
+	 */
 	if ((ftruncate(fd, 0) < 0 || dprintf(fd, "%ld\n", (long)getpid()) < 0) &&
 	    (errno != ENOSPC || state.ready_fd >= 0)) {
 		int rc = failed(path, errno, why);
@@ -215,8 +221,10 @@ daemonise_pidfile(const char *path, const char **why)
 	return 0;
 }
 
-/* From the pid file's path and device, which stay when it is made again. Containers may have the
- * same path, but on different devices. */
+/*
+ * Hashes the pid file's path and device, which stay the same when the file is re-created.
+ * Containers may use the same path, but on different devices.
+ */
 uint64_t
 daemonise_id(void)
 {
@@ -235,7 +243,8 @@ daemonise_fini(void)
 	if (state.pid_fd < 0)
 		return;
 	/*
-	 * Remove it while it is locked. If the directory belongs to root, empty the file instead.
+	 * Remove the pid file while it is still locked. If that fails, as when the directory
+	 * belongs to root, empty the file instead.
 	 */
 	if (unlink(state.pid_path) < 0 && ftruncate(state.pid_fd, 0) < 0)
 		errno = 0;
@@ -258,7 +267,10 @@ daemonise_close_but(const int *keep, int n)
 		if (i == n)
 			close(fd);
 	}
-	/* since Linux 5.9; older C libraries, and musl, lack the function */
+	/*
+	 * Try close_range (Linux 5.9) as a raw system call, because musl and older C libraries have
+	 * no wrapper.
+	 */
 	if (syscall(SYS_close_range, (unsigned)last + 1, UINT_MAX, 0) == 0)
 		return;
 	for (fd = last + 1; fd < 65536; fd++)

@@ -11,17 +11,22 @@
 #include <stdint.h>
 
 /*
- * Forks twice and returns in the daemon only: 0 or -errno. The calling process waits inside: it
- * exits 0 at daemonise_ready(), else with 1 after printing daemonise_failed()'s words to stderr.
+ * Forks twice, and returns 0 in the daemon, or -errno. The original process does not return: it
+ * exits 0 when the daemon calls daemonise_ready(). Otherwise it prints the message of
+ * daemonise_failed() to stderr and exits 1.
  */
 int daemonise_fork(void);
 
 /*
- * Reports readiness: detaches from the terminal, and lets the waiting process exit. No-op with -n.
+ * Reports readiness: detaches from the terminal, and lets the original process exit. Does nothing
+ * if svipd runs in the foreground (-n).
  */
 void daemonise_ready(void);
 
-/* Tells the waiting process, if there is one, why the daemon can't start. Exit soon. */
+/*
+ * Tells the process that waits in daemonise_fork(), if there is one, why the daemon cannot start.
+ * The caller should then exit.
+ */
 void daemonise_failed(const char *why);
 
 /*
@@ -31,8 +36,8 @@ void daemonise_failed(const char *why);
 int daemonise_pidfile(const char *path, const char **why);
 
 /*
- * Returns an id that is unique to this pid file on this host. A process recognises its
- * predecessor's leftovers by it. Call it after daemonise_pidfile().
+ * Returns an id that is unique to this pid file on this host. A restarted svipd uses it to
+ * recognise what the previous process left in the kernel. Call it after daemonise_pidfile().
  */
 uint64_t daemonise_id(void);
 

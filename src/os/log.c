@@ -12,7 +12,7 @@
 
 static struct {
 	enum set_loglevel level;
-	unsigned lost; /* lines since the last one that was taken */
+	unsigned lost; /* lines dropped since the last one that was written */
 } out = { SET_LOG_INFO, 0 };
 
 static const char *const words[] = { "error", "warning", "notice", "info", "debug" };

@@ -18,14 +18,17 @@ enum set_loglevel log_level_now(void);
 /* Parses a level name such as "error" or "warning". Returns false if it is unknown. */
 bool log_level_read(const char *word, enum set_loglevel *);
 
-/* Fields are for those who search the journal. Names in capitals; values without a line end. */
+/*
+ * A structured field for the systemd journal. The name must be upper case, and the value must have
+ * no newline.
+ */
 struct log_field {
 	const char *name, *value;
 };
 void log_fields(enum set_loglevel, const struct log_field *, int n, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Most lines have no fields. */
+/* Shorthands for log lines without journal fields. */
 #define log_at(level, ...) log_fields(level, NULL, 0, __VA_ARGS__)
 #define log_error(...) log_at(SET_LOG_ERROR, __VA_ARGS__)
 #define log_warning(...) log_at(SET_LOG_WARNING, __VA_ARGS__)

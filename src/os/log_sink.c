@@ -19,14 +19,19 @@
 #include "clock.h"
 #include "realtime.h"
 
-enum { RECORD_MAX = 2 * LOG_SINK_LINE_MAX + 1024 }; /* with its fields */
+/* The size limit of one log record, including its journal fields. */
+enum { RECORD_MAX = 2 * LOG_SINK_LINE_MAX + 1024 };
 enum { QUEUE_BYTES = 1 << 20, DRAIN_MS = 500 };
 
 static struct {
 	enum log_sink kind;
 	struct sockaddr_un to;
-	int fd;             /* -1: none. For stderr: the pipe to copy_to_file() */
-	int queue;          /* the other end of that pipe */
+	/*
+	 * The log socket; for stderr, the write end of the pipe to copy_to_file(). -1 if there is
+	 * none.
+	 */
+	int fd;
+	int queue;          /* the read end of that pipe */
 	atomic_long queued; /* bytes that have not reached the file yet */
 } sink = { .kind = LOG_SINK_STDERR, .fd = -1 };
 
@@ -50,8 +55,10 @@ log_sink_fd(void)
 	return sink.fd;
 }
 
-/* A datagram is taken whole or not at all, and a full queue is an error. Each is sent to the
- * socket's path: another process may listen there by now. */
+/*
+ * Sends a record as one datagram, and fails if the receiver's queue is full. It is addressed to the
+ * socket's path each time, because the log daemon may have been restarted.
+ */
 static bool
 send_record(const char *record, int len)
 {
@@ -59,7 +66,7 @@ send_record(const char *record, int len)
 	           (const struct sockaddr *)&sink.to, sizeof(sink.to)) == len;
 }
 
-/* RFC 3164, section 4.1, as syslog(3) writes it: without the host's name. */
+/* Sends a line in the format of RFC 3164, section 4.1, without the host name, as syslog(3) does. */
 static bool
 put_syslog(int priority, const char *line)
 {
@@ -75,7 +82,10 @@ put_syslog(int priority, const char *line)
 	return send_record(record, len);
 }
 
-/* No value has a line end: log_fields() takes them out of the line, and fields have none. */
+/*
+ * Sends a line and its fields to the journal. The simple NAME=value format is enough, because no
+ * value contains a newline.
+ */
 static bool
 put_journal(int priority, const char *line, const struct log_field *field, int n)
 {
@@ -89,7 +99,7 @@ put_journal(int priority, const char *line, const struct log_field *field, int n
 		    field[i].name, field[i].value);
 
 		if (more >= (int)sizeof(record) - len)
-			break; /* those before it are sent */
+			break; /* send only the fields that fit */
 		len += more;
 	}
 	return send_record(record, len);
@@ -145,7 +155,10 @@ log_sink_background(void)
 	atexit(drain);
 }
 
-/* A write of at most PIPE_BUF bytes to a pipe is whole or fails. */
+/*
+ * Passes a record to the thread that writes the log file. A pipe write of at most PIPE_BUF bytes is
+ * atomic, so no partial line is queued.
+ */
 static bool
 enqueue(const char *record, int len)
 {

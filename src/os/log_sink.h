@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Where log lines go: stderr, syslog's socket or the journal's. A line is written at once or
- * dropped, because a stalled log must not cost a lease. syslog(3) would block.
+ * Writes log lines to stderr, syslog's socket or the journal's. A line is written at once or
+ * dropped, because a stalled log must not delay the renewal of a lease. syslog(3) would block.
  */
 #ifndef OS_LOG_SINK_H
 #define OS_LOG_SINK_H
@@ -20,8 +20,8 @@ void log_sink_open(enum log_sink, const char *path);
 
 /*
  * Starts a thread to write the log if stderr is a regular file, because a stalled file system
- * blocks a write without poll(2) showing it. exit(3) waits briefly for that thread. Call it at the
- * same stage as worker_start().
+ * blocks a write without poll(2) showing it. exit(3) waits briefly for that thread. Like
+ * worker_start(), call it after forking and dropping privileges.
  */
 void log_sink_background(void);
 

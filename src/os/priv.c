@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Giving up privileges by libcap-ng. Must fail rather than go on with more than asked for. */
+/*
+ * Drops privileges with libcap-ng. Must fail rather than continue with more privileges than were
+ * asked for.
+ */
 #include "priv.h"
 
 #include <cap-ng.h>
@@ -57,7 +60,10 @@ choose(bool network)
 		    CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED, CAP_NET_ADMIN, CAP_NET_RAW, -1);
 }
 
-/* Asks the kernel what this process really has now. */
+/*
+ * Verifies with the kernel that the process has exactly the intended ids and capabilities. Returns
+ * false and sets *why otherwise.
+ */
 static bool
 verify(const struct identity *id, bool network, const char **why)
 {
@@ -96,8 +102,10 @@ drop_from_root(const struct identity *id, bool network, const char **why)
 	const char *missing = NULL;
 	int rc;
 
-	/* The bounding set is a second lock beside no_new_privs. Emptying it takes CAP_SETPCAP,
-	 * which a container may not have. */
+	/*
+	 * Empty the bounding set if possible, as a second safeguard beside no_new_privs. That needs
+	 * CAP_SETPCAP, which a container may lack.
+	 */
 	capng_clear(CAPNG_SELECT_ALL);
 	if (capng_get_caps_process() == 0 && capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP))
 		flags |= CAPNG_CLEAR_BOUNDING;
@@ -138,8 +146,11 @@ priv_drop(const char *user, const char *group, bool network, const char **why)
 			        ? "CAP_NET_ADMIN and CAP_NET_RAW are needed: start as root, or with AmbientCapabilities= under systemd"
 			        : "capabilities cannot be dropped");
 	}
-	/* For ever: neither set-uid programs nor file capabilities give anything back. Ambient
-	 * capabilities (systemd's way) would survive an exec. */
+	/*
+	 * Set no_new_privs, so that neither set-uid programs nor file capabilities can restore
+	 * privileges. Also clear the ambient capabilities that systemd grants, which would survive
+	 * an exec.
+	 */
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		return text_refuse(why, "no_new_privs: %s", strerror(errno));
 	if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0 && errno != EINVAL)
@@ -174,9 +185,11 @@ priv_directory(const char *file, const char *user, const char *group, const char
 	there = mkdir(path, 0755) < 0;
 	if (there && errno != EEXIST)
 		return text_refuse(why, "directory %s: %s", path, strerror(errno));
-	/* PRIV_DIRECTORY may be there, but belong to another user: root makes it for a container's
-	 * volume, and in an older image this user may have had another number. All other folders
-	 * stay as they are, for other programs may use them. */
+	/*
+	 * Leave an existing directory alone, because other programs may use it. The exception is
+	 * PRIV_DIRECTORY, which may have the wrong owner: root creates it for a container's volume,
+	 * and in an older image the user may have had another uid.
+	 */
 	if (there && (geteuid() != 0 || strcmp(path, PRIV_DIRECTORY) != 0 || !given(user) ||
 	                 stat(path, &st) < 0 || (st.st_mode & S_IWOTH) != 0))
 		return true;

@@ -12,8 +12,9 @@
  * Permanently switches to user and group, sets no_new_privs and empties the bounding set. With
  * `network` it keeps CAP_NET_ADMIN and CAP_NET_RAW but no supplementary groups; without, it keeps
  * the user's groups but no capability. If not started as root (systemd's User=), the process must
- * already be `user` and have the capabilities to keep. A NULL or empty user means no change, and
- * such a group means the user's own. Returns false and sets *why on failure; do not continue then.
+ * already be `user` and have the capabilities to keep. A NULL or empty user means no change; a NULL
+ * or empty group means the user's own group. Returns false and sets *why on failure; do not
+ * continue then.
  */
 bool priv_drop(const char *user, const char *group, bool network, const char **why);
 

@@ -20,7 +20,7 @@ lock_memory(void)
 
 	(void)setrlimit(RLIMIT_MEMLOCK, &all);
 	if (getrlimit(RLIMIT_MEMLOCK, &now) == -1 || now.rlim_cur != RLIM_INFINITY)
-		return -EPERM; /* a container's root, for example */
+		return -EPERM; /* the limit cannot be raised, as in a container */
 	/*
 	 * Lock pages only on first use: most of the tables, sized for the largest cluster, stay
 	 * untouched.
@@ -76,14 +76,17 @@ realtime_start(pthread_t *thread, void *(*work)(void *), void *arg)
 
 	if (rc != 0)
 		return rc;
-	/* On failure it gets the default size. */
+	/* If this fails, the thread gets the default stack size. */
 	(void)pthread_attr_setstacksize(&attr, REALTIME_STACK);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	rc = pthread_create(thread, &attr, work, arg);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attr);
-	/* Set the policy afterwards. Thread attributes would need calls that sandbox.c forbids. */
+	/*
+	 * Set the scheduling policy on the running thread. Setting it through thread attributes
+	 * would need system calls that sandbox.c forbids.
+	 */
 	if (rc == 0 && (policy == SCHED_FIFO || policy == SCHED_RR) &&
 	    syscall(SYS_sched_getparam, getpid(), &p) == 0)
 		(void)pthread_setschedparam(*thread, policy, &p);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Keeps the process running when the machine is short of CPU time or memory, because a late renewal
- * costs the hold. Must never let it monopolise a core.
+ * Keeps the process running when the machine is short of CPU time or memory, because a late lease
+ * renewal loses the VIP. Must never let the process monopolise a core.
  */
 #ifndef OS_REALTIME_H
 #define OS_REALTIME_H
@@ -17,13 +17,14 @@ enum {
 	 * on a kernel lock counts as running.
 	 */
 	REALTIME_RUNAWAY_MS = 10000,
-	REALTIME_LOOK_MS = 125, /* how often realtime_turn() looks whether there was a pause */
+	/* realtime_turn() checks this often whether the thread has slept. */
+	REALTIME_LOOK_MS = 125,
 };
 
 /* The results of realtime_init(): each is 0 or -errno. */
 struct realtime {
-	int memory;   /* every page that is in use stays in memory (mlockall, on fault) */
-	int schedule; /* SCHED_FIFO */
+	int memory;   /* of mlockall(), which keeps used pages in memory */
+	int schedule; /* of selecting SCHED_FIFO */
 };
 
 /*
@@ -39,7 +40,8 @@ void realtime_init(struct realtime *);
  * If systemd has set SCHED_RESET_ON_FORK, RLIMIT_RTPRIO must allow that scheduling. Returns 0 or a
  * positive errno.
  */
-enum { REALTIME_STACK = 64 << 10 }; /* bytes: memory is locked, and most of it is never touched */
+/* A thread's stack size in bytes. It is small because memory is locked. */
+enum { REALTIME_STACK = 64 << 10 };
 int realtime_start(pthread_t *, void *(*work)(void *), void *arg);
 
 /* Returns the main thread's scheduling policy: SCHED_OTHER, SCHED_FIFO, ... */

@@ -11,9 +11,11 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 
-/* Names from all architectures: what this one doesn't have, or the installed libseccomp doesn't
- * know, is passed over. Listed are all calls by which a C library may do what svipd needs, and
- * those of getaddrinfo(3) with its modules and of the libraries for TLS and HTTP. */
+/*
+ * The allowed system calls of all architectures. Names that this architecture or the installed
+ * libseccomp lacks are skipped. The list covers every call that a C library may use for what svipd
+ * does, and those of getaddrinfo(3) with its modules and of the TLS and HTTP libraries.
+ */
 static const char allowed[] =
     /* files */
     "access close close_range dup dup2 dup3 faccessat faccessat2 fchmod fchown fchown32 fcntl "
@@ -82,18 +84,23 @@ sandbox_enter(enum sandbox which)
 	scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ERRNO(ENOSYS));
 	int rc;
 
-	/* Memory that can be written is never executed. */
+	/* Forbid making writable memory executable. */
 	(void)prctl(PR_SET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN, 0L, 0L, 0L);
 	if (filter == NULL)
 		return -ENOMEM;
-	/* Refused calls are logged, since Linux 4.14. A tree of rules is quicker than a list, where
-	 * the kernel doesn't remember verdicts. */
+	/*
+	 * Have the kernel log refused calls (Linux 4.14). Also build the filter as a binary tree,
+	 * which is faster than a list on kernels that do not cache verdicts.
+	 */
 	(void)seccomp_attr_set(filter, SCMP_FLTATR_CTL_LOG, 1);
 	(void)seccomp_attr_set(filter, SCMP_FLTATR_CTL_OPTIMIZE, 2);
 	rc = allow(filter, allowed);
 	for (size_t i = 0; i < sizeof(families) / sizeof(families[0]) && rc == 0; i++)
 		rc = allow_family(filter, families[i]);
-	/* For the control process. A restarted one inherits the main process's filter. */
+	/*
+	 * Only the control process needs memfd_create. Allow it in the main process, too, because a
+	 * restarted control process inherits that filter.
+	 */
 	if (rc == 0)
 		rc = allow(filter, "memfd_create ");
 	if (rc == 0 && which == SANDBOX_MAIN)

@@ -7,7 +7,7 @@
 
 enum sandbox {
 	SANDBOX_MAIN,
-	SANDBOX_CONTROL, /* no packet sockets */
+	SANDBOX_CONTROL, /* the control process: may not open packet sockets */
 };
 
 /*

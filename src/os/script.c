@@ -22,25 +22,28 @@
 
 struct job {
 	struct job *next;
-	const char *path, *instance, *word; /* in the run's text */
+	const char *path, *instance, *word; /* point into run.text */
 	struct run run;
 };
 
 static struct {
 	struct ev_loop *loop;
 	ev_io readable;
-	int fd; /* to the helper; -1: none */
+	int fd; /* the socket to the helper process; -1: none */
 	pid_t helper;
 	svip_ms limit_ms;
 	struct job *first, **last;
 	int queued;
-	bool runs; /* the first one is under way */
+	bool runs; /* the helper is running the first job */
 	struct script_counts counts;
 } q = { .fd = -1 };
 
 /* ---- the helper ---- */
 
-/* In the helper. Its first message says whether it could drop its privileges. */
+/*
+ * The helper process's entry point. Its first message tells the daemon whether it could drop its
+ * privileges.
+ */
 static _Noreturn void
 helper_begin(int fd, const char *user)
 {
@@ -51,7 +54,10 @@ helper_begin(int fd, const char *user)
 		_exit(1);
 	daemonise_close_but(&fd, 1);
 	prctl(PR_SET_NAME, "svipd-scripts");
-	/* The memory is a copy of the daemon's, keys included: no debugger, no core dump. */
+	/*
+	 * Drop privileges, and forbid debuggers and core dumps, because this process has a copy of
+	 * the daemon's memory, keys included.
+	 */
 	if (!priv_drop(user, NULL, false, &why) || prctl(PR_SET_DUMPABLE, 0) < 0) {
 		hello.number = -EPERM;
 		snprintf(hello.output, sizeof(hello.output), "%s", why);
@@ -131,7 +137,10 @@ run_next(void)
 		return;
 	q.runs = true;
 	run->limit_ms = q.limit_ms;
-	/* One run is under way at a time, so the socket has room for it. */
+	/*
+	 * A non-blocking send is enough: only one run is under way at a time, so the socket has
+	 * room.
+	 */
 	if (send(q.fd, run, offsetof(struct run, text) + run->used, MSG_DONTWAIT | MSG_NOSIGNAL) <
 	    0)
 		helper_lost(strerror(errno));
@@ -200,7 +209,7 @@ fill(struct job *job, const char *path, bool own_only, const struct script_news 
 	put(run, "INSTANCE");
 	job->instance = put(run, "%s", news->instance);
 	job->word = put(run, "%s", news->word);
-	put(run, "100"); /* keepalived's priority */
+	put(run, "100"); /* the priority argument that keepalived passes */
 	put_environment(run, news);
 }
 
@@ -346,7 +355,10 @@ on_readable(struct ev_loop *loop, ev_io *w, int revents)
 
 /* ---- calls ---- */
 
-/* Returns 0 or -errno. */
+/*
+ * Sends a run to the helper process, with the socket `fd` attached for its result. Returns 0 or
+ * -errno.
+ */
 static int
 send_call(struct run *run, int fd)
 {

@@ -2,7 +2,8 @@
 /*
  * Runs notify scripts in order, one at a time, in an unprivileged helper process. A script only
  * learns what has happened; it can neither delay nor change a decision. The same helper runs
- * "calls", such as a mover's, which bypass that queue and return a result.
+ * "calls": programs whose result svipd needs, such as the mover that routes a VIP through a cloud
+ * API. Calls bypass the queue.
  */
 #ifndef OS_SCRIPT_H
 #define OS_SCRIPT_H
@@ -11,7 +12,10 @@
 #include <svip/settings.h>
 
 enum {
-	/* beyond this many queued runs, a new one replaces its instance's oldest */
+	/*
+	 * With this many runs queued, a new run replaces the oldest one of the same script and
+	 * instance.
+	 */
 	SCRIPT_BACKLOG = 64,
 	SCRIPT_GRACE_MS = 2000,   /* between SIGTERM and SIGKILL */
 	SCRIPT_OUTPUT_MAX = 4096, /* bytes of one run's output that are logged */
@@ -21,18 +25,22 @@ enum {
 struct script_news {
 	const char *instance;
 	const char *word;  /* MASTER, BACKUP, FAULT or STOP */
-	const char *state; /* svipd's own words: core_state_word(), core_reason_word() */
+	const char *state; /* this and `reason`: core_state_word(), core_reason_word() */
 	const char *reason;
 	uint64_t epoch;
-	const char *master; /* "host:port" that the Sentinels name */
+	const char *master; /* "host:port", as the Sentinels report it */
 	const char *master_before;
 	const char *addresses; /* "10.0.0.50/32 …", separated by spaces */
 	const char *interface;
-	const char *lost_bytes, *lost_ms; /* with the word LOSS; else NULL */
+	const char *lost_bytes, *lost_ms; /* NULL unless `word` is LOSS */
 };
 
 struct script_counts {
-	uint64_t done, failed, timed_out, dropped; /* failed: status not 0, a signal, or not run */
+	/*
+	 * Counts of script runs. `failed` covers a non-zero exit status, death by a signal, and a
+	 * script that could not be started.
+	 */
+	uint64_t done, failed, timed_out, dropped;
 };
 
 /*
@@ -49,15 +57,16 @@ void script_init(struct ev_loop *, svip_ms timeout_ms);
 void script_timeout(svip_ms timeout_ms);
 
 /*
- * Queues the script for this word (notify-master, notify-backup, notify-fault), then `notify`; both
- * are called as keepalived does: INSTANCE name WORD 100, and with SVIPD_* variables. `notify` gets
- * these arguments after its own; the other scripts get them only if they have none. Never blocks.
+ * Queues the script for news->word (notify-master, notify-backup or notify-fault), and then
+ * `notify`. As with keepalived, the arguments are: INSTANCE name WORD 100. `notify` gets them after
+ * its own configured arguments; the other scripts get them only if they have none configured. All
+ * get SVIPD_* variables. Never blocks.
  */
 void script_tell(const struct set_scripts *, const struct script_news *);
 
 bool script_idle(void); /* true if no script is running or queued */
 const struct script_counts *script_counts(void);
-int script_queued(void); /* runs that wait */
+int script_queued(void); /* returns the number of runs not started yet */
 
 /* ---- calls ---- */
 
@@ -75,7 +84,8 @@ struct script_outcome {
  */
 int script_call(
     const char *program, const char *argument, const struct script_news *, svip_ms limit_ms);
-void script_call_kill(int fd); /* script_call_end() must still follow */
+/* Kills the program of a call. script_call_end() must still follow. */
+void script_call_kill(int fd);
 /* Reads the call's outcome and closes fd. Call it once fd is readable. */
 void script_call_end(int fd, struct script_outcome *);
 

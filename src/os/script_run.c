@@ -23,9 +23,13 @@
 #include "util/text.h"
 
 static struct {
-	int fd; /* to the daemon */
+	int fd; /* the socket to the daemon */
 	int sigchld;
-	bool call; /* this is the child that carries out one call, and fd is that call's */
+	/*
+	 * True in a child of the helper that runs one program concurrently (script_call()). `fd` is
+	 * then that call's own socket.
+	 */
+	bool call;
 } helper;
 
 static bool receive(struct run *, size_t *n);
@@ -185,7 +189,7 @@ script_run_doubt(const char *script, const char *user)
 		rest += strspn(rest, " \t");
 		rest += strncmp(rest, "-S ", 3) == 0 ? 3 : 0;
 		program = strsep(&rest, " \t");
-		/* An option of env; stop checking. */
+		/* Stop checking if this word is an option or an assignment for env(1). */
 		if (program[0] == '-' || strchr(program, '=') != NULL)
 			return NULL;
 	}
@@ -265,24 +269,31 @@ has_ended(pid_t child)
 {
 	siginfo_t info = { .si_pid = 0 };
 
-	/* WNOWAIT: the child isn't reaped yet, so no other process group can get its number before
-	 * watch() has sent its last signal there. */
+	/*
+	 * WNOWAIT leaves the child unreaped. Its process group id therefore cannot be reused before
+	 * watch() has sent its last signal to that group.
+	 */
 	return waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) < 0 ||
 	       info.si_pid == child;
 }
 
 /*
- * Handles the daemon's socket becoming readable while a script runs. For a call that means "kill
- * it"; otherwise it is a new call. Returns false if no more will come.
+ * Handles input from the daemon while a program runs. In the child that runs a script_call(), any
+ * input means "kill the program". In the helper itself it is a new script_call(). Returns false if
+ * no more input will come.
  */
 static bool
 heed_daemon(pid_t child)
 {
-	static struct run call; /* the daemon sends no second notify script */
+	static struct run call; /* never a notify script: those come one at a time */
 
 	if (!helper.call)
 		return receive(&call, &(size_t){ 0 });
-	kill(-child, SIGKILL); /* at once: a late mover would undo the next holder's attach */
+	/*
+	 * Allow no grace period: a mover that finished late would route the VIP away from its next
+	 * holder.
+	 */
+	kill(-child, SIGKILL);
 	return false;
 }
 
@@ -294,7 +305,7 @@ watch(pid_t child, int output, svip_ms limit_ms, struct run_result *r)
 		{ .fd = output, .events = POLLIN }, { .fd = helper.fd, .events = POLLIN } };
 	struct signalfd_siginfo info;
 	svip_ms deadline = clock_ms() + limit_ms;
-	int signals = 0; /* sent: SIGTERM, then SIGKILL */
+	int signals = 0; /* how many were sent: first SIGTERM, then SIGKILL */
 
 	while (!has_ended(child)) {
 		svip_ms left = deadline - clock_ms();
@@ -304,7 +315,7 @@ watch(pid_t child, int output, svip_ms limit_ms, struct run_result *r)
 			left = SCRIPT_GRACE_MS;
 			deadline = clock_ms() + left;
 		}
-		/* At most a second at a time: a signal that is missed costs no more than that. */
+		/* Wait at most a second, so that a missed SIGCHLD delays no more than that. */
 		poll(on, 3, left < 0 || left > 1000 ? 1000 : (int)left + 1);
 		if (on[0].revents != 0 && read(helper.sigchld, &info, sizeof(info)) < 0)
 			continue;
@@ -315,7 +326,7 @@ watch(pid_t child, int output, svip_ms limit_ms, struct run_result *r)
 	}
 	drain(output, r);
 	if (signals > 0)
-		kill(-child, SIGKILL); /* any processes that it left behind */
+		kill(-child, SIGKILL); /* kill what the timed-out script left behind */
 	return signals > 0;
 }
 
@@ -328,7 +339,11 @@ carry_out(struct run *run, size_t n, struct run_result *r)
 	bool late;
 	pid_t child;
 
-	if (split(run, n, word)) /* a file may have changed since the configuration was read */
+	/*
+	 * Check the script's owner and mode again: they may have changed since the configuration
+	 * was read.
+	 */
+	if (split(run, n, word))
 		why = script_run_fault(word[0], geteuid());
 	if (why != NULL) {
 		refuse(r, why, 0);
@@ -347,7 +362,7 @@ carry_out(struct run *run, size_t n, struct run_result *r)
 	if (child < 0) {
 		refuse(r, "fork", errno);
 	} else {
-		setpgid(child, child); /* the child does it too; whoever comes first */
+		setpgid(child, child); /* the child does this, too, to avoid a race */
 		late = watch(child, output[0], run->limit_ms, r);
 		waitpid(child, &status, 0);
 		r->end = late ? RUN_TIMED_OUT : WIFSIGNALED(status) ? RUN_SIGNALLED : RUN_EXITED;
@@ -394,7 +409,7 @@ receive(struct run *run, size_t *n)
 	if (c == NULL)
 		return true;
 	memcpy(&fd, CMSG_DATA(c), sizeof(fd));
-	if (fork() == 0) { /* if it fails, the daemon sees the socket close */
+	if (fork() == 0) { /* if fork() fails, the daemon sees the socket close */
 		helper.fd = fd;
 		helper.call = true;
 		daemonise_close_but((int[]){ helper.fd, helper.sigchld }, 2);
@@ -410,8 +425,10 @@ script_run_serve(int fd)
 	static struct run run;
 	sigset_t all;
 
-	/* No signal ends this process. It ends when the daemon closes its end of the socket, but
-	 * first finishes the run under way. */
+	/*
+	 * Block all signals. This process ends only when the daemon closes its end of the socket,
+	 * and first finishes the current script.
+	 */
 	daemonise_signals();
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, NULL);
@@ -425,7 +442,7 @@ script_run_serve(int fd)
 		struct signalfd_siginfo info;
 		size_t n = 0;
 
-		while (waitpid(-1, NULL, WNOHANG) > 0) /* the children for calls */
+		while (waitpid(-1, NULL, WNOHANG) > 0) /* reap the children that ran calls */
 			continue;
 		poll(on, 2, -1);
 		if (on[0].revents != 0)

@@ -13,14 +13,18 @@
 #include "script.h"
 
 enum {
-	RUN_TEXT_MAX = 10240, /* path, arguments, environment: 128 addresses take 6,400 */
-	RUN_ARGS = 5,         /* of a notify script, with its path */
-	RUN_CALL_ARGS = 3,    /* the same for a call */
+	/*
+	 * The size limit for a script's path, arguments and environment. 128 addresses take 6,400
+	 * bytes of it.
+	 */
+	RUN_TEXT_MAX = 10240,
+	RUN_ARGS = 5,      /* argv entries of a notify script, with its path */
+	RUN_CALL_ARGS = 3, /* argv entries of a call, with its path */
 	RUN_ENV = 11,
-	RUN_WORDS_MAX = 32, /* of a script with its own arguments */
+	RUN_WORDS_MAX = 32, /* the most words in a configured command line */
 };
 
-/* Where scripts, and env(1) for them, look for programs. */
+/* The PATH that scripts run with. */
 #define RUN_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /*
@@ -39,8 +43,11 @@ enum run_end { RUN_EXITED, RUN_SIGNALLED, RUN_TIMED_OUT, RUN_REFUSED };
 
 struct run_result {
 	enum run_end end;
-	int number;    /* exit status, signal, or for RUN_REFUSED nothing */
-	uint32_t used; /* bytes of output, or why it was refused */
+	int number; /* the exit status or signal; unused for RUN_REFUSED */
+	/*
+	 * The length of `output`, which holds the script's output or, for RUN_REFUSED, the reason.
+	 */
+	uint32_t used;
 	char output[SCRIPT_OUTPUT_MAX];
 };
 

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 static struct {
-	int fd; /* -1: no manager */
+	int fd; /* -1: not run by systemd */
 	struct sockaddr_un to;
 	socklen_t to_len;
 	svip_ms watchdog_ms;
@@ -28,7 +28,10 @@ sdnotify_init(void)
 		close(manager.fd);
 	memset(&manager, 0, sizeof(manager));
 	manager.fd = -1;
-	/* WATCHDOG_PID: the request may be meant for the process that started us. */
+	/*
+	 * Ignore WATCHDOG_USEC if WATCHDOG_PID shows that it is meant for another process, such as
+	 * our parent.
+	 */
 	if (usec != NULL && (pid == NULL || strtol(pid, NULL, 10) == getpid()))
 		manager.watchdog_ms = strtoll(usec, NULL, 10) / 2000;
 	if (len > 1 && len < sizeof(manager.to.sun_path) && (path[0] == '/' || path[0] == '@')) {

@@ -17,8 +17,10 @@ bool sdnotify_init(void);
  */
 int sdnotify_send(const char *words);
 
-/* Sends READY=1 again if it failed, as when the manager's queue is full: without it the manager
- * kills the service. sdnotify_send() does this, too. */
+/*
+ * Sends READY=1 again if sending it has failed, as when systemd's queue is full. Without READY=1,
+ * systemd kills the service. sdnotify_send() retries it, too.
+ */
 void sdnotify_retry(void);
 
 /* Returns how often to send WATCHDOG=1 (half of systemd's timeout), or 0 if not at all. */

@@ -31,7 +31,10 @@ read_number(const char *path)
 	return atoi(text);
 }
 
-/* The kernel uses the larger value (IN_DEV_ARP_IGNORE() in include/linux/inetdevice.h). */
+/*
+ * Returns the larger of the interface's arp_ignore and that of "all", as the kernel does
+ * (IN_DEV_ARP_IGNORE() in include/linux/inetdevice.h).
+ */
 int
 sysctl_arp_ignore(const char *interface)
 {
@@ -63,7 +66,10 @@ sysctl_promotes(int ifindex)
 	return text[0] != '0';
 }
 
-/* The file is about the reader's network namespace, and there once nf_conntrack is loaded. */
+/*
+ * nf_conntrack_count counts the entries of the reader's network namespace. The file exists only
+ * once nf_conntrack is loaded.
+ */
 bool
 sysctl_tracks_connections(void)
 {

@@ -12,8 +12,10 @@
 /* Reads the file's first line into out, truncated to fit. Stores "" if the file is unreadable. */
 void sysctl_read(const char *path, char *out, size_t size);
 
-/* The values of arp_ignore (Linux' ip-sysctl) with which ARP requests for a virtual address may
- * stay unanswered. */
+/*
+ * The values of the sysctl arp_ignore with which the kernel may not answer ARP requests for a
+ * virtual address.
+ */
 enum {
 	ARP_IGNORE_STRANGERS = 2, /* answers only senders in the subnet of a local address */
 	ARP_IGNORE_HOST = 3,      /* does not answer for addresses of scope host */

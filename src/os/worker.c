@@ -17,19 +17,22 @@
 
 /*
  * Sleeping and waking on another core takes about 0.1 ms each way, and most tasks take a tenth of
- * that. So each side spins for these times before it sleeps.
+ * that. So the event loop and the worker thread both spin for a while before they sleep.
  */
 enum {
-	DONE_US = 150, /* for the end of a task */
-	/* for the next task; short, because the kernel's own work may need this core */
+	DONE_US = 150, /* the loop spins this long for a task to end */
+	/*
+	 * The worker spins this long for the next task. It is short, because the kernel may need
+	 * this core.
+	 */
 	NEXT_US = 30,
-	CALLED_US = 1000, /* for a task that worker_wake() has announced */
+	CALLED_US = 1000, /* the worker spins this long after worker_wake() */
 };
 
 enum state {
 	IDLE,
-	REQUESTED, /* given to the thread */
-	ENDED,     /* the result hasn't been fetched */
+	REQUESTED, /* a task has been given to the thread */
+	ENDED,     /* the task is done, and its result not fetched yet */
 };
 
 struct aside {
@@ -38,7 +41,11 @@ struct aside {
 	void *ctx;
 	pthread_t thread;
 	ev_async wake;
-	bool ordinary; /* SCHED_OTHER: do not yield, as all other processes would run first */
+	/*
+	 * True under SCHED_OTHER. Spinning then avoids sched_yield(), which would let all other
+	 * processes run first.
+	 */
+	bool ordinary;
 
 	pthread_mutex_t lock; /* protects all that follows; `state` may be read without it */
 	pthread_cond_t requested, done;
@@ -57,7 +64,7 @@ look_for(struct aside *a, enum state state, unsigned for_us)
 {
 	for (uint64_t end = clock_us() + for_us;
 	     atomic_load(&a->state) != state && clock_us() < end;) {
-		if (!a->ordinary) /* the other thread may need this very core */
+		if (!a->ordinary) /* yield: the other thread may need this core */
 			sched_yield();
 	}
 }
@@ -74,7 +81,9 @@ next_piece(struct aside *a)
 	do {
 		look_for(a, REQUESTED, for_us);
 		pthread_mutex_lock(&a->lock);
-		/* The long spin just now has covered all worker_wake() calls so far. */
+		/*
+		 * If the spin above was for a worker_wake(), it has served all such calls so far.
+		 */
 		if (for_us == CALLED_US)
 			a->called = false;
 		while (a->state != REQUESTED && !a->called && !a->stop)
@@ -118,7 +127,7 @@ on_wake(struct ev_loop *loop, ev_async *w, int revents)
 
 	pthread_mutex_lock(&a->lock);
 	result = a->result;
-	due = a->late && a->state == ENDED; /* worker_wait() may have been quicker */
+	due = a->late && a->state == ENDED; /* unless worker_wait() fetched it */
 	if (due)
 		a->state = IDLE;
 	pthread_mutex_unlock(&a->lock);
@@ -197,7 +206,7 @@ worker_start(struct ev_loop *loop, void (*ended)(void *, int), void *ctx)
 	pthread_mutex_init(&a->lock, NULL);
 	pthread_cond_init(&a->requested, NULL);
 	pthread_condattr_init(&attr);
-	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC); /* as clock_after() */
+	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC); /* the clock of clock_after() */
 	pthread_cond_init(&a->done, &attr);
 	pthread_condattr_destroy(&attr);
 	errno = realtime_start(&a->thread, run, a);
@@ -224,7 +233,7 @@ worker_stop(struct aside *a)
 	busy = a->state == REQUESTED;
 	pthread_cond_signal(&a->requested);
 	pthread_mutex_unlock(&a->lock);
-	if (busy) { /* the thread still needs the memory */
+	if (busy) { /* the running task still uses *a, so do not free it */
 		pthread_detach(a->thread);
 		return;
 	}

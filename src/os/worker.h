@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * A worker thread for tasks that may wait for a kernel lock, so that the event loop never blocks.
- * It runs one task at a time.
- *
- * Such a wait has no timeout, and signals do not interrupt it. Nearly always the task finishes at
- * once, and the caller gets its result directly. Otherwise the loop continues without it.
+ * Such a wait has no timeout, and signals do not interrupt it. The thread runs one task at a time.
+ * Nearly always the task finishes at once, and the caller gets its result directly. Otherwise the
+ * loop continues, and gets the result by a callback.
  */
 #ifndef OS_WORKER_H
 #define OS_WORKER_H
