@@ -22,18 +22,22 @@ enum {
 	IP_LEN = 4,
 	IP6_LEN = 16,
 	ND_HOPS = 255,         /* RFC 4861 section 7.1: anything less came through a router */
-	ND_OVERRIDE = 1 << 29, /* of the flags R, S, O */
+	ND_OVERRIDE = 1 << 29, /* the Override flag of a neighbour advertisement */
 	ND_LEN = 24,
-	ND_TELLS_LEN = 32, /* with a MAC: an option has 8 bytes */
+	ND_TELLS_LEN = 32, /* ND_LEN plus the 8-byte option that carries a MAC */
 	ICMP_LEN = 8,
-	ICMP_CHECKSUM = 2, /* where it stands */
+	ICMP_CHECKSUM = 2, /* offset in the ICMP header */
 	IPV4_LEN = 20,     /* without options */
 	IPV4_CHECKSUM = 10,
-	CONTROL = 0xc0, /* TOS: RFC 1812 section 4.3.2.5 */
+	CONTROL = 0xc0, /* the TOS of ICMP errors: RFC 1812 section 4.3.2.5 */
 	HOPS = 64,
 	TCP_LEN = 20,
 	TCP_CHECKSUM = 16,
-	TCP_PORTS = 8, /* ports and sequence number: what an ICMP error must quote (RFC 792) */
+	/*
+	 * An ICMP error must quote this many bytes of the TCP header: the ports and the sequence
+	 * number (RFC 792).
+	 */
+	TCP_PORTS = 8,
 };
 
 static const uint8_t broadcast[ARP_ND_MAC_LEN] = { 0xff, 0xff, 0xff, 0xff, 0xff, 0xff };
@@ -85,8 +89,9 @@ arp_nd_arp_reply(
 }
 
 /*
- * A header without options: RFC 791 section 3.1, RFC 8200 section 3. IPv4's checksum stays 0 here.
- * An ICMP error counts as network control, and is never fragmented (RFC 6864 section 4.1).
+ * Writes an IP header without options (RFC 791 section 3.1, RFC 8200 section 3), leaving IPv4's
+ * checksum 0. An ICMPv4 error gets the TOS for network control, and the DF flag (RFC 6864 section
+ * 4.1).
  */
 static void
 put_ip(struct cursor *c, uint8_t proto, uint8_t hops, size_t len, const struct svip_addr *from,
@@ -113,8 +118,10 @@ put_ip(struct cursor *c, uint8_t proto, uint8_t hops, size_t len, const struct s
 	cursor_put(c, to->bytes, svip_addr_len(from));
 }
 
-/* The checksum of RFC 1071 over an even number of bytes. sum: the sum of what else it covers.
- * Returns 0 if these bytes already have a checksum among them, and it is right. */
+/*
+ * Computes the checksum of RFC 1071 over an even number of bytes. `sum` is the sum of any other
+ * data that it covers. The result is 0 if the bytes already contain a correct checksum.
+ */
 static uint16_t
 checksum(const uint8_t *bytes, size_t len, uint32_t sum)
 {
@@ -134,9 +141,12 @@ put_checksum(uint8_t *message, size_t len, size_t at, uint32_t besides)
 	memcpy(&message[at], &sum, sizeof(sum));
 }
 
-/* Ends a packet by the checksum of its message, the last len bytes. By RFC 8200 section 8.1 and RFC
- * 9293 section 3.1 that also covers the message's length and protocol, and both IP addresses: the
- * `addresses` bytes right before the message. */
+/*
+ * Fills in the checksum of the TCP or ICMPv6 message in the packet's last len bytes, and returns
+ * the packet's length. The checksum also covers the message's length and protocol, and both IP
+ * addresses, which are the `addresses` bytes just before the message (RFC 8200 section 8.1, RFC
+ * 9293 section 3.1).
+ */
 static size_t
 finish(struct cursor *c, size_t len, uint8_t proto, size_t addresses)
 {
@@ -162,7 +172,7 @@ nd(uint8_t type, const uint8_t *mac, const struct svip_addr *from, const struct 
 	 */
 	const bool tells = memcmp(from->bytes, unspecified, IP6_LEN) != 0;
 	const size_t len = tells ? ND_TELLS_LEN : ND_LEN;
-	/* RFC 2464 section 7: 33:33 and the last four bytes of the group. */
+	/* The multicast MAC is 33:33 and the last four bytes of the group (RFC 2464 section 7). */
 	uint8_t group[ARP_ND_MAC_LEN] = { 0x33, 0x33 };
 	struct cursor c;
 
@@ -194,7 +204,10 @@ size_t
 arp_nd_ask(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *a,
     const struct svip_addr *whom, const uint8_t *whom_mac, uint8_t out[ARP_ND_LEN_MAX])
 {
-	/* RFC 4291 section 2.7.1: the solicited-node group, and the last three bytes of whom. */
+	/*
+	 * The solicited-node group ends with the last three bytes of `whom` (RFC 4291 section
+	 * 2.7.1).
+	 */
 	struct svip_addr group = { 6, 128, { 0xff, 0x02, [11] = 0x01, [12] = 0xff } };
 
 	memcpy(&group.bytes[13], &whom->bytes[13], 3);
@@ -240,7 +253,10 @@ arp_nd_unreachable(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *ow
 	return done(&c);
 }
 
-/* An ACK segment of len bytes, header included. Its data and window are zero. */
+/*
+ * Builds an IP packet with an ACK segment of len bytes, TCP header included. Its data and window
+ * are zero.
+ */
 static size_t
 tcp_ack(const struct ct_end *from, const struct ct_end *to, uint32_t number, uint32_t ack,
     size_t len, uint8_t *out)
@@ -293,7 +309,10 @@ read_arp(struct cursor *c, struct arp_nd_claim *claim)
 	       memcmp(arp.arp_spa, unspecified, IP_LEN) != 0; /* a probe claims nothing */
 }
 
-/* Looks for the target's MAC among the options; without one the frame's own source stays. */
+/*
+ * Copies the target's MAC from the neighbour discovery options to `mac`, which stays unchanged if
+ * there is none. Returns false if an option is malformed.
+ */
 static bool
 read_options(struct cursor *c, size_t len, uint8_t mac[ARP_ND_MAC_LEN])
 {
@@ -330,7 +349,10 @@ read_na(struct cursor *c, struct arp_nd_claim *claim)
 	       read_options(c, len - sizeof(na), claim->mac);
 }
 
-/* Begins to read a frame. Returns its protocol. */
+/*
+ * Starts the cursor on a frame, and reads the Ethernet header. Stores the source MAC in `from`, and
+ * returns the EtherType.
+ */
 static uint16_t
 read_ether(struct cursor *c, const uint8_t *frame, size_t len, uint8_t from[ARP_ND_MAC_LEN])
 {
@@ -349,8 +371,11 @@ arp_nd_claim_read(const uint8_t *frame, size_t len, struct arp_nd_claim *claim)
 	return type == ETH_P_ARP ? read_arp(&c, claim) : type == ETH_P_IPV6 && read_na(&c, claim);
 }
 
-/* The address of a single host, to which an ICMP error may be sent: RFC 1122 section 3.2.1.3, RFC
- * 4443 section 2.4 (e.6). Directed broadcast addresses pass, too, as their network isn't known. */
+/*
+ * Returns true for the address of a single host, to which an ICMP error may be sent: RFC 1122
+ * section 3.2.1.3, RFC 4443 section 2.4 (e.6). Directed broadcast addresses pass, too, because
+ * their subnet is unknown.
+ */
 static bool
 is_host(const struct svip_addr *a)
 {
@@ -361,8 +386,10 @@ is_host(const struct svip_addr *a)
 	return a->bytes[0] != 0xff && memcmp(a->bytes, unspecified, IP6_LEN) != 0;
 }
 
-/* Reads an IP header, and tells its length in *header. Returns the length of the TCP segment behind
- * it, as the header says; 0: no TCP segment begins there. */
+/*
+ * Reads an IPv4 header, and sets *header to its length. Returns the length that it gives for the
+ * TCP segment, or 0 if no TCP segment starts there.
+ */
 static size_t
 read_ipv4(struct cursor *c, struct arp_nd_syn *syn, size_t *header)
 {
@@ -383,7 +410,9 @@ read_ipv4(struct cursor *c, struct arp_nd_syn *syn, size_t *header)
 	return total - *header;
 }
 
-/* The same for IPv6. Doesn't look behind extension headers: clients that connect send none. */
+/*
+ * Like read_ipv4(), for IPv6. It does not skip extension headers, because a client's SYN has none.
+ */
 static size_t
 read_ipv6(struct cursor *c, struct arp_nd_syn *syn, size_t *header)
 {

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Ethernet frames that tell or ask who has an address: ARP (RFC 826, RFC 5227) and neighbour
- * discovery (RFC 4861); and those that say, in a host's own name, that an address can't be reached
- * here (ICMP). Pure functions; they send nothing.
+ * Builds and parses Ethernet frames: ARP (RFC 826, RFC 5227), neighbour discovery (RFC 4861), and
+ * ICMP errors that report an address as unreachable. Pure functions; they send nothing.
  *
  *            Ethernet 14 | ARP 28
  *   request  to all, from MAC | op 1, sha MAC, spa VIP, tha 0,   tpa VIP   RFC 5227 section 3
@@ -22,18 +21,25 @@
 
 enum {
 	ARP_ND_MAC_LEN = 6,
-	ARP_ND_LEN_MAX = 86, /* neighbour discovery with an option */
-	/* The first bytes of a SYN that are looked at: Ethernet, then IPv6 or IPv4, then TCP, the
-	 * last two with all options. */
+	ARP_ND_LEN_MAX = 86, /* the longest frame: neighbour discovery with an option */
+	/*
+	 * How many bytes of a SYN frame are parsed: the Ethernet, IP and TCP headers, with all
+	 * options.
+	 */
 	ARP_ND_SYN_READ = 14 + 60 + 60,
-	/* Ethernet, IPv6, ICMPv6, the SYN's headers */
+	/*
+	 * The longest ICMP error frame: Ethernet, IPv6 and ICMPv6 headers, and the quoted IPv6 and
+	 * TCP headers of the SYN.
+	 */
 	ARP_ND_UNREACHABLE_MAX = 14 + 40 + 8 + 40 + 60,
 	ARP_ND_TCP_PROBE_MAX = 40 + 22,
 };
 
-/* Each writes one frame from `mac` about the address and returns its length in bytes. The family of
- * the address must fit: 4 for ARP, 6 for NA. Frames shorter than Ethernet's least are padded by
- * the driver. */
+/*
+ * Each of these writes one frame from `mac` about the address, and returns its length in bytes. The
+ * address must be IPv4 for an ARP reply, and IPv6 for a neighbour advertisement (NA). The driver
+ * pads frames that are below Ethernet's minimum length.
+ */
 typedef size_t arp_nd_about(
     const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *, uint8_t out[ARP_ND_LEN_MAX]);
 arp_nd_about arp_nd_arp_reply, arp_nd_na, arp_nd_probe;
@@ -49,7 +55,7 @@ arp_nd_about arp_nd_arp_reply, arp_nd_na, arp_nd_probe;
 size_t arp_nd_ask(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *,
     const struct svip_addr *whom, const uint8_t *whom_mac, uint8_t out[ARP_ND_LEN_MAX]);
 
-/* "The address is at this MAC", as a frame says it. */
+/* A received frame's statement that an address is at this MAC. */
 struct arp_nd_claim {
 	struct svip_addr addr;
 	uint8_t mac[ARP_ND_MAC_LEN];
@@ -62,28 +68,30 @@ struct arp_nd_claim {
  */
 bool arp_nd_claim_read(const uint8_t *frame, size_t len, struct arp_nd_claim *);
 
-/* A first segment of a connection (SYN without ACK), as it came in. */
+/* A received TCP segment that opens a connection (SYN without ACK). */
 struct arp_nd_syn {
 	struct svip_addr from, to;
-	uint8_t mac[ARP_ND_MAC_LEN]; /* it came from: the client's or a router's */
+	uint8_t mac[ARP_ND_MAC_LEN]; /* the source MAC: the client's or a router's */
 	const uint8_t *packet;       /* the IP packet, within the frame */
-	size_t quote;                /* its first bytes that an ICMP error quotes */
+	size_t quote;                /* how many of its bytes an ICMP error quotes */
 };
 
-/* Reads a frame as received, without a VLAN tag; its first ARP_ND_SYN_READ bytes are enough. True:
- * a SYN that may be answered by an ICMP error. False: something else, or such an error is forbidden
- * by RFC 1122 section 3.2.2, RFC 1812 section 4.3.2.7 and RFC 4443 section 2.4 (e): about a
- * fragment that isn't the first; to a source that isn't one host (multicast, broadcast, zero,
- * loopback). Refers to the frame's bytes. */
+/*
+ * Parses a received frame without a VLAN tag; its first ARP_ND_SYN_READ bytes are enough. Returns
+ * true for a SYN that may be answered with an ICMP error. RFC 1122 section 3.2.2, RFC 1812 section
+ * 4.3.2.7 and RFC 4443 section 2.4 (e) forbid that for a fragment other than the first, and for a
+ * source that is not a single host (multicast, broadcast, zero, loopback). The result points into
+ * the frame.
+ */
 bool arp_nd_syn_read(const uint8_t *frame, size_t len, struct arp_nd_syn *);
 
 /*
- * "That address can't be reached here", as a router says it, from `mac` and this host's own
- * address, which must be of the same family and not the SYN's target. IPv4: type 3, code 1, host
- * unreachable, with the IP header and 8 bytes (RFC 792). IPv6: type 1, code 3, address unreachable,
- * with the headers (RFC 4443 section 3.1). A Linux client's connect() fails at once with
- * EHOSTUNREACH (tcp_v4_err() in net/ipv4/tcp_ipv4.c, tcp_v6_err() in net/ipv6/tcp_ipv6.c). Returns
- * the length.
+ * Builds the ICMP error with which a router would reject the SYN, and returns its length. It is
+ * sent from `mac` and this host's address `own`, which must be of the same family and not the SYN's
+ * target. For IPv4 it is type 3, code 1 (host unreachable) and quotes the IP header and 8 bytes
+ * (RFC 792). For IPv6 it is type 1, code 3 (address unreachable) and quotes the headers (RFC 4443
+ * section 3.1). A Linux client's connect() then fails at once with EHOSTUNREACH (tcp_v4_err() in
+ * net/ipv4/tcp_ipv4.c, tcp_v6_err() in net/ipv6/tcp_ipv6.c).
  */
 size_t arp_nd_unreachable(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *own,
     const struct arp_nd_syn *, uint8_t out[ARP_ND_UNREACHABLE_MAX]);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Messages of the peers' channel. Must not believe a length that is above its limit. */
+/*
+ * Encodes and decodes the messages of the TCP channel between nodes. Must reject a length that is
+ * above its limit.
+ */
 #include "channel_msg.h"
 
 #include <string.h>

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What two nodes say to each other on the peers' channel (doc/PROTOCOL.md): one question and its
- * answer for each connection. Bytes to structs and back; no I/O, no key. All numbers are
- * big-endian; what is not as described here is refused.
+ * Encodes and decodes the messages of the TCP channel between nodes (doc/PROTOCOL.md). Each
+ * connection carries one request and its reply. Does no I/O and no cryptography. All numbers are
+ * big-endian; malformed messages are refused.
  *
  *   called -> caller   challenge
  *   caller -> called   opening, sealed head, sealed body
  *   called -> caller   sealed head, sealed body
  *
- * Sealed: encrypted, with a tag behind. The head is sealed by itself, so that no length is
- * believed, and no memory taken, before the other end has proved that it has the key.
+ * "Sealed" means encrypted and followed by an authentication tag. The head is sealed separately, so
+ * that no length is trusted and no memory allocated before the other end has authenticated.
  */
 #ifndef WIRE_CHANNEL_MSG_H
 #define WIRE_CHANNEL_MSG_H
@@ -20,32 +20,37 @@
 enum {
 	CHANNEL_VERSION = 1,
 	CHANNEL_NONCE_LEN = 32,
-	CHANNEL_NODE_LEN = 16, /* as svip_addr_to6() writes it */
+	CHANNEL_NODE_LEN = 16, /* a node's address, as svip_addr_to6() writes it */
 	CHANNEL_TAG_LEN = 16,
 	CHANNEL_CHALLENGE_LEN = 48,
 	CHANNEL_OPENING_LEN = 56,
 	CHANNEL_HEAD_LEN = 12,
-	CHANNEL_BODY_MAX = 512 << 10, /* bytes: a configuration of 1024 instances fits */
+	CHANNEL_BODY_MAX = 512 << 10, /* bytes; enough for a configuration of 1024 instances */
 };
 
-/* Questions are below 128. A node that doesn't know one answers with CHANNEL_REFUSAL. */
+/*
+ * The kinds of message. Requests are below 128; a node answers an unknown one with CHANNEL_REFUSAL.
+ */
 enum channel_kind {
-	CHANNEL_CONFIG = 1, /* what is your configuration? No body */
-	CHANNEL_STAGE,      /* keep this configuration until all have agreed. Body: the file */
-	CHANNEL_COMMIT,     /* all have agreed: use it. Body: its digest */
-	CHANNEL_DISCARD,    /* not all have agreed: drop it. Body: its digest */
-	CHANNEL_FETCH,      /* what is in your configuration file? No body */
-	CHANNEL_ASK, /* a request of svipctl's. Body: its line; the answer is svipctl's JSON */
-	/* without a body: which keys do you have? Else: use these (ipc/rotate.h) */
+	CHANNEL_CONFIG = 1, /* asks for the node's configuration. No body */
+	CHANNEL_STAGE,      /* keep this file (the body) until all nodes have agreed */
+	CHANNEL_COMMIT,     /* apply the staged file. Body: its digest */
+	CHANNEL_DISCARD,    /* drop the staged file. Body: its digest */
+	CHANNEL_FETCH,      /* asks for the configuration file's text. No body */
+	CHANNEL_ASK,        /* runs a svipctl request line; the reply is its JSON */
+	/*
+	 * Without a body, asks which keys the node has. With one, installs the keys in it
+	 * (ipc/rotate.h).
+	 */
 	CHANNEL_KEYS,
-	CHANNEL_CONNECTIONS,  /* these are my clients. Body and answer: wire/conn_list.h */
-	CHANNEL_MOVES,        /* merge these records of moves. Body: control/move_json.h */
+	CHANNEL_CONNECTIONS,  /* the sender's client connections: wire/conn_list.h */
+	CHANNEL_MOVES,        /* merge this failover history: control/move_json.h */
 	CHANNEL_ANSWER = 128, /* the body is what was asked for */
-	CHANNEL_REFUSAL,      /* the body says why not: a text */
+	CHANNEL_REFUSAL,      /* the body is an error message */
 };
 
 struct channel_challenge {
-	uint64_t cluster; /* crypto_id64() of its name */
+	uint64_t cluster; /* crypto_id64() of the cluster's name */
 	uint8_t nonce[CHANNEL_NONCE_LEN];
 };
 
@@ -57,7 +62,7 @@ struct channel_opening {
 
 struct channel_head {
 	uint8_t kind;    /* enum channel_kind, or one that isn't known here */
-	uint32_t id;     /* of the call: the answer has the same */
+	uint32_t id;     /* the request's id, which the reply repeats */
 	uint32_t length; /* bytes of the body, without its tag: up to CHANNEL_BODY_MAX */
 };
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Accepts the line only as it is written here: no leading zeros, one space between two words. */
+/*
+ * Parses and formats the serial header of a configuration file. Accepts only the exact form that it
+ * writes: no leading zeros, and one space between words.
+ */
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -15,7 +18,9 @@
 
 enum { HEX = 2 * CONF_HEADER_DIGEST_LEN };
 
-/* " DIGEST" at *p; moves it on. */
+/*
+ * Parses a space and a hexadecimal digest at *p, and advances *p. Returns false if there is none.
+ */
 static bool
 read_digest(const char **p, uint8_t out[CONF_HEADER_DIGEST_LEN])
 {
@@ -40,7 +45,10 @@ read_absent(const char *p, char out[CONF_HEADER_ABSENT_MAX])
 	return true;
 }
 
-/* Reads the line, which has no end of line any more, into v; said: its first digest. */
+/*
+ * Parses a header line, without its newline, into v. Stores the line's first digest in `said`.
+ * Returns false if it is malformed.
+ */
 static bool
 read_line(const char *line, struct conf_header *v, uint8_t said[CONF_HEADER_DIGEST_LEN])
 {
@@ -77,7 +85,7 @@ conf_header_read(const char *text, size_t len, struct conf_header *v)
 
 	memset(v, 0, sizeof(*v));
 	memcpy(line, begin, size);
-	/* An editor on Windows may have been at work. */
+	/* Strip the CR of a Windows line ending. */
 	line[size - (size > 0 && begin[size - 1] == '\r')] = '\0';
 	if (memchr(begin, '\0', size) == NULL && read_line(line, v, said))
 		v->text = mark + size + 1;
@@ -88,7 +96,10 @@ conf_header_read(const char *text, size_t len, struct conf_header *v)
 	v->edited = v->serial != 0 && memcmp(said, v->digest, sizeof(said)) != 0;
 }
 
-/* True when the digest is of this text, or of one that it replaces. */
+/*
+ * Returns true if the digest is that of v's text, or of an earlier text that the header lists as
+ * replaced.
+ */
 static bool
 has_digest(const struct conf_header *v, const uint8_t digest[CONF_HEADER_DIGEST_LEN])
 {

@@ -19,26 +19,32 @@
 #include <stdint.h>
 
 enum {
-	CONF_HEADER_TEXT_MAX = 500
-	                       << 10, /* bytes to apply: they have to fit into CHANNEL_BODY_MAX */
+	/*
+	 * The largest configuration that can be applied, in bytes. It must fit into
+	 * CHANNEL_BODY_MAX.
+	 */
+	CONF_HEADER_TEXT_MAX = 500 << 10,
 	CONF_HEADER_DIGEST_LEN = 16,
 	CONF_HEADER_AFTER_MAX = 16,
-	CONF_HEADER_ABSENT_MAX = 768, /* sixteen addresses */
-	CONF_HEADER_LINE_MAX =
-	    640 + CONF_HEADER_ABSENT_MAX, /* with the end of the line and a NUL */
+	CONF_HEADER_ABSENT_MAX = 768, /* bytes for the "absent" list: sixteen addresses */
+	CONF_HEADER_LINE_MAX = 640 + CONF_HEADER_ABSENT_MAX, /* with the newline and a NUL */
 };
 
 struct conf_header {
-	uint64_t serial;                        /* 0: there is no such line */
-	bool edited;                            /* since it was applied */
-	uint8_t digest[CONF_HEADER_DIGEST_LEN]; /* of the text as it is */
+	uint64_t serial; /* 0: the file has no header line */
+	bool edited;     /* the text has changed since the header was written */
+	uint8_t digest[CONF_HEADER_DIGEST_LEN]; /* computed from the current text */
 	int n_after;
 	uint8_t after[CONF_HEADER_AFTER_MAX][CONF_HEADER_DIGEST_LEN];
-	char absent[CONF_HEADER_ABSENT_MAX]; /* addresses, a space between two; not checked */
-	size_t text; /* offset of the text: behind the line, or behind a byte-order mark */
+	char absent[CONF_HEADER_ABSENT_MAX]; /* space-separated addresses; not validated */
+	/* The offset of the configuration text, after any byte-order mark and header line. */
+	size_t text;
 };
 
-/* Reads the version of any text. A first line that isn't as above is a part of the text. */
+/*
+ * Parses a configuration file's header line, and computes the digest of the rest. A first line that
+ * is not a valid header counts as part of the text.
+ */
 void conf_header_read(const char *text, size_t len, struct conf_header *);
 
 /*
@@ -50,8 +56,8 @@ int conf_header_line(char out[CONF_HEADER_LINE_MAX], const struct conf_header *t
     uint64_t serial, const struct conf_header *before, const char *absent);
 
 /*
- * Returns true if a node with `old` may adopt `next` by itself: the serial is higher, and no manual
- * edit would be lost.
+ * Returns true if a node whose file has the header `old` may adopt `next` without an operator: the
+ * serial is higher, and no manual edit would be lost.
  */
 bool conf_header_follows(const struct conf_header *next, const struct conf_header *old);
 

@@ -47,7 +47,10 @@ conn_order(const void *left, const void *right)
 	return order != 0 ? order : a->client.port - b->client.port;
 }
 
-/* Writes the group that begins at conn[0], or as much of it as fits. Returns how many that is. */
+/*
+ * Writes the connections from conn[0] on that differ only in the client's port, as far as they fit.
+ * Returns how many were written.
+ */
 static size_t
 put_group(struct cursor *c, const struct conn *conn, size_t n)
 {

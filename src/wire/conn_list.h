@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The list of client connections that a holder shares with the other nodes (doc/PROTOCOL.md,
- * "Connection lists"). Bytes to structs and back; no I/O.
+ * Encodes and decodes the list of client connections that a VIP's holder shares with the other
+ * nodes (doc/PROTOCOL.md, "Connection lists"). Does no I/O.
  */
 #ifndef WIRE_CONN_LIST_H
 #define WIRE_CONN_LIST_H
@@ -10,10 +10,13 @@
 #include "ct_msg.h"
 
 enum {
-	CONN_LIST_MAX = 1 << 16, /* connections */
+	CONN_LIST_MAX = 1 << 16, /* the most connections in one list */
 	CONN_LIST_BYTES = CHANNEL_BODY_MAX,
 	CONN_LIST_HEAD_LEN = 12,
-	CONN_LIST_SINCE = 3 << 8, /* the first release that takes lists: 0.3.0, as in heartbeats */
+	/*
+	 * The first svipd version that accepts connection lists, 0.3.0, encoded as in heartbeats.
+	 */
+	CONN_LIST_SINCE = 3 << 8,
 };
 
 /* A TCP connection; the server's address is a VIP. */
@@ -22,8 +25,8 @@ struct conn {
 };
 
 struct conn_list_head {
-	uint64_t incarnation; /* of the svipd that made the list; never 0 */
-	bool wants_previous;  /* asks for the last list of the sender's previous incarnation */
+	uint64_t incarnation; /* identifies the svipd process that made the list; never 0 */
+	bool wants_previous;  /* asks for the last list of the sender's previous process */
 };
 
 /*

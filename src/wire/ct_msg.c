@@ -38,7 +38,7 @@ read_port(const struct nlattr *proto, int type, uint16_t *port)
 	return there;
 }
 
-/* The connection was closed or reset; the kernel keeps its entry for a while. */
+/* Returns true if the connection was closed or reset. conntrack keeps such entries for a while. */
 static bool
 is_over(const struct nlattr *info)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Messages of connection tracking: which TCP connections have a translated destination? No I/O.
+ * Builds and parses conntrack messages, to find the TCP connections that go through DNAT. No I/O.
  * Source: net/netfilter/nf_conntrack_netlink.c in the kernel.
  */
 #ifndef WIRE_CT_MSG_H
@@ -8,10 +8,12 @@
 
 #include <svip/types.h>
 
-enum { CT_DUMP_MAX = 32 }; /* bytes of a question */
+enum { CT_DUMP_MAX = 32 }; /* the most bytes that ct_put_dump() writes */
 
-/* Asks for connections with a translated destination. A kernel before 5.15 lists all there are;
- * ct_parse() gives the others as CT_OTHER. Returns the length. */
+/*
+ * Builds a request to dump the connections that go through DNAT, and returns its length. A kernel
+ * before 5.15 dumps all connections; ct_parse() reports the others as CT_OTHER.
+ */
 size_t ct_put_dump(void *out, uint32_t seq);
 
 struct ct_end {
@@ -24,11 +26,13 @@ enum ct_kind { CT_OTHER, CT_TRANSLATED, CT_DONE };
 struct ct_info {
 	enum ct_kind kind;
 	uint32_t seq;
-	int error; /* CT_DONE, the last answer to a question: 0 or a positive errno */
-	/* CT_TRANSLATED: a TCP connection that hasn't ended */
+	int error; /* for CT_DONE, which ends a dump: 0 or a positive errno */
+	/* The rest is for CT_TRANSLATED, an open TCP connection that goes through DNAT. */
 	struct svip_addr to; /* the address that the client connected to */
-	struct ct_end server,
-	    client; /* as the server sees both: translated, and the client perhaps masqueraded */
+	/*
+	 * Both ends as the server sees them: after DNAT, and with the client perhaps masqueraded.
+	 */
+	struct ct_end server, client;
 };
 
 /* Calls each() for every message. Returns false if the buffer is malformed. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reads a request of the control socket. Must not trust a byte of it, nor know what is done with
- * it. */
+/*
+ * Parses a request from the control socket. Must treat it as untrusted, and knows nothing of what
+ * the commands do.
+ */
 #include "ctl_request.h"
 
 #include <stdio.h>
@@ -10,7 +12,7 @@
 #include "util/nearest.h"
 #include "util/text.h"
 
-/* Notes what is wrong with the line. Always false. */
+/* Stores an error code and message in *err, and evaluates to false. */
 #define bad(err, what, ...) ((err)->word = (what), text_refuse(&(err)->message, __VA_ARGS__))
 
 /* Takes the next word from *rest; it is empty at the end. Returns false if it is too long. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A request on the control socket: one line of words separated by blanks, read into a struct. Only
- * decides whether the words make a request; the caller brings the list of commands.
+ * Parses a request on the control socket, which is one line of space-separated words. Checks only
+ * its syntax; the caller supplies the list of commands.
  */
 #ifndef WIRE_CTL_REQUEST_H
 #define WIRE_CTL_REQUEST_H
@@ -16,9 +16,9 @@ enum {
 };
 
 enum ctl_who {
-	CTL_ANYBODY, /* who can open the socket */
-	CTL_NODES,   /* and the other nodes, by `svipctl --cluster` */
-	CTL_OWNER,   /* only root and the daemon's own user: it changes something */
+	CTL_ANYBODY, /* anybody who can open the control socket */
+	CTL_NODES,   /* those, and other nodes through `svipctl --cluster` */
+	CTL_OWNER,   /* only root and the daemon's user, for commands that change state */
 };
 
 /* How a command is written, and who may give it. */
@@ -28,29 +28,33 @@ struct ctl_usage {
 	const char *help;
 	enum ctl_who who;
 	int args_min, args_max;
-	bool progress;   /* "progress" may follow, to poll the last such command */
-	bool choice;     /* the first argument is one of those in `arguments`: "on|off" */
-	int seconds_max; /* the second argument is a number of seconds, up to this; 0: it isn't */
+	/* The word "progress" may follow, to poll an earlier run of this command. */
+	bool progress;
+	bool choice; /* the first argument is one of those in `arguments`: "on|off" */
+	/* If not 0, the second argument is a number of seconds, and this is its maximum. */
+	int seconds_max;
 };
 
 /* Returns command number i, counted from 0; NULL: there are no more. */
 typedef const struct ctl_usage *ctl_commands(int i);
 
 struct ctl_request {
-	const struct ctl_usage *usage; /* of its command */
+	const struct ctl_usage *usage; /* the command that was requested */
 	int n_args;
 	char arg[CTL_ARGS_MAX][CTL_ARG_MAX]; /* printable ASCII without blanks */
 	const char *name;                    /* the first argument; NULL: there is none */
 	int seconds;                         /* 0: not given */
 	bool now;                            /* the word "now" followed the name */
 	bool force;                          /* the word "force" followed the name */
-	struct svip_addr to; /* of the word "to=ADDRESS"; family 0: there was none */
-	bool progress;       /* the word "progress" was there; it isn't among the arguments */
-	int file;            /* descriptor that came with the line; -1: none. The caller sets it */
+	struct svip_addr to;                 /* from "to=ADDRESS"; family 0 if not given */
+	bool progress;                       /* "progress" was given; it is not stored in `arg` */
+	int file; /* a descriptor passed with the line, or -1; set by the caller */
 };
 
-/* Why a line is no request. word is of the closed list in svipctl(8): "unknown-command",
- * "bad-request". */
+/*
+ * Why a request line is invalid. `word` is an error code from svipctl(8): "unknown-command" or
+ * "bad-request".
+ */
 struct ctl_error {
 	const char *word;
 	const char *message; /* printable ASCII */

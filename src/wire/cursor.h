@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A cursor over the bytes of a packet, which never leaves them. So whoever reads or writes fields
- * by it needn't check whether each one fits. Numbers are big-endian. It must not know any packet's
- * layout.
+ * A bounds-checked cursor over the bytes of a packet. Numbers are big-endian. It must not know any
+ * packet's layout.
  *
- * The error is sticky: once something didn't fit, `bad` stays set, reads give zeros and writes are
- * dropped; so a caller may read a whole record and look at `bad` once.
+ * Errors are sticky: once a field does not fit, `bad` stays set, reads give zeros and writes are
+ * dropped. So a caller may read a whole record and check `bad` once.
  */
 #ifndef WIRE_CURSOR_H
 #define WIRE_CURSOR_H
@@ -31,10 +30,10 @@ size_t cursor_left(const struct cursor *);
 /* Skips len bytes; when writing it makes them zeros. */
 void cursor_skip(struct cursor *, size_t len);
 
-void cursor_get(struct cursor *, void *to, size_t len); /* zeros when it doesn't fit */
+void cursor_get(struct cursor *, void *to, size_t len); /* stores zeros if too few are left */
 void cursor_put(struct cursor *, const uint8_t *from, size_t len);
 
-/* Numbers of so many bytes, 8 at most. */
+/* Read or write a big-endian number of len bytes, at most 8. */
 uint64_t cursor_get_number(struct cursor *, size_t len);
 void cursor_put_number(struct cursor *, uint64_t, size_t len);
 

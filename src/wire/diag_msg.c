@@ -12,7 +12,10 @@
 
 enum { ANY_PORT = -1, ALL_BITS = 0xfff };
 
-/* All but listeners, closed sockets, and states in which the client has confirmed the end. */
+/*
+ * The TCP states that are dumped by default: all but listeners, closed sockets, and those whose FIN
+ * the client has acknowledged.
+ */
 static const uint32_t states =
     ALL_BITS & ~(1u << TCP_LISTEN | 1u << TCP_CLOSE | 1u << TCP_TIME_WAIT | 1u << TCP_FIN_WAIT2);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * sock_diag messages: which TCP connections have one of these addresses as their local one, and
- * "end this one". No I/O. Source: sock_diag(7), net/ipv4/inet_diag.c and net/core/sock_diag.c in
- * the kernel.
+ * Builds and parses sock_diag messages, to list the TCP connections of given local addresses and to
+ * destroy one. No I/O. Source: sock_diag(7), net/ipv4/inet_diag.c and net/core/sock_diag.c in the
+ * kernel.
  */
 #ifndef WIRE_DIAG_MSG_H
 #define WIRE_DIAG_MSG_H
@@ -12,12 +12,14 @@
 #include <svip/types.h>
 
 enum {
-	DIAG_DUMP_MAX = 128 + SVIP_ADDRESSES_MAX * 32, /* bytes of a question */
-	DIAG_DESTROY_MAX = 80,                         /* bytes of a request */
+	DIAG_DUMP_MAX = 128 + SVIP_ADDRESSES_MAX * 32, /* bytes of a dump request */
+	DIAG_DESTROY_MAX = 80,                         /* bytes of a destroy request */
 };
 
-/* A connection as the kernel names it: its cookie makes sure that no other one with the same ends
- * is meant. */
+/*
+ * Identifies a connection to the kernel. The cookie in `id` tells it from a later connection with
+ * the same addresses and ports.
+ */
 struct diag_socket {
 	uint8_t family; /* AF_INET or AF_INET6 */
 	struct inet_diag_sockid id;
@@ -32,8 +34,11 @@ struct diag_socket {
  */
 size_t diag_put_dump(void *out, uint32_t seq, int state, const struct svip_addr *, int n);
 
-/* Ends the connection: the client gets a reset, the program here ECONNABORTED. The kernel answers
- * only when it refuses. Returns the length; out has DIAG_DESTROY_MAX bytes. */
+/*
+ * Builds a request to destroy the connection: the client gets a reset, and the local program
+ * ECONNABORTED. The kernel replies only if it refuses. `out` must have DIAG_DESTROY_MAX bytes.
+ * Returns the length.
+ */
 size_t diag_put_destroy(void *out, uint32_t seq, const struct diag_socket *);
 
 /* Returns the connection's local address, with ::ffff:10.0.0.50 converted to 10.0.0.50. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The packet that changes the fence, and the rules that obey it. Why they are safe: doc/SAFETY.md,
- * "Fence updates". */
+/*
+ * Builds the packet that updates the nftables fence, and the rules that execute it. doc/SAFETY.md,
+ * "Fence updates", explains why they are safe.
+ */
 #include "fence_cmd.h"
 
 #include <stdio.h> /* libnftnl's headers want it */
@@ -17,9 +19,14 @@
 #include "nft_rule.h"
 
 enum {
-	PRIORITY = -600, /* before any other program's rules, and before connection tracking */
-	IPV6 = 1 << 30,  /* flag in `what`, so that one comparison matches timeout and family */
-	/* Places in the packet. */
+	/* The chain's priority: before other programs' rules, and before connection tracking. */
+	PRIORITY = -600,
+	/*
+	 * Marks IPv6 in the packet's `what` field, so that one comparison matches both timeout and
+	 * family.
+	 */
+	IPV6 = 1 << 30,
+	/* Offsets of the fields in the packet's UDP payload. */
 	AT_TABLE = 0,
 	AT_TOKEN = 8,
 	AT_WHAT = 12,
@@ -58,7 +65,7 @@ fence_cmd_write(const struct fence_cmd_packet *p, uint8_t out[FENCE_CMD_LEN])
 void
 fence_cmd_steps(svip_ms most_ms, uint32_t step[FENCE_STEPS])
 {
-	/* How much shorter than most_ms each is, in 128ths. */
+	/* How much shorter than most_ms each timeout is, in 128ths of most_ms. */
 	static const uint8_t less[FENCE_STEPS] = { 0, 1, 2, 4, 8, 16, 24, 32, 40, 48, 56, 64, 72,
 		80, 88, 96, 104, 112, 120 };
 
@@ -95,7 +102,10 @@ begin(struct nft_batch *b, uint32_t ms, int family)
 	nft_rule_must_be(b, &value, sizeof(value));
 }
 
-/* Does op (NFT_DYNSET_OP_*) to the element of the set that was loaded last. ms 0: no time-out. */
+/*
+ * Adds an expression that applies op (NFT_DYNSET_OP_*) to the set element whose key was loaded
+ * last. If ms is not 0, it is the element's timeout.
+ */
 static void
 change(struct nft_batch *b, const char *set, uint32_t op, uint32_t ms)
 {
@@ -127,7 +137,10 @@ token_must_be(struct nft_batch *b, bool over)
 	nft_rule_must_be_in(b, NFT_TOKENS, over);
 }
 
-/* Packets that are not updates to this table pass, most of them after one look at their mark. */
+/*
+ * Adds rules that accept all packets other than updates for this table. Most need only one
+ * comparison, of their mark.
+ */
 static void
 pass_others(struct nft_batch *b, uint64_t table)
 {
@@ -142,8 +155,10 @@ pass_others(struct nft_batch *b, uint64_t table)
 	nft_rule_end(b, NF_ACCEPT);
 }
 
-/* Sets a short time-out before it deletes the element: the kernel may delete a copy that has just
- * run out, and leave the one that is valid. */
+/*
+ * Adds the rule that blocks an address. It shortens the element's timeout before deleting it,
+ * because the kernel may delete a copy that has just expired, and leave the valid one.
+ */
 static void
 shut(struct nft_batch *b, int family, uint32_t done)
 {
@@ -154,7 +169,10 @@ shut(struct nft_batch *b, int family, uint32_t done)
 	nft_rule_end(b, done);
 }
 
-/* For updates with `replace`. Can only shut the address; let_through() follows at once. */
+/*
+ * Adds the rule that deletes an address's element for an update with `replace`. That can only block
+ * the address; the rules of let_through() add it again at once.
+ */
 static void
 delete_first(struct nft_batch *b, int family)
 {
@@ -180,7 +198,10 @@ let_through(struct nft_batch *b, int family, const uint32_t *step, uint32_t done
 		load_address(b, family);
 		change(b, nft_set_name(NFT_ALIVE, family), NFT_DYNSET_OP_UPDATE, step[i]);
 		token_must_be(b, false);
-		/* Restore the mark, which the other table needs. */
+		/*
+		 * Restore the packet's mark, which token_must_be() has overwritten. The netdev
+		 * table still has to match it.
+		 */
 		nft_rule_load(b, &mark, sizeof(mark));
 		nft_rule_set_mark(b);
 		nft_rule_end(b, done);
@@ -188,9 +209,9 @@ let_through(struct nft_batch *b, int family, const uint32_t *step, uint32_t done
 }
 
 /*
- * Blocks the address within a tick if the update's token expired during the change. Updates with an
- * unknown timeout also get here, because the sender may use the steps of other rules. Their token
- * is valid, so they change nothing.
+ * Adds a rule that blocks the address within a tick if the update's token expired while the set was
+ * being changed. Updates with an unknown timeout also reach this rule, because the sender may use
+ * the timeouts of another ruleset. Their token is valid, so they change nothing.
  */
 static void
 take_back(struct nft_batch *b, int family)
@@ -240,8 +261,10 @@ fence_cmd_rules(struct nft_batch *b, uint64_t table, const uint32_t step[FENCE_S
 	if (b->t == NFT_INET) {
 		nft_put_chain(b, CHAIN, NF_INET_LOCAL_OUT, PRIORITY, NULL);
 		pass_others(b, table);
-		/* Else connection tracking would take each update for a new connection, and drop it
-		 * when its table is full. */
+		/*
+		 * Exempt updates from connection tracking, which would take each for a new
+		 * connection, and drop it when the conntrack table is full.
+		 */
 		nft_rule_begin(b, CHAIN);
 		nft_rule_add(b, "notrack", 0);
 		nft_rule_go_on(b);

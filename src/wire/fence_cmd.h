@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * An update to the fence (nft_fence.h) as a packet to 127.0.0.1, and the rules that obey it. They
- * change an address's time-out in the set alive4 or alive6. A transaction of nftables could do
- * that, too, but may have to wait for other programs.
+ * Updates svipd's nftables fence (nft_fence.h) by sending a packet to 127.0.0.1. Rules that match
+ * the packet change an address's timeout in the set alive4 or alive6. An nftables transaction could
+ * do that, too, but may have to wait for other programs.
  *
  * The packet is UDP and passes two tables. The inet table sees it first, when it leaves its socket;
  * the netdev table sees it when it enters the loopback interface, and drops it there. So it never
@@ -28,25 +28,39 @@
 enum {
 	FENCE_CMD_LEN = 36,
 	/*
-	 * The socket's mark, which only CAP_NET_ADMIN or CAP_NET_RAW can set. Other programs change
-	 * marks in transit. So this one has none of Calico's bits (the upper half) or kube-proxy's
-	 * (0xc000), and has Cilium's (0xf00) as Cilium would set them.
+	 * The firewall mark of update packets, which only CAP_NET_ADMIN or CAP_NET_RAW can set.
+	 * Other programs change marks in transit. So this value has none of Calico's bits (the
+	 * upper half) or kube-proxy's (0xc000), and has Cilium's (0xf00) as Cilium would set them.
 	 */
 	FENCE_CMD_MARK = 0x3c56,
-	FENCE_TOKEN_MS = 20, /* how old an update may be: two ticks */
-	/* A tick of the slowest kernel clock. Before Linux 6.12 a shorter time-out never ends. */
+	/*
+	 * How long an update's token stays valid: two FENCE_TICK_MS. The rules refuse an update
+	 * that is delayed for longer.
+	 */
+	FENCE_TOKEN_MS = 20,
+	/*
+	 * One jiffy at the lowest HZ, and the shortest timeout used. Before Linux 6.12, an element
+	 * with a shorter timeout never expires.
+	 */
 	FENCE_TICK_MS = 10,
 	FENCE_STEPS = 19,
 };
 
-/* Values of `ms` that are not timeouts: FENCE_DATE makes the token valid, FENCE_SHUT blocks. */
+/*
+ * Values of fence_cmd_packet.ms that are not timeouts. FENCE_DATE makes the packet's token valid,
+ * and FENCE_SHUT blocks the address.
+ */
 enum { FENCE_DATE = 0, FENCE_SHUT = 1 };
 
 struct fence_cmd_packet {
-	uint64_t table; /* for whose rules: crypto_id64() of their table's name */
-	uint32_t token; /* FENCE_DATE makes it valid for FENCE_TOKEN_MS; FENCE_SHUT needs none */
-	uint32_t ms;    /* the time-out, one of the steps; or one of the two above */
-	const struct svip_addr *addr; /* FENCE_DATE: NULL */
+	uint64_t table; /* crypto_id64() of the name of the table to update */
+	/*
+	 * An update is executed only while its token is valid, which is for FENCE_TOKEN_MS after a
+	 * FENCE_DATE packet with that token. FENCE_SHUT needs no token.
+	 */
+	uint32_t token;
+	uint32_t ms; /* a timeout from fence_cmd_steps(), FENCE_DATE or FENCE_SHUT */
+	const struct svip_addr *addr; /* NULL for FENCE_DATE */
 	/* Deletes the address' element just before it is added again. An update changes only an
 	 * element's expiry, not its timeout, and nft can't load a saved ruleset in which `expires`
 	 * exceeds `timeout`. */

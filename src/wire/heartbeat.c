@@ -16,9 +16,9 @@
 
 enum {
 	HEADER_LEN = 112,
-	NEXT_LEN = SVIP_DIGEST_LEN, /* when joint */
-	ECHO_LEN = 21,              /* of the same node as the echo before */
-	ECHO_NODE_LEN = 37,         /* with the node's address */
+	NEXT_LEN = SVIP_DIGEST_LEN, /* the second digest, during a configuration change */
+	ECHO_LEN = 21,              /* an echo for the same node as the previous echo */
+	ECHO_NODE_LEN = 37,         /* an echo that includes the node's address */
 	INSTANCE_LEN = 56,
 
 	FLAG_MAINTENANCE = 0x0001,
@@ -31,7 +31,10 @@ enum {
 	INSTANCE_HOLDING = 0x01,
 };
 
-/* An id that no instance has ("svipword"). Such a record carries extension fields instead. */
+/*
+ * A reserved instance id (ASCII "svipword"). A record with this id carries extension fields instead
+ * of an instance.
+ */
 #define WORDS_ID 0x73766970776f7264u
 
 static const uint8_t magic[4] = { 'S', 'V', 'I', 'P' };
@@ -174,7 +177,10 @@ hb_encode(const struct heartbeat *hb, uint8_t key_id, uint8_t *out, size_t size)
 
 /* ---- bytes to struct: each get_…() returns what is wrong with its part, or NULL ---- */
 
-/* The first 16 bytes, which are laid out alike in every version. */
+/*
+ * Reads the first 16 bytes of a heartbeat, which have the same layout in every version. Returns an
+ * error message, or NULL.
+ */
 static const char *
 get_start(struct cursor *c, uint16_t *flags, uint64_t *cluster)
 {

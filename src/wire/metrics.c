@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Writes metrics out of the answer to `status`. One table line is one metric; must not judge what
- * it writes. */
+/*
+ * Converts the JSON reply of `status` to metrics, one for each row of the table below. Must not
+ * interpret the values.
+ */
 #include "metrics.h"
 
 #include <stdbool.h>
@@ -9,24 +11,25 @@
 #include <svip/core.h>
 
 enum kind {
-	INTEGER, /* as it is */
-	TRUTH,   /* 1: true */
-	MS,      /* milliseconds, as seconds */
-	US,      /* microseconds, as seconds */
-	WHEN,    /* milliseconds ago, as a time */
-	WORD,    /* 1: the text is this word */
+	INTEGER, /* an integer, written unchanged */
+	TRUTH,   /* a boolean, written as 1 or 0 */
+	MS,      /* milliseconds, written as seconds */
+	US,      /* microseconds, written as seconds */
+	WHEN,    /* an age in milliseconds, written as a timestamp */
+	WORD,    /* a string, written as 1 if it equals `word`, else 0 */
 	COUNTS,  /* an object of integers: a line for each, with its key as the label `word` */
-	STATE,   /* a core_state_word(): a line for each that there is, 1 for this one */
+	STATE,   /* a state name: one line per state, with 1 for the current one */
 };
 
-/* What a metric is about: the answer itself, or a field of it. If that is an array, each of its
- * objects has a line, with a label that tells it from the others. */
+/*
+ * The part of the status reply that a metric is read from: the top level (NODE), or one of its
+ * fields. If that field is an array, each element gets its own line and label.
+ */
 enum group { NODE, VIP, FAILOVER, MOVE, LOSS, SENTINEL, PEER, HEARTBEATS, CHANNEL, SCRIPTS, TLS };
 
 static const struct {
 	const char *field, *label, *value;
-	const char
-	    *within; /* the metric's key is in this member of each object; NULL: in the object */
+	const char *within; /* if not NULL, the nested object that has the metric's key */
 } groups[] = {
 	[VIP] = { "instances", "vip", "name", NULL },
 	[FAILOVER] = { "instances", "vip", "name", "failover" },
@@ -42,9 +45,9 @@ static const struct {
 
 struct metric {
 	enum group group;
-	const char *name; /* without "svipd_"; that of a counter ends in _total */
+	const char *name; /* without "svipd_"; a counter's name ends in _total */
 	enum kind kind;
-	const char *key; /* the field */
+	const char *key; /* the JSON field that has the value */
 	const char *word;
 	const char *help;
 };
@@ -200,7 +203,7 @@ head(FILE *to, const char *name, const char *help)
 	    counter ? "counter" : "gauge");
 }
 
-/* A label's value: backslash, quote and line end are written with a backslash. */
+/* Writes `before` and a label, escaping backslashes, quotes and newlines in its value. */
 static void
 label(FILE *to, char before, const char *name, const char *value)
 {
@@ -358,7 +361,10 @@ quorum(FILE *to, const json_t *vips)
 	fprintf(to, "svipd_quorum %d\n", all);
 }
 
-/* A Sentinel's views are in the same order as the instances. */
+/*
+ * Writes whether each Sentinel reports the same master as most Sentinels. A Sentinel's "views" are
+ * in the same order as the instances.
+ */
 static void
 agreement(FILE *to, const json_t *sentinels, const json_t *vips)
 {
@@ -384,7 +390,7 @@ agreement(FILE *to, const json_t *sentinels, const json_t *vips)
 	}
 }
 
-/* The worst cause comes first. */
+/* Writes the health metric from the first cause in the list, which is the most severe. */
 static void
 health(FILE *to, const json_t *all)
 {
@@ -402,9 +408,9 @@ causes(FILE *to, const json_t *status, const char *list, const char *help)
 	const json_t *all = json_object_get(status, list);
 	json_t *times, *n;
 	const char *key;
-	char labels[128]; /* the words are svipd's own: short, and without quotes */
+	char labels[128]; /* cause codes are short, and need no escaping */
 
-	if (all == NULL) /* an older svipd */
+	if (all == NULL) /* an older svipd does not send this list */
 		return;
 	times = json_object();
 	head(to, list, help);
@@ -427,7 +433,7 @@ metrics_write(FILE *to, const json_t *status)
 	             *sentinels = json_object_get(status, "sentinels");
 
 	build(to, status);
-	if (json_object_get(status, "causes") != NULL) /* svipd 0.1.0 doesn't know them */
+	if (json_object_get(status, "causes") != NULL) /* svipd 0.1.0 sends no causes */
 		health(to, json_object_get(status, "causes"));
 	causes(to, status, "causes", "Current problems, by cause.");
 	causes(to, status, "problems", "Root causes: as svipd_causes, without their symptoms.");

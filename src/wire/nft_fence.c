@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The rules that drop traffic for virtual addresses which aren't let through. Must not touch any
- * other traffic. */
+/*
+ * Builds the nftables rules that drop traffic for blocked virtual addresses. Must not touch any
+ * other traffic.
+ */
 #include "nft_fence.h"
 
 #include <stdio.h> /* libnftnl's headers want it */
@@ -22,18 +24,21 @@
 #include "nft_rule.h"
 
 enum {
-	PRIORITY = -500, /* before connection tracking, before anybody's own rules */
+	/*
+	 * The priority of the fence's chains: before connection tracking and other programs' rules.
+	 */
+	PRIORITY = -500,
 	ARP_OPERATION = 6,
-	ARP_SENDER = 14, /* where the sender's IPv4 address is, on Ethernet: RFC 826 */
+	ARP_SENDER = 14, /* offset of the sender's IPv4 address: RFC 826 */
 	ARP_TARGET = 24,
-	TCP_PORT = 2,   /* the destination */
-	TCP_FLAGS = 13, /* from the TCP header's begin */
+	TCP_PORT = 2,   /* offset of the destination port in the TCP header */
+	TCP_FLAGS = 13, /* offset in the TCP header */
 	TCP_WINDOW = 14,
 	TCP_CHECKSUM = 16,
 	TCP_URGENT = 18,
-	/* After the kernel has translated destinations (-100), before anybody's filter (0). */
+	/* A chain priority after DNAT (-100), and before ordinary filter chains (0). */
 	PRIORITY_TRANSLATED = -50,
-	PRIORITY_FORWARD = -110, /* before other programs translate destinations */
+	PRIORITY_FORWARD = -110, /* a chain priority before other programs' DNAT */
 };
 
 #define TRANSLATED "translated"
@@ -42,7 +47,10 @@ enum {
 
 static const uint32_t mark = NFT_MARK_PROBE;
 
-/* The rule goes on only if the address at this offset is fenced and not let through. */
+/*
+ * Makes the rule match only if the address at this offset of the network header is blocked: it is
+ * in the set of virtual addresses, but not in the allowed set.
+ */
 static void
 fenced(struct nft_batch *b, int family, uint32_t offset)
 {
@@ -52,7 +60,7 @@ fenced(struct nft_batch *b, int family, uint32_t offset)
 	}
 }
 
-/* The rule goes on only if the byte that was loaded last has this value. */
+/* Makes the rule match only if the byte that was loaded last has this value. */
 static void
 is(struct nft_batch *b, uint8_t value)
 {
@@ -66,7 +74,7 @@ is_protocol(struct nft_batch *b, uint8_t protocol)
 	is(b, protocol);
 }
 
-/* The rule goes on only for TCP resets. */
+/* Makes the rule match only TCP resets. */
 static void
 resets(struct nft_batch *b)
 {
@@ -92,7 +100,7 @@ destination(int family)
 	return family == 4 ? 16 : 24;
 }
 
-/* Begins a rule about packets that have a fenced address at this offset. */
+/* Begins a rule for packets that have a blocked virtual address at this offset. */
 static void
 begin(struct nft_batch *b, const char *chain, int family, uint32_t offset)
 {
@@ -113,11 +121,12 @@ to_this_host(struct nft_batch *b)
 }
 
 /*
- * IP. "in" also drops what address translation would send on to a container, which "here" never
- * sees. to_this_host() spares what is merely forwarded to the holder. Before Linux 6.16 it
- * overlooks the addresses of a VRF, so "here" drops whatever is delivered to this host. "out"
- * spares resets: they open nothing, and svipd resets clients' connections after it has shut the
- * address, so that no client can come back.
+ * Adds the chains that drop IP traffic for blocked addresses. "in" runs before DNAT, so it also
+ * drops packets bound for a container, which "here" never sees. It spares packets that are merely
+ * forwarded to the VIP's holder (to_this_host()). Before Linux 6.16 that test misses the addresses
+ * of a VRF, so "here" drops whatever is delivered to this host. "out" lets TCP resets pass, because
+ * svipd resets clients' connections only after it has blocked the address, so that no client can
+ * reconnect.
  */
 static void
 put_inet(struct nft_batch *b)
@@ -161,7 +170,10 @@ from_vip(struct nft_batch *b, uint32_t offset)
 	nft_rule_must_be_in(b, nft_set_name(NFT_VIPS, 4), false);
 }
 
-/* ARP requests pass, because the holder may have to resolve a client on those interfaces. */
+/*
+ * On the other interfaces, drops only ARP replies and announcements. Ordinary requests pass,
+ * because the VIP's holder may have to resolve a client there.
+ */
 void
 nft_put_arp_elsewhere(struct nft_batch *b, const uint32_t *index, int n)
 {
@@ -185,7 +197,7 @@ nft_put_arp_elsewhere(struct nft_batch *b, const uint32_t *index, int n)
 	nft_rule_end(b, NF_DROP);
 }
 
-/* Begins a rule about frames of this protocol that come from a fenced address. */
+/* Begins a rule for ARP or IPv6 frames whose source is a blocked virtual address. */
 static void
 begin_frame(struct nft_batch *b, const char *chain, uint16_t protocol)
 {
@@ -207,7 +219,7 @@ begin_frame(struct nft_batch *b, const char *chain, uint16_t protocol)
 static void
 put_egress(struct nft_batch *b, const char *device)
 {
-	/* A solicitation also advertises its sender's MAC. */
+	/* Drop solicitations as well as advertisements, because both reveal the sender's MAC. */
 	static const uint8_t tells[] = { ND_NEIGHBOR_SOLICIT, ND_NEIGHBOR_ADVERT };
 	char chain[NFT_NAME_MAX] = "out-";
 
@@ -235,7 +247,7 @@ nft_put_fence(struct nft_batch *b, const char *device)
 		put_egress(b, device);
 }
 
-/* ---- what is translated ---- */
+/* ---- connections that go through DNAT ---- */
 
 static struct nftnl_expr *
 ct(struct nft_batch *b, uint32_t key)
@@ -256,9 +268,11 @@ is_translated(struct nft_batch *b)
 	nft_rule_must_be(b, &dnat, sizeof(dnat));
 }
 
-/* Sends packets to the chain TRANSLATED, in both directions, if the client has asked for a virtual
- * address that is fenced and not let through, and the destination was translated. If it wasn't, the
- * client is a container of this host that talks to the holder. */
+/*
+ * Adds a chain that sends a connection's packets, in both directions, to the chain TRANSLATED if
+ * its original destination is a blocked virtual address and it went through DNAT. Without DNAT, the
+ * client is a container on this host that talks to the VIP's holder elsewhere.
+ */
 static void
 put_way(struct nft_batch *b, const char *chain, uint32_t hook)
 {
@@ -275,7 +289,7 @@ put_way(struct nft_batch *b, const char *chain, uint32_t hook)
 	}
 }
 
-/* Drops the segment, and answers it by a reset with the right numbers. */
+/* Ends the rule by dropping the segment and answering it with a TCP reset. */
 static void
 reject(struct nft_batch *b)
 {
@@ -284,7 +298,7 @@ reject(struct nft_batch *b)
 	nft_rule_go_on(b);
 }
 
-/* Marks the connection: its client has got a reset. */
+/* Sets the connection's conntrack mark, to record that its client has been sent a reset. */
 static void
 mark_told(struct nft_batch *b)
 {
@@ -338,9 +352,9 @@ turn_into_reset(struct nft_batch *b)
 }
 
 /*
- * The kernel keeps a translation for as long as the connection lasts, wherever the virtual address
- * is by then. So such connections are recognised after the translation, by the address that the
- * client has asked for. Nothing passes but resets, and these end both sides:
+ * Adds the rules that fence DNAT connections. The kernel keeps translating a connection even after
+ * the virtual address has moved. So the rules match such connections after DNAT, by their original
+ * destination. Only resets pass, and these end both sides:
  *
  *     the client says something              he is answered by a reset
  *     the server says something, first       it goes on to the client as a reset
@@ -389,10 +403,11 @@ nft_put_translated(struct nft_batch *b)
 /* ---- load balancers ---- */
 
 /*
- * A fenced port is translated to a virtual address, so "here" and "out" fence its connections like
- * any others: nothing below is needed for that. PORT_REFUSE sees the translated packet before it is
- * routed. It tells the client at once, and keeps a host that lacks the address from forwarding the
- * packet to the holder, which would make this host look healthy.
+ * Adds the chains for fenced-port, a port for load balancers that is forwarded by DNAT to a virtual
+ * address. The chains "here" and "out" already fence its connections. PORT_REFUSE additionally
+ * resets a packet for a blocked address before routing. That informs the client at once. It also
+ * keeps a host that lacks the address from forwarding the packet to the VIP's holder, which would
+ * make this host look healthy.
  */
 void
 nft_put_port_chains(struct nft_batch *b)
@@ -448,9 +463,10 @@ nft_put_port(struct nft_batch *b, uint16_t port, const struct svip_addr *a, int 
 }
 
 /*
- * Runs just before "in", and lets nothing pass that "in" drops. A SYN gets no answer: its
- * retransmission may reach the next holder. A balancer goes on sending after the address has been
- * removed, so the segment counts also if it isn't local, but has come by one of the interfaces.
+ * Adds a chain that resets established connections to a blocked address, just before the chain "in"
+ * would drop their packets. A SYN gets no reset, because its retransmission may reach the VIP's
+ * next holder. A load balancer keeps sending after the address has been removed, so a segment is
+ * also reset if its destination is not local but it arrived on one of the n interfaces.
  */
 void
 nft_put_resets(struct nft_batch *b, const uint32_t *index, int n)

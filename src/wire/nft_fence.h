@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The fence's rules, which drop traffic for a virtual address that is not allowed. They use
- * nftables' own timeouts. BPF would need more privileges and is invisible to nft, and ipset counts
- * whole seconds. One fixed timeout for all updates would end a hold too late.
+ * The nftables rules ("the fence") that drop traffic for a virtual address unless its lease is
+ * valid. They use nftables' own timeouts. BPF would need more privileges and is invisible to nft,
+ * and ipset counts whole seconds. Each update has its own timeout, because a fixed one would
+ * outlast the lease.
  */
 #ifndef WIRE_NFT_FENCE_H
 #define WIRE_NFT_FENCE_H
@@ -15,13 +16,18 @@
  */
 void nft_put_fence(struct nft_batch *, const char *device);
 
-/* Rules for NFT_ARP in place of nft_put_fence(), if updates go by packets: such packets never pass
- * that table, so they can't open or shut an address there. On the n interfaces in `index` the rules
- * let all ARP pass, as NFT_NETDEV decides there. On others the kernel never answers for a virtual
- * address, held or not. */
+/*
+ * Adds rules to NFT_ARP instead of nft_put_fence(), for when the fence is updated by packets
+ * (fence_cmd.h), which never pass that table. On the n interfaces in `index` the rules let all ARP
+ * pass, because NFT_NETDEV filters there. On other interfaces the kernel never answers for a
+ * virtual address, held or not.
+ */
 void nft_put_arp_elsewhere(struct nft_batch *, const uint32_t *index, int n);
 
-/* The mark of probes (arp_nd_tcp_probe()), which connection tracking must leave alone. */
+/*
+ * The firewall mark of svipd's TCP probes (arp_nd_tcp_probe()), which exempts them from connection
+ * tracking.
+ */
 enum { NFT_MARK_PROBE = 0x53560100 };
 
 /*

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Writes and reads nftables messages. Must not send anything, nor know what is held. */
+/* Builds and parses nftables messages. Must not send anything, nor know which VIPs are held. */
 #include "nft_msg.h"
 
 #include <arpa/inet.h>
@@ -15,11 +15,17 @@
 
 enum {
 	MESSAGE_MAX = 8192, /* bytes of any one message */
-	/* nft's numbers of types, so that it can show the sets: its include/datatype.h */
+	/*
+	 * The key types of sets, numbered as in nft's include/datatype.h, so that nft can list the
+	 * sets.
+	 */
 	TYPE_IPV4 = 7,
 	TYPE_IPV6 = 8,
 	TYPE_MARK = 19,
-	/* Of an element's user data, beside those of libnftnl's udata.h. */
+	/*
+	 * The user-data type under which an element stores its owner. libnftnl's udata.h does not
+	 * use this number.
+	 */
 	UDATA_OWNER = 0x53,
 };
 
@@ -63,7 +69,10 @@ nft_done(struct nft_batch *b, struct nlmsghdr *h)
 		b->len += MNL_ALIGN(h->nlmsg_len);
 }
 
-/* The table's name is attribute 1 of all messages, whether about tables, chains, rules or sets. */
+/*
+ * Begins a message about the batch's table. NFTA_TABLE_NAME serves for all kinds of message,
+ * because the table's name is attribute 1 in each.
+ */
 struct nlmsghdr *
 nft_begin_request(struct nft_batch *b, int what, uint16_t flags)
 {
@@ -101,7 +110,7 @@ nft_end(struct nft_batch *b)
 
 /* ---- tables and sets ---- */
 
-/* User data as nft has it: type, length, value. */
+/* Adds a user-data attribute in nft's format: type, length, value. */
 static void
 put_udata(struct nlmsghdr *h, uint16_t attr, uint8_t type, const void *value, size_t len)
 {
@@ -132,7 +141,7 @@ put_set(struct nft_batch *b, const char *set, uint32_t type, uint32_t key_len, b
 	mnl_attr_put_u32(h, NFTA_SET_FLAGS, htonl(timeout ? NFT_SET_TIMEOUT : 0));
 	mnl_attr_put_u32(h, NFTA_SET_KEY_TYPE, htonl(type));
 	mnl_attr_put_u32(h, NFTA_SET_KEY_LEN, htonl(key_len));
-	mnl_attr_put_u32(h, NFTA_SET_ID, htonl(b->seq)); /* any that no other set has */
+	mnl_attr_put_u32(h, NFTA_SET_ID, htonl(b->seq)); /* only has to be unique */
 	nft_done(b, h);
 }
 
@@ -179,7 +188,7 @@ static void
 put_elements(struct nft_batch *b, int what, uint16_t flags, enum nft_set s,
     const struct svip_addr *a, int n, svip_ms left, uint64_t owner)
 {
-	assert(n <= SVIP_ADDRESSES_MAX); /* one message has room for them */
+	assert(n <= SVIP_ADDRESSES_MAX); /* so that they fit into one message */
 	for (int family = 4; family <= 6; family += 2) {
 		struct nlmsghdr *h = NULL;
 		struct nlattr *list = NULL;
@@ -200,7 +209,7 @@ put_elements(struct nft_batch *b, int what, uint16_t flags, enum nft_set s,
 	}
 }
 
-/* Without a list the kernel empties the set. */
+/* Empties the set, by a request to delete elements that lists none. */
 void
 nft_put_none(struct nft_batch *b, enum nft_set s)
 {

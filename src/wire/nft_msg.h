@@ -10,7 +10,7 @@
 
 enum {
 	NFT_BATCH_MAX = 1 << 20, /* bytes of one transaction */
-	NFT_NAME_MAX = 128,      /* bytes of a table's name with its 0 */
+	NFT_NAME_MAX = 128,      /* bytes of a table's name, with the NUL */
 };
 
 /* Address families of tables (NFPROTO_*), and an order of them for loops. */
@@ -24,18 +24,19 @@ struct nftnl_rule;
  * k.
  */
 struct nft_batch {
-	char *buf; /* NFT_BATCH_MAX bytes, the caller's */
+	char *buf; /* NFT_BATCH_MAX bytes, owned by the caller */
 	size_t len;
 	struct nlmsghdr *last;
-	uint32_t first, seq;     /* of the begin message; the last one used */
-	bool full;               /* something didn't fit: don't send it */
-	const char *name;        /* of the tables that it is about, the caller's */
+	uint32_t first, seq;     /* sequence numbers of the first and the latest message */
+	bool full;               /* a message did not fit, so the batch must not be sent */
+	const char *name;        /* the name of the tables, owned by the caller */
 	enum nft_table t;        /* the table for the following messages; set by the caller */
-	struct nftnl_rule *rule; /* under construction: nft_rule.h */
+	struct nftnl_rule *rule; /* the rule being built: see nft_rule.h */
 };
 
 void nft_begin(struct nft_batch *, char *buf, uint32_t seq, const char *name);
-void nft_end(struct nft_batch *); /* asks for an acknowledgement of the last message before it */
+/* Ends the transaction, and asks the kernel to acknowledge its last request. */
+void nft_end(struct nft_batch *);
 
 /*
  * Adds a message (NFT_MSG_*) with only the table's name. NFT_MSG_DELRULE then removes all its
@@ -43,7 +44,7 @@ void nft_end(struct nft_batch *); /* asks for an acknowledgement of the last mes
  */
 void nft_put(struct nft_batch *, int what, uint16_t flags);
 
-/* ---- setting up: creates, or leaves as it is what is there already ---- */
+/* ---- setup: these create what is missing, and keep what exists ---- */
 
 /* Creates the table, with a comment of up to 254 bytes or NULL. */
 void nft_put_table(struct nft_batch *, const char *comment);
@@ -56,7 +57,7 @@ void nft_put_sets(struct nft_batch *);
 
 /* ---- elements ---- */
 
-/* Addresses that are fenced, and those let through. */
+/* The sets of addresses: all virtual ones, and those whose traffic is currently allowed. */
 enum nft_set { NFT_VIPS, NFT_ALIVE };
 
 void nft_put_none(struct nft_batch *, enum nft_set);
@@ -69,7 +70,8 @@ void nft_put_fenced(struct nft_batch *, const struct svip_addr *, int n, uint64_
 
 /*
  * nft_put_alive() allows the addresses for `left` ms, or for ever if that is 0; the kernel returns
- * EEXIST if one is already allowed. nft_put_not_alive() blocks them, with ENOENT if one already is.
+ * EEXIST if one is already allowed. nft_put_not_alive() blocks them; the kernel returns ENOENT if
+ * one is already blocked.
  */
 void nft_put_alive(struct nft_batch *, const struct svip_addr *, int n, svip_ms left);
 void nft_put_not_alive(struct nft_batch *, const struct svip_addr *, int n);
@@ -100,9 +102,11 @@ void nft_ask_fenced(struct nft_batch *, int family);
 /* ---- for the files that write rules ---- */
 
 const char *nft_set_name(enum nft_set, int family);
-#define NFT_TOKENS "dated" /* the set of dated updates' tokens */
+#define NFT_TOKENS "dated" /* the set of valid update tokens: see fence_cmd.h */
 
-/* Begins a message (NFT_MSG_*) about the table, and ends it. */
+/*
+ * nft_begin_request() begins a message (NFT_MSG_*) about the current table, and nft_done() ends it.
+ */
 struct nlmsghdr *nft_begin_request(struct nft_batch *, int what, uint16_t flags);
 void nft_done(struct nft_batch *, struct nlmsghdr *);
 
@@ -115,16 +119,16 @@ enum nft_kind { NFT_OTHER, NFT_ANSWER, NFT_RULE, NFT_ELEMENT, NFT_GENERATION, NF
 struct nft_info {
 	enum nft_kind kind;
 	uint32_t seq;
-	bool interrupted; /* a change came between the parts of an answer */
-	bool more;        /* this isn't its last part */
+	bool interrupted; /* the ruleset changed during this dump */
+	bool more;        /* more parts of this reply follow */
 	int error;        /* NFT_ANSWER: 0 or a positive errno */
 	uint32_t generation;
-	const char *name; /* NFT_NAME: a table's; it points into the message */
+	const char *name; /* NFT_NAME: a table's name; points into the message */
 	uint64_t print;   /* a hash of the rule or element */
 	/* NFT_ELEMENT: */
-	struct svip_addr addr; /* family 0: it is none */
+	struct svip_addr addr; /* family 0: the element is not an address */
 	uint64_t owner;        /* as for nft_put_fenced() */
-	svip_ms left;          /* ms until its end; NFT_NO_END: it has none */
+	svip_ms left;          /* ms until it expires; NFT_NO_END: never */
 };
 
 /* Calls each() for every message, and for every set element in one. Returns false if malformed. */

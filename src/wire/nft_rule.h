@@ -23,7 +23,7 @@ void nft_put_nat_chain(struct nft_batch *, const char *chain, uint32_t hook, int
 /* Adds a chain that packets reach only through nft_rule_jump(). */
 void nft_put_side_chain(struct nft_batch *, const char *chain);
 
-/* Begins a rule at the end of this chain. One at a time. */
+/* Begins a rule at the end of this chain. Only one rule can be under construction at a time. */
 void nft_rule_begin(struct nft_batch *, const char *chain);
 
 /*
@@ -34,14 +34,20 @@ void nft_rule_end(struct nft_batch *, uint32_t verdict);
 void nft_rule_jump(struct nft_batch *, const char *chain);
 void nft_rule_go_on(struct nft_batch *);
 
-/* Ends it by translating the connection's destination. */
+/* Ends the rule with a DNAT to this address and port. */
 void nft_rule_dnat(struct nft_batch *, const struct svip_addr *to, uint16_t port);
 
-/* Loads bytes of the packet, counted from base (NFT_PAYLOAD_*); or what NFT_META_* stands for. */
+/*
+ * nft_rule_payload() loads bytes of the packet, counted from base (NFT_PAYLOAD_*). nft_rule_meta()
+ * loads the packet's metadata `key` (NFT_META_*).
+ */
 void nft_rule_payload(struct nft_batch *, uint32_t base, uint32_t offset, uint32_t len);
 void nft_rule_meta(struct nft_batch *, uint32_t key);
 
-/* Loads a value. Sets the packet's mark to what was loaded last. */
+/*
+ * nft_rule_load() loads a constant. nft_rule_set_mark() sets the packet's mark to the value that
+ * was loaded last.
+ */
 void nft_rule_load(struct nft_batch *, const void *value, uint32_t len);
 void nft_rule_set_mark(struct nft_batch *);
 
@@ -57,8 +63,10 @@ void nft_rule_mask(struct nft_batch *, const void *mask, uint32_t len);
 void nft_rule_compare(struct nft_batch *, uint32_t how, const void *value, uint32_t len);
 void nft_rule_must_be_in(struct nft_batch *, const char *set, bool inverse);
 
-/* Adds any other expression, by its name. reg: the attribute that gets register 1 (NFTNL_EXPR_*,
- * DREG: loads into it, SREG: looks at it); 0: none does. The caller sets the others. */
+/*
+ * Adds any other expression by its name, and returns it. `reg` is the attribute (NFTNL_EXPR_*_DREG
+ * or _SREG) that is set to register 1, or 0 for none. The caller sets the other attributes.
+ */
 struct nftnl_expr *nft_rule_add(struct nft_batch *, const char *kind, uint16_t reg);
 
 #endif

@@ -25,7 +25,7 @@ nl_next(const void **in, size_t *left)
 	const struct nlmsghdr *nlh = *in;
 	size_t step;
 
-	/* libmnl's own check takes the length for an int. */
+	/* Check the length here, because libmnl's own check converts it to an int. */
 	if (*left < sizeof(*nlh) || nlh->nlmsg_len < sizeof(*nlh) || nlh->nlmsg_len > *left)
 		return NULL;
 	step = MNL_ALIGN(nlh->nlmsg_len) < *left ? MNL_ALIGN(nlh->nlmsg_len) : *left;

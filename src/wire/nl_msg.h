@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the messages of all netlink families have in common, by libmnl. No I/O. Source:
- * netlink(7). */
+/* Helpers for the messages of all netlink families, built on libmnl. No I/O. Source: netlink(7). */
 #ifndef WIRE_NL_MSG_H
 #define WIRE_NL_MSG_H
 
 #include <linux/netlink.h>
 #include <svip/types.h>
 
-enum { NL_TYPES = 32 }; /* attributes of this type and above are ignored */
+enum { NL_TYPES = 32 }; /* attribute types from this number up are ignored */
 
 /*
  * Starts a request with a family header of len bytes, and returns it. Attributes may be appended.

@@ -7,7 +7,10 @@
 
 #include <string.h>
 
-/* With a down-after-milliseconds near the ping period, s_down comes and goes on a healthy link. */
+/*
+ * A Sentinel that has answered a PING within this time is not counted as down, even with s_down
+ * set. With down-after-milliseconds near the ping period, that flag flaps on a healthy link.
+ */
 enum { SILENT_MS = 3000 };
 
 static bool
@@ -67,7 +70,7 @@ readiness_reply_voters(const struct redisReply *r, struct readiness_voters *out)
 	return fault;
 }
 
-/* "4711", or "count=4711" and perhaps further items. */
+/* Returns the number in an INFO value of the form "4711" or "count=4711,...", or 0. */
 static uint64_t
 info_number(struct span value)
 {
@@ -81,7 +84,10 @@ info_number(struct span value)
 	return reply_number(item, INT64_MAX, &n) ? n : 0;
 }
 
-/* "6.0.16". Valkey reports 7.2.4 here. */
+/*
+ * Returns true if a redis_version such as "6.0.16" is below 6.2. Valkey reports 7.2.4 in that
+ * field.
+ */
 static bool
 is_before_6_2(struct span version)
 {
@@ -131,7 +137,10 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 				*numbers[i].to = info_number(value);
 		}
 	}
-	/* The status stays "err" when appendonly is turned off, but writes are accepted again. */
+	/*
+	 * Ignore aof_last_write_status if appendonly is off: it stays "err", although writes are
+	 * accepted again.
+	 */
 	out->aof_error &= aof;
 	out->used_memory -= uncounted < out->used_memory ? uncounted : out->used_memory;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What Sentinel reports about its next election, and Redis about refused writes, as structs. Never
- * does I/O, never trusts: see sentinel_reply.h. */
+/*
+ * Parses the replies that show whether a failover would work: Sentinel's about its next election,
+ * and Redis' about refused writes. Does no I/O, and validates as sentinel_reply.h describes.
+ */
 #ifndef WIRE_READINESS_REPLY_H
 #define WIRE_READINESS_REPLY_H
 
@@ -10,7 +12,7 @@
 struct readiness_monitor {
 	int quorum, down_after_ms, failover_timeout_ms;
 	int replicas;            /* including those that SENTINEL REPLICAS omits */
-	char failover_state[32]; /* empty: it runs no failover */
+	char failover_state[32]; /* empty if this Sentinel runs no failover */
 };
 enum reply_fault readiness_reply_monitor(const struct redisReply *, struct readiness_monitor *);
 
@@ -20,7 +22,7 @@ struct readiness_voters {
 	struct readiness_voter {
 		struct sentinel_other who;
 		bool down;
-		uint64_t voted_epoch; /* of its last known vote */
+		uint64_t voted_epoch; /* the epoch of its last known vote */
 	} voter[REPLY_SENTINELS_MAX];
 };
 enum reply_fault readiness_reply_voters(const struct redisReply *, struct readiness_voters *);
@@ -28,11 +30,11 @@ enum reply_fault readiness_reply_voters(const struct redisReply *, struct readin
 /* The errors with which a master refuses writes (processCommand() in Redis' server.c). */
 enum readiness_refusal { REFUSAL_MISCONF, REFUSAL_OOM, REFUSAL_NOREPLICAS, REFUSALS };
 
-/* INFO. Fields that are missing are 0. */
+/* The fields of INFO that show whether a master refuses writes. Missing fields are 0. */
 struct readiness_writes {
-	uint64_t refused[REFUSALS];      /* since the start; Redis 6.2 and later */
-	uint64_t used_memory, maxmemory; /* what counts against the limit, and the limit */
-	bool cannot_pause;               /* it is older than 6.2, and lacks CLIENT PAUSE WRITE */
+	uint64_t refused[REFUSALS];      /* errors since Redis started; Redis 6.2 and later */
+	uint64_t used_memory, maxmemory; /* used_memory: only what counts against maxmemory */
+	bool cannot_pause;               /* Redis is older than 6.2, and lacks CLIENT PAUSE WRITE */
 	bool noeviction, aof_error;
 };
 void readiness_reply_writes(const struct redisReply *, struct readiness_writes *);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Converts records to and from the four numbers that an instance has for its claim and its yield.
- * The layouts of released kinds must never change. */
+/*
+ * Packs each record into the four 64-bit fields that a heartbeat's instance entry has for claim_*
+ * and yield_*, and unpacks it. The layouts of released kinds must never change.
+ */
 #include "record.h"
 
 enum { WRITE_END_PRESENT = 1 << 0, WRITE_END_FINAL = 1 << 1, WRITE_END_RATE_SHIFT = 2 };
@@ -16,8 +18,10 @@ enum {
 
 #define NO_SPAN UINT32_MAX
 
-/* Named by their byte offsets in doc/PROTOCOL.md. The heartbeat's encoder clears at24 if at32 is 0,
- * and at40 if at48 is 0. */
+/*
+ * The four 64-bit fields that carry a record, named by their byte offsets in doc/PROTOCOL.md. The
+ * heartbeat's encoder clears at24 if at32 is 0, and at40 if at48 is 0.
+ */
 struct fields {
 	uint64_t at24, at32, at40, at48;
 };

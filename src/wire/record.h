@@ -13,22 +13,26 @@ enum record_kind {
 	RECORD_STEERING,
 	RECORD_WRITE_END,
 	RECORD_REQUEST,
-	RECORD_CHOSEN, /* what the target of that request had, as a position */
+	/*
+	 * The replication offset of the replica that a RECORD_REQUEST's failover promotes, as a
+	 * record_position.
+	 */
+	RECORD_CHOSEN,
 	RECORD_KINDS
 };
 
-/* How much the sender's master has written. */
+/* The replication id and offset of the master on the sender's host. */
 struct record_position {
 	uint64_t epoch;
 	uint64_t history; /* hash of the replication id; not 0 */
 	uint64_t offset;
-	svip_ms age_ms; /* since Redis was asked */
+	svip_ms age_ms; /* time since these were requested from Redis */
 };
 
 /* Whether the sender can be the target of a failover, and which Redis it wants promoted. */
 struct record_steering {
-	uint64_t epoch;  /* of the master that is to be replaced */
-	uint64_t run_id; /* hash of it; 0: there is no request */
+	uint64_t epoch;  /* the config-epoch of the master to be replaced */
+	uint64_t run_id; /* hash of the run id of the Redis to promote; 0: none */
 	unsigned flags;  /* enum steering_flag */
 };
 
@@ -37,8 +41,8 @@ struct record_write_end {
 	uint64_t epoch, history;
 	uint64_t least; /* a write ends at this offset or later; 0: none is known */
 	uint64_t most;  /* no write ends after this offset */
-	uint32_t rate;  /* in bytes a second; below 2^30 */
-	bool final;     /* that Redis is a replica now */
+	uint32_t rate;  /* the rate of writes, in bytes a second; below 2^30 */
+	bool final;     /* the sender's Redis has since become a replica */
 };
 
 /* A failover that some node has requested. failover/followup.h explains the fields. */
@@ -54,7 +58,7 @@ struct record_request {
 	uint64_t epoch, choices;
 	bool beside, begun;
 	svip_ms age_ms;  /* since the request */
-	svip_ms seen_ms; /* since its leader was last seen in that failover */
+	svip_ms seen_ms; /* since the leading Sentinel was last seen in this failover */
 };
 
 struct record {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Decodes what is said about replicas. Explains what is wrong with a reply; never logs, never
- * allocates. */
+/*
+ * Decodes the replies about replication, and reports what is wrong with a malformed one. Never
+ * logs, never allocates.
+ */
 #include "replication_reply.h"
 
 #include "hiredis_codec.h"
@@ -8,12 +10,21 @@
 
 #include <string.h>
 
-#define NO_ARRAY SIZE_MAX /* for reply_array_fault() where a text is wanted: refuses any array */
+/*
+ * A minimum length that no array reaches. It makes reply_array_fault() classify a reply that should
+ * have been a string.
+ */
+#define NO_ARRAY SIZE_MAX
 
-/* Sentinel doesn't choose a replica whose last INFO is older (sentinelSelectSlave()). */
+/*
+ * Sentinel does not promote a replica whose last INFO is older than this (sentinelSelectSlave()).
+ */
 enum { INFO_VALID_MS = 3 * 10000 };
 
-/* What ends a field, and what ends the field's name: in an INFO, and in a list within it. */
+/*
+ * Pairs of separators: the first ends a field, and the second ends its name. INFO is for the lines
+ * of an INFO reply, and LIST for a list within one value.
+ */
 #define INFO "\n:"
 #define LIST ",="
 
@@ -76,8 +87,11 @@ is_snapshot_channel(struct span list)
 	return find(list, LIST, "type", &type) && reply_is(type, "rdb-channel");
 }
 
-/* Adds a replica to the list. A snapshot channel stands in for its replica until that has an entry
- * of its own. stand_ins: a bit for each entry that is such a channel. */
+/*
+ * Adds a replica to the list. `channel` marks Valkey's extra rdb-channel connection, which is
+ * listed only until the same replica has a normal entry. *stand_ins has a bit for each entry that
+ * is such a connection.
+ */
 static void
 add_replica(
     struct replication_info *out, struct replication_replica one, bool channel, uint32_t *stand_ins)
@@ -98,7 +112,9 @@ add_replica(
 	*stand_ins = (*stand_ins & ~(1u << at)) | (uint32_t)channel << at;
 }
 
-/* "slave0" and so on, not "slave_repl_offset". */
+/*
+ * Returns true for the INFO fields "slave0", "slave1" and so on, but not for "slave_repl_offset".
+ */
 static bool
 is_replica(struct span key)
 {
@@ -115,7 +131,10 @@ count(struct span text, const char *ends, const char *name)
 	return find(text, ends, name, &value) && reply_number(value, INT64_MAX, &n) ? n : 0;
 }
 
-/* Of "db0:keys=12,expires=0,avg_ttl=0"; 0 for any other field. */
+/*
+ * Returns the count `what` from a keyspace line such as "db0:keys=12,expires=0,avg_ttl=0", or 0 for
+ * any other INFO field.
+ */
 static uint64_t
 in_database(struct span name, struct span list, const char *what)
 {
@@ -134,7 +153,9 @@ server_fields(struct span info, struct span run_id, struct replication_info *out
 		out->uptime_s = (int)n;
 	out->expired =
 	    count(info, INFO, "expired_keys") + count(info, INFO, "rdb_last_load_keys_expired");
-	/* Redis 7.4 and Valkey 9 have different names for this. */
+	/*
+	 * Add the expired hash fields, which Redis 7.4 and Valkey 9 report under different names.
+	 */
 	out->expired += count(info, INFO, "expired_subkeys") + count(info, INFO, "expired_fields");
 }
 
@@ -149,11 +170,11 @@ process_fields(struct span info, struct replication_info *out)
 	out->uptime_s = -1;
 	if (find(info, INFO, "run_id", &value))
 		server_fields(info, value, out);
-	else if (!find(info, INFO, "loading", &value)) /* the reply has no section persistence */
+	else if (!find(info, INFO, "loading", &value)) /* no persistence section */
 		return;
 	out->snapshot_error =
 	    find(info, INFO, "rdb_last_bgsave_status", &value) && !reply_is(value, "ok");
-	/* The status keeps its last value when appendonly is turned off. */
+	/* Ignore aof_last_write_status if appendonly is off, because it keeps its last value. */
 	out->aof_error =
 	    out->aof && find(info, INFO, "aof_last_write_status", &value) && !reply_is(value, "ok");
 	out->aof_size = count(info, INFO, "aof_current_size");
@@ -161,7 +182,7 @@ process_fields(struct span info, struct replication_info *out)
 	out->saves = count(info, INFO, "rdb_last_save_time") + count(info, INFO, "rdb_saves");
 }
 
-/* The fields that may be missing. */
+/* Reads the fields of INFO replication that may be missing. */
 static void
 optional_fields(struct span info, struct replication_info *out)
 {
@@ -219,8 +240,11 @@ replication_reply_info(const struct redisReply *r, struct replication_info *out)
 	return REPLY_FINE;
 }
 
-/* After a start or a switch a dead replica has no flag while Sentinel's connect() is pending. It
- * has no run id either until it answers INFO, and without an INFO Sentinel doesn't choose it. */
+/*
+ * Returns true if a SENTINEL REPLICAS entry is flagged as down, or has no run id. After a
+ * Sentinel's start or a failover, a dead replica has no flag while connect() is pending. But it has
+ * no run id until it answers INFO, and Sentinel does not promote it before that.
+ */
 static bool
 is_down(const struct redisReply *r, struct span flags)
 {
@@ -284,8 +308,11 @@ candidate(const struct redisReply *r, struct replication_candidate *out)
 	return reply_host(ip, port, &out->host);
 }
 
-/* True when Sentinel doesn't choose it, whatever its other fields say (sentinelSelectSlave()). That
- * includes a backup: it has port 0, so Sentinel is never connected to it. */
+/*
+ * Returns true if Sentinel would never promote this replica, whatever its other fields say
+ * (sentinelSelectSlave()). That includes redis-cli --rdb, which has port 0, so that Sentinel never
+ * connects to it.
+ */
 static bool
 is_passed_over(const struct redisReply *r)
 {
@@ -341,7 +368,7 @@ replication_reply_is_dead(const struct redisReply *r)
 void
 replication_reply_count(const struct redisReply *r, int *listed, int *dead)
 {
-	*dead = (int)r->integer; /* discarded by the reader */
+	*dead = (int)r->integer; /* the entries that resp_reader.c has discarded */
 	*listed = *dead + (int)r->elements;
 	for (size_t i = 0; i < r->elements; i++)
 		*dead += replication_reply_is_dead(r->element[i]);

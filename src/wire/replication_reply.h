@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What Redis and Sentinel answer about replicas and about failing over, as structs. Reads replies
- * that hiredis has parsed; never does I/O, never trusts: see sentinel_reply.h.
+ * Converts the replies of Redis and Sentinel about replication and failover to structs. Does no
+ * I/O, and validates as sentinel_reply.h describes.
  */
 #ifndef WIRE_REPLICATION_REPLY_H
 #define WIRE_REPLICATION_REPLY_H
@@ -16,43 +16,57 @@ struct replication_replica {
 	struct svip_host host;
 	bool online;
 	bool acknowledges; /* its last acknowledgement is at most about a second old */
-	uint64_t offset;   /* that it has acknowledged, at most INT64_MAX */
+	uint64_t offset;   /* the offset it has acknowledged, at most INT64_MAX */
 };
 
-/* INFO replication, without replicas that can't be asked or promoted, such as a backup. */
+/*
+ * A parsed INFO replication. Its list leaves out replicas that cannot be queried or promoted, such
+ * as redis-cli --rdb.
+ */
 struct replication_info {
-	uint64_t offset; /* master_repl_offset: of all that it has written, at most INT64_MAX */
+	uint64_t offset; /* master_repl_offset, at most INT64_MAX */
 	bool master;
 	bool linked;               /* a replica whose link to its master is up */
 	struct svip_host upstream; /* a replica's master; port 0: not reported */
-	/* master_replid, master_replid2, and the offset that it had when it was promoted
-	 * (second_repl_offset - 1). Empty and 0: not reported. */
+	/*
+	 * master_replid, master_replid2, and the server's offset when it was promoted
+	 * (second_repl_offset - 1). They are empty or 0 if not reported.
+	 */
 	char id[REPLICATION_ID_MAX], previous_id[REPLICATION_ID_MAX];
 	uint64_t promoted_at;
 	bool syncing;          /* a replica in a full resynchronisation */
-	int priority;          /* a replica's; -1: not reported */
+	int priority;          /* replica-priority; -1: not reported */
 	uint64_t rated_offset; /* slave_repl_offset, by which Sentinel compares replicas */
 
-	/* Only from a plain INFO: */
+	/* The following fields are set only from a full INFO, not from INFO replication. */
 	char run_id[REPLICATION_ID_MAX];
 	int uptime_s; /* -1: not reported */
 	bool aof, loading;
 	bool aof_error; /* it has an append-only file, and cannot write to it */
-	/* Its last snapshot has failed. Whether that stops writes depends on two settings. */
+	/*
+	 * The last RDB save has failed. Whether that stops writes depends on `save` and
+	 * stop-writes-on-bgsave-error.
+	 */
 	bool snapshot_error;
 	uint64_t aof_size;
-	uint64_t keys, expiring;  /* in all databases; those with a time to live */
+	uint64_t keys, expiring;  /* totals of all databases: keys, and keys with a TTL */
 	uint64_t partly_expiring; /* keys with a field that has a time to live */
-	/* Keys that have expired since its start, also while it loaded a snapshot. Each expired
-	 * field counts as one, because it may have been the last of its key. */
+	/*
+	 * Keys that have expired since Redis started, including while it loaded a snapshot. Each
+	 * expired hash field counts as one, because it may have been the last of its key.
+	 */
 	uint64_t expired;
-	uint64_t changes; /* since the last snapshot */
-	uint64_t saves;   /* differs after each snapshot; 0: not reported */
+	uint64_t changes; /* rdb_changes_since_last_save */
+	uint64_t saves;   /* a value that changes with each RDB save; 0: not reported */
 
 	bool needs_replicas; /* min-replicas-to-write is in use */
-	int good_replicas;   /* the replicas that count towards it */
-	int min_replicas;    /* its value, which INFO lacks: for the caller to set; 0: unknown */
-	int n;               /* may be above REPLICATION_MAX: the rest isn't in the list */
+	int good_replicas;   /* the replicas that count for min-replicas-to-write */
+	/*
+	 * The value of min-replicas-to-write, or 0 if unknown. INFO lacks it, so the caller sets
+	 * it.
+	 */
+	int min_replicas;
+	int n; /* the number of replicas; only REPLICATION_MAX are listed */
 	struct replication_replica replica[REPLICATION_MAX];
 };
 enum reply_fault replication_reply_info(const struct redisReply *, struct replication_info *);
@@ -60,16 +74,20 @@ enum reply_fault replication_reply_info(const struct redisReply *, struct replic
 /* A replica as a Sentinel sees it. */
 struct replication_candidate {
 	struct svip_host host;
-	int priority;       /* the lowest is chosen; 0: never */
-	bool down;          /* s_down, o_down, disconnected, or has never answered */
-	bool master;        /* role-reported: by its last INFO it is a master */
-	bool promoted;      /* Sentinel has chosen it in the failover that it leads */
-	bool linked;        /* to its master, or was until not long ago: Sentinel may choose it */
+	int priority;  /* the lowest is chosen; 0: never */
+	bool down;     /* s_down, o_down, disconnected, or has never answered */
+	bool master;   /* role-reported: by its last INFO it is a master */
+	bool promoted; /* Sentinel has chosen it in the failover that it leads */
+	/*
+	 * Its link to the master is up, or has been down briefly enough for Sentinel still to
+	 * promote it.
+	 */
+	bool linked;
 	svip_ms age_ms;     /* age of Sentinel's last INFO from it; -1: not reported */
 	svip_ms pong_ms;    /* age of its last valid reply to PING; 0: not reported */
-	uint64_t offset;    /* by its last INFO */
-	uint64_t run_id;    /* svip_hash() of it, with the lowest bit set; 0: not told */
-	uint64_t run_order; /* its first bytes, by which Sentinel breaks a tie */
+	uint64_t offset;    /* its replication offset in that INFO */
+	uint64_t run_id;    /* svip_hash() of the run id, with bit 0 set; 0: not reported */
+	uint64_t run_order; /* the run id's first bytes, by which Sentinel breaks a tie */
 };
 
 /*
@@ -95,9 +113,13 @@ void replication_reply_count(const struct redisReply *, int *listed, int *dead);
 
 /* INFO sentinel. */
 struct replication_sentinel {
-	bool tilt;  /* it acts on nothing, until 30 s are over without another jump of its clock */
-	int tilt_s; /* for so long already; -1: not told (before Redis 7.0) */
-	int replicas; /* of that master, also those not in SENTINEL REPLICAS; -1: not told */
+	bool tilt;  /* in TILT mode: idle until 30 s pass without a clock jump */
+	int tilt_s; /* seconds in TILT so far; -1: not reported (before Redis 7.0) */
+	/*
+	 * The number of the master's replicas, including those that SENTINEL REPLICAS omits; -1 if
+	 * not reported.
+	 */
+	int replicas;
 };
 enum reply_fault replication_reply_sentinel(
     const struct redisReply *, const char *master, struct replication_sentinel *);
@@ -108,7 +130,7 @@ enum reply_fault replication_reply_sentinel(
  */
 enum reply_fault replication_reply_hidden(const struct redisReply *, int *n);
 
-/* SENTINEL CKQUORUM name, SENTINEL FAILOVER name (Redis' sentinel.c, sentinelCommand()). */
+/* The result of SENTINEL CKQUORUM or SENTINEL FAILOVER (sentinelCommand() in Redis' sentinel.c). */
 enum replication_verdict {
 	REPLICATION_YES,
 	REPLICATION_IN_PROGRESS, /* INPROG: a failover runs already */

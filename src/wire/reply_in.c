@@ -79,7 +79,7 @@ reply_number(struct span s, uint64_t max, uint64_t *out)
 	for (size_t i = 0; i < s.len; i++) {
 		if (s.at[i] < '0' || s.at[i] > '9')
 			return false;
-		v = v * 10 + (uint64_t)(s.at[i] - '0'); /* 19 digits fit */
+		v = v * 10 + (uint64_t)(s.at[i] - '0'); /* 19 digits cannot overflow */
 	}
 	if (v > max)
 		return false;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What the readers of Sentinel's and Redis' replies share. Nobody else includes this. */
+/*
+ * Helpers shared by the parsers of Sentinel's and Redis' replies. No other file may include this.
+ */
 #ifndef WIRE_REPLY_IN_H
 #define WIRE_REPLY_IN_H
 
 #include "sentinel_reply.h"
 
-/* A piece of a reply: counted, not terminated. */
+/* A string within a reply. It is not NUL-terminated. */
 struct span {
 	const char *at;
 	size_t len;
@@ -16,7 +18,8 @@ bool reply_begins(struct span, const char *word);
 
 /* Gets the text of a string or status reply. Returns false for any other reply. */
 bool reply_span(const struct redisReply *, struct span *);
-bool reply_says(const struct redisReply *, const char *word); /* it is this text */
+/* Returns true if the reply is a string or status with exactly this text. */
+bool reply_says(const struct redisReply *, const char *word);
 bool reply_is_array(const struct redisReply *, size_t at_least);
 
 /* Returns REPLY_FINE for an array of at least this many elements, or else the fault. */
@@ -25,7 +28,10 @@ enum reply_fault reply_array_fault(const struct redisReply *, size_t at_least);
 /* Parses plain decimal digits up to max. Returns false for anything else. */
 bool reply_number(struct span, uint64_t max, uint64_t *out);
 
-/* Sentinel gives name and port separately: "1.2.3.4:5" or "[::1]" as a name is refused. */
+/*
+ * Parses a host and a port that the reply gives as separate fields. Refuses a name with a port or
+ * brackets, such as "1.2.3.4:5" or "[::1]".
+ */
 enum reply_fault reply_host(struct span name, struct span port, struct svip_host *out);
 
 /* Finds a field's value in a flat array of names and values. Returns false if it is missing. */

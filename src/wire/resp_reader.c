@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Limits around hiredis' reader. Allocates a reply in few large pieces, as there are thousands in a
- * second. Must not let one cost more time or memory than its bytes justify. */
+/*
+ * Adds limits to hiredis' reader. Allocates each reply in a few large chunks, because there are
+ * thousands of replies a second. A reply must not cost more time or memory than its size justifies.
+ */
 #include "resp_reader.h"
 
 #include "hiredis_codec.h"
@@ -91,7 +93,7 @@ create(const redisReadTask *task, int type)
 	struct resp_reader *r = task->privdata;
 	redisReply *o, *parent = task->parent != NULL ? task->parent->obj : NULL;
 
-	if (parent == NULL) { /* a new reply: its owner has the memory of the one before */
+	if (parent == NULL) { /* a new reply: the previous one's memory is the caller's */
 		r->piece = NULL;
 		r->list = NULL;
 	} else if (parent == r->list && !next_entry(r)) {
@@ -137,7 +139,7 @@ create_array(const redisReadTask *task, codec_count elements)
 	/* This loop is short, because the first array that is too deep stops the reader. */
 	for (const redisReadTask *t = task; t != NULL; t = t->parent)
 		depth++;
-	if (!filtered) /* else next_entry() counts those that are kept */
+	if (!filtered) /* next_entry() counts a filtered array's entries */
 		r->elements += n;
 	r->too_large =
 	    depth > RESP_DEPTH_MAX || n > RESP_LIST_MAX || r->elements > RESP_ELEMENTS_MAX;
@@ -146,7 +148,7 @@ create_array(const redisReadTask *task, codec_count elements)
 	if (!r->too_large && n > 0)
 		o->element = take(r, n * sizeof(o->element[0]));
 	if (r->too_large || (n > 0 && o->element == NULL)) { /* GCOV_EXCL_BR_LINE: no memory */
-		if (task->parent == NULL) /* hiredis frees only a reply that it was given */
+		if (task->parent == NULL) /* hiredis never got this reply, so cannot free it */
 			resp_free(o);
 		return NULL;
 	}
@@ -169,7 +171,10 @@ create_integer(const redisReadTask *task, long long value)
 	return o;
 }
 
-/* task->type isn't REDIS_REPLY_NIL, but that of the text or array which is nil. */
+/*
+ * Creates a nil reply. It cannot use task->type, which is the type of the string or array that is
+ * nil.
+ */
 static void *
 create_nil(const redisReadTask *task)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * hiredis' parser with limits: bytes of a RESP2 stream in, replies out. Owns no descriptor; after
- * an error it gives nothing more.
+ * Parses a RESP2 stream into replies with hiredis' reader, but with limits. Owns no descriptor, and
+ * returns no more replies after an error.
  *
- * hiredis allocates an array as large as its header says before one element has come, and 1.x nests
- * without end and keeps bulk strings of any size: 13 bytes can cost seconds, an endless string all
- * memory.
+ * The limits are needed because hiredis allocates an array as large as its header says before any
+ * element has arrived. Version 1.x also accepts any nesting depth and string size. So 13 bytes can
+ * cost seconds, and an endless string all memory.
  */
 #ifndef WIRE_RESP_READER_H
 #define WIRE_RESP_READER_H
@@ -17,18 +17,18 @@ struct redisReader;
 struct redisReply;
 
 enum {
-	RESP_BYTES_MAX = 256 * 1024, /* of one reply, checked after each piece that is fed */
-	RESP_ELEMENTS_MAX = 4096,    /* of one reply, all levels together */
+	RESP_BYTES_MAX = 256 * 1024, /* bytes of one reply, checked after each feed */
+	RESP_ELEMENTS_MAX = 4096,    /* array elements in one reply, over all levels */
 	RESP_DEPTH_MAX = 7,          /* levels of arrays in one reply */
-	RESP_LIST_KEPT = 32,         /* entries of an array that are never filtered */
-	RESP_LIST_MAX = 65536,       /* entries of an array that is filtered */
+	RESP_LIST_KEPT = 32,         /* discard() never drops the first so many entries */
+	RESP_LIST_MAX = 65536,       /* the longest array that discard() may filter */
 };
 
 struct resp_reader {
 	struct redisReader *reader;
-	size_t bytes;             /* fed for the reply that isn't complete yet */
-	size_t elements;          /* of it */
-	struct resp_piece *piece; /* where its objects are */
+	size_t bytes;             /* bytes fed so far for the incomplete reply */
+	size_t elements;          /* array elements of that reply so far */
+	struct resp_piece *piece; /* the memory chunk that is being filled */
 	bool too_large;
 
 	/*
@@ -37,8 +37,8 @@ struct resp_reader {
 	 * counts against no limit. The array's `integer` is the number of discarded entries.
 	 */
 	bool (*discard)(const struct redisReply *entry);
-	struct redisReply *list; /* that array; NULL: none yet */
-	struct resp_mark {       /* the state before its current entry */
+	struct redisReply *list; /* the array being filtered; NULL: none yet */
+	struct resp_mark {       /* the state to rewind to if the current entry is discarded */
 		struct resp_piece *piece;
 		size_t used, bytes, elements;
 	} mark;
@@ -48,7 +48,7 @@ enum resp_result {
 	RESP_REPLY,     /* one reply, to be freed with resp_free() */
 	RESP_MORE,      /* more bytes are needed */
 	RESP_TOO_LARGE, /* above a limit */
-	RESP_PROTOCOL,  /* no RESP */
+	RESP_PROTOCOL,  /* the input is not valid RESP */
 };
 
 /* Initialises a reader, which must not move while in use. Returns false if out of memory. */

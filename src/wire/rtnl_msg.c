@@ -13,7 +13,11 @@
 
 #include "nl_msg.h"
 
-enum { LATE_S = 2 }; /* how late an address may end; its route must not end before it */
+/*
+ * A subnet's IPv6 route outlives its address by this many seconds, because the kernel may remove an
+ * expired address that late.
+ */
+enum { LATE_S = 2 };
 
 /*
  * Returns a metric above those of normal routes. It differs between neighbouring addresses, so that
@@ -50,11 +54,14 @@ rtnl_put_address(void *out, uint32_t seq, const struct rtnl_address *a, uint32_t
 	bool alone = a->addr.prefix == 128;
 
 	if (a->addr.family == 4) {
-		life.ifa_prefered = valid_s; /* 0 is ignored for IPv4 */
+		life.ifa_prefered = valid_s; /* a preferred lifetime of 0 has no use in IPv4 */
 	} else {
 		mnl_attr_put_u32(nlh, IFA_FLAGS, IFA_F_NODAD | (alone ? IFA_F_NOPREFIXROUTE : 0));
-		/* With the metric of another route to the subnet the address would share that
-		 * route, and take it away at the end of its own lifetime. */
+		/*
+		 * Give the address's subnet route its own metric. With the metric of an existing
+		 * route, the address would share that route, and remove it when the address
+		 * expires.
+		 */
 		if (!alone)
 			mnl_attr_put_u32(nlh, IFA_RT_PRIORITY, metric(&a->addr));
 	}
@@ -62,8 +69,11 @@ rtnl_put_address(void *out, uint32_t seq, const struct rtnl_address *a, uint32_t
 	return nlh->nlmsg_len;
 }
 
-/* The kernel looks at the prefix length only together with IFA_ADDRESS, which is the other end's if
- * there is one (inet_rtm_deladdr() in net/ipv4/devinet.c). */
+/*
+ * Builds a request to delete an address. It includes IFA_ADDRESS (the peer address, if there is
+ * one), because only then does the kernel compare the prefix length (inet_rtm_deladdr() in
+ * net/ipv4/devinet.c).
+ */
 size_t
 rtnl_put_delete(void *out, uint32_t seq, const struct rtnl_address *a)
 {
@@ -71,9 +81,9 @@ rtnl_put_delete(void *out, uint32_t seq, const struct rtnl_address *a)
 }
 
 /*
- * A route as the kernel makes one for an address with such a prefix (fib_add_ifaddr() in
- * net/ipv4/fib_frontend.c, addrconf_prefix_route() in net/ipv6/addrconf.c). An IPv4 one needs no
- * lifetime: it ends with the address.
+ * Builds the same subnet route that the kernel would create for an address with this prefix
+ * (fib_add_ifaddr() in net/ipv4/fib_frontend.c, addrconf_prefix_route() in net/ipv6/addrconf.c). An
+ * IPv4 route needs no lifetime, because it is removed with its source address.
  */
 size_t
 rtnl_put_subnet(
@@ -105,7 +115,10 @@ rtnl_put_subnet(
 	return nlh->nlmsg_len;
 }
 
-/* fib_table_insert() in net/ipv4/fib_trie.c, fib6_add_rt2node() in net/ipv6/ip6_fib.c */
+/*
+ * Builds a request to add or delete a route. For the effect of the flags, see fib_table_insert() in
+ * net/ipv4/fib_trie.c and fib6_add_rt2node() in net/ipv6/ip6_fib.c.
+ */
 size_t
 rtnl_put_route(void *out, uint32_t seq, bool add, const struct svip_route *r, int ifindex)
 {
@@ -134,8 +147,8 @@ rtnl_put_route(void *out, uint32_t seq, bool add, const struct svip_route *r, in
 }
 
 /*
- * This uses netlink, because svipd may not write to /proc/sys/net/ipv4/conf (inet_set_link_af() in
- * net/ipv4/devinet.c).
+ * Sets promote_secondaries through netlink (inet_set_link_af() in net/ipv4/devinet.c), because
+ * svipd may not write to /proc/sys/net/ipv4/conf.
  */
 size_t
 rtnl_put_promotes(void *out, uint32_t seq, int ifindex, bool promotes)
@@ -203,7 +216,10 @@ read_address(const struct nlmsghdr *nlh, struct rtnl_address *a)
 	nl_get(attr[IFA_FLAGS], &a->flags, sizeof(a->flags));
 	nl_get(attr[IFA_CACHEINFO], &life, sizeof(life));
 	a->valid_s = life.ifa_valid;
-	/* IFA_ADDRESS is the other end's on a point-to-point link (linux/if_addr.h). */
+	/*
+	 * Prefer IFA_LOCAL, because on a point-to-point link IFA_ADDRESS is the peer's address
+	 * (linux/if_addr.h).
+	 */
 	local = attr[IFA_LOCAL] != NULL ? attr[IFA_LOCAL] : attr[IFA_ADDRESS];
 	nl_get(local, a->addr.bytes, svip_addr_len(&a->addr));
 	a->end.family = a->addr.family;
@@ -222,8 +238,10 @@ read_link(const struct nlmsghdr *nlh, struct rtnl_info *info)
 
 	if (ifi == NULL)
 		return false;
-	/* About a bridge's port ("gone": it has left the bridge), or a wireless event, which has no
-	 * MAC. */
+	/*
+	 * Ignore messages about a bridge port, where RTM_DELLINK only means that it has left the
+	 * bridge. Also ignore wireless events, which carry no MAC.
+	 */
 	if (ifi->ifi_family != AF_UNSPEC || attr[IFLA_WIRELESS] != NULL) {
 		info->kind = RTNL_OTHER;
 		return true;
@@ -251,7 +269,7 @@ read_neighbour(const struct nlmsghdr *nlh, struct rtnl_neighbour *n)
 		return false;
 	n->ifindex = nd->ndm_ifindex;
 	n->state = nd->ndm_state;
-	n->addr.family = family_of(nd->ndm_family); /* AF_BRIDGE: a switch's table */
+	n->addr.family = family_of(nd->ndm_family); /* 0 for AF_BRIDGE entries */
 	if (n->addr.family != 0)
 		nl_get(attr[NDA_DST], n->addr.bytes, svip_addr_len(&n->addr));
 	n->has_mac = nl_get(attr[NDA_LLADDR], n->mac, sizeof(n->mac));

@@ -12,16 +12,16 @@ enum { RTNL_MSG_MAX = 160 }; /* bytes of any one message built here */
 struct rtnl_address {
 	int ifindex;
 	struct svip_addr addr;
-	uint8_t scope; /* of IPv4: RT_SCOPE_* */
-	bool has_end;  /* it has another end: "VIP peer END" */
+	uint8_t scope; /* for IPv4 only: RT_SCOPE_* */
+	bool has_end;  /* it has a peer address, `end`, as in "VIP peer END" */
 	struct svip_addr end;
-	/* Only when read: */
+	/* Set only in addresses that were read from the kernel: */
 	uint32_t flags;   /* IFA_F_* */
 	uint32_t valid_s; /* UINT32_MAX: for ever */
-	/* Only when written: */
-	uint8_t was; /* the prefix length that it has in the kernel now */
+	/* Used only in requests to the kernel: */
+	uint8_t was; /* the address's current prefix length in the kernel */
 	uint8_t net; /* the prefix length of its subnet; 0: it has none */
-	bool routed; /* add and remove the route to that subnet with it */
+	bool routed; /* add and remove the subnet's route with the address */
 };
 
 struct rtnl_link {
@@ -43,10 +43,12 @@ struct rtnl_neighbour {
 
 enum { RTNL_HOPS_MAX = 8 };
 
-/* A route that was read. Among `hop`, next hops without a gateway are left out, as are gateways of
- * the other family. */
+/*
+ * A route read from the kernel. `hop` lists only the next hops that have a gateway of the route's
+ * own family.
+ */
 struct rtnl_route {
-	struct svip_route route; /* without dev */
+	struct svip_route route; /* its `dev` is left empty */
 	int ifindex;             /* 0: it has several next hops, or none */
 	uint8_t protocol;        /* RTPROT_* */
 	bool unicast;
@@ -67,18 +69,24 @@ struct rtnl_route {
 size_t rtnl_put_address(void *out, uint32_t seq, const struct rtnl_address *, uint32_t valid_s);
 size_t rtnl_put_delete(void *out, uint32_t seq, const struct rtnl_address *);
 
-/* Makes the route to the address's subnet, which is chosen after all others (RTM_NEWROUTE), or
- * removes it (RTM_DELROUTE; valid_s doesn't matter). */
+/*
+ * Builds a request to add (RTM_NEWROUTE) or delete (RTM_DELROUTE) the route to the address's
+ * subnet. The route has a very high metric, so any other is preferred. A deletion ignores valid_s.
+ */
 size_t rtnl_put_subnet(
     void *out, uint32_t seq, uint16_t type, const struct rtnl_address *, uint32_t valid_s);
 
-/* Marks svipd's routes. It is not assigned in linux/rtnetlink.h or iproute2's rt_protos. */
+/*
+ * The routing protocol number that marks svipd's routes. It is unassigned in linux/rtnetlink.h and
+ * iproute2's rt_protos.
+ */
 enum { RTNL_PROTOCOL = 83 };
 
 /*
- * Adds a route or deletes it; ifindex 0: the kernel finds the interface. Neither changes a route of
- * another program. An IPv4 route goes before others with its destination and metric, and EEXIST
- * means that it is there. An IPv6 route would be merged with them, so EEXIST means that any is.
+ * Builds a request to add or delete a route; with ifindex 0 the kernel finds the interface. Neither
+ * changes another program's route. An IPv4 route is inserted before others with the same
+ * destination and metric, so EEXIST means that this very route exists. An IPv6 route would be
+ * merged with such others, so it is refused with EEXIST if any of them exists.
  */
 size_t rtnl_put_route(void *out, uint32_t seq, bool add, const struct svip_route *, int ifindex);
 

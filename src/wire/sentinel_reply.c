@@ -9,9 +9,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ROLE_MS_MAX ((uint64_t)1 << 48) /* about 9000 years */
+/* A larger role-reported-time (about 9000 years) is ignored as invalid. */
+#define ROLE_MS_MAX ((uint64_t)1 << 48)
 
-enum { EVENT_WORDS_MAX = 9 }; /* "slave NAME IP PORT @ MASTER IP PORT rest" */
+/*
+ * The most words that are split off an event's text, as in "slave NAME IP PORT @ MASTER IP PORT
+ * rest".
+ */
+enum { EVENT_WORDS_MAX = 9 };
 
 const char *
 reply_fault_word(enum reply_fault fault)
@@ -167,7 +172,10 @@ news_switch(struct span ip, struct span port, struct sentinel_message *out)
 	out->news = reply_host(ip, port, &out->to) == REPLY_FINE ? NEWS_SWITCH : NEWS_RESET;
 }
 
-/* "master NAME IP PORT …": the event is the master's own. */
+/*
+ * Classifies an event about the master itself, whose text is "master NAME IP PORT …", by its
+ * pub/sub channel.
+ */
 static enum sentinel_news
 news_of_master(struct span channel)
 {

@@ -28,13 +28,14 @@ enum reply_fault {
 	REPLY_NO_PERMISSION,  /* NOPERM: the ACL forbids the command */
 	REPLY_NO_SENTINEL,    /* the command isn't known there: not a Sentinel, or renamed */
 	REPLY_ERROR,          /* any other error */
-	REPLY_FAULTS          /* how many */
+	REPLY_FAULTS          /* the number of values above */
 };
 
-const char *reply_fault_word(enum reply_fault); /* "unknown-master", … */
+/* Returns the fault's name, such as "unknown-master". */
+const char *reply_fault_word(enum reply_fault);
 
 enum {
-	REPLY_TEXT_MAX = 256,     /* bytes of a cleaned text, with the NUL */
+	REPLY_TEXT_MAX = 256,     /* the size of reply_text()'s result, with the NUL */
 	REPLY_SENTINELS_MAX = 32, /* Sentinels read from one reply; the rest is ignored */
 };
 
@@ -44,7 +45,11 @@ enum {
  */
 const char *reply_text(const struct redisReply *reply, enum reply_fault, char out[REPLY_TEXT_MAX]);
 
-enum { SENTINEL_PING_LATE_MS = 1500 }; /* Sentinel pings at least once a second */
+/*
+ * A master's last reply to PING counts as late at this age, because Sentinel pings at least once a
+ * second.
+ */
+enum { SENTINEL_PING_LATE_MS = 1500 };
 
 /* How close a Sentinel is to seeing the master down. 0: not reported. */
 struct sentinel_ping {
@@ -55,16 +60,16 @@ struct sentinel_ping {
 	int32_t down_after_ms;
 	int32_t quorum;
 	int32_t timeout_ms; /* failover-timeout */
-	bool elected;       /* it leads a failover, and is past the election */
-	bool forced;        /* SENTINEL FAILOVER has begun that; old releases do not tell */
-	uint64_t run_id;    /* of the Redis that answered the last INFO: svip_hash() | 1 */
+	bool elected;       /* this Sentinel leads a failover, and is past the election */
+	bool forced;        /* SENTINEL FAILOVER began it; old Sentinels do not report this */
+	uint64_t run_id;    /* svip_hash() | 1 of the master's run id in its last INFO */
 };
 
 /* SENTINEL MASTER name. */
 struct sentinel_master {
-	struct svip_host host;        /* during a failover, on its leader: still the old master */
-	uint64_t epoch;               /* config-epoch, at most INT64_MAX */
-	bool s_down, o_down, failing; /* failing: it leads a failover, or tries to */
+	struct svip_host host; /* a Sentinel that leads a failover still has the old master */
+	uint64_t epoch;        /* config-epoch, at most INT64_MAX */
+	bool s_down, o_down, failing; /* failing: this Sentinel leads a failover, or tries to */
 	/*
 	 * role-reported-time (Redis 2.8 and later): the time since Sentinel started, switched or
 	 * reset the master, or saw its role change, whichever was last. 0 if it is missing or the
@@ -80,14 +85,14 @@ enum reply_fault sentinel_reply_addr(const struct redisReply *, struct svip_host
 
 /* SENTINEL SENTINELS name: the other Sentinels, at most REPLY_SENTINELS_MAX. */
 struct sentinel_other {
-	/* The address that it announces, which may not be the one svipd uses. */
+	/* The address that this Sentinel announces, which may not be the one svipd uses. */
 	struct svip_host host;
-	char id[41]; /* its SENTINEL MYID; "": not told */
+	char id[41]; /* its SENTINEL MYID; "": not reported */
 };
 enum reply_fault sentinel_reply_sentinels(
     const struct redisReply *, struct sentinel_other out[REPLY_SENTINELS_MAX], int *n);
 
-/* ROLE: *master is true for a master, false for a replica and whatever else there is. */
+/* Parses a reply to ROLE. Sets *master to true for a master, and to false for any other role. */
 enum reply_fault sentinel_reply_role(const struct redisReply *, bool *master);
 
 /* Returns true if the reply confirms SUBSCRIBE for this channel. */
@@ -104,8 +109,9 @@ struct sentinel_message {
 };
 
 /*
- * Parses a pub/sub message. Returns false if it is malformed or not about a master. A switch with
- * an invalid address becomes NEWS_RESET, which discards evidence and proves nothing.
+ * Parses a pub/sub message. Returns false if it is malformed or not about a master. A switch of
+ * master with an invalid address becomes NEWS_RESET, which makes svipd discard what this Sentinel
+ * has reported.
  */
 bool sentinel_reply_message(const struct redisReply *, struct sentinel_message *);
 
