@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Decides when a mover runs, and what its results add up to. Must never attach on a standby, nor
- * take "unknown" for "elsewhere". */
+/*
+ * Decides when the mover (the program that routes a VIP to this host) runs, and what its results
+ * add up to. Must never attach an address on a node that does not hold the VIP, nor treat the
+ * result "unknown" as "elsewhere".
+ */
 #include "mover.h"
 
 #include <string.h>
@@ -125,7 +128,10 @@ backoff(int count, uint32_t random)
 	return ms - random % (ms / 4);
 }
 
-/* Returns the time until the next round. */
+/*
+ * Updates the state after a round without failures on the VIP's holder. Returns the time until the
+ * next round.
+ */
 static svip_ms
 holder_succeeded(struct mover *m, svip_ms interval_ms, uint32_t random, svip_ms now)
 {
@@ -137,7 +143,10 @@ holder_succeeded(struct mover *m, svip_ms interval_ms, uint32_t random, svip_ms 
 		m->arrived = now;
 	m->verified = !m->attached;
 	enter(m, m->relapses >= MOVER_RELAPSES ? MOVER_ELSEWHERE : MOVER_ATTACHED, now);
-	/* A late call of the previous holder most likely lands soon after the attach. */
+	/*
+	 * Check soon after an attach, and then ever less often. A late API call by the previous
+	 * holder, which would undo the attach, is most likely early on.
+	 */
 	m->pause_ms = m->attached ? MOVER_FIRST_MS : min_ms(2 * m->pause_ms, interval_ms);
 	return m->relapses > 0 ? backoff(m->relapses + 1, random) : m->pause_ms;
 }
@@ -184,7 +193,11 @@ mover_done(
 	else if (result == MOVER_NOT_HERE && m->attach)
 		result = MOVER_UNKNOWN;
 	shown = result >= m->worst;
-	/* If the API gives no answer while clients are cut off, an attach can only help. */
+	/*
+	 * Schedule an attach if the check found the address routed elsewhere. Also do so if the
+	 * check had no result while a peer cannot reach the VIP, because an attach can then only
+	 * help.
+	 */
 	if (!m->attach && (result == MOVER_NOT_HERE || (result == MOVER_UNKNOWN && m->suspect))) {
 		m->pending[m->address] = true;
 		m->lost |= result == MOVER_NOT_HERE;

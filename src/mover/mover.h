@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Supervises the mover of one instance: the program that makes the network deliver the addresses
- * to this host. Results and time in, runs out. Pure, and the lease never depends on it.
+ * Schedules the mover of one instance: an external program that routes ("attaches") the virtual
+ * addresses to this host, or checks where they are routed. This is a state machine without I/O, and
+ * the lease never depends on it. A standby is a node that does not hold the VIP.
  *
  *   standby:  CHECKING ──► READY ◄──► FAILING
  *   holder:   ATTACHING ──► ATTACHED ──► ELSEWHERE ──► ATTACHED; each of them ◄──► FAILING
  *
- * It works in rounds: one run for each address, and a second one if a check finds it elsewhere.
+ * The mover runs in rounds: once for each address, and a second time, to attach it, if a check
+ * finds the address routed elsewhere.
  */
 #ifndef MOVER_MOVER_H
 #define MOVER_MOVER_H
@@ -16,7 +18,7 @@
 /* The numbers are sent in heartbeats (doc/PROTOCOL.md). */
 enum mover_state {
 	MOVER_OFF,
-	MOVER_CHECKING, /* a standby, or a resumed hold, before the first result */
+	MOVER_CHECKING, /* no result yet, on a standby or a holder that restarted */
 	MOVER_READY,    /* a standby whose last check succeeded */
 	MOVER_ATTACHING,
 	MOVER_ATTACHED,
@@ -32,36 +34,46 @@ enum mover_result {
 	MOVER_HERE,
 	MOVER_NOT_HERE,
 	MOVER_UNKNOWN, /* also any other status, a signal or a timeout */
-	MOVER_FATAL,   /* a person must act */
+	MOVER_FATAL,   /* retrying will not help: an operator must act */
 	MOVER_RESULTS,
 };
 
 enum {
-	MOVER_FIRST_MS = 1000,      /* from an attach to its check, and to the first retry */
-	MOVER_RETRY_MAX_MS = 30000, /* retries double up to this */
+	/*
+	 * The delay from attaching an address (routing it here) to the first check, and from a
+	 * failure to the first retry.
+	 */
+	MOVER_FIRST_MS = 1000,
+	MOVER_RETRY_MAX_MS = 30000, /* the retry delay doubles up to this */
 	MOVER_FATAL_MS = 60000,
 	MOVER_STANDBY_MS = 3600000,
 	/*
-	 * The addresses count as away once checks find this many attaches in a row undone.
+	 * The addresses count as routed elsewhere once this many attaches in a row have been found
+	 * undone by the next check.
 	 */
 	MOVER_RELAPSES = 3,
-	/* A holder gives up after so many failed rounds in a row, and no sooner than this: the
-	 * provider's brief troubles would hit the next holder as well. */
+	/*
+	 * The VIP's holder gives up after this many failed rounds in a row, spread over at least
+	 * MOVER_GIVE_UP_MS. A brief outage of the provider's API would hit the next holder as well.
+	 */
 	MOVER_GIVE_UP_FAILURES = 3,
 	MOVER_GIVE_UP_MS = 10000,
-	/* Token bucket for the checks that peers' failed client checks cause. Providers limit API
-	 * calls, and a standby that is firewalled off fails for ever. */
+	/*
+	 * When a peer cannot connect to the VIP, the mover runs an extra check. These are the burst
+	 * and refill interval of a token bucket for such checks. Providers limit API calls, and a
+	 * peer behind a firewall would trigger checks for ever.
+	 */
 	MOVER_SUSPECT_BURST = 5,
 	MOVER_SUSPECT_EVERY_MS = 60000,
 };
 
-/* What a node tells its peers: 8 bytes in a heartbeat. */
+/* The mover's status as a node sends it to its peers, in 8 bytes of a heartbeat. */
 struct mover_report {
 	uint8_t state;     /* enum mover_state */
-	bool away;         /* mover_away() */
-	uint16_t epoch;    /* low bits of the hold's */
-	uint16_t request;  /* a new value asks the standbys for a check; 0: none */
-	uint16_t answered; /* the last request for which a whole round has run */
+	bool away;         /* some address is not routed here: mover_away() */
+	uint16_t epoch;    /* low bits of the epoch at which the VIP is held */
+	uint16_t request;  /* a new value asks the other nodes to run a check; 0: none */
+	uint16_t answered; /* the last request that this node has finished checking */
 };
 
 uint64_t mover_report_encode(const struct mover_report *);
@@ -71,34 +83,45 @@ struct mover {
 	enum mover_state state;
 	svip_ms since;
 	bool holding;
-	bool fatal; /* MOVER_FAILING: by exit status 3 */
+	bool fatal; /* in MOVER_FAILING: the mover exited with MOVER_FATAL */
 	bool running;
-	bool cancelled; /* the run belongs to an earlier role: its result is ignored */
-	bool attach;    /* the run is an attach, not a check ... */
-	int address;    /* ... of this address */
+	/*
+	 * The run began before this node last acquired or released the VIP, so its result is
+	 * ignored.
+	 */
+	bool cancelled;
+	bool attach; /* the current run attaches; otherwise it checks */
+	int address; /* the index of the address that the run is for */
 	int n_addresses;
-	bool pending[SVIP_ADDRESSES_MAX]; /* needs an attach */
+	bool pending[SVIP_ADDRESSES_MAX]; /* per address: it still has to be attached */
 	svip_ms due;                      /* when the next run is due */
 	svip_ms ended;                    /* when the last round ended */
-	svip_ms arrived;                  /* the end of this hold's first attach; 0: none yet */
-	svip_ms pause_ms;                 /* between checks; doubles after an attach */
-	int failures;                     /* failed rounds in a row */
-	svip_ms first_failure;            /* the end of the first of them */
-	int relapses;                     /* rounds in a row that had to repair an attach */
-	bool suspect;                     /* a peer can't reach the addresses */
-	svip_ms suspect_full;             /* when the token bucket is full again */
-	bool verified;                    /* no attach since the last round of clean checks */
-	/* A peer's requests: the latest, this round's, and the last round's. */
+	svip_ms arrived;       /* when the VIP was first attached after acquiring; 0: not yet */
+	svip_ms pause_ms;      /* the delay between checks; doubles, and an attach resets it */
+	int failures;          /* failed rounds in a row */
+	svip_ms first_failure; /* when the first of those rounds ended */
+	int relapses;          /* rounds in a row that found an attach undone */
+	bool suspect;          /* a peer can't reach the addresses */
+	svip_ms suspect_full;  /* when the token bucket of mover_suspect() is full again */
+	bool verified;         /* the last successful round needed no attach */
+	/*
+	 * Ids of the holder's requests for a check: the latest received, the one that this round
+	 * serves, and the one that the last round served.
+	 */
 	uint16_t request, serving, answered;
-	/* this round: */
+	/*
+	 * The current round: whether it has begun, has attached an address, and has found one
+	 * routed elsewhere.
+	 */
 	bool begun, attached, lost;
 	enum mover_result worst;
 	uint64_t runs[MOVER_RESULTS];
 };
 
 /*
- * Restarts the state machine as holder or standby. The caller must kill a running mover, and still
- * call mover_done() for it. `resumed` means an inherited hold, which starts with a check.
+ * Restarts the state machine, for the VIP's holder or for a standby. The caller must kill a running
+ * mover, and still call mover_done() for it. `resumed` means that the VIP was taken over from the
+ * previous svipd process, so the first run is a check instead of an attach.
  */
 void mover_begin(struct mover *, int n_addresses, bool holding, bool resumed, svip_ms now);
 
@@ -120,17 +143,20 @@ bool mover_done(
     struct mover *, enum mover_result, svip_ms interval_ms, uint32_t random, svip_ms now);
 
 /*
- * Makes a holder check at once after a peer's client check has failed, unless it is backing off or
- * has used up its tokens.
+ * Schedules an early check on the VIP's holder, because a peer cannot connect to the VIP. The check
+ * is not moved up while attaches keep being undone, or beyond the MOVER_SUSPECT_* rate limit.
  */
 void mover_suspect(struct mover *, svip_ms now);
 
-/* Makes a standby check at once, because the holder is about to hand over. */
+/*
+ * Makes a node that does not hold the VIP run the mover's check at once, because the holder is
+ * about to hand the VIP over.
+ */
 void mover_request(struct mover *, uint16_t request, svip_ms now);
 
 /*
- * Returns true if this node holds, and some address is not known to be routed here. A check that
- * merely fails does not make it true.
+ * Returns true if this node holds the VIP, and some address is not known to be routed here. A check
+ * that fails without a result does not make it true.
  */
 bool mover_away(const struct mover *);
 
