@@ -182,7 +182,7 @@ static bool
 is_name(const char *text)
 {
 	for (;; text++) {
-		size_t len = strcspn(text, "."); /* of the label */
+		size_t len = strcspn(text, "."); /* the length of this label */
 
 		if (len == 0 || len > LABEL_MAX || text[0] == '-' || text[len - 1] == '-' ||
 		    strspn(text, LETTERS DIGITS "-") < len)
@@ -193,7 +193,10 @@ is_name(const char *text)
 	}
 }
 
-/* Stores the text in h->name, in its one spelling. Writes no NUL: h->name is all zeros before. */
+/*
+ * Validates a host name or address, and stores its canonical form in h->name, which must be all
+ * zeros before. Returns false if it is invalid.
+ */
 static bool
 set_name(const char *text, size_t len, bool v6_only, struct svip_host *h)
 {
@@ -206,9 +209,9 @@ set_name(const char *text, size_t len, bool v6_only, struct svip_host *h)
 	memcpy(name, text, len);
 	name[len] = '\0';
 	numeric = parse_bare(name, &a);
-	if (numeric && a.family == 6) /* inet_pton() takes only one spelling of IPv4 */
+	if (numeric && a.family == 6) /* IPv4 text is canonical already */
 		svip_addr_text(&a, false, name);
-	else if (name[len - 1] == '.') /* the DNS root: the name is the same without it */
+	else if (name[len - 1] == '.') /* drop the trailing dot of the DNS root */
 		name[len - 1] = '\0';
 	if (numeric ? v6_only && a.family != 6 : v6_only || !is_name(name))
 		return false;
@@ -227,7 +230,10 @@ svip_host_parse(const char *text, uint16_t port_default, struct svip_host *out)
 	struct svip_host h = { .port = port_default };
 	long port;
 
-	/* No port can follow an IPv6 address without brackets: all colons are the address's. */
+	/*
+	 * Find the end of the host. An IPv6 address without brackets cannot have a port, so it
+	 * takes the whole text.
+	 */
 	end = begin + (bare6 ? strlen(begin) : strcspn(begin, brackets ? "]" : ":"));
 	if (!set_name(begin, (size_t)(end - begin), brackets || bare6, &h) ||
 	    (brackets && *end++ != ']'))

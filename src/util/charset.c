@@ -51,7 +51,10 @@ charset_text(char *text, size_t n)
 uint32_t
 charset_code(const char *text, size_t *len)
 {
-	/* What editors on Windows put in place of quotes and hyphens, from 0x91 on. */
+	/*
+	 * The code points of the Windows-1252 bytes 0x91 to 0x97: curly quotes, a bullet and
+	 * dashes.
+	 */
 	static const uint16_t windows[] = { 0x2018, 0x2019, 0x201c, 0x201d, 0x2022, 0x2013,
 		0x2014 };
 	static const uint32_t least[] = { 0, 0x80, 0x800, 0x10000 };

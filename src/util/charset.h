@@ -32,9 +32,10 @@ size_t charset_text(char *text, size_t n);
 uint32_t charset_code(const char *at, size_t *len);
 
 /*
- * Returns the ASCII character that the one at `at` is or resembles, such as a space for a no-break
- * space, and sets *len to its length. Returns '\0' for an invisible character, and also, with *len
- * = 0, at the end of the text. For any other character it returns the first byte.
+ * Returns the ASCII character that the character at `at` is or resembles, such as a space for a
+ * no-break space, and sets *len to the length of the original. Returns '\0' for an invisible
+ * character, and also, with *len = 0, at the end of the text. For any other character it returns
+ * the first byte.
  */
 char charset_char(const char *at, size_t *len);
 
@@ -47,8 +48,8 @@ bool charset_odd(const char *text);
 const char *charset_shown(const char *text, char *out, size_t size);
 
 /*
- * Returns the quote character with which the configuration parser reads the text back, or '\0' if
- * none.
+ * Returns a quote character in which the text can be written so that the configuration parser reads
+ * it back unchanged, or '\0' if there is none.
  */
 char charset_quote(const char *text);
 

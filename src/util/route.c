@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Parses, prints and compares routes. Must not ask the host: a text means the same on all nodes. */
+/*
+ * Parses, prints and compares routes. Must not look up anything on this host, so that a text means
+ * the same on all nodes.
+ */
 #include "route.h"
 
 #include <inttypes.h>
@@ -121,7 +124,7 @@ route_text(const struct svip_route *r)
 	char out[ROUTE_TEXT_MAX];
 	int n;
 
-	/* "default" alone would not tell the family. */
+	/* Write "default" only with a gateway, which shows the address family. */
 	if (r->to.prefix == 0 && r->via.family != 0)
 		n = sprintf(out, "default");
 	else

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The words for states and reasons, the same in log, JSON, scripts and metrics. Nothing else. */
+/* The names of states and reasons, as used in the log, JSON, scripts and metrics. */
 #include <svip/core.h>
 
 static const char *const states[] = {

@@ -11,7 +11,7 @@ const char *
 text_of(const char *fmt, ...)
 {
 	static char text[TEXTS][TEXT_MAX];
-	static unsigned n; /* wraps */
+	static unsigned n; /* may wrap around */
 	char *out = text[n++ % TEXTS];
 	va_list ap;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Formats strings in static buffers, which need no freeing. Each is valid until TEXTS more are
- * made.
+ * Formats strings in static buffers, which need no freeing. A string is valid until TEXTS more have
+ * been formatted.
  */
 #ifndef UTIL_TEXT_H
 #define UTIL_TEXT_H
@@ -11,7 +11,7 @@
 enum { TEXTS = 16, TEXT_MAX = 1024 };
 
 #define text_host(host) text_of("%s", svip_host_shown(host))
-#define text_addr(addr) text_of("%s", svip_addr_shown(addr)) /* without its prefix */
+#define text_addr(addr) text_of("%s", svip_addr_shown(addr)) /* without its prefix length */
 /*
  * Formats a duration, rounded down: "1.6 s", "42 s", "12 min", "3 h 12 min", "2 d 7 h". A negative
  * one gives "0.0 s".
@@ -19,7 +19,10 @@ enum { TEXTS = 16, TEXT_MAX = 1024 };
 const char *text_age(svip_ms);
 /* Formats like printf(3), up to TEXT_MAX - 1 bytes, and returns the result. */
 const char *text_of(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-/* Copies the text. One that does not fit ends after a whole word, with "...". size: at least 4. */
+/*
+ * Copies the text to out. If it does not fit, it is cut after a whole word and ends with "...".
+ * size must be at least 4.
+ */
 void text_fit(char *out, size_t size, const char *text);
 /*
  * Quotes `word` as one argument of a POSIX shell, if it needs that, and returns it. What does not
