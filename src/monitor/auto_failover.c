@@ -21,8 +21,10 @@
 #include "node/track.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "remote_master.h"
+#include "restart_check.h"
 
 enum {
 	IDLE_MS = 200,  /* normal interval between two evaluations */
@@ -141,6 +143,9 @@ keep_watch(int s, const struct trigger *t, svip_ms now)
 	if (w == NULL)
 		return;
 	w->vip.is_vip = true;
+	/* Redis accepts writes as soon as it has loaded its data, and must not be replaced then. */
+	if (d->slot[s].redis_loading)
+		redis_server_poll(d->redis, s);
 	if (now - w->polled >= POLL_MS && w->vip.found.result != REACH_CONNECTED) {
 		w->polled = now;
 		sentinel_poll(d->sentinels, s);
@@ -197,7 +202,7 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 		.bounded = d->slot[s].conf->max_loss_ms != 0,
 		.busy = failover_busy(s, &a->trigger),
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
-		.redis_withheld = a->withheld,
+		.redis_withheld = a->withheld || restart_check_running(s),
 		.redis_replica = d->slot[s].redis_replica,
 		.redis_restarted = a->restarted,
 		.track_fails = track_failing(s, d->core.conf.self) != NULL,

@@ -122,7 +122,10 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	m->needed = dataset_log_needed(&a->positions, t->epoch, t->alive);
 	if (a->positions.epoch == t->epoch && a->positions.n > 0)
 		alive = max_ms(alive, a->positions.sample[a->positions.n - 1].at);
-	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS)
+	/* That position is from before all of this master's writes. So a master that is loading
+	 * them is worth waiting for. */
+	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS &&
+	    !d->slot[s].redis_loading)
 		m->promoted = a->promoted.position;
 	if (t->kind != TRIGGER_REDIS_RESTARTED)
 		m->tolerated =

@@ -297,6 +297,12 @@ restart_check_loading(int s)
 	check[s].loading = true;
 }
 
+bool
+restart_check_running(int s)
+{
+	return check[s].step == READING || check[s].step == COMPARING;
+}
+
 void
 restart_check_connection(int s)
 {

@@ -14,6 +14,8 @@ void restart_check_connection(int instance); /* a connection was made, lost or r
 bool restart_check_role(int instance, bool master);
 /* Notes that the local Redis is a master that is still loading its data. */
 void restart_check_loading(int instance);
+/* Returns true while a local master that answers ROLE is being checked. */
+bool restart_check_running(int instance);
 void restart_check_forget(int instance);
 
 #endif

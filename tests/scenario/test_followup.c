@@ -125,6 +125,52 @@ SWEEP(redis_is_restarted_on_all_hosts_from_snapshots, 300, 1000)
 	BETWEEN(longest_outage(), 0, 4000);
 }
 
+/* The replicas, too, have restarted, so they become eligible just after the master has loaded. */
+SWEEP_BY(a_master_that_has_finished_loading_is_not_replaced, 0, 1400, 100)
+{
+	start();
+	run(at);
+	write_directly(A);
+	tell_redis(A, "SAVE");
+	crash_redis(A);
+	expect(1000, "sentinel.? event: +selected-slave");
+	for (int host = B; host <= C; host++) {
+		tell_redis(host, "SAVE");
+		crash_redis(host);
+	}
+	run(500);
+	start_redis(A, SNAPSHOT, 700);
+	run(200);
+	start_redis(B, SNAPSHOT, 700);
+	start_redis(C, SNAPSHOT, 700);
+	run(8000);
+	CHECK(healthy() && lost_writes() == 0 && count(FAILOVER) == 1);
+	BETWEEN(longest_outage(), 1200, 1900);
+}
+
+/* No replica has any write of the new master, which is on its way back with all of them. */
+STORY(a_new_master_that_is_loading_is_not_replaced_by_its_predecessor)
+{
+	int promoted;
+
+	start();
+	tell_redis(A, "SAVE");
+	crash_redis(A);
+	expect(2000, PROMOTED);
+	promoted = world->redis[B].master == NOBODY ? B : C;
+	crash_redis(B + C - promoted);
+	expect(1000, "host.[BC] takes the VIP");
+	run(200);
+	tell_redis(promoted, "SAVE");
+	crash_redis(promoted);
+	run(500);
+	start_redis(promoted, SNAPSHOT, 2000);
+	run(200);
+	start_redis(A, SNAPSHOT, 0);
+	run(15000);
+	CHECK(master() == promoted && count(FAILOVER) == 1 && lost_writes() == 0);
+}
+
 STORY(no_second_sentinel_is_left_hanging_when_no_replica_obeys)
 {
 	int first_leader;
