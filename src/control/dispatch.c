@@ -223,7 +223,7 @@ on_stored(void *arg, int status)
 void
 dispatch_store(const struct ipc_notification *n, int socket)
 {
-	/* One variable is enough, because the main process has only one text stored at a time. */
+	/* One variable is enough, because the main process requests only one write at a time. */
 	static struct storing storing;
 
 	storing = (struct storing){ *n, socket };

@@ -8,7 +8,7 @@
 #include "wire/fence_cmd.h"
 
 enum {
-	TRIES = 3, /* tries of an update that reaches the kernel too late */
+	TRIES = 3, /* an update is repeated if it takes longer than FENCE_TOKEN_MS */
 	LATE = 1,  /* a result of try(): the update was executed, but perhaps too late */
 };
 

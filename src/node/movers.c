@@ -46,7 +46,7 @@ struct runner {
 	int instance;
 	struct script_run run;
 	char program[SET_PATH_MAX];
-	uint64_t told;           /* the report that was last sent to the peers */
+	uint64_t told;           /* the script's state as last sent in a heartbeat */
 	enum mover_state logged; /* the state that was last logged */
 	uint8_t client_failures[SVIP_NODES_MAX];
 	/* Auto-failover was last told that the mover script has given up. */

@@ -35,7 +35,7 @@ static struct {
 	 * yet.
 	 */
 	bool unmarked;
-	/* The config_store_stamp() of the last write to FILE.inforce or FILE.next; 0: none. */
+	/* A hash of the settings that were last saved to a state file; 0: none were. */
 	uint64_t kept;
 	svip_ms again;                /* after an error, nothing is stored before this time */
 	char disk[SVIP_TEXT_MAX * 2]; /* the error message of the last write; "": it succeeded */
