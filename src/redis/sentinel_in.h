@@ -138,7 +138,7 @@ struct server {
 	/* When this Sentinel last began to report the local Redis as the master at a new epoch. */
 	svip_ms named;
 
-	svip_ms ifcache_next;
+	svip_ms known_next;
 	/* The instance for which SENTINEL SENTINELS was last due; the instances take turns. */
 	int known_turn;
 	/* The sentinel_tag() of the instance that `unknown` and `missing` are about; 0: none. */

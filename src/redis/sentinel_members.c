@@ -118,10 +118,10 @@ sentinel_members_tick(struct server *s, struct rkeep *k, svip_ms now)
 {
 	struct sentinels *set = s->set;
 
-	if (now < s->ifcache_next || set->instances_end == 0)
+	if (now < s->known_next || set->instances_end == 0)
 		return;
 	s->known_turn = (s->known_turn + 1) % set->instances_end;
-	s->ifcache_next = now + KNOWN_EVERY_MS / set->instances_end;
+	s->known_next = now + KNOWN_EVERY_MS / set->instances_end;
 	if (set->instance[s->known_turn].serial == 0)
 		return;
 	rconn_ask(k->conn, RCONN_WORDS("SENTINEL", "SENTINELS", set->instance[s->known_turn].name),
