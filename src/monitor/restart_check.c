@@ -93,20 +93,24 @@ distrust(int s, const struct survey_answer *replica)
 	auto_failover_soon();
 }
 
-/* Returns true if some Sentinel reports the local Redis as master, or none has answered yet. */
+/*
+ * Returns true if some Sentinel reports the local Redis as master, or no majority has answered yet.
+ * After a boot the local Sentinel answers first, and may have missed the promotion of this Redis.
+ */
 static bool
 may_be_named(int s)
 {
 	const struct context *d = context_get();
-	bool any = false, me = false;
+	int answered = 0;
+	bool me = false;
 
 	for (int k = 0; k < d->set->n_sentinels; k++) {
 		const struct view *v = &d->core.inst[s].view[k];
 
-		any |= v->valid;
+		answered += v->valid;
 		me |= v->valid && v->me;
 	}
-	return me || !any;
+	return me || answered < core_majority(&d->core);
 }
 
 /*

@@ -231,6 +231,25 @@ SWEEP(a_master_that_crashes_right_after_its_promotion_is_replaced, 0, 600)
 	BETWEEN(lost_writes(), 0, at / TICK_MS);
 }
 
+/* Its own Sentinel answers first after the boot, and has missed the promotion. */
+SWEEP_BY(a_master_that_loses_power_at_its_promotion_does_not_return_with_old_data, 0, 9, 1)
+{
+	int promoted;
+
+	start(.seed = at);
+	tell_redis(B, "SAVE");
+	tell_redis(C, "SAVE");
+	run(5000);
+	crash_redis(A);
+	expect(2000, "sentinel.? event: +promoted-slave");
+	promoted = world->redis[B].master == NOBODY ? B : C;
+	power_off(promoted);
+	run(10000);
+	power_on(promoted, SNAPSHOT);
+	run(8000);
+	CHECK(master() == B + C - promoted && lost_writes() == 0);
+}
+
 /* The former master has restarted, and each Sentinel's first INFO has found it to be a master. */
 SWEEP_BY(a_replica_that_a_sentinel_takes_for_a_master_stays_promoted, 7000, 12500, 250)
 {
