@@ -277,7 +277,7 @@ generate_open(struct generate_conn *c, const struct generate_tls *tls, const str
 	}
 	if (c->redis == NULL)
 		generate_fail(text_host(host), strerror(errno));
-	if (c->redis->err == 0)
+	else if (c->redis->err == 0)
 		/* A failure is recorded in c->redis->err. */
 		(void)redisSetTimeout(c->redis, limit);
 }

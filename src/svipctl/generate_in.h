@@ -51,7 +51,7 @@ void generate_complain(const char *about, const char *why);
  * Prints a warning like generate_complain(), and exits. Call it only before any of the
  * configuration is printed, so that the output is a whole file or nothing.
  */
-_Noreturn void generate_fail(const char *about, const char *why);
+void generate_fail(const char *about, const char *why) __attribute__((noreturn));
 
 /* Prints a key with a quoted text, unless the text is NULL or empty. */
 void generate_print_text(const char *key, const char *text);

@@ -41,8 +41,10 @@ control_request(const void *bytes)
 {
 	const struct ipc_request *r = bytes;
 
-	reply =
-	    r->kind == REQUEST_HELLO ? (struct ipc_reply){ .ok = true } : carry_out(r, snapshot);
+	if (r->kind == REQUEST_HELLO)
+		reply = (struct ipc_reply){ .ok = true };
+	else
+		reply = carry_out(r, snapshot);
 	reply.id = r->id;
 	snapshot->settings_made = context_get()->settings_made;
 }

@@ -89,9 +89,9 @@ sockets_ready_us(int fd, bool write)
 	case FD_INTERFACE:
 		return kernel_has_news() ? 0 : NEVER;
 	}
-	if (fd < FD_TIMER)
+	if (fd < FD_SCRIPTS)
 		world_fail("svipd.%c waits for a real descriptor", 'A' + this_host);
-	if (fd < FD_LINKS)
+	else if (fd < FD_LINKS)
 		return alarm_us[fd - FD_SCRIPTS] ?: NEVER;
 	return link_of(fd)->end[CALLER].inbox.first != NULL || (write && link_of(fd)->connected)
 	           ? 0
