@@ -90,7 +90,7 @@ verdict "OpenSSL is tls's" "$(only 'openssl/.*' 'net/tls\.c')"
 verdict "libseccomp is sandbox's" "$(only 'seccomp\.h' 'os/sandbox\.c')"
 verdict "libcap-ng is priv's" "$(only 'cap-ng\.h|sys/capability\.h' 'os/priv\.c')"
 verdict "hiredis is used as a codec, in wire and in the Redis connection, and by svipctl" \
-    "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/generate)\.[ch]' ;
+    "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/generate(_in)?)\.[ch]' ;
     only '(hiredis/)?(async|adapters/.*)\.h' '-')"
 verdict "libsodium is used for MACs, digests, keys and random numbers" \
     "$(only 'sodium\.h' 'os/crypto\.c|redis/rkeep\.c|conf/[a-z_]+\.c|control/keys\.c|ipc/rotate\.c|svipd/main\.c|wire/[a-z_]+\.c|svipctl/[a-z_]+\.c')"
