@@ -178,7 +178,8 @@ have_made(int rc)
 	refused = f.packets ? try_packets() : 0;
 	if (refused != 0)
 		(void)nft_socket_print(&f.talk, f.name, &print);
-	if (refused == 0 || changed(print)) /* look_for_hands() repairs tables that were changed */
+	/* Tables that were removed or changed prove nothing about packets, and are made again. */
+	if (refused == 0 || print == 0 || changed(print))
 		return 0;
 	no_packets(refused);
 	return make_tables();
