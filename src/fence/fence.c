@@ -200,10 +200,11 @@ make_on(int rc)
 		.translated = f.translating,
 		.ports = f.balancing && any_port(),
 		.resets = f.balancing && f.resets,
-		.table = crypto_id64(f.name),
-		.step = fence_packet_steps(clock_kernel_span(f.lease_ms)) };
+		.table = crypto_id64(f.name) };
 
 	while (rc != 0 && rc != -EPERM) {
+		/* Not before the loop: a transaction that has just ended may have an older lease. */
+		tables.step = fence_packet_steps(clock_kernel_span(f.lease_ms));
 		f.way = fence_tables_put(nft_socket_begin(&f.make, f.name), &tables, f.way + 1,
 		    f.packets ? FENCE_BY_PACKET : FENCE_EGRESS, &f.grade);
 		if (f.way == -1 && f.balancing) { /* the kernel may lack nft_nat or nft_reject */

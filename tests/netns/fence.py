@@ -626,19 +626,20 @@ def large_packet_filter():
     load.stdin.write(text)
     load.stdin.close()
     d.do("open 0 1000")
-    renewals, silent, fallback = [], [], []
+    renewals, silent = [], []
     while load.poll() is None and len(renewals) < 2000:
         if len(renewals) % 20 == 10:  # the tables know the old time-outs until their transaction's turn comes
             d.do(f"lease {1500 + len(renewals)}")
         renewals.append(d.do("renew 0 1000")[0])
-        fallback += d.do("waits")
         time.sleep(0.02)
         if len(renewals) % 10 == 0:  # each asks for a connection, and nobody accepts them
             silent += set(KINDS) - asker.answered(0.5)
     verdict("another program loads a large packet filter: no renewal waits for it, and no question either",
             load.returncode == 0 and len(renewals) > 10 and not any(renewals) and not silent,
             (len(renewals), [(i, rc) for i, rc in enumerate(renewals) if rc], silent))
-    verdict("and no renewal falls back to transactions", not any(fallback + d.do("waits")), "".join(d.log))
+    # "waits" runs nft, which reads the large set for longer than a lease. So the log must show a fallback during the load.
+    verdict("and no renewal falls back to transactions",
+            d.do("waits") == [0] and not any("falling back" in line for line in d.log), "".join(d.log))
     nft(f"flush chain inet {TABLE} in")
     verdict("what is repaired during the next load is repaired at its end", d.wait_torn(1, 60) and d.torn[-1] == 0, d.torn)
     nft("delete table ip geo")
