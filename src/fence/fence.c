@@ -203,7 +203,7 @@ make_on(int rc)
 		.table = crypto_id64(f.name) };
 
 	while (rc != 0 && rc != -EPERM) {
-		/* Not before the loop: a transaction that has just ended may have an older lease. */
+		/* Not earlier: a transaction that has just ended may have an older lease. */
 		tables.step = fence_packet_steps(clock_kernel_span(f.lease_ms));
 		f.way = fence_tables_put(nft_socket_begin(&f.make, f.name), &tables, f.way + 1,
 		    f.packets ? FENCE_BY_PACKET : FENCE_EGRESS, &f.grade);
