@@ -85,6 +85,12 @@ class Capture:
         self.p.stderr.readline()
         time.sleep(0.3)
 
+    def wait_for(self, frames):
+        """Waits until tcpdump has printed so many frames, but at most 10 s."""
+        end = time.monotonic() + 10
+        while time.monotonic() < end and len(re.findall(rb"(?m)^\d+\.\d+ ", os.pread(self.out.fileno(), 1 << 22, 0))) < frames:
+            time.sleep(0.05)
+
     def lines(self):
         size, quiet = 0, 0
         while quiet < (1 if size else 5):  # on a busy machine it may be late
@@ -229,6 +235,7 @@ def many():
     vips = [f"10.9.1.{i}" for i in range(1, 101)] + [f"fd09::1:{i:x}" for i in range(1, 29)]
     cap = Capture(B, "vb", "(arp or icmp6) and ether src " + MACS[0])
     text = spawn(A, "announce", 0.05, "va", "-", "-", *vips).communicate()[0]
+    cap.wait_for(228)
     frames = [l for _, l in cap.lines() if "10.9.1." in l or "fd09::1:" in l]
     verdict("128 addresses: 228 frames in the first burst, none lost", len(frames) == 228 and
             "frames=228 errors=0" in text, f"{len(frames)} seen\n" + text)
