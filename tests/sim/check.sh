@@ -57,6 +57,8 @@ done <<EOF
 -m flips 101752
 -m changes 572416
 -m early-changes 266
+-m data 322
+-m data 360
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))

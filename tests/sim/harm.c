@@ -62,7 +62,7 @@ static struct {
 } world;
 
 static struct {
-	unsigned promotions, saved, blocks;
+	unsigned promotions, saved, late, blocks;
 } count;
 
 void
@@ -177,6 +177,31 @@ harm_chooses(struct sim *s, int i, int x)
 		    q->node, x);
 }
 
+static int
+count_writes(const struct data *d, const struct redis *r)
+{
+	int n = 0;
+
+	for (int w = r->has.last; w != 0; w = d->write[w].parent)
+		n++;
+	return n;
+}
+
+/*
+ * Returns true if the loss is the price of a late svipd (doc/SAFETY.md, "The price"). It started
+ * after its Redis, only writes since that Redis' start are lost, and a greater number is kept.
+ */
+static bool
+is_price_of_late_start(const struct data *d, const struct request *q, int x, int lost)
+{
+	const struct redis *old = &d->redis[q->master];
+
+	return q->kind == TRIGGER_REDIS_RESTARTED &&
+	       world.host[q->master].runs.since > old->started &&
+	       d->write[lost].at >= old->started &&
+	       count_writes(d, &d->redis[x]) > count_writes(d, old);
+}
+
 void
 harm_promotes(struct sim *s, int i, int x)
 {
@@ -199,6 +224,12 @@ harm_promotes(struct sim *s, int i, int x)
 	loses = lost != 0 && !saves && d->write[lost].at < q->keep;
 	if (loses && request_excuses_target(s, i))
 		return;
+	if (loses && is_price_of_late_start(d, q, x, lost)) {
+		say(s, "EXCEPTION late start: redis %d has %d writes, redis %d has %d", x,
+		    count_writes(d, new), q->master, count_writes(d, old));
+		count.late++;
+		return;
+	}
 	count.promotions++;
 	count.saved += saves;
 	if (loses)
@@ -451,6 +482,8 @@ harm_summary(void)
 	printf(
 	    "data: %u requested promotions did no harm (%u saved data that a restart had lost)\n",
 	    count.promotions, count.saved);
+	if (count.late > 0)
+		printf("late start: %u promotions lost the writes since a restart\n", count.late);
 	request_summary();
 	if (count.blocks > 0)
 		printf("max-data-loss: %u replicas were blocked\n", count.blocks);
