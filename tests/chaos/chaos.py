@@ -262,7 +262,10 @@ class Round:
 
 def verdict(path, say=print, most=4, total=None):
     """Checks a record; says the table, and the timeline around what is wrong. Returns the violations. total: Figures to add to."""
-    checker = Checker.of_file(path)
+    return _report(Checker.of_file(path), path, say, most, total)
+
+
+def _report(checker, path, say, most=4, total=None):
     found = checker.check()
     setup = checker.setup
     say(f"seed {setup['seed']}: {setup['shape']}")
@@ -283,13 +286,14 @@ def verdict(path, say=print, most=4, total=None):
 
 
 def one(shape, seconds, directory, say=print, total=None):
-    """A round and its verdict. The record stays in the directory; the logs only when something is wrong."""
+    """A round and its verdict. The record stays in the directory; the logs only after a violation or an unexplained outage."""
     path = Path(directory) / f"{'alone' if shape.alone else 'chaos'}-{shape.seed}.jsonl"
     r = Round(shape.seed, seconds, path, say, shape=shape)
     say(f"seed {shape.seed}, {seconds:g} s: {shape}; {len(r.faults)} faults planned. Again: {command(shape, seconds)}")
     r.run()
-    found = verdict(path, say, total=total)
-    if not found:
+    checker = Checker.of_file(path)
+    found = _report(checker, path, say, total=total)
+    if not found and not checker.long:
         shutil.rmtree(r.logs, ignore_errors=True)
     return found
 
