@@ -237,13 +237,13 @@ class Round:
 
     def _writers(self, c, writers):
         for i, (inst, vip, writer) in enumerate(writers):
-            acks, named, lost = writer.acks(), c.named(inst), None
+            fetched, acks, named, lost = now(), writer.acks(), c.named(inst), None
             for at in range(0, len(acks), CHUNK):
                 self.record.note("acks", writer=i, instance=inst.name, vip=vip, acks=acks[at:at + CHUNK])
             if named:
                 with c.redis(named, inst.port) as r:
                     lost = writer.missing(r)
-            self.record.note("lost", writer=i, instance=inst.name, vip=vip, lost=lost)
+            self.record.note("lost", writer=i, instance=inst.name, vip=vip, lost=lost, fetched=fetched)
 
     def _end(self, c):
         for text in c.ailments():

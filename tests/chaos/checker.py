@@ -47,6 +47,7 @@ SERVED = 3.0
 RECENT = 2.5  # svipd allows 1.25 s (doc/SAFETY.md). The rest is for its poll of Redis, a heartbeat, and a busy machine
 HEARD = 1.0   # a node that could hear the master's node for this long has learnt what that Redis has
 LATEST = 2.2  # the largest guard: what is waited for while the others' are not known
+CONNECT = 1.2  # to connect to the Sentinels after a start or a cut: TCP repeats a SYN after a second, and svipd retries in 0.2 s
 WAITS = "named, nothing broken there, not held"
 ALLOWANCE = 0.1
 STAMP = 0.005  # by which a date in a Sentinel's log may be off
@@ -678,9 +679,10 @@ class Checker:
         """For each fault the longest gap of any writer that began meanwhile, and what was acknowledged meanwhile and is lost. Faults
         overlap: a gap counts for all of them. Where they came one after the other, each lasts until the next."""
         gaps, lost = [], []
-        for vip, acks in self.acks.values():
+        fetched = {x["writer"]: x.get("fetched", self.end) for x in self.lines.get("lost", [])}
+        for writer, (vip, acks) in self.acks.items():
             times = [a[2] for a in acks]
-            some = [(a, b - a) for a, b in zip(times, times[1:] + [self.end]) if b - a > 0.25]
+            some = [(a, b - a) for a, b in zip(times, times[1:] + [fetched.get(writer, self.end)]) if b - a > 0.25]
             self._explain(vip, some)
             gaps += some
         for x in self.lines.get("lost", []):
@@ -723,6 +725,17 @@ class Checker:
                 since = x["t"] if reason[1] == "guard-unknown" else None
         return union(out + ([(since, INF)] if since is not None else []))
 
+    def _connecting(self, host, vip, unable):
+        """From the end of a span in which svipd there could not ask a majority of the Sentinels, until it began to wait for older
+        leases. A span counts only if that took at most CONNECT seconds. The log is read late, so the hold dates the wait."""
+        take, out = re.compile(rf"{re.escape(self.instance_of[vip])}: waiting -> master .*waited_ms=(\d+)"), []
+        starts = [h.start for h in self.holds if (h.vip, h.host) == (vip, host)]
+        for x in (x for x in self.lines.get("log", []) if x["host"] == host):
+            if said := take.search(x["line"]):
+                began = max((t for t in starts if t <= x["t"] + ALLOWANCE), default=-INF) - int(said[1]) / 1000
+                out += [(able, began) for _, able in unable if able < began <= able + CONNECT]
+        return union(out)
+
     def _writes_wait(self, host, instance):
         """When svipd there said that clients' writes wait (svipd.conf(5), hold-writes)."""
         out, wait = [], re.compile(rf"{re.escape(instance)}: (?:clients' writes go on|writes resumed|.*writes (?:wait, for|paused for at most) (\d+) ms)")
@@ -746,7 +759,7 @@ class Checker:
         """Whose an outage was, moment by moment; and which can't be explained by what was broken."""
         instance, key = self.instance_of[vip], f"redis-{self.instances[self.instance_of[vip]]['port']}"
         majority, nodes = len(self.setup["sentinels"]) // 2 + 1, self.setup["nodes"]
-        held, named, sets = {}, {}, {}
+        held, named, cut_off, sets = {}, {}, {}, {}
 
         def put(what, spans):
             sets[what] = union(sets.get(what, []) + spans)
@@ -775,7 +788,8 @@ class Checker:
         for h in nodes:
             ways = [intersect(intersect(self._paths[h, s], self._paths[s, h]), complement(self._down(s, "sentinel")))
                     for s in self.setup["sentinels"]]
-            put("named, but cut off from a majority", intersect(named[h], complement(at_least(ways, majority))))
+            cut_off[h] = complement(at_least(ways, majority))
+            put("named, but cut off from a majority", intersect(named[h], cut_off[h]))
         for h in nodes:
             put("named, but Redis says there that it is no master", intersect(named[h], complement(
                 self._healthy(h, instance, "role", lambda x: x["role"] == "master"))))
@@ -784,6 +798,9 @@ class Checker:
             put("named, but its line is slow", intersect(named[h], slow[h]))
         for h in nodes:
             put("named, but it can't know yet how long the others wait for it", intersect(named[h], self._guard_unknown(h, instance)))
+        for h in nodes:
+            put("named, but still connecting to the Sentinels",
+                intersect(named[h], self._connecting(h, vip, union(cut_off[h] + self._down(h, "svipd")))))
         put(WAITS, [(-INF, INF)])
         most = {"held": 2.0, WAITS: self.setup["lease"] * 1.02 + LATEST + 0.5}
         for begin, length in gaps:

@@ -21,7 +21,8 @@
     data      host, instance, asked, t, role, writers: what a Redis has, when that or its role changes. For each writer: gained and
               dropped, as lists of [first, last] of the numbers of its writes
     acks      writer, instance, vip, acks: [number, asked, answered], ...
-    lost      writer, lost: the numbers of those that the last master doesn't have (null: there was none)
+    lost      writer, lost: the numbers of those that the last master doesn't have (null: there was none),
+              fetched: when its acks were read; later ones are not in the record
     idle      vip, and a record of an idle subscriber
     leader    host, instance, master, t, until: its Sentinel was elected to replace that master, and had promoted nobody yet
     request   host, instance, master, t: its Sentinel accepted a SENTINEL FAILOVER. selected, replica: when it chose which (null: none);

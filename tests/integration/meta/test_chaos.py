@@ -307,6 +307,26 @@ def test_an_outage_is_explained_by_what_was_broken(more, what):
 
 
 @pytest.mark.ci
+@pytest.mark.parametrize("fault", [(cut(3, *ALONE), cut(5)), (down(3, "h1", key="svipd"), down(5, "h1", "up", "svipd"))])
+@pytest.mark.parametrize("connected,waited,riddle", [(5.5, 3.4, False), (5.1, 3.8, True), (6.5, 3.4, True)])
+def test_the_wait_for_an_older_lease_begins_when_svipd_has_connected(fault, connected, waited, riddle):
+    held = connected + waited
+    line = f"info: mymaster: waiting -> master reason=quorum-confirmed epoch=1 waited_ms={waited * 1000:.0f}"
+    take = (held + 0.3, "log", {"host": "h1", "line": line})
+    checker = Checker(story(*WELL, gone(3), *fault, add(held, "h1"), take, writes(*(x / 10 for x in range(201) if not 3 < x / 10 < held))))
+    checker.check()
+    assert bool(checker.long) == riddle, checker.long
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("fetched,riddle", [(15.1, False), (19.0, True)])
+def test_no_outage_is_seen_after_the_writes_were_fetched(fetched, riddle):
+    checker = Checker(story(*WELL, writes(*(x / 10 for x in range(151))), (0.0, "lost", {"writer": 0, "lost": [], "fetched": fetched})))
+    checker.check()
+    assert bool(checker.long) == riddle, checker.long
+
+
+@pytest.mark.ci
 @pytest.mark.parametrize("more,why,riddle", [
     ((), "reason unknown", True),
     (((5.0, "log", {"host": "h1", "line": "info: mymaster: master -> backup reason=newer-epoch epoch=2 waited_ms=9"}),),
