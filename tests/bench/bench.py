@@ -1,39 +1,57 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """svipd beside the ways that people use instead, on the same hosts in network namespaces, in one run and by turns.
 
-    run --jobs 8                            the tables of doc/RESULTS.md
+    run --jobs 10                           the tables of doc/RESULTS.md
     run --runs 1 --only svipd --scenario planned
-    run --parts chaos,coverage              other parts
+    run --parts fleet --fleet 20            one part
+    run --parts sequences --seeds 7,12      some twins again
 
-Every result becomes a line of JSON in bench.jsonl in the output folder at once. --report FILE puts the figures between the markers of
-a Markdown file and draws the timelines into the folder bench beside it; --readme FILE does so with the headline figures. Needs root.
+Every result is appended to bench.jsonl in the output folder at once, and the clusters' logs are kept in logs/ there. What is measured
+again replaces its earlier results in the report. --report FILE puts the figures between the markers of a Markdown file and draws the
+timelines into the folder bench beside it; --readme FILE does so with the headline figures. Needs root.
 """
 
 import argparse
-import contextlib
-import json
+import math
 import os
-import subprocess
 import sys
 import time
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import baseline
+import fleet
 import hostile
+import jobs
+import large
+import progress
 import report
 import robustness
 import scale
 import scenes
+import sequences
 import steady
 import takeover
 import twins
+from jobs import Job
 from ways import TIMINGS, WAYS
 
-PARTS = ("path", "scenes", "twins", "steady", "scale", "load", "hostile", "chaos", "coverage")
-USUAL = ("path", "scenes", "twins", "steady", "scale", "hostile")
+ALONE = ("path", "steady", "scale", "fleet", "hostile", "large", "load", "chaos", "coverage")  # these need the machine to themselves
+SHARED = ("scenes", "twins", "sequences")  # these mostly wait, and share one pool
+PARTS = ALONE + SHARED
+USUAL = tuple(part for part in PARTS if part not in ("load", "chaos", "coverage"))
 OURS = ("svipd", "fast")
 SWEEP, SWEPT = ("kill", "power"), ("svipd", "haproxy")  # the scenes and the ways that are tried with shorter timeouts
 LOAD, LOADED = ("planned", "kill"), ("svipd", "keepalived", "tuned")  # the scenes and the ways that are tried under load
+TWINS = ("svipd", "alone")
+LIMIT = 200  # seconds for one scene or twin
+
+
+def numbers(text):
+    return [int(word) for word in text.split(",")]
+
+
+def sizes(text):
+    return [(int(instances), int(nodes)) for instances, nodes in (size.split("x") for size in text.split(","))]
 
 
 def arguments():
@@ -42,50 +60,47 @@ def arguments():
     p.add_argument("--other-runs", type=int, default=1, metavar="N", help="of each scene with the other ways (1)")
     p.add_argument("--crashes", type=int, default=50, metavar="N", help="runs of svipd's crash scene, for its percentiles (50)")
     p.add_argument("--situations", type=int, default=60, metavar="N", help="random ones for the twins, with seeds from 1 (60)")
+    p.add_argument("--sequences", type=int, default=30, metavar="N", help="random sequences of faults, with seeds from 1 (30)")
+    p.add_argument("--seeds", type=numbers, metavar="N,...", help="only these situations and sequences")
     p.add_argument("--only", default=",".join(WAYS), metavar="WAY,...", help="some of " + ", ".join(WAYS))
     p.add_argument("--scenario", metavar="SCENE,...", help="some of " + ", ".join(scenes.SCENES) + "; and nothing else")
     p.add_argument("--timing", default=",".join(TIMINGS), metavar="TIMING,...", help="of Sentinel: some of " + ", ".join(TIMINGS))
     p.add_argument("--parts", default=",".join(USUAL), metavar="PART,...", help=f"some of {', '.join(PARTS)} ({','.join(USUAL)})")
     p.add_argument("--skip", default="", metavar="PART,...", help="parts to leave out")
     p.add_argument("--takes", type=int, default=200, metavar="N", help="of the path (200)")
-    p.add_argument("--seconds", type=int, default=30, metavar="N", help="of the steady cost (30)")
-    p.add_argument("--sizes", default="1000x3", metavar="INSTANCESxNODES,...", help="of the scale part (1000x3)")
+    p.add_argument("--seconds", type=int, default=20, metavar="N", help="for which an idle cost is measured (20)")
+    p.add_argument("--sizes", type=sizes, default="1000x3", metavar="INSTANCESxNODES,...", help="of the scale part (1000x3)")
+    p.add_argument("--fleet", type=int, default=100, metavar="N", help="instances with real servers (100)")
+    p.add_argument("--megabytes", type=int, default=1000, metavar="N", help="on each host of the large cluster (1000)")
+    p.add_argument("--baseline", type=Path, metavar="DIR", help=f"where svipd and svipctl {baseline.VERSION} are, or will be built with "
+                   "the same arguments to configure (baseline, beside svipd)")
+    p.add_argument("--no-baseline", action="store_true", help=f"do not compare the idle cost with that of {baseline.VERSION}")
     p.add_argument("--chaos", type=int, default=3600, metavar="N", help="seconds of chaos, shared among the jobs (3600)")
     p.add_argument("--jobs", type=int, default=1, metavar="N", help="clusters at the same time (1); more is noise for all")
-    p.add_argument("-o", "--out", default="bench", metavar="DIR", help="the output folder (bench)")
+    p.add_argument("--minutes", type=float, default=math.inf, metavar="N", help="end within this time, by leaving out the last "
+                   "repetitions and seeds; the report says how many")
+    p.add_argument("-o", "--out", type=Path, default="bench", metavar="DIR", help="the output folder (bench)")
     p.add_argument("--report", metavar="FILE", help="a Markdown file with the two markers; else bench.md in the output folder")
     p.add_argument("--readme", metavar="FILE", help="a Markdown file with the two markers, for the headline figures")
     p.add_argument("--only-report", action="store_true", help="run nothing; report what is in the output folder")
-    p.add_argument("--one", nargs=4, help=argparse.SUPPRESS)
-    p.add_argument("--twin", nargs=2, metavar=("SEED", "svipd|alone"), help="run one of the twins, and print its record")
+    p.add_argument("--job", help=argparse.SUPPRESS)
+    p.add_argument("--number", help=argparse.SUPPRESS)
     args = p.parse_args()
     args.only, args.timing = args.only.split(","), args.timing.split(",")
     args.skip = args.skip.split(",") if args.skip else []
     args.parts = ["scenes"] if args.scenario else args.parts.split(",")
-    args.skip += [part for part in PARTS if part not in args.parts]
     args.scenario = args.scenario.split(",") if args.scenario else list(scenes.SCENES)
     for given, known in ((args.only, WAYS), (args.scenario, scenes.SCENES), (args.skip + args.parts, PARTS), (args.timing, TIMINGS)):
         for name in given:
             if name not in known:
                 p.error(f"{name}: not one of {', '.join(known)}")
+    if not 1 <= args.fleet <= fleet.MOST:
+        p.error(f"--fleet {args.fleet}: not between 1 and {fleet.MOST}")
+    args.parts = [part for part in args.parts if part not in args.skip]
     return args
 
 
-def apart(way, scene, *options):
-    """A run in a process of its own: its record, or one with an error."""
-    done = subprocess.run([sys.executable, __file__, *options], text=True, capture_output=True, stdin=subprocess.DEVNULL)
-    with contextlib.suppress(ValueError, IndexError):
-        return json.loads(done.stdout.splitlines()[-1])
-    return {"bench": "error", "who": way, "scene": scene, "error": (done.stderr or done.stdout)[-2000:]}
-
-
-def one(way, scene, timing, loaded="idle"):
-    return apart(way, scene, "--one", way, scene, timing, loaded)
-
-
-def twin(seed, who):
-    return apart(who, f"seed {seed}", "--twin", str(seed), who)
-
+# ---- which jobs there are ----
 
 def runs(args, way, scene, timing):
     if not scenes.applies(way, scene):
@@ -95,65 +110,100 @@ def runs(args, way, scene, timing):
     return args.crashes if (way, scene) == ("svipd", "kill") else args.runs if way in OURS else args.other_runs
 
 
-def main():
-    args = arguments()
-    if args.one:
-        way, scene, timing, loaded = args.one
-        print(json.dumps(scenes.run(way, scene, timing, loaded == "loaded")), flush=True)
-        return 0
-    if args.twin:
-        print(json.dumps(twins.run(int(args.twin[0]), args.twin[1] == "svipd")), flush=True)
-        return 0
+def lone_jobs(args):
+    """Each limit is about three times what the job takes on two idle cores."""
+    compared = not args.no_baseline and {"steady", "scale"} & set(args.parts)
+    each = {
+        "path": [Job("path", 60 + 2 * args.takes)],
+        "steady": [Job("steady", 200 + args.seconds)],
+        "scale": [Job(f"scale {who}", (240 + args.seconds) * len(args.sizes)) for who in ["svipd"] + [baseline.VERSION] * bool(compared)],
+        "fleet": [Job(f"fleet {who}", 200 + args.fleet + args.seconds) for who in TWINS if who == "svipd" or "redis-py" in args.only],
+        "hostile": [Job("hostile", 60 + 80 * args.runs)],
+        "large": [Job(f"large {way}", 360 + args.megabytes / 4) for way in large.OF if way in args.only],
+        "load": [Job(f"load {way} {scene} {how}", LIMIT, i) for i in range(args.runs) for scene in LOAD for way in LOADED
+                 if way in args.only for how in ("idle", "loaded")],
+        "chaos": [Job("chaos", 600 + args.chaos)],
+        "coverage": [Job("coverage", 7200)],
+    }
+    return [Job("baseline", 900)] * bool(compared) + [job for part in ALONE if part in args.parts for job in each[part]]
+
+
+def shared_jobs(args):
+    """All series advance at the same pace: the first run of every scene comes first, and a shortage of time shortens each alike."""
+    placed = []
+    if "scenes" in args.parts:
+        for x in ((way, scene, timing) for timing in args.timing for scene in args.scenario for way in args.only):
+            count = runs(args, *x)
+            placed += [(i / count, Job("scenes " + " ".join(x), LIMIT, i)) for i in range(count)]
+    for part, count in (("twins", args.situations), ("sequences", args.sequences)):
+        seeds = (args.seeds or range(1, count + 1)) if part in args.parts else ()
+        placed += [(i / len(seeds), Job(f"{part} {seed} {who}", LIMIT)) for i, seed in enumerate(seeds) for who in TWINS]
+    return [job for _, job in sorted(placed, key=lambda pair: pair[0])]
+
+
+# ---- one job, in its own process ----
+
+def work(args, write):
+    part, *what = args.job.split()
+    folder = args.out / "logs" / "-".join([part, *what, *[args.number] * (part in ("scenes", "load"))])
+    release = (args.baseline or baseline.default_folder()).resolve()
+    compared = baseline.present(release) and not args.no_baseline
+    if part == "baseline":
+        write({"bench": "baseline", "who": baseline.VERSION, "present": baseline.build(release)})
+    elif part == "path":
+        takeover.measure(args.takes, write)
+    elif part == "steady":
+        steady.measure(args.seconds, write, args.only, release if compared else None)
+    elif part == "scale":
+        for size in args.sizes if what == ["svipd"] or compared else ():
+            write({"who": what[0], **scale.measure(*size, args.seconds, None if what == ["svipd"] else release)})
+    elif part == "fleet":
+        write(fleet.measure(args.fleet, args.seconds, what == ["svipd"], folder))
+    elif part == "hostile":
+        hostile.measure(args.runs, write)
+    elif part == "large":
+        large.measure(what[0], args.megabytes, write, folder)
+    elif part == "load":
+        write({**scenes.run(what[0], what[1], "3s", folder, what[2] == "loaded"), "bench": "load"})
+    elif part == "chaos":
+        robustness.chaos(args.chaos, args.jobs, args.out, write)
+    elif part == "coverage":
+        robustness.coverage(args.out, write)
+    elif part == "scenes":
+        write(scenes.run(*what, folder))
+    else:
+        write({"twins": twins, "sequences": sequences}[part].run(int(what[0]), what[1] == "svipd", folder))
+
+
+# ---- the whole ----
+
+def measure(args, results):
+    """Returns the number of errors."""
     if os.geteuid() != 0:
         sys.exit("bench: this makes network namespaces: run it as root")
-    out = Path(args.out)
-    out.mkdir(parents=True, exist_ok=True)
-    results = out / "bench.jsonl"
-    errors = 0
+    args.out.mkdir(parents=True, exist_ok=True)
+    runner = jobs.Runner(results, 60 * args.minutes, lambda record: print(time.strftime("%T"), progress.line(record), flush=True))
+    for job in lone_jobs(args):
+        runner.do(job)
+    runner.pool(shared_jobs(args), args.jobs)
+    return runner.errors
 
-    def write(record):
-        nonlocal errors
-        record = {"when": round(time.time(), 1), "load": round(os.getloadavg()[0], 1), **record}
-        with open(results, "a") as f:
-            print(json.dumps(record), file=f)
-        if record["bench"] == "error":
-            errors += 1
-        print(report.line(record), flush=True)
 
-    if not args.only_report:
-        if "path" not in args.skip:
-            takeover.measure(args.takes, write)
-        if "scenes" not in args.skip:
-            each = [(way, scene, timing) for timing in args.timing for scene in args.scenario for way in args.only]
-            todo = [x for _, x in sorted(((i, x) for x in each for i in range(runs(args, *x))), key=lambda run: run[0])]
-            with ThreadPoolExecutor(args.jobs) as pool:
-                for record in pool.map(lambda x: one(*x), todo):
-                    write(record)
-        if "twins" not in args.skip:
-            with ThreadPoolExecutor(args.jobs) as pool:
-                for record in pool.map(lambda x: twin(*x), [(s + 1, who) for s in range(args.situations) for who in ("svipd", "alone")]):
-                    write(record)
-        if "steady" not in args.skip:
-            steady.measure(args.seconds, write)
-        if "scale" not in args.skip:
-            scale.measure(20, write, [tuple(map(int, size.split("x"))) for size in args.sizes.split(",")])
-        if "load" not in args.skip:
-            for _ in range(args.runs):
-                for x in [(w, s, "3s", how) for s in LOAD for w in args.only if w in LOADED for how in ("idle", "loaded")]:
-                    record = one(*x)
-                    write({**record, "bench": "load"} if record["bench"] == "scene" else record)
-        if "hostile" not in args.skip:
-            hostile.measure(args.runs, write)
-        if "chaos" not in args.skip:
-            robustness.chaos(args.chaos, args.jobs, out, write)
-        if "coverage" not in args.skip:
-            robustness.coverage(out, write)
-    records = [json.loads(text) for text in results.read_text().splitlines()]
-    text = report.markdown(records, (Path(args.report).resolve().parent if args.report else out) / "bench")
+def main():
+    args = arguments()
+    if args.job:
+        jobs.serve(lambda write: work(args, write))
+        return 0
+    results = args.out / "bench.jsonl"
+    errors = 0 if args.only_report else measure(args, results)
+    if not results.exists():
+        sys.exit(f"bench: {results} does not exist: nothing has been measured into this folder")
+    records = jobs.read(results)
+    text = report.markdown(records, (Path(args.report).resolve().parent if args.report else args.out) / "bench")
     if args.report:
         report.put(Path(args.report), text)
     else:
-        (out / "bench.md").write_text(text)
+        (args.out / "bench.md").write_text(text)
     if args.readme:
         report.put(Path(args.readme), report.headline(records))
     print(text)

@@ -10,10 +10,10 @@ import struct
 import sys
 import time
 
+import cost
 from cluster import HEARTBEAT_PORT
-from netns import end_process, eventually, now, spawn
+from netns import end_process, eventually, spawn
 from scale import Many, announced
-from steady import cost
 
 GROUP = "239.192.83.86"
 
@@ -174,14 +174,13 @@ def measure(runs, write, only=ATTACKS):
                 group = c.hosts[node].procs["svipd"].pid
                 attacker = attack(c, what, *A_CORE) if what else None
                 time.sleep(0.5)
-                t, before = now(), cost(group)
+                before = cost.sample(group)
                 ms = move(c, node, epoch)
-                u, after = now(), cost(group)
+                spent = cost.between(before, cost.sample(group))
                 if attacker:
                     assert attacker.poll() is None, (c.dir / "attack.log").read_text()[-2000:]
                     end_process(attacker)
-                write({"bench": "hostile", "attack": ATTACKS[what], "ms": ms,
-                       "cpu": round(100 * sum(after[p][0] - before[p][0] for p in after if p in before) / (u - t), 1)})
+                write({"bench": "hostile", "attack": ATTACKS[what], "ms": ms, "cpu": round(spent["cpu"], 1)})
                 time.sleep(1)
 
 

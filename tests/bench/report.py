@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Results as tables of Markdown and as timelines in SVG. Only reads records; measures nothing."""
+"""Results as tables of Markdown. Only reads records; measures nothing."""
 
 import math
 import statistics
-from html import escape
+from collections import Counter
 from pathlib import Path
 
+import large
+from baseline import VERSION
 from scenes import SCENES
+from timelines import draw_all
 from twins import verdict
 from ways import TIMINGS, WAYS
 
@@ -16,29 +19,6 @@ PATH = {"svipd": "svipd", "floor": "the floor: an address added, one gratuitous 
 
 
 # ---- numbers ----
-
-def line(r):
-    """A result in a few words, while it runs."""
-    if r["bench"] == "scale":
-        return f"{r['who']:11} scale          {r['instances']} on {r['nodes']}: " + ", ".join(f"{role} {r[role]['cpu']} %" for role in ("holder", "backup"))
-    if r["bench"] == "hostile":
-        return f"hostile     {r['attack']}: {r['ms']} ms, {r['cpu']} % of a core"
-    if r["bench"] in ("chaos", "coverage"):
-        return f"{r['bench']:11} {r}"
-    who = f"{r['who']:11}"
-    if r["bench"] == "path":
-        return f"{who} path           take {middle(r['take'], 2)} ms, release {middle(r['release'], 2)} ms"
-    if r["bench"] == "scene":
-        return f"{who} {r['scene']:14} {r['timing']:7} outage {r['outage']} ms, two holders {r['two']} ms, lost {r['lost']}, told {r['told']} ms"
-    if r["bench"] == "twin":
-        return f"{who} seed {r['seed']:<9} {', '.join(map(str, r['situation'].values()))}: outage {r['outage']} ms, lost {r['lost']}"
-    if r["bench"] == "steady":
-        return f"{who} steady         {r['cpu']} s a minute, {r['wakes']} wake-ups a second, {r['kib']} KiB, {r['packets']} packets a second"
-    if r["bench"] == "load":
-        return (f"{who} {r['scene']:14} {'loaded' if r['loaded'] else 'idle'}: outage {r['outage']} ms, {r['after_word']} ms after the word, "
-                f"{r['needless']} needless moves, lost {r['lost']}")
-    return f"{who} {r['scene']:14} failed: {r['error'][-300:]}"
-
 
 def number(x, digits=0):
     return "never" if x == math.inf else "–" if x is None else f"{x:.{digits}f}"
@@ -62,6 +42,15 @@ def percentile(values, share):
 
 
 # ---- tables ----
+
+def row(*cells):
+    return f"| {' | '.join(map(str, cells))} |\n"
+
+
+def head(*titles, texts=1):
+    """The first so many columns hold text, the others numbers."""
+    return row(*titles) + "|---" * texts + "|---:" * (len(titles) - texts) + "|\n"
+
 
 def path_table(records):
     """The last run of each."""
@@ -112,8 +101,8 @@ def median_outage(runs):
 
 def scene_tables(records):
     def told(r):
-        """A subscriber whose master stayed has nothing to notice."""
-        return r["told"] if r["told"] is not None else math.inf if r["moved"] else None
+        """A subscriber whose master stayed has nothing to notice. Nor has one while svipd waits for the moment of a handover."""
+        return max(0, r["told"] - (r["waited"] or 0)) if r["told"] is not None else math.inf if r["moved"] else None
 
     rows = scene_runs(records)
     if not rows:
@@ -124,13 +113,15 @@ def scene_tables(records):
             + scene_table(rows, "an idle subscriber notices after, s", told, seconds))
 
 
-def crash_table(records):
-    some = [outage(r) for r in scene_runs(records, who="svipd", scene="kill")]
-    if not some:
-        return ""
-    cells = " | ".join(map(seconds, (min(some), statistics.median(some), percentile(some, 0.95), max(some))))
-    return ("### Spread\n\n| svipd, outage, s | runs | shortest | median | 95 % | longest |\n|---|---:|---:|---:|---:|---:|\n"
-            f"| {SCENES['kill'][1]} | {len(some)} | {cells} |\n\n")
+def spread_table(records):
+    text = ""
+    for scene, what, value in (("kill", "outage", outage), *((scene, what, value) for scene in ("planned", "reboot") for what, value in (
+            ("outage", outage), ("wait before it, while clients are served", lambda r: r["waited"])))):
+        some = [value(r) for r in scene_runs(records, who="svipd", scene=scene) if value(r) is not None]
+        if some:
+            text += row(f"{SCENES[scene][1]}: {what}", len(some),
+                        *map(seconds, (min(some), statistics.median(some), percentile(some, 0.95), max(some))))
+    return text and f"### Spread\n\n{head('svipd, s', 'runs', 'shortest', 'median', '95 %', 'longest')}{text}\n"
 
 
 def sweep_table(records):
@@ -144,27 +135,65 @@ def sweep_table(records):
     return text + "\n"
 
 
-def twins_table(records):
-    """The last run of each seed. Those that ended worse, or open, are listed."""
-    runs = {(r["seed"], r["who"]): r for r in records if r["bench"] == "twin"}
+def situation_text(s):
+    return f"{s['fault']}; replicas: {s['h2']}{' (preferred)' * s['preferred']}, {s['h3']}"
+
+
+def sequence_text(s):
+    return ("; ".join(f"at {f['at']:g} s on {f['host']}: {f['kind']} ({f['seconds']:g} s)" for f in s["faults"])
+            + "; min-replicas-to-write 1" * s["min_replicas"])
+
+
+def twins_table(records, kind, what, describe):
+    """Counts the verdicts, and lists the pairs that ended worse or open."""
+    runs = {(r["seed"], r["who"]): r for r in records if r["bench"] == kind}
     pairs = [(r, runs[seed, "alone"]) for (seed, who), r in sorted(runs.items()) if who == "svipd" and (seed, "alone") in runs]
     if not pairs:
         return ""
-    text = ("### Random situations, against Sentinel alone\n\n| situations | in all | better | the same | worse | open "
-            "| with more writes lost | most writes more |\n|---|---:|---:|---:|---:|---:|---:|---:|\n")
+    text = f"### Random {what}, against Sentinel alone\n\n"
+    text += head(what, "in all", "better", "the same", "worse", "open", "with more writes lost", "most writes more")
     for title, requested in (("svipd requested a failover", True), ("it requested none", False)):
         some = [pair for pair in pairs if pair[0]["requested"] == requested]
         found = [verdict(*pair) for pair in some]
         more = [a["lost"] - b["lost"] for a, b in some if None not in (a["lost"], b["lost"]) and a["lost"] > b["lost"]]
-        cells = len(some), *map(found.count, ("better", "same", "worse", "open")), len(more), max(more, default=0)
-        text += f"| {title} | {' | '.join(map(str, cells))} |\n"
+        text += row(title, len(some), *map(found.count, ("better", "same", "worse", "open")), len(more), max(more, default=0))
     listed = ""
     for ours, alone in (pair for pair in pairs if verdict(*pair) in ("worse", "open")):
-        s = ours["situation"]
-        listed += (f"| {ours['seed']} | {s['fault']} | {s['h2']}, {s['h3']} | {s['persistence']} | {'yes' if ours['requested'] else 'no'} | "
-                   f"{number(ours['lost'])} | {number(alone['lost'])} | {seconds(ours['outage'])} | {seconds(alone['outage'])} |\n")
-    return text + "\n" + (listed and "| worse or open: seed | fault | replicas | persistence | requested | writes lost | alone | outage, s | alone |\n"
-                          f"|---:|---|---|---|---|---:|---:|---:|---:|\n{listed}\n")
+        problems = "".join(f". **{' '.join(problem.split())[:100]}**" for problem in ours["problems"])
+        listed += row(f"{verdict(ours, alone)}: {ours['seed']}", describe(ours["situation"]) + problems, ours["situation"]["persistence"],
+                      "yes" if ours["requested"] else "no", number(ours["lost"]), number(alone["lost"]), seconds(ours["outage"]),
+                      seconds(alone["outage"]))
+    titles = "seed", "faults", "persistence", "requested", "writes lost", "alone", "outage, s", "alone"
+    return text + "\n" + (listed and head(*titles, texts=4) + listed + "\n")
+
+
+def large_table(records):
+    def yes(value):
+        return {True: "yes", False: "no", None: "–"}[value]
+
+    rows = sorted((r for r in records if r["bench"] == "large"), key=lambda r: (list(large.SCENES).index(r["scene"]), large.OF.index(r["who"])))
+    if not rows:
+        return ""
+    text = "### A large and busy cluster\n\n" + head("scene", "tool", "master moved", "VIP moved", "MB", "outage, s", "acknowledged writes lost",
+                                                    "writes a second", "afterwards", texts=4)
+    for r in rows:
+        text += row(large.SCENES[r["scene"]][1], r["who"], yes(r["moved"]), yes(r["vip_moved"]), r["megabytes"], seconds(outage(r)), r["lost"],
+                    r["rate"], r["rate_after"])
+    return text + "\n"
+
+
+def fleet_table(records):
+    rows = [r for r in records if r["bench"] == "fleet"]
+    if not rows:
+        return ""
+    text = "### Many instances with real servers\n\n" + head(
+        "tool", "instances", "idle CPU, % of a core: holder", "backup", "private memory, KiB: holder", "backup", "moved after a power loss",
+        "VIPs that accept writes", "moved after, s: first", "median", "last")
+    for r in rows:
+        idle = (number(r[role][key] if role in r else None, digits) for key, digits in (("cpu", 2), ("kib", 0)) for role in ("holder", "backup"))
+        times = (seconds(math.inf if r[key] is None else r[key]) for key in ("first", "median", "last"))
+        text += row("svipd" if r["who"] == "svipd" else "Sentinel alone", r["instances"], *idle, r["moved"], number(r["serving"]), *times)
+    return text + "\n"
 
 
 def headline(records):
@@ -176,10 +205,14 @@ def headline(records):
         return time + " s" * (time != "never") + (f", {lost:.0f} writes lost" if lost else "")
 
     text = "| outage, with Sentinel's default timings | svipd | keepalived | Sentinel-aware client |\n|---|---|---|---|\n"
-    for scene in ("kill", "restart", "restart-empty", "power", "reboot", "planned", "manager-kill"):
+    for scene in ("kill", "restart", "restart-all", "restart-empty", "power", "reboot", "planned", "manager-kill"):
         cells = (cell(scene_runs(records, scene=scene, who=who)) for who in ("svipd", "keepalived", "redis-py"))
         text += f"| {HEADLINES.get(scene, SCENES[scene][1])} | {' | '.join(cells)} |\n"
     return text
+
+
+def title(who):
+    return f"svipd {who}" if who == VERSION else WAYS[who].title
 
 
 def steady_table(records):
@@ -188,26 +221,25 @@ def steady_table(records):
         return ""
     text = ("### Idle cost\n\n| the holder's manager | seconds | CPU, s a minute | private memory, KiB | PSS, KiB | wake-ups a second | packets a second |\n"
             "|---|---:|---:|---:|---:|---:|---:|\n")
-    for who, r in rows.items():
-        text += f"| {WAYS[who].title} | {r['seconds']:.0f} | {r['cpu']:.2f} | {r['kib']} | {r['pss']} | {r['wakes']:.0f} | {r['packets']:.0f} |\n"
+    for who, r in sorted(rows.items(), key=lambda item: item[0] not in ("svipd", VERSION)):
+        text += f"| {title(who)} | {r['seconds']:.0f} | {r['cpu'] * 60 / 100:.3f} | {r['kib']} | {r['pss']} | {r['wakes']:.0f} | {r['packets']:.0f} |\n"
     return text + "\n"
 
 
 def scale_table(records):
-    """The last run of each size."""
-    rows = {(r["nodes"], r["instances"]): r for r in records if r["bench"] == "scale"}
+    rows = {(r["nodes"], r["instances"], title(r["who"])): r for r in records if r["bench"] == "scale"}
     if not rows:
         return ""
-    text = ("### Many instances\n\n| nodes | instances | CPU, % of a core: holder | backup | private memory, KiB: holder | backup | wake-ups a second: holder "
+    text = ("### Many instances\n\n| version | nodes | instances | CPU, % of a core: holder | backup | private memory, KiB: holder | backup | wake-ups a second: holder "
             "| backup | packets a second: holder | backup | slowest Sentinel's answer, ms | one moves, ms | all move, ms: first | median | last |\n"
-            "|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|\n")
-    for (nodes, instances), r in sorted(rows.items()):
+            "|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|\n")
+    for (nodes, instances, who), r in sorted(rows.items()):
         def both(key, digits):
             return f"{r['holder'][key]:.{digits}f} | {r['backup'][key]:.{digits}f} | "
 
         def move(key, count):
             return middle([m[key] for m in r["moves"] if m["of"] == count and m[key] is not None], 1)
-        text += (f"| {nodes} | {instances} | {both('cpu', 2)}{both('kib', 0)}{both('wakes', 0)}{both('packets', 0)}{number(r['holder']['asked'], 2)} "
+        text += (f"| {who} | {nodes} | {instances} | {both('cpu', 2)}{both('kib', 0)}{both('wakes', 0)}{both('packets', 0)}{number(r['holder']['asked'], 2)} "
                  f"| {move('last', 1)} | {move('first', instances)} | {move('median', instances)} | {move('last', instances)} |\n")
     return text + "\n"
 
@@ -253,15 +285,27 @@ def coverage_table(records):
             + "".join(f"| {key} | " + " | ".join(f"{r[key]:.0f}" for r in rows.values()) + " |\n" for key in ("lines", "branches")) + "\n")
 
 
+def preface(records):
+    """Says under which load the machine was, and what is missing from the tables."""
+    loads = sorted(r["load"] for r in records)
+    failed, skipped = ([r["job"] for r in records if r["bench"] == kind] for kind in ("error", "skipped"))
+    text = f"Load of the machine in this run: {loads[0]} to {loads[-1]}. " if loads else ""
+    text += f"These runs had errors: {'; '.join(failed)}." if failed else "No run had an error."
+    if skipped:
+        parts = Counter(job.split()[0] for job in skipped)
+        text += f" Runs left out for lack of time: {', '.join(f'{count} of `{part}`' for part, count in parts.items())}."
+    if any(r["bench"] == "baseline" and not r["present"] for r in records):
+        text += f" svipd {VERSION} was not measured, because its commit is not in this copy of the source."
+    return text + "\n\n"
+
+
 def markdown(records, out):
     """The whole section; draws the timelines into out/."""
-    loads = sorted(r["load"] for r in records)
-    failed = [r for r in records if r["bench"] == "error"]
-    text = ""
-    if loads:
-        text += f"Load of the machine in this run: {loads[0]} to {loads[-1]}. {len(failed)} runs failed and aren't counted.\n\n"
-    text += scene_tables(records) + twins_table(records) + crash_table(records) + sweep_table(records) + path_table(records) + steady_table(records)
-    text += scale_table(records) + load_table(records) + hostile_table(records) + chaos_table(records) + coverage_table(records)
+    text = preface(records) + scene_tables(records) + large_table(records)
+    text += twins_table(records, "twin", "situations", situation_text) + twins_table(records, "sequence", "sequences", sequence_text)
+    for table in (spread_table, sweep_table, path_table, steady_table, scale_table, fleet_table, load_table, hostile_table, chaos_table,
+                  coverage_table):
+        text += table(records)
     draw_all(records, Path(out))
     return text.rstrip("\n") + "\n"
 
@@ -269,90 +313,8 @@ def markdown(records, out):
 def put(path, text):
     """Replaces what stands between the markers."""
     old = path.read_text()
-    head, found, rest = old.partition(BEGIN)
+    top, found, rest = old.partition(BEGIN)
     _, end, tail = rest.partition(END)
     if not found or not end:
         raise SystemExit(f"bench: {path} has no markers")
-    path.write_text(head + BEGIN + "\n" + text + END + tail)
-
-
-# ---- timelines ----
-
-COLOURS = {"h1": "#4878a8", "h2": "#d8963c", "h3": "#7f6aa8"}
-LEFT, WIDTH, ROW, TOP = 190, 720, 46, 62
-NOISE = 60  # ms that no client minds and a busy machine makes
-
-
-def draw_all(records, out):
-    for scene in SCENES:
-        rows = []
-        for way in WAYS:
-            some = [r for r in records if r["bench"] == "scene" and (r["scene"], r["who"], r["timing"]) == (scene, way, "default")]
-            some = [r for r in some if "gone" in r] or some
-            if some:
-                rows.append(sorted(some, key=lambda r: math.inf if r["outage"] is None else r["outage"])[len(some) // 2])
-        if rows:
-            out.mkdir(parents=True, exist_ok=True)
-            (out / f"{scene}.svg").write_text(draw(scene, rows))
-
-
-def merged(spans):
-    joined = []
-    for a, b in spans:
-        if joined and a - joined[-1][1] < NOISE:
-            joined[-1][1] = b
-        else:
-            joined.append([a, b])
-    return joined
-
-
-def last_change(r):
-    """When nothing new happens any more, in ms."""
-    spans = r["served"]
-    times = [t for a, b in zip(spans, spans[1:]) if b[0] - a[1] > 200 for t in (a[1], b[0])] + [span[0] for span in spans[:1]]
-    times += [t for span in r.get("gone", []) for t in span]
-    times += [t for h in r["holds"] for t in h[1:] if t is not None] + [r["word"] or 0]
-    return max(times)
-
-
-def draw(scene, rows):
-    """One run of each way, that with the median outage."""
-    end = max(2000, min(max(last_change(r) for r in rows) + 1500, max(r["watched"] for r in rows)))
-    x = lambda ms: LEFT + WIDTH * (min(max(ms, -1000), end) + 1000) / (end + 1000)  # noqa: E731
-    height = TOP + ROW * len(rows) + 62
-    svg = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{LEFT + WIDTH + 30}" height="{height}" font-family="sans-serif" font-size="12">',
-           '<rect width="100%" height="100%" fill="white"/>',
-           f'<text x="10" y="20" font-size="15" font-weight="bold">{escape(SCENES[scene][1])}</text>',
-           '<text x="10" y="40">Time 0 is the event; dashed: a majority of Sentinels names the new master. '
-           'Of each way the run with the median outage.</text>']
-
-    def bar(a, b, y, h, colour, title):
-        svg.append(f'<rect x="{x(a):.1f}" y="{y}" width="{max(0.8, x(b) - x(a)):.1f}" height="{h}" fill="{colour}"><title>{escape(title)}</title></rect>')
-
-    for i, r in enumerate(rows):
-        y = TOP + ROW * i
-        outage = "never served again" if r["outage"] is None else f"{r['outage']:.0f} ms out" if r["outage"] > NOISE else "no outage"
-        svg.append(f'<text x="10" y="{y + 12}" font-weight="bold">{escape(WAYS[r["who"]].title)}</text>')
-        svg.append(f'<text x="10" y="{y + 27}" fill="#555">{outage}, {r["lost"]} lost</text>')
-        bar(-1000, r["watched"], y, 14, "#f2c6c2", "writes are not served")
-        for a, b in merged(r["served"]):
-            bar(a, b, y, 14, "#7fb77e", f"writes are acknowledged, {a:.0f} to {b:.0f} ms")
-        for a, b in merged(r.get("gone", [])):
-            bar(a, b, y, 14, "#c0392b", f"writes are acknowledged and lost, {a:.0f} to {b:.0f} ms")
-        for host, a, b in r["holds"]:
-            lane = y + 17 + 6 * (int(host[1:]) - 1)
-            bar(a, r["watched"] if b is None else b, lane, 5, COLOURS.get(host, "#999"), f"{host} has the address")
-        if r["word"]:
-            svg.append(f'<line x1="{x(r["word"]):.1f}" x2="{x(r["word"]):.1f}" y1="{y - 4}" y2="{y + 36}" stroke="black" stroke-dasharray="3 2"/>')
-    bottom = TOP + ROW * len(rows)
-    svg.append(f'<line x1="{x(0):.1f}" x2="{x(0):.1f}" y1="{TOP - 8}" y2="{bottom}" stroke="#c0392b"/>')
-    step = next(s for s in (500, 1000, 2000, 5000, 10000) if end / s <= 12)
-    for t in range(0, int(end) + 1, step):
-        svg.append(f'<line x1="{x(t):.1f}" x2="{x(t):.1f}" y1="{bottom}" y2="{bottom + 4}" stroke="#555"/>')
-        svg.append(f'<text x="{x(t):.1f}" y="{bottom + 17}" text-anchor="middle" fill="#555">{t / 1000:g} s</text>')
-    legend = [("#7fb77e", "writes acknowledged"), ("#c0392b", "acknowledged and lost"), ("#f2c6c2", "not served"), *((c, f"{h} has the address") for h, c in COLOURS.items())]
-    at = 10
-    for colour, text in legend:
-        svg.append(f'<rect x="{at}" y="{bottom + 32}" width="12" height="12" fill="{colour}"/><text x="{at + 17}" y="{bottom + 42}">{text}</text>')
-        at += 30 + round(6.3 * len(text))
-    return "\n".join([*svg, "</svg>"]) + "\n"
+    path.write_text(top + BEGIN + "\n" + text + END + tail)

@@ -10,8 +10,8 @@ from cluster import REPO
 ROUND = 90  # seconds
 
 
-def failure(part, output):
-    return {"bench": "error", "who": "svipd", "scene": part, "error": output[-2000:]}
+def failure(output):
+    return {"bench": "error", "error": output[-2000:]}
 
 
 def chaos(seconds, jobs, out, write):
@@ -27,7 +27,7 @@ def chaos(seconds, jobs, out, write):
         process.wait()
         found = re.search(r"^(\d+) rounds, .*, ([\d.]+) s each: (?:no violation|VIOLATIONS with seeds (.*))$", log.read_text(), re.M)
         write({"bench": "chaos", "rounds": int(found[1]), "seconds": round(int(found[1]) * float(found[2])),
-               "violations": len((found[3] or "").split())} if found else failure("chaos", log.read_text()))
+               "violations": len((found[3] or "").split())} if found else failure(log.read_text()))
 
 
 def coverage(out, write):
@@ -40,4 +40,4 @@ def coverage(out, write):
     for part, lines, branches in rows:
         write({"bench": "coverage", "part": part or "all", "lines": float(lines), "branches": float(branches)})
     if done.returncode != 0 or not rows:
-        write(failure("coverage", done.stdout + done.stderr))
+        write(failure(done.stdout + done.stderr))

@@ -4,25 +4,23 @@ serve any number of masters (sentinels.c), one real Redis a node; nothing fails:
 
 import re
 import subprocess
-import sys
 import time
 from contextlib import suppress
 
+import cost
 from cluster import Cluster, Instance
 from netns import end_process, eventually, run, spawn
-from steady import cost
 from takeover import compile_helper
 
-# (instances, nodes)
-SIZES = ((1, 3), (10, 3), (100, 3), (1000, 3), (1, 8), (100, 8), (1, 16), (10, 16))
 SENTINELS = ("s1", "s2", "s3")
 
 
 class Many(Cluster):
     """A cluster of very many instances, all of the same Redis."""
 
-    def __init__(self, instances, nodes):
-        super().__init__(hosts=nodes, extra=SENTINELS, sentinels=SENTINELS, lease=2.0, log_level="warning", redis="tcp-backlog 4096\n")
+    def __init__(self, instances, nodes, release=None):
+        super().__init__(hosts=nodes, extra=SENTINELS, sentinels=SENTINELS, lease=2.0, log_level="warning", redis="tcp-backlog 4096\n",
+                         release=release)
         self.count = instances
         self.names = [Instance(f"m{i}", vips=[f"10.77.{100 + i // 250}.{1 + i % 250}"]) for i in range(instances)]
         self.told = {}
@@ -85,60 +83,38 @@ def announced(text, known):
     return {a: t for a, t in found.items() if a in known}
 
 
-def size(instances, nodes, seconds, write):
-    with Many(instances, nodes) as c:
+def moves(c):
+    """One instance from h1 to h2 and back, often, as it may meet a round of polls; then all of them."""
+    found = []
+    turns = [("h2", 1), ("h1", 1)] * 4 + [(node, c.count) for node in ("h2", "h1", "h2") if c.count > 1]
+    for turn, (node, some) in enumerate(turns):
+        if turn > 0 and turns[turn - 1][1] > 1:
+            time.sleep(12)  # announcements end
+        due = {i.vips[0] for i in c.names[:some]}
+        out = c.dir / f"arp{turn}"
+        tap = spawn(c.hosts[node].ns, ["tcpdump", "-ttnli", "eth0", "-Q", "out", "-B", "8192", "arp"], out)
+        eventually(lambda: "listening" in out.read_text(), "tcpdump listens")
+        word = c.move(node, turn + 1, some)
+        with suppress(AssertionError):
+            eventually(lambda: due <= announced(out.read_text(), due).keys(), "all are announced", every=0.2)
+        time.sleep(0.5)
+        end_process(tap)
+        seen = sorted(t - word for t in announced(out.read_text(), due).values())
+        found.append({"of": some, "n": len(seen), "first": round(1000 * seen[0], 2) if seen else None,
+                      "median": round(1000 * seen[len(seen) // 2], 2) if seen else None,
+                      "last": round(1000 * seen[-1], 2) if len(seen) == len(due) else None})
+        eventually(lambda: c.held(node) >= some, f"{node} holds {some}")
+    return found
+
+
+def measure(instances, nodes, seconds, release=None):
+    """Returns the record of one size. release: the folder of another svipd, of which only the idle cost is measured."""
+    with Many(instances, nodes, release) as c:
         c.start()
         eventually(lambda: c.held("h1") >= instances, lambda: f"h1 holds all of {instances}: {c.held('h1')}", patience=60)
         time.sleep(12)  # announcements end
-        groups = {n: c.hosts[n].procs["svipd"].pid for n in ("h1", "h2")}
-
-        def frames(name):
-            return packets(c.hosts[name])
-
-        before = {n: (time.monotonic(), cost(g), frames(n)) for n, g in groups.items()}
-        time.sleep(seconds)
-        after = {n: (time.monotonic(), cost(g), frames(n)) for n, g in groups.items()}
-        record = {"bench": "scale", "who": "svipd", "instances": instances, "nodes": nodes}
-        for n, role in (("h1", "holder"), ("h2", "backup")):
-            (t, was, had), (u, is_, has) = before[n], after[n]
-            record[role] = {"cpu": round(100 * sum(is_[p][0] - was[p][0] for p in is_ if p in was) / (u - t), 2),
-                            "wakes": round(sum(is_[p][1] - was[p][1] for p in is_ if p in was) / (u - t), 1),
-                            "kib": sum(v[2] for v in is_.values()), "packets": round((has - had) / (u - t), 1)}
-            record[role]["asked"] = c.round_trip(n)
-        record["moves"] = []
-        # One from h1 to h2 and back, often, as it may meet a round of polls; then all of them.
-        turns = [("h2", 1), ("h1", 1)] * 4 + [(node, instances) for node in ("h2", "h1", "h2") if instances > 1]
-        for turn, (node, some) in enumerate(turns):
-            if turn > 0 and turns[turn - 1][1] > 1:
-                time.sleep(12)  # announcements end
-            due = {i.vips[0] for i in c.names[:some]}
-            out = c.dir / f"arp{turn}"
-            tap = spawn(c.hosts[node].ns, ["tcpdump", "-ttnli", "eth0", "-Q", "out", "-B", "8192", "arp"], out)
-            eventually(lambda: "listening" in out.read_text(), "tcpdump listens")
-            word = c.move(node, turn + 1, some)
-            with suppress(AssertionError):
-                eventually(lambda: due <= announced(out.read_text(), due).keys(), "all are announced", every=0.2)
-            time.sleep(0.5)
-            end_process(tap)
-            seen = sorted(t - word for t in announced(out.read_text(), due).values())
-            record["moves"].append({"of": some, "n": len(seen), "first": round(1000 * seen[0], 2) if seen else None,
-                                    "median": round(1000 * seen[len(seen) // 2], 2) if seen else None,
-                                    "last": round(1000 * seen[-1], 2) if len(seen) == len(due) else None})
-            eventually(lambda: c.held(node) >= some, f"{node} holds {some}")
-        write(record)
-
-
-def packets(host):
-    with open(f"/proc/{host.procs['svipd'].pid}/net/dev") as f:
-        counts = next(line for line in f if line.strip().startswith("eth0:")).partition(":")[2].split()
-    return int(counts[1]) + int(counts[9])
-
-
-def measure(seconds, write, sizes=SIZES):
-    for instances, nodes in sizes:
-        size(instances, nodes, seconds, write)
-
-
-if __name__ == "__main__":
-    import json
-    measure(20, lambda r: print(json.dumps(r), flush=True), [tuple(map(int, a.split("x"))) for a in sys.argv[1:]])
+        roles = {"holder": "h1", "backup": "h2"}
+        found = cost.watch({role: c.hosts[node].procs["svipd"].pid for role, node in roles.items()}, seconds)
+        for role, node in roles.items():
+            found[role]["asked"] = c.round_trip(node)
+        return {"bench": "scale", "instances": instances, "nodes": nodes, **found, "moves": [] if release else moves(c)}

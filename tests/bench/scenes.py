@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 
+import logs
 from automatic import break_replication, call
 from netns import end_process, now, spawn
 from resp import RespError
@@ -53,6 +54,25 @@ def slow_restart(c):
     c.start_redis("h1")
 
 
+def restart_all(c):
+    """As a tool does it that works on all hosts in parallel. Each Redis saves its data and is down for a second. The master is 0.4 s
+    ahead, so the replicas stop at about the time when svipd asks for a failover."""
+    c.end("h1", "redis-6379", signal.SIGTERM)
+    time.sleep(0.4)
+    for name in ("h2", "h3"):
+        c.signal(name, signal.SIGTERM, "redis-6379")
+    time.sleep(0.6)
+    c.start_redis("h1")
+    time.sleep(0.4)
+    for name in ("h2", "h3"):
+        start_when_ended(c, name)
+
+
+def start_when_ended(c, name):
+    c.hosts[name].procs["redis-6379"].wait(30)
+    c.start_redis(name)
+
+
 def fall_behind(c):
     for name in ("h2", "h3"):
         break_replication(c, name)
@@ -76,6 +96,12 @@ def rebuild(c):
         restart_empty(c, name, 60)
 
 
+def rebuild_late(c):
+    """The master has served for longer than max-data-loss by the time of the event."""
+    time.sleep(8)
+    rebuild(c)
+
+
 def short_cut(c):
     c.isolate("h1")
     time.sleep(5)
@@ -94,11 +120,11 @@ def cold_start(c):
     c.boot("h1")
 
 
-def planned(c):
+def planned(c, master="h1"):
     if isinstance(c, Svipd):
-        c.add(Ordered(c.begin_svipctl("h1", "handover", c.instances[0].name, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)))
+        c.add(Ordered(c.begin_svipctl(master, "handover", c.instances[0].name, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)))
     else:
-        c.sentinel_failover(via="h2")
+        c.sentinel_failover(via=next(name for name in c.nodes if name != master))
 
 
 def partition(c):
@@ -132,6 +158,9 @@ SCENES = {
     "restart": (restart, "Redis crashes and is restarted", None, False),
     "restart-behind": (slow_restart, "Redis is down for 3 s, replicas behind", None, False),
     "restart-empty": (slow_restart, "Redis is down for 3 s, replicas empty", None, False),
+    "restart-all": (restart_all, "Redis is restarted on all hosts at once", None, False),
+    "away-empty": (power, "power is off for 40 s, replicas empty", lambda c: c.boot("h1"), False),
+    "away-empty-limit": (power, "power is off for 40 s, replicas empty, max-data-loss", lambda c: c.boot("h1"), False),
     "cut": (short_cut, "a cut of 5 s", None, False),
     "cold-start": (cold_start, "cold start, the master 10 s late", None, False),
     "power": (power, "power loss", None, True),
@@ -142,11 +171,16 @@ SCENES = {
     "manager-kill": (manager_kill, "the manager is killed", None, False),
     "sentinels-down": (sentinels_down, "two Sentinels are down", None, False),
 }
-BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild}  # 3 s before the event
-AOF = ("restart-behind", "restart-empty", "cold-start")  # so that waiting for the master keeps all data
+# What happens 3 s before the event.
+BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty": rebuild_late, "away-empty-limit": rebuild_late}
+AOF = (*BEFORE, "cold-start")  # so that waiting for the master keeps all data
+KEYS = {"away-empty-limit": {"max-data-loss": '"10s"'}}  # of svipd.conf
+ANNOUNCED = ("planned", "reboot")  # svipd goes on serving until the moment suits Sentinel
 
 
 def applies(way, scene):
+    if scene in KEYS:
+        return issubclass(WAYS[way], Svipd)
     return scene != "manager-kill" or WAYS[way].manager is not None
 
 
@@ -156,14 +190,15 @@ def flood(c):
     return spawn(c.hosts["client"].ns, ["sh", "-c", hammer], "/dev/null")
 
 
-def run(way, scene, timing, loaded=False):
-    """The record of one run. RuntimeError or AssertionError when it couldn't be done. loaded: while redis-benchmark does its worst."""
+def run(way, scene, timing, folder, loaded=False):
+    """The record of one run, whose logs are kept in the folder. RuntimeError or AssertionError when it couldn't be done.
+    loaded: while redis-benchmark does its worst."""
     event, _, later, moves = SCENES[scene]
-    with WAYS[way](timing, aof=scene in AOF) as c:
+    with WAYS[way](timing, aof=scene in AOF, keys=KEYS.get(scene)) as c, logs.kept(c, folder) as note:
         c.start()
         with c.redis("h1") as r:
             r.call("SAVE")
-        writer = c.writer(c.target, rate=RATE, timeout=TIMEOUT) if way != "redis-py" else c.writer(rate=RATE, timeout=TIMEOUT)
+        writer = c.writer(rate=RATE, timeout=TIMEOUT)
         poller = c.poller(period=0.02)
         time.sleep(1)  # HAProxy takes every server for a master until its first checks
         subscriber = c.subscriber(c.target)
@@ -173,30 +208,33 @@ def run(way, scene, timing, loaded=False):
         calm = now()
         time.sleep(CALM if loaded else 3)
         assert subscriber.ended() is None, "the subscriber was cut off before the event"
+        note("the event begins: time 0")
         t0 = now()
         event(c)
         if later:
             time.sleep(c.down_after / 1000 + AWAY)
             later(c)
-        _wait_over(c, writer, t0, moves)
+        wait_over(c, writer, t0, "h1" if moves else None)
+        assert scene != "planned" or named(c) != "h1", "the switchover has not taken place"
         if hammer:
             end_process(hammer)
         record = _record(c, way, scene, t0, writer, poller, subscriber)
         return {**record, "timing": timing, "loaded": loaded, "needless": sum(calm < h.start < t0 for h in c.observer.holds(VIP))}
 
 
-def _wait_over(c, writer, t0, moves):
-    """Until there is one master and writes have gone on for five seconds, or nothing more is to be expected."""
+def wait_over(c, writer, t0, old, calm=5):
+    """Waits until there is one master and writes have gone on for `calm` seconds, or nothing more is to be expected. old: the host
+    that must not be the master any more, if there is one."""
     end = max(now(), t0 + c.down_after / 1000) + GIVE_UP
     settled = now()
-    while now() < end and (not moves and now() < t0 + WATCH or now() < settled + 5):
+    while now() < end and (not old and now() < t0 + WATCH or now() < settled + calm):
         time.sleep(0.5)
-        if writer.outage(now() - 1)[0] > 0.5 or not one_master(c) or moves and _master(c) == "h1":
+        if writer.outage(now() - 1)[0] > 0.5 or not one_master(c) or old and named(c) == old:
             settled = now()
 
 
-def _master(c):
-    """By a majority of the Sentinels that run."""
+def named(c):
+    """Returns the host that a majority of the running Sentinels names, or None."""
     names = [view["addr"] for view in c.views().values()]
     return next((name for name in names if 2 * names.count(name) > len(names)), None)
 
@@ -207,7 +245,7 @@ def one_master(c):
     for name in (n for n in c.nodes if c.running(n, f"redis-{c.instances[0].port}")):
         with contextlib.suppress(OSError, RespError), c.redis(name) as r:
             masters += [name] * (r.call("ROLE")[0] == "master")
-    return masters == [_master(c)]
+    return masters == [named(c)]
 
 
 def two_holders(holds, since):
@@ -221,29 +259,39 @@ def two_holders(holds, since):
     return total
 
 
-def _spans(times, t0):
+def spans(times, t0):
     """[[from, to]] in ms in which acknowledgements came without a pause."""
-    spans = []
+    found = []
     for t in times:
         ms = round((t - t0) * 1000, 1)
-        if spans and ms - spans[-1][1] <= SERVED:
-            spans[-1][1] = ms
+        if found and ms - found[-1][1] <= SERVED:
+            found[-1][1] = ms
         else:
-            spans.append([ms, ms])
-    return spans
+            found.append([ms, ms])
+    return found
+
+
+def outage(writer, t0, end):
+    """Returns the longest gap between two acknowledged writes in ms, or None if writes have not resumed."""
+    times = [a[2] for a in writer.acks() if a[2] > t0 - 1]
+    return round(writer.outage(t0, end)[0] * 1000, 1) if times and end - times[-1] <= 1 else None
+
+
+def _pause_begins(times, holds, t0):
+    """Returns when the old master acknowledged its last write before another host took the address, or None."""
+    taken = min((h.start for h in holds if h.start > t0 and h.host != "h1"), default=None)
+    return taken and max([t0, *(t for t in times if t < taken)])
 
 
 def _record(c, way, scene, t0, writer, poller, subscriber):
     end = now()
     times = [a[2] for a in writer.acks() if a[2] > t0 - 1]
-    length = writer.outage(t0, end)[0]
-    never = not times or end - times[-1] > 1
-    master = _master(c)
+    master = named(c)
     new = master and poller.majority_since(c.hosts[master].ip4, t0)
     holds = [] if way in ("haproxy", "redis-py") else c.observer.holds(VIP)
     lost = arrived = None
     gone = []
-    with contextlib.suppress(OSError, RespError), c.redis(master) as r:
+    with contextlib.suppress(OSError, RespError), c.redis(master or "h1") as r:
         missing = set(writer.missing(r))
         lost = len(missing)
         gone = [a[2] for a in writer.acks() if a[0] in missing]
@@ -254,13 +302,14 @@ def _record(c, way, scene, t0, writer, poller, subscriber):
         return t and round((t - t0) * 1000, 1)
     return {
         "bench": "scene", "who": way, "scene": scene,
-        "outage": None if never else round(length * 1000, 1),
+        "outage": outage(writer, t0, end),
+        "waited": ms(_pause_begins(times, holds, t0)) if isinstance(c, Svipd) and scene in ANNOUNCED else None,
         "word": ms(new),
         "after_word": arrived and round((arrived - new) * 1000, 1),
         "two": round(two_holders(holds, t0) * 1000, 1) if way not in ("haproxy", "redis-py") else None,
         "lost": lost, "acked": len(writer.acks()),
         "told": None if told is None or told < t0 else ms(told), "moved": master != "h1",
         "watched": ms(end),
-        "served": _spans(times, t0), "gone": _spans(gone, t0),
+        "served": spans(times, t0), "gone": spans(gone, t0),
         "holds": [[h.host, ms(max(h.start, t0 - 1)), ms(h.end) if h.end else None] for h in holds if not h.end or h.end > t0 - 1],
     }

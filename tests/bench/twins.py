@@ -8,16 +8,18 @@ import signal
 import time
 from typing import NamedTuple
 
+import logs
 from automatic import break_replication, call
 from netns import now
 from resp import RespError
-from scenes import RATE, TIMEOUT, directory, one_master, restart_empty, shut_down
+from scenes import RATE, TIMEOUT, directory, one_master, restart_empty, shut_down, spans
 from ways import RedisPy, Svipd
 
 KEYS = 1000       # that are written and saved before anything happens
 WATCH = 55        # seconds after the fault: Sentinel's own failover is over by then, ...
 RECOVERY = 25     # ... or so many after the fault's end
 GAP = 0.5         # seconds without an acknowledgement that count as an outage
+CALM = 8          # seconds of good service with one master that end a run sooner
 SAME_WRITES = RATE * 1.2  # differences up to about a second's writes, ...
 SAME_SECONDS = 5          # ... and up to this much outage, count as the same
 
@@ -80,55 +82,77 @@ def draw(seed):
                      rng.choice(list(FAULTS)), rng.choice([0.7, 2, 6, 6]))
 
 
-def prepare(c, situation):
+def prepare(c, persistence):
     with c.redis("h1") as r:
         for i in range(KEYS):
             r.call("SET", f"kept:{i}", "x" * 40)
         r.call("WAIT", 2, 1000)
     for name in c.nodes:
-        if situation.persistence == "none":
+        if persistence == "none":
             call(c, name, "CONFIG", "SET", "save", "")
             call(c, name, "CONFIG", "REWRITE")
             (directory(c, name) / "dump.rdb").unlink(missing_ok=True)
         else:
             call(c, name, "SAVE")
-    if situation.preferred:
-        call(c, "h2", "CONFIG", "SET", "replica-priority", 10)
-        call(c, "h2", "CONFIG", "REWRITE")
 
 
-def run(seed, automatic):
-    """The record of one of the twins. Writes count as lost only if a master is there to ask."""
-    situation = draw(seed)
-    with (Svipd if automatic else RedisPy)(aof=situation.persistence == "aof") as c:
+def watch(c, writer, t0, seconds):
+    """Waits until the cluster has served well for so many seconds, or nothing more is to be expected."""
+    calm, end = now(), max(t0 + WATCH, now() + RECOVERY)
+    while now() < min(end, calm + seconds):
+        time.sleep(1)
+        if writer.outage(now() - 1)[0] > GAP or not one_master(c):
+            calm = now()
+
+
+def play(automatic, persistence, before, fault, folder, calm=CALM):
+    """Plays before(cluster) and fault(cluster, note) under a client, and keeps the logs in the folder. Returns the figures of one of
+    the twins. Writes count as lost only if a master is there to ask."""
+    with (Svipd if automatic else RedisPy)(aof=persistence == "aof") as c, logs.kept(c, folder) as note:
         c.start()
         if automatic:
             c.wait_holder("h1")
-        prepare(c, situation)
+        prepare(c, persistence)
         writer = c.writer(rate=RATE, timeout=TIMEOUT)
         time.sleep(1)
+        before(c)
+        note("the first fault begins: time 0")
+        t0 = now()
+        fault(c, note)
+        watch(c, writer, t0, calm)
+        times = [t0, *(at for _, _, at in writer.acks() if at > t0), now()]
+        gaps = [(a - t0, b - t0) for a, b in zip(times, times[1:]) if b - a > GAP]
+        note("not served: " + (", ".join(f"{a:.2f} to {b:.2f} s" for a, b in gaps) or "never"))
+        lost, master = None, c.named() or "h1"
+        with contextlib.suppress(OSError, RespError), c.redis(master) as r:
+            missing, old = set(writer.missing(r)), KEYS - r.call("EXISTS", *(f"kept:{i}" for i in range(KEYS)))
+            lost = len(missing) + old
+            note(f"{master} lacks {old} old keys, and the writes acknowledged in these spans of ms: "
+                 f"{spans([at for number, _, at in writer.acks() if number in missing], t0)}")
+        return {"who": "svipd" if automatic else "alone", "lost": lost, "outage": round(1000 * sum(b - a for a, b in gaps)),
+                "requested": c.requested_failovers() > 0, "problems": c.problems()}
+
+
+def run(seed, automatic, folder):
+    """Returns the record of one of the twins."""
+    situation = draw(seed)
+
+    def before(c):
+        if situation.preferred:
+            call(c, "h2", "CONFIG", "SET", "replica-priority", 10)
+            call(c, "h2", "CONFIG", "REWRITE")
         REPLICAS[situation.h2](c, "h2")
         REPLICAS[situation.h3](c, "h3")
         time.sleep(situation.spoilt)
-        t0 = now()
-        FAULTS[situation.fault](c)
-        calm, end = now(), max(t0 + WATCH, now() + RECOVERY)
-        while now() < min(end, calm + 8):
-            time.sleep(1)
-            if writer.outage(now() - 1)[0] > GAP or not one_master(c):
-                calm = now()
-        times = [t0, *(at for _, _, at in writer.acks() if at > t0), now()]
-        lost = None
-        with contextlib.suppress(OSError, RespError), c.redis(c.named() or "h1") as r:
-            lost = writer.lost(r) + KEYS - r.call("EXISTS", *(f"kept:{i}" for i in range(KEYS)))
-        assert not c.problems(), c.problems()
-        return {"bench": "twin", "who": "svipd" if automatic else "alone", "seed": seed, "situation": situation._asdict(), "lost": lost,
-                "outage": round(sum(b - a for a, b in zip(times, times[1:]) if b - a > GAP) * 1000),
-                "requested": any("user requested FAILOVER" in c.hosts[n].log("sentinel") for n in c.sentinels)}
+    found = play(automatic, situation.persistence, before, lambda c, note: FAULTS[situation.fault](c), folder)
+    return {"bench": "twin", "seed": seed, "situation": situation._asdict(), **found}
 
 
 def verdict(ours, alone):
-    """Data comes before time. What a twin without a master will lose is not known."""
+    """Data comes before time. What a twin without a master will lose is not known. Two holders, or a program that has
+    died, are worse than any figure."""
+    if ours["problems"]:
+        return "worse"
     if (ours["lost"] is None) != (alone["lost"] is None):
         return "open"
     lost = (ours["lost"] or 0) - (alone["lost"] or 0)

@@ -2,6 +2,7 @@
 """Ways to lead clients to the Redis that Sentinel names, each set up as its users do. A way starts what it needs on the hosts
 of a cluster and says where a client finds the master. It measures nothing."""
 
+import contextlib
 import os
 import signal
 from pathlib import Path
@@ -28,11 +29,18 @@ class Way(Cluster):
     writer_class = Writer
     lease_s, keys = 2.0, {}  # of svipd.conf
 
-    def __init__(self, timing="default", aof=False):
-        """Everything else is at the defaults of Redis, Sentinel and svipd."""
-        super().__init__(log_level="info", down_after=TIMINGS[timing], failover_timeout=180000, lease=self.lease_s, settings=self.keys,
+    def __init__(self, timing="default", aof=False, redis="", keys=None, hurry=True, **options):
+        """Everything else is at the defaults of Redis, Sentinel and svipd. redis: more lines for redis.conf. keys: more of svipd.conf.
+        hurry: whether the Sentinels poll faster while the cluster starts or settles. options: those of Cluster, whose `release` may
+        also be the absolute path of a folder with svipd and svipctl."""
+        self.hurry = hurry
+        super().__init__(log_level="info", down_after=TIMINGS[timing], failover_timeout=180000, lease=self.lease_s,
+                         settings={**self.keys, **(keys or {})},
                          redis="save 3600 1\nrepl-timeout 60\nrepl-ping-replica-period 10\nrepl-diskless-sync-delay 5\n"
-                         + "appendonly yes\n" * aof)
+                         + "appendonly yes\n" * aof + redis, **options)
+
+    def hurried(self):
+        return super().hurried() if self.hurry else contextlib.nullcontext()
 
     def hook(self, host):
         """The shell lines of Sentinel's client-reconfig-script on a host; None: there is none."""
@@ -72,6 +80,9 @@ class Way(Cluster):
 
     def manager_host(self):
         return self.hosts["h1"]
+
+    def writer(self, **options):
+        return super().writer(self.target, **options)
 
 
 class Svipd(Way):

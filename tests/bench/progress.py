@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Says in one line what a record holds, while the benchmark runs."""
+
+import statistics
+
+# kind of record -> the fields that are shown
+SHOWN = {
+    "scene": ("outage", "two", "lost", "told", "waited"),
+    "load": ("outage", "after_word", "needless", "lost"),
+    "twin": ("outage", "lost", "requested", "problems"),
+    "sequence": ("outage", "lost", "requested", "problems"),
+    "large": ("scene", "outage", "lost", "moved", "vip_moved", "rate", "rate_after", "seconds"),
+    "steady": ("who", "cpu", "wakes", "kib", "packets"),
+    "scale": ("instances", "nodes", "holder", "backup"),
+    "fleet": ("instances", "holder", "backup", "moved", "serving", "requested", "first", "median", "last"),
+    "hostile": ("attack", "ms", "cpu"),
+    "chaos": ("rounds", "seconds", "violations"),
+    "coverage": ("part", "lines", "branches"),
+    "baseline": ("who", "present"),
+}
+
+
+def line(r):
+    """Times are in ms, and `cpu` is in percent of a core."""
+    if r["bench"] == "error":
+        text = f"FAILED: {r['error'][-400:].strip()}"
+    elif r["bench"] == "skipped":
+        text = "left out for lack of time"
+    elif r["bench"] == "path":
+        text = f"who={r['who']} " + " ".join(f"{key}={statistics.median(r[key]):.2f}" for key in ("take", "release") if r[key])
+    else:
+        text = " ".join(f"{key}={r[key]}" for key in SHOWN[r["bench"]] if r.get(key, []) != [])
+    return f"{r['job']:40} {text}"
