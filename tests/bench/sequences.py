@@ -76,7 +76,7 @@ def play(c, faults, note):
             (kind.end if ends else kind.begin)(c, fault.host)
         else:
             cut ^= {fault.host}
-            c.cut_exactly((a, b) for a in c.hosts for b in c.hosts if a != b and {a, b} & cut)
+            c.cut_exactly([(a, b) for a in c.hosts for b in c.hosts if a != b and {a, b} & cut])
 
 
 def run(seed, automatic, folder):
