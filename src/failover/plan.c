@@ -8,6 +8,8 @@
 enum {
 	/* Sentinel promotes no replica whose last reply to PING is older than this. */
 	PONG_VALID_MS = 5000,
+	/* A reply that is older than this may be too old by the time Sentinel chooses. */
+	PONG_SAFE_MS = PONG_VALID_MS - 1000,
 	/*
 	 * A failover's first tick refreshes every INFO that is older than this, and its second tick
 	 * chooses the replica (sentinelSendPeriodicCommands()).
@@ -46,7 +48,7 @@ judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
 
 	if (plan_excluded(&r->listed) != NULL || r->priority == 0)
 		return FLAW_EXCLUDED;
-	if (!r->answered)
+	if (!r->answered || r->listed.pong_ms > PONG_SAFE_MS)
 		return FLAW_SILENT;
 	if (r->disconnected)
 		return FLAW_DISCONNECTED;

@@ -70,6 +70,10 @@ missing_evidence_means_no(void **state)
 	EXPECT(r[0].listed.down = r[1].listed.down = true, PLAN_NO_REPLICA, "it is down");
 	EXPECT(r[1].answered = false, PLAN_RIVAL, "10.0.0.13:6379, which does not answer");
 	EXPECT((r[1].answered = false, r[1].listed.pong_ms = 6000), PLAN_GO, "");
+	/* Sentinel is about to exclude the better replica, and would then choose the other one. */
+	EXPECT((prefer(0), r[1].data.loading = true, r[0].listed.pong_ms = 4000), PLAN_GO, "");
+	EXPECT((prefer(0), r[1].data.loading = true, r[0].listed.pong_ms = 4900),
+	    PLAN_NONE_ELIGIBLE, "does not answer");
 }
 
 static void
