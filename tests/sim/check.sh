@@ -59,6 +59,10 @@ done <<EOF
 -m early-changes 266
 -m data 322
 -m data 360
+-m data-requests 794238408
+-m data-requests 794238426
+-m data-requests 794238509
+-m data 794238616
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))

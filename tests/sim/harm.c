@@ -41,11 +41,13 @@ static struct {
 		struct spell guarded; /* it serves, unchallenged, and its svipd knows that */
 		struct spell serves[HOSTS_MAX];  /* and that node hears of it */
 		struct spell answers[HOSTS_MAX]; /* that Sentinel's pings */
+		struct spell cut[HOSTS_MAX];     /* from that Sentinel */
 		struct spell others;             /* all other hosts are well without it */
 		struct spell replaceable;
 		struct spell blocked;  /* its Redis has priority 0 from svipd, ... */
 		struct spell needless; /* ... although it is in sync */
 		int had;               /* its last write, a tick ago */
+		int mastered;          /* its last write while it was a master */
 		bool hindered;   /* a Sentinel has been due or failing over since it was lost */
 		sim_us replaced; /* at svipd's request, and it has been a master since; 0: no */
 		int successor;
@@ -208,8 +210,10 @@ harm_promotes(struct sim *s, int i, int x)
 	const struct request *q = &world.request[i];
 	const struct data *d = s->data;
 	const struct redis *old = &d->redis[q->master], *new = &d->redis[x];
-	int lost = redis_lacks(s, old->has.last, new->has.last);
-	int gained = redis_lacks(s, new->has.last, old->has.last);
+	/* A master that Sentinel has made a replica may have loaded a former master's data since. */
+	int owed = old->master ? old->has.last : world.host[q->master].mastered;
+	int lost = redis_lacks(s, owed, new->has.last);
+	int gained = redis_lacks(s, new->has.last, owed);
 	/* Sentinel's own failover may have promoted an empty replica, too. */
 	bool saves = d->write[gained].dropped || gained == FIRST_WRITE;
 	bool loses;
@@ -284,6 +288,17 @@ is_unchallenged(const struct sim *s, int x)
 	return true;
 }
 
+/*
+ * Returns true if that Sentinel's ping was already waiting before a further cut, for which the
+ * present pause began. That pause has a limit of its own (doc/SAFETY.md, "The price").
+ */
+static bool
+is_price_of_second_cut(const struct sim *s, const struct host *h, int i)
+{
+	return s->sentinel[i].unanswered < h->cut[i].since - DATA_TICK_US &&
+	       h->cut[i].since < h->paused.since;
+}
+
 static void
 check_pause(struct sim *s, int x)
 {
@@ -295,7 +310,8 @@ check_pause(struct sim *s, int x)
 	for (int i = 0; i < s->n_sentinels && h->paused.on && is_unchallenged(s, x); i++) {
 		const struct sentinel *t = &s->sentinel[i];
 
-		down += t->up && t->blocked && s->now - t->unanswered > s->down_after;
+		down += t->up && t->blocked && s->now - t->unanswered > s->down_after &&
+		        !is_price_of_second_cut(s, h, i);
 	}
 	if (down >= 2 && !request_excuses_pause(s, x))
 		fail(s, "the pause of redis %d, since %.3f s, makes Sentinel fail over", x,
@@ -424,6 +440,8 @@ observe(struct sim *s, int x)
 
 	note(s, &h->runs, n->process == RUNNING && n->life == h->life, 0);
 	h->life = n->life;
+	if (r->master)
+		h->mastered = r->has.last;
 	note(s, &h->ready, redis_ready(s, x), 0);
 	note(s, &h->paused, redis_ready(s, x) && paused, 0);
 	note(s, &h->well, is_well(s, x, -1) && !paused, BEAT_US);
@@ -441,6 +459,7 @@ observe(struct sim *s, int x)
 
 		note(s, &h->answers[i],
 		    master && !paused && t->up && t->master == x && both_ways(s, i, x), PING_US);
+		note(s, &h->cut[i], !both_ways(s, i, x), 0);
 		informed &= t->up && both_ways(s, x, i) && k->up && k->life == t->life &&
 		            s->now - k->asked_at < 100 * MS;
 	}

@@ -17,6 +17,7 @@ enum {
 	PROMOTION_US = 1500 * MS, /* without a second fault */
 	RESTORE_US = 5 * SECOND,
 	NOTICE_US = 700 * MS, /* for a poll, a record, and the pause */
+	RESUME_US = 600 * MS, /* a pause for a cut is not ended, but runs out */
 	SHORT_MS = 1000,      /* a failover-timeout below this lets no failover finish */
 };
 
@@ -58,6 +59,7 @@ static struct {
 		uint64_t life;
 		struct spell runs;
 		struct spell named;              /* a majority of the Sentinels tells it so */
+		sim_us named_at;                 /* when it last did, however briefly */
 		struct spell reaches[HOSTS_MAX]; /* that Sentinel */
 		bool saw_timeout[HOSTS_MAX];     /* that Sentinel's usual one */
 	} node[HOSTS_MAX];
@@ -279,6 +281,7 @@ why_it_writes(const struct sim *s, int i)
 	       sighted = q->sighted.last > q->at ? q->sighted.last : q->at;
 	/* The nodes have expected that the leader chooses its own host, or have seen it. */
 	bool beside = q->target == i && (q->record.beside || q->sighted.last > q->at + NOTICE_US);
+	bool named = o->named.on || (o->named_at > q->at && s->now - o->named_at <= RESUME_US);
 
 	if (q->promoted != 0 && q->promoted < sighted)
 		sighted = q->promoted;
@@ -293,7 +296,7 @@ why_it_writes(const struct sim *s, int i)
 	if (length(s, &q->sighted) > NOTICE_US && q->promoted == 0)
 		return NO_EXCEPTION;
 	if (told == 0 || s->now - told <= RETURN_US)
-		return o->named.on || o->runs.since > q->lost || s->now - q->lost > patience(s)
+		return named || o->runs.since > q->lost || s->now - q->lost > patience(s)
 		           ? MASTER_UNTOLD
 		           : NO_EXCEPTION;
 	if (beside || (q->promoted != 0 && q->sighted.last > q->promoted + NOTICE_US))
@@ -432,6 +435,8 @@ observe(struct sim *s, int x)
 		    length(s, &o->reaches[i]) > NOTICE_US && world.timeout[i].lowered == 0;
 	}
 	note(s, &o->named, 2 * naming > s->n_sentinels, NOTICE_US);
+	if (o->named.on)
+		o->named_at = s->now;
 }
 
 void
