@@ -796,6 +796,9 @@ class Checker:
         put("named, but no majority sees it up with one epoch", complement(self._agreed(instance, majority)))
         for h in nodes:
             put("named, but its line is slow", intersect(named[h], slow[h]))
+        put("named, but 30 % of the packets or more are lost", self._faults(r"loss [3-9]\d %"))
+        for h in nodes:
+            put("named, but in maintenance", intersect(named[h], self._faults(f"svipd maintenance {h}$")))
         for h in nodes:
             put("named, but it can't know yet how long the others wait for it", intersect(named[h], self._guard_unknown(h, instance)))
         for h in nodes:

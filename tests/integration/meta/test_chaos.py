@@ -298,6 +298,10 @@ def test_outages_and_lost_writes_are_counted_for_each_kind_of_fault():
     ((add(5, "h1"), (5.0, "log", {"host": "h1", "line": "info: mymaster: Sentinel is failing over: writes paused for at most 5000 ms"}),
       (5.5, "log", {"host": "h1", "line": "info: mymaster: writes resumed"})), "held"),
     ((add(5, "h1"),), "held"),
+    ((fault(5, 0, "svipd maintenance h1"), fault(12, 0, "svipd maintenance", "end")), "named, but in maintenance"),
+    ((fault(5, 0, "svipd maintenance h2"), fault(12, 0, "svipd maintenance", "end")), "named, nothing broken there, not held"),
+    ((fault(5, 0, "loss 60 %"), fault(12, 0, "loss", "end")), "named, but 30 % of the packets or more are lost"),
+    ((fault(5, 0, "loss 15 %"), fault(12, 0, "loss", "end")), "named, nothing broken there, not held"),
 ])
 def test_an_outage_is_explained_by_what_was_broken(more, what):
     checker = Checker(story(*WELL, gone(4.99), *more, writes(*STEADY, *(x / 10 for x in range(95, 201)))))
