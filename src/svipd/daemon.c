@@ -192,7 +192,7 @@ slot_begin(struct context *d, int s)
 	svip_ms until;
 	bool held = holds_left(id, &epoch, &until);
 
-	if (held && vip_inherit(s)) {
+	if (held && vip_inherit(s, until)) {
 		events_post(.kind = EV_INHERIT, .instance = s, .epoch = epoch, .until = until,
 		    .yes = holds_by_consent(id));
 		log_notice("%s: resuming the previous process's lease, %lld ms left",

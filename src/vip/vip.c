@@ -259,6 +259,7 @@ void
 vip_clear(int i, const char *what)
 {
 	no_renewal(&v.vip[i]);
+	v.vip[i].inherited = 0;
 	v.vip[i].what = what;
 	v.vip[i].refused = v.vip[i].stays = 0;
 	vip_turn(i, VIP_LEAVES);
@@ -361,7 +362,7 @@ void
 vip_drop(int i, bool reset)
 {
 	struct vip *p = &v.vip[i];
-	svip_ms ms = min_ms(p->until - REMOVAL_MS - clock_ms(), p->reset_ms);
+	svip_ms ms = min_ms(max_ms(p->until, p->inherited) - REMOVAL_MS - clock_ms(), p->reset_ms);
 
 	/* Skip the resets if the link is down, because none would arrive. */
 	p->parting_ms = reset && p->state == VIP_HELD && p->up && ms > 0 ? ms : 0;
@@ -452,6 +453,7 @@ vip_renew(int i, svip_ms until)
 	struct vip *p = &v.vip[i];
 
 	p->until = until;
+	p->inherited = 0;
 	if (p->renews)
 		return;
 	p->renews = true;

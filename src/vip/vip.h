@@ -105,9 +105,9 @@ void vip_add(int i, const char *interface, const struct svip_addr *, int n);
 /*
  * Tries to inherit the addresses from a previous svipd, without touching them; calls link() first.
  * Returns true, and counts them as held, if all are present as svipd adds them, have a limited
- * lifetime, and are allowed by the fence.
+ * lifetime, and are allowed by the fence. `until` is the end of that process's hold.
  */
-bool vip_inherit(int i);
+bool vip_inherit(int i, svip_ms until);
 
 /*
  * Starts an instance that inherits nothing, and calls link(). The next vip_confirm() removes

@@ -79,7 +79,8 @@ struct vip {
 	struct ifcache_member *member; /* owned; one for each address */
 	struct vip_routes *routes;     /* owned; NULL: the instance has never had routes */
 	svip_ms until;                 /* the end of the hold, as last requested */
-	bool renews; /* `until` is sent to the kernel at the end of this loop iteration */
+	svip_ms inherited; /* the end of the previous process's hold; 0 once renewed or released */
+	bool renews;       /* `until` is sent to the kernel at the end of this loop iteration */
 	/* owned; frees itself if it is still running when the instance is removed */
 	struct vip_request *request;
 	svip_ms expires; /* the earliest time at which the addresses' lifetime can end */

@@ -167,7 +167,7 @@ vip_reset_clients(int i, svip_ms ms)
 }
 
 bool
-vip_inherit(int i)
+vip_inherit(int i, svip_ms until)
 {
 	struct vips *v = vip_all();
 	struct vip *p = &v->vip[i];
@@ -190,6 +190,7 @@ vip_inherit(int i)
 		return false;
 	vip_turn(i, VIP_HELD);
 	p->until = p->expires = now; /* so that the first renewal sets both anew */
+	p->inherited = until;
 	return true;
 }
 

@@ -110,7 +110,7 @@ vip_remove(int i)
 }
 
 bool
-vip_inherit(int i)
+vip_inherit(int i, svip_ms until)
 {
 	look_at_link();
 	held = net_holder() == this_host;

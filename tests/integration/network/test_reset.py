@@ -102,6 +102,22 @@ def test_a_restart_within_the_lease_resets_nothing(make_cluster):
     assert idle.ended() is None and resets(c, "h1") == 0
 
 
+@pytest.mark.ci
+@pytest.mark.auto_failover_off
+def test_a_restarted_svipd_resets_if_the_master_has_moved_meanwhile(make_cluster):
+    c = make_cluster(lease=20.0)
+    idle = c.subscriber()
+    c.wait_replicas("h1")
+    c.end("h1", "svipd", signal.SIGUSR2)
+    c.sentinel_failover()
+    eventually(lambda: c.named() not in ("h1", None), "another master is named")
+    c.start_svipd("h1")
+    eventually(lambda: "master -> backup" in c.hosts["h1"].log(), "h1 releases")
+    assert "resuming the previous process's lease" in c.hosts["h1"].log()
+    took(c)
+    eventually(idle.ended, "the subscriber hears of the move")
+
+
 @pytest.mark.auto_failover_off
 def test_a_carrier_that_comes_back_finds_the_connections_as_they_were(make_cluster):
     """Without a link no reset would arrive, and the client would wait at a connection that nobody knows."""
