@@ -773,6 +773,8 @@ class Checker:
             put("held, but Redis is down there", intersect(held[h], self._down(h, key)))
         for h in nodes:
             put("held by one that isn't named any more", intersect(held[h], complement(named[h])))
+        for h in nodes:
+            put("held, but Redis is a replica there", intersect(held[h], self._healthy(h, instance, "role", lambda x: x["role"] == "slave")))
         slow = {h: union((x["t"], x["until"]) for x in self.lines.get("slow", []) if x["host"] == h) for h in nodes}
         for h in nodes:
             put("held, but its line is slow", intersect(held[h], slow[h]))

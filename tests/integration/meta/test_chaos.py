@@ -298,6 +298,7 @@ def test_outages_and_lost_writes_are_counted_for_each_kind_of_fault():
     ((add(5, "h1"), (5.0, "log", {"host": "h1", "line": "info: mymaster: Sentinel is failing over: writes paused for at most 5000 ms"}),
       (5.5, "log", {"host": "h1", "line": "info: mymaster: writes resumed"})), "held"),
     ((add(5, "h1"),), "held"),
+    ((add(5, "h1"), (5.0, "health", {"host": "h1", "instance": "mymaster", "role": "slave"})), "held, but Redis is a replica there"),
     ((fault(5, 0, "svipd maintenance h1"), fault(12, 0, "svipd maintenance", "end")), "named, but in maintenance"),
     ((fault(5, 0, "svipd maintenance h2"), fault(12, 0, "svipd maintenance", "end")), "named, nothing broken there, not held"),
     ((fault(5, 0, "loss 60 %"), fault(12, 0, "loss", "end")), "named, but 30 % of the packets or more are lost"),
