@@ -598,7 +598,7 @@ struct core_joint {
 	bool withdrawn; /* this node holds nothing until core_settle(); see core_withdraw() */
 };
 
-enum { CORE_ID_FILTER_BITS = 1 << 16 };
+enum { CORE_ID_BUCKETS = 4 * SVIP_INSTANCES_MAX };
 
 struct core {
 	struct core_conf conf;
@@ -623,11 +623,10 @@ struct core {
 	svip_ms next_due;
 	int end; /* all instance indexes are below this */
 	/*
-	 * A bitmap with a bit set for the low bits of each instance id that was ever added. Many
-	 * records in heartbeats have ids that are no instance's, and core_find() rejects nearly all
-	 * of those without a search.
+	 * A hash table of the instances' ids, with linear probing. Each bucket has an instance's
+	 * index + 1, or 0 if it is empty.
 	 */
-	uint8_t id_filter[CORE_ID_FILTER_BITS / 8];
+	uint16_t by_id[CORE_ID_BUCKETS];
 	svip_ms due[SVIP_INSTANCES_MAX];
 	struct instance inst[SVIP_INSTANCES_MAX]; /* see CORE_EACH() */
 	/*
@@ -764,8 +763,8 @@ void core_abandon(struct core *, svip_ms now, struct core_actions *out);
 int core_add(struct core *, uint64_t id, svip_ms now);
 void core_remove(struct core *, int instance);
 
-/* Returns the instance's index, or -1. The search starts at `from`. */
-int core_find(const struct core *, uint64_t id, int from);
+/* Returns the instance's index, or -1. `guess` is an index that is tried first. */
+int core_find(const struct core *, uint64_t id, int guess);
 
 /*
  * Fills a heartbeat with the node's own fields and as many instances as fit, starting at `first`.

@@ -75,6 +75,17 @@ core_init(struct core *c, const struct core_conf *conf, svip_ms now)
 	c->next_due = SVIP_NEVER;
 }
 
+/* Returns the bucket of by_id that has this id, or else the empty one where it belongs. */
+static size_t
+bucket_of(const struct core *c, uint64_t id)
+{
+	size_t at = id % CORE_ID_BUCKETS;
+
+	while (c->by_id[at] != 0 && c->inst[c->by_id[at] - 1].id != id)
+		at = (at + 1) % CORE_ID_BUCKETS;
+	return at;
+}
+
 int
 core_add(struct core *c, uint64_t id, svip_ms now)
 {
@@ -86,7 +97,7 @@ core_add(struct core *c, uint64_t id, svip_ms now)
 	if (i == c->end)
 		c->end++;
 	instance_init(&c->inst[i], id, now);
-	c->id_filter[id % CORE_ID_FILTER_BITS / 8] |= (uint8_t)(1u << id % 8);
+	c->by_id[bucket_of(c, id)] = (uint16_t)(i + 1);
 	c->due[i] = now;
 	c->next_due = now;
 	return i;
@@ -99,6 +110,9 @@ core_remove(struct core *c, int i)
 	memset(&c->inst[i], 0, sizeof(c->inst[i]));
 	while (c->end > 0 && !c->inst[c->end - 1].used)
 		c->end--;
+	memset(c->by_id, 0, sizeof(c->by_id));
+	CORE_EACH(k, c)
+		c->by_id[bucket_of(c, c->inst[k].id)] = (uint16_t)(k + 1);
 }
 
 void
@@ -185,19 +199,11 @@ fold_session(struct core *c, int s)
 }
 
 int
-core_find(const struct core *c, uint64_t id, int from)
+core_find(const struct core *c, uint64_t id, int guess)
 {
-	if (from < c->end && c->inst[from].used && c->inst[from].id == id)
-		return from;
-	if ((c->id_filter[id % CORE_ID_FILTER_BITS / 8] >> id % 8 & 1) == 0)
-		return -1;
-	for (int k = 0; k < c->end; k++) {
-		int i = (from + k) % c->end;
-
-		if (c->inst[i].used && c->inst[i].id == id)
-			return i;
-	}
-	return -1;
+	if (guess < c->end && c->inst[guess].used && c->inst[guess].id == id)
+		return guess;
+	return c->by_id[bucket_of(c, id)] - 1;
 }
 
 /* Records what a peer's heartbeat reports about each instance, and decides for each of them. */

@@ -243,6 +243,25 @@ every_state_and_every_reason_has_its_own_word(void **state)
 	}
 }
 
+static void
+ids_that_share_a_bucket_are_found_until_they_are_removed(void **state)
+{
+	/* The last bucket, so that the search must wrap around. */
+	const uint64_t last = CORE_ID_BUCKETS - 1;
+	struct core_conf conf = standard();
+
+	core_init(core, &conf, now);
+	for (int i = 0; i < N; i++)
+		core_add(core, last + (uint64_t)i * CORE_ID_BUCKETS, now);
+	assert_int_equal(core_find(core, last + 2 * CORE_ID_BUCKETS, 0), 2);
+	assert_int_equal(core_find(core, last + 3 * CORE_ID_BUCKETS, 0), -1);
+	post(&(struct core_event){ .kind = EV_FORGET, .instance = 1 });
+	core_remove(core, 1);
+	assert_int_equal(core_find(core, last, 2), 0);
+	assert_int_equal(core_find(core, last + CORE_ID_BUCKETS, 1), -1);
+	assert_int_equal(core_find(core, last + 2 * CORE_ID_BUCKETS, 0), 2);
+}
+
 int
 main(void)
 {
@@ -250,6 +269,7 @@ main(void)
 		T(each_instance_has_its_own_time_and_the_earliest_is_the_deadline),
 		T(a_newer_epoch_of_one_instance_does_not_disturb_another),
 		T(an_instance_keeps_its_number_when_others_go),
+		T(ids_that_share_a_bucket_are_found_until_they_are_removed),
 		T(the_end_follows_the_last_instance),
 		T(an_instance_that_is_added_begins_anew_and_is_looked_at_now),
 		T(confirmations_are_counted_at_the_epoch_that_most_confirm),
