@@ -148,13 +148,17 @@ carry_out(const struct core_action *a)
 static bool
 judge_next(void)
 {
+	uint64_t now_us;
+
 	decided.n = 0;
 	if (n_queued == 0) {
 		/* Restart at index 0, so that the queue's other memory pages stay untouched. */
 		first_queued = 0;
 		return false;
 	}
-	core_step(&context_get()->core, &queue[first_queued], clock_ms(), clock_us(), &decided);
+	now_us = clock_us();
+	core_step(
+	    &context_get()->core, &queue[first_queued], (svip_ms)(now_us / 1000), now_us, &decided);
 	first_queued = (first_queued + 1) % QUEUE_MAX;
 	n_queued--;
 	return true;

@@ -279,11 +279,10 @@ loss_watch_requested(int s)
 }
 
 void
-loss_watch_look(int s)
+loss_watch_look(int s, svip_ms now)
 {
 	const struct context *d = context_get();
 	struct watch *w = watch_of(s);
-	svip_ms now = clock_ms();
 	struct tally named;
 
 	follow_request(s, w, now);
@@ -297,10 +296,9 @@ loss_watch_look(int s)
 }
 
 void
-loss_watch_tick(int s)
+loss_watch_tick(int s, svip_ms now)
 {
 	struct watch *w = watch_of(s);
-	svip_ms now = clock_ms();
 
 	if (w->tracking && now - w->polled >= POLL_MS)
 		poll_redis(s, w);

@@ -10,9 +10,9 @@
 
 #include "wire/replication_reply.h"
 
-void loss_watch_look(int instance); /* checks whether the master has changed */
+void loss_watch_look(int instance, svip_ms now); /* checks whether the master has changed */
 /* Polls a local master and resends its offset when due. Call it with each heartbeat. */
-void loss_watch_tick(int instance);
+void loss_watch_tick(int instance, svip_ms now);
 
 /* Returns true if the present master is the result of auto-failover's last request. */
 bool loss_watch_requested(int instance);

@@ -179,18 +179,17 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 	return true;
 }
 
-void
-move_log_look(int i)
+static void
+look(int i, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[i];
 	struct watch *w = &watches[i];
-	svip_ms now = clock_ms();
 	int self = d->core.conf.self, holder = core_holder(&d->core, i, now), last;
 
 	if (w->id != in->id)
 		*w = (struct watch){ .id = in->id };
-	loss_watch_look(i);
+	loss_watch_look(i, now);
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
 	/*
 	 * Ignore a former holder whose heartbeats resume: it seems to have the VIP until its
@@ -222,6 +221,12 @@ move_log_look(int i)
 }
 
 void
+move_log_look(int i)
+{
+	look(i, clock_ms());
+}
+
+void
 move_log_restart_lost(int i, uint64_t keys_left, uint64_t keys_before)
 {
 	move_log_look(i);
@@ -232,14 +237,15 @@ void
 move_log_heard(int node, const struct heartbeat *hb)
 {
 	const struct core *core = &context_get()->core;
+	svip_ms now = clock_ms();
 
 	loss_watch_heard(node, hb);
 	for (int k = 0, from = 0; k < hb->n_instances; k++) {
 		int i = core_find(core, hb->instance[k].id, from);
 
 		if (i != -1) {
-			move_log_look(i);
-			from = i;
+			look(i, now);
+			from = i + 1;
 		}
 	}
 }
@@ -247,8 +253,10 @@ move_log_heard(int node, const struct heartbeat *hb)
 void
 move_log_tick(void)
 {
+	svip_ms now = clock_ms();
+
 	CORE_EACH(i, &context_get()->core) {
-		move_log_look(i);
-		loss_watch_tick(i);
+		look(i, now);
+		loss_watch_tick(i, now);
 	}
 }

@@ -111,9 +111,14 @@ reply_host(struct span name, struct span port, struct svip_host *out)
 bool
 reply_field(const struct redisReply *r, const char *name, struct span *value)
 {
-	for (size_t i = 0; i + 1 < r->elements; i += 2)
-		if (reply_says(r->element[i], name))
+	size_t len = strlen(name);
+	struct span key;
+
+	for (size_t i = 0; i + 1 < r->elements; i += 2) {
+		if (reply_span(r->element[i], &key) && key.len == len &&
+		    memcmp(key.at, name, len) == 0)
 			return reply_span(r->element[i + 1], value);
+	}
 	return false;
 }
 
