@@ -16,7 +16,7 @@ from typing import NamedTuple
 from netns import mortal, now
 
 GRACE = 10     # seconds in which a job that is overdue may save its logs
-USUAL = 80     # seconds that must be left for a job to begin: few of those that share the machine take longer
+USUAL = 90     # seconds that must be left for a job to begin: few of those that share the machine take longer
 STAGGER = 0.5  # seconds between the first starts of a pool, because a cluster is busiest while it starts
 
 

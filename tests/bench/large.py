@@ -12,7 +12,7 @@ import logs
 import scenes
 from automatic import call, info
 from netns import end_process, eventually, now, spawn
-from ways import VIP, WAYS, Svipd
+from ways import SYNC_DELAY, VIP, WAYS, Svipd
 
 OF = ("svipd", "keepalived", "redis-py")
 VALUE = 1000    # bytes, of the keys that fill the cluster
@@ -93,7 +93,7 @@ def rewrite(c, master):
 def resync(c, master):
     """Lasts until the replica has loaded the master's snapshot."""
     before, replica = int(info(c, master)["sync_full"]), next(name for name in c.nodes if name != master)
-    scenes.restart_empty(c, replica, 5)
+    scenes.restart_empty(c, replica, SYNC_DELAY)
     eventually(lambda: info(c, replica)["master_link_status"] == "up", f"{replica} is synchronised", patience=PATIENCE, every=0.3)
     assert int(info(c, master)["sync_full"]) > before, "there was no full synchronisation"
 

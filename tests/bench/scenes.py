@@ -2,6 +2,7 @@
 """What befalls a cluster, and what its client feels: one way, one scene, one record. All times in it are ms after the event."""
 
 import contextlib
+import random
 import shutil
 import signal
 import subprocess
@@ -18,6 +19,7 @@ GIVE_UP = 30                # seconds after Sentinel could have acted: an outage
 WATCH = 15                  # seconds for which a scene is watched at least, unless the master must move
 AWAY = 10                   # a partition or a reboot outlasts down-after-milliseconds by so many seconds
 CALM = 10                   # seconds of load before the event in which an address shouldn't move
+INFO_PERIOD = 10            # seconds between Sentinel's polls of a replica
 SERVED = 20                 # ms between two acknowledgements up to which a client is served
 
 
@@ -205,6 +207,8 @@ def run(way, scene, timing, folder, loaded=False):
         hammer = flood(c) if loaded else None
         if scene in BEFORE:
             BEFORE[scene](c)
+        if isinstance(c, Svipd) and scene in ANNOUNCED:
+            time.sleep(random.uniform(0, INFO_PERIOD))  # else every run would meet Sentinel's timers at the same point
         calm = now()
         time.sleep(CALM if loaded else 3)
         assert subscriber.ended() is None, "the subscriber was cut off before the event"

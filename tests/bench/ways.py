@@ -15,6 +15,7 @@ from netns import Child, now
 from observer import Writer
 
 VIP = "10.77.0.50"
+SYNC_DELAY = 5  # seconds: Redis's default repl-diskless-sync-delay
 TIMINGS = {"default": 30000, "5s": 5000, "3s": 3000, "1.5s": 1500}  # Sentinel's down-after-milliseconds
 
 
@@ -36,8 +37,7 @@ class Way(Cluster):
         self.hurry = hurry
         super().__init__(log_level="info", down_after=TIMINGS[timing], failover_timeout=180000, lease=self.lease_s,
                          settings={**self.keys, **(keys or {})},
-                         redis="save 3600 1\nrepl-timeout 60\nrepl-ping-replica-period 10\nrepl-diskless-sync-delay 5\n"
-                         + "appendonly yes\n" * aof + redis, **options)
+                         redis="save 3600 1\nrepl-timeout 60\nrepl-ping-replica-period 10\n" + "appendonly yes\n" * aof + redis, **options)
 
     def hurried(self):
         return super().hurried() if self.hurry else contextlib.nullcontext()
@@ -66,8 +66,17 @@ class Way(Cluster):
                 conf.write_text(conf.read_text() + line)
         super()._spawn(host, key, argv, **kw)
 
+    def _restore_sync_delay(self):
+        """A cluster starts without the delay before a full synchronisation, which would add 5 s to every run."""
+        for name in self.nodes:
+            for instance in self.instances:
+                with self.redis(name, instance.port) as r, open(self.hosts[name].dir / f"redis-{instance.port}.d/redis.conf", "a") as conf:
+                    r.call("CONFIG", "SET", "repl-diskless-sync-delay", SYNC_DELAY)
+                    print("repl-diskless-sync-delay", SYNC_DELAY, file=conf)
+
     def start(self):
         super().start(svipd=False)
+        self._restore_sync_delay()
         for name in self.nodes:
             self.boot_host(self.hosts[name])
         self.ready()
