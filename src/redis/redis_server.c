@@ -18,8 +18,8 @@
 enum {
 	COMMAND_MS = 2000,
 	LOG_EVERY_MS = 10000,
-	/* A Redis without AOF is checked once in this many ticks for whether it has one now. */
-	AOF_TICKS = 10,
+	/* A Redis without AOF is checked once in this many polls for whether it has one now. */
+	AOF_POLLS = 10,
 	/* The most ROLE commands that may be pending on one connection. */
 	ROLES_OUT_MAX = 4,
 };
@@ -31,7 +31,9 @@ struct link {
 	struct svip_host host;
 	struct rkeep keep;
 	int out;
-	bool again; /* a poll was requested while too many were pending */
+	svip_ms role_asked; /* when the last ROLE was sent */
+	unsigned polls;     /* counts the regular polls */
+	bool again;         /* a poll was requested while too many were pending */
 	/* Whether Redis was last logged as connected, and whether anything has been logged yet. */
 	bool said_up, said;
 	struct log_limit limit;
@@ -50,7 +52,6 @@ struct redis_server {
 	struct ev_loop *loop;
 	const struct settings *conf; /* the active settings */
 	struct ev_timer tick;
-	unsigned ticks;
 	const struct redis_server_owner *owner;
 	struct link link[SVIP_INSTANCES_MAX]; /* by instance */
 };
@@ -123,7 +124,19 @@ ask(struct link *l)
 	if (l->again || (!l->loaded && rconn_ask(l->keep.conn, RCONN_WORDS("INFO", "persistence"),
 	                                   on_loading, 0) != 0))
 		return;
+	l->role_asked = clock_ms();
 	l->out += rconn_ask(l->keep.conn, RCONN_WORDS("ROLE"), on_role, 0) == 0;
+}
+
+/* Sends the regular ROLE if the last one is at least `age_ms` old. */
+static void
+poll_role(struct link *l, svip_ms age_ms, svip_ms now)
+{
+	if (now - l->role_asked < age_ms)
+		return;
+	if (l->no_aof && (++l->polls + (unsigned)l->instance) % AOF_POLLS == 0)
+		rconn_command(l->keep.conn, RCONN_WORDS("INFO", "persistence"), on_loading, 0);
+	ask(l);
 }
 
 /* ---- writes ---- */
@@ -450,18 +463,36 @@ on_sample(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	on_info(ctx, tag, reply, asked);
 }
 
+/*
+ * Sends the INFO of a sample. If the regular ROLE is nearly due, it goes into the same write, so
+ * that a master which is sampled needs no poll of its own.
+ */
+static int
+sample(struct link *l, redis_server_told *told)
+{
+	struct rconn *conn = l->keep.conn;
+	int rc =
+	    l->run_id[0] == '\0' || l->one_section
+	        ? rconn_command(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told)
+	        : rconn_command(conn, RCONN_WORDS("INFO", "persistence", "replication", "keyspace"),
+	              on_sample, (uintptr_t)told);
+
+	if (rc == 0)
+		poll_role(l, l->set->conf->lease_ms * 7 / 20, clock_ms());
+	rconn_flush(conn);
+	return rc;
+}
+
 int
 redis_server_info(
     struct redis_server *set, int instance, enum redis_server_info what, redis_server_told *told)
 {
-	const struct link *l = &set->link[instance];
+	struct link *l = &set->link[instance];
 	struct rconn *conn = l->keep.conn;
 
-	if (what == INFO_SAMPLE && l->run_id[0] != '\0' && !l->one_section)
-		return rconn_ask(conn,
-		    RCONN_WORDS("INFO", "persistence", "replication", "keyspace"), on_sample,
-		    (uintptr_t)told);
-	if (what == INFO_ALL || what == INFO_SAMPLE)
+	if (what == INFO_SAMPLE)
+		return sample(l, told);
+	if (what == INFO_ALL)
 		return rconn_ask(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told);
 	return rconn_ask(conn, RCONN_WORDS("INFO", "replication"),
 	    what == INFO_CONFIG ? on_info_for_config : on_info, (uintptr_t)told);
@@ -528,35 +559,34 @@ on_down(struct rkeep *k, bool was_up, enum rconn_why why, const char *error)
 	l->set->owner->role(l->instance, clock_ms(), false, l->fault, k->error, error);
 }
 
+/*
+ * Runs four times per lease, and sends ROLE at every third tick unless a sample has carried one.
+ * The core does not acquire a VIP if Redis's last reply is older than a lease. More is not needed:
+ * the core asks for extra polls when it matters, and a lost connection is noticed at once.
+ */
 static void
 on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct redis_server *set = w->data;
+	svip_ms now = clock_ms();
 
-	set->ticks++;
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
-		struct link *l = &set->link[i];
-
-		if (l->set == NULL)
-			continue;
-		if (l->no_aof && (set->ticks + (unsigned)i) % AOF_TICKS == 0)
-			rconn_command(
-			    l->keep.conn, RCONN_WORDS("INFO", "persistence"), on_loading, 0);
-		ask(l);
+		if (set->link[i].set != NULL)
+			poll_role(&set->link[i], set->conf->lease_ms * 9 / 16, now);
 	}
 }
 
-/*
- * Applies new settings. The core does not acquire a VIP if Redis's last reply is older than a
- * lease, so ROLE is polled a bit more often than that. That is enough: the core asks for extra
- * polls when it matters, and a lost connection is noticed at once.
- */
 void
 redis_server_follow(struct redis_server *set, const struct settings *conf)
 {
+	double every = (double)(conf->lease_ms / 4) / 1000.0;
+
 	set->conf = conf;
-	set->tick.repeat = (double)(conf->lease_ms * 3 / 4) / 1000.0;
-	ev_timer_again(set->loop, &set->tick);
+	/* Leave a running timer alone: it shares its wake-ups with the heartbeats. */
+	if (set->tick.repeat != every) {
+		set->tick.repeat = every;
+		ev_timer_again(set->loop, &set->tick);
+	}
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
 		struct link *l = &set->link[i];
 

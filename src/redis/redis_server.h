@@ -85,7 +85,10 @@ enum redis_server_info {
 	INFO_REPLICATION,
 	INFO_CONFIG, /* INFO replication, plus min-replicas-to-write if that is in use */
 	INFO_ALL,    /* a plain INFO */
-	/* For frequent polls: run_id, and the sections persistence, replication and keyspace. */
+	/*
+	 * For frequent polls: run_id, and the sections persistence, replication and keyspace. The
+	 * regular ROLE is sent along when it is nearly due.
+	 */
 	INFO_SAMPLE,
 };
 /* Receives the parsed reply to INFO, or the reason why there is none. */

@@ -127,3 +127,22 @@ STORY(a_redis_on_another_port_is_not_the_master)
 	CHECK(holder() == NOBODY);
 	SAYS(svipctl(A, "status"), "redis-port");
 }
+
+SWEEP_BY(a_master_is_asked_its_role_with_a_sample_and_a_replica_by_itself, 0, 1, 1)
+{
+	int together = 0;
+
+	start(.manual = at == 1);
+	run(12000);
+	mark();
+	while (elapsed() < 15000) {
+		int sampled = expect(1100, "svipd.A > redis.A: INFO persistence replication");
+
+		run(1);
+		together += last("svipd.A > redis.A: ROLE") == sampled;
+	}
+	BETWEEN(together, 15, 20);
+	/* The check of the login sends one every 5 s. */
+	BETWEEN(count("svipd.A > redis.A: ROLE") - together, 0, 3);
+	BETWEEN(count("svipd.B > redis.B: ROLE"), 10, 14);
+}
