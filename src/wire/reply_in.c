@@ -7,18 +7,6 @@
 #include <string.h>
 
 bool
-reply_is(struct span s, const char *word)
-{
-	return s.len == strlen(word) && memcmp(s.at, word, s.len) == 0;
-}
-
-bool
-reply_begins(struct span s, const char *word)
-{
-	return s.len >= strlen(word) && memcmp(s.at, word, strlen(word)) == 0;
-}
-
-bool
 reply_span(const struct redisReply *r, struct span *s)
 {
 	if (r == NULL || (r->type != REDIS_REPLY_STRING && r->type != REDIS_REPLY_STATUS))

@@ -5,6 +5,8 @@
 #ifndef WIRE_REPLY_IN_H
 #define WIRE_REPLY_IN_H
 
+#include <string.h>
+
 #include "sentinel_reply.h"
 
 /* A string within a reply. It is not NUL-terminated. */
@@ -13,8 +15,18 @@ struct span {
 	size_t len;
 };
 
-bool reply_is(struct span, const char *word);
-bool reply_begins(struct span, const char *word);
+/* These two are inline, so that the compiler can measure a constant word. */
+static inline bool
+reply_is(struct span s, const char *word)
+{
+	return s.len == strlen(word) && memcmp(s.at, word, s.len) == 0;
+}
+
+static inline bool
+reply_begins(struct span s, const char *word)
+{
+	return s.len >= strlen(word) && memcmp(s.at, word, strlen(word)) == 0;
+}
 
 /* Gets the text of a string or status reply. Returns false for any other reply. */
 bool reply_span(const struct redisReply *, struct span *);
