@@ -74,6 +74,22 @@ keep_open(struct watch *w, struct probe *p, const struct svip_host *to)
 		    set_redis_auth(d->set, d->slot[w - watches].conf), &resolved);
 }
 
+/*
+ * Parses a reply to INFO, and returns true if it is valid. If Redis refuses this login, it
+ * closes the connection, because the next one logs in with the present settings.
+ */
+static bool
+read_info(struct probe *p, const struct redisReply *reply, struct replication_info *info)
+{
+	enum reply_fault fault = replication_reply_info(reply, info);
+
+	if (fault == REPLY_NO_AUTH || fault == REPLY_NO_PERMISSION) {
+		p->retry = clock_ms() + RETRY_MS;
+		probe_close(p);
+	}
+	return fault == REPLY_FINE;
+}
+
 /* ---- the local Redis ---- */
 
 static void
@@ -118,8 +134,8 @@ on_local(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	struct watch *w = watch_of(ctx);
 
 	if (reply != NULL)
-		set_role(w, replication_reply_info(reply, &info) == REPLY_FINE ? compare(w, &info)
-		                                                               : ENDPOINT_SILENT);
+		set_role(
+		    w, read_info(&w->local, reply, &info) ? compare(w, &info) : ENDPOINT_SILENT);
 }
 
 static void
@@ -156,7 +172,7 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 
 	if (reply == NULL)
 		return;
-	if (replication_reply_info(reply, &info) == REPLY_FINE && info.master) {
+	if (read_info(&w->master, reply, &info) && info.master) {
 		if (strcmp(w->id, info.id) != 0)
 			w->n_samples = 0;
 		memcpy(w->id, info.id, sizeof(w->id));

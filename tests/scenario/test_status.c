@@ -357,3 +357,17 @@ STORY(a_replica_passes_its_health_check_under_a_new_master)
 	SAYS(replica_check(B), "503 the local Redis is a master");
 	SAYS(replica_check(C), "200");
 }
+
+/* Only a new connection can use a password that a reload has added. */
+SWEEP_BY(the_replica_check_logs_in_again_if_redis_asks_for_a_password, A, B, 1)
+{
+	start(.conf = METRICS);
+	refuse(at, REDIS_PORT, BY_SVIPD, "INFO replication", "NOAUTH Authentication required.");
+	run(12000);
+	SAYS(replica_check(B), "503");
+	/* Other checks connect less than once a second. */
+	BETWEEN(count(text("svipd.B connects to redis.%c", 'A' + at)), 10, 24);
+	permit(at);
+	run(13000);
+	SAYS(replica_check(B), "200");
+}
