@@ -29,6 +29,7 @@ def start(c):
     c.observer.kill()  # a Python that hears of every renewal costs more than svipd
     run(c.hosts["client"].ns, "ip", "route", "add", "10.77.0.0/16", "dev", "eth0")
     c.start()
+    c.wait_calm()  # so many processes that start can stall a Sentinel, which then would do nothing for 30 s
 
 
 def held(c, node):
@@ -58,7 +59,7 @@ def switched(c):
 
 
 def accepts_writes(c, instance):
-    with contextlib.suppress(OSError, RespError), Resp(instance.vips[0], instance.port, ns=c.hosts["client"].ns, timeout=0.3) as r:
+    with contextlib.suppress(OSError, RespError), Resp(instance.vips[0], instance.port, ns=c.hosts["client"].ns, timeout=1) as r:
         return r.call("SET", "moved", 1) == "OK"
     return False
 
