@@ -50,6 +50,7 @@ LATEST = 2.2  # the largest guard: what is waited for while the others' are not 
 CONNECT = 1.2  # to connect to the Sentinels after a start or a cut: TCP repeats a SYN after a second, and svipd retries in 0.2 s
 WAITS = "named, nothing broken there, not held"
 ALLOWANCE = 0.1
+LOG_LATE = 3.0  # svipd's log is read, and dated, only between the nemesis's actions
 STAMP = 0.005  # by which a date in a Sentinel's log may be off
 INF = float("inf")
 PREFIXES = ("svipd", "redis", "sentinel", "link", "hand", "cold")  # of kinds of faults that have two words
@@ -665,11 +666,16 @@ class Checker:
             return "for the power was gone"
         if intersect(self._down(x["host"], "svipd"), [(hold.end - 0.02, hold.end)]):
             return "for svipd was down"
-        if not intersect(intersect(self._paths[x["host"], "client"], self._paths["client", x["host"]]), [end]):
+        ways = intersect(self._paths[x["host"], "client"], self._paths["client", x["host"]])
+        # The nemesis may take a while to make or undo a cut. The reset may have been lost at any time in between.
+        paths = self.lines.get("paths", [])
+        changing = [(p["from"], p["t"]) for before, p in zip([{"closed": []}, *paths], paths)
+                    if ([x["host"], "client"] in before["closed"]) != ([x["host"], "client"] in p["closed"])]
+        if not intersect(ways, [end]) or any(a <= hold.end <= b for a, b in changing):
             return "for it was cut off"
         change = re.compile(rf"{re.escape(self.instance_of[x['vip']])}: master -> [\w-]+ reason=([\w-]+)")
         said = [(abs(line["t"] - hold.end), change.search(line["line"])) for line in self.lines.get("log", [])
-                if line["host"] == x["host"] and abs(line["t"] - hold.end) < 0.3]
+                if line["host"] == x["host"] and -0.3 < line["t"] - hold.end < LOG_LATE]
         reason = min(((d, m[1]) for d, m in said if m), default=(0, "unknown"))[1]
         if reason not in ("link-down", "lease-expired"):
             self.long.append((hold.end, f"a subscriber to {x['vip']} on {x['host']} was not told (reason: {reason})"))
@@ -786,7 +792,8 @@ class Checker:
         for h in nodes:
             put("named, but Redis is down there", intersect(named[h], self._down(h, key)))
         for h in nodes:
-            put("named, but svipd is down there", intersect(named[h], self._down(h, "svipd")))
+            leaving = self._faults(f"svipd (upgrade|stop|kill) svipd {h}$")  # from the signal on
+            put("named, but svipd is down there", intersect(named[h], union(self._down(h, "svipd") + leaving)))
         for h in nodes:
             ways = [intersect(intersect(self._paths[h, s], self._paths[s, h]), complement(self._down(s, "sentinel")))
                     for s in self.setup["sentinels"]]
