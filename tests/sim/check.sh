@@ -63,6 +63,7 @@ done <<EOF
 -m data-requests 794238426
 -m data-requests 794238509
 -m data 794238616
+-m data 794240096
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))

@@ -18,6 +18,8 @@ static struct daemon {
 	svip_ms polled;
 	uint64_t keys;
 	struct write_guard guard;
+	sim_us
+	    guarded; /* start of the Redis that was connected in the guard's last turn; 0: none */
 	struct max_loss_memory memory;
 	bool resumed; /* it has looked for a block of an earlier process */
 
@@ -296,6 +298,20 @@ stopped_sentinels(const struct sim *s, int x)
 	return stopped;
 }
 
+/* The daemon consults the guard whenever a connection ends, even if Redis is back before a tick. */
+static void
+note_broken_connection(struct sim *s, int x, struct write_guard_facts facts)
+{
+	struct daemon *d = &daemons[x];
+	sim_us before = d->guarded;
+
+	d->guarded = facts.connected ? s->data->redis[x].started : 0;
+	if (before == 0 || d->guarded == 0 || before == d->guarded)
+		return;
+	facts.connected = false;
+	(void)write_guard_next(&d->guard, &s->node[x].core, 0, &facts, kernel_ms(s, x));
+}
+
 void
 daemon_guard(struct sim *s, int x, const struct trigger_facts *f)
 {
@@ -313,10 +329,12 @@ daemon_guard(struct sim *s, int x, const struct trigger_facts *f)
 		.ping = f->ping,
 		.request = &none };
 	bool paused = d->guard.until != 0;
-	unsigned actions =
-	    write_guard_next(&d->guard, &s->node[x].core, 0, &facts, kernel_ms(s, x));
-	int successor = f->node[d->guard.successor];
+	unsigned actions;
+	int successor;
 
+	note_broken_connection(s, x, facts);
+	actions = write_guard_next(&d->guard, &s->node[x].core, 0, &facts, kernel_ms(s, x));
+	successor = f->node[d->guard.successor];
 	if (paused != (d->guard.until != 0))
 		say(s, "node %d %s writes (reason %d)", x, paused ? "resumes" : "pauses",
 		    d->guard.reason);
