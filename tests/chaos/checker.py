@@ -183,11 +183,13 @@ class Checker:
         self.lines = lines
         self.setup = lines["setup"][0]
         self.end = lines["end"][0]["t"] if lines.get("end") else max(e["t"] for e in lines["address"])
+        # The witnesses are read one after the other, which can take seconds. Renewals are recorded only until then.
+        self.watched = min((x.get("watched", self.end) for x in lines.get("end", [])), default=self.end)
         self.instances = {i["name"]: i for i in self.setup["instances"]}
         self.instance_of = {v: i["name"] for i in self.instances.values() for v in i["vips"]}
         self.host_of = {a: n for n, addresses in self.setup["addresses"].items() for a in addresses}
         self.observer = Observer.of(lines.get("address", []), [(p["host"], p["t"]) for p in lines.get("power", [])])
-        self.prober = Prober.of([p["answer"] for p in lines.get("probe", [])], self.setup["macs"])
+        self.prober = Prober.of([p["answer"] for p in lines.get("probe", []) if p["answer"]["t"] <= self.watched], self.setup["macs"])
         lags = [e["lag_ms"] for e in lines.get("address", []) if "lag_ms" in e]
         self.lag = (max(lags) - min(lags)) / 1000 if lags else 0.0
         self._lags = [(e["t"], (e["lag_ms"] - min(lags)) / 1000) for e in lines.get("address", []) if "lag_ms" in e]
@@ -522,8 +524,7 @@ class Checker:
         broken = [(x["t"], ends.get(x["n"], x["done"] + 1.0)) for x in faults
                   if x["phase"] == "begin" and not re.match("sentinel (kill|stop|pause|outage)", x["what"])]
         broken += [span for host in self.setup["nodes"] for span in self._down(host, "svipd")]
-        watched = min((x.get("watched", self.end) for x in self.lines.get("end", [])), default=self.end)
-        return complement(lasting(union(broken), CALM), high=watched)
+        return complement(lasting(union(broken), CALM), high=self.watched)
 
     def _unchallenged(self, instance, host):
         """When its Redis was the only master, and no Sentinel named another. A failover is seen a moment late."""

@@ -325,6 +325,14 @@ def test_the_wait_for_an_older_lease_begins_when_svipd_has_connected(fault, conn
 
 
 @pytest.mark.ci
+@pytest.mark.parametrize("watched,found", [(18.0, False), (19.8, True)])
+def test_answers_are_judged_only_while_renewals_were_recorded(watched, found):
+    lines = story(fence(18, 19), answer(19.5, "aa", 2))
+    lines["end"][0]["watched"] = watched
+    assert any("without holding it" in text for _, text in Checker(lines).check()) == found
+
+
+@pytest.mark.ci
 @pytest.mark.parametrize("fetched,riddle", [(15.1, False), (19.0, True)])
 def test_no_outage_is_seen_after_the_writes_were_fetched(fetched, riddle):
     checker = Checker(story(*WELL, writes(*(x / 10 for x in range(151))), (0.0, "lost", {"writer": 0, "lost": [], "fetched": fetched})))
