@@ -20,7 +20,8 @@ BATCH = 5000    # of these keys in one script
 WARM = 3        # seconds of load before each event
 PATIENCE = 150  # seconds for a rewrite or a synchronisation
 # With Redis's default buffers a replica could never catch up under this load. Rewrites happen only where a scene asks for one.
-REDIS = "repl-backlog-size 256mb\nclient-output-buffer-limit replica 2gb 0 0\nauto-aof-rewrite-percentage 0\n"
+# Attempts to compress the random values would take most of the time of every snapshot.
+REDIS = "repl-backlog-size 256mb\nclient-output-buffer-limit replica 2gb 0 0\nauto-aof-rewrite-percentage 0\nrdbcompression no\n"
 FILL = "for i = ARGV[1], ARGV[1] + ARGV[2] - 1 do redis.call('SET', 'fill:' .. i, ARGV[3]) end"
 
 
