@@ -234,7 +234,8 @@ def many():
     forget_neighbours()
     vips = [f"10.9.1.{i}" for i in range(1, 101)] + [f"fd09::1:{i:x}" for i in range(1, 29)]
     cap = Capture(B, "vb", "(arp or icmp6) and ether src " + MACS[0])
-    text = spawn(A, "announce", 0.05, "va", "-", "-", *vips).communicate()[0]
+    # The stop comes right after the first burst. Without it, a driver that is 100 ms late sends the second one before it ends.
+    text = spawn(A, "announce", 0.05, "va", "-", 0, *vips).communicate()[0]
     cap.wait_for(228)
     frames = [l for _, l in cap.lines() if "10.9.1." in l or "fd09::1:" in l]
     verdict("128 addresses: 228 frames in the first burst, none lost", len(frames) == 228 and
