@@ -41,6 +41,13 @@ def outcome(process):
     return process.returncode, answer
 
 
+def forbid_cancelling(c):
+    """Withholds the permission without which svipd cannot cancel a failover that takes more than 4 s."""
+    for name in c.sentinels:
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("ACL", "SETUSER", "default", "-sentinel|set")
+
+
 def begin_and_stall(c, seconds):
     """Starts a handover, and has the replicas stand still before Sentinel has promoted one."""
     with c.redis("h2") as h2, c.redis("h3") as h3:
@@ -58,6 +65,7 @@ def begin_and_stall(c, seconds):
 @pytest.mark.redis7
 def test_writes_stay_paused_while_a_slow_promotion_can_complete(make_cluster):
     c = make_cluster(lease=2.0, settings={"hold-writes": '"off"'}, **DEFAULTS)
+    forbid_cancelling(c)
     writer = c.writer()
     status, answer = outcome(begin_and_stall(c, 8.2))
     assert status == 0, answer
@@ -65,8 +73,26 @@ def test_writes_stay_paused_while_a_slow_promotion_can_complete(make_cluster):
 
 
 @pytest.mark.redis7
+def test_a_slow_promotion_is_cancelled_and_the_old_master_keeps_every_write(make_cluster):
+    """The chosen replica still executes the promotion when it wakes up. Sentinel must then make it a replica again."""
+    c = make_cluster(lease=2.0, settings={"hold-writes": '"off"'}, **DEFAULTS)
+    writer = c.writer()
+    status, answer = outcome(begin_and_stall(c, 8.2))
+    assert status == 1 and "the failover was cancelled: no replica has been promoted" in answer["message"], answer
+    writer.wait_writing()
+    eventually(lambda: any("MASTER MODE enabled" in c.hosts[n].log("redis-6379") for n in ("h2", "h3")), "the late promotion")
+    with c.hurried():
+        c.wait_replicas("h1", patience=40)
+    assert c.wait_settled() == "h1" and c.epoch() == 0
+    writer.wait_writing()
+    with c.redis("h1") as r:
+        assert writer.lost(r) == 0
+
+
+@pytest.mark.redis7
 def test_writes_that_get_past_the_pause_are_reported_as_lost(make_cluster):
     c = make_cluster(lease=2.0, **DEFAULTS)
+    forbid_cancelling(c)
     process = begin_and_stall(c, 4)
     acknowledged, end = 0, now() + 20
     # Without a break: what comes before the promotion still reaches the replica. The demotion closes the connection.
