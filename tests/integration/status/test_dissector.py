@@ -14,7 +14,7 @@ import subprocess
 import netns
 import pytest
 from cluster import HEARTBEAT_PORT, REPO
-from netns import eventually, now
+from netns import now
 
 HEADER, INSTANCE, TAG = 112, 56, 32
 FLAG_JOINT = 0x0008
@@ -23,14 +23,18 @@ pytestmark = pytest.mark.skipif(not shutil.which("tshark"), reason="no tshark (D
 
 
 def frames(c, seconds, meanwhile=None):
-    """Heartbeats as Ethernet frames, as the client sees those of multicast."""
+    """Returns the heartbeats that the client sees by multicast, as Ethernet frames.
+
+    `meanwhile` starts a process. The capture then lasts until `seconds` after its end.
+    """
     with netns.inside(c.hosts["client"].ns):
         sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0800))
     found, end = [], now() + seconds
     sock.settimeout(0.2)
-    if meanwhile:
-        meanwhile()
+    process = meanwhile() if meanwhile else None
     while now() < end:
+        if process and process.poll() is None:
+            end = now() + seconds
         try:
             frame = sock.recv(4096)
         except TimeoutError:
@@ -38,6 +42,7 @@ def frames(c, seconds, meanwhile=None):
         if frame[23] == 17 and struct.unpack("!H", frame[36:38])[0] == HEARTBEAT_PORT:
             found.append(frame[:14 + struct.unpack("!H", frame[16:18])[0]])
     sock.close()
+    assert not process or process.poll() == 0, process.communicate(timeout=20)
     return found
 
 
@@ -133,8 +138,8 @@ def test_the_dissector_reads_a_move_to_the_last_field(make_cluster, tmp_path):
 
     def move():
         assert c.svipctl("h1", "maintenance", "on").returncode == 0
-        eventually(c.requested_failovers, "svipd hands the master over")
-    seen = frames(c, 7, move)
+        return c.begin_svipctl("h1", "handover", "mymaster", "--now", stdout=subprocess.PIPE)
+    seen = frames(c, 3, move)
     layers = dissected(tmp_path / "move.pcap", seen)
     assert len(layers) == len(seen) > 20
     for layer, frame in zip(layers, seen):
