@@ -237,8 +237,9 @@ instances_are_found_by_their_numbers_whatever_the_order_of_the_file(void **state
 
 	/* "mymaster" was taken out, and came again after "other" and a third one */
 	core.inst[2] = core.inst[0];
-	core.inst[0].used = false;
 	core.end = 3;
+	core.inst[0].forgotten = true;
+	core_remove(&core, 0);
 	slot[2] = slot[0];
 	core.inst[1].state = CORE_FAULT;
 	core.inst[1].reason = WHY_LINK_DOWN;
@@ -257,7 +258,8 @@ instances_are_found_by_their_numbers_whatever_the_order_of_the_file(void **state
 	assert_string_equal(
 	    word(at(j, "instances", 1), "why"), "fault: interface eth1 is down or gone");
 	json_decref(j);
-	core.end = 2; /* "mymaster" isn't in the core yet */
+	core.inst[2].forgotten = true; /* "mymaster" is not in the core yet */
+	core_remove(&core, 2);
 	j = ask("status");
 	assert_int_equal(json_array_size(json_object_get(j, "instances")), 1);
 	json_decref(j);
