@@ -156,7 +156,7 @@ def wait_proxied(c, port, names, patience=30):
         found = set()
         for _ in range(6):
             host = None
-            with contextlib.suppress(OSError, RespError, ValueError), Resp("127.0.0.1", port, ns=c.hosts["client"].ns, patience=PATIENCE) as r:
+            with contextlib.suppress(OSError, RespError, ValueError), Resp("127.0.0.1", port, ns=c.hosts["client"].ns, timeout=PATIENCE) as r:
                 host = Path(r.call("CONFIG", "GET", "dir")[1]).parent.name
             found.add(host)
         return found

@@ -186,4 +186,4 @@ def test_a_configuration_is_generated_by_tls(secured):
     assert 'vip "mymaster"' in text and f'\tcert-file = "{c.dir}/svipd.crt"' in text, text
     other = Authority(c.dir, "other")
     text = generate(f"--cacert={other.crt}", *files[1:])
-    assert 'vip "mymaster"' not in text and "certificate verify failed" in text, text
+    assert 'vip "mymaster"' not in text and "its certificate was not issued by the CA in --cacert" in text, text
