@@ -191,16 +191,17 @@ count_writes(const struct data *d, const struct redis *r)
 
 /*
  * Returns true if the loss is the price of a late svipd (doc/SAFETY.md, "The price"). It started
- * after its Redis, only writes since that Redis' start are lost, and a greater number is kept.
+ * within ten seconds after its Redis, only writes since then are lost, and more are kept.
  */
 static bool
 is_price_of_late_start(const struct data *d, const struct request *q, int x, int lost)
 {
 	const struct redis *old = &d->redis[q->master];
+	sim_us started = world.host[q->master].runs.since;
 
-	return q->kind == TRIGGER_REDIS_RESTARTED &&
-	       world.host[q->master].runs.since > old->started &&
-	       d->write[lost].at >= old->started &&
+	/* Redis gives its uptime in whole seconds. */
+	return q->kind == TRIGGER_REDIS_RESTARTED && started > old->started && started <= q->at &&
+	       started - old->started <= 11 * SECOND && d->write[lost].at >= old->started &&
 	       count_writes(d, &d->redis[x]) > count_writes(d, old);
 }
 
@@ -210,7 +211,7 @@ harm_promotes(struct sim *s, int i, int x)
 	const struct request *q = &world.request[i];
 	const struct data *d = s->data;
 	const struct redis *old = &d->redis[q->master], *new = &d->redis[x];
-	/* A master that Sentinel has made a replica may have loaded a former master's data since. */
+	/* If Sentinel has demoted the master, it may have loaded a former master's data since. */
 	int owed = old->master ? old->has.last : world.host[q->master].mastered;
 	int lost = redis_lacks(s, owed, new->has.last);
 	int gained = redis_lacks(s, new->has.last, owed);
@@ -296,7 +297,8 @@ static bool
 is_price_of_second_cut(const struct sim *s, const struct host *h, int i)
 {
 	return s->sentinel[i].unanswered < h->cut[i].since - DATA_TICK_US &&
-	       h->cut[i].since < h->paused.since;
+	       h->cut[i].since < h->paused.since &&
+	       length(s, &h->paused) <= s->down_after * 2 / 3 + 2 * DATA_TICK_US;
 }
 
 static void
