@@ -815,7 +815,8 @@ class Checker:
             put("named, but still connecting to the Sentinels",
                 intersect(named[h], self._connecting(h, vip, union(cut_off[h] + self._down(h, "svipd")))))
         put(WAITS, [(-INF, INF)])
-        most = {"held": 2.0, WAITS: self.setup["lease"] * 1.02 + LATEST + 0.5}
+        most = {"held": 2.0, "held, but Redis is a replica there": self.setup["lease"] + 0.5,
+                WAITS: self.setup["lease"] * 1.02 + LATEST + 0.5}
         for begin, length in gaps:
             rest, parts, longest = [(begin, begin + length)], {}, {}
             for what, spans in sets.items():
