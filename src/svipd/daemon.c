@@ -201,7 +201,7 @@ slot_begin(struct context *d, int s)
 	}
 	if (held) {
 		log_notice(
-		    "%s: the previous process held the VIP, but an address has changed since: removed until the Sentinels confirm this node again",
+		    "%s: the previous process held the VIP, but an address has changed since, or has expired: removed until the Sentinels confirm this node again",
 		    d->slot[s].name);
 		holds_clear(id);
 	}
