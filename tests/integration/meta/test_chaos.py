@@ -309,7 +309,7 @@ def test_an_outage_is_explained_by_what_was_broken(more, what):
     checker = Checker(story(*WELL, gone(4.99), *more, writes(*STEADY, *(x / 10 for x in range(95, 201)))))
     checker.check()
     assert max(checker.figures.parts, key=checker.figures.parts.get) == what, checker.figures.parts
-    assert bool(checker.long) == (what in ("held", "named, nothing broken there, not held"))
+    assert bool(checker.long) == (what in ("held", "held, but Redis is a replica there", "named, nothing broken there, not held"))
 
 
 @pytest.mark.ci
