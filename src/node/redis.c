@@ -182,9 +182,9 @@ redis_give_writes_back(int i)
 void
 redis_resume_if_due(int i)
 {
-	const struct context *d = context_get();
+	const struct core *c = &context_get()->core;
 
-	if (!resume_due[i] || core_holds(&d->core, &d->core.inst[i]))
+	if (!resume_due[i] || (core_holds(c, &c->inst[i]) && !c->inst[i].role_master))
 		return;
 	resume_due[i] = false;
 	redis_give_writes_back(i);

@@ -51,7 +51,10 @@ void redis_give_writes_back(int instance);
  */
 void redis_eager(int instance);
 
-/* After a change of state: resumes writes if that was put off until the addresses are released. */
+/*
+ * Resumes writes if that was put off because the holder's Redis was not known to be a master. Call
+ * it when the instance's state changes, and when Redis turns out to be a master.
+ */
 void redis_resume_if_due(int instance);
 
 #endif

@@ -116,6 +116,28 @@ STORY(a_restart_that_svipd_has_missed_is_noticed_by_the_uptime)
 	CHECK(fake_redis_last(&world->redis[master()])->keys > 1300);
 }
 
+/* The check ends while Redis' next answer to ROLE is still on its way. */
+STORY(a_successor_resumes_writes_as_soon_as_it_has_checked_a_young_master)
+{
+	start();
+	restart_a(10, AOF);
+	run(3000);
+	CHECK(holder() == A);
+	leave_svipd(A);
+	run(50);
+	mark();
+	start_svipd(A);
+	expect(100, "resuming the previous process's lease");
+	expect(100, "svipd.A notice: *pausing writes");
+	freeze_redis(A, true);
+	run(300);
+	freeze_redis(A, false);
+	expect(50, UNPAUSE);
+	run(3000);
+	CHECK(healthy() && holder() == A);
+	BETWEEN(longest_outage(), 300, 400);
+}
+
 STORY(a_restart_that_svipd_has_missed_is_noticed_by_the_loading)
 {
 	start();
