@@ -452,7 +452,8 @@ observe(struct sim *s, int x)
 		others &= y == x || is_well(s, y, x);
 		note(s, &h->serves[y],
 		    master && !paused && kernel_answers(s, x) && h->runs.on &&
-		        world.host[y].runs.on && both_ways(s, x, y) && s->now >= s->mute[x],
+		        world.host[y].runs.on && both_ways(s, x, y) && s->now >= s->mute[x] &&
+		        s->now >= s->mute[y],
 		    BEAT_US);
 	}
 	for (int i = 0; i < s->n_sentinels; i++) {
