@@ -453,7 +453,15 @@ failover_followup_begin(int s, const struct failover_request *r)
 void
 failover_followup_replied(int s, bool accepted)
 {
-	followup_replied(followup_of(s), accepted, clock_ms());
+	svip_ms now = clock_ms();
+	struct watch *w = watch_of(s);
+
+	followup_replied(followup_of(s), accepted, now);
+	/* A peer that still follows an earlier request ignores this one until it has begun. */
+	if (accepted && w != NULL) {
+		tell(s, w, now);
+		events_send(false);
+	}
 	wake();
 }
 

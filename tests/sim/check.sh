@@ -64,6 +64,8 @@ done <<EOF
 -m data-requests 794238509
 -m data 794238616
 -m data 794240096
+-m data 915428867
+-m data-requests 915428220
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))

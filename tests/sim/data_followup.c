@@ -209,6 +209,8 @@ watch_begin(struct sim *s, int x, const struct record_request *r, bool accepted)
 	w->held = true;
 	tell(s, x);
 	followup_replied(&w->request, accepted, kernel_ms(s, x));
+	if (accepted)
+		tell(s, x);
 	wake(s, x);
 }
 
