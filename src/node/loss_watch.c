@@ -275,7 +275,8 @@ loss_watch_requested(int s)
 	/* If follow_request() has not seen this request, decide by its epoch and time alone. */
 	if (r->kind == TRIGGER_NONE || r->at != w->request_at)
 		return slot_epochs_requested(&slot->epochs, r);
-	return r->epoch == slot->epochs.previous && slot->epochs.since < w->request_until;
+	return slot->epochs.follows && r->epoch == slot->epochs.previous &&
+	       slot->epochs.since < w->request_until;
 }
 
 void

@@ -52,6 +52,21 @@ STORY(a_switchover_after_an_aborted_failover_names_no_requester)
 		SAYS(svipctl(h, "history"), "\"why\":\"switchover\"");
 }
 
+STORY(a_holder_that_returns_before_the_first_failover_names_no_requester)
+{
+	start();
+	for (int h = B; h <= C; h++)
+		refuse(h, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	power_off(A);
+	run(500);
+	power_on(A, EMPTY);
+	expect(10000, FAILOVER);
+	expect(40000, "host.A takes the VIP");
+	run(2000);
+	SAYS(svipctl(A, "history"), "\"moves\":*\"to\":\"10.0.0.11\"");
+	SAYS(svipctl(A, "history"), "!\"moves\":*requested_by");
+}
+
 STORY(a_master_that_restarts_empty_and_stays_has_lost_its_keys)
 {
 	start();
