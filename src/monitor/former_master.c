@@ -187,6 +187,8 @@ former_master_check(int s)
 	}
 	if ((actions & GUARD_RESUME) != 0 && d->set->hold_writes)
 		redis_give_writes_back(s);
+	else
+		redis_resume_if_due(s);
 	if ((actions & GUARD_DEMOTE) != 0 && !failover_pauses(s) && !d->slot[s].redis_loading &&
 	    d->slot[s].trouble->demote_error[0] == '\0')
 		demote(s, d->core.inst[s].view[a->guard.successor].epoch, now);

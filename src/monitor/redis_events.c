@@ -91,8 +91,6 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	if (in->role_master && !was_master)
 		auto_failover_soon();
 	former_master_check(i);
-	if (in->role_master)
-		redis_resume_if_due(i);
 }
 
 static void

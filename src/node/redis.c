@@ -163,15 +163,19 @@ redis_give_writes_back(int i)
 	const struct instance *in = &d->core.inst[i];
 	const struct handover *h = d->slot[i].handover;
 
-	/*
-	 * Keep writes paused while the core, a handover or the write guard needs that. The core is
-	 * ignored for a replaced master that could not be demoted: if its pause just expired, Redis
-	 * would execute the queued commands, so its clients are disconnected below instead.
-	 */
-	if ((d->set->hold_writes && in->writes_until > clock_ms() && !is_left_behind(i)) ||
-	    (h != NULL && h->pause.on) || d->slot[i].auto_failover.guard.until > clock_ms())
+	resume_due[i] = false;
+	if (h != NULL && h->pause.on) /* the handover calls this again when it ends */
 		return;
-	resume_due[i] = core_holds(&d->core, in) && !in->role_master;
+	/*
+	 * The core and the write guard may just let their own pause expire, while Redis keeps the
+	 * longest that it was given. So remember to try again. The core is ignored for a replaced
+	 * master that could not be demoted: if its pause just expired, Redis would execute the
+	 * queued commands, so its clients are disconnected below instead.
+	 */
+	resume_due[i] =
+	    (d->set->hold_writes && in->writes_until > clock_ms() && !is_left_behind(i)) ||
+	    d->slot[i].auto_failover.guard.until > clock_ms() ||
+	    (core_holds(&d->core, in) && !in->role_master);
 	if (resume_due[i])
 		return;
 	if (is_left_behind(i))
@@ -182,12 +186,8 @@ redis_give_writes_back(int i)
 void
 redis_resume_if_due(int i)
 {
-	const struct core *c = &context_get()->core;
-
-	if (!resume_due[i] || (core_holds(c, &c->inst[i]) && !c->inst[i].role_master))
-		return;
-	resume_due[i] = false;
-	redis_give_writes_back(i);
+	if (resume_due[i])
+		redis_give_writes_back(i);
 }
 
 void

@@ -52,8 +52,8 @@ void redis_give_writes_back(int instance);
 void redis_eager(int instance);
 
 /*
- * Resumes writes if that was put off because the holder's Redis was not known to be a master. Call
- * it when the instance's state changes, and when Redis turns out to be a master.
+ * Tries again if redis_give_writes_back() has had to keep the pause. Call it a few times a second,
+ * and when the instance's state or Redis' role may have changed.
  */
 void redis_resume_if_due(int instance);
 

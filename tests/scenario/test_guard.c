@@ -36,6 +36,31 @@ SWEEP_BY(the_pause_ends_with_the_cut, 1400, 3400, 250)
 	CHECK(healthy() && holder() == A && lost_writes() == 0);
 }
 
+/*
+ * svipd learns of this failover only from Sentinel's events, which pause writes for 5 s. The abort
+ * cannot lift that pause while the node is cut off.
+ */
+STORY(a_pause_for_an_aborted_failover_ends_with_the_cut)
+{
+	start(.conf = "auto-failover-after = \"6s\"");
+	for (int h = B; h <= C; h++)
+		refuse(h, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	refuse(A, SENTINEL_PORT, BY_SVIPD, "SENTINEL", NOPERM);
+	isolate(A);
+	expect(1500, PAUSED);
+	tell_sentinel(A, "SENTINEL FAILOVER mymaster");
+	expect(300, "svipd.A > redis.A: CLIENT PAUSE [45]??? WRITE");
+	tell_sentinel(A, "SENTINEL SET mymaster failover-timeout 1");
+	expect(500, "sentinel.A event: -failover-abort");
+	run(100);
+	never(RESUMED);
+	permit(A);
+	heal();
+	expect(1500, RESUMED);
+	run(1000);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
+}
+
 STORY(the_pause_never_makes_sentinel_fail_over)
 {
 	start(.down_after_ms = 6000);

@@ -20,6 +20,7 @@ static struct daemon {
 	struct write_guard guard;
 	sim_us
 	    guarded; /* start of the Redis that was connected in the guard's last turn; 0: none */
+	bool resume_due; /* Redis' pause is longer than anybody needs it */
 	struct max_loss_memory memory;
 	bool resumed; /* it has looked for a block of an earlier process */
 
@@ -283,6 +284,7 @@ daemon_pause(struct sim *s, int x)
 		r->paused_until = 0;
 	else if (r->paused_until < kernel_when(s, x, until))
 		r->paused_until = kernel_when(s, x, until);
+	daemons[x].resume_due = r->paused_until != 0 && r->paused_until > kernel_when(s, x, until);
 }
 
 static uint32_t
@@ -338,7 +340,7 @@ daemon_guard(struct sim *s, int x, const struct trigger_facts *f)
 	if (paused != (d->guard.until != 0))
 		say(s, "node %d %s writes (reason %d)", x, paused ? "resumes" : "pauses",
 		    d->guard.reason);
-	if ((actions & (GUARD_PAUSE | GUARD_RESUME)) != 0)
+	if ((actions & (GUARD_PAUSE | GUARD_RESUME)) != 0 || d->resume_due)
 		daemon_pause(s, x);
 	if ((actions & GUARD_DEMOTE) != 0 && redis_ready(s, x) && s->redis_master[x] &&
 	    both_ways(s, x, successor) && redis_ready(s, successor) && s->redis_master[successor] &&
