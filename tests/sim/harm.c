@@ -395,8 +395,9 @@ is_replaceable(const struct sim *s, int m)
 		const struct redis *r = &d->redis[x];
 
 		if (h->serves[x].last < lost - DATA_TICK_US ||
-		    (x != m && (r->master || r->priority == 0 || r->linked < lost - DATA_TICK_US ||
-		                   r->started > lost || s->now - lost > 9 * s->down_after ||
+		    (x != m && (r->master || r->priority == 0 || r->linked == SIM_NEVER ||
+		                   r->linked < lost - DATA_TICK_US || r->started > lost ||
+		                   s->now - lost > 9 * s->down_after ||
 		                   d->write[r->has.last].at < lost - 200 * MS)))
 			return false;
 	}
