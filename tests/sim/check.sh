@@ -66,6 +66,9 @@ done <<EOF
 -m data 794240096
 -m data 915428867
 -m data-requests 915428220
+-m data-requests 51000414
+-m data-requests 51000518
+-m data-requests 51001192
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))

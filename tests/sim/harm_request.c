@@ -217,6 +217,17 @@ sees_wrong_target(const struct sim *s, int x, int i)
 	       (listed.run_id != 0 && !was_judged(q, listed.run_id));
 }
 
+/* Returns true if node x knows of a request that was made after the nodes had given up on q. */
+static bool
+has_moved_on(const struct sim *s, const struct followed *q, int x)
+{
+	for (struct followed *p = world.request; p < world.request + s->n_sentinels; p++) {
+		if (p->gen != 0 && p->told[x] != 0 && p->at > q->at + PENDING_US)
+			return true;
+	}
+	return false;
+}
+
 static void
 check_pending(struct sim *s, int i)
 {
@@ -224,7 +235,8 @@ check_pending(struct sim *s, int i)
 	bool pending = is_pending(s, i), sighted = false;
 
 	for (int x = 0; x < s->n_nodes; x++) {
-		bool watches = q->told[x] != 0 && world.node[x].reaches[i].on;
+		bool watches =
+		    q->told[x] != 0 && world.node[x].reaches[i].on && !has_moved_on(s, q, x);
 
 		note(s, &q->watches[x], watches && pending, 0);
 		note(s, &q->idle[x], watches && !s->sentinel[i].failing_over, NOTICE_US);
