@@ -69,6 +69,7 @@ done <<EOF
 -m data-requests 51000414
 -m data-requests 51000518
 -m data-requests 51001192
+-m data-requests 52100172
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))

@@ -109,6 +109,7 @@ void pending_reports_master(struct sim *, int sentinel); /* its target does, in 
 /* data_daemon.c */
 void daemon_start(int x);
 bool daemon_withholds_role(const struct sim *, int x); /* Redis is loading, or not yet trusted */
+bool daemon_suspects(int x); /* Redis has restarted, and a replica may have more data */
 void daemon_gather(struct sim *, int x, const struct trigger *, struct trigger_facts *);
 void daemon_guard(struct sim *, int x, const struct trigger_facts *);
 void daemon_pause(struct sim *, int x); /* the core or the guard has changed its pause */

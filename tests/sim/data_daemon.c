@@ -273,6 +273,12 @@ daemon_may_request(
 
 /* ---- the guard ---- */
 
+bool
+daemon_suspects(int x)
+{
+	return daemons[x].step == COMPARING || daemons[x].step == STALE;
+}
+
 /* Redis has one pause, which only CLIENT UNPAUSE shortens: the last one to need it ends it. */
 void
 daemon_pause(struct sim *s, int x)
@@ -323,7 +329,7 @@ daemon_guard(struct sim *s, int x, const struct trigger_facts *f)
 		.connected = s->redis_up[x] && s->data->redis[x].up,
 		.starting = f->redis_down,
 		.replica = f->redis_replica,
-		.suspect = d->step == COMPARING || d->step == STALE,
+		.suspect = daemon_suspects(x),
 		.pending = followup_holds(watch_request(s, x), kernel_ms(s, x)),
 		.selected = watch_selected(s, x),
 		.lag_ms = DATASET_LAG_MS,

@@ -290,14 +290,17 @@ is_unchallenged(const struct sim *s, int x)
 }
 
 /*
- * Returns true if that Sentinel's ping was already waiting before a further cut, for which the
- * present pause began. That pause has a limit of its own (doc/SAFETY.md, "The price").
+ * Returns true if that Sentinel's ping was already waiting when the present pause began, for a
+ * further cut or for a restarted Redis after a cut. That pause has a limit of its own
+ * (doc/SAFETY.md, "The price").
  */
 static bool
-is_price_of_second_cut(const struct sim *s, const struct host *h, int i)
+is_price_of_second_pause(const struct sim *s, int x, int i)
 {
-	return s->sentinel[i].unanswered < h->cut[i].since - DATA_TICK_US &&
-	       h->cut[i].since < h->paused.since &&
+	const struct host *h = &world.host[x];
+	sim_us before = daemon_suspects(x) ? h->cut[i].last : h->cut[i].since - DATA_TICK_US;
+
+	return s->sentinel[i].unanswered < before && h->cut[i].since < h->paused.since &&
 	       length(s, &h->paused) <= s->down_after * 2 / 3 + 2 * DATA_TICK_US;
 }
 
@@ -313,7 +316,7 @@ check_pause(struct sim *s, int x)
 		const struct sentinel *t = &s->sentinel[i];
 
 		down += t->up && t->blocked && s->now - t->unanswered > s->down_after &&
-		        !is_price_of_second_cut(s, h, i);
+		        !is_price_of_second_pause(s, x, i);
 	}
 	if (down >= 2 && !request_excuses_pause(s, x))
 		fail(s, "the pause of redis %d, since %.3f s, makes Sentinel fail over", x,
