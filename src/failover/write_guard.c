@@ -12,6 +12,8 @@ enum {
 	REQUEST_MS = 5000,
 	/* The break between two long pauses, in which Redis answers Sentinel's queued pings. */
 	REST_MS = 300,
+	/* Leaves as much time for the next pause as the renewal of a short one does. */
+	HUNG_EARLY_MS = GUARD_SHORT_MS - GUARD_SHORT_RENEW_MS,
 	/*
 	 * After a partition, writes stay paused for up to this long, until the remaining Sentinels
 	 * and peers are heard.
@@ -352,11 +354,11 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 	                                              : GUARD_NONE;
 
 	/*
-	 * A failover can hang for minutes. Once it has reached its time limit for pausing writes,
-	 * mark it as hung, so that it does not prevent a pause for another reason.
+	 * A failover can hang for minutes. Mark it as hung shortly before its time limit for
+	 * pausing writes, so that a pause for another reason can follow without a gap.
 	 */
 	g->hung = moving && !replaced && !f->pending &&
-	          (g->hung || (g->reason == GUARD_MOVING && now >= limit(g)));
+	          (g->hung || (g->reason == GUARD_MOVING && now >= limit(g) - HUNG_EARLY_MS));
 	if (moving && (!g->hung || reason == GUARD_NONE))
 		reason = GUARD_MOVING;
 	note_down_after(g, c, in, f);

@@ -361,6 +361,17 @@ a_failover_that_hangs_does_not_prevent_a_later_pause(void **state)
 	assert_in_range(until_paused(false), 18800, 19000);
 }
 
+static void
+the_pause_for_a_cut_takes_over_from_a_hung_failover_without_a_gap(void **state)
+{
+	failing = 1;
+	ping[0].elected = true;
+	assert_int_equal(until_paused(true), STEP_MS);
+	heard = answering = 1;
+	for (svip_ms end = now + GUARD_MOVING_MS + 2000; now < end; step())
+		assert_true(paused_until > now + STEP_MS);
+}
+
 int
 main(void)
 {
@@ -380,6 +391,8 @@ main(void)
 		cmocka_unit_test_setup(
 		    a_long_pause_goes_on_while_the_leader_reconfigures_the_replicas, start),
 		cmocka_unit_test_setup(a_failover_that_hangs_does_not_prevent_a_later_pause, start),
+		cmocka_unit_test_setup(
+		    the_pause_for_a_cut_takes_over_from_a_hung_failover_without_a_gap, start),
 		cmocka_unit_test_setup(
 		    a_pause_that_is_about_to_end_is_renewed_in_time_for_a_request, start),
 		cmocka_unit_test_setup(not_with_on_quorum_loss_hold, start),
