@@ -343,8 +343,10 @@ check_writes(struct sim *s, int i)
 bool
 request_excuses_pause(struct sim *s, int x)
 {
+	bool heard_event = s->node[x].core.inst[0].writes_until > kernel_ms(s, x);
+
 	for (struct followed *q = world.request; q < world.request + s->n_sentinels; q++) {
-		if (q->gen != 0 && q->master == x && q->told[x] != 0 &&
+		if (q->gen != 0 && q->master == x && (q->told[x] != 0 || heard_event) &&
 		    s->down_after < 2 * PENDING_US &&
 		    s->now - s->down_after < q->open + PENDING_US) {
 			excuse(s, q, SENTINEL_DUE);
