@@ -217,6 +217,13 @@ has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bo
 	if (current && its > lasting + (master->aof ? LAST_DELETIONS + lasting / 100 : 0))
 		return true;
 	/*
+	 * A replica of another history may be a former master of a split. However many keys it has,
+	 * it may lack those that the master has loaded.
+	 */
+	if (!current && master->keys > 0 && r->needed.history != 0 &&
+	    replica->at.history != r->needed.history)
+		return false;
+	/*
 	 * A lagging replica still has keys that clients have deleted since. So only the loss of
 	 * most keys counts, and only if nothing suggests that they were deleted before the restart.
 	 */

@@ -71,6 +71,7 @@ done <<EOF
 -m data-requests 51001192
 -m data-requests 52100172
 -m data-requests 52103301
+-m data-requests 52104104
 -m data 52400357
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.

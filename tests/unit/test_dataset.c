@@ -92,6 +92,10 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 		{ &empty, 90, { .at = { A, 10 }, .keys = 50 }, true },
 		{ &empty, UINT64_MAX, { .at = { C, 0 }, .keys = 50, .expiring = 50 }, true },
 		{ &few, 90, { .at = { A, 10 }, .keys = 50 }, true },
+		/* A former master has more keys, but not those that the master has loaded. */
+		{ &snapshot, 200, { .at = { C, 950 }, .keys = 190 }, false },
+		{ &few, 90, { .at = { C, 950 }, .fork = { A, 10 }, .keys = 50 }, false },
+		{ &older, 200, { .at = { A, 10 }, .keys = 190 }, true },
 		{ &empty, 0, { .at = { A, 10 }, .keys = 50 }, false }, /* they had been deleted */
 		{ &empty, 90, { .at = { C, 0 } }, false },
 		{ &empty, 90, { .at = { A, 600 }, .keys = 90, .master = true }, false },
