@@ -74,15 +74,15 @@ def seconds(ms):
     return "never" if ms == math.inf else f"{ms / 1000:.2f}" if ms < 1000 else f"{ms / 1000:.1f}"
 
 
-def scene_table(rows, title, value, show):
-    """The median of a figure for each scene and way. value(record): None where it does not apply."""
+def scene_table(rows, title, value, show, summarize=statistics.median):
+    """One figure for each scene and way, summarized over its runs. value(record): None where it does not apply."""
     ways = [w for w in WAYS if any(r["who"] == w and value(r) is not None for r in rows)]
     text = ""
     for scene in SCENES:
         found = [[value(r) for r in rows if (r["scene"], r["who"]) == (scene, w) and value(r) is not None] for w in ways]
         name = f"[{SCENES[scene][1]}](bench/{scene}.svg)" if title.startswith("outage") else SCENES[scene][1]
         if any(found):
-            text += f"| {name} | {' | '.join(show(statistics.median(some)) if some else '–' for some in found)} |\n"
+            text += f"| {name} | {' | '.join(show(summarize(some)) if some else '–' for some in found)} |\n"
     return text and f"| {title} | {' | '.join(ways)} |\n|---|{'---:|' * len(ways)}\n{text}\n"
 
 
@@ -108,7 +108,7 @@ def scene_tables(records):
     if not rows:
         return ""
     return ("### Sentinel with its defaults\n\n" + scene_table(rows, "outage, s", outage, seconds)
-            + scene_table(rows, "acknowledged writes lost", lambda r: r["lost"], number)
+            + scene_table(rows, "acknowledged writes lost, in the worst run", lambda r: r["lost"], number, max)
             + scene_table(rows, "two holders, s", lambda r: r["two"], lambda ms: seconds(ms) if ms else "0")
             + scene_table(rows, "an idle subscriber notices after, s", told, seconds))
 
@@ -201,8 +201,9 @@ def headline(records):
     def cell(runs):
         if not runs:
             return "–"
-        time, lost = median_outage(runs), statistics.median([r["lost"] for r in runs if r["lost"] is not None] or [0])
-        return time + " s" * (time != "never") + (f", {lost:.0f} writes lost" if lost else "")
+        time, lost = median_outage(runs), [r["lost"] for r in runs if r["lost"] is not None] or [0]
+        loss = f", {'up to ' * (min(lost) < max(lost))}{max(lost)} writes lost" if max(lost) else ""
+        return time + " s" * (time != "never") + loss
 
     text = "| outage, with Sentinel's default timings | svipd | keepalived | Sentinel-aware client |\n|---|---|---|---|\n"
     for scene in ("kill", "restart", "restart-all", "restart-empty", "power", "reboot", "planned", "manager-kill"):
