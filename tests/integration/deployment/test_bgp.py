@@ -35,12 +35,13 @@ def run_bird(host, ns, text):
                                      host.dir / "bird.log")
 
 
-def run_frr(host, root=None):
-    """Runs this machine's FRR, or the one in another Debian's `root`."""
+def run_frr(host, root=None, bfd=True):
+    """Runs this machine's FRR, or the one in another Debian's `root`. `bfd`: whether the router runs BFD."""
     place = host.dir / "frr"
     place.mkdir()
     place.chmod(0o777)  # the user frr has another id in each root
-    (place / "frr.conf").write_text(example("frr.conf", host))
+    text = example("frr.conf", host)
+    (place / "frr.conf").write_text(text if bfd else re.sub(r"^ neighbor \S+ bfd\n", "", text, flags=re.M))  # as the example says
     (place / "vtysh.conf").touch()
     enter = []
     if root:
@@ -83,7 +84,7 @@ def with_bgp(make_cluster, speaker, bfd=True, router="connect delay time 1; conn
         if speaker == "bird":
             run_bird(host, host.ns, example("bird.conf", host))
         else:
-            run_frr(host, built("soak/frr10").resolve() if speaker == "frr10" else None)
+            run_frr(host, built("soak/frr10").resolve() if speaker == "frr10" else None, bfd)
     run_bird(c.hosts["client"], c.switch, text)
     c.start()
     c.wait_holder("h1")
