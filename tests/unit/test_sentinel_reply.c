@@ -707,7 +707,7 @@ the_age_of_the_role_is_optional(void **state)
 static void
 a_server_without_room_for_clients_is_told_apart(void **state)
 {
-	struct redisReply *r = parse("-ERR max number of clients reached\r\n");
+	struct redisReply *r = parse("-ERR max number of clients reached\n");
 	struct sentinel_master m;
 
 	assert_int_equal(sentinel_reply_master(r, &m), REPLY_FULL);
