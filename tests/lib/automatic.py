@@ -12,11 +12,20 @@ QUIET = 7  # seconds: the evidence, and the turns of all nodes
 
 
 def make_automatic(make_cluster, settings=None, **options):
-    """A cluster in which every node knows the master's offset."""
+    """A cluster in which every node knows the master's offset, and the replicas have reached it."""
     c = make_cluster(**{**DEFAULTS, **options}, settings={**ON, **(settings or {})})
     for node in c.nodes:
         eventually(lambda: c.instance(node)["master_offset"] is not None, f"{node} knows the master's offset")
+    wait_streaming(c)
     return c
+
+
+def wait_streaming(c):
+    """After a synchronisation, the master may hold back its writes until the replica's next acknowledgement, for up to a second."""
+    roles = {node: call(c, node, "ROLE") for node in c.nodes if c.running(node, "redis-6379")}
+    offset = max(role[1] for role in roles.values() if role[0] == "master")
+    for node in (node for node, role in roles.items() if role[0] == "slave" and role[3] == "connected"):
+        eventually(lambda: call(c, node, "ROLE")[4] >= offset, f"{node} has reached offset {offset}")
 
 
 def failovers(c):
