@@ -292,9 +292,6 @@ LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
 # The tests themselves take longer to optimise than to run. What they test is in the libraries.
 %D%/unit/%.o: CFLAGS := $(CFLAGS) -O0 -Wp,-U_FORTIFY_SOURCE
 %C%_unit_test_causes_LDADD = libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
-%C%_unit_test_named_master_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_ms,--wrap=vip_local_on \
-	-Wl,--wrap=vip_link,--wrap=ifcache_owner,--wrap=resolver_start,--wrap=resolver_cancel \
-	-Wl,--wrap=redis_server_info,--wrap=sentinel_poll
 %C%_unit_test_svipctl_LDADD = $(SVIPCTL_LIBS) $(CMOCKA_LIBS)
 noinst_HEADERS += \
 	%D%/unit/conf_temp.h \

@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -34,24 +35,19 @@ static struct {
 } lookup;
 static redis_server_told *info_told; /* NULL: Redis was not asked */
 
-/* The linker puts these in place of the real ones. */
-__typeof__(clock_ms) __wrap_clock_ms;
-__typeof__(vip_local_on) __wrap_vip_local_on;
-__typeof__(vip_link) __wrap_vip_link;
-__typeof__(ifcache_owner) __wrap_ifcache_owner;
-__typeof__(resolver_start) __wrap_resolver_start;
-__typeof__(resolver_cancel) __wrap_resolver_cancel;
-__typeof__(redis_server_info) __wrap_redis_server_info;
-__typeof__(sentinel_poll) __wrap_sentinel_poll;
+/*
+ * These replace whole modules, which the linker then does not take from the libraries. Its --wrap
+ * could replace single functions, but does not work with link-time optimisation.
+ */
 
 svip_ms
-__wrap_clock_ms(void)
+clock_ms(void)
 {
 	return now;
 }
 
 int
-__wrap_vip_local_on(const struct svip_addr *a)
+vip_local_on(const struct svip_addr *a)
 {
 	const char *text = svip_addr_shown(a);
 
@@ -64,7 +60,7 @@ __wrap_vip_local_on(const struct svip_addr *a)
 }
 
 const struct rtnl_link *
-__wrap_vip_link(int instance)
+vip_link(int instance)
 {
 	static const struct rtnl_link eth0 = { .ifindex = 2 };
 
@@ -72,13 +68,13 @@ __wrap_vip_link(int instance)
 }
 
 int
-__wrap_ifcache_owner(const struct svip_addr *a)
+ifcache_owner(const struct svip_addr *a)
 {
 	return strcmp(svip_addr_shown(a), "10.0.0.50") == 0 ? 0 : -1;
 }
 
 struct resolver *
-__wrap_resolver_start(struct ev_loop *loop, const char *name, resolver_done *done, void *ctx)
+resolver_start(struct ev_loop *loop, const char *name, resolver_done *done, void *ctx)
 {
 	lookup.done = done;
 	lookup.ctx = ctx;
@@ -87,22 +83,46 @@ __wrap_resolver_start(struct ev_loop *loop, const char *name, resolver_done *don
 }
 
 void
-__wrap_resolver_cancel(struct resolver *r)
+resolver_cancel(struct resolver *r)
 {
 	if (r != NULL)
 		lookup.done = NULL;
 }
 
 int
-__wrap_redis_server_info(
+redis_server_info(
     struct redis_server *r, int instance, enum redis_server_info what, redis_server_told *told)
 {
 	info_told = told;
 	return 0;
 }
 
+int
+redis_server_hold_writes(struct redis_server *r, int instance, svip_ms ms)
+{
+	abort();
+}
+
+int
+redis_server_give_writes_back(struct redis_server *r, int instance)
+{
+	abort();
+}
+
 void
-__wrap_sentinel_poll(struct sentinels *s, int instance)
+redis_server_drop_clients(struct redis_server *r, int instance)
+{
+	abort();
+}
+
+void
+redis_server_eager(struct redis_server *r, int instance, bool eager)
+{
+	abort();
+}
+
+void
+sentinel_poll(struct sentinels *s, int instance)
 {
 }
 
