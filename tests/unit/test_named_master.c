@@ -18,6 +18,7 @@
 #include "node/host_names.h"
 #include "node/redis.h"
 #include "os/clock.h"
+#include "os/log.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "vip/vip.h"
@@ -44,6 +45,11 @@ svip_ms
 clock_ms(void)
 {
 	return now;
+}
+
+void
+log_fields(enum set_loglevel level, const struct log_field *field, int n, const char *fmt, ...)
+{
 }
 
 int
