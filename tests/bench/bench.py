@@ -199,11 +199,10 @@ def main():
     if not results.exists():
         sys.exit(f"bench: {results} does not exist: nothing has been measured into this folder")
     records = jobs.read(results)
-    text = report.markdown(records, (Path(args.report).resolve().parent if args.report else args.out) / "bench")
+    text = report.markdown(records, args.out / "bench")
+    (args.out / "bench.md").write_text(text)
     if args.report:
-        report.put(Path(args.report), text)
-    else:
-        (args.out / "bench.md").write_text(text)
+        report.put(Path(args.report), report.markdown(records, Path(args.report).resolve().parent / "bench", details=False))
     if args.readme:
         report.put(Path(args.readme), report.headline(records))
     print(text)

@@ -144,8 +144,8 @@ def sequence_text(s):
             + "; min-replicas-to-write 1" * s["min_replicas"])
 
 
-def twins_table(records, kind, what, describe):
-    """Counts the verdicts, and lists the pairs that ended worse or open."""
+def twins_table(records, kind, what, describe, details):
+    """Counts the verdicts, and lists the pairs that ended worse or open. Without details, it lists only those with a problem."""
     runs = {(r["seed"], r["who"]): r for r in records if r["bench"] == kind}
     pairs = [(r, runs[seed, "alone"]) for (seed, who), r in sorted(runs.items()) if who == "svipd" and (seed, "alone") in runs]
     if not pairs:
@@ -158,7 +158,7 @@ def twins_table(records, kind, what, describe):
         more = [a["lost"] - b["lost"] for a, b in some if None not in (a["lost"], b["lost"]) and a["lost"] > b["lost"]]
         text += row(title, len(some), *map(found.count, ("better", "same", "worse", "open")), len(more), max(more, default=0))
     listed = ""
-    for ours, alone in (pair for pair in pairs if verdict(*pair) in ("worse", "open")):
+    for ours, alone in (pair for pair in pairs if verdict(*pair) in ("worse", "open") and (details or pair[0]["problems"])):
         problems = "".join(f". **{' '.join(problem.split())[:100]}**" for problem in ours["problems"])
         listed += row(f"{verdict(ours, alone)}: {ours['seed']}", describe(ours["situation"]) + problems, ours["situation"]["persistence"],
                       "yes" if ours["requested"] else "no", number(ours["lost"]), number(alone["lost"]), seconds(ours["outage"]),
@@ -300,10 +300,12 @@ def preface(records):
     return text + "\n\n"
 
 
-def markdown(records, out):
-    """The whole section; draws the timelines into out/."""
+def markdown(records, out, details=True):
+    """The whole section; draws the timelines into out/. The details are for developers: single seeds, and the earlier release."""
+    records = [r for r in records if details or r.get("who") != VERSION]
     text = preface(records) + scene_tables(records) + large_table(records)
-    text += twins_table(records, "twin", "situations", situation_text) + twins_table(records, "sequence", "sequences", sequence_text)
+    text += twins_table(records, "twin", "situations", situation_text, details)
+    text += twins_table(records, "sequence", "sequences", sequence_text, details)
     for table in (spread_table, sweep_table, path_table, steady_table, scale_table, fleet_table, load_table, hostile_table, chaos_table,
                   coverage_table):
         text += table(records)
