@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# Prometheus alerts for the metrics in svipctl(8). They assume a job named "svipd" whose instances are the nodes.
+# Prometheus alerts for the metrics in SCRIPTING.md. They assume a job named "svipd" whose instances are the nodes.
 # "for" spans several scrapes, because nodes are scraped at different times and a move may look like two holders or none.
 # Each runbook_url is relative to svipd's documentation directory. To make the links work in notifications, publish RUNBOOK.md
 # and put its address in front of them: see "Monitoring" in OPERATE.md.

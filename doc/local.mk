@@ -5,6 +5,7 @@ dist_man_MANS += \
 	%D%/svipd.conf.5
 dist_doc_DATA += \
 	%D%/ARCHITECTURE.md \
+	%D%/CLIENTS.md \
 	%D%/DEPLOY.md \
 	%D%/FAILOVER.md \
 	%D%/GLOSSARY.md \
@@ -15,6 +16,7 @@ dist_doc_DATA += \
 	%D%/RESULTS.md \
 	%D%/RUNBOOK.md \
 	%D%/SAFETY.md \
+	%D%/SCRIPTING.md \
 	%D%/SECURITY.md \
 	%D%/alerts.yml \
 	%D%/grafana.json \

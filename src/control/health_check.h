@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Verdicts for load balancers' HTTP health checks (svipd.conf(5), HEALTH CHECKS). Pure: no I/O, no
+/* Verdicts for load balancers' HTTP health checks (SCRIPTING.md, "Health checks"). Pure: no I/O, no
  * clock. */
 #ifndef CONTROL_HEALTH_CHECK_H
 #define CONTROL_HEALTH_CHECK_H

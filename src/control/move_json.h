@@ -5,7 +5,7 @@
 
 #include "move_list.h"
 
-/* Returns the entry as an element of the array "moves" that svipctl(8) describes. */
+/* Returns the entry as an element of the array "moves" that SCRIPTING.md describes. */
 struct json_t *move_json_line(const struct move_entry *);
 
 /*

@@ -16,8 +16,8 @@ void move_store_tick(void);
 void move_store_share(void);
 
 /*
- * Returns the array "moves" of svipctl(8), the oldest first, for the instance `name` or, with NULL,
- * for all instances.
+ * Returns the array "moves" of SCRIPTING.md, the oldest first, for the instance `name` or, with
+ * NULL, for all instances.
  */
 struct json_t *move_store_json(const char *name);
 

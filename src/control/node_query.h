@@ -23,7 +23,7 @@ char *node_query_own_config(const struct settings *, int key, size_t *len);
  */
 const char *node_query_select(const struct settings *, const char *node, uint32_t *nodes);
 
-/* The two functions below block, and return the node's element of "nodes" as in svipctl(8). */
+/* The two functions below block, and return the node's element of "nodes" as in SCRIPTING.md. */
 
 /* Compares another node's configuration with `here`, this node's active or next one. */
 struct json_t *node_query_diff(const struct settings *, const struct settings *here, int node);

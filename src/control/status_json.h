@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Builds the control socket's JSON replies from a snapshot of the main process. Changes nothing.
- * The fields are those of svipctl(8), and are never renamed.
+ * The fields are those of SCRIPTING.md, and are never renamed.
  */
 #ifndef CONTROL_STATUS_JSON_H
 #define CONTROL_STATUS_JSON_H
@@ -38,7 +38,7 @@ char *report_text(struct json_t *);
 /* Returns {"ok":true,"message":…}. */
 char *report_done(const char *message);
 
-/* Returns {"ok":false,"error":word,"message":…}. svipctl(8) lists the error codes for `word`. */
+/* Returns {"ok":false,"error":word,"message":…}. SCRIPTING.md lists the error codes for `word`. */
 #define report_error(word, message) report_errors(word, message, NULL)
 
 /* Like report_error(), but adds "errors" with each line of `text`, unless that is NULL. */

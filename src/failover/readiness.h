@@ -17,7 +17,7 @@ enum { BLOCKS_TAKEOVER = 1, BLOCKS_HANDOVER = 2, BLOCKS_BOTH = 3, BLOCKS_WRITES 
 struct readiness {
 	bool ready;
 	bool pending;      /* not ready only because the measurement is incomplete */
-	const char *cause; /* a constant code, listed in svipctl(8); NULL: ready */
+	const char *cause; /* a constant code, listed in SCRIPTING.md; NULL: ready */
 	char text[READINESS_TEXT_MAX], next[READINESS_TEXT_MAX];
 	/* Only readiness_assess() sets the fields below. `blocks` has BLOCKS_* bits. */
 	unsigned blocks;

@@ -52,7 +52,7 @@ struct ctl_request {
 };
 
 /*
- * Why a request line is invalid. `word` is an error code from svipctl(8): "unknown-command" or
+ * Why a request line is invalid. `word` is an error code from SCRIPTING.md: "unknown-command" or
  * "bad-request".
  */
 struct ctl_error {

@@ -1631,7 +1631,7 @@ every_row_has_its_mistake(void **state)
 	int n = 0;
 	FILE *file;
 
-	snprintf(text, sizeof(text), "%s/doc/svipctl.8", dir != NULL ? dir : ".");
+	snprintf(text, sizeof(text), "%s/doc/SCRIPTING.md", dir != NULL ? dir : ".");
 	file = fopen(text, "r");
 	assert_non_null(file);
 	assert_true(fread(page, 1, sizeof(page) - 1, file) > 0);
@@ -1650,8 +1650,8 @@ every_row_has_its_mistake(void **state)
 			i++;
 		if (i == MISTAKES)
 			fail_msg("no mistake here makes \"%s\"", word);
-		snprintf(text, sizeof(text), ".It Ql %s\n", word);
-		has(strstr(page, ".Sh CAUSES"), text, "svipctl(8)");
+		snprintf(text, sizeof(text), "\n| `%s` |", word);
+		has(strstr(page, "### Cause codes"), text, "SCRIPTING.md");
 	}
 	fclose(file);
 	assert_in_range(n, 30, 100);

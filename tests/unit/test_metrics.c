@@ -212,7 +212,7 @@ every_metric_is_in_the_manual(void **state)
 	char path[512], item[80], helped[64], *text, *at;
 	FILE *file;
 
-	snprintf(path, sizeof(path), "%s/doc/svipctl.8", dir != NULL ? dir : ".");
+	snprintf(path, sizeof(path), "%s/doc/SCRIPTING.md", dir != NULL ? dir : ".");
 	file = fopen(path, "r");
 	assert_non_null(file);
 	assert_true(fread(page, 1, sizeof(page) - 1, file) > 0);
@@ -220,9 +220,9 @@ every_metric_is_in_the_manual(void **state)
 	text = metrics();
 	for (at = text; (at = strstr(at, "# HELP svipd_")) != NULL; at++) {
 		assert_int_equal(sscanf(at, "# HELP svipd_%63s", helped), 1);
-		snprintf(item, sizeof(item), ".Ql %s", helped);
+		snprintf(item, sizeof(item), "`%s`", helped);
 		if (strstr(page, item) == NULL)
-			fail_msg("svipctl(8) doesn't tell of svipd_%s", helped);
+			fail_msg("SCRIPTING.md doesn't tell of svipd_%s", helped);
 	}
 	free(text);
 }

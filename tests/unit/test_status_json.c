@@ -85,7 +85,7 @@ has_fields(const json_t *object, const char *fields)
 	}
 }
 
-/* The contract of svipctl(8), "FIELDS". */
+/* The contract of SCRIPTING.md, "JSON output". */
 static void
 status_has_its_contract(const json_t *j)
 {
@@ -396,15 +396,15 @@ every_reason_is_in_the_manual(void **state)
 	char path[512], item[64];
 	FILE *file;
 
-	snprintf(path, sizeof(path), "%s/doc/svipctl.8", dir != NULL ? dir : ".");
+	snprintf(path, sizeof(path), "%s/doc/SCRIPTING.md", dir != NULL ? dir : ".");
 	file = fopen(path, "r");
 	assert_non_null(file);
 	assert_true(fread(page, 1, sizeof(page) - 1, file) > 0);
 	fclose(file);
 	for (int r = 0; r < WHY_REASONS; r++) {
-		snprintf(item, sizeof(item), ".It Ql %s\n", core_reason_word((enum core_reason)r));
+		snprintf(item, sizeof(item), "\n| `%s` |", core_reason_word((enum core_reason)r));
 		if (strstr(page, item) == NULL)
-			fail_msg("svipctl(8) doesn't tell of \"%s\"",
+			fail_msg("SCRIPTING.md doesn't tell of \"%s\"",
 			    core_reason_word((enum core_reason)r));
 	}
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Client libraries from Debian and npm when the master's host loses power: the README's claim, and the table in doc/OPERATE.md.
+"""Client libraries from Debian and npm when the master's host loses power: the claim and the table in doc/CLIENTS.md.
 
 Each program in lib/libraries takes an address, "writer" or "subscriber", and options as JSON. It counts up the key, or subscribes to the
 channel, that is named like its library, and tries again after an error. Redis itself tells who is back.

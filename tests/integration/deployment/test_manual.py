@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What the manual says about the place of svipd's ACL user, and the README about multicast."""
+"""What the manual says about the place of svipd's ACL user, and about multicast."""
 
 import re
 
@@ -52,8 +52,8 @@ def test_a_server_starts_again_only_if_the_acl_line_is_where_the_manual_puts_it(
 
 
 @pytest.mark.parametrize("family", [4, 6])
-def test_the_readme_names_the_multicast_group_that_svipd_joins(make_cluster, family):
-    section = (REPO / "README.md").read_text().split("## What Redis and the network need")[1].split("\n## ")[0]
+def test_the_manual_names_the_multicast_group_that_svipd_joins(make_cluster, family):
+    section = (REPO / "doc/NETWORKS.md").read_text().split("## Ports")[1].split("\n## ")[0]
     group, = re.findall(r"\b239\.[\d.]+\d" if family == 4 else r"\bff15::[\da-f:]+", section)
     c = make_cluster(hosts=2, family=family, start=False, probe=False)
     c.start_svipd("h1")

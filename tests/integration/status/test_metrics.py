@@ -94,7 +94,7 @@ def test_every_alert_links_to_its_entry_in_the_runbook():
 
 @pytest.mark.quick
 def test_alerts_and_dashboard_know_no_other_names_than_the_manual():
-    known = set(re.findall(r"^\.Ql ([a-z_]+)", (REPO / "doc" / "svipctl.8").read_text(), re.M))
+    known = set(re.findall(r"`([a-z_]+)`", (REPO / "doc" / "SCRIPTING.md").read_text().split("\n## Metrics")[1].split("\n## ")[0]))
     dashboard = json.loads((REPO / "doc" / "grafana.json").read_text())
     asked = [t["expr"] for p in dashboard["panels"] for t in p["targets"]]
     asked += re.findall(r"expr: (.*)", (REPO / "doc" / "alerts.yml").read_text())
