@@ -26,6 +26,11 @@ dist_check_SCRIPTS += %D%/lint/help.sh
 TESTS += %D%/lint/help.sh
 %D%/lint/help.log: svipd svipctl
 
+# The manual's links work, and its lists match the source.
+dist_check_SCRIPTS += %D%/lint/manual.sh
+EXTRA_DIST += %D%/lint/manual.py
+TESTS += %D%/lint/manual.sh
+
 # Heartbeats, announcements and the conflict watch between two namespaces.
 dist_check_SCRIPTS += %D%/netns/network.sh
 EXTRA_DIST += %D%/netns/network.py

@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Checks that references into the manual lead somewhere, and that its lists match the tables in the source. Speaks TAP.
+
+It reads only the source tree, so it needs no build. help.sh checks the commands and options, and test_conf_digest.c the keys' defaults.
+"""
+
+import re
+import sys
+from functools import lru_cache
+from pathlib import Path
+from typing import Iterator
+
+TOP = Path(__file__).resolve().parents[2]
+MARKDOWN = [TOP / "README.md", TOP / "NEWS.md", TOP / "HACKING.md", *sorted(TOP.glob("doc/*.md"))]
+# All pages, by the names with which a text refers to them.
+PAGES = {page.name: page for page in MARKDOWN} | {f"{page.stem}({page.suffix[1:]})": page for page in TOP.glob("doc/*.[58]")}
+
+# Each table of codes: its page, its heading, the source files, and the pattern of a code in those files.
+CODES = [
+    ("SCRIPTING.md", "Reason codes", "state_names.c", r'\[WHY_\w+\] = "([a-z-]+)"'),
+    ("SCRIPTING.md", "Cause codes", "causes.c", r'\{ "([a-z0-9-]+)",\s+CAUSE_OF'),
+    ("SCRIPTING.md", "Readiness codes", "readiness*.c", r'(?:readiness_refuse\(\s*[^,]+,|\.cause =)\s+"([a-z-]+)"'),
+    ("SCRIPTING.md", "Move codes", "move_json.c", r'\[MOVE_\w+\] = "([a-z-]+)"'),
+    ("FAILOVER.md", "Triggers", "trigger.c", r'\[TRIGGER_(?!NONE)\w+\] = \{ "([a-z-]+)"'),
+    ("FAILOVER.md", "The report of a loss", "loss.c", r'\[LOSS_\w+\] = "([a-z-]+)"'),
+]
+
+
+@lru_cache(maxsize=None)
+def read(path: Path) -> str:
+    return path.read_text(encoding="utf-8", errors="replace")
+
+
+def source(pattern: str) -> str:
+    return "".join(map(read, sorted(TOP.glob(f"src/*/{pattern}"))))
+
+
+def find(pattern: str, text: str) -> set[str]:
+    return set(re.findall(pattern, text, re.M | re.S))
+
+
+def prose(page: Path) -> str:
+    """Returns the page with its code blocks blanked out. Line numbers stay the same."""
+    return re.sub(r"```.*?```", lambda block: "\n" * block[0].count("\n"), read(page), flags=re.S)
+
+
+def headings(page: Path) -> set[str]:
+    return {heading.replace("`", "") for heading in find(r"^(?:#+|\.S[hs]) ([^\n]+)", prose(page))}
+
+
+def anchor(heading: str) -> str:
+    return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+
+
+def section(page: str, heading: str) -> str:
+    """Returns the text from this heading to the next one of any level."""
+    return read(PAGES[page]).partition(f"# {heading}\n")[2].partition("\n##")[0]
+
+
+def place(path: Path, match: re.Match[str]) -> str:
+    line = match.string.count("\n", 0, match.start()) + 1
+    return f"{path.relative_to(TOP)}:{line}"
+
+
+def missing(where: str, listed: set[str], real: set[str]) -> Iterator[str]:
+    if not real:
+        yield f"{where}: found nothing in the source to compare with; update the pattern in tests/lint/manual.py"
+    for name in sorted(real - listed):
+        yield f"{where} lacks {name}"
+
+
+def differences(where: str, listed: set[str], real: set[str]) -> Iterator[str]:
+    yield from missing(where, listed, real)
+    for name in sorted(listed - real):
+        yield f"{where} has {name}, but the source does not"
+
+
+def links_lead_to_files_and_headings() -> Iterator[str]:
+    for page in MARKDOWN:
+        for link in re.finditer(r"\]\((?!\w+:)([^)#\s]*)#?([^)\s]*)\)", prose(page)):
+            target = page.parent / (link[1] or page.name)
+            if not target.exists():
+                yield f"{place(page, link)}: there is no file {link[1]}"
+            elif link[2] and link[2] not in map(anchor, headings(target)):
+                yield f"{place(page, link)}: {target.name} has no heading for #{link[2]}"
+
+
+def sections_that_are_cited_by_name_exist() -> Iterator[str]:
+    """Covers a page's name, followed by a comma and a heading in quotes or in capitals, in pages, messages and comments."""
+    gap = r"\s+(?:[*#]\s+)?"  # may lead to the next line of a comment
+    citation = re.compile(rf'({"|".join(map(re.escape, PAGES))}),{gap}(?:\\?"([^"\\]+)\\?"|\.Dq (.+?)(?: [.,])?\n|([A-Z][A-Z -]+[A-Z])\b(?!\.md))')
+    others = (path for pattern in ("src/*/*.[ch]", "include/*/*.h", "etc/**/*") for path in sorted(TOP.glob(pattern)) if path.is_file())
+    for path in (*PAGES.values(), *others):
+        for cited in citation.finditer(read(path)):
+            heading = re.sub(gap, " ", cited[2] or cited[3] or cited[4])
+            if heading not in headings(PAGES[cited[1]]):
+                yield f'{place(path, cited)}: {cited[1]} has no section "{heading}"'
+
+
+def every_page_is_installed_and_linked_from_the_readme() -> Iterator[str]:
+    pages = {page.name for page in PAGES.values() if page.parent == TOP / "doc"}
+    yield from missing("doc/local.mk", find(r"%D%/(\S+)", read(TOP / "doc/local.mk")), pages)
+    yield from missing("README.md", find(r"\]\(doc/([\w.]+)", read(TOP / "README.md")), pages)
+
+
+def the_lists_of_keys_match_the_source() -> Iterator[str]:
+    page = read(PAGES["svipd.conf(5)"])
+    rows = re.findall(r'^\t\{ "([a-z-]+)", (.*?)\},$', source("conf_keys.c"), re.M | re.S)
+    yield from differences("svipd.conf(5)", find(r"^\.It Ic ([a-z-]+) No =", page), {key for key, _ in rows})
+    for intro, mark in (("apply to that master only:", "ANYWHERE|CONF_VIP"), ("A restart is required to change", r"\.restart = true")):
+        sentence = page.partition(intro)[2].partition(" .\n")[0]
+        yield from differences(f'svipd.conf(5): the list after "{intro}"', find(r"(?:\.Ic|,) ([a-z-]+)", sentence),
+                               {key for key, row in rows if re.search(mark, row)})
+
+
+def the_tables_of_codes_match_the_source() -> Iterator[str]:
+    for page, heading, files, pattern in CODES:
+        yield from differences(f'{page}, "{heading}"', find(r"^\| `([a-z0-9-]+)` \|", section(page, heading)), find(pattern, source(files)))
+
+
+def the_table_of_metrics_matches_the_source() -> Iterator[str]:
+    listed = find(r"[|,] `([a-z_]+)`", section("SCRIPTING.md", "Metrics"))
+    yield from differences('SCRIPTING.md, "Metrics"', listed, find(r'(?:^\t\{ [A-Z]+|\w\(to(?:, status)?), "([a-z_]+)",', source("metrics.c")))
+
+
+def the_fields_and_steps_of_the_status_are_listed() -> Iterator[str]:
+    blocks = " ".join(find(r"```(.*?)```", read(PAGES["SCRIPTING.md"])) | find(r"`(\w+)`", prose(PAGES["SCRIPTING.md"])))
+    real = find(r'(?:\bput\w*\(\s*\w+,|\[STEP_\w+\] =)\s+"([a-z_-]+)"', source("status_json.c"))
+    yield from missing('SCRIPTING.md, "JSON output"', find(r"[\w-]+", blocks), real)
+
+
+def main() -> int:
+    checks = (links_lead_to_files_and_headings, sections_that_are_cited_by_name_exist, every_page_is_installed_and_linked_from_the_readme,
+              the_lists_of_keys_match_the_source, the_tables_of_codes_match_the_source, the_table_of_metrics_matches_the_source,
+              the_fields_and_steps_of_the_status_are_listed)
+    status = 0
+    print(f"1..{len(checks)}")
+    for number, check in enumerate(checks, 1):
+        findings = list(check())
+        print(f"{'not ok' if findings else 'ok'} {number} - {check.__name__.replace('_', ' ')}")
+        for finding in findings:
+            print(f"# {finding}")
+            status = 1
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main())
