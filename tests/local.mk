@@ -53,35 +53,24 @@ EXTRA_DIST += %D%/kernels/run
 
 # The core among simulated Sentinels, networks, clocks and kernels.
 dist_check_SCRIPTS += %D%/sim/check.sh
-EXTRA_DIST += %D%/sim/mutants %D%/sim/mutants.sh
+EXTRA_DIST += %D%/scenario/mutants %D%/sim/mutants %D%/sim/mutants.sh
 check_PROGRAMS += %D%/sim/sim
 %C%_sim_sim_SOURCES = \
-	%D%/sim/auto_failover.c \
-	%D%/sim/auto_failover.h \
 	%D%/sim/change.c \
-	%D%/sim/data.h \
-	%D%/sim/data_daemon.c \
-	%D%/sim/data_followup.c \
 	%D%/sim/fault.c \
-	%D%/sim/harm.c \
-	%D%/sim/harm.h \
-	%D%/sim/harm_request.c \
 	%D%/sim/vip_io.c \
 	%D%/sim/keep.c \
 	%D%/sim/kernel.c \
 	%D%/sim/names.c \
 	%D%/sim/net.c \
 	%D%/sim/node.c \
-	%D%/sim/pending.c \
 	%D%/sim/promote.c \
 	%D%/sim/queue.c \
-	%D%/sim/redis.c \
-	%D%/sim/replicas.c \
 	%D%/sim/sentinel_restart.c \
 	%D%/sim/sentinel.c \
 	%D%/sim/sim.c \
 	%D%/sim/sim.h
-%C%_sim_sim_LDADD = libfailover.a libcore.a libwire.a libutil.a
+%C%_sim_sim_LDADD = libcore.a libwire.a libutil.a
 TESTS += %D%/sim/check.sh
 %D%/sim/check.log: %D%/sim/sim
 

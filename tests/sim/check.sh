@@ -32,13 +32,6 @@ one()
 }
 one 'the same seed, the same trace' -d
 one 'clocks worse than is assumed' -x
-for mix in all cuts lives; do
-	one "auto-failover: none needless, none with two leaders ($mix)" -a -m $mix
-done
-one 'auto-failover does no harm' -m data -n "$seeds"
-one 'a requested failover is seen through, or cancelled' -m data-requests
-one 'auto-failover waits for no Sentinel for ever' -m data-waits
-one 'no promotion exceeds max-data-loss, and every block ends' -m data-bound
 # Seeds that have found a fault, in svipd or in the simulator. Add each new one here.
 while read -r options; do
 	n=$((n + 1))
@@ -51,28 +44,10 @@ while read -r options; do
 		rc=1
 	fi
 done <<EOF
--a -m lives 22211
--a -m cuts 100016
 -m machines 201057
 -m flips 101752
 -m changes 572416
 -m early-changes 266
--m data 322
--m data 360
--m data-requests 794238408
--m data-requests 794238426
--m data-requests 794238509
--m data 794238616
--m data 794240096
--m data 915428867
--m data-requests 915428220
--m data-requests 51000414
--m data-requests 51000518
--m data-requests 51001192
--m data-requests 52100172
--m data-requests 52103301
--m data-requests 52104104
--m data 52400357
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.
 n=$((n + 1))

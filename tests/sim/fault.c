@@ -3,7 +3,6 @@
  * Judges nothing. */
 #include <string.h>
 
-#include "data.h"
 #include "sim.h"
 
 enum fault {
@@ -45,12 +44,6 @@ enum fault {
 	OUTAGE,   /* Sentinels stop */
 	BLIND,    /* Sentinels see a healthy master down */
 	KEEP,     /* a story: a failover away from a node that holds by consent */
-	AIL,      /* a replica lags, loses its link, or restarts */
-	LOSE,     /* a story: trouble with the replicas, then the master goes */
-	STUCK,    /* a story: the master goes, and Sentinel's own failover never comes */
-	BEHIND,   /* a story: the master goes while its replicas are behind */
-	HALT,     /* a Sentinel stops for a while */
-	BRIEF,    /* a story: the master goes just long enough for a request */
 	FAULTS
 };
 
@@ -203,24 +196,6 @@ const struct mix fault_mixes[] = {
 	        [PAUSE] = 2,
 	        [CRASH] = 1 } },
 	{ "single", false, false, { 0, 1, 0, 1, 1, 1, 1, 1, 0, 1, 0, 1, 0, 0, 0, 0, 1, 1 } },
-	{ "data", true, false,
-	    { [LOSE] = 12,
-	        [AIL] = 3,
-	        [CUT] = 1,
-	        [ISOLATE] = 2,
-	        [ONE_WAY] = 1,
-	        [CRASH] = 1,
-	        [REDIS] = 2,
-	        [KILL] = 1,
-	        [RESTART] = 1,
-	        [SENTINEL] = 1,
-	        [FORCE] = 1,
-	        [MUTE] = 1,
-	        [STALL] = 1,
-	        [HALT] = 1 } },
-	{ "data-requests", true, false, { [BRIEF] = 1 } },
-	{ "data-waits", true, false, { [STUCK] = 1 } },
-	{ "data-bound", true, false, { [BEHIND] = 12, [AIL] = 1, [RESTART] = 1, [SENTINEL] = 1 } },
 	{ 0 },
 };
 
@@ -228,19 +203,6 @@ bool
 fault_changes(const struct mix *m)
 {
 	return m->weight[CHANGE] > 0;
-}
-
-bool
-fault_has_data(const struct mix *m)
-{
-	return m->weight[LOSE] > 0 || m->weight[STUCK] > 0 || m->weight[BRIEF] > 0 ||
-	       fault_has_bound(m);
-}
-
-bool
-fault_has_bound(const struct mix *m)
-{
-	return m->weight[BEHIND] > 0;
 }
 
 bool
@@ -367,12 +329,6 @@ mend(struct sim *s, struct event *e)
 		s->node[x].link_up = true;
 		node_post(s, x, &(struct core_event){ .kind = EV_LINK, .yes = true });
 		return;
-	case HALT:
-		if (s->host_up[x] && !s->sentinel[x].up) {
-			sentinel_restart(s, x);
-			sentinel_up(s, x, true);
-		}
-		return;
 	case SENTINEL:
 	case FORCE:
 	case REMOVE:
@@ -399,11 +355,6 @@ mend(struct sim *s, struct event *e)
 	case OUTAGE:
 	case BLIND:
 	case KEEP:
-	case AIL:
-	case LOSE:
-	case STUCK:
-	case BEHIND:
-	case BRIEF:
 	case FAULTS:
 		return;
 	}
@@ -839,73 +790,6 @@ lag(struct sim *s, int x)
 		strike_later(s, end, PAUSE, x, 16 * SECOND);
 }
 
-/* The master goes, mostly for less than down-after. Some replicas are in no state to replace it,
- * and some nodes may not have heard what it wrote last. */
-static void
-lose(struct sim *s, int x)
-{
-	static const enum fault how[] = { REDIS, REDIS, CRASH, ISOLATE, ISOLATE };
-	static const sim_us most[] = { 500 * MS, 2500 * MS, 8 * SECOND, 25 * SECOND };
-	sim_us at = draw_us(s, 0, 6 * SECOND), lasts = draw_us(s, 50 * MS, most[draw(s, 4)]);
-
-	for (int y = 0; y < s->n_nodes; y++) {
-		if (y != x && chance(s, 0.4))
-			redis_ail(s, y, at + draw_us(s, 0, 4 * SECOND));
-		else if (y != x && chance(s, 0.1))
-			fault_cut(s, x, y, 0, at + lasts);
-	}
-	if (chance(s, 0.1))
-		strike_later(s, 0, chance(s, 0.5) ? MUTE : KILL, x, at + SECOND);
-	strike_later(s, at, how[draw(s, 5)], x, lasts);
-}
-
-/* The master is back while the failover that its loss has caused may still be pending. */
-static void
-brief(struct sim *s, int x)
-{
-	bool host = chance(s, 0.4);
-	sim_us lasts = draw_us(s, 500 * MS, 4 * SECOND) + (host ? 2 * SECOND : 0);
-
-	strike_later(s, 0, !host ? REDIS : chance(s, 0.5) ? CRASH : ISOLATE, x, lasts);
-}
-
-/* The Sentinels have just voted, so they begin no failover for minutes; their leader may hang. Or
- * they take no request until they see the master down. Once in a run. */
-static void
-stuck(struct sim *s, int x)
-{
-	bool hangs = chance(s, 0.5), tilt = s->down_after < 15 * SECOND && chance(s, 0.7);
-
-	if (s->now < 8 * SECOND || x != 0 || !s->redis_up[x])
-		return;
-	for (int i = 0; i < s->n_sentinels; i++) {
-		s->sentinel[i].next_failover = s->calm_at;
-		s->sentinel[i].tilt_until = tilt ? s->now + s->down_after : 0;
-	}
-	if (hangs)
-		sentinel_hang(s, draw(s, s->n_sentinels));
-	strike_later(s, 0, chance(s, 0.5) ? REDIS : CRASH, x, s->calm_at - s->now);
-}
-
-/* The replicas fall behind, some by more than max-data-loss, and then the master is lost for long
- * enough that Sentinel may act. Once in a run. */
-static void
-behind(struct sim *s, int x)
-{
-	static const enum fault how[] = { REDIS, CRASH, ISOLATE };
-	sim_us at = draw_us(s, SECOND, 3 * s->data->bound);
-
-	if (s->now < 5 * SECOND || s->data->fell_behind)
-		return;
-	s->data->fell_behind = true;
-	for (int y = 0; y < s->n_nodes; y++) {
-		if (y != x && chance(s, 0.9))
-			redis_fall_behind(s, y, at + SECOND);
-	}
-	strike_later(
-	    s, at, how[draw(s, 3)], x, draw_us(s, 4 * SECOND, s->down_after + 15 * SECOND));
-}
-
 /* x: at this host; -1: where it hurts. */
 static void
 strike(struct sim *s, enum fault f, int x, sim_us lasts)
@@ -915,8 +799,7 @@ strike(struct sim *s, enum fault f, int x, sim_us lasts)
 		"flips", "link down", "removal", "slow", "stall", "relapse", "trap", "restart",
 		"mute", "late", "reset", "tilt", "clock set", "freeze", "another configuration",
 		"unseen", "change", "lag", "old state", "old states", "name", "promotion", "names",
-		"abort", "unseen return", "outage", "blind", "keep", "ailing replica", "loss",
-		"stuck", "replicas behind", "sentinel stop", "brief loss" };
+		"abort", "unseen return", "outage", "blind", "keep" };
 	static const bool uncut[HOSTS_MAX][HOSTS_MAX];
 	int at = x != -1 ? x : victim(s), i = draw(s, s->n_sentinels);
 	struct event e = { .run = mend, .a = at, .b = (int)f };
@@ -1061,29 +944,6 @@ strike(struct sim *s, enum fault f, int x, sim_us lasts)
 	case KEEP:
 		keep_story(s, named(s));
 		return;
-	case AIL:
-		redis_ail(s, draw(s, s->n_nodes), lasts);
-		return;
-	case LOSE:
-		lose(s, named(s));
-		return;
-	case STUCK:
-		stuck(s, named(s));
-		return;
-	case BEHIND:
-		behind(s, named(s));
-		return;
-	case BRIEF:
-		brief(s, named(s));
-		return;
-	case HALT:
-		if (x >= s->n_sentinels || !s->sentinel[x].up)
-			return;
-		sentinel_restart(s, x); /* it closes its connections */
-		sentinel_up(s, x, false);
-		if (lasts > s->calm_at - s->now)
-			lasts = s->calm_at - s->now;
-		break;
 	case FAULTS:
 		return;
 	}
@@ -1120,46 +980,6 @@ fault_ambush(struct sim *s)
 		enum fault one = f[draw(s, 10)];
 
 		strike(s, one, x, length(one, drawn));
-	}
-}
-
-/* e->a has asked the Sentinel e->b. Before its choice, any replica may be the target. */
-static void
-run_within(struct sim *s, struct event *e)
-{
-	static const enum fault at_target[] = { REDIS, REDIS, REDIS, CRASH, ISOLATE },
-	                        at_leader[] = { HALT, CRASH, ISOLATE, ISOLATE, FORCE },
-	                        at_requester[] = { KILL, KILL, RESTART, CRASH, ISOLATE };
-	static const sim_us most[] = { 300 * MS, 2 * SECOND, 8 * SECOND, 25 * SECOND };
-	int leader = e->b, target = pending_target(s, leader), whom = draw(s, 8), how = draw(s, 5);
-	sim_us lasts = draw_us(s, 50 * MS, most[draw(s, 4)]);
-
-	if (s->now >= s->calm_at)
-		return;
-	if (target == -1)
-		target = (s->sentinel[leader].master + 1 + draw(s, s->n_nodes - 1)) % s->n_nodes;
-	if (whom < 3)
-		strike(s, at_target[how], target, lasts);
-	else if (whom == 3)
-		redis_ail(s, target, lasts);
-	else if (whom > 5)
-		strike(s, at_requester[how], e->a, lasts);
-	else if (at_leader[how] == FORCE) /* an operator asks as soon as the leader is free */
-		fault_force(s, 1u << leader, lasts % (5 * SECOND));
-	else
-		strike(s, at_leader[how], leader, lasts);
-}
-
-/* The choice and the promotion take 0.3 s, and the leader sees the result within a second more. */
-void
-fault_within(struct sim *s, int x, int i)
-{
-	if (s->mix->weight[BRIEF] == 0 && (s->mix->weight[LOSE] == 0 || chance(s, 0.7)))
-		return;
-	for (int k = draw(s, 3); k >= 0; k--) {
-		sim_us wait = draw_us(s, 0, chance(s, 0.6) ? 300 * MS : 1400 * MS);
-
-		queue_add(s, s->now + wait, (struct event){ .run = run_within, .a = x, .b = i });
 	}
 }
 

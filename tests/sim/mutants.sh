@@ -1,10 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-2-Clause
-# Breaks the core or auto-failover in known ways (mutants/*.patch), one copy at a time, and the
+# Breaks the core in known ways (mutants/*.patch), one copy at a time, and the
 # daemon's hands (mutants/*.switch), and says which of these the simulator finds.
 # A line "sound: WHY" in its file: it breaks nothing, and must not be found.
 # A line "seed: N" is a short cut to a rare find. When a change outdates it, the search only takes longer.
-# A patch of src/failover changes no header: the simulator's own files would not see that.
 # What a plain mutant hides behind a courtesy (letting go for a newer epoch) is tried again without courtesies.
 # usage: mutants.sh [SEEDS [NAME...]]   SEEDS: about twice the most that is tried of each mix
 #        mutants.sh fit                 prints those that don't fit the core any more: quick
@@ -24,7 +23,7 @@ compile()
 copy_core()
 {
 	rm -rf "$work/src" && mkdir "$work/src" &&
-	    cp -r "$top/src/core" "$top/src/failover" "$work/src" && chmod -R u+w "$work/src"
+	    cp -r "$top/src/core" "$work/src" && chmod -R u+w "$work/src"
 }
 
 # Whether each can be applied, and what it changes be compiled.
@@ -61,10 +60,7 @@ build()
 		patch -s -p1 -d "$work" <"$patches/$name.patch" || return 1
 	done
 	for file in "$work"/src/core/*.c "$top"/src/util/address.c "$top"/src/util/state_names.c "$top"/src/wire/heartbeat.c \
-	    "$top"/src/wire/cursor.c "$top"/src/util/text.c "$work"/src/failover/dataset.c \
-	    "$work"/src/failover/followup.c "$work"/src/failover/max_loss.c \
-	    "$work"/src/failover/plan.c "$work"/src/failover/trigger.c \
-	    "$work"/src/failover/write_guard.c; do
+	    "$top"/src/wire/cursor.c "$top"/src/util/text.c; do
 		objects="$objects $(object "$file")" || return 1
 	done
 	for file in "$top"/tests/sim/*.c; do
@@ -72,15 +68,6 @@ build()
 	done
 	# shellcheck disable=SC2086
 	compile -o "$work/sim" $objects
-}
-
-# The mutant's own mix is one with data. No other mix would notice it, and no courtesy hides it.
-has_data()
-{
-	case $own in
-	data*) return 0 ;;
-	*) return 1 ;;
-	esac
 }
 
 # hunt_in PROGRAM MIX FIRST LAST: these seeds, with a quick and a slow kernel. 1: not found.
@@ -100,7 +87,6 @@ hunt_in()
 hunt()
 {
 	hunt_in "$1" "${own:-all}" $(($2 * 16 - 15)) $(($3 * 16)) && return
-	has_data && return 1
 	for mix in $mixes; do
 		hunt_in "$1" "$mix" "$2" "$3" && return
 	done
@@ -110,7 +96,6 @@ hunt()
 # Builds the mutant without courtesies, if that isn't done yet.
 discourteous()
 {
-	has_data && return 1
 	[ -f "$work/no-courtesy" ] || { build "$mutant" no-courtesy >/dev/null && mv "$work/sim" "$work/no-courtesy"; }
 }
 

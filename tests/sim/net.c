@@ -23,22 +23,6 @@ both_ways(const struct sim *s, int a, int b)
 	return reach(s, a, b) && reach(s, b, a);
 }
 
-bool
-net_answers(const struct sim *s, int x, int i)
-{
-	const struct node *n = &s->node[x];
-	const struct connection *k = &n->connection[i][QUERY];
-
-	return k->up && s->sentinel[i].up && k->life == s->sentinel[i].life && both_ways(s, x, i) &&
-	       s->now >= n->stalled[QUERY][TO_SENTINEL] && s->now >= n->stalled[QUERY][TO_NODE];
-}
-
-bool
-net_refuses(const struct sim *s, int x, int i)
-{
-	return !s->node[x].connection[i][QUERY].up && !s->sentinel[i].up && both_ways(s, x, i);
-}
-
 sim_us
 net_delay(struct sim *s, int from, int to)
 {

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "data.h"
 #include "sim.h"
 
 enum { BEAT_MS = 500, DATAGRAM = 1, POSTED = 2, LOOK = 3 };
@@ -81,25 +80,14 @@ ask(struct sim *s, int x, int i)
 	net_send(s, TO_SENTINEL, &m);
 }
 
-void
-node_poll(struct sim *s, int x)
+static void
+ask_redis(struct sim *s, int x)
 {
-	for (int k = 0; k < s->node[x].n_asked; k++) {
-		if (s->node[x].connection[s->node[x].asked[k]][QUERY].asked == 0)
-			ask(s, x, s->node[x].asked[k]);
-	}
-}
-
-void
-node_ask_redis(struct sim *s, int x)
-{
-	bool withheld = s->data != NULL && daemon_withholds_role(s, x);
-
 	node_post(s, x,
 	    &(struct core_event){ .kind = EV_ROLE,
 	        .asked = kernel_ms(s, x),
-	        .yes = s->redis_up[x] && s->redis_master[x] && !withheld,
-	        .error = !withheld && (s->redis_up[x] || chance(s, 0.5)) ? 0 : EAGAIN });
+	        .yes = s->redis_up[x] && s->redis_master[x],
+	        .error = s->redis_up[x] || chance(s, 0.5) ? 0 : EAGAIN });
 }
 
 static void
@@ -164,8 +152,6 @@ carry_out(struct sim *s, int x, const struct core_action *a)
 		s->by_yield += a->to == CORE_MASTER && a->reason == WHY_ALL_YIELDED;
 		return;
 	case ACT_WRITES: /* Redis does it, mostly */
-		if (s->data != NULL)
-			daemon_pause(s, x);
 		if (a->until > kernel_ms(s, x) && s->redis_up[x])
 			node_post(s, x,
 			    &(struct core_event){ .kind = EV_WRITES, .yes = !chance(s, 0.2) });
@@ -255,7 +241,7 @@ flush(struct sim *s, int x)
 		n->poll = false;
 		for (int i = 0; i < n->n_asked; i++)
 			ask(s, x, n->asked[i]);
-		node_ask_redis(s, x);
+		ask_redis(s, x);
 	}
 	due = kernel_when(s, x, core_deadline(&n->core));
 	if (due >= n->armed)
@@ -440,7 +426,6 @@ receive_message(struct sim *s, const struct message *m)
 			n->connection[i][QUERY].asked_at =
 			    n->connection[i][QUERY].asked > 0 ? s->now : SIM_NEVER;
 		}
-		n->ping[ev.sentinel] = m->ping;
 		ev.kind = EV_VIEW;
 		ev.to = redis_of(m->to);
 		ev.view.me = m->to == x;
@@ -448,8 +433,6 @@ receive_message(struct sim *s, const struct message *m)
 		    alive(s, x, m->late ? &before : &n->connection[i][QUERY], m->role_ms);
 		node_post(s, x, &ev);
 		prove(s, x, i);
-		if (s->data != NULL)
-			watch_view(s, x, i);
 		return;
 	case PONG:
 		node_post(s, x,
@@ -470,8 +453,6 @@ receive_message(struct sim *s, const struct message *m)
 	case NEWS:
 		ev.kind = EV_NEWS;
 		ev.yes = m->to == x;
-		if (s->data != NULL && n->listening[i])
-			watch_news(s, x, i, m->news, ev.yes);
 		if (n->old_release && m->news == NEWS_SELECTED) /* doesn't listen to that */
 			return;
 		if (n->listening[i])
@@ -593,7 +574,7 @@ run_poll(struct sim *s, struct event *e)
 	if (s->node[e->a].process != STOPPED) {
 		ask(s, e->a, e->b);
 		if (e->b == s->node[e->a].asked[0])
-			node_ask_redis(s, e->a);
+			ask_redis(s, e->a);
 	}
 	e->run = run_poll;
 	queue_add(s, s->now + poll_ms(s) * draw_us(s, 900, 1100), *e);

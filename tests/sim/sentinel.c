@@ -10,10 +10,9 @@
  */
 #include <string.h>
 
-#include "data.h"
 #include "sim.h"
 
-enum { QUORUM = 2, REPLICA_US = 8 * SECOND, FAILOVER_TIMEOUT_MS = 45000 };
+enum { QUORUM = 2, REPLICA_US = 8 * SECOND };
 
 static void
 run_after(struct sim *s, sim_us wait, void (*run)(struct sim *, struct event *), int i, int b,
@@ -95,7 +94,7 @@ store(struct sentinel *t)
 static void
 forget_down(struct sentinel *t)
 {
-	t->down = t->blocked = false;
+	t->down = false;
 	t->unanswered = SIM_NEVER;
 }
 
@@ -111,13 +110,10 @@ run_ping(struct sim *s, struct event *e)
 	/* A master that says for long that it is a replica is down, too. */
 	if (!s->redis_master[t->master] && s->now - t->changed > REPLICA_US)
 		fine = false;
-	t->blocked = t->up && fine && s->data != NULL && redis_blocks(s, e->a);
-	if (t->up && fine && !t->blocked) {
+	if (t->up && fine)
 		t->unanswered = SIM_NEVER;
-		t->answered = s->now;
-	} else if (t->up && t->unanswered == SIM_NEVER) {
+	else if (t->up && t->unanswered == SIM_NEVER)
 		t->unanswered = s->now;
-	}
 	every = s->down_after < SECOND ? s->down_after : SECOND;
 	run_after(s, draw_us(s, every * 9 / 20, every * 21 / 20), run_ping, e->a, 0, 0, 0);
 }
@@ -132,24 +128,19 @@ give_up(struct sim *s, struct sentinel *t)
 	t->next_failover = s->now + draw_us(s, 1 * SECOND, 5 * SECOND);
 }
 
-void
-sentinel_switch(struct sim *s, int i)
+static void
+run_switch(struct sim *s, struct event *e)
 {
-	struct sentinel *t = &s->sentinel[i];
+	struct sentinel *t = &s->sentinel[e->a];
 
+	if (!t->up || t->failover_gen != e->gen)
+		return;
 	give_up(s, t);
 	t->master = t->get;
 	t->role_since = s->now;
 	store(t);
 	forget_down(t);
-	publish(s, i, NEWS_SWITCH, t->get);
-}
-
-static void
-run_switch(struct sim *s, struct event *e)
-{
-	if (s->sentinel[e->a].up && s->sentinel[e->a].failover_gen == e->gen)
-		sentinel_switch(s, e->a);
+	publish(s, e->a, NEWS_SWITCH, t->get);
 }
 
 static void
@@ -212,21 +203,6 @@ run_hellos(struct sim *s, struct event *e)
 }
 
 /* The promoted replica has said that it is a master: named from now on, and soon known to all. */
-void
-sentinel_promoted(struct sim *s, int i, int x)
-{
-	struct sentinel *t = &s->sentinel[i];
-
-	t->promoted = true;
-	name(s, i, x);
-	t->epoch = t->failover_epoch;
-	t->changed = s->now;
-	store(t);
-	publish(s, i, NEWS_SWITCH, t->get);
-	sentinel_hello(s, i, draw_us(s, 10 * MS, 150 * MS));
-	run_after(s, draw_us(s, 300 * MS, 6 * SECOND), run_switch, i, 0, t->failover_gen, 0);
-}
-
 static void
 run_promoted(struct sim *s, struct event *e)
 {
@@ -239,10 +215,16 @@ run_promoted(struct sim *s, struct event *e)
 		publish(s, e->a, NEWS_ABORTED, t->get);
 		return;
 	}
-	sentinel_promoted(s, e->a, e->b);
+	t->promoted = true;
+	name(s, e->a, e->b);
+	t->epoch = t->failover_epoch;
+	t->changed = s->now;
+	store(t);
+	publish(s, e->a, NEWS_SWITCH, t->get);
+	sentinel_hello(s, e->a, draw_us(s, 10 * MS, 150 * MS));
+	run_after(s, draw_us(s, 300 * MS, 6 * SECOND), run_switch, e->a, 0, t->failover_gen, 0);
 }
 
-/* Without data, a leader gives up a replica that it does not reach. With data, see pending.c. */
 static void
 run_promote(struct sim *s, struct event *e)
 {
@@ -267,18 +249,8 @@ run_select(struct sim *s, struct event *e)
 
 	if (!t->up || t->failover_gen != e->gen)
 		return;
-	if (s->data != NULL)
-		e->b = replicas_choose(s, e->a);
-	if (e->b == -1) {
-		sentinel_abort(s, e->a);
-		return;
-	}
 	publish(s, e->a, NEWS_SELECTED, e->b);
-	if (s->data != NULL)
-		pending_begin(s, e->a, e->b);
-	else
-		run_after(
-		    s, draw_us(s, 10 * MS, 200 * MS), run_promote, e->a, e->b, t->failover_gen, 0);
+	run_after(s, draw_us(s, 10 * MS, 200 * MS), run_promote, e->a, e->b, t->failover_gen, 0);
 }
 
 static void
@@ -290,9 +262,6 @@ fail_over(struct sim *s, int i, bool forced)
 	t->failover_epoch = ++t->current;
 	t->failing_over = true;
 	t->failover_gen++;
-	t->failover_began = s->now;
-	t->forced = forced;
-	t->step = STEP_SELECT;
 	publish(s, i, NEWS_TRIES, t->get);
 	for (int j = 0; j < s->n_sentinels; j++) {
 		struct sentinel *u = &s->sentinel[j];
@@ -309,8 +278,7 @@ fail_over(struct sim *s, int i, bool forced)
 		votes++;
 	}
 	for (int x = 0; x < s->n_nodes; x++) {
-		if (s->data != NULL ? replicas_selectable(s, i) >> x & 1
-		                    : x != t->master && s->redis_up[x] && both_ways(s, i, x))
+		if (x != t->master && s->redis_up[x] && both_ways(s, i, x))
 			candidate[n++] = x;
 	}
 	say(s, "sentinel %d fails over to epoch %llu%s, %d votes", i,
@@ -321,8 +289,8 @@ fail_over(struct sim *s, int i, bool forced)
 		return;
 	}
 	publish(s, i, NEWS_ELECTED, t->get);
-	run_after(s, draw_us(s, 10 * MS, 100 * MS) + (s->data != NULL ? 75 * MS : 0), run_select, i,
-	    candidate[draw(s, n)], t->failover_gen, 0);
+	run_after(s, draw_us(s, 10 * MS, 100 * MS), run_select, i, candidate[draw(s, n)],
+	    t->failover_gen, 0);
 }
 
 void
@@ -330,21 +298,6 @@ sentinel_force(struct sim *s, int i)
 {
 	if (s->sentinel[i].up && !s->sentinel[i].failing_over)
 		fail_over(s, i, true);
-}
-
-void
-sentinel_hang(struct sim *s, int i)
-{
-	struct sentinel *t = &s->sentinel[i];
-
-	if (!t->up || t->failing_over)
-		return;
-	say(s, "sentinel %d hangs in a failover", i);
-	t->failing_over = true;
-	t->failover_began = s->now;
-	t->forced = false;
-	t->failover_gen++;
-	pending_begin(s, i, -1);
 }
 
 /* Its failover comes to nothing: a replica may be a master by now, and nobody names it. */
@@ -377,7 +330,7 @@ sentinel_reset(struct sim *s, int i)
 }
 
 /* A master that isn't named any more is made a replica by whoever reaches it, not before some
- * seconds. With data, replicas.c does that. */
+ * seconds. */
 static void
 demote(struct sim *s, int i)
 {
@@ -404,15 +357,9 @@ run_timer(struct sim *s, struct event *e)
 {
 	int i = e->a, agree = 0;
 	struct sentinel *t = &s->sentinel[i];
-	bool down, tilt = s->now < t->tilt_until;
+	bool down = t->unanswered != SIM_NEVER && s->now - t->unanswered > s->down_after,
+	     tilt = s->now < t->tilt_until;
 
-	if (t->blocked && !redis_blocks(s, i) && both_ways(s, i, t->master) &&
-	    s->redis_up[t->master]) {
-		t->blocked = false;
-		t->unanswered = SIM_NEVER;
-		t->answered = s->now;
-	}
-	down = t->unanswered != SIM_NEVER && s->now - t->unanswered > s->down_after;
 	run_after(s, draw_us(s, 80 * MS, 120 * MS), run_timer, i, 0, 0, 0);
 	if (!t->up)
 		return;
@@ -422,8 +369,7 @@ run_timer(struct sim *s, struct event *e)
 		t->down = down;
 		publish(s, i, down ? NEWS_OTHER : NEWS_CLEARED, t->master);
 	}
-	if (s->data == NULL)
-		demote(s, i);
+	demote(s, i);
 	if (!down || t->failing_over || s->now < t->next_failover ||
 	    (s->blind_until != 0 && s->now < s->blind_until + 2 * SECOND))
 		return;
@@ -446,7 +392,6 @@ sentinel_start(struct sim *s, int i)
 
 	memset(t, 0, sizeof(*t));
 	t->up = true;
-	t->timeout_ms = FAILOVER_TIMEOUT_MS + i; /* each has its own */
 	t->role_since = s->now;
 	store(t);
 	forget_down(t);
@@ -537,24 +482,6 @@ sentinel_restore(struct sim *s)
 	}
 }
 
-static struct sentinel_ping
-ping_of(const struct sim *s, const struct sentinel *t)
-{
-	sim_us answered = t->answered > t->role_since ? t->answered : t->role_since;
-
-	return (struct sentinel_ping){
-		.waiting_ms =
-		    t->unanswered == SIM_NEVER ? 0 : (int32_t)((s->now - t->unanswered) / MS) + 1,
-		.reply_ms = (int32_t)((s->now - answered) / MS),
-		.pong_ms = (int32_t)((s->now - answered) / MS),
-		.down_after_ms = (int32_t)(s->down_after / MS),
-		.quorum = s->n_sentinels > 1 ? QUORUM : 1,
-		.timeout_ms = t->timeout_ms,
-		.elected = t->failing_over,
-		.forced = t->failing_over && t->forced
-	};
-}
-
 void
 sentinel_receive(struct sim *s, const struct message *question)
 {
@@ -584,7 +511,6 @@ sentinel_receive(struct sim *s, const struct message *question)
 	m.kind = ANSWER;
 	m.to = t->get;
 	m.view.epoch = t->epoch;
-	m.ping = ping_of(s, t);
 	m.role_ms = (s->now - t->role_since) / MS;
 	if (k->to < s->n_nodes) /* by its own clock */
 		m.role_ms += m.role_ms * s->node[k->to].ppm / 1000000;

@@ -10,8 +10,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "auto_failover.h"
-#include "data.h"
 #include "sim.h"
 
 enum {
@@ -20,20 +18,17 @@ enum {
 };
 
 static const char usage[] =
-    "usage: sim [-v] [-q] [-d] [-k] [-x] [-a] [-m MIX] [-n COUNT] [SEED]\n"
+    "usage: sim [-v] [-q] [-d] [-k] [-x] [-m MIX] [-n COUNT] [SEED]\n"
     "  -v  tell everything   -q  only the result   -d  each seed twice, compared\n"
     "  -k  a slow kernel     -x  clocks worse than is assumed: overlaps are counted, no more\n"
-    "  -a  auto-failover is on; not with mixes that change configurations or names\n"
     "  -m  all cuts lives pauses flips relapses lates traps successors machines confs unseen "
     "changes lags olds wrecks early early-olds early-lates early-changes rivals renames outages "
-    "keeps keeps-olds keeps-changes single\n"
-    "      data data-requests data-waits: Redis has data, and auto-failover is on\n"
-    "      data-bound: the same with max-data-loss\n";
+    "keeps keeps-olds keeps-changes single\n";
 
 /* What the command line says of a run, besides the seed. */
 struct options {
 	const struct mix *mix;
-	bool slow_kernel, beyond, verbose, auto_failover;
+	bool slow_kernel, beyond, verbose;
 };
 
 /* Which hosts have the packet filter, and the guards that the configuration gives for it. */
@@ -109,15 +104,6 @@ prepare(struct sim *s, uint64_t seed)
 		s->n_nodes = 2 + draw(s, mix->narrow ? 2 : 4);
 		s->n_sentinels = 2 + draw(s, HOSTS_MAX - 1);
 		s->n_hosts = s->n_nodes > s->n_sentinels ? s->n_nodes : s->n_sentinels;
-	}
-	if (fault_has_data(mix)) { /* its checks are about tenths of a second */
-		s->n_nodes = 2 + draw(s, 3);
-		s->n_sentinels = chance(s, 0.8) ? 3 : 5;
-		s->n_hosts = s->n_nodes > s->n_sentinels ? s->n_nodes : s->n_sentinels;
-		s->drift_ppm = 10000;
-		s->calm_at = 60 * SECOND;
-		s->end_at = 70 * SECOND;
-		redis_start(s);
 	}
 	early = fault_promotes(mix) || chance(s, 0.3);
 	change_prepare(s);
@@ -212,8 +198,6 @@ run(struct sim *s, uint64_t seed, const struct options *o)
 	s->beyond = o->beyond;
 	s->verbose = o->verbose;
 	prepare(s, seed);
-	if (o->auto_failover)
-		auto_failover_start(s);
 	say(s,
 	    "%d nodes, %d sentinels, lease %d ms, guard %d ms, down after %d ms, loss %.2f, flap "
 	    "%.2f",
@@ -230,9 +214,6 @@ run(struct sim *s, uint64_t seed, const struct options *o)
 			s->settled_at = s->calm_at + (fault_changes(s->mix) || fault_names(s->mix)
 			                                     ? 30 * SECOND
 			                                     : kernel_settles_in(s));
-			/* Some stories last for down-after, and so outlive the calm. */
-			if (o->auto_failover)
-				s->settled_at += s->down_after;
 		}
 		e.run(s, &e);
 		free(e.data);
@@ -277,7 +258,7 @@ main(int argc, char **argv)
 	clock_t start = clock();
 	int opt;
 
-	while ((opt = getopt(argc, argv, "vqdkxam:n:")) != -1) {
+	while ((opt = getopt(argc, argv, "vqdkxm:n:")) != -1) {
 		switch (opt) {
 		case 'v':
 			o.verbose = true;
@@ -294,9 +275,6 @@ main(int argc, char **argv)
 		case 'x':
 			o.beyond = true;
 			break;
-		case 'a':
-			o.auto_failover = true;
-			break;
 		case 'm':
 			o.mix = find_mix(optarg);
 			break;
@@ -308,7 +286,6 @@ main(int argc, char **argv)
 			return 2;
 		}
 	}
-	o.auto_failover |= fault_has_data(o.mix);
 	if (optind < argc)
 		first = strtoull(argv[optind], NULL, 10);
 	for (uint64_t seed = first; seed < first + count; seed++) {
@@ -330,10 +307,9 @@ main(int argc, char **argv)
 		if (s.overlap_longest > longest)
 			longest = s.overlap_longest;
 		if (s.violation[0] != '\0') {
-			printf("seed %llu: %s\nreplay: sim%s%s%s -m %s -v %llu\n",
+			printf("seed %llu: %s\nreplay: sim%s%s -m %s -v %llu\n",
 			    (unsigned long long)seed, s.violation, o.slow_kernel ? " -k" : "",
-			    o.beyond ? " -x" : "", o.auto_failover ? " -a" : "", o.mix->name,
-			    (unsigned long long)seed);
+			    o.beyond ? " -x" : "", o.mix->name, (unsigned long long)seed);
 			if (!quiet && !o.verbose) {
 				o.verbose = true;
 				run(&s, seed, &o);
@@ -364,7 +340,5 @@ main(int argc, char **argv)
 	if (overlaps > 0)
 		printf("%llu overlaps, the longest %.3f s\n", (unsigned long long)overlaps,
 		    (double)longest / SECOND);
-	if (fault_has_data(o.mix))
-		harm_summary();
-	return o.auto_failover && !auto_failover_summary() && count > 10;
+	return 0;
 }

@@ -16,16 +16,12 @@
  * keep.c      holds by consent while the Sentinels can't confirm; liveness
  * sentinel_restart.c   Sentinels that come back with old state
  * names.c     entries of the configuration that lead to another Sentinel
- * auto_failover.c      what the daemon does around trigger.c
- * data.h      Redis servers with data: lists its own files
  * sim.c       runs seeds, judges, reports
  */
 #ifndef TESTS_SIM_H
 #define TESTS_SIM_H
 
 #include <svip/core.h>
-
-#include "wire/sentinel_reply.h"
 
 enum { CONFIGS_MAX = 12 };
 
@@ -56,7 +52,7 @@ struct mix {
 	/* few, quick Sentinels and a quick network: for what needs many things at once */
 	bool narrow;
 	bool gapless;   /* the first holder must never stop answering */
-	int weight[48]; /* for each fault of fault.c */
+	int weight[40]; /* for each fault of fault.c */
 };
 
 /* ---- a connection between a node and a Sentinel ---- */
@@ -88,7 +84,6 @@ struct message {
 	uint64_t gen, number, life; /* life: the node's */
 	int from;                   /* the Sentinel at the other end */
 	struct view view;
-	struct sentinel_ping ping; /* ANSWER */
 	enum sentinel_news news;
 	int to;
 	svip_ms asked;   /* PING and PONG */
@@ -107,9 +102,6 @@ struct disk {
 
 enum { DISKS_MAX = 32 };
 
-/* Of a failover in the mixes with data. */
-enum failover_step { STEP_SELECT, STEP_SEND, STEP_WAIT, STEP_RECONFIGURE };
-
 struct sentinel {
 	bool up;
 	bool moved; /* to another address: nobody is left at the old one to close connections */
@@ -125,17 +117,9 @@ struct sentinel {
 	    master;
 	bool down;
 	sim_us unanswered; /* first ping without an answer; SIM_NEVER: none */
-	sim_us answered;   /* the last answer */
-	bool blocked;      /* the last ping waits behind a pause of writes */
 	sim_us changed;
 	bool failing_over, promoted;
 	uint64_t failover_gen, failover_epoch;
-	sim_us failover_began;
-	bool forced;
-	enum failover_step step;
-	sim_us step_since;
-	int target;         /* after STEP_SELECT; -1: a replica that is not simulated */
-	int32_t timeout_ms; /* failover-timeout, which is on its disk */
 	/* deaf: hears of no other Sentinel's epoch */
 	sim_us next_failover, tilt_until, deaf_until;
 	sim_us named[HOSTS_MAX]; /* when it last stopped naming each host */
@@ -259,8 +243,7 @@ struct node {
 	struct connection connection[HOSTS_MAX][CONNECTIONS];
 	sim_us stalled[CONNECTIONS][2]; /* until then nothing gets through to Sentinels, or back */
 	int n_inbox, inbox_max;
-	struct event *inbox;                  /* what came while it was paused */
-	struct sentinel_ping ping[HOSTS_MAX]; /* as of each view */
+	struct event *inbox; /* what came while it was paused */
 	struct core core;
 };
 
@@ -305,7 +288,6 @@ struct sim {
 	uint64_t served_life;
 	sim_us excused_at; /* when it last held, or didn't have to */
 	bool host_up[HOSTS_MAX], redis_up[HOSTS_MAX], redis_master[HOSTS_MAX];
-	struct data *data; /* NULL: the Redis servers have none */
 	struct sentinel sentinel[HOSTS_MAX];
 	struct kernel kernel[HOSTS_MAX];
 	struct node node[HOSTS_MAX];
@@ -340,9 +322,6 @@ void say(struct sim *, const char *, ...) __attribute__((format(printf, 2, 3)));
 bool reach(const struct sim *, int a, int b);
 bool both_ways(const struct sim *, int a, int b);
 sim_us net_delay(struct sim *, int from, int to);
-/* Returns true if that Sentinel would answer a command of this node now. */
-bool net_answers(const struct sim *, int node, int sentinel);
-bool net_refuses(const struct sim *, int node, int sentinel); /* only its host answers */
 void net_datagram(struct sim *, int from, int to, const uint8_t *bytes, size_t len);
 void net_connect(struct sim *, int node, int sentinel, int connection);
 void net_break(struct sim *, int node, int sentinel, int connection);
@@ -364,9 +343,6 @@ void sentinel_abort(struct sim *, int i); /* the failover that it leads */
 void sentinel_up(struct sim *, int i, bool up);
 sim_us sentinel_named(const struct sim *, int i, int x); /* when it named x last; 0: never */
 void sentinel_force(struct sim *, int i);                /* SENTINEL FAILOVER */
-void sentinel_hang(struct sim *, int i);                 /* it leads a failover that gets nowhere */
-void sentinel_promoted(struct sim *, int i, int x); /* it has seen that its choice is a master */
-void sentinel_switch(struct sim *, int i);          /* it ends that failover */
 void sentinel_receive(struct sim *, const struct message *);
 
 /* kernel.c */
@@ -397,8 +373,6 @@ void hands_call(struct sim *, int x); /* the next call of the order under way */
 void node_start(struct sim *, int x);
 void node_end(struct sim *, int x);
 void node_kind(struct sim *, int x, bool fenced);
-void node_ask_redis(struct sim *, int x);
-void node_poll(struct sim *, int x); /* asks all Sentinels */
 void node_resume(struct sim *, int x);
 void node_post(struct sim *, int x, const struct core_event *);
 void node_receive(struct sim *,
@@ -440,18 +414,14 @@ void names_story(struct sim *, int master);
 
 /* fault.c */
 extern const struct mix fault_mixes[];
-bool fault_changes(const struct mix *);   /* it changes configurations */
-bool fault_promotes(const struct mix *);  /* all nodes take at the promotion */
-bool fault_keeps(const struct mix *);     /* all nodes keep by consent */
-bool fault_has_data(const struct mix *);  /* see data.h */
-bool fault_has_bound(const struct mix *); /* and max-data-loss is set */
-bool fault_names(const struct mix *);     /* about entries that lead elsewhere */
-bool fault_relapses(const struct mix *);  /* it is about Sentinels with old state */
+bool fault_changes(const struct mix *);  /* it changes configurations */
+bool fault_promotes(const struct mix *); /* all nodes take at the promotion */
+bool fault_keeps(const struct mix *);    /* all nodes keep by consent */
+bool fault_names(const struct mix *);    /* about entries that lead elsewhere */
+bool fault_relapses(const struct mix *); /* it is about Sentinels with old state */
 void fault_start(struct sim *);
 void fault_forget(struct sim *, int x); /* kills x, which has just promised something */
 void fault_ambush(struct sim *);        /* a Sentinel has just switched: the worst moment */
-/* Node x has just asked this Sentinel: perhaps strikes one of them, or the target. */
-void fault_within(struct sim *, int x, int sentinel);
 /* a fault of the mix other than a promotion, at any host, after `wait` */
 void fault_beside(struct sim *, sim_us wait, sim_us lasts);
 bool fault_trap(struct sim *, int x); /* before each call; true: stopped or killed now */
