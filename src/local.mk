@@ -112,6 +112,8 @@ libos_a_SOURCES = \
 	%D%/os/log.h \
 	%D%/os/log_sink.c \
 	%D%/os/log_sink.h \
+	%D%/os/mount_point.c \
+	%D%/os/mount_point.h \
 	%D%/os/priv.c \
 	%D%/os/priv.h \
 	%D%/os/realtime.c \

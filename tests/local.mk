@@ -20,6 +20,7 @@ TESTS += %D%/lint/layers.sh
 dist_check_SCRIPTS += %D%/lint/cycles.sh
 TESTS += %D%/lint/cycles.sh
 %D%/lint/cycles.log: svipd svipctl
+EXTRA_DIST += %D%/lint/musl.sh
 
 # Help, completion and manual pages know the same.
 dist_check_SCRIPTS += %D%/lint/help.sh
@@ -278,7 +279,7 @@ endif
 
 # For a cross build: make check-emulated EMULATOR=qemu-aarch64
 check-emulated:
-	EMULATOR='$(EMULATOR)' $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(unit_tests) %D%/sim/check.sh'
+	EMULATOR='$(EMULATOR)' $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(unit_tests) %D%/sim/check.sh %D%/lint/layers.sh %D%/lint/cycles.sh'
 .PHONY: check-emulated
 
 # A test with %D%/unit/NAME.c alone needs no more than its line above; the archives give what it uses.

@@ -17,6 +17,7 @@
 #include "conf/change.h"
 #include "conf/conf.h"
 #include "conf/state_files.h"
+#include "os/mount_point.h"
 #include "util/text.h"
 #include "wire/channel_msg.h"
 
@@ -244,12 +245,9 @@ start_state(const char **why)
 static bool
 start(const char **why)
 {
-	struct statx x;
-
 	if (!start_state(why))
 		return false;
-	if (statx(AT_FDCWD, path[FILES_CONF], 0, STATX_BASIC_STATS, &x) == 0 &&
-	    (x.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+	if (mount_point_at(path[FILES_CONF]))
 		return text_refuse(why,
 		    "%s: can't be replaced because it is a mount point: mount its directory instead",
 		    path[FILES_CONF]);

@@ -3,6 +3,7 @@
 #include "show.h"
 
 #include <dirent.h>
+#include <limits.h>
 #include <netinet/in.h> /* before the kernel's headers, for musl */
 
 #include <linux/if_bridge.h>

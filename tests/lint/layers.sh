@@ -116,7 +116,8 @@ verdict "every source and every unit test is listed in a local.mk" "$(cd "${srcd
 # and pure functions of the vocabulary.
 allowed='hb_instances_fit svip_host_id
 	memcpy memset memcmp memmove strcmp strncmp strlen strnlen
-	__memcpy_chk __memset_chk __memmove_chk __stack_chk_fail __assert_fail _GLOBAL_OFFSET_TABLE_'
+	__memcpy_chk __memset_chk __memmove_chk __stack_chk_fail __stack_chk_fail_local __stack_chk_guard
+	__assert_fail _GLOBAL_OFFSET_TABLE_'
 lib=libcore.a
 if [ ! -f "$lib" ]; then
 	verdict "libcore.a needs nothing that could see the world" "$lib has not been built"
