@@ -23,7 +23,8 @@ enum inquiry {
 void inquiry_begin(enum inquiry, uint32_t nodes, const char *about);
 
 /*
- * Returns the result so far, as in SCRIPTING.md, or NULL if the last query was about something else.
+ * Returns the result so far, as in SCRIPTING.md, or NULL if the last query was about something
+ * else.
  */
 struct json_t *inquiry_answer(enum inquiry, const char *about);
 

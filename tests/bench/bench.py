@@ -80,7 +80,7 @@ def arguments():
     p.add_argument("--minutes", type=float, default=math.inf, metavar="N", help="end within this time, by leaving out the last "
                    "repetitions and seeds; the report says how many")
     p.add_argument("-o", "--out", type=Path, default="bench", metavar="DIR", help="the output folder (bench)")
-    p.add_argument("--report", metavar="FILE", help="a Markdown file with the two markers; else bench.md in the output folder")
+    p.add_argument("--report", metavar="FILE", help="a Markdown file with the two markers; bench.md in the output folder has more details")
     p.add_argument("--readme", metavar="FILE", help="a Markdown file with the two markers, for the headline figures")
     p.add_argument("--only-report", action="store_true", help="run nothing; report what is in the output folder")
     p.add_argument("--job", help=argparse.SUPPRESS)
