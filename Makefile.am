@@ -29,6 +29,7 @@ include include/local.mk
 include src/local.mk
 include etc/local.mk
 include doc/local.mk
+include scripts/local.mk
 include tests/local.mk
 
 # Where the installed files are mentioned in a text.

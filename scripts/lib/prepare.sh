@@ -1,0 +1,141 @@
+# shellcheck shell=sh disable=SC2119,SC2120 # further packages are optional
+# SPDX-License-Identifier: BSD-2-Clause
+# Installs missing packages with apt, and builds svipd. It must not start or enable a service.
+set -eu
+: "${here:?}" "${build:?}"
+
+# What the build needs, and what the tests and the demonstration need.
+build_packages='gcc make autoconf automake pkg-config libc6-dev libev-dev libhiredis-dev libjansson-dev
+	libsodium-dev libmnl-dev libnftnl-dev libcap-ng-dev libmicrohttpd-dev libssl-dev libseccomp-dev'
+unit_packages='libcmocka-dev python3'
+test_packages='python3 python3-pytest python3-redis iproute2 nftables iputils-ping procps tcpdump tmux systemd-container redis-server redis-sentinel redis-tools curl openssl patch xz-utils'
+
+# Prints the packages of the list that are not installed.
+missing()
+{
+	for package in "$@"; do
+		# a line for each architecture
+		dpkg-query -W -f '${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed || printf '%s ' "$package"
+	done
+}
+
+# With sudo in a user's own tree: new files there are given to the user, who can then go on without sudo.
+give_back()
+{
+	[ "$(id -u)" = 0 ] && [ "$(stat -c %u "$here")" != 0 ] || return 0
+	find "$here" -xdev \( -path "$build/debian13" -o -path "$build/soak" \) -prune -o -uid 0 -exec chown -h --reference="$here" {} +
+}
+
+# Packages of daemons start them at once. This policy forbids it while packages are installed; one
+# that is there already stays.
+policy=/usr/sbin/policy-rc.d
+policy_ours=
+remove_policy()
+{
+	[ -z "$policy_ours" ] || rm -f "$policy"
+	policy_ours=
+}
+trap 'remove_policy; give_back' EXIT
+trap 'exit 130' INT TERM HUP
+
+forbid_services()
+{
+	[ ! -e "$policy" ] || return 0
+	printf '#!/bin/sh\nexit 101\n' >"$policy"
+	policy_ours=yes
+	chmod 755 "$policy"
+}
+
+# Nor shall they start at the next boot of a host that had no Redis before.
+keep_disabled()
+{
+	for service in "$@"; do
+		if [ -d /run/systemd/system ]; then
+			systemctl disable "$service" >/dev/null 2>&1 || :
+		else
+			update-rc.d "$service" disable >/dev/null 2>&1 || :
+		fi
+	done
+}
+
+install_packages()
+{
+	export DEBIAN_FRONTEND=noninteractive
+	apt-get update || : # one of others' repositories may have gone
+	apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 "$@"
+}
+
+# promtool alone, to build/tools: its package is a whole Prometheus with a service. Without it the tests that
+# want it are skipped.
+fetch_promtool()
+{
+	tools=$build/tools
+	command -v promtool >/dev/null 2>&1 || [ -x "$tools/promtool" ] && return 0
+	mkdir -p "$tools"
+	(cd "$tools" && apt-get download prometheus && dpkg-deb --fsys-tarfile prometheus_*.deb |
+	    tar -xO ./usr/bin/promtool >promtool.new && chmod 755 promtool.new && mv promtool.new promtool) \
+	    >"$build/promtool.log" 2>&1 || say "no promtool: what needs it is not tested (build/promtool.log)"
+	rm -f "$tools"/prometheus_*.deb "$tools/promtool.new"
+}
+
+# need_packages PACKAGE...: installs those that aren't there yet.
+need_packages()
+{
+	mkdir -p "$build"
+	command -v apt-get >/dev/null 2>&1 ||
+	    die "this is neither Debian nor Ubuntu: install the libraries named in doc/DEPLOY.md, then ./configure && make"
+	wanted=$(missing "$@")
+	[ -n "$wanted" ] || return 0
+	[ "$(id -u)" = 0 ] || die "packages are missing. As root: apt-get install --no-install-recommends $wanted"
+	services=
+	for package in redis-server redis-sentinel keepalived haproxy bird2 frr; do
+		case " $wanted " in *" $package "*) services="$services ${package%2}" ;; esac
+	done
+	forbid_services
+	# shellcheck disable=SC2086 # a list
+	step deps "installing $wanted" install_packages $wanted
+	remove_policy
+	# shellcheck disable=SC2086
+	keep_disabled $services
+}
+
+# do_deps PACKAGE...: what build and tests need, and these packages.
+do_deps()
+{
+	# shellcheck disable=SC2086 # lists
+	need_packages $build_packages $unit_packages $test_packages "$@"
+	fetch_promtool
+}
+
+# configured PACKAGE...: installs what the build needs and these, and runs configure in $build. It refuses an absolute path with spaces, so
+# it gets a relative one.
+configured()
+{
+	# shellcheck disable=SC2086 # a list
+	need_packages $build_packages "$@"
+	cd "$here"
+	if [ ! -f configure ] || [ -n "$(find configure.ac Makefile.am build-aux/*.m4 ./*/local.mk -newer configure)" ]; then
+		step autoreconf "generating configure" autoreconf -fi
+	fi
+	cd "$build"
+	# Again when cmocka has come since: without it configure leaves the unit tests out.
+	if [ ! -f config.status ] || [ -n "$(find "$here/configure" -newer config.status)" ] || [ -n "${CONFIGURE_ARGS:-}" ] ||
+	    { grep -q "HAVE_CMOCKA_TRUE.*#" config.status && [ -z "$(missing libcmocka-dev)" ]; }; then
+		# shellcheck disable=SC2086
+		step configure "configuring" "$(realpath --relative-to=. "$here")/configure" ${CONFIGURE_ARGS:-}
+	fi
+}
+
+do_build()
+{
+	configured
+	step make "compiling" make -j "$(nproc)" all
+	say "built $build/svipd and $build/svipctl"
+}
+
+# For what runs svipd in namespaces.
+build_to_test()
+{
+	do_deps "$@"
+	do_build
+}

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: BSD-2-Clause
+# The commands of ./bootstrap, and what they share.
+
+EXTRA_DIST += \
+	%D%/bench \
+	%D%/check-arm64 \
+	%D%/check-debian13 \
+	%D%/lib/debian-root.sh \
+	%D%/lib/prepare.sh \
+	%D%/lib/steps.sh \
+	%D%/lib/tests.sh \
+	%D%/package \
+	%D%/released \
+	%D%/soak \
+	%D%/soak-deps
