@@ -314,6 +314,8 @@ libfailover_a_SOURCES = \
 	%D%/failover/plan.h \
 	%D%/failover/plan_blocked.c \
 	%D%/failover/plan_text.c \
+	%D%/failover/roster.c \
+	%D%/failover/roster.h \
 	%D%/failover/readiness.c \
 	%D%/failover/readiness.h \
 	%D%/failover/readiness_in.h \
@@ -424,6 +426,8 @@ libcontrol_a_SOURCES = \
 	%D%/control/job.h \
 	%D%/control/keys.c \
 	%D%/control/keys.h \
+	%D%/control/members_json.c \
+	%D%/control/members_json.h \
 	%D%/control/move_json.c \
 	%D%/control/move_json.h \
 	%D%/control/move_list.c \
@@ -593,6 +597,7 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/show.c \
 	%D%/svipctl/show.h \
 	%D%/svipctl/show_failover.c \
+	%D%/svipctl/show_members.c \
 	%D%/svipctl/show_moves.c \
 	%D%/svipctl/steps.c \
 	%D%/svipctl/watch.c

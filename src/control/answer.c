@@ -18,6 +18,7 @@
 #include "forward.h"
 #include "inquiry.h"
 #include "ipc_client.h"
+#include "members_json.h"
 #include "node_query.h"
 #include "util/text.h"
 

@@ -106,15 +106,8 @@ report_text(json_t *answer)
 
 /* ---- instances ---- */
 
-/*
- * Builds the JSON for one instance, or returns NULL. `who` is a Sentinel or node, where one
- * applies.
- */
-typedef json_t *teller(const struct report *, int index, int who);
-
-/* Returns an array of tell()'s results for the requested instances that the core has. */
-static json_t *
-instances(const struct report *r, teller *tell, int who)
+json_t *
+report_instances(const struct report *r, report_teller *tell, int who)
 {
 	json_t *all = json_array();
 
@@ -330,7 +323,7 @@ instance(const struct report *r, int index, int who)
 json_t *
 report_why(const struct report *r)
 {
-	return instances(r, instance_why, 0);
+	return report_instances(r, instance_why, 0);
 }
 
 /* ---- Sentinels ---- */
@@ -376,7 +369,7 @@ report_sentinels(const struct report *r)
 		put(j, "address", host(&r->set->sentinel[s]));
 		put_text(j, "state", st->state);
 		put(j, "last_reply_ms", heard ? json_integer(st->last_reply_ms) : json_null());
-		put(j, "views", instances(r, view, s));
+		put(j, "views", report_instances(r, view, s));
 		put_text(j, "error", st->error);
 		put_bool(j, "host_down", node != -1 && cause_host_is_down(r, node));
 		put_bool(j, "listening", r->core->listening[s] != SVIP_NEVER);
@@ -401,6 +394,14 @@ report_sentinels(const struct report *r)
 }
 
 /* ---- peers ---- */
+
+const char *
+report_peer_version(const struct peer *p)
+{
+	return p->heard_config ? text_of("%u.%u.%u", p->version >> 16, p->version >> 8 & 0xff,
+	                             p->version & 0xff)
+	                       : NULL;
+}
 
 static json_t *
 peer_instance(const struct report *r, int index, int node)
@@ -445,12 +446,9 @@ report_peers(const struct report *r)
 		put(j, "rtt_us",
 		    p->echoed != SVIP_LONG_AGO ? json_integer(p->rtt_us) : json_null());
 		put_bool(j, "two_way", core_peer_two_way(r->core, i, r->now));
-		put_text(j, "version",
-		    !p->heard_config ? NULL
-		                     : text_of("%u.%u.%u", p->version >> 16, p->version >> 8 & 0xff,
-		                           p->version & 0xff));
+		put_text(j, "version", report_peer_version(p));
 		put_text(j, "config", p->heard_config ? configs[p->config] : NULL);
-		put(j, "instances", instances(r, peer_instance, i));
+		put(j, "instances", report_instances(r, peer_instance, i));
 		put_bool(j, "maintenance", p->maintenance);
 		put_bool(j, "observe", p->observe);
 		put_int(j, "lease_ms", p->lease_ms);
@@ -615,7 +613,7 @@ report_status(const struct report *r)
 	                                     : "on");
 	put_counters(j, r);
 	put(j, "certificates", certificates_json(r));
-	put(j, "instances", instances(r, instance, 0));
+	put(j, "instances", report_instances(r, instance, 0));
 	put(j, "sentinels", report_sentinels(r));
 	put(j, "peers", report_peers(r));
 	return j;

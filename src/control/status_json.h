@@ -29,6 +29,17 @@ struct json_t *report_why(const struct report *);
  */
 struct json_t *report_with(const struct report *, const char *key, struct json_t *value);
 
+/*
+ * Builds the JSON for one instance, or returns NULL. `who` is a Sentinel or node, where one
+ * applies.
+ */
+typedef struct json_t *report_teller(const struct report *, int index, int who);
+/* Returns an array of tell()'s results for the requested instances that the core has. */
+struct json_t *report_instances(const struct report *, report_teller *tell, int who);
+
+/* Returns a peer's release, such as "0.5.0", or NULL if it is unknown. */
+const char *report_peer_version(const struct peer *);
+
 /* Returns untrusted text as a JSON string of printable ASCII, or JSON null for NULL and "". */
 struct json_t *report_string(const char *);
 

@@ -32,6 +32,15 @@ cause_master_node(const struct report *r, int index)
 	return node;
 }
 
+bool
+cause_master_is_lost(const struct report *r, int index)
+{
+	struct forecast o;
+
+	forecast_of(r, index, &o);
+	return o.lost && !o.errors;
+}
+
 /* ---- a host that is gone ---- */
 
 /*

@@ -120,10 +120,6 @@ bool outage_find(const struct report *, int index, struct outage *);
 /* Returns the operator's next step when the Sentinels disagree: wait, or repair after 10 s. */
 const char *outage_split_next(const struct report *, int index);
 
-/* ---- cause_holder.c ---- */
-
-int cause_master_node(const struct report *, int index); /* the master's node, or -1 */
-
 /* ---- cause_max_loss.c ---- */
 
 /* Returns true if the master is down, and max-data-loss forbids the promotion of every replica. */

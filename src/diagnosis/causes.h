@@ -68,6 +68,10 @@ bool causes_root(const struct report *, int index, struct cause *);
 /* Returns true if neither heartbeats nor any other sign of life come from the node's host. */
 bool cause_host_is_down(const struct report *, int node);
 
+int cause_master_node(const struct report *, int index); /* the master's node, or -1 */
+/* Returns true if the master does not answer most of the Sentinels that report it. */
+bool cause_master_is_lost(const struct report *, int index);
+
 const char *cause_severity_word(enum cause_severity);
 
 /*

@@ -39,6 +39,12 @@ unknown(struct readiness *v)
 	return false;
 }
 
+bool
+readiness_is_silent(const struct replication_candidate *c)
+{
+	return c->down || c->pong_ms > SILENT_MS;
+}
+
 /* ---- writes ---- */
 
 static bool

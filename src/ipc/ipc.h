@@ -16,6 +16,7 @@
 #include "endpoint.h"
 #include "failover/handover.h"
 #include "failover/readiness.h"
+#include "failover/roster.h"
 #include "history.h"
 #include "lock.h"
 #include "moves.h"
@@ -77,6 +78,7 @@ enum ipc_request_kind {
 	REQUEST_CHECK, /* begin the self-test */
 	/* Copy the failover readiness of the instance `name` to the snapshot. Uses `afresh`. */
 	REQUEST_READINESS,
+	REQUEST_ROSTER, /* copy the replicas of the instance `name` to the snapshot */
 	REQUEST_TICKLE, /* send the first `count` entries of snapshot->tickle */
 	/* Tell the notify script that the master change of `name` at `epoch` has caused `loss`. */
 	REQUEST_LOSS,
@@ -262,6 +264,7 @@ struct snapshot {
 	int n_translated;
 	struct handover handover;   /* REQUEST_HANDOVER_STEPS */
 	struct readiness readiness; /* REQUEST_READINESS */
+	struct roster roster;       /* REQUEST_ROSTER */
 	/* The text that accompanies a request or a reply. */
 	char text[SNAPSHOT_TEXT_MAX];
 	/* The text that NOTIFICATION_STORE asks to store. */

@@ -3,6 +3,7 @@
  * longer than it would in a failover or a restart. Must not judge: readiness.c does. */
 #include "readiness_watch.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "failover.h"
@@ -41,6 +42,7 @@ static struct watch {
 		int good_replicas;
 	} previous;
 	bool commands_known;
+	struct roster *roster; /* allocated with roster_size(); NULL before the first check */
 } watches[SVIP_INSTANCES_MAX];
 
 static struct ev_timer step;
@@ -51,8 +53,10 @@ watch_of(int s)
 {
 	uint64_t id = context_get()->slot[s].conf->id;
 
-	if (watches[s].id != id)
+	if (watches[s].id != id) {
+		free(watches[s].roster);
 		watches[s] = (struct watch){ .id = id, .tried = SVIP_LONG_AGO };
+	}
 	return &watches[s];
 }
 
@@ -138,6 +142,18 @@ compare(struct survey *f, bool needs_replicas, struct previous *previous)
 }
 
 static void
+update_roster(struct watch *w, const struct survey *f, bool same_master, svip_ms now)
+{
+	static struct roster next;
+	void *copy;
+
+	roster_update(same_master ? w->roster : NULL, f, now, &next);
+	free(w->roster);
+	copy = malloc(roster_size(&next));
+	w->roster = copy != NULL ? memcpy(copy, &next, roster_size(&next)) : NULL;
+}
+
+static void
 judge(int s, struct survey *f, svip_ms now)
 {
 	struct slot *slot = &context_get()->slot[s];
@@ -175,6 +191,9 @@ judge(int s, struct survey *f, svip_ms now)
 	status->config_renamed = false;
 	for (int node = 0; node < f->n_nodes; node++)
 		status->config_renamed |= f->node[node].config_renamed;
+	for (int k = 0; k < f->n_sentinels; k++)
+		status->sentinel_node[k] = (uint8_t)(f->sentinel[k].node + 1);
+	update_roster(w, f, status->checked != 0, now);
 	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;
@@ -351,6 +370,16 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 		facts = survey_read(s, SURVEY_WAIT, NULL);
 	if (facts != NULL && !facts->resolving)
 		readiness_judge(facts, v);
+}
+
+bool
+readiness_watch_roster(int s, struct roster *to)
+{
+	const struct roster *roster = watch_of(s)->roster;
+
+	if (roster != NULL)
+		memcpy(to, roster, roster_size(roster));
+	return roster != NULL;
 }
 
 void

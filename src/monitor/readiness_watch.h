@@ -5,6 +5,7 @@
 #define MONITOR_READINESS_WATCH_H
 
 #include "failover/readiness.h"
+#include "failover/roster.h"
 
 void readiness_watch_tick(void);    /* call it with each heartbeat */
 void readiness_watch_restart(void); /* call it when the settings have changed */
@@ -14,6 +15,9 @@ void readiness_watch_restart(void); /* call it when the settings have changed */
  * `afresh` discards the earlier replies.
  */
 void readiness_watch_poll(int instance, bool afresh, struct readiness *);
+
+/* Copies the replicas as of the last check. Returns false if there has been none. */
+bool readiness_watch_roster(int instance, struct roster *);
 
 void readiness_watch_redis_connected(int instance);
 void readiness_watch_failover_tried(int instance);

@@ -145,7 +145,7 @@ measure(const struct out_table *t, int *wide)
 			wide[c] = w > wide[c] ? w : wide[c];
 		}
 	}
-	for (;;) {
+	while (!t->uncut) {
 		int widest = 0, sum = -GAP;
 
 		for (int c = 0; c < t->n_columns; c++) {

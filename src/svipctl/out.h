@@ -53,6 +53,7 @@ struct out_table {
 	int n_columns, n_rows;
 	/* The columns that are aligned right, as for numbers. */
 	bool right[OUT_COLUMNS_MAX];
+	bool uncut; /* no cell is shortened, even if the table is wider than OUT_WIDTH */
 	struct out_row *row;
 };
 

@@ -16,6 +16,7 @@ show_answer show_status;
 /* Shows the details of one instance, for `status NAME`. */
 show_answer show_instance;
 show_answer show_peers;
+show_answer show_members;
 show_answer show_sentinels;
 show_answer show_why;
 show_answer show_history; /* state changes and steps */

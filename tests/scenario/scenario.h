@@ -167,8 +167,9 @@ void rewire(int host, const char *interface);
 /* Sends a line of wire/commands.def to the control socket, such as "handover mymaster", and returns
  * the JSON. Commands that involve other nodes are not supported. */
 const char *svipctl(int host, const char *line);
-/* Return what `svipctl status`, `why` and `health` print, with each run of blanks made one. */
+/* Return what these commands of svipctl print, with each run of blanks made one. */
 const char *svipctl_status(int host);
+const char *svipctl_members(int host);
 const char *svipctl_why(int host);
 const char *svipctl_health(int host);
 /* Runs `svipctl handover` with these options, such as "now", to its end. Returns the last JSON. */

@@ -301,6 +301,12 @@ svipctl_status(int h)
 }
 
 const char *
+svipctl_members(int h)
+{
+	return shown(h, "members", show_members);
+}
+
+const char *
 svipctl_why(int h)
 {
 	return shown(h, "why", show_why);

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Joins the heartbeats, the Sentinels' reports and the roster of replicas into one row for each
+ * host. What this node cannot see must be reported as unknown.
+ */
+#include "members_json.h"
+
+#include <jansson.h>
+
+#include "diagnosis/causes.h"
+#include "diagnosis/readiness_report.h"
+#include "ipc/node_report.h"
+#include "ipc/tally.h"
+#include "ipc_client.h"
+#include "status_json.h"
+
+struct member {
+	char host[SVIP_HOST_MAX];
+	int node, sentinel;             /* -1: the host has none */
+	const struct svip_host *master; /* set if the Sentinels' master runs there */
+	const struct roster_replica *replica;
+};
+
+struct members {
+	const struct report *report;
+	int index; /* of the instance */
+	struct tally named;
+	int n;
+	struct member member[SVIP_NODES_MAX + 1 + REPLICATION_MAX + SVIP_SENTINELS_MAX];
+};
+
+/* ---- the hosts ---- */
+
+static struct member *
+add(struct members *all, const char *host, int node)
+{
+	struct member *m = &all->member[all->n++];
+
+	*m = (struct member){ .node = node, .sentinel = -1 };
+	snprintf(m->host, sizeof(m->host), "%s", host);
+	return m;
+}
+
+/* Returns the row for a Redis. A second Redis on a node gets a row of its own. */
+static struct member *
+add_redis(struct members *all, const struct svip_host *redis, int node)
+{
+	bool usual_port = redis->port == all->report->slot[all->index].conf->redis.port;
+
+	if (node != -1 && all->member[node].master == NULL && all->member[node].replica == NULL)
+		return &all->member[node];
+	return add(all, node == -1 && usual_port ? redis->name : text_host(redis), -1);
+}
+
+static void
+add_sentinel(struct members *all, int k)
+{
+	const struct settings *set = all->report->set;
+	const struct svip_host *host = &set->sentinel[k];
+	int at = all->report->slot[all->index].readiness.sentinel_node[k] - 1;
+
+	if (at == -1 || at >= set->n_nodes)
+		at = svip_host_loopback(host) ? set->self : tally_node(set, host);
+	for (int i = 0; at == -1 && i < all->n; i++) {
+		if (strcmp(all->member[i].host, host->name) == 0)
+			at = i;
+	}
+	if (at != -1 && all->member[at].sentinel == -1)
+		all->member[at].sentinel = k;
+	else
+		add(all, at == -1 ? host->name : text_host(host), -1)->sentinel = k;
+}
+
+static void
+collect(struct members *all, const struct roster *roster)
+{
+	const struct report *r = all->report;
+	const struct svip_host *master = all->named.count > 0 ? all->named.master : NULL;
+
+	for (int p = 0; p < r->set->n_nodes; p++)
+		add(all, text_addr(&r->set->node[p]), p);
+	if (master != NULL)
+		add_redis(all, master, cause_master_node(r, all->index))->master = master;
+	for (int i = 0; roster != NULL && i < roster->n; i++) {
+		const struct roster_replica *replica = &roster->replica[i];
+
+		if (master == NULL || !svip_host_same(&replica->host, master))
+			add_redis(all, &replica->host,
+			    replica->node < r->set->n_nodes ? replica->node : -1)
+			    ->replica = replica;
+	}
+	for (int k = 0; k < r->set->n_sentinels && k < r->core->conf.n_sentinels; k++)
+		add_sentinel(all, k);
+}
+
+/* ---- one host ---- */
+
+/* Returns the state of the host's Redis, or NULL if it has none. Its own node knows best. */
+static const char *
+redis_state(const struct members *all, const struct member *m)
+{
+	static const char *const words[NODE_REDIS_WORDS] = { [NODE_REDIS_MASTER] = "master",
+		[NODE_REDIS_REPLICA] = "replica",
+		[NODE_REDIS_STOPPED] = "down",
+		[NODE_REDIS_SILENT] = "down",
+		[NODE_REDIS_LOADING] = "loading" };
+	const struct report *r = all->report;
+	enum node_redis state = NODE_REDIS_UNKNOWN;
+
+	if (m->node != -1)
+		state = node_report_of(r->core, &r->slot[all->index], all->index, m->node, r->now)
+		            .redis;
+	if (state == NODE_REDIS_UNKNOWN && m->master != NULL)
+		state = cause_master_is_lost(r, all->index) ? NODE_REDIS_SILENT : NODE_REDIS_MASTER;
+	if (state == NODE_REDIS_UNKNOWN && m->replica != NULL)
+		state = m->replica->obstacle == ROSTER_DOWN ? NODE_REDIS_SILENT
+		        : m->replica->master                ? NODE_REDIS_MASTER
+		                                            : NODE_REDIS_REPLICA;
+	if (state == NODE_REDIS_MASTER && m->replica != NULL)
+		return "former-master";
+	return words[state] ?: m->node != -1 ? "unknown" : NULL;
+}
+
+static bool
+svipd_runs(const struct report *r, int node)
+{
+	return node == r->set->self || (core_peer_state(r->core, node, r->now) == PEER_ALIVE &&
+	                                   !r->core->peer[node].leaving);
+}
+
+static const char *
+svipd_version(const struct report *r, int node)
+{
+	return node == -1             ? NULL
+	       : node == r->set->self ? PACKAGE_VERSION
+	                              : report_peer_version(&r->core->peer[node]);
+}
+
+/* Returns the code of what keeps the host from taking over; "" for nothing, NULL if unknown. */
+static const char *
+obstacle(const struct report *r, const struct member *m, const char *redis)
+{
+	static const char *const words[] = { [ROSTER_FREE] = "",
+		[ROSTER_DOWN] = "redis-down",
+		[ROSTER_BLOCKED] = "max-data-loss",
+		[ROSTER_UNLINKED] = "not-connected",
+		[ROSTER_SYNCING] = "syncing",
+		[ROSTER_BEHIND] = "behind",
+		[ROSTER_PRIORITY] = "priority-0",
+		[ROSTER_OUTSIDE] = "no-svipd",
+		[ROSTER_UNFIT] = "node-unfit",
+		[ROSTER_UNKNOWN] = NULL };
+
+	if (redis == NULL || m->master != NULL)
+		return NULL;
+	/* Heartbeats come first, because they are more recent than the roster. */
+	if (m->node != -1 && cause_host_is_down(r, m->node))
+		return "host-down";
+	if (strcmp(redis, "down") == 0)
+		return words[ROSTER_DOWN];
+	if (m->node != -1 && !svipd_runs(r, m->node))
+		return words[ROSTER_OUTSIDE];
+	if (m->node != -1 &&
+	    (m->node == r->set->self ? r->core->maintenance : r->core->peer[m->node].maintenance))
+		return "maintenance";
+	return m->replica != NULL ? words[m->replica->obstacle] : NULL;
+}
+
+static json_t *
+member_json(const struct members *all, const struct member *m)
+{
+	const struct report *r = all->report;
+	const struct roster_replica *replica = m->replica;
+	const char *redis = redis_state(all, m), *why = obstacle(r, m, redis);
+	json_t *j = json_pack("{s:o, s:b, s:b, s:s?, s:o}", "host", report_string(m->host),
+	    "holding", m->node != -1 && m->node == core_holder(r->core, all->index, r->now),
+	    "master", m->master != NULL, "redis", redis, "behind_ms",
+	    replica != NULL && replica->behind_ms >= 0 ? json_integer(replica->behind_ms)
+	                                               : json_null());
+
+	json_object_set_new(j, "sentinel",
+	    report_string(m->sentinel == -1             ? NULL
+	                  : r->sentinel[m->sentinel].up ? "up"
+	                                                : "down"));
+	json_object_set_new(j, "svipd",
+	    report_string(m->node == -1            ? NULL
+	                  : svipd_runs(r, m->node) ? "up"
+	                                           : "down"));
+	json_object_set_new(j, "version", report_string(svipd_version(r, m->node)));
+	json_object_set_new(
+	    j, "can_take_over", why != NULL ? json_boolean(*why == '\0') : json_null());
+	json_object_set_new(j, "obstacle", report_string(why));
+	json_object_set_new(j, "unfit", report_string(replica != NULL ? replica->unfit : NULL));
+	return j;
+}
+
+/* ---- the instances ---- */
+
+/* Returns the instance's roster, or NULL if the present master has none yet. */
+static const struct roster *
+fetch_roster(const struct report *r, int index)
+{
+	struct ipc_request request = { .kind = REQUEST_ROSTER };
+
+	snprintf(request.name, sizeof(request.name), "%s", r->slot[index].name);
+	return readiness_report_current(r, index) && ipc_client_try(&request, NULL, NULL).ok
+	           ? &r->snapshot->roster
+	           : NULL;
+}
+
+static json_t *
+instance_json(const struct report *r, int index, int unused)
+{
+	static struct members all;
+	const struct slot *slot = &r->slot[index];
+	const struct roster *roster = fetch_roster(r, index);
+	json_t *rows = json_array(), *addresses = json_array();
+
+	all.report = r;
+	all.index = index;
+	all.n = 0;
+	tally_most(r->core, index, r->now, &all.named);
+	collect(&all, roster);
+	for (int i = 0; i < all.n; i++)
+		json_array_append_new(rows, member_json(&all, &all.member[i]));
+	for (int i = 0; i < slot->conf->n_addresses; i++)
+		json_array_append_new(addresses, report_string(text_addr(&slot->conf->address[i])));
+	return json_pack("{s:o, s:o, s:o, s:o}", "name", report_string(slot->name), "vips",
+	    addresses, "checked_ms",
+	    roster != NULL ? json_integer(r->now - slot->readiness.checked) : json_null(),
+	    "members", rows);
+}
+
+json_t *
+members_json(const struct report *r)
+{
+	return report_instances(r, instance_json, 0);
+}

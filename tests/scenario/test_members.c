@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What `svipctl members` shows. */
+#include "scenario.h"
+
+#define UP " up " PACKAGE_VERSION " "
+
+/* Checks that the nodes from `from` to C show this row for the host. */
+#define shows(from, host, row)                                                                     \
+	for (int node = from; node <= C; node++)                                                   \
+	SAYS(svipctl_members(node), text("%s %s", net_address(host), row))
+
+SWEEP_BY(every_node_shows_the_same_members, 0, 2, 1)
+{
+	start(.manual = at == 1, .names = at == 2);
+	run(4000);
+	for (int h = A; h <= C; h++)
+		SAYS(text("^%s$", svipctl_members(h)),
+		    text("^HOST VIP REDIS BEHIND SENTINEL SVIPD CAN TAKE OVER "
+		         "%s " VIP " master -" UP "- %s - replica 0 s" UP "yes %s - replica 0 s" UP
+		         "yes $",
+		        net_address(A), net_address(B), net_address(C)));
+	SAYS(svipctl(B, "members mymaster"), "\"behind_ms\":0,*\"can_take_over\":true");
+	SAYS(svipctl(B, "members other"), "unknown-name");
+}
+
+STORY(members_shows_how_far_a_replica_is_behind)
+{
+	start();
+	world->redis[B].lag_ms = 15000;
+	world->replication_cut[C] = true;
+	run(48000);
+	shows(A, B, "- replica 1[1-6] s" UP "no: behind");
+	shows(A, C, "- replica 4[1-9] s" UP "no: ");
+	run(150000);
+	shows(A, C, "- replica 3 min" UP "no: not-connected");
+	world->redis[B].lag_ms = 0;
+	world->replication_cut[C] = false;
+	run(20000);
+	shows(A, B, "- replica 0 s" UP "yes");
+	shows(A, C, "- replica 0 s" UP "yes");
+}
+
+STORY(members_includes_hosts_without_svipd)
+{
+	start(.hosts = 5, .no_svipd = 1 << D | 1 << E, .no_redis = 1 << E);
+	run(4000);
+	shows(A, D, "- replica 0 s up - no: no-svipd");
+	shows(A, E, "- - - up - -");
+}
+
+STORY(members_says_why_a_host_cannot_take_over)
+{
+	start(.hosts = 5);
+	svipctl(B, "maintenance on");
+	tell_redis(C, "CONFIG SET replica-priority 0");
+	crash_redis(D);
+	crash_sentinel(D);
+	kill_svipd(E);
+	run(15000);
+	shows(A, B, "- replica 0 s" UP "no: maintenance");
+	shows(A, C, "- replica 0 s" UP "no: priority-0");
+	shows(A, D, "- down * s down " PACKAGE_VERSION " no: redis-down");
+	shows(A, E, "- replica 0 s up down no: no-svipd");
+}
+
+STORY(members_remembers_the_lag_while_the_master_is_dead)
+{
+	start(.manual = true);
+	world->replication_cut[C] = true;
+	run(18000);
+	power_off(A);
+	run(15000);
+	shows(B, A, "- down - down down -");
+	shows(B, B, "- replica 0 s" UP "yes");
+	shows(B, C, "- replica 1[1-9] s" UP "no: ");
+	run(40000);
+	shows(B, A, "- down [?] down down no: host-down");
+	shows(B, B, VIP " master -" UP "-");
+}
