@@ -8,54 +8,106 @@
 
 enum { CONNECT_MS = 50, ANSWER_MS = 500 };
 
+/* What a reply answers. */
+enum { TO_WRITE, TO_WAIT, TO_LOOKUP };
+
+static void on_readable(struct link *);
+
 static void
 hang_up(struct client *c)
 {
 	net_close(c->link, CALLER, FIN);
 	c->link = NULL;
-	c->waiting = 0;
+	c->pending = false;
+}
+
+static void
+dial(struct client *c, int host, int port)
+{
+	c->link = net_connect(BY_CLIENT, CLIENTS, host, port, on_readable);
+	c->since = world_ms();
+}
+
+static void
+request(struct client *c, int tag, const char *line)
+{
+	c->pending = true;
+	c->since = world_ms();
+	net_send(c->link, CALLER, tag, line, strlen(line));
+}
+
+static void
+on_written(struct client *c, bool changed)
+{
+	if (world_ms() - c->acknowledged > c->longest_gap)
+		c->longest_gap = world_ms() - c->acknowledged;
+	c->acknowledged = world_ms();
+	if (!changed)
+		return;
+	world->acknowledged[c->write] = true;
+	if (c->waits)
+		request(c, TO_WAIT, "WAIT 1 200");
 }
 
 static void
 on_readable(struct link *l)
 {
-	struct client *c = &world->client[world->client[1].link == l];
-	struct message *m = queue_take(&l->end[CALLER].inbox);
+	struct client *c = world->client;
+	struct message *m;
+	char name[32];
 
-	if (m == NULL)
-		return;
-	if (m->kind != DATA || strncmp(m->bytes, "-READONLY", 9) == 0) {
-		hang_up(c);
-	} else if (m->bytes[0] == '+') {
-		world->acknowledged[c->waiting] = true;
-		if (world_ms() - c->acknowledged > c->longest_gap)
-			c->longest_gap = world_ms() - c->acknowledged;
-		c->acknowledged = world_ms();
+	while (c->link != l)
+		c++;
+	while (c->link == l && (m = queue_take(&l->end[CALLER].inbox)) != NULL) {
+		c->pending = false;
+		if (m->kind != DATA || strncmp(m->bytes, "-READONLY", 9) == 0) {
+			hang_up(c);
+		} else if (m->tag == TO_LOOKUP) {
+			hang_up(c);
+			if (sscanf(m->bytes, "*2 $%*d %31s", name) == 1)
+				dial(c, net_host(name), REDIS_PORT);
+		} else if (m->tag == TO_WAIT) {
+			world->confirmed[c->write] = m->bytes[0] == ':' && m->bytes[1] != '0';
+		} else if (m->bytes[0] != '-') {
+			on_written(c, m->bytes[1] != '0');
+		}
+		world_free(m);
 	}
-	c->waiting = 0;
-	world_free(m);
+}
+
+static void
+send_write(struct client *c)
+{
+	char line[32];
+
+	c->write = c->workload == IDLES ? 0 : ++world->n_writes;
+	if (c->write == WRITES_MAX)
+		world_fail("the story has too many writes");
+	snprintf(line, sizeof(line), "%s %u%s",
+	    c->workload == DELETES || c->workload == IDLES ? "DEL" : "SET", c->write,
+	    c->workload == UPDATES ? " again" : "");
+	request(c, TO_WRITE, line);
 }
 
 void
 fake_client_tick(int i)
 {
 	struct client *c = &world->client[i];
-	char line[32];
 
 	world_after(TICK_MS * 1000, fake_client_tick, i);
 	if (!c->on)
 		return;
-	if (c->link != NULL && (!c->link->connected || c->waiting != 0) &&
+	if (c->link != NULL && (!c->link->connected || c->pending) &&
 	    world_ms() - c->since >= (c->link->connected ? ANSWER_MS : CONNECT_MS))
 		hang_up(c);
-	if (c->link == NULL) {
-		c->link = net_connect(BY_CLIENT, CLIENTS, c->host, REDIS_PORT, on_readable);
-		c->since = world_ms();
-	} else if (c->link->connected && c->waiting == 0) {
-		c->waiting = ++world->n_writes;
-		if (c->waiting == WRITES_MAX)
-			world_fail("the story has too many writes");
-		c->since = world_ms();
-		net_send(c->link, CALLER, 0, line, (size_t)sprintf(line, "SET %u", c->waiting));
-	}
+	if (c->link == NULL && c->asks_sentinels)
+		dial(c, c->lookups++ % world->n_hosts, SENTINEL_PORT);
+	else if (c->link == NULL)
+		dial(c, c->host, REDIS_PORT);
+	else if (!c->link->connected || c->pending)
+		return;
+	else if (c->link->port == SENTINEL_PORT)
+		request(c, TO_LOOKUP, "SENTINEL GET-MASTER-ADDR-BY-NAME " MASTER_NAME);
+	else
+		send_write(c);
 }

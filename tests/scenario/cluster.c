@@ -13,7 +13,13 @@
 #include "node.h"
 #include "scenario.h"
 
-enum { SETTLE_MS = 4000, HOUR_MS = 3600000, FIRST_OFFSET = 100000, FIRST_KEYS = 1000 };
+enum {
+	SETTLE_MS = 4000,
+	STOP_TIMEOUT_MS = 90000,
+	HOUR_MS = 3600000,
+	FIRST_OFFSET = 100000,
+	FIRST_KEYS = 1000
+};
 
 static struct setup setup;
 
@@ -27,6 +33,14 @@ static void
 note(const char *what, int h, const char *verb)
 {
 	world_record("== %s.%c %s", what, 'A' + h, verb);
+}
+
+/* Gives a service as long to stop as systemd does. */
+static void
+await_exit(const bool *running)
+{
+	for (int ms = 0; *running && ms < STOP_TIMEOUT_MS; ms += TICK_MS)
+		run(TICK_MS);
 }
 
 /* ---- svipd ---- */
@@ -213,30 +227,24 @@ crash_redis(int h)
 	net_close_server(h, REDIS_PORT);
 }
 
-/* Only a snapshot keeps the position in the replication stream (loadDataFromDisk() in Redis). */
-static void
-load(struct redis *r, enum disk disk)
+void
+stop_redis(int h)
 {
-	struct data *d = &r->data;
+	note("redis", h, "gets SIGTERM");
+	fake_persistence_shutdown(h);
+}
 
-	r->aof = disk == AOF;
-	r->backlog = disk == SNAPSHOT;
-	if (disk == SNAPSHOT)
-		fake_data_copy(d, &r->snapshot);
-	d->previous_id = 0;
-	d->second_offset = -1;
-	if (disk == SNAPSHOT && r->master != NOBODY)
-		return;
-	if (disk == SNAPSHOT) {
-		d->previous_id = d->id;
-		d->second_offset = fake_redis_last(r)->offset + 1;
-	} else if (disk == EMPTY) {
-		d->n = 1;
-		d->write[0] = (struct write){ 0 };
-	}
-	for (int i = 0; disk == AOF && i < d->n; i++)
-		d->write[i].offset = 0;
-	d->id = fake_replication_new_id();
+void
+persist(int h, enum disk disk)
+{
+	world->redis[h].aof = disk == AOF;
+	world->redis[h].save_ms = disk == EMPTY ? 0 : HOUR_MS;
+}
+
+enum disk
+disk_of(int h)
+{
+	return world->redis[h].aof ? AOF : world->redis[h].save_ms > 0 ? SNAPSHOT : EMPTY;
 }
 
 void
@@ -244,35 +252,47 @@ start_redis(int h, enum disk disk, int loading_ms)
 {
 	static const char *const how[] = { "starts empty", "starts from its snapshot",
 		"starts from its append-only file" };
-	struct redis *r = &world->redis[h];
 
-	CHECK(world->host[h].on && !r->running);
+	CHECK(world->host[h].on && !world->redis[h].running);
 	note("redis", h, how[disk]);
-	r->running = true;
-	r->frozen = r->stalled = false;
-	r->run_id = fake_replication_new_id();
-	r->started = r->link_next = world_ms();
-	r->loading_until = world_ms() + loading_ms;
-	r->pause = PAUSE_OFF;
-	r->master = r->file.master;
-	r->priority = r->file.priority;
-	r->link = LINK_DOWN;
-	r->link_lost = 0;
-	r->refused_misconf = r->refused_oom = r->refused_noreplicas = 0;
-	memset(r->follower, 0, sizeof(r->follower));
-	load(r, disk);
+	fake_persistence_start(h, disk, loading_ms);
 }
 
-static void
-serve_waiting(int h)
+void
+restart_redis(int h, int loading_ms)
 {
-	EACH_LINK(l)
-	{
-		if (net_serves(l, h, REDIS_PORT))
-			fake_redis_serve(l);
-		else if (net_serves(l, h, SENTINEL_PORT))
-			fake_sentinel_serve(l);
-	}
+	stop_redis(h);
+	await_exit(&world->redis[h].running);
+	if (world->redis[h].running)
+		crash_redis(h);
+	run(TICK_MS);
+	start_redis(h, disk_of(h), loading_ms);
+}
+
+void
+busy_redis(int h, int ms)
+{
+	note("redis", h, "runs a slow command");
+	fake_redis_block(h, world_ms() + ms);
+}
+
+void
+lock_out(int h, bool locked)
+{
+	note("redis", h, locked ? "cannot log in to its master" : "can log in to its master");
+	world->redis[h].locked_out = locked;
+	if (locked && !fake_redis_loading(&world->redis[h]))
+		fake_replication_drop_link(h);
+}
+
+void
+overflow_backlog(int h)
+{
+	const struct redis *r = &world->redis[h];
+
+	CHECK(r->running && r->master == NOBODY);
+	note("redis", h, "gets a write that is larger than its backlog");
+	fake_replication_write(h, 0, (uint32_t)r->backlog_bytes + 1, fake_redis_last(r)->keys + 1);
 }
 
 void
@@ -280,7 +300,7 @@ freeze_redis(int h, bool frozen)
 {
 	note("redis", h, frozen ? "freezes" : "thaws");
 	world->redis[h].frozen = frozen;
-	serve_waiting(h);
+	fake_redis_resume(h);
 }
 
 void
@@ -308,7 +328,8 @@ permit(int h)
 		if (world->rule[i].host == h)
 			world->rule[i] = world->rule[--world->n_rules];
 	}
-	serve_waiting(h);
+	fake_redis_resume(h);
+	fake_sentinel_resume(h);
 }
 
 /* ---- Sentinel ---- */
@@ -359,6 +380,21 @@ power_off(int h)
 }
 
 void
+shut_down(int h)
+{
+	if (world->host[h].running)
+		stop_svipd(h);
+	await_exit(&world->host[h].running);
+	if (world->sentinel[h].running)
+		crash_sentinel(h);
+	if (world->redis[h].running)
+		stop_redis(h);
+	await_exit(&world->redis[h].running);
+	run(2 * TICK_MS); /* The other hosts see its connections close. */
+	power_off(h);
+}
+
+void
 power_on(int h, enum disk disk)
 {
 	world->host[h].on = true;
@@ -368,6 +404,29 @@ power_on(int h, enum disk disk)
 		start_sentinel(h);
 	if (has(setup.no_svipd, h))
 		start_svipd(h);
+}
+
+void
+stall_disk(int h, int ms)
+{
+	note("host", h, text("has a disk that stalls for %d ms", ms));
+	world->host[h].stalled_until = world_ms() + ms;
+}
+
+void
+fill_disk(int h, bool full)
+{
+	note("host", h, full ? "has a full disk" : "has space on its disk");
+	world->host[h].disk_full = world->host[h].servers_disk_full = full;
+}
+
+void
+filter_redis_port(int h, enum firewall how)
+{
+	static const char *const verbs[] = { "accepts", "drops", "rejects" };
+
+	note("host", h, text("%s packets for Redis", verbs[how]));
+	world->host[h].redis_port = how;
 }
 
 void
@@ -412,11 +471,22 @@ heal(void)
 	memset(world->replication_cut, 0, sizeof(world->replication_cut));
 }
 
+struct client *
+add_client(void)
+{
+	int i = world->n_clients++;
+
+	CHECK(i < CLIENTS_MAX);
+	world->client[i] =
+	    (struct client){ .on = true, .host = NOBODY, .acknowledged = world_ms() };
+	world_after(0, fake_client_tick, i);
+	return &world->client[i];
+}
+
 void
 write_directly(int h)
 {
-	world->client[1] = (struct client){ .on = true, .host = h };
-	fake_client_tick(1);
+	add_client()->host = h;
 }
 
 /* ---- the start ---- */
@@ -431,6 +501,12 @@ make_redis(int h, unsigned history)
 	r->sync_ms = 5000;                           /* repl-diskless-sync-delay */
 	r->run_id = 0x10000000u * (unsigned)(h + 1); /* so B is Sentinel's choice among equals */
 	r->started = world_ms() - HOUR_MS;
+	r->saved = r->had_replicas = world_ms();
+	r->save_ms = HOUR_MS;
+	r->load_ms = 20;
+	r->backlog_bytes = 1 << 20;
+	r->backlog_ttl_s = HOUR_MS / 1000;
+	r->aof_base_keys = FIRST_KEYS;
 	r->master = r->file.master = h == A ? NOBODY : A;
 	r->data.id = history;
 	r->data.second_offset = -1;
@@ -460,6 +536,7 @@ make_sentinel(int h)
 		voters += s->peer[i].known;
 	}
 	s->quorum = voters / 2 + 1;
+	s->parallel_syncs = 1;
 	s->down_after_ms = setup.down_after_ms ?: 30000;
 	s->failover_timeout_ms = setup.failover_timeout_ms ?: 180000;
 	fake_sentinel_start(h);
@@ -482,6 +559,10 @@ story_end(void)
 {
 	if (world == NULL)
 		return;
+	if (world->known_fault != NULL) {
+		world->known_fault = NULL;
+		world_fail("the story passes now: remove its known_fault()");
+	}
 	for (int h = 0; h < HOSTS; h++)
 		reap(h);
 }
@@ -516,8 +597,7 @@ story_start(const struct setup *wanted)
 		if (has(setup.no_sentinel, h))
 			make_sentinel(h);
 	}
-	world->client[0] = (struct client){ .on = true, .host = NOBODY };
-	fake_client_tick(0);
+	add_client();
 	mark();
 	if (setup.before != NULL)
 		setup.before();

@@ -35,6 +35,7 @@ TESTS += %D%/scenarios
 	%D%/net.c \
 	%D%/node.c \
 	%D%/node.h \
+	%D%/persistence.c \
 	%D%/redirect.h \
 	%D%/redis.c \
 	%D%/redis_info.c \

@@ -75,6 +75,12 @@ net_both_ways(int one, int other)
 	return net_passes(one, other) && net_passes(other, one);
 }
 
+bool
+net_reaches_redis(int from, int to)
+{
+	return net_both_ways(from, to) && (from == to || world->host[to].redis_port == PORT_OPEN);
+}
+
 /* ---- the VIP ---- */
 
 int
@@ -128,15 +134,43 @@ deliver_after(struct link *l, enum side to, int64_t us)
 	world_after(us, deliver, (int)(l - world->link) * 2 + (int)to);
 }
 
+/* Returns for how long the server at this end is blocked, and so sends nothing. */
+static int64_t
+blocked_us(const struct link *l, enum side side)
+{
+	int h = l->end[side].host;
+	int64_t until = 0;
+
+	if (side == SERVER && l->port == REDIS_PORT)
+		until = world->redis[h].running ? world->redis[h].blocked_until : 0;
+	else if (side == SERVER || l->user == BY_SENTINEL)
+		until = world->sentinel[h].running ? world->sentinel[h].blocked_until : 0;
+	return until * 1000 > world->now_us ? until * 1000 - world->now_us : 0;
+}
+
 static void
 transmit(struct link *l, enum side to, struct message *m)
 {
-	bool idle = l->end[to].flight.first == NULL;
+	struct queue *flight = &l->end[to].flight;
+	int64_t us = latency_us(l) + (m->kind == DATA || m->kind == FIN ? blocked_us(l, !to) : 0);
 
-	m->due_us = world->now_us + latency_us(l);
-	queue_put(&l->end[to].flight, m);
-	if (idle)
-		deliver_after(l, to, latency_us(l));
+	m->due_us = world->now_us + us;
+	/* A blocked server's output is lost if it is killed, or if the connection is reset. */
+	if (m->kind != DATA && flight->first != NULL && flight->first->due_us > m->due_us)
+		queue_clear(flight);
+	if (flight->first == NULL)
+		deliver_after(l, to, us);
+	queue_put(flight, m);
+}
+
+static enum firewall
+firewall(const struct link *l, enum side to)
+{
+	int h = l->end[SERVER].host;
+
+	if (to != SERVER || l->port != REDIS_PORT || h == l->end[CALLER].host)
+		return PORT_OPEN;
+	return world->host[h].redis_port;
 }
 
 static bool
@@ -152,10 +186,23 @@ gets_through(const struct link *l, enum side to, const struct message *m)
 {
 	int server = l->end[SERVER].host;
 
-	if (server == NOBODY || !net_passes(l->end[!to].host, l->end[to].host))
+	if (server == NOBODY || !net_passes(l->end[!to].host, l->end[to].host) ||
+	    firewall(l, to) == PORT_DROPS)
 		return false;
 	return !l->to_vip || m->kind == RST ||
 	       (net_holder() == server && !world->host[server].vip_blocked);
+}
+
+/* A blocked server has yet to read what came before the end of the connection. */
+static bool
+has_unread(const struct link *l)
+{
+	const struct end *e = &l->end[SERVER];
+
+	if (e->inbox.first == NULL)
+		return false;
+	return l->port == REDIS_PORT ? fake_redis_blocked(&world->redis[e->host])
+	                             : fake_sentinel_blocked(&world->sentinel[e->host]);
 }
 
 static void
@@ -164,7 +211,9 @@ arrive(struct link *l, enum side to, struct message *m)
 	struct end *e = &l->end[to];
 	enum message_kind kind = m->kind;
 
-	if (kind == SYN) {
+	if (firewall(l, to) == PORT_REJECTS) {
+		net_close(l, SERVER, RST);
+	} else if (kind == SYN) {
 		e->open = listens(e->host, l->port);
 		transmit(l, CALLER, world_message(e->open ? SYN_ACK : RST, "", 0));
 	} else if (!e->open) {
@@ -172,10 +221,7 @@ arrive(struct link *l, enum side to, struct message *m)
 			transmit(l, !to, world_message(RST, "", 0));
 	} else if (kind == SYN_ACK) {
 		l->connected = true;
-	} else if (to == SERVER && kind != DATA &&
-	           (e->inbox.first == NULL || l->port != REDIS_PORT ||
-	               !world->redis[e->host].frozen)) {
-		/* A frozen Redis has yet to read what came before the end. */
+	} else if (to == SERVER && kind != DATA && !has_unread(l)) {
 		net_close(l, SERVER, DATA);
 	} else {
 		queue_put(&e->inbox, m);

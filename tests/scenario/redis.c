@@ -14,7 +14,34 @@ enum { WRITE_BYTES = 40, HELLO_BYTES = 140 };
 bool
 fake_redis_loading(const struct redis *r)
 {
+	/* The load of a master's data ends only with the resynchronisation. */
+	if (r->link == LINK_SYNCING)
+		return r->sync_step >= (r->diskless ? SYNC_TRANSFER : SYNC_LOADING);
 	return world_ms() < r->loading_until;
+}
+
+void
+fake_redis_load(struct redis *r, uint32_t keys, int ms)
+{
+	r->loading_keys = keys;
+	r->loading_since = world_ms();
+	r->loading_until = world_ms() + ms;
+}
+
+bool
+fake_redis_blocked(const struct redis *r)
+{
+	return r->frozen || world_ms() < r->blocked_until;
+}
+
+void
+fake_redis_block(int h, int64_t until_ms)
+{
+	if (until_ms <= world_ms() || until_ms <= world->redis[h].blocked_until)
+		return;
+	world->redis[h].blocked_until = until_ms;
+	world_record("redis.%c blocks for %d ms", 'A' + h, (int)(until_ms - world_ms()));
+	world_after(until_ms * 1000 - world->now_us, fake_redis_resume, h);
 }
 
 /* ---- commands ---- */
@@ -55,9 +82,11 @@ pause_clients(struct redis *r, const struct words *w)
 	}
 }
 
-static void
-serve_all(int h)
+void
+fake_redis_resume(int h)
 {
+	if (world->redis[h].running)
+		fake_replication_read(h);
 	EACH_LINK(l)
 	{
 		if (net_serves(l, h, REDIS_PORT))
@@ -72,7 +101,7 @@ unpause(int h)
 		return;
 	world->redis[h].pause = PAUSE_OFF;
 	world_record("redis.%c resumes", 'A' + h);
-	world_after(0, serve_all, h);
+	world_after(0, fake_redis_resume, h);
 }
 
 static int
@@ -82,6 +111,10 @@ kill_clients(int h, const struct link *caller, const struct words *w)
 	bool at_vip = words_are(w, "CLIENT KILL LADDR " VIP ":6379");
 	int n = 0;
 
+	if (words_are(w, "CLIENT KILL TYPE master") && world->redis[h].link == LINK_UP) {
+		fake_replication_drop_link(h);
+		n++;
+	}
 	if (words_are(w, "CLIENT KILL TYPE slave") || words_are(w, "CLIENT KILL TYPE replica")) {
 		for (int i = 0; i < HOSTS; i++) {
 			n += world->redis[h].follower[i].link != LINK_DOWN;
@@ -100,17 +133,37 @@ kill_clients(int h, const struct link *caller, const struct words *w)
 }
 
 static void
+rewrite_config(int h, struct reply *out)
+{
+	struct redis *r = &world->redis[h];
+
+	if (!fake_persistence_fsync(h)) {
+		reply_raw(out, "-ERR Rewriting config file: No space left on device\r\n");
+		return;
+	}
+	r->file.master = r->master;
+	r->file.priority = r->priority;
+	reply_raw(out, OK);
+}
+
+static void
 config(struct redis *r, const struct words *w, struct reply *out)
 {
 	const char *key = w->word[2];
 	int *value = strcmp(key, "replica-priority") == 0        ? &r->priority
 	             : strcmp(key, "min-replicas-to-write") == 0 ? &r->min_replicas
+	             : strcmp(key, "repl-backlog-size") == 0     ? &r->backlog_bytes
+	             : strcmp(key, "repl-backlog-ttl") == 0      ? &r->backlog_ttl_s
 	                                                         : NULL;
+	char rule[24];
 
-	if (words_are(w, "CONFIG REWRITE")) {
-		r->file.master = r->master;
-		r->file.priority = r->priority;
-		reply_raw(out, OK);
+	if (words_are(w, "CONFIG GET save")) {
+		snprintf(rule, sizeof(rule), "%d 1", r->save_ms / 1000);
+		reply_raw(out, "*2\r\n$4\r\nsave\r\n");
+		reply_bulk(out, r->save_ms > 0 ? rule : "");
+	} else if (words_are(w, "CONFIG GET appendonly")) {
+		reply_raw(out, "*2\r\n$10\r\nappendonly\r\n");
+		reply_bulk(out, r->aof ? "yes" : "no");
 	} else if (value == NULL) {
 		world_fail("the fake Redis does not know the setting in \"%s\"", w->line);
 	} else if (words_are(w, "CONFIG GET")) {
@@ -132,9 +185,11 @@ static void
 publish(int h, const char *hello)
 {
 	if (world->redis[h].master == NOBODY)
-		fake_replication_feed(h, 0, HELLO_BYTES, fake_redis_last(&world->redis[h])->keys);
+		fake_replication_feed(h, HELLO_BYTES);
 	for (struct fake_sentinel *s = world->sentinel; s < world->sentinel + HOSTS; s++) {
-		if (s->running && !s->frozen && s->redis[h].link != NULL && net_passes(h, s->host))
+		if (s->running && !fake_sentinel_blocked(s) && s->redis[h].link != NULL &&
+		    net_passes(h, s->host) &&
+		    (s->host == h || world->host[h].redis_port == PORT_OPEN))
 			fake_sentinel_hello(s, hello);
 	}
 }
@@ -151,23 +206,62 @@ role(const struct redis *r, struct reply *out)
 	reply_raw(out, "*5\r\n$5\r\nslave\r\n");
 	reply_bulk(out, net_name(r->master));
 	reply_raw(out, ":%d\r\n", REDIS_PORT);
-	reply_bulk(out, states[r->link]);
+	reply_bulk(out, r->link == LINK_SYNCING && r->sync_step == SYNC_WAITING ? "handshake"
+	                                                                        : states[r->link]);
 	reply_raw(out, ":%lld\r\n", r->link == LINK_UP ? fake_redis_last(r)->offset : -1LL);
 }
 
+static bool
+is_write(const struct words *w)
+{
+	return words_are(w, "SET") || words_are(w, "DEL") || words_are(w, "FLUSHALL");
+}
+
+/* Keys have no names. The argument is the write's id, "SET id again" overwrites a key, and "DEL 0"
+ * finds none. */
 static void
-execute(int h, const struct link *l, const struct words *w, struct reply *out)
+write_key(int h, const struct words *w, struct reply *out)
+{
+	uint32_t id = (uint32_t)atoi(w->word[1]), keys = fake_redis_last(&world->redis[h])->keys;
+
+	if (words_are(w, "SET")) {
+		fake_replication_write(
+		    h, id, WRITE_BYTES, keys + (keys == 0 || strcmp(w->word[2], "again") != 0));
+		reply_raw(out, OK);
+	} else if (words_are(w, "DEL")) {
+		if (id != 0 && keys > 0)
+			fake_replication_write(h, id, WRITE_BYTES, keys - 1);
+		reply_raw(out, ":%d\r\n", id != 0 && keys > 0);
+	} else {
+		fake_replication_write(h, 0, WRITE_BYTES, 0);
+		reply_raw(out, OK);
+	}
+}
+
+static int
+count_confirmations(const struct redis *r, const struct link *l)
+{
+	int n = 0;
+
+	for (const struct follower *f = r->follower; f < r->follower + HOSTS; f++)
+		n += f->link == LINK_UP && f->offset >= l->written;
+	return n;
+}
+
+static void
+execute(int h, struct link *l, const struct words *w, struct reply *out)
 {
 	struct redis *r = &world->redis[h];
 	struct redis_report report;
 
-	if (words_are(w, "SET")) {
-		fake_replication_feed(
-		    h, (uint32_t)atoi(w->word[1]), WRITE_BYTES, fake_redis_last(r)->keys + 1);
-		reply_raw(out, OK);
+	if (is_write(w)) {
+		write_key(h, w, out);
+		l->written = fake_redis_last(r)->offset;
+	} else if (words_are(w, "WAIT")) {
+		reply_raw(out, ":%d\r\n", count_confirmations(r, l));
 	} else if (words_are(w, "PING")) {
 		reply_raw(out, "+PONG\r\n");
-	} else if (words_are(w, "INFO") && l != NULL && l->user == BY_SENTINEL) {
+	} else if (words_are(w, "INFO") && l->user == BY_SENTINEL) {
 		fake_redis_report(h, &report);
 		memcpy(out->bytes, &report, out->len = sizeof(report));
 	} else if (words_are(w, "INFO")) {
@@ -179,6 +273,10 @@ execute(int h, const struct link *l, const struct words *w, struct reply *out)
 		reply_raw(out, ":1\r\n");
 	} else if (words_are(w, "REPLICAOF") || words_are(w, "SLAVEOF")) {
 		replicaof(h, w, out);
+	} else if (words_are(w, "SAVE")) {
+		reply_raw(out, "%s", fake_persistence_save(h) ? OK : "-ERR\r\n");
+	} else if (words_are(w, "CONFIG REWRITE")) {
+		rewrite_config(h, out);
 	} else if (words_are(w, "CONFIG")) {
 		config(r, w, out);
 	} else if (words_are(w, "CLIENT KILL")) {
@@ -190,10 +288,6 @@ execute(int h, const struct link *l, const struct words *w, struct reply *out)
 			pause_clients(r, w);
 		else if (words_are(w, "CLIENT UNPAUSE"))
 			unpause(h);
-		else if (words_are(w, "SAVE"))
-			fake_data_copy(&r->snapshot, &r->data);
-		else if (words_are(w, "FLUSHALL"))
-			fake_replication_feed(h, 0, WRITE_BYTES, 0);
 		else if (!words_are(w, "AUTH"))
 			world_fail("the fake Redis does not know \"%s\"", w->line);
 		reply_raw(out, OK);
@@ -207,7 +301,7 @@ fake_redis_execute(int h, const char *line)
 	struct words w;
 
 	words_split(&w, line);
-	execute(h, NULL, &w, &out);
+	execute(h, &(struct link){ .user = BY_CLIENT }, &w, &out);
 }
 
 /* ---- checks before a command ---- */
@@ -216,19 +310,21 @@ static const char *
 refusal(struct redis *r, const struct link *l, const struct words *w)
 {
 	const char *rule = words_refused(l, w);
-	bool write = words_are(w, "SET"), ping = words_are(w, "PING");
+	bool write = is_write(w), ping = words_are(w, "PING");
 	bool follows = words_are(w, "SLAVEOF") || words_are(w, "REPLICAOF");
 
 	if (rule != NULL)
 		return rule;
 	if (w->n == 1 && (follows || words_are(w, "CONFIG") || words_are(w, "CLIENT")))
 		return "ERR wrong number of arguments for this command";
-	if (write && r->out_of_memory) {
+	if (r->out_of_memory && words_are(w, "SET")) {
 		r->refused_oom++;
 		return "OOM command not allowed when used memory > 'maxmemory'.";
 	}
-	if ((write || ping) && r->disk_error && r->master == NOBODY) {
+	if ((write || ping) && (r->disk_error || r->aof_error) && r->master == NOBODY) {
 		r->refused_misconf++;
+		if (!r->disk_error)
+			return "MISCONF Errors writing to the AOF file: No space left on device";
 		return "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk.";
 	}
 	if (write && r->master == NOBODY && fake_redis_good_replicas(r) < r->min_replicas) {
@@ -237,16 +333,41 @@ refusal(struct redis *r, const struct link *l, const struct words *w)
 	}
 	if (write && r->master != NOBODY)
 		return "READONLY You can't write against a read only replica.";
+	if (r->master != NOBODY && words_are(w, "WAIT"))
+		return "ERR WAIT cannot be used with replica instances.";
 	if (fake_redis_loading(r) && (write || ping || follows))
 		return "LOADING Redis is loading the dataset in memory";
 	return NULL;
 }
 
 static bool
-must_wait(const struct redis *r, const struct words *w)
+awaits_replicas(int h, struct link *l, const struct words *w)
 {
-	return r->pause == PAUSE_ALL ||
-	       (r->pause == PAUSE_WRITE && (words_are(w, "SET") || words_are(w, "PUBLISH")));
+	struct redis *r = &world->redis[h];
+	int wanted = atoi(w->word[1]), ms = atoi(w->word[2]);
+
+	if (l->wait_end == 0) {
+		l->wait_end = ms > 0 ? world_ms() + ms : NEVER;
+		if (count_confirmations(r, l) < wanted && r->pause == PAUSE_OFF)
+			fake_replication_request_acks(h);
+	}
+	if (count_confirmations(r, l) >= wanted || world_ms() >= l->wait_end)
+		return false;
+	r->has_waiters = true;
+	return true;
+}
+
+static bool
+must_wait(int h, struct link *l, const struct words *w)
+{
+	const struct redis *r = &world->redis[h];
+
+	if (r->pause == PAUSE_ALL)
+		return true;
+	if (words_are(w, "WAIT"))
+		return awaits_replicas(h, l, w);
+	return (r->pause == PAUSE_WRITE || r->shutdown_at != 0) &&
+	       (is_write(w) || words_are(w, "PUBLISH"));
 }
 
 static void
@@ -299,7 +420,7 @@ fake_redis_serve(struct link *l)
 	struct reply out;
 	struct words w;
 
-	while (!r->frozen && (m = l->end[SERVER].inbox.first) != NULL) {
+	while (!fake_redis_blocked(r) && (m = l->end[SERVER].inbox.first) != NULL) {
 		const char *error;
 
 		if (m->kind != DATA) {
@@ -308,9 +429,10 @@ fake_redis_serve(struct link *l)
 		}
 		words_split(&w, m->bytes);
 		error = refusal(r, l, &w);
-		if (error != NULL ? *error == '\0' : must_wait(r, &w))
+		if (error != NULL ? *error == '\0' : must_wait(h, l, &w))
 			return;
 		queue_take(&l->end[SERVER].inbox);
+		l->wait_end = 0;
 		out.len = 0;
 		if (error != NULL) {
 			l->multi_failed = true;
@@ -330,9 +452,14 @@ fake_redis_tick(int h)
 	struct redis *r = &world->redis[h];
 
 	world_after(TICK_MS * 1000, fake_redis_tick, h);
-	if (!r->running || r->frozen)
+	if (!r->running || fake_redis_blocked(r))
 		return;
 	if (world_ms() >= r->pause_end)
 		unpause(h);
+	if (r->has_waiters || r->unread > 0) {
+		r->has_waiters = false;
+		fake_redis_resume(h);
+	}
 	fake_replication_tick(h);
+	fake_persistence_tick(h);
 }

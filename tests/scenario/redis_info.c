@@ -10,6 +10,45 @@ link_down_s(const struct redis *r)
 	return r->link_lost == 0 ? -1 : (world_ms() - r->link_lost) / 1000;
 }
 
+/* A Redis that starts learns its position only when it has loaded the whole snapshot. */
+static bool
+is_starting(const struct redis *r)
+{
+	return fake_redis_loading(r) && r->link == LINK_DOWN;
+}
+
+/* Returns slave_repl_offset, by which Sentinel sorts the replicas. */
+static uint32_t
+replica_offset(const struct redis *r)
+{
+	return r->needs_full_sync || is_starting(r) ? 1 : fake_redis_last(r)->offset;
+}
+
+static uint32_t
+keys(const struct redis *r)
+{
+	if (!fake_redis_loading(r))
+		return fake_redis_last(r)->keys;
+	if (world_ms() >= r->loading_until)
+		return r->loading_keys;
+	return (uint32_t)(r->loading_keys * (world_ms() - r->loading_since) /
+	                  (r->loading_until - r->loading_since));
+}
+
+static void
+position(const struct redis *r, struct reply *text)
+{
+	bool known = !is_starting(r);
+	bool own_id = r->master == NOBODY || r->needs_full_sync;
+
+	reply_raw(text,
+	    "master_failover_state:no-failover\r\nmaster_replid:%s\r\nmaster_replid2:%s\r\n"
+	    "master_repl_offset:%u\r\nsecond_repl_offset:%lld\r\nrepl_backlog_active:%d\r\n",
+	    reply_id(known || own_id ? r->data.id : ~r->run_id),
+	    reply_id(known ? r->data.previous_id : 0), known ? fake_redis_last(r)->offset : 0,
+	    known ? (long long)r->data.second_offset : -1, r->backlog);
+}
+
 static void
 as_replica(const struct redis *r, struct reply *text)
 {
@@ -19,7 +58,8 @@ as_replica(const struct redis *r, struct reply *text)
 	    "slave_read_repl_offset:%u\r\nslave_repl_offset:%u\r\n",
 	    net_name(r->master), REDIS_PORT, r->link == LINK_UP ? "up" : "down",
 	    r->link == LINK_UP ? (long long)(world_ms() - r->link_heard) / 1000 : -1,
-	    r->link == LINK_SYNCING, fake_redis_last(r)->offset, fake_redis_last(r)->offset);
+	    r->link == LINK_SYNCING && r->sync_step != SYNC_WAITING, replica_offset(r),
+	    replica_offset(r));
 	if (r->link != LINK_UP)
 		reply_raw(text, "master_link_down_since_seconds:%lld\r\n", link_down_s(r));
 	reply_raw(text, "slave_priority:%d\r\nslave_read_only:1\r\nreplica_announced:%d\r\n",
@@ -50,24 +90,23 @@ replication(const struct redis *r, struct reply *text)
 			        ? (long long)(world_ms() / 1000 - f->acknowledged / 1000)
 			        : 0);
 	}
-	reply_raw(text,
-	    "master_failover_state:no-failover\r\nmaster_replid:%s\r\nmaster_replid2:%s\r\n"
-	    "master_repl_offset:%u\r\nsecond_repl_offset:%lld\r\nrepl_backlog_active:%d\r\n",
-	    reply_id(r->data.id), reply_id(r->data.previous_id), fake_redis_last(r)->offset,
-	    (long long)r->data.second_offset, r->backlog);
+	position(r, text);
 }
 
 static void
 persistence(const struct redis *r, struct reply *text)
 {
+	bool aof = r->aof && !r->aof_stopped && !is_starting(r);
+
 	reply_raw(text,
-	    "# Persistence\r\nloading:%d\r\nrdb_changes_since_last_save:%d\r\n"
-	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\nrdb_saves:0\r\n"
-	    "rdb_last_load_keys_expired:0\r\naof_enabled:%d\r\naof_last_write_status:ok\r\n",
-	    fake_redis_loading(r), r->data.n > r->snapshot.n ? r->data.n - r->snapshot.n : 0,
-	    (long long)r->started / 1000, r->disk_error ? "err" : "ok", r->aof);
+	    "# Persistence\r\nloading:%d\r\nrdb_changes_since_last_save:%u\r\n"
+	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\nrdb_saves:%d\r\n"
+	    "rdb_last_load_keys_expired:0\r\naof_enabled:%d\r\naof_last_write_status:%s\r\n",
+	    fake_redis_loading(r), r->changes, (long long)r->saved / 1000,
+	    r->disk_error ? "err" : "ok", r->saves, aof, r->aof_error ? "err" : "ok");
 	if (r->aof)
-		reply_raw(text, "aof_current_size:%u\r\n", 89 + 40 * fake_redis_last(r)->keys);
+		reply_raw(
+		    text, "aof_current_size:%u\r\n", 89 + 40 * (r->aof_base_keys + r->aof_changes));
 }
 
 static void
@@ -118,9 +157,8 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 		replication(r, &text);
 	if (wants(asked, "errorstats"))
 		errors(r, &text);
-	if (wants(asked, "keyspace") && fake_redis_last(r)->keys > 0)
-		reply_raw(&text, "# Keyspace\r\ndb0:keys=%u,expires=0,avg_ttl=0\r\n",
-		    fake_redis_last(r)->keys);
+	if (wants(asked, "keyspace") && keys(r) > 0)
+		reply_raw(&text, "# Keyspace\r\ndb0:keys=%u,expires=0,avg_ttl=0\r\n", keys(r));
 	reply_bulk(out, text.bytes);
 }
 
@@ -137,7 +175,7 @@ fake_redis_report(int h, struct redis_report *to)
 		.unannounced = r->unannounced,
 		.link_down_ms =
 		    r->master == NOBODY || r->link == LINK_UP ? 0 : link_down_s(r) * 1000,
-		.offset = fake_redis_last(r)->offset };
+		.offset = replica_offset(r) };
 	for (int i = 0; i < HOSTS; i++)
 		to->replicas |= (unsigned)(r->follower[i].link != LINK_DOWN) << i;
 }

@@ -11,6 +11,8 @@ enum {
 	TIMEOUT_MS = 60000, /* repl-timeout */
 	MAX_LAG_MS = 10000, /* min-replicas-max-lag */
 	PING_BYTES = 14,
+	GETACK_BYTES = 37,
+	SOCKET_BYTES = 4 << 20,
 };
 
 const struct write *
@@ -55,72 +57,176 @@ change_id(struct redis *r, unsigned id)
 static bool
 reaches_master(int h)
 {
-	return !world->replication_cut[h] && net_both_ways(h, world->redis[h].master);
+	return !world->replication_cut[h] && net_reaches_redis(h, world->redis[h].master);
 }
 
-/* Any pause of a replica holds back its master's stream, too. */
+static bool
+is_streaming(int h)
+{
+	const struct redis *r = &world->redis[h];
+
+	return r->link == LINK_UP && world->redis[r->master].running &&
+	       world->redis[r->master].follower[h].link == LINK_UP && reaches_master(h);
+}
+
+static void
+acknowledge(int h)
+{
+	const struct redis *r = &world->redis[h];
+
+	world->redis[r->master].follower[h] =
+	    (struct follower){ LINK_UP, fake_redis_last(r)->offset, world_ms() };
+}
+
+/* Applies the write that has been put behind the last one. */
+static void
+apply_next(int h)
+{
+	struct redis *r = &world->redis[h];
+	const struct write *w = &r->data.write[r->data.n++];
+
+	r->changes += w->changes;
+	r->aof_changes += w->changes;
+	r->aof_error |= r->aof && w->changes > 0 && world->host[h].servers_disk_full;
+	if (w->wants_ack && is_streaming(h))
+		acknowledge(h);
+}
+
+void
+fake_replication_read(int h)
+{
+	for (struct redis *r = &world->redis[h]; r->unread > 0 && !fake_redis_blocked(r);
+	     r->unread--)
+		apply_next(h);
+}
+
+/* Any pause of a replica delays its master's stream, too. The kernel receives for a blocked one. */
 static void
 apply_stream(int h)
 {
 	struct redis *r = &world->redis[h];
 	const struct redis *m = &world->redis[r->master];
 
-	if (r->link != LINK_UP || m->follower[h].link != LINK_UP || !reaches_master(h) ||
-	    r->frozen || r->stalled || r->pause != PAUSE_OFF || fake_redis_loading(r))
+	if (!is_streaming(h) || r->stalled || r->pause != PAUSE_OFF)
 		return;
-	while (r->data.n < m->data.n && m->data.write[r->data.n].at_ms + r->lag_ms <= world_ms()) {
-		r->data.write[r->data.n] = m->data.write[r->data.n];
-		r->data.n++;
+	for (int i = r->data.n + r->unread; i < m->data.n; i++) {
+		const struct write *w = &m->data.write[i];
+
+		if (w->at_ms + r->lag_ms > world_ms() ||
+		    (fake_redis_blocked(r) &&
+		        w->offset - fake_redis_last(r)->offset > SOCKET_BYTES))
+			break;
+		r->data.write[i] = *w;
+		r->unread++;
 	}
+	fake_replication_read(h);
 }
 
-void
-fake_replication_feed(int h, uint32_t id, uint32_t bytes, uint32_t keys)
+/* The offset of a master without a backlog stands still. */
+static void
+append(int h, struct write w, uint32_t bytes)
 {
 	struct redis *r = &world->redis[h];
-	uint32_t offset = fake_redis_last(r)->offset + (r->backlog ? bytes : 0);
 
 	if (r->data.n == WRITES_MAX)
 		world_fail("the story has too many writes");
-	r->data.write[r->data.n++] = (struct write){ id, offset, keys, (uint32_t)world_ms() };
+	w.offset = fake_redis_last(r)->offset + (r->backlog ? bytes : 0);
+	w.at_ms = (uint32_t)world_ms();
+	r->data.write[r->data.n] = w;
+	apply_next(h);
 	for (int i = 0; i < HOSTS; i++) {
 		if (world->redis[i].running && world->redis[i].master == h)
 			apply_stream(i);
 	}
 }
 
-/* ---- the link ---- */
-
-static void
-lose_link(int h)
+void
+fake_replication_write(int h, uint32_t id, uint32_t bytes, uint32_t keys)
 {
-	struct redis *r = &world->redis[h];
+	uint32_t before = fake_redis_last(&world->redis[h])->keys;
 
-	if (r->link == LINK_UP)
-		r->link_lost = world_ms();
-	r->link_next = world_ms() + (r->link == LINK_UP ? 0 : CRON_MS);
-	r->link = LINK_DOWN;
+	append(h,
+	    (struct write){ .id = id, .keys = keys, .changes = keys < before ? before - keys : 1 },
+	    bytes);
 }
 
-static void
-link_up(int h)
+void
+fake_replication_feed(int h, uint32_t bytes)
 {
-	struct redis *r = &world->redis[h];
+	append(h, (struct write){ .keys = fake_redis_last(&world->redis[h])->keys }, bytes);
+}
 
-	r->link = LINK_UP;
+void
+fake_replication_request_acks(int h)
+{
+	append(h,
+	    (struct write){ .keys = fake_redis_last(&world->redis[h])->keys, .wants_ack = true },
+	    GETACK_BYTES);
+}
+
+/* ---- the backlog ---- */
+
+static void
+create_backlog(struct redis *r)
+{
+	if (!r->backlog)
+		r->backlog_from = fake_redis_last(r)->offset;
 	r->backlog = true;
-	r->link_heard = r->link_next = world_ms();
-	world->redis[r->master].follower[h] =
-	    (struct follower){ LINK_UP, fake_redis_last(r)->offset, world_ms() };
+}
+
+/* A master does this when it frees or creates its backlog, since it counts no writes in between. */
+static void
+forget_history(struct redis *m)
+{
+	m->data.id = fake_replication_new_id();
+	m->data.previous_id = 0;
+	m->data.second_offset = -1;
 }
 
 static bool
 can_continue(const struct redis *r, const struct redis *m)
 {
-	return m->backlog && r->data.n <= m->data.n &&
-	       (r->data.id == m->data.id ||
-	           (r->data.id == m->data.previous_id &&
-	               fake_redis_last(r)->offset < m->data.second_offset));
+	uint32_t from = fake_redis_last(r)->offset, to = fake_redis_last(m)->offset;
+
+	if (r->needs_full_sync || !m->backlog || r->data.n > m->data.n || from < m->backlog_from ||
+	    to - from > (uint32_t)m->backlog_bytes)
+		return false;
+	return r->data.id == m->data.id ||
+	       (r->data.id == m->data.previous_id && from < m->data.second_offset);
+}
+
+/* ---- the link ---- */
+
+void
+fake_replication_drop_link(int h)
+{
+	struct redis *r = &world->redis[h];
+
+	if (r->link == LINK_UP)
+		r->link_lost = world_ms();
+	if (r->link == LINK_SYNCING)
+		r->loading_until = 0;
+	r->link_next = world_ms() + (r->link == LINK_UP ? 0 : CRON_MS);
+	r->link = LINK_DOWN;
+	r->unread = 0;
+}
+
+static void
+link_up(struct redis *r)
+{
+	r->link = LINK_UP;
+	r->needs_full_sync = false;
+	r->link_heard = r->link_next = world_ms();
+	create_backlog(r);
+}
+
+static void
+enter_step(struct redis *r, enum sync_step step, int ms)
+{
+	r->link = LINK_SYNCING;
+	r->sync_step = step;
+	r->link_heard = world_ms();
+	r->link_next = world_ms() + ms;
 }
 
 static void
@@ -129,66 +235,151 @@ connect_to_master(int h)
 	struct redis *r = &world->redis[h], *m = &world->redis[r->master];
 
 	r->link_next = world_ms() + CRON_MS;
-	if (!reaches_master(h) || !m->running || fake_redis_loading(m) ||
+	if (!reaches_master(h) || r->locked_out || !m->running || fake_redis_loading(m) ||
 	    (m->master != NOBODY && m->link != LINK_UP))
 		return;
 	/* The handshake waits for these, and goes on as soon as they answer. */
-	if (m->frozen || m->pause == PAUSE_ALL) {
+	if (fake_redis_blocked(m) || m->pause == PAUSE_ALL) {
 		r->link_next = world_ms();
 	} else if (can_continue(r, m)) {
 		if (r->data.id != m->data.id)
 			change_id(r, m->data.id);
-		link_up(h);
+		link_up(r);
+		acknowledge(h);
 		world_record("redis.%c continues from redis.%c", 'A' + h, 'A' + r->master);
 	} else {
-		m->backlog = true;
+		if (!m->backlog)
+			forget_history(m);
+		create_backlog(m);
 		m->follower[h] = (struct follower){ .link = LINK_SYNCING };
-		r->link = LINK_SYNCING;
-		r->link_heard = world_ms();
-		r->link_next = world_ms() + r->sync_ms;
+		enter_step(r, SYNC_WAITING, r->sync_ms);
 		world_record("redis.%c asks redis.%c for all data", 'A' + h, 'A' + r->master);
 	}
 }
 
+/* ---- a full resynchronisation ---- */
+
+/* It keeps its replication id and offset until the load has succeeded. */
 static void
-finish_sync(int h)
+flush_and_load(int h, int ms)
 {
 	struct redis *r = &world->redis[h];
 
-	fake_data_copy(&r->data, &world->redis[r->master].data);
+	fake_persistence_stop_aof(r);
+	r->data.write[0] = (struct write){ .offset = fake_redis_last(r)->offset };
+	r->data.n = 1;
+	r->needs_full_sync = true;
+	r->backlog = false;
+	memset(r->follower, 0, sizeof(r->follower));
+	fake_redis_load(r, world->redis[r->master].data.write[r->sync_n - 1].keys, ms);
+	world_record("redis.%c drops its data", 'A' + h);
+}
+
+static void
+finish_sync(int h, const struct data *from)
+{
+	struct redis *r = &world->redis[h];
+
+	fake_data_copy(&r->data, from);
+	r->data.n = r->sync_n;
 	r->data.previous_id = 0;
 	r->data.second_offset = -1;
 	r->stalled = false;
-	memset(r->follower, 0, sizeof(r->follower));
-	link_up(h);
+	r->loading_until = 0;
+	fake_persistence_rewrite_aof(r);
+	link_up(r);
+	if (is_streaming(h))
+		acknowledge(h);
+	apply_stream(h);
 	world_record(
 	    "redis.%c has replaced its data with that of redis.%c", 'A' + h, 'A' + r->master);
+}
+
+/* From here on the master calls the replica online, although that has yet to load the file. */
+static void
+finish_transfer(int h)
+{
+	struct redis *r = &world->redis[h], *m = &world->redis[r->master];
+
+	if (!r->diskless && !fake_persistence_fsync(h)) {
+		fake_replication_drop_link(h);
+		return;
+	}
+	m->follower[h] = (struct follower){ LINK_UP, 0, world_ms() };
+	if (r->diskless) {
+		finish_sync(h, &m->data);
+		return;
+	}
+	fake_data_copy(&r->snapshot, &m->data);
+	r->snapshot.n = r->sync_n;
+	flush_and_load(h, r->load_ms);
+	enter_step(r, SYNC_LOADING, r->load_ms);
+}
+
+static void
+begin_transfer(int h)
+{
+	struct redis *r = &world->redis[h];
+	int ms = r->transfer_ms + (r->diskless ? r->load_ms : 0);
+
+	r->sync_n = world->redis[r->master].data.n;
+	enter_step(r, SYNC_TRANSFER, ms);
+	if (r->diskless)
+		flush_and_load(h, ms);
+}
+
+/* Loading a file needs no master. The replica sends it newlines meanwhile, against its timeout. */
+static void
+tend_load(int h)
+{
+	struct redis *r = &world->redis[h];
+
+	if (reaches_master(h))
+		world->redis[r->master].follower[h].acknowledged = world_ms();
+	if (world_ms() >= r->link_next)
+		finish_sync(h, &r->snapshot);
+}
+
+/* ---- the timer ---- */
+
+static bool
+is_reset(int h)
+{
+	const struct redis *r = &world->redis[h], *m = &world->redis[r->master];
+
+	if (reaches_master(h))
+		return !m->running || m->follower[h].link == LINK_DOWN;
+	return world->host[r->master].redis_port == PORT_REJECTS && net_both_ways(h, r->master);
 }
 
 static void
 tend_link(int h)
 {
-	struct redis *r = &world->redis[h], *m = &world->redis[r->master];
+	struct redis *r = &world->redis[h];
 	int64_t now = world_ms();
 
 	if (r->link == LINK_DOWN) {
 		if (now >= r->link_next)
 			connect_to_master(h);
-	} else if (reaches_master(h) && (!m->running || m->follower[h].link == LINK_DOWN)) {
-		lose_link(h);
-	} else if (!reaches_master(h) || m->frozen) {
+	} else if (r->link == LINK_SYNCING && r->sync_step == SYNC_LOADING) {
+		tend_load(h);
+	} else if (is_reset(h)) {
+		fake_replication_drop_link(h);
+	} else if (!reaches_master(h) || fake_redis_blocked(&world->redis[r->master])) {
 		if (now - r->link_heard > TIMEOUT_MS)
-			lose_link(h);
-	} else if (r->link == LINK_SYNCING) {
-		if (now >= r->link_next)
-			finish_sync(h);
+			fake_replication_drop_link(h);
 	} else {
 		r->link_heard = now;
 		apply_stream(h);
 		if (now < r->link_next)
 			return;
 		r->link_next = now + CRON_MS;
-		m->follower[h] = (struct follower){ LINK_UP, fake_redis_last(r)->offset, now };
+		if (r->link == LINK_UP)
+			acknowledge(h);
+		else if (r->sync_step == SYNC_WAITING)
+			begin_transfer(h);
+		else
+			finish_transfer(h);
 	}
 }
 
@@ -204,22 +395,31 @@ tend_followers(int h)
 
 		if (f->link == LINK_DOWN)
 			continue;
-		if ((net_passes(i, h) && (!r->running || r->master != h || r->link == LINK_DOWN)) ||
+		if ((net_passes(i, h) && world->host[h].redis_port == PORT_OPEN &&
+		        (!r->running || r->master != h || r->link == LINK_DOWN)) ||
 		    (f->link == LINK_UP && world_ms() - f->acknowledged > TIMEOUT_MS))
 			f->link = LINK_DOWN;
 		any = true;
 	}
-	if (any && m->master == NOBODY && m->pause == PAUSE_OFF &&
+	if (any || m->master != NOBODY)
+		m->had_replicas = world_ms();
+	if (m->backlog && m->backlog_ttl_s > 0 &&
+	    (world_ms() - m->had_replicas) / 1000 > m->backlog_ttl_s) {
+		m->backlog = false;
+		forget_history(m);
+		world_record("redis.%c frees its backlog", 'A' + h);
+	}
+	if (any && m->master == NOBODY && m->pause == PAUSE_OFF && m->shutdown_at == 0 &&
 	    world_ms() - m->pinged >= PING_MS) {
 		m->pinged = world_ms();
-		fake_replication_feed(h, 0, PING_BYTES, fake_redis_last(m)->keys);
+		fake_replication_feed(h, PING_BYTES);
 	}
 }
 
 void
 fake_replication_tick(int h)
 {
-	if (fake_redis_loading(&world->redis[h]))
+	if (fake_redis_loading(&world->redis[h]) && world->redis[h].link == LINK_DOWN)
 		return;
 	tend_followers(h);
 	if (world->redis[h].master != NOBODY)
@@ -233,14 +433,18 @@ fake_replication_follow(int h, int master)
 
 	if (master == r->master)
 		return;
-	lose_link(h);
-	if (r->master == NOBODY)
+	fake_replication_drop_link(h);
+	if (r->master == NOBODY) {
 		r->link_lost = 0;
+		r->needs_full_sync = false;
+	}
 	r->master = master;
 	r->link_next = world_ms();
 	if (master == NOBODY) {
 		change_id(r, fake_replication_new_id());
 		r->stalled = false;
+		if (r->aof_stopped)
+			fake_persistence_rewrite_aof(r);
 		world_record("redis.%c becomes a master", 'A' + h);
 	} else {
 		world_record("redis.%c becomes a replica of redis.%c", 'A' + h, 'A' + master);

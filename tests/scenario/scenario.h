@@ -137,6 +137,9 @@ bool story_contains(const char *answer, const char *pattern);
 /* Checks that, and prints the text if it fails. */
 #define SAYS(answer, pattern) story_says(__FILE__, __LINE__, answer, pattern)
 void story_says(const char *file, int line, const char *answer, const char *pattern);
+/* Declares that one of the following checks fails because of a fault in svipd that is not yet fixed.
+ * The story then passes only if one does. With -v it fails as usual, and shows why. */
+#define known_fault(what) (world->known_fault = (what))
 
 /* ---- outcomes ---- */
 
@@ -146,11 +149,17 @@ int holder(void);
 int master(void);
 /* Counts the writes that were acknowledged since the start and that master() lacks. */
 int lost_writes(void);
+/* Count the same for any host's Redis, and for the writes that WAIT 1 has confirmed. */
+int missing_writes(int host);
+int lost_confirmed_writes(void);
 /* Returns the longest time since the mark in which no write at the VIP was acknowledged. */
 int longest_outage(void);
 /* Tests that master() has the VIP, has just acknowledged a write, and is the only live master. */
 bool healthy(void);
-/* Starts a second client, which writes at this host's own address. */
+/* Starts another client like the first, which is world->client[0]. The settings of either may be
+ * changed at any time, as in `add_client()->asks_sentinels = true`. */
+struct client *add_client(void);
+/* Starts another client, which writes at this host's own address. */
 void write_directly(int host);
 
 /* ---- svipd ---- */
@@ -183,13 +192,25 @@ const char *state_file(int host, const char *ending);
 
 /* ---- Redis and Sentinel ---- */
 
-/* What a Redis finds on its disk: nothing, the last SAVE or the cluster's start, or all writes. */
-enum disk { EMPTY, SNAPSHOT, AOF };
+/* Set and return its persistence. The default is SNAPSHOT, taken hourly and at a shutdown. */
+void persist(int host, enum disk);
+enum disk disk_of(int host);
 
 void crash_redis(int host);
+/* SIGTERM: it waits up to 10 s for its replicas with writes paused, and saves. "redis.A exits"
+ * follows, unless the disk is full. */
+void stop_redis(int host);
+/* Stops it, lets time pass until it has exited, and starts it from its disk. */
+void restart_redis(int host, int loading_ms);
 /* Starts it with its redis.conf as last rewritten. It answers LOADING for loading_ms. */
 void start_redis(int host, enum disk, int loading_ms);
 void freeze_redis(int host, bool frozen);
+/* Runs a slow command. A replica still receives its master's writes, and applies them afterwards. */
+void busy_redis(int host, int ms);
+/* Closes a replica's link and keeps it down, as a wrong masterauth does, also across restarts. */
+void lock_out(int host, bool locked);
+/* Writes so much on a master that a replica without a link needs a full resynchronisation. */
+void overflow_backlog(int host);
 void crash_sentinel(int host);
 void start_sentinel(int host);
 void freeze_sentinel(int host, bool frozen); /* more than 2 s cause TILT */
@@ -208,8 +229,16 @@ void permit(int host);
 /* ---- hosts and the network ---- */
 
 void power_off(int host);
+/* Stops svipd, then Sentinel and Redis, and powers off. Time passes until they have exited. */
+void shut_down(int host);
 /* Boots the host, and starts its Redis from this disk, its Sentinel and its svipd. */
 void power_on(int host, enum disk);
+/* Blocks Redis and Sentinel when they next write a file, as they do in a failover, until ms from now. */
+void stall_disk(int host, int ms);
+/* Makes svipd, Redis and Sentinel fail to write their files. */
+void fill_disk(int host, bool full);
+/* Sets what a firewall does with packets from other hosts for Redis's port. */
+void filter_redis_port(int host, enum firewall);
 void set_interface(int host, bool up); /* as svipd sees it; packets still pass */
 /* Drops all packets between two hosts; either may be CLIENTS. */
 void cut(int one, int other);

@@ -40,6 +40,25 @@ fake_sentinel_event(struct fake_sentinel *s, const char *channel, int redis)
 	fake_sentinel_publish(s, channel, text);
 }
 
+bool
+fake_sentinel_blocked(const struct fake_sentinel *s)
+{
+	return s->frozen || world_ms() < s->blocked_until;
+}
+
+bool
+fake_sentinel_flush(struct fake_sentinel *s)
+{
+	const struct host *host = &world->host[s->host];
+
+	if (host->stalled_until > world_ms() && host->stalled_until > s->blocked_until) {
+		s->blocked_until = host->stalled_until;
+		world_record("sentinel.%c waits for its disk", 'A' + s->host);
+		world_after(s->blocked_until * 1000 - world->now_us, fake_sentinel_resume, s->host);
+	}
+	return !host->servers_disk_full;
+}
+
 /* ---- connections ---- */
 
 static void
@@ -144,6 +163,7 @@ fake_sentinel_switch(struct fake_sentinel *s, int master)
 
 	snprintf(text, sizeof(text), MASTER_NAME " %s 6379 %s 6379", net_name(s->master),
 	    net_name(master));
+	fake_sentinel_flush(s);
 	fake_sentinel_publish(s, "+switch-master", text);
 	rebuild(s, master);
 }
@@ -161,7 +181,8 @@ fake_sentinel_start(int h)
 	s->redis[s->master].refreshed = 0;
 	s->running = true;
 	s->frozen = false;
-	s->tilt_since = 0;
+	s->first_replica = (int)((world->random >> 40) % HOSTS);
+	s->tilt_since = s->blocked_until = 0;
 	s->ticked = world_ms();
 }
 
@@ -174,6 +195,8 @@ fake_sentinel_hello(struct fake_sentinel *s, const char *hello)
 	if (sscanf(hello, "%d,%lld,%d,%lld", &from, &current, &master, &config) != 4 ||
 	    from == s->host)
 		return;
+	if (!s->peer[from].known || current > s->current_epoch)
+		fake_sentinel_flush(s);
 	if (!s->peer[from].known)
 		watch_anew(&s->peer[from], true);
 	s->peer[from].hello = world_ms();
@@ -204,6 +227,7 @@ on_promotion(struct fake_sentinel *s, int h)
 {
 	s->config_epoch = s->failover_epoch;
 	fake_failover_enter(s, RECONF_SLAVES);
+	fake_sentinel_flush(s);
 	fake_sentinel_event(s, "+promoted-slave", h);
 	fake_sentinel_event(s, "+failover-state-reconf-slaves", s->master);
 	for (int i = 0; i < HOSTS; i++)
@@ -229,8 +253,10 @@ judge_replica(struct fake_sentinel *s, int h)
 		fake_sentinel_slaveof(s, h, s->master);
 		fake_sentinel_event(s, "+fix-slave-config", h);
 	}
-	if (w->reconf == RECONF_SENT && w->info.master == s->promoted)
+	if (w->reconf == RECONF_SENT && w->info.master == s->promoted) {
 		w->reconf = RECONF_INPROG;
+		fake_sentinel_event(s, "+slave-reconf-inprog", h);
+	}
 	if (w->reconf == RECONF_INPROG && w->info.linked) {
 		w->reconf = RECONF_DONE;
 		fake_sentinel_event(s, "+slave-reconf-done", h);
@@ -247,8 +273,10 @@ on_info(struct fake_sentinel *s, int h, const struct message *m)
 	if (w->info.run_id != 0 && w->info.run_id != info.run_id)
 		fake_sentinel_event(s, "+reboot", h);
 	for (int i = 0; h == s->master && i < HOSTS; i++) {
-		if ((info.replicas >> i & 1) != 0 && !s->redis[i].known)
+		if ((info.replicas >> i & 1) != 0 && !s->redis[i].known) {
 			watch_anew(&s->redis[i], true);
+			fake_sentinel_flush(s);
+		}
 	}
 	w->refreshed = world_ms();
 	if (w->says_master != (info.master == NOBODY))
@@ -303,7 +331,8 @@ on_readable(struct link *l)
 	struct watched *w = &(l->port == REDIS_PORT ? s->redis : s->peer)[l->end[SERVER].host];
 	struct message *m;
 
-	while (!s->frozen && w->link == l && (m = queue_take(&l->end[CALLER].inbox)) != NULL) {
+	while (!fake_sentinel_blocked(s) && w->link == l &&
+	       (m = queue_take(&l->end[CALLER].inbox)) != NULL) {
 		if (m->kind == DATA)
 			on_reply(s, w, m);
 		else
@@ -423,7 +452,7 @@ fake_sentinel_tick(int host)
 	int64_t now = world_ms();
 
 	world_after(1000000 / (10 + world_random(10)), fake_sentinel_tick, host);
-	if (!s->running || s->frozen)
+	if (!s->running || fake_sentinel_blocked(s))
 		return;
 	if (now - s->ticked > TILT_TRIGGER_MS) {
 		s->tilt_since = now;
@@ -448,7 +477,6 @@ fake_sentinel_tick(int host)
 void
 fake_sentinel_resume(int h)
 {
-	world->sentinel[h].frozen = false;
 	EACH_LINK(l)
 	{
 		if (net_serves(l, h, SENTINEL_PORT))

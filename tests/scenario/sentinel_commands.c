@@ -103,7 +103,7 @@ put_redis(struct fields *f, const struct fake_sentinel *s, const struct watched 
 		put_number(f, "num-other-sentinels", count_known(s->peer));
 		put_number(f, "quorum", s->quorum);
 		put_number(f, "failover-timeout", s->failover_timeout_ms);
-		put_number(f, "parallel-syncs", 1);
+		put_number(f, "parallel-syncs", s->parallel_syncs);
 		return;
 	}
 	put_number(f, "master-link-down-time", w->info.link_down_ms);
@@ -232,6 +232,7 @@ set(struct fake_sentinel *s, const struct words *w, struct reply *out)
 	int *value = strcmp(key, "failover-timeout") == 0          ? &s->failover_timeout_ms
 	             : strcmp(key, "down-after-milliseconds") == 0 ? &s->down_after_ms
 	             : strcmp(key, "quorum") == 0                  ? &s->quorum
+	             : strcmp(key, "parallel-syncs") == 0          ? &s->parallel_syncs
 	                                                           : NULL;
 	char text[160];
 
@@ -246,7 +247,8 @@ set(struct fake_sentinel *s, const struct words *w, struct reply *out)
 		snprintf(text, sizeof(text), "master " MASTER_NAME " %s 6379 %s %d",
 		    net_name(s->master), key, *value);
 		fake_sentinel_publish(s, "+set", text);
-		reply_raw(out, "+OK\r\n");
+		reply_raw(out, "%s\r\n",
+		    fake_sentinel_flush(s) ? "+OK" : "-ERR Failed to save config file");
 	}
 }
 
@@ -289,6 +291,7 @@ about_master(struct fake_sentinel *s, const struct words *w, struct reply *out)
 		set(s, w, out);
 	} else if (words_are(w, "SENTINEL RESET")) {
 		fake_sentinel_reset(s, true);
+		fake_sentinel_flush(s);
 		fake_sentinel_event(s, "+reset-master", s->master);
 		reply_raw(out, ":1\r\n");
 	} else {
@@ -365,9 +368,13 @@ fake_sentinel_serve(struct link *l)
 	struct reply out;
 	struct words w;
 
-	while (!s->frozen && (m = l->end[SERVER].inbox.first) != NULL) {
+	while (!fake_sentinel_blocked(s) && (m = l->end[SERVER].inbox.first) != NULL) {
 		const char *error;
 
+		if (m->kind != DATA) {
+			net_close(l, SERVER, DATA);
+			return;
+		}
 		words_split(&w, m->bytes);
 		error = words_refused(l, &w);
 		if (error != NULL && *error == '\0')

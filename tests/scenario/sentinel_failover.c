@@ -3,7 +3,7 @@
  * 7.0. It takes one step in each tick. */
 #include "world.h"
 
-enum { DESYNC_MS = 1000, ELECTION_MS = 10000 };
+enum { DESYNC_MS = 1000, ELECTION_MS = 10000, RECONF_MS = 10000 };
 
 void
 fake_failover_enter(struct fake_sentinel *s, enum failover_state state)
@@ -41,6 +41,7 @@ fake_failover_vote(struct fake_sentinel *s, int64_t epoch, int candidate)
 		return;
 	s->leader = candidate;
 	s->leader_epoch = epoch;
+	fake_sentinel_flush(s);
 	if (candidate != s->host)
 		s->failover_start = world_ms() + world_random(DESYNC_MS);
 }
@@ -106,23 +107,40 @@ needs_reconf(const struct fake_sentinel *s, int h)
 	       s->redis[h].reconf != RECONF_DONE;
 }
 
-/* One replica at a time, as parallel-syncs is 1. */
+static bool
+is_reconfiguring(const struct watched *w)
+{
+	return w->reconf == RECONF_SENT || w->reconf == RECONF_INPROG;
+}
+
+/* Each replica gets one SLAVEOF, whose reply is ignored. The timeout for a replica that does not
+ * obey is checked only while a slot is free, so never if parallel-syncs is 1. */
 static void
 reconf_next(struct fake_sentinel *s)
 {
-	bool busy = false;
+	int busy = 0;
 
 	for (int h = 0; h < HOSTS; h++)
-		busy |= s->redis[h].reconf == RECONF_SENT || s->redis[h].reconf == RECONF_INPROG;
-	for (int h = 0; h < HOSTS && !busy; h++) {
+		busy += is_reconfiguring(&s->redis[h]);
+	for (int i = 0; i < HOSTS && busy < s->parallel_syncs; i++) {
+		int h = (s->first_replica + i) % HOSTS;
 		struct watched *w = &s->redis[h];
+		bool overdue = w->reconf == RECONF_SENT && world_ms() - w->reconf_sent > RECONF_MS;
 
-		if (!needs_reconf(s, h) || w->link == NULL)
+		if (overdue) {
+			fake_sentinel_event(s, "-slave-reconf-sent-timeout", h);
+			w->reconf = RECONF_DONE;
+		} else if (!needs_reconf(s, h) || is_reconfiguring(w)) {
+			continue;
+		}
+		if (w->link == NULL)
 			continue;
 		fake_sentinel_slaveof(s, h, s->promoted);
-		w->reconf = RECONF_SENT;
+		if (!overdue)
+			w->reconf = RECONF_SENT;
+		w->reconf_sent = world_ms();
 		fake_sentinel_event(s, "+slave-reconf-sent", h);
-		busy = true;
+		busy++;
 	}
 }
 

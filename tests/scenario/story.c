@@ -188,20 +188,38 @@ master(void)
 	return NOBODY;
 }
 
+static int
+count_missing(const bool *wanted, int h)
+{
+	const struct data *data;
+	int missing = 0;
+
+	if (h == NOBODY)
+		world_fail("the Sentinels name no master, so lost writes cannot be counted");
+	data = &world->redis[h].data;
+	for (uint32_t id = 1; id <= world->n_writes; id++)
+		missing += wanted[id];
+	for (int i = 0; i < data->n + world->redis[h].unread; i++)
+		missing -= wanted[data->write[i].id];
+	return missing;
+}
+
+int
+missing_writes(int h)
+{
+	return count_missing(world->acknowledged, h);
+}
+
 int
 lost_writes(void)
 {
-	const struct data *data;
-	int lost = 0;
+	return missing_writes(master());
+}
 
-	if (master() == NOBODY)
-		world_fail("the Sentinels name no master, so lost writes cannot be counted");
-	data = &world->redis[master()].data;
-	for (uint32_t id = 1; id <= world->n_writes; id++)
-		lost += world->acknowledged[id];
-	for (int i = 0; i < data->n; i++)
-		lost -= world->acknowledged[data->write[i].id];
-	return lost;
+int
+lost_confirmed_writes(void)
+{
+	return count_missing(world->confirmed, master());
 }
 
 int

@@ -20,7 +20,8 @@ enum {
 	REDIS_PORT = 6379,
 	SENTINEL_PORT = 26379,
 	TICK_MS = 10, /* of Redis and the clients */
-	WRITES_MAX = 1 << 17,
+	WRITES_MAX = 1 << 18,
+	CLIENTS_MAX = 4,
 	MESSAGE_MAX = 8192,
 	LINKS_MAX = 512,
 	RULES_MAX = 32,
@@ -69,6 +70,8 @@ struct link {
 	bool multi, multi_failed;
 	char queued[512];   /* the transaction's commands, a line each */
 	char channels[512]; /* subscriptions, each between blanks */
+	uint32_t written;   /* the offset after its last write */
+	int64_t wait_end;   /* of the WAIT that it is in; 0: none */
 };
 
 /* A server answers some commands with an error, or not at all. */
@@ -85,6 +88,8 @@ struct write {
 	uint32_t id;           /* of a client's write; 0: other traffic */
 	uint32_t offset, keys; /* after it */
 	uint32_t at_ms;
+	uint32_t changes; /* keys that it changes; none for hellos and pings */
+	bool wants_ack;   /* REPLCONF GETACK */
 };
 
 struct data {
@@ -96,22 +101,41 @@ struct data {
 
 enum pause { PAUSE_OFF, PAUSE_WRITE, PAUSE_ALL };
 enum replication { LINK_DOWN, LINK_SYNCING, LINK_UP };
+enum sync_step { SYNC_WAITING, SYNC_TRANSFER, SYNC_LOADING };
+/* What a Redis finds on its disk: nothing, its last snapshot, or all writes. */
+enum disk { EMPTY, SNAPSHOT, AOF };
 
 struct redis {
 	/* Settings: */
 	int priority, min_replicas;
-	int lag_ms;   /* it applies the master's writes this much later */
-	int sync_ms;  /* from the start of a full resynchronisation until it has the data */
-	bool stalled; /* its link is up, but it applies nothing */
+	int lag_ms; /* it applies the master's writes this much later */
+	/* The steps of its full resynchronisations. It has no data during the last one. */
+	int sync_ms, transfer_ms, load_ms;
+	bool diskless; /* it drops its data before the transfer: repl-diskless-load flushdb */
+	int backlog_bytes, backlog_ttl_s;
+	int save_ms;     /* between two snapshots; 0: none, not at a shutdown either */
+	bool locked_out; /* its master rejects its password */
+	bool stalled;    /* its link is up, but it applies nothing */
 	bool aof, disk_error, out_of_memory, unannounced;
 	/* State: */
 	bool running, frozen, backlog;
 	unsigned run_id;
 	int64_t started, loading_until, pause_end, pinged;
+	int64_t blocked_until; /* in a slow command or in fsync() */
+	int64_t shutdown_at;   /* when it stops waiting for its replicas; 0: no shutdown */
+	int64_t loading_since, saved, save_tried, had_replicas;
+	uint32_t loading_keys, backlog_from;
+	uint32_t changes, aof_base_keys, aof_changes; /* changes: since the last snapshot */
+	int saves;
+	bool aof_stopped, aof_error, has_waiters;
 	enum pause pause;
 	int master; /* NOBODY: it is one */
 	enum replication link;
 	int64_t link_next, link_heard, link_lost; /* link_lost 0: it has never been up */
+	bool needs_full_sync;                     /* it has no position to offer to a master */
+	enum sync_step sync_step;                 /* while the link is LINK_SYNCING */
+	int sync_n; /* how many of the master's writes the transfer has */
+	int unread; /* writes after data.n that wait in its socket */
 	struct follower {
 		enum replication link;
 		uint32_t offset;
@@ -121,7 +145,7 @@ struct redis {
 	struct {
 		int master, priority;
 	} file; /* redis.conf */
-	struct data data, snapshot;
+	struct data data, snapshot, stopped_aof;
 };
 
 /* What a Sentinel reads in INFO. */
@@ -157,6 +181,7 @@ struct watched {
 	struct redis_report info;
 	int64_t refreshed, role_since, master_since;
 	bool says_master;
+	int64_t reconf_sent;
 	enum reconf reconf;
 	/* A Sentinel: */
 	bool master_down;
@@ -166,17 +191,21 @@ struct watched {
 
 struct fake_sentinel {
 	/* Settings: */
-	int quorum, down_after_ms, failover_timeout_ms;
+	int quorum, down_after_ms, failover_timeout_ms, parallel_syncs;
+	int first_replica; /* where its table of replicas begins; each start draws it anew */
 	/* State: */
 	bool running, frozen, o_down, forced;
 	int host, master, promoted, leader;
 	int64_t current_epoch, config_epoch, failover_epoch, leader_epoch;
 	int64_t ticked, tilt_since, o_down_since, failover_start, state_since;
+	int64_t blocked_until; /* in fsync() */
 	enum failover_state state;
 	struct watched redis[HOSTS], peer[HOSTS];
 };
 
 /* ---- hosts and clients ---- */
+
+enum firewall { PORT_OPEN, PORT_DROPS, PORT_REJECTS };
 
 struct host {
 	/* Settings: */
@@ -185,6 +214,9 @@ struct host {
 	bool cannot_reset;                         /* the kernel resets no connections */
 	bool vip_blocked;                          /* a firewall drops what comes for the VIP */
 	bool no_dns;
+	bool servers_disk_full;   /* Redis and Sentinel cannot write their files */
+	int64_t stalled_until;    /* their fsync() does not return before then */
+	enum firewall redis_port; /* for packets from other hosts */
 	bool contested; /* a foreign host claims the VIP once, in the next turn of svipd */
 	/* State: */
 	bool on, interface_down;
@@ -199,11 +231,25 @@ struct host {
 	char request[256]; /* a line for the control socket */
 };
 
+enum workload {
+	INSERTS, /* each write adds a key */
+	UPDATES, /* the number of keys stays */
+	DELETES, /* each write removes a key, until there is none */
+	IDLES,   /* deletes a key that does not exist, which shows an outage but changes nothing */
+};
+
 struct client {
+	/* Settings: */
 	bool on;
-	int host; /* where it writes; NOBODY: at the VIP */
+	int host;            /* where it writes; NOBODY: at the VIP */
+	bool asks_sentinels; /* for the master, instead, whenever it connects */
+	bool waits;          /* sends WAIT 1 after each write */
+	enum workload workload;
+	/* State: */
 	struct link *link;
-	uint32_t waiting; /* the write that has no answer yet */
+	bool pending;   /* a request has no reply yet */
+	uint32_t write; /* the id of its last one */
+	int lookups;
 	int64_t since, acknowledged, longest_gap;
 };
 
@@ -222,10 +268,13 @@ struct world {
 	struct rule rule[RULES_MAX];
 	struct link link[LINKS_MAX];
 	struct fake_sentinel sentinel[HOSTS];
-	struct client client[2];
+	int n_clients;
+	struct client client[CLIENTS_MAX];
 	uint32_t n_writes;
 	bool acknowledged[WRITES_MAX];
-	char answer[1 << 16]; /* of the control socket */
+	bool confirmed[WRITES_MAX]; /* by WAIT 1 */
+	const char *known_fault;    /* see known_fault() */
+	char answer[1 << 16];       /* of the control socket */
 	struct redis redis[HOSTS];
 };
 
@@ -281,6 +330,8 @@ const char *net_name(int host); /* its name if Sentinel announces names, else it
 int net_host(const char *address_or_name); /* NOBODY: unknown */
 bool net_passes(int from, int to);
 bool net_both_ways(int one, int other);
+/* Tests whether a host and another one's Redis port can exchange packets. */
+bool net_reaches_redis(int from, int to);
 /* Returns the host that answers for the VIP now, or NOBODY. */
 int net_holder(void);
 /* Lets a host answer for the VIP until then, and fails the story if another one does. */
@@ -322,7 +373,7 @@ void reply_decimal(struct reply *, int64_t); /* as a bulk string */
 /* Returns 40 hexadecimal digits that stand for the number, valid for the next few calls. */
 const char *reply_id(unsigned);
 
-/* ---- redis.c, redis_info.c and replication.c ---- */
+/* ---- redis.c, redis_info.c, replication.c and persistence.c ---- */
 
 /* Executes what has arrived on the connection, as far as pauses allow. */
 void fake_redis_serve(struct link *);
@@ -332,16 +383,39 @@ void fake_redis_execute(int host, const char *line);
 void fake_redis_info(int host, const struct words *command, struct reply *);
 void fake_redis_report(int host, struct redis_report *);
 bool fake_redis_loading(const struct redis *);
+/* Makes it answer LOADING for so long, while the keys appear. */
+void fake_redis_load(struct redis *, uint32_t keys, int ms);
+/* Keeps it from reading and sending anything until then. */
+void fake_redis_block(int host, int64_t until_ms);
+bool fake_redis_blocked(const struct redis *); /* by that, or frozen */
+/* Lets it handle all that has been waiting. */
+void fake_redis_resume(int host);
 const struct write *fake_redis_last(const struct redis *);
 int fake_redis_good_replicas(const struct redis *);
 
 void fake_data_copy(struct data *to, const struct data *from);
 /* Appends to a master's stream, and passes it on to the replicas. */
-void fake_replication_feed(int host, uint32_t id, uint32_t bytes, uint32_t keys);
+void fake_replication_write(int host, uint32_t id, uint32_t bytes, uint32_t keys_after);
+/* Does the same with traffic that changes no key. */
+void fake_replication_feed(int host, uint32_t bytes);
+void fake_replication_request_acks(int host);
+/* Applies what a replica has received while it was blocked. */
+void fake_replication_read(int host);
+void fake_replication_drop_link(int host);
 /* Makes it a replica of that master, or a master if that is NOBODY. */
 void fake_replication_follow(int host, int master);
 void fake_replication_tick(int host);
 unsigned fake_replication_new_id(void);
+
+void fake_persistence_start(int host, enum disk, int loading_ms);
+void fake_persistence_shutdown(int host);
+void fake_persistence_tick(int host);
+/* Block the server while its disk stalls, and return false if the disk is full. */
+bool fake_persistence_fsync(int host);
+bool fake_persistence_save(int host);
+/* A replica leaves its append-only file alone while it loads a master's data. */
+void fake_persistence_stop_aof(struct redis *);
+void fake_persistence_rewrite_aof(struct redis *);
 
 /* ---- sentinel.c, sentinel_failover.c and sentinel_commands.c ---- */
 
@@ -350,6 +424,9 @@ void fake_sentinel_tick(int host);
 void fake_sentinel_serve(struct link *);
 void fake_sentinel_execute(int host, const char *line);
 void fake_sentinel_resume(int host);
+/* Rewrites its file, which blocks it while the disk stalls. Returns false if the disk is full. */
+bool fake_sentinel_flush(struct fake_sentinel *);
+bool fake_sentinel_blocked(const struct fake_sentinel *); /* by that, or frozen */
 /* Takes a hello: "sender,current epoch,master,config epoch". */
 void fake_sentinel_hello(struct fake_sentinel *, const char *);
 void fake_sentinel_event(struct fake_sentinel *, const char *channel, int redis);

@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* How a fake Redis starts, saves and shuts down, and what its disk keeps meanwhile. The append-only
+ * file has every write, as with appendfsync always, unless Redis has stopped writing it. */
+#include <string.h>
+
+#include "world.h"
+
+enum { SHUTDOWN_MS = 10000 /* shutdown-timeout */, SAVE_RETRY_MS = 5000 };
+
+/* ---- writing ---- */
+
+bool
+fake_persistence_fsync(int h)
+{
+	fake_redis_block(h, world->host[h].stalled_until);
+	return !world->host[h].servers_disk_full;
+}
+
+/* A snapshot has a position only if the server knows one (rdbPopulateSaveInfo() in Redis). */
+static void
+take_snapshot(struct redis *r)
+{
+	fake_data_copy(&r->snapshot, &r->data);
+	if (r->master == NOBODY ? !r->backlog : r->needs_full_sync)
+		r->snapshot.id = 0;
+	r->changes = 0;
+	r->saves++;
+	r->saved = world_ms();
+}
+
+bool
+fake_persistence_save(int h)
+{
+	if (!fake_persistence_fsync(h))
+		return false;
+	take_snapshot(&world->redis[h]);
+	world->redis[h].disk_error = false;
+	return true;
+}
+
+static void
+save_in_background(int h)
+{
+	struct redis *r = &world->redis[h];
+	int64_t now = world_ms();
+
+	if (r->save_ms == 0 || r->changes == 0 || now - r->saved < r->save_ms ||
+	    now - r->save_tried < SAVE_RETRY_MS || now < world->host[h].stalled_until)
+		return;
+	r->save_tried = now;
+	r->disk_error = world->host[h].servers_disk_full;
+	if (!r->disk_error)
+		take_snapshot(r);
+}
+
+void
+fake_persistence_stop_aof(struct redis *r)
+{
+	if (!r->aof_stopped)
+		fake_data_copy(&r->stopped_aof, &r->data);
+	r->aof_stopped = true;
+}
+
+void
+fake_persistence_rewrite_aof(struct redis *r)
+{
+	r->aof_stopped = false;
+	r->aof_base_keys = fake_redis_last(r)->keys;
+	r->aof_changes = 0;
+}
+
+/* ---- starting ---- */
+
+/* Only a snapshot keeps the position in the replication stream (loadDataFromDisk() in Redis). */
+static void
+load(struct redis *r, enum disk disk)
+{
+	struct data *d = &r->data;
+	bool has_position = disk == SNAPSHOT && r->snapshot.id != 0;
+
+	if (disk == SNAPSHOT) {
+		fake_data_copy(d, &r->snapshot);
+	} else if (disk == EMPTY) {
+		d->n = 1;
+		d->write[0] = (struct write){ 0 };
+	} else if (r->aof_stopped) {
+		fake_data_copy(d, &r->stopped_aof);
+	}
+	for (int i = 0; !has_position && i < d->n; i++)
+		d->write[i].offset = 0;
+	r->aof = disk == AOF;
+	r->aof_stopped = r->aof_error = false;
+	r->changes = r->aof ? r->aof_changes : 0;
+	r->needs_full_sync = !has_position;
+	r->backlog = has_position && r->master == NOBODY;
+	r->backlog_from = fake_redis_last(r)->offset;
+	d->previous_id = r->backlog ? d->id : 0;
+	d->second_offset = r->backlog ? (int64_t)r->backlog_from + 1 : -1;
+	if (!has_position || r->master == NOBODY)
+		d->id = fake_replication_new_id();
+}
+
+void
+fake_persistence_start(int h, enum disk disk, int loading_ms)
+{
+	struct redis *r = &world->redis[h];
+
+	r->running = true;
+	r->frozen = r->stalled = false;
+	r->run_id = fake_replication_new_id();
+	r->started = r->saved = r->had_replicas = r->link_next = world_ms();
+	r->blocked_until = r->shutdown_at = r->link_lost = 0;
+	r->pause = PAUSE_OFF;
+	r->master = r->file.master;
+	r->priority = r->file.priority;
+	r->link = LINK_DOWN;
+	r->unread = r->saves = 0;
+	r->refused_misconf = r->refused_oom = r->refused_noreplicas = 0;
+	memset(r->follower, 0, sizeof(r->follower));
+	load(r, disk);
+	fake_redis_load(r, fake_redis_last(r)->keys, loading_ms);
+}
+
+/* ---- shutting down ---- */
+
+static bool
+replicas_have_all(const struct redis *r)
+{
+	for (const struct follower *f = r->follower; f < r->follower + HOSTS; f++) {
+		if (f->link != LINK_DOWN && f->offset != fake_redis_last(r)->offset)
+			return false;
+	}
+	return true;
+}
+
+void
+fake_persistence_shutdown(int h)
+{
+	struct redis *r = &world->redis[h];
+
+	if (r->shutdown_at != 0)
+		return;
+	r->shutdown_at = world_ms() + SHUTDOWN_MS;
+	if (!replicas_have_all(r) && r->master == NOBODY && r->pause == PAUSE_OFF &&
+	    !fake_redis_blocked(r))
+		fake_replication_request_acks(h);
+}
+
+static void
+finish_shutdown(int h)
+{
+	struct redis *r = &world->redis[h];
+
+	if (r->save_ms > 0 && !fake_redis_loading(r) && !fake_persistence_save(h)) {
+		r->shutdown_at = 0;
+		world_record("redis.%c cannot save, and keeps running", 'A' + h);
+		fake_redis_resume(h);
+	} else if (!fake_redis_blocked(r)) {
+		r->running = false;
+		net_close_server(h, REDIS_PORT);
+		world_record("redis.%c exits", 'A' + h);
+	}
+}
+
+void
+fake_persistence_tick(int h)
+{
+	struct redis *r = &world->redis[h];
+
+	r->aof_error &= world->host[h].servers_disk_full;
+	if (r->shutdown_at != 0 && (replicas_have_all(r) || world_ms() >= r->shutdown_at))
+		finish_shutdown(h);
+	else if (!fake_redis_loading(r))
+		save_in_background(h);
+}
