@@ -34,22 +34,25 @@ read_number(const char *s, long *out, char **rest)
 static const char *
 read_ms(const char *s, svip_ms *out)
 {
+	static const struct {
+		const char *name;
+		svip_ms ms;
+	} units[] = { { "ms", 1 }, { "s", 1000 }, { "m", 60000 }, { "min", 60000 },
+		{ "h", 3600000 } };
 	char *unit;
 	long n;
 	bool number = read_number(s, &n, &unit);
 
 	unit += strspn(unit, " ");
-	if (number && strcasecmp(unit, "ms") == 0)
-		*out = n;
-	else if (number && strcasecmp(unit, "s") == 0)
-		*out = (svip_ms)n * 1000;
-	else if (number && strcasecmp(unit, "m") == 0)
-		*out = (svip_ms)n * 60000;
-	else if (number && *unit == '\0')
-		return "has no unit: write ms, s or m after the number";
-	else
-		return "is not a duration: write a whole number with its unit, such as 500ms, 2s or 1m";
-	return NULL;
+	if (number && *unit == '\0')
+		return "has no unit: write ms, s, min or h after the number";
+	for (size_t i = 0; number && i < sizeof(units) / sizeof(units[0]); i++) {
+		if (strcasecmp(unit, units[i].name) == 0) {
+			*out = n * units[i].ms;
+			return NULL;
+		}
+	}
+	return "is not a duration: write a whole number with its unit, such as 500ms, 2s, 5min or 1h";
 }
 
 const char *

@@ -170,8 +170,11 @@ static const struct {
 	{ "a { a { a { a { a { a { a { a { a { } } } } } } } } }",
 	    "svipd.conf:9: a: unknown block" },
 
-	{ "lease = 2", "svipd.conf:9: lease: \"2\" has no unit: write ms, s or m" },
-	{ "lease = 2h", "svipd.conf:9: lease: \"2h\" is not a duration" },
+	{ "lease = 2", "svipd.conf:9: lease: \"2\" has no unit: write ms, s, min or h" },
+	{ "lease = 2h", "svipd.conf:9: lease: \"2h\" is above the maximum of 60s" },
+	{ "lease = 999999999h", "svipd.conf:9: lease: \"999999999h\" is above the maximum of 60s" },
+	{ "lease = 2mi", "svipd.conf:9: lease: \"2mi\" is not a duration" },
+	{ "lease = 2d", "svipd.conf:9: lease: \"2d\" is not a duration" },
 	{ "lease = -2s", "svipd.conf:9: lease: \"-2s\" is not a duration" },
 	{ "lease = 99999999999s", "svipd.conf:9: lease: \"99999999999s\" is not a duration" },
 	{ "lease = 499ms", "svipd.conf:9: lease: \"499ms\" is below the minimum of 500ms" },
@@ -544,12 +547,31 @@ without_a_host_nothing_of_it_is_looked_at(void **state)
 	settings_free(s);
 }
 
+static void
+a_duration_is_the_same_in_every_unit(void **state)
+{
+	static const char *const hours[] = { "3600000ms", "3600s", "60m", "60min", "1h",
+		"\"1 H\"" };
+
+	for (size_t i = 0; i < sizeof(hours) / sizeof(hours[0]); i++) {
+		char text[sizeof(BASE_TEXT) + 64];
+		struct settings *s;
+
+		snprintf(text, sizeof(text), "auto-failover = on max-data-loss = %s\n%s", hours[i],
+		    BASE_TEXT);
+		s = load_ok(text);
+		assert_int_equal(s->instance[0].max_loss_ms, 3600000);
+		settings_free(s);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_smallest_file_gets_all_defaults),
 		cmocka_unit_test(every_key_is_read),
+		cmocka_unit_test(a_duration_is_the_same_in_every_unit),
 		cmocka_unit_test(every_fault_is_told_with_its_line),
 		cmocka_unit_test(faults_of_the_cluster_are_told),
 		cmocka_unit_test(a_node_is_known_while_its_address_is_away),
