@@ -271,7 +271,7 @@ is_stale(const struct redisReply *r)
 static enum reply_fault
 candidate(const struct redisReply *r, struct replication_candidate *out)
 {
-	struct span ip, port, flags, link, priority, age, role, value;
+	struct span ip, port, flags, link, priority, role, value;
 	uint64_t number;
 
 	if (!reply_is_array(r, 2))
@@ -287,14 +287,8 @@ candidate(const struct redisReply *r, struct replication_candidate *out)
 	out->promoted = reply_has_flag(flags, "promoted");
 	out->master = reply_field(r, "role-reported", &role) && reply_is(role, "master");
 	out->linked = reply_is(link, "ok") || !is_stale(r);
-	out->age_ms = reply_field(r, "info-refresh", &age) &&
-	                      reply_number(age, INT32_MAX, &number) && number > 0
-	                  ? (svip_ms)number
-	                  : -1;
-	out->pong_ms =
-	    reply_field(r, "last-ok-ping-reply", &value) && reply_number(value, INT32_MAX, &number)
-	        ? (svip_ms)number
-	        : 0;
+	out->age_ms = reply_age(r, "info-refresh") ?: -1;
+	out->pong_ms = reply_age(r, "last-ok-ping-reply");
 	out->offset =
 	    reply_field(r, "slave-repl-offset", &value) && reply_number(value, INT64_MAX, &number)
 	        ? number

@@ -110,6 +110,17 @@ reply_field(const struct redisReply *r, const char *name, struct span *value)
 	return false;
 }
 
+svip_ms
+reply_age(const struct redisReply *r, const char *name)
+{
+	/* 34 years. A greater age counts from 1970, and means that the event has never happened. */
+	static const uint64_t most_ms = (uint64_t)1 << 40;
+	struct span value;
+	uint64_t ms;
+
+	return reply_field(r, name, &value) && reply_number(value, most_ms, &ms) ? (svip_ms)ms : 0;
+}
+
 bool
 reply_next(struct span *rest, char end, struct span *piece)
 {

@@ -49,6 +49,9 @@ enum reply_fault reply_host(struct span name, struct span port, struct svip_host
 /* Finds a field's value in a flat array of names and values. Returns false if it is missing. */
 bool reply_field(const struct redisReply *, const char *name, struct span *value);
 
+/* Returns such a field that is an age in milliseconds, or 0 if it is missing or invalid. */
+svip_ms reply_age(const struct redisReply *, const char *name);
+
 /*
  * Splits the text before the next `end` off *rest, and skips that `end`. Returns false if *rest is
  * empty.

@@ -77,10 +77,10 @@ sentinel_reply_master(const struct redisReply *r, struct sentinel_master *out)
 	if (reply_field(r, "role-reported-time", &role) &&
 	    reply_number(role, ROLE_MS_MAX, &role_ms))
 		out->role_ms = (svip_ms)role_ms;
-	out->ping = (struct sentinel_ping){ .waiting_ms = optional_number(r, "last-ping-sent"),
-		.reply_ms = optional_number(r, "last-ping-reply"),
-		.pong_ms = optional_number(r, "last-ok-ping-reply"),
-		.info_ms = optional_number(r, "info-refresh"),
+	out->ping = (struct sentinel_ping){ .waiting_ms = reply_age(r, "last-ping-sent"),
+		.reply_ms = reply_age(r, "last-ping-reply"),
+		.pong_ms = reply_age(r, "last-ok-ping-reply"),
+		.info_ms = reply_age(r, "info-refresh"),
 		.down_after_ms = optional_number(r, "down-after-milliseconds"),
 		.quorum = optional_number(r, "quorum"),
 		.timeout_ms = optional_number(r, "failover-timeout"),

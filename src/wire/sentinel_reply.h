@@ -53,10 +53,10 @@ enum { SENTINEL_PING_LATE_MS = 1500 };
 
 /* How close a Sentinel is to seeing the master down. 0: not reported. */
 struct sentinel_ping {
-	int32_t waiting_ms; /* last-ping-sent: age of the oldest PING without a valid reply */
-	int32_t reply_ms;   /* last-ping-reply: age of the last reply of any kind */
-	int32_t pong_ms;    /* last-ok-ping-reply: age of the last valid one */
-	int32_t info_ms;    /* info-refresh: age of the last INFO */
+	svip_ms waiting_ms; /* last-ping-sent: age of the oldest PING without a valid reply */
+	svip_ms reply_ms;   /* last-ping-reply: age of the last reply of any kind */
+	svip_ms pong_ms;    /* last-ok-ping-reply: age of the last valid one */
+	svip_ms info_ms;    /* info-refresh: age of the last INFO */
 	int32_t down_after_ms;
 	int32_t quorum;
 	int32_t timeout_ms; /* failover-timeout */

@@ -684,6 +684,9 @@ optional_fields_of_a_candidate_are_read_or_have_defaults(void **state)
 	    "role-reported|slave|info-refresh|x|last-ok-ping-reply|x|slave-repl-offset|x");
 	assert_true(!c.master && c.age_ms == -1 && c.pong_ms == 0 && c.offset == 0);
 	assert_true(candidate_with("info-refresh|0").age_ms == -1);
+	c = candidate_with("info-refresh|2147483648|last-ok-ping-reply|4294967296");
+	assert_true(c.age_ms == 2147483648 && c.pong_ms == 4294967296);
+	assert_true(candidate_with("info-refresh|1700000000000").age_ms == -1);
 }
 
 static void

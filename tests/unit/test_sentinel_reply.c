@@ -705,6 +705,23 @@ the_age_of_the_role_is_optional(void **state)
 }
 
 static void
+the_ages_of_a_master_that_died_weeks_ago_are_read(void **state)
+{
+	struct redisReply *r =
+	    parse_words("ip|10.0.0.1|port|1|flags|master|config-epoch|3|"
+	                "last-ping-sent|2147483648|last-ping-reply|2147483649|"
+	                "last-ok-ping-reply|4294967296|info-refresh|31536000000");
+	struct sentinel_master m;
+
+	assert_int_equal(sentinel_reply_master(r, &m), REPLY_FINE);
+	assert_int_equal(m.ping.waiting_ms, 2147483648);
+	assert_int_equal(m.ping.reply_ms, 2147483649);
+	assert_int_equal(m.ping.pong_ms, 4294967296);
+	assert_int_equal(m.ping.info_ms, 31536000000);
+	resp_free(r);
+}
+
+static void
 a_server_without_room_for_clients_is_told_apart(void **state)
 {
 	struct redisReply *r = parse("-ERR max number of clients reached\n");
@@ -736,6 +753,7 @@ main(void)
 		cmocka_unit_test(deep_nests_and_long_replies_are_refused),
 		cmocka_unit_test(mutated_replies_do_no_harm),
 		cmocka_unit_test(the_age_of_the_role_is_optional),
+		cmocka_unit_test(the_ages_of_a_master_that_died_weeks_ago_are_read),
 		cmocka_unit_test(a_server_without_room_for_clients_is_told_apart),
 	};
 
