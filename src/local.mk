@@ -456,8 +456,6 @@ noinst_LIBRARIES += libnode.a
 libnode_a_SOURCES = \
 	%D%/node/addresses.c \
 	%D%/node/addresses.h \
-	%D%/node/auto_failover_share.c \
-	%D%/node/auto_failover_share.h \
 	%D%/node/client_probe.c \
 	%D%/node/client_probe.h \
 	%D%/node/context.c \
@@ -470,34 +468,46 @@ libnode_a_SOURCES = \
 	%D%/node/host_names.h \
 	%D%/node/ipc_server.c \
 	%D%/node/ipc_server.h \
-	%D%/node/loss_watch.c \
-	%D%/node/loss_watch.h \
 	%D%/node/move_log.c \
 	%D%/node/move_log.h \
-	%D%/node/max_loss_watch.c \
-	%D%/node/max_loss_watch.h \
 	%D%/node/movers.c \
 	%D%/node/movers.h \
 	%D%/node/notify.c \
 	%D%/node/notify.h \
-	%D%/node/priority_store.c \
-	%D%/node/priority_store.h \
 	%D%/node/records.c \
 	%D%/node/records.h \
-	%D%/node/redis.c \
-	%D%/node/redis.h \
-	%D%/node/replica_lag.c \
-	%D%/node/replica_lag.h \
 	%D%/node/script_runs.c \
 	%D%/node/script_runs.h \
-	%D%/node/steering.c \
-	%D%/node/steering.h \
 	%D%/node/steering_share.c \
 	%D%/node/steering_share.h \
 	%D%/node/tickle_request.c \
 	%D%/node/tickle_request.h \
 	%D%/node/track.c \
 	%D%/node/track.h
+
+# What watches and changes the local Redis.
+noinst_LIBRARIES += liblocal.a
+liblocal_a_SOURCES = \
+	%D%/local/address.c \
+	%D%/local/address.h \
+	%D%/local/auto_failover_share.c \
+	%D%/local/auto_failover_share.h \
+	%D%/local/local.c \
+	%D%/local/local.h \
+	%D%/local/loss_watch.c \
+	%D%/local/loss_watch.h \
+	%D%/local/max_loss_watch.c \
+	%D%/local/max_loss_watch.h \
+	%D%/local/pause.c \
+	%D%/local/pause.h \
+	%D%/local/priority_store.c \
+	%D%/local/priority_store.h \
+	%D%/local/replica_lag.c \
+	%D%/local/replica_lag.h \
+	%D%/local/sample.c \
+	%D%/local/sample.h \
+	%D%/local/steering.c \
+	%D%/local/steering.h
 
 # What watches Redis and Sentinel, and carries out failovers.
 noinst_LIBRARIES += libmonitor.a
@@ -602,7 +612,7 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/steps.c \
 	%D%/svipctl/watch.c
 
-SVIPD_LIBS = libreconfig.a libmonitor.a libnode.a libcontrol.a libdiagnosis.a libipc.a libfailover.a libsteering.a \
+SVIPD_LIBS = libreconfig.a libmonitor.a liblocal.a libnode.a libcontrol.a libdiagnosis.a libipc.a libfailover.a libsteering.a \
 	libmover.a libconf.a libvip.a libfence.a libredis.a libnet.a libos.a libcore.a libwire.a libutil.a \
 	$(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) $(MNL_LIBS) \
 	$(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)

@@ -71,13 +71,13 @@ cause_failover_pending(struct cause *c)
 	int k = followup_leader(f, c->core);
 	svip_ms now = c->report->now;
 
-	if (!followup_holds(f, now) || k == -1 || k >= c->set->n_sentinels ||
+	if (!followup_pending(f, now) || k == -1 || k >= c->set->n_sentinels ||
 	    (!f->denied && now - f->at < FOLLOWUP_PROMOTION_MS + FOLLOWUP_SEEN_MS))
 		return false;
 	if (now - f->seen >= FOLLOWUP_SEEN_MS) {
 		cause_next(c,
 		    "bring that Sentinel back; otherwise svipd stops waiting for it in %s",
-		    text_age(f->hold_until - now));
+		    text_age(f->pending_until - now));
 		return cause_say(c,
 		    "%s: the master acknowledges no writes, because they could be lost: Sentinel %s was asked to fail over, may have promoted a replica, and has not told the other Sentinels",
 		    c->conf->name, text_host(&c->set->sentinel[k]));

@@ -64,7 +64,7 @@ hear_state(struct followup *f, enum record_request_state state, svip_ms now)
 {
 	f->state = state;
 	if (state == REQUEST_PROMOTED)
-		f->hold_until = max_ms(f->hold_until, now + FOLLOWUP_TURN_MS);
+		f->pending_until = max_ms(f->pending_until, now + FOLLOWUP_TURN_MS);
 }
 
 static void
@@ -72,7 +72,8 @@ adopt(struct followup *f, const struct record_request *r, svip_ms now)
 {
 	struct record_request displaced = { 0 };
 
-	if (f->state == REQUEST_OPEN && f->begun && f->epoch == r->epoch && followup_holds(f, now))
+	if (f->state == REQUEST_OPEN && f->begun && f->epoch == r->epoch &&
+	    followup_pending(f, now))
 		followup_tell(f, now, &displaced);
 	*f = (struct followup){ .id = r->id,
 		.previous_id = f->id,
@@ -86,7 +87,7 @@ adopt(struct followup *f, const struct record_request *r, svip_ms now)
 		.at = now - r->age_ms,
 		.seen = now - r->seen_ms };
 	f->viewed = f->watched = f->at;
-	f->hold_until = r->state != REQUEST_ENDED ? f->seen + FOLLOWUP_SEEN_MS : 0;
+	f->pending_until = r->state != REQUEST_ENDED ? f->seen + FOLLOWUP_SEEN_MS : 0;
 	hear_state(f, r->state, now);
 }
 
@@ -96,7 +97,7 @@ end(struct followup *f, svip_ms now)
 	struct record_request earlier = f->displaced;
 
 	f->state = REQUEST_ENDED;
-	f->hold_until = 0;
+	f->pending_until = 0;
 	if (earlier.state != REQUEST_OPEN || f->superseded)
 		return;
 	earlier.age_ms = now - f->displaced_at;
@@ -214,7 +215,7 @@ read_leader(struct followup *f, const struct followup_facts *facts, svip_ms now)
  * meanwhile are lost.
  */
 static svip_ms
-hold_end(const struct followup *f, const struct followup_facts *facts)
+pending_end(const struct followup *f, const struct followup_facts *facts)
 {
 	svip_ms until = f->seen + FOLLOWUP_SEEN_MS;
 
@@ -233,7 +234,7 @@ followup_next(struct followup *f, const struct followup_facts *facts, svip_ms no
 	if (f->state == REQUEST_OPEN)
 		read_leader(f, facts, now);
 	f->superseded |= facts->epoch > f->epoch;
-	f->hold_until = hold_end(f, facts);
+	f->pending_until = pending_end(f, facts);
 	if (f->state != REQUEST_OPEN || facts->view == NULL || f->viewed == f->at ||
 	    now - f->viewed > FOLLOWUP_RETRY_MS)
 		return false;
@@ -261,7 +262,7 @@ followup_next(struct followup *f, const struct followup_facts *facts, svip_ms no
 bool
 followup_bars_request(const struct followup *f, svip_ms now)
 {
-	return followup_holds(f, now) &&
+	return followup_pending(f, now) &&
 	       !(f->denied && f->fault != FOLLOWUP_OVERDUE && now - f->at >= FOLLOWUP_BYPASS_MS);
 }
 
@@ -292,7 +293,7 @@ replaces(const struct followup *f, const struct record_request *r, svip_ms now)
 
 	if (r->id == f->previous_id || r->state == REQUEST_ENDED)
 		return false;
-	return !followup_holds(f, newer ? now + SKEW_MS : now) || r->epoch > f->epoch ||
+	return !followup_pending(f, newer ? now + SKEW_MS : now) || r->epoch > f->epoch ||
 	       (r->epoch == f->epoch && r->begun && (!f->begun || newer));
 }
 

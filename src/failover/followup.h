@@ -81,8 +81,8 @@ struct followup {
 	svip_ms fault_at;
 	svip_ms cancelled; /* when this node last told the leader to cancel; 0 if never */
 	bool denied;       /* the leader has refused to cancel */
-	/* Until this time the failover may still replace the master: see followup_holds(). */
-	svip_ms hold_until;
+	/* Until this time the failover may still replace the master: see followup_pending(). */
+	svip_ms pending_until;
 	/* An earlier request that was still open when this one was made, and when it was made. It
 	 * counts again if this one ends without a promotion. */
 	struct record_request displaced;
@@ -136,9 +136,9 @@ bool followup_next(struct followup *, const struct followup_facts *, svip_ms now
 /* Returns true while the failover may still replace the master. That master must then acknowledge
  * no write. */
 static inline bool
-followup_holds(const struct followup *f, svip_ms now)
+followup_pending(const struct followup *f, svip_ms now)
 {
-	return now < f->hold_until;
+	return now < f->pending_until;
 }
 
 /* Returns true while no other Sentinel may be asked to fail over. */

@@ -30,7 +30,7 @@ handover_cancel(struct handover *h, const char *why, svip_ms now)
 	h->pause.on = false; /* if writes are not resumed here, the pause expires by itself */
 	if (!handover_ended(h))
 		handover_end(h, SEE_WHY, why);
-	return resume ? HANDOVER_GIVE_BACK : 0;
+	return resume ? HANDOVER_RESUME : 0;
 }
 
 static bool
@@ -113,12 +113,12 @@ reconsider(struct handover *h, const struct handover_facts *f)
 	 * Give up if svipd has stopped on all other nodes: their replicas are about to stop too,
 	 * and waiting would only cost writes.
 	 */
-	if (h->opt.kind == HANDOVER_STOPPING && f->alone && h->step < HANDOVER_HOLDING_WRITES) {
+	if (h->opt.kind == HANDOVER_STOPPING && f->alone && h->step < HANDOVER_PAUSING) {
 		handover_end(h, "start svipd on another node first", "svipd runs on no other node");
 		return 0;
 	}
-	if (h->opt.kind == HANDOVER_STOPPING && !h->opt.force &&
-	    h->step < HANDOVER_HOLDING_WRITES && h->now - h->began >= patience)
+	if (h->opt.kind == HANDOVER_STOPPING && !h->opt.force && h->step < HANDOVER_PAUSING &&
+	    h->now - h->began >= patience)
 		force(h);
 	/*
 	 * Stop waiting for the moment at which Sentinel fails over fastest, if clients are no
@@ -147,8 +147,8 @@ step(struct handover *h, const struct handover_facts *f)
 	case HANDOVER_WAITING:
 		actions = handover_check(h, f, &go);
 		return go ? actions | handover_proceed(h, f) : actions;
-	case HANDOVER_HOLDING_WRITES:
-		return handover_holding_writes(h, f);
+	case HANDOVER_PAUSING:
+		return handover_pausing(h, f);
 	case HANDOVER_CATCHING_UP:
 		return handover_catching_up(h, f);
 	case HANDOVER_ASKED:

@@ -3,12 +3,12 @@
  * One failover that svipd requests, step by step: facts and time in, actions out. Pure: no sockets,
  * clock or log.
  *
- *   CHECKING ──► HOLDING_WRITES ──► CATCHING_UP ──► ASKED ──► MOVING ──► DONE
+ *   CHECKING ─────► PAUSING ──────► CATCHING_UP ──► ASKED ──► MOVING ──► DONE
  *     ▲  └─────────────┴────────────────┴─────────────┴─────────┴──────► FAILED
  *     └── WAITING, for an obstacle to go away, or for Sentinel's best moment (moment.h)
  *
  * CHECKING takes a fresh survey, and ends when the plan (plan.h) allows the request. Writes are
- * paused from HOLDING_WRITES on. ASKED begins when every replica that Sentinel could choose has all
+ * paused from PAUSING on. ASKED begins when every replica that Sentinel could choose has all
  * acknowledged writes; for a master that accepts none, right after CHECKING. If Sentinel is failing
  * over already, that failover is followed: nothing is requested, and ASKED is skipped. DONE means
  * that a majority names the new master, it has the addresses, it accepts writes, and it lacks none.
@@ -26,7 +26,7 @@
 enum handover_step {
 	HANDOVER_CHECKING,
 	HANDOVER_WAITING,
-	HANDOVER_HOLDING_WRITES,
+	HANDOVER_PAUSING,
 	HANDOVER_CATCHING_UP,
 	HANDOVER_ASKED,
 	HANDOVER_MOVING,
@@ -106,13 +106,13 @@ enum {
 enum handover_action {
 	/* Start querying the Sentinels and replicas afresh, and go on while handover_surveys(). */
 	HANDOVER_SURVEY = 1,
-	HANDOVER_ASK_INFO = 2,    /* send INFO to the master */
-	HANDOVER_HOLD_WRITES = 4, /* pause writes for h->pause.ms */
-	HANDOVER_GIVE_BACK = 8,   /* resume writes */
-	HANDOVER_HASTEN = 16,     /* pause h->choice for HANDOVER_HASTEN_MS */
-	HANDOVER_FAIL_OVER = 32,  /* send SENTINEL FAILOVER to h->request.sentinel */
-	HANDOVER_DEMOTE = 64,     /* REPLICAOF f->successor.host, after HANDOVER_ASK_INFO */
-	HANDOVER_PROBE = 128,     /* poll f->successor.host for INFO until the end */
+	HANDOVER_ASK_INFO = 2,   /* send INFO to the master */
+	HANDOVER_PAUSE = 4,      /* pause writes for h->pause.ms */
+	HANDOVER_RESUME = 8,     /* resume writes */
+	HANDOVER_HASTEN = 16,    /* pause h->choice for HANDOVER_HASTEN_MS */
+	HANDOVER_FAIL_OVER = 32, /* send SENTINEL FAILOVER to h->request.sentinel */
+	HANDOVER_DEMOTE = 64,    /* REPLICAOF f->successor.host, after HANDOVER_ASK_INFO */
+	HANDOVER_PROBE = 128,    /* poll f->successor.host for INFO until the end */
 };
 
 /* Who has asked for the handover. */

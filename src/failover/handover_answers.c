@@ -71,7 +71,7 @@ handover_writes(struct handover *h, bool wait, const char *text)
 {
 	h->pause.lapsed |= !wait && h->moved == 0;
 	if (h->step !=
-	    HANDOVER_HOLDING_WRITES) /* the reply is to a renewal, or to another module's pause */
+	    HANDOVER_PAUSING) /* the reply is to a renewal, or to another module's pause */
 		return;
 	/*
 	 * If svipd is stopping and Redis will never accept CLIENT PAUSE, force the failover now
@@ -80,7 +80,7 @@ handover_writes(struct handover *h, bool wait, const char *text)
 	if (!wait && h->opt.kind == HANDOVER_STOPPING && is_lasting(text))
 		h->opt.force = true;
 	if (wait || h->opt.force)
-		h->attempt.answered |= HANDOVER_HOLD_WRITES;
+		h->attempt.answered |= HANDOVER_PAUSE;
 	else
 		handover_refuse(h,
 		    "redis-user needs +client|pause; before Redis 6.2 use svipctl handover NAME --force, which may lose writes",

@@ -17,7 +17,7 @@ handover_step_word(enum handover_step step)
 	static const char *const words[HANDOVER_STEPS] = {
 		[HANDOVER_CHECKING] = "checking",
 		[HANDOVER_WAITING] = "waiting",
-		[HANDOVER_HOLDING_WRITES] = "holding-writes",
+		[HANDOVER_PAUSING] = "holding-writes",
 		[HANDOVER_CATCHING_UP] = "catching-up",
 		[HANDOVER_ASKED] = "asked",
 		[HANDOVER_MOVING] = "moving",

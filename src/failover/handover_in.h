@@ -133,7 +133,7 @@ bool handover_awaits_moment(
 /* Each is one step, or begins one. They return actions. */
 unsigned handover_proceed(struct handover *, const struct handover_facts *); /* after CHECKING */
 unsigned handover_join(struct handover *, const struct handover_facts *); /* a running failover */
-unsigned handover_holding_writes(struct handover *, const struct handover_facts *);
+unsigned handover_pausing(struct handover *, const struct handover_facts *);
 unsigned handover_catching_up(struct handover *, const struct handover_facts *);
 unsigned handover_asked(struct handover *, const struct handover_facts *);
 unsigned handover_moving(struct handover *, const struct handover_facts *);

@@ -40,14 +40,14 @@ handover_pause(struct handover *h, const struct handover_facts *f)
 	h->pause.on = true;
 	h->pause.at = h->now;
 	h->pause.ms = pause_length(h, f);
-	return HANDOVER_HOLD_WRITES;
+	return HANDOVER_PAUSE;
 }
 
 static unsigned
 resume(struct handover *h)
 {
 	h->pause.on = false;
-	return HANDOVER_GIVE_BACK;
+	return HANDOVER_RESUME;
 }
 
 /*
@@ -80,7 +80,7 @@ tend_moved(struct handover *h, const struct handover_facts *f)
 unsigned
 handover_tend(struct handover *h, const struct handover_facts *f)
 {
-	bool needed = handover_ended(h) ? handover_may_move(h) : h->step >= HANDOVER_HOLDING_WRITES;
+	bool needed = handover_ended(h) ? handover_may_move(h) : h->step >= HANDOVER_PAUSING;
 
 	if (!h->pause.on)
 		return 0;
@@ -96,7 +96,7 @@ handover_tend(struct handover *h, const struct handover_facts *f)
 		 * Do not resume writes if svipd is stopping: it releases the VIP next, and no write
 		 * may slip in before that.
 		 */
-		return h->opt.kind == HANDOVER_STOPPING ? 0 : HANDOVER_GIVE_BACK;
+		return h->opt.kind == HANDOVER_STOPPING ? 0 : HANDOVER_RESUME;
 	}
 	if (f->master.trouble == NULL && f->master.is_master &&
 	    (h->now - h->pause.at >= HANDOVER_RENEW_MS || h->pause.ms < pause_length(h, f)))

@@ -16,7 +16,7 @@ pause_writes(struct handover *h, const struct handover_facts *f, const char *tex
 	if (h->opt.kind == HANDOVER_STOPPING)
 		h->limit = h->now + HANDOVER_PAUSE_MAX_MS;
 	h->patience = 0;
-	handover_enter(h, HANDOVER_HOLDING_WRITES, "%s", text);
+	handover_enter(h, HANDOVER_PAUSING, "%s", text);
 	return handover_pause(h, f);
 }
 
@@ -38,7 +38,7 @@ handover_join(struct handover *h, const struct handover_facts *f)
 	h->attempt.at = min_ms(h->attempt.at, h->now);
 	if (h->opt.dead)
 		return follow(h);
-	if (h->step >= HANDOVER_HOLDING_WRITES)
+	if (h->step >= HANDOVER_PAUSING)
 		return 0;
 	h->limit = h->now + h->opt.limit_ms;
 	return pause_writes(h, f, "Sentinel is failing over already: pausing writes");
@@ -61,11 +61,11 @@ handover_proceed(struct handover *h, const struct handover_facts *f)
 }
 
 unsigned
-handover_holding_writes(struct handover *h, const struct handover_facts *f)
+handover_pausing(struct handover *h, const struct handover_facts *f)
 {
 	bool late = h->now - h->step_began > HANDOVER_ANSWER_MS;
 
-	if (handover_answered(h, HANDOVER_HOLD_WRITES)) {
+	if (handover_answered(h, HANDOVER_PAUSE)) {
 		handover_forget(h, HANDOVER_ASK_INFO);
 		handover_enter(h, HANDOVER_CATCHING_UP, "%s",
 		    h->pause.lapsed ? "writes could not be paused: those from now on may be lost"

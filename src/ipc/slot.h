@@ -48,7 +48,7 @@ enum name_fault {
 	NAME_OTHER_REDIS, /* it resolves to this host, but Sentinel reports another run id */
 };
 
-/* Host names that Sentinel reports (node/redis.c, monitor/named_master.c). */
+/* Host names that Sentinel reports (local/address.c, monitor/named_master.c). */
 struct slot_names {
 	/* What is wrong with the host name in trouble.name. */
 	enum name_fault fault;
@@ -105,7 +105,7 @@ struct auto_failover {
 
 /*
  * The epochs of the last two masters that a majority of the Sentinels has reported
- * (node/loss_watch.c).
+ * (local/loss_watch.c).
  */
 struct slot_epochs {
 	bool known, follows; /* whether `current` and `previous`, respectively, are valid */

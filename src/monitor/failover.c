@@ -14,13 +14,13 @@
 #include "failover_facts.h"
 #include "failover_followup.h"
 #include "failover_progress.h"
+#include "local/pause.h"
+#include "local/steering.h"
 #include "node/context.h"
 #include "node/events.h"
 #include "node/host_names.h"
 #include "node/movers.h"
 #include "node/notify.h"
-#include "node/redis.h"
-#include "node/steering.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/probe.h"
@@ -175,8 +175,7 @@ failover_writes(int s, bool wait, const char *text)
 	 * Only the first confirmation goes into the history; later ones answer renewals of the
 	 * pause.
 	 */
-	if (wait && !failover[s]->subject.remote &&
-	    failover[s]->handover.step == HANDOVER_HOLDING_WRITES)
+	if (wait && !failover[s]->subject.remote && failover[s]->handover.step == HANDOVER_PAUSING)
 		notify_step(s, STEP_WRITES_WAIT, NULL);
 	handover_writes(&failover[s]->handover, wait, text);
 	go_on(s);
@@ -258,20 +257,23 @@ command_master(int s, unsigned actions, bool may_demote)
 	struct handover *h = &f->handover;
 	struct redis_server *redis = f->subject.remote ? remote_master(s) : context_get()->redis;
 
-	if ((actions & HANDOVER_HOLD_WRITES) != 0 && redis != NULL)
-		redis_server_hold_writes(redis, s, h->pause.ms);
-	if ((actions & HANDOVER_GIVE_BACK) != 0 && !f->subject.remote) {
-		redis_give_writes_back(s);
-	} else if ((actions & HANDOVER_GIVE_BACK) != 0 && redis != NULL) {
-		if (h->moved != 0 && !may_demote) /* see is_left_behind() in node/redis.c */
-			redis_server_drop_clients(redis, s);
-		redis_server_give_writes_back(redis, s);
+	if (!f->subject.remote) {
+		if ((actions & HANDOVER_PAUSE) != 0)
+			(void)pause_for(s, PAUSE_HANDOVER, h->pause.ms);
+		if ((actions & HANDOVER_RESUME) != 0)
+			pause_end(s, PAUSE_HANDOVER);
+		else if (!h->pause.on)
+			pause_let_expire(s, PAUSE_HANDOVER);
+	} else if (redis != NULL) {
+		if ((actions & HANDOVER_PAUSE) != 0)
+			pause_remote(redis, s, h->pause.ms);
+		if ((actions & HANDOVER_RESUME) != 0)
+			pause_remote_end(redis, s, h->moved != 0 && !may_demote);
 	}
 	if ((actions & HANDOVER_ASK_INFO) != 0 &&
 	    (redis == NULL ||
 	        redis_server_info(redis, s,
-	            h->step < HANDOVER_HOLDING_WRITES ? INFO_CONFIG : INFO_REPLICATION,
-	            on_info) != 0))
+	            h->step < HANDOVER_PAUSING ? INFO_CONFIG : INFO_REPLICATION, on_info) != 0))
 		handover_info(h, NULL, clock_ms(), REPLY_NO_CONNECTION, "");
 	if ((actions & HANDOVER_DEMOTE) != 0 &&
 	    (redis == NULL || !may_demote || redis_server_demote(redis, s, &f->successor) != 0))
@@ -461,7 +463,7 @@ failover_hand_over(int s, const struct handover_options *opt)
 	 * A forced handover cancels an automatic failover that has not yet paused writes or asked
 	 * Sentinel.
 	 */
-	if (runs(s) && opt->force && f->handover.step < HANDOVER_HOLDING_WRITES)
+	if (runs(s) && opt->force && f->handover.step < HANDOVER_PAUSING)
 		failover_abandon(s, "a handover was forced");
 	if (f == NULL || runs(s) || (f->handover.pause.on && f->handover.moved == 0))
 		return false;

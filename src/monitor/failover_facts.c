@@ -6,10 +6,10 @@
 
 #include "failover_progress.h"
 #include "ipc/tally.h"
+#include "local/address.h"
+#include "local/max_loss_watch.h"
 #include "node/context.h"
-#include "node/max_loss_watch.h"
 #include "node/movers.h"
-#include "node/redis.h"
 #include "os/clock.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
@@ -166,7 +166,7 @@ read_request(int s, const struct handover *h, svip_ms now, struct handover_facts
 	const struct followup *r = &d->slot[s].followup;
 	int leader;
 
-	if (r->state == REQUEST_NONE || r->superseded || followup_holds(r, now))
+	if (r->state == REQUEST_NONE || r->superseded || followup_pending(r, now))
 		return;
 	leader = followup_leader(r, &d->core);
 	if (leader != -1 && r->begun && r->epoch == f->master.epoch)

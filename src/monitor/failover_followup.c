@@ -48,7 +48,7 @@ static struct watch {
 	/* The chosen replica's replication id and offset, from RECORD_CHOSEN. */
 	struct position chosen;
 	svip_ms told, polled;
-	bool listing, held, noted;
+	bool listing, was_pending, noted;
 	struct tcp_probe probe; /* probes the chosen replica */
 } * watches[SVIP_INSTANCES_MAX];
 
@@ -72,7 +72,9 @@ watch_of(int s)
 
 	if (w != NULL && w->id != followup_of(s)->id) {
 		tcp_probe_stop(&w->probe);
-		*w = (struct watch){ .instance = s, .id = followup_of(s)->id, .held = w->held };
+		*w = (struct watch){
+			.instance = s, .id = followup_of(s)->id, .was_pending = w->was_pending
+		};
 	}
 	return w;
 }
@@ -371,29 +373,29 @@ tend_request(int s, svip_ms now)
 	struct followup *f = followup_of(s);
 	struct watch *w = f->state != REQUEST_NONE ? watch_of(s) : NULL;
 	struct followup_facts facts;
-	bool holds, open;
+	bool pending, open;
 	int k;
 
-	if (w == NULL || (f->state != REQUEST_OPEN && !w->held && !followup_holds(f, now)))
+	if (w == NULL || (f->state != REQUEST_OPEN && !w->was_pending && !followup_pending(f, now)))
 		return false;
 	k = followup_leader(f, &d->core);
 	gather(s, k, now, &facts);
 	if (followup_next(f, &facts, now))
 		cancel(s, k, w);
 	note_successor(s, w, facts.epoch, now);
-	holds = followup_holds(f, now);
+	pending = followup_pending(f, now);
 	open = f->state == REQUEST_OPEN && now - f->seen < FOLLOWUP_SEEN_MS;
-	if (holds ? now - w->told >= TELL_MS : w->held)
+	if (pending ? now - w->told >= TELL_MS : w->was_pending)
 		tell(s, w, now);
 	/*
 	 * Poll the local Redis: a restarted master may serve again now that no failover is pending.
 	 */
-	if (w->held && !holds)
+	if (w->was_pending && !pending)
 		redis_server_poll(d->redis, s);
-	w->held = holds;
-	if (holds || open)
+	w->was_pending = pending;
+	if (pending || open)
 		poll_leader(s, k, w, now);
-	return holds || open;
+	return pending || open;
 }
 
 static void
@@ -444,7 +446,7 @@ failover_followup_begin(int s, const struct failover_request *r)
 	if (w == NULL)
 		return;
 	w->chosen = r->chosen;
-	w->held = true;
+	w->was_pending = true;
 	tell(s, w, now);
 	events_send(false);
 	wake();

@@ -41,7 +41,7 @@ silent_leader(int s, uint64_t epoch, svip_ms now)
 	const struct followup *r = &d->slot[s].followup;
 	int k;
 
-	if (r->state != REQUEST_OPEN || r->epoch != epoch || followup_holds(r, now))
+	if (r->state != REQUEST_OPEN || r->epoch != epoch || followup_pending(r, now))
 		return -1;
 	k = followup_leader(r, &d->core);
 	return k != -1 && d->core.inst[s].view[k].asked <= r->seen ? k : -1;

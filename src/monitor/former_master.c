@@ -10,10 +10,11 @@
 #include "failover.h"
 #include "failover_progress.h"
 #include "ipc/tally.h"
-#include "node/auto_failover_share.h"
+#include "local/auto_failover_share.h"
+#include "local/max_loss_watch.h"
+#include "local/pause.h"
+#include "local/sample.h"
 #include "node/context.h"
-#include "node/max_loss_watch.h"
-#include "node/redis.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
@@ -70,8 +71,7 @@ on_survey(int s)
 
 	if (successor != NULL && successor->master && !successor->loading && !demotion[s].asked &&
 	    survey_read(s, SURVEY_DEMOTION, NULL)->own.port != 0)
-		demotion[s].asked =
-		    redis_server_info(context_get()->redis, s, INFO_ALL, on_local) == 0;
+		demotion[s].asked = sample_request(s, clock_ms(), on_local) == 0;
 }
 
 static void
@@ -152,7 +152,7 @@ consult(int s, struct auto_failover *a, svip_ms now)
 		.suspect = a->checking || a->restarted,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
 		.requesting = failover_requested(s) && !is_outdated(s, now),
-		.pending = followup_holds(request, now),
+		.pending = followup_pending(request, now),
 		.selected = failover_progress_selects_me(s),
 		.lag_ms = max_ms(DATASET_LAG_MS, max_loss_watch_bound(s)),
 		.stopped = stopped_sentinels(now),
@@ -180,15 +180,17 @@ former_master_check(int s)
 	unsigned actions = consult(s, a, now);
 
 	if ((actions & GUARD_PAUSE) != 0 && d->set->hold_writes) {
-		(void)redis_server_guard_writes(d->redis, s, a->guard.until - now);
+		(void)pause_for(s, PAUSE_GUARD, a->guard.until - now);
 		if (a->guard.reason != before && !failover_pauses(s))
 			log_notice("%s: pausing writes: %s", d->slot[s].name,
 			    write_guard_text(a->guard.reason));
 	}
-	if ((actions & GUARD_RESUME) != 0 && d->set->hold_writes)
-		redis_give_writes_back(s);
+	if ((actions & GUARD_RESUME) != 0)
+		pause_end(s, PAUSE_GUARD);
+	else if (a->guard.until == 0)
+		pause_let_expire(s, PAUSE_GUARD);
 	else
-		redis_resume_if_due(s);
+		pause_check(s);
 	if ((actions & GUARD_DEMOTE) != 0 && !failover_pauses(s) && !d->slot[s].redis_loading &&
 	    d->slot[s].trouble->demote_error[0] == '\0')
 		demote(s, d->core.inst[s].view[a->guard.successor].epoch, now);

@@ -6,9 +6,9 @@
 #include "listing.h"
 
 #include "ipc/tally.h"
+#include "local/address.h"
 #include "net/ifcache.h"
 #include "node/context.h"
-#include "node/redis.h"
 #include "os/clock.h"
 #include "vip/vip.h"
 

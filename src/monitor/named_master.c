@@ -5,65 +5,32 @@
  */
 #include "named_master.h"
 
-#include <string.h>
-
+#include "local/address.h"
+#include "local/sample.h"
 #include "node/context.h"
 #include "node/host_names.h"
-#include "node/redis.h"
 #include "os/clock.h"
-#include "redis/redis_server.h"
 #include "redis/sentinel.h"
 
-enum {
-	/*
-	 * How many run ids of the local Redis are remembered. After a restart of Redis, Sentinel
-	 * reports the old run id until its next INFO.
-	 */
-	IDS_MAX = 4,
-	RETRY_MS = 10000,
-};
+enum { RETRY_MS = 10000 };
 
-static struct local {
-	uint64_t id[IDS_MAX]; /* run ids that the local Redis has had, the newest first */
-	bool current;         /* id[0] was read on the present connection */
-	svip_ms next;         /* earliest time for the next attempt to read the run id */
-} local[SVIP_INSTANCES_MAX];
+/* The earliest time for the next attempt to read the run id. */
+static svip_ms next_read[SVIP_INSTANCES_MAX];
 
 static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct local *l = &local[s];
-	uint64_t id;
-
-	if (fault != REPLY_FINE || info->run_id[0] == '\0')
-		return;
-	id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
-	if (id != l->id[0])
-		memmove(&l->id[1], &l->id[0], sizeof(l->id) - sizeof(l->id[0]));
-	l->id[0] = id;
-	l->current = true;
-	sentinel_poll(context_get()->sentinels, s);
+	if (sample_of(s)->run_id != 0)
+		sentinel_poll(context_get()->sentinels, s);
 }
 
 static void
 read_if_due(int s)
 {
-	struct local *l = &local[s];
-
-	if (!l->current && clock_ms() >= l->next &&
-	    redis_server_info(context_get()->redis, s, INFO_ALL, on_info) == 0)
-		l->next = clock_ms() + RETRY_MS;
-}
-
-static bool
-is_local(int s, uint64_t run_id)
-{
-	for (int i = 0; i < IDS_MAX; i++) {
-		if (local[s].id[i] == run_id)
-			return true;
-	}
-	return false;
+	if (sample_of(s)->run_id == 0 && clock_ms() >= next_read[s] &&
+	    sample_request(s, SVIP_LONG_AGO, on_info) == 0)
+		next_read[s] = clock_ms() + RETRY_MS;
 }
 
 /*
@@ -99,9 +66,9 @@ named_master_is_own(int s, const struct svip_host *host, uint64_t run_id)
 	if (host->port != slot->conf->redis.port || fault == NAME_VIRTUAL)
 		return false;
 	read_if_due(s);
-	if (run_id != 0 && is_local(s, run_id))
+	if (sample_had_run_id(s, run_id))
 		return true;
-	if (run_id == 0 || !local[s].current)
+	if (run_id == 0 || sample_of(s)->run_id == 0)
 		return resolves_here;
 	if (resolves_here)
 		redis_note_name(s, host, NAME_OTHER_REDIS);
@@ -111,6 +78,5 @@ named_master_is_own(int s, const struct svip_host *host, uint64_t run_id)
 void
 named_master_connection(int s)
 {
-	local[s].current = false;
-	local[s].next = SVIP_LONG_AGO;
+	next_read[s] = SVIP_LONG_AGO;
 }

@@ -13,13 +13,14 @@
 #include "failover_progress.h"
 #include "former_master.h"
 #include "ipc/tally.h"
+#include "local/local.h"
+#include "local/loss_watch.h"
+#include "local/sample.h"
+#include "local/steering.h"
 #include "named_master.h"
 #include "node/context.h"
 #include "node/events.h"
-#include "node/loss_watch.h"
 #include "node/notify.h"
-#include "node/redis.h"
-#include "node/steering.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "readiness_watch.h"
@@ -124,8 +125,9 @@ static void
 on_refusal(int i, bool yes)
 {
 	context_get()->slot[i].redis_refused = yes;
+	sample_connection(i);
 	named_master_connection(i);
-	redis_eager(i);
+	local_choose_reconnect(i);
 	readiness_watch_redis_connected(i);
 	expedite_failover_refused(i, yes);
 	restart_check_connection(i);

@@ -3,16 +3,15 @@
  * a master that cannot be checked, or not be replaced, serves clients after all. */
 #include "restart_check.h"
 
-#include <string.h>
-
 #include "auto_failover.h"
 #include "failover.h"
 #include "failover_progress.h"
 #include "former_master.h"
-#include "node/auto_failover_share.h"
+#include "local/auto_failover_share.h"
+#include "local/max_loss_watch.h"
+#include "local/sample.h"
 #include "node/context.h"
 #include "node/events.h"
-#include "node/max_loss_watch.h"
 #include "node/move_log.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -40,11 +39,10 @@ enum step { UNCHECKED, READING, COMPARING, STALE, TRUSTED };
 
 static struct check {
 	enum step step;
-	bool replica; /* Redis' last answer to ROLE was "replica" */
-	bool demoted; /* this Redis process has been a replica */
-	bool loading; /* Redis was seen loading since it last passed this check */
-	/* The run ids of the Redis that last passed this check, and of the one being checked. */
-	char run_id[REPLICATION_ID_MAX], checked_id[REPLICATION_ID_MAX];
+	bool replica;          /* Redis' last answer to ROLE was "replica" */
+	bool demoted;          /* this Redis process has been a replica */
+	bool loading;          /* Redis was seen loading since it last passed this check */
+	uint64_t run_id;       /* of the Redis that last passed this check; 0: unknown */
 	svip_ms lost;          /* when the connection to the trusted process ended */
 	svip_ms since;         /* when Redis first answered ROLE on this connection */
 	svip_ms hopeful;       /* in STALE: when a failover last seemed possible */
@@ -69,7 +67,7 @@ enter(int s, enum step step)
 static void
 trust(int s)
 {
-	strcpy(check[s].run_id, check[s].checked_id);
+	check[s].run_id = sample_of(s)->run_id;
 	check[s].loading = false;
 	enter(s, TRUSTED);
 	redis_server_poll(context_get()->redis, s);
@@ -214,10 +212,10 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
  * a short uptime or was loading. A lost connection alone proves nothing.
  */
 static bool
-has_restarted(const struct check *c, const struct replication_info *info)
+has_restarted(const struct check *c, uint64_t run_id, const struct replication_info *info)
 {
-	if (c->run_id[0] != '\0')
-		return strcmp(c->run_id, info->run_id) != 0;
+	if (c->run_id != 0)
+		return c->run_id != run_id;
 	return info->uptime_s >= 0 && (c->loading || info->uptime_s <= YOUNG_S);
 }
 
@@ -231,12 +229,12 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 
 	if (fault == REPLY_NO_CONNECTION)
 		return;
-	strcpy(c->checked_id, info->run_id);
 	if (c->step == TRUSTED)
-		strcpy(c->run_id, info->run_id);
+		c->run_id = sample_of(s)->run_id;
 	if (c->step != READING)
 		return;
-	restarted = fault == REPLY_FINE && info->master && has_restarted(c, info);
+	restarted =
+	    fault == REPLY_FINE && info->master && has_restarted(c, sample_of(s)->run_id, info);
 	c->demoted = c->demoted && !restarted;
 	if (!restarted || !may_be_named(s)) {
 		trust(s);
@@ -269,12 +267,12 @@ restart_check_role(int s, bool master)
 		c->since = clock_ms();
 	if (!master || promoted || !auto_failover_active()) {
 		if (c->step != TRUSTED) /* read its run id */
-			(void)redis_server_info(d->redis, s, INFO_ALL, on_info);
+			(void)sample_request(s, SVIP_LONG_AGO, on_info);
 		c->loading = false;
 		enter(s, TRUSTED);
 		return true;
 	}
-	if (c->step == UNCHECKED && redis_server_info(d->redis, s, INFO_ALL, on_info) == 0) {
+	if (c->step == UNCHECKED && sample_request_full(s, on_info) == 0) {
 		enter(s, READING);
 		if (!ev_is_active(&tick)) {
 			ev_timer_init(&tick, on_tick, TICK_MS / 1000.0, TICK_MS / 1000.0);
@@ -291,7 +289,7 @@ restart_check_role(int s, bool master)
 	auto_failover_of(s)->withheld = d->core.inst[s].redis_gone && !c->demoted &&
 	                                failover_progress_under_way(s) &&
 	                                (clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS ||
-	                                    followup_holds(&d->slot[s].followup, clock_ms()));
+	                                    followup_pending(&d->slot[s].followup, clock_ms()));
 	return !auto_failover_of(s)->withheld;
 }
 

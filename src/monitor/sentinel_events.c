@@ -8,12 +8,12 @@
 #include "failover.h"
 #include "failover_followup.h"
 #include "former_master.h"
+#include "local/address.h"
+#include "local/auto_failover_share.h"
 #include "named_master.h"
-#include "node/auto_failover_share.h"
 #include "node/context.h"
 #include "node/events.h"
 #include "node/notify.h"
-#include "node/redis.h"
 #include "os/crypto.h"
 #include "os/log.h"
 #include "readiness_watch.h"
@@ -36,7 +36,7 @@ on_view(int sentinel, int i, const struct view *told, const struct svip_host *ma
 	    .to = *master);
 	failover_followup_view(i, sentinel);
 	if (view.failing || view.epoch != t->epoch || d->slot[i].auto_failover.guard.until != 0 ||
-	    followup_holds(&d->slot[i].followup, view.asked))
+	    followup_pending(&d->slot[i].followup, view.asked))
 		former_master_check(i);
 	/*
 	 * Sample a new local master's offset at once: auto-failover needs a sample to replace it.

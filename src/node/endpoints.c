@@ -10,7 +10,6 @@
 #include "context.h"
 #include "ipc_server.h"
 #include "os/clock.h"
-#include "replica_lag.h"
 
 enum {
 	/*
@@ -72,7 +71,7 @@ endpoints_publish(int i)
 		.peer_lag_ms = peer_lag_ms(&d->core, i, clock_ms()),
 	};
 	memcpy(e.name, d->slot[i].name, sizeof(e.name));
-	replica_lag_get(i, &e);
+	d->local->lag_get(i, &e);
 	put(i, &e);
 }
 
@@ -81,7 +80,7 @@ endpoints_forget(int i)
 {
 	if (!on)
 		return;
-	replica_lag_forget(i);
+	context_get()->local->lag_forget(i);
 	memset(told[i], 0, sizeof(told[i]));
 	put(i, &(struct endpoint){ .held_until = SVIP_LONG_AGO });
 }
@@ -102,7 +101,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	}
 	on = true;
 	CORE_EACH(i, &d->core) {
-		replica_lag_measure(i, endpoints_publish);
+		d->local->lag_measure(i, endpoints_publish);
 		endpoints_publish(i);
 	}
 	all->end = d->core.end;
@@ -142,7 +141,7 @@ endpoints_say(struct heartbeat *hb)
 
 		if (!d->core.inst[i].used)
 			continue;
-		replica_lag_get(i, &e);
+		d->local->lag_get(i, &e);
 		if (!hb_say(hb, d->slot[i].conf->id ^ KEY,
 		        (uint64_t)(e.role == ENDPOINT_FOLLOWS
 		                       ? endpoint_worst_lag_ms(&e.lag, clock_ms())

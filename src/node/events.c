@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "addresses.h"
-#include "auto_failover_share.h"
 #include "client_probe.h"
 #include "context.h"
 #include "endpoints.h"
@@ -23,7 +22,6 @@
 #include "os/clock.h"
 #include "os/log.h"
 #include "records.h"
-#include "redis.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 
@@ -80,7 +78,7 @@ events_send(bool all)
 		int next = core_heartbeat(&d->core, i, clock_ms(), clock_us(), &hb);
 
 		if (all && i == 0) {
-			auto_failover_say(&hb);
+			d->local->say(&hb);
 			movers_say(&hb);
 			endpoints_say(&hb);
 			client_probe_say(&hb);
@@ -124,7 +122,7 @@ carry_out(const struct core_action *a)
 		to_send[s] = true;
 		return;
 	case ACT_WRITES:
-		redis_hold_writes(s, a->until - clock_ms());
+		context_get()->local->pause(s, a->until - clock_ms());
 		return;
 	case ACT_QUORUM:
 		if (context_get()->set->take_at_promotion)
@@ -133,8 +131,7 @@ carry_out(const struct core_action *a)
 		return;
 	case ACT_STATE:
 		addresses_watch(s);
-		redis_eager(s);
-		redis_resume_if_due(s);
+		context_get()->local->state_changed(s);
 		movers_look(s);
 		/* fall through */
 	case ACT_VOID:

@@ -9,7 +9,6 @@
 #include "ipc/node_report.h"
 #include "ipc/tally.h"
 #include "ipc_server.h"
-#include "loss_watch.h"
 #include "os/clock.h"
 
 /*
@@ -126,8 +125,8 @@ publish(const struct context *d, int i)
 
 	m->resumed = m->resumed && m->epoch == w->epoch;
 	m->epoch = w->epoch;
-	if (!m->resumed && m->epoch == epochs->current && loss_watch_requested(i) && r->node >= 0 &&
-	    r->node < d->set->n_nodes) {
+	if (!m->resumed && m->epoch == epochs->current && d->local->master_was_requested(i) &&
+	    r->node >= 0 && r->node < d->set->n_nodes) {
 		m->trigger = r->kind;
 		m->requested_by = d->set->node[r->node];
 	}
@@ -189,7 +188,7 @@ look(int i, svip_ms now)
 
 	if (w->id != in->id)
 		*w = (struct watch){ .id = in->id };
-	loss_watch_look(i, now);
+	d->local->look_at_master(i, now);
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
 	/*
 	 * Ignore a former holder whose heartbeats resume: it seems to have the VIP until its
@@ -239,7 +238,6 @@ move_log_heard(int node, const struct heartbeat *hb)
 	const struct core *core = &context_get()->core;
 	svip_ms now = clock_ms();
 
-	loss_watch_heard(node, hb);
 	for (int k = 0, from = 0; k < hb->n_instances; k++) {
 		int i = core_find(core, hb->instance[k].id, from);
 
@@ -255,8 +253,6 @@ move_log_tick(void)
 {
 	svip_ms now = clock_ms();
 
-	CORE_EACH(i, &context_get()->core) {
+	CORE_EACH(i, &context_get()->core)
 		look(i, now);
-		loss_watch_tick(i, now);
-	}
 }

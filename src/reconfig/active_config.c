@@ -13,6 +13,10 @@
 #include "conf/change.h"
 #include "fence/fence.h"
 #include "fencing.h"
+#include "local/auto_failover_share.h"
+#include "local/local.h"
+#include "local/loss_watch.h"
+#include "local/steering.h"
 #include "monitor/auto_failover.h"
 #include "monitor/failover.h"
 #include "monitor/failover_followup.h"
@@ -24,15 +28,12 @@
 #include "monitor/sentinel_events.h"
 #include "net/heartbeat_io.h"
 #include "node/addresses.h"
-#include "node/auto_failover_share.h"
 #include "node/client_probe.h"
 #include "node/context.h"
 #include "node/endpoints.h"
 #include "node/events.h"
 #include "node/move_log.h"
 #include "node/movers.h"
-#include "node/redis.h"
-#include "node/steering.h"
 #include "node/track.h"
 #include "os/clock.h"
 #include "os/crypto.h"
@@ -132,6 +133,7 @@ take_away(struct context *d, int s)
 	movers_forget(s);
 	track_forget(s);
 	steering_forget(s);
+	local_forget(s);
 	endpoints_forget(s);
 	sentinel_remove(d->sentinels, s);
 	redis_server_remove(d->redis, s);
@@ -185,7 +187,7 @@ active_config_tell_io(void)
 		set_resets(d, i);
 		vip_routes(i, slot->conf->route, slot->conf->n_routes);
 		set_fence(d, i);
-		redis_eager(i);
+		local_choose_reconnect(i);
 		movers_look(i);
 		track_look(i);
 	}
@@ -266,6 +268,7 @@ on_heard(int node, const struct heartbeat *hb)
 		return false;
 	client_probe_heard(node, hb);
 	endpoints_heard(node, hb);
+	loss_watch_heard(node, hb);
 	move_log_heard(node, hb);
 	auto_failover_heard(node, hb);
 	movers_heard(node, hb);

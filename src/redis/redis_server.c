@@ -160,7 +160,7 @@ on_writes(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 }
 
 int
-redis_server_hold_writes(struct redis_server *set, int instance, svip_ms ms)
+redis_server_pause(struct redis_server *set, int instance, svip_ms ms)
 {
 	char number[24];
 
@@ -170,7 +170,7 @@ redis_server_hold_writes(struct redis_server *set, int instance, svip_ms ms)
 }
 
 int
-redis_server_give_writes_back(struct redis_server *set, int instance)
+redis_server_unpause(struct redis_server *set, int instance)
 {
 	return rconn_ask(
 	    set->link[instance].keep.conn, RCONN_WORDS("CLIENT", "UNPAUSE"), on_writes, 0);
@@ -184,7 +184,7 @@ on_guarded(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 }
 
 int
-redis_server_guard_writes(struct redis_server *set, int instance, svip_ms ms)
+redis_server_pause_quietly(struct redis_server *set, int instance, svip_ms ms)
 {
 	char number[24];
 
@@ -218,7 +218,7 @@ end(struct link *l, const char *laddr, bool only_ask)
 }
 
 int
-redis_server_end(
+redis_server_kill_clients(
     struct redis_server *set, int instance, const struct set_instance *conf, svip_ms ms)
 {
 	struct link *l = &set->link[instance];

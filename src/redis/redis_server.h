@@ -70,16 +70,17 @@ void redis_server_poll(struct redis_server *, int instance);
  * sends one every 2 s. Its later commands on that connection then wait too, even PINGs. Both return
  * 0 if the command was sent, -ENOTCONN or -ENOBUFS.
  */
-int redis_server_hold_writes(struct redis_server *, int instance, svip_ms ms);
-int redis_server_give_writes_back(struct redis_server *, int instance);
-/* Like redis_server_hold_writes(), but writes() is called only if Redis refuses. */
-int redis_server_guard_writes(struct redis_server *, int instance, svip_ms ms);
+int redis_server_pause(struct redis_server *, int instance, svip_ms ms);
+int redis_server_unpause(struct redis_server *, int instance);
+/* Like redis_server_pause(), but writes() is called only if Redis refuses. */
+int redis_server_pause_quietly(struct redis_server *, int instance, svip_ms ms);
 /*
  * Has Redis close the client connections to the instance's addresses (CLIENT KILL LADDR, Redis
  * 6.2), for kernels that cannot reset them. Blocks for the reply for at most `ms`, which may be 0.
  * Returns 0, -ENOTCONN, or -ETIMEDOUT if the reply may still come.
  */
-int redis_server_end(struct redis_server *, int instance, const struct set_instance *, svip_ms ms);
+int redis_server_kill_clients(
+    struct redis_server *, int instance, const struct set_instance *, svip_ms ms);
 
 enum redis_server_info {
 	INFO_REPLICATION,

@@ -11,6 +11,8 @@
 
 #include "conf/change.h"
 #include "ipc_requests.h"
+#include "local/local.h"
+#include "local/steering.h"
 #include "monitor/auto_failover.h"
 #include "monitor/failover.h"
 #include "monitor/failover_facts.h"
@@ -26,7 +28,6 @@
 #include "node/ipc_server.h"
 #include "node/move_log.h"
 #include "node/notify.h"
-#include "node/steering.h"
 #include "os/clock.h"
 #include "os/cpu_watchdog.h"
 #include "os/crypto.h"
@@ -156,6 +157,7 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 	sentinel_id_store_tick();
 	client_probe_tick();
 	move_log_tick();
+	local_tick();
 	readiness_watch_tick();
 	login_check_tick();
 	failover_followup_tick();
@@ -264,6 +266,7 @@ daemon_init(struct settings *set, const char **why)
 	char path[PATH_MAX + 16];
 	int control, rc;
 
+	local_start();
 	d->set = set; /* lets file_look() identify this node even if its address is missing */
 	if (!config_joint_resume(&set, &before, why))
 		return false;

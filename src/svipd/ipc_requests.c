@@ -10,12 +10,12 @@
 #include <string.h>
 
 #include "ipc/rotate.h"
+#include "local/auto_failover_share.h"
 #include "monitor/failover.h"
 #include "monitor/failover_facts.h"
 #include "monitor/failover_followup.h"
 #include "monitor/login_check.h"
 #include "monitor/readiness_watch.h"
-#include "node/auto_failover_share.h"
 #include "node/client_probe.h"
 #include "node/context.h"
 #include "node/events.h"

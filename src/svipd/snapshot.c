@@ -92,7 +92,7 @@ copy_head(const struct context *d, struct snapshot *to)
 static svip_ms
 pause_until(const struct handover *h)
 {
-	if (h == NULL || !h->pause.on || h->pause.lapsed || h->step == HANDOVER_HOLDING_WRITES)
+	if (h == NULL || !h->pause.on || h->pause.lapsed || h->step == HANDOVER_PAUSING)
 		return 0;
 	return h->pause.at + h->pause.ms;
 }

@@ -37,7 +37,7 @@ C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib
 OWN='[a-z_]+\.h'
 
 # From the lowest layer up.
-layers='util wire core os net redis fence vip conf mover steering failover ipc diagnosis control node monitor reconfig svipd svipctl'
+layers='util wire core os net redis fence vip conf mover steering failover ipc diagnosis control node local monitor reconfig svipd svipctl'
 
 # upward: includes of a layer that is not below the file's own.
 upward()
@@ -76,7 +76,7 @@ verdict "util, wire, mover, steering and failover do no I/O" \
 verdict "the control process does not touch Redis connections, fencing or addresses" \
     "$(uses control diagnosis ipc | grep -E '^[a-z]+ (redis|fence|vip) ')"
 verdict "the main process uses only the entry point of the control process" \
-    "$(includes node monitor reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
+    "$(includes node local monitor reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util and wire" \
     "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire }" | tr ' ' '|'))/)")"

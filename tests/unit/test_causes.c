@@ -630,7 +630,7 @@ failover_cannot_be_cancelled(void)
 		.leader = followup_leader_id(&core, 1),
 		.at = NOW - 1000,
 		.seen = NOW,
-		.hold_until = NOW + 1000,
+		.pending_until = NOW + 1000,
 		.fault = FOLLOWUP_TARGET_DOWN,
 		.denied = true };
 }

@@ -46,7 +46,7 @@ until_free(void)
 {
 	for (svip_ms began = now; now - began < 60000;) {
 		step();
-		if (!followup_holds(&f, now))
+		if (!followup_pending(&f, now))
 			return now - began;
 	}
 	return NEVER;
@@ -69,7 +69,7 @@ start(void **state)
 	};
 	answers = true;
 	assert_false(followup_heard(&f, &request, now));
-	assert_true(followup_holds(&f, now));
+	assert_true(followup_pending(&f, now));
 	return 0;
 }
 
@@ -85,7 +85,7 @@ the_requester_cancels_first_and_any_node_soon_after(void **state)
 	assert_int_equal(until_cancel(), FOLLOWUP_RETRY_MS);
 	facts.ping.timeout_ms = FOLLOWUP_TIMEOUT_MS;
 	assert_int_equal(until_cancel(), NEVER);
-	assert_true(followup_holds(&f, now));
+	assert_true(followup_pending(&f, now));
 	view.failing = false;
 	assert_int_equal(until_free(), STEP_MS);
 }
@@ -131,7 +131,7 @@ a_promotion_counts_for_a_node_that_hears_of_it_late(void **state)
 		request.age_ms = 5500;
 		request.seen_ms = 2000;
 		assert_false(followup_heard(&f, &request, now));
-		assert_true(followup_holds(&f, now));
+		assert_true(followup_pending(&f, now));
 		assert_int_equal(until_free(), PATIENCE_MS - request.seen_ms);
 	}
 }
@@ -178,12 +178,12 @@ the_leaders_first_event_may_come_late(void **state)
 	for (int i = 0; i < 3000 / STEP_MS; i++)
 		step();
 	followup_news(&f, NEWS_TRIES, now);
-	assert_true(followup_holds(&f, now));
+	assert_true(followup_pending(&f, now));
 	/* It might also be an operator's failover, which gets its own time to finish. */
 	assert_int_equal(until_cancel(), 4350);
-	assert_true(followup_holds(&f, now));
+	assert_true(followup_pending(&f, now));
 	followup_news(&f, NEWS_ABORTED, now);
-	assert_false(followup_holds(&f, now));
+	assert_false(followup_pending(&f, now));
 }
 
 static void
@@ -192,7 +192,7 @@ the_next_request_counts_although_the_last_one_holds_a_little_longer(void **state
 	answers = false;
 	for (int i = 0; i < 5300 / STEP_MS; i++)
 		step();
-	assert_true(followup_holds(&f, now));
+	assert_true(followup_pending(&f, now));
 	request.id = 2;
 	assert_false(followup_heard(&f, &request, now));
 	assert_int_equal(f.id, 2);
@@ -226,7 +226,7 @@ an_open_request_counts_again_when_a_second_one_ends(void **state)
 	followup_begin(&f, &second, now);
 	followup_replied(&f, false, now);
 	assert_int_equal(f.id, 1);
-	assert_true(followup_holds(&f, now));
+	assert_true(followup_pending(&f, now));
 	assert_int_equal(until_cancel(), 4250);
 
 	second.id = 5; /* a peer's, which is accepted and then aborted */
@@ -274,7 +274,7 @@ a_silent_leader_is_waited_for_as_long_as_it_could_promote(void **state)
 		assert_int_equal(until_cancel(), NEVER);
 		answers = true; /* it was only cut off, and is still in the failover */
 		assert_int_equal(until_cancel(), 4350);
-		assert_true(followup_holds(&f, now));
+		assert_true(followup_pending(&f, now));
 	}
 }
 
@@ -286,7 +286,7 @@ a_peer_that_sees_the_leader_keeps_the_request_pending(void **state)
 	for (int i = 0; i < 400; i++) {
 		followup_heard(&f, &request, now);
 		assert_false(step());
-		assert_true(followup_holds(&f, now));
+		assert_true(followup_pending(&f, now));
 	}
 }
 
@@ -305,7 +305,7 @@ a_node_that_knows_the_end_tells_one_that_does_not(void **state)
 	next.state = REQUEST_ENDED;
 	followup_heard(&f, &next, now);
 	followup_heard(&f, &request, now); /* late */
-	assert_false(followup_holds(&f, now));
+	assert_false(followup_pending(&f, now));
 }
 
 static void

@@ -22,7 +22,7 @@ static svip_ms now;
 
 enum {
 	CHECKS = HANDOVER_SURVEY | HANDOVER_ASK_INFO,
-	REQUEST = HANDOVER_FAIL_OVER | HANDOVER_HOLD_WRITES,
+	REQUEST = HANDOVER_FAIL_OVER | HANDOVER_PAUSE,
 	DEMOTION = HANDOVER_ASK_INFO | HANDOVER_DEMOTE | HANDOVER_PROBE,
 	HISTORY = 5,
 };
@@ -188,8 +188,8 @@ checked(void)
 static void
 writes_wait(void)
 {
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
-	assert_int_equal(h->step, HANDOVER_HOLDING_WRITES);
+	assert_int_equal(checked(), HANDOVER_PAUSE);
+	assert_int_equal(h->step, HANDOVER_PAUSING);
 	handover_writes(h, true, "");
 	assert_int_equal(next(), HANDOVER_ASK_INFO);
 	assert_int_equal(h->step, HANDOVER_CATCHING_UP);
@@ -271,7 +271,7 @@ all_steps_one_after_the_other(void **state)
 	is_verified();
 	assert_int_equal(h->step, HANDOVER_DONE);
 	f->master.is_master = false;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	assert_false(handover_active(h));
 	assert_true(handover_ended(h));
 	assert_int_equal(h->n_lines, 6);
@@ -359,7 +359,7 @@ waiting_for_a_turn_to_survey_does_not_count(void **state)
 		assert_int_equal(next(), 0);
 	}
 	now -= 1000;
-	assert_int_equal(all_told(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(all_told(), HANDOVER_PAUSE);
 	assert_int_equal(h->limit, now + HANDOVER_LIMIT_MS);
 }
 
@@ -408,7 +408,7 @@ replicas_must_be_fit_to_take(void **state)
 
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR); /* it is not chosen */
 	list[0].priority = 10;
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(checked(), HANDOVER_PAUSE);
 	assert_non_null(
 	    strstr(h->line[h->n_lines - 1].text, "1 replica could be chosen: 10.0.0.12:6379"));
 
@@ -422,7 +422,7 @@ replicas_must_be_fit_to_take(void **state)
 	failed("hold the VIP: it is in fault");
 	survey.node[1].unfit = NULL;
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(checked(), HANDOVER_PAUSE);
 
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	info.replica[0].online = false;
@@ -473,14 +473,14 @@ writes_that_do_not_wait_end_it(void **state)
 {
 	checked();
 	handover_writes(h, false, "ERR unknown");
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("the local Redis does not pause writes: ERR unknown");
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	handover_writes(h, true, ""); /* of somebody else */
 	checked();
 	assert_int_equal(next(), 0);
 	now += HANDOVER_ANSWER_MS + 1;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("has not confirmed the pause within 2000 ms");
 }
 
@@ -489,13 +489,13 @@ what_changes_before_sentinel_is_asked_ends_it(void **state)
 {
 	checked();
 	f->master.epoch = 8;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("this node is no longer the master");
 	f->master.epoch = 7;
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	writes_wait();
 	f->master.trouble = "refused";
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("cannot query the local Redis: refused");
 }
 
@@ -516,7 +516,7 @@ offsets_are_looked_at_until_all_is_there(void **state)
 	info_told();
 	assert_int_equal(next(), 0);
 	now += HANDOVER_CATCH_UP_MS + 1;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("the replica 10.0.0.12:6379 is 100 bytes behind after 2000 ms");
 }
 
@@ -529,7 +529,7 @@ a_name_that_is_looked_up_for_too_long_ends_it(void **state)
 	survey.resolving = true;
 	assert_int_equal(next(), 0);
 	now += HANDOVER_CATCH_UP_MS + 1;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("a replica's name has not been resolved within 2000 ms");
 }
 
@@ -557,13 +557,13 @@ a_replica_that_is_lost_meanwhile_ends_it(void **state)
 	info.replica[1].online = false;
 	info_told();
 	now += HANDOVER_CATCH_UP_MS + 1;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("the replica 10.0.0.13:6379 has lost its connection");
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	info.replica[1].online = true;
 	writes_wait();
 	now += HANDOVER_CATCH_UP_MS + 1;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("has not reported its offset within 2000 ms");
 }
 
@@ -572,7 +572,7 @@ the_pause_is_renewed(void **state)
 {
 	is_moving();
 	now += HANDOVER_RENEW_MS;
-	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(next(), HANDOVER_PAUSE);
 	assert_int_equal(next(), 0);
 	now += HANDOVER_RENEW_MS;
 	f->master.trouble = "refused";
@@ -585,7 +585,7 @@ the_pause_is_renewed(void **state)
 	assert_int_equal(h->step, HANDOVER_MOVING);
 	f->master.is_master = true; /* Sentinel takes long, and can still promote */
 	now += HANDOVER_MOVE_MS;
-	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(next(), HANDOVER_PAUSE);
 }
 
 static void
@@ -604,7 +604,7 @@ sentinel_says_no(void **state)
 		is_asked();
 		failover_told(1, REPLICATION_YES, ""); /* was not asked */
 		failover_told(0, cases[i].verdict, "X");
-		assert_int_equal(next(), HANDOVER_GIVE_BACK);
+		assert_int_equal(next(), HANDOVER_RESUME);
 		failed(cases[i].words);
 		assert_null(strstr(h->line[h->n_lines - 1].text, "was asked"));
 	}
@@ -619,7 +619,7 @@ an_order_that_was_not_sent_goes_to_the_next_sentinel(void **state)
 	lost(1, false);
 	assert_int_equal(next(), REQUEST);
 	lost(2, false);
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("no Sentinel that reports this node");
 }
 
@@ -643,7 +643,7 @@ another_sentinel_must_not_choose_who_was_not_waited_for(void **state)
 	is_asked();
 	lost(0, false);
 	survey.sentinel[1].replica[0].down = true;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("10.0.0.1:26380 could choose the replica 10.0.0.13:6379, which was not waited for");
 	assert_null(strstr(h->line[h->n_lines - 1].text, "was asked"));
 }
@@ -697,7 +697,7 @@ tilt_after_the_order_is_noticed_within_a_second(void **state)
 		survey.sentinel[0].tilt = true;
 		survey.sentinel[0].tilt_s = cases[i].tilt_s;
 		if (!cases[i].again) {
-			assert_int_equal(next(), HANDOVER_GIVE_BACK);
+			assert_int_equal(next(), HANDOVER_RESUME);
 			failed("10.0.0.1:26379 has answered OK and is in TILT: it does nothing for "
 			       "30 s; Sentinel was asked, and may still move");
 			continue;
@@ -705,7 +705,7 @@ tilt_after_the_order_is_noticed_within_a_second(void **state)
 		assert_int_equal(next(), REQUEST);
 		assert_int_equal(h->step, HANDOVER_ASKED);
 		failover_told(1, REPLICATION_NO_REPLICA, "X");
-		assert_int_equal(next(), HANDOVER_GIVE_BACK);
+		assert_int_equal(next(), HANDOVER_RESUME);
 		failed("X; Sentinel was asked, and may still move the master");
 	}
 }
@@ -715,7 +715,7 @@ a_sentinel_that_hangs_gives_the_writes_back(void **state)
 {
 	is_asked();
 	now += HANDOVER_ANSWER_MS + 1;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("no answer from 10.0.0.1:26379 within 2000 ms; Sentinel was asked");
 }
 
@@ -744,9 +744,9 @@ a_replica_that_sentinel_knows_twice_is_not_handed_to(void **state)
 static void
 hidden_replicas_are_waited_for_if_they_could_be_chosen(void **state)
 {
-	assert_int_equal(one_is_hidden(0), HANDOVER_HOLD_WRITES);
+	assert_int_equal(one_is_hidden(0), HANDOVER_PAUSE);
 	assert_int_equal(h->n_choices, 1);
-	assert_int_equal(one_is_hidden(1), HANDOVER_HOLD_WRITES);
+	assert_int_equal(one_is_hidden(1), HANDOVER_PAUSE);
 	assert_int_equal(h->n_choices, 2);
 	assert_true(svip_host_same(&h->choice[1], &info.replica[1].host));
 	info.n = 1;
@@ -766,7 +766,7 @@ sentinel_is_steered_past_a_replica_that_is_not_eligible(void **state)
 	replica_told(0, 500)->priority = 1;
 	assert_int_equal(after(500), 0); /* Sentinel's INFO is too young to be refreshed */
 	survey.sentinel[0].replica[0].age_ms = 1001;
-	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(next(), HANDOVER_PAUSE);
 	assert_int_equal(h->n_choices, 1);
 	handover_writes(h, true, "");
 	next();
@@ -791,12 +791,12 @@ a_planned_handover_waits_until_sentinel_has_read_the_priority(void **state)
 		info_told();
 	}
 	*listed = (struct replication_candidate){ list[0].host, 1, .linked = true, .run_id = 11 };
-	assert_int_equal(next() & HANDOVER_HOLD_WRITES, 0);
+	assert_int_equal(next() & HANDOVER_PAUSE, 0);
 	listed->age_ms = 900;
 	next();
 	info_told();
 	next();
-	assert_int_equal(h->step, HANDOVER_HOLDING_WRITES);
+	assert_int_equal(h->step, HANDOVER_PAUSING);
 	assert_true(h->limit > now + HANDOVER_LIMIT_MS - 100);
 	handover_writes(h, true, "");
 	next();
@@ -818,7 +818,7 @@ static void
 a_healthy_cluster_is_steered_only_to_a_named_replica(void **state)
 {
 	survey.node[1].unsteerable = survey.node[2].unsteerable = NULL;
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(checked(), HANDOVER_PAUSE);
 	assert_int_equal(h->steered, 0);
 	for (int node = 0; node < 3; node++) {
 		begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
@@ -872,10 +872,10 @@ a_handover_sleeps_until_the_soonest_sentinels_moment(void **state)
 	all_surveyed(2);
 	read_ago(2, 270, 320);
 	info_told();
-	assert_int_equal(after(400) & HANDOVER_HOLD_WRITES, 0);
+	assert_int_equal(after(400) & HANDOVER_PAUSE, 0);
 	info_told();
 	survey.sentinel[2].listed_ms = 420;
-	assert_int_equal(next() & HANDOVER_HOLD_WRITES, HANDOVER_HOLD_WRITES);
+	assert_int_equal(next() & HANDOVER_PAUSE, HANDOVER_PAUSE);
 	assert_int_equal(h->request.sentinel, 2);
 	handover_writes(h, true, "");
 	next();
@@ -893,7 +893,7 @@ only_a_master_that_serves_waits_for_the_moment(void **state)
 			h->opt.now = false;
 			f->master.holds = holds;
 			assert_int_equal(
-			    checked(), holds && kind != HANDOVER_AUTO ? 0 : HANDOVER_HOLD_WRITES);
+			    checked(), holds && kind != HANDOVER_AUTO ? 0 : HANDOVER_PAUSE);
 		}
 	}
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR); /* it crashes during the wait */
@@ -909,7 +909,7 @@ a_moment_that_is_missed_again_and_again_is_given_up(void **state)
 {
 	h->opt.now = false;
 	list[0].age_ms = list[1].age_ms = 9000;
-	while (h->step != HANDOVER_HOLDING_WRITES) {
+	while (h->step != HANDOVER_PAUSING) {
 		assert_true(now - h->began <= HANDOVER_LISTED_MS && !handover_ended(h));
 		if (after(HANDOVER_LOOK_MS) == CHECKS)
 			all_told();
@@ -921,7 +921,7 @@ replicas_that_are_read_far_apart_have_no_moment(void **state)
 {
 	h->opt.now = false;
 	list[1].age_ms = 3000;
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(checked(), HANDOVER_PAUSE);
 }
 
 /* ---- a master that accepts no writes ---- */
@@ -1222,7 +1222,7 @@ a_request_that_is_given_up_ends_the_pause(void **state)
 {
 	is_moving();
 	f->given_up = "its Sentinel no longer answers";
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("its Sentinel no longer answers");
 }
 
@@ -1246,7 +1246,7 @@ no_sentinel_is_left_to_be_asked(void **state)
 	f->usable[1] = f->usable[2] = false;
 	assert_int_equal(next(), REQUEST);
 	lost(h->request.sentinel, false);
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("no Sentinel that reports this node");
 }
 
@@ -1258,7 +1258,7 @@ a_failover_that_is_given_up_ends_it(void **state)
 	handover_news(h, 1, NEWS_ABORTED);
 	assert_int_equal(next(), 0);
 	handover_news(h, 0, NEWS_ABORTED);
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("Sentinel has aborted the failover");
 }
 
@@ -1274,8 +1274,8 @@ static void
 there_is_a_limit_on_the_whole(void **state)
 {
 	is_moving();
-	assert_int_equal(after(HANDOVER_PAUSE_MAX_MS - HANDOVER_LOOK_MS), HANDOVER_HOLD_WRITES);
-	assert_int_equal(after(HANDOVER_LOOK_MS), HANDOVER_GIVE_BACK);
+	assert_int_equal(after(HANDOVER_PAUSE_MAX_MS - HANDOVER_LOOK_MS), HANDOVER_PAUSE);
+	assert_int_equal(after(HANDOVER_LOOK_MS), HANDOVER_RESUME);
 	failed("not done within 10000 ms: no majority reports a new master");
 	failed("rename-command CONFIG");
 	failed("would then be lost");
@@ -1291,7 +1291,7 @@ there_is_a_limit_on_the_whole(void **state)
 	begin(1000, HANDOVER_OPERATOR);
 	writes_wait();
 	now = h->limit;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("not done within 1000 ms: catching-up");
 }
 
@@ -1325,7 +1325,7 @@ the_pause_outlives_a_short_limit(void **state)
 {
 	begin(1000, HANDOVER_OPERATOR);
 	is_moving();
-	assert_int_equal(after(5000), HANDOVER_HOLD_WRITES);
+	assert_int_equal(after(5000), HANDOVER_PAUSE);
 	failed("not done within 1000 ms");
 	f->master.holds = false;
 	f->successor.epoch = 8;
@@ -1404,7 +1404,7 @@ too_few_replicas_afterwards_are_refused_before_the_pause(void **state)
 	info.needs_replicas = true;
 	info.n = 1;
 	list[1].down = true;
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(checked(), HANDOVER_PAUSE);
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	f->master.may_demote = false;
 	assert_int_equal(checked(), 0);
@@ -1430,7 +1430,7 @@ a_replica_that_any_sentinel_reports_as_master_is_waited_for(void **state)
 	assert_non_null(
 	    strstr(h->line[1].text, "10.0.0.1:26381 still reports the replica 10.0.0.12"));
 	now += HANDOVER_RETRY_MS;
-	assert_int_equal(checked(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(checked(), HANDOVER_PAUSE);
 }
 
 static void
@@ -1438,11 +1438,11 @@ a_running_failover_is_followed(void **state)
 {
 	next();
 	f->failover = FAILOVER_RUNNING;
-	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(next(), HANDOVER_PAUSE);
 	handover_writes(h, true, "");
 	assert_int_equal(next(), HANDOVER_ASK_INFO);
 	info_told();
-	assert_int_equal(after(2000), HANDOVER_HOLD_WRITES);
+	assert_int_equal(after(2000), HANDOVER_PAUSE);
 	is_verified();
 	assert_int_equal(h->step, HANDOVER_DONE);
 }
@@ -1456,7 +1456,7 @@ a_failover_that_starts_just_before_the_request_is_followed(void **state)
 	assert_int_equal(next(), 0);
 	assert_int_equal(h->step, HANDOVER_MOVING);
 	f->failover = FAILOVER_NONE;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("Sentinel has aborted the failover");
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	is_asked();
@@ -1472,7 +1472,7 @@ a_failover_is_followed_at_once_between_two_attempts(void **state)
 	f->failover = FAILOVER_PENDING;
 	assert_int_equal(next(), 0);
 	f->failover = FAILOVER_RUNNING;
-	assert_int_equal(after(HANDOVER_RETRY_MS / 5), HANDOVER_HOLD_WRITES);
+	assert_int_equal(after(HANDOVER_RETRY_MS / 5), HANDOVER_PAUSE);
 	handover_writes(h, true, "");
 	assert_int_equal(next(), HANDOVER_ASK_INFO);
 }
@@ -1566,7 +1566,7 @@ a_stop_does_not_pause_again_for_a_replica_that_stands_still(void **state)
 	writes_wait();
 	info_told();
 	now += HANDOVER_CATCH_UP_MS + 1;
-	assert_int_equal(next(), HANDOVER_GIVE_BACK);
+	assert_int_equal(next(), HANDOVER_RESUME);
 	assert_int_equal(after(HANDOVER_BACKOFF_MS - HANDOVER_LOOK_MS), 0);
 	now += HANDOVER_LOOK_MS;
 	assert_int_equal(checked(), 0);
@@ -1607,7 +1607,7 @@ a_request_counts_after_its_sentinel_is_lost(void **state)
 	lost(0, true);
 	assert_int_equal(after(HANDOVER_BEGIN_MS), HANDOVER_SURVEY);
 	f->usable[0] = false;
-	assert_int_equal(after(5000), HANDOVER_HOLD_WRITES);
+	assert_int_equal(after(5000), HANDOVER_PAUSE);
 	failed("may still move the master");
 }
 
@@ -1618,7 +1618,7 @@ the_pause_outlasts_the_lease_once_a_failover_is_followed(void **state)
 	writes_wait();
 	info_told();
 	f->failover = FAILOVER_RUNNING;
-	assert_int_equal(next(), HANDOVER_HOLD_WRITES);
+	assert_int_equal(next(), HANDOVER_PAUSE);
 	assert_true(h->pause.ms > f->hold_ms);
 }
 

@@ -11,12 +11,13 @@
 
 #include <cmocka.h>
 
+#include "local/address.h"
+#include "local/sample.h"
 #include "monitor/named_master.h"
 #include "net/ifcache.h"
 #include "net/resolver.h"
 #include "node/context.h"
 #include "node/host_names.h"
-#include "node/redis.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
@@ -103,30 +104,6 @@ redis_server_info(
 	return 0;
 }
 
-int
-redis_server_hold_writes(struct redis_server *r, int instance, svip_ms ms)
-{
-	abort();
-}
-
-int
-redis_server_give_writes_back(struct redis_server *r, int instance)
-{
-	abort();
-}
-
-void
-redis_server_drop_clients(struct redis_server *r, int instance)
-{
-	abort();
-}
-
-void
-redis_server_eager(struct redis_server *r, int instance, bool eager)
-{
-	abort();
-}
-
 void
 sentinel_poll(struct sentinels *s, int instance)
 {
@@ -170,6 +147,7 @@ redis_starts_as(const char *run_id)
 {
 	struct replication_info info = { .master = true };
 
+	sample_connection(0);
 	named_master_connection(0);
 	info_told = NULL;
 	(void)is_own("");
@@ -193,6 +171,7 @@ fresh_name(void **state)
 	assert_true(svip_host_addr(&conf.redis, &set.node[0]));
 	assert_true(svip_addr_parse("10.0.0.12", &set.node[1]));
 	assert_true(svip_host_parse(text_of("db%d.example", n++), 6379, &master));
+	sample_connection(0);
 	named_master_connection(0);
 	lookup.done = NULL;
 	lookup.count = 0;
@@ -310,6 +289,7 @@ a_restart_of_redis_is_no_contradiction(void **state)
 {
 	name_resolves_to("10.0.0.11");
 	redis_starts_as("first");
+	sample_connection(0);
 	named_master_connection(0);
 	assert_true(is_own("second")); /* Sentinel has been quicker than svipd */
 	redis_starts_as("second");

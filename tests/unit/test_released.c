@@ -8,8 +8,8 @@
 
 #include "conf_temp.h"
 #include "control/move_json.h"
+#include "local/priority_store.h"
 #include "node/context.h"
-#include "node/priority_store.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"

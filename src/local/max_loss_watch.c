@@ -7,11 +7,11 @@
 
 #include <string.h>
 
-#include "context.h"
+#include "node/context.h"
+#include "node/steering_share.h"
 #include "os/clock.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
-#include "steering_share.h"
 
 enum { POLL_MS = 1000, URGENT_POLL_MS = 200 };
 

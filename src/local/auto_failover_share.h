@@ -3,8 +3,8 @@
  * The state of auto-failover that nodes exchange: the pause switch, the master's replication
  * offset, and which node has requested a failover.
  */
-#ifndef NODE_AUTO_FAILOVER_SHARE_H
-#define NODE_AUTO_FAILOVER_SHARE_H
+#ifndef LOCAL_AUTO_FAILOVER_SHARE_H
+#define LOCAL_AUTO_FAILOVER_SHARE_H
 
 #include "ipc/slot.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Checks whether the local replica lacks more writes than max-data-loss allows, and shares the
- * result with the other nodes. node/steering.c then blocks its promotion with replica-priority 0.
+ * result with the other nodes. local/steering.c then blocks its promotion with replica-priority 0.
  */
-#ifndef NODE_MAX_LOSS_WATCH_H
-#define NODE_MAX_LOSS_WATCH_H
+#ifndef LOCAL_MAX_LOSS_WATCH_H
+#define LOCAL_MAX_LOSS_WATCH_H
 
 #include "failover/max_loss.h"
 #include "steering/priority.h"

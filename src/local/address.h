@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Recognises an instance's local Redis, and controls its write pause and reconnection. */
-#ifndef NODE_REDIS_H
-#define NODE_REDIS_H
+/* Recognises an instance's local Redis among the servers that Sentinel reports. */
+#ifndef LOCAL_ADDRESS_H
+#define LOCAL_ADDRESS_H
 
 #include <svip/types.h>
 
@@ -33,28 +33,5 @@ bool redis_name_is_own(int instance, const struct svip_host *, enum name_fault *
 
 /* Records the host name's current problem for `svipctl status`; NAME_FINE clears it. */
 void redis_note_name(int instance, const struct svip_host *, enum name_fault);
-
-/*
- * Pauses clients' writes for at most `ms`, if `hold-writes` is on. With 0 or less, writes resume as
- * in redis_give_writes_back().
- */
-void redis_hold_writes(int instance, svip_ms ms);
-
-/* Resumes clients' writes, unless the core, a handover or the write guard still needs the pause. */
-void redis_give_writes_back(int instance);
-
-/*
- * Decides whether to reconnect to the local Redis at a high rate. With `expedite-failover` that
- * applies while this node holds the VIP, and after it has released the VIP because Redis was gone,
- * until the Sentinels report another master. It also applies while the write guard watches a recent
- * master.
- */
-void redis_eager(int instance);
-
-/*
- * Tries again if redis_give_writes_back() has had to keep the pause. Call it a few times a second,
- * and when the instance's state or Redis' role may have changed.
- */
-void redis_resume_if_due(int instance);
 
 #endif

@@ -1,18 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/*
- * Recognises the local Redis by its address or name, and pauses and resumes its writes. Must not
- * wait for replies: monitor/redis_events.c handles those.
- */
-#include "redis.h"
+/* Recognises the local Redis by its address or name. Must not wait for a lookup. */
+#include "address.h"
 
-#include "context.h"
-#include "failover/handover.h"
-#include "host_names.h"
-#include "ipc/tally.h"
 #include "net/ifcache.h"
+#include "node/context.h"
+#include "node/host_names.h"
 #include "os/clock.h"
-#include "os/log.h"
-#include "redis/redis_server.h"
 #include "vip/vip.h"
 
 /*
@@ -114,94 +107,4 @@ redis_is_own(int i, const struct svip_host *host, const char **why)
 	if (redis_goes_by_name(i, host))
 		return redis_name_is_own(i, host, &fault);
 	return svip_host_addr(host, &a) && address_is_own(i, &a, host->port, why);
-}
-
-void
-redis_hold_writes(int i, svip_ms ms)
-{
-	const struct context *d = context_get();
-
-	if (!d->set->hold_writes)
-		return;
-	if (ms <= 0)
-		redis_give_writes_back(i);
-	else if (redis_server_hold_writes(d->redis, i, ms) != 0)
-		log_warning(
-		    "%s: writes are not paused for the failover: the local Redis is not connected",
-		    d->slot[i].name);
-}
-
-static bool resume_due[SVIP_INSTANCES_MAX];
-
-/*
- * Returns true if the local Redis is a replaced master that svipd has failed to demote. While its
- * writes are paused, each Sentinel queues another hello message with every tick. Executing those
- * would raise its offset above that of the real replicas, and Sentinel would prefer it at the next
- * failover.
- */
-static bool
-is_left_behind(int i)
-{
-	const struct context *d = context_get();
-	struct tally named;
-
-	tally_most(&d->core, i, clock_ms(), &named);
-	return named.count >= core_majority(&d->core) && !named.me && !d->slot[i].redis_replica &&
-	       d->slot[i].trouble->demote_error[0] != '\0';
-}
-
-/*
- * The core, a handover and the write guard share Redis' single CLIENT PAUSE, so writes resume only
- * when none of them needs it. In a coordinated failover Sentinel uses that pause too, to spare the
- * clients of a demoted master READONLY errors. So a replica stays paused while this node has the
- * addresses.
- */
-void
-redis_give_writes_back(int i)
-{
-	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[i];
-	const struct handover *h = d->slot[i].handover;
-
-	resume_due[i] = false;
-	if (h != NULL && h->pause.on) /* the handover calls this again when it ends */
-		return;
-	/*
-	 * The core and the write guard may just let their own pause expire, while Redis keeps the
-	 * longest that it was given. So remember to try again. The core is ignored for a replaced
-	 * master that could not be demoted: if its pause just expired, Redis would execute the
-	 * queued commands, so its clients are disconnected below instead.
-	 */
-	resume_due[i] =
-	    (d->set->hold_writes && in->writes_until > clock_ms() && !is_left_behind(i)) ||
-	    d->slot[i].auto_failover.guard.until > clock_ms() ||
-	    (core_holds(&d->core, in) && !in->role_master);
-	if (resume_due[i])
-		return;
-	if (is_left_behind(i))
-		redis_server_drop_clients(d->redis, i);
-	(void)redis_server_give_writes_back(d->redis, i);
-}
-
-void
-redis_resume_if_due(int i)
-{
-	if (resume_due[i])
-		redis_give_writes_back(i);
-}
-
-void
-redis_eager(int s)
-{
-	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	/* A Redis that is gone may come back as the master, unless the Sentinels report another. */
-	bool awaited = in->redis_gone && in->reason != WHY_OTHER_NAMED;
-	/* Reconnect quickly to a former master: it accepts writes as soon as it listens again. */
-	bool guarded = d->slot[s].auto_failover.guard.named &&
-	               clock_ms() - d->slot[s].auto_failover.guard.in_touch <
-	                   2 * (svip_ms)d->slot[s].auto_failover.guard.down_after_ms;
-
-	redis_server_eager(
-	    d->redis, s, guarded || (d->set->expedite_ms > 0 && (context_holds(s) || awaited)));
 }

@@ -8,12 +8,12 @@
 
 #include <string.h>
 
-#include "context.h"
 #include "ipc/tally.h"
-#include "move_log.h"
+#include "node/context.h"
+#include "node/move_log.h"
+#include "node/records.h"
 #include "os/clock.h"
-#include "records.h"
-#include "redis/redis_server.h"
+#include "sample.h"
 
 enum {
 	/* The interval between INFO polls of a local master. Auto-failover's polls count, too. */
@@ -171,7 +171,7 @@ static void
 poll_redis(int s, struct watch *w)
 {
 	w->polled = clock_ms();
-	(void)redis_server_info(context_get()->redis, s, INFO_SAMPLE, on_info);
+	(void)sample_request(s, w->polled, on_info);
 }
 
 void

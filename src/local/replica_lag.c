@@ -8,11 +8,12 @@
 
 #include <string.h>
 
-#include "context.h"
-#include "host_names.h"
 #include "ipc/tally.h"
+#include "node/context.h"
+#include "node/host_names.h"
 #include "os/clock.h"
 #include "redis/probe.h"
+#include "sample.h"
 #include "wire/replication_reply.h"
 
 enum {
@@ -23,16 +24,16 @@ enum {
 };
 
 static struct watch {
-	struct probe master, local;
+	struct probe master;
 	uint64_t master_id;          /* svip_host_id() of the master */
 	char id[REPLICATION_ID_MAX]; /* the master's replication id; empty: not known */
 	/* the master's offsets that the replica has not reached yet, the oldest first */
-	struct sample {
+	struct offset {
 		svip_ms asked;
 		uint64_t offset;
 	} sample[SAMPLES_MAX];
 	int n_samples;
-	bool loading;
+	bool asking; /* the local Redis has not answered yet */
 	enum endpoint_role role;
 	struct endpoint_lag lag;
 } watches[SVIP_INSTANCES_MAX];
@@ -55,16 +56,9 @@ set_role(struct watch *w, enum endpoint_role role)
 }
 
 static void
-on_down(struct probe *p, enum rconn_why why, const char *text)
-{
-	if (p == &watch_of(p)->local)
-		set_role(watch_of(p), ENDPOINT_SILENT);
-}
-
-static void
 keep_open(struct watch *w, struct probe *p, const struct svip_host *to)
 {
-	static const struct probe_owner owner = { ANSWER_MS, RETRY_MS, NULL, on_down };
+	static const struct probe_owner owner = { ANSWER_MS, RETRY_MS, NULL, NULL };
 	const struct context *d = context_get();
 	struct svip_host resolved = *to;
 
@@ -93,13 +87,6 @@ read_info(struct probe *p, const struct redisReply *reply, struct replication_in
 /* ---- the local Redis ---- */
 
 static void
-on_persistence(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
-{
-	if (reply != NULL)
-		watch_of(ctx)->loading = replication_reply_loading(reply);
-}
-
-static void
 drop_samples(struct watch *w, int n)
 {
 	w->n_samples -= n;
@@ -113,7 +100,7 @@ compare(struct watch *w, const struct replication_info *info)
 
 	if (info->master)
 		return ENDPOINT_MASTER;
-	if (w->loading)
+	if (info->loading)
 		return ENDPOINT_LOADING;
 	if (w->id[0] == '\0')
 		return ENDPOINT_UNKNOWN;
@@ -128,23 +115,23 @@ compare(struct watch *w, const struct replication_info *info)
 }
 
 static void
-on_local(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+on_local(int i, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
 {
-	static struct replication_info info;
-	struct watch *w = watch_of(ctx);
+	struct watch *w = &watches[i];
 
-	if (reply != NULL)
-		set_role(
-		    w, read_info(&w->local, reply, &info) ? compare(w, &info) : ENDPOINT_SILENT);
+	if (!w->asking)
+		return;
+	w->asking = false;
+	set_role(w, fault == REPLY_FINE ? compare(w, info) : ENDPOINT_SILENT);
 }
 
 static void
 ask_local(struct watch *w)
 {
-	if (probe_idle(&w->local) &&
-	    rconn_command(w->local.conn, RCONN_WORDS("INFO", "persistence"), on_persistence, 0) ==
-	        0)
-		rconn_ask(w->local.conn, RCONN_WORDS("INFO", "replication"), on_local, 0);
+	w->asking = w->asking || sample_request((int)(w - watches), clock_ms(), on_local) == 0;
+	if (!w->asking)
+		set_role(w, ENDPOINT_SILENT);
 }
 
 /* ---- the master ---- */
@@ -154,7 +141,7 @@ ask_local(struct watch *w)
  * lag.
  */
 static void
-add_sample(struct watch *w, struct sample s)
+add_sample(struct watch *w, struct offset s)
 {
 	if (w->n_samples == SAMPLES_MAX) {
 		w->n_samples /= 2;
@@ -176,7 +163,7 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 		if (strcmp(w->id, info.id) != 0)
 			w->n_samples = 0;
 		memcpy(w->id, info.id, sizeof(w->id));
-		add_sample(w, (struct sample){ asked, info.offset });
+		add_sample(w, (struct offset){ asked, info.offset });
 	}
 	ask_local(w);
 }
@@ -189,7 +176,6 @@ replica_lag_forget(int i)
 	struct watch *w = &watches[i];
 
 	probe_close(&w->master);
-	probe_close(&w->local);
 	memset(w, 0, sizeof(*w));
 }
 
@@ -197,7 +183,6 @@ void
 replica_lag_measure(int i, void (*changed)(int))
 {
 	const struct context *d = context_get();
-	const struct svip_host *local = &d->slot[i].conf->redis;
 	struct watch *w = &watches[i];
 	svip_ms now = clock_ms();
 	struct tally named;
@@ -206,7 +191,7 @@ replica_lag_measure(int i, void (*changed)(int))
 	tally_most(&d->core, i, now, &named);
 	if (named.count < core_majority(&d->core)) {
 		probe_close(&w->master);
-		probe_close(&w->local);
+		w->asking = false;
 		w->role = ENDPOINT_NO_MASTER;
 		return;
 	}
@@ -222,7 +207,6 @@ replica_lag_measure(int i, void (*changed)(int))
 		w->n_samples = 0;
 		w->role = ENDPOINT_UNKNOWN;
 	}
-	keep_open(w, &w->local, local);
 	keep_open(w, &w->master, named.master);
 	if (probe_idle(&w->master))
 		rconn_ask(w->master.conn, RCONN_WORDS("INFO", "replication"), on_master, 0);

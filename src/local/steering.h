@@ -5,8 +5,8 @@
  * (steering/priority.h). In the same way a node sets replica-priority 0 while its replica lacks
  * more than max-data-loss allows.
  */
-#ifndef NODE_STEERING_H
-#define NODE_STEERING_H
+#ifndef LOCAL_STEERING_H
+#define LOCAL_STEERING_H
 
 #include <svip/heartbeat.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The replica priorities that svipd must restore, by master name, in FILE.priorities. The file
  * exists only while there are any. */
-#ifndef NODE_PRIORITY_STORE_H
-#define NODE_PRIORITY_STORE_H
+#ifndef LOCAL_PRIORITY_STORE_H
+#define LOCAL_PRIORITY_STORE_H
 
 #include "steering/priority.h"
 

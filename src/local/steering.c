@@ -7,15 +7,15 @@
 
 #include <string.h>
 
-#include "context.h"
 #include "ipc/tally.h"
-#include "ipc_server.h"
 #include "max_loss_watch.h"
+#include "node/context.h"
+#include "node/ipc_server.h"
+#include "node/steering_share.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority_store.h"
 #include "redis/redis_server.h"
-#include "steering_share.h"
 
 enum {
 	/*

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Measures how far the local Redis is behind the master that a majority of the Sentinels names. For
  * HTTP health checks; the core never uses it. */
-#ifndef NODE_REPLICA_LAG_H
-#define NODE_REPLICA_LAG_H
+#ifndef LOCAL_REPLICA_LAG_H
+#define LOCAL_REPLICA_LAG_H
 
 #include "ipc/endpoint.h"
 

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "conf/conf.h"
-#include "ipc_server.h"
+#include "node/ipc_server.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "steering/priority_file.h"

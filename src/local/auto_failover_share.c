@@ -2,12 +2,12 @@
 /* Encodes and decodes auto-failover's fields in heartbeats. Must not start a failover. */
 #include "auto_failover_share.h"
 
-#include "context.h"
 #include "loss_watch.h"
-#include "notify.h"
+#include "node/context.h"
+#include "node/notify.h"
+#include "node/records.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "records.h"
 #include "redis/redis_server.h"
 
 /* Keys of heartbeat extension fields (doc/PROTOCOL.md). */

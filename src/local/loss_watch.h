@@ -3,8 +3,8 @@
  * Collects the two offsets from which a failover's loss is computed (failover/loss.h): the old
  * master's last write, and where the new one was promoted. Passes them to move_log.h.
  */
-#ifndef NODE_LOSS_WATCH_H
-#define NODE_LOSS_WATCH_H
+#ifndef LOCAL_LOSS_WATCH_H
+#define LOCAL_LOSS_WATCH_H
 
 #include <svip/heartbeat.h>
 

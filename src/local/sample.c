@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Sends INFO to the local Redis, and keeps the reply. Must give nobody an older one than asked for. */
+#include "sample.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "node/context.h"
+#include "os/clock.h"
+
+enum {
+	/* After a restart of Redis, Sentinel reports the old run id until its next INFO. */
+	RUN_IDS_MAX = 4,
+	READERS_MAX = 12, /* the number of different callbacks */
+};
+
+static struct sampler {
+	struct sample last;
+	uint64_t run_id[RUN_IDS_MAX]; /* the newest first */
+	/* The queries on a connection are numbered, and answered in that order. */
+	uint64_t sent, answered;
+	svip_ms sent_at;
+	/* Each reader gets the replies to the queries from `first` to `last`. */
+	struct reader {
+		redis_server_told *told;
+		uint64_t first, last;
+	} reader[READERS_MAX];
+} samplers[SVIP_INSTANCES_MAX];
+
+static void
+keep(struct sampler *m, svip_ms asked, const struct replication_info *info)
+{
+	/* The uptime is the difference of two times in whole seconds, so it may be one too long. */
+	if (m->last.asked == 0)
+		m->last.started = info->uptime_s >= 0
+		                      ? clock_ms() - ((svip_ms)info->uptime_s - 1) * 1000
+		                      : SVIP_NEVER;
+	m->last.asked = asked;
+	dataset_read(&m->last.data, info);
+	if (info->run_id[0] == '\0')
+		return;
+	m->last.run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
+	if (m->last.run_id != m->run_id[0])
+		memmove(&m->run_id[1], &m->run_id[0], sizeof(m->run_id) - sizeof(m->run_id[0]));
+	m->run_id[0] = m->last.run_id;
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct sampler *m = &samplers[s];
+	uint64_t n;
+
+	if (m->answered == m->sent) /* the instance is being removed */
+		return;
+	n = ++m->answered;
+	if (fault == REPLY_FINE)
+		keep(m, asked, info);
+	for (struct reader *r = m->reader; r < m->reader + READERS_MAX; r++) {
+		if (n < r->first || n > r->last)
+			continue;
+		r->first = n + 1;
+		r->told(s, asked, info, fault, text);
+	}
+}
+
+/* Lets the reader wait for the query that was sent last. */
+static void
+add_reader(struct sampler *m, redis_server_told *told)
+{
+	int i = 0;
+
+	while (m->reader[i].told != NULL && m->reader[i].told != told) {
+		i++;
+		assert(i < READERS_MAX);
+	}
+	if (m->reader[i].told == NULL || m->reader[i].first > m->reader[i].last)
+		m->reader[i].first = m->sent;
+	m->reader[i].told = told;
+	m->reader[i].last = m->sent;
+}
+
+static int
+ask(int s, enum redis_server_info what, redis_server_told *told)
+{
+	struct sampler *m = &samplers[s];
+	svip_ms now = clock_ms();
+	int rc = redis_server_info(context_get()->redis, s, what, on_info);
+
+	if (rc != 0)
+		return rc;
+	m->sent++;
+	m->sent_at = now;
+	add_reader(m, told);
+	return 0;
+}
+
+int
+sample_request(int s, svip_ms after, redis_server_told *told)
+{
+	struct sampler *m = &samplers[s];
+
+	if (m->answered == m->sent || m->sent_at <= after)
+		return ask(s, INFO_SAMPLE, told);
+	add_reader(m, told);
+	return 0;
+}
+
+int
+sample_request_full(int s, redis_server_told *told)
+{
+	return ask(s, INFO_ALL, told);
+}
+
+const struct sample *
+sample_of(int s)
+{
+	return &samplers[s].last;
+}
+
+bool
+sample_had_run_id(int s, uint64_t run_id)
+{
+	for (int i = 0; i < RUN_IDS_MAX && run_id != 0; i++) {
+		if (samplers[s].run_id[i] == run_id)
+			return true;
+	}
+	return false;
+}
+
+void
+sample_connection(int s)
+{
+	struct sampler *m = &samplers[s];
+
+	m->last = (struct sample){ 0 };
+	m->sent = m->answered = 0;
+	memset(m->reader, 0, sizeof(m->reader));
+}
+
+void
+sample_forget(int s)
+{
+	sample_connection(s);
+	memset(samplers[s].run_id, 0, sizeof(samplers[s].run_id));
+}
