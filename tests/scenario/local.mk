@@ -17,6 +17,8 @@ scenario_stories = \
 	%D%/test_refusals.c \
 	%D%/test_restart.c \
 	%D%/test_second_fault.c \
+	%D%/test_slow_servers.c \
+	%D%/test_stale_replicas.c \
 	%D%/test_status.c \
 	%D%/test_steering.c \
 	%D%/test_triggers.c

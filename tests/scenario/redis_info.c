@@ -40,13 +40,20 @@ position(const struct redis *r, struct reply *text)
 {
 	bool known = !is_starting(r);
 	bool own_id = r->master == NOBODY || r->needs_full_sync;
+	uint32_t offset = fake_redis_last(r)->offset;
+	uint32_t kept = r->backlog && known ? offset - r->backlog_from : 0;
 
 	reply_raw(text,
 	    "master_failover_state:no-failover\r\nmaster_replid:%s\r\nmaster_replid2:%s\r\n"
 	    "master_repl_offset:%u\r\nsecond_repl_offset:%lld\r\nrepl_backlog_active:%d\r\n",
 	    reply_id(known || own_id ? r->data.id : ~r->run_id),
-	    reply_id(known ? r->data.previous_id : 0), known ? fake_redis_last(r)->offset : 0,
+	    reply_id(known ? r->data.previous_id : 0), known ? offset : 0,
 	    known ? (long long)r->data.second_offset : -1, r->backlog);
+	if (kept > (uint32_t)r->backlog_bytes)
+		kept = (uint32_t)r->backlog_bytes;
+	reply_raw(text,
+	    "repl_backlog_size:%d\r\nrepl_backlog_first_byte_offset:%u\r\nrepl_backlog_histlen:%u\r\n",
+	    r->backlog_bytes, r->backlog ? (known ? offset : 0) - kept + 1 : 0, kept);
 }
 
 static void

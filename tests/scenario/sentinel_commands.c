@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The commands and events of a fake Sentinel, with the fields that Redis 7.0 prints. A command that
  * is unknown here fails the story, so that a new one cannot go unnoticed. */
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -252,6 +253,18 @@ set(struct fake_sentinel *s, const struct words *w, struct reply *out)
 	}
 }
 
+static void
+reset(struct fake_sentinel *s, const char *pattern, struct reply *out)
+{
+	bool matches = fnmatch(pattern, MASTER_NAME, 0) == 0;
+
+	if (matches) {
+		fake_sentinel_reset(s, true);
+		fake_sentinel_event(s, "+reset-master", s->master);
+	}
+	reply_raw(out, ":%d\r\n", matches);
+}
+
 /* Only fake Sentinels ask this, so hosts are numbers and the reply is one line. */
 static void
 is_master_down(struct fake_sentinel *s, const struct words *w, struct reply *out)
@@ -289,11 +302,6 @@ about_master(struct fake_sentinel *s, const struct words *w, struct reply *out)
 		force_failover(s, out);
 	} else if (words_are(w, "SENTINEL SET")) {
 		set(s, w, out);
-	} else if (words_are(w, "SENTINEL RESET")) {
-		fake_sentinel_reset(s, true);
-		fake_sentinel_flush(s);
-		fake_sentinel_event(s, "+reset-master", s->master);
-		reply_raw(out, ":1\r\n");
 	} else {
 		world_fail("the fake Sentinel does not know \"%s\"", w->line);
 	}
@@ -336,6 +344,8 @@ execute(struct fake_sentinel *s, struct link *l, const struct words *w, struct r
 		reply_raw(out, "*3\r\n$9\r\nsubscribe\r\n");
 		reply_bulk(out, w->word[1]);
 		reply_raw(out, ":1\r\n");
+	} else if (words_are(w, "SENTINEL RESET")) {
+		reset(s, w->word[2], out);
 	} else if (words_are(w, "SENTINEL MYID")) {
 		reply_bulk(out, id_of(s->host));
 	} else if (words_are(w, "SENTINEL IS-MASTER-DOWN-BY-ADDR")) {

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Failovers among servers that are loading, busy, or waiting for a disk. Each must end with a
+ * working cluster that has all the data. */
+#include "scenario.h"
+
+static void
+require_a_replica(void)
+{
+	for (int h = 0; h < world->n_hosts; h++)
+		world->redis[h].min_replicas = 1;
+}
+
+static void
+stall_storage(int ms)
+{
+	for (int h = A; h <= C; h++)
+		stall_disk(h, ms);
+}
+
+/* ---- replicas that Sentinel leaves with the old master ---- */
+
+SWEEP_BY(a_replica_that_loads_during_a_failover_follows_afterwards, 0, 1, 1)
+{
+	start(.before = require_a_replica);
+	restart_redis(C, 15000);
+	run(2000);
+	mark();
+	(at == 0 ? power_off : shut_down)(A);
+	run(40000 - elapsed());
+	CHECK(master() == B);
+	known_fault("nobody repeats the REPLICAOF that a loading replica has rejected");
+	CHECK(world->redis[C].master == B && healthy());
+}
+
+STORY(a_dead_replica_does_not_keep_the_others_from_following)
+{
+	start(.hosts = 5, .before = require_a_replica);
+	for (int h = A; h <= E; h++)
+		world->sentinel[h].first_replica = E;
+	power_off(A);
+	power_off(E);
+	run(50000);
+	CHECK(master() != A);
+	known_fault("a dead replica occupies the only parallel-syncs slot");
+	for (int h = B; h <= D; h++)
+		CHECK(h == master() || world->redis[h].master == master());
+	CHECK(healthy());
+}
+
+/* ---- disks that stall ---- */
+
+SWEEP_BY(a_dead_master_is_replaced_when_the_leaders_tilt_ends, 6000, 10000, 4000)
+{
+	start(.before = require_a_replica);
+	stall_storage(at);
+	power_off(A);
+	expect(at + 500, "+tilt");
+	run(36000);
+	if (at == 6000)
+		known_fault("svipd cancels a failover that is merely slow");
+	CHECK(healthy() && lost_writes() == 0);
+	for (int h = B; h <= C; h++)
+		CHECK(world->sentinel[h].failover_timeout_ms == 180000);
+}
+
+STORY(a_restarted_master_does_not_wait_for_a_leader_in_tilt)
+{
+	start();
+	stop_redis(A);
+	expect(100, "redis.A exits");
+	stall_storage(4000);
+	run(1000);
+	start_redis(A, SNAPSHOT, 0);
+	expect(4000, "+tilt");
+	run(60000);
+	CHECK(healthy() && lost_writes() == 0);
+	known_fault("the master stays paused until the leader's TILT ends");
+	BETWEEN(longest_outage(), 0, 9000);
+}
+
+/* ---- the copy with the most data ---- */
+
+SWEEP_BY(the_only_complete_replica_is_promoted_although_it_cannot_hold, 0, 1, 1)
+{
+	start();
+	if (at == 0)
+		svipctl(B, "maintenance on");
+	else
+		stop_svipd(B);
+	lock_out(C, true);
+	run(12000);
+	crash_redis(A);
+	run(100);
+	start_redis(A, SNAPSHOT, 0);
+	lock_out(C, false);
+	run(40000);
+	known_fault("svipd prefers a stale replica whose host can hold the VIP");
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(healthy());
+}
+
+STORY(a_confirmed_write_survives_on_a_busy_replica)
+{
+	start();
+	world->client[0].waits = true;
+	world->replication_cut[B] = true;
+	run(500);
+	crash_redis(A);
+	busy_redis(C, 2000);
+	run(10000);
+	CHECK(healthy());
+	known_fault("svipd does not wait for the replica with the most data");
+	BETWEEN(lost_confirmed_writes(), 0, 0);
+}
+
+STORY(deleted_keys_do_not_return_from_an_old_snapshot)
+{
+	start();
+	world->client[0].workload = DELETES;
+	run(18000);
+	CHECK(fake_redis_last(&world->redis[B])->keys == 0);
+	world->client[0].workload = IDLES;
+	crash_redis(A);
+	run(20);
+	start_redis(A, SNAPSHOT, 0);
+	run(15000);
+	known_fault("svipd dismisses replicas that are empty because their master was");
+	BETWEEN(fake_redis_last(&world->redis[master()])->keys, 0, 0);
+}
