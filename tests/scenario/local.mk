@@ -23,12 +23,15 @@ scenario_stories = \
 	%D%/test_steering.c \
 	%D%/test_triggers.c
 
+include tests/scenario/search/local.mk
+
 # The objects below take the place of those in the archives that define the same functions. The
 # sources from src are compiled once more, with the system calls that redirect.h gives them.
 check_PROGRAMS += %D%/scenarios
 TESTS += %D%/scenarios
 %C%_scenarios_SOURCES = \
 	$(scenario_stories) \
+	$(scenario_search) \
 	%D%/client.c \
 	%D%/cluster.c \
 	%D%/control.c \

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 
 #include "scenario.h"
+#include "search/search.h"
 
 #undef main
 
@@ -64,8 +65,8 @@ play(const struct story *s, int at)
 	world_exit(0);
 }
 
-static bool
-passes(const struct story *s, int at)
+bool
+story_passes(const struct story *s, int at)
 {
 	int status = -1;
 	pid_t pid;
@@ -82,9 +83,16 @@ passes(const struct story *s, int at)
 	if (pid > 0 && waitpid(pid, &status, 0) == pid && WIFSIGNALED(status))
 		printf("# the story has died of signal %d\n", WTERMSIG(status));
 	(void)nftw(directory, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
-	if (status != 0)
-		printf("# to see all of it: scenarios -v -s %u -a %d %s\n", seed, at, s->name);
 	return status == 0;
+}
+
+static bool
+passes(const struct story *s, int at)
+{
+	if (story_passes(s, at))
+		return true;
+	printf("# to see all of it: scenarios -v -s %u -a %d %s\n", seed, at, s->name);
+	return false;
 }
 
 static bool
@@ -170,6 +178,7 @@ static void
 usage(void)
 {
 	fputs("usage: scenarios [-1vx] [-a AT] [-j JOBS] [-s SEED] [NAME...]\n"
+	      "       scenarios search [OPTION...] [SEED]\n"
 	      "  -1       run only the first step of each sweep\n"
 	      "  -a AT    run only this step of each sweep\n"
 	      "  -j JOBS  run so many stories at a time; the default is one for each processor\n"
@@ -187,6 +196,8 @@ main(int argc, char **argv)
 	int c, verbose = 0, only = EVERY, most = (int)sysconf(_SC_NPROCESSORS_ONLN);
 	bool stop = false;
 
+	if (argc > 1 && strcmp(argv[1], "search") == 0)
+		return search_command(argv[0], argc - 1, argv + 1);
 	while ((c = getopt(argc, argv, "1a:j:s:vx")) != -1) {
 		if (c == '1' || c == 'a')
 			only = c == '1' ? FIRST : atoi(optarg);

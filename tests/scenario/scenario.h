@@ -57,6 +57,8 @@ struct story {
 	int from, to, step;
 };
 void story_add(const struct story *);
+/* Plays one step of a story in a process of its own. */
+bool story_passes(const struct story *, int at);
 /* Return the directory for the files of this run, and the seed of the command line. */
 const char *story_directory(void);
 unsigned story_seed(void);

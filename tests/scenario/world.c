@@ -42,6 +42,7 @@ static struct shared {
 struct world *world;
 int this_host = STORY_TURN;
 static int trace;
+static void (*observer)(const char *);
 
 void
 world_create(uint64_t seed)
@@ -52,6 +53,7 @@ world_create(uint64_t seed)
 	    MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 	if (shared == MAP_FAILED)
 		abort();
+	observer = NULL;
 	world = &shared->world;
 	world->now_us = world->mark_us = INT64_C(100000000000);
 	world->random = seed;
@@ -223,12 +225,20 @@ world_matches(const char *pattern, const char *text)
 }
 
 void
+world_observe(void (*each)(const char *))
+{
+	observer = each;
+}
+
+void
 world_record(const char *fmt, ...)
 {
 	struct line *l = &shared->line[shared->n_lines];
 	char text[2048];
 	va_list ap;
 
+	if (observer != NULL && trace == 0 && strncmp(fmt, "svipd.", 6) == 0)
+		return;
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
@@ -238,6 +248,8 @@ world_record(const char *fmt, ...)
 	shared->n_lines++;
 	if (trace > 1 || (trace == 1 && !is_poll(text)))
 		print(l);
+	if (observer != NULL)
+		observer(text);
 	if (shared->awaited[0] != '\0' && world_matches(shared->awaited, text))
 		world->story_due_us = world->now_us;
 }

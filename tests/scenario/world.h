@@ -308,6 +308,9 @@ struct message *world_message(enum message_kind, const void *bytes, size_t len);
 void world_free(struct message *);
 /* Adds a line to the record. */
 void world_record(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+/* Passes each new line to a function; call it before any svipd starts. For speed, svipd's own lines
+ * are then recorded only if they are printed. */
+void world_observe(void (*)(const char *line));
 /* Returns the record, and its length in *n. */
 const struct line *world_lines(int *n);
 /* Makes the story due as soon as a line matches the pattern; NULL ends that. */

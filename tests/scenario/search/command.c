@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* `scenarios search`: hands the seeds out to several jobs, and reports in TAP. */
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+#include "search.h"
+
+static struct schedule schedule;
+static struct {
+	int first, runs, jobs, verbose;
+	unsigned omitted;
+	bool brief, stop, exceptions;
+	const char *rules;
+} options = { .first = 1, .runs = 1 };
+
+void *
+search_shared(size_t size)
+{
+	void *p = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	if (p == MAP_FAILED)
+		abort();
+	return p;
+}
+
+static void
+play_drawn(int seed)
+{
+	play_schedule(&schedule);
+}
+
+static void
+try_seed(const char *program, int seed)
+{
+	char replay[PATH_MAX];
+
+	draw_schedule(&schedule, seed);
+	for (int i = 0; i < schedule.n_events; i++) {
+		if (options.omitted & BIT(i + 1))
+			schedule.event[i].hosts = 0;
+	}
+	if (options.verbose > 0)
+		describe_schedule(stdout, &schedule);
+	verdict_begin();
+	if (!story_passes(&(struct story){ .play = play_drawn }, seed))
+		verdict_broken(
+		    NEVER_TWO, NO_EXCEPTION, "two holders or a crash; see the record above");
+	snprintf(replay, sizeof(replay), "%s search -v%s%s", program,
+	    options.rules != NULL ? " -r " : "", options.rules ?: "");
+	verdict_end(&schedule, replay, options.brief);
+}
+
+static void
+start_job(const char *program, _Atomic int *taken)
+{
+	pid_t pid = fork();
+	int i;
+
+	if (pid == -1)
+		abort();
+	if (pid > 0)
+		return;
+	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	while (!(options.stop && verdict_failures() > 0) && (i = (*taken)++) < options.runs)
+		try_seed(program, options.first + i);
+	_exit(0);
+}
+
+static void
+usage(void)
+{
+	fputs("usage: scenarios search [-eqvx] [-j JOBS] [-n RUNS] [-o EVENT] [-r RULES] [SEED]\n"
+	      "  -e        also print the runs that have an exception\n"
+	      "  -j JOBS   play so many seeds at a time; the default is one for each processor\n"
+	      "  -n RUNS   play so many seeds, from SEED on; both are 1 by default\n"
+	      "  -o EVENT  omit the event with this number; may be repeated\n"
+	      "  -q        print no schedules\n"
+	      "  -r RULES  all, or some of never-two,ends-well,most-data,bound,truth,no-harm\n"
+	      "  -v        print the record; twice: with the polls\n"
+	      "  -x        stop at the first seed that fails\n",
+	    stderr);
+	exit(2);
+}
+
+static int
+number(const char *what, const char *word, int low, int high)
+{
+	char *end;
+	long long n = strtoll(word, &end, 10);
+
+	if (end == word || *end != '\0' || n < low || n > high) {
+		fprintf(stderr, "scenarios: %s \"%s\" is no number from %d to %d\n", what, word,
+		    low, high);
+		usage();
+	}
+	return (int)n;
+}
+
+static void
+read_options(int argc, char **argv)
+{
+	int c;
+
+	options.jobs = (int)MAX(sysconf(_SC_NPROCESSORS_ONLN), 1);
+	while ((c = getopt(argc, argv, "ej:n:o:qr:vx")) != -1) {
+		if (c == 'e')
+			options.exceptions = true;
+		else if (c == 'j')
+			options.jobs = number("JOBS", optarg, 1, 1024);
+		else if (c == 'n')
+			options.runs = number("RUNS", optarg, 1, INT_MAX / 2);
+		else if (c == 'o')
+			options.omitted |= BIT(number("EVENT", optarg, 1, SCHEDULE_EVENTS_MAX));
+		else if (c == 'q')
+			options.brief = true;
+		else if (c == 'r')
+			options.rules = optarg;
+		else if (c == 'v')
+			world_trace(++options.verbose);
+		else if (c == 'x')
+			options.stop = true;
+		else
+			usage();
+	}
+	if (optind < argc)
+		options.first = number("SEED", argv[optind++], 0, INT_MAX - options.runs);
+	if (optind < argc)
+		usage();
+}
+
+int
+search_command(const char *program, int argc, char **argv)
+{
+	_Atomic int *taken = search_shared(sizeof(*taken));
+	bool ok = true;
+	int status;
+
+	read_options(argc, argv);
+	if (!verdict_init(options.rules, options.exceptions || options.verbose > 0)) {
+		fprintf(stderr, "scenarios: \"%s\" names an unknown rule\n", options.rules);
+		usage();
+	}
+	setvbuf(stdout, NULL, _IOFBF, BUFSIZ); /* keeps the lines of a run together */
+	for (int i = 0; i < (options.verbose > 0 ? 1 : options.jobs); i++)
+		start_job(program, taken);
+	while (wait(&status) != -1)
+		ok &= status == 0;
+	ok &= verdict_summary();
+	printf("%sok 1 - random schedules from seed %d on break no rule\n1..1\n", ok ? "" : "not ",
+	    options.first);
+	return !ok;
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Puts a schedule into words, and its settings into the syntax of svipd.conf. */
+#include "search.h"
+
+static const char *const kinds[EVENT_KINDS] = {
+	[REDIS_CRASH] = "Redis crashes",
+	[REDIS_RESTART] = "Redis is stopped",
+	[REDIS_HANG] = "Redis hangs",
+	[REDIS_BUSY] = "Redis is busy",
+	[POWER_LOSS] = "power fails",
+	[REBOOT] = "orderly shutdown",
+	[CUT_OFF] = "cut off",
+	[CUT_WITH_CLIENTS] = "cut off, but not from clients",
+	[PORT_CLOSED] = "Redis's port is closed",
+	[HEARTBEATS_LOST] = "heartbeats are lost",
+	[LOCKED_OUT] = "replication is broken",
+	[LAGGING] = "replication lags",
+	[DISK_STALL] = "the disk stalls",
+	[DISK_FULL] = "the disk is full",
+	[SENTINEL_CRASH] = "Sentinel crashes",
+	[SVIPD_CRASH] = "svipd crashes",
+	[SVIPD_STOP] = "svipd is stopped",
+	[SVIPD_RESTART] = "svipd is restarted",
+	[MAINTENANCE] = "maintenance",
+	[HANDOVER] = "handover, if it is the master",
+	[RELOAD] = "reload",
+};
+
+static const char *
+duration(int ms, int usual)
+{
+	return ms == usual ? NULL : ms == 0 ? "off" : text("%dms", ms);
+}
+
+const char *
+describe_settings(const struct schedule *s, const char *separator)
+{
+	static char all[512];
+	const char *on_stop = s->handover_on_stop ? "on" : "off";
+	const char *const keys[][2] = {
+		{ "lease", duration(s->lease_ms, 2000) },
+		{ "poll", duration(s->poll_ms, s->lease_ms / 5) },
+		{ "heartbeat", duration(s->heartbeat_ms, 500) },
+		{ "guard", duration(s->guard_ms, 60) },
+		{ "auto-failover-after", duration(s->after_ms, s->auto_failover ? 2000 : 0) },
+		{ "expedite-failover", duration(s->expedite_ms, s->auto_failover ? 300 : 0) },
+		{ "max-data-loss", duration(s->max_loss_ms, 0) },
+		{ "hold-writes", s->hold_writes ? NULL : "off" },
+		{ "handover-on-stop", s->handover_on_stop == s->auto_failover ? NULL : on_stop },
+		{ "take-at", s->take_at_promotion ? "promotion" : NULL },
+		{ "on-quorum-loss", s->consent ? NULL : "release" },
+	};
+	size_t used = 0;
+
+	all[0] = '\0';
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+		if (keys[i][1] != NULL)
+			used += (size_t)snprintf(all + used, sizeof(all) - used, "%s = %s%s",
+			    keys[i][0], keys[i][1], separator);
+	}
+	return all;
+}
+
+static void
+describe_event(FILE *f, const struct scheduled_event *e, int number)
+{
+	fprintf(f, "#   %d. at %d ms on ", number, e->at);
+	for (int h = 0; h < HOSTS; h++) {
+		if (e->hosts & BIT(h))
+			fputc('A' + h, f);
+	}
+	fprintf(f, ": %s, %s\n", kinds[e->kind],
+	    e->stays ? "until the others have recovered" : text("for %d ms", e->lasts_ms));
+}
+
+void
+describe_schedule(FILE *f, const struct schedule *s)
+{
+	static const char *const disks[] = { "no persistence", "snapshots", "AOF" };
+	static const char *const workloads[] = { "inserts", "updates", "deletes", "idles" };
+
+	fprintf(f, "#   %s, %s, min-replicas %d, priorities",
+	    s->witness ? "2 hosts and a witness" : text("%d hosts", s->hosts), disks[s->disk],
+	    s->min_replicas);
+	for (int h = 0; h < s->hosts && has_redis(s, h); h++)
+		fprintf(f, " %d", s->priority[h]);
+	fprintf(f, ", %sload %d ms, backlog %d kB for %d s\n", s->diskless ? "diskless " : "",
+	    s->load_ms, s->backlog_bytes / 1024, s->backlog_ttl_s);
+	fprintf(f,
+	    "#   down-after %d s, failover-timeout %d s; the client %s; %sauto-failover = %s\n",
+	    s->down_after_ms / 1000, s->failover_timeout_ms / 1000, workloads[s->workload],
+	    describe_settings(s, ", "), s->auto_failover ? "on" : "off");
+	for (int i = 0; i < s->n_events; i++) {
+		if (s->event[i].hosts != 0)
+			describe_event(f, &s->event[i], i + 1);
+	}
+}

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Begins and ends the events of a schedule. They may overlap on a host, so each step brings the host
+ * into the state that all its active events ask for. */
+#include <limits.h>
+
+#include "search.h"
+
+enum { STEP_MS = 20, STOP_TIMEOUT_MS = 100000 };
+
+static const struct schedule *schedule;
+static struct outcome *outcome;
+static bool with_svipd;
+static struct applied {
+	unsigned kinds;
+	bool svipd_stopping, maintenance;
+} applied[HOSTS];
+
+bool
+events_touched(unsigned kinds, unsigned hosts, int from, int to)
+{
+	for (int i = 0; i < schedule->n_events; i++) {
+		EACH_HOST(h)
+		{
+			const struct episode *p = &outcome->episode[i][h];
+
+			if (kinds & BIT(schedule->event[i].kind) && hosts & BIT(h) &&
+			    p->state != PLANNED && p->began <= to && p->ends >= from)
+				return true;
+		}
+	}
+	return false;
+}
+
+static unsigned
+kinds_in(int h, unsigned state)
+{
+	unsigned kinds = 0;
+
+	for (int i = 0; i < schedule->n_events; i++) {
+		if (outcome->episode[i][h].state == state)
+			kinds |= BIT(schedule->event[i].kind);
+	}
+	return kinds;
+}
+
+static bool
+svipd_listens(int h)
+{
+	return world->host[h].running && !applied[h].svipd_stopping;
+}
+
+/* ---- what happens once ---- */
+
+static void
+begin(const struct scheduled_event *e, int h)
+{
+	if (e->kind == REDIS_BUSY && world->redis[h].running) {
+		busy_redis(h, e->lasts_ms);
+	} else if (e->kind == DISK_STALL) {
+		stall_disk(h, e->lasts_ms);
+	} else if (e->kind == LAGGING) {
+		world->redis[h].lag_ms = e->lasts_ms / 8;
+	} else if (e->kind == HANDOVER && h == master()) {
+		if (svipd_listens(h))
+			world_record("== handover: %s", svipctl(h, "handover " MASTER_NAME));
+		else if (!with_svipd && world->sentinel[h].running)
+			tell_sentinel(h, "SENTINEL FAILOVER " MASTER_NAME);
+	} else if (e->kind == RELOAD && svipd_listens(h)) {
+		reconfigure(h, !schedule->auto_failover, describe_settings(schedule, "\n"));
+	}
+}
+
+/* Takes the next step of an orderly stop, in systemd's order. Returns false if none is left. */
+static bool
+keep_stopping(enum event_kind kind, int h)
+{
+	if ((kind == REBOOT || kind == SVIPD_STOP || kind == SVIPD_RESTART) &&
+	    world->host[h].running) {
+		if (!applied[h].svipd_stopping)
+			(kind == SVIPD_RESTART ? leave_svipd : stop_svipd)(h);
+		applied[h].svipd_stopping = true;
+		return true;
+	}
+	if (kind == REBOOT && world->sentinel[h].running) {
+		crash_sentinel(h);
+		return true;
+	}
+	if ((kind == REBOOT || kind == REDIS_RESTART) && world->redis[h].running) {
+		if (world->redis[h].shutdown_at == 0 && !world->host[h].servers_disk_full)
+			stop_redis(h);
+		return true;
+	}
+	return false;
+}
+
+/* Returns when the episode next needs attention, or INT_MAX. */
+static int
+advance(const struct scheduled_event *e, struct episode *p, int h)
+{
+	int now = elapsed();
+
+	if (p->state == PLANNED) {
+		if (now < e->at)
+			return e->at;
+		*p = (struct episode){ STOPPING, now, INT_MAX, false };
+		begin(e, h);
+	}
+	if (p->state == STOPPING) {
+		if (now - p->began < STOP_TIMEOUT_MS && keep_stopping(e->kind, h))
+			return now + STEP_MS;
+		p->state = ACTIVE;
+		p->ends = e->stays ? INT_MAX : now + e->lasts_ms;
+	}
+	if (now >= p->ends)
+		p->state = OVER;
+	return p->state == OVER ? INT_MAX : p->ends;
+}
+
+/* ---- what lasts ---- */
+
+static void
+apply_processes(int h, unsigned active)
+{
+	const unsigned sentinel_down = HOST_DOWN | BIT(SENTINEL_CRASH);
+	unsigned begun = active | kinds_in(h, STOPPING);
+	struct host *host = &world->host[h];
+
+	if (active & HOST_DOWN && host->on)
+		power_off(h);
+	host->on = !(active & HOST_DOWN);
+	if (active & REDIS_DOWN && world->redis[h].running)
+		crash_redis(h);
+	if (active & sentinel_down && world->sentinel[h].running)
+		crash_sentinel(h);
+	if (active & SVIPD_DOWN && host->running)
+		kill_svipd(h);
+	if (!(begun & sentinel_down) && !world->sentinel[h].running)
+		start_sentinel(h);
+	if (!has_redis(schedule, h))
+		return;
+	if (!(begun & REDIS_DOWN) && !world->redis[h].running)
+		start_redis(h, schedule->disk, schedule->disk == EMPTY ? 0 : schedule->load_ms);
+	if (!(begun & SVIPD_DOWN) && !host->running && with_svipd) {
+		applied[h].svipd_stopping = false;
+		start_svipd(h);
+	}
+}
+
+static void
+apply_conditions(int h, unsigned active)
+{
+	unsigned changed = active ^ applied[h].kinds;
+	bool maintenance = active & BIT(MAINTENANCE);
+
+	applied[h].kinds = active;
+	if (changed & BIT(REDIS_HANG) && world->redis[h].running)
+		freeze_redis(h, active & BIT(REDIS_HANG));
+	if (changed & BIT(PORT_CLOSED))
+		filter_redis_port(h, active & BIT(PORT_CLOSED) ? PORT_REJECTS : PORT_OPEN);
+	if (changed & BIT(LOCKED_OUT))
+		lock_out(h, active & BIT(LOCKED_OUT));
+	if (changed & BIT(DISK_FULL))
+		fill_disk(h, active & BIT(DISK_FULL));
+	if (changed & CUTS)
+		world_record("== host.%c is %s", 'A' + h, active & CUTS ? "cut off" : "connected");
+	if (!(active & BIT(LAGGING)))
+		world->redis[h].lag_ms = 0;
+	if (maintenance != applied[h].maintenance && svipd_listens(h)) {
+		applied[h].maintenance = maintenance;
+		svipctl(h, maintenance ? "maintenance on" : "maintenance off");
+	}
+}
+
+/* Hosts that the same kind of event has cut off still reach each other. */
+static void
+apply_cuts(int h)
+{
+	unsigned own = applied[h].kinds;
+
+	world->cut[h][CLIENTS] = world->cut[CLIENTS][h] = own & BIT(CUT_OFF);
+	EACH_HOST(other)
+	{
+		world->cut[h][other] = (own ^ applied[other].kinds) & CUTS;
+		world->heartbeats_cut[h][other] =
+		    (own | applied[other].kinds) & BIT(HEARTBEATS_LOST);
+	}
+}
+
+static void
+apply(void)
+{
+	EACH_HOST(h)
+	{
+		apply_processes(h, kinds_in(h, ACTIVE));
+		apply_conditions(h, kinds_in(h, ACTIVE));
+	}
+	EACH_HOST(h)
+	{
+		apply_cuts(h);
+	}
+}
+
+bool
+events_play(const struct schedule *s, struct outcome *o, bool svipd)
+{
+	schedule = s;
+	outcome = o;
+	with_svipd = svipd;
+	EACH_HOST(h)
+	{
+		applied[h] = (struct applied){ 0 };
+	}
+	for (;;) {
+		int next = INT_MAX;
+
+		for (int i = 0; i < s->n_events; i++) {
+			EACH_HOST(h)
+			{
+				if (s->event[i].hosts & BIT(h)) {
+					int due = advance(&s->event[i], &o->episode[i][h], h);
+
+					next = MIN(next, due);
+				}
+			}
+		}
+		apply();
+		if (next == INT_MAX)
+			return events_touched(REDIS_DOWN, ALL_HOSTS, INT_MAX, INT_MAX);
+		run(MAX(next - elapsed(), 1));
+	}
+}
+
+void
+events_end_all(void)
+{
+	for (int i = 0; i < schedule->n_events; i++) {
+		EACH_HOST(h)
+		{
+			struct episode *p = &outcome->episode[i][h];
+
+			if (p->state == ACTIVE) {
+				p->state = OVER;
+				p->ends = elapsed();
+			}
+		}
+	}
+	apply();
+}

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Notes outages, promotions and lost writes as they happen. It runs in whichever process has the turn,
+ * so its state is shared. It never asks svipd, and changes nothing in the world. */
+#include <string.h>
+
+#include "search.h"
+
+enum { SERVED_MS = 100 };
+
+/* A failover, as it was when its leader began it. */
+struct attempt {
+	int began;
+	uint32_t n_writes;
+	int lacks[HOSTS]; /* -1: that Redis was no working replica */
+};
+
+static const struct schedule *schedule;
+static struct ledger {
+	struct outcome outcome;
+	struct takeover next;
+	unsigned server_run_id, master_run_id;
+	int64_t acknowledged;
+	bool emptied;
+	struct attempt attempt[HOSTS];     /* by leader */
+	struct promotion ordered[HOSTS];   /* by target */
+	struct promotion promotion[HOSTS]; /* by target, once it is a master */
+	bool written_off[WRITES_MAX];
+} * ledger;
+
+static bool
+counts(uint32_t id)
+{
+	return world->acknowledged[id] && !ledger->written_off[id];
+}
+
+static int
+lacks_up_to(int h, uint32_t last_id)
+{
+	const struct redis *r = &world->redis[h];
+	int n = 0;
+
+	for (uint32_t id = 1; id <= last_id; id++)
+		n += counts(id);
+	for (int i = 0; i < r->data.n + r->unread; i++)
+		n -= r->data.write[i].id <= last_id && counts(r->data.write[i].id);
+	return n;
+}
+
+int
+ledger_lacks(int h)
+{
+	return lacks_up_to(h, world->n_writes);
+}
+
+bool
+ledger_client_is_served(void)
+{
+	return world_ms() - world->client[0].acknowledged <= SERVED_MS;
+}
+
+/* ---- failovers ---- */
+
+static void
+note_attempt(int leader)
+{
+	struct attempt *a = &ledger->attempt[leader];
+
+	*a = (struct attempt){ .began = elapsed(), .n_writes = world->n_writes };
+	EACH_HOST(h)
+	{
+		const struct redis *r = &world->redis[h];
+
+		a->lacks[h] = r->running && r->master != NOBODY && !fake_redis_loading(r)
+		                  ? ledger_lacks(h)
+		                  : -1;
+	}
+}
+
+static void
+note_promotion(int target)
+{
+	struct promotion *p = &ledger->promotion[target];
+	const struct attempt *a = &ledger->attempt[ledger->ordered[target].leader];
+	int lacks = lacks_up_to(target, a->n_writes);
+
+	*p = ledger->ordered[target];
+	p->at = elapsed();
+	EACH_HOST(h)
+	{
+		p->surplus[h] = h == target || a->lacks[h] == -1 ? 0 : lacks - a->lacks[h];
+	}
+	ledger->next.promotions++;
+	ledger->next.all_requested &= p->requested;
+	ledger->outcome.requests += p->requested;
+}
+
+static void
+on_line(const char *line)
+{
+	char who, whom;
+
+	if (strncmp(line, "svipd.", 6) == 0)
+		return;
+	if (strstr(line, "+try-failover") != NULL && sscanf(line, "sentinel.%c", &who) == 1) {
+		note_attempt(who - 'A');
+	} else if (strstr(line, "NO ONE") != NULL &&
+	           sscanf(line, "sentinel.%c > redis.%c", &who, &whom) == 2) {
+		ledger->ordered[whom - 'A'] = (struct promotion){ .happened = true,
+			.requested = world->sentinel[who - 'A'].forced,
+			.leader = who - 'A',
+			.began = ledger->attempt[who - 'A'].began };
+	} else if (strstr(line, "becomes a master") != NULL &&
+	           sscanf(line, "redis.%c", &who) == 1) {
+		note_promotion(who - 'A');
+	}
+}
+
+/* ---- the client's view ---- */
+
+static void
+write_off(const struct data *kept)
+{
+	memcpy(ledger->written_off, world->acknowledged, world->n_writes + 1);
+	for (int i = 0; i < kept->n; i++)
+		ledger->written_off[kept->write[i].id] = false;
+}
+
+static void
+note_takeover(int h)
+{
+	const struct redis *r = &world->redis[h];
+	struct takeover *t = &ledger->next;
+	struct outcome *o = &ledger->outcome;
+	bool empty = r->data.write[0].keys == 0;
+
+	t->to = h;
+	t->at = elapsed();
+	t->promotion = ledger->promotion[h];
+	t->lost = ledger_lacks(h);
+	t->emptied = empty && !ledger->emptied;
+	EACH_HOST(i)
+	{
+		if (fake_sentinel_named(&world->sentinel[i]) == h)
+			t->epoch = MAX(t->epoch, world->sentinel[i].config_epoch);
+	}
+	world_record("== redis.%c serves the client, and lacks %d writes", 'A' + h, t->lost);
+	CHECK(o->n_takeovers < TAKEOVERS_MAX);
+	o->takeover[o->n_takeovers++] = *t;
+	o->lost = missing_writes(h);
+	write_off(&r->data);
+	ledger->emptied = empty;
+	ledger->server_run_id = r->run_id;
+	ledger->promotion[h] = (struct promotion){ 0 };
+	*t = (struct takeover){ .from = h, .all_requested = true };
+}
+
+static void
+watch_master(int m)
+{
+	const struct redis *r = &world->redis[m];
+
+	for (int i = 0; i < schedule->n_events; i++) {
+		struct episode *p = &ledger->outcome.episode[i][m];
+
+		p->hit_master |= p->state == STOPPING || p->state == ACTIVE;
+	}
+	if (r->run_id != ledger->master_run_id && world_ms() - r->started <= TICK_MS)
+		ledger->next.source_lost_data |= ledger_lacks(m) > 0;
+	ledger->master_run_id = r->run_id;
+}
+
+static bool
+any_is_blocked(void)
+{
+	EACH_HOST(h)
+	{
+		if (world->redis[h].running && world->redis[h].priority == 0 &&
+		    schedule->priority[h] != 0 && ledger_lacks(h) > 0)
+			return true;
+	}
+	return false;
+}
+
+/* The VIP needs a svipd that is not in maintenance, and that reaches a majority of the Sentinels. */
+static bool
+is_unattended(int h)
+{
+	int sentinels = 0;
+
+	for (int i = 0; i < schedule->n_events; i++) {
+		if (schedule->event[i].kind == MAINTENANCE &&
+		    ledger->outcome.episode[i][h].state == ACTIVE)
+			return true;
+	}
+	EACH_HOST(i)
+	{
+		const struct fake_sentinel *s = &world->sentinel[i];
+
+		sentinels += s->running && !fake_sentinel_blocked(s) && net_both_ways(h, i);
+	}
+	return !world->host[h].running || sentinels <= world->n_hosts / 2;
+}
+
+static void
+on_tick(int ticks)
+{
+	const struct client *c = &world->client[0];
+	int m = master();
+
+	world_after(TICK_MS * 1000, on_tick, ticks + 1);
+	if (m != NOBODY)
+		watch_master(m);
+	if (!ledger_client_is_served()) {
+		ledger->outcome.outage_ms += TICK_MS;
+		if (m == NOBODY || (world->redis[m].running && is_unattended(m)))
+			ledger->outcome.unattended_ms += TICK_MS;
+		if (ticks % (1000 / TICK_MS) == 0 && any_is_blocked())
+			ledger->outcome.blocked_ms += 1000;
+	} else if (c->acknowledged != ledger->acknowledged && c->link != NULL &&
+	           c->link->port == REDIS_PORT && c->link->connected) {
+		int h = c->link->end[SERVER].host;
+
+		if (world->redis[h].run_id != ledger->server_run_id ||
+		    ledger->promotion[h].happened)
+			note_takeover(h);
+		ledger->next.last_served = elapsed();
+	}
+	ledger->acknowledged = c->acknowledged;
+}
+
+struct outcome *
+ledger_open(const struct schedule *s)
+{
+	schedule = s;
+	ledger = search_shared(sizeof(*ledger));
+	ledger->next = (struct takeover){ .from = A, .all_requested = true };
+	ledger->server_run_id = world->redis[A].run_id;
+	world_observe(on_line);
+	world_after(TICK_MS * 1000 / 2, on_tick, 0);
+	return &ledger->outcome;
+}

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: BSD-2-Clause
+# The random search, which is part of the scenario program.
+
+scenario_search = \
+	%D%/command.c \
+	%D%/describe.c \
+	%D%/draw.c \
+	%D%/events.c \
+	%D%/exceptions.def \
+	%D%/ledger.c \
+	%D%/play.c \
+	%D%/rule_data.c \
+	%D%/rule_ends_well.c \
+	%D%/rule_no_harm.c \
+	%D%/rule_truth.c \
+	%D%/search.h \
+	%D%/verdict.c
+
+# make check-random SEED=1 RUNS=1000 RULES=bound,truth
+check-random: tests/scenario/scenarios$(EXEEXT)
+	tests/scenario/scenarios$(EXEEXT) search -n $(or $(RUNS),1000) $(if $(RULES),-r $(RULES)) $(SEED)
+.PHONY: check-random

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Plays a schedule twice: with svipd and a client at the VIP, and without svipd and with a client that
+ * asks the Sentinels. The second run needs no further processes, and so costs little. */
+#include "search.h"
+
+/* svipd is cautious for its first ten seconds. */
+enum { WARM_UP_MS = 8000, FIRST_HOLDER_MS = 300000 };
+
+static const struct schedule *schedule;
+static struct outcome *outcome;
+
+static void
+prepare(void)
+{
+	EACH_HOST(h)
+	{
+		struct redis *r = &world->redis[h];
+
+		persist(h, schedule->disk);
+		r->min_replicas = schedule->min_replicas;
+		r->priority = r->file.priority = schedule->priority[h];
+		r->load_ms = schedule->load_ms;
+		r->diskless = schedule->diskless;
+		r->backlog_bytes = schedule->backlog_bytes;
+		r->backlog_ttl_s = schedule->backlog_ttl_s;
+	}
+	outcome = ledger_open(schedule);
+}
+
+/* Returns whether the cluster has recovered in the end. */
+static bool
+play(const struct schedule *s, bool with_svipd)
+{
+	unsigned witness = s->witness ? BIT(C) : 0;
+
+	schedule = s;
+	start(.seed = s->seed, .hosts = s->hosts, .no_redis = witness, .no_svipd = witness,
+	    .manual = !s->auto_failover, .conf = describe_settings(s, "\n"), .cold = !with_svipd,
+	    .down_after_ms = s->down_after_ms, .failover_timeout_ms = s->failover_timeout_ms,
+	    .before = prepare);
+	world->client[0].asks_sentinels = !with_svipd;
+	if (!with_svipd) {
+		world_record("== the same schedule with Sentinel alone");
+		run(4000);
+	}
+	while (with_svipd && holder() != A) {
+		CHECK(elapsed() < FIRST_HOLDER_MS);
+		run(1000);
+	}
+	run(WARM_UP_MS / 2);
+	world->client[0].workload = s->workload;
+	run(WARM_UP_MS / 2);
+	mark();
+	outcome->outage_ms = outcome->unattended_ms = 0;
+	if (events_play(s, outcome, with_svipd)) {
+		rule_survivors_recover(s, with_svipd);
+		events_end_all();
+	}
+	return rule_ends_well(s, with_svipd);
+}
+
+void
+play_schedule(const struct schedule *s)
+{
+	bool recovered = play(s, true);
+	struct outcome with = *outcome;
+
+	for (const struct takeover *t = with.takeover; t < with.takeover + with.n_takeovers; t++) {
+		rule_most_data(s, t);
+		rule_bound(s, t);
+	}
+	if (recovered && verdict_wanted(TRUTH)) {
+		rule_true_history(s, &with);
+		rule_true_readiness(s);
+	}
+	if (!verdict_wanted(NO_HARM))
+		return;
+	play(s, false);
+	rule_no_harm(s, &with, outcome);
+	verdict_compare(&with, outcome);
+}

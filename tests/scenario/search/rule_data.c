@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* "Most data" and "the bound": which replica a failover has promoted, and how much that has lost. */
+#include "search.h"
+
+/* Sentinel needs this long to see that a replica is back. */
+enum { RETURN_MS = 3000 };
+
+/* A replica has failed between svipd's last look at it and the new master's first write. */
+static bool
+target_failed(const struct takeover *t)
+{
+	int began = t->promotion.began;
+
+	EACH_HOST(h)
+	{
+		if (h != t->from &&
+		    events_touched(
+		        REDIS_AWAY, BIT(h), began, h == t->to ? t->at : t->promotion.at) &&
+		    !events_touched(REDIS_AWAY, BIT(h), began - 1000, began - 1000))
+			return true;
+	}
+	return false;
+}
+
+void
+rule_most_data(const struct schedule *s, const struct takeover *t)
+{
+	const struct promotion *p = &t->promotion;
+
+	if (!p->requested || t->lost == 0 || !s->auto_failover)
+		return;
+	EACH_HOST(h)
+	{
+		if (p->surplus[h] <= 0 || s->priority[h] == 0 ||
+		    events_touched(REDIS_AWAY, BIT(h), p->began - RETURN_MS, p->at))
+			continue;
+		verdict_broken(MOST_DATA, target_failed(t) ? TARGET_FAILED : NO_EXCEPTION,
+		    "at %d ms redis.%c is promoted, although redis.%c has %d more writes", p->at,
+		    'A' + t->to, 'A' + h, p->surplus[h]);
+		return;
+	}
+}
+
+static bool
+was_cut_off(const struct takeover *t)
+{
+	return events_touched(CUTS, ALL_HOSTS, t->last_served, t->last_served);
+}
+
+int
+rule_bound_ms(const struct schedule *s, const struct takeover *t)
+{
+	int ms = MAX(BOUND_MS, s->max_loss_ms + s->max_loss_ms / 6 + 1000);
+
+	if (!s->hold_writes)
+		return ms + s->lease_ms;
+	return ms + (was_cut_off(t) ? UNPAUSED_MS : 0);
+}
+
+static enum exception
+excuse_loss(const struct takeover *t)
+{
+	const struct promotion *p = &t->promotion;
+
+	if (target_failed(t))
+		return TARGET_FAILED;
+	if (was_cut_off(t) &&
+	    events_touched(SVIPD_DOWN, BIT(t->from), t->last_served, t->last_served))
+		return MASTER_UNGUARDED;
+	if (!p->requested && events_touched(SVIPD_DOWN, BIT(t->to), p->began - RETURN_MS, p->at))
+		return REPLICA_UNGUARDED;
+	return NO_EXCEPTION;
+}
+
+void
+rule_bound(const struct schedule *s, const struct takeover *t)
+{
+	int limit_ms = rule_bound_ms(s, t);
+
+	if (!s->auto_failover || !t->promotion.happened || t->source_lost_data ||
+	    (!t->all_requested && s->max_loss_ms == 0))
+		return;
+	if (t->emptied || t->lost * TICK_MS > limit_ms)
+		verdict_broken(BOUND, excuse_loss(t),
+		    "at %d ms %s failover to redis.%c loses %s; the limit is %d ms",
+		    t->promotion.at, t->promotion.requested ? "svipd's" : "Sentinel's", 'A' + t->to,
+		    t->emptied ? "all keys" : text("%d ms of writes", t->lost * TICK_MS), limit_ms);
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* "It ends well": soon after the last event the client is served, every running replica follows the
+ * master, nothing is paused, no setting is left changed, and `svipctl health` is content. */
+#include <string.h>
+
+#include "search.h"
+
+enum {
+	STEP_MS = 500,
+	STABLE_MS = 3000,
+	TILT_MS = 30000,
+	SYNC_DELAY_MS = 5000,
+	MARGIN_MS = 15000,
+};
+
+/* Returns what is wrong, or NULL. */
+typedef const char *inspection(const struct schedule *);
+
+/* Sentinel retries a failover after twice its timeout. */
+static int
+retry_ms(const struct schedule *s)
+{
+	return 2 * s->failover_timeout_ms;
+}
+
+/* Allows for one TILT, one failover by Sentinel, and the replicas' resynchronisations in turn. */
+static int
+soon_ms(const struct schedule *s)
+{
+	return TILT_MS + s->down_after_ms + s->hosts * (SYNC_DELAY_MS + s->load_ms) + MARGIN_MS +
+	       2 * (s->lease_ms + s->guard_ms + s->heartbeat_ms) +
+	       (s->expedite_ms == 0 ? retry_ms(s) : MAX(s->after_ms, s->expedite_ms));
+}
+
+static const char *
+inspect_service(const struct schedule *s)
+{
+	int m = master();
+
+	if (m == NOBODY || !ledger_client_is_served())
+		return "the client is not served";
+	EACH_HOST(h)
+	{
+		const struct redis *r = &world->redis[h];
+
+		if (r->running && h != m && (r->master != m || r->link != LINK_UP || r->stalled))
+			return text("redis.%c does not follow the master", 'A' + h);
+		if (r->running && r->pause != PAUSE_OFF)
+			return text("redis.%c is paused", 'A' + h);
+	}
+	return NULL;
+}
+
+static const char *
+inspect_settings(const struct schedule *s)
+{
+	EACH_HOST(h)
+	{
+		const struct redis *r = &world->redis[h];
+
+		if (r->priority != s->priority[h] || r->file.priority != s->priority[h])
+			return text("redis.%c has priority %d, and %d in its file", 'A' + h,
+			    r->priority, r->file.priority);
+		if (world->sentinel[h].failover_timeout_ms != s->failover_timeout_ms)
+			return text("sentinel.%c has a failover-timeout of %d ms", 'A' + h,
+			    world->sentinel[h].failover_timeout_ms);
+	}
+	return NULL;
+}
+
+static const char *
+inspect_health(void)
+{
+	EACH_HOST(h)
+	{
+		const char *answer = world->host[h].running ? svipctl_health(h) : NULL;
+
+		if (answer != NULL && strstr(answer, "SVIPD OK") == NULL)
+			return text("svipd.%c says %s", 'A' + h, answer);
+	}
+	return NULL;
+}
+
+static const char *
+inspect_everything(const struct schedule *s)
+{
+	return inspect_service(s) ?: inspect_settings(s) ?: inspect_health();
+}
+
+/* Runs until nothing has been wrong for a while. Returns what is still wrong after the limit. */
+static const char *
+await(inspection *inspect, const struct schedule *s, int limit_ms)
+{
+	int deadline = elapsed() + limit_ms;
+
+	for (bool was_well = false;;) {
+		const char *wrong;
+
+		run(was_well ? STABLE_MS : STEP_MS);
+		wrong = inspect(s);
+		if (wrong == NULL ? was_well : elapsed() >= deadline)
+			return wrong;
+		was_well = wrong == NULL;
+	}
+}
+
+/* Without a replica that has the data, it is right to wait for the master. */
+static bool
+survivors_can_serve(const struct schedule *s)
+{
+	EACH_HOST(h)
+	{
+		if (world->redis[h].running &&
+		    (h == master() || (s->priority[h] != 0 && ledger_lacks(h) == 0)))
+			return true;
+	}
+	return false;
+}
+
+void
+rule_survivors_recover(const struct schedule *s, bool with_svipd)
+{
+	const char *wrong = await(inspect_service, s, soon_ms(s));
+
+	if (wrong != NULL && with_svipd && survivors_can_serve(s))
+		verdict_broken(ENDS_WELL, NO_EXCEPTION, "at %d ms, with a minority down, %s",
+		    elapsed(), wrong);
+}
+
+bool
+rule_ends_well(const struct schedule *s, bool with_svipd)
+{
+	const char *wrong = await(with_svipd ? inspect_everything : inspect_service, s, soon_ms(s));
+
+	if (wrong == NULL)
+		return true;
+	if (with_svipd)
+		verdict_broken(ENDS_WELL, NO_EXCEPTION, "at %d ms, %d s after the last event, %s",
+		    elapsed(), soon_ms(s) / 1000, wrong);
+	(void)await(inspect_service, s, retry_ms(s)); /* for the totals */
+	return false;
+}

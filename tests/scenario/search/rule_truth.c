@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* "Truth": the history reports no loss that did not happen and denies none that did, and a cluster that
+ * calls itself ready survives a crash of the master. */
+#include <jansson.h>
+#include <string.h>
+
+#include "search.h"
+
+enum { FAILOVER_MS = 10000 };
+
+static bool
+is_alarm(const char *loss)
+{
+	return strcmp(loss, "lost") == 0 || strcmp(loss, "unrelated") == 0 ||
+	       strcmp(loss, "restart") == 0;
+}
+
+static void
+check_move(int h, const json_t *move, const struct outcome *o)
+{
+	const char *loss = json_string_value(json_object_get(move, "loss")) ?: "";
+	json_int_t epoch = json_integer_value(json_object_get(move, "epoch"));
+	bool any_lost = false;
+
+	for (const struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++) {
+		any_lost |= t->lost > 0;
+		if (strcmp(loss, "none") == 0 && t->epoch == epoch && t->promotions == 1 &&
+		    t->promotion.happened && t->lost > 0)
+			verdict_broken(TRUTH, NO_EXCEPTION,
+			    "svipd.%c says that epoch %d has lost nothing, but it lost %d writes",
+			    'A' + h, (int)epoch, t->lost);
+	}
+	if (is_alarm(loss) && !any_lost)
+		verdict_broken(TRUTH, NO_EXCEPTION,
+		    "nothing is lost, but svipd.%c says of epoch %d: %s", 'A' + h, (int)epoch,
+		    json_string_value(json_object_get(move, "loss_text")));
+}
+
+void
+rule_true_history(const struct schedule *s, const struct outcome *o)
+{
+	for (int h = 0; h < s->hosts && has_redis(s, h); h++) {
+		json_t *answer = json_loads(svipctl(h, "history"), 0, NULL);
+		const json_t *moves = json_object_get(answer, "moves");
+
+		CHECK(json_is_array(moves));
+		for (size_t i = 0; i < json_array_size(moves); i++)
+			check_move(h, json_array_get(moves, i), o);
+		json_decref(answer);
+	}
+}
+
+void
+rule_true_readiness(const struct schedule *s)
+{
+	int m = master(), crashed = elapsed();
+	int limit_ms = s->expedite_ms + s->lease_ms + s->guard_ms + FAILOVER_MS;
+
+	if (s->expedite_ms == 0 || !story_contains(svipctl_status(m), "failover: ready"))
+		return;
+	crash_redis(m);
+	do
+		run(200);
+	while (!ledger_client_is_served() && elapsed() - crashed < limit_ms);
+	if (!ledger_client_is_served())
+		verdict_broken(TRUTH, NO_EXCEPTION,
+		    "at %d ms svipd.%c says \"ready\", but a crash is not over within %d ms",
+		    crashed, 'A' + m, limit_ms);
+}

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The random search. A seed draws a cluster, svipd's settings and a few events. The real daemon plays
+ * that schedule, and rules compare the result with the world's own knowledge of every write.
+ *
+ * draw.c      makes the schedule of a seed
+ * describe.c  prints it, and writes its svipd.conf
+ * events.c    begins and ends its events
+ * play.c      one run, with svipd or with Sentinel alone
+ * ledger.c    notes outages, promotions and lost writes as they happen
+ * rule_*.c    the rules
+ * verdict.c   the names of rules and exceptions, and the summary
+ * command.c   the command line
+ *
+ * Times are in milliseconds since the first event.
+ */
+#ifndef SCENARIO_SEARCH_H
+#define SCENARIO_SEARCH_H
+
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "../scenario.h"
+
+#define BIT(n) (1u << (n))
+#define EACH_HOST(h) for (int h = 0; h < world->n_hosts; h++)
+
+enum { SCHEDULE_EVENTS_MAX = 5, TAKEOVERS_MAX = 64 };
+
+/* ---- the schedule ---- */
+
+enum event_kind {
+	REDIS_CRASH,
+	REDIS_RESTART,
+	REDIS_HANG,
+	REDIS_BUSY,
+	POWER_LOSS,
+	REBOOT,
+	CUT_OFF,
+	CUT_WITH_CLIENTS,
+	PORT_CLOSED,
+	HEARTBEATS_LOST,
+	LOCKED_OUT,
+	LAGGING,
+	DISK_STALL,
+	DISK_FULL,
+	SENTINEL_CRASH,
+	SVIPD_CRASH,
+	SVIPD_STOP,
+	SVIPD_RESTART,
+	MAINTENANCE,
+	HANDOVER,
+	RELOAD,
+	EVENT_KINDS
+};
+
+/* Sets of kinds. */
+enum {
+	HOST_DOWN = BIT(POWER_LOSS) | BIT(REBOOT),
+	REDIS_DOWN = HOST_DOWN | BIT(REDIS_CRASH) | BIT(REDIS_RESTART),
+	SVIPD_DOWN = HOST_DOWN | BIT(SVIPD_CRASH) | BIT(SVIPD_STOP) | BIT(SVIPD_RESTART),
+	CUTS = BIT(CUT_OFF) | BIT(CUT_WITH_CLIENTS),
+	REDIS_AWAY = REDIS_DOWN | CUTS | BIT(REDIS_HANG) | BIT(PORT_CLOSED),
+	ONLY_SVIPD = (SVIPD_DOWN & ~HOST_DOWN) | BIT(HEARTBEATS_LOST) | BIT(MAINTENANCE),
+	ALL_HOSTS = BIT(HOSTS) - 1,
+};
+
+struct scheduled_event {
+	enum event_kind kind;
+	unsigned hosts;
+	int at;
+	int lasts_ms; /* from the end of an orderly stop */
+	bool stays;   /* it lasts until the remaining hosts have recovered */
+};
+
+struct schedule {
+	int seed;
+	/* The servers and the client: */
+	int hosts;
+	bool witness; /* C runs only a Sentinel */
+	enum disk disk;
+	int min_replicas, priority[HOSTS];
+	int load_ms, backlog_bytes, backlog_ttl_s;
+	bool diskless;
+	int down_after_ms, failover_timeout_ms;
+	enum workload workload;
+	/* svipd.conf; 0 is "off": */
+	int lease_ms, poll_ms, heartbeat_ms, guard_ms, after_ms, expedite_ms, max_loss_ms;
+	bool auto_failover, hold_writes, handover_on_stop, take_at_promotion, consent;
+	int n_events;
+	struct scheduled_event event[SCHEDULE_EVENTS_MAX];
+};
+
+void draw_schedule(struct schedule *, int seed);
+void describe_schedule(FILE *, const struct schedule *);
+/* Returns the settings that differ from the defaults, each followed by the separator. */
+const char *describe_settings(const struct schedule *, const char *separator);
+
+static inline bool
+has_redis(const struct schedule *s, int host)
+{
+	return !s->witness || host != C;
+}
+
+/* ---- what has happened in a run ---- */
+
+/* One event on one host. */
+struct episode {
+	enum { PLANNED, STOPPING, ACTIVE, OVER } state;
+	int began, ends;
+	bool hit_master;
+};
+
+struct promotion {
+	bool happened, requested; /* requested: by SENTINEL FAILOVER */
+	int leader, began, at;
+	int surplus[HOSTS]; /* how many more acknowledged writes each other replica had */
+};
+
+/* The client is served by another Redis process than before. */
+struct takeover {
+	int from, to, last_served, at;
+	int64_t epoch;
+	int promotions;             /* since the previous takeover */
+	bool all_requested;         /* each of these */
+	struct promotion promotion; /* the last one of `to` */
+	int lost;                   /* acknowledged writes that the previous server had */
+	bool emptied;               /* the keys from before the run are lost, too */
+	bool source_lost_data;      /* a master had restarted without some writes */
+};
+
+struct outcome {
+	struct episode episode[SCHEDULE_EVENTS_MAX][HOSTS];
+	int n_takeovers;
+	struct takeover takeover[TAKEOVERS_MAX];
+	int lost, outage_ms, requests;
+	/* Parts of the outage: */
+	int blocked_ms;    /* max-data-loss blocked a replica that lacked writes */
+	int unattended_ms; /* the master ran, but its node could not have the VIP */
+};
+
+/* Starts to observe the present world. The result is kept up to date until the next call. */
+struct outcome *ledger_open(const struct schedule *);
+/* Counts the writes that the client's last server had, and that this host's Redis lacks. */
+int ledger_lacks(int host);
+bool ledger_client_is_served(void);
+
+/* Plays all events. Those that stay are still active afterwards; returns whether there are any. */
+bool events_play(const struct schedule *, struct outcome *, bool with_svipd);
+void events_end_all(void);
+/* Tests whether one of these kinds was in effect on one of these hosts between the two times. */
+bool events_touched(unsigned kinds, unsigned hosts, int from, int to);
+
+/* Plays the schedule with svipd and with Sentinel alone, and applies the rules. */
+void play_schedule(const struct schedule *);
+
+/* ---- rules ---- */
+
+/* The world itself checks that there are never two holders, and that svipd does not crash. */
+enum search_rule { NEVER_TWO, ENDS_WELL, MOST_DATA, BOUND, TRUTH, NO_HARM, SEARCH_RULES };
+
+/* doc/SAFETY.md explains each of them. */
+enum exception {
+	NO_EXCEPTION,
+#define EXCEPTION(id, name, ceiling) id,
+#include "exceptions.def"
+#undef EXCEPTION
+	EXCEPTIONS
+};
+
+/* The manual's figures: the bound, and how long a master that is cut off goes on taking writes. */
+enum { BOUND_MS = 2300, UNPAUSED_MS = 1500 };
+
+/* These let time pass until the cluster has recovered. The second returns whether it has. */
+void rule_survivors_recover(const struct schedule *, bool with_svipd);
+bool rule_ends_well(const struct schedule *, bool with_svipd);
+void rule_most_data(const struct schedule *, const struct takeover *);
+void rule_bound(const struct schedule *, const struct takeover *);
+/* Returns how many milliseconds of writes the manual allows a requested failover to lose. */
+int rule_bound_ms(const struct schedule *, const struct takeover *);
+void rule_true_history(const struct schedule *, const struct outcome *);
+/* Crashes the master. */
+void rule_true_readiness(const struct schedule *);
+void rule_no_harm(const struct schedule *, const struct outcome *with, const struct outcome *alone);
+
+/* Takes names with commas between them, or NULL for the default. Returns false for an unknown one. */
+bool verdict_init(const char *rules, bool show_exceptions);
+bool verdict_wanted(enum search_rule);
+/* Begins and ends the run of a seed. The end prints its violations. */
+void verdict_begin(void);
+void verdict_end(const struct schedule *, const char *replay, bool brief);
+/* Reports that a rule is broken. With an exception, that is only counted. */
+void verdict_broken(enum search_rule, enum exception, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+void verdict_compare(const struct outcome *with, const struct outcome *alone);
+int verdict_failures(void);
+/* Prints the totals. Returns false if a run has failed, or an exception is above its ceiling. */
+bool verdict_summary(void);
+
+/* Returns zeroed memory that later child processes share. */
+void *search_shared(size_t);
+int search_command(const char *program, int argc, char **argv);
+
+#endif
