@@ -34,6 +34,7 @@ TESTS += %D%/scenarios
 	$(scenario_search) \
 	%D%/client.c \
 	%D%/cluster.c \
+	%D%/console.c \
 	%D%/control.c \
 	%D%/kernel.c \
 	%D%/loop.c \

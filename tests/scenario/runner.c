@@ -179,6 +179,7 @@ usage(void)
 {
 	fputs("usage: scenarios [-1vx] [-a AT] [-j JOBS] [-s SEED] [NAME...]\n"
 	      "       scenarios search [OPTION...] [SEED]\n"
+	      "       scenarios console redis|sentinel\n"
 	      "  -1       run only the first step of each sweep\n"
 	      "  -a AT    run only this step of each sweep\n"
 	      "  -j JOBS  run so many stories at a time; the default is one for each processor\n"
@@ -198,6 +199,9 @@ main(int argc, char **argv)
 
 	if (argc > 1 && strcmp(argv[1], "search") == 0)
 		return search_command(argv[0], argc - 1, argv + 1);
+	if (argc == 3 && strcmp(argv[1], "console") == 0)
+		return !passes(&(struct story){ .name = "console", .play = console_play },
+		    strcmp(argv[2], "sentinel") == 0);
 	while ((c = getopt(argc, argv, "1a:j:s:vx")) != -1) {
 		if (c == '1' || c == 'a')
 			only = c == '1' ? FIRST : atoi(optarg);

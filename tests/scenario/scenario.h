@@ -62,6 +62,8 @@ bool story_passes(const struct story *, int at);
 /* Return the directory for the files of this run, and the seed of the command line. */
 const char *story_directory(void);
 unsigned story_seed(void);
+/* The story of `scenarios console`, which takes its steps from the standard input. */
+void console_play(int with_sentinels);
 
 /* ---- the cluster ---- */
 
