@@ -287,6 +287,8 @@ noinst_LIBRARIES += libfailover.a
 libfailover_a_SOURCES = \
 	%D%/failover/dataset.c \
 	%D%/failover/dataset.h \
+	%D%/failover/dataset_log.c \
+	%D%/failover/dataset_log.h \
 	%D%/failover/expedite.c \
 	%D%/failover/expedite.h \
 	%D%/failover/facts.c \

@@ -214,6 +214,7 @@ unit_tests = \
 	%D%/unit/test_followup \
 	%D%/unit/test_handover \
 	%D%/unit/test_dataset \
+	%D%/unit/test_dataset_log \
 	%D%/unit/test_max_loss \
 	%D%/unit/test_plan \
 	%D%/unit/test_write_guard \

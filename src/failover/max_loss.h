@@ -10,7 +10,7 @@
 
 #include <svip/core.h>
 
-#include "dataset.h"
+#include "dataset_log.h"
 
 /* ---- the master ---- */
 

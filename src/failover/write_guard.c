@@ -3,7 +3,7 @@
  * nor demote one that has just been promoted. */
 #include "write_guard.h"
 
-#include "dataset.h"
+#include "dataset_log.h"
 
 enum {
 	/* A Sentinel shows a requested failover in its replies within this time. */

@@ -11,7 +11,7 @@
 #include <svip/settings.h>
 
 #include "client_status.h"
-#include "failover/dataset.h"
+#include "failover/dataset_log.h"
 #include "failover/followup.h"
 #include "failover/trigger.h"
 #include "failover/write_guard.h"
