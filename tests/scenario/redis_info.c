@@ -109,7 +109,7 @@ persistence(const struct redis *r, struct reply *text)
 	    "# Persistence\r\nloading:%d\r\nrdb_changes_since_last_save:%u\r\n"
 	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\nrdb_saves:%d\r\n"
 	    "rdb_last_load_keys_expired:0\r\naof_enabled:%d\r\naof_last_write_status:%s\r\n",
-	    fake_redis_loading(r), r->changes, (long long)r->saved / 1000,
+	    fake_redis_loading(r), is_starting(r) ? 0 : r->changes, (long long)r->saved / 1000,
 	    r->disk_error ? "err" : "ok", r->saves, aof, r->aof_error ? "err" : "ok");
 	if (r->aof)
 		reply_raw(
