@@ -15,7 +15,7 @@ LAYOUTS = [(3, (), None), (3, (), None), (5, (), None), (4, (), ("h1", "h2", "h3
            (2, ("w",), ("h1", "h2", "w"))]
 INSTANCES = [("mymaster", 6379, ("10.77.0.50", "fd77::50")), ("second", 6380, ("10.77.0.51",)),
              ("third", 6381, ("fd77::52",))]
-PERSISTENCE = {"aof": "appendonly yes\nappendfsync no\n", "rdb": "save 3600 1\n", "none": ""}
+PERSISTENCE = {"aof": "appendonly yes\nappendfsync no\n", "rdb": "save 3600 1\n", "none": 'save ""\n'}
 
 
 @dataclass

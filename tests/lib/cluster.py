@@ -42,6 +42,12 @@ REPO = Path(__file__).resolve().parents[2]
 RELEASES = [line.split()[0] for line in (REPO / "tests/integration/releases").read_text().splitlines()]
 AUTOMATIC_RELEASES = RELEASES[RELEASES.index("0.3.0"):]  # those that have the key auto-failover
 
+# Redis and Sentinel run with their defaults, because a kinder setting can hide a fault. These are the exceptions. The scenario tests,
+# where waiting is free, have none.
+DOWN_AFTER = 5000  # not 30 s, which every test of a failover by Sentinel would wait
+FAILOVER_TIMEOUT = 4000  # not 3 minutes: after a split vote, which happens by chance, the Sentinels wait for twice as long
+REDIS_LINES = "repl-diskless-sync-delay 0\n"  # not 5 s, which every cluster's start would wait
+
 
 def program(name, release=None):
     """The path of svipd or svipctl: from the environment, else from the tree; that of a release is beside it, in released/."""
@@ -123,8 +129,8 @@ class Cluster:
     """
 
     def __init__(self, hosts=3, extra=(), sentinels=None, instances=None, family=4, lease=1.0,
-                 down_after=5000, failover_timeout=4000, settings=None, log_level="debug", redis="", sentinel="",
-                 release=None):
+                 down_after=DOWN_AFTER, failover_timeout=FAILOVER_TIMEOUT, settings=None, log_level="debug", redis="",
+                 sentinel="", release=None):
         global _count
         _count += 1
         self.prefix = f"svt{os.getpid()}-{_count}-"
@@ -292,7 +298,8 @@ class Cluster:
         self.wait_replicas("h1")
         for name in self.sentinels:
             self.start_sentinel(name)
-        self.wait_sentinels()
+        if self.sentinels:
+            self.wait_sentinels()
         if svipd:
             for name in self.nodes:
                 self.start_svipd(name)
@@ -313,8 +320,7 @@ class Cluster:
             if not conf.exists():
                 directory.mkdir()
                 conf.write_text(
-                    f"port {inst.port}\nbind * -::*\nprotected-mode no\ndir {directory}\nsave \"\"\n"
-                    "repl-diskless-sync-delay 0\nrepl-timeout 10\nrepl-ping-replica-period 1\n" + self._redis_lines
+                    f"port {inst.port}\nbind * -::*\nprotected-mode no\ndir {directory}\n" + REDIS_LINES + self._redis_lines
                     + (f"replicaof {self.address('h1')} {inst.port}\n" if name != "h1" else ""))
             self._spawn(host, f"redis-{inst.port}", [server("server"), str(conf)])
 
@@ -330,8 +336,7 @@ class Cluster:
             for i in self.instances:
                 lines += [f"sentinel monitor {i.name} {self.address('h1')} {i.port} {quorum}",
                           f"sentinel down-after-milliseconds {i.name} {self.down_after}",
-                          f"sentinel failover-timeout {i.name} {self.failover_timeout}",
-                          f"sentinel parallel-syncs {i.name} 4"]
+                          f"sentinel failover-timeout {i.name} {self.failover_timeout}"]
                 lines += [f"sentinel known-replica {i.name} {self.address(n)} {i.port}" for n in self.nodes if n != "h1"]
                 lines += [f"sentinel known-sentinel {i.name} {self.address(n)} {SENTINEL_PORT} {self._myid[n]}"
                           for n in self.sentinels if n != name]
@@ -478,7 +483,7 @@ class Cluster:
     def _ask_for_acks(self):
         """Saves a start the second until replicas tell their offset by themselves: a WAIT that isn't met at once asks them."""
         for inst in self.instances:
-            for _ in range(10):
+            for _ in range(100):
                 with contextlib.suppress(OSError, RespError), self.redis("h1", inst.port) as r:
                     if sum(int(offset) > 0 for _, _, offset in r.call("ROLE")[2]) == len(self.nodes) - 1:
                         break
