@@ -1,0 +1,305 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The fake Redis and Sentinel of tests/scenario say what the real ones say.
+
+Each sequence is played against both, and the transcripts must be equal. It states no expectations of its own, and waits for a state
+before it looks, so that it does not depend on the machine's speed.
+"""
+
+import contextlib
+import difflib
+
+import pytest
+from cluster import server_version
+from conformance import Fakes, RealServers
+from preload import preload
+
+SEQUENCES = []
+
+
+def sequence(sentinels):
+    return lambda play: SEQUENCES.append(pytest.param(play, sentinels, id=play.__name__))
+
+
+def lock_out(s, hosts):
+    for host in hosts:
+        s.do("lock_out", host, True)
+    s.until_info("A", connected_slaves=2 - len(hosts))
+
+
+def restart(s, host, loading_ms=0):
+    s.do("crash", host)
+    s.do("start", host, loading_ms)
+    s.until_info(host, loading=int(loading_ms > 0))
+
+
+def until_in_sync(s, replica, master):
+    s.until_info(replica, master_link_status="up", master_host=s.address(master))
+    s.until(lambda: s.offset(replica) == s.offset(master), f"{replica} has all that {master} has")
+
+
+# ---- Redis ----
+
+@sequence(sentinels=False)
+def writes_and_refusals(s):
+    s.see_call("A", "SET 2001 x;SET 1 again;DEL 2;DEL 0;WAIT 2 5000;CONFIG GET save;CONFIG GET appendonly")
+    s.see_call("B", "SET 2002 x;WAIT 1 1;CONFIG SET replica-priority x;CONFIG SET replica-priority 7;CONFIG GET replica-priority")
+    s.see_call("B", "REPLICAOF {A} 6379;REPLICAOF {A} x;REPLICAOF;CONFIG;CLIENT")
+    s.see_call("A", "CONFIG SET min-replicas-to-write 3;SET 2003 x;DEL 0;PING")
+    s.see_info("ABC")
+
+
+@sequence(sentinels=False)
+def pauses(s):
+    s.see_call("A", "CLIENT PAUSE 60000 WRITE;CLIENT PAUSE 1 WRITE;PING")
+    s.see_call("A", "SET 2001 x;PING", timeout=0.3)
+    s.see_call("A", "PUBLISH channel hello", timeout=0.3)
+    s.see_info("A")
+    s.see_call("B", "CLIENT PAUSE 60000 WRITE")
+    s.see_call("A", "CLIENT UNPAUSE;SET 2002 x;WAIT 1 5000;WAIT 2 200")
+    s.see_info("ABC")
+    s.see_call("B", "CLIENT PAUSE 1 ALL")
+    s.see_call("B", "CLIENT UNPAUSE", timeout=0.3)
+
+
+@sequence(sentinels=False)
+def promotion_and_demotion(s):
+    s.see_call("A", "CLIENT PAUSE 60000 WRITE")
+    until_in_sync(s, "B", "A")
+    s.see_call("B", "REPLICAOF NO ONE")
+    s.see_info("B")
+    s.see("second offset", int(s.info("B")["second_repl_offset"]) - s.offset("A"))
+    s.see_call("C", "REPLICAOF {B} 6379")
+    s.until_info("A", connected_slaves=0)
+    s.do("lock_out", "A", True)
+    s.see_call("A", "REPLICAOF {B} 6379;CLIENT UNPAUSE")
+    s.see_info("A")
+    s.do("lock_out", "A", False)
+    until_in_sync(s, "A", "B")
+    until_in_sync(s, "C", "B")
+    s.see_info("ABC")
+
+
+@sequence(sentinels=False)
+def restarts_from_snapshots(s):
+    s.see_call("A", "SET 2001 x;WAIT 2 5000")
+    lock_out(s, "BC")
+    s.see_info("AB")
+    for host in "AB":
+        restart(s, host, 2500)
+        s.see_info(host)
+        s.see_call(host, "PING;SET 2002 x;REPLICAOF NO ONE;CONFIG SET replica-priority 0;CLIENT PAUSE 1 WRITE;CLIENT UNPAUSE")
+    for host in "AB":
+        s.until_info(host, loading=0)
+        s.see_info(host)
+    s.see_call("B", "REPLICAOF NO ONE")
+    s.see_info("B")
+
+
+@sequence(sentinels=False)
+def restarts_from_append_only_files(s):
+    for host in "AB":
+        s.do("use_aof", host)
+    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 5000")
+    lock_out(s, "BC")
+    s.see_info("AB")
+    restart(s, "A", 2500)
+    s.see_info("A")
+    restart(s, "B")
+    s.until_info("A", loading=0)
+    s.see_call("A", "SET 2003 x")
+    s.see_info("AB")
+    s.do("lock_out", "B", False)
+    until_in_sync(s, "B", "A")
+    s.see_call("A", "SET 2004 x;WAIT 1 5000")
+    s.see_info("AB")
+
+
+@sequence(sentinels=False)
+def shutdown_waits_for_a_replica_and_saves(s):
+    s.do("freeze", "B", True)
+    s.see_call("A", "SET 2001 x")
+    s.do("stop", "A")
+    s.until(lambda: s.call("A", "DEL 0", timeout=1) == ["-TIMEOUT"], "writes are paused")
+    s.see_info("A")
+    s.do("freeze", "B", False)
+    s.until_exit("A")
+    s.do("start", "A")
+    s.until_info("A", connected_slaves=2)
+    until_in_sync(s, "B", "A")
+    s.see_info("AB")
+
+
+@sequence(sentinels=False)
+def blocked_replica_applies_what_its_dead_master_sent(s):
+    s.do("freeze", "B", True)
+    s.see_call("A", "SET 2001 x;WAIT 1 5000;WAIT 2 200")
+    s.do("crash", "A")
+    s.do("freeze", "B", False)
+    s.until_info("B", master_link_status="down")
+    s.see_info("B")
+
+
+@sequence(sentinels=False)
+def backlog_expires(s):
+    s.see_info("A")
+    lock_out(s, "BC")
+    s.see_call("A", "CONFIG SET repl-backlog-ttl 1")
+    s.until_info("A", repl_backlog_active=0)
+    before = s.offset("A")
+    s.see_call("A", "SET 2001 x;SAVE")
+    s.see("growth of the offset", s.offset("A") - before)
+    s.see_info("AB")
+    restart(s, "A")
+    s.see_info("A")
+
+
+@sequence(sentinels=False)
+def full_resynchronisation_step_by_step(s):
+    s.do("use_aof", "B")
+    lock_out(s, "B")
+    s.do("overflow", "A")
+    for step in ("sync_ms", "transfer_ms", "load_ms"):
+        s.do(step, "B", 3000)
+    s.do("lock_out", "B", False)
+    s.until_info("A", connected_slaves=2)
+    s.see_info("AB")
+    s.see_call("B", "ROLE")
+    s.until_info("B", master_sync_in_progress=1)
+    s.see_info("AB")
+    s.see_call("B", "ROLE")
+    s.until_info("B", loading=1)
+    s.until(lambda: "wait_bgsave" not in str(s.info("A")), "the master has sent all")
+    s.see_info("AB")
+    s.do("crash", "A")
+    s.until_info("B", loading=0, master_link_status="down")
+    s.see_info("B")
+
+
+@sequence(sentinels=False)
+def diskless_load_breaks_off(s):
+    lock_out(s, "B")
+    before = s.offset("B")
+    s.see_info("B")
+    s.do("overflow", "A")
+    s.do("diskless", "B")
+    s.do("transfer_ms", "B", 8000)
+    s.do("lock_out", "B", False)
+    s.until_info("B", loading=1)
+    s.do("crash", "A")
+    s.until_info("B", loading=0)
+    s.see_info("B")
+    s.see("change of the offset", s.offset("B") - before)
+
+
+# ---- Sentinel ----
+
+def prefer_b(s):
+    """Lets Sentinel A learn that C is the worse replica."""
+    s.call("C", "CONFIG SET replica-priority 200;CONFIG REWRITE")
+    s.until(lambda: s.replica("A", "C")["slave-priority"] == "200", "Sentinel knows the priority")
+
+
+@sequence(sentinels=True)
+def hellos_and_a_full_disk(s):
+    before = s.offset("A")
+    s.until(lambda: s.offset("B") > before + 300, "hellos advance the offset")
+    s.see_info("AB")
+    s.do("fill_disk", "B", True)
+    s.see_call("B", "CONFIG SET replica-priority 0;CONFIG REWRITE;SAVE")
+    s.see_call("B", "SENTINEL SET mymaster failover-timeout 7")
+    s.see_instance(s.master("B"))
+    restart(s, "B")
+    s.see_call("B", "CONFIG GET replica-priority")
+
+
+@sequence(sentinels=True)
+def requested_failover(s):
+    prefer_b(s)
+    s.see_instance(s.master("A"))
+    s.see_instance(s.replica("A", "C"))
+    s.see_call("A", "SENTINEL CKQUORUM mymaster;SENTINEL MASTER other;SENTINEL GET-MASTER-ADDR-BY-NAME other")
+    s.see_call("A", "SENTINEL FAILOVER mymaster;SENTINEL FAILOVER mymaster;SENTINEL GET-MASTER-ADDR-BY-NAME mymaster")
+    s.see_events("A", "+switch-master")
+    s.see_events("C", "+switch-master")
+    s.see("the old master's role", s.info("A")["role"])
+
+
+@sequence(sentinels=True)
+def elected_failover(s):
+    prefer_b(s)
+    s.see_call("A", "SENTINEL SET mymaster quorum 1;SENTINEL SET mymaster down-after-milliseconds 3000")
+    s.do("crash", "A")
+    s.see_events("A", "+switch-master")
+    s.see("epoch", s.master("A")["config-epoch"])
+
+
+@sequence(sentinels=True)
+def loading_replica_rejects_the_only_replicaof(s):
+    prefer_b(s)
+    s.do("crash", "A")
+    restart(s, "C", 8000)
+    s.see_call("A", "SENTINEL FAILOVER mymaster")
+    s.see_events("A", "+slave-reconf-sent")
+    s.sleep(11)  # longer than Sentinel's timeout for one replica
+    s.see("state", s.master("A")["failover-state"])
+    s.see("flags of C", s.replica("A", "C")["flags"])
+    s.see_call("A", "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster;SENTINEL SET mymaster failover-timeout 1")
+    s.see_events("A", "+switch-master")
+    s.until_info("C", loading=0)
+    s.see("master of C", s.info("C")["master_host"])
+
+
+@sequence(sentinels=True)
+def leader_with_a_stalled_disk_promotes_after_its_tilt(s):
+    prefer_b(s)
+    s.do("stall_disk", "A", 4000)
+    s.see_call("A", "SENTINEL FAILOVER mymaster")
+    s.see_events("A", "+tilt")
+    s.see_call("A", "SENTINEL SET mymaster failover-timeout 7")
+    s.see_instance(s.master("A"))
+    s.see("tilt", s.info("A", "INFO sentinel")["sentinel_tilt"])
+    s.see_events("A", "+failover-state-wait-promotion")
+    s.until_info("B", role="master")
+
+
+@sequence(sentinels=True)
+def cancelled_failover(s):
+    prefer_b(s)
+    s.do("freeze", "B", True)
+    s.see_call("A", "SENTINEL FAILOVER mymaster")
+    s.see_events("A", "+failover-state-wait-promotion")
+    s.see_instance(s.replica("A", "B"))
+    s.see_call("A", "SENTINEL SET mymaster failover-timeout 7")
+    s.see_events("A", "-failover-abort-slave-timeout")
+    s.see_instance(s.master("A"))
+    s.do("freeze", "B", False)
+    s.until_info("B", role="master")
+
+
+@sequence(sentinels=True)
+def reset_in_tilt_and_with_a_dead_master(s):
+    s.do("stall_disk", "A", 4000)
+    s.see_call("A", "SENTINEL FAILOVER mymaster")
+    s.see_events("A", "+tilt")
+    s.see_call("A", "SENTINEL RESET other;SENTINEL RESET my*;SENTINEL REPLICAS mymaster;SENTINEL SENTINELS mymaster")
+    s.until(lambda: [s.master("A")[n] for n in ("num-slaves", "num-other-sentinels")] == ["2", "2"], "Sentinel knows all again")
+    s.see_instance(s.master("A"))
+    s.see_events("A", "+reset-master")
+    s.do("power_off", "A")
+    s.see_call("B", "SENTINEL RESET mymaster")
+    s.sleep(3)
+    s.see_call("B", "SENTINEL REPLICAS mymaster;SENTINEL FAILOVER mymaster")
+
+
+@pytest.mark.ci
+@pytest.mark.skipif(server_version() != (7, 0), reason="the fakes imitate Redis 7.0")
+@pytest.mark.parametrize("play, sentinels", SEQUENCES)
+def test_the_fakes_conform(make_cluster, tmp_path_factory, play, sentinels):
+    with contextlib.closing(Fakes(sentinels)) as fakes:
+        play(fakes)
+    c = make_cluster(start=False, probe=False, **RealServers.OPTIONS)
+    with preload(tmp_path_factory, "baddisk")():
+        real = RealServers(c, sentinels)
+        play(real)
+    differences = "\n".join(difflib.unified_diff(real.transcript, fakes.transcript, "real", "fake", n=1, lineterm=""))
+    assert real.transcript and not differences, differences
