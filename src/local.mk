@@ -516,6 +516,8 @@ noinst_LIBRARIES += libmonitor.a
 libmonitor_a_SOURCES = \
 	%D%/monitor/auto_failover.c \
 	%D%/monitor/auto_failover.h \
+	%D%/monitor/cancellation.c \
+	%D%/monitor/cancellation.h \
 	%D%/monitor/expedite_failover.c \
 	%D%/monitor/expedite_failover.h \
 	%D%/monitor/failover.c \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Gathers the facts for failover/followup.c, and sends its commands to the Sentinel that leads the
- * failover. Must change no setting of a Sentinel but failover-timeout.
+ * Gathers the facts for failover/followup.c, and shares the request with the other nodes. Must
+ * send only queries: cancellation.c changes a Sentinel.
  */
 #include "failover_followup.h"
 
@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cancellation.h"
 #include "failover/write_guard.h"
 #include "net/tcp_probe.h"
 #include "node/context.h"
@@ -32,10 +33,6 @@ enum {
 	PROBE_MS = 500,
 	/* The leader normally reports the new master this long after a request. */
 	PROMOTED_MS = 1500,
-	UNRESTORED_MS = 5000,
-	COMPLAIN_MS = 60000,
-	/* If a Sentinel denies SENTINEL SET, the permission is tested again after this long. */
-	DENIED_MS = 600000,
 };
 
 /*
@@ -52,8 +49,6 @@ static struct watch {
 	struct tcp_probe probe; /* probes the chosen replica */
 } * watches[SVIP_INSTANCES_MAX];
 
-static struct followup_timeout timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
-static svip_ms next_check[SVIP_SENTINELS_MAX];
 static ev_timer timer;
 
 static void wake(void);
@@ -79,120 +74,19 @@ watch_of(int s)
 	return w;
 }
 
-/* ---- commands ---- */
-
-static int
-set_timeout(int s, int k, const char *value, sentinel_told *told)
-{
-	const struct context *d = context_get();
-	int rc = sentinel_ask(d->sentinels, k, s,
-	    RCONN_WORDS("SENTINEL", "SET", d->slot[s].name, "failover-timeout", value), told, 0);
-
-	sentinel_flush(d->sentinels, k);
-	return rc;
-}
-
-/*
- * Notes from the reply to SENTINEL SET whether Sentinel k permits that command. The result applies
- * to all instances.
- */
-static void
-on_checked(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
-{
-	struct context *d = context_get();
-	bool denied = replication_reply_forbidden(reply);
-
-	if (reply == NULL)
-		return;
-	next_check[k] = denied ? clock_ms() + DENIED_MS : SVIP_NEVER;
-	CORE_EACH(i, &d->core)
-		d->slot[i].may_not_cancel = (d->slot[i].may_not_cancel & ~(1u << k)) | denied << k;
-}
-
-static void
-on_cancelled(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
-{
-	const struct context *d = context_get();
-	struct followup *f = followup_of(s);
-	char text[REPLY_TEXT_MAX];
-
-	on_checked(s, k, tag, reply, asked);
-	if (replication_reply_forbidden(reply) && !f->denied)
-		log_error("%s: Sentinel %s does not let svipd cancel the failover: %s",
-		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]),
-		    reply_text(reply, REPLY_ERROR, text));
-	if (reply != NULL)
-		f->denied = replication_reply_forbidden(reply);
-	sentinel_poll(d->sentinels, s);
-}
-
 static void
 cancel(int s, int k, struct watch *w)
 {
 	const struct context *d = context_get();
 
-	if (set_timeout(s, k, text_of("%d", FOLLOWUP_TIMEOUT_MS), on_cancelled) != 0)
+	if (!cancellation_send(s, k))
 		return;
-	timeouts[k][s].lowered = true;
 	if (!w->noted)
 		log_warning(
 		    "%s: cancelling the failover that svipd has requested of Sentinel %s: %s",
 		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]),
 		    followup_fault_text(followup_of(s)->fault));
 	w->noted = true;
-}
-
-static void
-on_restored(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
-{
-	sentinel_poll(context_get()->sentinels, s);
-}
-
-/*
- * Restores Sentinel k's failover-timeout. If this node never saw the original value, it uses
- * another Sentinel's, or else the default.
- */
-static void
-restore(int s, int k)
-{
-	const struct context *d = context_get();
-	static struct log_limit limit;
-	const struct followup_timeout *t = &timeouts[k][s];
-	int32_t ms = t->usual_ms;
-
-	for (int j = 0; j < d->set->n_sentinels && ms == 0; j++)
-		ms = timeouts[j][s].usual_ms;
-	ms = ms ?: FOLLOWUP_DEFAULT_TIMEOUT_MS;
-	if (set_timeout(s, k, text_of("%d", ms), on_restored) != 0 || t->lowered)
-		return;
-	log_seldom_as(t->usual_ms != 0 ? SET_LOG_NOTICE : SET_LOG_WARNING, &limit, COMPLAIN_MS,
-	    "%s: a cancelled failover has left Sentinel %s with a failover-timeout of %d ms: setting it to %d ms%s",
-	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]), FOLLOWUP_TIMEOUT_MS, ms,
-	    t->usual_ms != 0 ? ""
-	                     : "; its earlier value is not known, so check that this is right");
-}
-
-/*
- * Restores Sentinel k's failover-timeout when that is due. Returns true while the timeout is still
- * lowered and the Sentinel is worth polling.
- */
-static bool
-tend_timeout(int s, int k, svip_ms now)
-{
-	struct context *d = context_get();
-	const struct followup *f = followup_of(s);
-	const struct view *v = &d->core.inst[s].view[k];
-	struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
-	struct followup_timeout *t = &timeouts[k][s];
-	bool cancelling = f->state == REQUEST_OPEN && followup_leader(f, &d->core) == k;
-	bool stuck;
-
-	if (followup_timeout_next(t, v, &ping, cancelling, now))
-		restore(s, k);
-	stuck = t->free != 0 && now - t->free > UNRESTORED_MS;
-	if (stuck != (d->slot[s].unrestored >> k & 1))
-		d->slot[s].unrestored ^= 1u << k;
-	return t->since != 0 && !stuck && core_fresh(&d->core, &d->core.inst[s], v, now);
 }
 
 /* ---- the target ---- */
@@ -408,7 +302,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	CORE_EACH(s, &d->core) {
 		busy |= tend_request(s, now);
 		for (int k = 0; k < d->set->n_sentinels; k++) {
-			if (timeouts[k][s].since == 0 || !tend_timeout(s, k, now))
+			if (!cancellation_lowered(s, k) || !cancellation_restore(s, k, now))
 				continue;
 			busy = true;
 			if (now - d->core.inst[s].view[k].asked >= TICK_MS)
@@ -477,7 +371,7 @@ failover_followup_view(int s, int k)
 	if (d->set->observe)
 		return;
 	busy = tend_request(s, now);
-	busy |= tend_timeout(s, k, now);
+	busy |= cancellation_restore(s, k, now);
 	if (busy && !ev_is_active(&timer))
 		wake();
 }
@@ -491,53 +385,14 @@ failover_followup_news(int s, int k, enum sentinel_news news)
 		followup_news(f, news, clock_ms());
 }
 
-/* ---- permission check and teardown ---- */
-
-/*
- * Tests the permission for SENTINEL SET with an invalid value. That changes nothing, and the error
- * shows whether the command or only the value was rejected.
- */
-void
-failover_followup_tick(void)
-{
-	const struct context *d = context_get();
-	int s = core_after(&d->core, -1);
-	svip_ms now = clock_ms();
-
-	if (s == -1 || d->set->observe || d->set->n_nodes == 1 ||
-	    !(d->set->auto_failover || d->set->handover_on_stop || d->set->expedite_ms > 0))
-		return;
-	for (int k = 0; k < d->set->n_sentinels; k++) {
-		if (!sentinel_connected(d->sentinels, k))
-			next_check[k] = 0;
-		else if (now >= next_check[k] &&
-		         set_timeout(s, k, "permission-check", on_checked) == 0)
-			next_check[k] = now + FOLLOWUP_LOST_MS;
-	}
-}
-
-void
-failover_followup_recheck(void)
-{
-	memset(next_check, 0, sizeof(next_check));
-}
-
 bool
-failover_followup_idle(void)
+failover_followup_any(void)
 {
-	const struct context *d = context_get();
-
-	CORE_EACH(s, &d->core) {
-		for (int k = 0; k < d->set->n_sentinels; k++) {
-			const struct followup_timeout *t = &timeouts[k][s];
-
-			if (t->lowered && sentinel_connected(d->sentinels, k) &&
-			    clock_ms() - followup_of(s)->cancelled < FOLLOWUP_SEEN_MS &&
-			    !followup_of(s)->denied)
-				return false;
-		}
+	CORE_EACH(s, &context_get()->core) {
+		if (followup_pending(followup_of(s), clock_ms()))
+			return true;
 	}
-	return true;
+	return false;
 }
 
 void
@@ -547,10 +402,5 @@ failover_followup_forget(int s)
 		tcp_probe_stop(&watches[s]->probe);
 	free(watches[s]);
 	watches[s] = NULL;
-	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
-		if (timeouts[k][s].usual_ms != 0 || timeouts[k][s].since != 0)
-			timeouts[k][s] = (struct followup_timeout){ 0 };
-	}
-	context_get()->slot[s].may_not_cancel = context_get()->slot[s].unrestored = 0;
-	failover_followup_recheck();
+	cancellation_renumber(s);
 }

@@ -30,15 +30,8 @@ void failover_followup_view(int instance, int sentinel);
 void failover_followup_news(int instance, int sentinel, enum sentinel_news);
 void failover_followup_heard(const struct heartbeat *);
 
-/*
- * Tests whether each Sentinel permits the SENTINEL SET that cancels a failover, if that test is
- * due. Call it with each heartbeat.
- */
-void failover_followup_tick(void);
-void failover_followup_recheck(void); /* makes those tests due for all Sentinels */
-
-/* Returns false while this node has still to restore a failover-timeout that it has lowered. */
-bool failover_followup_idle(void);
+/* Returns true while a requested failover of any instance is pending. */
+bool failover_followup_any(void);
 
 /*
  * Forgets the state that is indexed by Sentinel. Call it when those indexes change, or the instance

@@ -18,6 +18,7 @@
 #include "local/loss_watch.h"
 #include "local/steering.h"
 #include "monitor/auto_failover.h"
+#include "monitor/cancellation.h"
 #include "monitor/failover.h"
 #include "monitor/failover_followup.h"
 #include "monitor/login_check.h"
@@ -127,6 +128,7 @@ take_away(struct context *d, int s)
 		log_error("%s: the kernel keeps an address; its lifetime ends it within %lld ms",
 		    d->slot[s].name, (long long)(d->set->lease_ms + d->set->guard_ms));
 	failover_forget(s);
+	cancellation_forget(s);
 	auto_failover_forget(s);
 	restart_check_forget(s);
 	client_probe_forget(s);
@@ -170,7 +172,7 @@ active_config_tell_io(void)
 	addresses_rejoin();
 	announcer_schedule(&set->arp);
 	login_check_soon();
-	failover_followup_recheck();
+	cancellation_recheck();
 	readiness_watch_restart();
 	script_timeout(set->script_timeout_ms);
 	holds_guard(fencing_terms(set).guard.own_ms);

@@ -12,6 +12,7 @@
 #include "config_peers.h"
 #include "config_store.h"
 #include "monitor/failover.h"
+#include "monitor/failover_followup.h"
 #include "net/rtnl.h"
 #include "node/context.h"
 #include "node/ipc_server.h"
@@ -123,7 +124,7 @@ void
 config_change_tick(void)
 {
 	struct context *d = context_get();
-	bool calm = d->phase == PHASE_RUNNING && !failover_runs();
+	bool calm = d->phase == PHASE_RUNNING && !failover_runs() && !failover_followup_any();
 
 	if (calm && state_of(d) == CHANGE_COMMITTED)
 		config_joint_settle(d);

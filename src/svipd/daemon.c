@@ -14,9 +14,9 @@
 #include "local/local.h"
 #include "local/steering.h"
 #include "monitor/auto_failover.h"
+#include "monitor/cancellation.h"
 #include "monitor/failover.h"
 #include "monitor/failover_facts.h"
-#include "monitor/failover_followup.h"
 #include "monitor/login_check.h"
 #include "monitor/readiness_watch.h"
 #include "net/control_socket.h"
@@ -160,7 +160,7 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 	local_tick();
 	readiness_watch_tick();
 	login_check_tick();
-	failover_followup_tick();
+	cancellation_tick();
 	auto_failover_tick();
 	steering_tick();
 	addresses_choose_mark();
@@ -372,7 +372,7 @@ on_stop_limit(struct ev_loop *loop, ev_timer *w, int revents)
 	}
 	/* Also wait while late clients still get ICMP errors (unreachable.h). */
 	if (all_clear(d) && script_idle() && unreachable_idle() && translated_idle() &&
-	    steering_idle() && failover_followup_idle())
+	    steering_idle() && cancellation_idle())
 		events_send(false);
 	else if (++ticks * 20 <= STOP_LIMIT_MS)
 		return;

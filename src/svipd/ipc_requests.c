@@ -11,9 +11,9 @@
 
 #include "ipc/rotate.h"
 #include "local/auto_failover_share.h"
+#include "monitor/cancellation.h"
 #include "monitor/failover.h"
 #include "monitor/failover_facts.h"
-#include "monitor/failover_followup.h"
 #include "monitor/login_check.h"
 #include "monitor/readiness_watch.h"
 #include "node/client_probe.h"
@@ -193,7 +193,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 				redis_server_try(d->redis, i);
 		translated_look();
 		login_check_soon();
-		failover_followup_recheck();
+		cancellation_recheck();
 		readiness_watch_restart();
 		client_probe_soon();
 		return reply(true);
