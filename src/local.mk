@@ -13,7 +13,8 @@ libutil_a_SOURCES = \
 	%D%/util/route.h \
 	%D%/util/state_names.c \
 	%D%/util/text.c \
-	%D%/util/text.h
+	%D%/util/text.h \
+	%D%/util/timing.h
 
 # Encoders and parsers; no I/O.
 noinst_LIBRARIES += libwire.a

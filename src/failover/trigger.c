@@ -281,10 +281,17 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 
 /* ---- on the other nodes ---- */
 
+static svip_ms
+heartbeat_ms(const struct core *c)
+{
+	return min_ms(c->conf.heartbeat_ms, TIMING_HEARTBEAT_MS);
+}
+
 static bool
 is_heard(const struct core *c, int node, svip_ms now)
 {
-	return node != -1 && core_peer_state(c, node, now) == PEER_ALIVE && !c->peer[node].leaving;
+	return node != -1 && core_peer_state(c, node, now) == PEER_ALIVE &&
+	       now - c->peer[node].heard <= TIMING_NO_REPLY_MS && !c->peer[node].leaving;
 }
 
 svip_ms
@@ -296,7 +303,7 @@ trigger_exchanged(const struct core *c, int node)
 	 * The timestamp that the peer echoes is up to one heartbeat interval older than the
 	 * datagram that carries it, so add that interval.
 	 */
-	return min_ms(p->heard, (svip_ms)(p->echo_us / 1000) + c->conf.heartbeat_ms);
+	return min_ms(p->heard, (svip_ms)(p->echo_us / 1000) + heartbeat_ms(c));
 }
 
 /*
@@ -306,7 +313,7 @@ trigger_exchanged(const struct core *c, int node)
 static bool
 is_deaf(const struct core *c, int node, svip_ms now)
 {
-	return node != -1 && now - trigger_exchanged(c, node) > c->conf.heartbeat_ms + LATE_MS;
+	return node != -1 && now - trigger_exchanged(c, node) > heartbeat_ms(c) + LATE_MS;
 }
 
 /* Returns true if the master's node reports that it holds the VIP, or is about to. */
@@ -331,7 +338,7 @@ unanswered(const struct trigger *t, const struct core *c, const struct instance 
 
 	for (int k = 0; k < c->conf.n_sentinels; k++)
 		n += is_recent(t, &in->view[k], now) && f->ping[k].waiting_ms > 0 &&
-		     f->ping[k].reply_ms >= max_ms(ms, TRIGGER_NO_REPLY_MS);
+		     f->ping[k].reply_ms >= max_ms(ms, TIMING_NO_REPLY_MS);
 	return 2 * n > c->conf.n_sentinels;
 }
 
@@ -348,16 +355,16 @@ silent_since(const struct trigger *t, const struct core *c, const struct instanc
 	 * Do not count silence from well before the suspicion began: until then, this node may have
 	 * been the one that was cut off.
 	 */
-	svip_ms answered = max_ms(
-	    max_ms(heard, f->host.answered), t->suspect - c->conf.heartbeat_ms - 2 * LATE_MS);
+	svip_ms answered =
+	    max_ms(max_ms(heard, f->host.answered), t->suspect - heartbeat_ms(c) - 2 * LATE_MS);
 	svip_ms since = f->host.since;
 
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		if (is_recent(t, &in->view[k], now))
 			answered = max_ms(answered, in->view[k].asked - f->ping[k].reply_ms);
 	}
-	if (heard + c->conf.heartbeat_ms >= answered)
-		since = min_ms(since, heard + c->conf.heartbeat_ms);
+	if (heard + heartbeat_ms(c) >= answered)
+		since = min_ms(since, heard + heartbeat_ms(c));
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		svip_ms sent = in->view[k].heard - f->ping[k].waiting_ms;
 

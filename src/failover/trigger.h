@@ -15,6 +15,7 @@
 
 #include <svip/core.h>
 
+#include "util/timing.h"
 #include "wire/sentinel_reply.h"
 
 /* Heartbeats carry these numbers: only append. */
@@ -55,8 +56,6 @@ enum {
 	/* The nodes take turns to request the failover, this far apart. */
 	TRIGGER_STAGGER_MS = 1500,
 	TRIGGER_PROBES = 2, /* consecutive probes needed with the same result */
-	/* Sentinel pings once a second, so a healthy master's last reply is never this old. */
-	TRIGGER_NO_REPLY_MS = 1500,
 	/*
 	 * svipd requests no failover if Sentinel's own is due within this time. A requested
 	 * failover needs that long to publish its epoch, and two at once would have two leaders.

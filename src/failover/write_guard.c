@@ -194,7 +194,7 @@ static bool
 is_alone(struct write_guard *g, const struct core *c, const struct instance *in,
     const struct write_guard_facts *f, svip_ms now)
 {
-	svip_ms recent = now - max_ms(GUARD_ALONE_MS, 2 * f->poll_ms);
+	svip_ms recent = now - TIMING_ALONE_MS;
 	svip_ms named = named_at(g, c, in), peers;
 
 	/*
@@ -292,10 +292,11 @@ limit(const struct write_guard *g)
 
 /*
  * Starts, renews or ends the pause, and returns actions. The total length of consecutive pauses is
- * limited, except for a replaced master, which no majority watches any more.
+ * limited, except for a replaced master, which no majority watches any more. `vip_until` is when
+ * the VIP is gone from this host at the latest.
  */
 static unsigned
-tend_pause(struct write_guard *g, bool replaced, bool pending, svip_ms now)
+tend_pause(struct write_guard *g, bool replaced, bool pending, svip_ms vip_until, svip_ms now)
 {
 	svip_ms end = limit(g);
 	bool paused = g->until != 0, brief = g->reason == GUARD_ALONE;
@@ -305,6 +306,9 @@ tend_pause(struct write_guard *g, bool replaced, bool pending, svip_ms now)
 		g->began = now;
 	if (!g->overtaken)
 		end = min_ms(end, g->began + longest_ms(g));
+	/* With a long lease, a master that is cut off has the VIP long after it was replaced. */
+	if (g->reason == GUARD_ALONE)
+		end = max_ms(end, vip_until);
 	if (pending && g->reason == GUARD_MOVING) {
 		end = SVIP_NEVER;
 		g->rest = 0;
@@ -342,6 +346,7 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
     const struct write_guard_facts *f, svip_ms now)
 {
 	const struct instance *in = &c->inst[instance];
+	svip_ms vip_until = core_holds(c, in) ? in->lease_end + c->conf.terms.guard.own_ms : 0;
 	bool replaced = is_replaced(g, c, in, f, now);
 	bool alone = g->named && is_alone(g, c, in, f, now) && !f->hold;
 	/*
@@ -371,7 +376,7 @@ write_guard_next(struct write_guard *g, const struct core *c, int instance,
 		g->since = now;
 	g->reason = reason;
 	if (f->connected)
-		return tend_pause(g, replaced, f->pending, now) |
+		return tend_pause(g, replaced, f->pending, vip_until, now) |
 		       (replaced && !f->selected ? GUARD_DEMOTE : 0);
 	g->sent = 0; /* Redis may have restarted, so send the pause again */
 	if (f->starting)

@@ -14,11 +14,6 @@
 #include "trigger.h"
 
 enum {
-	/*
-	 * Writes are paused once this node has heard neither a majority of the Sentinels nor all
-	 * peers for this long.
-	 */
-	GUARD_ALONE_MS = 1000,
 	GUARD_MOVING_MS = 10000, /* longest pause for one failover */
 	/* The length of each CLIENT PAUSE. If svipd dies, writes resume when it expires. */
 	GUARD_PAUSE_MS = 3000,
@@ -41,7 +36,6 @@ enum write_guard_reason {
 };
 
 struct write_guard_facts {
-	svip_ms poll_ms;
 	bool connected;  /* svipd is connected to the local Redis */
 	bool starting;   /* it refuses connections, or loads its data */
 	bool replica;    /* it reports that it is a replica */

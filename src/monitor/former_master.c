@@ -113,7 +113,7 @@ stopped_sentinels(svip_ms now)
 		               : -1;
 
 		if (node != -1 && node != d->core.conf.self &&
-		    now - trigger_exchanged(&d->core, node) < GUARD_ALONE_MS)
+		    now - trigger_exchanged(&d->core, node) < TIMING_ALONE_MS)
 			stopped |= 1u << k;
 	}
 	return stopped;
@@ -145,8 +145,7 @@ consult(int s, struct auto_failover *a, svip_ms now)
 	bool followed = request->state != REQUEST_NONE && request->epoch == a->trigger.last.epoch &&
 	                request->at >= a->trigger.last.at - FOLLOWUP_LOST_MS;
 	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
-	struct write_guard_facts facts = { .poll_ms = d->set->poll_ms,
-		.connected = redis_server_trouble(d->redis, s) == NULL,
+	struct write_guard_facts facts = { .connected = redis_server_trouble(d->redis, s) == NULL,
 		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.replica = d->slot[s].redis_replica,
 		.suspect = a->checking || a->restarted,
@@ -203,7 +202,7 @@ former_master_alert(int s, svip_ms now)
 {
 	const struct write_guard *g = &auto_failover_of(s)->guard;
 
-	return g->until != 0 ||
-	       (g->named && g->reason == GUARD_NONE && now - g->in_touch > GUARD_ALONE_MS * 3 / 4 &&
-	           now - g->in_touch < 2 * GUARD_ALONE_MS);
+	return g->until != 0 || (g->named && g->reason == GUARD_NONE &&
+	                            now - g->in_touch > TIMING_ALONE_MS * 3 / 4 &&
+	                            now - g->in_touch < 2 * TIMING_ALONE_MS);
 }

@@ -10,11 +10,12 @@
 #include "sentinel_in.h"
 
 #include "os/clock.h"
+#include "util/timing.h"
 
 static svip_ms
 lag_ms(const struct sentinels *set)
 {
-	return max_ms(set->conf->poll_ms + set->conf->poll_ms / 2, LAG_MIN_MS);
+	return max_ms(timing_poll_ms(set->conf) * 3 / 2, LAG_MIN_MS);
 }
 
 static struct query *
@@ -353,7 +354,7 @@ close_spare(struct server *s, svip_ms now)
 static bool
 may_skip(const struct server *s, int instance)
 {
-	return is_sure(s, instance) && 4 * s->set->conf->poll_ms <= s->set->conf->lease_ms &&
+	return is_sure(s, instance) && 4 * timing_poll_ms(s->set->conf) <= s->set->conf->lease_ms &&
 	       (s->set->ticks + (unsigned)instance) % 2 != 0;
 }
 
@@ -432,7 +433,7 @@ on_down(struct rkeep *k, bool was_up, enum rconn_why why, const char *text)
 void
 sentinel_poll_timing(struct sentinels *set)
 {
-	double every = (double)set->conf->poll_ms / 1000.0;
+	double every = (double)timing_poll_ms(set->conf) / 1000.0;
 
 	if (ev_is_active(&set->tick) && set->tick.repeat == every)
 		/* Leave a running timer alone, so that a reload does not delay the next poll. */

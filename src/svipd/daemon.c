@@ -46,6 +46,7 @@
 #include "reconfig/sentinel_id_store.h"
 #include "snapshot.h"
 #include "util/text.h"
+#include "util/timing.h"
 #include "vip/holds.h"
 #include "vip/selftest.h"
 #include "vip/translated.h"
@@ -111,6 +112,12 @@ on_wake(struct ev_loop *loop, ev_check *w, int revents)
 static void
 on_sleep(struct ev_loop *loop, ev_prepare *w, int revents)
 {
+	double beat_s = (double)timing_heartbeat_ms(context_get()->set) / 1000;
+
+	if (beat.repeat != beat_s) { /* a reload has changed auto-failover */
+		beat.repeat = beat_s;
+		ev_timer_again(loop, &beat);
+	}
 	on_wake(loop, &after_sleep, revents);
 	if (context_get()->phase == PHASE_HANDING_OVER && !failover_runs())
 		daemon_stop("the handovers have finished", false);
@@ -319,7 +326,7 @@ void
 daemon_start(void)
 {
 	struct context *d = context_get();
-	double beat_s = (double)d->set->heartbeat_ms / 1000;
+	double beat_s = (double)timing_heartbeat_ms(d->set) / 1000;
 
 	ev_timer_init(&beat, on_beat, beat_s, beat_s);
 	ev_timer_start(d->loop, &beat);
