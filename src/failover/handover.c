@@ -169,7 +169,11 @@ check_limit(struct handover *h, const struct handover_facts *f)
 	bool pause_over =
 	    !h->opt.dead && h->moved == 0 && h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS;
 
-	if (h->step == HANDOVER_MOVING && (h->now >= h->limit || pause_over))
+	/* A svipd that stops stays for its failover: nobody else would keep the master paused. */
+	if (h->step == HANDOVER_MOVING && h->opt.kind == HANDOVER_STOPPING && f->pending &&
+	    h->now - h->began < HANDOVER_STOP_MS)
+		h->limit = max_ms(h->limit, h->now + HANDOVER_ANSWER_MS);
+	else if (h->step == HANDOVER_MOVING && (h->now >= h->limit || pause_over))
 		handover_overdue(h, f);
 	else if (handover_ended(h) || h->step == HANDOVER_WAITING || h->now < h->limit)
 		return;

@@ -80,9 +80,9 @@ enum {
 	/* For this long after its election, a Sentinel is assumed to make progress. */
 	HANDOVER_MOVE_MS = 5000,
 	/*
-	 * The longest time for which a handover keeps writes paused. Sentinel's own limit,
-	 * failover-timeout, is 3 min by default.
-	 */
+	 * The longest time for which a handover keeps writes paused, unless a requested failover is
+ * still pending. Sentinel's own limit, failover-timeout, is 3 min by default.
+ */
 	HANDOVER_PAUSE_MAX_MS = 10000,
 	/* Minimum length of each CLIENT PAUSE. If svipd dies, writes resume when it expires. */
 	HANDOVER_PAUSE_MS = 3000,
@@ -181,6 +181,7 @@ struct handover_facts {
 		const char *unattached;
 	} successor;
 	enum handover_failover failover;
+	bool pending; /* a requested failover is still being waited for (followup.h) */
 	/* Why this handover's request can no longer move the master (followup.h); NULL: it can. */
 	const char *given_up;
 	/* The replies of the Sentinels and replicas; NULL if they are not being queried yet. */

@@ -90,7 +90,7 @@ handover_tend(struct handover *h, const struct handover_facts *f)
 		return resume(h);
 	h->pause.lapsed |= h->now >= h->pause.at + h->pause.ms && !f->master.gone &&
 	                   (f->master.is_master || f->master.trouble != NULL);
-	if (h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS && handover_ended(h)) {
+	if (h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS && handover_ended(h) && !f->pending) {
 		h->pause.on = false;
 		/*
 		 * Do not resume writes if svipd is stopping: it releases the VIP next, and no write

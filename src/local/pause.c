@@ -9,6 +9,7 @@
 
 static struct pause {
 	svip_ms until[PAUSE_REASONS]; /* when each reason expires; 0 if it has been removed */
+	svip_ms expires;              /* Redis keeps the latest end that it was given */
 	bool resume;                  /* CLIENT UNPAUSE is to be sent when no reason is left */
 } pauses[SVIP_INSTANCES_MAX];
 
@@ -64,6 +65,7 @@ pause_for(int s, enum pause_reason reason, svip_ms ms)
 	struct redis_server *redis = context_get()->redis;
 
 	pauses[s].until[reason] = clock_ms() + ms;
+	pauses[s].expires = max_ms(pauses[s].expires, pauses[s].until[reason]);
 	return reason == PAUSE_GUARD ? redis_server_pause_quietly(redis, s, ms)
 	                             : redis_server_pause(redis, s, ms);
 }
@@ -87,8 +89,9 @@ pause_check(int s)
 {
 	if (!pauses[s].resume || is_needed(s, clock_ms()))
 		return;
-	pauses[s].resume = false;
-	(void)unpause(context_get()->redis, s, is_left_behind(s));
+	/* Without a connection, try again for as long as the pause can last. */
+	pauses[s].resume = unpause(context_get()->redis, s, is_left_behind(s)) != 0 &&
+	                   !context_get()->slot[s].redis_refused && clock_ms() < pauses[s].expires;
 }
 
 void

@@ -166,6 +166,7 @@ read_request(int s, const struct handover *h, svip_ms now, struct handover_facts
 	const struct followup *r = &d->slot[s].followup;
 	int leader;
 
+	f->pending = followup_bars_request(r, now);
 	if (r->state == REQUEST_NONE || r->superseded || followup_pending(r, now))
 		return;
 	leader = followup_leader(r, &d->core);
