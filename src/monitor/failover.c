@@ -348,18 +348,36 @@ log_lines(int s)
 	}
 }
 
+/* Returns true if a peer asks for the VIP because Sentinel has promoted its Redis (take-at). */
+static bool
+peer_is_promoted(int s)
+{
+	const struct core *c = &context_get()->core;
+
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		const struct peer_instance *pi = &c->inst[s].peer[p];
+
+		if (pi->known && pi->want_id != 0 && !pi->want_keep &&
+		    core_peer_state(c, p, clock_ms()) == PEER_ALIVE)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Tells the core not to consent to another node's acquiring the VIP while this node's own handover
  * can still complete. Otherwise that node could acquire the VIP early, and would lose its writes if
- * Sentinel abandoned the promotion.
+ * Sentinel abandoned the promotion. An abandoned replica may not know of that, and goes on asking
+ * for up to three leases.
  */
 static void
 withhold_consent(int s)
 {
 	const struct handover *h = &failover[s]->handover;
 	bool was = context_get()->core.inst[s].handover;
-	bool moving = was && failover_progress(s, h->epoch, 0) != FAILOVER_NONE &&
-	              failover_facts_is_master(s);
+	bool moving =
+	    was && (peer_is_promoted(s) || (failover_progress(s, h->epoch, 0) != FAILOVER_NONE &&
+	                                       failover_facts_is_master(s)));
 	bool is = h->moved != 0 ? was && !handover_ended(h) : h->pause.on || moving;
 
 	if (is != was)
