@@ -15,6 +15,13 @@ enum {
 	 * make the next request at once.
 	 */
 	SKEW_MS = 500,
+	/*
+ * TILT lasts for 30 s. The leader is reset only before this time, because afterwards it could
+ * see the promotion first, and would then name the old master at the new epoch.
+ */
+	RESET_BEFORE_MS = 25000,
+	/* A request repeats an aborted one if it follows within this time. */
+	REPEAT_MS = 60000,
 };
 
 uint64_t
@@ -45,6 +52,10 @@ followup_fault_text(enum followup_fault fault)
 		break;
 	case FOLLOWUP_OVERDUE:
 		return "no replica has been promoted within 4 s";
+	case FOLLOWUP_TILT:
+		return "that Sentinel has stalled, and does nothing for 30 s (TILT)";
+	case FOLLOWUP_HOPELESS:
+		return "no replica has been promoted within 12 s";
 	case FOLLOWUP_TARGET_DOWN:
 		return "the chosen replica has stopped";
 	case FOLLOWUP_TARGET_UNJUDGED:
@@ -77,6 +88,8 @@ adopt(struct followup *f, const struct record_request *r, svip_ms now)
 		followup_tell(f, now, &displaced);
 	*f = (struct followup){ .id = r->id,
 		.previous_id = f->id,
+		.repeated = f->state == REQUEST_ENDED && (f->begun || f->repeated) &&
+		            f->epoch == r->epoch && now - f->seen < REPEAT_MS,
 		.displaced = displaced,
 		.displaced_at = f->at,
 		.leader = r->leader,
@@ -228,6 +241,32 @@ pending_end(const struct followup *f, const struct followup_facts *facts)
 	return until;
 }
 
+/* Returns why a failover that is slow must be cancelled, or FOLLOWUP_FINE to let it finish. */
+static enum followup_fault
+judge_delay(const struct followup *f, const struct followup_facts *facts, svip_ms now)
+{
+	bool overdue = now - f->watched >= FOLLOWUP_PROMOTION_MS;
+	/* A master that has to move gains nothing from a second cancellation. */
+	bool can_wait = facts->can_wait || (facts->master_lives && facts->must_move && f->repeated);
+
+	if (overdue && facts->target_silent)
+		return FOLLOWUP_TARGET_DOWN;
+	if (!can_wait && facts->tilt && facts->master_lives)
+		return FOLLOWUP_TILT;
+	if (!can_wait && overdue)
+		return FOLLOWUP_OVERDUE;
+	return now - max_ms(f->watched, f->tilted) >= FOLLOWUP_HOPELESS_MS ? FOLLOWUP_HOPELESS
+	                                                                   : FOLLOWUP_FINE;
+}
+
+static bool
+may_reset(const struct followup *f, const struct followup_facts *facts, svip_ms now)
+{
+	svip_ms tilt_ms = facts->tilt_s >= 0 ? (svip_ms)facts->tilt_s * 1000 : now - f->at;
+
+	return facts->tilt && facts->master_lives && tilt_ms < RESET_BEFORE_MS && !f->reset_denied;
+}
+
 bool
 followup_next(struct followup *f, const struct followup_facts *facts, svip_ms now)
 {
@@ -244,9 +283,12 @@ followup_next(struct followup *f, const struct followup_facts *facts, svip_ms no
 	 */
 	if (!facts->ping.forced && !f->accepted)
 		return false;
-	if (now - f->watched >= FOLLOWUP_PROMOTION_MS)
-		find_fault(f, FOLLOWUP_OVERDUE, now);
-	if (f->fault == FOLLOWUP_FINE || facts->ping.timeout_ms == FOLLOWUP_TIMEOUT_MS ||
+	if (facts->tilt)
+		f->tilted = now;
+	find_fault(f, judge_delay(f, facts, now), now);
+	f->resets = may_reset(f, facts, now);
+	if (f->fault == FOLLOWUP_FINE ||
+	    (facts->ping.timeout_ms == FOLLOWUP_TIMEOUT_MS && !f->resets) ||
 	    (now - f->fault_at < FOLLOWUP_TURN_MS && !(f->own && f->watched == f->at)) ||
 	    (f->cancelled != 0 && now - f->cancelled < FOLLOWUP_RETRY_MS))
 		return false;
@@ -262,8 +304,10 @@ followup_next(struct followup *f, const struct followup_facts *facts, svip_ms no
 bool
 followup_bars_request(const struct followup *f, svip_ms now)
 {
+	bool gone = f->fault == FOLLOWUP_TARGET_DOWN || f->fault == FOLLOWUP_TARGET_UNJUDGED;
+
 	return followup_pending(f, now) &&
-	       !(f->denied && f->fault != FOLLOWUP_OVERDUE && now - f->at >= FOLLOWUP_BYPASS_MS);
+	       !(f->denied && gone && now - f->at >= FOLLOWUP_HOPELESS_MS);
 }
 
 /* ---- between the nodes ---- */

@@ -12,7 +12,12 @@
  *
  * To cancel, a node sets the leader's failover-timeout to FOLLOWUP_TIMEOUT_MS, so that the leader
  * aborts at its next tick. No operator uses that value. So any node that finds it can restore the
- * setting, even if it knows of no request.
+ * setting, even if it knows of no request. A leader in TILT ignores its timeout, and is reset
+ * instead. That needs a living master, from which it learns of the replicas again.
+ *
+ * A failover is cancelled only if something better can follow: the old master can serve again, or
+ * the target is lost. Otherwise a second request would be just as slow, and the Sentinels that have
+ * voted would start no failover of their own for twice failover-timeout.
  */
 #ifndef FAILOVER_FOLLOWUP_H
 #define FAILOVER_FOLLOWUP_H
@@ -26,8 +31,8 @@ enum {
 	FOLLOWUP_TIMEOUT_MS = 7,
 	FOLLOWUP_DEFAULT_TIMEOUT_MS = 180000, /* Sentinel's default */
 	/*
-	 * The failover is cancelled if the leading Sentinel has seen no promotion after this long.
-	 * It normally sees one within 1.3 s.
+	 * The failover is overdue if the leading Sentinel has seen no promotion after this long.
+ * It normally sees one within 1.3 s.
 	 */
 	FOLLOWUP_PROMOTION_MS = 4000,
 	/* Head start for the node that is responsible for a step, before the others take it. */
@@ -39,16 +44,19 @@ enum {
 	/* The interval between two attempts to cancel a failover or to restore failover-timeout. */
 	FOLLOWUP_RETRY_MS = 500,
 	/*
-	 * If a failover cannot be cancelled and its chosen replica is gone, another Sentinel may be
-	 * asked this long after the request.
-	 */
-	FOLLOWUP_BYPASS_MS = 12000,
+	 * A target that a working leader has not promoted after this long counts as lost: it hangs,
+ * or has rejected the command, which Sentinel does not repeat. If a failover cannot be
+ * cancelled and its target is gone, another Sentinel may be asked after the same time.
+ */
+	FOLLOWUP_HOPELESS_MS = 12000,
 };
 
 /* Why the failover must be cancelled. */
 enum followup_fault {
 	FOLLOWUP_FINE,
 	FOLLOWUP_OVERDUE,
+	FOLLOWUP_TILT,
+	FOLLOWUP_HOPELESS,
 	FOLLOWUP_TARGET_DOWN,
 	FOLLOWUP_TARGET_UNJUDGED, /* it has restarted, or Sentinel has chosen another replica */
 };
@@ -77,10 +85,14 @@ struct followup {
 	svip_ms viewed;  /* when this node itself last saw the leader in this failover */
 	/* Since when this node has seen the leader in this failover without a gap. */
 	svip_ms watched;
+	svip_ms tilted; /* when it last saw the leader in TILT */
+	bool repeated;  /* an earlier failover of this master has just been aborted */
 	enum followup_fault fault;
 	svip_ms fault_at;
 	svip_ms cancelled; /* when this node last told the leader to cancel; 0 if never */
 	bool denied;       /* the leader has refused to cancel */
+	bool resets;       /* this node cancels with SENTINEL RESET */
+	bool reset_denied;
 	/* Until this time the failover may still replace the master: see followup_pending(). */
 	svip_ms pending_until;
 	/* An earlier request that was still open when this one was made, and when it was made. It
@@ -97,6 +109,13 @@ struct followup_facts {
 	uint64_t epoch; /* the epoch that a majority reports; 0 without a majority */
 	/* How long the master's writes may stay paused while no node hears from the leader. */
 	svip_ms patience_ms;
+	bool tilt;
+	int tilt_s;         /* seconds in TILT so far; -1: not reported */
+	bool target_silent; /* the chosen replica's host answers no attempt to connect */
+	bool master_lives;  /* the old master has just answered as a master, and has its data */
+	/* The old master cannot serve again, or its own node is there to judge that. */
+	bool can_wait;
+	bool must_move; /* its svipd is stopping, or auto-failover would request another failover */
 };
 
 /* Returns the number by which all nodes know this entry of `sentinels`. */

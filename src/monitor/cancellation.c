@@ -100,9 +100,45 @@ on_cancelled(int s, int k, int tag, const struct redisReply *reply, svip_ms aske
 	sentinel_poll(d->sentinels, s);
 }
 
+static void
+on_reset(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct context *d = context_get();
+
+	if (replication_reply_forbidden(reply)) {
+		d->slot[s].followup.reset_denied = true;
+		log_warning(
+		    "%s: Sentinel %s denies SENTINEL RESET, so the failover ends only with its TILT; give sentinel-user the permission +sentinel|reset",
+		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
+	}
+	sentinel_poll(d->sentinels, s);
+}
+
+/* SENTINEL RESET takes a glob pattern, which must match no other master's name. */
+static bool
+reset(int s, int k)
+{
+	const struct context *d = context_get();
+	char pattern[2 * SVIP_NAME_MAX], *to = pattern;
+	int rc;
+
+	for (const char *from = d->slot[s].name; *from != '\0'; from++) {
+		if (strchr("*?[\\", *from) != NULL)
+			*to++ = '\\';
+		*to++ = *from;
+	}
+	*to = '\0';
+	rc = sentinel_ask(
+	    d->sentinels, k, s, RCONN_WORDS("SENTINEL", "RESET", pattern), on_reset, 0);
+	sentinel_flush(d->sentinels, k);
+	return rc == 0;
+}
+
 bool
 cancellation_send(int s, int k)
 {
+	if (context_get()->slot[s].followup.resets)
+		return reset(s, k);
 	if (set_timeout(s, k, text_of("%d", FOLLOWUP_TIMEOUT_MS), on_cancelled) != 0)
 		return false;
 	timeout_of(s, k)->lowered = true;

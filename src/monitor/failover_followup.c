@@ -12,6 +12,7 @@
 
 #include "cancellation.h"
 #include "failover/write_guard.h"
+#include "ipc/tally.h"
 #include "net/tcp_probe.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -23,6 +24,7 @@
 #include "redis/rconn.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
+#include "survey.h"
 
 enum {
 	TICK_MS = 50,
@@ -46,6 +48,8 @@ static struct watch {
 	struct position chosen;
 	svip_ms told, polled;
 	bool listing, was_pending, noted;
+	bool surveying;         /* the failover is slow, so the master and the leader are queried */
+	int silences;           /* consecutive probes without an answer */
 	struct tcp_probe probe; /* probes the chosen replica */
 } * watches[SVIP_INSTANCES_MAX];
 
@@ -67,6 +71,7 @@ watch_of(int s)
 
 	if (w != NULL && w->id != followup_of(s)->id) {
 		tcp_probe_stop(&w->probe);
+		survey_end(s, SURVEY_FOLLOWUP);
 		*w = (struct watch){
 			.instance = s, .id = followup_of(s)->id, .was_pending = w->was_pending
 		};
@@ -94,8 +99,9 @@ cancel(int s, int k, struct watch *w)
 static void
 on_probe(struct tcp_probe *p, int error)
 {
-	const struct watch *w = p->ctx;
+	struct watch *w = p->ctx;
 
+	w->silences = error != 0 ? w->silences + 1 : 0;
 	if (error != ECONNREFUSED || w->id != followup_of(w->instance)->id)
 		return;
 	followup_target(followup_of(w->instance), 0, true, clock_ms());
@@ -115,10 +121,11 @@ check_target(int s, int k, struct watch *w, struct replication_candidate *c)
 	if (strcmp(c->host.name, d->set->sentinel[k].name) == 0)
 		f->beside = true;
 	/*
-	 * Probe the chosen replica directly if Sentinel lists it as down. Sentinel's lost
+	 * Probe the chosen replica directly if Sentinel lists it as down, or is slow. Sentinel's lost
 	 * connection proves nothing, because the promotion itself closes that connection.
 	 */
-	if (c->down && !w->probe.running) {
+	if (!w->probe.running &&
+	    (c->down || (w->surveying && clock_ms() - w->probe.began >= PROBE_MS))) {
 		w->probe.done = on_probe;
 		w->probe.ctx = w;
 		(void)tcp_probe_start(&w->probe, d->loop, &addr, c->host.port, PROBE_MS);
@@ -220,11 +227,57 @@ failover_followup_heard(const struct heartbeat *hb)
 
 /* ---- the request ---- */
 
+static bool
+hears_majority(int s, svip_ms now)
+{
+	const struct core *c = &context_get()->core;
+	int n = 0;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++)
+		n += c->inst[s].view[k].valid && now - c->inst[s].view[k].asked < FOLLOWUP_SEEN_MS;
+	return n >= core_majority(c);
+}
+
+/*
+ * Finds out whether the old master could serve again. Its own node judges that, because only it
+ * knows whether Redis has lost data in a restart. Another node that is cut off with the leader must
+ * assume so: the nodes on the other side count on its cancelling.
+ */
 static void
-gather(int s, int k, svip_ms now, struct followup_facts *facts)
+gather_master(int s, svip_ms now, struct followup_facts *facts)
+{
+	const struct context *d = context_get();
+	const struct auto_failover *a = &d->slot[s].auto_failover;
+	const struct replication_info *master = survey_master(s, SURVEY_FOLLOWUP);
+	struct tally named;
+	int node;
+
+	tally_most(&d->core, s, now, &named);
+	if (named.count == 0 || named.epoch != followup_of(s)->epoch)
+		return;
+	node = named.me                                          ? d->set->self
+	       : a->trigger.initialised && a->trigger.node != -1 ? a->trigger.node
+	                                                         : tally_node(d->set, named.master);
+	facts->master_lives = master != NULL && master->master && !master->loading &&
+	                      !(named.me && (a->checking || a->restarted));
+	facts->must_move = named.me && d->phase != PHASE_RUNNING;
+	facts->must_move |= trigger_master_lives(a->trigger.kind);
+	if (node != -1 && node != d->set->self &&
+	    now - trigger_exchanged(&d->core, node) < TIMING_NO_REPLY_MS &&
+	    !d->core.peer[node].leaving) {
+		facts->can_wait = true;
+		facts->master_lives = false;
+	} else {
+		facts->can_wait = !facts->master_lives && (named.me || hears_majority(s, now));
+	}
+}
+
+static void
+gather(int s, int k, const struct watch *w, svip_ms now, struct followup_facts *facts)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
+	const struct replication_sentinel *leader;
 	int named = trigger_majority(&d->core, in, now);
 
 	*facts = (struct followup_facts){ .epoch = named != -1 ? in->view[named].epoch : 0 };
@@ -236,6 +289,13 @@ gather(int s, int k, svip_ms now, struct followup_facts *facts)
 	facts->view = &in->view[k];
 	facts->ping = sentinel_master_ping(d->sentinels, k, s);
 	facts->stopped = sentinel_refuses(d->sentinels, k);
+	if (!w->surveying)
+		return;
+	leader = survey_sentinel(k);
+	facts->tilt = leader != NULL && leader->tilt;
+	facts->tilt_s = leader != NULL ? leader->tilt_s : -1;
+	facts->target_silent = w->silences >= TRIGGER_PROBES;
+	gather_master(s, now, facts);
 }
 
 /*
@@ -256,6 +316,14 @@ note_successor(int s, struct watch *w, uint64_t epoch, svip_ms now)
 	w->chosen.history = 0;
 }
 
+static void
+tend_survey(int s, struct watch *w, bool wanted)
+{
+	if (!wanted)
+		survey_end(s, SURVEY_FOLLOWUP);
+	w->surveying = wanted && (w->surveying || survey_begin(s, SURVEY_FOLLOWUP, NULL));
+}
+
 /*
  * Follows the instance's request: polls the leader, cancels if needed, and informs the peers.
  * Returns true if it must be called again soon.
@@ -270,15 +338,18 @@ tend_request(int s, svip_ms now)
 	bool pending, open;
 	int k;
 
-	if (w == NULL || (f->state != REQUEST_OPEN && !w->was_pending && !followup_pending(f, now)))
+	if (w == NULL || (f->state != REQUEST_OPEN && !w->was_pending && !w->surveying &&
+	                     !followup_pending(f, now)))
 		return false;
 	k = followup_leader(f, &d->core);
-	gather(s, k, now, &facts);
+	gather(s, k, w, now, &facts);
 	if (followup_next(f, &facts, now))
 		cancel(s, k, w);
 	note_successor(s, w, facts.epoch, now);
 	pending = followup_pending(f, now);
 	open = f->state == REQUEST_OPEN && now - f->seen < FOLLOWUP_SEEN_MS;
+	tend_survey(
+	    s, w, f->state == REQUEST_OPEN && (pending || open) && now - f->at >= PROMOTED_MS);
 	if (pending ? now - w->told >= TELL_MS : w->was_pending)
 		tell(s, w, now);
 	/*

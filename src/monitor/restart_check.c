@@ -165,6 +165,9 @@ tend_stale(int s, svip_ms now)
 	const struct context *d = context_get();
 	const struct trigger *t = &d->slot[s].auto_failover.trigger;
 
+	/* A pending failover is waited for beyond the limit, but no further one is. */
+	if (followup_pending(&d->slot[s].followup, now))
+		check[s].since = max_ms(check[s].since, now - STALE_MS + TRIGGER_RETRY_MS);
 	if (d->slot[s].trouble->auto_error[0] == '\0' || failover_requested(s) ||
 	    failover_progress_under_way(s))
 		check[s].hopeful = now;

@@ -76,7 +76,8 @@ enum {
 	ALL = (1 << SURVEY_USERS) - 1,
 	URGENT = ALL & ~((1 << SURVEY_FAILOVER) - 1),
 	REPEATING = ALL & ~(1 << SURVEY_PERIODIC),
-	OF_MASTER = 1 << SURVEY_PERIODIC | 1 << SURVEY_WAIT | 1 << SURVEY_DEMOTION,
+	OF_MASTER =
+	    1 << SURVEY_PERIODIC | 1 << SURVEY_FOLLOWUP | 1 << SURVEY_WAIT | 1 << SURVEY_DEMOTION,
 };
 
 /*
@@ -509,7 +510,8 @@ survey_begin(int s, enum survey_user user, void (*changed)(int))
 	struct surveyor *v = surveyors[s];
 
 	if ((v == NULL || v->user[user].since == 0) &&
-	    (survey_is_urgent(user) ? n_urgent() >= URGENT_MAX : n_users[user] >= WAITING_MAX))
+	    (survey_is_urgent(user) ? n_urgent() >= URGENT_MAX
+	                            : user != SURVEY_FOLLOWUP && n_users[user] >= WAITING_MAX))
 		return false;
 	/* Use mmap(): calloc() would touch the pages for the maximum number of Sentinels. */
 	if (v == NULL)

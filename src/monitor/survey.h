@@ -13,8 +13,9 @@
 enum survey_user {
 	SURVEY_PERIODIC, /* for the periodic readiness check: one round of queries */
 	SURVEY_WAIT,     /* for wait-ready: repeated slowly; assesses the loss of this host */
-	/*
-	 * The users below are urgent: their queries are repeated quickly, and also go to the
+	SURVEY_FOLLOWUP, /* for a requested failover that is slow: repeated slowly */
+	                 /*
+ * The users below are urgent: their queries are repeated quickly, and also go to the
 	 * replicas.
 	 */
 	SURVEY_FAILOVER, /* does not query the master: see survey_read() */
@@ -44,6 +45,8 @@ void survey_retry_denied(int instance);
 struct survey *survey_read(int instance, enum survey_user, const struct replication_info *master);
 /* Returns the reported master's INFO, or NULL if there is no valid answer for that user. */
 const struct replication_info *survey_master(int instance, enum survey_user);
+/* Returns the Sentinel's INFO, or NULL if it has not answered recently. */
+const struct replication_sentinel *survey_sentinel(int sentinel);
 bool survey_complete(int instance, enum survey_user); /* every query was answered, or has failed */
 
 /* Sends CLIENT PAUSE ms ALL to the replica, if the survey is connected to it. */

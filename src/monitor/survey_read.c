@@ -383,6 +383,14 @@ survey_master(int s, enum survey_user user)
 	           : NULL;
 }
 
+const struct replication_sentinel *
+survey_sentinel(int k)
+{
+	return is_good(&survey_state(k)->asked, clock_ms() - SURVEY_VALID_MS)
+	           ? &survey_state(k)->info
+	           : NULL;
+}
+
 struct survey *
 survey_read(int s, enum survey_user user, const struct replication_info *master)
 {
