@@ -550,7 +550,9 @@ libmonitor_a_SOURCES = \
 	%D%/monitor/survey.c \
 	%D%/monitor/survey.h \
 	%D%/monitor/survey_in.h \
-	%D%/monitor/survey_read.c
+	%D%/monitor/survey_read.c \
+	%D%/monitor/upstream.c \
+	%D%/monitor/upstream.h
 
 # The active configuration of the main process, and how it changes.
 noinst_LIBRARIES += libreconfig.a

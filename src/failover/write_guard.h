@@ -88,7 +88,7 @@ enum write_guard_action {
 	GUARD_RESUME = 2, /* send CLIENT UNPAUSE; not used after a short pause */
 	/*
 	 * Demote the local Redis: a majority reports another master at a later epoch.
-	 * monitor/former_master.c first checks that the other Redis is a master, and that Sentinel
+	 * monitor/upstream.c first checks that the other Redis is a master, and that Sentinel
 	 * lists the local Redis as its replica.
 	 */
 	GUARD_DEMOTE = 4,

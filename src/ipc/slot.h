@@ -216,6 +216,8 @@ struct slot {
 	bool redis_refused; /* the local Redis refuses connections */
 	/* The state of the local Redis, according to its last answer on the current connection. */
 	bool redis_loading, redis_replica;
+	/* Since when the local Redis follows a master that has been replaced; 0 if it does not. */
+	svip_ms stranded_since;
 	svip_ms redis_error_since; /* when trouble->redis_error was last set after being empty */
 	/* Losses of the connection to the local Redis, in close succession and at one epoch. */
 	struct redis_breaks {

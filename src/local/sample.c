@@ -36,6 +36,7 @@ keep(struct sampler *m, svip_ms asked, const struct replication_info *info)
 		                      ? clock_ms() - ((svip_ms)info->uptime_s - 1) * 1000
 		                      : SVIP_NEVER;
 	m->last.asked = asked;
+	m->last.upstream = info->master ? 0 : svip_host_id(&info->upstream);
 	dataset_read(&m->last.data, info);
 	if (info->run_id[0] == '\0')
 		return;

@@ -25,6 +25,7 @@
 #include "redis/sentinel.h"
 #include "remote_master.h"
 #include "restart_check.h"
+#include "upstream.h"
 
 enum {
 	IDLE_MS = 200,  /* normal interval between two evaluations */
@@ -409,6 +410,6 @@ void
 auto_failover_forget(int s)
 {
 	unwatch(s);
-	former_master_forget(s);
+	upstream_forget(s);
 	remote_master_close(s);
 }

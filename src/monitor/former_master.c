@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/*
- * Carries out the actions of failover/write_guard.c. REPLICAOF destroys data, so it must never go
- * to a Redis that Sentinel would not demote itself.
- */
+/* Gathers the facts for failover/write_guard.c, and passes its decisions on. Must not decide. */
 #include "former_master.h"
-
-#include <string.h>
 
 #include "failover.h"
 #include "failover_progress.h"
@@ -13,93 +8,12 @@
 #include "local/auto_failover_share.h"
 #include "local/max_loss_watch.h"
 #include "local/pause.h"
-#include "local/sample.h"
 #include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
-#include "survey.h"
-
-enum {
-	/* The first delay between attempts to demote the local Redis. It doubles each time. */
-	ATTEMPT_MS = 500,
-	ATTEMPT_MAX_MS = 32000,
-};
-
-/* The state of demoting the local Redis, while write_guard_next() returns GUARD_DEMOTE. */
-static struct demotion {
-	uint64_t epoch; /* the new master's epoch; 0 if no demotion is under way */
-	svip_ms next, attempt_ms;
-	bool asked; /* INFO has been sent to the local Redis in this attempt */
-} demotion[SVIP_INSTANCES_MAX];
-
-/* ---- demotion ---- */
-
-static void
-on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_fault fault,
-    const char *text)
-{
-	const struct context *d = context_get();
-	const struct replication_info *successor = survey_master(s, SURVEY_DEMOTION);
-	const struct svip_host *host = &d->core.master[auto_failover_of(s)->guard.successor][s];
-
-	/*
-	 * Do not demote if the "new master" is the local Redis under another address, or if the
-	 * local Redis has just been promoted in its place.
-	 */
-	if (fault == REPLY_FINE && successor != NULL && successor->master && local->master &&
-	    !local->loading && strcmp(local->run_id, successor->run_id) != 0 &&
-	    strcmp(local->previous_id, successor->id) != 0) {
-		log_notice(
-		    "%s: the local Redis has been replaced by %s: demoting it at offset %llu",
-		    d->slot[s].name, svip_host_shown(host), (unsigned long long)local->offset);
-		(void)redis_server_demote(d->redis, s, host);
-	}
-	survey_end(s, SURVEY_DEMOTION);
-}
-
-/*
- * Goes on with the demotion once the new master answers and Sentinel lists the local Redis as a
- * live replica. Sentinel itself demotes only a Redis that it lists so, and an operator may have
- * hidden the local one on purpose, for example to rescue writes from its append-only file.
- */
-static void
-on_survey(int s)
-{
-	const struct replication_info *successor = survey_master(s, SURVEY_DEMOTION);
-
-	if (successor != NULL && successor->master && !successor->loading && !demotion[s].asked &&
-	    survey_read(s, SURVEY_DEMOTION, NULL)->own.port != 0)
-		demotion[s].asked = sample_request(s, clock_ms(), on_local) == 0;
-}
-
-static void
-demote(int s, uint64_t epoch, svip_ms now)
-{
-	struct demotion *m = &demotion[s];
-
-	if (m->epoch != epoch)
-		*m = (struct demotion){ .epoch = epoch };
-	if (now >= m->next - m->attempt_ms + SURVEY_VALID_MS)
-		survey_end(s, SURVEY_DEMOTION);
-	if (now < m->next || !survey_begin(s, SURVEY_DEMOTION, on_survey))
-		return;
-	m->asked = false;
-	m->attempt_ms = min_ms(max_ms(2 * m->attempt_ms, ATTEMPT_MS), ATTEMPT_MAX_MS);
-	m->next = now + m->attempt_ms;
-}
-
-void
-former_master_forget(int s)
-{
-	if (demotion[s].epoch == 0)
-		return;
-	demotion[s].epoch = 0;
-	survey_end(s, SURVEY_DEMOTION);
-}
-
-/* ---- the guard ---- */
+#include "upstream.h"
 
 static uint32_t
 stopped_sentinels(svip_ms now)
@@ -190,11 +104,7 @@ former_master_check(int s)
 		pause_let_expire(s, PAUSE_GUARD);
 	else
 		pause_check(s);
-	if ((actions & GUARD_DEMOTE) != 0 && !failover_pauses(s) && !d->slot[s].redis_loading &&
-	    d->slot[s].trouble->demote_error[0] == '\0')
-		demote(s, d->core.inst[s].view[a->guard.successor].epoch, now);
-	else
-		former_master_forget(s);
+	upstream_check(s, (actions & GUARD_DEMOTE) != 0 && !failover_pauses(s));
 }
 
 bool

@@ -8,6 +8,5 @@
 
 void former_master_check(int instance); /* call a few times a second, and after events */
 bool former_master_alert(int instance, svip_ms now); /* a pause may begin or end soon */
-void former_master_forget(int instance);
 
 #endif

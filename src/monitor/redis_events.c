@@ -158,11 +158,14 @@ on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
 {
 	struct slot *s = &context_get()->slot[i];
 
-	trouble_say(s->trouble->demote_error, text);
+	/* Any other error passes, such as BUSY or LOADING, so it must not prevent a retry. */
+	trouble_say(s->trouble->demote_error, fault == REPLY_NO_PERMISSION ? text : "");
 	if (tried)
 		return;
 	if (fault == REPLY_FINE)
 		log_info("%s: the local Redis now replicates the new master", s->name);
+	else if (fault != REPLY_NO_PERMISSION)
+		log_notice("%s: the local Redis has not accepted REPLICAOF: %s", s->name, text);
 	else
 		log_notice("%s: the local Redis refuses REPLICAOF, so Sentinel will demote it: %s",
 		    s->name, text);

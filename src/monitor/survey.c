@@ -77,7 +77,7 @@ enum {
 	URGENT = ALL & ~((1 << SURVEY_FAILOVER) - 1),
 	REPEATING = ALL & ~(1 << SURVEY_PERIODIC),
 	OF_MASTER =
-	    1 << SURVEY_PERIODIC | 1 << SURVEY_FOLLOWUP | 1 << SURVEY_WAIT | 1 << SURVEY_DEMOTION,
+	    1 << SURVEY_PERIODIC | 1 << SURVEY_FOLLOWUP | 1 << SURVEY_WAIT | 1 << SURVEY_UPSTREAM,
 };
 
 /*
@@ -477,7 +477,7 @@ ask_all(struct surveyor *v, svip_ms now)
 static int
 n_urgent(void)
 {
-	return n_users[SURVEY_FAILOVER] + n_users[SURVEY_RESTART] + n_users[SURVEY_DEMOTION];
+	return n_users[SURVEY_FAILOVER] + n_users[SURVEY_RESTART] + n_users[SURVEY_UPSTREAM];
 }
 
 static void

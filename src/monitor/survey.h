@@ -20,7 +20,7 @@ enum survey_user {
 	 */
 	SURVEY_FAILOVER, /* does not query the master: see survey_read() */
 	SURVEY_RESTART,  /* does not query the master either */
-	SURVEY_DEMOTION,
+	SURVEY_UPSTREAM,
 	SURVEY_USERS /* how many */
 };
 

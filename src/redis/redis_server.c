@@ -266,8 +266,9 @@ on_replicaof(void *ctx, uint64_t tried, const struct redisReply *reply, svip_ms 
 	if (reply == NULL)
 		return;
 	if (tried ? replication_reply_forbidden(reply) : reply->type == REDIS_REPLY_ERROR) {
-		l->set->owner->demoted(
-		    l->instance, tried, REPLY_ERROR, reply_text(reply, REPLY_ERROR, text));
+		l->set->owner->demoted(l->instance, tried,
+		    replication_reply_forbidden(reply) ? REPLY_NO_PERMISSION : REPLY_ERROR,
+		    reply_text(reply, REPLY_ERROR, text));
 	} else if (tried) {
 		l->set->owner->demoted(l->instance, true, REPLY_FINE, "");
 	} else {

@@ -192,6 +192,10 @@ optional_fields(struct span info, struct replication_info *out)
 	if (!find(info, INFO, "master_host", &value) || !find(info, INFO, "master_port", &port) ||
 	    reply_host(value, port, &out->upstream) != REPLY_FINE)
 		out->upstream.port = 0;
+	out->backlog_from = count(info, INFO, "repl_backlog_first_byte_offset");
+	out->unlinked_s = 0;
+	if (find(info, INFO, "master_link_down_since_seconds", &value))
+		out->unlinked_s = reply_number(value, INT32_MAX, &n) ? (int)n : INT32_MAX;
 	out->syncing = count(info, INFO, "master_sync_in_progress") != 0;
 	out->rated_offset = count(info, INFO, "slave_repl_offset");
 	out->priority = -1;

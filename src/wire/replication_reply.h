@@ -34,8 +34,10 @@ struct replication_info {
 	 */
 	char id[REPLICATION_ID_MAX], previous_id[REPLICATION_ID_MAX];
 	uint64_t promoted_at;
-	bool syncing;          /* a replica in a full resynchronisation */
-	int priority;          /* replica-priority; -1: not reported */
+	uint64_t backlog_from; /* repl_backlog_first_byte_offset */
+	int unlinked_s; /* a replica's seconds without its link; INT32_MAX: since its start */
+	bool syncing;   /* a replica in a full resynchronisation */
+	int priority;   /* replica-priority; -1: not reported */
 	uint64_t rated_offset; /* slave_repl_offset, by which Sentinel compares replicas */
 
 	/* The following fields are set only from a full INFO, not from INFO replication. */
