@@ -4,6 +4,7 @@
 scenario_stories = \
 	%D%/test_demotion.c \
 	%D%/test_expedite.c \
+	%D%/test_following.c \
 	%D%/test_followup.c \
 	%D%/test_max_loss.c \
 	%D%/test_history.c \
@@ -17,6 +18,7 @@ scenario_stories = \
 	%D%/test_refusals.c \
 	%D%/test_restart.c \
 	%D%/test_second_fault.c \
+	%D%/test_settings.c \
 	%D%/test_slow_servers.c \
 	%D%/test_stale_replicas.c \
 	%D%/test_status.c \

@@ -180,7 +180,7 @@ STORY(no_second_sentinel_is_left_hanging_when_no_replica_obeys)
 	expect(500, FAILOVER);
 	run(100);
 	first_leader = leader();
-	BETWEEN(expect(5000, CANCEL), 4300, 4500);
+	BETWEEN(expect(13000, CANCEL), 12300, 12500);
 	run(20000);
 	CHECK(count(FAILOVER) > 2 && count(FAILOVER) - count(ABORTED) <= 1);
 	CHECK(
@@ -207,14 +207,14 @@ STORY(a_handover_that_hangs_is_cancelled_before_writes_resume)
 	      1);
 }
 
-SWEEP_BY(the_peers_finish_what_a_killed_requester_has_begun, 0, 4400, 200)
+SWEEP_BY(the_peers_finish_what_a_killed_requester_has_begun, 0, 12400, 620)
 {
 	start(.failover_timeout_ms = TIMEOUT_MS, .before = refuse_promotions);
 	crash_redis(A);
 	expect(500, "svipd.A > sentinel.?: SENTINEL FAILOVER");
 	run(at);
 	kill_svipd(A);
-	run(5000 - at);
+	run(13000 - at);
 	CHECK(count(ABORTED) == 1 && timeouts_are(TIMEOUT_MS));
 }
 
@@ -338,4 +338,126 @@ STORY(a_node_that_stops_restores_the_timeout_first)
 	expect(3000, "svipd.A exits");
 	run(100);
 	CHECK(timeouts_are(TIMEOUT_MS));
+}
+
+/* ---- a failover is cancelled only if something better can follow ---- */
+
+#define RESET "svipd.? > sentinel.?: SENTINEL RESET"
+
+SWEEP_BY(a_slow_target_is_waited_for_while_the_master_is_dead, 5000, 9000, 2000)
+{
+	start();
+	crash_redis(A);
+	expect(1000, "+selected-slave");
+	busy_redis(world->sentinel[leader()].promoted, at);
+	expect(at + 2500, "host.[BC] takes the VIP");
+	never(CANCEL);
+}
+
+STORY(a_target_whose_host_has_died_is_not_waited_for)
+{
+	start(.hosts = 5);
+	crash_redis(A);
+	expect(1000, "+selected-slave");
+	power_off(world->sentinel[leader()].promoted);
+	expect(4500, CANCEL);
+	expect(8000, "host.[B-E] takes the VIP");
+}
+
+SWEEP_BY(a_leader_in_tilt_is_never_reset_while_the_master_is_gone, 0, 11, 1)
+{
+	int stall_ms = 3000 + at / 3 * 4000;
+
+	start();
+	stall_disk(B, stall_ms);
+	stall_disk(C, stall_ms);
+	stall_disk(A, stall_ms);
+	(at % 3 == 0 ? power_off : crash_redis)(A);
+	run(1000);
+	if (at % 3 == 2)
+		start_redis(A, EMPTY, 0);
+	run(stall_ms + 36000);
+	never(RESET);
+	never(CANCEL);
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+SWEEP_BY(a_handover_ends_soon_after_the_leaders_disk_has_stalled, 2500, 20000, 3500)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		stall_disk(h, at);
+	svipctl(A, "handover mymaster now");
+	run(at + 45000);
+	CHECK(healthy() && master() == A && lost_writes() == 0 && timeouts_are(180000));
+	BETWEEN(longest_outage(), 0, at + 3000);
+}
+
+STORY(without_the_permission_to_reset_the_timeout_is_lowered)
+{
+	start();
+	for (int h = A; h <= C; h++) {
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL RESET", NOPERM);
+		stall_disk(h, 3000);
+	}
+	svipctl(A, "handover mymaster now");
+	expect(8000, CANCEL);
+	run(60000);
+	CHECK(healthy() && lost_writes() == 0 && timeouts_are(180000));
+	CHECK(count("svipd.A warning:*+sentinel|reset") == 1);
+}
+
+/* Every promotion takes 6 s. */
+STORY(a_stop_does_not_request_and_cancel_in_a_loop)
+{
+	start();
+	stop_svipd(A);
+	while (
+	    count("svipd.A exits") == 0 && count(FAILOVER) < 4 && happens(45000, "+selected-slave"))
+		busy_redis(world->sentinel[leader()].promoted, 6000);
+	BETWEEN(count(FAILOVER), 1, 2);
+	CHECK(healthy() && master() != A && lost_writes() == 0);
+}
+
+STORY(a_master_on_another_host_stays_paused_while_the_failover_is_pending)
+{
+	start(.before = refuse_cancelling);
+	write_directly(A);
+	kill_svipd(A);
+	expect(10000, "+selected-slave");
+	busy_redis(world->sentinel[leader()].promoted, 20000);
+	run(40000);
+	CHECK(healthy() && master() != A && lost_writes() == 0);
+}
+
+STORY(an_abandoned_replica_does_not_take_the_vip_at_its_promotion)
+{
+	start(.manual = true, .conf = "take-at = promotion");
+	svipctl(A, "handover mymaster now");
+	expect(2000, "redis.[BC] becomes a master");
+	run(60);
+	crash_sentinel(leader());
+	run(30000);
+	never("host.[BC] takes the VIP");
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+STORY(a_change_of_the_configuration_does_not_erase_the_usual_timeout)
+{
+	int asked;
+
+	start(.manual = true, .before = refuse_promotions);
+	svipctl(A, "handover mymaster now");
+	expect(1000, "+elected-leader");
+	asked = leader();
+	world->sentinel[asked].failover_timeout_ms = TIMEOUT_MS;
+	expect(5000, ABORTED);
+	crash_sentinel(asked);
+	for (int h = A; h <= C; h++)
+		reconfigure(h, true, "lease = 3s");
+	run(30000);
+	CHECK(count("configuration * is active") == 3);
+	start_sentinel(asked);
+	run(8000);
+	BETWEEN(world->sentinel[asked].failover_timeout_ms, TIMEOUT_MS, TIMEOUT_MS);
 }

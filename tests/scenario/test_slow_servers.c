@@ -28,7 +28,6 @@ SWEEP_BY(a_replica_that_loads_during_a_failover_follows_afterwards, 0, 1, 1)
 	(at == 0 ? power_off : shut_down)(A);
 	run(40000 - elapsed());
 	CHECK(master() == B);
-	known_fault("nobody repeats the REPLICAOF that a loading replica has rejected");
 	CHECK(world->redis[C].master == B && healthy());
 }
 
@@ -41,7 +40,6 @@ STORY(a_dead_replica_does_not_keep_the_others_from_following)
 	power_off(E);
 	run(50000);
 	CHECK(master() != A);
-	known_fault("a dead replica occupies the only parallel-syncs slot");
 	for (int h = B; h <= D; h++)
 		CHECK(h == master() || world->redis[h].master == master());
 	CHECK(healthy());
@@ -56,8 +54,6 @@ SWEEP_BY(a_dead_master_is_replaced_when_the_leaders_tilt_ends, 6000, 10000, 4000
 	power_off(A);
 	expect(at + 500, "+tilt");
 	run(36000);
-	if (at == 6000)
-		known_fault("svipd cancels a failover that is merely slow");
 	CHECK(healthy() && lost_writes() == 0);
 	for (int h = B; h <= C; h++)
 		CHECK(world->sentinel[h].failover_timeout_ms == 180000);
@@ -74,7 +70,6 @@ STORY(a_restarted_master_does_not_wait_for_a_leader_in_tilt)
 	expect(4000, "+tilt");
 	run(60000);
 	CHECK(healthy() && lost_writes() == 0);
-	known_fault("the master stays paused until the leader's TILT ends");
 	BETWEEN(longest_outage(), 0, 9000);
 }
 

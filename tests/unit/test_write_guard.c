@@ -89,7 +89,7 @@ start(void **state)
 		ping[k] = (struct sentinel_ping){ .down_after_ms = 30000 };
 	request = (struct trigger_request){ 0 };
 	f = (struct write_guard_facts){
-		.poll_ms = 400, .lag_ms = 1250, .connected = true, .ping = ping, .request = &request
+		.lag_ms = 1250, .connected = true, .ping = ping, .request = &request
 	};
 	g = (struct write_guard){ 0 };
 	now = 100000;

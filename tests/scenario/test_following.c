@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Each node keeps its own replica with the master. test_demotion.c has the former master. */
+#include "scenario.h"
+
+#define REPOINT "svipd.C > redis.C: REPLICAOF * 6379"
+
+/* Makes B the master, in a failover in which no other replica obeys Sentinel. */
+static void
+leave_replicas_behind(void)
+{
+	for (int h = C; h < world->n_hosts; h++)
+		refuse(h, REDIS_PORT, BY_SENTINEL, "SLAVEOF",
+		    "LOADING Redis is loading the dataset in memory");
+	crash_redis(A);
+	expect(40000, "host.B takes the VIP");
+	mark();
+}
+
+static void
+prefer_b(void)
+{
+	world->redis[B].priority = 10;
+}
+
+STORY(sentinel_gets_the_first_chance_to_repoint_a_replica)
+{
+	start();
+	crash_redis(A);
+	run(20000);
+	never(DEMOTE);
+}
+
+SWEEP_BY(a_replica_that_was_left_behind_follows_within_seconds, 0, 1, 1)
+{
+	start(.before = prefer_b, .names = at);
+	leave_replicas_behind();
+	BETWEEN(expect(5000, REPOINT), 2500, 4000);
+	run(10000);
+	CHECK(world->redis[C].file.master == B && world->redis[C].link == LINK_UP &&
+	      count(REPOINT) == 1);
+}
+
+STORY(a_replica_whose_host_was_off_follows_when_it_is_back)
+{
+	start(.hosts = 5, .before = prefer_b);
+	power_off(C);
+	run(5000);
+	crash_redis(A);
+	run(60000);
+	power_on(C, SNAPSHOT);
+	run(15000);
+	CHECK(world->redis[C].master == B);
+}
+
+STORY(repointing_is_repeated_until_it_works)
+{
+	start(.before = prefer_b);
+	refuse(C, REDIS_PORT, BY_SVIPD, "REPLICAOF", "BUSY Redis is busy running a script");
+	leave_replicas_behind();
+	run(8000);
+	permit(C);
+	run(8000);
+	CHECK(world->redis[C].master == B);
+}
+
+STORY(replicas_that_were_left_behind_resynchronise_one_at_a_time)
+{
+	start(.hosts = 5, .before = prefer_b);
+	leave_replicas_behind();
+	overflow_backlog(B);
+	for (int h = C; h <= E; h++)
+		world->redis[h].load_ms = 6000;
+	for (int ms = 0; ms < 70000; ms += 100) {
+		int syncing = 0;
+
+		run(100);
+		for (int h = C; h <= E; h++)
+			syncing += world->redis[h].link == LINK_SYNCING;
+		BETWEEN(syncing, 0, 1);
+	}
+	for (int h = C; h <= E; h++)
+		CHECK(world->redis[h].master == B && world->redis[h].link == LINK_UP);
+}
+
+STORY(a_replica_that_an_operator_has_pointed_elsewhere_stays_there)
+{
+	start(.hosts = 5, .before = prefer_b);
+	tell_redis(C, "REPLICAOF 10.0.0.14 6379");
+	run(15000);
+	leave_replicas_behind();
+	run(30000);
+	never(REPOINT);
+	CHECK(world->redis[D].master == B);
+}
+
+STORY(no_replica_is_repointed_without_auto_failover)
+{
+	start(.manual = true, .before = prefer_b);
+	leave_replicas_behind();
+	run(30000);
+	never(DEMOTE);
+}
