@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The control process, run within the main process: the real answers, diagnoses and state files,
- * without sockets or jobs. It has no channel to the other nodes. */
+ * without sockets or jobs. */
 #include <errno.h>
 #include <ev.h>
 #include <stdio.h>
@@ -98,7 +98,9 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		(void)ipc_client_report(NULL);
 		move_store_init(&snapshot->moves);
 	}
+	channel_receive();
 	move_store_tick();
+	move_store_share();
 	if (++ticks % TICKS_TO_JOURNAL == 0)
 		cause_log_tell(ipc_client_report(NULL));
 }

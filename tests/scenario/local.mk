@@ -34,6 +34,7 @@ TESTS += %D%/scenarios
 %C%_scenarios_SOURCES = \
 	$(scenario_stories) \
 	$(scenario_search) \
+	%D%/channel.c \
 	%D%/client.c \
 	%D%/cluster.c \
 	%D%/console.c \

@@ -37,4 +37,7 @@ bool kernel_has_news(void);
 void control_request(const void *);
 size_t control_reply(void *);
 
+/* Passes on the histories that other nodes have sent. */
+void channel_receive(void);
+
 #endif

@@ -275,6 +275,10 @@ struct world {
 	bool confirmed[WRITES_MAX]; /* by WAIT 1 */
 	const char *known_fault;    /* see known_fault() */
 	char answer[1 << 16];       /* of the control socket */
+	struct history_inbox {
+		size_t len;
+		uint8_t text[1 << 16];
+	} history[HOSTS][HOSTS]; /* to, from */
 	struct redis redis[HOSTS];
 };
 

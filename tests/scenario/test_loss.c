@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The report of a loss agrees with what the clients have lost. */
+#include "scenario.h"
+
+#define ALARM "svipd.? warning: *the master moved to"
+#define OBSERVE "observe = on"
+
+static void
+all_say(const char *pattern)
+{
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl(h, "history"), pattern);
+}
+
+static void
+persist_all(enum disk disk)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, disk);
+}
+
+/* Lets Sentinel promote this replica, whatever it has. */
+static void
+promote(int host)
+{
+	for (int h = A; h <= C; h++)
+		world->sentinel[host].redis[h].info.priority = world->redis[h].priority =
+		    h == host ? 1 : 100;
+	tell_sentinel(host, "SENTINEL FAILOVER mymaster");
+	run(30000);
+	CHECK(master() == host);
+}
+
+/* ---- a master that has had several replication ids ---- */
+
+SWEEP_BY(a_master_that_is_replaced_after_a_quick_reboot_loses_nothing, EMPTY, AOF, 1)
+{
+	start();
+	persist_all((enum disk)at);
+	power_off(A);
+	run(2000);
+	world->client[0].workload = IDLES;
+	lock_out(B, true);
+	lock_out(C, true);
+	power_on(A, (enum disk)at);
+	run(4000);
+	if (master() == A)
+		promote(B);
+	run(10000);
+	CHECK(lost_writes() == 0);
+	never(ALARM);
+	all_say("\"loss\":\"none-known\"");
+}
+
+/* B misses writes before the master's restart if `at` is 1, and after it if `at` is 2. */
+SWEEP_BY(a_replica_from_before_the_masters_restart_is_judged_by_what_it_lacks, 0, 2, 1)
+{
+	static const char *const verdicts[] = { "none-known", "lost", "unrelated" };
+
+	start(.manual = true);
+	persist_all(AOF);
+	world->client[0].workload = at == 1 ? INSERTS : IDLES;
+	run(100);
+	lock_out(B, true);
+	lock_out(C, at == 2); /* so that the master has no backlog, and its offset stands still */
+	run(3000);
+	world->client[0].workload = at == 2 ? INSERTS : IDLES;
+	restart_redis(A, 0);
+	run(10000);
+	promote(B);
+	CHECK((lost_writes() > 0) == (at > 0));
+	all_say(text("\"loss\":\"%s\"", verdicts[at]));
+}
+
+static void
+idle(void)
+{
+	world->client[0].workload = IDLES;
+}
+
+SWEEP_BY(a_replica_without_a_position_is_alarming_without_writes_only_if_it_is_empty, EMPTY, AOF, 2)
+{
+	start(.manual = true, .before = idle);
+	persist_all((enum disk)at);
+	lock_out(B, true);
+	restart_redis(B, 0);
+	run(2000);
+	promote(B);
+	all_say(at == EMPTY ? "\"loss\":\"unrelated\"" : "\"loss\":\"unknown\"");
+}
+
+/* ---- a master that hangs ---- */
+
+static void
+replace_a_hung_master(void)
+{
+	freeze_redis(A, true);
+	run(8000);
+	SAYS(svipctl_handover(B, "force"), SUCCESS);
+	run(8000);
+	freeze_redis(A, false);
+	run(18000);
+}
+
+SWEEP_BY(what_a_hung_master_finds_queued_is_no_loss, 0, 600, 150)
+{
+	start();
+	run(at);
+	replace_a_hung_master();
+	CHECK(lost_writes() == 0);
+	never(ALARM);
+	all_say("\"loss\":\"none");
+}
+
+STORY(writes_that_a_woken_master_goes_on_accepting_are_a_loss)
+{
+	start(.manual = true, .conf = "hold-writes = off");
+	write_directly(A);
+	freeze_redis(A, true);
+	run(8000);
+	promote(B);
+	freeze_redis(A, false);
+	run(30000);
+	CHECK(lost_writes() > 100);
+	all_say("\"loss\":\"lost\"");
+}
+
+STORY(a_hang_is_no_switchover)
+{
+	start();
+	replace_a_hung_master();
+	all_say("\"why\":\"master-down\",\"gap_ms\":*,\"hung_ms\":[789]???,");
+}
+
+STORY(a_hang_that_has_ended_is_not_the_cause_of_a_handover)
+{
+	start();
+	freeze_redis(A, true);
+	run(5000);
+	freeze_redis(A, false);
+	run(5000);
+	SAYS(svipctl_handover(A, ""), SUCCESS);
+	run(5000);
+	all_say("\"why\":\"switchover\"");
+	all_say("!hung_ms");
+}
+
+/* ---- a dry run ---- */
+
+STORY(a_loss_during_a_dry_run_is_not_booked_on_the_cutover)
+{
+	start(.manual = true, .conf = OBSERVE);
+	world->client[0].asks_sentinels = true;
+	lock_out(B, true);
+	run(3000);
+	promote(B);
+	CHECK(lost_writes() > 0);
+	mark();
+	for (int h = A; h <= C; h++) {
+		stop_svipd(h);
+		expect(5000, "svipd.? exits");
+		reconfigure(h, true, "");
+		start_svipd(h);
+	}
+	run(10000);
+	CHECK(holder() == B);
+	never(ALARM);
+	all_say("\"loss\":\"lost\"*\"why\":\"svipd-started\"");
+	all_say("!\"why\":\"svipd-started\"*\"loss\"");
+}
