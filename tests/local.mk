@@ -54,7 +54,7 @@ EXTRA_DIST += %D%/kernels/run
 
 # The core among simulated Sentinels, networks, clocks and kernels.
 dist_check_SCRIPTS += %D%/sim/check.sh
-EXTRA_DIST += %D%/scenario/mutants %D%/sim/mutants %D%/sim/mutants.sh
+EXTRA_DIST += %D%/scenario/mutants %D%/scenario/mutants.sh %D%/sim/mutants %D%/sim/mutants.sh
 check_PROGRAMS += %D%/sim/sim
 %C%_sim_sim_SOURCES = \
 	%D%/sim/change.c \
@@ -77,9 +77,10 @@ TESTS += %D%/sim/check.sh
 
 include tests/scenario/local.mk
 
-# Each deliberate mistake in the core has to be found. Takes its time.
+# Each deliberate mistake has to be found: in the core by the simulator, in failovers by a story or the search.
 check-mutants:
 	CC='$(CC)' $(SHELL) $(srcdir)/%D%/sim/mutants.sh
+	MAKE='$(MAKE)' $(SHELL) $(srcdir)/%D%/scenario/mutants.sh
 .PHONY: check-mutants
 
 # The protocol's models, every run of them within small bounds, by Spin; the second: larger bounds, for hours of patience.

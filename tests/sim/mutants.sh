@@ -3,9 +3,10 @@
 # Breaks the core in known ways (mutants/*.patch), one copy at a time, and the
 # daemon's hands (mutants/*.switch), and says which of these the simulator finds.
 # A line "sound: WHY" in its file: it breaks nothing, and must not be found.
-# A line "seed: N" is a short cut to a rare find. When a change outdates it, the search only takes longer.
+# The lines "mix: NAME" and "seed: N" say which run finds it. When a change outdates them, a search prints new ones.
 # What a plain mutant hides behind a courtesy (letting go for a newer epoch) is tried again without courtesies.
 # usage: mutants.sh [SEEDS [NAME...]]   SEEDS: about twice the most that is tried of each mix
+#        mutants.sh replay              tries only the known seed of each
 #        mutants.sh fit                 prints those that don't fit the core any more: quick
 set -u
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -14,6 +15,7 @@ work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
 mixes=$(sed -n 's/^for mix in \(.*\); do$/\1/p' "$top/tests/sim/check.sh")
 missed=0
+replay=false
 
 compile()
 {
@@ -117,6 +119,9 @@ judge()
 		echo "BROKEN  $mutant: doesn't apply or compile"
 	elif grep -q '^sound: ' "$patches/$mutant".[ps]*; then
 		hunt plain 1 $((seeds / 32 + 1)) || { echo "fine    $mutant: not found, as it should be"; return; }
+	elif $replay; then
+		hunt_known && return
+		echo "MISSED  $mutant: its seed no longer finds it; for a new one, run: $0 2000 $mutant"
 	else
 		hunt_known && return
 		while [ "$first" -le $((seeds / 2)) ]; do
@@ -136,6 +141,7 @@ main()
 		return
 	fi
 	seeds=${1:-2000}
+	[ "$seeds" != replay ] || replay=true seeds=0
 	[ $# -gt 0 ] && shift
 	if [ $# -gt 0 ]; then
 		for name in "$@"; do

@@ -16,6 +16,10 @@ scenario_search = \
 	%D%/search.h \
 	%D%/verdict.c
 
+dist_check_SCRIPTS += %D%/check.sh
+TESTS += %D%/check.sh
+%D%/check.log: tests/scenario/scenarios$(EXEEXT)
+
 # make check-random SEED=1 RUNS=1000 RULES=bound,truth
 check-random: tests/scenario/scenarios$(EXEEXT)
 	tests/scenario/scenarios$(EXEEXT) search -n $(or $(RUNS),1000) $(if $(RULES),-r $(RULES)) $(SEED)
