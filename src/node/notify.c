@@ -59,10 +59,23 @@ manager_status(struct context *d)
 	sdnotify_send(text_of("STATUS=holding %d of %d", held, d->set->n_instances));
 }
 
+/* Returns the instance's first virtual address, and the number of the others, as in "10.0.0.50+2". */
+static const char *
+vips_text(const struct set_instance *conf)
+{
+	const char *first = text_addr(&conf->address[0]);
+
+	return conf->n_addresses > 1 ? text_of("%s+%d", first, conf->n_addresses - 1) : first;
+}
+
 /* Logs a change of state. `error` is why the kernel refused to add or remove an address, or 0. */
 static void
-log_change(const char *name, const struct history_entry *h, int error)
+log_change(const struct slot *s, const struct history_entry *h, int error)
 {
+	/* Only the state `waiting` is a wait for the VIP. */
+	const char *name = s->name, *spent = h->from == CORE_WAITING
+	                                         ? "waited"
+	                                         : text_of("was_%s", core_state_word(h->from));
 	const char *from = core_state_word(h->from), *to = core_state_word(h->to),
 	           *reason = core_reason_word(h->reason),
 	           *epoch = text_of("%llu", (unsigned long long)h->epoch);
@@ -72,9 +85,9 @@ log_change(const char *name, const struct history_entry *h, int error)
 
 	log_fields(error != 0 ? SET_LOG_ERROR : SET_LOG_INFO, fields,
 	    sizeof(fields) / sizeof(fields[0]),
-	    "%s: %s -> %s reason=%s epoch=%s waited_ms=%lld confirmations=%d%s%s", name, from, to,
-	    reason, epoch, (long long)h->waited_ms, h->confirmations, error != 0 ? ": " : "",
-	    error != 0 ? strerror(error) : "");
+	    "%s: %s -> %s reason=%s epoch=%s %s_ms=%lld confirmations=%d vip=%s%s%s", name, from,
+	    to, reason, epoch, spent, (long long)h->waited_ms, h->confirmations, vips_text(s->conf),
+	    error != 0 ? ": " : "", error != 0 ? strerror(error) : "");
 }
 
 /*
@@ -142,7 +155,7 @@ notify_state(const struct core_action *a)
 	else if (a->from == a->to)
 		log_notice("%s: a majority of the Sentinels is back", s->name);
 	else
-		log_change(s->name, &h, refused ? in->error : 0);
+		log_change(s, &h, refused ? in->error : 0);
 	move_log_look(a->instance);
 	manager_status(d);
 	notify_compare(a->instance);

@@ -76,7 +76,7 @@ def gone(c, holder, since):
 def assert_no_lease_ran_out(c, new):
     """The new holder has not waited for a whole lease since it was named."""
     def line():
-        return re.findall(r"(\w+) -> master reason=\S+ epoch=%d waited_ms=(\d+)" % c.epoch(), c.hosts[new].log())
+        return re.findall(r"(\w+) -> master reason=\S+ epoch=%d \w+_ms=(\d+)" % c.epoch(), c.hosts[new].log())
     before, waited = eventually(line, f"{new} has logged it")[-1]
     assert before != "waiting" or int(waited) < c.lease * 1000, waited
 

@@ -112,7 +112,7 @@ def test_no_master_of_a_dead_host_waits_for_a_whole_lease(make_cluster):
     c.power_off("h1")
     for i in both:
         new = c.wait_settled(but=["h1"], instance=i)
-        before, waited = re.findall(rf"{i.name}: (\w+) -> master .* waited_ms=(\d+)", c.hosts[new].log())[-1]
+        before, waited = re.findall(rf"{i.name}: (\w+) -> master .* \w+_ms=(\d+)", c.hosts[new].log())[-1]
         assert before != "waiting" or int(waited) < 2100, "the lease counts from when its Redis was seen down"
 
 
