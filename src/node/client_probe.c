@@ -324,14 +324,19 @@ client_probe_heard(int node, const struct heartbeat *hb)
 	for (int w = 0; w < hb->n_words; w++) {
 		int i = core_find(&d->core, hb->word[w].key ^ KEY, 0);
 		struct clients_found *f;
+		uint8_t failures;
 
 		if (i == -1)
 			continue;
 		f = &d->slot[i].clients.peer[node];
+		failures = f->failures;
 		memcpy(f, &hb->word[w].value, sizeof(hb->word[w].value));
 		f->word = f->word < CLIENTS_WORDS ? f->word : CLIENTS_FAILS;
 		f->here = f->here < CLIENTS_WORDS ? f->here : CLIENTS_FAILS;
 		f->at = clock_ms();
+		/* Check again where Redis listens: that tells a wrong `bind` from a firewall. */
+		if (f->word == CLIENTS_REFUSED && f->failures != failures && context_holds(i))
+			d->slot[i].clients.next = 1;
 	}
 }
 
