@@ -357,6 +357,7 @@ libipc_a_SOURCES = \
 # What is wrong, why, and what to do about it.
 noinst_LIBRARIES += libdiagnosis.a
 libdiagnosis_a_SOURCES = \
+	%D%/diagnosis/advice.c \
 	%D%/diagnosis/cause_clients.c \
 	%D%/diagnosis/cause_failover.c \
 	%D%/diagnosis/cause_holder.c \

@@ -133,7 +133,6 @@ instance_why(const struct report *r, int index, int who)
 {
 	const struct instance *in = &r->core->inst[index];
 	char words[WHY_TEXT_MAX];
-	struct cause root;
 	json_t *j = json_object();
 
 	put_text(j, "name", r->slot[index].conf->name);
@@ -142,7 +141,7 @@ instance_why(const struct report *r, int index, int who)
 	put_text(j, "reason", core_reason_word(in->reason));
 	put_int(j, "since_ms", r->now - in->since);
 	put_text(j, "why", why_text(r, index, words));
-	put_text(j, "next", causes_root(r, index, &root) ? root.next : why_next(r, index));
+	put_text(j, "next", problems_next(r, index));
 	return j;
 }
 

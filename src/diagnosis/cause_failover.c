@@ -46,13 +46,8 @@ cause_auto_failover_failed(struct cause *c)
 	when = forecast_text(c, TRIGGER_NONE, &blocked);
 	if (blocked)
 		return true;
-	cause_next(c,
-	    "bring the master back before that; or, to keep Sentinel from promoting a replica, %s",
-	    c->slot->readiness.config_renamed
-	        ? "stop that replica"
-	        : "on that replica: CONFIG SET replica-priority 0 (undo it afterwards)");
-	return cause_say(
-	    c, "%s. Sentinel does not check this, so data may be lost: %s", c->text, when);
+	cause_say(c, "%s. Sentinel does not check this, so data may be lost: %s", c->text, when);
+	return advice_lost_master(c, false);
 }
 
 /* ---- failovers that svipd has requested (failover/followup.h) ---- */
@@ -74,6 +69,7 @@ cause_failover_pending(struct cause *c)
 	if (!followup_pending(f, now) || k == -1 || k >= c->set->n_sentinels ||
 	    (!f->denied && now - f->at < FOLLOWUP_PROMOTION_MS + FOLLOWUP_SEEN_MS))
 		return false;
+	c->decisive = true;
 	if (now - f->seen >= FOLLOWUP_SEEN_MS) {
 		cause_next(c,
 		    "bring that Sentinel back; otherwise svipd stops waiting for it in %s",
@@ -88,7 +84,8 @@ cause_failover_pending(struct cause *c)
 		    set_timeout_command(c, k, 1),
 		    set_timeout_command(c, k, c->report->snapshot->ping[c->index][k].timeout_ms));
 	else
-		cause_next(c, "see that Sentinel's log; in TILT it obeys only after 30 s");
+		cause_next(c,
+		    "see that Sentinel's log, and check that its Redis user may run SLAVEOF; in TILT it obeys only after 30 s");
 	return cause_say(c,
 	    "%s: the master acknowledges no writes, because they could be lost: a failover that svipd has requested is still pending on Sentinel %s%s",
 	    c->conf->name, text_host(&c->set->sentinel[k]),

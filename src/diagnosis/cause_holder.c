@@ -141,22 +141,7 @@ cause_master_dead(struct cause *c)
 	forecast = forecast_text(
 	    c, redis == NODE_REDIS_STOPPED ? TRIGGER_REDIS_DOWN : TRIGGER_NONE, &blocked);
 	cause_say(c, "Redis on %s %s; %s", host, texts[redis], forecast);
-	if (redis == NODE_REDIS_SILENT && c->set->auto_failover && !blocked)
-		cause_next(c,
-		    "on %s: check whether Redis is suspended, swapping or in a slow command; to replace it now, at the risk of its last writes: svipctl handover %s --force",
-		    host, text_shell(c->conf->name));
-	else if (redis == NODE_REDIS_SILENT)
-		cause_next(c,
-		    "on %s: check whether Redis is suspended, swapping or in a slow command", host);
-	else if (blocked)
-		cause_next(c, "start Redis on %s", host);
-	else
-		cause_next(c,
-		    "start Redis on %s after the failover; without appendonly, an earlier start loses data",
-		    host);
-	if (blocked)
-		cause_next(c, "%s; or %s", c->next, forecast_next(c));
-	return true;
+	return advice_lost_master(c, blocked);
 }
 
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Declarations shared by the table of causes (causes.c) and the functions that check each cause.
- * Private to causes.c, cause_*.c, forecast.c, problems.c and why.c.
+ * Private to advice.c, causes.c, cause_*.c, forecast.c, problems.c and why.c.
  */
 #ifndef DIAGNOSIS_CAUSE_IN_H
 #define DIAGNOSIS_CAUSE_IN_H
@@ -27,6 +27,8 @@ bool cause_write(char *out, size_t size, const char *text);
  */
 enum { CLI_REDIS = -1 };
 const char *cause_cli(const struct cause *, int i);
+/* Does the same for the replica that has the most data. */
+const char *cause_cli_best(const struct cause *);
 
 /* The kinds of error into which cause_error() classifies the text of cause_said(). */
 enum cause_error {
@@ -73,7 +75,7 @@ bool causes_look(const struct report *, cause_look *, int index, struct cause *)
  * are true if they apply to more than half of the Sentinels that report it.
  */
 struct forecast {
-	int sentinel;     /* index of a Sentinel that answers svipd */
+	int sentinel;     /* index of a Sentinel that answers svipd, if possible an idle one */
 	int quorum;       /* the largest quorum setting of those Sentinels */
 	bool lost;        /* no good reply to PING */
 	bool errors;      /* PING is answered, but with errors */
@@ -95,6 +97,16 @@ const char *forecast_text(const struct cause *, enum trigger_kind fault, bool *b
  */
 const char *forecast_automatic(const struct cause *);
 const char *forecast_next(const struct cause *);
+
+/* ---- advice.c ---- */
+
+/*
+ * Writes the next step for a master that some Sentinel reports, and that does not answer. `blocked`
+ * is from forecast_text(). Always returns true.
+ */
+bool advice_lost_master(struct cause *, bool blocked);
+/* Returns true if a failover is known to lose writes that the master had. */
+bool advice_replicas_lack(const struct cause *);
 
 /* ---- cause_outage.c ---- */
 

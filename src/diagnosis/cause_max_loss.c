@@ -108,7 +108,7 @@ cause_max_loss(struct cause *c)
 	tally_most(c->core, c->index, c->report->now, &named);
 	if (best == -1 || named.count == 0)
 		return false;
-	cause_next(c, "bring the master back with its data; or %s", cause_max_loss_way_out(c));
+	advice_lost_master(c, true);
 	return cause_say(c,
 	    "the master of %s, %s, does not answer, and max-data-loss (%s) forbids a failover: the best replica, on %s, %s",
 	    c->conf->name, text_host(named.master), text_age(c->conf->max_loss_ms),

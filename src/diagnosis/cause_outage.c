@@ -164,14 +164,13 @@ master_unheard(struct outage *o, int node)
 	}
 	if (down || (seen.lost && !seen.errors)) {
 		cause_say(c, "%s%s; %s", c->text, down ? "" : ", and its Redis does not answer",
-		    forecast_text(c, down ? TRIGGER_HOST_DOWN : TRIGGER_NONE, &blocked));
-		return !blocked || cause_next(c, "bring %s back; or %s",
-		                       text_addr(&c->set->node[node]), forecast_next(c));
+		    forecast_text(c, TRIGGER_HOST_DOWN, &blocked));
+		return advice_lost_master(c, blocked);
 	}
 	o->unsure = !trigger_has_left(c->core, node, c->report->now);
 	if (!o->unsure)
-		cause_next(c, "%s; or move the master: %s SENTINEL FAILOVER %s", c->next,
-		    cause_cli(c, seen.sentinel), c->conf->name);
+		cause_next(c, "%s; or move the master: svipctl handover %s", c->next,
+		    text_shell(c->conf->name));
 	return cause_say(c, "%s; %s", c->text,
 	    (o->unsure ? NULL : forecast_automatic(c)) ?: "the master still runs there");
 }
@@ -241,8 +240,7 @@ master_seen_down(struct outage *o, const struct tally *named)
 		return cause_next(c,
 		    "redis-cli -h %s -p %u PING shows the error: NOAUTH needs auth-pass on the Sentinels, MISCONF a working disk, BUSY a SCRIPT KILL",
 		    named->master->name, named->master->port);
-	return cause_next(c, "check that Redis, and firewalls between it and the Sentinels%s%s",
-	    blocked ? "; or " : "", blocked ? forecast_next(c) : "");
+	return advice_lost_master(c, blocked);
 }
 
 /* ---- the root ---- */

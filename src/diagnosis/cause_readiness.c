@@ -54,11 +54,12 @@ cause_readiness_commands(struct cause *c)
 	return finding(c, READINESS_COMMANDS);
 }
 
-/* Reports the finding about the replicas, unless cause_replica_virtual() has a more exact one. */
+/* Reports the finding about the replicas, unless another cause is more exact. */
 bool
 cause_readiness_replicas(struct cause *c)
 {
-	return !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS);
+	return !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS) &&
+	       (strcmp(c->word, "replica-down") != 0 || c->slot->trouble->redis_error[0] == '\0');
 }
 
 /*

@@ -15,6 +15,28 @@ enum { CONFLICT_RECENT_MS = 600000, RECONNECT_MS = 1000, BREAKS_MANY = 10 };
 
 /* ---- Redis ---- */
 
+/* Writes the next step for a local Redis that refuses connections. */
+static void
+advise_start(struct cause *c)
+{
+	int node = cause_master_node(c->report, c->index);
+	bool blocked;
+
+	if (node == c->core->conf.self && cause_master_is_lost(c->report, c->index)) {
+		(void)forecast_text(c, TRIGGER_REDIS_DOWN, &blocked);
+		advice_lost_master(c, blocked);
+	} else if (node == -1 || node == c->core->conf.self) {
+		cause_next(c,
+		    "start it; but if it was the master and runs without appendonly, wait for Sentinel's failover first, or its replicas will lose the data that it lost");
+	} else {
+		cause_next(c,
+		    "start it; the master's data then replaces its own, so if it was the master and svipctl history shows lost writes, copy its files first");
+	}
+	cause_next(c,
+	    "%s. If it is running, compare `bind` in redis.conf and `redis` in svipd.conf with: ss -ltnp",
+	    c->next);
+}
+
 /* Reports that the local Redis answers with an error, or not at all. */
 bool
 cause_redis_says(struct cause *c)
@@ -62,8 +84,7 @@ cause_redis_says(struct cause *c)
 		    cli);
 		return cause_say(c, "the local Redis, %s, refuses all commands: %s", redis, said);
 	case ERROR_REFUSED:
-		cause_next(c,
-		    "start it; but if it was the master and runs without appendonly, wait for Sentinel's failover first, or its replicas will lose the data that it lost. If it is running, compare `bind` in redis.conf and `redis` in svipd.conf with: ss -ltnp");
+		advise_start(c);
 		return cause_say(c, "nothing listens at %s, where the local Redis of %s should be",
 		    redis, c->conf->name);
 	case ERROR_OTHER:
@@ -116,9 +137,14 @@ cause_redis_replica(struct cause *c)
 	if ((!holds && !would) || !c->in->role_other || c->slot->redis_refused)
 		return false;
 	c->local = true;
-	cause_next(c,
-	    "if it has just started, its data may be stale: send SENTINEL FAILOVER %s to a Sentinel; otherwise: %s REPLICAOF NO ONE; then CONFIG REWRITE, so that a `replicaof` in redis.conf does not undo it",
-	    c->conf->name, cause_cli(c, CLI_REDIS));
+	if (c->slot->readiness.demoted)
+		cause_next(c,
+		    "%s REPLICAOF NO ONE; then CONFIG REWRITE. It has not restarted, so its data is not stale",
+		    cause_cli(c, CLI_REDIS));
+	else
+		cause_next(c,
+		    "if it has just started, its data may be stale: send SENTINEL FAILOVER %s to a Sentinel; otherwise: %s REPLICAOF NO ONE; then CONFIG REWRITE, so that a `replicaof` in redis.conf does not undo it",
+		    c->conf->name, cause_cli(c, CLI_REDIS));
 	return cause_say(c,
 	    "%s: %s: the local Redis, %s, is a replica, although the Sentinels report it as master",
 	    c->conf->name, holds ? "clients can't write (READONLY)" : "no node can hold the VIP",

@@ -31,6 +31,24 @@ cause_whose(const struct cause *c)
 	                                       : "";
 }
 
+/*
+ * Returns true if the server has recently answered without TLS. A TLS port closes such a connection
+ * without a message, but so does a server that exits, or a proxy in front of it.
+ */
+static bool
+may_be_restarting(const struct cause *c)
+{
+	enum { RESTART_MS = 15000 };
+	svip_ms ms;
+
+	if (c->about == CAUSE_OF_SENTINEL) {
+		ms = c->report->sentinel[c->index].last_reply_ms;
+		return c->set->sentinel_auth.tls == NULL && ms >= 0 && ms < RESTART_MS;
+	}
+	return set_redis_auth(c->set, c->conf)->tls == NULL && c->slot->redis_plain_at != 0 &&
+	       c->report->now - c->slot->redis_plain_at < RESTART_MS;
+}
+
 enum cause_error
 cause_error(const struct cause *c)
 {
@@ -59,6 +77,7 @@ cause_error(const struct cause *c)
 	case CONN_ERROR_FULL:
 		return ERROR_FULL;
 	case CONN_ERROR_TLS:
+		return may_be_restarting(c) ? ERROR_OTHER : ERROR_TLS;
 	case CONN_ERROR_TLS_UNSUPPORTED:
 	case CONN_ERROR_TLS_OWN_EXPIRED:
 		return ERROR_TLS;
@@ -120,13 +139,9 @@ cause_conn_error(const struct cause *c)
 	return *last_error(c, &code) != '\0' ? code : CONN_ERROR_NONE;
 }
 
-const char *
-cause_cli(const struct cause *c, int i)
+static const char *
+cli(const struct settings *set, const struct set_auth *auth, const char *host, uint16_t port)
 {
-	const struct settings *set = c->set;
-	const struct svip_host *h = i != CLI_REDIS ? &set->sentinel[i] : &c->conf->redis;
-	const struct set_auth *auth =
-	    i != CLI_REDIS ? &set->sentinel_auth : set_redis_auth(set, c->conf);
 	const char *own = "", *tls = "";
 
 	if (auth->tls != NULL && set->tls.cert_file[0] != '\0')
@@ -134,8 +149,28 @@ cause_cli(const struct cause *c, int i)
 		    text_shell(set->tls.key_file));
 	if (auth->tls != NULL)
 		tls = text_of(" --tls --cacert %s%s", text_shell(set->tls.ca_file), own);
-	return text_of("redis-cli -h %s -p %u%s%s", h->name, h->port, tls,
+	return text_of("redis-cli -h %s -p %u%s%s", host, port, tls,
 	    auth->user[0] != '\0' || auth->password[0] != '\0' ? " --askpass" : "");
+}
+
+const char *
+cause_cli(const struct cause *c, int i)
+{
+	const struct settings *set = c->set;
+	const struct svip_host *h = i != CLI_REDIS ? &set->sentinel[i] : &c->conf->redis;
+
+	return cli(set, i != CLI_REDIS ? &set->sentinel_auth : set_redis_auth(set, c->conf),
+	    h->name, h->port);
+}
+
+const char *
+cause_cli_best(const struct cause *c)
+{
+	const struct roster_best *best = &c->slot->readiness.best;
+
+	return cli(c->set, set_redis_auth(c->set, c->conf),
+	    best->addr.family != 0 ? text_addr(&best->addr) : "REPLICA",
+	    best->port ?: c->conf->redis.port);
 }
 
 bool

@@ -223,7 +223,7 @@ look(const struct row *row, const struct report *r, int index, struct cause *c)
 	c->slot = of_instance ? &r->slot[index] : NULL;
 	c->conf = of_instance ? c->slot->conf : NULL;
 	c->local = of_instance && row->error != ERROR_NONE;
-	c->follows = c->redundancy = false;
+	c->follows = c->redundancy = c->decisive = c->urgent = false;
 	c->text[0] = c->next[0] = '\0';
 	if ((row->error != ERROR_NONE && cause_error(c) != row->error) || !row->look(c))
 		return false;

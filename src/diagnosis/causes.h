@@ -10,7 +10,7 @@
 
 enum {
 	CAUSES_MAX = 32,      /* this many are listed; further ones are only counted */
-	CAUSE_NEXT_MAX = 512, /* bytes of a next step, with the NUL */
+	CAUSE_NEXT_MAX = 768, /* bytes of a next step, with the NUL */
 };
 
 /* With CAUSE_NOTE, `svipctl health` still reports OK. */
@@ -36,6 +36,9 @@ struct cause {
 	bool local;      /* the cause is in this host's Redis or interface */
 	bool follows;    /* the cause only restates the instance's state */
 	bool redundancy; /* the cause only concerns the next failover; a dead host explains it */
+	/* `next` was chosen for the instance's whole situation, so its other causes give none. */
+	bool decisive;
+	bool urgent;             /* the master may have the only copy of some writes */
 	char text[WHY_TEXT_MAX]; /* one sentence, without a full stop */
 	/* The operator's next step, if possible a command to copy; empty if there is none. */
 	char next[CAUSE_NEXT_MAX];
@@ -58,6 +61,9 @@ const struct causes *causes_find(const struct report *);
  * result is valid until the next call.
  */
 const struct causes *problems_find(const struct report *);
+
+/* Returns the next step for an instance's state, or NULL. It is valid until the next call. */
+const char *problems_next(const struct report *, int index);
 
 /*
  * Finds the root cause of an instance's state, such as the Redis error behind "redis-not-master".

@@ -20,6 +20,7 @@ forecast_of(const struct report *r, int index, struct forecast *o)
 {
 	const struct instance *in = &r->core->inst[index];
 	int lost = 0, errors = 0, no_info = 0;
+	bool idle = false;
 	struct tally named;
 
 	tally_most(r->core, index, r->now, &named);
@@ -31,7 +32,9 @@ forecast_of(const struct report *r, int index, struct forecast *o)
 
 		if (!core_fresh(r->core, in, v, r->now))
 			continue;
-		o->sentinel = s;
+		if (!idle || !v->failing)
+			o->sentinel = s;
+		idle |= !v->failing;
 		o->failing |= v->failing || v->epoch > named.epoch;
 		if (v->master != svip_host_id(named.master))
 			continue;
@@ -53,7 +56,7 @@ may_request(const struct cause *c)
 {
 	return c->set->auto_failover && !report_auto_failover_paused(c->report) &&
 	       c->slot->auto_failover.trigger.verdict != TRIGGER_BACK_OFF &&
-	       c->slot->trouble->auto_error[0] == '\0';
+	       c->slot->trouble->auto_error[0] == '\0' && !advice_replicas_lack(c);
 }
 
 const char *
@@ -91,6 +94,23 @@ requested_in(const struct cause *c, enum trigger_kind fault, const struct foreca
 	return left > -REQUEST_LATE_MS ? left : SVIP_NEVER;
 }
 
+/* Returns true if Sentinel has been trying in vain to promote a replica that runs. */
+static bool
+promotion_fails(const struct cause *c, const struct forecast *o)
+{
+	const struct trigger *t = &c->slot->auto_failover.trigger;
+	const struct followup *f = &c->slot->followup;
+
+	if (c->slot->readiness.no_replica)
+		return false;
+	/* svipd may request the failover again and again, so count from the master's last answer. */
+	if (f->state != REQUEST_NONE && f->state != REQUEST_PROMOTED && !f->superseded &&
+	    f->at > o->answered && c->report->now - o->answered > OVERDUE_MS &&
+	    (t->futile > 1 || (f->begun && c->report->now - f->at > REQUEST_LATE_MS)))
+		return true;
+	return o->failing && o->left_ms < -OVERDUE_MS && f->state != REQUEST_OPEN;
+}
+
 const char *
 forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 {
@@ -109,8 +129,10 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		    o.quorum, fresh);
 	if (cause_max_loss_forbids(c))
 		return "max-data-loss forbids a failover";
-	if (o.left_ms < -OVERDUE_MS && c->slot->readiness.no_replica)
+	if (c->slot->readiness.no_replica && !o.failing)
 		return "no failover is possible: Sentinel has no replica to promote";
+	if (promotion_fails(c, &o))
+		return "the failover is overdue: the replica does not carry out Sentinel's SLAVEOF";
 	if (o.left_ms < -OVERDUE_MS)
 		return text_of("Sentinel's failover is %s overdue", text_age(-o.left_ms));
 	*blocked = false;
@@ -119,12 +141,30 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		return "Sentinel is failing over";
 	if (left < ELECTION_MS)
 		return "a failover is due, but has not begun";
-	return text_of("Sentinel fails over in about %lld s", (long long)left / 1000);
+	return text_of("%s in about %lld s",
+	    left < o.left_ms + ELECTION_MS ? "svipd fails over" : "Sentinel fails over",
+	    (long long)left / 1000);
+}
+
+static const char *
+failover_command(const struct cause *c, const struct forecast *o)
+{
+	return text_of(
+	    "%s SENTINEL FAILOVER %s", cause_cli(c, o->sentinel), text_shell(c->conf->name));
+}
+
+/* Prefers a handover, which chooses the replica by its data, but would wait for a hung failover. */
+static const char *
+force_command(const struct cause *c, const struct forecast *o)
+{
+	return o->failing ? failover_command(c, o)
+	                  : text_of("svipctl handover %s --force", text_shell(c->conf->name));
 }
 
 const char *
 forecast_next(const struct cause *c)
 {
+	const struct readiness_status *known = &c->slot->readiness;
 	int fresh = core_sentinels_fresh(c->core, c->index, c->report->now);
 	struct forecast o;
 
@@ -136,10 +176,16 @@ forecast_next(const struct cause *c)
 		    cause_cli(c, o.sentinel), c->conf->name, core_majority(c->core));
 	if (cause_max_loss_forbids(c))
 		return cause_max_loss_way_out(c);
-	if (c->slot->readiness.no_replica)
+	if (known->best.copy == COPY_NONE)
+		return text_of("start a replica, and accept the loss of what it lacks: %s",
+		    force_command(c, &o));
+	if (known->no_replica && known->best.excluded)
 		return text_of(
-		    "start a replica, or give one a replica-priority above 0: %s SENTINEL REPLICAS %s",
-		    cause_cli(c, o.sentinel), c->conf->name);
-	return text_of("see Sentinel's log, and force it: %s SENTINEL FAILOVER %s",
-	    cause_cli(c, o.sentinel), c->conf->name);
+		    "let Sentinel promote the best replica: %s CONFIG SET replica-priority 100",
+		    cause_cli_best(c));
+	if (promotion_fails(c, &o))
+		return text_of(
+		    "on each replica, permit Sentinel's user SLAVEOF, CONFIG and CLIENT (ACL LOG shows what is denied), and check that it is not loading; if no failover follows: %s",
+		    failover_command(c, &o));
+	return text_of("force the failover: %s", force_command(c, &o));
 }

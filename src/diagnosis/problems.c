@@ -90,6 +90,31 @@ put_pause_first(void)
 	all->cause[0] = p.pause;
 }
 
+/*
+ * Gives an instance's first problem the step that was chosen for its whole situation, if there is
+ * one. Its other problems lose theirs, which could contradict that step.
+ */
+static void
+leave_one_step(void)
+{
+	struct cause *all = p.list.cause, *end = all + p.list.n;
+
+	for (struct cause *chosen = all; chosen < end; chosen++) {
+		char next[CAUSE_NEXT_MAX];
+
+		if (!chosen->decisive)
+			continue;
+		memcpy(next, chosen->next, sizeof(next));
+		for (struct cause *c = all; c < end; c++) {
+			if (c->slot != chosen->slot)
+				continue;
+			memcpy(c->next, next, sizeof(next));
+			c->decisive = false;
+			next[0] = '\0';
+		}
+	}
+}
+
 /* Records an outage. Outages of several instances with one root cause are merged. */
 static void
 add_outage(const struct outage *o)
@@ -109,7 +134,7 @@ add_outage(const struct outage *o)
 
 		if (is(&other->cause, o->cause.word) && other->effect == o->effect &&
 		    other->cause.severity == o->cause.severity && other->nodes == o->nodes &&
-		    other->sentinels == o->sentinels) {
+		    other->sentinels == o->sentinels && other->cause.urgent == o->cause.urgent) {
 			p.vips[k]++;
 			return;
 		}
@@ -191,11 +216,14 @@ problems_find(const struct report *r)
 		    outage_find(r, i, &o))
 			add_outage(&o);
 	}
-	for (int k = 0; k < p.n; k++) {
-		const struct outage *out = &p.outage[k];
+	/* Two passes, so that the outages with data at stake come first. */
+	for (int k = 0; k < 2 * p.n; k++) {
+		const struct outage *out = &p.outage[k % p.n];
 		struct cause c = out->cause;
 
-		cause_say(&c, "%s: %s", effect_text(out, p.vips[k]), out->cause.text);
+		if (c.urgent != (k < p.n))
+			continue;
+		cause_say(&c, "%s: %s", effect_text(out, p.vips[k % p.n]), out->cause.text);
 		if (out->nodes != 0 && out->sentinels == 0) { /* blame the host */
 			c.about = CAUSE_OF_PEER;
 			c.index = __builtin_ctz(out->nodes);
@@ -208,5 +236,16 @@ problems_find(const struct report *r)
 	else if (p.n == 0 && p.list.n > 0 && p.list.cause[0].severity == CAUSE_WARNING &&
 	         p.list.cause[0].about != CAUSE_OF_NODE)
 		say_served(r, &p.list.cause[0]);
+	leave_one_step();
 	return &p.list;
+}
+
+const char *
+problems_next(const struct report *r, int index)
+{
+	static struct outage o;
+
+	if ((outage_find(r, index, &o) && o.cause.decisive) || causes_root(r, index, &o.cause))
+		return o.cause.next;
+	return why_next(r, index);
 }

@@ -72,6 +72,7 @@ struct survey_node {
 	const char *unsteerable; /* why it could not change its replica-priority; NULL: it could */
 	/* The node has given its Redis replica-priority 0 because of max-data-loss. */
 	bool blocks;
+	bool redis_down; /* by its own report; filled in only by the periodic readiness check */
 };
 
 struct survey {
@@ -106,6 +107,7 @@ struct survey {
 	struct survey_answer answer[REPLICATION_MAX];
 
 	/* These fields are filled in only by the periodic readiness check: */
+	bool deserted;   /* the master has had a replica in sync, and now has none connected */
 	bool recovering; /* more good replicas than at the previous check, or none are needed */
 	bool refusing[REFUSALS]; /* the master has refused writes since the previous check */
 	/*

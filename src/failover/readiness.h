@@ -59,4 +59,6 @@ void readiness_judge(const struct survey *, struct readiness *);
 /* Assesses the loss of the master's host, and reports the worst obstacle of each aspect. */
 void readiness_assess(const struct survey *, struct readiness_assessment *);
 
+int readiness_count_in_sync(const struct survey *);
+
 #endif

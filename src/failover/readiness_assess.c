@@ -499,6 +499,23 @@ has_stale_role(const struct survey *f, struct readiness *v)
 	return false;
 }
 
+/*
+ * Checks that each standby's Redis runs. Sentinel's list cannot tell that, because it also has the
+ * replicas that were removed on purpose.
+ */
+static bool
+check_standbys(const struct survey *f, struct readiness *v)
+{
+	for (const struct survey_node *n = f->node; n < f->node + f->n_nodes; n++) {
+		if (n->redis_down && !n->master)
+			return readiness_refuse(v, "replica-down",
+			    text_of("Redis on %s is down, so that host cannot take over",
+			        text_addr(&n->addr)),
+			    text_of("on %s: svipctl status", text_addr(&n->addr)));
+	}
+	return true;
+}
+
 static bool
 check_replicas(const struct survey *f, struct readiness *v)
 {
@@ -544,6 +561,8 @@ check_replicas(const struct survey *f, struct readiness *v)
 		v->settle_ms = SETTLE_FAILOVER_MS;
 		return blocks(v, unfit.blocks | BLOCKS_HANDOVER);
 	}
+	if (!check_standbys(f, v))
+		return blocks(v, unfit.blocks);
 	if (unfit.note)
 		*v = unfit;
 	return !unfit.note;
@@ -584,7 +603,8 @@ readiness_assess(const struct survey *f, struct readiness_assessment *out)
 		else
 			v->pending = true;
 		if (!v->ready && !v->pending && v->settle_ms == SETTLE_REPLICAS_MS &&
-		    strcmp(v->cause, "replica-behind") == 0 && lags(f))
+		    ((strcmp(v->cause, "replica-behind") == 0 && lags(f)) ||
+		        (a == READINESS_REPLICAS && f->deserted)))
 			v->settle_ms = SETTLE_LAG_MS;
 	}
 }

@@ -21,7 +21,6 @@ bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v)
 /* Checks that a failover through this Sentinel could promote only an eligible replica. */
 bool readiness_check_plan(
     const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);
-int readiness_count_in_sync(const struct survey *f);
 bool readiness_in_sync(const struct survey *f, const struct survey_replica *r);
 /* Returns true if the replica has not answered Sentinel for some seconds. */
 bool readiness_is_silent(const struct replication_candidate *);

@@ -124,6 +124,10 @@ roster_update(
 		struct roster_replica *r = &next->replica[i];
 
 		*r = recall(previous, &p->listed.host);
+		/* After a restart, it has only what was on its disk. */
+		if (r->run_id != p->listed.run_id)
+			*r = recall(NULL, &p->listed.host);
+		r->run_id = p->listed.run_id;
 		if (answers)
 			measure(next, f, r);
 		r->node = facts_node(f, &r->host);
@@ -132,4 +136,37 @@ roster_update(
 		r->unfit = p->unfit;
 		r->obstacle = find_obstacle(p, r->link);
 	}
+}
+
+static bool
+has_more(const struct roster_replica *a, const struct roster_replica *b)
+{
+	if ((a->link == ROSTER_FREE) != (b->link == ROSTER_FREE))
+		return a->link == ROSTER_FREE;
+	return a->link == ROSTER_FREE ? a->priority != 0 && b->priority == 0
+	                              : a->offset > b->offset;
+}
+
+struct roster_best
+roster_best(const struct roster *all)
+{
+	const struct roster_replica *best = NULL;
+	struct roster_best found;
+
+	for (const struct roster_replica *r = all->replica; r < all->replica + all->n; r++) {
+		if (r->obstacle != ROSTER_DOWN && (best == NULL || has_more(r, best)))
+			best = r;
+	}
+	if (best == NULL)
+		return (struct roster_best){ .copy = all->n + all->n_samples > 0 ? COPY_NONE
+			                                                         : COPY_UNKNOWN };
+	found = (struct roster_best){ .copy = best->link == ROSTER_FREE      ? COPY_COMPLETE
+		                              : best->link == ROSTER_UNKNOWN ? COPY_UNKNOWN
+		                                                             : COPY_BEHIND,
+		.port = best->host.port,
+		.behind_ms = best->behind_ms,
+		.excluded = best->priority == 0 };
+	if (!svip_host_addr(&best->host, &found.addr))
+		found.addr.family = 0;
+	return found;
 }

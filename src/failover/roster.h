@@ -29,6 +29,7 @@ struct roster_replica {
 	int node;    /* -1 if its address is no node's */
 	bool master; /* Sentinel has last seen it as a master */
 	int priority;
+	uint64_t run_id; /* as in struct replication_candidate */
 	enum roster_obstacle obstacle;
 	const char *unfit; /* a constant that says why its node could not hold the VIP, or NULL */
 	/* The fields below are as of the master's last answer, so they outlive the master. */
@@ -55,5 +56,16 @@ size_t roster_size(const struct roster *);
 /* Fills in *next from a survey and the previous roster of the same master, which may be NULL. */
 void roster_update(
     const struct roster *previous, const struct survey *, svip_ms now, struct roster *next);
+
+/* The running replica that has the most of the master's writes. */
+struct roster_best {
+	enum { COPY_UNKNOWN, COPY_NONE, COPY_BEHIND, COPY_COMPLETE } copy;
+	/* With COPY_BEHIND and COPY_COMPLETE: */
+	struct svip_addr addr; /* family 0: its name has not been resolved */
+	uint16_t port;
+	svip_ms behind_ms;
+	bool excluded; /* it has replica-priority 0 */
+};
+struct roster_best roster_best(const struct roster *);
 
 #endif

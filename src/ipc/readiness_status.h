@@ -4,6 +4,7 @@
 #define IPC_READINESS_STATUS_H
 
 #include "failover/readiness.h"
+#include "failover/roster.h"
 
 struct readiness_status {
 	/* The time of the last check; 0 if there was none. */
@@ -15,6 +16,9 @@ struct readiness_status {
 	bool config_renamed; /* the Redis of some node has no CONFIG command */
 	/* Sentinel has no replica that it could promote. */
 	bool no_replica;
+	bool master_aof; /* the master had a working append-only file at its last answer */
+	bool demoted;    /* the master has become a replica, and not by a restart */
+	struct roster_best best;
 	/*
 	 * Since when the master has answered MISCONF at every check; 0 if it did not at the last
 	 * one.

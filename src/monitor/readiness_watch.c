@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "failover.h"
+#include "ipc/node_report.h"
 #include "ipc/tally.h"
 #include "listing.h"
 #include "node/context.h"
@@ -40,6 +41,8 @@ static struct watch {
 		uint64_t history, offset, refused[REFUSALS]; /* of the master */
 		uint64_t slowest; /* the least offset that a replica had acknowledged */
 		int good_replicas;
+		char run_id[REPLICATION_ID_MAX]; /* of its last answer as a master */
+		bool replicated;                 /* this master has had a replica in sync */
 	} previous;
 	bool commands_known;
 	struct roster *roster; /* allocated with roster_size(); NULL before the first check */
@@ -136,12 +139,15 @@ compare(struct survey *f, bool needs_replicas, struct previous *previous)
 		    r->info.offset < previous->slowest && facts_is_redis(f, r))
 			previous->slowest = r->info.offset;
 	}
+	previous->replicated = same && (previous->replicated || readiness_count_in_sync(f) > 0);
+	f->deserted = previous->replicated && f->n_replicas == 0;
 	previous->history = f->history;
 	previous->offset = f->offset;
 	memcpy(previous->refused, f->writes.refused, sizeof(previous->refused));
 }
 
-static void
+/* Returns the best replica of the new roster. */
+static struct roster_best
 update_roster(struct watch *w, const struct survey *f, bool same_master, svip_ms now)
 {
 	static struct roster next;
@@ -151,6 +157,7 @@ update_roster(struct watch *w, const struct survey *f, bool same_master, svip_ms
 	free(w->roster);
 	copy = malloc(roster_size(&next));
 	w->roster = copy != NULL ? memcpy(copy, &next, roster_size(&next)) : NULL;
+	return roster_best(&next);
 }
 
 static void
@@ -162,8 +169,21 @@ judge(int s, struct survey *f, svip_ms now)
 	const struct replication_info *master = survey_master(s, SURVEY_PERIODIC);
 	static struct readiness_assessment survey;
 
-	if (master != NULL)
+	if (master != NULL) {
 		compare(f, master->needs_replicas, &w->previous);
+		status->master_aof = master->aof && !master->aof_error;
+		if (master->master)
+			memcpy(w->previous.run_id, master->run_id, sizeof(master->run_id));
+		status->demoted =
+		    !master->master && strcmp(w->previous.run_id, master->run_id) == 0;
+	}
+	for (int node = 0; node < f->n_nodes; node++) {
+		enum node_redis redis =
+		    node_report_of(&context_get()->core, slot, s, node, now).redis;
+
+		f->node[node].redis_down =
+		    redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT;
+	}
 	listing_note(s, f, now);
 	f->tried_ms = w->tried == SVIP_LONG_AGO ? -1 : now - w->tried;
 	readiness_assess(f, &survey);
@@ -193,7 +213,7 @@ judge(int s, struct survey *f, svip_ms now)
 		status->config_renamed |= f->node[node].config_renamed;
 	for (int k = 0; k < f->n_sentinels; k++)
 		status->sentinel_node[k] = (uint8_t)(f->sentinel[k].node + 1);
-	update_roster(w, f, status->checked != 0, now);
+	status->best = update_roster(w, f, status->checked != 0, now);
 	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;

@@ -65,6 +65,12 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 		if (fault == REPLY_NO_CONNECTION)
 			count_break(i, s->redis_error_since);
 	}
+	/* A test login that failed while Redis was away says nothing about it now. */
+	if (text[0] == '\0' && s->trouble->redis_error[0] != '\0')
+		trouble_say(s->trouble->login, "");
+	if (fault != REPLY_NO_CONNECTION &&
+	    set_redis_auth(context_get()->set, s->conf)->tls == NULL)
+		s->redis_plain_at = clock_ms();
 	trouble_say(s->trouble->redis_error, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
 	if (s->trouble->redis_error_code != code)

@@ -2,6 +2,7 @@
 # The real main process among fake servers, on a fake clock. scenario.h tells how to write a story.
 
 scenario_stories = \
+	%D%/test_advice.c \
 	%D%/test_demotion.c \
 	%D%/test_expedite.c \
 	%D%/test_following.c \

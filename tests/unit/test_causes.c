@@ -120,6 +120,14 @@ standby_refuses(void)
 {
 	another_holds();
 	clients_refused();
+	core.inst[0].role_master = false;
+}
+
+static void
+former_master_is_hidden(void)
+{
+	standby_refuses();
+	core.inst[0].role_master = true;
 }
 
 static void
@@ -414,6 +422,7 @@ sentinel_wants_tls(void)
 {
 	sentinel_is(2, "closed-by-peer", "any wording");
 	sentinel[2].error_code = CONN_ERROR_TLS;
+	sentinel[2].last_reply_ms = -1;
 }
 
 static void
@@ -906,6 +915,7 @@ nothing_to_promote(void)
 {
 	failover_overdue();
 	no_replica();
+	slot[0].readiness.best = (struct roster_best){ .copy = COPY_COMPLETE, .excluded = true };
 }
 
 static void
@@ -1309,6 +1319,8 @@ static const struct {
 	    "correct what the mover reports" },
 	{ standby_refuses, "standby", HEALTH_WARNING,
 	    "if this node held 10.0.0.50, clients would be refused", "bind '* -::*'" },
+	{ former_master_is_hidden, "standby", HEALTH_WARNING,
+	    "if this node held 10.0.0.50, clients would be refused", "its data is discarded" },
 	{ link_down, "link-down", HEALTH_CRITICAL, "eth0 is down or gone", "ip link set eth0 up" },
 	{ link_down_for_long, "link-down", HEALTH_CRITICAL, "eth0 is down or gone",
 	    "ip link set eth0 up" },
@@ -1493,7 +1505,7 @@ an_outage_is_one_problem_that_begins_with_its_effect(void **state)
 		    "power" },
 		{ failover_overdue,
 		    "10.0.0.50 is DOWN: host 10.0.0.13 unreachable for 10 s; Sentinel's failover is 60 s overdue",
-		    "SENTINEL FAILOVER mymaster" },
+		    "svipctl handover mymaster --force" },
 		{ nothing_to_promote,
 		    "10.0.0.50 is DOWN: host 10.0.0.13 unreachable for 10 s; no failover is possible: Sentinel has no replica to promote",
 		    "replica-priority" },
@@ -1581,7 +1593,8 @@ a_declined_failover_warns_of_sentinels_own(void **state)
 	slot[0].auto_failover.lacking = true;
 	c = &problems_find(&input)->cause[1];
 	has(c->text, "data may be lost: Sentinel fails over in about 21 s", "declined");
-	has(c->next, "replica-priority 0", "declined");
+	has(c[-1].next, "replica-priority 0", "declined");
+	assert_string_equal(c->next, "");
 }
 
 static void
@@ -1832,8 +1845,8 @@ advice_allows_for_a_renamed_config_command(void **state)
 	master_host_down();
 	auto_failover_fails();
 	slot[0].auto_failover.lacking = slot[0].readiness.config_renamed = true;
-	assert_null(strstr(problems_find(&input)->cause[1].next, "CONFIG"));
-	has(problems_find(&input)->cause[1].next, "stop that replica", "declined");
+	assert_null(strstr(problems_find(&input)->cause[0].next, "CONFIG"));
+	has(problems_find(&input)->cause[0].next, "stop the replicas", "declined");
 
 	fresh_cluster(state);
 	clients_cant_write();

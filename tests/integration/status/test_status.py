@@ -53,7 +53,7 @@ def test_with_auto_failover_the_promised_time_is_not_sentinels(make_cluster):
     c = make_cluster(settings={"auto-failover": "on", "auto-failover-after": '"8s"'}, **SLOW)
     eventually(lambda: all(c.instance(n)["master_offset"] is not None for n in c.nodes), "all know the master's offset")
     c.power_off("h1")
-    reads(c, ["h2"], rf"{VIP} is DOWN: host {H1} unreachable for [\d.]+ s; Sentinel fails over in about \d s", "power and network")
+    reads(c, ["h2"], rf"{VIP} is DOWN: host {H1} unreachable for [\d.]+ s; svipd fails over in about \d s", "power and network")
     promised, begun = int(re.search(r"about (\d+) s", top(c, "h2"))[1]), time.monotonic()
     c.wait_settled(but=["h1"], patience=40)
     print(f"promised {promised} s, took {time.monotonic() - begun:.1f} s")
@@ -102,7 +102,7 @@ def test_a_stopped_svipd_is_not_a_firewall(cluster):
     reads(c, ["h2"], f"{VIP} is up; svipd was stopped on {H3}", f"on {H3}: systemctl start svipd")
     assert "without a handover" not in c.hosts["h3"].log()
     c.stop_svipd("h1")
-    reads(c, ["h2"], f"{VIP} is DOWN: svipd was stopped on {H1}.*the master still runs there", "start svipd; or .*SENTINEL FAILOVER", alone=False)
+    reads(c, ["h2"], f"{VIP} is DOWN: svipd was stopped on {H1}.*the master still runs there", "start svipd; or .*svipctl handover", alone=False)
     assert re.search(rf"warning.*mymaster: stopping without a handover: no host has {VIP} now", c.hosts["h1"].log())
 
 

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Chooses the one next step for a master that does not answer: to bring it back, or to replace it.
+ * Must put first the step that keeps the most data, and must say so if a step discards any.
+ */
+#include "cause_in.h"
+#include "ipc/node_report.h"
+#include "ipc/tally.h"
+
+/* What has happened to the master, as far as this node can see. */
+enum fate {
+	FATE_STOPPED, /* only its disk has data */
+	FATE_HANGS,   /* its host is up, so its memory may still have everything */
+	FATE_HOST_GONE,
+};
+
+static enum fate
+fate_of(const struct cause *c)
+{
+	const struct report *r = c->report;
+	int node = cause_master_node(r, c->index);
+
+	if (node == -1 ||
+	    (node != c->core->conf.self && core_peer_state(c->core, node, r->now) != PEER_ALIVE))
+		return FATE_HOST_GONE;
+	return node_report_of(c->core, c->slot, c->index, node, r->now).redis == NODE_REDIS_STOPPED
+	           ? FATE_STOPPED
+	           : FATE_HANGS;
+}
+
+bool
+advice_replicas_lack(const struct cause *c)
+{
+	return c->slot->readiness.best.copy == COPY_BEHIND || cause_max_loss_forbids(c) ||
+	       (c->slot->auto_failover.lacking && c->slot->trouble->auto_error[0] != '\0');
+}
+
+/* Returns what a failover would cost, as the object of "discard". */
+static const char *
+price(const struct cause *c)
+{
+	svip_ms ms = c->slot->readiness.best.behind_ms;
+
+	return ms >= 1000 ? text_of("at least %s of writes", text_age(ms))
+	                  : "any writes that the replicas lack";
+}
+
+/* The master's memory has all writes, so waking it never loses any. */
+static void
+advise_waking(struct cause *c, const char *host, bool blocked)
+{
+	const char *replace =
+	    blocked ? forecast_next(c)
+	            : text_of("svipctl handover %s --force", text_shell(c->conf->name));
+
+	cause_next(c,
+	    "on %s: check whether Redis is suspended, swapping, in a slow command or behind a firewall; replacing it would discard %s. To replace it anyway: %s",
+	    host, price(c), replace);
+}
+
+/* Returns a sentence on what to do if the master cannot come back at once, or "". */
+static const char *
+fallback(const struct cause *c, bool blocked)
+{
+	if (blocked)
+		return text_of(". Otherwise, %s", forecast_next(c));
+	if (!c->urgent)
+		return "";
+	return c->slot->readiness.config_renamed
+	           ? ". To put the failover off, stop the replicas"
+	           : ". To put the failover off, on each replica: CONFIG SET replica-priority 0 (undo it afterwards)";
+}
+
+static void
+advise_return(struct cause *c, const char *host, enum fate fate, bool blocked)
+{
+	cause_next(c, fate == FATE_STOPPED ? "start Redis on %s now" : "bring %s back now", host);
+	if (!c->slot->readiness.master_aof)
+		cause_next(c,
+		    "%s, unless it crashed without appendonly and its last snapshot is older than the replicas' data",
+		    c->next);
+	cause_next(c, "%s; %s", c->next,
+	    c->urgent || !c->slot->readiness.master_aof
+	        ? text_of("a failover would discard %s", price(c))
+	        : "its append-only file has the data");
+	cause_next(c, "%s%s", c->next, fallback(c, blocked));
+}
+
+static void
+advise_failover(struct cause *c, const char *host, enum fate fate, bool blocked)
+{
+	cause_next(c, "%s; only then %s%s", blocked ? forecast_next(c) : "wait for the failover",
+	    text_of(fate == FATE_STOPPED ? "start Redis on %s"
+	                                 : "bring %s back (check its power and network)",
+	        host),
+	    c->slot->readiness.master_aof ? ""
+	                                  : ". Without appendonly, an earlier start can lose data");
+}
+
+bool
+advice_lost_master(struct cause *c, bool blocked)
+{
+	const struct readiness_status *known = &c->slot->readiness;
+	int node = cause_master_node(c->report, c->index);
+	enum fate fate = fate_of(c);
+	char host[SVIP_HOST_MAX];
+	struct forecast seen;
+	struct tally named;
+
+	tally_most(c->core, c->index, c->report->now, &named);
+	forecast_of(c->report, c->index, &seen);
+	text_fit(
+	    host, sizeof(host), node != -1 ? text_addr(&c->set->node[node]) : named.master->name);
+	c->decisive = true;
+	c->urgent = advice_replicas_lack(c) || known->best.copy == COPY_NONE;
+	/*
+	 * If both have the data, take the quicker way. An append-only file survives a crash of
+	 * Redis, but loses its last second if the host fails.
+	 */
+	if (fate == FATE_HANGS)
+		advise_waking(c, host, blocked);
+	else if (c->urgent || (blocked && known->best.copy == COPY_UNKNOWN) ||
+	         (known->master_aof && fate == FATE_STOPPED && !seen.failing))
+		advise_return(c, host, fate, blocked);
+	else
+		advise_failover(c, host, fate, blocked);
+	return true;
+}

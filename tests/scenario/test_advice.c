@@ -1,0 +1,450 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Tests advice by obeying it. Each story causes an outage, and an operator then does what the first
+ * `next:` line says, and nothing else. Clients must be served again, without a needless loss.
+ */
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "scenario.h"
+
+/* ---- the operator ---- */
+
+/* Returns a field of the first problem in this host's status, or "". */
+static const char *
+first_problem(int host, const char *key)
+{
+	static char value[1024];
+	json_t *status = json_loads(svipctl(host, "status"), 0, NULL);
+	const json_t *problem = json_array_get(json_object_get(status, "problems"), 0);
+
+	snprintf(
+	    value, sizeof(value), "%s", json_string_value(json_object_get(problem, key)) ?: "");
+	json_decref(status);
+	return value;
+}
+
+/* Returns the first host that the text names, or `otherwise`. */
+static int
+named_host(const char *advice, int otherwise)
+{
+	const char *address = strstr(advice, "10.0.0.1");
+
+	return address != NULL ? net_host(text("%.9s", address)) : otherwise;
+}
+
+/* Runs each redis-cli command in the advice, and each pause between two of them. */
+static void
+type_commands(const char *advice)
+{
+	char address[32], command[128];
+	int port;
+
+	for (const char *p = advice; *p != '\0'; p++) {
+		if (strncmp(p, "sleep 1", 7) == 0)
+			run(1000);
+		if (sscanf(p, "redis-cli -h %31s -p %d %127[^;.]", address, &port, command) != 3)
+			continue;
+		for (int h = A; h < world->n_hosts; h++) {
+			if (port == REDIS_PORT && h == net_host(address))
+				tell_redis(h, command);
+			else if (port == SENTINEL_PORT && world->sentinel[h].running &&
+			         (h == net_host(address) ||
+			             strstr(advice, "on each Sentinel") != NULL))
+				tell_sentinel(h, command);
+		}
+	}
+}
+
+static void
+start_sentinels(void)
+{
+	for (int h = A; h < world->n_hosts; h++) {
+		if (world->host[h].on && !world->sentinel[h].running)
+			start_sentinel(h);
+	}
+}
+
+static void
+repair_replication(void)
+{
+	for (int h = A; h < world->n_hosts; h++)
+		lock_out(h, false);
+}
+
+/* Does what the advice begins with. `here` is the host on which the operator has read it. */
+static void
+follow(int here, const char *advice)
+{
+	const char *step = text("^%.*s", (int)strcspn(advice, ";"), advice);
+	int host = named_host(step, here);
+
+	if (story_contains(step, "^wait"))
+		return;
+	if (story_contains(step, "^on the holder: svipctl why") && here != holder())
+		follow(holder(), first_problem(holder(), "next"));
+	else if (story_contains(step, "^start Redis on"))
+		start_redis(host, disk_of(host), 0);
+	else if (story_contains(step, "^bring 10* back") || story_contains(step, "host's power"))
+		power_on(host, disk_of(host));
+	else if (story_contains(step, "systemctl start svipd") ||
+	         story_contains(step, "svipd runs"))
+		start_svipd(named_host(advice, here));
+	else if (story_contains(step, "start *[Ss]entinel"))
+		start_sentinels();
+	else if (story_contains(step, "Redis is suspended"))
+		freeze_redis(host, false);
+	else if (story_contains(step, "^bring it up") ||
+	         story_contains(step, "bring the interface up"))
+		set_interface(host, true);
+	else if (story_contains(step, "this host's network"))
+		heal();
+	else if (story_contains(step, "svipctl maintenance off"))
+		svipctl(host, "maintenance off");
+	else if (story_contains(step, "svipctl handover mymaster --force"))
+		SAYS(svipctl_handover(here, "force"), SUCCESS);
+	else if (story_contains(step, "the holder's firewall"))
+		world->host[holder()].vip_blocked = false;
+	else if (story_contains(step, "free space"))
+		fill_disk(master(), false), tell_redis(master(), "SAVE");
+	else if (story_contains(step, "raise maxmemory"))
+		world->redis[master()].out_of_memory = false;
+	else if (story_contains(step, "on each replica (master_link_status)") ||
+	         story_contains(step, "^bring a replica back"))
+		repair_replication();
+	else if (story_contains(step, "^on 10*: REPLICAOF NO ONE"))
+		tell_redis(host, "REPLICAOF NO ONE");
+	else if (story_contains(step, "permit*SLAVEOF"))
+		permit(B), permit(C), type_commands(advice);
+	else if (story_contains(step, "redis-cli"))
+		type_commands(advice);
+	else
+		world_fail("the operator cannot follow: %s", advice);
+}
+
+/* Reads the status on this host every 15 s, and obeys it. Fails if that many steps do not help. */
+static void
+obey(int host, int steps)
+{
+	CHECK(!healthy());
+	for (; steps > 0 && !healthy(); steps--) {
+		(void)svipctl_status(host); /* for the record */
+		follow(host, first_problem(host, "next"));
+		run(15000);
+	}
+	if (!healthy())
+		world_fail("the advice has not helped: %s", svipctl_status(host));
+}
+
+/* The stories run for each host on which the operator may be, with and without auto-failover. */
+#define EVERYWHERE(name) SWEEP_BY(name, 0, 5, 1)
+#define ON_THE_STANDBYS(name) SWEEP_BY(name, 2, 5, 1)
+#define OPERATOR (at / 2)
+#define MANUAL (at % 2 == 1)
+
+static void
+append_only(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, AOF);
+}
+
+static void
+break_replication(int ms)
+{
+	run(4000);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(ms);
+}
+
+/* ---- the master has the only copy of some writes ---- */
+
+EVERYWHERE(advice_starts_a_master_whose_file_has_more_than_the_replicas)
+{
+	start(.manual = MANUAL, .before = append_only);
+	break_replication(8000);
+	crash_redis(A);
+	run(4000);
+	SAYS(svipctl_status(OPERATOR), "!next:*next:");
+	obey(OPERATOR, 1);
+	CHECK(lost_writes() == 0);
+}
+
+EVERYWHERE(advice_starts_a_master_that_has_saved_more_than_the_replicas)
+{
+	start(.manual = MANUAL);
+	break_replication(8000);
+	stop_redis(A);
+	run(4000);
+	obey(OPERATOR, 1);
+	CHECK(lost_writes() == 0);
+}
+
+ON_THE_STANDBYS(advice_boots_a_host_that_has_more_than_the_replicas)
+{
+	start(.manual = MANUAL, .before = append_only);
+	break_replication(12000);
+	power_off(A);
+	run(8000);
+	SAYS(first_problem(OPERATOR, "next"), "would discard at least * s of writes");
+	obey(OPERATOR, 1);
+	CHECK(master() == A);
+}
+
+EVERYWHERE(advice_wakes_a_master_that_hangs)
+{
+	start(.manual = MANUAL);
+	break_replication(12000);
+	freeze_redis(A, true);
+	run(8000);
+	SAYS(first_problem(OPERATOR, "next"), "would discard at least * s of writes");
+	obey(OPERATOR, 1);
+	CHECK(lost_writes() == 0);
+}
+
+EVERYWHERE(advice_starts_the_master_if_no_replica_runs)
+{
+	start(.manual = MANUAL);
+	crash_redis(B);
+	crash_redis(C);
+	run(8000);
+	stop_redis(A);
+	run(5000);
+	SAYS(first_problem(OPERATOR, "text"), "no failover is possible");
+	obey(OPERATOR, 1);
+	CHECK(lost_writes() == 0);
+}
+
+SWEEP_BY(advice_keeps_the_data_that_max_data_loss_protects, A, C, 1)
+{
+	start(.conf = "max-data-loss = 6s", .before = append_only);
+	break_replication(20000);
+	crash_redis(A);
+	run(45000);
+	SAYS(first_problem(at, "next"), "--force");
+	obey(at, 1);
+	CHECK(lost_writes() == 0);
+}
+
+/* ---- the replicas have more than the master's disk ---- */
+
+SWEEP_BY(advice_does_not_start_a_master_with_an_old_snapshot, A, C, 1)
+{
+	start(.manual = true);
+	run(4000);
+	crash_redis(A);
+	run(4000);
+	obey(at, 2);
+	BETWEEN(lost_writes(), 0, 1);
+}
+
+EVERYWHERE(advice_repairs_the_sentinels_before_the_master)
+{
+	start(.manual = MANUAL);
+	run(4000);
+	crash_sentinel(B);
+	crash_sentinel(C);
+	crash_redis(A);
+	run(5000);
+	obey(OPERATOR, 3);
+	BETWEEN(lost_writes(), 0, 1);
+}
+
+EVERYWHERE(advice_lowers_a_quorum_that_cannot_be_reached)
+{
+	start(.manual = MANUAL);
+	for (int h = A; h <= C; h++)
+		world->sentinel[h].quorum = 4;
+	run(4000);
+	crash_redis(A);
+	run(45000);
+	obey(OPERATOR, 1);
+	BETWEEN(lost_writes(), 0, 1);
+}
+
+EVERYWHERE(advice_promotes_a_replica_with_priority_0_that_has_the_data)
+{
+	start(.manual = MANUAL);
+	lock_out(B, true);
+	tell_redis(B, "CONFIG SET replica-priority 0");
+	tell_redis(C, "CONFIG SET replica-priority 0");
+	run(15000);
+	crash_redis(A);
+	run(45000);
+	obey(OPERATOR, 2);
+	BETWEEN(lost_writes(), 0, 1);
+}
+
+EVERYWHERE(advice_names_the_permission_that_sentinel_lacks)
+{
+	start(.manual = MANUAL);
+	refuse(B, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	refuse(C, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	run(4000);
+	crash_redis(A);
+	run(MANUAL ? 45000 : 15000);
+	SAYS(svipctl_health(OPERATOR), "SLAVEOF");
+	obey(OPERATOR, 1);
+	BETWEEN(lost_writes(), 0, 1);
+}
+
+ON_THE_STANDBYS(advice_does_not_boot_a_host_with_an_old_snapshot)
+{
+	start(.manual = MANUAL);
+	svipctl(A, "auto-failover pause");
+	run(4000);
+	power_off(A);
+	run(8000);
+	obey(OPERATOR, 2);
+	BETWEEN(lost_writes(), 0, 1);
+}
+
+/* ---- the master runs ---- */
+
+SWEEP_BY(advice_cancels_a_failover_that_svipd_may_not_cancel, A, C, 1)
+{
+	start();
+	for (int h = A; h <= C; h++) {
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL SET", NOPERM);
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL RESET", NOPERM);
+		refuse(h, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	}
+	SAYS(svipctl_handover(A, "now"), FAILURE);
+	run(8000);
+	obey(at, 1);
+	CHECK(lost_writes() == 0);
+}
+
+enum fault {
+	SVIPD_STOPPED,
+	SVIPD_KILLED,
+	LINK,
+	MAINTENANCE,
+	SENTINELS,
+	DEMOTED,
+	FIREWALL,
+	DISK,
+	MEMORY,
+	NO_REPLICAS,
+	FAULTS
+};
+
+static void
+cause(enum fault fault)
+{
+	switch (fault) {
+	case SVIPD_STOPPED:
+		stop_svipd(A);
+		break;
+	case SVIPD_KILLED:
+		kill_svipd(A);
+		break;
+	case LINK:
+		set_interface(A, false);
+		break;
+	case MAINTENANCE:
+		svipctl(B, "maintenance on");
+		svipctl(C, "maintenance on");
+		tell_sentinel(A, "SENTINEL FAILOVER mymaster");
+		break;
+	case SENTINELS:
+		crash_sentinel(B);
+		power_off(C);
+		break;
+	case DEMOTED:
+		tell_redis(A, "REPLICAOF 10.0.0.12 6379");
+		break;
+	case FIREWALL:
+		world->host[A].vip_blocked = true;
+		break;
+	case DISK:
+		world->redis[A].disk_error = true;
+		break;
+	case MEMORY:
+		world->redis[A].out_of_memory = true;
+		break;
+	case NO_REPLICAS:
+		world->redis[A].min_replicas = 1;
+		break_replication(0);
+		break;
+	case FAULTS:
+		abort();
+	}
+}
+
+/* Without auto-failover, which would end most of these outages by itself. */
+SWEEP_BY(advice_ends_each_outage_of_a_running_master, 0, 2 * FAULTS - 1, 1)
+{
+	start(.manual = true, .conf = "handover-on-stop = off");
+	run(4000);
+	cause((enum fault)(at / 2));
+	run(28000);
+	obey(at % 2 == 0 ? B : world->host[A].running ? A : C, 1);
+	CHECK(lost_writes() == 0);
+}
+
+/* ---- first lines ---- */
+
+SWEEP_BY(status_does_not_announce_sentinels_failover_when_svipd_is_quicker, 0, 2, 1)
+{
+	start();
+	run(4000);
+	if (at == 1)
+		kill_svipd(A);
+	if (at == 0)
+		power_off(A);
+	else
+		crash_redis(A);
+	for (int ms = 0; ms < 10000; ms += 100) {
+		SAYS(svipctl_status(B), "!Sentinel fails over in");
+		SAYS(svipctl_status(C), "!Sentinel fails over in");
+		run(100);
+	}
+	CHECK(healthy());
+}
+
+SWEEP_BY(status_does_not_suspect_tls_during_a_restart, 0, 9000, 1000)
+{
+	start();
+	run(at);
+	freeze_redis(B, true); /* as while it saves: connections are accepted, and then reset */
+	run(1500);
+	crash_redis(B);
+	for (int ms = 0; ms < 5000; ms += 50) {
+		if (ms == 500)
+			start_redis(B, SNAPSHOT, 0);
+		SAYS(svipctl_status(B), ms < 2500 ? "!TLS" : "!the local Redis");
+		run(50);
+	}
+}
+
+SWEEP_BY(the_holder_sees_a_lasting_loss_of_redundancy, 0, 2, 1)
+{
+	start();
+	run(4000);
+	if (at == 2)
+		break_replication(0);
+	for (int h = B; at < 2 && h <= B + at; h++)
+		crash_redis(h);
+	run(4000);
+	SAYS(svipctl_health(A), "SVIPD OK");
+	run(at == 0 ? 16000 : 7000);
+	SAYS(svipctl_health(A), at == 0 ? "WARNING*Redis on 10.0.0.12" : "WARNING*replica");
+	repair_replication();
+	for (int h = B; at < 2 && h <= B + at; h++)
+		start_redis(h, SNAPSHOT, 0);
+	run(20000);
+	SAYS(svipctl_health(A), "SVIPD OK");
+}
+
+STORY(the_journal_names_the_vip_and_the_time_as_a_standby)
+{
+	start();
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	CHECK(count("svipd.[BC] *-> master *vip=" VIP) == 1);
+	CHECK(count("svipd.A *master -> *was_master_ms=*vip=" VIP) == 1);
+	never("backup -> *waited_ms");
+}
