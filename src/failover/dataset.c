@@ -30,6 +30,7 @@ dataset_read(struct dataset *d, const struct replication_info *info)
 		.master = info->master,
 		.aof = info->aof,
 		.aof_size = info->aof_size,
+		.unlinked_s = info->unlinked_s,
 		.loading = info->loading,
 		.syncing = info->syncing };
 }
@@ -44,6 +45,61 @@ bool
 dataset_contains(const struct dataset *d, const struct position *needed)
 {
 	return reaches(&d->at, needed) || reaches(&d->fork, needed);
+}
+
+uint64_t
+dataset_reach(const struct dataset *d, uint64_t history)
+{
+	if (history == 0)
+		return 0;
+	return d->at.history == history     ? d->at.offset
+	       : d->fork.history == history ? d->fork.offset
+	                                    : 0;
+}
+
+/*
+ * Returns the offset up to which a copy has received writes. A replica that was promoted and then
+ * abandoned has no clients, and only Sentinel's hello messages advance its offset.
+ */
+static uint64_t
+received(const struct dataset *d)
+{
+	return d->master && d->fork.history != 0 ? d->fork.offset : d->at.offset;
+}
+
+static int
+order(uint64_t a, uint64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+/*
+ * Offsets continue across promotions, so they also rank copies of other histories. Replicas that
+ * have not synchronised since their start are all at offset 0, and are ranked by their keys.
+ */
+int
+dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t history)
+{
+	int by_history = order(dataset_reach(a, history), dataset_reach(b, history));
+
+	if (by_history != 0)
+		return by_history;
+	return received(a) == 0 && received(b) == 0 ? order(a->keys, b->keys)
+	                                            : order(received(a), received(b));
+}
+
+bool
+dataset_emptied(const struct dataset *d, uint64_t master_keys, bool in_sync)
+{
+	return d->keys == 0 && master_keys != 0 && !in_sync;
+}
+
+bool
+dataset_in_sync(const struct dataset *d, const struct dataset_end *end)
+{
+	/* Redis subtracts two times in whole seconds, so the result may be one too large. */
+	return (end->written.history == 0 || dataset_contains(d, &end->written)) &&
+	       ((svip_ms)d->unlinked_s - 1) * 1000 <= end->fault_ms;
 }
 
 /* ---- a master that has restarted ---- */
@@ -140,15 +196,17 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 {
 	const struct dataset *master = &r->now;
 	bool current = dataset_contains(replica, &r->needed);
+	/* The restarted master itself may have emptied a replica, so being in sync is not enough. */
+	bool drained = current && r->keys_before <= LAST_DELETIONS;
+	bool abandoned = r->needed.history != 0 && replica->fork.history == r->needed.history;
 
-	/* A replica whose diskless load was broken off is empty, and keeps its offset. */
-	if (replica->master || replica->at.history == master->at.history ||
-	    (replica->keys == 0 && master->keys > 0))
+	if ((replica->master && !abandoned) || replica->at.history == master->at.history ||
+	    dataset_emptied(replica, master->keys, drained))
 		return false;
 	if (!restored_its_offset(master))
 		return has_more_keys(r, replica, current);
 	/* Offsets continue across promotions, so the snapshot may be of an earlier history. */
 	if (current || dataset_contains(replica, &master->fork))
-		return replica->at.offset > offset_of_writes(master);
+		return received(replica) > offset_of_writes(master);
 	return has_more_keys(r, replica, false);
 }

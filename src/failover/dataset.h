@@ -32,6 +32,7 @@ struct dataset {
 	/* The number of keys that have expired since the Redis started, also while loading. */
 	uint64_t expired;
 	uint64_t aof_size;
+	int unlinked_s; /* a replica's seconds without its link; INT32_MAX: since its start */
 	bool master, aof, loading, syncing;
 };
 
@@ -39,6 +40,32 @@ void dataset_read(struct dataset *, const struct replication_info *);
 
 /* Returns true if the Redis has every write of that history up to that offset. */
 bool dataset_contains(const struct dataset *, const struct position *);
+
+/* Returns the offset up to which the Redis has that history, or 0 if it has another one. */
+uint64_t dataset_reach(const struct dataset *, uint64_t history);
+
+/*
+ * Compares two copies of the data of the master with this history, which may be 0 for unknown.
+ * Returns more than 0 if `a` has more of its writes, less than 0 if `b` has, and otherwise 0.
+ */
+int dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t history);
+
+/*
+ * Returns true if the replica has lost its keys, whatever offset it reports, as after a diskless
+ * load that broke off. An empty replica is believed only if its master was empty too, or if it was
+ * in sync to the end. `master_keys` is UINT64_MAX if unknown.
+ */
+bool dataset_emptied(const struct dataset *, uint64_t master_keys, bool in_sync);
+
+/* How a master was last seen. All zero: nothing is known that a replica could lack. */
+struct dataset_end {
+	struct position written; /* where its last known write ends */
+	uint64_t keys;           /* UINT64_MAX: unknown */
+	svip_ms fault_ms;        /* how long ago it has failed, at most */
+};
+
+/* Returns false if the replica lacks a known write, or had lost its link before the fault. */
+bool dataset_in_sync(const struct dataset *, const struct dataset_end *);
 
 /* ---- a master that has restarted ---- */
 

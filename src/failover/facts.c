@@ -67,6 +67,15 @@ facts_node(const struct survey *f, const struct svip_host *host)
 	return -1;
 }
 
+bool
+facts_is_busy(const struct survey *f, const struct svip_host *host)
+{
+	int node = facts_node(f, host);
+
+	return svip_host_find(host, f->busy, f->n_busy) != -1 &&
+	       (node == -1 || !f->node[node].silent);
+}
+
 /*
  * Fills in whether the replica's node could hold the VIP and change its replica-priority. Behind
  * NAT that node is unknown: it may be any node for which Sentinel lists no other Redis, so all of
@@ -155,6 +164,7 @@ add(const struct survey *f, const struct survey_sentinel *s, enum facts_case wha
 	struct plan_replica *r = &to->replica[to->n++];
 
 	*r = (struct plan_replica){ .listed = *c, .hidden = hidden, .priority = -1 };
+	r->busy = facts_is_busy(f, &c->host);
 	if (own != NULL)
 		put_answer(own, r);
 	if (what != FACTS_DEAD)
@@ -177,6 +187,7 @@ facts_for_plan(const struct survey *f, const struct survey_sentinel *s, enum fac
 
 	memset(to, 0, offsetof(struct plan_facts, replica));
 	to->settled = what != FACTS_LIVE;
+	to->data_first = what == FACTS_DEAD;
 	to->seen_down = s->sees_down;
 	to->needed = (struct position){ f->history, f->target };
 	for (int i = 0; i < s->n_replicas; i++)

@@ -64,6 +64,7 @@ struct survey_answer {
 struct survey_node {
 	struct svip_addr addr;
 	bool master;          /* it runs the master */
+	bool silent;          /* its heartbeats have ended without a stop of svipd */
 	bool refuses_clients; /* nothing would listen at the VIP there; failovers ignore this */
 	bool config_renamed;  /* its Redis has the CONFIG command renamed */
 	/* The node's mover script fails. That is ignored when the master is dead. */
@@ -103,6 +104,9 @@ struct survey {
 
 	/* These fields are filled in only for a failover: */
 	bool asking; /* a replica that Sentinel could choose has not answered yet */
+	/* The replicas that do not answer without refusing to, or whose offset has not settled. */
+	int n_busy;
+	struct svip_host busy[REPLICATION_MAX];
 	int n_answers;
 	struct survey_answer answer[REPLICATION_MAX];
 
@@ -142,6 +146,9 @@ enum facts_case {
  */
 void facts_for_plan(
     const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
+
+/* Returns true if the replica is in survey->busy, and nothing shows that its host has died. */
+bool facts_is_busy(const struct survey *, const struct svip_host *);
 
 /* Finds the node of a replica. Returns -1 if its address is no node's. */
 int facts_node(const struct survey *, const struct svip_host *);

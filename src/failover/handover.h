@@ -150,6 +150,8 @@ struct handover_facts {
 		bool gone;           /* it refuses connections */
 		bool may_demote;     /* it permits REPLICAOF */
 		bool may_return;     /* only its Redis is down, and a restart would serve clients */
+		bool
+		    coming_back; /* and it persists its data, and is loading it or may start soon */
 		bool follows_itself; /* it replicates its own address or the VIP */
 		/*
 		 * What a replica must have to replace a master that accepts no writes; see struct
@@ -157,6 +159,7 @@ struct handover_facts {
 		 */
 		struct position needed;
 		const struct dataset_restart *restart;
+		struct dataset_end end;
 		/*
 		 * If the master was only just promoted: its replication id and offset at the
 		 * promotion, which are accepted in place of `needed`. Otherwise the history is 0.
@@ -265,8 +268,9 @@ struct handover {
 		bool waits;
 		/* Waiting until shortly before that moment, without querying. */
 		bool sleeps;
-		bool awaits_role; /* waiting for a Sentinel to see that a replica is no master */
-		bool following;   /* following a failover that somebody else has started */
+		bool awaits_role;    /* waiting for a Sentinel to see that a replica is no master */
+		bool awaits_replica; /* waiting for one that may have the most writes */
+		bool following;      /* following a failover that somebody else has started */
 		/* An error reply that ends the attempt, or empty. */
 		char refusal[HANDOVER_TEXT_MAX];
 		const char *refusal_next;

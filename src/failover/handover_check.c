@@ -172,6 +172,37 @@ check_commands(struct handover *h, const struct handover_facts *f)
 	           survey->missing_command);
 }
 
+/*
+ * Fails the attempt and returns false if the master is on its way back, and is a better master than
+ * the target: it may have more writes, or the target's node could not hold the VIP.
+ */
+static bool
+check_return(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
+{
+	const struct plan_replica *target = &p->facts.replica[p->plan.target];
+	bool in_sync = dataset_in_sync(&target->data, &f->master.end);
+
+	if (!f->master.coming_back || (in_sync && target->unfit == NULL))
+		return true;
+	return handover_fail(h, "start the master's Redis again",
+	    "the best replica, %s, %s; the master gets %d s to restart, and the time to load its data",
+	    text_host(&target->listed.host),
+	    in_sync ? "is on a node that could not hold the VIP" : "may lack writes",
+	    PLAN_PATIENCE_MS / 1000);
+}
+
+/* Waits for a replica that may have the most writes. The usual few milliseconds are not reported. */
+static void
+await_replica(struct handover *h, const struct handover_plan *p)
+{
+	if (!h->attempt.awaits_replica && h->now - h->began >= HANDOVER_REPLICAS_MS) {
+		h->attempt.awaits_replica = true;
+		handover_enter(h, h->step, "waiting up to %d s: %s", PLAN_PATIENCE_MS / 1000,
+		    plan_text(&p->facts, &p->plan));
+	}
+	h->attempt.surveyed = 0;
+}
+
 /* ---- the step ---- */
 
 /* Checks the plan and all other obstacles. Returns true if the failover may be requested now. */
@@ -197,7 +228,11 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		if (handover_pick_sentinel(h, f))
 			return false;
 	}
-	if (handover_plan_allows(p) && !check_min_replicas(h, f, p))
+	if (p->plan.verdict == PLAN_WAIT) {
+		await_replica(h, p);
+		return false;
+	}
+	if (handover_plan_allows(p) && (!check_min_replicas(h, f, p) || !check_return(h, f, p)))
 		return false;
 	if (p->plan.verdict == PLAN_STEER &&
 	    h->steered != p->facts.replica[p->plan.target].listed.run_id) {

@@ -11,9 +11,7 @@
 static struct handover_plan last;
 
 /*
- * Returns the replication id and offset of the most advanced replica that could take over. Replicas
- * that have not synchronised since their start are all at offset 0, and are ranked by their number
- * of keys.
+ * Returns the replication id and offset of the most advanced replica that could take over.
  */
 static struct position
 best_position(void)
@@ -27,8 +25,7 @@ best_position(void)
 		if (!r->answered || d->master || d->loading || r->unfit != NULL ||
 		    (r->priority == 0 && !r->blocked))
 			continue;
-		if (d->at.offset != best.at.offset ? d->at.offset > best.at.offset
-		                                   : best.at.history == 0 || d->keys > best.keys)
+		if (best.at.history == 0 || dataset_compare(d, &best, 0) > 0)
 			best = *d;
 	}
 	return best.at;
@@ -84,6 +81,11 @@ handover_plan(
 	if (h->opt.dead) {
 		last.facts.needed = f->master.needed;
 		last.facts.restart = f->master.restart;
+		last.facts.handover_follows = h->opt.kind == HANDOVER_AUTO;
+		last.facts.patient =
+		    h->step < HANDOVER_ASKED && h->now - h->began < PLAN_PATIENCE_MS;
+		if (!h->opt.force || strict)
+			last.facts.end = f->master.end;
 	} else if (!h->opt.force && h->lacked > last.facts.needed.offset) {
 		last.facts.needed.offset = h->lacked;
 	}

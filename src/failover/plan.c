@@ -60,11 +60,65 @@ judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
 		return FLAW_BEHIND;
 	if (!salvage && !dataset_contains(d, &f->needed))
 		return d->at.history == f->needed.history ? FLAW_BEHIND : FLAW_FOREIGN;
+	if (dataset_emptied(d, f->end.keys, dataset_in_sync(d, &f->end)))
+		return FLAW_EMPTIED;
 	if (f->avoid_disk_errors && r->disk_error)
 		return FLAW_DISK;
 	if (r->unfit != NULL)
 		return FLAW_UNFIT;
 	return f->to.family == 0 || is_named(f, r) ? FLAW_NONE : FLAW_OTHER;
+}
+
+static int
+compare(const struct plan_facts *f, const struct plan_replica *a, const struct plan_replica *b)
+{
+	return dataset_compare(&a->data, &b->data, f->needed.history);
+}
+
+/*
+ * Makes a replica eligible although its node cannot hold the VIP, if it has more writes than every
+ * eligible one. Some other Redis must be there to take the master over from it.
+ */
+static void
+admit_unfit(const struct plan_facts *f, struct plan *p)
+{
+	const struct plan_replica *best = NULL;
+	bool successor = f->restart != NULL;
+
+	for (const struct plan_replica *r = f->replica; r < f->replica + f->n; r++) {
+		successor |= r->answered && r->unfit == NULL && (r->priority != 0 || r->blocked);
+		if (p->flaw[r - f->replica] == FLAW_NONE &&
+		    (best == NULL || compare(f, r, best) > 0))
+			best = r;
+	}
+	for (int i = 0; i < f->n && successor; i++) {
+		if (p->flaw[i] == FLAW_UNFIT &&
+		    (best == NULL || compare(f, &f->replica[i], best) > 0))
+			p->flaw[i] = FLAW_NONE;
+	}
+}
+
+/*
+ * Returns a replica that may have more writes than the target, and may be eligible in a moment, or
+ * -1. One that is busy counts for as long as Sentinel would still choose it.
+ */
+static int
+find_awaited(const struct plan_facts *f, const struct plan *p)
+{
+	for (int i = 0; i < f->n; i++) {
+		const struct plan_replica *r = &f->replica[i];
+		bool passing = p->flaw[i] == FLAW_EXCLUDED || p->flaw[i] == FLAW_SILENT ||
+		               p->flaw[i] == FLAW_SYNCING;
+
+		if (r->priority == 0 || (!r->answered && r->listed.priority == 0))
+			continue;
+		if (r->busy && plan_excluded(&r->listed) == NULL)
+			return i;
+		if (passing && r->answered && !r->data.loading && p->target != -1 &&
+		    compare(f, r, &f->replica[p->target]) > 0)
+			return i;
+	}
+	return -1;
 }
 
 /* ---- Sentinel's choice ---- */
@@ -87,6 +141,13 @@ priority_of(const struct plan_replica *r)
 	return r->priority >= 0 ? r->priority : r->listed.priority;
 }
 
+/* Returns the rank after Sentinel's next INFO. That of a master has no offset to go by. */
+static struct rank
+next_rank(const struct plan_replica *r)
+{
+	return (struct rank){ priority_of(r), r->data.master ? r->listed.offset : r->rated_offset };
+}
+
 /*
  * Returns the best or the worst rank that Sentinel could give a replica, depending on `best`.
  * Sentinel uses either the priority and offset that it lists now, or those from its next INFO. That
@@ -96,7 +157,7 @@ static struct rank
 rank_of(const struct plan_facts *f, const struct plan_replica *r, bool best)
 {
 	struct rank listed = { r->listed.priority, r->listed.offset };
-	struct rank next = { priority_of(r), r->data.master ? listed.offset : r->rated_offset };
+	struct rank next = next_rank(r);
 
 	if (r->hidden && r->priority < 0)
 		return best ? (struct rank){ 1, UINT64_MAX } : (struct rank){ INT_MAX, 0 };
@@ -122,14 +183,16 @@ may_be_chosen(const struct plan_facts *f, const struct plan_replica *r)
 	return plan_excluded(&c) == NULL;
 }
 
-/* Returns true if a is a better target than b: by the operator's priorities, then by the data. */
+/* Returns true if a is a better target than b: by the data if that comes first, then as Sentinel ranks. */
 static bool
 is_better(const struct plan_facts *f, const struct plan_replica *a, const struct plan_replica *b)
 {
+	if (f->data_first && compare(f, a, b) != 0)
+		return compare(f, a, b) > 0;
 	if (priority_of(a) != priority_of(b))
 		return priority_of(a) < priority_of(b);
-	if (f->settled && a->data.at.offset != b->data.at.offset)
-		return a->data.at.offset > b->data.at.offset;
+	if (f->settled && next_rank(a).offset != next_rank(b).offset)
+		return next_rank(a).offset > next_rank(b).offset;
 	return a->steerable && !b->steerable;
 }
 
@@ -140,8 +203,8 @@ is_better(const struct plan_facts *f, const struct plan_replica *a, const struct
 static bool
 is_wanted(const struct plan_facts *f, const struct plan *p, int i)
 {
-	return p->flaw[i] == FLAW_NONE && (!f->settled || f->replica[i].data.at.offset >=
-	                                                      f->replica[p->target].data.at.offset);
+	return p->flaw[i] == FLAW_NONE &&
+	       (!f->settled || compare(f, &f->replica[i], &f->replica[p->target]) >= 0);
 }
 
 /* Returns true if Sentinel is certain to prefer some eligible replica to replica i. */
@@ -160,8 +223,11 @@ static void
 make(const struct plan_facts *f, bool salvage, struct plan *p)
 {
 	*p = (struct plan){ .target = -1, .culprit = -1 };
-	for (int i = 0; i < f->n; i++) {
+	for (int i = 0; i < f->n; i++)
 		p->flaw[i] = judge(f, &f->replica[i], salvage);
+	if (f->data_first && f->handover_follows)
+		admit_unfit(f, p);
+	for (int i = 0; i < f->n; i++) {
 		if (p->flaw[i] == FLAW_NONE &&
 		    (p->target == -1 || is_better(f, &f->replica[i], &f->replica[p->target])))
 			p->target = i;
@@ -182,24 +248,34 @@ make(const struct plan_facts *f, bool salvage, struct plan *p)
 	                                                  : PLAN_GO;
 }
 
+/* Returns true if Sentinel could choose the unwanted replica i even after its next INFO. */
+static bool
+stays_rival(const struct plan_facts *f, const struct plan *p, int i)
+{
+	return (p->choices >> i & 1) != 0 && !is_wanted(f, p, i) &&
+	       !precedes(next_rank(&f->replica[p->target]), rank_of(f, &f->replica[i], true));
+}
+
 /*
- * Returns true if the target can get priority 1, and that would put it before every ineligible
- * replica.
+ * Returns true if the target can get priority 1, and that would put it before every unwanted
+ * replica. With more data it also comes before another one that has priority 1.
  */
 static bool
 can_steer(const struct plan_facts *f, const struct plan *p)
 {
 	const struct plan_replica *target = &f->replica[p->target];
+	struct rank steered = { 1, f->settled ? next_rank(target).offset : 0 };
 	bool needed = false;
 
 	for (int i = 0; i < f->n; i++) {
-		if ((p->choices >> i & 1) == 0 || p->flaw[i] == FLAW_NONE)
+		if ((p->choices >> i & 1) == 0 ||
+		    (p->flaw[i] == FLAW_NONE && !stays_rival(f, p, i)))
 			continue;
 		needed = true;
-		if (rank_of(f, &f->replica[i], true).priority <= 1)
+		if (!precedes(steered, rank_of(f, &f->replica[i], true)))
 			return false;
 	}
-	return needed && target->steerable && target->listed.run_id != 0;
+	return needed && target->steerable && !target->data.master && target->listed.run_id != 0;
 }
 
 /*
@@ -238,7 +314,7 @@ decide(const struct plan_facts *f, bool salvage, struct plan *p)
 
 /* Returns true if the verdict is PLAN_GO even if Sentinel gets no new INFO before it chooses. */
 static bool
-holds_as_listed(const struct plan_facts *f, bool salvage)
+goes_as_listed(const struct plan_facts *f, bool salvage)
 {
 	static struct plan_facts young;
 	struct plan p;
@@ -250,8 +326,8 @@ holds_as_listed(const struct plan_facts *f, bool salvage)
 	return p.verdict == PLAN_GO;
 }
 
-void
-plan_make(const struct plan_facts *f, struct plan *p)
+static void
+plan_once(const struct plan_facts *f, struct plan *p)
 {
 	bool salvage;
 
@@ -259,7 +335,33 @@ plan_make(const struct plan_facts *f, struct plan *p)
 	salvage = p->verdict != PLAN_GO && p->verdict != PLAN_STEER && f->restart != NULL;
 	if (salvage)
 		decide(f, true, p);
-	p->needs_refresh = p->verdict == PLAN_GO && !holds_as_listed(f, salvage);
+	p->needs_refresh = p->verdict == PLAN_GO && !goes_as_listed(f, salvage);
+}
+
+void
+plan_make(const struct plan_facts *f, struct plan *p)
+{
+	static struct plan_facts by_rank;
+	bool stuck = false;
+	int awaited;
+
+	plan_once(f, p);
+	awaited = f->patient ? find_awaited(f, p) : -1;
+	if (awaited != -1) {
+		p->verdict = PLAN_WAIT;
+		p->culprit = awaited;
+	}
+	for (int i = 0; i < f->n && f->data_first && p->verdict == PLAN_RIVAL; i++)
+		stuck |= stays_rival(f, p, i);
+	if (!stuck)
+		return;
+	/*
+	 * Sentinel cannot be brought to choose the replica with the most writes, nor would it after
+	 * its own timeout. So waiting saves nothing, and any eligible replica will do.
+	 */
+	by_rank = *f;
+	by_rank.data_first = false;
+	plan_once(&by_rank, p);
 }
 
 static struct rank

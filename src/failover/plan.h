@@ -7,17 +7,24 @@
  * its node can hold the VIP. Sentinel looks at none of that: it takes the lowest priority, then the
  * greatest offset (sentinelSelectSlave() in sentinel.c). Where it could choose wrongly, the plan
  * names a target that is to get priority 1 for this failover.
+ *
+ * For a dead master, data comes first: the target is the replica with the most writes. Priority,
+ * and whether its node can hold the VIP, decide only among equals.
  */
 #ifndef FAILOVER_PLAN_H
 #define FAILOVER_PLAN_H
 
 #include "dataset.h"
 
+/* How long a failover waits for a Redis that may have more data, and is likely to be back. */
+enum { PLAN_PATIENCE_MS = 5000 };
+
 struct plan_replica {
 	struct replication_candidate listed; /* as Sentinel knows it */
 	/* Sentinel does not list it (replica-announced no), so its priority may be anything. */
 	bool hidden;
 	bool answered; /* `data` is known */
+	bool busy;     /* it seems to be alive, but does not answer or is still applying writes */
 	struct dataset data;
 	/* The priority and offset that Sentinel's next INFO of the replica will show. */
 	int priority; /* -1: unknown */
@@ -39,6 +46,10 @@ struct plan_facts {
 	bool unlisted;
 	struct position needed;                /* what a replica must have; history 0 if unknown */
 	const struct dataset_restart *restart; /* NULL: the master has not lost its data */
+	struct dataset_end end;                /* of a dead master */
+	bool data_first;       /* the replicas' own answers show who has the most writes */
+	bool handover_follows; /* if the new master's node cannot hold the VIP */
+	bool patient;          /* there is still time to wait for a replica */
 	bool avoid_disk_errors;
 	struct svip_addr to; /* only this replica may be promoted; family 0: any */
 	int n;
@@ -54,6 +65,7 @@ enum plan_flaw {
 	FLAW_LOADING,
 	FLAW_SYNCING,
 	FLAW_FOREIGN, /* it has another replication history */
+	FLAW_EMPTIED,
 	FLAW_BEHIND,
 	FLAW_DISK,
 	FLAW_UNFIT,
@@ -70,6 +82,7 @@ enum plan_verdict {
 	PLAN_STEER,      /* like PLAN_RIVAL, but priority 1 for the target solves it */
 	PLAN_NOT_TARGET, /* the operator's target is not eligible, or is no replica */
 	PLAN_TWICE,      /* Sentinel knows one replica under two names */
+	PLAN_WAIT,       /* a replica that may have more than the target is not ready yet */
 };
 
 struct plan {

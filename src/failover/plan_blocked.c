@@ -20,6 +20,8 @@ plan_make_unblocking(const struct plan_facts *f, struct plan *p)
 			r->priority = r->listed.priority = DEFAULT_PRIORITY;
 	}
 	plan_make(&unblocked, p);
+	if (p->verdict == PLAN_WAIT)
+		return;
 	if (p->target != -1 && f->replica[p->target].blocked && p->verdict != PLAN_TWICE &&
 	    p->verdict != PLAN_UNLISTED) {
 		p->verdict = PLAN_STEER;

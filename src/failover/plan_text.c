@@ -13,8 +13,11 @@ flaw_text(const struct plan_facts *f, const struct plan *p, int i)
 
 	switch (p->flaw[i]) {
 	case FLAW_NONE:
+		if (dataset_reach(&r->data, f->needed.history) == 0)
+			return "has less data than another";
 		return text_of("is %" PRIu64 " bytes behind another",
-		    f->replica[p->target].data.at.offset - r->data.at.offset);
+		    dataset_reach(&f->replica[p->target].data, f->needed.history) -
+		        dataset_reach(&r->data, f->needed.history));
 	case FLAW_EXCLUDED:
 		return text_of(
 		    "cannot be promoted: %s", plan_excluded(&r->listed) ?: "its priority is 0");
@@ -34,6 +37,8 @@ flaw_text(const struct plan_facts *f, const struct plan *p, int i)
 		return "is in a full resync";
 	case FLAW_FOREIGN:
 		return "has not synchronised with this master";
+	case FLAW_EMPTIED:
+		return "is empty, as after a full resync that broke off";
 	case FLAW_BEHIND:
 		return f->restart != NULL
 		           ? "has no more data than the restarted master"
@@ -87,6 +92,9 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 		                 "Sentinel still sees the priority 0 that max-data-loss has given %s",
 		                 text_host(&f->replica[p->target].listed.host))
 		           : culprit_text(f, p);
+	case PLAN_WAIT:
+		return text_of("the replica %s may have the most writes, and is not ready",
+		    text_host(&f->replica[p->culprit].listed.host));
 	case PLAN_RIVAL:
 		return rival_text(f, p);
 	case PLAN_NOT_TARGET:

@@ -122,6 +122,13 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	m->needed = dataset_log_needed(&a->positions, t->epoch, t->alive);
 	if (a->positions.epoch == t->epoch && a->positions.n > 0)
 		alive = max_ms(alive, a->positions.sample[a->positions.n - 1].at);
+	m->end = (struct dataset_end){ dataset_log_within(
+		                           &a->positions, t->epoch, SVIP_LONG_AGO, 0),
+		subject->remote ? UINT64_MAX : a->keys,
+		now - (a->positions.n > 0 ? a->positions.sample[a->positions.n - 1].at : alive) };
+	m->coming_back = m->may_return && (subject->remote || redis_server_persists(d->redis, s)) &&
+	                 (now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS ||
+	                     (!subject->remote && d->slot[s].redis_loading));
 	/* That position is from before all of this master's writes. So a master that is loading
 	 * them is worth waiting for. */
 	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS &&

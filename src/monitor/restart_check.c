@@ -148,6 +148,11 @@ compare(int s)
 			return;
 		}
 	}
+	for (int i = 0; i < f->n_busy && clock_ms() - check[s].since < PLAN_PATIENCE_MS; i++) {
+		if (facts_is_busy(f, &f->busy[i]) && facts_answer(f, &f->busy[i]) == NULL &&
+		    could_be_promoted(s, f, &f->busy[i]) && may_be_named(s))
+			return;
+	}
 	for (int k = 0; k < f->n_sentinels; k++)
 		listed += f->sentinel[k].listed;
 	/*

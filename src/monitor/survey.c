@@ -13,6 +13,7 @@
 #include "node/host_names.h"
 #include "os/clock.h"
 #include "redis/sentinel.h"
+#include "wire/hiredis_codec.h"
 
 enum {
 	/* The most instances that are queried at once for `svipctl wait-ready`. */
@@ -256,6 +257,9 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	if (reply == NULL)
 		return;
 	good = replication_reply_info(reply, &info) == REPLY_FINE;
+	/* After a slow command, a replica may answer before it has read what its master had sent. */
+	r->busy = good ? info.linked && info.offset != r->answer.data.at.offset
+	               : reply->type == REDIS_REPLY_ERROR && strncmp(reply->str, "BUSY ", 5) == 0;
 	dataset_read(&r->answer.data, &info);
 	r->answer.priority = info.priority;
 	r->answer.rated_offset = info.rated_offset;
@@ -283,6 +287,7 @@ on_replica_down(struct probe *p, enum rconn_why why, const char *text)
 {
 	struct surveyed_replica *r = p->ctx;
 
+	r->busy = why == RCONN_TIMEOUT || why == RCONN_CONNECT_TIMEOUT;
 	finish(r->of, &r->asked, false);
 }
 

@@ -51,6 +51,7 @@ struct surveyor {
 		struct surveyor *of;
 		struct probe probe;
 		struct query asked;
+		bool busy; /* see survey->busy */
 		struct survey_answer answer;
 	} replica[REPLICATION_MAX];
 

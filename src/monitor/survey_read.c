@@ -149,6 +149,8 @@ read_nodes(const struct reading *r)
 		n->unfit = p == c->conf.self ? self_unfit(c, &c->inst[s],
 		                                   survey_is_urgent(r->user) ? -1 : holder, r->now)
 		                             : peer_unfit(c, s, p, r->now);
+		n->silent = p != c->conf.self && !c->peer[p].leaving &&
+		            r->now - c->peer[p].heard > TIMING_NO_REPLY_MS;
 		n->mover_fails = p != c->conf.self && movers_peer_fails(s, p);
 		n->unfit = n->unfit ?: track_failing(s, p);
 		n->unfit = n->unfit ?: all_unfit(c);
@@ -348,6 +350,8 @@ read_answers(const struct reading *r)
 	for (int i = 0; i < r->of->n_replicas; i++) {
 		if (is_good(&r->of->replica[i].asked, r->since))
 			f->answer[f->n_answers++] = r->of->replica[i].answer;
+		if (r->of->replica[i].busy || r->of->replica[i].asked.finished < r->since)
+			f->busy[f->n_busy++] = r->of->replica[i].answer.host;
 		f->asking |= r->of->replica[i].asked.finished < r->since;
 	}
 }

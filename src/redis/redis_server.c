@@ -41,7 +41,8 @@ struct link {
 	bool loaded;            /* Redis has finished loading; checked on each connection */
 	/* The last INFO persistence showed no append-only file. */
 	bool no_aof;
-	int min_replicas; /* min-replicas-to-write, as last read; 0: unknown */
+	bool no_snapshots; /* its setting `save` is empty */
+	int min_replicas;  /* min-replicas-to-write, as last read; 0: unknown */
 	enum redis_server_result config_access;
 	/* The next two fields are reset with each connection, because Redis may have restarted. */
 	char run_id[REPLICATION_ID_MAX]; /* empty until a plain INFO has been read */
@@ -381,6 +382,15 @@ redis_server_config_access(const struct redis_server *set, int instance)
 
 /* ---- permissions ---- */
 
+static void
+on_save_points(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	if (reply != NULL)
+		l->no_snapshots = replication_reply_setting_off(reply);
+}
+
 /*
  * Sends commands that change nothing, but that Redis refuses if it would refuse the real ones: a
  * pause of 0 ms, a CLIENT KILL that matches no connection, and REPLICAOF and CONFIG SET with a
@@ -406,6 +416,9 @@ redis_server_try(struct redis_server *set, int instance)
 		    RCONN_WORDS("CONFIG", "SET", "replica-priority", "permission-check"), on_config,
 		    0);
 	}
+	if (set->conf->auto_failover)
+		rconn_command(
+		    l->keep.conn, RCONN_WORDS("CONFIG", "GET", "save"), on_save_points, 0);
 	rconn_flush(l->keep.conn);
 }
 
@@ -674,4 +687,10 @@ bool
 redis_server_volatile(const struct redis_server *set, int instance)
 {
 	return set->link[instance].no_aof;
+}
+
+bool
+redis_server_persists(const struct redis_server *set, int instance)
+{
+	return !set->link[instance].no_aof || !set->link[instance].no_snapshots;
 }

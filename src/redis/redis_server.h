@@ -143,6 +143,9 @@ enum redis_server_result redis_server_config_access(const struct redis_server *,
 /* Returns true if Redis had no append-only file when it was last asked. */
 bool redis_server_volatile(const struct redis_server *, int instance);
 
+/* Returns false if Redis is known to write neither an append-only file nor snapshots. */
+bool redis_server_persists(const struct redis_server *, int instance);
+
 /*
  * With `eager` set, a lost connection or a failed attempt is retried within REDIS_SERVER_EAGER_MS,
  * unless Redis has refused the password.

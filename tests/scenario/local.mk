@@ -14,6 +14,7 @@ scenario_stories = \
 	%D%/test_holding.c \
 	%D%/test_members.c \
 	%D%/test_moment.c \
+	%D%/test_most_data.c \
 	%D%/test_operator.c \
 	%D%/test_readiness.c \
 	%D%/test_refusals.c \

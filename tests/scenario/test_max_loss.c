@@ -66,13 +66,13 @@ empty_replicas(void)
 
 /* ---- within the bound ---- */
 
-SWEEP_BY(a_dead_master_is_replaced_at_once_within_the_bound, 2000, 5000, 1000)
+SWEEP_BY(a_dead_master_is_replaced_in_seconds_within_the_bound, 2000, 5000, 1000)
 {
 	start(.conf = BOUND);
 	fall_behind(at);
 	crash_redis(A);
 	mend_replication();
-	expect(3000, "host.B takes the VIP");
+	expect(8000, "host.B takes the VIP");
 	run(15000);
 	BETWEEN(lost_writes(), 1, at / 10 + 5);
 	CHECK(is_restored(B) && is_restored(C));

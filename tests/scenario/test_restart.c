@@ -95,13 +95,13 @@ STORY(replicas_that_cannot_be_promoted_keep_no_client_waiting)
 	never(DISTRUSTED);
 }
 
-STORY(replicas_that_do_not_answer_are_waited_for_for_a_second)
+STORY(replicas_that_do_not_answer_are_waited_for_for_a_few_seconds)
 {
 	start();
 	freeze_redis(B, true);
 	freeze_redis(C, true);
 	restart_a(100, AOF);
-	BETWEEN(expect(1500, "host.A takes the VIP"), 1100, 1250);
+	BETWEEN(expect(5500, "host.A takes the VIP"), 4000, 5250);
 	never(FAILOVER);
 }
 

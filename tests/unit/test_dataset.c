@@ -101,10 +101,35 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 	}
 }
 
+static void
+copies_are_ranked_by_the_writes_of_their_master(void **state)
+{
+	const struct dataset replica = { .at = { 1, 900 } }, foreign = { .at = { 7, 9000 } };
+	const struct dataset abandoned = { .at = { 3, 5000 }, .fork = { 1, 900 }, .master = true };
+	const struct dataset follower = { .at = { 5, 950 }, .fork = { 1, 900 } };
+
+	assert_int_equal(dataset_compare(&replica, &abandoned, 1), 0);
+	assert_true(dataset_compare(&replica, &foreign, 1) > 0);
+	assert_true(dataset_compare(&replica, &follower, 1) < 0);
+	assert_true(dataset_compare(&(struct dataset){ .keys = 1 }, &(struct dataset){ 0 }, 0) > 0);
+}
+
+static void
+a_replica_is_in_sync_with_the_last_write_and_a_link_to_the_end(void **state)
+{
+	const struct dataset_end end = { .written = { 1, 900 }, .fault_ms = 700 };
+
+	assert_true(dataset_in_sync(&(struct dataset){ .at = { 1, 900 }, .unlinked_s = 1 }, &end));
+	assert_false(dataset_in_sync(&(struct dataset){ .at = { 1, 900 }, .unlinked_s = 2 }, &end));
+	assert_false(dataset_in_sync(&(struct dataset){ .at = { 1, 899 } }, &end));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(copies_are_ranked_by_the_writes_of_their_master),
+		cmocka_unit_test(a_replica_is_in_sync_with_the_last_write_and_a_link_to_the_end),
 		cmocka_unit_test(offsets_count_only_within_their_history),
 		cmocka_unit_test(a_restart_loses_data_only_if_a_replica_proves_it),
 	};

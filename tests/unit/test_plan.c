@@ -82,6 +82,9 @@ each_flaw_makes_a_replica_ineligible(void **state)
 	EXPECT((f.n = 1, has(0, A, 799)), PLAN_NONE_ELIGIBLE, "at least 1 bytes behind");
 	EXPECT((f.n = 1, has(0, A, 800)), PLAN_GO, "");
 	EXPECT((f.n = 1, has(0, B, 5000)), PLAN_NONE_ELIGIBLE, "has not synchronised");
+	EXPECT((f.n = 1, f.end.keys = 9, r[0].data.keys = 0), PLAN_GO, "");
+	EXPECT((f.n = 1, f.end.keys = 9, r[0].data.keys = 0, r[0].data.unlinked_s = 5),
+	    PLAN_NONE_ELIGIBLE, "is empty");
 	EXPECT((f.n = 1, r[0].data.loading = true), PLAN_NONE_ELIGIBLE, "loading");
 	EXPECT((f.n = 1, r[0].data.syncing = true), PLAN_NONE_ELIGIBLE, "full resync");
 	EXPECT((f.n = 1, r[0].unfit = "maintenance"), PLAN_NONE_ELIGIBLE, "VIP: maintenance");

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* No write is discarded that a replica, or a master that is coming back, still has. */
+#include "scenario.h"
+
+static void
+use_aof(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, AOF);
+}
+
+static void
+persist_nothing(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, EMPTY);
+}
+
+/* B lacks the last half second, which C has confirmed. */
+static void
+crash_with_b_behind(void)
+{
+	world->client[0].waits = true;
+	run(11000);
+	world->replication_cut[B] = true;
+	run(500);
+	mark();
+	crash_redis(A);
+	world->replication_cut[B] = false;
+}
+
+static void
+break_replication(int ms)
+{
+	lock_out(B, true);
+	lock_out(C, true);
+	run(ms);
+	mark();
+}
+
+SWEEP_BY(the_most_writes_come_before_a_better_priority, 1, 50, 49)
+{
+	start();
+	world->redis[B].priority = at;
+	crash_with_b_behind();
+	expect(3000, "host.C takes the VIP");
+	run(15000);
+	CHECK(lost_confirmed_writes() == 0 && world->redis[C].priority == 100);
+}
+
+static void
+deny_steering(void)
+{
+	refuse(C, REDIS_PORT, BY_SVIPD, "CONFIG", NOPERM);
+}
+
+STORY(without_the_permission_to_steer_the_priority_decides_within_the_bound)
+{
+	start(.before = deny_steering);
+	world->redis[B].priority = 50;
+	crash_with_b_behind();
+	expect(8000, "host.B takes the VIP");
+}
+
+STORY(a_replica_in_maintenance_passes_its_writes_on_in_a_handover)
+{
+	start();
+	svipctl(C, "maintenance on");
+	crash_with_b_behind();
+	expect(8000, "redis.C becomes a master");
+	expect(15000, "host.B takes the VIP");
+	CHECK(lost_confirmed_writes() == 0);
+}
+
+STORY(a_replica_that_hangs_is_waited_for_only_a_few_seconds)
+{
+	start();
+	freeze_redis(C, true);
+	crash_redis(A);
+	BETWEEN(expect(7000, "host.B takes the VIP"), 4000, 7000);
+}
+
+STORY(a_restarted_master_is_compared_with_a_busy_replica)
+{
+	start();
+	crash_redis(B);
+	run(3000);
+	crash_redis(A);
+	busy_redis(C, 3000);
+	run(100);
+	start_redis(A, SNAPSHOT, 0);
+	run(20000);
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+STORY(a_replica_that_was_promoted_and_abandoned_does_not_prevent_the_next_request)
+{
+	start(.hosts = 5);
+	svipctl(A, "auto-failover pause");
+	run(1000);
+	crash_redis(A);
+	tell_redis(B, "REPLICAOF NO ONE");
+	run(5000);
+	svipctl(A, "auto-failover resume");
+	expect(6000, "host.[B-E] takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
+SWEEP_BY(a_master_that_comes_back_with_more_is_waited_for, 1000, 41000, 20000)
+{
+	start(.conf = "max-data-loss = 60s", .before = use_aof);
+	break_replication(10000);
+	crash_redis(A);
+	run(3000);
+	start_redis(A, AOF, at);
+	run(at + 2000);
+	never(FAILOVER);
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+SWEEP_BY(a_master_that_stays_down_is_waited_for_only_if_it_persists, 0, 1, 1)
+{
+	start(.before = at ? use_aof : persist_nothing);
+	break_replication(600);
+	crash_redis(A);
+	BETWEEN(expect(7000, FAILOVER), at * 5000, at * 5000 + 1000);
+}
+
+/* The replicas stop first, and are back before the master, which has taken a few more writes. */
+SWEEP_BY(nothing_is_lost_when_all_hosts_restart_redis_at_once, 20, 620, 100)
+{
+	start();
+	stop_redis(B);
+	stop_redis(C);
+	run(at);
+	stop_redis(A);
+	run(100);
+	start_redis(B, SNAPSHOT, 0);
+	start_redis(C, SNAPSHOT, 0);
+	run(2500);
+	start_redis(A, SNAPSHOT, 500);
+	run(10000);
+	CHECK(healthy() && lost_writes() == 0);
+}
