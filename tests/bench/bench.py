@@ -25,6 +25,7 @@ import jobs
 import large
 import progress
 import report
+import request_cost
 import robustness
 import scale
 import scenes
@@ -35,7 +36,7 @@ import twins
 from jobs import Job
 from ways import TIMINGS, WAYS
 
-ALONE = ("path", "steady", "scale", "fleet", "hostile", "large", "load", "chaos", "coverage")  # these need the machine to themselves
+ALONE = ("path", "request", "steady", "scale", "fleet", "hostile", "large", "load", "chaos", "coverage")  # these need the machine to themselves
 SHARED = ("scenes", "twins", "sequences")  # these mostly wait, and share one pool
 PARTS = ALONE + SHARED
 USUAL = tuple(part for part in PARTS if part not in ("load", "chaos", "coverage"))
@@ -68,9 +69,12 @@ def arguments():
     p.add_argument("--parts", default=",".join(USUAL), metavar="PART,...", help=f"some of {', '.join(PARTS)} ({','.join(USUAL)})")
     p.add_argument("--skip", default="", metavar="PART,...", help="parts to leave out")
     p.add_argument("--takes", type=int, default=200, metavar="N", help="of the path (200)")
+    p.add_argument("--turns", type=int, default=40, metavar="N", help="in which the cost of a request is measured (40)")
     p.add_argument("--seconds", type=int, default=20, metavar="N", help="for which an idle cost is measured (20)")
     p.add_argument("--sizes", type=sizes, default="1000x3", metavar="INSTANCESxNODES,...", help="of the scale part (1000x3)")
     p.add_argument("--fleet", type=int, default=100, metavar="N", help="instances with real servers (100)")
+    p.add_argument("--fleet-events", default=",".join(fleet.EVENTS), metavar="EVENT,...", help="some of " + ", ".join(fleet.EVENTS))
+    p.add_argument("--sync-delays", type=numbers, default="0,10", metavar="MS,...", help="added to each fsync of those servers (0,10)")
     p.add_argument("--megabytes", type=int, default=1000, metavar="N", help="on each host of the large cluster (1000)")
     p.add_argument("--baseline", type=Path, metavar="DIR", help=f"where svipd and svipctl {baseline.VERSION} are, or will be built with "
                    "the same arguments to configure (baseline, beside svipd)")
@@ -86,11 +90,12 @@ def arguments():
     p.add_argument("--job", help=argparse.SUPPRESS)
     p.add_argument("--number", help=argparse.SUPPRESS)
     args = p.parse_args()
-    args.only, args.timing = args.only.split(","), args.timing.split(",")
+    args.only, args.timing, args.fleet_events = args.only.split(","), args.timing.split(","), args.fleet_events.split(",")
     args.skip = args.skip.split(",") if args.skip else []
     args.parts = ["scenes"] if args.scenario else args.parts.split(",")
     args.scenario = args.scenario.split(",") if args.scenario else list(scenes.SCENES)
-    for given, known in ((args.only, WAYS), (args.scenario, scenes.SCENES), (args.skip + args.parts, PARTS), (args.timing, TIMINGS)):
+    for given, known in ((args.only, WAYS), (args.scenario, scenes.SCENES), (args.skip + args.parts, PARTS), (args.timing, TIMINGS),
+                         (args.fleet_events, fleet.EVENTS)):
         for name in given:
             if name not in known:
                 p.error(f"{name}: not one of {', '.join(known)}")
@@ -115,9 +120,11 @@ def lone_jobs(args):
     compared = not args.no_baseline and {"steady", "scale"} & set(args.parts)
     each = {
         "path": [Job("path", 60 + 2 * args.takes)],
+        "request": [Job("request", 120 + 6 * args.turns)],
         "steady": [Job("steady", 200 + args.seconds)],
         "scale": [Job(f"scale {who}", (240 + args.seconds) * len(args.sizes)) for who in ["svipd"] + [baseline.VERSION] * bool(compared)],
-        "fleet": [Job(f"fleet {who}", 200 + args.fleet + args.seconds) for who in TWINS if who == "svipd" or "redis-py" in args.only],
+        "fleet": [Job(f"fleet {who} {event} {ms}", 300 + args.fleet + args.seconds) for event in args.fleet_events for ms in args.sync_delays
+                  for who in TWINS if who == "svipd" or event == "power" and "redis-py" in args.only],
         "hostile": [Job("hostile", 60 + 80 * args.runs)],
         "large": [Job(f"large {way}", 360 + args.megabytes / 4) for way in large.OF if way in args.only],
         "load": [Job(f"load {way} {scene} {how}", LIMIT, i) for i in range(args.runs) for scene in LOAD for way in LOADED
@@ -152,13 +159,15 @@ def work(args, write):
         write({"bench": "baseline", "who": baseline.VERSION, "present": baseline.build(release)})
     elif part == "path":
         takeover.measure(args.takes, write)
+    elif part == "request":
+        request_cost.measure(args.turns, write, args.only)
     elif part == "steady":
         steady.measure(args.seconds, write, args.only, release if compared else None)
     elif part == "scale":
         for size in args.sizes if what == ["svipd"] or compared else ():
             write({"who": what[0], **scale.measure(*size, args.seconds, None if what == ["svipd"] else release)})
     elif part == "fleet":
-        write(fleet.measure(args.fleet, args.seconds, what == ["svipd"], folder))
+        write(fleet.measure(args.fleet, args.seconds, what[0], what[1], int(what[2]), folder))
     elif part == "hostile":
         hostile.measure(args.runs, write)
     elif part == "large":

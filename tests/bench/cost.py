@@ -32,7 +32,7 @@ def _stat(pid):
     return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
 
 
-def _processor_seconds(pid):
+def processor_seconds(pid):
     """Reads the CPU clock of a process, which counts the nanoseconds of all its threads. For its dead children there are only ticks."""
     clock = ctypes.c_int()
     if error := libc.clock_getcpuclockid(pid, ctypes.byref(clock)):
@@ -46,7 +46,7 @@ def _process(pid):
 
     def total(name, text):
         return sum(map(int, re.findall(rf"^{name}:\s+(\d+)", text, re.M)))
-    return Process(_processor_seconds(pid), total("voluntary_ctxt_switches", threads), total("Private_(?:Clean|Dirty)", memory),
+    return Process(processor_seconds(pid), total("voluntary_ctxt_switches", threads), total("Private_(?:Clean|Dirty)", memory),
                    total("Pss", memory))
 
 

@@ -6,6 +6,7 @@ import statistics
 from collections import Counter
 from pathlib import Path
 
+import fleet
 import large
 from baseline import VERSION
 from scenes import SCENES
@@ -187,12 +188,31 @@ def fleet_table(records):
     if not rows:
         return ""
     text = "### Many instances with real servers\n\n" + head(
-        "tool", "instances", "idle CPU, % of a core: holder", "backup", "private memory, KiB: holder", "backup", "moved after a power loss",
-        "VIPs that accept writes", "moved after, s: first", "median", "last")
+        "event", "tool", "added to each fsync, ms", "instances", "moved", "VIPs that accept writes", "moved after, s: first", "median", "last",
+        "longest pause of writes, s", "Sentinels in TILT", "failovers aborted", texts=2)
     for r in rows:
-        idle = (number(r[role][key] if role in r else None, digits) for key, digits in (("cpu", 2), ("kib", 0)) for role in ("holder", "backup"))
         times = (seconds(math.inf if r[key] is None else r[key]) for key in ("first", "median", "last"))
-        text += row("svipd" if r["who"] == "svipd" else "Sentinel alone", r["instances"], *idle, r["moved"], number(r["serving"]), *times)
+        text += row(fleet.EVENTS[r["event"]][1], "svipd" if r["who"] == "svipd" else "Sentinel alone", r["sync_ms"], r["instances"], r["moved"],
+                    number(r["serving"]), *times, seconds(r["paused"]) if r["paused"] else "–", r["tilts"], r["aborted"])
+    for r in (r for r in rows if "holder" in r):
+        text += "\n" + head(f"svipd, idle with {r['instances']} instances", "CPU, % of a core", "private memory, KiB")
+        text += "".join(row(role, number(r[role]["cpu"], 2), r[role]["kib"]) for role in ("holder", "backup"))
+    return text + "\n"
+
+
+def request_table(records):
+    """Each turn is compared with the direct connection's turn of the same round."""
+    rows = {r["who"]: r for r in records if r["bench"] == "request"}
+    if "direct" not in rows:
+        return ""
+    text = "### Cost of a request\n\n" + head("connection", "CPU, µs", "relative (quartiles)", "round trip, µs", "relative (quartiles)")
+    for who, r in rows.items():
+        cells = []
+        for key in ("cpu", "latency"):
+            ratios = [a / b for a, b in zip(r[key], rows["direct"][key])]
+            relative = f"{middle(ratios, 2)} ({percentile(ratios, 0.25):.2f} to {percentile(ratios, 0.75):.2f})"
+            cells += [middle(r[key], 1), "1" if who == "direct" else relative]
+        text += row(who, *cells)
     return text + "\n"
 
 
@@ -306,8 +326,8 @@ def markdown(records, out, details=True):
     text = preface(records) + scene_tables(records) + large_table(records)
     text += twins_table(records, "twin", "situations", situation_text, details)
     text += twins_table(records, "sequence", "sequences", sequence_text, details)
-    for table in (spread_table, sweep_table, path_table, steady_table, scale_table, fleet_table, load_table, hostile_table, chaos_table,
-                  coverage_table):
+    for table in (spread_table, sweep_table, path_table, request_table, steady_table, scale_table, fleet_table, load_table, hostile_table,
+                  chaos_table, coverage_table):
         text += table(records)
     draw_all(records, Path(out))
     return text.rstrip("\n") + "\n"

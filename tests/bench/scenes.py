@@ -2,6 +2,7 @@
 """What befalls a cluster, and what its client feels: one way, one scene, one record. All times in it are ms after the event."""
 
 import contextlib
+import os
 import random
 import shutil
 import signal
@@ -20,6 +21,8 @@ WATCH = 15                  # seconds for which a scene is watched at least, unl
 AWAY = 10                   # a partition or a reboot outlasts down-after-milliseconds by so many seconds
 CALM = 10                   # seconds of load before the event in which an address shouldn't move
 INFO_PERIOD = 10            # seconds between Sentinel's polls of a replica
+LOADING = 15                # seconds that a restarted replica needs for its snapshot
+STALL = 10                  # seconds for which the storage stalls
 SERVED = 20                 # ms between two acknowledgements up to which a client is served
 
 
@@ -104,6 +107,25 @@ def rebuild_late(c):
     rebuild(c)
 
 
+def load_slowly(c):
+    """h3 restarts, and answers LOADING for a while. It does so again after a full synchronisation."""
+    call(c, "h1", "MSET", *(word for i in range(5000) for word in (f"old:{i}", os.urandom(50).hex())))
+    time.sleep(1)
+    delay_us = LOADING * 10**6 // call(c, "h3", "DBSIZE")
+    c.end("h3", "redis-6379", signal.SIGTERM)
+    with open(directory(c, "h3") / "redis.conf", "a") as conf:
+        conf.write(f"key-load-delay {delay_us}\nloading-process-events-interval-bytes 1024\n")
+    c.start_redis("h3")
+
+
+def stall(c):
+    """Shared storage loses a member together with the master's host."""
+    c.delay_syncs(1000 * STALL)
+    c.power_off("h1")
+    time.sleep(STALL)
+    c.delay_syncs(0)
+
+
 def short_cut(c):
     c.isolate("h1")
     time.sleep(5)
@@ -166,6 +188,8 @@ SCENES = {
     "cut": (short_cut, "a cut of 5 s", None, False),
     "cold-start": (cold_start, "cold start, the master 10 s late", None, False),
     "power": (power, "power loss", None, True),
+    "power-loading": (power, "power loss while a replica loads, min-replicas-to-write", None, True),
+    "power-stall": (stall, f"power loss, and the storage stalls for {STALL} s", None, True),
     "partition": (partition, "partition", lambda c: c.heal(), True),
     "partition-old": (partition_old, "partition, client on the old master's side", lambda c: c.heal(), True),
     "reboot": (shut_down, "reboot", lambda c: c.boot("h1"), True),
@@ -174,9 +198,11 @@ SCENES = {
     "sentinels-down": (sentinels_down, "two Sentinels are down", None, False),
 }
 # What happens 3 s before the event.
-BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty": rebuild_late, "away-empty-limit": rebuild_late}
-AOF = (*BEFORE, "cold-start")  # so that waiting for the master keeps all data
+BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty": rebuild_late, "away-empty-limit": rebuild_late,
+          "power-loading": load_slowly}
+AOF = ("restart-behind", "restart-empty", "away-empty", "away-empty-limit", "cold-start")  # so that waiting for the master keeps all data
 KEYS = {"away-empty-limit": {"max-data-loss": '"10s"'}}  # of svipd.conf
+OPTIONS = {"power-loading": {"redis": "min-replicas-to-write 1\n"}, "power-stall": {"slow_disk": True}}  # of Way
 ANNOUNCED = ("planned", "reboot")  # svipd goes on serving until the moment suits Sentinel
 
 
@@ -196,7 +222,7 @@ def run(way, scene, timing, folder, loaded=False):
     """The record of one run, whose logs are kept in the folder. RuntimeError or AssertionError when it couldn't be done.
     loaded: while redis-benchmark does its worst."""
     event, _, later, moves = SCENES[scene]
-    with WAYS[way](timing, aof=scene in AOF, keys=KEYS.get(scene)) as c, logs.kept(c, folder) as note:
+    with WAYS[way](timing, aof=scene in AOF, keys=KEYS.get(scene), **OPTIONS.get(scene, {})) as c, logs.kept(c, folder) as note:
         c.start()
         with c.redis("h1") as r:
             r.call("SAVE")

@@ -8,6 +8,7 @@ import signal
 from pathlib import Path
 
 import netns
+import preload
 import redis
 import redis.sentinel
 from cluster import SENTINEL_PORT, Cluster
@@ -30,14 +31,23 @@ class Way(Cluster):
     writer_class = Writer
     lease_s, keys = 2.0, {}  # of svipd.conf
 
-    def __init__(self, timing="default", aof=False, redis="", keys=None, hurry=True, **options):
+    def __init__(self, timing="default", aof=False, redis="", keys=None, hurry=True, slow_disk=False, **options):
         """Everything else is at the defaults of Redis, Sentinel and svipd. redis: more lines for redis.conf. keys: more of svipd.conf.
         hurry: whether the Sentinels poll faster while the cluster starts or settles. options: those of Cluster, whose `release` may
-        also be the absolute path of a folder with svipd and svipctl."""
+        also be the absolute path of a folder with svipd and svipctl. slow_disk: whether delay_syncs() will be used."""
         self.hurry = hurry
         super().__init__(log_level="info", down_after=TIMINGS[timing], failover_timeout=180000, lease=self.lease_s,
                          settings={**self.keys, **(keys or {})},
                          redis="save 3600 1\nrepl-timeout 60\nrepl-ping-replica-period 10\n" + "appendonly yes\n" * aof + redis, **options)
+        self._sync_delay = self.dir / "sync-delay"
+        self._slowsync = preload.build(self.dir / "slowsync.so") if slow_disk else None
+
+    def delay_syncs(self, ms):
+        """Each fsync of Redis and Sentinel takes so much longer from now on. 0 also ends the delay of those that are waiting."""
+        if ms:
+            self._sync_delay.write_text(str(ms))
+        else:
+            self._sync_delay.unlink(missing_ok=True)
 
     def hurried(self):
         return super().hurried() if self.hurry else contextlib.nullcontext()
@@ -64,6 +74,8 @@ class Way(Cluster):
             line = f"sentinel client-reconfig-script {self.instances[0].name} {self.script(host, 'reconfig', self.hook(host))}\n"
             if "client-reconfig-script" not in conf.read_text():
                 conf.write_text(conf.read_text() + line)
+        if self._slowsync and key.startswith(("redis", "sentinel")):
+            kw["env"] = {**os.environ, "LD_PRELOAD": str(self._slowsync), "SLOW_SYNC": str(self._sync_delay)}
         super()._spawn(host, key, argv, **kw)
 
     def _restore_sync_delay(self):

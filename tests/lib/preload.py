@@ -11,13 +11,19 @@ import pytest
 no_asan = pytest.mark.skipif("asan" in os.environ.get("SVIPD", ""), reason="the sanitizer wants to be loaded first")
 
 
+def build(library):
+    """Compiles preloads/NAME.c into a path that ends in NAME.so, and returns that path."""
+    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(library),
+                    str(Path(__file__).parent / "preloads" / f"{library.stem}.c")], check=True)
+    return library
+
+
 def preload(tmp_path_factory, name):
     """Builds NAME.c. Returns a context in which what is started has it; its arguments go into the environment, too."""
     library = tmp_path_factory.mktemp(name) / f"{name}.so"
     for folder in (library.parent, library.parent.parent):
         folder.chmod(0o755)
-    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(library),
-                    str(Path(__file__).parent / "preloads" / f"{name}.c")], check=True)
+    build(library)
 
     @contextlib.contextmanager
     def inside(**variables):
