@@ -180,7 +180,7 @@ is_moving(const struct write_guard *g, const struct core *c, const struct instan
 		        (pi->claim_id != 0 && pi->claim_epoch > g->epoch)))
 			return true;
 	}
-	return f->requesting || f->pending ||
+	return f->pending ||
 	       (r->kind != TRIGGER_NONE && r->epoch == g->epoch && now - r->at < REQUEST_MS &&
 	           !all_calm(c, in, r->at + REQUEST_SHOWS_MS));
 }

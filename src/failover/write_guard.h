@@ -36,14 +36,13 @@ enum write_guard_reason {
 };
 
 struct write_guard_facts {
-	bool connected;  /* svipd is connected to the local Redis */
-	bool starting;   /* it refuses connections, or loads its data */
-	bool replica;    /* it reports that it is a replica */
-	bool suspect;    /* see GUARD_SUSPECT */
-	bool hold;       /* on-quorum-loss = hold: clients are served whatever the others do */
-	bool requesting; /* this node has asked Sentinel to replace the local Redis */
-	bool pending;    /* a failover that any node has requested may still replace it */
-	bool selected;   /* a Sentinel is about to promote it */
+	bool connected; /* svipd is connected to the local Redis */
+	bool starting;  /* it refuses connections, or loads its data */
+	bool replica;   /* it reports that it is a replica */
+	bool suspect;   /* see GUARD_SUSPECT */
+	bool hold;      /* on-quorum-loss = hold: clients are served whatever the others do */
+	bool pending;   /* a failover that any node has requested may still replace it */
+	bool selected;  /* a Sentinel is about to promote it */
 	/* The time span of writes that a failover requested by a peer may lose. */
 	svip_ms lag_ms;
 	/* A bit for each Sentinel that refuses connections while its host's svipd is heard. */

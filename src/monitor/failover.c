@@ -102,13 +102,6 @@ failover_busy(int s, const struct trigger *t)
 }
 
 bool
-failover_requested(int s)
-{
-	return runs(s) && failover[s]->handover.opt.dead &&
-	       handover_may_move(&failover[s]->handover);
-}
-
-bool
 failover_pauses(int s)
 {
 	return failover[s] != NULL && !failover[s]->subject.remote &&

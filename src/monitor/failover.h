@@ -35,11 +35,6 @@ void failover_abandon(int instance, const char *why);
  * Returns true if a handover or failover of the trigger's master is under way, and does not hang.
  */
 bool failover_busy(int instance, const struct trigger *);
-/*
- * Returns true if this node has asked Sentinel to replace a master that it could not pause, and
- * that failover can still complete.
- */
-bool failover_requested(int instance);
 bool failover_pauses(int instance); /* a handover has paused the local Redis, and will demote it */
 bool failover_is_remote(int instance); /* a handover of another node's Redis is active */
 bool failover_runs(void);              /* a handover is under way */

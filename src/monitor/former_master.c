@@ -33,19 +33,6 @@ stopped_sentinels(svip_ms now)
 	return stopped;
 }
 
-/*
- * Returns true if a majority reports a master at a later epoch than the master that this node has
- * asked to replace. The later master may be the local Redis.
- */
-static bool
-is_outdated(int s, svip_ms now)
-{
-	const struct context *d = context_get();
-	int k = trigger_majority(&d->core, &d->core.inst[s], now);
-
-	return k != -1 && d->core.inst[s].view[k].epoch > d->slot[s].handover->epoch;
-}
-
 static unsigned
 consult(int s, struct auto_failover *a, svip_ms now)
 {
@@ -64,7 +51,6 @@ consult(int s, struct auto_failover *a, svip_ms now)
 		.replica = d->slot[s].redis_replica,
 		.suspect = a->checking || a->restarted,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
-		.requesting = failover_requested(s) && !is_outdated(s, now),
 		.pending = followup_pending(request, now),
 		.selected = failover_progress_selects_me(s),
 		.lag_ms = max_ms(DATASET_LAG_MS, max_loss_watch_bound(s)),

@@ -4,7 +4,6 @@
 #include "restart_check.h"
 
 #include "auto_failover.h"
-#include "failover.h"
 #include "failover_progress.h"
 #include "former_master.h"
 #include "local/auto_failover_share.h"
@@ -173,8 +172,8 @@ tend_stale(int s, svip_ms now)
 	/* A pending failover is waited for beyond the limit, but no further one is. */
 	if (followup_pending(&d->slot[s].followup, now))
 		check[s].since = max_ms(check[s].since, now - STALE_MS + TRIGGER_RETRY_MS);
-	if (d->slot[s].trouble->auto_error[0] == '\0' || failover_requested(s) ||
-	    failover_progress_under_way(s))
+	if (d->slot[s].trouble->auto_error[0] == '\0' ||
+	    followup_pending(&d->slot[s].followup, now) || failover_progress_under_way(s))
 		check[s].hopeful = now;
 	if (now - check[s].since < STALE_MS && now - check[s].hopeful < REFUSED_MS &&
 	    auto_failover_active()) {
