@@ -38,6 +38,7 @@ struct link {
 	bool said_up, said;
 	struct log_limit limit;
 	enum reply_fault fault; /* what was wrong with the last ROLE reply, or the connection */
+	bool info_denied;       /* this login may not send INFO */
 	bool loaded;            /* Redis has finished loading; checked on each connection */
 	/* The last INFO persistence showed no append-only file. */
 	bool no_aof;
@@ -442,6 +443,7 @@ on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	char text[REPLY_TEXT_MAX];
 
 	info.min_replicas = l->min_replicas;
+	l->info_denied = fault == REPLY_NO_AUTH || fault == REPLY_NO_PERMISSION;
 	if (info.run_id[0] != '\0')
 		strcpy(l->run_id, info.run_id);
 	else if (fault == REPLY_FINE)
@@ -607,7 +609,8 @@ redis_server_follow(struct redis_server *set, const struct settings *conf)
 		if (l->set == NULL)
 			continue;
 		/* Reconnect if Redis refused the old credentials, because the new ones may work. */
-		if (l->keep.up && (l->fault == REPLY_NO_AUTH || l->fault == REPLY_NO_PERMISSION))
+		if (l->keep.up && (l->info_denied || l->fault == REPLY_NO_AUTH ||
+		                      l->fault == REPLY_NO_PERMISSION))
 			rkeep_fail(&l->keep, RCONN_CLOSED, "the credentials have changed", false);
 		rkeep_retry(&l->keep);
 		/*
