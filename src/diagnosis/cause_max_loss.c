@@ -57,7 +57,7 @@ lack_text(const struct cause *c, int node)
 	const struct max_loss_node *n = &c->slot->max_loss.node[node];
 
 	if (n->everything)
-		return "has never synchronised, and is empty";
+		return "is empty";
 	if (n->lacks_s == 0)
 		return "lacked more than that, and has not caught up since";
 	return text_of("lacks at least %s of writes", text_age((svip_ms)n->lacks_s * 1000));
@@ -84,7 +84,7 @@ find_forbidden(const struct cause *c)
 	    node_report_of(c->core, c->slot, c->index, holder, c->report->now).redis ==
 	        NODE_REDIS_MASTER)
 		return -1;
-	return !others || c->slot->readiness.no_replica ? best : -1;
+	return c->slot->readiness.all_excluded || c->slot->readiness.no_replica ? best : -1;
 }
 
 bool
@@ -115,19 +115,31 @@ cause_max_loss(struct cause *c)
 	    text_addr(&c->set->node[best]), lack_text(c, best));
 }
 
-bool
-cause_max_loss_exceeded(struct cause *c)
+/* If the master is up and all replicas lack too much, returns the best one's node; otherwise -1. */
+static int
+find_exceeded(const struct cause *c)
 {
 	bool others;
 	int best = find_best(c, false, &others);
 
-	if (best == -1 || others || c->slot->max_loss.master_down)
+	return others || c->slot->max_loss.master_down ? -1 : best;
+}
+
+bool
+cause_max_loss_exceeded(struct cause *c)
+{
+	int best = find_exceeded(c);
+
+	if (best == -1)
 		return false;
 	cause_next(c, "on each replica: INFO replication, and the log of Redis");
 	return cause_say(c,
-	    "%s: no replica is within max-data-loss (%s), so there would be no failover: the best one, on %s, %s",
-	    c->conf->name, text_age(c->conf->max_loss_ms), text_addr(&c->set->node[best]),
-	    lack_text(c, best));
+	    "%s: no replica is within max-data-loss (%s), %s: the best one, on %s, %s",
+	    c->conf->name, text_age(c->conf->max_loss_ms),
+	    c->slot->readiness.all_excluded
+	        ? "so there would be no failover"
+	        : "but the Sentinels do not list all of them with replica-priority 0, and may promote one",
+	    text_addr(&c->set->node[best]), lack_text(c, best));
 }
 
 bool
@@ -136,7 +148,7 @@ cause_max_loss_blocked(struct cause *c)
 	bool others;
 	int best = find_best(c, true, &others);
 
-	if (best == -1 || cause_max_loss_forbids(c))
+	if (best == -1 || cause_max_loss_forbids(c) || find_exceeded(c) != -1)
 		return false;
 	cause_next(c,
 	    "svipd restores the priority when that replica has caught up; if it does not, see INFO replication and the log of Redis there");

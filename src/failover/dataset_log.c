@@ -17,6 +17,20 @@ nth(const struct dataset_log *log, int i)
 	return i < log->n_older ? &log->older[i] : &log->sample[i - log->n_older];
 }
 
+const struct dataset_sample *
+dataset_log_last(const struct dataset_log *log)
+{
+	return log->n > 0 ? &log->sample[log->n - 1] : NULL;
+}
+
+uint64_t
+dataset_log_keys(const struct dataset_log *log)
+{
+	return log->n > 0 ? log->keys : UINT64_MAX;
+}
+
+/* ---- adding samples ---- */
+
 /* Finds the older sample whose removal leaves the smallest gap, relative to its age. */
 static int
 least_useful(const struct dataset_log *log, svip_ms now)
@@ -47,15 +61,90 @@ retire_oldest(struct dataset_log *log, svip_ms now)
 	memmove(log->sample, log->sample + 1, (size_t)--log->n * sizeof(log->sample[0]));
 }
 
+static bool
+continues(const struct dataset_log *log, uint64_t epoch, uint64_t history)
+{
+	return log->n > 0 && log->epoch == epoch && log->history == history;
+}
+
 void
 dataset_log_add(struct dataset_log *log, uint64_t epoch, const struct position *p, svip_ms at)
 {
-	if (log->epoch != epoch || log->history != p->history)
-		*log = (struct dataset_log){ .epoch = epoch, .history = p->history };
+	const struct dataset_sample *last = dataset_log_last(log);
+	struct dataset_sample next = { .at = at,
+		.history = p->history,
+		.offset = p->offset,
+		.end = p->offset,
+		.written = last != NULL ? last->written : SVIP_LONG_AGO };
+
+	if (last == NULL || !continues(log, epoch, p->history)) {
+		while (log->n > 0)
+			retire_oldest(log, at);
+		log->epoch = epoch;
+		log->history = p->history;
+		log->since = at;
+		log->counted = SVIP_LONG_AGO;
+		log->keys = UINT64_MAX;
+	} else if (log->counted < log->sample[0].at) {
+		/* No recent sample was amended, so it is not just that a datagram was lost. */
+		log->keys = UINT64_MAX;
+		if (p->offset > last->offset)
+			next.written = last->at;
+	}
 	if (log->n == DATASET_SAMPLES)
 		retire_oldest(log, at);
-	log->sample[log->n++] = (struct dataset_sample){ at, p->offset };
+	log->sample[log->n++] = next;
+	log->changes = log->saves = 0;
 }
+
+void
+dataset_log_amend(struct dataset_log *log, uint64_t end, svip_ms written, uint64_t keys)
+{
+	struct dataset_sample *last = &log->sample[log->n - 1];
+
+	for (struct dataset_sample *s = log->sample; s <= last; s++)
+		s->end = s->end < end ? s->end : end;
+	/* A svipd that has just started knows of no write, but its peers may. */
+	last->written =
+	    count(log) > 1 ? max_ms(written, nth(log, count(log) - 2)->written) : written;
+	log->counted = last->at;
+	log->keys = keys;
+}
+
+void
+dataset_log_read(
+    struct dataset_log *log, uint64_t epoch, const struct replication_info *info, svip_ms at)
+{
+	svip_ms written = SVIP_LONG_AGO;
+	uint64_t end = info->offset;
+	struct dataset data;
+
+	dataset_read(&data, info);
+	if (continues(log, epoch, data.at.history)) {
+		const struct dataset_sample *last = &log->sample[log->n - 1];
+		bool wrote;
+
+		if (log->saves == 0) {
+			wrote = info->offset > last->offset;
+		} else if (info->saves != log->saves) {
+			/*
+			 * A snapshot resets the counter, and may hide a write. It counts as one
+			 * unless earlier changes explain it.
+			 */
+			wrote = info->changes > 0 || log->changes == 0;
+		} else {
+			wrote = info->changes != log->changes;
+			end = wrote ? end : last->end;
+		}
+		written = wrote ? last->at : SVIP_LONG_AGO;
+	}
+	dataset_log_add(log, epoch, &data.at, at);
+	dataset_log_amend(log, end, written, data.keys);
+	log->changes = info->changes;
+	log->saves = info->saves;
+}
+
+/* ---- what a replica needs ---- */
 
 struct position
 dataset_log_needed(const struct dataset_log *log, uint64_t epoch, svip_ms alive)
@@ -70,35 +159,47 @@ dataset_log_within(const struct dataset_log *log, uint64_t epoch, svip_ms alive,
 		return (struct position){ 0 };
 	alive = max_ms(alive, log->sample[log->n - 1].at);
 	for (int i = 0; i < count(log); i++) {
-		if (nth(log, i)->at >= alive - lag_ms)
-			return (struct position){ log->history, nth(log, i)->offset };
+		if (nth(log, i)->at >= max_ms(alive - lag_ms, log->since) &&
+		    nth(log, i)->history == log->history)
+			return (struct position){ log->history, nth(log, i)->end };
 	}
 	return (struct position){ 0 };
 }
 
-/*
- * The first missing write came no later than the first sample above `offset`. The master's last
- * write came after every sample below its final offset. The time between those two samples is the
- * result.
- */
-svip_ms
-dataset_log_lag(const struct dataset_log *log, uint64_t offset)
-{
-	int first = 0, last = count(log) - 1;
+/* ---- what a replica lacks ---- */
 
-	while (first <= last && nth(log, first)->offset <= offset)
-		first++;
-	while (last > first && nth(log, last)->offset >= log->sample[log->n - 1].offset)
-		last--;
-	return last > first ? nth(log, last)->at - nth(log, first)->at : 0;
+bool
+dataset_log_locate(const struct dataset_log *log, const struct position *p, svip_ms now,
+    struct dataset_cutoff *cutoff)
+{
+	bool found = false;
+
+	for (int i = 0; i < count(log); i++) {
+		const struct dataset_sample *s = nth(log, i);
+
+		if (s->history != p->history)
+			continue;
+		if (s->end > p->offset) {
+			*cutoff = (struct dataset_cutoff){ s->at, s->at };
+			return true;
+		}
+		*cutoff = (struct dataset_cutoff){ i + 1 < count(log) ? nth(log, i + 1)->at : now,
+			SVIP_NEVER };
+		found = true;
+	}
+	return found;
 }
 
-uint64_t
-dataset_log_offset_at(const struct dataset_log *log, svip_ms at)
+svip_ms
+dataset_log_lack(const struct dataset_log *log, const struct dataset_cutoff *cutoff)
 {
-	for (int i = 0; i < count(log); i++) {
-		if (nth(log, i)->at >= at)
-			return nth(log, i)->offset;
+	svip_ms missing = cutoff->missing;
+
+	for (int i = 0; i < count(log) && missing == SVIP_NEVER; i++) {
+		if (nth(log, i)->written != SVIP_LONG_AGO && nth(log, i)->written >= cutoff->until)
+			missing = nth(log, i)->at;
 	}
-	return UINT64_MAX;
+	if (missing == SVIP_NEVER || log->n == 0)
+		return 0;
+	return max_ms(log->sample[log->n - 1].written - missing, 0);
 }

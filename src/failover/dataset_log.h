@@ -1,5 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What a master had at which time, and what a replica therefore needs to replace it. Pure. */
+/*
+ * When clients wrote to the master, and what a replica therefore needs to replace it. Pure.
+ *
+ * The replication offset alone does not show writes. Pings and Sentinel's hello messages advance
+ * it, and it stands still on a master without a backlog. So writes are recognised by Redis'
+ * counter of changes.
+ */
 #ifndef FAILOVER_DATASET_LOG_H
 #define FAILOVER_DATASET_LOG_H
 
@@ -19,21 +25,44 @@ enum {
 	DATASET_SPAN_MS = 3600000,
 };
 
-/* The latest samples of the master's replication offset at one epoch. All zero: there is none. */
-struct dataset_log {
-	uint64_t epoch, history;
-	int n;
-	struct dataset_sample {
-		svip_ms at; /* when the master was asked, by this node's clock */
-		uint64_t offset;
-	} sample[DATASET_SAMPLES]; /* the oldest first */
-	int n_older;
-	/* Earlier samples, thinned out; the oldest first. */
-	struct dataset_sample older[DATASET_OLDER];
+struct dataset_sample {
+	svip_ms at; /* when the master was asked, by this node's clock */
+	uint64_t history, offset;
+	uint64_t end;    /* a replica with this offset has all writes so far */
+	svip_ms written; /* a client has written after this time; SVIP_LONG_AGO if none is known */
 };
 
-/* Adds a sample. If its epoch or history is new, all earlier samples are discarded. */
+/* The samples of the present master, and of those before it. All zero: there is none. */
+struct dataset_log {
+	/* The latest sample's epoch and history, and the time of the first sample that has them. */
+	uint64_t epoch, history;
+	svip_ms since;
+	uint64_t keys;           /* see dataset_log_keys() */
+	svip_ms counted;         /* the time of the last sample whose writes were counted */
+	uint64_t changes, saves; /* of the latest sample; 0 if it came from a peer */
+	int n, n_older;
+	/* The latest samples of this epoch and history, and all earlier ones; the oldest first. */
+	struct dataset_sample sample[DATASET_SAMPLES], older[DATASET_OLDER];
+};
+
+/* Adds a sample from the master's own INFO. */
+void dataset_log_read(
+    struct dataset_log *, uint64_t epoch, const struct replication_info *, svip_ms at);
+
+/*
+ * Adds a sample of which only the offset is known. If dataset_log_amend() never follows, as with a
+ * peer that runs 0.5.0, every advance of the offset counts as a write.
+ */
 void dataset_log_add(struct dataset_log *, uint64_t epoch, const struct position *, svip_ms at);
+
+/* Completes the latest sample with what dataset_log_read() has found on the master's node. */
+void dataset_log_amend(struct dataset_log *, uint64_t end, svip_ms written, uint64_t keys);
+
+/* Returns the latest sample, or NULL. */
+const struct dataset_sample *dataset_log_last(const struct dataset_log *);
+
+/* Returns the number of keys that the master last had, or UINT64_MAX if that is unknown. */
+uint64_t dataset_log_keys(const struct dataset_log *);
 
 /*
  * Returns the replication id and offset that a replica needs to replace the master of this epoch.
@@ -49,11 +78,20 @@ struct position dataset_log_needed(const struct dataset_log *, uint64_t epoch, s
 struct position dataset_log_within(
     const struct dataset_log *, uint64_t epoch, svip_ms alive, svip_ms lag_ms);
 
-/* Returns how long the master provably went on writing after the first write that a replica at this
- * offset lacks. That is a lower bound, and 0 if the samples show nothing. */
-svip_ms dataset_log_lag(const struct dataset_log *, uint64_t offset);
+/* Where the writes that a replica has end, in time. */
+struct dataset_cutoff {
+	svip_ms until;   /* it has no write that was made after this time */
+	svip_ms missing; /* it lacks one that was made by this time; SVIP_NEVER if none is known */
+};
 
-/* Returns an offset that the master had not passed at time `at`; UINT64_MAX if none is known. */
-uint64_t dataset_log_offset_at(const struct dataset_log *, svip_ms at);
+/*
+ * Finds the cutoff of a replica that is at this position now. Returns false, and leaves the cutoff
+ * alone, if no sample has that history.
+ */
+bool dataset_log_locate(
+    const struct dataset_log *, const struct position *, svip_ms now, struct dataset_cutoff *);
+
+/* Returns a lower bound on the time from the first write that a replica lacks to the last write. */
+svip_ms dataset_log_lack(const struct dataset_log *, const struct dataset_cutoff *);
 
 #endif

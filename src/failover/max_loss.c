@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Applies max-data-loss to a master and one replica. Must not call a replica within that limit, or
- * beyond it, without proof.
+ * Applies max-data-loss to a master and one replica. Must not end a block merely because the
+ * evidence for it is gone.
  */
 #include "max_loss.h"
 
@@ -9,13 +9,12 @@
 
 /*
  * The master counts as down for a Sentinel whose ping has waited for this long, or for a third of
- * down-after-milliseconds if that is less. The rest of down-after-milliseconds is left for Sentinel
- * to see the replica-priority 0 of a lagging replica.
+ * down-after-milliseconds if that is less.
  */
 enum { UNANSWERED_MS = 2000 };
 
-/* Within this time a replica notices that its link leads to a master that has restarted. */
-enum { STALE_LINK_MS = 2000 };
+/* Within this time a node gets samples of the master, or its peers' measurements, if any exist. */
+enum { HEARD_MS = 3000 };
 
 static bool
 is_unanswered(const struct view *v, const struct sentinel_ping *p)
@@ -37,6 +36,7 @@ max_loss_master(
 	m = (struct max_loss_master){ .named = true,
 		.epoch = in->view[named].epoch,
 		.sentinel = named,
+		.local = in->view[named].me,
 		.alive = SVIP_LONG_AGO };
 	for (int k = 0; k < c->conf.n_sentinels; k++) {
 		const struct view *v = &in->view[k];
@@ -66,70 +66,136 @@ max_loss_needed(const struct dataset_log *log, uint64_t epoch, svip_ms alive, sv
 	return dataset_log_within(log, epoch, alive, bound_ms - DATASET_POLL_MS);
 }
 
-/*
- * Returns an offset in the master's history that the replica has not passed, or UINT64_MAX if none
- * is known.
- */
-static uint64_t
-offset_at_most(const struct dataset_log *log, const struct max_loss_master *m,
-    const struct max_loss_replica *r)
+bool
+max_loss_all_excluded(const struct survey *f)
 {
-	if (log->epoch != m->epoch)
-		return UINT64_MAX;
-	if (r->data.at.history == log->history)
-		return r->data.at.offset;
-	/*
-	 * No offset is known if the replica may have a later replication id than the samples: that
-	 * of a master that has just been promoted, or of the same master after a restart that no
-	 * sample shows.
-	 */
-	if (r->linked || r->data.fork.history == log->history ||
-	    dataset_log_needed(log, m->epoch, m->alive).history == 0)
-		return UINT64_MAX;
-	/*
-	 * The replica has not synchronised with the master since it started. It may have loaded any
-	 * write from before its start, because an append-only file has no replication offset.
-	 */
-	return dataset_log_offset_at(log, r->started);
+	int listed = 0;
+
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
+		if (!s->listed)
+			continue;
+		listed++;
+		if (s->hidden > 0 || s->too_many)
+			return false;
+		for (int i = 0; i < s->n_replicas; i++) {
+			if (!s->replica[i].down && s->replica[i].priority != 0)
+				return false;
+		}
+	}
+	return listed >= f->majority;
+}
+
+/* ---- what the Redis of any node lacks ---- */
+
+/* Returns true if the samples reach up to the master's last sign of life. */
+static bool
+is_sampled(const struct dataset_log *log, const struct max_loss_master *m)
+{
+	return m->named && dataset_log_needed(log, m->epoch, m->alive).history != 0;
+}
+
+static bool
+is_empty(const struct dataset_log *log, const struct max_loss_replica *r)
+{
+	const struct dataset *d = &r->data;
+
+	if (r->linked || d->loading || d->master || d->keys > 0 || dataset_log_keys(log) == 0)
+		return false;
+	return d->at.offset == 0;
+}
+
+/*
+ * Updates the trace of a Redis whose history is in no sample. As a rule it has gained nothing since
+ * it was last located: it is loading, or has started from an append-only file, which has no offset.
+ */
+static void
+trace_unknown(struct max_loss_trace *t, bool sampled, const struct max_loss_replica *r, svip_ms now)
+{
+	uint64_t offset = r->data.at.offset;
+	bool old_snapshot = !r->linked && !r->data.master && offset > 0 && offset < t->offset;
+
+	if (r->linked && !sampled)
+		t->cutoff = (struct dataset_cutoff){ now, SVIP_NEVER };
+	else if (!t->seen || old_snapshot)
+		t->cutoff = (struct dataset_cutoff){ SVIP_LONG_AGO, SVIP_NEVER };
 }
 
 struct max_loss_lack
-max_loss_judge(const struct dataset_log *log, const struct max_loss_master *m,
-    const struct max_loss_replica *r, svip_ms bound_ms)
+max_loss_measure(struct max_loss_trace *t, const struct dataset_log *log,
+    const struct max_loss_master *m, const struct max_loss_replica *r, svip_ms now)
 {
-	const struct dataset *d = &r->data;
-	struct position needed = max_loss_needed(log, m->epoch, m->alive, bound_ms);
-	struct max_loss_lack lack = { .master = d->master };
-
-	if (d->master || d->loading || !m->named)
-		return lack;
-	lack.linked = r->linked && (needed.history == 0 || needed.history == d->at.history);
-	lack.everything = !r->linked && d->at.offset == 0 && d->keys == 0;
-	lack.ms = dataset_log_lag(log, offset_at_most(log, m, r));
-	if (dataset_contains(d, &needed))
-		lack.verdict = LACK_WITHIN;
-	else if (lack.everything || lack.ms > bound_ms)
-		lack.verdict = LACK_BEYOND;
-	return lack;
+	if (!dataset_log_locate(log, &r->data.at, now, &t->cutoff))
+		trace_unknown(t, is_sampled(log, m), r, now);
+	t->seen = true;
+	if (!r->data.loading)
+		t->offset = r->data.at.offset;
+	return (struct max_loss_lack){ is_empty(log, r), dataset_log_lack(log, &t->cutoff) };
 }
 
 bool
-max_loss_blocks(struct max_loss_memory *memory, const struct max_loss_master *m,
-    const struct max_loss_lack *lack, bool blocked, svip_ms now)
+max_loss_exceeds(const struct max_loss_lack *lack, svip_ms bound_ms)
 {
-	svip_ms well_ms;
+	return lack->everything || lack->ms > bound_ms;
+}
 
-	if (m->down || !m->named)
-		memory->well_since = 0;
-	else if (m->well && memory->well_since == 0)
-		memory->well_since = now;
-	well_ms = memory->well_since != 0 ? now - memory->well_since : 0;
-	if (m->epoch > memory->epoch || lack->verdict == LACK_WITHIN || lack->master ||
-	    (lack->verdict == LACK_UNKNOWN && lack->linked && well_ms >= STALE_LINK_MS))
-		memory->behind = false;
-	if (lack->verdict == LACK_BEYOND && m->down) {
-		memory->behind = true;
-		memory->epoch = m->epoch;
+/* ---- whether a node's own Redis is blocked ---- */
+
+void
+max_loss_adopt(
+    struct max_loss_block *b, const struct max_loss_lack *lack, svip_ms bound_ms, svip_ms now)
+{
+	if (b->within || !max_loss_exceeds(lack, bound_ms))
+		return;
+	/* Each node finds a lower bound, so report the greatest recent one. */
+	if (!b->behind || lack->ms >= b->lack.ms || now - b->measured > HEARD_MS) {
+		b->lack = *lack;
+		b->measured = now;
 	}
-	return memory->behind && (m->down || (blocked && well_ms < MAX_LOSS_WELL_MS));
+	b->behind = true;
+	b->bound_ms = bound_ms;
+	b->follows_since = 0;
+}
+
+/*
+ * Returns true if the replica has all that is known of a master whose node sends no samples, and
+ * has been receiving more for a while.
+ */
+static bool
+follows_unsampled(struct max_loss_block *b, const struct dataset_log *log,
+    const struct max_loss_master *m, const struct max_loss_replica *r, svip_ms now)
+{
+	if (is_sampled(log, m) || !m->well || !r->linked || b->trace.cutoff.until < now) {
+		b->follows_since = 0;
+		return false;
+	}
+	if (b->follows_since == 0) {
+		b->follows_since = now;
+		b->follows_from = r->data.at.offset;
+	}
+	return now - b->follows_since >= HEARD_MS && r->data.at.offset != b->follows_from;
+}
+
+void
+max_loss_judge(struct max_loss_block *b, const struct dataset_log *log,
+    const struct max_loss_master *m, const struct max_loss_replica *r, svip_ms bound_ms,
+    svip_ms now)
+{
+	struct max_loss_lack lack = max_loss_measure(&b->trace, log, m, r, now);
+	struct position in_sync = dataset_log_needed(log, m->epoch, m->alive);
+	struct position tolerated = max_loss_needed(log, m->epoch, m->alive, bound_ms);
+	bool serves = r->data.master && m->local;
+
+	b->within = serves || (m->named && !lack.everything && !r->data.loading &&
+	                          dataset_contains(&r->data, &tolerated));
+	/*
+	 * A replica must catch up fully, so that its priority does not flap around the limit. To be
+	 * within the limit is enough if it cannot catch up, or if the limit has been raised.
+	 */
+	if (follows_unsampled(b, log, m, r, now) || serves ||
+	    (b->within &&
+	        (dataset_contains(&r->data, &in_sync) || m->down || bound_ms > b->bound_ms)))
+		b->behind = false;
+	max_loss_adopt(b, &lack, bound_ms, now);
+	if (b->within || !b->behind)
+		b->lack = (struct max_loss_lack){ .ms = 0 };
 }

@@ -3,7 +3,8 @@
  * The rules of max-data-loss: which replicas may replace a dead master, and which ones are kept
  * from Sentinel with replica-priority 0. Such a replica is called blocked. Pure.
  *
- * Both rules need proof. A replica for which neither can be shown is left to Sentinel.
+ * A replica is blocked as soon as it lacks too much, whatever the master's state, and stays so
+ * until it has caught up. So nothing has to be proved after a fault.
  */
 #ifndef FAILOVER_MAX_LOSS_H
 #define FAILOVER_MAX_LOSS_H
@@ -11,6 +12,7 @@
 #include <svip/core.h>
 
 #include "dataset_log.h"
+#include "facts.h"
 
 /* ---- the master ---- */
 
@@ -19,6 +21,7 @@ struct max_loss_master {
 	bool named; /* a majority reports a master; otherwise all fields are zero */
 	uint64_t epoch;
 	int sentinel;  /* a Sentinel that reports it */
+	bool local;    /* it is this node's Redis */
 	bool down;     /* a quorum of the Sentinels has had no answer for a while */
 	bool well;     /* it answers a majority */
 	svip_ms alive; /* when it last answered any Sentinel */
@@ -37,55 +40,56 @@ struct max_loss_master max_loss_master(
 struct position max_loss_needed(
     const struct dataset_log *, uint64_t epoch, svip_ms alive, svip_ms bound_ms);
 
-/* ---- a node's own Redis ---- */
+/* Returns true if the Sentinels list every replica that is up with replica-priority 0. */
+bool max_loss_all_excluded(const struct survey *);
+
+/* ---- what the Redis of any node lacks ---- */
 
 struct max_loss_replica {
 	struct dataset data;
-	/*
-	 * The replica reports its link as up. It may do so for a minute after the master's host
-	 * died.
-	 */
+	/* It reports its link as up. It may do so for a minute after the master's host died. */
 	bool linked;
-	/* A time by which the Redis process had started; SVIP_NEVER if unknown. */
-	svip_ms started;
+};
+
+/* What is remembered of a Redis, because a restart can erase its offset. All zero: nothing. */
+struct max_loss_trace {
+	bool seen;
+	uint64_t offset; /* the last one that it has reported */
+	struct dataset_cutoff cutoff;
 };
 
 struct max_loss_lack {
-	enum { LACK_UNKNOWN, LACK_WITHIN, LACK_BEYOND } verdict;
-	bool everything; /* it has never synchronised, and is empty */
-	svip_ms ms;      /* a lower bound on the time span of the writes that it lacks */
-	bool master;     /* the local Redis is a master */
-	bool linked;     /* its link is up, and the samples do not show that to be stale */
+	bool everything; /* it is empty, and the master is not */
+	svip_ms ms;      /* as from dataset_log_lack() */
 };
 
-/* Compares a replica with the samples of its master. Returns what it provably lacks. */
-struct max_loss_lack max_loss_judge(const struct dataset_log *, const struct max_loss_master *,
-    const struct max_loss_replica *, svip_ms bound_ms);
+/* Compares a Redis with the samples of the master, and updates its trace. */
+struct max_loss_lack max_loss_measure(struct max_loss_trace *, const struct dataset_log *,
+    const struct max_loss_master *, const struct max_loss_replica *, svip_ms now);
 
-/* What is remembered about a replica. All zero: nothing. */
-struct max_loss_memory {
-	/*
-	 * The replica lacked more than max-data-loss allows while the master was down, and has not
-	 * caught up since. This is remembered because a restart of svipd or of either Redis
-	 * destroys the evidence.
-	 */
-	bool behind;
-	uint64_t epoch; /* of that master */
-	/* Since when the master answers a majority of the Sentinels; 0 if it does not. */
-	svip_ms well_since;
+bool max_loss_exceeds(const struct max_loss_lack *, svip_ms bound_ms);
+
+/* ---- whether a node's own Redis is blocked ---- */
+
+/* All zero: it is not. */
+struct max_loss_block {
+	bool behind;               /* it has lacked too much, and has not caught up since */
+	svip_ms bound_ms;          /* the limit that it has exceeded */
+	struct max_loss_lack lack; /* all zero if only an earlier svipd process knew that */
+	svip_ms measured;          /* when `lack` was found */
+	bool within;               /* this node's samples show that it is within the limit */
+	struct max_loss_trace trace;
+	/* Since when, and from which offset, it follows a master of which there are no samples. */
+	svip_ms follows_since;
+	uint64_t follows_from;
 };
 
-/*
- * A replica that got replica-priority 0 for max-data-loss gets its priority back once the master
- * has answered the Sentinels for this long.
- */
-enum { MAX_LOSS_WELL_MS = 10000 };
+/* Begins or ends the block, by a new INFO of the local Redis. */
+void max_loss_judge(struct max_loss_block *, const struct dataset_log *,
+    const struct max_loss_master *, const struct max_loss_replica *, svip_ms bound_ms, svip_ms now);
 
-/*
- * Returns true if the replica is to have replica-priority 0 now, because it exceeds max-data-loss.
- * `blocked` tells whether svipd has set that priority already.
- */
-bool max_loss_blocks(struct max_loss_memory *, const struct max_loss_master *,
-    const struct max_loss_lack *, bool blocked, svip_ms now);
+/* Begins the block if a peer's measurement of that INFO calls for it. It never ends one. */
+void max_loss_adopt(
+    struct max_loss_block *, const struct max_loss_lack *, svip_ms bound_ms, svip_ms now);
 
 #endif

@@ -23,7 +23,7 @@ struct max_loss_status {
 		 * allows.
 		 */
 		bool beyond;
-		/* With `beyond`: that Redis has never synchronised with the master. */
+		/* With `beyond`: that Redis is empty. */
 		bool everything;
 		/*
 		 * With `beyond`: that Redis lacks at least this many seconds of writes; 0 if

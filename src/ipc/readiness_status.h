@@ -19,6 +19,8 @@ struct readiness_status {
 	bool master_aof; /* the master had a working append-only file at its last answer */
 	bool demoted;    /* the master has become a replica, and not by a restart */
 	struct roster_best best;
+	/* The Sentinels list every replica that is up with replica-priority 0. */
+	bool all_excluded;
 	/*
 	 * Since when the master has answered MISCONF at every check; 0 if it did not at the last
 	 * one.

@@ -9,6 +9,7 @@
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
+#include "sample.h"
 
 /* Keys of heartbeat extension fields (doc/PROTOCOL.md). */
 #define KEY_PAUSE 0x7376697070617573u   /* "svippaus" */
@@ -109,12 +110,28 @@ fill_position(int s, struct record *r)
 	return true;
 }
 
+static bool
+fill_changes(int s, struct record *r)
+{
+	const struct dataset_log *log = &auto_failover_of(s)->positions;
+	const struct dataset_sample *last = dataset_log_last(log);
+
+	if (last == NULL)
+		return false;
+	r->changes =
+	    (struct record_changes){ .sample = record_sample_id(last->history, last->offset),
+		    .keys = log->keys,
+		    .end = last->end,
+		    .quiet_ms =
+		        last->written != SVIP_LONG_AGO ? max_ms(last->at - last->written, 0) : -1 };
+	return true;
+}
+
 static void
 on_position(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
 	struct auto_failover *a = auto_failover_of(s);
-	struct dataset data;
 
 	/*
 	 * If the local Redis has become a replica, send ROLE at once. The master counts as failed
@@ -126,10 +143,10 @@ on_position(int s, svip_ms asked, const struct replication_info *info, enum repl
 	    a->trigger.node != context_get()->core.conf.self)
 		return;
 	loss_watch_sample(s, asked, info);
-	dataset_read(&data, info);
-	dataset_log_add(&a->positions, a->trigger.epoch, &data.at, asked);
-	a->keys = data.keys;
+	dataset_log_read(&a->positions, a->trigger.epoch, info, asked);
+	a->keys = info->keys;
 	records_queue(RECORD_POSITION, s, fill_position);
+	records_queue(RECORD_CHANGES, s, fill_changes);
 }
 
 void
@@ -146,7 +163,7 @@ auto_failover_poll_position(int s, svip_ms now)
 	    (now - a->polled < DATASET_POLL_MS * 7 / 8 && a->polled != 0))
 		return;
 	a->polled = now;
-	(void)redis_server_info(d->redis, s, INFO_SAMPLE, on_position);
+	(void)sample_request(s, now, on_position);
 }
 
 static void
@@ -169,6 +186,22 @@ hear_positions(const struct heartbeat *hb)
 	}
 }
 
+static void
+hear_changes(const struct heartbeat *hb)
+{
+	struct records_reader r = { 0 };
+
+	while (records_next(&r, hb, RECORD_CHANGES)) {
+		const struct record_changes *c = &r.record.changes;
+		struct dataset_log *log = &auto_failover_of(r.instance)->positions;
+		const struct dataset_sample *last = dataset_log_last(log);
+
+		if (last != NULL && c->sample == record_sample_id(last->history, last->offset))
+			dataset_log_amend(log, c->end,
+			    c->quiet_ms >= 0 ? last->at - c->quiet_ms : SVIP_LONG_AGO, c->keys);
+	}
+}
+
 void
 auto_failover_heard(int node, const struct heartbeat *hb)
 {
@@ -180,8 +213,10 @@ auto_failover_heard(int node, const struct heartbeat *hb)
 	 * so its earlier offsets are the ones to use.
 	 */
 	if (context_get()->set->auto_failover &&
-	    clock_ms() - trigger_exchanged(c, node) < DATASET_POLL_MS)
+	    clock_ms() - trigger_exchanged(c, node) < DATASET_POLL_MS) {
 		hear_positions(hb);
+		hear_changes(hb);
+	}
 	for (int w = 0; w < hb->n_words; w++) {
 		uint64_t key = hb->word[w].key, value = hb->word[w].value;
 		struct trigger_request r = { (enum trigger_kind)(value & 0xff), node, value >> 16,

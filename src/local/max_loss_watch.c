@@ -1,31 +1,33 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Gathers the facts for failover/max_loss.c about the local Redis. Sends only INFO, and must not
- * bar the Redis from promotion on a reply from before the master failed.
+ * Gathers the facts for failover/max_loss.c about the Redis of each node. Must send nothing but INFO
+ * to Redis.
  */
 #include "max_loss_watch.h"
 
-#include <string.h>
-
 #include "node/context.h"
+#include "node/records.h"
 #include "node/steering_share.h"
 #include "os/clock.h"
-#include "redis/redis_server.h"
 #include "redis/sentinel.h"
-
-enum { POLL_MS = 1000, URGENT_POLL_MS = 200 };
+#include "sample.h"
 
 static struct watch {
-	struct max_loss_master master; /* the master's state at the last check */
-	struct max_loss_lack lack;
-	struct max_loss_memory memory;
-	uint64_t run_id;
+	struct max_loss_block block;
+	struct record_replica own; /* from the last INFO */
 	svip_ms polled;
 	bool asking;
 	bool refused; /* Redis has answered the last INFO with an error */
 } watches[SVIP_INSTANCES_MAX];
 
-static void (*on_judged)(void);
+/* What this node knows about the Redis of each peer. */
+static struct remote {
+	struct svip_addr node; /* a reconfiguration may give its index to another node */
+	struct max_loss_trace trace;
+	struct record_lack answer; /* to be sent, unless its incarnation is 0 */
+} remotes[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
+
+static void (*on_change)(void);
 
 svip_ms
 max_loss_watch_bound(int s)
@@ -48,87 +50,156 @@ max_loss_watch_master(int s)
 	return max_loss_master(&d->core, &d->core.inst[s], ping, clock_ms());
 }
 
+static const struct dataset_log *
+log_of(int s)
+{
+	return &context_get()->slot[s].auto_failover.positions;
+}
+
+/* ---- the local Redis ---- */
+
+static bool
+fill_replica(int s, struct record *r)
+{
+	r->replica = watches[s].own;
+	return r->replica.history != 0;
+}
+
 static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
 	struct watch *w = &watches[s];
-	struct max_loss_replica replica = { .started = SVIP_NEVER };
+	const struct dataset *data = &sample_of(s)->data;
+	struct max_loss_master master;
+	bool was = w->block.behind;
 
 	if (!w->asking) /* the instance is being removed */
 		return;
 	w->asking = false;
 	w->refused = fault != REPLY_FINE && fault != REPLY_NO_CONNECTION;
-	if (fault != REPLY_FINE)
+	if (fault != REPLY_FINE || max_loss_watch_bound(s) == 0)
 		return;
-	dataset_read(&replica.data, info);
-	replica.linked = info->linked;
-	/*
-	 * Estimate when Redis started. Its uptime may be a second too long, because it is the
-	 * difference of two times in whole seconds.
-	 */
-	if (info->uptime_s >= 0)
-		replica.started = clock_ms() - ((svip_ms)info->uptime_s - 1) * 1000;
-	w->run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
-	w->lack = max_loss_judge(&context_get()->slot[s].auto_failover.positions, &w->master,
-	    &replica, max_loss_watch_bound(s));
-	if (w->master.down && w->lack.verdict == LACK_BEYOND)
-		on_judged();
+	master = max_loss_watch_master(s);
+	max_loss_judge(&w->block, log_of(s), &master,
+	    &(struct max_loss_replica){ *data, info->linked }, max_loss_watch_bound(s), clock_ms());
+	w->own = (struct record_replica){ .history = data->at.history,
+		.offset = data->at.offset,
+		.keys = data->keys,
+		.linked = info->linked,
+		.master = data->master,
+		.loading = data->loading };
+	records_queue(RECORD_REPLICA, s, fill_replica);
+	if (w->block.behind != was)
+		on_change();
 }
 
 bool
-max_loss_watch_blocks(int s, const struct priority *p, void (*judged)(void))
+max_loss_watch_blocks(int s, void (*changed)(void))
 {
-	const struct context *d = context_get();
 	struct watch *w = &watches[s];
-	struct max_loss_master was = w->master;
 	svip_ms now = clock_ms();
 
 	if (max_loss_watch_bound(s) == 0) {
 		max_loss_watch_forget(s);
 		return false;
 	}
-	/*
-	 * If the previous svipd process left replica-priority at 0, assume that Redis still lags.
-	 */
-	if (priority_blocks(p) && w->polled == 0)
-		w->memory = (struct max_loss_memory){ .behind = true, .epoch = p->record.epoch };
-	w->master = max_loss_watch_master(s);
-	/*
-	 * svipd is stopping, so nobody could restore replica-priority later. Leave it at 0 only if
-	 * that is still needed.
-	 */
-	if (d->phase >= PHASE_STOPPING)
-		return priority_blocks(p) && !w->master.well &&
-		       max_loss_blocks(&w->memory, &w->master, &w->lack, true, now);
-	if (w->master.down != was.down || w->master.epoch != was.epoch) {
-		w->lack = (struct max_loss_lack){ .verdict = LACK_UNKNOWN };
-		w->polled = SVIP_LONG_AGO;
-	}
-	on_judged = judged;
-	if (!w->asking && now - w->polled >= (w->master.down ? URGENT_POLL_MS : POLL_MS)) {
+	on_change = changed;
+	if (!w->asking && (w->polled == 0 || now - w->polled >= DATASET_POLL_MS)) {
+		w->asking = sample_request(s, w->polled, on_info) == 0;
 		w->polled = now;
-		w->asking = redis_server_info(d->redis, s, INFO_ALL, on_info) == 0;
 	}
-	return max_loss_blocks(&w->memory, &w->master, &w->lack, priority_blocks(p), now);
+	return w->block.behind;
 }
 
-uint64_t
-max_loss_watch_run_id(int s)
+void
+max_loss_watch_resume(int s)
 {
-	return watches[s].run_id;
+	watches[s].block.behind = true;
+	watches[s].block.bound_ms = max_loss_watch_bound(s);
+	watches[s].polled = SVIP_LONG_AGO;
 }
 
 const char *
 max_loss_watch_text(int s)
 {
-	const struct max_loss_lack *lack = &watches[s].lack;
+	const struct max_loss_lack *lack = &watches[s].block.lack;
 
-	if (lack->verdict != LACK_BEYOND)
-		return "has not caught up";
-	return lack->everything ? "has never synchronised"
+	return lack->everything ? "is empty"
+	       : lack->ms == 0  ? "has not caught up"
 	                        : text_of("lacks at least %s of writes", text_age(lack->ms));
 }
+
+/* ---- the peers ---- */
+
+static bool
+fill_lack(int s, struct record *r)
+{
+	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
+		if (remotes[node][s].answer.incarnation == 0)
+			continue;
+		r->lack = remotes[node][s].answer;
+		remotes[node][s].answer.incarnation = 0;
+		break;
+	}
+	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
+		if (remotes[node][s].answer.incarnation != 0)
+			records_queue(RECORD_LACK, s, fill_lack);
+	}
+	return r->lack.incarnation != 0;
+}
+
+static void
+hear_replica(int s, int node, uint64_t incarnation, const struct record_replica *said)
+{
+	const struct svip_addr *addr = &context_get()->set->node[node];
+	const struct max_loss_master master = max_loss_watch_master(s);
+	const struct max_loss_replica replica = { .linked = said->linked,
+		.data = { .at = { said->history, said->offset },
+		    .keys = said->keys,
+		    .master = said->master,
+		    .loading = said->loading } };
+	struct remote *r = &remotes[node][s];
+	struct max_loss_lack lack;
+
+	if (!svip_addr_same(&r->node, addr))
+		*r = (struct remote){ .node = *addr };
+	lack = max_loss_measure(&r->trace, log_of(s), &master, &replica, clock_ms());
+	if (!max_loss_exceeds(&lack, max_loss_watch_bound(s)))
+		return;
+	r->answer = (struct record_lack){ incarnation, said->offset, lack.ms, lack.everything };
+	records_queue(RECORD_LACK, s, fill_lack);
+}
+
+static void
+hear_lack(int s, const struct record_lack *said)
+{
+	struct watch *w = &watches[s];
+	bool was = w->block.behind;
+
+	if (said->incarnation != context_get()->core.conf.incarnation || w->own.history == 0 ||
+	    said->offset != w->own.offset)
+		return;
+	max_loss_adopt(&w->block, &(struct max_loss_lack){ said->everything, said->ms },
+	    max_loss_watch_bound(s), clock_ms());
+	if (w->block.behind != was)
+		on_change();
+}
+
+void
+max_loss_watch_heard(int node, const struct heartbeat *hb)
+{
+	for (struct records_reader r = { 0 }; records_next(&r, hb, RECORD_REPLICA);) {
+		if (max_loss_watch_bound(r.instance) != 0)
+			hear_replica(r.instance, node, hb->incarnation, &r.record.replica);
+	}
+	for (struct records_reader r = { 0 }; records_next(&r, hb, RECORD_LACK);) {
+		if (max_loss_watch_bound(r.instance) != 0)
+			hear_lack(r.instance, &r.record.lack);
+	}
+}
+
+/* ---- status ---- */
 
 static struct max_loss_node
 report_of(int s, int node, const char *unable)
@@ -153,38 +224,38 @@ max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
 	struct context *d = context_get();
 	struct max_loss_status *status = &d->slot[s].max_loss;
 	const struct watch *w = &watches[s];
-	bool on = max_loss_watch_bound(s) != 0, beyond = on && w->lack.verdict == LACK_BEYOND;
+	bool on = max_loss_watch_bound(s) != 0, beyond = on && w->block.behind;
 	bool enforced = true;
 
 	steering_share_flag(s, STEERING_BOUNDED, on && !w->refused);
-	steering_share_flag(s, STEERING_BEYOND, beyond || w->memory.behind);
-	steering_share_flag(s, STEERING_EMPTY, beyond && w->lack.everything);
+	steering_share_flag(s, STEERING_BEYOND, beyond && !w->block.within);
+	steering_share_flag(s, STEERING_EMPTY, beyond && w->block.lack.everything);
 	steering_share_flag(s, STEERING_BLOCKED, blocked);
-	steering_share_lag(s, beyond ? w->lack.ms : 0);
+	steering_share_lag(s, beyond ? w->block.lack.ms : 0);
 	if (!on)
 		return;
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {
 		status->node[node] = report_of(s, node, unable(s, node));
 		enforced &= status->node[node].unable == NULL;
 	}
-	status->master_down = w->master.down;
+	status->master_down = max_loss_watch_master(s).down;
 	status->unenforced_since = enforced ? 0 : status->unenforced_since ?: clock_ms();
 }
 
 void
 max_loss_watch_connection(int s)
 {
-	if (watches[s].polled == 0)
-		return;
-	watches[s].lack = (struct max_loss_lack){ .verdict = LACK_UNKNOWN };
-	watches[s].run_id = 0;
-	watches[s].asking = false;
+	if (watches[s].asking)
+		watches[s].asking = false;
 }
 
 void
 max_loss_watch_forget(int s)
 {
 	/* Clear only an entry that was used, so that unused memory pages stay untouched. */
-	if (watches[s].polled != 0)
-		watches[s] = (struct watch){ .asking = false };
+	if (watches[s].polled == 0)
+		return;
+	watches[s] = (struct watch){ .asking = false };
+	for (int node = 0; node < context_get()->core.conf.n_nodes; node++)
+		remotes[node][s] = (struct remote){ .trace.seen = false };
 }

@@ -5,8 +5,6 @@
  */
 #include "steering.h"
 
-#include <string.h>
-
 #include "ipc/tally.h"
 #include "max_loss_watch.h"
 #include "node/context.h"
@@ -16,6 +14,7 @@
 #include "os/log.h"
 #include "priority_store.h"
 #include "redis/redis_server.h"
+#include "sample.h"
 
 enum {
 	/*
@@ -32,10 +31,9 @@ static struct target {
 	 * changed and did not restore.
 	 */
 	bool begun;
-	uint64_t run_id; /* hash of the local Redis's run id, as last read */
-	bool identified; /* run_id was read on the present connection */
-	bool changed;    /* a change of replica-priority was logged, but not yet its end */
-	/* svipd is stopping, and has warned that replica-priority stays 0 for max-data-loss. */
+	bool wanted;  /* a temporary priority is wanted */
+	bool changed; /* a change of replica-priority was logged, but not yet its end */
+	/* svipd no longer tends a block, and has warned of that. */
 	bool warned;
 	struct log_limit limit;
 } target[SVIP_INSTANCES_MAX];
@@ -48,6 +46,14 @@ wake(svip_ms after_ms)
 {
 	if (started)
 		clock_alarm(context_get()->loop, &timer, after_ms);
+}
+
+/* Returns the commands with which an operator restores the priority (util/text.h). */
+static const char *
+restore_text(const struct priority *p)
+{
+	return text_of("on the local Redis: CONFIG SET replica-priority %d, and CONFIG REWRITE",
+	    p->record.old);
 }
 
 /* ---- results ---- */
@@ -63,9 +69,9 @@ log_result(int s, enum priority_result result, int value, const char *text)
 	if (done && p->step == PRIORITY_RAISE && p->record.blocks) {
 		t->changed = true;
 		log_warning(
-		    "%s: replica-priority %d -> %d, so that Sentinel does not promote the local Redis: it %s, and max-data-loss is %s",
+		    "%s: replica-priority %d -> %d, so that Sentinel does not promote the local Redis: it %s, and max-data-loss is %s; svipd ends that when it has caught up, or run %s",
 		    name, p->record.old, PRIORITY_BLOCKED, max_loss_watch_text(s),
-		    text_age(max_loss_watch_bound(s)));
+		    text_age(max_loss_watch_bound(s)), restore_text(p));
 	} else if (done && p->step == PRIORITY_RAISE) {
 		t->changed = true;
 		log_notice(
@@ -86,7 +92,8 @@ log_result(int s, enum priority_result result, int value, const char *text)
 			    name, value, p->record.old);
 		t->changed = false;
 	}
-	if (done || result == PRIORITY_LOST)
+	if (done || result == PRIORITY_LOST || p->step == PRIORITY_NOTE ||
+	    (p->step == PRIORITY_RECORD && p->record.blocks))
 		return;
 	if (result == PRIORITY_FAILED &&
 	    (p->step == PRIORITY_TRY_SAVE ||
@@ -96,16 +103,32 @@ log_result(int s, enum priority_result result, int value, const char *text)
 		log_seldom(&t->limit, COMPLAIN_MS, "%s: cannot %s replica-priority %d yet: %s",
 		    name, p->step == PRIORITY_SAVE ? "save" : "restore", p->record.old, text);
 	else
-		log_seldom(
-		    &t->limit, COMPLAIN_MS, "%s: cannot change replica-priority: %s", name, text);
+		log_seldom(&t->limit, COMPLAIN_MS, "%s: cannot %s replica-priority: %s", name,
+		    p->step == PRIORITY_PERSIST ? "save" : "change", text);
+}
+
+/* Takes over a change of priority that an earlier svipd process has made, if there is one. */
+static void
+take_over(int s)
+{
+	target[s].changed = priority_recorded(&target[s].priority);
+	if (priority_blocks(&target[s].priority))
+		max_loss_watch_resume(s);
 }
 
 static void
 finish(int s, enum priority_result result, int value, const char *text)
 {
+	struct priority *p = &target[s].priority;
+	bool noted = p->step == PRIORITY_NOTE, inherited = p->inherited;
+
 	log_result(s, result, value, text);
-	priority_done(&target[s].priority, result, value, clock_ms());
-	wake(0);
+	priority_done(p, result, value, clock_ms());
+	if (inherited)
+		take_over(s);
+	/* Regular readings of many instances must not each cause a pass over all of them. */
+	if (!noted || target[s].wanted)
+		wake(0);
 }
 
 static void
@@ -136,8 +159,6 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		finish(s, PRIORITY_LOST, -1, text);
 		return;
 	}
-	t->run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
-	t->identified = true;
 	finish(s, PRIORITY_DONE, info->master ? -1 : info->priority, "");
 }
 
@@ -164,7 +185,7 @@ perform(int s, enum priority_step step)
 
 	switch (step) {
 	case PRIORITY_IDENTIFY:
-		return redis_server_info(redis, s, INFO_ALL, on_info);
+		return sample_request(s, clock_ms(), on_info);
 	case PRIORITY_TRY_SAVE:
 	case PRIORITY_PERSIST:
 	case PRIORITY_SAVE:
@@ -172,6 +193,7 @@ perform(int s, enum priority_step step)
 	case PRIORITY_RECORD:
 		record(s);
 		break;
+	case PRIORITY_NOTE:
 	case PRIORITY_VERIFY:
 	case PRIORITY_CHECK:
 	case PRIORITY_COMPARE:
@@ -201,16 +223,20 @@ gather(int s, svip_ms now)
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
 	const struct target *t = &target[s];
-	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
-	bool unknown = !t->identified && t->priority.step <= PRIORITY_IDENTIFY;
-	uint64_t own = max_loss_watch_run_id(s) ?: t->run_id;
+	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING,
+		.bounded = max_loss_watch_bound(s) != 0 };
+	uint64_t own = sample_of(s)->run_id;
+	bool unknown = own == 0 && t->priority.step <= PRIORITY_IDENTIFY;
 	struct tally named;
 
-	f.block = max_loss_watch_blocks(s, &t->priority, on_judged);
+	/* Sentinel does not read the priority of a master, so a former one is blocked once demoted. */
+	f.block = max_loss_watch_blocks(s, on_judged) &&
+	          (!sample_of(s)->data.master || priority_blocks(&t->priority));
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {
 		uint64_t epoch, run_id = steering_share_requested(s, node, &epoch);
 
-		if (run_id == 0 || (run_id != own && !unknown))
+		if (run_id == 0 ||
+		    (own != 0 ? run_id != own : !unknown && !sample_had_run_id(s, run_id)))
 			continue;
 		f.requested = true;
 		f.request_epoch = epoch > f.request_epoch ? epoch : f.request_epoch;
@@ -224,6 +250,18 @@ gather(int s, svip_ms now)
 	return f;
 }
 
+static void
+begin(int s, svip_ms now)
+{
+	const struct priority_record *left = priority_store_find(context_get()->slot[s].name);
+
+	target[s].begun = true;
+	if (left == NULL)
+		return;
+	priority_resume(&target[s].priority, left, now);
+	take_over(s);
+}
+
 /*
  * Performs the next step, if any, of changing or restoring the instance's replica-priority. Returns
  * true if it must be called again soon.
@@ -234,20 +272,18 @@ advance(int s, svip_ms now)
 	const struct context *d = context_get();
 	struct target *t = &target[s];
 	const char *name = d->slot[s].name;
-	const struct priority_record *left;
+	struct priority_record stored;
 	struct priority_facts f;
 
-	if (!t->begun && (left = priority_store_find(name)) != NULL) {
-		priority_resume(&t->priority, left, now);
-		t->changed = true;
-	}
-	t->begun = true;
 	f = gather(s, now);
+	t->wanted = f.requested || f.block;
 	if (perform(s, priority_next(&t->priority, &f, now)) != 0)
 		finish(s, PRIORITY_LOST, 0, "");
-	if (!priority_recorded(&t->priority))
+	if (priority_to_store(&t->priority, &stored))
+		(void)priority_store_put(name, &stored);
+	else
 		priority_store_remove(name);
-	return f.requested || priority_active(&t->priority) || max_loss_watch_bound(s) != 0;
+	return f.requested || priority_active(&t->priority) || f.bounded;
 }
 
 static void
@@ -260,17 +296,48 @@ share_flags(int s)
 	steering_share_flag(s, STEERING_NO_STORE, ipc_server_cannot_store());
 }
 
-static void
-warn_of_stop(int s)
+/* Like steering_unable(), but for priority 0, which needs no disk. */
+static const char *
+cannot_block(int s, int node)
 {
-	struct target *t = &target[s];
+	const struct context *d = context_get();
+	bool self = node == d->core.conf.self;
+	unsigned flags;
 
-	if (context_get()->phase < PHASE_STOPPING || !priority_blocks(&t->priority) || t->warned)
-		return;
-	t->warned = true;
-	log_warning(
-	    "%s: replica-priority stays 0 for max-data-loss until svipd runs again; to end that without svipd, on the local Redis: CONFIG SET replica-priority %d, and CONFIG REWRITE",
-	    context_get()->slot[s].name, t->priority.record.old);
+	if (self ? d->set->observe : d->core.peer[node].observe)
+		return "its svipd only observes";
+	if (self)
+		share_flags(s);
+	flags = steering_share_flags(s, node);
+	if (flags == 0 && core_peer_state(&d->core, node, clock_ms()) != PEER_ALIVE)
+		return "its svipd is not heard: start it";
+	if (flags == 0)
+		return "its svipd is too old to change replica-priority: upgrade it";
+	if (flags & STEERING_RENAMED)
+		return "its Redis has CONFIG renamed: use an ACL instead of rename-command";
+	if (flags & STEERING_DENIED)
+		return "its svipd may not change replica-priority: give redis-user +config|get +config|set +config|rewrite, then run svipctl check there";
+	return NULL;
+}
+
+/*
+ * Warns once if a block stays although svipd no longer tends it. A stop must not lift it, because
+ * that may be the beginning of a reboot.
+ */
+static void
+warn_of_block(int s)
+{
+	const struct context *d = context_get();
+	struct target *t = &target[s];
+	bool left =
+	    (d->phase >= PHASE_STOPPING || d->set->observe) && priority_blocks(&t->priority);
+
+	if (left && !t->warned)
+		log_warning(
+		    "%s: replica-priority stays 0 for max-data-loss until %s; to end that without svipd, %s",
+		    d->slot[s].name, d->set->observe ? "observe is off" : "svipd runs again",
+		    restore_text(&t->priority));
+	t->warned = left;
 }
 
 void
@@ -280,14 +347,20 @@ steering_tick(void)
 	svip_ms now = clock_ms();
 	bool soon = false;
 
-	if (!started || d->set->observe)
+	if (!started)
+		return;
+	CORE_EACH(s, &d->core) {
+		if (!target[s].begun)
+			begin(s, now);
+		warn_of_block(s);
+	}
+	if (d->set->observe)
 		return;
 	ev_timer_stop(d->loop, &timer);
 	CORE_EACH(s, &d->core) {
 		soon |= advance(s, now);
 		share_flags(s);
-		max_loss_watch_share(s, priority_blocks(&target[s].priority), steering_unable);
-		warn_of_stop(s);
+		max_loss_watch_share(s, priority_blocks(&target[s].priority), cannot_block);
 	}
 	soon |= steering_share_repeat(now);
 	if (priority_store_sync() == PRIORITY_STORE_PENDING)
@@ -314,26 +387,11 @@ steering_request(int s, uint64_t epoch, uint64_t run_id)
 const char *
 steering_unable(int s, int node)
 {
-	const struct context *d = context_get();
-	bool self = node == d->core.conf.self;
-	unsigned flags;
+	const char *why = cannot_block(s, node);
 
-	if (self ? d->set->observe : d->core.peer[node].observe)
-		return "its svipd only observes";
-	if (self)
-		share_flags(s);
-	flags = steering_share_flags(s, node);
-	if (flags == 0 && core_peer_state(&d->core, node, clock_ms()) != PEER_ALIVE)
-		return "its svipd is not heard: start it";
-	if (flags == 0)
-		return "its svipd is too old to change replica-priority: upgrade it";
-	if (flags & STEERING_RENAMED)
-		return "its Redis has CONFIG renamed: use an ACL instead of rename-command";
-	if (flags & STEERING_DENIED)
-		return "its svipd may not change replica-priority: give redis-user +config|get +config|set +config|rewrite, then run svipctl check there";
-	if (flags & STEERING_NO_STORE)
+	if (why == NULL && (steering_share_flags(s, node) & STEERING_NO_STORE) != 0)
 		return "its svipd cannot store state files: see its log, and state-directory in svipd.conf(5)";
-	return NULL;
+	return why;
 }
 
 bool
@@ -360,8 +418,11 @@ steering_forget(int s)
 
 	if (priority_recorded(p))
 		log_warning(
-		    "%s: replica-priority may be left at %d until this instance is configured again; it was %d",
-		    context_get()->slot[s].name, priority_value(&p->record), p->record.old);
+		    "%s: replica-priority may be left at %d until this instance is configured again; it was %d; to restore it now, %s",
+		    context_get()->slot[s].name, priority_value(&p->record), p->record.old,
+		    restore_text(p));
+	else if (p->own > 0 && !p->inherited)
+		priority_store_remove(context_get()->slot[s].name);
 	target[s] = (struct target){ .begun = false };
 	steering_share_forget(s);
 	max_loss_watch_forget(s);
@@ -370,7 +431,6 @@ steering_forget(int s)
 void
 steering_connection(int s)
 {
-	target[s].identified = false;
 	priority_reconnected(&target[s].priority);
 	max_loss_watch_connection(s);
 }
@@ -378,6 +438,7 @@ steering_connection(int s)
 void
 steering_heard(int node, const struct heartbeat *hb)
 {
+	max_loss_watch_heard(node, hb);
 	if (steering_share_heard(node, hb))
 		wake(0);
 }
@@ -388,9 +449,9 @@ steering_idle(void)
 	CORE_EACH(s, &context_get()->core) {
 		const struct priority *p = &target[s].priority;
 
-		if (p->busy ||
+		if ((p->busy && p->step != PRIORITY_NOTE) ||
 		    (priority_active(p) && !priority_blocks(p) && p->retry <= clock_ms()))
 			return false;
 	}
-	return true;
+	return context_get()->set->observe || priority_store_sync() != PRIORITY_STORE_PENDING;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "failover.h"
+#include "failover/max_loss.h"
 #include "ipc/node_report.h"
 #include "ipc/tally.h"
 #include "listing.h"
@@ -217,6 +218,7 @@ judge(int s, struct survey *f, svip_ms now)
 	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;
+	status->all_excluded = max_loss_all_excluded(f);
 	status->down_after_ms = survey.down_after_ms;
 	status->delayed_until = survey.delay_ms > 0 ? now + survey.delay_ms : 0;
 }

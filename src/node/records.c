@@ -51,7 +51,7 @@ records_put(struct heartbeat *hb)
 	if (kind == RECORD_KINDS)
 		return;
 	q = &queues[kind];
-	for (int s = 0; q->n > 0 && hb->n_instances < room; s++) {
+	for (int s = 0; s < SVIP_INSTANCES_MAX && q->n > 0 && hb->n_instances < room; s++) {
 		struct record r;
 
 		if (!q->marked[s])

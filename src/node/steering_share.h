@@ -19,7 +19,7 @@ enum steering_flag {
 	/* The remaining flags are about max-data-loss. */
 	STEERING_BOUNDED = 1 << 6, /* the node enforces max-data-loss */
 	STEERING_BEYOND = 1 << 7,  /* its Redis provably lacks more than max-data-loss */
-	STEERING_EMPTY = 1 << 8,   /* its Redis has never synchronised */
+	STEERING_EMPTY = 1 << 8,   /* its Redis is empty */
 	STEERING_BLOCKED = 1 << 9,
 };
 

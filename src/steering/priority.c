@@ -8,6 +8,10 @@
 void
 priority_resume(struct priority *p, const struct priority_record *record, svip_ms now)
 {
+	if (record->epoch == PRIORITY_NOTED && !record->blocks) {
+		*p = (struct priority){ .own = record->old, .inherited = true };
+		return;
+	}
 	*p = (struct priority){
 		.step = PRIORITY_RAISED, .record = *record, .raised = now, .requested = now
 	};
@@ -16,13 +20,22 @@ priority_resume(struct priority *p, const struct priority_record *record, svip_m
 bool
 priority_active(const struct priority *p)
 {
-	return p->step != PRIORITY_IDLE;
+	return p->step > PRIORITY_NOTE;
 }
 
 bool
 priority_recorded(const struct priority *p)
 {
 	return p->step >= PRIORITY_RECORD;
+}
+
+bool
+priority_to_store(const struct priority *p, struct priority_record *r)
+{
+	*r = priority_recorded(p)
+	         ? p->record
+	         : (struct priority_record){ .old = p->own, .epoch = PRIORITY_NOTED };
+	return r->old > 0;
 }
 
 int
@@ -72,6 +85,36 @@ tend_block(struct priority *p, const struct priority_facts *f, bool wanted, svip
 	}
 	if (p->step == PRIORITY_RAISED && !f->stopping && now - p->raised >= PRIORITY_CHECK_MS)
 		p->step = PRIORITY_CHECK;
+	if (p->step == PRIORITY_RECORD && now - p->entered >= PRIORITY_RECORD_MS)
+		p->step = PRIORITY_VERIFY;
+}
+
+/* Keeps trying to repair redis.conf, but lets a block begin meanwhile. */
+static void
+tend_unsaved(struct priority *p, const struct priority_facts *f, bool block)
+{
+	if (p->step == PRIORITY_IDLE)
+		p->step = PRIORITY_COMPARE;
+	if (p->step != PRIORITY_SAVE || !block || p->own <= 0)
+		return;
+	p->record = (struct priority_record){ p->own, f->epoch, .in_file = true, .blocks = true };
+	p->step = PRIORITY_RECORD;
+	p->raised = 0;
+}
+
+/* Chooses the first step, if there is anything to do. */
+static void
+begin(struct priority *p, const struct priority_facts *f, bool steer, bool block, svip_ms now)
+{
+	if (!p->inherited && now >= p->retry && (block || (steer && !p->spent))) {
+		p->step = PRIORITY_IDENTIFY;
+		p->record.epoch = block ? f->epoch : f->request_epoch;
+		p->record.blocks = block;
+		p->raised = 0;
+	} else if ((p->inherited || f->bounded) && !f->stopping && now >= p->note_at) {
+		p->step = PRIORITY_NOTE;
+		p->record.epoch = f->epoch;
+	}
 }
 
 enum priority_step
@@ -85,22 +128,23 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
 	else
 		p->spent = false;
 	p->overridden &= f->block;
+	/* Drop the note, so that a priority 0 that the operator sets later is not taken for a block. */
+	if (!p->inherited && (!f->bounded || f->stopping))
+		p->own = 0;
 	if (p->busy)
 		return PRIORITY_IDLE;
 	if (p->step != PRIORITY_IDLE && p->record.blocks)
 		tend_block(p, f, block, now);
 	else
 		tend_steering(p, f, steer, now);
+	if (p->unsaved)
+		tend_unsaved(p, f, block);
 	if (p->step == PRIORITY_IDLE && !steer && !block)
 		p->retry = 0;
-	if (p->step == PRIORITY_RAISED || now < p->retry)
+	if (p->step == PRIORITY_IDLE)
+		begin(p, f, steer, block, now);
+	else if (p->step == PRIORITY_RAISED || now < p->retry)
 		return PRIORITY_IDLE;
-	if (p->step == PRIORITY_IDLE && (block || (steer && !p->spent))) {
-		p->step = PRIORITY_IDENTIFY;
-		p->record.epoch = block ? f->epoch : f->request_epoch;
-		p->record.blocks = block;
-		p->raised = 0;
-	}
 	p->busy = p->step != PRIORITY_IDLE && p->step != PRIORITY_RECORD;
 	return p->step;
 }
@@ -111,17 +155,37 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
  * operator's, and is left alone.
  */
 static enum priority_step
-follow_check(struct priority *p, int value)
+follow_check(struct priority *p, int value, svip_ms now)
 {
 	bool confirmed = p->confirmed;
 
 	p->confirmed = value == PRIORITY_BLOCKED;
 	if (value == PRIORITY_BLOCKED)
-		return confirmed ? PRIORITY_RAISED : PRIORITY_PERSIST;
+		return confirmed && now < p->persist_at ? PRIORITY_RAISED : PRIORITY_PERSIST;
 	if (value == p->record.old && !confirmed)
 		return PRIORITY_RAISE;
 	p->overridden = true;
 	return PRIORITY_COMPARE;
+}
+
+static enum priority_step
+follow_note(struct priority *p, enum priority_result result, int value, svip_ms now)
+{
+	bool inherited = p->inherited;
+
+	p->note_at = now + (result == PRIORITY_DENIED ? PRIORITY_SELDOM_MS
+	                       : inherited            ? PRIORITY_RETRY_MS
+	                                              : PRIORITY_NOTE_MS);
+	if (result != PRIORITY_DONE)
+		return PRIORITY_IDLE;
+	p->inherited = false;
+	if (inherited && value == PRIORITY_BLOCKED) {
+		p->record.old = p->own;
+		p->record.blocks = true;
+		return PRIORITY_RAISED;
+	}
+	p->own = value;
+	return PRIORITY_IDLE;
 }
 
 /*
@@ -129,11 +193,13 @@ follow_check(struct priority *p, int value)
  * delays it.
  */
 static enum priority_step
-follow(struct priority *p, enum priority_result result, int value)
+follow(struct priority *p, enum priority_result result, int value, svip_ms now)
 {
 	bool done = result == PRIORITY_DONE;
 
 	switch (p->step) {
+	case PRIORITY_NOTE:
+		return follow_note(p, result, value, now);
 	case PRIORITY_IDENTIFY:
 		p->record.old = value;
 		return done && value > priority_value(&p->record) ? PRIORITY_TRY_SAVE
@@ -146,7 +212,7 @@ follow(struct priority *p, enum priority_result result, int value)
 		p->record.in_file = done;
 		return done || result == PRIORITY_FAILED ? PRIORITY_RECORD : PRIORITY_IDLE;
 	case PRIORITY_RECORD:
-		return done ? PRIORITY_VERIFY : PRIORITY_IDLE;
+		return done || p->record.blocks ? PRIORITY_VERIFY : PRIORITY_IDLE;
 	case PRIORITY_VERIFY:
 		return done && value == p->record.old ? PRIORITY_RAISE : PRIORITY_IDLE;
 	case PRIORITY_RAISE:
@@ -156,14 +222,18 @@ follow(struct priority *p, enum priority_result result, int value)
 		       : result == PRIORITY_LOST ? PRIORITY_COMPARE
 		                                 : PRIORITY_IDLE;
 	case PRIORITY_CHECK:
-		return done ? follow_check(p, value) : PRIORITY_RAISED;
+		return done ? follow_check(p, value, now) : PRIORITY_RAISED;
 	case PRIORITY_PERSIST:
 		/*
-		 * Ignore a failed CONFIG REWRITE: if Redis restarts, PRIORITY_CHECK finds the old
-		 * priority, and 0 is set again.
+		 * A failed CONFIG REWRITE is not urgent: if Redis restarts, PRIORITY_CHECK finds the
+		 * old priority, and 0 is set again.
 		 */
+		p->record.in_file |= done;
+		p->persist_at = done ? SVIP_NEVER : now + PRIORITY_SELDOM_MS;
 		return PRIORITY_RAISED;
 	case PRIORITY_COMPARE:
+		if (done)
+			p->own = value == priority_value(&p->record) ? p->record.old : value;
 		/*
 		 * Keep a priority that somebody else has set, but run CONFIG REWRITE: redis.conf
 		 * may still have svipd's temporary value.
@@ -178,6 +248,7 @@ follow(struct priority *p, enum priority_result result, int value)
 		 * After a failure, read the priority again: Redis may have restarted with the
 		 * temporary value from redis.conf.
 		 */
+		p->unsaved = result == PRIORITY_FAILED && p->record.in_file;
 		return done || (result == PRIORITY_FAILED && !p->record.in_file) ? PRIORITY_IDLE
 		                                                                 : PRIORITY_COMPARE;
 	case PRIORITY_IDLE:
@@ -190,8 +261,9 @@ follow(struct priority *p, enum priority_result result, int value)
 void
 priority_done(struct priority *p, enum priority_result result, int value, svip_ms now)
 {
-	enum priority_step next = follow(p, result, value);
-	bool finished = p->step == PRIORITY_SAVE && next == PRIORITY_IDLE;
+	enum priority_step next = follow(p, result, value, now);
+	bool finished =
+	    (p->step == PRIORITY_SAVE || p->step == PRIORITY_NOTE) && next == PRIORITY_IDLE;
 	bool refused = result == PRIORITY_DENIED || result == PRIORITY_FAILED;
 
 	if (refused && p->step == PRIORITY_RAISE)
@@ -202,6 +274,7 @@ priority_done(struct priority *p, enum priority_result result, int value, svip_m
 		p->confirmed = false;
 	if (next == PRIORITY_RAISED || next == PRIORITY_CHECK)
 		p->raised = now;
+	p->entered = now;
 	p->step = next;
 	p->busy = false;
 }

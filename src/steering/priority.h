@@ -12,6 +12,10 @@
  *
  * A block has no time limit, and must outlast a restart of Redis. It is therefore written to
  * redis.conf (PERSIST), and read back regularly (CHECK). A request to steer ends it.
+ *
+ * A full disk must not prevent a block. So while max-data-loss is set, the operator's priority is
+ * read (NOTE) and stored in advance, and a block goes on even if RECORD fails. A process that finds
+ * such a note, and priority 0, continues the block.
  */
 #ifndef STEERING_PRIORITY_H
 #define STEERING_PRIORITY_H
@@ -31,12 +35,17 @@ enum {
 	/* Priority 1 stays for at most this long. Sentinel normally chooses within a second. */
 	PRIORITY_LIMIT_MS = 60000,
 	PRIORITY_RETRY_MS = 250,
+	PRIORITY_NOTE_MS = 1000,   /* the interval for reading the operator's priority */
+	PRIORITY_RECORD_MS = 1000, /* a block waits this long for a disk that has stalled */
+	/* The retry delay for a NOTE or PERSIST, which Redis may refuse for good. */
+	PRIORITY_SELDOM_MS = 30000,
 	/* The retry delay after Redis has refused a step, or the disk has failed. */
 	PRIORITY_REFUSED_MS = 5000,
 };
 
 enum priority_step {
 	PRIORITY_IDLE,
+	PRIORITY_NOTE,     /* CONFIG GET; yields the priority */
 	PRIORITY_IDENTIFY, /* INFO; yields a replica's priority, or -1 for a master */
 	PRIORITY_TRY_SAVE, /* CONFIG REWRITE, to learn whether it is allowed */
 	/*
@@ -62,6 +71,9 @@ enum priority_result {
 	PRIORITY_FAILED, /* any other error */
 };
 
+/* The epoch of a record that is only a note of the operator's priority. */
+#define PRIORITY_NOTED UINT64_MAX
+
 /* What is stored on disk, so that the old replica-priority can be restored after a crash. */
 struct priority_record {
 	int old;
@@ -84,6 +96,12 @@ struct priority {
 	bool confirmed;
 	/* Somebody else has changed the priority while svipd wanted it to be 0. */
 	bool overridden;
+	int own; /* the operator's priority as last read; 0 also if no note is wanted */
+	bool
+	    inherited; /* `own` is the note of an earlier process, and Redis has not been asked yet */
+	bool unsaved;    /* SAVE has failed, so redis.conf still has a temporary value */
+	svip_ms entered; /* when the last step ended */
+	svip_ms note_at, persist_at; /* when these steps are next due */
 };
 
 struct priority_facts {
@@ -95,6 +113,7 @@ struct priority_facts {
 	bool stopping;          /* svipd is stopping */
 	/* max-data-loss calls for priority 0. That priority stays when svipd stops. */
 	bool block;
+	bool bounded; /* max-data-loss is set */
 };
 
 /*
@@ -118,7 +137,9 @@ int priority_value(const struct priority_record *); /* returns the temporary pri
 bool priority_blocks(const struct priority *);
 
 bool priority_active(const struct priority *);
-/* Returns true if the old priority (struct priority_record) must be on disk now. */
+/* Returns true if a change of the priority needs its record on the disk now. */
 bool priority_recorded(const struct priority *);
+/* Gets what belongs on the disk now: that record, or a note. Returns false if nothing does. */
+bool priority_to_store(const struct priority *, struct priority_record *);
 
 #endif

@@ -78,6 +78,8 @@ priority_file_parse(const char *line, int version, struct priority_entry *e)
 	e->record.blocks = version == 2 && word(&line, "blocked");
 	if (version == 2 && !e->record.blocks && !word(&line, "steered"))
 		return false;
-	return e->record.old > priority_value(&e->record) && line[0] != '\0' &&
+	return e->record.old >
+	           (e->record.epoch == PRIORITY_NOTED ? 0 : priority_value(&e->record)) &&
+	       line[0] != '\0' &&
 	       (size_t)snprintf(e->name, sizeof(e->name), "%s", line) < sizeof(e->name);
 }

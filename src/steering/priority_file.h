@@ -9,6 +9,9 @@
  *
  * Version 2 has `steered` or `blocked` before the name. It is written only while there is a block.
  * svipd 0.4.0 cannot end one: it warns of this version, and leaves the file for a later upgrade.
+ *
+ * A note (priority.h) is a `steered` record with the greatest epoch. 0.4.0 and 0.5.0 find nothing
+ * to restore for it, and remove it, so it cannot become outdated during a downgrade.
  */
 #ifndef STEERING_PRIORITY_FILE_H
 #define STEERING_PRIORITY_FILE_H

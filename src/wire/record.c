@@ -16,6 +16,16 @@ enum {
 	REQUEST_AGE_MAX = (1 << 24) - 1,
 };
 
+enum {
+	REPLICA_PRESENT = 1 << 0,
+	REPLICA_LINKED = 1 << 1,
+	REPLICA_MASTER = 1 << 2,
+	REPLICA_LOADING = 1 << 3,
+};
+
+enum { LACK_PRESENT = 1 << 0, LACK_EVERYTHING = 1 << 1 };
+
+#define DURATION_MAX ((uint64_t)1 << 48) /* in ms; arithmetic on times cannot overflow below it */
 #define NO_SPAN UINT32_MAX
 
 /*
@@ -35,6 +45,9 @@ record_id(enum record_kind kind, uint64_t id)
 		[RECORD_WRITE_END] = 0x7772697465656e64u, /* "writeend" */
 		[RECORD_REQUEST] = 0x666f6c6c6f777570u,   /* "followup" */
 		[RECORD_CHOSEN] = 0x70726f6d6f746564u,    /* "promoted" */
+		[RECORD_CHANGES] = 0x6d6f646966696564u,   /* "modified" */
+		[RECORD_REPLICA] = 0x6f776e7265646973u,   /* "ownredis" */
+		[RECORD_LACK] = 0x746f6f7374616c65u,      /* "toostale" */
 	};
 
 	return id ^ masks[kind];
@@ -121,6 +134,58 @@ get_request(const struct fields *f, struct record_request *r)
 	return r->state != REQUEST_NONE && r->id != 0;
 }
 
+static struct fields
+put_changes(const struct record_changes *c)
+{
+	return (struct fields){ c->keys, c->sample, c->end, (uint64_t)(c->quiet_ms + 2) };
+}
+
+static bool
+get_changes(const struct fields *f, struct record_changes *c)
+{
+	if (f->at48 == 0 || f->at48 >= DURATION_MAX)
+		return false;
+	*c = (struct record_changes){ f->at32, f->at24, f->at40, (svip_ms)f->at48 - 2 };
+	return true;
+}
+
+static struct fields
+put_replica(const struct record_replica *r)
+{
+	return (struct fields){ r->keys, r->history, r->offset,
+		REPLICA_PRESENT | (r->linked ? REPLICA_LINKED : 0u) |
+		    (r->master ? REPLICA_MASTER : 0u) | (r->loading ? REPLICA_LOADING : 0u) };
+}
+
+static bool
+get_replica(const struct fields *f, struct record_replica *r)
+{
+	*r = (struct record_replica){ .history = f->at32,
+		.offset = f->at40,
+		.keys = f->at24,
+		.linked = (f->at48 & REPLICA_LINKED) != 0,
+		.master = (f->at48 & REPLICA_MASTER) != 0,
+		.loading = (f->at48 & REPLICA_LOADING) != 0 };
+	return r->history != 0;
+}
+
+static struct fields
+put_lack(const struct record_lack *l)
+{
+	return (struct fields){ (uint64_t)l->ms, l->incarnation, l->offset,
+		LACK_PRESENT | (l->everything ? LACK_EVERYTHING : 0u) };
+}
+
+static bool
+get_lack(const struct fields *f, struct record_lack *l)
+{
+	if (f->at24 >= DURATION_MAX)
+		return false;
+	*l = (struct record_lack){ f->at32, f->at40, (svip_ms)f->at24,
+		(f->at48 & LACK_EVERYTHING) != 0 };
+	return true;
+}
+
 struct hb_instance
 record_encode(const struct record *r, uint64_t instance_id)
 {
@@ -139,6 +204,15 @@ record_encode(const struct record *r, uint64_t instance_id)
 		break;
 	case RECORD_WRITE_END:
 		f = put_write_end(&r->write_end);
+		break;
+	case RECORD_CHANGES:
+		f = put_changes(&r->changes);
+		break;
+	case RECORD_REPLICA:
+		f = put_replica(&r->replica);
+		break;
+	case RECORD_LACK:
+		f = put_lack(&r->lack);
 		break;
 	case RECORD_KINDS:
 		break;
@@ -166,6 +240,12 @@ record_decode(enum record_kind kind, const struct hb_instance *in, struct record
 		return get_request(&f, &r->request);
 	case RECORD_WRITE_END:
 		return get_write_end(&f, &r->write_end);
+	case RECORD_CHANGES:
+		return get_changes(&f, &r->changes);
+	case RECORD_REPLICA:
+		return get_replica(&f, &r->replica);
+	case RECORD_LACK:
+		return get_lack(&f, &r->lack);
 	case RECORD_KINDS:
 		break;
 	}

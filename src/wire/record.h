@@ -18,6 +18,9 @@ enum record_kind {
 	 * record_position.
 	 */
 	RECORD_CHOSEN,
+	RECORD_CHANGES, /* must come after RECORD_POSITION, because kinds are sent in this order */
+	RECORD_REPLICA,
+	RECORD_LACK,
 	RECORD_KINDS
 };
 
@@ -61,6 +64,36 @@ struct record_request {
 	svip_ms seen_ms; /* since the leading Sentinel was last seen in this failover */
 };
 
+/* What clients had written when the sample of the last record_position was taken. */
+struct record_changes {
+	uint64_t sample; /* record_sample_id() of that position */
+	uint64_t keys;
+	uint64_t end; /* no write ends after this offset */
+	svip_ms
+	    quiet_ms; /* the last write was at most this much older than the sample; -1: unknown */
+};
+
+static inline uint64_t
+record_sample_id(uint64_t history, uint64_t offset)
+{
+	return (history ^ offset << 1) | 1;
+}
+
+/* The state of the sender's Redis, by which its peers measure what that lacks. */
+struct record_replica {
+	uint64_t history; /* not 0 */
+	uint64_t offset, keys;
+	bool linked, master, loading;
+};
+
+/* The answer to a record_replica of a Redis that lacks more than max-data-loss allows. */
+struct record_lack {
+	uint64_t incarnation; /* of the svipd process that sent that record */
+	uint64_t offset;      /* from that record */
+	svip_ms ms;
+	bool everything;
+};
+
 struct record {
 	enum record_kind kind;
 	union {
@@ -68,6 +101,9 @@ struct record {
 		struct record_steering steering;
 		struct record_write_end write_end;
 		struct record_request request;
+		struct record_changes changes;
+		struct record_replica replica;
+		struct record_lack lack;
 	};
 };
 

@@ -29,11 +29,20 @@ is_blocked(int host)
 	return world->redis[host].priority == 0 && world->redis[host].file.priority == 0;
 }
 
+/* Tests whether the state file has more than a note of the operator's priority. */
+static bool
+is_recorded(int host)
+{
+	const char *file = state_file(host, ".priorities");
+
+	return file != NULL && !story_contains(file, " 18446744073709551615 memory mymaster");
+}
+
 static bool
 is_restored(int host)
 {
 	return world->redis[host].priority == 100 && world->redis[host].file.priority == 100 &&
-	       state_file(host, ".priorities") == NULL;
+	       !is_recorded(host);
 }
 
 /* The master's host is off, both replicas are blocked, and Sentinel has given up. It tries
@@ -120,13 +129,13 @@ SWEEP_BY(nobody_is_promoted_beyond_the_bound_and_the_master_keeps_its_data, 0, 2
 		empty_replicas();
 	else
 		fall_behind(12000);
+	CHECK(is_blocked(B) && is_blocked(C));
 	power_off(A);
-	expect(5000, BLOCK);
 	run(55000); /* Sentinel tries twice */
 	never(PROMOTION);
 	SAYS(svipctl_status(C), "is DOWN*max-data-loss*on 10.0.0.12*handover mymaster --force");
 	SAYS(svipctl_health(B),
-	    at == 1 ? "max-data-loss*never synchronised" : "max-data-loss*lacks at least 1[01] s");
+	    at == 1 ? "max-data-loss*is empty" : "max-data-loss*lacks at least 1[01] s");
 	mend_replication();
 	power_on(A, AOF);
 	run(20000);
@@ -134,15 +143,131 @@ SWEEP_BY(nobody_is_promoted_beyond_the_bound_and_the_master_keeps_its_data, 0, 2
 	CHECK(is_restored(B) && is_restored(C));
 }
 
-STORY(a_master_that_is_well_gets_only_a_warning)
+STORY(a_replica_is_blocked_at_the_limit_and_until_it_has_caught_up)
 {
 	start(.conf = BOUND);
-	fall_behind(60000);
-	SAYS(svipctl_status(A), "no replica is within max-data-loss");
-	CHECK(is_restored(B) && is_restored(C));
+	world->redis[C].lag_ms = 9000;
+	BETWEEN(expect(8000, BLOCK), 6000, 7700);
+	run(15000);
+	SAYS(svipctl_status(A), "10.0.0.13 has replica-priority 0 because of max-data-loss");
+	world->redis[C].lag_ms = 4000;
+	run(20000);
+	CHECK(is_blocked(C));
+	world->redis[C].lag_ms = 0;
+	run(6000);
+	CHECK(is_restored(C) && count(BLOCK) == 1);
 }
 
-STORY(only_the_replica_beyond_the_bound_is_blocked_and_a_new_master_ends_that)
+STORY(a_blocked_replica_that_is_within_the_limit_again_replaces_a_dead_master)
+{
+	start(.conf = BOUND);
+	lock_out(B, true);
+	world->redis[C].lag_ms = 9000;
+	run(15000);
+	world->redis[C].lag_ms = 3000;
+	run(15000);
+	CHECK(is_blocked(C));
+	power_off(A);
+	expect(20000, "host.C takes the VIP");
+}
+
+STORY(status_promises_no_failover_only_while_the_sentinels_show_priority_0)
+{
+	start(.conf = BOUND);
+	fall_behind(25000);
+	SAYS(svipctl_status(A), "no replica is within max-data-loss*there would be no failover");
+	tell_redis(B, "CONFIG SET replica-priority 100");
+	run(15000);
+	SAYS(svipctl_status(A), "no replica is within max-data-loss*may promote one");
+	SAYS(svipctl_status(A), "!would be no failover");
+}
+
+/* at 0: nothing more happens; 1: svipd crashes; 2: svipd is stopped; 3: the host reboots. */
+SWEEP_BY(a_full_disk_neither_prevents_a_block_nor_makes_it_permanent, 0, 3, 1)
+{
+	start(.conf = BOUND);
+	tell_redis(B, "CONFIG SET replica-priority 1");
+	tell_redis(B, "CONFIG REWRITE");
+	tell_redis(B, "SAVE");
+	run(2000);
+	fill_disk(B, true);
+	fill_disk(C, true);
+	fall_behind(12000);
+	power_off(A);
+	if (at != 0) {
+		(at == 1 ? kill_svipd : at == 2 ? stop_svipd : power_off)(B);
+		run(5000);
+		at == 3 ? power_on(B, SNAPSHOT) : start_svipd(B);
+	}
+	run(45000);
+	never(PROMOTION);
+	fill_disk(B, false);
+	fill_disk(C, false);
+	run(31000);
+	CHECK(is_blocked(B) && is_blocked(C) && is_recorded(B));
+	mend_replication();
+	power_on(A, AOF);
+	run(20000);
+	CHECK(world->redis[B].priority == 1 && world->redis[B].file.priority == 1);
+	CHECK(is_restored(C) && lost_writes() == 0);
+}
+
+/* at 0: it is set while svipd is stopped; 1: shortly before svipd crashes. */
+SWEEP_BY(the_operators_priority_0_is_not_taken_for_a_block, 0, 1, 1)
+{
+	start(.conf = BOUND);
+	if (at == 0) {
+		stop_svipd(B);
+		expect(3000, "svipd.B exits");
+	}
+	tell_redis(B, "CONFIG SET replica-priority 0");
+	run(2000);
+	if (at == 1)
+		kill_svipd(B);
+	start_svipd(B);
+	run(10000);
+	never(STEER);
+}
+
+STORY(a_stop_keeps_the_block_and_logs_the_command_that_lifts_it)
+{
+	start(.conf = BOUND);
+	fall_behind(12000);
+	stop_svipd(B);
+	expect(3000, "svipd.B warning*stays 0*CONFIG SET replica-priority 100, and CONFIG REWRITE");
+	run(5000);
+	CHECK(is_blocked(B));
+	reconfigure(B, false, "");
+	start_svipd(B);
+	run(2000);
+	CHECK(is_restored(B) && state_file(B, ".priorities") == NULL);
+}
+
+STORY(a_block_ends_although_svipd_is_dead_on_the_masters_host)
+{
+	start(.conf = BOUND);
+	fall_behind(12000);
+	kill_svipd(A);
+	run(15000);
+	CHECK(is_blocked(B) && is_blocked(C));
+	mend_replication();
+	expect(30000, "host.[BC] takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
+SWEEP_BY(ordinary_failovers_block_nobody, 0, 2, 1)
+{
+	start(.conf = "max-data-loss = 2s");
+	if (at == 0)
+		svipctl_handover(A, "now");
+	else
+		(at == 1 ? crash_redis : power_off)(A);
+	run(20000);
+	CHECK(healthy() && master() != A);
+	never(BLOCK);
+}
+
+STORY(only_the_replica_beyond_the_bound_is_blocked_until_it_follows_the_new_master)
 {
 	start(.conf = BOUND);
 	svipctl(B, "auto-failover pause");
@@ -154,7 +279,10 @@ STORY(only_the_replica_beyond_the_bound_is_blocked_and_a_new_master_ends_that)
 	CHECK(is_blocked(C) && is_restored(B));
 	expect(30000, "host.B takes the VIP");
 	run(3000);
-	CHECK(world->redis[C].priority == 10 && state_file(C, ".priorities") == NULL);
+	CHECK(is_blocked(C));
+	mend_replication();
+	run(10000);
+	CHECK(world->redis[C].priority == 10 && !is_recorded(C));
 }
 
 SWEEP_BY(a_block_outlasts_a_crash_of_svipd_redis_or_the_host, 0, 3, 1)
@@ -180,7 +308,7 @@ SWEEP_BY(a_block_outlasts_a_crash_of_svipd_redis_or_the_host, 0, 3, 1)
 	CHECK(is_restored(B) && is_restored(C) && lost_writes() == 0);
 }
 
-STORY(a_replica_that_stays_behind_is_blocked_again_at_the_next_fault)
+STORY(a_replica_that_stays_behind_stays_blocked_when_the_master_returns)
 {
 	start(.conf = "max-data-loss = 30s");
 	fall_behind(40000);
@@ -188,7 +316,7 @@ STORY(a_replica_that_stays_behind_is_blocked_again_at_the_next_fault)
 	run(10000);
 	power_on(A, AOF);
 	run(15000);
-	CHECK(is_restored(B) && is_restored(C));
+	CHECK(is_blocked(B) && is_blocked(C));
 	power_off(A);
 	run(45000);
 	never(PROMOTION);

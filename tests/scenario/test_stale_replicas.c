@@ -57,7 +57,6 @@ SWEEP_BY(restarted_stale_replicas_are_not_promoted_however_the_master_goes, 0, 1
 		run(3000);
 		crash_redis(A);
 	}
-	known_fault("the proof that the replicas are stale goes with the master");
 	check_that_the_master_is_awaited();
 }
 
@@ -72,7 +71,6 @@ SWEEP_BY(stale_replicas_of_a_master_without_a_backlog_are_not_promoted, 0, 1, 1)
 	run(25000);
 	CHECK(!world->redis[A].backlog);
 	power_off(A);
-	known_fault("an offset that stands still is taken for an idle master");
 	check_that_the_master_is_awaited();
 }
 
@@ -100,7 +98,80 @@ SWEEP_BY(hellos_behind_a_closed_port_do_not_make_the_replicas_stale, PORT_DROPS,
 	world->client[0].asks_sentinels = true;
 	filter_redis_port(A, (enum firewall)at);
 	run(45000);
-	known_fault("hellos count as writes");
 	BETWEEN(longest_outage(), 0, 38000);
 	CHECK(holder() == master() && lost_writes() == 0);
+}
+
+/* Without max-data-loss, too: the replicas lack only hellos, so they are within the bound. */
+STORY(replicas_that_lost_an_idle_master_replace_it_at_once)
+{
+	start();
+	world->client[0].workload = IDLES;
+	run(1000);
+	lock_replicas_out(true);
+	run(20000);
+	power_off(A);
+	expect(7000, "host.[BC] takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
+STORY(stale_replicas_are_not_promoted_after_all_hosts_have_lost_power)
+{
+	start(.conf = BOUND, .before = use_aof);
+	lock_replicas_out(true);
+	run(12000);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	run(5000);
+	power_on(B, AOF);
+	power_on(C, AOF);
+	check_that_the_master_is_awaited();
+}
+
+/* The replicas restart, or the master, so often that no process lasts as long as the limit. */
+SWEEP_BY(restarts_do_not_begin_the_measurement_anew, 0, 1, 1)
+{
+	start(.conf = BOUND, .before = use_aof);
+	svipctl(B, "auto-failover pause");
+	lock_replicas_out(true);
+	for (int i = 0; i < 3; i++) {
+		run(4000);
+		for (int h = A; h <= C; h++) {
+			if ((h == A) == at)
+				restart_redis(h, 0);
+		}
+	}
+	run(2000);
+	power_off(A);
+	check_that_the_master_is_awaited();
+}
+
+/* C's host goes off so long before the master's, and returns when only B's svipd can tell. */
+static void
+return_after_the_master_has_died(enum disk disk, int off_ms)
+{
+	start(.conf = BOUND, .before = use_aof);
+	persist(C, disk);
+	tell_redis(B, "CONFIG SET replica-priority 0");
+	run(11000);
+	shut_down(C);
+	run(off_ms);
+	power_off(A);
+	run(20000);
+	power_on(C, disk);
+}
+
+SWEEP_BY(a_replica_whose_host_was_off_is_blocked_by_what_a_peer_knows, 0, 1, 1)
+{
+	return_after_the_master_has_died(at ? SNAPSHOT : AOF, 15000);
+	expect(3000, "svipd.C*replica-priority 100 -> 0*lacks at least 1[345] s");
+	check_that_the_master_is_awaited();
+	CHECK(world->redis[B].priority == 0 && world->redis[C].priority == 100);
+}
+
+SWEEP_BY(a_replica_whose_host_was_off_only_briefly_is_promoted, 0, 1, 1)
+{
+	return_after_the_master_has_died(at ? SNAPSHOT : AOF, 3000);
+	expect(45000, "host.C takes the VIP");
+	never("replica-priority 100 -> 0");
 }

@@ -29,6 +29,16 @@ a_replica_needs_what_the_master_had_a_second_before_its_end(void **state)
 	assert_int_equal(dataset_log_needed(&log, 7, 10400).offset, 5);
 }
 
+static svip_ms
+lack_at(const struct dataset_log *log, uint64_t history, uint64_t offset)
+{
+	struct dataset_cutoff cutoff;
+
+	assert_true(dataset_log_locate(
+	    log, &(struct position){ history, offset }, dataset_log_last(log)->at, &cutoff));
+	return dataset_log_lack(log, &cutoff);
+}
+
 /* In these tests the offset of a sample equals its time. */
 static void
 older_samples_reach_back_an_hour_and_err_towards_waiting(void **state)
@@ -43,8 +53,7 @@ older_samples_reach_back_an_hour_and_err_towards_waiting(void **state)
 
 			assert_in_range(dataset_log_within(&log, 7, now, lag).offset, now - lag,
 			    now - lag + slack);
-			assert_in_range(
-			    dataset_log_lag(&log, (uint64_t)(now - lag)), lag - slack, lag);
+			assert_in_range(lack_at(&log, A, (uint64_t)(now - lag)), lag - slack, lag);
 		}
 	}
 }
@@ -54,14 +63,96 @@ time_without_writes_is_no_lag(void **state)
 {
 	struct dataset_log log = { 0 };
 
-	assert_int_equal(dataset_log_lag(&log, 0), 0);
 	for (svip_ms at = 0; at <= 20000; at += DATASET_POLL_MS)
 		dataset_log_add(&log, 7, &(struct position){ A, (uint64_t)min_ms(at, 4000) }, at);
-	assert_int_equal(dataset_log_lag(&log, 1000), 3600 - 1200);
-	assert_int_equal(dataset_log_lag(&log, 3999), 0);
-	assert_int_equal(dataset_log_lag(&log, 4000), 0);
-	assert_int_equal(dataset_log_offset_at(&log, 1000), 1200);
-	assert_true(dataset_log_offset_at(&log, 20001) == UINT64_MAX);
+	assert_int_equal(lack_at(&log, A, 1000), 3600 - 1200);
+	assert_int_equal(lack_at(&log, A, 3999), 0);
+	assert_int_equal(lack_at(&log, A, 4000), 0);
+}
+
+/* ---- the counter of changes ---- */
+
+static struct dataset_log own;
+static struct replication_info info;
+static svip_ms clock_now;
+
+/* Samples the master for so long. Between two samples it gains so many bytes and changes. */
+static void
+pass(svip_ms ms, uint64_t bytes, uint64_t changes)
+{
+	for (svip_ms end = clock_now + ms; clock_now < end;) {
+		info.offset += bytes;
+		info.changes += changes;
+		clock_now += DATASET_POLL_MS;
+		dataset_log_read(&own, 7, &info, clock_now);
+	}
+}
+
+/* Clients have written for 4 s, up to the offset 1000. */
+static int
+setup(void **state)
+{
+	own = (struct dataset_log){ 0 };
+	info = (struct replication_info){ .id = "a", .master = true, .saves = 1, .keys = 9 };
+	clock_now = 0;
+	pass(4000, 100, 1);
+	return 0;
+}
+
+static void
+hellos_are_neither_needed_nor_lacked(void **state)
+{
+	pass(20000, 10, 0);
+	assert_int_equal(dataset_log_needed(&own, 7, clock_now).offset, 1000);
+	assert_int_equal(lack_at(&own, own.history, 1000), 0);
+	assert_int_equal(lack_at(&own, own.history, 500), 3600 - 2400);
+	assert_int_equal(dataset_log_keys(&own), 9);
+}
+
+static void
+writes_count_under_a_new_id_and_an_offset_that_stands_still(void **state)
+{
+	uint64_t before = own.history;
+
+	info.id[0] = 'b';
+	pass(8000, 0, 0);
+	assert_int_equal(lack_at(&own, before, 1000), 0);
+	pass(8000, 0, 1);
+	assert_int_equal(lack_at(&own, before, 1000), 8000 - 2 * DATASET_POLL_MS);
+	assert_int_equal(lack_at(&own, before, 900), 16000 - DATASET_POLL_MS);
+	assert_true(dataset_log_within(&own, 7, clock_now, 60000).history == own.history);
+}
+
+static void
+a_snapshot_may_hide_a_write_but_counts_as_one_only_if_unexplained(void **state)
+{
+	pass(8000, 10, 0);
+	info.saves++;
+	info.changes = 0;
+	pass(8000, 10, 0);
+	assert_int_equal(dataset_log_needed(&own, 7, clock_now).offset, 1210);
+	assert_int_equal(lack_at(&own, own.history, 999), 0);
+	info.saves++;
+	pass(400, 10, 0);
+	assert_int_equal(lack_at(&own, own.history, 999), 16000);
+}
+
+static void
+a_lost_amendment_is_no_write_but_an_older_peers_offsets_are(void **state)
+{
+	struct dataset_log log = { 0 };
+
+	for (svip_ms at = 400; at <= 20000; at += 400) {
+		dataset_log_add(&log, 7, &(struct position){ A, (uint64_t)at }, at);
+		assert_int_equal(lack_at(&log, A, 1), 0);
+		if (at % 1200 == 400)
+			dataset_log_amend(&log, 400, 0, 9);
+	}
+	assert_int_equal(dataset_log_needed(&log, 7, 20000).offset, 400);
+	for (svip_ms at = 20400; at <= 24000; at += 400)
+		dataset_log_add(&log, 7, &(struct position){ A, (uint64_t)at }, at);
+	assert_int_equal(lack_at(&log, A, 1), 23600 - 400);
+	assert_true(dataset_log_keys(&log) == UINT64_MAX);
 }
 
 int
@@ -71,6 +162,13 @@ main(void)
 		cmocka_unit_test(older_samples_reach_back_an_hour_and_err_towards_waiting),
 		cmocka_unit_test(time_without_writes_is_no_lag),
 		cmocka_unit_test(a_replica_needs_what_the_master_had_a_second_before_its_end),
+		cmocka_unit_test_setup(hellos_are_neither_needed_nor_lacked, setup),
+		cmocka_unit_test_setup(
+		    writes_count_under_a_new_id_and_an_offset_that_stands_still, setup),
+		cmocka_unit_test_setup(
+		    a_snapshot_may_hide_a_write_but_counts_as_one_only_if_unexplained, setup),
+		cmocka_unit_test_setup(
+		    a_lost_amendment_is_no_write_but_an_older_peers_offsets_are, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,8 +15,9 @@ enum { A = 1, B = 3, EPOCH = 7, BOUND_MS = 6000, FIRST = 100000, END = 120000 };
 static struct dataset_log positions;
 static struct max_loss_master master;
 static struct max_loss_replica replica;
+static struct max_loss_block block;
 
-/* The master has died at END. Its offset always equals the time. */
+/* The master was sampled until END. Its offset always equals the time. */
 static int
 setup(void **state)
 {
@@ -24,37 +25,37 @@ setup(void **state)
 	for (svip_ms at = FIRST; at <= END; at += DATASET_POLL_MS)
 		dataset_log_add(&positions, EPOCH, &(struct position){ A, (uint64_t)at }, at);
 	master =
-	    (struct max_loss_master){ .named = true, .epoch = EPOCH, .down = true, .alive = END };
+	    (struct max_loss_master){ .named = true, .epoch = EPOCH, .well = true, .alive = END };
+	block = (struct max_loss_block){ .behind = false };
 	replica = (struct max_loss_replica){ .data = { .at = { A, END }, .keys = 9 } };
 	return 0;
 }
 
-static struct max_loss_lack
-lack(void)
+static bool
+blocks_at(svip_ms now)
 {
-	return max_loss_judge(&positions, &master, &replica, BOUND_MS);
+	max_loss_judge(&block, &positions, &master, &replica, BOUND_MS, now);
+	return block.behind;
 }
 
 static bool
-blocks(bool blocked)
+blocks_with_lag(svip_ms lag)
 {
-	struct max_loss_lack l = lack();
-	struct max_loss_memory memory = { .behind = blocked, .epoch = EPOCH };
-
-	(void)max_loss_blocks(&memory, &master, &l, blocked, END);
-	return max_loss_blocks(&memory, &master, &l, blocked, END + 3000);
+	replica.data.at = (struct position){ A, (uint64_t)(END - lag) };
+	return blocks_at(END);
 }
 
 static void
 each_verdict_is_true_and_few_replicas_get_none(void **state)
 {
 	for (svip_ms lag = 0; lag < 15000; lag += 50) {
-		replica.data.at.offset = (uint64_t)(END - lag);
-		assert_true(lack().ms <= lag);
+		bool blocked = blocks_with_lag(lag);
+
+		assert_true(block.lack.ms <= lag);
 		/* The master may have lived until just before its next sample. */
-		assert_int_equal(lack().verdict == LACK_WITHIN, lag + DATASET_POLL_MS <= BOUND_MS);
+		assert_int_equal(block.within, lag + DATASET_POLL_MS <= BOUND_MS);
 		if (lag <= BOUND_MS || lag > BOUND_MS + 2 * DATASET_POLL_MS)
-			assert_int_equal(lack().verdict == LACK_BEYOND, lag > BOUND_MS);
+			assert_int_equal(blocked, lag > BOUND_MS);
 	}
 	assert_int_equal(max_loss_needed(&positions, EPOCH, END, 0).history, 0);
 }
@@ -63,77 +64,87 @@ static void
 an_empty_replica_that_never_synchronised_needs_no_samples(void **state)
 {
 	memset(&positions, 0, sizeof(positions));
-	replica.data = (struct dataset){ .at = { B, 0 } };
-	assert_true(lack().everything && blocks(false));
-	replica.data.loading = true;
-	assert_false(blocks(false));
+	replica.data = (struct dataset){ .at = { B, 0 }, .loading = true };
+	assert_false(blocks_at(END));
 	replica.data = (struct dataset){ .at = { B, 0 }, .keys = 1 };
-	assert_false(blocks(false));
+	assert_false(blocks_at(END));
+	replica.data.keys = 0;
+	assert_true(blocks_at(END) && block.lack.everything);
 }
 
 static void
-another_history_lacks_what_was_written_since_its_start(void **state)
+an_unknown_history_has_no_more_than_the_replica_had_before(void **state)
 {
+	assert_false(blocks_with_lag(4000));
 	replica.data.at = (struct position){ B, 0 };
-	replica.started = END - 3000;
-	assert_int_equal(lack().verdict, LACK_UNKNOWN);
-	replica.started = END - 10000;
-	assert_int_equal(lack().verdict, LACK_BEYOND);
-	master.alive = END + 5000; /* it has lived on unseen, perhaps with that history */
-	assert_int_equal(lack().verdict, LACK_UNKNOWN);
-	master.alive = END;
-	replica.data.fork = (struct position){ A, END };
-	assert_int_equal(lack().verdict, LACK_WITHIN);
-	replica.data.fork.history = 0;
-	replica.linked = true;
-	assert_int_equal(lack().verdict, LACK_UNKNOWN);
+	assert_false(blocks_at(END));
+	for (svip_ms at = END + 400; at <= END + 4000; at += 400)
+		dataset_log_add(&positions, EPOCH, &(struct position){ A, (uint64_t)at }, at);
+	assert_true(blocks_at(END + 4000));
+	assert_int_equal(block.lack.ms, 7200);
 }
 
 static void
-a_block_begins_only_while_the_master_is_down(void **state)
+a_stranger_or_an_old_snapshot_lacks_all_that_was_sampled(void **state)
 {
-	replica.data.at.offset = END - 12000;
-	assert_true(blocks(false));
-	master.down = false;
-	master.well = true;
-	assert_false(blocks(false));
-	assert_true(blocks(true));
-	replica.data.at.offset = END - 1000;
-	assert_false(blocks(true));
+	for (int known = 0; known <= 1; known++) {
+		setup(state);
+		if (known)
+			assert_false(blocks_with_lag(0));
+		replica.data.at = (struct position){ B, 500 };
+		assert_true(blocks_at(END));
+	}
 }
 
 static void
-a_block_outlasts_its_proof_until_the_replica_follows_a_master(void **state)
+within_the_limit_a_block_ends_only_for_a_dead_master_or_a_higher_limit(void **state)
 {
+	assert_true(blocks_with_lag(12000) && blocks_with_lag(4000));
+	assert_false(blocks_with_lag(1000));
+	assert_true(blocks_with_lag(12000));
+	max_loss_judge(&block, &positions, &master, &replica, 15000, END);
+	assert_false(block.behind);
+	master.down = true;
+	assert_true(blocks_with_lag(12000));
+	assert_false(blocks_with_lag(4000));
+}
+
+static void
+a_block_outlasts_its_evidence(void **state)
+{
+	assert_true(blocks_with_lag(12000));
 	memset(&positions, 0, sizeof(positions));
-	replica.linked = true; /* to a host that is dead */
-	assert_true(blocks(true) && !blocks(false));
-	master = (struct max_loss_master){ .named = false };
-	assert_true(blocks(true));
-	master = (struct max_loss_master){ .named = true, .epoch = EPOCH, .well = true };
-	assert_false(blocks(true));
-	replica.linked = false;
-	assert_true(blocks(true));
-	replica.data.master = true;
-	assert_false(blocks(true));
-	replica.data.master = false;
 	master.epoch++;
-	assert_false(blocks(true));
+	assert_true(blocks_at(END + 10000));
+	replica.linked = true; /* but nothing arrives */
+	assert_true(blocks_at(END + 20000) && blocks_at(END + 30000));
+	replica.data.master = true; /* it has restarted without `replicaof` */
+	assert_true(blocks_at(END + 40000));
+	master.local = true;
+	assert_false(blocks_at(END + 40000));
 }
 
 static void
-a_master_that_stays_well_ends_the_block_until_its_next_fault(void **state)
+without_samples_a_working_link_ends_a_block_unless_a_peer_objects(void **state)
 {
-	struct max_loss_memory memory = { 0 };
-	struct max_loss_lack beyond = { .verdict = LACK_BEYOND },
-	                     unknown = { .verdict = LACK_UNKNOWN };
-	struct max_loss_master well = { .named = true, .epoch = EPOCH, .well = true };
+	assert_true(blocks_with_lag(12000));
+	memset(&positions, 0, sizeof(positions));
+	replica.linked = true;
+	for (svip_ms ms = 0; ms < 20000; ms += 1000) {
+		replica.data.at.offset++;
+		assert_int_equal(blocks_at(END + ms), ms < 13000);
+		if (ms < 10000)
+			max_loss_adopt(
+			    &block, &(struct max_loss_lack){ .ms = 9000 }, BOUND_MS, END + ms);
+	}
+}
 
-	assert_true(max_loss_blocks(&memory, &master, &beyond, false, END));
-	assert_true(max_loss_blocks(&memory, &well, &unknown, true, END + 1000));
-	assert_false(
-	    max_loss_blocks(&memory, &well, &unknown, true, END + 1000 + MAX_LOSS_WELL_MS));
-	assert_true(max_loss_blocks(&memory, &master, &unknown, false, END + 60000));
+static void
+a_peer_cannot_block_a_replica_that_is_seen_within_the_limit(void **state)
+{
+	assert_false(blocks_with_lag(0));
+	max_loss_adopt(&block, &(struct max_loss_lack){ .ms = 9000 }, BOUND_MS, END);
+	assert_false(block.behind);
 }
 
 static void
@@ -161,16 +172,20 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(
-		    a_master_that_stays_well_ends_the_block_until_its_next_fault, setup),
 		cmocka_unit_test_setup(each_verdict_is_true_and_few_replicas_get_none, setup),
 		cmocka_unit_test_setup(
 		    an_empty_replica_that_never_synchronised_needs_no_samples, setup),
 		cmocka_unit_test_setup(
-		    another_history_lacks_what_was_written_since_its_start, setup),
-		cmocka_unit_test_setup(a_block_begins_only_while_the_master_is_down, setup),
+		    an_unknown_history_has_no_more_than_the_replica_had_before, setup),
 		cmocka_unit_test_setup(
-		    a_block_outlasts_its_proof_until_the_replica_follows_a_master, setup),
+		    a_stranger_or_an_old_snapshot_lacks_all_that_was_sampled, setup),
+		cmocka_unit_test_setup(
+		    within_the_limit_a_block_ends_only_for_a_dead_master_or_a_higher_limit, setup),
+		cmocka_unit_test_setup(a_block_outlasts_its_evidence, setup),
+		cmocka_unit_test_setup(
+		    without_samples_a_working_link_ends_a_block_unless_a_peer_objects, setup),
+		cmocka_unit_test_setup(
+		    a_peer_cannot_block_a_replica_that_is_seen_within_the_limit, setup),
 		cmocka_unit_test_setup(the_master_is_down_when_a_quorum_has_waited, setup),
 	};
 

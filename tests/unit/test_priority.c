@@ -51,7 +51,8 @@ perform(enum priority_step step)
 		w.record = p.record;
 	}
 	if (step == PRIORITY_RAISE) {
-		assert_true(w.recorded);
+		assert_true(
+		    w.recorded || (p.record.blocks && w.answer[PRIORITY_RECORD] != PRIORITY_DONE));
 		w.memory = priority_value(&p.record);
 		w.raises++;
 	}
@@ -374,6 +375,8 @@ static void
 a_refused_block_leaves_nothing_behind(void **state)
 {
 	for (int step = PRIORITY_IDENTIFY; step <= PRIORITY_RAISE; step++) {
+		if (step == PRIORITY_RECORD)
+			continue;
 		setup(state);
 		want_block();
 		w.answer[step] = PRIORITY_DENIED;
@@ -381,6 +384,61 @@ a_refused_block_leaves_nothing_behind(void **state)
 		assert_settled(OLD);
 		assert_false(priority_blocks(&p));
 	}
+}
+
+static void
+fill_disk(bool full)
+{
+	w.answer[PRIORITY_TRY_SAVE] = w.answer[PRIORITY_RECORD] = w.answer[PRIORITY_PERSIST] =
+	    w.answer[PRIORITY_SAVE] = full ? PRIORITY_FAILED : PRIORITY_DONE;
+}
+
+static void
+a_note_lets_the_next_process_end_a_block_that_was_never_recorded(void **state)
+{
+	struct priority_record note;
+
+	facts = (struct priority_facts){ .bounded = true };
+	run(100);
+	assert_true(priority_to_store(&p, &note));
+	fill_disk(true);
+	want_block();
+	run(1000);
+	assert_int_equal(w.memory, PRIORITY_BLOCKED);
+	priority_resume(&p, &note, now);
+	facts.block = facts.bounded = false;
+	run(1000);
+	assert_settled(OLD);
+	assert_false(priority_to_store(&p, &note));
+}
+
+static void
+a_block_does_not_wait_long_for_a_stalled_disk(void **state)
+{
+	want_block();
+	while (p.step != PRIORITY_RECORD)
+		tick();
+	assert_int_equal(priority_next(&p, &facts, now + 500), PRIORITY_RECORD);
+	assert_int_equal(priority_next(&p, &facts, now + PRIORITY_RECORD_MS), PRIORITY_VERIFY);
+}
+
+static void
+a_block_begins_although_the_last_change_cannot_be_saved(void **state)
+{
+	facts.bounded = true;
+	steer();
+	fill_disk(true);
+	facts.requested = false;
+	run(2000);
+	assert_true(w.memory == OLD && w.file == PRIORITY_STEERED);
+	want_block();
+	run(PRIORITY_REFUSED_MS);
+	assert_int_equal(w.memory, PRIORITY_BLOCKED);
+	facts.block = false;
+	run(2000);
+	fill_disk(false);
+	run(PRIORITY_REFUSED_MS);
+	assert_settled(OLD);
 }
 
 /* ---- the file ---- */
@@ -465,6 +523,11 @@ main(void)
 		cmocka_unit_test_setup(without_a_block_the_file_is_that_of_0_4_0, setup),
 		cmocka_unit_test_setup(a_block_makes_the_file_version_2, setup),
 		cmocka_unit_test_setup(damaged_lines_are_refused, setup),
+		cmocka_unit_test_setup(
+		    a_note_lets_the_next_process_end_a_block_that_was_never_recorded, setup),
+		cmocka_unit_test_setup(a_block_does_not_wait_long_for_a_stalled_disk, setup),
+		cmocka_unit_test_setup(
+		    a_block_begins_although_the_last_change_cannot_be_saved, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

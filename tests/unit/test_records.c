@@ -49,6 +49,14 @@ the_layouts_are_those_of_the_protocol(void **state)
 		    0x7772697465657e64, { 7, 0xabd, 4711, 0x0000000b00000043 } },
 		{ { RECORD_WRITE_END, .write_end = { 7, 0xabd, 0, 4711, 0, false } },
 		    0x7772697465657e64, { 7, 0xabd, 4711, 0xffffffff00000001 } },
+		{ { RECORD_CHANGES, .changes = { 0xabd, 9, 4700, 400 } }, 0x6d6f646966697564,
+		    { 9, 0xabd, 4700, 402 } },
+		{ { RECORD_CHANGES, .changes = { 0xabd, 0, 4700, -1 } }, 0x6d6f646966697564,
+		    { 0, 0xabd, 4700, 1 } },
+		{ { RECORD_REPLICA, .replica = { 0xabd, 4711, 9, true, false, true } },
+		    0x6f776e7265647973, { 9, 0xabd, 4711, 0xb } },
+		{ { RECORD_LACK, .lack = { 0xdef, 4711, 7000, true } }, 0x746f6f7374617c65,
+		    { 7000, 0xdef, 4711, 3 } },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -78,6 +86,11 @@ values_out_of_range_are_refused(void **state)
 {
 	struct record r;
 
+	assert_false(
+	    record_decode(RECORD_CHANGES, &(struct hb_instance){ .yield_id = INT64_MAX }, &r));
+	assert_false(
+	    record_decode(RECORD_LACK, &(struct hb_instance){ .claim_epoch = INT64_MAX }, &r));
+	assert_false(record_decode(RECORD_REPLICA, &(struct hb_instance){ .yield_id = 1 }, &r));
 	assert_false(record_decode(RECORD_POSITION, &(struct hb_instance){ .yield_id = 0 }, &r));
 	assert_false(
 	    record_decode(RECORD_POSITION, &(struct hb_instance){ .yield_id = INT32_MAX }, &r));

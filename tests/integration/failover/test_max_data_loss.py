@@ -18,7 +18,7 @@ def test_only_an_operator_promotes_a_replica_beyond_the_bound(make_cluster):
     for node in REPLICAS:
         break_replication(c, node)
     eventually(lambda: "max-data-loss-exceeded" in causes(c, "h2"), "status warns while the master is well")
-    assert priorities(c) == ["100", "100"]
+    eventually(lambda: priorities(c) == ["0", "0"], "both replicas are blocked")
 
     c.power_off("h1")
     eventually(lambda: any("-failover-abort-no-good-slave" in c.hosts[node].log("sentinel") for node in REPLICAS),
