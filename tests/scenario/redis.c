@@ -82,16 +82,31 @@ pause_clients(struct redis *r, const struct words *w)
 	}
 }
 
+static int64_t
+waits_since(const struct link *l)
+{
+	return l->end[SERVER].inbox.first->due_us;
+}
+
+/* The connections are served in the order in which they became readable, as with epoll. */
 void
 fake_redis_resume(int h)
 {
+	struct link *waiting[LINKS_MAX];
+	int n = 0, i;
+
 	if (world->redis[h].running)
 		fake_replication_read(h);
 	EACH_LINK(l)
 	{
-		if (net_serves(l, h, REDIS_PORT))
-			fake_redis_serve(l);
+		if (!net_serves(l, h, REDIS_PORT) || l->end[SERVER].inbox.first == NULL)
+			continue;
+		for (i = n++; i > 0 && waits_since(waiting[i - 1]) > waits_since(l); i--)
+			waiting[i] = waiting[i - 1];
+		waiting[i] = l;
 	}
+	for (i = 0; i < n; i++)
+		fake_redis_serve(waiting[i]);
 }
 
 static void
