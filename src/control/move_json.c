@@ -57,6 +57,8 @@ why_word(const struct move_entry *e)
 
 	if (m->legacy)
 		return whys[m->why];
+	if (m->observed)
+		return "observed";
 	if (m->trigger != TRIGGER_NONE && m->why <= MOVE_SWITCHOVER)
 		return trigger_word(m->trigger);
 	return whys[m->why == MOVE_FOUND && !e->first ? MOVE_UNKNOWN : m->why];
@@ -70,6 +72,8 @@ common(const struct move_entry *e)
 	    "name", m->name, "from", e->from.family != 0 ? text_addr(&e->from) : NULL, "to",
 	    text_addr(&m->to), "why", why_word(e), "gap_ms", number(m->gap_ms));
 
+	if (m->hung_ms > 0)
+		json_object_set_new(j, "hung_ms", number(m->hung_ms));
 	if (m->trigger != TRIGGER_NONE) {
 		json_object_set_new(j, "requested_by", json_string(text_addr(&m->requested_by)));
 		json_object_set_new(j, "trigger", json_string(trigger_word(m->trigger)));
@@ -113,6 +117,15 @@ links(const struct loss_links *all)
 	return j;
 }
 
+static void
+put_end(json_t *j, const char *key, const struct loss_end *end, int64_t us)
+{
+	if (end->history != 0)
+		json_object_set_new(j, key,
+		    json_pack("[s, I, I, I, b, I]", hex(end->history), (json_int_t)end->least,
+		        (json_int_t)end->most, (json_int_t)end->rate, end->final, (json_int_t)us));
+}
+
 static json_t *
 record(const struct move_entry *e)
 {
@@ -127,11 +140,16 @@ record(const struct move_entry *e)
 	if (m->fork.history != 0)
 		json_object_set_new(j, "fork",
 		    json_pack("[s, I]", hex(m->fork.history), (json_int_t)m->fork.offset));
-	if (m->end.history != 0)
-		json_object_set_new(j, "end",
-		    json_pack("[s, I, I, I, b, I]", hex(m->end.history), (json_int_t)m->end.least,
-		        (json_int_t)m->end.most, (json_int_t)m->end.rate, m->end.final,
-		        (json_int_t)m->end_us));
+	if (m->has_keys)
+		json_object_set_new(j, "has_keys", json_true());
+	if (m->observed)
+		json_object_set_new(j, "observed", json_true());
+	put_end(j, "end", &m->end, m->end_us);
+	if (m->end.least == 0)
+		put_end(j, "written", &m->written, m->written_us);
+	if (m->in_sync_us != 0)
+		json_object_set_new(
+		    j, "in_sync", json_pack("[s, I]", hex(m->in_sync), (json_int_t)m->in_sync_us));
 	if (m->links.link[0].history != 0)
 		json_object_set_new(j, "links", links(&m->links));
 	if (m->restart.happened)
@@ -202,21 +220,37 @@ get_request(const json_t *j, struct move *m)
 }
 
 static void
-get_positions(json_t *j, struct move *m)
+get_end(json_t *j, const char *key, struct loss_end *end, int64_t *end_us)
 {
 	json_int_t least, most, rate, us;
 	const char *history;
 	int final;
 
-	if (json_unpack(j, "{s:[s, I]}", "fork", &history, &most) == 0 && most >= 0)
-		m->fork = (struct position){ strtoull(history, NULL, 16), (uint64_t)most };
-	if (json_unpack(j, "{s:[s, I, I, I, b, I]}", "end", &history, &least, &most, &rate, &final,
+	if (json_unpack(j, "{s:[s, I, I, I, b, I]}", key, &history, &least, &most, &rate, &final,
 	        &us) != 0 ||
 	    least < 0 || most < least || rate < 0 || rate > LOSS_RATE_MAX || us < 0)
 		return;
-	m->end = (struct loss_end){ strtoull(history, NULL, 16), (uint64_t)least, (uint64_t)most,
+	*end = (struct loss_end){ strtoull(history, NULL, 16), (uint64_t)least, (uint64_t)most,
 		(uint32_t)rate, final != 0 };
-	m->end_us = us;
+	*end_us = us;
+}
+
+static void
+get_positions(json_t *j, struct move *m)
+{
+	const char *history, *set;
+	json_int_t offset, us;
+
+	if (json_unpack(j, "{s:[s, I]}", "fork", &history, &offset) == 0 && offset >= 0)
+		m->fork = (struct position){ strtoull(history, NULL, 16), (uint64_t)offset };
+	m->has_keys = json_is_true(json_object_get(j, "has_keys"));
+	if (json_unpack(j, "{s:[s, I]}", "in_sync", &set, &us) == 0 && us > 0) {
+		m->in_sync = strtoull(set, NULL, 16);
+		m->in_sync_us = us;
+	}
+	get_end(j, "end", &m->end, &m->end_us);
+	if (m->end.least == 0)
+		get_end(j, "written", &m->written, &m->written_us);
 }
 
 static void
@@ -274,6 +308,8 @@ get_record(json_t *j, struct move *m)
 		m->resumed = resumed != 0;
 		m->process = strtoull(process, NULL, 16);
 		m->stamp_ms = stamp;
+		m->observed = json_is_true(json_object_get(j, "observed"));
+		m->hung_ms = max_ms(json_integer_value(json_object_get(j, "hung_ms")), 0);
 		get_positions(j, m);
 		get_links(j, m);
 		get_restart(j, m);

@@ -53,6 +53,13 @@ epoch_reused(const struct move_list *l, const struct move *early, const struct m
 	return false;
 }
 
+static bool
+same_master(const struct move_list *l, const struct move *a, const struct move *b)
+{
+	return a->epoch == b->epoch && same_name(a, b) && svip_addr_same(&a->to, &b->to) &&
+	       !epoch_reused(l, a, b) && !epoch_reused(l, b, a);
+}
+
 /*
  * Returns true if two records, which have the same epoch and holder, describe the same acquisition
  * of the VIP.
@@ -79,6 +86,13 @@ same_hold(const struct move *a, const struct move *b)
 	return a->resumed == b->resumed;
 }
 
+/* A change of master in a dry run is not the acquisition of the VIP when svipd takes over later. */
+static bool
+ends_dry_run(const struct move *early, const struct move *late)
+{
+	return early->observed && !late->observed && late->wall_us - early->wall_us > SAME_US;
+}
+
 static bool
 same_move(const struct move_list *l, const struct move *a, const struct move *b)
 {
@@ -87,7 +101,9 @@ same_move(const struct move_list *l, const struct move *a, const struct move *b)
 		return false;
 	if (a->legacy || b->legacy)
 		return a->legacy != b->legacy && llabs(a->wall_us - b->wall_us) <= SAME_US;
-	return same_hold(a, b) && !epoch_reused(l, a, b) && !epoch_reused(l, b, a);
+	if (ends_dry_run(a, b) || ends_dry_run(b, a))
+		return false;
+	return same_hold(a, b) && same_master(l, a, b);
 }
 
 /* ---- merging ---- */
@@ -109,6 +125,10 @@ merge_account(struct move *into, const struct move *m)
 	if (saw && (!seen || m->gap_ms < into->gap_ms)) {
 		into->gap_ms = m->gap_ms;
 		into->from = m->from;
+		news = true;
+	}
+	if (m->hung_ms > into->hung_ms) {
+		into->hung_ms = m->hung_ms;
 		news = true;
 	}
 	if (m->trigger != TRIGGER_NONE &&
@@ -136,7 +156,8 @@ time_rank(const struct move *m)
 static bool
 merge_identity(struct move *into, const struct move *m)
 {
-	bool news = into->legacy || (m->held && !into->held) || (m->resumed && !into->resumed);
+	bool news = into->legacy || (m->held && !into->held) || (m->resumed && !into->resumed) ||
+	            (into->observed && !m->observed);
 
 	if (time_rank(m) != time_rank(into) ? time_rank(m) > time_rank(into)
 	                                    : m->wall_us < into->wall_us) {
@@ -154,8 +175,35 @@ merge_identity(struct move *into, const struct move *m)
 		into->epoch = m->epoch;
 	into->legacy = false;
 	into->held |= m->held;
+	into->observed &= m->observed;
 	into->resumed |= m->resumed;
 	return news;
+}
+
+/*
+ * Keeps the newer of two ends. A master that restarts gets a new replication id; offsets under
+ * different ids are ordered by when they were recorded.
+ */
+static bool
+merge_end(struct loss_end *into, int64_t *into_us, const struct loss_end *end, int64_t us)
+{
+	if (end->history == 0 ||
+	    !(end->history == into->history ? loss_end_newer(end, into)
+	                                    : into->history == 0 || us > *into_us))
+		return false;
+	*into = *end;
+	*into_us = us;
+	return true;
+}
+
+static bool
+merge_written(struct move *into, const struct move *m)
+{
+	bool news = merge_end(&into->written, &into->written_us, &m->written, m->written_us);
+
+	return (m->end.least != 0 &&
+	           merge_end(&into->written, &into->written_us, &m->end, m->end_us)) ||
+	       news;
 }
 
 static bool
@@ -163,19 +211,18 @@ merge_positions(struct move *into, const struct move *m)
 {
 	bool news = false;
 
-	if (m->fork.history > into->fork.history) {
+	if (m->fork.history != into->fork.history ? m->fork.history > into->fork.history
+	                                          : m->has_keys && !into->has_keys) {
 		into->fork = m->fork;
+		into->has_keys = m->has_keys;
 		news = true;
 	}
-	/*
-	 * Keep the newer end offset. A master that restarts gets a new replication id; offsets
-	 * under different ids are ordered by when they were recorded.
-	 */
-	if (m->end.history != 0 &&
-	    (m->end.history == into->end.history ? loss_end_newer(&m->end, &into->end)
-	                                         : m->end_us > into->end_us)) {
-		into->end = m->end;
-		into->end_us = m->end_us;
+	(void)merge_written(into, into); /* before its own end is replaced */
+	news |= merge_written(into, m);
+	news |= merge_end(&into->end, &into->end_us, &m->end, m->end_us);
+	if (m->in_sync_us > into->in_sync_us) {
+		into->in_sync = m->in_sync;
+		into->in_sync_us = m->in_sync_us;
 		news = true;
 	}
 	for (int i = 0; i < LOSS_LINKS; i++)
@@ -279,6 +326,19 @@ predecessor(const struct move_list *l, const struct move *m)
 	return found;
 }
 
+/* Merges the positions in all records of a master, which has one for each acquisition of the VIP. */
+static struct move
+whole_term(const struct move_list *l, const struct move *m)
+{
+	struct move all = *m;
+
+	for (int i = 0; i < l->n; i++) {
+		if (same_master(l, m, &l->entry[i].move))
+			(void)merge_positions(&all, &l->entry[i].move);
+	}
+	return all;
+}
+
 /*
  * Returns the data loss of the change from the old master to m's. A master that was replaced before
  * it was sampled or held the VIP is skipped, and the one before it is compared instead.
@@ -288,17 +348,18 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 {
 	const struct move *before =
 	    old->end.history == 0 && !old->held ? predecessor(l, old) : NULL;
-	struct loss_end end;
+	struct move term = whole_term(l, before ?: old);
+	struct loss_change change = { .end = term.end,
+		.written = term.written,
+		.links = term.links,
+		.fork = m->fork,
+		.has_keys = m->has_keys,
+		.in_sync = (loss_member(&m->to) & ~term.in_sync) == 0 };
 
-	if (before == NULL)
-		return loss_judge(&old->end, &old->links, &m->fork);
-	end = before->end;
-	/*
-	 * The result is not final: clients that ask Sentinel may have written to the skipped
-	 * master.
-	 */
-	end.final = false;
-	return loss_judge(&end, &before->links, &m->fork);
+	/* Clients that ask Sentinel may have written to the skipped master. */
+	if (before != NULL)
+		change.end.final = false;
+	return loss_judge_change(&change);
 }
 
 static void
@@ -317,11 +378,13 @@ review(struct move_list *l, int at, svip_ms now)
 		if (!same_name(before, m))
 			continue;
 		again |= !before->legacy && before->epoch == m->epoch;
-		if (l->entry[i].shown)
+		if (l->entry[i].shown && !before->observed)
 			line = before;
 	}
 	e->first = line == NULL;
 	e->from = m->legacy || m->gap_ms >= 0 || line == NULL ? m->from : line->to;
+	if (m->observed && old != NULL)
+		e->from = old->to;
 	e->replaces = old != NULL && !svip_addr_same(&old->to, &m->to) &&
 	              (!again || m->fork.history != 0 || m->gap_ms >= 0);
 	if (m->restart.happened)

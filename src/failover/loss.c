@@ -19,6 +19,8 @@ enum {
 	HELLO_BYTES = 400, /* largest size of a hello message */
 	HELLO_MS = 2000,   /* period of each Sentinel's hello messages */
 	WINDOW_MS = 5000,  /* the write rate is averaged over about this span */
+	ACK_MS = 1500,     /* replicas acknowledge their offset once a second */
+	QUEUE_MS = 500,    /* a Redis that wakes up has run its queue within this time */
 };
 
 bool
@@ -62,6 +64,65 @@ note_write(struct loss_track *t, uint64_t offset, int n_sentinels, svip_ms at)
 	t->written_at = at;
 }
 
+void
+loss_track_woke(struct loss_track *t, svip_ms now)
+{
+	t->queued_until = now + QUEUE_MS;
+}
+
+uint64_t
+loss_member(const struct svip_addr *addr)
+{
+	const char *text = text_addr(addr);
+	uint64_t hash = svip_hash(text, strlen(text)), bits = 0;
+
+	for (int i = 0; i < 4; i++)
+		bits |= UINT64_C(1) << (hash >> 8 * i & 63);
+	return bits;
+}
+
+static void
+note_replicas(struct loss_track *t, const struct replication_info *info, svip_ms at)
+{
+	struct svip_addr addr;
+
+	if (at >= t->next_due_at) {
+		t->due = t->next_due;
+		t->next_due = info->offset;
+		t->next_due_at = at + ACK_MS;
+	}
+	for (const struct replication_replica *r = info->replica; r < info->replica + info->n;
+	     r++) {
+		if (r->online && r->offset >= t->due && svip_host_addr(&r->host, &addr))
+			t->in_sync |= loss_member(&addr);
+	}
+}
+
+/* Handles a sample that has the same replication id as the last one. */
+static void
+advance(struct loss_track *t, const struct replication_info *info, int n_sentinels, svip_ms at)
+{
+	bool wrote = info->changes > t->changes && !info->loading && at >= t->queued_until;
+
+	if (wrote && info->offset > t->offset)
+		note_write(t, info->offset, n_sentinels, at);
+	/* Without a backlog the offset stands still, and no replica has what follows it. */
+	else if (wrote && info->master && info->backlog_from == 0)
+		t->end.least = t->end.most = info->offset + 1;
+	/*
+	 * Assume a write up to here unless the counter of changes rules one out. A snapshot resets
+	 * that counter, and may hide a write.
+	 */
+	if (info->offset > t->end.most &&
+	    (info->changes != t->changes || info->saves != t->saves || info->saves == 0))
+		t->end.most = info->offset;
+	/* A demoted master keeps its id and offset until it has resynchronised. */
+	t->end.final = !info->master;
+	if (wrote)
+		t->in_sync = 0;
+	note_replicas(t, info, at);
+}
+
 bool
 loss_track_add(
     struct loss_track *t, const struct replication_info *info, int n_sentinels, svip_ms at)
@@ -77,16 +138,7 @@ loss_track_add(
 	} else if (process != t->process) {
 		return false;
 	} else if (now.at.history == t->end.history && now.at.offset >= t->offset) {
-		if (now.at.offset > t->offset && info->changes > t->changes && !now.loading)
-			note_write(t, now.at.offset, n_sentinels, at);
-		/*
-		 * Assume a write up to here unless the counter of changes rules one out. A snapshot
-		 * resets that counter, and may hide a write.
-		 */
-		if (info->changes != t->changes || info->saves != t->saves || info->saves == 0)
-			t->end.most = now.at.offset;
-		/* A demoted master keeps its id and offset until it has resynchronised. */
-		t->end.final = !now.master;
+		advance(t, info, n_sentinels, at);
 	} else if (!now.master && now.fork.history == t->end.history) {
 		/*
 		 * The old master has resynchronised partially with the new one. Its counter of
@@ -183,6 +235,37 @@ loss_judge(const struct loss_end *end, const struct loss_links *links, const str
 		if (end->rate != 0 && l.bytes < INT64_MAX / 1000)
 			l.ms = (svip_ms)(l.bytes * 1000 / end->rate);
 	}
+	return l;
+}
+
+static struct loss
+judge_both_ends(const struct loss_change *c)
+{
+	struct loss latest = loss_judge(&c->end, &c->links, &c->fork), earlier;
+	struct loss_end written = c->written;
+
+	if (written.history == 0 || c->end.least != 0)
+		return latest;
+	written.final = false;
+	earlier = loss_judge(&written, &c->links, &c->fork);
+	if (written.history == c->end.history) /* only svipd has restarted */
+		return earlier.verdict == LOSS_CERTAIN ? earlier : latest;
+	/* What the old master had lost before the new one copied it is no loss of this change. */
+	return c->fork.history == c->end.history || earlier.verdict == LOSS_UNRELATED ? latest
+	                                                                              : earlier;
+}
+
+struct loss
+loss_judge_change(const struct loss_change *c)
+{
+	struct loss l = judge_both_ends(c);
+
+	/*
+	 * A Redis that restarts from its append-only file keeps its data, but not its replication id.
+	 * So an unrelated id means a loss only if that Redis is empty, or has missed a write.
+	 */
+	if (l.verdict == LOSS_UNRELATED && c->has_keys && (c->written.history == 0 || c->in_sync))
+		l.verdict = LOSS_UNKNOWN;
 	return l;
 }
 

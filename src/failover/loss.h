@@ -25,11 +25,20 @@ struct loss_end {
 /* Returns true if the first of two reports on the same replication id is the more complete. */
 bool loss_end_newer(const struct loss_end *, const struct loss_end *);
 
+/* Returns the bits that stand for an address in a set of replicas, which is a Bloom filter. */
+uint64_t loss_member(const struct svip_addr *);
+
 /* Tracks the writes of one Redis process under one replication id. All zero: no sample yet. */
 struct loss_track {
 	struct loss_end end;
 	uint64_t process, offset, changes, saves; /* of the last sample */
 	svip_ms at, written_at;
+	svip_ms queued_until; /* see loss_track_woke() */
+	/* The replicas that were in sync at the last write or since, as a union of loss_member(). */
+	uint64_t in_sync;
+	/* A replica is in sync if it has acknowledged `due`, the offset of a few seconds ago. */
+	uint64_t due, next_due;
+	svip_ms next_due_at;
 	/* The write rate is window_bytes per window_ms. */
 	uint64_t window_bytes;
 	svip_ms window_ms;
@@ -41,6 +50,13 @@ struct loss_track {
  */
 bool loss_track_add(
     struct loss_track *, const struct replication_info *, int n_sentinels, svip_ms at);
+
+/*
+ * Notes that the Redis replies again after a hang. It now runs all that was queued: hundreds of
+ * hello messages, and writes whose clients have probably given up. So the samples of the next
+ * moment prove no acknowledged write.
+ */
+void loss_track_woke(struct loss_track *, svip_ms now);
 
 /*
  * A replication id that continues another one: both streams are the same up to the parent's offset.
@@ -67,7 +83,7 @@ struct loss_restart {
 };
 
 enum loss_verdict {
-	LOSS_UNKNOWN,    /* one of the two positions is missing */
+	LOSS_UNKNOWN,    /* a position is missing, or the two cannot be compared */
 	LOSS_NONE,       /* the new master has every write */
 	LOSS_NONE_KNOWN, /* the old master's last moments were not seen */
 	LOSS_CERTAIN,
@@ -90,6 +106,23 @@ struct loss {
  */
 struct loss loss_judge(
     const struct loss_end *, const struct loss_links *, const struct position *fork);
+
+/* All that is known of a change of master. */
+struct loss_change {
+	/*
+	 * The old master's latest report, and the latest one that has a write; all zero if none has.
+	 * After a restart they have different replication ids.
+	 */
+	struct loss_end end, written;
+	struct loss_links links;
+	/* The new master: */
+	struct position fork;
+	bool has_keys; /* it is known not to have been empty */
+	bool in_sync;  /* it is known to have been in sync at that write, or since */
+};
+
+/* Does what loss_judge() does, for servers that may have restarted before the change. */
+struct loss loss_judge_change(const struct loss_change *);
 
 static inline bool
 loss_alarming(const struct loss *l)

@@ -42,6 +42,8 @@ struct move {
 	enum move_why why;
 	/* How long no node held the VIP; -1 if unknown. */
 	svip_ms gap_ms;
+	/* For how long before that the old master had not replied; 0: it did not hang. */
+	svip_ms hung_ms;
 	/*
 	 * Why auto-failover requested the failover that caused this move; TRIGGER_NONE if it did
 	 * not.
@@ -49,6 +51,8 @@ struct move {
 	enum trigger_kind trigger;
 	struct svip_addr requested_by;
 
+	/* It was seen in observe mode, so another program has moved the VIP, if any. */
+	bool observed;
 	/* The node `to` was seen to hold the VIP, and not only to run the master. */
 	bool held;
 	/* The same node has acquired the VIP again at the same epoch. */
@@ -63,6 +67,7 @@ struct move {
 
 	/* The replication id and offset at which the new master was promoted. */
 	struct position fork;
+	bool has_keys; /* it was not empty then; false in the records of older releases */
 	/*
 	 * The last known replication offset of the new master, from which the data loss of the next
 	 * move is computed.
@@ -70,6 +75,12 @@ struct move {
 	struct loss_end end;
 	/* The wall clock time at which `end` was recorded. */
 	int64_t end_us;
+	/* The latest `end` that had a write, and its time. A restart gives `end` none. */
+	struct loss_end written;
+	int64_t written_us;
+	/* The new master's replicas as in struct loss_track, and when they last changed. */
+	uint64_t in_sync;
+	int64_t in_sync_us;
 	/*
 	 * The new master's replication ids and their ancestry, also used for the next move's data
 	 * loss.

@@ -22,6 +22,8 @@ enum {
 	REPEAT_MS = 5000,
 	/* A Sentinel is assumed to have received a failover request after this long. */
 	ACCEPT_MS = 1000,
+	/* A Redis that has not answered INFO for this long has hung. */
+	HANG_MS = 1000,
 };
 
 static struct watch {
@@ -49,6 +51,7 @@ static struct watch {
 	struct move own;
 	struct loss_track track;
 	svip_ms polled, sent;
+	svip_ms unanswered; /* when the first poll after the last sample was due; 0: none was */
 } watches[SVIP_INSTANCES_MAX];
 
 static uint64_t greeted[SVIP_NODES_MAX]; /* each peer's incarnation when last heard */
@@ -68,10 +71,13 @@ watch_of(int s)
  * newer than what is stored.
  */
 static bool
-note_end(struct move *m, const struct loss_end *end)
+note_end(int s, struct move *m, const struct loss_end *end)
 {
 	if (end->history == m->end.history && !loss_end_newer(end, &m->end))
 		return false;
+	/* A restart must not make the history forget the last write before it. */
+	if (m->end.least != 0 && end->least == 0)
+		move_log_put(s, m);
 	m->end = *end;
 	m->end_us = clock_wall_us();
 	return true;
@@ -113,6 +119,7 @@ read_fork(int s, struct watch *w, const struct dataset *data)
 	 * none, so use its current offset.
 	 */
 	w->master.fork = data->fork.history != 0 ? data->fork : data->at;
+	w->master.has_keys = data->keys > 0;
 	move_log_put(s, &w->master);
 }
 
@@ -121,6 +128,24 @@ read_link(int s, struct watch *w, const struct dataset *data)
 {
 	if (loss_links_add(&w->own.links, &(struct loss_link){ data->at.history, data->fork }))
 		move_log_put(s, &w->own);
+}
+
+/* The peers learn this from the history, so it is recorded as soon as it changes. */
+static void
+note_in_sync(int s, struct watch *w)
+{
+	/* Only a write takes a replica out of sync, and a restart does not. */
+	uint64_t in_sync = w->track.in_sync | (w->track.end.least == 0 ? w->own.in_sync : 0);
+	struct move m;
+
+	if (w->own.in_sync_us != 0 ? in_sync == w->own.in_sync : w->track.end.least == 0)
+		return;
+	w->own.in_sync = in_sync;
+	w->own.in_sync_us = clock_wall_us();
+	m = w->own;
+	m.end = (struct loss_end){ 0 }; /* The file must not keep an end that is soon outdated. */
+	m.end_us = 0;
+	move_log_put(s, &m);
 }
 
 void
@@ -133,6 +158,9 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 	if (!d->core.inst[s].used || !w->tracking)
 		return;
 	w->polled = max_ms(w->polled, asked);
+	if (clock_ms() - min_ms(w->unanswered ?: asked, asked) > HANG_MS)
+		loss_track_woke(&w->track, clock_ms());
+	w->unanswered = 0;
 	dataset_read(&data, info);
 	read_fork(s, w, &data);
 	read_link(s, w, &data);
@@ -141,6 +169,7 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 		w->track = (struct loss_track){ 0 };
 		return;
 	}
+	note_in_sync(s, w);
 	/*
 	 * After the master has restarted, the replicas still have its earlier replication id. So
 	 * keep the last write under that id until there is a write or a replica under the new one.
@@ -148,11 +177,11 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 	if (w->own.end.history != 0 && w->own.end.history != w->track.end.history &&
 	    w->track.end.least == 0 && (info->n == 0 || !info->replica[0].online))
 		return;
-	if (!note_end(&w->own, &w->track.end))
+	if (!note_end(s, &w->own, &w->track.end))
 		return;
 	send_end(s, w);
 	if (w->me) {
-		(void)note_end(&w->master, &w->own.end);
+		(void)note_end(s, &w->master, &w->own.end);
 		return;
 	}
 	move_log_put(s, &w->own);
@@ -171,6 +200,8 @@ static void
 poll_redis(int s, struct watch *w)
 {
 	w->polled = clock_ms();
+	if (w->unanswered == 0)
+		w->unanswered = w->polled;
 	(void)sample_request(s, w->polled, on_info);
 }
 
@@ -221,11 +252,14 @@ next_master(int s, struct watch *w, const struct tally *named)
 	w->promoted = named->me && w->named && !w->me;
 	w->named = true;
 	w->me = named->me;
-	w->master =
-	    (struct move){ .wall_us = clock_wall_us(), .epoch = named->epoch, .gap_ms = -1 };
+	w->master = (struct move){ .wall_us = clock_wall_us(),
+		.epoch = named->epoch,
+		.gap_ms = -1,
+		.observed = d->set->observe };
 	if (!w->me || d->set->n_nodes == 1)
 		return;
 	w->tracking = true;
+	w->unanswered = 0;
 	w->own = w->master;
 	w->own.to = d->set->node[d->set->self];
 	w->track = (struct loss_track){ 0 };
@@ -321,18 +355,19 @@ hear_end(int node, int s, const struct record_write_end *r)
 	struct move former = { .wall_us = w->previous_us,
 		.epoch = r->epoch,
 		.to = context_get()->set->node[node],
-		.gap_ms = -1 };
+		.gap_ms = -1,
+		.observed = context_get()->set->observe };
 	const struct slot_epochs *epochs = &context_get()->slot[s].epochs;
 
 	if (!w->named)
 		return;
 	if (r->epoch == w->master.epoch && svip_addr_same(&former.to, &w->master.to))
-		(void)note_end(&w->master, &end);
+		(void)note_end(s, &w->master, &end);
 	/*
 	 * Record the previous master's last write, too: its svipd may stop after a handover, before
 	 * it has sent its history.
 	 */
-	else if (epochs->follows && r->epoch == epochs->previous && note_end(&former, &end))
+	else if (epochs->follows && r->epoch == epochs->previous && note_end(s, &former, &end))
 		move_log_put(s, &former);
 }
 

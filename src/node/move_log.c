@@ -25,9 +25,10 @@ static struct watch {
 	uint64_t epoch;          /* the epoch at which that holder has the VIP */
 	bool lost;               /* that holder no longer holds, or is silent */
 	bool released;           /* that holder has reported its release */
-	bool blind;    /* another node may have held the VIP meanwhile, unseen from here */
-	svip_ms since; /* when it was first seen to hold */
-	svip_ms until; /* when it was last known to hold */
+	bool blind;         /* another node may have held the VIP meanwhile, unseen from here */
+	svip_ms since;      /* when it was first seen to hold */
+	svip_ms until;      /* when it was last known to hold */
+	svip_ms hung_since; /* this node holds, and its Redis has not replied since; 0: it has */
 	enum move_why why;
 	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
 	struct loss_restart restart;
@@ -71,12 +72,28 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 	if (says.obstacle != NODE_FREE && says.obstacle != NODE_NO_QUORUM)
 		return MOVE_ADDRESS_LOST;
 	tally_most(core, i, now, &named);
-	if (named.count - named.up >= core_majority(core))
+	if (named.count - named.up >= core_majority(core) || watches[i].hung_since != 0)
 		return MOVE_MASTER_DOWN;
 	return says.obstacle == NODE_NO_QUORUM ||
 	               core_sentinels_fresh(core, i, now) < core_majority(core)
 	           ? MOVE_NO_QUORUM
 	           : MOVE_UNKNOWN;
+}
+
+/*
+ * A Redis that hangs keeps the VIP, so its outage begins long before the move. Neither sign suffices
+ * alone: a pause of writes delays the Sentinels' pings, and a wrong password only svipd's queries.
+ */
+static void
+watch_for_hang(const struct context *d, int i, svip_ms now)
+{
+	int self = d->core.conf.self;
+	struct watch *w = &watches[i];
+
+	if (node_report_of(&d->core, &d->slot[i], i, self, now).redis != NODE_REDIS_SILENT)
+		w->hung_since = 0;
+	else if (w->hung_since == 0 && redis_is_lost(d, i, self, now))
+		w->hung_since = now - SENTINEL_PING_LATE_MS;
 }
 
 static void
@@ -173,6 +190,7 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 	}
 	m->why = holder == last || w->why > MOVE_UNKNOWN ? w->why : MOVE_SWITCHOVER;
 	m->gap_ms = now - w->until;
+	m->hung_ms = w->hung_since != 0 ? w->until - w->hung_since : 0;
 	m->process = process;
 	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
 	return true;
@@ -214,6 +232,8 @@ look(int i, svip_ms now)
 		next.pending = describe(d, i, last, holder, now, &next.move);
 		*w = next;
 	}
+	if (holder == self)
+		watch_for_hang(d, i, now);
 	w->epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
 	if (w->pending && d->slot[i].epochs.known && w->epoch == d->slot[i].epochs.current)
 		publish(d, i);

@@ -136,6 +136,8 @@ cell(const json_t *move, const char *key)
 
 	if (strcmp(key, "loss") == 0)
 		return lost_text(move);
+	if (strcmp(key, "why") == 0 && field_int(move, "hung_ms", 0) > 0)
+		return text_of("%s (hung %s)", text, field_age(move, "hung_ms"));
 	/*
 	 * 0.3.0 records a requested failover as "switchover"; show the trigger instead if there is
 	 * one.

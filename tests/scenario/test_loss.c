@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The report of a loss agrees with what the clients have lost. */
+#include <string.h>
+
 #include "scenario.h"
 
 #define ALARM "svipd.? warning: *the master moved to"
@@ -9,7 +11,7 @@ static void
 all_say(const char *pattern)
 {
 	for (int h = A; h <= C; h++)
-		SAYS(svipctl(h, "history"), pattern);
+		SAYS(strstr(svipctl(h, "history"), "\"moves\""), pattern);
 }
 
 static void
@@ -87,6 +89,24 @@ SWEEP_BY(a_replica_without_a_position_is_alarming_without_writes_only_if_it_is_e
 	run(2000);
 	promote(B);
 	all_say(at == EMPTY ? "\"loss\":\"unrelated\"" : "\"loss\":\"unknown\"");
+}
+
+/* B is in sync if `at` is 0, has lost its link if it is 1, and lags if it is 2. */
+SWEEP_BY(a_replica_that_has_restarted_from_its_aof_is_alarming_only_if_it_was_behind, 0, 2, 1)
+{
+	start(.manual = true);
+	persist_all(AOF);
+	lock_out(B, at == 1);
+	world->redis[B].stalled = at == 2;
+	run(6000);
+	power_off(A);
+	power_off(B);
+	run(1000);
+	power_on(B, AOF);
+	run(3000);
+	promote(B);
+	CHECK((lost_writes() > 0) == (at > 0));
+	SAYS(svipctl(B, "history"), at == 0 ? "\"loss\":\"unknown\"" : "\"loss\":\"unrelated\"");
 }
 
 /* ---- a master that hangs ---- */

@@ -286,6 +286,53 @@ a_loss_in_a_restart_is_shown_although_the_master_stays(void **state)
 	json_decref(line);
 }
 
+static void
+the_last_write_outlasts_restarts_of_the_master(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 1), sighting(100, 0, 1),
+		witnessed(150, 0, 1, 1, MOVE_REDIS_DOWN, 5),
+		witnessed(200, 1, 1, 2, MOVE_HOST_DOWN, 1) };
+
+	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[1].end.history = 7;
+	m[2].end.history = 9;
+	for (int i = 0; i < 3; i++)
+		m[i].end_us = (140 + 10 * i) * S;
+	m[3].fork = (struct position){ 5, 300 };
+	tells(m, 4, ">1 svipd-started -1 -; 1>1 redis-down 5 -; 1>2 host-down 1 lost; ");
+}
+
+static void
+the_latest_set_of_replicas_in_sync_counts(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 1), witnessed(200, 1, 1, 2, MOVE_HOST_DOWN, 1),
+		sighting(100, 0, 1) };
+	const struct svip_addr third = host(3);
+
+	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[0].in_sync = loss_member(&m[1].to) | loss_member(&third);
+	m[0].in_sync_us = 110 * S;
+	m[1].fork.history = 7;
+	m[1].has_keys = true;
+	m[2].in_sync = loss_member(&third);
+	m[2].in_sync_us = 120 * S;
+	tells(m, 2, ">1 svipd-started -1 -; 1>2 host-down 1 unknown; ");
+	tells(m, 3, ">1 svipd-started -1 -; 1>2 host-down 1 unrelated; ");
+}
+
+static void
+a_loss_in_a_dry_run_has_its_own_line(void **state)
+{
+	struct move m[] = { sighting(100, 0, 1), sighting(200, 1, 2), sighting(900, 1, 2),
+		started(900, 1, 2, 2) };
+
+	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[1].fork = (struct position){ 5, 300 };
+	m[0].held = m[1].held = false;
+	m[0].observed = m[1].observed = true;
+	tells(m, 4, "1>2 observed -1 lost; >2 svipd-started -1 -; ");
+}
+
 int
 main(void)
 {
@@ -302,6 +349,9 @@ main(void)
 		cmocka_unit_test(links_from_the_old_masters_node_relate_the_two_histories),
 		cmocka_unit_test(a_master_that_never_served_does_not_hide_a_loss),
 		cmocka_unit_test(a_loss_in_a_restart_is_shown_although_the_master_stays),
+		cmocka_unit_test(the_last_write_outlasts_restarts_of_the_master),
+		cmocka_unit_test(the_latest_set_of_replicas_in_sync_counts),
+		cmocka_unit_test(a_loss_in_a_dry_run_has_its_own_line),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
