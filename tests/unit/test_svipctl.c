@@ -330,6 +330,20 @@ the_history_of_all_nodes_has_each_move_once(void **state)
 	json_decref(all);
 }
 
+static void
+the_history_says_how_long_a_master_hung(void **state)
+{
+	json_t *answer = json_pack(
+	    "{s:[{s:s, s:i, s:i}]}", "moves", "why", "master-down", "gap_ms", 77, "hung_ms", 8200);
+	char text[512];
+	struct out o = { .file = fmemopen(text, sizeof(text), "w") };
+
+	show_moves(&o, answer);
+	fclose(o.file);
+	assert_non_null(strstr(text, "  master-down (hung 8.2 s)  77 ms"));
+	json_decref(answer);
+}
+
 int
 main(void)
 {
@@ -339,6 +353,7 @@ main(void)
 		cmocka_unit_test(colours_change_nothing_else),
 		cmocka_unit_test(why_tells_each_instance_though_there_are_many_causes),
 		cmocka_unit_test(the_history_of_all_nodes_has_each_move_once),
+		cmocka_unit_test(the_history_says_how_long_a_master_hung),
 		cmocka_unit_test(odd_answers_do_not_crash),
 		cmocka_unit_test(monitoring_hears_a_verdict_and_the_worst),
 		cmocka_unit_test(a_mac_belongs_to_whom_the_longest_prefix_names),
