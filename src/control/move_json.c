@@ -19,6 +19,7 @@ enum { FORMAT = 1, FRAME_BYTES = 64 };
 
 static const char *const whys[MOVE_WHYS] = {
 	[MOVE_FOUND] = "first-seen",
+	[MOVE_OBSERVED] = "observed",
 	[MOVE_STARTED] = "svipd-started",
 	[MOVE_UNKNOWN] = "unknown",
 	[MOVE_SWITCHOVER] = "switchover",
@@ -58,7 +59,7 @@ why_word(const struct move_entry *e)
 	if (m->legacy)
 		return whys[m->why];
 	if (m->observed)
-		return "observed";
+		return whys[MOVE_OBSERVED];
 	if (m->trigger != TRIGGER_NONE && m->why <= MOVE_SWITCHOVER)
 		return trigger_word(m->trigger);
 	return whys[m->why == MOVE_FOUND && !e->first ? MOVE_UNKNOWN : m->why];

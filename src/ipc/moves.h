@@ -16,6 +16,7 @@ enum { MOVES_MAX = 4 * SVIP_INSTANCES_MAX };
 enum move_why {
 	/* This process found the result of the move, but did not see it happen. */
 	MOVE_FOUND,
+	MOVE_OBSERVED, /* shown for a record with `observed` */
 	/* This node has just acquired the VIP, and knows of no earlier holder. */
 	MOVE_STARTED,
 	MOVE_UNKNOWN,
