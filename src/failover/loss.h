@@ -117,7 +117,7 @@ struct loss_change {
 	struct loss_links links;
 	/* The new master: */
 	struct position fork;
-	bool has_keys; /* it is known not to have been empty */
+	bool has_keys; /* it is known not to be dataset_emptied() */
 	bool in_sync;  /* it is known to have been in sync at that write, or since */
 };
 

@@ -68,7 +68,7 @@ struct move {
 
 	/* The replication id and offset at which the new master was promoted. */
 	struct position fork;
-	bool has_keys; /* it was not empty then; false in the records of older releases */
+	bool has_keys; /* not dataset_emptied() then; false in the records of older releases */
 	/*
 	 * The last known replication offset of the new master, from which the data loss of the next
 	 * move is computed.

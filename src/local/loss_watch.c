@@ -39,7 +39,8 @@ static struct watch {
 	 * The local Redis was just promoted, and its offset at the promotion is still to be read.
 	 */
 	bool promoted;
-	int64_t previous_us; /* wall_us of the previous master's history entry */
+	int64_t previous_us;    /* wall_us of the previous master's history entry */
+	uint64_t previous_keys; /* how many that master had; UINT64_MAX: unknown */
 	/*
 	 * When auto-failover last requested a failover, and until when a new master counts as the
 	 * result of that request.
@@ -109,17 +110,19 @@ send_end(int s, struct watch *w)
 }
 
 static void
-read_fork(int s, struct watch *w, const struct dataset *data)
+read_fork(int s, struct watch *w, const struct dataset *data, bool has_backlog)
 {
 	if (!w->promoted || !data->master || data->loading)
 		return;
 	w->promoted = false;
+	/* A replica that drops its data for a load frees its backlog, but keeps its id and offset. */
+	w->master.has_keys =
+	    !dataset_emptied(data, w->previous_keys, has_backlog && data->fork.history != 0);
 	/*
 	 * Record the offset at which Redis was promoted. One that has never been a replica reports
-	 * none, so use its current offset.
+	 * none, and that of an emptied one means nothing, so use their current offset.
 	 */
-	w->master.fork = data->fork.history != 0 ? data->fork : data->at;
-	w->master.has_keys = data->keys > 0;
+	w->master.fork = data->fork.history != 0 && w->master.has_keys ? data->fork : data->at;
 	move_log_put(s, &w->master);
 }
 
@@ -162,7 +165,7 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 		loss_track_woke(&w->track, clock_ms());
 	w->unanswered = 0;
 	dataset_read(&data, info);
-	read_fork(s, w, &data);
+	read_fork(s, w, &data, info->backlog_from != 0);
 	read_link(s, w, &data);
 	if (!loss_track_add(&w->track, info, d->set->n_sentinels, asked)) {
 		w->tracking = w->me;
@@ -240,6 +243,7 @@ static void
 next_master(int s, struct watch *w, const struct tally *named)
 {
 	struct context *d = context_get();
+	const struct dataset_log *log = &d->slot[s].auto_failover.positions;
 
 	if (w->master.end.history != 0)
 		move_log_put(s, &w->master);
@@ -249,6 +253,7 @@ next_master(int s, struct watch *w, const struct tally *named)
 		.previous = w->master.epoch,
 		.since = clock_ms() };
 	w->previous_us = w->master.wall_us;
+	w->previous_keys = log->epoch == w->master.epoch ? dataset_log_keys(log) : UINT64_MAX;
 	w->promoted = named->me && w->named && !w->me;
 	w->named = true;
 	w->me = named->me;

@@ -109,6 +109,30 @@ SWEEP_BY(a_replica_that_has_restarted_from_its_aof_is_alarming_only_if_it_was_be
 	SAYS(svipctl(B, "history"), at == 0 ? "\"loss\":\"unknown\"" : "\"loss\":\"unrelated\"");
 }
 
+STORY(an_emptied_replica_is_not_judged_by_its_old_offset)
+{
+	start(.manual = true);
+	world->redis[B].diskless = true;
+	world->redis[B].transfer_ms = 5000;
+	lock_out(B, true);
+	overflow_backlog(A);
+	lock_out(B, false);
+	expect(7000, "redis.B drops its data");
+	crash_redis(A);
+	run(1000);
+	promote(B);
+	all_say("\"loss\":\"unrelated\"");
+}
+
+STORY(an_empty_replica_of_an_empty_master_has_lost_nothing)
+{
+	start(.manual = true, .before = idle);
+	tell_redis(A, "FLUSHALL");
+	run(2000);
+	promote(B);
+	all_say("\"loss\":\"none\"");
+}
+
 /* ---- a master that hangs ---- */
 
 static void

@@ -15,22 +15,52 @@ is_alarm(const char *loss)
 	       strcmp(loss, "restart") == 0;
 }
 
+/* A master that never served the client passes its loss on to the next one that did. */
+static bool
+has_lost(const struct outcome *o, int64_t epoch)
+{
+	bool served = false;
+
+	for (const struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++) {
+		if (t->epoch < epoch || (t->epoch > epoch && served))
+			continue;
+		if (t->lost > 0 || t->emptied)
+			return true;
+		served = true;
+	}
+	return false;
+}
+
+/* A warning has raised its alert even if the history is corrected later. */
+static void
+check_warnings(const struct outcome *o)
+{
+	int n, epoch;
+	const struct line *all = world_lines(&n);
+
+	for (const struct line *l = all; l < all + n; l++) {
+		if (strstr(l->text, "the master moved to") != NULL &&
+		    sscanf(l->text, "svipd.%*c warning: %*s the master moved to %*s at epoch %d",
+		        &epoch) == 1 &&
+		    !has_lost(o, epoch))
+			verdict_broken(TRUTH, NO_EXCEPTION, "nothing is lost, but: %s", l->text);
+	}
+}
+
 static void
 check_move(int h, const json_t *move, const struct outcome *o)
 {
 	const char *loss = json_string_value(json_object_get(move, "loss")) ?: "";
 	json_int_t epoch = json_integer_value(json_object_get(move, "epoch"));
-	bool any_lost = false;
 
 	for (const struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++) {
-		any_lost |= t->lost > 0;
 		if (strcmp(loss, "none") == 0 && t->epoch == epoch && t->promotions == 1 &&
 		    t->promotion.happened && t->lost > 0)
 			verdict_broken(TRUTH, NO_EXCEPTION,
 			    "svipd.%c says that epoch %d has lost nothing, but it lost %d writes",
 			    'A' + h, (int)epoch, t->lost);
 	}
-	if (is_alarm(loss) && !any_lost)
+	if (is_alarm(loss) && !has_lost(o, epoch))
 		verdict_broken(TRUTH, NO_EXCEPTION,
 		    "nothing is lost, but svipd.%c says of epoch %d: %s", 'A' + h, (int)epoch,
 		    json_string_value(json_object_get(move, "loss_text")));
@@ -48,6 +78,7 @@ rule_true_history(const struct schedule *s, const struct outcome *o)
 			check_move(h, json_array_get(moves, i), o);
 		json_decref(answer);
 	}
+	check_warnings(o);
 }
 
 void
