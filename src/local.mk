@@ -333,6 +333,8 @@ noinst_LIBRARIES += libipc.a
 libipc_a_SOURCES = \
 	%D%/ipc/client_status.c \
 	%D%/ipc/client_status.h \
+	%D%/ipc/orphan.c \
+	%D%/ipc/orphan.h \
 	%D%/ipc/readiness_status.h \
 	%D%/ipc/endpoint.c \
 	%D%/ipc/endpoint.h \

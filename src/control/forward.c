@@ -11,6 +11,7 @@
 
 #include "channel_client.h"
 #include "failover/max_loss.h"
+#include "ipc/orphan.h"
 #include "ipc/tally.h"
 #include "ipc_client.h"
 #include "job.h"
@@ -78,7 +79,8 @@ forward_target(const struct report *r, const char *name, bool force)
 	CORE_EACH(i, r->core)
 		if (strcmp(r->slot[i].conf->name, name) == 0)
 			s = i;
-	if (s == -1 || core_holds(r->core, &r->core->inst[s]))
+	if (s == -1 || core_holds(r->core, &r->core->inst[s]) ||
+	    orphan_is_master(r->core, r->set, &r->slot[s], s, r->now))
 		return -1;
 	tally_most(r->core, s, r->now, &named);
 	if (named.count >= core_majority(r->core))

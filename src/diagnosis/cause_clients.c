@@ -119,7 +119,7 @@ cause_clients(struct cause *c)
 		c->severity = CAUSE_WARNING;
 	if (v.word == CLIENTS_NO_REPLICAS) {
 		cause_next(c,
-		    "check INFO replication on each replica (master_link_status); to accept writes until one is connected, at the risk of losing them, run on the holder: CONFIG SET min-replicas-to-write 0");
+		    "run svipctl status, and check INFO replication, on each replica (master_link_status); to accept writes until one is connected, at the risk of losing them, run on the holder: CONFIG SET min-replicas-to-write 0");
 		return cause_say(c,
 		    "%s: clients can't write (NOREPLICAS): min-replicas-to-write is set, and no replica is connected to the master",
 		    c->conf->name);

@@ -12,24 +12,7 @@
 int
 cause_master_node(const struct report *r, int index)
 {
-	const struct instance *in = &r->core->inst[index];
-	struct tally named;
-	int node;
-
-	tally_most(r->core, index, r->now, &named);
-	if (named.count == 0)
-		return -1;
-	node = named.me ? r->core->conf.self : tally_node(r->set, named.master);
-	/*
-	 * If the master's address is no node's (a host name, or NAT), assume the node that last
-	 * held the VIP at this epoch.
-	 */
-	for (int p = 0; node == -1 && p < r->core->conf.n_nodes; p++) {
-		if (in->peer[p].known && in->peer[p].holding &&
-		    in->peer[p].hold_epoch == named.epoch)
-			node = p;
-	}
-	return node;
+	return tally_master_node(r->core, r->set, index, r->now);
 }
 
 bool

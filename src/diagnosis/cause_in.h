@@ -161,7 +161,7 @@ cause_look cause_sentinel_name, cause_no_sentinel, cause_sentinel_acl, cause_sen
 /* cause_master.c */
 cause_look cause_master_loopback, cause_master_virtual, cause_master_stranger, cause_redis_port,
     cause_redis_apart, cause_not_announced, cause_host_name, cause_stranger, cause_replica_virtual,
-    cause_dead_replicas;
+    cause_dead_replicas, cause_replica_stranded;
 /* cause_failover.c */
 cause_look cause_auto_failover_paused, cause_auto_failover_back_off, cause_auto_failover_failed,
     cause_failover_pending, cause_failover_timeout, cause_cancel_permission;

@@ -290,6 +290,33 @@ cause_redis_apart(struct cause *c)
 	    c->conf->name, text_host(&c->conf->redis), text_host(named.master));
 }
 
+/* Reports that the local replica still follows a former master, and svipd may not change that. */
+bool
+cause_replica_stranded(struct cause *c)
+{
+	const struct readiness_finding *writes = &c->slot->readiness.finding[READINESS_WRITES];
+	const char *why = c->set->observe                             ? "observe is on"
+	                  : !c->set->auto_failover                    ? "auto-failover is off"
+	                  : report_auto_failover_paused(c->report)    ? "auto-failover is paused"
+	                  : c->slot->trouble->demote_error[0] != '\0' ? "Redis denies it REPLICAOF"
+	                                                              : NULL;
+	struct tally named;
+
+	if (c->slot->stranded_since == 0 || why == NULL)
+		return false;
+	tally_most(c->core, c->index, c->report->now, &named);
+	if (named.up < core_majority(c->core) || cause_master_is_lost(c->report, c->index))
+		return false;
+	c->decisive =
+	    writes->state >= FINDING_SUSPECTED && strcmp(writes->cause, "writes-min-replicas") == 0;
+	cause_next(c,
+	    "%s REPLICAOF %s %u; then CONFIG REWRITE. That discards any data that the master lacks",
+	    cause_cli(c, CLI_REDIS), text_shell(named.master->name), named.master->port);
+	return cause_say(c,
+	    "%s: the local Redis still follows a former master, and svipd may not point it at %s, because %s",
+	    c->conf->name, text_host(named.master), why);
+}
+
 /*
  * Reports that no Sentinel lists the local Redis under the address that svipd expects. Behind NAT
  * or in a container, Redis announces another address than it has here.

@@ -60,7 +60,7 @@ first_step(struct handover *h, const struct handover_facts *f)
 		handover_end(h, SEE_SENTINELS,
 		    text_of("%d of %d Sentinels confirm this node, %d needed", m->confirmations,
 		        f->n_sentinels, f->majority));
-	else if (h->opt.kind == HANDOVER_AUTO || h->opt.dead)
+	else if (h->opt.kind == HANDOVER_AUTO || h->opt.dead || m->connecting)
 		handover_enter(h, HANDOVER_CHECKING,
 		    "%d of %d Sentinels name the master at epoch %" PRIu64, m->confirmations,
 		    f->n_sentinels, m->epoch);
@@ -130,9 +130,12 @@ reconsider(struct handover *h, const struct handover_facts *f)
 		return 0;
 	if (f->failover == FAILOVER_PENDING)
 		return handover_postpone(h, "a Sentinel is in a failover already");
+	if (f->master.connecting && h->now - h->began < HANDOVER_ANSWER_MS)
+		return handover_postpone(
+		    h, "the master's svipd is gone, so this node is connecting to its Redis");
 	if (f->master.trouble != NULL && !h->opt.force && !h->opt.dead)
-		return handover_fail(h, SEE_REDIS "; " SEE_HUNG, "cannot query the local Redis: %s",
-		    f->master.trouble);
+		return handover_fail(
+		    h, SEE_REDIS "; " SEE_HUNG, "cannot query the master: %s", f->master.trouble);
 	return a->refusal[0] != '\0' ? handover_fail(h, a->refusal_next, "%s", a->refusal) : 0;
 }
 

@@ -206,7 +206,7 @@ readiness_check_sync(
 	if (r == NULL)
 		return readiness_refuse(v, "replica-behind",
 		    text_of("%s is not connected to the master", who),
-		    "on that replica: INFO replication, and the log of Redis; check masterauth, masteruser and tls-replication, which a former master often lacks");
+		    "on that replica: svipctl status, INFO replication, and the log of Redis; check masterauth, masteruser and tls-replication, which a former master often lacks");
 	v->progressing = !r->info.online;
 	if (!r->info.online)
 		return readiness_refuse(

@@ -87,7 +87,7 @@ check_writes(const struct survey *f, struct readiness *v)
 		        master, f->good_replicas, f->good_replicas == 1 ? "" : "s",
 		        f->min_replicas > 0 ? text_of("%d", f->min_replicas) : "higher"),
 		    text_of(
-		        "bring a replica back; to accept writes until then, at a higher risk of losing them, on the master: CONFIG SET min-replicas-to-write %d",
+		        "bring a replica back (svipctl status on its host says how); to accept writes until then, at a higher risk of losing them, on the master: CONFIG SET min-replicas-to-write %d",
 		        f->good_replicas));
 	return true;
 }

@@ -42,3 +42,26 @@ tally_node(const struct settings *set, const struct svip_host *h)
 
 	return svip_host_addr(h, &a) ? svip_addr_find(&a, set->node, set->n_nodes) : -1;
 }
+
+int
+tally_master_node(const struct core *c, const struct settings *set, int instance, svip_ms now)
+{
+	const struct instance *in = &c->inst[instance];
+	struct tally named;
+	int node;
+
+	tally_most(c, instance, now, &named);
+	if (named.count == 0)
+		return -1;
+	node = named.me ? c->conf.self : tally_node(set, named.master);
+	/*
+	 * If the master's address is no node's (a host name, or NAT), assume the node that last
+	 * held the VIP at this epoch.
+	 */
+	for (int p = 0; node == -1 && p < c->conf.n_nodes; p++) {
+		if (in->peer[p].known && in->peer[p].holding &&
+		    in->peer[p].hold_epoch == named.epoch)
+			node = p;
+	}
+	return node;
+}

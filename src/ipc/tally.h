@@ -27,4 +27,7 @@ void tally_most(const struct core *, int instance, svip_ms now, struct tally *);
 /* Returns the index of the node whose address in `nodes` is this host, or -1. */
 int tally_node(const struct settings *, const struct svip_host *);
 
+/* Returns the node of the master that most Sentinels report, or -1. */
+int tally_master_node(const struct core *, const struct settings *, int instance, svip_ms now);
+
 #endif

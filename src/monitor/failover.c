@@ -405,6 +405,12 @@ go_on(int s)
 		return;
 	}
 	failover_facts(s, &f->subject, h, &facts);
+	if (f->subject.orphan) {
+		struct svip_host host = f->subject.host;
+
+		facts.master.connecting =
+		    !host_names_resolve(&host) || !remote_master_open(s, &host);
+	}
 	if (f->subject.remote)
 		remote_master_facts(s, &facts.master);
 	facts.survey = f->surveying ? read_survey(s) : NULL;
@@ -479,7 +485,10 @@ failover_hand_over(int s, const struct handover_options *opt)
 	if (f == NULL || runs(s) || (f->handover.pause.on && f->handover.moved == 0))
 		return false;
 	f->subject = failover_facts_subject(s, opt->force);
-	options.dead = f->subject.remote;
+	options.dead = f->subject.remote && !f->subject.orphan;
+	/* A svipd that is gone cannot yield, so the new holder has to wait for a whole lease. */
+	if (f->subject.orphan)
+		options.limit_ms += context_get()->set->lease_ms;
 	f->repeated = false;
 	if (!failover_runs())
 		host_names_forget();
@@ -507,8 +516,9 @@ failover_automatic(int s, const struct trigger *t, const struct failover_owner *
 	if (f == NULL)
 		return false;
 	cancel(s, "the new master does not serve clients either");
-	f->subject = (struct failover_subject){ *t, d->core.master[t->sentinel][s],
-		t->node != d->core.conf.self };
+	f->subject = (struct failover_subject){ .cause = *t,
+		.host = d->core.master[t->sentinel][s],
+		.remote = t->node != d->core.conf.self };
 	f->owner = owner;
 	f->repeated = d->slot[s].trouble->auto_error[0] != '\0';
 	if (!f->repeated)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "failover_progress.h"
+#include "ipc/orphan.h"
 #include "ipc/tally.h"
 #include "local/address.h"
 #include "local/max_loss_watch.h"
@@ -52,11 +53,14 @@ failover_facts_is_master(int s)
 struct failover_subject
 failover_facts_subject(int s, bool force)
 {
-	const struct core *c = &context_get()->core;
+	const struct context *d = context_get();
+	const struct core *c = &d->core;
 	struct max_loss_master m = max_loss_watch_master(s);
 	const struct view *v = &c->inst[s].view[m.sentinel];
+	bool dead = force && m.down;
+	bool orphan = !dead && orphan_is_master(c, d->set, &d->slot[s], s, clock_ms());
 
-	if (!force || !m.down || c->conf.observe || failover_facts_is_master(s))
+	if ((!dead && !orphan) || c->conf.observe || failover_facts_is_master(s))
 		return (struct failover_subject){ .cause.kind = TRIGGER_NONE };
 	/*
 	 * Mark Sentinel's own failover as overdue, so that a forced handover does not wait for it.
@@ -64,9 +68,10 @@ failover_facts_subject(int s, bool force)
 	return (struct failover_subject){ .cause = { .epoch = m.epoch,
 		                              .master = v->master,
 		                              .alive = m.alive,
-		                              .due = SVIP_LONG_AGO },
+		                              .due = dead ? SVIP_LONG_AGO : SVIP_NEVER },
 		.host = c->master[m.sentinel][s],
-		.remote = !v->me };
+		.remote = !v->me,
+		.orphan = orphan };
 }
 
 /* ---- the master ---- */
@@ -106,7 +111,7 @@ read_own_master(int s, svip_ms now, struct handover_facts *f)
 
 /*
  * Reads the facts about the master in subject->cause. Used for an automatic failover, and for a
- * forced handover of a master that is down.
+ * handover of a master that is down or has lost its svipd.
  */
 static void
 read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
@@ -142,7 +147,11 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 		m->needed = a->restart.needed;
 	}
 	for (int k = 0; k < f->n_sentinels; k++) {
-		bool names = trigger_may_ask(t, &d->core.inst[s].view[k], now);
+		const struct view *v = &d->core.inst[s].view[k];
+		/* Only auto-failover polls faster, so an operator's request accepts any valid view. */
+		bool valid =
+		    t->kind == TRIGGER_NONE && core_fresh(&d->core, &d->core.inst[s], v, now);
+		bool names = trigger_may_ask(t, v, valid ? v->asked : now);
 
 		m->confirmations += names;
 		f->usable[k] = names && is_ready(s, k) && (t->hung >> k & 1) == 0;

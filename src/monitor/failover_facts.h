@@ -15,11 +15,12 @@ struct failover_subject {
 	struct trigger cause;
 	struct svip_host host; /* as Sentinel reports it; port 0 means the local master */
 	bool remote;           /* it is not the local Redis */
+	bool orphan; /* an operator moves a living master that has no svipd (ipc/orphan.h) */
 };
 
 /*
  * Returns the master to replace in a handover by an operator, or when svipd stops. That is the
- * local Redis, unless the handover is forced and the master is down: then it may run on any node.
+ * local Redis, unless the master has no svipd, or is down and the handover is forced.
  */
 struct failover_subject failover_facts_subject(int instance, bool force);
 

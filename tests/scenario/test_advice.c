@@ -45,7 +45,7 @@ type_commands(const char *advice)
 	for (const char *p = advice; *p != '\0'; p++) {
 		if (strncmp(p, "sleep 1", 7) == 0)
 			run(1000);
-		if (sscanf(p, "redis-cli -h %31s -p %d %127[^;.]", address, &port, command) != 3)
+		if (sscanf(p, "redis-cli -h %31s -p %d %127[^;]", address, &port, command) != 3)
 			continue;
 		for (int h = A; h < world->n_hosts; h++) {
 			if (port == REDIS_PORT && h == net_host(address))
@@ -316,6 +316,54 @@ SWEEP_BY(advice_cancels_a_failover_that_svipd_may_not_cancel, A, C, 1)
 	run(8000);
 	obey(at, 1);
 	CHECK(lost_writes() == 0);
+}
+
+static void
+deny_replicaof(void)
+{
+	refuse(C, REDIS_PORT, BY_SVIPD, "REPLICAOF", NOPERM);
+}
+
+SWEEP_BY(advice_repoints_a_replica_that_svipd_may_not, 0, 1, 1)
+{
+	start(.manual = MANUAL, .before = MANUAL ? NULL : deny_replicaof);
+	world->redis[B].min_replicas = 1;
+	tell_redis(C, "CONFIG SET replica-priority 0");
+	run(11000);
+	refuse(C, REDIS_PORT, BY_SENTINEL, "SLAVEOF",
+	    "LOADING Redis is loading the dataset in memory");
+	power_off(A);
+	expect(40000, "host.B takes the VIP");
+	run(10000);
+	SAYS(svipctl_status(C), "still follows a former master");
+	obey(C, 1);
+	BETWEEN(lost_writes(), 0, 1);
+}
+
+SWEEP_BY(another_node_hands_over_if_the_masters_svipd_is_dead, 0, 7, 1)
+{
+	start(.manual = MANUAL, .conf = at < 6 ? "handover-on-stop = off" : "lease = 30s");
+	svipctl(B, "auto-failover pause");
+	write_directly(A);
+	run(4000);
+	(at / 2 == 0 ? stop_svipd : kill_svipd)(A);
+	run(at < 6 ? 5000 : 45000);
+	SAYS(svipctl(B, at / 2 == 2 ? "handover-any mymaster force"
+	                            : "handover-any mymaster to=10.0.0.13"),
+	    SUCCESS);
+	expect(50000, "handover: done");
+	run(1000);
+	CHECK(healthy() && (holder() == C || at / 2 == 2) && lost_writes() == 0);
+}
+
+STORY(another_node_does_not_hand_over_a_master_that_it_cannot_pause)
+{
+	start(.manual = true);
+	kill_svipd(A);
+	refuse(A, REDIS_PORT, BY_SVIPD, "", "NOAUTH Authentication required.");
+	run(5000);
+	SAYS(svipctl_handover(B, ""), FAILURE "*NOAUTH");
+	never(FAILOVER);
 }
 
 enum fault {

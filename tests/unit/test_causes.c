@@ -124,6 +124,13 @@ standby_refuses(void)
 }
 
 static void
+replica_is_stranded(void)
+{
+	another_holds();
+	slot[0].stranded_since = NOW - 4000;
+}
+
+static void
 former_master_is_hidden(void)
 {
 	standby_refuses();
@@ -1319,6 +1326,8 @@ static const struct {
 	    "correct what the mover reports" },
 	{ standby_refuses, "standby", HEALTH_WARNING,
 	    "if this node held 10.0.0.50, clients would be refused", "bind '* -::*'" },
+	{ replica_is_stranded, "replica-stranded", HEALTH_WARNING, "still follows a former master",
+	    "REPLICAOF 10.0.0.12 6379" },
 	{ former_master_is_hidden, "standby", HEALTH_WARNING,
 	    "if this node held 10.0.0.50, clients would be refused", "its data is discarded" },
 	{ link_down, "link-down", HEALTH_CRITICAL, "eth0 is down or gone", "ip link set eth0 up" },

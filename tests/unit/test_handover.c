@@ -293,7 +293,7 @@ what_can_not_work_is_said_at_once(void **state)
 	} cases[] = {
 		{ true, true, NULL, 3, 2, "10.0.0.12 has the addresses: run it there" },
 		{ true, false, NULL, 3, 2, "this node is not the master: master" },
-		{ false, false, "refused", 3, 2, "cannot query the local Redis: refused" },
+		{ false, false, "refused", 3, 2, "cannot query the master: refused" },
 		{ false, false, NULL, 1, 2, "1 of 3 Sentinels confirm this node, 2 needed" },
 		{ false, false, NULL, 3, 0, "there is no other node" },
 	};
@@ -496,7 +496,7 @@ what_changes_before_sentinel_is_asked_ends_it(void **state)
 	writes_wait();
 	f->master.trouble = "refused";
 	assert_int_equal(next(), HANDOVER_RESUME);
-	failed("cannot query the local Redis: refused");
+	failed("cannot query the master: refused");
 }
 
 static void
@@ -901,7 +901,7 @@ only_a_master_that_serves_waits_for_the_moment(void **state)
 	assert_int_equal(checked(), 0);
 	f->master.trouble = "refused";
 	assert_int_equal(next(), 0);
-	failed("cannot query the local Redis");
+	failed("cannot query the master");
 }
 
 static void

@@ -151,7 +151,7 @@ def test_a_redis_that_dies_ends_it(make_cluster):
         answer = json.loads(first.communicate(timeout=20)[0])
     finally:
         c.signal("h2", signal.SIGCONT, "redis-6379")
-    assert not answer["ok"] and "cannot query the local Redis" in answer["message"]
+    assert not answer["ok"] and "cannot query the master" in answer["message"]
     c.wait_settled(but=["h1"])
 
 

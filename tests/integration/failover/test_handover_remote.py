@@ -69,7 +69,7 @@ def test_a_refusal_and_a_dead_svipd_are_reported_with_a_next_step(make_cluster):
 
     c.stop_svipd("h1")
     status, text = run(c, "h2", "handover")
-    assert status == 1 and "cannot reach svipd on 10.77.0.11" in text and "next:" in text, text
+    assert status == 1 and "maintenance" in text and "next:" in text and "forwarding" not in text, text
     assert c.named() == "h1"
 
 
