@@ -41,7 +41,7 @@ price(const struct cause *c)
 {
 	svip_ms ms = c->slot->readiness.best.behind_ms;
 
-	return ms >= 1000 ? text_of("at least %s of writes", text_age(ms))
+	return ms >= 1000 ? text_of("the writes of at least the last %s", text_age(ms))
 	                  : "any writes that the replicas lack";
 }
 

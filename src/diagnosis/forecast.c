@@ -185,7 +185,7 @@ forecast_next(const struct cause *c)
 		    cause_cli_best(c));
 	if (promotion_fails(c, &o))
 		return text_of(
-		    "on each replica, permit Sentinel's user SLAVEOF, CONFIG and CLIENT (ACL LOG shows what is denied), and check that it is not loading; if no failover follows: %s",
+		    "on each replica, permit Sentinel's user SLAVEOF, CONFIG and CLIENT (ACL LOG shows what is denied), and check that it is not loading; if no failover follows in 15 s: %s",
 		    failover_command(c, &o));
 	return text_of("force the failover: %s", force_command(c, &o));
 }

@@ -68,6 +68,9 @@ measure(const struct roster *all, const struct survey *f, struct roster_replica 
 	const struct survey_replica *seen = facts_connected(f, &r->host);
 	uint64_t before = r->offset;
 
+	/* It may have received writes until just now, when the master has ceased to list it. */
+	if (r->link == ROSTER_FREE && (seen == NULL || !seen->info.online) && f->offset > r->offset)
+		r->offset = f->offset - 1;
 	r->link = seen == NULL                  ? ROSTER_UNLINKED
 	          : !seen->info.online          ? ROSTER_SYNCING
 	          : !readiness_in_sync(f, seen) ? ROSTER_BEHIND

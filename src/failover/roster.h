@@ -34,7 +34,7 @@ struct roster_replica {
 	const char *unfit; /* a constant that says why its node could not hold the VIP, or NULL */
 	/* The fields below are as of the master's last answer, so they outlive the master. */
 	enum roster_obstacle link; /* FREE, UNLINKED, SYNCING, BEHIND or UNKNOWN */
-	uint64_t offset;           /* the last one that it has acknowledged; 0 if unknown */
+	uint64_t offset;           /* how far it has come; 0 if unknown */
 	svip_ms behind_ms; /* how long ago the master was first seen beyond that; -1 if unknown */
 };
 

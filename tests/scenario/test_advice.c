@@ -189,7 +189,7 @@ ON_THE_STANDBYS(advice_boots_a_host_that_has_more_than_the_replicas)
 	break_replication(12000);
 	power_off(A);
 	run(8000);
-	SAYS(first_problem(OPERATOR, "next"), "would discard at least * s of writes");
+	SAYS(first_problem(OPERATOR, "next"), "would discard the writes of at least the last");
 	obey(OPERATOR, 1);
 	CHECK(master() == A);
 }
@@ -200,7 +200,7 @@ EVERYWHERE(advice_wakes_a_master_that_hangs)
 	break_replication(12000);
 	freeze_redis(A, true);
 	run(8000);
-	SAYS(first_problem(OPERATOR, "next"), "would discard at least * s of writes");
+	SAYS(first_problem(OPERATOR, "next"), "would discard the writes of at least the last");
 	obey(OPERATOR, 1);
 	CHECK(lost_writes() == 0);
 }

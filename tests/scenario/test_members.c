@@ -77,3 +77,23 @@ STORY(members_remembers_the_lag_while_the_master_is_dead)
 	shows(B, A, "- down [?] down down no: host-down");
 	shows(B, B, VIP " master -" UP "-");
 }
+
+SWEEP_BY(members_does_not_overstate_the_lag_after_a_link_has_broken, 0, 2500, 500)
+{
+	start();
+	run(4000 + at);
+	lock_out(C, true);
+	run(7000);
+	shows(A, C, "- replica [3-7] s" UP "no: not-connected");
+}
+
+STORY(members_shows_a_replica_that_max_data_loss_blocks)
+{
+	start(.conf = "max-data-loss = 6s");
+	lock_out(B, true);
+	lock_out(C, true);
+	run(20000);
+	crash_redis(A);
+	run(15000);
+	shows(A, C, "- replica ?? s" UP "no: max-data-loss");
+}
