@@ -142,6 +142,8 @@ note_takeover(int h)
 	{
 		if (fake_sentinel_named(&world->sentinel[i]) == h)
 			t->epoch = MAX(t->epoch, world->sentinel[i].config_epoch);
+		else if (world->sentinel[i].promoted == h) /* as with take-at = promotion */
+			t->epoch = MAX(t->epoch, world->sentinel[i].failover_epoch);
 	}
 	world_record("== redis.%c serves the client, and lacks %d writes", 'A' + h, t->lost);
 	CHECK(o->n_takeovers < TAKEOVERS_MAX);
