@@ -313,6 +313,8 @@ libfailover_a_SOURCES = \
 	%D%/failover/handover_sentinel.c \
 	%D%/failover/moment.c \
 	%D%/failover/moment.h \
+	%D%/failover/pace.c \
+	%D%/failover/pace.h \
 	%D%/failover/plan.c \
 	%D%/failover/plan.h \
 	%D%/failover/plan_blocked.c \
@@ -530,6 +532,8 @@ libmonitor_a_SOURCES = \
 	%D%/monitor/failover_facts.h \
 	%D%/monitor/failover_followup.c \
 	%D%/monitor/failover_followup.h \
+	%D%/monitor/failover_pace.c \
+	%D%/monitor/failover_pace.h \
 	%D%/monitor/failover_progress.c \
 	%D%/monitor/failover_progress.h \
 	%D%/monitor/former_master.c \

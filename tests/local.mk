@@ -217,6 +217,7 @@ unit_tests = \
 	%D%/unit/test_dataset \
 	%D%/unit/test_dataset_log \
 	%D%/unit/test_max_loss \
+	%D%/unit/test_pace \
 	%D%/unit/test_plan \
 	%D%/unit/test_write_guard \
 	%D%/unit/test_trigger \

@@ -204,6 +204,7 @@ struct handover_facts {
 	bool aborted[SVIP_SENTINELS_MAX];
 	/* svipd has been stopped on some other node, and no other node still runs it. */
 	bool alone;
+	bool crowded;         /* the Sentinels cannot take another failover yet (pace.h) */
 	bool movers_checking; /* a standby has not finished the check of its mover */
 	/*
 	 * The next holder acquires the VIP at the promotion, without waiting for Sentinel
@@ -265,12 +266,13 @@ struct handover {
 		svip_ms surveyed;         /* when its queries began; 0: not yet */
 		unsigned asked, answered; /* bit sets of enum handover_action */
 		uint32_t tried;           /* bit for each Sentinel that can't be asked any more */
-		/* Waiting for the best moment to ask (moment.h), and still querying. */
+		/* Waiting for its turn or the best moment (moment.h), and still querying. */
 		bool waits;
 		/* Waiting until shortly before that moment, without querying. */
 		bool sleeps;
 		bool awaits_role;    /* waiting for a Sentinel to see that a replica is no master */
 		bool awaits_replica; /* waiting for one that may have the most writes */
+		bool queued;         /* has had to wait for the failovers of other masters */
 		bool following;      /* following a failover that somebody else has started */
 		/* An error reply that ends the attempt, or empty. */
 		char refusal[HANDOVER_TEXT_MAX];

@@ -203,6 +203,23 @@ await_replica(struct handover *h, const struct handover_plan *p)
 	h->attempt.surveyed = 0;
 }
 
+/*
+ * Returns true while the failovers of other masters keep the Sentinels busy. Writes are not paused
+ * yet, the checks go on, and the time does not count against the attempt's limits.
+ */
+static bool
+awaits_turn(struct handover *h, const struct handover_facts *f)
+{
+	if (!f->crowded)
+		return false;
+	if (!h->attempt.queued)
+		handover_enter(h, h->step,
+		    "waiting for its turn: the Sentinels are failing over other masters");
+	h->attempt.queued = h->attempt.waits = true;
+	h->attempt.surveyed = 0;
+	return true;
+}
+
 /* ---- the step ---- */
 
 /* Checks the plan and all other obstacles. Returns true if the failover may be requested now. */
@@ -268,7 +285,7 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		handover_avoid_beside(h, f);
 	if (urgent && awaits_role(h, f, p))
 		return false;
-	if (handover_awaits_moment(h, f, p))
+	if (handover_awaits_moment(h, f, p) || awaits_turn(h, f))
 		return false;
 	h->n_choices = 0;
 	for (int i = 0; i < p->facts.n; i++) {

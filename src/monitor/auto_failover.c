@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "failover.h"
+#include "failover_pace.h"
 #include "former_master.h"
 #include "ipc/tally.h"
 #include "local/auto_failover_share.h"
@@ -40,9 +41,8 @@ enum {
 	CALM_PROBE_MS = 2000,
 	/* How long the readiness check's finding of MISCONF is valid. That check runs every 3 s. */
 	MISCONF_VALID_MS = 4000,
-	/* Limits on the probes and the failovers that run at the same time. */
-	PROBES_MAX = 64,
-	FAILOVERS_MAX = 16,
+	/* The most probes at the same time. An instance needs two, and each takes a socket. */
+	PROBES_MAX = 256,
 };
 
 struct target {
@@ -269,17 +269,6 @@ weigh(int s)
 	return t->kind == TRIGGER_NONE ? "the evidence no longer holds" : t->veto;
 }
 
-static int
-failovers_running(void)
-{
-	const struct context *d = context_get();
-	int n = 0;
-
-	CORE_EACH(i, &d->core)
-		n += d->slot[i].handover != NULL && !handover_ended(d->slot[i].handover);
-	return n;
-}
-
 static void
 ask(int s, const struct trigger *t)
 {
@@ -288,7 +277,7 @@ ask(int s, const struct trigger *t)
 	struct svip_host host;
 	struct svip_addr addr;
 
-	if (failovers_running() >= FAILOVERS_MAX)
+	if (!failover_pace_has_room())
 		return;
 	if (t->node != d->core.conf.self && trigger_master_lives(t->kind)) {
 		if (!master_host(s, &host, &addr) || !remote_master_open(s, &host))
@@ -335,7 +324,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	first++;
 	for (unsigned k = 0; k < (unsigned)d->core.end; k++) {
-		int s = (int)((first * PROBES_MAX / 2 + k) % (unsigned)d->core.end);
+		int s = (int)((first * (PROBES_MAX / 2 - 1) + k) % (unsigned)d->core.end);
 
 		if (d->core.inst[s].used)
 			alert |= evaluate(s, now);

@@ -13,6 +13,7 @@
 #include "expedite_failover.h"
 #include "failover_facts.h"
 #include "failover_followup.h"
+#include "failover_pace.h"
 #include "failover_progress.h"
 #include "local/pause.h"
 #include "local/steering.h"
@@ -218,13 +219,15 @@ static void
 tend_survey(int s, bool anew)
 {
 	struct failover *f = failover[s];
+	bool may_begin = f->handover.step >= HANDOVER_PAUSING || failover_pace_has_room();
 
 	if (!handover_surveys(&f->handover)) {
 		survey_end(s, SURVEY_FAILOVER);
 		f->surveying = false;
-	} else if (anew || !f->surveying) {
+	} else if (f->surveying ? anew : may_begin) {
 		f->surveying = survey_begin(s, SURVEY_FAILOVER, go_on);
 	}
+	failover_pace_note(s, &f->handover, f->surveying);
 }
 
 /*
@@ -413,6 +416,7 @@ go_on(int s)
 	}
 	if (f->subject.remote)
 		remote_master_facts(s, &facts.master);
+	facts.crowded = !failover_pace_allows();
 	facts.survey = f->surveying ? read_survey(s) : NULL;
 	f->surveying = facts.survey != NULL;
 	if (facts.successor.epoch != 0) {

@@ -1658,11 +1658,25 @@ a_pause_that_has_lapsed_needs_the_final_offset(void **state)
 	}
 }
 
+static void
+a_handover_waits_for_its_turn_without_pausing_writes(void **state)
+{
+	f->crowded = true;
+	assert_int_equal(checked(), 0);
+	for (svip_ms end = now + 2 * HANDOVER_LIMIT_MS; now < end; now += HANDOVER_LOOK_MS)
+		assert_int_equal(all_told() & ~(unsigned)HANDOVER_ASK_INFO, 0);
+	assert_int_equal(h->n_lines, 2);
+	assert_non_null(strstr(h->line[1].text, "waiting for its turn"));
+	f->crowded = false;
+	assert_int_equal(all_told(), HANDOVER_PAUSE);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(all_steps_one_after_the_other),
+		T(a_handover_waits_for_its_turn_without_pausing_writes),
 		T(a_handover_sleeps_until_the_soonest_sentinels_moment),
 		T(only_a_master_that_serves_waits_for_the_moment),
 		T(a_moment_that_is_missed_again_and_again_is_given_up),

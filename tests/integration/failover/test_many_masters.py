@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Many masters leave one host at once, and the Sentinels must save each failover on a slow disk."""
+import signal
+
+import pytest
+from cluster import Instance
+from netns import eventually
+from preload import preload
+
+MASTERS = 30
+SYNC_MS = 35  # Sentinel syncs up to three times for each rewrite of its file
+
+
+@pytest.mark.parametrize("event", ["stop", "power"])
+def test_a_slow_disk_puts_no_sentinel_into_tilt(make_cluster, tmp_path_factory, event):
+    c = make_cluster(instances=[Instance(f"m{i}", 7000 + i, [f"10.77.0.{100 + i}"]) for i in range(MASTERS)],
+                     start=False, probe=False, lease=2, down_after=60000, failover_timeout=180000, log_level="info")
+    delay = c.dir / "sync-delay"
+    with preload(tmp_path_factory, "slowsync")(SLOW_SYNC=delay):
+        c.start(svipd=False)
+    for node in c.nodes:
+        c.start_svipd(node)
+    for instance in c.instances:
+        c.wait_holder("h1", instance=instance)
+    c.await_offsets()
+    delay.write_text(str(SYNC_MS))
+    if event == "stop":
+        c.signal("h1", signal.SIGTERM)
+    else:
+        c.power_off("h1")
+
+    def logged(word):
+        return [node for node in c.sentinels if word in c.hosts[node].log("sentinel")]
+    eventually(lambda: logged("+tilt") or all(set(c.holders(vip)) - {"h1"} for vip in c.all_vips()), "all VIPs have moved", patience=50, every=0.5)
+    assert logged("+tilt") == [] and logged("-failover-abort") == []
+    assert c.requested_failovers() == MASTERS
+    if event == "stop":
+        assert c.hosts["h1"].procs.pop("svipd").wait(20) == 0
