@@ -338,6 +338,9 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	    (f->master.trouble != NULL || handover_answered(h, HANDOVER_ASK_INFO) ||
 	        h->now - h->attempt.surveyed > HANDOVER_OTHERS_MS))
 		h->opt.dead = true;
+	/* The replicas must not catch up with a master that has lost data in a restart. */
+	if (h->opt.kind != HANDOVER_AUTO && (!h->opt.force || f->master.restart != NULL))
+		h->opt.dead = f->master.restart != NULL;
 	of_master = h->opt.dead && !h->opt.demoted ? 0 : HANDOVER_ASK_INFO;
 	actions = handover_ask(h, HANDOVER_SURVEY | of_master);
 	informed = handover_answered(h, of_master);

@@ -103,6 +103,10 @@ read_own_master(int s, svip_ms now, struct handover_facts *f)
 		m->epoch = in->hold_epoch;
 	m->needed =
 	    dataset_log_needed(&d->slot[s].auto_failover.positions, m->epoch, SVIP_LONG_AGO);
+	if (d->slot[s].auto_failover.restarted) {
+		m->restart = &d->slot[s].auto_failover.restart;
+		m->needed = m->restart->needed;
+	}
 	for (int k = 0; k < f->n_sentinels; k++) {
 		f->usable[k] = failover_facts_names_me(s, k, m->epoch, now) && !in->view[k].down;
 		f->local[k] = svip_host_addr(&f->sentinel[k], &addr) && vip_local_on(&addr) != 0;

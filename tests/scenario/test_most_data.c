@@ -5,8 +5,10 @@
 static void
 use_aof(void)
 {
-	for (int h = A; h <= C; h++)
+	for (int h = A; h <= C; h++) {
 		persist(h, AOF);
+		world->redis[h].save_ms = 0;
+	}
 }
 
 static void
@@ -141,4 +143,16 @@ SWEEP_BY(nothing_is_lost_when_all_hosts_restart_redis_at_once, 20, 620, 100)
 	start_redis(A, SNAPSHOT, 500);
 	run(10000);
 	CHECK(healthy() && lost_writes() == 0);
+}
+
+STORY(a_stop_does_not_hand_over_what_a_restarted_master_has_left)
+{
+	start(.conf = "expedite-failover = 30s");
+	crash_redis(A);
+	run(100);
+	start_redis(A, SNAPSHOT, 3000);
+	run(500);
+	stop_svipd(A);
+	expect(6000, "host.[BC] takes the VIP");
+	CHECK(lost_writes() == 0);
 }
