@@ -307,7 +307,7 @@ evaluate(int s, svip_ms now)
 	if (t->verdict == TRIGGER_IDLE)
 		return former_master_alert(s, now);
 	keep_watch(s, t, now);
-	if (t->verdict == TRIGGER_ASK)
+	if (t->verdict == TRIGGER_ASK && context_get()->phase == PHASE_RUNNING)
 		ask(s, t);
 	return true;
 }
@@ -320,7 +320,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	svip_ms now = clock_ms();
 	bool alert = false;
 
-	if (!d->set->auto_failover || d->phase != PHASE_RUNNING)
+	if (!d->set->auto_failover || d->phase >= PHASE_STOPPING)
 		return;
 	first++;
 	for (unsigned k = 0; k < (unsigned)d->core.end; k++) {

@@ -169,3 +169,17 @@ STORY(writes_resume_when_sentinel_finds_no_replica_after_all)
 	run(1000);
 	CHECK(healthy() && holder() == A);
 }
+
+STORY(a_master_is_guarded_while_its_svipd_waits_to_hand_it_over)
+{
+	start(.conf = "lease = 10s");
+	svipctl(B, "maintenance on");
+	svipctl(C, "maintenance on");
+	run(1000);
+	stop_svipd(A);
+	run(5000);
+	svipctl(B, "maintenance off");
+	isolate(A);
+	expect(1250, PAUSE);
+	expect(4000, FAILOVER);
+}
