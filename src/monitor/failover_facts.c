@@ -133,11 +133,12 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 		alive = max_ms(alive, a->positions.sample[a->positions.n - 1].at);
 	m->end = (struct dataset_end){ dataset_log_within(
 		                           &a->positions, t->epoch, SVIP_LONG_AGO, 0),
-		subject->remote ? UINT64_MAX : a->keys,
+		dataset_log_keys(&a->positions),
 		now - (a->positions.n > 0 ? a->positions.sample[a->positions.n - 1].at : alive) };
+	/* A Redis that listens again is loading, even if it is too busy to say so. */
 	m->coming_back = m->may_return && (subject->remote || redis_server_persists(d->redis, s)) &&
 	                 (now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS ||
-	                     (!subject->remote && d->slot[s].redis_loading));
+	                     (!subject->remote && !d->slot[s].redis_refused));
 	/* That position is from before all of this master's writes. So a master that is loading
 	 * them is worth waiting for. */
 	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS &&
