@@ -140,6 +140,20 @@ draw_gap(const struct schedule *s, const struct scheduled_event *previous)
 	return spread(1000, percent(20) ? 180000 : 30000);
 }
 
+/* Rarely drawn by chance: the master fails while its replicas are far behind, or as they catch up. */
+static void
+leave_replicas_behind(
+    const struct schedule *s, struct scheduled_event *first, struct scheduled_event *fault)
+{
+	first->kind = LOCKED_OUT;
+	first->hosts = percent(60) ? BIT(s->hosts) - 1 - BIT(A) : draw_replicas(s);
+	first->lasts_ms = MAX(fault[-1].at, 6000) + below(20000);
+	fault->at = MAX(fault[-1].at,
+	    first->lasts_ms + (percent(60) ? -below(2000) : 5000 + below(s->load_ms + 1000)));
+	if (percent(60))
+		fault->lasts_ms += s->down_after_ms;
+}
+
 void
 draw_schedule(struct schedule *s, int seed)
 {
@@ -166,6 +180,9 @@ draw_schedule(struct schedule *s, int seed)
 		if (BIT(e->kind) & HOST_DOWN)
 			e->lasts_ms += 2000;
 		e->at = i == 0 ? 0 : e[-1].at + draw_gap(s, e - 1);
+		if (i > 0 && i == weaknesses && BIT(e->kind) & REDIS_AWAY &&
+		    percent(s->max_loss_ms > 0 ? 60 : 15))
+			leave_replicas_behind(s, s->event, e);
 		e->stays = i >= weaknesses && BIT(e->kind) & REDIS_DOWN &&
 		           __builtin_popcount(gone | e->hosts) <= s->hosts / 2 && percent(30);
 		gone |= e->stays ? e->hosts : 0;

@@ -68,6 +68,20 @@ inspect_settings(const struct schedule *s)
 	return NULL;
 }
 
+/* After a failover that came to nothing, Sentinel begins no other for twice its timeout. */
+static bool
+sentinel_is_delayed(void)
+{
+	EACH_HOST(h)
+	{
+		const struct fake_sentinel *s = &world->sentinel[h];
+
+		if (world_ms() - s->failover_start < 2 * s->failover_timeout_ms)
+			return true;
+	}
+	return false;
+}
+
 static const char *
 inspect_health(void)
 {
@@ -75,7 +89,12 @@ inspect_health(void)
 	{
 		const char *answer = world->host[h].running ? svipctl_health(h) : NULL;
 
-		if (answer != NULL && strstr(answer, "SVIPD OK") == NULL)
+		if (answer == NULL || strstr(answer, "SVIPD OK") != NULL)
+			continue;
+		if (strstr(answer, "Sentinel will not start another") != NULL &&
+		    sentinel_is_delayed())
+			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);
+		else
 			return text("svipd.%c says %s", 'A' + h, answer);
 	}
 	return NULL;
