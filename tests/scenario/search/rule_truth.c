@@ -15,20 +15,27 @@ is_alarm(const char *loss)
 	       strcmp(loss, "restart") == 0;
 }
 
-/* A master that never served the client passes its loss on to the next one that did. */
+/* A master that never served the client passes its loss on to the next one that did. It may
+ * also have had the writes that an earlier one lacked, which are gone only when it is replaced. */
 static bool
 has_lost(const struct outcome *o, int64_t epoch)
 {
-	bool served = false;
+	bool served = false, lost_earlier = false;
+	int64_t last_epoch = 0;
 
 	for (const struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++) {
-		if (t->epoch < epoch || (t->epoch > epoch && served))
-			continue;
-		if (t->lost > 0 || t->emptied)
-			return true;
-		served = true;
+		bool lost = t->lost > 0 || t->emptied;
+
+		if (t->epoch < epoch) {
+			lost_earlier = lost;
+			last_epoch = t->epoch;
+		} else if (t->epoch == epoch || !served) {
+			if (lost)
+				return true;
+			served = true;
+		}
 	}
-	return false;
+	return lost_earlier && last_epoch < epoch - 1;
 }
 
 /* A warning has raised its alert even if the history is corrected later. */

@@ -34,7 +34,7 @@ static struct findings {
 	char broken[SEARCH_RULES][400], excused[EXCEPTIONS][400];
 } * findings;
 
-static unsigned wanted = BIT(NEVER_TWO);
+static unsigned wanted = BIT(NEVER_TWO) | BIT(TRUTH);
 static bool shows_exceptions;
 
 bool
