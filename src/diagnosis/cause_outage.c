@@ -7,6 +7,7 @@
 
 #include "cause_in.h"
 #include "ipc/node_report.h"
+#include "ipc/orphan.h"
 #include "ipc/tally.h"
 
 enum {
@@ -168,7 +169,7 @@ master_unheard(struct outage *o, int node)
 		return advice_lost_master(c, blocked);
 	}
 	o->unsure = !trigger_has_left(c->core, node, c->report->now);
-	if (!o->unsure)
+	if (orphan_is_master(c->core, c->set, c->slot, c->index, c->report->now))
 		cause_next(c, "%s; or move the master: svipctl handover %s", c->next,
 		    text_shell(c->conf->name));
 	return cause_say(c, "%s; %s", c->text,
