@@ -94,14 +94,19 @@ is_sampled(const struct dataset_log *log, const struct max_loss_master *m)
 	return m->named && dataset_log_needed(log, m->epoch, m->alive).history != 0;
 }
 
+/*
+ * Returns true if a replica is empty although its master is not. The queue of a lagging replica may
+ * be empty by right, so there must be a sign that it has dropped its data.
+ */
 static bool
-is_empty(const struct dataset_log *log, const struct max_loss_replica *r)
+is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct max_loss_replica *r)
 {
 	const struct dataset *d = &r->data;
+	bool dropped =
+	    t->seen ? d->keys < t->keys && d->at.offset == t->offset : master_keys != UINT64_MAX;
 
-	if (r->linked || d->loading || d->master || d->keys > 0 || dataset_log_keys(log) == 0)
-		return false;
-	return d->at.offset == 0;
+	t->reloaded = !r->linked && (t->reloaded || d->loading || dropped || d->at.offset == 0);
+	return !d->loading && !d->master && dataset_emptied(d, master_keys, !t->reloaded);
 }
 
 /*
@@ -124,12 +129,15 @@ struct max_loss_lack
 max_loss_measure(struct max_loss_trace *t, const struct dataset_log *log,
     const struct max_loss_master *m, const struct max_loss_replica *r, svip_ms now)
 {
+	bool emptied = is_emptied(t, dataset_log_keys(log), r);
+
 	if (!dataset_log_locate(log, &r->data.at, now, &t->cutoff))
 		trace_unknown(t, is_sampled(log, m), r, now);
 	t->seen = true;
+	t->keys = r->data.keys;
 	if (!r->data.loading)
 		t->offset = r->data.at.offset;
-	return (struct max_loss_lack){ is_empty(log, r), dataset_log_lack(log, &t->cutoff) };
+	return (struct max_loss_lack){ emptied, dataset_log_lack(log, &t->cutoff) };
 }
 
 bool

@@ -54,7 +54,8 @@ struct max_loss_replica {
 /* What is remembered of a Redis, because a restart can erase its offset. All zero: nothing. */
 struct max_loss_trace {
 	bool seen;
-	uint64_t offset; /* the last one that it has reported */
+	bool reloaded;         /* it may have replaced its data since its link was last up */
+	uint64_t offset, keys; /* as it has last reported them */
 	struct dataset_cutoff cutoff;
 };
 

@@ -88,7 +88,6 @@ STORY(replicas_that_a_broken_load_has_emptied_are_not_promoted)
 	expect(7000, "redis.? drops its data");
 	expect(1000, "redis.? drops its data");
 	crash_redis(A);
-	known_fault("an empty replica is judged by its old offset");
 	check_that_the_master_is_awaited();
 }
 

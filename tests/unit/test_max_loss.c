@@ -73,6 +73,23 @@ an_empty_replica_that_never_synchronised_needs_no_samples(void **state)
 }
 
 static void
+an_empty_replica_is_believed_unless_it_has_dropped_its_keys(void **state)
+{
+	for (uint64_t keys = 0; keys <= 9; keys += 9) {
+		setup(state);
+		dataset_log_amend(&positions, END, END - DATASET_POLL_MS, 9);
+		replica.linked = true;
+		replica.data.keys = keys;
+		assert_false(blocks_with_lag(3000));
+		replica.linked = false;
+		replica.data.keys = 0;
+		assert_int_equal(blocks_at(END), keys > 0);
+		master.down = true;
+		assert_int_equal(blocks_at(END), keys > 0);
+	}
+}
+
+static void
 an_unknown_history_has_no_more_than_the_replica_had_before(void **state)
 {
 	assert_false(blocks_with_lag(4000));
@@ -172,6 +189,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(
+		    an_empty_replica_is_believed_unless_it_has_dropped_its_keys, setup),
 		cmocka_unit_test_setup(each_verdict_is_true_and_few_replicas_get_none, setup),
 		cmocka_unit_test_setup(
 		    an_empty_replica_that_never_synchronised_needs_no_samples, setup),
