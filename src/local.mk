@@ -510,6 +510,8 @@ liblocal_a_SOURCES = \
 	%D%/local/pause.h \
 	%D%/local/priority_store.c \
 	%D%/local/priority_store.h \
+	%D%/local/relink.c \
+	%D%/local/relink.h \
 	%D%/local/replica_lag.c \
 	%D%/local/replica_lag.h \
 	%D%/local/sample.c \

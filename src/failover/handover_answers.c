@@ -32,7 +32,9 @@ handover_replied(struct handover *h, int sentinel, const struct handover_reply *
 		h->attempt.following = true;
 	else
 		handover_refuse(h,
-		    "see that Sentinel's log; sentinel-user needs +sentinel|failover",
+		    r->verdict == REPLICATION_NO_REPLICA
+		        ? "see SENTINEL REPLICAS; if the best replica has a long master-link-down-time: " PLAN_RELINK
+		        : "see that Sentinel's log; sentinel-user needs +sentinel|failover",
 		    "Sentinel does not fail over: %s", r->text);
 }
 

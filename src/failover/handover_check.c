@@ -259,10 +259,11 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		    plan_text(&p->facts, &p->plan));
 	}
 	/*
-	 * The target had replica-priority 0 because of max-data-loss. Wait, because Sentinel
-	 * refuses the request until its next INFO shows the new priority.
+	 * Sentinel refuses the request until its next INFO shows that the target may be chosen.
 	 */
-	if (p->plan.verdict == PLAN_STEER && p->facts.replica[p->plan.target].blocked &&
+	if (p->plan.verdict == PLAN_STEER &&
+	    (p->facts.replica[p->plan.target].blocked ||
+	        p->facts.replica[p->plan.target].severed) &&
 	    h->now - h->began <= HANDOVER_LISTED_MS) {
 		h->attempt.surveyed = 0;
 		return false;
@@ -341,6 +342,9 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	/* The replicas must not catch up with a master that has lost data in a restart. */
 	if (h->opt.kind != HANDOVER_AUTO && (!h->opt.force || f->master.restart != NULL))
 		h->opt.dead = f->master.restart != NULL;
+	/* A master that only its own node reaches cannot pass its last writes on. */
+	if (h->opt.force && h->opt.kind == HANDOVER_OPERATOR && f->master.unanswered)
+		h->opt.dead = true;
 	of_master = h->opt.dead && !h->opt.demoted ? 0 : HANDOVER_ASK_INFO;
 	actions = handover_ask(h, HANDOVER_SURVEY | of_master);
 	informed = handover_answered(h, of_master);

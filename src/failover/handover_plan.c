@@ -23,12 +23,33 @@ best_position(void)
 		const struct dataset *d = &r->data;
 
 		if (!r->answered || d->master || d->loading || r->unfit != NULL ||
-		    (r->priority == 0 && !r->blocked))
+		    (r->priority == 0 && !r->blocked) ||
+		    dataset_emptied(d, last.facts.end.keys, dataset_in_sync(d, &last.facts.end)))
 			continue;
 		if (best.at.history == 0 || dataset_compare(d, &best, 0) > 0)
 			best = *d;
 	}
 	return best.at;
+}
+
+static bool
+is_forced(const struct handover *h)
+{
+	return h->opt.force && h->opt.kind == HANDOVER_OPERATOR;
+}
+
+/*
+ * Finds out whether Sentinel would choose a replica despite a broken link. The time for which it
+ * has seen the master down does not count, even if that is hours.
+ */
+static void
+judge_link(const struct handover_facts *f, struct plan_replica *r)
+{
+	bool reset_unseen = !r->listed.linked && r->data.unlinked_s == INT32_MAX;
+
+	r->severed =
+	    r->answered && (plan_link_expired(&r->data, f->master.link_limit_ms) || reset_unseen);
+	r->listed.linked |= last.facts.seen_down && !r->severed;
 }
 
 /*
@@ -39,7 +60,9 @@ best_position(void)
 static void
 plan_for(const struct handover *h, const struct handover_facts *f)
 {
-	bool forced = h->opt.force && h->opt.kind == HANDOVER_OPERATOR;
+	bool unblocks = is_forced(h) || last.facts.restart != NULL;
+	bool relinks =
+	    h->opt.dead && (unblocks || f->master.released || f->master.tolerated.history != 0);
 
 	for (struct plan_replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
 	     r++) {
@@ -49,18 +72,23 @@ plan_for(const struct handover *h, const struct handover_facts *f)
 		 */
 		r->blocked |= h->steered != 0 && r->listed.run_id == h->steered &&
 		              (r->listed.priority == 0 || r->priority == 0);
-		/*
-		 * Count a replica with a broken link as one that Sentinel could choose. Sentinel
-		 * tolerates a broken link for as long as it has seen the master down, even for
-		 * hours.
-		 */
-		r->listed.linked |=
-		    last.facts.seen_down && (forced || f->master.tolerated.history != 0);
+		if (relinks)
+			judge_link(f, r);
 	}
-	if (forced || last.facts.restart != NULL)
-		plan_make_unblocking(&last.facts, &last.plan);
-	else
-		plan_make(&last.facts, &last.plan);
+	plan_make_unblocking(&last.facts, unblocks, &last.plan);
+}
+
+/* Plans for the best replica that is left. An emptied one is taken only if there is no other. */
+static void
+plan_last_resort(const struct handover *h, const struct handover_facts *f)
+{
+	/* The dead master will not complete a resynchronisation, and a promotion breaks it off. */
+	for (int i = 0; i < last.facts.n; i++)
+		last.facts.replica[i].data.syncing = false;
+	if (best_position().history == 0)
+		last.facts.end = (struct dataset_end){ 0 };
+	last.facts.needed = best_position();
+	plan_for(h, f);
 }
 
 /*
@@ -84,8 +112,7 @@ handover_plan(
 		last.facts.handover_follows = h->opt.kind == HANDOVER_AUTO;
 		last.facts.patient =
 		    h->step < HANDOVER_ASKED && h->now - h->began < PLAN_PATIENCE_MS;
-		if (!h->opt.force || strict)
-			last.facts.end = f->master.end;
+		last.facts.end = f->master.end;
 	} else if (!h->opt.force && h->lacked > last.facts.needed.offset) {
 		last.facts.needed.offset = h->lacked;
 	}
@@ -94,14 +121,17 @@ handover_plan(
 		last.facts.needed = f->master.promoted;
 		plan_for(h, f);
 	}
-	if (handover_plan_allows(&last) || strict ||
-	    (h->opt.dead && !h->opt.force && f->master.tolerated.history == 0))
+	if (handover_plan_allows(&last) || strict)
 		return &last;
-	if (h->opt.dead)
-		last.facts.needed = h->opt.force ? best_position() : f->master.tolerated;
-	else
+	if (!h->opt.dead) {
 		last.facts.needed.offset = h->opt.force ? 0 : h->lacked;
-	plan_for(h, f);
+		plan_for(h, f);
+	} else if (h->opt.force || f->master.released) {
+		plan_last_resort(h, f);
+	} else if (f->master.tolerated.history != 0) {
+		last.facts.needed = f->master.tolerated;
+		plan_for(h, f);
+	}
 	return &last;
 }
 

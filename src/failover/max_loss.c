@@ -23,6 +23,15 @@ is_unanswered(const struct view *v, const struct sentinel_ping *p)
 	       (p->waiting_ms > 0 && p->waiting_ms >= min_ms(UNANSWERED_MS, p->down_after_ms / 3));
 }
 
+/* Sentinel allows ten times its timeout, plus the time since s_down (sentinelSelectSlave()). */
+static svip_ms
+link_limit_ms(const struct view *v, const struct sentinel_ping *p, svip_ms now)
+{
+	svip_ms down_ms = v->down ? p->waiting_ms - p->down_after_ms + now - v->asked : 0;
+
+	return 10 * (svip_ms)p->down_after_ms + max_ms(down_ms, 0);
+}
+
 struct max_loss_master
 max_loss_master(
     const struct core *c, const struct instance *in, const struct sentinel_ping *ping, svip_ms now)
@@ -46,6 +55,9 @@ max_loss_master(
 		unanswered += is_unanswered(v, &ping[k]);
 		answered += !v->down && ping[k].waiting_ms == 0;
 		m.alive = max_ms(m.alive, v->asked - ping[k].pong_ms);
+		if (ping[k].down_after_ms > 0)
+			m.link_limit_ms =
+			    min_ms(m.link_limit_ms ?: SVIP_NEVER, link_limit_ms(v, &ping[k], now));
 		if (ping[k].quorum > 0 && ping[k].quorum < quorum)
 			quorum = ping[k].quorum;
 	}

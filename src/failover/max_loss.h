@@ -25,6 +25,8 @@ struct max_loss_master {
 	bool down;     /* a quorum of the Sentinels has had no answer for a while */
 	bool well;     /* it answers a majority */
 	svip_ms alive; /* when it last answered any Sentinel */
+	/* Some Sentinel would not choose a replica whose link has been down for longer; 0: unknown. */
+	svip_ms link_limit_ms;
 };
 
 /*

@@ -36,6 +36,7 @@ struct plan_replica {
 	bool steerable;          /* its svipd can give it priority 1 for one failover */
 	const char *unsteerable; /* why it is not steerable; may be NULL */
 	bool blocked;            /* its priority is 0 only because of max-data-loss */
+	bool severed; /* Sentinel passes it over, because its link has been down for too long */
 };
 
 struct plan_facts {
@@ -98,10 +99,17 @@ struct plan {
 void plan_make(const struct plan_facts *, struct plan *);
 
 /*
- * Like plan_make(), but the target may be a replica that has replica-priority 0 because of
- * max-data-loss. The verdict is then PLAN_STEER: giving the target priority 1 replaces the 0.
+ * Like plan_make(), but the target may be `severed` and, with `unblock`, `blocked`. The verdict is then PLAN_STEER:
+ * the target's node removes both obstacles when it is asked for priority 1.
  */
-void plan_make_unblocking(const struct plan_facts *, struct plan *);
+void plan_make_unblocking(const struct plan_facts *, bool unblock, struct plan *);
+
+/* Returns true if a replica's link has been down for about limit_ms or more, and that is not 0. */
+bool plan_link_expired(const struct dataset *, svip_ms limit_ms);
+
+/* What an operator can do about such a replica. */
+#define PLAN_RELINK                                                                                \
+	"on that replica, run REPLICAOF NO ONE and then REPLICAOF with the master's address and port, or SAVE and restart it; then try again"
 
 /*
  * Returns the replica that Sentinel will most probably choose, if the verdict is PLAN_GO.

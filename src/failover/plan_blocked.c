@@ -1,29 +1,37 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Plans a failover whose target may be a replica that has replica-priority 0 because of
- * max-data-loss. Must never allow the request while the target's priority is still 0: Sentinel
- * would refuse the request, or choose another replica.
+ * Plans a failover to a replica that Sentinel would pass over as it is. Must never allow the request
+ * before Sentinel has seen that change: it would refuse the request, or choose another replica.
  */
 #include "plan.h"
 
 /* The priority assumed in place of the 0. Only the replica's own node knows the original value. */
 enum { DEFAULT_PRIORITY = 100 };
 
+/* Sentinel does not mind a link that has never been up. Redis counts in whole seconds. */
+bool
+plan_link_expired(const struct dataset *d, svip_ms limit_ms)
+{
+	return limit_ms != 0 && d->unlinked_s > 0 && d->unlinked_s != INT32_MAX &&
+	       ((svip_ms)d->unlinked_s + 2) * 1000 > limit_ms;
+}
+
 void
-plan_make_unblocking(const struct plan_facts *f, struct plan *p)
+plan_make_unblocking(const struct plan_facts *f, bool unblock, struct plan *p)
 {
 	static struct plan_facts unblocked;
 
 	unblocked = *f;
 	for (struct plan_replica *r = unblocked.replica; r < unblocked.replica + f->n; r++) {
-		if (r->blocked)
+		if (r->blocked && unblock)
 			r->priority = r->listed.priority = DEFAULT_PRIORITY;
+		r->listed.linked |= r->severed;
 	}
 	plan_make(&unblocked, p);
 	if (p->verdict == PLAN_WAIT)
 		return;
-	if (p->target != -1 && f->replica[p->target].blocked && p->verdict != PLAN_TWICE &&
-	    p->verdict != PLAN_UNLISTED) {
+	if (p->target != -1 && (f->replica[p->target].blocked || f->replica[p->target].severed) &&
+	    p->verdict != PLAN_TWICE && p->verdict != PLAN_UNLISTED) {
 		p->verdict = PLAN_STEER;
 		p->culprit = p->target;
 		return;

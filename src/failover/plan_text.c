@@ -7,6 +7,12 @@
 #include "util/text.h"
 
 static const char *
+exclusion_text(const struct plan_replica *r)
+{
+	return r->blocked ? "max-data-loss has blocked it" : plan_excluded(&r->listed) ?: "its priority is 0";
+}
+
+static const char *
 flaw_text(const struct plan_facts *f, const struct plan *p, int i)
 {
 	const struct plan_replica *r = &f->replica[i];
@@ -19,8 +25,7 @@ flaw_text(const struct plan_facts *f, const struct plan *p, int i)
 		    dataset_reach(&f->replica[p->target].data, f->needed.history) -
 		        dataset_reach(&r->data, f->needed.history));
 	case FLAW_EXCLUDED:
-		return text_of(
-		    "cannot be promoted: %s", plan_excluded(&r->listed) ?: "its priority is 0");
+		return text_of("cannot be promoted: %s", exclusion_text(r));
 	case FLAW_SILENT:
 		return "does not answer";
 	case FLAW_DISCONNECTED:
@@ -83,10 +88,14 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 		return f->n == 0 ? "Sentinel knows of no replica"
 		                 : text_of("none of %d replica%s could be chosen: %s: %s", f->n,
 		                       f->n == 1 ? "" : "s", text_host(&f->replica[0].listed.host),
-		                       plan_excluded(&f->replica[0].listed));
+		                       exclusion_text(&f->replica[0]));
 	case PLAN_NONE_ELIGIBLE:
 		return text_of("no replica is eligible: %s", culprit_text(f, p));
 	case PLAN_STEER:
+		if (f->replica[p->target].severed)
+			return text_of(
+			    "Sentinel passes over %s, which has lost its master too long ago",
+			    text_host(&f->replica[p->target].listed.host));
 		return f->replica[p->target].blocked
 		           ? text_of(
 		                 "Sentinel still sees the priority 0 that max-data-loss has given %s",
@@ -116,11 +125,39 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 	return "Sentinel can choose only an eligible replica";
 }
 
+static bool
+is_any_loading(const struct plan_facts *f)
+{
+	for (int i = 0; i < f->n; i++) {
+		if (f->replica[i].data.loading)
+			return true;
+	}
+	return false;
+}
+
+static bool
+has_priority_0(const struct plan_facts *f)
+{
+	for (int i = 0; i < f->n; i++) {
+		if (!f->replica[i].listed.down && f->replica[i].listed.priority == 0 &&
+		    !f->replica[i].blocked)
+			return true;
+	}
+	return false;
+}
+
 const char *
 plan_next(const struct plan_facts *f, const struct plan *p)
 {
 	bool unfit = p->culprit != -1 && p->flaw[p->culprit] == FLAW_UNFIT;
 
+	if (p->target == -1 && f->data_first && is_any_loading(f))
+		return "try again when the replica has loaded its data; one that was loading from the dead master gives up after repl-timeout, or when you restart it";
+	if (p->verdict == PLAN_STEER && f->replica[p->target].severed)
+		return PLAN_RELINK;
+	if ((p->verdict == PLAN_STEER && f->replica[p->target].blocked) ||
+	    (p->verdict == PLAN_NO_REPLICA && f->data_first && has_priority_0(f)))
+		return "if you accept the loss of what it lacks, run CONFIG SET replica-priority 100 on the best replica, then try again in 10 s";
 	if (p->verdict == PLAN_STEER)
 		return "see the log of svipd on the node whose replica did not get priority 1";
 	if (p->verdict == PLAN_TWICE)

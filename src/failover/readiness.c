@@ -224,13 +224,19 @@ readiness_check_sync(
 static bool
 refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
+	bool blocked = false;
+
+	for (int node = 0; node < f->n_nodes; node++)
+		blocked |= f->node[node].blocks;
 	return readiness_refuse(v, "no-replica",
 	    text_of(
 	        "a failover would fail: Sentinel %s lists no replica that is up and may be promoted",
 	        text_host(s->host)),
-	    text_of(
-	        "start a replica, or give one a replica-priority above 0; on that Sentinel: SENTINEL REPLICAS %s",
-	        text_shell(f->name)));
+	    blocked
+	        ? "max-data-loss blocks a replica until it has caught up; on that replica: INFO replication, and the log of Redis"
+	        : text_of(
+	              "start a replica, or give one a replica-priority above 0; on that Sentinel: SENTINEL REPLICAS %s",
+	              text_shell(f->name)));
 }
 
 /*

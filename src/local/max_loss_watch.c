@@ -16,7 +16,7 @@ static struct watch {
 	struct max_loss_block block;
 	struct record_replica own; /* from the last INFO */
 	svip_ms polled;
-	bool asking;
+	bool asking, released;
 	bool refused; /* Redis has answered the last INFO with an error */
 } watches[SVIP_INSTANCES_MAX];
 
@@ -94,6 +94,23 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		on_change();
 }
 
+static void
+turn_off(int s)
+{
+	struct watch *w = &watches[s];
+	bool released = w->block.behind || w->released;
+
+	max_loss_watch_forget(s);
+	if (released && !max_loss_watch_master(s).well)
+		*w = (struct watch){ .released = true, .polled = SVIP_LONG_AGO };
+}
+
+bool
+max_loss_watch_released(int s)
+{
+	return watches[s].released;
+}
+
 bool
 max_loss_watch_blocks(int s, void (*changed)(void))
 {
@@ -101,9 +118,10 @@ max_loss_watch_blocks(int s, void (*changed)(void))
 	svip_ms now = clock_ms();
 
 	if (max_loss_watch_bound(s) == 0) {
-		max_loss_watch_forget(s);
+		turn_off(s);
 		return false;
 	}
+	w->released = false;
 	on_change = changed;
 	if (!w->asking && (w->polled == 0 || now - w->polled >= DATASET_POLL_MS)) {
 		w->asking = sample_request(s, w->polled, on_info) == 0;

@@ -24,6 +24,9 @@ struct max_loss_master max_loss_watch_master(int instance);
  */
 bool max_loss_watch_blocks(int instance, void (*changed)(void));
 
+/* Returns true if max-data-loss was turned off during a block, and no master has answered since. */
+bool max_loss_watch_released(int instance);
+
 /* Continues a block that an earlier svipd process has begun. */
 void max_loss_watch_resume(int instance);
 

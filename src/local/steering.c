@@ -14,6 +14,7 @@
 #include "os/log.h"
 #include "priority_store.h"
 #include "redis/redis_server.h"
+#include "relink.h"
 #include "sample.h"
 
 enum {
@@ -277,6 +278,8 @@ advance(int s, svip_ms now)
 
 	f = gather(s, now);
 	t->wanted = f.requested || f.block;
+	if (f.requested && !f.failing && sample_of(s)->run_id != 0)
+		relink_check(s, f.request_epoch);
 	if (perform(s, priority_next(&t->priority, &f, now)) != 0)
 		finish(s, PRIORITY_LOST, 0, "");
 	if (priority_to_store(&t->priority, &stored))

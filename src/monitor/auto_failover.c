@@ -13,6 +13,7 @@
 #include "former_master.h"
 #include "ipc/tally.h"
 #include "local/auto_failover_share.h"
+#include "local/max_loss_watch.h"
 #include "net/tcp_probe.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -200,7 +201,7 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
 		.expedite_ms = d->set->expedite_ms,
 		.paused = auto_failover_paused(),
-		.bounded = d->slot[s].conf->max_loss_ms != 0,
+		.bounded = d->slot[s].conf->max_loss_ms != 0 || max_loss_watch_released(s),
 		.busy = failover_busy(s, &a->trigger),
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.redis_withheld = a->withheld || restart_check_running(s),

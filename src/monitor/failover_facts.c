@@ -40,14 +40,19 @@ failover_facts_names_me(int s, int k, uint64_t epoch, svip_ms now)
 	       v->asked > now - d->core.conf.terms.lease_ms;
 }
 
-bool
-failover_facts_is_master(int s)
+static bool
+is_confirmed(int s)
 {
 	const struct core *c = &context_get()->core;
 
-	return context_holds(s) ||
-	       (core_confirmations(c, s, clock_ms(), &(uint64_t){ 0 }) >= core_majority(c) &&
-	           !c->conf.observe);
+	return core_confirmations(c, s, clock_ms(), &(uint64_t){ 0 }) >= core_majority(c) &&
+	       !c->conf.observe;
+}
+
+bool
+failover_facts_is_master(int s)
+{
+	return context_holds(s) || is_confirmed(s);
 }
 
 struct failover_subject
@@ -60,7 +65,7 @@ failover_facts_subject(int s, bool force)
 	bool dead = force && m.down;
 	bool orphan = !dead && orphan_is_master(c, d->set, &d->slot[s], s, clock_ms());
 
-	if ((!dead && !orphan) || c->conf.observe || failover_facts_is_master(s))
+	if ((!dead && !orphan) || c->conf.observe || is_confirmed(s))
 		return (struct failover_subject){ .cause.kind = TRIGGER_NONE };
 	/*
 	 * Mark Sentinel's own failover as overdue, so that a forced handover does not wait for it.
@@ -144,6 +149,7 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS &&
 	    !d->slot[s].redis_loading)
 		m->promoted = a->promoted.position;
+	m->released = max_loss_watch_released(s) && trigger_overdue(&a->trigger, now);
 	if (t->kind != TRIGGER_REDIS_RESTARTED)
 		m->tolerated =
 		    max_loss_needed(&a->positions, t->epoch, t->alive, max_loss_watch_bound(s));
@@ -253,6 +259,7 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
+	const struct max_loss_master seen = max_loss_watch_master(s);
 	svip_ms now = clock_ms();
 
 	*f = (struct handover_facts){ .majority = core_majority(&d->core),
@@ -265,6 +272,8 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 		.attach_ms = d->set->mover_timeout_ms };
 	f->master.state = text_of("%s, %s", core_state_word(in->state),
 	    d->core.conf.observe ? "observe is on" : core_reason_word(in->reason));
+	f->master.unanswered = seen.down;
+	f->master.link_limit_ms = seen.link_limit_ms;
 	if (!subject->remote)
 		read_local_redis(s, &f->master);
 	if (subject->host.port == 0)

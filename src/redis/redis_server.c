@@ -293,6 +293,18 @@ redis_server_demote(struct redis_server *set, int instance, const struct svip_ho
 	    RCONN_WORDS("REPLICAOF", master->name, port), on_replicaof, false);
 }
 
+int
+redis_server_relink(struct redis_server *set, int instance, const struct svip_host *master)
+{
+	struct rconn *conn = set->link[instance].keep.conn;
+	char port[8];
+
+	snprintf(port, sizeof(port), "%u", master->port);
+	return rconn_command(conn, RCONN_WORDS("REPLICAOF", "NO", "ONE"), on_ignored, 0)
+	           ?: rconn_ask(
+	                  conn, RCONN_WORDS("REPLICAOF", master->name, port), on_replicaof, true);
+}
+
 void
 redis_server_drop_clients(struct redis_server *set, int instance)
 {

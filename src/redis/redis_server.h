@@ -105,6 +105,11 @@ int redis_server_info(
  * -ENOTCONN or -ENOBUFS.
  */
 int redis_server_demote(struct redis_server *, int instance, const struct svip_host *master);
+/*
+ * Detaches a replica from this master and attaches it again, in one write. It keeps its data, gets a
+ * new replication id, and forgets since when its link is down. Returns 0, -ENOTCONN or -ENOBUFS.
+ */
+int redis_server_relink(struct redis_server *, int instance, const struct svip_host *master);
 
 /* Closes the connections of all other clients, Sentinels among them, and so discards the commands
  * that a pause has held back. This is only queued: it is sent with the next command. */

@@ -176,6 +176,7 @@ STORY(status_promises_no_failover_only_while_the_sentinels_show_priority_0)
 	start(.conf = BOUND);
 	fall_behind(25000);
 	SAYS(svipctl_status(A), "no replica is within max-data-loss*there would be no failover");
+	never("give one a replica-priority");
 	tell_redis(B, "CONFIG SET replica-priority 100");
 	run(15000);
 	SAYS(svipctl_status(A), "no replica is within max-data-loss*may promote one");
@@ -383,6 +384,7 @@ SWEEP_BY(a_forced_handover_promotes_the_best_replica_from_any_node, 0, 120000, 1
 	svipctl(C, "handover mymaster force");
 	expect(5000, "host.B takes the VIP");
 	run(15000);
+	never("svipd.? > redis.?: REPLICAOF NO ONE");
 	CHECK(healthy() && is_restored(B) && is_restored(C));
 }
 
@@ -419,6 +421,124 @@ SWEEP_BY(a_reload_that_raises_or_removes_the_bound_ends_the_block, 0, 1, 1)
 		reconfigure(host, false, at == 0 ? "" : "max-data-loss = 1m");
 	run(3000);
 	CHECK(world->redis[B].priority != 0 && world->redis[C].priority != 0);
-	if (at == 1)
-		expect(32000, "host.B takes the VIP");
+	expect(32000, "host.B takes the VIP");
+}
+
+#define RELINK "svipd.? > redis.?: REPLICAOF NO ONE"
+
+/* The replicas lost the master more than ten times down-after-milliseconds before it died. */
+static void
+start_long_broken(const char *conf)
+{
+	start(.conf = conf, .down_after_ms = 6000);
+	lock_out(C, true);
+	run(2000);
+	lock_out(B, true);
+	run(65000);
+	power_off(A);
+	lock_out(B, false);
+	lock_out(C, false);
+	mark();
+}
+
+/* at 0: before Sentinel's timeout; 1: after it; 2: with full disks; 3: without the key. */
+SWEEP_BY(a_forced_handover_works_however_long_replication_was_broken, 0, 3, 1)
+{
+	start_long_broken(at == 3 ? "" : BOUND);
+	run(at == 0 ? 3500 : 20000);
+	fill_disk(B, at == 2);
+	never(RELINK);
+	svipctl(C, "handover mymaster force");
+	expect(8000, "host.B takes the VIP");
+	fill_disk(B, false);
+	run(20000);
+	CHECK(count(RELINK) == 1 && healthy() && is_restored(B) && is_restored(C));
+}
+
+STORY(a_forced_handover_works_after_the_sentinels_have_restarted)
+{
+	start_blocked(180000);
+	run(130000);
+	for (int host = B; host <= C; host++) {
+		crash_sentinel(host);
+		start_sentinel(host);
+	}
+	run(12000);
+	SAYS(svipctl_handover(C, "force"), SUCCESS);
+	CHECK(holder() == B);
+}
+
+STORY(a_forced_handover_that_may_not_reset_the_link_prints_steps_that_work)
+{
+	start_long_broken(BOUND);
+	refuse(B, REDIS_PORT, BY_SVIPD, "REPLICAOF", NOPERM);
+	run(20000);
+	SAYS(svipctl_handover(C, "force"), "run REPLICAOF NO ONE and then REPLICAOF with");
+	tell_redis(B, "REPLICAOF NO ONE");
+	tell_redis(B, "REPLICAOF 10.0.0.11 6379");
+	run(3000);
+	SAYS(svipctl_handover(C, "force"), SUCCESS);
+	CHECK(holder() == B);
+}
+
+STORY(a_limit_above_a_long_breakage_allows_the_failover)
+{
+	start_long_broken("max-data-loss = 5m");
+	expect(25000, "host.B takes the VIP");
+}
+
+STORY(a_master_that_returns_empty_after_a_long_time_is_replaced)
+{
+	start_long_broken(BOUND);
+	run(20000);
+	power_on(A, EMPTY);
+	expect(20000, "host.B takes the VIP");
+	BETWEEN(lost_writes(), 1, 6600);
+}
+
+/* The worse replica's node is first. at 0: by reloads; 1: by restarts of svipd. */
+SWEEP_BY(removing_the_key_promotes_the_best_replica, 0, 1, 1)
+{
+	start_long_broken(BOUND);
+	for (int host = C; host >= B; host--) {
+		run(30000);
+		never(FAILOVER);
+		if (at == 1)
+			kill_svipd(host);
+		reconfigure(host, false, "");
+		if (at == 1)
+			start_svipd(host);
+	}
+	expect(20000, "host.B takes the VIP");
+}
+
+STORY(a_forced_handover_promotes_a_replica_in_mid_resynchronisation)
+{
+	start(.conf = BOUND);
+	for (int host = C; host >= B; host--) {
+		world->redis[host].transfer_ms = 60000;
+		lock_out(host, true);
+		run(1000);
+	}
+	overflow_backlog(A);
+	lock_out(B, false);
+	lock_out(C, false);
+	run(12000);
+	power_off(A);
+	run(5000);
+	SAYS(svipctl_handover(C, "force"), SUCCESS);
+	CHECK(holder() == B);
+}
+
+/* Odd: the master holds the VIP by consent. From 2 on, its port rejects instead of dropping. */
+SWEEP_BY(a_forced_handover_replaces_a_master_that_only_its_own_node_reaches, 0, 3, 1)
+{
+	start(.conf = BOUND);
+	fall_behind(12000);
+	filter_redis_port(A, at < 2 ? PORT_DROPS : PORT_REJECTS);
+	run(at % 2 ? 45000 : 5000);
+	CHECK(holder() == A);
+	mend_replication();
+	svipctl(A, "handover mymaster force");
+	expect(16000, "host.B takes the VIP");
 }

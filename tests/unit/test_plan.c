@@ -208,11 +208,11 @@ a_blocked_replica_is_a_target_only_on_request_and_by_steering(void **state)
 	r[1].priority = r[1].listed.priority = 0;
 	plan_make(&f, &p);
 	assert_int_equal(p.verdict, PLAN_NONE_ELIGIBLE);
-	plan_make_unblocking(&f, &p);
+	plan_make_unblocking(&f, true, &p);
 	assert_true(p.verdict == PLAN_STEER && p.target == 1);
 	assert_non_null(strstr(plan_text(&f, &p), "max-data-loss"));
 	has(0, A, 950);
-	plan_make_unblocking(&f, &p);
+	plan_make_unblocking(&f, true, &p);
 	assert_true(p.verdict == PLAN_GO && p.choices == 1);
 }
 

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Sentinel never chooses a replica whose link broke more than ten times down-after-milliseconds
+ * before the master failed. This module makes the local replica forget that time.
+ */
+#ifndef LOCAL_RELINK_H
+#define LOCAL_RELINK_H
+
+#include <svip/types.h>
+
+/* Call it regularly while a node wants the local Redis to replace the master of this epoch. */
+void relink_check(int instance, uint64_t epoch);
+
+#endif
