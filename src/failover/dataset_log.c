@@ -190,10 +190,25 @@ dataset_log_locate(const struct dataset_log *log, const struct position *p, svip
 	return found;
 }
 
+bool
+dataset_log_covers(const struct dataset_log *log, const struct dataset_cutoff *cutoff)
+{
+	return log->n > 0 && cutoff->missing != SVIP_NEVER && nth(log, 0)->at < cutoff->missing;
+}
+
+void
+dataset_log_discard(struct dataset_log *log, const struct dataset_cutoff *cutoff)
+{
+	if (cutoff->missing >= log->since)
+		return;
+	log->lost_from = cutoff->missing;
+	log->lost_to = log->since;
+}
+
 svip_ms
 dataset_log_lack(const struct dataset_log *log, const struct dataset_cutoff *cutoff)
 {
-	svip_ms missing = cutoff->missing;
+	svip_ms missing = cutoff->missing, last, lost_ms;
 
 	for (int i = 0; i < count(log) && missing == SVIP_NEVER; i++) {
 		if (nth(log, i)->written != SVIP_LONG_AGO && nth(log, i)->written >= cutoff->until)
@@ -201,5 +216,7 @@ dataset_log_lack(const struct dataset_log *log, const struct dataset_cutoff *cut
 	}
 	if (missing == SVIP_NEVER || log->n == 0)
 		return 0;
-	return max_ms(log->sample[log->n - 1].written - missing, 0);
+	last = log->sample[log->n - 1].written;
+	lost_ms = min_ms(last, log->lost_to) - max_ms(missing, log->lost_from);
+	return max_ms(last - missing - max_ms(lost_ms, 0), 0);
 }

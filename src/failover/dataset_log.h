@@ -37,9 +37,10 @@ struct dataset_log {
 	/* The latest sample's epoch and history, and the time of the first sample that has them. */
 	uint64_t epoch, history;
 	svip_ms since;
-	uint64_t keys;           /* see dataset_log_keys() */
-	svip_ms counted;         /* the time of the last sample whose writes were counted */
-	uint64_t changes, saves; /* of the latest sample; 0 if it came from a peer */
+	uint64_t keys;              /* see dataset_log_keys() */
+	svip_ms counted;            /* the time of the last sample whose writes were counted */
+	uint64_t changes, saves;    /* of the latest sample; 0 if it came from a peer */
+	svip_ms lost_from, lost_to; /* a failover has discarded the writes between these times */
 	int n, n_older;
 	/* The latest samples of this epoch and history, and all earlier ones; the oldest first. */
 	struct dataset_sample sample[DATASET_SAMPLES], older[DATASET_OLDER];
@@ -91,7 +92,16 @@ struct dataset_cutoff {
 bool dataset_log_locate(
     const struct dataset_log *, const struct position *, svip_ms now, struct dataset_cutoff *);
 
-/* Returns a lower bound on the time from the first write that a replica lacks to the last write. */
+/* Returns true if the samples reach back to before the first write that a replica lacks. */
+bool dataset_log_covers(const struct dataset_log *, const struct dataset_cutoff *);
+
+/* Notes that the present master had this cutoff as a replica, so nobody lacks what it has lost. */
+void dataset_log_discard(struct dataset_log *, const struct dataset_cutoff *);
+
+/*
+ * Returns a lower bound on the time from the first write that a replica lacks to the last write,
+ * less the time that was last discarded.
+ */
 svip_ms dataset_log_lack(const struct dataset_log *, const struct dataset_cutoff *);
 
 #endif

@@ -138,14 +138,18 @@ trace_unknown(struct max_loss_trace *t, bool sampled, const struct max_loss_repl
 }
 
 struct max_loss_lack
-max_loss_measure(struct max_loss_trace *t, const struct dataset_log *log,
-    const struct max_loss_master *m, const struct max_loss_replica *r, svip_ms now)
+max_loss_measure(struct max_loss_trace *t, struct dataset_log *log, const struct max_loss_master *m,
+    const struct max_loss_replica *r, svip_ms now)
 {
 	bool emptied = is_emptied(t, dataset_log_keys(log), r);
 
+	if (t->seen && now - t->at < HEARD_MS && r->data.master &&
+	    r->data.at.history == log->history)
+		dataset_log_discard(log, &t->cutoff);
 	if (!dataset_log_locate(log, &r->data.at, now, &t->cutoff))
 		trace_unknown(t, is_sampled(log, m), r, now);
 	t->seen = true;
+	t->at = now;
 	t->keys = r->data.keys;
 	if (!r->data.loading)
 		t->offset = r->data.at.offset;
@@ -196,9 +200,8 @@ follows_unsampled(struct max_loss_block *b, const struct dataset_log *log,
 }
 
 void
-max_loss_judge(struct max_loss_block *b, const struct dataset_log *log,
-    const struct max_loss_master *m, const struct max_loss_replica *r, svip_ms bound_ms,
-    svip_ms now)
+max_loss_judge(struct max_loss_block *b, struct dataset_log *log, const struct max_loss_master *m,
+    const struct max_loss_replica *r, svip_ms bound_ms, svip_ms now)
 {
 	struct max_loss_lack lack = max_loss_measure(&b->trace, log, m, r, now);
 	struct position in_sync = dataset_log_needed(log, m->epoch, m->alive);
@@ -215,6 +218,10 @@ max_loss_judge(struct max_loss_block *b, const struct dataset_log *log,
 	    (b->within &&
 	        (dataset_contains(&r->data, &in_sync) || m->down || bound_ms > b->bound_ms)))
 		b->behind = false;
+	/* The new master may lack the same writes, so decide afresh if the samples allow that. */
+	if (b->lost_to != log->lost_to && dataset_log_covers(log, &b->trace.cutoff))
+		b->behind = false;
+	b->lost_to = log->lost_to;
 	max_loss_adopt(b, &lack, bound_ms, now);
 	if (b->within || !b->behind)
 		b->lack = (struct max_loss_lack){ .ms = 0 };

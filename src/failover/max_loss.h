@@ -56,6 +56,7 @@ struct max_loss_replica {
 /* What is remembered of a Redis, because a restart can erase its offset. All zero: nothing. */
 struct max_loss_trace {
 	bool seen;
+	svip_ms at;            /* when it was last seen */
 	bool reloaded;         /* it may have replaced its data since its link was last up */
 	uint64_t offset, keys; /* as it has last reported them */
 	struct dataset_cutoff cutoff;
@@ -66,8 +67,11 @@ struct max_loss_lack {
 	svip_ms ms;      /* as from dataset_log_lack() */
 };
 
-/* Compares a Redis with the samples of the master, and updates its trace. */
-struct max_loss_lack max_loss_measure(struct max_loss_trace *, const struct dataset_log *,
+/*
+ * Compares a Redis with the samples of the master, and updates its trace. If it has just become that
+ * master, the writes that it lacked are discarded from the samples.
+ */
+struct max_loss_lack max_loss_measure(struct max_loss_trace *, struct dataset_log *,
     const struct max_loss_master *, const struct max_loss_replica *, svip_ms now);
 
 bool max_loss_exceeds(const struct max_loss_lack *, svip_ms bound_ms);
@@ -81,6 +85,7 @@ struct max_loss_block {
 	struct max_loss_lack lack; /* all zero if only an earlier svipd process knew that */
 	svip_ms measured;          /* when `lack` was found */
 	bool within;               /* this node's samples show that it is within the limit */
+	svip_ms lost_to;           /* of the samples, at the last judgement */
 	struct max_loss_trace trace;
 	/* Since when, and from which offset, it follows a master of which there are no samples. */
 	svip_ms follows_since;
@@ -88,8 +93,8 @@ struct max_loss_block {
 };
 
 /* Begins or ends the block, by a new INFO of the local Redis. */
-void max_loss_judge(struct max_loss_block *, const struct dataset_log *,
-    const struct max_loss_master *, const struct max_loss_replica *, svip_ms bound_ms, svip_ms now);
+void max_loss_judge(struct max_loss_block *, struct dataset_log *, const struct max_loss_master *,
+    const struct max_loss_replica *, svip_ms bound_ms, svip_ms now);
 
 /* Begins the block if a peer's measurement of that INFO calls for it. It never ends one. */
 void max_loss_adopt(

@@ -50,7 +50,7 @@ max_loss_watch_master(int s)
 	return max_loss_master(&d->core, &d->core.inst[s], ping, clock_ms());
 }
 
-static const struct dataset_log *
+static struct dataset_log *
 log_of(int s)
 {
 	return &context_get()->slot[s].auto_failover.positions;

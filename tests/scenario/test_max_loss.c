@@ -542,3 +542,21 @@ SWEEP_BY(a_forced_handover_replaces_a_master_that_only_its_own_node_reaches, 0, 
 	svipctl(A, "handover mymaster force");
 	expect(16000, "host.B takes the VIP");
 }
+
+/* C is so much further behind than B, and cannot follow B either. */
+SWEEP_BY(writes_that_a_forced_handover_has_discarded_block_nobody, 1000, 9000, 8000)
+{
+	start(.conf = BOUND);
+	lock_out(C, true);
+	run(at);
+	lock_out(B, true);
+	run(12000);
+	power_off(A);
+	run(5000);
+	svipctl(B, "handover mymaster force");
+	expect(8000, "host.B takes the VIP");
+	run(2000);
+	CHECK(at < 6000 ? is_restored(C) : is_blocked(C));
+	run(5000);
+	CHECK(is_blocked(C));
+}
