@@ -247,8 +247,8 @@ struct handover {
 	/*
 	 * The options given to handover_begin(), with two later changes. `force` is set if svipd is
 	 * stopping and has run out of time. `dead` is set if the handover is forced and the master
-	 * does not answer.
-	 */
+	 * does not answer, and while the master has less data than a replica.
+ */
 	struct handover_options opt;
 	enum handover_step step;
 	const char *error; /* error code, once it has failed */

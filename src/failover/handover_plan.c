@@ -109,7 +109,7 @@ handover_plan(
 	if (h->opt.dead) {
 		last.facts.needed = f->master.needed;
 		last.facts.restart = f->master.restart;
-		last.facts.handover_follows = h->opt.kind == HANDOVER_AUTO;
+		last.facts.handover_follows = f->auto_failover && !h->opt.force;
 		last.facts.patient =
 		    h->step < HANDOVER_ASKED && h->now - h->began < PLAN_PATIENCE_MS;
 		last.facts.end = f->master.end;

@@ -92,7 +92,7 @@ admit_unfit(const struct plan_facts *f, struct plan *p)
 			best = r;
 	}
 	for (int i = 0; i < f->n && successor; i++) {
-		if (p->flaw[i] == FLAW_UNFIT &&
+		if (p->flaw[i] == FLAW_UNFIT && !f->replica[i].dead_end &&
 		    (best == NULL || compare(f, &f->replica[i], best) > 0))
 			p->flaw[i] = FLAW_NONE;
 	}

@@ -31,6 +31,7 @@ struct plan_replica {
 	uint64_t rated_offset;
 	const char *unfit;       /* why its node could not hold the VIP; NULL: it could */
 	bool outside;            /* it is unfit because it runs on no node */
+	bool dead_end;           /* if it is unfit: no handover would follow its promotion */
 	bool disconnected;       /* its master is alive, but it is not connected to it */
 	bool disk_error;         /* it can't write its snapshot or its append-only file */
 	bool steerable;          /* its svipd can give it priority 1 for one failover */

@@ -610,17 +610,24 @@ shows_late(enum trigger_kind kind)
 	return kind >= TRIGGER_CLIENTS_BLOCKED && trigger_master_lives(kind);
 }
 
+static bool
+has_died(enum trigger_kind kind)
+{
+	return !trigger_master_lives(kind) && kind != TRIGGER_REDIS_REPLICA;
+}
+
 svip_ms
 trigger_back_off_end(const struct trigger *t)
 {
 	/*
 	 * Allow a second failover at once, because Sentinel may have chosen a node that cannot
-	 * hold; but not for faults that only clients notice. A dead master is always replaced.
+	 * hold; but not for faults that only clients notice. A dead master is always replaced,
+ * and so is its successor, which may have been chosen for its data alone.
 	 */
 	int excess = t->futile - (shows_late(t->kind) ? 1 : 2);
 	svip_ms ms = TRIGGER_BACK_OFF_MS;
 
-	if (excess < 0 || (!trigger_master_lives(t->kind) && t->kind != TRIGGER_REDIS_REPLICA))
+	if (excess < 0 || has_died(t->kind) || has_died(t->last.kind))
 		return SVIP_LONG_AGO;
 	while (excess-- > 0 && ms < TRIGGER_BACK_OFF_MAX_MS)
 		ms *= 2;

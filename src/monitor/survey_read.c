@@ -154,6 +154,9 @@ read_nodes(const struct reading *r)
 		n->mover_fails = p != c->conf.self && movers_peer_fails(s, p);
 		n->unfit = n->unfit ?: track_failing(s, p);
 		n->unfit = n->unfit ?: all_unfit(c);
+		n->dead_end =
+		    all_unfit(c) != NULL ||
+		    (p != c->conf.self && (c->peer[p].observe || (n->silent && r->to->vip_blind)));
 		n->unsteerable = steering_unable(s, p);
 		n->blocks = steering_blocks(s, p);
 		n->config_renamed = (steering_share_flags(s, p) & STEERING_RENAMED) != 0;
@@ -434,6 +437,7 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 	if (f.hold_writes && d->slot[s].trouble->writes_error[0] != '\0')
 		f.pause_error = d->slot[s].trouble->writes_error;
 	f.tried_ms = -1;
+	f.vip_blind = d->slot[s].auto_failover.blind;
 	read_nodes(&r);
 	for (int k = 0; k < f.n_sentinels; k++)
 		read_sentinel(&r, k);
