@@ -151,8 +151,8 @@ struct handover_facts {
 		bool gone;           /* it refuses connections */
 		bool may_demote;     /* it permits REPLICAOF */
 		bool may_return;     /* only its Redis is down, and a restart would serve clients */
-		bool
-		    coming_back; /* and it persists its data, and is loading it or may start soon */
+		bool starting;       /* and it persists its data, and has not been down for long */
+		bool loading, aof;   /* and it is loading its data; from an append-only file */
 		bool follows_itself; /* it replicates its own address or the VIP */
 		/*
 		 * What a replica must have to replace a master that accepts no writes; see struct
@@ -189,7 +189,8 @@ struct handover_facts {
 		const char *unattached;
 	} successor;
 	enum handover_failover failover;
-	bool pending; /* a requested failover is still being waited for (followup.h) */
+	bool sentinel_soon; /* any more waiting would leave the choice of replica to Sentinel */
+	bool pending;       /* a requested failover is still being waited for (followup.h) */
 	/* Why this handover's request can no longer move the master (followup.h); NULL: it can. */
 	const char *given_up;
 	/* The replies of the Sentinels and replicas; NULL if they are not being queried yet. */
@@ -256,6 +257,7 @@ struct handover {
 	bool lacking;      /* Sentinel could choose a replica that lacks data */
 	uint64_t epoch;    /* of the master */
 	svip_ms now, began, step_began, limit;
+	svip_ms lived; /* when the master was last checked as one that is not `dead` */
 	/*
 	 * The deadline for waiting for the moment at which Sentinel fails over fastest (moment.h);
 	 * 0 if that wait has not begun.

@@ -5,6 +5,7 @@
  */
 #include "handover_in.h"
 
+#include "dataset_log.h"
 #include "util/text.h"
 
 enum {
@@ -180,9 +181,16 @@ static bool
 check_return(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
 	const struct plan_replica *target = &p->facts.replica[p->plan.target];
-	bool in_sync = dataset_in_sync(&target->data, &f->master.end);
+	const struct handover_master *m = &f->master;
+	bool in_sync = dataset_in_sync(&target->data, &m->end);
+	/* A snapshot is hardly newer than a replica that was linked, and lacks only a moment. */
+	bool nearly =
+	    dataset_in_sync(&target->data, &(struct dataset_end){ .written = m->needed,
+	                                       .fault_ms = m->end.fault_ms + DATASET_LAG_MS });
+	bool coming_back =
+	    (m->starting && !f->sentinel_soon) || (m->loading && (m->aof || !nearly));
 
-	if (!f->master.coming_back || (in_sync && target->unfit == NULL))
+	if (!coming_back || (in_sync && target->unfit == NULL))
 		return true;
 	return handover_fail(h, "start the master's Redis again",
 	    "the best replica, %s, %s; the master gets %d s to restart, and the time to load its data",
@@ -345,6 +353,8 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	/* A master that only its own node reaches cannot pass its last writes on. */
 	if (h->opt.force && h->opt.kind == HANDOVER_OPERATOR && f->master.unanswered)
 		h->opt.dead = true;
+	if (!h->opt.dead)
+		h->lived = h->now;
 	of_master = h->opt.dead && !h->opt.demoted ? 0 : HANDOVER_ASK_INFO;
 	actions = handover_ask(h, HANDOVER_SURVEY | of_master);
 	informed = handover_answered(h, of_master);

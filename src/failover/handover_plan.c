@@ -110,8 +110,8 @@ handover_plan(
 		last.facts.needed = f->master.needed;
 		last.facts.restart = f->master.restart;
 		last.facts.handover_follows = f->auto_failover && !h->opt.force;
-		last.facts.patient =
-		    h->step < HANDOVER_ASKED && h->now - h->began < PLAN_PATIENCE_MS;
+		last.facts.patient = h->step < HANDOVER_ASKED && !f->sentinel_soon &&
+		                     h->now - max_ms(h->began, h->lived) < PLAN_PATIENCE_MS;
 		last.facts.end = f->master.end;
 	} else if (!h->opt.force && h->lacked > last.facts.needed.offset) {
 		last.facts.needed.offset = h->lacked;

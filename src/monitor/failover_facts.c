@@ -17,6 +17,9 @@
 #include "util/text.h"
 #include "vip/vip.h"
 
+/* One more attempt, and the time until Sentinel is sure to see a new priority. */
+enum { STEERING_MS = 1500 };
+
 /*
  * Returns true if Sentinel k can be asked to fail over: it is connected, and its failover-timeout
  * is not still lowered from a cancellation, which would make it abort halfway.
@@ -130,6 +133,7 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	const struct trigger *t = &subject->cause;
 	struct handover_master *m = &f->master;
 	svip_ms alive = t->alive;
+	int soon = 0;
 
 	m->epoch = t->epoch;
 	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&a->trigger, now);
@@ -141,9 +145,10 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 		dataset_log_keys(&a->positions),
 		now - (a->positions.n > 0 ? a->positions.sample[a->positions.n - 1].at : alive) };
 	/* A Redis that listens again is loading, even if it is too busy to say so. */
-	m->coming_back = m->may_return && (subject->remote || redis_server_persists(d->redis, s)) &&
-	                 (now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS ||
-	                     (!subject->remote && !d->slot[s].redis_refused));
+	m->loading = m->may_return && !subject->remote && !d->slot[s].redis_refused;
+	m->aof = !redis_server_volatile(d->redis, s);
+	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS &&
+	              (subject->remote || redis_server_persists(d->redis, s));
 	/* That position is from before all of this master's writes. So a master that is loading
 	 * them is worth waiting for. */
 	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS &&
@@ -163,12 +168,16 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 		bool valid =
 		    t->kind == TRIGGER_NONE && core_fresh(&d->core, &d->core.inst[s], v, now);
 		bool names = trigger_may_ask(t, v, valid ? v->asked : now);
+		struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
 
 		m->confirmations += names;
+		soon += names && ping.waiting_ms > 0 &&
+		        ping.waiting_ms + TRIGGER_MARGIN_MS + STEERING_MS > ping.down_after_ms;
 		f->usable[k] = names && is_ready(s, k) && (t->hung >> k & 1) == 0;
 		f->local[k] = strcmp(f->sentinel[k].name, subject->host.name) == 0;
 	}
 	m->named = m->confirmations >= f->majority;
+	f->sentinel_soon = 2 * soon > m->confirmations && !trigger_overdue(t, now);
 }
 
 static bool

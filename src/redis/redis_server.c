@@ -90,7 +90,8 @@ on_loading(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 		return;
 	l->loaded = !replication_reply_loading(reply);
 	/* Redis reports aof_enabled:0 while it loads its append-only file. */
-	l->no_aof = l->loaded && replication_reply_volatile(reply);
+	if (l->loaded)
+		l->no_aof = replication_reply_volatile(reply);
 }
 
 static void ask(struct link *);

@@ -156,3 +156,35 @@ STORY(a_stop_does_not_hand_over_what_a_restarted_master_has_left)
 	expect(6000, "host.[BC] takes the VIP");
 	CHECK(lost_writes() == 0);
 }
+
+STORY(a_replica_on_a_node_that_only_observes_is_not_promoted)
+{
+	start(.cold = true);
+	reconfigure(C, false, "observe = on");
+	for (int h = A; h <= C; h++)
+		start_svipd(h);
+	run(8000);
+	crash_with_b_behind();
+	expect(10000, "host.B takes the VIP");
+}
+
+STORY(waiting_for_the_master_does_not_leave_the_choice_to_sentinel)
+{
+	start(.down_after_ms = 5000);
+	world->redis[C].priority = 10;
+	lock_out(C, true);
+	run(11000);
+	break_replication(600);
+	crash_redis(A);
+	expect(6000, "host.B takes the VIP");
+}
+
+STORY(an_old_snapshot_is_not_waited_for_to_save_half_a_second)
+{
+	start();
+	break_replication(600);
+	crash_redis(A);
+	run(100);
+	start_redis(A, SNAPSHOT, 60000);
+	expect(8000, "host.[BC] takes the VIP");
+}
