@@ -148,8 +148,10 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	dataset_read(&its, master);
 	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
 		return true;
-	/* An empty master may have lost its data, of which this replica has a copy. */
-	return (its.keys > 0 || own->keys == 0) && has_turn(&u->repair, f, clock_ms());
+	/* The master may have lost its data, of which this replica has a copy. */
+	if (dataset_reach(&its, own->at.history) == 0 && its.keys * 2 < own->keys)
+		return false;
+	return has_turn(&u->repair, f, clock_ms());
 }
 
 /* Do not demote a Redis that has just been promoted in that master's place. */
