@@ -270,6 +270,9 @@ may_reset(const struct followup *f, const struct followup_facts *facts, svip_ms 
 bool
 followup_next(struct followup *f, const struct followup_facts *facts, svip_ms now)
 {
+	/* Once the master has taken writes again, letting the failover finish would lose them. */
+	if (f->state == REQUEST_OPEN && now >= pending_end(f, facts))
+		f->repeated = false;
 	if (f->state == REQUEST_OPEN)
 		read_leader(f, facts, now);
 	f->superseded |= facts->epoch > f->epoch;

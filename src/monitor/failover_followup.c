@@ -115,6 +115,8 @@ check_target(int s, int k, struct watch *w, struct replication_candidate *c)
 	struct followup *f = followup_of(s);
 	struct svip_addr addr;
 
+	if (c->pong_ms < TIMING_NO_REPLY_MS) /* the leader reaches it, even if this node does not */
+		w->silences = 0;
 	followup_target(f, c->run_id, false, clock_ms());
 	if (!host_names_resolve(&c->host) || !svip_host_addr(&c->host, &addr))
 		return;
@@ -258,7 +260,8 @@ gather_master(int s, svip_ms now, struct followup_facts *facts)
 	node = named.me                                          ? d->set->self
 	       : a->trigger.initialised && a->trigger.node != -1 ? a->trigger.node
 	                                                         : tally_node(d->set, named.master);
-	facts->master_lives = master != NULL && master->master && !master->loading &&
+	facts->master_lives = master != NULL && now - survey_master_asked(s) <= PROBE_MS &&
+	                      master->master && !master->loading &&
 	                      !(named.me && (a->checking || a->restarted));
 	facts->must_move = named.me && d->phase != PHASE_RUNNING;
 	facts->must_move |= trigger_master_lives(a->trigger.kind);

@@ -45,6 +45,7 @@ void survey_retry_denied(int instance);
 struct survey *survey_read(int instance, enum survey_user, const struct replication_info *master);
 /* Returns the reported master's INFO, or NULL if there is no valid answer for that user. */
 const struct replication_info *survey_master(int instance, enum survey_user);
+svip_ms survey_master_asked(int instance); /* when that INFO was sent, if there is one */
 /* Returns the Sentinel's INFO, or NULL if it has not answered recently. */
 const struct replication_sentinel *survey_sentinel(int sentinel);
 bool survey_complete(int instance, enum survey_user); /* every query was answered, or has failed */

@@ -390,6 +390,12 @@ survey_master(int s, enum survey_user user)
 	           : NULL;
 }
 
+svip_ms
+survey_master_asked(int s)
+{
+	return survey_of(s)->asked.finished;
+}
+
 const struct replication_sentinel *
 survey_sentinel(int k)
 {
