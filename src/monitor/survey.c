@@ -18,7 +18,8 @@
 enum {
 	/* The most instances that are queried at once for `svipctl wait-ready`. */
 	WAITING_MAX = 16,
-	/* The most surveys at once for failovers, restart checks and demotions together. */
+	/* The most surveys at once for failovers, restart checks and repointing together. The
+ * last leaves half of them to the others. */
 	URGENT_MAX = 24,
 	TICK_MS = 10,
 	SLOW_TICK_MS = 100,
@@ -515,8 +516,9 @@ survey_begin(int s, enum survey_user user, void (*changed)(int))
 	struct surveyor *v = surveyors[s];
 
 	if ((v == NULL || v->user[user].since == 0) &&
-	    (survey_is_urgent(user) ? n_urgent() >= URGENT_MAX
-	                            : user != SURVEY_FOLLOWUP && n_users[user] >= WAITING_MAX))
+	    (survey_is_urgent(user)
+	            ? n_urgent() >= (user == SURVEY_UPSTREAM ? URGENT_MAX / 2 : URGENT_MAX)
+	            : user != SURVEY_FOLLOWUP && n_users[user] >= WAITING_MAX))
 		return false;
 	/* Use mmap(): calloc() would touch the pages for the maximum number of Sentinels. */
 	if (v == NULL)
