@@ -69,7 +69,7 @@ def arguments():
     p.add_argument("--parts", default=",".join(USUAL), metavar="PART,...", help=f"some of {', '.join(PARTS)} ({','.join(USUAL)})")
     p.add_argument("--skip", default="", metavar="PART,...", help="parts to leave out")
     p.add_argument("--takes", type=int, default=200, metavar="N", help="of the path (200)")
-    p.add_argument("--turns", type=int, default=40, metavar="N", help="in which the cost of a request is measured (40)")
+    p.add_argument("--turns", type=int, default=25, metavar="N", help="in which the cost of a request is measured (25)")
     p.add_argument("--seconds", type=int, default=20, metavar="N", help="for which an idle cost is measured (20)")
     p.add_argument("--sizes", type=sizes, default="1000x3", metavar="INSTANCESxNODES,...", help="of the scale part (1000x3)")
     p.add_argument("--fleet", type=int, default=100, metavar="N", help="instances with real servers (100)")
@@ -120,7 +120,7 @@ def lone_jobs(args):
     compared = not args.no_baseline and {"steady", "scale"} & set(args.parts)
     each = {
         "path": [Job("path", 60 + 2 * args.takes)],
-        "request": [Job("request", 120 + 6 * args.turns)],
+        "request": [Job("request", 120 + 12 * args.turns)],
         "steady": [Job("steady", 200 + args.seconds)],
         "scale": [Job(f"scale {who}", (240 + args.seconds) * len(args.sizes)) for who in ["svipd"] + [baseline.VERSION] * bool(compared)],
         "fleet": [Job(f"fleet {who} {event} {ms}", 300 + args.fleet + args.seconds) for event in args.fleet_events for ms in args.sync_delays

@@ -2,20 +2,22 @@
 """What one request costs while nothing fails: at each tool's address, and on a direct connection to a cluster without any tool.
 The clusters take short turns on one core, so that a disturbance affects all alike. Nothing observes them meanwhile."""
 
-import csv
 import os
 import resource
+import socket
+import statistics
+import time
 from collections.abc import Callable, Collection
 from contextlib import ExitStack
 
 import cost
-from netns import eventually, run
+from netns import eventually, inside, run
 from resp import Resp
 from ways import WAYS, RedisPy, Way
 
 OF = ("svipd", "keepalived", "haproxy")
-BUSY = 50, 20000  # connections and requests of a turn that measures CPU time
-SINGLE = 1, 4000  # the same for latency
+CONNECTIONS, REQUESTS = 50, 10000  # in one turn, for the CPU time
+ROUND_TRIPS = 500                  # in one turn, for the latency
 
 
 def reaches_master(c: Way) -> bool:
@@ -45,17 +47,28 @@ def cpu_seconds(c: Way) -> float:
     return clients.ru_utime + clients.ru_stime + sum(map(cost.processor_seconds, servers(c)))
 
 
-def requests_per_second(c: Way, connections: int, count: int) -> float:
-    out = run(c.hosts["client"].ns, "redis-benchmark", "-h", c.target, "-t", "get", "-c", str(connections), "-n", str(count), "--csv")
-    return float(next(csv.DictReader(out.splitlines()))["rps"])
-
-
-def turn(c: Way) -> tuple[float, float]:
-    """Returns the CPU time and the mean round trip of a request, in microseconds."""
+def benchmark_seconds(c: Way, requests: int) -> float:
     before = cpu_seconds(c)
-    requests_per_second(c, *BUSY)
-    cpu = (cpu_seconds(c) - before) / BUSY[1]
-    return round(1e6 * cpu, 2), round(1e6 / requests_per_second(c, *SINGLE), 2)
+    run(c.hosts["client"].ns, "redis-benchmark", "-h", c.target, "-t", "get", "-c", str(CONNECTIONS), "-n", str(requests), "-q")
+    return cpu_seconds(c) - before
+
+
+def cpu_us(c: Way) -> float:
+    """Returns the CPU time of one request, without what it takes to start the client and to connect."""
+    return 1e6 * (benchmark_seconds(c, CONNECTIONS + REQUESTS) - benchmark_seconds(c, CONNECTIONS)) / REQUESTS
+
+
+def round_trip_us(c: Way) -> float:
+    """Returns the median on a single connection. The histogram of redis-benchmark is too coarse for that."""
+    times = []
+    with inside(c.hosts["client"].ns), socket.create_connection((c.target, 6379), timeout=5) as connection:
+        for _ in range(ROUND_TRIPS):
+            began = time.perf_counter()
+            connection.sendall(b"GET key\r\n")
+            reply = connection.recv(100)
+            times.append(time.perf_counter() - began)
+            assert reply == b"$-1\r\n", reply
+    return 1e6 * statistics.median(times)
 
 
 def measure(turns: int, write: Callable[[dict], None], only: Collection[str]) -> None:
@@ -67,7 +80,7 @@ def measure(turns: int, write: Callable[[dict], None], only: Collection[str]) ->
         clusters = {name: stack.enter_context(way()) for name, way in ways.items()}
         for c in clusters.values():
             start(c)
-        rounds = [{name: turn(c) for name, c in clusters.items()} for _ in range(turns)]
+        rounds = [{name: (round(cpu_us(c), 2), round(round_trip_us(c), 2)) for name, c in clusters.items()} for _ in range(turns)]
     for name in clusters:
         cpu, latency = zip(*(figures[name] for figures in rounds))
         write({"bench": "request", "who": name, "cpu": cpu, "latency": latency})
