@@ -28,13 +28,6 @@ fate_of(const struct cause *c)
 	           : FATE_HANGS;
 }
 
-bool
-advice_replicas_lack(const struct cause *c)
-{
-	return c->slot->readiness.best.copy == COPY_BEHIND || cause_max_loss_forbids(c) ||
-	       (c->slot->auto_failover.lacking && c->slot->trouble->auto_error[0] != '\0');
-}
-
 /* Returns what a failover would cost, as the object of "discard". */
 static const char *
 price(const struct cause *c)
@@ -112,7 +105,7 @@ advice_lost_master(struct cause *c, bool blocked)
 	text_fit(
 	    host, sizeof(host), node != -1 ? text_addr(&c->set->node[node]) : named.master->name);
 	c->decisive = true;
-	c->urgent = advice_replicas_lack(c) || known->best.copy == COPY_NONE;
+	c->urgent = forecast_replicas_lack(c) || known->best.copy == COPY_NONE;
 	/*
 	 * If both have the data, take the quicker way. An append-only file survives a crash of
 	 * Redis, but loses its last second if the host fails.
@@ -125,4 +118,42 @@ advice_lost_master(struct cause *c, bool blocked)
 	else
 		advise_failover(c, host, fate, blocked);
 	return true;
+}
+
+/* ---- the causes that always get this advice ---- */
+
+bool
+cause_max_loss(struct cause *c)
+{
+	return cause_max_loss_outage(c) && advice_lost_master(c, true);
+}
+
+bool
+cause_master_dead(struct cause *c)
+{
+	static const char *const texts[NODE_REDIS_WORDS] = {
+		[NODE_REDIS_STOPPED] = "is not running",
+		[NODE_REDIS_SILENT] = "does not answer",
+		[NODE_REDIS_LOADING] = "is loading its data",
+	};
+	int node = cause_master_node(c->report, c->index);
+	const char *host, *forecast;
+	enum node_redis redis;
+	struct forecast o;
+	bool blocked;
+
+	if (node == -1 || c->core->conf.observe)
+		return false;
+	redis = node_report_of(c->core, c->slot, c->index, node, c->report->now).redis;
+	forecast_of(c->report, c->index, &o);
+	if (texts[redis] == NULL || (redis != NODE_REDIS_LOADING && (!o.lost || o.errors)))
+		return false;
+	host = text_addr(&c->set->node[node]);
+	if (redis == NODE_REDIS_LOADING) /* loading causes no failover, so forecast none */
+		return cause_next(c, "wait; to see the progress, on %s: INFO persistence", host) &&
+		       cause_say(c, "Redis on %s %s", host, texts[redis]);
+	forecast = forecast_text(
+	    c, redis == NODE_REDIS_STOPPED ? TRIGGER_REDIS_DOWN : TRIGGER_NONE, &blocked);
+	cause_say(c, "Redis on %s %s; %s", host, texts[redis], forecast);
+	return advice_lost_master(c, blocked);
 }

@@ -6,23 +6,7 @@
 #include <string.h>
 
 #include "cause_in.h"
-#include "ipc/node_report.h"
 #include "ipc/tally.h"
-
-int
-cause_master_node(const struct report *r, int index)
-{
-	return tally_master_node(r->core, r->set, index, r->now);
-}
-
-bool
-cause_master_is_lost(const struct report *r, int index)
-{
-	struct forecast o;
-
-	forecast_of(r, index, &o);
-	return o.lost && !o.errors;
-}
 
 /* ---- a host that is gone ---- */
 
@@ -96,36 +80,6 @@ cause_host_down(struct cause *c)
 }
 
 /* ---- the master's Redis ---- */
-
-bool
-cause_master_dead(struct cause *c)
-{
-	static const char *const texts[NODE_REDIS_WORDS] = {
-		[NODE_REDIS_STOPPED] = "is not running",
-		[NODE_REDIS_SILENT] = "does not answer",
-		[NODE_REDIS_LOADING] = "is loading its data",
-	};
-	int node = cause_master_node(c->report, c->index);
-	const char *host, *forecast;
-	enum node_redis redis;
-	struct forecast o;
-	bool blocked;
-
-	if (node == -1 || c->core->conf.observe)
-		return false;
-	redis = node_report_of(c->core, c->slot, c->index, node, c->report->now).redis;
-	forecast_of(c->report, c->index, &o);
-	if (texts[redis] == NULL || (redis != NODE_REDIS_LOADING && (!o.lost || o.errors)))
-		return false;
-	host = text_addr(&c->set->node[node]);
-	if (redis == NODE_REDIS_LOADING) /* loading causes no failover, so forecast none */
-		return cause_next(c, "wait; to see the progress, on %s: INFO persistence", host) &&
-		       cause_say(c, "Redis on %s %s", host, texts[redis]);
-	forecast = forecast_text(
-	    c, redis == NODE_REDIS_STOPPED ? TRIGGER_REDIS_DOWN : TRIGGER_NONE, &blocked);
-	cause_say(c, "Redis on %s %s; %s", host, texts[redis], forecast);
-	return advice_lost_master(c, blocked);
-}
 
 /*
  * Reports that the Sentinels lack the master's password: the master answers both their PING and

@@ -97,6 +97,8 @@ const char *forecast_text(const struct cause *, enum trigger_kind fault, bool *b
  */
 const char *forecast_automatic(const struct cause *);
 const char *forecast_next(const struct cause *);
+/* Returns true if a failover is known to lose writes that the master had. */
+bool forecast_replicas_lack(const struct cause *);
 
 /* ---- advice.c ---- */
 
@@ -105,8 +107,6 @@ const char *forecast_next(const struct cause *);
  * is from forecast_text(). Always returns true.
  */
 bool advice_lost_master(struct cause *, bool blocked);
-/* Returns true if a failover is known to lose writes that the master had. */
-bool advice_replicas_lack(const struct cause *);
 
 /* ---- cause_outage.c ---- */
 
@@ -136,6 +136,8 @@ const char *outage_split_next(const struct report *, int index);
 
 /* Returns true if the master is down, and max-data-loss forbids the promotion of every replica. */
 bool cause_max_loss_forbids(const struct cause *);
+/* Does the same, and then writes the text of that outage. */
+bool cause_max_loss_outage(struct cause *);
 /* Returns advice with the command that fails over in spite of max-data-loss. */
 const char *cause_max_loss_way_out(const struct cause *);
 
@@ -143,8 +145,10 @@ const char *cause_max_loss_way_out(const struct cause *);
 
 /* causes.c */
 cause_look cause_state;
+/* advice.c */
+cause_look cause_max_loss, cause_master_dead;
 /* cause_holder.c */
-cause_look cause_host_down, cause_master_dead, cause_auth_pass;
+cause_look cause_host_down, cause_auth_pass;
 /* cause_login.c: of a Sentinel, or the local Redis */
 cause_look cause_password, cause_tls;
 /* cause_node.c */
@@ -166,8 +170,7 @@ cause_look cause_master_loopback, cause_master_virtual, cause_master_stranger, c
 cause_look cause_auto_failover_paused, cause_auto_failover_back_off, cause_auto_failover_failed,
     cause_failover_pending, cause_failover_timeout, cause_cancel_permission;
 /* cause_max_loss.c */
-cause_look cause_max_loss, cause_max_loss_exceeded, cause_max_loss_blocked,
-    cause_max_loss_unenforced;
+cause_look cause_max_loss_exceeded, cause_max_loss_blocked, cause_max_loss_unenforced;
 /* cause_clients.c */
 cause_look cause_clients, cause_fence_rules, cause_standby;
 /* cause_mover.c */

@@ -100,7 +100,7 @@ cause_max_loss_way_out(const struct cause *c)
 }
 
 bool
-cause_max_loss(struct cause *c)
+cause_max_loss_outage(struct cause *c)
 {
 	int best = find_forbidden(c);
 	struct tally named;
@@ -108,7 +108,6 @@ cause_max_loss(struct cause *c)
 	tally_most(c->core, c->index, c->report->now, &named);
 	if (best == -1 || named.count == 0)
 		return false;
-	advice_lost_master(c, true);
 	return cause_say(c,
 	    "the master of %s, %s, does not answer, and max-data-loss (%s) forbids a failover: the best replica, on %s, %s",
 	    c->conf->name, text_host(named.master), text_age(c->conf->max_loss_ms),

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cause_in.h"
+#include "ipc/tally.h"
 
 bool
 cause_write(char *out, size_t size, const char *text)
@@ -20,6 +21,12 @@ cause_severity_word(enum cause_severity severity)
 	};
 
 	return words[severity];
+}
+
+int
+cause_master_node(const struct report *r, int index)
+{
+	return tally_master_node(r->core, r->set, index, r->now);
 }
 
 const char *

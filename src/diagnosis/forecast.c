@@ -51,12 +51,28 @@ forecast_of(const struct report *r, int index, struct forecast *o)
 	o->rejected = o->errors && 2 * no_info > named.count;
 }
 
+bool
+cause_master_is_lost(const struct report *r, int index)
+{
+	struct forecast o;
+
+	forecast_of(r, index, &o);
+	return o.lost && !o.errors;
+}
+
+bool
+forecast_replicas_lack(const struct cause *c)
+{
+	return c->slot->readiness.best.copy == COPY_BEHIND || cause_max_loss_forbids(c) ||
+	       (c->slot->auto_failover.lacking && c->slot->trouble->auto_error[0] != '\0');
+}
+
 static bool
 may_request(const struct cause *c)
 {
 	return c->set->auto_failover && !report_auto_failover_paused(c->report) &&
 	       c->slot->auto_failover.trigger.verdict != TRIGGER_BACK_OFF &&
-	       c->slot->trouble->auto_error[0] == '\0' && !advice_replicas_lack(c);
+	       c->slot->trouble->auto_error[0] == '\0' && !forecast_replicas_lack(c);
 }
 
 const char *
