@@ -302,6 +302,26 @@ ON_THE_STANDBYS(advice_does_not_boot_a_host_with_an_old_snapshot)
 	BETWEEN(lost_writes(), 0, 1);
 }
 
+SWEEP_BY(advice_waits_for_a_master_that_is_loading, A, C, 1)
+{
+	start(.manual = true, .before = append_only);
+	break_replication(8000);
+	restart_redis(A, 14000);
+	run(5000);
+	obey(at, 1);
+	CHECK(lost_writes() == 0);
+}
+
+EVERYWHERE(advice_repairs_the_network_if_all_hosts_are_cut_off)
+{
+	start(.manual = MANUAL);
+	isolate(A);
+	isolate(B);
+	run(10000);
+	obey(OPERATOR, 1);
+	CHECK(lost_writes() == 0);
+}
+
 /* ---- the master runs ---- */
 
 SWEEP_BY(advice_cancels_a_failover_that_svipd_may_not_cancel, A, C, 1)

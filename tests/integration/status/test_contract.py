@@ -47,7 +47,7 @@ def test_keygen_makes_a_key():
 
 @pytest.mark.quick
 def test_svipctl_answers_in_text_and_json(cluster):
-    for command in ("status", "peers", "sentinels", "why", "history", "version"):
+    for command in ("status", "members", "peers", "sentinels", "why", "history", "version"):
         plain, as_json = cluster.svipctl("h1", command), cluster.svipctl("h1", "-j", command)
         assert plain.returncode == 0 and plain.stdout.strip(), command
         assert as_json.returncode == 0, command

@@ -117,6 +117,11 @@ def test_advice_changes_when_the_sentinels_go_on_disagreeing(make_cluster):
     headline = f"{VIP} is DOWN: the Sentinels disagree about the master"
     reads(c, ["h2"], headline, "within seconds", alone=False)
     reads(c, ["h2", "h1"], headline, f"the real master, {H1}.*SENTINEL MONITOR mymaster {H1} 6379 2", alone=False)
+    for name in "h2", "h3":
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "REMOVE", "mymaster")
+            s.call("SENTINEL", "MONITOR", "mymaster", H1, "6379", "2")
+    c.writer()
 
 
 def test_sentinels_without_the_masters_password_are_told_auth_pass(make_cluster):
@@ -127,6 +132,10 @@ def test_sentinels_without_the_masters_password_are_told_auth_pass(make_cluster)
         c.start_sentinel(name)
         c.start_svipd(name)
     reads(c, ["h1", "h2"], f"{VIP} is .*auth-pass is missing or wrong", "SENTINEL SET mymaster auth-pass", alone=False)
+    for name in c.sentinels:
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "SET", "mymaster", "auth-pass", "secret")
+    c.writer(password="secret")
 
 
 @pytest.mark.auto_failover_off
@@ -145,6 +154,8 @@ def test_disabled_ipv6_is_named_before_and_after_it_matters(make_cluster):
     reads(c, [new], f"{VIP} is DOWN: IPv6 is disabled on eth0", "disable_ipv6=0", alone=False)
     reads(c, ["h1"], f"{VIP} is DOWN: IPv6 is disabled on the master's host, {c.address(new)}", "disable_ipv6=0", alone=False)
     assert "CAP_NET_ADMIN" not in c.svipctl(new, "-j", "status").stdout
+    run(c.hosts[new].ns, "sysctl", "net/ipv6/conf/eth0/disable_ipv6=0")
+    c.writer()
 
 
 def test_a_node_that_is_cut_off_does_not_claim_that_the_vip_is_down(make_cluster):
@@ -155,12 +166,28 @@ def test_a_node_that_is_cut_off_does_not_claim_that_the_vip_is_down(make_cluster
     reads(c, ["h3"], f"{VIP} may be DOWN: only 1 of 3 Sentinels answers; no other node is reachable", "this host's network")
 
 
+@pytest.mark.ci
 @pytest.mark.auto_failover_off
 def test_a_crashed_svipd_on_a_live_master_is_not_a_dead_host(cluster):
     c = cluster
     c.end("h1", "svipd")
-    reads(c, ["h2"], f"{VIP} may be DOWN: {H1} has sent no heartbeat .*the master still runs there", "check that svipd runs there")
+    reads(c, ["h2"], f"{VIP} may be DOWN: {H1} has sent no heartbeat .*the master still runs there", "check that svipd runs there.*svipctl handover mymaster")
     assert not c.peer("h2", "h1")["host_down"]
+    done = c.svipctl("h2", "handover", "mymaster", timeout=60)
+    assert done.returncode == 0, done.stdout + done.stderr
+    c.writer()
+
+
+@pytest.mark.ci
+def test_members_has_a_row_for_each_host_and_master(make_cluster):
+    c = make_cluster(family=6, instances=[Instance(vips=["fd77::50"]), Instance("a-master-with-a-long-name", 6380, ["fd77::51", "fd77::52"])])
+    c.kill_redis("h3", c.instances[1])
+    h1, h2, h3 = map(c.address, c.nodes)
+    rows = [rf"mymaster {h1} fd77::50 master - up \S+ -", rf"mymaster {h2} - replica 0 s up \S+ yes", rf"mymaster {h3} - replica 0 s up \S+ yes",
+            rf"a-master-with-a-long-name {h1} fd77::51 \+1 master - up \S+ -", rf"\S+ {h2} - replica 0 s up \S+ yes", rf"\S+ {h3} - down .* no: redis-down$"]
+    for name in c.nodes:
+        eventually(lambda: re.search(" ".join(rows), flat(c.svipctl(name, "members").stdout)), lambda: c.svipctl(name, "members").stdout)
+    assert "long-name" not in c.svipctl("h2", "members", "mymaster").stdout
 
 
 PROXY = """
