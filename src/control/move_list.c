@@ -326,7 +326,7 @@ predecessor(const struct move_list *l, const struct move *m)
 	return found;
 }
 
-/* Merges the positions in all records of a master, which has one for each acquisition of the VIP. */
+/* Merges the positions in all records of a master, which has one per acquisition of the VIP. */
 static struct move
 whole_term(const struct move_list *l, const struct move *m)
 {

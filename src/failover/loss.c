@@ -261,7 +261,7 @@ loss_judge_change(const struct loss_change *c)
 	struct loss l = judge_both_ends(c);
 
 	/*
-	 * A Redis that restarts from its append-only file keeps its data, but not its replication id.
+	 * A Redis that restarts from its AOF keeps its data, but not its replication id.
 	 * So an unrelated id means a loss only if that Redis is empty, or has missed a write.
 	 */
 	if (l.verdict == LOSS_UNRELATED && c->has_keys && (c->written.history == 0 || c->in_sync))

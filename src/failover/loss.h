@@ -34,7 +34,7 @@ struct loss_track {
 	uint64_t process, offset, changes, saves; /* of the last sample */
 	svip_ms at, written_at;
 	svip_ms queued_until; /* see loss_track_woke() */
-	/* The replicas that were in sync at the last write or since, as a union of loss_member(). */
+	/* The replicas in sync at the last write or since, as a union of loss_member(). */
 	uint64_t in_sync;
 	/* A replica is in sync if it has acknowledged `due`, the offset of a few seconds ago. */
 	uint64_t due, next_due;
@@ -110,7 +110,7 @@ struct loss loss_judge(
 /* All that is known of a change of master. */
 struct loss_change {
 	/*
-	 * The old master's latest report, and the latest one that has a write; all zero if none has.
+	 * The old master's latest report, and the latest one with a write (else all zero).
 	 * After a restart they have different replication ids.
 	 */
 	struct loss_end end, written;

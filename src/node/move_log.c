@@ -81,8 +81,9 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 }
 
 /*
- * A Redis that hangs keeps the VIP, so its outage begins long before the move. Neither sign suffices
- * alone: a pause of writes delays the Sentinels' pings, and a wrong password only svipd's queries.
+ * A Redis that hangs keeps the VIP, so its outage begins long before the move. It must fail to
+ * answer both svipd and the Sentinels: a pause of writes delays only their pings, and a wrong
+ * password stops only svipd.
  */
 static void
 watch_for_hang(const struct context *d, int i, svip_ms now)

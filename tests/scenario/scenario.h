@@ -141,7 +141,7 @@ bool story_contains(const char *answer, const char *pattern);
 /* Checks that, and prints the text if it fails. */
 #define SAYS(answer, pattern) story_says(__FILE__, __LINE__, answer, pattern)
 void story_says(const char *file, int line, const char *answer, const char *pattern);
-/* Declares that one of the following checks fails because of a fault in svipd that is not yet fixed.
+/* Declares that one of the following checks fails because of an unfixed fault in svipd.
  * The story then passes only if one does. With -v it fails as usual, and shows why. */
 #define known_fault(what) (world->known_fault = (what))
 
@@ -209,7 +209,7 @@ void restart_redis(int host, int loading_ms);
 /* Starts it with its redis.conf as last rewritten. It answers LOADING for loading_ms. */
 void start_redis(int host, enum disk, int loading_ms);
 void freeze_redis(int host, bool frozen);
-/* Runs a slow command. A replica still receives its master's writes, and applies them afterwards. */
+/* Runs a slow command. A replica still receives its master's writes, and applies them later. */
 void busy_redis(int host, int ms);
 /* Closes a replica's link and keeps it down, as a wrong masterauth does, also across restarts. */
 void lock_out(int host, bool locked);
@@ -237,7 +237,7 @@ void power_off(int host);
 void shut_down(int host);
 /* Boots the host, and starts its Redis from this disk, its Sentinel and its svipd. */
 void power_on(int host, enum disk);
-/* Blocks Redis and Sentinel when they next write a file, as they do in a failover, until ms from now. */
+/* For this long, Redis and Sentinel block when they write a file, as they do in a failover. */
 void stall_disk(int host, int ms);
 /* Makes svipd, Redis and Sentinel fail to write their files. */
 void fill_disk(int host, bool full);
