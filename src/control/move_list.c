@@ -354,7 +354,8 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 		.links = term.links,
 		.fork = m->fork,
 		.has_keys = m->has_keys,
-		.in_sync = (loss_member(&m->to) & ~term.in_sync) == 0 };
+		.in_sync = svip_addr_same(&term.to, &m->to) ||
+		           (loss_member(&m->to) & ~term.in_sync) == 0 };
 
 	/* Clients that ask Sentinel may have written to the skipped master. */
 	if (before != NULL)

@@ -321,6 +321,18 @@ the_latest_set_of_replicas_in_sync_counts(void **state)
 }
 
 static void
+a_restarted_master_that_gets_its_role_back_has_missed_no_write(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 1), sighting(150, 1, 2), started(300, 2, 1, 7) };
+
+	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[1].held = false;
+	m[2].fork.history = 7;
+	m[2].has_keys = true;
+	tells(m, 3, ">1 svipd-started -1 -; 1>1 svipd-started -1 unknown; ");
+}
+
+static void
 a_loss_in_a_dry_run_has_its_own_line(void **state)
 {
 	struct move m[] = { sighting(100, 0, 1), sighting(200, 1, 2), sighting(900, 1, 2),
@@ -351,6 +363,7 @@ main(void)
 		cmocka_unit_test(a_loss_in_a_restart_is_shown_although_the_master_stays),
 		cmocka_unit_test(the_last_write_outlasts_restarts_of_the_master),
 		cmocka_unit_test(the_latest_set_of_replicas_in_sync_counts),
+		cmocka_unit_test(a_restarted_master_that_gets_its_role_back_has_missed_no_write),
 		cmocka_unit_test(a_loss_in_a_dry_run_has_its_own_line),
 	};
 
