@@ -13,6 +13,7 @@
 #include "node/move_log.h"
 #include "node/records.h"
 #include "os/clock.h"
+#include "relink.h"
 #include "sample.h"
 
 enum {
@@ -122,7 +123,8 @@ read_fork(int s, struct watch *w, const struct dataset *data, bool has_backlog)
 	 * Record the offset at which Redis was promoted. One that has never been a replica reports
 	 * none, and that of an emptied one means nothing, so use their current offset.
 	 */
-	w->master.fork = data->fork.history != 0 && w->master.has_keys ? data->fork : data->at;
+	w->master.fork =
+	    data->fork.history != 0 && w->master.has_keys ? relink_origin(s, data->fork) : data->at;
 	move_log_put(s, &w->master);
 }
 

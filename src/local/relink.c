@@ -20,6 +20,9 @@ enum {
 static struct request {
 	uint64_t epoch;
 	svip_ms polled;
+	/* The Redis process whose link was last reset, and where it was then. */
+	uint64_t run_id;
+	struct position origin;
 } requests[SVIP_INSTANCES_MAX];
 
 static void
@@ -40,6 +43,8 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",
 	    d->slot[s].name, text_host(&info->upstream),
 	    text_age((svip_ms)info->unlinked_s * 1000));
+	requests[s].run_id = sample_of(s)->run_id;
+	requests[s].origin = sample_of(s)->data.at;
 	(void)redis_server_relink(d->redis, s, &info->upstream);
 }
 
@@ -48,6 +53,19 @@ relink_check(int s, uint64_t epoch)
 {
 	svip_ms now = clock_ms();
 
-	if (now - requests[s].polled >= POLL_MS && sample_request(s, now, on_info) == 0)
-		requests[s] = (struct request){ epoch, now };
+	if (now - requests[s].polled < POLL_MS || sample_request(s, now, on_info) != 0)
+		return;
+	requests[s].epoch = epoch;
+	requests[s].polled = now;
+}
+
+struct position
+relink_origin(int s, struct position fork)
+{
+	const struct request *r = &requests[s];
+
+	return r->run_id != 0 && r->run_id == sample_of(s)->run_id &&
+	               r->origin.offset == fork.offset
+	           ? r->origin
+	           : fork;
 }

@@ -6,9 +6,12 @@
 #ifndef LOCAL_RELINK_H
 #define LOCAL_RELINK_H
 
-#include <svip/types.h>
+#include "failover/dataset.h"
 
 /* Call it regularly while a node wants the local Redis to replace the master of this epoch. */
 void relink_check(int instance, uint64_t epoch);
+
+/* Takes where the local Redis was promoted, and returns that under the id from before any reset. */
+struct position relink_origin(int instance, struct position fork);
 
 #endif

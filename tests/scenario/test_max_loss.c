@@ -452,6 +452,7 @@ SWEEP_BY(a_forced_handover_works_however_long_replication_was_broken, 0, 3, 1)
 	expect(8000, "host.B takes the VIP");
 	fill_disk(B, false);
 	run(20000);
+	CHECK(count("svipd.B notifies LOSS: lost") == 1);
 	CHECK(count(RELINK) == 1 && healthy() && is_restored(B) && is_restored(C));
 }
 
