@@ -56,6 +56,21 @@ local f = {
 	position_history = ProtoField.uint64("svip.position.history", "Replication id (hash)", base.HEX),
 	position_offset = ProtoField.uint64("svip.position.offset", "Replication offset"),
 	position_age = ProtoField.uint64("svip.position.age", "Age (ms, plus 1)"),
+	changes = ProtoField.none("svip.changes", "Changes by clients"),
+	changes_keys = ProtoField.uint64("svip.changes.keys", "Keys"),
+	changes_sample = ProtoField.uint64("svip.changes.sample", "Sample (hash)", base.HEX),
+	changes_end = ProtoField.uint64("svip.changes.end", "End of writes"),
+	changes_quiet = ProtoField.uint64("svip.changes.quiet", "Since the last write (ms, plus 2)"),
+	replica = ProtoField.none("svip.replica", "Sender's Redis"),
+	replica_keys = ProtoField.uint64("svip.replica.keys", "Keys"),
+	replica_history = ProtoField.uint64("svip.replica.history", "Replication id (hash)", base.HEX),
+	replica_offset = ProtoField.uint64("svip.replica.offset", "Replication offset"),
+	replica_flags = ProtoField.uint64("svip.replica.flags", "Flags", base.HEX),
+	lack = ProtoField.none("svip.lack", "What a peer's Redis lacks"),
+	lack_ms = ProtoField.uint64("svip.lack.ms", "Writes (ms)"),
+	lack_incarnation = ProtoField.uint64("svip.lack.incarnation", "Peer's incarnation", base.HEX),
+	lack_offset = ProtoField.uint64("svip.lack.offset", "Replication offset"),
+	lack_flags = ProtoField.uint64("svip.lack.flags", "Flags", base.HEX),
 	request = ProtoField.none("svip.request", "Requested failover"),
 	request_epoch = ProtoField.uint64("svip.request.epoch", "Epoch"),
 	request_id = ProtoField.uint32("svip.request.id", "Id", base.HEX),
@@ -83,7 +98,7 @@ local f = {
 	steering_unsure = ProtoField.bool("svip.steering.track_unsure", "track-script has not passed", 8, nil, 0x20),
 	steering_bounded = ProtoField.bool("svip.steering.bounded", "Applies max-data-loss", 16, nil, 0x40),
 	steering_beyond = ProtoField.bool("svip.steering.beyond", "Redis lacks more than max-data-loss", 16, nil, 0x80),
-	steering_empty = ProtoField.bool("svip.steering.empty", "Redis has never synchronised", 16, nil, 0x100),
+	steering_empty = ProtoField.bool("svip.steering.empty", "Redis has no data", 16, nil, 0x100),
 	steering_blocked = ProtoField.bool("svip.steering.blocked", "Redis is blocked", 16, nil, 0x200),
 	steering_lacks = ProtoField.uint16("svip.steering.lacks", "Seconds that Redis lacks"),
 	tag = ProtoField.bytes("svip.tag", "Tag (BLAKE2b, not verified)"),
@@ -137,7 +152,7 @@ local function echo(tree, b, at, last)
 	return at + len
 end
 
--- Position, write, steering and request records are known by their ids: an instance's XOR a constant. So they are recognised once
+-- Records other than an instance's state are known by their ids: an instance's XOR a constant. So they are recognised once
 -- that instance has been seen in the capture.
 local seen = {}
 
@@ -145,12 +160,12 @@ local function derived(id, constant)
 	return seen[id:bxor(UInt64.fromhex(constant)):tohex()]
 end
 
-local function position(tree, b, at)
-	local t = tree:add(f.position, b(at, INSTANCE))
-	t:add(f.position_epoch, b(at + 24, 8))
-	t:add(f.position_history, b(at + 32, 8))
-	t:add(f.position_offset, b(at + 40, 8))
-	t:add(f.position_age, b(at + 48, 8))
+-- A record of four 64-bit numbers.
+local function numbers(tree, b, at, kind, names)
+	local t = tree:add(f[kind], b(at, INSTANCE))
+	for i, name in ipairs(names) do
+		t:add(f[kind .. "_" .. name], b(at + 16 + 8 * i, 8))
+	end
 	return at + INSTANCE
 end
 
@@ -199,7 +214,13 @@ local function instance(tree, b, at, last)
 	end
 	local id = b(at, 8):uint64()
 	if derived(id, "706f736974696f6e") or derived(id, "70726f6d6f746564") then
-		return position(tree, b, at)
+		return numbers(tree, b, at, "position", { "epoch", "history", "offset", "age" })
+	elseif derived(id, "6d6f646966696564") then
+		return numbers(tree, b, at, "changes", { "keys", "sample", "end", "quiet" })
+	elseif derived(id, "6f776e7265646973") then
+		return numbers(tree, b, at, "replica", { "keys", "history", "offset", "flags" })
+	elseif derived(id, "746f6f7374616c65") then
+		return numbers(tree, b, at, "lack", { "ms", "incarnation", "offset", "flags" })
 	elseif derived(id, "666f6c6c6f777570") then
 		return request(tree, b, at)
 	elseif derived(id, "7772697465656e64") then

@@ -64,6 +64,15 @@ def break_replication(c, node):
     call(c, node, "CLIENT", "KILL", "TYPE", "master")
 
 
+def mend_replication(c, node):
+    call(c, node, "CONFIG", "SET", "masteruser", "")
+    call(c, node, "CONFIG", "SET", "masterauth", "")
+
+
+def priority(c, node):
+    return int(call(c, node, "CONFIG", "GET", "replica-priority")[1])
+
+
 def replaced_on_request(c):
     """Waits until h1 has been replaced, which Sentinel must not have decided by itself. Returns the new holder."""
     new = c.wait_settled(but=["h1"])

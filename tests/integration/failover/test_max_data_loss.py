@@ -1,31 +1,100 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """max-data-loss with real servers. tests/scenario/test_max_loss.c has the single rules."""
+import shutil
+
 import pytest
-from automatic import break_replication, call, causes, make_automatic
+from automatic import DEFAULTS, ON, assert_nothing_lost, break_replication, causes, info, make_automatic, mend_replication, priority
+from configs import Disks
 from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # the test sets the key
 
 REPLICAS = ("h2", "h3")
+LIMIT = {"max-data-loss": '"2s"'}
 
 
-def priorities(c):
-    return [call(c, node, "CONFIG", "GET", "replica-priority")[1] for node in REPLICAS]
+def wait_priorities(c, value):
+    eventually(lambda: all(priority(c, node) == value for node in REPLICAS), f"both replicas have priority {value}")
 
 
-def test_only_an_operator_promotes_a_replica_beyond_the_bound(make_cluster):
-    c = make_automatic(make_cluster, {"max-data-loss": '"2s"'}, down_after=6000)
+def fall_behind(c):
+    """Breaks replication under a client until both replicas are blocked. Returns that client."""
+    writer = c.writer()
     for node in REPLICAS:
         break_replication(c, node)
-    eventually(lambda: "max-data-loss-exceeded" in causes(c, "h2"), "status warns while the master is well")
-    eventually(lambda: priorities(c) == ["0", "0"], "both replicas are blocked")
+    wait_priorities(c, 0)
+    return writer
 
-    c.power_off("h1")
+
+def wait_sentinel_gives_up(c):
     eventually(lambda: any("-failover-abort-no-good-slave" in c.hosts[node].log("sentinel") for node in REPLICAS),
-               "Sentinel finds no replica")
-    assert priorities(c) == ["0", "0"] and "max-data-loss" in causes(c, "h2")
+               "Sentinel finds no replica", patience=60)
 
-    done = c.svipctl("h2", "handover", "--force")
+
+@pytest.mark.ci
+def test_only_an_operator_promotes_a_replica_beyond_the_bound(make_cluster):
+    """The links are down for so long that Sentinel would refuse even a replica with a priority."""
+    c = make_automatic(make_cluster, LIMIT, down_after=3000, failover_timeout=10000)
+    fall_behind(c)
+    eventually(lambda: "max-data-loss-exceeded" in causes(c, "h2"), "status warns while the master is well")
+    eventually(lambda: int(info(c, "h3")["master_link_down_since_seconds"]) > 30, "ten timeouts have passed", patience=60)
+    c.power_off("h1")
+    wait_sentinel_gives_up(c)
+    assert "max-data-loss" in causes(c, "h2")
+    for node in REPLICAS:
+        mend_replication(c, node)
+    done = c.svipctl("h2", "handover", "--force", timeout=60)
     assert done.returncode == 0, done.stdout + done.stderr
-    eventually(lambda: priorities(c) == ["100", "100"], "both priorities are restored")
+    wait_priorities(c, 100)
     assert c.holders() in ({"h2"}, {"h3"})
+
+
+@pytest.mark.ci
+def test_a_block_outlasts_a_power_failure_of_all_hosts(make_cluster):
+    c = make_automatic(make_cluster, LIMIT, down_after=5000, failover_timeout=10000, redis="appendonly yes\n")
+    writer = fall_behind(c)
+    eventually(lambda: all("replica-priority 0" in (c.hosts[n].dir / "redis-6379.d/redis.conf").read_text() for n in REPLICAS),
+               "the blocks are saved")
+    for node in c.nodes:
+        c.power_off(node)
+    for node in REPLICAS:
+        c.boot(node)
+    wait_sentinel_gives_up(c)
+    c.boot("h1")
+    c.wait_holder("h1")
+    for node in REPLICAS:
+        mend_replication(c, node)
+    wait_priorities(c, 100)
+    assert_nothing_lost(c, writer, "h1")
+
+
+@pytest.mark.ci
+def test_full_disks_neither_prevent_a_block_nor_its_end(make_cluster):
+    c = make_cluster(**{**DEFAULTS, "down_after": 5000, "failover_timeout": 10000}, start=False, settings={**ON, **LIMIT})
+    with Disks(c) as disks:
+        c.start()
+        c.wait_holder("h1")
+        for node in REPLICAS:
+            redis = c.hosts[node].dir / "redis-6379.d"
+            c.kill_redis(node)
+            redis.symlink_to(shutil.move(redis, disks.directory(node)))
+            c.start_redis(node)
+        c.wait_replicas("h1")
+        wait_priorities(c, 100)
+        for node in REPLICAS:
+            note = disks.directory(node) / "svipd.conf.priorities"
+            eventually(lambda: note.exists() and "blocked" not in note.read_text(), "the operator's priority is stored")
+            disks.fill(node)
+        fall_behind(c)
+        c.power_off("h1")
+        for node in REPLICAS:
+            assert "blocked" not in (disks.directory(node) / "svipd.conf.priorities").read_text()
+            c.end(node, "svipd")
+            c.start_svipd(node)
+            mend_replication(c, node)
+        wait_sentinel_gives_up(c)
+        done = c.svipctl("h2", "handover", "--force", timeout=60)
+        assert done.returncode == 0, done.stdout + done.stderr
+        for node in REPLICAS:
+            disks.free(node)
+        wait_priorities(c, 100)

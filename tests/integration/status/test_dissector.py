@@ -13,11 +13,14 @@ import subprocess
 
 import netns
 import pytest
+from automatic import break_replication, priority
 from cluster import HEARTBEAT_PORT, REPO
 from netns import now
 
 HEADER, INSTANCE, TAG = 112, 56, 32
 FLAG_JOINT = 0x0008
+NUMBERS = {"position": ("epoch", "history", "offset", "age"), "changes": ("keys", "sample", "end", "quiet"),
+           "replica": ("keys", "history", "offset", "flags"), "lack": ("ms", "incarnation", "offset", "flags")}
 
 pytestmark = pytest.mark.skipif(not shutil.which("tshark"), reason="no tshark (Debian package tshark)")
 
@@ -93,9 +96,9 @@ def check(layer, payload):
     echoes = as_list(layer.get("svip.echo"))
     instances = as_list(layer.get("svip.instance"))
     steering = as_list(layer.get("svip.steering"))
-    positions = as_list(layer.get("svip.position"))
+    numbers = [(kind, one) for kind in NUMBERS for one in as_list(layer.get(f"svip.{kind}"))]
     requests = as_list(layer.get("svip.request"))
-    assert (len(echoes), len(instances + steering + positions + requests + as_list(layer.get("svip.writes")))) == (n_echoes, n_instances)
+    assert (len(echoes), len(instances + steering + numbers + requests + as_list(layer.get("svip.writes")))) == (n_echoes, n_instances)
     at = HEADER
     if flags & FLAG_JOINT:
         assert layer["svip.digest_next"].replace(":", "") == payload[at:at + 16].hex()
@@ -126,9 +129,8 @@ def check(layer, payload):
         ages = [int.from_bytes(payload[i:i + 3], "big") for i in (at + 48, at + 51)]
         assert [number(one[f"svip.request.{k}"]) for k in ("age", "seen", "state")] == [*ages, payload[at + 55] & 3]
         at += INSTANCE
-    for one in positions:
-        names = "epoch", "history", "offset", "age"
-        assert [number(one[f"svip.position.{k}"]) for k in names] == list(u("!4Q", payload, at + 24))
+    for kind, one in numbers:
+        assert [number(one[f"svip.{kind}.{k}"]) for k in NUMBERS[kind]] == list(u("!4Q", payload, at + 24))
         at += INSTANCE
     assert at == len(payload) - TAG
 
@@ -149,6 +151,18 @@ def test_the_dissector_reads_a_move_to_the_last_field(make_cluster, tmp_path):
     assert '"svip.instance.holding": "1"' in text or '"svip.instance.holding": "True"' in text
     assert any(number(i["svip.instance.claim_epoch"]) > 0 for layer in layers for i in as_list(layer.get("svip.instance")))
     assert "svip.steering" in text and "svip.request" in text
+
+
+def test_the_dissector_reads_the_records_of_max_data_loss(make_cluster, tmp_path):
+    c = make_cluster(settings={"max-data-loss": '"2s"'})
+    c.writer()
+    break_replication(c, "h3")
+    netns.eventually(lambda: priority(c, "h3") == 0, "h3 is blocked")
+    seen = frames(c, 3)
+    layers = dissected(tmp_path / "blocked.pcap", seen)
+    for layer, frame in zip(layers, seen):
+        check(layer, frame[42:])
+    assert all(any(f"svip.{kind}" in layer for layer in layers) for kind in NUMBERS)
 
 
 def test_the_dissector_knows_a_joint_heartbeat_and_what_is_none(make_cluster, tmp_path):
