@@ -26,7 +26,7 @@ enum {
 	SEALED = RECORD - HB_TAG_LEN
 };
 
-enum { FIRST_WITH_PRIORITIES = 3 }; /* 0.4.0, as an index of `releases` */
+enum { FIRST_WITH_PRIORITIES = 3, FIRST_WITH_BLOCKS = 4 }; /* as indexes of `releases` */
 
 static glob_t releases; /* their folders */
 
@@ -233,6 +233,23 @@ a_priority_to_restore_is_read(void **state)
 	}
 }
 
+/* The file was copied while max-data-loss blocked a replica with priority 70. */
+static void
+a_block_is_read(void **state)
+{
+	assert_true(releases.gl_pathc > FIRST_WITH_BLOCKS);
+	for (size_t i = FIRST_WITH_BLOCKS; i < releases.gl_pathc; i++) {
+		struct priority p;
+
+		priority_store_start(released(i, "blocked/svipd.conf.priorities"), NULL);
+		assert_non_null(priority_store_find("mymaster"));
+		priority_resume(&p, priority_store_find("mymaster"), 1000);
+		assert_true(priority_blocks(&p) && p.record.in_file);
+		assert_int_equal(p.record.old, 70);
+		priority_store_remove("mymaster");
+	}
+}
+
 /* The file has a start, a handover and a crash. This version may add fields to a move. */
 static void
 the_history_keeps_every_field_when_it_is_written_again(void **state)
@@ -275,6 +292,7 @@ main(void)
 		cmocka_unit_test(files_of_a_pushed_change_are_read_whole),
 		cmocka_unit_test(stored_sentinel_ids_are_read),
 		cmocka_unit_test(a_priority_to_restore_is_read),
+		cmocka_unit_test(a_block_is_read),
 		cmocka_unit_test(the_history_keeps_every_field_when_it_is_written_again),
 	};
 

@@ -6,7 +6,7 @@ import re
 import time
 
 import pytest
-from automatic import DEFAULTS, ON, assert_nothing_lost, causes, failovers, requests
+from automatic import DEFAULTS, ON, assert_nothing_lost, break_replication, causes, failovers, mend_replication, priority, requests
 from cluster import AUTOMATIC_RELEASES, program
 from configs import apply, in_force, quoted
 from netns import eventually, now
@@ -78,7 +78,7 @@ def hand_over(c, holder):
     return new
 
 
-@pytest.mark.ci("0.4.0-holder first")
+@pytest.mark.ci("0.5.0-holder first")
 @pytest.mark.parametrize("holder_first", [True, pytest.param(False, marks=soak)], ids=["holder first", "holder last"])
 def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_cluster, old, holder_first):
     c = make_released(make_cluster, old)
@@ -102,7 +102,7 @@ def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_
     assert_nothing_lost(c, writer, holder)
 
 
-@pytest.mark.ci("0.4.0")
+@pytest.mark.ci("0.5.0")
 def test_a_pause_and_a_half_pushed_change_outlast_the_upgrade(make_cluster, old):
     c = make_released(make_cluster, old)
     writer, pushed = c.writer(timeout=3), c.config(lease='"5s"')
@@ -183,3 +183,50 @@ def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, o
     assert failovers(c) == 1 and c.observer.moves(c.all_vips()[0]) == ["h1", new]
     with c.redis(new) as r:
         assert [number for number in writer.missing(r) if number <= replicated] == []
+
+
+@pytest.mark.ci("0.5.0")
+@pytest.mark.parametrize("old", AUTOMATIC_RELEASES[AUTOMATIC_RELEASES.index("0.5.0"):], indirect=True)
+def test_a_block_passes_through_an_upgrade_and_a_downgrade(make_cluster, old):
+    """First under a client; then while the master is down, which is the only time at which 0.5.0 blocks."""
+    c = make_cluster(**{**DEFAULTS, "lease": LEASE}, release=old, settings={**ON, "max-data-loss": '"2s"'}, redis="appendonly yes\n")
+    writer, replicas = c.writer(timeout=3), ("h2", "h3")
+
+    def wait_priority(value, *names):
+        eventually(lambda: all(priority(c, n) == value for n in names), f"{names} have priority {value}")
+
+    def change_blocked(name, release):
+        restored = c.hosts[name].log().count("restored")
+        change_to(c, name, release)
+        time.sleep(2)
+        assert priority(c, name) == 0 and c.hosts[name].log().count("restored") == restored
+
+    break_replication(c, "h3")
+    change_to(c, "h3", None)
+    wait_priority(0, "h3")  # by the samples of the older release
+    for release in (None, old):
+        for name in ("h2", "h1"):
+            change_to(c, name, release)
+            writer.wait_writing()
+        assert [priority(c, n) for n in c.nodes] == [100, 100, 0]
+    change_blocked("h3", old)
+    mend_replication(c, "h3")
+    wait_priority(100, "h3")
+    c.wait_replicas("h1")
+    eventually(lambda: not any(state_file(c, n, "priorities").exists() for n in c.nodes), "the older release removes all records")
+    numbers = [number for number, _, _ in writer.acks()]
+    assert numbers == list(range(numbers[0], numbers[-1] + 1)), "a request has failed"
+
+    for name in replicas:
+        break_replication(c, name)
+    eventually(lambda: "max-data-loss-exceeded" in causes(c, "h1"), "both replicas lack too much")
+    c.kill_redis("h1")
+    wait_priority(0, *replicas)
+    for name, release in (("h2", None), ("h3", None), ("h3", old)):
+        change_blocked(name, release)
+    c.start_redis("h1")
+    for name in replicas:
+        mend_replication(c, name)
+    wait_priority(100, *replicas)
+    c.wait_holder("h1")
+    assert_nothing_lost(c, writer, "h1")
