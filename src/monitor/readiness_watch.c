@@ -152,12 +152,12 @@ static struct roster_best
 update_roster(struct watch *w, const struct survey *f, bool same_master, svip_ms now)
 {
 	static struct roster next;
-	void *copy;
 
 	roster_update(same_master ? w->roster : NULL, f, now, &next);
 	free(w->roster);
-	copy = malloc(roster_size(&next));
-	w->roster = copy != NULL ? memcpy(copy, &next, roster_size(&next)) : NULL;
+	w->roster = malloc(roster_size(&next));
+	if (w->roster != NULL)
+		memcpy(w->roster, &next, roster_size(&next));
 	return roster_best(&next);
 }
 
