@@ -559,10 +559,6 @@ story_end(void)
 {
 	if (world == NULL)
 		return;
-	if (world->known_fault != NULL) {
-		world->known_fault = NULL;
-		world_fail("the story passes now: remove its known_fault()");
-	}
 	for (int h = 0; h < HOSTS; h++)
 		reap(h);
 }

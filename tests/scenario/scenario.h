@@ -141,9 +141,6 @@ bool story_contains(const char *answer, const char *pattern);
 /* Checks that, and prints the text if it fails. */
 #define SAYS(answer, pattern) story_says(__FILE__, __LINE__, answer, pattern)
 void story_says(const char *file, int line, const char *answer, const char *pattern);
-/* Declares that one of the following checks fails because of an unfixed fault in svipd.
- * The story then passes only if one does. With -v it fails as usual, and shows why. */
-#define known_fault(what) (world->known_fault = (what))
 
 /* ---- outcomes ---- */
 

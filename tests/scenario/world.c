@@ -273,10 +273,6 @@ world_fail(const char *fmt, ...)
 	int from = shared->n_lines;
 	va_list ap;
 
-	if (world->known_fault != NULL && this_host == STORY_TURN && trace == 0) {
-		dprintf(STDOUT_FILENO, "# known fault: %s\n", world->known_fault);
-		world_exit(0);
-	}
 	for (int shown = 0; trace == 0 && from > 0 && shown < LINES_SHOWN;)
 		shown += !is_poll(shared->line[--from].text);
 	for (; from < shared->n_lines; from++) {

@@ -273,7 +273,6 @@ struct world {
 	uint32_t n_writes;
 	bool acknowledged[WRITES_MAX];
 	bool confirmed[WRITES_MAX]; /* by WAIT 1 */
-	const char *known_fault;    /* see known_fault() */
 	char answer[1 << 16];       /* of the control socket */
 	struct history_inbox {
 		size_t len;
