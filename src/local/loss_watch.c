@@ -116,7 +116,7 @@ read_fork(int s, struct watch *w, const struct dataset *data, bool has_backlog)
 	if (!w->promoted || !data->master || data->loading)
 		return;
 	w->promoted = false;
-	/* A replica that drops its data for a load frees its backlog, but keeps its id and offset. */
+	/* A replica that drops its data for a load frees its backlog, but keeps its position. */
 	w->master.has_keys =
 	    !dataset_emptied(data, w->previous_keys, has_backlog && data->fork.history != 0);
 	/*
