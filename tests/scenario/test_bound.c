@@ -31,9 +31,9 @@ STORY(a_replica_that_reloads_its_data_is_passed_over)
 	start();
 	tell_redis(B, "CONFIG SET replica-priority 10");
 	run(10000);
-	crash_redis(A);
+	power_off(A);
 	fake_redis_load(&world->redis[B], fake_redis_last(&world->redis[B])->keys, 20000);
-	expect(3000, "host.C takes the VIP");
+	expect(7000, "host.C takes the VIP");
 	CHECK(count(FAILOVER) == 1 && lost_writes() == 0);
 }
 
@@ -64,6 +64,26 @@ STORY(a_leader_that_hangs_in_an_operators_failover_is_not_waited_for_for_ever)
 	crash_redis(A);
 	BETWEEN(expect(16000, FAILOVER), 12000, 16000);
 	expect(3000, "host.[BC] takes the VIP");
+}
+
+/* After a reset it could learn of the replicas only from the master. */
+STORY(a_leader_in_tilt_whose_target_has_died_is_not_reset_without_the_master)
+{
+	int leader = A;
+
+	start();
+	crash_redis(A);
+	expect(1000, "+selected-slave");
+	while (!world->sentinel[leader].forced)
+		leader++;
+	freeze_sentinel(leader, true);
+	run(2500);
+	freeze_sentinel(leader, false);
+	run(500);
+	crash_redis(world->sentinel[leader].promoted);
+	run(10000);
+	never("SENTINEL RESET mymaster");
+	expect(30000, "host.[BC] takes the VIP");
 }
 
 STORY(a_former_master_that_returns_late_is_paused_until_sentinel_demotes_it)
