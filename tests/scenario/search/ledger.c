@@ -136,6 +136,7 @@ note_takeover(int h)
 	t->to = h;
 	t->at = elapsed();
 	t->promotion = ledger->promotion[h];
+	t->all_requested &= t->promotion.requested;
 	t->lost = ledger_lacks(h);
 	t->emptied = empty && !ledger->emptied;
 	EACH_HOST(i)
@@ -203,6 +204,19 @@ is_unattended(int h)
 	return !world->host[h].running || sentinels <= world->n_hosts / 2;
 }
 
+static bool
+leader_is_stalled(void)
+{
+	EACH_HOST(h)
+	{
+		const struct fake_sentinel *s = &world->sentinel[h];
+
+		if (s->running && s->forced && (fake_sentinel_blocked(s) || s->tilt_since != 0))
+			return true;
+	}
+	return false;
+}
+
 static void
 on_tick(int ticks)
 {
@@ -214,7 +228,9 @@ on_tick(int ticks)
 		watch_master(m);
 	if (!ledger_client_is_served()) {
 		ledger->outcome.outage_ms += TICK_MS;
-		if (m == NOBODY || (world->redis[m].running && is_unattended(m)))
+		if (leader_is_stalled())
+			ledger->outcome.stalled_ms += TICK_MS;
+		else if (m == NOBODY || (world->redis[m].running && is_unattended(m)))
 			ledger->outcome.unattended_ms += TICK_MS;
 		if (ticks % (1000 / TICK_MS) == 0 && any_is_blocked())
 			ledger->outcome.blocked_ms += 1000;

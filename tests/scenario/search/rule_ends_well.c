@@ -82,6 +82,19 @@ sentinel_is_delayed(void)
 	return false;
 }
 
+/* A leader ignores a later failover that returns to the master which it is still replacing. */
+static bool
+leader_is_stuck(void)
+{
+	EACH_HOST(h)
+	{
+		if (world->sentinel[h].state == RECONF_SLAVES &&
+		    world->sentinel[h].master == master())
+			return true;
+	}
+	return false;
+}
+
 static const char *
 inspect_health(void)
 {
@@ -94,6 +107,9 @@ inspect_health(void)
 		if (strstr(answer, "Sentinel will not start another") != NULL &&
 		    sentinel_is_delayed())
 			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);
+		else if (strstr(answer, "waiting for the other replicas") != NULL &&
+		         leader_is_stuck())
+			verdict_broken(ENDS_WELL, LEADER_STUCK, "%s", answer);
 		else
 			return text("svipd.%c says %s", 'A' + h, answer);
 	}

@@ -48,9 +48,10 @@ compare_outages(const struct schedule *s, const struct outcome *with, const stru
 	if (excess_ms <= 0 || (alone->lost - with->lost) * TICK_MS > BOUND_MS)
 		return;
 	verdict_broken(NO_HARM,
-	    excess_ms <= with->unattended_ms ? VIP_UNATTENDED
-	    : master_moved(s, with, alone)   ? MASTER_MOVED
-	                                     : NO_EXCEPTION,
+	    excess_ms <= with->unattended_ms                      ? VIP_UNATTENDED
+	    : excess_ms <= with->unattended_ms + with->stalled_ms ? LEADER_STALLED
+	    : master_moved(s, with, alone)                        ? MASTER_MOVED
+	                                                          : NO_EXCEPTION,
 	    "the outage is %d ms, but only %d ms with Sentinel alone", with->outage_ms,
 	    alone->outage_ms);
 }

@@ -136,6 +136,7 @@ struct outcome {
 	int lost, outage_ms, requests;
 	/* Parts of the outage: */
 	int blocked_ms;    /* max-data-loss blocked a replica that lacked writes */
+	int stalled_ms;    /* the leader of a requested failover was stalled, or in TILT mode */
 	int unattended_ms; /* the master ran, but its node could not have the VIP */
 };
 
