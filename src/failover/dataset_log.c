@@ -38,7 +38,7 @@ least_useful(const struct dataset_log *log, svip_ms now)
 	const struct dataset_sample *s = log->older;
 	int found = 1;
 
-	if (now - s[1].at > 2 * DATASET_SPAN_MS)
+	if (log->sample[0].written > s[1].at + 2 * DATASET_SPAN_MS)
 		return 0;
 	for (int i = 2; i < log->n_older - 1; i++) {
 		if ((s[i + 1].at - s[i - 1].at) * (now - s[found + 1].at) <
@@ -48,9 +48,18 @@ least_useful(const struct dataset_log *log, svip_ms now)
 	return found;
 }
 
+static bool
+same_writes(const struct dataset_sample *a, const struct dataset_sample *b)
+{
+	return a->history == b->history && a->end == b->end && a->written == b->written;
+}
+
 static void
 retire_oldest(struct dataset_log *log, svip_ms now)
 {
+	/* Keep only the two ends of an idle time, so that it does not displace the writes before it. */
+	if (log->n_older >= 2 && same_writes(&log->older[log->n_older - 2], &log->sample[0]))
+		log->n_older--;
 	if (log->n_older == DATASET_OLDER) {
 		int i = least_useful(log, now);
 
@@ -131,7 +140,8 @@ dataset_log_read(
 			 * A snapshot resets the counter, and may hide a write. It counts as one
 			 * unless earlier changes explain it.
 			 */
-			wrote = info->changes > 0 || log->changes == 0;
+			wrote = (info->changes > 0 && info->changes != log->changes) ||
+			        log->changes == 0;
 		} else {
 			wrote = info->changes != log->changes;
 			end = wrote ? end : last->end;

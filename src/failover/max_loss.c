@@ -114,9 +114,10 @@ static bool
 is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct max_loss_replica *r)
 {
 	const struct dataset *d = &r->data;
-	bool dropped =
-	    t->seen ? d->keys < t->keys && d->at.offset == t->offset : master_keys != UINT64_MAX;
+	bool dropped = (t->seen && d->keys < t->keys && d->at.offset == t->offset) ||
+	               (!t->compared && master_keys != UINT64_MAX);
 
+	t->compared |= r->linked || master_keys != UINT64_MAX;
 	t->reloaded = !r->linked && (t->reloaded || d->loading || dropped || d->at.offset == 0);
 	return !d->loading && !d->master && dataset_emptied(d, master_keys, !t->reloaded);
 }

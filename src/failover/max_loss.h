@@ -56,8 +56,9 @@ struct max_loss_replica {
 /* What is remembered of a Redis, because a restart can erase its offset. All zero: nothing. */
 struct max_loss_trace {
 	bool seen;
-	svip_ms at;            /* when it was last seen */
-	bool reloaded;         /* it may have replaced its data since its link was last up */
+	svip_ms at;    /* when it was last seen */
+	bool compared; /* it has been seen with a link, or beside the master's number of keys */
+	bool reloaded; /* it may have replaced its data since its link was last up */
 	uint64_t offset, keys; /* as it has last reported them */
 	struct dataset_cutoff cutoff;
 };

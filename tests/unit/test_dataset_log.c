@@ -155,10 +155,29 @@ a_lost_amendment_is_no_write_but_an_older_peers_offsets_are(void **state)
 	assert_true(dataset_log_keys(&log) == UINT64_MAX);
 }
 
+static void
+a_burst_is_still_lacked_after_idle_hours(void **state)
+{
+	pass(120000, 100, 1);
+	pass(3 * DATASET_SPAN_MS, 10, 0);
+	assert_in_range(lack_at(&own, own.history, 1000), 100000, 120000);
+}
+
+static void
+the_start_of_a_snapshot_is_no_write(void **state)
+{
+	pass(8000, 10, 0);
+	info.saves++;
+	pass(8000, 10, 0);
+	assert_int_equal(lack_at(&own, own.history, 999), 0);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(a_burst_is_still_lacked_after_idle_hours, setup),
+		cmocka_unit_test_setup(the_start_of_a_snapshot_is_no_write, setup),
 		cmocka_unit_test(older_samples_reach_back_an_hour_and_err_towards_waiting),
 		cmocka_unit_test(time_without_writes_is_no_lag),
 		cmocka_unit_test(a_replica_needs_what_the_master_had_a_second_before_its_end),

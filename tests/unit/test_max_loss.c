@@ -185,10 +185,25 @@ the_master_is_down_when_a_quorum_has_waited(void **state)
 	assert_false(max_loss_master(&c, c.inst, ping, END + 60000).named);
 }
 
+static void
+an_emptied_replica_is_found_if_it_answers_before_the_first_sample(void **state)
+{
+	static struct dataset_log heard;
+	const struct max_loss_replica empty = { .data.at = { 1, 500 } };
+	const struct max_loss_master named = { .named = true };
+	struct max_loss_trace seen = { 0 };
+
+	assert_false(max_loss_measure(&seen, &heard, &named, &empty, 1000).everything);
+	dataset_log_add(&heard, 0, &empty.data.at, 1200);
+	dataset_log_amend(&heard, 500, SVIP_LONG_AGO, 9);
+	assert_true(max_loss_measure(&seen, &heard, &named, &empty, 2000).everything);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_emptied_replica_is_found_if_it_answers_before_the_first_sample),
 		cmocka_unit_test_setup(
 		    an_empty_replica_is_believed_unless_it_has_dropped_its_keys, setup),
 		cmocka_unit_test_setup(each_verdict_is_true_and_few_replicas_get_none, setup),
