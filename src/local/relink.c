@@ -39,6 +39,12 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	if (master.epoch != requests[s].epoch ||
 	    !plan_link_expired(&sample_of(s)->data, master.link_limit_ms))
 		return;
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		const struct view *v = &d->core.inst[s].view[k];
+
+		if (v->failing && core_fresh(&d->core, &d->core.inst[s], v, clock_ms()))
+			return;
+	}
 	log_notice(
 	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",
 	    d->slot[s].name, text_host(&info->upstream),
