@@ -339,6 +339,22 @@ whole_term(const struct move_list *l, const struct move *m)
 	return all;
 }
 
+/* Returns which of the writes that `term` had when it was promoted a Redis at `fork` lacks. */
+static struct loss
+judge_inherited(const struct move_list *l, const struct move *term, const struct position *fork)
+{
+	const struct move *before = predecessor(l, term);
+	struct loss_end end =
+	    before != NULL ? whole_term(l, before).written : (struct loss_end){ 0 };
+
+	if (end.history != term->fork.history || end.least > term->fork.offset)
+		return (struct loss){ .verdict = LOSS_UNKNOWN, .ms = -1 };
+	if (end.most > term->fork.offset)
+		end.most = term->fork.offset;
+	end.final = false;
+	return loss_judge(&end, &term->links, fork);
+}
+
 /*
  * Returns the data loss of the change from the old master to m's. A master that was replaced before
  * it was sampled or held the VIP is skipped, and the one before it is compared instead.
@@ -357,6 +373,12 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 		.in_sync = svip_addr_same(&term.to, &m->to) ||
 		           (loss_member(&m->to) & ~term.in_sync) == 0 };
 
+	if (term.written.history == 0 && m->fork.history != term.end.history) {
+		struct loss inherited = judge_inherited(l, &term, &m->fork);
+
+		if (inherited.verdict == LOSS_CERTAIN)
+			return inherited;
+	}
 	/* Clients that ask Sentinel may have written to the skipped master. */
 	if (before != NULL)
 		change.end.final = false;

@@ -244,15 +244,20 @@ judge_both_ends(const struct loss_change *c)
 	struct loss latest = loss_judge(&c->end, &c->links, &c->fork), earlier;
 	struct loss_end written = c->written;
 
-	if (written.history == 0 || c->end.least != 0)
+	if (c->end.least != 0)
 		return latest;
+	if (written.history == 0) {
+		/* The old master may have had more before it got its present id. */
+		if (latest.verdict == LOSS_NONE && c->fork.history != c->end.history)
+			latest.verdict = LOSS_NONE_KNOWN;
+		return latest;
+	}
 	written.final = false;
 	earlier = loss_judge(&written, &c->links, &c->fork);
 	if (written.history == c->end.history) /* only svipd has restarted */
 		return earlier.verdict == LOSS_CERTAIN ? earlier : latest;
 	/* What the old master had lost before the new one copied it is no loss of this change. */
-	return c->fork.history == c->end.history || earlier.verdict == LOSS_UNRELATED ? latest
-	                                                                              : earlier;
+	return c->fork.history == c->end.history ? latest : earlier;
 }
 
 struct loss

@@ -333,6 +333,38 @@ a_restarted_master_that_gets_its_role_back_has_missed_no_write(void **state)
 }
 
 static void
+a_restart_from_an_old_snapshot_does_not_hide_a_loss(void **state)
+{
+	struct move m[] = { started(100, 1, 1, 1), witnessed(200, 2, 1, 2, MOVE_HOST_DOWN, 1),
+		sighting(100, 1, 1) };
+
+	m[0].fork = (struct position){ 5, 1000 };
+	m[0].end = (struct loss_end){ .history = 9, .most = 100, .final = true };
+	m[0].end_us = 200 * S;
+	m[0].links.link[0] = (struct loss_link){ 9, { 5, 100 } };
+	m[1].fork = (struct position){ 5, 300 };
+	tells(m, 2, ">1 svipd-started -1 -; 1>2 host-down 1 none-known; ");
+	/* It had written under an id that the replica never had. */
+	m[2].end = (struct loss_end){ .history = 7, .least = 900, .most = 1000 };
+	m[2].end_us = 150 * S;
+	tells(m, 3, ">1 svipd-started -1 -; 1>2 host-down 1 unrelated; ");
+}
+
+static void
+an_idle_master_has_the_writes_of_the_one_before(void **state)
+{
+	struct move m[] = { started(100, 0, 1, 1), witnessed(200, 1, 1, 2, MOVE_SWITCHOVER, 1),
+		witnessed(300, 2, 2, 3, MOVE_HOST_DOWN, 1) };
+
+	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000, .final = true };
+	m[1].fork = (struct position){ 5, 1000 };
+	m[1].end = (struct loss_end){ .history = 7, .most = 1000 };
+	m[1].links.link[0] = (struct loss_link){ 7, m[1].fork };
+	m[2].fork = (struct position){ 5, 300 };
+	tells(m, 3, ">1 svipd-started -1 -; 1>2 switchover 1 none; 2>3 host-down 1 lost; ");
+}
+
+static void
 a_loss_in_a_dry_run_has_its_own_line(void **state)
 {
 	struct move m[] = { sighting(100, 0, 1), sighting(200, 1, 2), sighting(900, 1, 2),
@@ -364,6 +396,8 @@ main(void)
 		cmocka_unit_test(the_last_write_outlasts_restarts_of_the_master),
 		cmocka_unit_test(the_latest_set_of_replicas_in_sync_counts),
 		cmocka_unit_test(a_restarted_master_that_gets_its_role_back_has_missed_no_write),
+		cmocka_unit_test(a_restart_from_an_old_snapshot_does_not_hide_a_loss),
+		cmocka_unit_test(an_idle_master_has_the_writes_of_the_one_before),
 		cmocka_unit_test(a_loss_in_a_dry_run_has_its_own_line),
 	};
 
