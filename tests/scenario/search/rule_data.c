@@ -58,10 +58,12 @@ rule_bound_ms(const struct schedule *s, const struct takeover *t)
 }
 
 static enum exception
-excuse_loss(const struct takeover *t)
+excuse_loss(const struct schedule *s, const struct takeover *t)
 {
 	const struct promotion *p = &t->promotion;
 
+	if (s->take_at_promotion && !t->source_named)
+		return PROMOTION_ABANDONED;
 	if (target_failed(t))
 		return TARGET_FAILED;
 	if (was_cut_off(t) &&
@@ -81,7 +83,7 @@ rule_bound(const struct schedule *s, const struct takeover *t)
 	    (!t->all_requested && s->max_loss_ms == 0))
 		return;
 	if (t->emptied || t->lost * TICK_MS > limit_ms)
-		verdict_broken(BOUND, excuse_loss(t),
+		verdict_broken(BOUND, excuse_loss(s, t),
 		    "at %d ms %s failover to redis.%c loses %s; the limit is %d ms",
 		    t->promotion.at, t->promotion.requested ? "svipd's" : "Sentinel's", 'A' + t->to,
 		    t->emptied ? "all keys" : text("%d ms of writes", t->lost * TICK_MS), limit_ms);

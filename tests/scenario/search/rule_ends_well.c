@@ -82,14 +82,20 @@ sentinel_is_delayed(void)
 	return false;
 }
 
-/* A leader ignores a later failover that returns to the master which it is still replacing. */
+/*
+ * A leader ignores a later failover that returns to the master which it is still replacing. It also
+ * waits for a replica that has refused its promotion, and svipd cancels only what it has requested.
+ */
 static bool
-leader_is_stuck(void)
+leader_is_stuck(const char *warning)
 {
 	EACH_HOST(h)
 	{
-		if (world->sentinel[h].state == RECONF_SLAVES &&
-		    world->sentinel[h].master == master())
+		const struct fake_sentinel *s = &world->sentinel[h];
+
+		if ((s->state == RECONF_SLAVES || (s->state == WAIT_PROMOTION && !s->forced)) &&
+		    s->master == master() &&
+		    strstr(warning, text("Sentinel %s:", net_address(h))) != NULL)
 			return true;
 	}
 	return false;
@@ -107,8 +113,7 @@ inspect_health(void)
 		if (strstr(answer, "Sentinel will not start another") != NULL &&
 		    sentinel_is_delayed())
 			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);
-		else if (strstr(answer, "waiting for the other replicas") != NULL &&
-		         leader_is_stuck())
+		else if (leader_is_stuck(answer))
 			verdict_broken(ENDS_WELL, LEADER_STUCK, "%s", answer);
 		else
 			return text("svipd.%c says %s", 'A' + h, answer);

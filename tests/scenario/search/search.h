@@ -126,6 +126,7 @@ struct takeover {
 	struct promotion promotion; /* the last one of `to` */
 	int lost;                   /* acknowledged writes that the previous server had */
 	bool emptied;               /* the keys from before the run are lost, too */
+	bool source_named;          /* a majority of the Sentinels had named the previous server */
 	bool source_lost_data;      /* a master had restarted without some writes */
 };
 
