@@ -78,7 +78,8 @@ on_probe(struct tcp_probe *p, int error)
 	    : error == ECONNREFUSED && !t->is_vip ? REACH_REFUSED
 	                                          : REACH_SILENT,
 	    p->began);
-	auto_failover_soon();
+	if (!failover_pace_is_active()) /* otherwise the next evaluation is soon enough */
+		auto_failover_soon();
 }
 
 static void
@@ -126,6 +127,7 @@ host_probe_ms(const struct trigger *t, const struct watch *w, svip_ms now)
 	const struct context *d = context_get();
 
 	if (w->host.found.result != REACH_SILENT || t->node == -1 ||
+	    (t->kind != TRIGGER_NONE && failover_pace_is_active()) ||
 	    now - t->suspect > d->set->auto_failover_after_ms + CALM_MS)
 		return PROBE_MS;
 	return min_ms(QUICK_MS + 4 * (svip_ms)d->core.peer[t->node].rtt_us / 1000, PROBE_MS);

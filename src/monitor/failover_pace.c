@@ -93,6 +93,12 @@ failover_pace_allows(void)
 	return pace_allows(&pace, count[STAGE_RUNNING]);
 }
 
+bool
+failover_pace_is_active(void)
+{
+	return measuring;
+}
+
 static enum stage
 stage_of(const struct handover *h, bool surveying)
 {

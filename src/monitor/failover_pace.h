@@ -14,6 +14,12 @@ bool failover_pace_has_room(void);
 /* Returns true if a handover that has passed its checks may proceed now. */
 bool failover_pace_allows(void);
 
+/*
+ * Returns true while many failovers run. Masters that wait for their turn are then watched less
+ * closely, which leaves the CPU to the Sentinels.
+ */
+bool failover_pace_is_active(void);
+
 /* Records how far the instance's handover is. Call it after each of its steps. */
 void failover_pace_note(int instance, const struct handover *, bool surveying);
 

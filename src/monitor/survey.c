@@ -58,6 +58,22 @@ survey_memory(int s)
 
 /* ---- queries ---- */
 
+static int
+n_urgent(void)
+{
+	return n_users[SURVEY_FAILOVER] + n_users[SURVEY_RESTART] + n_users[SURVEY_UPSTREAM];
+}
+
+/*
+ * Lengthens an interval, so that the surveys of many instances do not flood the servers. The three
+ * urgent users of a single instance do not lengthen it.
+ */
+static svip_ms
+shared_ms(svip_ms ms)
+{
+	return max_ms(ms, (svip_ms)(n_urgent() - 2) * TICK_MS);
+}
+
 /*
  * Returns the latest time at which one of these users (a bit set of enum survey_user) called
  * survey_begin(), or 0 if none of them is active.
@@ -317,8 +333,8 @@ ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
 		r = &v->replica[v->n_replicas++];
 		*r = (struct surveyed_replica){ .of = v, .probe.ctx = r, .answer.host = host };
 	}
-	if (r == NULL ||
-	    !is_due(&r->asked, began(v, URGENT), r->asked.good ? TICK_MS : RETRY_MS, now))
+	if (r == NULL || !is_due(&r->asked, began(v, URGENT),
+	                     shared_ms(r->asked.good ? TICK_MS : RETRY_MS), now))
 		return;
 	r->asked.sent = now;
 	if (r->probe.up)
@@ -424,9 +440,10 @@ ask(struct surveyor *v, int k, enum question question, unsigned users, svip_ms n
 		[ASK_HIDDEN] = "INFO-CACHE" };
 	const struct context *d = context_get();
 	struct query *q = &v->sentinel[k].asked[question];
-	svip_ms every_ms = question == ASK_REPLICAS && began(v, URGENT) != 0 ? LIST_EVERY_MS
-	                   : began(v, users & REPEATING) != 0                ? SENTINEL_EVERY_MS
-	                                                                     : 0;
+	svip_ms every_ms = question == ASK_REPLICAS && began(v, URGENT) != 0
+	                       ? shared_ms(LIST_EVERY_MS)
+	                   : began(v, users & REPEATING) != 0 ? SENTINEL_EVERY_MS
+	                                                      : 0;
 
 	if (is_due(q, began(v, users), every_ms, now) &&
 	    sentinel_ask(d->sentinels, k, v->instance,
@@ -478,12 +495,6 @@ ask_all(struct surveyor *v, svip_ms now)
 		ask_master(v, &named, now);
 	for (int k = 0; k < d->set->n_sentinels; k++)
 		ask_sentinel(v, k, now);
-}
-
-static int
-n_urgent(void)
-{
-	return n_users[SURVEY_FAILOVER] + n_users[SURVEY_RESTART] + n_users[SURVEY_UPSTREAM];
 }
 
 static void
