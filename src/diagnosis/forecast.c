@@ -119,7 +119,9 @@ promotion_fails(const struct cause *c, const struct forecast *o)
 
 	if (c->slot->readiness.no_replica)
 		return false;
-	/* svipd may request the failover again and again, so count from the master's last answer. */
+	/*
+	 * svipd may request the failover again and again, so count from the master's last answer.
+	 */
 	if (f->state != REQUEST_NONE && f->state != REQUEST_PROMOTED && !f->superseded &&
 	    f->at > o->answered && c->report->now - o->answered > OVERDUE_MS &&
 	    (t->futile > 1 || (f->begun && c->report->now - f->at > REQUEST_LATE_MS)))

@@ -196,7 +196,9 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 {
 	const struct dataset *master = &r->now;
 	bool current = dataset_contains(replica, &r->needed);
-	/* The restarted master itself may have emptied a replica, so being in sync is not enough. */
+	/*
+	 * The restarted master itself may have emptied a replica, so being in sync is not enough.
+	 */
 	bool drained = current && r->keys_before == 0;
 	bool abandoned = r->needed.history != 0 && replica->fork.history == r->needed.history;
 

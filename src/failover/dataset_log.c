@@ -57,7 +57,10 @@ same_writes(const struct dataset_sample *a, const struct dataset_sample *b)
 static void
 retire_oldest(struct dataset_log *log, svip_ms now)
 {
-	/* Keep only the two ends of an idle time, so that it does not displace the writes before it. */
+	/*
+	 * Keep only the two ends of an idle time, so that it does not displace the writes before
+	 * it.
+	 */
 	if (log->n_older >= 2 && same_writes(&log->older[log->n_older - 2], &log->sample[0]))
 		log->n_older--;
 	if (log->n_older == DATASET_OLDER) {

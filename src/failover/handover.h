@@ -171,7 +171,10 @@ struct handover_facts {
 		 * max-data-loss. The history is 0 if that setting is off or the offset is unknown.
 		 */
 		struct position tolerated;
-		/* max-data-loss made Sentinel give up, and was then turned off: any replica will do. */
+		/*
+		 * max-data-loss made Sentinel give up, and was then turned off: any replica will
+		 * do.
+		 */
 		bool released;
 		bool unanswered;       /* a quorum of the Sentinels gets no answer from it */
 		svip_ms link_limit_ms; /* as in struct max_loss_master */

@@ -199,7 +199,9 @@ check_return(struct handover *h, const struct handover_facts *f, const struct ha
 	    PLAN_PATIENCE_MS / 1000);
 }
 
-/* Waits for a replica that may have the most writes. The usual few milliseconds are not reported. */
+/*
+ * Waits for a replica that may have the most writes. The usual few milliseconds are not reported.
+ */
 static void
 await_replica(struct handover *h, const struct handover_plan *p)
 {

@@ -25,7 +25,9 @@ struct max_loss_master {
 	bool down;     /* a quorum of the Sentinels has had no answer for a while */
 	bool well;     /* it answers a majority */
 	svip_ms alive; /* when it last answered any Sentinel */
-	/* Some Sentinel would not choose a replica whose link has been down for longer; 0: unknown. */
+	/*
+	 * Some Sentinel would not choose a replica whose link has been down for longer; 0: unknown.
+	 */
 	svip_ms link_limit_ms;
 };
 
@@ -69,8 +71,8 @@ struct max_loss_lack {
 };
 
 /*
- * Compares a Redis with the samples of the master, and updates its trace. If it has just become that
- * master, the writes that it lacked are discarded from the samples.
+ * Compares a Redis with the samples of the master, and updates its trace. If it has just become
+ * that master, the writes that it lacked are discarded from the samples.
  */
 struct max_loss_lack max_loss_measure(struct max_loss_trace *, struct dataset_log *,
     const struct max_loss_master *, const struct max_loss_replica *, svip_ms now);

@@ -4,8 +4,8 @@
  *
  * For each failover, every Sentinel rewrites and syncs its file about twice, and answers nobody
  * meanwhile. If too many rewrites coincide, leases expire, and after 2 s Sentinel enters TILT. So
- * the longest recent delay of a Sentinel's replies is taken as the cost of one failover. It sets the
- * interval between two starts, and how many failovers may run at a time.
+ * the longest recent delay of a Sentinel's replies is taken as the cost of one failover. It sets
+ * the interval between two starts, and how many failovers may run at a time.
  *
  * Most rewrites come a second after the request. But the leader also saves its vote at its next
  * tick, so the delay shows what a rewrite costs before many are due.

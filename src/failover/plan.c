@@ -183,7 +183,10 @@ may_be_chosen(const struct plan_facts *f, const struct plan_replica *r)
 	return plan_excluded(&c) == NULL;
 }
 
-/* Returns true if a is a better target than b: by the data if that comes first, then as Sentinel ranks. */
+/*
+ * Returns true if a is a better target than b: by the data if that comes first, then as Sentinel
+ * ranks.
+ */
 static bool
 is_better(const struct plan_facts *f, const struct plan_replica *a, const struct plan_replica *b)
 {

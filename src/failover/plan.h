@@ -100,8 +100,8 @@ struct plan {
 void plan_make(const struct plan_facts *, struct plan *);
 
 /*
- * Like plan_make(), but the target may be `severed` and, with `unblock`, `blocked`. The verdict is then PLAN_STEER:
- * the target's node removes both obstacles when it is asked for priority 1.
+ * Like plan_make(), but the target may be `severed` and, with `unblock`, `blocked`. The verdict is
+ * then PLAN_STEER: the target's node removes both obstacles when it is asked for priority 1.
  */
 void plan_make_unblocking(const struct plan_facts *, bool unblock, struct plan *);
 

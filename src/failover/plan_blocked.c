@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Plans a failover to a replica that Sentinel would pass over as it is. Must never allow the request
- * before Sentinel has seen that change: it would refuse the request, or choose another replica.
+ * Plans a failover to a replica that Sentinel would pass over as it is. Must never allow the
+ * request before Sentinel has seen that change: it would refuse the request, or choose another
+ * replica.
  */
 #include "plan.h"
 

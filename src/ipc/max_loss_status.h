@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What each node reports about max-data-loss and its own Redis (local/max_loss_watch.c). Plain data,
- * which is kept up to date only while max-data-loss is set.
+ * What each node reports about max-data-loss and its own Redis (local/max_loss_watch.c). Plain
+ * data, which is kept up to date only while max-data-loss is set.
  */
 #ifndef IPC_MAX_LOSS_STATUS_H
 #define IPC_MAX_LOSS_STATUS_H

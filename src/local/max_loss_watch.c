@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Gathers the facts for failover/max_loss.c about the Redis of each node. Must send nothing but INFO
- * to Redis.
+ * Gathers the facts for failover/max_loss.c about the Redis of each node. Must send nothing but
+ * INFO to Redis.
  */
 #include "max_loss_watch.h"
 

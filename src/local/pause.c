@@ -52,8 +52,8 @@ is_needed(int s, svip_ms now)
 	if (core_holds(&d->core, in) && !in->role_master)
 		return true;
 	/*
-	 * PAUSE_SENTINEL usually just expires. That must not happen to a master that is left behind,
-	 * because it would execute the queued commands.
+	 * PAUSE_SENTINEL usually just expires. That must not happen to a master that is left
+	 * behind, because it would execute the queued commands.
 	 */
 	return now < until[PAUSE_HANDOVER] || now < until[PAUSE_GUARD] ||
 	       (now < until[PAUSE_SENTINEL] && !is_left_behind(s));

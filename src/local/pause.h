@@ -22,7 +22,9 @@ enum pause_reason {
 int pause_for(int instance, enum pause_reason, svip_ms ms);
 /* Removes the reason. Writes resume as soon as no other one is left. */
 void pause_end(int instance, enum pause_reason);
-/* Removes the reason, but lets its pause expire, which spares a pause that an operator has begun. */
+/*
+ * Removes the reason, but lets its pause expire, which spares a pause that an operator has begun.
+ */
 void pause_let_expire(int instance, enum pause_reason);
 /*
  * Resumes writes if that is due. Call it a few times a second, and when the instance's state or

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends INFO to the local Redis, and keeps the reply. Must give nobody an older one than asked for. */
+/*
+ * Sends INFO to the local Redis, and keeps the reply. Must give nobody an older one than asked for.
+ */
 #include "sample.h"
 
 #include <assert.h>

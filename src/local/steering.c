@@ -230,7 +230,9 @@ gather(int s, svip_ms now)
 	bool unknown = own == 0 && t->priority.step <= PRIORITY_IDENTIFY;
 	struct tally named;
 
-	/* Sentinel does not read the priority of a master, so a former one is blocked once demoted. */
+	/*
+	 * Sentinel does not read the priority of a master, so a former one is blocked once demoted.
+	 */
 	f.block = max_loss_watch_blocks(s, on_judged) &&
 	          (!sample_of(s)->data.master || priority_blocks(&t->priority));
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The commands that cancel a failover, and that clean up afterwards. failover/followup.h says when. */
+/*
+ * The commands that cancel a failover, and that clean up afterwards. failover/followup.h says when.
+ */
 #ifndef MONITOR_CANCELLATION_H
 #define MONITOR_CANCELLATION_H
 

@@ -164,7 +164,9 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	}
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct view *v = &d->core.inst[s].view[k];
-		/* Only auto-failover polls faster, so an operator's request accepts any valid view. */
+		/*
+		 * Only auto-failover polls faster, so an operator's request accepts any valid view.
+		 */
 		bool valid =
 		    t->kind == TRIGGER_NONE && core_fresh(&d->core, &d->core.inst[s], v, now);
 		bool names = trigger_may_ask(t, v, valid ? v->asked : now);

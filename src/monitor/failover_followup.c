@@ -123,8 +123,8 @@ check_target(int s, int k, struct watch *w, struct replication_candidate *c)
 	if (strcmp(c->host.name, d->set->sentinel[k].name) == 0)
 		f->beside = true;
 	/*
-	 * Probe the chosen replica directly if Sentinel lists it as down, or is slow. Sentinel's lost
-	 * connection proves nothing, because the promotion itself closes that connection.
+	 * Probe the chosen replica directly if Sentinel lists it as down, or is slow. Sentinel's
+	 * lost connection proves nothing, because the promotion itself closes that connection.
 	 */
 	if (!w->probe.running &&
 	    (c->down || (w->surveying && clock_ms() - w->probe.began >= PROBE_MS))) {

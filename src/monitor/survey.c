@@ -274,7 +274,9 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	if (reply == NULL)
 		return;
 	good = replication_reply_info(reply, &info) == REPLY_FINE;
-	/* After a slow command, a replica may answer before it has read what its master had sent. */
+	/*
+	 * After a slow command, a replica may answer before it has read what its master had sent.
+	 */
 	r->busy = good ? info.linked && info.offset != r->answer.data.at.offset
 	               : reply->type == REDIS_REPLY_ERROR && strncmp(reply->str, "BUSY ", 5) == 0;
 	dataset_read(&r->answer.data, &info);

@@ -108,7 +108,9 @@ is_listed(const struct survey *f, struct svip_host host, bool *resolving)
 
 /* ---- whether it may be pointed at the master now ---- */
 
-/* Keeps the purpose of parallel-syncs: a replica serves no reads during a full resynchronisation. */
+/*
+ * Keeps the purpose of parallel-syncs: a replica serves no reads during a full resynchronisation.
+ */
 static bool
 has_turn(struct repair *r, const struct survey *f, svip_ms now)
 {

@@ -7,8 +7,8 @@
 #include "wire/record.h"
 
 /*
- * Fills in the instance's record just before it is sent. Returns false to send nothing. It may queue
- * the instance again, for the next datagram.
+ * Fills in the instance's record just before it is sent. Returns false to send nothing. It may
+ * queue the instance again, for the next datagram.
  */
 typedef bool records_fill(int instance, struct record *);
 

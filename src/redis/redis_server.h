@@ -106,8 +106,8 @@ int redis_server_info(
  */
 int redis_server_demote(struct redis_server *, int instance, const struct svip_host *master);
 /*
- * Detaches a replica from this master and attaches it again, in one write. It keeps its data, gets a
- * new replication id, and forgets since when its link is down. Returns 0, -ENOTCONN or -ENOBUFS.
+ * Detaches a replica from this master and attaches it again, in one write. It keeps its data, gets
+ * a new replication id, and forgets since when its link is down. Returns 0, -ENOTCONN or -ENOBUFS.
  */
 int redis_server_relink(struct redis_server *, int instance, const struct svip_host *master);
 

@@ -128,7 +128,10 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
 	else
 		p->spent = false;
 	p->overridden &= f->block;
-	/* Drop the note, so that a priority 0 that the operator sets later is not taken for a block. */
+	/*
+	 * Drop the note, so that a priority 0 that the operator sets later is not taken for a
+	 * block.
+	 */
 	if (!p->inherited && (!f->bounded || f->stopping))
 		p->own = 0;
 	if (p->busy)
@@ -225,8 +228,8 @@ follow(struct priority *p, enum priority_result result, int value, svip_ms now)
 		return done ? follow_check(p, value, now) : PRIORITY_RAISED;
 	case PRIORITY_PERSIST:
 		/*
-		 * A failed CONFIG REWRITE is not urgent: if Redis restarts, PRIORITY_CHECK finds the
-		 * old priority, and 0 is set again.
+		 * A failed CONFIG REWRITE is not urgent: if Redis restarts, PRIORITY_CHECK finds
+		 * the old priority, and 0 is set again.
 		 */
 		p->record.in_file |= done;
 		p->persist_at = done ? SVIP_NEVER : now + PRIORITY_SELDOM_MS;

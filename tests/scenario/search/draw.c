@@ -58,7 +58,9 @@ draw_servers(struct schedule *s)
 	    (enum workload)ONE_OF(INSERTS, INSERTS, INSERTS, INSERTS, UPDATES, DELETES, IDLES);
 }
 
-/* The ranges are those of svipd.conf(5). on-quorum-loss = hold is left out: it allows two holders. */
+/*
+ * The ranges are those of svipd.conf(5). on-quorum-loss = hold is left out: it allows two holders.
+ */
 static void
 draw_settings(struct schedule *s)
 {
@@ -140,7 +142,9 @@ draw_gap(const struct schedule *s, const struct scheduled_event *previous)
 	return spread(1000, percent(20) ? 180000 : 30000);
 }
 
-/* Rarely drawn by chance: the master fails while its replicas are far behind, or as they catch up. */
+/*
+ * Rarely drawn by chance: the master fails while its replicas are far behind, or as they catch up.
+ */
 static void
 leave_replicas_behind(
     const struct schedule *s, struct scheduled_event *first, struct scheduled_event *fault)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Begins and ends the events of a schedule. They may overlap on a host, so each step brings the host
- * into the state that all its active events ask for. */
+/*
+ * Begins and ends the events of a schedule. They may overlap on a host, so each step brings the
+ * host into the state that all its active events ask for.
+ */
 #include <limits.h>
 
 #include "search.h"

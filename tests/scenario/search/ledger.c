@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Notes outages, promotions and lost writes as they happen. It runs in whichever process has the turn,
- * so its state is shared. It never asks svipd, and changes nothing in the world. */
+/*
+ * Notes outages, promotions and lost writes as they happen. It runs in whichever process has the
+ * turn, so its state is shared. It never asks svipd, and changes nothing in the world.
+ */
 #include <string.h>
 
 #include "search.h"
@@ -185,7 +187,9 @@ any_is_blocked(void)
 	return false;
 }
 
-/* The VIP needs a svipd that is not in maintenance, and that reaches a majority of the Sentinels. */
+/*
+ * The VIP needs a svipd that is not in maintenance, and that reaches a majority of the Sentinels.
+ */
 static bool
 is_unattended(int h)
 {

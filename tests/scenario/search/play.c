@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Plays a schedule twice: with svipd and a client at the VIP, and without svipd and with a client that
- * asks the Sentinels. The second run needs no further processes, and so costs little. */
+/*
+ * Plays a schedule twice: with svipd and a client at the VIP, and without svipd and with a client
+ * that asks the Sentinels. The second run needs no further processes, and so costs little.
+ */
 #include "search.h"
 
 /* svipd is cautious for its first ten seconds. */

@@ -6,7 +6,9 @@
 /* Two runs of Sentinel alone differ by this much, depending on where its periods fall. */
 enum { CHANCE_MS = 15000 };
 
-/* After a failover that only one of the runs had, an event has hit the master in svipd's run alone. */
+/*
+ * After a failover that only one of the runs had, an event has hit the master in svipd's run alone.
+ */
 static bool
 master_moved(const struct schedule *s, const struct outcome *with, const struct outcome *alone)
 {

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The random search. A seed draws a cluster, svipd's settings and a few events. The real daemon plays
- * that schedule, and rules compare the result with the world's own knowledge of every write.
+ * The random search. A seed draws a cluster, svipd's settings and a few events. The real daemon
+ * plays that schedule, and rules compare the result with the world's own knowledge of every write.
  *
- * draw.c      makes the schedule of a seed
- * describe.c  prints it, and writes its svipd.conf
- * events.c    begins and ends its events
- * play.c      one run, with svipd or with Sentinel alone
- * ledger.c    notes outages, promotions and lost writes as they happen
- * rule_*.c    the rules
- * verdict.c   the names of rules and exceptions, and the summary
- * command.c   the command line
+ * draw.c makes the schedule of a seed describe.c prints it, and writes its svipd.conf events.c
+ * begins and ends its events play.c one run, with svipd or with Sentinel alone ledger.c notes
+ * outages, promotions and lost writes as they happen rule_*.c the rules verdict.c the names of
+ * rules and exceptions, and the summary command.c the command line
  *
  * Times are in milliseconds since the first event.
  */
@@ -185,7 +181,9 @@ void rule_true_history(const struct schedule *, const struct outcome *);
 void rule_true_readiness(const struct schedule *);
 void rule_no_harm(const struct schedule *, const struct outcome *with, const struct outcome *alone);
 
-/* Takes names with commas between them, or NULL for the default. Returns false for an unknown one. */
+/*
+ * Takes names with commas between them, or NULL for the default. Returns false for an unknown one.
+ */
 bool verdict_init(const char *rules, bool show_exceptions);
 bool verdict_wanted(enum search_rule);
 /* Begins and ends the run of a seed. The end prints its violations. */
