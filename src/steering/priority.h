@@ -97,8 +97,8 @@ struct priority {
 	/* Somebody else has changed the priority while svipd wanted it to be 0. */
 	bool overridden;
 	int own; /* the operator's priority as last read; 0 also if no note is wanted */
-	bool
-	    inherited; /* `own` is the note of an earlier process, and Redis has not been asked yet */
+	/* `own` is the note of an earlier process, and Redis has not been asked yet. */
+	bool inherited;
 	bool unsaved;    /* SAVE has failed, so redis.conf still has a temporary value */
 	svip_ms entered; /* when the last step ended */
 	svip_ms note_at, persist_at; /* when these steps are next due */

@@ -3,10 +3,14 @@
  * The random search. A seed draws a cluster, svipd's settings and a few events. The real daemon
  * plays that schedule, and rules compare the result with the world's own knowledge of every write.
  *
- * draw.c makes the schedule of a seed describe.c prints it, and writes its svipd.conf events.c
- * begins and ends its events play.c one run, with svipd or with Sentinel alone ledger.c notes
- * outages, promotions and lost writes as they happen rule_*.c the rules verdict.c the names of
- * rules and exceptions, and the summary command.c the command line
+ * draw.c      makes the schedule of a seed
+ * describe.c  prints it, and writes its svipd.conf
+ * events.c    begins and ends its events
+ * play.c      one run, with svipd or with Sentinel alone
+ * ledger.c    notes outages, promotions and lost writes as they happen
+ * rule_*.c    the rules
+ * verdict.c   the names of rules and exceptions, and the summary
+ * command.c   the command line
  *
  * Times are in milliseconds since the first event.
  */
