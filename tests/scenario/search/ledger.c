@@ -140,6 +140,7 @@ note_takeover(int h)
 	t->promotion = ledger->promotion[h];
 	t->all_requested &= t->promotion.requested;
 	t->lost = ledger_lacks(h);
+	t->keys = fake_redis_last(r)->keys;
 	t->emptied = empty && !ledger->emptied;
 	EACH_HOST(i)
 	{
@@ -176,6 +177,19 @@ watch_master(int m)
 }
 
 static bool
+suffers(int h, unsigned kinds)
+{
+	for (int i = 0; i < schedule->n_events; i++) {
+		const struct episode *p = &ledger->outcome.episode[i][h];
+
+		if (kinds & BIT(schedule->event[i].kind) &&
+		    (p->state == STOPPING || p->state == ACTIVE))
+			return true;
+	}
+	return false;
+}
+
+static bool
 any_is_blocked(void)
 {
 	EACH_HOST(h)
@@ -195,23 +209,24 @@ is_unattended(int h)
 {
 	int sentinels = 0;
 
-	for (int i = 0; i < schedule->n_events; i++) {
-		if (schedule->event[i].kind == MAINTENANCE &&
-		    ledger->outcome.episode[i][h].state == ACTIVE)
-			return true;
-	}
 	EACH_HOST(i)
 	{
 		const struct fake_sentinel *s = &world->sentinel[i];
 
 		sentinels += s->running && !fake_sentinel_blocked(s) && net_both_ways(h, i);
 	}
-	return !world->host[h].running || sentinels <= world->n_hosts / 2;
+	return !world->host[h].running || suffers(h, BIT(MAINTENANCE)) ||
+	       sentinels <= world->n_hosts / 2;
 }
 
+/* A master that could serve need not wait for such a leader. */
 static bool
-leader_is_stalled(void)
+leader_is_stalled(int m)
 {
+	if (m != NOBODY &&
+	    !suffers(m, REDIS_AWAY | SVIPD_DOWN | BIT(DISK_FULL) | BIT(DISK_STALL)) &&
+	    !fake_redis_loading(&world->redis[m]) && !ledger->next.source_lost_data)
+		return false;
 	EACH_HOST(h)
 	{
 		const struct fake_sentinel *s = &world->sentinel[h];
@@ -233,7 +248,7 @@ on_tick(int ticks)
 		watch_master(m);
 	if (!ledger_client_is_served()) {
 		ledger->outcome.outage_ms += TICK_MS;
-		if (leader_is_stalled())
+		if (leader_is_stalled(m))
 			ledger->outcome.stalled_ms += TICK_MS;
 		else if (m == NOBODY || (world->redis[m].running && is_unattended(m)))
 			ledger->outcome.unattended_ms += TICK_MS;

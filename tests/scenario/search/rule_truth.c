@@ -6,7 +6,7 @@
 
 #include "search.h"
 
-enum { FAILOVER_MS = 10000 };
+enum { FAILOVER_MS = 10000, SAMPLE_MS = 400 };
 
 static bool
 is_alarm(const char *loss)
@@ -38,6 +38,21 @@ has_lost(const struct outcome *o, int64_t epoch)
 	return lost_earlier && last_epoch < epoch - 1;
 }
 
+/* Nothing shows that a replica had every write if it is empty, or was down at the last one. */
+static enum exception
+excuse_alarm(const struct outcome *o, int64_t epoch, bool unrelated)
+{
+	for (const struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++) {
+		bool was_down = events_touched(
+		    REDIS_DOWN, BIT(t->to), t->last_served, t->last_served + SAMPLE_MS);
+
+		if (t->epoch >= epoch)
+			return unrelated && (t->keys == 0 || was_down) ? SYNC_UNPROVEN
+			                                               : NO_EXCEPTION;
+	}
+	return NO_EXCEPTION;
+}
+
 /* A warning has raised its alert even if the history is corrected later. */
 static void
 check_warnings(const struct outcome *o)
@@ -50,7 +65,9 @@ check_warnings(const struct outcome *o)
 		    sscanf(l->text, "svipd.%*c warning: %*s the master moved to %*s at epoch %d",
 		        &epoch) == 1 &&
 		    !has_lost(o, epoch))
-			verdict_broken(TRUTH, NO_EXCEPTION, "nothing is lost, but: %s", l->text);
+			verdict_broken(TRUTH,
+			    excuse_alarm(o, epoch, strstr(l->text, "not replicating") != NULL),
+			    "nothing is lost, but: %s", l->text);
 	}
 }
 
@@ -68,7 +85,7 @@ check_move(int h, const json_t *move, const struct outcome *o)
 			    'A' + h, (int)epoch, t->lost);
 	}
 	if (is_alarm(loss) && !has_lost(o, epoch))
-		verdict_broken(TRUTH, NO_EXCEPTION,
+		verdict_broken(TRUTH, excuse_alarm(o, epoch, strcmp(loss, "unrelated") == 0),
 		    "nothing is lost, but svipd.%c says of epoch %d: %s", 'A' + h, (int)epoch,
 		    json_string_value(json_object_get(move, "loss_text")));
 }

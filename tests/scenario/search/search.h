@@ -126,6 +126,7 @@ struct takeover {
 	struct promotion promotion; /* the last one of `to` */
 	int lost;                   /* acknowledged writes that the previous server had */
 	bool emptied;               /* the keys from before the run are lost, too */
+	uint32_t keys;              /* of the new server */
 	bool source_named;          /* a majority of the Sentinels had named the previous server */
 	bool source_lost_data;      /* a master had restarted without some writes */
 };
@@ -186,7 +187,7 @@ void rule_true_readiness(const struct schedule *);
 void rule_no_harm(const struct schedule *, const struct outcome *with, const struct outcome *alone);
 
 /*
- * Takes names with commas between them, or NULL for the default. Returns false for an unknown one.
+ * Takes names with commas between them, or NULL for all. Returns false for an unknown one.
  */
 bool verdict_init(const char *rules, bool show_exceptions);
 bool verdict_wanted(enum search_rule);

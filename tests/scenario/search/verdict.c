@@ -34,7 +34,7 @@ static struct findings {
 	char broken[SEARCH_RULES][400], excused[EXCEPTIONS][400];
 } * findings;
 
-static unsigned wanted = BIT(NEVER_TWO) | BIT(TRUTH);
+static unsigned wanted = BIT(SEARCH_RULES) - 1;
 static bool shows_exceptions;
 
 bool
@@ -42,12 +42,8 @@ verdict_init(const char *names, bool show_exceptions)
 {
 	totals = search_shared(sizeof(*totals));
 	shows_exceptions = show_exceptions;
-	if (names == NULL)
+	if (names == NULL || strcmp(names, "all") == 0)
 		return true;
-	if (strcmp(names, "all") == 0) {
-		wanted = BIT(SEARCH_RULES) - 1;
-		return true;
-	}
 	for (wanted = BIT(NEVER_TWO); *names != '\0'; names += *names == ',') {
 		int len = (int)strcspn(names, ","), r = 0;
 
