@@ -30,7 +30,7 @@ start_all(void)
 static bool
 replies(int k)
 {
-	return k < SENTINELS - 1 ||
+	return k != SENTINELS - 1 ||
 	       (now - pace.sentinel[k].asked >= distance_ms && now % 100 >= busy_ms);
 }
 
