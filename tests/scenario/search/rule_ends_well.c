@@ -68,6 +68,13 @@ inspect_settings(const struct schedule *s)
 	return NULL;
 }
 
+/* Looks only at the first line, which has the worst problem, and ends with the performance data. */
+static bool
+warns_of(const char *health, const char *words)
+{
+	return story_contains(health, text("SVIPD WARNING*%s* | holding=", words));
+}
+
 /* After a failover that came to nothing, Sentinel begins no other for twice its timeout. */
 static bool
 sentinel_is_delayed(void)
@@ -95,7 +102,7 @@ leader_is_stuck(const char *warning)
 
 		if ((s->state == RECONF_SLAVES || (s->state == WAIT_PROMOTION && !s->forced)) &&
 		    s->master == master() &&
-		    strstr(warning, text("Sentinel %s:", net_address(h))) != NULL)
+		    warns_of(warning, text("Sentinel %s:", net_address(h))))
 			return true;
 	}
 	return false;
@@ -110,8 +117,7 @@ inspect_health(void)
 
 		if (answer == NULL || strstr(answer, "SVIPD OK") != NULL)
 			continue;
-		if (strstr(answer, "Sentinel will not start another") != NULL &&
-		    sentinel_is_delayed())
+		if (warns_of(answer, "Sentinel will not start another") && sentinel_is_delayed())
 			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);
 		else if (leader_is_stuck(answer))
 			verdict_broken(ENDS_WELL, LEADER_STUCK, "%s", answer);
