@@ -133,6 +133,9 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	const struct trigger *t = &subject->cause;
 	struct handover_master *m = &f->master;
 	svip_ms alive = t->alive;
+	/* It was a replica again before the Sentinels named it, so it has taken no write. */
+	bool unused = t->kind == TRIGGER_REDIS_REPLICA && !t->held && t->suspect == t->named &&
+	              !d->set->take_at_promotion;
 	int soon = 0;
 
 	m->epoch = t->epoch;
@@ -151,7 +154,7 @@ read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct 
 	              (subject->remote || redis_server_persists(d->redis, s));
 	/* That position is from before all of this master's writes. So a master that is loading
 	 * them is worth waiting for. */
-	if (a->promoted.epoch == t->epoch && a->promoted.at >= alive - DATASET_LAG_MS &&
+	if (a->promoted.epoch == t->epoch && (unused || a->promoted.at >= alive - DATASET_LAG_MS) &&
 	    !d->slot[s].redis_loading)
 		m->promoted = a->promoted.position;
 	m->released = max_loss_watch_released(s) && trigger_overdue(&a->trigger, now);
