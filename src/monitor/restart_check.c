@@ -175,8 +175,9 @@ tend_stale(int s, svip_ms now)
 	if (d->slot[s].trouble->auto_error[0] == '\0' ||
 	    followup_pending(&d->slot[s].followup, now) || failover_progress_under_way(s))
 		check[s].hopeful = now;
-	if (now - check[s].since < STALE_MS && now - check[s].hopeful < REFUSED_MS &&
-	    auto_failover_active()) {
+	/* A failover of Sentinel's own may have to outlast a TILT. */
+	if (now - check[s].since < (failover_progress_under_way(s) ? 2 * STALE_MS : STALE_MS) &&
+	    now - check[s].hopeful < REFUSED_MS && auto_failover_active()) {
 		if (t->node == d->core.conf.self)
 			(void)redis_server_drop_replicas(d->redis, s);
 		return;

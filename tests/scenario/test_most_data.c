@@ -188,3 +188,23 @@ STORY(an_old_snapshot_is_not_waited_for_to_save_half_a_second)
 	start_redis(A, SNAPSHOT, 60000);
 	expect(8000, "host.[BC] takes the VIP");
 }
+
+STORY(a_restarted_master_waits_for_another_failover_that_is_in_tilt)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL FAILOVER", NOPERM);
+	crash_redis(A);
+	run(100);
+	start_redis(A, SNAPSHOT, 0);
+	run(1000);
+	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	expect(200, "+elected-leader");
+	run(5);
+	freeze_sentinel(B, true);
+	run(2100);
+	freeze_sentinel(B, false);
+	run(50000);
+	never("no failover has replaced");
+	CHECK(healthy() && lost_writes() == 0);
+}
