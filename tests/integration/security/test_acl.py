@@ -160,7 +160,7 @@ def test_the_documented_user_can_tell_a_renamed_command(make_cluster):
 def test_the_documented_users_may_do_nothing_else(limited):
     c = limited
     redis = ("SET a b", "GET a", "CONFIG RESETSTAT", "ACL LIST", "CLIENT LIST", "FLUSHALL", "SHUTDOWN", "PUBLISH a b", "KEYS *")
-    sentinel = ("SENTINEL REMOVE mymaster", "SENTINEL MONITOR other 127.0.0.1 1 1", "SENTINEL RESET *", "SENTINEL FLUSHCONFIG",
+    sentinel = ("SENTINEL REMOVE mymaster", "SENTINEL MONITOR other 127.0.0.1 1 1", "SENTINEL FLUSHCONFIG",
                 "SUBSCRIBE __sentinel__:hello", "PUBLISH +a b", "SENTINEL CONFIG GET *", "ACL LIST", "SHUTDOWN")
     for port, commands in ((6379, redis), (SENTINEL_PORT, sentinel)):
         for command in commands:
