@@ -150,8 +150,9 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	dataset_read(&its, master);
 	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
 		return true;
-	/* The master may have lost its data, of which this replica has a copy. */
-	if (dataset_reach(&its, own->at.history) == 0 && its.keys * 2 < own->keys)
+	/* A master that has begun from nothing may have lost what this replica still has. */
+	if (its.fork.offset == 0 && dataset_reach(&its, own->at.history) == 0 &&
+	    its.keys * 2 < own->keys)
 		return false;
 	return has_turn(&u->repair, f, clock_ms());
 }

@@ -100,3 +100,15 @@ STORY(no_replica_is_repointed_without_auto_failover)
 	run(30000);
 	never(DEMOTE);
 }
+
+STORY(a_replica_follows_a_master_whose_clients_have_deleted_most_keys)
+{
+	start(.before = prefer_b);
+	persist(C, AOF);
+	crash_redis(C);
+	leave_replicas_behind();
+	world->client[0].workload = DELETES;
+	run(20000);
+	start_redis(C, AOF, 0);
+	expect(8000, REPOINT);
+}
