@@ -71,7 +71,14 @@ excuse_loss(const struct schedule *s, const struct takeover *t)
 		return MASTER_UNGUARDED;
 	if (!p->requested && events_touched(SVIPD_DOWN, BIT(t->to), p->began - RETURN_MS, p->at))
 		return REPLICA_UNGUARDED;
-	return NO_EXCEPTION;
+	/* The samples are in memory, so some svipd must have run since the last write. */
+	EACH_HOST(h)
+	{
+		if (p->requested || (world->host[h].running &&
+		                        !events_touched(SVIPD_DOWN, BIT(h), t->last_served, p->at)))
+			return NO_EXCEPTION;
+	}
+	return REPLICA_UNGUARDED;
 }
 
 void

@@ -99,9 +99,11 @@ leader_is_stuck(const char *warning)
 	EACH_HOST(h)
 	{
 		const struct fake_sentinel *s = &world->sentinel[h];
+		bool waits =
+		    s->state == RECONF_SLAVES || (s->state == WAIT_PROMOTION && !s->forced);
+		bool same_epoch = s->config_epoch == world->sentinel[master()].config_epoch;
 
-		if ((s->state == RECONF_SLAVES || (s->state == WAIT_PROMOTION && !s->forced)) &&
-		    s->master == master() &&
+		if ((s->master == master() ? waits : same_epoch) &&
 		    warns_of(warning, text("Sentinel %s:", net_address(h))))
 			return true;
 	}
@@ -163,14 +165,31 @@ survivors_can_serve(const struct schedule *s)
 	return false;
 }
 
+/* A replica that has started from its AOF has no offset that shows its data, so svipd must wait. */
+static bool
+only_sentinel_can_promote(void)
+{
+	EACH_HOST(h)
+	{
+		const struct redis *r = &world->redis[h];
+
+		if (r->running && (h == master() || (!r->needs_full_sync && r->priority != 0 &&
+		                                        ledger_lacks(h) == 0)))
+			return false;
+	}
+	return true;
+}
+
 void
 rule_survivors_recover(const struct schedule *s, bool with_svipd)
 {
 	const char *wrong = await(inspect_service, s, soon_ms(s));
 
 	if (wrong != NULL && with_svipd && survivors_can_serve(s))
-		verdict_broken(ENDS_WELL, NO_EXCEPTION, "at %d ms, with a minority down, %s",
-		    elapsed(), wrong);
+		verdict_broken(ENDS_WELL,
+		    only_sentinel_can_promote() && sentinel_is_delayed() ? SENTINEL_DELAYED
+		                                                         : NO_EXCEPTION,
+		    "at %d ms, with a minority down, %s", elapsed(), wrong);
 }
 
 bool
