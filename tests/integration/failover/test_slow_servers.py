@@ -3,8 +3,8 @@
 import os
 import random
 import signal
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from automatic import assert_nothing_lost, break_replication, call, failovers, info, make_automatic, wait_streaming
@@ -77,10 +77,10 @@ def test_nothing_is_lost_when_redis_is_restarted_on_all_hosts_at_once(make_clust
     c = make_automatic(make_cluster, redis="appendonly yes\n" if seed % 2 else "save 3600 1\n")
     writer = c.writer()
     writer.wait_writing()
-    restarts = [threading.Thread(target=restart_redis, args=(c, node, draw(0, 0.4), draw(0.1, 1.5))) for node in c.nodes]
-    for thread in restarts:
-        thread.start()
-    for thread in restarts:
-        thread.join()
-    time.sleep(6)
-    assert_nothing_lost(c, writer, c.wait_settled())
+    with ThreadPoolExecutor() as pool:  # a server ends with the thread that has started it
+        for restart in [pool.submit(restart_redis, c, node, draw(0, 0.4), draw(0.1, 1.5)) for node in c.nodes]:
+            restart.result()
+        time.sleep(6)
+        assert_nothing_lost(c, writer, c.wait_settled())
+        for node in c.nodes:
+            c.kill_redis(node)
