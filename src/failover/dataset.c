@@ -210,5 +210,5 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 	/* Offsets continue across promotions, so the snapshot may be of an earlier history. */
 	if (current || dataset_contains(replica, &master->fork))
 		return received(replica) > offset_of_writes(master);
-	return has_more_keys(r, replica, false);
+	return !dataset_contains(master, &replica->at) && has_more_keys(r, replica, false);
 }

@@ -124,10 +124,22 @@ a_replica_is_in_sync_with_the_last_write_and_a_link_to_the_end(void **state)
 	assert_false(dataset_in_sync(&(struct dataset){ .at = { 1, 899 } }, &end));
 }
 
+static void
+keys_do_not_count_against_a_snapshot_that_is_ahead_of_the_replica(void **state)
+{
+	const struct dataset_restart r = {
+		.now = { .at = { 3, 900 }, .fork = { 1, 900 }, .keys = 5 },
+		.keys_before = UINT64_MAX
+	};
+
+	assert_false(dataset_restart_lost(&r, &(struct dataset){ .at = { 1, 500 }, .keys = 400 }));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(keys_do_not_count_against_a_snapshot_that_is_ahead_of_the_replica),
 		cmocka_unit_test(copies_are_ranked_by_the_writes_of_their_master),
 		cmocka_unit_test(a_replica_is_in_sync_with_the_last_write_and_a_link_to_the_end),
 		cmocka_unit_test(offsets_count_only_within_their_history),
