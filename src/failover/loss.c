@@ -91,8 +91,9 @@ note_replicas(struct loss_track *t, const struct replication_info *info, svip_ms
 		t->next_due = info->offset;
 		t->next_due_at = at + ACK_MS;
 	}
-	for (const struct replication_replica *r = info->replica; r < info->replica + info->n;
-	     r++) {
+	for (int i = 0; i < info->n && i < REPLICATION_MAX; i++) {
+		const struct replication_replica *r = &info->replica[i];
+
 		if (r->online && r->offset >= t->due && svip_host_addr(&r->host, &addr))
 			t->in_sync |= loss_member(&addr);
 	}
