@@ -84,6 +84,7 @@ struct query {
 	enum reply_fault half_fault;
 	char half_text[REPLY_TEXT_MAX];
 	svip_ms half_asked;
+	struct sentinel_ping promoted; /* from SENTINEL REPLICAS, if this poll has included that */
 	/* The Sentinel process on this connection has been running at least since this time. */
 	svip_ms alive;
 };

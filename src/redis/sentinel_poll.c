@@ -122,7 +122,8 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 		return;
 	tr->from = s->current = q->n;
 	tr->heard = now;
-	tr->ping = agree ? m->ping : (struct sentinel_ping){ 0 };
+	tr->ping = agree ? m->ping : q->promoted;
+	tr->ping.replaces = agree ? 0 : svip_host_id(&m->host);
 	v.asked = asked;
 	v.epoch = m->epoch;
 	v.valid = true;
@@ -159,6 +160,13 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	else
 		note_age(q);
 	q->half_asked = asked;
+	q->promoted = (struct sentinel_ping){ 0 };
+}
+
+static void
+on_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	query_of(ctx)->promoted = sentinel_reply_promoted(reply);
 }
 
 static void
@@ -205,8 +213,13 @@ ask(struct query *q, int instance)
 	struct sentinels *set = q->server->set;
 	const char *name = set->instance[instance].name;
 	uint64_t tag = sentinel_tag(set, instance);
+	/*
+	 * A leader lists the new master as a replica until all others follow it, and for good if it
+	 * dies before that. auto-failover needs this Sentinel's pings to notice such a death.
+	 */
+	bool leads = set->conf->auto_failover && q->server->track[instance].odd[q->n].set;
 
-	if (rconn_room(q->keep.conn) < 2)
+	if (rconn_room(q->keep.conn) < (leads ? 3 : 2))
 		return false;
 	/*
 	 * Ask for the epoch first, then for the address. If the Sentinel switches in between, the
@@ -215,6 +228,8 @@ ask(struct query *q, int instance)
 	 * that would look right.
 	 */
 	if (rconn_command(q->keep.conn, RCONN_WORDS("SENTINEL", "MASTER", name), on_master, tag) ||
+	    (leads && rconn_command(q->keep.conn, RCONN_WORDS("SENTINEL", "REPLICAS", name),
+	                  on_replicas, tag)) ||
 	    rconn_command(q->keep.conn, RCONN_WORDS("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name),
 	        on_addr, tag)) {
 		rkeep_fail(&q->keep, RCONN_SYSTEM, "too many queries are pending", false);

@@ -59,6 +59,29 @@ optional_number(const struct redisReply *r, const char *name)
 	return reply_field(r, name, &value) && reply_number(value, INT32_MAX, &n) ? (int32_t)n : 0;
 }
 
+static struct sentinel_ping
+read_ping(const struct redisReply *r)
+{
+	return (struct sentinel_ping){ .waiting_ms = reply_age(r, "last-ping-sent"),
+		.reply_ms = reply_age(r, "last-ping-reply"),
+		.pong_ms = reply_age(r, "last-ok-ping-reply"),
+		.down_after_ms = optional_number(r, "down-after-milliseconds") };
+}
+
+struct sentinel_ping
+sentinel_reply_promoted(const struct redisReply *r)
+{
+	struct span flags;
+
+	for (size_t i = 0; reply_array_fault(r, 0) == REPLY_FINE && i < r->elements; i++) {
+		if (reply_is_array(r->element[i], 2) &&
+		    reply_field(r->element[i], "flags", &flags) &&
+		    reply_has_flag(flags, "promoted"))
+			return read_ping(r->element[i]);
+	}
+	return (struct sentinel_ping){ 0 };
+}
+
 enum reply_fault
 sentinel_reply_master(const struct redisReply *r, struct sentinel_master *out)
 {
@@ -77,16 +100,13 @@ sentinel_reply_master(const struct redisReply *r, struct sentinel_master *out)
 	if (reply_field(r, "role-reported-time", &role) &&
 	    reply_number(role, ROLE_MS_MAX, &role_ms))
 		out->role_ms = (svip_ms)role_ms;
-	out->ping = (struct sentinel_ping){ .waiting_ms = reply_age(r, "last-ping-sent"),
-		.reply_ms = reply_age(r, "last-ping-reply"),
-		.pong_ms = reply_age(r, "last-ok-ping-reply"),
-		.info_ms = reply_age(r, "info-refresh"),
-		.down_after_ms = optional_number(r, "down-after-milliseconds"),
-		.quorum = optional_number(r, "quorum"),
-		.timeout_ms = optional_number(r, "failover-timeout"),
-		.forced = reply_has_flag(flags, "force_failover"),
-		.elected =
-		    reply_field(r, "failover-state", &state) && !reply_is(state, "wait_start") };
+	out->ping = read_ping(r);
+	out->ping.info_ms = reply_age(r, "info-refresh");
+	out->ping.quorum = optional_number(r, "quorum");
+	out->ping.timeout_ms = optional_number(r, "failover-timeout");
+	out->ping.forced = reply_has_flag(flags, "force_failover");
+	out->ping.elected =
+	    reply_field(r, "failover-state", &state) && !reply_is(state, "wait_start");
 	if (reply_field(r, "runid", &id) && id.len > 0)
 		out->ping.run_id = svip_hash(id.at, id.len) | 1;
 	out->s_down = reply_has_flag(flags, "s_down");

@@ -63,6 +63,8 @@ struct sentinel_ping {
 	bool elected;       /* this Sentinel leads a failover, and is past the election */
 	bool forced;        /* SENTINEL FAILOVER began it; old Sentinels do not report this */
 	uint64_t run_id;    /* svip_hash() | 1 of the master's run id in its last INFO */
+	/* A leader that has seen the promotion, but has not switched yet: svip_host_id() of the old master. */
+	uint64_t replaces;
 };
 
 /* SENTINEL MASTER name. */
@@ -79,6 +81,12 @@ struct sentinel_master {
 	struct sentinel_ping ping;
 };
 enum reply_fault sentinel_reply_master(const struct redisReply *, struct sentinel_master *);
+
+/*
+ * SENTINEL REPLICAS name, from the leader of a failover. Returns the state of its pings to the
+ * replica that it has promoted, or all zero if it lists none.
+ */
+struct sentinel_ping sentinel_reply_promoted(const struct redisReply *);
 
 /* SENTINEL GET-MASTER-ADDR-BY-NAME name. A nil is REPLY_UNKNOWN_MASTER. */
 enum reply_fault sentinel_reply_addr(const struct redisReply *, struct svip_host *);
