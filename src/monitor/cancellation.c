@@ -24,6 +24,7 @@ static struct timeout {
 	uint32_t sentinel; /* followup_leader_id() */
 	struct followup_timeout state;
 } timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
+static svip_ms next_reset[SVIP_INSTANCES_MAX]; /* of an outdated leader */
 static svip_ms next_check[SVIP_SENTINELS_MAX];
 
 /*
@@ -107,8 +108,9 @@ on_reset(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
 
 	if (replication_reply_forbidden(reply)) {
 		d->slot[s].followup.reset_denied = true;
+		next_reset[s] = clock_ms() + COMPLAIN_MS;
 		log_warning(
-		    "%s: Sentinel %s denies SENTINEL RESET, so the failover ends only with its TILT; give sentinel-user the permission +sentinel|reset",
+		    "%s: Sentinel %s denies SENTINEL RESET, so svipd cannot end its failover; give sentinel-user the permission +sentinel|reset",
 		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
 	}
 	sentinel_poll(d->sentinels, s);
@@ -143,6 +145,33 @@ cancellation_send(int s, int k)
 		return false;
 	timeout_of(s, k)->lowered = true;
 	return true;
+}
+
+/*
+ * A Sentinel adopts a later epoch from a hello message, but switches only if the address differs
+ * from its master's (sentinelProcessHelloMessage()). So a leader that still waits for a replica
+ * misses a failover back to the old master. It would later switch to its own choice, and demote the
+ * real master. A reset ends its failover, and keeps the address and the epoch, which are both right.
+ */
+void
+cancellation_reset_outdated(int s, int k, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	uint64_t replaces = sentinel_master_ping(d->sentinels, k, s).replaces;
+	int agreeing = 1; /* after the reset */
+
+	if (replaces == 0 || !d->set->auto_failover || !in->role_master || now < next_reset[s])
+		return;
+	for (const struct view *v = in->view; v < in->view + d->set->n_sentinels; v++)
+		agreeing += core_fresh(&d->core, in, v, now) && v->me && v->master == replaces &&
+		            v->epoch == in->view[k].epoch;
+	if (agreeing < 2 || agreeing < core_majority(&d->core) || !reset(s, k))
+		return;
+	next_reset[s] = now + FOLLOWUP_LOST_MS;
+	log_warning(
+	    "%s: Sentinel %s has missed the failover back to the local Redis, and would demote it: sending SENTINEL RESET",
+	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
 }
 
 static void

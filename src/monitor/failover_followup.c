@@ -444,6 +444,7 @@ failover_followup_view(int s, int k)
 
 	if (d->set->observe)
 		return;
+	cancellation_reset_outdated(s, k, now);
 	busy = tend_request(s, now);
 	busy |= cancellation_restore(s, k, now);
 	if (busy && !ev_is_active(&timer))

@@ -13,6 +13,7 @@ scenario_stories = \
 	%D%/test_guard.c \
 	%D%/test_handover.c \
 	%D%/test_holding.c \
+	%D%/test_lingering_leader.c \
 	%D%/test_loss.c \
 	%D%/test_members.c \
 	%D%/test_moment.c \

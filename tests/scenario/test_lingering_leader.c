@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* A second fault while the leader of the first failover still waits for a replica. */
+#include "scenario.h"
+
+#define RESET "svipd.? > sentinel.?: SENTINEL RESET"
+
+static void
+prefer_b_then_a(void)
+{
+	world->redis[B].priority = world->redis[B].file.priority = 10;
+	world->redis[A].priority = world->redis[A].file.priority = 20;
+}
+
+/* Sentinel C moves the master to B, and then waits for Redis C, which cannot log in to B. */
+static void
+move_to_b(void)
+{
+	start(.before = prefer_b_then_a, .failover_timeout_ms = 60000);
+	lock_out(C, true);
+	tell_sentinel(C, "SENTINEL FAILOVER mymaster");
+	run(20000);
+	CHECK(holder() == B && world->sentinel[C].state == RECONF_SLAVES);
+	never(RESET);
+	mark();
+}
+
+STORY(a_dead_host_is_replaced_although_a_remaining_sentinel_leads_the_previous_failover)
+{
+	move_to_b();
+	power_off(B);
+	expect(4000, FAILOVER);
+	expect(6000, "host.A takes the VIP");
+}
+
+STORY(a_leader_that_misses_the_return_to_the_old_master_is_reset)
+{
+	int lost;
+
+	move_to_b();
+	lost = lost_writes();
+	crash_redis(B);
+	expect(5000, "host.A takes the VIP");
+	start_redis(B, SNAPSHOT, 0);
+	lock_out(C, false);
+	run(90000);
+	CHECK(fake_sentinel_named(&world->sentinel[C]) == A && count(RESET) == 1);
+	CHECK(master() == A && healthy() && lost_writes() == lost);
+	SAYS(svipctl_health(A), "SVIPD OK");
+}
+
+STORY(a_denied_reset_of_such_a_leader_is_reported_once)
+{
+	move_to_b();
+	refuse(C, SENTINEL_PORT, BY_SVIPD, "SENTINEL RESET", NOPERM);
+	crash_redis(B);
+	run(25000);
+	BETWEEN(
+	    count("svipd.A warning: *10.0.0.13:26379 denies SENTINEL RESET*+sentinel|reset"), 1, 1);
+}
