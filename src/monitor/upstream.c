@@ -32,6 +32,9 @@ static struct upstream {
 	uint64_t run_id, follows;
 	enum { ORIGIN_UNKNOWN, ORIGIN_SENTINEL, ORIGIN_OPERATOR } origin;
 	svip_ms polled;
+	uint64_t named, former; /* the master that a majority reports, and the one before it */
+	svip_ms named_at;
+	bool sampled; /* the local Redis has answered since then */
 	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
 	struct repair {
 		uint64_t epoch;
@@ -62,11 +65,28 @@ on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_
 
 	if (fault != REPLY_FINE)
 		return;
-	/* A change is the operator's, unless the Sentinels turn out to name that master. */
+	/*
+	 * A change is the operator's, unless the Sentinels turn out to name that master. A Redis
+	 * that was hanging may also obey the order of an earlier failover, and miss the last one.
+	 */
 	if (now->upstream != u->follows)
-		u->origin = now->run_id == u->run_id ? ORIGIN_OPERATOR : ORIGIN_UNKNOWN;
+		u->origin = now->run_id == u->run_id && (now->upstream != u->former || u->sampled)
+		                ? ORIGIN_OPERATOR
+		                : ORIGIN_UNKNOWN;
+	u->sampled |= asked > u->named_at;
 	u->run_id = now->run_id;
 	u->follows = now->upstream;
+}
+
+static void
+note_master(struct upstream *u, uint64_t master, svip_ms now)
+{
+	if (master == u->named)
+		return;
+	u->former = u->named;
+	u->named = master;
+	u->named_at = now;
+	u->sampled = false;
 }
 
 /* Returns true if the local replica follows another Redis than this master, and not by hand. */
@@ -257,6 +277,8 @@ upstream_check(int s, bool replaced)
 	svip_ms now = clock_ms();
 	int k = trigger_majority(&d->core, in, now);
 
+	if (k != -1)
+		note_master(&upstreams[s], in->view[k].master, now);
 	if (k == -1 || in->view[k].me ||
 	    !(replaced || (d->slot[s].redis_replica && is_astray(s, &d->core.master[k][s], now)))) {
 		end_repair(s);

@@ -112,3 +112,18 @@ STORY(a_replica_follows_a_master_whose_clients_have_deleted_most_keys)
 	start_redis(C, AOF, 0);
 	expect(8000, REPOINT);
 }
+
+STORY(a_replica_that_obeys_an_outdated_order_after_a_hang_is_repointed)
+{
+	start(.before = prefer_b, .down_after_ms = 5000);
+	freeze_redis(C, true);
+	run(7000);
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	run(12000);
+	SAYS(svipctl_handover(B, "now"), SUCCESS);
+	run(12000);
+	freeze_redis(C, false);
+	expect(100, "redis.C becomes a replica of redis.B");
+	run(25000);
+	CHECK(world->redis[C].master == A);
+}
