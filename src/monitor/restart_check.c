@@ -113,17 +113,22 @@ may_be_named(int s)
 /*
  * Returns true if Sentinel could promote this replica; no other is worth keeping clients waiting
  * for. With max-data-loss, a replica with priority 0 counts too. Its svipd may have set that
- * priority without having reported so yet, and would lift it for this failover.
+ * priority without having reported so yet, and would lift it for this failover. It would also reset
+ * a link that has been down for too long.
  */
 static bool
 could_be_promoted(int s, const struct survey *f, const struct svip_host *host)
 {
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct replication_candidate *c = facts_listed(&f->sentinel[k], host);
+		struct replication_candidate relinked;
 
-		if (f->sentinel[k].listed && c != NULL &&
-		    (plan_excluded(c) == NULL ||
-		        (c->priority == 0 && !c->down && max_loss_watch_bound(s) != 0)))
+		if (!f->sentinel[k].listed || c == NULL)
+			continue;
+		relinked = *c;
+		relinked.linked = true;
+		if (plan_excluded(&relinked) == NULL ||
+		    (c->priority == 0 && !c->down && max_loss_watch_bound(s) != 0))
 			return true;
 	}
 	return false;

@@ -213,3 +213,19 @@ STORY(a_restarted_master_that_cannot_be_checked_serves_clients)
 	expect(1200, "host.A takes the VIP");
 	never(FAILOVER);
 }
+
+/* Sentinel passes over a replica whose link has been down for ten times its timeout. */
+SWEEP_BY(an_empty_master_does_not_wipe_replicas_that_have_long_lost_their_link, 0, 1, 1)
+{
+	start(.down_after_ms = 5000);
+	world->client[0].workload = IDLES;
+	run(1000);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(70000);
+	restart_a(at == 0 ? 10 : 1000, EMPTY);
+	lock_out(B, false);
+	lock_out(C, false);
+	run(30000);
+	CHECK(master() != A && holder() == master() && lost_writes() == 0);
+}
