@@ -382,6 +382,9 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 	/* Clients that ask Sentinel may have written to the skipped master. */
 	if (before != NULL)
 		change.end.final = false;
+	/* If no svipd ran beside it, nothing connects its replication id with the earlier one. */
+	if (before != NULL && old->fork.history == 0)
+		change.in_sync |= (loss_member(&old->to) & ~term.in_sync) == 0;
 	return loss_judge_change(&change);
 }
 

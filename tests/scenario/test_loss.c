@@ -189,6 +189,22 @@ STORY(a_hang_that_has_ended_is_not_the_cause_of_a_handover)
 	all_say("!hung_ms");
 }
 
+STORY(no_loss_is_reported_across_a_master_without_svipd_that_had_all_writes)
+{
+	start();
+	lock_out(B, true);
+	run(8000);
+	stop_svipd(C);
+	run(4000);
+	crash_redis(A);
+	lock_out(B, false);
+	expect(10000, "redis.C becomes a master");
+	expect(30000, "host.B takes the VIP");
+	run(10000);
+	CHECK(lost_writes() == 0);
+	never(ALARM);
+}
+
 /* ---- a dry run ---- */
 
 STORY(a_loss_during_a_dry_run_is_not_booked_on_the_cutover)
