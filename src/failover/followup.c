@@ -16,9 +16,9 @@ enum {
 	 */
 	SKEW_MS = 500,
 	/*
- * TILT lasts for 30 s. The leader is reset only before this time, because afterwards it could
- * see the promotion first, and would then name the old master at the new epoch.
- */
+	 * TILT lasts for 30 s. The leader is reset only before this time, because afterwards it
+	 * could see the promotion first, and would then name the old master at the new epoch.
+	 */
 	RESET_BEFORE_MS = 25000,
 	/* A request repeats an aborted one if it follows within this time. */
 	REPEAT_MS = 60000,

@@ -32,7 +32,7 @@ enum {
 	FOLLOWUP_DEFAULT_TIMEOUT_MS = 180000, /* Sentinel's default */
 	/*
 	 * The failover is overdue if the leading Sentinel has seen no promotion after this long.
- * It normally sees one within 1.3 s.
+	 * It normally sees one within 1.3 s.
 	 */
 	FOLLOWUP_PROMOTION_MS = 4000,
 	/* Head start for the node that is responsible for a step, before the others take it. */
@@ -45,9 +45,9 @@ enum {
 	FOLLOWUP_RETRY_MS = 500,
 	/*
 	 * A target that a working leader has not promoted after this long counts as lost: it hangs,
- * or has rejected the command, which Sentinel does not repeat. If a failover cannot be
- * cancelled and its target is gone, another Sentinel may be asked after the same time.
- */
+	 * or has rejected the command, which Sentinel does not repeat. If a failover cannot be
+	 * cancelled and its target is gone, another Sentinel may be asked after the same time.
+	 */
 	FOLLOWUP_HOPELESS_MS = 12000,
 };
 

@@ -81,8 +81,8 @@ enum {
 	HANDOVER_MOVE_MS = 5000,
 	/*
 	 * The longest time for which a handover keeps writes paused, unless a requested failover is
- * still pending. Sentinel's own limit, failover-timeout, is 3 min by default.
- */
+	 * still pending. Sentinel's own limit, failover-timeout, is 3 min by default.
+	 */
 	HANDOVER_PAUSE_MAX_MS = 10000,
 	/* Minimum length of each CLIENT PAUSE. If svipd dies, writes resume when it expires. */
 	HANDOVER_PAUSE_MS = 3000,
@@ -252,7 +252,7 @@ struct handover {
 	 * The options given to handover_begin(), with two later changes. `force` is set if svipd is
 	 * stopping and has run out of time. `dead` is set if the handover is forced and the master
 	 * does not answer, and while the master has less data than a replica.
- */
+	 */
 	struct handover_options opt;
 	enum handover_step step;
 	const char *error; /* error code, once it has failed */

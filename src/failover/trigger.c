@@ -622,7 +622,7 @@ trigger_back_off_end(const struct trigger *t)
 	/*
 	 * Allow a second failover at once, because Sentinel may have chosen a node that cannot
 	 * hold; but not for faults that only clients notice. A dead master is always replaced,
- * and so is its successor, which may have been chosen for its data alone.
+	 * and so is its successor, which may have been chosen for its data alone.
 	 */
 	int excess = t->futile - (shows_late(t->kind) ? 1 : 2);
 	svip_ms ms = TRIGGER_BACK_OFF_MS;

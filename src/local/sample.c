@@ -32,11 +32,6 @@ static struct sampler {
 static void
 keep(struct sampler *m, svip_ms asked, const struct replication_info *info)
 {
-	/* The uptime is the difference of two times in whole seconds, so it may be one too long. */
-	if (m->last.asked == 0)
-		m->last.started = info->uptime_s >= 0
-		                      ? clock_ms() - ((svip_ms)info->uptime_s - 1) * 1000
-		                      : SVIP_NEVER;
 	m->last.asked = asked;
 	m->last.upstream = info->master ? 0 : svip_host_id(&info->upstream);
 	dataset_read(&m->last.data, info);

@@ -10,7 +10,6 @@
 struct sample {
 	svip_ms asked;     /* when the INFO was sent */
 	uint64_t run_id;   /* hashed as in struct replication_candidate; 0: not reported */
-	svip_ms started;   /* when Redis has started at the latest; SVIP_NEVER: not reported */
 	uint64_t upstream; /* svip_host_id() of a replica's master; 0 for a master */
 	struct dataset data;
 };

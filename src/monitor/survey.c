@@ -19,7 +19,7 @@ enum {
 	/* The most instances that are queried at once for `svipctl wait-ready`. */
 	WAITING_MAX = 16,
 	/* The most surveys at once for failovers, restart checks and repointing together. The
- * last leaves half of them to the others. */
+	 * last leaves half of them to the others. */
 	URGENT_MAX = 24,
 	TICK_MS = 10,
 	SLOW_TICK_MS = 100,

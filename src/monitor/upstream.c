@@ -57,14 +57,11 @@ may_act(int s)
 /* ---- whom a replica follows ---- */
 
 static void
-on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
-    const char *text)
+note_upstream(int s)
 {
 	struct upstream *u = &upstreams[s];
 	const struct sample *now = sample_of(s);
 
-	if (fault != REPLY_FINE)
-		return;
 	/*
 	 * A change is the operator's, unless the Sentinels turn out to name that master. A Redis
 	 * that was hanging may also obey the order of an earlier failover, and miss the last one.
@@ -73,9 +70,17 @@ on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_
 		u->origin = now->run_id == u->run_id && (now->upstream != u->former || u->sampled)
 		                ? ORIGIN_OPERATOR
 		                : ORIGIN_UNKNOWN;
-	u->sampled |= asked > u->named_at;
+	u->sampled |= now->asked > u->named_at;
 	u->run_id = now->run_id;
 	u->follows = now->upstream;
+}
+
+static void
+on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (fault == REPLY_FINE)
+		note_upstream(s);
 }
 
 static void
@@ -98,7 +103,7 @@ is_astray(int s, const struct svip_host *master, svip_ms now)
 	bool left_alone = u->origin == ORIGIN_OPERATOR || u->repair.elsewhere;
 
 	if (last->asked != 0)
-		on_sample(s, last->asked, NULL, REPLY_FINE, "");
+		note_upstream(s);
 	if (last->upstream == svip_host_id(master)) {
 		u->origin = ORIGIN_SENTINEL;
 		return false;
