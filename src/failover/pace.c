@@ -5,7 +5,7 @@
 void
 pace_begin(struct pace *p, svip_ms now)
 {
-	*p = (struct pace){ .began = now };
+	*p = (struct pace){ .began = now, .urgent = p->urgent };
 }
 
 void
@@ -42,10 +42,12 @@ delay_ms(const struct pace_sentinel *s, svip_ms now)
 void
 pace_advance(struct pace *p, uint32_t alive, svip_ms ms, svip_ms now)
 {
+	int failovers = p->urgent ? PACE_BURST : 1;
+
 	p->cost_ms = PACE_INTERVAL_MS;
 	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
 		if ((alive >> k & 1) != 0)
-			p->cost_ms = max_ms(p->cost_ms, delay_ms(&p->sentinel[k], now));
+			p->cost_ms = max_ms(p->cost_ms, delay_ms(&p->sentinel[k], now) / failovers);
 	}
 	if (now - p->began > PACE_RECENT_MS)
 		p->tokens += (double)ms / (double)p->cost_ms;
@@ -60,7 +62,8 @@ pace_allows(const struct pace *p, int running)
 }
 
 void
-pace_started(struct pace *p)
+pace_started(struct pace *p, bool master_is_dead)
 {
+	p->urgent = master_is_dead;
 	p->tokens = p->tokens >= 1 ? p->tokens - 1 : 0;
 }

@@ -9,6 +9,9 @@
  *
  * Most rewrites come a second after the request. But the leader also saves its vote at its next
  * tick, so the delay shows what a rewrite costs before many are due.
+ *
+ * That estimate is cautious, which keeps the pauses of handovers short. The clients of a dead
+ * master are already waiting, so there the delay is taken as the cost of a whole burst.
  */
 #ifndef FAILOVER_PACE_H
 #define FAILOVER_PACE_H
@@ -27,6 +30,7 @@ enum {
 struct pace {
 	svip_ms began;
 	svip_ms cost_ms;
+	bool urgent;   /* the last failover that started replaces a dead master */
 	double tokens; /* one for each start; at most PACE_BURST */
 	struct pace_sentinel {
 		bool pending, measured;
@@ -49,6 +53,6 @@ void pace_advance(struct pace *, uint32_t alive, svip_ms ms, svip_ms now);
 
 /* Returns true if a failover may start beside this many others. */
 bool pace_allows(const struct pace *, int running);
-void pace_started(struct pace *);
+void pace_started(struct pace *, bool master_is_dead);
 
 #endif

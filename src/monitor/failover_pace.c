@@ -115,7 +115,7 @@ failover_pace_note(int s, const struct handover *h, bool surveying)
 	enum stage next = stage_of(h, surveying);
 
 	if (next == STAGE_RUNNING && stage[s] != STAGE_RUNNING)
-		pace_started(&pace);
+		pace_started(&pace, h->opt.dead);
 	count[stage[s]]--;
 	count[next]++;
 	stage[s] = next;

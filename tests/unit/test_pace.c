@@ -14,6 +14,7 @@ enum { SENTINELS = 3, FULL_RATE = 1000 / PACE_INTERVAL_MS };
 static struct pace pace;
 static svip_ms now;
 static uint32_t alive;
+static bool dead;
 /* The last Sentinel is this far away, and busy for this long in every 100 ms. */
 static svip_ms distance_ms, busy_ms;
 
@@ -23,7 +24,7 @@ start_all(void)
 	int n = 0;
 
 	for (; n < 1000 && pace_allows(&pace, PACE_FREE); n++)
-		pace_started(&pace);
+		pace_started(&pace, dead);
 	return n;
 }
 
@@ -55,6 +56,7 @@ starts_in_a_second(void)
 static int
 set_up(void **state)
 {
+	pace.urgent = dead = false;
 	pace_begin(&pace, now);
 	now += 1000;
 	alive = (1 << SENTINELS) - 1;
@@ -95,6 +97,18 @@ the_slowest_sentinel_sets_the_pace_until_it_recovers(void **state)
 }
 
 static void
+dead_masters_are_replaced_faster_but_not_beside_a_stalled_sentinel(void **state)
+{
+	dead = true;
+	(void)starts_in_a_second();
+	busy_ms = 90;
+	assert_in_range(starts_in_a_second(), 60, 75);
+	busy_ms = 100;
+	(void)starts_in_a_second();
+	assert_int_equal(starts_in_a_second(), 0);
+}
+
+static void
 fewer_failovers_run_at_a_time_if_each_costs_more(void **state)
 {
 	pace_advance(&pace, alive, 100, now);
@@ -132,6 +146,8 @@ main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(
+		    dead_masters_are_replaced_faster_but_not_beside_a_stalled_sentinel, set_up),
 		TEST(a_few_failovers_never_wait),
 		TEST(the_others_wait_for_the_first_tick_of_sentinel),
 		TEST(a_long_rest_earns_only_one_burst),
