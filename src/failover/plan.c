@@ -315,9 +315,9 @@ decide(const struct plan_facts *f, bool salvage, struct plan *p)
 	}
 }
 
-/* Returns true if the verdict is PLAN_GO even if Sentinel gets no new INFO before it chooses. */
+/* Returns true if the plan and its choices hold even if Sentinel gets no new INFO before it chooses. */
 static bool
-goes_as_listed(const struct plan_facts *f, bool salvage)
+goes_as_listed(const struct plan_facts *f, bool salvage, uint32_t choices)
 {
 	static struct plan_facts young;
 	struct plan p;
@@ -326,7 +326,7 @@ goes_as_listed(const struct plan_facts *f, bool salvage)
 	for (int i = 0; i < f->n; i++)
 		young.replica[i].listed.age_ms = 0;
 	make(&young, salvage, &p);
-	return p.verdict == PLAN_GO;
+	return p.verdict == PLAN_GO && (p.choices & ~choices) == 0;
 }
 
 static void
@@ -338,7 +338,7 @@ plan_once(const struct plan_facts *f, struct plan *p)
 	salvage = p->verdict != PLAN_GO && p->verdict != PLAN_STEER && f->restart != NULL;
 	if (salvage)
 		decide(f, true, p);
-	p->needs_refresh = p->verdict == PLAN_GO && !goes_as_listed(f, salvage);
+	p->needs_refresh = p->verdict == PLAN_GO && !goes_as_listed(f, salvage, p->choices);
 }
 
 void

@@ -216,10 +216,22 @@ a_blocked_replica_is_a_target_only_on_request_and_by_steering(void **state)
 	assert_true(p.verdict == PLAN_GO && p.choices == 1);
 }
 
+/* Pausing the target would keep Sentinel from seeing its new priority. */
+static void
+a_choice_that_rests_on_an_unseen_priority_needs_a_refresh(void **state)
+{
+	EXPECT(prefer(0), PLAN_GO, "");
+	assert_false(p.needs_refresh);
+	EXPECT(r[0].priority = 1, PLAN_GO, "");
+	assert_int_equal(p.choices, 1);
+	assert_true(p.needs_refresh);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_choice_that_rests_on_an_unseen_priority_needs_a_refresh),
 		cmocka_unit_test(a_blocked_replica_is_a_target_only_on_request_and_by_steering),
 		cmocka_unit_test(missing_evidence_means_no),
 		cmocka_unit_test(each_flaw_makes_a_replica_ineligible),
