@@ -120,6 +120,7 @@ struct redis {
 	/* State: */
 	bool running, frozen, backlog;
 	unsigned run_id;
+	unsigned run_id_seed; /* unless 0, later run ids depend on nothing else */
 	int64_t started, loading_until, pause_end, pinged;
 	int64_t blocked_until; /* in a slow command or in fsync() */
 	int64_t shutdown_at;   /* when it stops waiting for its replicas; 0: no shutdown */

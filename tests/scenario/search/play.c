@@ -19,6 +19,8 @@ prepare(void)
 		struct redis *r = &world->redis[h];
 
 		persist(h, schedule->disk);
+		/* Sentinel breaks a tie by the run id, and must do so alike in both runs. */
+		r->run_id_seed = ((unsigned)schedule->seed * HOSTS + (unsigned)h) * 2 + 1;
 		r->min_replicas = schedule->min_replicas;
 		r->priority = r->file.priority = schedule->priority[h];
 		r->load_ms = schedule->load_ms;
