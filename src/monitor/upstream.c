@@ -70,6 +70,8 @@ note_upstream(int s)
 		u->origin = now->run_id == u->run_id && (now->upstream != u->former || u->sampled)
 		                ? ORIGIN_OPERATOR
 		                : ORIGIN_UNKNOWN;
+	if (now->upstream == u->named)
+		u->origin = ORIGIN_SENTINEL;
 	u->sampled |= now->asked > u->named_at;
 	u->run_id = now->run_id;
 	u->follows = now->upstream;
@@ -169,7 +171,7 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 		u->repair.elsewhere = !resolving && u->repair.attempt_ms == ATTEMPT_MAX_MS;
 		return false;
 	}
-	if (u->origin == ORIGIN_OPERATOR)
+	if (u->origin == ORIGIN_OPERATOR || u->follows == u->named)
 		return false;
 	context_get()->slot[s].stranded_since = u->repair.since;
 	dataset_read(&its, master);

@@ -127,3 +127,27 @@ STORY(a_replica_that_obeys_an_outdated_order_after_a_hang_is_repointed)
 	run(25000);
 	CHECK(world->redis[C].master == A);
 }
+
+STORY(a_replica_that_crashed_right_after_following_one_master_follows_the_next)
+{
+	start(.before = prefer_b);
+	leave_replicas_behind();
+	start_redis(A, SNAPSHOT, 0);
+	run(1000);
+	tell_redis(C, "REPLICAOF 10.0.0.12 6379");
+	tell_redis(C, "CONFIG REWRITE");
+	/* Its last reply is the one that shows the change. */
+	freeze_redis(C, true);
+	run(700);
+	refuse(C, REDIS_PORT, BY_SVIPD, "ROLE", "LOADING Redis is loading the dataset in memory");
+	freeze_redis(C, false);
+	run(1);
+	crash_redis(C);
+	permit(C);
+	run(35000);
+	SAYS(svipctl_handover(B, "now"), SUCCESS);
+	run(5000);
+	start_redis(C, SNAPSHOT, 0);
+	run(25000);
+	CHECK(world->redis[C].master == A);
+}
