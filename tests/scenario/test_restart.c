@@ -229,3 +229,14 @@ SWEEP_BY(an_empty_master_does_not_wipe_replicas_that_have_long_lost_their_link, 
 	run(30000);
 	CHECK(master() != A && holder() == master() && lost_writes() == 0);
 }
+
+/* A replica that is not ready makes svipd look all names up again. */
+SWEEP_BY(a_restart_is_judged_only_after_the_replicas_names_have_resolved, 0, 6000, 1000)
+{
+	start(.names = true);
+	lock_out(C, true);
+	run(at);
+	restart_a(100, SNAPSHOT);
+	run(10000);
+	CHECK(holder() == B && lost_writes() == 0);
+}
