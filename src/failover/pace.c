@@ -27,6 +27,8 @@ pace_answered(struct pace *p, int sentinel, bool replied, svip_ms now)
 		return;
 	s->fastest_ms = s->measured ? min_ms(s->fastest_ms, ms) : ms;
 	s->measured = true;
+	if (s->asked - p->began <= PACE_RECENT_MS)
+		s->first_ms = max_ms(s->first_ms, ms);
 	if (ms >= s->slowest_ms || now - s->slowest_at > PACE_RECENT_MS) {
 		s->slowest_ms = ms;
 		s->slowest_at = now;
@@ -34,20 +36,21 @@ pace_answered(struct pace *p, int sentinel, bool replied, svip_ms now)
 }
 
 static svip_ms
-delay_ms(const struct pace_sentinel *s, svip_ms now)
+cost_ms(const struct pace *p, const struct pace_sentinel *s, svip_ms now)
 {
-	return max_ms(s->slowest_ms, s->pending ? now - s->asked : 0) - s->fastest_ms;
+	svip_ms delay_ms = max_ms(s->slowest_ms, s->pending ? now - s->asked : 0) - s->fastest_ms;
+
+	return p->urgent && s->first_ms - s->fastest_ms <= PACE_FAST_MS ? delay_ms / PACE_BURST
+	                                                                : delay_ms;
 }
 
 void
 pace_advance(struct pace *p, uint32_t alive, svip_ms ms, svip_ms now)
 {
-	int failovers = p->urgent ? PACE_BURST : 1;
-
 	p->cost_ms = PACE_INTERVAL_MS;
 	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
 		if ((alive >> k & 1) != 0)
-			p->cost_ms = max_ms(p->cost_ms, delay_ms(&p->sentinel[k], now) / failovers);
+			p->cost_ms = max_ms(p->cost_ms, cost_ms(p, &p->sentinel[k], now));
 	}
 	if (now - p->began > PACE_RECENT_MS)
 		p->tokens += (double)ms / (double)p->cost_ms;

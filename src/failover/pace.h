@@ -12,6 +12,7 @@
  *
  * That estimate is cautious, which keeps the pauses of handovers short. The clients of a dead
  * master are already waiting, so there the delay is taken as the cost of a whole burst.
+ * That needs a fast disk: otherwise the rewrites pile up, and other masters' leases expire.
  */
 #ifndef FAILOVER_PACE_H
 #define FAILOVER_PACE_H
@@ -25,6 +26,8 @@ enum {
 	PACE_BACKLOG_MS = 1000, /* limits the cost of all running failovers together */
 	/* A delay counts for this long after the reply, which is more than one tick of Sentinel. */
 	PACE_RECENT_MS = 150,
+	/* A Sentinel has a fast disk if the first failovers delay it by no more than this. */
+	PACE_FAST_MS = 60,
 };
 
 struct pace {
@@ -36,6 +39,7 @@ struct pace {
 		bool pending, measured;
 		svip_ms asked;
 		svip_ms fastest_ms; /* its shortest response time, which is due to its distance */
+		svip_ms first_ms;   /* its longest one while the first failovers started */
 		svip_ms slowest_ms, slowest_at; /* its longest recent one, and when that ended */
 	} sentinel[SVIP_SENTINELS_MAX];
 };

@@ -109,6 +109,15 @@ dead_masters_are_replaced_faster_but_not_beside_a_stalled_sentinel(void **state)
 }
 
 static void
+a_disk_that_is_slow_from_the_start_keeps_the_cautious_pace(void **state)
+{
+	pace_started(&pace, dead = true);
+	pace_begin(&pace, now);
+	busy_ms = 90;
+	assert_in_range(starts_in_a_second(), 8, 12);
+}
+
+static void
 fewer_failovers_run_at_a_time_if_each_costs_more(void **state)
 {
 	pace_advance(&pace, alive, 100, now);
@@ -146,6 +155,8 @@ main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(
+		    a_disk_that_is_slow_from_the_start_keeps_the_cautious_pace, set_up),
 		cmocka_unit_test_setup(
 		    dead_masters_are_replaced_faster_but_not_beside_a_stalled_sentinel, set_up),
 		TEST(a_few_failovers_never_wait),
