@@ -40,8 +40,9 @@ static struct watch {
 	 * The local Redis was just promoted, and its offset at the promotion is still to be read.
 	 */
 	bool promoted;
-	int64_t previous_us;    /* wall_us of the previous master's history entry */
-	uint64_t previous_keys; /* how many that master had; UINT64_MAX: unknown */
+	uint64_t earlier_history; /* that of the local Redis when it was last the master */
+	int64_t previous_us;      /* wall_us of the previous master's history entry */
+	uint64_t previous_keys;   /* how many that master had; UINT64_MAX: unknown */
 	/*
 	 * When auto-failover last requested a failover, and until when a new master counts as the
 	 * result of that request.
@@ -121,10 +122,13 @@ read_fork(int s, struct watch *w, const struct dataset *data, bool has_backlog)
 	    !dataset_emptied(data, w->previous_keys, has_backlog && data->fork.history != 0);
 	/*
 	 * Record the offset at which Redis was promoted. One that has never been a replica reports
-	 * none, and that of an emptied one means nothing, so use their current offset.
+	 * none, and that of an emptied one means nothing, so use their current offset. One that
+	 * has not been demoted since it was last the master still reports that earlier promotion.
 	 */
 	w->master.fork =
-	    data->fork.history != 0 && w->master.has_keys ? relink_origin(s, data->fork) : data->at;
+	    data->fork.history != 0 && w->master.has_keys && data->at.history != w->earlier_history
+	        ? relink_origin(s, data->fork)
+	        : data->at;
 	move_log_put(s, &w->master);
 }
 
@@ -267,6 +271,7 @@ next_master(int s, struct watch *w, const struct tally *named)
 		return;
 	w->tracking = true;
 	w->unanswered = 0;
+	w->earlier_history = w->track.end.history;
 	w->own = w->master;
 	w->own.to = d->set->node[d->set->self];
 	w->track = (struct loss_track){ 0 };

@@ -205,6 +205,22 @@ STORY(no_loss_is_reported_across_a_master_without_svipd_that_had_all_writes)
 	never(ALARM);
 }
 
+STORY(a_master_that_is_named_again_without_having_been_demoted_has_lost_nothing)
+{
+	start(.down_after_ms = 5000);
+	crash_redis(A);
+	expect(3000, "host.B takes the VIP");
+	run(20000);
+	freeze_redis(B, true);
+	expect(10000, "+promoted-slave");
+	crash_redis(C);
+	run(300);
+	freeze_redis(B, false);
+	run(30000);
+	CHECK(holder() == B && lost_writes() == 0);
+	never(ALARM);
+}
+
 /* ---- a dry run ---- */
 
 STORY(a_loss_during_a_dry_run_is_not_booked_on_the_cutover)
