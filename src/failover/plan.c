@@ -315,7 +315,7 @@ decide(const struct plan_facts *f, bool salvage, struct plan *p)
 	}
 }
 
-/* Returns true if the plan and its choices hold even if Sentinel gets no new INFO before it chooses. */
+/* Returns true if the verdict and the choices hold even if Sentinel gets no new INFO first. */
 static bool
 goes_as_listed(const struct plan_facts *f, bool salvage, uint32_t choices)
 {

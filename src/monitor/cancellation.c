@@ -151,7 +151,7 @@ cancellation_send(int s, int k)
  * A Sentinel adopts a later epoch from a hello message, but switches only if the address differs
  * from its master's (sentinelProcessHelloMessage()). So a leader that still waits for a replica
  * misses a failover back to the old master. It would later switch to its own choice, and demote the
- * real master. A reset ends its failover, and keeps the address and the epoch, which are both right.
+ * real master. A reset ends its failover, and keeps the address and the epoch, which are right.
  */
 void
 cancellation_reset_outdated(int s, int k, svip_ms now)

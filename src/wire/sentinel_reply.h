@@ -63,7 +63,7 @@ struct sentinel_ping {
 	bool elected;       /* this Sentinel leads a failover, and is past the election */
 	bool forced;        /* SENTINEL FAILOVER began it; old Sentinels do not report this */
 	uint64_t run_id;    /* svip_hash() | 1 of the master's run id in its last INFO */
-	/* A leader that has seen the promotion, but has not switched yet: svip_host_id() of the old master. */
+	/* svip_host_id() of a leader's old master, from the promotion until its switch; else 0. */
 	uint64_t replaces;
 };
 
