@@ -164,6 +164,8 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 	bool self = holder == d->core.conf.self;
 	uint64_t process = self ? d->core.conf.incarnation : peer->incarnation;
 	bool restarted = holder == last && process != w->incarnation;
+	/* A new process that is back this soon has resumed the lease. */
+	bool in_time = now - w->until < d->set->lease_ms / 2;
 
 	*m = (struct move){ .wall_us = clock_wall_us(),
 		.epoch = w->epoch,
@@ -182,7 +184,7 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 		}
 		return true;
 	}
-	if (holder == last && !w->released && (!restarted || w->blind))
+	if (holder == last && !w->released && (!restarted || in_time || w->blind))
 		return false;
 	if (holder != last && w->blind) {
 		m->why = last == d->core.conf.self ? w->why : MOVE_UNKNOWN;

@@ -95,3 +95,14 @@ SWEEP_BY(the_master_is_sampled_whether_or_not_info_takes_several_sections, 0, 1,
 	run(2000);
 	SAYS(svipctl(holder(), "history"), "\"loss\":\"none-known\"");
 }
+
+SWEEP_BY(a_slow_restart_of_svipd_is_an_outage_only_if_the_lease_expires, 4000, 12000, 8000)
+{
+	start(.manual = true, .conf = "lease = 10s\nheartbeat = 500ms");
+	leave_svipd(A);
+	run(at);
+	start_svipd(A);
+	run(15000);
+	CHECK(holder() == A && (longest_outage() < 100) == (at == 4000));
+	SAYS(svipctl(B, "history"), at == 4000 ? "!svipd-silent" : "svipd-silent");
+}
