@@ -310,8 +310,8 @@ on_replica_down(struct probe *p, enum rconn_why why, const char *text)
 	finish(r->of, &r->asked, false);
 }
 
-static struct surveyed_replica *
-find_replica(struct surveyor *v, const struct svip_host *host)
+struct surveyed_replica *
+survey_find_replica(struct surveyor *v, const struct svip_host *host)
 {
 	for (int i = 0; i < v->n_replicas; i++) {
 		if (svip_host_same(&v->replica[i].answer.host, host))
@@ -330,7 +330,7 @@ ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
 
 	if (!host_names_resolve(&host))
 		return;
-	r = find_replica(v, &host);
+	r = survey_find_replica(v, &host);
 	if (r == NULL && v->n_replicas < REPLICATION_MAX) {
 		r = &v->replica[v->n_replicas++];
 		*r = (struct surveyed_replica){ .of = v, .probe.ctx = r, .answer.host = host };
@@ -355,7 +355,8 @@ on_paused(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 void
 survey_pause(int s, const struct svip_host *host, svip_ms ms)
 {
-	struct surveyed_replica *r = surveyors[s] != NULL ? find_replica(surveyors[s], host) : NULL;
+	struct surveyed_replica *r =
+	    surveyors[s] != NULL ? survey_find_replica(surveyors[s], host) : NULL;
 	char number[24];
 
 	snprintf(number, sizeof(number), "%lld", (long long)ms);

@@ -78,6 +78,8 @@ struct survey_memory {
 };
 
 struct surveyor *survey_of(int instance); /* NULL: there is none */
+/* Returns NULL if no query has been sent to that replica yet. */
+struct surveyed_replica *survey_find_replica(struct surveyor *, const struct svip_host *);
 const struct surveyed_state *survey_state(int sentinel);
 const struct survey_memory *survey_memory(int instance);
 

@@ -248,16 +248,6 @@ has_answered(const struct reading *r, int k)
 	       (from->facts.monitor.replicas <= from->listed || q[ASK_HIDDEN].finished >= r->since);
 }
 
-static bool
-is_unasked(const struct surveyor *v, const struct svip_host *host)
-{
-	for (int i = 0; i < v->n_replicas; i++) {
-		if (svip_host_same(&v->replica[i].answer.host, host))
-			return false;
-	}
-	return v->n_replicas < REPLICATION_MAX;
-}
-
 static void
 read_sentinel(const struct reading *r, int k)
 {
@@ -304,7 +294,8 @@ read_sentinel(const struct reading *r, int k)
 		resolve(r, &to->replica[i].host);
 		/* Its name may have resolved since the queries were last sent. */
 		r->to->asking |=
-		    survey_is_urgent(r->user) && is_unasked(r->of, &to->replica[i].host);
+		    survey_is_urgent(r->user) && r->of->n_replicas < REPLICATION_MAX &&
+		    survey_find_replica(survey_of(r->instance), &to->replica[i].host) == NULL;
 	}
 }
 

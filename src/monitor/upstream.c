@@ -96,9 +96,9 @@ note_master(struct upstream *u, uint64_t master, svip_ms now)
 	u->sampled = false;
 }
 
-/* Returns true if the local replica follows another Redis than this master, and not by hand. */
+/* Returns true if the local replica follows another Redis than the master, and not by hand. */
 static bool
-is_astray(int s, const struct svip_host *master, svip_ms now)
+is_astray(int s, svip_ms now)
 {
 	struct upstream *u = &upstreams[s];
 	const struct sample *last = sample_of(s);
@@ -106,10 +106,8 @@ is_astray(int s, const struct svip_host *master, svip_ms now)
 
 	if (last->asked != 0)
 		note_upstream(s);
-	if (last->upstream == svip_host_id(master)) {
-		u->origin = ORIGIN_SENTINEL;
+	if (last->upstream == u->named)
 		return false;
-	}
 	if (now - u->polled >= (left_alone ? ATTEMPT_MAX_MS : ATTEMPT_MS) &&
 	    sample_request(s, u->polled, on_sample) == 0)
 		u->polled = now;
@@ -287,7 +285,7 @@ upstream_check(int s, bool replaced)
 	if (k != -1)
 		note_master(&upstreams[s], in->view[k].master, now);
 	if (k == -1 || in->view[k].me ||
-	    !(replaced || (d->slot[s].redis_replica && is_astray(s, &d->core.master[k][s], now)))) {
+	    !(replaced || (d->slot[s].redis_replica && is_astray(s, now)))) {
 		end_repair(s);
 		return;
 	}
