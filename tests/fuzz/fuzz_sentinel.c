@@ -31,6 +31,7 @@ check_master(const struct redisReply *r)
 {
 	struct sentinel_master m;
 
+	(void)sentinel_reply_promoted(r);
 	if (sentinel_reply_master(r, &m) != REPLY_FINE)
 		return;
 	check_host(&m.host);

@@ -96,7 +96,7 @@ SWEEP_BY(the_master_is_sampled_whether_or_not_info_takes_several_sections, 0, 1,
 	SAYS(svipctl(holder(), "history"), "\"loss\":\"none-known\"");
 }
 
-SWEEP_BY(a_slow_restart_of_svipd_is_an_outage_only_if_the_lease_expires, 4000, 12000, 8000)
+SWEEP_BY(a_restart_of_svipd_within_half_a_lease_is_no_outage, 4000, 12000, 8000)
 {
 	start(.manual = true, .conf = "lease = 10s\nheartbeat = 500ms");
 	leave_svipd(A);

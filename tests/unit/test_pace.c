@@ -155,10 +155,8 @@ main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(
-		    a_disk_that_is_slow_from_the_start_keeps_the_cautious_pace, set_up),
-		cmocka_unit_test_setup(
-		    dead_masters_are_replaced_faster_but_not_beside_a_stalled_sentinel, set_up),
+		TEST(a_disk_that_is_slow_from_the_start_keeps_the_cautious_pace),
+		TEST(dead_masters_are_replaced_faster_but_not_beside_a_stalled_sentinel),
 		TEST(a_few_failovers_never_wait),
 		TEST(the_others_wait_for_the_first_tick_of_sentinel),
 		TEST(a_long_rest_earns_only_one_burst),
