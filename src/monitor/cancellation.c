@@ -25,6 +25,8 @@ static struct timeout {
 	struct followup_timeout state;
 } timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
 static svip_ms next_reset[SVIP_INSTANCES_MAX]; /* of an outdated leader */
+/* The epoch with which a leader was first seen after its promotion; 0 if it leads no failover. */
+static uint64_t led_epoch[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
 static svip_ms next_check[SVIP_SENTINELS_MAX];
 
 /*
@@ -160,12 +162,21 @@ cancellation_reset_outdated(int s, int k, svip_ms now)
 	const struct instance *in = &d->core.inst[s];
 	uint64_t replaces = sentinel_master_ping(d->sentinels, k, s).replaces;
 	int agreeing = 1; /* after the reset */
+	bool overtaken;
 
+	if ((replaces != 0) != (led_epoch[k][s] != 0))
+		led_epoch[k][s] = replaces != 0 ? in->view[k].epoch : 0;
+	overtaken = in->view[k].epoch > led_epoch[k][s];
 	if (replaces == 0 || !d->set->auto_failover || !in->role_master || now < next_reset[s])
 		return;
-	for (const struct view *v = in->view; v < in->view + d->set->n_sentinels; v++)
+	for (int j = 0; j < d->set->n_sentinels; j++) {
+		const struct view *v = &in->view[j];
+
+		/* Of two leaders that contradict each other, the outdated one has changed its epoch. */
 		agreeing += core_fresh(&d->core, in, v, now) && v->me && v->master == replaces &&
-		            v->epoch == in->view[k].epoch;
+		            v->epoch == in->view[k].epoch &&
+		            (overtaken || sentinel_master_ping(d->sentinels, j, s).replaces == 0);
+	}
 	if (agreeing < 2 || agreeing < core_majority(&d->core) || !reset(s, k))
 		return;
 	next_reset[s] = now + FOLLOWUP_LOST_MS;
@@ -276,9 +287,19 @@ cancellation_idle(void)
 	return true;
 }
 
+static void
+forget_leaders(int s)
+{
+	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
+		if (led_epoch[k][s] != 0) /* leave unused pages untouched */
+			led_epoch[k][s] = 0;
+	}
+}
+
 void
 cancellation_renumber(int s)
 {
+	forget_leaders(s);
 	context_get()->slot[s].may_not_cancel = context_get()->slot[s].unrestored = 0;
 	cancellation_recheck();
 }
@@ -286,6 +307,7 @@ cancellation_renumber(int s)
 void
 cancellation_forget(int s)
 {
+	forget_leaders(s);
 	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
 		if (timeouts[k][s].sentinel != 0)
 			timeouts[k][s] = (struct timeout){ 0 };

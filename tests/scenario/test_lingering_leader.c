@@ -57,3 +57,17 @@ STORY(a_denied_reset_of_such_a_leader_is_reported_once)
 	BETWEEN(
 	    count("svipd.A warning: *10.0.0.13:26379 denies SENTINEL RESET*+sentinel|reset"), 1, 1);
 }
+
+/* Sentinel C then reports B at the later epoch, which must not count against Sentinel A. */
+SWEEP_BY(of_two_such_leaders_only_the_outdated_one_is_reset, 0, 1750, 250)
+{
+	move_to_b();
+	run(at);
+	refuse(B, REDIS_PORT, BY_SVIPD, "REPLICAOF", NOPERM);
+	refuse(C, SENTINEL_PORT, BY_SVIPD, "SENTINEL RESET", NOPERM);
+	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	expect(6000, "host.A takes the VIP");
+	run(10000);
+	CHECK(count("svipd.A > sentinel.C: SENTINEL RESET") > 0);
+	never("sentinel.B: SENTINEL RESET");
+}
