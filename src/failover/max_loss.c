@@ -165,6 +165,18 @@ max_loss_exceeds(const struct max_loss_lack *lack, svip_ms bound_ms)
 
 /* ---- whether a node's own Redis is blocked ---- */
 
+struct position
+max_loss_position(
+    const struct dataset_log *log, const struct max_loss_master *m, const struct dataset *d)
+{
+	struct dataset_cutoff unused;
+	bool unchanged = d->master && !d->aof && d->fork.history != 0 && d->changes == 0;
+
+	return unchanged && m->named && !m->local && !dataset_log_locate(log, &d->at, 0, &unused)
+	           ? d->fork
+	           : d->at;
+}
+
 void
 max_loss_adopt(
     struct max_loss_block *b, const struct max_loss_lack *lack, svip_ms bound_ms, svip_ms now)

@@ -95,6 +95,13 @@ struct max_loss_block {
 	uint64_t follows_from;
 };
 
+/*
+ * Returns the position by which the local Redis is measured. A former master that has restarted has
+ * a new replication id, which is in no sample, so it is measured by the snapshot that it has loaded.
+ */
+struct position max_loss_position(
+    const struct dataset_log *, const struct max_loss_master *, const struct dataset *);
+
 /* Begins or ends the block, by a new INFO of the local Redis. */
 void max_loss_judge(struct max_loss_block *, struct dataset_log *, const struct max_loss_master *,
     const struct max_loss_replica *, svip_ms bound_ms, svip_ms now);

@@ -70,7 +70,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
     const char *text)
 {
 	struct watch *w = &watches[s];
-	const struct dataset *data = &sample_of(s)->data;
+	struct dataset data = sample_of(s)->data;
 	struct max_loss_master master;
 	bool was = w->block.behind;
 
@@ -81,14 +81,15 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	if (fault != REPLY_FINE || max_loss_watch_bound(s) == 0)
 		return;
 	master = max_loss_watch_master(s);
+	data.at = max_loss_position(log_of(s), &master, &data);
 	max_loss_judge(&w->block, log_of(s), &master,
-	    &(struct max_loss_replica){ *data, info->linked }, max_loss_watch_bound(s), clock_ms());
-	w->own = (struct record_replica){ .history = data->at.history,
-		.offset = data->at.offset,
-		.keys = data->keys,
+	    &(struct max_loss_replica){ data, info->linked }, max_loss_watch_bound(s), clock_ms());
+	w->own = (struct record_replica){ .history = data.at.history,
+		.offset = data.at.offset,
+		.keys = data.keys,
 		.linked = info->linked,
-		.master = data->master,
-		.loading = data->loading };
+		.master = data.master,
+		.loading = data.loading };
 	records_queue(RECORD_REPLICA, s, fill_replica);
 	if (w->block.behind != was)
 		on_change();

@@ -323,6 +323,26 @@ STORY(a_replica_that_stays_behind_stays_blocked_when_the_master_returns)
 	never(PROMOTION);
 }
 
+/* A fails with all writes, and B takes hardly any before it fails, too. */
+SWEEP_BY(a_former_master_is_blocked_if_it_returns_with_an_old_snapshot, 0, 1, 1)
+{
+	enum disk disk = at == 0 ? SNAPSHOT : AOF;
+
+	start(.conf = BOUND, .no_redis = 1 << C);
+	persist(A, disk);
+	tell_redis(A, "SAVE");
+	run(15000);
+	power_off(A);
+	expect(8000, "host.B takes the VIP");
+	crash_redis(B);
+	power_on(A, disk);
+	run(20000);
+	CHECK(is_blocked(A) == (disk == SNAPSHOT));
+	start_redis(B, AOF, 0);
+	run(25000);
+	CHECK(is_restored(A) && healthy() && lost_writes() == 0);
+}
+
 STORY(a_master_that_returns_empty_does_not_empty_the_blocked_replicas)
 {
 	start_blocked(180000);
