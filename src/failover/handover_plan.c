@@ -32,6 +32,25 @@ best_position(void)
 	return best.at;
 }
 
+/*
+ * Returns the position of a master that has been made a replica, from its own INFO. The history is 0
+ * if a replica may have writes that this master has given up in a resynchronisation.
+ */
+static struct position
+demoted_position(const struct handover *h)
+{
+	struct dataset own;
+
+	dataset_read(&own, &h->info);
+	for (const struct plan_replica *r = last.facts.replica;
+	     r < last.facts.replica + last.facts.n; r++) {
+		if (r->answered && r->data.at.history != own.at.history &&
+		    !dataset_contains(&own, &r->data.at) && r->data.keys > 0)
+			return (struct position){ 0 };
+	}
+	return own.loading ? (struct position){ 0 } : own.at;
+}
+
 static bool
 is_forced(const struct handover *h)
 {
@@ -119,6 +138,10 @@ handover_plan(
 	plan_for(h, f);
 	if (!handover_plan_allows(&last) && h->opt.dead && f->master.promoted.history != 0) {
 		last.facts.needed = f->master.promoted;
+		plan_for(h, f);
+	}
+	if (last.plan.verdict == PLAN_NO_POSITION && h->opt.demoted) {
+		last.facts.needed = demoted_position(h);
 		plan_for(h, f);
 	}
 	if (handover_plan_allows(&last) || strict)
