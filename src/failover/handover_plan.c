@@ -33,8 +33,8 @@ best_position(void)
 }
 
 /*
- * Returns the position of a master that has been made a replica, from its own INFO. The history is 0
- * if a replica may have writes that this master has given up in a resynchronisation.
+ * Returns the position of a master that has been made a replica, from its own INFO. The history is
+ * 0 if a replica may have writes that this master has given up in a resynchronisation.
  */
 static struct position
 demoted_position(const struct handover *h)
@@ -42,13 +42,15 @@ demoted_position(const struct handover *h)
 	struct dataset own;
 
 	dataset_read(&own, &h->info);
+	if (own.loading)
+		return (struct position){ 0 };
 	for (const struct plan_replica *r = last.facts.replica;
 	     r < last.facts.replica + last.facts.n; r++) {
 		if (r->answered && r->data.at.history != own.at.history &&
 		    !dataset_contains(&own, &r->data.at) && r->data.keys > 0)
 			return (struct position){ 0 };
 	}
-	return own.loading ? (struct position){ 0 } : own.at;
+	return own.at;
 }
 
 static bool

@@ -97,7 +97,7 @@ struct max_loss_block {
 
 /*
  * Returns the position by which the local Redis is measured. A former master that has restarted has
- * a new replication id, which is in no sample, so it is measured by the snapshot that it has loaded.
+ * a new replication id, which is in no sample, so it is measured by its snapshot.
  */
 struct position max_loss_position(
     const struct dataset_log *, const struct max_loss_master *, const struct dataset *);

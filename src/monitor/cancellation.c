@@ -172,7 +172,7 @@ cancellation_reset_outdated(int s, int k, svip_ms now)
 	for (int j = 0; j < d->set->n_sentinels; j++) {
 		const struct view *v = &in->view[j];
 
-		/* Of two leaders that contradict each other, the outdated one has changed its epoch. */
+		/* Of two leaders that disagree, the outdated one has changed its epoch. */
 		agreeing += core_fresh(&d->core, in, v, now) && v->me && v->master == replaces &&
 		            v->epoch == in->view[k].epoch &&
 		            (overtaken || sentinel_master_ping(d->sentinels, j, s).replaces == 0);
