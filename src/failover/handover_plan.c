@@ -46,8 +46,10 @@ demoted_position(const struct handover *h)
 		return (struct position){ 0 };
 	for (const struct plan_replica *r = last.facts.replica;
 	     r < last.facts.replica + last.facts.n; r++) {
-		if (r->answered && r->data.at.history != own.at.history &&
-		    !dataset_contains(&own, &r->data.at) && r->data.keys > 0)
+		if (!r->answered || r->data.loading)
+			return (struct position){ 0 };
+		if (r->data.at.history != own.at.history && !dataset_contains(&own, &r->data.at) &&
+		    r->data.keys > 0)
 			return (struct position){ 0 };
 	}
 	return own.at;

@@ -200,11 +200,11 @@ STORY(roles_that_are_swapped_by_hand_are_followed)
 	CHECK(count(FAILOVER) == 1 && count("has been made a replica, although") == 1 && healthy());
 }
 
-/* A's node has no samples. With at = 1, C has writes that A has given up for B's older data. */
-SWEEP_BY(a_demoted_master_without_samples_is_judged_by_its_own_offset, 0, 1, 1)
+/* A's node has no samples. From at = 1, only C has the last writes. With at = 2, it hangs. */
+SWEEP_BY(a_demoted_master_without_samples_is_judged_by_its_own_offset, 0, 2, 1)
 {
 	start();
-	if (at == 1) {
+	if (at >= 1) {
 		lock_out(B, true);
 		run(5000);
 		lock_out(C, true);
@@ -213,6 +213,7 @@ SWEEP_BY(a_demoted_master_without_samples_is_judged_by_its_own_offset, 0, 1, 1)
 		kill_svipd(h);
 	tell_redis(B, "REPLICAOF NO ONE");
 	tell_redis(A, "REPLICAOF 10.0.0.12 6379");
+	freeze_redis(C, at == 2);
 	run(7000);
 	for (int h = A; h <= C; h++)
 		start_svipd(h);
