@@ -205,6 +205,7 @@ SWEEP_BY(a_demoted_master_without_samples_is_judged_by_its_own_offset, 0, 2, 1)
 {
 	start();
 	if (at >= 1) {
+		tell_redis(B, "CONFIG SET replica-priority 10");
 		lock_out(B, true);
 		run(5000);
 		lock_out(C, true);
