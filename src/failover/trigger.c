@@ -699,8 +699,10 @@ weigh(struct trigger *t, const struct core *c, int instance, const struct trigge
 	/* has_held covers a VIP that this node acquired and released between two calls. */
 	t->ever_held |= held || in->has_held;
 	note_served(t, held && !suspect, now);
-	/* Restart the delay if the local fault is now of a different kind. */
+	/* A local fault of a different kind has its own delay, and its own retries. */
 	t->suspect = !suspect ? SVIP_NEVER : own && kind != t->own ? now : min_ms(t->suspect, now);
+	if (kind != t->own)
+		t->retry = SVIP_LONG_AGO;
 	t->own = kind;
 	if (t->suspect >= now)
 		t->pong = SVIP_LONG_AGO;

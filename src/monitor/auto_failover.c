@@ -261,13 +261,14 @@ weigh(int s)
 	struct auto_failover *a = auto_failover_of(s);
 	struct trigger *t = &a->trigger;
 	uint64_t epoch = t->epoch;
+	enum trigger_kind own = t->own;
 	svip_ms now = clock_ms();
 
 	gather(s, now, &facts);
 	trigger_next(t, &context_get()->core, s, &facts, now);
 	if (t->epoch != epoch)
 		a->reported = false;
-	if (t->verdict == TRIGGER_IDLE || t->epoch != epoch)
+	if (t->verdict == TRIGGER_IDLE || t->epoch != epoch || t->own != own)
 		unwatch(s);
 	return t->kind == TRIGGER_NONE ? "the evidence no longer holds" : t->veto;
 }

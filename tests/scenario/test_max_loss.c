@@ -353,6 +353,19 @@ STORY(a_master_that_returns_empty_does_not_empty_the_blocked_replicas)
 	CHECK(is_restored(B) && is_restored(C));
 }
 
+/* A's svipd keeps running, and has retried the forbidden failover less and less often. */
+SWEEP_BY(a_master_that_returns_with_less_is_replaced_however_long_it_was_down, 20, 300, 20)
+{
+	start(.conf = BOUND);
+	fall_behind(12000);
+	crash_redis(A);
+	mend_replication();
+	run(at * 1000);
+	start_redis(A, SNAPSHOT, 20);
+	expect(8000, "host.B takes the VIP");
+	BETWEEN(lost_writes(), 1, 1250);
+}
+
 STORY(a_node_that_may_not_use_config_says_so_beforehand)
 {
 	start(.conf = BOUND);

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """max-data-loss with real servers. tests/scenario/test_max_loss.c has the single rules."""
 import shutil
+import time
 
 import pytest
-from automatic import DEFAULTS, ON, assert_nothing_lost, break_replication, causes, info, make_automatic, mend_replication, priority
+from automatic import DEFAULTS, ON, assert_nothing_lost, break_replication, call, causes, info, make_automatic, mend_replication, priority
 from configs import Disks
 from netns import eventually
 
@@ -98,3 +99,20 @@ def test_full_disks_neither_prevent_a_block_nor_its_end(make_cluster):
         for node in REPLICAS:
             disks.free(node)
         wait_priorities(c, 100)
+
+
+def test_a_master_that_returns_with_less_after_many_refused_failovers_is_replaced(make_cluster):
+    """After two minutes, the master's node retries the forbidden failover only every 15 s."""
+    c = make_automatic(make_cluster, LIMIT, redis="save 3600 1\nloading-process-events-interval-bytes 1024\nkey-load-delay 2000\n")
+    call(c, "h1", "MSET", *(x for i in range(500) for x in (f"old:{i}", f"{i * 7919 ** 9}")))
+    call(c, "h1", "SAVE")
+    call(c, "h1", "SET", "replicated", 1)
+    eventually(lambda: all(call(c, node, "EXISTS", "replicated") for node in REPLICAS), "the replicas have the key")
+    fall_behind(c)
+    c.kill_redis("h1")
+    for node in REPLICAS:
+        mend_replication(c, node)
+    time.sleep(120)
+    c.start_redis("h1")
+    eventually(c.holders, "a node has the VIP", patience=60)
+    assert [call(c, node, "EXISTS", "replicated") for node in c.holders()] == [1]
