@@ -155,6 +155,18 @@ lacks_most(uint64_t has, uint64_t of)
 }
 
 /*
+ * Returns true if the file that the master has loaded may be newer than the replica. Offsets
+ * continue when a master frees its backlog, although its history gets an unrelated id.
+ */
+static bool
+may_have_deletions(const struct dataset *master, const struct dataset *replica)
+{
+	if (master->aof)
+		return master->aof_size > NEW_AOF_BYTES;
+	return restored_its_offset(master) && master->fork.offset > received(replica);
+}
+
+/*
  * Returns true if the key counts prove that the master has lost data; for when offsets cannot be
  * compared. `current` means that the replica was in sync before the restart. Keys that can expire
  * prove little, because a replica keeps them until its master deletes them.
@@ -183,7 +195,7 @@ has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bo
 	 * most keys counts, and only if nothing suggests that they were deleted before the restart.
 	 */
 	if (r->keys_before != UINT64_MAX ? !lacks_most(loaded, r->keys_before)
-	                                 : master->aof && master->aof_size > NEW_AOF_BYTES)
+	                                 : may_have_deletions(master, replica))
 		return false;
 	/* Redis 6 drops expired keys from a snapshot without counting them. */
 	if (!master->aof && master->expiring > 0 && master->expired == 0)

@@ -240,3 +240,26 @@ SWEEP_BY(a_restart_is_judged_only_after_the_replicas_names_have_resolved, 0, 600
 	run(10000);
 	CHECK(holder() == B && lost_writes() == 0);
 }
+
+/* A frees its backlog, and so begins a history that C does not know. B keeps up with it. */
+STORY(a_drained_queue_is_not_refilled_from_a_stale_replica_after_a_reboot)
+{
+	start(.conf = "handover-on-stop = off");
+	world->redis[A].backlog_ttl_s = 3;
+	world->client[0].workload = DELETES;
+	lock_out(B, true);
+	lock_out(C, true);
+	run(6000);
+	lock_out(B, false);
+	run(40000);
+	stop_redis(B);
+	stop_svipd(A);
+	run(100);
+	stop_redis(A);
+	run(200);
+	start_redis(A, SNAPSHOT, 0);
+	start_svipd(A);
+	run(10000);
+	never(DISTRUSTED);
+	CHECK(holder() == A && lost_writes() == 0);
+}
