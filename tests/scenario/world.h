@@ -23,7 +23,7 @@ enum {
 	WRITES_MAX = 1 << 18,
 	CLIENTS_MAX = 4,
 	MESSAGE_MAX = 8192,
-	LINKS_MAX = 1024,
+	LINKS_MAX = 4096, /* includes those that wait, abandoned, at a blocked server */
 	RULES_MAX = 32,
 	WORDS_MAX = 12,
 };
