@@ -163,7 +163,8 @@ may_have_deletions(const struct dataset *master, const struct dataset *replica)
 {
 	if (master->aof)
 		return master->aof_size > NEW_AOF_BYTES;
-	return restored_its_offset(master) && master->fork.offset > received(replica);
+	return restored_its_offset(master) && received(replica) != 0 &&
+	       master->fork.offset > received(replica);
 }
 
 /*

@@ -263,3 +263,22 @@ STORY(a_drained_queue_is_not_refilled_from_a_stale_replica_after_a_reboot)
 	never(DISTRUSTED);
 	CHECK(holder() == A && lost_writes() == 0);
 }
+
+/* An append-only file has no offset, so that of the snapshot proves nothing. */
+STORY(an_old_snapshot_does_not_replace_the_append_only_files_of_the_replicas)
+{
+	start();
+	persist(B, AOF);
+	persist(C, AOF);
+	tell_redis(A, "SAVE");
+	run(30000);
+	for (int host = A; host <= C; host++)
+		power_off(host);
+	power_on(B, AOF);
+	power_on(C, AOF);
+	run(3000);
+	power_on(A, SNAPSHOT);
+	expect(3000, DISTRUSTED);
+	run(30000);
+	BETWEEN(lost_writes(), 0, 150);
+}
