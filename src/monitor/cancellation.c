@@ -25,6 +25,7 @@ static struct timeout {
 	struct followup_timeout state;
 } timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
 static svip_ms next_reset[SVIP_INSTANCES_MAX]; /* of an outdated leader */
+static svip_ms next_end[SVIP_INSTANCES_MAX];   /* of a leader's wait for a replica */
 /* The epoch with which a leader was first seen after its promotion; 0 if it leads no failover. */
 static uint64_t led_epoch[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
 static svip_ms next_check[SVIP_SENTINELS_MAX];
@@ -183,6 +184,31 @@ cancellation_reset_outdated(int s, int k, svip_ms now)
 	log_warning(
 	    "%s: Sentinel %s has missed the failover back to the local Redis, and would demote it: sending SENTINEL RESET",
 	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
+}
+
+/*
+ * No handover can begin while the last failover's leader waits for a replica. At its timeout, that
+ * leader repoints all remaining replicas and completes the failover (sentinelFailoverDetectEnd()).
+ */
+void
+cancellation_end_wait(int s, int k, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct slot *slot = &d->slot[s];
+	const struct trigger *t = &slot->auto_failover.trigger;
+	const struct view *v = &d->core.inst[s].view[k];
+	bool handover_failed = d->set->auto_failover && trigger_master_lives(t->kind) &&
+	                       t->veto == NULL && slot->trouble->auto_error[0] != '\0';
+
+	if (!handover_failed || sentinel_master_ping(d->sentinels, k, s).replaces == 0 ||
+	    !trigger_may_ask(t, v, now) || v->down || now < next_end[s] ||
+	    cancellation_lowered(s, k) || (slot->may_not_cancel >> k & 1) != 0 ||
+	    set_timeout(s, k, text_of("%d", FOLLOWUP_TIMEOUT_MS), on_checked) != 0)
+		return;
+	next_end[s] = now + TRIGGER_OVERDUE_MS;
+	log_warning(
+	    "%s: the master must move, but Sentinel %s still waits for a replica after the last failover: cancelling that wait",
+	    slot->name, svip_host_shown(&d->set->sentinel[k]));
 }
 
 static void

@@ -447,6 +447,7 @@ failover_followup_view(int s, int k)
 	cancellation_reset_outdated(s, k, now);
 	busy = tend_request(s, now);
 	busy |= cancellation_restore(s, k, now);
+	cancellation_end_wait(s, k, now);
 	if (busy && !ev_is_active(&timer))
 		wake();
 }

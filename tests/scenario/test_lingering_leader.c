@@ -71,3 +71,33 @@ SWEEP_BY(of_two_such_leaders_only_the_outdated_one_is_reset, 0, 1750, 250)
 	CHECK(count("svipd.A > sentinel.C: SENTINEL RESET") > 0);
 	never("sentinel.B: SENTINEL RESET");
 }
+
+/* B's Redis is well, so it moves only by a handover, and that waits for the leader. */
+SWEEP_BY(such_a_leader_does_not_keep_the_master_where_nobody_holds_the_vip, 0, 1000, 50)
+{
+	int lost;
+
+	move_to_b();
+	lost = lost_writes();
+	run(at);
+	kill_svipd(B);
+	expect(25000, "host.A takes the VIP");
+	run(10000);
+	CHECK(master() == A && lost_writes() == lost);
+	CHECK(world->sentinel[C].failover_timeout_ms == 60000);
+}
+
+/* B is promoted for its data alone, and C never comes to follow it. */
+STORY(a_master_in_maintenance_hands_over_although_its_leader_waits)
+{
+	start();
+	svipctl(B, "maintenance on");
+	lock_out(C, true);
+	run(5000);
+	power_off(A);
+	expect(6000, "redis.B becomes a master");
+	run(3000);
+	power_on(A, SNAPSHOT);
+	expect(30000, "host.A takes the VIP");
+	BETWEEN(lost_writes(), 0, 1);
+}

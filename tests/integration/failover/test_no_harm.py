@@ -5,7 +5,19 @@ import signal
 import time
 
 import pytest
-from automatic import assert_nothing_lost, call, failovers, firewall, info, make_automatic, moves_once, stays, wait_demoted_by_svipd
+from automatic import (
+    assert_nothing_lost,
+    break_replication,
+    call,
+    failovers,
+    firewall,
+    info,
+    make_automatic,
+    moves_once,
+    stays,
+    wait_demoted_by_svipd,
+)
+from cluster import SENTINEL_PORT
 from netns import eventually, within
 from resp import RespError
 
@@ -142,3 +154,20 @@ def test_the_last_node_to_stop_requests_no_failover(auto):
         c.stop_svipd(node)
     c.stop_svipd("h1")
     assert "will try again" not in c.hosts["h1"].log() and failovers(c) == 0
+
+
+def test_a_master_in_maintenance_hands_over_although_its_leader_waits_for_a_replica(auto):
+    """The leader would wait for h3 for three minutes."""
+    c = auto(redis=AOF)
+    writer = c.writer()
+    assert c.svipctl("h2", "maintenance", "on").returncode == 0
+    break_replication(c, "h3")
+    time.sleep(4)
+    c.isolate("h1")
+    eventually(lambda: role(c, "h2") == "master", "the replica with the data is promoted")
+    c.heal()
+    eventually(lambda: c.holders() == {"h1"} and c.epoch() == 2, "the master is handed back", patience=60)
+    assert_nothing_lost(c, writer, "h1")
+    for node in c.nodes:
+        with c.redis(node, SENTINEL_PORT) as s:
+            eventually(lambda: "180000" in s.call("SENTINEL", "MASTER", "mymaster"), "failover-timeout is restored")
