@@ -238,12 +238,12 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 {
 	svip_ms waited = h->now - h->attempt.surveyed;
 	bool urgent = h->opt.dead || h->opt.force;
+	const struct handover_plan *p = handover_plan(h, f, s);
 	const char *stale = urgent ? NULL : stale_role(h, f, NULL);
-	const struct handover_plan *p;
 
+	h->held_up = stale != NULL && handover_plan_allows(p);
 	if (stale != NULL)
 		return handover_postpone(h, stale);
-	p = handover_plan(h, f, s);
 	if (!check_upstream(h, f, p) || !check_commands(h, f))
 		return false;
 	if (p->plan.verdict == PLAN_NO_REPLICA) {

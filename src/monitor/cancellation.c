@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "failover/handover.h"
 #include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -197,11 +198,12 @@ cancellation_end_wait(int s, int k, svip_ms now)
 	const struct slot *slot = &d->slot[s];
 	const struct trigger *t = &slot->auto_failover.trigger;
 	const struct view *v = &d->core.inst[s].view[k];
-	bool handover_failed = d->set->auto_failover && trigger_master_lives(t->kind) &&
-	                       t->veto == NULL && slot->trouble->auto_error[0] != '\0';
+	const struct handover *h = slot->handover;
+	bool held_up_again = h != NULL && h->held_up && h->opt.kind == HANDOVER_AUTO &&
+	                     !handover_ended(h) && slot->trouble->auto_error[0] != '\0';
 
-	if (!handover_failed || sentinel_master_ping(d->sentinels, k, s).replaces == 0 ||
-	    !trigger_may_ask(t, v, now) || v->down || now < next_end[s] ||
+	if (!held_up_again || sentinel_master_ping(d->sentinels, k, s).replaces == 0 ||
+	    d->phase != PHASE_RUNNING || !trigger_may_ask(t, v, now) || now < next_end[s] ||
 	    cancellation_lowered(s, k) || (slot->may_not_cancel >> k & 1) != 0 ||
 	    set_timeout(s, k, text_of("%d", FOLLOWUP_TIMEOUT_MS), on_checked) != 0)
 		return;

@@ -22,15 +22,17 @@ enum { STEERING_MS = 1500 };
 
 /*
  * Returns true if Sentinel k can be asked to fail over: it is connected, and its failover-timeout
- * is not still lowered from a cancellation, which would make it abort halfway.
+ * is not still lowered from a cancellation, which would make it abort halfway. A leader that waits
+ * for a replica refuses any request, and must remain visible as an obstacle to handovers.
  */
 static bool
 is_ready(int s, int k)
 {
 	const struct sentinels *all = context_get()->sentinels;
+	struct sentinel_ping ping = sentinel_master_ping(all, k, s);
 
 	return sentinel_connected(all, k) &&
-	       sentinel_master_ping(all, k, s).timeout_ms != FOLLOWUP_TIMEOUT_MS;
+	       (ping.timeout_ms != FOLLOWUP_TIMEOUT_MS || ping.replaces != 0);
 }
 
 bool

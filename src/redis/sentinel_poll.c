@@ -124,6 +124,7 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	tr->heard = now;
 	tr->ping = agree ? m->ping : q->promoted;
 	tr->ping.replaces = agree ? 0 : svip_host_id(&m->host);
+	tr->ping.timeout_ms = m->ping.timeout_ms;
 	v.asked = asked;
 	v.epoch = m->epoch;
 	v.valid = true;

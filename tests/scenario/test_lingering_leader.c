@@ -101,3 +101,29 @@ STORY(a_master_in_maintenance_hands_over_although_its_leader_waits)
 	expect(30000, "host.A takes the VIP");
 	BETWEEN(lost_writes(), 0, 1);
 }
+
+/* The remaining replicas would all be resynchronised at once, and for nothing. */
+STORY(a_leader_may_go_on_waiting_if_no_replica_could_take_over)
+{
+	move_to_b();
+	lock_out(A, true);
+	kill_svipd(B);
+	run(35000);
+	CHECK(count("auto-failover: failed") > 0 && world->sentinel[C].state == RECONF_SLAVES);
+}
+
+STORY(the_timeout_of_a_leader_that_cannot_end_its_wait_is_restored)
+{
+	move_to_b();
+	freeze_sentinel(C, true);
+	run(2500);
+	freeze_sentinel(C, false);
+	kill_svipd(B);
+	expect(22000, "SENTINEL SET mymaster failover-timeout 7");
+	expect(1000, "SENTINEL SET mymaster failover-timeout 60000");
+	run(5000);
+	never(FAILOVER);
+	expect(25000, "host.A takes the VIP");
+	run(2000);
+	CHECK(world->sentinel[C].failover_timeout_ms == 60000);
+}
