@@ -147,9 +147,6 @@ keep_watch(int s, const struct trigger *t, svip_ms now)
 	if (w == NULL)
 		return;
 	w->vip.is_vip = true;
-	/* Redis accepts writes as soon as it has loaded its data, and must not be replaced then. */
-	if (d->slot[s].redis_loading)
-		redis_server_poll(d->redis, s);
 	if (now - w->polled >= POLL_MS && w->vip.found.result != REACH_CONNECTED) {
 		w->polled = now;
 		sentinel_poll(d->sentinels, s);
@@ -301,7 +298,11 @@ evaluate(int s, svip_ms now)
 {
 	const struct trigger *t = &auto_failover_of(s)->trigger;
 	const char *withdrawn = weigh(s);
+	bool loading = context_get()->slot[s].redis_loading;
 
+	/* Redis accepts writes once it has loaded. It must then be checked, and not be replaced. */
+	if (loading)
+		redis_server_poll(context_get()->redis, s);
 	auto_failover_poll_position(s, now);
 	former_master_check(s);
 	if (withdrawn != NULL)
@@ -309,7 +310,7 @@ evaluate(int s, svip_ms now)
 	if (t->verdict != TRIGGER_ASK && !failover_is_remote(s))
 		remote_master_close(s);
 	if (t->verdict == TRIGGER_IDLE)
-		return former_master_alert(s, now);
+		return loading || former_master_alert(s, now);
 	keep_watch(s, t, now);
 	if (t->verdict == TRIGGER_ASK && context_get()->phase == PHASE_RUNNING)
 		ask(s, t);

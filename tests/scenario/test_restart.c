@@ -282,3 +282,16 @@ STORY(an_old_snapshot_does_not_replace_the_append_only_files_of_the_replicas)
 	run(30000);
 	BETWEEN(lost_writes(), 0, 150);
 }
+
+/* Loading is no trigger here, and the regular ROLE comes only every 20 s. */
+SWEEP_BY(a_master_is_checked_as_soon_as_it_has_loaded_whatever_the_lease, 0, 15000, 5000)
+{
+	start(.conf = "lease = 60s\nexpedite-failover = off");
+	run(at);
+	crash_redis(A);
+	run(500);
+	start_redis(A, SNAPSHOT, 1000);
+	expect(1100, DISTRUSTED);
+	run(10000);
+	BETWEEN(lost_writes(), 0, 10);
+}
