@@ -202,8 +202,7 @@ fake_send(int fd, const void *bytes, size_t len)
 		struct link *l = link_of(fd);
 
 		at = read_command(at, line, sizeof(line));
-		world_record("svipd.%c > %s.%c: %s", 'A' + this_host,
-		    server_word(l->to_vip, l->port), 'A' + l->end[SERVER].host, line);
+		world_record_command(server_word(l->to_vip, l->port), l->end[SERVER].host, line);
 		net_send(l, CALLER, 0, line, strlen(line));
 	}
 	return (ssize_t)len;

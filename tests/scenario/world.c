@@ -185,21 +185,29 @@ world_leave(void)
 /* ---- the record ---- */
 
 static bool
-is_poll(const char *text)
+changes_nothing(const char *command)
 {
-	static const char *const polls[] = { ": INFO", ": ROLE", ": PING", ": SUBSCRIBE",
-		": SENTINEL MASTER", ": SENTINEL GET-", ": SENTINEL REPLICAS",
-		": SENTINEL SENTINELS", ": SENTINEL CKQUORUM", ": SENTINEL MYID", ": CONFIG GET",
-		"permission-check", ": CLIENT PAUSE 0 ", "LADDR 0.0.0.0", " connects to ",
-		" looks up " };
+	static const char *const queries[] = { "INFO", "SENTINEL MASTER", "SENTINEL GET-",
+		"SENTINEL REPLICAS", "SENTINEL SENTINELS", "SENTINEL CKQUORUM", "SENTINEL MYID",
+		"SENTINEL INFO-CACHE", "SUBSCRIBE", "CONFIG GET", "COMMAND LIST", "CLIENT PAUSE 0 ",
+		"CLIENT KILL LADDR 0.0.0.0" };
 
-	for (size_t i = 0; i < sizeof(polls) / sizeof(polls[0]); i++) {
-		if (strstr(text, polls[i]) != NULL)
+	/* Besides PING and ROLE, svipd sends commands without arguments to find renamed ones. */
+	if (strchr(command, ' ') == NULL)
+		return true;
+	for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]); i++) {
+		if (strncmp(command, queries[i], strlen(queries[i])) == 0)
 			return true;
 	}
-	/* svipd looks for renamed commands by sending them without arguments. */
-	return strncmp(text, "svipd.", 6) == 0 && text[8] == '>' &&
-	       strchr(strchr(text, ':') + 2, ' ') == NULL;
+	return strstr(command, "permission-check") != NULL;
+}
+
+static bool
+is_poll(const char *text)
+{
+	if (strncmp(text, "svipd.", 6) == 0 && text[8] == '>')
+		return changes_nothing(strchr(text, ':') + 2);
+	return strstr(text, " connects to ") != NULL || strstr(text, " looks up ") != NULL;
 }
 
 static void
@@ -237,8 +245,6 @@ world_record(const char *fmt, ...)
 	char text[2048];
 	va_list ap;
 
-	if (observer != NULL && trace == 0 && strncmp(fmt, "svipd.", 6) == 0)
-		return;
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
@@ -248,10 +254,17 @@ world_record(const char *fmt, ...)
 	shared->n_lines++;
 	if (trace > 1 || (trace == 1 && !is_poll(text)))
 		print(l);
-	if (observer != NULL)
+	if (observer != NULL && !is_poll(text))
 		observer(text);
 	if (shared->awaited[0] != '\0' && world_matches(shared->awaited, text))
 		world->story_due_us = world->now_us;
+}
+
+void
+world_record_command(const char *server, int host, const char *command)
+{
+	if (observer == NULL || trace > 1 || !changes_nothing(command))
+		world_record("svipd.%c > %s.%c: %s", 'A' + this_host, server, 'A' + host, command);
 }
 
 const struct line *

@@ -312,8 +312,10 @@ struct message *world_message(enum message_kind, const void *bytes, size_t len);
 void world_free(struct message *);
 /* Adds a line to the record. */
 void world_record(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-/* Passes each new line to a function; call it before any svipd starts. For speed, svipd's own lines
- * are then recorded only if they are printed. */
+/* Records a command that this host's svipd sends. */
+void world_record_command(const char *server, int host, const char *command);
+/* Passes each new line except polls to a function; call it before any svipd starts. For speed,
+ * svipd's queries are then recorded only if they are printed. */
 void world_observe(void (*)(const char *line));
 /* Returns the record, and its length in *n. */
 const struct line *world_lines(int *n);

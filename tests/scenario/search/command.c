@@ -13,7 +13,7 @@ static struct schedule schedule;
 static struct {
 	int first, runs, jobs, verbose;
 	unsigned omitted;
-	bool brief, stop, exceptions;
+	bool brief, stop, exceptions, list;
 	const char *rules;
 } options = { .first = 1, .runs = 1 };
 
@@ -51,6 +51,8 @@ try_seed(const char *program, int seed)
 		    NEVER_TWO, NO_EXCEPTION, "two holders or a crash; see the record above");
 	snprintf(replay, sizeof(replay), "%s search -v%s%s", program,
 	    options.rules != NULL ? " -r " : "", options.rules ?: "");
+	if (options.list)
+		verdict_list(seed);
 	verdict_end(&schedule, replay, options.brief);
 }
 
@@ -73,9 +75,10 @@ start_job(const char *program, _Atomic int *taken)
 static void
 usage(void)
 {
-	fputs("usage: scenarios search [-eqvx] [-j JOBS] [-n RUNS] [-o EVENT] [-r RULES] [SEED]\n"
+	fputs("usage: scenarios search [-elqvx] [-j JOBS] [-n RUNS] [-o EVENT] [-r RULES] [SEED]\n"
 	      "  -e        also print the runs that have an exception\n"
 	      "  -j JOBS   play so many seeds at a time; the default is one for each processor\n"
+	      "  -l        list each seed's outage in ms, lost writes, hash and findings\n"
 	      "  -n RUNS   play so many seeds, from SEED on; both are 1 by default\n"
 	      "  -o EVENT  omit the event with this number; may be repeated\n"
 	      "  -q        print no schedules\n"
@@ -106,11 +109,13 @@ read_options(int argc, char **argv)
 	int c;
 
 	options.jobs = (int)MAX(sysconf(_SC_NPROCESSORS_ONLN), 1);
-	while ((c = getopt(argc, argv, "ej:n:o:qr:vx")) != -1) {
+	while ((c = getopt(argc, argv, "ej:ln:o:qr:vx")) != -1) {
 		if (c == 'e')
 			options.exceptions = true;
 		else if (c == 'j')
 			options.jobs = number("JOBS", optarg, 1, 1024);
+		else if (c == 'l')
+			options.list = true;
 		else if (c == 'n')
 			options.runs = number("RUNS", optarg, 1, INT_MAX / 2);
 		else if (c == 'o')

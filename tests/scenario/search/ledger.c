@@ -96,14 +96,24 @@ note_promotion(int target)
 	ledger->outcome.requests += p->requested;
 }
 
+/* FNV-1a. It covers the order of the commands, but not their times. */
+static void
+note_command(const char *line)
+{
+	for (const char *c = line; *c != '\0'; c++)
+		ledger->outcome.hash = (ledger->outcome.hash ^ (uint8_t)*c) * 16777619u;
+}
+
 static void
 on_line(const char *line)
 {
 	char who, whom;
 
-	if (strncmp(line, "svipd.", 6) == 0)
-		return;
-	if (strstr(line, "+try-failover") != NULL && sscanf(line, "sentinel.%c", &who) == 1) {
+	if (strncmp(line, "svipd.", 6) == 0) {
+		if (line[8] == '>')
+			note_command(line);
+	} else if (strstr(line, "+try-failover") != NULL &&
+	           sscanf(line, "sentinel.%c", &who) == 1) {
 		note_attempt(who - 'A');
 	} else if (strstr(line, "NO ONE") != NULL &&
 	           sscanf(line, "sentinel.%c > redis.%c", &who, &whom) == 2) {
@@ -273,6 +283,7 @@ ledger_open(const struct schedule *s)
 	ledger = search_shared(sizeof(*ledger));
 	ledger->next = (struct takeover){ .from = A, .all_requested = true };
 	ledger->server_run_id = world->redis[A].run_id;
+	ledger->outcome.hash = 2166136261u;
 	world_observe(on_line);
 	world_after(TICK_MS * 1000 / 2, on_tick, 0);
 	return &ledger->outcome;

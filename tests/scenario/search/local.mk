@@ -16,6 +16,7 @@ scenario_search = \
 	%D%/search.h \
 	%D%/verdict.c
 
+EXTRA_DIST += %D%/compare.sh
 dist_check_SCRIPTS += %D%/check.sh
 TESTS += %D%/check.sh
 %D%/check.log: tests/scenario/scenarios$(EXEEXT)

@@ -69,6 +69,7 @@ play_schedule(const struct schedule *s)
 	bool recovered = play(s, true);
 	struct outcome with = *outcome;
 
+	verdict_measure(&with);
 	for (const struct takeover *t = with.takeover; t < with.takeover + with.n_takeovers; t++) {
 		rule_most_data(s, t);
 		rule_bound(s, t);

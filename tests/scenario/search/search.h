@@ -11,6 +11,7 @@
  * rule_*.c    the rules
  * verdict.c   the names of rules and exceptions, and the summary
  * command.c   the command line
+ * compare.sh  compares two builds, seed by seed
  *
  * Times are in milliseconds since the first event.
  */
@@ -136,6 +137,7 @@ struct outcome {
 	int n_takeovers;
 	struct takeover takeover[TAKEOVERS_MAX];
 	int lost, outage_ms, requests;
+	uint32_t hash; /* of svipd's commands that change something */
 	/* Parts of the outage: */
 	int blocked_ms;    /* max-data-loss blocked a replica that lacked writes */
 	int stalled_ms;    /* the leader of a requested failover was stalled, or in TILT mode */
@@ -165,7 +167,7 @@ enum search_rule { NEVER_TWO, ENDS_WELL, MOST_DATA, BOUND, TRUTH, NO_HARM, SEARC
 /* doc/SAFETY.md explains each of them. */
 enum exception {
 	NO_EXCEPTION,
-#define EXCEPTION(id, name, ceiling) id,
+#define EXCEPTION(id, name, rules, ceiling) id,
 #include "exceptions.def"
 #undef EXCEPTION
 	EXCEPTIONS
@@ -197,6 +199,9 @@ void verdict_end(const struct schedule *, const char *replay, bool brief);
 /* Reports that a rule is broken. With an exception, that is only counted. */
 void verdict_broken(enum search_rule, enum exception, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* Keeps the figures of the run with svipd, and prints them in the line that compare.sh reads. */
+void verdict_measure(const struct outcome *);
+void verdict_list(int seed);
 void verdict_compare(const struct outcome *with, const struct outcome *alone);
 int verdict_failures(void);
 /* Prints the totals. Returns false if a run has failed, or an exception is above its ceiling. */

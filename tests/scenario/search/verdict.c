@@ -12,9 +12,10 @@ static const char *const rules[SEARCH_RULES] = { "never-two", "ends-well", "most
 	"truth", "no-harm" };
 static const struct {
 	const char *name;
+	unsigned rules;
 	int ceiling;
 } exceptions[EXCEPTIONS] = {
-#define EXCEPTION(id, name, ceiling) [id] = { name, ceiling },
+#define EXCEPTION(id, name, rules, ceiling) [id] = { name, rules, ceiling },
 #include "exceptions.def"
 #undef EXCEPTION
 };
@@ -32,6 +33,8 @@ static struct totals {
 /* Of this job's present run. */
 static struct findings {
 	char broken[SEARCH_RULES][400], excused[EXCEPTIONS][400];
+	int outage_ms, lost;
+	uint32_t hash;
 } * findings;
 
 static unsigned wanted = BIT(SEARCH_RULES) - 1;
@@ -85,6 +88,30 @@ verdict_broken(enum search_rule rule, enum exception exception, const char *fmt,
 	va_start(ap, fmt);
 	vsnprintf(to, sizeof(findings->broken[0]), fmt, ap);
 	va_end(ap);
+}
+
+void
+verdict_measure(const struct outcome *o)
+{
+	findings->outage_ms = o->outage_ms;
+	findings->lost = o->lost;
+	findings->hash = o->hash;
+}
+
+void
+verdict_list(int seed)
+{
+	printf("seed %d outage %d lost %d hash %08x", seed, findings->outage_ms, findings->lost,
+	    findings->hash);
+	for (int r = 0; r < SEARCH_RULES; r++) {
+		if (findings->broken[r][0] != '\0')
+			printf(" %s", rules[r]);
+	}
+	for (int e = 0; e < EXCEPTIONS; e++) {
+		if (findings->excused[e][0] != '\0')
+			printf(" %s", exceptions[e].name);
+	}
+	putchar('\n');
 }
 
 static void
@@ -174,6 +201,10 @@ verdict_summary(void)
 	for (int e = NO_EXCEPTION + 1; e < EXCEPTIONS; e++) {
 		bool within = totals->excused[e] <= ceiling(e);
 
+		if (!(wanted & exceptions[e].rules)) {
+			printf("# exception %-20s not checked\n", exceptions[e].name);
+			continue;
+		}
 		printf("# exception %-20s %5d, %s ceiling of %d\n", exceptions[e].name,
 		    totals->excused[e], within ? "within its" : "ABOVE its", ceiling(e));
 		ok &= within;
