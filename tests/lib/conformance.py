@@ -22,7 +22,7 @@ PATIENCE = 45
 # The fields of INFO, by how they are compared. The fakes' writes have other sizes, and no two runs take the same time.
 EXACT = """role master_host master_port master_link_status master_sync_in_progress slave_priority replica_announced connected_slaves
     min_slaves_good_slaves repl_backlog_active repl_backlog_size loading rdb_changes_since_last_save rdb_last_bgsave_status aof_enabled
-    aof_last_write_status errorstat_NOREPLICAS""".split()
+    aof_last_write_status errorstat_NOREPLICAS expired_keys rdb_last_load_keys_expired""".split()
 IDS = "run_id master_replid master_replid2".split()
 OFFSETS = "master_repl_offset slave_repl_offset second_repl_offset".split()
 AMOUNTS = "master_link_down_since_seconds master_last_io_seconds_ago uptime_in_seconds aof_current_size".split()
@@ -76,7 +76,7 @@ class Servers:
             seen["backlog ends at the offset"] = (int(info["repl_backlog_first_byte_offset"]) + int(info["repl_backlog_histlen"])
                                                   == int(info["master_repl_offset"]) + 1)
             seen["replicas"] = sorted(value.split(",offset")[0] for name, value in info.items() if re.fullmatch(r"slave\d", name))
-            seen["keys"] = "loading" if info["loading"] == "1" else info.get("db0", "").split(",")[0]
+            seen["keys"] = "loading" if info["loading"] == "1" else info.get("db0", "").split(",avg_ttl")[0]
             for name, value in seen.items():
                 self.see(f"{host} {name}", value)
 
@@ -228,6 +228,13 @@ class RealServers(Servers):
     def _use_aof(self, name, _):
         self._set(name, "appendonly", "yes")
         self.until(lambda: "aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0" in self._redis(name, "INFO"), "the AOF is written")
+
+    def _persist_nothing(self, name, _):
+        self._set(name, "save", "")
+        (self.c.hosts[name].dir / "redis-6379.d/dump.rdb").unlink()
+
+    def _edit_password(self, name, _):
+        self._add_to_file(name, "masterauth", "")
 
     def _lock_out(self, name, locked):
         self._set(name, "masterauth", "outdated" if locked else "")

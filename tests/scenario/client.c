@@ -24,6 +24,8 @@ hang_up(struct client *c)
 static void
 dial(struct client *c, int host, int port)
 {
+	if (port == REDIS_PORT)
+		c->server = host;
 	c->link = net_connect(BY_CLIENT, CLIENTS, host, port, on_readable);
 	c->since = world_ms();
 }
@@ -78,15 +80,34 @@ on_readable(struct link *l)
 static void
 send_write(struct client *c)
 {
-	char line[32];
+	char line[48];
 
 	c->write = c->workload == IDLES ? 0 : ++world->n_writes;
 	if (c->write == WRITES_MAX)
 		world_fail("the story has too many writes");
-	snprintf(line, sizeof(line), "%s %u%s",
-	    c->workload == DELETES || c->workload == IDLES ? "DEL" : "SET", c->write,
-	    c->workload == UPDATES ? " again" : "");
+	if (c->workload == DELETES || c->workload == IDLES)
+		snprintf(line, sizeof(line), "DEL %u", c->write);
+	else if (c->workload == SESSIONS)
+		snprintf(line, sizeof(line), "SET %u new PX %d", c->write, c->ttl_ms);
+	else
+		snprintf(line, sizeof(line), "SET %u %s", c->write,
+		    c->workload == UPDATES   ? "again"
+		    : c->workload == APPENDS ? "large"
+		                             : "new");
 	request(c, TO_WRITE, line);
+}
+
+void
+fake_client_rush(int h)
+{
+	for (struct client *c = world->client; c < world->client + world->n_clients; c++) {
+		if (!c->on || !c->eager || c->server != h)
+			continue;
+		if (c->link != NULL)
+			hang_up(c);
+		dial(c, h, REDIS_PORT);
+		send_write(c);
+	}
 }
 
 void

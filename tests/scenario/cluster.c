@@ -244,7 +244,17 @@ persist(int h, enum disk disk)
 enum disk
 disk_of(int h)
 {
-	return world->redis[h].aof ? AOF : world->redis[h].save_ms > 0 ? SNAPSHOT : EMPTY;
+	const struct redis *r = &world->redis[h];
+
+	return r->aof ? AOF : r->save_ms > 0 || r->has_dump ? SNAPSHOT : EMPTY;
+}
+
+void
+add_expiring_keys(int h, int keys, int ttl_ms)
+{
+	CHECK(world->redis[h].running && world->redis[h].master == NOBODY);
+	note("redis", h, text("gets %d keys that expire in %d ms", keys, ttl_ms));
+	fake_expiry_add(h, 0, (uint32_t)keys, ttl_ms);
 }
 
 void
@@ -477,8 +487,11 @@ add_client(void)
 	int i = world->n_clients++;
 
 	CHECK(i < CLIENTS_MAX);
-	world->client[i] =
-	    (struct client){ .on = true, .host = NOBODY, .acknowledged = world_ms() };
+	world->client[i] = (struct client){ .on = true,
+		.host = NOBODY,
+		.server = NOBODY,
+		.ttl_ms = HOUR_MS,
+		.acknowledged = world_ms() };
 	world_after(0, fake_client_tick, i);
 	return &world->client[i];
 }
@@ -490,6 +503,18 @@ write_directly(int h)
 }
 
 /* ---- the start ---- */
+
+static struct write
+first_keys(void)
+{
+	struct write w = { .offset = FIRST_OFFSET, .keys = (uint32_t)(setup.keys ?: FIRST_KEYS) };
+
+	if (setup.ttl_ms > 0) {
+		w.changes = w.expiring = w.keys;
+		w.expires_ms = (uint32_t)(world_ms() + setup.ttl_ms);
+	}
+	return w;
+}
 
 static void
 make_redis(int h, unsigned history)
@@ -506,11 +531,11 @@ make_redis(int h, unsigned history)
 	r->load_ms = 20;
 	r->backlog_bytes = 1 << 20;
 	r->backlog_ttl_s = HOUR_MS / 1000;
-	r->aof_base_keys = FIRST_KEYS;
+	r->aof_base_keys = first_keys().keys;
 	r->master = r->file.master = h == A ? NOBODY : A;
 	r->data.id = history;
 	r->data.second_offset = -1;
-	r->data.write[r->data.n++] = (struct write){ .offset = FIRST_OFFSET, .keys = FIRST_KEYS };
+	r->data.write[r->data.n++] = first_keys();
 	fake_data_copy(&r->snapshot, &r->data);
 	if (h != A) {
 		r->link = LINK_UP;
@@ -593,7 +618,7 @@ story_start(const struct setup *wanted)
 		if (has(setup.no_sentinel, h))
 			make_sentinel(h);
 	}
-	add_client();
+	add_client()->workload = setup.workload;
 	mark();
 	if (setup.before != NULL)
 		setup.before();

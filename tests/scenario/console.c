@@ -73,6 +73,10 @@ act(const struct words *w, int h, int n)
 		freeze_redis(h, n);
 	else if (words_are(w, "use_aof"))
 		persist(h, AOF);
+	else if (words_are(w, "persist_nothing"))
+		persist(h, EMPTY);
+	else if (words_are(w, "edit_password"))
+		r->file.new_password = true;
 	else if (words_are(w, "lock_out"))
 		lock_out(h, n);
 	else if (words_are(w, "overflow"))

@@ -44,6 +44,7 @@ TESTS += %D%/scenarios
 	%D%/cluster.c \
 	%D%/console.c \
 	%D%/control.c \
+	%D%/expiry.c \
 	%D%/kernel.c \
 	%D%/loop.c \
 	%D%/net.c \

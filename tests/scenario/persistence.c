@@ -24,6 +24,7 @@ take_snapshot(struct redis *r)
 	if (r->master == NOBODY ? !r->backlog : r->needs_full_sync)
 		r->snapshot.id = 0;
 	r->changes = 0;
+	r->has_dump = true;
 	r->saves++;
 	r->saved = world_ms();
 }
@@ -81,6 +82,7 @@ load(struct redis *r, enum disk disk)
 	if (disk == SNAPSHOT) {
 		fake_data_copy(d, &r->snapshot);
 	} else if (disk == EMPTY) {
+		r->has_dump = false;
 		d->n = 1;
 		d->write[0] = (struct write){ 0 };
 	} else if (r->aof_stopped) {
@@ -104,6 +106,7 @@ void
 fake_persistence_start(int h, enum disk disk, int loading_ms)
 {
 	struct redis *r = &world->redis[h];
+	uint32_t expired;
 
 	r->running = true;
 	r->frozen = r->stalled = false;
@@ -114,12 +117,20 @@ fake_persistence_start(int h, enum disk disk, int loading_ms)
 	r->pause = PAUSE_OFF;
 	r->master = r->file.master;
 	r->priority = r->file.priority;
+	r->locked_out &= !r->file.new_password;
+	r->file.new_password = false;
 	r->link = LINK_DOWN;
 	r->unread = r->saves = 0;
 	r->refused_misconf = r->refused_oom = r->refused_noreplicas = 0;
 	memset(r->follower, 0, sizeof(r->follower));
 	load(r, disk);
+	expired = disk == SNAPSHOT ? fake_expiry_sweep(h) : 0;
 	fake_redis_load(r, fake_redis_last(r)->keys, loading_ms);
+	r->expired_at_load = expired;
+	r->expired = 0;
+	if (disk == AOF) /* Redis counts only the snapshot at the file's beginning. */
+		r->keys_loaded = r->aof_base_keys;
+	world_after((int64_t)loading_ms * 1000, fake_client_rush, h);
 }
 
 /* ---- shutting down ---- */

@@ -7,7 +7,7 @@
 
 #include "world.h"
 
-enum { WRITE_BYTES = 40, HELLO_BYTES = 140 };
+enum { HELLO_BYTES = 140 };
 
 #define OK "+OK\r\n"
 
@@ -23,7 +23,8 @@ fake_redis_loading(const struct redis *r)
 void
 fake_redis_load(struct redis *r, uint32_t keys, int ms)
 {
-	r->loading_keys = keys;
+	r->loading_keys = r->keys_loaded = keys;
+	r->expired_at_load = 0;
 	r->loading_since = world_ms();
 	r->loading_until = world_ms() + ms;
 }
@@ -158,6 +159,7 @@ rewrite_config(int h, struct reply *out)
 	}
 	r->file.master = r->master;
 	r->file.priority = r->priority;
+	r->file.new_password = false;
 	reply_raw(out, OK);
 }
 
@@ -179,6 +181,10 @@ config(struct redis *r, const struct words *w, struct reply *out)
 	} else if (words_are(w, "CONFIG GET appendonly")) {
 		reply_raw(out, "*2\r\n$10\r\nappendonly\r\n");
 		reply_bulk(out, r->aof ? "yes" : "no");
+	} else if (words_are(w, "CONFIG SET appendonly no")) {
+		fake_persistence_stop_aof(r);
+		r->aof = false;
+		reply_raw(out, OK);
 	} else if (value == NULL) {
 		world_fail("the fake Redis does not know the setting in \"%s\"", w->line);
 	} else if (words_are(w, "CONFIG GET")) {
@@ -232,21 +238,34 @@ is_write(const struct words *w)
 	return words_are(w, "SET") || words_are(w, "DEL") || words_are(w, "FLUSHALL");
 }
 
+static bool
+adds_key(const char *value, uint32_t keys)
+{
+	if (strcmp(value, "large") == 0)
+		return keys < LARGE_KEYS;
+	return keys == 0 || strcmp(value, "again") != 0;
+}
+
 /* Keys have no names. The argument is the write's id, "SET id again" overwrites a key, and "DEL 0"
- * finds none. */
+ * finds none. Neither touches a key that "SET id value PX ms" has added. */
 static void
 write_key(int h, const struct words *w, struct reply *out)
 {
-	uint32_t id = (uint32_t)atoi(w->word[1]), keys = fake_redis_last(&world->redis[h])->keys;
+	const struct write *last = fake_redis_last(&world->redis[h]);
+	uint32_t id = (uint32_t)atoi(w->word[1]), keys = last->keys;
+	uint32_t lasting = keys - last->expiring;
 
 	if (words_are(w, "SET")) {
-		fake_replication_write(
-		    h, id, WRITE_BYTES, keys + (keys == 0 || strcmp(w->word[2], "again") != 0));
+		if (strcmp(w->word[3], "PX") == 0)
+			fake_expiry_add(h, id, 1, atoi(w->word[4]));
+		else
+			fake_replication_write(
+			    h, id, WRITE_BYTES, keys + adds_key(w->word[2], lasting));
 		reply_raw(out, OK);
 	} else if (words_are(w, "DEL")) {
-		if (id != 0 && keys > 0)
+		if (id != 0 && lasting > 0)
 			fake_replication_write(h, id, WRITE_BYTES, keys - 1);
-		reply_raw(out, ":%d\r\n", id != 0 && keys > 0);
+		reply_raw(out, ":%d\r\n", id != 0 && lasting > 0);
 	} else {
 		fake_replication_write(h, 0, WRITE_BYTES, 0);
 		reply_raw(out, OK);
@@ -475,6 +494,8 @@ fake_redis_tick(int h)
 		r->has_waiters = false;
 		fake_redis_resume(h);
 	}
+	if (r->pause == PAUSE_OFF && r->shutdown_at == 0 && !fake_redis_loading(r))
+		r->expired += fake_expiry_sweep(h);
 	fake_replication_tick(h);
 	fake_persistence_tick(h);
 }

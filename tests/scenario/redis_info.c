@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What a fake Redis says in INFO. Changes nothing. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "world.h"
 
@@ -108,9 +109,12 @@ persistence(const struct redis *r, struct reply *text)
 	reply_raw(text,
 	    "# Persistence\r\nloading:%d\r\nrdb_changes_since_last_save:%u\r\n"
 	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\nrdb_saves:%d\r\n"
-	    "rdb_last_load_keys_expired:0\r\naof_enabled:%d\r\naof_last_write_status:%s\r\n",
+	    "rdb_last_load_keys_expired:%u\r\nrdb_last_load_keys_loaded:%u\r\n"
+	    "aof_enabled:%d\r\naof_last_write_status:%s\r\n",
 	    fake_redis_loading(r), is_starting(r) ? 0 : r->changes, (long long)r->saved / 1000,
-	    r->disk_error ? "err" : "ok", r->saves, aof, r->aof_error ? "err" : "ok");
+	    r->disk_error ? "err" : "ok", r->saves, r->expired_at_load,
+	    fake_redis_loading(r) ? MIN(keys(r), r->keys_loaded) : r->keys_loaded, aof,
+	    r->aof_error ? "err" : "ok");
 	if (r->aof)
 		reply_raw(
 		    text, "aof_current_size:%u\r\n", 89 + 40 * (r->aof_base_keys + r->aof_changes));
@@ -159,13 +163,14 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 	if (wants(asked, "persistence"))
 		persistence(r, &text);
 	if (wants(asked, "stats"))
-		reply_raw(&text, "# Stats\r\nexpired_keys:0\r\n");
+		reply_raw(&text, "# Stats\r\nexpired_keys:%u\r\n", r->expired);
 	if (wants(asked, "replication"))
 		replication(r, &text);
 	if (wants(asked, "errorstats"))
 		errors(r, &text);
 	if (wants(asked, "keyspace") && keys(r) > 0)
-		reply_raw(&text, "# Keyspace\r\ndb0:keys=%u,expires=0,avg_ttl=0\r\n", keys(r));
+		reply_raw(&text, "# Keyspace\r\ndb0:keys=%u,expires=%u,avg_ttl=0\r\n", keys(r),
+		    MIN(keys(r), fake_redis_last(r)->expiring));
 	reply_bulk(out, text.bytes);
 }
 

@@ -122,9 +122,17 @@ apply_stream(int h)
 	fake_replication_read(h);
 }
 
+struct write
+fake_replication_next(int h)
+{
+	const struct write *w = fake_redis_last(&world->redis[h]);
+
+	return (struct write){ .keys = w->keys, .expiring = w->expiring, .swept = w->swept };
+}
+
 /* The offset of a master without a backlog stands still. */
-static void
-append(int h, struct write w, uint32_t bytes)
+void
+fake_replication_append(int h, struct write w, uint32_t bytes)
 {
 	struct redis *r = &world->redis[h];
 
@@ -143,25 +151,29 @@ append(int h, struct write w, uint32_t bytes)
 void
 fake_replication_write(int h, uint32_t id, uint32_t bytes, uint32_t keys)
 {
-	uint32_t before = fake_redis_last(&world->redis[h])->keys;
+	struct write w = fake_replication_next(h);
 
-	append(h,
-	    (struct write){ .id = id, .keys = keys, .changes = keys < before ? before - keys : 1 },
-	    bytes);
+	w.id = id;
+	w.changes = keys < w.keys ? w.keys - keys : 1;
+	w.keys = keys;
+	if (keys == 0)
+		w.expiring = 0;
+	fake_replication_append(h, w, bytes);
 }
 
 void
 fake_replication_feed(int h, uint32_t bytes)
 {
-	append(h, (struct write){ .keys = fake_redis_last(&world->redis[h])->keys }, bytes);
+	fake_replication_append(h, fake_replication_next(h), bytes);
 }
 
 void
 fake_replication_request_acks(int h)
 {
-	append(h,
-	    (struct write){ .keys = fake_redis_last(&world->redis[h])->keys, .wants_ack = true },
-	    GETACK_BYTES);
+	struct write w = fake_replication_next(h);
+
+	w.wants_ack = true;
+	fake_replication_append(h, w, GETACK_BYTES);
 }
 
 /* ---- the backlog ---- */
@@ -312,6 +324,7 @@ finish_transfer(int h)
 	}
 	fake_data_copy(&r->snapshot, &m->data);
 	r->snapshot.n = r->sync_n;
+	r->has_dump = true;
 	flush_and_load(h, r->load_ms);
 	enter_step(r, SYNC_LOADING, r->load_ms);
 }

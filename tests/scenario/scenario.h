@@ -76,10 +76,13 @@ struct setup {
 	int failover_timeout_ms; /* 0: Sentinel's default, 180 s */
 	unsigned no_svipd;       /* hosts that are not in `nodes`, as in 1 << C */
 	unsigned no_redis, no_sentinel;
-	bool names;           /* Sentinel and Redis announce host names */
-	bool cold;            /* svipd is not started, and no time passes */
-	int seed;             /* another one shifts all periods against each other */
-	void (*before)(void); /* changes the world before svipd starts */
+	int keys;               /* that all servers have at the start; 0: a thousand */
+	int ttl_ms;             /* of those keys; 0: none */
+	enum workload workload; /* of the first client */
+	bool names;             /* Sentinel and Redis announce host names */
+	bool cold;              /* svipd is not started, and no time passes */
+	int seed;               /* another one shifts all periods against each other */
+	void (*before)(void);   /* changes the world before svipd starts */
 };
 
 /* Builds a healthy cluster in which A is the master, starts a client that writes at the VIP every
@@ -193,9 +196,12 @@ const char *state_file(int host, const char *ending);
 
 /* ---- Redis and Sentinel ---- */
 
-/* Set and return its persistence. The default is SNAPSHOT, taken hourly and at a shutdown. */
+/* Sets its persistence. The default is SNAPSHOT, taken hourly and at a shutdown. */
 void persist(int host, enum disk);
+/* Returns what it would load. Even without persistence, a full resynchronisation leaves a dump. */
 enum disk disk_of(int host);
+/* Writes keys on a master. They expire no sooner than those that were written before. */
+void add_expiring_keys(int host, int keys, int ttl_ms);
 
 void crash_redis(int host);
 /* SIGTERM: it waits up to 10 s for its replicas with writes paused, and saves. "redis.A exits"

@@ -22,6 +22,8 @@ enum {
 	TICK_MS = 10, /* of Redis and the clients */
 	WRITES_MAX = 1 << 18,
 	CLIENTS_MAX = 4,
+	LARGE_KEYS = 3,
+	WRITE_BYTES = 40,
 	MESSAGE_MAX = 8192,
 	LINKS_MAX = 4096, /* includes those that wait, abandoned, at a blocked server */
 	RULES_MAX = 32,
@@ -88,8 +90,11 @@ struct write {
 	uint32_t id;           /* of a client's write; 0: other traffic */
 	uint32_t offset, keys; /* after it */
 	uint32_t at_ms;
-	uint32_t changes; /* keys that it changes; none for hellos and pings */
-	bool wants_ack;   /* REPLCONF GETACK */
+	uint32_t changes;    /* keys that it changes; none for hellos and pings */
+	bool wants_ack;      /* REPLCONF GETACK */
+	uint32_t expires_ms; /* when the keys that it adds expire; 0: never */
+	uint32_t expiring;   /* keys with a time to live, after it */
+	int swept;           /* so many writes have no such key left, after it */
 };
 
 struct data {
@@ -127,7 +132,9 @@ struct redis {
 	int64_t loading_since, saved, save_tried, had_replicas;
 	uint32_t loading_keys, backlog_from;
 	uint32_t changes, aof_base_keys, aof_changes; /* changes: since the last snapshot */
+	uint32_t keys_loaded, expired_at_load, expired;
 	int saves;
+	bool has_dump; /* it has written dump.rdb, as a full resynchronisation always does */
 	bool aof_stopped, aof_error, has_waiters;
 	enum pause pause;
 	int master; /* NOBODY: it is one */
@@ -145,7 +152,8 @@ struct redis {
 	int refused_misconf, refused_oom, refused_noreplicas;
 	struct {
 		int master, priority;
-	} file; /* redis.conf */
+		bool new_password; /* ends locked_out at the next start */
+	} file; /* redis.conf; a story may edit it, and CONFIG REWRITE undoes that */
 	struct data data, snapshot, stopped_aof;
 };
 
@@ -233,10 +241,12 @@ struct host {
 };
 
 enum workload {
-	INSERTS, /* each write adds a key */
-	UPDATES, /* the number of keys stays */
-	DELETES, /* each write removes a key, until there is none */
-	IDLES,   /* deletes a key that does not exist, which shows an outage but changes nothing */
+	INSERTS,  /* each write adds a key */
+	UPDATES,  /* the number of keys stays */
+	DELETES,  /* each write removes a key, until there is none */
+	IDLES,    /* deletes a key that does not exist, which shows an outage but changes nothing */
+	SESSIONS, /* each write adds a key that expires after ttl_ms */
+	APPENDS,  /* each write extends one of LARGE_KEYS keys, and creates it if it is missing */
 };
 
 struct client {
@@ -245,12 +255,14 @@ struct client {
 	int host;            /* where it writes; NOBODY: at the VIP */
 	bool asks_sentinels; /* for the master, instead, whenever it connects */
 	bool waits;          /* sends WAIT 1 after each write */
+	bool eager; /* writes to a Redis as soon as that has started, as a busy pool does */
 	enum workload workload;
+	int ttl_ms;
 	/* State: */
 	struct link *link;
-	bool pending;   /* a request has no reply yet */
-	uint32_t write; /* the id of its last one */
-	int lookups;
+	bool pending;        /* a request has no reply yet */
+	uint32_t write;      /* the id of its last one */
+	int lookups, server; /* server: the host of the Redis that it has dialled last */
 	int64_t since, acknowledged, longest_gap;
 };
 
@@ -382,7 +394,7 @@ void reply_decimal(struct reply *, int64_t); /* as a bulk string */
 /* Returns 40 hexadecimal digits that stand for the number, valid for the next few calls. */
 const char *reply_id(unsigned);
 
-/* ---- redis.c, redis_info.c, replication.c and persistence.c ---- */
+/* ---- redis.c, redis_info.c, replication.c, expiry.c and persistence.c ---- */
 
 /* Executes what has arrived on the connection, as far as pauses allow. */
 void fake_redis_serve(struct link *);
@@ -403,6 +415,9 @@ const struct write *fake_redis_last(const struct redis *);
 int fake_redis_good_replicas(const struct redis *);
 
 void fake_data_copy(struct data *to, const struct data *from);
+/* Returns a write that changes nothing, for the caller to fill in and append. */
+struct write fake_replication_next(int host);
+void fake_replication_append(int host, struct write, uint32_t bytes);
 /* Appends to a master's stream, and passes it on to the replicas. */
 void fake_replication_write(int host, uint32_t id, uint32_t bytes, uint32_t keys_after);
 /* Does the same with traffic that changes no key. */
@@ -415,6 +430,11 @@ void fake_replication_drop_link(int host);
 void fake_replication_follow(int host, int master);
 void fake_replication_tick(int host);
 unsigned fake_replication_new_id(void);
+
+/* Adds keys with a time to live. None expires before those that were added earlier. */
+void fake_expiry_add(int host, uint32_t id, uint32_t keys, int ttl_ms);
+/* Lets a master delete the keys that have expired, and returns their number. */
+uint32_t fake_expiry_sweep(int host);
 
 void fake_persistence_start(int host, enum disk, int loading_ms);
 void fake_persistence_shutdown(int host);
@@ -455,5 +475,7 @@ void fake_failover_vote(struct fake_sentinel *, int64_t epoch, int candidate);
 /* ---- client.c ---- */
 
 void fake_client_tick(int client);
+/* Lets the eager clients write to a Redis that has just loaded its data. */
+void fake_client_rush(int host);
 
 #endif

@@ -191,6 +191,58 @@ def diskless_load_breaks_off(s):
     s.see("change of the offset", s.offset("B") - before)
 
 
+def see_start(s, host):
+    restart(s, host)
+    s.see_info(host)
+    s.see("keys loaded", s.info(host)["rdb_last_load_keys_loaded"])
+
+
+@sequence(sentinels=False)
+def keys_expire_only_on_a_master(s):
+    s.do("use_aof", "C")
+    s.see_call("A", "SET 2001 x PX 5000;SET 2002 x PX 5000;SET 2003 x PX 600000;WAIT 2 5000;SAVE")
+    s.see_call("B", "SAVE")
+    lock_out(s, "BC")
+    s.until_info("A", expired_keys=2)
+    s.see_info("ABC")
+    for host in "ABC":
+        see_start(s, host)
+    s.see("the load has advanced the offset", s.offset("A") > int(s.info("A")["second_repl_offset"]))
+    s.see_call("B", "REPLICAOF NO ONE")
+    s.until_info("B", expired_keys=2)
+
+
+@sequence(sentinels=False)
+def replica_without_persistence_loads_its_last_resynchronisation(s):
+    s.do("persist_nothing", "B")
+    lock_out(s, "B")
+    see_start(s, "B")
+    s.do("lock_out", "B", False)
+    until_in_sync(s, "B", "A")
+    s.see_call("A", "DEL 1;WAIT 2 5000")
+    lock_out(s, "B")
+    see_start(s, "B")
+
+
+@sequence(sentinels=False)
+def append_only_file_is_turned_off(s):
+    s.do("use_aof", "A")
+    s.see_call("A", "CONFIG SET appendonly no;SET 2001 x;WAIT 2 5000")
+    s.see_info("A")
+
+
+@sequence(sentinels=False)
+def rewrite_undoes_an_edit(s):
+    lock_out(s, "BC")
+    for host in "BC":
+        s.do("edit_password", host)
+    s.see_call("B", "CONFIG REWRITE")
+    for host in "BC":
+        restart(s, host)
+    until_in_sync(s, "C", "A")
+    s.see_info("BC")
+
+
 # ---- Sentinel ----
 
 def prefer_b(s):
