@@ -134,8 +134,7 @@ reconsider(struct handover *h, const struct handover_facts *f)
 		return handover_postpone(
 		    h, "the master's svipd is gone, so this node is connecting to its Redis");
 	if (f->master.trouble != NULL && !h->opt.force && !h->opt.dead)
-		return handover_fail(
-		    h, SEE_REDIS "; " SEE_HUNG, "cannot query the master: %s", f->master.trouble);
+		return handover_fail(h, SEE_HUNG, "cannot query the master: %s", f->master.trouble);
 	return a->refusal[0] != '\0' ? handover_fail(h, a->refusal_next, "%s", a->refusal) : 0;
 }
 
@@ -181,7 +180,8 @@ check_limit(struct handover *h, const struct handover_facts *f)
 	else if (handover_ended(h) || h->step == HANDOVER_WAITING || h->now < h->limit)
 		return;
 	else if (h->opt.kind != HANDOVER_STOPPING || h->opt.force || h->pause.on)
-		handover_fail(h, "try again with more time: svipctl handover NAME SECONDS",
+		handover_fail(h,
+		    "repeat the handover with a number of seconds as its last argument",
 		    "not done within %lld ms: %s", (long long)h->opt.limit_ms,
 		    handover_step_word(h->step));
 }

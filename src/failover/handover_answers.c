@@ -54,7 +54,7 @@ handover_info(struct handover *h, const struct replication_info *info, svip_ms n
 		handover_forget(h, HANDOVER_ASK_INFO);
 	else if (!h->opt.force)
 		handover_refuse(h,
-		    "check redis-user, redis-password-file and the permission +info: svipctl check; " SEE_HUNG,
+		    fault == REPLY_NO_PERMISSION ? "redis-user needs +info" : SEE_HUNG,
 		    "INFO replication: %s", text);
 }
 
@@ -85,7 +85,9 @@ handover_writes(struct handover *h, bool wait, const char *text)
 		h->attempt.answered |= HANDOVER_PAUSE;
 	else
 		handover_refuse(h,
-		    "redis-user needs +client|pause; before Redis 6.2 use svipctl handover NAME --force, which may lose writes",
+		    is_lasting(text)
+		        ? "redis-user needs +client|pause; before Redis 6.2 add --force, which may lose writes"
+		        : SEE_HUNG,
 		    "the local Redis does not pause writes: %s", text);
 }
 

@@ -152,7 +152,7 @@ check_upstream(struct handover *h, const struct handover_facts *f, const struct 
 	if (h->info.master)
 		return handover_fail(h, SEE_WHY, "the local Redis is a master again");
 	return handover_fail(h, "if that was a mistake, run REPLICAOF NO ONE on the master",
-	    "the master replicates %s, which is outside the cluster: svipd takes that for a migration, and does not undo it",
+	    "the master replicates %s, which Sentinel does not list as a node's replica: that may be a migration, so svipd does not undo it",
 	    text_host(&h->info.upstream));
 }
 
@@ -374,7 +374,7 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	else if (h->now - h->attempt.surveyed > HANDOVER_ANSWER_MS)
 		return handover_fail(h, informed ? SEE_SENTINELS : SEE_HUNG,
 		    "no answer from %s within %d ms",
-		    !informed              ? "the local Redis"
+		    !informed              ? "the master"
 		    : f->survey->resolving ? "DNS"
 		                           : h->request.name,
 		    HANDOVER_ANSWER_MS);

@@ -7,8 +7,8 @@
 
 /* Advice to the operator that several failures share. */
 #define SEE_SENTINELS "svipctl status shows the Sentinels; try again when all answer"
-#define SEE_REDIS "check the local Redis, redis-user and redis-password-file: svipctl check"
-#define SEE_HUNG "if Redis hangs: svipctl handover NAME --force, which may lose writes"
+#define SEE_HUNG                                                                                   \
+	"svipctl status shows the cause; if the master hangs or its host is down, repeat the handover with --force, which may lose writes"
 #define SEE_REPLICAS                                                                               \
 	"check the replicas with INFO replication and SENTINEL REPLICAS, then try again"
 #define SEE_WHY "svipctl why shows who has the addresses now"

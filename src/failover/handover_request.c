@@ -224,7 +224,8 @@ in_tilt(struct handover *h, const struct handover_facts *f, int tilt_s)
 	for (int k = 0; k < f->n_sentinels; k++)
 		other |= f->usable[k] && (h->attempt.tried >> k & 1) == 0;
 	if (tilt_s < 0 || tilt_s > HANDOVER_TILT_S || !other)
-		return handover_fail(h, "SENTINEL RESET NAME on that Sentinel cancels the request",
+		return handover_fail(h,
+		    "SENTINEL RESET of this master on that Sentinel cancels the request",
 		    "%s has answered OK and is in TILT: it does nothing for 30 s", h->request.name);
 	handover_enter(h, HANDOVER_ASKED,
 	    "%s has answered OK and is in TILT; another Sentinel is asked", h->request.name);

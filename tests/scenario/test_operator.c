@@ -38,7 +38,7 @@ STORY(a_master_that_follows_a_redis_outside_the_cluster_is_not_replaced)
 	tell_redis(A, "REPLICAOF 10.0.0.14 6379");
 	run(8000);
 	never(FAILOVER);
-	SAYS(svipctl_status(A), "replicates 10.0.0.14:6379, which is outside the cluster");
+	SAYS(svipctl_status(A), "replicates 10.0.0.14:6379, *may be a migration");
 }
 
 SWEEP_BY(a_blip_does_not_end_an_operators_pause, 1100, 1900, 200)

@@ -374,7 +374,7 @@ answers_that_stay_out_end_it(void **state)
 	handover_info(h, NULL, now, REPLY_NO_CONNECTION, "");
 	now++;
 	next();
-	failed("no answer from the local Redis within 2000 ms");
+	failed("no answer from the master within 2000 ms");
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	next();
 	info_told();
@@ -1166,7 +1166,7 @@ a_master_that_follows_a_redis_outside_the_cluster_is_left_alone(void **state)
 		info_told();
 		assert_int_equal((next() & HANDOVER_FAIL_OVER) != 0, cases[i].goes);
 		if (!cases[i].goes)
-			failed("which is outside the cluster");
+			failed("may be a migration");
 	}
 }
 

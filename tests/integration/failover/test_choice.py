@@ -81,7 +81,7 @@ def test_a_master_that_hangs_is_replaced_only_by_force(auto):
     c.signal("h1", signal.SIGSTOP, "redis-6379")
     try:
         answer = refused(c, "h1", "")  # the connection's timeout and the handover's are equally long
-        assert "cannot query the master" in answer["message"] or "no answer from the local Redis" in answer["message"]
+        assert "cannot query the master" in answer["message"] or "no answer from the master" in answer["message"]
         assert "--force" in answer["next"]
         status, answer = handover(c, "h2", "--force")
         assert status == 0 and "will be lost" in str(answer["steps"]), answer
