@@ -33,6 +33,12 @@ static const char *const whys[MOVE_WHYS] = {
 	[MOVE_SVIPD_STOPPED] = "svipd-stopped",
 };
 
+static const char *const handovers[MOVE_HANDOVERS] = {
+	[MOVE_BY_STOP] = "stop",
+	[MOVE_BY_OPERATOR] = "operator",
+	[MOVE_BY_FORCE] = "forced",
+};
+
 /* ---- encoding ---- */
 
 static json_t *
@@ -73,6 +79,11 @@ common(const struct move_entry *e)
 	    "name", m->name, "from", e->from.family != 0 ? text_addr(&e->from) : NULL, "to",
 	    text_addr(&m->to), "why", why_word(e), "gap_ms", number(m->gap_ms));
 
+	if (m->gap_ms < 0 && m->gap_max_ms > 0)
+		json_object_set_new(j, "gap_max_ms", number(m->gap_max_ms));
+	/* A stop soon after an automatic failover was not its reason. */
+	if (m->handover > (m->trigger != TRIGGER_NONE ? MOVE_BY_STOP : MOVE_NO_HANDOVER))
+		json_object_set_new(j, "handover", json_string(handovers[m->handover]));
 	if (m->hung_ms > 0)
 		json_object_set_new(j, "hung_ms", number(m->hung_ms));
 	if (m->trigger != TRIGGER_NONE) {
@@ -143,6 +154,10 @@ record(const struct move_entry *e)
 		    json_pack("[s, I]", hex(m->fork.history), (json_int_t)m->fork.offset));
 	if (m->has_keys)
 		json_object_set_new(j, "has_keys", json_true());
+	if (m->lacked_ms > 0)
+		json_object_set_new(j, "lacked_ms", number(m->lacked_ms));
+	if (m->reset_us > 0)
+		json_object_set_new(j, "reset_us", number(m->reset_us));
 	if (m->observed)
 		json_object_set_new(j, "observed", json_true());
 	put_end(j, "end", &m->end, m->end_us);
@@ -208,11 +223,25 @@ get_address(const json_t *j, const char *key, struct svip_addr *out)
 	return false;
 }
 
+/* Returns a time or a duration, or 0 if it is missing or out of range. */
+static int64_t
+get_time(const json_t *j, const char *key)
+{
+	json_int_t value = json_integer_value(json_object_get(j, key));
+
+	return value > 0 && value <= TIME_MAX ? value : 0;
+}
+
 static void
 get_request(const json_t *j, struct move *m)
 {
 	const char *word = json_string_value(json_object_get(j, "trigger")) ?: "";
+	const char *handover = json_string_value(json_object_get(j, "handover")) ?: "";
 
+	for (int k = MOVE_NO_HANDOVER + 1; k < MOVE_HANDOVERS; k++) {
+		if (strcmp(handovers[k], handover) == 0)
+			m->handover = (enum move_handover)k;
+	}
 	for (int k = TRIGGER_NONE + 1; k < TRIGGER_KINDS; k++) {
 		if (strcmp(trigger_word((enum trigger_kind)k), word) == 0 &&
 		    get_address(j, "requested_by", &m->requested_by))
@@ -310,7 +339,10 @@ get_record(json_t *j, struct move *m)
 		m->process = strtoull(process, NULL, 16);
 		m->stamp_ms = stamp;
 		m->observed = json_is_true(json_object_get(j, "observed"));
-		m->hung_ms = max_ms(json_integer_value(json_object_get(j, "hung_ms")), 0);
+		m->hung_ms = get_time(j, "hung_ms");
+		m->gap_max_ms = get_time(j, "gap_max_ms");
+		m->lacked_ms = get_time(j, "lacked_ms");
+		m->reset_us = get_time(j, "reset_us");
 		get_positions(j, m);
 		get_links(j, m);
 		get_restart(j, m);

@@ -36,28 +36,37 @@ is_sighting(const struct move *m)
 
 /* ---- which record it belongs to ---- */
 
-/*
- * Returns true if a record with a higher epoch lies between the two in time. Their epoch number has
- * then been used twice, because Sentinels that lose their state count from 0 again.
- */
+/* Returns true if m shows that the Sentinels have lost their state between the two records. */
 static bool
-epoch_reused(const struct move_list *l, const struct move *early, const struct move *late)
+shows_reset(const struct move *m, const struct move *early, const struct move *late)
 {
-	for (int i = 0; i < l->n && late->wall_us - early->wall_us > SKEW_US; i++) {
-		const struct move *m = &l->entry[i].move;
+	if (m->reset_us > early->wall_us && m->reset_us <= late->wall_us)
+		return m->reset_us - early->reset_us > SAME_US; /* else two nodes saw one reset */
+	/* If no svipd saw it, the epochs must have gone back by more than wrong clocks explain. */
+	if (m->legacy || m->wall_us <= early->wall_us || m->wall_us > late->wall_us)
+		return false;
+	return (m->epoch > late->epoch && m->wall_us < late->wall_us - SKEW_US) ||
+	       (m->epoch < early->epoch && m->wall_us > early->wall_us + SKEW_US);
+}
 
-		if (m->epoch > early->epoch && m->wall_us > early->wall_us &&
-		    m->wall_us < late->wall_us - SKEW_US && same_name(m, early))
+/* Returns true if the epochs of two records cannot be compared: they were counted from 0 again. */
+static bool
+reset_between(const struct move_list *l, const struct move *a, const struct move *b)
+{
+	const struct move *early = a->wall_us < b->wall_us ? a : b, *late = early == a ? b : a;
+
+	for (int i = 0; i < l->n; i++) {
+		if (shows_reset(&l->entry[i].move, early, late) && same_name(&l->entry[i].move, a))
 			return true;
 	}
-	return false;
+	return shows_reset(late, early, late);
 }
 
 static bool
 same_master(const struct move_list *l, const struct move *a, const struct move *b)
 {
 	return a->epoch == b->epoch && same_name(a, b) && svip_addr_same(&a->to, &b->to) &&
-	       !epoch_reused(l, a, b) && !epoch_reused(l, b, a);
+	       !reset_between(l, a, b);
 }
 
 /*
@@ -108,6 +117,16 @@ same_move(const struct move_list *l, const struct move *a, const struct move *b)
 
 /* ---- merging ---- */
 
+/* Keeps the lesser of two values, of which 0 means none. Returns true if *into has changed. */
+static bool
+merge_least(int64_t *into, int64_t value)
+{
+	if (value == 0 || (*into != 0 && *into <= value))
+		return false;
+	*into = value;
+	return true;
+}
+
 /*
  * Merges the cause, the time without a holder and the auto-failover request of m into `into`. It
  * prefers a record whose node saw both the old and the new holder, and of those the shortest gap.
@@ -125,6 +144,11 @@ merge_account(struct move *into, const struct move *m)
 	if (saw && (!seen || m->gap_ms < into->gap_ms)) {
 		into->gap_ms = m->gap_ms;
 		into->from = m->from;
+		news = true;
+	}
+	news |= merge_least(&into->gap_max_ms, m->gap_max_ms);
+	if (m->handover > into->handover) {
+		into->handover = m->handover;
 		news = true;
 	}
 	if (m->hung_ms > into->hung_ms) {
@@ -171,6 +195,7 @@ merge_identity(struct move *into, const struct move *m)
 		into->stamp_ms = m->stamp_ms;
 		news = true;
 	}
+	news |= merge_least(&into->reset_us, m->reset_us);
 	if (into->legacy)
 		into->epoch = m->epoch;
 	into->legacy = false;
@@ -217,6 +242,7 @@ merge_positions(struct move *into, const struct move *m)
 		into->has_keys = m->has_keys;
 		news = true;
 	}
+	news |= merge_least(&into->lacked_ms, m->lacked_ms);
 	(void)merge_written(into, into); /* before its own end is replaced */
 	news |= merge_written(into, m);
 	news |= merge_end(&into->end, &into->end_us, &m->end, m->end_us);
@@ -315,7 +341,14 @@ predecessor(const struct move_list *l, const struct move *m)
 	for (int i = 0; i < l->n && l->entry[i].move.wall_us < m->wall_us + SKEW_US; i++) {
 		const struct move *e = &l->entry[i].move;
 
-		if (e->legacy || e->epoch >= m->epoch || !same_name(e, m))
+		if (e->legacy || !same_name(e, m))
+			continue;
+		/* Across a reset of the epochs, only the time gives the order. */
+		if (e->reset_us != 0 && e->wall_us >= m->wall_us)
+			break;
+		if (e->reset_us != 0)
+			found = NULL;
+		if (m->reset_us != 0 ? e->wall_us >= m->reset_us : e->epoch >= m->epoch)
 			continue;
 		if (found == NULL ||
 		    (e->epoch == found->epoch
@@ -370,6 +403,7 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 		.links = term.links,
 		.fork = m->fork,
 		.has_keys = m->has_keys,
+		.lacked_ms = m->lacked_ms,
 		.in_sync = svip_addr_same(&term.to, &m->to) ||
 		           (loss_member(&m->to) & ~term.in_sync) == 0 };
 

@@ -32,7 +32,7 @@ fate_of(const struct cause *c)
 static const char *
 price(const struct cause *c)
 {
-	svip_ms ms = c->slot->readiness.best.behind_ms;
+	svip_ms ms = cause_max_loss_lack_ms(c) ?: c->slot->readiness.best.behind_ms;
 
 	return ms >= 1000 ? text_of("the writes of at least the last %s", text_age(ms))
 	                  : "any writes that the replicas lack";

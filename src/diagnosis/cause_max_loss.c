@@ -93,6 +93,17 @@ cause_max_loss_forbids(const struct cause *c)
 	return find_forbidden(c) != -1;
 }
 
+svip_ms
+cause_max_loss_lack_ms(const struct cause *c)
+{
+	bool others;
+	int best = find_best(c, true, &others);
+
+	if (best == -1 || (others && !cause_max_loss_forbids(c)))
+		return 0;
+	return (svip_ms)c->slot->max_loss.node[best].lacks_s * 1000;
+}
+
 const char *
 cause_max_loss_way_out(const struct cause *c)
 {

@@ -91,12 +91,16 @@ note_replicas(struct loss_track *t, const struct replication_info *info, svip_ms
 		t->next_due = info->offset;
 		t->next_due_at = at + ACK_MS;
 	}
+	t->in_sync_now = 0;
 	for (int i = 0; i < info->n && i < REPLICATION_MAX; i++) {
 		const struct replication_replica *r = &info->replica[i];
 
-		if (r->online && r->offset >= t->due && svip_host_addr(&r->host, &addr))
-			t->in_sync |= loss_member(&addr);
+		/* A host name may stand for any replica. */
+		if (r->online && r->offset >= t->due)
+			t->in_sync_now |=
+			    svip_host_addr(&r->host, &addr) ? loss_member(&addr) : UINT64_MAX;
 	}
+	t->in_sync |= t->in_sync_now;
 }
 
 /* Handles a sample that has the same replication id as the last one. */
@@ -119,8 +123,8 @@ advance(struct loss_track *t, const struct replication_info *info, int n_sentine
 		t->end.most = info->offset;
 	/* A demoted master keeps its id and offset until it has resynchronised. */
 	t->end.final = !info->master;
-	if (wrote)
-		t->in_sync = 0;
+	if (wrote) /* A replica that has left since the last sample may have that write. */
+		t->in_sync = t->in_sync_now;
 	note_replicas(t, info, at);
 }
 
@@ -270,7 +274,11 @@ loss_judge_change(const struct loss_change *c)
 	 * A Redis that restarts from its AOF keeps its data, but not its replication id.
 	 * So an unrelated id means a loss only if that Redis is empty, or has missed a write.
 	 */
-	if (l.verdict == LOSS_UNRELATED && c->has_keys && (c->written.history == 0 || c->in_sync))
+	if (l.verdict != LOSS_UNRELATED || !c->has_keys)
+		return l;
+	if (c->lacked_ms > 0)
+		l.ms = c->lacked_ms;
+	else if (c->written.history == 0 || c->in_sync)
 		l.verdict = LOSS_UNKNOWN;
 	return l;
 }
@@ -299,7 +307,9 @@ loss_text(const struct loss *l)
 	case LOSS_NONE_KNOWN:
 		return "no loss is known, but the old master's last moments cannot be seen";
 	case LOSS_UNRELATED:
-		return "any data may be lost: the new master was not replicating the old one";
+		return text_of("%s: the new master was not replicating the old one",
+		    l->ms <= 0 ? "any data may be lost"
+		               : text_of("at least %s of writes were lost", text_age(l->ms)));
 	case LOSS_RESTART:
 		return text_of("data was lost in a restart: the master came back with %" PRIu64
 		               " keys and older data than a replica, which had %" PRIu64,

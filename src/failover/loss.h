@@ -36,6 +36,7 @@ struct loss_track {
 	svip_ms queued_until; /* see loss_track_woke() */
 	/* The replicas in sync at the last write or since, as a union of loss_member(). */
 	uint64_t in_sync;
+	uint64_t in_sync_now; /* those in sync at the last sample */
 	/* A replica is in sync if it has acknowledged `due`, the offset of a few seconds ago. */
 	uint64_t due, next_due;
 	svip_ms next_due_at;
@@ -93,7 +94,7 @@ enum loss_verdict {
 
 struct loss {
 	enum loss_verdict verdict;
-	/* With LOSS_CERTAIN: */
+	/* With LOSS_CERTAIN; LOSS_UNRELATED may have `ms`, as a lower bound: */
 	uint64_t bytes;              /* of the replication stream, at least */
 	svip_ms ms;                  /* roughly the time span of the lost writes; -1 if unknown */
 	bool final;                  /* the loss cannot turn out to be greater */
@@ -117,8 +118,9 @@ struct loss_change {
 	struct loss_links links;
 	/* The new master: */
 	struct position fork;
-	bool has_keys; /* it is known not to be dataset_emptied() */
-	bool in_sync;  /* it is known to have been in sync at that write, or since */
+	bool has_keys;     /* it is known not to be dataset_emptied() */
+	bool in_sync;      /* it may have been in sync at that write, or since */
+	svip_ms lacked_ms; /* it is known to lack so much of the writes; else 0 */
 };
 
 /* Does what loss_judge() does, for servers that may have restarted before the change. */

@@ -32,6 +32,15 @@ enum move_why {
 	MOVE_WHYS,
 };
 
+/* The kind of handover that has moved a master. If the nodes differ, the last one counts. */
+enum move_handover {
+	MOVE_NO_HANDOVER,
+	MOVE_BY_STOP,
+	MOVE_BY_OPERATOR,
+	MOVE_BY_FORCE,
+	MOVE_HANDOVERS
+};
+
 struct move {
 	int64_t wall_us; /* when the new holder was seen */
 	char name[SVIP_NAME_MAX];
@@ -43,6 +52,8 @@ struct move {
 	enum move_why why;
 	/* How long no node held the VIP; -1 if unknown. */
 	svip_ms gap_ms;
+	/* An upper bound of that, from a node that could not see the others meanwhile; 0: none. */
+	svip_ms gap_max_ms;
 	/* For how long before that the old master had not replied; 0: it did not hang. */
 	svip_ms hung_ms;
 	/*
@@ -51,6 +62,9 @@ struct move {
 	 */
 	enum trigger_kind trigger;
 	struct svip_addr requested_by;
+	enum move_handover handover;
+	/* When the Sentinels went back to this epoch, having lost their state; 0: they did not. */
+	int64_t reset_us;
 
 	/* It was seen in observe mode, so another program has moved the VIP, if any. */
 	bool observed;
@@ -69,6 +83,8 @@ struct move {
 	/* The replication id and offset at which the new master was promoted. */
 	struct position fork;
 	bool has_keys; /* not dataset_emptied() then; false in the records of older releases */
+	svip_ms
+	    lacked_ms; /* the writes that it lacked then, as max-data-loss measured; 0: unknown */
 	/*
 	 * The last known replication offset of the new master, from which the data loss of the next
 	 * move is computed.

@@ -242,6 +242,7 @@ locate(int s, struct watch *w, const struct tally *named, svip_ms now)
 	if (node == -1)
 		return;
 	w->master.to = d->set->node[node];
+	w->master.lacked_ms = (svip_ms)d->slot[s].max_loss.node[node].lacks_s * 1000;
 	move_log_put(s, &w->master);
 }
 
@@ -267,6 +268,8 @@ next_master(int s, struct watch *w, const struct tally *named)
 		.epoch = named->epoch,
 		.gap_ms = -1,
 		.observed = d->set->observe };
+	if (named->epoch < d->slot[s].epochs.previous)
+		w->master.reset_us = w->master.wall_us;
 	if (!w->me || d->set->n_nodes == 1)
 		return;
 	w->tracking = true;

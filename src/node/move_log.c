@@ -138,6 +138,7 @@ publish(const struct context *d, int i)
 {
 	const struct slot_epochs *epochs = &d->slot[i].epochs;
 	const struct trigger_request *r = &d->slot[i].auto_failover.trigger.last;
+	const struct handover *h = d->slot[i].handover;
 	struct watch *w = &watches[i];
 	struct move *m = &w->move;
 
@@ -148,6 +149,9 @@ publish(const struct context *d, int i)
 		m->trigger = r->kind;
 		m->requested_by = d->set->node[r->node];
 	}
+	if (!m->resumed && h != NULL && h->opt.kind == HANDOVER_OPERATOR && handover_requested(h) &&
+	    h->epoch == epochs->previous && h->now > epochs->since - CONFIRM_MS)
+		m->handover = h->opt.force ? MOVE_BY_FORCE : MOVE_BY_OPERATOR;
 	move_log_put(i, m);
 	w->pending = false;
 }
@@ -186,17 +190,33 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 	}
 	if (holder == last && !w->released && (!restarted || in_time || w->blind))
 		return false;
+	m->why = holder == last || w->blind || w->why > MOVE_UNKNOWN ? w->why : MOVE_SWITCHOVER;
+	if (w->blind && w->why == MOVE_SVIPD_SILENT) /* this node may have been the one cut off */
+		m->why = MOVE_UNKNOWN;
 	if (holder != last && w->blind) {
-		m->why = last == d->core.conf.self ? w->why : MOVE_UNKNOWN;
+		m->gap_max_ms = now - w->until;
 		m->process = self ? process : 0;
 		return true;
 	}
-	m->why = holder == last || w->why > MOVE_UNKNOWN ? w->why : MOVE_SWITCHOVER;
 	m->gap_ms = now - w->until;
 	m->hung_ms = w->hung_since != 0 ? w->until - w->hung_since : 0;
 	m->process = process;
 	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
 	return true;
+}
+
+/* A svipd that stops exits before it has shared its history, so its peers record the reason. */
+static void
+watch_for_stop(const struct context *d, int i)
+{
+	struct move *m = &watches[i].move;
+	int from = svip_addr_find(&m->from, d->set->node, d->set->n_nodes);
+
+	if (m->why == MOVE_SWITCHOVER && m->handover == MOVE_NO_HANDOVER && from != -1 &&
+	    d->core.peer[from].leaving) {
+		m->handover = MOVE_BY_STOP;
+		move_log_put(i, m);
+	}
 }
 
 static void
@@ -240,6 +260,8 @@ look(int i, svip_ms now)
 	w->epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
 	if (w->pending && d->slot[i].epochs.known && w->epoch == d->slot[i].epochs.current)
 		publish(d, i);
+	if (!w->pending && now - w->since < CONFIRM_MS)
+		watch_for_stop(d, i);
 }
 
 void

@@ -119,7 +119,7 @@ lost_text(const json_t *move)
 	if (field_is(move, "loss", "none-known"))
 		return "none known";
 	if (field_is(move, "loss", "unrelated"))
-		return "maybe all";
+		return ms > 0 ? text_of(">= %s", text_age(ms)) : "maybe all";
 	if (field_is(move, "loss", "restart"))
 		return restart_text(move);
 	if (!field_is(move, "loss", "lost"))
@@ -130,21 +130,41 @@ lost_text(const json_t *move)
 }
 
 static const char *
+cause_text(const json_t *move)
+{
+	const char *why = field_text(move, "why", "-");
+	const char *handover = field_is(move, "handover", "operator") ? "handover"
+	                       : field_is(move, "handover", "forced") ? "forced handover"
+	                       : field_is(move, "handover", "stop")   ? "handover on stop"
+	                                                              : NULL;
+
+	if (strcmp(why, "switchover") == 0)
+		return handover ?: field_text(move, "trigger", why);
+	if (strcmp(why, "redis-down") == 0 && field_is(move, "trigger", "redis-restarted"))
+		why = "redis-restarted";
+	if (field_int(move, "hung_ms", 0) > 0)
+		why = text_of("%s (hung %s)", why, field_age(move, "hung_ms"));
+	return handover != NULL ? text_of("%s, %s", why, handover) : why;
+}
+
+static const char *
+gap_text(const json_t *move)
+{
+	json_int_t gap = field_int(move, "gap_ms", -1);
+	json_int_t most_s = (field_int(move, "gap_max_ms", 0) + 999) / 1000;
+
+	if (most_s > 0)
+		return most_s < 600 ? text_of("<= %lld s", most_s)
+		                    : text_of("<= %lld min", (most_s + 59) / 60);
+	return gap >= 0 && gap < 1000 ? text_of("%lld ms", gap) : field_age(move, "gap_ms");
+}
+
+static const char *
 cell(const json_t *move, const char *key)
 {
-	const char *text = field_text(move, key, "-");
-
 	if (strcmp(key, "loss") == 0)
 		return lost_text(move);
-	if (strcmp(key, "why") == 0 && field_int(move, "hung_ms", 0) > 0)
-		return text_of("%s (hung %s)", text, field_age(move, "hung_ms"));
-	/*
-	 * 0.3.0 records a requested failover as "switchover"; show the trigger instead if there is
-	 * one.
-	 */
-	return strcmp(key, "why") == 0 && strcmp(text, "switchover") == 0
-	           ? field_text(move, "trigger", text)
-	           : text;
+	return strcmp(key, "why") == 0 ? cause_text(move) : field_text(move, key, "-");
 }
 
 static int
@@ -184,11 +204,8 @@ show_moves(const struct out *o, const json_t *a)
 	    "INSTANCE", from, "FROM", to, "TO", why, "WHY", requests ? lost : 0, "LOST",
 	    requests ? "  REQUESTED BY" : "");
 	json_array_foreach(all, i, move) {
-		json_int_t gap = field_int(move, "gap_ms", -1);
 		time_t when = (time_t)(us_of(move) / 1000000);
-		const char *by = field_text(move, "requested_by", NULL),
-		           *without = gap >= 0 && gap < 1000 ? text_of("%lld ms", gap)
-		                                             : field_age(move, "gap_ms");
+		const char *by = field_text(move, "requested_by", NULL), *without = gap_text(move);
 		struct tm tm;
 
 		if (localtime_r(&when, &tm) == NULL)

@@ -362,6 +362,27 @@ start_sentinel(int h)
 }
 
 void
+reinstall_sentinels(int named)
+{
+	for (int h = 0; h < world->n_hosts; h++) {
+		struct fake_sentinel *s = &world->sentinel[h];
+
+		if (!s->running)
+			continue;
+		crash_sentinel(h);
+		s->current_epoch = s->config_epoch = s->leader_epoch = 0;
+		s->master = named;
+		for (int i = 0; i < HOSTS; i++)
+			s->redis[i].known = i == named;
+	}
+	run(200);
+	for (int h = 0; h < world->n_hosts; h++) {
+		if (world->host[h].on)
+			start_sentinel(h);
+	}
+}
+
+void
 freeze_sentinel(int h, bool frozen)
 {
 	note("sentinel", h, frozen ? "freezes" : "thaws");

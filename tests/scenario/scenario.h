@@ -183,6 +183,7 @@ const char *svipctl(int host, const char *line);
 /* Return what these commands of svipctl print, with each run of blanks made one. */
 const char *svipctl_status(int host);
 const char *svipctl_members(int host);
+const char *svipctl_history(int host);
 const char *svipctl_why(int host);
 const char *svipctl_health(int host);
 /* Runs `svipctl handover` with these options, such as "now", to its end. Returns the last JSON. */
@@ -220,6 +221,8 @@ void lock_out(int host, bool locked);
 void overflow_backlog(int host);
 void crash_sentinel(int host);
 void start_sentinel(int host);
+/* Restarts all Sentinels from a new sentinel.conf that names this master, at epoch 0. */
+void reinstall_sentinels(int master);
 void freeze_sentinel(int host, bool frozen); /* more than 2 s cause TILT */
 /* Execute an operator's command, such as "REPLICAOF NO ONE", "SAVE" or "SENTINEL FAILOVER mymaster". */
 void tell_redis(int host, const char *line);

@@ -325,6 +325,12 @@ svipctl_members(int h)
 }
 
 const char *
+svipctl_history(int h)
+{
+	return shown(h, "history", show_moves);
+}
+
+const char *
 svipctl_why(int h)
 {
 	return shown(h, "why", show_why);

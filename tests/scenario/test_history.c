@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What the history says about the cause of a move, and about lost data. */
+#include <stdio.h>
+#include <string.h>
+
 #include "scenario.h"
 
 /* Lets A's Redis crash, and stops the replicas just before Sentinel promotes one. svipd is not
@@ -105,4 +108,115 @@ SWEEP_BY(a_restart_of_svipd_within_half_a_lease_is_no_outage, 4000, 12000, 8000)
 	run(15000);
 	CHECK(holder() == A && (longest_outage() < 100) == (at == 4000));
 	SAYS(svipctl(B, "history"), at == 4000 ? "!svipd-silent" : "svipd-silent");
+}
+
+/* ---- the next morning ---- */
+
+static void
+append_only(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, AOF);
+}
+
+/* `at` is the host that returns. */
+SWEEP_BY(an_outage_without_a_majority_is_recorded_as_far_as_it_is_known, A, C, 2)
+{
+	start(.before = append_only, .down_after_ms = at == A ? 0 : 5000);
+	power_off(C);
+	run(10000);
+	power_off(A);
+	run(40000);
+	power_on(at, AOF);
+	expect(60000, "host.? takes the VIP");
+	run(5000);
+	SAYS(svipctl_history(B), at == A ? "unknown 4? s" : "host-down <= [45]? s");
+}
+
+STORY(a_node_that_was_cut_off_invents_no_outage)
+{
+	start();
+	isolate(C);
+	run(10000);
+	tell_sentinel(A, "SENTINEL FAILOVER mymaster");
+	run(10000);
+	heal();
+	run(10000);
+	SAYS(svipctl_history(C), "10.0.0.12 switchover [0-9]");
+}
+
+STORY(moves_after_a_reset_of_the_epochs_get_lines_of_their_own)
+{
+	start(.manual = true);
+	SAYS(svipctl_handover(A, "now to=10.0.0.12"), SUCCESS);
+	run(12000);
+	tell_redis(A, "REPLICAOF NO ONE");
+	tell_redis(B, "REPLICAOF 10.0.0.11 6379");
+	tell_redis(C, "REPLICAOF 10.0.0.11 6379");
+	reinstall_sentinels(A);
+	run(25000);
+	SAYS(svipctl_handover(A, "now to=10.0.0.12"), SUCCESS);
+	run(5000);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_history(h),
+		    "- 10.0.0.11 svipd-started*11 10.0.0.12 *nothing*12 10.0.0.11 *11 10.0.0.12 *nothing");
+		SAYS(svipctl_history(h), "!mymaster*mymaster*mymaster*mymaster*mymaster");
+	}
+}
+
+SWEEP_BY(the_history_says_who_has_moved_the_master, 0, 4, 1)
+{
+	static const char *const shown[] = { "handover", "forced handover", "handover on stop",
+		"switchover", "host-down, forced handover" };
+
+	start();
+	if (at == 4) {
+		svipctl(A, "auto-failover pause");
+		run(1000);
+		power_off(A);
+		run(8000);
+	}
+	if (at == 2)
+		shut_down(A);
+	else if (at == 3)
+		tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	else
+		SAYS(svipctl_handover(at == 4 ? B : A, at == 0 ? "" : "force"), SUCCESS);
+	run(8000);
+	SAYS(svipctl_history(C), text("10.0.0.1[23] %s [0-9]", shown[at]));
+	SAYS(svipctl(C, "history"), text("\"why\":\"%s\"", at == 4 ? "host-down" : "switchover"));
+}
+
+STORY(a_restart_of_redis_has_the_same_name_as_in_the_log)
+{
+	start();
+	crash_redis(A);
+	run(150);
+	start_redis(A, EMPTY, 0);
+	expect(5000, "trigger=redis-restarted");
+	run(8000);
+	SAYS(svipctl_history(B), "redis-restarted");
+	SAYS(svipctl(B, "history"), "\"why\":\"redis-down\"");
+}
+
+STORY(a_loss_that_status_has_measured_has_one_figure_everywhere)
+{
+	const char *lacks;
+	int seconds;
+
+	start(.conf = "max-data-loss = 6s", .before = append_only);
+	for (int h = B; h <= C; h++) {
+		lock_out(h, true);
+		restart_redis(h, 0);
+	}
+	run(31000);
+	power_off(A);
+	run(40000);
+	lacks = strstr(svipctl_status(B), "lacks at least");
+	CHECK(lacks != NULL && sscanf(lacks, "lacks at least %d s", &seconds) == 1);
+	SAYS(lacks, text("discard the writes of at least the last %d s", seconds));
+	SAYS(svipctl_handover(B, "force"), SUCCESS);
+	run(5000);
+	SAYS(svipctl_history(B), text(">= %d s", seconds));
+	SAYS(svipctl_status(C), text("at least %d s of writes were lost", seconds));
 }

@@ -109,6 +109,24 @@ SWEEP_BY(a_replica_that_has_restarted_from_its_aof_is_alarming_only_if_it_was_be
 	SAYS(svipctl(B, "history"), at == 0 ? "\"loss\":\"unknown\"" : "\"loss\":\"unrelated\"");
 }
 
+/* The master cannot name its replicas by address, or loses B just after the last write. */
+SWEEP_BY(a_replica_that_may_have_been_in_sync_raises_no_alarm, 0, 4, 1)
+{
+	start(.manual = true, .names = at == 0);
+	persist_all(AOF);
+	run(6000 + 170 * at);
+	idle();
+	run(30);
+	crash_redis(B);
+	run(2000);
+	power_off(A);
+	start_redis(B, AOF, 0);
+	run(3000);
+	promote(B);
+	CHECK(lost_writes() == 0);
+	SAYS(svipctl(B, "history"), "\"loss\":\"unknown\"");
+}
+
 STORY(an_emptied_replica_is_not_judged_by_its_old_offset)
 {
 	start(.manual = true);
