@@ -85,6 +85,7 @@ send_write(struct client *c)
 	c->write = c->workload == IDLES ? 0 : ++world->n_writes;
 	if (c->write == WRITES_MAX)
 		world_fail("the story has too many writes");
+	world->writer[c->write] = (uint8_t)(c - world->client);
 	if (c->workload == DELETES || c->workload == IDLES)
 		snprintf(line, sizeof(line), "DEL %u", c->write);
 	else if (c->workload == SESSIONS)

@@ -23,10 +23,12 @@ build()
 # fails ARGUMENT...: runs the mutant, and prints the line for the first test that fails only with it.
 fails()
 {
-	$mutant "$@" >$mutant.log 2>&1 && return 1
+	$mutant "$@" >$mutant.log 2>&1
 	if [ "$1" = search ]; then
-		seed=$(sed -n 's/^# seed \([0-9]*\) breaks.*/\1/p' $mutant.log | head -n 1)
-		[ -n "$seed" ] && tests/scenario/scenarios search "$seed" >/dev/null && echo "seed: $seed"
+		# Some seeds break a rule without the mutant, too.
+		sed -n 's/^# seed \([0-9]*\) breaks.*/\1/p' $mutant.log | while read -r seed; do
+			tests/scenario/scenarios search "$seed" >/dev/null && echo "seed: $seed" && break
+		done | grep .
 	else
 		story=$(sed -n 's/^not ok [0-9]* - //p' $mutant.log | head -n 1)
 		[ -n "$story" ] && tests/scenario/scenarios "$story" >/dev/null && echo "story: $story"
@@ -40,7 +42,7 @@ detect()
 	[ -n "$story" ] && fails -x "$story" && return
 	[ -n "$seed" ] && fails search "$seed" && return
 	$replay && return 1
-	fails -x -1 || fails -x || fails search -x -n "${RUNS:-1000}"
+	fails -x -1 || fails -x || fails search -n "${RUNS:-1000}"
 }
 
 if [ "${1:-}" = replay ]; then

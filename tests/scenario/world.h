@@ -285,6 +285,7 @@ struct world {
 	struct client client[CLIENTS_MAX];
 	uint32_t n_writes;
 	bool acknowledged[WRITES_MAX];
+	uint8_t writer[WRITES_MAX]; /* the client's number */
 	bool confirmed[WRITES_MAX]; /* by WAIT 1 */
 	char answer[1 << 16];       /* of the control socket */
 	struct history_inbox {

@@ -13,7 +13,7 @@ static struct schedule schedule;
 static struct {
 	int first, runs, jobs, verbose;
 	unsigned omitted;
-	bool brief, stop, exceptions, list;
+	bool brief, stop, exceptions, list, one_fault;
 	const char *rules;
 } options = { .first = 1, .runs = 1 };
 
@@ -38,19 +38,20 @@ try_seed(const char *program, int seed)
 {
 	char replay[PATH_MAX];
 
-	draw_schedule(&schedule, seed);
+	draw_schedule(&schedule, seed, options.one_fault);
 	for (int i = 0; i < schedule.n_events; i++) {
 		if (options.omitted & BIT(i + 1))
 			schedule.event[i].hosts = 0;
 	}
 	if (options.verbose > 0)
 		describe_schedule(stdout, &schedule);
-	verdict_begin();
+	verdict_begin(&schedule);
 	if (!story_passes(&(struct story){ .play = play_drawn }, seed))
 		verdict_broken(
 		    NEVER_TWO, NO_EXCEPTION, "two holders or a crash; see the record above");
-	snprintf(replay, sizeof(replay), "%s search -v%s%s", program,
-	    options.rules != NULL ? " -r " : "", options.rules ?: "");
+	snprintf(replay, sizeof(replay), "%s search -v%s%s%s", program,
+	    options.one_fault ? " -1" : "", options.rules != NULL ? " -r " : "",
+	    options.rules ?: "");
 	if (options.list)
 		verdict_list(seed);
 	verdict_end(&schedule, replay, options.brief);
@@ -75,16 +76,18 @@ start_job(const char *program, _Atomic int *taken)
 static void
 usage(void)
 {
-	fputs("usage: scenarios search [-elqvx] [-j JOBS] [-n RUNS] [-o EVENT] [-r RULES] [SEED]\n"
-	      "  -e        also print the runs that have an exception\n"
-	      "  -j JOBS   play so many seeds at a time; the default is one for each processor\n"
-	      "  -l        list each seed's outage in ms, lost writes, hash and findings\n"
-	      "  -n RUNS   play so many seeds, from SEED on; both are 1 by default\n"
-	      "  -o EVENT  omit the event with this number; may be repeated\n"
-	      "  -q        print no schedules\n"
-	      "  -r RULES  all, or some of never-two,ends-well,most-data,bound,truth,no-harm\n"
-	      "  -v        print the record; twice: with the polls\n"
-	      "  -x        stop at the first seed that fails\n",
+	fputs(
+	    "usage: scenarios search [-1elqvx] [-j JOBS] [-n RUNS] [-o EVENT] [-r RULES] [SEED]\n"
+	    "  -1        draw one fault and default settings; no run may then break a rule\n"
+	    "  -e        also print the runs that have an exception\n"
+	    "  -j JOBS   play so many seeds at a time; the default is one for each processor\n"
+	    "  -l        list each seed's outage in ms, lost writes, hash and findings\n"
+	    "  -n RUNS   play so many seeds, from SEED on; both are 1 by default\n"
+	    "  -o EVENT  omit the event with this number; may be repeated\n"
+	    "  -q        print no schedules\n"
+	    "  -r RULES  all, or some of never-two,ends-well,most-data,bound,truth,paused,no-harm\n"
+	    "  -v        print the record; twice: with the polls\n"
+	    "  -x        stop and fail at the first seed that breaks a rule\n",
 	    stderr);
 	exit(2);
 }
@@ -109,8 +112,10 @@ read_options(int argc, char **argv)
 	int c;
 
 	options.jobs = (int)MAX(sysconf(_SC_NPROCESSORS_ONLN), 1);
-	while ((c = getopt(argc, argv, "ej:ln:o:qr:vx")) != -1) {
-		if (c == 'e')
+	while ((c = getopt(argc, argv, "1ej:ln:o:qr:vx")) != -1) {
+		if (c == '1')
+			options.one_fault = true;
+		else if (c == 'e')
 			options.exceptions = true;
 		else if (c == 'j')
 			options.jobs = number("JOBS", optarg, 1, 1024);
@@ -145,7 +150,8 @@ search_command(const char *program, int argc, char **argv)
 	int status;
 
 	read_options(argc, argv);
-	if (!verdict_init(options.rules, options.exceptions || options.verbose > 0)) {
+	if (!verdict_init(
+	        options.rules, options.exceptions || options.verbose > 0, options.one_fault)) {
 		fprintf(stderr, "scenarios: \"%s\" names an unknown rule\n", options.rules);
 		usage();
 	}
@@ -155,7 +161,9 @@ search_command(const char *program, int argc, char **argv)
 	while (wait(&status) != -1)
 		ok &= status == 0;
 	ok &= verdict_summary();
-	printf("%sok 1 - random schedules from seed %d on break no rule\n1..1\n", ok ? "" : "not ",
-	    options.first);
+	if (options.stop || options.runs == 1)
+		ok &= verdict_failures() == 0;
+	printf("%sok 1 - schedules with %s, from seed %d on\n1..1\n", ok ? "" : "not ",
+	    options.one_fault ? "one fault" : "several faults", options.first);
 	return !ok;
 }

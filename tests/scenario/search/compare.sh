@@ -19,7 +19,7 @@ results()
 	side=$1
 	shift
 	if [ -x "$side" ]; then
-		"$(realpath "$side")" search -lq -n 200 -r ends-well,most-data,bound,truth "$@"
+		"$(realpath "$side")" search -lq -n 200 -r ends-well,most-data,bound,truth,paused "$@"
 	else
 		cat "$side"
 	fi | sort -k 2,2n

@@ -23,6 +23,8 @@ static const char *const kinds[EVENT_KINDS] = {
 	[SVIPD_RESTART] = "svipd is restarted",
 	[MAINTENANCE] = "maintenance",
 	[HANDOVER] = "handover, if it is the master",
+	[FORCED_HANDOVER] = "handover --force",
+	[FAILOVER_PAUSE] = "auto-failover is paused",
 	[RELOAD] = "reload",
 };
 
@@ -77,7 +79,8 @@ void
 describe_schedule(FILE *f, const struct schedule *s)
 {
 	static const char *const disks[] = { "no persistence", "snapshots", "AOF" };
-	static const char *const workloads[] = { "inserts", "updates", "deletes", "idles" };
+	static const char *const workloads[] = { "inserts", "updates", "deletes", "idles",
+		"adds sessions", "extends a few large keys" };
 
 	fprintf(f, "#   %s, %s, min-replicas %d, priorities",
 	    s->witness ? "2 hosts and a witness" : text("%d hosts", s->hosts), disks[s->disk],
@@ -90,6 +93,10 @@ describe_schedule(FILE *f, const struct schedule *s)
 	    "#   down-after %d s, failover-timeout %d s; the client %s; %sauto-failover = %s\n",
 	    s->down_after_ms / 1000, s->failover_timeout_ms / 1000, workloads[s->workload],
 	    describe_settings(s, ", "), s->auto_failover ? "on" : "off");
+	if (s->cache_ttl_ms > 0)
+		fprintf(f, "#   most keys expire at %d ms\n", s->cache_ttl_ms);
+	if (s->bypass)
+		fputs("#   a second client bypasses the VIP\n", f);
 	for (int i = 0; i < s->n_events; i++) {
 		if (s->event[i].hosts != 0)
 			describe_event(f, &s->event[i], i + 1);

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Makes the schedule of a seed. Any change here gives the seeds other meanings, also those that are
  * noted in the mutants. */
-#include "search.h"
+#include "draw.h"
 
-#define ONE_OF(...)                                                                                \
-	((const int[]){ __VA_ARGS__ }[below(sizeof((int[]){ __VA_ARGS__ }) / sizeof(int))])
+/* These count as one fault even if they hit all hosts. */
+enum {
+	COMMON_CAUSE =
+	    SVIPD_DOWN | BIT(HEARTBEATS_LOST) | BIT(LOCKED_OUT) | BIT(LAGGING) | BIT(DISK_STALL)
+};
 
 static uint64_t state;
 
-static int
+int
 below(int n)
 {
 	state = state * 6364136223846793005u + 1442695040888963407u;
@@ -16,14 +19,13 @@ below(int n)
 	return (int)(state >> 33) % n;
 }
 
-static bool
+bool
 percent(int p)
 {
 	return below(100) < p;
 }
 
-/* Each doubling within the range is about equally likely, and so is each of its two ends. */
-static int
+int
 spread(int low, int high)
 {
 	int doublings = 0, step, from;
@@ -54,8 +56,11 @@ draw_servers(struct schedule *s)
 	s->diskless = percent(25);
 	s->down_after_ms = ONE_OF(30000, 30000, 30000, 10000, 5000, 5000);
 	s->failover_timeout_ms = ONE_OF(180000, 180000, 60000);
-	s->workload =
-	    (enum workload)ONE_OF(INSERTS, INSERTS, INSERTS, INSERTS, UPDATES, DELETES, IDLES);
+	s->workload = (enum workload)ONE_OF(
+	    INSERTS, INSERTS, INSERTS, UPDATES, DELETES, IDLES, SESSIONS, APPENDS);
+	if (s->workload != SESSIONS && percent(20))
+		s->cache_ttl_ms = spread(500, 30000);
+	s->bypass = percent(25);
 }
 
 /*
@@ -64,7 +69,7 @@ draw_servers(struct schedule *s)
 static void
 draw_settings(struct schedule *s)
 {
-	int varied = ONE_OF(0, 20, 50);
+	int varied = s->one_fault ? 0 : ONE_OF(0, 20, 50);
 
 	s->auto_failover = !percent(varied / 4);
 	s->lease_ms = percent(varied) ? spread(500, 60000) : 2000;
@@ -79,7 +84,7 @@ draw_settings(struct schedule *s)
 		return;
 	s->after_ms = percent(varied / 2) ? spread(1000, 600000) : 2000;
 	s->expedite_ms = !percent(varied / 2) ? 300 : percent(20) ? 0 : spread(100, 60000);
-	if (s->disk != EMPTY && percent(35))
+	if (!s->one_fault && s->disk != EMPTY && percent(35))
 		s->max_loss_ms = spread(2000, percent(70) ? 10000 : 3600000);
 }
 
@@ -94,7 +99,7 @@ static void
 draw_weakness(const struct schedule *s, struct scheduled_event *e)
 {
 	e->kind = (enum event_kind)ONE_OF(LOCKED_OUT, LOCKED_OUT, LOCKED_OUT, LOCKED_OUT, LAGGING,
-	    REDIS_RESTART, REDIS_CRASH, MAINTENANCE, SVIPD_STOP, DISK_STALL);
+	    REDIS_RESTART, REDIS_CRASH, MAINTENANCE, SVIPD_STOP, DISK_STALL, FAILOVER_PAUSE);
 	e->hosts = draw_replicas(s);
 	e->lasts_ms = BIT(e->kind) & REDIS_DOWN ? spread(100, 5000) : spread(4000, 60000);
 }
@@ -118,6 +123,8 @@ draw_any_event(const struct schedule *s, struct scheduled_event *e)
 		e->hosts |= BIT(below(s->hosts));
 	if (percent(e->kind == DISK_STALL ? 50 : 12) && !(BIT(e->kind) & CUTS))
 		e->hosts = BIT(s->hosts) - 1;
+	if (s->one_fault && !(e->hosts == BIT(s->hosts) - 1 && BIT(e->kind) & COMMON_CAUSE))
+		e->hosts = BIT(below(s->hosts));
 	e->lasts_ms = spread(100, e->kind == REDIS_BUSY ? 2000 : 60000);
 }
 
@@ -159,27 +166,31 @@ leave_replicas_behind(
 }
 
 void
-draw_schedule(struct schedule *s, int seed)
+draw_schedule(struct schedule *s, int seed, bool one_fault)
 {
 	unsigned gone = 0;
 	int weaknesses;
 
 	state = (uint64_t)seed * 0x9e3779b97f4a7c15u;
-	*s = (struct schedule){ .seed = seed };
+	*s = (struct schedule){ .seed = seed, .one_fault = one_fault };
 	draw_servers(s);
 	draw_settings(s);
-	s->n_events = 2 + below(SCHEDULE_EVENTS_MAX - 1);
+	if (draw_rare(s))
+		return;
+	s->n_events = one_fault ? 1 : 2 + below(SCHEDULE_EVENTS_MAX - 1);
 	weaknesses = ONE_OF(0, 0, 1, 1, 2) % s->n_events;
 	for (int i = 0; i < s->n_events; i++) {
 		struct scheduled_event *e = &s->event[i];
 
 		if (i < weaknesses)
 			draw_weakness(s, e);
-		else if (i == weaknesses && percent(80))
+		else if (i == weaknesses && percent(one_fault ? 50 : 80))
 			draw_master_fault(e);
+		else if (i == weaknesses + 1 && BIT(e[-1].kind) & REDIS_AWAY && percent(15))
+			*e = (struct scheduled_event){ .kind = FORCED_HANDOVER, .hosts = BIT(B) };
 		else
 			draw_any_event(s, e);
-		if (e->kind == HANDOVER || e->kind == RELOAD || e->kind == SVIPD_RESTART)
+		if (BIT(e->kind) & COMMANDS || e->kind == SVIPD_RESTART)
 			e->lasts_ms = 50;
 		if (BIT(e->kind) & HOST_DOWN)
 			e->lasts_ms += 2000;

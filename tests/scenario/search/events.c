@@ -14,7 +14,7 @@ static struct outcome *outcome;
 static bool with_svipd;
 static struct applied {
 	unsigned kinds;
-	bool svipd_stopping, maintenance;
+	bool svipd_stopping, maintenance, must_resume;
 } applied[HOSTS];
 
 bool
@@ -53,8 +53,34 @@ svipd_listens(int h)
 
 /* ---- what happens once ---- */
 
+/* svipctl forwards the command to the master's node, if that answers. */
 static void
-begin(const struct scheduled_event *e, int h)
+force_handover(int h)
+{
+	int m = master();
+
+	if (!with_svipd && world->sentinel[h].running)
+		tell_sentinel(h, "SENTINEL FAILOVER " MASTER_NAME);
+	if (!svipd_listens(h))
+		return;
+	if (m != NOBODY && svipd_listens(m) && net_both_ways(h, m))
+		h = m;
+	world_record("== forced handover: %s", svipctl(h, "handover " MASTER_NAME " force"));
+}
+
+static bool
+pause_failovers(int h)
+{
+	EACH_HOST(other)
+	{
+		applied[other].must_resume = true;
+	}
+	world_record("== svipd.%c is told to pause auto-failover", 'A' + h);
+	return story_contains(svipctl(h, "auto-failover pause"), SUCCESS);
+}
+
+static void
+begin(const struct scheduled_event *e, struct episode *p, int h)
 {
 	if (e->kind == REDIS_BUSY && world->redis[h].running) {
 		busy_redis(h, e->lasts_ms);
@@ -67,6 +93,10 @@ begin(const struct scheduled_event *e, int h)
 			world_record("== handover: %s", svipctl(h, "handover " MASTER_NAME));
 		else if (!with_svipd && world->sentinel[h].running)
 			tell_sentinel(h, "SENTINEL FAILOVER " MASTER_NAME);
+	} else if (e->kind == FORCED_HANDOVER && h == __builtin_ctz(e->hosts)) {
+		force_handover(h);
+	} else if (e->kind == FAILOVER_PAUSE && svipd_listens(h)) {
+		p->accepted = pause_failovers(h);
 	} else if (e->kind == RELOAD && svipd_listens(h)) {
 		reconfigure(h, !schedule->auto_failover, describe_settings(schedule, "\n"));
 	}
@@ -104,8 +134,8 @@ advance(const struct scheduled_event *e, struct episode *p, int h)
 	if (p->state == PLANNED) {
 		if (now < e->at)
 			return e->at;
-		*p = (struct episode){ STOPPING, now, INT_MAX, false };
-		begin(e, h);
+		*p = (struct episode){ .state = STOPPING, .began = now, .ends = INT_MAX };
+		begin(e, p, h);
 	}
 	if (p->state == STOPPING) {
 		if (now - p->began < STOP_TIMEOUT_MS && keep_stopping(e->kind, h))
@@ -141,11 +171,22 @@ apply_processes(int h, unsigned active)
 	if (!has_redis(schedule, h))
 		return;
 	if (!(begun & REDIS_DOWN) && !world->redis[h].running)
-		start_redis(h, schedule->disk, schedule->disk == EMPTY ? 0 : schedule->load_ms);
+		start_redis(h, disk_of(h), disk_of(h) == EMPTY ? 0 : schedule->load_ms);
 	if (!(begun & SVIPD_DOWN) && !host->running && with_svipd) {
 		applied[h].svipd_stopping = false;
 		start_svipd(h);
 	}
+}
+
+static bool
+is_paused(void)
+{
+	EACH_HOST(h)
+	{
+		if (kinds_in(h, ACTIVE) & BIT(FAILOVER_PAUSE))
+			return true;
+	}
+	return false;
 }
 
 static void
@@ -170,6 +211,10 @@ apply_conditions(int h, unsigned active)
 	if (maintenance != applied[h].maintenance && svipd_listens(h)) {
 		applied[h].maintenance = maintenance;
 		svipctl(h, maintenance ? "maintenance on" : "maintenance off");
+	}
+	if (applied[h].must_resume && svipd_listens(h) && !is_paused()) {
+		applied[h].must_resume = false;
+		svipctl(h, "auto-failover resume");
 	}
 }
 

@@ -8,12 +8,14 @@
 #include "search.h"
 
 enum { SERVED_MS = 100 };
+enum { FIRST_CLIENT, BYPASSING_CLIENT };
 
 /* A failover, as it was when its leader began it. */
 struct attempt {
 	int began;
 	uint32_t n_writes;
 	int lacks[HOSTS]; /* -1: that Redis was no working replica */
+	int source_lacks; /* -1: the master had not restarted, or was not back yet */
 };
 
 static const struct schedule *schedule;
@@ -23,6 +25,7 @@ static struct ledger {
 	unsigned server_run_id, master_run_id;
 	int64_t acknowledged;
 	bool emptied;
+	bool distrusted; /* svipd's last reason for a failover was that the master had lost data */
 	struct attempt attempt[HOSTS];     /* by leader */
 	struct promotion ordered[HOSTS];   /* by target */
 	struct promotion promotion[HOSTS]; /* by target, once it is a master */
@@ -30,28 +33,32 @@ static struct ledger {
 } * ledger;
 
 static bool
-counts(uint32_t id)
+counts(uint32_t id, int client)
 {
-	return world->acknowledged[id] && !ledger->written_off[id];
+	return world->acknowledged[id] && world->writer[id] == client && !ledger->written_off[id];
 }
 
 static int
-lacks_up_to(int h, uint32_t last_id)
+lacks_up_to(int h, int client, uint32_t last_id)
 {
 	const struct redis *r = &world->redis[h];
 	int n = 0;
 
 	for (uint32_t id = 1; id <= last_id; id++)
-		n += counts(id);
+		n += counts(id, client);
 	for (int i = 0; i < r->data.n + r->unread; i++)
-		n -= r->data.write[i].id <= last_id && counts(r->data.write[i].id);
+		n -= r->data.write[i].id <= last_id && counts(r->data.write[i].id, client);
 	return n;
 }
 
 int
 ledger_lacks(int h)
 {
-	return lacks_up_to(h, world->n_writes);
+	int n = 0;
+
+	for (int client = 0; client < world->n_clients; client++)
+		n += lacks_up_to(h, client, world->n_writes);
+	return n;
 }
 
 bool
@@ -66,14 +73,18 @@ static void
 note_attempt(int leader)
 {
 	struct attempt *a = &ledger->attempt[leader];
+	const struct redis *m = &world->redis[ledger->next.from];
+	bool is_back = m->running && m->master == NOBODY && m->run_id != ledger->server_run_id &&
+	               world_ms() > m->loading_until;
 
 	*a = (struct attempt){ .began = elapsed(), .n_writes = world->n_writes };
+	a->source_lacks = is_back ? lacks_up_to(ledger->next.from, FIRST_CLIENT, a->n_writes) : -1;
 	EACH_HOST(h)
 	{
 		const struct redis *r = &world->redis[h];
 
 		a->lacks[h] = r->running && r->master != NOBODY && !fake_redis_loading(r)
-		                  ? ledger_lacks(h)
+		                  ? lacks_up_to(h, FIRST_CLIENT, a->n_writes)
 		                  : -1;
 	}
 }
@@ -83,10 +94,12 @@ note_promotion(int target)
 {
 	struct promotion *p = &ledger->promotion[target];
 	const struct attempt *a = &ledger->attempt[ledger->ordered[target].leader];
-	int lacks = lacks_up_to(target, a->n_writes);
+	int lacks = lacks_up_to(target, FIRST_CLIENT, a->n_writes);
 
 	*p = ledger->ordered[target];
 	p->at = elapsed();
+	p->source_surplus =
+	    a->source_lacks == -1 || !ledger->distrusted ? 0 : lacks - a->source_lacks;
 	EACH_HOST(h)
 	{
 		p->surplus[h] = h == target || a->lacks[h] == -1 ? 0 : lacks - a->lacks[h];
@@ -112,6 +125,8 @@ on_line(const char *line)
 	if (strncmp(line, "svipd.", 6) == 0) {
 		if (line[8] == '>')
 			note_command(line);
+		else if (strstr(line, "replacing the master") != NULL)
+			ledger->distrusted = strstr(line, "trigger=redis-restarted") != NULL;
 	} else if (strstr(line, "+try-failover") != NULL &&
 	           sscanf(line, "sentinel.%c", &who) == 1) {
 		note_attempt(who - 'A');
@@ -149,7 +164,7 @@ note_takeover(int h)
 	t->at = elapsed();
 	t->promotion = ledger->promotion[h];
 	t->all_requested &= t->promotion.requested;
-	t->lost = ledger_lacks(h);
+	t->lost = lacks_up_to(h, FIRST_CLIENT, world->n_writes);
 	t->keys = fake_redis_last(r)->keys;
 	t->emptied = empty && !ledger->emptied;
 	EACH_HOST(i)
@@ -274,6 +289,20 @@ on_tick(int ticks)
 		ledger->next.last_served = elapsed();
 	}
 	ledger->acknowledged = c->acknowledged;
+}
+
+void
+ledger_close(void)
+{
+	const struct data *kept = &world->redis[ledger->next.from].data;
+	struct outcome *o = &ledger->outcome;
+
+	if (ledger_client_is_served())
+		o->lost = missing_writes(ledger->next.from);
+	write_off(kept);
+	for (uint32_t id = 1; id <= world->n_writes; id++)
+		o->lost_bypassing +=
+		    ledger->written_off[id] && world->writer[id] == BYPASSING_CLIENT;
 }
 
 struct outcome *

@@ -6,7 +6,7 @@
 #include "search.h"
 
 /* svipd is cautious for its first ten seconds. */
-enum { WARM_UP_MS = 8000, FIRST_HOLDER_MS = 300000 };
+enum { WARM_UP_MS = 8000, FIRST_HOLDER_MS = 300000, CACHE_KEYS = 50000, SESSION_MS = 7200000 };
 
 static const struct schedule *schedule;
 static struct outcome *outcome;
@@ -28,7 +28,23 @@ prepare(void)
 		r->backlog_bytes = schedule->backlog_bytes;
 		r->backlog_ttl_s = schedule->backlog_ttl_s;
 	}
+	world->client[0].ttl_ms = SESSION_MS;
 	outcome = ledger_open(schedule);
+}
+
+static void
+begin_workload(const struct schedule *s)
+{
+	world->client[0].workload = s->workload;
+	if (s->cache_ttl_ms > 0)
+		add_expiring_keys(A, CACHE_KEYS, WARM_UP_MS / 2 + s->cache_ttl_ms);
+	if (s->bypass) {
+		struct client *c = add_client();
+
+		c->asks_sentinels = c->eager = true;
+		c->workload = s->workload;
+		c->ttl_ms = SESSION_MS;
+	}
 }
 
 /* Returns whether the cluster has recovered in the end. */
@@ -36,11 +52,15 @@ static bool
 play(const struct schedule *s, bool with_svipd)
 {
 	unsigned witness = s->witness ? BIT(C) : 0;
+	bool recovered;
 
 	schedule = s;
 	start(.seed = s->seed, .hosts = s->hosts, .no_redis = witness, .no_svipd = witness,
 	    .manual = !s->auto_failover, .conf = describe_settings(s, "\n"), .cold = !with_svipd,
 	    .down_after_ms = s->down_after_ms, .failover_timeout_ms = s->failover_timeout_ms,
+	    .keys = s->workload == APPENDS ? LARGE_KEYS : 0,
+	    .ttl_ms = s->workload == SESSIONS ? SESSION_MS : 0,
+	    .workload = s->workload == DELETES || s->workload == IDLES ? INSERTS : s->workload,
 	    .before = prepare);
 	world->client[0].asks_sentinels = !with_svipd;
 	if (!with_svipd) {
@@ -52,7 +72,7 @@ play(const struct schedule *s, bool with_svipd)
 		run(1000);
 	}
 	run(WARM_UP_MS / 2);
-	world->client[0].workload = s->workload;
+	begin_workload(s);
 	run(WARM_UP_MS / 2);
 	mark();
 	outcome->outage_ms = outcome->unattended_ms = 0;
@@ -60,7 +80,9 @@ play(const struct schedule *s, bool with_svipd)
 		rule_survivors_recover(s, with_svipd);
 		events_end_all();
 	}
-	return rule_ends_well(s, with_svipd);
+	recovered = rule_ends_well(s, with_svipd);
+	ledger_close();
+	return recovered;
 }
 
 void
@@ -72,8 +94,10 @@ play_schedule(const struct schedule *s)
 	verdict_measure(&with);
 	for (const struct takeover *t = with.takeover; t < with.takeover + with.n_takeovers; t++) {
 		rule_most_data(s, t);
+		rule_restart(s, t);
 		rule_bound(s, t);
 	}
+	rule_paused(s, &with);
 	if (recovered && verdict_wanted(TRUTH)) {
 		rule_true_history(s, &with);
 		rule_true_readiness(s);

@@ -4,6 +4,8 @@
 
 /* Sentinel needs this long to see that a replica is back. */
 enum { RETURN_MS = 3000 };
+/* A forced handover may wait this long before its request. */
+enum { FORCE_MS = 35000 };
 
 /* A replica has failed between svipd's last look at it and the new master's first write. */
 static bool
@@ -29,6 +31,10 @@ rule_most_data(const struct schedule *s, const struct takeover *t)
 
 	if (!p->requested || t->lost == 0 || !s->auto_failover)
 		return;
+	if (p->source_surplus > 0)
+		verdict_broken(MOST_DATA, target_failed(t) ? TARGET_FAILED : NO_EXCEPTION,
+		    "at %d ms redis.%c is promoted, although the restarted master has %d more writes",
+		    p->at, 'A' + t->to, p->source_surplus);
 	EACH_HOST(h)
 	{
 		if (p->surplus[h] <= 0 || s->priority[h] == 0 ||
@@ -39,6 +45,24 @@ rule_most_data(const struct schedule *s, const struct takeover *t)
 		    'A' + t->to, 'A' + h, p->surplus[h]);
 		return;
 	}
+}
+
+/* Applies only to the first event, because the replicas are then known to have been in sync. */
+void
+rule_restart(const struct schedule *s, const struct takeover *t)
+{
+	if (s->auto_failover && t->promotions == 0 && s->event[0].hosts == BIT(A) &&
+	    (s->n_events == 1 || s->event[1].at > t->at) && t->lost * TICK_MS > BOUND_MS)
+		verdict_broken(MOST_DATA, NO_EXCEPTION,
+		    "at %d ms the restarted redis.%c serves without %d writes that its replicas had",
+		    t->at, 'A' + t->to, t->lost);
+}
+
+bool
+rule_was_forced(const struct takeover *t)
+{
+	return t->promotion.requested && events_touched(BIT(FORCED_HANDOVER), ALL_HOSTS,
+	                                     t->promotion.began - FORCE_MS, t->promotion.began);
 }
 
 static bool
@@ -87,7 +111,7 @@ rule_bound(const struct schedule *s, const struct takeover *t)
 	int limit_ms = rule_bound_ms(s, t);
 
 	if (!s->auto_failover || !t->promotion.happened || t->source_lost_data ||
-	    (!t->all_requested && s->max_loss_ms == 0))
+	    rule_was_forced(t) || (!t->all_requested && s->max_loss_ms == 0))
 		return;
 	if (t->emptied || t->lost * TICK_MS > limit_ms)
 		verdict_broken(BOUND, excuse_loss(s, t),

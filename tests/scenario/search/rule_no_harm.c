@@ -29,10 +29,10 @@ compare_losses(const struct schedule *s, const struct outcome *with, const struc
 {
 	int price_ms = BOUND_MS;
 
-	for (int i = 0; i < with->n_takeovers; i++)
-		price_ms += rule_bound_ms(s, &with->takeover[i]);
+	for (const struct takeover *t = with->takeover; t < with->takeover + with->n_takeovers; t++)
+		price_ms += rule_bound_ms(s, t) + (rule_was_forced(t) ? t->lost * TICK_MS : 0);
 	/* A run that has served for longer has more to lose in the same fault. */
-	if ((with->lost - alone->lost) * TICK_MS <=
+	if ((with->lost - alone->lost) * TICK_MS / (s->bypass ? 2 : 1) <=
 	    price_ms + MAX(alone->outage_ms - with->outage_ms, 0) * (alone->lost > 0))
 		return;
 	verdict_broken(NO_HARM, master_moved(s, with, alone) ? MASTER_MOVED : NO_EXCEPTION,

@@ -4,6 +4,7 @@
  * plays that schedule, and rules compare the result with the world's own knowledge of every write.
  *
  * draw.c      makes the schedule of a seed
+ * draw_rare.c aims some seeds at rare situations
  * describe.c  prints it, and writes its svipd.conf
  * events.c    begins and ends its events
  * play.c      one run, with svipd or with Sentinel alone
@@ -51,6 +52,8 @@ enum event_kind {
 	SVIPD_RESTART,
 	MAINTENANCE,
 	HANDOVER,
+	FORCED_HANDOVER,
+	FAILOVER_PAUSE,
 	RELOAD,
 	EVENT_KINDS
 };
@@ -63,6 +66,7 @@ enum {
 	CUTS = BIT(CUT_OFF) | BIT(CUT_WITH_CLIENTS),
 	REDIS_AWAY = REDIS_DOWN | CUTS | BIT(REDIS_HANG) | BIT(PORT_CLOSED),
 	ONLY_SVIPD = (SVIPD_DOWN & ~HOST_DOWN) | BIT(HEARTBEATS_LOST) | BIT(MAINTENANCE),
+	COMMANDS = BIT(HANDOVER) | BIT(FORCED_HANDOVER) | BIT(RELOAD),
 	ALL_HOSTS = BIT(HOSTS) - 1,
 };
 
@@ -76,6 +80,7 @@ struct scheduled_event {
 
 struct schedule {
 	int seed;
+	bool one_fault;
 	/* The servers and the client: */
 	int hosts;
 	bool witness; /* C runs only a Sentinel */
@@ -85,6 +90,8 @@ struct schedule {
 	bool diskless;
 	int down_after_ms, failover_timeout_ms;
 	enum workload workload;
+	int cache_ttl_ms; /* most keys expire at this time; 0: never */
+	bool bypass;      /* a second client asks the Sentinels for the master */
 	/* svipd.conf; 0 is "off": */
 	int lease_ms, poll_ms, heartbeat_ms, guard_ms, after_ms, expedite_ms, max_loss_ms;
 	bool auto_failover, hold_writes, handover_on_stop, take_at_promotion, consent;
@@ -92,7 +99,7 @@ struct schedule {
 	struct scheduled_event event[SCHEDULE_EVENTS_MAX];
 };
 
-void draw_schedule(struct schedule *, int seed);
+void draw_schedule(struct schedule *, int seed, bool one_fault);
 void describe_schedule(FILE *, const struct schedule *);
 /* Returns the settings that differ from the defaults, each followed by the separator. */
 const char *describe_settings(const struct schedule *, const char *separator);
@@ -110,12 +117,14 @@ struct episode {
 	enum { PLANNED, STOPPING, ACTIVE, OVER } state;
 	int began, ends;
 	bool hit_master;
+	bool accepted; /* svipd has accepted the pause */
 };
 
 struct promotion {
 	bool happened, requested; /* requested: by SENTINEL FAILOVER */
 	int leader, began, at;
 	int surplus[HOSTS]; /* how many more acknowledged writes each other replica had */
+	int source_surplus; /* the same for the master, if svipd said that it had lost data */
 };
 
 /* The client is served by another Redis process than before. */
@@ -125,7 +134,7 @@ struct takeover {
 	int promotions;             /* since the previous takeover */
 	bool all_requested;         /* each of these */
 	struct promotion promotion; /* the last one of `to` */
-	int lost;                   /* acknowledged writes that the previous server had */
+	int lost;                   /* the first client's writes that the previous server had */
 	bool emptied;               /* the keys from before the run are lost, too */
 	uint32_t keys;              /* of the new server */
 	bool source_named;          /* a majority of the Sentinels had named the previous server */
@@ -137,7 +146,8 @@ struct outcome {
 	int n_takeovers;
 	struct takeover takeover[TAKEOVERS_MAX];
 	int lost, outage_ms, requests;
-	uint32_t hash; /* of svipd's commands that change something */
+	int lost_bypassing; /* the part of `lost` that the second client wrote */
+	uint32_t hash;      /* of svipd's commands that change something */
 	/* Parts of the outage: */
 	int blocked_ms;    /* max-data-loss blocked a replica that lacked writes */
 	int stalled_ms;    /* the leader of a requested failover was stalled, or in TILT mode */
@@ -149,6 +159,8 @@ struct outcome *ledger_open(const struct schedule *);
 /* Counts the writes that the client's last server had, and that this host's Redis lacks. */
 int ledger_lacks(int host);
 bool ledger_client_is_served(void);
+/* Counts the lost writes, at the end of a run. */
+void ledger_close(void);
 
 /* Plays all events. Those that stay are still active afterwards; returns whether there are any. */
 bool events_play(const struct schedule *, struct outcome *, bool with_svipd);
@@ -162,7 +174,7 @@ void play_schedule(const struct schedule *);
 /* ---- rules ---- */
 
 /* The world itself checks that there are never two holders, and that svipd does not crash. */
-enum search_rule { NEVER_TWO, ENDS_WELL, MOST_DATA, BOUND, TRUTH, NO_HARM, SEARCH_RULES };
+enum search_rule { NEVER_TWO, ENDS_WELL, MOST_DATA, BOUND, TRUTH, PAUSED, NO_HARM, SEARCH_RULES };
 
 /* doc/SAFETY.md explains each of them. */
 enum exception {
@@ -180,9 +192,13 @@ enum { BOUND_MS = 2300, UNPAUSED_MS = 1500 };
 void rule_survivors_recover(const struct schedule *, bool with_svipd);
 bool rule_ends_well(const struct schedule *, bool with_svipd);
 void rule_most_data(const struct schedule *, const struct takeover *);
+void rule_restart(const struct schedule *, const struct takeover *);
+void rule_paused(const struct schedule *, const struct outcome *);
 void rule_bound(const struct schedule *, const struct takeover *);
 /* Returns how many milliseconds of writes the manual allows a requested failover to lose. */
 int rule_bound_ms(const struct schedule *, const struct takeover *);
+/* Tests whether the operator has accepted the loss, with handover --force. */
+bool rule_was_forced(const struct takeover *);
 void rule_true_history(const struct schedule *, const struct outcome *);
 /* Crashes the master. */
 void rule_true_readiness(const struct schedule *);
@@ -191,10 +207,10 @@ void rule_no_harm(const struct schedule *, const struct outcome *with, const str
 /*
  * Takes names with commas between them, or NULL for all. Returns false for an unknown one.
  */
-bool verdict_init(const char *rules, bool show_exceptions);
+bool verdict_init(const char *rules, bool show_exceptions, bool one_fault);
 bool verdict_wanted(enum search_rule);
 /* Begins and ends the run of a seed. The end prints its violations. */
-void verdict_begin(void);
+void verdict_begin(const struct schedule *);
 void verdict_end(const struct schedule *, const char *replay, bool brief);
 /* Reports that a rule is broken. With an exception, that is only counted. */
 void verdict_broken(enum search_rule, enum exception, const char *fmt, ...)
@@ -204,7 +220,7 @@ void verdict_measure(const struct outcome *);
 void verdict_list(int seed);
 void verdict_compare(const struct outcome *with, const struct outcome *alone);
 int verdict_failures(void);
-/* Prints the totals. Returns false if a run has failed, or an exception is above its ceiling. */
+/* Prints the totals. Returns false if a rule or an exception is above its ceiling. */
 bool verdict_summary(void);
 
 /* Returns zeroed memory that later child processes share. */

@@ -8,8 +8,19 @@
 
 enum { CEILING_RUNS = 10000, NOTICEABLE_MS = 1000 };
 
-static const char *const rules[SEARCH_RULES] = { "never-two", "ends-well", "most-data", "bound",
-	"truth", "no-harm" };
+/* With several faults, so many of CEILING_RUNS may break a rule. doc/SAFETY.md has the same rates. */
+static const struct {
+	const char *name;
+	int ceiling;
+} rules[SEARCH_RULES] = {
+	[NEVER_TWO] = { "never-two", 0 },
+	[ENDS_WELL] = { "ends-well", 10 },
+	[MOST_DATA] = { "most-data", 10 },
+	[BOUND] = { "bound", 10 },
+	[TRUTH] = { "truth", 10 },
+	[PAUSED] = { "paused", 10 },
+	[NO_HARM] = { "no-harm", 10 },
+};
 static const struct {
 	const char *name;
 	unsigned rules;
@@ -38,19 +49,21 @@ static struct findings {
 } * findings;
 
 static unsigned wanted = BIT(SEARCH_RULES) - 1;
-static bool shows_exceptions;
+static unsigned allowed; /* the exceptions of the present run */
+static bool shows_exceptions, has_one_fault;
 
 bool
-verdict_init(const char *names, bool show_exceptions)
+verdict_init(const char *names, bool show_exceptions, bool one_fault)
 {
 	totals = search_shared(sizeof(*totals));
 	shows_exceptions = show_exceptions;
+	has_one_fault = one_fault;
 	if (names == NULL || strcmp(names, "all") == 0)
 		return true;
 	for (wanted = BIT(NEVER_TWO); *names != '\0'; names += *names == ',') {
 		int len = (int)strcspn(names, ","), r = 0;
 
-		while (r < SEARCH_RULES && strcmp(rules[r], text("%.*s", len, names)) != 0)
+		while (r < SEARCH_RULES && strcmp(rules[r].name, text("%.*s", len, names)) != 0)
 			r++;
 		if (r == SEARCH_RULES)
 			return false;
@@ -68,9 +81,23 @@ verdict_wanted(enum search_rule rule)
 
 /* ---- one run ---- */
 
-void
-verdict_begin(void)
+static bool
+stops_every_svipd(const struct schedule *s, const struct scheduled_event *e)
 {
+	for (int h = 0; h < s->hosts && has_redis(s, h); h++) {
+		if (!(e->hosts & BIT(h)))
+			return false;
+	}
+	return BIT(e->kind) & SVIPD_DOWN;
+}
+
+void
+verdict_begin(const struct schedule *s)
+{
+	if (s->one_fault)
+		allowed = stops_every_svipd(s, s->event) ? BIT(VIP_UNATTENDED) : 0;
+	else
+		allowed = ~BIT(NO_EXCEPTION);
 	if (findings == NULL)
 		findings = search_shared(sizeof(*findings));
 	memset(findings, 0, sizeof(*findings));
@@ -79,8 +106,7 @@ verdict_begin(void)
 void
 verdict_broken(enum search_rule rule, enum exception exception, const char *fmt, ...)
 {
-	char *to =
-	    exception == NO_EXCEPTION ? findings->broken[rule] : findings->excused[exception];
+	char *to = allowed & BIT(exception) ? findings->excused[exception] : findings->broken[rule];
 	va_list ap;
 
 	if (!verdict_wanted(rule) || *to != '\0')
@@ -105,7 +131,7 @@ verdict_list(int seed)
 	    findings->hash);
 	for (int r = 0; r < SEARCH_RULES; r++) {
 		if (findings->broken[r][0] != '\0')
-			printf(" %s", rules[r]);
+			printf(" %s", rules[r].name);
 	}
 	for (int e = 0; e < EXCEPTIONS; e++) {
 		if (findings->excused[e][0] != '\0')
@@ -150,7 +176,7 @@ verdict_end(const struct schedule *s, const char *replay, bool brief)
 			continue;
 		totals->broken[r]++;
 		failed = true;
-		printf("# seed %d breaks %s: %s\n", s->seed, rules[r], findings->broken[r]);
+		printf("# seed %d breaks %s: %s\n", s->seed, rules[r].name, findings->broken[r]);
 	}
 	if ((failed || (excused && shows_exceptions)) && !brief) {
 		describe_schedule(stdout, s);
@@ -169,16 +195,32 @@ verdict_failures(void)
 	return totals->failures;
 }
 
-/* Adds three standard deviations, so that a short search does not fail by chance. */
+/*
+ * Returns the highest count that a rate explains: its mean, three standard deviations, and two more
+ * for the long tail of a small mean. Chance exceeds that in about one of a thousand searches at most.
+ */
 static int
-ceiling(int exception)
+limit(int ceiling)
 {
-	int mean = (int)((long long)exceptions[exception].ceiling * totals->runs / CEILING_RUNS);
-	int deviation = 1;
+	double mean = (double)ceiling * totals->runs / CEILING_RUNS;
+	int n = (int)mean;
 
-	while (deviation * deviation < mean)
-		deviation++;
-	return mean + 3 * deviation;
+	while ((n + 1 - mean) * (n + 1 - mean) <= 9 * mean)
+		n++;
+	return ceiling == 0 ? 0 : n + 2;
+}
+
+static bool
+check_count(const char *kind, const char *name, unsigned its_rules, int n, int ceiling)
+{
+	bool ok = n <= limit(ceiling);
+
+	printf("# %-9s %-20s ", kind, name);
+	if (wanted & its_rules)
+		printf("%5d, %s the limit of %d\n", n, ok ? "within" : "ABOVE", limit(ceiling));
+	else
+		puts("not checked");
+	return ok;
 }
 
 static void
@@ -192,22 +234,16 @@ print_comparison(const char *what, const struct comparison *c, int unit)
 bool
 verdict_summary(void)
 {
-	bool ok = totals->failures == 0;
+	bool ok = true;
 
-	printf("# %d runs, %d failed\n", totals->runs, totals->failures);
+	printf("# %d runs, of which %d broke a rule\n", totals->runs, totals->failures);
 	for (int r = 0; r < SEARCH_RULES; r++)
-		printf("# rule %-10s %s\n", rules[r],
-		    wanted & BIT(r) ? text("broken in %d", totals->broken[r]) : "not checked");
+		ok &= check_count("rule", rules[r].name, BIT(r), totals->broken[r],
+		    has_one_fault ? 0 : rules[r].ceiling);
 	for (int e = NO_EXCEPTION + 1; e < EXCEPTIONS; e++) {
-		bool within = totals->excused[e] <= ceiling(e);
-
-		if (!(wanted & exceptions[e].rules)) {
-			printf("# exception %-20s not checked\n", exceptions[e].name);
-			continue;
-		}
-		printf("# exception %-20s %5d, %s ceiling of %d\n", exceptions[e].name,
-		    totals->excused[e], within ? "within its" : "ABOVE its", ceiling(e));
-		ok &= within;
+		if (!has_one_fault || e == VIP_UNATTENDED)
+			ok &= check_count("exception", exceptions[e].name, exceptions[e].rules,
+			    totals->excused[e], exceptions[e].ceiling);
 	}
 	if (totals->compared > 0) {
 		print_comparison("seconds of outage", &totals->outage_ms, 1000);

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The random numbers from which draw.c and draw_rare.c make a schedule. */
+#ifndef SCENARIO_DRAW_H
+#define SCENARIO_DRAW_H
+
+#include "search.h"
+
+#define ONE_OF(...)                                                                                \
+	((const int[]){ __VA_ARGS__ }[below(sizeof((int[]){ __VA_ARGS__ }) / sizeof(int))])
+
+int below(int n);
+bool percent(int p);
+/* Each doubling within the range is about equally likely, and so is each of its two ends. */
+int spread(int low, int high);
+
+/* Gives a few seeds their events, and adapts their servers. Returns false for all other seeds. */
+bool draw_rare(struct schedule *);
+
+#endif
