@@ -33,7 +33,7 @@ EXTRA_DIST += %D%/lint/manual.py
 TESTS += %D%/lint/manual.sh
 
 # Heartbeats, announcements and the conflict watch between two namespaces.
-dist_check_SCRIPTS += %D%/netns/network.sh
+dist_check_SCRIPTS += %D%/netns/run %D%/netns/network.sh
 EXTRA_DIST += %D%/netns/network.py
 check_PROGRAMS += %D%/netns/io_driver
 TESTS += %D%/netns/network.sh
@@ -50,7 +50,12 @@ check_PROGRAMS += %D%/netns/fence
 TESTS += %D%/netns/fence.sh
 %D%/netns/fence.log: %D%/netns/fence
 %C%_netns_fence_LDADD = $(SVIPD_LIBS)
-EXTRA_DIST += %D%/kernels/run
+EXTRA_DIST += %D%/kernels
+
+# What this machine allows the tests, and how many were skipped because of that.
+EXTRA_DIST += %D%/privileges
+check-local: check-TESTS
+	@$(SHELL) $(srcdir)/%D%/privileges/skipped $(TEST_SUITE_LOG)
 
 # The core among simulated Sentinels, networks, clocks and kernels.
 dist_check_SCRIPTS += %D%/sim/check.sh

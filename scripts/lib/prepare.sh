@@ -86,7 +86,7 @@ need_packages()
 	    die "this is neither Debian nor Ubuntu: install the libraries named in doc/DEPLOY.md, then ./configure && make"
 	wanted=$(missing "$@")
 	[ -n "$wanted" ] || return 0
-	[ "$(id -u)" = 0 ] || die "packages are missing. As root: apt-get install --no-install-recommends $wanted"
+	[ "$(id -u)" = 0 ] || die "packages are missing. Install them as root: apt-get update && apt-get install --no-install-recommends ${wanted% }"
 	services=
 	for package in redis-server redis-sentinel keepalived haproxy bird2 frr; do
 		case " $wanted " in *" $package "*) services="$services ${package%2}" ;; esac

@@ -4,6 +4,8 @@
 : "${here:?}" "${build:?}"
 
 passed=0 failed=0 skipped=0
+# Their output, in the current directory.
+test_logs=
 
 # The sums of automake's test-suite.log as "passed failed skipped".
 unit_sums()
@@ -35,11 +37,12 @@ integration()
 	# A pipe would hide the exit status.
 	{ SVIPD=$build/svipd SVIPCTL=$build/svipctl "$here/tests/integration/run" "$@" 2>&1 &&
 	    echo 0 >integration.rc || echo 1 >integration.rc; } | tee "integration-$SVIP_SERVER.log"
+	case $test_logs in *"-$SVIP_SERVER.log"*) ;; *) test_logs="$test_logs integration-$SVIP_SERVER.log" ;; esac
 	# shellcheck disable=SC2046
 	set -- $(integration_sums "integration-$SVIP_SERVER.log")
 	passed=$((passed + $1)) failed=$((failed + $2)) skipped=$((skipped + $3))
-	# Failed without naming a test, or ran none at all: that counts, too.
-	[ "$(cat integration.rc)" = 0 ] && [ "$1" -gt 0 ] || [ "$2" -gt 0 ] || failed=$((failed + 1))
+	# Failed without naming a test, or found none at all: that counts, too.
+	[ "$(cat integration.rc)" = 0 ] && [ $(($1 + $3)) -gt 0 ] || [ "$2" -gt 0 ] || failed=$((failed + 1))
 }
 
 # units: runs what "make check" has; adds to passed, failed and skipped.
@@ -52,6 +55,7 @@ units()
 	# Many of them wait more than they work.
 	watched check.log make -k -j $(($(nproc) * 2)) check || unit_rc=$?
 	[ -f test-suite.log ] || { tail -n 60 check.log >&2; die "the tests did not run: see $build/check.log"; }
+	test_logs="$test_logs test-suite.log"
 	grep -E '^(FAIL|ERROR|XPASS)' check.log || :
 	# shellcheck disable=SC2046
 	set -- $(unit_sums)
@@ -63,6 +67,8 @@ units()
 # Prints the last line, and returns whether all tests have passed.
 totals()
 {
+	# shellcheck disable=SC2086 # a list
+	"$here/tests/privileges/skipped" /dev/null $test_logs
 	echo "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ]
 }

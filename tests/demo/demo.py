@@ -4,7 +4,7 @@
     run            runs the show
     run --shell    only builds the hosts, and tells how to enter them
 
-Needs root, redis-server, redis-sentinel, nft and ip. SVIPD and SVIPCTL name the programs to use. Touches nothing
+Needs network namespaces, redis-server, redis-sentinel, nft and ip. SVIPD and SVIPCTL name the programs to use. Touches nothing
 outside the namespaces that it makes, and removes them at the end.
 """
 
@@ -12,6 +12,7 @@ import argparse
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import textwrap
 import time
@@ -94,7 +95,9 @@ class Show:
 
 def start(c):
     heading("1", "Start")
+    say("Making the hosts and their network.", code="2")
     c.up()
+    say("Starting Redis and Sentinel.", code="2")
     c.start(svipd=False)
     begin = now()
     for name in c.nodes:
@@ -169,10 +172,11 @@ def run(c):
     return 0
 
 
-def shell(c):
+def shell(c, enclosed):
+    """enclosed: no other terminal can reach the hosts, because they are in a user namespace or an emulated machine."""
     start(c)
     ctl = os.path.relpath(program("svipctl"))
-    print("\nThe hosts are up. In another terminal, as root:\n")
+    print(f"\nThe hosts are up. {'In the shell below' if enclosed else 'In another terminal, as root'}:\n")
     for name, host in c.hosts.items():
         print(f"   ip netns exec {host.ns:18} bash    # {name}, {host.ip4}")
     print()
@@ -185,6 +189,10 @@ def shell(c):
     print("   ip link set eth0 down")
     print(f"\nOn the client, redis-cli -h {VIP} reaches the master, wherever it is.")
     print(f"Logs and configuration of h1 are in {c.dir}/h1.")
+    if enclosed:
+        print("\nLeaving this shell ends it and removes everything.", flush=True)
+        subprocess.run(["bash", "--norc"], env={**os.environ, "PS1": "demo$ ", "HISTFILE": ""})
+        return 0
     print("\nEnter or Ctrl-C ends it and removes everything.", flush=True)
     try:
         if not sys.stdin.readline():
@@ -197,9 +205,8 @@ def shell(c):
 def main():
     parser = argparse.ArgumentParser(description="A minute of svipd in network namespaces.")
     parser.add_argument("--shell", action="store_true", help="leave the hosts up and tell how to enter them")
+    parser.add_argument("--enclosed", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
-    if os.geteuid() != 0:
-        sys.exit("demo: needs root, to make network namespaces")
     for name, package in NEEDED.items():
         if not shutil.which(name):
             sys.exit(f"demo: {name} is missing: apt install {package}")
@@ -211,7 +218,7 @@ def main():
         signal.signal(sig, lambda number, frame: sys.exit(128 + number))
     try:
         with Cluster(down_after=30000, failover_timeout=180000, lease=2.0, log_level="info", settings={"auto-failover": "on"}) as c:
-            status = shell(c) if options.shell else run(c)
+            status = shell(c, options.enclosed) if options.shell else run(c)
         if not options.shell:
             say("Everything made for this is gone again.", 0)
         return status

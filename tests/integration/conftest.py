@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Fixtures: clusters that are checked and removed at the end of each test, and the record of what was measured.
 
-    ./run                              all tests, four at a time; needs root
+    ./run                              all tests, four at a time
     ./run -j 4 --tier quick            those of ./bootstrap check
     ./run test_failover.py -k planned  some of them, one after the other
 
@@ -89,6 +89,15 @@ def check_named_cases(items):
         raise pytest.UsageError(f"marks name cases that do not exist: {', '.join(sorted(unknown))}")
 
 
+def missing_privilege(item):
+    """What the test needs and this machine does not allow, or None. ./run has tried that."""
+    namespaces = os.environ.get("SVIP_NAMESPACES", "root")
+    needs_root = item.get_closest_marker("root")
+    if namespaces == "none" and (needs_root or "namespaces" in item.fixturenames):
+        return "network namespaces"
+    return "root" if namespaces == "user" and needs_root else None
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
     tier = config.option.tier
@@ -97,6 +106,8 @@ def pytest_collection_modifyitems(config, items):
     for item in items:
         if item.get_closest_marker("redis7") and server_version() < (7, 0):
             item.add_marker(pytest.mark.skip(reason="needs Redis 7.0 or later"))
+        if missing := missing_privilege(item):
+            item.add_marker(pytest.mark.skip(reason=f"missing privilege: {missing}"))
 
     def wanted(item):
         return tier in (None, tier_of(item)) and (os.environ.get("SVIP_SOAK") or not item.get_closest_marker("soak"))
@@ -105,8 +116,6 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_sessionstart(session):
-    if os.geteuid() != 0:
-        pytest.exit("these tests make network namespaces: run them as root", 2)
     global _stalls
     _stalls = tempfile.NamedTemporaryFile("r+")
     session.watch = subprocess.Popen([sys.executable, "-c", WATCH], stdout=_stalls)
@@ -224,7 +233,12 @@ def slow_first_process():
 
 
 @pytest.fixture
-def make_cluster(request):
+def namespaces():
+    """A test or fixture that makes network namespaces requests this, so that it is skipped where they do not work."""
+
+
+@pytest.fixture
+def make_cluster(request, namespaces):
     """make_cluster(**options) -> a Cluster with a network and a prober; start=False: no programs yet.
 
     It has the recommended `auto-failover = on`, unless it runs a release or the test is marked `auto_failover_off`.

@@ -805,6 +805,15 @@ def costs():
 
 PARTS = (shut_and_open, expiry, late_orders, stopped, successor, other_hands, surroundings, dropped_for_a_moment, to_and_fro,
          large_packet_filter, added_while_tables_are_made, interface, frames, others_address, many, self_test, costs)
+# A user namespace allows neither large socket buffers nor real-time scheduling.
+NEED_ROOT = (other_hands, large_packet_filter)
+
+
+def run_part(part):
+    if part in NEED_ROOT and os.environ.get("SVIP_NAMESPACES") == "user":
+        verdict(f"{part.__name__} # SKIP missing privilege: root", True)
+    else:
+        part()
 
 
 def main():
@@ -813,7 +822,7 @@ def main():
         server = set_up()
         for part in PARTS:
             if not only or part.__name__ in only:
-                part()
+                run_part(part)
         server.close()
         print(f"1..{count}")
     finally:

@@ -390,12 +390,23 @@ def conflicts():
     verdict("other addresses and our own announcements are no conflict", "conflicts=0" in text, text)
 
 
+# In a user namespace, some kernels refuse rules that rewrite packets.
+NEED_ROOT = (ttl,)
+
+
+def run_part(part):
+    if part in NEED_ROOT and os.environ.get("SVIP_NAMESPACES") == "user":
+        verdict(f"{part.__name__} # SKIP missing privilege: root", True)
+    else:
+        part()
+
+
 def main():
     try:
         set_up()
         for part in (heartbeats, ttl, source, link_trouble, flood, announcements, questions, left_out, gateways, crowds, many,
                      stopping, conflicts):
-            part()
+            run_part(part)
         print(f"1..{count}")
     finally:
         for ns in (A, B):

@@ -11,6 +11,9 @@
 		skip();                                                                            \
 	} while (0)
 
+/* tests/privileges/skipped counts these, and .ci/run allows none. */
+#define LEAVE_OUT_FOR_PRIVILEGE(what) LEAVE_OUT("missing privilege: " what)
+
 /* For what qemu-user does differently from a kernel ("make check-emulated"). */
 #define LEAVE_OUT_IF_EMULATED(why)                                                                 \
 	do {                                                                                       \

@@ -190,10 +190,8 @@ a_key_file_is_strict(void **state)
 static void
 a_secret_of_a_foreign_group_or_user_is_refused(void **state)
 {
-	if (geteuid() != 0) {
-		print_message("# only root can give files away\n");
-		return;
-	}
+	if (geteuid() != 0) /* only root can give files away */
+		LEAVE_OUT_FOR_PRIVILEGE("root");
 	write_text("key", KEY_1, 0640);
 	assert_int_equal(chown(temp_path("key"), 0, 12345), 0);
 	assert_null(load(BASE_TEXT));
@@ -396,10 +394,8 @@ scripts_that_others_may_change_are_refused(void **state)
 	};
 	struct settings *s;
 
-	if (geteuid() != 0) {
-		print_message("# only root's files are trusted here\n");
-		return;
-	}
+	if (geteuid() != 0) /* only root's files are trusted here */
+		LEAVE_OUT_FOR_PRIVILEGE("root");
 	assert_int_equal(mkdir(temp_path("bin"), 0755), 0);
 	write_text("bin/run", "#!/bin/sh\n", 0755);
 	write_text("bin/other", "#!/bin/sh\n", 0700);
@@ -444,8 +440,10 @@ a_script_belongs_to_root_or_to_the_user_that_runs_it(void **state)
 	static const char text[] =
 	    BASE_TEXT "user = nobody script-user = daemon notify = /DIR/run\n";
 
-	if (geteuid() != 0 || getpwnam("nobody") == NULL || getpwnam("daemon") == NULL)
-		LEAVE_OUT("needs root, nobody and daemon");
+	if (geteuid() != 0)
+		LEAVE_OUT_FOR_PRIVILEGE("root");
+	if (getpwnam("nobody") == NULL || getpwnam("daemon") == NULL)
+		LEAVE_OUT("needs the users nobody and daemon");
 	write_text("run", "#!/bin/sh\n", 0755);
 	assert_int_equal(chown(temp_path("run"), getpwnam("daemon")->pw_uid, 0), 0);
 	settings_free(load_ok(text));
@@ -562,7 +560,7 @@ static void
 a_file_that_only_root_can_read_is_warned_of(void **state)
 {
 	if (geteuid() != 0)
-		LEAVE_OUT("needs root");
+		LEAVE_OUT_FOR_PRIVILEGE("root");
 	settings_free(load_ok(BASE_TEXT));
 	assert_int_equal(chmod(temp_path("svipd.conf"), 0600), 0);
 	settings_free(conf_load(temp_path("svipd.conf"), &host, &report));

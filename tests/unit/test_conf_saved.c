@@ -3,6 +3,7 @@
  * clean ones, or named. */
 #include "conf/conf_in.h"
 #include "conf_temp.h"
+#include "leave_out.h"
 
 /* ---- the sample, saved in other ways ---- */
 
@@ -260,10 +261,8 @@ scripts_that_the_kernel_would_not_run_are_warned_of(void **state)
 		{ "#!/usr/bin/env nothing\n", "its interpreter \"nothing\" does not exist" },
 	};
 
-	if (geteuid() != 0) {
-		print_message("# only root's files are trusted here\n");
-		return;
-	}
+	if (geteuid() != 0) /* only root's files are trusted here */
+		LEAVE_OUT_FOR_PRIVILEGE("root");
 	assert_int_equal(mkdir(temp_path("bin"), 0755), 0);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		temp_write("bin/run", cases[i].script, strlen(cases[i].script), 0755);

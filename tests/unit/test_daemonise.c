@@ -251,7 +251,7 @@ a_pid_file_that_root_has_left_is_taken_over(void **state)
 	int rc;
 
 	if (geteuid() != 0)
-		LEAVE_OUT("needs root");
+		LEAVE_OUT_FOR_PRIVILEGE("root");
 	assert_int_equal(chown(dir, 65534, 65534), 0);
 	assert_int_equal(close(creat(pidfile, 0644)), 0);
 	assert_int_equal(seteuid(65534), 0);

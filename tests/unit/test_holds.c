@@ -836,7 +836,7 @@ static void
 file_of_another_user_is_refused(void **state)
 {
 	if (geteuid() != 0)
-		LEAVE_OUT("needs root");
+		LEAVE_OUT_FOR_PRIVILEGE("root");
 	held_before(1);
 	assert_int_equal(chown(path, 65534, 65534), 0);
 	assert_int_equal(holds_init(path, &set), -EPERM);

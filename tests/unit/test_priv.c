@@ -75,6 +75,27 @@ in_child(int (*f)(void))
 	} while (0)
 
 static int
+change_user(void)
+{
+	return setuid(0) != 0 || setuid(65534) != 0;
+}
+
+static void
+need_root(void)
+{
+	if (in_child(change_user) != 0)
+		LEAVE_OUT_FOR_PRIVILEGE("root");
+}
+
+static void
+need_network_root(void)
+{
+	need_root();
+	if ((strtoull(status("CapEff"), NULL, 16) & NET_ADMIN_AND_RAW) != NET_ADMIN_AND_RAW)
+		LEAVE_OUT_FOR_PRIVILEGE("network capabilities");
+}
+
+static int
 drop_and_look(void)
 {
 	const char *why = "";
@@ -135,24 +156,28 @@ stay_root(void)
 static void
 the_daemon_keeps_two_capabilities_and_nothing_else(void **state)
 {
+	need_network_root();
 	assert_int_equal(in_child(drop_and_look), 0);
 }
 
 static void
 a_daemon_that_is_not_root_keeps_what_it_needs_or_fails(void **state)
 {
+	need_network_root();
 	assert_int_equal(in_child(drop_twice), 0);
 }
 
 static void
 scripts_get_nothing_and_cannot_get_it_back(void **state)
 {
+	need_root();
 	assert_int_equal(in_child(drop_all_and_look), 0);
 }
 
 static void
 even_root_keeps_two_capabilities_only(void **state)
 {
+	need_network_root();
 	assert_int_equal(in_child(stay_root), 0);
 }
 
@@ -172,7 +197,16 @@ drop_with_less(void)
 static void
 a_container_without_a_capability_is_told_which(void **state)
 {
+	need_root();
 	assert_int_equal(in_child(drop_with_less), 0);
+}
+
+static int
+mount_empty_run(void)
+{
+	NEED(unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0);
+	NEED(mount("none", "/run", "tmpfs", 0, NULL) == 0);
+	return 0;
 }
 
 static int
@@ -181,8 +215,7 @@ take_a_volume(void)
 	const char *why = "";
 	struct stat st;
 
-	NEED(unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0);
-	NEED(mount("none", "/run", "tmpfs", 0, NULL) == 0);
+	NEED(mount_empty_run() == 0);
 	NEED(mkdir(PRIV_DIRECTORY, 0755) == 0);
 	NEED(priv_directory(PRIV_DIRECTORY "/svipd.sock", "nobody", NULL, &why));
 	NEED(stat(PRIV_DIRECTORY, &st) == 0 && st.st_uid == getpwnam("nobody")->pw_uid);
@@ -196,8 +229,9 @@ take_a_volume(void)
 static void
 a_volume_that_root_has_made_is_taken_over(void **state)
 {
-	if ((strtoull(status("CapEff"), NULL, 16) >> CAP_SYS_ADMIN & 1) == 0)
-		LEAVE_OUT("needs CAP_SYS_ADMIN");
+	need_root();
+	if (in_child(mount_empty_run) != 0)
+		LEAVE_OUT_FOR_PRIVILEGE("mount namespaces");
 	assert_int_equal(in_child(take_a_volume), 0);
 }
 
@@ -235,7 +269,7 @@ the_run_directory_is_made_once(void **state)
 int
 main(void)
 {
-	const struct CMUnitTest for_root[] = {
+	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_daemon_keeps_two_capabilities_and_nothing_else),
 		cmocka_unit_test(a_daemon_that_is_not_root_keeps_what_it_needs_or_fails),
 		cmocka_unit_test(scripts_get_nothing_and_cannot_get_it_back),
@@ -245,12 +279,6 @@ main(void)
 		cmocka_unit_test(names_that_do_not_exist_are_named),
 		cmocka_unit_test(the_run_directory_is_made_once),
 	};
-	const struct CMUnitTest for_all[] = {
-		cmocka_unit_test(names_that_do_not_exist_are_named),
-		cmocka_unit_test(the_run_directory_is_made_once),
-	};
 
-	if (geteuid() != 0)
-		return cmocka_run_group_tests(for_all, NULL, NULL);
-	return cmocka_run_group_tests(for_root, NULL, NULL);
+	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,7 +48,7 @@ test_a_busy_loop_goes_on_and_a_runaway_is_ended(void **state)
 	int status = work(true);
 
 	if (status == -1)
-		LEAVE_OUT("no real-time scheduling here: needs root");
+		LEAVE_OUT_FOR_PRIVILEGE("real-time scheduling");
 	assert_int_equal(status, 0);
 	status = work(false);
 	assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);

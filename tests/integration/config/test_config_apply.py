@@ -152,6 +152,7 @@ def test_a_file_saved_on_windows_with_quotes_in_a_value_comes_into_force(make_cl
 
 
 @pytest.mark.ci
+@pytest.mark.root
 def test_what_one_node_refuses_changes_nothing_anywhere(c):
     old = c.config(TWO[:1])
     before = {n: (c.hosts[n].dir / "svipd.conf").stat().st_ino for n in c.nodes}

@@ -14,7 +14,7 @@ from netns import PATIENCE, eventually, ip, now, within
 from routed import VIP, VIP6, Subnets
 from servers import built
 
-pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
+pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off]  # unless a test sets the key
 
 ETC = REPO / "etc"
 FRR = Path("/usr/lib/frr")

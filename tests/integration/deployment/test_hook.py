@@ -19,7 +19,7 @@ HOOK = "sentinel client-reconfig-script mymaster /usr/libexec/svipd/client-recon
 
 
 # svipd on the master's host starts late or stays away, and the master must stay there.
-pytestmark = [pytest.mark.auto_failover_off,
+pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off,
               pytest.mark.skipif(not shutil.which("systemd-nspawn") or not UNIT.exists() or not cgroups(),
                                  reason="needs systemd-nspawn, redis-sentinel and cgroup2")]
 

@@ -15,7 +15,7 @@ from connections import SHARED, idle, wait_reset
 from netns import eventually, within
 from routed import VIP, VIP6, Subnets
 
-pytestmark = [pytest.mark.auto_failover_off,
+pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off,
               pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")]
 
 

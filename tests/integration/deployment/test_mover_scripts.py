@@ -15,7 +15,7 @@ from clouds import ROOT, Aws, Hetzner
 from netns import eventually
 from routed import VIP, VIP6, Subnets
 
-pytestmark = pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
+pytestmark = [pytest.mark.root, pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")]
 SECRETS = (Aws.SECRET, Aws.TOKEN, Aws.SESSION, Hetzner.TOKEN)
 
 

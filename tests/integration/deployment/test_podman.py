@@ -19,7 +19,7 @@ from netns import eventually, now, within
 from restarts import lease_end
 from vips import VIP
 
-pytestmark = [pytest.mark.auto_failover_off,
+pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off,
               pytest.mark.skipif(not (shutil.which("podman") and shutil.which("crun")), reason="podman and crun aren't installed")]
 
 # The container's own cgroups and network namespace must be found, and none of it be left behind on this machine.

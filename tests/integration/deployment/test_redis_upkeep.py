@@ -10,7 +10,7 @@ from outages import FailoverWatch
 from resp import RespError
 from servers import needs_systemd, recipes, servers
 
-pytestmark = needs_systemd
+pytestmark = [pytest.mark.root, needs_systemd]
 
 
 def with_backup(make_cluster, redis=""):

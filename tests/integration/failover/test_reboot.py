@@ -3,13 +3,14 @@
 
 import time
 
+import pytest
 from netns import eventually, now
 from outages import FailoverWatch
 from servers import needs_systemd, servers
 
 GAP_MAX = 2.0  # without the time that Sentinel takes. The default lease: none may have to run out
 
-pytestmark = needs_systemd
+pytestmark = [pytest.mark.root, needs_systemd]
 
 
 def check_writes(c, writer, since, failovers, record):

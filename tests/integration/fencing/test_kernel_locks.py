@@ -15,7 +15,7 @@ from netns import eventually, ip, now
 from scale import Many
 from preload import no_asan, preload
 
-pytestmark = pytest.mark.alone
+pytestmark = [pytest.mark.root, pytest.mark.alone]
 
 VIP = "10.77.0.50"
 HANGS = ("lease-expired", "clock-jump", "was stalled", "redis-gone")

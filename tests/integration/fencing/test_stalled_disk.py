@@ -12,7 +12,7 @@ import pytest
 from netns import eventually, run
 
 # svipd on the master's host starts late or stays away, and the master must stay there.
-pytestmark = pytest.mark.auto_failover_off
+pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off]
 
 VIP = "10.77.0.50"
 LEASE = 2.0

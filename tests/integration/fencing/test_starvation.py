@@ -13,7 +13,7 @@ import pytest
 from cluster import program
 from netns import now, within
 
-pytestmark = pytest.mark.alone
+pytestmark = [pytest.mark.root, pytest.mark.alone]
 
 VIP = "10.77.0.50"
 SECONDS = float(os.environ.get("SVIP_STARVE_SECONDS", "10"))

@@ -168,6 +168,7 @@ def network(c):
 
 @pytest.mark.ci
 @pytest.mark.auto_failover_off
+@pytest.mark.root
 def test_a_host_is_after_svipd_as_it_was_before(make_cluster, slow_first_process):
     c = make_cluster(hosts=1, sentinels=["h1"], start=False, instances=[Instance(vips=(VIP, "fd77::50"))])
     ns = c.hosts["h1"].ns

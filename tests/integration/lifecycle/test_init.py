@@ -34,6 +34,7 @@ def changes(c):
 
 
 @pytest.mark.quick
+@pytest.mark.root
 def test_each_action_has_its_effect_and_the_status_that_the_lsb_wants(init):
     c = init.c
     assert init("status") == 3
@@ -61,6 +62,7 @@ def test_each_action_has_its_effect_and_the_status_that_the_lsb_wants(init):
 
 
 @pytest.mark.parametrize("action", ["restart", "try-restart"])
+@pytest.mark.root
 def test_a_restart_moves_no_address(init, action):
     c = init.c
     assert init("start") == 0, init.said
@@ -78,6 +80,7 @@ def test_a_restart_moves_no_address(init, action):
     assert changes(c) == ["add"]
 
 
+@pytest.mark.root
 def test_what_can_not_run_is_refused_before_anything_ends(init):
     c = init.c
     assert init("start") == 0, init.said
@@ -95,6 +98,7 @@ def test_what_can_not_run_is_refused_before_anything_ends(init):
     assert init.pid() == pid and c.instance("h1")["holding"] and changes(c) == ["add"]
 
 
+@pytest.mark.root
 def test_a_reload_that_the_daemon_refuses_fails(init):
     c, socket = init.c, init.host.socket
     assert init("start") == 0, init.said
@@ -115,6 +119,7 @@ def test_svipd_is_ordered_after_valkey_as_after_redis(file, key):
     assert redis and all(word.replace("redis", "valkey") in line.split() for word in redis), line
 
 
+@pytest.mark.root
 def test_who_hangs_at_a_stop_is_killed_and_nothing_is_left(init):
     c = init.c
     slow = init.dir / "stop-or-leave"

@@ -81,6 +81,7 @@ def test_a_record_that_does_not_count_is_worthless_and_says_so(cluster, what, ex
     restart_with(cluster, lambda: what(record_of(cluster, "h1")), expect)
 
 
+@pytest.mark.root
 def test_the_record_of_another_user_is_worthless_and_replaced(make_cluster):
     c = make_cluster(lease=6.0)
     restart_with(c, lambda: os.chown(record_of(c, "h1"), 1, 1), "owned by another user")

@@ -14,7 +14,7 @@ from netns import eventually
 from routed import Subnets
 
 # svipd on the master's host starts late or stays away, and the master must stay there.
-pytestmark = [pytest.mark.auto_failover_off,
+pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off,
               pytest.mark.skipif(not shutil.which("systemd-nspawn") or not cgroups(), reason="needs systemd-nspawn and cgroup2")]
 
 VIP = "10.77.0.50"

@@ -50,7 +50,7 @@ def test_no_source_uses_the_scheduling_calls_that_musl_lacks():
 @pytest.mark.skipif(not shutil.which("musl-gcc"), reason="needs musl-gcc (Debian: musl-tools)")
 def test_real_time_priority_is_set_and_dropped_with_musl(tmp_path):
     if subprocess.run(["chrt", "--fifo", "1", "true"]).returncode != 0:
-        pytest.skip("no real-time scheduling here")
+        pytest.skip("missing privilege: real-time scheduling")
     run("musl-gcc", "-D_GNU_SOURCE", f"-I{REPO}/include", f"-I{REPO}/src", "-o", tmp_path / "test", REPO / "src/os/realtime.c",
         "-xc", "-", input=SCHEDULING)
     assert run(tmp_path / "test") == "0 1 0", "no error, SCHED_FIFO, SCHED_OTHER"

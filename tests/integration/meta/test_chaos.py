@@ -25,6 +25,7 @@ VIP = "10.77.0.50"
 
 
 @pytest.mark.ci
+@pytest.mark.usefixtures("namespaces")
 def test_a_round_of_chaos_shows_no_violation(tmp_path):
     found = chaos.one(plan.shape(SEED), SECONDS, tmp_path)
     keep = os.environ.get("SVIP_KEEP")
@@ -33,6 +34,7 @@ def test_a_round_of_chaos_shows_no_violation(tmp_path):
     assert not found, f"seed {SEED}: {found[0][1]}"
 
 
+@pytest.mark.usefixtures("namespaces")
 def test_a_second_holder_by_hand_is_found_with_its_story(tmp_path):
     shape = plan.Shape(0, 3, (), ("h1", "h2", "h3"), plan.INSTANCES[:1], 4, 1.0, 3000, "lifetime")
     path = tmp_path / "second.jsonl"
@@ -56,6 +58,7 @@ def test_a_second_holder_by_hand_is_found_with_its_story(tmp_path):
     assert any("Again: tests/chaos/run -n -s 0" in line for line in told)
 
 
+@pytest.mark.usefixtures("namespaces")
 def test_an_outage_of_the_sentinels_alone_is_judged_and_costs_nothing(tmp_path):
     shape = plan.Shape(0, 3, (), ("h1", "h2", "h3"), plan.INSTANCES[:1], 4, 2.0, 3000, "auto")
     path = tmp_path / "outage.jsonl"
@@ -514,6 +517,7 @@ def test_what_an_operators_failover_loses_is_not_held_against_svipd():
     assert Checker(story(request()[2], ordered, *ACKNOWLEDGED, CRASH, promoted_with(10))).check() == []
 
 
+@pytest.mark.usefixtures("namespaces")
 def test_a_real_request_is_recognised_and_its_loss_is_judged(tmp_path):
     """The checker knows svipd's requests by the words in its log: this fails when they change."""
     shape = plan.Shape(1, 3, (), ("h1", "h2", "h3"), plan.INSTANCES[:1], 4, 2.0, 5000, "auto", auto=True)
@@ -535,6 +539,7 @@ def test_a_requested_failover_is_told_from_a_later_one_of_the_sentinel_itself():
     assert found["selected"] - found["t"] == pytest.approx(2)
 
 
+@pytest.mark.usefixtures("namespaces")
 def test_a_round_of_chaos_without_auto_failover(tmp_path):
     found = chaos.one(plan.shape(SEED, auto=False), SECONDS, tmp_path)
     assert not found, f"seed {SEED}: {found[0][1]}"

@@ -12,7 +12,7 @@ VIPS = ("10.77.0.50", "fd77::50")
 
 
 @pytest.fixture
-def bare():
+def bare(namespaces):
     """A cluster without svipd, checked by nobody."""
     with Cluster(instances=[Instance(vips=VIPS)]) as c:
         c.up()

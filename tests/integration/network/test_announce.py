@@ -15,7 +15,7 @@ import pytest
 from cluster import Instance
 from fakesentinel import Fickle
 from netns import SO_TIMESTAMPNS, Child, eventually, from_stamp, ip, now, within
-from observer import SO_RCVBUFFORCE
+from observer import set_receive_buffer
 
 VIP, VIP6 = "10.77.0.50", "fd77::50"
 BOTH = [Instance(vips=(VIP, VIP6))]
@@ -69,7 +69,7 @@ def _read(frame, own):
 
 def _tap(child, own):
     sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))
-    sock.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 16 << 20)
+    set_receive_buffer(sock, 16 << 20)
     sock.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
     sock.bind(("eth0", 3))
     sock.setblocking(False)

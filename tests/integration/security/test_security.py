@@ -25,6 +25,7 @@ def status(pid):
 
 
 @pytest.mark.quick
+@pytest.mark.root
 def test_each_process_has_what_it_needs_and_no_more(cluster):
     found = processes(cluster.hosts["h1"])
     assert set(found) == {"svipd", "svipd-office", "svipd-scripts"}

@@ -68,6 +68,7 @@ def test_history_tells_the_changes_with_their_reasons(cluster):
 
 
 @pytest.mark.ci
+@pytest.mark.root
 def test_only_root_and_the_service_may_change_something(cluster):
     sock = cluster.hosts["h1"].socket
 
@@ -105,6 +106,7 @@ def test_monitoring_gets_a_line_and_a_status(cluster):
     assert ctl("-s", "/nonexistent/svipd.sock", "check").returncode == 3
 
 
+@pytest.mark.root
 def test_the_level_of_the_log_changes_while_it_runs(make_cluster):
     c = make_cluster(hosts=1, log_level="info", probe=False, settle=False)
     sock = c.hosts["h1"].socket
@@ -192,6 +194,7 @@ def test_client_reconfig_is_a_hint_that_moves_nothing(cluster):
 
 @pytest.mark.quick
 @pytest.mark.auto_failover_off
+@pytest.mark.root
 def test_notify_scripts_run_in_order_as_the_script_user(make_cluster):
     c = make_cluster(start=False)
     told = {}
