@@ -4,11 +4,8 @@
 
 #include <string.h>
 
-enum {
-	/* Size of an append-only file with an empty snapshot and a few writes. */
-	NEW_AOF_BYTES = 4096,
-	LAST_DELETIONS = 10,
-};
+/* The size of an append-only file with an empty snapshot and a few writes. */
+enum { NEW_AOF_BYTES = 4096 };
 
 /* Returns the hash of a replication id, or 0 for "none", which Redis reports as forty zeros. */
 static uint64_t
@@ -17,19 +14,27 @@ history_of(const char *id)
 	return id[strspn(id, "0")] == '\0' ? 0 : svip_hash(id, strlen(id)) | 1;
 }
 
+/* A client that bypasses the VIP may have written to a master before svipd first looks at it. */
+static bool
+has_loaded_nothing(const struct replication_info *info)
+{
+	bool no_keys = info->keys == 0 && info->expired == 0;
+
+	if (info->aof)
+		return no_keys && info->aof_size <= NEW_AOF_BYTES;
+	return no_keys || info->no_keys_loaded;
+}
+
 void
 dataset_read(struct dataset *d, const struct replication_info *info)
 {
 	*d = (struct dataset){ .at = { history_of(info->id), info->offset },
 		.fork = { history_of(info->previous_id), info->promoted_at },
 		.keys = info->keys,
-		.expiring = info->expiring,
-		.partly_expiring = info->partly_expiring,
 		.changes = info->changes,
-		.expired = info->expired,
 		.master = info->master,
 		.aof = info->aof,
-		.aof_size = info->aof_size,
+		.started_empty = has_loaded_nothing(info),
 		.unlinked_s = info->unlinked_s,
 		.loading = info->loading,
 		.syncing = info->syncing };
@@ -75,7 +80,8 @@ order(uint64_t a, uint64_t b)
 
 /*
  * Offsets continue across promotions, so they also rank copies of other histories. Replicas that
- * have not synchronised since their start are all at offset 0, and are ranked by their keys.
+ * have not synchronised since their start are all at offset 0, and only an empty one is known
+ * to have less.
  */
 int
 dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t history)
@@ -84,7 +90,7 @@ dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t histo
 
 	if (by_history != 0)
 		return by_history;
-	return received(a) == 0 && received(b) == 0 ? order(a->keys, b->keys)
+	return received(a) == 0 && received(b) == 0 ? order(a->keys > 0, b->keys > 0)
 	                                            : order(received(a), received(b));
 }
 
@@ -115,113 +121,26 @@ restored_its_offset(const struct dataset *master)
 	return master->fork.history != 0 && !master->aof;
 }
 
-/*
- * Estimates the master's offset without the DEL that it has sent for each expired key, also while
- * loading (RDBFLAGS_FEED_REPL). Redis counts those DELs separately from the clients' changes, but
- * does not count their bytes, so all commands are assumed to be of equal size.
- */
-static uint64_t
-offset_of_writes(const struct dataset *master)
-{
-	if (master->expired == 0 || master->at.offset < master->fork.offset)
-		return master->at.offset;
-	return master->fork.offset + (master->at.offset - master->fork.offset) /
-	                                 (master->changes + master->expired) * master->changes;
-}
-
-/* These two return the bounds of how many keys never expire. A key may have a time to live both for
- * itself and for a field, and is then counted twice. */
-static uint64_t
-lasting_at_most(const struct dataset *d)
-{
-	uint64_t expiring = d->expiring > d->partly_expiring ? d->expiring : d->partly_expiring;
-
-	return d->keys > expiring ? d->keys - expiring : 0;
-}
-
-static uint64_t
-lasting_at_least(const struct dataset *d)
-{
-	uint64_t expiring = d->expiring + d->partly_expiring;
-
-	return d->keys > expiring ? d->keys - expiring : 0;
-}
-
-/* Returns true if `has` is at most half of `of`, and `of` is not 0. */
-static bool
-lacks_most(uint64_t has, uint64_t of)
-{
-	return has <= of / 2 && has < of;
-}
-
-/*
- * Returns true if the file that the master has loaded may be newer than the replica. Offsets
- * continue when a master frees its backlog, although its history gets an unrelated id.
- */
-static bool
-may_have_deletions(const struct dataset *master, const struct dataset *replica)
-{
-	if (master->aof)
-		return master->aof_size > NEW_AOF_BYTES;
-	return restored_its_offset(master) && received(replica) != 0 &&
-	       master->fork.offset > received(replica);
-}
-
-/*
- * Returns true if the key counts prove that the master has lost data; for when offsets cannot be
- * compared. `current` means that the replica was in sync before the restart. Keys that can expire
- * prove little, because a replica keeps them until its master deletes them.
- */
-static bool
-has_more_keys(const struct dataset_restart *r, const struct dataset *replica, bool current)
-{
-	const struct dataset *master = &r->now;
-	uint64_t loaded = master->keys + master->expired;
-	uint64_t lasting = lasting_at_most(master), its = lasting_at_least(replica);
-
-	/*
-	 * Allow a margin: an append-only file has the last deletions, which the replica may lack.
-	 */
-	if (current && its > lasting + (master->aof ? LAST_DELETIONS + lasting / 100 : 0))
-		return true;
-	/*
-	 * A replica of another history may be a former master of a split. However many keys it has,
-	 * it may lack those that the master has loaded.
-	 */
-	if (!current && master->keys > 0 && r->needed.history != 0 &&
-	    replica->at.history != r->needed.history)
-		return false;
-	/*
-	 * A lagging replica still has keys that clients have deleted since. So only the loss of
-	 * most keys counts, and only if nothing suggests that they were deleted before the restart.
-	 */
-	if (r->keys_before != UINT64_MAX ? !lacks_most(loaded, r->keys_before)
-	                                 : may_have_deletions(master, replica))
-		return false;
-	/* Redis 6 drops expired keys from a snapshot without counting them. */
-	if (!master->aof && master->expiring > 0 && master->expired == 0)
-		return lacks_most(lasting, its);
-	return lacks_most(loaded, replica->keys);
-}
-
 bool
 dataset_restart_lost(const struct dataset_restart *r, const struct dataset *replica)
 {
 	const struct dataset *master = &r->now;
 	bool current = dataset_contains(replica, &r->needed);
-	/*
-	 * The restarted master itself may have emptied a replica, so being in sync is not enough.
-	 */
-	bool drained = current && r->keys_before == 0;
 	bool abandoned = r->needed.history != 0 && replica->fork.history == r->needed.history;
+	/* Offsets continue across promotions, so the snapshot may have an earlier id. */
+	bool related = dataset_reach(replica, master->fork.history) != 0 ||
+	               dataset_reach(replica, r->needed.history) != 0;
 
 	if ((replica->master && !abandoned) || replica->at.history == master->at.history ||
-	    dataset_emptied(replica, master->keys, drained))
+	    (replica->leftover && !current))
 		return false;
-	if (!restored_its_offset(master))
-		return has_more_keys(r, replica, current);
-	/* Offsets continue across promotions, so the snapshot may be of an earlier history. */
-	if (current || dataset_contains(replica, &master->fork))
-		return received(replica) > offset_of_writes(master);
-	return !dataset_contains(master, &replica->at) && has_more_keys(r, replica, false);
+	/* The restarted master itself may have emptied a replica that was in sync. */
+	if (replica->keys == 0 && !(current && r->was_empty && master->keys != 0))
+		return false;
+	if (restored_its_offset(master) && related)
+		return received(replica) > master->fork.offset;
+	if (master->started_empty && !restored_its_offset(master) && !r->was_empty)
+		return true;
+	/* Nothing shows how old its data is. A slower restart would have caused a failover, too. */
+	return current && (!master->aof || r->had_no_aof);
 }

@@ -25,15 +25,14 @@ struct dataset {
 	 * Redis was promoted at that offset, or loaded a snapshot that was taken there.
 	 */
 	struct position fork;
-	uint64_t keys, expiring;  /* all keys, and those with a time to live */
-	uint64_t partly_expiring; /* keys in which a field has a time to live */
+	uint64_t keys;
 	/* The number of changes by clients since the Redis started or last saved a snapshot. */
 	uint64_t changes;
-	/* The number of keys that have expired since the Redis started, also while loading. */
-	uint64_t expired;
-	uint64_t aof_size;
 	int unlinked_s; /* a replica's seconds without its link; INT32_MAX: since its start */
 	bool master, aof, loading, syncing;
+	bool started_empty; /* it has provably loaded nothing at its start */
+	/* It persists nothing, and has only loaded the dump of an earlier full synchronisation. */
+	bool leftover;
 };
 
 void dataset_read(struct dataset *, const struct replication_info *);
@@ -72,10 +71,14 @@ bool dataset_in_sync(const struct dataset *, const struct dataset_end *);
 struct dataset_restart {
 	struct dataset now;     /* the master's data after the restart */
 	struct position needed; /* dataset_log_needed(), as of before the restart */
-	uint64_t keys_before;   /* its keys before the restart; UINT64_MAX if unknown */
+	bool was_empty;         /* its last sample showed no key */
+	bool had_no_aof;        /* its last sample showed no working append-only file */
 };
 
-/* Returns true if the replica provably has data that the master lost in its restart. */
+/*
+ * Returns true if the replica is to replace the restarted master. Numbers of keys are never
+ * compared: a replica that lags behind deletions has more, and a few keys can hold all the data.
+ */
 bool dataset_restart_lost(const struct dataset_restart *, const struct dataset *replica);
 
 #endif

@@ -107,6 +107,7 @@ dataset_log_add(struct dataset_log *log, uint64_t epoch, const struct position *
 		retire_oldest(log, at);
 	log->sample[log->n++] = next;
 	log->changes = log->saves = 0;
+	log->no_aof = false;
 }
 
 void
@@ -155,6 +156,7 @@ dataset_log_read(
 	dataset_log_amend(log, end, written, data.keys);
 	log->changes = info->changes;
 	log->saves = info->saves;
+	log->no_aof = !info->aof || info->aof_error;
 }
 
 /* ---- what a replica needs ---- */

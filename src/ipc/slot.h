@@ -76,8 +76,6 @@ struct auto_failover {
 	/* Recent samples of the master's replication offset, on whichever node it runs. */
 	struct dataset_log positions;
 	svip_ms polled; /* when this node last sampled its own master */
-	/* The number of keys that the local master had in the last sample. */
-	uint64_t keys;
 	/* How many failovers this node has requested, for each kind of trigger. */
 	uint32_t requests[TRIGGER_KINDS];
 	/* An operator has paused auto-failover. The value is the same for all instances. */

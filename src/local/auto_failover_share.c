@@ -144,7 +144,6 @@ on_position(int s, svip_ms asked, const struct replication_info *info, enum repl
 		return;
 	loss_watch_sample(s, asked, info);
 	dataset_log_read(&a->positions, a->trigger.epoch, info, asked);
-	a->keys = info->keys;
 	records_queue(RECORD_POSITION, s, fill_position);
 	records_queue(RECORD_CHANGES, s, fill_changes);
 }

@@ -78,7 +78,7 @@ distrust(int s, const struct survey_answer *replica)
 	const struct dataset *own = &auto_failover_of(s)->restart.now;
 
 	log_warning(
-	    "%s: the local Redis has restarted with less data than the replica %s (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
+	    "%s: the local Redis has restarted with less data than the replica %s, or with data of unknown age (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
 	    context_get()->slot[s].name, svip_host_shown(&replica->host),
 	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
 	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
@@ -254,14 +254,9 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		return;
 	}
 	dataset_read(&a->restart.now, info);
-	/*
-	 * Use the samples of the master's offset only if this node has taken some itself: samples
-	 * from peers may be of a former master.
-	 */
-	a->restart.needed = a->polled != 0
-	                        ? dataset_log_needed(&a->positions, a->trigger.epoch, c->lost)
-	                        : (struct position){ 0 };
-	a->restart.keys_before = a->polled != 0 ? a->keys : UINT64_MAX;
+	a->restart.needed = dataset_log_needed(&a->positions, a->trigger.epoch, c->lost);
+	a->restart.was_empty = dataset_log_keys(&a->positions) == 0;
+	a->restart.had_no_aof = a->positions.no_aof;
 	enter(s, COMPARING);
 	former_master_check(s);
 	compare(s);

@@ -223,45 +223,38 @@ ask_master(struct surveyor *v, const struct tally *named, svip_ms now)
 
 /* ---- the replicas ---- */
 
-/*
- * A failed snapshot stops writes only if both of these settings are on
- * (writeCommandsDeniedByDiskError()).
- */
-static const char *const stop_settings[] = { "stop-writes-on-bgsave-error", "save" };
-
-/*
- * Reads a replica's stop_settings one by one, and then records whether its failed snapshot would
- * stop writes. n_read is how many have been asked for. A setting that cannot be read counts as on,
- * which is its default.
- */
-static void
-check_stop_settings(void *ctx, uint64_t n_read, const struct redisReply *reply, svip_ms asked)
-{
-	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
-	bool off = n_read > 0 && replication_reply_setting_off(reply);
-
-	if (reply == NULL)
-		return;
-	if (!off && n_read < sizeof(stop_settings) / sizeof(stop_settings[0]) &&
-	    rconn_ask(r->probe.conn, RCONN_WORDS("CONFIG", "GET", stop_settings[n_read]),
-	        check_stop_settings, n_read + 1) == 0)
-		return;
-	r->answer.disk_error = !off;
-	finish(r->of, &r->asked, true);
-}
+/* The settings that INFO lacks. Each is read once, and only if it matters. */
+enum setting { MIN_REPLICAS, SAVE, STOP_WRITES };
 
 static void on_replica_up(struct probe *);
 
-/* Stores a replica's min-replicas-to-write, which is read only once, and repeats its INFO. */
+/* Stores a setting, and repeats the replica's INFO. One that cannot be read counts as on. */
 static void
-on_replica_minimum(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+on_setting(void *ctx, uint64_t setting, const struct redisReply *reply, svip_ms asked)
 {
 	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
 
 	if (reply == NULL)
 		return;
-	r->answer.min_replicas = replication_reply_setting(reply) ?: 1;
+	r->settings_read |= 1u << setting;
+	if (setting == MIN_REPLICAS)
+		r->answer.min_replicas = replication_reply_setting(reply) ?: 1;
+	else if (replication_reply_setting_off(reply))
+		r->settings_off |= 1u << setting;
 	on_replica_up(&r->probe);
+}
+
+/* Returns true if the setting was unknown, and has now been requested. */
+static bool
+ask_setting(struct surveyed_replica *r, enum setting setting)
+{
+	static const char *const names[] = { [MIN_REPLICAS] = "min-replicas-to-write",
+		[SAVE] = "save",
+		[STOP_WRITES] = "stop-writes-on-bgsave-error" };
+
+	return (r->settings_read >> setting & 1) == 0 &&
+	       rconn_ask(r->probe.conn, RCONN_WORDS("CONFIG", "GET", names[setting]), on_setting,
+	           setting) == 0;
 }
 
 static void
@@ -269,7 +262,7 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 {
 	static struct replication_info info;
 	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
-	bool good;
+	bool good, only_loaded;
 
 	if (reply == NULL)
 		return;
@@ -283,15 +276,15 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	r->answer.priority = info.priority;
 	r->answer.rated_offset = info.rated_offset;
 	r->answer.linked = info.linked;
-	if (info.needs_replicas && r->answer.min_replicas == 0 &&
-	    rconn_ask(r->probe.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
-	        on_replica_minimum, 0) == 0)
+	only_loaded = info.unlinked_s == INT32_MAX && !info.aof && info.changes == 0 &&
+	              r->answer.data.fork.history == 0;
+	r->answer.data.leftover = only_loaded && (r->settings_off >> SAVE & 1) != 0;
+	/* A failed snapshot stops writes only with both settings on (writeCommandsDeniedByDiskError()). */
+	r->answer.disk_error = info.aof_error || (info.snapshot_error && r->settings_off == 0);
+	if ((info.needs_replicas && ask_setting(r, MIN_REPLICAS)) ||
+	    ((info.snapshot_error || only_loaded) && ask_setting(r, SAVE)) ||
+	    (info.snapshot_error && ask_setting(r, STOP_WRITES)))
 		return;
-	if (good && info.snapshot_error && !info.aof_error) {
-		check_stop_settings(ctx, 0, reply, asked);
-		return;
-	}
-	r->answer.disk_error = info.aof_error;
 	finish(r->of, &r->asked, good);
 }
 

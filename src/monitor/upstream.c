@@ -176,8 +176,7 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
 		return true;
 	/* A master that has begun from nothing may have lost what this replica still has. */
-	if (its.fork.offset == 0 && dataset_reach(&its, own->at.history) == 0 &&
-	    its.keys * 2 < own->keys)
+	if (its.fork.offset == 0 && dataset_reach(&its, own->at.history) == 0 && own->keys > 0)
 		return false;
 	return has_turn(&u->repair, f, clock_ms());
 }

@@ -131,16 +131,6 @@ count(struct span text, const char *ends, const char *name)
 	return find(text, ends, name, &value) && reply_number(value, INT64_MAX, &n) ? n : 0;
 }
 
-/*
- * Returns the count `what` from a keyspace line such as "db0:keys=12,expires=0,avg_ttl=0", or 0 for
- * any other INFO field.
- */
-static uint64_t
-in_database(struct span name, struct span list, const char *what)
-{
-	return reply_begins(name, "db") ? count(list, LIST, what) : 0;
-}
-
 /* Reads the fields that only a plain INFO has. */
 static void
 server_fields(struct span info, struct span run_id, struct replication_info *out)
@@ -151,8 +141,11 @@ server_fields(struct span info, struct span run_id, struct replication_info *out
 	svip_clean(run_id.at, run_id.len, out->run_id, sizeof(out->run_id));
 	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
 		out->uptime_s = (int)n;
-	out->expired =
-	    count(info, INFO, "expired_keys") + count(info, INFO, "rdb_last_load_keys_expired");
+	out->expired = count(info, INFO, "rdb_last_load_keys_expired");
+	out->no_keys_loaded = out->expired == 0 &&
+	                      find(info, INFO, "rdb_last_load_keys_loaded", &value) &&
+	                      reply_is(value, "0");
+	out->expired += count(info, INFO, "expired_keys");
 	/*
 	 * Add the expired hash fields, which Redis 7.4 and Valkey 9 report under different names.
 	 */
@@ -234,10 +227,8 @@ replication_reply_info(const struct redisReply *r, struct replication_info *out)
 	optional_fields(info, out);
 	process_fields(info, out);
 	while (next_field(&info, INFO, &name, &value)) {
-		out->keys += in_database(name, value, "keys");
-		out->expiring += in_database(name, value, "expires");
-		out->partly_expiring += in_database(name, value, "subexpiry") +
-		                        in_database(name, value, "keys_with_volatile_items");
+		if (reply_begins(name, "db")) /* as in "db0:keys=12,expires=0,avg_ttl=0" */
+			out->keys += count(value, LIST, "keys");
 		if (is_replica(name) && replica(value, &one))
 			add_replica(out, one, is_snapshot_channel(value), &stand_ins);
 	}

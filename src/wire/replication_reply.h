@@ -51,8 +51,8 @@ struct replication_info {
 	 */
 	bool snapshot_error;
 	uint64_t aof_size;
-	uint64_t keys, expiring;  /* totals of all databases: keys, and keys with a TTL */
-	uint64_t partly_expiring; /* keys with a field that has a time to live */
+	uint64_t keys;       /* in all databases */
+	bool no_keys_loaded; /* no snapshot with a key was loaded; reported since Redis 7.0 */
 	/*
 	 * Keys that have expired since Redis started, including while it loaded a snapshot. Each
 	 * expired hash field counts as one, because it may have been the last of its key.

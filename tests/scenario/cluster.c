@@ -241,6 +241,12 @@ persist(int h, enum disk disk)
 	world->redis[h].save_ms = disk == EMPTY ? 0 : HOUR_MS;
 }
 
+void
+aof_on_a(void)
+{
+	persist(A, AOF);
+}
+
 enum disk
 disk_of(int h)
 {

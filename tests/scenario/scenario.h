@@ -199,6 +199,7 @@ const char *state_file(int host, const char *ending);
 
 /* Sets its persistence. The default is SNAPSHOT, taken hourly and at a shutdown. */
 void persist(int host, enum disk);
+void aof_on_a(void); /* for .before */
 /* Returns what it would load. Even without persistence, a full resynchronisation leaves a dump. */
 enum disk disk_of(int host);
 /* Writes keys on a master. They expire no sooner than those that were written before. */

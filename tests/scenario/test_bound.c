@@ -39,7 +39,7 @@ STORY(a_replica_that_reloads_its_data_is_passed_over)
 
 SWEEP_BY(a_master_that_has_deleted_keys_is_trusted_after_a_restart_from_its_aof, 0, 3000, 3000)
 {
-	start();
+	start(.before = aof_on_a);
 	world->client[0].workload = DELETES;
 	lock_out(B, true);
 	lock_out(C, true);

@@ -50,7 +50,7 @@ STORY(sentinel_alone_lets_an_empty_master_wipe_the_replicas)
 
 SWEEP(a_master_that_returns_with_all_its_data_loses_nothing, 0, 900)
 {
-	start();
+	start(.before = aof_on_a);
 	restart_a(at, AOF);
 	run(3000);
 	CHECK(lost_writes() == 0 && healthy());
@@ -119,7 +119,7 @@ STORY(a_restart_that_svipd_has_missed_is_noticed_by_the_uptime)
 /* The check ends while Redis' next answer to ROLE is still on its way. */
 STORY(a_successor_resumes_writes_as_soon_as_it_has_checked_a_young_master)
 {
-	start();
+	start(.before = aof_on_a);
 	restart_a(10, AOF);
 	run(3000);
 	CHECK(holder() == A);
@@ -264,25 +264,6 @@ STORY(a_drained_queue_is_not_refilled_from_a_stale_replica_after_a_reboot)
 	CHECK(holder() == A && lost_writes() == 0);
 }
 
-/* An append-only file has no offset, so that of the snapshot proves nothing. */
-STORY(an_old_snapshot_does_not_replace_the_append_only_files_of_the_replicas)
-{
-	start();
-	persist(B, AOF);
-	persist(C, AOF);
-	tell_redis(A, "SAVE");
-	run(30000);
-	for (int host = A; host <= C; host++)
-		power_off(host);
-	power_on(B, AOF);
-	power_on(C, AOF);
-	run(3000);
-	power_on(A, SNAPSHOT);
-	expect(3000, DISTRUSTED);
-	run(30000);
-	BETWEEN(lost_writes(), 0, 150);
-}
-
 /* Loading is no trigger here, and the regular ROLE comes only every 20 s. */
 SWEEP_BY(a_master_is_checked_as_soon_as_it_has_loaded_whatever_the_lease, 0, 15000, 5000)
 {
@@ -294,4 +275,75 @@ SWEEP_BY(a_master_is_checked_as_soon_as_it_has_loaded_whatever_the_lease, 0, 150
 	expect(1100, DISTRUSTED);
 	run(10000);
 	BETWEEN(lost_writes(), 0, 10);
+}
+
+STORY(a_replica_that_lags_behind_deletions_does_not_replace_a_complete_master)
+{
+	start(.workload = DELETES);
+	persist(A, AOF);
+	world->redis[B].lag_ms = world->redis[C].lag_ms = 600;
+	run(2000);
+	world->replication_cut[B] = world->replication_cut[C] = true;
+	restart_a(100, AOF);
+	run(3000);
+	never(DISTRUSTED);
+	CHECK(holder() == A && lost_writes() == 0);
+}
+
+/* The master has freed its backlog, so its snapshot has no offset. */
+STORY(expired_keys_on_a_stale_replica_are_not_lost_data)
+{
+	start(.conf = "handover-on-stop = off");
+	world->redis[A].backlog_ttl_s = 3;
+	add_expiring_keys(A, 20000, 6000);
+	run(1000);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(20000);
+	shut_down(A);
+	run(8000);
+	power_on(A, SNAPSHOT);
+	run(20000);
+	CHECK(holder() == A && lost_writes() == 0);
+}
+
+/* at 1: the replicas are behind, too. */
+SWEEP_BY(an_empty_master_is_replaced_although_a_client_has_written_to_it, 0, 1, 1)
+{
+	start(.ttl_ms = 3600000, .workload = IDLES);
+	write_directly(A);
+	world->client[1].eager = true;
+	world->client[1].workload = SESSIONS;
+	world->client[1].ttl_ms = 3600000;
+	world->replication_cut[B] = world->replication_cut[C] = at;
+	run(3000);
+	restart_a(100, EMPTY);
+	expect(3000, "host.[BC] takes the VIP");
+	CHECK(fake_redis_last(&world->redis[master()])->keys >= 1000);
+}
+
+STORY(an_append_only_file_that_was_turned_off_is_not_trusted)
+{
+	start(.workload = UPDATES);
+	fake_persistence_stop_aof(&world->redis[A]);
+	run(3000);
+	restart_a(100, AOF);
+	run(8000);
+	CHECK(holder() != A && healthy() && lost_writes() == 0);
+}
+
+/* at 1: the replicas take snapshots, so their dumps are meant to be loaded. */
+SWEEP_BY(the_dump_of_a_full_synchronisation_does_not_refill_a_cache, 0, 1, 1)
+{
+	start();
+	for (int host = A; host <= C; host++) {
+		persist(host, at == 1 && host != A ? SNAPSHOT : EMPTY);
+		power_off(host);
+	}
+	power_on(B, SNAPSHOT);
+	power_on(C, SNAPSHOT);
+	run(3000);
+	power_on(A, EMPTY);
+	run(20000);
+	CHECK(count(FAILOVER) == at && healthy());
 }

@@ -129,7 +129,9 @@ offsets_say_nothing_while_the_master_takes_writes(void **state)
 static void
 anything_is_better_than_a_master_that_came_back_empty(void **state)
 {
-	static const struct dataset_restart empty = { { .at = { B, 0 } }, { A, 800 }, 9 };
+	static const struct dataset_restart empty = {
+		.now = { .at = { B, 0 }, .started_empty = true }, .needed = { A, 800 }
+	};
 
 	EXPECT((f.restart = &empty, has(0, A, 10), has(1, A, 20)), PLAN_GO, "");
 	assert_int_equal(p.target, 1);

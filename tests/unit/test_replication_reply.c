@@ -408,7 +408,7 @@ a_plain_info_tells_what_a_redis_has(void **state)
 	assert_true(info.aof_error && !info.snapshot_error);
 	assert_true(info.aof && info.aof_size == 88 && info.priority == 10);
 	assert_true(info.offset == 17 && info.rated_offset == 16);
-	assert_true(info.keys == 9 && info.expiring == 3 && info.expired == 5);
+	assert_true(info.keys == 9 && info.expired == 5);
 	resp_free(reply);
 }
 
@@ -435,12 +435,13 @@ the_error_of_a_disabled_append_only_file_is_ignored(void **state)
 }
 
 static void
-fields_with_a_time_to_live_are_counted(void **state)
+loaded_and_expired_keys_are_counted(void **state)
 {
-	assert_int_equal(
-	    info_with("db0:keys=9,expires=1,avg_ttl=0,subexpiry=4")->partly_expiring, 4);
-	assert_int_equal(
-	    info_with("db0:keys=9,expires=1,keys_with_volatile_items=5")->partly_expiring, 5);
+	assert_true(info_with("rdb_last_load_keys_loaded:0\r\nexpired_keys:1")->no_keys_loaded);
+	assert_false(info_with("rdb_last_load_keys_loaded:0\r\nrdb_last_load_keys_expired:1")
+	                 ->no_keys_loaded);
+	assert_false(info_with("rdb_last_load_keys_loaded:10")->no_keys_loaded);
+	assert_false(info_with("expired_keys:0")->no_keys_loaded);
 	assert_int_equal(info_with("expired_subkeys:7\r\nexpired_keys:1")->expired, 8);
 	assert_int_equal(info_with("expired_keys:1\r\nexpired_fields:6")->expired, 7);
 }
@@ -738,7 +739,7 @@ main(void)
 		cmocka_unit_test(dead_replicas_never_displace_live_ones),
 		cmocka_unit_test(a_plain_info_tells_what_a_redis_has),
 		cmocka_unit_test(the_error_of_a_disabled_append_only_file_is_ignored),
-		cmocka_unit_test(fields_with_a_time_to_live_are_counted),
+		cmocka_unit_test(loaded_and_expired_keys_are_counted),
 		cmocka_unit_test(a_setting_is_off_only_if_redis_says_so),
 		cmocka_unit_test(verdicts_are_read),
 		cmocka_unit_test(who_still_loads_says_so),
