@@ -10,6 +10,7 @@
 #include "local/address.h"
 #include "local/max_loss_watch.h"
 #include "node/context.h"
+#include "node/host_names.h"
 #include "node/movers.h"
 #include "os/clock.h"
 #include "redis/redis_server.h"
@@ -66,21 +67,19 @@ failover_facts_subject(int s, bool force)
 	const struct context *d = context_get();
 	const struct core *c = &d->core;
 	struct max_loss_master m = max_loss_watch_master(s);
-	const struct view *v = &c->inst[s].view[m.sentinel];
-	bool dead = force && m.down;
-	bool orphan = !dead && orphan_is_master(c, d->set, &d->slot[s], s, clock_ms());
+	bool other = !c->conf.observe && !is_confirmed(s);
+	bool dead = other && force && m.down;
+	bool orphan = other && !dead && orphan_is_master(c, d->set, &d->slot[s], s, clock_ms());
 
-	if ((!dead && !orphan) || c->conf.observe || is_confirmed(s))
-		return (struct failover_subject){ .cause.kind = TRIGGER_NONE };
 	/*
 	 * Mark Sentinel's own failover as overdue, so that a forced handover does not wait for it.
 	 */
 	return (struct failover_subject){ .cause = { .epoch = m.epoch,
-		                              .master = v->master,
+		                              .master = c->inst[s].view[m.sentinel].master,
 		                              .alive = m.alive,
 		                              .due = dead ? SVIP_LONG_AGO : SVIP_NEVER },
 		.host = c->master[m.sentinel][s],
-		.remote = !v->me,
+		.remote = (dead || orphan) && !m.local,
 		.orphan = orphan };
 }
 
@@ -98,92 +97,88 @@ read_local_redis(int s, struct handover_master *m)
 	m->may_demote = d->slot[s].trouble->demote_error[0] == '\0';
 }
 
-/* Reads the facts about the local master, for a handover by an operator or when svipd stops. */
+/* Reads what a replica needs to replace the master. `alive` is that master's last sign of life. */
 static void
-read_own_master(int s, svip_ms now, struct handover_facts *f)
+read_data(int s, svip_ms alive, svip_ms now, struct handover_master *m)
 {
-	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	struct handover_master *m = &f->master;
-	struct svip_addr addr;
+	const struct slot *slot = &context_get()->slot[s];
+	const struct auto_failover *a = &slot->auto_failover;
+	const struct dataset_sample *last = dataset_log_last(&a->positions);
 
-	m->confirmations = core_confirmations(&d->core, s, now, &m->epoch);
-	m->named = m->confirmations >= f->majority && !d->core.conf.observe;
-	if (m->holds)
-		m->epoch = in->hold_epoch;
-	m->needed =
-	    dataset_log_needed(&d->slot[s].auto_failover.positions, m->epoch, SVIP_LONG_AGO);
-	if (d->slot[s].auto_failover.restarted) {
-		m->restart = &d->slot[s].auto_failover.restart;
+	if (last != NULL && a->positions.epoch == m->epoch)
+		alive = max_ms(alive, last->at);
+	m->end =
+	    (struct dataset_end){ dataset_log_within(&a->positions, m->epoch, SVIP_LONG_AGO, 0),
+		    dataset_log_keys(&a->positions), now - (last != NULL ? last->at : alive) };
+	/* That position is from before all of this master's writes. So a master that is loading
+	 * them is worth waiting for. */
+	if (a->promoted.epoch == m->epoch && a->promoted.at >= alive - DATASET_LAG_MS &&
+	    !slot->redis_loading)
+		m->promoted = a->promoted.position;
+	m->released = max_loss_watch_released(s) && trigger_overdue(&a->trigger, now);
+	if (m->restart != NULL) {
 		m->needed = m->restart->needed;
+		return;
 	}
-	for (int k = 0; k < f->n_sentinels; k++) {
-		f->usable[k] = failover_facts_names_me(s, k, m->epoch, now) && !in->view[k].down;
-		f->local[k] = svip_host_addr(&f->sentinel[k], &addr) && vip_local_on(&addr) != 0;
-	}
+	m->needed = dataset_log_needed(&a->positions, m->epoch, alive);
+	m->tolerated = max_loss_needed(&a->positions, m->epoch, alive, max_loss_watch_bound(s));
 }
 
-/*
- * Reads the facts about the master in subject->cause. Used for an automatic failover, and for a
- * handover of a master that is down or has lost its svipd.
- */
+/* Returns true if the Sentinel runs on the master's host. Either may be known by name. */
+static bool
+is_beside_master(const struct failover_subject *subject, struct svip_host sentinel)
+{
+	struct svip_host master = subject->host;
+	struct svip_addr addr;
+
+	(void)host_names_resolve(&sentinel);
+	if (!subject->remote)
+		return svip_host_addr(&sentinel, &addr) && vip_local_on(&addr) != 0;
+	(void)host_names_resolve(&master);
+	return strcmp(sentinel.name, master.name) == 0;
+}
+
+/* Reads the facts about the master in subject->cause, whoever wants it replaced. */
 static void
-read_suspect(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
+read_master(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
 {
 	const struct context *d = context_get();
 	const struct auto_failover *a = &d->slot[s].auto_failover;
 	const struct trigger *t = &subject->cause;
 	struct handover_master *m = &f->master;
-	svip_ms alive = t->alive;
-	/* It was a replica again before the Sentinels named it, so it has taken no write. */
-	bool unused = t->kind == TRIGGER_REDIS_REPLICA && !t->held && t->suspect == t->named &&
-	              !d->set->take_at_promotion;
 	int soon = 0;
 
-	m->epoch = t->epoch;
+	m->epoch = m->holds && t->kind == TRIGGER_NONE ? d->core.inst[s].hold_epoch : t->epoch;
 	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&a->trigger, now);
-	m->needed = dataset_log_needed(&a->positions, t->epoch, t->alive);
-	if (a->positions.epoch == t->epoch && a->positions.n > 0)
-		alive = max_ms(alive, a->positions.sample[a->positions.n - 1].at);
-	m->end = (struct dataset_end){ dataset_log_within(
-		                           &a->positions, t->epoch, SVIP_LONG_AGO, 0),
-		dataset_log_keys(&a->positions),
-		now - (a->positions.n > 0 ? a->positions.sample[a->positions.n - 1].at : alive) };
 	/* A Redis that listens again is loading, even if it is too busy to say so. */
 	m->loading = m->may_return && !subject->remote && !d->slot[s].redis_refused;
 	m->aof = !redis_server_volatile(d->redis, s);
 	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS &&
 	              (subject->remote || redis_server_persists(d->redis, s));
-	/* That position is from before all of this master's writes. So a master that is loading
-	 * them is worth waiting for. */
-	if (a->promoted.epoch == t->epoch && (unused || a->promoted.at >= alive - DATASET_LAG_MS) &&
-	    !d->slot[s].redis_loading)
-		m->promoted = a->promoted.position;
-	m->released = max_loss_watch_released(s) && trigger_overdue(&a->trigger, now);
-	if (t->kind != TRIGGER_REDIS_RESTARTED)
-		m->tolerated =
-		    max_loss_needed(&a->positions, t->epoch, t->alive, max_loss_watch_bound(s));
-	if (t->kind == TRIGGER_REDIS_RESTARTED) {
+	if (a->restarted && !subject->remote)
 		m->restart = &a->restart;
-		m->needed = a->restart.needed;
-	}
+	read_data(s, t->alive, now, m);
+	/* It was a replica again before the Sentinels named it, so it has taken no write. */
+	if (t->kind == TRIGGER_REDIS_REPLICA && !t->held && t->suspect == t->named &&
+	    !d->set->take_at_promotion && a->promoted.epoch == t->epoch)
+		m->promoted = a->promoted.position;
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct view *v = &d->core.inst[s].view[k];
-		/*
-		 * Only auto-failover polls faster, so an operator's request accepts any valid view.
-		 */
-		bool valid =
-		    t->kind == TRIGGER_NONE && core_fresh(&d->core, &d->core.inst[s], v, now);
-		bool names = trigger_may_ask(t, v, valid ? v->asked : now);
+		/* Only auto-failover polls faster, so a handover accepts any fresh view. */
+		bool names = core_fresh(&d->core, &d->core.inst[s], v, now) &&
+		             (t->kind == TRIGGER_NONE || now - v->asked <= TRIGGER_RECENT_MS) &&
+		             v->epoch == m->epoch &&
+		             (subject->remote ? v->master == t->master : v->me) &&
+		             (!v->down || trigger_overdue(t, now));
 		struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
 
 		m->confirmations += names;
 		soon += names && ping.waiting_ms > 0 &&
 		        ping.waiting_ms + TRIGGER_MARGIN_MS + STEERING_MS > ping.down_after_ms;
 		f->usable[k] = names && is_ready(s, k) && (t->hung >> k & 1) == 0;
-		f->local[k] = strcmp(f->sentinel[k].name, subject->host.name) == 0;
+		f->local[k] = is_beside_master(subject, f->sentinel[k]);
 	}
-	m->named = m->confirmations >= f->majority;
+	m->named = m->confirmations >= f->majority && !d->core.conf.observe;
 	f->sentinel_soon = 2 * soon > m->confirmations && !trigger_overdue(t, now);
 }
 
@@ -292,10 +287,7 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 	f->master.link_limit_ms = seen.link_limit_ms;
 	if (!subject->remote)
 		read_local_redis(s, &f->master);
-	if (subject->host.port == 0)
-		read_own_master(s, now, f);
-	else
-		read_suspect(s, subject, now, f);
+	read_master(s, subject, now, f);
 	f->master.follows_itself = h->opt.demoted && follows_itself(s, &h->info.upstream);
 	f->failover = failover_progress(s, h->n_lines == 0 ? f->master.epoch : h->epoch,
 	    subject->cause.kind != TRIGGER_NONE ? subject->cause.hung : 0);

@@ -174,3 +174,57 @@ SWEEP_BY(a_replica_whose_host_was_off_only_briefly_is_promoted, 0, 1, 1)
 	expect(45000, "host.C takes the VIP");
 	never("replica-priority 100 -> 0");
 }
+
+static void
+use_aof_and_diskless_loads(void)
+{
+	for (int host = A; host <= C; host++) {
+		persist(host, AOF);
+		world->redis[host].diskless = true;
+		world->redis[host].transfer_ms = 5000;
+	}
+}
+
+/* C has the greater offset, but a load that broke off has emptied it. */
+SWEEP_BY(a_forced_handover_passes_over_an_emptied_replica, 0, 5, 1)
+{
+	start(.before = use_aof_and_diskless_loads, .seed = at / 3);
+	run(60000);
+	lock_out(B, true);
+	run(2000);
+	lock_out(C, true);
+	overflow_backlog(A);
+	lock_out(C, false);
+	expect(9000, "redis.C drops its data");
+	lock_out(C, true);
+	run(2000);
+	if (at % 3 == 0)
+		crash_redis(A);
+	else if (at % 3 == 1)
+		freeze_redis(A, true);
+	else
+		power_off(A);
+	run(5000);
+	SAYS(svipctl_handover(at % 3 == 2 ? B : A, "force"), SUCCESS);
+	CHECK(master() == B);
+}
+
+STORY(a_stop_promotes_no_emptied_replica)
+{
+	start(.before = use_aof_and_diskless_loads);
+	world->client[0].workload = IDLES;
+	run(3000);
+	lock_out(B, true);
+	lock_out(C, true);
+	world->redis[A].backlog_bytes = 16384; /* so small that hello messages overflow it */
+	run(120000);
+	lock_out(B, false);
+	lock_out(C, false);
+	expect(9000, "redis.? drops its data");
+	expect(1000, "redis.? drops its data");
+	crash_redis(A);
+	run(200);
+	stop_svipd(A);
+	expect(15000, "svipd.A exits");
+	never(FAILOVER);
+}
