@@ -185,12 +185,13 @@ pause_could_stall(const struct survey *survey)
 /*
  * Returns true if the replicas may be paused to speed up the failover. With a dead master and
  * take-at = promotion they are not, because the pause would delay the promotion and thus the VIP.
+ * A leader that sees the master down needs an INFO of the last 5 s, which the pause could withhold.
  */
 static bool
 may_hasten(const struct handover *h, const struct handover_facts *f)
 {
-	return !last.plan.needs_refresh && !(h->opt.dead && f->takes_early) &&
-	       !pause_could_stall(f->survey);
+	return !last.plan.needs_refresh && !last.facts.seen_down &&
+	       !(h->opt.dead && f->takes_early) && !pause_could_stall(f->survey);
 }
 
 /* Returns true if that Sentinel will probably promote the replica on its own host. */

@@ -228,3 +228,17 @@ STORY(a_stop_promotes_no_emptied_replica)
 	expect(15000, "svipd.A exits");
 	never(FAILOVER);
 }
+
+/* Only Sentinel B sees the master down, so it sends its replica an INFO only every 10 s. */
+SWEEP_BY(a_forced_handover_lets_the_leader_refresh_the_best_replica, 0, 9000, 3000)
+{
+	start();
+	svipctl(A, "auto-failover pause");
+	world->sentinel[C].down_after_ms = 90000;
+	lock_out(C, true);
+	run(5000);
+	power_off(A);
+	run(35000 + at);
+	SAYS(svipctl_handover(B, "force"), SUCCESS);
+	CHECK(master() == B);
+}
