@@ -108,7 +108,7 @@ put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_cas
 	r->dead_end |= r->outside && f->vip_blind;
 	if (r->outside)
 		r->unfit = "it is not in `nodes`";
-	r->steerable = r->unsteerable == NULL && !r->hidden;
+	r->steerable = r->unsteerable == NULL && !r->hidden && !r->outside;
 }
 
 /* ---- a replica's data ---- */

@@ -208,3 +208,14 @@ STORY(a_restarted_master_waits_for_another_failover_that_is_in_tilt)
 	never("no failover has replaced");
 	CHECK(healthy() && lost_writes() == 0);
 }
+
+STORY(a_replica_without_svipd_is_not_waited_for_to_be_steered)
+{
+	start(.hosts = 4, .no_svipd = 1 << D, .no_sentinel = 1 << D);
+	world->redis[D].priority = 200;
+	run(12000);
+	world->replication_cut[B] = world->replication_cut[C] = true;
+	run(100);
+	crash_redis(A);
+	expect(8000, "host.[BC] takes the VIP");
+}
