@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "conf/change.h"
@@ -212,6 +213,8 @@ active_config_put(struct settings *new)
 {
 	struct context *d = context_get();
 	struct settings *old = d->set;
+	/* An instance whose addresses change keeps its samples, by which max-data-loss judges. */
+	struct dataset_log *kept = calloc((size_t) new->n_instances + 1, sizeof(*kept));
 	int rc;
 
 	CORE_EACH(i, &d->core) {
@@ -221,8 +224,13 @@ active_config_put(struct settings *new)
 	/* Remove the addresses now, not at the end of the loop iteration as usual. */
 	vip_confirm();
 	CORE_EACH(i, &d->core) {
-		if (active_config_ends(i, new))
-			take_away(d, i);
+		const struct set_instance *next = change_find(new, d->slot[i].conf->id);
+
+		if (!active_config_ends(i, new))
+			continue;
+		if (next != NULL && kept != NULL)
+			kept[next - new->instance] = d->slot[i].auto_failover.positions;
+		take_away(d, i);
 	}
 	d->set = new;
 	active_config_tell_io();
@@ -230,12 +238,17 @@ active_config_put(struct settings *new)
 	active_config_tell_core();
 	for (int i = 0; i < new->n_instances; i++) {
 		const struct set_instance *conf = &new->instance[i];
+		int s;
 
 		if (core_find(&d->core, conf->id, i) != -1)
 			continue;
 		log_notice("%s: new in the configuration", conf->name);
-		active_config_add(core_add(&d->core, conf->id, clock_ms()), conf);
+		s = core_add(&d->core, conf->id, clock_ms());
+		active_config_add(s, conf);
+		if (kept != NULL)
+			d->slot[s].auto_failover.positions = kept[i];
 	}
+	free(kept);
 	rc = fence_make();
 	if (rc != 0)
 		log_error("nftables: %s; the rules are unchanged", strerror(-rc));

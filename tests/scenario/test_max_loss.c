@@ -594,3 +594,17 @@ SWEEP_BY(writes_that_a_forced_handover_has_discarded_block_nobody, 1000, 9000, 8
 	run(5000);
 	CHECK(is_blocked(C));
 }
+
+STORY(a_reload_that_changes_the_interface_keeps_the_samples)
+{
+	start(.conf = "max-data-loss = 20s");
+	lock_out(B, true);
+	lock_out(C, true);
+	run(15000);
+	for (int host = A; host <= C; host++)
+		rewire(host, "lo");
+	run(15000);
+	power_off(A);
+	run(45000);
+	never(PROMOTION);
+}
