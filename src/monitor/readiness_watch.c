@@ -281,7 +281,7 @@ finish(int s, svip_ms now)
 		facts = survey_read(s, SURVEY_PERIODIC, NULL);
 		if (facts != NULL && facts->resolving && !late)
 			return false;
-		if (facts != NULL)
+		if (facts != NULL && facts->master != NULL) /* a view may have expired just now */
 			judge(s, facts, now);
 	}
 	survey_end(s, SURVEY_PERIODIC);
