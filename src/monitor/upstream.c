@@ -40,7 +40,7 @@ static struct upstream {
 		uint64_t epoch;
 		int sentinel; /* one that reports that master */
 		bool demotes;
-		bool elsewhere; /* it follows no Redis that Sentinel lists as a replica */
+		bool elsewhere; /* it follows a working replica, or a Redis outside the cluster */
 		bool asked;     /* INFO has been sent to the local Redis in this attempt */
 		svip_ms since, began, attempt_ms;
 		svip_ms slot_free; /* since when no replica is seen in a full resynchronisation */
@@ -67,10 +67,9 @@ note_upstream(int s)
 	 * that was hanging may also obey the order of an earlier failover, and miss the last one.
 	 */
 	if (now->upstream != u->follows)
-		u->origin = now->run_id == u->run_id && (now->upstream != u->former || u->sampled)
-		                ? ORIGIN_OPERATOR
-		                : ORIGIN_UNKNOWN;
-	if (now->upstream == u->named)
+		u->origin = now->run_id == u->run_id ? ORIGIN_OPERATOR : ORIGIN_UNKNOWN;
+	if (now->upstream == u->named ||
+	    (now->upstream == u->former && now->upstream != u->follows && !u->sampled))
 		u->origin = ORIGIN_SENTINEL;
 	u->sampled |= now->asked > u->named_at;
 	u->run_id = now->run_id;
@@ -114,9 +113,12 @@ is_astray(int s, svip_ms now)
 	return last->upstream != 0 && u->origin != ORIGIN_OPERATOR;
 }
 
-/* Returns true if some Sentinel lists the host as a replica, as it does every former master. */
+/*
+ * Returns true if some Sentinel lists the host as a replica that is down, or is still a master. A
+ * working replica may be seeding the local Redis.
+ */
 static bool
-is_listed(const struct survey *f, struct svip_host host, bool *resolving)
+is_defunct(const struct survey *f, struct svip_host host, bool *resolving)
 {
 	*resolving |= !host_names_resolve(&host);
 	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
@@ -124,7 +126,8 @@ is_listed(const struct survey *f, struct svip_host host, bool *resolving)
 			struct svip_host listed = s->replica[i].host;
 
 			*resolving |= !host_names_resolve(&listed);
-			if (svip_host_same(&listed, &host))
+			if (svip_host_same(&listed, &host) &&
+			    (s->replica[i].down || s->replica[i].master))
 				return true;
 		}
 	}
@@ -165,7 +168,7 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	bool resolving = false;
 	struct dataset its;
 
-	if (u->origin == ORIGIN_UNKNOWN && !is_listed(f, local->upstream, &resolving)) {
+	if (u->origin == ORIGIN_UNKNOWN && !is_defunct(f, local->upstream, &resolving)) {
 		u->repair.elsewhere = !resolving && u->repair.attempt_ms == ATTEMPT_MAX_MS;
 		return false;
 	}
@@ -210,7 +213,7 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 			    d->slot[s].name, text_host(host), (unsigned long long)local->offset);
 		else
 			log_notice(
-			    "%s: the local Redis still follows the former master %s: pointing it at %s",
+			    "%s: the local Redis still follows %s, which is no longer the master or is down: pointing it at %s",
 			    d->slot[s].name, text_host(&local->upstream), text_host(host));
 		(void)redis_server_demote(d->redis, s, host);
 	}

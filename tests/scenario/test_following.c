@@ -151,3 +151,20 @@ STORY(a_replica_that_crashed_right_after_following_one_master_follows_the_next)
 	run(25000);
 	CHECK(world->redis[C].master == A);
 }
+
+/* at 0: redis.conf names the other replica; 1: the operator does, and svipd is then restarted. */
+SWEEP_BY(a_replica_that_is_seeded_from_another_is_left_alone, 0, 1, 1)
+{
+	start();
+	if (at == 0) {
+		crash_redis(C);
+		world->redis[C].file.master = B;
+		start_redis(C, EMPTY, 0);
+	} else {
+		tell_redis(C, "REPLICAOF 10.0.0.12 6379");
+		kill_svipd(C);
+		start_svipd(C);
+	}
+	run(25000);
+	never(REPOINT);
+}

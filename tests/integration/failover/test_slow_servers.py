@@ -37,7 +37,7 @@ def test_a_replica_that_was_loading_follows_the_new_master(make_cluster):
     c.kill_redis("h1")
     eventually(lambda: info(c, "h3")["loading"] == "0", "h3 has loaded")
     eventually(lambda: info(c, "h3")["master_host"] == c.address("h2"), "h3 follows h2")
-    assert "still follows the former master" in c.hosts["h3"].log()
+    assert "which is no longer the master" in c.hosts["h3"].log()
 
 
 @pytest.mark.ci
