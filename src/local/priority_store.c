@@ -119,9 +119,10 @@ load(const char *path)
 		return;
 	}
 	while ((line = strsep(&at, "\n")) != NULL) {
-		if (line[0] != '\0' && (!priority_file_parse(line, version, &e) ||
-		                           !priority_store_put(e.name, &e.record)))
-			damaged++;
+		if (!priority_file_parse(line, version, &e))
+			damaged += line[0] != '\0';
+		else if (e.record.epoch != PRIORITY_NOTED)
+			damaged += !priority_store_put(e.name, &e.record);
 	}
 	if (damaged > 0)
 		log_warning(

@@ -5,6 +5,8 @@
  */
 #include "steering.h"
 
+#include <errno.h>
+
 #include "ipc/tally.h"
 #include "max_loss_watch.h"
 #include "node/context.h"
@@ -32,7 +34,6 @@ static struct target {
 	 * changed and did not restore.
 	 */
 	bool begun;
-	bool wanted;  /* a temporary priority is wanted */
 	bool changed; /* a change of replica-priority was logged, but not yet its end */
 	/* svipd no longer tends a block, and has warned of that. */
 	bool warned;
@@ -82,7 +83,8 @@ log_result(int s, enum priority_result result, int value, const char *text)
 		t->changed = false;
 		log_notice("%s: replica-priority %d -> %d: restored", name,
 		    priority_value(&p->record), p->record.old);
-		context_get()->slot[s].priority_in_file |= p->record.in_file;
+	} else if (done && p->step == PRIORITY_SAVE) {
+		context_get()->slot[s].priority_in_file = true;
 	} else if (done && p->step == PRIORITY_COMPARE && value != priority_value(&p->record)) {
 		if (p->overridden)
 			log_warning(
@@ -93,43 +95,29 @@ log_result(int s, enum priority_result result, int value, const char *text)
 			    name, value, p->record.old);
 		t->changed = false;
 	}
-	if (done || result == PRIORITY_LOST || p->step == PRIORITY_NOTE ||
-	    (p->step == PRIORITY_RECORD && p->record.blocks))
+	if (done || result == PRIORITY_LOST || (p->step == PRIORITY_RECORD && p->record.blocks))
 		return;
 	if (result == PRIORITY_FAILED &&
-	    (p->step == PRIORITY_TRY_SAVE ||
-	        ((p->step == PRIORITY_SAVE || p->step == PRIORITY_PERSIST) && !p->record.in_file)))
+	    (p->step == PRIORITY_TRY_SAVE || (p->step == PRIORITY_SAVE && !p->record.in_file)))
 		return;
 	if (p->step > PRIORITY_RAISED)
 		log_seldom(&t->limit, COMPLAIN_MS, "%s: cannot %s replica-priority %d yet: %s",
 		    name, p->step == PRIORITY_SAVE ? "save" : "restore", p->record.old, text);
 	else
-		log_seldom(&t->limit, COMPLAIN_MS, "%s: cannot %s replica-priority: %s", name,
-		    p->step == PRIORITY_PERSIST ? "save" : "change", text);
-}
-
-/* Takes over a change of priority that an earlier svipd process has made, if there is one. */
-static void
-take_over(int s)
-{
-	target[s].changed = priority_recorded(&target[s].priority);
-	if (priority_blocks(&target[s].priority))
-		max_loss_watch_resume(s);
+		log_seldom(
+		    &t->limit, COMPLAIN_MS, "%s: cannot change replica-priority: %s", name, text);
 }
 
 static void
 finish(int s, enum priority_result result, int value, const char *text)
 {
 	struct priority *p = &target[s].priority;
-	bool noted = p->step == PRIORITY_NOTE, inherited = p->inherited;
 
+	/* Sentinel may have saved the temporary priority before the disk became full. */
+	p->record.in_file |= p->step == PRIORITY_SAVE && strstr(text, strerror(ENOSPC)) != NULL;
 	log_result(s, result, value, text);
 	priority_done(p, result, value, clock_ms());
-	if (inherited)
-		take_over(s);
-	/* Regular readings of many instances must not each cause a pass over all of them. */
-	if (!noted || target[s].wanted)
-		wake(0);
+	wake(0);
 }
 
 static void
@@ -188,13 +176,11 @@ perform(int s, enum priority_step step)
 	case PRIORITY_IDENTIFY:
 		return sample_request(s, clock_ms(), on_info);
 	case PRIORITY_TRY_SAVE:
-	case PRIORITY_PERSIST:
 	case PRIORITY_SAVE:
 		return redis_server_rewrite(redis, s, on_config);
 	case PRIORITY_RECORD:
 		record(s);
 		break;
-	case PRIORITY_NOTE:
 	case PRIORITY_VERIFY:
 	case PRIORITY_CHECK:
 	case PRIORITY_COMPARE:
@@ -224,8 +210,7 @@ gather(int s, svip_ms now)
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
 	const struct target *t = &target[s];
-	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING,
-		.bounded = max_loss_watch_bound(s) != 0 };
+	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
 	uint64_t own = sample_of(s)->run_id;
 	bool unknown = own == 0 && t->priority.step <= PRIORITY_IDENTIFY;
 	struct tally named;
@@ -262,7 +247,9 @@ begin(int s, svip_ms now)
 	if (left == NULL)
 		return;
 	priority_resume(&target[s].priority, left, now);
-	take_over(s);
+	target[s].changed = true;
+	if (left->blocks)
+		max_loss_watch_resume(s);
 }
 
 /*
@@ -275,20 +262,17 @@ advance(int s, svip_ms now)
 	const struct context *d = context_get();
 	struct target *t = &target[s];
 	const char *name = d->slot[s].name;
-	struct priority_record stored;
-	struct priority_facts f;
+	struct priority_facts f = gather(s, now);
 
-	f = gather(s, now);
-	t->wanted = f.requested || f.block;
 	if (f.requested && !f.failing && sample_of(s)->run_id != 0)
 		relink_check(s, f.request_epoch);
 	if (perform(s, priority_next(&t->priority, &f, now)) != 0)
 		finish(s, PRIORITY_LOST, 0, "");
-	if (priority_to_store(&t->priority, &stored))
-		(void)priority_store_put(name, &stored);
+	if (priority_recorded(&t->priority))
+		(void)priority_store_put(name, &t->priority.record);
 	else
 		priority_store_remove(name);
-	return f.requested || priority_active(&t->priority) || f.bounded;
+	return f.requested || priority_active(&t->priority) || max_loss_watch_bound(s) != 0;
 }
 
 static void
@@ -426,8 +410,6 @@ steering_forget(int s)
 		    "%s: replica-priority may be left at %d until this instance is configured again; it was %d; to restore it now, %s",
 		    context_get()->slot[s].name, priority_value(&p->record), p->record.old,
 		    restore_text(p));
-	else if (p->own > 0 && !p->inherited)
-		priority_store_remove(context_get()->slot[s].name);
 	target[s] = (struct target){ .begun = false };
 	steering_share_forget(s);
 	max_loss_watch_forget(s);
@@ -438,6 +420,8 @@ steering_connection(int s)
 {
 	priority_reconnected(&target[s].priority);
 	max_loss_watch_connection(s);
+	if (priority_blocks(&target[s].priority))
+		wake(0);
 }
 
 void
@@ -454,7 +438,7 @@ steering_idle(void)
 	CORE_EACH(s, &context_get()->core) {
 		const struct priority *p = &target[s].priority;
 
-		if ((p->busy && p->step != PRIORITY_NOTE) ||
+		if (p->busy ||
 		    (priority_active(p) && !priority_blocks(p) && p->retry <= clock_ms()))
 			return false;
 	}

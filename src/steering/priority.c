@@ -8,10 +8,6 @@
 void
 priority_resume(struct priority *p, const struct priority_record *record, svip_ms now)
 {
-	if (record->epoch == PRIORITY_NOTED && !record->blocks) {
-		*p = (struct priority){ .own = record->old, .inherited = true };
-		return;
-	}
 	*p = (struct priority){
 		.step = PRIORITY_RAISED, .record = *record, .raised = now, .requested = now
 	};
@@ -20,22 +16,13 @@ priority_resume(struct priority *p, const struct priority_record *record, svip_m
 bool
 priority_active(const struct priority *p)
 {
-	return p->step > PRIORITY_NOTE;
+	return p->step != PRIORITY_IDLE;
 }
 
 bool
 priority_recorded(const struct priority *p)
 {
 	return p->step >= PRIORITY_RECORD;
-}
-
-bool
-priority_to_store(const struct priority *p, struct priority_record *r)
-{
-	*r = priority_recorded(p)
-	         ? p->record
-	         : (struct priority_record){ .old = p->own, .epoch = PRIORITY_NOTED };
-	return r->old > 0;
 }
 
 int
@@ -55,6 +42,8 @@ void
 priority_reconnected(struct priority *p)
 {
 	p->confirmed = false;
+	if (priority_blocks(p))
+		p->raised = SVIP_LONG_AGO;
 }
 
 static bool
@@ -97,7 +86,7 @@ tend_unsaved(struct priority *p, const struct priority_facts *f, bool block)
 		p->step = PRIORITY_COMPARE;
 	if (p->step != PRIORITY_SAVE || !block || p->own <= 0)
 		return;
-	p->record = (struct priority_record){ p->own, f->epoch, .in_file = true, .blocks = true };
+	p->record = (struct priority_record){ p->own, f->epoch, p->record.in_file, .blocks = true };
 	p->step = PRIORITY_RECORD;
 	p->raised = 0;
 }
@@ -106,14 +95,11 @@ tend_unsaved(struct priority *p, const struct priority_facts *f, bool block)
 static void
 begin(struct priority *p, const struct priority_facts *f, bool steer, bool block, svip_ms now)
 {
-	if (!p->inherited && now >= p->retry && (block || (steer && !p->spent))) {
+	if (now >= p->retry && (block || (steer && !p->spent))) {
 		p->step = PRIORITY_IDENTIFY;
 		p->record.epoch = block ? f->epoch : f->request_epoch;
 		p->record.blocks = block;
 		p->raised = 0;
-	} else if ((p->inherited || f->bounded) && !f->stopping && now >= p->note_at) {
-		p->step = PRIORITY_NOTE;
-		p->record.epoch = f->epoch;
 	}
 }
 
@@ -128,12 +114,6 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
 	else
 		p->spent = false;
 	p->overridden &= f->block;
-	/*
-	 * Drop the note, so that a priority 0 that the operator sets later is not taken for a
-	 * block.
-	 */
-	if (!p->inherited && (!f->bounded || f->stopping))
-		p->own = 0;
 	if (p->busy)
 		return PRIORITY_IDLE;
 	if (p->step != PRIORITY_IDLE && p->record.blocks)
@@ -158,37 +138,17 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
  * operator's, and is left alone.
  */
 static enum priority_step
-follow_check(struct priority *p, int value, svip_ms now)
+follow_check(struct priority *p, int value)
 {
 	bool confirmed = p->confirmed;
 
 	p->confirmed = value == PRIORITY_BLOCKED;
 	if (value == PRIORITY_BLOCKED)
-		return confirmed && now < p->persist_at ? PRIORITY_RAISED : PRIORITY_PERSIST;
+		return PRIORITY_RAISED;
 	if (value == p->record.old && !confirmed)
 		return PRIORITY_RAISE;
 	p->overridden = true;
 	return PRIORITY_COMPARE;
-}
-
-static enum priority_step
-follow_note(struct priority *p, enum priority_result result, int value, svip_ms now)
-{
-	bool inherited = p->inherited;
-
-	p->note_at = now + (result == PRIORITY_DENIED ? PRIORITY_SELDOM_MS
-	                       : inherited            ? PRIORITY_RETRY_MS
-	                                              : PRIORITY_NOTE_MS);
-	if (result != PRIORITY_DONE)
-		return PRIORITY_IDLE;
-	p->inherited = false;
-	if (inherited && value == PRIORITY_BLOCKED) {
-		p->record.old = p->own;
-		p->record.blocks = true;
-		return PRIORITY_RAISED;
-	}
-	p->own = value;
-	return PRIORITY_IDLE;
 }
 
 /*
@@ -196,17 +156,16 @@ follow_note(struct priority *p, enum priority_result result, int value, svip_ms 
  * delays it.
  */
 static enum priority_step
-follow(struct priority *p, enum priority_result result, int value, svip_ms now)
+follow(struct priority *p, enum priority_result result, int value)
 {
 	bool done = result == PRIORITY_DONE;
 
 	switch (p->step) {
-	case PRIORITY_NOTE:
-		return follow_note(p, result, value, now);
 	case PRIORITY_IDENTIFY:
 		p->record.old = value;
-		return done && value > priority_value(&p->record) ? PRIORITY_TRY_SAVE
-		                                                  : PRIORITY_IDLE;
+		if (!done || value <= priority_value(&p->record))
+			return PRIORITY_IDLE;
+		return p->record.blocks ? PRIORITY_RECORD : PRIORITY_TRY_SAVE;
 	case PRIORITY_TRY_SAVE:
 		/*
 		 * Go on even if Redis cannot write redis.conf: Sentinel's CONFIG REWRITE then fails
@@ -225,15 +184,7 @@ follow(struct priority *p, enum priority_result result, int value, svip_ms now)
 		       : result == PRIORITY_LOST ? PRIORITY_COMPARE
 		                                 : PRIORITY_IDLE;
 	case PRIORITY_CHECK:
-		return done ? follow_check(p, value, now) : PRIORITY_RAISED;
-	case PRIORITY_PERSIST:
-		/*
-		 * A failed CONFIG REWRITE is not urgent: if Redis restarts, PRIORITY_CHECK finds
-		 * the old priority, and 0 is set again.
-		 */
-		p->record.in_file |= done;
-		p->persist_at = done ? SVIP_NEVER : now + PRIORITY_SELDOM_MS;
-		return PRIORITY_RAISED;
+		return done ? follow_check(p, value) : PRIORITY_RAISED;
 	case PRIORITY_COMPARE:
 		if (done)
 			p->own = value == priority_value(&p->record) ? p->record.old : value;
@@ -251,9 +202,8 @@ follow(struct priority *p, enum priority_result result, int value, svip_ms now)
 		 * After a failure, read the priority again: Redis may have restarted with the
 		 * temporary value from redis.conf.
 		 */
-		p->unsaved = result == PRIORITY_FAILED && p->record.in_file;
-		return done || (result == PRIORITY_FAILED && !p->record.in_file) ? PRIORITY_IDLE
-		                                                                 : PRIORITY_COMPARE;
+		p->unsaved = !done && (result != PRIORITY_FAILED || p->record.in_file);
+		return p->unsaved ? PRIORITY_COMPARE : PRIORITY_IDLE;
 	case PRIORITY_IDLE:
 	case PRIORITY_RAISED:
 		break;
@@ -264,9 +214,8 @@ follow(struct priority *p, enum priority_result result, int value, svip_ms now)
 void
 priority_done(struct priority *p, enum priority_result result, int value, svip_ms now)
 {
-	enum priority_step next = follow(p, result, value, now);
-	bool finished =
-	    (p->step == PRIORITY_SAVE || p->step == PRIORITY_NOTE) && next == PRIORITY_IDLE;
+	enum priority_step next = follow(p, result, value);
+	bool finished = p->step == PRIORITY_SAVE && next == PRIORITY_IDLE;
 	bool refused = result == PRIORITY_DENIED || result == PRIORITY_FAILED;
 
 	if (refused && p->step == PRIORITY_RAISE)

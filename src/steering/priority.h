@@ -10,12 +10,9 @@
  * record is therefore on the disk before RAISE, and stays until SAVE has succeeded. A process that
  * finds a record resumes at RAISED: from there on every step can be repeated.
  *
- * A block has no time limit, and must outlast a restart of Redis. It is therefore written to
- * redis.conf (PERSIST), and read back regularly (CHECK). A request to steer ends it.
- *
- * A full disk must not prevent a block. So while max-data-loss is set, the operator's priority is
- * read (NOTE) and stored in advance, and a block goes on even if RECORD fails. A process that finds
- * such a note, and priority 0, continues the block.
+ * A block has no time limit. It skips TRY_SAVE, because CONFIG REWRITE would erase what the operator
+ * has just put into redis.conf. So the priority is read back regularly (CHECK), and set again after
+ * a restart of Redis. A block goes on even if RECORD fails, and a request to steer ends it.
  */
 #ifndef STEERING_PRIORITY_H
 #define STEERING_PRIORITY_H
@@ -35,17 +32,13 @@ enum {
 	/* Priority 1 stays for at most this long. Sentinel normally chooses within a second. */
 	PRIORITY_LIMIT_MS = 60000,
 	PRIORITY_RETRY_MS = 250,
-	PRIORITY_NOTE_MS = 1000,   /* the interval for reading the operator's priority */
 	PRIORITY_RECORD_MS = 1000, /* a block waits this long for a disk that has stalled */
-	/* The retry delay for a NOTE or PERSIST, which Redis may refuse for good. */
-	PRIORITY_SELDOM_MS = 30000,
 	/* The retry delay after Redis has refused a step, or the disk has failed. */
 	PRIORITY_REFUSED_MS = 5000,
 };
 
 enum priority_step {
 	PRIORITY_IDLE,
-	PRIORITY_NOTE,     /* CONFIG GET; yields the priority */
 	PRIORITY_IDENTIFY, /* INFO; yields a replica's priority, or -1 for a master */
 	PRIORITY_TRY_SAVE, /* CONFIG REWRITE, to learn whether it is allowed */
 	/*
@@ -55,9 +48,8 @@ enum priority_step {
 	PRIORITY_RECORD,
 	/* CONFIG GET; yields the priority, which may have changed during the disk write. */
 	PRIORITY_VERIFY,
-	PRIORITY_RAISE,   /* CONFIG SET to priority_value() */
-	PRIORITY_CHECK,   /* CONFIG GET; yields the priority */
-	PRIORITY_PERSIST, /* CONFIG REWRITE */
+	PRIORITY_RAISE, /* CONFIG SET to priority_value() */
+	PRIORITY_CHECK, /* CONFIG GET; yields the priority */
 	PRIORITY_RAISED,
 	PRIORITY_COMPARE, /* CONFIG GET; yields the priority */
 	PRIORITY_RESTORE, /* CONFIG SET to the old value */
@@ -70,9 +62,6 @@ enum priority_result {
 	PRIORITY_DENIED, /* by an ACL, or the command is renamed */
 	PRIORITY_FAILED, /* any other error */
 };
-
-/* The epoch of a record that is only a note of the operator's priority. */
-#define PRIORITY_NOTED UINT64_MAX
 
 /* What is stored on disk, so that the old replica-priority can be restored after a crash. */
 struct priority_record {
@@ -96,12 +85,9 @@ struct priority {
 	bool confirmed;
 	/* Somebody else has changed the priority while svipd wanted it to be 0. */
 	bool overridden;
-	int own; /* the operator's priority as last read; 0 also if no note is wanted */
-	/* `own` is the note of an earlier process, and Redis has not been asked yet. */
-	bool inherited;
-	bool unsaved;    /* SAVE has failed, so redis.conf still has a temporary value */
+	int own;         /* the operator's priority, as COMPARE has found it */
+	bool unsaved;    /* SAVE has failed, so redis.conf may have a temporary value */
 	svip_ms entered; /* when the last step ended */
-	svip_ms note_at, persist_at; /* when these steps are next due */
 };
 
 struct priority_facts {
@@ -113,7 +99,6 @@ struct priority_facts {
 	bool stopping;          /* svipd is stopping */
 	/* max-data-loss calls for priority 0. That priority stays when svipd stops. */
 	bool block;
-	bool bounded; /* max-data-loss is set */
 };
 
 /*
@@ -139,7 +124,5 @@ bool priority_blocks(const struct priority *);
 bool priority_active(const struct priority *);
 /* Returns true if a change of the priority needs its record on the disk now. */
 bool priority_recorded(const struct priority *);
-/* Gets what belongs on the disk now: that record, or a note. Returns false if nothing does. */
-bool priority_to_store(const struct priority *, struct priority_record *);
 
 #endif

@@ -10,13 +10,15 @@
  * Version 2 has `steered` or `blocked` before the name. It is written only while there is a block.
  * svipd 0.4.0 cannot end one: it warns of this version, and leaves the file for a later upgrade.
  *
- * A note (priority.h) is a `steered` record with the greatest epoch. 0.4.0 and 0.5.0 find nothing
- * to restore for it, and remove it, so it cannot become outdated during a downgrade.
+ * svipd 0.6.0 also noted the operator's priority, as a `steered` record with the epoch
+ * PRIORITY_NOTED. There is nothing to restore for such a record.
  */
 #ifndef STEERING_PRIORITY_FILE_H
 #define STEERING_PRIORITY_FILE_H
 
 #include "priority.h"
+
+#define PRIORITY_NOTED UINT64_MAX
 
 /* The maximum sizes of the first line and of any other line, including the NUL. */
 enum { PRIORITY_FILE_HEADER_MAX = 48, PRIORITY_FILE_LINE_MAX = SVIP_NAME_MAX + 56 };

@@ -26,16 +26,13 @@ mend_replication(void)
 static bool
 is_blocked(int host)
 {
-	return world->redis[host].priority == 0 && world->redis[host].file.priority == 0;
+	return world->redis[host].priority == 0;
 }
 
-/* Tests whether the state file has more than a note of the operator's priority. */
 static bool
 is_recorded(int host)
 {
-	const char *file = state_file(host, ".priorities");
-
-	return file != NULL && !story_contains(file, " 18446744073709551615 memory mymaster");
+	return state_file(host, ".priorities") != NULL;
 }
 
 static bool
@@ -183,8 +180,8 @@ STORY(status_promises_no_failover_only_while_the_sentinels_show_priority_0)
 	SAYS(svipctl_status(A), "!would be no failover");
 }
 
-/* at 0: nothing more happens; 1: svipd crashes; 2: svipd is stopped; 3: the host reboots. */
-SWEEP_BY(a_full_disk_neither_prevents_a_block_nor_makes_it_permanent, 0, 3, 1)
+/* at 0: nothing more happens; 1: the host reboots. */
+SWEEP_BY(a_full_disk_neither_prevents_a_block_nor_makes_it_permanent, 0, 1, 1)
 {
 	start(.conf = BOUND);
 	tell_redis(B, "CONFIG SET replica-priority 1");
@@ -196,9 +193,9 @@ SWEEP_BY(a_full_disk_neither_prevents_a_block_nor_makes_it_permanent, 0, 3, 1)
 	fall_behind(12000);
 	power_off(A);
 	if (at != 0) {
-		(at == 1 ? kill_svipd : at == 2 ? stop_svipd : power_off)(B);
+		power_off(B);
 		run(5000);
-		at == 3 ? power_on(B, SNAPSHOT) : start_svipd(B);
+		power_on(B, SNAPSHOT);
 	}
 	run(45000);
 	never(PROMOTION);
@@ -222,12 +219,37 @@ SWEEP_BY(the_operators_priority_0_is_not_taken_for_a_block, 0, 1, 1)
 		expect(3000, "svipd.B exits");
 	}
 	tell_redis(B, "CONFIG SET replica-priority 0");
-	run(2000);
 	if (at == 1)
 		kill_svipd(B);
 	start_svipd(B);
 	run(10000);
 	never(STEER);
+}
+
+STORY(a_block_does_not_erase_an_edit_of_redis_conf)
+{
+	start(.conf = BOUND);
+	lock_out(B, true);
+	world->redis[B].file.new_password = true;
+	run(12000);
+	CHECK(is_blocked(B));
+	restart_redis(B, 0);
+	run(12000);
+	CHECK(is_restored(B) && missing_writes(B) < 10);
+}
+
+/* at 1: the disk is full when the block ends. */
+SWEEP_BY(the_end_of_a_block_clears_a_0_that_others_have_saved, 0, 1, 1)
+{
+	start(.conf = BOUND);
+	fall_behind(12000);
+	tell_redis(B, "CONFIG REWRITE");
+	fill_disk(B, at == 1);
+	mend_replication();
+	run(5000);
+	fill_disk(B, false);
+	run(12000);
+	CHECK(is_restored(B));
 }
 
 STORY(a_stop_keeps_the_block_and_logs_the_command_that_lifts_it)
