@@ -482,6 +482,8 @@ libnode_a_SOURCES = \
 	%D%/node/movers.h \
 	%D%/node/notify.c \
 	%D%/node/notify.h \
+	%D%/node/permit.c \
+	%D%/node/permit.h \
 	%D%/node/records.c \
 	%D%/node/records.h \
 	%D%/node/script_runs.c \

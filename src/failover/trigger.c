@@ -586,6 +586,8 @@ veto(struct trigger *t, const struct core *c, const struct instance *in,
 	t->due = sentinel_is_due(t, c, in, f, now) ? min_ms(t->due, now) : SVIP_NEVER;
 	if (f->paused)
 		return "auto-failover is paused";
+	if (f->may_be_paused && now - t->named < TIMING_NO_REPLY_MS)
+		return "no peer has said yet whether auto-failover is paused";
 	if (t->node != -1 && t->node != c->conf.self && c->peer[t->node].observe)
 		return "the master's node only observes";
 	if (t->kind == TRIGGER_HOST_DOWN && c->conf.hold_on_quorum_loss)

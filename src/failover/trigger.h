@@ -96,6 +96,7 @@ void trigger_probed(struct trigger_probe *, enum trigger_reach, svip_ms began);
 struct trigger_facts {
 	svip_ms after_ms, expedite_ms; /* the settings auto-failover-after and expedite-failover */
 	bool paused;
+	bool may_be_paused; /* svipd has just started, and no peer has said so yet */
 	/* max-data-loss is set, so Sentinel may have given up for lack of a replica to promote. */
 	bool bounded;
 	bool busy; /* a failover or a handover of this master is under way */

@@ -11,15 +11,8 @@
 #include "redis/redis_server.h"
 #include "sample.h"
 
-/* Keys of heartbeat extension fields (doc/PROTOCOL.md). */
-#define KEY_PAUSE 0x7376697070617573u   /* "svippaus" */
+/* The key of a heartbeat extension field (doc/PROTOCOL.md). */
 #define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */
-
-/*
- * The cluster-wide pause switch: the lowest bit is set if auto-failover is paused, and the other
- * bits count changes. All nodes adopt the greatest value that they receive.
- */
-static uint64_t pause_word;
 
 struct auto_failover *
 auto_failover_of(int s)
@@ -31,47 +24,6 @@ auto_failover_of(int s)
 	return a;
 }
 
-bool
-auto_failover_paused(void)
-{
-	return (pause_word & 1) != 0;
-}
-
-bool
-auto_failover_active(void)
-{
-	const struct settings *set = context_get()->set;
-
-	return set->auto_failover && !set->observe && set->n_nodes > 1 && !auto_failover_paused();
-}
-
-static void
-adopt_pause(uint64_t word)
-{
-	bool was = auto_failover_paused();
-
-	pause_word = word;
-	if (was != auto_failover_paused())
-		log_notice("auto-failover is %s", auto_failover_paused() ? "paused" : "resumed");
-	CORE_EACH(s, &context_get()->core) {
-		auto_failover_of(s)->paused = auto_failover_paused();
-		if (!auto_failover_paused())
-			auto_failover_of(s)->trigger.futile = 0;
-	}
-}
-
-void
-auto_failover_pause(bool pause)
-{
-	/*
-	 * Count by the wall clock, so that this change also wins over earlier ones that a restarted
-	 * node has not heard of yet.
-	 */
-	uint64_t wall = (uint64_t)max_ms(clock_wall_us() / 1000, 0), next = (pause_word >> 1) + 1;
-
-	adopt_pause((wall > next ? wall : next) << 1 | pause);
-}
-
 void
 auto_failover_say(struct heartbeat *hb)
 {
@@ -79,8 +31,6 @@ auto_failover_say(struct heartbeat *hb)
 	static unsigned turn;
 	svip_ms now = clock_ms();
 
-	if (pause_word != 0)
-		(void)hb_say(hb, KEY_PAUSE, pause_word);
 	for (int k = 0; k < d->core.end && d->set->auto_failover; k++, turn++) {
 		int s = (int)(turn % (unsigned)d->core.end);
 		const struct trigger *t = &d->slot[s].auto_failover.trigger;
@@ -222,8 +172,6 @@ auto_failover_heard(int node, const struct heartbeat *hb)
 			clock_ms() };
 		int s;
 
-		if (key == KEY_PAUSE && value > pause_word)
-			adopt_pause(value);
 		if (r.kind == TRIGGER_NONE || r.kind >= TRIGGER_KINDS)
 			continue;
 		s = core_find(c, key ^ KEY_REQUEST, 0);

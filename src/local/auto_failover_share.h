@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The state of auto-failover that nodes exchange: the pause switch, the master's replication
+ * The state of auto-failover that nodes exchange: the master's replication
  * offset, and which node has requested a failover.
  */
 #ifndef LOCAL_AUTO_FAILOVER_SHARE_H
@@ -10,12 +10,6 @@
 
 /* Returns the instance's auto-failover state, which is initialised on first use. */
 struct auto_failover *auto_failover_of(int instance);
-
-bool auto_failover_paused(void);
-/* Returns true if auto-failover is on and not paused, `observe` is off, and there are peers. */
-bool auto_failover_active(void);
-/* Pauses or resumes auto-failover on all nodes; the next heartbeat tells the peers. */
-void auto_failover_pause(bool);
 
 /*
  * If the master is local and a poll is due, reads its replication offset and sends it to the peers.

@@ -5,6 +5,7 @@
 #include "auto_failover_share.h"
 #include "loss_watch.h"
 #include "node/context.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "pause.h"
@@ -35,7 +36,7 @@ on_pause(int s, svip_ms ms)
 
 	if (ms <= 0)
 		pause_end(s, PAUSE_SENTINEL);
-	else if (d->set->hold_writes && pause_for(s, PAUSE_SENTINEL, ms) != 0)
+	else if (permit_allows(PERMIT_HOLD_WRITES) && pause_for(s, PAUSE_SENTINEL, ms) != 0)
 		log_warning(
 		    "%s: writes are not paused for the failover: the local Redis is not connected",
 		    d->slot[s].name);

@@ -6,6 +6,7 @@
 #include "max_loss_watch.h"
 
 #include "node/context.h"
+#include "node/permit.h"
 #include "node/records.h"
 #include "node/steering_share.h"
 #include "os/clock.h"
@@ -32,11 +33,7 @@ static void (*on_change)(void);
 svip_ms
 max_loss_watch_bound(int s)
 {
-	const struct context *d = context_get();
-
-	return d->set->auto_failover && !d->set->observe && d->set->n_nodes > 1
-	           ? d->slot[s].conf->max_loss_ms
-	           : 0;
+	return permit_allows(PERMIT_BLOCK) ? context_get()->slot[s].conf->max_loss_ms : 0;
 }
 
 struct max_loss_master

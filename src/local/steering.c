@@ -11,6 +11,7 @@
 #include "max_loss_watch.h"
 #include "node/context.h"
 #include "node/ipc_server.h"
+#include "node/permit.h"
 #include "node/steering_share.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -343,7 +344,7 @@ steering_tick(void)
 			begin(s, now);
 		warn_of_block(s);
 	}
-	if (d->set->observe)
+	if (!permit_allows(PERMIT_REQUESTED))
 		return;
 	ev_timer_stop(d->loop, &timer);
 	CORE_EACH(s, &d->core) {

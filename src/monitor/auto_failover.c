@@ -20,6 +20,7 @@
 #include "node/host_names.h"
 #include "node/movers.h"
 #include "node/notify.h"
+#include "node/permit.h"
 #include "node/track.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -199,7 +200,8 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 
 	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
 		.expedite_ms = d->set->expedite_ms,
-		.paused = auto_failover_paused(),
+		.paused = !permit_allows(PERMIT_AUTOMATIC),
+		.may_be_paused = !permit_pause_known(),
 		.bounded = d->slot[s].conf->max_loss_ms != 0 || max_loss_watch_released(s),
 		.busy = failover_busy(s, &a->trigger),
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
@@ -353,7 +355,7 @@ auto_failover_tick(void)
 	CORE_EACH(s, &d->core) {
 		struct auto_failover *a = auto_failover_of(s);
 
-		a->paused = auto_failover_paused();
+		a->paused = permit_paused();
 		a->no_aof = redis_server_volatile(d->redis, s);
 		if (d->set->auto_failover)
 			continue;
@@ -381,7 +383,7 @@ auto_failover_refused(int s)
 {
 	const struct context *d = context_get();
 
-	if (!auto_failover_active() || d->set->expedite_ms == 0 || !context_holds(s))
+	if (!permit_allows(PERMIT_AUTOMATIC) || d->set->expedite_ms == 0 || !context_holds(s))
 		return;
 	events_post(.kind = EV_GONE, .instance = s);
 	log_warning(

@@ -9,6 +9,7 @@
 
 #include "failover/handover.h"
 #include "node/context.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/rconn.h"
@@ -169,7 +170,8 @@ cancellation_reset_outdated(int s, int k, svip_ms now)
 	if ((replaces != 0) != (led_epoch[k][s] != 0))
 		led_epoch[k][s] = replaces != 0 ? in->view[k].epoch : 0;
 	overtaken = in->view[k].epoch > led_epoch[k][s];
-	if (replaces == 0 || !d->set->auto_failover || !in->role_master || now < next_reset[s])
+	if (replaces == 0 || !permit_allows(PERMIT_AUTOMATIC) || !in->role_master ||
+	    now < next_reset[s])
 		return;
 	for (int j = 0; j < d->set->n_sentinels; j++) {
 		const struct view *v = &in->view[j];
@@ -279,7 +281,7 @@ cancellation_tick(void)
 	int s = core_after(&d->core, -1);
 	svip_ms now = clock_ms();
 
-	if (s == -1 || d->set->observe || d->set->n_nodes == 1 ||
+	if (s == -1 || !permit_allows(PERMIT_REQUESTED) || d->set->n_nodes == 1 ||
 	    !(d->set->auto_failover || d->set->handover_on_stop || d->set->expedite_ms > 0))
 		return;
 	for (int k = 0; k < d->set->n_sentinels; k++) {

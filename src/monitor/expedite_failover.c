@@ -11,6 +11,7 @@
 #include "failover_progress.h"
 #include "node/context.h"
 #include "node/events.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/sentinel.h"
@@ -92,7 +93,7 @@ expedite_failover_refused(int s, bool refused)
 	 * Do nothing with auto-failover: expedite-failover then only sets the delay of the trigger
 	 * redis-down.
 	 */
-	if (d->set->auto_failover || d->set->expedite_ms == 0 ||
+	if (!permit_allows(PERMIT_EXPEDITE) ||
 	    !expedite_tried(&expedite[s], refused, d->set->expedite_ms, now) || !context_holds(s))
 		return;
 	if (failover_progress_elected(s) ||

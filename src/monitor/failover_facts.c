@@ -12,6 +12,7 @@
 #include "node/context.h"
 #include "node/host_names.h"
 #include "node/movers.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
@@ -52,7 +53,7 @@ is_confirmed(int s)
 	const struct core *c = &context_get()->core;
 
 	return core_confirmations(c, s, clock_ms(), &(uint64_t){ 0 }) >= core_majority(c) &&
-	       !c->conf.observe;
+	       permit_allows(PERMIT_REQUESTED);
 }
 
 bool
@@ -67,7 +68,7 @@ failover_facts_subject(int s, bool force)
 	const struct context *d = context_get();
 	const struct core *c = &d->core;
 	struct max_loss_master m = max_loss_watch_master(s);
-	bool other = !c->conf.observe && !is_confirmed(s);
+	bool other = permit_allows(PERMIT_REQUESTED) && !is_confirmed(s);
 	bool dead = other && force && m.down;
 	bool orphan = other && !dead && orphan_is_master(c, d->set, &d->slot[s], s, clock_ms());
 
@@ -178,7 +179,7 @@ read_master(int s, const struct failover_subject *subject, svip_ms now, struct h
 		f->usable[k] = names && is_ready(s, k) && (t->hung >> k & 1) == 0;
 		f->local[k] = is_beside_master(subject, f->sentinel[k]);
 	}
-	m->named = m->confirmations >= f->majority && !d->core.conf.observe;
+	m->named = m->confirmations >= f->majority && permit_allows(PERMIT_REQUESTED);
 	f->sentinel_soon = 2 * soon > m->confirmations && !trigger_overdue(t, now);
 }
 

@@ -17,6 +17,7 @@
 #include "node/context.h"
 #include "node/events.h"
 #include "node/host_names.h"
+#include "node/permit.h"
 #include "node/records.h"
 #include "os/clock.h"
 #include "os/crypto.h"
@@ -209,7 +210,7 @@ failover_followup_heard(const struct heartbeat *hb)
 	struct records_reader r = { 0 };
 	struct watch *w;
 
-	if (context_get()->set->observe)
+	if (!permit_allows(PERMIT_REQUESTED))
 		return;
 	while (records_next(&r, hb, RECORD_REQUEST)) {
 		if (followup_heard(followup_of(r.instance), &r.record.request, clock_ms()))
@@ -438,11 +439,10 @@ failover_followup_replied(int s, bool accepted)
 void
 failover_followup_view(int s, int k)
 {
-	const struct context *d = context_get();
 	svip_ms now = clock_ms();
 	bool busy;
 
-	if (d->set->observe)
+	if (!permit_allows(PERMIT_REQUESTED))
 		return;
 	cancellation_reset_outdated(s, k, now);
 	busy = tend_request(s, now);

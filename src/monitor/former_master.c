@@ -9,6 +9,7 @@
 #include "local/max_loss_watch.h"
 #include "local/pause.h"
 #include "node/context.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
@@ -59,7 +60,7 @@ consult(int s, struct auto_failover *a, svip_ms now)
 		.request = followed ? &none : &a->trigger.last };
 	unsigned actions = a->guard.until != 0 ? GUARD_RESUME : 0;
 
-	if (!auto_failover_active() && !facts.pending) {
+	if (!permit_allows(PERMIT_AUTOMATIC) && !facts.pending) {
 		a->guard =
 		    (struct write_guard){ .was_replica = a->guard.was_replica || facts.replica };
 		return actions;
@@ -78,7 +79,7 @@ former_master_check(int s)
 	svip_ms now = clock_ms();
 	unsigned actions = consult(s, a, now);
 
-	if ((actions & GUARD_PAUSE) != 0 && d->set->hold_writes) {
+	if ((actions & GUARD_PAUSE) != 0 && permit_allows(PERMIT_HOLD_WRITES)) {
 		(void)pause_for(s, PAUSE_GUARD, a->guard.until - now);
 		if (a->guard.reason != before && !failover_pauses(s))
 			log_notice("%s: pausing writes: %s", d->slot[s].name,

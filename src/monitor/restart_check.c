@@ -12,6 +12,7 @@
 #include "node/context.h"
 #include "node/events.h"
 #include "node/move_log.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
@@ -182,7 +183,7 @@ tend_stale(int s, svip_ms now)
 		check[s].hopeful = now;
 	/* A failover of Sentinel's own may have to outlast a TILT. */
 	if (now - check[s].since < (failover_progress_under_way(s) ? 2 * STALE_MS : STALE_MS) &&
-	    now - check[s].hopeful < REFUSED_MS && auto_failover_active()) {
+	    now - check[s].hopeful < REFUSED_MS && permit_allows(PERMIT_AUTOMATIC)) {
 		if (t->node == d->core.conf.self)
 			(void)redis_server_drop_replicas(d->redis, s);
 		return;
@@ -273,7 +274,7 @@ restart_check_role(int s, bool master)
 	c->demoted = c->demoted || !master;
 	if (c->step == UNCHECKED)
 		c->since = clock_ms();
-	if (!master || promoted || !auto_failover_active()) {
+	if (!master || promoted || !permit_allows(PERMIT_AUTOMATIC)) {
 		if (c->step != TRUSTED) /* read its run id */
 			(void)sample_request(s, SVIP_LONG_AGO, on_info);
 		c->loading = false;

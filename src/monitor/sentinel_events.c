@@ -14,6 +14,7 @@
 #include "node/context.h"
 #include "node/events.h"
 #include "node/notify.h"
+#include "node/permit.h"
 #include "os/crypto.h"
 #include "os/log.h"
 #include "readiness_watch.h"
@@ -41,7 +42,7 @@ on_view(int sentinel, int i, const struct view *told, const struct svip_host *ma
 	/*
 	 * Sample a new local master's offset at once: auto-failover needs a sample to replace it.
 	 */
-	if (view.me && t->node != d->core.conf.self && auto_failover_active())
+	if (view.me && t->node != d->core.conf.self && permit_allows(PERMIT_AUTOMATIC))
 		auto_failover_soon();
 }
 

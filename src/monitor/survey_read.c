@@ -16,6 +16,7 @@
 #include "node/context.h"
 #include "node/host_names.h"
 #include "node/movers.h"
+#include "node/permit.h"
 #include "node/steering_share.h"
 #include "node/track.h"
 #include "os/clock.h"
@@ -380,7 +381,7 @@ replaces_dead_host(const struct survey *f)
 	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++)
 		sooner += s->answered && s->monitor.down_after_ms <
 		                             set->auto_failover_after_ms + TRIGGER_MARGIN_MS;
-	return auto_failover_active() && set->on_quorum_loss != SET_LOSS_HOLD &&
+	return permit_allows(PERMIT_AUTOMATIC) && set->on_quorum_loss != SET_LOSS_HOLD &&
 	       sooner < f->majority;
 }
 

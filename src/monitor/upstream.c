@@ -12,6 +12,7 @@
 #include "local/sample.h"
 #include "node/context.h"
 #include "node/host_names.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "survey.h"
@@ -50,7 +51,7 @@ static struct upstream {
 static bool
 may_act(int s)
 {
-	return (auto_failover_active() || upstreams[s].repair.demotes) &&
+	return (permit_allows(PERMIT_AUTOMATIC) || upstreams[s].repair.demotes) &&
 	       context_get()->slot[s].trouble->demote_error[0] == '\0';
 }
 

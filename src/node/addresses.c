@@ -15,6 +15,7 @@
 #include "events.h"
 #include "net/heartbeat_io.h"
 #include "net/ifcache.h"
+#include "node/permit.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -390,7 +391,8 @@ on_unreset(int s, int err, svip_ms left)
 	slot->reset_error = err;
 	if (slot->trouble->end_error[0] != '\0' || clock_ms() < busy_until)
 		wait = 0;
-	if (redis_server_kill_clients(context_get()->redis, s, slot->conf, wait) == -ETIMEDOUT)
+	if (permit_allows(PERMIT_CLOSE_CLIENTS) &&
+	    redis_server_kill_clients(context_get()->redis, s, slot->conf, wait) == -ETIMEDOUT)
 		busy_until = clock_ms() + 1000;
 }
 

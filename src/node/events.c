@@ -18,6 +18,7 @@
 #include "endpoints.h"
 #include "movers.h"
 #include "net/heartbeat_io.h"
+#include "node/permit.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -77,6 +78,7 @@ events_send(bool all)
 	for (int i = all ? 0 : marked(to_send, 0); i != -1;) {
 		int next = core_heartbeat(&d->core, i, clock_ms(), clock_us(), &hb);
 
+		permit_say(&hb);
 		if (all && i == 0) {
 			d->local->say(&hb);
 			movers_say(&hb);

@@ -36,6 +36,7 @@
 #include "node/events.h"
 #include "node/move_log.h"
 #include "node/movers.h"
+#include "node/permit.h"
 #include "node/track.h"
 #include "os/clock.h"
 #include "os/crypto.h"
@@ -281,6 +282,7 @@ on_heard(int node, const struct heartbeat *hb)
 	events_post(.kind = EV_HEARTBEAT, .hb = hb);
 	if (peer->sequence == before)
 		return false;
+	permit_heard(hb);
 	client_probe_heard(node, hb);
 	endpoints_heard(node, hb);
 	loss_watch_heard(node, hb);

@@ -21,6 +21,7 @@
 #include "node/events.h"
 #include "node/ipc_server.h"
 #include "node/notify.h"
+#include "node/permit.h"
 #include "node/tickle_request.h"
 #include "os/clock.h"
 #include "os/crypto.h"
@@ -140,7 +141,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 	case REQUEST_KEYS:
 		return use_keys(d, snapshot);
 	case REQUEST_AUTO_FAILOVER:
-		auto_failover_pause(r->pause);
+		permit_pause(r->pause);
 		events_send(true);
 		return reply(true);
 	case REQUEST_MAINTENANCE:

@@ -104,3 +104,20 @@ STORY(a_master_that_cannot_be_demoted_does_not_run_the_queued_hellos)
 		    1000);
 	}
 }
+
+/* The heartbeats reach the rebooted host `at` ms later than the Sentinels' replies. */
+SWEEP_BY(a_svipd_that_has_just_started_respects_the_pause, 0, 400, 200)
+{
+	start();
+	svipctl(A, "auto-failover pause");
+	run(1000);
+	power_off(A);
+	run(5000);
+	cut_heartbeats(A);
+	power_on(A, SNAPSHOT);
+	run(at);
+	heal();
+	run(10000);
+	never(FAILOVER);
+	CHECK(holder() == A && healthy());
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Keeps the pause switch, and combines it with the settings. Must not look at any server. */
+#include "node/permit.h"
+
+#include "node/context.h"
+#include "os/clock.h"
+#include "os/log.h"
+
+/* The key of a heartbeat extension field (doc/PROTOCOL.md). */
+#define KEY_PAUSE 0x7376697070617573u /* "svippaus" */
+
+/*
+ * The cluster-wide pause switch: the lowest bit is set if auto-failover is paused, and the other
+ * bits count changes. All nodes adopt the greatest value that they receive.
+ */
+static uint64_t pause_word;
+static bool heard;
+
+bool
+permit_allows(enum permit what)
+{
+	const struct settings *set = context_get()->set;
+
+	if (set->observe)
+		return false;
+	switch (what) {
+	case PERMIT_AUTOMATIC:
+		return set->auto_failover && set->n_nodes > 1 && !permit_paused();
+	case PERMIT_EXPEDITE:
+		return !set->auto_failover && set->expedite_ms > 0;
+	case PERMIT_HOLD_WRITES:
+		return set->hold_writes;
+	case PERMIT_BLOCK:
+		return set->auto_failover && set->n_nodes > 1;
+	case PERMIT_REQUESTED:
+	case PERMIT_CLOSE_CLIENTS:
+		break;
+	}
+	return true;
+}
+
+bool
+permit_paused(void)
+{
+	return (pause_word & 1) != 0;
+}
+
+bool
+permit_pause_known(void)
+{
+	return heard;
+}
+
+static void
+adopt(uint64_t word)
+{
+	struct context *d = context_get();
+	bool was = permit_paused();
+
+	pause_word = word;
+	if (was != permit_paused())
+		log_notice("auto-failover is %s", permit_paused() ? "paused" : "resumed");
+	CORE_EACH(s, &d->core) {
+		d->slot[s].auto_failover.paused = permit_paused();
+		if (!permit_paused())
+			d->slot[s].auto_failover.trigger.futile = 0;
+	}
+}
+
+void
+permit_pause(bool pause)
+{
+	/*
+	 * Count by the wall clock, so that this change also wins over earlier ones that a restarted
+	 * node has not heard of yet.
+	 */
+	uint64_t wall = (uint64_t)max_ms(clock_wall_us() / 1000, 0), next = (pause_word >> 1) + 1;
+
+	adopt((wall > next ? wall : next) << 1 | pause);
+}
+
+void
+permit_say(struct heartbeat *hb)
+{
+	if (pause_word != 0 || context_get()->set->auto_failover)
+		(void)hb_say(hb, KEY_PAUSE, pause_word);
+}
+
+void
+permit_heard(const struct heartbeat *hb)
+{
+	for (const struct hb_word *w = hb->word; w < hb->word + hb->n_words; w++) {
+		heard |= w->key == KEY_PAUSE;
+		if (w->key == KEY_PAUSE && w->value > pause_word)
+			adopt(w->value);
+	}
+}

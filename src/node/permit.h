@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Which changes svipd may make to Redis and Sentinel now, by `observe`, the keys, and the pause of
+ * auto-failover. Whoever begins a change asks here. doc/FAILOVER.md has the same table.
+ */
+#ifndef SVIP_NODE_PERMIT_H
+#define SVIP_NODE_PERMIT_H
+
+#include "svip/heartbeat.h"
+
+enum permit {
+	/* Replace, protect or repoint a Redis without being asked, or end a leader's wait. */
+	PERMIT_AUTOMATIC,
+	PERMIT_EXPEDITE, /* request a failover without auto-failover */
+	/* Conduct a handover, complete or cancel a requested failover, or restore a setting. */
+	PERMIT_REQUESTED,
+	PERMIT_HOLD_WRITES,
+	PERMIT_BLOCK, /* enforce max-data-loss */
+	PERMIT_CLOSE_CLIENTS,
+};
+
+bool permit_allows(enum permit);
+
+/* Pauses or resumes auto-failover on all nodes; the next heartbeat tells the peers. */
+void permit_pause(bool);
+bool permit_paused(void);
+/* Returns false until a peer has said whether auto-failover is paused. */
+bool permit_pause_known(void);
+
+void permit_say(struct heartbeat *);
+void permit_heard(const struct heartbeat *); /* only accepted heartbeats */
+
+#endif
