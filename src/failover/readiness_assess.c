@@ -465,7 +465,7 @@ check_stream(const struct survey *f, struct readiness *v)
 		        " bytes behind, and a failover to it would lose them",
 		        text_host(&r->info.host), f->offset - r->info.offset),
 		    text_of(
-		        "check the MTU on the master's host (for 1500: ping -M do -s %d %s). If the ping works and the replica is not paused, run on the replica: MULTI, REPLICAOF NO ONE, REPLICAOF %s %u, EXEC. That causes a full resync, and needs no restart",
+		        "check the MTU on the master's host; for 1500: ping -M do -s %d %s. If the ping works and the replica is not paused, run on the replica: MULTI, REPLICAOF NO ONE, REPLICAOF %s %u, EXEC. That causes a full resync, and needs no restart",
 		        strchr(host, ':') != NULL ? 1452 : 1472, host, f->master->name,
 		        f->master->port));
 		return blocks(v, blocked_by_plans(f));

@@ -82,10 +82,10 @@ show(const json_t *answer)
 		           *remedy = field_text(c, "remedy", "");
 
 		out_wrap(out_stdout(), colours[status_of(verdict)],
-		    text_of("%-9.9s %-16.16s ", verdict, field_text(c, "name", "?")),
+		    text_of("%-9s %-16s ", verdict, field_text(c, "name", "?")),
 		    field_text(c, "detail", ""));
 		if (remedy[0] != '\0')
-			out_wrap(out_stdout(), OUT_PLAIN, text_of("%-27s-> ", ""), remedy);
+			out_advice(out_stdout(), text_of("%-27s-> ", ""), remedy);
 	}
 	printf("verdict: %s\n", field_text(answer, "verdict", "?"));
 }

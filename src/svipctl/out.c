@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "util/text.h"
+
 /* GAP is the number of spaces between columns. No column is narrowed to less than NARROW. */
 enum { GAP = 2, NARROW = 6 };
 
@@ -90,15 +92,87 @@ out_wrap(const struct out *o, enum out_colour colour, const char *first, const c
 	}
 }
 
+/* ---- advice, which is prose with shell commands in it ---- */
+
+/* Returns the length of the clause at the start of the text. Quoted words never end it. */
+static size_t
+clause_length(const char *text)
+{
+	bool quoted = false;
+	const char *p;
+
+	for (p = text; *p != '\0'; p++) {
+		if (!quoted &&
+		    ((strchr(".,;:", *p) != NULL && p[1] == ' ') || strncmp(p, " (", 2) == 0))
+			break;
+		if (*p == '\\' && !quoted && p[1] != '\0')
+			p++;
+		else if (*p == '\'')
+			quoted = !quoted;
+	}
+	return (size_t)(p - text);
+}
+
+/* Returns the length of the command at the start of the text, or 0 if that is prose. */
+static size_t
+command_length(const char *text)
+{
+	static const char *const programs[] = { "svipctl ", "svipd -", "redis-cli ", "systemctl ",
+		"journalctl ", "sysctl ", "ip ", "ss ", "nft ", "ping ", "sleep ", "chown ",
+		"chmod ", "getent ", "openssl " };
+	size_t len = clause_length(text);
+
+	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+		if (strncmp(text, programs[i], strlen(programs[i])) == 0)
+			return memmem(text, len, " shows ", 7) == NULL && text[len - 1] != ')' ? len
+			                                                                       : 0;
+	}
+	return 0;
+}
+
+/* Returns the length of the prose before the next command, which a colon introduces. */
+static size_t
+prose_length(const char *text)
+{
+	for (const char *p = text; (p = strstr(p, ": ")) != NULL; p++) {
+		if (command_length(p + 2) > 0)
+			return (size_t)(p + 1 - text);
+	}
+	return strlen(text);
+}
+
+void
+out_advice(const struct out *o, const char *first, const char *text)
+{
+	const int indent = width(first);
+	char copy[TEXT_MAX];
+
+	if (indent + width(text) <= OUT_WIDTH) {
+		out_wrap(o, OUT_DIM, first, text);
+		return;
+	}
+	/* The text may be in a buffer that text_of() reuses. */
+	text_fit(copy, sizeof(copy), text);
+	text = copy;
+	for (bool begun = false; *text != '\0'; begun = true) {
+		size_t command = command_length(text), len = command ?: prose_length(text);
+		const char *prefix =
+		    begun ? text_of("%*s", indent + (command > 0 ? 2 : 0), "") : first;
+
+		if (command > 0 && o->file == stdout) {
+			write_text(o, OUT_DIM, prefix);
+			fprintf(o->file, "%.*s\n", (int)len, text);
+		} else {
+			out_wrap(o, OUT_DIM, prefix, text_of("%.*s", (int)len, text));
+		}
+		text += len + strspn(text + len, ".,;: ");
+	}
+}
+
 void
 out_next(const struct out *o, const char *text)
 {
-	if (o->file != stdout) {
-		out_wrap(o, OUT_DIM, "  next: ", text);
-		return;
-	}
-	write_text(o, OUT_DIM, "  next: ");
-	fprintf(o->file, "%s\n", text);
+	out_advice(o, "  next: ", text);
 }
 
 /* ---- tables ---- */

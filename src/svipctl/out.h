@@ -35,10 +35,11 @@ const struct out *out_stdout(void);
 void out_wrap(const struct out *, enum out_colour, const char *first, const char *text);
 
 /*
- * Prints the advice "next: TEXT". It is not wrapped on stdout, because it is often a command to
- * copy.
+ * Does the same for advice. If that needs several lines, each command in it gets one of its own,
+ * which is not wrapped on stdout, so that it can be copied.
  */
-void out_next(const struct out *, const char *text);
+void out_advice(const struct out *, const char *first, const char *text);
+void out_next(const struct out *, const char *text); /* with the prefix "next:" */
 
 /* A table under construction: rows are added, then it is written at once and emptied. */
 struct out_cell {

@@ -344,12 +344,32 @@ the_history_says_how_long_a_master_hung(void **state)
 	json_decref(answer);
 }
 
+static void
+long_advice_is_wrapped_and_each_command_has_its_own_line(void **state)
+{
+	char text[1024] = "";
+	struct out o = { .file = fmemopen(text, sizeof(text), "w") };
+
+	out_next(&o, "on that host: svipctl why");
+	out_next(&o,
+	    "svipctl status shows the cause; if the master's host does not return in time, cancel it: redis-cli SENTINEL RESET 'a; b'; sleep 1. Then wait");
+	fclose(o.file);
+	assert_string_equal(text,
+	    "  next: on that host: svipctl why\n"
+	    "  next: svipctl status shows the cause; if the master's host does not return in\n"
+	    "        time, cancel it:\n"
+	    "          redis-cli SENTINEL RESET 'a; b'\n"
+	    "          sleep 1\n"
+	    "        Then wait\n");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(answers_are_printed_as_agreed),
 		cmocka_unit_test(no_line_is_wider_than_eighty_columns),
+		cmocka_unit_test(long_advice_is_wrapped_and_each_command_has_its_own_line),
 		cmocka_unit_test(colours_change_nothing_else),
 		cmocka_unit_test(why_tells_each_instance_though_there_are_many_causes),
 		cmocka_unit_test(the_history_of_all_nodes_has_each_move_once),
