@@ -364,6 +364,7 @@ libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/advice.c \
 	%D%/diagnosis/cause_clients.c \
 	%D%/diagnosis/cause_failover.c \
+	%D%/diagnosis/cause_history.c \
 	%D%/diagnosis/cause_holder.c \
 	%D%/diagnosis/cause_in.h \
 	%D%/diagnosis/cause_log.c \

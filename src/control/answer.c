@@ -129,6 +129,23 @@ about(enum ipc_request_kind kind, const char *name)
 	return o;
 }
 
+/* Returns the outage that explains why a handover has just been refused, or NULL. */
+static const struct cause *
+refusal_cause(const struct handover *h, const char *name)
+{
+	enum { RECENT_MS = 2000 };
+	const struct report *r;
+
+	if (h->error == NULL || handover_requested(h) || (r = ipc_client_report(name)) == NULL ||
+	    r->now - h->now > RECENT_MS)
+		return NULL;
+	CORE_EACH(i, r->core) {
+		if (strcmp(r->slot[i].name, name) == 0)
+			return problems_no_handover(r, i);
+	}
+	return NULL;
+}
+
 static char *
 tell_handover(const struct ctl_request *r)
 {
@@ -137,6 +154,8 @@ tell_handover(const struct ctl_request *r)
 	const struct ipc_request o = about(REQUEST_HANDOVER_STEPS, r->name);
 	const struct handover *h = &ipc_client_snapshot()->handover;
 	struct ipc_reply v = ipc_client_try(&o, NULL, NULL);
+	const struct cause *outage;
+	const char *message;
 	json_t *steps;
 
 	if (!v.ok)
@@ -146,15 +165,19 @@ tell_handover(const struct ctl_request *r)
 		return report_text(json_pack("{s:s, s:b, s:b, s:s, s:s, s:s}", "name", r->name,
 		    "running", 0, "ok", 0, "error", "handover-failed", "message", replaced, "next",
 		    "svipctl history; the log has the outcome of the last handover"));
+	outage = refusal_cause(h, r->name);
+	message = outage != NULL ? text_of("no failover is possible: %s", outage->text)
+	                         : h->line[h->n_lines - 1].text;
 	steps = json_array();
 	for (int i = 0; i < h->n_lines; i++)
-		json_array_append_new(steps,
-		    json_pack("{s:s, s:I, s:s}", "step", handover_step_word(h->line[i].step),
-		        "after_ms", (json_int_t)h->line[i].after_ms, "text", h->line[i].text));
+		json_array_append_new(
+		    steps, json_pack("{s:s, s:I, s:s}", "step", handover_step_word(h->line[i].step),
+		               "after_ms", (json_int_t)h->line[i].after_ms, "text",
+		               i < h->n_lines - 1 ? h->line[i].text : message));
 	return report_text(json_pack("{s:s, s:b, s:I, s:b, s:s, s:o, s:o*, s:s*}", "name", r->name,
 	    "running", v.running, "limit_ms", (json_int_t)h->opt.limit_ms, "ok", h->error == NULL,
-	    "message", h->line[h->n_lines - 1].text, "steps", steps, "error", json_string(h->error),
-	    "next", h->next));
+	    "message", message, "steps", steps, "error", json_string(h->error), "next",
+	    outage != NULL ? outage->next : h->next));
 }
 
 /* Starts a handover or, if the request has `progress`, reports how far the handover is. */

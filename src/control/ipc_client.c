@@ -20,6 +20,7 @@ enum { BRIEF_MS = 200, MEANWHILE_MS = 10 };
 
 static struct snapshot *snapshot;
 static int line = -1;
+static struct report_past (*past)(const char *name);
 /* The listening control socket, which the main process passes with its first reply. */
 static int control = -1;
 /*
@@ -162,6 +163,11 @@ ipc_client_line(void)
 
 /* ---- snapshots ---- */
 
+void ipc_client_set_past(struct report_past (*source)(const char *name))
+{
+	past = source;
+}
+
 const struct report *
 ipc_client_report(const char *name)
 {
@@ -195,6 +201,7 @@ ipc_client_report(const char *name)
 		.history = &snapshot->history,
 		.sentinel = snapshot->sentinel,
 		.door = channel_listen_counters(),
+		.past = past,
 		.now = now,
 		.wall_ms = clock_wall_us() / 1000,
 		.name = name };

@@ -85,4 +85,7 @@ void ipc_client_meanwhile(void (*)(void));
  */
 const struct report *ipc_client_report_soon(void);
 
+/* Sets the function by which reports consult the history of moves. */
+void ipc_client_set_past(struct report_past (*)(const char *name));
+
 #endif

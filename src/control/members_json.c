@@ -138,7 +138,7 @@ svipd_version(const struct report *r, int node)
 
 /* Returns the code of what keeps the host from taking over; "" for nothing, NULL if unknown. */
 static const char *
-obstacle(const struct report *r, const struct member *m, const char *redis)
+obstacle(const struct report *r, int index, const struct member *m, const char *redis)
 {
 	static const char *const words[] = { [ROSTER_FREE] = "",
 		[ROSTER_DOWN] = "redis-down",
@@ -163,6 +163,10 @@ obstacle(const struct report *r, const struct member *m, const char *redis)
 	if (m->node != -1 &&
 	    (m->node == r->set->self ? r->core->maintenance : r->core->peer[m->node].maintenance))
 		return "maintenance";
+	/* Another node may reach more Sentinels than this one. */
+	if (core_sentinels_fresh(r->core, index, r->now) < core_majority(r->core) &&
+	    (m->replica == NULL || m->replica->obstacle == ROSTER_FREE || m->node == r->set->self))
+		return m->node == r->set->self ? "no-quorum" : NULL;
 	return m->replica != NULL ? words[m->replica->obstacle] : NULL;
 }
 
@@ -171,7 +175,7 @@ member_json(const struct members *all, const struct member *m)
 {
 	const struct report *r = all->report;
 	const struct roster_replica *replica = m->replica;
-	const char *redis = redis_state(all, m), *why = obstacle(r, m, redis);
+	const char *redis = redis_state(all, m), *why = obstacle(r, all->index, m, redis);
 	json_t *j = json_pack("{s:o, s:b, s:b, s:s?, s:o}", "host", report_string(m->host),
 	    "holding", m->node != -1 && m->node == core_holder(r->core, all->index, r->now),
 	    "master", m->master != NULL, "redis", redis, "behind_ms",

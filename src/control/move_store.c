@@ -211,10 +211,27 @@ move_store_share(void)
 	move_share_send(&list, m.version);
 }
 
+static struct report_past
+past_of(const char *name)
+{
+	struct report_past past = { .epoch = 0 };
+
+	for (const struct move_entry *e = list.entry; e < list.entry + list.n; e++) {
+		if (!e->move.held || strcmp(e->move.name, name) != 0)
+			continue;
+		past.holder = e->move.to;
+		past.epoch = e->move.epoch;
+		if (e->replaces)
+			past.lost_on = loss_alarming(&e->loss) ? e->from : (struct svip_addr){ 0 };
+	}
+	return past;
+}
+
 void
 move_store_init(const struct moves *ring)
 {
 	m.ring = ring;
+	ipc_client_set_past(past_of);
 	m.text = mmap(
 	    NULL, CONF_SIZE_MAX + 1, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (m.text == MAP_FAILED || !move_share_init())

@@ -50,6 +50,22 @@ cause_auto_failover_failed(struct cause *c)
 	return advice_lost_master(c, false);
 }
 
+bool
+cause_stopping(struct cause *c)
+{
+	enum { USUAL_MS = 3000 }; /* a stop may wait so long when all is well */
+	svip_ms waited = c->report->now - c->slot->stop_began;
+
+	if (c->slot->stop_began == 0 || waited < USUAL_MS)
+		return false;
+	cause_next(c,
+	    "make a replica ready now, or start svipd again once it has stopped. To see the obstacle: svipctl handover %s progress",
+	    text_shell(c->conf->name));
+	return cause_say(c,
+	    "svipd is stopping, but cannot hand %s over yet: in %s it forces a failover, which may lose writes, and releases %s even if no host takes over",
+	    c->conf->name, text_age(HANDOVER_STOP_MS - waited), text_addr(&c->conf->address[0]));
+}
+
 /* ---- failovers that svipd has requested (failover/followup.h) ---- */
 
 static const char *

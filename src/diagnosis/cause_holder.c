@@ -76,6 +76,11 @@ cause_host_down(struct cause *c)
 	    peer->leaving ? "it was probably shut down, as svipd stopped cleanly first; start it"
 	                  : "check that host's power and network",
 	    cause_whose(c));
+	CORE_EACH(i, c->core) {
+		if (cause_has_lost_writes(c->report, i, c->index))
+			cause_next(
+			    c, "rescue its lost writes (RUNBOOK.md) before you bring it back");
+	}
 	return cause_say(c, "host %s unreachable for %s", cause_whose(c), text_age(silent));
 }
 

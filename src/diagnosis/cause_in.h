@@ -132,6 +132,16 @@ bool outage_find(const struct report *, int index, struct outage *);
 /* Returns the operator's next step when the Sentinels disagree: wait, or repair after 10 s. */
 const char *outage_split_next(const struct report *, int index);
 
+/* Returns the only node whose Redis is a master; -1 if there are several or none. */
+int cause_only_master(const struct report *, int index);
+
+/* ---- cause_history.c ---- */
+
+/* Returns the real master's node if the Sentinels have lost their state, and otherwise -1. */
+int cause_forgotten_master(const struct report *, int index);
+/* Returns true if the node's Redis is down, and may have writes that the last failover has lost. */
+bool cause_has_lost_writes(const struct report *, int index, int node);
+
 /* ---- cause_max_loss.c ---- */
 
 /* Returns true if the master is down, and max-data-loss forbids the promotion of every replica. */
@@ -149,6 +159,8 @@ const char *cause_max_loss_way_out(const struct cause *);
 cause_look cause_state;
 /* advice.c */
 cause_look cause_max_loss, cause_master_dead;
+/* cause_history.c */
+cause_look cause_sentinels_reset, cause_lost_writes;
 /* cause_holder.c */
 cause_look cause_host_down, cause_auth_pass;
 /* cause_login.c: of a Sentinel, or the local Redis */
@@ -170,7 +182,7 @@ cause_look cause_master_loopback, cause_master_virtual, cause_master_stranger, c
     cause_dead_replicas, cause_replica_stranded;
 /* cause_failover.c */
 cause_look cause_auto_failover_paused, cause_auto_failover_back_off, cause_auto_failover_failed,
-    cause_failover_pending, cause_failover_timeout, cause_cancel_permission;
+    cause_failover_pending, cause_failover_timeout, cause_cancel_permission, cause_stopping;
 /* cause_max_loss.c */
 cause_look cause_max_loss_exceeded, cause_max_loss_blocked, cause_max_loss_unenforced;
 /* cause_clients.c */

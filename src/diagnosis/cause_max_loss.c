@@ -13,6 +13,9 @@
  */
 enum { SETTLE_MS = 5000 };
 
+#define CHECK_REPLICATION                                                                          \
+	"check masterauth, masteruser and tls-replication, and see INFO replication and the log of Redis"
+
 static bool
 is_in_effect(const struct cause *c)
 {
@@ -142,7 +145,7 @@ cause_max_loss_exceeded(struct cause *c)
 
 	if (best == -1)
 		return false;
-	cause_next(c, "on each replica: INFO replication, and the log of Redis");
+	cause_next(c, "on each replica, " CHECK_REPLICATION);
 	return cause_say(c,
 	    "%s: no replica is within max-data-loss (%s), %s: the best one, on %s, %s",
 	    c->conf->name, text_age(c->conf->max_loss_ms),
@@ -161,7 +164,7 @@ cause_max_loss_blocked(struct cause *c)
 	if (best == -1 || cause_max_loss_forbids(c) || find_exceeded(c) != -1)
 		return false;
 	cause_next(c,
-	    "svipd restores the priority when that replica has caught up; if it does not, see INFO replication and the log of Redis there");
+	    "svipd restores the priority when that replica has caught up; if it does not, " CHECK_REPLICATION);
 	return cause_say(c,
 	    "%s: the replica on %s has replica-priority 0 because of max-data-loss (%s): it %s",
 	    c->conf->name, text_addr(&c->set->node[best]), text_age(c->conf->max_loss_ms),

@@ -69,42 +69,40 @@ too_few_sentinels(struct outage *o)
 		cause_say(c, "Sentinel %s is not running%s", text_host(&c->set->sentinel[first]),
 		    missing > 1 ? text_of(" (%d more missing)", missing - 1) : "");
 	}
+	if (cut_off ||
+	    c->core->conf.n_sentinels - __builtin_popcount(o->nodes) < core_majority(c->core))
+		cause_next(c,
+		    "%s. If no majority can return, follow \"Most hosts are lost for good\" in RUNBOOK.md",
+		    c->next);
 	c->word = core_reason_word(WHY_NO_QUORUM);
 	o->shared = true;
 	return cause_say(c, "%s%d of %d Sentinels answer%s; %s", fresh > 0 ? "only " : "", fresh,
 	    c->core->conf.n_sentinels, fresh == 1 ? "s" : "", c->text);
 }
 
-/*
- * Returns the address of the only node whose Redis is a master; NULL if there are several or none.
- */
-static const char *
-only_master(const struct cause *c)
+int
+cause_only_master(const struct report *r, int index)
 {
 	int found = -1;
 
-	for (int p = 0; p < c->core->conf.n_nodes; p++) {
-		if (node_report_of(c->core, c->slot, c->index, p, c->report->now).redis !=
+	for (int p = 0; p < r->core->conf.n_nodes; p++) {
+		if (node_report_of(r->core, &r->slot[index], index, p, r->now).redis !=
 		    NODE_REDIS_MASTER)
 			continue;
 		if (found != -1)
-			return NULL;
+			return -1;
 		found = p;
 	}
-	return found != -1 ? text_addr(&c->set->node[found]) : NULL;
+	return found;
 }
 
 const char *
 outage_split_next(const struct report *r, int index)
 {
-	const struct cause c = { .report = r,
-		.core = r->core,
-		.set = r->set,
-		.index = index,
-		.slot = &r->slot[index],
-		.conf = r->slot[index].conf };
+	const struct set_instance *conf = r->slot[index].conf;
 	const struct instance *in = &r->core->inst[index];
-	const char *master = only_master(&c);
+	int node = cause_only_master(r, index);
+	const char *master = node != -1 ? text_addr(&r->set->node[node]) : NULL;
 
 	for (int s = 0; s < r->core->conf.n_sentinels; s++) {
 		if (in->view[s].valid && r->now - in->view[s].since < SETTLE_MS)
@@ -112,9 +110,8 @@ outage_split_next(const struct report *r, int index)
 	}
 	return text_of(
 	    "all Sentinels must monitor %s; on each one that doesn't (svipctl sentinels): SENTINEL REMOVE %s, then SENTINEL MONITOR %s %s %u %d, and restore its settings with SENTINEL SET",
-	    master != NULL ? text_of("the real master, %s", master) : "the same master",
-	    c.conf->name, c.conf->name, master ?: "ADDRESS", c.conf->redis.port,
-	    core_majority(r->core));
+	    master != NULL ? text_of("the real master, %s", master) : "the same master", conf->name,
+	    conf->name, master ?: "ADDRESS", conf->redis.port, core_majority(r->core));
 }
 
 static bool
@@ -317,7 +314,8 @@ outage_find(const struct report *r, int index, struct outage *o)
 		return false;
 	o->nodes = o->sentinels = 0;
 	o->shared = o->unsure = false;
-	if (causes_look(r, cause_max_loss, index, c) ||
+	if (causes_look(r, cause_sentinels_reset, index, c) ||
+	    causes_look(r, cause_max_loss, index, c) ||
 	    causes_look(r, cause_master_dead, index, c)) {
 		o->effect = EFFECT_DOWN;
 		return true;

@@ -25,6 +25,8 @@ advise_start(struct cause *c)
 	if (node == c->core->conf.self && cause_master_is_lost(c->report, c->index)) {
 		(void)forecast_text(c, TRIGGER_REDIS_DOWN, &blocked);
 		advice_lost_master(c, blocked);
+	} else if (cause_has_lost_writes(c->report, c->index, c->core->conf.self)) {
+		cause_next(c, "rescue its lost writes (RUNBOOK.md) before you start it");
 	} else if (node == -1 || node == c->core->conf.self) {
 		cause_next(c,
 		    "start it; but if it was the master and runs without appendonly, wait for Sentinel's failover first, or its replicas will lose the data that it lost");

@@ -27,6 +27,9 @@ static const struct row {
 	{ "router", CAUSE_OF_PEER, CAUSE_CRITICAL, .look = cause_router },
 	{ "other-key", CAUSE_OF_PEER, CAUSE_CRITICAL, .look = cause_other_key },
 	{ "peer-refused", CAUSE_OF_PEER, CAUSE_CRITICAL, .look = cause_peer_refused },
+	{ "sentinels-reset", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_sentinels_reset },
+	{ "stopping", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_stopping },
+	{ "lost-writes", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_lost_writes },
 	{ "host-down", CAUSE_OF_PEER, CAUSE_WARNING, .look = cause_host_down },
 	{ "failover-pending", CAUSE_OF_INSTANCE, CAUSE_CRITICAL, .look = cause_failover_pending },
 	{ "no-interface", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_no_interface },
@@ -197,7 +200,8 @@ is_root(const struct row *row, const struct instance *in)
 	bool of_redis = in->reason == WHY_REDIS_NOT_MASTER || in->reason == WHY_REDIS_GONE ||
 	                in->reason == WHY_MASTER_DOWN;
 
-	if ((row->error != ERROR_NONE && !of_redis) ||
+	if ((row->error != ERROR_NONE && !of_redis) || row->look == cause_stopping ||
+	    row->look == cause_lost_writes ||
 	    (row->look == cause_ipv6 && in->reason != WHY_ADDRESS_REFUSED) ||
 	    (row->look == cause_conflict && in->reason != WHY_CONFLICT))
 		return false;
@@ -227,6 +231,10 @@ look(const struct row *row, const struct report *r, int index, struct cause *c)
 	c->follows = c->redundancy = c->decisive = c->urgent = false;
 	c->text[0] = c->next[0] = '\0';
 	if ((row->error != ERROR_NONE && cause_error(c) != row->error) || !row->look(c))
+		return false;
+	/* The other causes trust the Sentinels, so their advice would overwrite the real master. */
+	if (of_instance && row->error == ERROR_NONE && row->look != cause_sentinels_reset &&
+	    cause_forgotten_master(r, index) != -1)
 		return false;
 	if (of_instance && c->slot->readiness.config_renamed &&
 	    strstr(c->next, "CONFIG SET") != NULL)

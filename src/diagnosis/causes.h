@@ -66,6 +66,12 @@ const struct causes *problems_find(const struct report *);
 const char *problems_next(const struct report *, int index);
 
 /*
+ * Returns the instance's outage if the Sentinels are in no state to carry out any handover, and
+ * otherwise NULL. It is valid until the next call.
+ */
+const struct cause *problems_no_handover(const struct report *, int index);
+
+/*
  * Finds the root cause of an instance's state, such as the Redis error behind "redis-not-master".
  * Returns false if none is known.
  */

@@ -334,6 +334,20 @@ put_priority(struct table *t, const struct report *r)
 	        : "a failover or handover may have left it in redis.conf");
 }
 
+static void
+put_rewrite(struct table *t, const struct report *r)
+{
+	CORE_EACH(i, r->core) {
+		if (!r->slot[i].rewrite_failed)
+			continue;
+		put(t, "config-rewrite", DEGRADED,
+		    "let Redis write redis.conf and its directory, and run CONFIG REWRITE; a restart of svipd then clears this warning",
+		    "CONFIG REWRITE has failed on the local Redis, %s, so a restart may give it an outdated role",
+		    text_host(&r->slot[i].conf->redis));
+		return;
+	}
+}
+
 /* Adds a row for each peer, on whether multicast works. Silent peers are left to put_causes(). */
 static void
 put_peers(struct table *t, const struct report *r)
@@ -419,6 +433,7 @@ make_table(const struct report *r)
 	put_writes(t, r);
 	put_down_after(t, r);
 	put_priority(t, r);
+	put_rewrite(t, r);
 	put_peers(t, r);
 	return made;
 }

@@ -249,3 +249,13 @@ problems_next(const struct report *r, int index)
 		return o.cause.next;
 	return why_next(r, index);
 }
+
+const struct cause *
+problems_no_handover(const struct report *r, int index)
+{
+	static struct outage o;
+
+	if (core_holder(r->core, index, r->now) != -1 || !outage_find(r, index, &o))
+		return NULL;
+	return o.sentinels != 0 || cause_forgotten_master(r, index) != -1 ? &o.cause : NULL;
+}

@@ -178,6 +178,16 @@ number(json_int_t n)
 	return n < 0 ? json_null() : json_integer(n);
 }
 
+/* Returns the local replica's lag, or -1. Only max-data-loss follows it across a restart. */
+static svip_ms
+behind_ms(const struct report *r, int index)
+{
+	svip_ms measured = r->slot[index].behind_ms[r->set->self];
+	svip_ms lacks = (svip_ms)r->slot[index].max_loss.node[r->set->self].lacks_s * 1000;
+
+	return lacks > 0 ? lacks : measured;
+}
+
 void
 readiness_report_put(json_t *instance, const struct report *r, int index)
 {
@@ -193,6 +203,7 @@ readiness_report_put(json_t *instance, const struct report *r, int index)
 
 	summarize(r, index, &s);
 	ms = ((s.blocked | s.open) & BLOCKS_TAKEOVER) == 0 ? takeover_ms(r, index) : -1;
+	json_object_set_new(instance, "behind_ms", number(behind_ms(r, index)));
 	json_object_set_new(instance, "failover",
 	    json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s?, s:s?, s:s?}", "state",
 	        words[s.verdict], "ready",

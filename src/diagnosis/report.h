@@ -8,6 +8,14 @@
 struct channel_listen_counters;
 struct json_t;
 
+/* What the history of moves says about an instance. An address has family 0 if there is none. */
+struct report_past {
+	struct svip_addr holder; /* the last node that has held the VIP */
+	uint64_t epoch;          /* at which it did */
+	struct svip_addr
+	    lost_on; /* the former master, if the last change of master has lost writes */
+};
+
 /* The input of every diagnosis and status reply. */
 struct report {
 	const struct snapshot *snapshot; /* the main process's state */
@@ -15,8 +23,9 @@ struct report {
 	const struct settings *set;
 	const struct slot *slot; /* indexed like core->inst */
 	const struct history *history;
-	const struct sentinel_status *sentinel;     /* set->n_sentinels elements */
-	const struct channel_listen_counters *door; /* counters of inbound peer connections */
+	const struct sentinel_status *sentinel;       /* set->n_sentinels elements */
+	const struct channel_listen_counters *door;   /* counters of inbound peer connections */
+	struct report_past (*past)(const char *name); /* may be NULL */
 	svip_ms now;
 	int64_t wall_ms;  /* the wall clock at `now`, in ms since 1970 */
 	const char *name; /* report only on this instance; NULL: on all */

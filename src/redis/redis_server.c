@@ -45,6 +45,7 @@ struct link {
 	bool no_snapshots; /* its setting `save` is empty */
 	int min_replicas;  /* min-replicas-to-write, as last read; 0: unknown */
 	enum redis_server_result config_access;
+	bool rewrite_failed;
 	/* The next two fields are reset with each connection, because Redis may have restarted. */
 	char run_id[REPLICATION_ID_MAX]; /* empty until a plain INFO has been read */
 	bool one_section;                /* INFO takes only one section, as before Redis 7.0 */
@@ -246,6 +247,35 @@ redis_server_kill_clients(
 	return rconn_wait(l->keep.conn, ms);
 }
 
+/* ---- replies to CONFIG ---- */
+
+static enum redis_server_result
+config_result(const struct redisReply *reply)
+{
+	if (reply == NULL)
+		return CONFIG_NO_ANSWER;
+	if (reply->type != REDIS_REPLY_ERROR)
+		return CONFIG_DONE;
+	if (readiness_reply_unknown_command(reply))
+		return CONFIG_RENAMED;
+	if (replication_reply_forbidden(reply))
+		return CONFIG_DENIED;
+	return strncmp(reply->str, "ERR", 3) == 0 ? CONFIG_FAILED : CONFIG_NO_ANSWER;
+}
+
+static void
+note_rewrite(struct link *l, const struct redisReply *reply)
+{
+	if (config_result(reply) != CONFIG_NO_ANSWER)
+		l->rewrite_failed = config_result(reply) == CONFIG_FAILED;
+}
+
+bool
+redis_server_rewrite_failed(const struct redis_server *set, int instance)
+{
+	return set->link[instance].rewrite_failed;
+}
+
 /* ---- demotion ---- */
 
 static void
@@ -258,6 +288,7 @@ on_demoted(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 {
 	struct link *l = ((struct rkeep *)ctx)->ctx;
 
+	note_rewrite(l, reply);
 	l->set->owner->demoted(l->instance, false, REPLY_FINE, "");
 }
 
@@ -322,20 +353,6 @@ redis_server_drop_replicas(struct redis_server *set, int instance)
 
 /* ---- replica-priority ---- */
 
-static enum redis_server_result
-config_result(const struct redisReply *reply)
-{
-	if (reply == NULL)
-		return CONFIG_NO_ANSWER;
-	if (reply->type != REDIS_REPLY_ERROR)
-		return CONFIG_DONE;
-	if (readiness_reply_unknown_command(reply))
-		return CONFIG_RENAMED;
-	if (replication_reply_forbidden(reply))
-		return CONFIG_DENIED;
-	return strncmp(reply->str, "ERR", 3) == 0 ? CONFIG_FAILED : CONFIG_NO_ANSWER;
-}
-
 /* Handles a reply to CONFIG. `tag` is the caller's callback, or 0 for a permission check. */
 static void
 on_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
@@ -382,11 +399,18 @@ redis_server_set_priority(
 	    RCONN_WORDS("CONFIG", "SET", "replica-priority", number), on_config, (uintptr_t)told);
 }
 
+static void
+on_rewritten(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	note_rewrite(((struct rkeep *)ctx)->ctx, reply);
+	on_config(ctx, tag, reply, asked);
+}
+
 int
 redis_server_rewrite(struct redis_server *set, int instance, redis_server_configured *told)
 {
-	return rconn_ask(set->link[instance].keep.conn, RCONN_WORDS("CONFIG", "REWRITE"), on_config,
-	    (uintptr_t)told);
+	return rconn_ask(set->link[instance].keep.conn, RCONN_WORDS("CONFIG", "REWRITE"),
+	    on_rewritten, (uintptr_t)told);
 }
 
 enum redis_server_result

@@ -143,6 +143,9 @@ int redis_server_rewrite(struct redis_server *, int instance, redis_server_confi
  */
 enum redis_server_result redis_server_config_access(const struct redis_server *, int instance);
 
+/* Returns true if Redis could not write its file at the last CONFIG REWRITE that svipd sent. */
+bool redis_server_rewrite_failed(const struct redis_server *, int instance);
+
 /* ---- the connection ---- */
 
 /* Returns true if Redis had no append-only file when it was last asked. */

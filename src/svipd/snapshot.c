@@ -12,12 +12,14 @@
 #include "conf/change.h"
 #include "fence/fence.h"
 #include "monitor/login_check.h"
+#include "monitor/readiness_watch.h"
 #include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "os/sysctl.h"
 #include "reconfig/config_store.h"
 #include "reconfig/pending.h"
+#include "redis/redis_server.h"
 #include "vip/announcer.h"
 #include "vip/translated.h"
 #include "vip/vip.h"
@@ -97,6 +99,21 @@ pause_until(const struct handover *h)
 	return h->pause.at + h->pause.ms;
 }
 
+static void
+copy_lags(int i, struct slot *slot)
+{
+	static struct roster all;
+
+	for (int p = 0; p < SVIP_NODES_MAX; p++)
+		slot->behind_ms[p] = -1;
+	if (slot->readiness.epoch != slot->epochs.current || !readiness_watch_roster(i, &all))
+		return;
+	for (int k = 0; k < all.n; k++) {
+		if (all.replica[k].node != -1)
+			slot->behind_ms[all.replica[k].node] = all.replica[k].behind_ms;
+	}
+}
+
 /*
  * Copies an instance's status to the snapshot, each struct in one assignment. snapshot_instances()
  * copies the core's instance, with its `used` flag, only afterwards, because a job of the control
@@ -122,6 +139,11 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 	announcer_count(i, &slot.announcements, &slot.announcement_errors);
 	slot.handover_runs = slot.handover != NULL && !handover_ended(slot.handover);
 	slot.handover_pause_until = pause_until(slot.handover);
+	if (slot.handover_runs && slot.handover->opt.kind == HANDOVER_STOPPING &&
+	    slot.handover->step < HANDOVER_ASKED)
+		slot.stop_began = slot.handover->began;
+	slot.rewrite_failed = redis_server_rewrite_failed(d->redis, i);
+	copy_lags(i, &slot);
 	slot.deaf = vip_deaf(i);
 	slot.route_error = vip_route_error(i, &slot.route);
 	to->slot[i] = slot;

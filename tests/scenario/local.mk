@@ -20,6 +20,7 @@ scenario_stories = \
 	%D%/test_most_data.c \
 	%D%/test_operator.c \
 	%D%/test_readiness.c \
+	%D%/test_recovery.c \
 	%D%/test_refusals.c \
 	%D%/test_restart.c \
 	%D%/test_second_fault.c \

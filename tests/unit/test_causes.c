@@ -900,6 +900,34 @@ host_down(void)
 	sentinel[2].last_reply_ms = 60000;
 }
 
+static struct report_past
+moved_here_with_a_loss(const char *name)
+{
+	return (struct report_past){ .holder = set.node[0], .epoch = 99, .lost_on = set.node[2] };
+}
+
+static void
+sentinels_forget_the_master(void)
+{
+	all_name("10.0.0.12");
+	core.inst[0].role_master = slot[0].readiness.no_replica = true;
+	input.past = moved_here_with_a_loss;
+}
+
+static void
+dead_host_has_lost_writes(void)
+{
+	host_down();
+	slot[0].behind_ms[2] = -1;
+	input.past = moved_here_with_a_loss;
+}
+
+static void
+stop_waits(void)
+{
+	slot[0].stop_began = NOW - 20000;
+}
+
 static void
 master_host_down(void)
 {
@@ -1326,6 +1354,11 @@ static const struct {
 	    "correct what the mover reports" },
 	{ standby_refuses, "standby", HEALTH_WARNING,
 	    "if this node held 10.0.0.50, clients would be refused", "bind '* -::*'" },
+	{ sentinels_forget_the_master, "sentinels-reset", HEALTH_CRITICAL, "lost their state",
+	    "SENTINEL MONITOR mymaster 10.0.0.11 6379 2" },
+	{ dead_host_has_lost_writes, "lost-writes", HEALTH_WARNING,
+	    "10.0.0.13 may have the only copy", "do not boot" },
+	{ stop_waits, "stopping", HEALTH_CRITICAL, "in 40 s", "make a replica ready" },
 	{ replica_is_stranded, "replica-stranded", HEALTH_WARNING, "still follows a former master",
 	    "REPLICAOF 10.0.0.12 6379" },
 	{ former_master_is_hidden, "standby", HEALTH_WARNING,

@@ -2,6 +2,7 @@
 """The commands of doc/RUNBOOK.md, as printed and each in its situation, on hosts with systemd whose Redis and Sentinel have passwords."""
 
 import json
+import pwd
 import re
 import shlex
 import time
@@ -12,16 +13,22 @@ import pytest
 from automatic import break_replication, call, causes, firewall, info
 from certificates import Authority
 from cluster import REPO, SENTINEL_PORT
+from machine import Machine
 from netns import eventually
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, UID, Protected, Server, needs_systemd, write
 
-PAGE = (REPO / "doc/RUNBOOK.md").read_text() + re.search(r"## Rescue writes.*?\n## ", (REPO / "doc/OPERATE.md").read_text(), re.S)[0]
+PAGE = (REPO / "doc/RUNBOOK.md").read_text()
 LOGIN = "read -rs REDISCLI_AUTH; export REDISCLI_AUTH"
 CONF = "/etc/svipd/svipd.conf"
 
 
 def on_hosts(test):
     return pytest.mark.soak(needs_systemd(test))
+
+
+def blocks_of(heading):
+    entry = PAGE.split(f"\n### {heading}\n")[1].split("\n##")[0]
+    return [[line.strip() for line in block.splitlines()] for block in re.findall(r"```sh\n(.*?)\n *```", entry, re.S)]
 
 
 class Host(Server):
@@ -36,6 +43,26 @@ class Host(Server):
                                 **{f"{what}_password_file": f'"/etc/svipd/{what}.password"' for what in ("redis", "sentinel")}})
         for what, password in ("redis", REDIS_PASSWORD), ("sentinel", SENTINEL_PASSWORD):
             write(self.root / f"etc/svipd/{what}.password", password + "\n", UID, UID, 0o600)
+
+    def switch_off(self):
+        """It stays off until switch_on()."""
+        self.ended.set()
+        self.thread.join()
+        self.lose_power()
+        Machine.kill(self)
+
+    def switch_on(self):
+        self.c.boot(self.name, programs=False)
+        self._power_on(*self.arguments)
+        eventually(lambda: self.systemctl("is-active", "test.target")[0] == 0, "its services run", every=0.5, patience=60)
+
+    def kill(self):
+        if self.group.exists():
+            super().kill()
+
+    def follows(self, heading, block=0, own=None):
+        """Types a block of commands from an entry of the runbook. Returns the last one's output."""
+        return [self.type(command, own=own) for command in blocks_of(heading)[block]][-1]
 
     def type(self, command, says="", status=0, password=REDIS_PASSWORD, own=None):
         """Types a command of the runbook. `own` has the replacements for its addresses and placeholders."""
@@ -87,7 +114,8 @@ def test_every_command_of_the_runbook_is_typed_here():
     inline = re.findall(r"`((?:svipctl|svipd(?= -)|systemctl|journalctl|redis-cli|ip|ping|arping|unset) [^`]+)`", PAGE)
     blocks = [line.strip() for block in re.findall(r"```sh\n(.*?)\n *```", PAGE, re.S) for line in block.splitlines()]
     source = Path(__file__).read_text()
-    assert inline and blocks and [command for command in inline + blocks if f'"{command}"' not in source] == []
+    followed = [command for heading, n in re.findall(r'follows\("(.*?)"(?:, (\d))?', source) for command in blocks_of(heading)[int(n or 0)]]
+    assert inline and blocks and [command for command in inline + blocks if f'"{command}"' not in source and command not in followed] == []
 
 
 @on_hosts
@@ -296,3 +324,130 @@ def test_the_alerts_about_one_node(make_cluster):
     h2.sh("chown -R redis /var/lib/redis")
     h2.type("redis-cli CONFIG SET tls-cert-file PATH", "OK", own={"PATH": "/var/lib/redis/redis.crt"})
     h2.sh("openssl s_client -connect 127.0.0.1:6380 2>/dev/null | openssl x509 -checkend 1209600")
+
+
+SAFE = "appendonly yes\nappendfsync always\nmin-replicas-to-write 1\n"
+
+
+def fill(c, name, prefix):
+    keys = [f"{prefix}{n}" for n in range(50)]
+    for key in keys:
+        call(c, name, "SET", key, "1")
+    return keys
+
+
+def whole_again(c, hosts, keys):
+    """All hosts have all keys, and a handover works."""
+    for host in hosts:
+        host.type("svipctl wait-ready")
+    before = served(c, *keys)
+    assert [call(c, host.name, "EXISTS", *keys) for host in hosts] == [len(keys)] * 3
+    hosts[0].type("svipctl handover mymaster")
+    assert served(c, *keys) != before
+
+
+@on_hosts
+@pytest.mark.parametrize("how", ["old master first", "old master last", "new machines"])
+def test_two_hosts_are_lost_and_come_back(make_cluster, how):
+    c, h1, h2, h3 = begin(make_cluster, redis=SAFE)
+    h3.switch_off()
+    keys = fill(c, "h1", "before")
+    eventually(lambda: call(c, "h2", "EXISTS", keys[-1]), "h2 has all writes")
+    h1.switch_off()
+    h2.reports("Most hosts are lost for good")
+    h2.type("svipctl handover mymaster --force", "Most hosts are lost for good", status=1)
+
+    h2.follows("Most hosts are lost for good")
+    for command in "svipd -c", "ip addr add 10.0.0.50/32 dev eth0", "arping -U -c 3 -I eth0 10.0.0.50":
+        h2.type(command)
+    assert served(c, *keys) == "h2"
+    keys += fill(c, "h2", "alone")
+
+    for host in (h1, h3) if how == "old master first" else (h3, h1):
+        if how == "new machines":
+            for path in (*host.root.glob("var/lib/redis/*/*"), *host.root.glob("var/lib/redis/*.rdb"), *host.root.glob("etc/svipd/svipd.conf.*")):
+                path.unlink()
+            host._install_redis(pwd.getpwnam("redis")[2:4], SAFE)
+        host.switch_on()
+        time.sleep(25)  # The operator is slow, so Sentinel and svipd have time to do harm.
+        host.follows("Most hosts are lost for good", 1)
+        h2.type("ip route del blackhole 10.0.0.11", own={"10.0.0.11": c.address(host.name)})
+        eventually(lambda: "connected" in host.type("redis-cli ROLE"), "it has copied the survivor", patience=90, every=2)
+        assert served(c, *keys) == "h2"
+    h2.type("ip addr del 10.0.0.50/32 dev eth0")
+    for host in h2, h1, h3:
+        host.type("systemctl start svipd")
+    assert served(c, *keys) == "h2"
+    call(c, "h2", "CONFIG", "SET", "min-replicas-to-write", "1")
+    for name in c.nodes if how == "new machines" else ():
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "RESET", "*")
+        time.sleep(12)
+    whole_again(c, (h1, h2, h3), keys)
+
+
+@on_hosts
+def test_a_playbook_overwrites_sentinel_conf(make_cluster):
+    c, *hosts = begin(make_cluster)
+    hosts[0].sh(f"svipctl handover --to {c.address('h2')}; svipctl wait-ready")
+    keys = fill(c, "h2", "key")
+    for source in "runbook", "status":
+        for host in hosts:
+            host.sh("systemctl stop redis-sentinel")
+        for host in hosts:
+            host.sh(f"sed -i -E '/^sentinel (known|myid|.*-epoch)/d; s/{c.address('h2')}/{c.address('h1')}/' /etc/redis/sentinel.conf\n"
+                    "systemctl start redis-sentinel")
+        for host in hosts:
+            host.reports("^! 10.77.0.50 is DOWN: the Sentinels have lost their state.*is on 10.77.0.12")
+        printed = re.findall(r"^ +(redis-cli .*)", c.svipctl("h3", "status").stdout, re.M)
+        for host in hosts:
+            if source == "runbook":
+                host.follows("The Sentinels have lost their state")
+                continue
+            for command in printed:
+                command = re.sub(r"-h \S+", f"-h {c.address(host.name)}", command).replace("PASSWORD", REDIS_PASSWORD)
+                assert "OK" in host.sh(f"echo {SENTINEL_PASSWORD} | {command}")
+        assert served(c, *keys) == "h2"
+    whole_again(c, hosts, keys)
+
+
+@on_hosts
+def test_lost_writes_are_rescued_from_a_host_that_boots(make_cluster):
+    c, h1, h2, h3 = begin(make_cluster, redis="appendonly yes\nappendfsync always\n", max_data_loss='"6s"')
+    c.writer(rate=20)
+    for name in "h2", "h3":
+        break_replication(c, name)
+    keys = fill(c, "h1", "precious")
+    h2.reports("no replica is within max-data-loss")
+    h1.switch_off()
+    h2.reports("forbids a failover")
+    h2.type("svipctl handover mymaster --force")
+    master = served(c)
+    assert not call(c, master, "EXISTS", *keys)
+    for host in h2, h3:
+        host.reports("^![^!]*10.77.0.11 may have the only copy[^!]*Rescue writes from a former master")
+        host.type("ip route add blackhole 10.0.0.11")
+    h1.switch_on()
+    time.sleep(30)  # Without the routes, its files would now have been replaced.
+    h1.follows("Rescue writes from a former master")
+    eventually(h1.path("/root/rescue/socket").exists, "the private Redis listens")
+    rescued = h1.type("redis-cli -s /root/rescue/socket --scan", own={"redis-cli": "unset REDISCLI_AUTH; redis-cli"})
+    for host in h2, h3:
+        host.type("ip route del blackhole 10.0.0.11")
+    h1.type("systemctl start redis-server")
+    for key in re.findall(r"precious\d+", rescued):
+        call(c, master, "SET", key, "1")
+    eventually(lambda: info(c, "h1").get("master_link_status") == "up", "h1 is a replica", patience=60)
+    assert served(c, *keys) == master and "lost-writes" not in causes(c, master)
+
+
+@on_hosts
+def test_a_flushall_is_undone(make_cluster):
+    c, h1, h2, h3 = begin(make_cluster, redis=SAFE)
+    keys = fill(c, "h1", "key")
+    call(c, "h1", "FLUSHALL")
+    fill(c, "h1", "later")
+    file, offset, _ = h1.follows("Undo an accidental FLUSHALL").split(":")
+    h1.follows("Undo an accidental FLUSHALL", 1, own={"FILE": file, "OFFSET": offset})
+    assert served(c, *keys) == "h1"
+    whole_again(c, (h1, h2, h3), keys)
