@@ -65,17 +65,17 @@ install_packages()
 	apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 "$@"
 }
 
-# promtool alone, to build/tools: its package is a whole Prometheus with a service. Without it the tests that
-# want it are skipped.
+# Extracts prometheus and promtool to build/tools, because their package would start a service. Without them, the
+# tests that need them are skipped.
 fetch_promtool()
 {
 	tools=$build/tools
-	command -v promtool >/dev/null 2>&1 || [ -x "$tools/promtool" ] && return 0
+	command -v promtool >/dev/null 2>&1 || [ -x "$tools/prometheus" ] && return 0
 	mkdir -p "$tools"
 	(cd "$tools" && apt-get download prometheus && dpkg-deb --fsys-tarfile prometheus_*.deb |
-	    tar -xO ./usr/bin/promtool >promtool.new && chmod 755 promtool.new && mv promtool.new promtool) \
+	    tar -x ./usr/bin && mv usr/bin/promtool usr/bin/prometheus .) \
 	    >"$build/promtool.log" 2>&1 || say "no promtool: what needs it is not tested (build/promtool.log)"
-	rm -f "$tools"/prometheus_*.deb "$tools/promtool.new"
+	rm -rf "$tools"/prometheus_*.deb "${tools:?}/usr"
 }
 
 # need_packages PACKAGE...: installs those that aren't there yet.

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The queries of doc/grafana.json, answered by a real Prometheus before, during and after a failover."""
+
+import http.client
+import json
+import os
+import shutil
+import signal
+from urllib.parse import urlencode
+
+import netns
+import pytest
+from automatic import break_replication
+from cluster import REPO
+from netns import eventually
+from web import LISTEN, PORT
+
+PANELS = {p["title"]: [t["expr"] for t in p["targets"]] for p in json.loads((REPO / "doc/grafana.json").read_text())["panels"]}
+SERVED, READY, BEHIND, WRONG, COST = list(PANELS.values())[:5]
+PROGRAM = shutil.which("prometheus") or str(REPO / "build/tools/prometheus")
+
+
+class Prometheus:
+    def __init__(self, c):
+        self.ns, self.answered = c.hosts["client"].ns, set()
+        job = {"job_name": "svipd", "scrape_interval": "1s", "static_configs": [{"targets": [f"{c.address(n)}:{PORT}" for n in c.nodes]}]}
+        (c.dir / "prometheus.yml").write_text(json.dumps({"scrape_configs": [job]}))
+        self.proc = netns.spawn(self.ns, [PROGRAM, f"--config.file={c.dir}/prometheus.yml", f"--storage.tsdb.path={c.dir}/tsdb",
+                                          "--web.listen-address=127.0.0.1:9090"], c.dir / "prometheus.log")
+        eventually(lambda: "Server is ready" in (c.dir / "prometheus.log").read_text(), "Prometheus runs", patience=60)
+
+    def kill(self):
+        netns.end_process(self.proc, signal.SIGKILL)
+
+    def values(self, expr):
+        query = expr.replace("$job", "svipd").replace("$vip", "mymaster").replace("$__rate_interval", "1m")
+        with netns.inside(self.ns):
+            web = http.client.HTTPConnection("127.0.0.1", 9090, timeout=10)
+            web.request("GET", "/api/v1/query?" + urlencode({"query": query}))
+        answer = json.load(web.getresponse())
+        web.close()
+        assert answer["status"] == "success", (query, answer)
+        return sorted(float(series["value"][1]) for series in answer["data"]["result"])
+
+    def shows(self, expr, right):
+        """Waits for the right values of one query, and then runs all queries."""
+        eventually(lambda: right(self.values(expr)), lambda: f"{expr}: {self.values(expr)}", patience=60, every=0.5)
+        self.answered |= {each for panel in PANELS.values() for each in panel if self.values(each)}
+
+
+@pytest.mark.skipif(not os.access(PROGRAM, os.X_OK), reason="needs prometheus")
+def test_the_dashboard_follows_a_failover_that_loses_writes(make_cluster):
+    c = make_cluster(settings={**LISTEN, "max-data-loss": '"6s"'})
+    p = c.add(Prometheus(c))
+    c.writer(rate=20)
+    p.shows(SERVED[0], lambda v: v == [1])
+    p.shows(READY[0], lambda v: v == [1])
+    p.shows(BEHIND[0], lambda v: v == [0, 0])
+    p.shows(WRONG[0], lambda v: v == [])
+
+    c.handover("h1")
+    master = c.wait_settled(but=["h1"])
+    replicas = [name for name in c.nodes if name != master]
+    p.shows(COST[2], lambda v: v in ([0], [-1]))
+    p.shows(BEHIND[0], lambda v: v == [0, 0])
+    for name in replicas:
+        break_replication(c, name)
+    p.shows(BEHIND[0], lambda v: len(v) == 2 and min(v) > 18)
+    p.shows(READY[0], lambda v: v == [0])
+    p.shows(WRONG[0], lambda v: 3 in v)
+
+    c.power_off(master)
+    p.shows(SERVED[0], lambda v: v == [0])
+    p.shows(WRONG[1], lambda v: v == [1])
+    eventually(lambda: c.status(replicas[0])["problems"][0]["cause"] == "max-data-loss", "no failover will come")
+    done = c.svipctl(replicas[0], "handover", "--force", timeout=60)
+    assert done.returncode == 0, done.stdout
+    p.shows(SERVED[0], lambda v: v == [1])
+    p.shows(COST[1], lambda v: v and v[0] > 1)
+    p.shows(COST[2], lambda v: v and v[0] > 10)
+    assert [expr for panel in PANELS.values() for expr in panel if expr not in p.answered] == []
