@@ -6,7 +6,7 @@
 /* Each situation has one of so many consecutive seeds. */
 enum { CYCLE = 100 };
 
-/* Adds an event so long after the beginning of the previous one. It lasts for a time in the range. */
+/* Adds an event so long after the previous one begins, with a duration in the range. */
 static struct scheduled_event *
 add(struct schedule *s, int after_ms, int kind, unsigned hosts, int low_ms, int high_ms)
 {

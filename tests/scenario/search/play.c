@@ -94,9 +94,9 @@ play_schedule(const struct schedule *s)
 	verdict_measure(&with);
 	for (const struct takeover *t = with.takeover; t < with.takeover + with.n_takeovers; t++) {
 		rule_most_data(s, t);
-		rule_restart(s, t);
 		rule_bound(s, t);
 	}
+	rule_restart(s, &with);
 	rule_paused(s, &with);
 	if (recovered && verdict_wanted(TRUTH)) {
 		rule_true_history(s, &with);

@@ -6,6 +6,8 @@
 enum { RETURN_MS = 3000 };
 /* A forced handover may wait this long before its request. */
 enum { FORCE_MS = 35000 };
+/* A Redis that is back before svipd reconnects has the VIP until then. */
+enum { RECONNECT_MS = 50 };
 
 /* A replica has failed between svipd's last look at it and the new master's first write. */
 static bool
@@ -49,8 +51,12 @@ rule_most_data(const struct schedule *s, const struct takeover *t)
 
 /* Applies only to the first event, because the replicas are then known to have been in sync. */
 void
-rule_restart(const struct schedule *s, const struct takeover *t)
+rule_restart(const struct schedule *s, const struct outcome *o)
 {
+	const struct takeover *t = &o->takeover[0], *next = &o->takeover[1];
+
+	if (next->promotion.requested && next->last_served - t->at <= RECONNECT_MS)
+		return;
 	if (s->auto_failover && t->promotions == 0 && s->event[0].hosts == BIT(A) &&
 	    (s->n_events == 1 || s->event[1].at > t->at) && t->lost * TICK_MS > BOUND_MS)
 		verdict_broken(MOST_DATA, NO_EXCEPTION,

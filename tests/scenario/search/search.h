@@ -192,7 +192,7 @@ enum { BOUND_MS = 2300, UNPAUSED_MS = 1500 };
 void rule_survivors_recover(const struct schedule *, bool with_svipd);
 bool rule_ends_well(const struct schedule *, bool with_svipd);
 void rule_most_data(const struct schedule *, const struct takeover *);
-void rule_restart(const struct schedule *, const struct takeover *);
+void rule_restart(const struct schedule *, const struct outcome *);
 void rule_paused(const struct schedule *, const struct outcome *);
 void rule_bound(const struct schedule *, const struct takeover *);
 /* Returns how many milliseconds of writes the manual allows a requested failover to lose. */

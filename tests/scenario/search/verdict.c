@@ -8,7 +8,7 @@
 
 enum { CEILING_RUNS = 10000, NOTICEABLE_MS = 1000 };
 
-/* With several faults, so many of CEILING_RUNS may break a rule. doc/SAFETY.md has the same rates. */
+/* With several faults, so many of CEILING_RUNS may break a rule, as doc/SAFETY.md states. */
 static const struct {
 	const char *name;
 	int ceiling;
@@ -197,7 +197,7 @@ verdict_failures(void)
 
 /*
  * Returns the highest count that a rate explains: its mean, three standard deviations, and two more
- * for the long tail of a small mean. Chance exceeds that in about one of a thousand searches at most.
+ * for the long tail of a small mean. Chance exceeds that in about one of a thousand searches.
  */
 static int
 limit(int ceiling)
