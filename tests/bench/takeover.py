@@ -26,7 +26,7 @@ SKEW_MS = (256 - VRRP_PRIORITY) * VRRP_MS / 256
 
 def compile_helper(directory, name="takeover"):
     program = Path(directory) / name
-    subprocess.run([os.environ.get("CC", "cc"), "-O2", "-D_GNU_SOURCE", "-o", str(program), str(HERE / f"{name}.c")], check=True)
+    subprocess.run([*os.environ.get("CC", "cc").split(), "-O2", "-D_GNU_SOURCE", "-o", str(program), str(HERE / f"{name}.c")], check=True)
     return str(program)
 
 

@@ -51,7 +51,7 @@ def preload(directory):
     if "asan" in os.environ.get("SVIPD", "") or not shutil.which(os.environ.get("CC", "cc")):
         return None
     out = Path(directory) / "nonft.so"
-    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(out),
+    subprocess.run([*os.environ.get("CC", "cc").split(), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(out),
                     str(REPO / "tests/lib/preloads/nonft.c")], check=True)
     out.chmod(0o755)
     return str(out)

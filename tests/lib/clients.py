@@ -181,7 +181,7 @@ class Hiredis(Records):
         program, self._out, self._records = directory / "hiredis", directory / f"hiredis-{self.tag}.out", []
         source = Path(__file__).parent / "hiredis.c"
         flags = subprocess.run(["pkg-config", "--cflags", "--libs", "hiredis"], check=True, capture_output=True, text=True)
-        subprocess.run([os.environ.get("CC", "cc"), "-O1", "-D_GNU_SOURCE", "-o", str(program), str(source),
+        subprocess.run([*os.environ.get("CC", "cc").split(), "-O1", "-D_GNU_SOURCE", "-o", str(program), str(source),
                         *flags.stdout.split()], check=True)
         self._process = netns.spawn(ns, [str(program), vip, str(port), f"set:{self.tag}"], self._out)
         self._file = open(self._out)

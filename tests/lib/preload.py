@@ -13,7 +13,7 @@ no_asan = pytest.mark.skipif("asan" in os.environ.get("SVIPD", ""), reason="the 
 
 def build(library):
     """Compiles preloads/NAME.c into a path that ends in NAME.so, and returns that path."""
-    subprocess.run([os.environ.get("CC", "cc"), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(library),
+    subprocess.run([*os.environ.get("CC", "cc").split(), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(library),
                     str(Path(__file__).parent / "preloads" / f"{library.stem}.c")], check=True)
     return library
 
