@@ -380,9 +380,11 @@ hear_end(int node, int s, const struct record_write_end *r)
 		(void)note_end(s, &w->master, &end);
 	/*
 	 * Record the previous master's last write, too: its svipd may stop after a handover, before
-	 * it has sent its history.
+	 * it has sent its history. A late report may be from Sentinels that have reset their epochs.
 	 */
-	else if (epochs->follows && r->epoch == epochs->previous && note_end(s, &former, &end))
+	else if (epochs->follows && r->epoch == epochs->previous &&
+	         (end.final || clock_ms() - epochs->since < REPEAT_MS) &&
+	         note_end(s, &former, &end))
 		move_log_put(s, &former);
 }
 

@@ -164,6 +164,19 @@ STORY(moves_after_a_reset_of_the_epochs_get_lines_of_their_own)
 	}
 }
 
+STORY(a_node_that_sees_a_reset_late_leaves_the_earlier_lines_alone)
+{
+	start(.manual = true);
+	SAYS(svipctl_handover(A, "now to=10.0.0.12"), SUCCESS);
+	run(15000);
+	freeze_svipd(C, true);
+	reinstall_sentinels(B);
+	run(1200);
+	freeze_svipd(C, false);
+	run(15000);
+	SAYS(svipctl_history(C), "handover * ms nothing");
+}
+
 SWEEP_BY(the_history_says_who_has_moved_the_master, 0, 4, 1)
 {
 	static const char *const shown[] = { "handover", "forced handover", "handover on stop",
