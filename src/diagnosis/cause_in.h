@@ -30,6 +30,9 @@ const char *cause_cli(const struct cause *, int i);
 /* Does the same for the replica that has the most data. */
 const char *cause_cli_best(const struct cause *);
 
+/* Returns the only node whose Redis is a master; -1 if there are several or none. */
+int cause_only_master(const struct report *, int index);
+
 /* The kinds of error into which cause_error() classifies the text of cause_said(). */
 enum cause_error {
 	ERROR_NONE,
@@ -131,9 +134,6 @@ struct outage {
 bool outage_find(const struct report *, int index, struct outage *);
 /* Returns the operator's next step when the Sentinels disagree: wait, or repair after 10 s. */
 const char *outage_split_next(const struct report *, int index);
-
-/* Returns the only node whose Redis is a master; -1 if there are several or none. */
-int cause_only_master(const struct report *, int index);
 
 /* ---- cause_history.c ---- */
 

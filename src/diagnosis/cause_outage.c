@@ -80,22 +80,6 @@ too_few_sentinels(struct outage *o)
 	    c->core->conf.n_sentinels, fresh == 1 ? "s" : "", c->text);
 }
 
-int
-cause_only_master(const struct report *r, int index)
-{
-	int found = -1;
-
-	for (int p = 0; p < r->core->conf.n_nodes; p++) {
-		if (node_report_of(r->core, &r->slot[index], index, p, r->now).redis !=
-		    NODE_REDIS_MASTER)
-			continue;
-		if (found != -1)
-			return -1;
-		found = p;
-	}
-	return found;
-}
-
 const char *
 outage_split_next(const struct report *r, int index)
 {

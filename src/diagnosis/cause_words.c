@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cause_in.h"
+#include "ipc/node_report.h"
 #include "ipc/tally.h"
 
 bool
@@ -27,6 +28,22 @@ int
 cause_master_node(const struct report *r, int index)
 {
 	return tally_master_node(r->core, r->set, index, r->now);
+}
+
+int
+cause_only_master(const struct report *r, int index)
+{
+	int found = -1;
+
+	for (int p = 0; p < r->core->conf.n_nodes; p++) {
+		if (node_report_of(r->core, &r->slot[index], index, p, r->now).redis !=
+		    NODE_REDIS_MASTER)
+			continue;
+		if (found != -1)
+			return -1;
+		found = p;
+	}
+	return found;
 }
 
 const char *
