@@ -64,7 +64,7 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(make_cluste
     everywhere = c.svipctl(other, "--cluster", "history").stdout
     for said in (text, everywhere):
         lines = [line.split()[1:5] for line in said.splitlines() if "mymaster" in line]
-        assert lines[1:] == [["mymaster", c.address("h1"), c.address(second), "switchover"],
+        assert lines[1:] == [["mymaster", c.address("h1"), c.address(second), "handover"],
                              ["mymaster", c.address(second), c.address(third), "host-down"]], said
 
 

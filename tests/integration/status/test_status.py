@@ -18,7 +18,8 @@ SLOW = {"down_after": 60000, "failover_timeout": 180000}  # Sentinel doesn't rep
 
 
 def top(c, name):
-    return flat(" ".join(c.svipctl(name, "status").stdout.splitlines()[:3]))
+    """The first three lines of status, and the rest of a next step that begins in them."""
+    return flat(re.match(r"(.*\n){0,3}( {8}.*\n)*", c.svipctl(name, "status").stdout)[0])
 
 
 def reads(c, names, headline, remedy, patience=25, alone=True):
