@@ -292,8 +292,6 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	if (p->plan.verdict != PLAN_GO)
 		return handover_fail(
 		    h, plan_next(&p->facts, &p->plan), "%s", plan_text(&p->facts, &p->plan));
-	if (h->opt.dead && h->opt.kind == HANDOVER_AUTO)
-		handover_avoid_beside(h, f);
 	if (urgent && awaits_role(h, f, p))
 		return false;
 	if (handover_awaits_moment(h, f, p) || awaits_turn(h, f))

@@ -70,17 +70,13 @@ bool handover_pick_sentinel(struct handover *, const struct handover_facts *);
 /* Makes this Sentinel the one to ask. */
 void handover_turn_to(struct handover *, const struct handover_facts *, int sentinel);
 
-/* Returns true if the Sentinel is usable, and this attempt has not given it up. */
-bool handover_is_left(const struct handover *, const struct handover_facts *, int sentinel);
 /*
- * Like handover_is_left(), but returns false for a Sentinel on the master's host if one on another
- * host is left. An operator's handover makes no such exception.
+ * Returns true if the Sentinel is usable, and this attempt has not given it up. Except in an
+ * operator's handover, one on the master's host counts only if no other is left.
  */
 bool handover_may_ask(const struct handover *, const struct handover_facts *, int sentinel);
 /* Returns true if the Sentinel has answered the queries, and would carry out a failover now. */
 bool handover_is_able(const struct survey_sentinel *);
-/* Returns true if Sentinel a is to be asked rather than b. */
-bool handover_comes_first(const struct handover *, const struct handover_facts *, int a, int b);
 
 /* ---- handover_plan.c: which replicas that Sentinel could promote ---- */
 
@@ -101,14 +97,6 @@ handover_plan_allows(const struct handover_plan *p)
 {
 	return p->plan.verdict == PLAN_GO || p->plan.verdict == PLAN_STEER;
 }
-
-/*
- * Switches to another Sentinel if the present one would probably promote the replica on its own
- * host, and the other one would also choose only an eligible replica. The reason: a Sentinel that
- * is cut off together with its chosen replica completes the failover where no other node can see
- * it. Afterwards, the static result of handover_plan() is the plan for the Sentinel to ask.
- */
-void handover_avoid_beside(struct handover *, const struct handover_facts *);
 
 /*
  * Checks right before the request that Sentinel can still promote only one of h->choice, and

@@ -205,27 +205,6 @@ is_beside(const struct handover *h, const struct handover_facts *f, const struct
 	       svip_addr_same(&addr, &f->survey->node[s->node].addr);
 }
 
-void
-handover_avoid_beside(struct handover *h, const struct handover_facts *f)
-{
-	int first = h->request.sentinel, best = -1;
-
-	if (f->aborted[first] || !is_beside(h, f, &f->survey->sentinel[first]))
-		return;
-	for (int k = 0; k < f->n_sentinels; k++) {
-		const struct survey_sentinel *s = &f->survey->sentinel[k];
-
-		if (!handover_is_left(h, f, k) || !handover_is_able(s) ||
-		    (best != -1 && !handover_comes_first(h, f, k, best)))
-			continue;
-		handover_plan(h, f, s);
-		if (last.plan.verdict == PLAN_GO && !is_beside(h, f, s))
-			best = k;
-	}
-	handover_turn_to(h, f, best != -1 ? best : first);
-	handover_plan(h, f, &f->survey->sentinel[h->request.sentinel]);
-}
-
 static void
 describe_request(
     struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)

@@ -6,8 +6,8 @@
 
 #include "util/text.h"
 
-bool
-handover_is_left(const struct handover *h, const struct handover_facts *f, int sentinel)
+static bool
+is_left(const struct handover *h, const struct handover_facts *f, int sentinel)
 {
 	return f->usable[sentinel] && (h->attempt.tried & 1u << sentinel) == 0;
 }
@@ -24,10 +24,10 @@ handover_may_ask(const struct handover *h, const struct handover_facts *f, int s
 	bool avoid = h->opt.kind != HANDOVER_OPERATOR;
 
 	for (int i = 0; avoid && f->local[sentinel] && i < f->n_sentinels; i++) {
-		if (handover_is_left(h, f, i) && !f->local[i])
+		if (is_left(h, f, i) && !f->local[i])
 			return false;
 	}
-	return handover_is_left(h, f, sentinel);
+	return is_left(h, f, sentinel);
 }
 
 void
@@ -38,8 +38,8 @@ handover_turn_to(struct handover *h, const struct handover_facts *f, int sentine
 		svip_host_text(&f->sentinel[sentinel], h->request.name);
 }
 
-bool
-handover_comes_first(const struct handover *h, const struct handover_facts *f, int a, int b)
+static bool
+comes_first(const struct handover *h, const struct handover_facts *f, int a, int b)
 {
 	if (f->aborted[a] != f->aborted[b])
 		return f->aborted[a];
@@ -60,8 +60,8 @@ handover_pick_sentinel(struct handover *h, const struct handover_facts *f)
 	if (h->request.sentinel >= 0 && f->usable[h->request.sentinel])
 		return true;
 	for (int i = 0; i < f->n_sentinels; i++) {
-		if ((handover_may_ask(h, f, i) || (handover_is_left(h, f, i) && f->aborted[i])) &&
-		    (first == -1 || handover_comes_first(h, f, i, first)))
+		if ((handover_may_ask(h, f, i) || (is_left(h, f, i) && f->aborted[i])) &&
+		    (first == -1 || comes_first(h, f, i, first)))
 			first = i;
 	}
 	handover_turn_to(h, f, first);
