@@ -188,6 +188,7 @@ struct followup_timeout {
 	svip_ms since;    /* since when this node has seen it lowered; 0 if it is not */
 	svip_ms free;     /* since when no cancellation needs it lowered; 0 while one does */
 	svip_ms restored; /* when this node last tried to restore it */
+	svip_ms wait_end; /* when to end that Sentinel's wait for a replica; 0: it does not wait */
 };
 
 /*

@@ -258,7 +258,6 @@ struct handover {
 	const char *error; /* error code, once it has failed */
 	const char *next;  /* the operator's next step after a failure; a constant string */
 	bool lacking;      /* Sentinel could choose a replica that lacks data */
-	bool held_up;      /* a replica is eligible, but a Sentinel lists one as a master */
 	uint64_t epoch;    /* of the master */
 	svip_ms now, began, step_began, limit;
 	svip_ms lived; /* when the master was last checked as one that is not `dead` */

@@ -241,7 +241,6 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	const struct handover_plan *p = handover_plan(h, f, s);
 	const char *stale = urgent ? NULL : stale_role(h, f, NULL);
 
-	h->held_up = stale != NULL && handover_plan_allows(p);
 	if (stale != NULL)
 		return handover_postpone(h, stale);
 	if (!check_upstream(h, f, p) || !check_commands(h, f))

@@ -128,13 +128,6 @@ trigger_overdue(const struct trigger *t, svip_ms now)
 	return t->due != SVIP_NEVER && now - t->due >= TRIGGER_OVERDUE_MS;
 }
 
-bool
-trigger_may_ask(const struct trigger *t, const struct view *v, svip_ms now)
-{
-	return names(t, v) && (!v->down || trigger_overdue(t, now)) &&
-	       now - v->asked <= TRIGGER_RECENT_MS;
-}
-
 int
 trigger_majority(const struct core *c, const struct instance *in, svip_ms now)
 {

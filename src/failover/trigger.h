@@ -204,12 +204,6 @@ bool trigger_overdue(const struct trigger *, svip_ms now);
 /* Returns when the back-off ends, or SVIP_LONG_AGO if there is none. */
 svip_ms trigger_back_off_end(const struct trigger *);
 
-/*
- * Returns true if this Sentinel has just reported the suspected master, and may be asked to fail
- * over.
- */
-bool trigger_may_ask(const struct trigger *, const struct view *, svip_ms now);
-
 /* Returns a Sentinel that reports the same master as a majority, or -1 if there is no majority. */
 int trigger_majority(const struct core *, const struct instance *, svip_ms now);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "failover/handover.h"
+#include "ipc/tally.h"
 #include "node/context.h"
 #include "node/permit.h"
 #include "os/clock.h"
@@ -16,6 +17,8 @@
 #include "redis/sentinel.h"
 
 enum {
+	/* A leader may wait this long for the other replicas to follow the new master. */
+	LEADER_WAIT_MS = 3000,
 	UNRESTORED_MS = 5000,
 	COMPLAIN_MS = 60000,
 	/* If a Sentinel denies SENTINEL SET, the permission is tested again after this long. */
@@ -26,10 +29,6 @@ static struct timeout {
 	uint32_t sentinel; /* followup_leader_id() */
 	struct followup_timeout state;
 } timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
-static svip_ms next_reset[SVIP_INSTANCES_MAX]; /* of an outdated leader */
-static svip_ms next_end[SVIP_INSTANCES_MAX];   /* of a leader's wait for a replica */
-/* The epoch with which a leader was first seen after its promotion; 0 if it leads no failover. */
-static uint64_t led_epoch[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
 static svip_ms next_check[SVIP_SENTINELS_MAX];
 
 /*
@@ -113,7 +112,6 @@ on_reset(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
 
 	if (replication_reply_forbidden(reply)) {
 		d->slot[s].followup.reset_denied = true;
-		next_reset[s] = clock_ms() + COMPLAIN_MS;
 		log_warning(
 		    "%s: Sentinel %s denies SENTINEL RESET, so svipd cannot end its failover; give sentinel-user the permission +sentinel|reset",
 		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
@@ -153,66 +151,34 @@ cancellation_send(int s, int k)
 }
 
 /*
- * A Sentinel adopts a later epoch from a hello message, but switches only if the address differs
- * from its master's (sentinelProcessHelloMessage()). So a leader that still waits for a replica
- * misses a failover back to the old master. It would later switch to its own choice, and demote the
- * real master. A reset ends its failover, and keeps the address and the epoch, which are right.
- */
-void
-cancellation_reset_outdated(int s, int k, svip_ms now)
-{
-	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	uint64_t replaces = sentinel_master_ping(d->sentinels, k, s).replaces;
-	int agreeing = 1; /* after the reset */
-	bool overtaken;
-
-	if ((replaces != 0) != (led_epoch[k][s] != 0))
-		led_epoch[k][s] = replaces != 0 ? in->view[k].epoch : 0;
-	overtaken = in->view[k].epoch > led_epoch[k][s];
-	if (replaces == 0 || !permit_allows(PERMIT_AUTOMATIC) || !in->role_master ||
-	    now < next_reset[s])
-		return;
-	for (int j = 0; j < d->set->n_sentinels; j++) {
-		const struct view *v = &in->view[j];
-
-		/* Of two leaders that disagree, the outdated one has changed its epoch. */
-		agreeing += core_fresh(&d->core, in, v, now) && v->me && v->master == replaces &&
-		            v->epoch == in->view[k].epoch &&
-		            (overtaken || sentinel_master_ping(d->sentinels, j, s).replaces == 0);
-	}
-	if (agreeing < 2 || agreeing < core_majority(&d->core) || !reset(s, k))
-		return;
-	next_reset[s] = now + FOLLOWUP_LOST_MS;
-	log_warning(
-	    "%s: Sentinel %s has missed the failover back to the local Redis, and would demote it: sending SENTINEL RESET",
-	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
-}
-
-/*
- * No handover can begin while the last failover's leader waits for a replica. At its timeout, that
- * leader repoints all remaining replicas and completes the failover (sentinelFailoverDetectEnd()).
+ * A leader that waits for a replica blocks handovers. It would also miss a failover back to the old
+ * master (sentinelProcessHelloMessage()), and later demote that. At its timeout, it repoints all
+ * remaining replicas at once (sentinelFailoverDetectEnd()), so none may be waiting for its turn.
  */
 void
 cancellation_end_wait(int s, int k, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct slot *slot = &d->slot[s];
-	const struct trigger *t = &slot->auto_failover.trigger;
 	const struct view *v = &d->core.inst[s].view[k];
-	const struct handover *h = slot->handover;
-	bool held_up_again = h != NULL && h->held_up && h->opt.kind == HANDOVER_AUTO &&
-	                     !handover_ended(h) && slot->trouble->auto_error[0] != '\0';
+	struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
+	struct followup_timeout *t = timeout_of(s, k);
+	static svip_ms next; /* for any master, because each change makes Sentinel sync its file */
+	struct tally named;
 
-	if (!held_up_again || sentinel_master_ping(d->sentinels, k, s).replaces == 0 ||
-	    d->phase != PHASE_RUNNING || !trigger_may_ask(t, v, now) || now < next_end[s] ||
-	    cancellation_lowered(s, k) || (slot->may_not_cancel >> k & 1) != 0 ||
+	/* The new master's node goes first. */
+	t->wait_end = !ping.reconfiguring ? 0 : t->wait_end ?: now + LEADER_WAIT_MS + (v->me ? 0 : TRIGGER_STAGGER_MS);
+	if (!ping.reconfiguring || ping.queued || now < max_ms(t->wait_end, next) ||
+	    cancellation_lowered(s, k) || !permit_allows(PERMIT_AUTOMATIC) ||
+	    (d->slot[s].may_not_cancel >> k & 1) != 0)
+		return;
+	tally_most(&d->core, s, now, &named);
+	if (named.count < core_majority(&d->core) || svip_host_id(named.master) != v->master ||
 	    set_timeout(s, k, text_of("%d", FOLLOWUP_TIMEOUT_MS), on_checked) != 0)
 		return;
-	next_end[s] = now + TRIGGER_OVERDUE_MS;
-	log_warning(
-	    "%s: the master must move, but Sentinel %s still waits for a replica after the last failover: cancelling that wait",
-	    slot->name, svip_host_shown(&d->set->sentinel[k]));
+	next = now + FOLLOWUP_RETRY_MS;
+	t->wait_end = now + TRIGGER_OVERDUE_MS;
+	log_notice("%s: Sentinel %s still waits for a replica after its failover: ending that wait",
+	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
 }
 
 static void
@@ -239,7 +205,7 @@ restore(int s, int k)
 	if (set_timeout(s, k, text_of("%d", ms), on_restored) != 0 || t->lowered)
 		return;
 	log_seldom_as(t->usual_ms != 0 ? SET_LOG_NOTICE : SET_LOG_WARNING, &limit, COMPLAIN_MS,
-	    "%s: a cancelled failover has left Sentinel %s with a failover-timeout of %d ms: setting it to %d ms%s",
+	    "%s: ending a failover has left Sentinel %s with a failover-timeout of %d ms: setting it to %d ms%s",
 	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]), FOLLOWUP_TIMEOUT_MS, ms,
 	    t->usual_ms != 0 ? ""
 	                     : "; its earlier value is not known, so check that this is right");
@@ -317,19 +283,9 @@ cancellation_idle(void)
 	return true;
 }
 
-static void
-forget_leaders(int s)
-{
-	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
-		if (led_epoch[k][s] != 0) /* leave unused pages untouched */
-			led_epoch[k][s] = 0;
-	}
-}
-
 void
 cancellation_renumber(int s)
 {
-	forget_leaders(s);
 	context_get()->slot[s].may_not_cancel = context_get()->slot[s].unrestored = 0;
 	cancellation_recheck();
 }
@@ -337,7 +293,6 @@ cancellation_renumber(int s)
 void
 cancellation_forget(int s)
 {
-	forget_leaders(s);
 	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
 		if (timeouts[k][s].sentinel != 0)
 			timeouts[k][s] = (struct timeout){ 0 };

@@ -9,9 +9,7 @@
 
 /* Tells the leader to abort the requested failover. Returns true if the command was sent. */
 bool cancellation_send(int instance, int sentinel);
-/* Resets a Sentinel that still replaces the local Redis, although that is the master again. */
-void cancellation_reset_outdated(int instance, int sentinel, svip_ms now);
-/* Ends a leader's wait for a replica, if an automatic handover has failed meanwhile. */
+/* Ends a leader's wait for a replica, once that has lasted for a few seconds. */
 void cancellation_end_wait(int instance, int sentinel, svip_ms now);
 /*
  * Reads the Sentinel's failover-timeout from its latest reply, and restores it when that is due.

@@ -34,7 +34,7 @@ is_ready(int s, int k)
 	struct sentinel_ping ping = sentinel_master_ping(all, k, s);
 
 	return sentinel_connected(all, k) &&
-	       (ping.timeout_ms != FOLLOWUP_TIMEOUT_MS || ping.replaces != 0);
+	       (ping.timeout_ms != FOLLOWUP_TIMEOUT_MS || ping.reconfiguring);
 }
 
 bool

@@ -444,7 +444,6 @@ failover_followup_view(int s, int k)
 
 	if (!permit_allows(PERMIT_REQUESTED))
 		return;
-	cancellation_reset_outdated(s, k, now);
 	busy = tend_request(s, now);
 	busy |= cancellation_restore(s, k, now);
 	cancellation_end_wait(s, k, now);

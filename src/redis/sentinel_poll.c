@@ -123,7 +123,7 @@ tell_view(struct query *q, int instance, const struct svip_host *addr)
 	tr->from = s->current = q->n;
 	tr->heard = now;
 	tr->ping = agree ? m->ping : q->promoted;
-	tr->ping.replaces = agree ? 0 : svip_host_id(&m->host);
+	tr->ping.reconfiguring = !agree;
 	tr->ping.timeout_ms = m->ping.timeout_ms;
 	v.asked = asked;
 	v.epoch = m->epoch;

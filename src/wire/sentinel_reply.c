@@ -68,18 +68,34 @@ read_ping(const struct redisReply *r)
 		.down_after_ms = optional_number(r, "down-after-milliseconds") };
 }
 
+/* Returns true if a live replica has neither been told to follow this host, nor does so. */
+static bool
+is_queued(const struct redisReply *replica, struct span master)
+{
+	struct span flags, follows;
+
+	return reply_is_array(replica, 2) && reply_field(replica, "flags", &flags) &&
+	       reply_is(flags, "slave") && reply_field(replica, "master-host", &follows) &&
+	       (follows.len != master.len || memcmp(follows.at, master.at, master.len) != 0);
+}
+
 struct sentinel_ping
 sentinel_reply_promoted(const struct redisReply *r)
 {
-	struct span flags;
+	struct sentinel_ping ping = { 0 };
+	struct span flags, ip = { 0 };
 
 	for (size_t i = 0; reply_array_fault(r, 0) == REPLY_FINE && i < r->elements; i++) {
 		if (reply_is_array(r->element[i], 2) &&
 		    reply_field(r->element[i], "flags", &flags) &&
-		    reply_has_flag(flags, "promoted"))
-			return read_ping(r->element[i]);
+		    reply_has_flag(flags, "promoted")) {
+			ping = read_ping(r->element[i]);
+			(void)reply_field(r->element[i], "ip", &ip);
+		}
 	}
-	return (struct sentinel_ping){ 0 };
+	for (size_t i = 0; ip.len > 0 && i < r->elements; i++)
+		ping.queued |= is_queued(r->element[i], ip);
+	return ping;
 }
 
 enum reply_fault

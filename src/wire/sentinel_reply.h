@@ -63,8 +63,9 @@ struct sentinel_ping {
 	bool elected;       /* this Sentinel leads a failover, and is past the election */
 	bool forced;        /* SENTINEL FAILOVER began it; old Sentinels do not report this */
 	uint64_t run_id;    /* svip_hash() | 1 of the master's run id in its last INFO */
-	/* svip_host_id() of a leader's old master, from the promotion until its switch; else 0. */
-	uint64_t replaces;
+	/* It has promoted a replica, and is pointing the others at that. */
+	bool reconfiguring;
+	bool queued; /* and a live replica still waits for its turn (parallel-syncs) */
 };
 
 /* SENTINEL MASTER name. */

@@ -2,7 +2,7 @@
 /* A second fault while the leader of the first failover still waits for a replica. */
 #include "scenario.h"
 
-#define RESET "svipd.? > sentinel.?: SENTINEL RESET"
+#define END_WAIT "svipd.? > sentinel.C: SENTINEL SET mymaster failover-timeout 7"
 
 static void
 prefer_b_then_a(void)
@@ -18,62 +18,49 @@ move_to_b(void)
 	start(.before = prefer_b_then_a, .failover_timeout_ms = 60000);
 	lock_out(C, true);
 	tell_sentinel(C, "SENTINEL FAILOVER mymaster");
-	run(20000);
-	CHECK(holder() == B && world->sentinel[C].state == RECONF_SLAVES);
-	never(RESET);
+	expect(3000, "host.B takes the VIP");
+	run(1000);
+	CHECK(world->sentinel[C].state == RECONF_SLAVES);
 	mark();
 }
 
 STORY(a_dead_host_is_replaced_although_a_remaining_sentinel_leads_the_previous_failover)
 {
 	move_to_b();
+	refuse(C, SENTINEL_PORT, BY_SVIPD, "SENTINEL SET", NOPERM);
+	run(18000);
 	power_off(B);
 	expect(4000, FAILOVER);
-	expect(6000, "host.A takes the VIP");
+	expect(1000, "redis.A becomes a master");
 }
 
-STORY(a_leader_that_misses_the_return_to_the_old_master_is_reset)
+SWEEP_BY(a_leader_does_not_wait_so_long_that_it_misses_the_next_failover, 0, 1, 1)
 {
 	int lost;
 
 	move_to_b();
+	run(18000);
 	lost = lost_writes();
-	crash_redis(B);
-	expect(5000, "host.A takes the VIP");
-	start_redis(B, SNAPSHOT, 0);
+	(at == 0 ? crash_redis : power_off)(B);
+	expect(at == 0 ? 5000 : 10000, "host.A takes the VIP");
+	at == 0 ? start_redis(B, SNAPSHOT, 0) : power_on(B, SNAPSHOT);
 	lock_out(C, false);
 	run(90000);
-	CHECK(fake_sentinel_named(&world->sentinel[C]) == A && count(RESET) == 1);
+	CHECK(fake_sentinel_named(&world->sentinel[C]) == A && count(END_WAIT) == 1);
 	CHECK(master() == A && healthy() && lost_writes() == lost);
 	SAYS(svipctl_health(A), "SVIPD OK");
 }
 
-STORY(a_denied_reset_of_such_a_leader_is_reported_once)
+STORY(a_leader_may_go_on_waiting_while_auto_failover_is_paused)
 {
 	move_to_b();
-	refuse(C, SENTINEL_PORT, BY_SVIPD, "SENTINEL RESET", NOPERM);
-	crash_redis(B);
-	run(25000);
-	BETWEEN(
-	    count("svipd.A warning: *10.0.0.13:26379 denies SENTINEL RESET*+sentinel|reset"), 1, 1);
-}
-
-/* Sentinel C then reports B at the later epoch, which must not count against Sentinel A. */
-SWEEP_BY(of_two_such_leaders_only_the_outdated_one_is_reset, 0, 1750, 250)
-{
-	move_to_b();
-	run(at);
-	refuse(B, REDIS_PORT, BY_SVIPD, "REPLICAOF", NOPERM);
-	refuse(C, SENTINEL_PORT, BY_SVIPD, "SENTINEL RESET", NOPERM);
-	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
-	expect(6000, "host.A takes the VIP");
-	run(10000);
-	CHECK(count("svipd.A > sentinel.C: SENTINEL RESET") > 0);
-	never("sentinel.B: SENTINEL RESET");
+	svipctl(A, "auto-failover pause");
+	run(15000);
+	never(END_WAIT);
 }
 
 /* B's Redis is well, so it moves only by a handover, and that waits for the leader. */
-SWEEP_BY(such_a_leader_does_not_keep_the_master_where_nobody_holds_the_vip, 0, 1000, 50)
+SWEEP_BY(such_a_leader_does_not_keep_the_master_where_nobody_holds_the_vip, 0, 3000, 500)
 {
 	int lost;
 
@@ -102,14 +89,18 @@ STORY(a_master_in_maintenance_hands_over_although_its_leader_waits)
 	BETWEEN(lost_writes(), 0, 1);
 }
 
-/* The remaining replicas would all be resynchronised at once, and for nothing. */
-STORY(a_leader_may_go_on_waiting_if_no_replica_could_take_over)
+/* The remaining replicas would all be resynchronised at once. */
+STORY(a_leader_may_go_on_waiting_while_a_replica_awaits_its_turn)
 {
-	move_to_b();
-	lock_out(A, true);
-	kill_svipd(B);
-	run(35000);
-	CHECK(count("auto-failover: failed") > 0 && world->sentinel[C].state == RECONF_SLAVES);
+	start(.hosts = 5, .before = prefer_b_then_a);
+	for (int host = C; host <= E; host++) {
+		lock_out(host, true);
+		refuse(host, REDIS_PORT, BY_SVIPD, "REPLICAOF", NOPERM);
+	}
+	tell_sentinel(C, "SENTINEL FAILOVER mymaster");
+	run(12000);
+	never(END_WAIT);
+	CHECK(holder() == B && world->sentinel[C].state == RECONF_SLAVES);
 }
 
 STORY(the_timeout_of_a_leader_that_cannot_end_its_wait_is_restored)
@@ -123,7 +114,7 @@ STORY(the_timeout_of_a_leader_that_cannot_end_its_wait_is_restored)
 	expect(1000, "SENTINEL SET mymaster failover-timeout 60000");
 	run(5000);
 	never(FAILOVER);
-	expect(25000, "host.A takes the VIP");
+	expect(45000, "host.A takes the VIP");
 	run(2000);
 	CHECK(world->sentinel[C].failover_timeout_ms == 60000);
 }

@@ -361,8 +361,7 @@ an_overdue_sentinel_is_not_waited_for(void **state)
 	f.ping[1].down_after_ms = f.ping[2].down_after_ms = 3000;
 	host_dies();
 	assert_in_range(asks(30000), TRIGGER_OVERDUE_MS + 2000, TRIGGER_OVERDUE_MS + 3000);
-	in->view[1].down = true;
-	assert_true(trigger_may_ask(&t, &in->view[1], now));
+	assert_true(trigger_overdue(&t, now));
 }
 
 static void
