@@ -25,7 +25,6 @@ struct survey_sentinel {
 	bool listed;
 	svip_ms listed_ms; /* age of that list */
 	bool tilt;
-	int tilt_s;      /* seconds in TILT so far; -1 if not reported */
 	int unannounced; /* replicas that it knows but does not list, whatever their state */
 	int hidden;      /* replicas that it could choose, but does not list */
 	char refusal[REPLY_TEXT_MAX];   /* its error reply to SENTINEL REPLICAS, or empty */

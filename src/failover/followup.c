@@ -81,17 +81,10 @@ hear_state(struct followup *f, enum record_request_state state, svip_ms now)
 static void
 adopt(struct followup *f, const struct record_request *r, svip_ms now)
 {
-	struct record_request displaced = { 0 };
-
-	if (f->state == REQUEST_OPEN && f->begun && f->epoch == r->epoch &&
-	    followup_pending(f, now))
-		followup_tell(f, now, &displaced);
 	*f = (struct followup){ .id = r->id,
 		.previous_id = f->id,
 		.repeated = f->state == REQUEST_ENDED && (f->begun || f->repeated) &&
 		            f->epoch == r->epoch && now - f->seen < REPEAT_MS,
-		.displaced = displaced,
-		.displaced_at = f->at,
 		.leader = r->leader,
 		.epoch = r->epoch,
 		.choices = r->choices,
@@ -105,17 +98,10 @@ adopt(struct followup *f, const struct record_request *r, svip_ms now)
 }
 
 static void
-end(struct followup *f, svip_ms now)
+end(struct followup *f)
 {
-	struct record_request earlier = f->displaced;
-
 	f->state = REQUEST_ENDED;
 	f->pending_until = 0;
-	if (earlier.state != REQUEST_OPEN || f->superseded)
-		return;
-	earlier.age_ms = now - f->displaced_at;
-	earlier.seen_ms = 0;
-	adopt(f, &earlier, now);
 }
 
 static void
@@ -150,7 +136,7 @@ followup_replied(struct followup *f, bool accepted, svip_ms now)
 	if (accepted)
 		sight(f, now);
 	else
-		end(f, now);
+		end(f);
 }
 
 /*
@@ -172,7 +158,7 @@ followup_news(struct followup *f, enum sentinel_news news, svip_ms now)
 			f->viewed = f->at;
 	} else if (news == NEWS_TRIES ||
 	           ((news == NEWS_ABORTED || news == NEWS_RESET) && f->tried)) {
-		end(f, now);
+		end(f);
 	}
 }
 
@@ -203,13 +189,13 @@ read_leader(struct followup *f, const struct followup_facts *facts, svip_ms now)
 	}
 	if (!v->failing) {
 		if (v->asked > (f->begun ? f->seen : f->at + FOLLOWUP_LOST_MS))
-			end(f, now);
+			end(f);
 		return;
 	}
 	/* While this node was not looking, the failover may have ended and another one begun. */
 	if (v->asked - f->viewed > FOLLOWUP_SEEN_MS && !facts->ping.forced) {
 		if (v->asked - f->seen > FOLLOWUP_SEEN_MS)
-			end(f, now);
+			end(f);
 		return;
 	}
 	if (v->asked - f->viewed > FOLLOWUP_SEEN_MS) {
@@ -358,7 +344,7 @@ followup_heard(struct followup *f, const struct record_request *r, svip_ms now)
 	if (r->begun)
 		sight(f, now - r->seen_ms);
 	if (r->state == REQUEST_ENDED)
-		end(f, now);
+		end(f);
 	else
 		hear_state(f, r->state, now);
 	return false;

@@ -95,10 +95,6 @@ struct followup {
 	bool reset_denied;
 	/* Until this time the failover may still replace the master: see followup_pending(). */
 	svip_ms pending_until;
-	/* An earlier request that was still open when this one was made, and when it was made. It
-	 * counts again if this one ends without a promotion. */
-	struct record_request displaced;
-	svip_ms displaced_at;
 };
 
 /* The latest that is known about the Sentinel that leads the failover. */

@@ -67,16 +67,6 @@ enum {
 	 * promotion, an INFO is queued right behind the promotion.
 	 */
 	HANDOVER_HASTEN_MS = 330,
-	/*
-	 * If the Sentinel that was asked has announced no failover this long after the request,
-	 * svipd checks whether it is in TILT.
-	 */
-	HANDOVER_BEGIN_MS = 500,
-	/*
-	 * If the Sentinel that was asked has been in TILT for at most this many seconds, another
-	 * one is asked. TILT lasts 30 s, so the second has time to fail over before the first does.
-	 */
-	HANDOVER_TILT_S = 20,
 	/* For this long after its election, a Sentinel is assumed to make progress. */
 	HANDOVER_MOVE_MS = 5000,
 	/*
@@ -309,7 +299,6 @@ struct handover {
 		 * NEWS_TRIES means none yet.
 		 */
 		enum sentinel_news said;
-		bool in_tilt;     /* a Sentinel asked earlier is in TILT, and may still fail over */
 		uint64_t choices; /* as in struct followup */
 		bool beside;      /* as in struct followup */
 		/* An offset that every replica which Sentinel could choose has reached. */
@@ -371,7 +360,7 @@ handover_active(const struct handover *h)
 static inline bool
 handover_requested(const struct handover *h)
 {
-	return (h->attempt.asked & HANDOVER_FAIL_OVER) != 0 || h->request.in_tilt;
+	return (h->attempt.asked & HANDOVER_FAIL_OVER) != 0;
 }
 
 /*

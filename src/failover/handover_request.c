@@ -172,7 +172,7 @@ request(struct handover *h, const struct handover_facts *f)
 	const struct svip_host *which;
 	bool hasten = false;
 
-	if (f->failover != FAILOVER_NONE && !h->request.in_tilt)
+	if (f->failover != FAILOVER_NONE)
 		return follow(h);
 	s = handover_sentinel(h, f);
 	if (s == NULL || !handover_recheck(h, f, s, &hasten))
@@ -209,34 +209,9 @@ handover_asked(struct handover *h, const struct handover_facts *f)
 	return sent ? 0 : request(h, f);
 }
 
-/*
- * Handles a Sentinel that has answered OK but is in TILT. It will fail over when TILT ends, unless
- * it has heard of a later epoch by then. So another Sentinel is asked only if there is enough time
- * before that: two that promote at once would leave two masters.
- */
-static unsigned
-in_tilt(struct handover *h, const struct handover_facts *f, int tilt_s)
-{
-	bool other = false;
-
-	h->request.in_tilt = true;
-	handover_drop_sentinel(h);
-	for (int k = 0; k < f->n_sentinels; k++)
-		other |= f->usable[k] && (h->attempt.tried >> k & 1) == 0;
-	if (tilt_s < 0 || tilt_s > HANDOVER_TILT_S || !other)
-		return handover_fail(h,
-		    "SENTINEL RESET of this master on that Sentinel cancels the request",
-		    "%s has answered OK and is in TILT: it does nothing for 30 s", h->request.name);
-	handover_enter(h, HANDOVER_ASKED,
-	    "%s has answered OK and is in TILT; another Sentinel is asked", h->request.name);
-	return 0;
-}
-
 unsigned
 handover_moving(struct handover *h, const struct handover_facts *f)
 {
-	const struct survey_sentinel *s;
-
 	/*
 	 * Fail after an abort only if no failover is under way: another Sentinel may have started
 	 * one of its own meanwhile.
@@ -251,14 +226,5 @@ handover_moving(struct handover *h, const struct handover_facts *f)
 		    "see the logs of Sentinel (-failover-abort-...) and of the replicas; Sentinel's user must be allowed SLAVEOF, CONFIG and CLIENT there",
 		    "%s", why ?: "Sentinel has aborted the failover");
 	}
-	if (h->moved != 0 || h->request.said != NEWS_TRIES || h->attempt.following ||
-	    !(f->master.named || f->master.holds) || f->master.epoch != h->epoch ||
-	    h->now - h->request.at < HANDOVER_BEGIN_MS) {
-		handover_forget(h, HANDOVER_SURVEY);
-		return h->moved != 0 ? handover_verify(h, f) : 0;
-	}
-	if (!handover_surveys(h) || f->survey == NULL)
-		return handover_ask(h, HANDOVER_SURVEY);
-	s = &f->survey->sentinel[h->request.sentinel];
-	return s->answered && s->tilt ? in_tilt(h, f, s->tilt_s) : 0;
+	return h->moved != 0 ? handover_verify(h, f) : 0;
 }

@@ -159,10 +159,6 @@ read_master(int s, const struct failover_subject *subject, svip_ms now, struct h
 	if (a->restarted && !subject->remote)
 		m->restart = &a->restart;
 	read_data(s, t->alive, now, m);
-	/* It was a replica again before the Sentinels named it, so it has taken no write. */
-	if (t->kind == TRIGGER_REDIS_REPLICA && !t->held && t->suspect == t->named &&
-	    !d->set->take_at_promotion && a->promoted.epoch == t->epoch)
-		m->promoted = a->promoted.position;
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct view *v = &d->core.inst[s].view[k];
 		/* Only auto-failover polls faster, so a handover accepts any fresh view. */

@@ -274,7 +274,6 @@ read_sentinel(const struct reading *r, int k)
 	               svip_host_same(to->names, r->named.master);
 	to->failing = fresh && v->failing;
 	to->tilt = survey_state(k)->info.tilt;
-	to->tilt_s = survey_state(k)->info.tilt_s;
 	to->answered = has_answered(r, k);
 	to->listed = is_good(&from->asked[ASK_REPLICAS], r->since);
 	to->listed_ms = r->now - from->asked[ASK_REPLICAS].finished;

@@ -676,40 +676,6 @@ who_is_in_tilt_is_not_believed_about_the_quorum(void **state)
 	failed("NOQUORUM 2 usable");
 }
 
-/* It answers OK, and fails over when TILT ends unless it has heard of another's failover. */
-static void
-tilt_after_the_order_is_noticed_within_a_second(void **state)
-{
-	static const struct {
-		int tilt_s;
-		bool again;
-	} cases[] = { { 0, true }, { HANDOVER_TILT_S, true }, { HANDOVER_TILT_S + 1, false },
-		{ -1, false } };
-
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
-		is_asked();
-		failover_told(0, REPLICATION_YES, "OK");
-		assert_int_equal(next(), 0);
-		now += HANDOVER_BEGIN_MS;
-		assert_int_equal(next(), HANDOVER_SURVEY);
-		all_surveyed(2);
-		survey.sentinel[0].tilt = true;
-		survey.sentinel[0].tilt_s = cases[i].tilt_s;
-		if (!cases[i].again) {
-			assert_int_equal(next(), HANDOVER_RESUME);
-			failed("10.0.0.1:26379 has answered OK and is in TILT: it does nothing for "
-			       "30 s; Sentinel was asked, and may still move");
-			continue;
-		}
-		assert_int_equal(next(), REQUEST);
-		assert_int_equal(h->step, HANDOVER_ASKED);
-		failover_told(1, REPLICATION_NO_REPLICA, "X");
-		assert_int_equal(next(), HANDOVER_RESUME);
-		failed("X; Sentinel was asked, and may still move the master");
-	}
-}
-
 static void
 a_sentinel_that_hangs_gives_the_writes_back(void **state)
 {
@@ -1704,7 +1670,6 @@ main(void)
 		T(another_sentinel_must_not_choose_who_was_not_waited_for),
 		T(who_is_in_tilt_is_not_asked),
 		T(who_is_in_tilt_is_not_believed_about_the_quorum),
-		T(tilt_after_the_order_is_noticed_within_a_second),
 		T(a_sentinel_that_hangs_gives_the_writes_back),
 		T(a_replica_that_sentinel_knows_twice_is_not_handed_to),
 		T(hidden_replicas_are_waited_for_if_they_could_be_chosen),
