@@ -275,39 +275,25 @@ libmover_a_SOURCES = \
 	%D%/mover/mover.c \
 	%D%/mover/mover.h
 
-# How a node changes and restores its own replica-priority; no I/O.
-noinst_LIBRARIES += libsteering.a
-libsteering_a_SOURCES = \
-	%D%/steering/priority.c \
-	%D%/steering/priority.h \
-	%D%/steering/priority_file.c \
-	%D%/steering/priority_file.h
-
-# Whether and how to replace a master; no I/O.
-noinst_LIBRARIES += libfailover.a
-libfailover_a_SOURCES = \
-	%D%/failover/dataset.c \
-	%D%/failover/dataset.h \
-	%D%/failover/dataset_log.c \
-	%D%/failover/dataset_log.h \
+# The pure files of the features: no I/O, clock or log. tests/lint/layers.sh checks each of them.
+noinst_LIBRARIES += librules.a
+librules_a_SOURCES = \
+	%D%/cluster/dataset.c \
+	%D%/cluster/dataset.h \
+	%D%/cluster/facts.c \
+	%D%/cluster/facts.h \
+	%D%/cluster/timeline.c \
+	%D%/cluster/timeline.h \
 	%D%/failover/expedite.c \
 	%D%/failover/expedite.h \
-	%D%/failover/facts.c \
-	%D%/failover/facts.h \
-	%D%/failover/followup.c \
-	%D%/failover/followup.h \
 	%D%/failover/handover.c \
 	%D%/failover/handover.h \
 	%D%/failover/handover_answers.c \
 	%D%/failover/handover_attempt.c \
 	%D%/failover/handover_check.c \
 	%D%/failover/handover_in.h \
-	%D%/failover/handover_move.c \
-	%D%/failover/loss.c \
-	%D%/failover/loss.h \
-	%D%/failover/max_loss.c \
-	%D%/failover/max_loss.h \
 	%D%/failover/handover_moment.c \
+	%D%/failover/handover_move.c \
 	%D%/failover/handover_plan.c \
 	%D%/failover/handover_request.c \
 	%D%/failover/handover_sentinel.c \
@@ -319,16 +305,28 @@ libfailover_a_SOURCES = \
 	%D%/failover/plan.h \
 	%D%/failover/plan_blocked.c \
 	%D%/failover/plan_text.c \
-	%D%/failover/roster.c \
-	%D%/failover/roster.h \
-	%D%/failover/readiness.c \
-	%D%/failover/readiness.h \
-	%D%/failover/readiness_in.h \
-	%D%/failover/readiness_assess.c \
-	%D%/failover/write_guard.c \
-	%D%/failover/write_guard.h \
+	%D%/failover/request.c \
+	%D%/failover/request.h \
 	%D%/failover/trigger.c \
-	%D%/failover/trigger.h
+	%D%/failover/trigger.h \
+	%D%/priority/max_loss.c \
+	%D%/priority/max_loss.h \
+	%D%/priority/max_loss_status.h \
+	%D%/priority/priority.c \
+	%D%/priority/priority.h \
+	%D%/priority/priority_file.c \
+	%D%/priority/priority_file.h \
+	%D%/protect/protect.c \
+	%D%/protect/protect.h \
+	%D%/readiness/readiness.c \
+	%D%/readiness/readiness.h \
+	%D%/readiness/readiness_assess.c \
+	%D%/readiness/readiness_in.h \
+	%D%/readiness/readiness_status.h \
+	%D%/readiness/roster.c \
+	%D%/readiness/roster.h \
+	%D%/history/loss.c \
+	%D%/history/loss.h
 
 # What the main and control processes share.
 noinst_LIBRARIES += libipc.a
@@ -337,14 +335,12 @@ libipc_a_SOURCES = \
 	%D%/ipc/client_status.h \
 	%D%/ipc/orphan.c \
 	%D%/ipc/orphan.h \
-	%D%/ipc/readiness_status.h \
 	%D%/ipc/endpoint.c \
 	%D%/ipc/endpoint.h \
 	%D%/ipc/history.h \
 	%D%/ipc/ipc.h \
 	%D%/ipc/lock.c \
 	%D%/ipc/lock.h \
-	%D%/ipc/max_loss_status.h \
 	%D%/ipc/mover_status.c \
 	%D%/ipc/mover_status.h \
 	%D%/ipc/moves.h \
@@ -460,7 +456,7 @@ else
 libcontrol_a_SOURCES += %D%/control/http_none.c
 endif
 
-# The state of the main process, and what executes the actions of the core.
+# The main process's state, and the features' files that do I/O.
 noinst_LIBRARIES += libnode.a
 libnode_a_SOURCES = \
 	%D%/node/addresses.c \
@@ -477,8 +473,6 @@ libnode_a_SOURCES = \
 	%D%/node/host_names.h \
 	%D%/node/ipc_server.c \
 	%D%/node/ipc_server.h \
-	%D%/node/move_log.c \
-	%D%/node/move_log.h \
 	%D%/node/movers.c \
 	%D%/node/movers.h \
 	%D%/node/notify.c \
@@ -489,82 +483,76 @@ libnode_a_SOURCES = \
 	%D%/node/records.h \
 	%D%/node/script_runs.c \
 	%D%/node/script_runs.h \
-	%D%/node/steering_share.c \
-	%D%/node/steering_share.h \
 	%D%/node/tickle_request.c \
 	%D%/node/tickle_request.h \
 	%D%/node/track.c \
-	%D%/node/track.h
-
-# What watches and changes the local Redis.
-noinst_LIBRARIES += liblocal.a
-liblocal_a_SOURCES = \
-	%D%/local/address.c \
-	%D%/local/address.h \
-	%D%/local/auto_failover_share.c \
-	%D%/local/auto_failover_share.h \
-	%D%/local/local.c \
-	%D%/local/local.h \
-	%D%/local/loss_watch.c \
-	%D%/local/loss_watch.h \
-	%D%/local/max_loss_watch.c \
-	%D%/local/max_loss_watch.h \
-	%D%/local/pause.c \
-	%D%/local/pause.h \
-	%D%/local/priority_store.c \
-	%D%/local/priority_store.h \
-	%D%/local/relink.c \
-	%D%/local/relink.h \
-	%D%/local/replica_lag.c \
-	%D%/local/replica_lag.h \
-	%D%/local/sample.c \
-	%D%/local/sample.h \
-	%D%/local/steering.c \
-	%D%/local/steering.h
-
-# What watches Redis and Sentinel, and carries out failovers.
-noinst_LIBRARIES += libmonitor.a
-libmonitor_a_SOURCES = \
-	%D%/monitor/auto_failover.c \
-	%D%/monitor/auto_failover.h \
-	%D%/monitor/cancellation.c \
-	%D%/monitor/cancellation.h \
-	%D%/monitor/expedite_failover.c \
-	%D%/monitor/expedite_failover.h \
-	%D%/monitor/failover.c \
-	%D%/monitor/failover.h \
-	%D%/monitor/failover_facts.c \
-	%D%/monitor/failover_facts.h \
-	%D%/monitor/failover_followup.c \
-	%D%/monitor/failover_followup.h \
-	%D%/monitor/failover_pace.c \
-	%D%/monitor/failover_pace.h \
-	%D%/monitor/failover_progress.c \
-	%D%/monitor/failover_progress.h \
-	%D%/monitor/former_master.c \
-	%D%/monitor/former_master.h \
-	%D%/monitor/listing.c \
-	%D%/monitor/listing.h \
-	%D%/monitor/login_check.c \
-	%D%/monitor/login_check.h \
-	%D%/monitor/named_master.c \
-	%D%/monitor/named_master.h \
-	%D%/monitor/readiness_watch.c \
-	%D%/monitor/readiness_watch.h \
-	%D%/monitor/redis_events.c \
-	%D%/monitor/redis_events.h \
-	%D%/monitor/remote_master.c \
-	%D%/monitor/remote_master.h \
-	%D%/monitor/restart_check.c \
-	%D%/monitor/restart_check.h \
-	%D%/monitor/sentinel_events.c \
-	%D%/monitor/sentinel_events.h \
-	%D%/monitor/survey.c \
-	%D%/monitor/survey.h \
-	%D%/monitor/survey_in.h \
-	%D%/monitor/survey_read.c \
-	%D%/monitor/upstream.c \
-	%D%/monitor/upstream.h
+	%D%/node/track.h \
+	%D%/cluster/address.c \
+	%D%/cluster/address.h \
+	%D%/cluster/local.c \
+	%D%/cluster/local.h \
+	%D%/cluster/login_check.c \
+	%D%/cluster/login_check.h \
+	%D%/cluster/named_master.c \
+	%D%/cluster/named_master.h \
+	%D%/cluster/redis_events.c \
+	%D%/cluster/redis_events.h \
+	%D%/cluster/sample.c \
+	%D%/cluster/sample.h \
+	%D%/cluster/sentinel_events.c \
+	%D%/cluster/sentinel_events.h \
+	%D%/cluster/survey.c \
+	%D%/cluster/survey.h \
+	%D%/cluster/survey_in.h \
+	%D%/cluster/survey_read.c \
+	%D%/cluster/timeline_share.c \
+	%D%/cluster/timeline_share.h \
+	%D%/cluster/tracker.c \
+	%D%/cluster/tracker.h \
+	%D%/failover/auto_failover.c \
+	%D%/failover/auto_failover.h \
+	%D%/failover/cancellation.c \
+	%D%/failover/cancellation.h \
+	%D%/failover/expedite_failover.c \
+	%D%/failover/expedite_failover.h \
+	%D%/failover/failover.c \
+	%D%/failover/failover.h \
+	%D%/failover/failover_facts.c \
+	%D%/failover/failover_facts.h \
+	%D%/failover/failover_pace.c \
+	%D%/failover/failover_pace.h \
+	%D%/failover/remote_master.c \
+	%D%/failover/remote_master.h \
+	%D%/failover/request_watch.c \
+	%D%/failover/request_watch.h \
+	%D%/priority/max_loss_watch.c \
+	%D%/priority/max_loss_watch.h \
+	%D%/priority/priority_store.c \
+	%D%/priority/priority_store.h \
+	%D%/priority/relink.c \
+	%D%/priority/relink.h \
+	%D%/priority/steering.c \
+	%D%/priority/steering.h \
+	%D%/priority/steering_share.c \
+	%D%/priority/steering_share.h \
+	%D%/protect/pause.c \
+	%D%/protect/pause.h \
+	%D%/protect/protect_watch.c \
+	%D%/protect/protect_watch.h \
+	%D%/protect/repoint.c \
+	%D%/protect/repoint.h \
+	%D%/protect/restart_check.c \
+	%D%/protect/restart_check.h \
+	%D%/readiness/listing.c \
+	%D%/readiness/listing.h \
+	%D%/readiness/readiness_watch.c \
+	%D%/readiness/readiness_watch.h \
+	%D%/readiness/replica_lag.c \
+	%D%/readiness/replica_lag.h \
+	%D%/history/loss_watch.c \
+	%D%/history/loss_watch.h \
+	%D%/history/move_log.c \
+	%D%/history/move_log.h
 
 # The active configuration of the main process, and how it changes.
 noinst_LIBRARIES += libreconfig.a
@@ -631,7 +619,7 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/steps.c \
 	%D%/svipctl/watch.c
 
-SVIPD_LIBS = libreconfig.a libmonitor.a liblocal.a libnode.a libcontrol.a libdiagnosis.a libipc.a libfailover.a libsteering.a \
+SVIPD_LIBS = libreconfig.a libnode.a libcontrol.a libdiagnosis.a libipc.a librules.a \
 	libmover.a libconf.a libvip.a libfence.a libredis.a libnet.a libos.a libcore.a libwire.a libutil.a \
 	$(EV_LIBS) $(HIREDIS_LIBS) $(JANSSON_LIBS) $(MNL_LIBS) \
 	$(NFTNL_LIBS) $(SODIUM_LIBS) $(CAPNG_LIBS) $(MICROHTTPD_LIBS) $(OPENSSL_LIBS) $(SECCOMP_LIBS)

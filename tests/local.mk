@@ -217,14 +217,14 @@ unit_tests = \
 	%D%/unit/test_named_master \
 	%D%/unit/test_facts \
 	%D%/unit/test_channel_server \
-	%D%/unit/test_followup \
+	%D%/unit/test_request \
 	%D%/unit/test_handover \
 	%D%/unit/test_dataset \
-	%D%/unit/test_dataset_log \
+	%D%/unit/test_timeline \
 	%D%/unit/test_max_loss \
 	%D%/unit/test_pace \
 	%D%/unit/test_plan \
-	%D%/unit/test_write_guard \
+	%D%/unit/test_protect \
 	%D%/unit/test_trigger \
 	%D%/unit/test_fence_cmd \
 	%D%/unit/test_files \

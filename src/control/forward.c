@@ -10,12 +10,12 @@
 #include <unistd.h>
 
 #include "channel_client.h"
-#include "failover/max_loss.h"
 #include "ipc/orphan.h"
 #include "ipc/tally.h"
 #include "ipc_client.h"
 #include "job.h"
 #include "os/clock.h"
+#include "priority/max_loss.h"
 #include "util/text.h"
 
 enum {

@@ -122,19 +122,19 @@ links(const struct loss_links *all)
 {
 	json_t *j = json_array();
 
-	for (const struct loss_link *l = all->link; l < all->link + LOSS_LINKS && l->history != 0;
+	for (const struct loss_link *l = all->link; l < all->link + LOSS_LINKS && l->replid != 0;
 	     l++)
-		json_array_append_new(j, json_pack("[s, s, I]", hex(l->history),
-		                             hex(l->parent.history), (json_int_t)l->parent.offset));
+		json_array_append_new(j, json_pack("[s, s, I]", hex(l->replid),
+		                             hex(l->parent.replid), (json_int_t)l->parent.offset));
 	return j;
 }
 
 static void
 put_end(json_t *j, const char *key, const struct loss_end *end, int64_t us)
 {
-	if (end->history != 0)
+	if (end->replid != 0)
 		json_object_set_new(j, key,
-		    json_pack("[s, I, I, I, b, I]", hex(end->history), (json_int_t)end->least,
+		    json_pack("[s, I, I, I, b, I]", hex(end->replid), (json_int_t)end->least,
 		        (json_int_t)end->most, (json_int_t)end->rate, end->final, (json_int_t)us));
 }
 
@@ -149,9 +149,9 @@ record(const struct move_entry *e)
 	json_object_set_new(j, "seen",
 	    json_pack("[s, b, b, s, I]", whys[m->why], m->held, m->resumed, hex(m->process),
 	        (json_int_t)m->stamp_ms));
-	if (m->fork.history != 0)
+	if (m->fork.replid != 0)
 		json_object_set_new(j, "fork",
-		    json_pack("[s, I]", hex(m->fork.history), (json_int_t)m->fork.offset));
+		    json_pack("[s, I]", hex(m->fork.replid), (json_int_t)m->fork.offset));
 	if (m->has_keys)
 		json_object_set_new(j, "has_keys", json_true());
 	if (m->lacked_ms > 0)
@@ -166,7 +166,7 @@ record(const struct move_entry *e)
 	if (m->in_sync_us != 0)
 		json_object_set_new(
 		    j, "in_sync", json_pack("[s, I]", hex(m->in_sync), (json_int_t)m->in_sync_us));
-	if (m->links.link[0].history != 0)
+	if (m->links.link[0].replid != 0)
 		json_object_set_new(j, "links", links(&m->links));
 	if (m->restart.happened)
 		json_object_set_new(j, "restart",
@@ -253,14 +253,14 @@ static void
 get_end(json_t *j, const char *key, struct loss_end *end, int64_t *end_us)
 {
 	json_int_t least, most, rate, us;
-	const char *history;
+	const char *replid;
 	int final;
 
-	if (json_unpack(j, "{s:[s, I, I, I, b, I]}", key, &history, &least, &most, &rate, &final,
+	if (json_unpack(j, "{s:[s, I, I, I, b, I]}", key, &replid, &least, &most, &rate, &final,
 	        &us) != 0 ||
 	    least < 0 || most < least || rate < 0 || rate > LOSS_RATE_MAX || us < 0)
 		return;
-	*end = (struct loss_end){ strtoull(history, NULL, 16), (uint64_t)least, (uint64_t)most,
+	*end = (struct loss_end){ strtoull(replid, NULL, 16), (uint64_t)least, (uint64_t)most,
 		(uint32_t)rate, final != 0 };
 	*end_us = us;
 }
@@ -268,11 +268,11 @@ get_end(json_t *j, const char *key, struct loss_end *end, int64_t *end_us)
 static void
 get_positions(json_t *j, struct move *m)
 {
-	const char *history, *set;
+	const char *replid, *set;
 	json_int_t offset, us;
 
-	if (json_unpack(j, "{s:[s, I]}", "fork", &history, &offset) == 0 && offset >= 0)
-		m->fork = (struct position){ strtoull(history, NULL, 16), (uint64_t)offset };
+	if (json_unpack(j, "{s:[s, I]}", "fork", &replid, &offset) == 0 && offset >= 0)
+		m->fork = (struct position){ strtoull(replid, NULL, 16), (uint64_t)offset };
 	m->has_keys = json_is_true(json_object_get(j, "has_keys"));
 	if (json_unpack(j, "{s:[s, I]}", "in_sync", &set, &us) == 0 && us > 0) {
 		m->in_sync = strtoull(set, NULL, 16);
@@ -288,13 +288,13 @@ get_links(const json_t *j, struct move *m)
 {
 	for (size_t i = 0; i < LOSS_LINKS; i++) {
 		json_t *link = json_array_get(json_object_get(j, "links"), i);
-		const char *history, *parent;
+		const char *replid, *parent;
 		json_int_t offset;
 
 		if (link != NULL &&
-		    json_unpack(link, "[s, s, I]", &history, &parent, &offset) == 0 && offset >= 0)
+		    json_unpack(link, "[s, s, I]", &replid, &parent, &offset) == 0 && offset >= 0)
 			(void)loss_links_add(
-			    &m->links, &(struct loss_link){ strtoull(history, NULL, 16),
+			    &m->links, &(struct loss_link){ strtoull(replid, NULL, 16),
 			                   { strtoull(parent, NULL, 16), (uint64_t)offset } });
 	}
 }

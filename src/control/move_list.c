@@ -212,9 +212,8 @@ merge_identity(struct move *into, const struct move *m)
 static bool
 merge_end(struct loss_end *into, int64_t *into_us, const struct loss_end *end, int64_t us)
 {
-	if (end->history == 0 ||
-	    !(end->history == into->history ? loss_end_newer(end, into)
-	                                    : into->history == 0 || us > *into_us))
+	if (end->replid == 0 || !(end->replid == into->replid ? loss_end_newer(end, into)
+	                                                      : into->replid == 0 || us > *into_us))
 		return false;
 	*into = *end;
 	*into_us = us;
@@ -236,8 +235,8 @@ merge_positions(struct move *into, const struct move *m)
 {
 	bool news = false;
 
-	if (m->fork.history != into->fork.history ? m->fork.history > into->fork.history
-	                                          : m->has_keys && !into->has_keys) {
+	if (m->fork.replid != into->fork.replid ? m->fork.replid > into->fork.replid
+	                                        : m->has_keys && !into->has_keys) {
 		into->fork = m->fork;
 		into->has_keys = m->has_keys;
 		news = true;
@@ -380,7 +379,7 @@ judge_inherited(const struct move_list *l, const struct move *term, const struct
 	struct loss_end end =
 	    before != NULL ? whole_term(l, before).written : (struct loss_end){ 0 };
 
-	if (end.history != term->fork.history || end.least > term->fork.offset)
+	if (end.replid != term->fork.replid || end.least > term->fork.offset)
 		return (struct loss){ .verdict = LOSS_UNKNOWN, .ms = -1 };
 	if (end.most > term->fork.offset)
 		end.most = term->fork.offset;
@@ -395,8 +394,7 @@ judge_inherited(const struct move_list *l, const struct move *term, const struct
 static struct loss
 judge(const struct move_list *l, const struct move *old, const struct move *m)
 {
-	const struct move *before =
-	    old->end.history == 0 && !old->held ? predecessor(l, old) : NULL;
+	const struct move *before = old->end.replid == 0 && !old->held ? predecessor(l, old) : NULL;
 	struct move term = whole_term(l, before ?: old);
 	struct loss_change change = { .end = term.end,
 		.written = term.written,
@@ -407,7 +405,7 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 		.in_sync = svip_addr_same(&term.to, &m->to) ||
 		           (loss_member(&m->to) & ~term.in_sync) == 0 };
 
-	if (term.written.history == 0 && m->fork.history != term.end.history) {
+	if (term.written.replid == 0 && m->fork.replid != term.end.replid) {
 		struct loss inherited = judge_inherited(l, &term, &m->fork);
 
 		if (inherited.verdict == LOSS_CERTAIN)
@@ -417,7 +415,7 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 	if (before != NULL)
 		change.end.final = false;
 	/* If no svipd ran beside it, nothing connects its replication id with the earlier one. */
-	if (before != NULL && old->fork.history == 0)
+	if (before != NULL && old->fork.replid == 0)
 		change.in_sync |= (loss_member(&old->to) & ~term.in_sync) == 0;
 	return loss_judge_change(&change);
 }
@@ -446,7 +444,7 @@ review(struct move_list *l, int at, svip_ms now)
 	if (m->observed && old != NULL)
 		e->from = old->to;
 	e->replaces = old != NULL && !svip_addr_same(&old->to, &m->to) &&
-	              (!again || m->fork.history != 0 || m->gap_ms >= 0);
+	              (!again || m->fork.replid != 0 || m->gap_ms >= 0);
 	if (m->restart.happened)
 		loss = (struct loss){ .verdict = LOSS_RESTART, .ms = -1, .restart = m->restart };
 	else if (e->replaces)

@@ -230,7 +230,7 @@ put_auto_failover(json_t *j, const struct report *r, int index)
 {
 	const struct auto_failover *a = &r->slot[index].auto_failover;
 	const struct trigger_request *last = &a->trigger.last;
-	const struct dataset_log *log = &a->positions;
+	const struct timeline *log = &a->timeline;
 	json_t *counts = json_object(), *request = json_null();
 
 	for (int k = TRIGGER_NONE + 1; k < TRIGGER_KINDS && r->set->auto_failover; k++)

@@ -22,8 +22,8 @@ cause_auto_failover_back_off(struct cause *c)
 	    "look for a cause that all hosts share, such as a firewall rule or the network's address filter; svipctl auto-failover resume ends the back-off");
 	return cause_say(c,
 	    "%s: auto-failover backs off for %s: %d failover%s did not help (%s: %s)",
-	    c->conf->name, text_age(trigger_back_off_end(t) - c->report->now), t->futile,
-	    t->futile == 1 ? "" : "s", trigger_word(t->kind), trigger_evidence(t->kind));
+	    c->conf->name, text_age(trigger_back_off_end(t) - c->report->now), t->ineffective,
+	    t->ineffective == 1 ? "" : "s", trigger_word(t->kind), trigger_evidence(t->kind));
 }
 
 bool
@@ -66,7 +66,7 @@ cause_stopping(struct cause *c)
 	    c->conf->name, text_age(HANDOVER_STOP_MS - waited), text_addr(&c->conf->address[0]));
 }
 
-/* ---- failovers that svipd has requested (failover/followup.h) ---- */
+/* ---- failovers that svipd has requested (failover/request.h) ---- */
 
 static const char *
 set_timeout_command(const struct cause *c, int k, int ms)
@@ -78,15 +78,15 @@ set_timeout_command(const struct cause *c, int k, int ms)
 bool
 cause_failover_pending(struct cause *c)
 {
-	const struct followup *f = &c->slot->followup;
-	int k = followup_leader(f, c->core);
+	const struct request *f = &c->slot->request;
+	int k = request_leader(f, c->core);
 	svip_ms now = c->report->now;
 
-	if (!followup_pending(f, now) || k == -1 || k >= c->set->n_sentinels ||
-	    (!f->denied && now - f->at < FOLLOWUP_PROMOTION_MS + FOLLOWUP_SEEN_MS))
+	if (!request_pending(f, now) || k == -1 || k >= c->set->n_sentinels ||
+	    (!f->denied && now - f->at < REQUEST_PROMOTION_MS + REQUEST_SEEN_MS))
 		return false;
 	c->decisive = true;
-	if (now - f->seen >= FOLLOWUP_SEEN_MS) {
+	if (now - f->seen >= REQUEST_SEEN_MS) {
 		cause_next(c,
 		    "bring that Sentinel back; otherwise svipd stops waiting for it in %s",
 		    text_age(f->pending_until - now));
@@ -106,7 +106,7 @@ cause_failover_pending(struct cause *c)
 	    "%s: the master acknowledges no writes, because they could be lost: a failover that svipd has requested is still pending on Sentinel %s%s",
 	    c->conf->name, text_host(&c->set->sentinel[k]),
 	    f->denied ? text_of(". It will not work, as %s, but svipd may not cancel it",
-	                    followup_fault_text(f->fault))
+	                    request_fault_text(f->fault))
 	              : "");
 }
 
@@ -118,10 +118,10 @@ cause_failover_timeout(struct cause *c)
 	if (k == -1 || k >= c->set->n_sentinels)
 		return false;
 	cause_next(c, "set the usual value again, for example: %s",
-	    set_timeout_command(c, k, FOLLOWUP_DEFAULT_TIMEOUT_MS));
+	    set_timeout_command(c, k, REQUEST_DEFAULT_TIMEOUT_MS));
 	return cause_say(c,
 	    "%s: Sentinel %s cannot complete a failover: svipd has lowered its failover-timeout to %d ms to cancel one, and cannot restore it",
-	    c->conf->name, text_host(&c->set->sentinel[k]), FOLLOWUP_TIMEOUT_MS);
+	    c->conf->name, text_host(&c->set->sentinel[k]), REQUEST_TIMEOUT_MS);
 }
 
 bool

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Turns the confirmed findings of the periodic readiness check (failover/readiness.h) into causes.
+ * Turns the confirmed findings of the periodic readiness check (readiness/readiness.h) into causes.
  */
 #include <string.h>
 

@@ -197,11 +197,11 @@ put_translated(struct table *t, const struct report *r)
 }
 
 /* The kinds of command that svipd sends to the local Redis, and that Redis may refuse. */
-enum request { END_CONNECTIONS, HOLD_WRITES, DEMOTE };
+enum requester { END_CONNECTIONS, HOLD_WRITES, DEMOTE };
 
 /* Returns the error with which some instance's Redis has refused the request, or NULL. */
 static const char *
-refused(const struct report *r, enum request request)
+refused(const struct report *r, enum requester request)
 {
 	CORE_EACH(i, r->core) {
 		const struct slot *s = &r->slot[i];

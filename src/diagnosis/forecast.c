@@ -115,7 +115,7 @@ static bool
 promotion_fails(const struct cause *c, const struct forecast *o)
 {
 	const struct trigger *t = &c->slot->auto_failover.trigger;
-	const struct followup *f = &c->slot->followup;
+	const struct request *f = &c->slot->request;
 
 	if (c->slot->readiness.no_replica)
 		return false;
@@ -124,7 +124,7 @@ promotion_fails(const struct cause *c, const struct forecast *o)
 	 */
 	if (f->state != REQUEST_NONE && f->state != REQUEST_PROMOTED && !f->superseded &&
 	    f->at > o->answered && c->report->now - o->answered > OVERDUE_MS &&
-	    (t->futile > 1 || (f->begun && c->report->now - f->at > REQUEST_LATE_MS)))
+	    (t->ineffective > 1 || (f->begun && c->report->now - f->at > REQUEST_LATE_MS)))
 		return true;
 	return o->failing && o->left_ms < -OVERDUE_MS && f->state != REQUEST_OPEN;
 }

@@ -22,7 +22,7 @@ pauses_of(const struct report *r, int index)
 	struct pauses p = { .handover = slot->handover_pause_until };
 
 	if (r->set->hold_writes && slot->trouble->writes_error[0] == '\0') {
-		p.guard = slot->auto_failover.guard.until;
+		p.guard = slot->auto_failover.protect.until;
 		p.sentinel = r->core->inst[index].writes_until;
 	}
 	return p;
@@ -37,15 +37,15 @@ write_pause_left_ms(const struct report *r, int index)
 }
 
 static const char *
-guard_next(enum write_guard_reason reason)
+guard_next(enum protect_reason reason)
 {
 	switch (reason) {
-	case GUARD_ALONE:
+	case PROTECT_ALONE:
 		return "bring the other hosts or Sentinels back, or repair this host's network; at the latest, writes resume after two thirds of Sentinel's down-after-milliseconds";
-	case GUARD_SUSPECT:
+	case PROTECT_SUSPECT:
 		return "wait a few seconds: svipd resumes writes, or fails over to that replica";
-	case GUARD_MOVING:
-	case GUARD_NONE:
+	case PROTECT_MOVING:
+	case PROTECT_NONE:
 		break;
 	}
 	return "wait a few seconds: the pause ends when this Redis has become a replica, or the failover is over";
@@ -58,7 +58,7 @@ guard_next(enum write_guard_reason reason)
 bool
 cause_writes_paused(struct cause *c)
 {
-	enum write_guard_reason reason = c->slot->auto_failover.guard.reason;
+	enum protect_reason reason = c->slot->auto_failover.protect.reason;
 	struct pauses p = pauses_of(c->report, c->index);
 	svip_ms now = c->report->now;
 	const char *why;
@@ -68,9 +68,9 @@ cause_writes_paused(struct cause *c)
 		cause_next(c, "wait: the pause of a handover lasts at most %d s",
 		    HANDOVER_PAUSE_MAX_MS / 1000);
 	} else if (p.guard > now) {
-		why = write_guard_text(reason);
+		why = protect_text(reason);
 		cause_next(c, "%s", guard_next(reason));
-		if (reason != GUARD_MOVING)
+		if (reason != PROTECT_MOVING)
 			c->severity = CAUSE_CRITICAL;
 	} else if (p.sentinel > now) {
 		why = "Sentinel is failing over, and new writes would be lost";

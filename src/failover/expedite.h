@@ -30,7 +30,7 @@ struct expedite {
 	bool begun;
 	uint64_t epoch;
 	/*
-	 * SENTINEL FAILOVER is still to be sent. monitor/expedite_failover.c clears this flag when
+	 * SENTINEL FAILOVER is still to be sent. failover/expedite_failover.c clears this flag when
 	 * Redis reports that it is a master.
 	 */
 	bool asking;

@@ -21,7 +21,7 @@
 
 #include <svip/core.h>
 
-#include "facts.h"
+#include "cluster/facts.h"
 
 enum handover_step {
 	HANDOVER_CHECKING,
@@ -66,7 +66,7 @@ enum {
 	 * unanswered INFO with each tick. So if the replica is paused for the three ticks until the
 	 * promotion, an INFO is queued right behind the promotion.
 	 */
-	HANDOVER_HASTEN_MS = 330,
+	HANDOVER_REPLICA_PAUSE_MS = 330,
 	/* For this long after its election, a Sentinel is assumed to make progress. */
 	HANDOVER_MOVE_MS = 5000,
 	/*
@@ -96,13 +96,13 @@ enum {
 enum handover_action {
 	/* Start querying the Sentinels and replicas afresh, and go on while handover_surveys(). */
 	HANDOVER_SURVEY = 1,
-	HANDOVER_ASK_INFO = 2,   /* send INFO to the master */
-	HANDOVER_PAUSE = 4,      /* pause writes for h->pause.ms */
-	HANDOVER_RESUME = 8,     /* resume writes */
-	HANDOVER_HASTEN = 16,    /* pause h->choice for HANDOVER_HASTEN_MS */
-	HANDOVER_FAIL_OVER = 32, /* send SENTINEL FAILOVER to h->request.sentinel */
-	HANDOVER_DEMOTE = 64,    /* REPLICAOF f->successor.host, after HANDOVER_ASK_INFO */
-	HANDOVER_PROBE = 128,    /* poll f->successor.host for INFO until the end */
+	HANDOVER_ASK_INFO = 2,        /* send INFO to the master */
+	HANDOVER_PAUSE = 4,           /* pause writes for h->pause.ms */
+	HANDOVER_RESUME = 8,          /* resume writes */
+	HANDOVER_PAUSE_REPLICAS = 16, /* pause h->choice for HANDOVER_REPLICA_PAUSE_MS */
+	HANDOVER_FAIL_OVER = 32,      /* send SENTINEL FAILOVER to h->request.sentinel */
+	HANDOVER_DEMOTE = 64,         /* REPLICAOF f->successor.host, after HANDOVER_ASK_INFO */
+	HANDOVER_PROBE = 128,         /* poll f->successor.host for INFO until the end */
 };
 
 /* Who has asked for the handover. */
@@ -153,12 +153,12 @@ struct handover_facts {
 		struct dataset_end end;
 		/*
 		 * If the master was only just promoted: its replication id and offset at the
-		 * promotion, which are accepted in place of `needed`. Otherwise the history is 0.
+		 * promotion, which are accepted in place of `needed`. Otherwise the replication id is 0.
 		 */
 		struct position promoted;
 		/*
 		 * The replication id and offset that a replica needs to keep the loss within
-		 * max-data-loss. The history is 0 if that setting is off or the offset is unknown.
+		 * max-data-loss. The replication id is 0 if that setting is off or the offset is unknown.
 		 */
 		struct position tolerated;
 		/*
@@ -183,8 +183,8 @@ struct handover_facts {
 	} successor;
 	enum handover_failover failover;
 	bool sentinel_soon; /* any more waiting would leave the choice of replica to Sentinel */
-	bool pending;       /* a requested failover is still being waited for (followup.h) */
-	/* Why this handover's request can no longer move the master (followup.h); NULL: it can. */
+	bool pending;       /* a requested failover is still being waited for (request.h) */
+	/* Why this handover's request can no longer move the master (request.h); NULL: it can. */
 	const char *given_up;
 	/* The replies of the Sentinels and replicas; NULL if they are not being queried yet. */
 	const struct survey *survey;
@@ -299,8 +299,8 @@ struct handover {
 		 * NEWS_TRIES means none yet.
 		 */
 		enum sentinel_news said;
-		uint64_t choices; /* as in struct followup */
-		bool beside;      /* as in struct followup */
+		uint64_t choices; /* as in struct request */
+		bool beside;      /* as in struct request */
 		/* An offset that every replica which Sentinel could choose has reached. */
 		struct position chosen;
 	} request;

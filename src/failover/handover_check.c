@@ -5,7 +5,7 @@
  */
 #include "handover_in.h"
 
-#include "dataset_log.h"
+#include "cluster/timeline.h"
 #include "util/text.h"
 
 enum {
@@ -186,7 +186,7 @@ check_return(struct handover *h, const struct handover_facts *f, const struct ha
 	/* A snapshot is hardly newer than a replica that was linked, and lacks only a moment. */
 	bool nearly =
 	    dataset_in_sync(&target->data, &(struct dataset_end){ .written = m->needed,
-	                                       .fault_ms = m->end.fault_ms + DATASET_LAG_MS });
+	                                       .fault_ms = m->end.fault_ms + TIMELINE_LAG_MS });
 	bool coming_back =
 	    (m->starting && !f->sentinel_soon) || (m->loading && (m->aof || !nearly));
 
@@ -272,7 +272,7 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	 */
 	if (p->plan.verdict == PLAN_STEER &&
 	    (p->facts.replica[p->plan.target].blocked ||
-	        p->facts.replica[p->plan.target].severed) &&
+	        p->facts.replica[p->plan.target].link_expired) &&
 	    h->now - h->began <= HANDOVER_LISTED_MS) {
 		h->attempt.surveyed = 0;
 		return false;

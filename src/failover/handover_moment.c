@@ -62,14 +62,14 @@ turn_to_moment(struct handover *h, const struct handover_facts *f)
 }
 
 /*
- * Returns true if pausing the only possible replica (HANDOVER_HASTEN) would not help yet. It helps
+ * Returns true if pausing the only possible replica (HANDOVER_PAUSE_REPLICAS) would not help yet. It helps
  * only if Sentinel's choice does not depend on its next INFO, and an INFO falls due within the
  * pause.
  */
 static bool
-is_too_early_to_hasten(const struct handover_plan *p)
+is_too_early_to_pause_replica(const struct handover_plan *p)
 {
-	enum { DUE_MS = 1000 - HANDOVER_HASTEN_MS / 2 };
+	enum { DUE_MS = 1000 - HANDOVER_REPLICA_PAUSE_MS / 2 };
 	svip_ms age = p->facts.replica[p->plan.target].listed.age_ms;
 
 	return p->plan.needs_refresh || (age >= 0 && age < DUE_MS);
@@ -103,7 +103,7 @@ handover_awaits_moment(
 	if (!said)
 		h->patience = h->now + HANDOVER_LISTED_MS;
 	if ((p->plan.choices & (p->plan.choices - 1)) == 0)
-		wait = is_too_early_to_hasten(p) ? WAKE_MS : 0;
+		wait = is_too_early_to_pause_replica(p) ? WAKE_MS : 0;
 	else
 		wait = turn_to_moment(h, f);
 	if (wait == 0)

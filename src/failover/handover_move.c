@@ -213,7 +213,7 @@ await_attach(struct handover *h, const struct handover_facts *f)
 
 /*
  * Ends the handover of a dead master once another node holds the VIP. The dead master's last writes
- * cannot be verified. If it comes back, write_guard.c has it demoted.
+ * cannot be verified. If it comes back, protect.c has it demoted.
  */
 static unsigned
 verify_dead(struct handover *h, const struct handover_facts *f)

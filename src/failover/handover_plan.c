@@ -5,7 +5,7 @@
  */
 #include "handover_in.h"
 
-#include "followup.h"
+#include "request.h"
 #include "util/text.h"
 
 static struct handover_plan last;
@@ -26,14 +26,14 @@ best_position(void)
 		    (r->priority == 0 && !r->blocked) ||
 		    dataset_emptied(d, last.facts.end.keys, dataset_in_sync(d, &last.facts.end)))
 			continue;
-		if (best.at.history == 0 || dataset_compare(d, &best, 0) > 0)
+		if (best.at.replid == 0 || dataset_compare(d, &best, 0) > 0)
 			best = *d;
 	}
 	return best.at;
 }
 
 /*
- * Returns the position of a master that has been made a replica, from its own INFO. The history is
+ * Returns the position of a master that has been made a replica, from its own INFO. The replication id is
  * 0 if a replica may have writes that this master has given up in a resynchronisation.
  */
 static struct position
@@ -48,7 +48,7 @@ demoted_position(const struct handover *h)
 	     r < last.facts.replica + last.facts.n; r++) {
 		if (!r->answered || r->data.loading)
 			return (struct position){ 0 };
-		if (r->data.at.history != own.at.history && !dataset_contains(&own, &r->data.at) &&
+		if (r->data.at.replid != own.at.replid && !dataset_contains(&own, &r->data.at) &&
 		    r->data.keys > 0)
 			return (struct position){ 0 };
 	}
@@ -70,9 +70,9 @@ judge_link(const struct handover_facts *f, struct plan_replica *r)
 {
 	bool reset_unseen = !r->listed.linked && r->data.unlinked_s == INT32_MAX;
 
-	r->severed =
+	r->link_expired =
 	    r->answered && (plan_link_expired(&r->data, f->master.link_limit_ms) || reset_unseen);
-	r->listed.linked |= last.facts.seen_down && !r->severed;
+	r->listed.linked |= last.facts.seen_down && !r->link_expired;
 }
 
 /*
@@ -85,7 +85,7 @@ plan_for(const struct handover *h, const struct handover_facts *f)
 {
 	bool unblocks = is_forced(h) || last.facts.restart != NULL;
 	bool relinks =
-	    h->opt.dead && (unblocks || f->master.released || f->master.tolerated.history != 0);
+	    h->opt.dead && (unblocks || f->master.released || f->master.tolerated.replid != 0);
 
 	for (struct plan_replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
 	     r++) {
@@ -108,7 +108,7 @@ plan_last_resort(const struct handover *h, const struct handover_facts *f)
 	/* The dead master will not complete a resynchronisation, and a promotion breaks it off. */
 	for (int i = 0; i < last.facts.n; i++)
 		last.facts.replica[i].data.syncing = false;
-	if (best_position().history == 0)
+	if (best_position().replid == 0)
 		last.facts.end = (struct dataset_end){ 0 };
 	last.facts.needed = best_position();
 	plan_for(h, f);
@@ -140,7 +140,7 @@ handover_plan(
 		last.facts.needed.offset = h->lacked;
 	}
 	plan_for(h, f);
-	if (!handover_plan_allows(&last) && h->opt.dead && f->master.promoted.history != 0) {
+	if (!handover_plan_allows(&last) && h->opt.dead && f->master.promoted.replid != 0) {
 		last.facts.needed = f->master.promoted;
 		plan_for(h, f);
 	}
@@ -155,7 +155,7 @@ handover_plan(
 		plan_for(h, f);
 	} else if (h->opt.force || f->master.released) {
 		plan_last_resort(h, f);
-	} else if (f->master.tolerated.history != 0) {
+	} else if (f->master.tolerated.replid != 0) {
 		last.facts.needed = f->master.tolerated;
 		plan_for(h, f);
 	}
@@ -188,7 +188,7 @@ pause_could_stall(const struct survey *survey)
  * A leader that sees the master down needs an INFO of the last 5 s, which the pause could withhold.
  */
 static bool
-may_hasten(const struct handover *h, const struct handover_facts *f)
+may_pause_replicas(const struct handover *h, const struct handover_facts *f)
 {
 	return !last.plan.needs_refresh && !last.facts.seen_down &&
 	       !(h->opt.dead && f->takes_early) && !pause_could_stall(f->survey);
@@ -198,7 +198,7 @@ may_hasten(const struct handover *h, const struct handover_facts *f)
 static bool
 is_beside(const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
 {
-	int likely = plan_likely(&last.facts, &last.plan, !may_hasten(h, f));
+	int likely = plan_likely(&last.facts, &last.plan, !may_pause_replicas(h, f));
 	struct svip_addr addr;
 
 	return s->node != -1 && svip_host_addr(&last.facts.replica[likely].listed.host, &addr) &&
@@ -212,7 +212,7 @@ describe_request(
 	h->request.choices = 0;
 	for (int i = 0; i < last.facts.n; i++) {
 		if ((last.plan.choices >> i & 1) != 0)
-			h->request.choices |= followup_choice(last.facts.replica[i].listed.run_id);
+			h->request.choices |= request_choice(last.facts.replica[i].listed.run_id);
 	}
 	h->request.beside = is_beside(h, f, s);
 	h->request.chosen = last.facts.replica[last.plan.target].data.at;
@@ -222,7 +222,7 @@ describe_request(
 
 bool
 handover_recheck(struct handover *h, const struct handover_facts *f,
-    const struct survey_sentinel *s, bool *hasten)
+    const struct survey_sentinel *s, bool *pause_replicas)
 {
 	handover_plan(h, f, s);
 	if (last.plan.verdict != PLAN_GO)
@@ -238,6 +238,6 @@ handover_recheck(struct handover *h, const struct handover_facts *f,
 			    h->request.name, text_host(host));
 	}
 	describe_request(h, f, s);
-	*hasten = may_hasten(h, f);
+	*pause_replicas = may_pause_replicas(h, f);
 	return true;
 }

@@ -95,7 +95,7 @@ behind(const struct handover *h, const struct survey *survey, const struct svip_
 		const struct survey_answer *own = facts_answer(survey, &h->choice[i]);
 		uint64_t lag = UINT64_MAX, has = r != NULL ? r->info.offset : 0;
 
-		if (own != NULL && own->data.at.history == survey->history &&
+		if (own != NULL && own->data.at.replid == survey->replid &&
 		    own->data.at.offset > has)
 			has = own->data.at.offset;
 		if (r != NULL && r->info.online)
@@ -170,22 +170,22 @@ request(struct handover *h, const struct handover_facts *f)
 {
 	const struct survey_sentinel *s;
 	const struct svip_host *which;
-	bool hasten = false;
+	bool pause_replicas = false;
 
 	if (f->failover != FAILOVER_NONE)
 		return follow(h);
 	s = handover_sentinel(h, f);
-	if (s == NULL || !handover_recheck(h, f, s, &hasten))
+	if (s == NULL || !handover_recheck(h, f, s, &pause_replicas))
 		return 0;
 	h->request.at = h->now;
 	h->request.said = NEWS_TRIES;
 	/*
-	 * `hasten` pauses the replicas briefly, so that Sentinel sees the promotion sooner
-	 * (HANDOVER_HASTEN_MS). That also stops replication, so do it only if they have caught up.
+	 * `pause_replicas` pauses the replicas briefly, so that Sentinel sees the promotion sooner
+	 * (HANDOVER_REPLICA_PAUSE_MS). That also stops replication, so do it only if they have caught up.
 	 */
-	hasten &= h->opt.dead || behind(h, f->survey, &which) == 0;
+	pause_replicas &= h->opt.dead || behind(h, f->survey, &which) == 0;
 	(void)handover_ask(h, HANDOVER_FAIL_OVER);
-	return HANDOVER_FAIL_OVER | (hasten ? HANDOVER_HASTEN : 0) |
+	return HANDOVER_FAIL_OVER | (pause_replicas ? HANDOVER_PAUSE_REPLICAS : 0) |
 	       (h->opt.dead ? 0 : handover_pause(h, f));
 }
 

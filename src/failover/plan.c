@@ -38,11 +38,11 @@ is_named(const struct plan_facts *f, const struct plan_replica *r)
 }
 
 /*
- * Returns why a replica is not eligible, or FLAW_NONE. With `salvage`, the replica need not have
+ * Returns why a replica is not eligible, or FLAW_NONE. With `any_offset`, the replica need not have
  * reached f->needed; it only needs more data than the restarted master.
  */
 static enum plan_flaw
-judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
+judge(const struct plan_facts *f, const struct plan_replica *r, bool any_offset)
 {
 	const struct dataset *d = &r->data;
 
@@ -58,8 +58,8 @@ judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
 		return FLAW_SYNCING;
 	if (f->restart != NULL && !dataset_restart_lost(f->restart, d))
 		return FLAW_BEHIND;
-	if (!salvage && !dataset_contains(d, &f->needed))
-		return d->at.history == f->needed.history ? FLAW_BEHIND : FLAW_FOREIGN;
+	if (!any_offset && !dataset_contains(d, &f->needed))
+		return d->at.replid == f->needed.replid ? FLAW_BEHIND : FLAW_FOREIGN;
 	if (dataset_emptied(d, f->end.keys, dataset_in_sync(d, &f->end)))
 		return FLAW_EMPTIED;
 	if (f->avoid_disk_errors && r->disk_error)
@@ -72,7 +72,7 @@ judge(const struct plan_facts *f, const struct plan_replica *r, bool salvage)
 static int
 compare(const struct plan_facts *f, const struct plan_replica *a, const struct plan_replica *b)
 {
-	return dataset_compare(&a->data, &b->data, f->needed.history);
+	return dataset_compare(&a->data, &b->data, f->needed.replid);
 }
 
 /*
@@ -223,11 +223,11 @@ is_outranked(const struct plan_facts *f, const struct plan *p, int i)
 }
 
 static void
-make(const struct plan_facts *f, bool salvage, struct plan *p)
+make(const struct plan_facts *f, bool any_offset, struct plan *p)
 {
 	*p = (struct plan){ .target = -1, .culprit = -1 };
 	for (int i = 0; i < f->n; i++)
-		p->flaw[i] = judge(f, &f->replica[i], salvage);
+		p->flaw[i] = judge(f, &f->replica[i], any_offset);
 	if (f->data_first && f->handover_follows)
 		admit_unfit(f, p);
 	for (int i = 0; i < f->n; i++) {
@@ -243,12 +243,12 @@ make(const struct plan_facts *f, bool salvage, struct plan *p)
 		    (p->culprit == -1 || is_better(f, &f->replica[i], &f->replica[p->culprit])))
 			p->culprit = i;
 	}
-	p->verdict = f->unlisted                          ? PLAN_UNLISTED
-	             : p->choices == 0                    ? PLAN_NO_REPLICA
-	             : !salvage && f->needed.history == 0 ? PLAN_NO_POSITION
-	             : p->target == -1                    ? PLAN_NONE_ELIGIBLE
-	             : p->culprit != -1                   ? PLAN_RIVAL
-	                                                  : PLAN_GO;
+	p->verdict = f->unlisted                            ? PLAN_UNLISTED
+	             : p->choices == 0                      ? PLAN_NO_REPLICA
+	             : !any_offset && f->needed.replid == 0 ? PLAN_NO_POSITION
+	             : p->target == -1                      ? PLAN_NONE_ELIGIBLE
+	             : p->culprit != -1                     ? PLAN_RIVAL
+	                                                    : PLAN_GO;
 }
 
 /* Returns true if Sentinel could choose the unwanted replica i even after its next INFO. */
@@ -299,9 +299,9 @@ known_twice(const struct plan_facts *f)
 }
 
 static void
-decide(const struct plan_facts *f, bool salvage, struct plan *p)
+decide(const struct plan_facts *f, bool any_offset, struct plan *p)
 {
-	make(f, salvage, p);
+	make(f, any_offset, p);
 	if (known_twice(f) != -1) {
 		p->verdict = PLAN_TWICE;
 		p->culprit = known_twice(f);
@@ -317,7 +317,7 @@ decide(const struct plan_facts *f, bool salvage, struct plan *p)
 
 /* Returns true if the verdict and the choices hold even if Sentinel gets no new INFO first. */
 static bool
-goes_as_listed(const struct plan_facts *f, bool salvage, uint32_t choices)
+goes_as_listed(const struct plan_facts *f, bool any_offset, uint32_t choices)
 {
 	static struct plan_facts young;
 	struct plan p;
@@ -325,20 +325,20 @@ goes_as_listed(const struct plan_facts *f, bool salvage, uint32_t choices)
 	young = *f;
 	for (int i = 0; i < f->n; i++)
 		young.replica[i].listed.age_ms = 0;
-	make(&young, salvage, &p);
+	make(&young, any_offset, &p);
 	return p.verdict == PLAN_GO && (p.choices & ~choices) == 0;
 }
 
 static void
 plan_once(const struct plan_facts *f, struct plan *p)
 {
-	bool salvage;
+	bool any_offset;
 
 	decide(f, false, p);
-	salvage = p->verdict != PLAN_GO && p->verdict != PLAN_STEER && f->restart != NULL;
-	if (salvage)
+	any_offset = p->verdict != PLAN_GO && p->verdict != PLAN_STEER && f->restart != NULL;
+	if (any_offset)
 		decide(f, true, p);
-	p->needs_refresh = p->verdict == PLAN_GO && !goes_as_listed(f, salvage, p->choices);
+	p->needs_refresh = p->verdict == PLAN_GO && !goes_as_listed(f, any_offset, p->choices);
 }
 
 void

@@ -14,7 +14,7 @@
 #ifndef FAILOVER_PLAN_H
 #define FAILOVER_PLAN_H
 
-#include "dataset.h"
+#include "cluster/dataset.h"
 
 /* How long a failover waits for a Redis that may have more data, and is likely to be back. */
 enum { PLAN_PATIENCE_MS = 5000 };
@@ -37,7 +37,8 @@ struct plan_replica {
 	bool steerable;          /* its svipd can give it priority 1 for one failover */
 	const char *unsteerable; /* why it is not steerable; may be NULL */
 	bool blocked;            /* its priority is 0 only because of max-data-loss */
-	bool severed; /* Sentinel passes it over, because its link has been down for too long */
+	bool
+	    link_expired; /* Sentinel passes it over, because its link has been down for too long */
 };
 
 struct plan_facts {
@@ -46,7 +47,7 @@ struct plan_facts {
 	bool seen_down; /* Sentinel sees the master down, and accepts longer broken links */
 	/* Sentinel could choose a replica that is missing from replica[]. */
 	bool unlisted;
-	struct position needed;                /* what a replica must have; history 0 if unknown */
+	struct position needed; /* what a replica must have; replication id 0 if unknown */
 	const struct dataset_restart *restart; /* NULL: the master has not lost its data */
 	struct dataset_end end;                /* of a dead master */
 	bool data_first;       /* the replicas' own answers show who has the most writes */
@@ -66,7 +67,7 @@ enum plan_flaw {
 	FLAW_DISCONNECTED,
 	FLAW_LOADING,
 	FLAW_SYNCING,
-	FLAW_FOREIGN, /* it has another replication history */
+	FLAW_FOREIGN, /* it has another replication id */
 	FLAW_EMPTIED,
 	FLAW_BEHIND,
 	FLAW_DISK,
@@ -100,7 +101,7 @@ struct plan {
 void plan_make(const struct plan_facts *, struct plan *);
 
 /*
- * Like plan_make(), but the target may be `severed` and, with `unblock`, `blocked`. The verdict is
+ * Like plan_make(), but the target may be `link_expired` and, with `unblock`, `blocked`. The verdict is
  * then PLAN_STEER: the target's node removes both obstacles when it is asked for priority 1.
  */
 void plan_make_unblocking(const struct plan_facts *, bool unblock, struct plan *);

@@ -26,12 +26,13 @@ plan_make_unblocking(const struct plan_facts *f, bool unblock, struct plan *p)
 	for (struct plan_replica *r = unblocked.replica; r < unblocked.replica + f->n; r++) {
 		if (r->blocked && unblock)
 			r->priority = r->listed.priority = DEFAULT_PRIORITY;
-		r->listed.linked |= r->severed;
+		r->listed.linked |= r->link_expired;
 	}
 	plan_make(&unblocked, p);
 	if (p->verdict == PLAN_WAIT)
 		return;
-	if (p->target != -1 && (f->replica[p->target].blocked || f->replica[p->target].severed) &&
+	if (p->target != -1 &&
+	    (f->replica[p->target].blocked || f->replica[p->target].link_expired) &&
 	    p->verdict != PLAN_TWICE && p->verdict != PLAN_UNLISTED) {
 		p->verdict = PLAN_STEER;
 		p->culprit = p->target;

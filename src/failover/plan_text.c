@@ -19,11 +19,11 @@ flaw_text(const struct plan_facts *f, const struct plan *p, int i)
 
 	switch (p->flaw[i]) {
 	case FLAW_NONE:
-		if (dataset_reach(&r->data, f->needed.history) == 0)
+		if (dataset_reach(&r->data, f->needed.replid) == 0)
 			return "has less data than another";
 		return text_of("is %" PRIu64 " bytes behind another",
-		    dataset_reach(&f->replica[p->target].data, f->needed.history) -
-		        dataset_reach(&r->data, f->needed.history));
+		    dataset_reach(&f->replica[p->target].data, f->needed.replid) -
+		        dataset_reach(&r->data, f->needed.replid));
 	case FLAW_EXCLUDED:
 		return text_of("cannot be promoted: %s", exclusion_text(r));
 	case FLAW_SILENT:
@@ -92,7 +92,7 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 	case PLAN_NONE_ELIGIBLE:
 		return text_of("no replica is eligible: %s", culprit_text(f, p));
 	case PLAN_STEER:
-		if (f->replica[p->target].severed)
+		if (f->replica[p->target].link_expired)
 			return text_of(
 			    "Sentinel passes over %s, which has lost its master too long ago",
 			    text_host(&f->replica[p->target].listed.host));
@@ -153,7 +153,7 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 
 	if (p->target == -1 && f->data_first && is_any_loading(f))
 		return "try again when the replica has loaded its data; one that was loading from the dead master gives up after repl-timeout, or when you restart it";
-	if (p->verdict == PLAN_STEER && f->replica[p->target].severed)
+	if (p->verdict == PLAN_STEER && f->replica[p->target].link_expired)
 		return PLAN_RELINK;
 	if ((p->verdict == PLAN_STEER && f->replica[p->target].blocked) ||
 	    (p->verdict == PLAN_NO_REPLICA && f->data_first && has_priority_0(f)))

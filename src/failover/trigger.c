@@ -23,7 +23,7 @@ enum {
 	 * down-after-milliseconds.
 	 */
 	REPLICA_ROLE_MS = 20000,
-	FUTILE_MAX = 100,
+	INEFFECTIVE_MAX = 100,
 };
 
 static const struct {
@@ -250,7 +250,7 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 		return TRIGGER_REDIS_REPLICA;
 	if (f->redis_withheld)
 		return TRIGGER_NONE;
-	if (f->bounded && hangs(t, c, in, f, now))
+	if (f->has_max_loss && hangs(t, c, in, f, now))
 		return TRIGGER_MASTER_DOWN;
 	if (cannot_hold(in))
 		return TRIGGER_CANNOT_HOLD;
@@ -463,7 +463,7 @@ remote_fault(const struct trigger *t, const struct core *c, const struct instanc
 	    unanswered(t, c, in, f, 0, now))
 		return TRIGGER_REDIS_DOWN;
 	/* A Redis that hangs is left to Sentinel first: see veto(). */
-	if (f->bounded && f->ping[t->sentinel].down_after_ms > 0 &&
+	if (f->has_max_loss && f->ping[t->sentinel].down_after_ms > 0 &&
 	    unanswered(t, c, in, f, f->ping[t->sentinel].down_after_ms, now))
 		return TRIGGER_MASTER_DOWN;
 	/*
@@ -619,7 +619,7 @@ trigger_back_off_end(const struct trigger *t)
 	 * hold; but not for faults that only clients notice. A dead master is always replaced,
 	 * and so is its successor, which may have been chosen for its data alone.
 	 */
-	int excess = t->futile - (shows_late(t->kind) ? 1 : 2);
+	int excess = t->ineffective - (shows_late(t->kind) ? 1 : 2);
 	svip_ms ms = TRIGGER_BACK_OFF_MS;
 
 	if (excess < 0 || has_died(t->kind) || has_died(t->last.kind))
@@ -635,7 +635,7 @@ note_served(struct trigger *t, bool served, svip_ms now)
 	t->served = served ? min_ms(t->served, now) : SVIP_NEVER;
 	if (served && now - t->served >= (shows_late(t->last.kind) ? PROVEN_MS : SERVED_MS) &&
 	    now - t->last.at >= SERVED_MS && t->epoch != t->last.epoch)
-		t->futile = 0;
+		t->ineffective = 0;
 }
 
 void
@@ -655,24 +655,24 @@ void
 trigger_requested(struct trigger *t, const struct trigger_request *r)
 {
 	t->last = *r;
-	t->futile += t->futile < FUTILE_MAX;
+	t->ineffective += t->ineffective < INEFFECTIVE_MAX;
 	t->served = SVIP_NEVER;
 }
 
 bool
-trigger_heard(struct trigger *t, const struct trigger_request *r, int futile)
+trigger_heard(struct trigger *t, const struct trigger_request *r, int ineffective)
 {
 	/*
 	 * Ignore a request that is already known. Each node repeats its request in heartbeats for a
 	 * while, so two nodes' reports may alternate.
 	 */
 	if (t->last.kind != TRIGGER_NONE && r->epoch <= t->last.epoch &&
-	    !(r->epoch == t->last.epoch && r->node == t->last.node && t->futile > 0 &&
-	        futile > t->futile) &&
+	    !(r->epoch == t->last.epoch && r->node == t->last.node && t->ineffective > 0 &&
+	        ineffective > t->ineffective) &&
 	    r->at - t->last.at <= 2 * TRIGGER_REPORT_MS)
 		return false;
 	trigger_requested(t, r);
-	t->futile = futile < FUTILE_MAX ? futile : FUTILE_MAX;
+	t->ineffective = ineffective < INEFFECTIVE_MAX ? ineffective : INEFFECTIVE_MAX;
 	return true;
 }
 

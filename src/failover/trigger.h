@@ -98,7 +98,7 @@ struct trigger_facts {
 	bool paused;
 	bool may_be_paused; /* svipd has just started, and no peer has said so yet */
 	/* max-data-loss is set, so Sentinel may have given up for lack of a replica to promote. */
-	bool bounded;
+	bool has_max_loss;
 	bool busy; /* a failover or a handover of this master is under way */
 	/* For each Sentinel, from its latest reply: */
 	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
@@ -161,7 +161,7 @@ struct trigger {
 		svip_ms at;
 	} last;
 	/* The number of failover requests since the VIP was last served reliably. */
-	int futile;
+	int ineffective;
 	svip_ms served; /* since when the VIP is served; SVIP_NEVER if it is not */
 };
 
@@ -187,7 +187,7 @@ void trigger_requested(struct trigger *, const struct trigger_request *);
  * Records another node's failover request, and that node's count of failovers that did not help.
  * Returns false if the request was already known.
  */
-bool trigger_heard(struct trigger *, const struct trigger_request *, int futile);
+bool trigger_heard(struct trigger *, const struct trigger_request *, int ineffective);
 
 /*
  * Returns true if the node's last heartbeat announced a clean stop, and no rejected heartbeats show

@@ -15,8 +15,6 @@
 
 #include "endpoint.h"
 #include "failover/handover.h"
-#include "failover/readiness.h"
-#include "failover/roster.h"
 #include "history.h"
 #include "lock.h"
 #include "moves.h"
@@ -24,6 +22,8 @@
 #include "net/tls.h"
 #include "os/realtime.h"
 #include "os/script.h"
+#include "readiness/readiness.h"
+#include "readiness/roster.h"
 #include "redis/sentinel.h"
 #include "slot.h"
 #include "vip/selftest.h"

@@ -6,8 +6,8 @@
 
 #include <svip/types.h>
 
-#include "failover/loss.h"
 #include "failover/trigger.h"
+#include "history/loss.h"
 
 /* The size of the ring of observations, which leaves room for all VIPs to move at once. */
 enum { MOVES_MAX = 4 * SVIP_INSTANCES_MAX };

@@ -11,19 +11,19 @@
 #include <svip/settings.h>
 
 #include "client_status.h"
-#include "failover/dataset_log.h"
-#include "failover/followup.h"
+#include "cluster/timeline.h"
+#include "failover/request.h"
 #include "failover/trigger.h"
-#include "failover/write_guard.h"
-#include "max_loss_status.h"
 #include "mover_status.h"
 #include "net/conn_error.h"
 #include "os/log.h"
-#include "readiness_status.h"
+#include "priority/max_loss_status.h"
+#include "protect/protect.h"
+#include "readiness/readiness_status.h"
 #include "track_status.h"
 #include "util/text.h"
 
-/* Anomalies among the replicas that Sentinel lists (monitor/listing.c). */
+/* Anomalies among the replicas that Sentinel lists (readiness/listing.c). */
 struct listing {
 	/* When to read Sentinel's list of replicas again. */
 	svip_ms next;
@@ -48,7 +48,7 @@ enum name_fault {
 	NAME_OTHER_REDIS, /* it resolves to this host, but Sentinel reports another run id */
 };
 
-/* Host names that Sentinel reports (local/address.c, monitor/named_master.c). */
+/* Host names that Sentinel reports (cluster/address.c, cluster/named_master.c). */
 struct slot_names {
 	/* What is wrong with the host name in trouble.name. */
 	enum name_fault fault;
@@ -59,22 +59,22 @@ struct slot_names {
 	struct svip_addr node;
 };
 
-/* An instance's state for auto-failover (monitor/auto_failover.c). */
+/* An instance's state for auto-failover (failover/auto_failover.c). */
 struct auto_failover {
 	struct trigger trigger;
-	struct write_guard guard;
+	struct protect protect;
 	/*
 	 * The replication id and offset of this epoch's master when it began to accept writes, and
 	 * that time.
 	 */
 	struct promoted {
 		uint64_t epoch;
-		/* Its member `history` is 0 if the offset is unknown. */
+		/* Its member `replid` is 0 if the offset is unknown. */
 		struct position position;
 		svip_ms at;
 	} promoted;
 	/* Recent samples of the master's replication offset, on whichever node it runs. */
-	struct dataset_log positions;
+	struct timeline timeline;
 	svip_ms polled; /* when this node last sampled its own master */
 	/* How many failovers this node has requested, for each kind of trigger. */
 	uint32_t requests[TRIGGER_KINDS];
@@ -103,7 +103,7 @@ struct auto_failover {
 
 /*
  * The epochs of the last two masters that a majority of the Sentinels has reported
- * (local/loss_watch.c).
+ * (history/loss_watch.c).
  */
 struct slot_epochs {
 	bool known, follows; /* whether `current` and `previous`, respectively, are valid */
@@ -228,7 +228,7 @@ struct slot {
 	struct slot_names names;
 	struct readiness_status readiness;
 	struct auto_failover auto_failover;
-	struct followup followup; /* the last failover that any node has requested */
+	struct request request; /* the last failover that any node has requested */
 	/*
 	 * Bit sets of the Sentinels that deny SENTINEL SET, and of those whose failover-timeout
 	 * svipd has lowered and not yet restored.

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "context.h"
+#include "history/move_log.h"
 #include "ipc/tally.h"
-#include "move_log.h"
 #include "net/ifcache.h"
 #include "os/clock.h"
 #include "os/script.h"

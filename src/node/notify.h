@@ -7,7 +7,7 @@
 
 #include <svip/core.h>
 
-#include "failover/loss.h"
+#include "history/loss.h"
 #include "ipc/history.h"
 #include "ipc/slot.h"
 #include "os/script.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Keeps the pause switch, and combines it with the settings. Must not look at any server. */
-#include "node/permit.h"
+#include "permit.h"
 
-#include "node/context.h"
+#include "context.h"
 #include "os/clock.h"
 #include "os/log.h"
 
@@ -63,7 +63,7 @@ adopt(uint64_t word)
 	CORE_EACH(s, &d->core) {
 		d->slot[s].auto_failover.paused = permit_paused();
 		if (!permit_paused())
-			d->slot[s].auto_failover.trigger.futile = 0;
+			d->slot[s].auto_failover.trigger.ineffective = 0;
 	}
 }
 

@@ -9,8 +9,8 @@
 #include "context.h"
 #include "notify.h"
 #include "os/clock.h"
+#include "priority/steering_share.h"
 #include "script_runs.h"
-#include "steering_share.h"
 
 /* The most track scripts that run at once. */
 enum { RUNS_MAX = 16 };

@@ -11,30 +11,27 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/local.h"
+#include "cluster/login_check.h"
+#include "cluster/redis_events.h"
+#include "cluster/sentinel_events.h"
+#include "cluster/timeline_share.h"
 #include "conf/change.h"
+#include "failover/auto_failover.h"
+#include "failover/cancellation.h"
+#include "failover/failover.h"
+#include "failover/remote_master.h"
+#include "failover/request_watch.h"
 #include "fence/fence.h"
 #include "fencing.h"
-#include "local/auto_failover_share.h"
-#include "local/local.h"
-#include "local/loss_watch.h"
-#include "local/steering.h"
-#include "monitor/auto_failover.h"
-#include "monitor/cancellation.h"
-#include "monitor/failover.h"
-#include "monitor/failover_followup.h"
-#include "monitor/login_check.h"
-#include "monitor/readiness_watch.h"
-#include "monitor/redis_events.h"
-#include "monitor/remote_master.h"
-#include "monitor/restart_check.h"
-#include "monitor/sentinel_events.h"
+#include "history/loss_watch.h"
+#include "history/move_log.h"
 #include "net/heartbeat_io.h"
 #include "node/addresses.h"
 #include "node/client_probe.h"
 #include "node/context.h"
 #include "node/endpoints.h"
 #include "node/events.h"
-#include "node/move_log.h"
 #include "node/movers.h"
 #include "node/permit.h"
 #include "node/track.h"
@@ -42,6 +39,9 @@
 #include "os/crypto.h"
 #include "os/log.h"
 #include "os/script.h"
+#include "priority/steering.h"
+#include "protect/restart_check.h"
+#include "readiness/readiness_watch.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "vip/announcer.h"
@@ -215,7 +215,7 @@ active_config_put(struct settings *new)
 	struct context *d = context_get();
 	struct settings *old = d->set;
 	/* An instance whose addresses change keeps its samples, by which max-data-loss judges. */
-	struct dataset_log *kept = calloc((size_t) new->n_instances + 1, sizeof(*kept));
+	struct timeline *kept = calloc((size_t) new->n_instances + 1, sizeof(*kept));
 	int rc;
 
 	CORE_EACH(i, &d->core) {
@@ -230,7 +230,7 @@ active_config_put(struct settings *new)
 		if (!active_config_ends(i, new))
 			continue;
 		if (next != NULL && kept != NULL)
-			kept[next - new->instance] = d->slot[i].auto_failover.positions;
+			kept[next - new->instance] = d->slot[i].auto_failover.timeline;
 		take_away(d, i);
 	}
 	d->set = new;
@@ -247,7 +247,7 @@ active_config_put(struct settings *new)
 		s = core_add(&d->core, conf->id, clock_ms());
 		active_config_add(s, conf);
 		if (kept != NULL)
-			d->slot[s].auto_failover.positions = kept[i];
+			d->slot[s].auto_failover.timeline = kept[i];
 	}
 	free(kept);
 	rc = fence_make();
@@ -290,7 +290,7 @@ on_heard(int node, const struct heartbeat *hb)
 	auto_failover_heard(node, hb);
 	movers_heard(node, hb);
 	steering_heard(node, hb);
-	failover_followup_heard(hb);
+	request_watch_heard(hb);
 	after_heartbeat();
 	return true;
 }

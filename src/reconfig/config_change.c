@@ -11,8 +11,8 @@
 #include "config_joint.h"
 #include "config_peers.h"
 #include "config_store.h"
-#include "monitor/failover.h"
-#include "monitor/failover_followup.h"
+#include "failover/failover.h"
+#include "failover/request_watch.h"
 #include "net/rtnl.h"
 #include "node/context.h"
 #include "node/ipc_server.h"
@@ -124,7 +124,7 @@ void
 config_change_tick(void)
 {
 	struct context *d = context_get();
-	bool calm = d->phase == PHASE_RUNNING && !failover_runs() && !failover_followup_any();
+	bool calm = d->phase == PHASE_RUNNING && !failover_runs() && !request_watch_any();
 
 	if (calm && state_of(d) == CHANGE_COMMITTED)
 		config_joint_settle(d);

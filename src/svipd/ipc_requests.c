@@ -9,13 +9,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/login_check.h"
+#include "cluster/timeline_share.h"
+#include "failover/cancellation.h"
+#include "failover/failover.h"
+#include "failover/failover_facts.h"
 #include "ipc/rotate.h"
-#include "local/auto_failover_share.h"
-#include "monitor/cancellation.h"
-#include "monitor/failover.h"
-#include "monitor/failover_facts.h"
-#include "monitor/login_check.h"
-#include "monitor/readiness_watch.h"
 #include "node/client_probe.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -26,6 +25,7 @@
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
+#include "readiness/readiness_watch.h"
 #include "reconfig/file.h"
 #include "reconfig/reload.h"
 #include "redis/redis_server.h"

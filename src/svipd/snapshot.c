@@ -9,14 +9,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/login_check.h"
 #include "conf/change.h"
 #include "fence/fence.h"
-#include "monitor/login_check.h"
-#include "monitor/readiness_watch.h"
 #include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "os/sysctl.h"
+#include "readiness/readiness_watch.h"
 #include "reconfig/config_store.h"
 #include "reconfig/pending.h"
 #include "redis/redis_server.h"

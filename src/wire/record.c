@@ -56,7 +56,7 @@ record_id(enum record_kind kind, uint64_t id)
 static struct fields
 put_position(const struct record_position *p)
 {
-	return (struct fields){ p->epoch, p->history, p->offset, (uint64_t)p->age_ms + 1 };
+	return (struct fields){ p->epoch, p->replid, p->offset, (uint64_t)p->age_ms + 1 };
 }
 
 static bool
@@ -88,7 +88,7 @@ put_write_end(const struct record_write_end *e)
 
 	if (e->least == 0 || span > NO_SPAN)
 		span = NO_SPAN;
-	return (struct fields){ e->epoch, e->history, e->most,
+	return (struct fields){ e->epoch, e->replid, e->most,
 		span << 32 | e->rate << WRITE_END_RATE_SHIFT | (e->final ? WRITE_END_FINAL : 0u) |
 		    WRITE_END_PRESENT };
 }
@@ -99,7 +99,7 @@ get_write_end(const struct fields *f, struct record_write_end *e)
 	uint64_t span = f->at48 >> 32;
 
 	*e = (struct record_write_end){ .epoch = f->at24,
-		.history = f->at32,
+		.replid = f->at32,
 		.least = span == NO_SPAN || span > f->at40 ? 0 : f->at40 - span,
 		.most = f->at40,
 		.rate = (uint32_t)f->at48 >> WRITE_END_RATE_SHIFT,
@@ -152,7 +152,7 @@ get_changes(const struct fields *f, struct record_changes *c)
 static struct fields
 put_replica(const struct record_replica *r)
 {
-	return (struct fields){ r->keys, r->history, r->offset,
+	return (struct fields){ r->keys, r->replid, r->offset,
 		REPLICA_PRESENT | (r->linked ? REPLICA_LINKED : 0u) |
 		    (r->master ? REPLICA_MASTER : 0u) | (r->loading ? REPLICA_LOADING : 0u) };
 }
@@ -160,13 +160,13 @@ put_replica(const struct record_replica *r)
 static bool
 get_replica(const struct fields *f, struct record_replica *r)
 {
-	*r = (struct record_replica){ .history = f->at32,
+	*r = (struct record_replica){ .replid = f->at32,
 		.offset = f->at40,
 		.keys = f->at24,
 		.linked = (f->at48 & REPLICA_LINKED) != 0,
 		.master = (f->at48 & REPLICA_MASTER) != 0,
 		.loading = (f->at48 & REPLICA_LOADING) != 0 };
-	return r->history != 0;
+	return r->replid != 0;
 }
 
 static struct fields

@@ -27,7 +27,7 @@ enum record_kind {
 /* The replication id and offset of the master on the sender's host. */
 struct record_position {
 	uint64_t epoch;
-	uint64_t history; /* hash of the replication id; not 0 */
+	uint64_t replid; /* hash of the replication id; not 0 */
 	uint64_t offset;
 	svip_ms age_ms; /* time since these were requested from Redis */
 };
@@ -41,14 +41,14 @@ struct record_steering {
 
 /* Where the clients' writes end in the replication stream of the sender's master. */
 struct record_write_end {
-	uint64_t epoch, history;
+	uint64_t epoch, replid;
 	uint64_t least; /* a write ends at this offset or later; 0: none is known */
 	uint64_t most;  /* no write ends after this offset */
 	uint32_t rate;  /* the rate of writes, in bytes a second; below 2^30 */
 	bool final;     /* the sender's Redis has since become a replica */
 };
 
-/* A failover that some node has requested. failover/followup.h explains the fields. */
+/* A failover that some node has requested. failover/request.h explains the fields. */
 struct record_request {
 	enum record_request_state {
 		REQUEST_NONE,
@@ -74,14 +74,14 @@ struct record_changes {
 };
 
 static inline uint64_t
-record_sample_id(uint64_t history, uint64_t offset)
+record_sample_id(uint64_t replid, uint64_t offset)
 {
-	return (history ^ offset << 1) | 1;
+	return (replid ^ offset << 1) | 1;
 }
 
 /* The state of the sender's Redis, by which its peers measure what that lacks. */
 struct record_replica {
-	uint64_t history; /* not 0 */
+	uint64_t replid; /* not 0 */
 	uint64_t offset, keys;
 	bool linked, master, loading;
 };

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "steering/priority_file.h"
+#include "priority/priority_file.h"
 
 static void
 round_trip(const char *line, int version)

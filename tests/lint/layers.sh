@@ -36,17 +36,23 @@ only()
 C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib|string|strings)\.h'
 OWN='[a-z_]+\.h'
 
-# From the lowest layer up.
-layers='util wire core os net redis fence vip conf mover steering failover ipc diagnosis control node local monitor reconfig svipd svipctl'
+# The libraries, from the lowest layer up. A feature's directory has files of two: rules and node.
+layers='util wire core os net redis fence vip conf mover rules ipc diagnosis control node reconfig svipd svipctl'
+features='cluster failover priority protect readiness history'
+pure=$(sed -n '/^librules_a_SOURCES/,/^$/s|.*%D%/\([^ ]*\).*|\1|p' "$src/local.mk" | tr '\n' ' ')
 
-# upward: includes of a layer that is not below the file's own.
+# upward: includes of a layer that is above the file's own.
 upward()
 {
-	above=$layers
-	for layer in $layers; do
-		above=${above#"$layer"} above=${above# }
-		includes "$layer" | grep -E ":(\.\.|$(echo "$above" | tr ' ' '|'))/"
-	done
+	includes . | sed 's|^\./||' | awk -F: -v src="$src" -v layers=" $layers " -v features=" $features " -v pure=" $pure" '
+	    function directory(file) { sub(/\/.*/, "", file); return file }
+	    function level(file) {
+		if (index(pure, " " file " "))
+			return index(layers, " rules ")
+		return index(layers, index(features, " " directory(file) " ") ? " node " : " " directory(file) " ")
+	    }
+	    { header = $2 ~ /\// ? $2 : directory($1) "/" $2; }
+	    header ~ /^\.\./ || (level(header) > level($1) && (getline line <(src "/" header)) >= 0)'
 }
 
 # uses LAYER...: the symbols that these libraries need and that other libraries define, as "USER PROVIDER SYMBOL".
@@ -62,24 +68,26 @@ uses()
 }
 
 # shellcheck disable=SC2086 # a list
-verdict "every directory is a layer" "$(cd "$src" && for file in */*.c; do echo "${file%/*}"; done | sort -u |
-    grep -vxF "$(printf '%s\n' $layers)")"
+verdict "every directory is a layer or a feature" "$(cd "$src" && for file in */*.c; do echo "${file%/*}"; done | sort -u |
+    grep -vxF "$(printf '%s\n' $layers $features)")"
 verdict "a layer includes only those below it" "$(upward)"
 # shellcheck disable=SC2086 # a list
 verdict "a layer calls only those below it" "$(uses $layers | awk -v all=" $layers " 'index(all, " " $2 " ") > index(all, " " $1 " ")')"
 verdict "core includes the shared types, itself and pure C only" \
     "$(includes core | grep -vE ":(svip/[a-z_]+\.h|$OWN)\$";
     includes core | grep -E ':(stdio|stdlib|time|unistd|errno|ev|math)\.h$')"
-verdict "util, wire, mover, steering and failover do no I/O" \
-    "$(includes util wire mover steering failover | grep -E ':(unistd|ev|fcntl|time|sys/time)\.h';
-    uses mover steering failover | grep -E '^[a-z]+ (os|net|redis|fence|vip|conf) ')"
+# shellcheck disable=SC2086 # a list
+verdict "util, wire, mover and the pure files of the features do no I/O" \
+    "$(includes util wire mover $pure | grep -E ':(unistd|ev|fcntl|time|sys/time)\.h';
+    uses mover rules | grep -E '^[a-z]+ (os|net|redis|fence|vip|conf) ')"
 verdict "the control process does not touch Redis connections, fencing or addresses" \
     "$(uses control diagnosis ipc | grep -E '^[a-z]+ (redis|fence|vip) ')"
+# shellcheck disable=SC2086 # a list
 verdict "the main process uses only the entry point of the control process" \
-    "$(includes node local monitor reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
+    "$(includes node $features reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util and wire" \
-    "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire }" | tr ' ' '|'))/)")"
+    "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire } $features" | tr ' ' '|'))/)")"
 verdict "only core includes its own headers" "$(includes . | grep -E ':core/')"
 verdict "private headers (*_in.h) stay in their directory" "$(includes . | grep -E '/[a-z_]+_in\.h$')"
 verdict "the shared types include the C library and netinet/in.h only" \

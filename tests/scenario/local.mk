@@ -7,10 +7,10 @@ scenario_stories = \
 	%D%/test_demotion.c \
 	%D%/test_expedite.c \
 	%D%/test_following.c \
-	%D%/test_followup.c \
+	%D%/test_request.c \
 	%D%/test_max_loss.c \
 	%D%/test_history.c \
-	%D%/test_guard.c \
+	%D%/test_protect.c \
 	%D%/test_handover.c \
 	%D%/test_holding.c \
 	%D%/test_lingering_leader.c \

@@ -98,7 +98,7 @@ void story_end(void);
 /* The commands that change something. The checks of permissions do not match these. */
 #define FAILOVER "svipd.? > sentinel.?: SENTINEL FAILOVER"
 #define PAUSE "svipd.? > redis.?: CLIENT PAUSE [1-9]* WRITE"
-#define HASTEN "svipd.? > redis.?: CLIENT PAUSE [1-9]* ALL"
+#define PAUSE_REPLICA "svipd.? > redis.?: CLIENT PAUSE [1-9]* ALL"
 #define UNPAUSE "svipd.? > redis.?: CLIENT UNPAUSE"
 #define DEMOTE "svipd.? > redis.?: REPLICAOF * 6379"
 #define STEER "svipd.? > redis.?: CONFIG SET replica-priority [0-9]"
@@ -125,7 +125,8 @@ bool happens(int ms, const char *pattern);
 void story_never(const char *file, int line, const char *pattern);
 /* Fails if svipd has sent any of the commands above since the mark. */
 #define hands_off()                                                                                \
-	(never(FAILOVER), never(PAUSE), never(HASTEN), never(UNPAUSE), never(DEMOTE), never(STEER))
+	(never(FAILOVER), never(PAUSE), never(PAUSE_REPLICA), never(UNPAUSE), never(DEMOTE),       \
+	    never(STEER))
 /* Counts the matching lines since the mark. */
 int count(const char *pattern);
 /* Return the time of the first or the last matching line since the mark; -1 if there is none. */

@@ -116,7 +116,7 @@ STORY(with_take_at_promotion_the_vip_does_not_wait_for_the_majority)
 	crash_redis(A);
 	expect(2000, "host.[BC] takes the VIP");
 	CHECK(master() == A);
-	never(HASTEN);
+	never(PAUSE_REPLICA);
 	run(3000);
 	CHECK(healthy() && lost_writes() == 0);
 }

@@ -20,7 +20,7 @@ SWEEP_BY(a_handover_pauses_writes_for_half_a_second, 0, 10000, 1000)
 	expect(1500, "host.[BC] takes the VIP");
 	run(1000);
 	BETWEEN(longest_outage(), 100, 600);
-	never(HASTEN);
+	never(PAUSE_REPLICA);
 	CHECK(healthy() && lost_writes() == 0);
 }
 

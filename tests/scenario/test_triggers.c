@@ -75,7 +75,7 @@ STORY(the_replicas_of_a_dead_master_are_paused_so_that_sentinel_sees_the_promoti
 	start();
 	crash_redis(A);
 	expect(500, FAILOVER);
-	CHECK(count(HASTEN) == 2);
+	CHECK(count(PAUSE_REPLICA) == 2);
 	BETWEEN(expect(2000, "host.[BC] takes the VIP") - first(FAILOVER), 0, 650);
 }
 

@@ -634,7 +634,7 @@ static void
 auto_failover_backs_off(void)
 {
 	slot[0].auto_failover.trigger = (struct trigger){
-		.verdict = TRIGGER_BACK_OFF, .kind = TRIGGER_CLIENTS_BLOCKED, .futile = 1
+		.verdict = TRIGGER_BACK_OFF, .kind = TRIGGER_CLIENTS_BLOCKED, .ineffective = 1
 	};
 }
 
@@ -642,12 +642,12 @@ static void
 failover_cannot_be_cancelled(void)
 {
 	core.who[1].entry = 42;
-	slot[0].followup = (struct followup){ .state = REQUEST_OPEN,
-		.leader = followup_leader_id(&core, 1),
+	slot[0].request = (struct request){ .state = REQUEST_OPEN,
+		.leader = request_leader_id(&core, 1),
 		.at = NOW - 1000,
 		.seen = NOW,
 		.pending_until = NOW + 1000,
-		.fault = FOLLOWUP_TARGET_DOWN,
+		.fault = REQUEST_TARGET_DOWN,
 		.denied = true };
 }
 
@@ -1094,8 +1094,8 @@ static void
 guard_pauses(void)
 {
 	set.hold_writes = true;
-	slot[0].auto_failover.guard =
-	    (struct write_guard){ .reason = GUARD_ALONE, .until = NOW + 2500 };
+	slot[0].auto_failover.protect =
+	    (struct protect){ .reason = PROTECT_ALONE, .until = NOW + 2500 };
 }
 
 static void
@@ -1129,7 +1129,7 @@ static void
 pause_has_expired(void)
 {
 	guard_pauses();
-	slot[0].auto_failover.guard.until = slot[0].handover_pause_until = NOW;
+	slot[0].auto_failover.protect.until = slot[0].handover_pause_until = NOW;
 }
 
 static const struct {

@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "failover/dataset.h"
+#include "cluster/dataset.h"
 
-enum { A = 1, B = 3, C = 5 }; /* histories */
+enum { A = 1, B = 3, C = 5 }; /* replication ids */
 
 static void
 offsets_count_only_within_their_history(void **state)
@@ -22,7 +22,7 @@ offsets_count_only_within_their_history(void **state)
 	assert_false(dataset_contains(&promoted, &(struct position){ A, 501 }));
 	assert_false(dataset_contains(&promoted, &(struct position){ C, 1 }));
 	dataset_read(&d, &(struct replication_info){ .id = "0a", .previous_id = "0000" });
-	assert_true(d.at.history != 0 && d.fork.history == 0);
+	assert_true(d.at.replid != 0 && d.fork.replid == 0);
 	assert_false(dataset_contains(&d, &(struct position){ 0 }));
 }
 

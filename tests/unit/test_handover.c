@@ -48,7 +48,7 @@ start(void **state)
 	promoted =
 	    (struct replication_info){ .master = true, .previous_id = "old", .promoted_at = 500 };
 	survey = (struct survey){
-		.n_nodes = 3, .n_sentinels = 3, .history = HISTORY, .node[0].master = true
+		.n_nodes = 3, .n_sentinels = 3, .replid = HISTORY, .node[0].master = true
 	};
 	*f = (struct handover_facts){ .master = { .holds = true,
 		                          .named = true,
@@ -200,7 +200,7 @@ is_asked(void)
 {
 	writes_wait();
 	info_told();
-	assert_int_equal(next(), REQUEST | (h->n_choices == 1 ? HANDOVER_HASTEN : 0));
+	assert_int_equal(next(), REQUEST | (h->n_choices == 1 ? HANDOVER_PAUSE_REPLICAS : 0));
 	assert_int_equal(h->step, HANDOVER_ASKED);
 }
 
@@ -544,10 +544,10 @@ what_replicas_say_themselves_counts(void **state)
 	replica_told(0, 500);
 	replica_told(1, 499);
 	assert_int_equal(next(), 0);
-	replica_told(1, 900)->data.at.history++; /* of another history */
+	replica_told(1, 900)->data.at.replid++; /* of another replication id */
 	assert_int_equal(next(), 0);
 	replica_told(1, 500);
-	assert_int_equal(next(), REQUEST | HANDOVER_HASTEN);
+	assert_int_equal(next(), REQUEST | HANDOVER_PAUSE_REPLICAS);
 }
 
 static void
@@ -767,7 +767,7 @@ a_planned_handover_waits_until_sentinel_has_read_the_priority(void **state)
 	handover_writes(h, true, "");
 	next();
 	info_told();
-	assert_int_equal(next(), REQUEST | HANDOVER_HASTEN);
+	assert_int_equal(next(), REQUEST | HANDOVER_PAUSE_REPLICAS);
 }
 
 static void
@@ -952,7 +952,7 @@ equal_replicas_need_no_wait_and_nothing_is_paused(void **state)
 {
 	dead(100, 200);
 	replicas_report(900, 900);
-	assert_int_equal(next(), HANDOVER_HASTEN | HANDOVER_FAIL_OVER);
+	assert_int_equal(next(), HANDOVER_PAUSE_REPLICAS | HANDOVER_FAIL_OVER);
 	assert_int_equal(h->request.sentinel, 1); /* the first, except the master's own */
 	failover_told(1, REPLICATION_YES, "OK");
 	f->master.holds = false;
@@ -990,7 +990,7 @@ nothing_is_requested_without_the_data(void **state)
 	replicas_report(399, 399);
 	assert_int_equal(next(), 0);
 	failed("no replica is eligible");
-	f->master.needed.history = 0;
+	f->master.needed.replid = 0;
 	dead(100, 100);
 	replicas_report(900, 900);
 	assert_int_equal(next(), 0);
@@ -1015,7 +1015,7 @@ a_master_that_hangs_is_replaced_only_by_force(void **state)
 	assert_non_null(strstr(h->next, "--force"));
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	h->opt.force = true;
-	f->master.needed.history = 0;
+	f->master.needed.replid = 0;
 	next();
 	list[0].priority = 10; /* but it has less */
 	survey.node[2].unsteerable = NULL;
@@ -1024,7 +1024,7 @@ a_master_that_hangs_is_replaced_only_by_force(void **state)
 	assert_int_equal(after(HANDOVER_OTHERS_MS + HANDOVER_LOOK_MS), 0);
 	assert_int_equal(h->steered, list[1].run_id);
 	survey.answer[1].priority = survey.sentinel[0].replica[1].priority = 1;
-	assert_int_equal(next(), HANDOVER_HASTEN | HANDOVER_FAIL_OVER);
+	assert_int_equal(next(), HANDOVER_PAUSE_REPLICAS | HANDOVER_FAIL_OVER);
 	assert_non_null(strstr(h->line[h->n_lines - 1].text, "will be lost"));
 }
 
@@ -1164,7 +1164,7 @@ the_sentinel_that_has_aborted_is_asked_again(void **state)
 static void
 a_master_that_was_just_promoted_has_the_position_it_was_chosen_with(void **state)
 {
-	f->master.needed.history = 0;
+	f->master.needed.replid = 0;
 	f->master.promoted = (struct position){ HISTORY, 900 };
 	dead(899, 899);
 	replicas_report(899, 899);

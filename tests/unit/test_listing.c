@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "monitor/listing.h"
 #include "net/ifcache.h"
 #include "node/context.h"
+#include "readiness/listing.h"
 #include "redis/sentinel.h"
 #include "vip/vip.h"
 

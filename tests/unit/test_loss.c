@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "failover/loss.h"
+#include "history/loss.h"
 
 static struct loss_track track;
 static struct replication_info info;
@@ -39,7 +39,7 @@ setup(void **state)
 static struct loss
 promoted_at(uint64_t offset)
 {
-	return loss_judge(&track.end, &links, &(struct position){ track.end.history, offset });
+	return loss_judge(&track.end, &links, &(struct position){ track.end.replid, offset });
 }
 
 static void
@@ -142,9 +142,9 @@ offsets_of_different_histories_are_not_compared(void **state)
 }
 
 static void
-link_to(uint64_t history, uint64_t parent, uint64_t offset)
+link_to(uint64_t replid, uint64_t parent, uint64_t offset)
 {
-	assert_true(loss_links_add(&links, &(struct loss_link){ history, { parent, offset } }));
+	assert_true(loss_links_add(&links, &(struct loss_link){ replid, { parent, offset } }));
 }
 
 /* As after FAILOVER TO: another Redis is the master in between. */
@@ -153,7 +153,7 @@ a_later_history_has_the_writes_of_those_that_it_continues(void **state)
 {
 	sample(5000, 100);
 	demote();
-	link_to(3, track.end.history, 6000);
+	link_to(3, track.end.replid, 6000);
 	link_to(5, 3, 7000);
 	assert_int_equal(
 	    loss_judge(&track.end, &links, &(struct position){ 3, 6500 }).verdict, LOSS_NONE);
@@ -168,7 +168,7 @@ a_replica_from_before_a_restart_lacks_the_writes_since(void **state)
 {
 	const struct position fork = { 3, 50000 };
 
-	link_to(track.end.history, 3, 1000);
+	link_to(track.end.replid, 3, 1000);
 	assert_int_equal(loss_judge(&track.end, &links, &fork).verdict, LOSS_NONE_KNOWN);
 	sample(5000, 100);
 	assert_int_equal(loss_judge(&track.end, &links, &fork).bytes, 5000);
@@ -182,8 +182,8 @@ the_latest_links_are_kept_in_any_order(void **state)
 	assert_false(loss_links_add(&links, &(struct loss_link){ 2, { 99, 1 } }));
 	assert_false(loss_links_add(&links, &(struct loss_link){ 3, { 99, 300 } }));
 	assert_false(loss_links_add(&links, &(struct loss_link){ 9, { 0, 900 } }));
-	assert_int_equal(links.link[0].history, LOSS_LINKS + 1);
-	assert_int_equal(links.link[LOSS_LINKS - 1].history, 1);
+	assert_int_equal(links.link[0].replid, LOSS_LINKS + 1);
+	assert_int_equal(links.link[LOSS_LINKS - 1].replid, 1);
 }
 
 int

@@ -8,11 +8,11 @@
 
 #include <cmocka.h>
 
-#include "failover/max_loss.h"
+#include "priority/max_loss.h"
 
 enum { A = 1, B = 3, EPOCH = 7, BOUND_MS = 6000, FIRST = 100000, END = 120000 };
 
-static struct dataset_log positions;
+static struct timeline timeline;
 static struct max_loss_master master;
 static struct max_loss_replica replica;
 static struct max_loss_block block;
@@ -22,8 +22,8 @@ static int
 setup(void **state)
 {
 	memset(&positions, 0, sizeof(positions));
-	for (svip_ms at = FIRST; at <= END; at += DATASET_POLL_MS)
-		dataset_log_add(&positions, EPOCH, &(struct position){ A, (uint64_t)at }, at);
+	for (svip_ms at = FIRST; at <= END; at += TIMELINE_POLL_MS)
+		timeline_add(&positions, EPOCH, &(struct position){ A, (uint64_t)at }, at);
 	master =
 	    (struct max_loss_master){ .named = true, .epoch = EPOCH, .well = true, .alive = END };
 	block = (struct max_loss_block){ .behind = false };
@@ -53,11 +53,11 @@ each_verdict_is_true_and_few_replicas_get_none(void **state)
 
 		assert_true(block.lack.ms <= lag);
 		/* The master may have lived until just before its next sample. */
-		assert_int_equal(block.within, lag + DATASET_POLL_MS <= BOUND_MS);
-		if (lag <= BOUND_MS || lag > BOUND_MS + 2 * DATASET_POLL_MS)
+		assert_int_equal(block.within, lag + TIMELINE_POLL_MS <= BOUND_MS);
+		if (lag <= BOUND_MS || lag > BOUND_MS + 2 * TIMELINE_POLL_MS)
 			assert_int_equal(blocked, lag > BOUND_MS);
 	}
-	assert_int_equal(max_loss_needed(&positions, EPOCH, END, 0).history, 0);
+	assert_int_equal(max_loss_needed(&positions, EPOCH, END, 0).replid, 0);
 }
 
 static void
@@ -77,7 +77,7 @@ an_empty_replica_is_believed_unless_it_has_dropped_its_keys(void **state)
 {
 	for (uint64_t keys = 0; keys <= 9; keys += 9) {
 		setup(state);
-		dataset_log_amend(&positions, END, END - DATASET_POLL_MS, 9);
+		timeline_amend(&positions, END, END - TIMELINE_POLL_MS, 9);
 		replica.linked = true;
 		replica.data.keys = keys;
 		assert_false(blocks_with_lag(3000));
@@ -96,7 +96,7 @@ an_unknown_history_has_no_more_than_the_replica_had_before(void **state)
 	replica.data.at = (struct position){ B, 0 };
 	assert_false(blocks_at(END));
 	for (svip_ms at = END + 400; at <= END + 4000; at += 400)
-		dataset_log_add(&positions, EPOCH, &(struct position){ A, (uint64_t)at }, at);
+		timeline_add(&positions, EPOCH, &(struct position){ A, (uint64_t)at }, at);
 	assert_true(blocks_at(END + 4000));
 	assert_int_equal(block.lack.ms, 7200);
 }
@@ -188,14 +188,14 @@ the_master_is_down_when_a_quorum_has_waited(void **state)
 static void
 an_emptied_replica_is_found_if_it_answers_before_the_first_sample(void **state)
 {
-	static struct dataset_log heard;
+	static struct timeline heard;
 	const struct max_loss_replica empty = { .data.at = { 1, 500 } };
 	const struct max_loss_master named = { .named = true };
 	struct max_loss_trace seen = { 0 };
 
 	assert_false(max_loss_measure(&seen, &heard, &named, &empty, 1000).everything);
-	dataset_log_add(&heard, 0, &empty.data.at, 1200);
-	dataset_log_amend(&heard, 500, SVIP_LONG_AGO, 9);
+	timeline_add(&heard, 0, &empty.data.at, 1200);
+	timeline_amend(&heard, 500, SVIP_LONG_AGO, 9);
 	assert_true(max_loss_measure(&seen, &heard, &named, &empty, 2000).everything);
 }
 

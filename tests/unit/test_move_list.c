@@ -123,11 +123,11 @@ nodes_complete_each_other(void **state)
 		witnessed(200, 1, 1, 2, MOVE_SWITCHOVER, 4000), sighting(199, 1, 2),
 		sighting(500, 1, 2), sighting(100, 0, 1) };
 
-	m[1].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[1].end = (struct loss_end){ .replid = 5, .least = 900, .most = 1000 };
 	m[1].end_us = 200 * S;
 	m[4].fork = (struct position){ 5, 1000 };
 	tells(m, 6, ">1 svipd-started -1 -; 1>2 host-down 4000 none-known; ");
-	m[6].end = (struct loss_end){ .history = 5, .least = 2900, .most = 3000, .final = true };
+	m[6].end = (struct loss_end){ .replid = 5, .least = 2900, .most = 3000, .final = true };
 	m[6].end_us = 500 * S;
 	tells(m, 7, ">1 svipd-started -1 -; 1>2 host-down 4000 lost; ");
 }
@@ -251,7 +251,7 @@ links_from_the_old_masters_node_relate_the_two_histories(void **state)
 	struct move m[] = { started(100, 0, 1, 1), witnessed(200, 1, 1, 3, MOVE_SWITCHOVER, 1),
 		sighting(100, 0, 1) };
 
-	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000, .final = true };
+	m[0].end = (struct loss_end){ .replid = 5, .least = 900, .most = 1000, .final = true };
 	m[0].end_us = 200 * S;
 	m[1].fork = (struct position){ 7, 1200 };
 	m[2].links.link[0] = (struct loss_link){ 7, { 5, 1000 } };
@@ -265,7 +265,7 @@ a_master_that_never_served_does_not_hide_a_loss(void **state)
 	struct move m[] = { started(100, 0, 1, 1), sighting(150, 1, 2),
 		witnessed(200, 2, 1, 3, MOVE_REDIS_DOWN, 60000) };
 
-	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[0].end = (struct loss_end){ .replid = 5, .least = 900, .most = 1000 };
 	m[1].held = false;
 	m[2].fork = (struct position){ 5, 300 };
 	tells(m, 3, ">1 svipd-started -1 -; 1>3 redis-down 60000 lost; ");
@@ -293,9 +293,9 @@ the_last_write_outlasts_restarts_of_the_master(void **state)
 		witnessed(150, 0, 1, 1, MOVE_REDIS_DOWN, 5),
 		witnessed(200, 1, 1, 2, MOVE_HOST_DOWN, 1) };
 
-	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
-	m[1].end.history = 7;
-	m[2].end.history = 9;
+	m[0].end = (struct loss_end){ .replid = 5, .least = 900, .most = 1000 };
+	m[1].end.replid = 7;
+	m[2].end.replid = 9;
 	for (int i = 0; i < 3; i++)
 		m[i].end_us = (140 + 10 * i) * S;
 	m[3].fork = (struct position){ 5, 300 };
@@ -309,10 +309,10 @@ the_latest_set_of_replicas_in_sync_counts(void **state)
 		sighting(100, 0, 1) };
 	const struct svip_addr third = host(3);
 
-	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[0].end = (struct loss_end){ .replid = 5, .least = 900, .most = 1000 };
 	m[0].in_sync = loss_member(&m[1].to) | loss_member(&third);
 	m[0].in_sync_us = 110 * S;
-	m[1].fork.history = 7;
+	m[1].fork.replid = 7;
 	m[1].has_keys = true;
 	m[2].in_sync = loss_member(&third);
 	m[2].in_sync_us = 120 * S;
@@ -325,9 +325,9 @@ a_restarted_master_that_gets_its_role_back_has_missed_no_write(void **state)
 {
 	struct move m[] = { started(100, 0, 1, 1), sighting(150, 1, 2), started(300, 2, 1, 7) };
 
-	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[0].end = (struct loss_end){ .replid = 5, .least = 900, .most = 1000 };
 	m[1].held = false;
-	m[2].fork.history = 7;
+	m[2].fork.replid = 7;
 	m[2].has_keys = true;
 	tells(m, 3, ">1 svipd-started -1 -; 1>1 svipd-started -1 unknown; ");
 }
@@ -339,13 +339,13 @@ a_restart_from_an_old_snapshot_does_not_hide_a_loss(void **state)
 		sighting(100, 1, 1) };
 
 	m[0].fork = (struct position){ 5, 1000 };
-	m[0].end = (struct loss_end){ .history = 9, .most = 100, .final = true };
+	m[0].end = (struct loss_end){ .replid = 9, .most = 100, .final = true };
 	m[0].end_us = 200 * S;
 	m[0].links.link[0] = (struct loss_link){ 9, { 5, 100 } };
 	m[1].fork = (struct position){ 5, 300 };
 	tells(m, 2, ">1 svipd-started -1 -; 1>2 host-down 1 none-known; ");
 	/* It had written under an id that the replica never had. */
-	m[2].end = (struct loss_end){ .history = 7, .least = 900, .most = 1000 };
+	m[2].end = (struct loss_end){ .replid = 7, .least = 900, .most = 1000 };
 	m[2].end_us = 150 * S;
 	tells(m, 3, ">1 svipd-started -1 -; 1>2 host-down 1 unrelated; ");
 }
@@ -356,9 +356,9 @@ an_idle_master_has_the_writes_of_the_one_before(void **state)
 	struct move m[] = { started(100, 0, 1, 1), witnessed(200, 1, 1, 2, MOVE_SWITCHOVER, 1),
 		witnessed(300, 2, 2, 3, MOVE_HOST_DOWN, 1) };
 
-	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000, .final = true };
+	m[0].end = (struct loss_end){ .replid = 5, .least = 900, .most = 1000, .final = true };
 	m[1].fork = (struct position){ 5, 1000 };
-	m[1].end = (struct loss_end){ .history = 7, .most = 1000 };
+	m[1].end = (struct loss_end){ .replid = 7, .most = 1000 };
 	m[1].links.link[0] = (struct loss_link){ 7, m[1].fork };
 	m[2].fork = (struct position){ 5, 300 };
 	tells(m, 3, ">1 svipd-started -1 -; 1>2 switchover 1 none; 2>3 host-down 1 lost; ");
@@ -370,7 +370,7 @@ a_loss_in_a_dry_run_has_its_own_line(void **state)
 	struct move m[] = { sighting(100, 0, 1), sighting(200, 1, 2), sighting(900, 1, 2),
 		started(900, 1, 2, 2) };
 
-	m[0].end = (struct loss_end){ .history = 5, .least = 900, .most = 1000 };
+	m[0].end = (struct loss_end){ .replid = 5, .least = 900, .most = 1000 };
 	m[1].fork = (struct position){ 5, 300 };
 	m[0].held = m[1].held = false;
 	m[0].observed = m[1].observed = true;

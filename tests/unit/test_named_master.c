@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-#include "local/address.h"
-#include "local/sample.h"
-#include "monitor/named_master.h"
+#include "cluster/address.h"
+#include "cluster/named_master.h"
+#include "cluster/sample.h"
 #include "net/ifcache.h"
 #include "net/resolver.h"
 #include "node/context.h"

@@ -11,7 +11,7 @@
 
 #include "failover/plan.h"
 
-enum { A = 1, B = 3 }; /* histories */
+enum { A = 1, B = 3 }; /* replication ids */
 
 static struct plan_facts f;
 static struct plan p;
@@ -37,9 +37,9 @@ start(void)
 }
 
 static void
-has(int i, uint64_t history, uint64_t offset)
+has(int i, uint64_t replid, uint64_t offset)
 {
-	r[i].data.at = (struct position){ history, offset };
+	r[i].data.at = (struct position){ replid, offset };
 	r[i].rated_offset = offset;
 	r[i].listed.offset = offset < 500 ? offset : 500;
 }
@@ -64,7 +64,7 @@ missing_evidence_means_no(void **state)
 {
 	EXPECT((void)0, PLAN_GO, "eligible");
 	assert_int_equal(p.choices, 3);
-	EXPECT(f.needed.history = 0, PLAN_NO_POSITION, "does not know");
+	EXPECT(f.needed.replid = 0, PLAN_NO_POSITION, "does not know");
 	EXPECT(f.unlisted = true, PLAN_UNLISTED, "does not list");
 	EXPECT(f.n = 0, PLAN_NO_REPLICA, "no replica");
 	EXPECT(r[0].listed.down = r[1].listed.down = true, PLAN_NO_REPLICA, "it is down");
@@ -135,7 +135,7 @@ anything_is_better_than_a_master_that_came_back_empty(void **state)
 
 	EXPECT((f.restart = &empty, has(0, A, 10), has(1, A, 20)), PLAN_GO, "");
 	assert_int_equal(p.target, 1);
-	EXPECT((f.restart = &empty, f.needed.history = 0), PLAN_GO, "");
+	EXPECT((f.restart = &empty, f.needed.replid = 0), PLAN_GO, "");
 	EXPECT((f.restart = &empty, has(0, B, 0), prefer(0)), PLAN_RIVAL, "no more data");
 }
 
@@ -193,7 +193,7 @@ with_a_go_sentinel_can_choose_only_an_eligible_replica(void **state)
 		for (unsigned k = 0; k < 64 && p.verdict == PLAN_GO; k++) {
 			int i = sentinel_chooses(k & 7, k >> 3);
 
-			if (i != -1 && (r[i].data.at.history != A || r[i].data.at.offset < 800 ||
+			if (i != -1 && (r[i].data.at.replid != A || r[i].data.at.offset < 800 ||
 			                   r[i].unfit != NULL || (p.choices >> i & 1) == 0))
 				fail_msg("round %d: Sentinel chooses replica %d", round, i);
 		}

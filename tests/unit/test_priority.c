@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "steering/priority_file.h"
+#include "priority/priority_file.h"
 
 enum { OLD = 100, EPOCH = 7, TICK_MS = 50 };
 

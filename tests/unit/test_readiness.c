@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "failover/readiness.h"
+#include "readiness/readiness.h"
 
 static struct survey f;
 static struct readiness v;
@@ -24,7 +24,7 @@ healthy(int self)
 		.subject = "this host",
 		.master = &host[0],
 		.self = self,
-		.history = 5,
+		.replid = 5,
 		.n_nodes = 3,
 		.tried_ms = -1,
 		.holds = self == 0,

@@ -101,7 +101,7 @@ values_out_of_range_are_refused(void **state)
 static bool
 fill_position(int s, struct record *r)
 {
-	r->position = (struct record_position){ .history = 1, .offset = (uint64_t)s };
+	r->position = (struct record_position){ .replid = 1, .offset = (uint64_t)s };
 	return s != 3;
 }
 
@@ -144,7 +144,7 @@ each_record_is_sent_once_and_kinds_are_not_mixed(void **state)
 static void
 a_record_of_an_unknown_instance_does_not_hide_the_next(void **state)
 {
-	const struct record record = { RECORD_POSITION, .position = { .history = 1 } };
+	const struct record record = { RECORD_POSITION, .position = { .replid = 1 } };
 	struct heartbeat hb = { .n_instances = 2,
 		.instance = { record_encode(&record, 1), record_encode(&record, ID + 4) } };
 	struct records_reader r = { 0 };

@@ -8,11 +8,11 @@
 
 #include "conf_temp.h"
 #include "control/move_json.h"
-#include "local/priority_store.h"
 #include "node/context.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
+#include "priority/priority_store.h"
 #include "reconfig/sentinel_id_store.h"
 #include "vip/holds.h"
 #include "wire/conf_header.h"

@@ -322,7 +322,7 @@ a_failover_that_helps_is_forgotten(void **state)
 	assert_true(trigger_heard(&t, &r, 2));
 	assert_false(trigger_heard(&t, &r, 2));
 	assert_int_equal(asks(3000), NEVER);
-	assert_int_equal(t.futile, 0);
+	assert_int_equal(t.ineffective, 0);
 	r.at = now;
 	assert_false(trigger_heard(&t, &r, 2)); /* still being repeated */
 }
@@ -467,7 +467,7 @@ with_max_data_loss_a_hung_master_is_replaced_once_sentinel_is_overdue(void **sta
 {
 	for (int bounded = 0; bounded < 2; bounded++) {
 		start(1);
-		f.bounded = bounded;
+		f.has_max_loss = bounded;
 		vip = REACH_SILENT;
 		f.vip_seen = true; /* or else a handover would be tried, in vain */
 		unanswered = 7;

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Compares the data of two Redis servers. Must answer no wherever the evidence is missing. */
+#include "dataset.h"
+
+#include <string.h>
+
+/* The size of an append-only file with an empty snapshot and a few writes. */
+enum { NEW_AOF_BYTES = 4096 };
+
+/* Returns the hash of a replication id, or 0 for "none", which Redis reports as forty zeros. */
+static uint64_t
+replid_of(const char *id)
+{
+	return id[strspn(id, "0")] == '\0' ? 0 : svip_hash(id, strlen(id)) | 1;
+}
+
+/* A client that bypasses the VIP may have written to a master before svipd first looks at it. */
+static bool
+has_loaded_nothing(const struct replication_info *info)
+{
+	bool no_keys = info->keys == 0 && info->expired == 0;
+
+	if (info->aof)
+		return no_keys && info->aof_size <= NEW_AOF_BYTES;
+	return no_keys || info->no_keys_loaded;
+}
+
+void
+dataset_read(struct dataset *d, const struct replication_info *info)
+{
+	*d = (struct dataset){ .at = { replid_of(info->id), info->offset },
+		.fork = { replid_of(info->previous_id), info->promoted_at },
+		.keys = info->keys,
+		.changes = info->changes,
+		.master = info->master,
+		.aof = info->aof,
+		.started_empty = has_loaded_nothing(info),
+		.unlinked_s = info->unlinked_s,
+		.loading = info->loading,
+		.syncing = info->syncing };
+}
+
+static bool
+reaches(const struct position *p, const struct position *needed)
+{
+	return needed->replid != 0 && p->replid == needed->replid && p->offset >= needed->offset;
+}
+
+bool
+dataset_contains(const struct dataset *d, const struct position *needed)
+{
+	return reaches(&d->at, needed) || reaches(&d->fork, needed);
+}
+
+uint64_t
+dataset_reach(const struct dataset *d, uint64_t replid)
+{
+	if (replid == 0)
+		return 0;
+	return d->at.replid == replid     ? d->at.offset
+	       : d->fork.replid == replid ? d->fork.offset
+	                                  : 0;
+}
+
+/*
+ * Returns the offset up to which a copy has received writes. A replica that was promoted and then
+ * abandoned has no clients, and only Sentinel's hello messages advance its offset.
+ */
+static uint64_t
+received(const struct dataset *d)
+{
+	return d->master && d->fork.replid != 0 ? d->fork.offset : d->at.offset;
+}
+
+static int
+order(uint64_t a, uint64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+/*
+ * Offsets continue across promotions, so they also rank copies of other replication ids. Replicas that
+ * have not synchronised since their start are all at offset 0, and only an empty one is known
+ * to have less.
+ */
+int
+dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t replid)
+{
+	int by_replid = order(dataset_reach(a, replid), dataset_reach(b, replid));
+
+	if (by_replid != 0)
+		return by_replid;
+	return received(a) == 0 && received(b) == 0 ? order(a->keys > 0, b->keys > 0)
+	                                            : order(received(a), received(b));
+}
+
+bool
+dataset_emptied(const struct dataset *d, uint64_t master_keys, bool in_sync)
+{
+	return d->keys == 0 && master_keys != 0 && !in_sync;
+}
+
+bool
+dataset_in_sync(const struct dataset *d, const struct dataset_end *end)
+{
+	/* Redis subtracts two times in whole seconds, so the result may be one too large. */
+	return (end->written.replid == 0 || dataset_contains(d, &end->written)) &&
+	       ((svip_ms)d->unlinked_s - 1) * 1000 <= end->fault_ms;
+}
+
+/* ---- a master that has restarted ---- */
+
+/*
+ * Returns true if the master has kept its previous id and offset over the restart. Since Redis 7.0
+ * it does so when it loads a snapshot (loadDataFromDisk()). With an append-only file they are
+ * useless, because they do not cover the file's end.
+ */
+static bool
+restored_its_offset(const struct dataset *master)
+{
+	return master->fork.replid != 0 && !master->aof;
+}
+
+bool
+dataset_restart_lost(const struct dataset_restart *r, const struct dataset *replica)
+{
+	const struct dataset *master = &r->now;
+	bool current = dataset_contains(replica, &r->needed);
+	bool abandoned = r->needed.replid != 0 && replica->fork.replid == r->needed.replid;
+	/* Offsets continue across promotions, so the snapshot may have an earlier id. */
+	bool related = dataset_reach(replica, master->fork.replid) != 0 ||
+	               dataset_reach(replica, r->needed.replid) != 0;
+
+	if ((replica->master && !abandoned) || replica->at.replid == master->at.replid ||
+	    (replica->leftover && !current))
+		return false;
+	/* The restarted master itself may have emptied a replica that was in sync. */
+	if (replica->keys == 0 && !(current && r->was_empty && master->keys != 0))
+		return false;
+	if (restored_its_offset(master) && related)
+		return received(replica) > master->fork.offset;
+	if (master->started_empty && !restored_its_offset(master) && !r->was_empty)
+		return true;
+	/* Nothing shows how old its data is. A slower restart would have caused a failover, too. */
+	return current && (!master->aof || r->had_no_aof);
+}

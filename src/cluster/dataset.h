@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What data a Redis has, what a master had before it failed, and how the two compare. Pure. An
+ * offset means something only within its replication id, so offsets of different replication ids
+ * are never compared.
+ */
+#ifndef CLUSTER_DATASET_H
+#define CLUSTER_DATASET_H
+
+#include <svip/types.h>
+
+#include "wire/replication_reply.h"
+
+/* A point in a replication stream: a replication id and an offset. */
+struct position {
+	uint64_t replid; /* hash of the replication id; 0: unknown */
+	uint64_t offset;
+};
+
+/* The state of a Redis' data, from its own INFO. */
+struct dataset {
+	struct position at;
+	/*
+	 * The previous replication id, and the offset up to which the data follows that id. The
+	 * Redis was promoted at that offset, or loaded a snapshot that was taken there.
+	 */
+	struct position fork;
+	uint64_t keys;
+	/* The number of changes by clients since the Redis started or last saved a snapshot. */
+	uint64_t changes;
+	int unlinked_s; /* a replica's seconds without its link; INT32_MAX: since its start */
+	bool master, aof, loading, syncing;
+	bool started_empty; /* it has provably loaded nothing at its start */
+	/* It persists nothing, and has only loaded the dump of an earlier full synchronisation. */
+	bool leftover;
+};
+
+void dataset_read(struct dataset *, const struct replication_info *);
+
+/* Returns true if the Redis has every write of that replication id up to that offset. */
+bool dataset_contains(const struct dataset *, const struct position *);
+
+/* Returns the offset up to which the Redis has that replication id, or 0 if it has another one. */
+uint64_t dataset_reach(const struct dataset *, uint64_t replid);
+
+/*
+ * Compares two copies of the data of the master with this replication id, which may be 0 for unknown.
+ * Returns more than 0 if `a` has more of its writes, less than 0 if `b` has, and otherwise 0.
+ */
+int dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t replid);
+
+/*
+ * Returns true if the replica has lost its keys, whatever offset it reports, as after a diskless
+ * load that broke off. An empty replica is believed only if its master was empty too, or if it was
+ * in sync to the end. `master_keys` is UINT64_MAX if unknown.
+ */
+bool dataset_emptied(const struct dataset *, uint64_t master_keys, bool in_sync);
+
+/* How a master was last seen. All zero: nothing is known that a replica could lack. */
+struct dataset_end {
+	struct position written; /* where its last known write ends */
+	uint64_t keys;           /* UINT64_MAX: unknown */
+	svip_ms fault_ms;        /* how long ago it has failed, at most */
+};
+
+/* Returns false if the replica lacks a known write, or had lost its link before the fault. */
+bool dataset_in_sync(const struct dataset *, const struct dataset_end *);
+
+/* ---- a master that has restarted ---- */
+
+struct dataset_restart {
+	struct dataset now;     /* the master's data after the restart */
+	struct position needed; /* timeline_needed(), as of before the restart */
+	bool was_empty;         /* its last sample showed no key */
+	bool had_no_aof;        /* its last sample showed no working append-only file */
+};
+
+/*
+ * Returns true if the replica is to replace the restarted master. Numbers of keys are never
+ * compared: a replica that lags behind deletions has more, and a few keys can hold all the data.
+ */
+bool dataset_restart_lost(const struct dataset_restart *, const struct dataset *replica);
+
+#endif

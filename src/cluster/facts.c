@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Joins what the master, the replicas, a Sentinel and the nodes say about each replica. Must not
+ * judge: plan.c does. */
+#include "facts.h"
+
+#include <string.h>
+
+const struct survey_replica *
+facts_connected(const struct survey *f, const struct svip_host *host)
+{
+	for (int i = 0; i < f->n_replicas; i++) {
+		if (svip_host_same(&f->replica[i].info.host, host))
+			return &f->replica[i];
+	}
+	return NULL;
+}
+
+const struct survey_answer *
+facts_answer(const struct survey *f, const struct svip_host *host)
+{
+	for (int i = 0; i < f->n_answers; i++) {
+		if (svip_host_same(&f->answer[i].host, host))
+			return &f->answer[i];
+	}
+	return NULL;
+}
+
+const struct replication_candidate *
+facts_listed(const struct survey_sentinel *s, const struct svip_host *host)
+{
+	for (int i = 0; i < s->n_replicas; i++) {
+		if (svip_host_same(&s->replica[i].host, host))
+			return &s->replica[i];
+	}
+	return NULL;
+}
+
+bool
+facts_is_redis(const struct survey *f, const struct survey_replica *r)
+{
+	bool answered = false;
+
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
+		const struct replication_candidate *c = facts_listed(s, &r->info.host);
+
+		if (s->answered &&
+		    (c != NULL ? !c->down : s->hidden > 0 || s->unannounced > 0 || s->too_many))
+			return true;
+		answered |= s->answered;
+	}
+	return !answered || f->unresolved;
+}
+
+/* ---- a replica's node ---- */
+
+int
+facts_node(const struct survey *f, const struct svip_host *host)
+{
+	struct svip_addr addr;
+
+	if (f->own.port != 0 && svip_host_same(host, &f->own))
+		return f->self;
+	for (int n = 0; n < f->n_nodes && svip_host_addr(host, &addr); n++) {
+		if (svip_addr_same(&f->node[n].addr, &addr))
+			return n;
+	}
+	return -1;
+}
+
+bool
+facts_is_busy(const struct survey *f, const struct svip_host *host)
+{
+	int node = facts_node(f, host);
+
+	return svip_host_find(host, f->busy, f->n_busy) != -1 &&
+	       (node == -1 || !f->node[node].silent);
+}
+
+/*
+ * Fills in whether the replica's node could hold the VIP and change its replica-priority. Behind
+ * NAT that node is unknown: it may be any node for which Sentinel lists no other Redis, so all of
+ * those must be fit. If there is no such node, the replica is outside the cluster.
+ */
+static void
+put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
+    struct plan_replica *r)
+{
+	int node = facts_node(f, &r->listed.host);
+	uint32_t possible = node != -1 ? 1u << node : (1u << f->n_nodes) - 1;
+
+	for (int i = 0; node == -1 && i < s->n_replicas; i++) {
+		int other = s->replica[i].down ? -1 : facts_node(f, &s->replica[i].host);
+
+		possible &= other != -1 ? ~(1u << other) : UINT32_MAX;
+	}
+	r->outside = true;
+	for (int n = 0; n < f->n_nodes; n++) {
+		if ((possible >> n & 1) == 0 || (node == -1 && f->node[n].master))
+			continue;
+		r->outside = false;
+		r->unfit = r->unfit ?: f->node[n].unfit;
+		if (r->unfit == NULL && f->node[n].mover_fails && what != FACTS_DEAD)
+			r->unfit = "its mover is failing: run svipctl why there";
+		r->dead_end |= f->node[n].dead_end;
+		r->unsteerable = r->unsteerable ?: f->node[n].unsteerable;
+		r->blocked |= f->node[n].blocks && (r->priority == 0 || r->listed.priority == 0);
+	}
+	r->dead_end |= r->outside && f->vip_blind;
+	if (r->outside)
+		r->unfit = "it is not in `nodes`";
+	r->steerable = r->unsteerable == NULL && !r->hidden && !r->outside;
+}
+
+/* ---- a replica's data ---- */
+
+static void
+put_answer(const struct survey_answer *own, struct plan_replica *r)
+{
+	r->answered = true;
+	r->data = own->data;
+	r->priority = own->priority;
+	r->rated_offset = own->rated_offset;
+	r->disk_error = own->disk_error;
+}
+
+/*
+ * Fills in the replica's offset from the master's INFO. The master learns that offset only once a
+ * second, so the one from the replica's own INFO is used if it is greater.
+ */
+static void
+put_acknowledged(const struct survey *f, struct plan_replica *r)
+{
+	const struct survey_replica *seen = facts_connected(f, &r->listed.host);
+	uint64_t own = r->data.at.replid == f->replid ? r->data.at.offset : 0;
+
+	r->disconnected = seen == NULL;
+	r->answered = true;
+	r->rated_offset = r->listed.offset;
+	if (seen == NULL)
+		return;
+	r->data = (struct dataset){ .at = { f->replid,
+		                        own > seen->info.offset ? own : seen->info.offset },
+		.syncing = !seen->info.online };
+	r->rated_offset = r->data.at.offset;
+}
+
+/*
+ * Adjusts a replica to how it would look at a future failover: replicas that are in sync then have
+ * the same offset, and Sentinel's last INFO of them is old enough to be refreshed.
+ */
+static void
+forecast(const struct survey *f, struct plan_replica *r)
+{
+	r->listed.age_ms = INT32_MAX;
+	if (!r->disconnected && r->data.at.offset >= f->target)
+		r->data.at.offset = r->rated_offset = f->offset;
+	if (r->listed.offset > r->rated_offset)
+		r->listed.offset = r->rated_offset;
+}
+
+static void
+add(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
+    const struct replication_candidate *c, bool hidden, struct plan_facts *to)
+{
+	const struct survey_answer *own = facts_answer(f, &c->host);
+	struct plan_replica *r = &to->replica[to->n++];
+
+	*r = (struct plan_replica){ .listed = *c, .hidden = hidden, .priority = -1 };
+	r->busy = facts_is_busy(f, &c->host);
+	if (own != NULL)
+		put_answer(own, r);
+	if (what != FACTS_DEAD)
+		put_acknowledged(f, r);
+	if (what == FACTS_IF_DEAD)
+		forecast(f, r);
+	put_node(f, s, what, r);
+	/* svipd changes no replica-priority for a failover that Sentinel starts by itself. */
+	if (what == FACTS_IF_DEAD && !f->automatic) {
+		r->steerable = false;
+		r->unsteerable = NULL;
+	}
+}
+
+void
+facts_for_plan(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
+    struct plan_facts *to)
+{
+	int hidden = 0;
+
+	memset(to, 0, offsetof(struct plan_facts, replica));
+	to->settled = what != FACTS_LIVE;
+	to->data_first = what == FACTS_DEAD;
+	to->seen_down = s->sees_down;
+	to->needed = (struct position){ f->replid, f->target };
+	for (int i = 0; i < s->n_replicas; i++)
+		add(f, s, what, &s->replica[i], false, to);
+	/* Add the replicas that Sentinel hides from its list. Only their master reports them. */
+	for (int i = 0; s->hidden > 0 && i < f->n_replicas && to->n < REPLICATION_MAX; i++) {
+		struct replication_candidate c = { .host = f->replica[i].info.host,
+			.priority = 100,
+			.linked = true,
+			.age_ms = -1 };
+
+		if (facts_listed(s, &c.host) != NULL)
+			continue;
+		add(f, s, what, &c, true, to);
+		hidden++;
+	}
+	to->unlisted = hidden < s->hidden || s->too_many;
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What is known about a master, its replicas, the Sentinels and the nodes, as collected by querying
+ * them (a survey, cluster/survey.h). Plain data, on which the readiness checks and the plan of
+ * every failover are based.
+ */
+#ifndef CLUSTER_FACTS_H
+#define CLUSTER_FACTS_H
+
+#include "failover/plan.h"
+#include "wire/readiness_reply.h"
+
+/* What one Sentinel reports about the instance. */
+struct survey_sentinel {
+	const struct svip_host *host;
+	bool local;                    /* it runs on the host whose loss is being assessed */
+	int node;                      /* the node that it runs on; -1 if none or unknown */
+	const struct svip_host *names; /* the master that it reports; NULL if it does not answer */
+	bool sees_down;
+	bool confirms; /* it names the majority's master, and does not see it down */
+	bool failing;  /* it is running a failover */
+	/* The Sentinel has recently answered all queries, so the fields below are valid. */
+	bool answered;
+	/* The Sentinel has recently answered SENTINEL REPLICAS, if not the other queries. */
+	bool listed;
+	svip_ms listed_ms; /* age of that list */
+	bool tilt;
+	int unannounced; /* replicas that it knows but does not list, whatever their state */
+	int hidden;      /* replicas that it could choose, but does not list */
+	char refusal[REPLY_TEXT_MAX];   /* its error reply to SENTINEL REPLICAS, or empty */
+	char no_quorum[REPLY_TEXT_MAX]; /* its error reply to SENTINEL CKQUORUM, or empty */
+	struct readiness_monitor monitor;
+	/*
+	 * Numbers of Sentinels, each a subset of the one before. voters: those that it knows,
+	 * including itself. reached: those that it reaches. remaining: those that are not `local`.
+	 * voted: those that have voted since the last failover.
+	 */
+	int voters, reached, remaining, voted;
+	const struct svip_host *unreached; /* a non-local Sentinel that it cannot reach, or NULL */
+	int dead;                          /* replicas that it lists as down */
+	bool too_many;                     /* it lists more live replicas than fit in `replica` */
+	int n_replicas;
+	struct replication_candidate replica[REPLICATION_MAX];
+};
+
+/* A replica as its master reports it. */
+struct survey_replica {
+	struct replication_replica info;
+	bool local; /* this node's Redis */
+};
+
+/* A replica as it reports itself in INFO. */
+struct survey_answer {
+	struct svip_host host;
+	struct dataset data;
+	int priority;
+	uint64_t rated_offset;
+	bool disk_error;
+	bool linked;      /* its link to its master is up */
+	int min_replicas; /* its min-replicas-to-write; 1 if that is set but cannot be read */
+};
+
+struct survey_node {
+	struct svip_addr addr;
+	bool master;          /* it runs the master */
+	bool silent;          /* its heartbeats have ended without a stop of svipd */
+	bool dead_end;        /* no trigger would move a master away from it */
+	bool refuses_clients; /* nothing would listen at the VIP there; failovers ignore this */
+	bool config_renamed;  /* its Redis has the CONFIG command renamed */
+	/* The node's mover script fails. That is ignored when the master is dead. */
+	bool mover_fails;
+	const char *unfit;       /* why it could not hold the VIP; NULL: it could */
+	const char *unsteerable; /* why it could not change its replica-priority; NULL: it could */
+	/* The node has given its Redis replica-priority 0 because of max-data-loss. */
+	bool blocks;
+	bool redis_down; /* by its own report; filled in only by the periodic readiness check */
+};
+
+struct survey {
+	const char *name;
+	const char *subject; /* the assessed host, for messages: "this host" */
+	bool holds;
+	const char *holder; /* address of the node that holds the VIP; NULL if none does */
+	bool handover_runs, handover_on_stop;
+	bool automatic; /* auto-failover, not Sentinel, would replace a dead host */
+	bool vip_blind; /* this node never reaches the VIP, so it cannot tell when nobody has it */
+	const struct svip_host *master;
+	int majority, n_sentinels;
+	int n_nodes, self;
+	struct survey_node node[SVIP_NODES_MAX];
+	/* The local Redis' address in the lists of replicas. The port is 0 if it is not listed. */
+	struct svip_host own;
+	bool resolving;  /* a name is still being looked up */
+	bool unresolved; /* a replica is known by a name without an address */
+
+	const char *master_error; /* why the master's INFO is missing; NULL if it has arrived */
+	bool measuring;           /* answers and acknowledgements may still be on their way */
+	uint64_t target;          /* a replica that has acknowledged this offset is in sync */
+	uint64_t replid, offset;  /* of the master */
+	int min_replicas;         /* min-replicas-to-write; 0 also if it is unknown */
+	int good_replicas;        /* replicas that count towards min_replicas */
+	struct readiness_writes writes;
+	int n_replicas;
+	struct survey_replica replica[REPLICATION_MAX];
+
+	/* These fields are filled in only for a failover: */
+	bool asking; /* a replica that Sentinel could choose has not answered yet */
+	/* The replicas that do not answer without refusing to, or whose offset has not settled. */
+	int n_busy;
+	struct svip_host busy[REPLICATION_MAX];
+	int n_answers;
+	struct survey_answer answer[REPLICATION_MAX];
+
+	/* These fields are filled in only by the periodic readiness check: */
+	bool deserted;   /* the master has had a replica in sync, and now has none connected */
+	bool recovering; /* more good replicas than at the previous check, or none are needed */
+	bool refusing[REFUSALS]; /* the master has refused writes since the previous check */
+	/*
+	 * The slowest replica's offset at the previous check, if it was behind then; otherwise 0.
+	 */
+	uint64_t stalled;
+	/* The time since a Sentinel last tried to fail this master over; -1 if none has tried. */
+	svip_ms tried_ms;
+
+	/* A command that Sentinel needs and the local Redis lacks (command_probe.h), or NULL. */
+	const char *missing_command;
+	bool command_disabled;
+	bool hold_writes; /* the setting hold-writes */
+	const char
+	    *pause_error;    /* why the local Redis refuses to pause writes; NULL: it does not */
+	bool demote_refused; /* the local Redis does not let svipd run REPLICAOF */
+
+	/* This array comes last because it is large: only n_sentinels elements are initialised. */
+	struct survey_sentinel sentinel[SVIP_SENTINELS_MAX];
+};
+
+/* The kind of failover that a plan is for. */
+enum facts_case {
+	FACTS_LIVE,    /* a handover: the replicas catch up while writes are paused */
+	FACTS_DEAD,    /* the master accepts no writes: only the replicas' own answers count */
+	FACTS_IF_DEAD, /* a forecast of FACTS_DEAD, from what the master reports */
+};
+
+/*
+ * Fills in a plan's facts with the replicas among which this Sentinel would choose. Except with
+ * FACTS_DEAD, a replica is required to have reached the offset survey->target.
+ */
+void facts_for_plan(
+    const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
+
+/* Returns true if the replica is in survey->busy, and nothing shows that its host has died. */
+bool facts_is_busy(const struct survey *, const struct svip_host *);
+
+/* Finds the node of a replica. Returns -1 if its address is no node's. */
+int facts_node(const struct survey *, const struct svip_host *);
+
+/*
+ * Distinguishes a real replica from a migration or backup tool that reads the replication stream.
+ * Returns false if Sentinels have answered, and none of them reaches a Redis at the replica's
+ * address.
+ */
+bool facts_is_redis(const struct survey *, const struct survey_replica *);
+
+const struct survey_replica *facts_connected(const struct survey *, const struct svip_host *);
+const struct survey_answer *facts_answer(const struct survey *, const struct svip_host *);
+const struct replication_candidate *facts_listed(
+    const struct survey_sentinel *, const struct svip_host *);
+
+#endif

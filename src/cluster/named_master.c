@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Compares the run id that a Sentinel reports for a host name with the run ids of the local Redis.
+ * Must not trust a DNS lookup that the run ids contradict: hosts may get different answers.
+ */
+#include "named_master.h"
+
+#include "address.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "os/clock.h"
+#include "redis/sentinel.h"
+#include "sample.h"
+
+enum { RETRY_MS = 10000 };
+
+/* The earliest time for the next attempt to read the run id. */
+static svip_ms next_read[SVIP_INSTANCES_MAX];
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (sample_of(s)->run_id != 0)
+		sentinel_poll(context_get()->sentinels, s);
+}
+
+static void
+read_if_due(int s)
+{
+	if (sample_of(s)->run_id == 0 && clock_ms() >= next_read[s] &&
+	    sample_request(s, SVIP_LONG_AGO, on_info) == 0)
+		next_read[s] = clock_ms() + RETRY_MS;
+}
+
+/*
+ * Stores which node the master's name resolves to, for the diagnoses: they run in the control
+ * process, which does no lookups.
+ */
+static void
+note_node(struct slot *slot, const struct svip_host *host)
+{
+	const struct settings *set = context_get()->set;
+	const struct svip_addr *addr;
+	int n = host_names_last(host->name, &addr);
+
+	for (int i = 0; i < n; i++) {
+		if (svip_addr_find(&addr[i], set->node, set->n_nodes) != -1) {
+			slot->names.master = svip_host_id(host);
+			slot->names.node = addr[i];
+			return;
+		}
+	}
+	if (slot->names.master == svip_host_id(host))
+		slot->names.master = 0;
+}
+
+bool
+named_master_is_own(int s, const struct svip_host *host, uint64_t run_id)
+{
+	struct slot *slot = &context_get()->slot[s];
+	enum name_fault fault;
+	bool resolves_here = redis_name_is_own(s, host, &fault);
+
+	note_node(slot, host);
+	if (host->port != slot->conf->redis.port || fault == NAME_VIRTUAL)
+		return false;
+	read_if_due(s);
+	if (sample_had_run_id(s, run_id))
+		return true;
+	if (run_id == 0 || sample_of(s)->run_id == 0)
+		return resolves_here;
+	if (resolves_here)
+		redis_note_name(s, host, NAME_OTHER_REDIS);
+	return false;
+}
+
+void
+named_master_connection(int s)
+{
+	next_read[s] = SVIP_LONG_AGO;
+}

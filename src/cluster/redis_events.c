@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Turns the local Redis' answers into events, and logs the commands that it refuses. Must not
+ * decide what follows from them.
+ */
+#include "redis_events.h"
+
+#include <errno.h>
+
+#include "failover/auto_failover.h"
+#include "failover/expedite_failover.h"
+#include "failover/failover.h"
+#include "history/loss_watch.h"
+#include "ipc/tally.h"
+#include "local.h"
+#include "named_master.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/notify.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "priority/steering.h"
+#include "protect/protect_watch.h"
+#include "protect/restart_check.h"
+#include "readiness/readiness_watch.h"
+#include "redis/redis_server.h"
+#include "sample.h"
+#include "tracker.h"
+
+enum { BREAKS_APART_MS = 10000 };
+
+/*
+ * Counts a lost connection in the present series of losses. A new epoch starts a new series,
+ * because every failover closes the connection a few times.
+ */
+static void
+count_break(int i, svip_ms now)
+{
+	struct redis_breaks *b = &context_get()->slot[i].redis_breaks;
+	struct tally named;
+
+	tally_most(&context_get()->core, i, now, &named);
+	b->n = now < b->until && named.epoch == b->epoch ? b->n + 1 : 1;
+	b->epoch = named.epoch;
+	b->until = now + BREAKS_APART_MS;
+}
+
+static void
+on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_error code,
+    const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+	bool refuses = fault == REPLY_NO_AUTH || fault == REPLY_FULL ||
+	               fault == REPLY_NO_PERMISSION || fault == REPLY_NO_SENTINEL;
+	const struct instance *in = &context_get()->core.inst[i];
+	bool was_master = in->role_master;
+
+	if (fault == REPLY_FINE && !master && was_master && context_holds(i) &&
+	    !failover_progress_under_way(i))
+		log_warning(
+		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; unless it started with stale data, REPLICAOF NO ONE fixes this at once; Sentinel takes down-after-milliseconds plus half a minute",
+		    s->name);
+	if (text[0] != '\0' && s->trouble->redis_error[0] == '\0') {
+		s->redis_error_since = clock_ms();
+		if (fault == REPLY_NO_CONNECTION)
+			count_break(i, s->redis_error_since);
+	}
+	/* A test login that failed while Redis was away says nothing about it now. */
+	if (text[0] == '\0' && s->trouble->redis_error[0] != '\0')
+		trouble_say(s->trouble->login, "");
+	if (fault != REPLY_NO_CONNECTION &&
+	    set_redis_auth(context_get()->set, s->conf)->tls == NULL)
+		s->redis_plain_at = clock_ms();
+	trouble_say(s->trouble->redis_error, text);
+	/* Write only on a change, so that an unused memory page stays unallocated. */
+	if (s->trouble->redis_error_code != code)
+		s->trouble->redis_error_code = code;
+	if (fault == REPLY_FINE && !master)
+		loss_watch_poll(i);
+	s->redis_replica = fault == REPLY_FINE && !master;
+	s->redis_loading = fault == REPLY_LOADING;
+	if (s->redis_loading)
+		restart_check_loading(i);
+	if (fault == REPLY_FINE && !restart_check_role(i, master)) {
+		events_post(.kind = EV_ROLE, .instance = i, .asked = asked, .error = EAGAIN);
+	} else {
+		/*
+		 * A refused connection proves that no master is there. After any other error the
+		 * role is unknown.
+		 */
+		events_post(.kind = EV_ROLE, .instance = i, .asked = asked,
+		    .yes = master || refuses,
+		    .error = fault == REPLY_FINE || s->redis_refused ? 0 : EAGAIN);
+	}
+	/*
+	 * Sample a new master's offset at once: without a sample, auto-failover cannot replace it.
+	 */
+	if (in->role_master && !was_master)
+		auto_failover_soon();
+	protect_watch_check(i);
+}
+
+static void
+on_writes(int i, svip_ms ms, enum reply_fault fault, const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+	bool fine = fault == REPLY_FINE, news = fine != (s->trouble->writes_error[0] == '\0');
+
+	if (ms > 0 && fine)
+		loss_watch_poll(i);
+	if (ms > 0 && context_get()->set->hold_writes)
+		events_post(.kind = EV_WRITES, .instance = i, .yes = fine);
+	trouble_say(s->trouble->writes_error, text);
+	if (ms > 0 && !failover_is_remote(i) &&
+	    failover_writes(i, fine, s->trouble->writes_error) && fine)
+		return;
+	if (!fine && (news || ms > 0))
+		log_warning("%s: the local Redis can't pause writes: %s", s->name,
+		    s->trouble->writes_error);
+	if (!fine || ms < 0)
+		return;
+	notify_step(i, ms > 0 ? STEP_WRITES_WAIT : STEP_WRITES_GO_ON, NULL);
+	if (ms > 0)
+		log_info("%s: Sentinel is failing over: writes paused for at most %lld ms", s->name,
+		    (long long)ms);
+	else
+		log_info("%s: writes resumed", s->name);
+}
+
+static void
+on_refusal(int i, bool yes)
+{
+	context_get()->slot[i].redis_refused = yes;
+	sample_connection(i);
+	named_master_connection(i);
+	local_choose_reconnect(i);
+	readiness_watch_redis_connected(i);
+	expedite_failover_refused(i, yes);
+	restart_check_connection(i);
+	steering_connection(i);
+	if (yes)
+		auto_failover_refused(i);
+	protect_watch_check(i);
+}
+
+static void
+on_ended(int i, int n, enum reply_fault fault, const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+	bool news = fault != REPLY_FINE && s->trouble->end_error[0] == '\0';
+
+	trouble_say(s->trouble->end_error, fault == REPLY_FINE ? "" : text);
+	if (n > 0) {
+		s->resets += (uint64_t)n;
+		log_info("%s: %d client connections closed by the local Redis", s->name, n);
+	}
+	if (news && n != -1)
+		log_warning("%s: the local Redis can't close client connections: %s", s->name,
+		    s->trouble->end_error);
+}
+
+static void
+on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+
+	/* Any other error passes, such as BUSY or LOADING, so it must not prevent a retry. */
+	trouble_say(s->trouble->demote_error, fault == REPLY_NO_PERMISSION ? text : "");
+	if (tried)
+		return;
+	if (fault == REPLY_FINE)
+		log_info("%s: the local Redis now replicates the new master", s->name);
+	else if (fault != REPLY_NO_PERMISSION)
+		log_notice("%s: the local Redis has not accepted REPLICAOF: %s", s->name, text);
+	else
+		log_notice("%s: the local Redis refuses REPLICAOF, so Sentinel will demote it: %s",
+		    s->name, text);
+	loss_watch_poll(i);
+	failover_demoted(i);
+}
+
+struct redis_server *
+redis_events_open(void)
+{
+	static const struct redis_server_owner owner = { .role = on_role,
+		.writes = on_writes,
+		.ended = on_ended,
+		.demoted = on_demoted,
+		.refused = on_refusal };
+	const struct context *d = context_get();
+
+	return redis_server_init(d->loop, d->set, &owner);
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The latest INFO of the local Redis. All who need one ask here, and share the queries. */
+#ifndef CLUSTER_SAMPLE_H
+#define CLUSTER_SAMPLE_H
+
+#include "dataset.h"
+#include "redis/redis_server.h"
+
+/* What the last valid reply on the present connection has shown. All zero: there was none. */
+struct sample {
+	svip_ms asked;     /* when the INFO was sent */
+	uint64_t run_id;   /* hashed as in struct replication_candidate; 0: not reported */
+	uint64_t upstream; /* svip_host_id() of a replica's master; 0 for a master */
+	struct dataset data;
+};
+
+const struct sample *sample_of(int instance);
+
+/*
+ * Has told() called from the event loop with the reply to an INFO that was sent later than `after`.
+ * With the present time, that INFO follows every command that has been sent so far, such as a
+ * pause. sample_of() is up to date during the call. Returns 0, -ENOTCONN or -ENOBUFS.
+ */
+int sample_request(int instance, svip_ms after, redis_server_told *told);
+/* Does the same for the present time, with all sections: the uptime and the expired keys, too. */
+int sample_request_full(int instance, redis_server_told *told);
+
+/* Returns true if the local Redis has this run id, or had it before one of its last restarts. */
+bool sample_had_run_id(int instance, uint64_t run_id);
+
+void sample_connection(int instance); /* a connection was made, lost or refused */
+void sample_forget(int instance);
+
+#endif

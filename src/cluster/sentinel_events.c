@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Turns the Sentinels' replies and messages into events for the core. Must not count votes. */
+#include "sentinel_events.h"
+
+#include <string.h>
+
+#include "address.h"
+#include "failover/auto_failover.h"
+#include "failover/failover.h"
+#include "failover/request_watch.h"
+#include "named_master.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/notify.h"
+#include "node/permit.h"
+#include "os/crypto.h"
+#include "os/log.h"
+#include "protect/protect_watch.h"
+#include "readiness/readiness_watch.h"
+#include "redis/sentinel.h"
+#include "timeline_share.h"
+
+enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* rate limits for log messages */
+
+static void
+on_view(int sentinel, int i, const struct view *told, const struct svip_host *master)
+{
+	const struct context *d = context_get();
+	const struct trigger *t = &d->slot[i].auto_failover.trigger;
+	struct view view = *told;
+
+	if (redis_goes_by_name(i, master))
+		view.me = named_master_is_own(
+		    i, master, sentinel_master_ping(d->sentinels, sentinel, i).run_id);
+	trouble_say(d->slot[i].trouble->fault[sentinel], "");
+	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = view,
+	    .to = *master);
+	request_watch_view(i, sentinel);
+	if (view.failing || view.epoch != t->epoch || d->slot[i].auto_failover.protect.until != 0 ||
+	    request_pending(&d->slot[i].request, view.asked))
+		protect_watch_check(i);
+	/*
+	 * Sample a new local master's offset at once: auto-failover needs a sample to replace it.
+	 */
+	if (view.me && t->node != d->core.conf.self && permit_allows(PERMIT_AUTOMATIC))
+		auto_failover_soon();
+}
+
+/*
+ * Records a Sentinel's error. The node that holds the VIP logs it at once, because the error may
+ * cost the VIP and yet be over before cause_log.c would log it.
+ */
+static void
+on_fault(int sentinel, int i, enum reply_fault fault, const char *text)
+{
+	struct slot *s = &context_get()->slot[i];
+	bool news = strcmp(s->trouble->fault[sentinel], text) != 0;
+
+	trouble_say(s->trouble->fault[sentinel], text);
+	if (news && context_holds(i))
+		log_seldom(&s->fault_limit, REPEAT_MS, "%s: Sentinel %s: %s", s->name,
+		    svip_host_shown(&context_get()->set->sentinel[sentinel]), text);
+}
+
+/*
+ * Returns true if the host is the local Redis. Logs an address that is unusable, such as a virtual
+ * one.
+ */
+static bool
+is_me(int i, const struct svip_host *host)
+{
+	struct slot *s = &context_get()->slot[i];
+	const char *why;
+	bool me = redis_is_own(i, host, &why);
+
+	if (why != NULL)
+		log_seldom_as(SET_LOG_ERROR, &s->named_limit, COMPLAIN_MS,
+		    "%s: Sentinel reports %s as master: %s; ignored", s->name,
+		    svip_host_shown(host), why);
+	return me;
+}
+
+static void
+on_news(int sentinel, int i, enum sentinel_news news, const struct svip_host *to)
+{
+	/* Events that are not listed get 0, which is STEP_STATE, and stay out of the history. */
+	static const enum history_step steps[NEWS_SELECTED + 1] = {
+		[NEWS_TRIES] = STEP_TRIES,
+		[NEWS_ELECTED] = STEP_ELECTED,
+		[NEWS_ABORTED] = STEP_ABORTED,
+		[NEWS_SWITCH] = STEP_SWITCHED,
+	};
+	bool me = (news == NEWS_SWITCH || news == NEWS_SELECTED) && is_me(i, to);
+
+	if (steps[news] != STEP_STATE)
+		notify_step(i, steps[news], &context_get()->set->sentinel[sentinel]);
+	events_post(.kind = EV_NEWS, .sentinel = sentinel, .instance = i, .news = news, .yes = me);
+	if (news == NEWS_TRIES)
+		readiness_watch_failover_tried(i);
+	failover_news(i, sentinel, news, me);
+}
+
+static void
+on_pong(int sentinel, svip_ms asked)
+{
+	events_post(.kind = EV_PONG, .sentinel = sentinel, .asked = asked);
+}
+
+static void
+on_listening(int sentinel)
+{
+	events_post(.kind = EV_LISTENING, .sentinel = sentinel);
+}
+
+static void
+on_session(int sentinel)
+{
+	events_post(.kind = EV_SESSION, .sentinel = sentinel);
+}
+
+static void
+on_identity(int sentinel, const char *id)
+{
+	events_post(.kind = EV_IDENTITY, .sentinel = sentinel, .id = crypto_id64(id));
+}
+
+struct sentinels *
+sentinel_events_open(void)
+{
+	static const struct sentinel_owner owner = { on_view, on_fault, on_news, on_pong,
+		on_listening, on_session, on_identity, is_me };
+
+	return sentinel_init(context_get()->loop, context_get()->set, &owner);
+}

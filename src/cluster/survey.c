@@ -1,0 +1,592 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Sends a survey's queries and keeps the answers. Must not crowd out the Sentinel queries that
+ * renew the leases of the VIPs.
+ */
+#include "survey_in.h"
+
+#include <string.h>
+#include <sys/mman.h>
+
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "os/clock.h"
+#include "redis/sentinel.h"
+#include "wire/hiredis_codec.h"
+
+enum {
+	/* The most instances that are queried at once for `svipctl wait-ready`. */
+	WAITING_MAX = 16,
+	/* The most surveys at once for failovers, restart checks and repointing together. The
+	 * last leaves half of them to the others. */
+	URGENT_MAX = 24,
+	TICK_MS = 10,
+	SLOW_TICK_MS = 100,
+	/* The interval of SENTINEL REPLICAS during a failover, restart check or demotion. */
+	LIST_EVERY_MS = 50,
+	SENTINEL_EVERY_MS = 1000,
+	STATE_EVERY_MS = 5000,
+	/* A query that an ACL denies is repeated after this long. */
+	DENIED_MS = 600000,
+	RETRY_MS = 100,
+};
+
+static struct surveyor *surveyors[SVIP_INSTANCES_MAX];
+static struct survey_memory memory[SVIP_INSTANCES_MAX];
+static struct surveyed_state state[SVIP_SENTINELS_MAX];
+static int n_users[SURVEY_USERS];
+static ev_timer tick;
+
+struct surveyor *
+survey_of(int s)
+{
+	return surveyors[s];
+}
+
+const struct surveyed_state *
+survey_state(int k)
+{
+	return &state[k];
+}
+
+const struct survey_memory *
+survey_memory(int s)
+{
+	return &memory[s];
+}
+
+/* ---- queries ---- */
+
+static int
+n_urgent(void)
+{
+	return n_users[SURVEY_FAILOVER] + n_users[SURVEY_RESTART] + n_users[SURVEY_REPOINT];
+}
+
+/*
+ * Lengthens an interval, so that the surveys of many instances do not flood the servers. The three
+ * urgent users of a single instance do not lengthen it.
+ */
+static svip_ms
+shared_ms(svip_ms ms)
+{
+	return max_ms(ms, (svip_ms)(n_urgent() - 2) * TICK_MS);
+}
+
+/*
+ * Returns the latest time at which one of these users (a bit set of enum survey_user) called
+ * survey_begin(), or 0 if none of them is active.
+ */
+static svip_ms
+began(const struct surveyor *v, unsigned users)
+{
+	svip_ms latest = 0;
+
+	for (int u = 0; u < SURVEY_USERS; u++) {
+		if ((users >> u & 1) != 0)
+			latest = max_ms(latest, v->user[u].since);
+	}
+	return latest;
+}
+
+enum {
+	ALL = (1 << SURVEY_USERS) - 1,
+	URGENT = ALL & ~((1 << SURVEY_FAILOVER) - 1),
+	REPEATING = ALL & ~(1 << SURVEY_PERIODIC),
+	OF_MASTER =
+	    1 << SURVEY_PERIODIC | 1 << SURVEY_REQUEST | 1 << SURVEY_WAIT | 1 << SURVEY_REPOINT,
+};
+
+/*
+ * Returns true if the query should be sent now: once after `since`, and then every every_ms unless
+ * that is 0. It is not repeated while a reply is outstanding, until that times out.
+ */
+static bool
+is_due(const struct query *q, svip_ms since, svip_ms every_ms, svip_ms now)
+{
+	if (since == 0 || (q->finished < q->sent && now - q->sent < SURVEY_VALID_MS))
+		return false;
+	return q->sent < since || (every_ms > 0 && now - q->sent >= every_ms);
+}
+
+static void
+finish(struct surveyor *v, struct query *q, bool good)
+{
+	q->finished = q->sent;
+	q->good = good;
+	v->news = true;
+	if (began(v, URGENT) != 0)
+		clock_alarm(context_get()->loop, &tick, 0);
+}
+
+/* ---- the master ---- */
+
+static void
+add_sample(struct surveyor *v, svip_ms at, uint64_t offset)
+{
+	int old = v->n_samples == SAMPLES;
+
+	/*
+	 * Drop samples that are too old, or have a greater offset, which means that Redis has
+	 * restarted.
+	 */
+	while (old < v->n_samples &&
+	       (v->sample[old].at < at - WINDOW_MS || v->sample[old].offset > offset))
+		old++;
+	v->n_samples -= old;
+	memmove(v->sample, v->sample + old, (size_t)v->n_samples * sizeof(v->sample[0]));
+	v->sample[v->n_samples++] = (struct sample){ at, offset };
+}
+
+/* Stores the master's min-replicas-to-write, and remembers if the ACL forbids CONFIG GET. */
+static void
+on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyor *v = ((struct probe *)ctx)->ctx;
+
+	if (reply == NULL)
+		return;
+	v->info.min_replicas = replication_reply_setting(reply);
+	memory[v->instance].config_denied = replication_reply_forbidden(reply);
+	finish(v, &v->asked, true);
+}
+
+static void
+on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyor *v = ((struct probe *)ctx)->ctx;
+	int min_replicas = v->info.min_replicas;
+	enum reply_fault fault;
+
+	if (reply == NULL)
+		return;
+	fault = replication_reply_info(reply, &v->info);
+	v->info.min_replicas = min_replicas;
+	reply_text(reply, fault, v->error);
+	if (fault == REPLY_FINE)
+		add_sample(v, asked, v->info.offset);
+	readiness_reply_writes(reply, &v->writes);
+	if (!v->info.needs_replicas || memory[v->instance].config_denied ||
+	    rconn_ask(v->probe.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
+	        on_min_replicas, 0) != 0)
+		finish(v, &v->asked, fault == REPLY_FINE);
+}
+
+static void
+on_master_up(struct probe *p)
+{
+	rconn_ask(p->conn, RCONN_WORDS("INFO"), on_master, 0);
+}
+
+static void
+lose_master(struct surveyor *v, const char *why)
+{
+	snprintf(v->error, sizeof(v->error), "%s", why);
+	v->n_samples = 0;
+	finish(v, &v->asked, false);
+}
+
+static void
+on_master_down(struct probe *p, enum rconn_why why, const char *text)
+{
+	lose_master(p->ctx, text);
+}
+
+static void
+ask_master(struct surveyor *v, const struct tally *named, svip_ms now)
+{
+	static const struct probe_owner owner = { SURVEY_VALID_MS, 0, on_master_up,
+		on_master_down };
+	const struct context *d = context_get();
+	struct svip_host host = named->me ? d->slot[v->instance].conf->redis : *named->master;
+
+	if (!svip_host_same(&host, &v->master)) {
+		probe_close(&v->probe);
+		v->master = host;
+		v->asked = (struct query){ 0 };
+		v->error[0] = '\0';
+		v->n_samples = 0;
+	}
+	if (!is_due(&v->asked, began(v, OF_MASTER),
+	        began(v, OF_MASTER & REPEATING) != 0 ? INFO_EVERY_MS : 0, now) ||
+	    !host_names_resolve(&host))
+		return;
+	v->asked.sent = now;
+	v->probe.ctx = v;
+	if (v->probe.up)
+		on_master_up(&v->probe);
+	else if (!probe_open_host(&v->probe, d->loop, &owner,
+	             set_redis_auth(d->set, d->slot[v->instance].conf), &host))
+		lose_master(v, "its name cannot be resolved");
+}
+
+/* ---- the replicas ---- */
+
+/* The settings that INFO lacks. Each is read once, and only if it matters. */
+enum setting { MIN_REPLICAS, SAVE, STOP_WRITES };
+
+static void on_replica_up(struct probe *);
+
+/* Stores a setting, and repeats the replica's INFO. One that cannot be read counts as on. */
+static void
+on_setting(void *ctx, uint64_t setting, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
+
+	if (reply == NULL)
+		return;
+	r->settings_read |= 1u << setting;
+	if (setting == MIN_REPLICAS)
+		r->answer.min_replicas = replication_reply_setting(reply) ?: 1;
+	else if (replication_reply_setting_off(reply))
+		r->settings_off |= 1u << setting;
+	on_replica_up(&r->probe);
+}
+
+/* Returns true if the setting was unknown, and has now been requested. */
+static bool
+ask_setting(struct surveyed_replica *r, enum setting setting)
+{
+	static const char *const names[] = { [MIN_REPLICAS] = "min-replicas-to-write",
+		[SAVE] = "save",
+		[STOP_WRITES] = "stop-writes-on-bgsave-error" };
+
+	return (r->settings_read >> setting & 1) == 0 &&
+	       rconn_ask(r->probe.conn, RCONN_WORDS("CONFIG", "GET", names[setting]), on_setting,
+	           setting) == 0;
+}
+
+static void
+on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_info info;
+	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
+	bool good, only_loaded;
+
+	if (reply == NULL)
+		return;
+	good = replication_reply_info(reply, &info) == REPLY_FINE;
+	/*
+	 * After a slow command, a replica may answer before it has read what its master had sent.
+	 */
+	r->busy = good ? info.linked && info.offset != r->answer.data.at.offset
+	               : reply->type == REDIS_REPLY_ERROR && strncmp(reply->str, "BUSY ", 5) == 0;
+	dataset_read(&r->answer.data, &info);
+	r->answer.priority = info.priority;
+	r->answer.rated_offset = info.rated_offset;
+	r->answer.linked = info.linked;
+	only_loaded = info.unlinked_s == INT32_MAX && !info.aof && info.changes == 0 &&
+	              r->answer.data.fork.replid == 0;
+	r->answer.data.leftover = only_loaded && (r->settings_off >> SAVE & 1) != 0;
+	/* A failed snapshot stops writes only with both settings on (writeCommandsDeniedByDiskError()). */
+	r->answer.disk_error = info.aof_error || (info.snapshot_error && r->settings_off == 0);
+	if ((info.needs_replicas && ask_setting(r, MIN_REPLICAS)) ||
+	    ((info.snapshot_error || only_loaded) && ask_setting(r, SAVE)) ||
+	    (info.snapshot_error && ask_setting(r, STOP_WRITES)))
+		return;
+	finish(r->of, &r->asked, good);
+}
+
+static void
+on_replica_up(struct probe *p)
+{
+	rconn_ask(p->conn, RCONN_WORDS("INFO"), on_replica, 0);
+}
+
+static void
+on_replica_down(struct probe *p, enum rconn_why why, const char *text)
+{
+	struct surveyed_replica *r = p->ctx;
+
+	r->busy = why == RCONN_TIMEOUT || why == RCONN_CONNECT_TIMEOUT;
+	finish(r->of, &r->asked, false);
+}
+
+struct surveyed_replica *
+survey_find_replica(struct surveyor *v, const struct svip_host *host)
+{
+	for (int i = 0; i < v->n_replicas; i++) {
+		if (svip_host_same(&v->replica[i].answer.host, host))
+			return &v->replica[i];
+	}
+	return NULL;
+}
+
+static void
+ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
+{
+	static const struct probe_owner owner = { SURVEY_VALID_MS, 0, on_replica_up,
+		on_replica_down };
+	const struct context *d = context_get();
+	struct surveyed_replica *r;
+
+	if (!host_names_resolve(&host))
+		return;
+	r = survey_find_replica(v, &host);
+	if (r == NULL && v->n_replicas < REPLICATION_MAX) {
+		r = &v->replica[v->n_replicas++];
+		*r = (struct surveyed_replica){ .of = v, .probe.ctx = r, .answer.host = host };
+	}
+	if (r == NULL || !is_due(&r->asked, began(v, URGENT),
+	                     shared_ms(r->asked.good ? TICK_MS : RETRY_MS), now))
+		return;
+	r->asked.sent = now;
+	if (r->probe.up)
+		on_replica_up(&r->probe);
+	else if (!probe_open_host(&r->probe, d->loop, &owner,
+	             set_redis_auth(d->set, d->slot[v->instance].conf), &host))
+		finish(v, &r->asked, false);
+}
+
+/* Ignores the reply to CLIENT PAUSE: if it is refused, the failover only takes longer. */
+static void
+on_paused(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+}
+
+void
+survey_pause(int s, const struct svip_host *host, svip_ms ms)
+{
+	struct surveyed_replica *r =
+	    surveyors[s] != NULL ? survey_find_replica(surveyors[s], host) : NULL;
+	char number[24];
+
+	snprintf(number, sizeof(number), "%lld", (long long)ms);
+	if (r != NULL)
+		(void)rconn_ask(
+		    r->probe.conn, RCONN_WORDS("CLIENT", "PAUSE", number, "ALL"), on_paused, 0);
+}
+
+/* ---- the Sentinels ---- */
+
+static enum reply_fault
+read_replicas(struct surveyed_sentinel *to, const struct redisReply *reply)
+{
+	struct survey_sentinel *f = &to->facts;
+	enum reply_fault fault = replication_reply_candidates(reply, f->replica, &f->n_replicas);
+
+	reply_text(reply, fault, f->refusal);
+	f->too_many = f->n_replicas > REPLICATION_MAX;
+	if (f->too_many)
+		f->n_replicas = REPLICATION_MAX;
+	if (fault == REPLY_FINE)
+		replication_reply_count(reply, &to->listed, &f->dead);
+	return fault;
+}
+
+static void
+on_sentinel(int s, int k, int question, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyed_sentinel *to = surveyors[s] != NULL ? &surveyors[s]->sentinel[k] : NULL;
+	enum reply_fault fault = REPLY_FINE;
+
+	if (to == NULL || to->asked[question].sent == 0 || asked < to->asked[question].sent)
+		return;
+	if (reply == NULL) { /* no reply: repeat the query on the next connection */
+		to->asked[question].sent = to->asked[question].finished;
+		return;
+	}
+	switch ((enum question)question) {
+	case ASK_MASTER:
+		fault = readiness_reply_monitor(reply, &to->facts.monitor);
+		break;
+	case ASK_REPLICAS:
+		fault = read_replicas(to, reply);
+		break;
+	case ASK_SENTINELS:
+		fault = readiness_reply_voters(reply, &to->voters);
+		break;
+	case ASK_CKQUORUM:
+		to->facts.no_quorum[0] = '\0';
+		if (replication_reply_verdict(reply) != REPLICATION_YES)
+			reply_text(reply, REPLY_ERROR, to->facts.no_quorum);
+		break;
+	case ASK_HIDDEN:
+		fault = replication_reply_hidden(reply, &to->facts.hidden);
+		break;
+	case QUESTIONS:
+		return;
+	}
+	finish(surveyors[s], &to->asked[question], fault == REPLY_FINE);
+}
+
+static void
+on_state(int s, int k, int unused, const struct redisReply *reply, svip_ms asked)
+{
+	if (reply == NULL) {
+		state[k].asked.sent = state[k].asked.finished;
+		return;
+	}
+	(void)replication_reply_sentinel(reply, "", &state[k].info);
+	if (replication_reply_forbidden(reply))
+		state[k].denied = clock_ms() + DENIED_MS;
+	state[k].asked.finished = state[k].asked.sent;
+	if (surveyors[s] != NULL)
+		finish(surveyors[s], &state[k].asked, true);
+}
+
+static void
+ask(struct surveyor *v, int k, enum question question, unsigned users, svip_ms now)
+{
+	static const char *const words[QUESTIONS] = { [ASK_MASTER] = "MASTER",
+		[ASK_REPLICAS] = "REPLICAS",
+		[ASK_SENTINELS] = "SENTINELS",
+		[ASK_CKQUORUM] = "CKQUORUM",
+		[ASK_HIDDEN] = "INFO-CACHE" };
+	const struct context *d = context_get();
+	struct query *q = &v->sentinel[k].asked[question];
+	svip_ms every_ms = question == ASK_REPLICAS && began(v, URGENT) != 0
+	                       ? shared_ms(LIST_EVERY_MS)
+	                   : began(v, users & REPEATING) != 0 ? SENTINEL_EVERY_MS
+	                                                      : 0;
+
+	if (is_due(q, began(v, users), every_ms, now) &&
+	    sentinel_ask(d->sentinels, k, v->instance,
+	        RCONN_WORDS("SENTINEL", words[question], d->slot[v->instance].name), on_sentinel,
+	        (int)question) == 0)
+		q->sent = now;
+}
+
+static void
+ask_sentinel(struct surveyor *v, int k, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct surveyed_sentinel *s = &v->sentinel[k];
+	svip_ms since = began(v, REPEATING);
+
+	if (!core_fresh(
+	        &d->core, &d->core.inst[v->instance], &d->core.inst[v->instance].view[k], now) ||
+	    sentinel_is_busy(d->sentinels, k))
+		return;
+	if (now >= state[k].denied &&
+	    is_due(&state[k].asked, max_ms(since, 1),
+	        since != 0 ? SENTINEL_EVERY_MS : STATE_EVERY_MS, now) &&
+	    sentinel_ask(
+	        d->sentinels, k, v->instance, RCONN_WORDS("INFO", "sentinel"), on_state, 0) == 0)
+		state[k].asked.sent = now;
+	ask(v, k, ASK_CKQUORUM, 1 << SURVEY_WAIT | 1 << SURVEY_FAILOVER, now);
+	ask(v, k, ASK_MASTER, ALL, now);
+	ask(v, k, ASK_REPLICAS, ALL, now);
+	ask(v, k, ASK_SENTINELS, ALL & ~URGENT, now);
+	if (s->asked[ASK_REPLICAS].good && s->facts.monitor.replicas > s->listed)
+		ask(v, k, ASK_HIDDEN, REPEATING, now);
+	sentinel_flush(d->sentinels, k);
+	for (int i = 0; i < s->facts.n_replicas && began(v, URGENT) != 0; i++) {
+		if (!s->facts.replica[i].down)
+			ask_replica(v, s->facts.replica[i].host, now);
+	}
+}
+
+/* ---- starting and ending ---- */
+
+static void
+ask_all(struct surveyor *v, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct tally named;
+
+	tally_most(&d->core, v->instance, now, &named);
+	if (named.count > 0)
+		ask_master(v, &named, now);
+	for (int k = 0; k < d->set->n_sentinels; k++)
+		ask_sentinel(v, k, now);
+}
+
+static void
+on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	svip_ms now = clock_ms();
+	bool any = false;
+
+	CORE_EACH(s, &context_get()->core) {
+		bool news = surveyors[s] != NULL && surveyors[s]->news;
+
+		if (surveyors[s] == NULL)
+			continue;
+		surveyors[s]->news = false;
+		ask_all(surveyors[s], now);
+		/* A callback may end the survey, so test surveyors[s] in each iteration. */
+		for (int u = 0; news && u < SURVEY_USERS && surveyors[s] != NULL; u++) {
+			if (surveyors[s]->user[u].changed != NULL)
+				surveyors[s]->user[u].changed(s);
+		}
+		any |= surveyors[s] != NULL;
+	}
+	if (any)
+		clock_alarm_unless_set(loop, w, n_urgent() > 0 ? TICK_MS : SLOW_TICK_MS);
+}
+
+bool
+survey_begin(int s, enum survey_user user, void (*changed)(int))
+{
+	struct surveyor *v = surveyors[s];
+
+	if ((v == NULL || v->user[user].since == 0) &&
+	    (survey_is_urgent(user)
+	            ? n_urgent() >= (user == SURVEY_REPOINT ? URGENT_MAX / 2 : URGENT_MAX)
+	            : user != SURVEY_REQUEST && n_users[user] >= WAITING_MAX))
+		return false;
+	/* Use mmap(): calloc() would touch the pages for the maximum number of Sentinels. */
+	if (v == NULL)
+		v = mmap(
+		    NULL, sizeof(*v), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (v == MAP_FAILED)
+		return false;
+	surveyors[s] = v;
+	v->instance = s;
+	n_users[user] += v->user[user].since == 0;
+	v->user[user].since = clock_ms();
+	v->user[user].changed = changed;
+	if (user == SURVEY_WAIT)
+		v->n_samples = 0;
+	if (!ev_is_active(&tick) && !ev_is_pending(&tick))
+		ev_init(&tick, on_tick);
+	if (survey_is_urgent(user) || !ev_is_active(&tick))
+		clock_alarm(
+		    context_get()->loop, &tick, survey_is_urgent(user) ? TICK_MS : SLOW_TICK_MS);
+	ask_all(v, v->user[user].since);
+	return true;
+}
+
+void
+survey_end(int s, enum survey_user user)
+{
+	struct surveyor *v = surveyors[s];
+
+	if (v == NULL || v->user[user].since == 0)
+		return;
+	n_users[user]--;
+	v->user[user].since = 0;
+	v->user[user].changed = NULL;
+	while (began(v, URGENT) == 0 && v->n_replicas > 0)
+		probe_close(&v->replica[--v->n_replicas].probe);
+	if (began(v, ALL) != 0)
+		return;
+	probe_close(&v->probe);
+	munmap(v, sizeof(*v));
+	surveyors[s] = NULL;
+}
+
+void
+survey_forget(int s)
+{
+	for (int u = 0; u < SURVEY_USERS; u++)
+		survey_end(s, (enum survey_user)u);
+	memset(state, 0, sizeof(state));
+}
+
+void
+survey_retry_denied(int s)
+{
+	memory[s].config_denied = false;
+	for (int k = 0; k < SVIP_SENTINELS_MAX; k++)
+		state[k].denied = 0;
+}
+
+void
+survey_note_command(int s, const char *missing, bool disabled)
+{
+	memory[s].missing_command = missing;
+	memory[s].command_disabled = disabled;
+}

@@ -1,0 +1,481 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Turns a survey's answers, and what the core knows of the nodes, into facts. Must not send
+ * anything, nor give a user an answer from before that user's survey_begin().
+ */
+#include "survey_in.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "address.h"
+#include "failover/handover.h"
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "node/movers.h"
+#include "node/permit.h"
+#include "node/track.h"
+#include "os/clock.h"
+#include "priority/steering.h"
+#include "priority/steering_share.h"
+#include "redis/sentinel.h"
+#include "timeline_share.h"
+#include "vip/vip.h"
+
+/*
+ * A replica is in sync if it has what the master had this long ago. It acknowledges its offset only
+ * once a second.
+ */
+enum { LAG_MS = 1500 };
+
+/* The state of one call of survey_read(). */
+struct reading {
+	const struct surveyor *of;
+	int instance;
+	enum survey_user user;
+	svip_ms now, since; /* answers count from `since` on */
+	struct tally named;
+	struct survey *to;
+};
+
+static svip_ms
+valid_since(const struct surveyor *v, enum survey_user user, svip_ms now)
+{
+	return user == SURVEY_PERIODIC ? v->user[user].since
+	                               : max_ms(v->user[user].since, now - SURVEY_VALID_MS);
+}
+
+static bool
+is_good(const struct query *q, svip_ms since)
+{
+	return q->finished >= since && q->good;
+}
+
+/*
+ * Replaces a replica's host name by its address, and notes whether that replica is the local Redis.
+ */
+static void
+resolve(const struct reading *r, struct svip_host *host)
+{
+	struct svip_addr addr;
+	const char *why;
+	bool own = redis_is_own(r->instance, host, &why);
+
+	r->to->resolving |= !host_names_resolve(host);
+	r->to->unresolved |= !svip_host_addr(host, &addr);
+	if (own || redis_is_own(r->instance, host, &why))
+		r->to->own = *host;
+}
+
+/* ---- nodes ---- */
+
+static const char *
+peer_unfit(const struct core *c, int s, int p, svip_ms now)
+{
+	const struct instance *in = &c->inst[s];
+	const struct peer *peer = &c->peer[p];
+	enum core_peer_state state = core_peer_state(c, p, now);
+
+	return state == PEER_UNKNOWN             ? "its heartbeats are rejected: svipctl why"
+	       : state == PEER_SILENT            ? "its svipd is not responding"
+	       : !core_peer_two_way(c, p, now)   ? "it does not receive this node's heartbeats"
+	       : peer->config == CONFIG_UNSAFE   ? "its configuration differs in the safety part"
+	       : peer->leaving                   ? "its svipd is stopping"
+	       : peer->maintenance               ? "maintenance is on there"
+	       : peer->observe                   ? "it only observes"
+	       : !in->peer[p].known              ? "it has no such instance"
+	       : in->peer[p].state == CORE_FAULT ? "it is in fault"
+	                                         : NULL;
+}
+
+static const char *
+self_unfit(const struct core *c, const struct instance *in, int holder, svip_ms now)
+{
+	return c->conf.observe                          ? "observe is on"
+	       : c->maintenance                         ? "maintenance is on"
+	       : in->state == CORE_FAULT                ? "it is in fault"
+	       : !in->link_up                           ? "its interface is down"
+	       : holder == -1 || holder == c->conf.self ? NULL
+	       : !core_peer_two_way(c, holder, now) ? "the holder does not receive its heartbeats"
+	       : c->peer[holder].config == CONFIG_UNSAFE
+	           ? "its configuration conflicts with the holder's"
+	           : NULL;
+}
+
+/*
+ * Returns why no node can acquire the VIP, or NULL. One peer with different safety settings stops
+ * all nodes from acquiring, even while that peer is silent (veto_take()).
+ */
+static const char *
+all_unfit(const struct core *c)
+{
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		if (c->peer[p].heard_config && c->peer[p].config == CONFIG_UNSAFE &&
+		    (c->joint.absent >> p & 1) == 0)
+			return "the nodes' safety settings differ, so none of them may acquire it: svipctl config diff";
+	}
+	return NULL;
+}
+
+static bool
+refuses_clients(const struct reading *r, int p)
+{
+	const struct context *d = context_get();
+	const struct clients_found *found =
+	    clients_found_by(&d->core, &d->slot[r->instance].clients, p, r->now);
+
+	return d->set->client_check && found != NULL && found->here == CLIENTS_REFUSED;
+}
+
+static void
+read_nodes(const struct reading *r)
+{
+	const struct context *d = context_get();
+	const struct core *c = &d->core;
+	int s = r->instance, holder = core_holder(c, s, r->now);
+	int master = r->named.count == 0 ? -1
+	             : r->named.me       ? c->conf.self
+	                                 : tally_node(d->set, r->named.master);
+
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		struct survey_node *n = &r->to->node[p];
+
+		n->addr = d->set->node[p];
+		n->master = p == (master != -1 ? master : holder);
+		/*
+		 * In a failover, this node is fit even without contact to the holder that is being
+		 * replaced.
+		 */
+		n->unfit = p == c->conf.self ? self_unfit(c, &c->inst[s],
+		                                   survey_is_urgent(r->user) ? -1 : holder, r->now)
+		                             : peer_unfit(c, s, p, r->now);
+		n->silent = p != c->conf.self && !c->peer[p].leaving &&
+		            r->now - c->peer[p].heard > TIMING_NO_REPLY_MS;
+		n->mover_fails = p != c->conf.self && movers_peer_fails(s, p);
+		n->unfit = n->unfit ?: track_failing(s, p);
+		n->unfit = n->unfit ?: all_unfit(c);
+		n->dead_end =
+		    all_unfit(c) != NULL ||
+		    (p != c->conf.self && (c->peer[p].observe || (n->silent && r->to->vip_blind)));
+		n->unsteerable = steering_unable(s, p);
+		n->blocks = steering_blocks(s, p);
+		n->config_renamed = (steering_share_flags(s, p) & STEERING_RENAMED) != 0;
+		n->refuses_clients = refuses_clients(r, p);
+		if (r->user == SURVEY_PERIODIC && d->set->observe)
+			*n = (struct survey_node){ .addr = n->addr, .master = n->master };
+	}
+}
+
+/* ---- Sentinels ---- */
+
+/*
+ * Returns true if the address is on the host whose loss is being assessed: this host for
+ * wait-ready, otherwise the master's.
+ */
+static bool
+on_subject(const struct reading *r, const struct svip_host *host)
+{
+	const struct context *d = context_get();
+	int node = tally_node(d->set, host);
+	struct svip_host master;
+	struct svip_addr addr;
+
+	if (r->user == SURVEY_WAIT || r->named.me || r->named.count == 0)
+		return svip_host_loopback(host) ||
+		       (svip_host_addr(host, &addr) && vip_local_on(&addr) != 0);
+	master = *r->named.master;
+	(void)host_names_resolve(&master);
+	master.port = host->port;
+	return svip_host_same(&master, host) ||
+	       (node != -1 && node == core_holder(&d->core, r->instance, r->now));
+}
+
+/*
+ * Returns true if that Sentinel runs on the host whose loss is being assessed. It is matched by id
+ * first, because it may announce an address that is not its host's.
+ */
+static bool
+voter_is_local(const struct reading *r, const struct readiness_voter *v)
+{
+	struct sentinel_status status;
+
+	for (int k = 0; k < r->to->n_sentinels; k++) {
+		sentinel_status(context_get()->sentinels, k, r->now, &status);
+		if (status.id[0] != '\0' && strcmp(status.id, v->who.id) == 0)
+			return r->to->sentinel[k].local;
+	}
+	return on_subject(r, &v->who.host);
+}
+
+/*
+ * Counts the votes that Sentinel k could get, with and without the assessed host. read_sentinel()
+ * must have been called for all Sentinels.
+ */
+static void
+count_voters(const struct reading *r, int k)
+{
+	const struct readiness_voters *all = &r->of->sentinel[k].voters;
+	struct survey_sentinel *to = &r->to->sentinel[k];
+
+	to->voters = all->n + 1;
+	to->reached = 1;
+	to->remaining = !to->local;
+	for (const struct readiness_voter *v = all->voter; v < all->voter + all->n; v++) {
+		to->reached += !v->down;
+		if (voter_is_local(r, v))
+			continue;
+		to->remaining += !v->down;
+		to->voted += !v->down && v->voted_epoch > r->named.epoch;
+		if (v->down)
+			to->unreached = &v->who.host;
+	}
+}
+
+static bool
+has_answered(const struct reading *r, int k)
+{
+	const struct surveyed_sentinel *from = &r->of->sentinel[k];
+	const struct surveyed_state *state = survey_state(k);
+	const struct query *q = from->asked;
+
+	if (!is_good(&q[ASK_MASTER], r->since) || !is_good(&q[ASK_REPLICAS], r->since) ||
+	    (!survey_is_urgent(r->user) && !is_good(&q[ASK_SENTINELS], r->since)))
+		return false;
+	if (r->user != SURVEY_WAIT && r->user != SURVEY_FAILOVER)
+		return true;
+	return is_good(&q[ASK_CKQUORUM], r->since) &&
+	       (state->asked.finished >= r->since || r->now < state->denied) &&
+	       (from->facts.monitor.replicas <= from->listed || q[ASK_HIDDEN].finished >= r->since);
+}
+
+static void
+read_sentinel(const struct reading *r, int k)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[r->instance];
+	const struct view *v = &in->view[k];
+	const struct surveyed_sentinel *from = &r->of->sentinel[k];
+	struct survey_sentinel *to = &r->to->sentinel[k];
+	bool fresh = core_fresh(&d->core, in, v, r->now);
+	struct svip_host host = d->set->sentinel[k];
+
+	memcpy(to, &from->facts,
+	    offsetof(struct survey_sentinel, replica) +
+	        (size_t)from->facts.n_replicas * sizeof(to->replica[0]));
+	r->to->resolving |= !host_names_resolve(&host) && !survey_is_urgent(r->user);
+	to->host = &d->set->sentinel[k];
+	to->local = on_subject(r, &host);
+	to->node = svip_host_loopback(&host) ? d->set->self : tally_node(d->set, &host);
+	to->names =
+	    fresh && sentinel_connected(d->sentinels, k) ? &d->core.master[k][r->instance] : NULL;
+	to->sees_down = v->down;
+	to->confirms = to->names != NULL && !v->down && v->epoch == r->named.epoch &&
+	               svip_host_same(to->names, r->named.master);
+	to->failing = fresh && v->failing;
+	to->tilt = survey_state(k)->info.tilt;
+	to->answered = has_answered(r, k);
+	to->listed = is_good(&from->asked[ASK_REPLICAS], r->since);
+	to->listed_ms = r->now - from->asked[ASK_REPLICAS].finished;
+	if (from->asked[ASK_REPLICAS].finished < r->since)
+		to->refusal[0] = '\0';
+	to->unannounced =
+	    to->monitor.replicas > from->listed ? to->monitor.replicas - from->listed : 0;
+	/*
+	 * Without INFO-CACHE, assume that Sentinel could promote any replica that it does not list.
+	 */
+	if (to->monitor.replicas <= from->listed)
+		to->hidden = 0;
+	else if (!is_good(&from->asked[ASK_HIDDEN], r->since))
+		to->hidden = to->monitor.replicas - from->listed;
+	for (int i = 0; i < to->n_replicas; i++) {
+		if (to->replica[i].down)
+			continue;
+		resolve(r, &to->replica[i].host);
+		/* Its name may have resolved since the queries were last sent. */
+		r->to->asking |=
+		    survey_is_urgent(r->user) && r->of->n_replicas < REPLICATION_MAX &&
+		    survey_find_replica(survey_of(r->instance), &to->replica[i].host) == NULL;
+	}
+}
+
+/* ---- Redis ---- */
+
+/*
+ * Returns the offset that a replica needs for wait-ready: what the master had LAG_MS before the
+ * last sample, and more than at the first one.
+ */
+static uint64_t
+target_of_samples(const struct surveyor *v)
+{
+	uint64_t target = v->sample[0].offset + 1;
+
+	for (int i = 0; i < v->n_samples; i++) {
+		if (v->sample[i].at <= v->sample[v->n_samples - 1].at - LAG_MS &&
+		    v->sample[i].offset > target)
+			target = v->sample[i].offset;
+	}
+	return target;
+}
+
+/* Returns the offset that auto-failover would require of a replica now, or 0 if that is unknown. */
+static uint64_t
+target_of_positions(const struct reading *r)
+{
+	const struct timeline *log = &context_get()->slot[r->instance].auto_failover.timeline;
+
+	return log->n == TIMELINE_SAMPLES && log->replid == r->to->replid ? log->sample[0].offset
+	                                                                  : 0;
+}
+
+static void
+read_master(const struct reading *r, const struct replication_info *info)
+{
+	struct survey *f = r->to;
+	struct dataset data;
+
+	dataset_read(&data, info);
+	f->replid = data.at.replid;
+	f->offset = info->offset;
+	f->target = r->user == SURVEY_WAIT ? target_of_samples(r->of) : target_of_positions(r);
+	f->min_replicas = info->needs_replicas ? info->min_replicas : 0;
+	f->good_replicas = info->good_replicas;
+	f->writes = r->of->writes;
+	for (; f->n_replicas < info->n && f->n_replicas < REPLICATION_MAX; f->n_replicas++) {
+		struct survey_replica *to = &f->replica[f->n_replicas];
+
+		to->info = info->replica[f->n_replicas];
+		resolve(r, &to->info.host);
+		to->local = f->own.port != 0 && svip_host_same(&f->own, &to->info.host);
+	}
+}
+
+static void
+read_answers(const struct reading *r)
+{
+	struct survey *f = r->to;
+
+	for (int i = 0; i < r->of->n_replicas; i++) {
+		if (is_good(&r->of->replica[i].asked, r->since))
+			f->answer[f->n_answers++] = r->of->replica[i].answer;
+		if (r->of->replica[i].busy || r->of->replica[i].asked.finished < r->since)
+			f->busy[f->n_busy++] = r->of->replica[i].answer.host;
+		f->asking |= r->of->replica[i].asked.finished < r->since;
+	}
+}
+
+/* ---- all of it ---- */
+
+/*
+ * Returns true if auto-failover would replace a master whose host has died before Sentinel does, as
+ * far as the settings show (see the vetoes in trigger.c). Otherwise svipd cannot influence which
+ * replica Sentinel chooses. Call it after read_sentinel().
+ */
+static bool
+replaces_dead_host(const struct survey *f)
+{
+	const struct settings *set = context_get()->set;
+	int sooner = 0;
+
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++)
+		sooner += s->answered && s->monitor.down_after_ms <
+		                             set->auto_failover_after_ms + TRIGGER_MARGIN_MS;
+	return permit_allows(PERMIT_AUTOMATIC) && set->on_quorum_loss != SET_LOSS_HOLD &&
+	       sooner < f->majority;
+}
+
+const struct replication_info *
+survey_master(int s, enum survey_user user)
+{
+	const struct surveyor *v = survey_of(s);
+
+	return v != NULL && v->user[user].since != 0 && v->n_samples > 0 &&
+	               is_good(&v->asked, valid_since(v, user, clock_ms()))
+	           ? &v->info
+	           : NULL;
+}
+
+svip_ms
+survey_master_asked(int s)
+{
+	return survey_of(s)->asked.finished;
+}
+
+const struct replication_sentinel *
+survey_sentinel(int k)
+{
+	return is_good(&survey_state(k)->asked, clock_ms() - SURVEY_VALID_MS)
+	           ? &survey_state(k)->info
+	           : NULL;
+}
+
+struct survey *
+survey_read(int s, enum survey_user user, const struct replication_info *master)
+{
+	static struct survey f;
+	static char address[SVIP_TEXT_MAX];
+	const struct context *d = context_get();
+	const struct handover *h = d->slot[s].handover;
+	struct reading r = { survey_of(s), s, user, clock_ms(), .to = &f };
+	int holder = core_holder(&d->core, s, r.now);
+
+	if (r.of == NULL || r.of->user[user].since == 0)
+		return NULL;
+	r.since = valid_since(r.of, user, r.now);
+	tally_most(&d->core, s, r.now, &r.named);
+	memset(&f, 0, offsetof(struct survey, sentinel));
+	f.name = d->slot[s].name;
+	f.subject = user == SURVEY_WAIT ? "this host" : "the master's host";
+	f.master = r.named.master;
+	f.holds = context_holds(s);
+	if (holder != -1 && r.named.count > 0)
+		f.holder = svip_addr_text(&d->set->node[holder], false, address);
+	f.handover_runs = h != NULL && !handover_ended(h);
+	f.handover_on_stop = d->set->handover_on_stop;
+	f.majority = core_majority(&d->core);
+	f.n_sentinels = d->set->n_sentinels;
+	f.n_nodes = d->set->n_nodes;
+	f.self = d->core.conf.self;
+	f.measuring = r.now - r.of->user[user].since < WINDOW_MS;
+	f.missing_command = survey_memory(s)->missing_command;
+	f.command_disabled = survey_memory(s)->command_disabled;
+	f.demote_refused = d->slot[s].trouble->demote_error[0] != '\0';
+	/*
+	 * Report a refused CLIENT PAUSE only with hold-writes. Without that setting the permission
+	 * is not tested, so an older error may be out of date.
+	 */
+	f.hold_writes = d->set->hold_writes;
+	if (f.hold_writes && d->slot[s].trouble->writes_error[0] != '\0')
+		f.pause_error = d->slot[s].trouble->writes_error;
+	f.tried_ms = -1;
+	f.vip_blind = d->slot[s].auto_failover.blind;
+	read_nodes(&r);
+	for (int k = 0; k < f.n_sentinels; k++)
+		read_sentinel(&r, k);
+	f.automatic = replaces_dead_host(&f);
+	for (int k = 0; k < f.n_sentinels && !survey_is_urgent(user); k++)
+		count_voters(&r, k);
+	if (master == NULL && user != SURVEY_FAILOVER)
+		master = survey_master(s, user);
+	if (master != NULL)
+		read_master(&r, master);
+	else
+		f.master_error = r.of->error[0] != '\0' ? r.of->error : "no answer yet";
+	if (survey_is_urgent(user))
+		read_answers(&r);
+	return &f;
+}
+
+bool
+survey_complete(int s, enum survey_user user)
+{
+	const struct surveyor *v = survey_of(s);
+	bool complete = v == NULL || v->asked.finished >= v->user[user].since;
+
+	for (int k = 0; v != NULL && k < context_get()->set->n_sentinels; k++) {
+		for (int q = 0; q < QUESTIONS; q++)
+			complete &=
+			    v->sentinel[k].asked[q].finished >= v->sentinel[k].asked[q].sent;
+	}
+	return complete;
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Encodes and decodes auto-failover's fields in heartbeats. Must not start a failover. */
+#include "timeline_share.h"
+
+#include "history/loss_watch.h"
+#include "node/context.h"
+#include "node/notify.h"
+#include "node/records.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "redis/redis_server.h"
+#include "sample.h"
+
+/* The key of a heartbeat extension field (doc/PROTOCOL.md). */
+#define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */
+
+struct auto_failover *
+auto_failover_of(int s)
+{
+	struct auto_failover *a = &context_get()->slot[s].auto_failover;
+
+	if (!a->trigger.initialised)
+		trigger_init(&a->trigger);
+	return a;
+}
+
+void
+auto_failover_say(struct heartbeat *hb)
+{
+	const struct context *d = context_get();
+	static unsigned turn;
+	svip_ms now = clock_ms();
+
+	for (int k = 0; k < d->core.end && d->set->auto_failover; k++, turn++) {
+		int s = (int)(turn % (unsigned)d->core.end);
+		const struct trigger *t = &d->slot[s].auto_failover.trigger;
+
+		if (!d->core.inst[s].used || t->last.kind == TRIGGER_NONE ||
+		    t->last.node != d->core.conf.self || now - t->last.at > TRIGGER_REPORT_MS)
+			continue;
+		if (!hb_say(hb, d->slot[s].conf->id ^ KEY_REQUEST,
+		        t->last.epoch << 16 | (uint64_t)t->ineffective << 8 | t->last.kind))
+			return;
+	}
+}
+
+/* ---- the master's replication id and offset ---- */
+
+static bool
+fill_position(int s, struct record *r)
+{
+	const struct timeline *log = &auto_failover_of(s)->timeline;
+
+	if (log->n == 0 || log->replid == 0)
+		return false;
+	r->position = (struct record_position){ .epoch = log->epoch,
+		.replid = log->replid,
+		.offset = log->sample[log->n - 1].offset,
+		.age_ms = clock_ms() - log->sample[log->n - 1].at };
+	return true;
+}
+
+static bool
+fill_changes(int s, struct record *r)
+{
+	const struct timeline *log = &auto_failover_of(s)->timeline;
+	const struct timeline_sample *last = timeline_last(log);
+
+	if (last == NULL)
+		return false;
+	r->changes =
+	    (struct record_changes){ .sample = record_sample_id(last->replid, last->offset),
+		    .keys = log->keys,
+		    .end = last->end,
+		    .quiet_ms =
+		        last->written != SVIP_LONG_AGO ? max_ms(last->at - last->written, 0) : -1 };
+	return true;
+}
+
+static void
+on_position(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct auto_failover *a = auto_failover_of(s);
+
+	/*
+	 * If the local Redis has become a replica, send ROLE at once. The master counts as failed
+	 * only from the time of that reply.
+	 */
+	if (fault == REPLY_FINE && !info->master)
+		redis_server_poll(context_get()->redis, s);
+	if (fault != REPLY_FINE || !info->master ||
+	    a->trigger.node != context_get()->core.conf.self)
+		return;
+	loss_watch_sample(s, asked, info);
+	timeline_read(&a->timeline, a->trigger.epoch, info, asked);
+	records_queue(RECORD_POSITION, s, fill_position);
+	records_queue(RECORD_CHANGES, s, fill_changes);
+}
+
+void
+auto_failover_poll_position(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct auto_failover *a = auto_failover_of(s);
+
+	/*
+	 * Poll only a local master, and only when due. A Redis that has restarted does not count as
+	 * a master (role_master) until its data is trusted.
+	 */
+	if (a->trigger.node != d->core.conf.self || !d->core.inst[s].role_master ||
+	    (now - a->polled < TIMELINE_POLL_MS * 7 / 8 && a->polled != 0))
+		return;
+	a->polled = now;
+	(void)sample_request(s, now, on_position);
+}
+
+static void
+hear_positions(const struct heartbeat *hb)
+{
+	struct records_reader r = { 0 };
+
+	while (records_next(&r, hb, RECORD_POSITION)) {
+		const struct record_position *p = &r.record.position;
+		struct auto_failover *a = auto_failover_of(r.instance);
+
+		/*
+		 * Ignore older epochs: a former master keeps sending until it learns of its
+		 * successor. Add 1 ms to the age, which was rounded down.
+		 */
+		if (p->epoch >= a->trigger.epoch)
+			timeline_add(&a->timeline, p->epoch,
+			    &(struct position){ p->replid, p->offset }, clock_ms() - p->age_ms - 1);
+	}
+}
+
+static void
+hear_changes(const struct heartbeat *hb)
+{
+	struct records_reader r = { 0 };
+
+	while (records_next(&r, hb, RECORD_CHANGES)) {
+		const struct record_changes *c = &r.record.changes;
+		struct timeline *log = &auto_failover_of(r.instance)->timeline;
+		const struct timeline_sample *last = timeline_last(log);
+
+		if (last != NULL && c->sample == record_sample_id(last->replid, last->offset))
+			timeline_amend(log, c->end,
+			    c->quiet_ms >= 0 ? last->at - c->quiet_ms : SVIP_LONG_AGO, c->keys);
+	}
+}
+
+void
+auto_failover_heard(int node, const struct heartbeat *hb)
+{
+	const struct core *c = &context_get()->core;
+
+	/*
+	 * Accept the master's replication offsets only from a peer that receives this node's
+	 * heartbeats. A master that is cut off cannot replicate either and has paused its writes,
+	 * so its earlier offsets are the ones to use.
+	 */
+	if (context_get()->set->auto_failover &&
+	    clock_ms() - trigger_exchanged(c, node) < TIMELINE_POLL_MS) {
+		hear_positions(hb);
+		hear_changes(hb);
+	}
+	for (int w = 0; w < hb->n_words; w++) {
+		uint64_t key = hb->word[w].key, value = hb->word[w].value;
+		struct trigger_request r = { (enum trigger_kind)(value & 0xff), node, value >> 16,
+			clock_ms() };
+		int s;
+
+		if (r.kind == TRIGGER_NONE || r.kind >= TRIGGER_KINDS)
+			continue;
+		s = core_find(c, key ^ KEY_REQUEST, 0);
+		if (s != -1 && trigger_heard(&auto_failover_of(s)->trigger, &r, value >> 8 & 0xff))
+			notify_auto_failover(s, &r);
+	}
+}

@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Probes a suspect master, gathers the other evidence, and acts on the verdicts of
+ * failover/trigger.c. Must not weigh the evidence itself.
+ */
+#include "auto_failover.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "cluster/timeline_share.h"
+#include "failover.h"
+#include "failover_pace.h"
+#include "ipc/tally.h"
+#include "net/tcp_probe.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/host_names.h"
+#include "node/movers.h"
+#include "node/notify.h"
+#include "node/permit.h"
+#include "node/track.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "priority/max_loss_watch.h"
+#include "protect/protect_watch.h"
+#include "protect/repoint.h"
+#include "protect/restart_check.h"
+#include "redis/redis_server.h"
+#include "redis/sentinel.h"
+#include "remote_master.h"
+
+enum {
+	IDLE_MS = 200,  /* normal interval between two evaluations */
+	ALERT_MS = 50,  /* between two evaluations while a fault is suspected */
+	PROBE_MS = 500, /* timeout of a probe, and its period */
+	/* The timeout and period of probes to a silent host are this plus four round trips. */
+	QUICK_MS = 80,
+	/* The interval between polls of the Sentinels while a fault is suspected. */
+	POLL_MS = 200,
+	/* Once a suspicion is this old and the VIP still answers, probes are less frequent. */
+	CALM_MS = 10000,
+	CALM_PROBE_MS = 2000,
+	/* How long the readiness check's finding of MISCONF is valid. That check runs every 3 s. */
+	MISCONF_VALID_MS = 4000,
+	/* The most probes at the same time. An instance needs two, and each takes a socket. */
+	PROBES_MAX = 256,
+};
+
+struct target {
+	struct tcp_probe probe;
+	struct trigger_probe found;
+	bool is_vip;
+};
+
+/* The TCP probes of one instance. The struct is allocated only while a fault is suspected. */
+struct watch {
+	struct target host, vip;
+	svip_ms polled;
+};
+
+static struct watch *watch[SVIP_INSTANCES_MAX];
+static ev_timer timer;
+static int n_probes;
+/* ---- probes ---- */
+
+static void
+on_probe(struct tcp_probe *p, int error)
+{
+	struct target *t = p->ctx;
+
+	n_probes--;
+	/*
+	 * A refused connection shows that a host is alive. At the VIP it counts as silence, because
+	 * no client is served.
+	 */
+	trigger_probed(&t->found,
+	    error == 0                            ? REACH_CONNECTED
+	    : error == ECONNREFUSED && !t->is_vip ? REACH_REFUSED
+	                                          : REACH_SILENT,
+	    p->began);
+	if (!failover_pace_is_active()) /* otherwise the next evaluation is soon enough */
+		auto_failover_soon();
+}
+
+static void
+probe(struct target *t, const struct svip_addr *addr, uint16_t port, svip_ms ms, svip_ms now)
+{
+	if (t->probe.running || now - t->probe.began < ms || n_probes >= PROBES_MAX)
+		return;
+	t->probe.done = on_probe;
+	t->probe.ctx = t;
+	n_probes += tcp_probe_start(&t->probe, context_get()->loop, addr, port, ms);
+}
+
+static void
+unwatch(int s)
+{
+	if (watch[s] == NULL)
+		return;
+	n_probes -= watch[s]->host.probe.running + watch[s]->vip.probe.running;
+	tcp_probe_stop(&watch[s]->host.probe);
+	tcp_probe_stop(&watch[s]->vip.probe);
+	free(watch[s]);
+	watch[s] = NULL;
+	trouble_say(context_get()->slot[s].trouble->auto_error, "");
+}
+
+/*
+ * Gets the master that Sentinel reports, with a numeric address. Returns false if its name is not
+ * resolved yet.
+ */
+static bool
+master_host(int s, struct svip_host *host, struct svip_addr *addr)
+{
+	*host = context_get()->core.master[auto_failover_of(s)->trigger.sentinel][s];
+	return host_names_resolve(host) && svip_host_addr(host, addr);
+}
+
+/*
+ * Returns the timeout and period for probing the master's host. Both are short for a silent host,
+ * because the failover request must wait for the failure of a probe that began after
+ * auto-failover-after had passed.
+ */
+static svip_ms
+host_probe_ms(const struct trigger *t, const struct watch *w, svip_ms now)
+{
+	const struct context *d = context_get();
+
+	if (w->host.found.result != REACH_SILENT || t->node == -1 ||
+	    (t->kind != TRIGGER_NONE && failover_pace_is_active()) ||
+	    now - t->suspect > d->set->auto_failover_after_ms + CALM_MS)
+		return PROBE_MS;
+	return min_ms(QUICK_MS + 4 * (svip_ms)d->core.peer[t->node].rtt_us / 1000, PROBE_MS);
+}
+
+static void
+keep_watch(int s, const struct trigger *t, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct svip_host host;
+	struct svip_addr addr;
+	struct watch *w;
+
+	if (watch[s] == NULL)
+		watch[s] = calloc(1, sizeof(*watch[s]));
+	w = watch[s];
+	if (w == NULL)
+		return;
+	w->vip.is_vip = true;
+	if (now - w->polled >= POLL_MS && w->vip.found.result != REACH_CONNECTED) {
+		w->polled = now;
+		sentinel_poll(d->sentinels, s);
+	}
+	if (!t->probe || !master_host(s, &host, &addr))
+		return;
+	/*
+	 * Probe less often if the VIP keeps answering: a firewall may block the heartbeats
+	 * permanently.
+	 */
+	if (w->vip.found.result == REACH_CONNECTED && now - t->suspect > CALM_MS &&
+	    now - w->vip.probe.began < CALM_PROBE_MS)
+		return;
+	probe(&w->host, &addr, host.port, host_probe_ms(t, w, now), now);
+	probe(&w->vip, &d->slot[s].conf->address[0], host.port, PROBE_MS, now);
+}
+
+/* ---- facts ---- */
+
+/* Adds to the facts whether the nodes could connect to the VIP as clients. */
+static void
+gather_clients(int s, svip_ms now, struct trigger_facts *f)
+{
+	const struct core *c = &context_get()->core;
+	const struct clients *all = &context_get()->slot[s].clients;
+	struct auto_failover *a = auto_failover_of(s);
+
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		const struct clients_found *found = clients_found_by(c, all, p, now);
+
+		if (p == c->conf.self || found == NULL || !core_peer_two_way(c, p, now))
+			continue;
+		f->vip_seen |= clients_served(found->word);
+		/* Ignore a node that has never reached the VIP: it may have no route. */
+		f->blocked |= found->ever && found->failures >= CLIENTS_SURE &&
+		              (found->word == CLIENTS_SILENT || found->word == CLIENTS_REFUSED ||
+		                  found->word == CLIENTS_UNREACHABLE);
+	}
+	f->blocked &= !f->vip_seen && !movers_at_work(s);
+	a->blind = !all->own.ever && (a->blind || all->own.failures >= CLIENTS_SURE);
+	f->vip_blind = a->blind;
+}
+
+static void
+gather(int s, svip_ms now, struct trigger_facts *f)
+{
+	const struct context *d = context_get();
+	const struct auto_failover *a = auto_failover_of(s);
+	const struct readiness_status *r = &d->slot[s].readiness;
+
+	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
+		.expedite_ms = d->set->expedite_ms,
+		.paused = !permit_allows(PERMIT_AUTOMATIC),
+		.may_be_paused = !permit_pause_known(),
+		.has_max_loss = d->slot[s].conf->max_loss_ms != 0 || max_loss_watch_released(s),
+		.busy = failover_busy(s, &a->trigger),
+		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
+		.redis_withheld = a->withheld || restart_check_running(s),
+		.redis_replica = d->slot[s].redis_replica,
+		.redis_restarted = a->restarted,
+		.track_fails = track_failing(s, d->core.conf.self) != NULL,
+		.misconf_ms = now - r->checked <= MISCONF_VALID_MS && r->misconf_since != 0
+		                  ? r->checked - r->misconf_since
+		                  : 0,
+		.reported = a->reported };
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		f->ping[k] = sentinel_master_ping(d->sentinels, k, s);
+		f->node[k] = tally_node(d->set, &d->core.master[k][s]);
+	}
+	if (watch[s] != NULL) {
+		f->host = watch[s]->host.found;
+		f->vip = watch[s]->vip.found;
+	}
+	gather_clients(s, now, f);
+}
+
+/* ---- verdicts ---- */
+
+static void
+on_failed(int s, const char *why, bool paused)
+{
+	trigger_failed(&auto_failover_of(s)->trigger, paused, clock_ms());
+	if (watch[s] == NULL)
+		return;
+	auto_failover_of(s)->lacking =
+	    context_get()->slot[s].handover != NULL && context_get()->slot[s].handover->lacking;
+	trouble_say(context_get()->slot[s].trouble->auto_error, why);
+}
+
+static void
+on_requested(int s, enum trigger_kind kind, uint64_t epoch)
+{
+	struct auto_failover *a = auto_failover_of(s);
+	struct trigger_request r = { kind, context_get()->core.conf.self, epoch, clock_ms() };
+
+	a->requests[kind]++;
+	trigger_requested(&a->trigger, &r);
+	events_send(true);
+	notify_auto_failover(s, &r);
+}
+
+/*
+ * Updates the trigger with fresh facts. Returns why a failover must not be requested now, or NULL
+ * if it may.
+ */
+static const char *
+weigh(int s)
+{
+	static struct trigger_facts facts;
+	struct auto_failover *a = auto_failover_of(s);
+	struct trigger *t = &a->trigger;
+	uint64_t epoch = t->epoch;
+	enum trigger_kind own = t->own;
+	svip_ms now = clock_ms();
+
+	gather(s, now, &facts);
+	trigger_next(t, &context_get()->core, s, &facts, now);
+	if (t->epoch != epoch)
+		a->reported = false;
+	if (t->verdict == TRIGGER_IDLE || t->epoch != epoch || t->own != own)
+		unwatch(s);
+	return t->kind == TRIGGER_NONE ? "the evidence no longer holds" : t->veto;
+}
+
+static void
+ask(int s, const struct trigger *t)
+{
+	static const struct failover_owner owner = { weigh, on_requested, on_failed };
+	const struct context *d = context_get();
+	struct svip_host host;
+	struct svip_addr addr;
+
+	if (!failover_pace_has_room())
+		return;
+	if (t->node != d->core.conf.self && trigger_master_lives(t->kind)) {
+		if (!master_host(s, &host, &addr) || !remote_master_open(s, &host))
+			return;
+	} else {
+		remote_master_close(s);
+	}
+	(void)failover_automatic(s, t, &owner);
+}
+
+/*
+ * Evaluates one instance and acts on the verdict. Returns true if it should be evaluated again
+ * soon.
+ */
+static bool
+evaluate(int s, svip_ms now)
+{
+	const struct trigger *t = &auto_failover_of(s)->trigger;
+	const char *withdrawn = weigh(s);
+	bool loading = context_get()->slot[s].redis_loading;
+
+	/* Redis accepts writes once it has loaded. It must then be checked, and not be replaced. */
+	if (loading)
+		redis_server_poll(context_get()->redis, s);
+	auto_failover_poll_position(s, now);
+	protect_watch_check(s);
+	if (withdrawn != NULL)
+		failover_abandon(s, withdrawn);
+	if (t->verdict != TRIGGER_ASK && !failover_is_remote(s))
+		remote_master_close(s);
+	if (t->verdict == TRIGGER_IDLE)
+		return loading || protect_watch_alert(s, now);
+	keep_watch(s, t, now);
+	if (t->verdict == TRIGGER_ASK && context_get()->phase == PHASE_RUNNING)
+		ask(s, t);
+	return true;
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	const struct context *d = context_get();
+	static unsigned first; /* rotates, so that all instances get probes and failovers */
+	svip_ms now = clock_ms();
+	bool alert = false;
+
+	if (!d->set->auto_failover || d->phase >= PHASE_STOPPING)
+		return;
+	first++;
+	for (unsigned k = 0; k < (unsigned)d->core.end; k++) {
+		int s = (int)((first * (PROBES_MAX / 2 - 1) + k) % (unsigned)d->core.end);
+
+		if (d->core.inst[s].used)
+			alert |= evaluate(s, now);
+	}
+	clock_alarm(loop, w, alert ? ALERT_MS : IDLE_MS);
+}
+
+void
+auto_failover_soon(void)
+{
+	if (!ev_is_active(&timer) && !ev_is_pending(&timer))
+		ev_init(&timer, on_timer);
+	clock_alarm(context_get()->loop, &timer, 0);
+}
+
+void
+auto_failover_tick(void)
+{
+	const struct context *d = context_get();
+
+	CORE_EACH(s, &d->core) {
+		struct auto_failover *a = auto_failover_of(s);
+
+		a->paused = permit_paused();
+		a->no_aof = redis_server_volatile(d->redis, s);
+		if (d->set->auto_failover)
+			continue;
+		/* auto-failover is off, perhaps since a reload: clean up. */
+		a->trigger.verdict = TRIGGER_IDLE;
+		a->trigger.kind = TRIGGER_NONE;
+		a->trigger.suspect = a->trigger.down = SVIP_NEVER;
+		unwatch(s);
+		protect_watch_check(s);
+		failover_abandon(s, "auto-failover was turned off");
+		if (!failover_is_remote(s))
+			remote_master_close(s);
+	}
+	if (d->set->auto_failover && !ev_is_active(&timer))
+		auto_failover_soon();
+}
+
+/*
+ * Releases the VIP at once when the local Redis refuses a connection, because a supervisor may
+ * restart Redis from an old snapshot at any moment. Clients are refused anyway. The VIP returns
+ * when restart_check.c has checked the data.
+ */
+void
+auto_failover_refused(int s)
+{
+	const struct context *d = context_get();
+
+	if (!permit_allows(PERMIT_AUTOMATIC) || d->set->expedite_ms == 0 || !context_holds(s))
+		return;
+	events_post(.kind = EV_GONE, .instance = s);
+	log_warning(
+	    "%s: the local Redis refuses connections: releasing the addresses", d->slot[s].name);
+	auto_failover_soon();
+}
+
+void
+auto_failover_report(int s, const char *why)
+{
+	struct auto_failover *a = auto_failover_of(s);
+
+	if (why != NULL && !a->reported && context_get()->set->auto_failover)
+		log_warning("%s: auto-failover: this node cannot serve clients: %s",
+		    context_get()->slot[s].name, why);
+	a->reported = why != NULL;
+}
+
+void
+auto_failover_forget(int s)
+{
+	unwatch(s);
+	repoint_forget(s);
+	remote_master_close(s);
+}

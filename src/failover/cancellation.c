@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Makes a Sentinel abort a failover, and restores its failover-timeout. Must change no other
+ * setting.
+ */
+#include "cancellation.h"
+
+#include <string.h>
+
+#include "handover.h"
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/permit.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "redis/rconn.h"
+#include "redis/sentinel.h"
+
+enum {
+	/* A leader may wait this long for the other replicas to follow the new master. */
+	LEADER_WAIT_MS = 3000,
+	UNRESTORED_MS = 5000,
+	COMPLAIN_MS = 60000,
+	/* If a Sentinel denies SENTINEL SET, the permission is tested again after this long. */
+	DENIED_MS = 600000,
+};
+
+static struct timeout {
+	uint32_t sentinel; /* request_leader_id() */
+	struct request_timeout state;
+} timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
+static svip_ms next_check[SVIP_SENTINELS_MAX];
+
+/*
+ * Finds what is known of Sentinel k's timeout. A change of the configuration may have given that
+ * Sentinel another index. Its entry then moves, or it takes that of a Sentinel which is gone.
+ */
+static struct request_timeout *
+timeout_of(int s, int k)
+{
+	const struct core *c = &context_get()->core;
+	uint32_t id = request_leader_id(c, k);
+	struct timeout found = { .sentinel = id };
+	int at = k;
+
+	if (timeouts[k][s].sentinel == id)
+		return &timeouts[k][s].state;
+	for (int j = SVIP_SENTINELS_MAX - 1; j >= 0; j--) {
+		if (timeouts[j][s].sentinel == id) {
+			found = timeouts[j][s];
+			at = j;
+			break;
+		}
+		if (request_leader(&(struct request){ .leader = timeouts[j][s].sentinel }, c) == -1)
+			at = j;
+	}
+	timeouts[at][s] = timeouts[k][s];
+	timeouts[k][s] = found;
+	return &timeouts[k][s].state;
+}
+
+static int
+set_timeout(int s, int k, const char *value, sentinel_told *told)
+{
+	const struct context *d = context_get();
+	int rc = sentinel_ask(d->sentinels, k, s,
+	    RCONN_WORDS("SENTINEL", "SET", d->slot[s].name, "failover-timeout", value), told, 0);
+
+	sentinel_flush(d->sentinels, k);
+	return rc;
+}
+
+/*
+ * Notes from the reply to SENTINEL SET whether Sentinel k permits that command. The result applies
+ * to all instances.
+ */
+static void
+on_checked(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct context *d = context_get();
+	bool denied = replication_reply_forbidden(reply);
+
+	if (reply == NULL)
+		return;
+	next_check[k] = denied ? clock_ms() + DENIED_MS : SVIP_NEVER;
+	CORE_EACH(i, &d->core)
+		d->slot[i].may_not_cancel = (d->slot[i].may_not_cancel & ~(1u << k)) | denied << k;
+}
+
+static void
+on_cancelled(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	const struct context *d = context_get();
+	struct request *f = &context_get()->slot[s].request;
+	char text[REPLY_TEXT_MAX];
+
+	on_checked(s, k, tag, reply, asked);
+	if (replication_reply_forbidden(reply) && !f->denied)
+		log_error("%s: Sentinel %s does not let svipd cancel the failover: %s",
+		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]),
+		    reply_text(reply, REPLY_ERROR, text));
+	if (reply != NULL)
+		f->denied = replication_reply_forbidden(reply);
+	sentinel_poll(d->sentinels, s);
+}
+
+static void
+on_reset(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct context *d = context_get();
+
+	if (replication_reply_forbidden(reply)) {
+		d->slot[s].request.reset_denied = true;
+		log_warning(
+		    "%s: Sentinel %s denies SENTINEL RESET, so svipd cannot end its failover; give sentinel-user the permission +sentinel|reset",
+		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
+	}
+	sentinel_poll(d->sentinels, s);
+}
+
+/* SENTINEL RESET takes a glob pattern, which must match no other master's name. */
+static bool
+reset(int s, int k)
+{
+	const struct context *d = context_get();
+	char pattern[2 * SVIP_NAME_MAX], *to = pattern;
+	int rc;
+
+	for (const char *from = d->slot[s].name; *from != '\0'; from++) {
+		if (strchr("*?[\\", *from) != NULL)
+			*to++ = '\\';
+		*to++ = *from;
+	}
+	*to = '\0';
+	rc = sentinel_ask(
+	    d->sentinels, k, s, RCONN_WORDS("SENTINEL", "RESET", pattern), on_reset, 0);
+	sentinel_flush(d->sentinels, k);
+	return rc == 0;
+}
+
+bool
+cancellation_send(int s, int k)
+{
+	if (context_get()->slot[s].request.resets)
+		return reset(s, k);
+	if (set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_cancelled) != 0)
+		return false;
+	timeout_of(s, k)->lowered = true;
+	return true;
+}
+
+/*
+ * A leader that waits for a replica blocks handovers. It would also miss a failover back to the old
+ * master (sentinelProcessHelloMessage()), and later demote that. At its timeout, it repoints all
+ * remaining replicas at once (sentinelFailoverDetectEnd()), so none may be waiting for its turn.
+ */
+void
+cancellation_end_wait(int s, int k, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct view *v = &d->core.inst[s].view[k];
+	struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
+	struct request_timeout *t = timeout_of(s, k);
+	static svip_ms next; /* for any master, because each change makes Sentinel sync its file */
+	struct tally named;
+
+	/* The new master's node goes first. */
+	t->wait_end = !ping.reconfiguring ? 0 : t->wait_end ?: now + LEADER_WAIT_MS + (v->me ? 0 : TRIGGER_STAGGER_MS);
+	if (!ping.reconfiguring || ping.queued || now < max_ms(t->wait_end, next) ||
+	    cancellation_lowered(s, k) || !permit_allows(PERMIT_AUTOMATIC) ||
+	    (d->slot[s].may_not_cancel >> k & 1) != 0)
+		return;
+	tally_most(&d->core, s, now, &named);
+	if (named.count < core_majority(&d->core) || svip_host_id(named.master) != v->master ||
+	    set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_checked) != 0)
+		return;
+	next = now + REQUEST_RETRY_MS;
+	t->wait_end = now + TRIGGER_OVERDUE_MS;
+	log_notice("%s: Sentinel %s still waits for a replica after its failover: ending that wait",
+	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
+}
+
+static void
+on_restored(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	sentinel_poll(context_get()->sentinels, s);
+}
+
+/*
+ * Restores Sentinel k's failover-timeout. If this node never saw the original value, it uses
+ * another Sentinel's, or else the default.
+ */
+static void
+restore(int s, int k)
+{
+	const struct context *d = context_get();
+	static struct log_limit limit;
+	const struct request_timeout *t = timeout_of(s, k);
+	int32_t ms = t->usual_ms;
+
+	for (int j = 0; j < d->set->n_sentinels && ms == 0; j++)
+		ms = timeout_of(s, j)->usual_ms;
+	ms = ms ?: REQUEST_DEFAULT_TIMEOUT_MS;
+	if (set_timeout(s, k, text_of("%d", ms), on_restored) != 0 || t->lowered)
+		return;
+	log_seldom_as(t->usual_ms != 0 ? SET_LOG_NOTICE : SET_LOG_WARNING, &limit, COMPLAIN_MS,
+	    "%s: ending a failover has left Sentinel %s with a failover-timeout of %d ms: setting it to %d ms%s",
+	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]), REQUEST_TIMEOUT_MS, ms,
+	    t->usual_ms != 0 ? ""
+	                     : "; its earlier value is not known, so check that this is right");
+}
+
+bool
+cancellation_lowered(int s, int k)
+{
+	return timeout_of(s, k)->since != 0;
+}
+
+bool
+cancellation_restore(int s, int k, svip_ms now)
+{
+	struct context *d = context_get();
+	const struct request *f = &context_get()->slot[s].request;
+	const struct view *v = &d->core.inst[s].view[k];
+	struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
+	struct request_timeout *t = timeout_of(s, k);
+	bool cancelling = f->state == REQUEST_OPEN && request_leader(f, &d->core) == k;
+	bool stuck;
+
+	if (request_timeout_next(t, v, &ping, cancelling, now))
+		restore(s, k);
+	stuck = t->free != 0 && now - t->free > UNRESTORED_MS;
+	if (stuck != (d->slot[s].unrestored >> k & 1))
+		d->slot[s].unrestored ^= 1u << k;
+	return t->since != 0 && !stuck && core_fresh(&d->core, &d->core.inst[s], v, now);
+}
+
+/*
+ * Tests the permission for SENTINEL SET with an invalid value. That changes nothing, and the error
+ * shows whether the command or only the value was rejected.
+ */
+void
+cancellation_tick(void)
+{
+	const struct context *d = context_get();
+	int s = core_after(&d->core, -1);
+	svip_ms now = clock_ms();
+
+	if (s == -1 || !permit_allows(PERMIT_REQUESTED) || d->set->n_nodes == 1 ||
+	    !(d->set->auto_failover || d->set->handover_on_stop || d->set->expedite_ms > 0))
+		return;
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		if (!sentinel_connected(d->sentinels, k))
+			next_check[k] = 0;
+		else if (now >= next_check[k] &&
+		         set_timeout(s, k, "permission-check", on_checked) == 0)
+			next_check[k] = now + REQUEST_LOST_MS;
+	}
+}
+
+void
+cancellation_recheck(void)
+{
+	memset(next_check, 0, sizeof(next_check));
+}
+
+bool
+cancellation_idle(void)
+{
+	const struct context *d = context_get();
+
+	CORE_EACH(s, &d->core) {
+		for (int k = 0; k < d->set->n_sentinels; k++) {
+			const struct request_timeout *t = timeout_of(s, k);
+
+			if (t->lowered && sentinel_connected(d->sentinels, k) &&
+			    clock_ms() - d->slot[s].request.cancelled < REQUEST_SEEN_MS &&
+			    !d->slot[s].request.denied)
+				return false;
+		}
+	}
+	return true;
+}
+
+void
+cancellation_renumber(int s)
+{
+	context_get()->slot[s].may_not_cancel = context_get()->slot[s].unrestored = 0;
+	cancellation_recheck();
+}
+
+void
+cancellation_forget(int s)
+{
+	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
+		if (timeouts[k][s].sentinel != 0)
+			timeouts[k][s] = (struct timeout){ 0 };
+	}
+}

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Carries out what failover/expedite.c decides. Must not request a failover while another is under
+ * way: that would move the master twice.
+ */
+#include "expedite_failover.h"
+
+#include "cluster/tracker.h"
+#include "expedite.h"
+#include "failover_facts.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/permit.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "redis/sentinel.h"
+#include "request_watch.h"
+
+static struct expedite expedite[SVIP_INSTANCES_MAX];
+static ev_timer timer;
+
+static void
+on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	const char *name = context_get()->slot[s].name;
+	enum replication_verdict verdict = replication_reply_verdict(reply);
+	char text[REPLY_TEXT_MAX];
+
+	if (reply != NULL || asked == SVIP_NEVER)
+		request_watch_replied(s, verdict == REPLICATION_YES);
+	if (!expedite_answer(
+	        &expedite[s], sentinel, verdict, reply == NULL, asked != SVIP_NEVER, clock_ms()))
+		return;
+	if (reply == NULL || verdict == REPLICATION_IN_PROGRESS || verdict == REPLICATION_YES)
+		log_info("%s: Sentinel fails over%s", name,
+		    verdict == REPLICATION_IN_PROGRESS ? " already" : "");
+	else
+		log_warning("%s: Sentinel does not fail over: %s; %s", name,
+		    reply_text(reply, REPLY_FINE, text),
+		    expedite[s].asking ? "it is asked again"
+		                       : "its own down-after-milliseconds decides");
+}
+
+static void
+ask(int s)
+{
+	const struct context *d = context_get();
+	struct expedite *e = &expedite[s];
+	bool may[SVIP_SENTINELS_MAX];
+	svip_ms now = clock_ms();
+	bool barred = request_bars_another(&d->slot[s].request, now);
+	int k;
+
+	e->asking &= !d->core.inst[s].role_master;
+	for (k = 0; k < d->set->n_sentinels; k++)
+		may[k] = !barred && failover_facts_names_me(s, k, e->epoch, now);
+	k = expedite_ask(e, may, d->set->n_sentinels, now);
+	failover_progress_expedited(s, e->asking);
+	if (k < 0)
+		return;
+	request_watch_begin(s,
+	    &(struct failover_request){ .sentinel = k, .epoch = e->epoch, .choices = UINT64_MAX });
+	if (sentinel_command(d->sentinels, k, s, "FAILOVER", on_reply) == 0) {
+		log_notice("%s: Sentinel %s is asked to fail over at once", d->slot[s].name,
+		    svip_host_shown(&d->set->sentinel[k]));
+		return;
+	}
+	request_watch_replied(s, false);
+	expedite_answer(e, k, REPLICATION_NO, true, false, now); /* the next tick asks another */
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	CORE_EACH(s, &context_get()->core) {
+		if (!expedite[s].asking) {
+			failover_progress_expedited(s, false);
+			continue;
+		}
+		ask(s);
+		clock_alarm_unless_set(loop, w, HANDOVER_LOOK_MS);
+	}
+}
+
+void
+expedite_failover_refused(int s, bool refused)
+{
+	const struct context *d = context_get();
+	const struct handover *h = d->slot[s].handover;
+	svip_ms now = clock_ms();
+
+	/*
+	 * Do nothing with auto-failover: expedite-failover then only sets the delay of the trigger
+	 * redis-down.
+	 */
+	if (!permit_allows(PERMIT_EXPEDITE) ||
+	    !expedite_tried(&expedite[s], refused, d->set->expedite_ms, now) || !context_holds(s))
+		return;
+	if (failover_progress_elected(s) ||
+	    (h != NULL && !handover_ended(h) && handover_requested(h)) ||
+	    !expedite_begin(&expedite[s], d->core.inst[s].hold_epoch, now))
+		return;
+	events_post(.kind = EV_GONE, .instance = s);
+	log_warning(
+	    "%s: the local Redis has refused connections for %lld ms: releasing the addresses",
+	    d->slot[s].name, (long long)(now - expedite[s].since));
+	ask(s);
+	if (!ev_is_active(&timer) && !ev_is_pending(&timer))
+		ev_init(&timer, on_timer);
+	clock_alarm(d->loop, &timer, HANDOVER_LOOK_MS);
+}
+
+void
+expedite_failover_forget(int s)
+{
+	expedite[s] = (struct expedite){ 0 };
+}

@@ -1,0 +1,565 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Carries out a handover's actions, passes the answers on to it, and logs its steps. The steps are
+ * decided in failover/handover.h. This file decides only when this node withholds its consent to
+ * another node's acquiring the VIP, and when a new handover adopts or replaces a running one.
+ */
+#include "failover.h"
+
+#include <ev.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/survey.h"
+#include "cluster/tracker.h"
+#include "expedite_failover.h"
+#include "failover_facts.h"
+#include "failover_pace.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/host_names.h"
+#include "node/movers.h"
+#include "node/notify.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "priority/steering.h"
+#include "protect/pause.h"
+#include "redis/probe.h"
+#include "redis/redis_server.h"
+#include "redis/sentinel.h"
+#include "remote_master.h"
+#include "request_watch.h"
+
+enum {
+	PROBE_MS = 1000,
+	PROBE_RETRY_MS = 200,
+	/* While auto-failover keeps failing, one attempt is logged per this interval. */
+	REPEAT_MS = 10000,
+};
+
+/* One instance's handover, with the state needed for its I/O. Allocated on first use. */
+struct failover {
+	struct handover handover;
+	struct failover_subject subject;
+	const struct failover_owner *owner;
+	int logged;                 /* number of the handover's lines already logged */
+	bool repeated;              /* the previous attempt has failed for the same fault */
+	bool surveying;             /* survey_begin() has succeeded for this handover */
+	struct svip_host successor; /* the new master, as Sentinel reports it */
+	struct probe probe;         /* connection to the new master */
+	bool probing;
+	/* The run id of the replica for which replica-priority 1 is being requested, or 0. */
+	uint64_t steered;
+	struct log_limit limit;
+};
+
+static struct failover *failover[SVIP_INSTANCES_MAX]; /* by instance; NULL: nothing yet */
+static struct ev_timer look;
+
+static void go_on(int);
+
+static struct failover *
+failover_of(int s)
+{
+	if (failover[s] == NULL) {
+		failover[s] = calloc(1, sizeof(*failover[s]));
+		if (failover[s] == NULL)
+			return NULL;
+		failover[s]->handover.step = HANDOVER_DONE;
+		context_get()->slot[s].handover = &failover[s]->handover;
+	}
+	return failover[s];
+}
+
+static bool
+runs(int s)
+{
+	return failover[s] != NULL && !handover_ended(&failover[s]->handover);
+}
+
+static bool
+is_active(int s)
+{
+	return failover[s] != NULL && handover_active(&failover[s]->handover);
+}
+
+static bool
+is_automatic(int s)
+{
+	return failover[s]->subject.cause.kind != TRIGGER_NONE;
+}
+
+bool
+failover_is_remote(int s)
+{
+	return is_active(s) && failover[s]->subject.remote;
+}
+
+bool
+failover_busy(int s, const struct trigger *t)
+{
+	return failover_progress(s, t->epoch, t->hung) != FAILOVER_NONE ||
+	       (is_active(s) && failover[s]->handover.epoch == t->epoch);
+}
+
+bool
+failover_pauses(int s)
+{
+	return failover[s] != NULL && !failover[s]->subject.remote &&
+	       failover[s]->handover.pause.on;
+}
+
+bool
+failover_runs(void)
+{
+	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
+		if (runs(s))
+			return true;
+	}
+	return false;
+}
+
+/* ---- answers ---- */
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (failover[s] == NULL)
+		return;
+	handover_info(&failover[s]->handover, info, clock_ms(), fault, text);
+	go_on(s);
+}
+
+static void
+on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct failover *f = failover[s];
+	char text[REPLY_TEXT_MAX];
+	struct handover_reply r = { reply == NULL, asked != SVIP_NEVER,
+		replication_reply_verdict(reply), reply_text(reply, REPLY_FINE, text) };
+
+	if (f == NULL)
+		return;
+	if ((!r.lost || !r.sent) && sentinel == f->handover.request.sentinel)
+		request_watch_replied(s, !r.lost && r.verdict == REPLICATION_YES);
+	if (is_automatic(s) && handover_requested(&f->handover) &&
+	    (r.lost ? r.sent : r.verdict == REPLICATION_YES))
+		f->owner->requested(s, f->subject.cause.kind, f->subject.cause.epoch);
+	handover_replied(&f->handover, sentinel, &r);
+	go_on(s);
+}
+
+static void
+on_successor(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_info info;
+	struct failover *f = ((struct probe *)ctx)->ctx;
+
+	if (replication_reply_info(reply, &info) == REPLY_FINE)
+		handover_probed(&f->handover, &info);
+}
+
+bool
+failover_writes(int s, bool wait, const char *text)
+{
+	if (!is_active(s))
+		return false;
+	/*
+	 * Only the first confirmation goes into the history; later ones answer renewals of the
+	 * pause.
+	 */
+	if (wait && !failover[s]->subject.remote && failover[s]->handover.step == HANDOVER_PAUSING)
+		notify_step(s, STEP_WRITES_WAIT, NULL);
+	handover_writes(&failover[s]->handover, wait, text);
+	go_on(s);
+	return true;
+}
+
+void
+failover_demoted(int s)
+{
+	if (failover[s] == NULL)
+		return;
+	handover_demoted(&failover[s]->handover);
+	go_on(s);
+}
+
+void
+failover_news(int s, int sentinel, enum sentinel_news news, bool me)
+{
+	failover_progress_news(s, sentinel, news, me);
+	request_watch_news(s, sentinel, news);
+	if (failover[s] != NULL)
+		handover_news(&failover[s]->handover, sentinel, news);
+}
+
+/* ---- actions ---- */
+
+static void
+probe_successor(int s, struct failover *f)
+{
+	static const struct probe_owner owner = { .limit_ms = PROBE_MS,
+		.retry_ms = PROBE_RETRY_MS };
+	const struct context *d = context_get();
+	struct svip_host host = f->successor;
+
+	f->probing &= !handover_ended(&f->handover);
+	f->probe.ctx = f;
+	if (!f->probing)
+		probe_close(&f->probe);
+	else if (probe_idle(&f->probe))
+		rconn_ask(f->probe.conn, RCONN_WORDS("INFO", "replication"), on_successor, 0);
+	else if (host_names_resolve(&host))
+		(void)probe_open_host(
+		    &f->probe, d->loop, &owner, set_redis_auth(d->set, d->slot[s].conf), &host);
+}
+
+static void
+tend_survey(int s, bool anew)
+{
+	struct failover *f = failover[s];
+	bool may_begin = f->handover.step >= HANDOVER_PAUSING || failover_pace_has_room();
+
+	if (!handover_surveys(&f->handover)) {
+		survey_end(s, SURVEY_FAILOVER);
+		f->surveying = false;
+	} else if (f->surveying ? anew : may_begin) {
+		f->surveying = survey_begin(s, SURVEY_FAILOVER, go_on);
+	}
+	failover_pace_note(s, &f->handover, f->surveying);
+}
+
+/*
+ * Requests replica-priority 1 for the replica that the handover wants promoted, and withdraws the
+ * request once the master has moved or the handover has ended.
+ */
+static void
+steer(int s)
+{
+	struct failover *f = failover[s];
+	const struct handover *h = &f->handover;
+	uint64_t run_id = handover_ended(h) || h->moved != 0 ? 0 : h->steered;
+
+	if (run_id != f->steered)
+		steering_request(s, h->epoch, run_id);
+	f->steered = run_id;
+}
+
+static void
+command_master(int s, unsigned actions, bool may_demote)
+{
+	struct failover *f = failover[s];
+	struct handover *h = &f->handover;
+	struct redis_server *redis = f->subject.remote ? remote_master(s) : context_get()->redis;
+
+	if (!f->subject.remote) {
+		if ((actions & HANDOVER_PAUSE) != 0)
+			(void)pause_for(s, PAUSE_HANDOVER, h->pause.ms);
+		if ((actions & HANDOVER_RESUME) != 0)
+			pause_end(s, PAUSE_HANDOVER);
+		else if (!h->pause.on)
+			pause_let_expire(s, PAUSE_HANDOVER);
+	} else if (redis != NULL) {
+		if ((actions & HANDOVER_PAUSE) != 0)
+			pause_remote(redis, s, h->pause.ms);
+		if ((actions & HANDOVER_RESUME) != 0)
+			pause_remote_end(redis, s, h->moved != 0 && !may_demote);
+	}
+	if ((actions & HANDOVER_ASK_INFO) != 0 &&
+	    (redis == NULL ||
+	        redis_server_info(redis, s,
+	            h->step < HANDOVER_PAUSING ? INFO_CONFIG : INFO_REPLICATION, on_info) != 0))
+		handover_info(h, NULL, clock_ms(), REPLY_NO_CONNECTION, "");
+	if ((actions & HANDOVER_DEMOTE) != 0 &&
+	    (redis == NULL || !may_demote || redis_server_demote(redis, s, &f->successor) != 0))
+		handover_demoted(h);
+}
+
+static void
+request(int s, struct handover *h)
+{
+	const struct handover_request *r = &h->request;
+
+	request_watch_begin(s,
+	    &(struct failover_request){ r->sentinel, h->epoch, r->choices, r->beside, r->chosen });
+	if (sentinel_command(context_get()->sentinels, r->sentinel, s, "FAILOVER", on_reply) == 0)
+		return;
+	request_watch_replied(s, false);
+	handover_replied(h, r->sentinel, &(struct handover_reply){ .lost = true });
+}
+
+static void
+carry_out(int s, unsigned actions, bool may_demote)
+{
+	struct failover *f = failover[s];
+	struct handover *h = &f->handover;
+
+	command_master(s, actions, may_demote);
+	for (int i = 0; (actions & HANDOVER_PAUSE_REPLICAS) != 0 && i < h->n_choices; i++)
+		survey_pause(s, &h->choice[i], HANDOVER_REPLICA_PAUSE_MS);
+	if ((actions & HANDOVER_FAIL_OVER) != 0)
+		request(s, h);
+	steer(s);
+	tend_survey(s, (actions & HANDOVER_SURVEY) != 0);
+	f->probing |= (actions & HANDOVER_PROBE) != 0;
+	probe_successor(s, f);
+}
+
+/*
+ * Returns true if a line of the handover's progress should be logged. While auto-failover keeps
+ * retrying, the early steps are left out and the failures are rate-limited.
+ */
+static bool
+is_news(int s, const struct handover_line *l)
+{
+	struct failover *f = failover[s];
+
+	if (!f->repeated || f->handover.pause.since != 0 || handover_requested(&f->handover))
+		return true;
+	return l->step == HANDOVER_FAILED ? log_allowed(&f->limit, REPEAT_MS)
+	                                  : l->step > HANDOVER_WAITING;
+}
+
+static void
+log_lines(int s)
+{
+	struct failover *f = failover[s];
+	const struct handover *h = &f->handover;
+	const char *name = context_get()->slot[s].name;
+
+	for (; f->logged < h->n_entered; f->logged++) {
+		const struct handover_line *l = &h->line[h->n_lines - (h->n_entered - f->logged)];
+
+		if (is_news(s, l))
+			log_at(l->step == HANDOVER_FAILED || h->opt.force ? SET_LOG_WARNING
+			                                                  : SET_LOG_NOTICE,
+			    "%s: %s: %s after %lld ms: %s", name,
+			    is_automatic(s) ? "auto-failover" : "handover",
+			    handover_step_word(l->step), (long long)l->after_ms, l->text);
+		if (l->step == HANDOVER_FAILED && !is_automatic(s))
+			log_warning("%s: next: %s", name, h->next);
+		else if (l->step == HANDOVER_FAILED && h->moved == 0)
+			f->owner->failed(s, l->text, h->pause.since != 0);
+	}
+}
+
+/* Returns true if a peer asks for the VIP because Sentinel has promoted its Redis (take-at). */
+static bool
+peer_is_promoted(int s)
+{
+	const struct core *c = &context_get()->core;
+
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		const struct peer_instance *pi = &c->inst[s].peer[p];
+
+		if (pi->known && pi->want_id != 0 && !pi->want_keep &&
+		    core_peer_state(c, p, clock_ms()) == PEER_ALIVE)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Tells the core not to consent to another node's acquiring the VIP while this node's own handover
+ * can still complete. Otherwise that node could acquire the VIP early, and would lose its writes if
+ * Sentinel abandoned the promotion. An abandoned replica may not know of that, and goes on asking
+ * for up to three leases.
+ */
+static void
+withhold_consent(int s)
+{
+	const struct handover *h = &failover[s]->handover;
+	bool was = context_get()->core.inst[s].handover;
+	bool moving =
+	    was && (peer_is_promoted(s) || (failover_progress(s, h->epoch, 0) != FAILOVER_NONE &&
+	                                       failover_facts_is_master(s)));
+	bool is = h->moved != 0 ? was && !handover_ended(h) : h->pause.on || moving;
+
+	if (is != was)
+		events_post(.kind = EV_HANDOVER, .instance = s, .yes = is);
+}
+
+static const struct survey *
+read_survey(int s)
+{
+	struct handover *h = &failover[s]->handover;
+	struct survey *survey = survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL);
+
+	if (survey != NULL && h->opt.demoted && h->info.upstream.port != 0)
+		survey->resolving |= !host_names_resolve(&h->info.upstream);
+	return survey;
+}
+
+/* Advances the instance's handover with fresh facts. Acts before logging, which may be slow. */
+static void
+go_on(int s)
+{
+	struct failover *f = failover[s];
+	struct handover *h = &f->handover;
+	struct handover_facts facts;
+	const char *withdrawn;
+
+	if (runs(s) && is_automatic(s) && h->n_lines > 0 && h->step < HANDOVER_ASKED &&
+	    (withdrawn = f->owner->withdrawn(s)) != NULL)
+		failover_abandon(s, withdrawn);
+	if (!handover_active(h)) {
+		withhold_consent(s);
+		return;
+	}
+	failover_facts(s, &f->subject, h, &facts);
+	if (f->subject.orphan) {
+		struct svip_host host = f->subject.host;
+
+		facts.master.connecting =
+		    !host_names_resolve(&host) || !remote_master_open(s, &host);
+	}
+	if (f->subject.remote)
+		remote_master_facts(s, &facts.master);
+	facts.crowded = !failover_pace_allows();
+	facts.survey = f->surveying ? read_survey(s) : NULL;
+	f->surveying = facts.survey != NULL;
+	if (facts.successor.epoch != 0) {
+		f->successor = facts.successor.host;
+		(void)host_names_resolve(&facts.successor.host);
+	}
+	carry_out(s, handover_next(h, &facts, clock_ms()), facts.master.may_demote);
+	withhold_consent(s);
+	log_lines(s);
+}
+
+/* ---- starting and ending ---- */
+
+static void
+on_look(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	bool busy = false;
+
+	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
+		if (failover[s] == NULL || !context_get()->core.inst[s].used)
+			continue;
+		go_on(s);
+		busy = busy || is_active(s) || context_get()->core.inst[s].handover;
+	}
+	if (!busy)
+		ev_timer_stop(loop, w);
+}
+
+static void
+begin(int s, const struct handover_options *opt)
+{
+	static const double every = HANDOVER_LOOK_MS / 1000.0;
+	struct failover *f = failover[s];
+
+	f->logged = 0;
+	f->probing = false;
+	if (!opt->dead)
+		movers_request(s);
+	handover_begin(&f->handover, opt, clock_ms());
+	go_on(s);
+	if (ev_is_active(&look))
+		return;
+	ev_timer_init(&look, on_look, every, every);
+	ev_timer_start(context_get()->loop, &look);
+}
+
+bool
+failover_hand_over(int s, const struct handover_options *opt)
+{
+	struct failover *f = failover_of(s);
+	struct handover_options options = *opt;
+
+	/*
+	 * If svipd is stopping, convert the running handover to HANDOVER_STOPPING, so that it is
+	 * retried if it fails.
+	 */
+	if (runs(s) && opt->kind == HANDOVER_STOPPING && !f->subject.remote &&
+	    !f->handover.opt.dead) {
+		f->subject.cause.kind = TRIGGER_NONE;
+		f->repeated = false;
+		f->handover.opt.kind = opt->kind;
+		f->handover.opt.limit_ms = opt->limit_ms;
+	}
+	/*
+	 * A forced handover cancels an automatic failover that has not yet paused writes or asked
+	 * Sentinel.
+	 */
+	if (runs(s) && opt->force && f->handover.step < HANDOVER_PAUSING)
+		failover_abandon(s, "a handover was forced");
+	if (f == NULL || runs(s) || (f->handover.pause.on && f->handover.moved == 0))
+		return false;
+	f->subject = failover_facts_subject(s, opt->force);
+	options.dead = f->subject.remote && !f->subject.orphan;
+	/* A svipd that is gone cannot yield, so the new holder has to wait for a whole lease. */
+	if (f->subject.orphan)
+		options.limit_ms += context_get()->set->lease_ms;
+	f->repeated = false;
+	if (!failover_runs())
+		host_names_forget();
+	/* Test again which commands Redis permits: its ACL may have changed. */
+	redis_server_try(context_get()->redis, s);
+	begin(s, &options);
+	return true;
+}
+
+static void
+cancel(int s, const char *why)
+{
+	if (!is_active(s))
+		return;
+	carry_out(s, handover_cancel(&failover[s]->handover, why, clock_ms()), false);
+	log_lines(s);
+}
+
+bool
+failover_automatic(int s, const struct trigger *t, const struct failover_owner *owner)
+{
+	const struct context *d = context_get();
+	struct failover *f = failover_of(s);
+
+	if (f == NULL)
+		return false;
+	cancel(s, "the new master does not serve clients either");
+	f->subject = (struct failover_subject){ .cause = *t,
+		.host = d->core.master[t->sentinel][s],
+		.remote = t->node != d->core.conf.self };
+	f->owner = owner;
+	f->repeated = d->slot[s].trouble->auto_error[0] != '\0';
+	if (!f->repeated)
+		log_warning("%s: auto-failover: replacing the master %s: trigger=%s: %s",
+		    d->slot[s].name, svip_host_shown(&f->subject.host), trigger_word(t->kind),
+		    trigger_evidence(t->kind));
+	begin(s, &(struct handover_options){ .kind = HANDOVER_AUTO,
+	             .limit_ms = HANDOVER_LIMIT_MS,
+	             .dead = !trigger_master_lives(t->kind),
+	             .demoted = t->kind == TRIGGER_REDIS_REPLICA,
+	             .disk_full = t->kind == TRIGGER_CANNOT_WRITE });
+	return true;
+}
+
+void
+failover_abandon(int s, const char *why)
+{
+	if (runs(s) && is_automatic(s) && failover[s]->handover.step < HANDOVER_ASKED)
+		cancel(s, why);
+}
+
+void
+failover_cancel(void)
+{
+	for (int s = 0; s < SVIP_INSTANCES_MAX; s++)
+		cancel(s, "svipd stops");
+}
+
+void
+failover_forget(int s)
+{
+	cancel(s, "the instance was removed from the configuration");
+	free(failover[s]);
+	failover[s] = NULL;
+	context_get()->slot[s].handover = NULL;
+	survey_forget(s);
+	failover_progress_forget(s);
+	request_watch_forget(s);
+	expedite_failover_forget(s);
+}

@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Reads a handover's facts. Must not change or send anything. */
+#include "failover_facts.h"
+
+#include <string.h>
+
+#include "cluster/address.h"
+#include "cluster/tracker.h"
+#include "ipc/orphan.h"
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "node/movers.h"
+#include "node/permit.h"
+#include "os/clock.h"
+#include "priority/max_loss_watch.h"
+#include "redis/redis_server.h"
+#include "redis/sentinel.h"
+#include "util/text.h"
+#include "vip/vip.h"
+
+/* One more attempt, and the time until Sentinel is sure to see a new priority. */
+enum { STEERING_MS = 1500 };
+
+/*
+ * Returns true if Sentinel k can be asked to fail over: it is connected, and its failover-timeout
+ * is not still lowered from a cancellation, which would make it abort halfway. A leader that waits
+ * for a replica refuses any request, and must remain visible as an obstacle to handovers.
+ */
+static bool
+is_ready(int s, int k)
+{
+	const struct sentinels *all = context_get()->sentinels;
+	struct sentinel_ping ping = sentinel_master_ping(all, k, s);
+
+	return sentinel_connected(all, k) &&
+	       (ping.timeout_ms != REQUEST_TIMEOUT_MS || ping.reconfiguring);
+}
+
+bool
+failover_facts_names_me(int s, int k, uint64_t epoch, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct view *v = &d->core.inst[s].view[k];
+
+	return is_ready(s, k) && v->valid && v->me && v->epoch == epoch &&
+	       v->asked > now - d->core.conf.terms.lease_ms;
+}
+
+static bool
+is_confirmed(int s)
+{
+	const struct core *c = &context_get()->core;
+
+	return core_confirmations(c, s, clock_ms(), &(uint64_t){ 0 }) >= core_majority(c) &&
+	       permit_allows(PERMIT_REQUESTED);
+}
+
+bool
+failover_facts_is_master(int s)
+{
+	return context_holds(s) || is_confirmed(s);
+}
+
+struct failover_subject
+failover_facts_subject(int s, bool force)
+{
+	const struct context *d = context_get();
+	const struct core *c = &d->core;
+	struct max_loss_master m = max_loss_watch_master(s);
+	bool other = permit_allows(PERMIT_REQUESTED) && !is_confirmed(s);
+	bool dead = other && force && m.down;
+	bool orphan = other && !dead && orphan_is_master(c, d->set, &d->slot[s], s, clock_ms());
+
+	/*
+	 * Mark Sentinel's own failover as overdue, so that a forced handover does not wait for it.
+	 */
+	return (struct failover_subject){ .cause = { .epoch = m.epoch,
+		                              .master = c->inst[s].view[m.sentinel].master,
+		                              .alive = m.alive,
+		                              .due = dead ? SVIP_LONG_AGO : SVIP_NEVER },
+		.host = c->master[m.sentinel][s],
+		.remote = (dead || orphan) && !m.local,
+		.orphan = orphan };
+}
+
+/* ---- the master ---- */
+
+static void
+read_local_redis(int s, struct handover_master *m)
+{
+	const struct context *d = context_get();
+
+	m->holds = context_holds(s);
+	m->trouble = redis_server_trouble(d->redis, s);
+	m->is_master = d->core.inst[s].role_master;
+	m->gone = d->slot[s].redis_refused;
+	m->may_demote = d->slot[s].trouble->demote_error[0] == '\0';
+}
+
+/* Reads what a replica needs to replace the master. `alive` is that master's last sign of life. */
+static void
+read_data(int s, svip_ms alive, svip_ms now, struct handover_master *m)
+{
+	const struct slot *slot = &context_get()->slot[s];
+	const struct auto_failover *a = &slot->auto_failover;
+	const struct timeline_sample *last = timeline_last(&a->timeline);
+
+	if (last != NULL && a->timeline.epoch == m->epoch)
+		alive = max_ms(alive, last->at);
+	m->end = (struct dataset_end){ timeline_within(&a->timeline, m->epoch, SVIP_LONG_AGO, 0),
+		timeline_keys(&a->timeline), now - (last != NULL ? last->at : alive) };
+	/* That position is from before all of this master's writes. So a master that is loading
+	 * them is worth waiting for. */
+	if (a->promoted.epoch == m->epoch && a->promoted.at >= alive - TIMELINE_LAG_MS &&
+	    !slot->redis_loading)
+		m->promoted = a->promoted.position;
+	m->released = max_loss_watch_released(s) && trigger_overdue(&a->trigger, now);
+	if (m->restart != NULL) {
+		m->needed = m->restart->needed;
+		return;
+	}
+	m->needed = timeline_needed(&a->timeline, m->epoch, alive);
+	m->tolerated = max_loss_needed(&a->timeline, m->epoch, alive, max_loss_watch_limit(s));
+}
+
+/* Returns true if the Sentinel runs on the master's host. Either may be known by name. */
+static bool
+is_beside_master(const struct failover_subject *subject, struct svip_host sentinel)
+{
+	struct svip_host master = subject->host;
+	struct svip_addr addr;
+
+	(void)host_names_resolve(&sentinel);
+	if (!subject->remote)
+		return svip_host_addr(&sentinel, &addr) && vip_local_on(&addr) != 0;
+	(void)host_names_resolve(&master);
+	return strcmp(sentinel.name, master.name) == 0;
+}
+
+/* Reads the facts about the master in subject->cause, whoever wants it replaced. */
+static void
+read_master(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	const struct auto_failover *a = &d->slot[s].auto_failover;
+	const struct trigger *t = &subject->cause;
+	struct handover_master *m = &f->master;
+	int soon = 0;
+
+	m->epoch = m->holds && t->kind == TRIGGER_NONE ? d->core.inst[s].hold_epoch : t->epoch;
+	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&a->trigger, now);
+	/* A Redis that listens again is loading, even if it is too busy to say so. */
+	m->loading = m->may_return && !subject->remote && !d->slot[s].redis_refused;
+	m->aof = !redis_server_volatile(d->redis, s);
+	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS &&
+	              (subject->remote || redis_server_persists(d->redis, s));
+	if (a->restarted && !subject->remote)
+		m->restart = &a->restart;
+	read_data(s, t->alive, now, m);
+	for (int k = 0; k < f->n_sentinels; k++) {
+		const struct view *v = &d->core.inst[s].view[k];
+		/* Only auto-failover polls faster, so a handover accepts any fresh view. */
+		bool names = core_fresh(&d->core, &d->core.inst[s], v, now) &&
+		             (t->kind == TRIGGER_NONE || now - v->asked <= TRIGGER_RECENT_MS) &&
+		             v->epoch == m->epoch &&
+		             (subject->remote ? v->master == t->master : v->me) &&
+		             (!v->down || trigger_overdue(t, now));
+		struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
+
+		m->confirmations += names;
+		soon += names && ping.waiting_ms > 0 &&
+		        ping.waiting_ms + TRIGGER_MARGIN_MS + STEERING_MS > ping.down_after_ms;
+		f->usable[k] = names && is_ready(s, k) && (t->hung >> k & 1) == 0;
+		f->local[k] = is_beside_master(subject, f->sentinel[k]);
+	}
+	m->named = m->confirmations >= f->majority && permit_allows(PERMIT_REQUESTED);
+	f->sentinel_soon = 2 * soon > m->confirmations && !trigger_overdue(t, now);
+}
+
+static bool
+follows_itself(int s, const struct svip_host *upstream)
+{
+	const struct set_instance *conf = context_get()->slot[s].conf;
+	struct svip_addr addr;
+	const char *why;
+
+	if (upstream->port != conf->redis.port || !svip_host_addr(upstream, &addr))
+		return false;
+	return svip_addr_loopback(&addr) || redis_is_own(s, upstream, &why) ||
+	       svip_addr_find(&addr, conf->address, conf->n_addresses) != -1;
+}
+
+/* ---- the last request ---- */
+
+static void
+read_request(int s, const struct handover *h, svip_ms now, struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	const struct request *r = &d->slot[s].request;
+	int leader;
+
+	f->pending = request_bars_another(r, now);
+	if (r->state == REQUEST_NONE || r->superseded || request_pending(r, now))
+		return;
+	leader = request_leader(r, &d->core);
+	if (leader != -1 && r->begun && r->epoch == f->master.epoch)
+		f->aborted[leader] = true;
+	if (!r->own || !handover_requested(h))
+		return;
+	if (r->state != REQUEST_ENDED)
+		f->given_up = text_of("%s no longer answers", h->request.name);
+	else if (r->fault != REQUEST_FINE)
+		f->given_up =
+		    text_of("the failover was cancelled: %s", request_fault_text(r->fault));
+	else
+		f->given_up = "Sentinel has aborted the failover";
+}
+
+/* ---- the other nodes ---- */
+
+static void
+read_successor(
+    int s, const struct failover_subject *subject, svip_ms now, struct handover_successor *to)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	int holder = core_holder(&d->core, s, now), self = d->core.conf.self;
+	struct tally named;
+
+	tally_most(&d->core, s, now, &named);
+	if (named.up >= core_majority(&d->core) &&
+	    (subject->remote ? !svip_host_same(named.master, &subject->host) : !named.me)) {
+		to->epoch = named.epoch;
+		to->host = *named.master;
+	}
+	to->holds = holder != -1 && (holder != self || subject->remote);
+	if (!to->holds)
+		return;
+	to->hold_epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
+	svip_addr_text(&d->set->node[holder], false, to->node);
+	to->unattached = movers_unattached(s, holder, to->hold_epoch);
+}
+
+static void
+read_peers(svip_ms now, struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	bool company = false;
+
+	f->takes_early = d->set->take_at_promotion;
+	for (int p = 0; p < f->n_nodes; p++) {
+		if (p == d->core.conf.self)
+			continue;
+		f->alone |= d->core.peer[p].leaving;
+		company |=
+		    !d->core.peer[p].leaving && core_peer_state(&d->core, p, now) != PEER_SILENT;
+		f->takes_early &= core_peer_two_way(&d->core, p, now) && !d->core.peer[p].leaving;
+	}
+	f->alone &= !company;
+}
+
+void
+failover_facts(int s, const struct failover_subject *subject, const struct handover *h,
+    struct handover_facts *f)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	const struct max_loss_master seen = max_loss_watch_master(s);
+	svip_ms now = clock_ms();
+
+	*f = (struct handover_facts){ .majority = core_majority(&d->core),
+		.n_sentinels = d->set->n_sentinels,
+		.n_nodes = d->core.conf.n_nodes,
+		.sentinel = d->set->sentinel,
+		.movers_checking = movers_requested(s),
+		.auto_failover = d->set->auto_failover,
+		.hold_ms = d->set->lease_ms + d->core.conf.terms.guard.own_ms,
+		.attach_ms = d->set->mover_timeout_ms };
+	f->master.state = text_of("%s, %s", core_state_word(in->state),
+	    d->core.conf.observe ? "observe is on" : core_reason_word(in->reason));
+	f->master.unanswered = seen.down;
+	f->master.link_limit_ms = seen.link_limit_ms;
+	if (!subject->remote)
+		read_local_redis(s, &f->master);
+	read_master(s, subject, now, f);
+	f->master.follows_itself = h->opt.demoted && follows_itself(s, &h->info.upstream);
+	f->failover = failover_progress(s, h->n_lines == 0 ? f->master.epoch : h->epoch,
+	    subject->cause.kind != TRIGGER_NONE ? subject->cause.hung : 0);
+	read_request(s, h, now, f);
+	read_successor(s, subject, now, &f->successor);
+	read_peers(now, f);
+}

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Measures the Sentinels' response times with PING, for failover/pace.h. Must send nothing unless
+ * many failovers run at once.
+ */
+#include "failover_pace.h"
+
+#include <ev.h>
+
+#include "node/context.h"
+#include "os/clock.h"
+#include "pace.h"
+#include "redis/rconn.h"
+#include "redis/sentinel.h"
+
+enum {
+	TICK_MS = 10,
+	/* The measurement ends when few failovers have been running for this long. */
+	IDLE_MS = 1000,
+	CHECKING_MAX = 24, /* as many as can have a survey */
+};
+
+enum stage {
+	STAGE_NONE, /* also after Sentinel has moved the master, while the VIP has yet to follow */
+	STAGE_CHECKING,
+	STAGE_QUEUED,
+	STAGE_RUNNING,
+	STAGES
+};
+
+static struct pace pace;
+static enum stage stage[SVIP_INSTANCES_MAX];
+static int count[STAGES] = { [STAGE_NONE] = SVIP_INSTANCES_MAX };
+static ev_timer timer;
+static bool measuring;
+static svip_ms ticked, needed;
+static int subject; /* the instance that started the measurement; the PINGs are sent in its name */
+
+static void
+on_pong(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
+{
+	pace_answered(&pace, sentinel, reply != NULL, clock_ms());
+}
+
+static void
+on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[subject];
+	svip_ms now = clock_ms();
+	uint32_t alive = 0;
+
+	measuring = in->used && now - needed < IDLE_MS;
+	if (!measuring)
+		return;
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		alive |= (uint32_t)core_fresh(&d->core, in, &in->view[k], now) << k;
+		if (pace.sentinel[k].pending ||
+		    sentinel_ask(d->sentinels, k, subject, RCONN_WORDS("PING"), on_pong, 0) != 0)
+			continue;
+		pace_asked(&pace, k, now);
+		sentinel_flush(d->sentinels, k);
+	}
+	pace_advance(&pace, alive, now - ticked, now);
+	ticked = now;
+	clock_alarm(loop, w, TICK_MS);
+}
+
+static void
+measure(int s)
+{
+	needed = clock_ms();
+	if (measuring)
+		return;
+	measuring = true;
+	subject = s;
+	ticked = needed;
+	pace_begin(&pace, ticked);
+	ev_init(&timer, on_tick);
+	clock_alarm(context_get()->loop, &timer, 0);
+}
+
+bool
+failover_pace_has_room(void)
+{
+	return count[STAGE_QUEUED] < PACE_BURST &&
+	       count[STAGE_CHECKING] + count[STAGE_QUEUED] < CHECKING_MAX;
+}
+
+bool
+failover_pace_allows(void)
+{
+	return pace_allows(&pace, count[STAGE_RUNNING]);
+}
+
+bool
+failover_pace_is_active(void)
+{
+	return measuring;
+}
+
+static enum stage
+stage_of(const struct handover *h, bool surveying)
+{
+	if (handover_ended(h) || h->moved != 0)
+		return STAGE_NONE;
+	if (h->step >= HANDOVER_PAUSING)
+		return STAGE_RUNNING;
+	return !surveying ? STAGE_NONE : h->attempt.queued ? STAGE_QUEUED : STAGE_CHECKING;
+}
+
+void
+failover_pace_note(int s, const struct handover *h, bool surveying)
+{
+	enum stage next = stage_of(h, surveying);
+
+	if (next == STAGE_RUNNING && stage[s] != STAGE_RUNNING)
+		pace_started(&pace, h->opt.dead);
+	count[stage[s]]--;
+	count[next]++;
+	stage[s] = next;
+	if (count[STAGE_RUNNING] >= PACE_FREE)
+		measure(s);
+}

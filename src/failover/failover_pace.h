@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Lets the failovers of many masters proceed no faster than the Sentinels can carry them out. */
+#ifndef FAILOVER_FAILOVER_PACE_H
+#define FAILOVER_FAILOVER_PACE_H
+
+#include "handover.h"
+
+/*
+ * Returns true if another handover may begin its checks. Enough of them are checked ahead to use
+ * every turn, but no more, because each keeps querying the Sentinels and replicas.
+ */
+bool failover_pace_has_room(void);
+
+/* Returns true if a handover that has passed its checks may proceed now. */
+bool failover_pace_allows(void);
+
+/*
+ * Returns true while many failovers run. Masters that wait for their turn are then watched less
+ * closely, which leaves the CPU to the Sentinels.
+ */
+bool failover_pace_is_active(void);
+
+/* Records how far the instance's handover is. Call it after each of its steps. */
+void failover_pace_note(int instance, const struct handover *, bool surveying);
+
+#endif

@@ -1,0 +1,480 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Gathers the facts for failover/request.c, and shares the request with the other nodes. Must
+ * send only queries: cancellation.c changes a Sentinel.
+ */
+#include "request_watch.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cancellation.h"
+#include "cluster/survey.h"
+#include "ipc/tally.h"
+#include "net/tcp_probe.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/host_names.h"
+#include "node/permit.h"
+#include "node/records.h"
+#include "os/clock.h"
+#include "os/crypto.h"
+#include "os/log.h"
+#include "protect/protect.h"
+#include "redis/rconn.h"
+#include "redis/redis_server.h"
+#include "redis/sentinel.h"
+
+enum {
+	TICK_MS = 50,
+	/* The interval at which the request's state is sent to the other nodes. */
+	TELL_MS = 200,
+	/* Once a request is this old, its Sentinel is polled only every TELL_MS. */
+	CALM_MS = 10000,
+	PROBE_MS = 500,
+	/* The leader normally reports the new master this long after a request. */
+	PROMOTED_MS = 1500,
+};
+
+/*
+ * The I/O state for following an instance's failover request. It is allocated with the first
+ * request.
+ */
+static struct watch {
+	int instance;
+	uint32_t id; /* of the request that the fields below are about */
+	/* The chosen replica's replication id and offset, from RECORD_CHOSEN. */
+	struct position chosen;
+	svip_ms told, polled;
+	bool listing, was_pending, noted;
+	bool surveying;         /* the failover is slow, so the master and the leader are queried */
+	int silences;           /* consecutive probes without an answer */
+	struct tcp_probe probe; /* probes the chosen replica */
+} * watches[SVIP_INSTANCES_MAX];
+
+static ev_timer timer;
+
+static void wake(void);
+
+static struct request *
+request_of(int s)
+{
+	return &context_get()->slot[s].request;
+}
+
+/* Returns the I/O state for the instance's present failover request, or NULL if out of memory. */
+static struct watch *
+watch_of(int s)
+{
+	struct watch *w = watches[s] = watches[s] ?: calloc(1, sizeof(*w));
+
+	if (w != NULL && w->id != request_of(s)->id) {
+		tcp_probe_stop(&w->probe);
+		survey_end(s, SURVEY_REQUEST);
+		*w = (struct watch){
+			.instance = s, .id = request_of(s)->id, .was_pending = w->was_pending
+		};
+	}
+	return w;
+}
+
+static void
+cancel(int s, int k, struct watch *w)
+{
+	const struct context *d = context_get();
+
+	if (!cancellation_send(s, k))
+		return;
+	if (!w->noted)
+		log_warning(
+		    "%s: cancelling the failover that svipd has requested of Sentinel %s: %s",
+		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]),
+		    request_fault_text(request_of(s)->fault));
+	w->noted = true;
+}
+
+/* ---- the target ---- */
+
+static void
+on_probe(struct tcp_probe *p, int error)
+{
+	struct watch *w = p->ctx;
+
+	w->silences = error != 0 ? w->silences + 1 : 0;
+	if (error != ECONNREFUSED || w->id != request_of(w->instance)->id)
+		return;
+	request_target(request_of(w->instance), 0, true, clock_ms());
+	wake();
+}
+
+static void
+check_target(int s, int k, struct watch *w, struct replication_candidate *c)
+{
+	const struct context *d = context_get();
+	struct request *f = request_of(s);
+	struct svip_addr addr;
+
+	if (c->pong_ms < TIMING_NO_REPLY_MS) /* the leader reaches it, even if this node does not */
+		w->silences = 0;
+	request_target(f, c->run_id, false, clock_ms());
+	if (!host_names_resolve(&c->host) || !svip_host_addr(&c->host, &addr))
+		return;
+	if (strcmp(c->host.name, d->set->sentinel[k].name) == 0)
+		f->beside = true;
+	/*
+	 * Probe the chosen replica directly if Sentinel lists it as down, or is slow. Sentinel's
+	 * lost connection proves nothing, because the promotion itself closes that connection.
+	 */
+	if (!w->probe.running &&
+	    (c->down || (w->surveying && clock_ms() - w->probe.began >= PROBE_MS))) {
+		w->probe.done = on_probe;
+		w->probe.ctx = w;
+		(void)tcp_probe_start(&w->probe, d->loop, &addr, c->host.port, PROBE_MS);
+	}
+}
+
+static void
+on_replicas(int s, int k, int id, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_candidate list[REPLICATION_MAX];
+	struct watch *w = watch_of(s);
+	int n;
+
+	if (w == NULL || w->id != (uint32_t)id)
+		return;
+	w->listing = false;
+	if (replication_reply_candidates(reply, list, &n) != REPLY_FINE)
+		return;
+	for (int i = 0; i < n && i < REPLICATION_MAX; i++) {
+		if (list[i].promoted)
+			check_target(s, k, w, &list[i]);
+	}
+	if (request_of(s)->fault != REQUEST_FINE)
+		wake();
+}
+
+static void
+poll_leader(int s, int k, struct watch *w, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct request *f = request_of(s);
+
+	if (now - w->polled < (now - f->at < CALM_MS ? TICK_MS * 3 / 4 : TELL_MS))
+		return;
+	w->polled = now;
+	sentinel_poll(d->sentinels, s);
+	if (k == -1 || w->listing || f->state != REQUEST_OPEN || f->fault != REQUEST_FINE ||
+	    sentinel_is_busy(d->sentinels, k))
+		return;
+	w->listing =
+	    sentinel_ask(d->sentinels, k, s, RCONN_WORDS("SENTINEL", "REPLICAS", d->slot[s].name),
+	        on_replicas, (int)w->id) == 0;
+	sentinel_flush(d->sentinels, k);
+}
+
+/* ---- the other nodes ---- */
+
+static bool
+fill_request(int s, struct record *r)
+{
+	request_tell(request_of(s), clock_ms(), &r->request);
+	return request_of(s)->state != REQUEST_NONE;
+}
+
+static bool
+fill_chosen(int s, struct record *r)
+{
+	const struct watch *w = watch_of(s);
+
+	if (w == NULL || w->chosen.replid == 0)
+		return false;
+	r->position = (struct record_position){ .epoch = request_of(s)->epoch,
+		.replid = w->chosen.replid,
+		.offset = w->chosen.offset };
+	return true;
+}
+
+static void
+tell(int s, struct watch *w, svip_ms now)
+{
+	w->told = now;
+	records_queue(RECORD_REQUEST, s, fill_request);
+	records_queue(RECORD_CHOSEN, s, fill_chosen);
+}
+
+void
+request_watch_heard(const struct heartbeat *hb)
+{
+	struct records_reader r = { 0 };
+	struct watch *w;
+
+	if (!permit_allows(PERMIT_REQUESTED))
+		return;
+	while (records_next(&r, hb, RECORD_REQUEST)) {
+		if (request_heard(request_of(r.instance), &r.record.request, clock_ms()))
+			records_queue(RECORD_REQUEST, r.instance, fill_request);
+		wake();
+	}
+	r = (struct records_reader){ 0 };
+	while (records_next(&r, hb, RECORD_CHOSEN)) {
+		const struct record_position *p = &r.record.position;
+
+		w = request_of(r.instance)->state != REQUEST_NONE ? watch_of(r.instance) : NULL;
+		if (w != NULL && w->chosen.replid == 0 && p->epoch == request_of(r.instance)->epoch)
+			w->chosen = (struct position){ p->replid, p->offset };
+	}
+}
+
+/* ---- the request ---- */
+
+static bool
+hears_majority(int s, svip_ms now)
+{
+	const struct core *c = &context_get()->core;
+	int n = 0;
+
+	for (int k = 0; k < c->conf.n_sentinels; k++)
+		n += c->inst[s].view[k].valid && now - c->inst[s].view[k].asked < REQUEST_SEEN_MS;
+	return n >= core_majority(c);
+}
+
+/*
+ * Finds out whether the old master could serve again. Its own node judges that, because only it
+ * knows whether Redis has lost data in a restart. Another node that is cut off with the leader must
+ * assume so: the nodes on the other side count on its cancelling.
+ */
+static void
+gather_master(int s, svip_ms now, struct request_facts *facts)
+{
+	const struct context *d = context_get();
+	const struct auto_failover *a = &d->slot[s].auto_failover;
+	const struct replication_info *master = survey_master(s, SURVEY_REQUEST);
+	struct tally named;
+	int node;
+
+	tally_most(&d->core, s, now, &named);
+	if (named.count == 0 || named.epoch != request_of(s)->epoch)
+		return;
+	node = named.me                                          ? d->set->self
+	       : a->trigger.initialised && a->trigger.node != -1 ? a->trigger.node
+	                                                         : tally_node(d->set, named.master);
+	facts->master_lives = master != NULL && now - survey_master_asked(s) <= PROBE_MS &&
+	                      master->master && !master->loading &&
+	                      !(named.me && (a->checking || a->restarted));
+	facts->must_move = named.me && d->phase != PHASE_RUNNING;
+	facts->must_move |= trigger_master_lives(a->trigger.kind);
+	if (node != -1 && node != d->set->self &&
+	    now - trigger_exchanged(&d->core, node) < TIMING_NO_REPLY_MS &&
+	    !d->core.peer[node].leaving) {
+		facts->can_wait = true;
+		facts->master_lives = false;
+	} else {
+		facts->can_wait = !facts->master_lives && (named.me || hears_majority(s, now));
+	}
+}
+
+static void
+gather(int s, int k, const struct watch *w, svip_ms now, struct request_facts *facts)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	const struct replication_sentinel *leader;
+	int named = trigger_majority(&d->core, in, now);
+
+	*facts = (struct request_facts){ .epoch = named != -1 ? in->view[named].epoch : 0 };
+	for (int j = 0; j < d->set->n_sentinels; j++)
+		facts->patience_ms = max_ms(facts->patience_ms,
+		    protect_longest_ms(sentinel_master_ping(d->sentinels, j, s).down_after_ms));
+	if (k == -1)
+		return;
+	facts->view = &in->view[k];
+	facts->ping = sentinel_master_ping(d->sentinels, k, s);
+	facts->stopped = sentinel_refuses(d->sentinels, k);
+	if (!w->surveying)
+		return;
+	leader = survey_sentinel(k);
+	facts->tilt = leader != NULL && leader->tilt;
+	facts->tilt_s = leader != NULL ? leader->tilt_s : -1;
+	facts->target_silent = w->silences >= TRIGGER_PROBES;
+	gather_master(s, now, facts);
+}
+
+/*
+ * Records the replication offset that the new master had when it was chosen, as the first sample of
+ * its offset. The sample is dated to when clients can first write: when a majority reports the new
+ * master, or at its promotion with take-at = promotion.
+ */
+static void
+note_successor(int s, struct watch *w, uint64_t epoch, svip_ms now)
+{
+	struct context *d = context_get();
+	const struct request *f = request_of(s);
+
+	if (f->state != REQUEST_PROMOTED || epoch <= f->epoch || w->chosen.replid == 0)
+		return;
+	d->slot[s].auto_failover.promoted = (struct promoted){ epoch, w->chosen,
+		d->set->take_at_promotion ? f->at : min_ms(now, f->at + PROMOTED_MS) };
+	w->chosen.replid = 0;
+}
+
+static void
+tend_survey(int s, struct watch *w, bool wanted)
+{
+	if (!wanted)
+		survey_end(s, SURVEY_REQUEST);
+	w->surveying = wanted && (w->surveying || survey_begin(s, SURVEY_REQUEST, NULL));
+}
+
+/*
+ * Follows the instance's request: polls the leader, cancels if needed, and informs the peers.
+ * Returns true if it must be called again soon.
+ */
+static bool
+tend_request(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct request *f = request_of(s);
+	struct watch *w = f->state != REQUEST_NONE ? watch_of(s) : NULL;
+	struct request_facts facts;
+	bool pending, open;
+	int k;
+
+	if (w == NULL || (f->state != REQUEST_OPEN && !w->was_pending && !w->surveying &&
+	                     !request_pending(f, now)))
+		return false;
+	k = request_leader(f, &d->core);
+	gather(s, k, w, now, &facts);
+	if (request_next(f, &facts, now))
+		cancel(s, k, w);
+	note_successor(s, w, facts.epoch, now);
+	pending = request_pending(f, now);
+	open = f->state == REQUEST_OPEN && now - f->seen < REQUEST_SEEN_MS;
+	tend_survey(
+	    s, w, f->state == REQUEST_OPEN && (pending || open) && now - f->at >= PROMOTED_MS);
+	if (pending ? now - w->told >= TELL_MS : w->was_pending)
+		tell(s, w, now);
+	/*
+	 * Poll the local Redis: a restarted master may serve again now that no failover is pending.
+	 */
+	if (w->was_pending && !pending)
+		redis_server_poll(d->redis, s);
+	w->was_pending = pending;
+	if (pending || open)
+		poll_leader(s, k, w, now);
+	return pending || open;
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	const struct context *d = context_get();
+	svip_ms now = clock_ms();
+	bool busy = false;
+
+	CORE_EACH(s, &d->core) {
+		busy |= tend_request(s, now);
+		for (int k = 0; k < d->set->n_sentinels; k++) {
+			if (!cancellation_lowered(s, k) || !cancellation_restore(s, k, now))
+				continue;
+			busy = true;
+			if (now - d->core.inst[s].view[k].asked >= TICK_MS)
+				sentinel_poll(d->sentinels, s);
+		}
+	}
+	if (busy)
+		clock_alarm_unless_set(loop, w, TICK_MS);
+}
+
+static void
+wake(void)
+{
+	if (!ev_is_active(&timer) && !ev_is_pending(&timer))
+		ev_init(&timer, on_timer);
+	clock_alarm(context_get()->loop, &timer, 0);
+}
+
+void
+request_watch_begin(int s, const struct failover_request *r)
+{
+	const struct core *c = &context_get()->core;
+	svip_ms now = clock_ms();
+	struct watch *w;
+
+	request_begin(request_of(s),
+	    &(struct record_request){ .state = REQUEST_OPEN,
+	        .id = (uint32_t)crypto_random64() | 1,
+	        .leader = request_leader_id(c, r->sentinel),
+	        .epoch = r->epoch,
+	        .choices = r->choices,
+	        .beside = r->beside },
+	    now);
+	w = watch_of(s);
+	if (w == NULL)
+		return;
+	w->chosen = r->chosen;
+	w->was_pending = true;
+	tell(s, w, now);
+	events_send(false);
+	wake();
+}
+
+void
+request_watch_replied(int s, bool accepted)
+{
+	svip_ms now = clock_ms();
+	struct watch *w = watch_of(s);
+
+	request_replied(request_of(s), accepted, now);
+	/* A peer that still follows an earlier request ignores this one until it has begun. */
+	if (accepted && w != NULL) {
+		tell(s, w, now);
+		events_send(false);
+	}
+	wake();
+}
+
+void
+request_watch_view(int s, int k)
+{
+	svip_ms now = clock_ms();
+	bool busy;
+
+	if (!permit_allows(PERMIT_REQUESTED))
+		return;
+	busy = tend_request(s, now);
+	busy |= cancellation_restore(s, k, now);
+	cancellation_end_wait(s, k, now);
+	if (busy && !ev_is_active(&timer))
+		wake();
+}
+
+void
+request_watch_news(int s, int k, enum sentinel_news news)
+{
+	struct request *f = request_of(s);
+
+	if (f->state == REQUEST_OPEN && request_leader(f, &context_get()->core) == k)
+		request_news(f, news, clock_ms());
+}
+
+bool
+request_watch_any(void)
+{
+	CORE_EACH(s, &context_get()->core) {
+		if (request_pending(request_of(s), clock_ms()))
+			return true;
+	}
+	return false;
+}
+
+void
+request_watch_forget(int s)
+{
+	if (watches[s] != NULL)
+		tcp_probe_stop(&watches[s]->probe);
+	free(watches[s]);
+	watches[s] = NULL;
+	cancellation_renumber(s);
+}

@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Samples the local Redis from its promotion until it is a replica again, and sends the peers the
+ * offset of its last write, because this host may be dead by the time they need it. Sends only
+ * INFO.
+ */
+#include "loss_watch.h"
+
+#include <string.h>
+
+#include "cluster/sample.h"
+#include "ipc/tally.h"
+#include "move_log.h"
+#include "node/context.h"
+#include "node/records.h"
+#include "os/clock.h"
+#include "priority/relink.h"
+
+enum {
+	/* The interval between INFO polls of a local master. Auto-failover's polls count, too. */
+	POLL_MS = 700,
+	/* The interval for resending an unchanged offset of the last write to the peers. */
+	REPEAT_MS = 5000,
+	/* A Sentinel is assumed to have received a failover request after this long. */
+	ACCEPT_MS = 1000,
+	/* A Redis that has not answered INFO for this long has hung. */
+	HANG_MS = 1000,
+};
+
+static struct watch {
+	uint64_t id; /* of the instance */
+	/*
+	 * `named`: a majority of the Sentinels has reported a master. `me`: the last such master is
+	 * the local Redis.
+	 */
+	bool named, me;
+	/* The history entry of that master. Its node, `to`, may still be unknown. */
+	struct move master;
+	/*
+	 * The local Redis was just promoted, and its offset at the promotion is still to be read.
+	 */
+	bool promoted;
+	uint64_t earlier_replid; /* that of the local Redis when it was last the master */
+	int64_t previous_us;     /* wall_us of the previous master's history entry */
+	uint64_t previous_keys;  /* how many that master had; UINT64_MAX: unknown */
+	/*
+	 * When auto-failover last requested a failover, and until when a new master counts as the
+	 * result of that request.
+	 */
+	svip_ms request_at, request_until;
+
+	/* Tracking of the local Redis, from when it last became the master. */
+	bool tracking;
+	struct move own;
+	struct loss_track track;
+	svip_ms polled, sent;
+	svip_ms unanswered; /* when the first poll after the last sample was due; 0: none was */
+} watches[SVIP_INSTANCES_MAX];
+
+static uint64_t greeted[SVIP_NODES_MAX]; /* each peer's incarnation when last heard */
+
+static struct watch *
+watch_of(int s)
+{
+	uint64_t id = context_get()->core.inst[s].id;
+
+	if (watches[s].id != id)
+		watches[s] = (struct watch){ .id = id };
+	return &watches[s];
+}
+
+/*
+ * Stores the offset of a master's last write in its history entry. Returns false if `end` is not
+ * newer than what is stored.
+ */
+static bool
+note_end(int s, struct move *m, const struct loss_end *end)
+{
+	if (end->replid == m->end.replid && !loss_end_newer(end, &m->end))
+		return false;
+	/* A restart must not make the history forget the last write before it. */
+	if (m->end.least != 0 && end->least == 0)
+		move_log_put(s, m);
+	m->end = *end;
+	m->end_us = clock_wall_us();
+	return true;
+}
+
+/* ---- the local Redis ---- */
+
+static bool
+fill_end(int s, struct record *r)
+{
+	const struct move *own = &watch_of(s)->own;
+
+	r->write_end = (struct record_write_end){ .epoch = own->epoch,
+		.replid = own->end.replid,
+		.least = own->end.least,
+		.most = own->end.most,
+		.rate = own->end.rate,
+		.final = own->end.final };
+	return own->end.replid != 0;
+}
+
+static void
+send_end(int s, struct watch *w)
+{
+	if (w->own.end.replid == 0)
+		return;
+	records_queue(RECORD_WRITE_END, s, fill_end);
+	w->sent = clock_ms();
+}
+
+static void
+read_fork(int s, struct watch *w, const struct dataset *data, bool has_backlog)
+{
+	if (!w->promoted || !data->master || data->loading)
+		return;
+	w->promoted = false;
+	/* A replica that drops its data for a load frees its backlog, but keeps its position. */
+	w->master.has_keys =
+	    !dataset_emptied(data, w->previous_keys, has_backlog && data->fork.replid != 0);
+	/*
+	 * Record the offset at which Redis was promoted. One that has never been a replica reports
+	 * none, and that of an emptied one means nothing, so use their current offset. One that
+	 * has not been demoted since it was last the master still reports that earlier promotion.
+	 */
+	w->master.fork =
+	    data->fork.replid != 0 && w->master.has_keys && data->at.replid != w->earlier_replid
+	        ? relink_origin(s, data->fork)
+	        : data->at;
+	move_log_put(s, &w->master);
+}
+
+static void
+read_link(int s, struct watch *w, const struct dataset *data)
+{
+	if (loss_links_add(&w->own.links, &(struct loss_link){ data->at.replid, data->fork }))
+		move_log_put(s, &w->own);
+}
+
+/* The peers learn this from the history, so it is recorded as soon as it changes. */
+static void
+note_in_sync(int s, struct watch *w)
+{
+	/* Only a write takes a replica out of sync, and a restart does not. */
+	uint64_t in_sync = w->track.in_sync | (w->track.end.least == 0 ? w->own.in_sync : 0);
+	struct move m;
+
+	if (w->own.in_sync_us != 0 ? in_sync == w->own.in_sync : w->track.end.least == 0)
+		return;
+	w->own.in_sync = in_sync;
+	w->own.in_sync_us = clock_wall_us();
+	m = w->own;
+	m.end = (struct loss_end){ 0 }; /* The file must not keep an end that is soon outdated. */
+	m.end_us = 0;
+	move_log_put(s, &m);
+}
+
+void
+loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
+{
+	const struct context *d = context_get();
+	struct watch *w = watch_of(s);
+	struct dataset data;
+
+	if (!d->core.inst[s].used || !w->tracking)
+		return;
+	w->polled = max_ms(w->polled, asked);
+	if (clock_ms() - min_ms(w->unanswered ?: asked, asked) > HANG_MS)
+		loss_track_woke(&w->track, clock_ms());
+	w->unanswered = 0;
+	dataset_read(&data, info);
+	read_fork(s, w, &data, info->backlog_from != 0);
+	read_link(s, w, &data);
+	if (!loss_track_add(&w->track, info, d->set->n_sentinels, asked)) {
+		w->tracking = w->me;
+		w->track = (struct loss_track){ 0 };
+		return;
+	}
+	note_in_sync(s, w);
+	/*
+	 * After the master has restarted, the replicas still have its earlier replication id. So
+	 * keep the last write under that id until there is a write or a replica under the new one.
+	 */
+	if (w->own.end.replid != 0 && w->own.end.replid != w->track.end.replid &&
+	    w->track.end.least == 0 && (info->n == 0 || !info->replica[0].online))
+		return;
+	if (!note_end(s, &w->own, &w->track.end))
+		return;
+	send_end(s, w);
+	if (w->me) {
+		(void)note_end(s, &w->master, &w->own.end);
+		return;
+	}
+	move_log_put(s, &w->own);
+	w->tracking = !w->own.end.final;
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (fault == REPLY_FINE)
+		loss_watch_sample(s, asked, info);
+}
+
+static void
+poll_redis(int s, struct watch *w)
+{
+	w->polled = clock_ms();
+	if (w->unanswered == 0)
+		w->unanswered = w->polled;
+	(void)sample_request(s, w->polled, on_info);
+}
+
+void
+loss_watch_poll(int s)
+{
+	struct watch *w = watch_of(s);
+
+	if (w->tracking && !w->own.end.final)
+		poll_redis(s, w);
+}
+
+/* ---- changes of master ---- */
+
+/*
+ * Finds the master's node and records it. If the master's address is no node's (a host name, or
+ * NAT), it takes the node that holds the VIP at the master's epoch.
+ */
+static void
+locate(int s, struct watch *w, const struct tally *named, svip_ms now)
+{
+	const struct context *d = context_get();
+	int node = named->me ? d->set->self : tally_node(d->set, named->master);
+	int holder = core_holder(&d->core, s, now);
+
+	if (node == -1 && holder != -1 && holder != d->set->self &&
+	    d->core.inst[s].peer[holder].hold_epoch == named->epoch)
+		node = holder;
+	if (node == -1)
+		return;
+	w->master.to = d->set->node[node];
+	w->master.lacked_ms = (svip_ms)d->slot[s].max_loss.node[node].lacks_s * 1000;
+	move_log_put(s, &w->master);
+}
+
+static void
+next_master(int s, struct watch *w, const struct tally *named)
+{
+	struct context *d = context_get();
+	const struct timeline *log = &d->slot[s].auto_failover.timeline;
+
+	if (w->master.end.replid != 0)
+		move_log_put(s, &w->master);
+	d->slot[s].epochs = (struct slot_epochs){ .known = true,
+		.follows = w->named,
+		.current = named->epoch,
+		.previous = w->master.epoch,
+		.since = clock_ms() };
+	w->previous_us = w->master.wall_us;
+	w->previous_keys = log->epoch == w->master.epoch ? timeline_keys(log) : UINT64_MAX;
+	w->promoted = named->me && w->named && !w->me;
+	w->named = true;
+	w->me = named->me;
+	w->master = (struct move){ .wall_us = clock_wall_us(),
+		.epoch = named->epoch,
+		.gap_ms = -1,
+		.observed = d->set->observe };
+	if (named->epoch < d->slot[s].epochs.previous)
+		w->master.reset_us = w->master.wall_us;
+	if (!w->me || d->set->n_nodes == 1)
+		return;
+	w->tracking = true;
+	w->unanswered = 0;
+	w->earlier_replid = w->track.end.replid;
+	w->own = w->master;
+	w->own.to = d->set->node[d->set->self];
+	w->track = (struct loss_track){ 0 };
+	poll_redis(s, w);
+}
+
+/*
+ * Updates until when a new master counts as the result of auto-failover's last request. A requested
+ * failover may complete minutes late, or be cancelled. So that time is extended while a Sentinel is
+ * failing over, and ends once all report that they are not.
+ */
+static void
+follow_request(int s, struct watch *w, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	const struct trigger_request *r = &d->slot[s].auto_failover.trigger.last;
+	bool running = false, over = true;
+
+	if (r->kind == TRIGGER_NONE || r->epoch != w->master.epoch)
+		return;
+	if (r->at != w->request_at) {
+		w->request_at = r->at;
+		w->request_until = r->at + TRIGGER_OVERDUE_MS;
+	}
+	if (now >= w->request_until)
+		return;
+	for (int k = 0; k < d->core.conf.n_sentinels; k++) {
+		const struct view *v = &in->view[k];
+
+		running |= core_fresh(&d->core, in, v, now) && (v->failing || v->epoch > r->epoch);
+		over &= v->valid && !v->failing && v->asked > r->at + ACCEPT_MS;
+	}
+	if (running)
+		w->request_until = now + TRIGGER_OVERDUE_MS;
+	else if (over)
+		w->request_until = now;
+}
+
+bool
+loss_watch_requested(int s)
+{
+	const struct slot *slot = &context_get()->slot[s];
+	const struct trigger_request *r = &slot->auto_failover.trigger.last;
+	const struct watch *w = watch_of(s);
+
+	/* If follow_request() has not seen this request, decide by its epoch and time alone. */
+	if (r->kind == TRIGGER_NONE || r->at != w->request_at)
+		return slot_epochs_requested(&slot->epochs, r);
+	return slot->epochs.follows && r->epoch == slot->epochs.previous &&
+	       slot->epochs.since < w->request_until;
+}
+
+void
+loss_watch_look(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct watch *w = watch_of(s);
+	struct tally named;
+
+	follow_request(s, w, now);
+	tally_most(&d->core, s, now, &named);
+	if (named.count < core_majority(&d->core))
+		return;
+	if (!w->named || named.epoch != w->master.epoch || named.me != w->me)
+		next_master(s, w, &named);
+	if (w->master.to.family == 0)
+		locate(s, w, &named, now);
+}
+
+void
+loss_watch_tick(int s, svip_ms now)
+{
+	struct watch *w = watch_of(s);
+
+	if (w->tracking && now - w->polled >= POLL_MS)
+		poll_redis(s, w);
+	if (w->me && now - w->sent >= REPEAT_MS)
+		send_end(s, w);
+}
+
+/* ---- heartbeats ---- */
+
+static void
+hear_end(int node, int s, const struct record_write_end *r)
+{
+	struct watch *w = watch_of(s);
+	const struct loss_end end = { .replid = r->replid,
+		.least = r->least,
+		.most = r->most,
+		.rate = r->rate,
+		.final = r->final };
+	struct move former = { .wall_us = w->previous_us,
+		.epoch = r->epoch,
+		.to = context_get()->set->node[node],
+		.gap_ms = -1,
+		.observed = context_get()->set->observe };
+	const struct slot_epochs *epochs = &context_get()->slot[s].epochs;
+
+	if (!w->named)
+		return;
+	if (r->epoch == w->master.epoch && svip_addr_same(&former.to, &w->master.to))
+		(void)note_end(s, &w->master, &end);
+	/*
+	 * Record the previous master's last write, too: its svipd may stop after a handover, before
+	 * it has sent its history. A late report may be from Sentinels that have reset their epochs.
+	 */
+	else if (epochs->follows && r->epoch == epochs->previous &&
+	         (end.final || clock_ms() - epochs->since < REPEAT_MS) &&
+	         note_end(s, &former, &end))
+		move_log_put(s, &former);
+}
+
+void
+loss_watch_heard(int node, const struct heartbeat *hb)
+{
+	const struct core *core = &context_get()->core;
+	struct records_reader r = { 0 };
+
+	/* Resend the last-write offsets to a peer that has restarted, and so has lost them. */
+	if (greeted[node] != hb->incarnation) {
+		greeted[node] = hb->incarnation;
+		CORE_EACH(s, core) {
+			if (watch_of(s)->me)
+				send_end(s, watch_of(s));
+		}
+	}
+	while (records_next(&r, hb, RECORD_WRITE_END))
+		hear_end(node, r.instance, &r.record.write_end);
+}

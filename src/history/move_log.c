@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Tracks which node holds each instance's VIP, and while none does, collects evidence of why. Must
+ * not report an outage when this node has merely lost contact with the holder.
+ */
+#include "move_log.h"
+
+#include "ipc/node_report.h"
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/ipc_server.h"
+#include "os/clock.h"
+
+/*
+ * A node that holds the VIP by its peers' consent starts with a provisional epoch. A move of the
+ * VIP is therefore published only when a majority of the Sentinels reports the holder's epoch, or
+ * after CONFIRM_MS.
+ */
+enum { CONFIRM_MS = 3000 };
+
+static struct watch {
+	uint64_t id;             /* the instance's id */
+	struct svip_addr holder; /* the last holder; family 0 if there was none */
+	uint64_t incarnation;    /* identifies that holder's svipd process */
+	uint64_t epoch;          /* the epoch at which that holder has the VIP */
+	bool lost;               /* that holder no longer holds, or is silent */
+	bool released;           /* that holder has reported its release */
+	bool blind;         /* another node may have held the VIP meanwhile, unseen from here */
+	svip_ms since;      /* when it was first seen to hold */
+	svip_ms until;      /* when it was last known to hold */
+	svip_ms hung_since; /* this node holds, and its Redis has not replied since; 0: it has */
+	enum move_why why;
+	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
+	struct loss_restart restart;
+	bool pending; /* `move` is unpublished */
+	struct move move;
+} watches[SVIP_INSTANCES_MAX];
+
+/* Returns true if a majority of the Sentinels gets no reply from the Redis on that node. */
+static bool
+redis_is_lost(const struct context *d, int i, int node, svip_ms now)
+{
+	const struct instance *in = &d->core.inst[i];
+	int n = 0;
+
+	for (int s = 0; s < d->core.conf.n_sentinels; s++) {
+		const struct view *v = &in->view[s];
+
+		n += core_fresh(&d->core, in, v, now) &&
+		     (node == d->core.conf.self ? v->me : v->epoch == in->peer[node].hold_epoch) &&
+		     sentinel_master_ping(d->sentinels, s, i).reply_ms > SENTINEL_PING_LATE_MS;
+	}
+	return n >= core_majority(&d->core);
+}
+
+/* Returns what is wrong at this moment with `node`, the last holder. */
+static enum move_why
+evidence(const struct context *d, int i, int node, svip_ms now)
+{
+	const struct core *core = &d->core;
+	struct node_report says = node_report_of(core, &d->slot[i], i, node, now);
+	struct tally named;
+
+	if (node != core->conf.self && core->peer[node].leaving)
+		return MOVE_SVIPD_STOPPED;
+	if (node != core->conf.self && core_peer_state(core, node, now) != PEER_ALIVE)
+		return redis_is_lost(d, i, node, now) ? MOVE_HOST_DOWN : MOVE_SVIPD_SILENT;
+	if (says.redis == NODE_REDIS_STOPPED)
+		return MOVE_REDIS_DOWN;
+	if (says.obstacle == NODE_LINK_DOWN)
+		return MOVE_LINK_DOWN;
+	if (says.obstacle != NODE_FREE && says.obstacle != NODE_NO_QUORUM)
+		return MOVE_ADDRESS_LOST;
+	tally_most(core, i, now, &named);
+	if (named.count - named.up >= core_majority(core) || watches[i].hung_since != 0)
+		return MOVE_MASTER_DOWN;
+	return says.obstacle == NODE_NO_QUORUM ||
+	               core_sentinels_fresh(core, i, now) < core_majority(core)
+	           ? MOVE_NO_QUORUM
+	           : MOVE_UNKNOWN;
+}
+
+/*
+ * A Redis that hangs keeps the VIP, so its outage begins long before the move. It must fail to
+ * answer both svipd and the Sentinels: a pause of writes delays only their pings, and a wrong
+ * password stops only svipd.
+ */
+static void
+watch_for_hang(const struct context *d, int i, svip_ms now)
+{
+	int self = d->core.conf.self;
+	struct watch *w = &watches[i];
+
+	if (node_report_of(&d->core, &d->slot[i], i, self, now).redis != NODE_REDIS_SILENT)
+		w->hung_since = 0;
+	else if (w->hung_since == 0 && redis_is_lost(d, i, self, now))
+		w->hung_since = now - SENTINEL_PING_LATE_MS;
+}
+
+static void
+while_unheld(const struct context *d, int i, int last, svip_ms now)
+{
+	const struct core *core = &d->core;
+	bool self = last == core->conf.self;
+	enum move_why why = evidence(d, i, last, now);
+	struct watch *w = &watches[i];
+
+	if (!w->lost) {
+		w->lost = true;
+		w->until = self ? now : core->peer[last].heard;
+	}
+	w->released |= self || !core->inst[i].peer[last].holding;
+	w->why = why > w->why ? why : w->why;
+	for (int p = 0; p < core->conf.n_nodes; p++)
+		w->blind |= p != core->conf.self && core_peer_state(core, p, now) != PEER_ALIVE &&
+		            core_sentinels_fresh(core, i, now) < core_majority(core);
+}
+
+void
+move_log_put(int i, const struct move *m)
+{
+	struct moves *to = &ipc_server_snapshot()->moves;
+	/*
+	 * Count here rather than trust to->n, because the control process can write to the
+	 * snapshot.
+	 */
+	static uint64_t n;
+
+	if (m->to.family == 0)
+		return;
+	to->move[n % MOVES_MAX] = *m;
+	memcpy(to->move[n % MOVES_MAX].name, context_get()->slot[i].name, sizeof(m->name));
+	to->n = ++n;
+}
+
+static void
+publish(const struct context *d, int i)
+{
+	const struct slot_epochs *epochs = &d->slot[i].epochs;
+	const struct trigger_request *r = &d->slot[i].auto_failover.trigger.last;
+	const struct handover *h = d->slot[i].handover;
+	struct watch *w = &watches[i];
+	struct move *m = &w->move;
+
+	m->resumed = m->resumed && m->epoch == w->epoch;
+	m->epoch = w->epoch;
+	if (!m->resumed && m->epoch == epochs->current && d->local->master_was_requested(i) &&
+	    r->node >= 0 && r->node < d->set->n_nodes) {
+		m->trigger = r->kind;
+		m->requested_by = d->set->node[r->node];
+	}
+	if (!m->resumed && h != NULL && h->opt.kind == HANDOVER_OPERATOR && handover_requested(h) &&
+	    h->epoch == epochs->previous && h->now > epochs->since - CONFIRM_MS)
+		m->handover = h->opt.force ? MOVE_BY_FORCE : MOVE_BY_OPERATOR;
+	move_log_put(i, m);
+	w->pending = false;
+}
+
+/*
+ * Fills in the history entry *m for a holder of the VIP that this node has just noticed. Returns
+ * false if the VIP has not moved, and the last holder was merely out of contact for a while.
+ */
+static bool
+describe(const struct context *d, int i, int last, int holder, svip_ms now, struct move *m)
+{
+	const struct watch *w = &watches[i];
+	const struct peer *peer = &d->core.peer[holder];
+	bool self = holder == d->core.conf.self;
+	uint64_t process = self ? d->core.conf.incarnation : peer->incarnation;
+	bool restarted = holder == last && process != w->incarnation;
+	/* A new process that is back this soon has resumed the lease. */
+	bool in_time = now - w->until < d->set->lease_ms / 2;
+
+	*m = (struct move){ .wall_us = clock_wall_us(),
+		.epoch = w->epoch,
+		.from = w->holder,
+		.to = d->set->node[holder],
+		.why = MOVE_FOUND,
+		.gap_ms = -1,
+		.held = true,
+		.resumed = holder == last };
+	if (self)
+		m->restart = w->restart;
+	if (last == -1) {
+		if (self && d->core.inst[i].take_reason != WHY_TAKEN_OVER) {
+			m->why = MOVE_STARTED;
+			m->process = process;
+		}
+		return true;
+	}
+	if (holder == last && !w->released && (!restarted || in_time || w->blind))
+		return false;
+	m->why = holder == last || w->blind || w->why > MOVE_UNKNOWN ? w->why : MOVE_SWITCHOVER;
+	if (w->blind && w->why == MOVE_SVIPD_SILENT) /* this node may have been the one cut off */
+		m->why = MOVE_UNKNOWN;
+	if (holder != last && w->blind) {
+		m->gap_max_ms = now - w->until;
+		m->process = self ? process : 0;
+		return true;
+	}
+	m->gap_ms = now - w->until;
+	m->hung_ms = w->hung_since != 0 ? w->until - w->hung_since : 0;
+	m->process = process;
+	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
+	return true;
+}
+
+/* A svipd that stops exits before it has shared its history, so its peers record the reason. */
+static void
+watch_for_stop(const struct context *d, int i)
+{
+	struct move *m = &watches[i].move;
+	int from = svip_addr_find(&m->from, d->set->node, d->set->n_nodes);
+
+	if (m->why == MOVE_SWITCHOVER && m->handover == MOVE_NO_HANDOVER && from != -1 &&
+	    d->core.peer[from].leaving) {
+		m->handover = MOVE_BY_STOP;
+		move_log_put(i, m);
+	}
+}
+
+static void
+look(int i, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[i];
+	struct watch *w = &watches[i];
+	int self = d->core.conf.self, holder = core_holder(&d->core, i, now), last;
+
+	if (w->id != in->id)
+		*w = (struct watch){ .id = in->id };
+	d->local->look_at_master(i, now);
+	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
+	/*
+	 * Ignore a former holder whose heartbeats resume: it seems to have the VIP until its
+	 * current state arrives.
+	 */
+	if (holder != -1 && holder != last && holder != self && last != -1 &&
+	    in->peer[holder].hold_epoch <= w->epoch &&
+	    in->peer[holder].hold_epoch < d->slot[i].epochs.current)
+		return;
+	if (w->pending && (holder != last || now - w->since >= CONFIRM_MS))
+		publish(d, i);
+	if (last != -1 && holder != last)
+		while_unheld(d, i, last, now);
+	if (holder == -1)
+		return;
+	if (holder != last || w->lost) {
+		struct watch next = { .id = in->id,
+			.holder = d->set->node[holder],
+			.incarnation = holder == self ? d->core.conf.incarnation
+			                              : d->core.peer[holder].incarnation,
+			.since = now };
+
+		next.pending = describe(d, i, last, holder, now, &next.move);
+		*w = next;
+	}
+	if (holder == self)
+		watch_for_hang(d, i, now);
+	w->epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
+	if (w->pending && d->slot[i].epochs.known && w->epoch == d->slot[i].epochs.current)
+		publish(d, i);
+	if (!w->pending && now - w->since < CONFIRM_MS)
+		watch_for_stop(d, i);
+}
+
+void
+move_log_look(int i)
+{
+	look(i, clock_ms());
+}
+
+void
+move_log_restart_lost(int i, uint64_t keys_left, uint64_t keys_before)
+{
+	move_log_look(i);
+	watches[i].restart = (struct loss_restart){ true, keys_left, keys_before };
+}
+
+void
+move_log_heard(int node, const struct heartbeat *hb)
+{
+	const struct core *core = &context_get()->core;
+	svip_ms now = clock_ms();
+
+	for (int k = 0, from = 0; k < hb->n_instances; k++) {
+		int i = core_find(core, hb->instance[k].id, from);
+
+		if (i != -1) {
+			look(i, now);
+			from = i + 1;
+		}
+	}
+}
+
+void
+move_log_tick(void)
+{
+	svip_ms now = clock_ms();
+
+	CORE_EACH(i, &context_get()->core)
+		look(i, now);
+}

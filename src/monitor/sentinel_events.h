@@ -1,9 +1,0 @@
-/* SPDX-License-Identifier: BSD-2-Clause */
-/* Turns the Sentinels' replies into events for the core. */
-#ifndef MONITOR_SENTINEL_EVENTS_H
-#define MONITOR_SENTINEL_EVENTS_H
-
-/* Opens the connections to all Sentinels. Returns NULL if out of memory. */
-struct sentinels *sentinel_events_open(void);
-
-#endif

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Applies max-data-loss to a master and one replica. Must not end a block merely because the
+ * evidence for it is gone.
+ */
+#include "max_loss.h"
+
+#include "failover/trigger.h"
+
+/*
+ * The master counts as down for a Sentinel whose ping has waited for this long, or for a third of
+ * down-after-milliseconds if that is less.
+ */
+enum { UNANSWERED_MS = 2000 };
+
+/* Within this time a node gets samples of the master, or its peers' measurements, if any exist. */
+enum { HEARD_MS = 3000 };
+
+static bool
+is_unanswered(const struct view *v, const struct sentinel_ping *p)
+{
+	return v->down ||
+	       (p->waiting_ms > 0 && p->waiting_ms >= min_ms(UNANSWERED_MS, p->down_after_ms / 3));
+}
+
+/* Sentinel allows ten times its timeout, plus the time since s_down (sentinelSelectSlave()). */
+static svip_ms
+link_limit_ms(const struct view *v, const struct sentinel_ping *p, svip_ms now)
+{
+	svip_ms down_ms = v->down ? p->waiting_ms - p->down_after_ms + now - v->asked : 0;
+
+	return 10 * (svip_ms)p->down_after_ms + max_ms(down_ms, 0);
+}
+
+struct max_loss_master
+max_loss_master(
+    const struct core *c, const struct instance *in, const struct sentinel_ping *ping, svip_ms now)
+{
+	int named = trigger_majority(c, in, now), majority = c->conf.n_sentinels / 2 + 1;
+	int quorum = majority, unanswered = 0, answered = 0;
+	struct max_loss_master m = { .named = false };
+
+	if (named == -1)
+		return m;
+	m = (struct max_loss_master){ .named = true,
+		.epoch = in->view[named].epoch,
+		.sentinel = named,
+		.local = in->view[named].me,
+		.alive = SVIP_LONG_AGO };
+	for (int k = 0; k < c->conf.n_sentinels; k++) {
+		const struct view *v = &in->view[k];
+
+		if (!core_fresh(c, in, v, now) || v->master != in->view[named].master)
+			continue;
+		unanswered += is_unanswered(v, &ping[k]);
+		answered += !v->down && ping[k].waiting_ms == 0;
+		m.alive = max_ms(m.alive, v->asked - ping[k].pong_ms);
+		if (ping[k].down_after_ms > 0)
+			m.link_limit_ms =
+			    min_ms(m.link_limit_ms ?: SVIP_NEVER, link_limit_ms(v, &ping[k], now));
+		if (ping[k].quorum > 0 && ping[k].quorum < quorum)
+			quorum = ping[k].quorum;
+	}
+	m.down = unanswered >= quorum;
+	m.well = !m.down && answered >= majority;
+	return m;
+}
+
+/*
+ * limit_ms is reduced by one sample period, because the master may have lived on until its next
+ * sample was due.
+ */
+struct position
+max_loss_needed(const struct timeline *log, uint64_t epoch, svip_ms alive, svip_ms limit_ms)
+{
+	if (limit_ms == 0)
+		return (struct position){ 0 };
+	return timeline_within(log, epoch, alive, limit_ms - TIMELINE_POLL_MS);
+}
+
+bool
+max_loss_all_excluded(const struct survey *f)
+{
+	int listed = 0;
+
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
+		if (!s->listed)
+			continue;
+		listed++;
+		if (s->hidden > 0 || s->too_many)
+			return false;
+		for (int i = 0; i < s->n_replicas; i++) {
+			if (!s->replica[i].down && s->replica[i].priority != 0)
+				return false;
+		}
+	}
+	return listed >= f->majority;
+}
+
+/* ---- what the Redis of any node lacks ---- */
+
+/* Returns true if the samples reach up to the master's last sign of life. */
+static bool
+is_sampled(const struct timeline *log, const struct max_loss_master *m)
+{
+	return m->named && timeline_needed(log, m->epoch, m->alive).replid != 0;
+}
+
+/*
+ * Returns true if a replica is empty although its master is not. The queue of a lagging replica may
+ * be empty by right, so there must be a sign that it has dropped its data.
+ */
+static bool
+is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct max_loss_replica *r)
+{
+	const struct dataset *d = &r->data;
+	bool dropped = (t->seen && d->keys < t->keys && d->at.offset == t->offset) ||
+	               (!t->compared && master_keys != UINT64_MAX);
+
+	t->compared |= r->linked || master_keys != UINT64_MAX;
+	t->reloaded = !r->linked && (t->reloaded || d->loading || dropped || d->at.offset == 0);
+	return !d->loading && !d->master && dataset_emptied(d, master_keys, !t->reloaded);
+}
+
+/*
+ * Updates the trace of a Redis whose replication id is in no sample. As a rule it has gained nothing since
+ * it was last located: it is loading, or has started from an append-only file, which has no offset.
+ */
+static void
+trace_unknown(struct max_loss_trace *t, bool sampled, const struct max_loss_replica *r, svip_ms now)
+{
+	uint64_t offset = r->data.at.offset;
+	bool old_snapshot = !r->linked && !r->data.master && offset > 0 && offset < t->offset;
+
+	if (r->linked && !sampled)
+		t->cutoff = (struct timeline_cutoff){ now, SVIP_NEVER };
+	else if (!t->seen || old_snapshot)
+		t->cutoff = (struct timeline_cutoff){ SVIP_LONG_AGO, SVIP_NEVER };
+}
+
+struct max_loss_lack
+max_loss_measure(struct max_loss_trace *t, struct timeline *log, const struct max_loss_master *m,
+    const struct max_loss_replica *r, svip_ms now)
+{
+	bool emptied = is_emptied(t, timeline_keys(log), r);
+
+	if (t->seen && now - t->at < HEARD_MS && r->data.master && r->data.at.replid == log->replid)
+		timeline_discard(log, &t->cutoff);
+	if (!timeline_locate(log, &r->data.at, now, &t->cutoff))
+		trace_unknown(t, is_sampled(log, m), r, now);
+	t->seen = true;
+	t->at = now;
+	t->keys = r->data.keys;
+	if (!r->data.loading)
+		t->offset = r->data.at.offset;
+	return (struct max_loss_lack){ emptied, timeline_lack(log, &t->cutoff) };
+}
+
+bool
+max_loss_exceeds(const struct max_loss_lack *lack, svip_ms limit_ms)
+{
+	return lack->everything || lack->ms > limit_ms;
+}
+
+/* ---- whether a node's own Redis is blocked ---- */
+
+struct position
+max_loss_position(
+    const struct timeline *log, const struct max_loss_master *m, const struct dataset *d)
+{
+	struct timeline_cutoff unused;
+	bool unchanged = d->master && !d->aof && d->fork.replid != 0 && d->changes == 0;
+
+	return unchanged && m->named && !m->local && !timeline_locate(log, &d->at, 0, &unused)
+	           ? d->fork
+	           : d->at;
+}
+
+void
+max_loss_adopt(
+    struct max_loss_block *b, const struct max_loss_lack *lack, svip_ms limit_ms, svip_ms now)
+{
+	if (b->within || !max_loss_exceeds(lack, limit_ms))
+		return;
+	/* Each node finds a lower bound, so report the greatest recent one. */
+	if (!b->behind || lack->ms >= b->lack.ms || now - b->measured > HEARD_MS) {
+		b->lack = *lack;
+		b->measured = now;
+	}
+	b->behind = true;
+	b->limit_ms = limit_ms;
+	b->follows_since = 0;
+}
+
+/*
+ * Returns true if the replica has all that is known of a master whose node sends no samples, and
+ * has been receiving more for a while.
+ */
+static bool
+follows_unsampled(struct max_loss_block *b, const struct timeline *log,
+    const struct max_loss_master *m, const struct max_loss_replica *r, svip_ms now)
+{
+	if (is_sampled(log, m) || !m->well || !r->linked || b->trace.cutoff.until < now) {
+		b->follows_since = 0;
+		return false;
+	}
+	if (b->follows_since == 0) {
+		b->follows_since = now;
+		b->follows_from = r->data.at.offset;
+	}
+	return now - b->follows_since >= HEARD_MS && r->data.at.offset != b->follows_from;
+}
+
+void
+max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct max_loss_master *m,
+    const struct max_loss_replica *r, svip_ms limit_ms, svip_ms now)
+{
+	struct max_loss_lack lack = max_loss_measure(&b->trace, log, m, r, now);
+	struct position in_sync = timeline_needed(log, m->epoch, m->alive);
+	struct position tolerated = max_loss_needed(log, m->epoch, m->alive, limit_ms);
+	bool serves = r->data.master && m->local;
+
+	b->within = serves || (m->named && !lack.everything && !r->data.loading &&
+	                          dataset_contains(&r->data, &tolerated));
+	/*
+	 * A replica must catch up fully, so that its priority does not flap around the limit. To be
+	 * within the limit is enough if it cannot catch up, or if the limit has been raised.
+	 */
+	if (follows_unsampled(b, log, m, r, now) || serves ||
+	    (b->within &&
+	        (dataset_contains(&r->data, &in_sync) || m->down || limit_ms > b->limit_ms)))
+		b->behind = false;
+	/* The new master may lack the same writes, so decide afresh if the samples allow that. */
+	if (b->lost_to != log->lost_to && timeline_covers(log, &b->trace.cutoff))
+		b->behind = false;
+	b->lost_to = log->lost_to;
+	max_loss_adopt(b, &lack, limit_ms, now);
+	if (b->within || !b->behind)
+		b->lack = (struct max_loss_lack){ .ms = 0 };
+}

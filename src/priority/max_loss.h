@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The rules of max-data-loss: which replicas may replace a dead master, and which ones are kept
+ * from Sentinel with replica-priority 0. Such a replica is called blocked. Pure.
+ *
+ * A replica is blocked as soon as it lacks too much, whatever the master's state, and stays so
+ * until it has caught up. So nothing has to be proved after a fault.
+ */
+#ifndef PRIORITY_MAX_LOSS_H
+#define PRIORITY_MAX_LOSS_H
+
+#include <svip/core.h>
+
+#include "cluster/facts.h"
+#include "cluster/timeline.h"
+
+/* ---- the master ---- */
+
+/* How the master that a majority names answers the Sentinels. */
+struct max_loss_master {
+	bool named; /* a majority reports a master; otherwise all fields are zero */
+	uint64_t epoch;
+	int sentinel;  /* a Sentinel that reports it */
+	bool local;    /* it is this node's Redis */
+	bool down;     /* a quorum of the Sentinels has had no answer for a while */
+	bool well;     /* it answers a majority */
+	svip_ms alive; /* when it last answered any Sentinel */
+	/*
+	 * Some Sentinel would not choose a replica whose link has been down for longer; 0: unknown.
+	 */
+	svip_ms link_limit_ms;
+};
+
+/*
+ * Returns how the master answers, from the Sentinels' views. `ping` has an entry for each Sentinel.
+ */
+struct max_loss_master max_loss_master(
+    const struct core *, const struct instance *, const struct sentinel_ping *ping, svip_ms now);
+
+/*
+ * Returns the replication id and offset that a replica needs to lose at most limit_ms of writes,
+ * like timeline_needed(). The replication id is 0 if they are unknown, or if limit_ms is 0.
+ */
+struct position max_loss_needed(
+    const struct timeline *, uint64_t epoch, svip_ms alive, svip_ms limit_ms);
+
+/* Returns true if the Sentinels list every replica that is up with replica-priority 0. */
+bool max_loss_all_excluded(const struct survey *);
+
+/* ---- what the Redis of any node lacks ---- */
+
+struct max_loss_replica {
+	struct dataset data;
+	/* It reports its link as up. It may do so for a minute after the master's host died. */
+	bool linked;
+};
+
+/* What is remembered of a Redis, because a restart can erase its offset. All zero: nothing. */
+struct max_loss_trace {
+	bool seen;
+	svip_ms at;    /* when it was last seen */
+	bool compared; /* it has been seen with a link, or beside the master's number of keys */
+	bool reloaded; /* it may have replaced its data since its link was last up */
+	uint64_t offset, keys; /* as it has last reported them */
+	struct timeline_cutoff cutoff;
+};
+
+struct max_loss_lack {
+	bool everything; /* it is empty, and the master is not */
+	svip_ms ms;      /* as from timeline_lack() */
+};
+
+/*
+ * Compares a Redis with the samples of the master, and updates its trace. If it has just become
+ * that master, the writes that it lacked are discarded from the samples.
+ */
+struct max_loss_lack max_loss_measure(struct max_loss_trace *, struct timeline *,
+    const struct max_loss_master *, const struct max_loss_replica *, svip_ms now);
+
+bool max_loss_exceeds(const struct max_loss_lack *, svip_ms limit_ms);
+
+/* ---- whether a node's own Redis is blocked ---- */
+
+/* All zero: it is not. */
+struct max_loss_block {
+	bool behind;               /* it has lacked too much, and has not caught up since */
+	svip_ms limit_ms;          /* the limit that it has exceeded */
+	struct max_loss_lack lack; /* all zero if only an earlier svipd process knew that */
+	svip_ms measured;          /* when `lack` was found */
+	bool within;               /* this node's samples show that it is within the limit */
+	svip_ms lost_to;           /* of the samples, at the last judgement */
+	struct max_loss_trace trace;
+	/* Since when, and from which offset, it follows a master of which there are no samples. */
+	svip_ms follows_since;
+	uint64_t follows_from;
+};
+
+/*
+ * Returns the position by which the local Redis is measured. A former master that has restarted has
+ * a new replication id, which is in no sample, so it is measured by its snapshot.
+ */
+struct position max_loss_position(
+    const struct timeline *, const struct max_loss_master *, const struct dataset *);
+
+/* Begins or ends the block, by a new INFO of the local Redis. */
+void max_loss_judge(struct max_loss_block *, struct timeline *, const struct max_loss_master *,
+    const struct max_loss_replica *, svip_ms limit_ms, svip_ms now);
+
+/* Begins the block if a peer's measurement of that INFO calls for it. It never ends one. */
+void max_loss_adopt(
+    struct max_loss_block *, const struct max_loss_lack *, svip_ms limit_ms, svip_ms now);
+
+#endif

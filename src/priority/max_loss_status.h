@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What each node reports about max-data-loss and its own Redis (priority/max_loss_watch.c). Plain
+ * data, which is kept up to date only while max-data-loss is set.
+ */
+#ifndef PRIORITY_MAX_LOSS_STATUS_H
+#define PRIORITY_MAX_LOSS_STATUS_H
+
+#include <svip/types.h>
+
+struct max_loss_status {
+	bool master_down;
+	/* Since when some node has been unable to enforce max-data-loss; 0 if all nodes can. */
+	svip_ms unenforced_since;
+	struct max_loss_node {
+		/*
+		 * Why the node could not set its Redis's replica-priority to 0, as a string
+		 * constant; NULL if it could.
+		 */
+		const char *unable;
+		/*
+		 * The node's Redis provably lacks more of the master's writes than max-data-loss
+		 * allows.
+		 */
+		bool beyond;
+		/* With `beyond`: that Redis is empty. */
+		bool everything;
+		/*
+		 * With `beyond`: that Redis lacks at least this many seconds of writes; 0 if
+		 * unknown.
+		 */
+		uint16_t lacks_s;
+		bool blocked; /* svipd has set its replica-priority to 0 */
+	} node[SVIP_NODES_MAX];
+};
+
+#endif

@@ -1,0 +1,277 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Gathers the facts for priority/max_loss.c about the Redis of each node. Must send nothing but
+ * INFO to Redis.
+ */
+#include "max_loss_watch.h"
+
+#include "cluster/sample.h"
+#include "node/context.h"
+#include "node/permit.h"
+#include "node/records.h"
+#include "os/clock.h"
+#include "redis/sentinel.h"
+#include "steering_share.h"
+
+static struct watch {
+	struct max_loss_block block;
+	struct record_replica own; /* from the last INFO */
+	svip_ms polled;
+	bool asking, released;
+	bool refused; /* Redis has answered the last INFO with an error */
+} watches[SVIP_INSTANCES_MAX];
+
+/* What this node knows about the Redis of each peer. */
+static struct remote {
+	struct svip_addr node; /* a reconfiguration may give its index to another node */
+	struct max_loss_trace trace;
+	struct record_lack answer; /* to be sent, unless its incarnation is 0 */
+} remotes[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
+
+static void (*on_change)(void);
+
+svip_ms
+max_loss_watch_limit(int s)
+{
+	return permit_allows(PERMIT_BLOCK) ? context_get()->slot[s].conf->max_loss_ms : 0;
+}
+
+struct max_loss_master
+max_loss_watch_master(int s)
+{
+	const struct context *d = context_get();
+	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
+
+	for (int k = 0; k < d->set->n_sentinels; k++)
+		ping[k] = sentinel_master_ping(d->sentinels, k, s);
+	return max_loss_master(&d->core, &d->core.inst[s], ping, clock_ms());
+}
+
+static struct timeline *
+log_of(int s)
+{
+	return &context_get()->slot[s].auto_failover.timeline;
+}
+
+/* ---- the local Redis ---- */
+
+static bool
+fill_replica(int s, struct record *r)
+{
+	r->replica = watches[s].own;
+	return r->replica.replid != 0;
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct watch *w = &watches[s];
+	struct dataset data = sample_of(s)->data;
+	struct max_loss_master master;
+	bool was = w->block.behind;
+
+	if (!w->asking) /* the instance is being removed */
+		return;
+	w->asking = false;
+	w->refused = fault != REPLY_FINE && fault != REPLY_NO_CONNECTION;
+	if (fault != REPLY_FINE || max_loss_watch_limit(s) == 0)
+		return;
+	master = max_loss_watch_master(s);
+	data.at = max_loss_position(log_of(s), &master, &data);
+	max_loss_judge(&w->block, log_of(s), &master,
+	    &(struct max_loss_replica){ data, info->linked }, max_loss_watch_limit(s), clock_ms());
+	w->own = (struct record_replica){ .replid = data.at.replid,
+		.offset = data.at.offset,
+		.keys = data.keys,
+		.linked = info->linked,
+		.master = data.master,
+		.loading = data.loading };
+	records_queue(RECORD_REPLICA, s, fill_replica);
+	if (w->block.behind != was)
+		on_change();
+}
+
+static void
+turn_off(int s)
+{
+	struct watch *w = &watches[s];
+	bool released = w->block.behind || w->released;
+
+	max_loss_watch_forget(s);
+	if (released && !max_loss_watch_master(s).well)
+		*w = (struct watch){ .released = true, .polled = SVIP_LONG_AGO };
+}
+
+bool
+max_loss_watch_released(int s)
+{
+	return watches[s].released;
+}
+
+bool
+max_loss_watch_blocks(int s, void (*changed)(void))
+{
+	struct watch *w = &watches[s];
+	svip_ms now = clock_ms();
+
+	if (max_loss_watch_limit(s) == 0) {
+		turn_off(s);
+		return false;
+	}
+	w->released = false;
+	on_change = changed;
+	if (!w->asking && (w->polled == 0 || now - w->polled >= TIMELINE_POLL_MS)) {
+		w->asking = sample_request(s, w->polled, on_info) == 0;
+		w->polled = now;
+	}
+	return w->block.behind;
+}
+
+void
+max_loss_watch_resume(int s)
+{
+	watches[s].block.behind = true;
+	watches[s].block.limit_ms = max_loss_watch_limit(s);
+	watches[s].polled = SVIP_LONG_AGO;
+}
+
+const char *
+max_loss_watch_text(int s)
+{
+	const struct max_loss_lack *lack = &watches[s].block.lack;
+
+	return lack->everything ? "is empty"
+	       : lack->ms == 0  ? "has not caught up"
+	                        : text_of("lacks at least %s of writes", text_age(lack->ms));
+}
+
+/* ---- the peers ---- */
+
+static bool
+fill_lack(int s, struct record *r)
+{
+	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
+		if (remotes[node][s].answer.incarnation == 0)
+			continue;
+		r->lack = remotes[node][s].answer;
+		remotes[node][s].answer.incarnation = 0;
+		break;
+	}
+	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
+		if (remotes[node][s].answer.incarnation != 0)
+			records_queue(RECORD_LACK, s, fill_lack);
+	}
+	return r->lack.incarnation != 0;
+}
+
+static void
+hear_replica(int s, int node, uint64_t incarnation, const struct record_replica *said)
+{
+	const struct svip_addr *addr = &context_get()->set->node[node];
+	const struct max_loss_master master = max_loss_watch_master(s);
+	const struct max_loss_replica replica = { .linked = said->linked,
+		.data = { .at = { said->replid, said->offset },
+		    .keys = said->keys,
+		    .master = said->master,
+		    .loading = said->loading } };
+	struct remote *r = &remotes[node][s];
+	struct max_loss_lack lack;
+
+	if (!svip_addr_same(&r->node, addr))
+		*r = (struct remote){ .node = *addr };
+	lack = max_loss_measure(&r->trace, log_of(s), &master, &replica, clock_ms());
+	if (!max_loss_exceeds(&lack, max_loss_watch_limit(s)))
+		return;
+	r->answer = (struct record_lack){ incarnation, said->offset, lack.ms, lack.everything };
+	records_queue(RECORD_LACK, s, fill_lack);
+}
+
+static void
+hear_lack(int s, const struct record_lack *said)
+{
+	struct watch *w = &watches[s];
+	bool was = w->block.behind;
+
+	if (said->incarnation != context_get()->core.conf.incarnation || w->own.replid == 0 ||
+	    said->offset != w->own.offset)
+		return;
+	max_loss_adopt(&w->block, &(struct max_loss_lack){ said->everything, said->ms },
+	    max_loss_watch_limit(s), clock_ms());
+	if (w->block.behind != was)
+		on_change();
+}
+
+void
+max_loss_watch_heard(int node, const struct heartbeat *hb)
+{
+	for (struct records_reader r = { 0 }; records_next(&r, hb, RECORD_REPLICA);) {
+		if (max_loss_watch_limit(r.instance) != 0)
+			hear_replica(r.instance, node, hb->incarnation, &r.record.replica);
+	}
+	for (struct records_reader r = { 0 }; records_next(&r, hb, RECORD_LACK);) {
+		if (max_loss_watch_limit(r.instance) != 0)
+			hear_lack(r.instance, &r.record.lack);
+	}
+}
+
+/* ---- status ---- */
+
+static struct max_loss_node
+report_of(int s, int node, const char *unable)
+{
+	unsigned flags = steering_share_flags(s, node);
+
+	if (unable == NULL && (flags & STEERING_ENFORCES) == 0)
+		unable =
+		    node == context_get()->core.conf.self
+		        ? "its Redis refuses INFO: give redis-user +info"
+		        : "its svipd is too old, lacks the key, or may not read INFO: run svipctl status there";
+	return (struct max_loss_node){ .unable = unable,
+		.beyond = (flags & STEERING_BEYOND) != 0,
+		.everything = (flags & STEERING_EMPTY) != 0,
+		.lacks_s = (uint16_t)(flags >> STEERING_LAG_SHIFT),
+		.blocked = (flags & STEERING_BLOCKED) != 0 };
+}
+
+void
+max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
+{
+	struct context *d = context_get();
+	struct max_loss_status *status = &d->slot[s].max_loss;
+	const struct watch *w = &watches[s];
+	bool on = max_loss_watch_limit(s) != 0, beyond = on && w->block.behind;
+	bool enforced = true;
+
+	steering_share_flag(s, STEERING_ENFORCES, on && !w->refused);
+	steering_share_flag(s, STEERING_BEYOND, beyond && !w->block.within);
+	steering_share_flag(s, STEERING_EMPTY, beyond && w->block.lack.everything);
+	steering_share_flag(s, STEERING_BLOCKED, blocked);
+	steering_share_lag(s, beyond ? w->block.lack.ms : 0);
+	if (!on)
+		return;
+	for (int node = 0; node < d->core.conf.n_nodes; node++) {
+		status->node[node] = report_of(s, node, unable(s, node));
+		enforced &= status->node[node].unable == NULL;
+	}
+	status->master_down = max_loss_watch_master(s).down;
+	status->unenforced_since = enforced ? 0 : status->unenforced_since ?: clock_ms();
+}
+
+void
+max_loss_watch_connection(int s)
+{
+	if (watches[s].asking)
+		watches[s].asking = false;
+}
+
+void
+max_loss_watch_forget(int s)
+{
+	/* Clear only an entry that was used, so that unused memory pages stay untouched. */
+	if (watches[s].polled == 0)
+		return;
+	watches[s] = (struct watch){ .asking = false };
+	for (int node = 0; node < context_get()->core.conf.n_nodes; node++)
+		remotes[node][s] = (struct remote){ .trace.seen = false };
+}

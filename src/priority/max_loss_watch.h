@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Checks whether the local replica lacks more writes than max-data-loss allows, and shares the
+ * result with the other nodes. priority/steering.c then blocks its promotion with replica-priority 0.
+ *
+ * Every node measures its peers' replicas, too, because a node that was away has no samples.
+ */
+#ifndef PRIORITY_MAX_LOSS_WATCH_H
+#define PRIORITY_MAX_LOSS_WATCH_H
+
+#include <svip/heartbeat.h>
+
+#include "max_loss.h"
+
+/* Returns the instance's max-data-loss; 0 if it is off, or has no effect on this node. */
+svip_ms max_loss_watch_limit(int instance);
+
+/* Returns whether the master currently replies to the Sentinels' pings. */
+struct max_loss_master max_loss_watch_master(int instance);
+
+/*
+ * Polls the local Redis if that is due, and returns true if it must have replica-priority 0 because
+ * of max-data-loss. changed() is called from the event loop when that result changes.
+ */
+bool max_loss_watch_blocks(int instance, void (*changed)(void));
+
+/* Returns true if max-data-loss was turned off during a block, and no master has answered since. */
+bool max_loss_watch_released(int instance);
+
+/* Continues a block that an earlier svipd process has begun. */
+void max_loss_watch_resume(int instance);
+
+void max_loss_watch_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
+
+/* Returns what the local Redis lacks, as a clause for the log (util/text.h). */
+const char *max_loss_watch_text(int instance);
+
+/*
+ * Tells the other nodes about the local Redis, and copies all nodes' reports into the instance's
+ * struct slot. unable() returns why a node cannot set replica-priority 0, or NULL.
+ */
+void max_loss_watch_share(
+    int instance, bool blocked, const char *(*unable)(int instance, int node));
+
+/* Call it when the connection to Redis has opened or closed. */
+void max_loss_watch_connection(int instance);
+/* Forgets everything, because the instance is being removed. */
+void max_loss_watch_forget(int instance);
+
+#endif

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Resets the link of a replica that is to be promoted. That costs a full resynchronisation, and
+ * could undo a promotion, so it must be done only while Sentinel cannot choose that replica.
+ */
+#include "relink.h"
+
+#include "cluster/sample.h"
+#include "failover/plan.h"
+#include "max_loss_watch.h"
+#include "node/context.h"
+#include "os/clock.h"
+#include "os/log.h"
+
+enum {
+	POLL_MS = 500,
+	FRESH_MS = 250, /* an older reply may be from before a promotion */
+};
+
+static struct relink {
+	uint64_t epoch;
+	svip_ms polled;
+	/* The Redis process whose link was last reset, and where it was then. */
+	uint64_t run_id;
+	struct position origin;
+} requests[SVIP_INSTANCES_MAX];
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	const struct context *d = context_get();
+	struct max_loss_master master;
+
+	if (fault != REPLY_FINE || info->master || info->loading || info->upstream.port == 0 ||
+	    clock_ms() - asked > FRESH_MS || d->slot[s].trouble->demote_error[0] != '\0')
+		return;
+	master = max_loss_watch_master(s);
+	if (master.epoch != requests[s].epoch ||
+	    !plan_link_expired(&sample_of(s)->data, master.link_limit_ms))
+		return;
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		const struct view *v = &d->core.inst[s].view[k];
+
+		if (v->failing && core_fresh(&d->core, &d->core.inst[s], v, clock_ms()))
+			return;
+	}
+	log_notice(
+	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",
+	    d->slot[s].name, text_host(&info->upstream),
+	    text_age((svip_ms)info->unlinked_s * 1000));
+	requests[s].run_id = sample_of(s)->run_id;
+	requests[s].origin = sample_of(s)->data.at;
+	(void)redis_server_relink(d->redis, s, &info->upstream);
+}
+
+void
+relink_check(int s, uint64_t epoch)
+{
+	svip_ms now = clock_ms();
+
+	if (now - requests[s].polled < POLL_MS || sample_request(s, now, on_info) != 0)
+		return;
+	requests[s].epoch = epoch;
+	requests[s].polled = now;
+}
+
+struct position
+relink_origin(int s, struct position fork)
+{
+	const struct relink *r = &requests[s];
+
+	return r->run_id != 0 && r->run_id == sample_of(s)->run_id &&
+	               r->origin.offset == fork.offset
+	           ? r->origin
+	           : fork;
+}

@@ -1,0 +1,447 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Changes and restores the local Redis's replica-priority as priority/priority.c decides, and logs
+ * each change. Must not request a failover, nor touch another node's Redis.
+ */
+#include "steering.h"
+
+#include <errno.h>
+
+#include "cluster/sample.h"
+#include "ipc/tally.h"
+#include "max_loss_watch.h"
+#include "node/context.h"
+#include "node/ipc_server.h"
+#include "node/permit.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "priority_store.h"
+#include "redis/redis_server.h"
+#include "relink.h"
+#include "steering_share.h"
+
+enum {
+	/*
+	 * The retry interval for saving priorities while the control process writes another file.
+	 */
+	STORE_POLL_MS = 10,
+	COMPLAIN_MS = 60000,
+};
+
+static struct target {
+	struct priority priority;
+	/*
+	 * FILE.priorities has been searched for a replica-priority that the previous svipd process
+	 * changed and did not restore.
+	 */
+	bool begun;
+	bool changed; /* a change of replica-priority was logged, but not yet its end */
+	/* svipd no longer tends a block, and has warned of that. */
+	bool warned;
+	struct log_limit limit;
+} target[SVIP_INSTANCES_MAX];
+
+static ev_timer timer;
+static bool started;
+
+static void
+wake(svip_ms after_ms)
+{
+	if (started)
+		clock_alarm(context_get()->loop, &timer, after_ms);
+}
+
+/* Returns the commands with which an operator restores the priority (util/text.h). */
+static const char *
+restore_text(const struct priority *p)
+{
+	return text_of("on the local Redis: CONFIG SET replica-priority %d, and CONFIG REWRITE",
+	    p->record.old);
+}
+
+/* ---- results ---- */
+
+static void
+log_result(int s, enum priority_result result, int value, const char *text)
+{
+	struct target *t = &target[s];
+	const struct priority *p = &t->priority;
+	const char *name = context_get()->slot[s].name;
+	bool done = result == PRIORITY_DONE;
+
+	if (done && p->step == PRIORITY_RAISE && p->record.blocks) {
+		t->changed = true;
+		log_warning(
+		    "%s: replica-priority %d -> %d, so that Sentinel does not promote the local Redis: it %s, and max-data-loss is %s; svipd ends that when it has caught up, or run %s",
+		    name, p->record.old, PRIORITY_BLOCKED, max_loss_watch_text(s),
+		    text_age(max_loss_watch_limit(s)), restore_text(p));
+	} else if (done && p->step == PRIORITY_RAISE) {
+		t->changed = true;
+		log_notice(
+		    "%s: replica-priority %d -> %d, so that Sentinel promotes the local Redis",
+		    name, p->record.old, PRIORITY_STEERED);
+	} else if (done && p->step == PRIORITY_RESTORE) {
+		t->changed = false;
+		log_notice("%s: replica-priority %d -> %d: restored", name,
+		    priority_value(&p->record), p->record.old);
+	} else if (done && p->step == PRIORITY_SAVE) {
+		context_get()->slot[s].priority_in_file = true;
+	} else if (done && p->step == PRIORITY_COMPARE && value != priority_value(&p->record)) {
+		if (p->overridden)
+			log_warning(
+			    "%s: somebody has changed replica-priority to %d: Sentinel may promote the local Redis despite max-data-loss",
+			    name, value);
+		else if (t->changed && value != p->record.old)
+			log_notice("%s: replica-priority has been changed to %d: not restoring %d",
+			    name, value, p->record.old);
+		t->changed = false;
+	}
+	if (done || result == PRIORITY_LOST || (p->step == PRIORITY_RECORD && p->record.blocks))
+		return;
+	if (result == PRIORITY_FAILED &&
+	    (p->step == PRIORITY_TRY_SAVE || (p->step == PRIORITY_SAVE && !p->record.in_file)))
+		return;
+	if (p->step > PRIORITY_RAISED)
+		log_seldom(&t->limit, COMPLAIN_MS, "%s: cannot %s replica-priority %d yet: %s",
+		    name, p->step == PRIORITY_SAVE ? "save" : "restore", p->record.old, text);
+	else
+		log_seldom(
+		    &t->limit, COMPLAIN_MS, "%s: cannot change replica-priority: %s", name, text);
+}
+
+static void
+finish(int s, enum priority_result result, int value, const char *text)
+{
+	struct priority *p = &target[s].priority;
+
+	/* Sentinel may have saved the temporary priority before the disk became full. */
+	p->record.in_file |= p->step == PRIORITY_SAVE && strstr(text, strerror(ENOSPC)) != NULL;
+	log_result(s, result, value, text);
+	priority_done(p, result, value, clock_ms());
+	wake(0);
+}
+
+static void
+on_config(int s, enum redis_server_result result, int value, const char *text)
+{
+	static const enum priority_result results[] = {
+		[CONFIG_DONE] = PRIORITY_DONE,
+		[CONFIG_NO_ANSWER] = PRIORITY_LOST,
+		[CONFIG_DENIED] = PRIORITY_DENIED,
+		[CONFIG_RENAMED] = PRIORITY_DENIED,
+		[CONFIG_FAILED] = PRIORITY_FAILED,
+	};
+
+	/* Ignore the reply if no step waits for it: the instance is being removed. */
+	if (target[s].priority.busy)
+		finish(s, results[result], value, text);
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct target *t = &target[s];
+
+	if (!t->priority.busy)
+		return;
+	if (fault != REPLY_FINE) {
+		finish(s, PRIORITY_LOST, -1, text);
+		return;
+	}
+	finish(s, PRIORITY_DONE, info->master ? -1 : info->priority, "");
+}
+
+/* ---- steps ---- */
+
+static void
+record(int s)
+{
+	enum priority_store_state state = PRIORITY_STORE_FAILED;
+
+	if (priority_store_put(context_get()->slot[s].name, &target[s].priority.record))
+		state = priority_store_sync();
+	if (state == PRIORITY_STORE_SYNCED)
+		finish(s, PRIORITY_DONE, 0, "");
+	else if (state == PRIORITY_STORE_FAILED)
+		finish(s, PRIORITY_FAILED, 0, "the old value cannot be stored");
+}
+
+/* Starts the step's command. Returns 0 or -errno. */
+static int
+perform(int s, enum priority_step step)
+{
+	struct redis_server *redis = context_get()->redis;
+
+	switch (step) {
+	case PRIORITY_IDENTIFY:
+		return sample_request(s, clock_ms(), on_info);
+	case PRIORITY_TRY_SAVE:
+	case PRIORITY_SAVE:
+		return redis_server_rewrite(redis, s, on_config);
+	case PRIORITY_RECORD:
+		record(s);
+		break;
+	case PRIORITY_VERIFY:
+	case PRIORITY_CHECK:
+	case PRIORITY_COMPARE:
+		return redis_server_get_priority(redis, s, on_config);
+	case PRIORITY_RAISE:
+		return redis_server_set_priority(
+		    redis, s, priority_value(&target[s].priority.record), on_config);
+	case PRIORITY_RESTORE:
+		return redis_server_set_priority(
+		    redis, s, target[s].priority.record.old, on_config);
+	case PRIORITY_IDLE:
+	case PRIORITY_RAISED:
+		break;
+	}
+	return 0;
+}
+
+static void
+on_judged(void)
+{
+	wake(0);
+}
+
+static struct priority_facts
+gather(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	const struct target *t = &target[s];
+	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
+	uint64_t own = sample_of(s)->run_id;
+	bool unknown = own == 0 && t->priority.step <= PRIORITY_IDENTIFY;
+	struct tally named;
+
+	/*
+	 * Sentinel does not read the priority of a master, so a former one is blocked once demoted.
+	 */
+	f.block = max_loss_watch_blocks(s, on_judged) &&
+	          (!sample_of(s)->data.master || priority_blocks(&t->priority));
+	for (int node = 0; node < d->core.conf.n_nodes; node++) {
+		uint64_t epoch, run_id = steering_share_requested(s, node, &epoch);
+
+		if (run_id == 0 ||
+		    (own != 0 ? run_id != own : !unknown && !sample_had_run_id(s, run_id)))
+			continue;
+		f.requested = true;
+		f.request_epoch = epoch > f.request_epoch ? epoch : f.request_epoch;
+	}
+	if (!f.requested && !f.block && !priority_active(&t->priority))
+		return f;
+	tally_most(&d->core, s, now, &named);
+	f.epoch = named.epoch;
+	for (int i = 0; i < d->core.conf.n_sentinels; i++)
+		f.failing |= in->view[i].failing && core_fresh(&d->core, in, &in->view[i], now);
+	return f;
+}
+
+static void
+begin(int s, svip_ms now)
+{
+	const struct priority_record *left = priority_store_find(context_get()->slot[s].name);
+
+	target[s].begun = true;
+	if (left == NULL)
+		return;
+	priority_resume(&target[s].priority, left, now);
+	target[s].changed = true;
+	if (left->blocks)
+		max_loss_watch_resume(s);
+}
+
+/*
+ * Performs the next step, if any, of changing or restoring the instance's replica-priority. Returns
+ * true if it must be called again soon.
+ */
+static bool
+advance(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	struct target *t = &target[s];
+	const char *name = d->slot[s].name;
+	struct priority_facts f = gather(s, now);
+
+	if (f.requested && !f.failing && sample_of(s)->run_id != 0)
+		relink_check(s, f.request_epoch);
+	if (perform(s, priority_next(&t->priority, &f, now)) != 0)
+		finish(s, PRIORITY_LOST, 0, "");
+	if (priority_recorded(&t->priority))
+		(void)priority_store_put(name, &t->priority.record);
+	else
+		priority_store_remove(name);
+	return f.requested || priority_active(&t->priority) || max_loss_watch_limit(s) != 0;
+}
+
+static void
+share_flags(int s)
+{
+	enum redis_server_result access = redis_server_config_access(context_get()->redis, s);
+
+	steering_share_flag(s, STEERING_DENIED, access == CONFIG_DENIED);
+	steering_share_flag(s, STEERING_RENAMED, access == CONFIG_RENAMED);
+	steering_share_flag(s, STEERING_NO_STORE, ipc_server_cannot_store());
+}
+
+/* Like steering_unable(), but for priority 0, which needs no disk. */
+static const char *
+cannot_block(int s, int node)
+{
+	const struct context *d = context_get();
+	bool self = node == d->core.conf.self;
+	unsigned flags;
+
+	if (self ? d->set->observe : d->core.peer[node].observe)
+		return "its svipd only observes";
+	if (self)
+		share_flags(s);
+	flags = steering_share_flags(s, node);
+	if (flags == 0 && core_peer_state(&d->core, node, clock_ms()) != PEER_ALIVE)
+		return "its svipd is not heard: start it";
+	if (flags == 0)
+		return "its svipd is too old to change replica-priority: upgrade it";
+	if (flags & STEERING_RENAMED)
+		return "its Redis has CONFIG renamed: use an ACL instead of rename-command";
+	if (flags & STEERING_DENIED)
+		return "its svipd may not change replica-priority: give redis-user +config|get +config|set +config|rewrite, then run svipctl check there";
+	return NULL;
+}
+
+/*
+ * Warns once if a block stays although svipd no longer tends it. A stop must not lift it, because
+ * that may be the beginning of a reboot.
+ */
+static void
+warn_of_block(int s)
+{
+	const struct context *d = context_get();
+	struct target *t = &target[s];
+	bool left =
+	    (d->phase >= PHASE_STOPPING || d->set->observe) && priority_blocks(&t->priority);
+
+	if (left && !t->warned)
+		log_warning(
+		    "%s: replica-priority stays 0 for max-data-loss until %s; to end that without svipd, %s",
+		    d->slot[s].name, d->set->observe ? "observe is off" : "svipd runs again",
+		    restore_text(&t->priority));
+	t->warned = left;
+}
+
+void
+steering_tick(void)
+{
+	struct context *d = context_get();
+	svip_ms now = clock_ms();
+	bool soon = false;
+
+	if (!started)
+		return;
+	CORE_EACH(s, &d->core) {
+		if (!target[s].begun)
+			begin(s, now);
+		warn_of_block(s);
+	}
+	if (!permit_allows(PERMIT_REQUESTED))
+		return;
+	ev_timer_stop(d->loop, &timer);
+	CORE_EACH(s, &d->core) {
+		soon |= advance(s, now);
+		share_flags(s);
+		max_loss_watch_share(s, priority_blocks(&target[s].priority), cannot_block);
+	}
+	soon |= steering_share_repeat(now);
+	if (priority_store_sync() == PRIORITY_STORE_PENDING)
+		clock_alarm_unless_set(d->loop, &timer, STORE_POLL_MS);
+	else if (soon)
+		clock_alarm_unless_set(d->loop, &timer, STEERING_REPEAT_MS);
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	steering_tick();
+}
+
+/* ---- for the node that requests the failover ---- */
+
+void
+steering_request(int s, uint64_t epoch, uint64_t run_id)
+{
+	steering_share_request(s, epoch, run_id);
+	wake(0);
+}
+
+const char *
+steering_unable(int s, int node)
+{
+	const char *why = cannot_block(s, node);
+
+	if (why == NULL && (steering_share_flags(s, node) & STEERING_NO_STORE) != 0)
+		return "its svipd cannot store state files: see its log, and state-directory in svipd.conf(5)";
+	return why;
+}
+
+bool
+steering_blocks(int s, int node)
+{
+	return (steering_share_flags(s, node) & STEERING_BLOCKED) != 0;
+}
+
+/* ---- for the daemon ---- */
+
+void
+steering_start(const char *path)
+{
+	priority_store_start(path, steering_tick);
+	ev_timer_init(&timer, on_timer, 0, 0);
+	started = true;
+	wake(0);
+}
+
+void
+steering_forget(int s)
+{
+	const struct priority *p = &target[s].priority;
+
+	if (priority_recorded(p))
+		log_warning(
+		    "%s: replica-priority may be left at %d until this instance is configured again; it was %d; to restore it now, %s",
+		    context_get()->slot[s].name, priority_value(&p->record), p->record.old,
+		    restore_text(p));
+	target[s] = (struct target){ .begun = false };
+	steering_share_forget(s);
+	max_loss_watch_forget(s);
+}
+
+void
+steering_connection(int s)
+{
+	priority_reconnected(&target[s].priority);
+	max_loss_watch_connection(s);
+	if (priority_blocks(&target[s].priority))
+		wake(0);
+}
+
+void
+steering_heard(int node, const struct heartbeat *hb)
+{
+	max_loss_watch_heard(node, hb);
+	if (steering_share_heard(node, hb))
+		wake(0);
+}
+
+bool
+steering_idle(void)
+{
+	CORE_EACH(s, &context_get()->core) {
+		const struct priority *p = &target[s].priority;
+
+		if (p->busy ||
+		    (priority_active(p) && !priority_blocks(p) && p->retry <= clock_ms()))
+			return false;
+	}
+	return context_get()->set->observe || priority_store_sync() != PRIORITY_STORE_PENDING;
+}

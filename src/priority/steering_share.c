@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Sends and receives the heartbeat records about replica-priority (steering_share.h), and keeps
+ * each node's last one. Must not act on them.
+ */
+#include "steering_share.h"
+
+#include "node/context.h"
+#include "node/records.h"
+#include "os/clock.h"
+
+enum {
+	REFRESH_MS = 2000,
+	/* The most unchanged records that are repeated per heartbeat; the instances take turns. */
+	REFRESH_MAX = 16,
+	/* After a change, a record is repeated regardless of REFRESH_MAX for this long. */
+	CHANGE_MS = 3 * REFRESH_MS,
+	/* A request to promote a replica expires after this long, as its withdrawal may be lost. */
+	REQUEST_VALID_MS = 6 * STEERING_REPEAT_MS,
+};
+
+struct report {
+	uint64_t epoch, run_id;
+	unsigned flags;
+	/* Identifies the sender's process. A mismatch shows a restart, or changed node indexes. */
+	uint64_t incarnation;
+	svip_ms at;      /* when it was heard, or sent */
+	svip_ms changed; /* when this node's flags last changed */
+};
+
+static struct report own[SVIP_INSTANCES_MAX], heard[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
+/* For each peer, the process (incarnation) that has been sent all of this node's records. */
+static uint64_t greeted[SVIP_NODES_MAX];
+
+static bool
+fill(int s, struct record *r)
+{
+	own[s].at = clock_ms();
+	r->steering = (struct record_steering){ .epoch = own[s].epoch,
+		.run_id = own[s].run_id,
+		.flags = own[s].flags | STEERING_PRESENT };
+	return true;
+}
+
+static void
+mark(int s)
+{
+	const struct settings *set = context_get()->set;
+
+	if (!set->observe && set->n_nodes > 1)
+		records_queue(RECORD_STEERING, s, fill);
+}
+
+static void
+mark_all(void)
+{
+	CORE_EACH(s, &context_get()->core)
+		mark(s);
+}
+
+static void
+set_flags(int s, unsigned flags)
+{
+	if (own[s].flags == flags)
+		return;
+	own[s].flags = flags;
+	own[s].changed = clock_ms();
+	mark(s);
+}
+
+void
+steering_share_flag(int s, enum steering_flag flag, bool set)
+{
+	set_flags(s, set ? own[s].flags | flag : own[s].flags & ~(unsigned)flag);
+}
+
+void
+steering_share_lag(int s, svip_ms ms)
+{
+	unsigned seconds = (unsigned)min_ms(ms / 1000, UINT16_MAX);
+
+	set_flags(
+	    s, (own[s].flags & ((1u << STEERING_LAG_SHIFT) - 1)) | seconds << STEERING_LAG_SHIFT);
+}
+
+void
+steering_share_request(int s, uint64_t epoch, uint64_t run_id)
+{
+	if (run_id == own[s].run_id && (run_id == 0 || epoch == own[s].epoch))
+		return;
+	own[s].run_id = run_id;
+	own[s].epoch = epoch;
+	mark(s);
+}
+
+void
+steering_share_forget(int s)
+{
+	own[s] = (struct report){ .flags = 0 };
+	for (int node = 0; node < context_get()->core.conf.n_nodes; node++)
+		heard[node][s] = own[s];
+}
+
+bool
+steering_share_repeat(svip_ms now)
+{
+	const struct core *c = &context_get()->core;
+	static int turn;
+	int first = turn, room = REFRESH_MAX;
+	bool requests = false;
+
+	for (int k = 0; k < c->end; k++) {
+		int s = (first + k) % c->end;
+		svip_ms every = own[s].run_id != 0 ? STEERING_REPEAT_MS : REFRESH_MS;
+
+		requests |= own[s].run_id != 0;
+		if (!c->inst[s].used || now - own[s].at < every * 7 / 8)
+			continue;
+		if (own[s].run_id != 0 || now - own[s].changed < CHANGE_MS) {
+			mark(s);
+		} else if (room-- > 0) {
+			mark(s);
+			turn = s + 1;
+		}
+	}
+	return requests;
+}
+
+bool
+steering_share_heard(int node, const struct heartbeat *hb)
+{
+	struct records_reader r = { 0 };
+	bool requests = false;
+
+	if (greeted[node] != hb->incarnation) {
+		greeted[node] = hb->incarnation;
+		mark_all();
+	}
+	while (records_next(&r, hb, RECORD_STEERING)) {
+		const struct record_steering *said = &r.record.steering;
+		struct report *last = &heard[node][r.instance];
+
+		requests |= said->run_id != 0 || last->run_id != 0;
+		*last = (struct report){ .epoch = said->epoch,
+			.run_id = said->run_id,
+			.flags = said->flags,
+			.incarnation = hb->incarnation,
+			.at = clock_ms() };
+	}
+	return requests;
+}
+
+/* Returns the node's last record, or NULL if the node is silent or has restarted since. */
+static const struct report *
+record_of(int s, int node)
+{
+	const struct core *c = &context_get()->core;
+
+	if (node == c->conf.self)
+		return &own[s];
+	if (core_peer_state(c, node, clock_ms()) != PEER_ALIVE ||
+	    heard[node][s].incarnation != c->peer[node].incarnation)
+		return NULL;
+	return &heard[node][s];
+}
+
+unsigned
+steering_share_flags(int s, int node)
+{
+	const struct report *r = record_of(s, node);
+
+	return r != NULL ? r->flags | STEERING_PRESENT : 0;
+}
+
+uint64_t
+steering_share_requested(int s, int node, uint64_t *epoch)
+{
+	const struct report *r = record_of(s, node);
+
+	if (r == NULL || (r != &own[s] && clock_ms() - r->at > REQUEST_VALID_MS))
+		return 0;
+	*epoch = r->epoch;
+	return r->run_id;
+}

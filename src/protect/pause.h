@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The pause of a master's writes. Redis has one pause for all who ask, and CLIENT UNPAUSE ends it
+ * for all. So only this module pauses and resumes writes. It keeps a set of reasons, and resumes
+ * when none is left. A reason that is not renewed expires, as the pause does if svipd dies.
+ */
+#ifndef PROTECT_PAUSE_H
+#define PROTECT_PAUSE_H
+
+#include <svip/types.h>
+
+struct redis_server;
+
+enum pause_reason {
+	PAUSE_SENTINEL, /* a Sentinel has announced a failover (core/writes.c) */
+	PAUSE_HANDOVER, /* failover/handover.h */
+	PAUSE_PROTECT,  /* protect/protect.h */
+	PAUSE_REASONS   /* how many */
+};
+
+/* Pauses the local Redis for `ms`, or renews that reason. Returns 0, -ENOTCONN or -ENOBUFS. */
+int pause_for(int instance, enum pause_reason, svip_ms ms);
+/* Removes the reason. Writes resume as soon as no other one is left. */
+void pause_end(int instance, enum pause_reason);
+/*
+ * Removes the reason, but lets its pause expire, which spares a pause that an operator has begun.
+ */
+void pause_let_expire(int instance, enum pause_reason);
+/*
+ * Resumes writes if that is due. Call it a few times a second, and when the instance's state or
+ * Redis's role may have changed.
+ */
+void pause_check(int instance);
+void pause_forget(int instance);
+
+/*
+ * Pause and resume a master on another host, for which a handover is the only reason. `left_behind`
+ * means that it has been replaced, and cannot be demoted.
+ */
+void pause_remote(struct redis_server *, int instance, svip_ms ms);
+void pause_remote_end(struct redis_server *, int instance, bool left_behind);
+
+#endif

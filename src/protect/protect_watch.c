@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Gathers the facts for protect/protect.c, and passes its decisions on. Must not decide. */
+#include "protect_watch.h"
+
+#include "cluster/timeline_share.h"
+#include "cluster/tracker.h"
+#include "failover/failover.h"
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/permit.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "pause.h"
+#include "priority/max_loss_watch.h"
+#include "redis/redis_server.h"
+#include "redis/sentinel.h"
+#include "repoint.h"
+
+static uint32_t
+stopped_sentinels(svip_ms now)
+{
+	const struct context *d = context_get();
+	uint32_t stopped = 0;
+
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		int node = sentinel_refuses(d->sentinels, k)
+		               ? tally_node(d->set, &d->set->sentinel[k])
+		               : -1;
+
+		if (node != -1 && node != d->core.conf.self &&
+		    now - trigger_exchanged(&d->core, node) < TIMING_ALONE_MS)
+			stopped |= 1u << k;
+	}
+	return stopped;
+}
+
+static unsigned
+consult(int s, struct auto_failover *a, svip_ms now)
+{
+	const struct context *d = context_get();
+	static const struct trigger_request none;
+	const struct request *request = &d->slot[s].request;
+	/*
+	 * Is the last failover request tracked in detail by request.c? If not, use the bare report
+	 * in trigger.last, which is all that a node with svipd 0.4.0 sends.
+	 */
+	bool followed = request->state != REQUEST_NONE && request->epoch == a->trigger.last.epoch &&
+	                request->at >= a->trigger.last.at - REQUEST_LOST_MS;
+	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
+	struct protect_facts facts = { .connected = redis_server_trouble(d->redis, s) == NULL,
+		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
+		.replica = d->slot[s].redis_replica,
+		.suspect = a->checking || a->restarted,
+		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
+		.pending = request_pending(request, now),
+		.selected = failover_progress_selects_me(s),
+		.lag_ms = max_ms(TIMELINE_LAG_MS, max_loss_watch_limit(s)),
+		.stopped = stopped_sentinels(now),
+		.ping = ping,
+		.request = followed ? &none : &a->trigger.last };
+	unsigned actions = a->protect.until != 0 ? PROTECT_RESUME : 0;
+
+	if (!permit_allows(PERMIT_AUTOMATIC) && !facts.pending) {
+		a->protect =
+		    (struct protect){ .was_replica = a->protect.was_replica || facts.replica };
+		return actions;
+	}
+	for (int k = 0; k < d->set->n_sentinels; k++)
+		ping[k] = sentinel_master_ping(d->sentinels, k, s);
+	return protect_next(&a->protect, &d->core, s, &facts, now);
+}
+
+void
+protect_watch_check(int s)
+{
+	const struct context *d = context_get();
+	struct auto_failover *a = auto_failover_of(s);
+	enum protect_reason before = a->protect.until != 0 ? a->protect.reason : PROTECT_NONE;
+	svip_ms now = clock_ms();
+	unsigned actions = consult(s, a, now);
+
+	if ((actions & PROTECT_PAUSE) != 0 && permit_allows(PERMIT_HOLD_WRITES)) {
+		(void)pause_for(s, PAUSE_PROTECT, a->protect.until - now);
+		if (a->protect.reason != before && !failover_pauses(s))
+			log_notice("%s: pausing writes: %s", d->slot[s].name,
+			    protect_text(a->protect.reason));
+	}
+	if ((actions & PROTECT_RESUME) != 0)
+		pause_end(s, PAUSE_PROTECT);
+	else if (a->protect.until == 0)
+		pause_let_expire(s, PAUSE_PROTECT);
+	else
+		pause_check(s);
+	repoint_check(s, (actions & PROTECT_DEMOTE) != 0 && !failover_pauses(s));
+}
+
+bool
+protect_watch_alert(int s, svip_ms now)
+{
+	const struct protect *g = &auto_failover_of(s)->protect;
+
+	return g->until != 0 || (g->named && g->reason == PROTECT_NONE &&
+	                            now - g->in_touch > TIMING_ALONE_MS * 3 / 4 &&
+	                            now - g->in_touch < 2 * TIMING_ALONE_MS);
+}

@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Points the local Redis at the master. REPLICAOF destroys data, so it must never go to a Redis to
+ * which Sentinel would not send it, too.
+ */
+#include "repoint.h"
+
+#include <string.h>
+
+#include "cluster/sample.h"
+#include "cluster/survey.h"
+#include "cluster/timeline_share.h"
+#include "cluster/tracker.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "node/permit.h"
+#include "os/clock.h"
+#include "os/log.h"
+
+enum {
+	/* The first delay between attempts. It doubles each time. */
+	ATTEMPT_MS = 500,
+	ATTEMPT_MAX_MS = 16000,
+	/*
+	 * Sentinel has this long to repoint a replica. Replicas that need a full resynchronisation
+	 * take turns of the same length, in which the master comes to show the previous one.
+	 */
+	TURN_MS = 3000,
+};
+
+static struct upstream {
+	/* The last sample of the local Redis, and how it came to follow that master. */
+	uint64_t run_id, follows;
+	enum { ORIGIN_UNKNOWN, ORIGIN_SENTINEL, ORIGIN_OPERATOR } origin;
+	svip_ms polled;
+	uint64_t named, former; /* the master that a majority reports, and the one before it */
+	svip_ms named_at;
+	bool sampled; /* the local Redis has answered since then */
+	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
+	struct repair {
+		uint64_t epoch;
+		int sentinel; /* one that reports that master */
+		bool demotes;
+		bool elsewhere; /* it follows a working replica, or a Redis outside the cluster */
+		bool asked;     /* INFO has been sent to the local Redis in this attempt */
+		svip_ms since, began, attempt_ms;
+		svip_ms slot_free; /* since when no replica is seen in a full resynchronisation */
+	} repair;
+} upstreams[SVIP_INSTANCES_MAX];
+
+static bool
+may_act(int s)
+{
+	return (permit_allows(PERMIT_AUTOMATIC) || upstreams[s].repair.demotes) &&
+	       context_get()->slot[s].trouble->demote_error[0] == '\0';
+}
+
+/* ---- whom a replica follows ---- */
+
+static void
+note_upstream(int s)
+{
+	struct upstream *u = &upstreams[s];
+	const struct sample *now = sample_of(s);
+
+	/*
+	 * A change is the operator's, unless the Sentinels turn out to name that master. A Redis
+	 * that was hanging may also obey the order of an earlier failover, and miss the last one.
+	 */
+	if (now->upstream != u->follows)
+		u->origin = now->run_id == u->run_id ? ORIGIN_OPERATOR : ORIGIN_UNKNOWN;
+	if (now->upstream == u->named ||
+	    (now->upstream == u->former && now->upstream != u->follows && !u->sampled))
+		u->origin = ORIGIN_SENTINEL;
+	u->sampled |= now->asked > u->named_at;
+	u->run_id = now->run_id;
+	u->follows = now->upstream;
+}
+
+static void
+on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (fault == REPLY_FINE)
+		note_upstream(s);
+}
+
+static void
+note_master(struct upstream *u, uint64_t master, svip_ms now)
+{
+	if (master == u->named)
+		return;
+	u->former = u->named;
+	u->named = master;
+	u->named_at = now;
+	u->sampled = false;
+}
+
+/* Returns true if the local replica follows another Redis than the master, and not by hand. */
+static bool
+follows_another(int s, svip_ms now)
+{
+	struct upstream *u = &upstreams[s];
+	const struct sample *last = sample_of(s);
+	bool left_alone = u->origin == ORIGIN_OPERATOR || u->repair.elsewhere;
+
+	if (last->asked != 0)
+		note_upstream(s);
+	if (last->upstream == u->named)
+		return false;
+	if (now - u->polled >= (left_alone ? ATTEMPT_MAX_MS : ATTEMPT_MS) &&
+	    sample_request(s, u->polled, on_sample) == 0)
+		u->polled = now;
+	return last->upstream != 0 && u->origin != ORIGIN_OPERATOR;
+}
+
+/*
+ * Returns true if some Sentinel lists the host as a replica that is down, or is still a master. A
+ * working replica may be seeding the local Redis.
+ */
+static bool
+is_defunct(const struct survey *f, struct svip_host host, bool *resolving)
+{
+	*resolving |= !host_names_resolve(&host);
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
+		for (int i = 0; s->listed && s->confirms && i < s->n_replicas; i++) {
+			struct svip_host listed = s->replica[i].host;
+
+			*resolving |= !host_names_resolve(&listed);
+			if (svip_host_same(&listed, &host) &&
+			    (s->replica[i].down || s->replica[i].master))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* ---- whether it may be pointed at the master now ---- */
+
+/*
+ * Keeps the purpose of parallel-syncs: a replica serves no reads during a full resynchronisation.
+ */
+static bool
+has_turn(struct repair *r, const struct survey *f, svip_ms now)
+{
+	bool syncing = false;
+	int before = 0;
+
+	for (int i = 0; i < f->n_replicas; i++)
+		syncing |= !f->replica[i].info.online;
+	for (const struct survey_answer *a = f->answer; a < f->answer + f->n_answers; a++) {
+		if (svip_host_same(&a->host, &f->own) || a->data.master)
+			continue;
+		syncing |= a->data.syncing;
+		before += a->data.at.replid != f->replid && svip_host_order(&a->host, &f->own) < 0;
+	}
+	r->attempt_ms = ATTEMPT_MS;
+	r->slot_free = syncing ? 0 : r->slot_free ?: now;
+	return !syncing && now - r->slot_free >= (svip_ms)before * TURN_MS;
+}
+
+static bool
+may_repoint(int s, const struct replication_info *local, const struct replication_info *master)
+{
+	struct upstream *u = &upstreams[s];
+	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL);
+	const struct dataset *own = &sample_of(s)->data;
+	bool resolving = false;
+	struct dataset its;
+
+	if (u->origin == ORIGIN_UNKNOWN && !is_defunct(f, local->upstream, &resolving)) {
+		u->repair.elsewhere = !resolving && u->repair.attempt_ms == ATTEMPT_MAX_MS;
+		return false;
+	}
+	if (u->origin == ORIGIN_OPERATOR || u->follows == u->named)
+		return false;
+	context_get()->slot[s].stranded_since = u->repair.since;
+	dataset_read(&its, master);
+	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
+		return true;
+	/* A master that has begun from nothing may have lost what this replica still has. */
+	if (its.fork.offset == 0 && dataset_reach(&its, own->at.replid) == 0 && own->keys > 0)
+		return false;
+	return has_turn(&u->repair, f, clock_ms());
+}
+
+/* Do not demote a Redis that has just been promoted in that master's place. */
+static bool
+may_demote(const struct replication_info *local, const struct replication_info *master)
+{
+	return strcmp(local->previous_id, master->id) != 0;
+}
+
+static void
+on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_fault fault,
+    const char *text)
+{
+	const struct context *d = context_get();
+	const struct repair *r = &upstreams[s].repair;
+	const struct replication_info *master = survey_master(s, SURVEY_REPOINT);
+	const struct svip_host *host = &d->core.master[r->sentinel][s];
+
+	on_sample(s, asked, local, fault, text);
+	/* The run ids are equal if the "master" is the local Redis under another address. */
+	if (fault == REPLY_FINE && master != NULL && master->master &&
+	    local->master == r->demotes && !local->loading &&
+	    strcmp(local->run_id, master->run_id) != 0 &&
+	    (r->demotes ? may_demote(local, master) : may_repoint(s, local, master)) &&
+	    may_act(s)) {
+		if (r->demotes)
+			log_notice(
+			    "%s: the local Redis has been replaced by %s: demoting it at offset %llu",
+			    d->slot[s].name, text_host(host), (unsigned long long)local->offset);
+		else
+			log_notice(
+			    "%s: the local Redis still follows %s, which is no longer the master or is down: pointing it at %s",
+			    d->slot[s].name, text_host(&local->upstream), text_host(host));
+		(void)redis_server_demote(d->redis, s, host);
+	}
+	survey_end(s, SURVEY_REPOINT);
+}
+
+/*
+ * Goes on once the master answers and Sentinel lists the local Redis as a live replica. Sentinel
+ * itself repoints only a Redis that it lists so, and an operator may have hidden the local one on
+ * purpose, for example to rescue writes from its append-only file.
+ */
+static void
+on_survey(int s)
+{
+	struct repair *r = &upstreams[s].repair;
+	const struct replication_info *master = survey_master(s, SURVEY_REPOINT);
+	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL);
+	svip_ms now = clock_ms();
+
+	if (master != NULL && master->master && !master->loading && !r->asked && f->own.port != 0 &&
+	    (r->demotes || !f->asking || now - r->began >= ATTEMPT_MS / 2))
+		r->asked = sample_request(s, now, on_local) == 0;
+}
+
+/* ---- attempts ---- */
+
+static void
+attempt(int s, struct repair *r, svip_ms now)
+{
+	if (now - r->began >= SURVEY_VALID_MS)
+		survey_end(s, SURVEY_REPOINT);
+	if (now - r->began < r->attempt_ms || !survey_begin(s, SURVEY_REPOINT, on_survey))
+		return;
+	r->asked = false;
+	r->began = now;
+	r->attempt_ms = min_ms(max_ms(2 * r->attempt_ms, ATTEMPT_MS), ATTEMPT_MAX_MS);
+}
+
+static void
+end_repair(int s)
+{
+	if (upstreams[s].repair.since == 0)
+		return;
+	upstreams[s].repair = (struct repair){ 0 };
+	context_get()->slot[s].stranded_since = 0;
+	survey_end(s, SURVEY_REPOINT);
+}
+
+static bool
+is_due(int s, const struct repair *r, svip_ms now)
+{
+	const struct slot *slot = &context_get()->slot[s];
+
+	if (r->demotes)
+		return may_act(s) && !slot->redis_loading;
+	/* If svipd may not act, it looks only until `status` can tell the operator. */
+	return now - r->since >= TURN_MS && !r->elsewhere && !sample_of(s)->data.loading &&
+	       (may_act(s) || slot->stranded_since == 0) &&
+	       failover_progress(s, r->epoch, 0) == FAILOVER_NONE;
+}
+
+void
+repoint_check(int s, bool replaced)
+{
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	struct repair *r = &upstreams[s].repair;
+	svip_ms now = clock_ms();
+	int k = trigger_majority(&d->core, in, now);
+
+	if (k != -1)
+		note_master(&upstreams[s], in->view[k].master, now);
+	if (k == -1 || in->view[k].me ||
+	    !(replaced || (d->slot[s].redis_replica && follows_another(s, now)))) {
+		end_repair(s);
+		return;
+	}
+	if (r->since == 0 || r->epoch != in->view[k].epoch || r->demotes != replaced) {
+		end_repair(s);
+		*r = (struct repair){
+			.epoch = in->view[k].epoch, .demotes = replaced, .since = now
+		};
+	}
+	r->sentinel = k;
+	if (is_due(s, r, now))
+		attempt(s, r, now);
+	else
+		survey_end(s, SURVEY_REPOINT);
+}
+
+void
+repoint_forget(int s)
+{
+	end_repair(s);
+	upstreams[s] = (struct upstream){ 0 };
+}

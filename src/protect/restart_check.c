@@ -1,0 +1,331 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Recognises a master that came back with less data than a replica. Every step has a time limit:
+ * a master that cannot be checked, or not be replaced, serves clients after all. */
+#include "restart_check.h"
+
+#include "cluster/sample.h"
+#include "cluster/survey.h"
+#include "cluster/timeline_share.h"
+#include "cluster/tracker.h"
+#include "failover/auto_failover.h"
+#include "history/move_log.h"
+#include "node/context.h"
+#include "node/events.h"
+#include "node/permit.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "priority/max_loss_watch.h"
+#include "protect_watch.h"
+#include "redis/redis_server.h"
+
+enum {
+	/*
+	 * The timer's period. It is shorter than any full resynchronisation that matters, so a
+	 * stale master's replicas are disconnected before they lose their data.
+	 */
+	TICK_MS = 10,
+	COMPARE_MS = 1000, /* limit for getting the list of replicas and their answers */
+	STALE_MS = 30000,  /* limit for the failover that replaces a stale master */
+	/* Replaces STALE_MS while every attempt at that failover fails. */
+	REFUSED_MS = 3000,
+	/*
+	 * A Redis that svipd has not seen before counts as restarted if its uptime is at most this
+	 * many seconds.
+	 */
+	YOUNG_S = 10,
+};
+
+enum step { UNCHECKED, READING, COMPARING, STALE, TRUSTED };
+
+static struct check {
+	enum step step;
+	bool replica;          /* Redis' last answer to ROLE was "replica" */
+	bool demoted;          /* this Redis process has been a replica */
+	bool loading;          /* Redis was seen loading since it last passed this check */
+	uint64_t run_id;       /* of the Redis that last passed this check; 0: unknown */
+	svip_ms lost;          /* when the connection to the trusted process ended */
+	svip_ms since;         /* when Redis first answered ROLE on this connection */
+	svip_ms hopeful;       /* in STALE: when a failover last seemed possible */
+	uint64_t replica_keys; /* in STALE: number of keys on the replica with more data */
+} check[SVIP_INSTANCES_MAX];
+
+static ev_timer tick;
+
+static void
+enter(int s, enum step step)
+{
+	struct check *c = &check[s];
+
+	if (step != COMPARING)
+		survey_end(s, SURVEY_RESTART);
+	c->step = step;
+	auto_failover_of(s)->checking = step == COMPARING;
+	auto_failover_of(s)->withheld = false;
+	auto_failover_of(s)->restarted = step == STALE;
+}
+
+static void
+trust(int s)
+{
+	check[s].run_id = sample_of(s)->run_id;
+	check[s].loading = false;
+	enter(s, TRUSTED);
+	redis_server_poll(context_get()->redis, s);
+}
+
+static void
+distrust(int s, const struct survey_answer *replica)
+{
+	const struct dataset *own = &auto_failover_of(s)->restart.now;
+
+	log_warning(
+	    "%s: the local Redis has restarted with less data than the replica %s, or with data of unknown age (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
+	    context_get()->slot[s].name, svip_host_shown(&replica->host),
+	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
+	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
+	check[s].hopeful = clock_ms();
+	check[s].replica_keys = replica->data.keys;
+	enter(s, STALE);
+	(void)redis_server_drop_replicas(context_get()->redis, s);
+	events_post(.kind = EV_GONE, .instance = s);
+	auto_failover_soon();
+}
+
+/*
+ * Returns true if some Sentinel reports the local Redis as master, or no majority has answered yet.
+ * After a boot the local Sentinel answers first, and may have missed the promotion of this Redis.
+ */
+static bool
+may_be_named(int s)
+{
+	const struct context *d = context_get();
+	int answered = 0;
+	bool me = false;
+
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		const struct view *v = &d->core.inst[s].view[k];
+
+		answered += v->valid;
+		me |= v->valid && v->me;
+	}
+	return me || answered < core_majority(&d->core);
+}
+
+/*
+ * Returns true if Sentinel could promote this replica; no other is worth keeping clients waiting
+ * for. With max-data-loss, a replica with priority 0 counts too. Its svipd may have set that
+ * priority without having reported so yet, and would lift it for this failover. It would also reset
+ * a link that has been down for too long.
+ */
+static bool
+could_be_promoted(int s, const struct survey *f, const struct svip_host *host)
+{
+	for (int k = 0; k < f->n_sentinels; k++) {
+		const struct replication_candidate *c = facts_listed(&f->sentinel[k], host);
+		struct replication_candidate relinked;
+
+		if (!f->sentinel[k].listed || c == NULL)
+			continue;
+		relinked = *c;
+		relinked.linked = true;
+		if (plan_excluded(&relinked) == NULL ||
+		    (c->priority == 0 && !c->down && max_loss_watch_limit(s) != 0))
+			return true;
+	}
+	return false;
+}
+
+static void
+compare(int s)
+{
+	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL);
+	int listed = 0;
+
+	if (f == NULL) { /* the queries have not started yet */
+		if (survey_begin(s, SURVEY_RESTART, compare))
+			check[s].since = clock_ms();
+		return;
+	}
+	for (const struct survey_answer *a = f->answer; a < f->answer + f->n_answers; a++) {
+		if (!a->data.loading && could_be_promoted(s, f, &a->host) &&
+		    dataset_restart_lost(&auto_failover_of(s)->restart, &a->data)) {
+			distrust(s, a);
+			return;
+		}
+	}
+	for (int i = 0; i < f->n_busy && clock_ms() - check[s].since < PLAN_PATIENCE_MS; i++) {
+		if (facts_is_busy(f, &f->busy[i]) && facts_answer(f, &f->busy[i]) == NULL &&
+		    could_be_promoted(s, f, &f->busy[i]) && may_be_named(s))
+			return;
+	}
+	for (int k = 0; k < f->n_sentinels; k++)
+		listed += f->sentinel[k].listed;
+	/*
+	 * Wait for a majority of the Sentinels to list the replicas. After a boot the local
+	 * Sentinel answers first, and has not reached any replica yet.
+	 */
+	if ((listed >= f->majority && !f->asking && !f->resolving) || !may_be_named(s) ||
+	    clock_ms() - check[s].since > COMPARE_MS)
+		trust(s);
+}
+
+static void
+tend_stale(int s, svip_ms now)
+{
+	const struct context *d = context_get();
+	const struct trigger *t = &d->slot[s].auto_failover.trigger;
+
+	/* A pending failover is waited for beyond the limit, but no further one is. */
+	if (request_pending(&d->slot[s].request, now))
+		check[s].since = max_ms(check[s].since, now - STALE_MS + TRIGGER_RETRY_MS);
+	if (d->slot[s].trouble->auto_error[0] == '\0' ||
+	    request_pending(&d->slot[s].request, now) || failover_progress_under_way(s))
+		check[s].hopeful = now;
+	/* A failover of Sentinel's own may have to outlast a TILT. */
+	if (now - check[s].since < (failover_progress_under_way(s) ? 2 * STALE_MS : STALE_MS) &&
+	    now - check[s].hopeful < REFUSED_MS && permit_allows(PERMIT_AUTOMATIC)) {
+		if (t->node == d->core.conf.self)
+			(void)redis_server_drop_replicas(d->redis, s);
+		return;
+	}
+	if (t->node == d->core.conf.self) {
+		log_error(
+		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
+		    d->slot[s].name);
+		move_log_restart_lost(
+		    s, auto_failover_of(s)->restart.now.keys, check[s].replica_keys);
+	}
+	trust(s);
+}
+
+static void
+on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	svip_ms now = clock_ms();
+	bool busy = false;
+
+	CORE_EACH(s, &context_get()->core) {
+		enum step step = check[s].step;
+
+		if (step == UNCHECKED || step == TRUSTED)
+			continue;
+		busy = true;
+		if (step == STALE)
+			tend_stale(s, now);
+		else if (step == COMPARING)
+			compare(s);
+		else if (now - check[s].since > COMPARE_MS)
+			trust(s);
+	}
+	if (!busy)
+		ev_timer_stop(loop, w);
+}
+
+/*
+ * Returns true if Redis has provably restarted: it has another run id or, if none was known, it has
+ * a short uptime or was loading. A lost connection alone proves nothing.
+ */
+static bool
+has_restarted(const struct check *c, uint64_t run_id, const struct replication_info *info)
+{
+	if (c->run_id != 0)
+		return c->run_id != run_id;
+	return info->uptime_s >= 0 && (c->loading || info->uptime_s <= YOUNG_S);
+}
+
+static void
+on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct auto_failover *a = auto_failover_of(s);
+	struct check *c = &check[s];
+	bool restarted;
+
+	if (fault == REPLY_NO_CONNECTION)
+		return;
+	if (c->step == TRUSTED)
+		c->run_id = sample_of(s)->run_id;
+	if (c->step != READING)
+		return;
+	restarted =
+	    fault == REPLY_FINE && info->master && has_restarted(c, sample_of(s)->run_id, info);
+	c->demoted = c->demoted && !restarted;
+	if (!restarted || !may_be_named(s)) {
+		trust(s);
+		return;
+	}
+	dataset_read(&a->restart.now, info);
+	a->restart.needed = timeline_needed(&a->timeline, a->trigger.epoch, c->lost);
+	a->restart.was_empty = timeline_keys(&a->timeline) == 0;
+	a->restart.had_no_aof = a->timeline.no_aof;
+	enter(s, COMPARING);
+	protect_watch_check(s);
+	compare(s);
+}
+
+bool
+restart_check_role(int s, bool master)
+{
+	const struct context *d = context_get();
+	struct check *c = &check[s];
+	bool promoted = c->replica;
+
+	c->replica = !master;
+	c->demoted = c->demoted || !master;
+	if (c->step == UNCHECKED)
+		c->since = clock_ms();
+	if (!master || promoted || !permit_allows(PERMIT_AUTOMATIC)) {
+		if (c->step != TRUSTED) /* read its run id */
+			(void)sample_request(s, SVIP_LONG_AGO, on_info);
+		c->loading = false;
+		enter(s, TRUSTED);
+		return true;
+	}
+	if (c->step == UNCHECKED && sample_request_full(s, on_info) == 0) {
+		enter(s, READING);
+		if (!ev_is_active(&tick)) {
+			ev_timer_init(&tick, on_tick, TICK_MS / 1000.0, TICK_MS / 1000.0);
+			ev_timer_start(d->loop, &tick);
+		}
+	}
+	/*
+	 * Even with its data intact, a master that returns while Sentinel is replacing it must not
+	 * serve: those writes would be lost. If it has been a replica since, the failover is
+	 * promoting it instead.
+	 */
+	if (c->step != TRUSTED)
+		return false;
+	auto_failover_of(s)->withheld = d->core.inst[s].redis_gone && !c->demoted &&
+	                                failover_progress_under_way(s) &&
+	                                (clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS ||
+	                                    request_pending(&d->slot[s].request, clock_ms()));
+	return !auto_failover_of(s)->withheld;
+}
+
+void
+restart_check_loading(int s)
+{
+	check[s].loading = true;
+}
+
+bool
+restart_check_running(int s)
+{
+	return check[s].step == READING || check[s].step == COMPARING;
+}
+
+void
+restart_check_connection(int s)
+{
+	if (check[s].step == TRUSTED)
+		check[s].lost = clock_ms();
+	check[s].replica = false;
+	enter(s, UNCHECKED);
+}
+
+void
+restart_check_forget(int s)
+{
+	enter(s, UNCHECKED);
+	check[s] = (struct check){ .step = UNCHECKED };
+}

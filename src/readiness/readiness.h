@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Whether a host could be lost now without an outage or a lost write. `svipctl wait-ready` asks
+ * that about this host, and `svipctl status` about the master's. The verdicts are for operators;
+ * the core never uses them.
+ */
+#ifndef READINESS_READINESS_H
+#define READINESS_READINESS_H
+
+#include "cluster/facts.h"
+
+enum { READINESS_TEXT_MAX = 384 };
+
+/* What an obstacle prevents. */
+enum { BLOCKS_TAKEOVER = 1, BLOCKS_HANDOVER = 2, BLOCKS_BOTH = 3, BLOCKS_WRITES = 4 };
+
+struct readiness {
+	bool ready;
+	bool pending;      /* not ready only because the measurement is incomplete */
+	const char *cause; /* a constant code, listed in SCRIPTING.md; NULL: ready */
+	char text[READINESS_TEXT_MAX], next[READINESS_TEXT_MAX];
+	/* Only readiness_assess() sets the fields below. `blocks` has BLOCKS_* bits. */
+	unsigned blocks;
+	bool progressing;   /* the replica has begun to sync */
+	bool former_master; /* the replica is a former master that Sentinel has yet to convert */
+	/* The obstacle is deliberate, or may be none at all, so it gets no warning. */
+	bool note;
+	svip_ms settle_ms; /* how long a normal failover or restart may cause this obstacle */
+};
+
+enum readiness_aspect {
+	READINESS_WRITES,
+	READINESS_SENTINELS,
+	READINESS_COMMANDS,
+	READINESS_REPLICAS,
+	READINESS_ASPECTS,
+};
+
+struct readiness_assessment {
+	/* No majority of the Sentinels confirms the master, so most checks were skipped. */
+	bool master_down;
+	/* The verdict for each aspect. `pending` means that it could not be measured. */
+	struct readiness aspect[READINESS_ASPECTS];
+	/* Sentinel has no replica to promote. This is set even while the master is down. */
+	bool no_replica;
+	int in_sync; /* number of replicas in sync; -1 if unknown */
+	/*
+	 * The time from the master's death until a quorum of the remaining Sentinels sees it down.
+	 */
+	int down_after_ms;
+	/* The time until the Sentinels may start a failover again, after an aborted one. */
+	svip_ms delay_ms;
+};
+
+/* The next two functions are pure: no I/O, no clock. */
+
+/* Assesses the loss of this host, and reports the first obstacle. */
+void readiness_judge(const struct survey *, struct readiness *);
+/* Assesses the loss of the master's host, and reports the worst obstacle of each aspect. */
+void readiness_assess(const struct survey *, struct readiness_assessment *);
+
+int readiness_count_in_sync(const struct survey *);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The checks that readiness.c shares with readiness_assess.c. Each returns true for "no obstacle",
+ * and otherwise describes the obstacle in *v.
+ */
+#ifndef READINESS_READINESS_IN_H
+#define READINESS_READINESS_IN_H
+
+#include "readiness.h"
+
+bool readiness_refuse(struct readiness *v, const char *cause, const char *text, const char *next);
+bool readiness_check_election(const struct survey *f, struct readiness *v);
+bool readiness_check_majority(const struct survey *f, struct readiness *v);
+bool readiness_check_sync(
+    const struct survey *f, const struct survey_replica *r, const char *who, struct readiness *v);
+bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);
+bool readiness_check_master(const struct survey *f, struct readiness *v);
+bool readiness_check_enabled(const struct survey *f, struct readiness *v);
+bool readiness_check_pause(const struct survey *f, struct readiness *v);
+bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v);
+/* Checks that a failover through this Sentinel could promote only an eligible replica. */
+bool readiness_check_plan(
+    const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);
+bool readiness_in_sync(const struct survey *f, const struct survey_replica *r);
+/* Returns true if the replica has not answered Sentinel for some seconds. */
+bool readiness_is_silent(const struct replication_candidate *);
+
+#endif

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The result of an instance's periodic readiness check (readiness/readiness_watch.c). Plain data. */
+#ifndef READINESS_READINESS_STATUS_H
+#define READINESS_READINESS_STATUS_H
+
+#include "readiness.h"
+#include "roster.h"
+
+struct readiness_status {
+	/* The time of the last check; 0 if there was none. */
+	svip_ms checked;
+	/* The Sentinel epoch of the master to which these results apply. */
+	uint64_t epoch;
+	/* The number of replicas that are in sync; -1 if unknown. */
+	int in_sync;
+	bool config_renamed; /* the Redis of some node has no CONFIG command */
+	/* Sentinel has no replica that it could promote. */
+	bool no_replica;
+	bool master_aof; /* the master had a working append-only file at its last answer */
+	bool demoted;    /* the master has become a replica, and not by a restart */
+	struct roster_best best;
+	/* The Sentinels list every replica that is up with replica-priority 0. */
+	bool all_excluded;
+	/*
+	 * Since when the master has answered MISCONF at every check; 0 if it did not at the last
+	 * one.
+	 */
+	svip_ms misconf_since;
+	int down_after_ms;
+	/* For each Sentinel: the index of the node that it runs on, plus 1; 0 if none is known. */
+	uint8_t sentinel_node[SVIP_SENTINELS_MAX];
+	/* Sentinel starts no failover of its own before this time. */
+	svip_ms delayed_until;
+	struct readiness_finding {
+		enum {
+			FINDING_UNKNOWN, /* not measured; the text may say why */
+			FINDING_NONE,
+			/*
+			 * A problem was seen, but may be a passing effect of a failover or a
+			 * restart.
+			 */
+			FINDING_SUSPECTED,
+			FINDING_CONFIRMED,
+		} state;
+		const char *cause;
+		unsigned blocks;
+		bool note, progressed;
+		svip_ms since, settle_ms;
+	} finding[READINESS_ASPECTS];
+};
+
+/*
+ * The texts of a finding. They are kept in struct trouble, because most instances never need them.
+ */
+struct readiness_text {
+	char text[READINESS_TEXT_MAX], next[READINESS_TEXT_MAX];
+};
+
+#endif

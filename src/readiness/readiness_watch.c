@@ -1,0 +1,418 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Checks one instance at a time, at a bounded rate, and confirms an obstacle once it has lasted
+ * longer than it would in a failover or a restart. Must not judge: readiness.c does. */
+#include "readiness_watch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/survey.h"
+#include "failover/failover.h"
+#include "ipc/node_report.h"
+#include "ipc/tally.h"
+#include "listing.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "os/clock.h"
+#include "priority/max_loss.h"
+#include "redis/command_probe.h"
+
+enum {
+	/*
+	 * The interval between two checks of an instance. It is longer than Sentinel's hello period
+	 * (2 s), so that the offset of an idle master advances in between.
+	 */
+	PERIOD_MS = 3000,
+	/* The interval between two checks, across all instances. */
+	STEP_MS = 200,
+	/*
+	 * svipd stops querying Redis and the Sentinels for `svipctl wait-ready` once that command
+	 * has not polled svipd for this long.
+	 */
+	IDLE_MS = 2000,
+};
+
+/* The state that is kept between two readiness checks of an instance. */
+static struct watch {
+	uint64_t id; /* of the instance */
+	svip_ms next, began, tried;
+	/* When `svipctl wait-ready` last polled svipd; 0 if no queries run for it. */
+	svip_ms polled;
+	struct previous {
+		uint64_t replid, offset, refused[REFUSALS]; /* of the master */
+		uint64_t slowest; /* the least offset that a replica had acknowledged */
+		int good_replicas;
+		char run_id[REPLICATION_ID_MAX]; /* of its last answer as a master */
+		bool replicated;                 /* this master has had a replica in sync */
+	} previous;
+	bool commands_known;
+	struct roster *roster; /* allocated with roster_size(); NULL before the first check */
+} watches[SVIP_INSTANCES_MAX];
+
+static struct ev_timer step;
+static int running = -1; /* the instance that is being checked */
+
+static struct watch *
+watch_of(int s)
+{
+	uint64_t id = context_get()->slot[s].conf->id;
+
+	if (watches[s].id != id) {
+		free(watches[s].roster);
+		watches[s] = (struct watch){ .id = id, .tried = SVIP_LONG_AGO };
+	}
+	return &watches[s];
+}
+
+/* ---- findings ---- */
+
+static void
+record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *v, svip_ms now)
+{
+	struct readiness_finding *f = &slot->readiness.finding[aspect];
+	struct readiness_text *words = &slot->trouble->readiness[aspect];
+
+	if (v->ready || v->pending) {
+		if (f->state != FINDING_UNKNOWN || words->text[0] == '\0')
+			f->since = now;
+		f->state = v->ready ? FINDING_NONE : FINDING_UNKNOWN;
+	} else if (f->state < FINDING_SUSPECTED || strcmp(f->cause, v->cause) != 0) {
+		/*
+		 * A different obstacle must be confirmed afresh: it may be a stage in the recovery
+		 * from the previous one.
+		 */
+		f->state = FINDING_SUSPECTED;
+		f->since = now;
+		f->settle_ms = 0;
+		f->progressed = v->progressing;
+	} else if (v->progressing && !f->progressed) {
+		/* Restart the wait when a sync begins, but only once: it may fail repeatedly. */
+		f->since = now;
+		f->settle_ms = 0;
+		f->progressed = true;
+	}
+	f->settle_ms = max_ms(f->settle_ms, v->settle_ms);
+	if (f->state == FINDING_SUSPECTED && now - f->since >= f->settle_ms)
+		f->state = FINDING_CONFIRMED;
+	f->cause = v->cause;
+	f->blocks = v->blocks;
+	f->note = v->note;
+	if (!v->ready) {
+		memcpy(words->text, v->text, sizeof(words->text));
+		memcpy(words->next, v->next, sizeof(words->next));
+	} else if (words->text[0] != '\0') {
+		/* Clear only text that is set, so that an unused memory page stays unallocated. */
+		memset(words, 0, sizeof(*words));
+	}
+}
+
+static void
+forget_findings(struct slot *slot, uint64_t epoch)
+{
+	static const struct readiness none = { .ready = true };
+
+	for (int a = 0; a < READINESS_ASPECTS; a++)
+		record(slot, (enum readiness_aspect)a, &none, 0);
+	slot->readiness = (struct readiness_status){ .epoch = epoch, .in_sync = -1 };
+}
+
+/*
+ * Fills in the fields of *f that compare this check with the previous one, and updates *previous
+ * for the next. A replica counts as in sync only if it has at least what the master had at the
+ * previous check.
+ */
+static void
+compare(struct survey *f, bool needs_replicas, struct previous *previous)
+{
+	bool same = previous->replid == f->replid && previous->offset <= f->offset;
+
+	f->measuring = !same;
+	if (f->target < previous->offset)
+		f->target = previous->offset;
+	for (int i = 0; i < REFUSALS; i++)
+		f->refusing[i] = same && f->writes.refused[i] > previous->refused[i];
+	f->recovering = !needs_replicas || f->good_replicas > previous->good_replicas;
+	previous->good_replicas = f->good_replicas;
+	f->stalled = same && previous->slowest < previous->offset ? previous->slowest : 0;
+	previous->slowest = f->offset;
+	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++) {
+		if (r->info.acknowledges && r->info.offset > 0 &&
+		    r->info.offset < previous->slowest && facts_is_redis(f, r))
+			previous->slowest = r->info.offset;
+	}
+	previous->replicated = same && (previous->replicated || readiness_count_in_sync(f) > 0);
+	f->deserted = previous->replicated && f->n_replicas == 0;
+	previous->replid = f->replid;
+	previous->offset = f->offset;
+	memcpy(previous->refused, f->writes.refused, sizeof(previous->refused));
+}
+
+/* Returns the best replica of the new roster. */
+static struct roster_best
+update_roster(struct watch *w, const struct survey *f, bool same_master, svip_ms now)
+{
+	static struct roster next;
+
+	roster_update(same_master ? w->roster : NULL, f, now, &next);
+	free(w->roster);
+	w->roster = malloc(roster_size(&next));
+	if (w->roster != NULL)
+		memcpy(w->roster, &next, roster_size(&next));
+	return roster_best(&next);
+}
+
+static void
+judge(int s, struct survey *f, svip_ms now)
+{
+	struct slot *slot = &context_get()->slot[s];
+	struct readiness_status *status = &slot->readiness;
+	struct watch *w = watch_of(s);
+	const struct replication_info *master = survey_master(s, SURVEY_PERIODIC);
+	static struct readiness_assessment survey;
+
+	if (master != NULL) {
+		compare(f, master->needs_replicas, &w->previous);
+		status->master_aof = master->aof && !master->aof_error;
+		if (master->master)
+			memcpy(w->previous.run_id, master->run_id, sizeof(master->run_id));
+		status->demoted =
+		    !master->master && strcmp(w->previous.run_id, master->run_id) == 0;
+	}
+	for (int node = 0; node < f->n_nodes; node++) {
+		enum node_redis redis =
+		    node_report_of(&context_get()->core, slot, s, node, now).redis;
+
+		f->node[node].redis_down =
+		    redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT;
+	}
+	listing_note(s, f, now);
+	f->tried_ms = w->tried == SVIP_LONG_AGO ? -1 : now - w->tried;
+	readiness_assess(f, &survey);
+	/*
+	 * On a new problem with the replicas, look their names up again: an address may have
+	 * changed.
+	 */
+	if (!survey.aspect[READINESS_REPLICAS].ready &&
+	    !survey.aspect[READINESS_REPLICAS].pending &&
+	    status->finding[READINESS_REPLICAS].state == FINDING_NONE && !failover_runs())
+		host_names_forget();
+	for (int a = 0; a < READINESS_ASPECTS; a++) {
+		/*
+		 * While the master is down, keep the confirmed findings: they explain why no
+		 * failover comes.
+		 */
+		if (!survey.master_down || a == READINESS_WRITES ||
+		    status->finding[a].state != FINDING_CONFIRMED)
+			record(slot, (enum readiness_aspect)a, &survey.aspect[a], now);
+	}
+	if (f->master_error != NULL || (!f->refusing[REFUSAL_MISCONF] && !f->writes.aof_error))
+		status->misconf_since = 0;
+	else if (status->misconf_since == 0)
+		status->misconf_since = now;
+	status->config_renamed = false;
+	for (int node = 0; node < f->n_nodes; node++)
+		status->config_renamed |= f->node[node].config_renamed;
+	for (int k = 0; k < f->n_sentinels; k++)
+		status->sentinel_node[k] = (uint8_t)(f->sentinel[k].node + 1);
+	status->best = update_roster(w, f, status->checked != 0, now);
+	status->checked = now;
+	status->in_sync = survey.in_sync;
+	status->no_replica = survey.no_replica;
+	status->all_excluded = max_loss_all_excluded(f);
+	status->down_after_ms = survey.down_after_ms;
+	status->delayed_until = survey.delay_ms > 0 ? now + survey.delay_ms : 0;
+}
+
+/* ---- checks ---- */
+
+static void
+on_commands(uint64_t id, const char *missing, bool disabled)
+{
+	int s = core_find(&context_get()->core, id, 0);
+
+	if (s == -1)
+		return;
+	watch_of(s)->commands_known = true;
+	survey_note_command(s, missing, disabled);
+}
+
+/*
+ * Finds the master that most Sentinels report. Returns false if there is none, or a handover is
+ * moving it. A handover that is only waiting does not count, so that the readiness check can find
+ * out what it waits for.
+ */
+static bool
+find_master(int s, svip_ms now, struct tally *named)
+{
+	struct context *d = context_get();
+	struct slot *slot = &d->slot[s];
+
+	tally_most(&d->core, s, now, named);
+	if (named->count > 0 && (slot->handover == NULL || handover_ended(slot->handover) ||
+	                            slot->handover->step <= HANDOVER_WAITING)) {
+		if (named->epoch != slot->readiness.epoch) {
+			forget_findings(slot, named->epoch);
+			watch_of(s)->previous = (struct previous){ 0 };
+			watch_of(s)->tried = SVIP_LONG_AGO;
+		}
+		return true;
+	}
+	if (named->count == 0)
+		forget_findings(slot, slot->readiness.epoch);
+	return false;
+}
+
+/*
+ * Judges the replies to the periodic readiness check, and ends its queries. Returns false if
+ * replies are still awaited.
+ */
+static bool
+finish(int s, svip_ms now)
+{
+	struct survey *facts;
+	struct tally named;
+	uint64_t epoch = context_get()->slot[s].readiness.epoch;
+
+	if (find_master(s, now, &named) && named.epoch == epoch) {
+		bool late = now - watch_of(s)->began >= SURVEY_VALID_MS;
+
+		if (!late && !survey_complete(s, SURVEY_PERIODIC))
+			return false;
+		facts = survey_read(s, SURVEY_PERIODIC, NULL);
+		if (facts != NULL && facts->resolving && !late)
+			return false;
+		if (facts != NULL && facts->master != NULL) /* a view may have expired just now */
+			judge(s, facts, now);
+	}
+	survey_end(s, SURVEY_PERIODIC);
+	return true;
+}
+
+static bool
+begin(int s, svip_ms now)
+{
+	struct context *d = context_get();
+	struct watch *w = watch_of(s);
+	struct tally named;
+
+	w->next = now + PERIOD_MS;
+	if (!find_master(s, now, &named))
+		return false;
+	if (!w->commands_known && d->set->n_nodes > 1 && d->slot[s].trouble->redis_error[0] == '\0')
+		(void)command_probe_start(d->loop, &d->slot[s].conf->redis,
+		    set_redis_auth(d->set, d->slot[s].conf), on_commands, w->id);
+	w->began = now;
+	return survey_begin(s, SURVEY_PERIODIC, NULL);
+}
+
+/*
+ * Returns the instance that has been due for longest, or -1. Every second call prefers those with a
+ * finding, so that it is confirmed soon however many instances there are.
+ */
+static int
+most_due(svip_ms now)
+{
+	const struct context *d = context_get();
+	static bool suspects_first;
+	int oldest = -1, suspect = -1;
+
+	CORE_EACH(s, &d->core) {
+		svip_ms next = watch_of(s)->next;
+
+		if (next > now)
+			continue;
+		if (oldest == -1 || next < watches[oldest].next)
+			oldest = s;
+		for (int a = 0; a < READINESS_ASPECTS; a++) {
+			if (d->slot[s].readiness.finding[a].state >= FINDING_SUSPECTED &&
+			    (suspect == -1 || next < watches[suspect].next))
+				suspect = s;
+		}
+	}
+	suspects_first = !suspects_first;
+	return suspects_first && suspect != -1 ? suspect : oldest;
+}
+
+static void
+on_step(struct ev_loop *loop, struct ev_timer *timer, int revents)
+{
+	svip_ms now = clock_ms();
+	int s;
+
+	if (running != -1 && (!context_get()->core.inst[running].used || finish(running, now)))
+		running = -1;
+	if (running == -1 && (s = most_due(now)) != -1 && begin(s, now))
+		running = s;
+	if (running != -1)
+		clock_alarm(loop, &step, STEP_MS);
+}
+
+void
+readiness_watch_tick(void)
+{
+	svip_ms now = clock_ms();
+
+	CORE_EACH(s, &context_get()->core) {
+		if (watches[s].polled != 0 && now - watches[s].polled > IDLE_MS) {
+			watches[s].polled = 0;
+			survey_end(s, SURVEY_WAIT);
+		}
+	}
+	if (ev_is_active(&step))
+		return;
+	ev_init(&step, on_step);
+	on_step(context_get()->loop, &step, 0);
+}
+
+void
+readiness_watch_restart(void)
+{
+	running = -1;
+	CORE_EACH(s, &context_get()->core) {
+		survey_end(s, SURVEY_PERIODIC);
+		survey_retry_denied(s);
+		context_get()->slot[s].listing.next = 0;
+	}
+}
+
+void
+readiness_watch_poll(int s, bool afresh, struct readiness *v)
+{
+	struct watch *w = watch_of(s);
+	const struct survey *facts = afresh ? NULL : survey_read(s, SURVEY_WAIT, NULL);
+
+	*v = (struct readiness){ .pending = true,
+		.cause = "measuring",
+		.text = "waiting for DNS, or for the checks of other masters",
+		.next = "try again" };
+	if (w->polled == 0 && !failover_runs())
+		host_names_forget();
+	w->polled = clock_ms();
+	if (facts == NULL && survey_begin(s, SURVEY_WAIT, NULL))
+		facts = survey_read(s, SURVEY_WAIT, NULL);
+	if (facts != NULL && !facts->resolving)
+		readiness_judge(facts, v);
+}
+
+bool
+readiness_watch_roster(int s, struct roster *to)
+{
+	const struct roster *roster = watch_of(s)->roster;
+
+	if (roster != NULL)
+		memcpy(to, roster, roster_size(roster));
+	return roster != NULL;
+}
+
+void
+readiness_watch_redis_connected(int s)
+{
+	/* Probe its commands again: Redis may have restarted with another configuration. */
+	watch_of(s)->commands_known = false;
+}
+
+void
+readiness_watch_failover_tried(int s)
+{
+	watch_of(s)->tried = clock_ms();
+}

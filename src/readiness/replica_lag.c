@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Measures the lag by reading the master's replication offset, then the local one. A replica that
+ * has reached an offset has all writes from before that offset was requested. Sends only INFO. Must
+ * not trust master_link_status, which stays "up" until repl-timeout.
+ */
+#include "replica_lag.h"
+
+#include <string.h>
+
+#include "cluster/sample.h"
+#include "ipc/tally.h"
+#include "node/context.h"
+#include "node/host_names.h"
+#include "os/clock.h"
+#include "redis/probe.h"
+#include "wire/replication_reply.h"
+
+enum {
+	ANSWER_MS = 2000,
+	/* The delay between two attempts to connect. */
+	RETRY_MS = 1000,
+	SAMPLES_MAX = 32,
+};
+
+static struct watch {
+	struct probe master;
+	uint64_t master_id;          /* svip_host_id() of the master */
+	char id[REPLICATION_ID_MAX]; /* the master's replication id; empty: not known */
+	/* the master's offsets that the replica has not reached yet, the oldest first */
+	struct offset {
+		svip_ms asked;
+		uint64_t offset;
+	} sample[SAMPLES_MAX];
+	int n_samples;
+	bool asking; /* the local Redis has not answered yet */
+	enum endpoint_role role;
+	struct endpoint_lag lag;
+} watches[SVIP_INSTANCES_MAX];
+
+static void (*tell)(int);
+
+/* ---- connections ---- */
+
+static struct watch *
+watch_of(const struct probe *p)
+{
+	return p->ctx;
+}
+
+static void
+set_role(struct watch *w, enum endpoint_role role)
+{
+	w->role = role;
+	tell((int)(w - watches));
+}
+
+static void
+keep_open(struct watch *w, struct probe *p, const struct svip_host *to)
+{
+	static const struct probe_owner owner = { ANSWER_MS, RETRY_MS, NULL, NULL };
+	const struct context *d = context_get();
+	struct svip_host resolved = *to;
+
+	p->ctx = w;
+	if (host_names_resolve(&resolved))
+		(void)probe_open_host(p, d->loop, &owner,
+		    set_redis_auth(d->set, d->slot[w - watches].conf), &resolved);
+}
+
+/*
+ * Parses a reply to INFO, and returns true if it is valid. If Redis refuses this login, it
+ * closes the connection, because the next one logs in with the present settings.
+ */
+static bool
+read_info(struct probe *p, const struct redisReply *reply, struct replication_info *info)
+{
+	enum reply_fault fault = replication_reply_info(reply, info);
+
+	if (fault == REPLY_NO_AUTH || fault == REPLY_NO_PERMISSION) {
+		p->retry = clock_ms() + RETRY_MS;
+		probe_close(p);
+	}
+	return fault == REPLY_FINE;
+}
+
+/* ---- the local Redis ---- */
+
+static void
+drop_samples(struct watch *w, int n)
+{
+	w->n_samples -= n;
+	memmove(w->sample, w->sample + n, (size_t)w->n_samples * sizeof(w->sample[0]));
+}
+
+static enum endpoint_role
+compare(struct watch *w, const struct replication_info *info)
+{
+	int reached = 0;
+
+	if (info->master)
+		return ENDPOINT_MASTER;
+	if (info->loading)
+		return ENDPOINT_LOADING;
+	if (w->id[0] == '\0')
+		return ENDPOINT_UNKNOWN;
+	if (strcmp(w->id, info->id) !=
+	    0) /* offsets of different replication ids are not comparable */
+		return ENDPOINT_STRAY;
+	while (reached < w->n_samples && w->sample[reached].offset <= info->offset)
+		reached++;
+	if (reached > 0)
+		endpoint_lag_note(&w->lag, w->sample[reached - 1].asked, clock_ms());
+	drop_samples(w, reached);
+	return ENDPOINT_FOLLOWS;
+}
+
+static void
+on_local(int i, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	struct watch *w = &watches[i];
+
+	if (!w->asking)
+		return;
+	w->asking = false;
+	set_role(w, fault == REPLY_FINE ? compare(w, info) : ENDPOINT_SILENT);
+}
+
+static void
+ask_local(struct watch *w)
+{
+	w->asking = w->asking || sample_request((int)(w - watches), clock_ms(), on_local) == 0;
+	if (!w->asking)
+		set_role(w, ENDPOINT_SILENT);
+}
+
+/* ---- the master ---- */
+
+/*
+ * Appends a sample. If the list is full it drops every second one, which can only overstate the
+ * lag.
+ */
+static void
+add_sample(struct watch *w, struct offset s)
+{
+	if (w->n_samples == SAMPLES_MAX) {
+		w->n_samples /= 2;
+		for (int k = 1; k < w->n_samples; k++)
+			w->sample[k] = w->sample[2 * k];
+	}
+	w->sample[w->n_samples++] = s;
+}
+
+static void
+on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_info info;
+	struct watch *w = watch_of(ctx);
+
+	if (reply == NULL)
+		return;
+	if (read_info(&w->master, reply, &info) && info.master) {
+		if (strcmp(w->id, info.id) != 0)
+			w->n_samples = 0;
+		memcpy(w->id, info.id, sizeof(w->id));
+		add_sample(w, (struct offset){ asked, info.offset });
+	}
+	ask_local(w);
+}
+
+/* ---- an instance ---- */
+
+void
+replica_lag_forget(int i)
+{
+	struct watch *w = &watches[i];
+
+	probe_close(&w->master);
+	memset(w, 0, sizeof(*w));
+}
+
+void
+replica_lag_measure(int i, void (*changed)(int))
+{
+	const struct context *d = context_get();
+	struct watch *w = &watches[i];
+	svip_ms now = clock_ms();
+	struct tally named;
+
+	tell = changed;
+	tally_most(&d->core, i, now, &named);
+	if (named.count < core_majority(&d->core)) {
+		probe_close(&w->master);
+		w->asking = false;
+		w->role = ENDPOINT_NO_MASTER;
+		return;
+	}
+	if (named.me) {
+		replica_lag_forget(i);
+		w->role = ENDPOINT_MASTER;
+		return;
+	}
+	if (svip_host_id(named.master) != w->master_id) {
+		w->master_id = svip_host_id(named.master);
+		probe_close(&w->master);
+		w->id[0] = '\0';
+		w->n_samples = 0;
+		w->role = ENDPOINT_UNKNOWN;
+	}
+	keep_open(w, &w->master, named.master);
+	if (probe_idle(&w->master))
+		rconn_ask(w->master.conn, RCONN_WORDS("INFO", "replication"), on_master, 0);
+	else
+		ask_local(w);
+}
+
+void
+replica_lag_get(int i, struct endpoint *e)
+{
+	e->role = watches[i].role;
+	e->lag = watches[i].lag;
+}
