@@ -489,10 +489,10 @@ libnode_a_SOURCES = \
 	%D%/node/track.h \
 	%D%/cluster/address.c \
 	%D%/cluster/address.h \
-	%D%/cluster/local.c \
-	%D%/cluster/local.h \
 	%D%/cluster/login_check.c \
 	%D%/cluster/login_check.h \
+	%D%/cluster/master.c \
+	%D%/cluster/master.h \
 	%D%/cluster/named_master.c \
 	%D%/cluster/named_master.h \
 	%D%/cluster/redis_events.c \

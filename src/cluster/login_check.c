@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "master.h"
 #include "node/context.h"
 #include "node/host_names.h"
 #include "os/clock.h"
@@ -20,26 +21,18 @@
  */
 enum { LOOK_MS = 10000 };
 
-/* The certificates that a server showed at its last successful handshake. An open connection would
- * not show a renewed one. */
-static struct shown {
-	/*
-	 * The server's svip_host_id(). After a reload, the same array index may mean another
-	 * server.
-	 */
-	uint64_t host;
-	struct tls_expiry expiry;
-} by_sentinel[SVIP_SENTINELS_MAX], by_redis[SVIP_INSTANCES_MAX];
+static struct shown_certificates by_sentinel[SVIP_SENTINELS_MAX];
 
 static void
-remember(struct shown *to, const struct svip_host *host, struct tls_expiry expiry)
+remember(struct shown_certificates *to, const struct svip_host *host, struct tls_expiry expiry)
 {
 	if (expiry.certificate != 0)
-		*to = (struct shown){ svip_host_id(host), expiry };
+		*to = (struct shown_certificates){ svip_host_id(host), expiry };
 }
 
 static struct tls_expiry
-recall(const struct shown *from, const struct svip_host *host, const struct set_auth *auth)
+recall(const struct shown_certificates *from, const struct svip_host *host,
+    const struct set_auth *auth)
 {
 	return auth->tls != NULL && from->host == svip_host_id(host) ? from->expiry
 	                                                             : (struct tls_expiry){ 0 };
@@ -58,8 +51,8 @@ login_check_redis_expiry(int s)
 {
 	const struct context *d = context_get();
 
-	return recall(
-	    &by_redis[s], &d->slot[s].conf->redis, set_redis_auth(d->set, d->slot[s].conf));
+	return recall(&master_of(s)->certificates, &d->slot[s].conf->redis,
+	    set_redis_auth(d->set, d->slot[s].conf));
 }
 
 static void
@@ -69,7 +62,7 @@ on_login(int s, enum conn_error code, const char *text, struct tls_expiry expiry
 
 	if (!d->core.inst[s].used)
 		return;
-	remember(&by_redis[s], &d->slot[s].conf->redis, expiry);
+	remember(&master_of(s)->certificates, &d->slot[s].conf->redis, expiry);
 	trouble_say(d->slot[s].trouble->login, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
 	if (d->slot[s].trouble->login_code != code)
@@ -77,7 +70,6 @@ on_login(int s, enum conn_error code, const char *text, struct tls_expiry expiry
 }
 
 static svip_ms next_login[SVIP_SENTINELS_MAX]; /* when each Sentinel's next test is due */
-static svip_ms next_redis[SVIP_INSTANCES_MAX];
 
 static bool
 has_name(const struct svip_host *host)
@@ -151,11 +143,11 @@ login_check_tick(void)
 		int s = at = (at + 1) % d->core.end;
 		struct slot *slot = &d->slot[s];
 
-		if (!d->core.inst[s].used || now < next_redis[s])
+		if (!d->core.inst[s].used || now < master_of(s)->login_due)
 			continue;
 		if (auth_probe_try(d->loop, &slot->conf->redis, NULL,
 		        set_redis_auth(d->set, slot->conf), "ROLE", on_login, s))
-			next_redis[s] = now + LOOK_MS;
+			master_of(s)->login_due = now + LOOK_MS;
 		return;
 	}
 }
@@ -169,5 +161,6 @@ login_check_soon(void)
 	auth_probe_stop();
 	memset(next_login, 0, sizeof(next_login));
 	memset(d->sentinel_login, 0, sizeof(d->sentinel_login));
-	memset(next_redis, 0, sizeof(next_redis));
+	CORE_EACH(s, &d->core)
+		master_of(s)->login_due = 0;
 }

@@ -5,6 +5,13 @@
 
 #include "net/tls.h"
 
+/* The certificates that a server showed at its last successful handshake. An open connection would
+ * not show a renewed one. */
+struct shown_certificates {
+	uint64_t host; /* svip_host_id() of the server, which a reload may replace */
+	struct tls_expiry expiry;
+};
+
 void login_check_tick(void); /* call it with each heartbeat */
 void login_check_soon(void); /* makes all tests due, for example after a reload */
 

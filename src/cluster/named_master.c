@@ -6,6 +6,7 @@
 #include "named_master.h"
 
 #include "address.h"
+#include "master.h"
 #include "node/context.h"
 #include "node/host_names.h"
 #include "os/clock.h"
@@ -13,9 +14,6 @@
 #include "sample.h"
 
 enum { RETRY_MS = 10000 };
-
-/* The earliest time for the next attempt to read the run id. */
-static svip_ms next_read[SVIP_INSTANCES_MAX];
 
 static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
@@ -28,9 +26,9 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 static void
 read_if_due(int s)
 {
-	if (sample_of(s)->run_id == 0 && clock_ms() >= next_read[s] &&
+	if (sample_of(s)->run_id == 0 && clock_ms() >= master_of(s)->run_id_due &&
 	    sample_request(s, SVIP_LONG_AGO, on_info) == 0)
-		next_read[s] = clock_ms() + RETRY_MS;
+		master_of(s)->run_id_due = clock_ms() + RETRY_MS;
 }
 
 /*
@@ -78,5 +76,5 @@ named_master_is_own(int s, const struct svip_host *host, uint64_t run_id)
 void
 named_master_connection(int s)
 {
-	next_read[s] = SVIP_LONG_AGO;
+	master_of(s)->run_id_due = SVIP_LONG_AGO;
 }

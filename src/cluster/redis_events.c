@@ -12,7 +12,6 @@
 #include "failover/failover.h"
 #include "history/loss_watch.h"
 #include "ipc/tally.h"
-#include "local.h"
 #include "named_master.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -133,7 +132,7 @@ on_refusal(int i, bool yes)
 	context_get()->slot[i].redis_refused = yes;
 	sample_connection(i);
 	named_master_connection(i);
-	local_choose_reconnect(i);
+	sample_choose_reconnect(i);
 	readiness_watch_redis_connected(i);
 	expedite_failover_refused(i, yes);
 	restart_check_connection(i);

@@ -7,27 +7,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include "master.h"
 #include "node/context.h"
 #include "os/clock.h"
-
-enum {
-	/* After a restart of Redis, Sentinel reports the old run id until its next INFO. */
-	RUN_IDS_MAX = 4,
-	READERS_MAX = 12, /* the number of different callbacks */
-};
-
-static struct sampler {
-	struct sample last;
-	uint64_t run_id[RUN_IDS_MAX]; /* the newest first */
-	/* The queries on a connection are numbered, and answered in that order. */
-	uint64_t sent, answered;
-	svip_ms sent_at;
-	/* Each reader gets the replies to the queries from `first` to `last`. */
-	struct reader {
-		redis_server_told *told;
-		uint64_t first, last;
-	} reader[READERS_MAX];
-} samplers[SVIP_INSTANCES_MAX];
 
 static void
 keep(struct sampler *m, svip_ms asked, const struct replication_info *info)
@@ -47,7 +29,7 @@ static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct sampler *m = &samplers[s];
+	struct sampler *m = &master_of(s)->sampler;
 	uint64_t n;
 
 	if (m->answered == m->sent) /* the instance is being removed */
@@ -55,7 +37,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	n = ++m->answered;
 	if (fault == REPLY_FINE)
 		keep(m, asked, info);
-	for (struct reader *r = m->reader; r < m->reader + READERS_MAX; r++) {
+	for (struct sample_reader *r = m->reader; r < m->reader + READERS_MAX; r++) {
 		if (n < r->first || n > r->last)
 			continue;
 		r->first = n + 1;
@@ -82,7 +64,7 @@ add_reader(struct sampler *m, redis_server_told *told)
 static int
 ask(int s, enum redis_server_info what, redis_server_told *told)
 {
-	struct sampler *m = &samplers[s];
+	struct sampler *m = &master_of(s)->sampler;
 	svip_ms now = clock_ms();
 	int rc = redis_server_info(context_get()->redis, s, what, on_info);
 
@@ -97,7 +79,7 @@ ask(int s, enum redis_server_info what, redis_server_told *told)
 int
 sample_request(int s, svip_ms after, redis_server_told *told)
 {
-	struct sampler *m = &samplers[s];
+	struct sampler *m = &master_of(s)->sampler;
 
 	if (m->answered == m->sent || m->sent_at <= after)
 		return ask(s, INFO_SAMPLE, told);
@@ -114,14 +96,14 @@ sample_request_full(int s, redis_server_told *told)
 const struct sample *
 sample_of(int s)
 {
-	return &samplers[s].last;
+	return &master_of(s)->sampler.last;
 }
 
 bool
 sample_had_run_id(int s, uint64_t run_id)
 {
 	for (int i = 0; i < RUN_IDS_MAX && run_id != 0; i++) {
-		if (samplers[s].run_id[i] == run_id)
+		if (master_of(s)->sampler.run_id[i] == run_id)
 			return true;
 	}
 	return false;
@@ -130,7 +112,7 @@ sample_had_run_id(int s, uint64_t run_id)
 void
 sample_connection(int s)
 {
-	struct sampler *m = &samplers[s];
+	struct sampler *m = &master_of(s)->sampler;
 
 	m->last = (struct sample){ 0 };
 	m->sent = m->answered = 0;
@@ -138,8 +120,17 @@ sample_connection(int s)
 }
 
 void
-sample_forget(int s)
+sample_choose_reconnect(int s)
 {
-	sample_connection(s);
-	memset(samplers[s].run_id, 0, sizeof(samplers[s].run_id));
+	const struct context *d = context_get();
+	const struct instance *in = &d->core.inst[s];
+	/* A Redis that is gone may come back as the master, unless the Sentinels report another. */
+	bool awaited = in->redis_gone && in->reason != WHY_OTHER_NAMED;
+	/* Reconnect quickly to a former master: it accepts writes as soon as it listens again. */
+	bool protected = d->slot[s].auto_failover.protect.named &&
+	                 clock_ms() - d->slot[s].auto_failover.protect.in_touch <
+	                     2 * (svip_ms)d->slot[s].auto_failover.protect.down_after_ms;
+
+	redis_server_eager(
+	    d->redis, s, protected || (d->set->expedite_ms > 0 && (context_holds(s) || awaited)));
 }

@@ -14,6 +14,25 @@ struct sample {
 	struct dataset data;
 };
 
+enum {
+	/* After a restart of Redis, Sentinel reports the old run id until its next INFO. */
+	RUN_IDS_MAX = 4,
+	READERS_MAX = 12, /* the number of different callbacks */
+};
+
+struct sampler {
+	struct sample last;
+	uint64_t run_id[RUN_IDS_MAX]; /* the newest first */
+	/* The queries on a connection are numbered, and answered in that order. */
+	uint64_t sent, answered;
+	svip_ms sent_at;
+	/* Each reader gets the replies to the queries from `first` to `last`. */
+	struct sample_reader {
+		redis_server_told *told;
+		uint64_t first, last;
+	} reader[READERS_MAX];
+};
+
 const struct sample *sample_of(int instance);
 
 /*
@@ -29,6 +48,13 @@ int sample_request_full(int instance, redis_server_told *told);
 bool sample_had_run_id(int instance, uint64_t run_id);
 
 void sample_connection(int instance); /* a connection was made, lost or refused */
-void sample_forget(int instance);
+
+/*
+ * Decides whether to reconnect to the local Redis at a high rate. With `expedite-failover` that
+ * applies while this node holds the VIP, and after it has released the VIP because Redis was gone,
+ * until the Sentinels report another master. It also applies while protect.h watches a recent
+ * master.
+ */
+void sample_choose_reconnect(int instance);
 
 #endif

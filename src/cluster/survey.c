@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 
 #include "ipc/tally.h"
+#include "master.h"
 #include "node/context.h"
 #include "node/host_names.h"
 #include "os/clock.h"
@@ -32,28 +33,14 @@ enum {
 	RETRY_MS = 100,
 };
 
-static struct surveyor *surveyors[SVIP_INSTANCES_MAX];
-static struct survey_memory memory[SVIP_INSTANCES_MAX];
 static struct surveyed_state state[SVIP_SENTINELS_MAX];
 static int n_users[SURVEY_USERS];
 static ev_timer tick;
-
-struct surveyor *
-survey_of(int s)
-{
-	return surveyors[s];
-}
 
 const struct surveyed_state *
 survey_state(int k)
 {
 	return &state[k];
-}
-
-const struct survey_memory *
-survey_memory(int s)
-{
-	return &memory[s];
 }
 
 /* ---- queries ---- */
@@ -136,7 +123,7 @@ add_sample(struct surveyor *v, svip_ms at, uint64_t offset)
 		old++;
 	v->n_samples -= old;
 	memmove(v->sample, v->sample + old, (size_t)v->n_samples * sizeof(v->sample[0]));
-	v->sample[v->n_samples++] = (struct sample){ at, offset };
+	v->sample[v->n_samples++] = (struct offset){ at, offset };
 }
 
 /* Stores the master's min-replicas-to-write, and remembers if the ACL forbids CONFIG GET. */
@@ -148,7 +135,7 @@ on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms
 	if (reply == NULL)
 		return;
 	v->info.min_replicas = replication_reply_setting(reply);
-	memory[v->instance].config_denied = replication_reply_forbidden(reply);
+	master_of(v->instance)->config_denied = replication_reply_forbidden(reply);
 	finish(v, &v->asked, true);
 }
 
@@ -167,7 +154,7 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	if (fault == REPLY_FINE)
 		add_sample(v, asked, v->info.offset);
 	readiness_reply_writes(reply, &v->writes);
-	if (!v->info.needs_replicas || memory[v->instance].config_denied ||
+	if (!v->info.needs_replicas || master_of(v->instance)->config_denied ||
 	    rconn_ask(v->probe.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
 	        on_min_replicas, 0) != 0)
 		finish(v, &v->asked, fault == REPLY_FINE);
@@ -349,7 +336,7 @@ void
 survey_pause(int s, const struct svip_host *host, svip_ms ms)
 {
 	struct surveyed_replica *r =
-	    surveyors[s] != NULL ? survey_find_replica(surveyors[s], host) : NULL;
+	    master_of(s)->survey != NULL ? survey_find_replica(master_of(s)->survey, host) : NULL;
 	char number[24];
 
 	snprintf(number, sizeof(number), "%lld", (long long)ms);
@@ -378,7 +365,8 @@ read_replicas(struct surveyed_sentinel *to, const struct redisReply *reply)
 static void
 on_sentinel(int s, int k, int question, const struct redisReply *reply, svip_ms asked)
 {
-	struct surveyed_sentinel *to = surveyors[s] != NULL ? &surveyors[s]->sentinel[k] : NULL;
+	struct surveyed_sentinel *to =
+	    master_of(s)->survey != NULL ? &master_of(s)->survey->sentinel[k] : NULL;
 	enum reply_fault fault = REPLY_FINE;
 
 	if (to == NULL || to->asked[question].sent == 0 || asked < to->asked[question].sent)
@@ -408,7 +396,7 @@ on_sentinel(int s, int k, int question, const struct redisReply *reply, svip_ms 
 	case QUESTIONS:
 		return;
 	}
-	finish(surveyors[s], &to->asked[question], fault == REPLY_FINE);
+	finish(master_of(s)->survey, &to->asked[question], fault == REPLY_FINE);
 }
 
 static void
@@ -422,8 +410,8 @@ on_state(int s, int k, int unused, const struct redisReply *reply, svip_ms asked
 	if (replication_reply_forbidden(reply))
 		state[k].denied = clock_ms() + DENIED_MS;
 	state[k].asked.finished = state[k].asked.sent;
-	if (surveyors[s] != NULL)
-		finish(surveyors[s], &state[k].asked, true);
+	if (master_of(s)->survey != NULL)
+		finish(master_of(s)->survey, &state[k].asked, true);
 }
 
 static void
@@ -500,18 +488,18 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	bool any = false;
 
 	CORE_EACH(s, &context_get()->core) {
-		bool news = surveyors[s] != NULL && surveyors[s]->news;
+		bool news = master_of(s)->survey != NULL && master_of(s)->survey->news;
 
-		if (surveyors[s] == NULL)
+		if (master_of(s)->survey == NULL)
 			continue;
-		surveyors[s]->news = false;
-		ask_all(surveyors[s], now);
-		/* A callback may end the survey, so test surveyors[s] in each iteration. */
-		for (int u = 0; news && u < SURVEY_USERS && surveyors[s] != NULL; u++) {
-			if (surveyors[s]->user[u].changed != NULL)
-				surveyors[s]->user[u].changed(s);
+		master_of(s)->survey->news = false;
+		ask_all(master_of(s)->survey, now);
+		/* A callback may end the survey, so test master_of(s)->survey in each iteration. */
+		for (int u = 0; news && u < SURVEY_USERS && master_of(s)->survey != NULL; u++) {
+			if (master_of(s)->survey->user[u].changed != NULL)
+				master_of(s)->survey->user[u].changed(s);
 		}
-		any |= surveyors[s] != NULL;
+		any |= master_of(s)->survey != NULL;
 	}
 	if (any)
 		clock_alarm_unless_set(loop, w, n_urgent() > 0 ? TICK_MS : SLOW_TICK_MS);
@@ -520,7 +508,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 bool
 survey_begin(int s, enum survey_user user, void (*changed)(int))
 {
-	struct surveyor *v = surveyors[s];
+	struct surveyor *v = master_of(s)->survey;
 
 	if ((v == NULL || v->user[user].since == 0) &&
 	    (survey_is_urgent(user)
@@ -533,7 +521,7 @@ survey_begin(int s, enum survey_user user, void (*changed)(int))
 		    NULL, sizeof(*v), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (v == MAP_FAILED)
 		return false;
-	surveyors[s] = v;
+	master_of(s)->survey = v;
 	v->instance = s;
 	n_users[user] += v->user[user].since == 0;
 	v->user[user].since = clock_ms();
@@ -552,7 +540,7 @@ survey_begin(int s, enum survey_user user, void (*changed)(int))
 void
 survey_end(int s, enum survey_user user)
 {
-	struct surveyor *v = surveyors[s];
+	struct surveyor *v = master_of(s)->survey;
 
 	if (v == NULL || v->user[user].since == 0)
 		return;
@@ -565,11 +553,11 @@ survey_end(int s, enum survey_user user)
 		return;
 	probe_close(&v->probe);
 	munmap(v, sizeof(*v));
-	surveyors[s] = NULL;
+	master_of(s)->survey = NULL;
 }
 
 void
-survey_forget(int s)
+survey_close(int s)
 {
 	for (int u = 0; u < SURVEY_USERS; u++)
 		survey_end(s, (enum survey_user)u);
@@ -579,14 +567,7 @@ survey_forget(int s)
 void
 survey_retry_denied(int s)
 {
-	memory[s].config_denied = false;
+	master_of(s)->config_denied = false;
 	for (int k = 0; k < SVIP_SENTINELS_MAX; k++)
 		state[k].denied = 0;
-}
-
-void
-survey_note_command(int s, const char *missing, bool disabled)
-{
-	memory[s].missing_command = missing;
-	memory[s].command_disabled = disabled;
 }

@@ -33,7 +33,7 @@ enum { SURVEY_VALID_MS = 2500 }; /* how long an answer is valid, and the timeout
 bool survey_begin(int instance, enum survey_user, void (*changed)(int instance));
 void survey_end(int instance, enum survey_user);
 /* Ends the survey for all users, and forgets the Sentinels' state, as their indexes may change. */
-void survey_forget(int instance);
+void survey_close(int instance);
 /* Lets the queries that an ACL has denied be sent again. */
 void survey_retry_denied(int instance);
 
@@ -52,8 +52,5 @@ bool survey_complete(int instance, enum survey_user); /* every query was answere
 
 /* Sends CLIENT PAUSE ms ALL to the replica, if the survey is connected to it. */
 void survey_pause(int instance, const struct svip_host *replica, svip_ms ms);
-
-/* Records a command that Sentinel needs and the local Redis lacks (command_probe.h), or NULL. */
-void survey_note_command(int instance, const char *missing, bool disabled);
 
 #endif

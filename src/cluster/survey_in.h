@@ -41,7 +41,7 @@ struct surveyor {
 	struct replication_info info;
 	struct readiness_writes writes;
 	int n_samples;
-	struct sample {
+	struct offset {
 		svip_ms at;
 		uint64_t offset;
 	} sample[SAMPLES]; /* of the master's offset, the oldest first */
@@ -72,17 +72,9 @@ struct surveyed_state {
 	struct replication_sentinel info;
 };
 
-/* What is remembered about an instance from one survey (survey.h) to the next. */
-struct survey_memory {
-	const char *missing_command;
-	bool command_disabled, config_denied;
-};
-
-struct surveyor *survey_of(int instance); /* NULL: there is none */
 /* Returns NULL if no query has been sent to that replica yet. */
 struct surveyed_replica *survey_find_replica(struct surveyor *, const struct svip_host *);
 const struct surveyed_state *survey_state(int sentinel);
-const struct survey_memory *survey_memory(int instance);
 
 static inline bool
 survey_is_urgent(enum survey_user user)

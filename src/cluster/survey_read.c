@@ -11,6 +11,7 @@
 #include "address.h"
 #include "failover/handover.h"
 #include "ipc/tally.h"
+#include "master.h"
 #include "node/context.h"
 #include "node/host_names.h"
 #include "node/movers.h"
@@ -293,9 +294,9 @@ read_sentinel(const struct reading *r, int k)
 			continue;
 		resolve(r, &to->replica[i].host);
 		/* Its name may have resolved since the queries were last sent. */
-		r->to->asking |=
-		    survey_is_urgent(r->user) && r->of->n_replicas < REPLICATION_MAX &&
-		    survey_find_replica(survey_of(r->instance), &to->replica[i].host) == NULL;
+		r->to->asking |= survey_is_urgent(r->user) && r->of->n_replicas < REPLICATION_MAX &&
+		                 survey_find_replica(
+		                     master_of(r->instance)->survey, &to->replica[i].host) == NULL;
 	}
 }
 
@@ -387,7 +388,7 @@ replaces_dead_host(const struct survey *f)
 const struct replication_info *
 survey_master(int s, enum survey_user user)
 {
-	const struct surveyor *v = survey_of(s);
+	const struct surveyor *v = master_of(s)->survey;
 
 	return v != NULL && v->user[user].since != 0 && v->n_samples > 0 &&
 	               is_good(&v->asked, valid_since(v, user, clock_ms()))
@@ -398,7 +399,7 @@ survey_master(int s, enum survey_user user)
 svip_ms
 survey_master_asked(int s)
 {
-	return survey_of(s)->asked.finished;
+	return master_of(s)->survey->asked.finished;
 }
 
 const struct replication_sentinel *
@@ -416,7 +417,7 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 	static char address[SVIP_TEXT_MAX];
 	const struct context *d = context_get();
 	const struct handover *h = d->slot[s].handover;
-	struct reading r = { survey_of(s), s, user, clock_ms(), .to = &f };
+	struct reading r = { master_of(s)->survey, s, user, clock_ms(), .to = &f };
 	int holder = core_holder(&d->core, s, r.now);
 
 	if (r.of == NULL || r.of->user[user].since == 0)
@@ -437,8 +438,8 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 	f.n_nodes = d->set->n_nodes;
 	f.self = d->core.conf.self;
 	f.measuring = r.now - r.of->user[user].since < WINDOW_MS;
-	f.missing_command = survey_memory(s)->missing_command;
-	f.command_disabled = survey_memory(s)->command_disabled;
+	f.missing_command = master_of(s)->readiness.missing_command;
+	f.command_disabled = master_of(s)->readiness.command_disabled;
 	f.demote_refused = d->slot[s].trouble->demote_error[0] != '\0';
 	/*
 	 * Report a refused CLIENT PAUSE only with hold-writes. Without that setting the permission
@@ -469,7 +470,7 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 bool
 survey_complete(int s, enum survey_user user)
 {
-	const struct surveyor *v = survey_of(s);
+	const struct surveyor *v = master_of(s)->survey;
 	bool complete = v == NULL || v->asked.finished >= v->user[user].since;
 
 	for (int k = 0; v != NULL && k < context_get()->set->n_sentinels; k++) {

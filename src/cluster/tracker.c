@@ -5,29 +5,21 @@
  */
 #include "tracker.h"
 
+#include "master.h"
 #include "node/context.h"
 #include "os/clock.h"
-
-static struct progress {
-	svip_ms elected; /* when a leader was elected; 0 if none was, or it has aborted */
-	int leader;
-	uint64_t epoch;  /* the master's epoch at that election */
-	svip_ms tried;   /* time of the last +try-failover event */
-	int trier;       /* the Sentinel that sent it */
-	bool selects_me; /* that leader has chosen the local Redis */
-	bool expedited;
-} progress[SVIP_INSTANCES_MAX];
 
 bool
 failover_progress_elected(int s)
 {
-	return progress[s].elected != 0 && clock_ms() - progress[s].elected < HANDOVER_MOVE_MS;
+	return master_of(s)->progress.elected != 0 &&
+	       clock_ms() - master_of(s)->progress.elected < HANDOVER_MOVE_MS;
 }
 
 bool
 failover_progress_selects_me(int s)
 {
-	return failover_progress_elected(s) && progress[s].selects_me;
+	return failover_progress_elected(s) && master_of(s)->progress.selects_me;
 }
 
 /*
@@ -52,7 +44,7 @@ failover_progress(int s, uint64_t epoch, uint32_t hung)
 {
 	const struct core *c = &context_get()->core;
 	const struct instance *in = &c->inst[s];
-	const struct progress *p = &progress[s];
+	const struct progress *p = &master_of(s)->progress;
 	const struct request *request = &context_get()->slot[s].request;
 	svip_ms now = clock_ms();
 	int gone = silent_leader(s, epoch, now);
@@ -95,7 +87,7 @@ failover_progress_under_way(int s)
 void
 failover_progress_news(int s, int sentinel, enum sentinel_news news, bool me)
 {
-	struct progress *p = &progress[s];
+	struct progress *p = &master_of(s)->progress;
 
 	if (news == NEWS_TRIES) {
 		p->tried = clock_ms();
@@ -115,11 +107,5 @@ failover_progress_news(int s, int sentinel, enum sentinel_news news, bool me)
 void
 failover_progress_expedited(int s, bool asking)
 {
-	progress[s].expedited = asking;
-}
-
-void
-failover_progress_forget(int s)
-{
-	progress[s] = (struct progress){ 0 };
+	master_of(s)->progress.expedited = asking;
 }

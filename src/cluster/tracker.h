@@ -5,6 +5,16 @@
 
 #include "failover/handover.h"
 
+struct progress {
+	svip_ms elected; /* when a leader was elected; 0 if none was, or it has aborted */
+	int leader;
+	uint64_t epoch;  /* the master's epoch at that election */
+	svip_ms tried;   /* time of the last +try-failover event */
+	int trier;       /* the Sentinel that sent it */
+	bool selects_me; /* that leader has chosen the local Redis */
+	bool expedited;
+};
+
 /*
  * Returns how far a failover of the master at this epoch has got. Failovers pending on the
  * Sentinels in the bit set `hung` are ignored.
@@ -18,6 +28,5 @@ bool failover_progress_selects_me(int instance); /* that leader chose the local 
 /* Notes a Sentinel's event. `me` is true if it names the local Redis as the new master. */
 void failover_progress_news(int instance, int sentinel, enum sentinel_news, bool me);
 void failover_progress_expedited(int instance, bool asking); /* expedite-failover is asking */
-void failover_progress_forget(int instance);
 
 #endif

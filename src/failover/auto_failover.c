@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/master.h"
 #include "cluster/timeline_share.h"
 #include "failover.h"
 #include "failover_pace.h"
@@ -54,12 +55,11 @@ struct target {
 };
 
 /* The TCP probes of one instance. The struct is allocated only while a fault is suspected. */
-struct watch {
+struct suspect_probes {
 	struct target host, vip;
 	svip_ms polled;
 };
 
-static struct watch *watch[SVIP_INSTANCES_MAX];
 static ev_timer timer;
 static int n_probes;
 /* ---- probes ---- */
@@ -96,13 +96,14 @@ probe(struct target *t, const struct svip_addr *addr, uint16_t port, svip_ms ms,
 static void
 unwatch(int s)
 {
-	if (watch[s] == NULL)
+	if (master_of(s)->probes == NULL)
 		return;
-	n_probes -= watch[s]->host.probe.running + watch[s]->vip.probe.running;
-	tcp_probe_stop(&watch[s]->host.probe);
-	tcp_probe_stop(&watch[s]->vip.probe);
-	free(watch[s]);
-	watch[s] = NULL;
+	n_probes -=
+	    master_of(s)->probes->host.probe.running + master_of(s)->probes->vip.probe.running;
+	tcp_probe_stop(&master_of(s)->probes->host.probe);
+	tcp_probe_stop(&master_of(s)->probes->vip.probe);
+	free(master_of(s)->probes);
+	master_of(s)->probes = NULL;
 	trouble_say(context_get()->slot[s].trouble->auto_error, "");
 }
 
@@ -123,7 +124,7 @@ master_host(int s, struct svip_host *host, struct svip_addr *addr)
  * auto-failover-after had passed.
  */
 static svip_ms
-host_probe_ms(const struct trigger *t, const struct watch *w, svip_ms now)
+host_probe_ms(const struct trigger *t, const struct suspect_probes *w, svip_ms now)
 {
 	const struct context *d = context_get();
 
@@ -140,11 +141,11 @@ keep_watch(int s, const struct trigger *t, svip_ms now)
 	const struct context *d = context_get();
 	struct svip_host host;
 	struct svip_addr addr;
-	struct watch *w;
+	struct suspect_probes *w;
 
-	if (watch[s] == NULL)
-		watch[s] = calloc(1, sizeof(*watch[s]));
-	w = watch[s];
+	if (master_of(s)->probes == NULL)
+		master_of(s)->probes = calloc(1, sizeof(*master_of(s)->probes));
+	w = master_of(s)->probes;
 	if (w == NULL)
 		return;
 	w->vip.is_vip = true;
@@ -217,9 +218,9 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 		f->ping[k] = sentinel_master_ping(d->sentinels, k, s);
 		f->node[k] = tally_node(d->set, &d->core.master[k][s]);
 	}
-	if (watch[s] != NULL) {
-		f->host = watch[s]->host.found;
-		f->vip = watch[s]->vip.found;
+	if (master_of(s)->probes != NULL) {
+		f->host = master_of(s)->probes->host.found;
+		f->vip = master_of(s)->probes->vip.found;
 	}
 	gather_clients(s, now, f);
 }
@@ -230,7 +231,7 @@ static void
 on_failed(int s, const char *why, bool paused)
 {
 	trigger_failed(&auto_failover_of(s)->trigger, paused, clock_ms());
-	if (watch[s] == NULL)
+	if (master_of(s)->probes == NULL)
 		return;
 	auto_failover_of(s)->lacking =
 	    context_get()->slot[s].handover != NULL && context_get()->slot[s].handover->lacking;
@@ -403,9 +404,8 @@ auto_failover_report(int s, const char *why)
 }
 
 void
-auto_failover_forget(int s)
+auto_failover_close(int s)
 {
 	unwatch(s);
-	repoint_forget(s);
 	remote_master_close(s);
 }

@@ -16,6 +16,6 @@ void auto_failover_report(int instance, const char *why);
 void auto_failover_tick(void);            /* call it with each heartbeat */
 void auto_failover_soon(void);            /* evaluates at once, for new evidence */
 void auto_failover_refused(int instance); /* the local Redis has refused a connection */
-void auto_failover_forget(int instance);
+void auto_failover_close(int instance);
 
 #endif

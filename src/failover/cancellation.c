@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cluster/master.h"
 #include "handover.h"
 #include "ipc/tally.h"
 #include "node/context.h"
@@ -25,38 +26,29 @@ enum {
 	DENIED_MS = 600000,
 };
 
-static struct timeout {
-	uint32_t sentinel; /* request_leader_id() */
-	struct request_timeout state;
-} timeouts[SVIP_SENTINELS_MAX][SVIP_INSTANCES_MAX];
 static svip_ms next_check[SVIP_SENTINELS_MAX];
 
 /*
  * Finds what is known of Sentinel k's timeout. A change of the configuration may have given that
- * Sentinel another index. Its entry then moves, or it takes that of a Sentinel which is gone.
+ * Sentinel another index, so it is found by its id. A new one takes the entry of one that is gone.
  */
 static struct request_timeout *
 timeout_of(int s, int k)
 {
 	const struct core *c = &context_get()->core;
+	struct request_timeout *all = master_of(s)->timeout, *t;
 	uint32_t id = request_leader_id(c, k);
-	struct timeout found = { .sentinel = id };
-	int at = k;
 
-	if (timeouts[k][s].sentinel == id)
-		return &timeouts[k][s].state;
-	for (int j = SVIP_SENTINELS_MAX - 1; j >= 0; j--) {
-		if (timeouts[j][s].sentinel == id) {
-			found = timeouts[j][s];
-			at = j;
-			break;
-		}
-		if (request_leader(&(struct request){ .leader = timeouts[j][s].sentinel }, c) == -1)
-			at = j;
+	for (t = all; t < all + SVIP_SENTINELS_MAX; t++) {
+		if (t->sentinel == id)
+			return t;
 	}
-	timeouts[at][s] = timeouts[k][s];
-	timeouts[k][s] = found;
-	return &timeouts[k][s].state;
+	t = all;
+	while (t < all + SVIP_SENTINELS_MAX - 1 &&
+	       request_leader(&(struct request){ .leader = t->sentinel }, c) != -1)
+		t++;
+	*t = (struct request_timeout){ .sentinel = id };
+	return t;
 }
 
 static int
@@ -287,13 +279,4 @@ cancellation_renumber(int s)
 {
 	context_get()->slot[s].may_not_cancel = context_get()->slot[s].unrestored = 0;
 	cancellation_recheck();
-}
-
-void
-cancellation_forget(int s)
-{
-	for (int k = 0; k < SVIP_SENTINELS_MAX; k++) {
-		if (timeouts[k][s].sentinel != 0)
-			timeouts[k][s] = (struct timeout){ 0 };
-	}
 }

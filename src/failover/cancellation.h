@@ -25,6 +25,5 @@ void cancellation_tick(void);
 void cancellation_recheck(void); /* makes those tests due for all Sentinels */
 
 void cancellation_renumber(int instance); /* the Sentinels' indexes are about to change */
-void cancellation_forget(int instance);   /* the instance is being removed */
 
 #endif

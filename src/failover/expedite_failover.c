@@ -5,6 +5,7 @@
  */
 #include "expedite_failover.h"
 
+#include "cluster/master.h"
 #include "cluster/tracker.h"
 #include "expedite.h"
 #include "failover_facts.h"
@@ -16,7 +17,6 @@
 #include "redis/sentinel.h"
 #include "request_watch.h"
 
-static struct expedite expedite[SVIP_INSTANCES_MAX];
 static ev_timer timer;
 
 static void
@@ -28,8 +28,8 @@ on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms a
 
 	if (reply != NULL || asked == SVIP_NEVER)
 		request_watch_replied(s, verdict == REPLICATION_YES);
-	if (!expedite_answer(
-	        &expedite[s], sentinel, verdict, reply == NULL, asked != SVIP_NEVER, clock_ms()))
+	if (!expedite_answer(&master_of(s)->expedite, sentinel, verdict, reply == NULL,
+	        asked != SVIP_NEVER, clock_ms()))
 		return;
 	if (reply == NULL || verdict == REPLICATION_IN_PROGRESS || verdict == REPLICATION_YES)
 		log_info("%s: Sentinel fails over%s", name,
@@ -37,15 +37,15 @@ on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms a
 	else
 		log_warning("%s: Sentinel does not fail over: %s; %s", name,
 		    reply_text(reply, REPLY_FINE, text),
-		    expedite[s].asking ? "it is asked again"
-		                       : "its own down-after-milliseconds decides");
+		    master_of(s)->expedite.asking ? "it is asked again"
+		                                  : "its own down-after-milliseconds decides");
 }
 
 static void
 ask(int s)
 {
 	const struct context *d = context_get();
-	struct expedite *e = &expedite[s];
+	struct expedite *e = &master_of(s)->expedite;
 	bool may[SVIP_SENTINELS_MAX];
 	svip_ms now = clock_ms();
 	bool barred = request_bars_another(&d->slot[s].request, now);
@@ -73,7 +73,7 @@ static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	CORE_EACH(s, &context_get()->core) {
-		if (!expedite[s].asking) {
+		if (!master_of(s)->expedite.asking) {
 			failover_progress_expedited(s, false);
 			continue;
 		}
@@ -94,24 +94,19 @@ expedite_failover_refused(int s, bool refused)
 	 * redis-down.
 	 */
 	if (!permit_allows(PERMIT_EXPEDITE) ||
-	    !expedite_tried(&expedite[s], refused, d->set->expedite_ms, now) || !context_holds(s))
+	    !expedite_tried(&master_of(s)->expedite, refused, d->set->expedite_ms, now) ||
+	    !context_holds(s))
 		return;
 	if (failover_progress_elected(s) ||
 	    (h != NULL && !handover_ended(h) && handover_requested(h)) ||
-	    !expedite_begin(&expedite[s], d->core.inst[s].hold_epoch, now))
+	    !expedite_begin(&master_of(s)->expedite, d->core.inst[s].hold_epoch, now))
 		return;
 	events_post(.kind = EV_GONE, .instance = s);
 	log_warning(
 	    "%s: the local Redis has refused connections for %lld ms: releasing the addresses",
-	    d->slot[s].name, (long long)(now - expedite[s].since));
+	    d->slot[s].name, (long long)(now - master_of(s)->expedite.since));
 	ask(s);
 	if (!ev_is_active(&timer) && !ev_is_pending(&timer))
 		ev_init(&timer, on_timer);
 	clock_alarm(d->loop, &timer, HANDOVER_LOOK_MS);
-}
-
-void
-expedite_failover_forget(int s)
-{
-	expedite[s] = (struct expedite){ 0 };
 }

@@ -13,6 +13,5 @@
  * for long enough, releases the addresses and requests the failover.
  */
 void expedite_failover_refused(int instance, bool refused);
-void expedite_failover_forget(int instance);
 
 #endif

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/master.h"
 #include "cluster/survey.h"
 #include "cluster/tracker.h"
 #include "expedite_failover.h"
@@ -53,7 +54,6 @@ struct failover {
 	struct log_limit limit;
 };
 
-static struct failover *failover[SVIP_INSTANCES_MAX]; /* by instance; NULL: nothing yet */
 static struct ev_timer look;
 
 static void go_on(int);
@@ -61,58 +61,58 @@ static void go_on(int);
 static struct failover *
 failover_of(int s)
 {
-	if (failover[s] == NULL) {
-		failover[s] = calloc(1, sizeof(*failover[s]));
-		if (failover[s] == NULL)
+	if (master_of(s)->failover == NULL) {
+		master_of(s)->failover = calloc(1, sizeof(*master_of(s)->failover));
+		if (master_of(s)->failover == NULL)
 			return NULL;
-		failover[s]->handover.step = HANDOVER_DONE;
-		context_get()->slot[s].handover = &failover[s]->handover;
+		master_of(s)->failover->handover.step = HANDOVER_DONE;
+		context_get()->slot[s].handover = &master_of(s)->failover->handover;
 	}
-	return failover[s];
+	return master_of(s)->failover;
 }
 
 static bool
 runs(int s)
 {
-	return failover[s] != NULL && !handover_ended(&failover[s]->handover);
+	return master_of(s)->failover != NULL && !handover_ended(&master_of(s)->failover->handover);
 }
 
 static bool
 is_active(int s)
 {
-	return failover[s] != NULL && handover_active(&failover[s]->handover);
+	return master_of(s)->failover != NULL && handover_active(&master_of(s)->failover->handover);
 }
 
 static bool
 is_automatic(int s)
 {
-	return failover[s]->subject.cause.kind != TRIGGER_NONE;
+	return master_of(s)->failover->subject.cause.kind != TRIGGER_NONE;
 }
 
 bool
 failover_is_remote(int s)
 {
-	return is_active(s) && failover[s]->subject.remote;
+	return is_active(s) && master_of(s)->failover->subject.remote;
 }
 
 bool
 failover_busy(int s, const struct trigger *t)
 {
 	return failover_progress(s, t->epoch, t->hung) != FAILOVER_NONE ||
-	       (is_active(s) && failover[s]->handover.epoch == t->epoch);
+	       (is_active(s) && master_of(s)->failover->handover.epoch == t->epoch);
 }
 
 bool
 failover_pauses(int s)
 {
-	return failover[s] != NULL && !failover[s]->subject.remote &&
-	       failover[s]->handover.pause.on;
+	return master_of(s)->failover != NULL && !master_of(s)->failover->subject.remote &&
+	       master_of(s)->failover->handover.pause.on;
 }
 
 bool
 failover_runs(void)
 {
-	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
+	CORE_EACH(s, &context_get()->core) {
 		if (runs(s))
 			return true;
 	}
@@ -125,16 +125,16 @@ static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	if (failover[s] == NULL)
+	if (master_of(s)->failover == NULL)
 		return;
-	handover_info(&failover[s]->handover, info, clock_ms(), fault, text);
+	handover_info(&master_of(s)->failover->handover, info, clock_ms(), fault, text);
 	go_on(s);
 }
 
 static void
 on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
 {
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 	char text[REPLY_TEXT_MAX];
 	struct handover_reply r = { reply == NULL, asked != SVIP_NEVER,
 		replication_reply_verdict(reply), reply_text(reply, REPLY_FINE, text) };
@@ -169,9 +169,10 @@ failover_writes(int s, bool wait, const char *text)
 	 * Only the first confirmation goes into the history; later ones answer renewals of the
 	 * pause.
 	 */
-	if (wait && !failover[s]->subject.remote && failover[s]->handover.step == HANDOVER_PAUSING)
+	if (wait && !master_of(s)->failover->subject.remote &&
+	    master_of(s)->failover->handover.step == HANDOVER_PAUSING)
 		notify_step(s, STEP_WRITES_WAIT, NULL);
-	handover_writes(&failover[s]->handover, wait, text);
+	handover_writes(&master_of(s)->failover->handover, wait, text);
 	go_on(s);
 	return true;
 }
@@ -179,9 +180,9 @@ failover_writes(int s, bool wait, const char *text)
 void
 failover_demoted(int s)
 {
-	if (failover[s] == NULL)
+	if (master_of(s)->failover == NULL)
 		return;
-	handover_demoted(&failover[s]->handover);
+	handover_demoted(&master_of(s)->failover->handover);
 	go_on(s);
 }
 
@@ -190,8 +191,8 @@ failover_news(int s, int sentinel, enum sentinel_news news, bool me)
 {
 	failover_progress_news(s, sentinel, news, me);
 	request_watch_news(s, sentinel, news);
-	if (failover[s] != NULL)
-		handover_news(&failover[s]->handover, sentinel, news);
+	if (master_of(s)->failover != NULL)
+		handover_news(&master_of(s)->failover->handover, sentinel, news);
 }
 
 /* ---- actions ---- */
@@ -218,7 +219,7 @@ probe_successor(int s, struct failover *f)
 static void
 tend_survey(int s, bool anew)
 {
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 	bool may_begin = f->handover.step >= HANDOVER_PAUSING || failover_pace_has_room();
 
 	if (!handover_surveys(&f->handover)) {
@@ -237,7 +238,7 @@ tend_survey(int s, bool anew)
 static void
 steer(int s)
 {
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 	const struct handover *h = &f->handover;
 	uint64_t run_id = handover_ended(h) || h->moved != 0 ? 0 : h->steered;
 
@@ -249,7 +250,7 @@ steer(int s)
 static void
 command_master(int s, unsigned actions, bool may_demote)
 {
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 	struct handover *h = &f->handover;
 	struct redis_server *redis = f->subject.remote ? remote_master(s) : context_get()->redis;
 
@@ -292,7 +293,7 @@ request(int s, struct handover *h)
 static void
 carry_out(int s, unsigned actions, bool may_demote)
 {
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 	struct handover *h = &f->handover;
 
 	command_master(s, actions, may_demote);
@@ -313,7 +314,7 @@ carry_out(int s, unsigned actions, bool may_demote)
 static bool
 is_news(int s, const struct handover_line *l)
 {
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 
 	if (!f->repeated || f->handover.pause.since != 0 || handover_requested(&f->handover))
 		return true;
@@ -324,7 +325,7 @@ is_news(int s, const struct handover_line *l)
 static void
 log_lines(int s)
 {
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 	const struct handover *h = &f->handover;
 	const char *name = context_get()->slot[s].name;
 
@@ -369,7 +370,7 @@ peer_is_promoted(int s)
 static void
 withhold_consent(int s)
 {
-	const struct handover *h = &failover[s]->handover;
+	const struct handover *h = &master_of(s)->failover->handover;
 	bool was = context_get()->core.inst[s].handover;
 	bool moving =
 	    was && (peer_is_promoted(s) || (failover_progress(s, h->epoch, 0) != FAILOVER_NONE &&
@@ -383,7 +384,7 @@ withhold_consent(int s)
 static const struct survey *
 read_survey(int s)
 {
-	struct handover *h = &failover[s]->handover;
+	struct handover *h = &master_of(s)->failover->handover;
 	struct survey *survey = survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL);
 
 	if (survey != NULL && h->opt.demoted && h->info.upstream.port != 0)
@@ -395,7 +396,7 @@ read_survey(int s)
 static void
 go_on(int s)
 {
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 	struct handover *h = &f->handover;
 	struct handover_facts facts;
 	const char *withdrawn;
@@ -435,8 +436,8 @@ on_look(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	bool busy = false;
 
-	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
-		if (failover[s] == NULL || !context_get()->core.inst[s].used)
+	CORE_EACH(s, &context_get()->core) {
+		if (master_of(s)->failover == NULL)
 			continue;
 		go_on(s);
 		busy = busy || is_active(s) || context_get()->core.inst[s].handover;
@@ -449,7 +450,7 @@ static void
 begin(int s, const struct handover_options *opt)
 {
 	static const double every = HANDOVER_LOOK_MS / 1000.0;
-	struct failover *f = failover[s];
+	struct failover *f = master_of(s)->failover;
 
 	f->logged = 0;
 	f->probing = false;
@@ -507,7 +508,7 @@ cancel(int s, const char *why)
 {
 	if (!is_active(s))
 		return;
-	carry_out(s, handover_cancel(&failover[s]->handover, why, clock_ms()), false);
+	carry_out(s, handover_cancel(&master_of(s)->failover->handover, why, clock_ms()), false);
 	log_lines(s);
 }
 
@@ -540,26 +541,26 @@ failover_automatic(int s, const struct trigger *t, const struct failover_owner *
 void
 failover_abandon(int s, const char *why)
 {
-	if (runs(s) && is_automatic(s) && failover[s]->handover.step < HANDOVER_ASKED)
+	if (runs(s) && is_automatic(s) && master_of(s)->failover->handover.step < HANDOVER_ASKED)
 		cancel(s, why);
 }
 
 void
 failover_cancel(void)
 {
-	for (int s = 0; s < SVIP_INSTANCES_MAX; s++)
+	CORE_EACH(s, &context_get()->core)
 		cancel(s, "svipd stops");
 }
 
 void
-failover_forget(int s)
+failover_close(int s)
 {
 	cancel(s, "the instance was removed from the configuration");
-	free(failover[s]);
-	failover[s] = NULL;
+	free(master_of(s)->failover);
+	master_of(s)->failover = NULL;
 	context_get()->slot[s].handover = NULL;
-	survey_forget(s);
-	failover_progress_forget(s);
-	request_watch_forget(s);
-	expedite_failover_forget(s);
+	master_of(s)->progress = (struct progress){ 0 };
+	master_of(s)->expedite = (struct expedite){ 0 };
+	survey_close(s);
+	request_watch_close(s);
 }

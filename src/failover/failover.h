@@ -40,7 +40,7 @@ bool failover_is_remote(int instance); /* a handover of another node's Redis is 
 bool failover_runs(void);              /* a handover is under way */
 
 void failover_cancel(void); /* cancels every running handover */
-void failover_forget(int instance);
+void failover_close(int instance);
 
 /* ---- replies and events ---- */
 

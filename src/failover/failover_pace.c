@@ -7,6 +7,7 @@
 
 #include <ev.h>
 
+#include "cluster/master.h"
 #include "node/context.h"
 #include "os/clock.h"
 #include "pace.h"
@@ -20,16 +21,7 @@ enum {
 	CHECKING_MAX = 24, /* as many as can have a survey */
 };
 
-enum stage {
-	STAGE_NONE, /* also after Sentinel has moved the master, while the VIP has yet to follow */
-	STAGE_CHECKING,
-	STAGE_QUEUED,
-	STAGE_RUNNING,
-	STAGES
-};
-
 static struct pace pace;
-static enum stage stage[SVIP_INSTANCES_MAX];
 static int count[STAGES] = { [STAGE_NONE] = SVIP_INSTANCES_MAX };
 static ev_timer timer;
 static bool measuring;
@@ -99,7 +91,7 @@ failover_pace_is_active(void)
 	return measuring;
 }
 
-static enum stage
+static enum pace_stage
 stage_of(const struct handover *h, bool surveying)
 {
 	if (handover_ended(h) || h->moved != 0)
@@ -112,13 +104,13 @@ stage_of(const struct handover *h, bool surveying)
 void
 failover_pace_note(int s, const struct handover *h, bool surveying)
 {
-	enum stage next = stage_of(h, surveying);
+	enum pace_stage next = stage_of(h, surveying);
 
-	if (next == STAGE_RUNNING && stage[s] != STAGE_RUNNING)
+	if (next == STAGE_RUNNING && master_of(s)->pace != STAGE_RUNNING)
 		pace_started(&pace, h->opt.dead);
-	count[stage[s]]--;
+	count[master_of(s)->pace]--;
 	count[next]++;
-	stage[s] = next;
+	master_of(s)->pace = next;
 	if (count[STAGE_RUNNING] >= PACE_FREE)
 		measure(s);
 }

@@ -5,6 +5,14 @@
 
 #include "handover.h"
 
+enum pace_stage {
+	STAGE_NONE, /* also after Sentinel has moved the master, while the VIP has yet to follow */
+	STAGE_CHECKING,
+	STAGE_QUEUED,
+	STAGE_RUNNING,
+	STAGES
+};
+
 /*
  * Returns true if another handover may begin its checks. Enough of them are checked ahead to use
  * every turn, but no more, because each keeps querying the Sentinels and replicas.

@@ -3,20 +3,18 @@
  * local Redis. */
 #include "remote_master.h"
 
+#include "cluster/master.h"
 #include "failover.h"
 #include "node/context.h"
 
 static struct redis_server *links; /* created on first use */
-static struct {
-	bool open, answered, master, may_demote;
-} remote[SVIP_INSTANCES_MAX];
 
 static void
 on_role(int s, svip_ms asked, bool master, enum reply_fault fault, enum conn_error error,
     const char *text)
 {
-	remote[s].answered = true;
-	remote[s].master = master;
+	master_of(s)->remote.answered = true;
+	master_of(s)->remote.master = master;
 }
 
 static void
@@ -34,7 +32,7 @@ on_ended(int s, int n, enum reply_fault fault, const char *text)
 static void
 on_demoted(int s, bool tried, enum reply_fault fault, const char *text)
 {
-	remote[s].may_demote = fault == REPLY_FINE;
+	master_of(s)->remote.may_demote = fault == REPLY_FINE;
 	if (!tried && failover_is_remote(s))
 		failover_demoted(s);
 }
@@ -58,12 +56,12 @@ remote_master_open(int s, const struct svip_host *host)
 		links = redis_server_init(d->loop, d->set, &owner);
 	if (links == NULL)
 		return false;
-	if (remote[s].open) {
+	if (master_of(s)->remote.open) {
 		redis_server_move(links, s, host);
-		return remote[s].answered;
+		return master_of(s)->remote.answered;
 	}
-	remote[s].open = remote[s].may_demote = true;
-	remote[s].answered = remote[s].master = false;
+	master_of(s)->remote.open = master_of(s)->remote.may_demote = true;
+	master_of(s)->remote.answered = master_of(s)->remote.master = false;
 	redis_server_add(links, s, d->slot[s].conf->id, host);
 	return false;
 }
@@ -71,9 +69,9 @@ remote_master_open(int s, const struct svip_host *host)
 void
 remote_master_close(int s)
 {
-	if (!remote[s].open)
+	if (!master_of(s)->remote.open)
 		return;
-	remote[s].open = false;
+	master_of(s)->remote.open = false;
 	redis_server_remove(links, s);
 }
 
@@ -87,13 +85,13 @@ remote_master_follow(const struct settings *set)
 struct redis_server *
 remote_master(int s)
 {
-	return remote[s].open ? links : NULL;
+	return master_of(s)->remote.open ? links : NULL;
 }
 
 void
 remote_master_facts(int s, struct handover_master *m)
 {
-	m->trouble = remote[s].open ? redis_server_trouble(links, s) : "not connected";
-	m->is_master = remote[s].open && remote[s].master;
-	m->may_demote = remote[s].open && remote[s].may_demote;
+	m->trouble = master_of(s)->remote.open ? redis_server_trouble(links, s) : "not connected";
+	m->is_master = master_of(s)->remote.open && master_of(s)->remote.master;
+	m->may_demote = master_of(s)->remote.open && master_of(s)->remote.may_demote;
 }

@@ -9,6 +9,10 @@
 #include "handover.h"
 #include "redis/redis_server.h"
 
+struct remote_master {
+	bool open, answered, master, may_demote;
+};
+
 /*
  * Connects to the host, which must be numeric, unless it is already connected. Returns true once
  * the first answer or error has arrived.

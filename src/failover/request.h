@@ -179,12 +179,13 @@ bool request_heard(struct request *, const struct record_request *, svip_ms now)
  * restores. All zero at first.
  */
 struct request_timeout {
-	int32_t usual_ms; /* the value last seen while it was not lowered; 0: not known */
-	bool lowered;     /* this node has lowered it */
-	svip_ms since;    /* since when this node has seen it lowered; 0 if it is not */
-	svip_ms free;     /* since when no cancellation needs it lowered; 0 while one does */
-	svip_ms restored; /* when this node last tried to restore it */
-	svip_ms wait_end; /* when to end that Sentinel's wait for a replica; 0: it does not wait */
+	uint32_t sentinel; /* request_leader_id() */
+	int32_t usual_ms;  /* the value last seen while it was not lowered; 0: not known */
+	bool lowered;      /* this node has lowered it */
+	svip_ms since;     /* since when this node has seen it lowered; 0 if it is not */
+	svip_ms free;      /* since when no cancellation needs it lowered; 0 while one does */
+	svip_ms restored;  /* when this node last tried to restore it */
+	svip_ms wait_end;  /* when to end that Sentinel's wait for a replica; 0: it does not wait */
 };
 
 /*

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "cancellation.h"
+#include "cluster/master.h"
 #include "cluster/survey.h"
 #include "ipc/tally.h"
 #include "net/tcp_probe.h"
@@ -42,7 +43,7 @@ enum {
  * The I/O state for following an instance's failover request. It is allocated with the first
  * request.
  */
-static struct watch {
+struct request_watch {
 	int instance;
 	uint32_t id; /* of the request that the fields below are about */
 	/* The chosen replica's replication id and offset, from RECORD_CHOSEN. */
@@ -52,7 +53,7 @@ static struct watch {
 	bool surveying;         /* the failover is slow, so the master and the leader are queried */
 	int silences;           /* consecutive probes without an answer */
 	struct tcp_probe probe; /* probes the chosen replica */
-} * watches[SVIP_INSTANCES_MAX];
+};
 
 static ev_timer timer;
 
@@ -65,15 +66,16 @@ request_of(int s)
 }
 
 /* Returns the I/O state for the instance's present failover request, or NULL if out of memory. */
-static struct watch *
+static struct request_watch *
 watch_of(int s)
 {
-	struct watch *w = watches[s] = watches[s] ?: calloc(1, sizeof(*w));
+	struct request_watch *w = master_of(s)->request =
+	    master_of(s)->request ?: calloc(1, sizeof(*w));
 
 	if (w != NULL && w->id != request_of(s)->id) {
 		tcp_probe_stop(&w->probe);
 		survey_end(s, SURVEY_REQUEST);
-		*w = (struct watch){
+		*w = (struct request_watch){
 			.instance = s, .id = request_of(s)->id, .was_pending = w->was_pending
 		};
 	}
@@ -81,7 +83,7 @@ watch_of(int s)
 }
 
 static void
-cancel(int s, int k, struct watch *w)
+cancel(int s, int k, struct request_watch *w)
 {
 	const struct context *d = context_get();
 
@@ -100,7 +102,7 @@ cancel(int s, int k, struct watch *w)
 static void
 on_probe(struct tcp_probe *p, int error)
 {
-	struct watch *w = p->ctx;
+	struct request_watch *w = p->ctx;
 
 	w->silences = error != 0 ? w->silences + 1 : 0;
 	if (error != ECONNREFUSED || w->id != request_of(w->instance)->id)
@@ -110,7 +112,7 @@ on_probe(struct tcp_probe *p, int error)
 }
 
 static void
-check_target(int s, int k, struct watch *w, struct replication_candidate *c)
+check_target(int s, int k, struct request_watch *w, struct replication_candidate *c)
 {
 	const struct context *d = context_get();
 	struct request *f = request_of(s);
@@ -139,7 +141,7 @@ static void
 on_replicas(int s, int k, int id, const struct redisReply *reply, svip_ms asked)
 {
 	static struct replication_candidate list[REPLICATION_MAX];
-	struct watch *w = watch_of(s);
+	struct request_watch *w = watch_of(s);
 	int n;
 
 	if (w == NULL || w->id != (uint32_t)id)
@@ -156,7 +158,7 @@ on_replicas(int s, int k, int id, const struct redisReply *reply, svip_ms asked)
 }
 
 static void
-poll_leader(int s, int k, struct watch *w, svip_ms now)
+poll_leader(int s, int k, struct request_watch *w, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct request *f = request_of(s);
@@ -186,7 +188,7 @@ fill_request(int s, struct record *r)
 static bool
 fill_chosen(int s, struct record *r)
 {
-	const struct watch *w = watch_of(s);
+	const struct request_watch *w = watch_of(s);
 
 	if (w == NULL || w->chosen.replid == 0)
 		return false;
@@ -197,7 +199,7 @@ fill_chosen(int s, struct record *r)
 }
 
 static void
-tell(int s, struct watch *w, svip_ms now)
+tell(int s, struct request_watch *w, svip_ms now)
 {
 	w->told = now;
 	records_queue(RECORD_REQUEST, s, fill_request);
@@ -208,7 +210,7 @@ void
 request_watch_heard(const struct heartbeat *hb)
 {
 	struct records_reader r = { 0 };
-	struct watch *w;
+	struct request_watch *w;
 
 	if (!permit_allows(PERMIT_REQUESTED))
 		return;
@@ -276,7 +278,7 @@ gather_master(int s, svip_ms now, struct request_facts *facts)
 }
 
 static void
-gather(int s, int k, const struct watch *w, svip_ms now, struct request_facts *facts)
+gather(int s, int k, const struct request_watch *w, svip_ms now, struct request_facts *facts)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
@@ -307,7 +309,7 @@ gather(int s, int k, const struct watch *w, svip_ms now, struct request_facts *f
  * master, or at its promotion with take-at = promotion.
  */
 static void
-note_successor(int s, struct watch *w, uint64_t epoch, svip_ms now)
+note_successor(int s, struct request_watch *w, uint64_t epoch, svip_ms now)
 {
 	struct context *d = context_get();
 	const struct request *f = request_of(s);
@@ -320,7 +322,7 @@ note_successor(int s, struct watch *w, uint64_t epoch, svip_ms now)
 }
 
 static void
-tend_survey(int s, struct watch *w, bool wanted)
+tend_survey(int s, struct request_watch *w, bool wanted)
 {
 	if (!wanted)
 		survey_end(s, SURVEY_REQUEST);
@@ -336,7 +338,7 @@ tend_request(int s, svip_ms now)
 {
 	const struct context *d = context_get();
 	struct request *f = request_of(s);
-	struct watch *w = f->state != REQUEST_NONE ? watch_of(s) : NULL;
+	struct request_watch *w = f->state != REQUEST_NONE ? watch_of(s) : NULL;
 	struct request_facts facts;
 	bool pending, open;
 	int k;
@@ -400,7 +402,7 @@ request_watch_begin(int s, const struct failover_request *r)
 {
 	const struct core *c = &context_get()->core;
 	svip_ms now = clock_ms();
-	struct watch *w;
+	struct request_watch *w;
 
 	request_begin(request_of(s),
 	    &(struct record_request){ .state = REQUEST_OPEN,
@@ -424,7 +426,7 @@ void
 request_watch_replied(int s, bool accepted)
 {
 	svip_ms now = clock_ms();
-	struct watch *w = watch_of(s);
+	struct request_watch *w = watch_of(s);
 
 	request_replied(request_of(s), accepted, now);
 	/* A peer that still follows an earlier request ignores this one until it has begun. */
@@ -470,11 +472,11 @@ request_watch_any(void)
 }
 
 void
-request_watch_forget(int s)
+request_watch_close(int s)
 {
-	if (watches[s] != NULL)
-		tcp_probe_stop(&watches[s]->probe);
-	free(watches[s]);
-	watches[s] = NULL;
+	if (master_of(s)->request != NULL)
+		tcp_probe_stop(&master_of(s)->request->probe);
+	free(master_of(s)->request);
+	master_of(s)->request = NULL;
 	cancellation_renumber(s);
 }

@@ -37,6 +37,6 @@ bool request_watch_any(void);
  * Forgets the state that is indexed by Sentinel. Call it when those indexes change, or the instance
  * is removed.
  */
-void request_watch_forget(int instance);
+void request_watch_close(int instance);
 
 #endif

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "cluster/master.h"
 #include "cluster/sample.h"
 #include "ipc/tally.h"
 #include "move_log.h"
@@ -27,47 +28,7 @@ enum {
 	HANG_MS = 1000,
 };
 
-static struct watch {
-	uint64_t id; /* of the instance */
-	/*
-	 * `named`: a majority of the Sentinels has reported a master. `me`: the last such master is
-	 * the local Redis.
-	 */
-	bool named, me;
-	/* The history entry of that master. Its node, `to`, may still be unknown. */
-	struct move master;
-	/*
-	 * The local Redis was just promoted, and its offset at the promotion is still to be read.
-	 */
-	bool promoted;
-	uint64_t earlier_replid; /* that of the local Redis when it was last the master */
-	int64_t previous_us;     /* wall_us of the previous master's history entry */
-	uint64_t previous_keys;  /* how many that master had; UINT64_MAX: unknown */
-	/*
-	 * When auto-failover last requested a failover, and until when a new master counts as the
-	 * result of that request.
-	 */
-	svip_ms request_at, request_until;
-
-	/* Tracking of the local Redis, from when it last became the master. */
-	bool tracking;
-	struct move own;
-	struct loss_track track;
-	svip_ms polled, sent;
-	svip_ms unanswered; /* when the first poll after the last sample was due; 0: none was */
-} watches[SVIP_INSTANCES_MAX];
-
 static uint64_t greeted[SVIP_NODES_MAX]; /* each peer's incarnation when last heard */
-
-static struct watch *
-watch_of(int s)
-{
-	uint64_t id = context_get()->core.inst[s].id;
-
-	if (watches[s].id != id)
-		watches[s] = (struct watch){ .id = id };
-	return &watches[s];
-}
 
 /*
  * Stores the offset of a master's last write in its history entry. Returns false if `end` is not
@@ -91,7 +52,7 @@ note_end(int s, struct move *m, const struct loss_end *end)
 static bool
 fill_end(int s, struct record *r)
 {
-	const struct move *own = &watch_of(s)->own;
+	const struct move *own = &master_of(s)->loss.own;
 
 	r->write_end = (struct record_write_end){ .epoch = own->epoch,
 		.replid = own->end.replid,
@@ -103,7 +64,7 @@ fill_end(int s, struct record *r)
 }
 
 static void
-send_end(int s, struct watch *w)
+send_end(int s, struct loss_watch *w)
 {
 	if (w->own.end.replid == 0)
 		return;
@@ -112,7 +73,7 @@ send_end(int s, struct watch *w)
 }
 
 static void
-read_fork(int s, struct watch *w, const struct dataset *data, bool has_backlog)
+read_fork(int s, struct loss_watch *w, const struct dataset *data, bool has_backlog)
 {
 	if (!w->promoted || !data->master || data->loading)
 		return;
@@ -133,7 +94,7 @@ read_fork(int s, struct watch *w, const struct dataset *data, bool has_backlog)
 }
 
 static void
-read_link(int s, struct watch *w, const struct dataset *data)
+read_link(int s, struct loss_watch *w, const struct dataset *data)
 {
 	if (loss_links_add(&w->own.links, &(struct loss_link){ data->at.replid, data->fork }))
 		move_log_put(s, &w->own);
@@ -141,7 +102,7 @@ read_link(int s, struct watch *w, const struct dataset *data)
 
 /* The peers learn this from the history, so it is recorded as soon as it changes. */
 static void
-note_in_sync(int s, struct watch *w)
+note_in_sync(int s, struct loss_watch *w)
 {
 	/* Only a write takes a replica out of sync, and a restart does not. */
 	uint64_t in_sync = w->track.in_sync | (w->track.end.least == 0 ? w->own.in_sync : 0);
@@ -161,7 +122,7 @@ void
 loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 {
 	const struct context *d = context_get();
-	struct watch *w = watch_of(s);
+	struct loss_watch *w = &master_of(s)->loss;
 	struct dataset data;
 
 	if (!d->core.inst[s].used || !w->tracking)
@@ -206,7 +167,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 }
 
 static void
-poll_redis(int s, struct watch *w)
+poll_redis(int s, struct loss_watch *w)
 {
 	w->polled = clock_ms();
 	if (w->unanswered == 0)
@@ -217,7 +178,7 @@ poll_redis(int s, struct watch *w)
 void
 loss_watch_poll(int s)
 {
-	struct watch *w = watch_of(s);
+	struct loss_watch *w = &master_of(s)->loss;
 
 	if (w->tracking && !w->own.end.final)
 		poll_redis(s, w);
@@ -230,7 +191,7 @@ loss_watch_poll(int s)
  * NAT), it takes the node that holds the VIP at the master's epoch.
  */
 static void
-locate(int s, struct watch *w, const struct tally *named, svip_ms now)
+locate(int s, struct loss_watch *w, const struct tally *named, svip_ms now)
 {
 	const struct context *d = context_get();
 	int node = named->me ? d->set->self : tally_node(d->set, named->master);
@@ -247,7 +208,7 @@ locate(int s, struct watch *w, const struct tally *named, svip_ms now)
 }
 
 static void
-next_master(int s, struct watch *w, const struct tally *named)
+next_master(int s, struct loss_watch *w, const struct tally *named)
 {
 	struct context *d = context_get();
 	const struct timeline *log = &d->slot[s].auto_failover.timeline;
@@ -287,7 +248,7 @@ next_master(int s, struct watch *w, const struct tally *named)
  * failing over, and ends once all report that they are not.
  */
 static void
-follow_request(int s, struct watch *w, svip_ms now)
+follow_request(int s, struct loss_watch *w, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
@@ -319,7 +280,7 @@ loss_watch_requested(int s)
 {
 	const struct slot *slot = &context_get()->slot[s];
 	const struct trigger_request *r = &slot->auto_failover.trigger.last;
-	const struct watch *w = watch_of(s);
+	const struct loss_watch *w = &master_of(s)->loss;
 
 	/* If follow_request() has not seen this request, decide by its epoch and time alone. */
 	if (r->kind == TRIGGER_NONE || r->at != w->request_at)
@@ -332,7 +293,7 @@ void
 loss_watch_look(int s, svip_ms now)
 {
 	const struct context *d = context_get();
-	struct watch *w = watch_of(s);
+	struct loss_watch *w = &master_of(s)->loss;
 	struct tally named;
 
 	follow_request(s, w, now);
@@ -348,7 +309,7 @@ loss_watch_look(int s, svip_ms now)
 void
 loss_watch_tick(int s, svip_ms now)
 {
-	struct watch *w = watch_of(s);
+	struct loss_watch *w = &master_of(s)->loss;
 
 	if (w->tracking && now - w->polled >= POLL_MS)
 		poll_redis(s, w);
@@ -361,7 +322,7 @@ loss_watch_tick(int s, svip_ms now)
 static void
 hear_end(int node, int s, const struct record_write_end *r)
 {
-	struct watch *w = watch_of(s);
+	struct loss_watch *w = &master_of(s)->loss;
 	const struct loss_end end = { .replid = r->replid,
 		.least = r->least,
 		.most = r->most,
@@ -398,8 +359,8 @@ loss_watch_heard(int node, const struct heartbeat *hb)
 	if (greeted[node] != hb->incarnation) {
 		greeted[node] = hb->incarnation;
 		CORE_EACH(s, core) {
-			if (watch_of(s)->me)
-				send_end(s, watch_of(s));
+			if (master_of(s)->loss.me)
+				send_end(s, &master_of(s)->loss);
 		}
 	}
 	while (records_next(&r, hb, RECORD_WRITE_END))

@@ -8,7 +8,37 @@
 
 #include <svip/heartbeat.h>
 
+#include "ipc/moves.h"
 #include "wire/replication_reply.h"
+
+struct loss_watch {
+	/*
+	 * `named`: a majority of the Sentinels has reported a master. `me`: the last such master is
+	 * the local Redis.
+	 */
+	bool named, me;
+	/* The history entry of that master. Its node, `to`, may still be unknown. */
+	struct move master;
+	/*
+	 * The local Redis was just promoted, and its offset at the promotion is still to be read.
+	 */
+	bool promoted;
+	uint64_t earlier_replid; /* that of the local Redis when it was last the master */
+	int64_t previous_us;     /* wall_us of the previous master's history entry */
+	uint64_t previous_keys;  /* how many that master had; UINT64_MAX: unknown */
+	/*
+	 * When auto-failover last requested a failover, and until when a new master counts as the
+	 * result of that request.
+	 */
+	svip_ms request_at, request_until;
+
+	/* Tracking of the local Redis, from when it last became the master. */
+	bool tracking;
+	struct move own;
+	struct loss_track track;
+	svip_ms polled, sent;
+	svip_ms unanswered; /* when the first poll after the last sample was due; 0: none was */
+};
 
 void loss_watch_look(int instance, svip_ms now); /* checks whether the master has changed */
 /* Polls a local master and resends its offset when due. Call it with each heartbeat. */

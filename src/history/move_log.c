@@ -5,8 +5,10 @@
  */
 #include "move_log.h"
 
+#include "cluster/master.h"
 #include "ipc/node_report.h"
 #include "ipc/tally.h"
+#include "loss_watch.h"
 #include "node/context.h"
 #include "node/ipc_server.h"
 #include "os/clock.h"
@@ -17,24 +19,6 @@
  * after CONFIRM_MS.
  */
 enum { CONFIRM_MS = 3000 };
-
-static struct watch {
-	uint64_t id;             /* the instance's id */
-	struct svip_addr holder; /* the last holder; family 0 if there was none */
-	uint64_t incarnation;    /* identifies that holder's svipd process */
-	uint64_t epoch;          /* the epoch at which that holder has the VIP */
-	bool lost;               /* that holder no longer holds, or is silent */
-	bool released;           /* that holder has reported its release */
-	bool blind;         /* another node may have held the VIP meanwhile, unseen from here */
-	svip_ms since;      /* when it was first seen to hold */
-	svip_ms until;      /* when it was last known to hold */
-	svip_ms hung_since; /* this node holds, and its Redis has not replied since; 0: it has */
-	enum move_why why;
-	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
-	struct loss_restart restart;
-	bool pending; /* `move` is unpublished */
-	struct move move;
-} watches[SVIP_INSTANCES_MAX];
 
 /* Returns true if a majority of the Sentinels gets no reply from the Redis on that node. */
 static bool
@@ -72,7 +56,7 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 	if (says.obstacle != NODE_FREE && says.obstacle != NODE_NO_QUORUM)
 		return MOVE_ADDRESS_LOST;
 	tally_most(core, i, now, &named);
-	if (named.count - named.up >= core_majority(core) || watches[i].hung_since != 0)
+	if (named.count - named.up >= core_majority(core) || master_of(i)->moves.hung_since != 0)
 		return MOVE_MASTER_DOWN;
 	return says.obstacle == NODE_NO_QUORUM ||
 	               core_sentinels_fresh(core, i, now) < core_majority(core)
@@ -89,7 +73,7 @@ static void
 watch_for_hang(const struct context *d, int i, svip_ms now)
 {
 	int self = d->core.conf.self;
-	struct watch *w = &watches[i];
+	struct move_log *w = &master_of(i)->moves;
 
 	if (node_report_of(&d->core, &d->slot[i], i, self, now).redis != NODE_REDIS_SILENT)
 		w->hung_since = 0;
@@ -103,7 +87,7 @@ while_unheld(const struct context *d, int i, int last, svip_ms now)
 	const struct core *core = &d->core;
 	bool self = last == core->conf.self;
 	enum move_why why = evidence(d, i, last, now);
-	struct watch *w = &watches[i];
+	struct move_log *w = &master_of(i)->moves;
 
 	if (!w->lost) {
 		w->lost = true;
@@ -139,13 +123,13 @@ publish(const struct context *d, int i)
 	const struct slot_epochs *epochs = &d->slot[i].epochs;
 	const struct trigger_request *r = &d->slot[i].auto_failover.trigger.last;
 	const struct handover *h = d->slot[i].handover;
-	struct watch *w = &watches[i];
+	struct move_log *w = &master_of(i)->moves;
 	struct move *m = &w->move;
 
 	m->resumed = m->resumed && m->epoch == w->epoch;
 	m->epoch = w->epoch;
-	if (!m->resumed && m->epoch == epochs->current && d->local->master_was_requested(i) &&
-	    r->node >= 0 && r->node < d->set->n_nodes) {
+	if (!m->resumed && m->epoch == epochs->current && loss_watch_requested(i) && r->node >= 0 &&
+	    r->node < d->set->n_nodes) {
 		m->trigger = r->kind;
 		m->requested_by = d->set->node[r->node];
 	}
@@ -163,7 +147,7 @@ publish(const struct context *d, int i)
 static bool
 describe(const struct context *d, int i, int last, int holder, svip_ms now, struct move *m)
 {
-	const struct watch *w = &watches[i];
+	const struct move_log *w = &master_of(i)->moves;
 	const struct peer *peer = &d->core.peer[holder];
 	bool self = holder == d->core.conf.self;
 	uint64_t process = self ? d->core.conf.incarnation : peer->incarnation;
@@ -209,7 +193,7 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 static void
 watch_for_stop(const struct context *d, int i)
 {
-	struct move *m = &watches[i].move;
+	struct move *m = &master_of(i)->moves.move;
 	int from = svip_addr_find(&m->from, d->set->node, d->set->n_nodes);
 
 	if (m->why == MOVE_SWITCHOVER && m->handover == MOVE_NO_HANDOVER && from != -1 &&
@@ -224,12 +208,10 @@ look(int i, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[i];
-	struct watch *w = &watches[i];
+	struct move_log *w = &master_of(i)->moves;
 	int self = d->core.conf.self, holder = core_holder(&d->core, i, now), last;
 
-	if (w->id != in->id)
-		*w = (struct watch){ .id = in->id };
-	d->local->look_at_master(i, now);
+	loss_watch_look(i, now);
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
 	/*
 	 * Ignore a former holder whose heartbeats resume: it seems to have the VIP until its
@@ -246,8 +228,7 @@ look(int i, svip_ms now)
 	if (holder == -1)
 		return;
 	if (holder != last || w->lost) {
-		struct watch next = { .id = in->id,
-			.holder = d->set->node[holder],
+		struct move_log next = { .holder = d->set->node[holder],
 			.incarnation = holder == self ? d->core.conf.incarnation
 			                              : d->core.peer[holder].incarnation,
 			.since = now };
@@ -274,7 +255,7 @@ void
 move_log_restart_lost(int i, uint64_t keys_left, uint64_t keys_before)
 {
 	move_log_look(i);
-	watches[i].restart = (struct loss_restart){ true, keys_left, keys_before };
+	master_of(i)->moves.restart = (struct loss_restart){ true, keys_left, keys_before };
 }
 
 void
@@ -298,6 +279,8 @@ move_log_tick(void)
 {
 	svip_ms now = clock_ms();
 
-	CORE_EACH(i, &context_get()->core)
+	CORE_EACH(i, &context_get()->core) {
 		look(i, now);
+		loss_watch_tick(i, now);
+	}
 }

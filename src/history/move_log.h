@@ -7,6 +7,23 @@
 
 #include "ipc/moves.h"
 
+struct move_log {
+	struct svip_addr holder; /* the last holder; family 0 if there was none */
+	uint64_t incarnation;    /* identifies that holder's svipd process */
+	uint64_t epoch;          /* the epoch at which that holder has the VIP */
+	bool lost;               /* that holder no longer holds, or is silent */
+	bool released;           /* that holder has reported its release */
+	bool blind;         /* another node may have held the VIP meanwhile, unseen from here */
+	svip_ms since;      /* when it was first seen to hold */
+	svip_ms until;      /* when it was last known to hold */
+	svip_ms hung_since; /* this node holds, and its Redis has not replied since; 0: it has */
+	enum move_why why;
+	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
+	struct loss_restart restart;
+	bool pending; /* `move` is unpublished */
+	struct move move;
+};
+
 /* Checks whether the VIP has moved. Call it when this node's state has changed. */
 void move_log_look(int instance);
 void move_log_heard(int node, const struct heartbeat *); /* only accepted heartbeats */

@@ -341,7 +341,7 @@ client_probe_heard(int node, const struct heartbeat *hb)
 }
 
 void
-client_probe_forget(int instance)
+client_probe_close(int instance)
 {
 	if (c.slot == instance)
 		probe_close(&c.probe);

@@ -15,6 +15,6 @@ void client_probe_tick(void);
 void client_probe_soon(void); /* makes every instance's probe due */
 void client_probe_say(struct heartbeat *);
 void client_probe_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
-void client_probe_forget(int instance); /* call before the instance is removed */
+void client_probe_close(int instance); /* call before the instance is removed */
 
 #endif

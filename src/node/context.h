@@ -32,24 +32,7 @@ enum phase {
 	PHASE_LEAVING,      /* exiting, but leaving the addresses for the next process */
 };
 
-struct endpoint;
-
-/* What this directory asks of src/local, the layer above it. local_start() provides it. */
-struct local_calls {
-	void (*pause)(int instance, svip_ms ms); /* ACT_WRITES; 0 or less ends the pause */
-	void (*state_changed)(int instance);
-	void (*say)(struct heartbeat *);
-	/* For the history (loss_watch.h): */
-	void (*look_at_master)(int instance, svip_ms now);
-	bool (*master_was_requested)(int instance);
-	/* For the health checks (replica_lag.h): */
-	void (*lag_measure)(int instance, void (*changed)(int instance));
-	void (*lag_get)(int instance, struct endpoint *);
-	void (*lag_forget)(int instance);
-};
-
 struct context {
-	const struct local_calls *local;
 	struct ev_loop *loop;
 	/*
 	 * The active settings. While the old and the new configuration are both active during a

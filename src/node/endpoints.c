@@ -7,9 +7,11 @@
 
 #include <string.h>
 
+#include "cluster/master.h"
 #include "context.h"
 #include "ipc_server.h"
 #include "os/clock.h"
+#include "readiness/replica_lag.h"
 
 enum {
 	/*
@@ -33,18 +35,15 @@ static ev_timer timer;
 static bool on;
 static unsigned version[SVIP_INSTANCES_MAX];
 
-static struct told {
-	svip_ms lag_ms, until;
-} told[SVIP_INSTANCES_MAX][SVIP_NODES_MAX];
-
 static svip_ms
 peer_lag_ms(const struct core *core, int i, svip_ms now)
 {
 	svip_ms least = ENDPOINT_LAG_UNKNOWN;
 
 	for (int p = 0; p < core->conf.n_nodes; p++) {
-		if (now < told[i][p].until && core_peer_state(core, p, now) == PEER_ALIVE)
-			least = min_ms(least, told[i][p].lag_ms);
+		if (now < master_of(i)->peer_lag[p].until &&
+		    core_peer_state(core, p, now) == PEER_ALIVE)
+			least = min_ms(least, master_of(i)->peer_lag[p].lag_ms);
 	}
 	return least;
 }
@@ -71,17 +70,17 @@ endpoints_publish(int i)
 		.peer_lag_ms = peer_lag_ms(&d->core, i, clock_ms()),
 	};
 	memcpy(e.name, d->slot[i].name, sizeof(e.name));
-	d->local->lag_get(i, &e);
+	replica_lag_get(i, &e);
 	put(i, &e);
 }
 
 void
-endpoints_forget(int i)
+endpoints_close(int i)
 {
 	if (!on)
 		return;
-	context_get()->local->lag_forget(i);
-	memset(told[i], 0, sizeof(told[i]));
+	replica_lag_close(i);
+	memset(master_of(i)->peer_lag, 0, sizeof(master_of(i)->peer_lag));
 	put(i, &(struct endpoint){ .held_until = SVIP_LONG_AGO });
 }
 
@@ -94,14 +93,14 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 	if (d->set->metrics.port == 0) {
 		CORE_EACH(i, &d->core)
-			endpoints_forget(i);
+			endpoints_close(i);
 		all->valid_until = SVIP_LONG_AGO;
 		on = false;
 		return;
 	}
 	on = true;
 	CORE_EACH(i, &d->core) {
-		d->local->lag_measure(i, endpoints_publish);
+		replica_lag_measure(i, endpoints_publish);
 		endpoints_publish(i);
 	}
 	all->end = d->core.end;
@@ -141,7 +140,7 @@ endpoints_say(struct heartbeat *hb)
 
 		if (!d->core.inst[i].used)
 			continue;
-		d->local->lag_get(i, &e);
+		replica_lag_get(i, &e);
 		if (!hb_say(hb, d->slot[i].conf->id ^ KEY,
 		        (uint64_t)(e.role == ENDPOINT_FOLLOWS
 		                       ? endpoint_worst_lag_ms(&e.lag, clock_ms())
@@ -167,8 +166,8 @@ endpoints_heard(int node, const struct heartbeat *hb)
 
 		if (i == -1)
 			continue;
-		told[i][node] =
-		    (struct told){ lag < INT32_MAX ? (svip_ms)lag : ENDPOINT_LAG_UNKNOWN,
+		master_of(i)->peer_lag[node] =
+		    (struct peer_lag){ lag < INT32_MAX ? (svip_ms)lag : ENDPOINT_LAG_UNKNOWN,
 			    clock_ms() + valid_ms };
 		endpoints_publish(i);
 	}

@@ -10,7 +10,7 @@ struct heartbeat;
 
 /* Starts or stops publishing. Call it when the settings or instances have changed. */
 void endpoints_follow(void);
-void endpoints_forget(int instance);
+void endpoints_close(int instance);
 
 /*
  * Publishes the instance's state. It is called before each of the core's actions, so that health

@@ -14,6 +14,8 @@
 
 #include "addresses.h"
 #include "client_probe.h"
+#include "cluster/sample.h"
+#include "cluster/timeline_share.h"
 #include "context.h"
 #include "endpoints.h"
 #include "movers.h"
@@ -22,6 +24,7 @@
 #include "os/clock.h"
 #include "os/log.h"
 #include "permit.h"
+#include "protect/pause.h"
 #include "records.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
@@ -80,7 +83,7 @@ events_send(bool all)
 
 		permit_say(&hb);
 		if (all && i == 0) {
-			d->local->say(&hb);
+			auto_failover_say(&hb);
 			movers_say(&hb);
 			endpoints_say(&hb);
 			client_probe_say(&hb);
@@ -124,7 +127,7 @@ carry_out(const struct core_action *a)
 		to_send[s] = true;
 		return;
 	case ACT_WRITES:
-		context_get()->local->pause(s, a->until - clock_ms());
+		pause_for_sentinel(s, a->until - clock_ms());
 		return;
 	case ACT_QUORUM:
 		if (context_get()->set->take_at_promotion)
@@ -133,7 +136,8 @@ carry_out(const struct core_action *a)
 		return;
 	case ACT_STATE:
 		addresses_watch(s);
-		context_get()->local->state_changed(s);
+		sample_choose_reconnect(s);
+		pause_check(s);
 		movers_look(s);
 		/* fall through */
 	case ACT_VOID:

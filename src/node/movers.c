@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/master.h"
 #include "context.h"
 #include "notify.h"
 #include "os/clock.h"
@@ -42,7 +43,7 @@ enum {
 #define KEY 0x6d6f766572000000u
 
 /* The state of one instance's mover script. It is allocated when `mover` is first configured. */
-struct runner {
+struct mover_runner {
 	int instance;
 	struct script_run run;
 	char program[SET_PATH_MAX];
@@ -54,7 +55,6 @@ struct runner {
 };
 
 static const struct movers_owner *owner;
-static struct runner *runner[SVIP_INSTANCES_MAX];
 static unsigned turn;     /* the next instance to tell the peers of */
 static svip_ms news_sent; /* when the last extra heartbeat was sent */
 
@@ -82,7 +82,7 @@ own_word(int s)
 /* ---- results ---- */
 
 static void
-log_state(struct runner *r)
+log_state(struct mover_runner *r)
 {
 	const struct slot *slot = &context_get()->slot[r->instance];
 	const struct mover *m = &slot->mover.own;
@@ -101,7 +101,7 @@ log_state(struct runner *r)
  * known to be served: the address may well be attached although the cloud provider's API is down.
  */
 static void
-tell_auto_failover(struct runner *r)
+tell_auto_failover(struct mover_runner *r)
 {
 	const struct context *d = context_get();
 	const struct slot *slot = &d->slot[r->instance];
@@ -120,7 +120,7 @@ tell_auto_failover(struct runner *r)
 static void
 finish(void *ctx, const struct script_outcome *out)
 {
-	struct runner *r = ctx;
+	struct mover_runner *r = ctx;
 	struct context *d = context_get();
 	struct slot *slot = &d->slot[r->instance];
 	struct mover *m = &slot->mover.own;
@@ -144,7 +144,7 @@ finish(void *ctx, const struct script_outcome *out)
 /* ---- runs ---- */
 
 static void
-start(struct runner *r)
+start(struct mover_runner *r)
 {
 	struct context *d = context_get();
 	const struct instance *in = &d->core.inst[r->instance];
@@ -168,7 +168,7 @@ start(struct runner *r)
  * another script has been configured.
  */
 static void
-follow(struct runner *r, svip_ms now)
+follow(struct mover_runner *r, svip_ms now)
 {
 	struct context *d = context_get();
 	struct slot *slot = &d->slot[r->instance];
@@ -200,7 +200,7 @@ on_due(void)
 	bool news = false;
 
 	CORE_EACH(s, &d->core) {
-		struct runner *r = runner[s];
+		struct mover_runner *r = master_of(s)->mover;
 		const struct mover *m = &d->slot[s].mover.own;
 		bool room;
 
@@ -238,26 +238,26 @@ movers_look(int s)
 {
 	const struct slot *slot = &context_get()->slot[s];
 
-	if (runner[s] == NULL && slot->conf->mover[0] != '\0') {
-		runner[s] = calloc(1, sizeof(*runner[s]));
-		if (runner[s] == NULL)
+	if (master_of(s)->mover == NULL && slot->conf->mover[0] != '\0') {
+		master_of(s)->mover = calloc(1, sizeof(*master_of(s)->mover));
+		if (master_of(s)->mover == NULL)
 			log_error("%s: mover: out of memory", slot->name);
 		else
-			runner[s]->instance = s;
+			master_of(s)->mover->instance = s;
 	}
-	if (runner[s] != NULL)
+	if (master_of(s)->mover != NULL)
 		script_runs_wake(&runs, 0);
 }
 
 void
-movers_forget(int s)
+movers_close(int s)
 {
-	struct runner *r = runner[s];
+	struct mover_runner *r = master_of(s)->mover;
 
 	if (r != NULL)
 		script_runs_cancel(&r->run);
 	free(r);
-	runner[s] = NULL;
+	master_of(s)->mover = NULL;
 }
 
 /* ---- peers ---- */
@@ -282,7 +282,7 @@ say(struct heartbeat *hb, int s)
 
 	if (!hb_say(hb, context_get()->slot[s].conf->id ^ KEY, word))
 		return false;
-	runner[s]->told = word;
+	master_of(s)->mover->told = word;
 	return hb->n_words < HB_WORDS_MAX - 2;
 }
 
@@ -298,7 +298,8 @@ movers_say(struct heartbeat *hb)
 	int n = context_get()->core.end, before = hb->n_words;
 
 	for (int s = 0; s < n; s++) {
-		if (runner[s] != NULL && own_word(s) != runner[s]->told && !say(hb, s))
+		if (master_of(s)->mover != NULL && own_word(s) != master_of(s)->mover->told &&
+		    !say(hb, s))
 			return;
 	}
 	if (hb->n_words == HB_WORDS_MAX - 1 && ++beats % LAST_WORD_EVERY != 0)
@@ -306,7 +307,7 @@ movers_say(struct heartbeat *hb)
 	for (int k = 0; k < n && hb->n_words < before + 2; k++) {
 		int s = (int)(turn++ % (unsigned)n);
 
-		if (runner[s] != NULL && !say(hb, s))
+		if (master_of(s)->mover != NULL && !say(hb, s))
 			return;
 	}
 }
@@ -316,7 +317,7 @@ movers_say(struct heartbeat *hb)
  * peer's test connection to the VIP.
  */
 static void
-heed_clients(struct runner *r, int node, svip_ms now)
+heed_clients(struct mover_runner *r, int node, svip_ms now)
 {
 	struct slot *slot = &context_get()->slot[r->instance];
 	uint8_t failures = slot->clients.peer[node].failures;
@@ -359,8 +360,8 @@ movers_heard(int node, const struct heartbeat *hb)
 		}
 	}
 	for (int s = 0; s < d->core.end && hb->n_words > 0; s++) {
-		if (runner[s] != NULL)
-			heed_clients(runner[s], node, now);
+		if (master_of(s)->mover != NULL)
+			heed_clients(master_of(s)->mover, node, now);
 	}
 }
 
@@ -377,7 +378,7 @@ movers_at_work(int s)
 void
 movers_request(int s)
 {
-	if (runner[s] == NULL)
+	if (master_of(s)->mover == NULL)
 		return;
 	context_get()->slot[s].mover.request = (uint16_t)(crypto_random64() % UINT16_MAX + 1);
 	script_runs_wake(&runs, 0);

@@ -16,8 +16,8 @@ struct movers_owner {
 void movers_init(const struct movers_owner *); /* keeps the pointer */
 /* Starts or stops the mover as needed. Call it when the instance's state or settings change. */
 void movers_look(int instance);
-void movers_forget(int instance); /* call before the instance is removed */
-void movers_forget_peers(void);   /* call when the nodes' indexes change */
+void movers_close(int instance); /* call before the instance is removed */
+void movers_forget_peers(void);  /* call when the nodes' indexes change */
 
 void movers_say(struct heartbeat *);
 /* Stores a peer's mover reports. Call it after client_probe_heard(). */

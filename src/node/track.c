@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/master.h"
 #include "context.h"
 #include "notify.h"
 #include "os/clock.h"
@@ -16,7 +17,7 @@
 enum { RUNS_MAX = 16 };
 
 /* One track-script. Instances with the same command share a runner. */
-struct runner {
+struct track_runner {
 	char command[SET_PATH_MAX];
 	int users;
 	struct track_status status;
@@ -24,8 +25,6 @@ struct runner {
 	struct script_run run;
 	svip_ms last; /* when the last run ended */
 };
-
-static struct runner *runner[SVIP_INSTANCES_MAX];
 
 static void on_due(void);
 static void finish(void *, const struct script_outcome *);
@@ -36,7 +35,7 @@ static void
 publish(int s)
 {
 	struct slot *slot = &context_get()->slot[s];
-	const struct runner *r = runner[s];
+	const struct track_runner *r = master_of(s)->track;
 
 	slot->track = r != NULL ? r->status : (struct track_status){ .verdict = TRACK_OFF };
 	trouble_say(slot->trouble->track, r != NULL ? r->line : "");
@@ -49,7 +48,7 @@ publish(int s)
 static void
 finish(void *ctx, const struct script_outcome *out)
 {
-	struct runner *r = ctx;
+	struct track_runner *r = ctx;
 	const struct context *d = context_get();
 	bool passed = out->status == 0;
 	const char *colon = out->line[0] != '\0' ? ": " : "";
@@ -63,13 +62,13 @@ finish(void *ctx, const struct script_outcome *out)
 	if (r->status.streak == 0)
 		snprintf(r->line, sizeof(r->line), "%s", out->line);
 	CORE_EACH(s, &d->core) {
-		if (runner[s] == r)
+		if (master_of(s)->track == r)
 			publish(s);
 	}
 }
 
 static void
-start(struct runner *r, int s)
+start(struct track_runner *r, int s)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
@@ -89,8 +88,8 @@ next_in_turn(void)
 	int next = -1;
 
 	CORE_EACH(s, &context_get()->core) {
-		if (runner[s] != NULL && !script_runs_active(&runner[s]->run) &&
-		    (next == -1 || runner[s]->last < runner[next]->last))
+		if (master_of(s)->track != NULL && !script_runs_active(&master_of(s)->track->run) &&
+		    (next == -1 || master_of(s)->track->last < master_of(next)->track->last))
 			next = s;
 	}
 	return next;
@@ -106,23 +105,24 @@ on_due(void)
 	if (s == -1 || runs.running == RUNS_MAX || d->phase >= PHASE_STOPPING)
 		/* No timer is needed here: the end of a run calls this function again. */
 		return;
-	left = runner[s]->last + d->set->track_interval_ms - clock_ms();
+	left = master_of(s)->track->last + d->set->track_interval_ms - clock_ms();
 	if (left <= 0)
-		start(runner[s], s);
+		start(master_of(s)->track, s);
 	script_runs_wake(&runs, left);
 }
 
 /* ---- instances ---- */
 
 /* Returns the runner of this command, creating it if necessary; NULL if out of memory. */
-static struct runner *
+static struct track_runner *
 runner_for(const char *command)
 {
-	struct runner *r;
+	struct track_runner *r;
 
-	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
-		if (runner[s] != NULL && strcmp(runner[s]->command, command) == 0)
-			return runner[s];
+	CORE_EACH(s, &context_get()->core) {
+		if (master_of(s)->track != NULL &&
+		    strcmp(master_of(s)->track->command, command) == 0)
+			return master_of(s)->track;
 	}
 	r = calloc(1, sizeof(*r));
 	if (r == NULL)
@@ -139,26 +139,26 @@ track_look(int s)
 	const struct context *d = context_get();
 	const char *command = d->set->observe ? "" : d->slot[s].conf->track_script;
 
-	if (runner[s] != NULL && strcmp(runner[s]->command, command) != 0)
-		track_forget(s);
-	if (runner[s] == NULL && command[0] != '\0') {
-		runner[s] = runner_for(command);
-		if (runner[s] == NULL)
+	if (master_of(s)->track != NULL && strcmp(master_of(s)->track->command, command) != 0)
+		track_close(s);
+	if (master_of(s)->track == NULL && command[0] != '\0') {
+		master_of(s)->track = runner_for(command);
+		if (master_of(s)->track == NULL)
 			log_error("%s: track-script: out of memory", d->slot[s].name);
 		else
-			runner[s]->users++;
+			master_of(s)->track->users++;
 	}
 	publish(s);
-	if (runner[s] != NULL)
+	if (master_of(s)->track != NULL)
 		script_runs_wake(&runs, 0);
 }
 
 void
-track_forget(int s)
+track_close(int s)
 {
-	struct runner *r = runner[s];
+	struct track_runner *r = master_of(s)->track;
 
-	runner[s] = NULL;
+	master_of(s)->track = NULL;
 	if (r == NULL || --r->users > 0)
 		return;
 	script_runs_cancel(&r->run);

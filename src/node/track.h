@@ -5,7 +5,7 @@
 
 /* Starts, replaces or stops the instance's script. Call it when its settings are new or changed. */
 void track_look(int instance);
-void track_forget(int instance); /* call before the instance is removed */
+void track_close(int instance); /* call before the instance is removed */
 
 /*
  * Returns why a node's track-script makes it unfit to have the master, or NULL. The node may be

@@ -5,6 +5,7 @@
  */
 #include "max_loss_watch.h"
 
+#include "cluster/master.h"
 #include "cluster/sample.h"
 #include "node/context.h"
 #include "node/permit.h"
@@ -12,21 +13,6 @@
 #include "os/clock.h"
 #include "redis/sentinel.h"
 #include "steering_share.h"
-
-static struct watch {
-	struct max_loss_block block;
-	struct record_replica own; /* from the last INFO */
-	svip_ms polled;
-	bool asking, released;
-	bool refused; /* Redis has answered the last INFO with an error */
-} watches[SVIP_INSTANCES_MAX];
-
-/* What this node knows about the Redis of each peer. */
-static struct remote {
-	struct svip_addr node; /* a reconfiguration may give its index to another node */
-	struct max_loss_trace trace;
-	struct record_lack answer; /* to be sent, unless its incarnation is 0 */
-} remotes[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
 
 static void (*on_change)(void);
 
@@ -58,7 +44,7 @@ log_of(int s)
 static bool
 fill_replica(int s, struct record *r)
 {
-	r->replica = watches[s].own;
+	r->replica = master_of(s)->max_loss.own;
 	return r->replica.replid != 0;
 }
 
@@ -66,7 +52,7 @@ static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct watch *w = &watches[s];
+	struct max_loss_watch *w = &master_of(s)->max_loss;
 	struct dataset data = sample_of(s)->data;
 	struct max_loss_master master;
 	bool was = w->block.behind;
@@ -95,24 +81,25 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 static void
 turn_off(int s)
 {
-	struct watch *w = &watches[s];
+	struct max_loss_watch *w = &master_of(s)->max_loss;
 	bool released = w->block.behind || w->released;
 
-	max_loss_watch_forget(s);
+	if (w->polled != 0)
+		*w = (struct max_loss_watch){ .released = false };
 	if (released && !max_loss_watch_master(s).well)
-		*w = (struct watch){ .released = true, .polled = SVIP_LONG_AGO };
+		*w = (struct max_loss_watch){ .released = true, .polled = SVIP_LONG_AGO };
 }
 
 bool
 max_loss_watch_released(int s)
 {
-	return watches[s].released;
+	return master_of(s)->max_loss.released;
 }
 
 bool
 max_loss_watch_blocks(int s, void (*changed)(void))
 {
-	struct watch *w = &watches[s];
+	struct max_loss_watch *w = &master_of(s)->max_loss;
 	svip_ms now = clock_ms();
 
 	if (max_loss_watch_limit(s) == 0) {
@@ -131,15 +118,15 @@ max_loss_watch_blocks(int s, void (*changed)(void))
 void
 max_loss_watch_resume(int s)
 {
-	watches[s].block.behind = true;
-	watches[s].block.limit_ms = max_loss_watch_limit(s);
-	watches[s].polled = SVIP_LONG_AGO;
+	master_of(s)->max_loss.block.behind = true;
+	master_of(s)->max_loss.block.limit_ms = max_loss_watch_limit(s);
+	master_of(s)->max_loss.polled = SVIP_LONG_AGO;
 }
 
 const char *
 max_loss_watch_text(int s)
 {
-	const struct max_loss_lack *lack = &watches[s].block.lack;
+	const struct max_loss_lack *lack = &master_of(s)->max_loss.block.lack;
 
 	return lack->everything ? "is empty"
 	       : lack->ms == 0  ? "has not caught up"
@@ -152,14 +139,14 @@ static bool
 fill_lack(int s, struct record *r)
 {
 	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
-		if (remotes[node][s].answer.incarnation == 0)
+		if (master_of(s)->max_loss.peer[node].answer.incarnation == 0)
 			continue;
-		r->lack = remotes[node][s].answer;
-		remotes[node][s].answer.incarnation = 0;
+		r->lack = master_of(s)->max_loss.peer[node].answer;
+		master_of(s)->max_loss.peer[node].answer.incarnation = 0;
 		break;
 	}
 	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
-		if (remotes[node][s].answer.incarnation != 0)
+		if (master_of(s)->max_loss.peer[node].answer.incarnation != 0)
 			records_queue(RECORD_LACK, s, fill_lack);
 	}
 	return r->lack.incarnation != 0;
@@ -175,11 +162,11 @@ hear_replica(int s, int node, uint64_t incarnation, const struct record_replica 
 		    .keys = said->keys,
 		    .master = said->master,
 		    .loading = said->loading } };
-	struct remote *r = &remotes[node][s];
+	struct max_loss_peer *r = &master_of(s)->max_loss.peer[node];
 	struct max_loss_lack lack;
 
 	if (!svip_addr_same(&r->node, addr))
-		*r = (struct remote){ .node = *addr };
+		*r = (struct max_loss_peer){ .node = *addr };
 	lack = max_loss_measure(&r->trace, log_of(s), &master, &replica, clock_ms());
 	if (!max_loss_exceeds(&lack, max_loss_watch_limit(s)))
 		return;
@@ -190,7 +177,7 @@ hear_replica(int s, int node, uint64_t incarnation, const struct record_replica 
 static void
 hear_lack(int s, const struct record_lack *said)
 {
-	struct watch *w = &watches[s];
+	struct max_loss_watch *w = &master_of(s)->max_loss;
 	bool was = w->block.behind;
 
 	if (said->incarnation != context_get()->core.conf.incarnation || w->own.replid == 0 ||
@@ -239,7 +226,7 @@ max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
 {
 	struct context *d = context_get();
 	struct max_loss_status *status = &d->slot[s].max_loss;
-	const struct watch *w = &watches[s];
+	const struct max_loss_watch *w = &master_of(s)->max_loss;
 	bool on = max_loss_watch_limit(s) != 0, beyond = on && w->block.behind;
 	bool enforced = true;
 
@@ -261,17 +248,6 @@ max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
 void
 max_loss_watch_connection(int s)
 {
-	if (watches[s].asking)
-		watches[s].asking = false;
-}
-
-void
-max_loss_watch_forget(int s)
-{
-	/* Clear only an entry that was used, so that unused memory pages stay untouched. */
-	if (watches[s].polled == 0)
-		return;
-	watches[s] = (struct watch){ .asking = false };
-	for (int node = 0; node < context_get()->core.conf.n_nodes; node++)
-		remotes[node][s] = (struct remote){ .trace.seen = false };
+	if (master_of(s)->max_loss.asking)
+		master_of(s)->max_loss.asking = false;
 }

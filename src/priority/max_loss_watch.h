@@ -11,6 +11,21 @@
 #include <svip/heartbeat.h>
 
 #include "max_loss.h"
+#include "wire/record.h"
+
+struct max_loss_watch {
+	struct max_loss_block block;
+	struct record_replica own; /* from the last INFO */
+	svip_ms polled;
+	bool asking, released;
+	bool refused; /* Redis has answered the last INFO with an error */
+	/* What this node knows about the Redis of each peer. */
+	struct max_loss_peer {
+		struct svip_addr node; /* a reconfiguration may give its index to another node */
+		struct max_loss_trace trace;
+		struct record_lack answer; /* to be sent, unless its incarnation is 0 */
+	} peer[SVIP_NODES_MAX];
+};
 
 /* Returns the instance's max-data-loss; 0 if it is off, or has no effect on this node. */
 svip_ms max_loss_watch_limit(int instance);
@@ -44,7 +59,5 @@ void max_loss_watch_share(
 
 /* Call it when the connection to Redis has opened or closed. */
 void max_loss_watch_connection(int instance);
-/* Forgets everything, because the instance is being removed. */
-void max_loss_watch_forget(int instance);
 
 #endif

@@ -5,6 +5,7 @@
  */
 #include "relink.h"
 
+#include "cluster/master.h"
 #include "cluster/sample.h"
 #include "failover/plan.h"
 #include "max_loss_watch.h"
@@ -17,14 +18,6 @@ enum {
 	FRESH_MS = 250, /* an older reply may be from before a promotion */
 };
 
-static struct relink {
-	uint64_t epoch;
-	svip_ms polled;
-	/* The Redis process whose link was last reset, and where it was then. */
-	uint64_t run_id;
-	struct position origin;
-} requests[SVIP_INSTANCES_MAX];
-
 static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
@@ -36,7 +29,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	    clock_ms() - asked > FRESH_MS || d->slot[s].trouble->demote_error[0] != '\0')
 		return;
 	master = max_loss_watch_master(s);
-	if (master.epoch != requests[s].epoch ||
+	if (master.epoch != master_of(s)->relink.epoch ||
 	    !plan_link_expired(&sample_of(s)->data, master.link_limit_ms))
 		return;
 	for (int k = 0; k < d->set->n_sentinels; k++) {
@@ -49,8 +42,8 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",
 	    d->slot[s].name, text_host(&info->upstream),
 	    text_age((svip_ms)info->unlinked_s * 1000));
-	requests[s].run_id = sample_of(s)->run_id;
-	requests[s].origin = sample_of(s)->data.at;
+	master_of(s)->relink.run_id = sample_of(s)->run_id;
+	master_of(s)->relink.origin = sample_of(s)->data.at;
 	(void)redis_server_relink(d->redis, s, &info->upstream);
 }
 
@@ -59,16 +52,16 @@ relink_check(int s, uint64_t epoch)
 {
 	svip_ms now = clock_ms();
 
-	if (now - requests[s].polled < POLL_MS || sample_request(s, now, on_info) != 0)
+	if (now - master_of(s)->relink.polled < POLL_MS || sample_request(s, now, on_info) != 0)
 		return;
-	requests[s].epoch = epoch;
-	requests[s].polled = now;
+	master_of(s)->relink.epoch = epoch;
+	master_of(s)->relink.polled = now;
 }
 
 struct position
 relink_origin(int s, struct position fork)
 {
-	const struct relink *r = &requests[s];
+	const struct relink *r = &master_of(s)->relink;
 
 	return r->run_id != 0 && r->run_id == sample_of(s)->run_id &&
 	               r->origin.offset == fork.offset

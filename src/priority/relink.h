@@ -8,6 +8,14 @@
 
 #include "cluster/dataset.h"
 
+struct relink {
+	uint64_t epoch;
+	svip_ms polled;
+	/* The Redis process whose link was last reset, and where it was then. */
+	uint64_t run_id;
+	struct position origin;
+};
+
 /* Call it regularly while a node wants the local Redis to replace the master of this epoch. */
 void relink_check(int instance, uint64_t epoch);
 

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 
+#include "cluster/master.h"
 #include "cluster/sample.h"
 #include "ipc/tally.h"
 #include "max_loss_watch.h"
@@ -27,19 +28,6 @@ enum {
 	STORE_POLL_MS = 10,
 	COMPLAIN_MS = 60000,
 };
-
-static struct target {
-	struct priority priority;
-	/*
-	 * FILE.priorities has been searched for a replica-priority that the previous svipd process
-	 * changed and did not restore.
-	 */
-	bool begun;
-	bool changed; /* a change of replica-priority was logged, but not yet its end */
-	/* svipd no longer tends a block, and has warned of that. */
-	bool warned;
-	struct log_limit limit;
-} target[SVIP_INSTANCES_MAX];
 
 static ev_timer timer;
 static bool started;
@@ -64,7 +52,7 @@ restore_text(const struct priority *p)
 static void
 log_result(int s, enum priority_result result, int value, const char *text)
 {
-	struct target *t = &target[s];
+	struct steering *t = &master_of(s)->steering;
 	const struct priority *p = &t->priority;
 	const char *name = context_get()->slot[s].name;
 	bool done = result == PRIORITY_DONE;
@@ -112,7 +100,7 @@ log_result(int s, enum priority_result result, int value, const char *text)
 static void
 finish(int s, enum priority_result result, int value, const char *text)
 {
-	struct priority *p = &target[s].priority;
+	struct priority *p = &master_of(s)->steering.priority;
 
 	/* Sentinel may have saved the temporary priority before the disk became full. */
 	p->record.in_file |= p->step == PRIORITY_SAVE && strstr(text, strerror(ENOSPC)) != NULL;
@@ -133,7 +121,7 @@ on_config(int s, enum redis_server_result result, int value, const char *text)
 	};
 
 	/* Ignore the reply if no step waits for it: the instance is being removed. */
-	if (target[s].priority.busy)
+	if (master_of(s)->steering.priority.busy)
 		finish(s, results[result], value, text);
 }
 
@@ -141,7 +129,7 @@ static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct target *t = &target[s];
+	struct steering *t = &master_of(s)->steering;
 
 	if (!t->priority.busy)
 		return;
@@ -159,7 +147,8 @@ record(int s)
 {
 	enum priority_store_state state = PRIORITY_STORE_FAILED;
 
-	if (priority_store_put(context_get()->slot[s].name, &target[s].priority.record))
+	if (priority_store_put(
+	        context_get()->slot[s].name, &master_of(s)->steering.priority.record))
 		state = priority_store_sync();
 	if (state == PRIORITY_STORE_SYNCED)
 		finish(s, PRIORITY_DONE, 0, "");
@@ -188,10 +177,10 @@ perform(int s, enum priority_step step)
 		return redis_server_get_priority(redis, s, on_config);
 	case PRIORITY_RAISE:
 		return redis_server_set_priority(
-		    redis, s, priority_value(&target[s].priority.record), on_config);
+		    redis, s, priority_value(&master_of(s)->steering.priority.record), on_config);
 	case PRIORITY_RESTORE:
 		return redis_server_set_priority(
-		    redis, s, target[s].priority.record.old, on_config);
+		    redis, s, master_of(s)->steering.priority.record.old, on_config);
 	case PRIORITY_IDLE:
 	case PRIORITY_RAISED:
 		break;
@@ -210,7 +199,7 @@ gather(int s, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
-	const struct target *t = &target[s];
+	const struct steering *t = &master_of(s)->steering;
 	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
 	uint64_t own = sample_of(s)->run_id;
 	bool unknown = own == 0 && t->priority.step <= PRIORITY_IDENTIFY;
@@ -244,11 +233,11 @@ begin(int s, svip_ms now)
 {
 	const struct priority_record *left = priority_store_find(context_get()->slot[s].name);
 
-	target[s].begun = true;
+	master_of(s)->steering.begun = true;
 	if (left == NULL)
 		return;
-	priority_resume(&target[s].priority, left, now);
-	target[s].changed = true;
+	priority_resume(&master_of(s)->steering.priority, left, now);
+	master_of(s)->steering.changed = true;
 	if (left->blocks)
 		max_loss_watch_resume(s);
 }
@@ -261,7 +250,7 @@ static bool
 advance(int s, svip_ms now)
 {
 	const struct context *d = context_get();
-	struct target *t = &target[s];
+	struct steering *t = &master_of(s)->steering;
 	const char *name = d->slot[s].name;
 	struct priority_facts f = gather(s, now);
 
@@ -318,7 +307,7 @@ static void
 warn_of_block(int s)
 {
 	const struct context *d = context_get();
-	struct target *t = &target[s];
+	struct steering *t = &master_of(s)->steering;
 	bool left =
 	    (d->phase >= PHASE_STOPPING || d->set->observe) && priority_blocks(&t->priority);
 
@@ -340,7 +329,7 @@ steering_tick(void)
 	if (!started)
 		return;
 	CORE_EACH(s, &d->core) {
-		if (!target[s].begun)
+		if (!master_of(s)->steering.begun)
 			begin(s, now);
 		warn_of_block(s);
 	}
@@ -350,7 +339,8 @@ steering_tick(void)
 	CORE_EACH(s, &d->core) {
 		soon |= advance(s, now);
 		share_flags(s);
-		max_loss_watch_share(s, priority_blocks(&target[s].priority), cannot_block);
+		max_loss_watch_share(
+		    s, priority_blocks(&master_of(s)->steering.priority), cannot_block);
 	}
 	soon |= steering_share_repeat(now);
 	if (priority_store_sync() == PRIORITY_STORE_PENDING)
@@ -402,26 +392,23 @@ steering_start(const char *path)
 }
 
 void
-steering_forget(int s)
+steering_close(int s)
 {
-	const struct priority *p = &target[s].priority;
+	const struct priority *p = &master_of(s)->steering.priority;
 
 	if (priority_recorded(p))
 		log_warning(
 		    "%s: replica-priority may be left at %d until this instance is configured again; it was %d; to restore it now, %s",
 		    context_get()->slot[s].name, priority_value(&p->record), p->record.old,
 		    restore_text(p));
-	target[s] = (struct target){ .begun = false };
-	steering_share_forget(s);
-	max_loss_watch_forget(s);
 }
 
 void
 steering_connection(int s)
 {
-	priority_reconnected(&target[s].priority);
+	priority_reconnected(&master_of(s)->steering.priority);
 	max_loss_watch_connection(s);
-	if (priority_blocks(&target[s].priority))
+	if (priority_blocks(&master_of(s)->steering.priority))
 		wake(0);
 }
 
@@ -437,7 +424,7 @@ bool
 steering_idle(void)
 {
 	CORE_EACH(s, &context_get()->core) {
-		const struct priority *p = &target[s].priority;
+		const struct priority *p = &master_of(s)->steering.priority;
 
 		if (p->busy ||
 		    (priority_active(p) && !priority_blocks(p) && p->retry <= clock_ms()))

@@ -8,7 +8,22 @@
 #ifndef PRIORITY_STEERING_H
 #define PRIORITY_STEERING_H
 
+#include "os/log.h"
+#include "priority.h"
 #include <svip/heartbeat.h>
+
+struct steering {
+	struct priority priority;
+	/*
+	 * FILE.priorities has been searched for a replica-priority that the previous svipd process
+	 * changed and did not restore.
+	 */
+	bool begun;
+	bool changed; /* a change of replica-priority was logged, but not yet its end */
+	/* svipd no longer tends a block, and has warned of that. */
+	bool warned;
+	struct log_limit limit;
+};
 
 /* ---- for the node that requests the failover ---- */
 
@@ -41,7 +56,7 @@ void steering_start(const char *path);
 /* Takes the steps that are due. Call it with each heartbeat, and when svipd begins to stop. */
 void steering_tick(void);
 /* Call it before the instance is removed. Its saved priority stays in FILE.priorities. */
-void steering_forget(int instance);
+void steering_close(int instance);
 /* Call it when the connection to the local Redis has opened or closed. */
 void steering_connection(int instance);
 void steering_heard(int node, const struct heartbeat *); /* only accepted heartbeats */

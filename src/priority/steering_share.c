@@ -5,6 +5,7 @@
  */
 #include "steering_share.h"
 
+#include "cluster/master.h"
 #include "node/context.h"
 #include "node/records.h"
 #include "os/clock.h"
@@ -19,26 +20,16 @@ enum {
 	REQUEST_VALID_MS = 6 * STEERING_REPEAT_MS,
 };
 
-struct report {
-	uint64_t epoch, run_id;
-	unsigned flags;
-	/* Identifies the sender's process. A mismatch shows a restart, or changed node indexes. */
-	uint64_t incarnation;
-	svip_ms at;      /* when it was heard, or sent */
-	svip_ms changed; /* when this node's flags last changed */
-};
-
-static struct report own[SVIP_INSTANCES_MAX], heard[SVIP_NODES_MAX][SVIP_INSTANCES_MAX];
 /* For each peer, the process (incarnation) that has been sent all of this node's records. */
 static uint64_t greeted[SVIP_NODES_MAX];
 
 static bool
 fill(int s, struct record *r)
 {
-	own[s].at = clock_ms();
-	r->steering = (struct record_steering){ .epoch = own[s].epoch,
-		.run_id = own[s].run_id,
-		.flags = own[s].flags | STEERING_PRESENT };
+	master_of(s)->report.at = clock_ms();
+	r->steering = (struct record_steering){ .epoch = master_of(s)->report.epoch,
+		.run_id = master_of(s)->report.run_id,
+		.flags = master_of(s)->report.flags | STEERING_PRESENT };
 	return true;
 }
 
@@ -61,17 +52,18 @@ mark_all(void)
 static void
 set_flags(int s, unsigned flags)
 {
-	if (own[s].flags == flags)
+	if (master_of(s)->report.flags == flags)
 		return;
-	own[s].flags = flags;
-	own[s].changed = clock_ms();
+	master_of(s)->report.flags = flags;
+	master_of(s)->report.changed = clock_ms();
 	mark(s);
 }
 
 void
 steering_share_flag(int s, enum steering_flag flag, bool set)
 {
-	set_flags(s, set ? own[s].flags | flag : own[s].flags & ~(unsigned)flag);
+	set_flags(s,
+	    set ? master_of(s)->report.flags | flag : master_of(s)->report.flags & ~(unsigned)flag);
 }
 
 void
@@ -79,26 +71,19 @@ steering_share_lag(int s, svip_ms ms)
 {
 	unsigned seconds = (unsigned)min_ms(ms / 1000, UINT16_MAX);
 
-	set_flags(
-	    s, (own[s].flags & ((1u << STEERING_LAG_SHIFT) - 1)) | seconds << STEERING_LAG_SHIFT);
+	set_flags(s, (master_of(s)->report.flags & ((1u << STEERING_LAG_SHIFT) - 1)) |
+	                 seconds << STEERING_LAG_SHIFT);
 }
 
 void
 steering_share_request(int s, uint64_t epoch, uint64_t run_id)
 {
-	if (run_id == own[s].run_id && (run_id == 0 || epoch == own[s].epoch))
+	if (run_id == master_of(s)->report.run_id &&
+	    (run_id == 0 || epoch == master_of(s)->report.epoch))
 		return;
-	own[s].run_id = run_id;
-	own[s].epoch = epoch;
+	master_of(s)->report.run_id = run_id;
+	master_of(s)->report.epoch = epoch;
 	mark(s);
-}
-
-void
-steering_share_forget(int s)
-{
-	own[s] = (struct report){ .flags = 0 };
-	for (int node = 0; node < context_get()->core.conf.n_nodes; node++)
-		heard[node][s] = own[s];
 }
 
 bool
@@ -111,12 +96,13 @@ steering_share_repeat(svip_ms now)
 
 	for (int k = 0; k < c->end; k++) {
 		int s = (first + k) % c->end;
-		svip_ms every = own[s].run_id != 0 ? STEERING_REPEAT_MS : REFRESH_MS;
+		svip_ms every = master_of(s)->report.run_id != 0 ? STEERING_REPEAT_MS : REFRESH_MS;
 
-		requests |= own[s].run_id != 0;
-		if (!c->inst[s].used || now - own[s].at < every * 7 / 8)
+		requests |= master_of(s)->report.run_id != 0;
+		if (!c->inst[s].used || now - master_of(s)->report.at < every * 7 / 8)
 			continue;
-		if (own[s].run_id != 0 || now - own[s].changed < CHANGE_MS) {
+		if (master_of(s)->report.run_id != 0 ||
+		    now - master_of(s)->report.changed < CHANGE_MS) {
 			mark(s);
 		} else if (room-- > 0) {
 			mark(s);
@@ -138,10 +124,10 @@ steering_share_heard(int node, const struct heartbeat *hb)
 	}
 	while (records_next(&r, hb, RECORD_STEERING)) {
 		const struct record_steering *said = &r.record.steering;
-		struct report *last = &heard[node][r.instance];
+		struct steering_report *last = &master_of(r.instance)->peer_report[node];
 
 		requests |= said->run_id != 0 || last->run_id != 0;
-		*last = (struct report){ .epoch = said->epoch,
+		*last = (struct steering_report){ .epoch = said->epoch,
 			.run_id = said->run_id,
 			.flags = said->flags,
 			.incarnation = hb->incarnation,
@@ -151,23 +137,23 @@ steering_share_heard(int node, const struct heartbeat *hb)
 }
 
 /* Returns the node's last record, or NULL if the node is silent or has restarted since. */
-static const struct report *
+static const struct steering_report *
 record_of(int s, int node)
 {
 	const struct core *c = &context_get()->core;
 
 	if (node == c->conf.self)
-		return &own[s];
+		return &master_of(s)->report;
 	if (core_peer_state(c, node, clock_ms()) != PEER_ALIVE ||
-	    heard[node][s].incarnation != c->peer[node].incarnation)
+	    master_of(s)->peer_report[node].incarnation != c->peer[node].incarnation)
 		return NULL;
-	return &heard[node][s];
+	return &master_of(s)->peer_report[node];
 }
 
 unsigned
 steering_share_flags(int s, int node)
 {
-	const struct report *r = record_of(s, node);
+	const struct steering_report *r = record_of(s, node);
 
 	return r != NULL ? r->flags | STEERING_PRESENT : 0;
 }
@@ -175,9 +161,9 @@ steering_share_flags(int s, int node)
 uint64_t
 steering_share_requested(int s, int node, uint64_t *epoch)
 {
-	const struct report *r = record_of(s, node);
+	const struct steering_report *r = record_of(s, node);
 
-	if (r == NULL || (r != &own[s] && clock_ms() - r->at > REQUEST_VALID_MS))
+	if (r == NULL || (r != &master_of(s)->report && clock_ms() - r->at > REQUEST_VALID_MS))
 		return 0;
 	*epoch = r->epoch;
 	return r->run_id;

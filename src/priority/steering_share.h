@@ -8,6 +8,15 @@
 
 #include <svip/heartbeat.h>
 
+struct steering_report {
+	uint64_t epoch, run_id;
+	unsigned flags;
+	/* Identifies the sender's process. A mismatch shows a restart, or changed node indexes. */
+	uint64_t incarnation;
+	svip_ms at;      /* when it was heard, or sent */
+	svip_ms changed; /* when this node's flags last changed */
+};
+
 /* The values are part of the protocol. */
 enum steering_flag {
 	STEERING_PRESENT = 1 << 0, /* always set */
@@ -33,7 +42,6 @@ enum { STEERING_REPEAT_MS = 250 };
 void steering_share_flag(int instance, enum steering_flag, bool set);
 void steering_share_lag(int instance, svip_ms ms);
 void steering_share_request(int instance, uint64_t epoch, uint64_t run_id); /* run_id 0: none */
-void steering_share_forget(int instance); /* also forgets the peers' records */
 
 /*
  * Queues the records whose repetition is due. Call it with each heartbeat. Returns true while this

@@ -2,16 +2,13 @@
 /* Sends CLIENT PAUSE WRITE and CLIENT UNPAUSE. Must not resume writes while a reason is left. */
 #include "pause.h"
 
+#include "cluster/master.h"
 #include "ipc/tally.h"
 #include "node/context.h"
+#include "node/permit.h"
 #include "os/clock.h"
+#include "os/log.h"
 #include "redis/redis_server.h"
-
-static struct pause {
-	svip_ms until[PAUSE_REASONS]; /* when each reason expires; 0 if it has been removed */
-	svip_ms expires;              /* Redis keeps the latest end that it was given */
-	bool resume;                  /* CLIENT UNPAUSE is to be sent when no reason is left */
-} pauses[SVIP_INSTANCES_MAX];
 
 /*
  * Returns true if the local Redis is a replaced master that svipd has failed to demote. While its
@@ -43,7 +40,7 @@ is_needed(int s, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
-	const svip_ms *until = pauses[s].until;
+	const svip_ms *until = master_of(s)->pause.until;
 
 	/*
 	 * In a coordinated failover Sentinel uses the pause too, to spare the clients of a demoted
@@ -64,8 +61,9 @@ pause_for(int s, enum pause_reason reason, svip_ms ms)
 {
 	struct redis_server *redis = context_get()->redis;
 
-	pauses[s].until[reason] = clock_ms() + ms;
-	pauses[s].expires = max_ms(pauses[s].expires, pauses[s].until[reason]);
+	master_of(s)->pause.until[reason] = clock_ms() + ms;
+	master_of(s)->pause.expires =
+	    max_ms(master_of(s)->pause.expires, master_of(s)->pause.until[reason]);
 	return reason == PAUSE_PROTECT ? redis_server_pause_quietly(redis, s, ms)
 	                               : redis_server_pause(redis, s, ms);
 }
@@ -73,31 +71,26 @@ pause_for(int s, enum pause_reason reason, svip_ms ms)
 void
 pause_end(int s, enum pause_reason reason)
 {
-	pauses[s].resume |= pauses[s].until[reason] != 0;
+	master_of(s)->pause.resume |= master_of(s)->pause.until[reason] != 0;
 	pause_let_expire(s, reason);
 }
 
 void
 pause_let_expire(int s, enum pause_reason reason)
 {
-	pauses[s].until[reason] = 0;
+	master_of(s)->pause.until[reason] = 0;
 	pause_check(s);
 }
 
 void
 pause_check(int s)
 {
-	if (!pauses[s].resume || is_needed(s, clock_ms()))
+	if (!master_of(s)->pause.resume || is_needed(s, clock_ms()))
 		return;
 	/* Without a connection, try again for as long as the pause can last. */
-	pauses[s].resume = unpause(context_get()->redis, s, is_left_behind(s)) != 0 &&
-	                   !context_get()->slot[s].redis_refused && clock_ms() < pauses[s].expires;
-}
-
-void
-pause_forget(int s)
-{
-	pauses[s] = (struct pause){ .resume = false };
+	master_of(s)->pause.resume = unpause(context_get()->redis, s, is_left_behind(s)) != 0 &&
+	                             !context_get()->slot[s].redis_refused &&
+	                             clock_ms() < master_of(s)->pause.expires;
 }
 
 void
@@ -110,4 +103,15 @@ void
 pause_remote_end(struct redis_server *redis, int s, bool left_behind)
 {
 	(void)unpause(redis, s, left_behind);
+}
+
+void
+pause_for_sentinel(int s, svip_ms ms)
+{
+	if (ms <= 0)
+		pause_end(s, PAUSE_SENTINEL);
+	else if (permit_allows(PERMIT_HOLD_WRITES) && pause_for(s, PAUSE_SENTINEL, ms) != 0)
+		log_warning(
+		    "%s: writes are not paused for the failover: the local Redis is not connected",
+		    context_get()->slot[s].name);
 }

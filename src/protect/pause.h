@@ -18,6 +18,12 @@ enum pause_reason {
 	PAUSE_REASONS   /* how many */
 };
 
+struct pause {
+	svip_ms until[PAUSE_REASONS]; /* when each reason expires; 0 if it has been removed */
+	svip_ms expires;              /* Redis keeps the latest end that it was given */
+	bool resume;                  /* CLIENT UNPAUSE is to be sent when no reason is left */
+};
+
 /* Pauses the local Redis for `ms`, or renews that reason. Returns 0, -ENOTCONN or -ENOBUFS. */
 int pause_for(int instance, enum pause_reason, svip_ms ms);
 /* Removes the reason. Writes resume as soon as no other one is left. */
@@ -31,7 +37,8 @@ void pause_let_expire(int instance, enum pause_reason);
  * Redis's role may have changed.
  */
 void pause_check(int instance);
-void pause_forget(int instance);
+/* Carries out the core's ACT_WRITES; 0 or less ends that pause. */
+void pause_for_sentinel(int instance, svip_ms ms);
 
 /*
  * Pause and resume a master on another host, for which a handover is the only reason. `left_behind`

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cluster/master.h"
 #include "cluster/sample.h"
 #include "cluster/survey.h"
 #include "cluster/timeline_share.h"
@@ -28,30 +29,10 @@ enum {
 	TURN_MS = 3000,
 };
 
-static struct upstream {
-	/* The last sample of the local Redis, and how it came to follow that master. */
-	uint64_t run_id, follows;
-	enum { ORIGIN_UNKNOWN, ORIGIN_SENTINEL, ORIGIN_OPERATOR } origin;
-	svip_ms polled;
-	uint64_t named, former; /* the master that a majority reports, and the one before it */
-	svip_ms named_at;
-	bool sampled; /* the local Redis has answered since then */
-	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
-	struct repair {
-		uint64_t epoch;
-		int sentinel; /* one that reports that master */
-		bool demotes;
-		bool elsewhere; /* it follows a working replica, or a Redis outside the cluster */
-		bool asked;     /* INFO has been sent to the local Redis in this attempt */
-		svip_ms since, began, attempt_ms;
-		svip_ms slot_free; /* since when no replica is seen in a full resynchronisation */
-	} repair;
-} upstreams[SVIP_INSTANCES_MAX];
-
 static bool
 may_act(int s)
 {
-	return (permit_allows(PERMIT_AUTOMATIC) || upstreams[s].repair.demotes) &&
+	return (permit_allows(PERMIT_AUTOMATIC) || master_of(s)->repoint.repair.demotes) &&
 	       context_get()->slot[s].trouble->demote_error[0] == '\0';
 }
 
@@ -60,7 +41,7 @@ may_act(int s)
 static void
 note_upstream(int s)
 {
-	struct upstream *u = &upstreams[s];
+	struct repoint *u = &master_of(s)->repoint;
 	const struct sample *now = sample_of(s);
 
 	/*
@@ -86,7 +67,7 @@ on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_
 }
 
 static void
-note_master(struct upstream *u, uint64_t master, svip_ms now)
+note_master(struct repoint *u, uint64_t master, svip_ms now)
 {
 	if (master == u->named)
 		return;
@@ -100,7 +81,7 @@ note_master(struct upstream *u, uint64_t master, svip_ms now)
 static bool
 follows_another(int s, svip_ms now)
 {
-	struct upstream *u = &upstreams[s];
+	struct repoint *u = &master_of(s)->repoint;
 	const struct sample *last = sample_of(s);
 	bool left_alone = u->origin == ORIGIN_OPERATOR || u->repair.elsewhere;
 
@@ -162,7 +143,7 @@ has_turn(struct repair *r, const struct survey *f, svip_ms now)
 static bool
 may_repoint(int s, const struct replication_info *local, const struct replication_info *master)
 {
-	struct upstream *u = &upstreams[s];
+	struct repoint *u = &master_of(s)->repoint;
 	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL);
 	const struct dataset *own = &sample_of(s)->data;
 	bool resolving = false;
@@ -196,7 +177,7 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
     const char *text)
 {
 	const struct context *d = context_get();
-	const struct repair *r = &upstreams[s].repair;
+	const struct repair *r = &master_of(s)->repoint.repair;
 	const struct replication_info *master = survey_master(s, SURVEY_REPOINT);
 	const struct svip_host *host = &d->core.master[r->sentinel][s];
 
@@ -228,7 +209,7 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 static void
 on_survey(int s)
 {
-	struct repair *r = &upstreams[s].repair;
+	struct repair *r = &master_of(s)->repoint.repair;
 	const struct replication_info *master = survey_master(s, SURVEY_REPOINT);
 	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL);
 	svip_ms now = clock_ms();
@@ -255,9 +236,9 @@ attempt(int s, struct repair *r, svip_ms now)
 static void
 end_repair(int s)
 {
-	if (upstreams[s].repair.since == 0)
+	if (master_of(s)->repoint.repair.since == 0)
 		return;
-	upstreams[s].repair = (struct repair){ 0 };
+	master_of(s)->repoint.repair = (struct repair){ 0 };
 	context_get()->slot[s].stranded_since = 0;
 	survey_end(s, SURVEY_REPOINT);
 }
@@ -280,12 +261,12 @@ repoint_check(int s, bool replaced)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
-	struct repair *r = &upstreams[s].repair;
+	struct repair *r = &master_of(s)->repoint.repair;
 	svip_ms now = clock_ms();
 	int k = trigger_majority(&d->core, in, now);
 
 	if (k != -1)
-		note_master(&upstreams[s], in->view[k].master, now);
+		note_master(&master_of(s)->repoint, in->view[k].master, now);
 	if (k == -1 || in->view[k].me ||
 	    !(replaced || (d->slot[s].redis_replica && follows_another(s, now)))) {
 		end_repair(s);
@@ -302,11 +283,4 @@ repoint_check(int s, bool replaced)
 		attempt(s, r, now);
 	else
 		survey_end(s, SURVEY_REPOINT);
-}
-
-void
-repoint_forget(int s)
-{
-	end_repair(s);
-	upstreams[s] = (struct upstream){ 0 };
 }

@@ -7,10 +7,29 @@
 #ifndef PROTECT_REPOINT_H
 #define PROTECT_REPOINT_H
 
-#include <stdbool.h>
+#include "svip/types.h"
+
+struct repoint {
+	/* The last sample of the local Redis, and how it came to follow that master. */
+	uint64_t run_id, follows;
+	enum { ORIGIN_UNKNOWN, ORIGIN_SENTINEL, ORIGIN_OPERATOR } origin;
+	svip_ms polled;
+	uint64_t named, former; /* the master that a majority reports, and the one before it */
+	svip_ms named_at;
+	bool sampled; /* the local Redis has answered since then */
+	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
+	struct repair {
+		uint64_t epoch;
+		int sentinel; /* one that reports that master */
+		bool demotes;
+		bool elsewhere; /* it follows a working replica, or a Redis outside the cluster */
+		bool asked;     /* INFO has been sent to the local Redis in this attempt */
+		svip_ms since, began, attempt_ms;
+		svip_ms slot_free; /* since when no replica is seen in a full resynchronisation */
+	} repair;
+};
 
 /* Call it a few times a second. `replaced`: the local Redis is a master that must be demoted. */
 void repoint_check(int instance, bool replaced);
-void repoint_forget(int instance);
 
 #endif

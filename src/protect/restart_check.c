@@ -3,6 +3,7 @@
  * a master that cannot be checked, or not be replaced, serves clients after all. */
 #include "restart_check.h"
 
+#include "cluster/master.h"
 #include "cluster/sample.h"
 #include "cluster/survey.h"
 #include "cluster/timeline_share.h"
@@ -35,41 +36,27 @@ enum {
 	YOUNG_S = 10,
 };
 
-enum step { UNCHECKED, READING, COMPARING, STALE, TRUSTED };
-
-static struct check {
-	enum step step;
-	bool replica;          /* Redis' last answer to ROLE was "replica" */
-	bool demoted;          /* this Redis process has been a replica */
-	bool loading;          /* Redis was seen loading since it last passed this check */
-	uint64_t run_id;       /* of the Redis that last passed this check; 0: unknown */
-	svip_ms lost;          /* when the connection to the trusted process ended */
-	svip_ms since;         /* when Redis first answered ROLE on this connection */
-	svip_ms hopeful;       /* in STALE: when a failover last seemed possible */
-	uint64_t replica_keys; /* in STALE: number of keys on the replica with more data */
-} check[SVIP_INSTANCES_MAX];
-
 static ev_timer tick;
 
 static void
-enter(int s, enum step step)
+enter(int s, enum restart_step step)
 {
-	struct check *c = &check[s];
+	struct restart_check *c = &master_of(s)->restart;
 
-	if (step != COMPARING)
+	if (step != RESTART_COMPARING)
 		survey_end(s, SURVEY_RESTART);
 	c->step = step;
-	auto_failover_of(s)->checking = step == COMPARING;
+	auto_failover_of(s)->checking = step == RESTART_COMPARING;
 	auto_failover_of(s)->withheld = false;
-	auto_failover_of(s)->restarted = step == STALE;
+	auto_failover_of(s)->restarted = step == RESTART_STALE;
 }
 
 static void
 trust(int s)
 {
-	check[s].run_id = sample_of(s)->run_id;
-	check[s].loading = false;
-	enter(s, TRUSTED);
+	master_of(s)->restart.run_id = sample_of(s)->run_id;
+	master_of(s)->restart.loading = false;
+	enter(s, RESTART_TRUSTED);
 	redis_server_poll(context_get()->redis, s);
 }
 
@@ -83,9 +70,9 @@ distrust(int s, const struct survey_answer *replica)
 	    context_get()->slot[s].name, svip_host_shown(&replica->host),
 	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
 	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
-	check[s].hopeful = clock_ms();
-	check[s].replica_keys = replica->data.keys;
-	enter(s, STALE);
+	master_of(s)->restart.hopeful = clock_ms();
+	master_of(s)->restart.replica_keys = replica->data.keys;
+	enter(s, RESTART_STALE);
 	(void)redis_server_drop_replicas(context_get()->redis, s);
 	events_post(.kind = EV_GONE, .instance = s);
 	auto_failover_soon();
@@ -143,7 +130,7 @@ compare(int s)
 
 	if (f == NULL) { /* the queries have not started yet */
 		if (survey_begin(s, SURVEY_RESTART, compare))
-			check[s].since = clock_ms();
+			master_of(s)->restart.since = clock_ms();
 		return;
 	}
 	for (const struct survey_answer *a = f->answer; a < f->answer + f->n_answers; a++) {
@@ -153,7 +140,8 @@ compare(int s)
 			return;
 		}
 	}
-	for (int i = 0; i < f->n_busy && clock_ms() - check[s].since < PLAN_PATIENCE_MS; i++) {
+	for (int i = 0;
+	     i < f->n_busy && clock_ms() - master_of(s)->restart.since < PLAN_PATIENCE_MS; i++) {
 		if (facts_is_busy(f, &f->busy[i]) && facts_answer(f, &f->busy[i]) == NULL &&
 		    could_be_promoted(s, f, &f->busy[i]) && may_be_named(s))
 			return;
@@ -165,7 +153,7 @@ compare(int s)
 	 * Sentinel answers first, and has not reached any replica yet.
 	 */
 	if ((listed >= f->majority && !f->asking && !f->resolving) || !may_be_named(s) ||
-	    clock_ms() - check[s].since > COMPARE_MS)
+	    clock_ms() - master_of(s)->restart.since > COMPARE_MS)
 		trust(s);
 }
 
@@ -177,13 +165,15 @@ tend_stale(int s, svip_ms now)
 
 	/* A pending failover is waited for beyond the limit, but no further one is. */
 	if (request_pending(&d->slot[s].request, now))
-		check[s].since = max_ms(check[s].since, now - STALE_MS + TRIGGER_RETRY_MS);
+		master_of(s)->restart.since =
+		    max_ms(master_of(s)->restart.since, now - STALE_MS + TRIGGER_RETRY_MS);
 	if (d->slot[s].trouble->auto_error[0] == '\0' ||
 	    request_pending(&d->slot[s].request, now) || failover_progress_under_way(s))
-		check[s].hopeful = now;
+		master_of(s)->restart.hopeful = now;
 	/* A failover of Sentinel's own may have to outlast a TILT. */
-	if (now - check[s].since < (failover_progress_under_way(s) ? 2 * STALE_MS : STALE_MS) &&
-	    now - check[s].hopeful < REFUSED_MS && permit_allows(PERMIT_AUTOMATIC)) {
+	if (now - master_of(s)->restart.since <
+	        (failover_progress_under_way(s) ? 2 * STALE_MS : STALE_MS) &&
+	    now - master_of(s)->restart.hopeful < REFUSED_MS && permit_allows(PERMIT_AUTOMATIC)) {
 		if (t->node == d->core.conf.self)
 			(void)redis_server_drop_replicas(d->redis, s);
 		return;
@@ -193,7 +183,7 @@ tend_stale(int s, svip_ms now)
 		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
 		    d->slot[s].name);
 		move_log_restart_lost(
-		    s, auto_failover_of(s)->restart.now.keys, check[s].replica_keys);
+		    s, auto_failover_of(s)->restart.now.keys, master_of(s)->restart.replica_keys);
 	}
 	trust(s);
 }
@@ -205,16 +195,16 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	bool busy = false;
 
 	CORE_EACH(s, &context_get()->core) {
-		enum step step = check[s].step;
+		enum restart_step step = master_of(s)->restart.step;
 
-		if (step == UNCHECKED || step == TRUSTED)
+		if (step == RESTART_UNCHECKED || step == RESTART_TRUSTED)
 			continue;
 		busy = true;
-		if (step == STALE)
+		if (step == RESTART_STALE)
 			tend_stale(s, now);
-		else if (step == COMPARING)
+		else if (step == RESTART_COMPARING)
 			compare(s);
-		else if (now - check[s].since > COMPARE_MS)
+		else if (now - master_of(s)->restart.since > COMPARE_MS)
 			trust(s);
 	}
 	if (!busy)
@@ -226,7 +216,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
  * a short uptime or was loading. A lost connection alone proves nothing.
  */
 static bool
-has_restarted(const struct check *c, uint64_t run_id, const struct replication_info *info)
+has_restarted(const struct restart_check *c, uint64_t run_id, const struct replication_info *info)
 {
 	if (c->run_id != 0)
 		return c->run_id != run_id;
@@ -238,14 +228,14 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
     const char *text)
 {
 	struct auto_failover *a = auto_failover_of(s);
-	struct check *c = &check[s];
+	struct restart_check *c = &master_of(s)->restart;
 	bool restarted;
 
 	if (fault == REPLY_NO_CONNECTION)
 		return;
-	if (c->step == TRUSTED)
+	if (c->step == RESTART_TRUSTED)
 		c->run_id = sample_of(s)->run_id;
-	if (c->step != READING)
+	if (c->step != RESTART_READING)
 		return;
 	restarted =
 	    fault == REPLY_FINE && info->master && has_restarted(c, sample_of(s)->run_id, info);
@@ -258,7 +248,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	a->restart.needed = timeline_needed(&a->timeline, a->trigger.epoch, c->lost);
 	a->restart.was_empty = timeline_keys(&a->timeline) == 0;
 	a->restart.had_no_aof = a->timeline.no_aof;
-	enter(s, COMPARING);
+	enter(s, RESTART_COMPARING);
 	protect_watch_check(s);
 	compare(s);
 }
@@ -267,22 +257,22 @@ bool
 restart_check_role(int s, bool master)
 {
 	const struct context *d = context_get();
-	struct check *c = &check[s];
+	struct restart_check *c = &master_of(s)->restart;
 	bool promoted = c->replica;
 
 	c->replica = !master;
 	c->demoted = c->demoted || !master;
-	if (c->step == UNCHECKED)
+	if (c->step == RESTART_UNCHECKED)
 		c->since = clock_ms();
 	if (!master || promoted || !permit_allows(PERMIT_AUTOMATIC)) {
-		if (c->step != TRUSTED) /* read its run id */
+		if (c->step != RESTART_TRUSTED) /* read its run id */
 			(void)sample_request(s, SVIP_LONG_AGO, on_info);
 		c->loading = false;
-		enter(s, TRUSTED);
+		enter(s, RESTART_TRUSTED);
 		return true;
 	}
-	if (c->step == UNCHECKED && sample_request_full(s, on_info) == 0) {
-		enter(s, READING);
+	if (c->step == RESTART_UNCHECKED && sample_request_full(s, on_info) == 0) {
+		enter(s, RESTART_READING);
 		if (!ev_is_active(&tick)) {
 			ev_timer_init(&tick, on_tick, TICK_MS / 1000.0, TICK_MS / 1000.0);
 			ev_timer_start(d->loop, &tick);
@@ -293,7 +283,7 @@ restart_check_role(int s, bool master)
 	 * serve: those writes would be lost. If it has been a replica since, the failover is
 	 * promoting it instead.
 	 */
-	if (c->step != TRUSTED)
+	if (c->step != RESTART_TRUSTED)
 		return false;
 	auto_failover_of(s)->withheld = d->core.inst[s].redis_gone && !c->demoted &&
 	                                failover_progress_under_way(s) &&
@@ -305,27 +295,21 @@ restart_check_role(int s, bool master)
 void
 restart_check_loading(int s)
 {
-	check[s].loading = true;
+	master_of(s)->restart.loading = true;
 }
 
 bool
 restart_check_running(int s)
 {
-	return check[s].step == READING || check[s].step == COMPARING;
+	return master_of(s)->restart.step == RESTART_READING ||
+	       master_of(s)->restart.step == RESTART_COMPARING;
 }
 
 void
 restart_check_connection(int s)
 {
-	if (check[s].step == TRUSTED)
-		check[s].lost = clock_ms();
-	check[s].replica = false;
-	enter(s, UNCHECKED);
-}
-
-void
-restart_check_forget(int s)
-{
-	enter(s, UNCHECKED);
-	check[s] = (struct check){ .step = UNCHECKED };
+	if (master_of(s)->restart.step == RESTART_TRUSTED)
+		master_of(s)->restart.lost = clock_ms();
+	master_of(s)->restart.replica = false;
+	enter(s, RESTART_UNCHECKED);
 }

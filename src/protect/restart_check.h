@@ -7,7 +7,27 @@
 #ifndef PROTECT_RESTART_CHECK_H
 #define PROTECT_RESTART_CHECK_H
 
-#include <stdbool.h>
+#include "svip/types.h"
+
+enum restart_step {
+	RESTART_UNCHECKED,
+	RESTART_READING,
+	RESTART_COMPARING,
+	RESTART_STALE,
+	RESTART_TRUSTED
+};
+
+struct restart_check {
+	enum restart_step step;
+	bool replica;          /* Redis' last answer to ROLE was "replica" */
+	bool demoted;          /* this Redis process has been a replica */
+	bool loading;          /* Redis was seen loading since it last passed this check */
+	uint64_t run_id;       /* of the Redis that last passed this check; 0: unknown */
+	svip_ms lost;          /* when the connection to the trusted process ended */
+	svip_ms since;         /* when Redis first answered ROLE on this connection */
+	svip_ms hopeful;       /* in RESTART_STALE: when a failover last seemed possible */
+	uint64_t replica_keys; /* in RESTART_STALE: number of keys on the replica with more data */
+};
 
 void restart_check_connection(int instance); /* a connection was made, lost or refused */
 /* Handles the local Redis' answer to ROLE. Returns false if the core must not learn of it yet. */
@@ -16,6 +36,5 @@ bool restart_check_role(int instance, bool master);
 void restart_check_loading(int instance);
 /* Returns true while a local master that answers ROLE is being checked. */
 bool restart_check_running(int instance);
-void restart_check_forget(int instance);
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/master.h"
 #include "cluster/survey.h"
 #include "failover/failover.h"
 #include "ipc/node_report.h"
@@ -32,37 +33,8 @@ enum {
 	IDLE_MS = 2000,
 };
 
-/* The state that is kept between two readiness checks of an instance. */
-static struct watch {
-	uint64_t id; /* of the instance */
-	svip_ms next, began, tried;
-	/* When `svipctl wait-ready` last polled svipd; 0 if no queries run for it. */
-	svip_ms polled;
-	struct previous {
-		uint64_t replid, offset, refused[REFUSALS]; /* of the master */
-		uint64_t slowest; /* the least offset that a replica had acknowledged */
-		int good_replicas;
-		char run_id[REPLICATION_ID_MAX]; /* of its last answer as a master */
-		bool replicated;                 /* this master has had a replica in sync */
-	} previous;
-	bool commands_known;
-	struct roster *roster; /* allocated with roster_size(); NULL before the first check */
-} watches[SVIP_INSTANCES_MAX];
-
 static struct ev_timer step;
 static int running = -1; /* the instance that is being checked */
-
-static struct watch *
-watch_of(int s)
-{
-	uint64_t id = context_get()->slot[s].conf->id;
-
-	if (watches[s].id != id) {
-		free(watches[s].roster);
-		watches[s] = (struct watch){ .id = id, .tried = SVIP_LONG_AGO };
-	}
-	return &watches[s];
-}
 
 /* ---- findings ---- */
 
@@ -122,7 +94,7 @@ forget_findings(struct slot *slot, uint64_t epoch)
  * previous check.
  */
 static void
-compare(struct survey *f, bool needs_replicas, struct previous *previous)
+compare(struct survey *f, bool needs_replicas, struct previous_check *previous)
 {
 	bool same = previous->replid == f->replid && previous->offset <= f->offset;
 
@@ -149,7 +121,7 @@ compare(struct survey *f, bool needs_replicas, struct previous *previous)
 
 /* Returns the best replica of the new roster. */
 static struct roster_best
-update_roster(struct watch *w, const struct survey *f, bool same_master, svip_ms now)
+update_roster(struct readiness_watch *w, const struct survey *f, bool same_master, svip_ms now)
 {
 	static struct roster next;
 
@@ -166,7 +138,7 @@ judge(int s, struct survey *f, svip_ms now)
 {
 	struct slot *slot = &context_get()->slot[s];
 	struct readiness_status *status = &slot->readiness;
-	struct watch *w = watch_of(s);
+	struct readiness_watch *w = &master_of(s)->readiness;
 	const struct replication_info *master = survey_master(s, SURVEY_PERIODIC);
 	static struct readiness_assessment survey;
 
@@ -186,7 +158,7 @@ judge(int s, struct survey *f, svip_ms now)
 		    redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT;
 	}
 	listing_note(s, f, now);
-	f->tried_ms = w->tried == SVIP_LONG_AGO ? -1 : now - w->tried;
+	f->tried_ms = w->tried == 0 ? -1 : now - w->tried;
 	readiness_assess(f, &survey);
 	/*
 	 * On a new problem with the replicas, look their names up again: an address may have
@@ -232,8 +204,9 @@ on_commands(uint64_t id, const char *missing, bool disabled)
 
 	if (s == -1)
 		return;
-	watch_of(s)->commands_known = true;
-	survey_note_command(s, missing, disabled);
+	master_of(s)->readiness.commands_known = true;
+	master_of(s)->readiness.missing_command = missing;
+	master_of(s)->readiness.command_disabled = disabled;
 }
 
 /*
@@ -252,8 +225,8 @@ find_master(int s, svip_ms now, struct tally *named)
 	                            slot->handover->step <= HANDOVER_WAITING)) {
 		if (named->epoch != slot->readiness.epoch) {
 			forget_findings(slot, named->epoch);
-			watch_of(s)->previous = (struct previous){ 0 };
-			watch_of(s)->tried = SVIP_LONG_AGO;
+			master_of(s)->readiness.previous = (struct previous_check){ 0 };
+			master_of(s)->readiness.tried = 0;
 		}
 		return true;
 	}
@@ -274,7 +247,7 @@ finish(int s, svip_ms now)
 	uint64_t epoch = context_get()->slot[s].readiness.epoch;
 
 	if (find_master(s, now, &named) && named.epoch == epoch) {
-		bool late = now - watch_of(s)->began >= SURVEY_VALID_MS;
+		bool late = now - master_of(s)->readiness.began >= SURVEY_VALID_MS;
 
 		if (!late && !survey_complete(s, SURVEY_PERIODIC))
 			return false;
@@ -292,7 +265,7 @@ static bool
 begin(int s, svip_ms now)
 {
 	struct context *d = context_get();
-	struct watch *w = watch_of(s);
+	struct readiness_watch *w = &master_of(s)->readiness;
 	struct tally named;
 
 	w->next = now + PERIOD_MS;
@@ -300,7 +273,7 @@ begin(int s, svip_ms now)
 		return false;
 	if (!w->commands_known && d->set->n_nodes > 1 && d->slot[s].trouble->redis_error[0] == '\0')
 		(void)command_probe_start(d->loop, &d->slot[s].conf->redis,
-		    set_redis_auth(d->set, d->slot[s].conf), on_commands, w->id);
+		    set_redis_auth(d->set, d->slot[s].conf), on_commands, d->slot[s].conf->id);
 	w->began = now;
 	return survey_begin(s, SURVEY_PERIODIC, NULL);
 }
@@ -317,15 +290,15 @@ most_due(svip_ms now)
 	int oldest = -1, suspect = -1;
 
 	CORE_EACH(s, &d->core) {
-		svip_ms next = watch_of(s)->next;
+		svip_ms next = master_of(s)->readiness.next;
 
 		if (next > now)
 			continue;
-		if (oldest == -1 || next < watches[oldest].next)
+		if (oldest == -1 || next < master_of(oldest)->readiness.next)
 			oldest = s;
 		for (int a = 0; a < READINESS_ASPECTS; a++) {
 			if (d->slot[s].readiness.finding[a].state >= FINDING_SUSPECTED &&
-			    (suspect == -1 || next < watches[suspect].next))
+			    (suspect == -1 || next < master_of(suspect)->readiness.next))
 				suspect = s;
 		}
 	}
@@ -353,8 +326,9 @@ readiness_watch_tick(void)
 	svip_ms now = clock_ms();
 
 	CORE_EACH(s, &context_get()->core) {
-		if (watches[s].polled != 0 && now - watches[s].polled > IDLE_MS) {
-			watches[s].polled = 0;
+		if (master_of(s)->readiness.polled != 0 &&
+		    now - master_of(s)->readiness.polled > IDLE_MS) {
+			master_of(s)->readiness.polled = 0;
 			survey_end(s, SURVEY_WAIT);
 		}
 	}
@@ -378,7 +352,7 @@ readiness_watch_restart(void)
 void
 readiness_watch_poll(int s, bool afresh, struct readiness *v)
 {
-	struct watch *w = watch_of(s);
+	struct readiness_watch *w = &master_of(s)->readiness;
 	const struct survey *facts = afresh ? NULL : survey_read(s, SURVEY_WAIT, NULL);
 
 	*v = (struct readiness){ .pending = true,
@@ -397,7 +371,7 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 bool
 readiness_watch_roster(int s, struct roster *to)
 {
-	const struct roster *roster = watch_of(s)->roster;
+	const struct roster *roster = master_of(s)->readiness.roster;
 
 	if (roster != NULL)
 		memcpy(to, roster, roster_size(roster));
@@ -408,11 +382,11 @@ void
 readiness_watch_redis_connected(int s)
 {
 	/* Probe its commands again: Redis may have restarted with another configuration. */
-	watch_of(s)->commands_known = false;
+	master_of(s)->readiness.commands_known = false;
 }
 
 void
 readiness_watch_failover_tried(int s)
 {
-	watch_of(s)->tried = clock_ms();
+	master_of(s)->readiness.tried = clock_ms();
 }

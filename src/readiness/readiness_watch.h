@@ -7,6 +7,25 @@
 #include "readiness.h"
 #include "roster.h"
 
+/* The state that is kept between two readiness checks of an instance. */
+struct readiness_watch {
+	svip_ms next, began;
+	svip_ms tried; /* when a Sentinel last tried to fail over; 0 if none has */
+	/* When `svipctl wait-ready` last polled svipd; 0 if no queries run for it. */
+	svip_ms polled;
+	struct previous_check {
+		uint64_t replid, offset, refused[REFUSALS]; /* of the master */
+		uint64_t slowest; /* the least offset that a replica had acknowledged */
+		int good_replicas;
+		char run_id[REPLICATION_ID_MAX]; /* of its last answer as a master */
+		bool replicated;                 /* this master has had a replica in sync */
+	} previous;
+	/* A command that Sentinel needs and the local Redis lacks (command_probe.h), or NULL. */
+	const char *missing_command;
+	bool command_disabled, commands_known;
+	struct roster *roster; /* allocated with roster_size(); NULL before the first check */
+};
+
 void readiness_watch_tick(void);    /* call it with each heartbeat */
 void readiness_watch_restart(void); /* call it when the settings have changed */
 

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "cluster/master.h"
 #include "cluster/sample.h"
 #include "ipc/tally.h"
 #include "node/context.h"
@@ -20,43 +21,27 @@ enum {
 	ANSWER_MS = 2000,
 	/* The delay between two attempts to connect. */
 	RETRY_MS = 1000,
-	SAMPLES_MAX = 32,
 };
-
-static struct watch {
-	struct probe master;
-	uint64_t master_id;          /* svip_host_id() of the master */
-	char id[REPLICATION_ID_MAX]; /* the master's replication id; empty: not known */
-	/* the master's offsets that the replica has not reached yet, the oldest first */
-	struct offset {
-		svip_ms asked;
-		uint64_t offset;
-	} sample[SAMPLES_MAX];
-	int n_samples;
-	bool asking; /* the local Redis has not answered yet */
-	enum endpoint_role role;
-	struct endpoint_lag lag;
-} watches[SVIP_INSTANCES_MAX];
 
 static void (*tell)(int);
 
 /* ---- connections ---- */
 
-static struct watch *
+static struct replica_lag *
 watch_of(const struct probe *p)
 {
 	return p->ctx;
 }
 
 static void
-set_role(struct watch *w, enum endpoint_role role)
+set_role(struct replica_lag *w, enum endpoint_role role)
 {
 	w->role = role;
-	tell((int)(w - watches));
+	tell(w->instance);
 }
 
 static void
-keep_open(struct watch *w, struct probe *p, const struct svip_host *to)
+keep_open(struct replica_lag *w, struct probe *p, const struct svip_host *to)
 {
 	static const struct probe_owner owner = { ANSWER_MS, RETRY_MS, NULL, NULL };
 	const struct context *d = context_get();
@@ -65,7 +50,7 @@ keep_open(struct watch *w, struct probe *p, const struct svip_host *to)
 	p->ctx = w;
 	if (host_names_resolve(&resolved))
 		(void)probe_open_host(p, d->loop, &owner,
-		    set_redis_auth(d->set, d->slot[w - watches].conf), &resolved);
+		    set_redis_auth(d->set, d->slot[w->instance].conf), &resolved);
 }
 
 /*
@@ -87,14 +72,14 @@ read_info(struct probe *p, const struct redisReply *reply, struct replication_in
 /* ---- the local Redis ---- */
 
 static void
-drop_samples(struct watch *w, int n)
+drop_samples(struct replica_lag *w, int n)
 {
 	w->n_samples -= n;
 	memmove(w->sample, w->sample + n, (size_t)w->n_samples * sizeof(w->sample[0]));
 }
 
 static enum endpoint_role
-compare(struct watch *w, const struct replication_info *info)
+compare(struct replica_lag *w, const struct replication_info *info)
 {
 	int reached = 0;
 
@@ -119,7 +104,7 @@ static void
 on_local(int i, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct watch *w = &watches[i];
+	struct replica_lag *w = &master_of(i)->lag;
 
 	if (!w->asking)
 		return;
@@ -128,9 +113,9 @@ on_local(int i, svip_ms asked, const struct replication_info *info, enum reply_f
 }
 
 static void
-ask_local(struct watch *w)
+ask_local(struct replica_lag *w)
 {
-	w->asking = w->asking || sample_request((int)(w - watches), clock_ms(), on_local) == 0;
+	w->asking = w->asking || sample_request(w->instance, clock_ms(), on_local) == 0;
 	if (!w->asking)
 		set_role(w, ENDPOINT_SILENT);
 }
@@ -142,9 +127,9 @@ ask_local(struct watch *w)
  * lag.
  */
 static void
-add_sample(struct watch *w, struct offset s)
+add_sample(struct replica_lag *w, struct lag_sample s)
 {
-	if (w->n_samples == SAMPLES_MAX) {
+	if (w->n_samples == LAG_SAMPLES_MAX) {
 		w->n_samples /= 2;
 		for (int k = 1; k < w->n_samples; k++)
 			w->sample[k] = w->sample[2 * k];
@@ -156,7 +141,7 @@ static void
 on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	static struct replication_info info;
-	struct watch *w = watch_of(ctx);
+	struct replica_lag *w = watch_of(ctx);
 
 	if (reply == NULL)
 		return;
@@ -164,7 +149,7 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 		if (strcmp(w->id, info.id) != 0)
 			w->n_samples = 0;
 		memcpy(w->id, info.id, sizeof(w->id));
-		add_sample(w, (struct offset){ asked, info.offset });
+		add_sample(w, (struct lag_sample){ asked, info.offset });
 	}
 	ask_local(w);
 }
@@ -172,9 +157,9 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 /* ---- an instance ---- */
 
 void
-replica_lag_forget(int i)
+replica_lag_close(int i)
 {
-	struct watch *w = &watches[i];
+	struct replica_lag *w = &master_of(i)->lag;
 
 	probe_close(&w->master);
 	memset(w, 0, sizeof(*w));
@@ -184,11 +169,12 @@ void
 replica_lag_measure(int i, void (*changed)(int))
 {
 	const struct context *d = context_get();
-	struct watch *w = &watches[i];
+	struct replica_lag *w = &master_of(i)->lag;
 	svip_ms now = clock_ms();
 	struct tally named;
 
 	tell = changed;
+	w->instance = i;
 	tally_most(&d->core, i, now, &named);
 	if (named.count < core_majority(&d->core)) {
 		probe_close(&w->master);
@@ -197,7 +183,7 @@ replica_lag_measure(int i, void (*changed)(int))
 		return;
 	}
 	if (named.me) {
-		replica_lag_forget(i);
+		replica_lag_close(i);
 		w->role = ENDPOINT_MASTER;
 		return;
 	}
@@ -218,6 +204,6 @@ replica_lag_measure(int i, void (*changed)(int))
 void
 replica_lag_get(int i, struct endpoint *e)
 {
-	e->role = watches[i].role;
-	e->lag = watches[i].lag;
+	e->role = master_of(i)->lag.role;
+	e->lag = master_of(i)->lag.lag;
 }

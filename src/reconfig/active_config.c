@@ -11,9 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/local.h"
 #include "cluster/login_check.h"
+#include "cluster/master.h"
 #include "cluster/redis_events.h"
+#include "cluster/sample.h"
 #include "cluster/sentinel_events.h"
 #include "cluster/timeline_share.h"
 #include "conf/change.h"
@@ -129,22 +130,22 @@ take_away(struct context *d, int s)
 	if (d->core.inst[s].kernel != KERNEL_CLEAR)
 		log_error("%s: the kernel keeps an address; its lifetime ends it within %lld ms",
 		    d->slot[s].name, (long long)(d->set->lease_ms + d->set->guard_ms));
-	failover_forget(s);
-	cancellation_forget(s);
-	auto_failover_forget(s);
-	restart_check_forget(s);
-	client_probe_forget(s);
-	movers_forget(s);
-	track_forget(s);
-	steering_forget(s);
-	local_forget(s);
-	endpoints_forget(s);
+	failover_close(s);
+	auto_failover_close(s);
+	client_probe_close(s);
+	movers_close(s);
+	track_close(s);
+	steering_close(s);
+	endpoints_close(s);
+	/* Closing the connections fails their queries. By then nobody must wait for those. */
+	master_clear(s);
 	sentinel_remove(d->sentinels, s);
 	redis_server_remove(d->redis, s);
 	announcer_stop(s);
 	conflict_stop(s);
 	vip_remove(s);
 	core_remove(&d->core, s);
+	master_clear(s); /* of what those failures have left */
 }
 
 /* ---- all instances ---- */
@@ -191,7 +192,7 @@ active_config_tell_io(void)
 		set_resets(d, i);
 		vip_routes(i, slot->conf->route, slot->conf->n_routes);
 		set_fence(d, i);
-		local_choose_reconnect(i);
+		sample_choose_reconnect(i);
 		movers_look(i);
 		track_look(i);
 	}
@@ -209,13 +210,20 @@ active_config_tell_core(void)
 	events_carry_out();
 }
 
+/* What an instance keeps when its addresses change. max-data-loss judges by the timeline. */
+struct kept {
+	struct timeline timeline;
+	struct slot_epochs epochs;
+	struct move_log moves;
+	struct loss_watch loss;
+};
+
 void
 active_config_put(struct settings *new)
 {
 	struct context *d = context_get();
 	struct settings *old = d->set;
-	/* An instance whose addresses change keeps its samples, by which max-data-loss judges. */
-	struct timeline *kept = calloc((size_t) new->n_instances + 1, sizeof(*kept));
+	struct kept *kept = calloc((size_t) new->n_instances + 1, sizeof(*kept));
 	int rc;
 
 	CORE_EACH(i, &d->core) {
@@ -230,7 +238,9 @@ active_config_put(struct settings *new)
 		if (!active_config_ends(i, new))
 			continue;
 		if (next != NULL && kept != NULL)
-			kept[next - new->instance] = d->slot[i].auto_failover.timeline;
+			kept[next - new->instance] =
+			    (struct kept){ d->slot[i].auto_failover.timeline, d->slot[i].epochs,
+				    master_of(i)->moves, master_of(i)->loss };
 		take_away(d, i);
 	}
 	d->set = new;
@@ -246,8 +256,12 @@ active_config_put(struct settings *new)
 		log_notice("%s: new in the configuration", conf->name);
 		s = core_add(&d->core, conf->id, clock_ms());
 		active_config_add(s, conf);
-		if (kept != NULL)
-			d->slot[s].auto_failover.timeline = kept[i];
+		if (kept == NULL)
+			continue;
+		d->slot[s].auto_failover.timeline = kept[i].timeline;
+		d->slot[s].epochs = kept[i].epochs;
+		master_of(s)->moves = kept[i].moves;
+		master_of(s)->loss = kept[i].loss;
 	}
 	free(kept);
 	rc = fence_make();

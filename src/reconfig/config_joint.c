@@ -133,7 +133,7 @@ config_joint_end(struct context *d, struct settings *set)
 	CORE_EACH(i, &d->core) {
 		struct slot *slot = &d->slot[i];
 
-		failover_forget(i);
+		failover_close(i);
 		for (int s = 0; s < SVIP_SENTINELS_MAX; s++)
 			trouble_say(slot->trouble->fault[s], "");
 		/* Reset the index of the Sentinel that reports a virtual address to "none". */

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/local.h"
 #include "cluster/login_check.h"
 #include "conf/change.h"
 #include "failover/auto_failover.h"
@@ -164,7 +163,6 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
 	sentinel_id_store_tick();
 	client_probe_tick();
 	move_log_tick();
-	local_tick();
 	readiness_watch_tick();
 	login_check_tick();
 	cancellation_tick();
@@ -273,7 +271,6 @@ daemon_init(struct settings *set, const char **why)
 	char path[PATH_MAX + 16];
 	int control, rc;
 
-	local_start();
 	d->set = set; /* lets file_look() identify this node even if its address is missing */
 	if (!config_joint_resume(&set, &before, why))
 		return false;

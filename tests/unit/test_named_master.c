@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "cluster/address.h"
+#include "cluster/master.h"
 #include "cluster/named_master.h"
 #include "cluster/sample.h"
 #include "net/ifcache.h"

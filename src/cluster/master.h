@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * All that the main process keeps about one master, apart from the core's state and the slot, which
+ * the control process sees. Each member belongs to the module that defines its type. An instance
+ * begins with all zero.
+ */
+#ifndef SVIP_CLUSTER_MASTER_H
+#define SVIP_CLUSTER_MASTER_H
+
+#include "failover/expedite.h"
+#include "failover/failover_pace.h"
+#include "failover/remote_master.h"
+#include "failover/request.h"
+#include "history/loss_watch.h"
+#include "history/move_log.h"
+#include "login_check.h"
+#include "priority/max_loss_watch.h"
+#include "priority/relink.h"
+#include "priority/steering.h"
+#include "priority/steering_share.h"
+#include "protect/pause.h"
+#include "protect/repoint.h"
+#include "protect/restart_check.h"
+#include "readiness/readiness_watch.h"
+#include "readiness/replica_lag.h"
+#include "sample.h"
+#include "tracker.h"
+
+struct master {
+	/* cluster */
+	struct sampler sampler;
+	struct progress progress;
+	struct surveyor *survey; /* NULL while there is none */
+	bool config_denied;      /* the master has denied a survey's CONFIG GET */
+	svip_ms run_id_due;      /* the earliest time for the next attempt to read the run id */
+	svip_ms login_due;       /* the next test login at the local Redis */
+	struct shown_certificates certificates;
+
+	/* failover; the pointers are NULL until they are needed */
+	struct suspect_probes *probes;
+	struct failover *failover;
+	struct request_watch *request;
+	struct request_timeout timeout[SVIP_SENTINELS_MAX];
+	struct remote_master remote;
+	struct expedite expedite;
+	enum pace_stage pace;
+
+	/* protect */
+	struct pause pause;
+	struct restart_check restart;
+	struct repoint repoint;
+
+	/* history */
+	struct move_log moves;
+	struct loss_watch loss;
+
+	/* node; NULL without such a script */
+	struct mover_runner *mover;
+	struct track_runner *track;
+
+	/* readiness */
+	struct readiness_watch readiness;
+	struct replica_lag lag;
+	struct peer_lag {
+		svip_ms lag_ms, until;
+	} peer_lag[SVIP_NODES_MAX];
+
+	/* priority */
+	struct steering steering;
+	struct relink relink;
+	struct steering_report report, peer_report[SVIP_NODES_MAX];
+	struct max_loss_watch max_loss;
+};
+
+struct master *master_of(int instance);
+
+/* Forgets everything. Its connections, probes and scripts must have been stopped. */
+void master_clear(int instance);
+
+#endif
