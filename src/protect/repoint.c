@@ -50,10 +50,10 @@ note_upstream(int s)
 	 */
 	if (now->upstream != u->follows)
 		u->origin = now->run_id == u->run_id ? ORIGIN_OPERATOR : ORIGIN_UNKNOWN;
-	if (now->upstream == u->named ||
-	    (now->upstream == u->former && now->upstream != u->follows && !u->sampled))
+	if (now->upstream == u->named || now->upstream == u->former)
 		u->origin = ORIGIN_SENTINEL;
-	u->sampled |= now->asked > u->named_at;
+	if (now->upstream == u->named)
+		u->former = 0;
 	u->run_id = now->run_id;
 	u->follows = now->upstream;
 }
@@ -66,15 +66,17 @@ on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_
 		note_upstream(s);
 }
 
+/* After a boot, only this host's Sentinel may still know which Redis was the master. */
 static void
-note_master(struct repoint *u, uint64_t master, svip_ms now)
+note_masters(struct repoint *u, const struct instance *in, int named)
 {
-	if (master == u->named)
-		return;
-	u->former = u->named;
-	u->named = master;
-	u->named_at = now;
-	u->sampled = false;
+	for (int k = 0; k < context_get()->set->n_sentinels; k++) {
+		if (in->view[k].valid && in->view[k].epoch < in->view[named].epoch)
+			u->former = in->view[k].master;
+	}
+	if (u->named != 0 && u->named != in->view[named].master)
+		u->former = u->named;
+	u->named = in->view[named].master;
 }
 
 /* Returns true if the local replica follows another Redis than the master, and not by hand. */
@@ -266,7 +268,7 @@ repoint_check(int s, bool replaced)
 	int k = trigger_majority(&d->core, in, now);
 
 	if (k != -1)
-		note_master(&master_of(s)->repoint, in->view[k].master, now);
+		note_masters(&master_of(s)->repoint, in, k);
 	if (k == -1 || in->view[k].me ||
 	    !(replaced || (d->slot[s].redis_replica && follows_another(s, now)))) {
 		end_repair(s);

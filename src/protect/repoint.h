@@ -14,9 +14,9 @@ struct repoint {
 	uint64_t run_id, follows;
 	enum { ORIGIN_UNKNOWN, ORIGIN_SENTINEL, ORIGIN_OPERATOR } origin;
 	svip_ms polled;
-	uint64_t named, former; /* the master that a majority reports, and the one before it */
-	svip_ms named_at;
-	bool sampled; /* the local Redis has answered since then */
+	uint64_t named; /* the master that a majority reports */
+	/* One that a Sentinel has named before; 0 once the local Redis follows the present one. */
+	uint64_t former;
 	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
 	struct repair {
 		uint64_t epoch;

@@ -168,3 +168,14 @@ SWEEP_BY(a_replica_that_is_seeded_from_another_is_left_alone, 0, 1, 1)
 	run(25000);
 	never(REPOINT);
 }
+
+STORY(a_replica_whose_host_was_off_during_a_handover_is_repointed)
+{
+	start();
+	power_off(C);
+	run(6000);
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	run(35000);
+	power_on(C, SNAPSHOT);
+	expect(15000, REPOINT);
+}
