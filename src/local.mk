@@ -282,8 +282,12 @@ librules_a_SOURCES = \
 	%D%/cluster/dataset.h \
 	%D%/cluster/facts.c \
 	%D%/cluster/facts.h \
+	%D%/cluster/master_view.c \
+	%D%/cluster/master_view.h \
 	%D%/cluster/timeline.c \
 	%D%/cluster/timeline.h \
+	%D%/cluster/tracker.c \
+	%D%/cluster/tracker.h \
 	%D%/failover/expedite.c \
 	%D%/failover/expedite.h \
 	%D%/failover/handover.c \
@@ -349,8 +353,6 @@ libipc_a_SOURCES = \
 	%D%/ipc/rotate.c \
 	%D%/ipc/rotate.h \
 	%D%/ipc/slot.h \
-	%D%/ipc/tally.c \
-	%D%/ipc/tally.h \
 	%D%/ipc/track_status.c \
 	%D%/ipc/track_status.h
 
@@ -495,6 +497,8 @@ libnode_a_SOURCES = \
 	%D%/cluster/master.h \
 	%D%/cluster/named_master.c \
 	%D%/cluster/named_master.h \
+	%D%/cluster/reconnect.c \
+	%D%/cluster/reconnect.h \
 	%D%/cluster/redis_events.c \
 	%D%/cluster/redis_events.h \
 	%D%/cluster/sample.c \
@@ -507,8 +511,6 @@ libnode_a_SOURCES = \
 	%D%/cluster/survey_read.c \
 	%D%/cluster/timeline_share.c \
 	%D%/cluster/timeline_share.h \
-	%D%/cluster/tracker.c \
-	%D%/cluster/tracker.h \
 	%D%/failover/auto_failover.c \
 	%D%/failover/auto_failover.h \
 	%D%/failover/cancellation.c \

@@ -302,7 +302,7 @@ noinst_HEADERS += \
 	%D%/unit/leave_out.h \
 	%D%/unit/channel_fixture.h \
 	%D%/unit/report_fixture.h \
-	%D%/unit/tls_pem.h
+	%D%/unit/tls_pem.h %D%/unit/view_fixture.h
 
 # How much of the code these tests run: all of core and wire. coverage-report tells of whatever has run, other tests included.
 EXTRA_DIST += %D%/coverage.sh

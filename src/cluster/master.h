@@ -24,12 +24,10 @@
 #include "readiness/readiness_watch.h"
 #include "readiness/replica_lag.h"
 #include "sample.h"
-#include "tracker.h"
 
 struct master {
 	/* cluster */
 	struct sampler sampler;
-	struct progress progress;
 	struct surveyor *survey; /* NULL while there is none */
 	bool config_denied;      /* the master has denied a survey's CONFIG GET */
 	svip_ms run_id_due;      /* the earliest time for the next attempt to read the run id */

@@ -11,7 +11,6 @@
 #include "failover/expedite_failover.h"
 #include "failover/failover.h"
 #include "history/loss_watch.h"
-#include "ipc/tally.h"
 #include "named_master.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -22,9 +21,9 @@
 #include "protect/protect_watch.h"
 #include "protect/restart_check.h"
 #include "readiness/readiness_watch.h"
+#include "reconnect.h"
 #include "redis/redis_server.h"
 #include "sample.h"
-#include "tracker.h"
 
 enum { BREAKS_APART_MS = 10000 };
 
@@ -36,9 +35,8 @@ static void
 count_break(int i, svip_ms now)
 {
 	struct redis_breaks *b = &context_get()->slot[i].redis_breaks;
-	struct tally named;
+	struct master_view named = context_master(i, now);
 
-	tally_most(&context_get()->core, i, now, &named);
 	b->n = now < b->until && named.epoch == b->epoch ? b->n + 1 : 1;
 	b->epoch = named.epoch;
 	b->until = now + BREAKS_APART_MS;
@@ -55,7 +53,7 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	bool was_master = in->role_master;
 
 	if (fault == REPLY_FINE && !master && was_master && context_holds(i) &&
-	    !failover_progress_under_way(i))
+	    !context_may_be_replaced(i))
 		log_warning(
 		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; unless it started with stale data, REPLICAOF NO ONE fixes this at once; Sentinel takes down-after-milliseconds plus half a minute",
 		    s->name);
@@ -132,7 +130,7 @@ on_refusal(int i, bool yes)
 	context_get()->slot[i].redis_refused = yes;
 	sample_connection(i);
 	named_master_connection(i);
-	sample_choose_reconnect(i);
+	reconnect_choose(i);
 	readiness_watch_redis_connected(i);
 	expedite_failover_refused(i, yes);
 	restart_check_connection(i);

@@ -118,19 +118,3 @@ sample_connection(int s)
 	m->sent = m->answered = 0;
 	memset(m->reader, 0, sizeof(m->reader));
 }
-
-void
-sample_choose_reconnect(int s)
-{
-	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	/* A Redis that is gone may come back as the master, unless the Sentinels report another. */
-	bool awaited = in->redis_gone && in->reason != WHY_OTHER_NAMED;
-	/* Reconnect quickly to a former master: it accepts writes as soon as it listens again. */
-	bool protected = d->slot[s].auto_failover.protect.named &&
-	                 clock_ms() - d->slot[s].auto_failover.protect.in_touch <
-	                     2 * (svip_ms)d->slot[s].auto_failover.protect.down_after_ms;
-
-	redis_server_eager(
-	    d->redis, s, protected || (d->set->expedite_ms > 0 && (context_holds(s) || awaited)));
-}

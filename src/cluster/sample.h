@@ -49,12 +49,4 @@ bool sample_had_run_id(int instance, uint64_t run_id);
 
 void sample_connection(int instance); /* a connection was made, lost or refused */
 
-/*
- * Decides whether to reconnect to the local Redis at a high rate. With `expedite-failover` that
- * applies while this node holds the VIP, and after it has released the VIP because Redis was gone,
- * until the Sentinels report another master. It also applies while protect.h watches a recent
- * master.
- */
-void sample_choose_reconnect(int instance);
-
 #endif

@@ -13,6 +13,7 @@
 #include "node/events.h"
 #include "node/notify.h"
 #include "node/permit.h"
+#include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
 #include "protect/protect_watch.h"
@@ -29,15 +30,15 @@ on_view(int sentinel, int i, const struct view *told, const struct svip_host *ma
 	const struct trigger *t = &d->slot[i].auto_failover.trigger;
 	struct view view = *told;
 
+	context_get()->slot[i].ping[sentinel] = sentinel_master_ping(d->sentinels, sentinel, i);
 	if (redis_goes_by_name(i, master))
-		view.me = named_master_is_own(
-		    i, master, sentinel_master_ping(d->sentinels, sentinel, i).run_id);
+		view.me = named_master_is_own(i, master, d->slot[i].ping[sentinel].run_id);
 	trouble_say(d->slot[i].trouble->fault[sentinel], "");
 	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = view,
 	    .to = *master);
 	request_watch_view(i, sentinel);
 	if (view.failing || view.epoch != t->epoch || d->slot[i].auto_failover.protect.until != 0 ||
-	    request_pending(&d->slot[i].request, view.asked))
+	    tracker_is_pending(&d->slot[i].tracker, view.asked))
 		protect_watch_check(i);
 	/*
 	 * Sample a new local master's offset at once: auto-failover needs a sample to replace it.
@@ -91,13 +92,16 @@ on_news(int sentinel, int i, enum sentinel_news news, const struct svip_host *to
 		[NEWS_SWITCH] = STEP_SWITCHED,
 	};
 	bool me = (news == NEWS_SWITCH || news == NEWS_SELECTED) && is_me(i, to);
+	struct master_view named;
 
 	if (steps[news] != STEP_STATE)
 		notify_step(i, steps[news], &context_get()->set->sentinel[sentinel]);
 	events_post(.kind = EV_NEWS, .sentinel = sentinel, .instance = i, .news = news, .yes = me);
+	named = context_master(i, clock_ms());
+	tracker_news(&context_get()->slot[i].tracker, &named, sentinel, news, me);
 	if (news == NEWS_TRIES)
 		readiness_watch_failover_tried(i);
-	failover_news(i, sentinel, news, me);
+	failover_news(i, sentinel, news);
 }
 
 static void

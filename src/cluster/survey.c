@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "ipc/tally.h"
 #include "master.h"
 #include "node/context.h"
 #include "node/host_names.h"
@@ -181,7 +180,7 @@ on_master_down(struct probe *p, enum rconn_why why, const char *text)
 }
 
 static void
-ask_master(struct surveyor *v, const struct tally *named, svip_ms now)
+ask_master(struct surveyor *v, const struct master_view *named, svip_ms now)
 {
 	static const struct probe_owner owner = { SURVEY_VALID_MS, 0, on_master_up,
 		on_master_down };
@@ -472,9 +471,8 @@ static void
 ask_all(struct surveyor *v, svip_ms now)
 {
 	const struct context *d = context_get();
-	struct tally named;
+	struct master_view named = context_master(v->instance, now);
 
-	tally_most(&d->core, v->instance, now, &named);
 	if (named.count > 0)
 		ask_master(v, &named, now);
 	for (int k = 0; k < d->set->n_sentinels; k++)

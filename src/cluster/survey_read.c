@@ -10,7 +10,6 @@
 
 #include "address.h"
 #include "failover/handover.h"
-#include "ipc/tally.h"
 #include "master.h"
 #include "node/context.h"
 #include "node/host_names.h"
@@ -36,7 +35,7 @@ struct reading {
 	int instance;
 	enum survey_user user;
 	svip_ms now, since; /* answers count from `since` on */
-	struct tally named;
+	struct master_view named;
 	struct survey *to;
 };
 
@@ -135,15 +134,12 @@ read_nodes(const struct reading *r)
 	const struct context *d = context_get();
 	const struct core *c = &d->core;
 	int s = r->instance, holder = core_holder(c, s, r->now);
-	int master = r->named.count == 0 ? -1
-	             : r->named.me       ? c->conf.self
-	                                 : tally_node(d->set, r->named.master);
 
 	for (int p = 0; p < c->conf.n_nodes; p++) {
 		struct survey_node *n = &r->to->node[p];
 
 		n->addr = d->set->node[p];
-		n->master = p == (master != -1 ? master : holder);
+		n->master = p == (r->named.node != -1 ? r->named.node : holder);
 		/*
 		 * In a failover, this node is fit even without contact to the holder that is being
 		 * replaced.
@@ -178,7 +174,7 @@ static bool
 on_subject(const struct reading *r, const struct svip_host *host)
 {
 	const struct context *d = context_get();
-	int node = tally_node(d->set, host);
+	int node = master_view_node(d->set, host);
 	struct svip_host master;
 	struct svip_addr addr;
 
@@ -267,13 +263,13 @@ read_sentinel(const struct reading *r, int k)
 	r->to->resolving |= !host_names_resolve(&host) && !survey_is_urgent(r->user);
 	to->host = &d->set->sentinel[k];
 	to->local = on_subject(r, &host);
-	to->node = svip_host_loopback(&host) ? d->set->self : tally_node(d->set, &host);
+	to->node = svip_host_loopback(&host) ? d->set->self : master_view_node(d->set, &host);
 	to->names =
 	    fresh && sentinel_connected(d->sentinels, k) ? &d->core.master[k][r->instance] : NULL;
 	to->sees_down = v->down;
 	to->confirms = to->names != NULL && !v->down && v->epoch == r->named.epoch &&
 	               svip_host_same(to->names, r->named.master);
-	to->failing = fresh && v->failing;
+	to->failing = (r->named.failing >> k & 1) != 0;
 	to->tilt = survey_state(k)->info.tilt;
 	to->answered = has_answered(r, k);
 	to->listed = is_good(&from->asked[ASK_REPLICAS], r->since);
@@ -423,7 +419,7 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 	if (r.of == NULL || r.of->user[user].since == 0)
 		return NULL;
 	r.since = valid_since(r.of, user, r.now);
-	tally_most(&d->core, s, r.now, &r.named);
+	r.named = context_master(s, r.now);
 	memset(&f, 0, offsetof(struct survey, sentinel));
 	f.name = d->slot[s].name;
 	f.subject = user == SURVEY_WAIT ? "this host" : "the master's host";

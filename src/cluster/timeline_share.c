@@ -174,7 +174,9 @@ auto_failover_heard(int node, const struct heartbeat *hb)
 		if (r.kind == TRIGGER_NONE || r.kind >= TRIGGER_KINDS)
 			continue;
 		s = core_find(c, key ^ KEY_REQUEST, 0);
-		if (s != -1 && trigger_heard(&auto_failover_of(s)->trigger, &r, value >> 8 & 0xff))
-			notify_auto_failover(s, &r);
+		if (s == -1 || !trigger_heard(&auto_failover_of(s)->trigger, &r, value >> 8 & 0xff))
+			continue;
+		tracker_reported(&context_get()->slot[s].tracker, r.epoch, r.at);
+		notify_auto_failover(s, &r);
 	}
 }

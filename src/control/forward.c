@@ -11,11 +11,9 @@
 
 #include "channel_client.h"
 #include "ipc/orphan.h"
-#include "ipc/tally.h"
 #include "ipc_client.h"
 #include "job.h"
 #include "os/clock.h"
-#include "priority/max_loss.h"
 #include "util/text.h"
 
 enum {
@@ -67,14 +65,14 @@ static bool
 is_lost(const struct report *r, int s, int node)
 {
 	return (!core_peer_two_way(r->core, node, r->now) || r->core->peer[node].leaving) &&
-	       max_loss_master(r->core, &r->core->inst[s], r->snapshot->ping[s], r->now).down;
+	       report_master(r, s).down;
 }
 
 int
 forward_target(const struct report *r, const char *name, bool force)
 {
 	int s = -1, node = -1;
-	struct tally named;
+	struct master_view named;
 
 	CORE_EACH(i, r->core)
 		if (strcmp(r->slot[i].conf->name, name) == 0)
@@ -82,16 +80,16 @@ forward_target(const struct report *r, const char *name, bool force)
 	if (s == -1 || core_holds(r->core, &r->core->inst[s]) ||
 	    orphan_is_master(r->core, r->set, &r->slot[s], s, r->now))
 		return -1;
-	tally_most(r->core, s, r->now, &named);
-	if (named.count >= core_majority(r->core))
-		node = named.me ? r->set->self : tally_node(r->set, named.master);
+	named = report_master(r, s);
+	if (named.majority)
+		node = named.node;
 	if (node == -1)
 		node = core_holder(r->core, s, r->now);
 	/*
 	 * If Sentinel knows the master by a host name or an announced address, no node matches, so
 	 * guess the node. If the guess is wrong, that node refuses the handover.
 	 */
-	if (node == -1 && named.count >= core_majority(r->core))
+	if (node == -1 && named.majority)
 		node = only_peer_in_fault(r, s);
 	if (node == -1 || node == r->set->self || (force && is_lost(r, s, node)))
 		return -1;

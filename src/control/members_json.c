@@ -10,7 +10,6 @@
 #include "diagnosis/causes.h"
 #include "diagnosis/readiness_report.h"
 #include "ipc/node_report.h"
-#include "ipc/tally.h"
 #include "ipc_client.h"
 #include "status_json.h"
 
@@ -24,7 +23,7 @@ struct member {
 struct members {
 	const struct report *report;
 	int index; /* of the instance */
-	struct tally named;
+	struct master_view named;
 	int n;
 	struct member member[SVIP_NODES_MAX + 1 + REPLICATION_MAX + SVIP_SENTINELS_MAX];
 };
@@ -60,7 +59,7 @@ add_sentinel(struct members *all, int k)
 	int at = all->report->slot[all->index].readiness.sentinel_node[k] - 1;
 
 	if (at == -1 || at >= set->n_nodes)
-		at = svip_host_loopback(host) ? set->self : tally_node(set, host);
+		at = svip_host_loopback(host) ? set->self : master_view_node(set, host);
 	for (int i = 0; at == -1 && i < all->n; i++) {
 		if (strcmp(all->member[i].host, host->name) == 0)
 			at = i;
@@ -223,7 +222,7 @@ instance_json(const struct report *r, int index, int unused)
 	all.report = r;
 	all.index = index;
 	all.n = 0;
-	tally_most(r->core, index, r->now, &all.named);
+	all.named = report_master(r, index);
 	collect(&all, roster);
 	for (int i = 0; i < all.n; i++)
 		json_array_append_new(rows, member_json(&all, &all.member[i]));

@@ -12,7 +12,6 @@
 #include "diagnosis/certificates.h"
 #include "diagnosis/readiness_report.h"
 #include "diagnosis/write_pause.h"
-#include "ipc/tally.h"
 #include "move_store.h"
 #include "util/text.h"
 
@@ -153,9 +152,8 @@ put_hold(json_t *j, const struct report *r, int index)
 	bool has_lease = in->kernel == KERNEL_ADDING || in->kernel == KERNEL_HELD;
 	bool waits = in->state == CORE_WAITING && in->reason == WHY_LEASE_RUNS;
 	int holder = core_holder(r->core, index, r->now);
-	struct tally named;
+	struct master_view named = report_master(r, index);
 
-	tally_most(r->core, index, r->now, &named);
 	put(j, "master", named.count > 0 ? host(named.master) : json_null());
 	put_text(j, "holder", holder == -1 ? NULL : text_addr(&r->set->node[holder]));
 	put_int(j, "epoch", in->kernel == KERNEL_CLEAR ? named.epoch : in->hold_epoch);
@@ -362,7 +360,7 @@ report_sentinels(const struct report *r)
 	for (int s = 0; s < r->set->n_sentinels && s < r->core->conf.n_sentinels; s++) {
 		const struct sentinel_status *st = &r->sentinel[s];
 		bool heard = st->last_reply_ms >= 0;
-		int node = tally_node(r->set, &r->set->sentinel[s]);
+		int node = master_view_node(r->set, &r->set->sentinel[s]);
 
 		j = json_object();
 		put(j, "address", host(&r->set->sentinel[s]));

@@ -5,7 +5,6 @@
  */
 #include "cause_in.h"
 #include "ipc/node_report.h"
-#include "ipc/tally.h"
 
 /* What has happened to the master, as far as this node can see. */
 enum fate {
@@ -97,11 +96,10 @@ advice_lost_master(struct cause *c, bool blocked)
 	int node = cause_master_node(c->report, c->index);
 	enum fate fate = fate_of(c);
 	char host[SVIP_HOST_MAX];
-	struct forecast seen;
-	struct tally named;
+	struct master_view seen;
+	struct master_view named = report_master(c->report, c->index);
 
-	tally_most(c->core, c->index, c->report->now, &named);
-	forecast_of(c->report, c->index, &seen);
+	seen = report_master(c->report, c->index);
 	text_fit(
 	    host, sizeof(host), node != -1 ? text_addr(&c->set->node[node]) : named.master->name);
 	c->decisive = true;
@@ -113,7 +111,7 @@ advice_lost_master(struct cause *c, bool blocked)
 	if (fate == FATE_HANGS)
 		advise_waking(c, host, blocked);
 	else if (c->urgent || (blocked && known->best.copy == COPY_UNKNOWN) ||
-	         (known->master_aof && fate == FATE_STOPPED && !seen.failing))
+	         (known->master_aof && fate == FATE_STOPPED && !tracker_in_sentinel(&seen)))
 		advise_return(c, host, fate, blocked);
 	else
 		advise_failover(c, host, fate, blocked);
@@ -139,13 +137,13 @@ cause_master_dead(struct cause *c)
 	int node = cause_master_node(c->report, c->index);
 	const char *host, *forecast;
 	enum node_redis redis;
-	struct forecast o;
+	struct master_view o;
 	bool blocked;
 
 	if (node == -1 || c->core->conf.observe)
 		return false;
 	redis = node_report_of(c->core, c->slot, c->index, node, c->report->now).redis;
-	forecast_of(c->report, c->index, &o);
+	o = report_master(c->report, c->index);
 	if (texts[redis] == NULL || (redis != NODE_REDIS_LOADING && (!o.lost || o.errors)))
 		return false;
 	host = text_addr(&c->set->node[node]);

@@ -66,12 +66,12 @@ static bool
 holder_stopped(const struct cause *c, int holder)
 {
 	enum node_redis says;
-	struct forecast o;
+	struct master_view o;
 
 	if (holder == -1)
 		return false;
 	says = node_report_of(c->core, c->slot, c->index, holder, c->report->now).redis;
-	forecast_of(c->report, c->index, &o);
+	o = report_master(c->report, c->index);
 	return says == NODE_REDIS_STOPPED || (says == NODE_REDIS_UNKNOWN && o.lost && !o.errors);
 }
 

@@ -30,7 +30,7 @@ bool
 cause_auto_failover_failed(struct cause *c)
 {
 	const struct trigger *t = &c->slot->auto_failover.trigger;
-	struct forecast o;
+	struct master_view o;
 	const char *when;
 	bool blocked;
 
@@ -40,7 +40,7 @@ cause_auto_failover_failed(struct cause *c)
 	cause_next(c, "fix that, or the fault itself; svipd keeps trying");
 	cause_say(c, "%s: auto-failover (%s) cannot replace the master: %s", c->conf->name,
 	    trigger_word(t->kind), c->slot->trouble->auto_error);
-	forecast_of(c->report, c->index, &o);
+	o = report_master(c->report, c->index);
 	if (!c->slot->auto_failover.lacking || !o.lost)
 		return true;
 	when = forecast_text(c, TRIGGER_NONE, &blocked);
@@ -78,7 +78,7 @@ set_timeout_command(const struct cause *c, int k, int ms)
 bool
 cause_failover_pending(struct cause *c)
 {
-	const struct request *f = &c->slot->request;
+	const struct request *f = &c->slot->tracker.request;
 	int k = request_leader(f, c->core);
 	svip_ms now = c->report->now;
 
@@ -98,7 +98,7 @@ cause_failover_pending(struct cause *c)
 		cause_next(c,
 		    "cancel it: %s; sleep 1; %s; then give sentinel-user the permission +sentinel|set",
 		    set_timeout_command(c, k, 1),
-		    set_timeout_command(c, k, c->report->snapshot->ping[c->index][k].timeout_ms));
+		    set_timeout_command(c, k, c->report->slot[c->index].ping[k].timeout_ms));
 	else
 		cause_next(c,
 		    "see that Sentinel's log, and check that its Redis user may run SLAVEOF; in TILT it obeys only after 30 s");

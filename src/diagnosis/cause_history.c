@@ -5,7 +5,6 @@
  */
 #include "cause_in.h"
 #include "ipc/node_report.h"
-#include "ipc/tally.h"
 
 static struct report_past
 past_of(const struct report *r, int index)
@@ -25,7 +24,7 @@ int
 cause_forgotten_master(const struct report *r, int index)
 {
 	struct report_past past;
-	struct tally named;
+	struct master_view named;
 	int real, wrong;
 
 	if (r->core->conf.observe || core_holder(r->core, index, r->now) != -1)
@@ -37,9 +36,9 @@ cause_forgotten_master(const struct report *r, int index)
 	        !r->slot[index].readiness.no_replica))
 		return -1;
 	/* A failover away from the last holder would have raised the epoch. */
-	tally_most(r->core, index, r->now, &named);
+	named = report_master(r, index);
 	past = past_of(r, index);
-	return named.count >= core_majority(r->core) && named.epoch <= past.epoch &&
+	return named.majority && named.epoch <= past.epoch &&
 	               svip_addr_same(&past.holder, &r->set->node[real])
 	           ? real
 	           : -1;
@@ -50,11 +49,11 @@ cause_sentinels_reset(struct cause *c)
 {
 	int real = cause_forgotten_master(c->report, c->index);
 	const char *cli, *name;
-	struct tally named;
+	struct master_view named;
 
 	if (real == -1)
 		return false;
-	tally_most(c->core, c->index, c->report->now, &named);
+	named = report_master(c->report, c->index);
 	c->decisive = c->urgent = true;
 	cli = cause_cli(c, 0);
 	name = text_shell(c->conf->name);

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cause_in.h"
-#include "ipc/tally.h"
 
 /* ---- a host that is gone ---- */
 
@@ -35,7 +34,7 @@ cause_host_is_down(const struct report *r, int node)
 	if (node == r->core->conf.self || core_peer_state(r->core, node, r->now) != PEER_SILENT)
 		return false;
 	for (int s = 0; s < r->core->conf.n_sentinels; s++) {
-		if (tally_node(r->set, &r->set->sentinel[s]) != node)
+		if (master_view_node(r->set, &r->set->sentinel[s]) != node)
 			continue;
 		if (!no_sign_of_life(&r->sentinel[s]))
 			return false;
@@ -48,11 +47,11 @@ cause_host_is_down(const struct report *r, int node)
 	 * answering the Sentinels, too.
 	 */
 	CORE_EACH(i, r->core) {
-		struct forecast o;
+		struct master_view o;
 
 		if (!r->core->inst[i].peer[node].holding || cause_master_node(r, i) != node)
 			continue;
-		forecast_of(r, i, &o);
+		o = report_master(r, i);
 		return o.lost && !o.errors && !peer->leaving;
 	}
 	return false;
@@ -68,7 +67,7 @@ cause_host_down(struct cause *c)
 		return false;
 	/* Shorten the time of silence if a Sentinel on that host has answered more recently. */
 	for (int s = 0; s < c->core->conf.n_sentinels; s++) {
-		if (tally_node(c->set, &c->set->sentinel[s]) == c->index &&
+		if (master_view_node(c->set, &c->set->sentinel[s]) == c->index &&
 		    c->report->sentinel[s].last_reply_ms >= 0)
 			silent = min_ms(silent, c->report->sentinel[s].last_reply_ms);
 	}
@@ -93,9 +92,8 @@ cause_host_down(struct cause *c)
 bool
 cause_auth_pass(struct cause *c)
 {
-	struct forecast o;
+	struct master_view o = report_master(c->report, c->index);
 
-	forecast_of(c->report, c->index, &o);
 	if (!o.rejected || (set_redis_auth(c->set, c->conf)->password[0] == '\0' &&
 	                       cause_error(c) != ERROR_PASSWORD))
 		return false;

@@ -74,21 +74,6 @@ bool causes_look(const struct report *, cause_look *, int index, struct cause *)
 /* ---- forecast.c ---- */
 
 /*
- * How the master that most Sentinels report answers their pings. `lost`, `errors` and `rejected`
- * are true if they apply to more than half of the Sentinels that report it.
- */
-struct forecast {
-	int sentinel;     /* index of a Sentinel that answers svipd, if possible an idle one */
-	int quorum;       /* the largest quorum setting of those Sentinels */
-	bool lost;        /* no good reply to PING */
-	bool errors;      /* PING is answered, but with errors */
-	bool rejected;    /* PING is answered with errors, and INFO fails, too */
-	bool failing;     /* some Sentinel is failing over */
-	svip_ms answered; /* when any Sentinel last had a good reply */
-	svip_ms left_ms;  /* until all Sentinels see the master down; may be negative */
-};
-void forecast_of(const struct report *, int index, struct forecast *);
-/*
  * Returns a forecast for a master that does not answer, such as "Sentinel fails over in about 20
  * s". `fault` is the trigger for which svipd itself may request a failover. Sets *blocked if no
  * failover will come; forecast_next() then returns the operator's next step.

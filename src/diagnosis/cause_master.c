@@ -2,7 +2,6 @@
 /* Diagnoses the master that Sentinel reports, and the replicas that it could promote next. */
 #include "cause_in.h"
 
-#include "ipc/tally.h"
 #include <string.h>
 
 /*
@@ -18,9 +17,8 @@ enum { SURE = 2 };
 static const struct svip_host *
 named_in_vain(const struct cause *c)
 {
-	struct tally named;
+	struct master_view named = report_master(c->report, c->index);
 
-	tally_most(c->core, c->index, c->report->now, &named);
 	return !named.me && core_holder(c->core, c->index, c->report->now) == -1 ? named.master
 	                                                                         : NULL;
 }
@@ -34,7 +32,7 @@ node_of(const struct cause *c, const struct svip_host *h)
 
 	return names->master != 0 && names->master == svip_host_id(h)
 	           ? svip_addr_find(&names->node, c->set->node, c->set->n_nodes)
-	           : tally_node(c->set, h);
+	           : master_view_node(c->set, h);
 }
 
 static bool
@@ -270,10 +268,9 @@ bool
 cause_redis_apart(struct cause *c)
 {
 	const struct listing *check = &c->slot->listing;
-	struct tally named;
 	int node;
+	struct master_view named = report_master(c->report, c->index);
 
-	tally_most(c->core, c->index, c->report->now, &named);
 	node = named.count > 0 ? node_of(c, named.master) : -1;
 	/*
 	 * Among other cases, report nothing if the Sentinels' master matches no other node: it may
@@ -300,11 +297,11 @@ cause_replica_stranded(struct cause *c)
 	                  : report_auto_failover_paused(c->report)    ? "auto-failover is paused"
 	                  : c->slot->trouble->demote_error[0] != '\0' ? "Redis denies it REPLICAOF"
 	                                                              : NULL;
-	struct tally named;
+	struct master_view named;
 
 	if (c->slot->stranded_since == 0 || why == NULL)
 		return false;
-	tally_most(c->core, c->index, c->report->now, &named);
+	named = report_master(c->report, c->index);
 	if (named.up < core_majority(c->core) || cause_master_is_lost(c->report, c->index))
 		return false;
 	c->decisive =
@@ -352,13 +349,13 @@ bool
 cause_replica_virtual(struct cause *c)
 {
 	const struct listing *check = &c->slot->listing;
-	struct tally named;
+	struct master_view named;
 
 	/*
 	 * Advise SENTINEL RESET only while the master is up: otherwise Sentinel would forget the
 	 * replicas for good.
 	 */
-	tally_most(c->core, c->index, c->report->now, &named);
+	named = report_master(c->report, c->index);
 	if (c->slot->trouble->virtual.port == 0 || check->virtual_at >= c->set->n_sentinels ||
 	    named.up < core_majority(c->core))
 		return false;

@@ -5,7 +5,6 @@
  */
 #include "cause_in.h"
 #include "ipc/node_report.h"
-#include "ipc/tally.h"
 
 /*
  * A node must have failed to enforce max-data-loss for this long before that is reported. One that
@@ -117,9 +116,8 @@ bool
 cause_max_loss_outage(struct cause *c)
 {
 	int best = find_forbidden(c);
-	struct tally named;
+	struct master_view named = report_master(c->report, c->index);
 
-	tally_most(c->core, c->index, c->report->now, &named);
 	if (best == -1 || named.count == 0)
 		return false;
 	return cause_say(c,

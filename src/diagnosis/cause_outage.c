@@ -8,7 +8,6 @@
 #include "cause_in.h"
 #include "ipc/node_report.h"
 #include "ipc/orphan.h"
-#include "ipc/tally.h"
 
 enum {
 	/*
@@ -50,7 +49,7 @@ too_few_sentinels(struct outage *o)
 			continue;
 		o->sentinels |= 1u << s;
 		missing++;
-		node = tally_node(c->set, &c->set->sentinel[s]);
+		node = master_view_node(c->set, &c->set->sentinel[s]);
 		if (node != -1 && cause_host_is_down(r, node))
 			o->nodes |= 1u << node;
 		else if (first == -1) /* prefer one on a live host: easiest to repair */
@@ -99,7 +98,7 @@ outage_split_next(const struct report *r, int index)
 }
 
 static bool
-sentinels_disagree(struct outage *o, const struct tally *named)
+sentinels_disagree(struct outage *o, const struct master_view *named)
 {
 	struct cause *c = &o->cause;
 
@@ -131,14 +130,13 @@ master_unheard(struct outage *o, int node)
 	struct cause *c = &o->cause;
 	const struct peer *peer = &c->core->peer[node];
 	bool down = cause_host_is_down(c->report, node), blocked;
-	struct forecast seen;
+	struct master_view seen = report_master(c->report, c->index);
 
-	forecast_of(c->report, c->index, &seen);
 	if (!adopt(o, CAUSE_OF_PEER, node))
 		return false;
 	o->nodes = 1u << node;
 	o->shared = true;
-	if (down && !seen.lost && seen.answered > peer->heard + SENTINEL_PING_LATE_MS) {
+	if (down && !seen.lost && seen.alive > peer->heard + SENTINEL_PING_LATE_MS) {
 		o->unsure = true;
 		cause_next(c, "check the network between this host and %s",
 		    text_addr(&c->set->node[node]));
@@ -205,13 +203,12 @@ master_unable(struct outage *o, int node)
 
 /* Explains an outage in which the Sentinels see the master down. Returns false if they do not. */
 static bool
-master_seen_down(struct outage *o, const struct tally *named)
+master_seen_down(struct outage *o, const struct master_view *named)
 {
 	struct cause *c = &o->cause;
-	struct forecast seen;
 	bool blocked;
+	struct master_view seen = report_master(c->report, c->index);
 
-	forecast_of(c->report, c->index, &seen);
 	if (named->up >= core_majority(c->core) || !seen.lost)
 		return false;
 	c->word = core_reason_word(WHY_MASTER_DOWN);
@@ -233,9 +230,8 @@ find_root(struct outage *o, bool held)
 	struct cause *c = &o->cause, root;
 	const struct report *r = c->report;
 	int node = cause_master_node(r, c->index), self = c->core->conf.self;
-	struct tally named;
+	struct master_view named = report_master(r, c->index);
 
-	tally_most(c->core, c->index, r->now, &named);
 	/*
 	 * A fault of this host's Redis or interface is the root cause only if the master is on this
 	 * host, or if the link is down and the master's node is unknown.
@@ -249,7 +245,7 @@ find_root(struct outage *o, bool held)
 		return false;
 	if (core_sentinels_fresh(c->core, c->index, r->now) < core_majority(c->core))
 		return too_few_sentinels(o);
-	if (named.count < core_majority(c->core))
+	if (!named.majority)
 		return sentinels_disagree(o, &named);
 	if (node != -1 && node != self && !held) {
 		if (c->core->peer[node].leaving ||

@@ -4,7 +4,6 @@
 
 #include "cause_in.h"
 #include "ipc/node_report.h"
-#include "ipc/tally.h"
 
 bool
 cause_write(char *out, size_t size, const char *text)
@@ -27,7 +26,7 @@ cause_severity_word(enum cause_severity severity)
 int
 cause_master_node(const struct report *r, int index)
 {
-	return tally_master_node(r->core, r->set, index, r->now);
+	return report_master(r, index).node;
 }
 
 int

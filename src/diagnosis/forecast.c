@@ -1,62 +1,21 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Sums up how the master answers the Sentinels' pings, and predicts when a failover follows if it
- * does not. Must not promise a failover that is known to be impossible, or is overdue.
+ * Says when a failover follows if the master does not answer. Must not promise a failover that is known to be impossible, or is overdue.
  */
 #include "cause_in.h"
-#include "ipc/tally.h"
 
 enum {
-	/* Sentinel sends INFO every 10 s, so a last reply older than this means that INFO fails. */
-	INFO_LATE_MS = 11000,
 	/* Estimated time from s_down until the new master's node holds the VIP. */
 	ELECTION_MS = 2000,
 	REQUEST_LATE_MS = 4000,
 	OVERDUE_MS = 10000,
 };
 
-void
-forecast_of(const struct report *r, int index, struct forecast *o)
-{
-	const struct instance *in = &r->core->inst[index];
-	int lost = 0, errors = 0, no_info = 0;
-	bool idle = false;
-	struct tally named;
-
-	tally_most(r->core, index, r->now, &named);
-	*o = (struct forecast){ .left_ms = SVIP_LONG_AGO, .answered = SVIP_LONG_AGO };
-	for (int s = 0; s < r->core->conf.n_sentinels && named.count > 0; s++) {
-		const struct sentinel_ping *p = &r->snapshot->ping[index][s];
-		const struct view *v = &in->view[s];
-		bool late = v->down || p->pong_ms > SENTINEL_PING_LATE_MS;
-
-		if (!core_fresh(r->core, in, v, r->now))
-			continue;
-		if (!idle || !v->failing)
-			o->sentinel = s;
-		idle |= !v->failing;
-		o->failing |= v->failing || v->epoch > named.epoch;
-		if (v->master != svip_host_id(named.master))
-			continue;
-		lost += late;
-		errors += late && p->reply_ms <= SENTINEL_PING_LATE_MS && p->reply_ms < p->pong_ms;
-		no_info += p->info_ms == 0 || p->info_ms > INFO_LATE_MS;
-		o->left_ms = max_ms(o->left_ms, v->heard - p->pong_ms + p->down_after_ms - r->now);
-		o->answered = max_ms(o->answered, v->heard - p->pong_ms);
-		if (p->quorum > o->quorum)
-			o->quorum = p->quorum;
-	}
-	o->lost = 2 * lost > named.count;
-	o->errors = 2 * errors > named.count;
-	o->rejected = o->errors && 2 * no_info > named.count;
-}
-
 bool
 cause_master_is_lost(const struct report *r, int index)
 {
-	struct forecast o;
+	struct master_view o = report_master(r, index);
 
-	forecast_of(r, index, &o);
 	return o.lost && !o.errors;
 }
 
@@ -95,10 +54,10 @@ forecast_automatic(const struct cause *c)
  * if svipd requests none, or if it is long overdue.
  */
 static svip_ms
-requested_in(const struct cause *c, enum trigger_kind fault, const struct forecast *o)
+requested_in(const struct cause *c, enum trigger_kind fault, const struct master_view *o)
 {
 	const struct settings *set = c->set;
-	svip_ms left = o->answered + ELECTION_MS - c->report->now;
+	svip_ms left = o->alive + ELECTION_MS - c->report->now;
 
 	if (fault == TRIGGER_HOST_DOWN && may_request(c))
 		left += set->auto_failover_after_ms + set->lease_ms;
@@ -112,10 +71,10 @@ requested_in(const struct cause *c, enum trigger_kind fault, const struct foreca
 
 /* Returns true if Sentinel has been trying in vain to promote a replica that runs. */
 static bool
-promotion_fails(const struct cause *c, const struct forecast *o)
+promotion_fails(const struct cause *c, const struct master_view *o)
 {
 	const struct trigger *t = &c->slot->auto_failover.trigger;
-	const struct request *f = &c->slot->request;
+	const struct request *f = &c->slot->tracker.request;
 
 	if (c->slot->readiness.no_replica)
 		return false;
@@ -123,10 +82,10 @@ promotion_fails(const struct cause *c, const struct forecast *o)
 	 * svipd may request the failover again and again, so count from the master's last answer.
 	 */
 	if (f->state != REQUEST_NONE && f->state != REQUEST_PROMOTED && !f->superseded &&
-	    f->at > o->answered && c->report->now - o->answered > OVERDUE_MS &&
+	    f->at > o->alive && c->report->now - o->alive > OVERDUE_MS &&
 	    (t->ineffective > 1 || (f->begun && c->report->now - f->at > REQUEST_LATE_MS)))
 		return true;
-	return o->failing && o->left_ms < -OVERDUE_MS && f->state != REQUEST_OPEN;
+	return tracker_in_sentinel(o) && o->left_ms < -OVERDUE_MS && f->state != REQUEST_OPEN;
 }
 
 const char *
@@ -134,10 +93,9 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 {
 	const struct report *r = c->report;
 	int fresh = core_sentinels_fresh(c->core, c->index, r->now);
-	struct forecast o;
 	svip_ms left;
+	struct master_view o = report_master(r, c->index);
 
-	forecast_of(r, c->index, &o);
 	*blocked = true;
 	if (fresh < core_majority(c->core))
 		return text_of("no failover is possible with %d of %d Sentinels", fresh,
@@ -147,7 +105,7 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		    o.quorum, fresh);
 	if (cause_max_loss_forbids(c))
 		return "max-data-loss forbids a failover";
-	if (c->slot->readiness.no_replica && !o.failing)
+	if (c->slot->readiness.no_replica && !tracker_in_sentinel(&o))
 		return "no failover is possible: Sentinel has no replica to promote";
 	if (promotion_fails(c, &o))
 		return "the failover is overdue: the replica does not carry out Sentinel's SLAVEOF";
@@ -155,7 +113,7 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		return text_of("Sentinel's failover is %s overdue", text_age(-o.left_ms));
 	*blocked = false;
 	left = min_ms(o.left_ms + ELECTION_MS, requested_in(c, fault, &o));
-	if (o.failing)
+	if (tracker_in_sentinel(&o))
 		return "Sentinel is failing over";
 	if (left < ELECTION_MS)
 		return "a failover is due, but has not begun";
@@ -165,18 +123,25 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 }
 
 static const char *
-failover_command(const struct cause *c, const struct forecast *o)
+failover_command(const struct cause *c, const struct master_view *o)
 {
-	return text_of(
-	    "%s SENTINEL FAILOVER %s", cause_cli(c, o->sentinel), text_shell(c->conf->name));
+	int idle = o->sentinel;
+
+	for (int k = 0; k < c->core->conf.n_sentinels; k++) {
+		if (core_fresh(c->core, c->in, &c->in->view[k], o->now) &&
+		    (o->failing >> k & 1) == 0)
+			idle = k;
+	}
+	return text_of("%s SENTINEL FAILOVER %s", cause_cli(c, idle), text_shell(c->conf->name));
 }
 
 /* Prefers a handover, which chooses the replica by its data, but would wait for a hung failover. */
 static const char *
-force_command(const struct cause *c, const struct forecast *o)
+force_command(const struct cause *c, const struct master_view *o)
 {
-	return o->failing ? failover_command(c, o)
-	                  : text_of("svipctl handover %s --force", text_shell(c->conf->name));
+	return tracker_in_sentinel(o)
+	           ? failover_command(c, o)
+	           : text_of("svipctl handover %s --force", text_shell(c->conf->name));
 }
 
 const char *
@@ -184,9 +149,8 @@ forecast_next(const struct cause *c)
 {
 	const struct readiness_status *known = &c->slot->readiness;
 	int fresh = core_sentinels_fresh(c->core, c->index, c->report->now);
-	struct forecast o;
+	struct master_view o = report_master(c->report, c->index);
 
-	forecast_of(c->report, c->index, &o);
 	if (fresh < core_majority(c->core))
 		return "start the missing Sentinels (svipctl sentinels)";
 	if (fresh < o.quorum)

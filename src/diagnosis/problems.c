@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cause_in.h"
-#include "ipc/tally.h"
 
 static struct {
 	struct causes list;
@@ -40,7 +39,7 @@ is_symptom(const struct cause *c)
 			return true;
 		return (p.nodes >> c->index & 1) != 0 && !is(c, "config-differs");
 	case CAUSE_OF_SENTINEL:
-		node = tally_node(c->set, &c->set->sentinel[c->index]);
+		node = master_view_node(c->set, &c->set->sentinel[c->index]);
 		return (p.sentinels >> c->index & 1) != 0 ||
 		       (node != -1 && (p.hosts_down >> node & 1) != 0);
 	case CAUSE_OF_INSTANCE:

@@ -7,8 +7,6 @@
 
 #include <jansson.h>
 
-#include "ipc/tally.h"
-
 enum {
 	/*
 	 * Estimated time that Sentinel's failover takes beyond down-after-milliseconds: the last
@@ -41,9 +39,8 @@ bool
 readiness_report_current(const struct report *r, int index)
 {
 	const struct readiness_status *status = &r->slot[index].readiness;
-	struct tally named;
+	struct master_view named = report_master(r, index);
 
-	tally_most(r->core, index, r->now, &named);
 	return status->checked != 0 && named.count > 0 && named.epoch == status->epoch;
 }
 
@@ -103,12 +100,7 @@ add_finding(struct summary *s, const struct slot *slot, enum readiness_aspect as
 static void
 add_present(struct summary *s, const struct report *r, int index)
 {
-	const struct instance *in = &r->core->inst[index];
-	bool moving = r->slot[index].handover_runs;
-
-	for (int k = 0; k < r->core->conf.n_sentinels; k++)
-		moving |= core_fresh(r->core, in, &in->view[k], r->now) && in->view[k].failing;
-	if (moving) {
+	if (r->slot[index].handover_runs || report_master(r, index).failing != 0) {
 		s->open |= BLOCKS_BOTH;
 		worsen(s, CHECKING, NULL, "a failover is in progress", NULL);
 	} else if (!r->core->conf.observe && core_holder(r->core, index, r->now) == -1) {
@@ -121,10 +113,10 @@ static void
 summarize(const struct report *r, int index, struct summary *s)
 {
 	const char *why = NULL;
-	struct tally named;
+	struct master_view named;
 
 	*s = (struct summary){ .verdict = READY };
-	tally_most(r->core, index, r->now, &named);
+	named = report_master(r, index);
 	if (r->core->conf.n_nodes == 1)
 		why = "`nodes` lists no other host";
 	else if (named.up < core_majority(r->core))

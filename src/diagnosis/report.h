@@ -33,4 +33,11 @@ struct report {
 
 bool report_auto_failover_paused(const struct report *);
 
+static inline struct master_view
+report_master(const struct report *r, int index)
+{
+	return master_view_read(
+	    r->core, r->set, index, &r->slot[index].names, r->slot[index].ping, r->now);
+}
+
 #endif

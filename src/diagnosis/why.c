@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "cause_in.h"
-#include "ipc/tally.h"
 #include "util/text.h"
 
 /* A sentence names at most this many nodes or Sentinels, and only counts the rest. */
@@ -206,7 +205,7 @@ static struct absence
 absence(const struct report *r, const struct svip_host *master)
 {
 	static const char ask[] = "svipctl --cluster why";
-	int p = tally_node(r->set, master);
+	int p = master_view_node(r->set, master);
 	const struct peer *peer = p != -1 ? &r->core->peer[p] : NULL;
 
 	if (peer == NULL || !peer->heard_config)
@@ -231,9 +230,8 @@ static void
 put_other_named(struct sentence *s)
 {
 	int holder = core_holder(s->core, s->index, s->now);
-	struct tally named;
+	struct master_view named = report_master(s->report, s->index);
 
-	tally_most(s->core, s->index, s->now, &named);
 	if (named.count == 0) {
 		put(s, "another node is the master");
 		put_dissent(s, SILENT);
@@ -611,11 +609,11 @@ why_by_consent(const struct report *r, int index)
 {
 	const struct instance *in = &r->core->inst[index];
 	int holder = core_holder(r->core, index, r->now);
-	struct tally named;
+	struct master_view named;
 
 	if (holder == -1 || holder == r->core->conf.self)
 		return in->reason == WHY_CONSENT;
-	tally_most(r->core, index, r->now, &named);
+	named = report_master(r, index);
 	return in->peer[holder].want_keep && in->peer[holder].want_id != 0 &&
 	       named.up < core_majority(r->core);
 }
@@ -626,10 +624,10 @@ put_auto_failover(struct sentence *s)
 {
 	const struct trigger *t = &s->slot->auto_failover.trigger;
 	const struct trigger_request *last = &t->last;
-	bool current = last->kind != TRIGGER_NONE && last->node < s->core->conf.n_nodes &&
-	               (last->epoch == s->slot->epochs.current
-	                       ? s->now - last->at < TRIGGER_REPORT_MS
-	                       : slot_epochs_requested(&s->slot->epochs, last));
+	bool current =
+	    last->kind != TRIGGER_NONE && last->node < s->core->conf.n_nodes &&
+	    (last->epoch == s->slot->epochs.current ? s->now - last->at < TRIGGER_REPORT_MS
+	                                            : slot_master_was_requested(s->slot));
 
 	if (t->kind != TRIGGER_NONE && t->veto != NULL)
 		put(s, "; auto-failover (%s) waits: %s", trigger_word(t->kind), t->veto);
@@ -709,19 +707,17 @@ ckquorum(const struct report *r, int index)
 static bool
 seen_down(const struct report *r, int index)
 {
-	struct tally named;
+	struct master_view named = report_master(r, index);
 
-	tally_most(r->core, index, r->now, &named);
-	return named.count >= core_majority(r->core) && named.up < core_majority(r->core);
+	return named.majority && named.up < core_majority(r->core);
 }
 
 /* Returns the next step when another node is reported as master, but no node holds the VIP. */
 static const char *
 next_elsewhere(const struct report *r, int index)
 {
-	struct tally named;
+	struct master_view named = report_master(r, index);
 
-	tally_most(r->core, index, r->now, &named);
 	if (named.count > 0 && named.up < core_majority(r->core))
 		return text_of("if no failover follows: %s", ckquorum(r, index));
 	return named.count > 0 ? absence(r, named.master).next : "svipctl --cluster why";

@@ -12,7 +12,6 @@
 #include "cluster/timeline_share.h"
 #include "failover.h"
 #include "failover_pace.h"
-#include "ipc/tally.h"
 #include "net/tcp_probe.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -193,8 +192,9 @@ gather_clients(int s, svip_ms now, struct trigger_facts *f)
 }
 
 static void
-gather(int s, svip_ms now, struct trigger_facts *f)
+gather(int s, const struct master_view *m, struct trigger_facts *f)
 {
+	svip_ms now = m->now;
 	const struct context *d = context_get();
 	const struct auto_failover *a = auto_failover_of(s);
 	const struct readiness_status *r = &d->slot[s].readiness;
@@ -204,7 +204,7 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 		.paused = !permit_allows(PERMIT_AUTOMATIC),
 		.may_be_paused = !permit_pause_known(),
 		.has_max_loss = d->slot[s].conf->max_loss_ms != 0 || max_loss_watch_released(s),
-		.busy = failover_busy(s, &a->trigger),
+		.busy = failover_busy(m, a->trigger.epoch),
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.redis_withheld = a->withheld || restart_check_running(s),
 		.redis_replica = d->slot[s].redis_replica,
@@ -214,10 +214,6 @@ gather(int s, svip_ms now, struct trigger_facts *f)
 		                  ? r->checked - r->misconf_since
 		                  : 0,
 		.reported = a->reported };
-	for (int k = 0; k < d->set->n_sentinels; k++) {
-		f->ping[k] = sentinel_master_ping(d->sentinels, k, s);
-		f->node[k] = tally_node(d->set, &d->core.master[k][s]);
-	}
 	if (master_of(s)->probes != NULL) {
 		f->host = master_of(s)->probes->host.found;
 		f->vip = master_of(s)->probes->vip.found;
@@ -246,6 +242,7 @@ on_requested(int s, enum trigger_kind kind, uint64_t epoch)
 
 	a->requests[kind]++;
 	trigger_requested(&a->trigger, &r);
+	tracker_reported(&context_get()->slot[s].tracker, epoch, r.at);
 	events_send(true);
 	notify_auto_failover(s, &r);
 }
@@ -257,15 +254,16 @@ on_requested(int s, enum trigger_kind kind, uint64_t epoch)
 static const char *
 weigh(int s)
 {
-	static struct trigger_facts facts;
+	struct trigger_facts facts;
 	struct auto_failover *a = auto_failover_of(s);
 	struct trigger *t = &a->trigger;
 	uint64_t epoch = t->epoch;
 	enum trigger_kind own = t->own;
-	svip_ms now = clock_ms();
+	struct master_view named = context_master(s, clock_ms());
 
-	gather(s, now, &facts);
-	trigger_next(t, &context_get()->core, s, &facts, now);
+	tracker_update(&context_get()->slot[s].tracker, &named);
+	gather(s, &named, &facts);
+	trigger_next(t, &named, &facts);
 	if (t->epoch != epoch)
 		a->reported = false;
 	if (t->verdict == TRIGGER_IDLE || t->epoch != epoch || t->own != own)

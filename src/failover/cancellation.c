@@ -9,7 +9,6 @@
 
 #include "cluster/master.h"
 #include "handover.h"
-#include "ipc/tally.h"
 #include "node/context.h"
 #include "node/permit.h"
 #include "os/clock.h"
@@ -83,7 +82,7 @@ static void
 on_cancelled(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
 {
 	const struct context *d = context_get();
-	struct request *f = &context_get()->slot[s].request;
+	struct request *f = &context_get()->slot[s].tracker.request;
 	char text[REPLY_TEXT_MAX];
 
 	on_checked(s, k, tag, reply, asked);
@@ -102,7 +101,7 @@ on_reset(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
 	struct context *d = context_get();
 
 	if (replication_reply_forbidden(reply)) {
-		d->slot[s].request.reset_denied = true;
+		d->slot[s].tracker.request.reset_denied = true;
 		log_warning(
 		    "%s: Sentinel %s denies SENTINEL RESET, so svipd cannot end its failover; give sentinel-user the permission +sentinel|reset",
 		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
@@ -133,7 +132,7 @@ reset(int s, int k)
 bool
 cancellation_send(int s, int k)
 {
-	if (context_get()->slot[s].request.resets)
+	if (context_get()->slot[s].tracker.request.resets)
 		return reset(s, k);
 	if (set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_cancelled) != 0)
 		return false;
@@ -151,10 +150,10 @@ cancellation_end_wait(int s, int k, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct view *v = &d->core.inst[s].view[k];
-	struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
+	struct sentinel_ping ping = d->slot[s].ping[k];
 	struct request_timeout *t = timeout_of(s, k);
 	static svip_ms next; /* for any master, because each change makes Sentinel sync its file */
-	struct tally named;
+	struct master_view named;
 
 	/* The new master's node goes first. */
 	t->wait_end = !ping.reconfiguring ? 0 : t->wait_end ?: now + LEADER_WAIT_MS + (v->me ? 0 : TRIGGER_STAGGER_MS);
@@ -162,12 +161,12 @@ cancellation_end_wait(int s, int k, svip_ms now)
 	    cancellation_lowered(s, k) || !permit_allows(PERMIT_AUTOMATIC) ||
 	    (d->slot[s].may_not_cancel >> k & 1) != 0)
 		return;
-	tally_most(&d->core, s, now, &named);
-	if (named.count < core_majority(&d->core) || svip_host_id(named.master) != v->master ||
+	named = context_master(s, now);
+	if (!named.majority || named.id != v->master ||
 	    set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_checked) != 0)
 		return;
 	next = now + REQUEST_RETRY_MS;
-	t->wait_end = now + TRIGGER_OVERDUE_MS;
+	t->wait_end = now + TRACKER_OVERDUE_MS;
 	log_notice("%s: Sentinel %s still waits for a replica after its failover: ending that wait",
 	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
 }
@@ -212,9 +211,9 @@ bool
 cancellation_restore(int s, int k, svip_ms now)
 {
 	struct context *d = context_get();
-	const struct request *f = &context_get()->slot[s].request;
+	const struct request *f = &context_get()->slot[s].tracker.request;
 	const struct view *v = &d->core.inst[s].view[k];
-	struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
+	struct sentinel_ping ping = d->slot[s].ping[k];
 	struct request_timeout *t = timeout_of(s, k);
 	bool cancelling = f->state == REQUEST_OPEN && request_leader(f, &d->core) == k;
 	bool stuck;
@@ -266,8 +265,8 @@ cancellation_idle(void)
 			const struct request_timeout *t = timeout_of(s, k);
 
 			if (t->lowered && sentinel_connected(d->sentinels, k) &&
-			    clock_ms() - d->slot[s].request.cancelled < REQUEST_SEEN_MS &&
-			    !d->slot[s].request.denied)
+			    clock_ms() - d->slot[s].tracker.request.cancelled < REQUEST_SEEN_MS &&
+			    !d->slot[s].tracker.request.denied)
 				return false;
 		}
 	}

@@ -6,7 +6,6 @@
 #include "expedite_failover.h"
 
 #include "cluster/master.h"
-#include "cluster/tracker.h"
 #include "expedite.h"
 #include "failover_facts.h"
 #include "node/context.h"
@@ -48,14 +47,14 @@ ask(int s)
 	struct expedite *e = &master_of(s)->expedite;
 	bool may[SVIP_SENTINELS_MAX];
 	svip_ms now = clock_ms();
-	bool barred = request_bars_another(&d->slot[s].request, now);
+	bool barred = request_bars_another(&d->slot[s].tracker.request, now);
 	int k;
 
 	e->asking &= !d->core.inst[s].role_master;
 	for (k = 0; k < d->set->n_sentinels; k++)
 		may[k] = !barred && failover_facts_names_me(s, k, e->epoch, now);
 	k = expedite_ask(e, may, d->set->n_sentinels, now);
-	failover_progress_expedited(s, e->asking);
+	context_get()->slot[s].tracker.expedited = e->asking;
 	if (k < 0)
 		return;
 	request_watch_begin(s,
@@ -74,7 +73,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	CORE_EACH(s, &context_get()->core) {
 		if (!master_of(s)->expedite.asking) {
-			failover_progress_expedited(s, false);
+			context_get()->slot[s].tracker.expedited = false;
 			continue;
 		}
 		ask(s);
@@ -97,7 +96,7 @@ expedite_failover_refused(int s, bool refused)
 	    !expedite_tried(&master_of(s)->expedite, refused, d->set->expedite_ms, now) ||
 	    !context_holds(s))
 		return;
-	if (failover_progress_elected(s) ||
+	if (tracker_has_leader(&d->slot[s].tracker, now) ||
 	    (h != NULL && !handover_ended(h) && handover_requested(h)) ||
 	    !expedite_begin(&master_of(s)->expedite, d->core.inst[s].hold_epoch, now))
 		return;

@@ -12,7 +12,6 @@
 
 #include "cluster/master.h"
 #include "cluster/survey.h"
-#include "cluster/tracker.h"
 #include "expedite_failover.h"
 #include "failover_facts.h"
 #include "failover_pace.h"
@@ -96,10 +95,13 @@ failover_is_remote(int s)
 }
 
 bool
-failover_busy(int s, const struct trigger *t)
+failover_busy(const struct master_view *m, uint64_t epoch)
 {
-	return failover_progress(s, t->epoch, t->hung) != FAILOVER_NONE ||
-	       (is_active(s) && master_of(s)->failover->handover.epoch == t->epoch);
+	const struct tracker *t = &context_get()->slot[m->instance].tracker;
+
+	return tracker_stage(t, m, epoch, tracker_hung(t, m->now)) != FAILOVER_NONE ||
+	       (is_active(m->instance) &&
+	           master_of(m->instance)->failover->handover.epoch == epoch);
 }
 
 bool
@@ -187,10 +189,8 @@ failover_demoted(int s)
 }
 
 void
-failover_news(int s, int sentinel, enum sentinel_news news, bool me)
+failover_news(int s, int sentinel, enum sentinel_news news)
 {
-	failover_progress_news(s, sentinel, news, me);
-	request_watch_news(s, sentinel, news);
 	if (master_of(s)->failover != NULL)
 		handover_news(&master_of(s)->failover->handover, sentinel, news);
 }
@@ -372,9 +372,10 @@ withhold_consent(int s)
 {
 	const struct handover *h = &master_of(s)->failover->handover;
 	bool was = context_get()->core.inst[s].handover;
-	bool moving =
-	    was && (peer_is_promoted(s) || (failover_progress(s, h->epoch, 0) != FAILOVER_NONE &&
-	                                       failover_facts_is_master(s)));
+	struct master_view m = context_master(s, clock_ms());
+	bool moving = was && (peer_is_promoted(s) || (tracker_stage(&context_get()->slot[s].tracker,
+	                                                  &m, h->epoch, 0) != FAILOVER_NONE &&
+	                                                 failover_facts_is_master(s)));
 	bool is = h->moved != 0 ? was && !handover_ended(h) : h->pause.on || moving;
 
 	if (is != was)
@@ -522,6 +523,7 @@ failover_automatic(int s, const struct trigger *t, const struct failover_owner *
 		return false;
 	cancel(s, "the new master does not serve clients either");
 	f->subject = (struct failover_subject){ .cause = *t,
+		.hung = tracker_hung(&d->slot[s].tracker, clock_ms()),
 		.host = d->core.master[t->sentinel][s],
 		.remote = t->node != d->core.conf.self };
 	f->owner = owner;
@@ -559,7 +561,8 @@ failover_close(int s)
 	free(master_of(s)->failover);
 	master_of(s)->failover = NULL;
 	context_get()->slot[s].handover = NULL;
-	master_of(s)->progress = (struct progress){ 0 };
+	context_get()->slot[s].tracker.seen = (struct tracker_seen){ 0 };
+	context_get()->slot[s].tracker.expedited = false;
 	master_of(s)->expedite = (struct expedite){ 0 };
 	survey_close(s);
 	request_watch_close(s);

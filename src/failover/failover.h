@@ -32,9 +32,9 @@ bool failover_automatic(int instance, const struct trigger *, const struct failo
 void failover_abandon(int instance, const char *why);
 
 /*
- * Returns true if a handover or failover of the trigger's master is under way, and does not hang.
+ * Returns true if a handover or failover of this epoch's master is under way, and does not hang.
  */
-bool failover_busy(int instance, const struct trigger *);
+bool failover_busy(const struct master_view *, uint64_t epoch);
 bool failover_pauses(int instance); /* a handover has paused the local Redis, and will demote it */
 bool failover_is_remote(int instance); /* a handover of another node's Redis is active */
 bool failover_runs(void);              /* a handover is under way */
@@ -44,7 +44,7 @@ void failover_close(int instance);
 
 /* ---- replies and events ---- */
 
-void failover_news(int instance, int sentinel, enum sentinel_news, bool me);
+void failover_news(int instance, int sentinel, enum sentinel_news);
 /*
  * Passes the reply to CLIENT PAUSE on to the instance's handover. Returns true if one is active;
  * that handover then logs the reply.

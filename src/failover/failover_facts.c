@@ -5,9 +5,7 @@
 #include <string.h>
 
 #include "cluster/address.h"
-#include "cluster/tracker.h"
 #include "ipc/orphan.h"
-#include "ipc/tally.h"
 #include "node/context.h"
 #include "node/host_names.h"
 #include "node/movers.h"
@@ -31,7 +29,7 @@ static bool
 is_ready(int s, int k)
 {
 	const struct sentinels *all = context_get()->sentinels;
-	struct sentinel_ping ping = sentinel_master_ping(all, k, s);
+	struct sentinel_ping ping = context_get()->slot[s].ping[k];
 
 	return sentinel_connected(all, k) &&
 	       (ping.timeout_ms != REQUEST_TIMEOUT_MS || ping.reconfiguring);
@@ -67,7 +65,7 @@ failover_facts_subject(int s, bool force)
 {
 	const struct context *d = context_get();
 	const struct core *c = &d->core;
-	struct max_loss_master m = max_loss_watch_master(s);
+	struct master_view m = context_master(s, clock_ms());
 	bool other = permit_allows(PERMIT_REQUESTED) && !is_confirmed(s);
 	bool dead = other && force && m.down;
 	bool orphan = other && !dead && orphan_is_master(c, d->set, &d->slot[s], s, clock_ms());
@@ -76,11 +74,11 @@ failover_facts_subject(int s, bool force)
 	 * Mark Sentinel's own failover as overdue, so that a forced handover does not wait for it.
 	 */
 	return (struct failover_subject){ .cause = { .epoch = m.epoch,
-		                              .master = c->inst[s].view[m.sentinel].master,
+		                              .master = m.id,
 		                              .alive = m.alive,
 		                              .due = dead ? SVIP_LONG_AGO : SVIP_NEVER },
 		.host = c->master[m.sentinel][s],
-		.remote = (dead || orphan) && !m.local,
+		.remote = (dead || orphan) && !m.me,
 		.orphan = orphan };
 }
 
@@ -166,12 +164,12 @@ read_master(int s, const struct failover_subject *subject, svip_ms now, struct h
 		             v->epoch == m->epoch &&
 		             (subject->remote ? v->master == t->master : v->me) &&
 		             (!v->down || trigger_overdue(t, now));
-		struct sentinel_ping ping = sentinel_master_ping(d->sentinels, k, s);
+		struct sentinel_ping ping = d->slot[s].ping[k];
 
 		m->confirmations += names;
 		soon += names && ping.waiting_ms > 0 &&
 		        ping.waiting_ms + TRIGGER_MARGIN_MS + STEERING_MS > ping.down_after_ms;
-		f->usable[k] = names && is_ready(s, k) && (t->hung >> k & 1) == 0;
+		f->usable[k] = names && is_ready(s, k) && (subject->hung >> k & 1) == 0;
 		f->local[k] = is_beside_master(subject, f->sentinel[k]);
 	}
 	m->named = m->confirmations >= f->majority && permit_allows(PERMIT_REQUESTED);
@@ -197,7 +195,7 @@ static void
 read_request(int s, const struct handover *h, svip_ms now, struct handover_facts *f)
 {
 	const struct context *d = context_get();
-	const struct request *r = &d->slot[s].request;
+	const struct request *r = &d->slot[s].tracker.request;
 	int leader;
 
 	f->pending = request_bars_another(r, now);
@@ -226,9 +224,8 @@ read_successor(
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
 	int holder = core_holder(&d->core, s, now), self = d->core.conf.self;
-	struct tally named;
+	struct master_view named = context_master(s, now);
 
-	tally_most(&d->core, s, now, &named);
 	if (named.up >= core_majority(&d->core) &&
 	    (subject->remote ? !svip_host_same(named.master, &subject->host) : !named.me)) {
 		to->epoch = named.epoch;
@@ -266,8 +263,8 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
-	const struct max_loss_master seen = max_loss_watch_master(s);
-	svip_ms now = clock_ms();
+	const struct master_view seen = context_master(s, clock_ms());
+	svip_ms now = seen.now;
 
 	*f = (struct handover_facts){ .majority = core_majority(&d->core),
 		.n_sentinels = d->set->n_sentinels,
@@ -285,8 +282,8 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 		read_local_redis(s, &f->master);
 	read_master(s, subject, now, f);
 	f->master.follows_itself = h->opt.demoted && follows_itself(s, &h->info.upstream);
-	f->failover = failover_progress(s, h->n_lines == 0 ? f->master.epoch : h->epoch,
-	    subject->cause.kind != TRIGGER_NONE ? subject->cause.hung : 0);
+	f->failover = tracker_stage(&d->slot[s].tracker, &seen,
+	    h->n_lines == 0 ? f->master.epoch : h->epoch, subject->hung);
 	read_request(s, h, now, f);
 	read_successor(s, subject, now, &f->successor);
 	read_peers(now, f);

@@ -13,6 +13,7 @@
 struct failover_subject {
 	/* Why an automatic failover began. For any other, its kind is TRIGGER_NONE. */
 	struct trigger cause;
+	uint32_t hung;         /* tracker_hung() at that time */
 	struct svip_host host; /* as Sentinel reports it */
 	bool remote;           /* it is not the local Redis */
 	bool orphan; /* an operator moves a living master that has no svipd (ipc/orphan.h) */

@@ -22,6 +22,7 @@
 #include <svip/core.h>
 
 #include "cluster/facts.h"
+#include "cluster/tracker.h"
 
 enum handover_step {
 	HANDOVER_CHECKING,
@@ -67,8 +68,6 @@ enum {
 	 * promotion, an INFO is queued right behind the promotion.
 	 */
 	HANDOVER_REPLICA_PAUSE_MS = 330,
-	/* For this long after its election, a Sentinel is assumed to make progress. */
-	HANDOVER_MOVE_MS = 5000,
 	/*
 	 * The longest time for which a handover keeps writes paused, unless a requested failover is
 	 * still pending. Sentinel's own limit, failover-timeout, is 3 min by default.
@@ -113,13 +112,6 @@ enum handover_kind {
 	 */
 	HANDOVER_STOPPING,
 	HANDOVER_AUTO,
-};
-
-/* A failover away from the master, whoever has started it. */
-enum handover_failover {
-	FAILOVER_NONE,
-	FAILOVER_PENDING, /* a Sentinel is failing over, but is not elected or is stuck */
-	FAILOVER_RUNNING, /* a Sentinel has just been elected, or shows a newer epoch */
 };
 
 /* The situation now. */
@@ -167,7 +159,7 @@ struct handover_facts {
 		 */
 		bool released;
 		bool unanswered;       /* a quorum of the Sentinels gets no answer from it */
-		svip_ms link_limit_ms; /* as in struct max_loss_master */
+		svip_ms link_limit_ms; /* as in struct master_view */
 	} master;
 	struct handover_successor {
 		uint64_t epoch; /* at which a majority confirms another master; 0: none does */
@@ -181,7 +173,7 @@ struct handover_facts {
 		 */
 		const char *unattached;
 	} successor;
-	enum handover_failover failover;
+	enum tracker_stage failover;
 	bool sentinel_soon; /* any more waiting would leave the choice of replica to Sentinel */
 	bool pending;       /* a requested failover is still being waited for (request.h) */
 	/* Why this handover's request can no longer move the master (request.h); NULL: it can. */

@@ -114,7 +114,7 @@ only_pings(const struct handover *h, uint64_t from, uint64_t to)
 	 * If this handover joined a running failover, hold-writes may have paused the master
 	 * earlier.
 	 */
-	svip_ms ms = h->now - h->pause.since + (h->attempt.following ? HANDOVER_MOVE_MS : 0);
+	svip_ms ms = h->now - h->pause.since + (h->attempt.following ? TRACKER_ELECTED_MS : 0);
 
 	return to <= from || ((to - from) % PING_BYTES == 0 &&
 	                         (to - from) / PING_BYTES <= (uint64_t)ms / 1000 + 1);

@@ -13,7 +13,6 @@
 #include "cancellation.h"
 #include "cluster/master.h"
 #include "cluster/survey.h"
-#include "ipc/tally.h"
 #include "net/tcp_probe.h"
 #include "node/context.h"
 #include "node/events.h"
@@ -62,7 +61,7 @@ static void wake(void);
 static struct request *
 request_of(int s)
 {
-	return &context_get()->slot[s].request;
+	return &context_get()->slot[s].tracker.request;
 }
 
 /* Returns the I/O state for the instance's present failover request, or NULL if out of memory. */
@@ -253,15 +252,12 @@ gather_master(int s, svip_ms now, struct request_facts *facts)
 	const struct context *d = context_get();
 	const struct auto_failover *a = &d->slot[s].auto_failover;
 	const struct replication_info *master = survey_master(s, SURVEY_REQUEST);
-	struct tally named;
 	int node;
+	struct master_view named = context_master(s, now);
 
-	tally_most(&d->core, s, now, &named);
 	if (named.count == 0 || named.epoch != request_of(s)->epoch)
 		return;
-	node = named.me                                          ? d->set->self
-	       : a->trigger.initialised && a->trigger.node != -1 ? a->trigger.node
-	                                                         : tally_node(d->set, named.master);
+	node = named.node == -1 && a->trigger.initialised ? a->trigger.node : named.node;
 	facts->master_lives = master != NULL && now - survey_master_asked(s) <= PROBE_MS &&
 	                      master->master && !master->loading &&
 	                      !(named.me && (a->checking || a->restarted));
@@ -283,16 +279,16 @@ gather(int s, int k, const struct request_watch *w, svip_ms now, struct request_
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[s];
 	const struct replication_sentinel *leader;
-	int named = trigger_majority(&d->core, in, now);
+	struct master_view named = context_master(s, now);
 
-	*facts = (struct request_facts){ .epoch = named != -1 ? in->view[named].epoch : 0 };
+	*facts = (struct request_facts){ .epoch = named.majority ? named.epoch : 0 };
 	for (int j = 0; j < d->set->n_sentinels; j++)
-		facts->patience_ms = max_ms(facts->patience_ms,
-		    protect_longest_ms(sentinel_master_ping(d->sentinels, j, s).down_after_ms));
+		facts->patience_ms = max_ms(
+		    facts->patience_ms, protect_longest_ms(d->slot[s].ping[j].down_after_ms));
 	if (k == -1)
 		return;
 	facts->view = &in->view[k];
-	facts->ping = sentinel_master_ping(d->sentinels, k, s);
+	facts->ping = d->slot[s].ping[k];
 	facts->stopped = sentinel_refuses(d->sentinels, k);
 	if (!w->surveying)
 		return;
@@ -450,15 +446,6 @@ request_watch_view(int s, int k)
 	cancellation_end_wait(s, k, now);
 	if (busy && !ev_is_active(&timer))
 		wake();
-}
-
-void
-request_watch_news(int s, int k, enum sentinel_news news)
-{
-	struct request *f = request_of(s);
-
-	if (f->state == REQUEST_OPEN && request_leader(f, &context_get()->core) == k)
-		request_news(f, news, clock_ms());
 }
 
 bool

@@ -25,9 +25,8 @@ void request_watch_begin(int instance, const struct failover_request *);
 /* Notes whether Sentinel has accepted the request. Call it only if that is certain. */
 void request_watch_replied(int instance, bool accepted);
 
-/* These three pass on a Sentinel's reply, a Sentinel's event, and a peer's heartbeat. */
+/* These two pass on a Sentinel's reply and a peer's heartbeat. */
 void request_watch_view(int instance, int sentinel);
-void request_watch_news(int instance, int sentinel, enum sentinel_news);
 void request_watch_heard(const struct heartbeat *);
 
 /* Returns true while a requested failover of any instance is pending. */

@@ -125,68 +125,30 @@ is_recent(const struct trigger *t, const struct view *v, svip_ms now)
 bool
 trigger_overdue(const struct trigger *t, svip_ms now)
 {
-	return t->due != SVIP_NEVER && now - t->due >= TRIGGER_OVERDUE_MS;
+	return t->due != SVIP_NEVER && now - t->due >= TRACKER_OVERDUE_MS;
 }
 
-int
-trigger_majority(const struct core *c, const struct instance *in, svip_ms now)
+/* Tracks the master that a majority reports, and discards the evidence when that changes. */
+static void
+follow_master(struct trigger *t, const struct master_view *m)
 {
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		const struct view *v = &in->view[k];
-		int n = 0;
+	int self = m->core->conf.self;
 
-		if (!core_fresh(c, in, v, now))
-			continue;
-		for (int j = 0; j < c->conf.n_sentinels; j++)
-			n += core_fresh(c, in, &in->view[j], now) &&
-			     in->view[j].epoch == v->epoch && in->view[j].master == v->master;
-		if (2 * n > c->conf.n_sentinels)
-			return k;
-	}
-	return -1;
-}
-
-/*
- * Tracks the master that a majority reports and its node, and discards the evidence when the master
- * or the epoch changes. Returns false if there is no majority.
- */
-static bool
-follow_master(struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
-{
-	int k = trigger_majority(c, in, now);
-
-	if (k == -1)
-		return false;
-	if (!names(t, &in->view[k])) {
-		t->epoch = in->view[k].epoch;
-		t->master = in->view[k].master;
-		t->named = now;
+	if (m->epoch != t->epoch || m->id != t->master) {
+		t->epoch = m->epoch;
+		t->master = m->id;
+		t->named = m->now;
 		t->node = -1;
 		t->held = false;
 		t->suspect = t->down = t->served = t->due = SVIP_NEVER;
 		t->retry = SVIP_LONG_AGO;
 	}
-	t->sentinel = k;
-	if (in->view[k].me)
-		t->node = c->conf.self;
-	else if (f->node[k] != -1 && f->node[k] != c->conf.self)
-		t->node = f->node[k];
-	else if (t->node == c->conf.self || t->node >= c->conf.n_nodes)
+	t->sentinel = m->sentinel;
+	/* Behind NAT, the view finds the node only while that has the VIP, so remember it. */
+	if (m->me || (m->node != -1 && m->node != self))
+		t->node = m->node;
+	else if (t->node == self || t->node >= m->core->conf.n_nodes)
 		t->node = -1;
-	/*
-	 * Behind NAT or with a host name, the master's address identifies no node. Take the node
-	 * that holds or claims the VIP at this epoch.
-	 */
-	for (int p = 0; p < c->conf.n_nodes && t->node == -1; p++) {
-		const struct peer_instance *pi = &in->peer[p];
-
-		if (pi->known && core_peer_state(c, p, now) == PEER_ALIVE &&
-		    ((pi->holding && pi->hold_epoch == t->epoch) ||
-		        (pi->claim_id != 0 && pi->claim_epoch == t->epoch)))
-			t->node = p;
-	}
-	return true;
 }
 
 /* ---- on the master's node ---- */
@@ -208,16 +170,16 @@ cannot_hold(const struct instance *in)
  * they suspect nothing.
  */
 static bool
-hangs(const struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
+hangs(const struct trigger *t, const struct master_view *m)
 {
 	int n = 0;
 
-	for (int k = 0; k < c->conf.n_sentinels; k++)
-		n += names(t, &in->view[k]) && core_fresh(c, in, &in->view[k], now) &&
-		     in->view[k].down && f->ping[k].reply_ms >= f->ping[k].down_after_ms;
-	return 2 * n > c->conf.n_sentinels && !in->role_refused &&
-	       (!in->role_master || now - in->role_asked > c->conf.terms.lease_ms);
+	for (int k = 0; k < m->core->conf.n_sentinels; k++)
+		n += names(t, &m->in->view[k]) &&
+		     core_fresh(m->core, m->in, &m->in->view[k], m->now) && m->in->view[k].down &&
+		     m->ping[k].reply_ms >= m->ping[k].down_after_ms;
+	return 2 * n > m->core->conf.n_sentinels && !m->in->role_refused &&
+	       (!m->in->role_master || m->now - m->in->role_asked > m->core->conf.terms.lease_ms);
 }
 
 /*
@@ -225,16 +187,16 @@ hangs(const struct trigger *t, const struct core *c, const struct instance *in,
  * must last.
  */
 static enum trigger_kind
-own_fault(struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now, svip_ms *delay)
+own_fault(
+    struct trigger *t, const struct master_view *m, const struct trigger_facts *f, svip_ms *delay)
 {
 	/*
 	 * Redis counts as down from its first refused connection until it answers ROLE, even with
 	 * an error.
 	 */
 	if (f->redis_down)
-		t->down = min_ms(t->down, now);
-	else if (in->role_master || in->role_refused || f->redis_replica || f->redis_withheld)
+		t->down = min_ms(t->down, m->now);
+	else if (m->in->role_master || m->in->role_refused || f->redis_replica || f->redis_withheld)
 		t->down = SVIP_NEVER;
 	*delay = f->after_ms;
 	if (f->redis_restarted) {
@@ -250,9 +212,9 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 		return TRIGGER_REDIS_REPLICA;
 	if (f->redis_withheld)
 		return TRIGGER_NONE;
-	if (f->has_max_loss && hangs(t, c, in, f, now))
+	if (f->has_max_loss && hangs(t, m))
 		return TRIGGER_MASTER_DOWN;
-	if (cannot_hold(in))
+	if (cannot_hold(m->in))
 		return TRIGGER_CANNOT_HOLD;
 	if (f->reported)
 		return TRIGGER_CANNOT_SERVE;
@@ -266,7 +228,8 @@ own_fault(struct trigger *t, const struct core *c, const struct instance *in,
 	 * Report blocked clients only if Redis has answered ROLE recently. A Redis that is too busy
 	 * to accept connections is slow, not blocked.
 	 */
-	if (!core_holds(c, in) || !in->role_master || now - in->role_asked > c->conf.terms.lease_ms)
+	if (!core_holds(m->core, m->in) || !m->in->role_master ||
+	    m->now - m->in->role_asked > m->core->conf.terms.lease_ms)
 		return TRIGGER_NONE;
 	*delay += CLIENTS_MS;
 	return f->blocked ? TRIGGER_CLIENTS_BLOCKED : TRIGGER_NONE;
@@ -311,11 +274,12 @@ is_deaf(const struct core *c, int node, svip_ms now)
 
 /* Returns true if the master's node reports that it holds the VIP, or is about to. */
 static bool
-is_well(const struct trigger *t, const struct core *c, const struct instance *in, svip_ms now)
+is_well(const struct trigger *t, const struct master_view *m)
 {
-	const struct peer_instance *pi = &in->peer[t->node != -1 ? t->node : 0];
+	const struct peer_instance *pi = &m->in->peer[t->node != -1 ? t->node : 0];
 
-	return t->node != -1 && !is_deaf(c, t->node, now) && !c->peer[t->node].leaving &&
+	return t->node != -1 && !is_deaf(m->core, t->node, m->now) &&
+	       !m->core->peer[t->node].leaving &&
 	       (pi->holding ||
 	           (pi->known && (pi->state == CORE_WAITING || pi->state == CORE_INIT)));
 }
@@ -324,15 +288,14 @@ is_well(const struct trigger *t, const struct core *c, const struct instance *in
  * Returns true if a majority of the Sentinels has had no reply from the master for at least `ms`.
  */
 static bool
-unanswered(const struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms ms, svip_ms now)
+unanswered(const struct trigger *t, const struct master_view *m, svip_ms ms)
 {
 	int n = 0;
 
-	for (int k = 0; k < c->conf.n_sentinels; k++)
-		n += is_recent(t, &in->view[k], now) && f->ping[k].waiting_ms > 0 &&
-		     f->ping[k].reply_ms >= max_ms(ms, TIMING_NO_REPLY_MS);
-	return 2 * n > c->conf.n_sentinels;
+	for (int k = 0; k < m->core->conf.n_sentinels; k++)
+		n += is_recent(t, &m->in->view[k], m->now) && m->ping[k].waiting_ms > 0 &&
+		     m->ping[k].reply_ms >= max_ms(ms, TIMING_NO_REPLY_MS);
+	return 2 * n > m->core->conf.n_sentinels;
 }
 
 /*
@@ -340,28 +303,27 @@ unanswered(const struct trigger *t, const struct core *c, const struct instance 
  * heartbeat, ping or probe that was missed after the host's last answer of any kind.
  */
 static svip_ms
-silent_since(const struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
+silent_since(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
-	svip_ms heard = t->node != -1 ? trigger_exchanged(c, t->node) : SVIP_LONG_AGO;
+	svip_ms heard = t->node != -1 ? trigger_exchanged(m->core, t->node) : SVIP_LONG_AGO;
 	/*
 	 * Do not count silence from well before the suspicion began: until then, this node may have
 	 * been the one that was cut off.
 	 */
-	svip_ms answered =
-	    max_ms(max_ms(heard, f->host.answered), t->suspect - heartbeat_ms(c) - 2 * LATE_MS);
+	svip_ms answered = max_ms(
+	    max_ms(heard, f->host.answered), t->suspect - heartbeat_ms(m->core) - 2 * LATE_MS);
 	svip_ms since = f->host.since;
 
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		if (is_recent(t, &in->view[k], now))
-			answered = max_ms(answered, in->view[k].asked - f->ping[k].reply_ms);
+	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
+		if (is_recent(t, &m->in->view[k], m->now))
+			answered = max_ms(answered, m->in->view[k].asked - m->ping[k].reply_ms);
 	}
-	if (heard + heartbeat_ms(c) >= answered)
-		since = min_ms(since, heard + heartbeat_ms(c));
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		svip_ms sent = in->view[k].heard - f->ping[k].waiting_ms;
+	if (heard + heartbeat_ms(m->core) >= answered)
+		since = min_ms(since, heard + heartbeat_ms(m->core));
+	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
+		svip_ms sent = m->in->view[k].heard - m->ping[k].waiting_ms;
 
-		if (is_recent(t, &in->view[k], now) && f->ping[k].waiting_ms > 0 &&
+		if (is_recent(t, &m->in->view[k], m->now) && m->ping[k].waiting_ms > 0 &&
 		    sent >= answered)
 			since = min_ms(since, sent);
 	}
@@ -373,11 +335,10 @@ silent_since(const struct trigger *t, const struct core *c, const struct instanc
  * failed after this node could reach a majority of the Sentinels.
  */
 static bool
-host_is_down(const struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
+host_is_down(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
-	return probed(&f->host, REACH_SILENT) && unanswered(t, c, in, f, f->after_ms, now) &&
-	       f->host.latest >= silent_since(t, c, in, f, now) + f->after_ms &&
+	return probed(&f->host, REACH_SILENT) && unanswered(t, m, f->after_ms) &&
+	       f->host.latest >= silent_since(t, m, f) + f->after_ms &&
 	       f->host.latest >= t->quorate;
 }
 
@@ -400,8 +361,7 @@ is_newcomer(const struct trigger *t, const struct view *v, const struct sentinel
  * the start of the fault, because a Redis that is loading answers pings too.
  */
 static svip_ms
-last_alive(struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
+last_alive(struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
 	/*
 	 * Find when the fault began. On another node than the master's, only a refused connection
@@ -409,14 +369,15 @@ last_alive(struct trigger *t, const struct core *c, const struct instance *in,
 	 */
 	svip_ms fault = !t->probe                         ? min_ms(t->down, t->suspect)
 	                : f->host.result == REACH_REFUSED ? f->host.since
-	                                                  : now;
+	                                                  : m->now;
 
 	/*
 	 * Keep the latest answer ever seen, even if that Sentinel has since stopped or restarted.
 	 */
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		if (is_recent(t, &in->view[k], now) && !is_newcomer(t, &in->view[k], &f->ping[k]))
-			t->pong = max_ms(t->pong, in->view[k].asked - f->ping[k].pong_ms);
+	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
+		if (is_recent(t, &m->in->view[k], m->now) &&
+		    !is_newcomer(t, &m->in->view[k], &m->ping[k]))
+			t->pong = max_ms(t->pong, m->in->view[k].asked - m->ping[k].pong_ms);
 	}
 	return t->pong == SVIP_LONG_AGO ? fault : min_ms(t->pong, fault);
 }
@@ -446,37 +407,37 @@ may_still_acquire(const struct trigger *t, const struct core *c, svip_ms now)
 }
 
 static enum trigger_kind
-remote_fault(const struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
+remote_fault(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
-	bool heard = is_heard(c, t->node, now);
-	bool left = trigger_has_left(c, t->node, now);
+	bool heard = is_heard(m->core, t->node, m->now);
+	bool left = trigger_has_left(m->core, t->node, m->now);
 
 	if (f->vip.result == REACH_CONNECTED)
 		return TRIGGER_NONE;
-	if (!t->ever_held && (t->node == -1 || now - c->started < TRIGGER_START_MS))
+	if (!t->ever_held && (t->node == -1 || m->now - m->core->started < TRIGGER_START_MS))
 		return TRIGGER_NONE;
-	if ((!heard || is_deaf(c, t->node, now)) && host_is_down(t, c, in, f, now))
+	if ((!heard || is_deaf(m->core, t->node, m->now)) && host_is_down(t, m, f))
 		return TRIGGER_HOST_DOWN;
 	if (f->expedite_ms > 0 &&
 	    lasted(&f->host, REACH_REFUSED, max_ms(f->after_ms, f->expedite_ms)) &&
-	    unanswered(t, c, in, f, 0, now))
+	    unanswered(t, m, 0))
 		return TRIGGER_REDIS_DOWN;
 	/* A Redis that hangs is left to Sentinel first: see veto(). */
-	if (f->has_max_loss && f->ping[t->sentinel].down_after_ms > 0 &&
-	    unanswered(t, c, in, f, f->ping[t->sentinel].down_after_ms, now))
+	if (f->has_max_loss && m->ping[t->sentinel].down_after_ms > 0 &&
+	    unanswered(t, m, m->ping[t->sentinel].down_after_ms))
 		return TRIGGER_MASTER_DOWN;
 	/*
 	 * A silent VIP is evidence only if its host has answered for just as long. Otherwise a
 	 * partition may just have healed.
 	 */
 	if (!lasted(&f->host, REACH_CONNECTED, f->after_ms) ||
-	    !lasted(&f->vip, REACH_SILENT, f->after_ms) || f->vip_seen || !in->link_up)
+	    !lasted(&f->vip, REACH_SILENT, f->after_ms) || f->vip_seen || !m->in->link_up)
 		return TRIGGER_NONE;
 	if (heard)
-		return in->peer[t->node].holding ? TRIGGER_NONE : TRIGGER_CANNOT_HOLD;
-	return (f->vip_blind && !left) || may_still_acquire(t, c, now) ? TRIGGER_NONE
-	                                                               : TRIGGER_SVIPD_DOWN;
+		return m->in->peer[t->node].holding ? TRIGGER_NONE : TRIGGER_CANNOT_HOLD;
+	return (f->vip_blind && !left) || may_still_acquire(t, m->core, m->now)
+	           ? TRIGGER_NONE
+	           : TRIGGER_SVIPD_DOWN;
 }
 
 /*
@@ -523,67 +484,46 @@ is_due(const struct trigger *t, const struct view *v, const struct sentinel_ping
  * have failed with the master's host.
  */
 static bool
-sentinel_is_due(const struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
+sentinel_is_due(const struct trigger *t, const struct master_view *m)
 {
-	int n = 0, unheard = 0, quorum = c->conf.n_sentinels / 2 + 1;
+	int n = 0, unheard = 0, quorum = m->core->conf.n_sentinels / 2 + 1;
 
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		if (!names(t, &in->view[k]))
+	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
+		if (!names(t, &m->in->view[k]))
 			continue;
-		if (!core_fresh(c, in, &in->view[k], now)) {
-			if (t->kind != TRIGGER_HOST_DOWN || in->view[k].asked > t->suspect)
-				unheard += is_due(t, &in->view[k], &f->ping[k], now);
+		if (!core_fresh(m->core, m->in, &m->in->view[k], m->now)) {
+			if (t->kind != TRIGGER_HOST_DOWN || m->in->view[k].asked > t->suspect)
+				unheard += is_due(t, &m->in->view[k], &m->ping[k], m->now);
 			continue;
 		}
-		n += is_due(t, &in->view[k], &f->ping[k], now);
-		if (f->ping[k].quorum > 0 && f->ping[k].quorum < quorum)
-			quorum = f->ping[k].quorum;
+		n += is_due(t, &m->in->view[k], &m->ping[k], m->now);
+		if (m->ping[k].quorum > 0 && m->ping[k].quorum < quorum)
+			quorum = m->ping[k].quorum;
 	}
 	return n > 0 && n + unheard >= quorum;
 }
 
 static bool
-is_quorate(const struct trigger *t, const struct core *c, const struct instance *in, svip_ms now)
+is_quorate(const struct trigger *t, const struct master_view *m)
 {
 	int n = 0;
 
-	for (int k = 0; k < c->conf.n_sentinels; k++)
-		n += is_recent(t, &in->view[k], now);
-	return 2 * n > c->conf.n_sentinels;
-}
-
-/*
- * Tracks which Sentinels are in a failover, and marks them as hung once it is overdue. A leader
- * whose replica refuses the promotion, for example while loading, waits for failover-timeout
- * (sentinelFailoverWaitPromotion()), unless a later epoch ends that.
- */
-static void
-note_failing(struct trigger *t, const struct core *c, const struct instance *in, svip_ms now)
-{
-	uint32_t failing = 0;
-
-	for (int k = 0; k < c->conf.n_sentinels; k++)
-		failing |= (uint32_t)(core_fresh(c, in, &in->view[k], now) && in->view[k].failing)
-		           << k;
-	if ((failing & ~t->failing) != 0)
-		t->failing_since = now;
-	t->failing = failing;
-	t->hung = now - t->failing_since >= TRIGGER_OVERDUE_MS ? failing : 0;
+	for (int k = 0; k < m->core->conf.n_sentinels; k++)
+		n += is_recent(t, &m->in->view[k], m->now);
+	return 2 * n > m->core->conf.n_sentinels;
 }
 
 static const char *
-veto(struct trigger *t, const struct core *c, const struct instance *in,
-    const struct trigger_facts *f, svip_ms now)
+veto(struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
-	t->due = sentinel_is_due(t, c, in, f, now) ? min_ms(t->due, now) : SVIP_NEVER;
+	t->due = sentinel_is_due(t, m) ? min_ms(t->due, m->now) : SVIP_NEVER;
 	if (f->paused)
 		return "auto-failover is paused";
-	if (f->may_be_paused && now - t->named < TIMING_NO_REPLY_MS)
+	if (f->may_be_paused && m->now - t->named < TIMING_NO_REPLY_MS)
 		return "no peer has said yet whether auto-failover is paused";
-	if (t->node != -1 && t->node != c->conf.self && c->peer[t->node].observe)
+	if (t->node != -1 && t->node != m->core->conf.self && m->core->peer[t->node].observe)
 		return "the master's node only observes";
-	if (t->kind == TRIGGER_HOST_DOWN && c->conf.hold_on_quorum_loss)
+	if (t->kind == TRIGGER_HOST_DOWN && m->core->conf.hold_on_quorum_loss)
 		return "with on-quorum-loss = hold, a master that is only cut off goes on taking writes";
 	/*
 	 * Require replies from a majority since the fault began. On the minority side of a
@@ -592,7 +532,7 @@ veto(struct trigger *t, const struct core *c, const struct instance *in,
 	 */
 	if (t->quorate == SVIP_NEVER)
 		return "no majority of the Sentinels answers this node";
-	if (t->due != SVIP_NEVER && !trigger_overdue(t, now))
+	if (t->due != SVIP_NEVER && !trigger_overdue(t, m->now))
 		return "Sentinel is about to fail over by itself";
 	return NULL;
 }
@@ -680,66 +620,65 @@ trigger_heard(struct trigger *t, const struct trigger_request *r, int ineffectiv
 
 /* Updates t->suspect, and returns the trigger for which the evidence is complete. */
 static enum trigger_kind
-weigh(struct trigger *t, const struct core *c, int instance, const struct trigger_facts *f,
-    svip_ms now)
+weigh(struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
-	const struct instance *in = &c->inst[instance];
-	bool own = t->node == c->conf.self;
-	bool held = t->node != -1 && core_holder(c, instance, now) == t->node;
+	bool own = t->node == m->core->conf.self;
+	bool held = t->node != -1 && core_holder(m->core, m->instance, m->now) == t->node;
 	svip_ms delay = 0;
-	enum trigger_kind kind = own ? own_fault(t, c, in, f, now, &delay) : TRIGGER_NONE;
-	bool suspect = own ? kind != TRIGGER_NONE : !is_well(t, c, in, now);
+	enum trigger_kind kind = own ? own_fault(t, m, f, &delay) : TRIGGER_NONE;
+	bool suspect = own ? kind != TRIGGER_NONE : !is_well(t, m);
 
 	t->held |= held;
 	/* has_held covers a VIP that this node acquired and released between two calls. */
-	t->ever_held |= held || in->has_held;
-	note_served(t, held && !suspect, now);
+	t->ever_held |= held || m->in->has_held;
+	note_served(t, held && !suspect, m->now);
 	/* A local fault of a different kind has its own delay, and its own retries. */
-	t->suspect = !suspect ? SVIP_NEVER : own && kind != t->own ? now : min_ms(t->suspect, now);
+	t->suspect = !suspect                ? SVIP_NEVER
+	             : own && kind != t->own ? m->now
+	                                     : min_ms(t->suspect, m->now);
 	if (kind != t->own)
 		t->retry = SVIP_LONG_AGO;
 	t->own = kind;
-	if (t->suspect >= now)
+	if (t->suspect >= m->now)
 		t->pong = SVIP_LONG_AGO;
 	t->probe = suspect && !own;
-	t->quorate = is_quorate(t, c, in, now) ? min_ms(t->quorate, now) : SVIP_NEVER;
-	t->alive = last_alive(t, c, in, f, now);
+	t->quorate = is_quorate(t, m) ? min_ms(t->quorate, m->now) : SVIP_NEVER;
+	t->alive = last_alive(t, m, f);
 	if (t->probe)
-		return remote_fault(t, c, in, f, now);
-	return suspect && now - t->suspect >= delay ? kind : TRIGGER_NONE;
+		return remote_fault(t, m, f);
+	return suspect && m->now - t->suspect >= delay ? kind : TRIGGER_NONE;
 }
 
 enum trigger_verdict
-trigger_next(struct trigger *t, const struct core *c, int instance, const struct trigger_facts *f,
-    svip_ms now)
+trigger_next(struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
-	const struct instance *in = &c->inst[instance];
 	enum trigger_kind before = t->kind;
 
 	t->veto = NULL;
-	if (c->conf.observe || c->stopping || c->conf.n_nodes < 2 ||
-	    !follow_master(t, c, in, f, now)) {
+	if (m->core->conf.observe || m->core->stopping || m->core->conf.n_nodes < 2 ||
+	    !m->majority) {
 		t->kind = TRIGGER_NONE;
 		t->probe = false;
 		t->suspect = t->served = t->quorate = t->due = SVIP_NEVER;
 		return t->verdict = TRIGGER_IDLE;
 	}
-	note_failing(t, c, in, now);
-	t->kind = weigh(t, c, instance, f, now);
+	follow_master(t, m);
+	t->kind = weigh(t, m, f);
 	if (t->kind == TRIGGER_NONE) {
 		t->due = SVIP_NEVER;
 		return t->verdict = t->suspect == SVIP_NEVER ? TRIGGER_IDLE : TRIGGER_WAIT;
 	}
-	t->veto = veto(t, c, in, f, now);
+	t->veto = veto(t, m, f);
 	if (before == TRIGGER_NONE || t->veto != NULL || f->busy)
-		t->ready = now;
+		t->ready = m->now;
 	if (t->veto != NULL || f->busy)
 		return t->verdict = TRIGGER_WAIT;
-	if (now < trigger_back_off_end(t)) {
-		t->ready = now;
+	if (m->now < trigger_back_off_end(t)) {
+		t->ready = m->now;
 		return t->verdict = TRIGGER_BACK_OFF;
 	}
-	if (now < t->retry || now - t->ready < (svip_ms)turns(t, c, now) * TRIGGER_STAGGER_MS)
+	if (m->now < t->retry ||
+	    m->now - t->ready < (svip_ms)turns(t, m->core, m->now) * TRIGGER_STAGGER_MS)
 		return t->verdict = TRIGGER_WAIT;
 	return t->verdict = TRIGGER_ASK;
 }

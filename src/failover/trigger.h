@@ -15,6 +15,7 @@
 
 #include <svip/core.h>
 
+#include "cluster/tracker.h"
 #include "util/timing.h"
 #include "wire/sentinel_reply.h"
 
@@ -62,11 +63,6 @@ enum {
 	 */
 	TRIGGER_MARGIN_MS = 2000,
 	/*
-	 * After this long, svipd stops waiting for a failover of Sentinel's own. That normally
-	 * begins within a few seconds of being due, and is over a second later.
-	 */
-	TRIGGER_OVERDUE_MS = 12000,
-	/*
 	 * If this node has never seen the VIP held, it allows this long for the other nodes, or its
 	 * own Redis, to start.
 	 */
@@ -100,9 +96,6 @@ struct trigger_facts {
 	/* max-data-loss is set, so Sentinel may have given up for lack of a replica to promote. */
 	bool has_max_loss;
 	bool busy; /* a failover or a handover of this master is under way */
-	/* For each Sentinel, from its latest reply: */
-	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
-	int node[SVIP_SENTINELS_MAX]; /* node of the master that it reports, or -1 */
 
 	/* On the master's node: */
 	bool redis_down; /* the local Redis refuses connections, or is loading its data */
@@ -147,11 +140,7 @@ struct trigger {
 	svip_ms pong;          /* the master's last answer to any Sentinel's ping */
 	/* Since when a majority of the Sentinels answers, during the present suspicion. */
 	svip_ms quorate;
-	svip_ms due;      /* since when Sentinel is about to fail over; SVIP_NEVER: it is not */
-	uint32_t failing; /* bit set of the Sentinels that are in a failover */
-	svip_ms failing_since; /* when the latest of those failovers was first seen */
-	/* Equals `failing` once those failovers have lasted for TRIGGER_OVERDUE_MS; otherwise 0. */
-	uint32_t hung;
+	svip_ms due; /* since when Sentinel is about to fail over; SVIP_NEVER: it is not */
 
 	/* The last failover request of any node. */
 	struct trigger_request {
@@ -172,7 +161,7 @@ void trigger_init(struct trigger *);
  * not TRIGGER_IDLE, also keep the Sentinels' replies fresh by polling.
  */
 enum trigger_verdict trigger_next(
-    struct trigger *, const struct core *, int instance, const struct trigger_facts *, svip_ms now);
+    struct trigger *, const struct master_view *, const struct trigger_facts *);
 
 /*
  * Schedules a retry after an attempt that made no new master. `paused` is true if that attempt
@@ -203,8 +192,5 @@ bool trigger_overdue(const struct trigger *, svip_ms now);
 
 /* Returns when the back-off ends, or SVIP_LONG_AGO if there is none. */
 svip_ms trigger_back_off_end(const struct trigger *);
-
-/* Returns a Sentinel that reports the same master as a majority, or -1 if there is no majority. */
-int trigger_majority(const struct core *, const struct instance *, svip_ms now);
 
 #endif

@@ -10,7 +10,6 @@
 
 #include "cluster/master.h"
 #include "cluster/sample.h"
-#include "ipc/tally.h"
 #include "move_log.h"
 #include "node/context.h"
 #include "node/records.h"
@@ -22,8 +21,6 @@ enum {
 	POLL_MS = 700,
 	/* The interval for resending an unchanged offset of the last write to the peers. */
 	REPEAT_MS = 5000,
-	/* A Sentinel is assumed to have received a failover request after this long. */
-	ACCEPT_MS = 1000,
 	/* A Redis that has not answered INFO for this long has hung. */
 	HANG_MS = 1000,
 };
@@ -186,29 +183,8 @@ loss_watch_poll(int s)
 
 /* ---- changes of master ---- */
 
-/*
- * Finds the master's node and records it. If the master's address is no node's (a host name, or
- * NAT), it takes the node that holds the VIP at the master's epoch.
- */
 static void
-locate(int s, struct loss_watch *w, const struct tally *named, svip_ms now)
-{
-	const struct context *d = context_get();
-	int node = named->me ? d->set->self : tally_node(d->set, named->master);
-	int holder = core_holder(&d->core, s, now);
-
-	if (node == -1 && holder != -1 && holder != d->set->self &&
-	    d->core.inst[s].peer[holder].hold_epoch == named->epoch)
-		node = holder;
-	if (node == -1)
-		return;
-	w->master.to = d->set->node[node];
-	w->master.lacked_ms = (svip_ms)d->slot[s].max_loss.node[node].lacks_s * 1000;
-	move_log_put(s, &w->master);
-}
-
-static void
-next_master(int s, struct loss_watch *w, const struct tally *named)
+next_master(int s, struct loss_watch *w, const struct master_view *named)
 {
 	struct context *d = context_get();
 	const struct timeline *log = &d->slot[s].auto_failover.timeline;
@@ -242,68 +218,22 @@ next_master(int s, struct loss_watch *w, const struct tally *named)
 	poll_redis(s, w);
 }
 
-/*
- * Updates until when a new master counts as the result of auto-failover's last request. A requested
- * failover may complete minutes late, or be cancelled. So that time is extended while a Sentinel is
- * failing over, and ends once all report that they are not.
- */
-static void
-follow_request(int s, struct loss_watch *w, svip_ms now)
-{
-	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	const struct trigger_request *r = &d->slot[s].auto_failover.trigger.last;
-	bool running = false, over = true;
-
-	if (r->kind == TRIGGER_NONE || r->epoch != w->master.epoch)
-		return;
-	if (r->at != w->request_at) {
-		w->request_at = r->at;
-		w->request_until = r->at + TRIGGER_OVERDUE_MS;
-	}
-	if (now >= w->request_until)
-		return;
-	for (int k = 0; k < d->core.conf.n_sentinels; k++) {
-		const struct view *v = &in->view[k];
-
-		running |= core_fresh(&d->core, in, v, now) && (v->failing || v->epoch > r->epoch);
-		over &= v->valid && !v->failing && v->asked > r->at + ACCEPT_MS;
-	}
-	if (running)
-		w->request_until = now + TRIGGER_OVERDUE_MS;
-	else if (over)
-		w->request_until = now;
-}
-
-bool
-loss_watch_requested(int s)
-{
-	const struct slot *slot = &context_get()->slot[s];
-	const struct trigger_request *r = &slot->auto_failover.trigger.last;
-	const struct loss_watch *w = &master_of(s)->loss;
-
-	/* If follow_request() has not seen this request, decide by its epoch and time alone. */
-	if (r->kind == TRIGGER_NONE || r->at != w->request_at)
-		return slot_epochs_requested(&slot->epochs, r);
-	return slot->epochs.follows && r->epoch == slot->epochs.previous &&
-	       slot->epochs.since < w->request_until;
-}
-
 void
 loss_watch_look(int s, svip_ms now)
 {
 	const struct context *d = context_get();
 	struct loss_watch *w = &master_of(s)->loss;
-	struct tally named;
+	struct master_view named = context_master(s, now);
 
-	follow_request(s, w, now);
-	tally_most(&d->core, s, now, &named);
-	if (named.count < core_majority(&d->core))
+	if (!named.majority)
 		return;
 	if (!w->named || named.epoch != w->master.epoch || named.me != w->me)
 		next_master(s, w, &named);
-	if (w->master.to.family == 0)
-		locate(s, w, &named, now);
+	if (w->master.to.family != 0 || named.node == -1)
+		return;
+	w->master.to = d->set->node[named.node];
+	w->master.lacked_ms = (svip_ms)d->slot[s].max_loss.node[named.node].lacks_s * 1000;
+	move_log_put(s, &w->master);
 }
 
 void

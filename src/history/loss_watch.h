@@ -26,11 +26,6 @@ struct loss_watch {
 	uint64_t earlier_replid; /* that of the local Redis when it was last the master */
 	int64_t previous_us;     /* wall_us of the previous master's history entry */
 	uint64_t previous_keys;  /* how many that master had; UINT64_MAX: unknown */
-	/*
-	 * When auto-failover last requested a failover, and until when a new master counts as the
-	 * result of that request.
-	 */
-	svip_ms request_at, request_until;
 
 	/* Tracking of the local Redis, from when it last became the master. */
 	bool tracking;
@@ -43,9 +38,6 @@ struct loss_watch {
 void loss_watch_look(int instance, svip_ms now); /* checks whether the master has changed */
 /* Polls a local master and resends its offset when due. Call it with each heartbeat. */
 void loss_watch_tick(int instance, svip_ms now);
-
-/* Returns true if the present master is the result of auto-failover's last request. */
-bool loss_watch_requested(int instance);
 
 /*
  * Reads the local Redis' offset at once. Call it when Redis has paused writes or become a replica:

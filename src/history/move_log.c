@@ -7,7 +7,6 @@
 
 #include "cluster/master.h"
 #include "ipc/node_report.h"
-#include "ipc/tally.h"
 #include "loss_watch.h"
 #include "node/context.h"
 #include "node/ipc_server.h"
@@ -32,7 +31,7 @@ redis_is_lost(const struct context *d, int i, int node, svip_ms now)
 
 		n += core_fresh(&d->core, in, v, now) &&
 		     (node == d->core.conf.self ? v->me : v->epoch == in->peer[node].hold_epoch) &&
-		     sentinel_master_ping(d->sentinels, s, i).reply_ms > SENTINEL_PING_LATE_MS;
+		     d->slot[i].ping[s].reply_ms > SENTINEL_PING_LATE_MS;
 	}
 	return n >= core_majority(&d->core);
 }
@@ -43,7 +42,7 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 {
 	const struct core *core = &d->core;
 	struct node_report says = node_report_of(core, &d->slot[i], i, node, now);
-	struct tally named;
+	struct master_view named;
 
 	if (node != core->conf.self && core->peer[node].leaving)
 		return MOVE_SVIPD_STOPPED;
@@ -55,7 +54,7 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 		return MOVE_LINK_DOWN;
 	if (says.obstacle != NODE_FREE && says.obstacle != NODE_NO_QUORUM)
 		return MOVE_ADDRESS_LOST;
-	tally_most(core, i, now, &named);
+	named = context_master(i, now);
 	if (named.count - named.up >= core_majority(core) || master_of(i)->moves.hung_since != 0)
 		return MOVE_MASTER_DOWN;
 	return says.obstacle == NODE_NO_QUORUM ||
@@ -128,8 +127,8 @@ publish(const struct context *d, int i)
 
 	m->resumed = m->resumed && m->epoch == w->epoch;
 	m->epoch = w->epoch;
-	if (!m->resumed && m->epoch == epochs->current && loss_watch_requested(i) && r->node >= 0 &&
-	    r->node < d->set->n_nodes) {
+	if (!m->resumed && m->epoch == epochs->current && slot_master_was_requested(&d->slot[i]) &&
+	    r->node >= 0 && r->node < d->set->n_nodes) {
 		m->trigger = r->kind;
 		m->requested_by = d->set->node[r->node];
 	}

@@ -243,7 +243,6 @@ struct snapshot {
 	 */
 	struct tls_expiry own_expiry, sentinel_expiry[SVIP_SENTINELS_MAX];
 	struct tls_expiry redis_expiry[SVIP_INSTANCES_MAX];
-	struct sentinel_ping ping[SVIP_INSTANCES_MAX][SVIP_SENTINELS_MAX];
 	struct heartbeat_io_counters heartbeats;
 	struct script_counts scripts;
 	int scripts_queued;

@@ -12,6 +12,7 @@
 
 #include "client_status.h"
 #include "cluster/timeline.h"
+#include "cluster/tracker.h"
 #include "failover/request.h"
 #include "failover/trigger.h"
 #include "mover_status.h"
@@ -37,26 +38,6 @@ struct listing {
 	uint16_t other_port;
 	int absent;        /* consecutive checks that did not find the local Redis listed */
 	int dead, dead_at; /* the most dead replicas that a Sentinel lists, and which one */
-};
-
-/* Why a host name that Sentinel reports does not identify the local Redis. */
-enum name_fault {
-	NAME_FINE,
-	NAME_VIRTUAL,     /* it resolves to a virtual address */
-	NAME_LOOPBACK,    /* it resolves only to loopback addresses */
-	NAME_SHARED,      /* it resolves to this host and to another one */
-	NAME_OTHER_REDIS, /* it resolves to this host, but Sentinel reports another run id */
-};
-
-/* Host names that Sentinel reports (cluster/address.c, cluster/named_master.c). */
-struct slot_names {
-	/* What is wrong with the host name in trouble.name. */
-	enum name_fault fault;
-	/* The fault expires at this time, unless it is found again. */
-	svip_ms fault_until;
-	uint64_t master; /* svip_host_id() of a master whose name resolves to a node; or 0 */
-	/* The node to which the name of `master` resolves. */
-	struct svip_addr node;
 };
 
 /* An instance's state for auto-failover (failover/auto_failover.c). */
@@ -110,17 +91,6 @@ struct slot_epochs {
 	uint64_t current, previous;
 	svip_ms since;
 };
-
-/*
- * Returns true if the current master resulted from this request: it directly follows the master
- * that the request was for, and appeared soon enough after it.
- */
-static inline bool
-slot_epochs_requested(const struct slot_epochs *e, const struct trigger_request *r)
-{
-	return r->kind != TRIGGER_NONE && e->follows && r->epoch == e->previous &&
-	       e->since - r->at < TRIGGER_OVERDUE_MS;
-}
 
 enum { TROUBLE_MAX = SVIP_TEXT_MAX + 32 };
 
@@ -224,11 +194,12 @@ struct slot {
 		/* The series ends at this time, unless the connection is lost again before. */
 		svip_ms until;
 	} redis_breaks;
+	struct sentinel_ping ping[SVIP_SENTINELS_MAX]; /* from each Sentinel's latest reply */
 	struct listing listing;
 	struct slot_names names;
 	struct readiness_status readiness;
 	struct auto_failover auto_failover;
-	struct request request; /* the last failover that any node has requested */
+	struct tracker tracker;
 	/*
 	 * Bit sets of the Sentinels that deny SENTINEL SET, and of those whose failover-timeout
 	 * svipd has lowered and not yet restored.
@@ -257,5 +228,13 @@ struct slot {
 	int deaf;
 	struct log_limit named_limit, conflict_limit, lost_limit, fault_limit;
 };
+
+/* Returns true if the present master is the result of auto-failover's last request. */
+static inline bool
+slot_master_was_requested(const struct slot *slot)
+{
+	return slot->epochs.follows &&
+	       tracker_was_requested(&slot->tracker, slot->epochs.previous, slot->epochs.since);
+}
 
 #endif

@@ -29,3 +29,18 @@ context_holds_any(void)
 	}
 	return false;
 }
+
+struct master_view
+context_master(int s, svip_ms now)
+{
+	return master_view_read(
+	    &state.core, state.set, s, &state.slot[s].names, state.slot[s].ping, now);
+}
+
+bool
+context_may_be_replaced(int s)
+{
+	struct master_view m = context_master(s, clock_ms());
+
+	return tracker_may_replace_me(&state.slot[s].tracker, &m);
+}

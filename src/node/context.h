@@ -67,4 +67,8 @@ struct context *context_get(void);
 bool context_holds(int instance);
 bool context_holds_any(void);
 
+/* Returns the instance's master, as the Sentinels report it. */
+struct master_view context_master(int instance, svip_ms now);
+bool context_may_be_replaced(int instance); /* tracker_may_replace_me(), as of now */
+
 #endif

@@ -14,7 +14,7 @@
 
 #include "addresses.h"
 #include "client_probe.h"
-#include "cluster/sample.h"
+#include "cluster/reconnect.h"
 #include "cluster/timeline_share.h"
 #include "context.h"
 #include "endpoints.h"
@@ -136,7 +136,7 @@ carry_out(const struct core_action *a)
 		return;
 	case ACT_STATE:
 		addresses_watch(s);
-		sample_choose_reconnect(s);
+		reconnect_choose(s);
 		pause_check(s);
 		movers_look(s);
 		/* fall through */

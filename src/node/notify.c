@@ -7,7 +7,6 @@
 
 #include "context.h"
 #include "history/move_log.h"
-#include "ipc/tally.h"
 #include "net/ifcache.h"
 #include "os/clock.h"
 #include "os/script.h"
@@ -127,9 +126,8 @@ notify_state(const struct core_action *a)
 		.to = a->to,
 		.reason = a->reason,
 		.waited_ms = a->until };
-	struct tally named;
+	struct master_view named = context_master(a->instance, clock_ms());
 
-	tally_most(&d->core, a->instance, clock_ms(), &named);
 	if (named.count > 0 && !svip_host_same(named.master, &s->master)) {
 		s->master_before = s->master;
 		s->master = *named.master;

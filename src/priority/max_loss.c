@@ -5,66 +5,8 @@
  */
 #include "max_loss.h"
 
-#include "failover/trigger.h"
-
-/*
- * The master counts as down for a Sentinel whose ping has waited for this long, or for a third of
- * down-after-milliseconds if that is less.
- */
-enum { UNANSWERED_MS = 2000 };
-
 /* Within this time a node gets samples of the master, or its peers' measurements, if any exist. */
 enum { HEARD_MS = 3000 };
-
-static bool
-is_unanswered(const struct view *v, const struct sentinel_ping *p)
-{
-	return v->down ||
-	       (p->waiting_ms > 0 && p->waiting_ms >= min_ms(UNANSWERED_MS, p->down_after_ms / 3));
-}
-
-/* Sentinel allows ten times its timeout, plus the time since s_down (sentinelSelectSlave()). */
-static svip_ms
-link_limit_ms(const struct view *v, const struct sentinel_ping *p, svip_ms now)
-{
-	svip_ms down_ms = v->down ? p->waiting_ms - p->down_after_ms + now - v->asked : 0;
-
-	return 10 * (svip_ms)p->down_after_ms + max_ms(down_ms, 0);
-}
-
-struct max_loss_master
-max_loss_master(
-    const struct core *c, const struct instance *in, const struct sentinel_ping *ping, svip_ms now)
-{
-	int named = trigger_majority(c, in, now), majority = c->conf.n_sentinels / 2 + 1;
-	int quorum = majority, unanswered = 0, answered = 0;
-	struct max_loss_master m = { .named = false };
-
-	if (named == -1)
-		return m;
-	m = (struct max_loss_master){ .named = true,
-		.epoch = in->view[named].epoch,
-		.sentinel = named,
-		.local = in->view[named].me,
-		.alive = SVIP_LONG_AGO };
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		const struct view *v = &in->view[k];
-
-		if (!core_fresh(c, in, v, now) || v->master != in->view[named].master)
-			continue;
-		unanswered += is_unanswered(v, &ping[k]);
-		answered += !v->down && ping[k].waiting_ms == 0;
-		m.alive = max_ms(m.alive, v->asked - ping[k].pong_ms);
-		if (ping[k].down_after_ms > 0)
-			m.link_limit_ms =
-			    min_ms(m.link_limit_ms ?: SVIP_NEVER, link_limit_ms(v, &ping[k], now));
-		if (ping[k].quorum > 0 && ping[k].quorum < quorum)
-			quorum = ping[k].quorum;
-	}
-	m.down = unanswered >= quorum;
-	m.well = !m.down && answered >= majority;
-	return m;
-}
 
 /*
  * limit_ms is reduced by one sample period, because the master may have lived on until its next
@@ -101,9 +43,9 @@ max_loss_all_excluded(const struct survey *f)
 
 /* Returns true if the samples reach up to the master's last sign of life. */
 static bool
-is_sampled(const struct timeline *log, const struct max_loss_master *m)
+is_sampled(const struct timeline *log, const struct master_view *m)
 {
-	return m->named && timeline_needed(log, m->epoch, m->alive).replid != 0;
+	return m->majority && timeline_needed(log, m->epoch, m->alive).replid != 0;
 }
 
 /*
@@ -139,7 +81,7 @@ trace_unknown(struct max_loss_trace *t, bool sampled, const struct max_loss_repl
 }
 
 struct max_loss_lack
-max_loss_measure(struct max_loss_trace *t, struct timeline *log, const struct max_loss_master *m,
+max_loss_measure(struct max_loss_trace *t, struct timeline *log, const struct master_view *m,
     const struct max_loss_replica *r, svip_ms now)
 {
 	bool emptied = is_emptied(t, timeline_keys(log), r);
@@ -165,13 +107,12 @@ max_loss_exceeds(const struct max_loss_lack *lack, svip_ms limit_ms)
 /* ---- whether a node's own Redis is blocked ---- */
 
 struct position
-max_loss_position(
-    const struct timeline *log, const struct max_loss_master *m, const struct dataset *d)
+max_loss_position(const struct timeline *log, const struct master_view *m, const struct dataset *d)
 {
 	struct timeline_cutoff unused;
 	bool unchanged = d->master && !d->aof && d->fork.replid != 0 && d->changes == 0;
 
-	return unchanged && m->named && !m->local && !timeline_locate(log, &d->at, 0, &unused)
+	return unchanged && m->majority && !m->me && !timeline_locate(log, &d->at, 0, &unused)
 	           ? d->fork
 	           : d->at;
 }
@@ -197,8 +138,8 @@ max_loss_adopt(
  * has been receiving more for a while.
  */
 static bool
-follows_unsampled(struct max_loss_block *b, const struct timeline *log,
-    const struct max_loss_master *m, const struct max_loss_replica *r, svip_ms now)
+follows_unsampled(struct max_loss_block *b, const struct timeline *log, const struct master_view *m,
+    const struct max_loss_replica *r, svip_ms now)
 {
 	if (is_sampled(log, m) || !m->well || !r->linked || b->trace.cutoff.until < now) {
 		b->follows_since = 0;
@@ -212,15 +153,15 @@ follows_unsampled(struct max_loss_block *b, const struct timeline *log,
 }
 
 void
-max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct max_loss_master *m,
+max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct master_view *m,
     const struct max_loss_replica *r, svip_ms limit_ms, svip_ms now)
 {
 	struct max_loss_lack lack = max_loss_measure(&b->trace, log, m, r, now);
 	struct position in_sync = timeline_needed(log, m->epoch, m->alive);
 	struct position tolerated = max_loss_needed(log, m->epoch, m->alive, limit_ms);
-	bool serves = r->data.master && m->local;
+	bool serves = r->data.master && m->me;
 
-	b->within = serves || (m->named && !lack.everything && !r->data.loading &&
+	b->within = serves || (m->majority && !lack.everything && !r->data.loading &&
 	                          dataset_contains(&r->data, &tolerated));
 	/*
 	 * A replica must catch up fully, so that its priority does not flap around the limit. To be

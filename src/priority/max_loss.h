@@ -12,30 +12,10 @@
 #include <svip/core.h>
 
 #include "cluster/facts.h"
+#include "cluster/master_view.h"
 #include "cluster/timeline.h"
 
 /* ---- the master ---- */
-
-/* How the master that a majority names answers the Sentinels. */
-struct max_loss_master {
-	bool named; /* a majority reports a master; otherwise all fields are zero */
-	uint64_t epoch;
-	int sentinel;  /* a Sentinel that reports it */
-	bool local;    /* it is this node's Redis */
-	bool down;     /* a quorum of the Sentinels has had no answer for a while */
-	bool well;     /* it answers a majority */
-	svip_ms alive; /* when it last answered any Sentinel */
-	/*
-	 * Some Sentinel would not choose a replica whose link has been down for longer; 0: unknown.
-	 */
-	svip_ms link_limit_ms;
-};
-
-/*
- * Returns how the master answers, from the Sentinels' views. `ping` has an entry for each Sentinel.
- */
-struct max_loss_master max_loss_master(
-    const struct core *, const struct instance *, const struct sentinel_ping *ping, svip_ms now);
 
 /*
  * Returns the replication id and offset that a replica needs to lose at most limit_ms of writes,
@@ -75,7 +55,7 @@ struct max_loss_lack {
  * that master, the writes that it lacked are discarded from the samples.
  */
 struct max_loss_lack max_loss_measure(struct max_loss_trace *, struct timeline *,
-    const struct max_loss_master *, const struct max_loss_replica *, svip_ms now);
+    const struct master_view *, const struct max_loss_replica *, svip_ms now);
 
 bool max_loss_exceeds(const struct max_loss_lack *, svip_ms limit_ms);
 
@@ -100,10 +80,10 @@ struct max_loss_block {
  * a new replication id, which is in no sample, so it is measured by its snapshot.
  */
 struct position max_loss_position(
-    const struct timeline *, const struct max_loss_master *, const struct dataset *);
+    const struct timeline *, const struct master_view *, const struct dataset *);
 
 /* Begins or ends the block, by a new INFO of the local Redis. */
-void max_loss_judge(struct max_loss_block *, struct timeline *, const struct max_loss_master *,
+void max_loss_judge(struct max_loss_block *, struct timeline *, const struct master_view *,
     const struct max_loss_replica *, svip_ms limit_ms, svip_ms now);
 
 /* Begins the block if a peer's measurement of that INFO calls for it. It never ends one. */

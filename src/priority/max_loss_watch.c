@@ -22,17 +22,6 @@ max_loss_watch_limit(int s)
 	return permit_allows(PERMIT_BLOCK) ? context_get()->slot[s].conf->max_loss_ms : 0;
 }
 
-struct max_loss_master
-max_loss_watch_master(int s)
-{
-	const struct context *d = context_get();
-	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
-
-	for (int k = 0; k < d->set->n_sentinels; k++)
-		ping[k] = sentinel_master_ping(d->sentinels, k, s);
-	return max_loss_master(&d->core, &d->core.inst[s], ping, clock_ms());
-}
-
 static struct timeline *
 log_of(int s)
 {
@@ -54,7 +43,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 {
 	struct max_loss_watch *w = &master_of(s)->max_loss;
 	struct dataset data = sample_of(s)->data;
-	struct max_loss_master master;
+	struct master_view master;
 	bool was = w->block.behind;
 
 	if (!w->asking) /* the instance is being removed */
@@ -63,7 +52,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	w->refused = fault != REPLY_FINE && fault != REPLY_NO_CONNECTION;
 	if (fault != REPLY_FINE || max_loss_watch_limit(s) == 0)
 		return;
-	master = max_loss_watch_master(s);
+	master = context_master(s, clock_ms());
 	data.at = max_loss_position(log_of(s), &master, &data);
 	max_loss_judge(&w->block, log_of(s), &master,
 	    &(struct max_loss_replica){ data, info->linked }, max_loss_watch_limit(s), clock_ms());
@@ -86,7 +75,7 @@ turn_off(int s)
 
 	if (w->polled != 0)
 		*w = (struct max_loss_watch){ .released = false };
-	if (released && !max_loss_watch_master(s).well)
+	if (released && !context_master(s, clock_ms()).well)
 		*w = (struct max_loss_watch){ .released = true, .polled = SVIP_LONG_AGO };
 }
 
@@ -156,7 +145,7 @@ static void
 hear_replica(int s, int node, uint64_t incarnation, const struct record_replica *said)
 {
 	const struct svip_addr *addr = &context_get()->set->node[node];
-	const struct max_loss_master master = max_loss_watch_master(s);
+	const struct master_view master = context_master(s, clock_ms());
 	const struct max_loss_replica replica = { .linked = said->linked,
 		.data = { .at = { said->replid, said->offset },
 		    .keys = said->keys,
@@ -241,7 +230,7 @@ max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
 		status->node[node] = report_of(s, node, unable(s, node));
 		enforced &= status->node[node].unable == NULL;
 	}
-	status->master_down = max_loss_watch_master(s).down;
+	status->master_down = context_master(s, clock_ms()).down;
 	status->unenforced_since = enforced ? 0 : status->unenforced_since ?: clock_ms();
 }
 

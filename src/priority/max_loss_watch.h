@@ -30,9 +30,6 @@ struct max_loss_watch {
 /* Returns the instance's max-data-loss; 0 if it is off, or has no effect on this node. */
 svip_ms max_loss_watch_limit(int instance);
 
-/* Returns whether the master currently replies to the Sentinels' pings. */
-struct max_loss_master max_loss_watch_master(int instance);
-
 /*
  * Polls the local Redis if that is due, and returns true if it must have replica-priority 0 because
  * of max-data-loss. changed() is called from the event loop when that result changes.

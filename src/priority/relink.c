@@ -23,21 +23,15 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
     const char *text)
 {
 	const struct context *d = context_get();
-	struct max_loss_master master;
+	struct master_view master;
 
 	if (fault != REPLY_FINE || info->master || info->loading || info->upstream.port == 0 ||
 	    clock_ms() - asked > FRESH_MS || d->slot[s].trouble->demote_error[0] != '\0')
 		return;
-	master = max_loss_watch_master(s);
-	if (master.epoch != master_of(s)->relink.epoch ||
+	master = context_master(s, clock_ms());
+	if (!master.majority || master.failing != 0 || master.epoch != master_of(s)->relink.epoch ||
 	    !plan_link_expired(&sample_of(s)->data, master.link_limit_ms))
 		return;
-	for (int k = 0; k < d->set->n_sentinels; k++) {
-		const struct view *v = &d->core.inst[s].view[k];
-
-		if (v->failing && core_fresh(&d->core, &d->core.inst[s], v, clock_ms()))
-			return;
-	}
 	log_notice(
 	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",
 	    d->slot[s].name, text_host(&info->upstream),

@@ -9,7 +9,6 @@
 
 #include "cluster/master.h"
 #include "cluster/sample.h"
-#include "ipc/tally.h"
 #include "max_loss_watch.h"
 #include "node/context.h"
 #include "node/ipc_server.h"
@@ -198,12 +197,11 @@ static struct priority_facts
 gather(int s, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
 	const struct steering *t = &master_of(s)->steering;
 	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
 	uint64_t own = sample_of(s)->run_id;
 	bool unknown = own == 0 && t->priority.step <= PRIORITY_IDENTIFY;
-	struct tally named;
+	struct master_view named;
 
 	/*
 	 * Sentinel does not read the priority of a master, so a former one is blocked once demoted.
@@ -221,10 +219,9 @@ gather(int s, svip_ms now)
 	}
 	if (!f.requested && !f.block && !priority_active(&t->priority))
 		return f;
-	tally_most(&d->core, s, now, &named);
+	named = context_master(s, now);
 	f.epoch = named.epoch;
-	for (int i = 0; i < d->core.conf.n_sentinels; i++)
-		f.failing |= in->view[i].failing && core_fresh(&d->core, in, &in->view[i], now);
+	f.failing = named.failing != 0;
 	return f;
 }
 

@@ -3,7 +3,6 @@
 #include "pause.h"
 
 #include "cluster/master.h"
-#include "ipc/tally.h"
 #include "node/context.h"
 #include "node/permit.h"
 #include "os/clock.h"
@@ -20,10 +19,9 @@ static bool
 is_left_behind(int i)
 {
 	const struct context *d = context_get();
-	struct tally named;
+	struct master_view named = context_master(i, clock_ms());
 
-	tally_most(&d->core, i, clock_ms(), &named);
-	return named.count >= core_majority(&d->core) && !named.me && !d->slot[i].redis_replica &&
+	return named.majority && !named.me && !d->slot[i].redis_replica &&
 	       d->slot[i].trouble->demote_error[0] != '\0';
 }
 

@@ -6,10 +6,6 @@
 #include "cluster/timeline.h"
 
 enum {
-	/* A Sentinel shows a requested failover in its replies within this time. */
-	REQUEST_SHOWS_MS = 300,
-	/* A failover request that no Sentinel confirms or refutes counts for this long. */
-	REQUEST_MS = 5000,
 	/* The break between two long pauses, in which Redis answers Sentinel's queued pings. */
 	REST_MS = 300,
 	/* Leaves as much time for the next pause as the renewal of a short one does. */
@@ -71,13 +67,13 @@ names_me(const struct protect *g, const struct view *v)
  * Returns the latest time at which a majority reported the local Redis as master, even if as down.
  */
 static svip_ms
-named_at(const struct protect *g, const struct core *c, const struct instance *in)
+named_at(const struct protect *g, const struct master_view *m)
 {
 	svip_ms at[SVIP_SENTINELS_MAX] = { 0 };
 
-	for (int k = 0; k < c->conf.n_sentinels; k++)
-		at[k] = names_me(g, &in->view[k]) ? in->view[k].asked : SVIP_LONG_AGO;
-	return majority_time(c, at);
+	for (int k = 0; k < m->core->conf.n_sentinels; k++)
+		at[k] = names_me(g, &m->in->view[k]) ? m->in->view[k].asked : SVIP_LONG_AGO;
+	return majority_time(m->core, at);
 }
 
 /*
@@ -86,20 +82,19 @@ named_at(const struct protect *g, const struct core *c, const struct instance *i
  * (createInstanceLink()).
  */
 static svip_ms
-answered_at(const struct protect *g, const struct core *c, const struct instance *in,
-    const struct protect_facts *f, svip_ms now)
+answered_at(const struct protect *g, const struct master_view *m, const struct protect_facts *f)
 {
 	svip_ms at[SVIP_SENTINELS_MAX] = { 0 };
 
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
+	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
 		if ((f->stopped >> k & 1) != 0)
-			at[k] = now;
-		else if (names_me(g, &in->view[k]) && f->ping[k].down_after_ms > 0)
-			at[k] = in->view[k].asked - f->ping[k].pong_ms;
+			at[k] = m->now;
+		else if (names_me(g, &m->in->view[k]) && m->ping[k].down_after_ms > 0)
+			at[k] = m->in->view[k].asked - m->ping[k].pong_ms;
 		else
 			at[k] = SVIP_LONG_AGO;
 	}
-	return majority_time(c, at);
+	return majority_time(m->core, at);
 }
 
 /*
@@ -138,51 +133,7 @@ peers_at(const struct protect *g, const struct core *c, const struct protect_fac
 	return at;
 }
 
-/* Returns true if every Sentinel has answered a query sent after `since`, and shows no failover. */
-static bool
-all_calm(const struct core *c, const struct instance *in, svip_ms since)
-{
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		if (!in->view[k].valid || in->view[k].asked < since || in->view[k].failing)
-			return false;
-	}
-	return true;
-}
-
 /* ---- reasons ---- */
-
-static bool
-is_moving(const struct protect *g, const struct core *c, const struct instance *in,
-    const struct protect_facts *f, svip_ms now)
-{
-	const struct trigger_request *r = f->request;
-
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		const struct view *v = &in->view[k];
-
-		if (!core_fresh(c, in, v, now))
-			continue;
-		if (v->me && v->failing && f->ping[k].elected)
-			return true;
-		/*
-		 * A newer epoch counts only for a while: a Sentinel that stays ahead on its own
-		 * belongs to another cluster.
-		 */
-		if (!v->me && v->epoch > g->epoch && now - v->since < PROTECT_MOVING_MS)
-			return true;
-	}
-	for (int p = 0; p < c->conf.n_nodes; p++) {
-		const struct peer_instance *pi = &in->peer[p];
-
-		if (pi->known && core_peer_state(c, p, now) == PEER_ALIVE &&
-		    ((pi->holding && pi->hold_epoch > g->epoch) ||
-		        (pi->claim_id != 0 && pi->claim_epoch > g->epoch)))
-			return true;
-	}
-	return f->pending ||
-	       (r->kind != TRIGGER_NONE && r->epoch == g->epoch && now - r->at < REQUEST_MS &&
-	           !all_calm(c, in, r->at + REQUEST_SHOWS_MS));
-}
 
 /*
  * Returns true if this node hears neither a majority of the Sentinels nor all its peers. After a
@@ -190,19 +141,18 @@ is_moving(const struct protect *g, const struct core *c, const struct instance *
  * may not know of a failover: only its leader and the requesting node do.
  */
 static bool
-is_alone(struct protect *g, const struct core *c, const struct instance *in,
-    const struct protect_facts *f, svip_ms now)
+is_alone(struct protect *g, const struct master_view *m, const struct protect_facts *f)
 {
-	svip_ms recent = now - TIMING_ALONE_MS;
-	svip_ms named = named_at(g, c, in), peers;
+	svip_ms recent = m->now - TIMING_ALONE_MS;
+	svip_ms named = named_at(g, m), peers;
 
 	/*
 	 * Do not advance g->answered once this node has been cut off: a peer may have requested a
 	 * failover by then.
 	 */
 	if (g->reason != PROTECT_ALONE)
-		g->answered = max_ms(g->answered, answered_at(g, c, in, f, now));
-	peers = peers_at(g, c, f, now);
+		g->answered = max_ms(g->answered, answered_at(g, m, f));
+	peers = peers_at(g, m->core, f, m->now);
 	g->in_touch = max_ms(g->in_touch, max_ms(named, peers));
 	if (g->in_touch < recent) {
 		g->back = 0;
@@ -211,9 +161,9 @@ is_alone(struct protect *g, const struct core *c, const struct instance *in,
 	if (g->reason != PROTECT_ALONE)
 		return false;
 	if (g->back == 0)
-		g->back = now;
-	return now - g->back < NEWS_MS &&
-	       (named < recent || (peers < recent && !all_calm(c, in, recent)));
+		g->back = m->now;
+	return m->now - g->back < NEWS_MS &&
+	       (named < recent || (peers < recent && !tracker_is_calm(m, recent)));
 }
 
 /*
@@ -221,51 +171,37 @@ is_alone(struct protect *g, const struct core *c, const struct instance *in,
  * and no Sentinel may be about to report the local one again.
  */
 static bool
-is_replaced(struct protect *g, const struct core *c, const struct instance *in,
-    const struct protect_facts *f, svip_ms now)
+is_replaced(struct protect *g, const struct master_view *m, const struct protect_facts *f)
 {
-	int k = trigger_majority(c, in, now);
-
 	if (f->replica) {
 		g->named = false;
 		g->was_replica = true;
-	} else if (k != -1 && in->view[k].me) {
-		if (!g->named || g->epoch != in->view[k].epoch)
-			g->first_named = now;
+	} else if (m->majority && m->me) {
+		if (!g->named || g->epoch != m->epoch)
+			g->first_named = m->now;
 		g->named = true;
 		g->was_replica = false;
-		g->epoch = in->view[k].epoch;
-	} else if (!g->named && core_holds(c, in)) { /* svipd was restarted */
+		g->epoch = m->epoch;
+	} else if (!g->named && core_holds(m->core, m->in)) { /* svipd was restarted */
 		g->named = true;
-		g->epoch = in->hold_epoch;
-		g->in_touch = now;
+		g->epoch = m->in->hold_epoch;
+		g->in_touch = m->now;
 	}
-	g->overtaken =
-	    k != -1 && !in->view[k].me && in->view[k].epoch > g->epoch && !g->was_replica;
-	if (!g->overtaken)
-		return false;
-	g->successor = k;
-	for (int j = 0; j < c->conf.n_sentinels; j++) {
-		const struct view *v = &in->view[j];
-
-		if (core_fresh(c, in, v, now) && (v->failing || v->epoch > in->view[k].epoch))
-			return false;
-	}
-	return true;
+	g->overtaken = m->majority && !m->me && m->epoch > g->epoch && !g->was_replica;
+	return g->overtaken && !tracker_in_sentinel(m);
 }
 
 /* ---- the pause ---- */
 
 static void
-note_down_after(struct protect *g, const struct core *c, const struct instance *in,
-    const struct protect_facts *f)
+note_down_after(struct protect *g, const struct master_view *m)
 {
 	int32_t least = INT32_MAX;
 
-	for (int k = 0; k < c->conf.n_sentinels; k++) {
-		if (in->view[k].valid && f->ping[k].down_after_ms > 0 &&
-		    f->ping[k].down_after_ms < least)
-			least = f->ping[k].down_after_ms;
+	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
+		if (m->in->view[k].valid && m->ping[k].down_after_ms > 0 &&
+		    m->ping[k].down_after_ms < least)
+			least = m->ping[k].down_after_ms;
 	}
 	if (least != INT32_MAX)
 		g->down_after_ms = least;
@@ -341,18 +277,20 @@ tend_pause(struct protect *g, bool replaced, bool pending, svip_ms vip_until, sv
 }
 
 unsigned
-protect_next(struct protect *g, const struct core *c, int instance, const struct protect_facts *f,
-    svip_ms now)
+protect_next(struct protect *g, const struct master_view *m, const struct protect_facts *f)
 {
-	const struct instance *in = &c->inst[instance];
-	svip_ms vip_until = core_holds(c, in) ? in->lease_end + c->conf.terms.guard.own_ms : 0;
-	bool replaced = is_replaced(g, c, in, f, now);
-	bool alone = g->named && is_alone(g, c, in, f, now) && !f->hold;
+	svip_ms vip_until =
+	    core_holds(m->core, m->in) ? m->in->lease_end + m->core->conf.terms.guard.own_ms : 0;
+	bool pending = tracker_is_pending(f->tracker, m->now);
+	bool selected = tracker_selects_me(f->tracker, m->now);
+	bool replaced = is_replaced(g, m, f);
+	bool alone = g->named && is_alone(g, m, f) && !f->hold;
 	/*
 	 * Do not pause a Redis that is about to be promoted: Sentinel's commands would wait behind
 	 * its paused PUBLISH.
 	 */
-	bool moving = g->named && !f->selected && (replaced || is_moving(g, c, in, f, now));
+	bool moving =
+	    g->named && !selected && (replaced || tracker_replaces_me(f->tracker, m, g->epoch));
 	enum protect_reason reason = alone        ? PROTECT_ALONE
 	                             : f->suspect ? PROTECT_SUSPECT
 	                                          : PROTECT_NONE;
@@ -361,22 +299,22 @@ protect_next(struct protect *g, const struct core *c, int instance, const struct
 	 * A failover can hang for minutes. Mark it as hung shortly before its time limit for
 	 * pausing writes, so that a pause for another reason can follow without a gap.
 	 */
-	g->hung = moving && !replaced && !f->pending &&
-	          (g->hung || (g->reason == PROTECT_MOVING && now >= limit(g) - HUNG_EARLY_MS));
+	g->hung = moving && !replaced && !pending &&
+	          (g->hung || (g->reason == PROTECT_MOVING && m->now >= limit(g) - HUNG_EARLY_MS));
 	if (moving && (!g->hung || reason == PROTECT_NONE))
 		reason = PROTECT_MOVING;
-	note_down_after(g, c, in, f);
+	note_down_after(g, m);
 	/*
 	 * Restart the pause's time limit for a new reason or a pending failover request. Also
 	 * restart it for a Redis that is only just starting, because no Sentinel's ping is waiting
 	 * there yet.
 	 */
-	if (reason != g->reason || f->pending || (f->starting && (replaced || !f->connected)))
-		g->since = now;
+	if (reason != g->reason || pending || (f->starting && (replaced || !f->connected)))
+		g->since = m->now;
 	g->reason = reason;
 	if (f->connected)
-		return tend_pause(g, replaced, f->pending, vip_until, now) |
-		       (replaced && !f->selected ? PROTECT_DEMOTE : 0);
+		return tend_pause(g, replaced, pending, vip_until, m->now) |
+		       (replaced && !selected ? PROTECT_DEMOTE : 0);
 	g->sent = 0; /* Redis may have restarted, so send the pause again */
 	if (f->starting)
 		g->until = 0;

@@ -41,14 +41,11 @@ struct protect_facts {
 	bool replica;   /* it reports that it is a replica */
 	bool suspect;   /* see PROTECT_SUSPECT */
 	bool hold;      /* on-quorum-loss = hold: clients are served whatever the others do */
-	bool pending;   /* a failover that any node has requested may still replace it */
-	bool selected;  /* a Sentinel is about to promote it */
 	/* The time span of writes that a failover requested by a peer may lose. */
 	svip_ms lag_ms;
 	/* A bit for each Sentinel that refuses connections while its host's svipd is heard. */
 	uint32_t stopped;
-	const struct sentinel_ping *ping;      /* for each Sentinel */
-	const struct trigger_request *request; /* the last failover request of any node */
+	const struct tracker *tracker;
 };
 
 /* The state for pausing and demoting one instance's local master. All zero at first. */
@@ -79,7 +76,6 @@ struct protect {
 	svip_ms until; /* when that pause expires; 0 if writes are not paused */
 	/* When the last pause expires whose reason was not PROTECT_ALONE. */
 	svip_ms long_until;
-	int successor; /* with PROTECT_DEMOTE: a Sentinel that reports the new master */
 };
 
 enum protect_action {
@@ -104,8 +100,7 @@ protect_longest_ms(int32_t down_after_ms)
  * Returns bits of enum protect_action. Call it a few times a second, and after events from
  * Sentinel or the local Redis.
  */
-unsigned protect_next(
-    struct protect *, const struct core *, int instance, const struct protect_facts *, svip_ms now);
+unsigned protect_next(struct protect *, const struct master_view *, const struct protect_facts *);
 
 const char *protect_text(enum protect_reason); /* a clause for messages */
 

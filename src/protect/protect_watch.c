@@ -3,9 +3,7 @@
 #include "protect_watch.h"
 
 #include "cluster/timeline_share.h"
-#include "cluster/tracker.h"
 #include "failover/failover.h"
-#include "ipc/tally.h"
 #include "node/context.h"
 #include "node/permit.h"
 #include "os/clock.h"
@@ -24,7 +22,7 @@ stopped_sentinels(svip_ms now)
 
 	for (int k = 0; k < d->set->n_sentinels; k++) {
 		int node = sentinel_refuses(d->sentinels, k)
-		               ? tally_node(d->set, &d->set->sentinel[k])
+		               ? master_view_node(d->set, &d->set->sentinel[k])
 		               : -1;
 
 		if (node != -1 && node != d->core.conf.self &&
@@ -35,39 +33,26 @@ stopped_sentinels(svip_ms now)
 }
 
 static unsigned
-consult(int s, struct auto_failover *a, svip_ms now)
+consult(int s, struct auto_failover *a, const struct master_view *m)
 {
 	const struct context *d = context_get();
-	static const struct trigger_request none;
-	const struct request *request = &d->slot[s].request;
-	/*
-	 * Is the last failover request tracked in detail by request.c? If not, use the bare report
-	 * in trigger.last, which is all that a node with svipd 0.4.0 sends.
-	 */
-	bool followed = request->state != REQUEST_NONE && request->epoch == a->trigger.last.epoch &&
-	                request->at >= a->trigger.last.at - REQUEST_LOST_MS;
-	struct sentinel_ping ping[SVIP_SENTINELS_MAX];
+	svip_ms now = m->now;
 	struct protect_facts facts = { .connected = redis_server_trouble(d->redis, s) == NULL,
 		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.replica = d->slot[s].redis_replica,
 		.suspect = a->checking || a->restarted,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
-		.pending = request_pending(request, now),
-		.selected = failover_progress_selects_me(s),
 		.lag_ms = max_ms(TIMELINE_LAG_MS, max_loss_watch_limit(s)),
 		.stopped = stopped_sentinels(now),
-		.ping = ping,
-		.request = followed ? &none : &a->trigger.last };
+		.tracker = &d->slot[s].tracker };
 	unsigned actions = a->protect.until != 0 ? PROTECT_RESUME : 0;
 
-	if (!permit_allows(PERMIT_AUTOMATIC) && !facts.pending) {
+	if (!permit_allows(PERMIT_AUTOMATIC) && !tracker_is_pending(facts.tracker, now)) {
 		a->protect =
 		    (struct protect){ .was_replica = a->protect.was_replica || facts.replica };
 		return actions;
 	}
-	for (int k = 0; k < d->set->n_sentinels; k++)
-		ping[k] = sentinel_master_ping(d->sentinels, k, s);
-	return protect_next(&a->protect, &d->core, s, &facts, now);
+	return protect_next(&a->protect, m, &facts);
 }
 
 void
@@ -77,7 +62,8 @@ protect_watch_check(int s)
 	struct auto_failover *a = auto_failover_of(s);
 	enum protect_reason before = a->protect.until != 0 ? a->protect.reason : PROTECT_NONE;
 	svip_ms now = clock_ms();
-	unsigned actions = consult(s, a, now);
+	struct master_view named = context_master(s, now);
+	unsigned actions = consult(s, a, &named);
 
 	if ((actions & PROTECT_PAUSE) != 0 && permit_allows(PERMIT_HOLD_WRITES)) {
 		(void)pause_for(s, PAUSE_PROTECT, a->protect.until - now);
@@ -91,7 +77,7 @@ protect_watch_check(int s)
 		pause_let_expire(s, PAUSE_PROTECT);
 	else
 		pause_check(s);
-	repoint_check(s, (actions & PROTECT_DEMOTE) != 0 && !failover_pauses(s));
+	repoint_check(&named, (actions & PROTECT_DEMOTE) != 0 && !failover_pauses(s));
 }
 
 bool

@@ -11,7 +11,6 @@
 #include "cluster/sample.h"
 #include "cluster/survey.h"
 #include "cluster/timeline_share.h"
-#include "cluster/tracker.h"
 #include "node/context.h"
 #include "node/host_names.h"
 #include "node/permit.h"
@@ -68,15 +67,15 @@ on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_
 
 /* After a boot, only this host's Sentinel may still know which Redis was the master. */
 static void
-note_masters(struct repoint *u, const struct instance *in, int named)
+note_masters(struct repoint *u, const struct master_view *m)
 {
 	for (int k = 0; k < context_get()->set->n_sentinels; k++) {
-		if (in->view[k].valid && in->view[k].epoch < in->view[named].epoch)
-			u->former = in->view[k].master;
+		if (m->in->view[k].valid && m->in->view[k].epoch < m->epoch)
+			u->former = m->in->view[k].master;
 	}
-	if (u->named != 0 && u->named != in->view[named].master)
+	if (u->named != 0 && u->named != m->id)
 		u->former = u->named;
-	u->named = in->view[named].master;
+	u->named = m->id;
 }
 
 /* Returns true if the local replica follows another Redis than the master, and not by hand. */
@@ -246,42 +245,39 @@ end_repair(int s)
 }
 
 static bool
-is_due(int s, const struct repair *r, svip_ms now)
+is_due(int s, const struct repair *r, const struct master_view *m)
 {
 	const struct slot *slot = &context_get()->slot[s];
 
 	if (r->demotes)
 		return may_act(s) && !slot->redis_loading;
 	/* If svipd may not act, it looks only until `status` can tell the operator. */
-	return now - r->since >= TURN_MS && !r->elsewhere && !sample_of(s)->data.loading &&
+	return m->now - r->since >= TURN_MS && !r->elsewhere && !sample_of(s)->data.loading &&
 	       (may_act(s) || slot->stranded_since == 0) &&
-	       failover_progress(s, r->epoch, 0) == FAILOVER_NONE;
+	       tracker_stage(&slot->tracker, m, r->epoch, 0) == FAILOVER_NONE;
 }
 
 void
-repoint_check(int s, bool replaced)
+repoint_check(const struct master_view *m, bool replaced)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
+	int s = m->instance;
 	struct repair *r = &master_of(s)->repoint.repair;
-	svip_ms now = clock_ms();
-	int k = trigger_majority(&d->core, in, now);
+	svip_ms now = m->now;
 
-	if (k != -1)
-		note_masters(&master_of(s)->repoint, in, k);
-	if (k == -1 || in->view[k].me ||
+	if (m->majority)
+		note_masters(&master_of(s)->repoint, m);
+	if (!m->majority || m->me ||
 	    !(replaced || (d->slot[s].redis_replica && follows_another(s, now)))) {
 		end_repair(s);
 		return;
 	}
-	if (r->since == 0 || r->epoch != in->view[k].epoch || r->demotes != replaced) {
+	if (r->since == 0 || r->epoch != m->epoch || r->demotes != replaced) {
 		end_repair(s);
-		*r = (struct repair){
-			.epoch = in->view[k].epoch, .demotes = replaced, .since = now
-		};
+		*r = (struct repair){ .epoch = m->epoch, .demotes = replaced, .since = now };
 	}
-	r->sentinel = k;
-	if (is_due(s, r, now))
+	r->sentinel = m->sentinel;
+	if (is_due(s, r, m))
 		attempt(s, r, now);
 	else
 		survey_end(s, SURVEY_REPOINT);

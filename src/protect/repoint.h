@@ -7,6 +7,7 @@
 #ifndef PROTECT_REPOINT_H
 #define PROTECT_REPOINT_H
 
+#include "cluster/master_view.h"
 #include "svip/types.h"
 
 struct repoint {
@@ -30,6 +31,6 @@ struct repoint {
 };
 
 /* Call it a few times a second. `replaced`: the local Redis is a master that must be demoted. */
-void repoint_check(int instance, bool replaced);
+void repoint_check(const struct master_view *, bool replaced);
 
 #endif

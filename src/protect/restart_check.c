@@ -7,7 +7,6 @@
 #include "cluster/sample.h"
 #include "cluster/survey.h"
 #include "cluster/timeline_share.h"
-#include "cluster/tracker.h"
 #include "failover/auto_failover.h"
 #include "history/move_log.h"
 #include "node/context.h"
@@ -164,15 +163,15 @@ tend_stale(int s, svip_ms now)
 	const struct trigger *t = &d->slot[s].auto_failover.trigger;
 
 	/* A pending failover is waited for beyond the limit, but no further one is. */
-	if (request_pending(&d->slot[s].request, now))
+	if (tracker_is_pending(&d->slot[s].tracker, now))
 		master_of(s)->restart.since =
 		    max_ms(master_of(s)->restart.since, now - STALE_MS + TRIGGER_RETRY_MS);
 	if (d->slot[s].trouble->auto_error[0] == '\0' ||
-	    request_pending(&d->slot[s].request, now) || failover_progress_under_way(s))
+	    tracker_is_pending(&d->slot[s].tracker, now) || context_may_be_replaced(s))
 		master_of(s)->restart.hopeful = now;
 	/* A failover of Sentinel's own may have to outlast a TILT. */
 	if (now - master_of(s)->restart.since <
-	        (failover_progress_under_way(s) ? 2 * STALE_MS : STALE_MS) &&
+	        (context_may_be_replaced(s) ? 2 * STALE_MS : STALE_MS) &&
 	    now - master_of(s)->restart.hopeful < REFUSED_MS && permit_allows(PERMIT_AUTOMATIC)) {
 		if (t->node == d->core.conf.self)
 			(void)redis_server_drop_replicas(d->redis, s);
@@ -286,9 +285,9 @@ restart_check_role(int s, bool master)
 	if (c->step != RESTART_TRUSTED)
 		return false;
 	auto_failover_of(s)->withheld = d->core.inst[s].redis_gone && !c->demoted &&
-	                                failover_progress_under_way(s) &&
+	                                context_may_be_replaced(s) &&
 	                                (clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS ||
-	                                    request_pending(&d->slot[s].request, clock_ms()));
+	                                    tracker_is_pending(&d->slot[s].tracker, clock_ms()));
 	return !auto_failover_of(s)->withheld;
 }
 

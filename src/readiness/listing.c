@@ -6,7 +6,6 @@
 #include "listing.h"
 
 #include "cluster/address.h"
-#include "ipc/tally.h"
 #include "net/ifcache.h"
 #include "node/context.h"
 #include "os/clock.h"
@@ -49,7 +48,7 @@ look(int s, int sentinel, const struct survey *f)
 	for (int i = 0; i < a->n_replicas; i++) {
 		const struct replication_candidate *r = &a->replica[i];
 		bool good = plan_excluded(r) == NULL;
-		int node = tally_node(d->set, &r->host);
+		int node = master_view_node(d->set, &r->host);
 		struct svip_addr addr = { .family = 0 }; /* stays unset for a host name */
 
 		if (svip_host_addr(&r->host, &addr) && ifcache_owner(&addr) != -1) {

@@ -10,7 +10,6 @@
 #include "cluster/survey.h"
 #include "failover/failover.h"
 #include "ipc/node_report.h"
-#include "ipc/tally.h"
 #include "listing.h"
 #include "node/context.h"
 #include "node/host_names.h"
@@ -215,12 +214,12 @@ on_commands(uint64_t id, const char *missing, bool disabled)
  * out what it waits for.
  */
 static bool
-find_master(int s, svip_ms now, struct tally *named)
+find_master(int s, svip_ms now, struct master_view *named)
 {
 	struct context *d = context_get();
 	struct slot *slot = &d->slot[s];
 
-	tally_most(&d->core, s, now, named);
+	*named = context_master(s, now);
 	if (named->count > 0 && (slot->handover == NULL || handover_ended(slot->handover) ||
 	                            slot->handover->step <= HANDOVER_WAITING)) {
 		if (named->epoch != slot->readiness.epoch) {
@@ -243,7 +242,7 @@ static bool
 finish(int s, svip_ms now)
 {
 	struct survey *facts;
-	struct tally named;
+	struct master_view named;
 	uint64_t epoch = context_get()->slot[s].readiness.epoch;
 
 	if (find_master(s, now, &named) && named.epoch == epoch) {
@@ -266,7 +265,7 @@ begin(int s, svip_ms now)
 {
 	struct context *d = context_get();
 	struct readiness_watch *w = &master_of(s)->readiness;
-	struct tally named;
+	struct master_view named;
 
 	w->next = now + PERIOD_MS;
 	if (!find_master(s, now, &named))

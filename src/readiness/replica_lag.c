@@ -10,7 +10,6 @@
 
 #include "cluster/master.h"
 #include "cluster/sample.h"
-#include "ipc/tally.h"
 #include "node/context.h"
 #include "node/host_names.h"
 #include "os/clock.h"
@@ -168,15 +167,14 @@ replica_lag_close(int i)
 void
 replica_lag_measure(int i, void (*changed)(int))
 {
-	const struct context *d = context_get();
 	struct replica_lag *w = &master_of(i)->lag;
 	svip_ms now = clock_ms();
-	struct tally named;
+	struct master_view named;
 
 	tell = changed;
 	w->instance = i;
-	tally_most(&d->core, i, now, &named);
-	if (named.count < core_majority(&d->core)) {
+	named = context_master(i, now);
+	if (!named.majority) {
 		probe_close(&w->master);
 		w->asking = false;
 		w->role = ENDPOINT_NO_MASTER;

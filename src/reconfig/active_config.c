@@ -13,8 +13,8 @@
 
 #include "cluster/login_check.h"
 #include "cluster/master.h"
+#include "cluster/reconnect.h"
 #include "cluster/redis_events.h"
-#include "cluster/sample.h"
 #include "cluster/sentinel_events.h"
 #include "cluster/timeline_share.h"
 #include "conf/change.h"
@@ -186,13 +186,15 @@ active_config_tell_io(void)
 
 		slot->conf = change_find(set, slot->conf->id);
 		assert(slot->conf != NULL);
+		for (int k = 0; k < set->n_sentinels; k++) /* their indexes may have changed */
+			slot->ping[k] = sentinel_master_ping(d->sentinels, k, i);
 		if (!set->hold_writes) /* writes are no longer paused, so clear the error */
 			trouble_say(slot->trouble->writes_error, "");
 		redis_server_move(d->redis, i, &slot->conf->redis);
 		set_resets(d, i);
 		vip_routes(i, slot->conf->route, slot->conf->n_routes);
 		set_fence(d, i);
-		sample_choose_reconnect(i);
+		reconnect_choose(i);
 		movers_look(i);
 		track_look(i);
 	}

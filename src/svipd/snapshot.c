@@ -124,11 +124,8 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 {
 	struct slot slot = d->slot[i];
 
-	for (int s = 0; s < d->core.conf.n_sentinels; s++) {
+	for (int s = 0; s < d->core.conf.n_sentinels; s++)
 		to->core.master[s][i] = d->core.master[s][i];
-		if (s < d->set->n_sentinels)
-			to->ping[i][s] = sentinel_master_ping(d->sentinels, s, i);
-	}
 	to->redis_expiry[i] = login_check_redis_expiry(i);
 	slot.conf = &to->active.instance[slot.conf - d->set->instance];
 	slot.trouble = &to->none;

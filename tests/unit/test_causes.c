@@ -642,7 +642,7 @@ static void
 failover_cannot_be_cancelled(void)
 {
 	core.who[1].entry = 42;
-	slot[0].request = (struct request){ .state = REQUEST_OPEN,
+	slot[0].tracker.request = (struct request){ .state = REQUEST_OPEN,
 		.leader = request_leader_id(&core, 1),
 		.at = NOW - 1000,
 		.seen = NOW,
@@ -882,7 +882,7 @@ static void
 unanswered(int32_t ms, int32_t down_after_ms)
 {
 	for (int s = 0; s < 3; s++) {
-		board.ping[0][s] = (struct sentinel_ping){ .waiting_ms = ms,
+		slot[0].ping[s] = (struct sentinel_ping){ .waiting_ms = ms,
 			.reply_ms = ms,
 			.pong_ms = ms,
 			.info_ms = ms,
@@ -1020,7 +1020,7 @@ master_answers_with_errors(void)
 	unanswered(35000, 30000);
 	strcpy(set.redis_auth.password, "secret");
 	for (int s = 0; s < 3; s++)
-		board.ping[0][s].reply_ms = board.ping[0][s].info_ms = 300;
+		slot[0].ping[s].reply_ms = slot[0].ping[s].info_ms = 300;
 }
 
 static void
@@ -1028,7 +1028,7 @@ no_auth_pass(void)
 {
 	master_answers_with_errors();
 	for (int s = 0; s < 3; s++)
-		board.ping[0][s].info_ms = 0;
+		slot[0].ping[s].info_ms = 0;
 }
 
 static void
@@ -1379,7 +1379,7 @@ fresh_cluster(void **state)
 	unreadable = NULL;
 	board.own_expiry = board.sentinel_expiry[1] = board.redis_expiry[0] =
 	    (struct tls_expiry){ 0 };
-	memset(board.ping[0], 0, sizeof(board.ping[0]));
+	memset(slot[0].ping, 0, sizeof(slot[0].ping));
 	set.n_instances = core.end = 1;
 	set.port = 8386;
 	strcpy(set.file, "/etc/svipd/svipd.conf");

@@ -584,7 +584,7 @@ the_pause_is_renewed(void **state)
 	assert_int_equal(next(), 0);
 	assert_int_equal(h->step, HANDOVER_MOVING);
 	f->master.is_master = true; /* Sentinel takes long, and can still promote */
-	now += HANDOVER_MOVE_MS;
+	now += TRACKER_ELECTED_MS;
 	assert_int_equal(next(), HANDOVER_PAUSE);
 }
 
@@ -1564,7 +1564,7 @@ a_request_counts_after_its_sentinel_is_lost(void **state)
 	begin(3000, HANDOVER_OPERATOR);
 	is_asked();
 	lost(0, true);
-	assert_int_equal(after(HANDOVER_BEGIN_MS), HANDOVER_SURVEY);
+	assert_int_equal(after(500), 0);
 	f->usable[0] = false;
 	assert_int_equal(after(5000), HANDOVER_PAUSE);
 	failed("may still move the master");

@@ -9,11 +9,12 @@
 #include <cmocka.h>
 
 #include "priority/max_loss.h"
+#include "view_fixture.h"
 
 enum { A = 1, B = 3, EPOCH = 7, BOUND_MS = 6000, FIRST = 100000, END = 120000 };
 
 static struct timeline timeline;
-static struct max_loss_master master;
+static struct master_view master;
 static struct max_loss_replica replica;
 static struct max_loss_block block;
 
@@ -21,11 +22,11 @@ static struct max_loss_block block;
 static int
 setup(void **state)
 {
-	memset(&positions, 0, sizeof(positions));
+	memset(&timeline, 0, sizeof(timeline));
 	for (svip_ms at = FIRST; at <= END; at += TIMELINE_POLL_MS)
-		timeline_add(&positions, EPOCH, &(struct position){ A, (uint64_t)at }, at);
+		timeline_add(&timeline, EPOCH, &(struct position){ A, (uint64_t)at }, at);
 	master =
-	    (struct max_loss_master){ .named = true, .epoch = EPOCH, .well = true, .alive = END };
+	    (struct master_view){ .majority = true, .epoch = EPOCH, .well = true, .alive = END };
 	block = (struct max_loss_block){ .behind = false };
 	replica = (struct max_loss_replica){ .data = { .at = { A, END }, .keys = 9 } };
 	return 0;
@@ -34,7 +35,7 @@ setup(void **state)
 static bool
 blocks_at(svip_ms now)
 {
-	max_loss_judge(&block, &positions, &master, &replica, BOUND_MS, now);
+	max_loss_judge(&block, &timeline, &master, &replica, BOUND_MS, now);
 	return block.behind;
 }
 
@@ -57,13 +58,13 @@ each_verdict_is_true_and_few_replicas_get_none(void **state)
 		if (lag <= BOUND_MS || lag > BOUND_MS + 2 * TIMELINE_POLL_MS)
 			assert_int_equal(blocked, lag > BOUND_MS);
 	}
-	assert_int_equal(max_loss_needed(&positions, EPOCH, END, 0).replid, 0);
+	assert_int_equal(max_loss_needed(&timeline, EPOCH, END, 0).replid, 0);
 }
 
 static void
 an_empty_replica_that_never_synchronised_needs_no_samples(void **state)
 {
-	memset(&positions, 0, sizeof(positions));
+	memset(&timeline, 0, sizeof(timeline));
 	replica.data = (struct dataset){ .at = { B, 0 }, .loading = true };
 	assert_false(blocks_at(END));
 	replica.data = (struct dataset){ .at = { B, 0 }, .keys = 1 };
@@ -77,7 +78,7 @@ an_empty_replica_is_believed_unless_it_has_dropped_its_keys(void **state)
 {
 	for (uint64_t keys = 0; keys <= 9; keys += 9) {
 		setup(state);
-		timeline_amend(&positions, END, END - TIMELINE_POLL_MS, 9);
+		timeline_amend(&timeline, END, END - TIMELINE_POLL_MS, 9);
 		replica.linked = true;
 		replica.data.keys = keys;
 		assert_false(blocks_with_lag(3000));
@@ -96,7 +97,7 @@ an_unknown_history_has_no_more_than_the_replica_had_before(void **state)
 	replica.data.at = (struct position){ B, 0 };
 	assert_false(blocks_at(END));
 	for (svip_ms at = END + 400; at <= END + 4000; at += 400)
-		timeline_add(&positions, EPOCH, &(struct position){ A, (uint64_t)at }, at);
+		timeline_add(&timeline, EPOCH, &(struct position){ A, (uint64_t)at }, at);
 	assert_true(blocks_at(END + 4000));
 	assert_int_equal(block.lack.ms, 7200);
 }
@@ -119,7 +120,7 @@ within_the_limit_a_block_ends_only_for_a_dead_master_or_a_higher_limit(void **st
 	assert_true(blocks_with_lag(12000) && blocks_with_lag(4000));
 	assert_false(blocks_with_lag(1000));
 	assert_true(blocks_with_lag(12000));
-	max_loss_judge(&block, &positions, &master, &replica, 15000, END);
+	max_loss_judge(&block, &timeline, &master, &replica, 15000, END);
 	assert_false(block.behind);
 	master.down = true;
 	assert_true(blocks_with_lag(12000));
@@ -130,14 +131,14 @@ static void
 a_block_outlasts_its_evidence(void **state)
 {
 	assert_true(blocks_with_lag(12000));
-	memset(&positions, 0, sizeof(positions));
+	memset(&timeline, 0, sizeof(timeline));
 	master.epoch++;
 	assert_true(blocks_at(END + 10000));
 	replica.linked = true; /* but nothing arrives */
 	assert_true(blocks_at(END + 20000) && blocks_at(END + 30000));
 	replica.data.master = true; /* it has restarted without `replicaof` */
 	assert_true(blocks_at(END + 40000));
-	master.local = true;
+	master.me = true;
 	assert_false(blocks_at(END + 40000));
 }
 
@@ -145,7 +146,7 @@ static void
 without_samples_a_working_link_ends_a_block_unless_a_peer_objects(void **state)
 {
 	assert_true(blocks_with_lag(12000));
-	memset(&positions, 0, sizeof(positions));
+	memset(&timeline, 0, sizeof(timeline));
 	replica.linked = true;
 	for (svip_ms ms = 0; ms < 20000; ms += 1000) {
 		replica.data.at.offset++;
@@ -176,13 +177,13 @@ the_master_is_down_when_a_quorum_has_waited(void **state)
 		ping[k] = (struct sentinel_ping){ .down_after_ms = 30000, .quorum = 2 };
 	}
 	ping[0].waiting_ms = 2000;
-	assert_true(max_loss_master(&c, c.inst, ping, END).well);
+	assert_true(view_of(&c, ping, END)->well);
 	ping[1].waiting_ms = 1000;
-	master = max_loss_master(&c, c.inst, ping, END);
+	master = *view_of(&c, ping, END);
 	assert_true(!master.well && !master.down);
 	ping[1].down_after_ms = 3000;
-	assert_true(max_loss_master(&c, c.inst, ping, END).down);
-	assert_false(max_loss_master(&c, c.inst, ping, END + 60000).named);
+	assert_true(view_of(&c, ping, END)->down);
+	assert_false(view_of(&c, ping, END + 60000)->majority);
 }
 
 static void
@@ -190,7 +191,7 @@ an_emptied_replica_is_found_if_it_answers_before_the_first_sample(void **state)
 {
 	static struct timeline heard;
 	const struct max_loss_replica empty = { .data.at = { 1, 500 } };
-	const struct max_loss_master named = { .named = true };
+	const struct master_view named = { .majority = true };
 	struct max_loss_trace seen = { 0 };
 
 	assert_false(max_loss_measure(&seen, &heard, &named, &empty, 1000).everything);

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "protect/protect.h"
+#include "view_fixture.h"
 
 enum { STEP_MS = 100, NEVER = -1 };
 
@@ -17,7 +18,7 @@ static struct instance *const in = &c.inst[0];
 static struct protect g;
 static struct protect_facts f;
 static struct sentinel_ping ping[3];
-static struct trigger_request request;
+static struct tracker tracker;
 static svip_ms now, paused_until;
 static unsigned actions;
 
@@ -44,7 +45,7 @@ step(void)
 				.me = !moved,
 				.failing = (failing >> k & 1) != 0 };
 	}
-	actions = protect_next(&g, &c, 0, &f, now);
+	actions = protect_next(&g, view_of(&c, ping, now), &f);
 	if ((actions & PROTECT_PAUSE) != 0)
 		paused_until = g.until;
 	if ((actions & PROTECT_RESUME) != 0)
@@ -87,10 +88,8 @@ start(void **state)
 	};
 	for (int k = 0; k < 3; k++)
 		ping[k] = (struct sentinel_ping){ .down_after_ms = 30000 };
-	request = (struct trigger_request){ 0 };
-	f = (struct protect_facts){
-		.lag_ms = 1250, .connected = true, .ping = ping, .request = &request
-	};
+	tracker = (struct tracker){ 0 };
+	f = (struct protect_facts){ .lag_ms = 1250, .connected = true, .tracker = &tracker };
 	g = (struct protect){ 0 };
 	now = 100000;
 	heard = answering = 7;
@@ -183,14 +182,14 @@ after_a_cut_the_leader_or_the_requester_is_waited_for(void **state)
 	cut_off();
 	heard = 7;
 	answering = 3;
-	request = (struct trigger_request){ TRIGGER_HOST_DOWN, 1, 5, now };
+	tracker_reported(&tracker, 5, now);
 	assert_int_equal(until_paused(false), 5000);
 }
 
 static void
 a_request_that_no_sentinel_follows_is_forgotten(void **state)
 {
-	request = (struct trigger_request){ TRIGGER_HOST_DOWN, 1, 5, now };
+	tracker_reported(&tracker, 5, now);
 	assert_int_equal(until_paused(true), STEP_MS);
 	assert_in_range(until_paused(false), 100, 400);
 }
@@ -296,7 +295,7 @@ a_former_master_that_is_being_promoted_is_left_to_sentinel(void **state)
 {
 	switched = 7;
 	assert_int_equal(until_paused(true), STEP_MS);
-	f.selected = true;
+	tracker.seen = (struct tracker_seen){ .elected = now, .selects_me = true };
 	step();
 	assert_int_equal(actions, PROTECT_RESUME);
 }
@@ -304,10 +303,10 @@ a_former_master_that_is_being_promoted_is_left_to_sentinel(void **state)
 static void
 a_pending_request_pauses_writes_without_a_break(void **state)
 {
-	f.pending = true;
+	tracker.request.pending_until = SVIP_NEVER;
 	assert_int_equal(until_paused(true), STEP_MS);
 	assert_int_equal(until_paused(false), NEVER);
-	f.pending = false;
+	tracker.request.pending_until = 0;
 	assert_int_equal(until_paused(false), STEP_MS);
 }
 
@@ -319,7 +318,7 @@ a_pause_that_is_about_to_end_is_renewed_in_time_for_a_request(void **state)
 	f.suspect = true;
 	for (int i = 0; i < 3200 / STEP_MS; i++)
 		step();
-	f.pending = true;
+	tracker.request.pending_until = SVIP_NEVER;
 	for (int i = 0; i < 3000 / STEP_MS; i++) {
 		step();
 		assert_true(paused_until > now + STEP_MS);
@@ -329,10 +328,10 @@ a_pause_that_is_about_to_end_is_renewed_in_time_for_a_request(void **state)
 static void
 a_long_pause_goes_on_while_the_leader_reconfigures_the_replicas(void **state)
 {
-	f.pending = true;
+	tracker.request.pending_until = SVIP_NEVER;
 	assert_int_equal(until_paused(true), STEP_MS);
 	assert_int_equal(until_paused(false), NEVER);
-	f.pending = false;
+	tracker.request.pending_until = 0;
 	switched = 7;
 	failing = 2;
 	for (int ms = 0; ms < 2000; ms += STEP_MS) {

@@ -217,31 +217,6 @@ a_leader_that_is_no_longer_configured_is_not_told_to_cancel(void **state)
 }
 
 static void
-an_open_request_counts_again_when_a_second_one_ends(void **state)
-{
-	struct record_request second = request;
-
-	step();
-	second.id = 3;
-	request_begin(&f, &second, now);
-	request_replied(&f, false, now);
-	assert_int_equal(f.id, 1);
-	assert_true(request_pending(&f, now));
-	assert_int_equal(until_cancel(), 4250);
-
-	second.id = 5; /* a peer's, which is accepted and then aborted */
-	second.begun = true;
-	request_heard(&f, &second, now);
-	assert_int_equal(f.id, 5);
-	second.state = REQUEST_ENDED;
-	request_heard(&f, &second, now);
-	assert_int_equal(f.id, 1);
-	assert_int_equal(until_free(), NEVER);
-	view.failing = false;
-	assert_int_equal(until_free(), STEP_MS);
-}
-
-static void
 an_abort_from_before_the_request_does_not_count(void **state)
 {
 	request_news(&f, NEWS_ABORTED, now);
@@ -402,7 +377,6 @@ main(void)
 		T(the_next_request_counts_although_the_last_one_holds_a_little_longer),
 		T(the_requester_cancels_where_sentinel_has_no_flag_for_forced_failovers),
 		T(a_leader_that_is_no_longer_configured_is_not_told_to_cancel),
-		T(an_open_request_counts_again_when_a_second_one_ends),
 		T(an_abort_from_before_the_request_does_not_count),
 		T(a_request_that_never_arrives_is_given_up),
 		T(a_silent_leader_is_waited_for_as_long_as_it_could_promote),

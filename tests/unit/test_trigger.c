@@ -9,12 +9,15 @@
 #include <cmocka.h>
 
 #include "failover/trigger.h"
+#include "view_fixture.h"
 
 enum { STEP_MS = 50, NEVER = -1 };
 
 static struct core c;
 static struct instance *const in = &c.inst[0];
 static struct trigger t;
+static struct tracker tracker;
+static struct sentinel_ping ping[SVIP_SENTINELS_MAX];
 static struct trigger_facts f;
 static svip_ms now;
 
@@ -25,12 +28,22 @@ static int master;
 static uint64_t epoch;
 
 static void
+weigh(void)
+{
+	struct master_view *view = view_of(&c, ping, now);
+
+	view->node = master;
+	tracker_update(&tracker, view);
+	trigger_next(&t, view, &f);
+}
+
+static void
 step(void)
 {
 	now += STEP_MS;
 	in->role_asked = now;
 	for (int k = 0; k < 3; k++) {
-		struct sentinel_ping *p = &f.ping[k];
+		struct sentinel_ping *p = &ping[k];
 
 		if ((heard >> k & 1) && k != c.conf.self)
 			c.peer[k].heard = c.peer[k].echoed = now;
@@ -38,7 +51,6 @@ step(void)
 			c.peer[k].echo_us = (uint64_t)now * 1000;
 		p->waiting_ms = unanswered >> k & 1 ? p->waiting_ms + STEP_MS : 0;
 		p->reply_ms = p->pong_ms = p->waiting_ms + 500;
-		f.node[k] = master;
 		if (answering >> k & 1)
 			in->view[k] = (struct view){ .valid = true,
 				.asked = now,
@@ -58,7 +70,7 @@ step(void)
 		if (now % 500 == 0 && now - 500 >= t.suspect)
 			trigger_probed(&f.vip, vip, now - 500);
 	}
-	trigger_next(&t, &c, 0, &f, now);
+	weigh();
 }
 
 /* After how many ms it asks; NEVER: not within `ms`. */
@@ -91,7 +103,7 @@ start(int self)
 		in->peer[k] = (struct peer_instance){
 			.known = k != self, .holding = k == 0, .state = CORE_BACKUP
 		};
-		f.ping[k] = (struct sentinel_ping){ .down_after_ms = 30000, .quorum = 2 };
+		ping[k] = (struct sentinel_ping){ .down_after_ms = 30000, .quorum = 2 };
 	}
 	in->link_up = true;
 	in->role_master = self == 0;
@@ -103,6 +115,7 @@ start(int self)
 	master = 0;
 	epoch = 5;
 	trigger_init(&t);
+	tracker = (struct tracker){ 0 };
 	assert_int_equal(asks(1000), NEVER);
 	assert_int_equal(t.verdict, TRIGGER_IDLE);
 }
@@ -178,11 +191,11 @@ static void
 sentinel_goes_first_if_it_is_due(void **state)
 {
 	start(1);
-	f.ping[1].down_after_ms = f.ping[2].down_after_ms = 3000;
+	ping[1].down_after_ms = ping[2].down_after_ms = 3000;
 	host_dies();
-	assert_int_equal(asks(TRIGGER_OVERDUE_MS), NEVER);
+	assert_int_equal(asks(TRACKER_OVERDUE_MS), NEVER);
 	assert_non_null(strstr(t.veto, "by itself"));
-	f.ping[2].down_after_ms = 60000; /* one alone has no quorum */
+	ping[2].down_after_ms = 60000; /* one alone has no quorum */
 	assert_int_not_equal(asks(1000), NEVER);
 }
 
@@ -191,17 +204,17 @@ static void
 an_unheard_sentinel_may_complete_the_quorum(void **state)
 {
 	start(0);
-	f.ping[1].down_after_ms = f.ping[2].down_after_ms = 2000;
+	ping[1].down_after_ms = ping[2].down_after_ms = 2000;
 	answering = 3;
 	assert_int_equal(asks(3000), NEVER);
 	redis_crashes();
-	assert_int_equal(asks(TRIGGER_OVERDUE_MS - STEP_MS), NEVER);
+	assert_int_equal(asks(TRACKER_OVERDUE_MS - STEP_MS), NEVER);
 	assert_non_null(strstr(t.veto, "by itself"));
 	assert_int_not_equal(asks(2000), NEVER);
 
 	start(0); /* it counts only beside one that is heard */
-	f.ping[0].quorum = f.ping[1].quorum = 1;
-	f.ping[2].down_after_ms = 2000;
+	ping[0].quorum = ping[1].quorum = 1;
+	ping[2].down_after_ms = 2000;
 	answering = 3;
 	assert_int_equal(asks(3000), NEVER);
 	redis_crashes();
@@ -212,7 +225,7 @@ static void
 the_sentinel_of_a_dead_host_completes_no_quorum(void **state)
 {
 	start(1);
-	f.ping[0].down_after_ms = f.ping[1].down_after_ms = 3000;
+	ping[0].down_after_ms = ping[1].down_after_ms = 3000;
 	host_dies();
 	assert_in_range(asks(10000), 2000, 2700);
 }
@@ -358,9 +371,9 @@ static void
 an_overdue_sentinel_is_not_waited_for(void **state)
 {
 	start(1);
-	f.ping[1].down_after_ms = f.ping[2].down_after_ms = 3000;
+	ping[1].down_after_ms = ping[2].down_after_ms = 3000;
 	host_dies();
-	assert_in_range(asks(30000), TRIGGER_OVERDUE_MS + 2000, TRIGGER_OVERDUE_MS + 3000);
+	assert_in_range(asks(30000), TRACKER_OVERDUE_MS + 2000, TRACKER_OVERDUE_MS + 3000);
 	assert_true(trigger_overdue(&t, now));
 }
 
@@ -369,13 +382,13 @@ a_leader_that_hangs_is_not_waited_for(void **state)
 {
 	start(1);
 	failing = 4;
-	(void)asks(TRIGGER_OVERDUE_MS - STEP_MS);
-	assert_int_equal(t.hung, 0);
+	(void)asks(TRACKER_OVERDUE_MS - STEP_MS);
+	assert_int_equal(tracker_hung(&tracker, now), 0);
 	(void)asks(2 * STEP_MS);
-	assert_int_equal(t.hung, 4);
+	assert_int_equal(tracker_hung(&tracker, now), 4);
 	failing = 6; /* another one begins */
 	step();
-	assert_int_equal(t.hung, 0);
+	assert_int_equal(tracker_hung(&tracker, now), 0);
 }
 
 static void
@@ -472,7 +485,7 @@ with_max_data_loss_a_hung_master_is_replaced_once_sentinel_is_overdue(void **sta
 		f.vip_seen = true; /* or else a handover would be tried, in vain */
 		unanswered = 7;
 		in->peer[0].holding = false;
-		assert_int_equal(asks(30000 + TRIGGER_OVERDUE_MS - 1000), NEVER);
+		assert_int_equal(asks(30000 + TRACKER_OVERDUE_MS - 1000), NEVER);
 		assert_int_equal(asks(10000) != NEVER, bounded);
 	}
 	assert_true(t.kind == TRIGGER_MASTER_DOWN && !trigger_master_lives(t.kind));
@@ -490,9 +503,9 @@ a_sentinel_that_starts_during_the_outage_shows_no_sign_of_life(void **state)
 	assert_int_not_equal(asks(10000), NEVER);
 	alive = t.alive;
 	now += 500;
-	f.ping[2].waiting_ms = f.ping[2].pong_ms = f.ping[2].reply_ms = 300;
+	ping[2].waiting_ms = ping[2].pong_ms = ping[2].reply_ms = 300;
 	in->view[2].asked = now;
-	trigger_next(&t, &c, 0, &f, now);
+	weigh();
 	assert_int_equal(t.alive, alive);
 }
 
@@ -506,14 +519,14 @@ a_sentinel_that_restarts_does_not_take_a_sign_of_life_back(void **state)
 	unanswered = 7;
 	host = vip = REACH_SILENT;
 	assert_int_not_equal(asks(10000), NEVER);
-	f.ping[2] = (struct sentinel_ping){ .pong_ms = 100 };
-	trigger_next(&t, &c, 0, &f, now);
+	ping[2] = (struct sentinel_ping){ .pong_ms = 100 };
+	weigh();
 	alive = t.alive;
 	assert_int_equal(alive, in->view[2].asked - 100);
 	now += 500;
-	f.ping[2].waiting_ms = f.ping[2].pong_ms = f.ping[2].reply_ms = 300;
+	ping[2].waiting_ms = ping[2].pong_ms = ping[2].reply_ms = 300;
 	in->view[2].asked = now;
-	trigger_next(&t, &c, 0, &f, now);
+	weigh();
 	assert_int_equal(t.alive, alive);
 }
 

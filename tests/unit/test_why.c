@@ -246,6 +246,7 @@ a_request_explains_only_the_move_that_followed_it(void **state)
 	holds(7, WHY_QUORUM_CONFIRMED);
 	slot[0].auto_failover.trigger.last =
 	    (struct trigger_request){ TRIGGER_HOST_DOWN, 1, 5, NOW - 6000 };
+	tracker_reported(&slot[0].tracker, 5, NOW - 6000);
 	slot[0].epochs = (struct slot_epochs){ true, true, 7, 5, NOW - 1000 };
 	assert_non_null(strstr(why(), "10.0.0.12 requested a failover 6.0 s ago"));
 	slot[0].epochs.previous = 6;

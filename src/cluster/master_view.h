@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Who the master is, on which node it runs, and whether it is alive, as the Sentinels report that at
+ * one moment. Pure. It must not decide who holds the VIP: only the core does that.
+ */
+#ifndef SVIP_CLUSTER_MASTER_VIEW_H
+#define SVIP_CLUSTER_MASTER_VIEW_H
+
+#include "svip/core.h"
+#include "svip/settings.h"
+#include "wire/sentinel_reply.h"
+
+/* Why a host name that Sentinel reports does not identify the local Redis. */
+enum name_fault {
+	NAME_FINE,
+	NAME_VIRTUAL,     /* it resolves to a virtual address */
+	NAME_LOOPBACK,    /* it resolves only to loopback addresses */
+	NAME_SHARED,      /* it resolves to this host and to another one */
+	NAME_OTHER_REDIS, /* it resolves to this host, but Sentinel reports another run id */
+};
+
+/* Host names that Sentinel reports (cluster/address.c, cluster/named_master.c). */
+struct slot_names {
+	/* What is wrong with the host name in trouble.name. */
+	enum name_fault fault;
+	/* The fault expires at this time, unless it is found again. */
+	svip_ms fault_until;
+	uint64_t master; /* svip_host_id() of a master whose name resolves to a node; or 0 */
+	/* The node to which the name of `master` resolves. */
+	struct svip_addr node;
+};
+
+/* Only recent replies count (core_fresh()). */
+struct master_view {
+	const struct core *core;
+	int instance;
+	const struct instance *in;
+	const struct sentinel_ping *ping; /* for each Sentinel */
+	svip_ms now;
+	uint32_t failing; /* a bit for each Sentinel that is failing over, or trying to */
+	bool overtaken;   /* some Sentinel reports a later epoch */
+
+	/* The master and epoch that most Sentinels report. A tie goes to the greater epoch. */
+	int count; /* Sentinels that report it; if 0, `master` is NULL */
+	int up;    /* those of them that do not see it down, and so confirm it */
+	bool majority;
+	int sentinel; /* one of them */
+	uint64_t epoch;
+	const struct svip_host *master; /* points into the core */
+	uint64_t id;                    /* its svip_host_id() */
+	bool me;                        /* it is the local Redis */
+	int node;                       /* where it runs; -1 if unknown */
+
+	/* How it answers the Sentinels. */
+	bool well;       /* a majority has all its answers */
+	bool lost;       /* most have had no good reply to PING for a moment */
+	bool errors;     /* and they get errors instead */
+	bool rejected;   /* and INFO fails, too */
+	bool down;       /* a quorum has waited for so long that svipd may act on it */
+	svip_ms alive;   /* when it last answered any of them */
+	svip_ms left_ms; /* until all of them see it down; may be negative */
+	int quorum;      /* the largest of their quorum settings */
+	/* Some Sentinel would not choose a replica whose link has been down for longer; 0: unknown. */
+	svip_ms link_limit_ms;
+};
+
+struct master_view master_view_read(const struct core *, const struct settings *, int instance,
+    const struct slot_names *, const struct sentinel_ping *ping, svip_ms now);
+
+/* Returns the index of the node whose address in `nodes` is this host, or -1. */
+int master_view_node(const struct settings *, const struct svip_host *);
+
+#endif
