@@ -284,6 +284,7 @@ librules_a_SOURCES = \
 	%D%/cluster/facts.h \
 	%D%/cluster/master_view.c \
 	%D%/cluster/master_view.h \
+	%D%/cluster/replica.h \
 	%D%/cluster/timeline.c \
 	%D%/cluster/timeline.h \
 	%D%/cluster/tracker.c \
@@ -322,13 +323,13 @@ librules_a_SOURCES = \
 	%D%/priority/priority_file.h \
 	%D%/protect/protect.c \
 	%D%/protect/protect.h \
+	%D%/readiness/member_list.c \
+	%D%/readiness/member_list.h \
 	%D%/readiness/readiness.c \
 	%D%/readiness/readiness.h \
 	%D%/readiness/readiness_assess.c \
 	%D%/readiness/readiness_in.h \
 	%D%/readiness/readiness_status.h \
-	%D%/readiness/roster.c \
-	%D%/readiness/roster.h \
 	%D%/history/loss.c \
 	%D%/history/loss.h
 

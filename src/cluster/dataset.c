@@ -36,6 +36,7 @@ dataset_read(struct dataset *d, const struct replication_info *info)
 		.aof = info->aof,
 		.started_empty = has_loaded_nothing(info),
 		.unlinked_s = info->unlinked_s,
+		.linked = info->linked,
 		.loading = info->loading,
 		.syncing = info->syncing };
 }

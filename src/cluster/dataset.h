@@ -30,6 +30,8 @@ struct dataset {
 	uint64_t changes;
 	int unlinked_s; /* a replica's seconds without its link; INT32_MAX: since its start */
 	bool master, aof, loading, syncing;
+	/* A replica reports its link as up. It may do so for a minute after the master's host died. */
+	bool linked;
 	bool started_empty; /* it has provably loaded nothing at its start */
 	/* It persists nothing, and has only loaded the dump of an earlier full synchronisation. */
 	bool leftover;

@@ -5,21 +5,21 @@
 
 #include <string.h>
 
-const struct survey_replica *
+const struct replication_replica *
 facts_connected(const struct survey *f, const struct svip_host *host)
 {
 	for (int i = 0; i < f->n_replicas; i++) {
-		if (svip_host_same(&f->replica[i].info.host, host))
+		if (svip_host_same(&f->replica[i].host, host))
 			return &f->replica[i];
 	}
 	return NULL;
 }
 
-const struct survey_answer *
+const struct replica *
 facts_answer(const struct survey *f, const struct svip_host *host)
 {
 	for (int i = 0; i < f->n_answers; i++) {
-		if (svip_host_same(&f->answer[i].host, host))
+		if (svip_host_same(&f->answer[i].listed.host, host))
 			return &f->answer[i];
 	}
 	return NULL;
@@ -36,12 +36,12 @@ facts_listed(const struct survey_sentinel *s, const struct svip_host *host)
 }
 
 bool
-facts_is_redis(const struct survey *f, const struct survey_replica *r)
+facts_is_redis(const struct survey *f, const struct replication_replica *r)
 {
 	bool answered = false;
 
 	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
-		const struct replication_candidate *c = facts_listed(s, &r->info.host);
+		const struct replication_candidate *c = facts_listed(s, &r->host);
 
 		if (s->answered &&
 		    (c != NULL ? !c->down : s->hidden > 0 || s->unannounced > 0 || s->too_many))
@@ -68,12 +68,11 @@ facts_node(const struct survey *f, const struct svip_host *host)
 }
 
 bool
-facts_is_busy(const struct survey *f, const struct svip_host *host)
+facts_is_busy(const struct survey *f, const struct replica *r)
 {
-	int node = facts_node(f, host);
+	int node = facts_node(f, &r->listed.host);
 
-	return svip_host_find(host, f->busy, f->n_busy) != -1 &&
-	       (node == -1 || !f->node[node].silent);
+	return r->busy && (node == -1 || !f->node[node].silent);
 }
 
 /*
@@ -83,7 +82,7 @@ facts_is_busy(const struct survey *f, const struct svip_host *host)
  */
 static void
 put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
-    struct plan_replica *r)
+    struct replica *r)
 {
 	int node = facts_node(f, &r->listed.host);
 	uint32_t possible = node != -1 ? 1u << node : (1u << f->n_nodes) - 1;
@@ -93,6 +92,7 @@ put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_cas
 
 		possible &= other != -1 ? ~(1u << other) : UINT32_MAX;
 	}
+	r->node = node;
 	r->outside = true;
 	for (int n = 0; n < f->n_nodes; n++) {
 		if ((possible >> n & 1) == 0 || (node == -1 && f->node[n].master))
@@ -113,24 +113,14 @@ put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_cas
 
 /* ---- a replica's data ---- */
 
-static void
-put_answer(const struct survey_answer *own, struct plan_replica *r)
-{
-	r->answered = true;
-	r->data = own->data;
-	r->priority = own->priority;
-	r->rated_offset = own->rated_offset;
-	r->disk_error = own->disk_error;
-}
-
 /*
  * Fills in the replica's offset from the master's INFO. The master learns that offset only once a
  * second, so the one from the replica's own INFO is used if it is greater.
  */
 static void
-put_acknowledged(const struct survey *f, struct plan_replica *r)
+put_acknowledged(const struct survey *f, struct replica *r)
 {
-	const struct survey_replica *seen = facts_connected(f, &r->listed.host);
+	const struct replication_replica *seen = facts_connected(f, &r->listed.host);
 	uint64_t own = r->data.at.replid == f->replid ? r->data.at.offset : 0;
 
 	r->disconnected = seen == NULL;
@@ -138,9 +128,8 @@ put_acknowledged(const struct survey *f, struct plan_replica *r)
 	r->rated_offset = r->listed.offset;
 	if (seen == NULL)
 		return;
-	r->data = (struct dataset){ .at = { f->replid,
-		                        own > seen->info.offset ? own : seen->info.offset },
-		.syncing = !seen->info.online };
+	r->data = (struct dataset){ .at = { f->replid, own > seen->offset ? own : seen->offset },
+		.syncing = !seen->online };
 	r->rated_offset = r->data.at.offset;
 }
 
@@ -149,7 +138,7 @@ put_acknowledged(const struct survey *f, struct plan_replica *r)
  * the same offset, and Sentinel's last INFO of them is old enough to be refreshed.
  */
 static void
-forecast(const struct survey *f, struct plan_replica *r)
+forecast(const struct survey *f, struct replica *r)
 {
 	r->listed.age_ms = INT32_MAX;
 	if (!r->disconnected && r->data.at.offset >= f->target)
@@ -162,13 +151,13 @@ static void
 add(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
     const struct replication_candidate *c, bool hidden, struct plan_facts *to)
 {
-	const struct survey_answer *own = facts_answer(f, &c->host);
-	struct plan_replica *r = &to->replica[to->n++];
+	const struct replica *own = facts_answer(f, &c->host);
+	struct replica *r = &to->replica[to->n++];
 
-	*r = (struct plan_replica){ .listed = *c, .hidden = hidden, .priority = -1 };
-	r->busy = facts_is_busy(f, &c->host);
-	if (own != NULL)
-		put_answer(own, r);
+	*r = own != NULL ? *own : (struct replica){ .priority = -1 };
+	r->listed = *c;
+	r->hidden = hidden;
+	r->busy = facts_is_busy(f, r);
 	if (what != FACTS_DEAD)
 		put_acknowledged(f, r);
 	if (what == FACTS_IF_DEAD)
@@ -196,10 +185,9 @@ facts_for_plan(const struct survey *f, const struct survey_sentinel *s, enum fac
 		add(f, s, what, &s->replica[i], false, to);
 	/* Add the replicas that Sentinel hides from its list. Only their master reports them. */
 	for (int i = 0; s->hidden > 0 && i < f->n_replicas && to->n < REPLICATION_MAX; i++) {
-		struct replication_candidate c = { .host = f->replica[i].info.host,
-			.priority = 100,
-			.linked = true,
-			.age_ms = -1 };
+		struct replication_candidate c = {
+			.host = f->replica[i].host, .priority = 100, .linked = true, .age_ms = -1
+		};
 
 		if (facts_listed(s, &c.host) != NULL)
 			continue;

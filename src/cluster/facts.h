@@ -43,23 +43,6 @@ struct survey_sentinel {
 	struct replication_candidate replica[REPLICATION_MAX];
 };
 
-/* A replica as its master reports it. */
-struct survey_replica {
-	struct replication_replica info;
-	bool local; /* this node's Redis */
-};
-
-/* A replica as it reports itself in INFO. */
-struct survey_answer {
-	struct svip_host host;
-	struct dataset data;
-	int priority;
-	uint64_t rated_offset;
-	bool disk_error;
-	bool linked;      /* its link to its master is up */
-	int min_replicas; /* its min-replicas-to-write; 1 if that is set but cannot be read */
-};
-
 struct survey_node {
 	struct svip_addr addr;
 	bool master;          /* it runs the master */
@@ -101,15 +84,13 @@ struct survey {
 	int good_replicas;        /* replicas that count towards min_replicas */
 	struct readiness_writes writes;
 	int n_replicas;
-	struct survey_replica replica[REPLICATION_MAX];
+	struct replication_replica replica[REPLICATION_MAX]; /* as the master reports them */
 
 	/* These fields are filled in only for a failover: */
 	bool asking; /* a replica that Sentinel could choose has not answered yet */
-	/* The replicas that do not answer without refusing to, or whose offset has not settled. */
-	int n_busy;
-	struct svip_host busy[REPLICATION_MAX];
+	/* Each replica that was asked, with only its host and its own answer, if there is one. */
 	int n_answers;
-	struct survey_answer answer[REPLICATION_MAX];
+	struct replica answer[REPLICATION_MAX];
 
 	/* These fields are filled in only by the periodic readiness check: */
 	bool deserted;   /* the master has had a replica in sync, and now has none connected */
@@ -148,8 +129,8 @@ enum facts_case {
 void facts_for_plan(
     const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
 
-/* Returns true if the replica is in survey->busy, and nothing shows that its host has died. */
-bool facts_is_busy(const struct survey *, const struct svip_host *);
+/* Returns true if the replica is busy, and nothing shows that its host has died. */
+bool facts_is_busy(const struct survey *, const struct replica *);
 
 /* Finds the node of a replica. Returns -1 if its address is no node's. */
 int facts_node(const struct survey *, const struct svip_host *);
@@ -159,10 +140,10 @@ int facts_node(const struct survey *, const struct svip_host *);
  * Returns false if Sentinels have answered, and none of them reaches a Redis at the replica's
  * address.
  */
-bool facts_is_redis(const struct survey *, const struct survey_replica *);
+bool facts_is_redis(const struct survey *, const struct replication_replica *);
 
-const struct survey_replica *facts_connected(const struct survey *, const struct svip_host *);
-const struct survey_answer *facts_answer(const struct survey *, const struct svip_host *);
+const struct replication_replica *facts_connected(const struct survey *, const struct svip_host *);
+const struct replica *facts_answer(const struct survey *, const struct svip_host *);
 const struct replication_candidate *facts_listed(
     const struct survey_sentinel *, const struct svip_host *);
 

@@ -16,6 +16,6 @@ master_of(int s)
 void
 master_clear(int s)
 {
-	free(masters[s].readiness.roster);
+	free(masters[s].readiness.members);
 	memset(&masters[s], 0, sizeof(masters[s]));
 }

@@ -256,12 +256,13 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	/*
 	 * After a slow command, a replica may answer before it has read what its master had sent.
 	 */
-	r->busy = good ? info.linked && info.offset != r->answer.data.at.offset
-	               : reply->type == REDIS_REPLY_ERROR && strncmp(reply->str, "BUSY ", 5) == 0;
+	r->answer.busy =
+	    good ? info.linked && info.offset != r->answer.data.at.offset
+	         : reply->type == REDIS_REPLY_ERROR && strncmp(reply->str, "BUSY ", 5) == 0;
 	dataset_read(&r->answer.data, &info);
 	r->answer.priority = info.priority;
 	r->answer.rated_offset = info.rated_offset;
-	r->answer.linked = info.linked;
+	r->answer.answered = good;
 	only_loaded = info.unlinked_s == INT32_MAX && !info.aof && info.changes == 0 &&
 	              r->answer.data.fork.replid == 0;
 	r->answer.data.leftover = only_loaded && (r->settings_off >> SAVE & 1) != 0;
@@ -285,7 +286,7 @@ on_replica_down(struct probe *p, enum rconn_why why, const char *text)
 {
 	struct surveyed_replica *r = p->ctx;
 
-	r->busy = why == RCONN_TIMEOUT || why == RCONN_CONNECT_TIMEOUT;
+	r->answer.busy = why == RCONN_TIMEOUT || why == RCONN_CONNECT_TIMEOUT;
 	finish(r->of, &r->asked, false);
 }
 
@@ -293,7 +294,7 @@ struct surveyed_replica *
 survey_find_replica(struct surveyor *v, const struct svip_host *host)
 {
 	for (int i = 0; i < v->n_replicas; i++) {
-		if (svip_host_same(&v->replica[i].answer.host, host))
+		if (svip_host_same(&v->replica[i].answer.listed.host, host))
 			return &v->replica[i];
 	}
 	return NULL;
@@ -312,7 +313,9 @@ ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
 	r = survey_find_replica(v, &host);
 	if (r == NULL && v->n_replicas < REPLICATION_MAX) {
 		r = &v->replica[v->n_replicas++];
-		*r = (struct surveyed_replica){ .of = v, .probe.ctx = r, .answer.host = host };
+		*r = (struct surveyed_replica){
+			.of = v, .probe.ctx = r, .answer.listed.host = host
+		};
 	}
 	if (r == NULL || !is_due(&r->asked, began(v, URGENT),
 	                     shared_ms(r->asked.good ? TICK_MS : RETRY_MS), now))

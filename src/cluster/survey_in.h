@@ -51,9 +51,8 @@ struct surveyor {
 		struct surveyor *of;
 		struct probe probe;
 		struct query asked;
-		bool busy;                            /* see survey->busy */
 		unsigned settings_read, settings_off; /* a bit for each enum setting */
-		struct survey_answer answer;
+		struct replica answer;
 	} replica[REPLICATION_MAX];
 
 	/* This array comes last because it is large: only the pages in use cost memory. */

@@ -339,11 +339,10 @@ read_master(const struct reading *r, const struct replication_info *info)
 	f->good_replicas = info->good_replicas;
 	f->writes = r->of->writes;
 	for (; f->n_replicas < info->n && f->n_replicas < REPLICATION_MAX; f->n_replicas++) {
-		struct survey_replica *to = &f->replica[f->n_replicas];
+		struct replication_replica *to = &f->replica[f->n_replicas];
 
-		to->info = info->replica[f->n_replicas];
-		resolve(r, &to->info.host);
-		to->local = f->own.port != 0 && svip_host_same(&f->own, &to->info.host);
+		*to = info->replica[f->n_replicas];
+		resolve(r, &to->host);
 	}
 }
 
@@ -353,11 +352,16 @@ read_answers(const struct reading *r)
 	struct survey *f = r->to;
 
 	for (int i = 0; i < r->of->n_replicas; i++) {
-		if (is_good(&r->of->replica[i].asked, r->since))
-			f->answer[f->n_answers++] = r->of->replica[i].answer;
-		if (r->of->replica[i].busy || r->of->replica[i].asked.finished < r->since)
-			f->busy[f->n_busy++] = r->of->replica[i].answer.host;
-		f->asking |= r->of->replica[i].asked.finished < r->since;
+		const struct surveyed_replica *from = &r->of->replica[i];
+		struct replica *to = &f->answer[f->n_answers++];
+
+		*to = from->answer;
+		if (!is_good(&from->asked, r->since))
+			*to = (struct replica){
+				.listed = to->listed, .busy = to->busy, .priority = -1
+			};
+		to->busy |= from->asked.finished < r->since;
+		f->asking |= from->asked.finished < r->since;
 	}
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Joins the heartbeats, the Sentinels' reports and the roster of replicas into one row for each
+ * Joins the heartbeats, the Sentinels' reports and the list of replicas into one row for each
  * host. What this node cannot see must be reported as unknown.
  */
 #include "members_json.h"
@@ -17,7 +17,7 @@ struct member {
 	char host[SVIP_HOST_MAX];
 	int node, sentinel;             /* -1: the host has none */
 	const struct svip_host *master; /* set if the Sentinels' master runs there */
-	const struct roster_replica *replica;
+	const struct member_replica *replica;
 };
 
 struct members {
@@ -71,7 +71,7 @@ add_sentinel(struct members *all, int k)
 }
 
 static void
-collect(struct members *all, const struct roster *roster)
+collect(struct members *all, const struct member_list *members)
 {
 	const struct report *r = all->report;
 	const struct svip_host *master = all->named.count > 0 ? all->named.master : NULL;
@@ -80,12 +80,12 @@ collect(struct members *all, const struct roster *roster)
 		add(all, text_addr(&r->set->node[p]), p);
 	if (master != NULL)
 		add_redis(all, master, cause_master_node(r, all->index))->master = master;
-	for (int i = 0; roster != NULL && i < roster->n; i++) {
-		const struct roster_replica *replica = &roster->replica[i];
+	for (int i = 0; members != NULL && i < members->n; i++) {
+		const struct member_replica *replica = &members->replica[i];
 
-		if (master == NULL || !svip_host_same(&replica->host, master))
-			add_redis(all, &replica->host,
-			    replica->node < r->set->n_nodes ? replica->node : -1)
+		if (master == NULL || !svip_host_same(&replica->row.listed.host, master))
+			add_redis(all, &replica->row.listed.host,
+			    replica->row.node < r->set->n_nodes ? replica->row.node : -1)
 			    ->replica = replica;
 	}
 	for (int k = 0; k < r->set->n_sentinels && k < r->core->conf.n_sentinels; k++)
@@ -112,9 +112,9 @@ redis_state(const struct members *all, const struct member *m)
 	if (state == NODE_REDIS_UNKNOWN && m->master != NULL)
 		state = cause_master_is_lost(r, all->index) ? NODE_REDIS_SILENT : NODE_REDIS_MASTER;
 	if (state == NODE_REDIS_UNKNOWN && m->replica != NULL)
-		state = m->replica->obstacle == ROSTER_DOWN ? NODE_REDIS_SILENT
-		        : m->replica->master                ? NODE_REDIS_MASTER
-		                                            : NODE_REDIS_REPLICA;
+		state = m->replica->obstacle == OBSTACLE_SILENT ? NODE_REDIS_SILENT
+		        : m->replica->row.listed.master         ? NODE_REDIS_MASTER
+		                                                : NODE_REDIS_REPLICA;
 	if (state == NODE_REDIS_MASTER && m->replica != NULL)
 		return "former-master";
 	return words[state] ?: m->node != -1 ? "unknown" : NULL;
@@ -139,41 +139,46 @@ svipd_version(const struct report *r, int node)
 static const char *
 obstacle(const struct report *r, int index, const struct member *m, const char *redis)
 {
-	static const char *const words[] = { [ROSTER_FREE] = "",
-		[ROSTER_DOWN] = "redis-down",
-		[ROSTER_BLOCKED] = "max-data-loss",
-		[ROSTER_UNLINKED] = "not-connected",
-		[ROSTER_SYNCING] = "syncing",
-		[ROSTER_BEHIND] = "behind",
-		[ROSTER_PRIORITY] = "priority-0",
-		[ROSTER_OUTSIDE] = "no-svipd",
-		[ROSTER_UNFIT] = "node-unfit",
-		[ROSTER_UNKNOWN] = NULL };
+	static const char *const words[] = { [OBSTACLE_NONE] = "",
+		[OBSTACLE_SILENT] = "redis-down",
+		[OBSTACLE_DISCONNECTED] = "not-connected",
+		[OBSTACLE_SYNCING] = "syncing",
+		[OBSTACLE_BEHIND] = "behind",
+		[OBSTACLE_EXCLUDED] = "priority-0",
+		[OBSTACLE_UNFIT] = "node-unfit",
+		[OBSTACLE_UNKNOWN] = NULL };
 
 	if (redis == NULL || m->master != NULL)
 		return NULL;
-	/* Heartbeats come first, because they are more recent than the roster. */
+	/* Heartbeats come first, because they are more recent than the list. */
 	if (m->node != -1 && cause_host_is_down(r, m->node))
 		return "host-down";
 	if (strcmp(redis, "down") == 0)
-		return words[ROSTER_DOWN];
+		return words[OBSTACLE_SILENT];
 	if (m->node != -1 && !svipd_runs(r, m->node))
-		return words[ROSTER_OUTSIDE];
+		return "no-svipd";
 	if (m->node != -1 &&
 	    (m->node == r->set->self ? r->core->maintenance : r->core->peer[m->node].maintenance))
 		return "maintenance";
 	/* Another node may reach more Sentinels than this one. */
 	if (core_sentinels_fresh(r->core, index, r->now) < core_majority(r->core) &&
-	    (m->replica == NULL || m->replica->obstacle == ROSTER_FREE || m->node == r->set->self))
+	    (m->replica == NULL || m->replica->obstacle == OBSTACLE_NONE ||
+	        m->node == r->set->self))
 		return m->node == r->set->self ? "no-quorum" : NULL;
-	return m->replica != NULL ? words[m->replica->obstacle] : NULL;
+	if (m->replica == NULL)
+		return NULL;
+	if (m->replica->obstacle == OBSTACLE_EXCLUDED && m->replica->row.blocked)
+		return "max-data-loss";
+	if (m->replica->obstacle == OBSTACLE_UNFIT && m->replica->row.outside)
+		return "no-svipd";
+	return words[m->replica->obstacle];
 }
 
 static json_t *
 member_json(const struct members *all, const struct member *m)
 {
 	const struct report *r = all->report;
-	const struct roster_replica *replica = m->replica;
+	const struct member_replica *replica = m->replica;
 	const char *redis = redis_state(all, m), *why = obstacle(r, all->index, m, redis);
 	json_t *j = json_pack("{s:o, s:b, s:b, s:s?, s:o}", "host", report_string(m->host),
 	    "holding", m->node != -1 && m->node == core_holder(r->core, all->index, r->now),
@@ -193,21 +198,21 @@ member_json(const struct members *all, const struct member *m)
 	json_object_set_new(
 	    j, "can_take_over", why != NULL ? json_boolean(*why == '\0') : json_null());
 	json_object_set_new(j, "obstacle", report_string(why));
-	json_object_set_new(j, "unfit", report_string(replica != NULL ? replica->unfit : NULL));
+	json_object_set_new(j, "unfit", report_string(replica != NULL ? replica->row.unfit : NULL));
 	return j;
 }
 
 /* ---- the instances ---- */
 
-/* Returns the instance's roster, or NULL if the present master has none yet. */
-static const struct roster *
-fetch_roster(const struct report *r, int index)
+/* Returns the instance's list, or NULL if the present master has none yet. */
+static const struct member_list *
+fetch_members(const struct report *r, int index)
 {
-	struct ipc_request request = { .kind = REQUEST_ROSTER };
+	struct ipc_request request = { .kind = REQUEST_MEMBERS };
 
 	snprintf(request.name, sizeof(request.name), "%s", r->slot[index].name);
 	return readiness_report_current(r, index) && ipc_client_try(&request, NULL, NULL).ok
-	           ? &r->snapshot->roster
+	           ? &r->snapshot->members
 	           : NULL;
 }
 
@@ -216,21 +221,21 @@ instance_json(const struct report *r, int index, int unused)
 {
 	static struct members all;
 	const struct slot *slot = &r->slot[index];
-	const struct roster *roster = fetch_roster(r, index);
+	const struct member_list *members = fetch_members(r, index);
 	json_t *rows = json_array(), *addresses = json_array();
 
 	all.report = r;
 	all.index = index;
 	all.n = 0;
 	all.named = report_master(r, index);
-	collect(&all, roster);
+	collect(&all, members);
 	for (int i = 0; i < all.n; i++)
 		json_array_append_new(rows, member_json(&all, &all.member[i]));
 	for (int i = 0; i < slot->conf->n_addresses; i++)
 		json_array_append_new(addresses, report_string(text_addr(&slot->conf->address[i])));
 	return json_pack("{s:o, s:o, s:o, s:o}", "name", report_string(slot->name), "vips",
 	    addresses, "checked_ms",
-	    roster != NULL ? json_integer(r->now - slot->readiness.checked) : json_null(),
+	    members != NULL ? json_integer(r->now - slot->readiness.checked) : json_null(),
 	    "members", rows);
 }
 

@@ -189,7 +189,7 @@ cause_cli(const struct cause *c, int i)
 const char *
 cause_cli_best(const struct cause *c)
 {
-	const struct roster_best *best = &c->slot->readiness.best;
+	const struct best_copy *best = &c->slot->readiness.best;
 
 	return cli(c->set, set_redis_auth(c->set, c->conf),
 	    best->addr.family != 0 ? text_addr(&best->addr) : "REPLICA",

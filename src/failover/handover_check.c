@@ -88,13 +88,12 @@ awaits_role(struct handover *h, const struct handover_facts *f, const struct han
 static bool
 check_writable(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
-	const struct survey_answer *target =
-	    facts_answer(f->survey, &p->facts.replica[p->plan.target].listed.host);
+	const struct replica *target = &p->facts.replica[p->plan.target];
 	int others = -1;
 
 	for (int i = 0; i < p->facts.n; i++)
 		others += p->facts.replica[i].answered && !p->facts.replica[i].listed.down;
-	if (!f->master.may_return || target == NULL || others >= target->min_replicas)
+	if (!f->master.may_return || others >= target->min_replicas)
 		return true;
 	return handover_fail(h,
 	    "start the master's Redis again, or bring the missing replicas back",
@@ -117,8 +116,7 @@ check_min_replicas(
 	if (h->opt.dead)
 		return check_writable(h, f, p);
 	for (int i = 0; i < survey->n_replicas; i++)
-		online +=
-		    survey->replica[i].info.online && facts_is_redis(survey, &survey->replica[i]);
+		online += survey->replica[i].online && facts_is_redis(survey, &survey->replica[i]);
 	left = online - 1 + f->master.may_demote;
 	/* If min-replicas-to-write is set but cannot be read, assume 1. */
 	h->min_replicas = !h->info.needs_replicas    ? 0
@@ -180,7 +178,7 @@ check_commands(struct handover *h, const struct handover_facts *f)
 static bool
 check_return(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
-	const struct plan_replica *target = &p->facts.replica[p->plan.target];
+	const struct replica *target = &p->facts.replica[p->plan.target];
 	const struct handover_master *m = &f->master;
 	bool in_sync = dataset_in_sync(&target->data, &m->end);
 	/* A snapshot is hardly newer than a replica that was linked, and lacks only a moment. */
@@ -286,8 +284,8 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	    waited <= HANDOVER_CHOICE_MS)
 		return false;
 	h->lacking = p->plan.verdict != PLAN_GO && p->plan.culprit != -1 &&
-	             p->plan.flaw[p->plan.culprit] >= FLAW_LOADING &&
-	             p->plan.flaw[p->plan.culprit] <= FLAW_BEHIND;
+	             p->plan.obstacle[p->plan.culprit] >= OBSTACLE_LOADING &&
+	             p->plan.obstacle[p->plan.culprit] <= OBSTACLE_BEHIND;
 	if (p->plan.verdict != PLAN_GO)
 		return handover_fail(
 		    h, plan_next(&p->facts, &p->plan), "%s", plan_text(&p->facts, &p->plan));

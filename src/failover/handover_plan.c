@@ -18,8 +18,8 @@ best_position(void)
 {
 	struct dataset best = { 0 };
 
-	for (const struct plan_replica *r = last.facts.replica;
-	     r < last.facts.replica + last.facts.n; r++) {
+	for (const struct replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
+	     r++) {
 		const struct dataset *d = &r->data;
 
 		if (!r->answered || d->master || d->loading || r->unfit != NULL ||
@@ -44,8 +44,8 @@ demoted_position(const struct handover *h)
 	dataset_read(&own, &h->info);
 	if (own.loading)
 		return (struct position){ 0 };
-	for (const struct plan_replica *r = last.facts.replica;
-	     r < last.facts.replica + last.facts.n; r++) {
+	for (const struct replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
+	     r++) {
 		if (!r->answered || r->data.loading)
 			return (struct position){ 0 };
 		if (r->data.at.replid != own.at.replid && !dataset_contains(&own, &r->data.at) &&
@@ -66,7 +66,7 @@ is_forced(const struct handover *h)
  * has seen the master down does not count, even if that is hours.
  */
 static void
-judge_link(const struct handover_facts *f, struct plan_replica *r)
+judge_link(const struct handover_facts *f, struct replica *r)
 {
 	bool reset_unseen = !r->listed.linked && r->data.unlinked_s == INT32_MAX;
 
@@ -87,8 +87,7 @@ plan_for(const struct handover *h, const struct handover_facts *f)
 	bool relinks =
 	    h->opt.dead && (unblocks || f->master.released || f->master.tolerated.replid != 0);
 
-	for (struct plan_replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
-	     r++) {
+	for (struct replica *r = last.facts.replica; r < last.facts.replica + last.facts.n; r++) {
 		/*
 		 * Keep the target marked as blocked while priority 0 is still reported: Sentinel
 		 * lists that for a while after the target's node has changed it.
@@ -173,10 +172,10 @@ pause_could_stall(const struct survey *survey)
 {
 	for (int i = 0; i < last.facts.n && (last.plan.choices & (last.plan.choices - 1)) != 0;
 	     i++) {
-		const struct survey_answer *a =
-		    facts_answer(survey, &last.facts.replica[i].listed.host);
+		const struct replica *a = facts_answer(survey, &last.facts.replica[i].listed.host);
 
-		if ((last.plan.choices >> i & 1) != 0 && (a == NULL || a->linked))
+		if ((last.plan.choices >> i & 1) != 0 &&
+		    (a == NULL || !a->answered || a->data.linked))
 			return true;
 	}
 	return false;

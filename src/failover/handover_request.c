@@ -91,14 +91,14 @@ behind(const struct handover *h, const struct survey *survey, const struct svip_
 	uint64_t most = 0;
 
 	for (int i = 0; i < h->n_choices; i++) {
-		const struct survey_replica *r = facts_connected(survey, &h->choice[i]);
-		const struct survey_answer *own = facts_answer(survey, &h->choice[i]);
-		uint64_t lag = UINT64_MAX, has = r != NULL ? r->info.offset : 0;
+		const struct replication_replica *r = facts_connected(survey, &h->choice[i]);
+		const struct replica *own = facts_answer(survey, &h->choice[i]);
+		uint64_t lag = UINT64_MAX, has = r != NULL ? r->offset : 0;
 
 		if (own != NULL && own->data.at.replid == survey->replid &&
 		    own->data.at.offset > has)
 			has = own->data.at.offset;
-		if (r != NULL && r->info.online)
+		if (r != NULL && r->online)
 			lag = has < h->target ? h->target - has : 0;
 		if (lag > most) {
 			most = lag;

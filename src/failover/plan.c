@@ -30,7 +30,7 @@ plan_excluded(const struct replication_candidate *c)
 /* ---- eligibility ---- */
 
 static bool
-is_named(const struct plan_facts *f, const struct plan_replica *r)
+is_named(const struct plan_facts *f, const struct replica *r)
 {
 	struct svip_addr addr;
 
@@ -38,39 +38,39 @@ is_named(const struct plan_facts *f, const struct plan_replica *r)
 }
 
 /*
- * Returns why a replica is not eligible, or FLAW_NONE. With `any_offset`, the replica need not have
+ * Returns why a replica is not eligible, or OBSTACLE_NONE. With `any_offset`, the replica need not have
  * reached f->needed; it only needs more data than the restarted master.
  */
-static enum plan_flaw
-judge(const struct plan_facts *f, const struct plan_replica *r, bool any_offset)
+static enum obstacle
+judge(const struct plan_facts *f, const struct replica *r, bool any_offset)
 {
 	const struct dataset *d = &r->data;
 
 	if (plan_excluded(&r->listed) != NULL || r->priority == 0)
-		return FLAW_EXCLUDED;
+		return OBSTACLE_EXCLUDED;
 	if (!r->answered || r->listed.pong_ms > PONG_SAFE_MS)
-		return FLAW_SILENT;
+		return OBSTACLE_SILENT;
 	if (r->disconnected)
-		return FLAW_DISCONNECTED;
+		return OBSTACLE_DISCONNECTED;
 	if (d->loading)
-		return FLAW_LOADING;
+		return OBSTACLE_LOADING;
 	if (d->syncing)
-		return FLAW_SYNCING;
+		return OBSTACLE_SYNCING;
 	if (f->restart != NULL && !dataset_restart_lost(f->restart, d))
-		return FLAW_BEHIND;
+		return OBSTACLE_BEHIND;
 	if (!any_offset && !dataset_contains(d, &f->needed))
-		return d->at.replid == f->needed.replid ? FLAW_BEHIND : FLAW_FOREIGN;
+		return d->at.replid == f->needed.replid ? OBSTACLE_BEHIND : OBSTACLE_FOREIGN;
 	if (dataset_emptied(d, f->end.keys, dataset_in_sync(d, &f->end)))
-		return FLAW_EMPTIED;
+		return OBSTACLE_EMPTIED;
 	if (f->avoid_disk_errors && r->disk_error)
-		return FLAW_DISK;
+		return OBSTACLE_DISK;
 	if (r->unfit != NULL)
-		return FLAW_UNFIT;
-	return f->to.family == 0 || is_named(f, r) ? FLAW_NONE : FLAW_OTHER;
+		return OBSTACLE_UNFIT;
+	return f->to.family == 0 || is_named(f, r) ? OBSTACLE_NONE : OBSTACLE_OTHER;
 }
 
 static int
-compare(const struct plan_facts *f, const struct plan_replica *a, const struct plan_replica *b)
+compare(const struct plan_facts *f, const struct replica *a, const struct replica *b)
 {
 	return dataset_compare(&a->data, &b->data, f->needed.replid);
 }
@@ -82,19 +82,19 @@ compare(const struct plan_facts *f, const struct plan_replica *a, const struct p
 static void
 admit_unfit(const struct plan_facts *f, struct plan *p)
 {
-	const struct plan_replica *best = NULL;
+	const struct replica *best = NULL;
 	bool successor = f->restart != NULL;
 
-	for (const struct plan_replica *r = f->replica; r < f->replica + f->n; r++) {
+	for (const struct replica *r = f->replica; r < f->replica + f->n; r++) {
 		successor |= r->answered && r->unfit == NULL && (r->priority != 0 || r->blocked);
-		if (p->flaw[r - f->replica] == FLAW_NONE &&
+		if (p->obstacle[r - f->replica] == OBSTACLE_NONE &&
 		    (best == NULL || compare(f, r, best) > 0))
 			best = r;
 	}
 	for (int i = 0; i < f->n && successor; i++) {
-		if (p->flaw[i] == FLAW_UNFIT && !f->replica[i].dead_end &&
+		if (p->obstacle[i] == OBSTACLE_UNFIT && !f->replica[i].dead_end &&
 		    (best == NULL || compare(f, &f->replica[i], best) > 0))
-			p->flaw[i] = FLAW_NONE;
+			p->obstacle[i] = OBSTACLE_NONE;
 	}
 }
 
@@ -106,9 +106,10 @@ static int
 find_awaited(const struct plan_facts *f, const struct plan *p)
 {
 	for (int i = 0; i < f->n; i++) {
-		const struct plan_replica *r = &f->replica[i];
-		bool passing = p->flaw[i] == FLAW_EXCLUDED || p->flaw[i] == FLAW_SILENT ||
-		               p->flaw[i] == FLAW_SYNCING;
+		const struct replica *r = &f->replica[i];
+		bool passing = p->obstacle[i] == OBSTACLE_EXCLUDED ||
+		               p->obstacle[i] == OBSTACLE_SILENT ||
+		               p->obstacle[i] == OBSTACLE_SYNCING;
 
 		if (r->priority == 0 || (!r->answered && r->listed.priority == 0))
 			continue;
@@ -136,14 +137,14 @@ precedes(struct rank a, struct rank b)
 }
 
 static int
-priority_of(const struct plan_replica *r)
+priority_of(const struct replica *r)
 {
 	return r->priority >= 0 ? r->priority : r->listed.priority;
 }
 
 /* Returns the rank after Sentinel's next INFO. That of a master has no offset to go by. */
 static struct rank
-next_rank(const struct plan_replica *r)
+next_rank(const struct replica *r)
 {
 	return (struct rank){ priority_of(r), r->data.master ? r->listed.offset : r->rated_offset };
 }
@@ -154,7 +155,7 @@ next_rank(const struct plan_replica *r)
  * INFO is certain to come before the choice only if the last one is older than REFRESHED_MS.
  */
 static struct rank
-rank_of(const struct plan_facts *f, const struct plan_replica *r, bool best)
+rank_of(const struct plan_facts *f, const struct replica *r, bool best)
 {
 	struct rank listed = { r->listed.priority, r->listed.offset };
 	struct rank next = next_rank(r);
@@ -173,7 +174,7 @@ rank_of(const struct plan_facts *f, const struct plan_replica *r, bool best)
 }
 
 static bool
-may_be_chosen(const struct plan_facts *f, const struct plan_replica *r)
+may_be_chosen(const struct plan_facts *f, const struct replica *r)
 {
 	struct replication_candidate c = r->listed;
 
@@ -188,7 +189,7 @@ may_be_chosen(const struct plan_facts *f, const struct plan_replica *r)
  * ranks.
  */
 static bool
-is_better(const struct plan_facts *f, const struct plan_replica *a, const struct plan_replica *b)
+is_better(const struct plan_facts *f, const struct replica *a, const struct replica *b)
 {
 	if (f->data_first && compare(f, a, b) != 0)
 		return compare(f, a, b) > 0;
@@ -206,7 +207,7 @@ is_better(const struct plan_facts *f, const struct plan_replica *a, const struct
 static bool
 is_wanted(const struct plan_facts *f, const struct plan *p, int i)
 {
-	return p->flaw[i] == FLAW_NONE &&
+	return p->obstacle[i] == OBSTACLE_NONE &&
 	       (!f->settled || compare(f, &f->replica[i], &f->replica[p->target]) >= 0);
 }
 
@@ -215,7 +216,7 @@ static bool
 is_outranked(const struct plan_facts *f, const struct plan *p, int i)
 {
 	for (int k = 0; k < f->n; k++) {
-		if (k != i && p->flaw[k] == FLAW_NONE &&
+		if (k != i && p->obstacle[k] == OBSTACLE_NONE &&
 		    precedes(rank_of(f, &f->replica[k], false), rank_of(f, &f->replica[i], true)))
 			return true;
 	}
@@ -227,11 +228,11 @@ make(const struct plan_facts *f, bool any_offset, struct plan *p)
 {
 	*p = (struct plan){ .target = -1, .culprit = -1 };
 	for (int i = 0; i < f->n; i++)
-		p->flaw[i] = judge(f, &f->replica[i], any_offset);
+		p->obstacle[i] = judge(f, &f->replica[i], any_offset);
 	if (f->data_first && f->handover_follows)
 		admit_unfit(f, p);
 	for (int i = 0; i < f->n; i++) {
-		if (p->flaw[i] == FLAW_NONE &&
+		if (p->obstacle[i] == OBSTACLE_NONE &&
 		    (p->target == -1 || is_better(f, &f->replica[i], &f->replica[p->target])))
 			p->target = i;
 	}
@@ -266,13 +267,13 @@ stays_rival(const struct plan_facts *f, const struct plan *p, int i)
 static bool
 can_steer(const struct plan_facts *f, const struct plan *p)
 {
-	const struct plan_replica *target = &f->replica[p->target];
+	const struct replica *target = &f->replica[p->target];
 	struct rank steered = { 1, f->settled ? next_rank(target).offset : 0 };
 	bool needed = false;
 
 	for (int i = 0; i < f->n; i++) {
 		if ((p->choices >> i & 1) == 0 ||
-		    (p->flaw[i] == FLAW_NONE && !stays_rival(f, p, i)))
+		    (p->obstacle[i] == OBSTACLE_NONE && !stays_rival(f, p, i)))
 			continue;
 		needed = true;
 		if (!precedes(steered, rank_of(f, &f->replica[i], true)))
@@ -368,7 +369,7 @@ plan_make(const struct plan_facts *f, struct plan *p)
 }
 
 static struct rank
-likely_rank(const struct plan_replica *r, bool refreshed)
+likely_rank(const struct replica *r, bool refreshed)
 {
 	if (refreshed && r->listed.age_ms > REFRESHED_MS && r->answered && !r->data.master)
 		return (struct rank){ priority_of(r), r->rated_offset };
@@ -378,9 +379,9 @@ likely_rank(const struct plan_replica *r, bool refreshed)
 int
 plan_likely(const struct plan_facts *f, const struct plan *p, bool refreshed)
 {
-	const struct plan_replica *best = NULL;
+	const struct replica *best = NULL;
 
-	for (const struct plan_replica *r = f->replica; r < f->replica + f->n; r++) {
+	for (const struct replica *r = f->replica; r < f->replica + f->n; r++) {
 		struct rank its = likely_rank(r, refreshed);
 
 		if ((p->choices >> (r - f->replica) & 1) == 0)

@@ -15,31 +15,10 @@
 #define FAILOVER_PLAN_H
 
 #include "cluster/dataset.h"
+#include "cluster/replica.h"
 
 /* How long a failover waits for a Redis that may have more data, and is likely to be back. */
 enum { PLAN_PATIENCE_MS = 5000 };
-
-struct plan_replica {
-	struct replication_candidate listed; /* as Sentinel knows it */
-	/* Sentinel does not list it (replica-announced no), so its priority may be anything. */
-	bool hidden;
-	bool answered; /* `data` is known */
-	bool busy;     /* it seems to be alive, but does not answer or is still applying writes */
-	struct dataset data;
-	/* The priority and offset that Sentinel's next INFO of the replica will show. */
-	int priority; /* -1: unknown */
-	uint64_t rated_offset;
-	const char *unfit;       /* why its node could not hold the VIP; NULL: it could */
-	bool outside;            /* it is unfit because it runs on no node */
-	bool dead_end;           /* if it is unfit: no handover would follow its promotion */
-	bool disconnected;       /* its master is alive, but it is not connected to it */
-	bool disk_error;         /* it can't write its snapshot or its append-only file */
-	bool steerable;          /* its svipd can give it priority 1 for one failover */
-	const char *unsteerable; /* why it is not steerable; may be NULL */
-	bool blocked;            /* its priority is 0 only because of max-data-loss */
-	bool
-	    link_expired; /* Sentinel passes it over, because its link has been down for too long */
-};
 
 struct plan_facts {
 	/* The master's offset no longer advances, so the replicas' offsets decide. */
@@ -56,23 +35,7 @@ struct plan_facts {
 	bool avoid_disk_errors;
 	struct svip_addr to; /* only this replica may be promoted; family 0: any */
 	int n;
-	struct plan_replica replica[REPLICATION_MAX];
-};
-
-/* Why a replica is not eligible. */
-enum plan_flaw {
-	FLAW_NONE,
-	FLAW_EXCLUDED, /* Sentinel would not choose it: plan_excluded() */
-	FLAW_SILENT,
-	FLAW_DISCONNECTED,
-	FLAW_LOADING,
-	FLAW_SYNCING,
-	FLAW_FOREIGN, /* it has another replication id */
-	FLAW_EMPTIED,
-	FLAW_BEHIND,
-	FLAW_DISK,
-	FLAW_UNFIT,
-	FLAW_OTHER, /* the operator has named another replica */
+	struct replica replica[REPLICATION_MAX];
 };
 
 enum plan_verdict {
@@ -95,7 +58,7 @@ struct plan {
 	uint32_t choices; /* with PLAN_GO: a bit for each replica that Sentinel could choose */
 	/* The verdict is PLAN_GO only if Sentinel refreshes its INFO before it chooses. */
 	bool needs_refresh;
-	enum plan_flaw flaw[REPLICATION_MAX];
+	enum obstacle obstacle[REPLICATION_MAX];
 };
 
 void plan_make(const struct plan_facts *, struct plan *);

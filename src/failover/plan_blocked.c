@@ -23,7 +23,7 @@ plan_make_unblocking(const struct plan_facts *f, bool unblock, struct plan *p)
 	static struct plan_facts unblocked;
 
 	unblocked = *f;
-	for (struct plan_replica *r = unblocked.replica; r < unblocked.replica + f->n; r++) {
+	for (struct replica *r = unblocked.replica; r < unblocked.replica + f->n; r++) {
 		if (r->blocked && unblock)
 			r->priority = r->listed.priority = DEFAULT_PRIORITY;
 		r->listed.linked |= r->link_expired;

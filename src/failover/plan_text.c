@@ -7,49 +7,50 @@
 #include "util/text.h"
 
 static const char *
-exclusion_text(const struct plan_replica *r)
+exclusion_text(const struct replica *r)
 {
 	return r->blocked ? "max-data-loss has blocked it" : plan_excluded(&r->listed) ?: "its priority is 0";
 }
 
 static const char *
-flaw_text(const struct plan_facts *f, const struct plan *p, int i)
+obstacle_text(const struct plan_facts *f, const struct plan *p, int i)
 {
-	const struct plan_replica *r = &f->replica[i];
+	const struct replica *r = &f->replica[i];
 
-	switch (p->flaw[i]) {
-	case FLAW_NONE:
+	switch (p->obstacle[i]) {
+	case OBSTACLE_NONE:
 		if (dataset_reach(&r->data, f->needed.replid) == 0)
 			return "has less data than another";
 		return text_of("is %" PRIu64 " bytes behind another",
 		    dataset_reach(&f->replica[p->target].data, f->needed.replid) -
 		        dataset_reach(&r->data, f->needed.replid));
-	case FLAW_EXCLUDED:
+	case OBSTACLE_EXCLUDED:
 		return text_of("cannot be promoted: %s", exclusion_text(r));
-	case FLAW_SILENT:
+	case OBSTACLE_UNKNOWN:
+	case OBSTACLE_SILENT:
 		return "does not answer";
-	case FLAW_DISCONNECTED:
+	case OBSTACLE_DISCONNECTED:
 		return svip_host_addr(&r->listed.host, &(struct svip_addr){ 0 })
 		           ? "is not connected to this master"
 		           : "is not connected to this master under that name: `announce` must name each node's Redis";
-	case FLAW_DISK:
+	case OBSTACLE_DISK:
 		return "cannot write to its disk either";
-	case FLAW_OTHER:
+	case OBSTACLE_OTHER:
 		return "is not the one that was named";
-	case FLAW_LOADING:
+	case OBSTACLE_LOADING:
 		return "is loading its data";
-	case FLAW_SYNCING:
+	case OBSTACLE_SYNCING:
 		return "is in a full resync";
-	case FLAW_FOREIGN:
+	case OBSTACLE_FOREIGN:
 		return "has not synchronised with this master";
-	case FLAW_EMPTIED:
+	case OBSTACLE_EMPTIED:
 		return "is empty, as after a full resync that broke off";
-	case FLAW_BEHIND:
+	case OBSTACLE_BEHIND:
 		return f->restart != NULL
 		           ? "has no more data than the restarted master"
 		           : text_of("is at least %" PRIu64 " bytes behind the master",
 		                 f->needed.offset - r->data.at.offset);
-	case FLAW_UNFIT:
+	case OBSTACLE_UNFIT:
 		break;
 	}
 	if (r->outside)
@@ -61,15 +62,16 @@ static const char *
 culprit_text(const struct plan_facts *f, const struct plan *p)
 {
 	return text_of("Sentinel could choose the replica %s, which %s",
-	    text_host(&f->replica[p->culprit].listed.host), flaw_text(f, p, p->culprit));
+	    text_host(&f->replica[p->culprit].listed.host), obstacle_text(f, p, p->culprit));
 }
 
 static const char *
 rival_text(const struct plan_facts *f, const struct plan *p)
 {
-	const struct plan_replica *target = &f->replica[p->target];
+	const struct replica *target = &f->replica[p->target];
 
-	if (p->flaw[p->culprit] == FLAW_NONE || (!target->steerable && target->unsteerable == NULL))
+	if (p->obstacle[p->culprit] == OBSTACLE_NONE ||
+	    (!target->steerable && target->unsteerable == NULL))
 		return culprit_text(f, p);
 	return text_of("%s; svipd cannot make it prefer %s: %s", culprit_text(f, p),
 	    text_host(&target->listed.host),
@@ -111,7 +113,7 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 		           ? text_of("Sentinel knows no replica at %s", text_addr(&f->to))
 		           : text_of("the replica %s %s",
 		                 text_host(&f->replica[p->culprit].listed.host),
-		                 flaw_text(f, p, p->culprit));
+		                 obstacle_text(f, p, p->culprit));
 	case PLAN_TWICE:
 		return text_of(
 		    "Sentinel knows the replica %s twice, by name and by address: it would make it a replica of itself",
@@ -149,7 +151,7 @@ has_priority_0(const struct plan_facts *f)
 const char *
 plan_next(const struct plan_facts *f, const struct plan *p)
 {
-	bool unfit = p->culprit != -1 && p->flaw[p->culprit] == FLAW_UNFIT;
+	bool unfit = p->culprit != -1 && p->obstacle[p->culprit] == OBSTACLE_UNFIT;
 
 	if (p->target == -1 && f->data_first && is_any_loading(f))
 		return "try again when the replica has loaded its data; one that was loading from the dead master gives up after repl-timeout, or when you restart it";
@@ -166,7 +168,7 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 		return "remove replicas that are no longer needed, then SENTINEL RESET on each Sentinel";
 	if (p->verdict == PLAN_UNLISTED)
 		return "reconnect that replica, or set replica-priority 0 on it";
-	if (p->verdict == PLAN_RIVAL && p->flaw[p->culprit] == FLAW_OTHER)
+	if (p->verdict == PLAN_RIVAL && p->obstacle[p->culprit] == OBSTACLE_OTHER)
 		return "give the replica that you named the lowest replica-priority above 0, then try again";
 	if (unfit && f->replica[p->culprit].outside)
 		return "set replica-priority 0 on that Redis, or add its host to `nodes`";

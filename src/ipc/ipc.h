@@ -22,8 +22,8 @@
 #include "net/tls.h"
 #include "os/realtime.h"
 #include "os/script.h"
+#include "readiness/member_list.h"
 #include "readiness/readiness.h"
-#include "readiness/roster.h"
 #include "redis/sentinel.h"
 #include "slot.h"
 #include "vip/selftest.h"
@@ -78,8 +78,8 @@ enum ipc_request_kind {
 	REQUEST_CHECK, /* begin the self-test */
 	/* Copy the failover readiness of the instance `name` to the snapshot. Uses `afresh`. */
 	REQUEST_READINESS,
-	REQUEST_ROSTER, /* copy the replicas of the instance `name` to the snapshot */
-	REQUEST_TICKLE, /* send the first `count` entries of snapshot->tickle */
+	REQUEST_MEMBERS, /* copy the replicas of the instance `name` to the snapshot */
+	REQUEST_TICKLE,  /* send the first `count` entries of snapshot->tickle */
 	/* Tell the notify script that the master change of `name` at `epoch` has caused `loss`. */
 	REQUEST_LOSS,
 };
@@ -263,7 +263,7 @@ struct snapshot {
 	int n_translated;
 	struct handover handover;   /* REQUEST_HANDOVER_STEPS */
 	struct readiness readiness; /* REQUEST_READINESS */
-	struct roster roster;       /* REQUEST_ROSTER */
+	struct member_list members; /* REQUEST_MEMBERS */
 	/* The text that accompanies a request or a reply. */
 	char text[SNAPSHOT_TEXT_MAX];
 	/* The text that NOTIFICATION_STORE asks to store. */

@@ -53,14 +53,13 @@ is_sampled(const struct timeline *log, const struct master_view *m)
  * be empty by right, so there must be a sign that it has dropped its data.
  */
 static bool
-is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct max_loss_replica *r)
+is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct dataset *d)
 {
-	const struct dataset *d = &r->data;
 	bool dropped = (t->seen && d->keys < t->keys && d->at.offset == t->offset) ||
 	               (!t->compared && master_keys != UINT64_MAX);
 
-	t->compared |= r->linked || master_keys != UINT64_MAX;
-	t->reloaded = !r->linked && (t->reloaded || d->loading || dropped || d->at.offset == 0);
+	t->compared |= d->linked || master_keys != UINT64_MAX;
+	t->reloaded = !d->linked && (t->reloaded || d->loading || dropped || d->at.offset == 0);
 	return !d->loading && !d->master && dataset_emptied(d, master_keys, !t->reloaded);
 }
 
@@ -69,12 +68,12 @@ is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct max_loss
  * it was last located: it is loading, or has started from an append-only file, which has no offset.
  */
 static void
-trace_unknown(struct max_loss_trace *t, bool sampled, const struct max_loss_replica *r, svip_ms now)
+trace_unknown(struct max_loss_trace *t, bool sampled, const struct dataset *d, svip_ms now)
 {
-	uint64_t offset = r->data.at.offset;
-	bool old_snapshot = !r->linked && !r->data.master && offset > 0 && offset < t->offset;
+	uint64_t offset = d->at.offset;
+	bool old_snapshot = !d->linked && !d->master && offset > 0 && offset < t->offset;
 
-	if (r->linked && !sampled)
+	if (d->linked && !sampled)
 		t->cutoff = (struct timeline_cutoff){ now, SVIP_NEVER };
 	else if (!t->seen || old_snapshot)
 		t->cutoff = (struct timeline_cutoff){ SVIP_LONG_AGO, SVIP_NEVER };
@@ -82,19 +81,19 @@ trace_unknown(struct max_loss_trace *t, bool sampled, const struct max_loss_repl
 
 struct max_loss_lack
 max_loss_measure(struct max_loss_trace *t, struct timeline *log, const struct master_view *m,
-    const struct max_loss_replica *r, svip_ms now)
+    const struct dataset *d, svip_ms now)
 {
-	bool emptied = is_emptied(t, timeline_keys(log), r);
+	bool emptied = is_emptied(t, timeline_keys(log), d);
 
-	if (t->seen && now - t->at < HEARD_MS && r->data.master && r->data.at.replid == log->replid)
+	if (t->seen && now - t->at < HEARD_MS && d->master && d->at.replid == log->replid)
 		timeline_discard(log, &t->cutoff);
-	if (!timeline_locate(log, &r->data.at, now, &t->cutoff))
-		trace_unknown(t, is_sampled(log, m), r, now);
+	if (!timeline_locate(log, &d->at, now, &t->cutoff))
+		trace_unknown(t, is_sampled(log, m), d, now);
 	t->seen = true;
 	t->at = now;
-	t->keys = r->data.keys;
-	if (!r->data.loading)
-		t->offset = r->data.at.offset;
+	t->keys = d->keys;
+	if (!d->loading)
+		t->offset = d->at.offset;
 	return (struct max_loss_lack){ emptied, timeline_lack(log, &t->cutoff) };
 }
 
@@ -139,37 +138,36 @@ max_loss_adopt(
  */
 static bool
 follows_unsampled(struct max_loss_block *b, const struct timeline *log, const struct master_view *m,
-    const struct max_loss_replica *r, svip_ms now)
+    const struct dataset *d, svip_ms now)
 {
-	if (is_sampled(log, m) || !m->well || !r->linked || b->trace.cutoff.until < now) {
+	if (is_sampled(log, m) || !m->well || !d->linked || b->trace.cutoff.until < now) {
 		b->follows_since = 0;
 		return false;
 	}
 	if (b->follows_since == 0) {
 		b->follows_since = now;
-		b->follows_from = r->data.at.offset;
+		b->follows_from = d->at.offset;
 	}
-	return now - b->follows_since >= HEARD_MS && r->data.at.offset != b->follows_from;
+	return now - b->follows_since >= HEARD_MS && d->at.offset != b->follows_from;
 }
 
 void
 max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct master_view *m,
-    const struct max_loss_replica *r, svip_ms limit_ms, svip_ms now)
+    const struct dataset *d, svip_ms limit_ms, svip_ms now)
 {
-	struct max_loss_lack lack = max_loss_measure(&b->trace, log, m, r, now);
+	struct max_loss_lack lack = max_loss_measure(&b->trace, log, m, d, now);
 	struct position in_sync = timeline_needed(log, m->epoch, m->alive);
 	struct position tolerated = max_loss_needed(log, m->epoch, m->alive, limit_ms);
-	bool serves = r->data.master && m->me;
+	bool serves = d->master && m->me;
 
-	b->within = serves || (m->majority && !lack.everything && !r->data.loading &&
-	                          dataset_contains(&r->data, &tolerated));
+	b->within = serves || (m->majority && !lack.everything && !d->loading &&
+	                          dataset_contains(d, &tolerated));
 	/*
 	 * A replica must catch up fully, so that its priority does not flap around the limit. To be
 	 * within the limit is enough if it cannot catch up, or if the limit has been raised.
 	 */
-	if (follows_unsampled(b, log, m, r, now) || serves ||
-	    (b->within &&
-	        (dataset_contains(&r->data, &in_sync) || m->down || limit_ms > b->limit_ms)))
+	if (follows_unsampled(b, log, m, d, now) || serves ||
+	    (b->within && (dataset_contains(d, &in_sync) || m->down || limit_ms > b->limit_ms)))
 		b->behind = false;
 	/* The new master may lack the same writes, so decide afresh if the samples allow that. */
 	if (b->lost_to != log->lost_to && timeline_covers(log, &b->trace.cutoff))

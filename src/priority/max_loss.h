@@ -29,12 +29,6 @@ bool max_loss_all_excluded(const struct survey *);
 
 /* ---- what the Redis of any node lacks ---- */
 
-struct max_loss_replica {
-	struct dataset data;
-	/* It reports its link as up. It may do so for a minute after the master's host died. */
-	bool linked;
-};
-
 /* What is remembered of a Redis, because a restart can erase its offset. All zero: nothing. */
 struct max_loss_trace {
 	bool seen;
@@ -55,7 +49,7 @@ struct max_loss_lack {
  * that master, the writes that it lacked are discarded from the samples.
  */
 struct max_loss_lack max_loss_measure(struct max_loss_trace *, struct timeline *,
-    const struct master_view *, const struct max_loss_replica *, svip_ms now);
+    const struct master_view *, const struct dataset *, svip_ms now);
 
 bool max_loss_exceeds(const struct max_loss_lack *, svip_ms limit_ms);
 
@@ -84,7 +78,7 @@ struct position max_loss_position(
 
 /* Begins or ends the block, by a new INFO of the local Redis. */
 void max_loss_judge(struct max_loss_block *, struct timeline *, const struct master_view *,
-    const struct max_loss_replica *, svip_ms limit_ms, svip_ms now);
+    const struct dataset *, svip_ms limit_ms, svip_ms now);
 
 /* Begins the block if a peer's measurement of that INFO calls for it. It never ends one. */
 void max_loss_adopt(

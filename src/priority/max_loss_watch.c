@@ -54,8 +54,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		return;
 	master = context_master(s, clock_ms());
 	data.at = max_loss_position(log_of(s), &master, &data);
-	max_loss_judge(&w->block, log_of(s), &master,
-	    &(struct max_loss_replica){ data, info->linked }, max_loss_watch_limit(s), clock_ms());
+	max_loss_judge(&w->block, log_of(s), &master, &data, max_loss_watch_limit(s), clock_ms());
 	w->own = (struct record_replica){ .replid = data.at.replid,
 		.offset = data.at.offset,
 		.keys = data.keys,
@@ -146,11 +145,11 @@ hear_replica(int s, int node, uint64_t incarnation, const struct record_replica 
 {
 	const struct svip_addr *addr = &context_get()->set->node[node];
 	const struct master_view master = context_master(s, clock_ms());
-	const struct max_loss_replica replica = { .linked = said->linked,
-		.data = { .at = { said->replid, said->offset },
-		    .keys = said->keys,
-		    .master = said->master,
-		    .loading = said->loading } };
+	const struct dataset replica = { .linked = said->linked,
+		.at = { said->replid, said->offset },
+		.keys = said->keys,
+		.master = said->master,
+		.loading = said->loading };
 	struct max_loss_peer *r = &master_of(s)->max_loss.peer[node];
 	struct max_loss_lack lack;
 

@@ -129,12 +129,13 @@ has_turn(struct repair *r, const struct survey *f, svip_ms now)
 	int before = 0;
 
 	for (int i = 0; i < f->n_replicas; i++)
-		syncing |= !f->replica[i].info.online;
-	for (const struct survey_answer *a = f->answer; a < f->answer + f->n_answers; a++) {
-		if (svip_host_same(&a->host, &f->own) || a->data.master)
+		syncing |= !f->replica[i].online;
+	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
+		if (!a->answered || svip_host_same(&a->listed.host, &f->own) || a->data.master)
 			continue;
 		syncing |= a->data.syncing;
-		before += a->data.at.replid != f->replid && svip_host_order(&a->host, &f->own) < 0;
+		before +=
+		    a->data.at.replid != f->replid && svip_host_order(&a->listed.host, &f->own) < 0;
 	}
 	r->attempt_ms = ATTEMPT_MS;
 	r->slot_free = syncing ? 0 : r->slot_free ?: now;

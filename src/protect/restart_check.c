@@ -60,13 +60,13 @@ trust(int s)
 }
 
 static void
-distrust(int s, const struct survey_answer *replica)
+distrust(int s, const struct replica *replica)
 {
 	const struct dataset *own = &auto_failover_of(s)->restart.now;
 
 	log_warning(
 	    "%s: the local Redis has restarted with less data than the replica %s, or with data of unknown age (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
-	    context_get()->slot[s].name, svip_host_shown(&replica->host),
+	    context_get()->slot[s].name, svip_host_shown(&replica->listed.host),
 	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
 	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
 	master_of(s)->restart.hopeful = clock_ms();
@@ -125,6 +125,7 @@ static void
 compare(int s)
 {
 	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL);
+	bool awaited = false;
 	int listed = 0;
 
 	if (f == NULL) { /* the queries have not started yet */
@@ -132,19 +133,19 @@ compare(int s)
 			master_of(s)->restart.since = clock_ms();
 		return;
 	}
-	for (const struct survey_answer *a = f->answer; a < f->answer + f->n_answers; a++) {
-		if (!a->data.loading && could_be_promoted(s, f, &a->host) &&
+	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
+		if (!could_be_promoted(s, f, &a->listed.host))
+			continue;
+		if (a->answered && !a->data.loading &&
 		    dataset_restart_lost(&auto_failover_of(s)->restart, &a->data)) {
 			distrust(s, a);
 			return;
 		}
+		awaited |= !a->answered && facts_is_busy(f, a);
 	}
-	for (int i = 0;
-	     i < f->n_busy && clock_ms() - master_of(s)->restart.since < PLAN_PATIENCE_MS; i++) {
-		if (facts_is_busy(f, &f->busy[i]) && facts_answer(f, &f->busy[i]) == NULL &&
-		    could_be_promoted(s, f, &f->busy[i]) && may_be_named(s))
-			return;
-	}
+	if (awaited && clock_ms() - master_of(s)->restart.since < PLAN_PATIENCE_MS &&
+	    may_be_named(s))
+		return;
 	for (int k = 0; k < f->n_sentinels; k++)
 		listed += f->sentinel[k].listed;
 	/*

@@ -178,9 +178,9 @@ check_sentinels(const struct survey *f, struct readiness *v)
 }
 
 bool
-readiness_in_sync(const struct survey *f, const struct survey_replica *r)
+readiness_in_sync(const struct survey *f, const struct replication_replica *r)
 {
-	return r->info.online && r->info.offset >= f->target;
+	return r->online && r->offset >= f->target;
 }
 
 int
@@ -198,8 +198,8 @@ readiness_count_in_sync(const struct survey *f)
  * is its name in messages.
  */
 bool
-readiness_check_sync(
-    const struct survey *f, const struct survey_replica *r, const char *who, struct readiness *v)
+readiness_check_sync(const struct survey *f, const struct replication_replica *r, const char *who,
+    struct readiness *v)
 {
 	static const char next[] = "on that replica: INFO replication, and the log of Redis";
 
@@ -207,8 +207,8 @@ readiness_check_sync(
 		return readiness_refuse(v, "replica-behind",
 		    text_of("%s is not connected to the master", who),
 		    "on that replica: svipctl status, INFO replication, and the log of Redis; check masterauth, masteruser and tls-replication, which a former master often lacks");
-	v->progressing = !r->info.online;
-	if (!r->info.online)
+	v->progressing = !r->online;
+	if (!r->online)
 		return readiness_refuse(
 		    v, "replica-behind", text_of("%s is in a full resync", who), next);
 	if (readiness_in_sync(f, r))
@@ -217,7 +217,7 @@ readiness_check_sync(
 	return readiness_refuse(v, "replica-behind",
 	    text_of("%s is not in sync: it has acknowledged offset %" PRIu64
 	            ", and the master is at %" PRIu64,
-	        who, r->info.offset, f->offset),
+	        who, r->offset, f->offset),
 	    next);
 }
 
@@ -250,7 +250,7 @@ check_listening(const struct survey *f, const struct plan_facts *facts, const st
 	uint32_t choices = plan->verdict == PLAN_STEER ? 1u << plan->target : plan->choices;
 
 	for (int i = 0; i < facts->n; i++) {
-		int node = facts_node(f, &facts->replica[i].listed.host);
+		int node = facts->replica[i].node;
 
 		if ((choices >> i & 1) == 0 || node == -1 || !f->node[node].refuses_clients)
 			continue;
@@ -269,7 +269,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
     struct readiness *v)
 {
 	static struct plan_facts facts;
-	const struct plan_replica *r;
+	const struct replica *r;
 	struct plan plan;
 
 	facts_for_plan(f, s, what, &facts);
@@ -279,7 +279,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	if (plan.verdict == PLAN_NO_REPLICA)
 		return refuse_no_replica(f, s, v);
 	r = plan.culprit != -1 && plan.verdict != PLAN_TWICE ? &facts.replica[plan.culprit] : NULL;
-	if (r != NULL && plan.flaw[plan.culprit] == FLAW_UNFIT) {
+	if (r != NULL && plan.obstacle[plan.culprit] == OBSTACLE_UNFIT) {
 		v->note = true; /* no warning: the unfit node is reported separately */
 		return readiness_refuse(v, "node-unfit", plan_text(&facts, &plan),
 		    r->outside ? plan_next(&facts, &plan) : "svipctl --cluster status");
@@ -406,7 +406,7 @@ readiness_check_pause(const struct survey *f, struct readiness *v)
 static bool
 check_replicas(const struct survey *f, struct readiness *v)
 {
-	const struct survey_replica *own = NULL;
+	const struct replication_replica *own = facts_connected(f, &f->own);
 
 	if (!readiness_check_master(f, v)) {
 		v->pending = f->measuring;
@@ -414,17 +414,13 @@ check_replicas(const struct survey *f, struct readiness *v)
 	}
 	if (f->holds && !readiness_check_pause(f, v))
 		return false;
-	for (int i = 0; i < f->n_replicas; i++) {
-		if (f->replica[i].local)
-			own = &f->replica[i];
-	}
 	if (!f->holds && !readiness_check_sync(f, own, "the local Redis", v))
 		return false;
 	for (int i = 0; i < f->n_sentinels; i++) {
 		const struct survey_sentinel *s = &f->sentinel[i];
 
 		if (s->confirms && !s->tilt &&
-		    !(f->holds ? check_successors(f, s, v) : check_known(s, &own->info.host, v)))
+		    !(f->holds ? check_successors(f, s, v) : check_known(s, &own->host, v)))
 			return false;
 	}
 	return readiness_check_min_replicas(f, v);

@@ -452,18 +452,19 @@ blocked_by_plans(const struct survey *f)
 static bool
 check_stream(const struct survey *f, struct readiness *v)
 {
-	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++) {
-		const char *host = text_shell(r->info.host.name);
+	for (const struct replication_replica *r = f->replica; r < f->replica + f->n_replicas;
+	     r++) {
+		const char *host = text_shell(r->host.name);
 
-		if (f->stalled == 0 || !r->info.online || !r->info.acknowledges ||
-		    r->info.offset != f->stalled || !facts_is_redis(f, r))
+		if (f->stalled == 0 || !r->online || !r->acknowledges || r->offset != f->stalled ||
+		    !facts_is_redis(f, r))
 			continue;
 		v->settle_ms = 0;
 		readiness_refuse(v, "replica-stalled",
 		    text_of(
 		        "the replica %s answers the master, but replication makes no progress: it is %" PRIu64
 		        " bytes behind, and a failover to it would lose them",
-		        text_host(&r->info.host), f->offset - r->info.offset),
+		        text_host(&r->host), f->offset - r->offset),
 		    text_of(
 		        "check the MTU on the master's host; for 1500: ping -M do -s %d %s. If the ping works and the replica is not paused, run on the replica: MULTI, REPLICAOF NO ONE, REPLICAOF %s %u, EXEC. That causes a full resync, and needs no restart",
 		        strchr(host, ':') != NULL ? 1452 : 1472, host, f->master->name,
@@ -482,9 +483,9 @@ lags(const struct survey *f)
 {
 	int n = 0;
 
-	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++)
-		n += r->info.online && r->info.acknowledges && r->info.offset > 0 &&
-		     !readiness_in_sync(f, r) && facts_is_redis(f, r);
+	for (const struct replication_replica *r = f->replica; r < f->replica + f->n_replicas; r++)
+		n += r->online && r->acknowledges && r->offset > 0 && !readiness_in_sync(f, r) &&
+		     facts_is_redis(f, r);
 	return n > 0;
 }
 

@@ -11,8 +11,8 @@
 bool readiness_refuse(struct readiness *v, const char *cause, const char *text, const char *next);
 bool readiness_check_election(const struct survey *f, struct readiness *v);
 bool readiness_check_majority(const struct survey *f, struct readiness *v);
-bool readiness_check_sync(
-    const struct survey *f, const struct survey_replica *r, const char *who, struct readiness *v);
+bool readiness_check_sync(const struct survey *f, const struct replication_replica *r,
+    const char *who, struct readiness *v);
 bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);
 bool readiness_check_master(const struct survey *f, struct readiness *v);
 bool readiness_check_enabled(const struct survey *f, struct readiness *v);
@@ -21,7 +21,7 @@ bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v)
 /* Checks that a failover through this Sentinel could promote only an eligible replica. */
 bool readiness_check_plan(
     const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);
-bool readiness_in_sync(const struct survey *f, const struct survey_replica *r);
+bool readiness_in_sync(const struct survey *f, const struct replication_replica *r);
 /* Returns true if the replica has not answered Sentinel for some seconds. */
 bool readiness_is_silent(const struct replication_candidate *);
 

@@ -3,8 +3,8 @@
 #ifndef READINESS_READINESS_STATUS_H
 #define READINESS_READINESS_STATUS_H
 
+#include "member_list.h"
 #include "readiness.h"
-#include "roster.h"
 
 struct readiness_status {
 	/* The time of the last check; 0 if there was none. */
@@ -18,7 +18,7 @@ struct readiness_status {
 	bool no_replica;
 	bool master_aof; /* the master had a working append-only file at its last answer */
 	bool demoted;    /* the master has become a replica, and not by a restart */
-	struct roster_best best;
+	struct best_copy best;
 	/* The Sentinels list every replica that is up with replica-priority 0. */
 	bool all_excluded;
 	/*

@@ -106,10 +106,11 @@ compare(struct survey *f, bool needs_replicas, struct previous_check *previous)
 	previous->good_replicas = f->good_replicas;
 	f->stalled = same && previous->slowest < previous->offset ? previous->slowest : 0;
 	previous->slowest = f->offset;
-	for (const struct survey_replica *r = f->replica; r < f->replica + f->n_replicas; r++) {
-		if (r->info.acknowledges && r->info.offset > 0 &&
-		    r->info.offset < previous->slowest && facts_is_redis(f, r))
-			previous->slowest = r->info.offset;
+	for (const struct replication_replica *r = f->replica; r < f->replica + f->n_replicas;
+	     r++) {
+		if (r->acknowledges && r->offset > 0 && r->offset < previous->slowest &&
+		    facts_is_redis(f, r))
+			previous->slowest = r->offset;
 	}
 	previous->replicated = same && (previous->replicated || readiness_count_in_sync(f) > 0);
 	f->deserted = previous->replicated && f->n_replicas == 0;
@@ -118,18 +119,18 @@ compare(struct survey *f, bool needs_replicas, struct previous_check *previous)
 	memcpy(previous->refused, f->writes.refused, sizeof(previous->refused));
 }
 
-/* Returns the best replica of the new roster. */
-static struct roster_best
-update_roster(struct readiness_watch *w, const struct survey *f, bool same_master, svip_ms now)
+/* Returns the best replica of the new list. */
+static struct best_copy
+update_members(struct readiness_watch *w, const struct survey *f, bool same_master, svip_ms now)
 {
-	static struct roster next;
+	static struct member_list next;
 
-	roster_update(same_master ? w->roster : NULL, f, now, &next);
-	free(w->roster);
-	w->roster = malloc(roster_size(&next));
-	if (w->roster != NULL)
-		memcpy(w->roster, &next, roster_size(&next));
-	return roster_best(&next);
+	member_list_update(same_master ? w->members : NULL, f, now, &next);
+	free(w->members);
+	w->members = malloc(member_list_size(&next));
+	if (w->members != NULL)
+		memcpy(w->members, &next, member_list_size(&next));
+	return member_list_best(&next);
 }
 
 static void
@@ -185,7 +186,7 @@ judge(int s, struct survey *f, svip_ms now)
 		status->config_renamed |= f->node[node].config_renamed;
 	for (int k = 0; k < f->n_sentinels; k++)
 		status->sentinel_node[k] = (uint8_t)(f->sentinel[k].node + 1);
-	status->best = update_roster(w, f, status->checked != 0, now);
+	status->best = update_members(w, f, status->checked != 0, now);
 	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;
@@ -368,13 +369,13 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 }
 
 bool
-readiness_watch_roster(int s, struct roster *to)
+readiness_watch_members(int s, struct member_list *to)
 {
-	const struct roster *roster = master_of(s)->readiness.roster;
+	const struct member_list *members = master_of(s)->readiness.members;
 
-	if (roster != NULL)
-		memcpy(to, roster, roster_size(roster));
-	return roster != NULL;
+	if (members != NULL)
+		memcpy(to, members, member_list_size(members));
+	return members != NULL;
 }
 
 void

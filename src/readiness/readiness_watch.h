@@ -4,8 +4,8 @@
 #ifndef READINESS_READINESS_WATCH_H
 #define READINESS_READINESS_WATCH_H
 
+#include "member_list.h"
 #include "readiness.h"
-#include "roster.h"
 
 /* The state that is kept between two readiness checks of an instance. */
 struct readiness_watch {
@@ -23,7 +23,8 @@ struct readiness_watch {
 	/* A command that Sentinel needs and the local Redis lacks (command_probe.h), or NULL. */
 	const char *missing_command;
 	bool command_disabled, commands_known;
-	struct roster *roster; /* allocated with roster_size(); NULL before the first check */
+	struct member_list
+	    *members; /* allocated with member_list_size(); NULL before the first check */
 };
 
 void readiness_watch_tick(void);    /* call it with each heartbeat */
@@ -36,7 +37,7 @@ void readiness_watch_restart(void); /* call it when the settings have changed */
 void readiness_watch_poll(int instance, bool afresh, struct readiness *);
 
 /* Copies the replicas as of the last check. Returns false if there has been none. */
-bool readiness_watch_roster(int instance, struct roster *);
+bool readiness_watch_members(int instance, struct member_list *);
 
 void readiness_watch_redis_connected(int instance);
 void readiness_watch_failover_tried(int instance);

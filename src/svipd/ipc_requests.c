@@ -172,9 +172,9 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 		if (s != -1)
 			readiness_watch_poll(s, r->afresh, &snapshot->readiness);
 		return reply(s != -1);
-	case REQUEST_ROSTER:
+	case REQUEST_MEMBERS:
 		s = core_find(&d->core, crypto_id64(r->name), 0);
-		return reply(s != -1 && readiness_watch_roster(s, &snapshot->roster));
+		return reply(s != -1 && readiness_watch_members(s, &snapshot->members));
 	case REQUEST_TICKLE:
 		if (r->count < 0 || r->count > TICKLE_BATCH)
 			break;

@@ -102,15 +102,15 @@ pause_until(const struct handover *h)
 static void
 copy_lags(int i, struct slot *slot)
 {
-	static struct roster all;
+	static struct member_list all;
 
 	for (int p = 0; p < SVIP_NODES_MAX; p++)
 		slot->behind_ms[p] = -1;
-	if (slot->readiness.epoch != slot->epochs.current || !readiness_watch_roster(i, &all))
+	if (slot->readiness.epoch != slot->epochs.current || !readiness_watch_members(i, &all))
 		return;
 	for (int k = 0; k < all.n; k++) {
-		if (all.replica[k].node != -1)
-			slot->behind_ms[all.replica[k].node] = all.replica[k].behind_ms;
+		if (all.replica[k].row.node != -1)
+			slot->behind_ms[all.replica[k].row.node] = all.replica[k].behind_ms;
 	}
 }
 

@@ -950,7 +950,7 @@ nothing_to_promote(void)
 {
 	failover_overdue();
 	no_replica();
-	slot[0].readiness.best = (struct roster_best){ .copy = COPY_COMPLETE, .excluded = true };
+	slot[0].readiness.best = (struct best_copy){ .copy = COPY_COMPLETE, .excluded = true };
 }
 
 static void

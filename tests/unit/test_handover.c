@@ -111,7 +111,7 @@ next(void)
 
 	survey.n_replicas = h->info.master ? h->info.n : 0;
 	for (int i = 0; i < survey.n_replicas; i++)
-		survey.replica[i].info = h->info.replica[i];
+		survey.replica[i] = h->info.replica[i];
 	actions = handover_next(h, f, now);
 	if ((actions & HANDOVER_SURVEY) != 0) {
 		memset(survey.sentinel, 0, sizeof(survey.sentinel));
@@ -150,10 +150,11 @@ all_surveyed(int n)
 		surveyed(k, n);
 }
 
-static struct survey_answer *
+static struct replica *
 replica_told(int i, uint64_t offset)
 {
-	survey.answer[i] = (struct survey_answer){ .host = list[i].host,
+	survey.answer[i] = (struct replica){ .answered = true,
+		.listed.host = list[i].host,
 		.data.at = { HISTORY, offset },
 		.priority = list[i].priority,
 		.rated_offset = offset };
@@ -1443,7 +1444,7 @@ two_replicas_that_still_replicate_are_not_paused(void **state)
 	info_told();
 	assert_int_equal(h->n_choices, 2);
 	replica_told(0, 500);
-	replica_told(1, 500)->linked = true;
+	replica_told(1, 500)->data.linked = true;
 	assert_int_equal(next(), REQUEST);
 }
 

@@ -15,7 +15,7 @@ enum { A = 1, B = 3, EPOCH = 7, BOUND_MS = 6000, FIRST = 100000, END = 120000 };
 
 static struct timeline timeline;
 static struct master_view master;
-static struct max_loss_replica replica;
+static struct dataset replica;
 static struct max_loss_block block;
 
 /* The master was sampled until END. Its offset always equals the time. */
@@ -28,7 +28,7 @@ setup(void **state)
 	master =
 	    (struct master_view){ .majority = true, .epoch = EPOCH, .well = true, .alive = END };
 	block = (struct max_loss_block){ .behind = false };
-	replica = (struct max_loss_replica){ .data = { .at = { A, END }, .keys = 9 } };
+	replica = (struct dataset){ .at = { A, END }, .keys = 9 };
 	return 0;
 }
 
@@ -42,7 +42,7 @@ blocks_at(svip_ms now)
 static bool
 blocks_with_lag(svip_ms lag)
 {
-	replica.data.at = (struct position){ A, (uint64_t)(END - lag) };
+	replica.at = (struct position){ A, (uint64_t)(END - lag) };
 	return blocks_at(END);
 }
 
@@ -65,11 +65,11 @@ static void
 an_empty_replica_that_never_synchronised_needs_no_samples(void **state)
 {
 	memset(&timeline, 0, sizeof(timeline));
-	replica.data = (struct dataset){ .at = { B, 0 }, .loading = true };
+	replica = (struct dataset){ .at = { B, 0 }, .loading = true };
 	assert_false(blocks_at(END));
-	replica.data = (struct dataset){ .at = { B, 0 }, .keys = 1 };
+	replica = (struct dataset){ .at = { B, 0 }, .keys = 1 };
 	assert_false(blocks_at(END));
-	replica.data.keys = 0;
+	replica.keys = 0;
 	assert_true(blocks_at(END) && block.lack.everything);
 }
 
@@ -80,10 +80,10 @@ an_empty_replica_is_believed_unless_it_has_dropped_its_keys(void **state)
 		setup(state);
 		timeline_amend(&timeline, END, END - TIMELINE_POLL_MS, 9);
 		replica.linked = true;
-		replica.data.keys = keys;
+		replica.keys = keys;
 		assert_false(blocks_with_lag(3000));
 		replica.linked = false;
-		replica.data.keys = 0;
+		replica.keys = 0;
 		assert_int_equal(blocks_at(END), keys > 0);
 		master.down = true;
 		assert_int_equal(blocks_at(END), keys > 0);
@@ -94,7 +94,7 @@ static void
 an_unknown_history_has_no_more_than_the_replica_had_before(void **state)
 {
 	assert_false(blocks_with_lag(4000));
-	replica.data.at = (struct position){ B, 0 };
+	replica.at = (struct position){ B, 0 };
 	assert_false(blocks_at(END));
 	for (svip_ms at = END + 400; at <= END + 4000; at += 400)
 		timeline_add(&timeline, EPOCH, &(struct position){ A, (uint64_t)at }, at);
@@ -109,7 +109,7 @@ a_stranger_or_an_old_snapshot_lacks_all_that_was_sampled(void **state)
 		setup(state);
 		if (known)
 			assert_false(blocks_with_lag(0));
-		replica.data.at = (struct position){ B, 500 };
+		replica.at = (struct position){ B, 500 };
 		assert_true(blocks_at(END));
 	}
 }
@@ -136,7 +136,7 @@ a_block_outlasts_its_evidence(void **state)
 	assert_true(blocks_at(END + 10000));
 	replica.linked = true; /* but nothing arrives */
 	assert_true(blocks_at(END + 20000) && blocks_at(END + 30000));
-	replica.data.master = true; /* it has restarted without `replicaof` */
+	replica.master = true; /* it has restarted without `replicaof` */
 	assert_true(blocks_at(END + 40000));
 	master.me = true;
 	assert_false(blocks_at(END + 40000));
@@ -149,7 +149,7 @@ without_samples_a_working_link_ends_a_block_unless_a_peer_objects(void **state)
 	memset(&timeline, 0, sizeof(timeline));
 	replica.linked = true;
 	for (svip_ms ms = 0; ms < 20000; ms += 1000) {
-		replica.data.at.offset++;
+		replica.at.offset++;
 		assert_int_equal(blocks_at(END + ms), ms < 13000);
 		if (ms < 10000)
 			max_loss_adopt(
@@ -190,12 +190,12 @@ static void
 an_emptied_replica_is_found_if_it_answers_before_the_first_sample(void **state)
 {
 	static struct timeline heard;
-	const struct max_loss_replica empty = { .data.at = { 1, 500 } };
+	const struct dataset empty = { .at = { 1, 500 } };
 	const struct master_view named = { .majority = true };
 	struct max_loss_trace seen = { 0 };
 
 	assert_false(max_loss_measure(&seen, &heard, &named, &empty, 1000).everything);
-	timeline_add(&heard, 0, &empty.data.at, 1200);
+	timeline_add(&heard, 0, &empty.at, 1200);
 	timeline_amend(&heard, 500, SVIP_LONG_AGO, 9);
 	assert_true(max_loss_measure(&seen, &heard, &named, &empty, 2000).everything);
 }

@@ -15,7 +15,7 @@ enum { A = 1, B = 3 }; /* replication ids */
 
 static struct plan_facts f;
 static struct plan p;
-static struct plan_replica *const r = f.replica;
+static struct replica *const r = f.replica;
 
 /* The master is dead, and two replicas have everything. Sentinel's INFO of them is old. */
 static void
@@ -23,10 +23,10 @@ start(void)
 {
 	f = (struct plan_facts){ .settled = true, .needed = { A, 800 }, .n = 2 };
 	for (int i = 0; i < 2; i++) {
-		r[i] = (struct plan_replica){ .listed = { .priority = 100,
-			                          .linked = true,
-			                          .age_ms = 5000,
-			                          .offset = 500 },
+		r[i] = (struct replica){ .listed = { .priority = 100,
+			                     .linked = true,
+			                     .age_ms = 5000,
+			                     .offset = 500 },
 			.answered = true,
 			.data = { .at = { A, 900 }, .keys = 9 },
 			.priority = 100,

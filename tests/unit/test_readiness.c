@@ -58,10 +58,10 @@ healthy(int self)
 			};
 	}
 	for (int i = 0; i < 2; i++)
-		f.replica[i] = (struct survey_replica){
-			.info = { .host = host[i + 1], .online = true, .offset = 100 },
-			.local = i + 1 == self
+		f.replica[i] = (struct replication_replica){
+			.host = host[i + 1], .online = true, .offset = 100
 		};
+	f.own = host[self];
 }
 
 static const char *
@@ -87,7 +87,7 @@ cause(void)
 static void
 add_tool(void)
 {
-	struct replication_replica *tool = &f.replica[f.n_replicas++].info;
+	struct replication_replica *tool = &f.replica[f.n_replicas++];
 
 	*tool = (struct replication_replica){ .online = true, .acknowledges = true, .offset = 110 };
 	assert_true(svip_host_parse("10.0.0.99", 10007, &tool->host));
@@ -120,16 +120,16 @@ static void
 whoever_could_be_promoted_must_be_in_sync(void **state)
 {
 	EXPECT(f.master_error = "NOAUTH", "master-unknown", "master-unknown");
-	EXPECT(f.replica[0].info.offset = 99, "replica-behind", "replica-behind");
-	EXPECT(f.replica[0].info.online = false, "replica-behind", "replica-behind");
-	EXPECT(f.replica[1].info.offset = 99, "replica-behind", "ready");
+	EXPECT(f.replica[0].offset = 99, "replica-behind", "replica-behind");
+	EXPECT(f.replica[0].online = false, "replica-behind", "replica-behind");
+	EXPECT(f.replica[1].offset = 99, "replica-behind", "ready");
 	EXPECT(f.n_replicas = 0, "replica-behind", "replica-behind");
 	EXPECT(f.min_replicas = 1, "ready", "ready");
 	EXPECT(f.min_replicas = 2, "min-replicas", "min-replicas");
 	EXPECT((f.min_replicas = 2, add_tool()), "min-replicas", "min-replicas");
 
 	healthy(0);
-	f.replica[1].info.offset = 0;
+	f.replica[1].offset = 0;
 	f.measuring = true;
 	assert_string_equal(cause(), "replica-behind");
 	assert_true(v.pending);
@@ -148,8 +148,8 @@ sentinel_must_know_the_replicas(void **state)
 	EXPECT(s->replica[0].priority = s->replica[1].priority = 0, "no-replica", "ready");
 	EXPECT(s->n_replicas = 0, "no-replica", "sentinel-unready");
 	EXPECT((s->n_replicas = 0, s->hidden = 2), "ready", "ready");
-	EXPECT((s->n_replicas = 1, s->hidden = true, f.replica[1].info.offset = 0),
-	    "replica-behind", "ready");
+	EXPECT((s->n_replicas = 1, s->hidden = true, f.replica[1].offset = 0), "replica-behind",
+	    "ready");
 }
 
 static struct readiness_assessment survey;
@@ -217,14 +217,14 @@ a_remaining_sentinel_must_be_able_to_win_an_election(void **state)
 static void
 the_survey_tells_a_lost_reserve_from_a_lost_failover(void **state)
 {
-	SURVEY(f.replica[1].info.offset = 99, "replica-behind", BLOCKS_HANDOVER);
+	SURVEY(f.replica[1].offset = 99, "replica-behind", BLOCKS_HANDOVER);
 	SURVEY(f.n_replicas = 0, "replica-behind", BLOCKS_BOTH);
-	SURVEY((f.replica[1].info.offset = f.stalled = 99, f.replica[1].info.acknowledges = true),
+	SURVEY((f.replica[1].offset = f.stalled = 99, f.replica[1].acknowledges = true),
 	    "replica-stalled", BLOCKS_HANDOVER);
 	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].next,
 	    "MULTI, REPLICAOF NO ONE, REPLICAOF 10.0.0.11 6379, EXEC"));
 	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].next, "MTU"));
-	SURVEY(f.replica[1].info.offset = f.stalled = 99, "replica-behind", BLOCKS_HANDOVER);
+	SURVEY(f.replica[1].offset = f.stalled = 99, "replica-behind", BLOCKS_HANDOVER);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].linked = false)), "replica-behind", 0);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].down = true)), "ready", 0);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].priority = 0)), "ready", 0);
@@ -288,7 +288,7 @@ static void
 a_stalled_replica_that_sentinel_prefers_blocks_a_takeover(void **state)
 {
 #define STALLED                                                                                    \
-	(f.replica[1].info.offset = f.stalled = 99, f.replica[1].info.acknowledges = true,         \
+	(f.replica[1].offset = f.stalled = 99, f.replica[1].acknowledges = true,                   \
 	    ALL(replica[1].priority = 50), ALL(replica[0].run_id = 1), f.automatic = true)
 	SURVEY(STALLED, "replica-stalled", 0);
 	SURVEY(
@@ -300,7 +300,7 @@ a_tool_that_poses_as_a_replica_does_not_count(void **state)
 {
 	SURVEY(add_tool(), "ready", 0);
 	assert_int_equal(survey.in_sync, 2);
-	SURVEY((add_tool(), f.replica[2].info.offset = f.stalled = 99), "ready", 0);
+	SURVEY((add_tool(), f.replica[2].offset = f.stalled = 99), "ready", 0);
 	/* It may be a Redis with replica-announced no. */
 	SURVEY((add_tool(), ALL(unannounced = 1)), "ready", 0);
 	assert_int_equal(survey.in_sync, 3);

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What is known of one replica, and why it could not replace its master. Plain data. */
+#ifndef SVIP_CLUSTER_REPLICA_H
+#define SVIP_CLUSTER_REPLICA_H
+
+#include "dataset.h"
+
+/* A survey fills in what the replica says of itself, and facts.c adds what the others say. */
+struct replica {
+	struct replication_candidate listed; /* as Sentinel knows it */
+	/* Sentinel does not list it (replica-announced no), so its priority may be anything. */
+	bool hidden;
+	bool answered; /* `data` is known */
+	bool busy;     /* it seems to be alive, but does not answer or is still applying writes */
+	struct dataset data;
+	/* The priority and offset that Sentinel's next INFO of the replica will show. */
+	int priority; /* -1: unknown */
+	uint64_t rated_offset;
+	int min_replicas;  /* its min-replicas-to-write; 1 if that is set but cannot be read */
+	int node;          /* -1 if its address is no node's */
+	const char *unfit; /* why its node could not hold the VIP; NULL: it could */
+	bool outside;      /* it is unfit because it runs on no node */
+	bool dead_end;     /* if it is unfit: no handover would follow its promotion */
+	bool disconnected; /* its master is alive, but it is not connected to it */
+	bool disk_error;   /* it can't write its snapshot or its append-only file */
+	bool steerable;    /* its svipd can give it priority 1 for one failover */
+	const char *unsteerable; /* why it is not steerable; may be NULL */
+	bool blocked;            /* its priority is 0 only because of max-data-loss */
+	bool
+	    link_expired; /* Sentinel passes it over, because its link has been down for too long */
+};
+
+enum obstacle {
+	OBSTACLE_NONE,
+	OBSTACLE_EXCLUDED, /* Sentinel would not choose it: plan_excluded() */
+	OBSTACLE_SILENT,
+	OBSTACLE_DISCONNECTED,
+	OBSTACLE_LOADING,
+	OBSTACLE_SYNCING,
+	OBSTACLE_FOREIGN, /* it has another replication id */
+	OBSTACLE_EMPTIED,
+	OBSTACLE_BEHIND,
+	OBSTACLE_DISK,
+	OBSTACLE_UNFIT,
+	OBSTACLE_OTHER,   /* the operator has named another replica */
+	OBSTACLE_UNKNOWN, /* the master has not answered since the replica was first listed */
+};
+
+#endif

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Carries what is known about each replica from one readiness check to the next. Must not overstate
+ * how far a replica is behind.
+ */
+#include "member_list.h"
+
+#include <stddef.h>
+#include <string.h>
+
+#include "readiness_in.h"
+
+size_t
+member_list_size(const struct member_list *all)
+{
+	return offsetof(struct member_list, replica) + (size_t)all->n * sizeof(all->replica[0]);
+}
+
+/* Rates a Sentinel's list. The leader of a failover lists the old master's replicas to the end. */
+static int
+merit(const struct survey_sentinel *s)
+{
+	int live = 0;
+
+	for (int i = 0; i < s->n_replicas; i++)
+		live += !readiness_is_silent(&s->replica[i]);
+	return s->monitor.failover_state[0] != '\0' ? -1 : live;
+}
+
+/* Returns the Sentinel that reaches the most replicas of this master, or NULL if none answers. */
+static const struct survey_sentinel *
+best_informed(const struct survey *f)
+{
+	const struct survey_sentinel *best = NULL;
+
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
+		if (!s->listed || s->names == NULL || !svip_host_same(s->names, f->master))
+			continue;
+		if (best == NULL || merit(s) > merit(best))
+			best = s;
+	}
+	return best;
+}
+
+/* A replica that has restarted has only what was on its disk, and so counts as new. */
+static struct member_replica
+recall(const struct member_list *previous, const struct replication_candidate *c)
+{
+	for (int i = 0; previous != NULL && i < previous->n; i++) {
+		if (svip_host_same(&previous->replica[i].row.listed.host, &c->host) &&
+		    previous->replica[i].row.listed.run_id == c->run_id)
+			return previous->replica[i];
+	}
+	return (struct member_replica){ .link = OBSTACLE_UNKNOWN, .behind_ms = -1 };
+}
+
+static void
+add_sample(struct member_list *all, const struct survey *f, svip_ms now)
+{
+	all->replid = f->replid;
+	all->n_samples += all->n_samples < ROSTER_SAMPLES;
+	memmove(all->sample + 1, all->sample, sizeof(all->sample) - sizeof(all->sample[0]));
+	all->sample[0] = (struct roster_sample){ now, f->offset };
+}
+
+/* Updates a replica from the master's answer, which is the latest sample. */
+static void
+measure(const struct member_list *all, const struct survey *f, struct member_replica *r)
+{
+	const struct replication_replica *seen = facts_connected(f, &r->row.listed.host);
+	uint64_t before = r->offset;
+
+	/* It may have received writes until just now, when the master has ceased to list it. */
+	if (r->link == OBSTACLE_NONE && (seen == NULL || !seen->online) && f->offset > r->offset)
+		r->offset = f->offset - 1;
+	r->link = seen == NULL                  ? OBSTACLE_DISCONNECTED
+	          : !seen->online               ? OBSTACLE_SYNCING
+	          : !readiness_in_sync(f, seen) ? OBSTACLE_BEHIND
+	                                        : OBSTACLE_NONE;
+	if (seen != NULL && seen->online && seen->offset != 0)
+		r->offset = seen->offset;
+	if (r->offset == 0)
+		return;
+	/* A replica may stand still for longer than the samples reach back. */
+	if (r->offset == before && r->behind_ms > 0) {
+		r->behind_ms += all->sample[0].at - all->sample[1].at;
+		return;
+	}
+	r->behind_ms = 0;
+	for (int i = 1; i < all->n_samples && all->sample[i].offset > r->offset; i++)
+		r->behind_ms = all->sample[0].at - all->sample[i].at;
+}
+
+static enum obstacle
+find_obstacle(const struct replica *p, enum obstacle link)
+{
+	if (readiness_is_silent(&p->listed))
+		return OBSTACLE_SILENT;
+	if (p->blocked)
+		return OBSTACLE_EXCLUDED;
+	if (link != OBSTACLE_NONE && link != OBSTACLE_UNKNOWN)
+		return link;
+	if (p->listed.priority == 0)
+		return OBSTACLE_EXCLUDED;
+	return p->unfit != NULL ? OBSTACLE_UNFIT : link;
+}
+
+void
+member_list_update(const struct member_list *previous, const struct survey *f, svip_ms now,
+    struct member_list *next)
+{
+	static struct plan_facts facts;
+	const struct survey_sentinel *s = best_informed(f);
+	bool answers = f->master_error == NULL;
+
+	if (previous != NULL && answers && previous->replid != f->replid)
+		previous = NULL;
+	memset(next, 0, offsetof(struct member_list, replica));
+	if (previous != NULL)
+		memcpy(next, previous, member_list_size(previous));
+	if (s == NULL)
+		return;
+	if (answers)
+		add_sample(next, f, now);
+	facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
+	next->n = facts.n;
+	for (int i = 0; i < facts.n; i++) {
+		const struct replica *p = &facts.replica[i];
+		struct member_replica *r = &next->replica[i];
+
+		*r = recall(previous, &p->listed);
+		r->row = *p;
+		if (answers)
+			measure(next, f, r);
+		r->row.listed.master &= r->link != OBSTACLE_NONE;
+		r->obstacle = find_obstacle(p, r->link);
+	}
+}
+
+static bool
+has_more(const struct member_replica *a, const struct member_replica *b)
+{
+	if ((a->link == OBSTACLE_NONE) != (b->link == OBSTACLE_NONE))
+		return a->link == OBSTACLE_NONE;
+	return a->link == OBSTACLE_NONE ? a->row.listed.priority != 0 && b->row.listed.priority == 0
+	                                : a->offset > b->offset;
+}
+
+struct best_copy
+member_list_best(const struct member_list *all)
+{
+	const struct member_replica *best = NULL;
+	struct best_copy found;
+
+	for (const struct member_replica *r = all->replica; r < all->replica + all->n; r++) {
+		if (r->obstacle != OBSTACLE_SILENT && (best == NULL || has_more(r, best)))
+			best = r;
+	}
+	if (best == NULL)
+		return (struct best_copy){ .copy = all->n + all->n_samples > 0 ? COPY_NONE
+			                                                       : COPY_UNKNOWN };
+	found = (struct best_copy){ .copy = best->link == OBSTACLE_NONE      ? COPY_COMPLETE
+		                            : best->link == OBSTACLE_UNKNOWN ? COPY_UNKNOWN
+		                                                             : COPY_BEHIND,
+		.port = best->row.listed.host.port,
+		.behind_ms = best->behind_ms,
+		.excluded = best->row.listed.priority == 0 };
+	if (!svip_host_addr(&best->row.listed.host, &found.addr))
+		found.addr.family = 0;
+	return found;
+}
