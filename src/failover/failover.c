@@ -333,8 +333,8 @@ log_lines(int s)
 		const struct handover_line *l = &h->line[h->n_lines - (h->n_entered - f->logged)];
 
 		if (is_news(s, l))
-			log_at(l->step == HANDOVER_FAILED || h->opt.force ? SET_LOG_WARNING
-			                                                  : SET_LOG_NOTICE,
+			log_at(l->step == HANDOVER_FAILED || handover_is_forced(h) ? SET_LOG_WARNING
+			                                                           : SET_LOG_NOTICE,
 			    "%s: %s: %s after %lld ms: %s", name,
 			    is_automatic(s) ? "auto-failover" : "handover",
 			    handover_step_word(l->step), (long long)l->after_ms, l->text);
@@ -476,7 +476,7 @@ failover_hand_over(int s, const struct handover_options *opt)
 	 * retried if it fails.
 	 */
 	if (runs(s) && opt->kind == HANDOVER_STOPPING && !f->subject.remote &&
-	    !f->handover.opt.dead) {
+	    !handover_is_dead(&f->handover)) {
 		f->subject.cause.kind = TRIGGER_NONE;
 		f->repeated = false;
 		f->handover.opt.kind = opt->kind;

@@ -107,7 +107,7 @@ failover_pace_note(int s, const struct handover *h, bool surveying)
 	enum pace_stage next = stage_of(h, surveying);
 
 	if (next == STAGE_RUNNING && master_of(s)->pace != STAGE_RUNNING)
-		pace_started(&pace, h->opt.dead);
+		pace_started(&pace, handover_is_dead(h));
 	count[master_of(s)->pace]--;
 	count[next]++;
 	master_of(s)->pace = next;

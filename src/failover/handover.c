@@ -15,6 +15,7 @@ handover_begin(struct handover *h, const struct handover_options *opt, svip_ms n
 {
 	memset(h, 0, sizeof(*h));
 	h->opt = *opt;
+	handover_set_mode(h, opt->dead, opt->force);
 	h->now = h->began = h->step_began = now;
 	h->limit = now + opt->limit_ms;
 	h->info_heard = SVIP_LONG_AGO;
@@ -60,7 +61,7 @@ first_step(struct handover *h, const struct handover_facts *f)
 		handover_end(h, SEE_SENTINELS,
 		    text_of("%d of %d Sentinels confirm this node, %d needed", m->confirmations,
 		        f->n_sentinels, f->majority));
-	else if (h->opt.kind == HANDOVER_AUTO || h->opt.dead || m->connecting)
+	else if (h->opt.kind == HANDOVER_AUTO || handover_is_dead(h) || m->connecting)
 		handover_enter(h, HANDOVER_CHECKING,
 		    "%d of %d Sentinels name the master at epoch %" PRIu64, m->confirmations,
 		    f->n_sentinels, m->epoch);
@@ -78,7 +79,7 @@ first_step(struct handover *h, const struct handover_facts *f)
 static void
 force(struct handover *h)
 {
-	h->opt.force = true;
+	handover_set_mode(h, handover_is_dead(h), true);
 	h->opt.limit_ms = HANDOVER_LIMIT_MS;
 	handover_enter(h, HANDOVER_CHECKING,
 	    "no lossless handover was possible within %lld ms: requesting the failover all the same, which may lose writes",
@@ -117,8 +118,8 @@ reconsider(struct handover *h, const struct handover_facts *f)
 		handover_end(h, "start svipd on another node first", "svipd runs on no other node");
 		return 0;
 	}
-	if (h->opt.kind == HANDOVER_STOPPING && !h->opt.force && h->step < HANDOVER_PAUSING &&
-	    h->now - h->began >= patience)
+	if (h->opt.kind == HANDOVER_STOPPING && !handover_is_forced(h) &&
+	    h->step < HANDOVER_PAUSING && h->now - h->began >= patience)
 		force(h);
 	/*
 	 * Stop waiting for the moment at which Sentinel fails over fastest, if clients are no
@@ -133,7 +134,7 @@ reconsider(struct handover *h, const struct handover_facts *f)
 	if (f->master.connecting && h->now - h->began < HANDOVER_ANSWER_MS)
 		return handover_postpone(
 		    h, "the master's svipd is gone, so this node is connecting to its Redis");
-	if (f->master.trouble != NULL && !h->opt.force && !h->opt.dead)
+	if (f->master.trouble != NULL && !handover_is_forced(h) && !handover_is_dead(h))
 		return handover_fail(h, SEE_HUNG, "cannot query the master: %s", f->master.trouble);
 	return a->refusal[0] != '\0' ? handover_fail(h, a->refusal_next, "%s", a->refusal) : 0;
 }
@@ -168,8 +169,8 @@ step(struct handover *h, const struct handover_facts *f)
 static void
 check_limit(struct handover *h, const struct handover_facts *f)
 {
-	bool pause_over =
-	    !h->opt.dead && h->moved == 0 && h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS;
+	bool pause_over = !handover_is_dead(h) && h->moved == 0 &&
+	                  h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS;
 
 	/* A svipd that stops stays for its failover: nobody else would keep the master paused. */
 	if (h->step == HANDOVER_MOVING && h->opt.kind == HANDOVER_STOPPING && f->pending &&
@@ -179,7 +180,7 @@ check_limit(struct handover *h, const struct handover_facts *f)
 		handover_overdue(h, f);
 	else if (handover_ended(h) || h->step == HANDOVER_WAITING || h->now < h->limit)
 		return;
-	else if (h->opt.kind != HANDOVER_STOPPING || h->opt.force || h->pause.on)
+	else if (h->opt.kind != HANDOVER_STOPPING || handover_is_forced(h) || h->pause.on)
 		handover_fail(h,
 		    "repeat the handover with a number of seconds as its last argument",
 		    "not done within %lld ms: %s", (long long)h->opt.limit_ms,
@@ -196,7 +197,7 @@ handover_next(struct handover *h, const struct handover_facts *f, svip_ms now)
 	h->now = now;
 	if (h->n_lines == 0)
 		first_step(h, f);
-	if ((h->pause.on || h->opt.dead) && h->moved == 0 && !f->master.holds &&
+	if ((h->pause.on || handover_is_dead(h)) && h->moved == 0 && !f->master.holds &&
 	    f->successor.epoch > h->epoch && h->step >= HANDOVER_ASKED) {
 		h->moved = now;
 		handover_forget(h, HANDOVER_ASK_INFO);

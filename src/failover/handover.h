@@ -114,6 +114,17 @@ enum handover_kind {
 	HANDOVER_AUTO,
 };
 
+/*
+ * How the master is replaced. A stop that cannot be lossless becomes forced. Whether the master counts
+ * as dead is decided in CHECKING: see counts_as_dead().
+ */
+enum handover_mode {
+	HANDOVER_LOSSLESS, /* writes are paused, and the replicas must catch up */
+	HANDOVER_FORCED,   /* that is tried, but the handover goes on without it */
+	HANDOVER_DEAD, /* the master accepts no writes, so a replica must have the data already */
+	HANDOVER_DEAD_FORCED, /* the best replica that is left will do */
+};
+
 /* The situation now. */
 struct handover_facts {
 	/* The master that is to be replaced, on this node or another. */
@@ -230,12 +241,8 @@ struct handover_line {
 };
 
 struct handover {
-	/*
-	 * The options given to handover_begin(), with two later changes. `force` is set if svipd is
-	 * stopping and has run out of time. `dead` is set if the handover is forced and the master
-	 * does not answer, and while the master has less data than a replica.
-	 */
-	struct handover_options opt;
+	struct handover_options opt; /* what was asked for */
+	enum handover_mode mode;
 	enum handover_step step;
 	const char *error; /* error code, once it has failed */
 	const char *next;  /* the operator's next step after a failure; a constant string */
@@ -331,6 +338,20 @@ unsigned handover_next(struct handover *, const struct handover_facts *, svip_ms
 
 /* Cancels the handover, and returns actions. */
 unsigned handover_cancel(struct handover *, const char *why, svip_ms now);
+
+void handover_set_mode(struct handover *, bool dead, bool forced);
+
+static inline bool
+handover_is_dead(const struct handover *h)
+{
+	return h->mode == HANDOVER_DEAD || h->mode == HANDOVER_DEAD_FORCED;
+}
+
+static inline bool
+handover_is_forced(const struct handover *h)
+{
+	return h->mode == HANDOVER_FORCED || h->mode == HANDOVER_DEAD_FORCED;
+}
 
 static inline bool
 handover_ended(const struct handover *h)

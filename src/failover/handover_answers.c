@@ -52,7 +52,7 @@ handover_info(struct handover *h, const struct replication_info *info, svip_ms n
 		h->info = *info;
 	else if (fault == REPLY_NO_CONNECTION)
 		handover_forget(h, HANDOVER_ASK_INFO);
-	else if (!h->opt.force)
+	else if (!handover_is_forced(h))
 		handover_refuse(h,
 		    fault == REPLY_NO_PERMISSION ? "redis-user needs +info" : SEE_HUNG,
 		    "INFO replication: %s", text);
@@ -80,8 +80,8 @@ handover_writes(struct handover *h, bool wait, const char *text)
 	 * instead of after a minute of attempts.
 	 */
 	if (!wait && h->opt.kind == HANDOVER_STOPPING && is_lasting(text))
-		h->opt.force = true;
-	if (wait || h->opt.force)
+		handover_set_mode(h, handover_is_dead(h), true);
+	if (wait || handover_is_forced(h))
 		h->attempt.answered |= HANDOVER_PAUSE;
 	else
 		handover_refuse(h,

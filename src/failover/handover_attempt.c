@@ -47,6 +47,15 @@ handover_enter(struct handover *h, enum handover_step step, const char *fmt, ...
 	va_end(ap);
 }
 
+void
+handover_set_mode(struct handover *h, bool dead, bool forced)
+{
+	if (dead)
+		h->mode = forced ? HANDOVER_DEAD_FORCED : HANDOVER_DEAD;
+	else
+		h->mode = forced ? HANDOVER_FORCED : HANDOVER_LOSSLESS;
+}
+
 /* ---- what has been asked ---- */
 
 unsigned
@@ -135,7 +144,7 @@ handover_fail(struct handover *h, const char *next, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(why, sizeof(why), fmt, ap);
 	va_end(ap);
-	if (h->opt.kind != HANDOVER_STOPPING || h->opt.force || h->moved != 0 ||
+	if (h->opt.kind != HANDOVER_STOPPING || handover_is_forced(h) || h->moved != 0 ||
 	    handover_may_move(h) || (handover_requested(h) && h->request.said != NEWS_ABORTED)) {
 		handover_end(h, next, why);
 		return 0;

@@ -113,7 +113,7 @@ check_min_replicas(
 	const struct survey *survey = f->survey;
 	int online = 0, left;
 
-	if (h->opt.dead)
+	if (handover_is_dead(h))
 		return check_writable(h, f, p);
 	for (int i = 0; i < survey->n_replicas; i++)
 		online += survey->replica[i].online && facts_is_redis(survey, &survey->replica[i]);
@@ -122,7 +122,7 @@ check_min_replicas(
 	h->min_replicas = !h->info.needs_replicas    ? 0
 	                  : h->info.min_replicas > 0 ? h->info.min_replicas
 	                                             : 1;
-	if (left >= h->min_replicas || h->min_replicas == 0 || h->opt.force)
+	if (left >= h->min_replicas || h->min_replicas == 0 || handover_is_forced(h))
 		return true;
 	return handover_fail(h,
 	    online < h->min_replicas
@@ -163,7 +163,7 @@ check_commands(struct handover *h, const struct handover_facts *f)
 {
 	const struct survey *survey = f->survey;
 
-	return !survey->command_disabled || h->opt.force ||
+	return !survey->command_disabled || handover_is_forced(h) ||
 	       (h->opt.kind == HANDOVER_AUTO && !f->master.may_return) ||
 	       handover_fail(h,
 	           "remove rename-command from redis.conf on every host, and restart Redis; restrict clients with an ACL instead",
@@ -235,12 +235,13 @@ static bool
 judge(struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
 {
 	svip_ms waited = h->now - h->attempt.surveyed;
-	bool urgent = h->opt.dead || h->opt.force;
-	const struct handover_plan *p = handover_plan(h, f, s);
+	bool urgent = h->mode != HANDOVER_LOSSLESS;
+	struct handover_plan plan, *p = &plan;
 	const char *stale = urgent ? NULL : stale_role(h, f, NULL);
 
 	if (stale != NULL)
 		return handover_postpone(h, stale);
+	handover_plan(h, f, s, p);
 	if (!check_upstream(h, f, p) || !check_commands(h, f))
 		return false;
 	if (p->plan.verdict == PLAN_NO_REPLICA) {
@@ -280,7 +281,8 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	 * master's death. That takes up to a second.
 	 */
 	if (p->plan.verdict != PLAN_GO &&
-	    (p->plan.verdict == PLAN_STEER || (p->plan.verdict == PLAN_RIVAL && h->opt.dead)) &&
+	    (p->plan.verdict == PLAN_STEER ||
+	        (p->plan.verdict == PLAN_RIVAL && handover_is_dead(h))) &&
 	    waited <= HANDOVER_CHOICE_MS)
 		return false;
 	h->lacking = p->plan.verdict != PLAN_GO && p->plan.culprit != -1 &&
@@ -318,6 +320,24 @@ is_complete(const struct handover *h, const struct handover_facts *f)
 	return !f->survey->asking || waited > HANDOVER_REPLICAS_MS;
 }
 
+/* Returns true if the replicas cannot catch up with the master, or must not. */
+static bool
+counts_as_dead(const struct handover *h, const struct handover_facts *f)
+{
+	bool silent = !h->info.master &&
+	              (f->master.trouble != NULL || handover_answered(h, HANDOVER_ASK_INFO) ||
+	                  h->now - h->attempt.surveyed > HANDOVER_OTHERS_MS);
+
+	if (h->opt.kind == HANDOVER_AUTO)
+		return handover_is_dead(h);
+	if (f->master.restart != NULL) /* it has lost data */
+		return true;
+	/* A master that only its own node reaches cannot pass its last writes on. */
+	return handover_is_forced(h) &&
+	       (handover_is_dead(h) || silent ||
+	           (h->opt.kind == HANDOVER_OPERATOR && f->master.unanswered));
+}
+
 unsigned
 handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 {
@@ -333,26 +353,17 @@ handover_check(struct handover *h, const struct handover_facts *f, bool *go)
 	 */
 	if (h->attempt.surveyed == 0 || f->survey == NULL) {
 		h->attempt.surveyed = h->now;
-		h->limit = h->opt.kind == HANDOVER_STOPPING && !h->opt.force
+		h->limit = h->opt.kind == HANDOVER_STOPPING && !handover_is_forced(h)
 		               ? h->limit
 		               : h->now + h->opt.limit_ms;
 	}
-	if (f->movers_checking && !h->opt.dead && h->attempt.asked == 0 &&
+	if (f->movers_checking && !handover_is_dead(h) && h->attempt.asked == 0 &&
 	    h->now - h->began < HANDOVER_MOVERS_MS)
 		return 0;
-	if (h->opt.force && !h->info.master &&
-	    (f->master.trouble != NULL || handover_answered(h, HANDOVER_ASK_INFO) ||
-	        h->now - h->attempt.surveyed > HANDOVER_OTHERS_MS))
-		h->opt.dead = true;
-	/* The replicas must not catch up with a master that has lost data in a restart. */
-	if (h->opt.kind != HANDOVER_AUTO && (!h->opt.force || f->master.restart != NULL))
-		h->opt.dead = f->master.restart != NULL;
-	/* A master that only its own node reaches cannot pass its last writes on. */
-	if (h->opt.force && h->opt.kind == HANDOVER_OPERATOR && f->master.unanswered)
-		h->opt.dead = true;
-	if (!h->opt.dead)
+	handover_set_mode(h, counts_as_dead(h, f), handover_is_forced(h));
+	if (!handover_is_dead(h))
 		h->lived = h->now;
-	of_master = h->opt.dead && !h->opt.demoted ? 0 : HANDOVER_ASK_INFO;
+	of_master = handover_is_dead(h) && !h->opt.demoted ? 0 : HANDOVER_ASK_INFO;
 	actions = handover_ask(h, HANDOVER_SURVEY | of_master);
 	informed = handover_answered(h, of_master);
 	s = handover_sentinel(h, f);

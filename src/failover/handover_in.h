@@ -85,12 +85,9 @@ struct handover_plan {
 	struct plan plan;
 };
 
-/*
- * Works out which replicas this Sentinel could promote, and whether they are eligible. The result
- * is in static memory, which the next call overwrites.
- */
-const struct handover_plan *handover_plan(
-    const struct handover *, const struct handover_facts *, const struct survey_sentinel *);
+/* Works out which replicas this Sentinel could promote, and whether they are eligible. */
+void handover_plan(const struct handover *, const struct handover_facts *,
+    const struct survey_sentinel *, struct handover_plan *);
 
 static inline bool
 handover_plan_allows(const struct handover_plan *p)
@@ -114,7 +111,7 @@ bool handover_recheck(struct handover *, const struct handover_facts *,
  * Sentinel, and then overwrites the plan with that one's. Returns true while the handover waits.
  */
 bool handover_awaits_moment(
-    struct handover *, const struct handover_facts *, const struct handover_plan *);
+    struct handover *, const struct handover_facts *, struct handover_plan *);
 
 /* ---- handover_request.c: from the pause until Sentinel has promoted a replica ---- */
 

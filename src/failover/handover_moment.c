@@ -36,19 +36,18 @@ moment_of(const struct handover_plan *p, const struct survey_sentinel *s)
  * until its moment, or 0 if no moment comes in time.
  */
 static svip_ms
-turn_to_moment(struct handover *h, const struct handover_facts *f)
+turn_to_moment(struct handover *h, const struct handover_facts *f, struct handover_plan *p)
 {
 	enum { WORTH = 20 }; /* this many ms of waiting are worth 1 ms less of pause */
 	svip_ms least = SVIP_NEVER, wait = 0;
 
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct survey_sentinel *s = &f->survey->sentinel[k];
-		const struct handover_plan *p;
 		struct moment m;
 
 		if (!handover_may_ask(h, f, k) || !handover_is_able(s))
 			continue;
-		p = handover_plan(h, f, s);
+		handover_plan(h, f, s, p);
 		m = moment_of(p, s);
 		if (p->plan.verdict != PLAN_GO || m.in_ms > h->patience - h->now ||
 		    m.in_ms + WORTH * m.loss_ms >= least)
@@ -57,7 +56,7 @@ turn_to_moment(struct handover *h, const struct handover_facts *f)
 		wait = m.in_ms;
 		handover_turn_to(h, f, k);
 	}
-	handover_plan(h, f, &f->survey->sentinel[h->request.sentinel]);
+	handover_plan(h, f, &f->survey->sentinel[h->request.sentinel], p);
 	return wait;
 }
 
@@ -91,21 +90,20 @@ say_waiting(struct handover *h, svip_ms ms)
 }
 
 bool
-handover_awaits_moment(
-    struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
+handover_awaits_moment(struct handover *h, const struct handover_facts *f, struct handover_plan *p)
 {
 	bool said = h->patience != 0;
 	svip_ms wait;
 
-	if (h->opt.kind == HANDOVER_AUTO || h->opt.force || h->opt.now || !f->master.holds ||
-	    (said && h->now > h->patience))
+	if (h->opt.kind == HANDOVER_AUTO || handover_is_forced(h) || h->opt.now ||
+	    !f->master.holds || (said && h->now > h->patience))
 		return false;
 	if (!said)
 		h->patience = h->now + HANDOVER_LISTED_MS;
 	if ((p->plan.choices & (p->plan.choices - 1)) == 0)
 		wait = is_too_early_to_pause_replica(p) ? WAKE_MS : 0;
 	else
-		wait = turn_to_moment(h, f);
+		wait = turn_to_moment(h, f, p);
 	if (wait == 0)
 		return false;
 	if (!said)

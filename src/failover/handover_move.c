@@ -123,7 +123,7 @@ only_pings(const struct handover *h, uint64_t from, uint64_t to)
 static bool
 was_waited_for(const struct handover *h, const struct svip_host *host)
 {
-	for (int i = 0; i < h->n_choices && !h->attempt.following && !h->opt.force; i++) {
+	for (int i = 0; i < h->n_choices && !h->attempt.following && !handover_is_forced(h); i++) {
 		if (svip_host_same(&h->choice[i], host))
 			return true;
 	}
@@ -236,14 +236,14 @@ handover_verify(struct handover *h, const struct handover_facts *f)
 	             f->master.trouble != NULL || h->now - h->moved > HANDOVER_ANSWER_MS;
 	const char *lost;
 
-	if (h->opt.dead)
+	if (handover_is_dead(h))
 		return verify_dead(h, f);
 	if (!local || !acquired(h, f) || unwritable(h) != NULL)
 		return handover_ask(h, HANDOVER_PROBE);
 	lost = loss(h, f);
 	if (lost == NULL && f->successor.unattached != NULL)
 		await_attach(h, f);
-	else if (lost != NULL && h->opt.force && h->opt.kind == HANDOVER_OPERATOR)
+	else if (lost != NULL && handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR)
 		handover_enter(h, HANDOVER_DONE,
 		    "%s has the addresses at epoch %" PRIu64
 		    "; acknowledged writes may be lost: %s",

@@ -8,23 +8,20 @@
 #include "request.h"
 #include "util/text.h"
 
-static struct handover_plan last;
-
 /*
  * Returns the replication id and offset of the most advanced replica that could take over.
  */
 static struct position
-best_position(void)
+best_position(const struct handover_plan *p)
 {
 	struct dataset best = { 0 };
 
-	for (const struct replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
-	     r++) {
+	for (const struct replica *r = p->facts.replica; r < p->facts.replica + p->facts.n; r++) {
 		const struct dataset *d = &r->data;
 
 		if (!r->answered || d->master || d->loading || r->unfit != NULL ||
 		    (r->priority == 0 && !r->blocked) ||
-		    dataset_emptied(d, last.facts.end.keys, dataset_in_sync(d, &last.facts.end)))
+		    dataset_emptied(d, p->facts.end.keys, dataset_in_sync(d, &p->facts.end)))
 			continue;
 		if (best.at.replid == 0 || dataset_compare(d, &best, 0) > 0)
 			best = *d;
@@ -37,15 +34,14 @@ best_position(void)
  * 0 if a replica may have writes that this master has given up in a resynchronisation.
  */
 static struct position
-demoted_position(const struct handover *h)
+demoted_position(const struct handover *h, const struct handover_plan *p)
 {
 	struct dataset own;
 
 	dataset_read(&own, &h->info);
 	if (own.loading)
 		return (struct position){ 0 };
-	for (const struct replica *r = last.facts.replica; r < last.facts.replica + last.facts.n;
-	     r++) {
+	for (const struct replica *r = p->facts.replica; r < p->facts.replica + p->facts.n; r++) {
 		if (!r->answered || r->data.loading)
 			return (struct position){ 0 };
 		if (r->data.at.replid != own.at.replid && !dataset_contains(&own, &r->data.at) &&
@@ -55,39 +51,32 @@ demoted_position(const struct handover *h)
 	return own.at;
 }
 
-static bool
-is_forced(const struct handover *h)
-{
-	return h->opt.force && h->opt.kind == HANDOVER_OPERATOR;
-}
-
 /*
  * Finds out whether Sentinel would choose a replica despite a broken link. The time for which it
  * has seen the master down does not count, even if that is hours.
  */
 static void
-judge_link(const struct handover_facts *f, struct replica *r)
+judge_link(const struct handover_facts *f, bool seen_down, struct replica *r)
 {
 	bool reset_unseen = !r->listed.linked && r->data.unlinked_s == INT32_MAX;
 
 	r->link_expired =
 	    r->answered && (plan_link_expired(&r->data, f->master.link_limit_ms) || reset_unseen);
-	r->listed.linked |= last.facts.seen_down && !r->link_expired;
+	r->listed.linked |= seen_down && !r->link_expired;
 }
 
 /*
- * Makes the plan from last.facts. A replica that has replica-priority 0 because it exceeds
- * max-data-loss (`blocked`) may be the target only if an operator forces the handover, or if the
- * master has restarted with even less data than that replica.
+ * Marks the obstacles that the target's node can remove. A replica that has replica-priority 0
+ * because it exceeds max-data-loss (`blocked`) may be the target only with `unblocks`.
  */
 static void
-plan_for(const struct handover *h, const struct handover_facts *f)
+mark_removable(const struct handover *h, const struct handover_facts *f, bool unblocks,
+    struct handover_plan *p)
 {
-	bool unblocks = is_forced(h) || last.facts.restart != NULL;
-	bool relinks =
-	    h->opt.dead && (unblocks || f->master.released || f->master.tolerated.replid != 0);
+	bool relinks = handover_is_dead(h) &&
+	               (unblocks || f->master.released || f->master.tolerated.replid != 0);
 
-	for (struct replica *r = last.facts.replica; r < last.facts.replica + last.facts.n; r++) {
+	for (struct replica *r = p->facts.replica; r < p->facts.replica + p->facts.n; r++) {
 		/*
 		 * Keep the target marked as blocked while priority 0 is still reported: Sentinel
 		 * lists that for a while after the target's node has changed it.
@@ -95,70 +84,87 @@ plan_for(const struct handover *h, const struct handover_facts *f)
 		r->blocked |= h->steered != 0 && r->listed.run_id == h->steered &&
 		              (r->listed.priority == 0 || r->priority == 0);
 		if (relinks)
-			judge_link(f, r);
+			judge_link(f, p->facts.seen_down, r);
 	}
-	plan_make_unblocking(&last.facts, unblocks, &last.plan);
 }
 
-/* Plans for the best replica that is left. An emptied one is taken only if there is no other. */
+/* Asks only for the best replica that is left. An emptied one is taken if there is no other. */
 static void
-plan_last_resort(const struct handover *h, const struct handover_facts *f)
+accept_best(struct handover_plan *p)
 {
 	/* The dead master will not complete a resynchronisation, and a promotion breaks it off. */
-	for (int i = 0; i < last.facts.n; i++)
-		last.facts.replica[i].data.syncing = false;
-	if (best_position().replid == 0)
-		last.facts.end = (struct dataset_end){ 0 };
-	last.facts.needed = best_position();
-	plan_for(h, f);
+	for (int i = 0; i < p->facts.n; i++)
+		p->facts.replica[i].data.syncing = false;
+	if (best_position(p).replid == 0)
+		p->facts.end = (struct dataset_end){ 0 };
+	p->facts.needed = best_position(p);
 }
 
-/*
- * First plans for a replica that is in sync. If there is none, a lower offset is accepted: a
- * replica may catch up while a handover pauses writes, one within max-data-loss may replace a dead
- * master, and a forced failover takes the best there is. A failover that is forced because svipd is
- * stopping must not lose more than auto-failover would.
- */
-const struct handover_plan *
-handover_plan(
-    const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
-{
-	bool strict = h->opt.force && h->opt.kind == HANDOVER_STOPPING && f->auto_failover;
+enum { POSITIONS_MAX = 3 };
 
-	facts_for_plan(f->survey, s, h->opt.dead ? FACTS_DEAD : FACTS_LIVE, &last.facts);
-	last.facts.to = h->opt.to;
-	last.facts.avoid_disk_errors = h->opt.disk_full;
-	if (h->opt.dead) {
-		last.facts.needed = f->master.needed;
-		last.facts.restart = f->master.restart;
-		last.facts.handover_follows = f->auto_failover && !h->opt.force;
-		last.facts.patient = h->step < HANDOVER_ASKED && !f->sentinel_soon &&
-		                     h->now - max_ms(h->began, h->lived) < PLAN_PATIENCE_MS;
-		last.facts.end = f->master.end;
-	} else if (!h->opt.force && h->lacked > last.facts.needed.offset) {
-		last.facts.needed.offset = h->lacked;
+/*
+ * Lists the positions that a replica may have, the best first, and returns their number. `strict`
+ * allows only those of a replica that is in sync. Otherwise a replica may catch up while a handover
+ * pauses writes, and one within max-data-loss may replace a dead master.
+ */
+static int
+list_positions(const struct handover *h, const struct handover_facts *f,
+    const struct handover_plan *p, bool strict, struct position *list)
+{
+	const struct handover_master *m = &f->master;
+	struct position least = { f->survey->replid, handover_is_forced(h) ? 0 : h->lacked };
+	int n = 0;
+
+	if (!handover_is_dead(h)) {
+		list[n++] = least.offset > p->facts.needed.offset ? least : p->facts.needed;
+		if (!strict)
+			list[n++] = least;
+		return n;
 	}
-	plan_for(h, f);
-	if (!handover_plan_allows(&last) && h->opt.dead && f->master.promoted.replid != 0) {
-		last.facts.needed = f->master.promoted;
-		plan_for(h, f);
+	list[n++] = m->needed;
+	if (m->promoted.replid != 0)
+		list[n++] = m->promoted;
+	else if (m->needed.replid == 0 && h->opt.demoted)
+		list[n++] = demoted_position(h, p);
+	if (m->tolerated.replid != 0 && !handover_is_forced(h))
+		list[n++] = m->tolerated;
+	return n;
+}
+
+void
+handover_plan(const struct handover *h, const struct handover_facts *f,
+    const struct survey_sentinel *s, struct handover_plan *p)
+{
+	/* A failover that is forced because svipd is stopping must not lose more than auto-failover would. */
+	bool strict = handover_is_forced(h) && h->opt.kind == HANDOVER_STOPPING && f->auto_failover;
+	/* Only an operator, or a master with even less data, overrides max-data-loss. */
+	bool unblocks = (handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR) ||
+	                (handover_is_dead(h) && f->master.restart != NULL);
+	struct position acceptable[POSITIONS_MAX];
+	int n;
+
+	facts_for_plan(f->survey, s, handover_is_dead(h) ? FACTS_DEAD : FACTS_LIVE, &p->facts);
+	p->facts.to = h->opt.to;
+	p->facts.avoid_disk_errors = h->opt.disk_full;
+	if (handover_is_dead(h)) {
+		p->facts.restart = f->master.restart;
+		p->facts.handover_follows = f->auto_failover && !handover_is_forced(h);
+		p->facts.patient = h->step < HANDOVER_ASKED && !f->sentinel_soon &&
+		                   h->now - max_ms(h->began, h->lived) < PLAN_PATIENCE_MS;
+		p->facts.end = f->master.end;
 	}
-	if (last.plan.verdict == PLAN_NO_POSITION && h->opt.demoted) {
-		last.facts.needed = demoted_position(h);
-		plan_for(h, f);
+	mark_removable(h, f, unblocks, p);
+	n = list_positions(h, f, p, strict, acceptable);
+	for (int i = 0; i < n; i++) {
+		p->facts.needed = acceptable[i];
+		plan_make_unblocking(&p->facts, unblocks, &p->plan);
+		if (handover_plan_allows(p))
+			return;
 	}
-	if (handover_plan_allows(&last) || strict)
-		return &last;
-	if (!h->opt.dead) {
-		last.facts.needed.offset = h->opt.force ? 0 : h->lacked;
-		plan_for(h, f);
-	} else if (h->opt.force || f->master.released) {
-		plan_last_resort(h, f);
-	} else if (f->master.tolerated.replid != 0) {
-		last.facts.needed = f->master.tolerated;
-		plan_for(h, f);
+	if (handover_is_dead(h) && !strict && (handover_is_forced(h) || f->master.released)) {
+		accept_best(p);
+		plan_make_unblocking(&p->facts, unblocks, &p->plan);
 	}
-	return &last;
 }
 
 /*
@@ -168,13 +174,12 @@ handover_plan(
  * its link, so the pause is safe if Sentinel can choose only one replica.
  */
 static bool
-pause_could_stall(const struct survey *survey)
+pause_could_stall(const struct survey *survey, const struct handover_plan *p)
 {
-	for (int i = 0; i < last.facts.n && (last.plan.choices & (last.plan.choices - 1)) != 0;
-	     i++) {
-		const struct replica *a = facts_answer(survey, &last.facts.replica[i].listed.host);
+	for (int i = 0; i < p->facts.n && (p->plan.choices & (p->plan.choices - 1)) != 0; i++) {
+		const struct replica *a = facts_answer(survey, &p->facts.replica[i].listed.host);
 
-		if ((last.plan.choices >> i & 1) != 0 &&
+		if ((p->plan.choices >> i & 1) != 0 &&
 		    (a == NULL || !a->answered || a->data.linked))
 			return true;
 	}
@@ -187,35 +192,27 @@ pause_could_stall(const struct survey *survey)
  * A leader that sees the master down needs an INFO of the last 5 s, which the pause could withhold.
  */
 static bool
-may_pause_replicas(const struct handover *h, const struct handover_facts *f)
+may_pause_replicas(
+    const struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
-	return !last.plan.needs_refresh && !last.facts.seen_down &&
-	       !(h->opt.dead && f->takes_early) && !pause_could_stall(f->survey);
-}
-
-/* Returns true if that Sentinel will probably promote the replica on its own host. */
-static bool
-is_beside(const struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
-{
-	int likely = plan_likely(&last.facts, &last.plan, !may_pause_replicas(h, f));
-	struct svip_addr addr;
-
-	return s->node != -1 && svip_host_addr(&last.facts.replica[likely].listed.host, &addr) &&
-	       svip_addr_same(&addr, &f->survey->node[s->node].addr);
+	return !p->plan.needs_refresh && !p->facts.seen_down &&
+	       !(handover_is_dead(h) && f->takes_early) && !pause_could_stall(f->survey, p);
 }
 
 static void
 describe_request(
-    struct handover *h, const struct handover_facts *f, const struct survey_sentinel *s)
+    struct handover *h, const struct survey_sentinel *s, const struct handover_plan *p, bool paused)
 {
+	int likely = plan_likely(&p->facts, &p->plan, !paused);
+
 	h->request.choices = 0;
-	for (int i = 0; i < last.facts.n; i++) {
-		if ((last.plan.choices >> i & 1) != 0)
-			h->request.choices |= request_choice(last.facts.replica[i].listed.run_id);
+	for (int i = 0; i < p->facts.n; i++) {
+		if ((p->plan.choices >> i & 1) != 0)
+			h->request.choices |= request_choice(p->facts.replica[i].listed.run_id);
 	}
-	h->request.beside = is_beside(h, f, s);
-	h->request.chosen = last.facts.replica[last.plan.target].data.at;
-	if (!h->opt.dead && h->target < h->request.chosen.offset)
+	h->request.beside = s->node != -1 && s->node == p->facts.replica[likely].node;
+	h->request.chosen = p->facts.replica[p->plan.target].data.at;
+	if (!handover_is_dead(h) && h->target < h->request.chosen.offset)
 		h->request.chosen.offset = h->target;
 }
 
@@ -223,20 +220,22 @@ bool
 handover_recheck(struct handover *h, const struct handover_facts *f,
     const struct survey_sentinel *s, bool *pause_replicas)
 {
-	handover_plan(h, f, s);
-	if (last.plan.verdict != PLAN_GO)
-		return handover_fail(h, plan_next(&last.facts, &last.plan), "%s",
-		    plan_text(&last.facts, &last.plan));
-	for (int i = 0; i < last.facts.n; i++) {
-		const struct svip_host *host = &last.facts.replica[i].listed.host;
+	struct handover_plan plan, *p = &plan;
 
-		if ((last.plan.choices >> i & 1) != 0 &&
+	handover_plan(h, f, s, p);
+	if (p->plan.verdict != PLAN_GO)
+		return handover_fail(
+		    h, plan_next(&p->facts, &p->plan), "%s", plan_text(&p->facts, &p->plan));
+	for (int i = 0; i < p->facts.n; i++) {
+		const struct svip_host *host = &p->facts.replica[i].listed.host;
+
+		if ((p->plan.choices >> i & 1) != 0 &&
 		    svip_host_find(host, h->choice, h->n_choices) == -1)
 			return handover_fail(h, SEE_REPLICAS,
 			    "%s could choose the replica %s, which was not waited for",
 			    h->request.name, text_host(host));
 	}
-	describe_request(h, f, s);
-	*pause_replicas = may_pause_replicas(h, f);
+	*pause_replicas = may_pause_replicas(h, f, p);
+	describe_request(h, s, p, *pause_replicas);
 	return true;
 }

@@ -36,7 +36,7 @@ handover_join(struct handover *h, const struct handover_facts *f)
 {
 	h->attempt.following = true;
 	h->attempt.at = min_ms(h->attempt.at, h->now);
-	if (h->opt.dead)
+	if (handover_is_dead(h))
 		return follow(h);
 	if (h->step >= HANDOVER_PAUSING)
 		return 0;
@@ -47,13 +47,13 @@ handover_join(struct handover *h, const struct handover_facts *f)
 unsigned
 handover_proceed(struct handover *h, const struct handover_facts *f)
 {
-	if (!h->opt.dead)
+	if (!handover_is_dead(h))
 		return pause_writes(h, f,
 		    text_of("pausing writes; %d replica%s could be chosen: %s%s", h->n_choices,
 		        h->n_choices == 1 ? "" : "s", text_host(&h->choice[0]),
 		        h->n_choices == 1 ? "" : ", …"));
 	handover_enter(h, HANDOVER_ASKED, "%s; %s is asked to fail over",
-	    h->opt.force
+	    handover_is_forced(h)
 	        ? "the master does not answer, so writes that no replica has received will be lost"
 	        : "every replica that Sentinel could choose has the data",
 	    h->request.name);
@@ -70,7 +70,7 @@ handover_pausing(struct handover *h, const struct handover_facts *f)
 		handover_enter(h, HANDOVER_CATCHING_UP, "%s",
 		    h->pause.lapsed ? "writes could not be paused: those from now on may be lost"
 		                    : "writes are paused");
-	} else if (h->opt.force && (late || f->master.trouble != NULL)) {
+	} else if (handover_is_forced(h) && (late || f->master.trouble != NULL)) {
 		handover_enter(h, HANDOVER_CATCHING_UP,
 		    "writes could not be paused: those from now on may be lost");
 	} else if (late) {
@@ -149,7 +149,7 @@ handover_catching_up(struct handover *h, const struct handover_facts *f)
 		    h->target, h->request.name);
 		return 0;
 	}
-	if (h->opt.force && (late || f->master.trouble != NULL)) {
+	if (handover_is_forced(h) && (late || f->master.trouble != NULL)) {
 		handover_enter(h, HANDOVER_ASKED,
 		    "a replica may lack writes; %s is asked to fail over", h->request.name);
 		return 0;
@@ -183,10 +183,10 @@ request(struct handover *h, const struct handover_facts *f)
 	 * `pause_replicas` pauses the replicas briefly, so that Sentinel sees the promotion sooner
 	 * (HANDOVER_REPLICA_PAUSE_MS). That also stops replication, so do it only if they have caught up.
 	 */
-	pause_replicas &= h->opt.dead || behind(h, f->survey, &which) == 0;
+	pause_replicas &= handover_is_dead(h) || behind(h, f->survey, &which) == 0;
 	(void)handover_ask(h, HANDOVER_FAIL_OVER);
 	return HANDOVER_FAIL_OVER | (pause_replicas ? HANDOVER_PAUSE_REPLICAS : 0) |
-	       (h->opt.dead ? 0 : handover_pause(h, f));
+	       (handover_is_dead(h) ? 0 : handover_pause(h, f));
 }
 
 unsigned

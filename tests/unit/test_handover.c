@@ -930,7 +930,7 @@ static void
 a_single_replica_that_is_behind_is_not_paused(void **state)
 {
 	list[1].priority = 0;
-	h->opt.force = true;
+	handover_set_mode(h, handover_is_dead(h), true);
 	writes_wait();
 	assert_int_equal(h->n_choices, 1);
 	info.replica[0].offset = 0;
@@ -1015,7 +1015,7 @@ a_master_that_hangs_is_replaced_only_by_force(void **state)
 	after(HANDOVER_ANSWER_MS + HANDOVER_LOOK_MS);
 	assert_non_null(strstr(h->next, "--force"));
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
-	h->opt.force = true;
+	handover_set_mode(h, handover_is_dead(h), true);
 	f->master.needed.replid = 0;
 	next();
 	list[0].priority = 10; /* but it has less */
