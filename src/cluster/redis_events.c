@@ -162,7 +162,8 @@ on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
 	struct slot *s = &context_get()->slot[i];
 
 	/* Any other error passes, such as BUSY or LOADING, so it must not prevent a retry. */
-	trouble_say(s->trouble->demote_error, fault == REPLY_NO_PERMISSION ? text : "");
+	s->may_not_demote = fault == REPLY_NO_PERMISSION;
+	trouble_say(s->trouble->demote_error, s->may_not_demote ? text : "");
 	if (tried)
 		return;
 	if (fault == REPLY_FINE)

@@ -440,7 +440,7 @@ survey_read(int s, enum survey_user user, const struct replication_info *master)
 	f.measuring = r.now - r.of->user[user].since < WINDOW_MS;
 	f.missing_command = master_of(s)->readiness.missing_command;
 	f.command_disabled = master_of(s)->readiness.command_disabled;
-	f.demote_refused = d->slot[s].trouble->demote_error[0] != '\0';
+	f.demote_refused = d->slot[s].may_not_demote;
 	/*
 	 * Report a refused CLIENT PAUSE only with hold-writes. Without that setting the permission
 	 * is not tested, so an older error may be out of date.

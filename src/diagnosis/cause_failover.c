@@ -34,14 +34,13 @@ cause_auto_failover_failed(struct cause *c)
 	const char *when;
 	bool blocked;
 
-	if (t->kind == TRIGGER_NONE || c->slot->trouble->auto_error[0] == '\0' ||
-	    cause_max_loss_forbids(c))
+	if (t->kind == TRIGGER_NONE || t->failure == FAILURE_NONE || cause_max_loss_forbids(c))
 		return false;
 	cause_next(c, "fix that, or the fault itself; svipd keeps trying");
 	cause_say(c, "%s: auto-failover (%s) cannot replace the master: %s", c->conf->name,
 	    trigger_word(t->kind), c->slot->trouble->auto_error);
 	o = report_master(c->report, c->index);
-	if (!c->slot->auto_failover.lacking || !o.lost)
+	if (t->failure != FAILURE_LACKING || !o.lost)
 		return true;
 	when = forecast_text(c, TRIGGER_NONE, &blocked);
 	if (blocked)

@@ -292,11 +292,11 @@ bool
 cause_replica_stranded(struct cause *c)
 {
 	const struct readiness_finding *writes = &c->slot->readiness.finding[READINESS_WRITES];
-	const char *why = c->set->observe                             ? "observe is on"
-	                  : !c->set->auto_failover                    ? "auto-failover is off"
-	                  : report_auto_failover_paused(c->report)    ? "auto-failover is paused"
-	                  : c->slot->trouble->demote_error[0] != '\0' ? "Redis denies it REPLICAOF"
-	                                                              : NULL;
+	const char *why = c->set->observe                          ? "observe is on"
+	                  : !c->set->auto_failover                 ? "auto-failover is off"
+	                  : report_auto_failover_paused(c->report) ? "auto-failover is paused"
+	                  : c->slot->may_not_demote                ? "Redis denies it REPLICAOF"
+	                                                           : NULL;
 	struct master_view named;
 
 	if (c->slot->stranded_since == 0 || why == NULL)

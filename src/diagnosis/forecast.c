@@ -23,7 +23,7 @@ bool
 forecast_replicas_lack(const struct cause *c)
 {
 	return c->slot->readiness.best.copy == COPY_BEHIND || cause_max_loss_forbids(c) ||
-	       (c->slot->auto_failover.lacking && c->slot->trouble->auto_error[0] != '\0');
+	       c->slot->auto_failover.trigger.failure == FAILURE_LACKING;
 }
 
 static bool
@@ -31,7 +31,7 @@ may_request(const struct cause *c)
 {
 	return c->set->auto_failover && !report_auto_failover_paused(c->report) &&
 	       c->slot->auto_failover.trigger.verdict != TRIGGER_BACK_OFF &&
-	       c->slot->trouble->auto_error[0] == '\0' && !forecast_replicas_lack(c);
+	       c->slot->auto_failover.trigger.failure == FAILURE_NONE && !forecast_replicas_lack(c);
 }
 
 const char *

@@ -103,7 +103,7 @@ unwatch(int s)
 	tcp_probe_stop(&master_of(s)->probes->vip.probe);
 	free(master_of(s)->probes);
 	master_of(s)->probes = NULL;
-	trouble_say(context_get()->slot[s].trouble->auto_error, "");
+	auto_failover_of(s)->trigger.failure = FAILURE_NONE;
 }
 
 /*
@@ -229,8 +229,8 @@ on_failed(int s, const char *why, bool paused)
 	trigger_failed(&auto_failover_of(s)->trigger, paused, clock_ms());
 	if (master_of(s)->probes == NULL)
 		return;
-	auto_failover_of(s)->lacking =
-	    context_get()->slot[s].handover != NULL && context_get()->slot[s].handover->lacking;
+	auto_failover_of(s)->trigger.failure =
+	    context_get()->slot[s].handover->lacking ? FAILURE_LACKING : FAILURE_OTHER;
 	trouble_say(context_get()->slot[s].trouble->auto_error, why);
 }
 

@@ -527,7 +527,7 @@ failover_automatic(int s, const struct trigger *t, const struct failover_owner *
 		.host = d->core.master[t->sentinel][s],
 		.remote = t->node != d->core.conf.self };
 	f->owner = owner;
-	f->repeated = d->slot[s].trouble->auto_error[0] != '\0';
+	f->repeated = t->failure != FAILURE_NONE;
 	if (!f->repeated)
 		log_warning("%s: auto-failover: replacing the master %s: trigger=%s: %s",
 		    d->slot[s].name, svip_host_shown(&f->subject.host), trigger_word(t->kind),

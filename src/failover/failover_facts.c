@@ -93,7 +93,7 @@ read_local_redis(int s, struct handover_master *m)
 	m->trouble = redis_server_trouble(d->redis, s);
 	m->is_master = d->core.inst[s].role_master;
 	m->gone = d->slot[s].redis_refused;
-	m->may_demote = d->slot[s].trouble->demote_error[0] == '\0';
+	m->may_demote = !d->slot[s].may_not_demote;
 }
 
 /* Reads what a replica needs to replace the master. `alive` is that master's last sign of life. */

@@ -49,6 +49,12 @@ trigger_master_lives(enum trigger_kind kind)
 	return kind >= TRIGGER_SVIPD_DOWN && kind != TRIGGER_MASTER_DOWN;
 }
 
+enum trigger_failure {
+	FAILURE_NONE,
+	FAILURE_LACKING, /* Sentinel could promote a replica that lacks the data */
+	FAILURE_OTHER,
+};
+
 enum trigger_verdict { TRIGGER_IDLE, TRIGGER_WAIT, TRIGGER_BACK_OFF, TRIGGER_ASK };
 
 enum {
@@ -136,8 +142,9 @@ struct trigger {
 	svip_ms down;          /* since when the local Redis is gone; SVIP_NEVER: it is not */
 	svip_ms ready;         /* since when the evidence is complete */
 	svip_ms retry;         /* no attempt before this */
-	svip_ms alive;         /* with a dead master: its last sign of life before the fault */
-	svip_ms pong;          /* the master's last answer to any Sentinel's ping */
+	enum trigger_failure failure; /* of the last attempt for this fault */
+	svip_ms alive; /* with a dead master: its last sign of life before the fault */
+	svip_ms pong;  /* the master's last answer to any Sentinel's ping */
 	/* Since when a majority of the Sentinels answers, during the present suspicion. */
 	svip_ms quorate;
 	svip_ms due; /* since when Sentinel is about to fail over; SVIP_NEVER: it is not */

@@ -73,11 +73,6 @@ struct auto_failover {
 	bool checking;
 	bool withheld;  /* the local Redis is intact, but must not serve during a failover */
 	bool restarted; /* the local Redis has less data than a replica */
-	/*
-	 * svipd has declined to request a failover, because Sentinel could promote a replica that
-	 * lacks the data.
-	 */
-	bool lacking;
 	/* The local Redis has no append-only file, so a crash loses writes. */
 	bool no_aof;
 };
@@ -181,7 +176,8 @@ struct slot {
 	uint64_t resets; /* client connections that were reset or closed */
 	/* The kernel's last error from resetting client connections. */
 	int reset_error;
-	bool redis_refused; /* the local Redis refuses connections */
+	bool may_not_demote; /* the local Redis denies svipd REPLICAOF */
+	bool redis_refused;  /* the local Redis refuses connections */
 	/* The state of the local Redis, according to its last answer on the current connection. */
 	bool redis_loading, redis_replica;
 	/* Since when the local Redis follows a master that has been replaced; 0 if it does not. */

@@ -26,7 +26,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	struct master_view master;
 
 	if (fault != REPLY_FINE || info->master || info->loading || info->upstream.port == 0 ||
-	    clock_ms() - asked > FRESH_MS || d->slot[s].trouble->demote_error[0] != '\0')
+	    clock_ms() - asked > FRESH_MS || d->slot[s].may_not_demote)
 		return;
 	master = context_master(s, clock_ms());
 	if (!master.majority || master.failing != 0 || master.epoch != master_of(s)->relink.epoch ||

@@ -22,7 +22,7 @@ is_left_behind(int i)
 	struct master_view named = context_master(i, clock_ms());
 
 	return named.majority && !named.me && !d->slot[i].redis_replica &&
-	       d->slot[i].trouble->demote_error[0] != '\0';
+	       d->slot[i].may_not_demote;
 }
 
 static int

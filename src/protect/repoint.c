@@ -32,7 +32,7 @@ static bool
 may_act(int s)
 {
 	return (permit_allows(PERMIT_AUTOMATIC) || master_of(s)->repoint.repair.demotes) &&
-	       context_get()->slot[s].trouble->demote_error[0] == '\0';
+	       !context_get()->slot[s].may_not_demote;
 }
 
 /* ---- whom a replica follows ---- */

@@ -167,8 +167,8 @@ tend_stale(int s, svip_ms now)
 	if (tracker_is_pending(&d->slot[s].tracker, now))
 		master_of(s)->restart.since =
 		    max_ms(master_of(s)->restart.since, now - STALE_MS + TRIGGER_RETRY_MS);
-	if (d->slot[s].trouble->auto_error[0] == '\0' ||
-	    tracker_is_pending(&d->slot[s].tracker, now) || context_may_be_replaced(s))
+	if (t->failure == FAILURE_NONE || tracker_is_pending(&d->slot[s].tracker, now) ||
+	    context_may_be_replaced(s))
 		master_of(s)->restart.hopeful = now;
 	/* A failover of Sentinel's own may have to outlast a TILT. */
 	if (now - master_of(s)->restart.since <

@@ -667,6 +667,7 @@ static void
 auto_failover_fails(void)
 {
 	slot[0].auto_failover.trigger.kind = TRIGGER_REDIS_DOWN;
+	slot[0].auto_failover.trigger.failure = FAILURE_OTHER;
 	trouble_say(slot[0].trouble->auto_error, "Sentinel knows of no replica");
 }
 
@@ -1632,7 +1633,7 @@ a_declined_failover_warns_of_sentinels_own(void **state)
 
 	master_host_down();
 	auto_failover_fails();
-	slot[0].auto_failover.lacking = true;
+	slot[0].auto_failover.trigger.failure = FAILURE_LACKING;
 	c = &problems_find(&input)->cause[1];
 	has(c->text, "data may be lost: Sentinel fails over in about 21 s", "declined");
 	has(c[-1].next, "replica-priority 0", "declined");
@@ -1886,7 +1887,8 @@ advice_allows_for_a_renamed_config_command(void **state)
 {
 	master_host_down();
 	auto_failover_fails();
-	slot[0].auto_failover.lacking = slot[0].readiness.config_renamed = true;
+	slot[0].auto_failover.trigger.failure = FAILURE_LACKING;
+	slot[0].readiness.config_renamed = true;
 	assert_null(strstr(problems_find(&input)->cause[0].next, "CONFIG"));
 	has(problems_find(&input)->cause[0].next, "stop the replicas", "declined");
 
