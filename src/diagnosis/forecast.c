@@ -26,14 +26,6 @@ forecast_replicas_lack(const struct cause *c)
 	       c->slot->auto_failover.trigger.failure == FAILURE_LACKING;
 }
 
-static bool
-may_request(const struct cause *c)
-{
-	return c->set->auto_failover && !report_auto_failover_paused(c->report) &&
-	       c->slot->auto_failover.trigger.verdict != TRIGGER_BACK_OFF &&
-	       c->slot->auto_failover.trigger.failure == FAILURE_NONE && !forecast_replicas_lack(c);
-}
-
 const char *
 forecast_automatic(const struct cause *c)
 {
@@ -43,8 +35,8 @@ forecast_automatic(const struct cause *c)
 	if (t->last.kind != TRIGGER_NONE && t->last.epoch == t->epoch &&
 	    now - t->last.at < TRIGGER_REPORT_MS)
 		return "auto-failover is moving the master";
-	if (may_request(c) && t->kind != TRIGGER_NONE && t->veto == NULL &&
-	    now - t->suspect < c->set->auto_failover_after_ms + OVERDUE_MS)
+	if (t->kind != TRIGGER_NONE && t->expected == t->kind && !forecast_replicas_lack(c) &&
+	    now - t->expected_at < OVERDUE_MS)
 		return "auto-failover moves the master if a replica is eligible";
 	return NULL;
 }
@@ -57,13 +49,13 @@ static svip_ms
 requested_in(const struct cause *c, enum trigger_kind fault, const struct master_view *o)
 {
 	const struct settings *set = c->set;
-	svip_ms left = o->alive + ELECTION_MS - c->report->now;
+	const struct trigger *t = &c->slot->auto_failover.trigger;
+	svip_ms left = ELECTION_MS - c->report->now;
 
-	if (fault == TRIGGER_HOST_DOWN && may_request(c))
-		left += set->auto_failover_after_ms + set->lease_ms;
-	else if (fault == TRIGGER_REDIS_DOWN && set->expedite_ms > 0 &&
-	         (!set->auto_failover || may_request(c)))
-		left += set->expedite_ms;
+	if (fault != TRIGGER_NONE && t->expected != TRIGGER_NONE && !forecast_replicas_lack(c))
+		left += t->expected_at + (t->expected == TRIGGER_HOST_DOWN ? set->lease_ms : 0);
+	else if (fault == TRIGGER_REDIS_DOWN && !set->auto_failover && set->expedite_ms > 0)
+		left += o->alive + set->expedite_ms;
 	else
 		return SVIP_NEVER;
 	return left > -REQUEST_LATE_MS ? left : SVIP_NEVER;

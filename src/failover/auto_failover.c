@@ -360,7 +360,7 @@ auto_failover_tick(void)
 			continue;
 		/* auto-failover is off, perhaps since a reload: clean up. */
 		a->trigger.verdict = TRIGGER_IDLE;
-		a->trigger.kind = TRIGGER_NONE;
+		a->trigger.kind = a->trigger.expected = TRIGGER_NONE;
 		a->trigger.suspect = a->trigger.down = SVIP_NEVER;
 		unwatch(s);
 		protect_watch_check(s);

@@ -440,6 +440,21 @@ remote_fault(const struct trigger *t, const struct master_view *m, const struct 
 	           : TRIGGER_SVIPD_DOWN;
 }
 
+/* Like own_fault(), for a master on another node while the evidence is still incomplete. */
+static enum trigger_kind
+likely_fault(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f,
+    svip_ms *delay)
+{
+	bool heard = is_heard(m->core, t->node, m->now);
+
+	*delay = f->after_ms;
+	if (f->host.result == REACH_SILENT)
+		return TRIGGER_HOST_DOWN;
+	*delay = heard ? f->expedite_ms : max_ms(f->after_ms, f->expedite_ms);
+	return f->expedite_ms > 0 && (heard || f->host.result == REACH_REFUSED) ? TRIGGER_REDIS_DOWN
+	                                                                        : TRIGGER_NONE;
+}
+
 /*
  * Returns how many turns of TRIGGER_STAGGER_MS this node waits before it requests the failover. The
  * master's node goes first, then the others in the order of their addresses.
@@ -513,18 +528,28 @@ is_quorate(const struct trigger *t, const struct master_view *m)
 	return 2 * n > m->core->conf.n_sentinels;
 }
 
+/* Returns a reason against this trigger that no further evidence can change, or NULL. */
 static const char *
-veto(struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
+standing_veto(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f,
+    enum trigger_kind kind)
 {
-	t->due = sentinel_is_due(t, m) ? min_ms(t->due, m->now) : SVIP_NEVER;
 	if (f->paused)
 		return "auto-failover is paused";
 	if (f->may_be_paused && m->now - t->named < TIMING_NO_REPLY_MS)
 		return "no peer has said yet whether auto-failover is paused";
 	if (t->node != -1 && t->node != m->core->conf.self && m->core->peer[t->node].observe)
 		return "the master's node only observes";
-	if (t->kind == TRIGGER_HOST_DOWN && m->core->conf.hold_on_quorum_loss)
+	if (kind == TRIGGER_HOST_DOWN && m->core->conf.hold_on_quorum_loss)
 		return "with on-quorum-loss = hold, a master that is only cut off goes on taking writes";
+	return NULL;
+}
+
+static const char *
+veto(struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
+{
+	t->due = sentinel_is_due(t, m) ? min_ms(t->due, m->now) : SVIP_NEVER;
+	if (standing_veto(t, m, f, t->kind) != NULL)
+		return standing_veto(t, m, f, t->kind);
 	/*
 	 * Require replies from a majority since the fault began. On the minority side of a
 	 * partition, earlier replies still count as fresh, and CKQUORUM succeeds until
@@ -644,6 +669,8 @@ weigh(struct trigger *t, const struct master_view *m, const struct trigger_facts
 	t->probe = suspect && !own;
 	t->quorate = is_quorate(t, m) ? min_ms(t->quorate, m->now) : SVIP_NEVER;
 	t->alive = last_alive(t, m, f);
+	t->expected = t->probe ? likely_fault(t, m, f, &delay) : kind;
+	t->expected_at = suspect ? t->suspect + delay : SVIP_NEVER;
 	if (t->probe)
 		return remote_fault(t, m, f);
 	return suspect && m->now - t->suspect >= delay ? kind : TRIGGER_NONE;
@@ -657,18 +684,23 @@ trigger_next(struct trigger *t, const struct master_view *m, const struct trigge
 	t->veto = NULL;
 	if (m->core->conf.observe || m->core->stopping || m->core->conf.n_nodes < 2 ||
 	    !m->majority) {
-		t->kind = TRIGGER_NONE;
+		t->kind = t->expected = TRIGGER_NONE;
 		t->probe = false;
 		t->suspect = t->served = t->quorate = t->due = SVIP_NEVER;
 		return t->verdict = TRIGGER_IDLE;
 	}
 	follow_master(t, m);
 	t->kind = weigh(t, m, f);
+	t->expected = t->kind ?: t->expected;
+	if (t->failure != FAILURE_NONE || standing_veto(t, m, f, t->expected) != NULL)
+		t->expected = TRIGGER_NONE;
 	if (t->kind == TRIGGER_NONE) {
 		t->due = SVIP_NEVER;
 		return t->verdict = t->suspect == SVIP_NEVER ? TRIGGER_IDLE : TRIGGER_WAIT;
 	}
 	t->veto = veto(t, m, f);
+	if (t->veto != NULL || m->now < trigger_back_off_end(t))
+		t->expected = TRIGGER_NONE;
 	if (before == TRIGGER_NONE || t->veto != NULL || f->busy)
 		t->ready = m->now;
 	if (t->veto != NULL || f->busy)

@@ -127,6 +127,12 @@ struct trigger {
 	enum trigger_kind kind; /* TRIGGER_NONE while the evidence is incomplete */
 	/* Why no failover may be requested despite the evidence, as a constant string; or NULL. */
 	const char *veto;
+	/*
+	 * The trigger for which some node will request a failover if the suspected fault lasts, and about
+	 * when. TRIGGER_NONE if none will.
+	 */
+	enum trigger_kind expected;
+	svip_ms expected_at;
 	/* The master's address and the VIP are to be probed with TCP connections. */
 	bool probe;
 

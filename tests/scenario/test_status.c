@@ -376,3 +376,14 @@ SWEEP_BY(the_replica_check_logs_in_again_if_redis_asks_for_a_password, A, B, 1)
 	run(13000);
 	SAYS(replica_check(B), "200");
 }
+
+/* at 1: a setting forbids the request. */
+SWEEP_BY(status_announces_a_failover_by_svipd_only_if_one_follows, 0, 1, 1)
+{
+	start(.conf = at == 1 ? "on-quorum-loss = hold" : "auto-failover-after = 6s");
+	power_off(A);
+	run(3000);
+	SAYS(svipctl_status(B), at == 1 ? "Sentinel fails over in" : "svipd fails over in");
+	run(10000);
+	CHECK(count(FAILOVER) == !at);
+}
