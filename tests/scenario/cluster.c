@@ -68,7 +68,9 @@ write_list(FILE *f, const char *key, unsigned missing, const char *port)
 	fprintf(f, "%s = {", key);
 	for (int h = 0; h < HOSTS; h++) {
 		if (has(missing, h)) {
-			fprintf(f, "%s \"%s%s\"", comma, net_address(h), port);
+			fprintf(f, "%s \"%s%s\"", comma,
+			    setup.sentinel_names && port[0] != '\0' ? net_name(h) : net_address(h),
+			    port);
 			comma = ",";
 		}
 	}

@@ -80,6 +80,7 @@ struct setup {
 	int ttl_ms;             /* of those keys; 0: none */
 	enum workload workload; /* of the first client */
 	bool names;             /* Sentinel and Redis announce host names */
+	bool sentinel_names;    /* with `names`: svipd.conf lists the Sentinels by name */
 	bool cold;              /* svipd is not started, and no time passes */
 	int seed;               /* another one shifts all periods against each other */
 	void (*before)(void);   /* changes the world before svipd starts */

@@ -350,3 +350,11 @@ STORY(the_last_node_to_stop_does_not_wait)
 	expect(1000, "svipd.A exits");
 	never(FAILOVER);
 }
+
+SWEEP_BY(a_stop_does_not_ask_its_own_sentinel_if_that_is_listed_by_name, 0, 3, 1)
+{
+	start(.names = true, .sentinel_names = true, .seed = at);
+	stop_svipd(A);
+	expect(15000, FAILOVER);
+	never("sentinel.A: SENTINEL FAILOVER");
+}

@@ -262,3 +262,20 @@ STORY(a_loss_during_a_dry_run_is_not_booked_on_the_cutover)
 	all_say("\"loss\":\"lost\"*\"why\":\"svipd-started\"");
 	all_say("!\"why\":\"svipd-started\"*\"loss\"");
 }
+
+SWEEP_BY(a_replica_that_was_in_sync_is_recognised_by_its_name_too, 0, 1, 1)
+{
+	start(.manual = true, .names = at);
+	persist(B, AOF);
+	run(6000);
+	power_off(A);
+	power_off(B);
+	run(1000);
+	power_on(B, AOF);
+	run(3000);
+	world->sentinel[B].redis[B].info.priority = world->redis[B].priority = 1;
+	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	run(30000);
+	CHECK(master() == B && lost_writes() == 0);
+	SAYS(svipctl(B, "history"), "\"loss\":\"unknown");
+}
