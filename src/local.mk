@@ -498,6 +498,8 @@ libnode_a_SOURCES = \
 	%D%/cluster/master.h \
 	%D%/cluster/named_master.c \
 	%D%/cluster/named_master.h \
+	%D%/cluster/poller.c \
+	%D%/cluster/poller.h \
 	%D%/cluster/reconnect.c \
 	%D%/cluster/reconnect.h \
 	%D%/cluster/redis_events.c \

@@ -28,6 +28,13 @@
 struct master {
 	/* cluster */
 	struct sampler sampler;
+	svip_ms polled; /* when poller.c last asked the local Redis */
+	bool is_source; /* timeline_share_is_source(), as poller.c last saw it */
+	/*
+	 * The master's offsets as this node has read them, for reports. A failover must use only the
+	 * slot's timeline, because the master's node knows which samples a peer can have there.
+	 */
+	struct timeline observed;
 	struct surveyor *survey; /* NULL while there is none */
 	bool config_denied;      /* the master has denied a survey's CONFIG GET */
 	svip_ms run_id_due;      /* the earliest time for the next attempt to read the run id */

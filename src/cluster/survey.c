@@ -108,23 +108,6 @@ finish(struct surveyor *v, struct query *q, bool good)
 
 /* ---- the master ---- */
 
-static void
-add_sample(struct surveyor *v, svip_ms at, uint64_t offset)
-{
-	int old = v->n_samples == SAMPLES;
-
-	/*
-	 * Drop samples that are too old, or have a greater offset, which means that Redis has
-	 * restarted.
-	 */
-	while (old < v->n_samples &&
-	       (v->sample[old].at < at - WINDOW_MS || v->sample[old].offset > offset))
-		old++;
-	v->n_samples -= old;
-	memmove(v->sample, v->sample + old, (size_t)v->n_samples * sizeof(v->sample[0]));
-	v->sample[v->n_samples++] = (struct offset){ at, offset };
-}
-
 /* Stores the master's min-replicas-to-write, and remembers if the ACL forbids CONFIG GET. */
 static void
 on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
@@ -151,7 +134,7 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	v->info.min_replicas = min_replicas;
 	reply_text(reply, fault, v->error);
 	if (fault == REPLY_FINE)
-		add_sample(v, asked, v->info.offset);
+		timeline_observe(&master_of(v->instance)->observed, &v->info, asked);
 	readiness_reply_writes(reply, &v->writes);
 	if (!v->info.needs_replicas || master_of(v->instance)->config_denied ||
 	    rconn_ask(v->probe.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
@@ -169,7 +152,6 @@ static void
 lose_master(struct surveyor *v, const char *why)
 {
 	snprintf(v->error, sizeof(v->error), "%s", why);
-	v->n_samples = 0;
 	finish(v, &v->asked, false);
 }
 
@@ -192,7 +174,6 @@ ask_master(struct surveyor *v, const struct master_view *named, svip_ms now)
 		v->master = host;
 		v->asked = (struct query){ 0 };
 		v->error[0] = '\0';
-		v->n_samples = 0;
 	}
 	if (!is_due(&v->asked, began(v, OF_MASTER),
 	        began(v, OF_MASTER & REPEATING) != 0 ? INFO_EVERY_MS : 0, now) ||
@@ -527,8 +508,6 @@ survey_begin(int s, enum survey_user user, void (*changed)(int))
 	n_users[user] += v->user[user].since == 0;
 	v->user[user].since = clock_ms();
 	v->user[user].changed = changed;
-	if (user == SURVEY_WAIT)
-		v->n_samples = 0;
 	if (!ev_is_active(&tick) && !ev_is_pending(&tick))
 		ev_init(&tick, on_tick);
 	if (survey_is_urgent(user) || !ev_is_active(&tick))

@@ -14,7 +14,6 @@ enum {
 	 * replicates Sentinel's hello messages every 2 s.
 	 */
 	WINDOW_MS = 4000,
-	SAMPLES = WINDOW_MS / INFO_EVERY_MS + 1,
 };
 
 enum question { ASK_MASTER, ASK_REPLICAS, ASK_SENTINELS, ASK_CKQUORUM, ASK_HIDDEN, QUESTIONS };
@@ -40,11 +39,6 @@ struct surveyor {
 	char error[REPLY_TEXT_MAX];
 	struct replication_info info;
 	struct readiness_writes writes;
-	int n_samples;
-	struct offset {
-		svip_ms at;
-		uint64_t offset;
-	} sample[SAMPLES]; /* of the master's offset, the oldest first */
 
 	int n_replicas;
 	struct surveyed_replica {

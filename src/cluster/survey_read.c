@@ -303,16 +303,14 @@ read_sentinel(const struct reading *r, int k)
  * last sample, and more than at the first one.
  */
 static uint64_t
-target_of_samples(const struct surveyor *v)
+target_of_samples(const struct reading *r)
 {
-	uint64_t target = v->sample[0].offset + 1;
+	const struct timeline *seen = &master_of(r->instance)->observed;
+	svip_ms window_ms = min_ms(r->now - r->of->user[r->user].since, WINDOW_MS);
+	uint64_t first = timeline_within(seen, 0, r->now, window_ms).offset;
+	uint64_t recent = timeline_within(seen, 0, SVIP_LONG_AGO, LAG_MS + INFO_EVERY_MS).offset;
 
-	for (int i = 0; i < v->n_samples; i++) {
-		if (v->sample[i].at <= v->sample[v->n_samples - 1].at - LAG_MS &&
-		    v->sample[i].offset > target)
-			target = v->sample[i].offset;
-	}
-	return target;
+	return recent > first ? recent : first + 1;
 }
 
 /* Returns the offset that auto-failover would require of a replica now, or 0 if that is unknown. */
@@ -334,7 +332,7 @@ read_master(const struct reading *r, const struct replication_info *info)
 	dataset_read(&data, info);
 	f->replid = data.at.replid;
 	f->offset = info->offset;
-	f->target = r->user == SURVEY_WAIT ? target_of_samples(r->of) : target_of_positions(r);
+	f->target = r->user == SURVEY_WAIT ? target_of_samples(r) : target_of_positions(r);
 	f->min_replicas = info->needs_replicas ? info->min_replicas : 0;
 	f->good_replicas = info->good_replicas;
 	f->writes = r->of->writes;
@@ -390,7 +388,7 @@ survey_master(int s, enum survey_user user)
 {
 	const struct surveyor *v = master_of(s)->survey;
 
-	return v != NULL && v->user[user].since != 0 && v->n_samples > 0 &&
+	return v != NULL && v->user[user].since != 0 &&
 	               is_good(&v->asked, valid_since(v, user, clock_ms()))
 	           ? &v->info
 	           : NULL;

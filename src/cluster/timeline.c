@@ -111,6 +111,16 @@ timeline_add(struct timeline *log, uint64_t epoch, const struct position *p, svi
 }
 
 void
+timeline_observe(struct timeline *log, const struct replication_info *info, svip_ms at)
+{
+	struct dataset data;
+
+	dataset_read(&data, info);
+	if (log->n == 0 || at > log->sample[log->n - 1].at)
+		timeline_add(log, 0, &data.at, at);
+}
+
+void
 timeline_amend(struct timeline *log, uint64_t end, svip_ms written, uint64_t keys)
 {
 	struct timeline_sample *last = &log->sample[log->n - 1];
@@ -181,6 +191,16 @@ timeline_within(const struct timeline *log, uint64_t epoch, svip_ms alive, svip_
 }
 
 /* ---- what a replica lacks ---- */
+
+svip_ms
+timeline_reached(const struct timeline *log, const struct position *p)
+{
+	for (int i = count(log) - 1; i >= 0; i--) {
+		if (nth(log, i)->replid == p->replid && nth(log, i)->offset <= p->offset)
+			return nth(log, i)->at;
+	}
+	return SVIP_LONG_AGO;
+}
 
 bool
 timeline_locate(const struct timeline *log, const struct position *p, svip_ms now,

@@ -56,6 +56,12 @@ void timeline_read(struct timeline *, uint64_t epoch, const struct replication_i
  */
 void timeline_add(struct timeline *, uint64_t epoch, const struct position *, svip_ms at);
 
+/*
+ * Adds any INFO of the master to a timeline that only serves to measure lags. Such a timeline has no
+ * epochs, and every advance of the offset counts.
+ */
+void timeline_observe(struct timeline *, const struct replication_info *, svip_ms at);
+
 /* Completes the latest sample with what timeline_read() has found on the master's node. */
 void timeline_amend(struct timeline *, uint64_t end, svip_ms written, uint64_t keys);
 
@@ -78,6 +84,9 @@ struct position timeline_needed(const struct timeline *, uint64_t epoch, svip_ms
  */
 struct position timeline_within(
     const struct timeline *, uint64_t epoch, svip_ms alive, svip_ms lag_ms);
+
+/* Returns the time of the latest sample that this position has reached, or SVIP_LONG_AGO. */
+svip_ms timeline_reached(const struct timeline *, const struct position *);
 
 /* Where the writes that a replica has end, in time. */
 struct timeline_cutoff {

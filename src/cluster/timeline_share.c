@@ -2,14 +2,12 @@
 /* Encodes and decodes auto-failover's fields in heartbeats. Must not start a failover. */
 #include "timeline_share.h"
 
-#include "history/loss_watch.h"
 #include "node/context.h"
 #include "node/notify.h"
 #include "node/records.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
-#include "sample.h"
 
 /* The key of a heartbeat extension field (doc/PROTOCOL.md). */
 #define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */
@@ -25,7 +23,7 @@ auto_failover_of(int s)
 }
 
 void
-auto_failover_say(struct heartbeat *hb)
+timeline_share_say(struct heartbeat *hb)
 {
 	const struct context *d = context_get();
 	static unsigned turn;
@@ -77,42 +75,31 @@ fill_changes(int s, struct record *r)
 	return true;
 }
 
-static void
-on_position(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
-    const char *text)
+/* A Redis that has restarted does not count as a master (role_master) until its data is trusted. */
+bool
+timeline_share_is_source(int s)
 {
-	struct auto_failover *a = auto_failover_of(s);
+	const struct context *d = context_get();
 
-	/*
-	 * If the local Redis has become a replica, send ROLE at once. The master counts as failed
-	 * only from the time of that reply.
-	 */
-	if (fault == REPLY_FINE && !info->master)
-		redis_server_poll(context_get()->redis, s);
-	if (fault != REPLY_FINE || !info->master ||
-	    a->trigger.node != context_get()->core.conf.self)
-		return;
-	loss_watch_sample(s, asked, info);
-	timeline_read(&a->timeline, a->trigger.epoch, info, asked);
-	records_queue(RECORD_POSITION, s, fill_position);
-	records_queue(RECORD_CHANGES, s, fill_changes);
+	return d->set->auto_failover && auto_failover_of(s)->trigger.node == d->core.conf.self &&
+	       d->core.inst[s].role_master;
 }
 
 void
-auto_failover_poll_position(int s, svip_ms now)
+timeline_share_sample(int s, svip_ms asked, const struct replication_info *info)
 {
-	const struct context *d = context_get();
 	struct auto_failover *a = auto_failover_of(s);
 
-	/*
-	 * Poll only a local master, and only when due. A Redis that has restarted does not count as
-	 * a master (role_master) until its data is trusted.
-	 */
-	if (a->trigger.node != d->core.conf.self || !d->core.inst[s].role_master ||
-	    (now - a->polled < TIMELINE_POLL_MS * 7 / 8 && a->polled != 0))
+	if (!timeline_share_is_source(s))
 		return;
-	a->polled = now;
-	(void)sample_request(s, now, on_position);
+	/* A master that has become a replica counts as failed only from its reply to ROLE. */
+	if (!info->master) {
+		redis_server_poll(context_get()->redis, s);
+		return;
+	}
+	timeline_read(&a->timeline, a->trigger.epoch, info, asked);
+	records_queue(RECORD_POSITION, s, fill_position);
+	records_queue(RECORD_CHANGES, s, fill_changes);
 }
 
 static void
@@ -151,7 +138,7 @@ hear_changes(const struct heartbeat *hb)
 }
 
 void
-auto_failover_heard(int node, const struct heartbeat *hb)
+timeline_share_heard(int node, const struct heartbeat *hb)
 {
 	const struct core *c = &context_get()->core;
 

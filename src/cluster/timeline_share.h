@@ -11,12 +11,12 @@
 /* Returns the instance's auto-failover state, which is initialised on first use. */
 struct auto_failover *auto_failover_of(int instance);
 
-/*
- * If the master is local and a poll is due, reads its replication offset and sends it to the peers.
- */
-void auto_failover_poll_position(int instance, svip_ms now);
+/* Returns true if the master is local, so that this node takes the samples. */
+bool timeline_share_is_source(int instance);
+/* Adds the local master's INFO to the timeline, and sends that sample to the peers. */
+void timeline_share_sample(int instance, svip_ms asked, const struct replication_info *);
 
-void auto_failover_say(struct heartbeat *);
-void auto_failover_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
+void timeline_share_say(struct heartbeat *);
+void timeline_share_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
 
 #endif

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "cluster/master.h"
+#include "cluster/poller.h"
 #include "cluster/timeline_share.h"
 #include "failover.h"
 #include "failover_pace.h"
@@ -304,7 +305,7 @@ evaluate(int s, svip_ms now)
 	/* Redis accepts writes once it has loaded. It must then be checked, and not be replaced. */
 	if (loading)
 		redis_server_poll(context_get()->redis, s);
-	auto_failover_poll_position(s, now);
+	poller_check(s, now);
 	protect_watch_check(s);
 	if (withdrawn != NULL)
 		failover_abandon(s, withdrawn);
@@ -358,6 +359,7 @@ auto_failover_tick(void)
 		a->no_aof = redis_server_volatile(d->redis, s);
 		if (d->set->auto_failover)
 			continue;
+		poller_check(s, clock_ms());
 		/* auto-failover is off, perhaps since a reload: clean up. */
 		a->trigger.verdict = TRIGGER_IDLE;
 		a->trigger.kind = a->trigger.expected = TRIGGER_NONE;

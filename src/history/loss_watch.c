@@ -18,8 +18,6 @@
 #include "priority/relink.h"
 
 enum {
-	/* The interval between INFO polls of a local master. Auto-failover's polls count, too. */
-	POLL_MS = 700,
 	/* The interval for resending an unchanged offset of the last write to the peers. */
 	REPEAT_MS = 5000,
 	/* A Redis that has not answered INFO for this long has hung. */
@@ -139,7 +137,6 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 
 	if (!d->core.inst[s].used || !w->tracking)
 		return;
-	w->polled = max_ms(w->polled, asked);
 	if (clock_ms() - min_ms(w->unanswered ?: asked, asked) > HANG_MS)
 		loss_track_woke(&w->track, clock_ms());
 	w->unanswered = 0;
@@ -178,13 +175,17 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		loss_watch_sample(s, asked, info);
 }
 
-static void
-poll_redis(int s, struct loss_watch *w)
+bool
+loss_watch_is_tracking(int s)
 {
-	w->polled = clock_ms();
-	if (w->unanswered == 0)
-		w->unanswered = w->polled;
-	(void)sample_request(s, w->polled, on_info);
+	return master_of(s)->loss.tracking;
+}
+
+void
+loss_watch_asked(int s, svip_ms now)
+{
+	if (master_of(s)->loss.unanswered == 0)
+		master_of(s)->loss.unanswered = now;
 }
 
 void
@@ -193,7 +194,7 @@ loss_watch_poll(int s)
 	struct loss_watch *w = &master_of(s)->loss;
 
 	if (w->tracking && !w->own.end.final)
-		poll_redis(s, w);
+		(void)sample_request(s, clock_ms(), on_info);
 }
 
 /* ---- changes of master ---- */
@@ -230,7 +231,7 @@ next_master(int s, struct loss_watch *w, const struct master_view *named)
 	w->own = w->master;
 	w->own.to = d->set->node[d->set->self];
 	w->track = (struct loss_track){ 0 };
-	poll_redis(s, w);
+	loss_watch_poll(s);
 }
 
 void
@@ -240,6 +241,8 @@ loss_watch_look(int s, svip_ms now)
 	struct loss_watch *w = &master_of(s)->loss;
 	struct master_view named = context_master(s, now);
 
+	if (w->me && now - w->sent >= REPEAT_MS)
+		send_end(s, w);
 	if (!named.majority)
 		return;
 	if (!w->named || named.epoch != w->master.epoch || named.me != w->me)
@@ -249,17 +252,6 @@ loss_watch_look(int s, svip_ms now)
 	w->master.to = d->set->node[named.node];
 	w->master.lacked_ms = (svip_ms)d->slot[s].max_loss.node[named.node].lacks_s * 1000;
 	move_log_put(s, &w->master);
-}
-
-void
-loss_watch_tick(int s, svip_ms now)
-{
-	struct loss_watch *w = &master_of(s)->loss;
-
-	if (w->tracking && now - w->polled >= POLL_MS)
-		poll_redis(s, w);
-	if (w->me && now - w->sent >= REPEAT_MS)
-		send_end(s, w);
 }
 
 /* ---- heartbeats ---- */

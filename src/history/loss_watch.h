@@ -31,13 +31,15 @@ struct loss_watch {
 	bool tracking;
 	struct move own;
 	struct loss_track track;
-	svip_ms polled, sent;
+	svip_ms sent;
 	svip_ms unanswered; /* when the first poll after the last sample was due; 0: none was */
 };
 
 void loss_watch_look(int instance, svip_ms now); /* checks whether the master has changed */
-/* Polls a local master and resends its offset when due. Call it with each heartbeat. */
-void loss_watch_tick(int instance, svip_ms now);
+
+/* Returns true from the promotion of the local Redis until its last write is known. */
+bool loss_watch_is_tracking(int instance);
+void loss_watch_asked(int instance, svip_ms now); /* a poll is due, so a hang can be noticed */
 
 /*
  * Reads the local Redis' offset at once. Call it when Redis has paused writes or become a replica:

@@ -278,8 +278,6 @@ move_log_tick(void)
 {
 	svip_ms now = clock_ms();
 
-	CORE_EACH(i, &context_get()->core) {
+	CORE_EACH(i, &context_get()->core)
 		look(i, now);
-		loss_watch_tick(i, now);
-	}
 }

@@ -56,7 +56,6 @@ struct auto_failover {
 	} promoted;
 	/* Recent samples of the master's replication offset, on whichever node it runs. */
 	struct timeline timeline;
-	svip_ms polled; /* when this node last sampled its own master */
 	/* How many failovers this node has requested, for each kind of trigger. */
 	uint32_t requests[TRIGGER_KINDS];
 	/* An operator has paused auto-failover. The value is the same for all instances. */

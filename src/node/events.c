@@ -83,7 +83,7 @@ events_send(bool all)
 
 		permit_say(&hb);
 		if (all && i == 0) {
-			auto_failover_say(&hb);
+			timeline_share_say(&hb);
 			movers_say(&hb);
 			endpoints_say(&hb);
 			client_probe_say(&hb);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Gathers the facts for priority/max_loss.c about the Redis of each node. Must send nothing but
- * INFO to Redis.
+ * Gathers the facts for priority/max_loss.c about the Redis of each node. Must send Redis nothing.
  */
 #include "max_loss_watch.h"
 
@@ -13,8 +12,6 @@
 #include "os/clock.h"
 #include "redis/sentinel.h"
 #include "steering_share.h"
-
-static void (*on_change)(void);
 
 svip_ms
 max_loss_watch_limit(int s)
@@ -37,45 +34,34 @@ fill_replica(int s, struct record *r)
 	return r->replica.replid != 0;
 }
 
-static void
-on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
-    const char *text)
+void
+max_loss_watch_refused(int s, bool refused)
+{
+	master_of(s)->max_loss.refused = refused;
+}
+
+bool
+max_loss_watch_sample(int s)
 {
 	struct max_loss_watch *w = &master_of(s)->max_loss;
 	struct dataset data = sample_of(s)->data;
 	struct master_view master;
 	bool was = w->block.behind;
 
-	if (!w->asking) /* the instance is being removed */
-		return;
-	w->asking = false;
-	w->refused = fault != REPLY_FINE && fault != REPLY_NO_CONNECTION;
-	if (fault != REPLY_FINE || max_loss_watch_limit(s) == 0)
-		return;
+	if (max_loss_watch_limit(s) == 0)
+		return false;
+	w->refused = false;
 	master = context_master(s, clock_ms());
 	data.at = max_loss_position(log_of(s), &master, &data);
 	max_loss_judge(&w->block, log_of(s), &master, &data, max_loss_watch_limit(s), clock_ms());
 	w->own = (struct record_replica){ .replid = data.at.replid,
 		.offset = data.at.offset,
 		.keys = data.keys,
-		.linked = info->linked,
+		.linked = data.linked,
 		.master = data.master,
 		.loading = data.loading };
 	records_queue(RECORD_REPLICA, s, fill_replica);
-	if (w->block.behind != was)
-		on_change();
-}
-
-static void
-turn_off(int s)
-{
-	struct max_loss_watch *w = &master_of(s)->max_loss;
-	bool released = w->block.behind || w->released;
-
-	if (w->polled != 0)
-		*w = (struct max_loss_watch){ .released = false };
-	if (released && !context_master(s, clock_ms()).well)
-		*w = (struct max_loss_watch){ .released = true, .polled = SVIP_LONG_AGO };
+	return w->block.behind != was;
 }
 
 bool
@@ -85,21 +71,15 @@ max_loss_watch_released(int s)
 }
 
 bool
-max_loss_watch_blocks(int s, void (*changed)(void))
+max_loss_watch_blocks(int s)
 {
 	struct max_loss_watch *w = &master_of(s)->max_loss;
-	svip_ms now = clock_ms();
+	bool off = max_loss_watch_limit(s) == 0;
 
-	if (max_loss_watch_limit(s) == 0) {
-		turn_off(s);
-		return false;
-	}
-	w->released = false;
-	on_change = changed;
-	if (!w->asking && (w->polled == 0 || now - w->polled >= TIMELINE_POLL_MS)) {
-		w->asking = sample_request(s, w->polled, on_info) == 0;
-		w->polled = now;
-	}
+	if (off && (w->block.behind || w->block.trace.seen))
+		*w = (struct max_loss_watch){ .released = w->block.behind };
+	if (w->released && (!off || context_master(s, clock_ms()).well))
+		w->released = false;
 	return w->block.behind;
 }
 
@@ -108,7 +88,6 @@ max_loss_watch_resume(int s)
 {
 	master_of(s)->max_loss.block.behind = true;
 	master_of(s)->max_loss.block.limit_ms = max_loss_watch_limit(s);
-	master_of(s)->max_loss.polled = SVIP_LONG_AGO;
 }
 
 const char *
@@ -162,7 +141,7 @@ hear_replica(int s, int node, uint64_t incarnation, const struct record_replica 
 	records_queue(RECORD_LACK, s, fill_lack);
 }
 
-static void
+static bool
 hear_lack(int s, const struct record_lack *said)
 {
 	struct max_loss_watch *w = &master_of(s)->max_loss;
@@ -170,24 +149,26 @@ hear_lack(int s, const struct record_lack *said)
 
 	if (said->incarnation != context_get()->core.conf.incarnation || w->own.replid == 0 ||
 	    said->offset != w->own.offset)
-		return;
+		return false;
 	max_loss_adopt(&w->block, &(struct max_loss_lack){ said->everything, said->ms },
 	    max_loss_watch_limit(s), clock_ms());
-	if (w->block.behind != was)
-		on_change();
+	return w->block.behind != was;
 }
 
-void
+bool
 max_loss_watch_heard(int node, const struct heartbeat *hb)
 {
+	bool changed = false;
+
 	for (struct records_reader r = { 0 }; records_next(&r, hb, RECORD_REPLICA);) {
 		if (max_loss_watch_limit(r.instance) != 0)
 			hear_replica(r.instance, node, hb->incarnation, &r.record.replica);
 	}
 	for (struct records_reader r = { 0 }; records_next(&r, hb, RECORD_LACK);) {
 		if (max_loss_watch_limit(r.instance) != 0)
-			hear_lack(r.instance, &r.record.lack);
+			changed |= hear_lack(r.instance, &r.record.lack);
 	}
+	return changed;
 }
 
 /* ---- status ---- */
@@ -231,11 +212,4 @@ max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
 	}
 	status->master_down = context_master(s, clock_ms()).down;
 	status->unenforced_since = enforced ? 0 : status->unenforced_since ?: clock_ms();
-}
-
-void
-max_loss_watch_connection(int s)
-{
-	if (master_of(s)->max_loss.asking)
-		master_of(s)->max_loss.asking = false;
 }

@@ -16,8 +16,7 @@
 struct max_loss_watch {
 	struct max_loss_block block;
 	struct record_replica own; /* from the last INFO */
-	svip_ms polled;
-	bool asking, released;
+	bool released;
 	bool refused; /* Redis has answered the last INFO with an error */
 	/* What this node knows about the Redis of each peer. */
 	struct max_loss_peer {
@@ -30,11 +29,8 @@ struct max_loss_watch {
 /* Returns the instance's max-data-loss; 0 if it is off, or has no effect on this node. */
 svip_ms max_loss_watch_limit(int instance);
 
-/*
- * Polls the local Redis if that is due, and returns true if it must have replica-priority 0 because
- * of max-data-loss. changed() is called from the event loop when that result changes.
- */
-bool max_loss_watch_blocks(int instance, void (*changed)(void));
+/* Returns true if the local Redis must have replica-priority 0 because of max-data-loss. */
+bool max_loss_watch_blocks(int instance);
 
 /* Returns true if max-data-loss was turned off during a block, and no master has answered since. */
 bool max_loss_watch_released(int instance);
@@ -42,7 +38,10 @@ bool max_loss_watch_released(int instance);
 /* Continues a block that an earlier svipd process has begun. */
 void max_loss_watch_resume(int instance);
 
-void max_loss_watch_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
+/* These take a new sample_of(), and an accepted heartbeat. They return true if a block begins or ends. */
+bool max_loss_watch_sample(int instance);
+bool max_loss_watch_heard(int node, const struct heartbeat *);
+void max_loss_watch_refused(int instance, bool); /* INFO has failed; true if with an error reply */
 
 /* Returns what the local Redis lacks, as a clause for the log (util/text.h). */
 const char *max_loss_watch_text(int instance);
@@ -53,8 +52,5 @@ const char *max_loss_watch_text(int instance);
  */
 void max_loss_watch_share(
     int instance, bool blocked, const char *(*unable)(int instance, int node));
-
-/* Call it when the connection to Redis has opened or closed. */
-void max_loss_watch_connection(int instance);
 
 #endif

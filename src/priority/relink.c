@@ -10,22 +10,21 @@
 #include "failover/plan.h"
 #include "max_loss_watch.h"
 #include "node/context.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 
 enum {
-	POLL_MS = 500,
 	FRESH_MS = 250, /* an older reply may be from before a promotion */
 };
 
-static void
-on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
-    const char *text)
+void
+relink_sample(int s, svip_ms asked, const struct replication_info *info)
 {
 	const struct context *d = context_get();
 	struct master_view master;
 
-	if (fault != REPLY_FINE || info->master || info->loading || info->upstream.port == 0 ||
+	if (!relink_is_wanted(s) || info->master || info->loading || info->upstream.port == 0 ||
 	    clock_ms() - asked > FRESH_MS || d->slot[s].may_not_demote)
 		return;
 	master = context_master(s, clock_ms());
@@ -42,14 +41,16 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 }
 
 void
-relink_check(int s, uint64_t epoch)
+relink_want(int s, bool wanted, uint64_t epoch)
 {
-	svip_ms now = clock_ms();
-
-	if (now - master_of(s)->relink.polled < POLL_MS || sample_request(s, now, on_info) != 0)
-		return;
+	master_of(s)->relink.wanted = wanted;
 	master_of(s)->relink.epoch = epoch;
-	master_of(s)->relink.polled = now;
+}
+
+bool
+relink_is_wanted(int s)
+{
+	return master_of(s)->relink.wanted && permit_allows(PERMIT_REQUESTED);
 }
 
 struct position

@@ -10,14 +10,17 @@
 
 struct relink {
 	uint64_t epoch;
-	svip_ms polled;
+	bool wanted;
 	/* The Redis process whose link was last reset, and where it was then. */
 	uint64_t run_id;
 	struct position origin;
 };
 
-/* Call it regularly while a node wants the local Redis to replace the master of this epoch. */
-void relink_check(int instance, uint64_t epoch);
+/* Notes whether a node wants the local Redis to replace the master of this epoch. */
+void relink_want(int instance, bool wanted, uint64_t epoch);
+bool relink_is_wanted(int instance);
+/* Resets the link if that is wanted, and this INFO shows that it is needed. */
+void relink_sample(int instance, svip_ms asked, const struct replication_info *);
 
 /* Takes where the local Redis was promoted, and returns that under the id from before any reset. */
 struct position relink_origin(int instance, struct position fork);

@@ -187,8 +187,8 @@ perform(int s, enum priority_step step)
 	return 0;
 }
 
-static void
-on_judged(void)
+void
+steering_soon(void)
 {
 	wake(0);
 }
@@ -206,7 +206,7 @@ gather(int s, svip_ms now)
 	/*
 	 * Sentinel does not read the priority of a master, so a former one is blocked once demoted.
 	 */
-	f.block = max_loss_watch_blocks(s, on_judged) &&
+	f.block = max_loss_watch_blocks(s) &&
 	          (!sample_of(s)->data.master || priority_blocks(&t->priority));
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {
 		uint64_t epoch, run_id = steering_share_requested(s, node, &epoch);
@@ -251,15 +251,14 @@ advance(int s, svip_ms now)
 	const char *name = d->slot[s].name;
 	struct priority_facts f = gather(s, now);
 
-	if (f.requested && !f.failing && sample_of(s)->run_id != 0)
-		relink_check(s, f.request_epoch);
+	relink_want(s, f.requested && sample_of(s)->run_id != 0, f.request_epoch);
 	if (perform(s, priority_next(&t->priority, &f, now)) != 0)
 		finish(s, PRIORITY_LOST, 0, "");
 	if (priority_recorded(&t->priority))
 		(void)priority_store_put(name, &t->priority.record);
 	else
 		priority_store_remove(name);
-	return f.requested || priority_active(&t->priority) || max_loss_watch_limit(s) != 0;
+	return f.requested || priority_active(&t->priority) || f.block;
 }
 
 static void
@@ -404,7 +403,6 @@ void
 steering_connection(int s)
 {
 	priority_reconnected(&master_of(s)->steering.priority);
-	max_loss_watch_connection(s);
 	if (priority_blocks(&master_of(s)->steering.priority))
 		wake(0);
 }
@@ -412,8 +410,9 @@ steering_connection(int s)
 void
 steering_heard(int node, const struct heartbeat *hb)
 {
-	max_loss_watch_heard(node, hb);
-	if (steering_share_heard(node, hb))
+	bool blocked = max_loss_watch_heard(node, hb);
+
+	if (steering_share_heard(node, hb) || blocked)
 		wake(0);
 }
 

@@ -55,6 +55,7 @@ bool steering_blocks(int instance, int node);
 void steering_start(const char *path);
 /* Takes the steps that are due. Call it with each heartbeat, and when svipd begins to stop. */
 void steering_tick(void);
+void steering_soon(void); /* has the event loop do that at once */
 /* Call it before the instance is removed. Its saved priority stays in FILE.priorities. */
 void steering_close(int instance);
 /* Call it when the connection to the local Redis has opened or closed. */

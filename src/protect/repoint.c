@@ -57,14 +57,6 @@ note_upstream(int s)
 	u->follows = now->upstream;
 }
 
-static void
-on_sample(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
-    const char *text)
-{
-	if (fault == REPLY_FINE)
-		note_upstream(s);
-}
-
 /* After a boot, only this host's Sentinel may still know which Redis was the master. */
 static void
 note_masters(struct repoint *u, const struct master_view *m)
@@ -78,22 +70,29 @@ note_masters(struct repoint *u, const struct master_view *m)
 	u->named = m->id;
 }
 
+bool
+repoint_is_unsure(int s)
+{
+	return context_get()->slot[s].redis_replica &&
+	       sample_of(s)->upstream != master_of(s)->repoint.named;
+}
+
+bool
+repoint_is_likely(int s)
+{
+	const struct repoint *u = &master_of(s)->repoint;
+
+	return repoint_is_unsure(s) && u->origin != ORIGIN_OPERATOR && !u->repair.elsewhere;
+}
+
 /* Returns true if the local replica follows another Redis than the master, and not by hand. */
 static bool
-follows_another(int s, svip_ms now)
+follows_another(int s)
 {
-	struct repoint *u = &master_of(s)->repoint;
-	const struct sample *last = sample_of(s);
-	bool left_alone = u->origin == ORIGIN_OPERATOR || u->repair.elsewhere;
-
-	if (last->asked != 0)
+	if (sample_of(s)->asked != 0)
 		note_upstream(s);
-	if (last->upstream == u->named)
-		return false;
-	if (now - u->polled >= (left_alone ? ATTEMPT_MAX_MS : ATTEMPT_MS) &&
-	    sample_request(s, u->polled, on_sample) == 0)
-		u->polled = now;
-	return last->upstream != 0 && u->origin != ORIGIN_OPERATOR;
+	return repoint_is_unsure(s) && sample_of(s)->upstream != 0 &&
+	       master_of(s)->repoint.origin != ORIGIN_OPERATOR;
 }
 
 /*
@@ -183,7 +182,8 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
 	const struct replication_info *master = survey_master(s, SURVEY_REPOINT);
 	const struct svip_host *host = &d->core.master[r->sentinel][s];
 
-	on_sample(s, asked, local, fault, text);
+	if (fault == REPLY_FINE)
+		note_upstream(s);
 	/* The run ids are equal if the "master" is the local Redis under another address. */
 	if (fault == REPLY_FINE && master != NULL && master->master &&
 	    local->master == r->demotes && !local->loading &&
@@ -269,7 +269,7 @@ repoint_check(const struct master_view *m, bool replaced)
 	if (m->majority)
 		note_masters(&master_of(s)->repoint, m);
 	if (!m->majority || m->me ||
-	    !(replaced || (d->slot[s].redis_replica && follows_another(s, now)))) {
+	    !(replaced || (d->slot[s].redis_replica && follows_another(s)))) {
 		end_repair(s);
 		return;
 	}

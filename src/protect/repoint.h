@@ -14,7 +14,6 @@ struct repoint {
 	/* The last sample of the local Redis, and how it came to follow that master. */
 	uint64_t run_id, follows;
 	enum { ORIGIN_UNKNOWN, ORIGIN_SENTINEL, ORIGIN_OPERATOR } origin;
-	svip_ms polled;
 	uint64_t named; /* the master that a majority reports */
 	/* One that a Sentinel has named before; 0 once the local Redis follows the present one. */
 	uint64_t former;
@@ -32,5 +31,9 @@ struct repoint {
 
 /* Call it a few times a second. `replaced`: the local Redis is a master that must be demoted. */
 void repoint_check(const struct master_view *, bool replaced);
+
+/* The local replica is not known to follow the master; and svipd would then repoint it. */
+bool repoint_is_unsure(int instance);
+bool repoint_is_likely(int instance);
 
 #endif

@@ -54,20 +54,13 @@ recall(const struct member_list *previous, const struct replication_candidate *c
 	return (struct member_replica){ .link = OBSTACLE_UNKNOWN, .behind_ms = -1 };
 }
 
-static void
-add_sample(struct member_list *all, const struct survey *f, svip_ms now)
-{
-	all->replid = f->replid;
-	all->n_samples += all->n_samples < ROSTER_SAMPLES;
-	memmove(all->sample + 1, all->sample, sizeof(all->sample) - sizeof(all->sample[0]));
-	all->sample[0] = (struct roster_sample){ now, f->offset };
-}
-
 /* Updates a replica from the master's answer, which is the latest sample. */
 static void
-measure(const struct member_list *all, const struct survey *f, struct member_replica *r)
+measure(const struct timeline *offsets, const struct survey *f, struct member_replica *r)
 {
 	const struct replication_replica *seen = facts_connected(f, &r->row.listed.host);
+	svip_ms now = timeline_last(offsets)->at;
+	struct timeline_cutoff cutoff = { .missing = SVIP_NEVER };
 	uint64_t before = r->offset;
 
 	/* It may have received writes until just now, when the master has ceased to list it. */
@@ -81,14 +74,11 @@ measure(const struct member_list *all, const struct survey *f, struct member_rep
 		r->offset = seen->offset;
 	if (r->offset == 0)
 		return;
-	/* A replica may stand still for longer than the samples reach back. */
-	if (r->offset == before && r->behind_ms > 0) {
-		r->behind_ms += all->sample[0].at - all->sample[1].at;
-		return;
-	}
-	r->behind_ms = 0;
-	for (int i = 1; i < all->n_samples && all->sample[i].offset > r->offset; i++)
-		r->behind_ms = all->sample[0].at - all->sample[i].at;
+	(void)timeline_locate(offsets, &(struct position){ f->replid, r->offset }, now, &cutoff);
+	/* Old samples are thinned out, so keep the exact time for a replica that stands still. */
+	if (r->offset != before || r->behind_ms <= 0)
+		r->behind_since = min_ms(cutoff.missing, now);
+	r->behind_ms = now - r->behind_since;
 }
 
 static enum obstacle
@@ -106,8 +96,8 @@ find_obstacle(const struct replica *p, enum obstacle link)
 }
 
 void
-member_list_update(const struct member_list *previous, const struct survey *f, svip_ms now,
-    struct member_list *next)
+member_list_update(const struct member_list *previous, const struct survey *f,
+    const struct timeline *offsets, struct member_list *next)
 {
 	static struct plan_facts facts;
 	const struct survey_sentinel *s = best_informed(f);
@@ -121,7 +111,7 @@ member_list_update(const struct member_list *previous, const struct survey *f, s
 	if (s == NULL)
 		return;
 	if (answers)
-		add_sample(next, f, now);
+		next->replid = f->replid;
 	facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
 	next->n = facts.n;
 	for (int i = 0; i < facts.n; i++) {
@@ -131,7 +121,7 @@ member_list_update(const struct member_list *previous, const struct survey *f, s
 		*r = recall(previous, &p->listed);
 		r->row = *p;
 		if (answers)
-			measure(next, f, r);
+			measure(offsets, f, r);
 		r->row.listed.master &= r->link != OBSTACLE_NONE;
 		r->obstacle = find_obstacle(p, r->link);
 	}
@@ -157,8 +147,8 @@ member_list_best(const struct member_list *all)
 			best = r;
 	}
 	if (best == NULL)
-		return (struct best_copy){ .copy = all->n + all->n_samples > 0 ? COPY_NONE
-			                                                       : COPY_UNKNOWN };
+		return (struct best_copy){ .copy = all->n > 0 || all->replid != 0 ? COPY_NONE
+			                                                          : COPY_UNKNOWN };
 	found = (struct best_copy){ .copy = best->link == OBSTACLE_NONE      ? COPY_COMPLETE
 		                            : best->link == OBSTACLE_UNKNOWN ? COPY_UNKNOWN
 		                                                             : COPY_BEHIND,

@@ -7,26 +7,21 @@
 #define READINESS_MEMBER_LIST_H
 
 #include "cluster/facts.h"
-
-enum { ROSTER_SAMPLES = 32 };
+#include "cluster/timeline.h"
 
 struct member_replica {
 	struct replica row;
 	enum obstacle obstacle;
 	/* The fields below are as of the master's last answer, so they outlive the master. */
-	enum obstacle link; /* NONE, DISCONNECTED, SYNCING, BEHIND or UNKNOWN */
-	uint64_t offset;    /* how far it has come; 0 if unknown */
-	svip_ms behind_ms;  /* how long ago the master was first seen beyond that; -1 if unknown */
+	enum obstacle link;   /* NONE, DISCONNECTED, SYNCING, BEHIND or UNKNOWN */
+	uint64_t offset;      /* how far it has come; 0 if unknown */
+	svip_ms behind_since; /* when the master was first seen beyond that */
+	svip_ms behind_ms;    /* the time since then; -1 if unknown */
 };
 
 /* All zero: nothing is known. */
 struct member_list {
 	uint64_t replid; /* of the master, as in struct position */
-	int n_samples;
-	struct roster_sample {
-		svip_ms at;
-		uint64_t offset;
-	} sample[ROSTER_SAMPLES]; /* of the master's offset, the latest first */
 	int n;
 	struct member_replica replica[REPLICATION_MAX];
 };
@@ -35,8 +30,8 @@ struct member_list {
 size_t member_list_size(const struct member_list *);
 
 /* Fills in *next from a survey and the previous list of the same master, which may be NULL. */
-void member_list_update(const struct member_list *previous, const struct survey *, svip_ms now,
-    struct member_list *next);
+void member_list_update(const struct member_list *previous, const struct survey *,
+    const struct timeline *, struct member_list *next);
 
 /* The running replica that has the most of the master's writes. */
 struct best_copy {

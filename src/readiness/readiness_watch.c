@@ -121,11 +121,12 @@ compare(struct survey *f, bool needs_replicas, struct previous_check *previous)
 
 /* Returns the best replica of the new list. */
 static struct best_copy
-update_members(struct readiness_watch *w, const struct survey *f, bool same_master, svip_ms now)
+update_members(int s, const struct survey *f, bool same_master)
 {
+	struct readiness_watch *w = &master_of(s)->readiness;
 	static struct member_list next;
 
-	member_list_update(same_master ? w->members : NULL, f, now, &next);
+	member_list_update(same_master ? w->members : NULL, f, &master_of(s)->observed, &next);
 	free(w->members);
 	w->members = malloc(member_list_size(&next));
 	if (w->members != NULL)
@@ -186,7 +187,7 @@ judge(int s, struct survey *f, svip_ms now)
 		status->config_renamed |= f->node[node].config_renamed;
 	for (int k = 0; k < f->n_sentinels; k++)
 		status->sentinel_node[k] = (uint8_t)(f->sentinel[k].node + 1);
-	status->best = update_members(w, f, status->checked != 0, now);
+	status->best = update_members(s, f, status->checked != 0);
 	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;

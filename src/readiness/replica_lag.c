@@ -70,32 +70,25 @@ read_info(struct probe *p, const struct redisReply *reply, struct replication_in
 
 /* ---- the local Redis ---- */
 
-static void
-drop_samples(struct replica_lag *w, int n)
-{
-	w->n_samples -= n;
-	memmove(w->sample, w->sample + n, (size_t)w->n_samples * sizeof(w->sample[0]));
-}
-
 static enum endpoint_role
-compare(struct replica_lag *w, const struct replication_info *info)
+compare(struct replica_lag *w, const struct dataset *own)
 {
-	int reached = 0;
+	const struct timeline *master = &master_of(w->instance)->observed;
+	svip_ms reached = timeline_reached(master, &own->at);
 
-	if (info->master)
+	if (own->master)
 		return ENDPOINT_MASTER;
-	if (info->loading)
+	if (own->loading)
 		return ENDPOINT_LOADING;
-	if (w->id[0] == '\0')
+	if (!w->answered)
 		return ENDPOINT_UNKNOWN;
-	if (strcmp(w->id, info->id) !=
-	    0) /* offsets of different replication ids are not comparable */
+	if (own->at.replid !=
+	    master->replid) /* offsets of different replication ids are not comparable */
 		return ENDPOINT_STRAY;
-	while (reached < w->n_samples && w->sample[reached].offset <= info->offset)
-		reached++;
-	if (reached > 0)
-		endpoint_lag_note(&w->lag, w->sample[reached - 1].asked, clock_ms());
-	drop_samples(w, reached);
+	if (reached > w->reached) {
+		endpoint_lag_note(&w->lag, reached, clock_ms());
+		w->reached = reached;
+	}
 	return ENDPOINT_FOLLOWS;
 }
 
@@ -108,7 +101,7 @@ on_local(int i, svip_ms asked, const struct replication_info *info, enum reply_f
 	if (!w->asking)
 		return;
 	w->asking = false;
-	set_role(w, fault == REPLY_FINE ? compare(w, info) : ENDPOINT_SILENT);
+	set_role(w, fault == REPLY_FINE ? compare(w, &sample_of(i)->data) : ENDPOINT_SILENT);
 }
 
 static void
@@ -121,21 +114,6 @@ ask_local(struct replica_lag *w)
 
 /* ---- the master ---- */
 
-/*
- * Appends a sample. If the list is full it drops every second one, which can only overstate the
- * lag.
- */
-static void
-add_sample(struct replica_lag *w, struct lag_sample s)
-{
-	if (w->n_samples == LAG_SAMPLES_MAX) {
-		w->n_samples /= 2;
-		for (int k = 1; k < w->n_samples; k++)
-			w->sample[k] = w->sample[2 * k];
-	}
-	w->sample[w->n_samples++] = s;
-}
-
 static void
 on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -145,10 +123,8 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	if (reply == NULL)
 		return;
 	if (read_info(&w->master, reply, &info) && info.master) {
-		if (strcmp(w->id, info.id) != 0)
-			w->n_samples = 0;
-		memcpy(w->id, info.id, sizeof(w->id));
-		add_sample(w, (struct lag_sample){ asked, info.offset });
+		w->answered = true;
+		timeline_observe(&master_of(w->instance)->observed, &info, asked);
 	}
 	ask_local(w);
 }
@@ -185,11 +161,11 @@ replica_lag_measure(int i, void (*changed)(int))
 		w->role = ENDPOINT_MASTER;
 		return;
 	}
-	if (svip_host_id(named.master) != w->master_id) {
-		w->master_id = svip_host_id(named.master);
+	if (named.id != w->master_id) {
+		w->master_id = named.id;
 		probe_close(&w->master);
-		w->id[0] = '\0';
-		w->n_samples = 0;
+		w->answered = false;
+		w->reached = now - 1;
 		w->role = ENDPOINT_UNKNOWN;
 	}
 	keep_open(w, &w->master, named.master);

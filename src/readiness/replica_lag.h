@@ -8,20 +8,13 @@
 #include "redis/probe.h"
 #include "wire/replication_reply.h"
 
-enum { LAG_SAMPLES_MAX = 32 };
-
 struct replica_lag {
 	int instance;
 	struct probe master;
-	uint64_t master_id;          /* svip_host_id() of the master */
-	char id[REPLICATION_ID_MAX]; /* the master's replication id; empty: not known */
-	/* the master's offsets that the replica has not reached yet, the oldest first */
-	struct lag_sample {
-		svip_ms asked;
-		uint64_t offset;
-	} sample[LAG_SAMPLES_MAX];
-	int n_samples;
-	bool asking; /* the local Redis has not answered yet */
+	uint64_t master_id; /* svip_host_id() of the master */
+	bool answered;      /* that master has reported its offset */
+	svip_ms reached;    /* the time of its latest sample that the replica has reached */
+	bool asking;        /* the local Redis has not answered yet */
 	enum endpoint_role role;
 	struct endpoint_lag lag;
 };

@@ -303,7 +303,7 @@ on_heard(int node, const struct heartbeat *hb)
 	endpoints_heard(node, hb);
 	loss_watch_heard(node, hb);
 	move_log_heard(node, hb);
-	auto_failover_heard(node, hb);
+	timeline_share_heard(node, hb);
 	movers_heard(node, hb);
 	steering_heard(node, hb);
 	request_watch_heard(hb);

@@ -362,8 +362,7 @@ STORY(a_replica_passes_its_health_check_under_a_new_master)
 SWEEP_BY(the_replica_check_logs_in_again_if_redis_asks_for_a_password, A, B, 1)
 {
 	start(.conf = METRICS);
-	refuse(at, REDIS_PORT, BY_SVIPD, at == A ? "INFO replication" : "INFO",
-	    "NOAUTH Authentication required.");
+	refuse(at, REDIS_PORT, BY_SVIPD, "INFO", "NOAUTH Authentication required.");
 	run(12000);
 	SAYS(replica_check(B), "503");
 	if (at == A) { /* other checks connect less than once a second */
