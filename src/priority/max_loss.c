@@ -158,7 +158,7 @@ max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct mast
 	struct max_loss_lack lack = max_loss_measure(&b->trace, log, m, d, now);
 	struct position in_sync = timeline_needed(log, m->epoch, m->alive);
 	struct position tolerated = max_loss_needed(log, m->epoch, m->alive, limit_ms);
-	bool serves = d->master && m->me;
+	bool serves = d->master && m->majority && m->me;
 
 	b->within = serves || (m->majority && !lack.everything && !d->loading &&
 	                          dataset_contains(d, &tolerated));
