@@ -129,10 +129,10 @@ is_beside_master(const struct failover_subject *subject, struct svip_host sentin
 	struct svip_host master = subject->host;
 	struct svip_addr addr;
 
-	(void)host_names_resolve(&sentinel);
+	host_names_recall(&sentinel);
 	if (!subject->remote)
 		return svip_host_addr(&sentinel, &addr) && vip_local_on(&addr) != 0;
-	(void)host_names_resolve(&master);
+	host_names_recall(&master);
 	return strcmp(sentinel.name, master.name) == 0;
 }
 

@@ -123,7 +123,7 @@ with_addresses(const struct replication_info *info)
 	memcpy(&copy, info, offsetof(struct replication_info, replica));
 	for (int i = 0; i < info->n && i < REPLICATION_MAX; i++) {
 		copy.replica[i] = info->replica[i];
-		(void)host_names_resolve(&copy.replica[i].host);
+		host_names_recall(&copy.replica[i].host);
 	}
 	return &copy;
 }

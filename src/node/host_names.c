@@ -111,6 +111,15 @@ host_names_resolve(struct svip_host *h)
 	return true;
 }
 
+void
+host_names_recall(struct svip_host *h)
+{
+	const struct svip_addr *addr;
+
+	if (!svip_host_addr(h, &(struct svip_addr){ 0 }) && host_names_last(h->name, &addr) > 0)
+		svip_host_parse(svip_addr_shown(preferred(find(h->name))), h->port, h);
+}
+
 int
 host_names_last(const char *name, const struct svip_addr **addr)
 {
