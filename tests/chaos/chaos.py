@@ -48,7 +48,7 @@ def versions(directory, shape):
 
 def preload(directory):
     """A library that hides nftables from a program, or None where it can't be used."""
-    if "asan" in os.environ.get("SVIPD", "") or not shutil.which(os.environ.get("CC", "cc")):
+    if "asan" in os.environ.get("SVIPD", "") or not shutil.which(os.environ.get("CC", "cc").split()[0]):
         return None
     out = Path(directory) / "nonft.so"
     subprocess.run([*os.environ.get("CC", "cc").split(), "-shared", "-fPIC", "-O1", "-D_GNU_SOURCE", "-o", str(out),
