@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import shlex
 import signal
 import subprocess
 from pathlib import Path
@@ -23,13 +24,13 @@ class Init:
 
     def default(self, **more):
         values = {"DAEMON": program("svipd"), "CTL": program("svipctl"), "CONFIG": str(self.host.dir / "svipd.conf"),
-                  "PIDFILE": str(self.pidfile), "DAEMON_ARGS": f"'-s {self.host.socket}'", **more}
+                  "PIDFILE": str(self.pidfile), "DAEMON_ARGS": f"-s {self.host.socket}", **more}
         self.values = getattr(self, "values", {}) | values
-        (self.dir / "svipd").write_text("".join(f"{k}={v}\n" for k, v in self.values.items()))
+        (self.dir / "svipd").write_text("".join(f"{k}={shlex.quote(str(v))}\n" for k, v in self.values.items()))
 
     def __call__(self, *args):
         done = subprocess.run(["ip", "netns", "exec", self.host.ns, "sh", "-c",
-                               f"mount --bind {self.dir} /etc/default && exec {ETC / 'svipd'} \"$@\"", "sh", *args],
+                               f"mount --bind {self.dir} /etc/default && exec \"$@\"", "sh", ETC / "svipd", *args],
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL, timeout=60)
         self.said = done.stdout
         return done.returncode

@@ -6,6 +6,7 @@ import pty
 import random
 import re
 import select
+import shlex
 import subprocess
 
 from contextlib import contextmanager
@@ -47,7 +48,7 @@ def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled
 
     def judged():
         file.write_text(text)
-        return netns.run(host.ns, "sh", "-c", f"{program('svipd')} -t -f {file} 2>&1; echo rc=$?")
+        return netns.run(host.ns, "sh", "-c", f"{shlex.quote(program('svipd'))} -t -f {file} 2>&1; echo rc=$?")
     answer = judged()
     assert "CHANGE-ME" in answer and "rc=0" not in answer, "it is not taken as it is"
     text = text.replace("CHANGE-ME", "10.77.0.60", 1).replace("CHANGE-ME", "10.77.0.61", 1)
@@ -140,7 +141,7 @@ def test_masters_that_svipd_can_not_follow_are_left_out_and_named(make_cluster):
 
     def said(*names):
         with lying(c, *names):
-            return netns.run(c.hosts["h2"].ns, "sh", "-c", f"{program('svipctl')} config generate --sentinel {SENTINEL} 2>&1; echo rc=$?")
+            return netns.run(c.hosts["h2"].ns, "sh", "-c", f"{shlex.quote(program('svipctl'))} config generate --sentinel {SENTINEL} 2>&1; echo rc=$?")
     text = said("cache:prod", "good", 'm" {\n}\nnotify = "/bin/sh', "red\x1b[31m", "x" * 64)
     assert written(text)[1] == ["good"] and 'cluster   = "good"' in text and "rc=0" in text, text
     assert "svipctl: cache:prod: this master is skipped" in text and "red<U+001B>[31m: " in text and "\x1b" not in text, text
@@ -174,7 +175,7 @@ def test_whatever_it_writes_svipd_reads_as_the_same(make_cluster):
             for what, value in (("user", user), ("password-file", secret)):
                 assert re.search(rf"^sentinel-{what} = (['\"]){re.escape(str(value))}\1$", done, re.M), (value, done)
             file.write_text(done.replace("CHANGE-ME", "10.77.0.60").replace("/etc/svipd/key", str(key), 1))
-            answer = netns.run(host.ns, "sh", "-c", f"{program('svipd')} -t -f {file} 2>&1; echo rc=$?")
+            answer = netns.run(host.ns, "sh", "-c", f"{shlex.quote(program('svipd'))} -t -f {file} 2>&1; echo rc=$?")
             assert "rc=0" in answer, (user, name, answer)
 
 

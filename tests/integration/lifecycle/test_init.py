@@ -103,7 +103,7 @@ def test_a_reload_that_the_daemon_refuses_fails(init):
     c, socket = init.c, init.host.socket
     assert init("start") == 0, init.said
     for args in (f"-s{socket}", f"-l info --socket {socket}", f"--socket={socket}"):
-        init.default(DAEMON_ARGS=f"'{args}'")
+        init.default(DAEMON_ARGS=args)
         assert init("reload") == 0, init.said
     c.write_config("h1", c.config(port='"8387"'))  # valid, but needs a restart
     for action in ("reload", "force-reload"):
