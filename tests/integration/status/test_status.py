@@ -103,7 +103,7 @@ def test_a_stopped_svipd_is_not_a_firewall(cluster):
     reads(c, ["h2"], f"{VIP} is up; svipd was stopped on {H3}", f"on {H3}: systemctl start svipd")
     assert "without a handover" not in c.hosts["h3"].log()
     c.stop_svipd("h1")
-    reads(c, ["h2"], f"{VIP} is DOWN: svipd was stopped on {H1}.*the master still runs there", "start svipd; or .*svipctl handover", alone=False)
+    reads(c, ["h2"], f"{VIP} is DOWN: svipd was stopped on {H1}.*the master still runs there", "start svipd or .*svipctl handover", alone=False)
     assert re.search(rf"warning.*mymaster: stopping without a handover: no host has {VIP} now", c.hosts["h1"].log())
 
 
