@@ -14,12 +14,12 @@ static const struct {
 	int ceiling;
 } rules[SEARCH_RULES] = {
 	[NEVER_TWO] = { "never-two", 0 },
-	[ENDS_WELL] = { "ends-well", 10 },
-	[MOST_DATA] = { "most-data", 10 },
-	[BOUND] = { "bound", 10 },
-	[TRUTH] = { "truth", 10 },
-	[PAUSED] = { "paused", 10 },
-	[NO_HARM] = { "no-harm", 10 },
+	[ENDS_WELL] = { "ends-well", 3 },
+	[MOST_DATA] = { "most-data", 5 },
+	[BOUND] = { "bound", 5 },
+	[TRUTH] = { "truth", 25 },
+	[PAUSED] = { "paused", 1 },
+	[NO_HARM] = { "no-harm", 25 },
 };
 static const struct {
 	const char *name;
