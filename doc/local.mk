@@ -9,6 +9,7 @@ dist_doc_DATA += \
 	%D%/DEPLOY.md \
 	%D%/FAILOVER.md \
 	%D%/GLOSSARY.md \
+	%D%/LIMITS.md \
 	%D%/MIGRATE.md \
 	%D%/NETWORKS.md \
 	%D%/OPERATE.md \

@@ -22,7 +22,7 @@ CODES = [
     ("SCRIPTING.md", "Readiness codes", "readiness*.c", r'(?:readiness_refuse\(\s*[^,]+,|\.cause =)\s+"([a-z-]+)"'),
     ("SCRIPTING.md", "Move codes", "move_json.c", r'\[MOVE_(?!BY_)\w+\] = "([a-z-]+)"'),
     ("FAILOVER.md", "Triggers", "trigger.c", r'\[TRIGGER_(?!NONE)\w+\] = \{ "([a-z-]+)"'),
-    ("FAILOVER.md", "The report of a loss", "loss.c", r'\[LOSS_\w+\] = "([a-z-]+)"'),
+    ("SCRIPTING.md", "The report of a loss", "loss.c", r'\[LOSS_\w+\] = "([a-z-]+)"'),
 ]
 
 
