@@ -76,14 +76,15 @@ def seconds(ms):
 
 
 def scene_table(rows, title, value, show, summarize=statistics.median):
-    """One figure for each scene and way, summarized over its runs. value(record): None where it does not apply."""
+    """One figure for each scene and way, summarized over its runs. value(record): None where it does not apply. Rows of zeros are left out."""
     ways = [w for w in WAYS if any(r["who"] == w and value(r) is not None for r in rows)]
     text = ""
     for scene in SCENES:
         found = [[value(r) for r in rows if (r["scene"], r["who"]) == (scene, w) and value(r) is not None] for w in ways]
         name = f"[{SCENES[scene][1]}](bench/{scene}.svg)" if title.startswith("outage") else SCENES[scene][1]
-        if any(found):
-            text += f"| {name} | {' | '.join(show(summarize(some)) if some else '–' for some in found)} |\n"
+        cells = [show(summarize(some)) if some else "–" for some in found]
+        if set(cells) - {"0", "–"}:
+            text += row(name, *cells)
     return text and f"| {title} | {' | '.join(ways)} |\n|---|{'---:|' * len(ways)}\n{text}\n"
 
 
@@ -111,7 +112,7 @@ def scene_tables(records):
     return ("### Sentinel with its defaults\n\n" + scene_table(rows, "outage, s", outage, seconds)
             + scene_table(rows, "acknowledged writes lost, in the worst run", lambda r: r["lost"], number, max)
             + scene_table(rows, "two holders, s", lambda r: r["two"], lambda ms: seconds(ms) if ms else "0")
-            + scene_table(rows, "an idle subscriber notices after, s", told, seconds))
+            + scene_table(rows, "an idle subscriber notices after, s", told, lambda ms: seconds(ms) if ms >= 5 else "0"))
 
 
 def spread_table(records):
