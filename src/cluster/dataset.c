@@ -34,6 +34,7 @@ dataset_read(struct dataset *d, const struct replication_info *info)
 		.changes = info->changes,
 		.master = info->master,
 		.aof = info->aof,
+		.new_aof = info->aof && info->aof_size <= NEW_AOF_BYTES,
 		.started_empty = has_loaded_nothing(info),
 		.unlinked_s = info->unlinked_s,
 		.linked = info->linked,
@@ -127,6 +128,8 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 {
 	const struct dataset *master = &r->now;
 	bool current = dataset_contains(replica, &r->needed);
+	bool emptied =
+	    !r->was_empty && (master->started_empty || (master->new_aof && r->other_aof));
 	bool abandoned = r->needed.replid != 0 && replica->fork.replid == r->needed.replid;
 	/* Offsets continue across promotions, so the snapshot may have an earlier id. */
 	bool related = dataset_reach(replica, master->fork.replid) != 0 ||
@@ -138,10 +141,10 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 	/* The restarted master itself may have emptied a replica that was in sync. */
 	if (replica->keys == 0 && !(current && r->was_empty && master->keys != 0))
 		return false;
-	if (restored_its_offset(master) && related)
+	if (restored_its_offset(master) && (related || emptied))
 		return received(replica) > master->fork.offset;
-	if (master->started_empty && !restored_its_offset(master) && !r->was_empty)
+	if (emptied)
 		return true;
 	/* Nothing shows how old its data is. A slower restart would have caused a failover, too. */
-	return current && (!master->aof || r->had_no_aof);
+	return current && (!master->aof || r->other_aof);
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * What data a Redis has, what a master had before it failed, and how the two compare. Pure. An
- * offset means something only within its replication id, so offsets of different replication ids
- * are never compared.
+ * offset means something only within its replication id, and in those that continue it.
  */
 #ifndef CLUSTER_DATASET_H
 #define CLUSTER_DATASET_H
@@ -32,6 +31,7 @@ struct dataset {
 	bool master, aof, loading, syncing;
 	/* A replica reports its link as up. It may do so for a minute after the master's host died. */
 	bool linked;
+	bool new_aof;       /* its append-only file has at most a few writes */
 	bool started_empty; /* it has provably loaded nothing at its start */
 	/* It persists nothing, and has only loaded the dump of an earlier full synchronisation. */
 	bool leftover;
@@ -74,7 +74,7 @@ struct dataset_restart {
 	struct dataset now;     /* the master's data after the restart */
 	struct position needed; /* timeline_needed(), as of before the restart */
 	bool was_empty;         /* its last sample showed no key */
-	bool had_no_aof;        /* its last sample showed no working append-only file */
+	bool other_aof; /* it has not loaded an append-only file that was in use until it stopped */
 };
 
 /*

@@ -106,8 +106,7 @@ timeline_add(struct timeline *log, uint64_t epoch, const struct position *p, svi
 	if (log->n == TIMELINE_SAMPLES)
 		retire_oldest(log, at);
 	log->sample[log->n++] = next;
-	log->changes = log->saves = 0;
-	log->no_aof = false;
+	log->changes = log->saves = log->aof_size = 0;
 }
 
 void
@@ -165,7 +164,7 @@ timeline_read(struct timeline *log, uint64_t epoch, const struct replication_inf
 	timeline_amend(log, end, written, data.keys);
 	log->changes = info->changes;
 	log->saves = info->saves;
-	log->no_aof = !info->aof || info->aof_error;
+	log->aof_size = info->aof && !info->aof_error ? info->aof_size : UINT64_MAX;
 }
 
 /* ---- what a replica needs ---- */

@@ -37,10 +37,10 @@ struct timeline {
 	/* The latest sample's epoch and replication id, and the time of the first sample that has them. */
 	uint64_t epoch, replid;
 	svip_ms since;
-	uint64_t keys;           /* see timeline_keys() */
-	svip_ms counted;         /* the time of the last sample whose writes were counted */
-	uint64_t changes, saves; /* of the latest sample; 0 if it came from a peer */
-	bool no_aof;             /* that sample is of the local Redis, which had no working AOF */
+	uint64_t keys;              /* see timeline_keys() */
+	svip_ms counted;            /* the time of the last sample whose writes were counted */
+	uint64_t changes, saves;    /* of the latest sample; 0 if it came from a peer */
+	uint64_t aof_size;          /* likewise; UINT64_MAX without a working append-only file */
 	svip_ms lost_from, lost_to; /* a failover has discarded the writes between these times */
 	int n, n_older;
 	/* The latest samples of this epoch and replication id, and all earlier ones; the oldest first. */

@@ -247,7 +247,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	dataset_read(&a->restart.now, info);
 	a->restart.needed = timeline_needed(&a->timeline, a->trigger.epoch, c->lost);
 	a->restart.was_empty = timeline_keys(&a->timeline) == 0;
-	a->restart.had_no_aof = a->timeline.no_aof;
+	a->restart.other_aof = info->aof_size < a->timeline.aof_size;
 	enter(s, RESTART_COMPARING);
 	protect_watch_check(s);
 	compare(s);

@@ -38,10 +38,13 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 	static const struct dataset older = { .at = { B, 100 }, .fork = { C, 100 }, .keys = 90 };
 	static const struct dataset empty = { .at = { B, 0 }, .keys = 1, .started_empty = true };
 	static const struct dataset aof = { .at = { B, 0 }, .aof = true, .keys = 90 };
+	static const struct dataset new_aof = {
+		.at = { B, 0 }, .aof = true, .new_aof = true, .keys = 1
+	};
 	static const struct dataset no_offset = { .at = { B, 0 }, .keys = 90 };
 	static const struct {
 		const struct dataset *master;
-		enum { USUAL, WAS_EMPTY, HAD_NO_AOF } before;
+		enum { USUAL, WAS_EMPTY, OTHER_AOF } before;
 		struct dataset replica; /* from offset 600 on it was in sync */
 		bool lost;
 	} cases[] = {
@@ -55,6 +58,9 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 		{ &snapshot, WAS_EMPTY, { .at = { A, 600 } }, true },
 		{ &drained, USUAL, { .at = { A, 400 }, .keys = 50 }, false },
 		{ &drained, USUAL, { .at = { C, 400 }, .keys = 50 }, false },
+		{ &drained, USUAL, { .at = { C, 900 }, .keys = 50 }, true },
+		{ &new_aof, USUAL, { .at = { A, 10 }, .keys = 50 }, false },
+		{ &new_aof, OTHER_AOF, { .at = { A, 10 }, .keys = 50 }, true },
 		{ &older, USUAL, { .at = { A, 200 }, .keys = 90 }, true },
 		{ &empty, USUAL, { .at = { A, 10 }, .keys = 1 }, true },
 		{ &empty, USUAL, { .at = { C, 0 }, .keys = 50 }, true },
@@ -64,8 +70,8 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 		{ &empty, USUAL, { .at = { C, 0 } }, false },
 		{ &empty, USUAL, { .at = { A, 600 }, .keys = 90, .master = true }, false },
 		{ &aof, USUAL, { .at = { A, 600 }, .keys = 999 }, false },
-		{ &aof, HAD_NO_AOF, { .at = { A, 600 }, .keys = 1 }, true },
-		{ &aof, HAD_NO_AOF, { .at = { A, 10 }, .keys = 999 }, false },
+		{ &aof, OTHER_AOF, { .at = { A, 600 }, .keys = 1 }, true },
+		{ &aof, OTHER_AOF, { .at = { A, 10 }, .keys = 999 }, false },
 		{ &no_offset, USUAL, { .at = { A, 600 }, .keys = 1 }, true },
 		{ &no_offset, USUAL, { .at = { A, 10 }, .keys = 999 }, false },
 	};
@@ -74,7 +80,7 @@ a_restart_loses_data_only_if_a_replica_proves_it(void **state)
 		struct dataset_restart r = { .now = *cases[i].master,
 			.needed = { A, 600 },
 			.was_empty = cases[i].before == WAS_EMPTY,
-			.had_no_aof = cases[i].before == HAD_NO_AOF };
+			.other_aof = cases[i].before == OTHER_AOF };
 
 		if (dataset_restart_lost(&r, &cases[i].replica) != cases[i].lost)
 			fail_msg("case %zu", i);
