@@ -203,7 +203,7 @@ gather(int s, const struct master_view *m, struct trigger_facts *f)
 	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
 		.expedite_ms = d->set->expedite_ms,
 		.paused = !permit_allows(PERMIT_AUTOMATIC),
-		.may_be_paused = !permit_pause_known(),
+		.may_be_paused = m->majority && !permit_pause_known(),
 		.has_max_loss = d->slot[s].conf->max_loss_ms != 0 || max_loss_watch_released(s),
 		.busy = failover_busy(m, a->trigger.epoch),
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,

@@ -528,14 +528,14 @@ is_quorate(const struct trigger *t, const struct master_view *m)
 	return 2 * n > m->core->conf.n_sentinels;
 }
 
-/* Returns a reason against this trigger that no further evidence can change, or NULL. */
+/* Returns a reason against this trigger that does not depend on the evidence, or NULL. */
 static const char *
 standing_veto(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f,
     enum trigger_kind kind)
 {
 	if (f->paused)
 		return "auto-failover is paused";
-	if (f->may_be_paused && m->now - t->named < TIMING_NO_REPLY_MS)
+	if (f->may_be_paused)
 		return "no peer has said yet whether auto-failover is paused";
 	if (t->node != -1 && t->node != m->core->conf.self && m->core->peer[t->node].observe)
 		return "the master's node only observes";

@@ -81,13 +81,14 @@ events_send(bool all)
 	for (int i = all ? 0 : marked(to_send, 0); i != -1;) {
 		int next = core_heartbeat(&d->core, i, clock_ms(), clock_us(), &hb);
 
-		permit_say(&hb);
+		permit_say(&hb, false);
 		if (all && i == 0) {
 			timeline_share_say(&hb);
 			movers_say(&hb);
 			endpoints_say(&hb);
 			client_probe_say(&hb);
 		}
+		permit_say(&hb, true);
 		heartbeat_io_send(&hb);
 		i = all && next < d->core.end ? next : marked(to_send, next);
 	}

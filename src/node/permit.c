@@ -14,7 +14,7 @@
  * bits count changes. All nodes adopt the greatest value that they receive.
  */
 static uint64_t pause_word;
-static bool heard;
+static svip_ms known_at = SVIP_NEVER;
 
 bool
 permit_allows(enum permit what)
@@ -48,7 +48,8 @@ permit_paused(void)
 bool
 permit_pause_known(void)
 {
-	return heard;
+	known_at = min_ms(known_at, clock_ms() + TIMING_NO_REPLY_MS);
+	return clock_ms() >= known_at;
 }
 
 static void
@@ -80,9 +81,9 @@ permit_pause(bool pause)
 }
 
 void
-permit_say(struct heartbeat *hb)
+permit_say(struct heartbeat *hb, bool last)
 {
-	if (pause_word != 0 || context_get()->set->auto_failover)
+	if (last ? pause_word == 0 && context_get()->set->auto_failover : pause_word != 0)
 		(void)hb_say(hb, KEY_PAUSE, pause_word);
 }
 
@@ -90,7 +91,8 @@ void
 permit_heard(const struct heartbeat *hb)
 {
 	for (const struct hb_word *w = hb->word; w < hb->word + hb->n_words; w++) {
-		heard |= w->key == KEY_PAUSE;
+		if (w->key == KEY_PAUSE)
+			known_at = SVIP_LONG_AGO;
 		if (w->key == KEY_PAUSE && w->value > pause_word)
 			adopt(w->value);
 	}

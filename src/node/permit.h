@@ -24,10 +24,13 @@ bool permit_allows(enum permit);
 /* Pauses or resumes auto-failover on all nodes; the next heartbeat tells the peers. */
 void permit_pause(bool);
 bool permit_paused(void);
-/* Returns false until a peer has said whether auto-failover is paused. */
+/*
+ * Returns false until a peer has said whether auto-failover is paused, but only for a moment after the first call. So call it only while the Sentinels answer, which shows that the network is up.
+ */
 bool permit_pause_known(void);
 
-void permit_say(struct heartbeat *);
+/* Call it before and after the other fields. That there has never been a pause is least urgent. */
+void permit_say(struct heartbeat *, bool last);
 void permit_heard(const struct heartbeat *); /* only accepted heartbeats */
 
 #endif

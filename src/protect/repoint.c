@@ -251,7 +251,7 @@ is_due(int s, const struct repair *r, const struct master_view *m)
 	const struct slot *slot = &context_get()->slot[s];
 
 	if (r->demotes)
-		return may_act(s) && !slot->redis_loading;
+		return may_act(s) && permit_pause_known() && !slot->redis_loading;
 	/* If svipd may not act, it looks only until `status` can tell the operator. */
 	return m->now - r->since >= TURN_MS && !r->elsewhere && !sample_of(s)->data.loading &&
 	       (may_act(s) || slot->stranded_since == 0) &&

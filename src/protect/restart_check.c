@@ -178,7 +178,7 @@ tend_stale(int s, svip_ms now)
 			(void)redis_server_drop_replicas(d->redis, s);
 		return;
 	}
-	if (t->node == d->core.conf.self) {
+	if (t->node == d->core.conf.self && permit_allows(PERMIT_AUTOMATIC)) {
 		log_error(
 		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
 		    d->slot[s].name);
