@@ -296,7 +296,9 @@ cause_replica_stranded(struct cause *c)
 	                  : !c->set->auto_failover                 ? "auto-failover is off"
 	                  : report_auto_failover_paused(c->report) ? "auto-failover is paused"
 	                  : c->slot->may_not_demote                ? "Redis denies it REPLICAOF"
-	                                                           : NULL;
+	                  : c->slot->stranded_with_data
+	                      ? "that master has restarted, and may have less data"
+	                      : NULL;
 	struct master_view named;
 
 	if (c->slot->stranded_since == 0 || why == NULL)

@@ -181,6 +181,7 @@ struct slot {
 	bool redis_loading, redis_replica;
 	/* Since when the local Redis follows a master that has been replaced; 0 if it does not. */
 	svip_ms stranded_since;
+	bool stranded_with_data;   /* and it may have data that the present master lacks */
 	svip_ms redis_plain_at;    /* when the local Redis last answered without TLS; 0 if never */
 	svip_ms redis_error_since; /* when trouble->redis_error was last set after being empty */
 	/* Losses of the connection to the local Redis, in close succession and at one epoch. */

@@ -61,7 +61,7 @@ note_upstream(int s)
 static void
 note_masters(struct repoint *u, const struct master_view *m)
 {
-	for (int k = 0; k < context_get()->set->n_sentinels; k++) {
+	for (int k = 0; k < m->core->conf.n_sentinels && u->origin == ORIGIN_UNKNOWN; k++) {
 		if (m->in->view[k].valid && m->in->view[k].epoch < m->epoch)
 			u->former = m->in->view[k].master;
 	}
@@ -73,7 +73,7 @@ note_masters(struct repoint *u, const struct master_view *m)
 bool
 repoint_is_unsure(int s)
 {
-	return context_get()->slot[s].redis_replica &&
+	return context_get()->slot[s].redis_replica && master_of(s)->repoint.named != 0 &&
 	       sample_of(s)->upstream != master_of(s)->repoint.named;
 }
 
@@ -147,6 +147,7 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	struct repoint *u = &master_of(s)->repoint;
 	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL);
 	const struct dataset *own = &sample_of(s)->data;
+	struct slot *slot = &context_get()->slot[s];
 	bool resolving = false;
 	struct dataset its;
 
@@ -156,14 +157,15 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	}
 	if (u->origin == ORIGIN_OPERATOR || u->follows == u->named)
 		return false;
-	context_get()->slot[s].stranded_since = u->repair.since;
+	slot->stranded_since = u->repair.since;
+	slot->stranded_with_data = false;
 	dataset_read(&its, master);
 	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
 		return true;
 	/* A master that has begun from nothing may have lost what this replica still has. */
-	if (its.fork.offset == 0 && dataset_reach(&its, own->at.replid) == 0 && own->keys > 0)
-		return false;
-	return has_turn(&u->repair, f, clock_ms());
+	slot->stranded_with_data =
+	    its.fork.offset == 0 && dataset_reach(&its, own->at.replid) == 0 && own->keys > 0;
+	return !slot->stranded_with_data && has_turn(&u->repair, f, clock_ms());
 }
 
 /* Do not demote a Redis that has just been promoted in that master's place. */
