@@ -52,7 +52,7 @@ struct master_view {
 	int node;                       /* where it runs; -1 if unknown */
 
 	/* How it answers the Sentinels. */
-	bool well;       /* a majority has all its answers */
+	bool well;       /* a majority is waiting for no reply from it */
 	bool lost;       /* most have had no good reply to PING for a moment */
 	bool errors;     /* and they get errors instead */
 	bool rejected;   /* and INFO fails, too */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The one schedule on which the local Redis is polled. Every feature gets every reply. */
+/* The one schedule on which the local Redis is polled. Every feature gets these replies. */
 #ifndef SVIP_CLUSTER_POLLER_H
 #define SVIP_CLUSTER_POLLER_H
 

@@ -478,6 +478,7 @@ failover_hand_over(int s, const struct handover_options *opt)
 	if (runs(s) && opt->kind == HANDOVER_STOPPING && !f->subject.remote &&
 	    !handover_is_dead(&f->handover)) {
 		f->subject.cause.kind = TRIGGER_NONE;
+		f->subject.hung = 0;
 		f->repeated = false;
 		f->handover.opt.kind = opt->kind;
 		f->handover.opt.limit_ms = opt->limit_ms;

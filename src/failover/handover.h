@@ -122,7 +122,7 @@ enum handover_mode {
 	HANDOVER_LOSSLESS, /* writes are paused, and the replicas must catch up */
 	HANDOVER_FORCED,   /* that is tried, but the handover goes on without it */
 	HANDOVER_DEAD, /* the master accepts no writes, so a replica must have the data already */
-	HANDOVER_DEAD_FORCED, /* the best replica that is left will do */
+	HANDOVER_DEAD_FORCED, /* a replica that lacks data may do: see handover_plan() */
 };
 
 /* The situation now. */

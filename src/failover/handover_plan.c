@@ -66,8 +66,7 @@ judge_link(const struct handover_facts *f, bool seen_down, struct replica *r)
 }
 
 /*
- * Marks the obstacles that the target's node can remove. A replica that has replica-priority 0
- * because it exceeds max-data-loss (`blocked`) may be the target only with `unblocks`.
+ * Marks the obstacles that the target's node can remove. Those are the priority 0 of max-data-loss, and a link that has been down for too long.
  */
 static void
 mark_removable(const struct handover *h, const struct handover_facts *f, bool unblocks,

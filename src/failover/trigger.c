@@ -406,15 +406,21 @@ may_still_acquire(const struct trigger *t, const struct core *c, svip_ms now)
 	return now - t->named < drifted_ms(terms->lease_ms, terms->drift_ppm) + guard + 2 * LATE_MS;
 }
 
+/* Returns true if the VIP answers, or the cluster may only be starting. */
+static bool
+is_unsuspicious(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
+{
+	return f->vip.result == REACH_CONNECTED ||
+	       (!t->ever_held && (t->node == -1 || m->now - m->core->started < TRIGGER_START_MS));
+}
+
 static enum trigger_kind
 remote_fault(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
 	bool heard = is_heard(m->core, t->node, m->now);
 	bool left = trigger_has_left(m->core, t->node, m->now);
 
-	if (f->vip.result == REACH_CONNECTED)
-		return TRIGGER_NONE;
-	if (!t->ever_held && (t->node == -1 || m->now - m->core->started < TRIGGER_START_MS))
+	if (is_unsuspicious(t, m, f))
 		return TRIGGER_NONE;
 	if ((!heard || is_deaf(m->core, t->node, m->now)) && host_is_down(t, m, f))
 		return TRIGGER_HOST_DOWN;
@@ -448,6 +454,8 @@ likely_fault(const struct trigger *t, const struct master_view *m, const struct 
 	bool heard = is_heard(m->core, t->node, m->now);
 
 	*delay = f->after_ms;
+	if (is_unsuspicious(t, m, f))
+		return TRIGGER_NONE;
 	if (f->host.result == REACH_SILENT)
 		return TRIGGER_HOST_DOWN;
 	*delay = heard ? f->expedite_ms : max_ms(f->after_ms, f->expedite_ms);
