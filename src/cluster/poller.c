@@ -3,7 +3,6 @@
 #include "poller.h"
 
 #include "master.h"
-#include "node/context.h"
 #include "timeline_share.h"
 
 enum {

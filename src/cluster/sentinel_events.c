@@ -17,9 +17,7 @@
 #include "os/crypto.h"
 #include "os/log.h"
 #include "protect/protect_watch.h"
-#include "readiness/readiness_watch.h"
 #include "redis/sentinel.h"
-#include "timeline_share.h"
 
 enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* rate limits for log messages */
 
@@ -99,8 +97,6 @@ on_news(int sentinel, int i, enum sentinel_news news, const struct svip_host *to
 	events_post(.kind = EV_NEWS, .sentinel = sentinel, .instance = i, .news = news, .yes = me);
 	named = context_master(i, clock_ms());
 	tracker_news(&context_get()->slot[i].tracker, &named, sentinel, news, me);
-	if (news == NEWS_TRIES)
-		readiness_watch_failover_tried(i);
 	failover_news(i, sentinel, news);
 }
 

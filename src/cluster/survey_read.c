@@ -20,7 +20,6 @@
 #include "priority/steering.h"
 #include "priority/steering_share.h"
 #include "redis/sentinel.h"
-#include "timeline_share.h"
 #include "vip/vip.h"
 
 /*
@@ -156,7 +155,7 @@ read_nodes(const struct reading *r)
 		    all_unfit(c) != NULL ||
 		    (p != c->conf.self && (c->peer[p].observe || (n->silent && r->to->vip_blind)));
 		n->unsteerable = steering_unable(s, p);
-		n->blocks = steering_blocks(s, p);
+		n->blocks = (steering_share_flags(s, p) & STEERING_BLOCKED) != 0;
 		n->config_renamed = (steering_share_flags(s, p) & STEERING_RENAMED) != 0;
 		n->refuses_clients = refuses_clients(r, p);
 		if (r->user == SURVEY_PERIODIC && d->set->observe)

@@ -12,16 +12,6 @@
 /* The key of a heartbeat extension field (doc/PROTOCOL.md). */
 #define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */
 
-struct auto_failover *
-auto_failover_of(int s)
-{
-	struct auto_failover *a = &context_get()->slot[s].auto_failover;
-
-	if (!a->trigger.initialised)
-		trigger_init(&a->trigger);
-	return a;
-}
-
 void
 timeline_share_say(struct heartbeat *hb)
 {

@@ -8,9 +8,6 @@
 
 #include "ipc/slot.h"
 
-/* Returns the instance's auto-failover state, which is initialised on first use. */
-struct auto_failover *auto_failover_of(int instance);
-
 /* Returns true if the master is local, so that this node takes the samples. */
 bool timeline_share_is_source(int instance);
 /* Adds the local master's INFO to the timeline, and sends that sample to the peers. */

@@ -10,7 +10,6 @@
 
 #include "cluster/master.h"
 #include "cluster/poller.h"
-#include "cluster/timeline_share.h"
 #include "failover.h"
 #include "failover_pace.h"
 #include "net/tcp_probe.h"
@@ -25,7 +24,6 @@
 #include "os/log.h"
 #include "priority/max_loss_watch.h"
 #include "protect/protect_watch.h"
-#include "protect/repoint.h"
 #include "protect/restart_check.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
@@ -355,8 +353,6 @@ auto_failover_tick(void)
 	CORE_EACH(s, &d->core) {
 		struct auto_failover *a = auto_failover_of(s);
 
-		a->paused = permit_paused();
-		a->no_aof = redis_server_volatile(d->redis, s);
 		if (d->set->auto_failover)
 			continue;
 		poller_check(s, clock_ms());

@@ -12,7 +12,6 @@
 
 #include "cluster/master.h"
 #include "cluster/survey.h"
-#include "expedite_failover.h"
 #include "failover_facts.h"
 #include "failover_pace.h"
 #include "node/context.h"
@@ -60,26 +59,31 @@ static void go_on(int);
 static struct failover *
 failover_of(int s)
 {
-	if (master_of(s)->failover == NULL) {
-		master_of(s)->failover = calloc(1, sizeof(*master_of(s)->failover));
-		if (master_of(s)->failover == NULL)
-			return NULL;
-		master_of(s)->failover->handover.step = HANDOVER_DONE;
-		context_get()->slot[s].handover = &master_of(s)->failover->handover;
+	struct master *m = master_of(s);
+
+	if (m->failover == NULL && (m->failover = calloc(1, sizeof(*m->failover))) != NULL) {
+		m->failover->handover.step = HANDOVER_DONE;
+		context_get()->slot[s].handover = &m->failover->handover;
 	}
-	return master_of(s)->failover;
+	return m->failover;
+}
+
+static struct handover *
+handover_of(int s)
+{
+	return &master_of(s)->failover->handover;
 }
 
 static bool
 runs(int s)
 {
-	return master_of(s)->failover != NULL && !handover_ended(&master_of(s)->failover->handover);
+	return master_of(s)->failover != NULL && !handover_ended(handover_of(s));
 }
 
 static bool
 is_active(int s)
 {
-	return master_of(s)->failover != NULL && handover_active(&master_of(s)->failover->handover);
+	return master_of(s)->failover != NULL && handover_active(handover_of(s));
 }
 
 static bool
@@ -100,15 +104,14 @@ failover_busy(const struct master_view *m, uint64_t epoch)
 	const struct tracker *t = &context_get()->slot[m->instance].tracker;
 
 	return tracker_stage(t, m, epoch, tracker_hung(t, m->now)) != FAILOVER_NONE ||
-	       (is_active(m->instance) &&
-	           master_of(m->instance)->failover->handover.epoch == epoch);
+	       (is_active(m->instance) && handover_of(m->instance)->epoch == epoch);
 }
 
 bool
 failover_pauses(int s)
 {
 	return master_of(s)->failover != NULL && !master_of(s)->failover->subject.remote &&
-	       master_of(s)->failover->handover.pause.on;
+	       handover_of(s)->pause.on;
 }
 
 bool
@@ -129,7 +132,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 {
 	if (master_of(s)->failover == NULL)
 		return;
-	handover_info(&master_of(s)->failover->handover, info, clock_ms(), fault, text);
+	handover_info(handover_of(s), info, clock_ms(), fault, text);
 	go_on(s);
 }
 
@@ -172,9 +175,9 @@ failover_writes(int s, bool wait, const char *text)
 	 * pause.
 	 */
 	if (wait && !master_of(s)->failover->subject.remote &&
-	    master_of(s)->failover->handover.step == HANDOVER_PAUSING)
+	    handover_of(s)->step == HANDOVER_PAUSING)
 		notify_step(s, STEP_WRITES_WAIT, NULL);
-	handover_writes(&master_of(s)->failover->handover, wait, text);
+	handover_writes(handover_of(s), wait, text);
 	go_on(s);
 	return true;
 }
@@ -184,7 +187,7 @@ failover_demoted(int s)
 {
 	if (master_of(s)->failover == NULL)
 		return;
-	handover_demoted(&master_of(s)->failover->handover);
+	handover_demoted(handover_of(s));
 	go_on(s);
 }
 
@@ -192,7 +195,7 @@ void
 failover_news(int s, int sentinel, enum sentinel_news news)
 {
 	if (master_of(s)->failover != NULL)
-		handover_news(&master_of(s)->failover->handover, sentinel, news);
+		handover_news(handover_of(s), sentinel, news);
 }
 
 /* ---- actions ---- */
@@ -370,7 +373,7 @@ peer_is_promoted(int s)
 static void
 withhold_consent(int s)
 {
-	const struct handover *h = &master_of(s)->failover->handover;
+	const struct handover *h = handover_of(s);
 	bool was = context_get()->core.inst[s].handover;
 	struct master_view m = context_master(s, clock_ms());
 	bool moving = was && (peer_is_promoted(s) || (tracker_stage(&context_get()->slot[s].tracker,
@@ -385,7 +388,7 @@ withhold_consent(int s)
 static const struct survey *
 read_survey(int s)
 {
-	struct handover *h = &master_of(s)->failover->handover;
+	struct handover *h = handover_of(s);
 	struct survey *survey = survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL);
 
 	if (survey != NULL && h->opt.demoted && h->info.upstream.port != 0)
@@ -510,7 +513,7 @@ cancel(int s, const char *why)
 {
 	if (!is_active(s))
 		return;
-	carry_out(s, handover_cancel(&master_of(s)->failover->handover, why, clock_ms()), false);
+	carry_out(s, handover_cancel(handover_of(s), why, clock_ms()), false);
 	log_lines(s);
 }
 
@@ -544,7 +547,7 @@ failover_automatic(int s, const struct trigger *t, const struct failover_owner *
 void
 failover_abandon(int s, const char *why)
 {
-	if (runs(s) && is_automatic(s) && master_of(s)->failover->handover.step < HANDOVER_ASKED)
+	if (runs(s) && is_automatic(s) && handover_of(s)->step < HANDOVER_ASKED)
 		cancel(s, why);
 }
 

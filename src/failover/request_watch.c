@@ -257,7 +257,7 @@ gather_master(int s, svip_ms now, struct request_facts *facts)
 
 	if (named.count == 0 || named.epoch != request_of(s)->epoch)
 		return;
-	node = named.node == -1 && a->trigger.initialised ? a->trigger.node : named.node;
+	node = named.node == -1 ? a->trigger.node : named.node;
 	facts->master_lives = master != NULL && now - survey_master_asked(s) <= PROBE_MS &&
 	                      master->master && !master->loading &&
 	                      !(named.me && (a->checking || a->restarted));

@@ -67,8 +67,7 @@ trigger_evidence(enum trigger_kind kind)
 void
 trigger_init(struct trigger *t)
 {
-	*t = (struct trigger){ .initialised = true,
-		.node = -1,
+	*t = (struct trigger){ .node = -1,
 		.suspect = SVIP_NEVER,
 		.down = SVIP_NEVER,
 		.quorate = SVIP_NEVER,

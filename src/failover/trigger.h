@@ -122,7 +122,6 @@ struct trigger_facts {
 };
 
 struct trigger {
-	bool initialised;
 	enum trigger_verdict verdict;
 	enum trigger_kind kind; /* TRIGGER_NONE while the evidence is incomplete */
 	/* Why no failover may be requested despite the evidence, as a constant string; or NULL. */

@@ -208,14 +208,13 @@ next_master(int s, struct loss_watch *w, const struct master_view *named)
 	if (w->master.end.replid != 0)
 		move_log_put(s, &w->master);
 	d->slot[s].epochs = (struct slot_epochs){ .known = true,
-		.follows = w->named,
+		.follows = d->slot[s].epochs.known,
 		.current = named->epoch,
 		.previous = w->master.epoch,
 		.since = clock_ms() };
 	w->previous_us = w->master.wall_us;
 	w->previous_keys = log->epoch == w->master.epoch ? timeline_keys(log) : UINT64_MAX;
-	w->promoted = named->me && w->named && !w->me;
-	w->named = true;
+	w->promoted = named->me && d->slot[s].epochs.follows && !w->me;
 	w->me = named->me;
 	w->master = (struct move){ .wall_us = clock_wall_us(),
 		.epoch = named->epoch,
@@ -245,7 +244,7 @@ loss_watch_look(int s, svip_ms now)
 		send_end(s, w);
 	if (!named.majority)
 		return;
-	if (!w->named || named.epoch != w->master.epoch || named.me != w->me)
+	if (!d->slot[s].epochs.known || named.epoch != w->master.epoch || named.me != w->me)
 		next_master(s, w, &named);
 	if (w->master.to.family != 0 || named.node == -1)
 		return;
@@ -272,7 +271,7 @@ hear_end(int node, int s, const struct record_write_end *r)
 		.observed = context_get()->set->observe };
 	const struct slot_epochs *epochs = &context_get()->slot[s].epochs;
 
-	if (!w->named)
+	if (!epochs->known)
 		return;
 	if (r->epoch == w->master.epoch && svip_addr_same(&former.to, &w->master.to))
 		(void)note_end(s, &w->master, &end);

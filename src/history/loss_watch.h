@@ -12,11 +12,7 @@
 #include "wire/replication_reply.h"
 
 struct loss_watch {
-	/*
-	 * `named`: a majority of the Sentinels has reported a master. `me`: the last such master is
-	 * the local Redis.
-	 */
-	bool named, me;
+	bool me; /* the last master that a majority has reported is the local Redis */
 	/* The history entry of that master. Its node, `to`, may still be unknown. */
 	struct move master;
 	/*

@@ -58,8 +58,6 @@ struct auto_failover {
 	struct timeline timeline;
 	/* How many failovers this node has requested, for each kind of trigger. */
 	uint32_t requests[TRIGGER_KINDS];
-	/* An operator has paused auto-failover. The value is the same for all instances. */
-	bool paused;
 	/* auto_failover_report() has reported that clients cannot reach the master on this node. */
 	bool reported;
 	bool blind; /* this node's probes have never reached the held VIP */
@@ -72,8 +70,9 @@ struct auto_failover {
 	bool checking;
 	bool withheld;  /* the local Redis is intact, but must not serve during a failover */
 	bool restarted; /* the local Redis has less data than a replica */
-	/* The local Redis has no append-only file, so a crash loses writes. */
-	bool no_aof;
+	                /* Set only in a snapshot (ipc.h): */
+	bool paused;    /* by an operator, for all instances */
+	bool no_aof;    /* the local Redis has no append-only file, so a crash loses writes */
 };
 
 /*

@@ -391,7 +391,7 @@ on_unreset(int s, int err, svip_ms left)
 	slot->reset_error = err;
 	if (slot->trouble->end_error[0] != '\0' || clock_ms() < busy_until)
 		wait = 0;
-	if (permit_allows(PERMIT_CLOSE_CLIENTS) &&
+	if (permit_allows(PERMIT_REQUESTED) &&
 	    redis_server_kill_clients(context_get()->redis, s, slot->conf, wait) == -ETIMEDOUT)
 		busy_until = clock_ms() + 1000;
 }

@@ -17,7 +17,6 @@
 #include "os/clock.h"
 #include "os/sysctl.h"
 #include "redis/probe.h"
-#include "wire/hiredis_codec.h"
 #include "wire/replication_reply.h"
 
 enum {

@@ -61,6 +61,12 @@ struct context {
 
 struct context *context_get(void);
 
+static inline struct auto_failover *
+auto_failover_of(int instance)
+{
+	return &context_get()->slot[instance].auto_failover;
+}
+
 /*
  * Returns true if the kernel has confirmed the instance's addresses and the lease is still valid.
  */

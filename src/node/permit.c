@@ -33,7 +33,6 @@ permit_allows(enum permit what)
 	case PERMIT_BLOCK:
 		return set->auto_failover && set->n_nodes > 1;
 	case PERMIT_REQUESTED:
-	case PERMIT_CLOSE_CLIENTS:
 		break;
 	}
 	return true;
@@ -62,7 +61,6 @@ adopt(uint64_t word)
 	if (was != permit_paused())
 		log_notice("auto-failover is %s", permit_paused() ? "paused" : "resumed");
 	CORE_EACH(s, &d->core) {
-		d->slot[s].auto_failover.paused = permit_paused();
 		if (!permit_paused())
 			d->slot[s].auto_failover.trigger.ineffective = 0;
 	}

@@ -12,11 +12,10 @@ enum permit {
 	/* Replace, protect or repoint a Redis without being asked, or end a leader's wait. */
 	PERMIT_AUTOMATIC,
 	PERMIT_EXPEDITE, /* request a failover without auto-failover */
-	/* Conduct a handover, complete or cancel a requested failover, or restore a setting. */
+	/* Conduct a handover, complete or cancel a requested failover, restore a setting, or close the connections to a VIP that is released. */
 	PERMIT_REQUESTED,
 	PERMIT_HOLD_WRITES,
 	PERMIT_BLOCK, /* enforce max-data-loss */
-	PERMIT_CLOSE_CLIENTS,
 };
 
 bool permit_allows(enum permit);

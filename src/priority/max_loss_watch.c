@@ -10,7 +10,6 @@
 #include "node/permit.h"
 #include "node/records.h"
 #include "os/clock.h"
-#include "redis/sentinel.h"
 #include "steering_share.h"
 
 svip_ms

@@ -8,7 +8,6 @@
 #include "cluster/master.h"
 #include "cluster/sample.h"
 #include "failover/plan.h"
-#include "max_loss_watch.h"
 #include "node/context.h"
 #include "node/permit.h"
 #include "os/clock.h"

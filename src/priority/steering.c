@@ -370,12 +370,6 @@ steering_unable(int s, int node)
 	return why;
 }
 
-bool
-steering_blocks(int s, int node)
-{
-	return (steering_share_flags(s, node) & STEERING_BLOCKED) != 0;
-}
-
 /* ---- for the daemon ---- */
 
 void

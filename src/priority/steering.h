@@ -43,9 +43,6 @@ void steering_request(int instance, uint64_t epoch, uint64_t run_id);
  */
 const char *steering_unable(int instance, int node);
 
-/* Returns true if that node says that it has given its Redis priority 0 for max-data-loss. */
-bool steering_blocks(int instance, int node);
-
 /* ---- for the daemon ---- */
 
 /*

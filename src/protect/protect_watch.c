@@ -2,7 +2,6 @@
 /* Gathers the facts for protect/protect.c, and passes its decisions on. Must not decide. */
 #include "protect_watch.h"
 
-#include "cluster/timeline_share.h"
 #include "failover/failover.h"
 #include "node/context.h"
 #include "node/permit.h"

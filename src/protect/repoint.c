@@ -10,7 +10,6 @@
 #include "cluster/master.h"
 #include "cluster/sample.h"
 #include "cluster/survey.h"
-#include "cluster/timeline_share.h"
 #include "node/context.h"
 #include "node/host_names.h"
 #include "node/permit.h"

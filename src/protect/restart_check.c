@@ -6,7 +6,6 @@
 #include "cluster/master.h"
 #include "cluster/sample.h"
 #include "cluster/survey.h"
-#include "cluster/timeline_share.h"
 #include "failover/auto_failover.h"
 #include "history/move_log.h"
 #include "node/context.h"

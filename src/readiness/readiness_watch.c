@@ -159,7 +159,8 @@ judge(int s, struct survey *f, svip_ms now)
 		    redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT;
 	}
 	listing_note(s, f, now);
-	f->tried_ms = w->tried == 0 ? -1 : now - w->tried;
+	f->tried_ms =
+	    slot->tracker.seen.tried > slot->epochs.since ? now - slot->tracker.seen.tried : -1;
 	readiness_assess(f, &survey);
 	/*
 	 * On a new problem with the replicas, look their names up again: an address may have
@@ -227,7 +228,6 @@ find_master(int s, svip_ms now, struct master_view *named)
 		if (named->epoch != slot->readiness.epoch) {
 			forget_findings(slot, named->epoch);
 			master_of(s)->readiness.previous = (struct previous_check){ 0 };
-			master_of(s)->readiness.tried = 0;
 		}
 		return true;
 	}
@@ -384,10 +384,4 @@ readiness_watch_redis_connected(int s)
 {
 	/* Probe its commands again: Redis may have restarted with another configuration. */
 	master_of(s)->readiness.commands_known = false;
-}
-
-void
-readiness_watch_failover_tried(int s)
-{
-	master_of(s)->readiness.tried = clock_ms();
 }

@@ -10,7 +10,6 @@
 /* The state that is kept between two readiness checks of an instance. */
 struct readiness_watch {
 	svip_ms next, began;
-	svip_ms tried; /* when a Sentinel last tried to fail over; 0 if none has */
 	/* When `svipctl wait-ready` last polled svipd; 0 if no queries run for it. */
 	svip_ms polled;
 	struct previous_check {
@@ -40,6 +39,5 @@ void readiness_watch_poll(int instance, bool afresh, struct readiness *);
 bool readiness_watch_members(int instance, struct member_list *);
 
 void readiness_watch_redis_connected(int instance);
-void readiness_watch_failover_tried(int instance);
 
 #endif

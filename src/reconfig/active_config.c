@@ -41,7 +41,6 @@
 #include "os/log.h"
 #include "os/script.h"
 #include "priority/steering.h"
-#include "protect/restart_check.h"
 #include "readiness/readiness_watch.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
@@ -92,6 +91,7 @@ active_config_add(int s, const struct set_instance *conf)
 	/* Clear the errors left by an earlier instance with this index. */
 	if (trouble_any(slot->trouble))
 		memset(slot->trouble, 0, sizeof(*slot->trouble));
+	trigger_init(&slot->auto_failover.trigger);
 	memcpy(slot->name, conf->name, sizeof(conf->name));
 	vip_add(s, conf->interface, conf->address, conf->n_addresses);
 	set_resets(d, s);

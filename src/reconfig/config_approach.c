@@ -8,7 +8,6 @@
 
 #include "active_config.h"
 #include "conf/change.h"
-#include "conf/conf.h"
 #include "config_cancel.h"
 #include "config_joint.h"
 #include "config_peers.h"

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 
 #include "conf/change.h"
-#include "conf/conf.h"
 #include "config_joint.h"
 #include "config_peers.h"
 #include "config_store.h"

@@ -10,7 +10,6 @@
 
 #include "active_config.h"
 #include "conf/change.h"
-#include "conf/conf.h"
 #include "config_peers.h"
 #include "config_store.h"
 #include "failover/failover.h"

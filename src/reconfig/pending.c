@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "conf/change.h"
-#include "conf/conf.h"
 #include "config_peers.h"
 #include "node/context.h"
 #include "os/clock.h"

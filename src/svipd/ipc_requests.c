@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "cluster/login_check.h"
-#include "cluster/timeline_share.h"
 #include "failover/cancellation.h"
 #include "failover/failover.h"
 #include "failover/failover_facts.h"

@@ -13,6 +13,7 @@
 #include "conf/change.h"
 #include "fence/fence.h"
 #include "node/context.h"
+#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "os/sysctl.h"
@@ -141,6 +142,8 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 		slot.stop_began = slot.handover->began;
 	slot.rewrite_failed = redis_server_rewrite_failed(d->redis, i);
 	copy_lags(i, &slot);
+	slot.auto_failover.paused = permit_paused();
+	slot.auto_failover.no_aof = redis_server_volatile(d->redis, i);
 	slot.deaf = vip_deaf(i);
 	slot.route_error = vip_route_error(i, &slot.route);
 	to->slot[i] = slot;
