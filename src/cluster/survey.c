@@ -316,13 +316,16 @@ on_paused(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 }
 
 void
-survey_pause(int s, const struct svip_host *host, svip_ms ms)
+survey_pause(int s, const struct svip_host *host, svip_ms ms, bool close_link)
 {
 	struct surveyed_replica *r =
 	    master_of(s)->survey != NULL ? survey_find_replica(master_of(s)->survey, host) : NULL;
 	char number[24];
 
 	snprintf(number, sizeof(number), "%lld", (long long)ms);
+	if (r != NULL && close_link)
+		(void)rconn_command(
+		    r->probe.conn, RCONN_WORDS("CLIENT", "KILL", "TYPE", "master"), on_paused, 0);
 	if (r != NULL)
 		(void)rconn_ask(
 		    r->probe.conn, RCONN_WORDS("CLIENT", "PAUSE", number, "ALL"), on_paused, 0);

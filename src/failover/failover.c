@@ -301,7 +301,7 @@ carry_out(int s, unsigned actions, bool may_demote)
 
 	command_master(s, actions, may_demote);
 	for (int i = 0; (actions & HANDOVER_PAUSE_REPLICAS) != 0 && i < h->n_choices; i++)
-		survey_pause(s, &h->choice[i], HANDOVER_REPLICA_PAUSE_MS);
+		survey_pause(s, &h->choice[i], HANDOVER_REPLICA_PAUSE_MS, h->request.closes_links);
 	if ((actions & HANDOVER_FAIL_OVER) != 0)
 		request(s, h);
 	steer(s);
@@ -539,6 +539,7 @@ failover_automatic(int s, const struct trigger *t, const struct failover_owner *
 	begin(s, &(struct handover_options){ .kind = HANDOVER_AUTO,
 	             .limit_ms = HANDOVER_LIMIT_MS,
 	             .dead = !trigger_master_lives(t->kind),
+	             .host_down = t->kind == TRIGGER_HOST_DOWN,
 	             .demoted = t->kind == TRIGGER_REDIS_REPLICA,
 	             .disk_full = t->kind == TRIGGER_CANNOT_WRITE });
 	return true;

@@ -223,10 +223,11 @@ struct handover_facts {
 struct handover_options {
 	enum handover_kind kind;
 	svip_ms limit_ms;
-	bool dead;    /* the master accepts no writes */
-	bool demoted; /* `dead` because it has been made a replica */
-	bool force;   /* the handover may lose writes */
-	bool now;     /* do not wait for the moment with the shortest pause */
+	bool dead;      /* the master accepts no writes */
+	bool host_down; /* `dead` because its host is, so the replicas' links only seem to be up */
+	bool demoted;   /* `dead` because it has been made a replica */
+	bool force;     /* the handover may lose writes */
+	bool now;       /* do not wait for the moment with the shortest pause */
 	/* The master cannot write its files, so the new master must be one that can. */
 	bool disk_full;
 	/* The address of the replica that is to be promoted; family 0 allows any. */
@@ -298,8 +299,9 @@ struct handover {
 		 * NEWS_TRIES means none yet.
 		 */
 		enum sentinel_news said;
-		uint64_t choices; /* as in struct request */
-		bool beside;      /* as in struct request */
+		uint64_t choices;  /* as in struct request */
+		bool beside;       /* as in struct request */
+		bool closes_links; /* before HANDOVER_PAUSE_REPLICAS */
 		/* An offset that every replica which Sentinel could choose has reached. */
 		struct position chosen;
 	} request;

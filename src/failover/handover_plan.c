@@ -189,13 +189,15 @@ pause_could_stall(const struct survey *survey, const struct handover_plan *p)
  * Returns true if the replicas may be paused to speed up the failover. With a dead master and
  * take-at = promotion they are not, because the pause would delay the promotion and thus the VIP.
  * A leader that sees the master down needs an INFO of the last 5 s, which the pause could withhold.
+ * Links to a dead host are closed first, which makes its replicas like those of a crashed Redis.
  */
 static bool
 may_pause_replicas(
     const struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
 	return !p->plan.needs_refresh && !p->facts.seen_down &&
-	       !(handover_is_dead(h) && f->takes_early) && !pause_could_stall(f->survey, p);
+	       !(handover_is_dead(h) && f->takes_early) &&
+	       (h->opt.host_down || !pause_could_stall(f->survey, p));
 }
 
 static void
@@ -235,6 +237,7 @@ handover_recheck(struct handover *h, const struct handover_facts *f,
 			    h->request.name, text_host(host));
 	}
 	*pause_replicas = may_pause_replicas(h, f, p);
+	h->request.closes_links = pause_could_stall(f->survey, p);
 	describe_request(h, s, p, *pause_replicas);
 	return true;
 }

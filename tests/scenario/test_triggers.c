@@ -284,3 +284,30 @@ STORY(a_master_that_is_known_by_name_is_replaced)
 	expect(4000, "takes the VIP");
 	CHECK(lost_writes() == 0);
 }
+
+/* Unless a replica is paused, Sentinel sees its promotion only after more than a second. */
+STORY(a_dead_host_is_replaced_as_quickly_as_a_crashed_redis)
+{
+	int asked;
+
+	start(.workload = IDLES);
+	power_off(A);
+	asked = expect(3000, FAILOVER);
+	CHECK(count("CLIENT KILL TYPE master") == 2);
+	BETWEEN(expect(2000, "+promoted-slave") - asked, 0, 500);
+	run(8000);
+	never("redis.[BC] has replaced its data");
+	CHECK(healthy());
+}
+
+SWEEP(a_cut_that_heals_while_the_replicas_are_paused_stalls_none, 0, 400)
+{
+	start(.seed = at / 50);
+	isolate(A);
+	expect(3000, FAILOVER);
+	run(at);
+	heal();
+	run(12000);
+	CHECK(healthy() && missing_writes(B) - lost_writes() < 5 &&
+	      missing_writes(C) - lost_writes() < 5);
+}
