@@ -12,7 +12,6 @@
 #include "cluster/sample.h"
 #include "move_log.h"
 #include "node/context.h"
-#include "node/host_names.h"
 #include "node/records.h"
 #include "os/clock.h"
 #include "priority/relink.h"
@@ -114,20 +113,6 @@ note_in_sync(int s, struct loss_watch *w)
 	move_log_put(s, &m);
 }
 
-/* The history knows a replica by its address. The result is valid until the next call. */
-static const struct replication_info *
-with_addresses(const struct replication_info *info)
-{
-	static struct replication_info copy;
-
-	memcpy(&copy, info, offsetof(struct replication_info, replica));
-	for (int i = 0; i < info->n && i < REPLICATION_MAX; i++) {
-		copy.replica[i] = info->replica[i];
-		host_names_recall(&copy.replica[i].host);
-	}
-	return &copy;
-}
-
 void
 loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 {
@@ -143,7 +128,7 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 	dataset_read(&data, info);
 	read_fork(s, w, &data, info->backlog_from != 0);
 	read_link(s, w, &data);
-	if (!loss_track_add(&w->track, with_addresses(info), d->set->n_sentinels, asked)) {
+	if (!loss_track_add(&w->track, info, d->set->n_sentinels, asked)) {
 		w->tracking = w->me;
 		w->track = (struct loss_track){ 0 };
 		return;
