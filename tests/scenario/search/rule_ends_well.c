@@ -180,10 +180,37 @@ only_sentinel_can_promote(void)
 	return true;
 }
 
+/* svipd takes such a replica for one that an operator is seeding, and leaves it to Sentinel. */
+static bool
+a_replica_is_chained(void)
+{
+	EACH_HOST(h)
+	{
+		const struct redis *r = &world->redis[h];
+
+		if (r->running && r->link == LINK_UP && r->master != NOBODY &&
+		    world->redis[r->master].master == master() && healthy())
+			return true;
+	}
+	return false;
+}
+
+/* Like await(), but gives Sentinel its time to repoint a chained replica. */
+static const char *
+await_recovery(inspection *inspect, const struct schedule *s, bool with_svipd)
+{
+	const char *wrong = await(inspect, s, soon_ms(s));
+
+	if (wrong == NULL || !with_svipd || !a_replica_is_chained())
+		return wrong;
+	verdict_broken(ENDS_WELL, REPLICA_CHAINED, "%s", wrong);
+	return await(inspect, s, s->failover_timeout_ms);
+}
+
 void
 rule_survivors_recover(const struct schedule *s, bool with_svipd)
 {
-	const char *wrong = await(inspect_service, s, soon_ms(s));
+	const char *wrong = await_recovery(inspect_service, s, with_svipd);
 
 	if (wrong != NULL && with_svipd && survivors_can_serve(s))
 		verdict_broken(ENDS_WELL,
@@ -195,7 +222,8 @@ rule_survivors_recover(const struct schedule *s, bool with_svipd)
 bool
 rule_ends_well(const struct schedule *s, bool with_svipd)
 {
-	const char *wrong = await(with_svipd ? inspect_everything : inspect_service, s, soon_ms(s));
+	const char *wrong =
+	    await_recovery(with_svipd ? inspect_everything : inspect_service, s, with_svipd);
 
 	if (wrong == NULL)
 		return true;
