@@ -42,7 +42,8 @@ void survey_retry_denied(int instance);
  * that has its own connection to the master passes the master's INFO as `master`; the others pass
  * NULL.
  */
-struct survey *survey_read(int instance, enum survey_user, const struct replication_info *master);
+struct survey *survey_read(
+    int instance, enum survey_user, const struct replication_info *master, svip_ms now);
 /* Returns the reported master's INFO, or NULL if there is no valid answer for that user. */
 const struct replication_info *survey_master(int instance, enum survey_user);
 svip_ms survey_master_asked(int instance); /* when that INFO was sent, if there is one */

@@ -408,13 +408,13 @@ survey_sentinel(int k)
 }
 
 struct survey *
-survey_read(int s, enum survey_user user, const struct replication_info *master)
+survey_read(int s, enum survey_user user, const struct replication_info *master, svip_ms now)
 {
 	static struct survey f;
 	static char address[SVIP_TEXT_MAX];
 	const struct context *d = context_get();
 	const struct handover *h = d->slot[s].handover;
-	struct reading r = { master_of(s)->survey, s, user, clock_ms(), .to = &f };
+	struct reading r = { master_of(s)->survey, s, user, now, .to = &f };
 	int holder = core_holder(&d->core, s, r.now);
 
 	if (r.of == NULL || r.of->user[user].since == 0)

@@ -389,7 +389,8 @@ static const struct survey *
 read_survey(int s)
 {
 	struct handover *h = handover_of(s);
-	struct survey *survey = survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL);
+	struct survey *survey =
+	    survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL, clock_ms());
 
 	if (survey != NULL && h->opt.demoted && h->info.upstream.port != 0)
 		survey->resolving |= !host_names_resolve(&h->info.upstream);

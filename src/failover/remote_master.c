@@ -45,6 +45,7 @@ on_refused(int s, bool yes)
 bool
 remote_master_open(int s, const struct svip_host *host)
 {
+	struct remote_master *r = &master_of(s)->remote;
 	static const struct redis_server_owner owner = { .role = on_role,
 		.writes = on_writes,
 		.ended = on_ended,
@@ -56,12 +57,12 @@ remote_master_open(int s, const struct svip_host *host)
 		links = redis_server_init(d->loop, d->set, &owner);
 	if (links == NULL)
 		return false;
-	if (master_of(s)->remote.open) {
+	if (r->open) {
 		redis_server_move(links, s, host);
-		return master_of(s)->remote.answered;
+		return r->answered;
 	}
-	master_of(s)->remote.open = master_of(s)->remote.may_demote = true;
-	master_of(s)->remote.answered = master_of(s)->remote.master = false;
+	r->open = r->may_demote = true;
+	r->answered = r->master = false;
 	redis_server_add(links, s, d->slot[s].conf->id, host);
 	return false;
 }
@@ -91,7 +92,9 @@ remote_master(int s)
 void
 remote_master_facts(int s, struct handover_master *m)
 {
-	m->trouble = master_of(s)->remote.open ? redis_server_trouble(links, s) : "not connected";
-	m->is_master = master_of(s)->remote.open && master_of(s)->remote.master;
-	m->may_demote = master_of(s)->remote.open && master_of(s)->remote.may_demote;
+	struct remote_master *r = &master_of(s)->remote;
+
+	m->trouble = r->open ? redis_server_trouble(links, s) : "not connected";
+	m->is_master = r->open && r->master;
+	m->may_demote = r->open && r->may_demote;
 }

@@ -104,15 +104,17 @@ max_loss_watch_text(int s)
 static bool
 fill_lack(int s, struct record *r)
 {
+	struct max_loss_watch *w = &master_of(s)->max_loss;
+
 	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
-		if (master_of(s)->max_loss.peer[node].answer.incarnation == 0)
+		if (w->peer[node].answer.incarnation == 0)
 			continue;
-		r->lack = master_of(s)->max_loss.peer[node].answer;
-		master_of(s)->max_loss.peer[node].answer.incarnation = 0;
+		r->lack = w->peer[node].answer;
+		w->peer[node].answer.incarnation = 0;
 		break;
 	}
 	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
-		if (master_of(s)->max_loss.peer[node].answer.incarnation != 0)
+		if (w->peer[node].answer.incarnation != 0)
 			records_queue(RECORD_LACK, s, fill_lack);
 	}
 	return r->lack.incarnation != 0;

@@ -20,6 +20,7 @@ enum {
 void
 relink_sample(int s, svip_ms asked, const struct replication_info *info)
 {
+	struct relink *r = &master_of(s)->relink;
 	const struct context *d = context_get();
 	struct master_view master;
 
@@ -27,15 +28,15 @@ relink_sample(int s, svip_ms asked, const struct replication_info *info)
 	    clock_ms() - asked > FRESH_MS || d->slot[s].may_not_demote)
 		return;
 	master = context_master(s, clock_ms());
-	if (!master.majority || master.failing != 0 || master.epoch != master_of(s)->relink.epoch ||
+	if (!master.majority || master.failing != 0 || master.epoch != r->epoch ||
 	    !plan_link_expired(&sample_of(s)->data, master.link_limit_ms))
 		return;
 	log_notice(
 	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",
 	    d->slot[s].name, text_host(&info->upstream),
 	    text_age((svip_ms)info->unlinked_s * 1000));
-	master_of(s)->relink.run_id = sample_of(s)->run_id;
-	master_of(s)->relink.origin = sample_of(s)->data.at;
+	r->run_id = sample_of(s)->run_id;
+	r->origin = sample_of(s)->data.at;
 	(void)redis_server_relink(d->redis, s, &info->upstream);
 }
 

@@ -228,13 +228,14 @@ gather(int s, svip_ms now)
 static void
 begin(int s, svip_ms now)
 {
+	struct steering *t = &master_of(s)->steering;
 	const struct priority_record *left = priority_store_find(context_get()->slot[s].name);
 
-	master_of(s)->steering.begun = true;
+	t->begun = true;
 	if (left == NULL)
 		return;
-	priority_resume(&master_of(s)->steering.priority, left, now);
-	master_of(s)->steering.changed = true;
+	priority_resume(&t->priority, left, now);
+	t->changed = true;
 	if (left->blocks)
 		max_loss_watch_resume(s);
 }

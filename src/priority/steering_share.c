@@ -26,10 +26,12 @@ static uint64_t greeted[SVIP_NODES_MAX];
 static bool
 fill(int s, struct record *r)
 {
-	master_of(s)->report.at = clock_ms();
-	r->steering = (struct record_steering){ .epoch = master_of(s)->report.epoch,
-		.run_id = master_of(s)->report.run_id,
-		.flags = master_of(s)->report.flags | STEERING_PRESENT };
+	struct steering_report *own = &master_of(s)->report;
+
+	own->at = clock_ms();
+	r->steering = (struct record_steering){
+		.epoch = own->epoch, .run_id = own->run_id, .flags = own->flags | STEERING_PRESENT
+	};
 	return true;
 }
 
@@ -52,10 +54,12 @@ mark_all(void)
 static void
 set_flags(int s, unsigned flags)
 {
-	if (master_of(s)->report.flags == flags)
+	struct steering_report *own = &master_of(s)->report;
+
+	if (own->flags == flags)
 		return;
-	master_of(s)->report.flags = flags;
-	master_of(s)->report.changed = clock_ms();
+	own->flags = flags;
+	own->changed = clock_ms();
 	mark(s);
 }
 
@@ -78,11 +82,12 @@ steering_share_lag(int s, svip_ms ms)
 void
 steering_share_request(int s, uint64_t epoch, uint64_t run_id)
 {
-	if (run_id == master_of(s)->report.run_id &&
-	    (run_id == 0 || epoch == master_of(s)->report.epoch))
+	struct steering_report *own = &master_of(s)->report;
+
+	if (run_id == own->run_id && (run_id == 0 || epoch == own->epoch))
 		return;
-	master_of(s)->report.run_id = run_id;
-	master_of(s)->report.epoch = epoch;
+	own->run_id = run_id;
+	own->epoch = epoch;
 	mark(s);
 }
 

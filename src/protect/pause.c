@@ -57,11 +57,11 @@ is_needed(int s, svip_ms now)
 int
 pause_for(int s, enum pause_reason reason, svip_ms ms)
 {
+	struct pause *p = &master_of(s)->pause;
 	struct redis_server *redis = context_get()->redis;
 
-	master_of(s)->pause.until[reason] = clock_ms() + ms;
-	master_of(s)->pause.expires =
-	    max_ms(master_of(s)->pause.expires, master_of(s)->pause.until[reason]);
+	p->until[reason] = clock_ms() + ms;
+	p->expires = max_ms(p->expires, p->until[reason]);
 	return reason == PAUSE_PROTECT ? redis_server_pause_quietly(redis, s, ms)
 	                               : redis_server_pause(redis, s, ms);
 }
@@ -83,12 +83,13 @@ pause_let_expire(int s, enum pause_reason reason)
 void
 pause_check(int s)
 {
-	if (!master_of(s)->pause.resume || is_needed(s, clock_ms()))
+	struct pause *p = &master_of(s)->pause;
+
+	if (!p->resume || is_needed(s, clock_ms()))
 		return;
 	/* Without a connection, try again for as long as the pause can last. */
-	master_of(s)->pause.resume = unpause(context_get()->redis, s, is_left_behind(s)) != 0 &&
-	                             !context_get()->slot[s].redis_refused &&
-	                             clock_ms() < master_of(s)->pause.expires;
+	p->resume = unpause(context_get()->redis, s, is_left_behind(s)) != 0 &&
+	            !context_get()->slot[s].redis_refused && clock_ms() < p->expires;
 }
 
 void

@@ -144,7 +144,7 @@ static bool
 may_repoint(int s, const struct replication_info *local, const struct replication_info *master)
 {
 	struct repoint *u = &master_of(s)->repoint;
-	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL);
+	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL, clock_ms());
 	const struct dataset *own = &sample_of(s)->data;
 	struct slot *slot = &context_get()->slot[s];
 	bool resolving = false;
@@ -214,7 +214,7 @@ on_survey(int s)
 {
 	struct repair *r = &master_of(s)->repoint.repair;
 	const struct replication_info *master = survey_master(s, SURVEY_REPOINT);
-	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL);
+	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL, clock_ms());
 	svip_ms now = clock_ms();
 
 	if (master != NULL && master->master && !master->loading && !r->asked && f->own.port != 0 &&

@@ -123,13 +123,14 @@ could_be_promoted(int s, const struct survey *f, const struct svip_host *host)
 static void
 compare(int s)
 {
-	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL);
+	struct restart_check *c = &master_of(s)->restart;
+	const struct survey *f = survey_read(s, SURVEY_RESTART, NULL, clock_ms());
 	bool awaited = false;
 	int listed = 0;
 
 	if (f == NULL) { /* the queries have not started yet */
 		if (survey_begin(s, SURVEY_RESTART, compare))
-			master_of(s)->restart.since = clock_ms();
+			c->since = clock_ms();
 		return;
 	}
 	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
@@ -142,8 +143,7 @@ compare(int s)
 		}
 		awaited |= !a->answered && facts_is_busy(f, a);
 	}
-	if (awaited && clock_ms() - master_of(s)->restart.since < PLAN_PATIENCE_MS &&
-	    may_be_named(s))
+	if (awaited && clock_ms() - c->since < PLAN_PATIENCE_MS && may_be_named(s))
 		return;
 	for (int k = 0; k < f->n_sentinels; k++)
 		listed += f->sentinel[k].listed;
@@ -152,27 +152,26 @@ compare(int s)
 	 * Sentinel answers first, and has not reached any replica yet.
 	 */
 	if ((listed >= f->majority && !f->asking && !f->resolving) || !may_be_named(s) ||
-	    clock_ms() - master_of(s)->restart.since > COMPARE_MS)
+	    clock_ms() - c->since > COMPARE_MS)
 		trust(s);
 }
 
 static void
 tend_stale(int s, svip_ms now)
 {
+	struct restart_check *c = &master_of(s)->restart;
 	const struct context *d = context_get();
 	const struct trigger *t = &d->slot[s].auto_failover.trigger;
 
 	/* A pending failover is waited for beyond the limit, but no further one is. */
 	if (tracker_is_pending(&d->slot[s].tracker, now))
-		master_of(s)->restart.since =
-		    max_ms(master_of(s)->restart.since, now - STALE_MS + TRIGGER_RETRY_MS);
+		c->since = max_ms(c->since, now - STALE_MS + TRIGGER_RETRY_MS);
 	if (t->failure == FAILURE_NONE || tracker_is_pending(&d->slot[s].tracker, now) ||
 	    context_may_be_replaced(s))
-		master_of(s)->restart.hopeful = now;
+		c->hopeful = now;
 	/* A failover of Sentinel's own may have to outlast a TILT. */
-	if (now - master_of(s)->restart.since <
-	        (context_may_be_replaced(s) ? 2 * STALE_MS : STALE_MS) &&
-	    now - master_of(s)->restart.hopeful < REFUSED_MS && permit_allows(PERMIT_AUTOMATIC)) {
+	if (now - c->since < (context_may_be_replaced(s) ? 2 * STALE_MS : STALE_MS) &&
+	    now - c->hopeful < REFUSED_MS && permit_allows(PERMIT_AUTOMATIC)) {
 		if (t->node == d->core.conf.self)
 			(void)redis_server_drop_replicas(d->redis, s);
 		return;
@@ -181,8 +180,7 @@ tend_stale(int s, svip_ms now)
 		log_error(
 		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
 		    d->slot[s].name);
-		move_log_restart_lost(
-		    s, auto_failover_of(s)->restart.now.keys, master_of(s)->restart.replica_keys);
+		move_log_restart_lost(s, auto_failover_of(s)->restart.now.keys, c->replica_keys);
 	}
 	trust(s);
 }
@@ -307,8 +305,10 @@ restart_check_running(int s)
 void
 restart_check_connection(int s)
 {
-	if (master_of(s)->restart.step == RESTART_TRUSTED)
-		master_of(s)->restart.lost = clock_ms();
-	master_of(s)->restart.replica = false;
+	struct restart_check *c = &master_of(s)->restart;
+
+	if (c->step == RESTART_TRUSTED)
+		c->lost = clock_ms();
+	c->replica = false;
 	enter(s, RESTART_UNCHECKED);
 }

@@ -252,10 +252,10 @@ finish(int s, svip_ms now)
 
 		if (!late && !survey_complete(s, SURVEY_PERIODIC))
 			return false;
-		facts = survey_read(s, SURVEY_PERIODIC, NULL);
+		facts = survey_read(s, SURVEY_PERIODIC, NULL, now);
 		if (facts != NULL && facts->resolving && !late)
 			return false;
-		if (facts != NULL && facts->master != NULL) /* a view may have expired just now */
+		if (facts != NULL)
 			judge(s, facts, now);
 	}
 	survey_end(s, SURVEY_PERIODIC);
@@ -354,7 +354,7 @@ void
 readiness_watch_poll(int s, bool afresh, struct readiness *v)
 {
 	struct readiness_watch *w = &master_of(s)->readiness;
-	const struct survey *facts = afresh ? NULL : survey_read(s, SURVEY_WAIT, NULL);
+	const struct survey *facts = afresh ? NULL : survey_read(s, SURVEY_WAIT, NULL, clock_ms());
 
 	*v = (struct readiness){ .pending = true,
 		.cause = "measuring",
@@ -364,7 +364,7 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 		host_names_forget();
 	w->polled = clock_ms();
 	if (facts == NULL && survey_begin(s, SURVEY_WAIT, NULL))
-		facts = survey_read(s, SURVEY_WAIT, NULL);
+		facts = survey_read(s, SURVEY_WAIT, NULL, clock_ms());
 	if (facts != NULL && !facts->resolving)
 		readiness_judge(facts, v);
 }
