@@ -81,8 +81,8 @@ order(uint64_t a, uint64_t b)
 }
 
 /*
- * Offsets continue across promotions, so they also rank copies of other replication ids. Replicas that
- * have not synchronised since their start are all at offset 0, and only an empty one is known
+ * Offsets continue across promotions, so they also rank copies of other replication ids. Replicas
+ * that have not synchronised since their start are all at offset 0, and only an empty one is known
  * to have less.
  */
 int

@@ -29,7 +29,9 @@ struct dataset {
 	uint64_t changes;
 	int unlinked_s; /* a replica's seconds without its link; INT32_MAX: since its start */
 	bool master, aof, loading, syncing;
-	/* A replica reports its link as up. It may do so for a minute after the master's host died. */
+	/*
+	 * A replica reports its link as up. It may do so for a minute after the master's host died.
+	 */
 	bool linked;
 	bool new_aof;       /* its append-only file has at most a few writes */
 	bool started_empty; /* it has provably loaded nothing at its start */
@@ -46,8 +48,9 @@ bool dataset_contains(const struct dataset *, const struct position *);
 uint64_t dataset_reach(const struct dataset *, uint64_t replid);
 
 /*
- * Compares two copies of the data of the master with this replication id, which may be 0 for unknown.
- * Returns more than 0 if `a` has more of its writes, less than 0 if `b` has, and otherwise 0.
+ * Compares two copies of the data of the master with this replication id, which may be 0 for
+ * unknown. Returns more than 0 if `a` has more of its writes, less than 0 if `b` has, and otherwise
+ * 0.
  */
 int dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t replid);
 

@@ -4,8 +4,8 @@
  * the control process sees. Each member belongs to the module that defines its type. An instance
  * begins with all zero.
  */
-#ifndef SVIP_CLUSTER_MASTER_H
-#define SVIP_CLUSTER_MASTER_H
+#ifndef CLUSTER_MASTER_H
+#define CLUSTER_MASTER_H
 
 #include "failover/expedite.h"
 #include "failover/failover_pace.h"
@@ -31,8 +31,8 @@ struct master {
 	svip_ms polled; /* when poller.c last asked the local Redis */
 	bool is_source; /* timeline_share_is_source(), as poller.c last saw it */
 	/*
-	 * The master's offsets as this node has read them, for reports. A failover must use only the
-	 * slot's timeline, because the master's node knows which samples a peer can have there.
+	 * The master's offsets as this node has read them, for reports. A failover must use only
+	 * the slot's timeline, because the master's node knows which samples a peer can have there.
 	 */
 	struct timeline observed;
 	struct surveyor *survey; /* NULL while there is none */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Sums up the Sentinels' reports. The master that it finds need not have a majority, so a caller that
- * acts on it must check that.
+ * Sums up the Sentinels' reports. The master that it finds need not have a majority, so a caller
+ * that acts on it must check that.
  */
 #include "master_view.h"
 
@@ -62,7 +62,9 @@ find_node(const struct master_view *m, const struct settings *set, const struct 
 		return m->core->conf.self;
 	node = names->master == m->id ? svip_addr_find(&names->node, set->node, set->n_nodes)
 	                              : master_view_node(set, m->master);
-	/* Behind NAT, the address identifies no node. Take the one that has the VIP, or claims it. */
+	/*
+	 * Behind NAT, the address identifies no node. Take the one that has the VIP, or claims it.
+	 */
 	for (int p = 0; node == -1 && p < m->core->conf.n_nodes; p++) {
 		const struct peer_instance *pi = &m->in->peer[p];
 

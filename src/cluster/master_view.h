@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Who the master is, on which node it runs, and whether it is alive, as the Sentinels report that at
- * one moment. Pure. It must not decide who holds the VIP: only the core does that.
+ * Who the master is, on which node it runs, and whether it is alive, as the Sentinels report that
+ * at one moment. Pure. It must not decide who holds the VIP: only the core does that.
  */
-#ifndef SVIP_CLUSTER_MASTER_VIEW_H
-#define SVIP_CLUSTER_MASTER_VIEW_H
+#ifndef CLUSTER_MASTER_VIEW_H
+#define CLUSTER_MASTER_VIEW_H
 
 #include "svip/core.h"
 #include "svip/settings.h"
@@ -60,7 +60,9 @@ struct master_view {
 	svip_ms alive;   /* when it last answered any of them */
 	svip_ms left_ms; /* until all of them see it down; may be negative */
 	int quorum;      /* the largest of their quorum settings */
-	/* Some Sentinel would not choose a replica whose link has been down for longer; 0: unknown. */
+	/*
+	 * Some Sentinel would not choose a replica whose link has been down for longer; 0: unknown.
+	 */
 	svip_ms link_limit_ms;
 };
 

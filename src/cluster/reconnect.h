@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* How eagerly svipd reconnects to the local Redis. */
-#ifndef SVIP_CLUSTER_RECONNECT_H
-#define SVIP_CLUSTER_RECONNECT_H
+#ifndef CLUSTER_RECONNECT_H
+#define CLUSTER_RECONNECT_H
 
 /*
  * Decides whether to reconnect to the local Redis at a high rate. With `expedite-failover` that

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What is known of one replica, and why it could not replace its master. Plain data. */
-#ifndef SVIP_CLUSTER_REPLICA_H
-#define SVIP_CLUSTER_REPLICA_H
+#ifndef CLUSTER_REPLICA_H
+#define CLUSTER_REPLICA_H
 
 #include "dataset.h"
 
@@ -26,8 +26,7 @@ struct replica {
 	bool steerable;    /* its svipd can give it priority 1 for one failover */
 	const char *unsteerable; /* why it is not steerable; may be NULL */
 	bool blocked;            /* its priority is 0 only because of max-data-loss */
-	bool
-	    link_expired; /* Sentinel passes it over, because its link has been down for too long */
+	bool link_expired;       /* its link has been down for too long for Sentinel */
 };
 
 enum obstacle {

@@ -51,7 +51,10 @@ svip_ms survey_master_asked(int instance); /* when that INFO was sent, if there 
 const struct replication_sentinel *survey_sentinel(int sentinel);
 bool survey_complete(int instance, enum survey_user); /* every query was answered, or has failed */
 
-/* Sends CLIENT PAUSE ms ALL to the replica, if the survey is connected to it. `close_link` first closes its link to its master. */
+/*
+ * Sends CLIENT PAUSE ms ALL to the replica, if the survey is connected to it. `close_link` first
+ * closes its link to its master.
+ */
 void survey_pause(int instance, const struct svip_host *replica, svip_ms ms, bool close_link);
 
 #endif

@@ -34,7 +34,10 @@ struct timeline_sample {
 
 /* The samples of the present master, and of those before it. All zero: there is none. */
 struct timeline {
-	/* The latest sample's epoch and replication id, and the time of the first sample that has them. */
+	/*
+	 * The latest sample's epoch and replication id, and the time of the first sample that has
+	 * them.
+	 */
 	uint64_t epoch, replid;
 	svip_ms since;
 	uint64_t keys;              /* see timeline_keys() */
@@ -43,7 +46,10 @@ struct timeline {
 	uint64_t aof_size;          /* likewise; UINT64_MAX without a working append-only file */
 	svip_ms lost_from, lost_to; /* a failover has discarded the writes between these times */
 	int n, n_older;
-	/* The latest samples of this epoch and replication id, and all earlier ones; the oldest first. */
+	/*
+	 * The latest samples of this epoch and replication id, and all earlier ones; the oldest
+	 * first.
+	 */
 	struct timeline_sample sample[TIMELINE_SAMPLES], older[TIMELINE_OLDER];
 };
 
@@ -57,8 +63,8 @@ void timeline_read(struct timeline *, uint64_t epoch, const struct replication_i
 void timeline_add(struct timeline *, uint64_t epoch, const struct position *, svip_ms at);
 
 /*
- * Adds any INFO of the master to a timeline that only serves to measure lags. Such a timeline has no
- * epochs, and every advance of the offset counts.
+ * Adds any INFO of the master to a timeline that only serves to measure lags. Such a timeline has
+ * no epochs, and every advance of the offset counts.
  */
 void timeline_observe(struct timeline *, const struct replication_info *, svip_ms at);
 
@@ -73,8 +79,8 @@ uint64_t timeline_keys(const struct timeline *);
 
 /*
  * Returns the replication id and offset that a replica needs to replace the master of this epoch.
- * `alive` is the time of that master's last sign of life. The result's replication id is 0 if no sample is
- * recent enough.
+ * `alive` is the time of that master's last sign of life. The result's replication id is 0 if no
+ * sample is recent enough.
  */
 struct position timeline_needed(const struct timeline *, uint64_t epoch, svip_ms alive);
 

@@ -3,8 +3,8 @@
  * Whether a failover of a master is under way, whoever has started it. Pure. The evidence is
  * Sentinel's events, its replies to polls, and the requests that the nodes report.
  */
-#ifndef SVIP_CLUSTER_TRACKER_H
-#define SVIP_CLUSTER_TRACKER_H
+#ifndef CLUSTER_TRACKER_H
+#define CLUSTER_TRACKER_H
 
 #include "failover/request.h"
 #include "master_view.h"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Says when a failover follows if the master does not answer. Must not promise a failover that is known to be impossible, or is overdue.
+ * Says when a failover follows if the master does not answer. Must not promise a failover that is
+ * known to be impossible, or is overdue.
  */
 #include "cause_in.h"
 

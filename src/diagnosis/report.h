@@ -12,8 +12,8 @@ struct json_t;
 struct report_past {
 	struct svip_addr holder; /* the last node that has held the VIP */
 	uint64_t epoch;          /* at which it did */
-	struct svip_addr
-	    lost_on; /* the former master, if the last change of master has lost writes */
+	/* The former master, if the last change of master has lost writes. */
+	struct svip_addr lost_on;
 };
 
 /* The input of every diagnosis and status reply. */

@@ -143,7 +143,8 @@ cancellation_send(int s, int k)
 /*
  * A leader that waits for a replica blocks handovers. It would also miss a failover back to the old
  * master (sentinelProcessHelloMessage()), and later demote that. At its timeout, it repoints all
- * remaining replicas at once (sentinelFailoverDetectEnd()), so none may be waiting for its turn unless the new master has a fault.
+ * remaining replicas at once (sentinelFailoverDetectEnd()), so none may be waiting for its turn
+ * unless the new master has a fault.
  */
 void
 cancellation_end_wait(int s, int k, svip_ms now)
@@ -157,7 +158,10 @@ cancellation_end_wait(int s, int k, svip_ms now)
 	struct master_view named;
 
 	/* The new master's node goes first. */
-	t->wait_end = !ping.reconfiguring ? 0 : t->wait_end ?: now + LEADER_WAIT_MS + (v->me ? 0 : TRIGGER_STAGGER_MS);
+	if (!ping.reconfiguring)
+		t->wait_end = 0;
+	else if (t->wait_end == 0)
+		t->wait_end = now + LEADER_WAIT_MS + (v->me ? 0 : TRIGGER_STAGGER_MS);
 	if (!ping.reconfiguring || (ping.queued && !must_move) || now < max_ms(t->wait_end, next) ||
 	    cancellation_lowered(s, k) || !permit_allows(PERMIT_AUTOMATIC) ||
 	    (d->slot[s].may_not_cancel >> k & 1) != 0)

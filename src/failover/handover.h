@@ -115,8 +115,8 @@ enum handover_kind {
 };
 
 /*
- * How the master is replaced. A stop that cannot be lossless becomes forced. Whether the master counts
- * as dead is decided in CHECKING: see counts_as_dead().
+ * How the master is replaced. A stop that cannot be lossless becomes forced. Whether the master
+ * counts as dead is decided in CHECKING: see counts_as_dead().
  */
 enum handover_mode {
 	HANDOVER_LOSSLESS, /* writes are paused, and the replicas must catch up */
@@ -156,12 +156,14 @@ struct handover_facts {
 		struct dataset_end end;
 		/*
 		 * If the master was only just promoted: its replication id and offset at the
-		 * promotion, which are accepted in place of `needed`. Otherwise the replication id is 0.
+		 * promotion, which are accepted in place of `needed`. Otherwise the replication id
+		 * is 0.
 		 */
 		struct position promoted;
 		/*
 		 * The replication id and offset that a replica needs to keep the loss within
-		 * max-data-loss. The replication id is 0 if that setting is off or the offset is unknown.
+		 * max-data-loss. The replication id is 0 if that setting is off or the offset is
+		 * unknown.
 		 */
 		struct position tolerated;
 		/*

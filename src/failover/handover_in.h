@@ -97,8 +97,9 @@ handover_plan_allows(const struct handover_plan *p)
 
 /*
  * Checks right before the request that Sentinel can still promote only one of h->choice, and
- * describes the request in h->request. Returns false if the attempt has failed. Sets *pause_replicas if
- * those replicas may be paused to speed up the failover (HANDOVER_PAUSE_REPLICAS) once they have caught up.
+ * describes the request in h->request. Returns false if the attempt has failed. Sets
+ * *pause_replicas if those replicas may be paused to speed up the failover
+ * (HANDOVER_PAUSE_REPLICAS) once they have caught up.
  */
 bool handover_recheck(struct handover *, const struct handover_facts *,
     const struct survey_sentinel *, bool *pause_replicas);

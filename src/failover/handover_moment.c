@@ -61,9 +61,9 @@ turn_to_moment(struct handover *h, const struct handover_facts *f, struct handov
 }
 
 /*
- * Returns true if pausing the only possible replica (HANDOVER_PAUSE_REPLICAS) would not help yet. It helps
- * only if Sentinel's choice does not depend on its next INFO, and an INFO falls due within the
- * pause.
+ * Returns true if pausing the only possible replica (HANDOVER_PAUSE_REPLICAS) would not help yet.
+ * It helps only if Sentinel's choice does not depend on its next INFO, and an INFO falls due within
+ * the pause.
  */
 static bool
 is_too_early_to_pause_replica(const struct handover_plan *p)

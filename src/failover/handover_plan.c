@@ -30,8 +30,8 @@ best_position(const struct handover_plan *p)
 }
 
 /*
- * Returns the position of a master that has been made a replica, from its own INFO. The replication id is
- * 0 if a replica may have writes that this master has given up in a resynchronisation.
+ * Returns the position of a master that has been made a replica, from its own INFO. The replication
+ * id is 0 if a replica may have writes that this master has given up in a resynchronisation.
  */
 static struct position
 demoted_position(const struct handover *h, const struct handover_plan *p)
@@ -66,7 +66,8 @@ judge_link(const struct handover_facts *f, bool seen_down, struct replica *r)
 }
 
 /*
- * Marks the obstacles that the target's node can remove. Those are the priority 0 of max-data-loss, and a link that has been down for too long.
+ * Marks the obstacles that the target's node can remove. Those are the priority 0 of max-data-loss,
+ * and a link that has been down for too long.
  */
 static void
 mark_removable(const struct handover *h, const struct handover_facts *f, bool unblocks,
@@ -134,7 +135,10 @@ void
 handover_plan(const struct handover *h, const struct handover_facts *f,
     const struct survey_sentinel *s, struct handover_plan *p)
 {
-	/* A failover that is forced because svipd is stopping must not lose more than auto-failover would. */
+	/*
+	 * A failover that is forced because svipd is stopping must not lose more than auto-failover
+	 * would.
+	 */
 	bool strict = handover_is_forced(h) && h->opt.kind == HANDOVER_STOPPING && f->auto_failover;
 	/* Only an operator, or a master with even less data, overrides max-data-loss. */
 	bool unblocks = (handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR) ||

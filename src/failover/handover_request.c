@@ -181,7 +181,8 @@ request(struct handover *h, const struct handover_facts *f)
 	h->request.said = NEWS_TRIES;
 	/*
 	 * `pause_replicas` pauses the replicas briefly, so that Sentinel sees the promotion sooner
-	 * (HANDOVER_REPLICA_PAUSE_MS). That also stops replication, so do it only if they have caught up.
+	 * (HANDOVER_REPLICA_PAUSE_MS). That also stops replication, so do it only if they have
+	 * caught up.
 	 */
 	pause_replicas &= handover_is_dead(h) || behind(h, f->survey, &which) == 0;
 	(void)handover_ask(h, HANDOVER_FAIL_OVER);

@@ -38,8 +38,8 @@ is_named(const struct plan_facts *f, const struct replica *r)
 }
 
 /*
- * Returns why a replica is not eligible, or OBSTACLE_NONE. With `any_offset`, the replica need not have
- * reached f->needed; it only needs more data than the restarted master.
+ * Returns why a replica is not eligible, or OBSTACLE_NONE. With `any_offset`, the replica need not
+ * have reached f->needed; it only needs more data than the restarted master.
  */
 static enum obstacle
 judge(const struct plan_facts *f, const struct replica *r, bool any_offset)

@@ -64,8 +64,9 @@ struct plan {
 void plan_make(const struct plan_facts *, struct plan *);
 
 /*
- * Like plan_make(), but the target may be `link_expired` and, with `unblock`, `blocked`. The verdict is
- * then PLAN_STEER: the target's node removes both obstacles when it is asked for priority 1.
+ * Like plan_make(), but the target may be `link_expired` and, with `unblock`, `blocked`. The
+ * verdict is then PLAN_STEER: the target's node removes both obstacles when it is asked for
+ * priority 1.
  */
 void plan_make_unblocking(const struct plan_facts *, bool unblock, struct plan *);
 

@@ -127,8 +127,8 @@ struct trigger {
 	/* Why no failover may be requested despite the evidence, as a constant string; or NULL. */
 	const char *veto;
 	/*
-	 * The trigger for which some node will request a failover if the suspected fault lasts, and about
-	 * when. TRIGGER_NONE if none will.
+	 * The trigger for which some node will request a failover if the suspected fault lasts, and
+	 * about when. TRIGGER_NONE if none will.
 	 */
 	enum trigger_kind expected;
 	svip_ms expected_at;

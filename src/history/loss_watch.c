@@ -262,7 +262,8 @@ hear_end(int node, int s, const struct record_write_end *r)
 		(void)note_end(s, &w->master, &end);
 	/*
 	 * Record the previous master's last write, too: its svipd may stop after a handover, before
-	 * it has sent its history. A late report may be from Sentinels that have reset their epochs.
+	 * it has sent its history. A late report may be from Sentinels that have reset their
+	 * epochs.
 	 */
 	else if (epochs->follows && r->epoch == epochs->previous &&
 	         (end.final || clock_ms() - epochs->since < REPEAT_MS) &&

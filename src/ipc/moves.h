@@ -83,8 +83,8 @@ struct move {
 	/* The replication id and offset at which the new master was promoted. */
 	struct position fork;
 	bool has_keys; /* not dataset_emptied() then; false in the records of older releases */
-	svip_ms
-	    lacked_ms; /* the writes that it lacked then, as max-data-loss measured; 0: unknown */
+	/* The writes that it lacked then, as max-data-loss measured; 0: unknown. */
+	svip_ms lacked_ms;
 	/*
 	 * The last known replication offset of the new master, from which the data loss of the next
 	 * move is computed.

@@ -58,7 +58,9 @@ manager_status(struct context *d)
 	sdnotify_send(text_of("STATUS=holding %d of %d", held, d->set->n_instances));
 }
 
-/* Returns the instance's first virtual address, and the number of the others, as in "10.0.0.50+2". */
+/*
+ * Returns the instance's first virtual address, and the number of the others, as in "10.0.0.50+2".
+ */
 static const char *
 vips_text(const struct set_instance *conf)
 {

@@ -3,8 +3,8 @@
  * Which changes svipd may make to Redis and Sentinel now, by `observe`, the keys, and the pause of
  * auto-failover. Whoever begins a change asks here. doc/FAILOVER.md has the same table.
  */
-#ifndef SVIP_NODE_PERMIT_H
-#define SVIP_NODE_PERMIT_H
+#ifndef NODE_PERMIT_H
+#define NODE_PERMIT_H
 
 #include "svip/heartbeat.h"
 
@@ -12,7 +12,10 @@ enum permit {
 	/* Replace, protect or repoint a Redis without being asked, or end a leader's wait. */
 	PERMIT_AUTOMATIC,
 	PERMIT_EXPEDITE, /* request a failover without auto-failover */
-	/* Conduct a handover, complete or cancel a requested failover, restore a setting, or close the connections to a VIP that is released. */
+	/*
+	 * Conduct a handover, complete or cancel a requested failover, restore a setting, or close
+	 * the connections to a VIP that is released.
+	 */
 	PERMIT_REQUESTED,
 	PERMIT_HOLD_WRITES,
 	PERMIT_BLOCK, /* enforce max-data-loss */
@@ -24,7 +27,8 @@ bool permit_allows(enum permit);
 void permit_pause(bool);
 bool permit_paused(void);
 /*
- * Returns false until a peer has said whether auto-failover is paused, but only for a moment after the first call. So call it only while the Sentinels answer, which shows that the network is up.
+ * Returns false until a peer has said whether auto-failover is paused, but only for a moment after
+ * the first call. So call it only while the Sentinels answer, which shows that the network is up.
  */
 bool permit_pause_known(void);
 

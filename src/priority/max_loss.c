@@ -64,8 +64,9 @@ is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct dataset 
 }
 
 /*
- * Updates the trace of a Redis whose replication id is in no sample. As a rule it has gained nothing since
- * it was last located: it is loading, or has started from an append-only file, which has no offset.
+ * Updates the trace of a Redis whose replication id is in no sample. As a rule it has gained
+ * nothing since it was last located: it is loading, or has started from an append-only file, which
+ * has no offset.
  */
 static void
 trace_unknown(struct max_loss_trace *t, bool sampled, const struct dataset *d, svip_ms now)

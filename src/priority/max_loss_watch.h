@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Checks whether the local replica lacks more writes than max-data-loss allows, and shares the
- * result with the other nodes. priority/steering.c then blocks its promotion with replica-priority 0.
+ * result with the other nodes. priority/steering.c then blocks its promotion with replica-priority
+ * 0.
  *
  * Every node measures its peers' replicas, too, because a node that was away has no samples.
  */
@@ -38,7 +39,10 @@ bool max_loss_watch_released(int instance);
 /* Continues a block that an earlier svipd process has begun. */
 void max_loss_watch_resume(int instance);
 
-/* These take a new sample_of(), and an accepted heartbeat. They return true if a block begins or ends. */
+/*
+ * These take a new sample_of(), and an accepted heartbeat. They return true if a block begins or
+ * ends.
+ */
 bool max_loss_watch_sample(int instance);
 bool max_loss_watch_heard(int node, const struct heartbeat *);
 void max_loss_watch_refused(int instance, bool); /* INFO has failed; true if with an error reply */

@@ -19,9 +19,9 @@ enum {
 	PROTECT_PAUSE_MS = 3000,
 	PROTECT_RENEW_MS = 1000,
 	/*
-	 * The length and renewal interval of the pauses for PROTECT_ALONE. They are short so that the
-	 * last one can expire by itself: CLIENT UNPAUSE would also end a pause that an operator has
-	 * begun.
+	 * The length and renewal interval of the pauses for PROTECT_ALONE. They are short so that
+	 * the last one can expire by itself: CLIENT UNPAUSE would also end a pause that an operator
+	 * has begun.
 	 */
 	PROTECT_SHORT_MS = 600,
 	PROTECT_SHORT_RENEW_MS = 200,

@@ -161,7 +161,10 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	dataset_read(&its, master);
 	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
 		return true;
-	/* A master that has loaded neither an offset nor an AOF may have lost what this replica still has. */
+	/*
+	 * A master that has loaded neither an offset nor an AOF may have lost what this replica
+	 * still has.
+	 */
 	slot->stranded_with_data = its.fork.offset == 0 && (!its.aof || its.new_aof) &&
 	                           dataset_reach(&its, own->at.replid) == 0 && own->keys > 0;
 	return !slot->stranded_with_data && has_turn(&u->repair, f, clock_ms());

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The result of an instance's periodic readiness check (readiness/readiness_watch.c). Plain data. */
+/*
+ * The result of an instance's periodic readiness check (readiness/readiness_watch.c). Plain data.
+ */
 #ifndef READINESS_READINESS_STATUS_H
 #define READINESS_READINESS_STATUS_H
 

@@ -22,8 +22,7 @@ struct readiness_watch {
 	/* A command that Sentinel needs and the local Redis lacks (command_probe.h), or NULL. */
 	const char *missing_command;
 	bool command_disabled, commands_known;
-	struct member_list
-	    *members; /* allocated with member_list_size(); NULL before the first check */
+	struct member_list *members; /* allocated; NULL before the first check */
 };
 
 void readiness_watch_tick(void);    /* call it with each heartbeat */

@@ -227,7 +227,10 @@ void start_sentinel(int host);
 /* Restarts all Sentinels from a new sentinel.conf that names this master, at epoch 0. */
 void reinstall_sentinels(int master);
 void freeze_sentinel(int host, bool frozen); /* more than 2 s cause TILT */
-/* Execute an operator's command, such as "REPLICAOF NO ONE", "SAVE" or "SENTINEL FAILOVER mymaster". */
+/*
+ * Execute an operator's command, such as "REPLICAOF NO ONE", "SAVE" or "SENTINEL FAILOVER
+ * mymaster".
+ */
 void tell_redis(int host, const char *line);
 void tell_sentinel(int host, const char *line);
 

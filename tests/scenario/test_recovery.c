@@ -45,7 +45,9 @@ SWEEP_BY(a_refusal_blames_no_password_for_a_dead_host, 1000, 9000, 4000)
 	SAYS(answer, "!NAME");
 }
 
-/* Meanwhile, svipd is restarted if `at` is 1, and the host that the Sentinels name dies if it is 2. */
+/*
+ * Meanwhile, svipd is restarted if `at` is 1, and the host that the Sentinels name dies if it is 2.
+ */
 SWEEP_BY(sentinels_that_have_lost_their_state_are_told_the_real_master, 0, 2, 1)
 {
 	start();

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* "Most data" and "the bound": which replica a failover has promoted, and how much that has lost. */
+/*
+ * "Most data" and "the bound": which replica a failover has promoted, and how much that has lost.
+ */
 #include "search.h"
 
 /* Sentinel needs this long to see that a replica is back. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* "Paused": during `svipctl auto-failover pause`, svipd does nothing to replace the master unless the
- * operator asks for it. That includes a svipd that starts during the pause. */
+/*
+ * "Paused": during `svipctl auto-failover pause`, svipd does nothing to replace the master unless
+ * the operator asks for it. That includes a svipd that starts during the pause.
+ */
 #include "search.h"
 
 /* A request may follow this long after its cause, and so may its cancellation. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* "Truth": the history reports no loss that did not happen and denies none that did, and a cluster that
- * calls itself ready survives a crash of the master. */
+/*
+ * "Truth": the history reports no loss that did not happen and denies none that did, and a cluster
+ * that calls itself ready survives a crash of the master.
+ */
 #include <jansson.h>
 #include <string.h>
 
