@@ -144,7 +144,7 @@ cancellation_send(int s, int k)
  * A leader that waits for a replica blocks handovers. It would also miss a failover back to the old
  * master (sentinelProcessHelloMessage()), and later demote that. At its timeout, it repoints all
  * remaining replicas at once (sentinelFailoverDetectEnd()), so none may be waiting for its turn
- * unless the new master has a fault.
+ * unless a handover is needed. Nor may another failover be promoting one of them.
  */
 void
 cancellation_end_wait(int s, int k, svip_ms now)
@@ -154,7 +154,7 @@ cancellation_end_wait(int s, int k, svip_ms now)
 	struct sentinel_ping ping = d->slot[s].ping[k];
 	struct request_timeout *t = timeout_of(s, k);
 	static svip_ms next; /* for any master, because each change makes Sentinel sync its file */
-	bool must_move = d->slot[s].auto_failover.trigger.kind != TRIGGER_NONE;
+	bool must_move = trigger_master_lives(d->slot[s].auto_failover.trigger.kind);
 	struct master_view named;
 
 	/* The new master's node goes first. */
@@ -168,6 +168,7 @@ cancellation_end_wait(int s, int k, svip_ms now)
 		return;
 	named = context_master(s, now);
 	if (!named.majority || named.id != v->master ||
+	    tracker_stage(&d->slot[s].tracker, &named, named.epoch, 0) != FAILOVER_NONE ||
 	    set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_checked) != 0)
 		return;
 	next = now + REQUEST_RETRY_MS;

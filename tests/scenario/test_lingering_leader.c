@@ -118,3 +118,14 @@ STORY(the_timeout_of_a_leader_that_cannot_end_its_wait_is_restored)
 	run(2000);
 	CHECK(world->sentinel[C].failover_timeout_ms == 60000);
 }
+
+/* At its timeout, the first leader would point the second one's target at the dead master. */
+STORY(a_leaders_wait_is_not_ended_during_the_next_failover)
+{
+	move_to_b();
+	crash_redis(B);
+	expect(2000, "+selected-slave");
+	busy_redis(A, 3500);
+	run(3400);
+	never(END_WAIT);
+}
