@@ -11,6 +11,8 @@
 enum {
 	/* Sentinel sends INFO to each replica at this interval. */
 	INFO_PERIOD_MS = 10000,
+	/* One that sees the master down needs an INFO of the last 5 s. This leaves a margin. */
+	INFO_VALID_MS = 4500,
 	/* Every Sentinel knows the new master within this time after SENTINEL FAILOVER. */
 	SPREAD_MS = 3000,
 };
@@ -228,6 +230,20 @@ awaits_turn(struct handover *h, const struct handover_facts *f)
 	return true;
 }
 
+/* Returns true if Sentinel would refuse the request until its next INFO of the target. */
+static bool
+needs_next_info(const struct handover_plan *p)
+{
+	const struct replica *target = &p->facts.replica[p->plan.target];
+	bool has_candidate = !p->facts.seen_down;
+
+	for (const struct replica *r = p->facts.replica; r < p->facts.replica + p->facts.n; r++)
+		has_candidate |=
+		    !r->listed.down && r->listed.priority != 0 && r->listed.age_ms <= INFO_VALID_MS;
+	return !has_candidate ||
+	       (p->plan.verdict == PLAN_STEER && (target->blocked || target->link_expired));
+}
+
 /* ---- the step ---- */
 
 /* Checks the plan and all other obstacles. Returns true if the failover may be requested now. */
@@ -266,12 +282,7 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		    text_host(&p->facts.replica[p->plan.target].listed.host),
 		    plan_text(&p->facts, &p->plan));
 	}
-	/*
-	 * Sentinel refuses the request until its next INFO shows that the target may be chosen.
-	 */
-	if (p->plan.verdict == PLAN_STEER &&
-	    (p->facts.replica[p->plan.target].blocked ||
-	        p->facts.replica[p->plan.target].link_expired) &&
+	if (handover_plan_allows(p) && needs_next_info(p) &&
 	    h->now - h->began <= HANDOVER_LISTED_MS) {
 		h->attempt.surveyed = 0;
 		return false;

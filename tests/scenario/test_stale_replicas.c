@@ -230,15 +230,17 @@ STORY(a_stop_promotes_no_emptied_replica)
 }
 
 /* Only Sentinel B sees the master down, so it sends its replica an INFO only every 10 s. */
-SWEEP_BY(a_forced_handover_lets_the_leader_refresh_the_best_replica, 0, 9000, 3000)
+SWEEP_BY(a_forced_handover_lets_the_leader_refresh_the_best_replica, 0, 21000, 3000)
 {
 	start();
 	svipctl(A, "auto-failover pause");
 	world->sentinel[C].down_after_ms = 90000;
 	lock_out(C, true);
+	if (at > 9000) /* Sentinel then has no other replica to choose */
+		crash_redis(C);
 	run(5000);
 	power_off(A);
-	run(35000 + at);
+	run(35000 + at % 12000);
 	SAYS(svipctl_handover(B, "force"), SUCCESS);
 	CHECK(master() == B);
 }
