@@ -376,13 +376,16 @@ SWEEP_BY(the_replica_check_logs_in_again_if_redis_asks_for_a_password, A, B, 1)
 	SAYS(replica_check(B), "200");
 }
 
-/* at 1: a setting forbids the request. */
-SWEEP_BY(status_announces_a_failover_by_svipd_only_if_one_follows, 0, 1, 1)
+/* at 1: a setting forbids the request; 2: and the evidence is still incomplete. */
+SWEEP_BY(status_announces_a_failover_by_svipd_only_if_one_follows, 0, 2, 1)
 {
-	start(.conf = at == 1 ? "on-quorum-loss = hold" : "auto-failover-after = 6s");
+	static const char *const settings[] = { "auto-failover-after = 6s", "on-quorum-loss = hold",
+		"auto-failover-after = 6s\non-quorum-loss = hold" };
+
+	start(.conf = settings[at]);
 	power_off(A);
 	run(3000);
-	SAYS(svipctl_status(B), at == 1 ? "Sentinel fails over in" : "svipd fails over in");
+	SAYS(svipctl_status(B), at > 0 ? "Sentinel fails over in" : "svipd fails over in");
 	run(10000);
 	CHECK(count(FAILOVER) == !at);
 }
