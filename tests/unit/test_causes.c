@@ -1620,7 +1620,8 @@ a_failover_is_reported_only_once_it_has_begun(void **state)
 	set.auto_failover = true;
 	*t = (struct trigger){ .verdict = TRIGGER_WAIT, .suspect = NOW };
 	has(problems_find(&input)->cause[0].text, "the master still runs there", "suspected");
-	t->kind = TRIGGER_SVIPD_DOWN;
+	t->kind = t->expected = TRIGGER_SVIPD_DOWN;
+	t->expected_at = NOW;
 	has(problems_find(&input)->cause[0].text, "if a replica is eligible", "evident");
 	t->last = (struct trigger_request){ TRIGGER_SVIPD_DOWN, 1, t->epoch, NOW };
 	has(problems_find(&input)->cause[0].text, "is moving the master", "requested");
