@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Clusters with auto-failover and Sentinel's default timings, and what their failovers leave behind."""
 import json
+import re
 import time
 
 import netns
@@ -71,6 +72,12 @@ def mend_replication(c, node):
 
 def priority(c, node):
     return int(call(c, node, "CONFIG", "GET", "replica-priority")[1])
+
+
+def saved_priority(c, node):
+    """The priority with which Redis would start."""
+    saved = re.findall(r"^replica-priority (\d+)", (c.hosts[node].dir / "redis-6379.d/redis.conf").read_text(), re.M)
+    return int(saved[-1]) if saved else 100
 
 
 def replaced_on_request(c):

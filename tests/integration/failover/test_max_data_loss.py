@@ -53,14 +53,19 @@ def test_only_an_operator_promotes_a_replica_beyond_the_bound(make_cluster):
 @pytest.mark.ci
 def test_a_block_outlasts_a_power_failure_of_all_hosts(make_cluster):
     c = make_automatic(make_cluster, LIMIT, down_after=5000, failover_timeout=10000, redis="appendonly yes\n")
+    files = [c.hosts[node].dir / "redis-6379.d/redis.conf" for node in REPLICAS]
+    edited = [file.read_text() + "masteruser nobody\nmasterauth edited\n" for file in files]  # CONFIG REWRITE would undo this
+    for file, text in zip(files, edited):
+        file.write_text(text)
     writer = fall_behind(c)
-    eventually(lambda: all("replica-priority 0" in (c.hosts[n].dir / "redis-6379.d/redis.conf").read_text() for n in REPLICAS),
-               "the blocks are saved")
+    eventually(lambda: all("blocked" in (c.hosts[n].dir / "svipd.conf.priorities").read_text() for n in REPLICAS), "the blocks are recorded")
     for node in c.nodes:
         c.power_off(node)
     for node in REPLICAS:
         c.boot(node)
+    wait_priorities(c, 0)
     wait_sentinel_gives_up(c)
+    assert [file.read_text() for file in files] == edited
     c.boot("h1")
     c.wait_holder("h1")
     for node in REPLICAS:
@@ -71,6 +76,7 @@ def test_a_block_outlasts_a_power_failure_of_all_hosts(make_cluster):
 
 @pytest.mark.ci
 def test_full_disks_neither_prevent_a_block_nor_its_end(make_cluster):
+    """But a svipd that restarts finds no record, and leaves the 0 to the operator."""
     c = make_cluster(**{**DEFAULTS, "down_after": 5000, "failover_timeout": 10000}, start=False, settings={**ON, **LIMIT})
     with Disks(c) as disks:
         c.start()
@@ -82,23 +88,27 @@ def test_full_disks_neither_prevent_a_block_nor_its_end(make_cluster):
             c.start_redis(node)
         c.wait_replicas("h1")
         wait_priorities(c, 100)
+        time.sleep(3)  # svipd must not use this time to store the priority in advance
         for node in REPLICAS:
-            note = disks.directory(node) / "svipd.conf.priorities"
-            eventually(lambda: note.exists() and "blocked" not in note.read_text(), "the operator's priority is stored")
+            eventually(lambda: not (disks.directory(node) / "svipd.conf.priorities").exists(), "nothing is recorded")
             disks.fill(node)
         fall_behind(c)
         c.power_off("h1")
         for node in REPLICAS:
-            assert "blocked" not in (disks.directory(node) / "svipd.conf.priorities").read_text()
-            c.end(node, "svipd")
-            c.start_svipd(node)
+            assert not (disks.directory(node) / "svipd.conf.priorities").exists()
             mend_replication(c, node)
+        c.end("h3", "svipd")
+        c.start_svipd("h3")
         wait_sentinel_gives_up(c)
         done = c.svipctl("h2", "handover", "--force", timeout=60)
         assert done.returncode == 0, done.stdout + done.stderr
         for node in REPLICAS:
             disks.free(node)
-        wait_priorities(c, 100)
+        c.wait_holder("h2")
+        c.wait_replicas("h2")
+        eventually(lambda: priority(c, "h2") == 100, "the block has ended")
+        time.sleep(2)
+        assert priority(c, "h3") == 0 and "CONFIG SET replica-priority 100" in c.hosts["h3"].log()
 
 
 def test_a_master_that_returns_with_less_after_many_refused_failovers_is_replaced(make_cluster):

@@ -6,6 +6,7 @@ import signal
 from pathlib import Path
 
 import pytest
+from automatic import saved_priority
 from netns import eventually
 from preload import no_asan, preload
 from resp import RespError
@@ -37,10 +38,9 @@ def record(c, name):
 
 def state(c, name):
     """The priority in Redis and in its file, and whether svipd has a record."""
-    saved = re.findall(r"^replica-priority (\d+)", (c.hosts[name].dir / "redis-6379.d/redis.conf").read_text(), re.M)
     try:
         with c.redis(name) as r:
-            return int(r.call("CONFIG", "GET", "replica-priority")[1]), int(saved[-1]) if saved else 100, record(c, name).exists()
+            return int(r.call("CONFIG", "GET", "replica-priority")[1]), saved_priority(c, name), record(c, name).exists()
     except (OSError, RespError):
         return None
 
