@@ -26,7 +26,8 @@ enum {
 	SEALED = RECORD - HB_TAG_LEN
 };
 
-enum { FIRST_WITH_PRIORITIES = 3, FIRST_WITH_BLOCKS = 4 }; /* as indexes of `releases` */
+/* Indexes of `releases`. */
+enum { FIRST_WITH_PRIORITIES = 3, FIRST_WITH_BLOCKS = 4, ONLY_WITH_NOTES = 5 };
 
 static glob_t releases; /* their folders */
 
@@ -250,6 +251,21 @@ a_block_is_read(void **state)
 	}
 }
 
+/* The file was copied while max-data-loss was set, and a replica with priority 70 was in sync. */
+static void
+a_note_of_the_operators_priority_is_ignored(void **state)
+{
+	const char *path;
+	char text[256];
+
+	assert_true(releases.gl_pathc > ONLY_WITH_NOTES);
+	path = released(ONLY_WITH_NOTES, "noted/svipd.conf.priorities");
+	slurp(path, text, sizeof(text));
+	assert_non_null(strstr(text, " mymaster\n"));
+	priority_store_start(path, NULL);
+	assert_null(priority_store_find("mymaster"));
+}
+
 /* The file has a start, a handover and a crash. This version may add fields to a move. */
 static void
 the_history_keeps_every_field_when_it_is_written_again(void **state)
@@ -293,6 +309,7 @@ main(void)
 		cmocka_unit_test(stored_sentinel_ids_are_read),
 		cmocka_unit_test(a_priority_to_restore_is_read),
 		cmocka_unit_test(a_block_is_read),
+		cmocka_unit_test(a_note_of_the_operators_priority_is_ignored),
 		cmocka_unit_test(the_history_keeps_every_field_when_it_is_written_again),
 	};
 

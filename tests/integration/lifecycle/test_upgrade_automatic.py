@@ -6,13 +6,15 @@ import re
 import time
 
 import pytest
-from automatic import DEFAULTS, ON, assert_nothing_lost, break_replication, causes, failovers, mend_replication, priority, requests
+from automatic import (DEFAULTS, ON, assert_nothing_lost, break_replication, call, causes, failovers, mend_replication, priority, requests,
+                       saved_priority, stays)
 from cluster import AUTOMATIC_RELEASES, program
 from configs import apply, in_force, quoted
 from netns import eventually, now
 from restarts import GOES_ON, replace
 
 LEASE = 4.0  # longer than a start on a slow machine
+NOTE = "{} 18446744073709551615 memory mymaster"  # how 0.6.0 stores the operator's priority ahead of a block
 soak = pytest.mark.soak
 
 
@@ -26,12 +28,33 @@ def old(request):
     return request.param
 
 
+def since(release):
+    return AUTOMATIC_RELEASES[AUTOMATIC_RELEASES.index(release):]
+
+
 def make_released(make_cluster, old, **options):
     return make_cluster(**{**DEFAULTS, "lease": LEASE, **options}, release=old, settings=ON)
 
 
 def state_file(c, name, suffix):
     return c.hosts[name].dir / f"svipd.conf.{suffix}"
+
+
+def priority_records(c, name):
+    try:
+        return state_file(c, name, "priorities").read_text().splitlines()[1:]
+    except FileNotFoundError:
+        return []
+
+
+def wait_paused(c, paused):
+    eventually(lambda: all(("auto-failover-paused" in causes(c, n)) == paused for n in c.nodes),
+               lambda: f"paused is {paused}: {[causes(c, n) for n in c.nodes]}")
+
+
+def assert_no_request_failed(writer):
+    numbers = [number for number, _, _ in writer.acks()]
+    assert numbers == list(range(numbers[0], numbers[-1] + 1)), "a request has failed"
 
 
 def change_to(c, name, release):
@@ -78,7 +101,7 @@ def hand_over(c, holder):
     return new
 
 
-@pytest.mark.ci("0.5.0-holder first")
+@pytest.mark.ci("0.6.0-holder first")
 @pytest.mark.parametrize("holder_first", [True, pytest.param(False, marks=soak)], ids=["holder first", "holder last"])
 def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_cluster, old, holder_first):
     c = make_released(make_cluster, old)
@@ -102,28 +125,74 @@ def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_
     assert_nothing_lost(c, writer, holder)
 
 
-@pytest.mark.ci("0.5.0")
+@pytest.mark.ci("0.6.0")
 def test_a_pause_and_a_half_pushed_change_outlast_the_upgrade(make_cluster, old):
     c = make_released(make_cluster, old)
     writer, pushed = c.writer(timeout=3), c.config(lease='"5s"')
-
-    def wait_paused(paused):
-        eventually(lambda: all(("auto-failover-paused" in causes(c, n)) == paused for n in c.nodes),
-                   lambda: f"paused is {paused}: {[causes(c, n) for n in c.nodes]}")
-
     assert c.svipctl("h1", "auto-failover", "pause").returncode == 0
-    wait_paused(True)
+    wait_paused(c, True)
     push(c, pushed, ["h1", "h2"])
     for name in c.nodes:
         replace(c, name, None)
-        wait_paused(True)
+        wait_paused(c, True)
     assert c.status("h1")["file"] and not any(has_longer_lease(c, n) for n in c.nodes)
     push(c, pushed, ["h3"])
     wait_longer_lease(c)
     assert c.svipctl("h1", "auto-failover", "resume").returncode == 0
-    wait_paused(False)
+    wait_paused(c, False)
     assert c.observer.moves(c.all_vips()[0]) == ["h1"] and failovers(c) == 0
     assert_nothing_lost(c, writer, "h1")
+
+
+@pytest.mark.parametrize("old", since("0.6.0"), indirect=True)
+def test_a_pause_still_prevents_a_failover_after_an_upgrade_and_a_downgrade(make_cluster, old):
+    c = make_released(make_cluster, old)
+    writer = c.writer(timeout=3)
+    assert c.svipctl("h1", "auto-failover", "pause").returncode == 0
+    wait_paused(c, True)
+    for name, release in [(n, r) for r in (None, old) for n in c.nodes] + [("h2", None)]:
+        change_to(c, name, release)
+        wait_paused(c, True)
+        writer.wait_writing()
+    assert_no_request_failed(writer)
+    c.await_offsets()
+    c.kill_redis("h1")
+    stays(c)
+    assert c.svipctl("h2", "auto-failover", "resume").returncode == 0
+    c.wait_settled(but=["h1"])
+    assert failovers(c) == c.requested_failovers() == 1
+
+
+@pytest.mark.ci("0.6.0")
+@pytest.mark.parametrize("old", since("0.6.0"), indirect=True)
+def test_a_release_reads_the_whole_history_of_this_version(make_cluster, old):
+    """No other svipd runs by then, so the moves can only come from the file."""
+    c = make_released(make_cluster, None)
+    c.writer()
+    holder = hand_over(c, "h1")
+    c.kill_redis(holder)
+    new = c.wait_settled(but=[holder])
+    file = state_file(c, new, "history")
+    eventually(lambda: json.loads(file.read_text())["moves"][-1].get("trigger") == "redis-down", file.read_text)
+    for name in c.nodes:
+        c.end(name, "svipd")
+    text = file.read_text()
+    written = json.loads(text)["moves"]
+    assert len(written) >= 3 and any(m.get("handover") == "operator" for m in written)
+    for name in c.sentinels:
+        c.end(name, "sentinel")  # or svipd would take the VIP, and add a move
+
+    def read_by(release):
+        file.write_text(text)
+        c.hosts[new].release = release
+        c.start_svipd(new)
+        eventually(lambda: len(moves(c, new)) == len(written), lambda: f"{release} shows {written}: {moves(c, new)}")
+        shown = json.loads(c.svipctl(new, "-j", "history").stdout)["moves"]
+        c.end(new, "svipd")
+        return [{key: value for key, value in m.items() if key not in ("handover", "gap_max_ms")} for m in shown]  # 0.6.0 lacks these
+
+    assert read_by(old) == read_by(None)
+    assert "svipd.conf.history" not in c.hosts[new].log()
 
 
 def test_a_change_in_its_joint_phase_outlasts_an_upgrade_and_a_downgrade(make_cluster, old):
@@ -185,8 +254,8 @@ def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, o
         assert [number for number in writer.missing(r) if number <= replicated] == []
 
 
-@pytest.mark.ci("0.5.0")
-@pytest.mark.parametrize("old", AUTOMATIC_RELEASES[AUTOMATIC_RELEASES.index("0.5.0"):], indirect=True)
+@pytest.mark.ci("0.6.0")
+@pytest.mark.parametrize("old", since("0.5.0"), indirect=True)
 def test_a_block_passes_through_an_upgrade_and_a_downgrade(make_cluster, old):
     """First under a client; then while the master is down, which is the only time at which 0.5.0 blocks."""
     c = make_cluster(**{**DEFAULTS, "lease": LEASE}, release=old, settings={**ON, "max-data-loss": '"2s"'}, redis="appendonly yes\n")
@@ -213,9 +282,9 @@ def test_a_block_passes_through_an_upgrade_and_a_downgrade(make_cluster, old):
     mend_replication(c, "h3")
     wait_priority(100, "h3")
     c.wait_replicas("h1")
-    eventually(lambda: not any(state_file(c, n, "priorities").exists() for n in c.nodes), "the older release removes all records")
-    numbers = [number for number, _, _ in writer.acks()]
-    assert numbers == list(range(numbers[0], numbers[-1] + 1)), "a request has failed"
+    left = [NOTE.format(100)] if old == "0.6.0" else []
+    eventually(lambda: all(priority_records(c, n) == left for n in c.nodes), "the older release removes the block's record")
+    assert_no_request_failed(writer)
 
     for name in replicas:
         break_replication(c, name)
@@ -229,4 +298,46 @@ def test_a_block_passes_through_an_upgrade_and_a_downgrade(make_cluster, old):
         mend_replication(c, name)
     wait_priority(100, *replicas)
     c.wait_holder("h1")
+    assert_nothing_lost(c, writer, "h1")
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("old", ["0.6.0"], indirect=True)
+def test_the_notes_of_0_6_0_and_its_block_in_redis_conf_are_cleared(make_cluster, old):
+    c = make_cluster(**{**DEFAULTS, "lease": LEASE}, release=old, settings={**ON, "max-data-loss": '"2s"'}, redis="replica-priority 70\n")
+    writer = c.writer(timeout=3)
+
+    def state(name):
+        return priority(c, name), saved_priority(c, name), priority_records(c, name)
+
+    def wait_state(name, *wanted):
+        eventually(lambda: state(name) == wanted, lambda: f"{name} has {wanted}: {state(name)}")
+
+    for name in c.nodes:
+        wait_state(name, 70, 70, [NOTE.format(70)])
+    break_replication(c, "h3")
+    blocked = 0, 0, ["70 0 file blocked mymaster"]
+    wait_state("h3", *blocked)
+
+    c.end("h2", "svipd")
+    call(c, "h2", "CONFIG", "SET", "replica-priority", 0)  # with the note, 0.6.0 would take this for its own block
+    c.hosts["h2"].release = None
+    c.start_svipd("h2")
+    for name in ("h3", "h1"):
+        change_to(c, name, None)
+    time.sleep(2)
+    assert state("h3") == blocked and "restored" not in c.hosts["h3"].log()
+    mend_replication(c, "h3")
+    eventually(lambda: not any(state_file(c, n, "priorities").exists() for n in c.nodes), "all records are removed")
+    assert [state(n) for n in c.nodes] == [(70, 70, []), (0, 70, []), (70, 70, [])]
+
+    break_replication(c, "h3")
+    eventually(lambda: state("h3")[:2] == (0, 70), "this version blocks, and leaves redis.conf alone")
+    for name in c.nodes:
+        change_to(c, name, old)
+    wait_state("h3", *blocked)
+    mend_replication(c, "h3")
+    wait_state("h3", 70, 70, [NOTE.format(70)])
+    assert priority(c, "h2") == 0 and failovers(c) == 0
+    assert_no_request_failed(writer)
     assert_nothing_lost(c, writer, "h1")
