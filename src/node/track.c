@@ -119,7 +119,8 @@ runner_for(const char *command)
 {
 	struct track_runner *r;
 
-	CORE_EACH(s, &context_get()->core) {
+	/* At the start, the core does not know the instances yet. */
+	for (int s = 0; s < SVIP_INSTANCES_MAX; s++) {
 		if (master_of(s)->track != NULL &&
 		    strcmp(master_of(s)->track->command, command) == 0)
 			return master_of(s)->track;
