@@ -163,8 +163,8 @@ cancellation_end_wait(int s, int k, svip_ms now)
 	else if (t->wait_end == 0)
 		t->wait_end = now + LEADER_WAIT_MS + (v->me ? 0 : TRIGGER_STAGGER_MS);
 	if (!ping.reconfiguring || (ping.queued && !must_move) || now < max_ms(t->wait_end, next) ||
-	    cancellation_lowered(s, k) || !permit_allows(PERMIT_AUTOMATIC) ||
-	    (d->slot[s].may_not_cancel >> k & 1) != 0)
+	    cancellation_lowered(s, k) || d->phase >= PHASE_STOPPING ||
+	    !permit_allows(PERMIT_AUTOMATIC) || (d->slot[s].may_not_cancel >> k & 1) != 0)
 		return;
 	named = context_master(s, now);
 	if (!named.majority || named.id != v->master ||
