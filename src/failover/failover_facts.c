@@ -11,6 +11,7 @@
 #include "node/movers.h"
 #include "node/permit.h"
 #include "os/clock.h"
+#include "pace.h"
 #include "priority/max_loss_watch.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
@@ -270,6 +271,8 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 		.n_sentinels = d->set->n_sentinels,
 		.n_nodes = d->core.conf.n_nodes,
 		.sentinel = d->set->sentinel,
+		.reversed =
+		    h->opt.dead && d->set->n_instances > PACE_FREE && __builtin_parityll(in->id),
 		.movers_checking = movers_requested(s),
 		.auto_failover = d->set->auto_failover,
 		.hold_ms = d->set->lease_ms + d->core.conf.terms.guard.own_ms,

@@ -207,6 +207,11 @@ struct handover_facts {
 	bool aborted[SVIP_SENTINELS_MAX];
 	/* svipd has been stopped on some other node, and no other node still runs it. */
 	bool alone;
+	/*
+	 * Half of many masters ask the Sentinels in reverse order, so that no leader has all the
+	 * work.
+	 */
+	bool reversed;
 	bool crowded;         /* the Sentinels cannot take another failover yet (pace.h) */
 	bool movers_checking; /* a standby has not finished the check of its mover */
 	/*

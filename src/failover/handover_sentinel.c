@@ -45,7 +45,7 @@ comes_first(const struct handover *h, const struct handover_facts *f, int a, int
 		return f->aborted[a];
 	if (f->local[a] != f->local[b] && h->opt.kind != HANDOVER_OPERATOR)
 		return f->local[b];
-	return svip_host_order(&f->sentinel[a], &f->sentinel[b]) < 0;
+	return (svip_host_order(&f->sentinel[a], &f->sentinel[b]) < 0) != f->reversed;
 }
 
 /*

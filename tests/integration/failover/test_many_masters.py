@@ -34,5 +34,7 @@ def test_a_slow_disk_puts_no_sentinel_into_tilt(make_cluster, tmp_path_factory, 
     eventually(lambda: logged("+tilt") or all(set(c.holders(vip)) - {"h1"} for vip in c.all_vips()), "all VIPs have moved", patience=50, every=0.5)
     assert logged("+tilt") == [] and logged("-failover-abort") == []
     assert c.requested_failovers() == MASTERS
+    if event == "power":
+        assert min(c.hosts[node].log("sentinel").count("+elected-leader") for node in ("h2", "h3")) >= MASTERS // 3
     if event == "stop":
         assert c.hosts["h1"].procs.pop("svipd").wait(20) == 0
