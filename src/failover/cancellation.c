@@ -157,11 +157,14 @@ cancellation_end_wait(int s, int k, svip_ms now)
 	bool must_move = trigger_master_lives(d->slot[s].auto_failover.trigger.kind);
 	struct master_view named;
 
-	/* The new master's node goes first. */
-	if (!ping.reconfiguring)
+	if (!ping.reconfiguring) {
 		t->wait_end = 0;
-	else if (t->wait_end == 0)
-		t->wait_end = now + LEADER_WAIT_MS + (v->me ? 0 : TRIGGER_STAGGER_MS);
+	} else if (t->wait_end == 0) {
+		/* While more masters keep moving, a leader is slow because its disk is busy. */
+		next = now + LEADER_WAIT_MS;
+		/* The new master's node goes first. */
+		t->wait_end = next + (v->me ? 0 : TRIGGER_STAGGER_MS);
+	}
 	if (!ping.reconfiguring || (ping.queued && !must_move) || now < max_ms(t->wait_end, next) ||
 	    cancellation_lowered(s, k) || d->phase >= PHASE_STOPPING ||
 	    !permit_allows(PERMIT_AUTOMATIC) || (d->slot[s].may_not_cancel >> k & 1) != 0)
