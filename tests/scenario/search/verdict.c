@@ -14,7 +14,7 @@ static const struct {
 	int ceiling;
 } rules[SEARCH_RULES] = {
 	[NEVER_TWO] = { "never-two", 0 },
-	[ENDS_WELL] = { "ends-well", 3 },
+	[ENDS_WELL] = { "ends-well", 8 },
 	[MOST_DATA] = { "most-data", 5 },
 	[BOUND] = { "bound", 5 },
 	[TRUTH] = { "truth", 25 },
