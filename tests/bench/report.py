@@ -111,7 +111,7 @@ def scene_tables(records):
         return ""
     return ("### Sentinel with its defaults\n\n" + scene_table(rows, "outage, s", outage, seconds)
             + scene_table(rows, "acknowledged writes lost, in the worst run", lambda r: r["lost"], number, max)
-            + scene_table(rows, "two holders, s", lambda r: r["two"], lambda ms: seconds(ms) if ms else "0")
+            + scene_table(rows, "two holders in the worst run, s", lambda r: r["two"], lambda ms: seconds(ms) if ms else "0", max)
             + scene_table(rows, "an idle subscriber notices after, s", told, lambda ms: seconds(ms) if ms >= 5 else "0"))
 
 
