@@ -9,7 +9,7 @@ from pathlib import Path
 
 from cluster import REPO, program
 
-VERSION = "0.3.0"
+VERSION = "0.6.0"
 
 
 def default_folder():
