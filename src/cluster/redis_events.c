@@ -50,7 +50,7 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	bool refuses = fault == REPLY_NO_AUTH || fault == REPLY_FULL ||
 	               fault == REPLY_NO_PERMISSION || fault == REPLY_NO_SENTINEL;
 	const struct instance *in = &context_get()->core.inst[i];
-	bool was_master = in->role_master;
+	bool was_master = in->role_master, was_loading = s->redis_loading;
 
 	if (fault == REPLY_FINE && !master && was_master && context_holds(i) &&
 	    !context_may_be_replaced(i))
@@ -91,8 +91,9 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	}
 	/*
 	 * Sample a new master's offset at once: without a sample, auto-failover cannot replace it.
+	 * Also begin to poll a Redis that is loading, because it may soon serve old data.
 	 */
-	if (in->role_master && !was_master)
+	if ((in->role_master && !was_master) || (s->redis_loading && !was_loading))
 		auto_failover_soon();
 	protect_watch_check(i);
 }

@@ -277,6 +277,16 @@ SWEEP_BY(a_master_is_checked_as_soon_as_it_has_loaded_whatever_the_lease, 0, 150
 	BETWEEN(lost_writes(), 0, 10);
 }
 
+/* Redis is back before svipd reconnects, so no connection is refused. */
+SWEEP_BY(a_master_that_restarts_at_once_is_checked_as_soon_as_it_has_loaded, 0, 175, 25)
+{
+	start();
+	run(at);
+	crash_redis(A);
+	start_redis(A, SNAPSHOT, 70);
+	expect(70 + 55, DISTRUSTED);
+}
+
 STORY(a_replica_that_lags_behind_deletions_does_not_replace_a_complete_master)
 {
 	start(.workload = DELETES);
