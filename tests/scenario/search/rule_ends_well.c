@@ -103,7 +103,7 @@ leader_is_stuck(const char *warning)
 		    s->state == RECONF_SLAVES || (s->state == WAIT_PROMOTION && !s->forced);
 		bool same_epoch = s->config_epoch == world->sentinel[master()].config_epoch;
 
-		if ((s->master == master() ? waits : same_epoch) &&
+		if ((s->master == master() ? waits : same_epoch && !waits) &&
 		    warns_of(warning, text("Sentinel %s:", net_address(h))))
 			return true;
 	}
