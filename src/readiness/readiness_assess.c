@@ -408,6 +408,16 @@ without_replica(const struct survey *f)
 }
 
 /*
+ * Returns true if this Sentinel could begin a failover of the present master. One that is still
+ * finishing the last failover lists the old master's replicas, and the new master among them.
+ */
+static bool
+could_lead(const struct survey_sentinel *s)
+{
+	return s->confirms && s->answered && !s->tilt && !is_finishing(s);
+}
+
+/*
  * Checks that every live, promotable replica is in sync, even if Sentinel would not choose it. A
  * replica that does not answer is skipped, because it is reported separately.
  */
@@ -439,7 +449,7 @@ blocked_by_plans(const struct survey *f)
 	EACH_SENTINEL(s, f) {
 		struct readiness scratch = { 0 };
 
-		if (s->confirms && s->answered && !s->tilt && !check_plans(f, s, &scratch))
+		if (could_lead(s) && !check_plans(f, s, &scratch))
 			blocked |= scratch.blocks;
 	}
 	return blocked;
@@ -537,7 +547,7 @@ check_replicas(const struct survey *f, struct readiness *v)
 		return unknown(v);
 	}
 	EACH_SENTINEL(s, f) {
-		if (!s->confirms || !s->answered || s->tilt)
+		if (!could_lead(s))
 			continue;
 		asked++;
 		/* An unfit node is only a note, so every other obstacle goes first. */
@@ -554,7 +564,7 @@ check_replicas(const struct survey *f, struct readiness *v)
 		                     ? BLOCKS_BOTH
 		                     : BLOCKS_TAKEOVER);
 	EACH_SENTINEL(s, f) {
-		if (s->confirms && s->answered && !s->tilt && !check_reserves(f, s, v))
+		if (could_lead(s) && !check_reserves(f, s, v))
 			return blocks(
 			    v, unfit.blocks | (has_stale_role(f, &scratch) ? BLOCKS_HANDOVER : 0));
 	}

@@ -129,3 +129,19 @@ STORY(a_leaders_wait_is_not_ended_during_the_next_failover)
 	run(3400);
 	never(END_WAIT);
 }
+
+/* Until its failover ends, the leader lists the new master among the old one's replicas. */
+SWEEP_BY(the_new_master_is_not_reported_as_a_replica_while_its_leader_waits, A, C, 1)
+{
+	start(.before = prefer_b_then_a, .manual = true);
+	lock_out(C, true);
+	tell_sentinel(at, "SENTINEL FAILOVER mymaster");
+	run(45000);
+	CHECK(world->sentinel[at].state == RECONF_SLAVES);
+	for (int host = A; host <= C; host++) {
+		const char *health = svipctl_health(host);
+
+		CHECK(!story_contains(health, "replica 10.0.0.12"));
+		CHECK(story_contains(health, "10.0.0.13:6379"));
+	}
+}
