@@ -236,13 +236,14 @@ def test_one_that_connects_and_says_nothing_is_closed(cluster):
 def test_what_was_recorded_cannot_be_played_again(cluster):
     """A caller's words, sent again on another connection, get no answer: the challenge is another one."""
     c = cluster
-    said = []
+    said, listening = [], threading.Event()
 
     def listen():
         netns.setns(c.hosts["h3"].ns)
         with socket.create_server((c.address("h3"), HEARTBEAT_PORT)) as server, \
                 socket.create_connection((c.address("h1"), HEARTBEAT_PORT), 5) as true:
             server.settimeout(10)
+            listening.set()
             heard, _ = server.accept()
             heard.sendall(true.recv(48, socket.MSG_WAITALL))  # h1's own challenge, relayed: keys name the called node
             said.append(heard.recv(56 + 28 + 16, socket.MSG_WAITALL))
@@ -256,7 +257,7 @@ def test_what_was_recorded_cannot_be_played_again(cluster):
     c.stop_svipd("h3")
     thread = threading.Thread(target=listen, daemon=True)
     thread.start()
-    eventually(lambda: f"{c.address('h3')}:{HEARTBEAT_PORT} " in netns.run(c.hosts["h3"].ns, "ss", "-tln"), "it listens")
+    eventually(listening.is_set, "it listens")
     status, nodes = diff(c, "h2", c.address("h3"))
     thread.join(10)
     assert status == 2 and not nodes["h3"]["reachable"]
