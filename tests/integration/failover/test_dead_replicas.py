@@ -12,6 +12,11 @@ def causes(c, name):
     return {cause["cause"]: cause for cause in c.status(name)["causes"]}
 
 
+def has_settled_on(c, sentinel, master):
+    view = c.sentinel_view(sentinel)
+    return view is not None and view["flags"] == ["master"] and view["addr"] == master
+
+
 @pytest.mark.parametrize("dead", [120, 3000])
 def test_a_handover_works_among_dead_replicas_and_status_suggests_a_reset(make_cluster, dead):
     lines = "".join(f"sentinel known-replica mymaster 127.0.0.1 {10000 + i}\n" for i in range(dead))
@@ -30,7 +35,7 @@ def test_a_handover_works_among_dead_replicas_and_status_suggests_a_reset(make_c
         assert writer.lost(r) == 0
 
     for name in c.sentinels:
-        eventually(lambda: c.sentinel_view(name)["flags"] == ["master"] and c.sentinel_view(name)["addr"] == new, c.describe, patience=30)
+        eventually(lambda: has_settled_on(c, name, new), c.describe, patience=30)
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "RESET", "mymaster")
     eventually(lambda: "dead-replicas" not in causes(c, new), "the warning ends", every=0.5, patience=40)
