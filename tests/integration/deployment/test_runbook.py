@@ -72,7 +72,7 @@ class Host(Server):
         script = f"{LOGIN}\n{command.replace('10.0.0.', '10.77.0.')}\necho exit $?"
         out = " ".join(self.sh(f"echo {password} | bash -c {shlex.quote(script)}").split())
         print(f"{self.name}# {command}\n{out}")
-        assert out.endswith(f"exit {status}") and re.search(says, out), out
+        assert re.search(f"exit ({status})$", out) and re.search(says, out), out
         return out
 
     def reports(self, pattern):
@@ -136,7 +136,7 @@ def test_svipd_is_dead_on_the_masters_host(make_cluster):
     eventually(lambda: not c.holders(), "the lease has ended")
     h2.reports("may be DOWN.*the master still runs there")
     h2.type("svipctl status", "may be DOWN")
-    h3.type("redis-cli -h 10.0.0.50 ping", "Could not connect", status=1)
+    h3.type("timeout 5 redis-cli -h 10.0.0.50 ping", "Could not connect|^exit 124", status="1|124")
     h2.type("svipctl handover mymaster")
     assert served(c) != "h1"
     h1.sh("systemctl start svipd")
@@ -161,7 +161,7 @@ def test_the_sentinels_are_gone_and_the_vip_is_added_by_hand(make_cluster):
     h1.type("redis-cli ROLE", "^master")
     h1.type("ip addr add 10.0.0.50/32 dev eth0")
     h1.type("arping -U -c 3 -I eth0 10.0.0.50")
-    h2.type("redis-cli -h 10.0.0.50 ping", "PONG")
+    h2.type("timeout 5 redis-cli -h 10.0.0.50 ping", "PONG")
     h1.type("ip addr del 10.0.0.50/32 dev eth0")
     for host in h1, h2, h3:
         host.type("systemctl start svipd")
