@@ -140,6 +140,20 @@ has_turn(struct repair *r, const struct survey *f, svip_ms now)
 	return !syncing && now - r->slot_free >= (svip_ms)before * TURN_MS;
 }
 
+/*
+ * A master that has loaded neither an offset nor an AOF may have lost what the replica still has.
+ * One that frees its backlog also forgets its previous replication id, but it keeps its offset
+ * (replicationCron()).
+ */
+static bool
+may_have_lost(const struct dataset *master, const struct dataset *replica)
+{
+	bool continues = master->fork.offset != 0 ||
+	                 (replica->at.offset != 0 && master->at.offset >= replica->at.offset);
+
+	return !continues && (!master->aof || master->new_aof) && replica->keys > 0;
+}
+
 static bool
 may_repoint(int s, const struct replication_info *local, const struct replication_info *master)
 {
@@ -161,12 +175,7 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	dataset_read(&its, master);
 	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
 		return true;
-	/*
-	 * A master that has loaded neither an offset nor an AOF may have lost what this replica
-	 * still has.
-	 */
-	slot->stranded_with_data = its.fork.offset == 0 && (!its.aof || its.new_aof) &&
-	                           dataset_reach(&its, own->at.replid) == 0 && own->keys > 0;
+	slot->stranded_with_data = may_have_lost(&its, own);
 	return !slot->stranded_with_data && has_turn(&u->repair, f, clock_ms());
 }
 

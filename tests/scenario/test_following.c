@@ -113,6 +113,43 @@ STORY(a_replica_follows_a_master_whose_clients_have_deleted_most_keys)
 	expect(8000, REPOINT);
 }
 
+/* With its backlog, a master gives up the replication id that it shares with the replica. */
+STORY(a_replica_follows_a_master_that_has_freed_its_backlog)
+{
+	start(.before = prefer_b);
+	world->redis[B].backlog_ttl_s = 3;
+	persist(C, SNAPSHOT);
+	stop_redis(C);
+	expect(1000, "redis.C exits");
+	leave_replicas_behind();
+	expect(10000, "redis.B frees its backlog");
+	run(5000);
+	start_redis(C, SNAPSHOT, 0);
+	expect(8000, REPOINT);
+}
+
+/* at 0: the replica has an offset from its snapshot; 1: it has none, from its append-only file. */
+SWEEP_BY(a_replica_is_kept_from_a_master_that_has_restarted_empty, 0, 1, 1)
+{
+	enum disk disk = at == 0 ? SNAPSHOT : AOF;
+
+	start(.before = prefer_b);
+	persist(C, disk);
+	run(40000);
+	stop_redis(C);
+	expect(1000, "redis.C exits");
+	leave_replicas_behind();
+	run(8000);
+	crash_redis(B);
+	start_redis(B, EMPTY, 0);
+	start_redis(A, EMPTY, 0); /* only with a replica does the master's offset advance */
+	run(15000);
+	lock_out(C, true); /* or it would copy A */
+	start_redis(C, disk, 0);
+	expect(40000, "svipd.C warning: replica-stranded: *may have less data*");
+	never(REPOINT);
+}
+
 STORY(a_replica_that_obeys_an_outdated_order_after_a_hang_is_repointed)
 {
 	start(.before = prefer_b, .down_after_ms = 5000);
