@@ -9,17 +9,18 @@
 #include "util/text.h"
 
 /*
- * Returns the replication id and offset of the most advanced replica that could take over.
+ * Returns the replication id and offset of the most advanced replica that could take over. With
+ * `any_node`, its node need not be able to hold the VIP.
  */
 static struct position
-best_position(const struct handover_plan *p)
+best_position(const struct handover_plan *p, bool any_node)
 {
 	struct dataset best = { 0 };
 
 	for (const struct replica *r = p->facts.replica; r < p->facts.replica + p->facts.n; r++) {
 		const struct dataset *d = &r->data;
 
-		if (!r->answered || d->master || d->loading || r->unfit != NULL ||
+		if (!r->answered || d->master || d->loading || (r->unfit != NULL && !any_node) ||
 		    (r->priority == 0 && !r->blocked) ||
 		    dataset_emptied(d, p->facts.end.keys, dataset_in_sync(d, &p->facts.end)))
 			continue;
@@ -95,9 +96,12 @@ accept_best(struct handover_plan *p)
 	/* The dead master will not complete a resynchronisation, and a promotion breaks it off. */
 	for (int i = 0; i < p->facts.n; i++)
 		p->facts.replica[i].data.syncing = false;
-	if (best_position(p).replid == 0)
+	if (best_position(p, false).replid == 0)
 		p->facts.end = (struct dataset_end){ 0 };
-	p->facts.needed = best_position(p);
+	p->facts.needed = best_position(p, false);
+	/* The plan then fails for the state of that node, and not for a missing position. */
+	if (p->facts.needed.replid == 0 && !p->facts.handover_follows)
+		p->facts.needed = best_position(p, true);
 }
 
 enum { POSITIONS_MAX = 3 };

@@ -242,6 +242,18 @@ STORY(a_forced_handover_replaces_a_master_that_hangs)
 	CHECK(count(FAILOVER) == 1);
 }
 
+STORY(a_forced_handover_says_that_all_other_nodes_are_in_maintenance)
+{
+	start();
+	svipctl(B, "maintenance on");
+	svipctl(C, "maintenance on");
+	run(1000);
+	crash_redis(A);
+	run(6000);
+	SAYS(svipctl_handover(A, "force"), "maintenance");
+	never("svipd.* > sentinel.*: SENTINEL FAILOVER*");
+}
+
 STORY(a_forced_handover_takes_replicas_that_auto_failover_refuses)
 {
 	start();
