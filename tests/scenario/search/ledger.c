@@ -118,6 +118,19 @@ note_command(const char *line)
 }
 
 static void
+note_handover(void)
+{
+	for (int i = 0; i < schedule->n_events; i++) {
+		EACH_HOST(h)
+		{
+			struct episode *p = &ledger->outcome.episode[i][h];
+
+			p->handed_over = p->state != PLANNED;
+		}
+	}
+}
+
+static void
 on_line(const char *line)
 {
 	char who, whom;
@@ -125,6 +138,8 @@ on_line(const char *line)
 	if (strncmp(line, "svipd.", 6) == 0) {
 		if (line[8] == '>')
 			note_command(line);
+		else if (strstr(line, "handover: asked") != NULL)
+			note_handover();
 		else if (strstr(line, "replacing the master") != NULL)
 			ledger->distrusted = strstr(line, "trigger=redis-restarted") != NULL;
 	} else if (strstr(line, "+try-failover") != NULL &&

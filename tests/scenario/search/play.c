@@ -85,11 +85,18 @@ play(const struct schedule *s, bool with_svipd)
 	return recovered;
 }
 
+const struct outcome *
+play_alone(const struct schedule *s)
+{
+	play(s, false);
+	return outcome;
+}
+
 void
 play_schedule(const struct schedule *s)
 {
 	bool recovered = play(s, true);
-	struct outcome with = *outcome;
+	struct outcome with = *outcome, alone;
 
 	verdict_measure(&with);
 	for (const struct takeover *t = with.takeover; t < with.takeover + with.n_takeovers; t++) {
@@ -104,7 +111,7 @@ play_schedule(const struct schedule *s)
 	}
 	if (!verdict_wanted(NO_HARM))
 		return;
-	play(s, false);
-	rule_no_harm(s, &with, outcome);
-	verdict_compare(&with, outcome);
+	alone = *play_alone(s);
+	rule_no_harm(s, &with, &alone);
+	verdict_compare(&with, &alone);
 }

@@ -117,7 +117,8 @@ struct episode {
 	enum { PLANNED, STOPPING, ACTIVE, OVER } state;
 	int began, ends;
 	bool hit_master;
-	bool accepted; /* svipd has accepted the pause */
+	bool accepted;    /* svipd has accepted the pause */
+	bool handed_over; /* a handover has requested a failover since it began */
 };
 
 struct promotion {
@@ -170,6 +171,8 @@ bool events_touched(unsigned kinds, unsigned hosts, int from, int to);
 
 /* Plays the schedule with svipd and with Sentinel alone, and applies the rules. */
 void play_schedule(const struct schedule *);
+/* Plays it in a new world, with Sentinel alone. */
+const struct outcome *play_alone(const struct schedule *);
 
 /* ---- rules ---- */
 
