@@ -297,7 +297,7 @@ cause_replica_stranded(struct cause *c)
 	                  : report_auto_failover_paused(c->report) ? "auto-failover is paused"
 	                  : c->slot->may_not_demote                ? "Redis denies it REPLICAOF"
 	                  : c->slot->stranded_with_data
-	                      ? "that master has restarted, and may have less data"
+	                      ? "that master may have restarted with less data"
 	                      : NULL;
 	struct master_view named;
 

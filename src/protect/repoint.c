@@ -143,15 +143,16 @@ has_turn(struct repair *r, const struct survey *f, svip_ms now)
 /*
  * A master that has loaded neither an offset nor an AOF may have lost what the replica still has.
  * One that frees its backlog also forgets its previous replication id, but it keeps its offset
- * (replicationCron()).
+ * (replicationCron()). With a backlog, that offset proves nothing, because it advances from 0 after
+ * a restart.
  */
 static bool
-may_have_lost(const struct dataset *master, const struct dataset *replica)
+may_have_lost(const struct dataset *master, bool has_backlog, const struct dataset *replica)
 {
-	bool continues = master->fork.offset != 0 ||
-	                 (replica->at.offset != 0 && master->at.offset >= replica->at.offset);
-
-	return !continues && (!master->aof || master->new_aof) && replica->keys > 0;
+	if (!has_backlog && replica->at.offset != 0 && master->at.offset >= replica->at.offset)
+		return false;
+	return master->fork.offset == 0 && (!master->aof || master->new_aof) &&
+	       dataset_reach(master, replica->at.replid) == 0 && replica->keys > 0;
 }
 
 static bool
@@ -175,7 +176,7 @@ may_repoint(int s, const struct replication_info *local, const struct replicatio
 	dataset_read(&its, master);
 	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
 		return true;
-	slot->stranded_with_data = may_have_lost(&its, own);
+	slot->stranded_with_data = may_have_lost(&its, master->backlog_from != 0, own);
 	return !slot->stranded_with_data && has_turn(&u->repair, f, clock_ms());
 }
 

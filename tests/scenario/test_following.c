@@ -128,25 +128,29 @@ STORY(a_replica_follows_a_master_that_has_freed_its_backlog)
 	expect(8000, REPOINT);
 }
 
-/* at 0: the replica has an offset from its snapshot; 1: it has none, from its append-only file. */
-SWEEP_BY(a_replica_is_kept_from_a_master_that_has_restarted_empty, 0, 1, 1)
+/*
+ * at 0: the replica has no offset, after loading its append-only file; 1: it has one; 2: the master
+ * has another replica, so its offset advances, and passes that one.
+ */
+SWEEP_BY(a_replica_is_kept_from_a_master_that_has_restarted_empty, 0, 2, 1)
 {
-	enum disk disk = at == 0 ? SNAPSHOT : AOF;
+	enum disk disk = at == 0 ? AOF : SNAPSHOT;
 
 	start(.before = prefer_b);
 	persist(C, disk);
-	run(40000);
 	stop_redis(C);
 	expect(1000, "redis.C exits");
 	leave_replicas_behind();
 	run(8000);
 	crash_redis(B);
 	start_redis(B, EMPTY, 0);
-	start_redis(A, EMPTY, 0); /* only with a replica does the master's offset advance */
+	if (at == 2)
+		start_redis(A, EMPTY, 0);
 	run(15000);
 	lock_out(C, true); /* or it would copy A */
 	start_redis(C, disk, 0);
-	expect(40000, "svipd.C warning: replica-stranded: *may have less data*");
+	expect(40000, "svipd.C warning: replica-stranded: *less data*");
+	run(60000);
 	never(REPOINT);
 }
 

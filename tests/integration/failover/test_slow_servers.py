@@ -84,3 +84,22 @@ def test_nothing_is_lost_when_redis_is_restarted_on_all_hosts_at_once(make_clust
         assert_nothing_lost(c, writer, c.wait_settled())
         for node in c.nodes:
             c.kill_redis(node)
+
+
+@pytest.mark.redis7
+def test_a_replica_that_returns_after_the_new_master_has_freed_its_backlog_follows_it(make_cluster):
+    c = make_automatic(make_cluster, failover_timeout=180000)
+    call(c, "h1", "SET", "kept", "yes")
+    eventually(lambda: call(c, "h2", "GET", "kept") and call(c, "h3", "GET", "kept"), "the replicas have the key")
+    call(c, "h2", "CONFIG", "SET", "repl-backlog-ttl", 1)
+    call(c, "h3", "SAVE")
+    c.kill_redis("h3")
+    c.kill_redis("h1")
+    eventually(lambda: c.holders() == {"h2"}, "h2 has the VIP", patience=60)
+    eventually(lambda: info(c, "h2")["repl_backlog_active"] == "0", "h2 frees its backlog")
+    eventually(lambda: all("+switch-master" in c.hosts[n].log("sentinel") for n in c.sentinels), "the leader has finished", patience=60)
+
+    c.start_redis("h3")
+    eventually(lambda: "pointing it at" in c.hosts["h3"].log(), "svipd repoints h3", patience=30)
+    eventually(lambda: info(c, "h3")["master_link_status"] == "up", "h3 follows h2", patience=30)
+    assert call(c, "h3", "GET", "kept") == "yes"
