@@ -89,11 +89,13 @@ begin(const struct scheduled_event *e, struct episode *p, int h)
 	} else if (e->kind == LAGGING) {
 		world->redis[h].lag_ms = e->lasts_ms / 8;
 	} else if (e->kind == HANDOVER && h == master()) {
+		p->handover = svipd_listens(h) ? TYPED : REFUSED;
 		if (svipd_listens(h))
 			world_record("== handover: %s", svipctl(h, "handover " MASTER_NAME));
 		else if (!with_svipd && world->sentinel[h].running)
 			tell_sentinel(h, "SENTINEL FAILOVER " MASTER_NAME);
 	} else if (e->kind == FORCED_HANDOVER && h == __builtin_ctz(e->hosts)) {
+		p->handover = svipd_listens(h) ? TYPED : REFUSED;
 		force_handover(h);
 	} else if (e->kind == FAILOVER_PAUSE && svipd_listens(h)) {
 		p->accepted = pause_failovers(h);

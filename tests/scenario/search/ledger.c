@@ -118,14 +118,15 @@ note_command(const char *line)
 }
 
 static void
-note_handover(void)
+note_handover(enum handover_fate fate)
 {
 	for (int i = 0; i < schedule->n_events; i++) {
 		EACH_HOST(h)
 		{
 			struct episode *p = &ledger->outcome.episode[i][h];
 
-			p->handed_over = p->state != PLANNED;
+			if (p->handover == TYPED)
+				p->handover = fate;
 		}
 	}
 }
@@ -139,7 +140,9 @@ on_line(const char *line)
 		if (line[8] == '>')
 			note_command(line);
 		else if (strstr(line, "handover: asked") != NULL)
-			note_handover();
+			note_handover(REQUESTED);
+		else if (strstr(line, "handover: failed") != NULL)
+			note_handover(REFUSED);
 		else if (strstr(line, "replacing the master") != NULL)
 			ledger->distrusted = strstr(line, "trigger=redis-restarted") != NULL;
 	} else if (strstr(line, "+try-failover") != NULL &&

@@ -50,15 +50,11 @@ excess_outage_ms(const struct schedule *s, const struct outcome *with, const str
 }
 
 static bool
-was_refused(const struct schedule *s, const struct outcome *with, int event)
+was_refused(const struct outcome *with, int event)
 {
 	EACH_HOST(h)
 	{
-		const struct episode *p = &with->episode[event][h];
-
-		if (p->state != PLANNED && !p->handed_over &&
-		    (s->event[event].kind == FORCED_HANDOVER ||
-		        (s->event[event].kind == HANDOVER && p->hit_master)))
+		if (with->episode[event][h].handover == REFUSED)
 			return true;
 	}
 	return false;
@@ -77,7 +73,7 @@ refusals_explain(const struct schedule *s, const struct outcome *with)
 
 	rest = *s;
 	for (int i = 0; i < s->n_events; i++) {
-		if (was_refused(s, with, i)) {
+		if (was_refused(with, i)) {
 			rest.event[i].hosts = 0;
 			any = true;
 		}

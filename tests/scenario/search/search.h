@@ -117,8 +117,9 @@ struct episode {
 	enum { PLANNED, STOPPING, ACTIVE, OVER } state;
 	int began, ends;
 	bool hit_master;
-	bool accepted;    /* svipd has accepted the pause */
-	bool handed_over; /* a handover has requested a failover since it began */
+	bool accepted; /* svipd has accepted the pause */
+	/* A handover is refused if it fails before its request, or if no svipd listens. */
+	enum handover_fate { NOT_TYPED, TYPED, REQUESTED, REFUSED } handover;
 };
 
 struct promotion {
