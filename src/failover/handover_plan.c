@@ -99,7 +99,7 @@ accept_best(struct handover_plan *p)
 	if (best_position(p, false).replid == 0)
 		p->facts.end = (struct dataset_end){ 0 };
 	p->facts.needed = best_position(p, false);
-	/* The plan then fails for the state of that node, and not for a missing position. */
+	/* A refusal then names the state of that node, and not a missing position. */
 	if (p->facts.needed.replid == 0 && !p->facts.handover_follows)
 		p->facts.needed = best_position(p, true);
 }
