@@ -462,34 +462,16 @@ endif
 # The main process's state, and the features' files that do I/O.
 noinst_LIBRARIES += libnode.a
 libnode_a_SOURCES = \
-	%D%/node/addresses.c \
-	%D%/node/addresses.h \
-	%D%/node/client_probe.c \
-	%D%/node/client_probe.h \
-	%D%/node/context.c \
-	%D%/node/context.h \
-	%D%/node/endpoints.c \
-	%D%/node/endpoints.h \
-	%D%/node/events.c \
-	%D%/node/events.h \
-	%D%/node/host_names.c \
-	%D%/node/host_names.h \
-	%D%/node/ipc_server.c \
-	%D%/node/ipc_server.h \
-	%D%/node/movers.c \
-	%D%/node/movers.h \
-	%D%/node/notify.c \
-	%D%/node/notify.h \
-	%D%/node/permit.c \
-	%D%/node/permit.h \
-	%D%/node/records.c \
-	%D%/node/records.h \
-	%D%/node/script_runs.c \
-	%D%/node/script_runs.h \
-	%D%/node/tickle_request.c \
-	%D%/node/tickle_request.h \
-	%D%/node/track.c \
-	%D%/node/track.h \
+	%D%/runtime/context.c \
+	%D%/runtime/context.h \
+	%D%/runtime/host_names.c \
+	%D%/runtime/host_names.h \
+	%D%/runtime/ipc_server.c \
+	%D%/runtime/ipc_server.h \
+	%D%/runtime/permit.c \
+	%D%/runtime/permit.h \
+	%D%/runtime/records.c \
+	%D%/runtime/records.h \
 	%D%/cluster/address.c \
 	%D%/cluster/address.h \
 	%D%/cluster/login_check.c \
@@ -498,24 +480,30 @@ libnode_a_SOURCES = \
 	%D%/cluster/master.h \
 	%D%/cluster/named_master.c \
 	%D%/cluster/named_master.h \
-	%D%/cluster/poller.c \
-	%D%/cluster/poller.h \
+	%D%/cluster/pause.c \
+	%D%/cluster/pause.h \
 	%D%/cluster/reconnect.c \
 	%D%/cluster/reconnect.h \
-	%D%/cluster/redis_events.c \
-	%D%/cluster/redis_events.h \
 	%D%/cluster/sample.c \
 	%D%/cluster/sample.h \
-	%D%/cluster/sentinel_events.c \
-	%D%/cluster/sentinel_events.h \
 	%D%/cluster/survey.c \
 	%D%/cluster/survey.h \
 	%D%/cluster/survey_in.h \
 	%D%/cluster/survey_read.c \
-	%D%/cluster/timeline_share.c \
-	%D%/cluster/timeline_share.h \
-	%D%/failover/auto_failover.c \
-	%D%/failover/auto_failover.h \
+	%D%/priority/max_loss_watch.c \
+	%D%/priority/max_loss_watch.h \
+	%D%/priority/priority_store.c \
+	%D%/priority/priority_store.h \
+	%D%/priority/relink.c \
+	%D%/priority/relink.h \
+	%D%/priority/steering.c \
+	%D%/priority/steering.h \
+	%D%/priority/steering_share.c \
+	%D%/priority/steering_share.h \
+	%D%/history/loss_watch.c \
+	%D%/history/loss_watch.h \
+	%D%/history/move_log.c \
+	%D%/history/move_log.h \
 	%D%/failover/cancellation.c \
 	%D%/failover/cancellation.h \
 	%D%/failover/expedite_failover.c \
@@ -530,18 +518,6 @@ libnode_a_SOURCES = \
 	%D%/failover/remote_master.h \
 	%D%/failover/request_watch.c \
 	%D%/failover/request_watch.h \
-	%D%/priority/max_loss_watch.c \
-	%D%/priority/max_loss_watch.h \
-	%D%/priority/priority_store.c \
-	%D%/priority/priority_store.h \
-	%D%/priority/relink.c \
-	%D%/priority/relink.h \
-	%D%/priority/steering.c \
-	%D%/priority/steering.h \
-	%D%/priority/steering_share.c \
-	%D%/priority/steering_share.h \
-	%D%/protect/pause.c \
-	%D%/protect/pause.h \
 	%D%/protect/protect_watch.c \
 	%D%/protect/protect_watch.h \
 	%D%/protect/repoint.c \
@@ -554,10 +530,34 @@ libnode_a_SOURCES = \
 	%D%/readiness/readiness_watch.h \
 	%D%/readiness/replica_lag.c \
 	%D%/readiness/replica_lag.h \
-	%D%/history/loss_watch.c \
-	%D%/history/loss_watch.h \
-	%D%/history/move_log.c \
-	%D%/history/move_log.h
+	%D%/node/addresses.c \
+	%D%/node/addresses.h \
+	%D%/node/auto_failover.c \
+	%D%/node/auto_failover.h \
+	%D%/node/client_probe.c \
+	%D%/node/client_probe.h \
+	%D%/node/endpoints.c \
+	%D%/node/endpoints.h \
+	%D%/node/events.c \
+	%D%/node/events.h \
+	%D%/node/movers.c \
+	%D%/node/movers.h \
+	%D%/node/notify.c \
+	%D%/node/notify.h \
+	%D%/node/poller.c \
+	%D%/node/poller.h \
+	%D%/node/redis_events.c \
+	%D%/node/redis_events.h \
+	%D%/node/script_runs.c \
+	%D%/node/script_runs.h \
+	%D%/node/sentinel_events.c \
+	%D%/node/sentinel_events.h \
+	%D%/node/tickle_request.c \
+	%D%/node/tickle_request.h \
+	%D%/node/timeline_share.c \
+	%D%/node/timeline_share.h \
+	%D%/node/track.c \
+	%D%/node/track.h
 
 # The active configuration of the main process, and how it changes.
 noinst_LIBRARIES += libreconfig.a

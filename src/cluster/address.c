@@ -3,9 +3,9 @@
 #include "address.h"
 
 #include "net/ifcache.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "os/clock.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
 #include "vip/vip.h"
 
 /*

@@ -110,6 +110,14 @@ dataset_in_sync(const struct dataset *d, const struct dataset_end *end)
 	       ((svip_ms)d->unlinked_s - 1) * 1000 <= end->fault_ms;
 }
 
+/* Sentinel does not mind a link that has never been up. Redis counts in whole seconds. */
+bool
+dataset_link_expired(const struct dataset *d, svip_ms limit_ms)
+{
+	return limit_ms != 0 && d->unlinked_s > 0 && d->unlinked_s != INT32_MAX &&
+	       ((svip_ms)d->unlinked_s + 2) * 1000 > limit_ms;
+}
+
 /* ---- a master that has restarted ---- */
 
 /*

@@ -71,6 +71,9 @@ struct dataset_end {
 /* Returns false if the replica lacks a known write, or had lost its link before the fault. */
 bool dataset_in_sync(const struct dataset *, const struct dataset_end *);
 
+/* Returns true if a replica's link has been down for about limit_ms or more, and that is not 0. */
+bool dataset_link_expired(const struct dataset *, svip_ms limit_ms);
+
 /* ---- a master that has restarted ---- */
 
 struct dataset_restart {

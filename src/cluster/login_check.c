@@ -9,11 +9,11 @@
 #include <string.h>
 
 #include "master.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "os/clock.h"
 #include "redis/auth_probe.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
 
 /*
  * Minimum interval between two tests of one server. With a thousand instances a round takes

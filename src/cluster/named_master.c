@@ -7,10 +7,10 @@
 
 #include "address.h"
 #include "master.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "os/clock.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
 #include "sample.h"
 
 enum { RETRY_MS = 10000 };

@@ -2,9 +2,9 @@
 /* Sets how eagerly svipd reconnects to the local Redis. Must send no command. */
 #include "reconnect.h"
 
-#include "node/context.h"
 #include "os/clock.h"
 #include "redis/redis_server.h"
+#include "runtime/context.h"
 
 void
 reconnect_choose(int s)

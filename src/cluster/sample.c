@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "master.h"
-#include "node/context.h"
 #include "os/clock.h"
+#include "runtime/context.h"
 
 static void
 keep(struct sampler *m, svip_ms asked, const struct replication_info *info)

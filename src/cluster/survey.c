@@ -9,10 +9,10 @@
 #include <sys/mman.h>
 
 #include "master.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "os/clock.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
 #include "wire/hiredis_codec.h"
 
 enum {

@@ -11,15 +11,15 @@
 #include "address.h"
 #include "failover/handover.h"
 #include "master.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "node/movers.h"
-#include "node/permit.h"
 #include "node/track.h"
 #include "os/clock.h"
 #include "priority/steering.h"
 #include "priority/steering_share.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
+#include "runtime/permit.h"
 #include "vip/vip.h"
 
 /*

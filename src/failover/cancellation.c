@@ -9,12 +9,12 @@
 
 #include "cluster/master.h"
 #include "handover.h"
-#include "node/context.h"
-#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/rconn.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
 
 enum {
 	/* A leader may wait this long for the other replicas to follow the new master. */

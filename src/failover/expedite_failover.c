@@ -8,13 +8,13 @@
 #include "cluster/master.h"
 #include "expedite.h"
 #include "failover_facts.h"
-#include "node/context.h"
 #include "node/events.h"
-#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/sentinel.h"
 #include "request_watch.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
 
 static ev_timer timer;
 

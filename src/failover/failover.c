@@ -11,23 +11,23 @@
 #include <string.h>
 
 #include "cluster/master.h"
+#include "cluster/pause.h"
 #include "cluster/survey.h"
 #include "failover_facts.h"
 #include "failover_pace.h"
-#include "node/context.h"
 #include "node/events.h"
-#include "node/host_names.h"
 #include "node/movers.h"
 #include "node/notify.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority/steering.h"
-#include "protect/pause.h"
 #include "redis/probe.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "remote_master.h"
 #include "request_watch.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
 
 enum {
 	PROBE_MS = 1000,

@@ -6,15 +6,15 @@
 
 #include "cluster/address.h"
 #include "ipc/orphan.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "node/movers.h"
-#include "node/permit.h"
 #include "os/clock.h"
 #include "pace.h"
 #include "priority/max_loss_watch.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
+#include "runtime/permit.h"
 #include "util/text.h"
 #include "vip/vip.h"
 

@@ -8,11 +8,11 @@
 #include <ev.h>
 
 #include "cluster/master.h"
-#include "node/context.h"
 #include "os/clock.h"
 #include "pace.h"
 #include "redis/rconn.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
 
 enum {
 	TICK_MS = 10,

@@ -61,8 +61,8 @@ judge_link(const struct handover_facts *f, bool seen_down, struct replica *r)
 {
 	bool reset_unseen = !r->listed.linked && r->data.unlinked_s == INT32_MAX;
 
-	r->link_expired =
-	    r->answered && (plan_link_expired(&r->data, f->master.link_limit_ms) || reset_unseen);
+	r->link_expired = r->answered &&
+	                  (dataset_link_expired(&r->data, f->master.link_limit_ms) || reset_unseen);
 	r->listed.linked |= seen_down && !r->link_expired;
 }
 

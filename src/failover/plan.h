@@ -70,10 +70,7 @@ void plan_make(const struct plan_facts *, struct plan *);
  */
 void plan_make_unblocking(const struct plan_facts *, bool unblock, struct plan *);
 
-/* Returns true if a replica's link has been down for about limit_ms or more, and that is not 0. */
-bool plan_link_expired(const struct dataset *, svip_ms limit_ms);
-
-/* What an operator can do about such a replica. */
+/* What an operator can do about a replica that is `link_expired`. */
 #define PLAN_RELINK                                                                                \
 	"on that replica, run REPLICAOF NO ONE and then REPLICAOF with the master's address and port, or SAVE and restart it; then try again"
 

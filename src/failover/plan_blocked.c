@@ -9,14 +9,6 @@
 /* The priority assumed in place of the 0. Only the replica's own node knows the original value. */
 enum { DEFAULT_PRIORITY = 100 };
 
-/* Sentinel does not mind a link that has never been up. Redis counts in whole seconds. */
-bool
-plan_link_expired(const struct dataset *d, svip_ms limit_ms)
-{
-	return limit_ms != 0 && d->unlinked_s > 0 && d->unlinked_s != INT32_MAX &&
-	       ((svip_ms)d->unlinked_s + 2) * 1000 > limit_ms;
-}
-
 void
 plan_make_unblocking(const struct plan_facts *f, bool unblock, struct plan *p)
 {

@@ -5,7 +5,7 @@
 
 #include "cluster/master.h"
 #include "failover.h"
-#include "node/context.h"
+#include "runtime/context.h"
 
 static struct redis_server *links; /* created on first use */
 

@@ -14,11 +14,7 @@
 #include "cluster/master.h"
 #include "cluster/survey.h"
 #include "net/tcp_probe.h"
-#include "node/context.h"
 #include "node/events.h"
-#include "node/host_names.h"
-#include "node/permit.h"
-#include "node/records.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
@@ -26,6 +22,10 @@
 #include "redis/rconn.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
+#include "runtime/permit.h"
+#include "runtime/records.h"
 
 enum {
 	TICK_MS = 50,

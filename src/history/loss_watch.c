@@ -11,10 +11,10 @@
 #include "cluster/master.h"
 #include "cluster/sample.h"
 #include "move_log.h"
-#include "node/context.h"
-#include "node/records.h"
 #include "os/clock.h"
 #include "priority/relink.h"
+#include "runtime/context.h"
+#include "runtime/records.h"
 
 enum {
 	/* The interval for resending an unchanged offset of the last write to the peers. */

@@ -8,9 +8,9 @@
 #include "cluster/master.h"
 #include "ipc/node_report.h"
 #include "loss_watch.h"
-#include "node/context.h"
-#include "node/ipc_server.h"
 #include "os/clock.h"
+#include "runtime/context.h"
+#include "runtime/ipc_server.h"
 
 /*
  * A node that holds the VIP by its peers' consent starts with a provisional epoch. A move of the

@@ -40,7 +40,7 @@ struct listing {
 	int dead, dead_at; /* the most dead replicas that a Sentinel lists, and which one */
 };
 
-/* An instance's state for auto-failover (failover/auto_failover.c). */
+/* An instance's state for auto-failover (node/auto_failover.c). */
 struct auto_failover {
 	struct trigger trigger;
 	struct protect protect;

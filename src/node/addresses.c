@@ -11,15 +11,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "context.h"
 #include "events.h"
 #include "net/heartbeat_io.h"
 #include "net/ifcache.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "permit.h"
 #include "redis/redis_server.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
 #include "tickle_request.h"
 #include "vip/announcer.h"
 #include "vip/conflict.h"

@@ -8,7 +8,6 @@
 
 #include <string.h>
 
-#include "context.h"
 #include "ipc/node_report.h"
 #include "net/ifcache.h"
 #include "net/listen_probe.h"
@@ -17,6 +16,7 @@
 #include "os/clock.h"
 #include "os/sysctl.h"
 #include "redis/probe.h"
+#include "runtime/context.h"
 #include "wire/replication_reply.h"
 
 enum {

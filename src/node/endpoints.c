@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "cluster/master.h"
-#include "context.h"
-#include "ipc_server.h"
 #include "os/clock.h"
 #include "readiness/replica_lag.h"
+#include "runtime/context.h"
+#include "runtime/ipc_server.h"
 
 enum {
 	/*

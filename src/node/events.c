@@ -14,20 +14,20 @@
 
 #include "addresses.h"
 #include "client_probe.h"
+#include "cluster/pause.h"
 #include "cluster/reconnect.h"
-#include "cluster/timeline_share.h"
-#include "context.h"
 #include "endpoints.h"
 #include "movers.h"
 #include "net/heartbeat_io.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "permit.h"
-#include "protect/pause.h"
-#include "records.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
+#include "runtime/records.h"
+#include "timeline_share.h"
 
 enum {
 	/* A heartbeat is sent at once if this many instances have changed; fewer are sent later. */

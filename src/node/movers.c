@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "cluster/master.h"
-#include "context.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/crypto.h"
+#include "runtime/context.h"
 #include "script_runs.h"
 #include "util/text.h"
 

@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "context.h"
 #include "history/move_log.h"
 #include "net/ifcache.h"
 #include "os/clock.h"
 #include "os/script.h"
 #include "os/sdnotify.h"
+#include "runtime/context.h"
 #include "util/text.h"
 
 /* The MESSAGE_ID of state changes in the systemd journal. It is documented in svipd(8). */

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "context.h"
 #include "os/clock.h"
+#include "runtime/context.h"
 
 static void
 on_timer(struct ev_loop *loop, ev_timer *w, int revents)

@@ -9,10 +9,10 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "context.h"
 #include "ipc/ipc.h"
 #include "net/ifcache.h"
 #include "os/clock.h"
+#include "runtime/context.h"
 #include "vip/vip.h"
 
 enum { LOG_EVERY_MS = 60000 };

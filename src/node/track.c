@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "cluster/master.h"
-#include "context.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "priority/steering_share.h"
+#include "runtime/context.h"
 #include "script_runs.h"
 
 /* The most track scripts that run at once. */

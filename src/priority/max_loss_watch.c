@@ -6,10 +6,10 @@
 
 #include "cluster/master.h"
 #include "cluster/sample.h"
-#include "node/context.h"
-#include "node/permit.h"
-#include "node/records.h"
 #include "os/clock.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
+#include "runtime/records.h"
 #include "steering_share.h"
 
 svip_ms

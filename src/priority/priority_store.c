@@ -11,10 +11,10 @@
 #include <string.h>
 
 #include "conf/conf.h"
-#include "node/ipc_server.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority_file.h"
+#include "runtime/ipc_server.h"
 
 enum { COMPLAIN_MS = 60000 };
 

@@ -5,13 +5,13 @@
  */
 #include "relink.h"
 
+#include "cluster/dataset.h"
 #include "cluster/master.h"
 #include "cluster/sample.h"
-#include "failover/plan.h"
-#include "node/context.h"
-#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
 
 enum {
 	FRESH_MS = 250, /* an older reply may be from before a promotion */
@@ -29,7 +29,7 @@ relink_sample(int s, svip_ms asked, const struct replication_info *info)
 		return;
 	master = context_master(s, clock_ms());
 	if (!master.majority || master.failing != 0 || master.epoch != r->epoch ||
-	    !plan_link_expired(&sample_of(s)->data, master.link_limit_ms))
+	    !dataset_link_expired(&sample_of(s)->data, master.link_limit_ms))
 		return;
 	log_notice(
 	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",

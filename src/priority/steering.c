@@ -10,14 +10,14 @@
 #include "cluster/master.h"
 #include "cluster/sample.h"
 #include "max_loss_watch.h"
-#include "node/context.h"
-#include "node/ipc_server.h"
-#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority_store.h"
 #include "redis/redis_server.h"
 #include "relink.h"
+#include "runtime/context.h"
+#include "runtime/ipc_server.h"
+#include "runtime/permit.h"
 #include "steering_share.h"
 
 enum {

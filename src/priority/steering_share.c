@@ -6,9 +6,9 @@
 #include "steering_share.h"
 
 #include "cluster/master.h"
-#include "node/context.h"
-#include "node/records.h"
 #include "os/clock.h"
+#include "runtime/context.h"
+#include "runtime/records.h"
 
 enum {
 	REFRESH_MS = 2000,

@@ -2,16 +2,16 @@
 /* Gathers the facts for protect/protect.c, and passes its decisions on. Must not decide. */
 #include "protect_watch.h"
 
+#include "cluster/pause.h"
 #include "failover/failover.h"
-#include "node/context.h"
-#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "pause.h"
 #include "priority/max_loss_watch.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "repoint.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
 
 static uint32_t
 stopped_sentinels(svip_ms now)

@@ -10,11 +10,11 @@
 #include "cluster/master.h"
 #include "cluster/sample.h"
 #include "cluster/survey.h"
-#include "node/context.h"
-#include "node/host_names.h"
-#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
+#include "runtime/permit.h"
 
 enum {
 	/* The first delay between attempts. It doubles each time. */

@@ -6,16 +6,16 @@
 #include "cluster/master.h"
 #include "cluster/sample.h"
 #include "cluster/survey.h"
-#include "failover/auto_failover.h"
 #include "history/move_log.h"
-#include "node/context.h"
+#include "node/auto_failover.h"
 #include "node/events.h"
-#include "node/permit.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority/max_loss_watch.h"
 #include "protect_watch.h"
 #include "redis/redis_server.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
 
 enum {
 	/*

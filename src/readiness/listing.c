@@ -7,8 +7,8 @@
 
 #include "cluster/address.h"
 #include "net/ifcache.h"
-#include "node/context.h"
 #include "os/clock.h"
+#include "runtime/context.h"
 #include "vip/vip.h"
 
 /*

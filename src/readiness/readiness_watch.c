@@ -11,11 +11,11 @@
 #include "failover/failover.h"
 #include "ipc/node_report.h"
 #include "listing.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "os/clock.h"
 #include "priority/max_loss.h"
 #include "redis/command_probe.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
 
 enum {
 	/*

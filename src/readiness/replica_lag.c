@@ -10,10 +10,10 @@
 
 #include "cluster/master.h"
 #include "cluster/sample.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "os/clock.h"
 #include "redis/probe.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
 #include "wire/replication_reply.h"
 
 enum {

@@ -6,7 +6,7 @@
 #ifndef RECONFIG_CONFIG_APPROACH_H
 #define RECONFIG_CONFIG_APPROACH_H
 
-#include "node/context.h"
+#include "runtime/context.h"
 
 /* Takes the next step towards the pending file, which must exist. Stores at most one file. */
 void config_approach_step(struct context *);

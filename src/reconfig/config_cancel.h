@@ -7,7 +7,7 @@
 #ifndef RECONFIG_CONFIG_CANCEL_H
 #define RECONFIG_CONFIG_CANCEL_H
 
-#include "node/context.h"
+#include "runtime/context.h"
 
 /*
  * Stores the old configuration as the active one or, with `withdraw`, as FILE.before with a note

@@ -14,11 +14,11 @@
 #include "failover/failover.h"
 #include "failover/request_watch.h"
 #include "net/rtnl.h"
-#include "node/context.h"
-#include "node/ipc_server.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "pending.h"
+#include "runtime/context.h"
+#include "runtime/ipc_server.h"
 
 /*
  * The states of a configuration change. FILE is the configuration file. The state is computed each

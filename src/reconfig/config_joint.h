@@ -4,7 +4,7 @@
 #ifndef RECONFIG_CONFIG_JOINT_H
 #define RECONFIG_CONFIG_JOINT_H
 
-#include "node/context.h"
+#include "runtime/context.h"
 
 /*
  * Calls resume_files() at startup. If a change was under way, *before is the old configuration; the

@@ -12,9 +12,9 @@
 #include "config_peers.h"
 #include "config_store.h"
 #include "file.h"
-#include "node/context.h"
 #include "node/events.h"
 #include "pending.h"
+#include "runtime/context.h"
 #include "util/text.h"
 
 /*

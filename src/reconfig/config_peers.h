@@ -3,7 +3,7 @@
 #ifndef RECONFIG_CONFIG_PEERS_H
 #define RECONFIG_CONFIG_PEERS_H
 
-#include "node/context.h"
+#include "runtime/context.h"
 
 /* Returns true if the peer has this configuration, as its only or its next one. */
 bool config_peers_heads_for(const struct peer *, const struct settings *);

@@ -9,12 +9,12 @@
 #include <string.h>
 
 #include "conf/change.h"
-#include "node/context.h"
-#include "node/ipc_server.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "pending.h"
 #include "resume.h"
+#include "runtime/context.h"
+#include "runtime/ipc_server.h"
 #include "util/text.h"
 
 enum {

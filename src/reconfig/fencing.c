@@ -10,8 +10,8 @@
 
 #include "conf/conf.h"
 #include "fence/fence.h"
-#include "node/context.h"
 #include "os/log.h"
+#include "runtime/context.h"
 #include "util/text.h"
 #include "vip/vip.h"
 

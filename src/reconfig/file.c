@@ -15,10 +15,10 @@
 
 #include "conf/conf.h"
 #include "conf/state_files.h"
-#include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "os/worker.h"
+#include "runtime/context.h"
 #include "util/text.h"
 #include "vip/vip.h"
 

@@ -9,9 +9,9 @@
 
 #include "conf/change.h"
 #include "config_peers.h"
-#include "node/context.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "runtime/context.h"
 
 static svip_ms stuck_since; /* when pending_stuck_ms() began to count; 0: it has not */
 

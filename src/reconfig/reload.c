@@ -15,9 +15,9 @@
 #include "file.h"
 #include "ipc/rotate.h"
 #include "net/rtnl.h"
-#include "node/context.h"
 #include "os/log.h"
 #include "os/sdnotify.h"
+#include "runtime/context.h"
 #include "util/text.h"
 
 /*

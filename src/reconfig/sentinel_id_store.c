@@ -18,12 +18,12 @@
 
 #include "conf/conf.h"
 #include "file.h"
-#include "node/context.h"
 #include "node/events.h"
-#include "node/ipc_server.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/ipc_server.h"
 
 #define FIRST_LINE "# svipd 1: which Sentinel is at each entry of `sentinels`\n"
 

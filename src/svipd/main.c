@@ -18,8 +18,6 @@
 #include "failed_starts.h"
 #include "net/heartbeat_socket.h"
 #include "net/rtnl.h"
-#include "node/context.h"
-#include "node/ipc_server.h"
 #include "os/clock.h"
 #include "os/daemonise.h"
 #include "os/log.h"
@@ -28,6 +26,8 @@
 #include "os/sdnotify.h"
 #include "reconfig/file.h"
 #include "reconfig/reload.h"
+#include "runtime/context.h"
+#include "runtime/ipc_server.h"
 #include "vip/vip.h"
 
 #define DEFAULT_FILE "/etc/svipd/svipd.conf"

@@ -6,7 +6,7 @@
 
 #include "control/move_share.h"
 #include "node.h"
-#include "node/context.h"
+#include "runtime/context.h"
 #include "util/text.h"
 
 void

@@ -16,9 +16,9 @@
 #include "control/move_store.h"
 #include "diagnosis/causes.h"
 #include "node.h"
-#include "node/context.h"
-#include "node/ipc_server.h"
 #include "os/clock.h"
+#include "runtime/context.h"
+#include "runtime/ipc_server.h"
 
 enum { TICK_EVERY_MS = 500, TICKS_TO_JOURNAL = 10, STORE_MS = 2 };
 

@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "net/ifcache.h"
-#include "node/context.h"
 #include "readiness/listing.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
 #include "vip/vip.h"
 
 /* In place of the kernel's word. */

@@ -17,12 +17,12 @@
 #include "cluster/sample.h"
 #include "net/ifcache.h"
 #include "net/resolver.h"
-#include "node/context.h"
-#include "node/host_names.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/host_names.h"
 #include "vip/vip.h"
 
 static svip_ms now = 1000000;

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "node/context.h"
-#include "node/records.h"
+#include "runtime/context.h"
+#include "runtime/records.h"
 
 enum { INSTANCES = 30, ID = 0x1000 };
 

@@ -8,12 +8,12 @@
 
 #include "conf_temp.h"
 #include "control/move_json.h"
-#include "node/context.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
 #include "priority/priority_store.h"
 #include "reconfig/sentinel_id_store.h"
+#include "runtime/context.h"
 #include "vip/holds.h"
 #include "wire/conf_header.h"
 

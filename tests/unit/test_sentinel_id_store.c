@@ -2,8 +2,8 @@
 /* FILE.sentinels, as a start reads it. */
 #include "conf_temp.h"
 
-#include "node/context.h"
 #include "reconfig/sentinel_id_store.h"
+#include "runtime/context.h"
 
 static void
 a_sentinel_is_known_again_by_a_name_of_any_length(void **state)

@@ -9,9 +9,9 @@
 
 #include "ipc/ipc.h"
 #include "net/ifcache.h"
-#include "node/context.h"
 #include "node/tickle_request.h"
 #include "os/clock.h"
+#include "runtime/context.h"
 #include "vip/tickle.h"
 #include "vip/vip.h"
 

@@ -2,12 +2,12 @@
 /* Encodes and decodes auto-failover's fields in heartbeats. Must not start a failover. */
 #include "timeline_share.h"
 
-#include "node/context.h"
-#include "node/notify.h"
-#include "node/records.h"
+#include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
+#include "runtime/context.h"
+#include "runtime/records.h"
 
 /* The key of a heartbeat extension field (doc/PROTOCOL.md). */
 #define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */

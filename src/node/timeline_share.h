@@ -3,8 +3,8 @@
  * The state of auto-failover that nodes exchange: the master's replication
  * offset, and which node has requested a failover.
  */
-#ifndef CLUSTER_TIMELINE_SHARE_H
-#define CLUSTER_TIMELINE_SHARE_H
+#ifndef NODE_TIMELINE_SHARE_H
+#define NODE_TIMELINE_SHARE_H
 
 #include "ipc/slot.h"
 

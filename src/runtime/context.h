@@ -2,8 +2,8 @@
 /*
  * The main process's global state: the active settings, the core, and a slot for each instance.
  */
-#ifndef NODE_CONTEXT_H
-#define NODE_CONTEXT_H
+#ifndef RUNTIME_CONTEXT_H
+#define RUNTIME_CONTEXT_H
 
 #include <ev.h>
 #include <svip/core.h>

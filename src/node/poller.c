@@ -2,7 +2,7 @@
 /* Polls the local Redis as often as the most demanding feature needs. Must not judge a reply. */
 #include "poller.h"
 
-#include "master.h"
+#include "cluster/master.h"
 #include "timeline_share.h"
 
 enum {

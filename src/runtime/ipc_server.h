@@ -3,8 +3,8 @@
  * Starts the control process, replies to its requests and sends it notifications (ipc.h). The main
  * process goes on whether or not the control process is running.
  */
-#ifndef NODE_IPC_SERVER_H
-#define NODE_IPC_SERVER_H
+#ifndef RUNTIME_IPC_SERVER_H
+#define RUNTIME_IPC_SERVER_H
 
 #include "ipc/ipc.h"
 

@@ -7,23 +7,23 @@
 
 #include <errno.h>
 
-#include "failover/auto_failover.h"
+#include "auto_failover.h"
+#include "cluster/named_master.h"
+#include "cluster/reconnect.h"
+#include "cluster/sample.h"
+#include "events.h"
 #include "failover/expedite_failover.h"
 #include "failover/failover.h"
 #include "history/loss_watch.h"
-#include "named_master.h"
-#include "node/context.h"
-#include "node/events.h"
-#include "node/notify.h"
+#include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority/steering.h"
 #include "protect/protect_watch.h"
 #include "protect/restart_check.h"
 #include "readiness/readiness_watch.h"
-#include "reconnect.h"
 #include "redis/redis_server.h"
-#include "sample.h"
+#include "runtime/context.h"
 
 enum { BREAKS_APART_MS = 10000 };
 

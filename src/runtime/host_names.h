@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Addresses for the host names by which Sentinel or a master knows a Redis. */
-#ifndef NODE_HOST_NAMES_H
-#define NODE_HOST_NAMES_H
+#ifndef RUNTIME_HOST_NAMES_H
+#define RUNTIME_HOST_NAMES_H
 
 #include <svip/types.h>
 

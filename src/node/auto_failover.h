@@ -3,8 +3,8 @@
  * auto-failover: gathers the evidence for failover/trigger.c, and starts a failover when that
  * module calls for one.
  */
-#ifndef FAILOVER_AUTO_FAILOVER_H
-#define FAILOVER_AUTO_FAILOVER_H
+#ifndef NODE_AUTO_FAILOVER_H
+#define NODE_AUTO_FAILOVER_H
 
 /*
  * Reports that clients cannot reach the master on this node, for a reason that may not apply on

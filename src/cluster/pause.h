@@ -4,8 +4,8 @@
  * for all. So only this module pauses and resumes writes. It keeps a set of reasons, and resumes
  * when none is left. A reason that is not renewed expires, as the pause does if svipd dies.
  */
-#ifndef PROTECT_PAUSE_H
-#define PROTECT_PAUSE_H
+#ifndef CLUSTER_PAUSE_H
+#define CLUSTER_PAUSE_H
 
 #include <svip/types.h>
 

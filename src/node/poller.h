@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The one schedule on which the local Redis is polled. Every feature gets these replies. */
-#ifndef CLUSTER_POLLER_H
-#define CLUSTER_POLLER_H
+#ifndef NODE_POLLER_H
+#define NODE_POLLER_H
 
 #include "svip/types.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Queues the records (wire/record.h) that this node has to send, and finds those in a peer's
  * heartbeat. Must not interpret them. */
-#ifndef NODE_RECORDS_H
-#define NODE_RECORDS_H
+#ifndef RUNTIME_RECORDS_H
+#define RUNTIME_RECORDS_H
 
 #include "wire/record.h"
 

@@ -2,12 +2,12 @@
 /* Sends CLIENT PAUSE WRITE and CLIENT UNPAUSE. Must not resume writes while a reason is left. */
 #include "pause.h"
 
-#include "cluster/master.h"
-#include "node/context.h"
-#include "node/permit.h"
+#include "master.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
 
 /*
  * Returns true if the local Redis is a replaced master that svipd has failed to demote. While its

@@ -4,20 +4,20 @@
 
 #include <string.h>
 
-#include "address.h"
-#include "failover/auto_failover.h"
+#include "auto_failover.h"
+#include "cluster/address.h"
+#include "cluster/named_master.h"
+#include "events.h"
 #include "failover/failover.h"
 #include "failover/request_watch.h"
-#include "named_master.h"
-#include "node/context.h"
-#include "node/events.h"
-#include "node/notify.h"
-#include "node/permit.h"
+#include "notify.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
 #include "protect/protect_watch.h"
 #include "redis/sentinel.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
 
 enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* rate limits for log messages */
 

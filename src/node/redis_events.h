@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Turns the replies of the local Redis into events for the core. */
-#ifndef CLUSTER_REDIS_EVENTS_H
-#define CLUSTER_REDIS_EVENTS_H
+#ifndef NODE_REDIS_EVENTS_H
+#define NODE_REDIS_EVENTS_H
 
 /* Opens the connections to the local Redis servers. Returns NULL if out of memory. */
 struct redis_server *redis_events_open(void);

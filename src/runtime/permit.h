@@ -3,8 +3,8 @@
  * Which changes svipd may make to Redis and Sentinel now, by `observe`, the keys, and the pause of
  * auto-failover. Whoever begins a change asks here. doc/FAILOVER.md has the same table.
  */
-#ifndef NODE_PERMIT_H
-#define NODE_PERMIT_H
+#ifndef RUNTIME_PERMIT_H
+#define RUNTIME_PERMIT_H
 
 #include "svip/heartbeat.h"
 
