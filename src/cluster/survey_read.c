@@ -316,7 +316,7 @@ target_of_samples(const struct reading *r)
 static uint64_t
 target_of_positions(const struct reading *r)
 {
-	const struct timeline *log = &context_get()->slot[r->instance].auto_failover.timeline;
+	const struct timeline *log = &context_get()->slot[r->instance].timeline;
 
 	return log->n == TIMELINE_SAMPLES && log->replid == r->to->replid ? log->sample[0].offset
 	                                                                  : 0;

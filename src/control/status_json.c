@@ -226,13 +226,14 @@ put_request(json_t *j, const struct svip_addr *node, enum trigger_kind kind)
 static void
 put_auto_failover(json_t *j, const struct report *r, int index)
 {
-	const struct auto_failover *a = &r->slot[index].auto_failover;
-	const struct trigger_request *last = &a->trigger.last;
-	const struct timeline *log = &a->timeline;
+	const struct slot *slot = &r->slot[index];
+	const struct trigger_request *last = &slot->trigger.last;
+	const struct timeline *log = &slot->timeline;
 	json_t *counts = json_object(), *request = json_null();
 
 	for (int k = TRIGGER_NONE + 1; k < TRIGGER_KINDS && r->set->auto_failover; k++)
-		put_int(counts, trigger_word((enum trigger_kind)k), a->requests[k]);
+		put_int(
+		    counts, trigger_word((enum trigger_kind)k), slot->auto_failover.requests[k]);
 	if (last->kind != TRIGGER_NONE && last->node < r->set->n_nodes) {
 		request = json_object();
 		put_request(request, &r->set->node[last->node], last->kind);
@@ -241,10 +242,11 @@ put_auto_failover(json_t *j, const struct report *r, int index)
 	put(j, "auto_failovers", counts);
 	put(j, "auto_failover_last", request);
 	put(j, "master_offset",
-	    log->n > 0 && log->epoch == a->trigger.epoch && r->set->auto_failover
+	    log->n > 0 && log->epoch == slot->trigger.epoch && r->set->auto_failover
 	        ? json_integer((json_int_t)(log->sample[log->n - 1].offset & INT64_MAX))
 	        : json_null());
-	put_bool(j, "restart_risk", a->no_aof && !r->set->auto_failover && r->set->n_nodes > 1);
+	put_bool(j, "restart_risk",
+	    slot->auto_failover.no_aof && !r->set->auto_failover && r->set->n_nodes > 1);
 }
 
 static void

@@ -14,7 +14,7 @@ cause_auto_failover_paused(struct cause *c)
 bool
 cause_auto_failover_back_off(struct cause *c)
 {
-	const struct trigger *t = &c->slot->auto_failover.trigger;
+	const struct trigger *t = &c->slot->trigger;
 
 	if (t->verdict != TRIGGER_BACK_OFF)
 		return false;
@@ -29,7 +29,7 @@ cause_auto_failover_back_off(struct cause *c)
 bool
 cause_auto_failover_failed(struct cause *c)
 {
-	const struct trigger *t = &c->slot->auto_failover.trigger;
+	const struct trigger *t = &c->slot->trigger;
 	struct master_view o;
 	const char *when;
 	bool blocked;

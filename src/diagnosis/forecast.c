@@ -24,13 +24,13 @@ bool
 forecast_replicas_lack(const struct cause *c)
 {
 	return c->slot->readiness.best.copy == COPY_BEHIND || cause_max_loss_forbids(c) ||
-	       c->slot->auto_failover.trigger.failure == FAILURE_LACKING;
+	       c->slot->trigger.failure == FAILURE_LACKING;
 }
 
 const char *
 forecast_automatic(const struct cause *c)
 {
-	const struct trigger *t = &c->slot->auto_failover.trigger;
+	const struct trigger *t = &c->slot->trigger;
 	svip_ms now = c->report->now;
 
 	if (t->last.kind != TRIGGER_NONE && t->last.epoch == t->epoch &&
@@ -50,7 +50,7 @@ static svip_ms
 requested_in(const struct cause *c, enum trigger_kind fault, const struct master_view *o)
 {
 	const struct settings *set = c->set;
-	const struct trigger *t = &c->slot->auto_failover.trigger;
+	const struct trigger *t = &c->slot->trigger;
 	svip_ms left = ELECTION_MS - c->report->now;
 
 	if (fault != TRIGGER_NONE && t->expected != TRIGGER_NONE && !forecast_replicas_lack(c))
@@ -66,7 +66,7 @@ requested_in(const struct cause *c, enum trigger_kind fault, const struct master
 static bool
 promotion_fails(const struct cause *c, const struct master_view *o)
 {
-	const struct trigger *t = &c->slot->auto_failover.trigger;
+	const struct trigger *t = &c->slot->trigger;
 	const struct request *f = &c->slot->tracker.request;
 
 	if (c->slot->readiness.no_replica)

@@ -368,16 +368,16 @@ put_redis(struct sentence *s)
 static void
 put_redis_gone(struct sentence *s)
 {
-	const struct auto_failover *a = &s->slot->auto_failover;
+	const struct slot *slot = s->slot;
 
 	put(s, "the local Redis (%s) ", text_host(&s->slot->conf->redis));
 	if (s->slot->redis_refused)
 		put(s, "no longer listens: released without waiting for the Sentinels");
 	else if (s->slot->redis_loading)
 		put(s, "has restarted, and is loading its data");
-	else if (a->restarted)
+	else if (slot->restart.stale)
 		put(s, "has restarted with less data than a replica");
-	else if (a->checking)
+	else if (slot->restart.checking)
 		put(s, "has restarted, and its data is being compared with the replicas'");
 	else
 		put(s, "was gone, and has not been confirmed as a master since");
@@ -622,7 +622,7 @@ why_by_consent(const struct report *r, int index)
 static void
 put_auto_failover(struct sentence *s)
 {
-	const struct trigger *t = &s->slot->auto_failover.trigger;
+	const struct trigger *t = &s->slot->trigger;
 	const struct trigger_request *last = &t->last;
 	bool current =
 	    last->kind != TRIGGER_NONE && last->node < s->core->conf.n_nodes &&

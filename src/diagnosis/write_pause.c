@@ -22,7 +22,7 @@ pauses_of(const struct report *r, int index)
 	struct pauses p = { .handover = slot->handover_pause_until };
 
 	if (r->set->hold_writes && slot->trouble->writes_error[0] == '\0') {
-		p.guard = slot->auto_failover.protect.until;
+		p.guard = slot->protect.until;
 		p.sentinel = r->core->inst[index].writes_until;
 	}
 	return p;
@@ -58,7 +58,7 @@ guard_next(enum protect_reason reason)
 bool
 cause_writes_paused(struct cause *c)
 {
-	enum protect_reason reason = c->slot->auto_failover.protect.reason;
+	enum protect_reason reason = c->slot->protect.reason;
 	struct pauses p = pauses_of(c->report, c->index);
 	svip_ms now = c->report->now;
 	const char *why;

@@ -154,7 +154,7 @@ cancellation_end_wait(int s, int k, svip_ms now)
 	struct sentinel_ping ping = d->slot[s].ping[k];
 	struct request_timeout *t = timeout_of(s, k);
 	static svip_ms next; /* for any master, because each change makes Sentinel sync its file */
-	bool must_move = trigger_master_lives(d->slot[s].auto_failover.trigger.kind);
+	bool must_move = trigger_master_lives(d->slot[s].trigger.kind);
 	struct master_view named;
 
 	if (!ping.reconfiguring) {

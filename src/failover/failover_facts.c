@@ -102,25 +102,24 @@ static void
 read_data(int s, svip_ms alive, svip_ms now, struct handover_master *m)
 {
 	const struct slot *slot = &context_get()->slot[s];
-	const struct auto_failover *a = &slot->auto_failover;
-	const struct timeline_sample *last = timeline_last(&a->timeline);
+	const struct timeline_sample *last = timeline_last(&slot->timeline);
 
-	if (last != NULL && a->timeline.epoch == m->epoch)
+	if (last != NULL && slot->timeline.epoch == m->epoch)
 		alive = max_ms(alive, last->at);
-	m->end = (struct dataset_end){ timeline_within(&a->timeline, m->epoch, SVIP_LONG_AGO, 0),
-		timeline_keys(&a->timeline), now - (last != NULL ? last->at : alive) };
+	m->end = (struct dataset_end){ timeline_within(&slot->timeline, m->epoch, SVIP_LONG_AGO, 0),
+		timeline_keys(&slot->timeline), now - (last != NULL ? last->at : alive) };
 	/* That position is from before all of this master's writes. So a master that is loading
 	 * them is worth waiting for. */
-	if (a->promoted.epoch == m->epoch && a->promoted.at >= alive - TIMELINE_LAG_MS &&
-	    !slot->redis_loading)
-		m->promoted = a->promoted.position;
-	m->released = max_loss_watch_released(s) && trigger_overdue(&a->trigger, now);
+	if (slot->auto_failover.promoted.epoch == m->epoch &&
+	    slot->auto_failover.promoted.at >= alive - TIMELINE_LAG_MS && !slot->redis_loading)
+		m->promoted = slot->auto_failover.promoted.position;
+	m->released = max_loss_watch_released(s) && trigger_overdue(&slot->trigger, now);
 	if (m->restart != NULL) {
 		m->needed = m->restart->needed;
 		return;
 	}
-	m->needed = timeline_needed(&a->timeline, m->epoch, alive);
-	m->tolerated = max_loss_needed(&a->timeline, m->epoch, alive, max_loss_watch_limit(s));
+	m->needed = timeline_needed(&slot->timeline, m->epoch, alive);
+	m->tolerated = max_loss_needed(&slot->timeline, m->epoch, alive, max_loss_watch_limit(s));
 }
 
 /* Returns true if the Sentinel runs on the master's host. Either may be known by name. */
@@ -142,20 +141,20 @@ static void
 read_master(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
 {
 	const struct context *d = context_get();
-	const struct auto_failover *a = &d->slot[s].auto_failover;
+	const struct slot *slot = &d->slot[s];
 	const struct trigger *t = &subject->cause;
 	struct handover_master *m = &f->master;
 	int soon = 0;
 
 	m->epoch = m->holds && t->kind == TRIGGER_NONE ? d->core.inst[s].hold_epoch : t->epoch;
-	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&a->trigger, now);
+	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&slot->trigger, now);
 	/* A Redis that listens again is loading, even if it is too busy to say so. */
 	m->loading = m->may_return && !subject->remote && !d->slot[s].redis_refused;
 	m->aof = !redis_server_volatile(d->redis, s);
 	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS &&
 	              (subject->remote || redis_server_persists(d->redis, s));
-	if (a->restarted && !subject->remote)
-		m->restart = &a->restart;
+	if (slot->restart.stale && !subject->remote)
+		m->restart = &slot->restart.data;
 	read_data(s, t->alive, now, m);
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct view *v = &d->core.inst[s].view[k];

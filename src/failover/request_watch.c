@@ -250,19 +250,19 @@ static void
 gather_master(int s, svip_ms now, struct request_facts *facts)
 {
 	const struct context *d = context_get();
-	const struct auto_failover *a = &d->slot[s].auto_failover;
+	const struct slot *slot = &d->slot[s];
 	const struct replication_info *master = survey_master(s, SURVEY_REQUEST);
 	int node;
 	struct master_view named = context_master(s, now);
 
 	if (named.count == 0 || named.epoch != request_of(s)->epoch)
 		return;
-	node = named.node == -1 ? a->trigger.node : named.node;
+	node = named.node == -1 ? slot->trigger.node : named.node;
 	facts->master_lives = master != NULL && now - survey_master_asked(s) <= PROBE_MS &&
 	                      master->master && !master->loading &&
-	                      !(named.me && (a->checking || a->restarted));
+	                      !(named.me && (slot->restart.checking || slot->restart.stale));
 	facts->must_move = named.me && d->phase != PHASE_RUNNING;
-	facts->must_move |= trigger_master_lives(a->trigger.kind);
+	facts->must_move |= trigger_master_lives(slot->trigger.kind);
 	if (node != -1 && node != d->set->self &&
 	    now - trigger_exchanged(&d->core, node) < TIMING_NO_REPLY_MS &&
 	    !d->core.peer[node].leaving) {

@@ -188,7 +188,7 @@ static void
 next_master(int s, struct loss_watch *w, const struct master_view *named)
 {
 	struct context *d = context_get();
-	const struct timeline *log = &d->slot[s].auto_failover.timeline;
+	const struct timeline *log = &d->slot[s].timeline;
 
 	if (w->master.end.replid != 0)
 		move_log_put(s, &w->master);

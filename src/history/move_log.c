@@ -120,7 +120,7 @@ static void
 publish(const struct context *d, int i)
 {
 	const struct slot_epochs *epochs = &d->slot[i].epochs;
-	const struct trigger_request *r = &d->slot[i].auto_failover.trigger.last;
+	const struct trigger_request *r = &d->slot[i].trigger.last;
 	const struct handover *h = d->slot[i].handover;
 	struct move_log *w = &master_of(i)->moves;
 	struct move *m = &w->move;

@@ -40,10 +40,8 @@ struct listing {
 	int dead, dead_at; /* the most dead replicas that a Sentinel lists, and which one */
 };
 
-/* An instance's state for auto-failover (node/auto_failover.c). */
+/* What auto-failover keeps besides its trigger (node/auto_failover.c). */
 struct auto_failover {
-	struct trigger trigger;
-	struct protect protect;
 	/*
 	 * The replication id and offset of this epoch's master when it began to accept writes, and
 	 * that time.
@@ -54,25 +52,22 @@ struct auto_failover {
 		struct position position;
 		svip_ms at;
 	} promoted;
-	/* Recent samples of the master's replication offset, on whichever node it runs. */
-	struct timeline timeline;
 	/* How many failovers this node has requested, for each kind of trigger. */
 	uint32_t requests[TRIGGER_KINDS];
 	/* auto_failover_report() has reported that clients cannot reach the master on this node. */
 	bool reported;
 	bool blind; /* this node's probes have never reached the held VIP */
-	/*
-	 * The last restart of the local Redis, while its data is checked or it is replaced as
-	 * master.
-	 */
-	struct dataset_restart restart;
-	/* The local Redis has restarted, and its data is being compared with the replicas'. */
-	bool checking;
-	bool withheld;  /* the local Redis is intact, but must not serve during a failover */
-	bool restarted; /* the local Redis has less data than a replica */
-	                /* Set only in a snapshot (ipc.h): */
-	bool paused;    /* by an operator, for all instances */
-	bool no_aof;    /* the local Redis has no append-only file, so a crash loses writes */
+	/* Set only in a snapshot (ipc.h): */
+	bool paused; /* by an operator, for all instances */
+	bool no_aof; /* the local Redis has no append-only file, so a crash loses writes */
+};
+
+/* The last restart of the local Redis (protect/restart_check.c). */
+struct restart_status {
+	struct dataset_restart data; /* valid while `checking` or `stale` */
+	bool checking;               /* its data is being compared with the replicas' */
+	bool withheld;               /* it is intact, but must not serve during a failover */
+	bool stale;                  /* it has less data than a replica */
 };
 
 /*
@@ -193,7 +188,12 @@ struct slot {
 	struct listing listing;
 	struct slot_names names;
 	struct readiness_status readiness;
+	struct trigger trigger;
 	struct auto_failover auto_failover;
+	struct protect protect;
+	struct restart_status restart;
+	/* Recent samples of the master's replication offset, on whichever node it runs. */
+	struct timeline timeline;
 	struct tracker tracker;
 	/*
 	 * Bit sets of the Sentinels that deny SENTINEL SET, and of those whose failover-timeout

@@ -102,7 +102,7 @@ unwatch(int s)
 	tcp_probe_stop(&master_of(s)->probes->vip.probe);
 	free(master_of(s)->probes);
 	master_of(s)->probes = NULL;
-	auto_failover_of(s)->trigger.failure = FAILURE_NONE;
+	slot_of(s)->trigger.failure = FAILURE_NONE;
 }
 
 /*
@@ -112,7 +112,7 @@ unwatch(int s)
 static bool
 master_host(int s, struct svip_host *host, struct svip_addr *addr)
 {
-	*host = context_get()->core.master[auto_failover_of(s)->trigger.sentinel][s];
+	*host = context_get()->core.master[slot_of(s)->trigger.sentinel][s];
 	return host_names_resolve(host) && svip_host_addr(host, addr);
 }
 
@@ -172,7 +172,7 @@ gather_clients(int s, svip_ms now, struct trigger_facts *f)
 {
 	const struct core *c = &context_get()->core;
 	const struct clients *all = &context_get()->slot[s].clients;
-	struct auto_failover *a = auto_failover_of(s);
+	struct slot *slot = slot_of(s);
 
 	for (int p = 0; p < c->conf.n_nodes; p++) {
 		const struct clients_found *found = clients_found_by(c, all, p, now);
@@ -186,8 +186,9 @@ gather_clients(int s, svip_ms now, struct trigger_facts *f)
 		                  found->word == CLIENTS_UNREACHABLE);
 	}
 	f->blocked &= !f->vip_seen && !movers_at_work(s);
-	a->blind = !all->own.ever && (a->blind || all->own.failures >= CLIENTS_SURE);
-	f->vip_blind = a->blind;
+	slot->auto_failover.blind =
+	    !all->own.ever && (slot->auto_failover.blind || all->own.failures >= CLIENTS_SURE);
+	f->vip_blind = slot->auto_failover.blind;
 }
 
 static void
@@ -195,7 +196,7 @@ gather(int s, const struct master_view *m, struct trigger_facts *f)
 {
 	svip_ms now = m->now;
 	const struct context *d = context_get();
-	const struct auto_failover *a = auto_failover_of(s);
+	const struct slot *slot = slot_of(s);
 	const struct readiness_status *r = &d->slot[s].readiness;
 
 	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
@@ -203,16 +204,16 @@ gather(int s, const struct master_view *m, struct trigger_facts *f)
 		.paused = !permit_allows(PERMIT_AUTOMATIC),
 		.may_be_paused = m->majority && !permit_pause_known(),
 		.has_max_loss = d->slot[s].conf->max_loss_ms != 0 || max_loss_watch_released(s),
-		.busy = failover_busy(m, a->trigger.epoch),
+		.busy = failover_busy(m, slot->trigger.epoch),
 		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
-		.redis_withheld = a->withheld || restart_check_running(s),
+		.redis_withheld = slot->restart.withheld || restart_check_running(s),
 		.redis_replica = d->slot[s].redis_replica,
-		.redis_restarted = a->restarted,
+		.redis_restarted = slot->restart.stale,
 		.track_fails = track_failing(s, d->core.conf.self) != NULL,
 		.misconf_ms = now - r->checked <= MISCONF_VALID_MS && r->misconf_since != 0
 		                  ? r->checked - r->misconf_since
 		                  : 0,
-		.reported = a->reported };
+		.reported = slot->auto_failover.reported };
 	if (master_of(s)->probes != NULL) {
 		f->host = master_of(s)->probes->host.found;
 		f->vip = master_of(s)->probes->vip.found;
@@ -225,10 +226,10 @@ gather(int s, const struct master_view *m, struct trigger_facts *f)
 static void
 on_failed(int s, const char *why, bool paused)
 {
-	trigger_failed(&auto_failover_of(s)->trigger, paused, clock_ms());
+	trigger_failed(&slot_of(s)->trigger, paused, clock_ms());
 	if (master_of(s)->probes == NULL)
 		return;
-	auto_failover_of(s)->trigger.failure =
+	slot_of(s)->trigger.failure =
 	    context_get()->slot[s].handover->lacking ? FAILURE_LACKING : FAILURE_OTHER;
 	trouble_say(context_get()->slot[s].trouble->auto_error, why);
 }
@@ -236,11 +237,11 @@ on_failed(int s, const char *why, bool paused)
 static void
 on_requested(int s, enum trigger_kind kind, uint64_t epoch)
 {
-	struct auto_failover *a = auto_failover_of(s);
+	struct slot *slot = slot_of(s);
 	struct trigger_request r = { kind, context_get()->core.conf.self, epoch, clock_ms() };
 
-	a->requests[kind]++;
-	trigger_requested(&a->trigger, &r);
+	slot->auto_failover.requests[kind]++;
+	trigger_requested(&slot->trigger, &r);
 	tracker_reported(&context_get()->slot[s].tracker, epoch, r.at);
 	events_send(true);
 	notify_auto_failover(s, &r);
@@ -254,8 +255,8 @@ static const char *
 weigh(int s)
 {
 	struct trigger_facts facts;
-	struct auto_failover *a = auto_failover_of(s);
-	struct trigger *t = &a->trigger;
+	struct slot *slot = slot_of(s);
+	struct trigger *t = &slot->trigger;
 	uint64_t epoch = t->epoch;
 	enum trigger_kind own = t->own;
 	struct master_view named = context_master(s, clock_ms());
@@ -264,7 +265,7 @@ weigh(int s)
 	gather(s, &named, &facts);
 	trigger_next(t, &named, &facts);
 	if (t->epoch != epoch)
-		a->reported = false;
+		slot->auto_failover.reported = false;
 	if (t->verdict == TRIGGER_IDLE || t->epoch != epoch || t->own != own)
 		unwatch(s);
 	return t->kind == TRIGGER_NONE ? "the evidence no longer holds" : t->veto;
@@ -296,7 +297,7 @@ ask(int s, const struct trigger *t)
 static bool
 evaluate(int s, svip_ms now)
 {
-	const struct trigger *t = &auto_failover_of(s)->trigger;
+	const struct trigger *t = &slot_of(s)->trigger;
 	const char *withdrawn = weigh(s);
 	bool loading = context_get()->slot[s].redis_loading;
 
@@ -351,15 +352,15 @@ auto_failover_tick(void)
 	const struct context *d = context_get();
 
 	CORE_EACH(s, &d->core) {
-		struct auto_failover *a = auto_failover_of(s);
+		struct slot *slot = slot_of(s);
 
 		if (d->set->auto_failover)
 			continue;
 		poller_check(s, clock_ms());
 		/* auto-failover is off, perhaps since a reload: clean up. */
-		a->trigger.verdict = TRIGGER_IDLE;
-		a->trigger.kind = a->trigger.expected = TRIGGER_NONE;
-		a->trigger.suspect = a->trigger.down = SVIP_NEVER;
+		slot->trigger.verdict = TRIGGER_IDLE;
+		slot->trigger.kind = slot->trigger.expected = TRIGGER_NONE;
+		slot->trigger.suspect = slot->trigger.down = SVIP_NEVER;
 		unwatch(s);
 		protect_watch_check(s);
 		failover_abandon(s, "auto-failover was turned off");
@@ -391,12 +392,12 @@ auto_failover_refused(int s)
 void
 auto_failover_report(int s, const char *why)
 {
-	struct auto_failover *a = auto_failover_of(s);
+	struct slot *slot = slot_of(s);
 
-	if (why != NULL && !a->reported && context_get()->set->auto_failover)
+	if (why != NULL && !slot->auto_failover.reported && context_get()->set->auto_failover)
 		log_warning("%s: auto-failover: this node cannot serve clients: %s",
 		    context_get()->slot[s].name, why);
-	a->reported = why != NULL;
+	slot->auto_failover.reported = why != NULL;
 }
 
 void

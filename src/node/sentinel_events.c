@@ -25,7 +25,7 @@ static void
 on_view(int sentinel, int i, const struct view *told, const struct svip_host *master)
 {
 	const struct context *d = context_get();
-	const struct trigger *t = &d->slot[i].auto_failover.trigger;
+	const struct trigger *t = &d->slot[i].trigger;
 	struct view view = *told;
 
 	context_get()->slot[i].ping[sentinel] = sentinel_master_ping(d->sentinels, sentinel, i);
@@ -35,7 +35,7 @@ on_view(int sentinel, int i, const struct view *told, const struct svip_host *ma
 	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = view,
 	    .to = *master);
 	request_watch_view(i, sentinel);
-	if (view.failing || view.epoch != t->epoch || d->slot[i].auto_failover.protect.until != 0 ||
+	if (view.failing || view.epoch != t->epoch || d->slot[i].protect.until != 0 ||
 	    tracker_is_pending(&d->slot[i].tracker, view.asked))
 		protect_watch_check(i);
 	/*

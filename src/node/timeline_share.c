@@ -21,7 +21,7 @@ timeline_share_say(struct heartbeat *hb)
 
 	for (int k = 0; k < d->core.end && d->set->auto_failover; k++, turn++) {
 		int s = (int)(turn % (unsigned)d->core.end);
-		const struct trigger *t = &d->slot[s].auto_failover.trigger;
+		const struct trigger *t = &d->slot[s].trigger;
 
 		if (!d->core.inst[s].used || t->last.kind == TRIGGER_NONE ||
 		    t->last.node != d->core.conf.self || now - t->last.at > TRIGGER_REPORT_MS)
@@ -37,7 +37,7 @@ timeline_share_say(struct heartbeat *hb)
 static bool
 fill_position(int s, struct record *r)
 {
-	const struct timeline *log = &auto_failover_of(s)->timeline;
+	const struct timeline *log = &slot_of(s)->timeline;
 
 	if (log->n == 0 || log->replid == 0)
 		return false;
@@ -51,7 +51,7 @@ fill_position(int s, struct record *r)
 static bool
 fill_changes(int s, struct record *r)
 {
-	const struct timeline *log = &auto_failover_of(s)->timeline;
+	const struct timeline *log = &slot_of(s)->timeline;
 	const struct timeline_sample *last = timeline_last(log);
 
 	if (last == NULL)
@@ -71,14 +71,14 @@ timeline_share_is_source(int s)
 {
 	const struct context *d = context_get();
 
-	return d->set->auto_failover && auto_failover_of(s)->trigger.node == d->core.conf.self &&
+	return d->set->auto_failover && slot_of(s)->trigger.node == d->core.conf.self &&
 	       d->core.inst[s].role_master;
 }
 
 void
 timeline_share_sample(int s, svip_ms asked, const struct replication_info *info)
 {
-	struct auto_failover *a = auto_failover_of(s);
+	struct slot *slot = slot_of(s);
 
 	if (!timeline_share_is_source(s))
 		return;
@@ -87,7 +87,7 @@ timeline_share_sample(int s, svip_ms asked, const struct replication_info *info)
 		redis_server_poll(context_get()->redis, s);
 		return;
 	}
-	timeline_read(&a->timeline, a->trigger.epoch, info, asked);
+	timeline_read(&slot->timeline, slot->trigger.epoch, info, asked);
 	records_queue(RECORD_POSITION, s, fill_position);
 	records_queue(RECORD_CHANGES, s, fill_changes);
 }
@@ -99,14 +99,14 @@ hear_positions(const struct heartbeat *hb)
 
 	while (records_next(&r, hb, RECORD_POSITION)) {
 		const struct record_position *p = &r.record.position;
-		struct auto_failover *a = auto_failover_of(r.instance);
+		struct slot *slot = slot_of(r.instance);
 
 		/*
 		 * Ignore older epochs: a former master keeps sending until it learns of its
 		 * successor. Add 1 ms to the age, which was rounded down.
 		 */
-		if (p->epoch >= a->trigger.epoch)
-			timeline_add(&a->timeline, p->epoch,
+		if (p->epoch >= slot->trigger.epoch)
+			timeline_add(&slot->timeline, p->epoch,
 			    &(struct position){ p->replid, p->offset }, clock_ms() - p->age_ms - 1);
 	}
 }
@@ -118,7 +118,7 @@ hear_changes(const struct heartbeat *hb)
 
 	while (records_next(&r, hb, RECORD_CHANGES)) {
 		const struct record_changes *c = &r.record.changes;
-		struct timeline *log = &auto_failover_of(r.instance)->timeline;
+		struct timeline *log = &slot_of(r.instance)->timeline;
 		const struct timeline_sample *last = timeline_last(log);
 
 		if (last != NULL && c->sample == record_sample_id(last->replid, last->offset))
@@ -151,7 +151,7 @@ timeline_share_heard(int node, const struct heartbeat *hb)
 		if (r.kind == TRIGGER_NONE || r.kind >= TRIGGER_KINDS)
 			continue;
 		s = core_find(c, key ^ KEY_REQUEST, 0);
-		if (s == -1 || !trigger_heard(&auto_failover_of(s)->trigger, &r, value >> 8 & 0xff))
+		if (s == -1 || !trigger_heard(&slot_of(s)->trigger, &r, value >> 8 & 0xff))
 			continue;
 		tracker_reported(&context_get()->slot[s].tracker, r.epoch, r.at);
 		notify_auto_failover(s, &r);

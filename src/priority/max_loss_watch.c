@@ -21,7 +21,7 @@ max_loss_watch_limit(int s)
 static struct timeline *
 log_of(int s)
 {
-	return &context_get()->slot[s].auto_failover.timeline;
+	return &context_get()->slot[s].timeline;
 }
 
 /* ---- the local Redis ---- */

@@ -32,47 +32,47 @@ stopped_sentinels(svip_ms now)
 }
 
 static unsigned
-consult(int s, struct auto_failover *a, const struct master_view *m)
+consult(int s, struct slot *slot, const struct master_view *m)
 {
 	const struct context *d = context_get();
 	svip_ms now = m->now;
 	struct protect_facts facts = { .connected = redis_server_trouble(d->redis, s) == NULL,
 		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.replica = d->slot[s].redis_replica,
-		.suspect = a->checking || a->restarted,
+		.suspect = slot->restart.checking || slot->restart.stale,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
 		.lag_ms = max_ms(TIMELINE_LAG_MS, max_loss_watch_limit(s)),
 		.stopped = stopped_sentinels(now),
 		.tracker = &d->slot[s].tracker };
-	unsigned actions = a->protect.until != 0 ? PROTECT_RESUME : 0;
+	unsigned actions = slot->protect.until != 0 ? PROTECT_RESUME : 0;
 
 	if (!permit_allows(PERMIT_AUTOMATIC) && !tracker_is_pending(facts.tracker, now)) {
-		a->protect =
-		    (struct protect){ .was_replica = a->protect.was_replica || facts.replica };
+		slot->protect =
+		    (struct protect){ .was_replica = slot->protect.was_replica || facts.replica };
 		return actions;
 	}
-	return protect_next(&a->protect, m, &facts);
+	return protect_next(&slot->protect, m, &facts);
 }
 
 void
 protect_watch_check(int s)
 {
 	const struct context *d = context_get();
-	struct auto_failover *a = auto_failover_of(s);
-	enum protect_reason before = a->protect.until != 0 ? a->protect.reason : PROTECT_NONE;
+	struct slot *slot = slot_of(s);
+	enum protect_reason before = slot->protect.until != 0 ? slot->protect.reason : PROTECT_NONE;
 	svip_ms now = clock_ms();
 	struct master_view named = context_master(s, now);
-	unsigned actions = consult(s, a, &named);
+	unsigned actions = consult(s, slot, &named);
 
 	if ((actions & PROTECT_PAUSE) != 0 && permit_allows(PERMIT_HOLD_WRITES)) {
-		(void)pause_for(s, PAUSE_PROTECT, a->protect.until - now);
-		if (a->protect.reason != before && !failover_pauses(s))
+		(void)pause_for(s, PAUSE_PROTECT, slot->protect.until - now);
+		if (slot->protect.reason != before && !failover_pauses(s))
 			log_notice("%s: pausing writes: %s", d->slot[s].name,
-			    protect_text(a->protect.reason));
+			    protect_text(slot->protect.reason));
 	}
 	if ((actions & PROTECT_RESUME) != 0)
 		pause_end(s, PAUSE_PROTECT);
-	else if (a->protect.until == 0)
+	else if (slot->protect.until == 0)
 		pause_let_expire(s, PAUSE_PROTECT);
 	else
 		pause_check(s);
@@ -82,7 +82,7 @@ protect_watch_check(int s)
 bool
 protect_watch_alert(int s, svip_ms now)
 {
-	const struct protect *g = &auto_failover_of(s)->protect;
+	const struct protect *g = &slot_of(s)->protect;
 
 	return g->until != 0 || (g->named && g->reason == PROTECT_NONE &&
 	                            now - g->in_touch > TIMING_ALONE_MS * 3 / 4 &&

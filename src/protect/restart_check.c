@@ -44,9 +44,9 @@ enter(int s, enum restart_step step)
 	if (step != RESTART_COMPARING)
 		survey_end(s, SURVEY_RESTART);
 	c->step = step;
-	auto_failover_of(s)->checking = step == RESTART_COMPARING;
-	auto_failover_of(s)->withheld = false;
-	auto_failover_of(s)->restarted = step == RESTART_STALE;
+	slot_of(s)->restart.checking = step == RESTART_COMPARING;
+	slot_of(s)->restart.withheld = false;
+	slot_of(s)->restart.stale = step == RESTART_STALE;
 }
 
 static void
@@ -61,7 +61,7 @@ trust(int s)
 static void
 distrust(int s, const struct replica *replica)
 {
-	const struct dataset *own = &auto_failover_of(s)->restart.now;
+	const struct dataset *own = &slot_of(s)->restart.data.now;
 
 	log_warning(
 	    "%s: the local Redis has restarted with less data than the replica %s, or with data of unknown age (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
@@ -137,7 +137,7 @@ compare(int s)
 		if (!could_be_promoted(s, f, &a->listed.host))
 			continue;
 		if (a->answered && !a->data.loading &&
-		    dataset_restart_lost(&auto_failover_of(s)->restart, &a->data)) {
+		    dataset_restart_lost(&slot_of(s)->restart.data, &a->data)) {
 			distrust(s, a);
 			return;
 		}
@@ -161,7 +161,7 @@ tend_stale(int s, svip_ms now)
 {
 	struct restart_check *c = &master_of(s)->restart;
 	const struct context *d = context_get();
-	const struct trigger *t = &d->slot[s].auto_failover.trigger;
+	const struct trigger *t = &d->slot[s].trigger;
 
 	/* A pending failover is waited for beyond the limit, but no further one is. */
 	if (tracker_is_pending(&d->slot[s].tracker, now))
@@ -180,7 +180,7 @@ tend_stale(int s, svip_ms now)
 		log_error(
 		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
 		    d->slot[s].name);
-		move_log_restart_lost(s, auto_failover_of(s)->restart.now.keys, c->replica_keys);
+		move_log_restart_lost(s, slot_of(s)->restart.data.now.keys, c->replica_keys);
 	}
 	trust(s);
 }
@@ -224,7 +224,7 @@ static void
 on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct auto_failover *a = auto_failover_of(s);
+	struct slot *slot = slot_of(s);
 	struct restart_check *c = &master_of(s)->restart;
 	bool restarted;
 
@@ -241,10 +241,10 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		trust(s);
 		return;
 	}
-	dataset_read(&a->restart.now, info);
-	a->restart.needed = timeline_needed(&a->timeline, a->trigger.epoch, c->lost);
-	a->restart.was_empty = timeline_keys(&a->timeline) == 0;
-	a->restart.other_aof = info->aof_size < a->timeline.aof_size;
+	dataset_read(&slot->restart.data.now, info);
+	slot->restart.data.needed = timeline_needed(&slot->timeline, slot->trigger.epoch, c->lost);
+	slot->restart.data.was_empty = timeline_keys(&slot->timeline) == 0;
+	slot->restart.data.other_aof = info->aof_size < slot->timeline.aof_size;
 	enter(s, RESTART_COMPARING);
 	protect_watch_check(s);
 	compare(s);
@@ -282,11 +282,11 @@ restart_check_role(int s, bool master)
 	 */
 	if (c->step != RESTART_TRUSTED)
 		return false;
-	auto_failover_of(s)->withheld = d->core.inst[s].redis_gone && !c->demoted &&
-	                                context_may_be_replaced(s) &&
-	                                (clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS ||
-	                                    tracker_is_pending(&d->slot[s].tracker, clock_ms()));
-	return !auto_failover_of(s)->withheld;
+	slot_of(s)->restart.withheld = d->core.inst[s].redis_gone && !c->demoted &&
+	                               context_may_be_replaced(s) &&
+	                               (clock_ms() - c->since < HANDOVER_PAUSE_MAX_MS ||
+	                                   tracker_is_pending(&d->slot[s].tracker, clock_ms()));
+	return !slot_of(s)->restart.withheld;
 }
 
 void

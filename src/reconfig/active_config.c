@@ -91,7 +91,7 @@ active_config_add(int s, const struct set_instance *conf)
 	/* Clear the errors left by an earlier instance with this index. */
 	if (trouble_any(slot->trouble))
 		memset(slot->trouble, 0, sizeof(*slot->trouble));
-	trigger_init(&slot->auto_failover.trigger);
+	trigger_init(&slot->trigger);
 	memcpy(slot->name, conf->name, sizeof(conf->name));
 	vip_add(s, conf->interface, conf->address, conf->n_addresses);
 	set_resets(d, s);
@@ -240,9 +240,8 @@ active_config_put(struct settings *new)
 		if (!active_config_ends(i, new))
 			continue;
 		if (next != NULL && kept != NULL)
-			kept[next - new->instance] =
-			    (struct kept){ d->slot[i].auto_failover.timeline, d->slot[i].epochs,
-				    master_of(i)->moves, master_of(i)->loss };
+			kept[next - new->instance] = (struct kept){ d->slot[i].timeline,
+				d->slot[i].epochs, master_of(i)->moves, master_of(i)->loss };
 		take_away(d, i);
 	}
 	d->set = new;
@@ -260,7 +259,7 @@ active_config_put(struct settings *new)
 		active_config_add(s, conf);
 		if (kept == NULL)
 			continue;
-		d->slot[s].auto_failover.timeline = kept[i].timeline;
+		d->slot[s].timeline = kept[i].timeline;
 		d->slot[s].epochs = kept[i].epochs;
 		master_of(s)->moves = kept[i].moves;
 		master_of(s)->loss = kept[i].loss;

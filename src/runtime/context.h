@@ -61,10 +61,10 @@ struct context {
 
 struct context *context_get(void);
 
-static inline struct auto_failover *
-auto_failover_of(int instance)
+static inline struct slot *
+slot_of(int instance)
 {
-	return &context_get()->slot[instance].auto_failover;
+	return &context_get()->slot[instance];
 }
 
 /*

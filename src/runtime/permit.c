@@ -62,7 +62,7 @@ adopt(uint64_t word)
 		log_notice("auto-failover is %s", permit_paused() ? "paused" : "resumed");
 	CORE_EACH(s, &d->core) {
 		if (!permit_paused())
-			d->slot[s].auto_failover.trigger.ineffective = 0;
+			d->slot[s].trigger.ineffective = 0;
 	}
 }
 

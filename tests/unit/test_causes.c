@@ -633,7 +633,7 @@ no_replica(void)
 static void
 auto_failover_backs_off(void)
 {
-	slot[0].auto_failover.trigger = (struct trigger){
+	slot[0].trigger = (struct trigger){
 		.verdict = TRIGGER_BACK_OFF, .kind = TRIGGER_CLIENTS_BLOCKED, .ineffective = 1
 	};
 }
@@ -666,8 +666,8 @@ sentinel_set_is_denied(void)
 static void
 auto_failover_fails(void)
 {
-	slot[0].auto_failover.trigger.kind = TRIGGER_REDIS_DOWN;
-	slot[0].auto_failover.trigger.failure = FAILURE_OTHER;
+	slot[0].trigger.kind = TRIGGER_REDIS_DOWN;
+	slot[0].trigger.failure = FAILURE_OTHER;
 	trouble_say(slot[0].trouble->auto_error, "Sentinel knows of no replica");
 }
 
@@ -1095,8 +1095,7 @@ static void
 guard_pauses(void)
 {
 	set.hold_writes = true;
-	slot[0].auto_failover.protect =
-	    (struct protect){ .reason = PROTECT_ALONE, .until = NOW + 2500 };
+	slot[0].protect = (struct protect){ .reason = PROTECT_ALONE, .until = NOW + 2500 };
 }
 
 static void
@@ -1130,7 +1129,7 @@ static void
 pause_has_expired(void)
 {
 	guard_pauses();
-	slot[0].auto_failover.protect.until = slot[0].handover_pause_until = NOW;
+	slot[0].protect.until = slot[0].handover_pause_until = NOW;
 }
 
 static const struct {
@@ -1609,7 +1608,7 @@ a_pause_of_writes_comes_before_the_worst_problem(void **state)
 static void
 a_failover_is_reported_only_once_it_has_begun(void **state)
 {
-	struct trigger *t = &slot[0].auto_failover.trigger;
+	struct trigger *t = &slot[0].trigger;
 
 	master_answers_with_errors();
 	core.inst[0].view[1].failing = true;
@@ -1634,7 +1633,7 @@ a_declined_failover_warns_of_sentinels_own(void **state)
 
 	master_host_down();
 	auto_failover_fails();
-	slot[0].auto_failover.trigger.failure = FAILURE_LACKING;
+	slot[0].trigger.failure = FAILURE_LACKING;
 	c = &problems_find(&input)->cause[1];
 	has(c->text, "data may be lost: Sentinel fails over in about 21 s", "declined");
 	has(c[-1].next, "replica-priority 0", "declined");
@@ -1888,7 +1887,7 @@ advice_allows_for_a_renamed_config_command(void **state)
 {
 	master_host_down();
 	auto_failover_fails();
-	slot[0].auto_failover.trigger.failure = FAILURE_LACKING;
+	slot[0].trigger.failure = FAILURE_LACKING;
 	slot[0].readiness.config_renamed = true;
 	assert_null(strstr(problems_find(&input)->cause[0].next, "CONFIG"));
 	has(problems_find(&input)->cause[0].next, "stop the replicas", "declined");

@@ -244,8 +244,7 @@ static void
 a_request_explains_only_the_move_that_followed_it(void **state)
 {
 	holds(7, WHY_QUORUM_CONFIRMED);
-	slot[0].auto_failover.trigger.last =
-	    (struct trigger_request){ TRIGGER_HOST_DOWN, 1, 5, NOW - 6000 };
+	slot[0].trigger.last = (struct trigger_request){ TRIGGER_HOST_DOWN, 1, 5, NOW - 6000 };
 	tracker_reported(&slot[0].tracker, 5, NOW - 6000);
 	slot[0].epochs = (struct slot_epochs){ true, true, 7, 5, NOW - 1000 };
 	assert_non_null(strstr(why(), "10.0.0.12 requested a failover 6.0 s ago"));
@@ -337,7 +336,7 @@ the_local_redis_is_told_apart(void **state)
 	strcpy(trouble[0].redis_error, "connection refused");
 	assert_non_null(strstr(why(), "does not answer: connection refused"));
 	becomes(CORE_BACKUP, WHY_REDIS_GONE);
-	slot[0].auto_failover.restarted = true;
+	slot[0].restart.stale = true;
 	assert_non_null(strstr(why(), "6379) has restarted with less data than a replica"));
 	slot[0].redis_refused = true;
 	assert_non_null(
