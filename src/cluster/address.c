@@ -53,12 +53,12 @@ redis_note_name(int i, const struct svip_host *host, enum name_fault fault)
 	struct slot *slot = &context_get()->slot[i];
 
 	if (fault != NAME_FINE) {
-		slot->trouble->name = *host;
+		slot->errors->name = *host;
 		slot->names.fault = fault;
 		slot->names.fault_until =
 		    clock_ms() + (fault == NAME_OTHER_REDIS ? d->set->lease_ms : NAME_FAULT_MS);
 	} else if (slot->names.fault != NAME_FINE && slot->names.fault != NAME_OTHER_REDIS &&
-	           svip_host_same(host, &slot->trouble->name)) {
+	           svip_host_same(host, &slot->errors->name)) {
 		slot->names.fault = NAME_FINE;
 	}
 }

@@ -101,11 +101,11 @@ put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_cas
 		r->unfit = r->unfit ?: f->node[n].unfit;
 		if (r->unfit == NULL && f->node[n].mover_fails && what != FACTS_DEAD)
 			r->unfit = "its mover is failing: run svipctl why there";
-		r->dead_end |= f->node[n].dead_end;
+		r->no_handover_from |= f->node[n].no_handover_from;
 		r->unsteerable = r->unsteerable ?: f->node[n].unsteerable;
 		r->blocked |= f->node[n].blocks && (r->priority == 0 || r->listed.priority == 0);
 	}
-	r->dead_end |= r->outside && f->vip_blind;
+	r->no_handover_from |= r->outside && f->vip_never_reached;
 	if (r->outside)
 		r->unfit = "it is not in `nodes`";
 	r->steerable = r->unsteerable == NULL && !r->hidden && !r->outside;

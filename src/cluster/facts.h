@@ -45,11 +45,11 @@ struct survey_sentinel {
 
 struct survey_node {
 	struct svip_addr addr;
-	bool master;          /* it runs the master */
-	bool silent;          /* its heartbeats have ended without a stop of svipd */
-	bool dead_end;        /* no trigger would move a master away from it */
-	bool refuses_clients; /* nothing would listen at the VIP there; failovers ignore this */
-	bool config_renamed;  /* its Redis has the CONFIG command renamed */
+	bool master;           /* it runs the master */
+	bool silent;           /* its heartbeats have ended without a stop of svipd */
+	bool no_handover_from; /* no trigger would move a master away from it */
+	bool refuses_clients;  /* nothing would listen at the VIP there; failovers ignore this */
+	bool config_renamed;   /* its Redis has the CONFIG command renamed */
 	/* The node's mover script fails. That is ignored when the master is dead. */
 	bool mover_fails;
 	const char *unfit;       /* why it could not hold the VIP; NULL: it could */
@@ -66,7 +66,8 @@ struct survey {
 	const char *holder; /* address of the node that holds the VIP; NULL if none does */
 	bool handover_runs, handover_on_stop;
 	bool automatic; /* auto-failover, not Sentinel, would replace a dead host */
-	bool vip_blind; /* this node never reaches the VIP, so it cannot tell when nobody has it */
+	bool
+	    vip_never_reached; /* this node never reaches the VIP, so it cannot tell when nobody has it */
 	const struct svip_host *master;
 	int majority, n_sentinels;
 	int n_nodes, self;

@@ -63,10 +63,10 @@ on_login(int s, enum conn_error code, const char *text, struct tls_expiry expiry
 	if (!d->core.inst[s].used)
 		return;
 	remember(&master_of(s)->certificates, &d->slot[s].conf->redis, expiry);
-	trouble_say(d->slot[s].trouble->login, text);
+	slot_error_set(d->slot[s].errors->login, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
-	if (d->slot[s].trouble->login_code != code)
-		d->slot[s].trouble->login_code = code;
+	if (d->slot[s].errors->login_code != code)
+		d->slot[s].errors->login_code = code;
 }
 
 static svip_ms next_login[SVIP_SENTINELS_MAX]; /* when each Sentinel's next test is due */

@@ -21,7 +21,7 @@ enum name_fault {
 
 /* Host names that Sentinel reports (cluster/address.c, cluster/named_master.c). */
 struct slot_names {
-	/* What is wrong with the host name in trouble.name. */
+	/* What is wrong with the host name in errors.name. */
 	enum name_fault fault;
 	/* The fault expires at this time, unless it is found again. */
 	svip_ms fault_until;

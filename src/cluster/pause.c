@@ -77,11 +77,11 @@ void
 pause_let_expire(int s, enum pause_reason reason)
 {
 	master_of(s)->pause.until[reason] = 0;
-	pause_check(s);
+	pause_resume_if_due(s);
 }
 
 void
-pause_check(int s)
+pause_resume_if_due(int s)
 {
 	struct pause *p = &master_of(s)->pause;
 

@@ -36,7 +36,7 @@ void pause_let_expire(int instance, enum pause_reason);
  * Resumes writes if that is due. Call it a few times a second, and when the instance's state or
  * Redis's role may have changed.
  */
-void pause_check(int instance);
+void pause_resume_if_due(int instance);
 /* Carries out the core's ACT_WRITES; 0 or less ends that pause. */
 void pause_for_sentinel(int instance, svip_ms ms);
 

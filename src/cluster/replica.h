@@ -16,14 +16,14 @@ struct replica {
 	/* The priority and offset that Sentinel's next INFO of the replica will show. */
 	int priority; /* -1: unknown */
 	uint64_t rated_offset;
-	int min_replicas;  /* its min-replicas-to-write; 1 if that is set but cannot be read */
-	int node;          /* -1 if its address is no node's */
-	const char *unfit; /* why its node could not hold the VIP; NULL: it could */
-	bool outside;      /* it is unfit because it runs on no node */
-	bool dead_end;     /* if it is unfit: no handover would follow its promotion */
-	bool disconnected; /* its master is alive, but it is not connected to it */
-	bool disk_error;   /* it can't write its snapshot or its append-only file */
-	bool steerable;    /* its svipd can give it priority 1 for one failover */
+	int min_replicas;      /* its min-replicas-to-write; 1 if that is set but cannot be read */
+	int node;              /* -1 if its address is no node's */
+	const char *unfit;     /* why its node could not hold the VIP; NULL: it could */
+	bool outside;          /* it is unfit because it runs on no node */
+	bool no_handover_from; /* if it is unfit: no handover would follow its promotion */
+	bool disconnected;     /* its master is alive, but it is not connected to it */
+	bool disk_error;       /* it can't write its snapshot or its append-only file */
+	bool steerable;        /* its svipd can give it priority 1 for one failover */
 	const char *unsteerable; /* why it is not steerable; may be NULL */
 	bool blocked;            /* its priority is 0 only because of max-data-loss */
 	bool link_expired;       /* its link has been down for too long for Sentinel */

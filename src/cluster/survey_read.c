@@ -151,9 +151,10 @@ read_nodes(const struct reading *r)
 		n->mover_fails = p != c->conf.self && movers_peer_fails(s, p);
 		n->unfit = n->unfit ?: track_failing(s, p);
 		n->unfit = n->unfit ?: all_unfit(c);
-		n->dead_end =
+		n->no_handover_from =
 		    all_unfit(c) != NULL ||
-		    (p != c->conf.self && (c->peer[p].observe || (n->silent && r->to->vip_blind)));
+		    (p != c->conf.self &&
+		        (c->peer[p].observe || (n->silent && r->to->vip_never_reached)));
 		n->unsteerable = steering_unable(s, p);
 		n->blocks = (steering_share_flags(s, p) & STEERING_BLOCKED) != 0;
 		n->config_renamed = (steering_share_flags(s, p) & STEERING_RENAMED) != 0;
@@ -443,10 +444,10 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 	 * is not tested, so an older error may be out of date.
 	 */
 	f.hold_writes = d->set->hold_writes;
-	if (f.hold_writes && d->slot[s].trouble->writes_error[0] != '\0')
-		f.pause_error = d->slot[s].trouble->writes_error;
+	if (f.hold_writes && d->slot[s].errors->writes_error[0] != '\0')
+		f.pause_error = d->slot[s].errors->writes_error;
 	f.tried_ms = -1;
-	f.vip_blind = d->slot[s].auto_failover.blind;
+	f.vip_never_reached = d->slot[s].auto_failover.vip_never_reached;
 	read_nodes(&r);
 	for (int k = 0; k < f.n_sentinels; k++)
 		read_sentinel(&r, k);

@@ -255,7 +255,7 @@ ready(const struct ctl_request *r)
 		    "ready", 0, "pending", 1, "cause", "master-unknown", "text", why, "next"));
 	return report_text(json_pack("{s:s, s:b, s:b, s:o, s:o, s:o}", "name", r->name, "ready",
 	    v->ready, "pending", v->pending, "cause", report_string(v->cause), "text",
-	    report_string(v->text), "next", report_string(v->next)));
+	    report_string(v->text), "next", report_string(v->advice)));
 }
 
 static char *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The peer channel's listener, in the control process. It accepts TCP connections ("guests") on the
+ * The peer channel's listener, in the control process. It accepts TCP connections on the
  * heartbeats' port, and starts a job for each. It closes at once those from non-members and those
  * beyond the limits. Because a job is costly, it limits the concurrent connections, in total and
  * per node, and the rate of those that end without a reply. An answered connection counts only
@@ -17,16 +17,16 @@ struct ev_loop;
 
 enum {
 	/* The most unanswered connections at one time. */
-	CHANNEL_LISTEN_GUESTS_MAX = 8,
+	CHANNEL_LISTEN_PENDING_MAX = 8,
 	/* The most unanswered connections at one time from one node's address. */
-	CHANNEL_LISTEN_GUESTS_NODE_MAX = 2,
+	CHANNEL_LISTEN_PENDING_NODE_MAX = 2,
 	CHANNEL_LISTEN_EVERY_MS = 200, /* sustained rate of unanswered connections per node */
 	CHANNEL_LISTEN_AHEAD = 20,     /* burst size of that rate limit */
 };
 
 struct channel_listen_counters {
 	/* Connections that were admitted. */
-	uint64_t guests;
+	uint64_t admitted;
 	/* Connections that were closed at once because they came from no peer's address. */
 	uint64_t strangers;
 	/* Connections that were closed at once because a limit was reached. */

@@ -118,7 +118,7 @@ serve(struct channel_io *t, const struct settings *set, int node, channel_server
 	said = say(t, head.id, &a);
 	answer_free(&a);
 	free(body);
-	return said ? GUEST_ANSWERED : refuse_at(who, t);
+	return said ? CHANNEL_SERVER_ANSWERED : refuse_at(who, t);
 }
 
 enum channel_server_end

@@ -19,7 +19,7 @@ struct question {
 };
 
 enum channel_server_end {
-	GUEST_ANSWERED,          /* a reply was sent, which may be a refusal */
+	CHANNEL_SERVER_ANSWERED, /* a reply was sent, which may be a refusal */
 	CHANNEL_SERVER_UNPROVEN, /* failed authentication, or a wrong protocol */
 	CHANNEL_SERVER_LATE,
 	CHANNEL_SERVER_FAILED, /* anything else */

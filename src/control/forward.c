@@ -202,7 +202,7 @@ receive(struct forward *f)
 }
 
 static void
-on_ended(void *arg, int status)
+on_job_exit(void *arg, int status)
 {
 	struct forward *f = arg;
 
@@ -277,7 +277,7 @@ forward_begin(const struct report *report, const struct ctl_request *r, int node
 		                  f->address, "running", 1, "ok", 1, "steps"));
 		f->fd = pair[0];
 		f->running = true;
-		job_begin(run, on_ended, f, pair[1], LIMIT_S);
+		job_begin(run, on_job_exit, f, pair[1], LIMIT_S);
 		close(pair[1]);
 	}
 	return forward_progress(r->name);

@@ -200,7 +200,7 @@ ipc_client_report(const char *name)
 		.slot = snapshot->slot,
 		.history = &snapshot->history,
 		.sentinel = snapshot->sentinel,
-		.door = channel_listen_counters(),
+		.listener = channel_listen_counters(),
 		.past = past,
 		.now = now,
 		.wall_ms = clock_wall_us() / 1000,

@@ -183,9 +183,9 @@ put_hands(json_t *j, const struct report *r, int index)
 	put_int(j, "announcement_errors", s->announcement_errors);
 	put_int(j, "conflicts", s->conflicts);
 	put(j, "conflict_ms", s->conflicts > 0 ? age(r, s->conflict_at) : json_null());
-	put_text(j, "conflict", s->trouble->conflict);
-	put_text(j, "redis_error", s->trouble->redis_error);
-	put_text(j, "writes_error", s->trouble->writes_error);
+	put_text(j, "conflict", s->errors->conflict);
+	put_text(j, "redis_error", s->errors->redis_error);
+	put_text(j, "writes_error", s->errors->writes_error);
 	put(j, "agrees", r->core->conf.observe ? json_boolean(s->differs == 0) : json_null());
 	put_int(j, "resets", s->resets);
 	put_int(j, "tickles", s->tickles);
@@ -256,7 +256,7 @@ put_mover(json_t *j, const struct report *r, int index)
 
 	put_text(j, "mover", mover_state_word(m->state));
 	put_int(j, "mover_since_ms", r->now - m->since);
-	put_text(j, "mover_message", r->slot[index].trouble->mover);
+	put_text(j, "mover_message", r->slot[index].errors->mover);
 	put_bool(j, "mover_detached", mover_away(m));
 	put(j, "mover_runs",
 	    json_pack("{s:I, s:I, s:I, s:I}", "here", (json_int_t)m->runs[MOVER_HERE], "elsewhere",
@@ -271,7 +271,7 @@ put_track(json_t *j, const struct report *r, int index)
 
 	put_text(j, "track", track_status_word(t->verdict));
 	put_int(j, "track_since_ms", r->now - t->since);
-	put_text(j, "track_message", r->slot[index].trouble->track);
+	put_text(j, "track_message", r->slot[index].errors->track);
 }
 
 static void
@@ -339,7 +339,7 @@ view(const struct report *r, int index, int s)
 	put_bool(j, "down", v->valid && v->down);
 	put_bool(j, "here", v->valid && v->me);
 	put(j, "asked_ms", v->valid ? age(r, v->asked) : json_null());
-	put_text(j, "fault", r->slot[index].trouble->fault[s]);
+	put_text(j, "fault", r->slot[index].errors->fault[s]);
 	return j;
 }
 
@@ -573,7 +573,7 @@ put_counters(json_t *j, const struct report *r)
 	const struct heartbeat_io_counters *beats = &r->snapshot->heartbeats;
 	const struct script_counts *runs = &r->snapshot->scripts;
 	const struct channel_io_shared *talk = channel_io_shared();
-	const struct channel_listen_counters *door = r->door;
+	const struct channel_listen_counters *listener = r->listener;
 	json_t *refused = json_object();
 
 	for (int i = 0; i < HEARTBEAT_IO_REFUSALS; i++)
@@ -585,10 +585,11 @@ put_counters(json_t *j, const struct report *r)
 	        (json_int_t)beats->accepted, "refused", refused));
 	put(j, "channel",
 	    json_pack("{s:I, s:I, s:I, s:I, s:{s:I, s:I, s:I, s:I}}", "guests",
-	        (json_int_t)door->guests, "answers", (json_int_t)door->answers, "calls",
+	        (json_int_t)listener->admitted, "answers", (json_int_t)listener->answers, "calls",
 	        (json_int_t)talk->calls, "calls_failed", (json_int_t)talk->calls_failed, "refused",
-	        "stranger", (json_int_t)door->strangers, "crowded", (json_int_t)door->crowded,
-	        "unproven", (json_int_t)door->unproven, "late", (json_int_t)door->late));
+	        "stranger", (json_int_t)listener->strangers, "crowded",
+	        (json_int_t)listener->crowded, "unproven", (json_int_t)listener->unproven, "late",
+	        (json_int_t)listener->late));
 	put(j, "scripts",
 	    json_pack("{s:{s:I, s:I, s:I, s:I}, s:i}", "runs", "done", (json_int_t)runs->done,
 	        "failed", (json_int_t)runs->failed, "timed-out", (json_int_t)runs->timed_out,

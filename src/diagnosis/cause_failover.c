@@ -38,7 +38,7 @@ cause_auto_failover_failed(struct cause *c)
 		return false;
 	cause_next(c, "fix that, or the fault itself; svipd keeps trying");
 	cause_say(c, "%s: auto-failover (%s) cannot replace the master: %s", c->conf->name,
-	    trigger_word(t->kind), c->slot->trouble->auto_error);
+	    trigger_word(t->kind), c->slot->errors->auto_error);
 	o = report_master(c->report, c->index);
 	if (t->failure != FAILURE_LACKING || !o.lost)
 		return true;

@@ -46,8 +46,8 @@ serves_another(const struct cause *c)
 	CORE_EACH(i, c->core) {
 		const struct slot *other = &c->report->slot[i];
 
-		if (i != c->index && other->trouble->redis_error[0] == '\0' &&
-		    other->trouble->login[0] == '\0' &&
+		if (i != c->index && other->errors->redis_error[0] == '\0' &&
+		    other->errors->login[0] == '\0' &&
 		    strcmp(set_redis_auth(c->set, other->conf)->file,
 		        set_redis_auth(c->set, c->conf)->file) == 0)
 			return true;

@@ -130,7 +130,7 @@ cause_master_virtual(struct cause *c)
 bool
 cause_host_name(struct cause *c)
 {
-	const char *vip = c->conf->name, *name = c->slot->trouble->name.name;
+	const char *vip = c->conf->name, *name = c->slot->errors->name.name;
 
 	if (!has_name_fault(c))
 		return false;
@@ -237,7 +237,7 @@ cause_master_stranger(struct cause *c)
 bool
 cause_stranger(struct cause *c)
 {
-	const struct svip_host *h = &c->slot->trouble->stranger;
+	const struct svip_host *h = &c->slot->errors->stranger;
 
 	return h->port != 0 && list_it(c, h) &&
 	       cause_say(c,
@@ -324,10 +324,10 @@ bool
 cause_not_announced(struct cause *c)
 {
 	const struct set_instance *conf = c->conf;
-	const struct svip_host *known = &c->slot->trouble->known;
+	const struct svip_host *known = &c->slot->errors->known;
 	const char *own = text_host(conf->announce.port != 0 ? &conf->announce : &conf->redis);
 
-	if (c->slot->listing.absent < SURE || c->slot->trouble->redis_error[0] != '\0' ||
+	if (c->slot->listing.absent < SURE || c->slot->errors->redis_error[0] != '\0' ||
 	    has_name_fault(c) || cause_redis_apart(c) || cause_redis_port(c) || is_anothers(c))
 		return false;
 	if (node_of(c, known) != -1)
@@ -358,7 +358,7 @@ cause_replica_virtual(struct cause *c)
 	 * replicas for good.
 	 */
 	named = report_master(c->report, c->index);
-	if (c->slot->trouble->virtual.port == 0 || check->virtual_at >= c->set->n_sentinels ||
+	if (c->slot->errors->virtual.port == 0 || check->virtual_at >= c->set->n_sentinels ||
 	    named.up < core_majority(c->core))
 		return false;
 	cause_next(c,
@@ -366,7 +366,7 @@ cause_replica_virtual(struct cause *c)
 	    cause_cli(c, check->virtual_at), c->conf->name);
 	return cause_say(c,
 	    "Sentinel %s knows the virtual address %s as a replica of %s: a failover would make Redis a replica of itself",
-	    text_host(&c->set->sentinel[check->virtual_at]), text_host(&c->slot->trouble->virtual),
+	    text_host(&c->set->sentinel[check->virtual_at]), text_host(&c->slot->errors->virtual),
 	    c->conf->name);
 }
 

@@ -173,7 +173,7 @@ bool
 cause_max_loss_unenforced(struct cause *c)
 {
 	const struct max_loss_status *status = &c->slot->max_loss;
-	const struct svip_host *stranger = &c->slot->trouble->stranger;
+	const struct svip_host *stranger = &c->slot->errors->stranger;
 
 	if (c->conf->max_loss_ms == 0 || c->set->n_nodes == 1)
 		return false;

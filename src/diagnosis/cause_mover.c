@@ -28,7 +28,7 @@ next_step(struct cause *c)
 static const char *
 message(const struct cause *c)
 {
-	const char *line = c->slot->trouble->mover;
+	const char *line = c->slot->errors->mover;
 
 	return line[0] != '\0' ? text_of(": %s", line) : "";
 }

@@ -17,7 +17,7 @@ static bool
 finding(struct cause *c, enum readiness_aspect aspect)
 {
 	const struct readiness_finding *f = &c->slot->readiness.finding[aspect];
-	const struct readiness_text *words = &c->slot->trouble->readiness[aspect];
+	const struct readiness_text *words = &c->slot->errors->readiness[aspect];
 
 	if (f->state != FINDING_CONFIRMED || !readiness_report_current(c->report, c->index))
 		return false;
@@ -27,7 +27,7 @@ finding(struct cause *c, enum readiness_aspect aspect)
 	                    strcmp(f->cause, "replica-stalled") != 0);
 	if (f->note)
 		c->severity = CAUSE_NOTE;
-	cause_next(c, "%s", words->next);
+	cause_next(c, "%s", words->advice);
 	return cause_say(c, "%s: %s", c->conf->name, words->text);
 }
 
@@ -59,7 +59,7 @@ bool
 cause_readiness_replicas(struct cause *c)
 {
 	return !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS) &&
-	       (strcmp(c->word, "replica-down") != 0 || c->slot->trouble->redis_error[0] == '\0');
+	       (strcmp(c->word, "replica-down") != 0 || c->slot->errors->redis_error[0] == '\0');
 }
 
 /*
@@ -72,11 +72,11 @@ cause_readiness_unknown(struct cause *c)
 	const struct readiness_status *status = &c->slot->readiness;
 
 	if (!readiness_report_current(c->report, c->index) || c->core->conf.n_nodes == 1 ||
-	    c->slot->trouble->redis_error[0] != '\0')
+	    c->slot->errors->redis_error[0] != '\0')
 		return false;
 	for (int a = 0; a < READINESS_ASPECTS; a++) {
 		const struct readiness_finding *f = &status->finding[a];
-		const char *why = c->slot->trouble->readiness[a].text;
+		const char *why = c->slot->errors->readiness[a].text;
 
 		if (f->state != FINDING_UNKNOWN || why[0] == '\0' ||
 		    status->checked - f->since < UNKNOWN_MS)

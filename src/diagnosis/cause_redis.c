@@ -201,5 +201,5 @@ cause_conflict(struct cause *c)
 	       cause_next(c, "remove the address from the host with that MAC") &&
 	       cause_say(c,
 	           "%s: another host answered for an address, %" PRIu64 " time%s (last: %s)",
-	           c->conf->name, s->conflicts, s->conflicts == 1 ? "" : "s", s->trouble->conflict);
+	           c->conf->name, s->conflicts, s->conflicts == 1 ? "" : "s", s->errors->conflict);
 }

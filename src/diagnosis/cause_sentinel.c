@@ -152,7 +152,7 @@ faulty(const struct cause *c, enum fault fault, int *n)
 
 	*n = 0;
 	for (int s = 0; s < c->core->conf.n_sentinels; s++) {
-		const char *text = c->slot->trouble->fault[s];
+		const char *text = c->slot->errors->fault[s];
 		bool unknown = strncmp(text, "ERR No such master", 18) == 0 ||
 		               strcmp(text, "unknown-master") == 0;
 
@@ -187,5 +187,5 @@ cause_sentinel_fault(struct cause *c)
 		return false;
 	cause_next(c, "%s SENTINEL MASTER %s", cause_cli(c, s), c->conf->name);
 	return cause_say(c, "Sentinel %s%s answers for %s: %s", text_host(&c->set->sentinel[s]),
-	    n > 1 ? " (and others)" : "", c->conf->name, c->slot->trouble->fault[s]);
+	    n > 1 ? " (and others)" : "", c->conf->name, c->slot->errors->fault[s]);
 }

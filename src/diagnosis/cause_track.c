@@ -9,7 +9,7 @@ bool
 cause_track_script(struct cause *c)
 {
 	const struct track_status *t = &c->slot->track;
-	const char *line = c->slot->trouble->track;
+	const char *line = c->slot->errors->track;
 	bool holds = core_holds(c->core, c->in);
 
 	if (t->verdict != TRACK_FAILING)

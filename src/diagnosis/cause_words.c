@@ -124,7 +124,7 @@ cause_error(const struct cause *c)
 static const char *
 last_error(const struct cause *c, enum conn_error *code)
 {
-	const struct trouble *t;
+	const struct slot_errors *t;
 
 	if (c->about == CAUSE_OF_SENTINEL) {
 		const struct sentinel_status *st = &c->report->sentinel[c->index];
@@ -141,7 +141,7 @@ last_error(const struct cause *c, enum conn_error *code)
 		*code = c->report->snapshot->sentinel_login_code[c->index];
 		return login;
 	}
-	t = c->slot->trouble;
+	t = c->slot->errors;
 	*code = t->redis_error[0] != '\0' ? t->redis_error_code : t->login_code;
 	return t->redis_error[0] != '\0' ? t->redis_error : t->login;
 }

@@ -205,9 +205,9 @@ refused(const struct report *r, enum requester request)
 {
 	CORE_EACH(i, r->core) {
 		const struct slot *s = &r->slot[i];
-		const char *error = request == DEMOTE        ? s->trouble->demote_error
-		                    : request == HOLD_WRITES ? s->trouble->writes_error
-		                                             : s->trouble->end_error;
+		const char *error = request == DEMOTE        ? s->errors->demote_error
+		                    : request == HOLD_WRITES ? s->errors->writes_error
+		                                             : s->errors->end_error;
 
 		if (error[0] != '\0')
 			return error;

@@ -53,7 +53,7 @@ readiness_report_unmeasured(const struct report *r, int index)
 		return unmeasured;
 	for (int a = 0; a < READINESS_ASPECTS; a++) {
 		if (slot->readiness.finding[a].state == FINDING_UNKNOWN &&
-		    slot->trouble->readiness[a].text[0] == '\0')
+		    slot->errors->readiness[a].text[0] == '\0')
 			return unmeasured;
 	}
 	return NULL;
@@ -74,7 +74,7 @@ static void
 add_finding(struct summary *s, const struct slot *slot, enum readiness_aspect aspect)
 {
 	const struct readiness_finding *f = &slot->readiness.finding[aspect];
-	const struct readiness_text *words = &slot->trouble->readiness[aspect];
+	const struct readiness_text *words = &slot->errors->readiness[aspect];
 
 	if (f->state == FINDING_NONE)
 		return;
@@ -82,7 +82,7 @@ add_finding(struct summary *s, const struct slot *slot, enum readiness_aspect as
 		s->blocked |= f->blocks;
 		worsen(s,
 		    (f->blocks & (BLOCKS_TAKEOVER | BLOCKS_WRITES)) != 0 ? NOT_READY : DEGRADED,
-		    f->cause, words->text, words->next);
+		    f->cause, words->text, words->advice);
 		return;
 	}
 	s->open |= aspect == READINESS_WRITES ? BLOCKS_WRITES : BLOCKS_BOTH;

@@ -23,9 +23,9 @@ struct report {
 	const struct settings *set;
 	const struct slot *slot; /* indexed like core->inst */
 	const struct history *history;
-	const struct sentinel_status *sentinel;       /* set->n_sentinels elements */
-	const struct channel_listen_counters *door;   /* counters of inbound peer connections */
-	struct report_past (*past)(const char *name); /* may be NULL */
+	const struct sentinel_status *sentinel;         /* set->n_sentinels elements */
+	const struct channel_listen_counters *listener; /* counters of inbound peer connections */
+	struct report_past (*past)(const char *name);   /* may be NULL */
 	svip_ms now;
 	int64_t wall_ms;  /* the wall clock at `now`, in ms since 1970 */
 	const char *name; /* report only on this instance; NULL: on all */

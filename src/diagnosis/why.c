@@ -75,7 +75,7 @@ static void
 put_silent(struct sentence *s, int i)
 {
 	const struct sentinel_status *st = &s->report->sentinel[i];
-	const char *fault = s->slot->trouble->fault[i];
+	const char *fault = s->slot->errors->fault[i];
 	const struct view *v = &s->in->view[i];
 	svip_ms silent = v->valid ? s->now - v->heard : st->last_reply_ms;
 	uint32_t missing = core_identity_missing(s->core, i);
@@ -351,8 +351,8 @@ static void
 put_redis(struct sentence *s)
 {
 	put(s, "%s, but the local Redis (%s) ", named_here(s), text_host(&s->slot->conf->redis));
-	if (s->slot->trouble->redis_error[0] != '\0')
-		put(s, "does not answer: %s", s->slot->trouble->redis_error);
+	if (s->slot->errors->redis_error[0] != '\0')
+		put(s, "does not answer: %s", s->slot->errors->redis_error);
 	else if (s->in->role_asked == SVIP_LONG_AGO)
 		put(s, "has never answered");
 	else if (!s->in->role_master)
@@ -428,7 +428,7 @@ put_guard_unknown(struct sentence *s)
 static void
 put_conflict(struct sentence *s)
 {
-	const char *who = s->slot->trouble->conflict;
+	const char *who = s->slot->errors->conflict;
 
 	put(s,
 	    "another host answers for %s, and on-conflict = yield-and-fault; this node tries again %d s after the last conflict",
@@ -661,8 +661,8 @@ why_text(const struct report *r, int index, char out[WHY_TEXT_MAX])
 	if (s.slot->mover.own.holding)
 		put(&s, "; mover: %s for %s", mover_state_word(s.slot->mover.own.state),
 		    text_age(s.now - s.slot->mover.own.since));
-	if (s.slot->mover.own.holding && s.slot->trouble->mover[0] != '\0')
-		put(&s, " (%s)", s.slot->trouble->mover);
+	if (s.slot->mover.own.holding && s.slot->errors->mover[0] != '\0')
+		put(&s, " (%s)", s.slot->errors->mover);
 	if (s.in->reason != WHY_CONSENT && why_by_consent(r, index))
 		put(&s,
 		    "; %s holds by the consent of all other nodes, and no failover is possible now",

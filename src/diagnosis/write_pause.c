@@ -21,7 +21,7 @@ pauses_of(const struct report *r, int index)
 	const struct slot *slot = &r->slot[index];
 	struct pauses p = { .handover = slot->handover_pause_until };
 
-	if (r->set->hold_writes && slot->trouble->writes_error[0] == '\0') {
+	if (r->set->hold_writes && slot->errors->writes_error[0] == '\0') {
 		p.guard = slot->protect.until;
 		p.sentinel = r->core->inst[index].writes_until;
 	}

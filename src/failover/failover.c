@@ -220,7 +220,7 @@ probe_successor(int s, struct failover *f)
 }
 
 static void
-tend_survey(int s, bool anew)
+update_survey(int s, bool restart)
 {
 	struct failover *f = master_of(s)->failover;
 	bool may_begin = f->handover.step >= HANDOVER_PAUSING || failover_pace_has_room();
@@ -228,7 +228,7 @@ tend_survey(int s, bool anew)
 	if (!handover_surveys(&f->handover)) {
 		survey_end(s, SURVEY_FAILOVER);
 		f->surveying = false;
-	} else if (f->surveying ? anew : may_begin) {
+	} else if (f->surveying ? restart : may_begin) {
 		f->surveying = survey_begin(s, SURVEY_FAILOVER, go_on);
 	}
 	failover_pace_note(s, &f->handover, f->surveying);
@@ -305,7 +305,7 @@ carry_out(int s, unsigned actions, bool may_demote)
 	if ((actions & HANDOVER_FAIL_OVER) != 0)
 		request(s, h);
 	steer(s);
-	tend_survey(s, (actions & HANDOVER_SURVEY) != 0);
+	update_survey(s, (actions & HANDOVER_SURVEY) != 0);
 	f->probing |= (actions & HANDOVER_PROBE) != 0;
 	probe_successor(s, f);
 }

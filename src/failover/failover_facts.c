@@ -91,7 +91,7 @@ read_local_redis(int s, struct handover_master *m)
 	const struct context *d = context_get();
 
 	m->holds = context_holds(s);
-	m->trouble = redis_server_trouble(d->redis, s);
+	m->error = redis_server_error(d->redis, s);
 	m->is_master = d->core.inst[s].role_master;
 	m->gone = d->slot[s].redis_refused;
 	m->may_demote = !d->slot[s].may_not_demote;

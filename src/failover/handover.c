@@ -125,7 +125,7 @@ reconsider(struct handover *h, const struct handover_facts *f)
 	 * Stop waiting for the moment at which Sentinel fails over fastest, if clients are no
 	 * longer served or the master has a fault that auto-failover should handle.
 	 */
-	if (a->sleeps && (!f->master.holds || f->master.trouble != NULL))
+	if (a->sleeps && (!f->master.holds || f->master.error != NULL))
 		h->attempt.at = min_ms(a->at, h->now);
 	if (h->now < a->at)
 		return 0;
@@ -134,8 +134,8 @@ reconsider(struct handover *h, const struct handover_facts *f)
 	if (f->master.connecting && h->now - h->began < HANDOVER_ANSWER_MS)
 		return handover_postpone(
 		    h, "the master's svipd is gone, so this node is connecting to its Redis");
-	if (f->master.trouble != NULL && !handover_is_forced(h) && !handover_is_dead(h))
-		return handover_fail(h, SEE_HUNG, "cannot query the master: %s", f->master.trouble);
+	if (f->master.error != NULL && !handover_is_forced(h) && !handover_is_dead(h))
+		return handover_fail(h, SEE_HUNG, "cannot query the master: %s", f->master.error);
 	return a->refusal[0] != '\0' ? handover_fail(h, a->refusal_next, "%s", a->refusal) : 0;
 }
 
@@ -212,5 +212,5 @@ handover_next(struct handover *h, const struct handover_facts *f, svip_ms now)
 	check_limit(h, f);
 	if (handover_ended(h) || now < h->attempt.at)
 		actions = 0;
-	return actions | handover_tend(h, f);
+	return actions | handover_maintain_pause(h, f);
 }

@@ -138,7 +138,7 @@ struct handover_facts {
 		uint64_t epoch;
 		int confirmations;   /* number of Sentinels that confirm it */
 		const char *state;   /* this node's state and reason, for messages */
-		const char *trouble; /* why svipd cannot query it; NULL if it can */
+		const char *error;   /* why svipd cannot query it; NULL if it can */
 		bool connecting;     /* it runs on another host, and has not answered yet */
 		bool is_master;      /* its last reply to ROLE was "master" */
 		bool gone;           /* it refuses connections */

@@ -336,7 +336,7 @@ static bool
 counts_as_dead(const struct handover *h, const struct handover_facts *f)
 {
 	bool silent = !h->info.master &&
-	              (f->master.trouble != NULL || handover_answered(h, HANDOVER_ASK_INFO) ||
+	              (f->master.error != NULL || handover_answered(h, HANDOVER_ASK_INFO) ||
 	                  h->now - h->attempt.surveyed > HANDOVER_OTHERS_MS);
 
 	if (h->opt.kind == HANDOVER_AUTO)

@@ -56,7 +56,7 @@ resume(struct handover *h)
  * make the old master diverge and need a full resynchronisation.
  */
 static unsigned
-tend_moved(struct handover *h, const struct handover_facts *f)
+maintain_pause_after_move(struct handover *h, const struct handover_facts *f)
 {
 	unsigned actions = handover_ask(h, HANDOVER_DEMOTE);
 
@@ -78,18 +78,18 @@ tend_moved(struct handover *h, const struct handover_facts *f)
 }
 
 unsigned
-handover_tend(struct handover *h, const struct handover_facts *f)
+handover_maintain_pause(struct handover *h, const struct handover_facts *f)
 {
 	bool needed = handover_ended(h) ? handover_may_move(h) : h->step >= HANDOVER_PAUSING;
 
 	if (!h->pause.on)
 		return 0;
 	if (h->moved != 0)
-		return tend_moved(h, f);
+		return maintain_pause_after_move(h, f);
 	if (!needed)
 		return resume(h);
 	h->pause.lapsed |= h->now >= h->pause.at + h->pause.ms && !f->master.gone &&
-	                   (f->master.is_master || f->master.trouble != NULL);
+	                   (f->master.is_master || f->master.error != NULL);
 	if (h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS && handover_ended(h) && !f->pending) {
 		h->pause.on = false;
 		/*
@@ -98,7 +98,7 @@ handover_tend(struct handover *h, const struct handover_facts *f)
 		 */
 		return h->opt.kind == HANDOVER_STOPPING ? 0 : HANDOVER_RESUME;
 	}
-	if (f->master.trouble == NULL && f->master.is_master &&
+	if (f->master.error == NULL && f->master.is_master &&
 	    (h->now - h->pause.at >= HANDOVER_RENEW_MS || h->pause.ms < pause_length(h, f)))
 		return handover_pause(h, f);
 	return 0;
@@ -233,7 +233,7 @@ unsigned
 handover_verify(struct handover *h, const struct handover_facts *f)
 {
 	bool local = handover_answered(h, HANDOVER_ASK_INFO | HANDOVER_DEMOTE) ||
-	             f->master.trouble != NULL || h->now - h->moved > HANDOVER_ANSWER_MS;
+	             f->master.error != NULL || h->now - h->moved > HANDOVER_ANSWER_MS;
 	const char *lost;
 
 	if (handover_is_dead(h))

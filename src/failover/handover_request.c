@@ -70,7 +70,7 @@ handover_pausing(struct handover *h, const struct handover_facts *f)
 		handover_enter(h, HANDOVER_CATCHING_UP, "%s",
 		    h->pause.lapsed ? "writes could not be paused: those from now on may be lost"
 		                    : "writes are paused");
-	} else if (handover_is_forced(h) && (late || f->master.trouble != NULL)) {
+	} else if (handover_is_forced(h) && (late || f->master.error != NULL)) {
 		handover_enter(h, HANDOVER_CATCHING_UP,
 		    "writes could not be paused: those from now on may be lost");
 	} else if (late) {
@@ -149,7 +149,7 @@ handover_catching_up(struct handover *h, const struct handover_facts *f)
 		    h->target, h->request.name);
 		return 0;
 	}
-	if (handover_is_forced(h) && (late || f->master.trouble != NULL)) {
+	if (handover_is_forced(h) && (late || f->master.error != NULL)) {
 		handover_enter(h, HANDOVER_ASKED,
 		    "a replica may lack writes; %s is asked to fail over", h->request.name);
 		return 0;

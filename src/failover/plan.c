@@ -92,7 +92,7 @@ admit_unfit(const struct plan_facts *f, struct plan *p)
 			best = r;
 	}
 	for (int i = 0; i < f->n && successor; i++) {
-		if (p->obstacle[i] == OBSTACLE_UNFIT && !f->replica[i].dead_end &&
+		if (p->obstacle[i] == OBSTACLE_UNFIT && !f->replica[i].no_handover_from &&
 		    (best == NULL || compare(f, &f->replica[i], best) > 0))
 			p->obstacle[i] = OBSTACLE_NONE;
 	}

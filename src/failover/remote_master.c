@@ -18,14 +18,14 @@ on_role(int s, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 }
 
 static void
-on_writes(int s, svip_ms ms, enum reply_fault fault, const char *text)
+on_pause_reply(int s, svip_ms ms, enum reply_fault fault, const char *text)
 {
 	if (ms > 0 && failover_is_remote(s))
 		(void)failover_writes(s, fault == REPLY_FINE, text);
 }
 
 static void
-on_ended(int s, int n, enum reply_fault fault, const char *text)
+on_client_kill_reply(int s, int n, enum reply_fault fault, const char *text)
 {
 }
 
@@ -47,8 +47,8 @@ remote_master_open(int s, const struct svip_host *host)
 {
 	struct remote_master *r = &master_of(s)->remote;
 	static const struct redis_server_owner owner = { .role = on_role,
-		.writes = on_writes,
-		.ended = on_ended,
+		.writes = on_pause_reply,
+		.ended = on_client_kill_reply,
 		.demoted = on_demoted,
 		.refused = on_refused };
 	const struct context *d = context_get();
@@ -94,7 +94,7 @@ remote_master_facts(int s, struct handover_master *m)
 {
 	struct remote_master *r = &master_of(s)->remote;
 
-	m->trouble = r->open ? redis_server_trouble(links, s) : "not connected";
+	m->error = r->open ? redis_server_error(links, s) : "not connected";
 	m->is_master = r->open && r->master;
 	m->may_demote = r->open && r->may_demote;
 }

@@ -318,7 +318,7 @@ note_successor(int s, struct request_watch *w, uint64_t epoch, svip_ms now)
 }
 
 static void
-tend_survey(int s, struct request_watch *w, bool wanted)
+update_survey(int s, struct request_watch *w, bool wanted)
 {
 	if (!wanted)
 		survey_end(s, SURVEY_REQUEST);
@@ -330,7 +330,7 @@ tend_survey(int s, struct request_watch *w, bool wanted)
  * Returns true if it must be called again soon.
  */
 static bool
-tend_request(int s, svip_ms now)
+follow_request(int s, svip_ms now)
 {
 	const struct context *d = context_get();
 	struct request *f = request_of(s);
@@ -349,7 +349,7 @@ tend_request(int s, svip_ms now)
 	note_successor(s, w, facts.epoch, now);
 	pending = request_pending(f, now);
 	open = f->state == REQUEST_OPEN && now - f->seen < REQUEST_SEEN_MS;
-	tend_survey(
+	update_survey(
 	    s, w, f->state == REQUEST_OPEN && (pending || open) && now - f->at >= PROMOTED_MS);
 	if (pending ? now - w->told >= TELL_MS : w->was_pending)
 		tell(s, w, now);
@@ -372,7 +372,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	bool busy = false;
 
 	CORE_EACH(s, &d->core) {
-		busy |= tend_request(s, now);
+		busy |= follow_request(s, now);
 		for (int k = 0; k < d->set->n_sentinels; k++) {
 			if (!cancellation_lowered(s, k) || !cancellation_restore(s, k, now))
 				continue;
@@ -441,7 +441,7 @@ request_watch_view(int s, int k)
 
 	if (!permit_allows(PERMIT_REQUESTED))
 		return;
-	busy = tend_request(s, now);
+	busy = follow_request(s, now);
 	busy |= cancellation_restore(s, k, now);
 	cancellation_end_wait(s, k, now);
 	if (busy && !ev_is_active(&timer))

@@ -440,7 +440,7 @@ remote_fault(const struct trigger *t, const struct master_view *m, const struct 
 		return TRIGGER_NONE;
 	if (heard)
 		return m->in->peer[t->node].holding ? TRIGGER_NONE : TRIGGER_CANNOT_HOLD;
-	return (f->vip_blind && !left) || may_still_acquire(t, m->core, m->now)
+	return (f->vip_never_reached && !left) || may_still_acquire(t, m->core, m->now)
 	           ? TRIGGER_NONE
 	           : TRIGGER_SVIPD_DOWN;
 }

@@ -188,7 +188,7 @@ have_made(int rc)
 /*
  * Tries the remaining ruleset variants (fence_tables_put()) until the kernel accepts one. rc is the
  * previous try's result. Returns 0 or -errno. -EINPROGRESS means that the worker thread is waiting
- * for another program's transaction; on_ended() follows.
+ * for another program's transaction; on_worker_done() follows.
  */
 static int
 make_on(int rc)
@@ -302,7 +302,7 @@ open_again(void)
 
 /*
  * Finishes a repair of the tables, for which make_tables() has returned rc: allows the held
- * addresses again, and calls the torn() callback. With -EINPROGRESS that is left to on_ended().
+ * addresses again, and calls the torn() callback. With -EINPROGRESS that is left to on_worker_done().
  * Returns rc.
  */
 static int
@@ -332,7 +332,7 @@ repair(void)
 }
 
 static void
-on_ended(void *ctx, int rc)
+on_worker_done(void *ctx, int rc)
 {
 	rc = make_on(rc);
 	if (rc != -EINPROGRESS && f.again)
@@ -415,7 +415,7 @@ void
 fence_aside(void)
 {
 	if (f.loop != NULL && f.aside == NULL)
-		f.aside = worker_start(f.loop, on_ended, NULL);
+		f.aside = worker_start(f.loop, on_worker_done, NULL);
 	if (f.loop != NULL && f.aside == NULL)
 		log_warning(
 		    "cannot start a worker thread: %s; another program's large firewall ruleset can stall svipd while it repairs its own tables",
@@ -604,7 +604,7 @@ renew_one(struct fence_instance *s, svip_ms until)
 static int
 renew_by_packets(const struct fence_update *o, int n)
 {
-	int worst = 0, astray = 0;
+	int worst = 0, packet_error = 0;
 
 	for (int k = 0; k < n; k++) {
 		int rc = renew_one(&entries[o[k].instance], o[k].until);
@@ -612,13 +612,13 @@ renew_by_packets(const struct fence_update *o, int n)
 		if (rc == -ENOENT || rc == -ETIME)
 			worst = rc;
 		else if (rc != 0)
-			astray = rc;
+			packet_error = rc;
 	}
-	if (astray == 0)
+	if (packet_error == 0)
 		return worst;
-	if (astray == -ESTALE)
-		return astray;
-	no_packets(astray);
+	if (packet_error == -ESTALE)
+		return packet_error;
+	no_packets(packet_error);
 	return have_repaired(make_tables());
 }
 

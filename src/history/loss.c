@@ -244,7 +244,7 @@ loss_judge(const struct loss_end *end, const struct loss_links *links, const str
 }
 
 static struct loss
-judge_both_ends(const struct loss_change *c)
+judge_across_restart(const struct loss_change *c)
 {
 	struct loss latest = loss_judge(&c->end, &c->links, &c->fork), earlier;
 	struct loss_end written = c->written;
@@ -268,7 +268,7 @@ judge_both_ends(const struct loss_change *c)
 struct loss
 loss_judge_change(const struct loss_change *c)
 {
-	struct loss l = judge_both_ends(c);
+	struct loss l = judge_across_restart(c);
 
 	/*
 	 * A Redis that restarts from its AOF keeps its data, but not its replication id.

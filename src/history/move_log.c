@@ -95,8 +95,9 @@ while_unheld(const struct context *d, int i, int last, svip_ms now)
 	w->released |= self || !core->inst[i].peer[last].holding;
 	w->why = why > w->why ? why : w->why;
 	for (int p = 0; p < core->conf.n_nodes; p++)
-		w->blind |= p != core->conf.self && core_peer_state(core, p, now) != PEER_ALIVE &&
-		            core_sentinels_fresh(core, i, now) < core_majority(core);
+		w->missed_heartbeats |= p != core->conf.self &&
+		                        core_peer_state(core, p, now) != PEER_ALIVE &&
+		                        core_sentinels_fresh(core, i, now) < core_majority(core);
 }
 
 void
@@ -171,12 +172,14 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 		}
 		return true;
 	}
-	if (holder == last && !w->released && (!restarted || in_time || w->blind))
+	if (holder == last && !w->released && (!restarted || in_time || w->missed_heartbeats))
 		return false;
-	m->why = holder == last || w->blind || w->why > MOVE_UNKNOWN ? w->why : MOVE_SWITCHOVER;
-	if (w->blind && w->why == MOVE_SVIPD_SILENT) /* this node may have been the one cut off */
+	m->why = holder == last || w->missed_heartbeats || w->why > MOVE_UNKNOWN ? w->why
+	                                                                         : MOVE_SWITCHOVER;
+	if (w->missed_heartbeats &&
+	    w->why == MOVE_SVIPD_SILENT) /* this node may have been the one cut off */
 		m->why = MOVE_UNKNOWN;
-	if (holder != last && w->blind) {
+	if (holder != last && w->missed_heartbeats) {
 		m->gap_max_ms = now - w->until;
 		m->process = self ? process : 0;
 		return true;

@@ -13,9 +13,9 @@ struct move_log {
 	uint64_t epoch;          /* the epoch at which that holder has the VIP */
 	bool lost;               /* that holder no longer holds, or is silent */
 	bool released;           /* that holder has reported its release */
-	bool blind;         /* another node may have held the VIP meanwhile, unseen from here */
-	svip_ms since;      /* when it was first seen to hold */
-	svip_ms until;      /* when it was last known to hold */
+	bool missed_heartbeats; /* another node may have held the VIP meanwhile, unseen from here */
+	svip_ms since;          /* when it was first seen to hold */
+	svip_ms until;          /* when it was last known to hold */
 	svip_ms hung_since; /* this node holds, and its Redis has not replied since; 0: it has */
 	enum move_why why;
 	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */

@@ -229,8 +229,8 @@ struct snapshot {
 	struct snapshot_settings active, next;
 	struct core core;
 	struct slot slot[SVIP_INSTANCES_MAX];
-	/* Each slot's `trouble` points to its element of this array, or to the empty `none`. */
-	struct trouble none, trouble[SVIP_INSTANCES_MAX];
+	/* Each slot's `errors` points to its element of this array, or to the empty `none`. */
+	struct slot_errors none, errors[SVIP_INSTANCES_MAX];
 	struct history history;
 	/* From the I/O modules: */
 	struct sentinel_status sentinel[SVIP_SENTINELS_MAX];

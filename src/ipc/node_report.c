@@ -13,7 +13,7 @@ enum { RECENT_MS = 10000 };
 static enum node_redis
 own_redis(const struct instance *in, const struct slot *slot)
 {
-	const char *error = slot->trouble->redis_error;
+	const char *error = slot->errors->redis_error;
 
 	if (slot->redis_refused)
 		return NODE_REDIS_STOPPED;

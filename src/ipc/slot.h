@@ -30,7 +30,7 @@ struct listing {
 	svip_ms next;
 	/* A round-robin counter that selects the Sentinel to query. */
 	unsigned turn;
-	int virtual_at; /* the Sentinel that listed trouble.virtual */
+	int virtual_at; /* the Sentinel that listed errors.virtual */
 	/*
 	 * The port of another replica that Sentinel lists at this node's address; 0 if there is
 	 * none.
@@ -56,7 +56,7 @@ struct auto_failover {
 	uint32_t requests[TRIGGER_KINDS];
 	/* auto_failover_report() has reported that clients cannot reach the master on this node. */
 	bool reported;
-	bool blind; /* this node's probes have never reached the held VIP */
+	bool vip_never_reached; /* this node's probes have never reached the held VIP */
 	/* Set only in a snapshot (ipc.h): */
 	bool paused; /* by an operator, for all instances */
 	bool no_aof; /* the local Redis has no append-only file, so a crash loses writes */
@@ -80,28 +80,29 @@ struct slot_epochs {
 	svip_ms since;
 };
 
-enum { TROUBLE_MAX = SVIP_TEXT_MAX + 32 };
+enum { SLOT_ERROR_MAX = SVIP_TEXT_MAX + 32 };
 
 /*
  * An instance's error messages; empty if there is none. They are written only when needed, so that
  * their pages normally stay untouched.
  */
-struct trouble {
-	char conflict[TROUBLE_MAX]; /* the last other host that answered for an address */
-	char redis_error[TROUBLE_MAX];
+struct slot_errors {
+	char conflict[SLOT_ERROR_MAX]; /* the last other host that answered for an address */
+	char redis_error[SLOT_ERROR_MAX];
 	/* Why the local Redis refuses to pause writes, to close connections, or a new login. */
-	char writes_error[TROUBLE_MAX], end_error[TROUBLE_MAX], login[TROUBLE_MAX];
+	char writes_error[SLOT_ERROR_MAX], end_error[SLOT_ERROR_MAX], login[SLOT_ERROR_MAX];
 	enum conn_error redis_error_code, login_code;
 	/* Why the local Redis refuses REPLICAOF. */
-	char demote_error[TROUBLE_MAX];
+	char demote_error[SLOT_ERROR_MAX];
 	/*
 	 * The last message, good or bad, of the mover (the program that routes the VIP to this
 	 * host).
 	 */
-	char mover[TROUBLE_MAX];
-	char track[TROUBLE_MAX];      /* the track-script's last message */
-	char auto_error[TROUBLE_MAX]; /* why the last automatic failover attempt failed */
-	char fault[SVIP_SENTINELS_MAX][TROUBLE_MAX]; /* each Sentinel's error for this instance */
+	char mover[SLOT_ERROR_MAX];
+	char track[SLOT_ERROR_MAX];      /* the track-script's last message */
+	char auto_error[SLOT_ERROR_MAX]; /* why the last automatic failover attempt failed */
+	char fault[SVIP_SENTINELS_MAX]
+	          [SLOT_ERROR_MAX]; /* each Sentinel's error for this instance */
 	/* These three are from the last check of Sentinel's list of replicas. Port 0 means none. */
 	struct svip_host virtual;  /* a replica at a virtual address */
 	struct svip_host stranger; /* a promotable replica that is on no node */
@@ -116,14 +117,14 @@ struct trouble {
 };
 
 static inline void
-trouble_say(char at[TROUBLE_MAX], const char *text)
+slot_error_set(char at[SLOT_ERROR_MAX], const char *text)
 {
 	if (at[0] != '\0' || text[0] != '\0')
-		text_fit(at, TROUBLE_MAX, text);
+		text_fit(at, SLOT_ERROR_MAX, text);
 }
 
 static inline bool
-trouble_any(const struct trouble *t)
+slot_errors_any(const struct slot_errors *t)
 {
 	const char *bytes = (const char *)t;
 
@@ -132,7 +133,7 @@ trouble_any(const struct trouble *t)
 
 struct slot {
 	const struct set_instance *conf; /* in the active settings */
-	struct trouble *trouble;
+	struct slot_errors *errors;
 	/* A copy of conf->name, for code that keeps a pointer to the name across a reload. */
 	char name[SVIP_NAME_MAX];
 	/* The VIP was acquired by the previous svipd process. */
@@ -177,7 +178,7 @@ struct slot {
 	svip_ms stranded_since;
 	bool stranded_with_data;   /* and it may have data that the present master lacks */
 	svip_ms redis_plain_at;    /* when the local Redis last answered without TLS; 0 if never */
-	svip_ms redis_error_since; /* when trouble->redis_error was last set after being empty */
+	svip_ms redis_error_since; /* when errors->redis_error was last set after being empty */
 	/* Losses of the connection to the local Redis, in close succession and at one epoch. */
 	struct redis_breaks {
 		uint64_t n, epoch;

@@ -15,7 +15,7 @@
 struct search {
 	const struct svip_addr *addr;
 	uint16_t port;
-	int there; /* the result for listen_probe_at() */
+	int result; /* the result for listen_probe_at() */
 	bool done;
 };
 
@@ -34,14 +34,14 @@ on_socket(void *ctx, const struct diag_info *info)
 	at = svip_addr_same(&local, s->addr) ||
 	     (svip_addr_same(&local, &any6) && !(s->addr->family == 4 && info->only6 != 0)) ||
 	     (s->addr->family == 4 && svip_addr_same(&local, &any4));
-	s->there = at || s->there == 1;
+	s->result = at || s->result == 1;
 }
 
 int
 listen_probe_at(const struct svip_addr *addr, uint16_t port)
 {
 	static char buf[32768] __attribute__((aligned(8)));
-	struct search s = { .addr = addr, .port = port, .there = -1 };
+	struct search s = { .addr = addr, .port = port, .result = -1 };
 	char question[DIAG_DUMP_MAX] __attribute__((aligned(8)));
 	int fd = netlink_open(NETLINK_SOCK_DIAG, 0, 0), rc;
 
@@ -54,5 +54,5 @@ listen_probe_at(const struct svip_addr *addr, uint16_t port)
 		rc = n > 0 && diag_parse(buf, (size_t)n, on_socket, &s) ? 0 : -1;
 	}
 	close(fd);
-	return rc != 0 ? -1 : s.there;
+	return rc != 0 ? -1 : s.result;
 }

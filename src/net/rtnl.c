@@ -168,7 +168,7 @@ begin_row(void)
 }
 
 static void
-on_ended(void *ctx, int result)
+on_worker_done(void *ctx, int result)
 {
 	tell_row();
 	(void)begin_row();
@@ -209,7 +209,7 @@ rtnl_finish(void)
 
 	while (nl.row != NULL) {
 		if (worker_wait(nl.aside, LAST_MS, &none) == 0)
-			on_ended(NULL, 0);
+			on_worker_done(NULL, 0);
 	}
 }
 
@@ -241,7 +241,7 @@ rtnl_init(
 		return nl.hear;
 	nl.ask = netlink_open(NETLINK_ROUTE, 0, BUFFER);
 	nl.last = &nl.first;
-	nl.aside = nl.ask >= 0 ? worker_start(loop, on_ended, NULL) : NULL;
+	nl.aside = nl.ask >= 0 ? worker_start(loop, on_worker_done, NULL) : NULL;
 	if (nl.aside == NULL) {
 		int rc = nl.ask < 0 ? nl.ask : -errno;
 
@@ -400,7 +400,7 @@ rtnl_delete(const struct rtnl_address *a, int n)
  * that is stopped between several could add the address after its lease has expired.
  */
 static int
-set_anew(const struct rtnl_address *a, uint32_t valid_s)
+recreate(const struct rtnl_address *a, uint32_t valid_s)
 {
 	struct rtnl_address copy = *a, old = *a;
 	struct request r = { .n = 2, .deletes = true };
@@ -419,12 +419,12 @@ set_anew(const struct rtnl_address *a, uint32_t valid_s)
 }
 
 int
-rtnl_set_anew(const struct rtnl_address *a, int n, uint32_t valid_s)
+rtnl_recreate(const struct rtnl_address *a, int n, uint32_t valid_s)
 {
 	int rc = 0;
 
 	for (int i = 0; i < n && rc == 0; i++)
-		rc = a[i].addr.family == 4 ? set_anew(&a[i], valid_s) : rtnl_set(&a[i], 1, valid_s);
+		rc = a[i].addr.family == 4 ? recreate(&a[i], valid_s) : rtnl_set(&a[i], 1, valid_s);
 	return rc;
 }
 

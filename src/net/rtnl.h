@@ -74,7 +74,7 @@ int rtnl_delete(const struct rtnl_address *, int n);
  * re-created after the interface's others, because the kernel cannot change scope, prefix or order
  * in place. The host never lacks an address meanwhile.
  */
-int rtnl_set_anew(const struct rtnl_address *, int n, uint32_t valid_s);
+int rtnl_recreate(const struct rtnl_address *, int n, uint32_t valid_s);
 
 struct rtnl_route_request {
 	struct svip_route route;

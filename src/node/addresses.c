@@ -389,7 +389,7 @@ on_unreset(int s, int err, svip_ms left)
 	svip_ms wait = min_ms(left, END_WAIT_MS);
 
 	slot->reset_error = err;
-	if (slot->trouble->end_error[0] != '\0' || clock_ms() < busy_until)
+	if (slot->errors->end_error[0] != '\0' || clock_ms() < busy_until)
 		wait = 0;
 	if (permit_allows(PERMIT_REQUESTED) &&
 	    redis_server_kill_clients(context_get()->redis, s, slot->conf, wait) == -ETIMEDOUT)
@@ -427,7 +427,7 @@ on_reset(int s, int n, int err, svip_ms took_ms)
 		log_seldom(&limit, REPEAT_MS,
 		    "%s: there was no time to reset all client connections; idle clients may not notice that the VIP has moved",
 		    slot->name);
-	else if (err != 0 && slot->trouble->end_error[0] != '\0')
+	else if (err != 0 && slot->errors->end_error[0] != '\0')
 		log_seldom(&limit, REPEAT_MS,
 		    "%s: client connections can't be reset: %s; idle clients will not notice that the VIP has moved",
 		    slot->name, strerror(err));
@@ -442,7 +442,7 @@ on_conflict(int s, const struct svip_addr *addr, const uint8_t mac[6], unsigned 
 
 	slot->conflicts += n;
 	slot->conflict_at = clock_ms();
-	snprintf(slot->trouble->conflict, sizeof(slot->trouble->conflict),
+	snprintf(slot->errors->conflict, sizeof(slot->errors->conflict),
 	    "%s at %02x:%02x:%02x:%02x:%02x:%02x", svip_addr_shown(addr), mac[0], mac[1], mac[2],
 	    mac[3], mac[4], mac[5]);
 	events_post(.kind = EV_CONFLICT, .instance = s, .yes = slot->conf->yield_on_conflict);
@@ -450,7 +450,7 @@ on_conflict(int s, const struct svip_addr *addr, const uint8_t mac[6], unsigned 
 		announcer_defend(s, addr);
 	if (log_allowed(&slot->conflict_limit, REPEAT_MS))
 		log_warning("%s: another host answers for %s, %" PRIu64 " time%s so far",
-		    slot->name, slot->trouble->conflict, slot->conflicts,
+		    slot->name, slot->errors->conflict, slot->conflicts,
 		    slot->conflicts == 1 ? "" : "s");
 }
 

@@ -186,9 +186,10 @@ gather_clients(int s, svip_ms now, struct trigger_facts *f)
 		                  found->word == CLIENTS_UNREACHABLE);
 	}
 	f->blocked &= !f->vip_seen && !movers_at_work(s);
-	slot->auto_failover.blind =
-	    !all->own.ever && (slot->auto_failover.blind || all->own.failures >= CLIENTS_SURE);
-	f->vip_blind = slot->auto_failover.blind;
+	slot->auto_failover.vip_never_reached =
+	    !all->own.ever &&
+	    (slot->auto_failover.vip_never_reached || all->own.failures >= CLIENTS_SURE);
+	f->vip_never_reached = slot->auto_failover.vip_never_reached;
 }
 
 static void
@@ -231,7 +232,7 @@ on_failed(int s, const char *why, bool paused)
 		return;
 	slot_of(s)->trigger.failure =
 	    context_get()->slot[s].handover->lacking ? FAILURE_LACKING : FAILURE_OTHER;
-	trouble_say(context_get()->slot[s].trouble->auto_error, why);
+	slot_error_set(context_get()->slot[s].errors->auto_error, why);
 }
 
 static void

@@ -138,7 +138,7 @@ carry_out(const struct core_action *a)
 	case ACT_STATE:
 		addresses_watch(s);
 		reconnect_choose(s);
-		pause_check(s);
+		pause_resume_if_due(s);
 		movers_look(s);
 		/* fall through */
 	case ACT_VOID:

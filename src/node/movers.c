@@ -86,7 +86,7 @@ log_state(struct mover_runner *r)
 {
 	const struct slot *slot = &context_get()->slot[r->instance];
 	const struct mover *m = &slot->mover.own;
-	const char *line = slot->trouble->mover;
+	const char *line = slot->errors->mover;
 	bool bad = m->state == MOVER_FAILING || m->state == MOVER_ELSEWHERE;
 
 	if (m->state == r->logged)
@@ -136,7 +136,7 @@ finish(void *ctx, const struct script_outcome *out)
 		    out->line);
 	if (mover_done(
 	        m, result, d->set->mover_interval_ms, (uint32_t)crypto_random64(), clock_ms()))
-		trouble_say(slot->trouble->mover,
+		slot_error_set(slot->errors->mover,
 		    out->line[0] != '\0' ? text_of("%s: %s", run, out->line) : "");
 	log_state(r);
 }
@@ -189,7 +189,7 @@ follow(struct mover_runner *r, svip_ms now)
 	strcpy(r->program, program);
 	r->logged = m->state;
 	slot->mover.request = 0;
-	trouble_say(slot->trouble->mover, "");
+	slot_error_set(slot->errors->mover, "");
 }
 
 static void

@@ -57,21 +57,21 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 		log_warning(
 		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; unless it started with stale data, REPLICAOF NO ONE fixes this at once; Sentinel takes down-after-milliseconds plus half a minute",
 		    s->name);
-	if (text[0] != '\0' && s->trouble->redis_error[0] == '\0') {
+	if (text[0] != '\0' && s->errors->redis_error[0] == '\0') {
 		s->redis_error_since = clock_ms();
 		if (fault == REPLY_NO_CONNECTION)
 			count_break(i, s->redis_error_since);
 	}
 	/* A test login that failed while Redis was away says nothing about it now. */
-	if (text[0] == '\0' && s->trouble->redis_error[0] != '\0')
-		trouble_say(s->trouble->login, "");
+	if (text[0] == '\0' && s->errors->redis_error[0] != '\0')
+		slot_error_set(s->errors->login, "");
 	if (fault != REPLY_NO_CONNECTION &&
 	    set_redis_auth(context_get()->set, s->conf)->tls == NULL)
 		s->redis_plain_at = clock_ms();
-	trouble_say(s->trouble->redis_error, text);
+	slot_error_set(s->errors->redis_error, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
-	if (s->trouble->redis_error_code != code)
-		s->trouble->redis_error_code = code;
+	if (s->errors->redis_error_code != code)
+		s->errors->redis_error_code = code;
 	if (fault == REPLY_FINE && !master)
 		loss_watch_poll(i);
 	s->redis_replica = fault == REPLY_FINE && !master;
@@ -99,22 +99,22 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 }
 
 static void
-on_writes(int i, svip_ms ms, enum reply_fault fault, const char *text)
+on_pause_reply(int i, svip_ms ms, enum reply_fault fault, const char *text)
 {
 	struct slot *s = &context_get()->slot[i];
-	bool fine = fault == REPLY_FINE, news = fine != (s->trouble->writes_error[0] == '\0');
+	bool fine = fault == REPLY_FINE, news = fine != (s->errors->writes_error[0] == '\0');
 
 	if (ms > 0 && fine)
 		loss_watch_poll(i);
 	if (ms > 0 && context_get()->set->hold_writes)
 		events_post(.kind = EV_WRITES, .instance = i, .yes = fine);
-	trouble_say(s->trouble->writes_error, text);
-	if (ms > 0 && !failover_is_remote(i) &&
-	    failover_writes(i, fine, s->trouble->writes_error) && fine)
+	slot_error_set(s->errors->writes_error, text);
+	if (ms > 0 && !failover_is_remote(i) && failover_writes(i, fine, s->errors->writes_error) &&
+	    fine)
 		return;
 	if (!fine && (news || ms > 0))
-		log_warning("%s: the local Redis can't pause writes: %s", s->name,
-		    s->trouble->writes_error);
+		log_warning(
+		    "%s: the local Redis can't pause writes: %s", s->name, s->errors->writes_error);
 	if (!fine || ms < 0)
 		return;
 	notify_step(i, ms > 0 ? STEP_WRITES_WAIT : STEP_WRITES_GO_ON, NULL);
@@ -142,19 +142,19 @@ on_refusal(int i, bool yes)
 }
 
 static void
-on_ended(int i, int n, enum reply_fault fault, const char *text)
+on_client_kill_reply(int i, int n, enum reply_fault fault, const char *text)
 {
 	struct slot *s = &context_get()->slot[i];
-	bool news = fault != REPLY_FINE && s->trouble->end_error[0] == '\0';
+	bool news = fault != REPLY_FINE && s->errors->end_error[0] == '\0';
 
-	trouble_say(s->trouble->end_error, fault == REPLY_FINE ? "" : text);
+	slot_error_set(s->errors->end_error, fault == REPLY_FINE ? "" : text);
 	if (n > 0) {
 		s->resets += (uint64_t)n;
 		log_info("%s: %d client connections closed by the local Redis", s->name, n);
 	}
 	if (news && n != -1)
 		log_warning("%s: the local Redis can't close client connections: %s", s->name,
-		    s->trouble->end_error);
+		    s->errors->end_error);
 }
 
 static void
@@ -164,7 +164,7 @@ on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
 
 	/* Any other error passes, such as BUSY or LOADING, so it must not prevent a retry. */
 	s->may_not_demote = fault == REPLY_NO_PERMISSION;
-	trouble_say(s->trouble->demote_error, s->may_not_demote ? text : "");
+	slot_error_set(s->errors->demote_error, s->may_not_demote ? text : "");
 	if (tried)
 		return;
 	if (fault == REPLY_FINE)
@@ -182,8 +182,8 @@ struct redis_server *
 redis_events_open(void)
 {
 	static const struct redis_server_owner owner = { .role = on_role,
-		.writes = on_writes,
-		.ended = on_ended,
+		.writes = on_pause_reply,
+		.ended = on_client_kill_reply,
 		.demoted = on_demoted,
 		.refused = on_refusal };
 	const struct context *d = context_get();

@@ -35,7 +35,7 @@ stop(struct script_run *run)
 }
 
 static void
-on_ended(struct ev_loop *loop, ev_io *w, int revents)
+on_script_exit(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct script_run *run = w->data;
 	struct script_outcome out;
@@ -57,7 +57,7 @@ script_runs_await(
 	all->running++;
 	run->all = all;
 	run->ctx = ctx;
-	ev_io_init(&run->ended, on_ended, fd, EV_READ);
+	ev_io_init(&run->ended, on_script_exit, fd, EV_READ);
 	run->ended.data = run;
 	ev_io_start(context_get()->loop, &run->ended);
 	return true;

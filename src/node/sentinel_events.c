@@ -31,7 +31,7 @@ on_view(int sentinel, int i, const struct view *told, const struct svip_host *ma
 	context_get()->slot[i].ping[sentinel] = sentinel_master_ping(d->sentinels, sentinel, i);
 	if (redis_goes_by_name(i, master))
 		view.me = named_master_is_own(i, master, d->slot[i].ping[sentinel].run_id);
-	trouble_say(d->slot[i].trouble->fault[sentinel], "");
+	slot_error_set(d->slot[i].errors->fault[sentinel], "");
 	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = view,
 	    .to = *master);
 	request_watch_view(i, sentinel);
@@ -53,9 +53,9 @@ static void
 on_fault(int sentinel, int i, enum reply_fault fault, const char *text)
 {
 	struct slot *s = &context_get()->slot[i];
-	bool news = strcmp(s->trouble->fault[sentinel], text) != 0;
+	bool news = strcmp(s->errors->fault[sentinel], text) != 0;
 
-	trouble_say(s->trouble->fault[sentinel], text);
+	slot_error_set(s->errors->fault[sentinel], text);
 	if (news && context_holds(i))
 		log_seldom(&s->fault_limit, REPEAT_MS, "%s: Sentinel %s: %s", s->name,
 		    svip_host_shown(&context_get()->set->sentinel[sentinel]), text);

@@ -21,7 +21,7 @@ struct track_runner {
 	char command[SET_PATH_MAX];
 	int users;
 	struct track_status status;
-	char line[TROUBLE_MAX]; /* output of the last run that agrees with the verdict */
+	char line[SLOT_ERROR_MAX]; /* output of the last run that agrees with the verdict */
 	struct script_run run;
 	svip_ms last; /* when the last run ended */
 };
@@ -38,7 +38,7 @@ publish(int s)
 	const struct track_runner *r = master_of(s)->track;
 
 	slot->track = r != NULL ? r->status : (struct track_status){ .verdict = TRACK_OFF };
-	trouble_say(slot->trouble->track, r != NULL ? r->line : "");
+	slot_error_set(slot->errors->track, r != NULL ? r->line : "");
 	steering_share_flag(s, STEERING_TRACK_FAILS, slot->track.verdict == TRACK_FAILING);
 	steering_share_flag(s, STEERING_TRACK_UNSURE, r != NULL && !r->status.passed);
 }

@@ -54,7 +54,7 @@ is_over(const struct priority *p, const struct priority_facts *f, svip_ms now)
 }
 
 static void
-tend_steering(struct priority *p, const struct priority_facts *f, bool wanted, svip_ms now)
+update_steering(struct priority *p, const struct priority_facts *f, bool wanted, svip_ms now)
 {
 	if (p->step <= PRIORITY_RAISE &&
 	    (!wanted || p->spent || f->request_epoch != p->record.epoch))
@@ -66,7 +66,7 @@ tend_steering(struct priority *p, const struct priority_facts *f, bool wanted, s
 }
 
 static void
-tend_block(struct priority *p, const struct priority_facts *f, bool wanted, svip_ms now)
+update_block(struct priority *p, const struct priority_facts *f, bool wanted, svip_ms now)
 {
 	if (!wanted && p->step <= PRIORITY_RAISED) {
 		p->step = priority_blocks(p) ? PRIORITY_COMPARE : PRIORITY_IDLE;
@@ -80,7 +80,7 @@ tend_block(struct priority *p, const struct priority_facts *f, bool wanted, svip
 
 /* Keeps trying to repair redis.conf, but lets a block begin meanwhile. */
 static void
-tend_unsaved(struct priority *p, const struct priority_facts *f, bool block)
+update_unsaved(struct priority *p, const struct priority_facts *f, bool block)
 {
 	if (p->step == PRIORITY_IDLE)
 		p->step = PRIORITY_COMPARE;
@@ -117,11 +117,11 @@ priority_next(struct priority *p, const struct priority_facts *f, svip_ms now)
 	if (p->busy)
 		return PRIORITY_IDLE;
 	if (p->step != PRIORITY_IDLE && p->record.blocks)
-		tend_block(p, f, block, now);
+		update_block(p, f, block, now);
 	else
-		tend_steering(p, f, steer, now);
+		update_steering(p, f, steer, now);
 	if (p->unsaved)
-		tend_unsaved(p, f, block);
+		update_unsaved(p, f, block);
 	if (p->step == PRIORITY_IDLE && !steer && !block)
 		p->retry = 0;
 	if (p->step == PRIORITY_IDLE)

@@ -297,7 +297,7 @@ cannot_block(int s, int node)
 }
 
 /*
- * Warns once if a block stays although svipd no longer tends it. A stop must not lift it, because
+ * Warns once if a block stays although svipd no longer maintains it. A stop must not lift it, because
  * that may be the beginning of a reboot.
  */
 static void

@@ -20,7 +20,7 @@ struct steering {
 	 */
 	bool begun;
 	bool changed; /* a change of replica-priority was logged, but not yet its end */
-	/* svipd no longer tends a block, and has warned of that. */
+	/* svipd no longer maintains a block, and has warned of that. */
 	bool warned;
 	struct log_limit limit;
 };

@@ -231,7 +231,7 @@ limit(const struct protect *g)
  * the VIP is gone from this host at the latest.
  */
 static unsigned
-tend_pause(struct protect *g, bool replaced, bool pending, svip_ms vip_until, svip_ms now)
+renew_or_end_pause(struct protect *g, bool replaced, bool pending, svip_ms vip_until, svip_ms now)
 {
 	svip_ms end = limit(g);
 	bool paused = g->until != 0, brief = g->reason == PROTECT_ALONE;
@@ -313,7 +313,7 @@ protect_next(struct protect *g, const struct master_view *m, const struct protec
 		g->since = m->now;
 	g->reason = reason;
 	if (f->connected)
-		return tend_pause(g, replaced, pending, vip_until, m->now) |
+		return renew_or_end_pause(g, replaced, pending, vip_until, m->now) |
 		       (replaced && !selected ? PROTECT_DEMOTE : 0);
 	g->sent = 0; /* Redis may have restarted, so send the pause again */
 	if (f->starting)

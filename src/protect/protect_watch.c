@@ -36,7 +36,7 @@ consult(int s, struct slot *slot, const struct master_view *m)
 {
 	const struct context *d = context_get();
 	svip_ms now = m->now;
-	struct protect_facts facts = { .connected = redis_server_trouble(d->redis, s) == NULL,
+	struct protect_facts facts = { .connected = redis_server_error(d->redis, s) == NULL,
 		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
 		.replica = d->slot[s].redis_replica,
 		.suspect = slot->restart.checking || slot->restart.stale,
@@ -75,7 +75,7 @@ protect_watch_check(int s)
 	else if (slot->protect.until == 0)
 		pause_let_expire(s, PAUSE_PROTECT);
 	else
-		pause_check(s);
+		pause_resume_if_due(s);
 	repoint_check(&named, (actions & PROTECT_DEMOTE) != 0 && !failover_pauses(s));
 }
 

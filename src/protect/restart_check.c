@@ -157,7 +157,7 @@ compare(int s)
 }
 
 static void
-tend_stale(int s, svip_ms now)
+await_replacement(int s, svip_ms now)
 {
 	struct restart_check *c = &master_of(s)->restart;
 	const struct context *d = context_get();
@@ -198,7 +198,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 			continue;
 		busy = true;
 		if (step == RESTART_STALE)
-			tend_stale(s, now);
+			await_replacement(s, now);
 		else if (step == RESTART_COMPARING)
 			compare(s);
 		else if (now - master_of(s)->restart.since > COMPARE_MS)

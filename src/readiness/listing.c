@@ -25,7 +25,7 @@ look(int s, int sentinel, const struct survey *f)
 	struct slot *slot = &d->slot[s];
 	struct listing *check = &slot->listing;
 	const struct instance *in = &d->core.inst[s];
-	struct trouble *t = slot->trouble;
+	struct slot_errors *t = slot->errors;
 	const struct svip_host *known = &d->core.master[sentinel][s];
 	const char *why;
 	/*

@@ -15,7 +15,7 @@ readiness_refuse(struct readiness *v, const char *cause, const char *text, const
 {
 	v->cause = cause;
 	text_fit(v->text, sizeof(v->text), text);
-	text_fit(v->next, sizeof(v->next), next);
+	text_fit(v->advice, sizeof(v->advice), next);
 	return false;
 }
 
@@ -445,6 +445,6 @@ readiness_judge(const struct survey *f, struct readiness *v)
 	    "this node holds the VIP and can hand over; %d replica%s in sync", n,
 	    n == 1 ? " is" : "s are");
 	if (!f->handover_on_stop)
-		snprintf(v->next, sizeof(v->next),
+		snprintf(v->advice, sizeof(v->advice),
 		    "before you stop this host: svipctl handover --all (handover-on-stop is off)");
 }

@@ -18,7 +18,7 @@ struct readiness {
 	bool ready;
 	bool pending;      /* not ready only because the measurement is incomplete */
 	const char *cause; /* a constant code, listed in SCRIPTING.md; NULL: ready */
-	char text[READINESS_TEXT_MAX], next[READINESS_TEXT_MAX];
+	char text[READINESS_TEXT_MAX], advice[READINESS_TEXT_MAX];
 	/* Only readiness_assess() sets the fields below. `blocks` has BLOCKS_* bits. */
 	unsigned blocks;
 	bool progressing;   /* the replica has begun to sync */

@@ -41,7 +41,7 @@ static void
 record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *v, svip_ms now)
 {
 	struct readiness_finding *f = &slot->readiness.finding[aspect];
-	struct readiness_text *words = &slot->trouble->readiness[aspect];
+	struct readiness_text *words = &slot->errors->readiness[aspect];
 
 	if (v->ready || v->pending) {
 		if (f->state != FINDING_UNKNOWN || words->text[0] == '\0')
@@ -70,7 +70,7 @@ record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *
 	f->note = v->note;
 	if (!v->ready) {
 		memcpy(words->text, v->text, sizeof(words->text));
-		memcpy(words->next, v->next, sizeof(words->next));
+		memcpy(words->advice, v->advice, sizeof(words->advice));
 	} else if (words->text[0] != '\0') {
 		/* Clear only text that is set, so that an unused memory page stays unallocated. */
 		memset(words, 0, sizeof(*words));
@@ -272,7 +272,7 @@ begin(int s, svip_ms now)
 	w->next = now + PERIOD_MS;
 	if (!find_master(s, now, &named))
 		return false;
-	if (!w->commands_known && d->set->n_nodes > 1 && d->slot[s].trouble->redis_error[0] == '\0')
+	if (!w->commands_known && d->set->n_nodes > 1 && d->slot[s].errors->redis_error[0] == '\0')
 		(void)command_probe_start(d->loop, &d->slot[s].conf->redis,
 		    set_redis_auth(d->set, d->slot[s].conf), on_commands, d->slot[s].conf->id);
 	w->began = now;
@@ -359,7 +359,7 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 	*v = (struct readiness){ .pending = true,
 		.cause = "measuring",
 		.text = "waiting for DNS, or for the checks of other masters",
-		.next = "try again" };
+		.advice = "try again" };
 	if (w->polled == 0 && !failover_runs())
 		host_names_forget();
 	w->polled = clock_ms();

@@ -87,10 +87,10 @@ active_config_add(int s, const struct set_instance *conf)
 	struct context *d = context_get();
 	struct slot *slot = &d->slot[s];
 
-	*slot = (struct slot){ .conf = conf, .trouble = &d->trouble[s] };
+	*slot = (struct slot){ .conf = conf, .errors = &d->errors[s] };
 	/* Clear the errors left by an earlier instance with this index. */
-	if (trouble_any(slot->trouble))
-		memset(slot->trouble, 0, sizeof(*slot->trouble));
+	if (slot_errors_any(slot->errors))
+		memset(slot->errors, 0, sizeof(*slot->errors));
 	trigger_init(&slot->trigger);
 	memcpy(slot->name, conf->name, sizeof(conf->name));
 	vip_add(s, conf->interface, conf->address, conf->n_addresses);
@@ -189,7 +189,7 @@ active_config_tell_io(void)
 		for (int k = 0; k < set->n_sentinels; k++) /* their indexes may have changed */
 			slot->ping[k] = sentinel_master_ping(d->sentinels, k, i);
 		if (!set->hold_writes) /* writes are no longer paused, so clear the error */
-			trouble_say(slot->trouble->writes_error, "");
+			slot_error_set(slot->errors->writes_error, "");
 		redis_server_move(d->redis, i, &slot->conf->redis);
 		set_resets(d, i);
 		vip_routes(i, slot->conf->route, slot->conf->n_routes);

@@ -134,7 +134,7 @@ config_joint_end(struct context *d, struct settings *set)
 
 		failover_close(i);
 		for (int s = 0; s < SVIP_SENTINELS_MAX; s++)
-			trouble_say(slot->trouble->fault[s], "");
+			slot_error_set(slot->errors->fault[s], "");
 		/* Reset the index of the Sentinel that reports a virtual address to "none". */
 		slot->listing.virtual_at = SVIP_SENTINELS_MAX;
 	}

@@ -63,7 +63,7 @@ struct rconn {
 	enum rconn_why why; /* why the connection has ended */
 	enum conn_error error;
 	/* The number of running callbacks. The connection is freed only when this is 0. */
-	int busy;
+	int callback_depth;
 	char text[RCONN_TEXT_MAX];
 	svip_ms connect_by, command_ms; /* the deadline for connecting; the timeout of a command */
 	struct resp_reader reader;
@@ -103,7 +103,7 @@ rconn_why_word(enum rconn_why why)
 static void
 leave(struct rconn *c)
 {
-	if (--c->busy > 0 || c->state != CLOSED)
+	if (--c->callback_depth > 0 || c->state != CLOSED)
 		return;
 	resp_reader_fini(&c->reader);
 	free(c);
@@ -242,7 +242,7 @@ answer_all_null(struct rconn *c)
 
 /*
  * If the connection has failed, answers the pending commands with NULL and calls down(). The caller
- * must have incremented `busy`.
+ * must have incremented `callback_depth`.
  */
 static void
 tell_end(struct rconn *c)
@@ -263,7 +263,7 @@ rconn_close(struct rconn *c)
 	end(c, RCONN_CLOSED, "");
 	c->state = CLOSED;
 	ev_timer_stop(c->loop, &c->timer);
-	c->busy++;
+	c->callback_depth++;
 	answer_all_null(c);
 	leave(c);
 }
@@ -295,7 +295,7 @@ on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct rconn *c = w->data;
 
-	c->busy++;
+	c->callback_depth++;
 	if (c->state < ENDED) {
 		if (clock_ms() < next_limit(c))
 			arm(c);
@@ -671,7 +671,7 @@ on_io(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct rconn *c = w->data;
 
-	c->busy++;
+	c->callback_depth++;
 	if (c->state < GREETING) {
 		on_connected(c);
 	} else {

@@ -148,7 +148,7 @@ poll_role(struct link *l, svip_ms age_ms, svip_ms now)
 
 /* Handles the reply to CLIENT PAUSE or UNPAUSE. `tag` is the `ms` to pass to writes(). */
 static void
-on_writes(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+on_pause_reply(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	struct link *l = ((struct rkeep *)ctx)->ctx;
 	char text[REPLY_TEXT_MAX];
@@ -171,21 +171,21 @@ redis_server_pause(struct redis_server *set, int instance, svip_ms ms)
 
 	snprintf(number, sizeof(number), "%lld", (long long)ms);
 	return rconn_ask(set->link[instance].keep.conn,
-	    RCONN_WORDS("CLIENT", "PAUSE", number, "WRITE"), on_writes, (uint64_t)ms);
+	    RCONN_WORDS("CLIENT", "PAUSE", number, "WRITE"), on_pause_reply, (uint64_t)ms);
 }
 
 int
 redis_server_unpause(struct redis_server *set, int instance)
 {
 	return rconn_ask(
-	    set->link[instance].keep.conn, RCONN_WORDS("CLIENT", "UNPAUSE"), on_writes, 0);
+	    set->link[instance].keep.conn, RCONN_WORDS("CLIENT", "UNPAUSE"), on_pause_reply, 0);
 }
 
 static void
 on_guarded(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	if (reply != NULL && reply->type == REDIS_REPLY_ERROR)
-		on_writes(ctx, (uint64_t)-1, reply, asked);
+		on_pause_reply(ctx, (uint64_t)-1, reply, asked);
 }
 
 int
@@ -201,7 +201,7 @@ redis_server_pause_quietly(struct redis_server *set, int instance, svip_ms ms)
 /* ---- clients ---- */
 
 static void
-on_ended(void *ctx, uint64_t only_asked, const struct redisReply *reply, svip_ms asked)
+on_client_kill_reply(void *ctx, uint64_t only_asked, const struct redisReply *reply, svip_ms asked)
 {
 	struct link *l = ((struct rkeep *)ctx)->ctx;
 	char text[REPLY_TEXT_MAX];
@@ -218,8 +218,8 @@ on_ended(void *ctx, uint64_t only_asked, const struct redisReply *reply, svip_ms
 static int
 end(struct link *l, const char *laddr, bool only_ask)
 {
-	return rconn_command(
-	    l->keep.conn, RCONN_WORDS("CLIENT", "KILL", "LADDR", laddr), on_ended, only_ask);
+	return rconn_command(l->keep.conn, RCONN_WORDS("CLIENT", "KILL", "LADDR", laddr),
+	    on_client_kill_reply, only_ask);
 }
 
 int
@@ -443,8 +443,8 @@ redis_server_try(struct redis_server *set, int instance)
 	if (!l->keep.up || set->conf->observe)
 		return;
 	if (set->conf->hold_writes)
-		rconn_command(l->keep.conn, RCONN_WORDS("CLIENT", "PAUSE", "0", "WRITE"), on_writes,
-		    (uint64_t)-1);
+		rconn_command(l->keep.conn, RCONN_WORDS("CLIENT", "PAUSE", "0", "WRITE"),
+		    on_pause_reply, (uint64_t)-1);
 	end(l, "0.0.0.0:0", true);
 	if (set->conf->n_nodes > 1) {
 		rconn_command(l->keep.conn, RCONN_WORDS("REPLICAOF", "svipd", "permission-check"),
@@ -717,7 +717,7 @@ redis_server_poll(struct redis_server *set, int instance)
 }
 
 const char *
-redis_server_trouble(const struct redis_server *set, int instance)
+redis_server_error(const struct redis_server *set, int instance)
 {
 	const struct rkeep *k = &set->link[instance].keep;
 

@@ -162,6 +162,6 @@ enum { REDIS_SERVER_EAGER_MS = 50 };
 void redis_server_eager(struct redis_server *, int instance, bool eager);
 
 /* Returns why Redis cannot be queried now ("connecting", "refused", …), or NULL if it can. */
-const char *redis_server_trouble(const struct redis_server *, int instance);
+const char *redis_server_error(const struct redis_server *, int instance);
 
 #endif

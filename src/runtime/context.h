@@ -46,7 +46,7 @@ struct context {
 	struct daemon_options options;
 	struct core core;
 	struct slot slot[SVIP_INSTANCES_MAX]; /* indexed like core.inst */
-	struct trouble trouble[SVIP_INSTANCES_MAX];
+	struct slot_errors errors[SVIP_INSTANCES_MAX];
 	struct history history;
 	struct sentinels *sentinels; /* connections to the Sentinels */
 	struct redis_server *redis;  /* connections to each instance's local Redis */

@@ -189,7 +189,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 		if (clock_ms() - selftest_result()->when >= CHECK_AGAIN_MS)
 			selftest_start(d->loop, !d->set->observe, ipc_server_news);
 		CORE_EACH(i, &d->core)
-			if (trouble_any(d->slot[i].trouble))
+			if (slot_errors_any(d->slot[i].errors))
 				redis_server_try(d->redis, i);
 		translated_look();
 		login_check_soon();

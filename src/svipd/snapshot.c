@@ -129,10 +129,10 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 		to->core.master[s][i] = d->core.master[s][i];
 	to->redis_expiry[i] = login_check_redis_expiry(i);
 	slot.conf = &to->active.instance[slot.conf - d->set->instance];
-	slot.trouble = &to->none;
-	if (trouble_any(&d->trouble[i])) {
-		to->trouble[i] = d->trouble[i];
-		slot.trouble = &to->trouble[i];
+	slot.errors = &to->none;
+	if (slot_errors_any(&d->errors[i])) {
+		to->errors[i] = d->errors[i];
+		slot.errors = &to->errors[i];
 	}
 	announcer_count(i, &slot.announcements, &slot.announcement_errors);
 	slot.handover_runs = slot.handover != NULL && !handover_ended(slot.handover);

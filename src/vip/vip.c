@@ -73,8 +73,8 @@ set_addresses(struct vip_request *o, svip_ms until)
 		return 0;
 	if (until <= now || left_s == 0)
 		return -ETIME;
-	rc = o->anew ? rtnl_set_anew(o->addr, o->n, (uint32_t)left_s)
-	             : rtnl_set(o->addr, o->n, (uint32_t)left_s);
+	rc = o->recreate ? rtnl_recreate(o->addr, o->n, (uint32_t)left_s)
+	                 : rtnl_set(o->addr, o->n, (uint32_t)left_s);
 	if (rc == 0)
 		o->expires = expires;
 	/*
@@ -123,7 +123,7 @@ prepare_request(struct vip *p)
 	o->until = p->until;
 	o->expires = p->expires;
 	o->alone = !vip_fenced();
-	o->anew = p->astray;
+	o->recreate = p->misplaced;
 	vip_routes_prepare(p, o);
 	for (int k = 0; k < o->n; k++) {
 		vip_place(&o->addr[k], p, &p->addr[k]);
@@ -192,7 +192,7 @@ on_done(void *ctx, int rc)
 	if (p->state == VIP_LATER) /* vip_hold_later() will request the addresses again */
 		return;
 	p->expires = rc == 0 ? o->expires : SVIP_LONG_AGO;
-	p->astray &= rc != 0 || !o->anew;
+	p->misplaced &= rc != 0 || !o->recreate;
 	if (rc == 0)
 		vip_routes_done(p, o);
 	if (rc == 0 && (!o->alone || p->expires != SVIP_LONG_AGO))
@@ -390,7 +390,7 @@ vip_leave(void)
 		 * Re-create an address only if svipd 0.1.0 needs other attributes, because a
 		 * routing daemon withdraws its route when the address is removed.
 		 */
-		p->astray |= vip_place_varies(p);
+		p->misplaced |= vip_place_varies(p);
 		p->expires = SVIP_LONG_AGO;
 		vip_tell_kernel(p);
 	}
@@ -469,7 +469,7 @@ take(int i, svip_ms until)
 
 	p->until = until;
 	p->expires = SVIP_LONG_AGO;
-	p->astray = false;
+	p->misplaced = false;
 	rtnl_wake();
 	if (err == 0 && vip_fenced())
 		err = -fence_open(i, until);

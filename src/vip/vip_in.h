@@ -49,8 +49,8 @@ struct vip_request {
 	int owner; /* the instance's index; -1: it has been removed */
 	bool keep; /* true: keep the addresses until `until`; false: remove them */
 	svip_ms until;
-	bool alone; /* no nftables: only the address lifetime ends the hold */
-	bool anew;  /* use rtnl_set_anew() instead of rtnl_set() */
+	bool alone;    /* no nftables: only the address lifetime ends the hold */
+	bool recreate; /* use rtnl_recreate() instead of rtnl_set() */
 	/* The result: the earliest time at which the addresses' lifetime can end. */
 	svip_ms expires;
 	int n_routes; /* the routes are added after the addresses */
@@ -84,7 +84,8 @@ struct vip {
 	/* owned; frees itself if it is still running when the instance is removed */
 	struct vip_request *request;
 	svip_ms expires; /* the earliest time at which the addresses' lifetime can end */
-	bool astray; /* the addresses are present, but their attributes differ from vip_place()'s */
+	bool
+	    misplaced; /* the addresses are present, but their attributes differ from vip_place()'s */
 	svip_ms mended; /* time of the last repair after an external change */
 	int refused;    /* positive errno if the addresses are released because adding one failed */
 	int stays;      /* positive errno if removing an address failed */

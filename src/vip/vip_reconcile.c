@@ -160,7 +160,7 @@ reconcile(int i)
 	struct vips *v = vip_all();
 	struct vip *p = &v->vip[i];
 	int found = 0;
-	bool foreign = false, endless = false, astray = false;
+	bool foreign = false, endless = false, misplaced = false;
 
 	for (const struct rtnl_address *a = ifcache_first(i); a != NULL; a = ifcache_next(a)) {
 		const struct svip_addr *ours = vip_ours(p, a);
@@ -174,7 +174,7 @@ reconcile(int i)
 		}
 		found++;
 		endless |= (a->flags & IFA_F_PERMANENT) != 0;
-		astray |= !vip_placed(a, p, ours);
+		misplaced |= !vip_placed(a, p, ours);
 	}
 	if (p->state >= VIP_WANTED && foreign)
 		log_seldom(&p->copy_limit, VIP_COMPLAIN_MS,
@@ -184,8 +184,8 @@ reconcile(int i)
 		vip_clear(i, "a virtual address that this node doesn't hold");
 	if (p->state != VIP_HELD)
 		return;
-	p->astray = astray;
-	if (found >= p->n && (endless || (astray && mends_now(p))))
+	p->misplaced = misplaced;
+	if (found >= p->n && (endless || (misplaced && mends_now(p))))
 		put_right(i, endless);
 	if (found < p->n && !p->request->work.under_way) {
 		if (!mends_now(p))

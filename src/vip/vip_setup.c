@@ -183,7 +183,7 @@ vip_inherit(int i, svip_ms until)
 
 		if (ours == NULL || (a->flags & IFA_F_PERMANENT) != 0)
 			return false;
-		p->astray |= !vip_placed(a, p, ours);
+		p->misplaced |= !vip_placed(a, p, ours);
 		found++;
 	}
 	if (found != p->n || (vip_fenced() && fence_ends(i) <= now))

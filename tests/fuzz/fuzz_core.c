@@ -1072,7 +1072,7 @@ report(const char *question)
 	static struct settings set;
 	static struct set_instance instance[INSTANCES];
 	static struct slot slot[INSTANCES];
-	static struct trouble trouble[INSTANCES];
+	static struct slot_errors errors[INSTANCES];
 	static struct history past;
 	static struct snapshot snapshot;
 	struct sentinel_status sentinel[SENTINELS] = { 0 };
@@ -1082,7 +1082,7 @@ report(const char *question)
 		.history = &past,
 		.sentinel = sentinel,
 		.snapshot = &snapshot,
-		.door = channel_listen_counters(),
+		.listener = channel_listen_counters(),
 		.now = now,
 		.wall_ms = 1795408757120 };
 	struct ctl_request r;
@@ -1116,7 +1116,7 @@ report(const char *question)
 		conf->address = set.node;
 		conf->redis = hosts[0];
 		slot[i].conf = conf;
-		slot[i].trouble = &trouble[i];
+		slot[i].errors = &errors[i];
 	}
 	MUST(ctl_request_parse(answer_commands, question, &r, &err));
 	text = answer_report(&r, &input);

@@ -343,7 +343,7 @@ begin_transfer(int h)
 
 /* Loading a file needs no master. The replica sends it newlines meanwhile, against its timeout. */
 static void
-tend_load(int h)
+advance_load(int h)
 {
 	struct redis *r = &world->redis[h];
 
@@ -366,7 +366,7 @@ is_reset(int h)
 }
 
 static void
-tend_link(int h)
+advance_link(int h)
 {
 	struct redis *r = &world->redis[h];
 	int64_t now = world_ms();
@@ -375,7 +375,7 @@ tend_link(int h)
 		if (now >= r->link_next)
 			connect_to_master(h);
 	} else if (r->link == LINK_SYNCING && r->sync_step == SYNC_LOADING) {
-		tend_load(h);
+		advance_load(h);
 	} else if (is_reset(h)) {
 		fake_replication_drop_link(h);
 	} else if (!reaches_master(h) || fake_redis_blocked(&world->redis[r->master])) {
@@ -397,7 +397,7 @@ tend_link(int h)
 }
 
 static void
-tend_followers(int h)
+advance_followers(int h)
 {
 	struct redis *m = &world->redis[h];
 	bool any = false;
@@ -434,9 +434,9 @@ fake_replication_tick(int h)
 {
 	if (fake_redis_loading(&world->redis[h]) && world->redis[h].link == LINK_DOWN)
 		return;
-	tend_followers(h);
+	advance_followers(h);
 	if (world->redis[h].master != NOBODY)
-		tend_link(h);
+		advance_link(h);
 }
 
 void

@@ -19,10 +19,10 @@ static struct set_instance conf[2];
 static struct svip_addr own_address[2][SVIP_ADDRESSES_MAX];
 static struct sentinel_status sentinel[3];
 static struct slot slot[SVIP_INSTANCES_MAX];
-static struct trouble trouble[SVIP_INSTANCES_MAX];
+static struct slot_errors errors[SVIP_INSTANCES_MAX];
 static struct history past;
 static struct snapshot board;
-static struct channel_listen_counters door;
+static struct channel_listen_counters listener;
 static struct report input;
 
 static inline void
@@ -66,9 +66,9 @@ make_cluster(void)
 	memset(&set, 0, sizeof(set));
 	memset(conf, 0, sizeof(conf));
 	memset(slot, 0, sizeof(slot));
-	memset(trouble, 0, sizeof(trouble));
+	memset(errors, 0, sizeof(errors));
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++)
-		slot[i].trouble = &trouble[i];
+		slot[i].errors = &errors[i];
 	memset(&past, 0, sizeof(past));
 	core_init(&core, &cc, NOW - 90000);
 	core_add(&core, 1000, NOW - 90000);
@@ -93,7 +93,7 @@ make_cluster(void)
 		.history = &past,
 		.sentinel = sentinel,
 		.snapshot = &board,
-		.door = &door,
+		.listener = &listener,
 		.now = NOW,
 		.wall_ms = 1795408757120 };
 	board.pid = 4711;

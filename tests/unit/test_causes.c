@@ -145,7 +145,7 @@ mover_fails(bool holding)
 	mover_begin(m, 1, holding, false, NOW - 3000);
 	mover_run(m);
 	mover_done(m, MOVER_FATAL, 60000, 0, NOW - 3000);
-	strcpy(slot[0].trouble->mover, "AuthFailure");
+	strcpy(slot[0].errors->mover, "AuthFailure");
 	strcpy(conf[0].mover, "/etc/svipd/mover");
 }
 
@@ -160,7 +160,7 @@ static void
 track_fails(void)
 {
 	slot[0].track = (struct track_status){ .verdict = TRACK_FAILING, .since = NOW - 3000 };
-	strcpy(slot[0].trouble->track, "no default route");
+	strcpy(slot[0].errors->track, "no default route");
 	strcpy(conf[0].track_script, "/etc/svipd/gateway");
 }
 
@@ -387,7 +387,7 @@ sentinel_missing(void)
 static void
 sentinel_fault(void)
 {
-	strcpy(trouble[0].fault[1], "-TILT");
+	strcpy(errors[0].fault[1], "-TILT");
 }
 
 static void
@@ -435,16 +435,16 @@ sentinel_wants_tls(void)
 static void
 redis_speaks_no_tls(void)
 {
-	strcpy(trouble[0].redis_error, "any wording");
-	trouble[0].redis_error_code = CONN_ERROR_TLS_UNSUPPORTED;
+	strcpy(errors[0].redis_error, "any wording");
+	errors[0].redis_error_code = CONN_ERROR_TLS_UNSUPPORTED;
 	set.redis_auth.tls = (struct ssl_ctx_st *)&set;
 }
 
 static void
 bad_certificate(void)
 {
-	strcpy(trouble[0].redis_error, "its certificate has expired");
-	trouble[0].redis_error_code = CONN_ERROR_TLS;
+	strcpy(errors[0].redis_error, "its certificate has expired");
+	errors[0].redis_error_code = CONN_ERROR_TLS;
 	set.redis_auth.tls = (struct ssl_ctx_st *)&set;
 	strcpy(set.tls.ca_file, "/etc/svipd/ca.crt");
 }
@@ -453,8 +453,8 @@ static void
 own_certificate_expired(void)
 {
 	bad_certificate();
-	strcpy(trouble[0].redis_error, "it refuses this node's certificate: certificate expired");
-	trouble[0].redis_error_code = CONN_ERROR_TLS_OWN_EXPIRED;
+	strcpy(errors[0].redis_error, "it refuses this node's certificate: certificate expired");
+	errors[0].redis_error_code = CONN_ERROR_TLS_OWN_EXPIRED;
 	strcpy(set.tls.cert_file, "/etc/svipd/svipd.crt");
 }
 
@@ -483,7 +483,7 @@ static void
 unknown_master(void)
 {
 	for (int s = 0; s < 3; s++) {
-		strcpy(trouble[0].fault[s], "ERR No such master with that name");
+		strcpy(errors[0].fault[s], "ERR No such master with that name");
 		core.inst[0].view[s].valid = false;
 	}
 	becomes(CORE_BACKUP, WHY_NO_QUORUM);
@@ -543,7 +543,7 @@ static void
 name_has(enum name_fault fault)
 {
 	named_by_name();
-	trouble[0].name = core.master[0][0];
+	errors[0].name = core.master[0][0];
 	slot[0].names = (struct slot_names){ .fault = fault, .fault_until = NOW + 1 };
 }
 
@@ -583,13 +583,13 @@ name_is_a_node_with_another_port(void)
 static void
 stranger(void)
 {
-	svip_host_parse("10.0.0.19", 6379, &trouble[0].stranger);
+	svip_host_parse("10.0.0.19", 6379, &errors[0].stranger);
 }
 
 static void
 virtual_replica(void)
 {
-	svip_host_parse("10.0.0.50", 6379, &trouble[0].virtual);
+	svip_host_parse("10.0.0.50", 6379, &errors[0].virtual);
 	slot[0].listing.virtual_at = 1;
 }
 
@@ -599,7 +599,7 @@ not_announced(void)
 	another_holds();
 	core.inst[0].role_master = false;
 	slot[0].listing.absent = 2;
-	svip_host_parse("172.17.0.2", 6379, &trouble[0].known);
+	svip_host_parse("172.17.0.2", 6379, &errors[0].known);
 }
 
 static void
@@ -668,7 +668,7 @@ auto_failover_fails(void)
 {
 	slot[0].trigger.kind = TRIGGER_REDIS_DOWN;
 	slot[0].trigger.failure = FAILURE_OTHER;
-	trouble_say(slot[0].trouble->auto_error, "Sentinel knows of no replica");
+	slot_error_set(slot[0].errors->auto_error, "Sentinel knows of no replica");
 }
 
 static void
@@ -678,7 +678,7 @@ readiness_stays_unknown(void)
 	slot[0].readiness.epoch = core.inst[0].hold_epoch;
 	slot[0].readiness.finding[READINESS_REPLICAS] =
 	    (struct readiness_finding){ .state = FINDING_UNKNOWN, .since = NOW - 20000 };
-	strcpy(trouble[0].readiness[READINESS_REPLICAS].text, "cannot read INFO");
+	strcpy(errors[0].readiness[READINESS_REPLICAS].text, "cannot read INFO");
 }
 
 static void
@@ -696,7 +696,7 @@ dead_replicas(void)
 static void
 redis_says(const char *error)
 {
-	snprintf(trouble[0].redis_error, sizeof(trouble[0].redis_error), "%s", error);
+	snprintf(errors[0].redis_error, sizeof(errors[0].redis_error), "%s", error);
 }
 
 static void
@@ -741,7 +741,7 @@ redis_refused(void)
 static void
 password_since(void)
 {
-	strcpy(trouble[0].login, "NOAUTH Authentication required.");
+	strcpy(errors[0].login, "NOAUTH Authentication required.");
 }
 
 static void
@@ -843,7 +843,7 @@ conflict(void)
 {
 	slot[0].conflicts = 3;
 	slot[0].conflict_at = NOW - 1000;
-	strcpy(trouble[0].conflict, "10.0.0.50 at 02:00:00:00:00:01");
+	strcpy(errors[0].conflict, "10.0.0.50 at 02:00:00:00:00:01");
 }
 
 static void
@@ -1122,7 +1122,7 @@ static void
 pause_is_refused(void)
 {
 	guard_pauses();
-	strcpy(slot[0].trouble->writes_error, "NOPERM");
+	strcpy(slot[0].errors->writes_error, "NOPERM");
 }
 
 static void
@@ -1725,7 +1725,7 @@ what_has_no_room_is_counted(void **state)
 	for (int i = 0; i < 300; i++) {
 		slot[i].conf = &conf[0];
 		core.inst[i] = core.inst[0];
-		strcpy(trouble[i].redis_error, "timed out");
+		strcpy(errors[i].redis_error, "timed out");
 	}
 	core.inst[299].state = CORE_FAULT;
 	core.inst[299].reason = WHY_LINK_DOWN;

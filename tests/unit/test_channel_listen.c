@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Who may come in at the peers' channel, and the whole way of a question: call, door, guest. */
+/* Who may come in at the peers' channel, and the whole way of a question: call, listener, guest. */
 #include "channel_fixture.h"
 
 #include <errno.h>
@@ -15,7 +15,7 @@
 #include "net/tcp.h"
 #include "os/clock.h"
 
-enum { PATIENCE_S = 30, N_NODES = 6, LINGER = CHANNEL_LISTEN_GUESTS_MAX + 2 };
+enum { PATIENCE_S = 30, N_NODES = 6, LINGER = CHANNEL_LISTEN_PENDING_MAX + 2 };
 
 static struct settings set;
 static struct ev_loop *loop;
@@ -80,13 +80,13 @@ static bool
 comes_in(const struct svip_addr *from)
 {
 	const struct channel_listen_counters *c = channel_listen_counters();
-	uint64_t before = c->guests + c->strangers + c->crowded;
+	uint64_t before = c->admitted + c->strangers + c->crowded;
 	char byte;
 	int fd;
 	ssize_t n;
 
 	assert_int_equal(tcp_connect(from, &set.node[0], set.port, 1000L * PATIENCE_S, &fd), 0);
-	while (c->guests + c->strangers + c->crowded == before)
+	while (c->admitted + c->strangers + c->crowded == before)
 		ev_run(loop, EVRUN_ONCE);
 	assert_int_equal(poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, -1), 1);
 	n = recv(fd, &byte, 1, 0);
@@ -104,18 +104,18 @@ only_nodes_come_in_and_few_at_once(void **state)
 	assert_false(comes_in(&stranger));
 	assert_false(comes_in(&set.node[0])); /* this node itself */
 	assert_int_equal(c->strangers, 2);
-	for (int i = 1; i <= CHANNEL_LISTEN_GUESTS_MAX / CHANNEL_LISTEN_GUESTS_NODE_MAX; i++) {
-		for (int k = 0; k < CHANNEL_LISTEN_GUESTS_NODE_MAX; k++) {
+	for (int i = 1; i <= CHANNEL_LISTEN_PENDING_MAX / CHANNEL_LISTEN_PENDING_NODE_MAX; i++) {
+		for (int k = 0; k < CHANNEL_LISTEN_PENDING_NODE_MAX; k++) {
 			assert_true(comes_in(&set.node[i]));
 		}
 		assert_false(comes_in(&set.node[i]));
 	}
 	assert_false(comes_in(&set.node[N_NODES - 1]));
-	assert_int_equal(c->guests, CHANNEL_LISTEN_GUESTS_MAX);
+	assert_int_equal(c->admitted, CHANNEL_LISTEN_PENDING_MAX);
 	assert_int_equal(
-	    c->crowded, CHANNEL_LISTEN_GUESTS_MAX / CHANNEL_LISTEN_GUESTS_NODE_MAX + 1);
+	    c->crowded, CHANNEL_LISTEN_PENDING_MAX / CHANNEL_LISTEN_PENDING_NODE_MAX + 1);
 
-	last->ended(last->arg, GUEST_ANSWERED);
+	last->ended(last->arg, CHANNEL_SERVER_ANSWERED);
 	assert_int_equal(c->answers, 1);
 	assert_true(comes_in(&set.node[N_NODES - 1]));
 }

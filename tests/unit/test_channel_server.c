@@ -173,11 +173,12 @@ static void
 a_guest_is_answered_or_the_log_says_why_not(void **state)
 {
 	static const struct one all[] = {
-		{ NOTHING, GUEST_ANSWERED, "128 node 1, key 0, is it so?" },
-		{ SECOND_KEY, GUEST_ANSWERED, "128 node 1, key 1, is it so?" },
-		{ TOO_MUCH, GUEST_ANSWERED, "129 its answer is too large: ask for one NAME" },
-		{ NO_MEMORY, GUEST_ANSWERED, "129 it is out of memory" },
-		{ REFUSED, GUEST_ANSWERED, "129 that isn't told" },
+		{ NOTHING, CHANNEL_SERVER_ANSWERED, "128 node 1, key 0, is it so?" },
+		{ SECOND_KEY, CHANNEL_SERVER_ANSWERED, "128 node 1, key 1, is it so?" },
+		{ TOO_MUCH, CHANNEL_SERVER_ANSWERED,
+		    "129 its answer is too large: ask for one NAME" },
+		{ NO_MEMORY, CHANNEL_SERVER_ANSWERED, "129 it is out of memory" },
+		{ REFUSED, CHANNEL_SERVER_ANSWERED, "129 that isn't told" },
 		{ SILENT, CHANNEL_SERVER_LATE, "it timed out" },
 		{ CLOSED, CHANNEL_SERVER_FAILED, "it closed the connection too early" },
 		{ PROTOCOL, CHANNEL_SERVER_UNPROVEN, "the other end is not an svipd peer channel" },
@@ -215,10 +216,10 @@ a_guest_is_answered_or_the_log_says_why_not(void **state)
 
 		hear(g, text, sizeof(text));
 		snprintf(want, sizeof(want), "%s%s%s",
-		    all[i].end == GUEST_ANSWERED
+		    all[i].end == CHANNEL_SERVER_ANSWERED
 		        ? ""
 		        : "svipd: warning: peer channel: node 127.0.32.2 rejected: ",
-		    all[i].said, all[i].end == GUEST_ANSWERED ? "" : "\n");
+		    all[i].said, all[i].end == CHANNEL_SERVER_ANSWERED ? "" : "\n");
 		assert_string_equal(text, want);
 		assert_int_equal(waitpid(g->pid, &status, 0), g->pid);
 		assert_true(WIFEXITED(status));

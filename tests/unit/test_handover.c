@@ -304,7 +304,7 @@ what_can_not_work_is_said_at_once(void **state)
 		begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 		f->master.holds = f->master.named = !cases[i].away;
 		f->successor.holds = cases[i].elsewhere;
-		f->master.trouble = cases[i].redis;
+		f->master.error = cases[i].redis;
 		f->master.confirmations = cases[i].confirmations;
 		f->n_nodes = cases[i].n_peers + 1;
 		assert_int_equal(next(), 0);
@@ -495,7 +495,7 @@ what_changes_before_sentinel_is_asked_ends_it(void **state)
 	f->master.epoch = 7;
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
 	writes_wait();
-	f->master.trouble = "refused";
+	f->master.error = "refused";
 	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("cannot query the master: refused");
 }
@@ -576,9 +576,9 @@ the_pause_is_renewed(void **state)
 	assert_int_equal(next(), HANDOVER_PAUSE);
 	assert_int_equal(next(), 0);
 	now += HANDOVER_RENEW_MS;
-	f->master.trouble = "refused";
+	f->master.error = "refused";
 	assert_int_equal(next(), 0);
-	f->master.trouble = NULL;
+	f->master.error = NULL;
 	f->master.is_master = false; /* it refuses writes by itself */
 	assert_int_equal(next(), 0);
 	handover_writes(h, false, "ERR"); /* too late to matter */
@@ -866,7 +866,7 @@ only_a_master_that_serves_waits_for_the_moment(void **state)
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR); /* it crashes during the wait */
 	h->opt.now = false;
 	assert_int_equal(checked(), 0);
-	f->master.trouble = "refused";
+	f->master.error = "refused";
 	assert_int_equal(next(), 0);
 	failed("cannot query the master");
 }
@@ -897,7 +897,7 @@ replicas_that_are_read_far_apart_have_no_moment(void **state)
 static void
 dead(uint64_t first, uint64_t second)
 {
-	f->master.trouble = "refused";
+	f->master.error = "refused";
 	f->local[0] = true;
 	handover_begin(
 	    h, &(struct handover_options){ HANDOVER_AUTO, HANDOVER_LIMIT_MS, .dead = true }, now);
@@ -1595,11 +1595,11 @@ a_pause_that_has_lapsed_needs_the_final_offset(void **state)
 		if (i == REFUSES)
 			handover_writes(h, false, "NOPERM");
 		else
-			f->master.trouble = "no connection";
+			f->master.error = "no connection";
 		f->master.gone = i == DEAD;
-		f->master.is_master = f->master.trouble == NULL;
+		f->master.is_master = f->master.error == NULL;
 		after(5000);
-		f->master.trouble = i == UNREACHABLE || i == DEAD ? f->master.trouble : NULL;
+		f->master.error = i == UNREACHABLE || i == DEAD ? f->master.error : NULL;
 		f->master.holds = false;
 		f->successor.holds = true;
 		f->successor.epoch = f->successor.hold_epoch = 8;
@@ -1607,9 +1607,9 @@ a_pause_that_has_lapsed_needs_the_final_offset(void **state)
 		next();
 		info.master = i != DEMOTED;
 		handover_info(h, &info, now,
-		    f->master.trouble != NULL ? REPLY_NO_CONNECTION
-		    : i == REFUSES            ? REPLY_WRONG_TYPE
-		                              : REPLY_FINE,
+		    f->master.error != NULL ? REPLY_NO_CONNECTION
+		    : i == REFUSES          ? REPLY_WRONG_TYPE
+		                            : REPLY_FINE,
 		    "");
 		handover_demoted(h);
 		handover_probed(h, &promoted);

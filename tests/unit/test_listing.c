@@ -69,20 +69,20 @@ the_local_redis_is_missed_unless_svipd_would_follow_it(void **state)
 
 	d->set = &set;
 	slot->conf = &conf;
-	slot->trouble = &d->trouble[0];
+	slot->errors = &d->errors[0];
 	d->core.inst[0].used = d->core.inst[0].view[0].valid = true;
 	assert_true(svip_host_parse("10.0.0.11", 6379, &conf.redis));
 	assert_true(svip_host_addr(&conf.redis, &set.node[0]));
 	assert_true(svip_addr_parse("10.0.0.12", &set.node[1]));
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		memset(slot->trouble, 0, sizeof(*slot->trouble));
+		memset(slot->errors, 0, sizeof(*slot->errors));
 		slot->listing.absent = 0;
 		assert_true(svip_host_parse(cases[i].master, 6379, &d->core.master[0][0]));
 		assert_true(
 		    svip_host_parse(cases[i].replica, 6379, &f.sentinel[0].replica[0].host));
 		listing_note(0, &f, slot->listing.next);
 		assert_int_equal(slot->listing.absent, !cases[i].here);
-		assert_string_equal(slot->trouble->known.name, cases[i].known);
+		assert_string_equal(slot->errors->known.name, cases[i].known);
 	}
 }
 

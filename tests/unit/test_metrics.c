@@ -130,7 +130,7 @@ a_holder_and_whom_it_hears_have_their_numbers(void **state)
 	slot[0].released[WHY_NEWER_EPOCH] = 2;
 	board.heartbeats.sent = 40;
 	board.heartbeats.refused[HEARTBEAT_IO_BAD_TAG] = 1;
-	door.unproven = 2;
+	listener.unproven = 2;
 	board.scripts.done = 6;
 	board.scripts.timed_out = 1;
 	board.scripts_queued = 3;

@@ -166,7 +166,7 @@ fresh_name(void **state)
 
 	d->set = &set;
 	slot = &d->slot[0];
-	*slot = (struct slot){ .conf = &conf, .trouble = &d->trouble[0] };
+	*slot = (struct slot){ .conf = &conf, .errors = &d->errors[0] };
 	conf = (struct set_instance){ .id = 1 };
 	assert_true(svip_host_parse("10.0.0.11", 6379, &conf.redis));
 	assert_true(svip_host_addr(&conf.redis, &set.node[0]));
@@ -269,7 +269,7 @@ a_sentinel_that_reaches_another_redis_confirms_nothing(void **state)
 	assert_false(is_own("there"));
 	assert_true(is_own("here"));
 	assert_int_equal(slot->names.fault, NAME_OTHER_REDIS);
-	assert_string_equal(slot->trouble->name.name, master.name);
+	assert_string_equal(slot->errors->name.name, master.name);
 }
 
 static void

@@ -69,7 +69,7 @@ cause(void)
 {
 	readiness_judge(&f, &v);
 	assert_true(v.ready == (v.cause == NULL));
-	assert_true(v.text[0] != '\0' && (v.ready ? !v.pending : v.next[0] != '\0'));
+	assert_true(v.text[0] != '\0' && (v.ready ? !v.pending : v.advice[0] != '\0'));
 	return v.cause ?: "ready";
 }
 
@@ -167,7 +167,7 @@ surveyed(unsigned *blocks)
 		if (a->pending) {
 			word = "unknown";
 		} else if (!a->ready) {
-			assert_true(a->text[0] != '\0' && a->next[0] != '\0');
+			assert_true(a->text[0] != '\0' && a->advice[0] != '\0');
 			*blocks = a->blocks;
 			return a->cause;
 		}
@@ -221,9 +221,9 @@ the_survey_tells_a_lost_reserve_from_a_lost_failover(void **state)
 	SURVEY(f.n_replicas = 0, "replica-behind", BLOCKS_BOTH);
 	SURVEY((f.replica[1].offset = f.stalled = 99, f.replica[1].acknowledges = true),
 	    "replica-stalled", BLOCKS_HANDOVER);
-	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].next,
+	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice,
 	    "MULTI, REPLICAOF NO ONE, REPLICAOF 10.0.0.11 6379, EXEC"));
-	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].next, "MTU"));
+	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice, "MTU"));
 	SURVEY(f.replica[1].offset = f.stalled = 99, "replica-behind", BLOCKS_HANDOVER);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].linked = false)), "replica-behind", 0);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].down = true)), "ready", 0);

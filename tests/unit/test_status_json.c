@@ -375,8 +375,8 @@ hostile_texts_do_not_break_the_answer(void **state)
 	strcpy(core.master[0][0].name, "\xff\xfe\"\\\n\033[2J");
 	strcpy(sentinel[0].error, "\x80\x81 caf\xc3\xa9\r\n");
 	sentinel[1].state = NULL;
-	strcpy(trouble[0].fault[1], "-ERR \xff");
-	strcpy(trouble[0].conflict, "\x01");
+	strcpy(errors[0].fault[1], "-ERR \xff");
+	strcpy(errors[0].conflict, "\x01");
 	core.inst[0].peer[1].known = true;
 	core.inst[0].peer[1].state = 250;
 	j = ask("status");

@@ -240,7 +240,7 @@ a_missing_svipd_counts_only_with_a_silent_vip(void **state)
 	f.vip_seen = true;
 	assert_int_equal(asks(20000), NEVER);
 	f.vip_seen = false;
-	f.vip_blind = true;
+	f.vip_never_reached = true;
 	assert_int_equal(asks(20000), NEVER);
 	c.peer[0].leaving = true;
 	assert_int_not_equal(asks(1000), NEVER);

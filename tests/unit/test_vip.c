@@ -190,7 +190,7 @@ rtnl_set(const struct rtnl_address *a, int n, uint32_t valid_s)
 }
 
 int
-rtnl_set_anew(const struct rtnl_address *a, int n, uint32_t valid_s)
+rtnl_recreate(const struct rtnl_address *a, int n, uint32_t valid_s)
 {
 	return 0;
 }
@@ -273,14 +273,14 @@ who_leaves_in_the_middle_of_a_move_puts_the_address_back_all_the_same(void **sta
 
 	assert_true(vip_held(0));
 	p->arp_ignore = ARP_IGNORE_HOST; /* then only 0.1.0 wants scope host */
-	p->astray = true;                /* as the next look finds it */
+	p->misplaced = true;             /* as the next look finds it */
 	p->expires = SVIP_LONG_AGO;
 	puts_off = true;
 	vip_renew(0, until);
 	vip_renew_all();
 	assert_true(p->request->work.under_way);
 	vip_leave();
-	assert_true(p->request->anew);
+	assert_true(p->request->recreate);
 }
 
 static void
@@ -290,7 +290,7 @@ who_leaves_does_not_remake_an_address_that_every_release_can_take_over(void **st
 
 	p->arp_ignore = 0;
 	vip_leave();
-	assert_false(p->request->anew);
+	assert_false(p->request->recreate);
 }
 
 int

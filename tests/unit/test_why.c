@@ -76,7 +76,7 @@ without_a_quorum_the_silent_sentinels_are_named(void **state)
 	strcpy(sentinel[1].error, "timed out");
 	names(2, "10.0.0.11", 7, false, 3000);
 	sentinel[2].last_reply_ms = 50;
-	strcpy(trouble[0].fault[2], "ERR No such master with that name");
+	strcpy(errors[0].fault[2], "ERR No such master with that name");
 	assert_string_equal(why(), "not holding: 1 of 3 Sentinels answers, 2 needed; "
 	                           "10.0.0.12 has not answered for 4.2 s (timed out); "
 	                           "10.0.0.13 answers: ERR No such master with that name");
@@ -307,7 +307,7 @@ a_conflict_names_the_other_host_and_the_way_back(void **state)
 {
 	all_name_me(8);
 	becomes(CORE_FAULT, WHY_CONFLICT);
-	strcpy(trouble[0].conflict, "10.0.0.50 at 02:00:00:00:00:01");
+	strcpy(errors[0].conflict, "10.0.0.50 at 02:00:00:00:00:01");
 	core.inst[0].conflict_until = NOW + 27000;
 	assert_string_equal(why(),
 	    "fault: another host answers for 10.0.0.50 at 02:00:00:00:00:01, and on-conflict = "
@@ -333,7 +333,7 @@ the_local_redis_is_told_apart(void **state)
 	assert_non_null(strstr(why(), "has not answered for 5.0 s"));
 	in->role_asked = SVIP_LONG_AGO;
 	assert_non_null(strstr(why(), "has never answered"));
-	strcpy(trouble[0].redis_error, "connection refused");
+	strcpy(errors[0].redis_error, "connection refused");
 	assert_non_null(strstr(why(), "does not answer: connection refused"));
 	becomes(CORE_BACKUP, WHY_REDIS_GONE);
 	slot[0].restart.stale = true;
@@ -381,8 +381,8 @@ hostile_texts_come_out_as_printable_ascii(void **state)
 	const char *out;
 
 	for (int s = 0; s < 3; s++) {
-		memset(trouble[0].fault[s], 0xff, SVIP_TEXT_MAX - 1);
-		trouble[0].fault[s][0] = '\033';
+		memset(errors[0].fault[s], 0xff, SVIP_TEXT_MAX - 1);
+		errors[0].fault[s][0] = '\033';
 	}
 	out = why();
 	assert_true(strlen(out) > 3 * (SVIP_TEXT_MAX - 1));
