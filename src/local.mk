@@ -459,7 +459,7 @@ else
 libcontrol_a_SOURCES += %D%/control/http_none.c
 endif
 
-# The main process's state, and the features' files that do I/O.
+# The main process's state, the features' files that do I/O, and the dispatching, from the lowest up.
 noinst_LIBRARIES += libnode.a
 libnode_a_SOURCES = \
 	%D%/runtime/context.c \

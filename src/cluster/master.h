@@ -2,7 +2,8 @@
 /*
  * All that the main process keeps about one master, apart from the core's state and the slot, which
  * the control process sees. Each member belongs to the module that defines its type. An instance
- * begins with all zero.
+ * begins with all zero. This header must know every feature's type, although the features are above
+ * cluster (tests/lint/layers.sh).
  */
 #ifndef CLUSTER_MASTER_H
 #define CLUSTER_MASTER_H

@@ -36,9 +36,29 @@ only()
 C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib|string|strings)\.h'
 OWN='[a-z_]+\.h'
 
-# The libraries, from the lowest layer up. A feature's directory has files of two: rules and node.
+# The libraries, from the lowest layer up. The directories in `features` share two of them: rules has their pure files, and node the others.
 layers='util wire core os net redis fence vip conf mover rules ipc diagnosis control node reconfig svipd svipctl'
-features='cluster failover priority protect readiness history'
+# Those directories, from the lowest up. cluster/master.h and ipc/slot.h hold the state of every feature, so they must know every
+# feature's types. That is why this order is checked for calls, and not for includes.
+features='runtime cluster priority history failover protect readiness node'
+# The files that call upwards in that order: caller, callee, reason. Do not add to them; let node call the feature instead.
+upward_calls='
+runtime/context             cluster/master_view      gives all features the same view of the master
+runtime/context             cluster/tracker          gives them the same answer on whether it is being replaced
+cluster/survey_read         priority/steering        a survey says whether this node can steer
+cluster/survey_read         priority/steering_share  and whether the other nodes can steer, or block their Redis
+cluster/survey_read         node/movers              a failing mover makes a node unfit for a handover
+cluster/survey_read         node/track               a failing track-script makes a node unfit
+cluster/tracker             failover/request         a failover that svipd has requested is one kind of running failover
+failover/expedite_failover  node/events              has the core release the VIP before the request
+failover/failover           node/events              tells the core of a handover
+failover/failover           node/movers              has the movers checked before a handover
+failover/failover           node/notify              records the steps of a handover
+failover/failover_facts     node/movers              a handover waits for those checks, and for the new holder'"'"'s mover
+failover/request_watch      node/events              reports a request to the peers at once
+protect/restart_check       node/auto_failover       a master that has lost its data must be replaced at once
+protect/restart_check       node/events              and must lose the VIP at once
+'
 pure=$(sed -n '/^librules_a_SOURCES/,/^$/s|.*%D%/\([^ ]*\).*|\1|p' "$src/local.mk" | tr '\n' ' ')
 
 # upward: includes of a layer that is above the file's own.
@@ -67,12 +87,32 @@ uses()
 	    END { for (n in needs) { split(n, w, " "); if (w[2] in owner && !(n in has)) print w[1], owner[w[2]], w[2] } }'
 }
 
+# calls_upwards: the pairs "CALLER CALLEE" of files in `features` that call against that order.
+calls_upwards()
+{
+	for dir in $features; do
+		for file in "$src/$dir"/*.c; do
+			file=$dir/$(basename "$file" .c)
+			${NM:-nm} -P -g "src/$file.o" | sed "s|^|$file |"
+		done
+	done | awk -v order=" $features " '
+	    function level(file) { sub(/\/.*/, "", file); return index(order, " " file " ") }
+	    $3 == "U" { needs[$1 " " $2]; next }
+	    { owner[$2] = $1 }
+	    END { for (n in needs) { split(n, w, " "); if (w[2] in owner && level(owner[w[2]]) > level(w[1])) print w[1], owner[w[2]] } }' |
+	    sort -u
+}
+
 # shellcheck disable=SC2086 # a list
 verdict "every directory is a layer or a feature" "$(cd "$src" && for file in */*.c; do echo "${file%/*}"; done | sort -u |
     grep -vxF "$(printf '%s\n' $layers $features)")"
 verdict "a layer includes only those below it" "$(upward)"
 # shellcheck disable=SC2086 # a list
 verdict "a layer calls only those below it" "$(uses $layers | awk -v all=" $layers " 'index(all, " " $2 " ") > index(all, " " $1 " ")')"
+found=$(calls_upwards)
+listed=$(echo "$upward_calls" | awk 'NF > 0 { print $1, $2 }')
+verdict "a feature calls only those below it, except as listed" "$(echo "$found" | grep -vxF "$listed")"
+verdict "every listed upward call still exists" "$(echo "$listed" | grep -vxF "$found")"
 verdict "core includes the shared types, itself and pure C only" \
     "$(includes core | grep -vE ":(svip/[a-z_]+\.h|$OWN)\$";
     includes core | grep -E ':(stdio|stdlib|time|unistd|errno|ev|math)\.h$')"
@@ -84,7 +124,7 @@ verdict "the control process does not touch Redis connections, fencing or addres
     "$(uses control diagnosis ipc | grep -E '^[a-z]+ (redis|fence|vip) ')"
 # shellcheck disable=SC2086 # a list
 verdict "the main process uses only the entry point of the control process" \
-    "$(includes node $features reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
+    "$(includes $features reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util and wire" \
     "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire } $features" | tr ' ' '|'))/)")"
