@@ -45,4 +45,36 @@ enum obstacle {
 	OBSTACLE_UNKNOWN, /* the master has not answered since the replica was first listed */
 };
 
+/* Returns true if the replica lacks data that the master had, or cannot serve it yet. */
+static inline bool
+obstacle_is_lack_of_data(enum obstacle obstacle)
+{
+	switch (obstacle) {
+	case OBSTACLE_LOADING:
+	case OBSTACLE_SYNCING:
+	case OBSTACLE_FOREIGN:
+	case OBSTACLE_EMPTIED:
+	case OBSTACLE_BEHIND:
+		return true;
+	case OBSTACLE_NONE:
+	case OBSTACLE_EXCLUDED:
+	case OBSTACLE_SILENT:
+	case OBSTACLE_DISCONNECTED:
+	case OBSTACLE_DISK:
+	case OBSTACLE_UNFIT:
+	case OBSTACLE_OTHER:
+	case OBSTACLE_UNKNOWN:
+		break;
+	}
+	return false;
+}
+
+/* Returns true if the obstacle often ends within seconds, even while the master is dead. */
+static inline bool
+obstacle_may_pass(enum obstacle obstacle)
+{
+	return obstacle == OBSTACLE_EXCLUDED || obstacle == OBSTACLE_SILENT ||
+	       obstacle == OBSTACLE_SYNCING;
+}
+
 #endif

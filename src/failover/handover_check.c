@@ -297,8 +297,7 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 	    waited <= HANDOVER_CHOICE_MS)
 		return false;
 	h->lacking = p->plan.verdict != PLAN_GO && p->plan.culprit != -1 &&
-	             p->plan.obstacle[p->plan.culprit] >= OBSTACLE_LOADING &&
-	             p->plan.obstacle[p->plan.culprit] <= OBSTACLE_BEHIND;
+	             obstacle_is_lack_of_data(p->plan.obstacle[p->plan.culprit]);
 	if (p->plan.verdict != PLAN_GO)
 		return handover_fail(
 		    h, plan_next(&p->facts, &p->plan), "%s", plan_text(&p->facts, &p->plan));

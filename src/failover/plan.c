@@ -107,16 +107,13 @@ find_awaited(const struct plan_facts *f, const struct plan *p)
 {
 	for (int i = 0; i < f->n; i++) {
 		const struct replica *r = &f->replica[i];
-		bool passing = p->obstacle[i] == OBSTACLE_EXCLUDED ||
-		               p->obstacle[i] == OBSTACLE_SILENT ||
-		               p->obstacle[i] == OBSTACLE_SYNCING;
 
 		if (r->priority == 0 || (!r->answered && r->listed.priority == 0))
 			continue;
 		if (r->busy && plan_excluded(&r->listed) == NULL)
 			return i;
-		if (passing && r->answered && !r->data.loading && p->target != -1 &&
-		    compare(f, r, &f->replica[p->target]) > 0)
+		if (obstacle_may_pass(p->obstacle[i]) && r->answered && !r->data.loading &&
+		    p->target != -1 && compare(f, r, &f->replica[p->target]) > 0)
 			return i;
 	}
 	return -1;
