@@ -95,7 +95,7 @@ static void
 read_pings(struct master_view *m)
 {
 	int majority = m->core->conf.n_sentinels / 2 + 1, least_quorum = majority;
-	int answered = 0, unanswered = 0, lost = 0, errors = 0, no_info = 0;
+	int answered = 0, unanswered = 0, lost = 0, errors = 0, no_info = 0, silent = 0;
 
 	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
 		const struct view *v = &m->in->view[k];
@@ -111,6 +111,7 @@ read_pings(struct master_view *m)
 		answered += !v->down && p->waiting_ms == 0;
 		unanswered += is_unanswered(v, p);
 		lost += late;
+		silent += p->reply_ms > SENTINEL_PING_LATE_MS;
 		errors += late && p->reply_ms <= SENTINEL_PING_LATE_MS && p->reply_ms < p->pong_ms;
 		no_info += p->info_ms == 0 || p->info_ms > INFO_LATE_MS;
 		m->alive = max_ms(m->alive, v->asked - p->pong_ms);
@@ -125,6 +126,8 @@ read_pings(struct master_view *m)
 	}
 	m->down = m->majority && unanswered >= least_quorum;
 	m->well = m->majority && !m->down && answered >= majority;
+	m->silent = silent >= majority;
+	m->seen_down = m->count - m->up >= majority;
 	m->lost = 2 * lost > m->count;
 	m->errors = 2 * errors > m->count;
 	m->rejected = m->errors && 2 * no_info > m->count;

@@ -56,6 +56,8 @@ struct master_view {
 	bool lost;       /* most have had no good reply to PING for a moment */
 	bool errors;     /* and they get errors instead */
 	bool rejected;   /* and INFO fails, too */
+	bool silent;     /* a majority has had no reply of any kind for a moment */
+	bool seen_down;  /* a majority sees it down */
 	bool down;       /* a quorum has waited for so long that svipd may act on it */
 	svip_ms alive;   /* when it last answered any of them */
 	svip_ms left_ms; /* until all of them see it down; may be negative */

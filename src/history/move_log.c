@@ -21,19 +21,11 @@ enum { CONFIRM_MS = 3000 };
 
 /* Returns true if a majority of the Sentinels gets no reply from the Redis on that node. */
 static bool
-redis_is_lost(const struct context *d, int i, int node, svip_ms now)
+redis_is_lost(int i, int node, svip_ms now)
 {
-	const struct instance *in = &d->core.inst[i];
-	int n = 0;
+	struct master_view named = context_master(i, now);
 
-	for (int s = 0; s < d->core.conf.n_sentinels; s++) {
-		const struct view *v = &in->view[s];
-
-		n += core_fresh(&d->core, in, v, now) &&
-		     (node == d->core.conf.self ? v->me : v->epoch == in->peer[node].hold_epoch) &&
-		     d->slot[i].ping[s].reply_ms > SENTINEL_PING_LATE_MS;
-	}
-	return n >= core_majority(&d->core);
+	return named.node == node && named.silent;
 }
 
 /* Returns what is wrong at this moment with `node`, the last holder. */
@@ -47,7 +39,7 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 	if (node != core->conf.self && core->peer[node].leaving)
 		return MOVE_SVIPD_STOPPED;
 	if (node != core->conf.self && core_peer_state(core, node, now) != PEER_ALIVE)
-		return redis_is_lost(d, i, node, now) ? MOVE_HOST_DOWN : MOVE_SVIPD_SILENT;
+		return redis_is_lost(i, node, now) ? MOVE_HOST_DOWN : MOVE_SVIPD_SILENT;
 	if (says.redis == NODE_REDIS_STOPPED)
 		return MOVE_REDIS_DOWN;
 	if (says.obstacle == NODE_LINK_DOWN)
@@ -55,7 +47,7 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 	if (says.obstacle != NODE_FREE && says.obstacle != NODE_NO_QUORUM)
 		return MOVE_ADDRESS_LOST;
 	named = context_master(i, now);
-	if (named.count - named.up >= core_majority(core) || master_of(i)->moves.hung_since != 0)
+	if (named.seen_down || master_of(i)->moves.hung_since != 0)
 		return MOVE_MASTER_DOWN;
 	return says.obstacle == NODE_NO_QUORUM ||
 	               core_sentinels_fresh(core, i, now) < core_majority(core)
@@ -76,7 +68,7 @@ watch_for_hang(const struct context *d, int i, svip_ms now)
 
 	if (node_report_of(&d->core, &d->slot[i], i, self, now).redis != NODE_REDIS_SILENT)
 		w->hung_since = 0;
-	else if (w->hung_since == 0 && redis_is_lost(d, i, self, now))
+	else if (w->hung_since == 0 && redis_is_lost(i, self, now))
 		w->hung_since = now - SENTINEL_PING_LATE_MS;
 }
 
