@@ -115,6 +115,18 @@ tracker_hung(const struct tracker *t, svip_ms now)
 }
 
 bool
+tracker_is_overdue(const struct master_view *m)
+{
+	return m->left_ms <= -TRACKER_OVERDUE_MS;
+}
+
+bool
+tracker_request_runs(const struct tracker *t, uint64_t epoch, svip_ms now)
+{
+	return tracker_was_requested(t, epoch, now) && tracker_hung(t, now) == 0;
+}
+
+bool
 tracker_in_sentinel(const struct master_view *m)
 {
 	return m->failing != 0 || m->overtaken;

@@ -68,6 +68,11 @@ enum tracker_stage tracker_stage(
 /* Returns a bit for each Sentinel whose failover is overdue. */
 uint32_t tracker_hung(const struct tracker *, svip_ms now);
 
+/* The Sentinels have seen the master down for so long that they should have replaced it. */
+bool tracker_is_overdue(const struct master_view *);
+/* auto-failover has requested a failover of the master at this epoch, and that is getting on. */
+bool tracker_request_runs(const struct tracker *, uint64_t epoch, svip_ms now);
+
 /* Some Sentinel is failing over, or reports a new master that has no majority yet. */
 bool tracker_in_sentinel(const struct master_view *);
 /* Every Sentinel has answered a query sent after `since`, and shows no failover. */

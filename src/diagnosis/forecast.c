@@ -9,7 +9,6 @@ enum {
 	/* Estimated time from s_down until the new master's node holds the VIP. */
 	ELECTION_MS = 2000,
 	REQUEST_LATE_MS = 4000,
-	OVERDUE_MS = 10000,
 };
 
 bool
@@ -33,11 +32,10 @@ forecast_automatic(const struct cause *c)
 	const struct trigger *t = &c->slot->trigger;
 	svip_ms now = c->report->now;
 
-	if (t->last.kind != TRIGGER_NONE && t->last.epoch == t->epoch &&
-	    now - t->last.at < TRIGGER_REPORT_MS)
+	if (tracker_request_runs(&c->slot->tracker, t->epoch, now))
 		return "auto-failover is moving the master";
 	if (t->kind != TRIGGER_NONE && t->expected == t->kind && !forecast_replicas_lack(c) &&
-	    now - t->expected_at < OVERDUE_MS)
+	    now - t->expected_at < TRACKER_OVERDUE_MS)
 		return "auto-failover moves the master if a replica is eligible";
 	return NULL;
 }
@@ -75,10 +73,10 @@ promotion_fails(const struct cause *c, const struct master_view *o)
 	 * svipd may request the failover again and again, so count from the master's last answer.
 	 */
 	if (f->state != REQUEST_NONE && f->state != REQUEST_PROMOTED && !f->superseded &&
-	    f->at > o->alive && c->report->now - o->alive > OVERDUE_MS &&
+	    f->at > o->alive && c->report->now - o->alive > TRACKER_OVERDUE_MS &&
 	    (t->ineffective > 1 || (f->begun && c->report->now - f->at > REQUEST_LATE_MS)))
 		return true;
-	return tracker_in_sentinel(o) && o->left_ms < -OVERDUE_MS && f->state != REQUEST_OPEN;
+	return tracker_in_sentinel(o) && tracker_is_overdue(o) && f->state != REQUEST_OPEN;
 }
 
 const char *
@@ -102,7 +100,7 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		return "no failover is possible: Sentinel has no replica to promote";
 	if (promotion_fails(c, &o))
 		return "the failover is overdue: the replica does not carry out Sentinel's SLAVEOF";
-	if (o.left_ms < -OVERDUE_MS)
+	if (tracker_is_overdue(&o))
 		return text_of("Sentinel's failover is %s overdue", text_age(-o.left_ms));
 	*blocked = false;
 	left = min_ms(o.left_ms + ELECTION_MS, requested_in(c, fault, &o));

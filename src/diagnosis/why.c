@@ -624,10 +624,9 @@ put_auto_failover(struct sentence *s)
 {
 	const struct trigger *t = &s->slot->trigger;
 	const struct trigger_request *last = &t->last;
-	bool current =
-	    last->kind != TRIGGER_NONE && last->node < s->core->conf.n_nodes &&
-	    (last->epoch == s->slot->epochs.current ? s->now - last->at < TRIGGER_REPORT_MS
-	                                            : slot_master_was_requested(s->slot));
+	bool current = last->kind != TRIGGER_NONE && last->node < s->core->conf.n_nodes &&
+	               (tracker_request_runs(&s->slot->tracker, s->slot->epochs.current, s->now) ||
+	                   slot_master_was_requested(s->slot));
 
 	if (t->kind != TRIGGER_NONE && t->veto != NULL)
 		put(s, "; auto-failover (%s) waits: %s", trigger_word(t->kind), t->veto);

@@ -1623,7 +1623,10 @@ a_failover_is_reported_only_once_it_has_begun(void **state)
 	t->expected_at = NOW;
 	has(problems_find(&input)->cause[0].text, "if a replica is eligible", "evident");
 	t->last = (struct trigger_request){ TRIGGER_SVIPD_DOWN, 1, t->epoch, NOW };
+	tracker_reported(&slot[0].tracker, t->epoch, NOW);
 	has(problems_find(&input)->cause[0].text, "is moving the master", "requested");
+	slot[0].tracker.report.until = NOW;
+	has(problems_find(&input)->cause[0].text, "if a replica is eligible", "cancelled");
 }
 
 static void
