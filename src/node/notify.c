@@ -12,6 +12,7 @@
 #include "os/sdnotify.h"
 #include "runtime/context.h"
 #include "util/text.h"
+#include "vip/vip.h"
 
 /* The MESSAGE_ID of state changes in the systemd journal. It is documented in svipd(8). */
 static const char message_id[] = "8b74b05ebecf4762ac49740659ffb0e2";
@@ -22,6 +23,8 @@ notify_news(
 {
 	static char addresses[SVIP_ADDRESSES_MAX * (SVIP_TEXT_MAX / 2)];
 	const struct svip_host *master = &s->master, *before = &s->master_before;
+	/* The configured name may be an altname, which /sys and /proc do not know. */
+	const struct rtnl_link *link = vip_link((int)(s - context_get()->slot));
 	size_t len = 0;
 
 	for (int k = 0; k < s->conf->n_addresses && len < sizeof(addresses); k++)
@@ -35,7 +38,7 @@ notify_news(
 		.master = master->port != 0 ? text_host(master) : "",
 		.master_before = before->port != 0 ? text_host(before) : "",
 		.addresses = addresses,
-		.interface = s->conf->interface };
+		.interface = link != NULL ? link->name : s->conf->interface };
 }
 
 static void

@@ -40,12 +40,12 @@ def hetzner(network):
     provider.close()
 
 
-def run(provider, host, command, verb, address=VIP, state="master"):
+def run(provider, host, command, verb, address=VIP, state="master", **variables):
     """Returns the exit status and the last line."""
     with netns.inside(provider.cluster.hosts[host].ns):
-        done = subprocess.run([*command, verb, address], env={"PATH": "/usr/bin:/bin", "SVIPD_STATE": state}, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, user="nobody", group="nogroup",
-                              cwd="/")
+        done = subprocess.run([*command, verb, address], env={"PATH": "/usr/bin:/bin", "SVIPD_STATE": state, **variables},
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, user="nobody",
+                              group="nogroup", cwd="/")
     assert not [s for s in SECRETS if s in done.stdout]
     return done.returncode, done.stdout.splitlines()[-1]
 
@@ -96,6 +96,15 @@ def test_aws_wrong_table_does_not_keep_the_others_from_moving(aws):
     assert run(aws, "h1", command, "check")[0] == 1
     assert run(aws, "h1", command, "attach") == (3, f"ReplaceRoute of {VIP}/32 in rtb-typo: InvalidRouteTableID.NotFound")
     assert aws.cluster.routed_to() == "h1"
+
+
+def test_aws_moves_nothing_for_an_interface_that_does_not_exist(aws):
+    command = aws.command("route", "rtb-a")
+    status, message = run(aws, "h1", command, "attach", SVIPD_INTERFACE="nosuch0")
+    assert status == 3 and "no interface nosuch0" in message
+    assert aws.tables["rtb-a"][f"{VIP}/32"] == "eni-old"
+    # The VIP may be on an interface that EC2 does not know. Its traffic then arrives on the primary one.
+    assert run(aws, "h1", command, "attach", SVIPD_INTERFACE="lo") == (0, "routed to eni-h1")
 
 
 def test_aws_standby_finds_what_would_break_an_attach(aws):

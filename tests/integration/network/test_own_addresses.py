@@ -135,11 +135,17 @@ def test_a_virtual_address_that_is_removed_takes_none_of_the_hosts_with_it(clust
 
 def test_an_interface_is_known_by_any_name_and_can_be_flushed_and_what_silences_it_is_told(make_cluster):
     c = make_cluster(start=False)
+    script = c.dir / "notify"
+    script.write_text('#!/bin/sh\necho "interface=$SVIPD_INTERFACE"\n')
+    script.chmod(0o755)
+    c.settings["notify"] = f'"{script}"'
     for name in c.nodes:
         ip("link property add dev eth0 altname lan0", ns=c.hosts[name].ns)
         c.write_config(name, c.config().replace('"eth0"', '"lan0"'))
     c.start()
     c.wait_holder("h1")
+    eventually(lambda: "interface=eth0" in c.hosts["h1"].log(), "the script gets the primary name")
+    assert "interface=lan0" not in c.hosts["h1"].log()
     ns = c.hosts["h1"].ns
     assert outcome(c, "h1", "ip", "-4", "addr", "flush", "dev", "eth0") == (0, "")
     ip(f"addr add {OWN}/24 dev eth0", ns=ns)
