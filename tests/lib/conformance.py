@@ -22,10 +22,11 @@ PATIENCE = 45
 # The fields of INFO, by how they are compared. The fakes' writes have other sizes, and no two runs take the same time.
 EXACT = """role master_host master_port master_link_status master_sync_in_progress slave_priority replica_announced connected_slaves
     min_slaves_good_slaves repl_backlog_active repl_backlog_size loading rdb_changes_since_last_save rdb_last_bgsave_status aof_enabled
-    aof_last_write_status errorstat_NOREPLICAS expired_keys rdb_last_load_keys_expired""".split()
+    aof_last_write_status errorstat_NOREPLICAS expired_keys rdb_last_load_keys_expired maxmemory maxmemory_policy
+    unexpected_error_replies""".split()
 IDS = "run_id master_replid master_replid2".split()
 OFFSETS = "master_repl_offset slave_repl_offset second_repl_offset".split()
-AMOUNTS = "master_link_down_since_seconds master_last_io_seconds_ago uptime_in_seconds aof_current_size".split()
+AMOUNTS = "master_link_down_since_seconds master_last_io_seconds_ago uptime_in_seconds aof_current_size used_memory mem_not_counted_for_evict".split()
 
 SENTINEL_FIELDS = """ip port flags failover-state role-reported config-epoch num-slaves num-other-sentinels quorum failover-timeout
     down-after-milliseconds parallel-syncs master-link-status master-host slave-priority""".split()
@@ -235,6 +236,12 @@ class RealServers(Servers):
 
     def _edit_password(self, name, _):
         self._add_to_file(name, "masterauth", "")
+
+    def _reject_writes(self, name, _):
+        self._add_to_file(name, "rename-command SET", "")
+        self._redis(name, "SAVE")
+        self.c.kill_redis(name)
+        self.c.start_redis(name)
 
     def _lock_out(self, name, locked):
         self._set(name, "masterauth", "outdated" if locked else "")

@@ -77,6 +77,8 @@ act(const struct words *w, int h, int n)
 		persist(h, EMPTY);
 	else if (words_are(w, "edit_password"))
 		r->file.new_password = true;
+	else if (words_are(w, "reject_writes"))
+		r->rejects = true;
 	else if (words_are(w, "lock_out"))
 		lock_out(h, n);
 	else if (words_are(w, "overflow"))

@@ -285,6 +285,11 @@ net_connect(enum user user, int from, int to, int port, void (*readable)(struct 
 		l++;
 	if (l == world->link + world->n_links && world->n_links++ == LINKS_MAX)
 		world_fail("too many connections are open");
+	/* Inside the world all Redis servers have one port, so swap the two for svipd. */
+	if (user == BY_SVIPD && to != NOBODY && to < HOSTS && port != SENTINEL_PORT)
+		port = port == fake_redis_port(to) ? REDIS_PORT
+		       : port == REDIS_PORT        ? fake_redis_port(to)
+		                                   : port;
 	*l = (struct link){ .end = { { .open = true, .host = from }, { .host = to } },
 		.user = user,
 		.port = port,

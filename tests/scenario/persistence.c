@@ -127,7 +127,7 @@ fake_persistence_start(int h, enum disk disk, int loading_ms)
 	expired = disk == SNAPSHOT ? fake_expiry_sweep(h) : 0;
 	fake_redis_load(r, fake_redis_last(r)->keys, loading_ms);
 	r->expired_at_load = expired;
-	r->expired = 0;
+	r->expired = r->evicted = r->rejected = 0;
 	if (disk == AOF) /* Redis counts only the snapshot at the file's beginning. */
 		r->keys_loaded = r->aof_base_keys;
 	world_after((int64_t)loading_ms * 1000, fake_client_rush, h);

@@ -45,6 +45,37 @@ fake_redis_block(int h, int64_t until_ms)
 	world_after(until_ms * 1000 - world->now_us, fake_redis_resume, h);
 }
 
+int
+fake_redis_memory(const struct redis *r)
+{
+	return EMPTY_BYTES + (int)fake_redis_last(r)->keys * KEY_BYTES;
+}
+
+int
+fake_redis_port(int h)
+{
+	return world->redis[h].other_port ?: REDIS_PORT;
+}
+
+/* Evicts keys until a master fits into its maxmemory. Returns false if it does not fit. */
+static bool
+make_room(struct redis *r)
+{
+	const struct write *last = fake_redis_last(r);
+	int excess = fake_redis_memory(r) - r->maxmemory;
+	uint32_t keys = (uint32_t)(excess + KEY_BYTES - 1) / KEY_BYTES;
+
+	if (r->maxmemory == 0 || r->master != NOBODY || excess <= 0)
+		return true;
+	if (!r->evicts || keys > last->keys - last->expiring)
+		return false;
+	if (r->pause == PAUSE_OFF) {
+		r->evicted += keys;
+		fake_replication_write((int)(r - world->redis), 0, WRITE_BYTES, last->keys - keys);
+	}
+	return true;
+}
+
 /* ---- commands ---- */
 
 static void
@@ -163,6 +194,42 @@ rewrite_config(int h, struct reply *out)
 	reply_raw(out, OK);
 }
 
+/* Returns the value of a setting that is a text, or NULL if it is none. */
+static const char *
+text_setting(const struct redis *r, const char *key)
+{
+	if (strcmp(key, "masterauth") == 0)
+		return r->masterauth ? "secret" : "";
+	if (strcmp(key, "tls-replication") == 0)
+		return r->tls_replication ? "yes" : "no";
+	if (strcmp(key, "notify-keyspace-events") == 0)
+		return r->events;
+	if (strcmp(key, "replica-announce-ip") != 0)
+		return NULL;
+	return r->announce_ip[0] == '\0' && world->names ? net_name((int)(r - world->redis))
+	                                                 : r->announce_ip;
+}
+
+static void
+list_users(const struct redis *r, struct reply *out)
+{
+	struct words names = { .n = 0 };
+
+	if (r->users[0] != '\0')
+		words_split(&names, r->users);
+	reply_raw(out, "*%d\r\n$7\r\ndefault\r\n", names.n + 1);
+	for (int i = 0; i < names.n; i++)
+		reply_bulk(out, names.word[i]);
+}
+
+static void
+add_user(struct redis *r, const char *name)
+{
+	size_t used = strlen(r->users);
+
+	snprintf(r->users + used, sizeof(r->users) - used, "%s%s", used > 0 ? " " : "", name);
+}
+
 static void
 config(struct redis *r, const struct words *w, struct reply *out)
 {
@@ -171,6 +238,7 @@ config(struct redis *r, const struct words *w, struct reply *out)
 	             : strcmp(key, "min-replicas-to-write") == 0 ? &r->min_replicas
 	             : strcmp(key, "repl-backlog-size") == 0     ? &r->backlog_bytes
 	             : strcmp(key, "repl-backlog-ttl") == 0      ? &r->backlog_ttl_s
+	             : strcmp(key, "maxmemory") == 0             ? &r->maxmemory
 	                                                         : NULL;
 	char rule[24];
 
@@ -184,6 +252,16 @@ config(struct redis *r, const struct words *w, struct reply *out)
 	} else if (words_are(w, "CONFIG SET appendonly no")) {
 		fake_persistence_stop_aof(r);
 		r->aof = false;
+		reply_raw(out, OK);
+	} else if (words_are(w, "CONFIG GET") && text_setting(r, key) != NULL) {
+		reply_raw(out, "*2\r\n");
+		reply_bulk(out, key);
+		reply_bulk(out, text_setting(r, key));
+	} else if (words_are(w, "CONFIG SET maxmemory-policy")) {
+		r->evicts = strcmp(w->word[3], "noeviction") != 0;
+		reply_raw(out, OK);
+	} else if (words_are(w, "CONFIG SET notify-keyspace-events")) {
+		snprintf(r->events, sizeof(r->events), "%s", w->word[3]);
 		reply_raw(out, OK);
 	} else if (value == NULL) {
 		world_fail("the fake Redis does not know the setting in \"%s\"", w->line);
@@ -315,6 +393,11 @@ execute(int h, struct link *l, const struct words *w, struct reply *out)
 		config(r, w, out);
 	} else if (words_are(w, "CLIENT KILL")) {
 		reply_raw(out, ":%d\r\n", kill_clients(h, l, w));
+	} else if (words_are(w, "ACL USERS")) {
+		list_users(r, out);
+	} else if (words_are(w, "ACL SETUSER")) {
+		add_user(r, w->word[2]);
+		reply_raw(out, OK);
 	} else if (words_are(w, "COMMAND LIST")) {
 		reply_raw(out, "*0\r\n");
 	} else {
@@ -351,7 +434,7 @@ refusal(struct redis *r, const struct link *l, const struct words *w)
 		return rule;
 	if (w->n == 1 && (follows || words_are(w, "CONFIG") || words_are(w, "CLIENT")))
 		return "ERR wrong number of arguments for this command";
-	if (r->out_of_memory && words_are(w, "SET")) {
+	if (words_are(w, "SET") && (r->out_of_memory || !make_room(r))) {
 		r->refused_oom++;
 		return "OOM command not allowed when used memory > 'maxmemory'.";
 	}

@@ -64,7 +64,7 @@ as_replica(const struct redis *r, struct reply *text)
 	    "role:slave\r\nmaster_host:%s\r\nmaster_port:%d\r\nmaster_link_status:%s\r\n"
 	    "master_last_io_seconds_ago:%lld\r\nmaster_sync_in_progress:%d\r\n"
 	    "slave_read_repl_offset:%u\r\nslave_repl_offset:%u\r\n",
-	    net_name(r->master), REDIS_PORT, r->link == LINK_UP ? "up" : "down",
+	    net_name(r->master), fake_redis_port(r->master), r->link == LINK_UP ? "up" : "down",
 	    r->link == LINK_UP ? (long long)(world_ms() - r->link_heard) / 1000 : -1,
 	    r->link == LINK_SYNCING && r->sync_step != SYNC_WAITING, replica_offset(r),
 	    replica_offset(r));
@@ -92,7 +92,7 @@ replication(const struct redis *r, struct reply *text)
 
 		if (f->link != LINK_DOWN)
 			reply_raw(text, "slave%d:ip=%s,port=%d,state=%s,offset=%u,lag=%lld\r\n",
-			    n++, net_name(i), REDIS_PORT,
+			    n++, net_name(i), fake_redis_port(i),
 			    f->link == LINK_UP ? "online" : "wait_bgsave", f->offset,
 			    f->link == LINK_UP
 			        ? (long long)(world_ms() / 1000 - f->acknowledged / 1000)
@@ -157,13 +157,16 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 		    reply_id(r->run_id), REDIS_PORT, (long long)(world_ms() - r->started) / 1000);
 	if (wants(asked, "memory"))
 		reply_raw(&text,
-		    "# Memory\r\nused_memory:2000000\r\nmaxmemory:%d\r\n"
-		    "maxmemory_policy:noeviction\r\nmem_not_counted_for_evict:0\r\n",
-		    r->out_of_memory ? 1000000 : 0);
+		    "# Memory\r\nused_memory:%d\r\nmaxmemory:%d\r\n"
+		    "maxmemory_policy:%s\r\nmem_not_counted_for_evict:0\r\n",
+		    fake_redis_memory(r), r->out_of_memory ? EMPTY_BYTES - 1 : r->maxmemory,
+		    r->evicts ? "allkeys-lru" : "noeviction");
 	if (wants(asked, "persistence"))
 		persistence(r, &text);
 	if (wants(asked, "stats"))
-		reply_raw(&text, "# Stats\r\nexpired_keys:%u\r\n", r->expired);
+		reply_raw(&text,
+		    "# Stats\r\nexpired_keys:%u\r\nevicted_keys:%u\r\nunexpected_error_replies:%u\r\n",
+		    r->expired, r->evicted, r->rejected);
 	if (wants(asked, "replication"))
 		replication(r, &text);
 	if (wants(asked, "errorstats"))

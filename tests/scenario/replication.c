@@ -117,6 +117,10 @@ apply_stream(int h)
 		        w->offset - fake_redis_last(r)->offset > SOCKET_BYTES))
 			break;
 		r->data.write[i] = *w;
+		if (r->rejects && w->changes > 0) {
+			r->data.write[i].id = 0;
+			r->rejected++;
+		}
 		r->unread++;
 	}
 	fake_replication_read(h);

@@ -131,7 +131,7 @@ describe(const struct fake_sentinel *s, int h, bool peer, struct reply *out)
 	stpcpy(stpcpy(name, net_name(h)), ":6379");
 	put(&f, "name", master ? MASTER_NAME : peer ? id_of(h) : name);
 	put(&f, "ip", net_name(h));
-	put_number(&f, "port", peer ? SENTINEL_PORT : REDIS_PORT);
+	put_number(&f, "port", peer ? SENTINEL_PORT : fake_redis_port(h));
 	put(&f, "runid", peer ? id_of(h) : w->info.run_id != 0 ? reply_id(w->info.run_id) : "");
 	put_flags(&f, s, w, peer);
 	put_number(&f, "link-pending-commands", w->pending);
@@ -287,7 +287,7 @@ about_master(struct fake_sentinel *s, const struct words *w, struct reply *out)
 	} else if (address) {
 		reply_raw(out, "*2\r\n");
 		reply_bulk(out, net_name(fake_sentinel_named(s)));
-		reply_decimal(out, REDIS_PORT);
+		reply_decimal(out, fake_redis_port(fake_sentinel_named(s)));
 	} else if (words_are(w, "SENTINEL MASTER")) {
 		describe(s, s->master, false, out);
 	} else if (words_are(w, "SENTINEL REPLICAS") || words_are(w, "SENTINEL SLAVES")) {

@@ -190,7 +190,7 @@ changes_nothing(const char *command)
 	static const char *const queries[] = { "INFO", "SENTINEL MASTER", "SENTINEL GET-",
 		"SENTINEL REPLICAS", "SENTINEL SENTINELS", "SENTINEL CKQUORUM", "SENTINEL MYID",
 		"SENTINEL INFO-CACHE", "SUBSCRIBE", "CONFIG GET", "COMMAND LIST", "CLIENT PAUSE 0 ",
-		"CLIENT KILL LADDR 0.0.0.0" };
+		"CLIENT KILL LADDR 0.0.0.0", "ACL USERS" };
 
 	/* Besides PING and ROLE, svipd sends commands without arguments to find renamed ones. */
 	if (strchr(command, ' ') == NULL)

@@ -24,6 +24,8 @@ enum {
 	CLIENTS_MAX = 4,
 	LARGE_KEYS = 3,
 	WRITE_BYTES = 40,
+	EMPTY_BYTES = 1000000, /* the memory that a Redis uses without keys */
+	KEY_BYTES = 1000,      /* and for each key */
 	MESSAGE_MAX = 8192,
 	LINKS_MAX = 4096, /* includes those that wait, abandoned, at a blocked server */
 	RULES_MAX = 32,
@@ -122,6 +124,15 @@ struct redis {
 	bool locked_out; /* its master rejects its password */
 	bool stalled;    /* its link is up, but it applies nothing */
 	bool aof, disk_error, out_of_memory, unannounced;
+	int maxmemory; /* 0: none. Only a master enforces it */
+	bool evicts;   /* maxmemory-policy is allkeys-lru, and not noeviction */
+	bool rejects;  /* it answers its master's writes with an error, and so lacks them */
+	/* Unless 0, Sentinel lists it with this port, and svipd reaches it only there. */
+	int other_port;
+	/* These only show in CONFIG GET and ACL USERS: */
+	bool masterauth, tls_replication;
+	char events[24], users[64]; /* users: besides "default", with blanks between them */
+	char announce_ip[48];       /* empty: the host's name, if Sentinel announces names */
 	/* State: */
 	bool running, frozen, backlog;
 	unsigned run_id;
@@ -132,7 +143,7 @@ struct redis {
 	int64_t loading_since, saved, save_tried, had_replicas;
 	uint32_t loading_keys, backlog_from;
 	uint32_t changes, aof_base_keys, aof_changes; /* changes: since the last snapshot */
-	uint32_t keys_loaded, expired_at_load, expired;
+	uint32_t keys_loaded, expired_at_load, expired, evicted, rejected;
 	int saves;
 	bool has_dump; /* it has written dump.rdb, as a full resynchronisation always does */
 	bool aof_stopped, aof_error, has_waiters;
@@ -414,6 +425,8 @@ bool fake_redis_blocked(const struct redis *); /* by that, or frozen */
 void fake_redis_resume(int host);
 const struct write *fake_redis_last(const struct redis *);
 int fake_redis_good_replicas(const struct redis *);
+int fake_redis_memory(const struct redis *); /* used_memory */
+int fake_redis_port(int host);
 
 void fake_data_copy(struct data *to, const struct data *from);
 /* Returns a write that changes nothing, for the caller to fill in and append. */

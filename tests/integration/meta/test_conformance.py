@@ -243,6 +243,36 @@ def rewrite_undoes_an_edit(s):
     s.see_info("BC")
 
 
+@sequence(sentinels=False)
+def settings_are_not_replicated(s):
+    s.see_call("A", "ACL SETUSER shop;CONFIG SET notify-keyspace-events xE;SET 2001 x;WAIT 2 5000")
+    for host in "AB":
+        s.see_call(host, "ACL USERS;CONFIG GET notify-keyspace-events;CONFIG GET masterauth;CONFIG GET tls-replication")
+        s.see_call(host, "CONFIG GET replica-announce-ip")
+
+
+@sequence(sentinels=False)
+def maxmemory_counts_only_after_a_promotion(s):
+    s.see_call("B", "CONFIG SET maxmemory 1100000")
+    s.see_call("C", "CONFIG SET maxmemory 1100000;CONFIG SET maxmemory-policy allkeys-lru")
+    s.see_call("A", "SET 2001 x;WAIT 2 5000")
+    s.see_info("BC")
+    s.see_call("B", "REPLICAOF NO ONE;SET 2002 x")
+    s.call("C", "REPLICAOF NO ONE;SET 2002 x")
+    s.see("keys were evicted", [int(s.info(host)["evicted_keys"]) > 0 for host in "ABC"])
+
+
+@sequence(sentinels=False)
+def rejected_writes_are_confirmed_and_counted(s):
+    s.do("reject_writes", "B")
+    until_in_sync(s, "B", "A")
+    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 5000")
+    s.see_call("B", "REPLICAOF NO ONE")
+    s.see("rejected", [s.info(host)["unexpected_error_replies"] for host in "ABC"])
+    restart(s, "B")
+    s.see("rejected after a restart", s.info("B")["unexpected_error_replies"])
+
+
 # ---- Sentinel ----
 
 def prefer_b(s):
