@@ -293,7 +293,7 @@ judge_new(const char **why)
 	settings_free(set);
 	return what == NULL ||
 	       text_refuse(why,
-	           "%s: %s: can only be changed in the file on each host, with a restart of svipd",
+	           "%s: %s: can only be changed in the file on each host, because it needs a restart: edit the file on every host, then run on one host at a time: systemctl restart svipd",
 	           started->file, what);
 }
 

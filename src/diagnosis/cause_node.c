@@ -108,9 +108,14 @@ cause_file_waits(struct cause *c)
 	if (snapshot->file_what == NULL || snapshot->file_missing == 0)
 		return false;
 	who = waits_for(c, snapshot->file_missing, &hint);
+	if (snapshot->file_restart) /* `config apply` would refuse this file */
+		cause_next(c,
+		    "copy %s to each host that lacks it, and run there, on one host at a time: systemctl restart svipd",
+		    c->set->file);
 	return cause_say(c,
-	    "%s in the file differs from the active configuration: the file takes effect when %s has it too and svipd has been reloaded there%s",
-	    snapshot->file_what, who, hint);
+	    "%s in the file differs from the active configuration: the file takes effect when %s has it too and svipd has been %s there%s",
+	    snapshot->file_what, who, snapshot->file_restart ? "restarted" : "reloaded",
+	    snapshot->file_restart ? "" : hint);
 }
 
 /*

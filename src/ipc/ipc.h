@@ -251,6 +251,7 @@ struct snapshot {
 	 * none.
 	 */
 	const char *file_what;
+	bool file_restart; /* FILE changes a key that takes effect only by a restart of each node */
 	/* A bit mask of the nodes that must also get the new FILE before it can take effect. */
 	uint32_t file_missing;
 	/* The disk error that holds up a configuration change; "" if there is none. */

@@ -11,6 +11,7 @@
 
 #include "cluster/login_check.h"
 #include "conf/change.h"
+#include "conf/conf.h"
 #include "fence/fence.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -70,6 +71,7 @@ copy_head(const struct context *d, struct snapshot *to)
 		to->history.entry[n % HISTORY_MAX] = *history_get(h, n);
 	to->history.number = copied = h->number;
 	to->file_what = d->file != NULL ? change_differs(d->next ?: d->set, d->file) : NULL;
+	to->file_restart = d->file != NULL && conf_needs_restart(d->set, d->file) != NULL;
 	to->file_missing = pending_missing();
 	snprintf(to->disk_error, sizeof(to->disk_error), "%s", config_store_error());
 	memcpy(to->sentinel_login, d->sentinel_login, sizeof(to->sentinel_login));

@@ -99,6 +99,7 @@ make_cluster(void)
 	board.pid = 4711;
 	board.fenced = true;
 	board.file_what = NULL;
+	board.file_restart = false;
 	board.disk_error[0] = '\0';
 	board.away = false;
 	memset(&board.heartbeats, 0, sizeof(board.heartbeats));

@@ -214,6 +214,13 @@ file_waits(void)
 }
 
 static void
+file_waits_for_restarts(void)
+{
+	file_waits();
+	board.file_restart = true;
+}
+
+static void
 removed(void)
 {
 	core.joint.on = true;
@@ -1164,6 +1171,8 @@ static const struct {
 	    "config apply" },
 	{ file_waits, "file-waits", HEALTH_WARNING, "when 10.0.0.12 (and others) has it",
 	    "config apply" },
+	{ file_waits_for_restarts, "file-waits", HEALTH_WARNING, "has been restarted there",
+	    "systemctl restart svipd" },
 	{ removed, "removed", HEALTH_WARNING, "has been removed", "stop svipd" },
 	{ renumbered, "own-address", HEALTH_CRITICAL, "its address from `nodes`, 10.0.0.11",
 	    "Remove or replace" },

@@ -201,6 +201,8 @@ faults_are_told_in_the_files_own_name_and_no_word_of_others(void **state)
 		    "user: can only be changed in the file on each host" },
 		{ BASE_TEXT "script-user = daemon\n",
 		    "script-user: can only be changed in the file" },
+		{ BASE_TEXT "fence = nftables\n",
+		    "then run on one host at a time: systemctl restart svipd" },
 	};
 	char *old = strdup(content("svipd.conf"));
 
