@@ -105,6 +105,13 @@ def test_alerts_and_dashboard_know_no_other_names_than_the_manual():
     assert len({p["id"] for p in panels}) == len({p["title"] for p in panels}) == len(panels)
 
 
+@pytest.mark.quick
+def test_the_dashboard_shows_no_old_value_as_the_present_one():
+    """With a range query, a panel would show the last value of a host that has been dead for hours."""
+    panels = [p for p in json.loads((REPO / "doc" / "grafana.json").read_text())["panels"] if p["type"] in ("stat", "table")]
+    assert panels and [p["title"] for p in panels for t in p["targets"] if not t.get("instant")] == []
+
+
 def test_a_move_is_counted_where_it_went_from_and_to(make_cluster):
     c = make_cluster()
     c.sentinel_failover(via="h2")
