@@ -51,6 +51,7 @@ def follow_the_readme(c, hosts):
     for host in hosts.values():
         shutil.copy(built("deb/svipd_*.deb"), host.path("/root"))
         host.sh(install)
+        host.sh("cd /usr/share/doc/svipd; ls alerts.yml grafana.json svip.lua RUNBOOK.md")
     for line in generate.strip().splitlines():
         if "config generate" in line:
             at_a_terminal(first, line, "Password of Sentinel", SENTINEL_PASSWORD)
