@@ -15,6 +15,16 @@ groups:
           summary: "No node holds the addresses of {{ $labels.vip }}"
           description: "Clients cannot reach this Redis. Run on any node: svipctl why {{ $labels.vip }}"
           runbook_url: "RUNBOOK.md#svipdnoholder"
+      - alert: SvipdAllDown
+        # SvipdNoHolder has no series left then. The second half also covers targets that service discovery has dropped.
+        expr: max by (job) (up{job="svipd"}) == 0 or (count by (job) (last_over_time(svipd_build_info[1d])) unless on (job) svipd_build_info)
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of {{ $labels.job }} can be scraped"
+          description: "If all hosts are off, or svipd runs on none, clients cannot reach Redis."
+          runbook_url: "RUNBOOK.md#svipdalldown"
       - alert: SvipdTwoHolders
         expr: sum by (job, vip) (svipd_vip_held) > 1
         for: 1m

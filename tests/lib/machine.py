@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A real systemd on a host: the first process of a container that shares the host's network. Its /usr is this machine's, under the
-files that are put into `usr`."""
+"""A real systemd on a host: the first process of a container that shares the host's network. Its /usr is this machine's or that
+of `system`, under the files that are put into `usr`."""
 
 import contextlib
 import os
@@ -20,7 +20,8 @@ def cgroups():
 class Machine:
     """Fill `root` and `usr`, then start(). It has no D-Bus."""
 
-    def __init__(self, c, name="h1"):
+    def __init__(self, c, name="h1", system=Path("/")):
+        self.system = system
         self.c, self.name, self.host, self.dir = c, name, c.hosts[name], c.dir / f"machine-{name}"
         self.root, self.usr = self.dir / "root", self.dir / "usr"
         for directory in (self.root / "etc/systemd/system", self.root / "usr", self.root / "var/log/journal", self.usr):
@@ -28,11 +29,11 @@ class Machine:
         for link in ("bin", "sbin", "lib", "lib64"):
             (self.root / link).symlink_to(f"usr/{link}")
         for file in ("os-release", "passwd", "group"):
-            shutil.copy(f"/etc/{file}", self.root / "etc")
+            shutil.copy(system / "etc" / file, self.root / "etc")
         self.group = cgroups() / (c.prefix + name)
 
     def _nspawn(self):
-        return ["systemd-nspawn", "-D", str(self.root), f"--overlay-ro=/usr:{self.usr}:/usr"]
+        return ["systemd-nspawn", "-D", str(self.root), f"--overlay-ro={self.system / 'usr'}:{self.usr}:/usr"]
 
     def start(self, unit, *options):
         self.group.mkdir()

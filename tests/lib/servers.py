@@ -2,7 +2,6 @@
 """Hosts with a real systemd, the distribution's units for Redis and Sentinel, and all default timings, for the recipes in doc/."""
 
 import os
-import pwd
 import re
 import shutil
 import stat
@@ -17,13 +16,12 @@ from cluster import REPO, SENTINEL_PORT, Cluster, program
 from machine import Machine, cgroups
 from netns import eventually
 
-UNITS = ("redis-server.service", "redis-sentinel.service", "svipd.service")
 UID = 777
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"
 REDIS_PASSWORD, SENTINEL_PASSWORD = "a-password-for-redis", "a-password-for-sentinel"
 
 needs_systemd = pytest.mark.skipif(
-    not shutil.which("systemd-nspawn") or not cgroups() or not Path("/lib/systemd/system", UNITS[1]).exists(),
+    not shutil.which("systemd-nspawn") or not cgroups() or not Path("/lib/systemd/system/redis-sentinel.service").exists(),
     reason="needs systemd-nspawn, cgroup2, and Debian's units for Redis")
 
 
@@ -47,13 +45,21 @@ def write(path, text, uid=0, gid=0, mode=0o644):
 
 
 class Server(Machine):
-    """A host with Redis, Sentinel and svipd. When it has shut down, its link goes down and it boots again."""
+    """A host with Redis, Sentinel and svipd. When it has shut down, its link goes down and it boots again.
 
-    def __init__(self, c, name, settings, redis=""):
-        super().__init__(c, name)
-        self._install_redis(pwd.getpwnam("redis")[2:4], redis)
+    With product="valkey" it is a Debian 13 with Valkey's packages, and has none of Redis' names. Scripts find the product in $R.
+    """
+
+    product = "redis"
+
+    def __init__(self, c, name, settings, redis="", product="redis"):
+        super().__init__(c, name, Path("/") if product == "redis" else built("soak/valkey").resolve())
+        self.product = product
+        self.owner = tuple(map(int, re.search(rf"^{product}:x:(\d+):(\d+)", (self.root / "etc/passwd").read_text(), re.M).groups()))
+        self._install_redis(self.owner, redis)
         self._install_svipd(settings)
-        write(self.root / "etc/systemd/system/test.target", f"[Unit]\nWants=basic.target {' '.join(UNITS)}\n")
+        write(self.root / "etc/systemd/system/test.target",
+              f"[Unit]\nWants=basic.target {product}-server.service {product}-sentinel.service svipd.service\n")
         (self.root / "root").mkdir()
         self._power_on("test.target", "--capability=CAP_NET_ADMIN,CAP_NET_RAW")
 
@@ -64,11 +70,11 @@ class Server(Machine):
         self.thread.start()
 
     def _install_redis(self, owner, redis="", sentinel=""):
-        master = self.c.address("h1")
-        common = "bind *\nprotected-mode no\ndir /var/lib/redis\n"
-        for path, text in (("etc/redis/redis.conf", common + redis + (f"replicaof {master} 6379\n" if self.name != "h1" else "")),
-                           ("etc/redis/sentinel.conf", common + f"sentinel monitor mymaster {master} 6379 2\n" + sentinel),
-                           ("var/lib/redis/.keep", "")):
+        master, r = self.c.address("h1"), self.product
+        common = f"bind *\nprotected-mode no\ndir /var/lib/{r}\n"
+        for path, text in ((f"etc/{r}/{r}.conf", common + redis + (f"replicaof {master} 6379\n" if self.name != "h1" else "")),
+                           (f"etc/{r}/sentinel.conf", common + f"sentinel monitor mymaster {master} 6379 2\n" + sentinel),
+                           (f"var/lib/{r}/.keep", "")):
             write(self.root / path, text, *owner)
 
     def _install_svipd(self, settings):
@@ -78,6 +84,11 @@ class Server(Machine):
                              ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave")):
             (prefix / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(source, prefix / name)
+        needed = subprocess.run(["ldd", program("svipd"), program("svipctl")], capture_output=True, text=True, check=True).stdout
+        for library in set(re.findall(r"=> (?:/usr)?/(lib\S+)", needed)):
+            if not (self.system / "usr" / library).exists():
+                (self.usr / library).parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy(Path("/usr", library), self.usr / library)
         for file, line in (("passwd", f"svipd:x:{UID}:{UID}::/:/usr/sbin/nologin\n"), ("group", f"svipd:x:{UID}:\n")):
             path = self.root / "etc" / file
             path.write_text(re.sub("^svipd:.*\n", "", path.read_text(), flags=re.M) + line)
@@ -106,7 +117,8 @@ class Server(Machine):
 
     def shell(self, script):
         """The command line that runs a script there."""
-        return ["nsenter", "-t", self.init_pid(), "-a", "env", "-i", f"PATH={PATH}", "HOME=/root", "sh", "-ec", f"cd\n{script}"]
+        return ["nsenter", "-t", self.init_pid(), "-a", "env", "-i", f"PATH={PATH}", "HOME=/root", f"R={self.product}",
+                "sh", "-ec", f"cd\n{script}"]
 
     def sh(self, script, timeout=120):
         """Runs commands as root, and stops at the first that fails. Returns their output."""

@@ -52,6 +52,26 @@ tests:
               summary: "No node holds the addresses of a"
               description: "Clients cannot reach this Redis. Run on any node: svipctl why a"
               runbook_url: "RUNBOOK.md#svipdnoholder"
+  - name: all hosts are off, and later they are no targets any more
+    interval: 15s
+    input_series:
+      - { series: 'up{job="svipd",instance="h1"}', values: '1x4 0x20 stale' }
+      - { series: 'up{job="svipd",instance="h2"}', values: '1x8 0x16 stale' }
+      - { series: 'svipd_build_info{job="svipd",instance="h2"}', values: '1x8 stale' }
+    alert_rule_test:
+      - alertname: SvipdAllDown
+        eval_time: 2m30s
+      - alertname: SvipdAllDown
+        eval_time: 3m
+        exp_alerts: &all_down
+          - exp_labels: { severity: critical, job: svipd }
+            exp_annotations:
+              summary: "No node of svipd can be scraped"
+              description: "If all hosts are off, or svipd runs on none, clients cannot reach Redis."
+              runbook_url: "RUNBOOK.md#svipdalldown"
+      - alertname: SvipdAllDown
+        eval_time: 15m
+        exp_alerts: *all_down
   - name: a node names a cause, and is in maintenance
     interval: 15s
     input_series:
@@ -71,6 +91,7 @@ tests:
   - name: a dead host is one alert
     interval: 15s
     input_series:
+      - { series: 'up{job="svipd",instance="h1"}', values: '1x84' }
       - { series: 'up{job="svipd",instance="h3"}', values: '1x4 0x80' }
       - { series: 'svipd_build_info{job="svipd",instance="h3",node="10.0.0.13"}', values: '1x4 stale' }
       - { series: 'svipd_build_info{job="svipd",instance="h1",node="10.0.0.11"}', values: '1x84' }
@@ -137,6 +158,7 @@ tests:
   - name: everything else that can be wrong
     interval: 15s
     input_series:
+      - { series: 'up{job="svipd",instance="h1"}', values: '1x80' }
       - { series: 'up{job="svipd",instance="h2"}', values: '0x80' }
       - { series: 'svipd_vip_sentinels_fresh{job="svipd",instance="h1",vip="a"}', values: '1x80' }
       - { series: 'svipd_vip_majority{job="svipd",instance="h1",vip="a"}', values: '2x80' }

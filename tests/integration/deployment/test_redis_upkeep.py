@@ -1,16 +1,28 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Restoring a backup and upgrading Redis with auto-failover on, by the commands of doc/OPERATE.md as printed."""
+"""The procedures of doc/OPERATE.md as printed, with auto-failover on. Each is typed twice, on Redis and on Valkey."""
 
+import re
 import time
+from pathlib import Path
 
 import pytest
+from automatic import break_replication, call, causes
 from cluster import REPO
-from netns import now
+from netns import eventually, now
 from outages import FailoverWatch
+from procedures import CONF, PAGES, SAFE, begin, fill, on_hosts, served, untyped, whole_again
 from resp import RespError
-from servers import needs_systemd, recipes, servers
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers
 
 pytestmark = [pytest.mark.root, needs_systemd]
+
+
+@pytest.mark.ci
+def test_every_block_and_every_command_with_a_name_of_redis_is_typed_here():
+    source = Path(__file__).read_text() + Path(__file__).with_name("test_runbook.py").read_text()
+    assert untyped("OPERATE.md", source, r"[^`\n]+ \$R-[^`\n]+") == []
+    for page in "RUNBOOK.md", "OPERATE.md":
+        assert re.findall(r"redis-(?:cli|server|sentinel|check)|/(?:etc|lib)/redis", PAGES[page]) == []
 
 
 def with_backup(make_cluster, redis=""):
@@ -28,9 +40,8 @@ def keys(c):
     return found
 
 
-@pytest.mark.parametrize("redis", ["", pytest.param("appendonly yes\n", marks=pytest.mark.soak)], ids=["snapshot", "append-only file"])
-def test_a_restored_backup_stays(make_cluster, record, redis):
-    c, hosts = with_backup(make_cluster, redis)
+def test_a_restored_backup_stays(make_cluster, record):
+    c, hosts = with_backup(make_cluster)
     writer, since = c.writer(rate=20), now()
     hosts["h1"].sh(*recipes("OPERATE.md", "Restore a backup"))
     time.sleep(4)  # auto-failover would have acted
@@ -45,7 +56,7 @@ def test_writes_are_refused_after_a_restore_until_a_replica_has_the_backup(make_
     """With the recommended settings, as the manual says."""
     c, hosts = with_backup(make_cluster, "min-replicas-to-write 1\nrepl-diskless-sync yes\nrepl-diskless-sync-delay 5\n")
     restore, resume = recipes("OPERATE.md", "Restore a backup")[0].split("svipctl wait-ready")
-    hosts["h1"].sh(restore)
+    hosts["h1"].sh(restore + ")")
     started = now()
     with c.redis("h1") as r:
         with pytest.raises(RespError, match="NOREPLICAS"):
@@ -55,7 +66,7 @@ def test_writes_are_refused_after_a_restore_until_a_replica_has_the_backup(make_
     refused = now() - started
     record("writes refused after the start", refused * 1000)
     assert refused > 3 and "NOREPLICAS" in (REPO / "doc/OPERATE.md").read_text().split("## Restore a backup")[1].split("\n## ")[0]
-    hosts["h1"].sh("svipctl wait-ready" + resume)
+    hosts["h1"].sh("(svipctl wait-ready" + resume)
     assert (c.holders(), c.epoch()) == ({"h1"}, 0)
 
 
@@ -63,20 +74,123 @@ def test_writes_are_refused_after_a_restore_until_a_replica_has_the_backup(make_
 def test_without_the_pause_the_restore_is_undone(make_cluster):
     c, hosts = with_backup(make_cluster)
     restore, = recipes("OPERATE.md", "Restore a backup")
-    hosts["h1"].sh(restore.replace("svipctl auto-failover pause", ""))
+    assert "restored" not in hosts["h1"].sh(restore.replace("svipctl auto-failover pause", "").rstrip() + " || :").split()
     c.wait_settled(but=["h1"])
     assert keys(c) == [["new", "old"]] * 3
 
 
-@pytest.mark.soak
-def test_an_upgrade_of_all_hosts_costs_one_handover(make_cluster, record):
-    """The restarts are real, the new version is not: these hosts share this machine's /usr."""
-    c, hosts = servers(make_cluster, auto_failover="on")
-    upgrade, = recipes("OPERATE.md", "Upgrade Redis")
-    failovers, writer, since = c.add(FailoverWatch(c)), c.writer(), now()
-    for name in ("h3", "h2", "h1"):
-        hosts[name].sh(upgrade.replace("apt-get", ":"), timeout=400)
+@on_hosts
+@pytest.mark.parametrize("redis", ["", SAFE], ids=["snapshot", "append-only file"])
+def test_two_backups_are_taken_and_restored(make_cluster, product, redis):
+    c, h1, h2, h3 = begin(make_cluster, product, redis)
+    for key in "first", "second":
+        call(c, "h1", "SET", key, "1")
+        eventually(lambda: call(c, "h2", "EXISTS", key), "the replica has the key")
+        h2.follows("Take a backup")
+    first, second = (file.read_bytes() for file in sorted(h2.path("/root").glob("backup-*")))
+
+    for host, backup, error in (h1, first[:-20], "RDB ERROR"), (h2, first, "this host is a replica"):
+        host.path("/root/backup.rdb").write_bytes(backup)
+        host.follows("Restore a backup", says=error, status=1)
+        assert "paused" not in host.sh("svipctl status") and keys(c) == [["first", "old", "second"]] * 3
+    for backup, expected in (first, ["first", "old"]), (second, ["first", "old", "second"]):
+        call(c, "h1", "SET", "newer", "1")
+        h1.path("/root/backup.rdb").write_bytes(backup)
+        h1.follows("Restore a backup", says=" restored exit")
+        time.sleep(4)  # auto-failover would have acted
+        assert (keys(c), c.holders(), c.epoch()) == ([expected] * 3, {"h1"}, 0)
+    assert len([old for old in h1.path(f"/var/lib/{product}").glob("before-restore-*") if any(old.iterdir())]) == 2
+
+    break_replication(c, "h3")
+    h3.follows("Take a backup", says="NOMASTERLINK", status=1)
+    assert not list(h3.path("/root").glob("backup-*.rdb"))
+
+
+@on_hosts
+def test_an_upgrade_costs_one_handover_and_leaves_no_host_with_other_data(make_cluster, product, record):
+    """The restarts are real, the new version is not. A write that is not replicated stands for one that an older Redis has rejected."""
+    c, *hosts = begin(make_cluster, product, redis="")
+    hosts[0].stands_in("apt-get", "exit 100\n")
+    hosts[0].follows("Upgrade Redis", status=100)
+    for host in hosts:  # Debian's packages restart the services.
+        host.stands_in("apt-get", f"case $* in *--download-only*) ;; *) systemctl restart {product}-server {product}-sentinel ;; esac\n")
+    failovers, writer, since, master = c.add(FailoverWatch(c)), c.writer(rate=50), now(), "h1"
+    for upgrades in 1, 2:
+        call(c, master, "EVAL", "redis.set_repl(redis.REPL_NONE); redis.call('SET', 'differs', 1)", "0")
+        for host in sorted(hosts, key=lambda host: host.name == master):
+            host.follows("Upgrade Redis")
+        master = c.wait_settled(but=[master])
+        assert c.epoch() == upgrades and [call(c, name, "EXISTS", "differs") for name in c.nodes] == [0] * 3
     writer.wait_writing()
     record("longest pause", writer.outage(since)[0] * 1000)
-    with c.redis(c.wait_settled(but=["h1"])) as r:
-        assert writer.lost(r) == 0 and c.epoch() == 1 and failovers.outage_besides(writer, since) < 2
+    with c.redis(master) as r:
+        assert writer.lost(r) == 0 and failovers.outage_besides(writer, since) < 2
+
+
+@on_hosts
+def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
+    c, *hosts = begin(make_cluster, product, SAFE)
+    written, master = [], hosts[0]
+    for turn in 1, 2:
+        written += fill(c, master.name, f"turn {turn} ")
+        for host in sorted(hosts, key=lambda host: host is master):
+            host.follows("Restart Redis everywhere")
+        holder = served(c, *written)
+        master, *others = sorted(hosts, key=lambda host: host.name != holder)
+        for host in *others, master:
+            host.type("systemctl stop svipd")
+        for command in "systemctl stop $R-sentinel", "systemctl stop $R-server":
+            for host in master, *others:
+                host.type(command)
+        for host in master, *others:
+            host.sh("systemctl start $R-server $R-sentinel svipd")
+        master.type("svipctl wait-ready 300")
+        assert (served(c, *written), c.epoch()) == (holder, turn)
+
+
+@on_hosts
+def test_settings_and_passwords_are_changed(make_cluster, product):
+    c, *hosts = begin(make_cluster, product)
+    h1, h2, h3 = hosts
+    for host in hosts:
+        host.repeats("Shorten the outage", says="OK", own={"env -u": f"echo {SENTINEL_PASSWORD} | env -u", " -e ": " -e --askpass "})
+
+    for fence in "nftables", "required":
+        edit = f"sed -i -e '/^fence/d' -e '/^cluster/a fence = {fence}'"
+        h3.sh(f"cp {CONF} new.conf; {edit} new.conf")
+        h3.type("svipctl config apply new.conf", "fence: can only be changed in the file on each host.*systemctl restart svipd", status=1)
+        for host in h3, h2, h1:
+            host.sh(f"{edit} {CONF}")
+            host.type("runuser -u svipd -- svipd -t && systemctl restart svipd")
+            if host is h3:
+                h3.reports(r"fence in the file differs[^!]*next: copy[^!]*systemctl restart svipd")
+                assert "config apply" not in h3.sh("svipctl status")
+        eventually(lambda: all(not c.status(n)["file"] and not c.status(n)["change"] for n in c.nodes), "the change is active", patience=40)
+        assert all(re.search(f'fence = "?{fence}', host.path(CONF + ".inforce").read_text()) for host in hosts)
+    assert (served(c), c.epoch()) == ("h1", 0)
+
+    for old, new in (REDIS_PASSWORD, "another"), ("another", REDIS_PASSWORD):
+        for password, *commands in ((old, "ACL SETUSER default >NEW", "CONFIG REWRITE"), (old, "CONFIG SET masterauth NEW"),
+                                    (new, "CONFIG SET requirepass NEW", "CONFIG REWRITE")):
+            for host in hosts:
+                for command in commands:
+                    assert f"`{command}`" in PAGES["OPERATE.md"]
+                    host.type("$R-cli", "^OK", password=password, own={"$R-cli": f"echo '{command.replace('NEW', new)}' | $R-cli"})
+                if "masterauth" in commands[0]:
+                    host.sh(f"echo {new} >/etc/svipd/redis.password; svipctl reload")
+        for host in hosts:
+            eventually(lambda: c.svipctl(host.name, "health").returncode == 0, lambda: causes(c, host.name), patience=40, every=1)
+    whole_again(c, hosts, ["old"])
+
+    h1.path("/root/alerts.yml").write_text((REPO / "doc/alerts.yml").read_text())
+    h1.repeats("Monitoring")
+    assert set(re.findall(r'runbook_url: "(.*)#', h1.path("/root/alerts.yml").read_text())) == {"https://wiki.example.com/svipd/RUNBOOK.md"}
+
+    holder = hosts[c.nodes.index(served(c))]
+    holder.follows("Leaving svipd")
+    for host in hosts:
+        if host is not holder:
+            host.repeats("Leaving svipd", 1)
+    holder.follows("Leaving svipd", 2)
+    holder.follows("Leaving svipd", 2, says="No main process", status=1)
+    assert served(c) == holder.name

@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Hosts on which a test types the procedures of the manual as printed, into an interactive shell. Redis and Sentinel have passwords."""
+
+import re
+import shlex
+import textwrap
+
+import netns
+import pytest
+from automatic import call
+from cluster import REPO
+from machine import Machine
+from netns import eventually
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, UID, Protected, Server, needs_systemd, write
+
+PAGES = {name: (REPO / "doc" / name).read_text() for name in ("RUNBOOK.md", "OPERATE.md", "MIGRATE.md")}
+CONF = "/etc/svipd/svipd.conf"
+
+
+def blocks_in(text):
+    return [textwrap.dedent(block).strip() for block in re.findall(r"```sh\n(.*?)\n *```", text, re.S)]
+
+
+def blocks_of(heading):
+    section, = (page.split(f"# {heading}\n")[1] for page in PAGES.values() if f"# {heading}\n" in page)
+    return blocks_in(section.split("\n##")[0])
+
+
+PREAMBLE = blocks_in(PAGES["RUNBOOK.md"])[0]
+
+
+def untyped(page, source, inline):
+    """The blocks of a page, and its commands that match `inline`, that this source of a test neither follows nor quotes."""
+    followed = [blocks_of(heading)[int(n or 0)] for heading, n in re.findall(r'(?:follows|repeats)\("(.*?)"(?:, (\d))?', source)]
+    preamble, *blocks = blocks_in(PAGES[page])
+    commands = re.findall(f"`({inline})`", PAGES[page])
+    assert preamble == PREAMBLE and blocks and commands
+    return [command for command in commands + blocks if f'"{command}"' not in source and command not in followed]
+
+
+def on_hosts(test):
+    """Runs a test on Redis and on Valkey."""
+    return pytest.mark.soak(pytest.mark.root(needs_systemd(pytest.mark.parametrize("product", ["redis", "valkey"])(test))))
+
+
+class Host(Server):
+    def _install_redis(self, owner, redis="", sentinel=""):
+        super()._install_redis(
+            owner, f"requirepass {REDIS_PASSWORD}\nmasterauth {REDIS_PASSWORD}\nuser sentinel on >its-own &* ~* +@all\n{redis}",
+            "sentinel auth-user mymaster sentinel\nsentinel auth-pass mymaster its-own\nsentinel down-after-milliseconds mymaster 10000\n"
+            f"requirepass {SENTINEL_PASSWORD}\nuser svipd on >{SENTINEL_PASSWORD} &* +@all\n")
+
+    def _install_svipd(self, settings):
+        super()._install_svipd({**settings, "sentinel_user": '"svipd"',
+                                **{f"{what}_password_file": f'"/etc/svipd/{what}.password"' for what in ("redis", "sentinel")}})
+        for what, password in ("redis", REDIS_PASSWORD), ("sentinel", SENTINEL_PASSWORD):
+            write(self.root / f"etc/svipd/{what}.password", password + "\n", UID, UID, 0o600)
+
+    def switch_off(self):
+        """It stays off until switch_on()."""
+        self.ended.set()
+        self.thread.join()
+        self.lose_power()
+        Machine.kill(self)
+
+    def switch_on(self):
+        self.c.boot(self.name, programs=False)
+        self._power_on(*self.arguments)
+        eventually(lambda: self.systemctl("is-active", "test.target")[0] == 0, "its services run", every=0.5, patience=60)
+
+    def kill(self):
+        if self.group.exists():
+            super().kill()
+
+    def follows(self, heading, block=0, **options):
+        """Types a block of commands from a section of the manual. Returns its output."""
+        return self.type(blocks_of(heading)[block], **options)
+
+    def repeats(self, heading, block=0, **options):
+        """Types the block twice."""
+        return [self.follows(heading, block, **options) for _ in range(2)][-1]
+
+    def type(self, command, says="", status=0, password=REDIS_PASSWORD, own=None):
+        """Types a command of the manual, which must not end the shell. `own` has the replacements for its addresses and placeholders."""
+        assert any(" ".join(command.split()) in " ".join(page.split()) for page in PAGES.values()), command
+        for theirs, ours in (own or {}).items():
+            command = command.replace(theirs, ours)
+        keys = f"{{ {PREAMBLE}\n}} <<<{password}\necho begin\n{command.replace('10.0.0.', '10.77.0.')}\necho exit $?\n"
+        shown = self.sh(f"printf %s {shlex.quote(keys)} | env -u R PATH=~/bin:$PATH PS1= PS2= setsid -w bash --norc --noediting -i", timeout=400)
+        out = " ".join(shown.partition("begin\n")[2].split()).removesuffix(" exit")
+        print(f"{self.name}# {command}\n{out}")
+        assert re.search(f"exit ({status})$", out) and re.search(says, out), out
+        return out
+
+    def stands_in(self, program, script):
+        """Gives the host a script in place of a program that needs the outside world."""
+        write(self.path(f"/root/bin/{program}"), "#!/bin/sh -e\n" + script, mode=0o755)
+
+    def reports(self, pattern):
+        """Waits for a message of `svipctl status`."""
+        def status():
+            return " ".join(self.c.svipctl(self.name, "status").stdout.split())
+        print(eventually(lambda: re.search(pattern, status()), lambda: f"{pattern} on {self.name}: {status()}", patience=70, every=0.5).string)
+
+    def obeys(self):
+        """Types the commands for a Sentinel from the first `next:` line."""
+        commands = re.findall(rf"{self.product}-cli [^;]*|sleep 1", self.c.status(self.name)["problems"][0]["next"])
+        assert commands
+        for command in commands:
+            assert "OK" in self.sh(f"echo {SENTINEL_PASSWORD} | {command}") or command == "sleep 1"
+
+
+def begin(make_cluster, product, redis="appendonly yes\n", **settings):
+    c = make_cluster(kind=Protected, start=False)
+    hosts = [c.add(Host(c, name, settings, redis, product)) for name in c.nodes]
+    for host in hosts:
+        host.type("svipctl wait-ready")
+    call(c, "h1", "SET", "old", "1")
+    return c, *hosts
+
+
+def served(c, *keys):
+    """Waits until a client can write, and checks that these keys have survived. Returns the holder."""
+    def writes():
+        return "OK" in netns.run(c.hosts["client"].ns, "timeout", "2", "redis-cli", "--no-auth-warning", "-a", REDIS_PASSWORD,
+                                 "-h", c.all_vips()[0], "SET", "probe", "1", check=False)
+    eventually(writes, c.describe, patience=40, every=0.5)
+    holder, = c.holders()
+    assert all(call(c, holder, "EXISTS", key) for key in ("old", *keys))
+    return holder
+
+
+SAFE = "appendonly yes\nappendfsync always\nmin-replicas-to-write 1\n"
+
+
+def fill(c, name, prefix):
+    keys = [f"{prefix}{n}" for n in range(50)]
+    for key in keys:
+        call(c, name, "SET", key, "1")
+    return keys
+
+
+def whole_again(c, hosts, keys):
+    """All hosts have all keys, and a handover works."""
+    for host in hosts:
+        host.type("svipctl wait-ready")
+    before = served(c, *keys)
+    assert [call(c, host.name, "EXISTS", *keys) for host in hosts] == [len(keys)] * 3
+    hosts[0].type("svipctl handover mymaster")
+    assert served(c, *keys) != before
