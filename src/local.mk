@@ -607,6 +607,7 @@ libsvipctl_a_SOURCES = \
 	%D%/svipctl/generate_conn.c \
 	%D%/svipctl/generate_in.h \
 	%D%/svipctl/generate_login.c \
+	%D%/svipctl/generate_masters.c \
 	%D%/svipctl/generate_tls.c \
 	%D%/svipctl/handover.c \
 	%D%/svipctl/health.c \

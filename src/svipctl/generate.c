@@ -19,6 +19,7 @@
 
 #include "util/charset.h"
 #include "util/text.h"
+#include "wire/replication_reply.h"
 
 enum { SENTINEL_PORT = 26379, REDIS_PORT = 6379, DOWN_MAX = 32 };
 
@@ -41,16 +42,15 @@ struct found {
 	int n_sentinels, n_down, n_nodes;
 	struct svip_host sentinels[SVIP_SENTINELS_MAX];
 	struct svip_host
-	    down[DOWN_MAX];  /* Sentinels that are down for one of the masters at least */
-	bool password_typed; /* Sentinel's password was typed at the prompt */
-	bool by_name;        /* Sentinel knows a Redis by a host name */
+	    down[DOWN_MAX];     /* Sentinels that are down for one of the masters at least */
+	bool password_typed;    /* Sentinel's password was typed at the prompt */
+	bool by_name;           /* Sentinel knows a Redis by a host name */
+	const char *incomplete; /* a master with replicas that were not found, or NULL */
 	struct generate_logins logins;
 	struct svip_addr node[SVIP_NODES_MAX];
 	bool node_up[SVIP_NODES_MAX];       /* at least one Redis on that node is up */
 	uint16_t node_port[SVIP_NODES_MAX]; /* the port of such a Redis */
-	/* The number of Sentinel's masters that svipd can manage; they are in `master`. */
-	size_t n_masters;
-	const redisReply *master[SVIP_INSTANCES_MAX];
+	struct generate_masters masters;
 };
 
 /* ---- asking ---- */
@@ -69,19 +69,6 @@ need_answer(struct generate_conn *c, const char *about, redisReply *r)
 	if (r->type == REDIS_REPLY_ERROR)
 		generate_fail(about, r->str);
 	return r;
-}
-
-/* Returns a field's value from a flat array of names and values, or "" if it is missing. */
-static const char *
-field(const redisReply *r, const char *name)
-{
-	for (size_t i = 0; r->type == REDIS_REPLY_ARRAY && i + 1 < r->elements; i += 2) {
-		if (r->element[i]->type == REDIS_REPLY_STRING &&
-		    r->element[i + 1]->type == REDIS_REPLY_STRING &&
-		    strcmp(r->element[i]->str, name) == 0)
-			return r->element[i + 1]->str;
-	}
-	return "";
 }
 
 /* Sends Sentinel's password, and wipes it. */
@@ -138,8 +125,8 @@ ask_masters(struct found *f, const struct given *g)
 static bool
 is_down(const redisReply *r)
 {
-	return strstr(field(r, "flags"), "s_down") != NULL ||
-	       strstr(field(r, "flags"), "disconnected") != NULL;
+	return strstr(generate_field(r, "flags"), "s_down") != NULL ||
+	       strstr(generate_field(r, "flags"), "disconnected") != NULL;
 }
 
 /*
@@ -177,29 +164,78 @@ resolve(const struct found *f, const char *name)
 }
 
 static void
-add_node(struct found *f, const redisReply *r)
+add_node(struct found *f, const char *host, uint16_t port, bool up)
 {
-	struct svip_addr a = resolve(f, field(r, "ip"));
+	struct svip_addr a = resolve(f, host);
 	int i = svip_addr_find(&a, f->node, f->n_nodes);
-	bool named = !svip_addr_parse(field(r, "ip"), &(struct svip_addr){ 0 });
 
-	f->by_name |= named;
-	if (svip_addr_loopback(&a) && named && strcasecmp(field(r, "ip"), "localhost") != 0)
-		generate_fail(field(r, "ip"),
+	f->by_name |= !svip_addr_parse(host, &(struct svip_addr){ 0 });
+	if (svip_addr_loopback(&a))
+		generate_fail(host,
 		    text_of(
 		        "this name resolves to %s here, which does not tell one node from another: in /etc/hosts, give it the host's network address instead",
 		        text_addr(&a)));
-	if (svip_addr_loopback(&a))
-		generate_fail(field(r, "ip"),
-		    "Sentinel monitors it at a loopback address, which other hosts can't reach: \"sentinel monitor\" must use the host's network address");
 	if (i == -1 && f->n_nodes == SVIP_NODES_MAX)
-		generate_fail(field(r, "ip"), "more nodes than svipd supports");
+		generate_fail(host, "more nodes than svipd supports");
 	if (i == -1)
 		i = f->n_nodes++;
 	f->node[i] = a;
 	if (!f->node_up[i])
-		f->node_port[i] = (uint16_t)atoi(field(r, "port"));
-	f->node_up[i] = f->node_up[i] || !is_down(r);
+		f->node_port[i] = port;
+	f->node_up[i] = f->node_up[i] || up;
+}
+
+static void
+add_replica(
+    struct found *f, const struct given *g, const char *name, const char *host, int port, bool up)
+{
+	struct svip_host h;
+
+	/* Sentinel also remembers a backup client (redis-cli --rdb) as a replica, with port 0. */
+	if (port == 0)
+		return;
+	if (svip_host_parse(host, (uint16_t)port, &h) && svip_host_loopback(&h))
+		generate_fail(name,
+		    text_of(
+		        "Sentinel knows a replica at %s, a loopback address, which other hosts can't reach: let it follow its master's network address, and then send this to one Sentinel after the other: %s SENTINEL RESET %s",
+		        text_host(&h), generate_masters_cli(&f->sentinel, g), name));
+	add_node(f, host, (uint16_t)port, up);
+}
+
+/*
+ * Adds the replicas with `replica-announced no`, which Sentinel may promote but does not list. The
+ * master does list them, and Sentinel's copy of its INFO can be read without Redis' password.
+ */
+static void
+add_unlisted(struct found *f, const struct given *g, const char *name, const redisReply *listed,
+    long missing)
+{
+	static struct replication_info info;
+	redisReply *r = generate_command(&f->sentinel, "SENTINEL INFO-CACHE %s", name);
+
+	if (r == NULL || replication_reply_cached_master(r, &info) != REPLY_FINE)
+		info.n = 0;
+	for (int i = 0; i < info.n && i < REPLICATION_MAX; i++) {
+		const struct svip_host *h = &info.replica[i].host;
+		struct svip_addr a = resolve(f, h->name);
+		bool known = false;
+
+		for (size_t k = 0; k < listed->elements && !known; k++) {
+			const redisReply *one = listed->element[k];
+			struct svip_addr b;
+
+			if (atoi(generate_field(one, "port")) != h->port)
+				continue;
+			b = resolve(f, generate_field(one, "ip"));
+			known = svip_addr_same(&a, &b);
+		}
+		if (!known)
+			add_replica(f, g, name, h->name, h->port, true);
+		missing -= !known;
+	}
+	if (missing > 0)
+		f->incomplete = name;
+	freeReplyObject(r);
 }
 
 static void
@@ -213,39 +249,39 @@ add_sentinel(struct found *f, const struct svip_host *h)
 }
 
 static void
-look_at_master(struct found *f, const redisReply *master)
+look_at_master(struct found *f, const struct given *g, const redisReply *master)
 {
 	/* These fields are copied into the file verbatim, so validate them like names. */
 	static const char *const told[] = { "port", "quorum", "down-after-milliseconds" };
-	const char *name = field(master, "name");
+	const char *name = generate_field(master, "name");
 	redisReply *r;
+	long unlisted;
 
 	for (size_t i = 0; i < sizeof(told) / sizeof(told[0]); i++) {
-		if (svip_name_fault(field(master, told[i])) != NULL)
+		if (svip_name_fault(generate_field(master, told[i])) != NULL)
 			generate_fail(text_host(&f->asked),
 			    text_of("a master's %s is not valid for svipd", told[i]));
 	}
 	r = ask(&f->sentinel, name, "SENTINEL REPLICAS %s", name);
-	add_node(f, master);
-	for (size_t i = 0; i < r->elements; i++) {
-		/*
-		 * Skip a replica with port 0: it was a backup client (redis-cli --rdb), which
-		 * Sentinel remembers.
-		 */
-		if (atoi(field(r->element[i], "port")) != 0)
-			add_node(f, r->element[i]);
-	}
+	add_node(f, generate_field(master, "ip"), (uint16_t)atoi(generate_field(master, "port")),
+	    !is_down(master));
+	for (size_t i = 0; i < r->elements; i++)
+		add_replica(f, g, name, generate_field(r->element[i], "ip"),
+		    atoi(generate_field(r->element[i], "port")), !is_down(r->element[i]));
+	unlisted = atol(generate_field(master, "num-slaves")) - (long)r->elements;
+	if (unlisted > 0)
+		add_unlisted(f, g, name, r, unlisted);
 	freeReplyObject(r);
 	/* Collect the other Sentinels that this Sentinel knows. */
 	r = ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name);
 	for (size_t i = 0; i < r->elements; i++) {
-		uint16_t port = (uint16_t)atoi(field(r->element[i], "port"));
+		uint16_t port = (uint16_t)atoi(generate_field(r->element[i], "port"));
 		struct svip_host h;
 
-		if (port == 0 || !svip_host_parse(field(r->element[i], "ip"), port, &h))
+		if (port == 0 || !svip_host_parse(generate_field(r->element[i], "ip"), port, &h))
 			continue;
 		if (!is_down(r->element[i]) ||
-		    atoll(field(r->element[i], "last-ok-ping-reply")) < SILENT_MS)
+		    atoll(generate_field(r->element[i], "last-ok-ping-reply")) < SILENT_MS)
 			add_sentinel(f, &h);
 		else if (f->n_down < DOWN_MAX && svip_host_find(&h, f->down, f->n_down) == -1)
 			f->down[f->n_down++] = h;
@@ -346,36 +382,11 @@ check_passwords(struct found *f, const struct given *g)
 	static struct svip_host master[SVIP_INSTANCES_MAX];
 	static const struct generate_tls without;
 
-	for (size_t i = 0; i < f->n_masters; i++)
-		master[i] = host_at(resolve(f, field(f->master[i], "ip")),
-		    (uint16_t)atoi(field(f->master[i], "port")));
+	for (size_t i = 0; i < f->masters.n; i++)
+		master[i] = host_at(resolve(f, generate_field(f->masters.master[i], "ip")),
+		    (uint16_t)atoi(generate_field(f->masters.master[i], "port")));
 	generate_login_find(
-	    &f->logins, g, f->redis_plain ? &without : &f->tls, master, (int)f->n_masters);
-}
-
-static int
-name_order(const void *a, const void *b)
-{
-	const redisReply *const *x = a, *const *y = b;
-
-	return strcmp(field(*x, "name"), field(*y, "name"));
-}
-
-/* Keeps the masters that svipd can follow, sorted by name, and warns of the others. */
-static void
-choose_masters(struct found *f, const redisReply *masters)
-{
-	for (size_t i = 0; masters->type == REDIS_REPLY_ARRAY && i < masters->elements; i++) {
-		const char *name = field(masters->element[i], "name");
-
-		/* Validate the name, or a Sentinel could inject lines into the configuration. */
-		if (svip_name_fault(name) == NULL && f->n_masters < SVIP_INSTANCES_MAX)
-			f->master[f->n_masters++] = masters->element[i];
-		else
-			generate_complain(name,
-			    "this master is skipped: svipd supports up to 1024, with names of at most 63 letters, digits, '_', '.' and '-'");
-	}
-	qsort(f->master, f->n_masters, sizeof(f->master[0]), name_order);
+	    &f->logins, g, f->redis_plain ? &without : &f->tls, master, (int)f->masters.n);
 }
 
 /* ---- writing it down ---- */
@@ -467,6 +478,10 @@ print_lists(struct found *f)
 			    "# %s: Sentinel can't reach its Redis now. Is it still one of these hosts?\n",
 			    text_addr(&f->node[i]));
 	}
+	if (f->incomplete != NULL)
+		printf(
+		    "# Sentinel hides a replica of %s (replica-announced no), and SENTINEL INFO-CACHE did not show it. Add its host.\n",
+		    f->incomplete);
 	if (f->by_name)
 		printf(
 		    "# Sentinel knows these hosts by name. Each must resolve its own name to its address below, not to 127.0.1.1.\n");
@@ -520,14 +535,16 @@ print_tls(const struct found *f, const struct given *g)
 static void
 print_instance(const struct found *f, const struct given *g, int i, bool routed)
 {
-	const redisReply *master = f->master[i];
+	const redisReply *master = f->masters.master[i];
 	const char *interface = f->own != -1 ? f->interface : NULL;
-	const char *name = field(master, "name"), *port = field(master, "port"),
-	           *quorum = field(master, "quorum");
+	const char *name = generate_field(master, "name"), *port = generate_field(master, "port"),
+	           *quorum = generate_field(master, "quorum");
 
-	printf("\n# Now at %s, port %s; down after %s ms, quorum %s.\n", field(master, "ip"), port,
-	    field(master, "down-after-milliseconds"), quorum);
-	if (strtol(field(master, "down-after-milliseconds"), NULL, 10) < ADVISED_DOWN_AFTER_MS)
+	printf("\n# Now at %s, port %s; down after %s ms, quorum %s.\n",
+	    generate_field(master, "ip"), port, generate_field(master, "down-after-milliseconds"),
+	    quorum);
+	if (strtol(generate_field(master, "down-after-milliseconds"), NULL, 10) <
+	    ADVISED_DOWN_AFTER_MS)
 		printf(
 		    "# With so short a timeout svipd leaves some failovers to Sentinel, which can take longer.\n"
 		    "# Better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %d\n",
@@ -554,8 +571,8 @@ print_file(struct found *f, const struct given *g)
 	    "# /etc/svipd/svipd.conf, generated from the Sentinel at %s.\n"
 	    "# Review it, fill in the addresses, check it with svipd -t, and copy it to every node. svipd.conf(5) describes every key.\n",
 	    text_host(&f->asked));
-	printf(
-	    "cluster   = \"%s\" # a unique name for this cluster\n", field(f->master[0], "name"));
+	printf("cluster   = \"%s\" # a unique name for this cluster\n",
+	    generate_field(f->masters.master[0], "name"));
 	print_lists(f);
 	if (routed)
 		print_routed(f);
@@ -566,7 +583,7 @@ print_file(struct found *f, const struct given *g)
 	    "#max-data-loss = \"10s\" # rather stay down than promote a replica that lacks more; not for a cache\n");
 	print_passwords(f, g);
 	print_tls(f, g);
-	for (size_t i = 0; i < f->n_masters; i++)
+	for (size_t i = 0; i < f->masters.n; i++)
 		print_instance(f, g, (int)i, routed);
 }
 
@@ -583,11 +600,11 @@ config_generate(const struct given *g)
 	signal(SIGPIPE, SIG_IGN); /* a server may hang up before a command is sent */
 	connect_to_sentinel(&f, &given);
 	masters = ask_masters(&f, &given);
-	choose_masters(&f, masters);
-	if (f.n_masters == 0)
+	generate_masters_choose(&f.masters, masters, &f.sentinel, &given);
+	if (f.masters.n == 0)
 		generate_fail(text_host(&f.asked), "monitors no master that svipd could follow");
-	for (size_t i = 0; i < f.n_masters; i++)
-		look_at_master(&f, f.master[i]);
+	for (size_t i = 0; i < f.masters.n; i++)
+		look_at_master(&f, &given, f.masters.master[i]);
 	find_own(&f);
 	add_asked(&f);
 	generate_close(&f.sentinel);

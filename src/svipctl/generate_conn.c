@@ -316,6 +316,7 @@ generate_auth(struct generate_conn *c, const char *user, const char *password)
 	size_t len = strlen(password);
 	int fd = c->redis->fd;
 
+	c->logged_in = true;
 	if (c->redis->err != 0 ||
 	    (user == NULL ? dprintf(fd, "*2\r\n$4\r\nAUTH\r\n$%zu\r\n", len)
 	                  : dprintf(fd, "*3\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n$%zu\r\n", strlen(user),
@@ -361,4 +362,16 @@ bool
 generate_is_noauth(const redisReply *r)
 {
 	return r != NULL && r->type == REDIS_REPLY_ERROR && strncmp(r->str, "NOAUTH", 6) == 0;
+}
+
+const char *
+generate_field(const redisReply *r, const char *name)
+{
+	for (size_t i = 0; r->type == REDIS_REPLY_ARRAY && i + 1 < r->elements; i += 2) {
+		if (r->element[i]->type == REDIS_REPLY_STRING &&
+		    r->element[i + 1]->type == REDIS_REPLY_STRING &&
+		    strcmp(r->element[i]->str, name) == 0)
+			return r->element[i + 1]->str;
+	}
+	return "";
 }

@@ -2,10 +2,11 @@
 /*
  * What the files of `config generate` share. Each needs only those below it:
  *
- *   generate        asks a Sentinel what there is, and prints the file
- *   generate_login  which masters take which password
- *   generate_tls    which server-name fits all certificates
- *   generate_conn   connections, plain or with TLS, and why they fail
+ *   generate          asks a Sentinel what there is, and prints the file
+ *   generate_masters  which masters svipd can follow
+ *   generate_login    which masters take which password
+ *   generate_tls      which server-name fits all certificates
+ *   generate_conn     connections, plain or with TLS, and why they fail
  */
 #ifndef SVIPCTL_GENERATE_IN_H
 #define SVIPCTL_GENERATE_IN_H
@@ -34,6 +35,7 @@ struct generate_conn {
 	int errors; /* a file with openssl's standard error */
 	/* The connection offers a client certificate. */
 	bool has_cert;
+	bool logged_in; /* a password has been sent */
 };
 
 enum generate_fault {
@@ -77,6 +79,8 @@ enum generate_fault generate_fault(struct generate_conn *, const char **why);
 enum generate_fault generate_try(
     const struct generate_tls *, const struct svip_host *, const char **why);
 bool generate_is_noauth(const redisReply *);
+/* Returns a field's value from a flat array of names and values, or "" if it is missing. */
+const char *generate_field(const redisReply *, const char *name);
 
 enum { GENERATE_NAMES_MAX = 16 };
 
@@ -143,5 +147,23 @@ void generate_login_print(const struct generate_logins *, const struct given *);
 /* Like generate_login_print(), but for the keys inside the vip block of master i. */
 void generate_login_print_own(
     const struct generate_logins *, const struct given *, int i, const char *name);
+
+/* ---- generate_masters.c ---- */
+
+struct generate_masters {
+	size_t n;
+	const redisReply
+	    *master[SVIP_INSTANCES_MAX]; /* elements of the reply to SENTINEL MASTERS */
+};
+
+/*
+ * Keeps the masters that svipd can follow, sorted by name, and warns of the others. Exits if one is
+ * monitored at a loopback address.
+ */
+void generate_masters_choose(struct generate_masters *, const redisReply *masters,
+    struct generate_conn *sentinel, const struct given *);
+
+/* Returns the start of a command that the user can send to this Sentinel (text_of()). */
+const char *generate_masters_cli(struct generate_conn *sentinel, const struct given *);
 
 #endif

@@ -419,6 +419,18 @@ is_hidden(const struct redisReply *r)
 }
 
 enum reply_fault
+replication_reply_cached_master(const struct redisReply *r, struct replication_info *out)
+{
+	enum reply_fault fault = reply_array_fault(r, 2);
+
+	if (fault != REPLY_FINE)
+		return fault;
+	if (!reply_is_array(r->element[1], 1) || !reply_is_array(r->element[1]->element[0], 2))
+		return REPLY_WRONG_TYPE;
+	return replication_reply_info(r->element[1]->element[0]->element[1], out);
+}
+
+enum reply_fault
 replication_reply_hidden(const struct redisReply *r, int *n)
 {
 	enum reply_fault fault = reply_array_fault(r, 2);

@@ -132,6 +132,10 @@ enum reply_fault replication_reply_sentinel(
  */
 enum reply_fault replication_reply_hidden(const struct redisReply *, int *n);
 
+/* Parses the master's own INFO, which is the first entry of SENTINEL INFO-CACHE. */
+enum reply_fault replication_reply_cached_master(
+    const struct redisReply *, struct replication_info *);
+
 /* The result of SENTINEL CKQUORUM or SENTINEL FAILOVER (sentinelCommand() in Redis' sentinel.c). */
 enum replication_verdict {
 	REPLICATION_YES,

@@ -608,6 +608,30 @@ an_entry_without_an_age_is_no_hidden_replica(void **state)
 }
 
 static void
+the_masters_info_is_read_from_sentinels_cache(void **state)
+{
+	static const struct {
+		const char *bytes;
+		enum reply_fault fault;
+	} cases[] = {
+		{ "-NOPERM no\r\n", REPLY_NO_PERMISSION },
+		{ "*2\r\n+m\r\n*0\r\n", REPLY_WRONG_TYPE },
+		{ "*2\r\n+m\r\n*1\r\n:5\r\n", REPLY_WRONG_TYPE },
+		{ "*2\r\n+m\r\n*1\r\n*2\r\n:5\r\n$32\r\nrole:master\nmaster_repl_offset:7\r\n",
+		    REPLY_FINE },
+	};
+	static struct replication_info info;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct redisReply *reply = parse(cases[i].bytes, strlen(cases[i].bytes));
+
+		assert_int_equal(replication_reply_cached_master(reply, &info), cases[i].fault);
+		resp_free(reply);
+	}
+	assert_int_equal(info.offset, 7);
+}
+
+static void
 an_incomplete_reply_leaves_nothing_to_free(void **state)
 {
 	struct redisReply *reply = parse("*2\r\n+m\r\n", 8);
@@ -741,6 +765,7 @@ main(void)
 		cmocka_unit_test(the_error_of_a_disabled_append_only_file_is_ignored),
 		cmocka_unit_test(loaded_and_expired_keys_are_counted),
 		cmocka_unit_test(a_setting_is_off_only_if_redis_says_so),
+		cmocka_unit_test(the_masters_info_is_read_from_sentinels_cache),
 		cmocka_unit_test(verdicts_are_read),
 		cmocka_unit_test(who_still_loads_says_so),
 		cmocka_unit_test(info_tells_of_keys_persistence_and_the_link),

@@ -185,6 +185,33 @@ def attempt(c, *args):
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
 
 
+def advised(done, words):
+    """The command in generate's messages that has these words."""
+    return shlex.split(re.search(rf": (\w+-cli .*{words}.*)", done.stderr)[1])
+
+
+@pytest.mark.ci
+def test_it_finds_hidden_replicas_and_says_how_to_remove_a_master_that_it_cannot_use(make_cluster):
+    c = make_cluster(start=False, probe=False, instances=[Instance("prod")])
+    c.start(svipd=False)
+    c.wait_sentinels()
+    with c.redis("h1", SENTINEL_PORT) as sentinel, c.redis("h3") as hidden:
+        hidden.call("CONFIG", "SET", "replica-announced", "no")
+        netns.eventually(lambda: len(sentinel.call("SENTINEL", "REPLICAS", "prod")) == 1, "Sentinel hides h3", patience=30)
+        done = attempt(c)
+        assert written(done.stdout)[0]["nodes"] == {c.address(n) for n in c.nodes} and not done.stderr, done
+        sentinel.call("ACL", "SETUSER", "default", "-@all", "+info", "+ping", "+acl", "+sentinel|masters", "+sentinel|replicas", "+sentinel|sentinels")
+        assert "# Sentinel hides a replica of prod" in attempt(c).stdout
+        sentinel.call("ACL", "SETUSER", "default", "+@all")
+        for address, status, words in ((c.address("h1"), 0, "the same Redis as prod"), ("127.0.0.1", 1, "a loopback address")):
+            sentinel.call("SENTINEL", "MONITOR", "mymaster", address, 6379, 2)
+            done = attempt(c)
+            assert done.returncode == status and re.search(f"mymaster: .*{words}", done.stderr), done
+            assert written(done.stdout)[1] == ["prod"] * (status == 0)
+            assert netns.run(c.hosts["h2"].ns, *advised(done, "SENTINEL REMOVE mymaster")).strip() == "OK"
+    assert written(attempt(c).stdout)[1] == ["prod"]
+
+
 def password_files(text):
     """{block: the name of its password file}; "" is the file's own."""
     parts = ["", *re.split(r'^vip "(\w+)"', text, flags=re.M)]
