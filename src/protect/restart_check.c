@@ -27,10 +27,7 @@ enum {
 	STALE_MS = 30000,  /* limit for the failover that replaces a stale master */
 	/* Replaces STALE_MS while every attempt at that failover fails. */
 	REFUSED_MS = 3000,
-	/*
-	 * A Redis that svipd has not seen before counts as restarted if its uptime is at most this
-	 * many seconds.
-	 */
+	/* Up to this uptime, a Redis has taken few writes that a failover would discard. */
 	YOUNG_S = 10,
 };
 
@@ -208,16 +205,30 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		ev_timer_stop(loop, w);
 }
 
+static bool
+is_young(const struct restart_check *c, const struct replication_info *info)
+{
+	return info->uptime_s >= 0 && (c->loading || info->uptime_s <= YOUNG_S);
+}
+
 /*
- * Returns true if Redis has provably restarted: it has another run id or, if none was known, it has
- * a short uptime or was loading. A lost connection alone proves nothing.
+ * Returns true if Redis has provably restarted: it has another run id or, if none was known, it is
+ * young. A lost connection alone proves nothing.
  */
 static bool
 has_restarted(const struct restart_check *c, uint64_t run_id, const struct replication_info *info)
 {
-	if (c->run_id != 0)
-		return c->run_id != run_id;
-	return info->uptime_s >= 0 && (c->loading || info->uptime_s <= YOUNG_S);
+	return c->run_id != 0 ? c->run_id != run_id : is_young(c, info);
+}
+
+/*
+ * Returns true if svipd sees the restart too late, for example because its login has failed.
+ * Clients may have written more since then than the restart has lost.
+ */
+static bool
+is_too_late(const struct restart_check *c, const struct replication_info *info)
+{
+	return !is_young(c, info) && !(info->changes == 0 && info->never_saved);
 }
 
 static void
@@ -238,6 +249,13 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 	    fault == REPLY_FINE && info->master && has_restarted(c, sample_of(s)->run_id, info);
 	c->demoted = c->demoted && !restarted;
 	if (!restarted || !may_be_named(s)) {
+		trust(s);
+		return;
+	}
+	if (is_too_late(c, info)) {
+		log_warning(
+		    "%s: the local Redis restarted %s ago, and may have taken writes since: it stays the master, even if a replica has writes that the restart has lost",
+		    slot->name, text_age((svip_ms)info->uptime_s * 1000));
 		trust(s);
 		return;
 	}

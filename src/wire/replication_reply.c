@@ -136,11 +136,15 @@ static void
 server_fields(struct span info, struct span run_id, struct replication_info *out)
 {
 	struct span value;
-	uint64_t n;
+	uint64_t n, now_s = count(info, INFO, "server_time_usec") / 1000000;
 
 	svip_clean(run_id.at, run_id.len, out->run_id, sizeof(out->run_id));
 	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
 		out->uptime_s = (int)n;
+	/* rdb_last_save_time begins as the time of the start. CONFIG RESETSTAT would clear rdb_saves. */
+	out->never_saved =
+	    out->uptime_s >= 0 && now_s != 0 &&
+	    count(info, INFO, "rdb_last_save_time") + (uint64_t)out->uptime_s <= now_s + 1;
 	out->expired = count(info, INFO, "rdb_last_load_keys_expired");
 	out->no_keys_loaded = out->expired == 0 &&
 	                      find(info, INFO, "rdb_last_load_keys_loaded", &value) &&

@@ -60,6 +60,8 @@ struct replication_info {
 	uint64_t expired;
 	uint64_t changes; /* rdb_changes_since_last_save */
 	uint64_t saves;   /* a value that changes with each RDB save; 0: not reported */
+	/* No snapshot has reset `changes` since Redis's first second. Unknown before Redis 6.2. */
+	bool never_saved;
 
 	bool needs_replicas; /* min-replicas-to-write is in use */
 	int good_replicas;   /* the replicas that count for min-replicas-to-write */

@@ -153,8 +153,9 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 	if (wants(asked, "server"))
 		reply_raw(&text,
 		    "# Server\r\nredis_version:7.0.15\r\nredis_mode:standalone\r\nrun_id:%s\r\n"
-		    "tcp_port:%d\r\nuptime_in_seconds:%lld\r\n",
-		    reply_id(r->run_id), REDIS_PORT, (long long)(world_ms() - r->started) / 1000);
+		    "tcp_port:%d\r\nserver_time_usec:%lld\r\nuptime_in_seconds:%lld\r\n",
+		    reply_id(r->run_id), REDIS_PORT, (long long)world_ms() * 1000,
+		    (long long)(world_ms() - r->started) / 1000);
 	if (wants(asked, "memory"))
 		reply_raw(&text,
 		    "# Memory\r\nused_memory:%d\r\nmaxmemory:%d\r\n"

@@ -357,3 +357,45 @@ SWEEP_BY(the_dump_of_a_full_synchronisation_does_not_refill_a_cache, 0, 1, 1)
 	run(20000);
 	CHECK(count(FAILOVER) == at && healthy());
 }
+
+/* Restarts A at once from its snapshot. It then rejects svipd and the replicas for 20 s. */
+static void
+restart_without_logins(void)
+{
+	lock_out(B, true);
+	lock_out(C, true);
+	refuse(A, REDIS_PORT, BY_SVIPD, "", "NOAUTH Authentication required.");
+	restart_a(0, SNAPSHOT);
+	run(20000);
+}
+
+/* With `at`, a snapshot has reset Redis's count of changes. */
+SWEEP_BY(a_restart_is_not_acted_on_after_clients_have_written_for_long, 0, 1, 1)
+{
+	int lost;
+
+	start();
+	restart_without_logins();
+	world->client[0].on = false;
+	run(100);
+	if (at)
+		tell_redis(A, "SAVE");
+	lost = lost_writes();
+	mark();
+	permit(A);
+	run(15000);
+	never(FAILOVER);
+	CHECK(count("restarted * ago, and may have taken writes") == 1 && lost_writes() == lost);
+}
+
+STORY(a_restart_is_acted_on_late_if_nobody_has_written)
+{
+	start();
+	world->client[0].on = false;
+	run(1000);
+	restart_without_logins();
+	permit(A);
+	expect(15000, DISTRUSTED);
+	expect(3000, "host.[BC] takes the VIP");
+	CHECK(lost_writes() == 0);
+}

@@ -114,6 +114,25 @@ def restarts_from_append_only_files(s):
     s.see_info("AB")
 
 
+def see_whether_it_has_saved(s, host):
+    info = s.info(host)
+    started = int(info["server_time_usec"]) // 1000000 - int(info["uptime_in_seconds"])
+    s.see(f"{host} has saved since its start", int(info["rdb_last_save_time"]) > started + 1)
+    s.see(f"{host} changes", info["rdb_changes_since_last_save"])
+
+
+@sequence(sentinels=False)
+def a_restarted_master_shows_whether_it_has_taken_writes(s):
+    lock_out(s, "BC")
+    restart(s, "A")
+    s.sleep(3)
+    see_whether_it_has_saved(s, "A")
+    s.see_call("A", "SET 2001 x")
+    see_whether_it_has_saved(s, "A")
+    s.see_call("A", "SAVE")
+    see_whether_it_has_saved(s, "A")
+
+
 @sequence(sentinels=False)
 def shutdown_waits_for_a_replica_and_saves(s):
     s.do("freeze", "B", True)
