@@ -23,11 +23,21 @@ struct replica {
 	bool no_handover_from; /* if it is unfit: no handover would follow its promotion */
 	bool disconnected;     /* its master is alive, but it is not connected to it */
 	bool disk_error;       /* it can't write its snapshot or its append-only file */
+	bool memory_only;      /* it is known to write neither an append-only file nor snapshots */
 	bool steerable;        /* its svipd can give it priority 1 for one failover */
 	const char *unsteerable; /* why it is not steerable; may be NULL */
 	bool blocked;            /* its priority is 0 only because of max-data-loss */
 	bool link_expired;       /* its link has been down for too long for Sentinel */
 };
+
+/* Returns true if its node could hold the VIP, and the operator has not given it priority 0. */
+static inline bool
+replica_is_candidate(const struct replica *r)
+{
+	int priority = r->priority >= 0 ? r->priority : r->listed.priority;
+
+	return r->unfit == NULL && (priority != 0 || r->blocked);
+}
 
 enum obstacle {
 	OBSTACLE_NONE,

@@ -246,14 +246,15 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	r->answer.answered = good;
 	only_loaded = info.unlinked_s == INT32_MAX && !info.aof && info.changes == 0 &&
 	              r->answer.data.fork.replid == 0;
-	r->answer.data.leftover = only_loaded && (r->settings_off >> SAVE & 1) != 0;
+	r->answer.memory_only = !info.aof && (r->settings_off >> SAVE & 1) != 0;
+	r->answer.data.leftover = only_loaded && r->answer.memory_only;
 	/*
 	 * A failed snapshot stops writes only with both settings on
 	 * (writeCommandsDeniedByDiskError()).
 	 */
 	r->answer.disk_error = info.aof_error || (info.snapshot_error && r->settings_off == 0);
 	if ((info.needs_replicas && ask_setting(r, MIN_REPLICAS)) ||
-	    ((info.snapshot_error || only_loaded) && ask_setting(r, SAVE)) ||
+	    ((info.snapshot_error || (good && !info.aof)) && ask_setting(r, SAVE)) ||
 	    (info.snapshot_error && ask_setting(r, STOP_WRITES)))
 		return;
 	finish(r->of, &r->asked, good);

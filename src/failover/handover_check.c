@@ -173,9 +173,23 @@ check_commands(struct handover *h, const struct handover_facts *f)
 	           survey->missing_command);
 }
 
+/* Returns a replica that could become the new master and persists nothing, or NULL. */
+static const struct replica *
+find_memory_only(const struct handover_plan *p)
+{
+	uint32_t possible = p->plan.verdict == PLAN_GO ? p->plan.choices : 1u << p->plan.target;
+
+	for (int i = 0; i < p->facts.n; i++) {
+		if ((possible >> i & 1) != 0 && p->facts.replica[i].memory_only)
+			return &p->facts.replica[i];
+	}
+	return NULL;
+}
+
 /*
  * Fails the attempt and returns false if the master is on its way back, and is a better master than
- * the target: it may have more writes, or the target's node could not hold the VIP.
+ * the target. It may have more writes, or the only copy on a disk, or the target's node could not
+ * hold the VIP.
  */
 static bool
 check_return(struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
@@ -189,14 +203,23 @@ check_return(struct handover *h, const struct handover_facts *f, const struct ha
 	                                       .fault_ms = m->end.fault_ms + TIMELINE_LAG_MS });
 	bool coming_back =
 	    (m->starting && !f->sentinel_soon) || (m->loading && (m->aof || !nearly));
+	const char *flaw;
 
-	if (!coming_back || (in_sync && target->unfit == NULL))
+	if (!coming_back)
 		return true;
+	if (!in_sync) {
+		flaw = "may lack writes";
+	} else if (target->unfit != NULL) {
+		flaw = "is on a node that could not hold the VIP";
+	} else if (m->aof && find_memory_only(p) != NULL) {
+		target = find_memory_only(p);
+		flaw = "persists nothing, unlike the master";
+	} else {
+		return true;
+	}
 	return handover_fail(h, "start the master's Redis again",
 	    "the best replica, %s, %s; the master gets %d s to restart, and the time to load its data",
-	    text_host(&target->listed.host),
-	    in_sync ? "is on a node that could not hold the VIP" : "may lack writes",
-	    PLAN_PATIENCE_MS / 1000);
+	    text_host(&target->listed.host), flaw, PLAN_PATIENCE_MS / 1000);
 }
 
 /*

@@ -219,3 +219,43 @@ STORY(a_replica_without_svipd_is_not_waited_for_to_be_steered)
 	crash_redis(A);
 	expect(8000, "host.[BC] takes the VIP");
 }
+
+static void
+only_a_persists(void)
+{
+	persist_nothing();
+	persist(A, AOF);
+}
+
+STORY(the_only_copy_on_a_disk_is_waited_for)
+{
+	start(.before = only_a_persists);
+	restart_redis(A, 3000);
+	run(1500);
+	for (int h = B; h <= C; h++)
+		restart_redis(h, 0);
+	run(15000);
+	never(FAILOVER);
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+/* One replica may have save points, but Sentinel could choose the other just as well. */
+SWEEP_BY(the_only_copy_on_a_disk_is_waited_for_only_if_it_comes_back, A, C, 1)
+{
+	start(.before = only_a_persists);
+	if (at != A)
+		persist(at, SNAPSHOT);
+	crash_redis(A);
+	BETWEEN(expect(7000, "host.[BC] takes the VIP"), 5000, 7000);
+	CHECK(lost_writes() == 0);
+}
+
+STORY(an_append_only_file_is_not_waited_for_if_the_replicas_take_snapshots)
+{
+	start(.before = aof_on_a);
+	crash_redis(A);
+	run(100);
+	start_redis(A, AOF, 40000);
+	expect(2000, "host.[BC] takes the VIP");
+	CHECK(lost_writes() == 0);
+}
