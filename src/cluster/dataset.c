@@ -25,6 +25,17 @@ has_loaded_nothing(const struct replication_info *info)
 	return no_keys || info->no_keys_loaded;
 }
 
+/*
+ * Redis 8 estimates its offset from its append-only file, but takes a new replication id. Such a
+ * replica has had no link since its start, and has no offset to offer to its master.
+ */
+static bool
+has_estimated_offset(const struct replication_info *info)
+{
+	return !info->master && info->aof && info->unlinked_s == INT32_MAX &&
+	       info->rated_offset <= 1;
+}
+
 void
 dataset_read(struct dataset *d, const struct replication_info *info)
 {
@@ -40,6 +51,8 @@ dataset_read(struct dataset *d, const struct replication_info *info)
 		.linked = info->linked,
 		.loading = info->loading,
 		.syncing = info->syncing };
+	if (has_estimated_offset(info))
+		d->at.offset = 0;
 }
 
 static bool
@@ -80,10 +93,25 @@ order(uint64_t a, uint64_t b)
 	return (a > b) - (a < b);
 }
 
+/* Offsets continue across a promotion, so one replication id in common is enough. */
+static bool
+share_lineage(const struct dataset *a, const struct dataset *b)
+{
+	return dataset_reach(a, b->at.replid) != 0 || dataset_reach(a, b->fork.replid) != 0;
+}
+
+/* Prefers the replica that has followed its master until later. Redis counts in whole seconds. */
+static int
+order_by_link(const struct dataset *a, const struct dataset *b)
+{
+	if (a->master || b->master || a->unlinked_s == INT32_MAX || b->unlinked_s == INT32_MAX)
+		return 0;
+	return (a->unlinked_s + 1 < b->unlinked_s) - (b->unlinked_s + 1 < a->unlinked_s);
+}
+
 /*
- * Offsets continue across promotions, so they also rank copies of other replication ids. Replicas
- * that have not synchronised since their start are all at offset 0, and only an empty one is known
- * to have less.
+ * Replicas that have not synchronised since their start are all at offset 0, and only an empty one
+ * is known to have less.
  */
 int
 dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t replid)
@@ -92,8 +120,11 @@ dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t repli
 
 	if (by_replid != 0)
 		return by_replid;
-	return received(a) == 0 && received(b) == 0 ? order(a->keys > 0, b->keys > 0)
-	                                            : order(received(a), received(b));
+	if (received(a) == 0 && received(b) == 0)
+		return order(a->keys > 0, b->keys > 0);
+	if (received(a) == 0 || received(b) == 0 || share_lineage(a, b))
+		return order(received(a), received(b));
+	return order_by_link(a, b);
 }
 
 bool

@@ -50,7 +50,7 @@ uint64_t dataset_reach(const struct dataset *, uint64_t replid);
 /*
  * Compares two copies of the data of the master with this replication id, which may be 0 for
  * unknown. Returns more than 0 if `a` has more of its writes, less than 0 if `b` has, and otherwise
- * 0.
+ * 0. Offsets count only within one lineage, because a master that restarts may count from 0 again.
  */
 int dataset_compare(const struct dataset *a, const struct dataset *b, uint64_t replid);
 

@@ -66,13 +66,13 @@ is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct dataset 
 /*
  * Updates the trace of a Redis whose replication id is in no sample. As a rule it has gained
  * nothing since it was last located: it is loading, or has started from an append-only file, which
- * has no offset.
+ * keeps no replication id.
  */
 static void
 trace_unknown(struct max_loss_trace *t, bool sampled, const struct dataset *d, svip_ms now)
 {
 	uint64_t offset = d->at.offset;
-	bool old_snapshot = !d->linked && !d->master && offset > 0 && offset < t->offset;
+	bool old_snapshot = !d->linked && !d->master && !d->aof && offset > 0 && offset < t->offset;
 
 	if (d->linked && !sampled)
 		t->cutoff = (struct timeline_cutoff){ now, SVIP_NEVER };

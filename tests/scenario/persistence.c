@@ -89,7 +89,8 @@ load(struct redis *r, enum disk disk)
 		fake_data_copy(d, &r->stopped_aof);
 	}
 	for (int i = 0; !has_position && i < d->n; i++)
-		d->write[i].offset = 0;
+		d->write[i].offset =
+		    disk == AOF && r->estimates_offset ? d->write[i].offset / 2 : 0;
 	r->aof = disk == AOF;
 	r->aof_stopped = r->aof_error = false;
 	r->changes = r->aof ? r->aof_changes : 0;

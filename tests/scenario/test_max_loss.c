@@ -630,3 +630,23 @@ STORY(a_reload_that_changes_the_interface_keeps_the_samples)
 	run(45000);
 	never(PROMOTION);
 }
+
+static void
+b_runs_redis_8(void)
+{
+	persist(B, AOF);
+	world->redis[B].estimates_offset = true;
+}
+
+STORY(an_offset_from_an_append_only_file_does_not_block_a_replica)
+{
+	start(.conf = "max-data-loss = 10s", .before = b_runs_redis_8);
+	run(30000);
+	lock_out(B, true);
+	crash_redis(B);
+	run(100);
+	start_redis(B, AOF, 0);
+	run(3000);
+	never("CONFIG SET replica-priority 0");
+	expect(10000, "redis.B: CONFIG SET replica-priority 0");
+}

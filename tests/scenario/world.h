@@ -119,6 +119,8 @@ struct redis {
 	/* The steps of its full resynchronisations. It has no data during the last one. */
 	int sync_ms, transfer_ms, load_ms;
 	bool diskless; /* it drops its data before the transfer: repl-diskless-load flushdb */
+	/* As Redis 8 does, it starts from its append-only file with an offset, but a new id. */
+	bool estimates_offset;
 	int backlog_bytes, backlog_ttl_s;
 	int save_ms;     /* between two snapshots; 0: none, not at a shutdown either */
 	bool locked_out; /* its master rejects its password */

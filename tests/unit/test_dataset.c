@@ -100,6 +100,10 @@ copies_are_ranked_by_the_writes_of_their_master(void **state)
 	assert_true(dataset_compare(&(struct dataset){ .keys = 1 }, &(struct dataset){ 0 }, 0) > 0);
 	assert_int_equal(
 	    dataset_compare(&(struct dataset){ .keys = 9 }, &(struct dataset){ .keys = 1 }, 0), 0);
+	assert_true(dataset_compare(&replica, &follower, 0) < 0);
+	assert_int_equal(dataset_compare(&replica, &foreign, 0), 0);
+	assert_true(dataset_compare(
+	                &replica, &(struct dataset){ .at = { 7, 9000 }, .unlinked_s = 2 }, 0) > 0);
 }
 
 static void
