@@ -9,28 +9,6 @@
 #include "util/text.h"
 
 /*
- * Returns the replication id and offset of the most advanced replica that could take over. With
- * `any_node`, its node need not be able to hold the VIP.
- */
-static struct position
-best_position(const struct handover_plan *p, bool any_node)
-{
-	struct dataset best = { 0 };
-
-	for (const struct replica *r = p->facts.replica; r < p->facts.replica + p->facts.n; r++) {
-		const struct dataset *d = &r->data;
-
-		if (!r->answered || d->master || d->loading || (r->unfit != NULL && !any_node) ||
-		    (r->priority == 0 && !r->blocked) ||
-		    dataset_emptied(d, p->facts.end.keys, dataset_in_sync(d, &p->facts.end)))
-			continue;
-		if (best.at.replid == 0 || dataset_compare(d, &best, 0) > 0)
-			best = *d;
-	}
-	return best.at;
-}
-
-/*
  * Returns the position of a master that has been made a replica, from its own INFO. The replication
  * id is 0 if a replica may have writes that this master has given up in a resynchronisation.
  */
@@ -91,17 +69,19 @@ mark_removable(const struct handover *h, const struct handover_facts *f, bool un
 
 /* Asks only for the best replica that is left. An emptied one is taken if there is no other. */
 static void
-accept_best(struct handover_plan *p)
+accept_best(const struct handover_master *m, struct plan_facts *f)
 {
-	/* The dead master will not complete a resynchronisation, and a promotion breaks it off. */
-	for (int i = 0; i < p->facts.n; i++)
-		p->facts.replica[i].data.syncing = false;
-	if (best_position(p, false).replid == 0)
-		p->facts.end = (struct dataset_end){ 0 };
-	p->facts.needed = best_position(p, false);
-	/* A refusal then names the state of that node, and not a missing position. */
-	if (p->facts.needed.replid == 0 && !p->facts.handover_follows)
-		p->facts.needed = best_position(p, true);
+	bool has_data = false;
+
+	for (struct replica *r = f->replica; r < f->replica + f->n; r++) {
+		/* The dead master will not complete a resynchronisation. A promotion breaks it off. */
+		r->data.syncing = false;
+		has_data |= plan_has_data(f, r) && !r->data.master && replica_is_candidate(r);
+	}
+	f->any_offset = true;
+	f->needed = (struct position){ m->end.written.replid ?: m->needed.replid, 0 };
+	if (!has_data)
+		f->end = (struct dataset_end){ 0 };
 }
 
 enum { POSITIONS_MAX = 3 };
@@ -144,9 +124,9 @@ handover_plan(const struct handover *h, const struct handover_facts *f,
 	 * would.
 	 */
 	bool strict = handover_is_forced(h) && h->opt.kind == HANDOVER_STOPPING && f->auto_failover;
+	bool by_operator = handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR;
 	/* Only an operator, or a master with even less data, overrides max-data-loss. */
-	bool unblocks = (handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR) ||
-	                (handover_is_dead(h) && f->master.restart != NULL);
+	bool unblocks = by_operator || (handover_is_dead(h) && f->master.restart != NULL);
 	struct position acceptable[POSITIONS_MAX];
 	int n;
 
@@ -166,12 +146,16 @@ handover_plan(const struct handover *h, const struct handover_facts *f,
 		p->facts.needed = acceptable[i];
 		plan_make_unblocking(&p->facts, unblocks, &p->plan);
 		if (handover_plan_allows(p))
-			return;
+			break;
 	}
-	if (handover_is_dead(h) && !strict && (handover_is_forced(h) || f->master.released)) {
-		accept_best(p);
+	if (!handover_plan_allows(p) && handover_is_dead(h) && !strict &&
+	    (handover_is_forced(h) || f->master.released)) {
+		accept_best(&f->master, &p->facts);
 		plan_make_unblocking(&p->facts, unblocks, &p->plan);
 	}
+	/* Only an operator who names the target gives up the writes of a better replica. */
+	if (handover_is_dead(h) && h->opt.to.family == 0 && (by_operator || p->facts.any_offset))
+		plan_require_most_writes(&p->facts, by_operator, &p->plan);
 }
 
 /*

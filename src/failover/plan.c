@@ -37,9 +37,31 @@ is_named(const struct plan_facts *f, const struct replica *r)
 	return svip_host_addr(&r->listed.host, &addr) && svip_addr_same(&addr, &f->to);
 }
 
+bool
+plan_has_data(const struct plan_facts *f, const struct replica *r)
+{
+	return r->answered && !r->data.loading &&
+	       !dataset_emptied(&r->data, f->end.keys, dataset_in_sync(&r->data, &f->end));
+}
+
+/*
+ * Returns true if a Redis that is a master itself was promoted from the lineage of the master or of
+ * one of its replicas. Otherwise it may have any data at all.
+ */
+static bool
+descends_from_master(const struct plan_facts *f, const struct dataset *d)
+{
+	bool related = dataset_reach(d, f->needed.replid) != 0;
+
+	for (const struct replica *r = f->replica; r < f->replica + f->n; r++)
+		related |=
+		    r->answered && !r->data.master && dataset_reach(d, r->data.at.replid) != 0;
+	return related;
+}
+
 /*
  * Returns why a replica is not eligible, or OBSTACLE_NONE. With `any_offset`, the replica need not
- * have reached f->needed; it only needs more data than the restarted master.
+ * have reached f->needed. It must still have more data than a restarted master.
  */
 static enum obstacle
 judge(const struct plan_facts *f, const struct replica *r, bool any_offset)
@@ -60,7 +82,9 @@ judge(const struct plan_facts *f, const struct replica *r, bool any_offset)
 		return OBSTACLE_BEHIND;
 	if (!any_offset && !dataset_contains(d, &f->needed))
 		return d->at.replid == f->needed.replid ? OBSTACLE_BEHIND : OBSTACLE_FOREIGN;
-	if (dataset_emptied(d, f->end.keys, dataset_in_sync(d, &f->end)))
+	if (f->any_offset && d->master && !descends_from_master(f, d))
+		return OBSTACLE_FOREIGN;
+	if (!plan_has_data(f, r))
 		return OBSTACLE_EMPTIED;
 	if (f->avoid_disk_errors && r->disk_error)
 		return OBSTACLE_DISK;
@@ -330,12 +354,14 @@ goes_as_listed(const struct plan_facts *f, bool any_offset, uint32_t choices)
 static void
 plan_once(const struct plan_facts *f, struct plan *p)
 {
-	bool any_offset;
+	bool any_offset = f->any_offset;
 
-	decide(f, false, p);
-	any_offset = p->verdict != PLAN_GO && p->verdict != PLAN_STEER && f->restart != NULL;
-	if (any_offset)
-		decide(f, true, p);
+	decide(f, any_offset, p);
+	if (!any_offset && p->verdict != PLAN_GO && p->verdict != PLAN_STEER &&
+	    f->restart != NULL) {
+		any_offset = true;
+		decide(f, any_offset, p);
+	}
 	p->needs_refresh = p->verdict == PLAN_GO && !goes_as_listed(f, any_offset, p->choices);
 }
 
@@ -363,6 +389,27 @@ plan_make(const struct plan_facts *f, struct plan *p)
 	by_rank = *f;
 	by_rank.data_first = false;
 	plan_once(&by_rank, p);
+}
+
+void
+plan_require_most_writes(const struct plan_facts *f, bool any_node, struct plan *p)
+{
+	int best = p->target;
+
+	if (p->verdict != PLAN_GO && p->verdict != PLAN_STEER)
+		return;
+	for (int i = 0; i < f->n; i++) {
+		const struct replica *r = &f->replica[i];
+
+		if (plan_has_data(f, r) && (any_node || replica_is_candidate(r)) &&
+		    (!r->data.master || descends_from_master(f, &r->data)) &&
+		    compare(f, r, &f->replica[best]) > 0)
+			best = i;
+	}
+	if (best == p->target)
+		return;
+	p->verdict = PLAN_PASSES_OVER;
+	p->culprit = best;
 }
 
 static struct rank

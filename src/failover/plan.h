@@ -27,6 +27,7 @@ struct plan_facts {
 	/* Sentinel could choose a replica that is missing from replica[]. */
 	bool unlisted;
 	struct position needed; /* what a replica must have; replication id 0 if unknown */
+	bool any_offset; /* `needed` gives only the lineage, by which the replicas are ranked */
 	const struct dataset_restart *restart; /* NULL: the master has not lost its data */
 	struct dataset_end end;                /* of a dead master */
 	bool data_first;       /* the replicas' own answers show who has the most writes */
@@ -45,10 +46,11 @@ enum plan_verdict {
 	PLAN_NONE_ELIGIBLE,
 	PLAN_RIVAL, /* Sentinel could choose the wrong replica */
 	PLAN_UNLISTED,
-	PLAN_STEER,      /* like PLAN_RIVAL, but priority 1 for the target solves it */
-	PLAN_NOT_TARGET, /* the operator's target is not eligible, or is no replica */
-	PLAN_TWICE,      /* Sentinel knows one replica under two names */
-	PLAN_WAIT,       /* a replica that may have more than the target is not ready yet */
+	PLAN_STEER,       /* like PLAN_RIVAL, but priority 1 for the target solves it */
+	PLAN_NOT_TARGET,  /* the operator's target is not eligible, or is no replica */
+	PLAN_TWICE,       /* Sentinel knows one replica under two names */
+	PLAN_WAIT,        /* a replica that may have more than the target is not ready yet */
+	PLAN_PASSES_OVER, /* the replica with the most writes cannot be the target */
 };
 
 struct plan {
@@ -70,6 +72,15 @@ void plan_make(const struct plan_facts *, struct plan *);
  */
 void plan_make_unblocking(const struct plan_facts *, bool unblock, struct plan *);
 
+/*
+ * Changes a verdict that allows the failover to PLAN_PASSES_OVER if another replica has more writes
+ * than the target. Without `any_node`, only a replica_is_candidate() counts.
+ */
+void plan_require_most_writes(const struct plan_facts *, bool any_node, struct plan *);
+
+/* Returns true if the replica has answered, and is neither loading nor emptied. */
+bool plan_has_data(const struct plan_facts *, const struct replica *);
+
 /* What an operator can do about a replica that is `link_expired`. */
 #define PLAN_RELINK                                                                                \
 	"on that replica, run REPLICAOF NO ONE and then REPLICAOF with the master's address and port, or SAVE and restart it; then try again"
@@ -83,7 +94,7 @@ int plan_likely(const struct plan_facts *, const struct plan *, bool refreshed);
 /* Returns the verdict as a clause for messages (util/text.h). */
 const char *plan_text(const struct plan_facts *, const struct plan *);
 
-/* Returns advice on what the operator should do about the verdict. */
+/* Returns advice on what the operator should do about the verdict, as a constant string. */
 const char *plan_next(const struct plan_facts *, const struct plan *);
 
 /* Returns why Sentinel would not choose this replica, or NULL if it could. */

@@ -78,6 +78,35 @@ rival_text(const struct plan_facts *f, const struct plan *p)
 	    target->steerable ? "another replica may have priority 1, too" : target->unsteerable);
 }
 
+/* Says what a failover to the target would discard, compared with the culprit. */
+static const char *
+stake_text(const struct plan_facts *f, const struct plan *p)
+{
+	const struct position *most = &f->replica[p->culprit].data.at;
+	uint64_t has = dataset_reach(&f->replica[p->target].data, most->replid);
+
+	return has != 0 && has < most->offset
+	           ? text_of(
+	                 "lacks %" PRIu64 " bytes of its replication stream", most->offset - has)
+	           : "may lack any number of them";
+}
+
+/* Says why the culprit is not the target, although it has more writes. */
+static const char *
+passed_over_text(const struct plan_facts *f, const struct plan *p)
+{
+	const struct replica *best = &f->replica[p->culprit];
+	const char *why = p->obstacle[p->culprit] == OBSTACLE_NONE
+	                      ? "svipd cannot make Sentinel prefer it"
+	                      : text_of("it %s", obstacle_text(f, p, p->culprit));
+
+	if (best->unfit != NULL && !best->outside)
+		why = text_of("its node could not hold the VIP: %s", best->unfit);
+	return text_of("the replica %s has the most writes, but %s; %s %s",
+	    text_host(&best->listed.host), why, text_host(&f->replica[p->target].listed.host),
+	    stake_text(f, p));
+}
+
 const char *
 plan_text(const struct plan_facts *f, const struct plan *p)
 {
@@ -108,6 +137,8 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 		    text_host(&f->replica[p->culprit].listed.host));
 	case PLAN_RIVAL:
 		return rival_text(f, p);
+	case PLAN_PASSES_OVER:
+		return passed_over_text(f, p);
 	case PLAN_NOT_TARGET:
 		return p->culprit == -1
 		           ? text_of("Sentinel knows no replica at %s", text_addr(&f->to))
@@ -153,6 +184,8 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 {
 	bool unfit = p->culprit != -1 && p->obstacle[p->culprit] == OBSTACLE_UNFIT;
 
+	if (p->verdict == PLAN_PASSES_OVER)
+		return "to keep those writes, remove that obstacle and try again; to discard them, name the other replica with --force --to HOST";
 	if (p->target == -1 && f->data_first && is_any_loading(f))
 		return "try again when the replica has loaded its data; one that was loading from the dead master gives up after repl-timeout, or when you restart it";
 	if (p->verdict == PLAN_STEER && f->replica[p->target].link_expired)

@@ -7,6 +7,7 @@ scenario_stories = \
 	%D%/test_demotion.c \
 	%D%/test_expedite.c \
 	%D%/test_following.c \
+	%D%/test_forced.c \
 	%D%/test_request.c \
 	%D%/test_max_loss.c \
 	%D%/test_history.c \

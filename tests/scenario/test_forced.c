@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* A forced handover takes the replica with the most writes, unless the operator names another. */
+#include "scenario.h"
+
+static void
+use_aof(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, AOF);
+}
+
+enum { MAINTENANCE, SVIPD_STOPPED, SVIPD_KILLED, PRIORITY_0 };
+
+static void
+make_b_ineligible(int how)
+{
+	if (how == MAINTENANCE)
+		svipctl(B, "maintenance on");
+	else if (how == SVIPD_STOPPED)
+		stop_svipd(B);
+	else if (how == SVIPD_KILLED)
+		kill_svipd(B);
+	else
+		tell_redis(B, "CONFIG SET replica-priority 0");
+	run(11000);
+}
+
+static void
+hang_with_c_behind(int ms)
+{
+	lock_out(C, true);
+	run(ms);
+	freeze_redis(A, true);
+	run(7000);
+	mark();
+}
+
+SWEEP_BY(force_does_not_pass_over_the_replica_with_the_most_writes, MAINTENANCE, PRIORITY_0, 1)
+{
+	const char *answer;
+
+	start(.before = use_aof);
+	make_b_ineligible(at);
+	hang_with_c_behind(8000);
+	answer = svipctl_handover(A, "force");
+	SAYS(answer, FAILURE);
+	SAYS(answer, "10.0.0.12:6379 has the most writes, but ");
+	SAYS(answer, at == PRIORITY_0 ? "its priority is 0" : "could not hold the VIP");
+	SAYS(answer, "10.0.0.13:6379 lacks [1-9]* bytes");
+	SAYS(answer, "--force --to HOST");
+	never(FAILOVER);
+	SAYS(svipctl_handover(A, "force to=10.0.0.13"), SUCCESS);
+	CHECK(holder() == C);
+}
+
+STORY(force_does_not_pass_over_it_within_the_bound_either)
+{
+	start(.before = use_aof);
+	make_b_ineligible(MAINTENANCE);
+	hang_with_c_behind(500);
+	SAYS(svipctl_handover(A, "force"), "has the most writes");
+	svipctl(B, "maintenance off");
+	run(1000);
+	SAYS(svipctl_handover(A, "force"), SUCCESS);
+	CHECK(holder() == B && lost_writes() == 0);
+}
+
+SWEEP_BY(force_passes_over_a_replica_that_has_no_more, MAINTENANCE, PRIORITY_0, 1)
+{
+	start(.before = use_aof);
+	make_b_ineligible(at);
+	freeze_redis(A, true);
+	run(7000);
+	SAYS(svipctl_status(A), "!--to");
+	SAYS(svipctl_handover(A, "force"), SUCCESS);
+	CHECK(holder() == C && lost_writes() == 0);
+}
+
+/*
+ * C has the greater offset, but from before the master's restart. With `at`, the nodes that are
+ * left have never seen the master's replication id.
+ */
+SWEEP_BY(force_compares_no_offsets_across_a_restart_of_the_master, 0, 1, 1)
+{
+	start(.conf = "max-data-loss = 4s", .down_after_ms = 4000, .before = use_aof);
+	run(100000);
+	lock_out(C, true);
+	svipctl(A, "auto-failover pause");
+	run(2000);
+	restart_redis(A, 0);
+	run(3000);
+	svipctl(A, "auto-failover resume");
+	run(45000);
+	lock_out(B, true);
+	run(8000);
+	power_off(A);
+	for (int h = B; h <= C && at; h++) {
+		kill_svipd(h);
+		start_svipd(h);
+	}
+	run(12000);
+	SAYS(svipctl_handover(B, "force"), SUCCESS);
+	CHECK(holder() == B);
+	BETWEEN(lost_writes(), 700, 900);
+}
