@@ -7,6 +7,8 @@ libutil_a_SOURCES = \
 	%D%/util/address.c \
 	%D%/util/charset.c \
 	%D%/util/charset.h \
+	%D%/util/markup.c \
+	%D%/util/markup.h \
 	%D%/util/nearest.c \
 	%D%/util/nearest.h \
 	%D%/util/route.c \
@@ -40,6 +42,8 @@ libwire_a_SOURCES = \
 	%D%/wire/fence_cmd.h \
 	%D%/wire/heartbeat.c \
 	%D%/wire/hiredis_codec.h \
+	%D%/wire/advice_json.c \
+	%D%/wire/advice_json.h \
 	%D%/wire/metrics.c \
 	%D%/wire/metrics.h \
 	%D%/wire/nft_fence.c \

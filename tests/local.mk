@@ -243,6 +243,7 @@ unit_tests = \
 	%D%/unit/test_sentinel_restart \
 	%D%/unit/test_log \
 	%D%/unit/test_loss \
+	%D%/unit/test_markup \
 	%D%/unit/test_metrics \
 	%D%/unit/test_move_list \
 	%D%/unit/test_nft_msg \

@@ -136,6 +136,7 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	if (fault == REPLY_FINE)
 		timeline_observe(&master_of(v->instance)->observed, &v->info, asked);
 	readiness_reply_writes(reply, &v->writes);
+	markup_set_server(v->info.server, MARKUP_MASTER);
 	if (!v->info.needs_replicas || master_of(v->instance)->config_denied ||
 	    rconn_ask(v->probe.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
 	        on_min_replicas, 0) != 0)

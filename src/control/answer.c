@@ -21,6 +21,7 @@
 #include "members_json.h"
 #include "node_query.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 enum { HANDOVER_MOST_S = 60 };
 
@@ -155,16 +156,17 @@ tell_handover(const struct ctl_request *r)
 	const struct handover *h = &ipc_client_snapshot()->handover;
 	struct ipc_reply v = ipc_client_try(&o, NULL, NULL);
 	const struct cause *outage;
-	const char *message;
-	json_t *steps;
+	const char *message, *next;
+	json_t *steps, *j;
 
 	if (!v.ok)
 		return report_error("bad-request", "there has been no handover of this instance");
 	/* An automatic failover's success must not be reported as that of a failed handover. */
 	if (h->opt.kind == HANDOVER_AUTO)
-		return report_text(json_pack("{s:s, s:b, s:b, s:s, s:s, s:s}", "name", r->name,
-		    "running", 0, "ok", 0, "error", "handover-failed", "message", replaced, "next",
-		    "svipctl history; the log has the outcome of the last handover"));
+		return report_text(advice_json_put(
+		    json_pack("{s:s, s:b, s:b, s:s, s:s}", "name", r->name, "running", 0, "ok", 0,
+		        "error", "handover-failed", "message", replaced),
+		    "next", "«svipctl history»; the log has the outcome of the last handover"));
 	outage = refusal_cause(h, r->name);
 	message = outage != NULL ? text_of("no failover is possible: %s", outage->text)
 	                         : h->line[h->n_lines - 1].text;
@@ -174,10 +176,11 @@ tell_handover(const struct ctl_request *r)
 		    steps, json_pack("{s:s, s:I, s:s}", "step", handover_step_word(h->line[i].step),
 		               "after_ms", (json_int_t)h->line[i].after_ms, "text",
 		               i < h->n_lines - 1 ? h->line[i].text : message));
-	return report_text(json_pack("{s:s, s:b, s:I, s:b, s:s, s:o, s:o*, s:s*}", "name", r->name,
-	    "running", v.running, "limit_ms", (json_int_t)h->opt.limit_ms, "ok", h->error == NULL,
-	    "message", message, "steps", steps, "error", json_string(h->error), "next",
-	    outage != NULL ? outage->next : h->next));
+	j = json_pack("{s:s, s:b, s:I, s:b, s:s, s:o, s:o*}", "name", r->name, "running", v.running,
+	    "limit_ms", (json_int_t)h->opt.limit_ms, "ok", h->error == NULL, "message", message,
+	    "steps", steps, "error", json_string(h->error));
+	next = outage != NULL ? outage->next : h->next;
+	return report_text(next != NULL ? advice_json_put(j, "next", next) : j);
 }
 
 /* Starts a handover or, if the request has `progress`, reports how far the handover is. */
@@ -253,9 +256,10 @@ ready(const struct ctl_request *r)
 	if (v->ready && (why = unmeasured(r->name)) != NULL)
 		return report_text(json_pack("{s:s, s:b, s:b, s:s, s:s, s:n}", "name", r->name,
 		    "ready", 0, "pending", 1, "cause", "master-unknown", "text", why, "next"));
-	return report_text(json_pack("{s:s, s:b, s:b, s:o, s:o, s:o}", "name", r->name, "ready",
-	    v->ready, "pending", v->pending, "cause", report_string(v->cause), "text",
-	    report_string(v->text), "next", report_string(v->advice)));
+	return report_text(advice_json_put(
+	    json_pack("{s:s, s:b, s:b, s:o, s:o}", "name", r->name, "ready", v->ready, "pending",
+	        v->pending, "cause", report_string(v->cause), "text", report_string(v->text)),
+	    "next", v->advice[0] != '\0' ? v->advice : NULL));
 }
 
 static char *

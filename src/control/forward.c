@@ -15,6 +15,7 @@
 #include "job.h"
 #include "os/clock.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 enum {
 	FORWARDS_MAX = 8,
@@ -99,9 +100,10 @@ forward_target(const struct report *r, const char *name, bool force)
 static json_t *
 failure(const struct forward *f, const char *error, const char *message, const char *next)
 {
-	return json_pack("{s:s, s:s, s:b, s:b, s:s, s:o, s:o}", "name", f->name, "node", f->address,
-	    "running", 0, "ok", 0, "error", error, "message", report_string(message), "next",
-	    report_string(next));
+	return advice_json_put(
+	    json_pack("{s:s, s:s, s:b, s:b, s:s, s:o}", "name", f->name, "node", f->address,
+	        "running", 0, "ok", 0, "error", error, "message", report_string(message)),
+	    "next", next);
 }
 
 static json_t *
@@ -110,7 +112,7 @@ outcome_unknown(const struct forward *f, const char *why)
 	return failure(f, "handover-failed",
 	    text_of("lost contact with node %s during the handover, so its outcome is unknown: %s",
 	        f->address, why),
-	    text_of("svipctl --cluster status; on %s: svipctl handover %s progress", f->address,
+	    text_of("«svipctl --cluster status»; on %s: «svipctl handover %s progress»", f->address,
 	        text_shell(f->name)));
 }
 
@@ -163,7 +165,7 @@ run(void *arg, int fd)
 		j = failure(f, "handover-failed",
 		    text_of("cannot reach svipd on %s, which runs the master %s: %s", f->address,
 		        f->name, why),
-		    text_of("svipctl status; if svipd runs on %s, run svipctl handover %s there",
+		    text_of("«svipctl status»; if svipd runs on %s, there: «svipctl handover %s»",
 		        f->address, text_shell(f->name)));
 	for (;; j = poll_progress(f)) {
 		char *text = json_equal(j, sent) ? NULL : json_dumps(j, JSON_COMPACT);
@@ -247,7 +249,7 @@ too_old(const struct forward *f, uint32_t version)
 	    text_of(
 	        "%s runs the master %s, and its svipd %u.%u.%u does not accept a handover from another node",
 	        f->address, f->name, version >> 16, version >> 8 & 0xff, version & 0xff),
-	    text_of("on %s: svipctl handover %s", f->address, text_shell(f->name)));
+	    text_of("on %s: «svipctl handover %s»", f->address, text_shell(f->name)));
 }
 
 char *

@@ -193,6 +193,7 @@ ipc_client_report(const char *name)
 		(void)crypto_init(&active.set);
 	}
 	log_level(snapshot->level);
+	markup_set_server(snapshot->server, MARKUP_LOCAL);
 	now = clock_ms();
 	report = (struct report){ .snapshot = snapshot,
 		.core = &snapshot->core,

@@ -14,6 +14,7 @@
 #include "diagnosis/write_pause.h"
 #include "move_store.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 enum { SCHEMA = 1 };
 
@@ -56,6 +57,12 @@ static void
 put_text(json_t *object, const char *key, const char *s)
 {
 	put(object, key, report_string(s));
+}
+
+static void
+put_next(json_t *object, const char *next)
+{
+	advice_json_put(object, "next", next != NULL && next[0] != '\0' ? next : NULL);
 }
 
 static json_t *
@@ -140,7 +147,7 @@ instance_why(const struct report *r, int index, int who)
 	put_text(j, "reason", core_reason_word(in->reason));
 	put_int(j, "since_ms", r->now - in->since);
 	put_text(j, "why", why_text(r, index, words));
-	put_text(j, "next", problems_next(r, index));
+	put_next(j, problems_next(r, index));
 	return j;
 }
 
@@ -498,7 +505,7 @@ cause_list(const struct causes *all)
 		put_text(one, "cause", c->word);
 		put_text(one, "severity", cause_severity_word(c->severity));
 		put_text(one, "text", c->text);
-		put_text(one, "next", c->next);
+		put_next(one, c->next);
 		if (c->about != CAUSE_OF_NODE)
 			put_text(one, whose[c->about], cause_whose(c));
 		json_array_append_new(list, one);

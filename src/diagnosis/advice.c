@@ -43,7 +43,7 @@ advise_waking(struct cause *c, const char *host, bool blocked)
 {
 	const char *replace =
 	    blocked ? forecast_next(c)
-	            : text_of("svipctl handover %s --force", text_shell(c->conf->name));
+	            : text_of("«svipctl handover %s --force»", text_shell(c->conf->name));
 
 	cause_next(c,
 	    "on %s: check whether Redis is suspended, swapping, in a slow command or behind a firewall; replacing it would discard %s. To replace it anyway: %s",
@@ -60,7 +60,7 @@ fallback(const struct cause *c, bool blocked)
 		return "";
 	return c->slot->readiness.config_renamed
 	           ? ". To put the failover off, stop the replicas"
-	           : ". To put the failover off, on each replica: CONFIG SET replica-priority 0 (undo it afterwards)";
+	           : ". To put the failover off, on each replica: «CONFIG SET replica-priority 0» (undo it afterwards)";
 }
 
 static void
@@ -148,7 +148,8 @@ cause_master_dead(struct cause *c)
 		return false;
 	host = text_addr(&c->set->node[node]);
 	if (redis == NODE_REDIS_LOADING) /* loading causes no failover, so forecast none */
-		return cause_next(c, "wait; to see the progress, on %s: INFO persistence", host) &&
+		return cause_next(
+		           c, "wait; to see the progress, on %s: «INFO persistence»", host) &&
 		       cause_say(c, "Redis on %s %s", host, texts[redis]);
 	forecast = forecast_text(
 	    c, redis == NODE_REDIS_STOPPED ? TRIGGER_REDIS_DOWN : TRIGGER_NONE, &blocked);

@@ -7,12 +7,12 @@
 #include "ipc/node_report.h"
 
 static const char bind_line[] =
-    "on that Redis: CONFIG SET bind '* -::*', and the same in redis.conf (before Redis 6.2: set bind 0.0.0.0, hand over, then restart it)";
+    "on that Redis: «CONFIG SET bind '* -::*'», and the same in ‹redis›.conf (before Redis 6.2: set bind 0.0.0.0, hand over, then restart it)";
 
 static const char proxy_line[] =
     "if clients use a proxy on another port, set client-check = PORT in svipd.conf";
 
-static const char on_holder[] = "on the holder: svipctl why";
+static const char on_holder[] = "on the holder: «svipctl why»";
 
 /* For each result of the client probe: its description, and the operator's next step. */
 static const struct {
@@ -28,7 +28,7 @@ static const struct {
 	[CLIENTS_FULL] = { "maxclients is reached there",
 	    "on the holder, close idle clients; then raise the limit with CONFIG SET maxclients" },
 	[CLIENTS_PROTECTED] = { "the Redis there is in protected mode",
-	    "set a password, or set protected-mode no in redis.conf" },
+	    "set a password, or set protected-mode no in ‹redis›.conf" },
 	[CLIENTS_FAILS] = { "Redis does not answer, or closes the connection", on_holder },
 };
 
@@ -119,7 +119,7 @@ cause_clients(struct cause *c)
 		c->severity = CAUSE_WARNING;
 	if (v.word == CLIENTS_NO_REPLICAS) {
 		cause_next(c,
-		    "run svipctl status, and check INFO replication, on each replica (master_link_status); to accept writes until one is connected, at the risk of losing them, run on the holder: CONFIG SET min-replicas-to-write 0");
+		    "run «svipctl status», and check «INFO replication», on each replica (master_link_status); to accept writes until one is connected, at the risk of losing them, run on the holder: «CONFIG SET min-replicas-to-write 0»");
 		return cause_say(c,
 		    "%s: clients can't write (NOREPLICAS): min-replicas-to-write is set, and no replica is connected to the master",
 		    c->conf->name);
@@ -139,7 +139,7 @@ cause_clients(struct cause *c)
 	}
 	cause_next(c, "%s",
 	    core_holds(c->core, c->in) && answers[v.word].next == on_holder
-	        ? text_of("%s PING", cause_cli(c, CLI_REDIS))
+	        ? text_of("«%s PING»", cause_cli(c, CLI_REDIS))
 	        : answers[v.word].next);
 	if (v.word == CLIENTS_REFUSED)
 		listen_there(c);
@@ -185,7 +185,7 @@ cause_fence_rules(struct cause *c)
 	if (ports)
 		c->severity = CAUSE_CRITICAL;
 	cause_next(c,
-	    "modprobe -a nf_tables nft_nat nft_chain_nat nft_ct nft_reject_inet, then restart svipd");
+	    "«modprobe -a nf_tables nft_nat nft_chain_nat nft_ct nft_reject_inet», then restart svipd");
 	return cause_say(c, "%s does not work on this node: the kernel refuses its nftables rules",
 	    ports ? "fenced-port" : "fence-action = reset");
 }

@@ -7,7 +7,7 @@ cause_auto_failover_paused(struct cause *c)
 {
 	if (!report_auto_failover_paused(c->report))
 		return false;
-	cause_next(c, "when the planned work is done: svipctl auto-failover resume");
+	cause_next(c, "when the planned work is done: «svipctl auto-failover resume»");
 	return cause_say(c, "auto-failover is paused: only Sentinel starts failovers");
 }
 
@@ -19,7 +19,7 @@ cause_auto_failover_back_off(struct cause *c)
 	if (t->verdict != TRIGGER_BACK_OFF)
 		return false;
 	cause_next(c,
-	    "look for a cause that all hosts share, such as a firewall rule or the network's address filter; svipctl auto-failover resume ends the back-off");
+	    "look for a cause that all hosts share, such as a firewall rule or the network's address filter; «svipctl auto-failover resume» ends the back-off");
 	return cause_say(c,
 	    "%s: auto-failover backs off for %s: %d failover%s did not help (%s: %s)",
 	    c->conf->name, text_age(trigger_back_off_end(t) - c->report->now), t->ineffective,
@@ -58,7 +58,7 @@ cause_stopping(struct cause *c)
 	if (c->slot->stop_began == 0 || waited < USUAL_MS)
 		return false;
 	cause_next(c,
-	    "make a replica ready now, or start svipd again once it has stopped. To see the obstacle: svipctl handover %s progress",
+	    "make a replica ready now, or start svipd again once it has stopped. To see the obstacle: «svipctl handover %s progress»",
 	    text_shell(c->conf->name));
 	return cause_say(c,
 	    "svipd is stopping, but cannot hand %s over yet: in %s it forces a failover, which may lose writes, and releases %s even if no host takes over",
@@ -70,8 +70,8 @@ cause_stopping(struct cause *c)
 static const char *
 set_timeout_command(const struct cause *c, int k, int ms)
 {
-	return text_of(
-	    "%s SENTINEL SET %s failover-timeout %d", cause_cli(c, k), c->conf->name, ms);
+	return text_of("«%s SENTINEL SET %s failover-timeout %d»", cause_cli(c, k),
+	    text_shell(c->conf->name), ms);
 }
 
 bool
@@ -95,7 +95,7 @@ cause_failover_pending(struct cause *c)
 	}
 	if (f->denied)
 		cause_next(c,
-		    "cancel it: %s; sleep 1; %s; then give sentinel-user the permission +sentinel|set",
+		    "cancel it: %s; «sleep 1»; %s; then give sentinel-user the permission +sentinel|set",
 		    set_timeout_command(c, k, 1),
 		    set_timeout_command(c, k, c->report->slot[c->index].ping[k].timeout_ms));
 	else
@@ -135,7 +135,7 @@ cause_cancel_permission(struct cause *c)
 	if (k == -1 || k >= c->set->n_sentinels)
 		return false;
 	cause_next(c,
-	    "add +sentinel|set to svipd's user on every Sentinel, in sentinel.conf and with ACL SETUSER; then run svipctl check");
+	    "add +sentinel|set to svipd's user on every Sentinel, in sentinel.conf and with ACL SETUSER; then run «svipctl check»");
 	return cause_say(c,
 	    "svipd could not cancel a failover that hangs, so clients could wait for minutes: Sentinel %s denies it SENTINEL SET",
 	    text_host(&c->set->sentinel[k]));

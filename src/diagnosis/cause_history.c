@@ -58,11 +58,12 @@ cause_sentinels_reset(struct cause *c)
 	cli = cause_cli(c, 0);
 	name = text_shell(c->conf->name);
 	cause_next(c,
-	    "run these for each Sentinel, with its address after -h, and then restore any other settings with SENTINEL SET: %s SENTINEL REMOVE %s; %s SENTINEL MONITOR %s %s %u %d",
+	    "run these for each Sentinel, with its address after -h, and then restore any other settings with SENTINEL SET: «%s SENTINEL REMOVE %s»; «%s SENTINEL MONITOR %s %s %u %d»",
 	    cli, name, cli, name, text_addr(&c->set->node[real]), named.master->port,
 	    core_majority(c->core));
 	if (set_redis_auth(c->set, c->conf)->password[0] != '\0')
-		cause_next(c, "%s; %s SENTINEL SET %s auth-pass PASSWORD", c->next, cli, name);
+		cause_next(c, "%s; «%s»; at its prompt: «SENTINEL SET %s auth-pass PASSWORD»",
+		    c->next, cli, name);
 	return cause_say(c,
 	    "the Sentinels have lost their state, as when sentinel.conf is overwritten: they monitor %s, but the real master of %s is on %s",
 	    text_host(named.master), c->conf->name, text_addr(&c->set->node[real]));

@@ -71,7 +71,7 @@ cause_host_down(struct cause *c)
 		    c->report->sentinel[s].last_reply_ms >= 0)
 			silent = min_ms(silent, c->report->sentinel[s].last_reply_ms);
 	}
-	cause_next(c, "%s: ping %s",
+	cause_next(c, "%s: «ping %s»",
 	    peer->leaving ? "it was probably shut down, as svipd stopped cleanly first; start it"
 	                  : "check that host's power and network",
 	    cause_whose(c));
@@ -97,8 +97,8 @@ cause_auth_pass(struct cause *c)
 	if (!o.rejected || (set_redis_auth(c->set, c->conf)->password[0] == '\0' &&
 	                       cause_error(c) != ERROR_PASSWORD))
 		return false;
-	cause_next(c, "on each Sentinel: %s SENTINEL SET %s auth-pass PASSWORD",
-	    cause_cli(c, o.sentinel), c->conf->name);
+	cause_next(c, "on each Sentinel: «%s»; at its prompt: «SENTINEL SET %s auth-pass PASSWORD»",
+	    cause_cli(c, o.sentinel), text_shell(c->conf->name));
 	return cause_say(c,
 	    "the Sentinels can't log in to the master of %s: their auth-pass is missing or wrong",
 	    c->conf->name);

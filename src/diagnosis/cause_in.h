@@ -21,7 +21,7 @@ typedef bool cause_look(struct cause *);
 bool cause_write(char *out, size_t size, const char *text);
 
 /*
- * cause_cli() returns the start of a command for the operator to copy: "redis-cli -h HOST -p PORT",
+ * cause_cli() returns the start of a command, to be marked by the caller: "redis-cli -h HOST -p PORT",
  * with options for TLS and a password. It addresses set->sentinel[i], or the instance's Redis if i
  * is CLI_REDIS.
  */
@@ -29,6 +29,10 @@ enum { CLI_REDIS = -1 };
 const char *cause_cli(const struct cause *, int i);
 /* Does the same for the replica that has the most data. */
 const char *cause_cli_best(const struct cause *);
+const char *cause_cli_at(
+    const struct cause *, const struct svip_host *redis); /* or for any Redis */
+/* Returns a script of svipd.conf as a shell command that has the same arguments. */
+const char *cause_script(const char *script);
 
 /* Returns the only node whose Redis is a master; -1 if there are several or none. */
 int cause_only_master(const struct report *, int index);

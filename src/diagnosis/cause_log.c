@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "causes.h"
+#include "util/markup.h"
 
 /* A cause is logged once it has lasted this long. A normal failover takes less. */
 enum { LAST_MS = 10000 };
@@ -46,7 +47,8 @@ say(struct entry *e, const struct cause *c)
 
 	e->said = true;
 	log_fields(c->severity == CAUSE_CRITICAL ? SET_LOG_ERROR : SET_LOG_WARNING, fields, 2,
-	    "%s: %s%s%s", c->word, c->text, c->next[0] != '\0' ? "; next: " : "", c->next);
+	    "%s: %s%s%s", c->word, c->text, c->next[0] != '\0' ? "; next: " : "",
+	    markup_plain(c->next));
 }
 
 void

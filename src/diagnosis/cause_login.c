@@ -55,6 +55,16 @@ serves_another(const struct cause *c)
 	return false;
 }
 
+/* Returns a step that stores a password, which neither ps nor the shell's history then shows. */
+static const char *
+store_password(const struct cause *c, const char *file)
+{
+	const char *quoted = text_shell(file);
+
+	return text_of("run this, and type the password: «(umask 027; head -n 1 >%s; chgrp %s %s)»",
+	    quoted, text_shell(c->set->group_name), quoted);
+}
+
 /* Writes the next step for a master that needs a password of its own. */
 static void
 advise_own_password(struct cause *c)
@@ -62,8 +72,8 @@ advise_own_password(struct cause *c)
 	const char *file = text_of("/etc/svipd/redis-%s.password", c->conf->name);
 
 	cause_next(c,
-	    "its password differs from that of another master: on every node (umask 027; echo PASSWORD >%s; chgrp svipd %s); in svipd.conf, vip \"%s\": redis-password-file = \"%s\"; then: svipctl config apply %s",
-	    file, file, c->conf->name, file, text_shell(c->set->file));
+	    "its password differs from that of another master: on every node, %s; in svipd.conf, vip \"%s\": redis-password-file = \"%s\"; then: «svipctl config apply %s»",
+	    store_password(c, file), c->conf->name, file, text_shell(c->set->file));
 }
 
 static bool
@@ -95,7 +105,7 @@ wrong_password(struct cause *c, const struct server *s, const char *error)
 		    s->auth->file);
 	else
 		cause_next(c,
-		    "put its password into %s (svipd uses one for all %s), then: svipctl reload",
+		    "put its password into %s (svipd uses one for all %s), then: «svipctl reload»",
 		    s->auth->file,
 		    c->about == CAUSE_OF_SENTINEL ? "Sentinels"
 		                                  : text_of("servers of %s", c->conf->name));
@@ -122,8 +132,8 @@ cause_password(struct cause *c)
 		advise_own_password(c);
 	else
 		cause_next(c,
-		    "(umask 027; echo PASSWORD >/etc/svipd/%s.password; chgrp svipd /etc/svipd/%s.password); in svipd.conf: %s-password-file = \"/etc/svipd/%s.password\"; then: svipctl reload",
-		    what, what, what, what);
+		    "%s; in svipd.conf: %s-password-file = \"/etc/svipd/%s.password\"; then: «svipctl reload»",
+		    store_password(c, text_of("/etc/svipd/%s.password", what)), what, what);
 	return cause_say(c, "%s %s requires a password, but svipd.conf sets none for it: %s", s.who,
 	    s.address, error);
 }
@@ -137,7 +147,7 @@ cause_tls(struct cause *c)
 
 	if (s.auth->tls == NULL) {
 		cause_next(c,
-		    "in svipd.conf: tls { ca-file = \"/etc/svipd/ca.crt\" }, using the file in redis.conf's tls-ca-cert-file; add with = \"%s\" if the other servers do not use TLS; then: svipctl reload",
+		    "in svipd.conf: tls { ca-file = \"/etc/svipd/ca.crt\" }, using the file in ‹redis›.conf's tls-ca-cert-file; add with = \"%s\" if the other servers do not use TLS; then: «svipctl reload»",
 		    s.keys);
 		return cause_say(c,
 		    "%s %s closes the connection and probably requires TLS, but svipd.conf does not enable TLS for it",
@@ -145,16 +155,16 @@ cause_tls(struct cause *c)
 	}
 	if (cause_conn_error(c) == CONN_ERROR_TLS_UNSUPPORTED) {
 		cause_next(c,
-		    "check whether it uses another port for TLS (tls-port); otherwise set in the tls block of svipd.conf: with = \"%s\"; then: svipctl reload",
+		    "check whether it uses another port for TLS (tls-port); otherwise set in the tls block of svipd.conf: with = \"%s\"; then: «svipctl reload»",
 		    c->about == CAUSE_OF_SENTINEL ? "redis" : "sentinel");
 		return cause_say(c,
 		    "%s %s does not support TLS on that port, but svipd.conf requires it", s.who,
 		    s.address);
 	}
 	if (cause_conn_error(c) == CONN_ERROR_TLS_OWN_EXPIRED)
-		cause_next(c, "renew %s, then: svipctl reload", c->set->tls.cert_file);
+		cause_next(c, "renew %s, then: «svipctl reload»", c->set->tls.cert_file);
 	else
-		cause_next(c, "openssl s_client -connect %s -CAfile %s", text_shell(s.address),
+		cause_next(c, "«openssl s_client -connect %s -CAfile %s»", text_shell(s.address),
 		    text_shell(c->set->tls.ca_file));
 	return cause_say(c, "the TLS handshake with %s %s fails: %s", s.who, s.address, error);
 }

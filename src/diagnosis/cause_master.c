@@ -97,8 +97,8 @@ static bool
 monitors_wrong(struct cause *c, const struct svip_host *master, const char *why)
 {
 	cause_next(c,
-	    "on every Sentinel: %s SENTINEL REMOVE %s; when all are done, on every Sentinel, with the master's own address: SENTINEL MONITOR %s %s %u %d, and SENTINEL SET to restore its settings (auth-pass, down-after-milliseconds)",
-	    cause_cli(c, 0), c->conf->name, c->conf->name,
+	    "on every Sentinel: «%s SENTINEL REMOVE %s»; when all are done, on every Sentinel, with the master's own address: «SENTINEL MONITOR %s %s %u %d», and SENTINEL SET to restore its settings (auth-pass, down-after-milliseconds)",
+	    cause_cli(c, 0), text_shell(c->conf->name), text_shell(c->conf->name),
 	    c->in->role_master && !svip_host_loopback(&c->conf->redis) ? c->conf->redis.name
 	                                                               : "ADDRESS",
 	    c->conf->redis.port, core_majority(c->core));
@@ -180,10 +180,10 @@ cause_redis_port(struct cause *c)
 		return false;
 	if (master == NULL) /* a node holds the VIP, so svipd.conf's port is right */
 		cause_next(
-		    c, "in this host's redis.conf: port %u, as on the master", conf->redis.port);
+		    c, "in this host's ‹redis›.conf: port %u, as on the master", conf->redis.port);
 	else
 		cause_next(c,
-		    "in svipd.conf, vip \"%s\": redis = \"%u\"; then: svipctl config apply %s",
+		    "in svipd.conf, vip \"%s\": redis = \"%u\"; then: «svipctl config apply %s»",
 		    conf->name, port, text_shell(c->set->file));
 	return cause_say(c,
 	    "%s: Sentinel reports Redis at port %u, but svipd.conf has %u (`redis`): they must be the same",
@@ -208,10 +208,10 @@ list_it(struct cause *c, const struct svip_host *h)
 
 	if (!svip_host_addr(h, &a))
 		return cause_next(c,
-		    "on that host, let the name resolve to its address in `nodes` (/etc/hosts); or set there, in a per-host file that svipd.conf includes: announce = \"%s\"; then: svipctl reload",
+		    "on that host, let the name resolve to its address in `nodes` (/etc/hosts); or set there, in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload»",
 		    announced(c, h));
 	return cause_next(c,
-	    "add \"%s\" to `nodes`: svipctl config apply %s --absent-ok %s; then copy the file there and start svipd. If it is a node behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
+	    "add \"%s\" to `nodes`: «svipctl config apply %s --absent-ok %s»; then copy the file there and start svipd. If it is a node behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
 	    h->name, text_shell(c->set->file), h->name, announced(c, h));
 }
 
@@ -280,7 +280,7 @@ cause_redis_apart(struct cause *c)
 	    named.count == 0 || named.me || is_anothers(c) || has_name_fault(c) ||
 	    ((node == -1 || node == c->core->conf.self) && set_nodes_tell(c->conf)))
 		return false;
-	cause_next(c, "this replaces all its data: %s REPLICAOF %s %u", cause_cli(c, CLI_REDIS),
+	cause_next(c, "this replaces all its data: «%s REPLICAOF %s %u»", cause_cli(c, CLI_REDIS),
 	    named.master->name, named.master->port);
 	return cause_say(c,
 	    "%s: this node can't take over: the local Redis, %s, is not a replica of the master, %s",
@@ -309,7 +309,7 @@ cause_replica_stranded(struct cause *c)
 	c->decisive =
 	    writes->state >= FINDING_SUSPECTED && strcmp(writes->cause, "writes-min-replicas") == 0;
 	cause_next(c,
-	    "%s REPLICAOF %s %u; then CONFIG REWRITE. That discards any data that the master lacks",
+	    "«%s REPLICAOF %s %u»; then «CONFIG REWRITE». That discards any data that the master lacks",
 	    cause_cli(c, CLI_REDIS), text_shell(named.master->name), named.master->port);
 	return cause_say(c,
 	    "%s: the local Redis still follows a former master, and svipd may not point it at %s, because %s",
@@ -331,12 +331,12 @@ cause_not_announced(struct cause *c)
 	    has_name_fault(c) || cause_redis_apart(c) || cause_redis_port(c) || is_anothers(c))
 		return false;
 	if (node_of(c, known) != -1)
-		return cause_next(c, "%s INFO replication", cause_cli(c, CLI_REDIS)) &&
+		return cause_next(c, "«%s INFO replication»", cause_cli(c, CLI_REDIS)) &&
 		       cause_say(c,
 		           "%s: no Sentinel lists the local Redis, %s: it can't be promoted, unless it is only hidden by replica-announced no",
 		           conf->name, own);
 	cause_next(c,
-	    "if that is the local Redis, set in a per-host file that svipd.conf includes: announce = \"%s\"; then: svipctl reload",
+	    "if that is the local Redis, set in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload»",
 	    announced(c, known));
 	return cause_say(c,
 	    "%s: Sentinel does not know the local Redis as %s, but knows %s, which is not in `nodes`: this node would not notice its promotion",
@@ -362,8 +362,8 @@ cause_replica_virtual(struct cause *c)
 	    named.up < core_majority(c->core))
 		return false;
 	cause_next(c,
-	    "if a replica has it as replica-announce-ip, correct that first; then at each Sentinel, half a minute apart: %s SENTINEL RESET %s",
-	    cause_cli(c, check->virtual_at), c->conf->name);
+	    "if a replica has it as replica-announce-ip, correct that first; then at each Sentinel, half a minute apart: «%s SENTINEL RESET %s»",
+	    cause_cli(c, check->virtual_at), text_shell(c->conf->name));
 	return cause_say(c,
 	    "Sentinel %s knows the virtual address %s as a replica of %s: a failover would make Redis a replica of itself",
 	    text_host(&c->set->sentinel[check->virtual_at]), text_host(&c->slot->errors->virtual),
@@ -380,8 +380,8 @@ cause_dead_replicas(struct cause *c)
 	if (check->dead < MANY || check->dead_at >= c->set->n_sentinels)
 		return false;
 	cause_next(c,
-	    "while the master and its replicas are up: %s SENTINEL RESET %s; then the same on each other Sentinel, 30 s apart",
-	    cause_cli(c, check->dead_at), c->conf->name);
+	    "while the master and its replicas are up: «%s SENTINEL RESET %s»; then the same on each other Sentinel, 30 s apart",
+	    cause_cli(c, check->dead_at), text_shell(c->conf->name));
 	return cause_say(c,
 	    "%s: Sentinel %s lists %d dead replicas and keeps reconnecting to them; failovers still work",
 	    c->conf->name, text_host(&c->set->sentinel[check->dead_at]), check->dead);

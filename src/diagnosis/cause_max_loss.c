@@ -13,7 +13,7 @@
 enum { SETTLE_MS = 5000 };
 
 #define CHECK_REPLICATION                                                                          \
-	"check masterauth, masteruser and tls-replication, and see INFO replication and the log of Redis"
+	"check masterauth, masteruser and tls-replication, and see «INFO replication» and the log of Redis"
 
 static bool
 is_in_effect(const struct cause *c)
@@ -109,7 +109,7 @@ cause_max_loss_lack_ms(const struct cause *c)
 const char *
 cause_max_loss_way_out(const struct cause *c)
 {
-	return text_of("accept the loss: svipctl handover %s --force", text_shell(c->conf->name));
+	return text_of("accept the loss: «svipctl handover %s --force»", text_shell(c->conf->name));
 }
 
 bool

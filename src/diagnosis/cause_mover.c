@@ -19,10 +19,11 @@ next_step(struct cause *c)
 		    "find out what else moves the address (another cluster, a script, infrastructure automation), and stop it");
 	if (m->state != MOVER_FAILING)
 		return cause_next(c, "wait; if it stays so, check the provider's API");
-	return cause_next(c, "%s; to try it by hand, run as %s: %s check %s",
+	return cause_next(c, "%s; to try it by hand, run as %s: «%s check %s»",
 	    m->fatal ? "correct what the mover reports; svipd retries every minute"
 	             : "check this host's access to the provider's API; svipd keeps retrying",
-	    c->set->script_user, c->conf->mover, text_shell(text_addr(&c->conf->address[0])));
+	    c->set->script_user, cause_script(c->conf->mover),
+	    text_shell(text_addr(&c->conf->address[0])));
 }
 
 static const char *
@@ -61,7 +62,7 @@ cause_mover(struct cause *c)
 	if (own)
 		next_step(c);
 	else
-		cause_next(c, "on %s: svipctl why", text_addr(&c->set->node[holder]));
+		cause_next(c, "on %s: «svipctl why»", text_addr(&c->set->node[holder]));
 	return cause_say(c, "%s: %sthe mover on %s %s%s", c->conf->name,
 	    c->severity == CAUSE_CRITICAL ? "clients don't reach the holder: " : "",
 	    own ? "this node" : text_addr(&c->set->node[holder]), what, own ? message(c) : "");

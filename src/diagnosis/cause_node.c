@@ -19,7 +19,7 @@ enum { SOON_MS = 5000 }; /* after this long, a missing heartbeat is a fault */
 bool
 cause_maintenance(struct cause *c)
 {
-	return c->core->maintenance && cause_next(c, "svipctl maintenance off") &&
+	return c->core->maintenance && cause_next(c, "«svipctl maintenance off»") &&
 	       cause_say(c, "maintenance is on: this node acquires no VIP");
 }
 
@@ -53,7 +53,7 @@ waits_for(struct cause *c, uint32_t nodes, const char **hint)
 			snprintf(absent + n, sizeof(absent) - n, " --absent-ok %s",
 			    text_addr(&c->set->node[p]));
 	}
-	cause_next(c, "svipctl config apply %s%s", text_shell(c->set->file), absent);
+	cause_next(c, "«svipctl config apply %s%s»", text_shell(c->set->file), absent);
 	*hint =
 	    absent[0] != '\0' ? "; use --absent-ok only for hosts where svipd does not run" : "";
 	if ((nodes & alive) != 0)
@@ -110,7 +110,7 @@ cause_file_waits(struct cause *c)
 	who = waits_for(c, snapshot->file_missing, &hint);
 	if (snapshot->file_restart) /* `config apply` would refuse this file */
 		cause_next(c,
-		    "copy %s to each host that lacks it, and run there, on one host at a time: systemctl restart svipd",
+		    "copy %s to each host that lacks it, and run there, on one host at a time: «systemctl restart svipd»",
 		    c->set->file);
 	return cause_say(c,
 	    "%s in the file differs from the active configuration: the file takes effect when %s has it too and svipd has been %s there%s",
@@ -136,7 +136,7 @@ is_lost(struct cause *c, const char *file, bool *known)
 	           "svipd can't read %s any more (%s): a reload will fail, and the next start may fail",
 	           file, strerror(errno)) &&
 	       cause_next(c,
-	           "let svipd's user read it and its directories (chown root:svipd, chmod 0640); then: svipctl reload");
+	           "let svipd's user read it and its directories (chown root:svipd, chmod 0640); then: «svipctl reload»");
 }
 
 /*
@@ -200,7 +200,7 @@ differs(struct cause *c, enum core_peer_config config)
 
 	return !is_removed(c->core) && peer->heard_config && peer->config == config &&
 	       cause_next(c,
-	           "svipctl config diff shows the difference; on the node with the correct file: svipctl config apply %s",
+	           "«svipctl config diff» shows the difference; on the node with the correct file: «svipctl config apply %s»",
 	           text_shell(c->set->file));
 }
 
@@ -276,20 +276,21 @@ is_odd(const struct cause *c)
 bool
 cause_other_key(struct cause *c)
 {
-	const char *file, *remote;
+	const char *file, *remote, *owner;
 
 	if (!refused(c, HEARTBEAT_IO_BAD_TAG))
 		return false;
 	file = text_shell(c->set->key_file);
+	owner = text_shell(text_of("%s:%s", c->set->user, c->set->group_name));
 	remote = text_shell(text_of("root@[%s]:%s", cause_whose(c), c->set->key_file));
 	if (is_odd(c))
 		cause_next(c,
-		    "if the other nodes accept each other's heartbeats, copy their key: scp -p %s %s && chown svipd:svipd %s && svipctl reload",
-		    remote, file, file);
+		    "if the other nodes accept each other's heartbeats, copy their key: «scp -p %s %s && chown %s %s && svipctl reload»",
+		    remote, file, owner, file);
 	else
 		cause_next(c,
-		    "the same key must be in key-file on every node: scp -p %s %s; there: chown svipd:svipd %s && svipctl reload",
-		    file, remote, file);
+		    "the same key must be in key-file on every node: «scp -p %s %s»; there: «chown %s %s && svipctl reload»",
+		    file, remote, owner, file);
 	return cause_say(c, "heartbeats from %s fail authentication: key mismatch", cause_whose(c));
 }
 
@@ -319,7 +320,7 @@ advise_on_heartbeats(struct cause *c, svip_ms last)
 
 	if (heartbeat_io_lossy(&c->report->snapshot->heartbeats, c->index))
 		return cause_next(c,
-		    "its heartbeats show packet loss; check the network: ping -c 100 -i 0.1 %s",
+		    "its heartbeats show packet loss; check the network: «ping -c 100 -i 0.1 %s»",
 		    peer);
 	/*
 	 * Give only general advice in the first seconds, when a dead host or packet loss looks the
@@ -327,9 +328,9 @@ advise_on_heartbeats(struct cause *c, svip_ms last)
 	 */
 	if (c->report->now - last < SOON_MS)
 		return cause_next(c,
-		    "check that host, its svipd, and the network for packet loss: ping %s", peer);
+		    "check that host, its svipd, and the network for packet loss: «ping %s»", peer);
 	return cause_next(c,
-	    "check that svipd runs there; if it does, each host's firewall must allow UDP and TCP port %u from the other; here, for example: ufw allow from %s to any port %u",
+	    "check that svipd runs there; if it does, each host's firewall must allow UDP and TCP port %u from the other; here, for example: «ufw allow from %s to any port %u»",
 	    port, peer, port);
 }
 
@@ -355,7 +356,7 @@ cause_peer_silent(struct cause *c)
 	if (!hears(c, PEER_SILENT) || greets(c))
 		return false;
 	if (peer->leaving)
-		return cause_next(c, "on %s: systemctl start svipd", cause_whose(c)) &&
+		return cause_next(c, "on %s: «systemctl start svipd»", cause_whose(c)) &&
 		       cause_say(c, "svipd was stopped on %s, %s ago", cause_whose(c),
 		           text_age(now - heard));
 	advise_on_heartbeats(c, heard);

@@ -89,10 +89,10 @@ outage_split_next(const struct report *r, int index)
 
 	for (int s = 0; s < r->core->conf.n_sentinels; s++) {
 		if (in->view[s].valid && r->now - in->view[s].since < SETTLE_MS)
-			return "a failover resolves this within seconds; 'svipctl sentinels' shows which master each Sentinel reports";
+			return "a failover resolves this within seconds; «svipctl sentinels» shows which master each Sentinel reports";
 	}
 	return text_of(
-	    "all Sentinels must monitor %s; on each one that doesn't (svipctl sentinels): SENTINEL REMOVE %s, then SENTINEL MONITOR %s %s %u %d, and restore its settings with SENTINEL SET",
+	    "all Sentinels must monitor %s; on each one that doesn't («svipctl sentinels»): «SENTINEL REMOVE %s»; «SENTINEL MONITOR %s %s %u %d»; then restore its settings with SENTINEL SET",
 	    master != NULL ? text_of("the real master, %s", master) : "the same master", conf->name,
 	    conf->name, master ?: "ADDRESS", conf->redis.port, core_majority(r->core));
 }
@@ -149,7 +149,7 @@ master_unheard(struct outage *o, int node)
 	}
 	o->unsure = !trigger_has_left(c->core, node, c->report->now);
 	if (orphan_is_master(c->core, c->set, c->slot, c->index, c->report->now))
-		cause_next(c, "%s; or move the master: svipctl handover %s", c->next,
+		cause_next(c, "%s; or move the master: «svipctl handover %s»", c->next,
 		    text_shell(c->conf->name));
 	return cause_say(c, "%s; %s", c->text,
 	    (o->unsure ? NULL : forecast_automatic(c)) ?: "the master still runs there");
@@ -168,13 +168,13 @@ master_unable(struct outage *o, int node)
 		[NODE_LINK_DOWN] = { "link-down", "the VIP's interface is down",
 		    "bring the interface up, or check its cable" },
 		[NODE_ADDRESS_REFUSED] = { "address-refused", "the kernel refuses the address",
-		    "svipctl status" },
+		    "«svipctl status»" },
 		[NODE_IPV6_DISABLED] = { "ipv6-disabled", "IPv6 is disabled",
-		    "sysctl net.ipv6.conf.all.disable_ipv6=0" },
+		    "«sysctl net.ipv6.conf.all.disable_ipv6=0»" },
 		[NODE_NO_QUORUM] = { "no-quorum", "svipd reaches too few Sentinels",
-		    "svipctl sentinels" },
+		    "«svipctl sentinels»" },
 		[NODE_CONFLICT] = { "conflict", "svipd has yielded the address to a foreign host",
-		    "svipctl status" },
+		    "«svipctl status»" },
 	};
 	struct cause *c = &o->cause;
 	struct node_report says = node_report_of(c->core, c->slot, c->index, node, c->report->now);
@@ -187,12 +187,12 @@ master_unable(struct outage *o, int node)
 		next = obstacles[says.obstacle].next;
 	} else if (c->core->peer[node].maintenance) {
 		text = "svipd is in maintenance mode";
-		next = "svipctl maintenance off";
+		next = "«svipctl maintenance off»";
 	} else if (says.redis == NODE_REDIS_REPLICA) {
 		c->word = "redis-replica";
 		text = "Redis has been made a replica";
 		next =
-		    "REPLICAOF NO ONE, unless its data is stale; otherwise wait for Sentinel's failover";
+		    "«REPLICAOF NO ONE», unless its data is stale; otherwise wait for Sentinel's failover";
 	} else {
 		return false;
 	}
@@ -217,8 +217,8 @@ master_seen_down(struct outage *o, const struct master_view *named)
 	    forecast_text(c, TRIGGER_NONE, &blocked));
 	if (seen.errors)
 		return cause_next(c,
-		    "redis-cli -h %s -p %u PING shows the error: NOAUTH needs auth-pass on the Sentinels, MISCONF a working disk, BUSY a SCRIPT KILL",
-		    named->master->name, named->master->port);
+		    "to see the error: «%s PING»; NOAUTH needs auth-pass on the Sentinels, MISCONF a working disk, BUSY a SCRIPT KILL",
+		    cause_cli_at(c, named->master));
 	return advice_lost_master(c, blocked);
 }
 

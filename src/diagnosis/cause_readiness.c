@@ -83,7 +83,7 @@ cause_readiness_unknown(struct cause *c)
 			continue;
 		c->redundancy = true;
 		cause_next(c,
-		    "svipctl check; svipd must be allowed to query every Redis and Sentinel; if queries time out while heartbeats pass, check the network's MTU");
+		    "«svipctl check»; svipd must be allowed to query every Redis and Sentinel; if queries time out while heartbeats pass, check the network's MTU");
 		return cause_say(c,
 		    "%s: for %s it has been unknown whether a failover would work: %s",
 		    c->conf->name, text_age(c->report->now - f->since), why);
@@ -100,7 +100,7 @@ cause_sentinel_full(struct cause *c)
 {
 	return c->report->sentinel[c->index].up &&
 	       cause_next(c,
-	           "on %s: ss -tn state established sport = :%u; stop the clients that leak connections, or raise maxclients in sentinel.conf and restart it",
+	           "on %s: «ss -tn state established sport = :%u»; stop the clients that leak connections, or raise maxclients in sentinel.conf and restart it",
 	           c->set->sentinel[c->index].name, c->set->sentinel[c->index].port) &&
 	       cause_say(c,
 	           "Sentinel %s has reached maxclients: neither svipd nor another Sentinel could reconnect to it",

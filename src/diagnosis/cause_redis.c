@@ -35,7 +35,7 @@ advise_start(struct cause *c)
 		    "start it; the master's data then replaces its own, so if it was the master and svipctl history shows lost writes, copy its files first");
 	}
 	cause_next(c,
-	    "%s. If it is running, compare `bind` in redis.conf and `redis` in svipd.conf with: ss -ltnp",
+	    "%s. If it is running, compare `bind` in ‹redis›.conf and `redis` in svipd.conf with: «ss -ltnp»",
 	    c->next);
 }
 
@@ -55,34 +55,34 @@ cause_redis_says(struct cause *c)
 	switch (error) {
 	case ERROR_ACL:
 		cause_next(c,
-		    "%s ACL SETUSER %s +role +info '+client|pause' '+client|unpause' '+client|kill' (as an administrator; also add it to the ACL file)",
+		    "«%s ACL SETUSER %s +role +info '+client|pause' '+client|unpause' '+client|kill'» (as an administrator; also add it to the ACL file)",
 		    cli, user[0] != '\0' ? text_shell(user) : "default");
 		return cause_say(c,
 		    "the local Redis, %s, does not permit svipd to query its role: %s", redis,
 		    said);
 	case ERROR_FULL:
 		cause_next(c,
-		    "list the connections: ss -tn state established sport = :%u; then, once one has closed: %s CONFIG SET maxclients 20000 (the default is 10000)",
+		    "list the connections: «ss -tn state established sport = :%u»; then, once one has closed: «%s CONFIG SET maxclients 20000» (the default is 10000)",
 		    c->conf->redis.port, cli);
 		return cause_say(c,
 		    "the local Redis, %s, has reached maxclients and rejects new connections: %s",
 		    redis, said);
 	case ERROR_PROTECTED:
 		cause_next(c,
-		    "set a password, or on a trusted network: redis-cli -p %u CONFIG SET protected-mode no (and in redis.conf)",
+		    "set a password, or on a trusted network: «‹redis›-cli -p %u CONFIG SET protected-mode no» (and in ‹redis›.conf)",
 		    c->conf->redis.port);
 		return cause_say(c,
 		    "the local Redis, %s, is in protected mode: it rejects connections from other hosts, including clients",
 		    redis);
 	case ERROR_LOADING:
 		cause_next(
-		    c, "wait for it to finish; to see the progress: %s INFO persistence", cli);
+		    c, "wait for it to finish; to see the progress: «%s INFO persistence»", cli);
 		return cause_say(c,
 		    "the local Redis, %s, is still loading its data and does not serve clients yet",
 		    redis);
 	case ERROR_BUSY:
 		cause_next(c,
-		    "%s SCRIPT KILL (or FUNCTION KILL); a script that has already written can't be killed: wait for it, or for Sentinel's failover",
+		    "«%s SCRIPT KILL» (or FUNCTION KILL); a script that has already written can't be killed: wait for it, or for Sentinel's failover",
 		    cli);
 		return cause_say(c, "the local Redis, %s, refuses all commands: %s", redis, said);
 	case ERROR_REFUSED:
@@ -96,7 +96,7 @@ cause_redis_says(struct cause *c)
 		 */
 		if (c->report->now - c->slot->redis_error_since < RECONNECT_MS)
 			return false;
-		cause_next(c, "%s ROLE", cli);
+		cause_next(c, "«%s ROLE»", cli);
 		return cause_say(
 		    c, "the local Redis, %s, does not answer correctly: %s", redis, said);
 	case ERROR_PASSWORD: /* cause_login.c reports this and ERROR_TLS */
@@ -119,7 +119,7 @@ cause_redis_breaks(struct cause *c)
 		return false;
 	c->local = true;
 	cause_next(c,
-	    "check the Redis log for restarts, and look for a job that runs CLIENT KILL; the idle timeout must be 0 or longer than the lease: %s CONFIG GET timeout",
+	    "check the Redis log for restarts, and look for a job that runs CLIENT KILL; the idle timeout must be 0 or longer than the lease: «%s CONFIG GET timeout»",
 	    cause_cli(c, CLI_REDIS));
 	return cause_say(c,
 	    "the connection to the local Redis, %s, keeps breaking: %" PRIu64 " times in a row",
@@ -141,11 +141,11 @@ cause_redis_replica(struct cause *c)
 	c->local = true;
 	if (c->slot->readiness.demoted)
 		cause_next(c,
-		    "%s REPLICAOF NO ONE; then CONFIG REWRITE. It has not restarted, so its data is not stale",
+		    "«%s REPLICAOF NO ONE»; then «CONFIG REWRITE». It has not restarted, so its data is not stale",
 		    cause_cli(c, CLI_REDIS));
 	else
 		cause_next(c,
-		    "if it has just started, its data may be stale: send SENTINEL FAILOVER %s to a Sentinel; otherwise: %s REPLICAOF NO ONE; then CONFIG REWRITE, so that a `replicaof` in redis.conf does not undo it",
+		    "if it has just started, its data may be stale: send «SENTINEL FAILOVER %s» to a Sentinel; otherwise: «%s REPLICAOF NO ONE»; then «CONFIG REWRITE», so that a `replicaof` in ‹redis›.conf does not undo it",
 		    c->conf->name, cause_cli(c, CLI_REDIS));
 	return cause_say(c,
 	    "%s: %s: the local Redis, %s, is a replica, although the Sentinels report it as master",
@@ -168,7 +168,7 @@ cause_no_interface(struct cause *c)
 	if (*near == '\0')
 		strcpy(near, "NAME");
 	cause_next(c,
-	    "in svipd.conf, vip \"%s\": interface = \"%s\"; then: svipctl reload. If other hosts have %s: ip link property add dev %s altname %s, at each boot",
+	    "in svipd.conf, vip \"%s\": interface = \"%s\"; then: «svipctl reload». If other hosts have %s: «ip link property add dev %s altname %s», at each boot",
 	    c->conf->name, near, interface, text_shell(near), text_shell(interface));
 	return cause_say(c, "%s: there is no interface %s on this host; there are %s",
 	    c->conf->name, interface, list);
@@ -186,7 +186,7 @@ cause_ipv6(struct cause *c)
 		return false;
 	c->local = true;
 	/* Write the sysctl's name with slashes, because a VLAN interface has a dot in its name. */
-	cause_next(c, "sysctl %s; and correct it in /etc/sysctl.d",
+	cause_next(c, "«sysctl %s»; and correct it in /etc/sysctl.d",
 	    text_shell(text_of("net/ipv6/conf/%s/disable_ipv6=0", interface)));
 	return cause_say(c, "IPv6 is disabled on %s, so this node can't hold the addresses of %s",
 	    interface, c->conf->name);

@@ -20,7 +20,7 @@ bool
 cause_no_sentinel(struct cause *c)
 {
 	cause_next(c,
-	    "in svipd.conf, `sentinels`: \"%s:26379\", or the port in its sentinel.conf; then: svipctl config apply %s",
+	    "in svipd.conf, `sentinels`: \"%s:26379\", or the port in its sentinel.conf; then: «svipctl config apply %s»",
 	    host(c)->name, text_shell(c->set->file));
 	return cause_say(c, "%s is a Redis, not a Sentinel", cause_whose(c));
 }
@@ -52,8 +52,8 @@ bool
 cause_sentinel_name(struct cause *c)
 {
 	return is_nameless(c) &&
-	       cause_next(
-	           c, "getent hosts %s; or write its address into `sentinels`", host(c)->name) &&
+	       cause_next(c, "«getent hosts %s»; or write its address into `sentinels`",
+	           text_shell(host(c)->name)) &&
 	       cause_say(c, "the name of Sentinel %s does not resolve: %s", cause_whose(c),
 	           cause_said(c));
 }
@@ -71,11 +71,11 @@ cause_sentinel_silent(struct cause *c)
 		return false;
 	if (cause_error(c) == ERROR_REFUSED)
 		cause_next(c,
-		    "on %s: start it, or check where it listens (`bind` and `port` in sentinel.conf): ss -ltnp | grep %u",
+		    "on %s: start it, or check where it listens (`bind` and `port` in sentinel.conf): «ss -ltnp sport = :%u»",
 		    host(c)->name, host(c)->port);
 	else
 		cause_next(c,
-		    "check that it is running and that firewalls allow TCP port %u: %s PING",
+		    "check that it is running and that firewalls allow TCP port %u: «%s PING»",
 		    host(c)->port, cause_cli(c, c->index));
 	return cause_say(c, "Sentinel %s: %s, %s%s%s", cause_whose(c), st->state,
 	    st->last_reply_ms < 0 ? "it has never answered"
@@ -91,7 +91,7 @@ bool
 cause_sentinel_twin(struct cause *c)
 {
 	cause_next(c,
-	    "on %s, unless both entries are the same Sentinel: stop Sentinel; sed -i '/^sentinel myid/d' /etc/redis/sentinel.conf; start it",
+	    "on %s, unless both entries are the same Sentinel: «systemctl stop ‹redis›-sentinel»; «sed -i '/^sentinel myid/d' /etc/‹redis›/sentinel.conf»; «systemctl start ‹redis›-sentinel»",
 	    host(c)->name);
 	return cause_say(c,
 	    "Sentinel %s has the same id as another one, so they count as one: was sentinel.conf copied? (%s)",
@@ -171,7 +171,7 @@ cause_unknown_master(struct cause *c)
 	if (s == -1)
 		return false;
 	cause_next(c,
-	    "vip \"NAME\" in svipd.conf must be one of the names that this lists: %s SENTINEL MASTERS | grep -A1 -x name",
+	    "vip \"NAME\" in svipd.conf must be one of the names that this lists: «%s SENTINEL MASTERS | grep -A1 -x name»",
 	    cause_cli(c, s));
 	return cause_say(c, "%d of %d Sentinels monitor%s no master called %s (reported by %s)", n,
 	    c->core->conf.n_sentinels, n == 1 ? "s" : "", c->conf->name,
@@ -185,7 +185,7 @@ cause_sentinel_fault(struct cause *c)
 
 	if (s == -1)
 		return false;
-	cause_next(c, "%s SENTINEL MASTER %s", cause_cli(c, s), c->conf->name);
+	cause_next(c, "«%s SENTINEL MASTER %s»", cause_cli(c, s), text_shell(c->conf->name));
 	return cause_say(c, "Sentinel %s%s answers for %s: %s", text_host(&c->set->sentinel[s]),
 	    n > 1 ? " (and others)" : "", c->conf->name, c->slot->errors->fault[s]);
 }

@@ -16,10 +16,11 @@ cause_track_script(struct cause *c)
 		return false;
 	if (!holds)
 		c->severity = CAUSE_WARNING;
-	cause_next(c, "correct what the script reports%s; to try it by hand, run as %s: %s",
-	    holds ? text_of(", or move the master: svipctl handover %s", text_shell(c->conf->name))
-	          : "",
-	    c->set->script_user, c->conf->track_script);
+	cause_next(c, "correct what the script reports%s; to try it by hand, run as %s: «%s»",
+	    holds
+	        ? text_of(", or move the master: «svipctl handover %s»", text_shell(c->conf->name))
+	        : "",
+	    c->set->script_user, cause_script(c->conf->track_script));
 	return cause_say(c, "%s: %s: track-script %s has been failing for %s%s%s", c->conf->name,
 	    holds ? "this node holds the VIP, but may be unable to serve clients"
 	          : "this node is not eligible for a failover",

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Helpers for the table of causes: they format texts and classify errors, but diagnose nothing. */
+#include <stdio.h>
 #include <string.h>
 
 #include "cause_in.h"
 #include "ipc/node_report.h"
+#include "os/script_run.h"
 
 bool
 cause_write(char *out, size_t size, const char *text)
 {
 	text_fit(out, size, text);
-	svip_clean(out, strlen(out), out, size);
+	markup_clean(out);
 	return true;
 }
 
@@ -172,7 +174,7 @@ cli(const struct settings *set, const struct set_auth *auth, const char *host, u
 		    text_shell(set->tls.key_file));
 	if (auth->tls != NULL)
 		tls = text_of(" --tls --cacert %s%s", text_shell(set->tls.ca_file), own);
-	return text_of("redis-cli -h %s -p %u%s%s", host, port, tls,
+	return text_of("‹redis›-cli -h %s -p %u%s%s", text_shell(host), port, tls,
 	    auth->user[0] != '\0' || auth->password[0] != '\0' ? " --askpass" : "");
 }
 
@@ -184,6 +186,26 @@ cause_cli(const struct cause *c, int i)
 
 	return cli(set, i != CLI_REDIS ? &set->sentinel_auth : set_redis_auth(set, c->conf),
 	    h->name, h->port);
+}
+
+const char *
+cause_cli_at(const struct cause *c, const struct svip_host *redis)
+{
+	return cli(c->set, set_redis_auth(c->set, c->conf), redis->name, redis->port);
+}
+
+const char *
+cause_script(const char *script)
+{
+	char copy[SET_PATH_MAX], *word[RUN_WORDS_MAX], line[TEXT_MAX] = "";
+	int n;
+
+	snprintf(copy, sizeof(copy), "%s", script);
+	n = script_run_words(copy, word);
+	for (int i = 0; i < n; i++)
+		snprintf(line + strlen(line), sizeof(line) - strlen(line), "%s%s", i > 0 ? " " : "",
+		    text_shell(word[i]));
+	return text_of("%s", n > 0 ? line : text_shell(script));
 }
 
 const char *

@@ -239,7 +239,7 @@ look(const struct row *row, const struct report *r, int index, struct cause *c)
 	if (of_instance && c->slot->readiness.config_renamed &&
 	    strstr(c->next, "CONFIG SET") != NULL)
 		cause_next(c,
-		    "%s. Where CONFIG is renamed, use its new name, or change redis.conf and restart Redis",
+		    "%s. Where CONFIG is renamed, use its new name, or change ‹redis›.conf and restart Redis",
 		    c->next);
 	/* A warning becomes critical if it explains a critical state. */
 	if (c->severity == CAUSE_WARNING &&

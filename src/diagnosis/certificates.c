@@ -80,11 +80,11 @@ advise(struct cause *c, const struct certificate *one)
 	switch (one->kind) {
 	case OWN:
 		cause_next(c,
-		    "renew that file, then run svipctl reload; svipd does not read a renewed file by itself");
+		    "renew that file, then run «svipctl reload»; svipd does not read a renewed file by itself");
 		return text_of("svipd's TLS certificate, %s,", c->set->tls.cert_file);
 	case CA:
 		cause_next(c,
-		    "add the new CA to that file and to the servers' tls-ca-cert-file, run svipctl reload, then renew all certificates");
+		    "add the new CA to that file and to the servers' tls-ca-cert-file, run «svipctl reload», then renew all certificates");
 		return text_of("the CA certificate in %s", c->set->tls.ca_file);
 	case SENTINEL:
 		cause_next(c, "renew the tls-cert-file of that Sentinel, then restart it");
@@ -93,7 +93,7 @@ advise(struct cause *c, const struct certificate *one)
 		break;
 	}
 	cause_next(
-	    c, "renew its tls-cert-file, then make Redis load it: CONFIG SET tls-cert-file PATH");
+	    c, "renew its tls-cert-file, then make Redis load it: «CONFIG SET tls-cert-file PATH»");
 	return text_of("the TLS certificate of the local Redis, %s,", text_host(one->server));
 }
 

@@ -16,6 +16,7 @@
 #include "routes.h"
 #include "util/route.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 enum {
 	/*
@@ -45,9 +46,10 @@ struct table {
 static void
 add_row(struct table *t, const char *name, enum grade v, const char *remedy, const char *detail)
 {
-	json_array_append_new(
-	    t->rows, json_pack("{s:s, s:s, s:s, s:s?}", "name", name, "verdict", words[v], "detail",
-	                 detail, "remedy", v == OK ? NULL : remedy));
+	json_t *row = json_pack("{s:s, s:s}", "name", name, "verdict", words[v]);
+
+	advice_json_put(row, "detail", detail);
+	json_array_append_new(t->rows, advice_json_put(row, "remedy", v == OK ? NULL : remedy));
 	t->worst = v > t->worst ? v : t->worst;
 }
 
@@ -223,7 +225,7 @@ put_sockets(struct table *t, const struct report *r)
 	const char *remedy =
 	    s->destroy == EPERM
 	        ? "svipd needs CAP_NET_ADMIN in this network namespace"
-	        : "CONFIG_INET_DIAG_DESTROY in the kernel (module tcp_diag); or Redis 6.2, and for redis-user: ACL SETUSER ... '+client|kill'";
+	        : "CONFIG_INET_DIAG_DESTROY in the kernel (module tcp_diag); or Redis 6.2, and the permission +client|kill for redis-user";
 
 	/* Always OK, because svipd does not start without a packet socket. */
 	put(t, "packet-socket", OK, NULL, "announcements and conflict detection are available");
@@ -282,11 +284,11 @@ put_writes(struct table *t, const struct report *r)
 		put(t, "hold-writes", OK, NULL, "the local Redis has not refused to pause writes");
 	else
 		put(t, "hold-writes", DEGRADED,
-		    "Redis 6.2 or later, and for redis-user: ACL SETUSER ... '+client|pause' '+client|unpause'",
+		    "Redis 6.2 or later, and the permissions +client|pause +client|unpause for redis-user",
 		    "%s: a planned failover loses writes", error);
 	if (refused(r, DEMOTE) != NULL)
 		put(t, "replicaof", DEGRADED,
-		    "for redis-user: ACL SETUSER ... +replicaof '+config|rewrite'",
+		    "give redis-user the permissions +replicaof +config|rewrite",
 		    "%s: after a handover the old master stays a master for 10 s, and then needs a full resynchronisation",
 		    refused(r, DEMOTE));
 }
@@ -306,8 +308,8 @@ put_down_after(struct table *t, const struct report *r)
 		if (!r->set->auto_failover || ms == 0 || ms >= advised)
 			continue;
 		put(t, "down-after", OK, NULL,
-		    "with %lld ms svipd leaves some failovers to Sentinel, which can take longer; better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %lld",
-		    (long long)ms, r->slot[i].conf->name, (long long)advised);
+		    "with %lld ms svipd leaves some failovers to Sentinel, which can take longer; better, on every Sentinel: «SENTINEL SET %s down-after-milliseconds %lld»",
+		    (long long)ms, text_shell(r->slot[i].conf->name), (long long)advised);
 		return;
 	}
 }
@@ -329,9 +331,9 @@ put_priority(struct table *t, const struct report *r)
 	put(t, "replica-priority", OK, NULL,
 	    "%s, where it overrides an included file: change it with CONFIG SET and CONFIG REWRITE",
 	    written != NULL
-	        ? text_of("svipd has changed and restored it for %s, so it is now in redis.conf",
+	        ? text_of("svipd has changed and restored it for %s, so it is now in ‹redis›.conf",
 	              written)
-	        : "a failover or handover may have left it in redis.conf");
+	        : "a failover or handover may have left it in ‹redis›.conf");
 }
 
 static void
@@ -341,7 +343,7 @@ put_rewrite(struct table *t, const struct report *r)
 		if (!r->slot[i].rewrite_failed)
 			continue;
 		put(t, "config-rewrite", DEGRADED,
-		    "let Redis write redis.conf and its directory, and run CONFIG REWRITE; a restart of svipd then clears this warning",
+		    "let Redis write ‹redis›.conf and its directory, and run «CONFIG REWRITE»; a restart of svipd then clears this warning",
 		    "CONFIG REWRITE has failed on the local Redis, %s, so a restart may give it an outdated role",
 		    text_host(&r->slot[i].conf->redis));
 		return;

@@ -123,7 +123,7 @@ failover_command(const struct cause *c, const struct master_view *o)
 		    (o->failing >> k & 1) == 0)
 			idle = k;
 	}
-	return text_of("%s SENTINEL FAILOVER %s", cause_cli(c, idle), text_shell(c->conf->name));
+	return text_of("«%s SENTINEL FAILOVER %s»", cause_cli(c, idle), text_shell(c->conf->name));
 }
 
 /* Prefers a handover, which chooses the replica by its data, but would wait for a hung failover. */
@@ -132,7 +132,7 @@ force_command(const struct cause *c, const struct master_view *o)
 {
 	return tracker_in_sentinel(o)
 	           ? failover_command(c, o)
-	           : text_of("svipctl handover %s --force", text_shell(c->conf->name));
+	           : text_of("«svipctl handover %s --force»", text_shell(c->conf->name));
 }
 
 const char *
@@ -143,10 +143,10 @@ forecast_next(const struct cause *c)
 	struct master_view o = report_master(c->report, c->index);
 
 	if (fresh < core_majority(c->core))
-		return "start the missing Sentinels (svipctl sentinels)";
+		return "start the missing Sentinels («svipctl sentinels»)";
 	if (fresh < o.quorum)
-		return text_of("on each Sentinel: %s SENTINEL SET %s quorum %d",
-		    cause_cli(c, o.sentinel), c->conf->name, core_majority(c->core));
+		return text_of("on each Sentinel: «%s SENTINEL SET %s quorum %d»",
+		    cause_cli(c, o.sentinel), text_shell(c->conf->name), core_majority(c->core));
 	if (cause_max_loss_forbids(c))
 		return cause_max_loss_way_out(c);
 	if (known->best.copy == COPY_NONE)
@@ -154,7 +154,7 @@ forecast_next(const struct cause *c)
 		    force_command(c, &o));
 	if (known->no_replica && known->best.excluded)
 		return text_of(
-		    "let Sentinel promote the best replica: %s CONFIG SET replica-priority 100",
+		    "let Sentinel promote the best replica: «%s CONFIG SET replica-priority 100»",
 		    cause_cli_best(c));
 	if (promotion_fails(c, &o))
 		return text_of(

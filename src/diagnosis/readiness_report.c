@@ -7,6 +7,9 @@
 
 #include <jansson.h>
 
+#include "util/text.h"
+#include "wire/advice_json.h"
+
 enum {
 	/*
 	 * Estimated time that Sentinel's failover takes beyond down-after-milliseconds: the last
@@ -105,7 +108,7 @@ add_present(struct summary *s, const struct report *r, int index)
 		worsen(s, CHECKING, NULL, "a failover is in progress", NULL);
 	} else if (!r->core->conf.observe && core_holder(r->core, index, r->now) == -1) {
 		s->open |= BLOCKS_BOTH;
-		worsen(s, NOT_READY, NULL, "no node holds the VIP at present", "svipctl why");
+		worsen(s, NOT_READY, NULL, "no node holds the VIP at present", "«svipctl why»");
 	}
 }
 
@@ -197,13 +200,16 @@ readiness_report_put(json_t *instance, const struct report *r, int index)
 	ms = ((s.blocked | s.open) & BLOCKS_TAKEOVER) == 0 ? takeover_ms(r, index) : -1;
 	json_object_set_new(instance, "behind_ms", number(behind_ms(r, index)));
 	json_object_set_new(instance, "failover",
-	    json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s?, s:s?, s:s?}", "state",
-	        words[s.verdict], "ready",
-	        s.verdict == CHECKING || s.verdict == UNKNOWN ? json_null()
-	                                                      : json_boolean(s.verdict == READY),
-	        "takeover", answer(&s, BLOCKS_TAKEOVER), "handover", answer(&s, BLOCKS_HANDOVER),
-	        "writable", answer(&s, BLOCKS_WRITES), "replicas_in_sync",
-	        number(current ? status->in_sync : -1), "takeover_ms", number(ms), "checked_ms",
-	        number(current ? r->now - status->checked : -1), "cause", s.cause, "text", s.text,
+	    advice_json_put(
+	        json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s?, s:s?}", "state",
+	            words[s.verdict], "ready",
+	            s.verdict == CHECKING || s.verdict == UNKNOWN
+	                ? json_null()
+	                : json_boolean(s.verdict == READY),
+	            "takeover", answer(&s, BLOCKS_TAKEOVER), "handover",
+	            answer(&s, BLOCKS_HANDOVER), "writable", answer(&s, BLOCKS_WRITES),
+	            "replicas_in_sync", number(current ? status->in_sync : -1), "takeover_ms",
+	            number(ms), "checked_ms", number(current ? r->now - status->checked : -1),
+	            "cause", s.cause, "text", s.text),
 	        "next", s.next));
 }

@@ -204,7 +204,7 @@ struct absence {
 static struct absence
 absence(const struct report *r, const struct svip_host *master)
 {
-	static const char ask[] = "svipctl --cluster why";
+	static const char ask[] = "«svipctl --cluster why»";
 	int p = master_view_node(r->set, master);
 	const struct peer *peer = p != -1 ? &r->core->peer[p] : NULL;
 
@@ -212,14 +212,14 @@ absence(const struct report *r, const struct svip_host *master)
 		return (struct absence){ "", ask };
 	if (trigger_has_left(r->core, p, r->now))
 		return (struct absence){ ": svipd was stopped there",
-			"on that host: systemctl start svipd" };
+			"on that host: «systemctl start svipd»" };
 	if (core_peer_state(r->core, p, r->now) == PEER_UNKNOWN)
-		return (struct absence){ ": its heartbeats are rejected", "svipctl status" };
+		return (struct absence){ ": its heartbeats are rejected", "«svipctl status»" };
 	if (core_peer_state(r->core, p, r->now) != PEER_ALIVE)
 		return (struct absence){ ": its svipd sends no heartbeats", ask };
 	if (peer->maintenance)
 		return (struct absence){ ": maintenance is on there",
-			"on that host: svipctl maintenance off" };
+			"on that host: «svipctl maintenance off»" };
 	if (peer->observe)
 		return (struct absence){ ": svipd is in observe mode there",
 			"on that host: observe = false in svipd.conf, and restart svipd" };
@@ -700,7 +700,8 @@ ckquorum(const struct report *r, int index)
 
 	while (s > 0 && !core_fresh(r->core, in, &in->view[s], r->now))
 		s--;
-	return text_of("%s SENTINEL CKQUORUM %s", cli(r, index, s), r->slot[index].conf->name);
+	return text_of(
+	    "«%s SENTINEL CKQUORUM %s»", cli(r, index, s), text_shell(r->slot[index].conf->name));
 }
 
 static bool
@@ -719,14 +720,14 @@ next_elsewhere(const struct report *r, int index)
 
 	if (named.count > 0 && named.up < core_majority(r->core))
 		return text_of("if no failover follows: %s", ckquorum(r, index));
-	return named.count > 0 ? absence(r, named.master).next : "svipctl --cluster why";
+	return named.count > 0 ? absence(r, named.master).next : "«svipctl --cluster why»";
 }
 
 const char *
 why_next(const struct report *r, int index)
 {
 	static const char check_sentinels[] =
-	    "check the Sentinels, and the network to them: svipctl sentinels";
+	    "check the Sentinels, and the network to them: «svipctl sentinels»";
 	/*
 	 * The operator's next step for each reason. A reason that is handled neither here nor below
 	 * clears without help.
@@ -739,7 +740,7 @@ why_next(const struct report *r, int index)
 		[WHY_REDIS_GONE] =
 		    "see the Redis log; another node acquires the VIP as soon as Sentinel has failed over",
 		[WHY_CONFIG_MISMATCH] =
-		    "'svipctl config diff' shows the difference; fix it with 'svipctl config apply FILE' on the node with the correct file",
+		    "«svipctl config diff» shows the difference; fix it with «svipctl config apply FILE» on the node with the correct file",
 		[WHY_NOT_MEMBER] =
 		    "wait for the change to finish; a removed node may then be stopped",
 		[WHY_GUARD_UNKNOWN] =
@@ -748,7 +749,7 @@ why_next(const struct report *r, int index)
 		    "the master's address must belong to exactly one host: check 'sentinel monitor', and 'redis' and 'announce' in svipd.conf",
 		[WHY_CONFLICT] =
 		    "remove the address from the host with that MAC, which now gets all its traffic",
-		[WHY_MAINTENANCE] = "svipctl maintenance off",
+		[WHY_MAINTENANCE] = "«svipctl maintenance off»",
 	};
 	const struct instance *in = &r->core->inst[index];
 	const struct set_instance *conf = r->slot[index].conf;
@@ -763,23 +764,23 @@ why_next(const struct report *r, int index)
 		           : next_elsewhere(r, index);
 	if (in->reason == WHY_MASTER_DOWN || (in->reason == WHY_CONSENT && seen_down(r, index)))
 		return text_of(
-		    "%s PING: MISCONF means that Redis can't save (see its log); after PONG, check that the Sentinels have its password (auth-pass). If no failover follows: %s",
+		    "«%s PING»: MISCONF means that Redis can't save (see its log); after PONG, check that the Sentinels have its password (auth-pass). If no failover follows: %s",
 		    cli(r, index, CLI_REDIS), ckquorum(r, index));
 	if (in->reason == WHY_REDIS_NOT_MASTER && in->state == CORE_FAULT)
 		return text_of("check that Redis answers at %s, and the user and password for it",
 		    text_host(&conf->redis));
 	if (in->reason == WHY_LINK_DOWN)
 		return text_of(
-		    "bring it up: ip link set %s up; if `ip link` shows NO-CARRIER, check the cable and the switch port",
+		    "bring it up: «ip link set %s up»; if `ip link` shows NO-CARRIER, check the cable and the switch port",
 		    text_shell(conf->interface));
 	if (in->reason == WHY_SPLIT)
 		return outage_split_next(r, index);
 	if (in->reason == WHY_ADDRESS_REFUSED)
 		return in->error == EPERM
 		           ? "svipd needs CAP_NET_ADMIN"
-		           : "see the log, and svipctl check; no other program on this host may manage the address";
+		           : "see the log, and «svipctl check»; no other program on this host may manage the address";
 	if (in->reason == WHY_ADDRESS_STUCK)
 		return text_of(
-		    "remove it manually: ip address show dev %s", text_shell(conf->interface));
+		    "remove it manually: «ip address show dev %s»", text_shell(conf->interface));
 	return steps[in->reason];
 }

@@ -342,7 +342,7 @@ log_lines(int s)
 			    is_automatic(s) ? "auto-failover" : "handover",
 			    handover_step_word(l->step), (long long)l->after_ms, l->text);
 		if (l->step == HANDOVER_FAILED && !is_automatic(s))
-			log_warning("%s: next: %s", name, h->next);
+			log_warning("%s: next: %s", name, markup_plain(h->next));
 		else if (l->step == HANDOVER_FAILED && h->moved == 0)
 			f->owner->failed(s, l->text, h->pause.since != 0);
 	}

@@ -49,10 +49,10 @@ first_step(struct handover *h, const struct handover_facts *f)
 	if (!is_master(h, f))
 		h->error = "not-holder";
 	if (!is_master(h, f) && f->successor.holds)
-		handover_end(h, "run svipctl handover on that node",
+		handover_end(h, "run «svipctl handover» on that node",
 		    text_of("%s has the addresses: run it there", f->successor.node));
 	else if (!is_master(h, f))
-		handover_end(h, "svipctl why shows which node the Sentinels report as master",
+		handover_end(h, "«svipctl why» shows which node the Sentinels report as master",
 		    text_of("this node is not the master: %s", m->state));
 	else if (f->n_nodes == 1)
 		handover_end(h, "add a second node to `nodes`", "there is no other node");

@@ -151,7 +151,7 @@ check_upstream(struct handover *h, const struct handover_facts *f, const struct 
 		return true;
 	if (h->info.master)
 		return handover_fail(h, SEE_WHY, "the local Redis is a master again");
-	return handover_fail(h, "if that was a mistake, run REPLICAOF NO ONE on the master",
+	return handover_fail(h, "if that was a mistake, run «REPLICAOF NO ONE» on the master",
 	    "the master replicates %s, which Sentinel does not list as a node's replica: that may be a migration, so svipd does not undo it",
 	    text_host(&h->info.upstream));
 }
@@ -168,7 +168,7 @@ check_commands(struct handover *h, const struct handover_facts *f)
 	return !survey->command_disabled || handover_is_forced(h) ||
 	       (h->opt.kind == HANDOVER_AUTO && !f->master.may_return) ||
 	       handover_fail(h,
-	           "remove rename-command from redis.conf on every host, and restart Redis; restrict clients with an ACL instead",
+	           "remove rename-command from ‹redis›.conf on every host, and restart Redis; restrict clients with an ACL instead",
 	           "Sentinel can neither promote nor demote a Redis whose %s command is disabled, as it is here",
 	           survey->missing_command);
 }

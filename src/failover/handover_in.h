@@ -6,12 +6,12 @@
 #include "handover.h"
 
 /* Advice to the operator that several failures share. */
-#define SEE_SENTINELS "svipctl status shows the Sentinels; try again when all answer"
+#define SEE_SENTINELS "«svipctl status» shows the Sentinels; try again when all answer"
 #define SEE_HUNG                                                                                   \
-	"svipctl status shows the cause; if the master hangs or its host is down, repeat the handover with --force, which may lose writes"
+	"«svipctl status» shows the cause; if the master hangs or its host is down, repeat the handover with --force, which may lose writes"
 #define SEE_REPLICAS                                                                               \
-	"check the replicas with INFO replication and SENTINEL REPLICAS, then try again"
-#define SEE_WHY "svipctl why shows who has the addresses now"
+	"check the replicas with «INFO replication» and SENTINEL REPLICAS, then try again"
+#define SEE_WHY "«svipctl why» shows who has the addresses now"
 
 /* ---- handover_attempt.c: steps, failures, and what has been asked ---- */
 

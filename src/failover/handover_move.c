@@ -267,19 +267,19 @@ handover_overdue(struct handover *h, const struct handover_facts *f)
 
 	if (h->moved == 0)
 		handover_fail(h,
-		    "see the logs of Sentinel and the replicas; svipctl status shows whether the failover is still pending",
+		    "see the logs of Sentinel and the replicas; «svipctl status» shows whether the failover is still pending",
 		    "%s: no majority reports a new master; probably the chosen replica is frozen or rejects Sentinel's commands (rename-command CONFIG or REPLICAOF, an ACL), or %s has stopped",
 		    late, h->attempt.following ? "the leading Sentinel" : h->request.name);
 	else if (!acquired(h, f))
-		handover_fail(h, "run svipctl why on the new master's node",
+		handover_fail(h, "run «svipctl why» on the new master's node",
 		    "%s: the master has moved, but no node has acquired the addresses", late);
 	else if (f->successor.unattached != NULL)
-		handover_fail(h, "run svipctl why on the new master's node",
+		handover_fail(h, "run «svipctl why» on the new master's node",
 		    "%s: %s has the addresses, but clients may not reach it: its mover %s", late,
 		    f->successor.node, f->successor.unattached);
 	else
 		handover_fail(h,
-		    "check INFO replication on the new master, and masterauth on its replicas",
+		    "check «INFO replication» on the new master, and masterauth on its replicas",
 		    "%s: %s has the addresses, but its Redis is not known to accept writes: %s",
 		    late, f->successor.node,
 		    unwritable(h) != NULL ? unwritable(h) : "no time was left");

@@ -121,7 +121,7 @@ handover_sentinel(struct handover *h, const struct handover_facts *f)
 		    "SENTINEL REPLICAS: %s", s->refusal);
 	else if (s->answered && s->no_quorum[0] != '\0')
 		handover_fail(h,
-		    "svipctl status shows which Sentinels are missing; check their quorum setting",
+		    "«svipctl status» shows which Sentinels are missing; check their quorum setting",
 		    "the Sentinels could not fail over: %s", s->no_quorum);
 	else if (s->answered && !f->survey->resolving)
 		return s;

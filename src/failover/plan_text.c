@@ -192,7 +192,7 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 		return PLAN_RELINK;
 	if ((p->verdict == PLAN_STEER && f->replica[p->target].blocked) ||
 	    (p->verdict == PLAN_NO_REPLICA && f->data_first && has_priority_0(f)))
-		return "if you accept the loss of what it lacks, run CONFIG SET replica-priority 100 on the best replica, then try again in 10 s";
+		return "if you accept the loss of what it lacks, run «CONFIG SET replica-priority 100» on the best replica, then try again in 10 s";
 	if (p->verdict == PLAN_STEER)
 		return "see the log of svipd on the node whose replica did not get priority 1";
 	if (p->verdict == PLAN_TWICE)
@@ -207,7 +207,7 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 		return "set replica-priority 0 on that Redis, or add its host to `nodes`";
 	if (unfit)
 		return p->verdict == PLAN_NOT_TARGET
-		           ? "run svipctl status on that node"
-		           : "run svipctl status on that node, or set replica-priority 0 on its Redis";
-	return "check the replicas with INFO replication and SENTINEL REPLICAS, then try again";
+		           ? "run «svipctl status» on that node"
+		           : "run «svipctl status» on that node, or set replica-priority 0 on its Redis";
+	return "check the replicas with «INFO replication» and SENTINEL REPLICAS, then try again";
 }

@@ -26,6 +26,7 @@
 #include "readiness/readiness.h"
 #include "redis/sentinel.h"
 #include "slot.h"
+#include "util/markup.h"
 #include "vip/selftest.h"
 #include "vip/tickle.h"
 
@@ -223,6 +224,7 @@ struct snapshot {
 	/* For REQUEST_SNAPSHOT: */
 	pid_t pid; /* of the main process */
 	enum set_loglevel level;
+	enum markup_server server; /* whether advice has the names of Redis or of Valkey */
 	/* A counter that changes when instances are added or removed, or the settings change. */
 	unsigned made;
 	/* `next` is valid only while an old and a new configuration are both active. */

@@ -88,13 +88,8 @@ next_word(char **at)
 	return quote == '\0' ? word : NULL;
 }
 
-/*
- * Splits a script and its arguments into words in place, as keepalived does: at spaces, except
- * within quotes or after a backslash. If a file has the whole text as its name, that is one word.
- * Returns the number of words, or 0 for an unclosed quote or too many words.
- */
-static int
-cut(char *script, char *word[RUN_WORDS_MAX])
+int
+script_run_words(char *script, char *word[RUN_WORDS_MAX])
 {
 	char *at = script;
 	int n = 0;
@@ -118,7 +113,7 @@ script_run_fault(const char *script, uid_t user)
 
 	if ((size_t)snprintf(copy, sizeof(copy), "%s", script) >= sizeof(copy))
 		return "is too long";
-	if (cut(copy, word) == 0)
+	if (script_run_words(copy, word) == 0)
 		return "can't be split into a path and its arguments";
 	path = word[0];
 	if (path[0] != '/')
@@ -162,7 +157,8 @@ script_run_doubt(const char *script, const char *user)
 	ssize_t n;
 
 	snprintf(copy, sizeof(copy), "%s", script);
-	fd = cut(copy, word) > 0 ? open(word[0], O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+	fd = script_run_words(copy, word) > 0 ? open(word[0], O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+	                                      : -1;
 	if (fd == -1)
 		return NULL;
 	n = fstat(fd, &st) == 0 ? read(fd, begin, sizeof(begin) - 1) : -1;
@@ -220,7 +216,8 @@ split(struct run *run, size_t n, char **word)
 static void
 put_together(const struct run *run, char **args, char **argv)
 {
-	int n = cut(args[0], argv), more = run->bare || (n > 1 && run->own_only) ? 0 : n_args() - 1;
+	int n = script_run_words(args[0], argv),
+	    more = run->bare || (n > 1 && run->own_only) ? 0 : n_args() - 1;
 
 	memcpy(&argv[n], &args[1], (size_t)more * sizeof(args[0]));
 	argv[n + more] = NULL;

@@ -52,6 +52,13 @@ struct run_result {
 };
 
 /*
+ * Splits a script and its arguments into words in place, as keepalived does: at spaces, except
+ * within quotes or after a backslash. If a file has the whole text as its name, that is one word.
+ * Returns the number of words, or 0 for an unclosed quote or too many words.
+ */
+int script_run_words(char *script, char *word[RUN_WORDS_MAX]);
+
+/*
  * Checks that a script is safe to run. The script, its directory, and the directory of a link to it
  * must belong to root or to `user`, and be writable by nobody else. Returns NULL if it is safe, or
  * else a message to follow the path, such as "is not a file".

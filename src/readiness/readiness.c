@@ -26,15 +26,16 @@ check_nodes(const struct survey *f, struct readiness *v)
 		return readiness_refuse(
 		    v, "failover-running", "a handover is in progress", "wait for it");
 	if (f->holder == NULL)
-		return readiness_refuse(v, "no-holder", "no node holds the address", "svipctl why");
+		return readiness_refuse(
+		    v, "no-holder", "no node holds the address", "«svipctl why»");
 	if (!f->holds && f->node[f->self].unfit != NULL)
 		return readiness_refuse(v, "node-unfit",
 		    text_of("this node could not take the address: %s", f->node[f->self].unfit),
-		    "svipctl status");
+		    "«svipctl status»");
 	if (!f->holds && f->node[f->self].refuses_clients)
 		return readiness_refuse(v, "node-unfit",
 		    "if this node held the VIP, clients would be refused: nothing would listen at that address",
-		    "svipctl status");
+		    "«svipctl status»");
 	return true;
 }
 
@@ -68,14 +69,14 @@ check_votes(const struct survey *f, const struct survey_sentinel *s, struct read
 		            : text_of(
 		                  "it knows only %d of %d Sentinels", s->voters, f->n_sentinels)),
 		    text_of(
-		        "on that Sentinel: SENTINEL SENTINELS %s; check the others' announce-ip, announce-port, passwords and firewalls; if one is gone permanently: SENTINEL RESET %s",
+		        "on that Sentinel: «SENTINEL SENTINELS %s»; check the others' announce-ip, announce-port, passwords and firewalls; if one is gone permanently: «SENTINEL RESET %s»",
 		        name, name));
 	return readiness_refuse(v, "sentinel-quorum",
 	    text_of(
 	        "if %s failed, Sentinel could not fail over: that needs %d of the %d Sentinels (the quorum of %s is %d), and only %d would be left",
 	        f->subject, votes_needed(s), s->voters, who, s->monitor.quorum, s->remaining),
 	    s->remaining > s->voters / 2
-	        ? text_of("on each Sentinel: SENTINEL SET %s quorum %d", name, s->voters / 2 + 1)
+	        ? text_of("on each Sentinel: «SENTINEL SET %s quorum %d»", name, s->voters / 2 + 1)
 	        : "run a Sentinel on one more host");
 }
 
@@ -136,7 +137,7 @@ readiness_check_majority(const struct survey *f, struct readiness *v)
 	            : text_of(", because Sentinel %s %s", text_host(missing->host),
 	                  missing->names == NULL ? "does not answer"
 	                                         : "does not confirm the current master")),
-	    missing != NULL ? "svipctl sentinels" : "run a Sentinel on one more host");
+	    missing != NULL ? "«svipctl sentinels»" : "run a Sentinel on one more host");
 }
 
 /*
@@ -164,12 +165,12 @@ check_sentinels(const struct survey *f, struct readiness *v)
 		if (!s->answered)
 			return readiness_refuse(v, "sentinel-unready",
 			    text_of("Sentinel %s has not listed the replicas", text_host(s->host)),
-			    "svipctl sentinels; its ACL must allow SENTINEL REPLICAS");
+			    "«svipctl sentinels»; its ACL must allow SENTINEL REPLICAS");
 		if (s->no_quorum[0] != '\0')
 			return readiness_refuse(v, "sentinel-unready",
 			    text_of("Sentinel %s could not fail over: %s", text_host(s->host),
 			        s->no_quorum),
-			    "svipctl sentinels");
+			    "«svipctl sentinels»");
 		active++;
 	}
 	return active > 0 ||
@@ -201,12 +202,12 @@ bool
 readiness_check_sync(const struct survey *f, const struct replication_replica *r, const char *who,
     struct readiness *v)
 {
-	static const char next[] = "on that replica: INFO replication, and the log of Redis";
+	static const char next[] = "on that replica: «INFO replication», and the log of Redis";
 
 	if (r == NULL)
 		return readiness_refuse(v, "replica-behind",
 		    text_of("%s is not connected to the master", who),
-		    "on that replica: svipctl status, INFO replication, and the log of Redis; check masterauth, masteruser and tls-replication, which a former master often lacks");
+		    "on that replica: «svipctl status», «INFO replication», and the log of Redis; check masterauth, masteruser and tls-replication, which a former master often lacks");
 	v->progressing = !r->online;
 	if (!r->online)
 		return readiness_refuse(
@@ -233,9 +234,9 @@ refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struc
 	        "a failover would fail: Sentinel %s lists no replica that is up and may be promoted",
 	        text_host(s->host)),
 	    blocked
-	        ? "max-data-loss blocks a replica until it has caught up; on that replica: INFO replication, and the log of Redis"
+	        ? "max-data-loss blocks a replica until it has caught up; on that replica: «INFO replication», and the log of Redis"
 	        : text_of(
-	              "start a replica, or give one a replica-priority above 0; on that Sentinel: SENTINEL REPLICAS %s",
+	              "start a replica, or give one a replica-priority above 0; on that Sentinel: «SENTINEL REPLICAS %s»",
 	              text_shell(f->name)));
 }
 
@@ -259,7 +260,7 @@ check_listening(const struct survey *f, const struct plan_facts *facts, const st
 		    text_of(
 		        "Sentinel could promote the replica on %s, where clients would be refused: nothing would listen at the VIP",
 		        text_addr(&f->node[node].addr)),
-		    "run svipctl status on that node");
+		    "run «svipctl status» on that node");
 	}
 	return true;
 }
@@ -282,7 +283,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	if (r != NULL && plan.obstacle[plan.culprit] == OBSTACLE_UNFIT) {
 		v->note = true; /* no warning: the unfit node is reported separately */
 		return readiness_refuse(v, "node-unfit", plan_text(&facts, &plan),
-		    r->outside ? plan_next(&facts, &plan) : "svipctl --cluster status");
+		    r->outside ? plan_next(&facts, &plan) : "«svipctl --cluster status»");
 	}
 	v->former_master = r != NULL && r->listed.master;
 	/* If the replica is out of sync, report that instead: it is more specific. */
@@ -366,7 +367,7 @@ readiness_check_master(const struct survey *f, struct readiness *v)
 	return f->master_error == NULL ||
 	       readiness_refuse(v, "master-unknown",
 	           text_of("cannot read INFO from the master: %s", f->master_error),
-	           "svipctl check; every node must be able to connect to every Redis");
+	           "«svipctl check»; every node must be able to connect to every Redis");
 }
 
 bool
@@ -378,7 +379,7 @@ readiness_check_enabled(const struct survey *f, struct readiness *v)
 	               "Sentinel can neither promote nor demote the local Redis: its %s command is disabled",
 	               f->missing_command),
 	           text_of(
-	               "remove rename-command %s from redis.conf on every host, and restart Redis; restrict clients with an ACL instead",
+	               "remove rename-command %s from ‹redis›.conf on every host, and restart Redis; restrict clients with an ACL instead",
 	               f->missing_command));
 }
 
@@ -391,7 +392,7 @@ readiness_check_pause(const struct survey *f, struct readiness *v)
 		        "the master, %s, is older than Redis 6.2 and cannot pause writes, so every handover can lose writes",
 		        text_host(f->master)),
 		    text_of(
-		        "upgrade Redis; until then, stop the clients' writes and run: svipctl handover %s --force%s",
+		        "upgrade Redis; until then, stop the clients' writes and run: «svipctl handover %s --force»%s",
 		        text_shell(f->name),
 		        f->hold_writes ? "; with hold-writes = off, this is no longer a warning"
 		                       : ""));
@@ -400,7 +401,7 @@ readiness_check_pause(const struct survey *f, struct readiness *v)
 	           text_of(
 	               "the local Redis refuses to pause writes, so a handover from this host can lose writes: %s",
 	               f->pause_error),
-	           "svipd needs Redis 6.2 or later, and its user needs +client|pause and +client|unpause; then: svipctl check");
+	           "svipd needs Redis 6.2 or later, and its user needs +client|pause and +client|unpause; then: «svipctl check»");
 }
 
 static bool
@@ -446,5 +447,5 @@ readiness_judge(const struct survey *f, struct readiness *v)
 	    n == 1 ? " is" : "s are");
 	if (!f->handover_on_stop)
 		snprintf(v->advice, sizeof(v->advice),
-		    "before you stop this host: svipctl handover --all (handover-on-stop is off)");
+		    "before you stop this host: «svipctl handover --all» (handover-on-stop is off)");
 }

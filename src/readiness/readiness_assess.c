@@ -64,7 +64,7 @@ check_writes(const struct survey *f, struct readiness *v)
 		        master, w->aof_error ? "AOF" : "RDB"),
 		    text_of(
 		        "check the log of Redis, and the free space and permissions of its directory%s",
-		        w->aof_error ? "" : "; then on the master: BGSAVE"));
+		        w->aof_error ? "" : "; then on the master: «BGSAVE»"));
 	if (f->refusing[REFUSAL_OOM] ||
 	    (w->noeviction && w->maxmemory > 0 && w->used_memory > w->maxmemory))
 		return readiness_refuse(v, "writes-oom",
@@ -87,7 +87,7 @@ check_writes(const struct survey *f, struct readiness *v)
 		        master, f->good_replicas, f->good_replicas == 1 ? "" : "s",
 		        f->min_replicas > 0 ? text_of("%d", f->min_replicas) : "higher"),
 		    text_of(
-		        "bring a replica back (svipctl status on its host says how); to accept writes until then, at a higher risk of losing them, on the master: CONFIG SET min-replicas-to-write %d",
+		        "bring a replica back («svipctl status» on its host says how); to accept writes until then, at a higher risk of losing them, on the master: «CONFIG SET min-replicas-to-write %d»",
 		        f->good_replicas));
 	return true;
 }
@@ -107,7 +107,7 @@ check_agrees(const struct survey *f, const struct survey_sentinel *s, struct rea
 		    text_of("Sentinel %s names %s as master, and the majority names %s", who,
 		        text_host(s->names), text_host(f->master)),
 		    text_of(
-		        "if it can reach %s: on that Sentinel, SENTINEL REMOVE %s, then SENTINEL MONITOR with that address and the other Sentinels' settings",
+		        "if it can reach %s: on that Sentinel, «SENTINEL REMOVE %s», then SENTINEL MONITOR with that address and the other Sentinels' settings",
 		        text_host(f->master), name));
 	return readiness_refuse(v, "sentinel-disagrees",
 	    text_of(
@@ -116,7 +116,7 @@ check_agrees(const struct survey *f, const struct survey_sentinel *s, struct rea
 	            : "Sentinel %s reports the right master, %s, but its configuration epoch differs from that of the majority",
 	        who, text_host(f->master)),
 	    text_of(
-	        "check that it can connect to the master, and its auth-user and auth-pass; on that Sentinel: SENTINEL MASTER %s",
+	        "check that it can connect to the master, and its auth-user and auth-pass; on that Sentinel: «SENTINEL MASTER %s»",
 	        name));
 }
 
@@ -232,7 +232,7 @@ check_quorums(const struct survey *f, struct readiness *v)
 		        "a handover through Sentinel %s would fail: it reaches only %d of the %d Sentinels that it knows, and its quorum is %d",
 		        text_host(s->host), s->reached, s->voters, s->monitor.quorum),
 		    text_of(
-		        "on that Sentinel: SENTINEL CKQUORUM %s; correct its quorum, or if it remembers Sentinels that are gone: SENTINEL RESET %s",
+		        "on that Sentinel: «SENTINEL CKQUORUM %s»; correct its quorum, or if it remembers Sentinels that are gone: «SENTINEL RESET %s»",
 		        text_shell(f->name), text_shell(f->name)));
 	}
 	return true;
@@ -292,7 +292,7 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	               "a failover was aborted %s ago, so Sentinel will not start another one for the next %s",
 	               text_age(f->tried_ms), text_age(delay_ms(f))),
 	           text_of(
-	               "see Sentinel's log for the reason; if the master fails meanwhile, on one Sentinel: SENTINEL FAILOVER %s",
+	               "see Sentinel's log for the reason; if the master fails meanwhile, on one Sentinel: «SENTINEL FAILOVER %s»",
 	               text_shell(f->name)));
 }
 
@@ -346,7 +346,7 @@ check_renamed(const struct survey *f, struct readiness *v)
 	    text_of("%s has no %s command: Sentinel can promote it only if it knows the new name",
 	        who, command),
 	    text_of(
-	        "check that each sentinel.conf has: sentinel rename-command %s %s NEW-NAME; if the command is disabled, enable it",
+	        "check that each sentinel.conf has: «sentinel rename-command %s %s NEW-NAME»; if the command is disabled, enable it",
 	        f->name, command));
 }
 
@@ -476,7 +476,7 @@ check_stream(const struct survey *f, struct readiness *v)
 		        " bytes behind, and a failover to it would lose them",
 		        text_host(&r->host), f->offset - r->offset),
 		    text_of(
-		        "check the MTU on the master's host; for 1500: ping -M do -s %d %s. If the ping works and the replica is not paused, run on the replica: MULTI, REPLICAOF NO ONE, REPLICAOF %s %u, EXEC. That causes a full resync, and needs no restart",
+		        "check the MTU on the master's host; for 1500: «ping -M do -s %d %s». If the ping works and the replica is not paused, run on the replica: «MULTI»; «REPLICAOF NO ONE»; «REPLICAOF %s %u»; «EXEC». That causes a full resync, and needs no restart",
 		        strchr(host, ':') != NULL ? 1452 : 1472, host, f->master->name,
 		        f->master->port));
 		return blocks(v, blocked_by_plans(f));
@@ -522,7 +522,7 @@ check_standbys(const struct survey *f, struct readiness *v)
 			return readiness_refuse(v, "replica-down",
 			    text_of("Redis on %s is down, so that host cannot take over",
 			        text_addr(&n->addr)),
-			    text_of("on %s: svipctl status", text_addr(&n->addr)));
+			    text_of("on %s: «svipctl status»", text_addr(&n->addr)));
 	}
 	return true;
 }

@@ -481,6 +481,7 @@ on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	char text[REPLY_TEXT_MAX];
 
 	info.min_replicas = l->min_replicas;
+	markup_set_server(info.server, MARKUP_LOCAL);
 	l->info_denied = fault == REPLY_NO_AUTH || fault == REPLY_NO_PERMISSION;
 	if (info.run_id[0] != '\0')
 		strcpy(l->run_id, info.run_id);

@@ -14,6 +14,7 @@
 #include "client.h"
 #include "field.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 enum { UNKNOWN = 3 };
 
@@ -64,8 +65,9 @@ add_saved(json_t *answer)
 	if (file == NULL)
 		return;
 	json_array_append_new(json_object_get(answer, "checks"),
-	    json_pack("{s:s, s:s, s:s+, s:s}", "name", "saved-ruleset", "verdict", "degraded",
-	        "detail", file, SAVED_RULESET_TEXT, "remedy", SAVED_RULESET_NEXT));
+	    advice_json_put(json_pack("{s:s, s:s, s:s+}", "name", "saved-ruleset", "verdict",
+	                        "degraded", "detail", file, SAVED_RULESET_TEXT),
+	        "remedy", SAVED_RULESET_NEXT));
 	if (status_of(field_text(answer, "verdict", "?")) == 0)
 		json_object_set_new(answer, "verdict", json_string("degraded"));
 }
@@ -78,14 +80,15 @@ show(const json_t *answer)
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "checks"), i, c) {
-		const char *verdict = field_text(c, "verdict", "?"),
-		           *remedy = field_text(c, "remedy", "");
+		const char *verdict = field_text(c, "verdict", "?");
 
 		out_wrap(out_stdout(), colours[status_of(verdict)],
 		    text_of("%-9s %-16s ", verdict, field_text(c, "name", "?")),
-		    field_text(c, "detail", ""));
-		if (remedy[0] != '\0')
-			out_advice(out_stdout(), text_of("%-27s-> ", ""), remedy);
+		    json_object_get(c, "detail_commands") != NULL ? advice_json_get(c, "detail")
+		                                                  : field_text(c, "detail", ""));
+		if (field_text(c, "remedy", "")[0] != '\0')
+			out_wrap(out_stdout(), OUT_DIM, text_of("%-27s-> ", ""),
+			    advice_json_get(c, "remedy"));
 	}
 	printf("verdict: %s\n", field_text(answer, "verdict", "?"));
 }

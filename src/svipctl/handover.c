@@ -12,6 +12,7 @@
 #include "client.h"
 #include "field.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 /*
  * The two requests to svipd. "handover" applies only to a master on this node; svipd forwards
@@ -88,7 +89,9 @@ follow(const struct given *g, const char *verb, const char *name, json_t *answer
 		steps_show(answer);
 	}
 	if (!g->json && steps_status(answer) == FAILED)
-		out_next(out_stdout(), field_text(answer, "next", "svipctl status"));
+		out_next(out_stdout(), field_text(answer, "next", NULL) != NULL
+		                           ? advice_json_get(answer, "next")
+		                           : "«svipctl status»");
 	return answer;
 }
 

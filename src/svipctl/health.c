@@ -10,6 +10,7 @@
 #include "client.h"
 #include "field.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 static const char *const words[] = { "OK", "WARNING", "CRITICAL", "UNKNOWN" };
 
@@ -37,6 +38,7 @@ health_write(const struct out *o, const json_t *answer)
 	char *text = NULL;
 	size_t size = 0;
 
+	problems.plugin = true;
 	problems.file = open_memstream(&text, &size);
 	if (problems.file == NULL)
 		return HEALTH_UNKNOWN;
@@ -75,8 +77,9 @@ add_saved_ruleset(json_t *answer)
 
 	if (file == NULL)
 		return;
-	cause = json_pack("{s:s, s:s, s:s+, s:s}", "cause", "saved-ruleset", "severity", "warning",
-	    "text", file, SAVED_RULESET_TEXT, "next", SAVED_RULESET_NEXT);
+	cause = advice_json_put(json_pack("{s:s, s:s, s:s+}", "cause", "saved-ruleset", "severity",
+	                            "warning", "text", file, SAVED_RULESET_TEXT),
+	    "next", SAVED_RULESET_NEXT);
 	json_array_append(json_object_get(answer, "problems"), cause);
 	json_array_append_new(json_object_get(answer, "causes"), cause);
 }

@@ -155,7 +155,7 @@ static const struct option_help {
 	{ "      --sentinel-user USER, --sentinel-password-file FILE", "config generate",
 	    "if it requires a password" },
 	{ "      --cacert FILE, --cert FILE, --key FILE", "config generate",
-	    "if it uses TLS, as for redis-cli" },
+	    "if it uses TLS, as for redis-cli or valkey-cli" },
 	{ "      --server-name NAME", "config generate", "the name in the servers' certificates" },
 	{ "      --redis-user USER, --redis-password-file FILE", "config generate",
 	    "to find out which masters accept this password" },

@@ -34,25 +34,31 @@ out_stdout(void)
 	return &o;
 }
 
-/* Returns the number of UTF-8 characters, each taken as one column. */
+/* Returns the number of UTF-8 characters in len bytes, each taken as one column. Marks have none. */
 static int
-width(const char *text)
+columns(const char *text, size_t len)
 {
 	int n = 0;
 
-	for (; *text != '\0'; text++)
-		n += (*text & 0xc0) != 0x80;
+	for (size_t i = 0; i < len; i++)
+		n += (text[i] & 0xc0) != 0x80 && !markup_is_mark(text + i);
 	return n;
 }
 
-/* Returns the length in bytes of the first `columns` characters. */
 static int
-bytes_of(const char *text, int columns)
+width(const char *text)
+{
+	return columns(text, strlen(text));
+}
+
+/* Returns the length in bytes of the first `count` characters. */
+static int
+bytes_of(const char *text, int count)
 {
 	int i = 0, n = 0;
 
 	for (; text[i] != '\0'; i++) {
-		if ((text[i] & 0xc0) != 0x80 && n++ == columns)
+		if ((text[i] & 0xc0) != 0x80 && n++ == count)
 			break;
 	}
 	return i;
@@ -67,112 +73,96 @@ write_text(const struct out *o, enum out_colour colour, const char *text)
 	fprintf(o->file, "%s%s%s", on ? codes[colour] : "", text, on ? "\033[0m" : "");
 }
 
+/* ---- prose, with commands in it ---- */
+
+/* Returns the length in bytes of the text's first word. A command is part of one word. */
+static size_t
+word_length(const char *text)
+{
+	const char *p = text;
+
+	while (*p != '\0' && *p != ' ')
+		p += markup_command_length(p) ?: 1;
+	return (size_t)(p - text);
+}
+
+/* Returns true if a command starts at p, and has punctuation or an end of the text on each side. */
+static bool
+stands_alone(const char *text, const char *p)
+{
+	const char *end = p + markup_command_length(p);
+
+	return end > p && (p - text < 2 || strchr(":;", p[-2]) != NULL) &&
+	       (strchr(".,;:", *end) != NULL || strncmp(end, " (", 2) == 0);
+}
+
+/* Returns the length in bytes of the words at p that go on one line. */
+static size_t
+line_length(const char *text, const char *p, int room)
+{
+	size_t len = word_length(p);
+
+	if (columns(p, len) > room && memmem(p, len, MARKUP_BEGIN, MARKUP_LENGTH) == NULL)
+		return (size_t)bytes_of(p, room); /* one word fills the line: break it */
+	for (;;) {
+		size_t next = len + strspn(p + len, " "), end = next + word_length(p + next);
+
+		if (end == next || stands_alone(text, p + next) || columns(p, end) > room)
+			return len;
+		len = end;
+	}
+}
+
+/* Writes len bytes without their marks, and ends the line. The cursor is at column `indent`. */
+static void
+write_line(const struct out *o, int indent, const char *line, size_t len)
+{
+	bool fold = o->clips && indent + columns(line, len) > OUT_WIDTH, quoted = false;
+	int column = indent;
+
+	for (const char *p = line; p < line + len; p++) {
+		if (markup_is_mark(p)) {
+			p += MARKUP_LENGTH - 1;
+			continue;
+		}
+		if (fold && *p == ' ' && !quoted &&
+		    column + columns(p, 1 + strcspn(p + 1, " ")) + (int)strlen(" \\") > OUT_WIDTH) {
+			fprintf(o->file, " \\\n%*s", indent + 1, "");
+			column = indent + 1;
+		}
+		quoted ^= *p == '\'' && (quoted || p == line || p[-1] != '\\');
+		column += columns(p, 1);
+		fputc(*p, o->file);
+	}
+	fputc('\n', o->file);
+}
+
 void
 out_wrap(const struct out *o, enum out_colour colour, const char *first, const char *text)
 {
 	const int indent = width(first), room = OUT_WIDTH - indent;
 
 	write_text(o, colour, first);
-	for (;;) {
-		int len = (int)strlen(text), cut = len;
-
-		if (len > room) {
-			cut = room;
-			while (cut > 0 && text[cut] != ' ')
-				cut--;
-			if (cut == 0) /* one word fills the line: break it */
-				cut = room;
-		}
-		fprintf(o->file, "%.*s\n", cut, text);
-		text += cut;
-		text += strspn(text, " ");
-		if (*text == '\0')
-			return;
-		fprintf(o->file, "%*s", indent, "");
-	}
-}
-
-/* ---- advice, which is prose with shell commands in it ---- */
-
-/* Returns the length of the clause at the start of the text. Quoted words never end it. */
-static size_t
-clause_length(const char *text)
-{
-	bool quoted = false;
-	const char *p;
-
-	for (p = text; *p != '\0'; p++) {
-		if (!quoted &&
-		    ((strchr(".,;:", *p) != NULL && p[1] == ' ') || strncmp(p, " (", 2) == 0))
-			break;
-		if (*p == '\\' && !quoted && p[1] != '\0')
-			p++;
-		else if (*p == '\'')
-			quoted = !quoted;
-	}
-	return (size_t)(p - text);
-}
-
-/* Returns the length of the command at the start of the text, or 0 if that is prose. */
-static size_t
-command_length(const char *text)
-{
-	static const char *const programs[] = { "svipctl ", "svipd -", "redis-cli ", "systemctl ",
-		"journalctl ", "sysctl ", "ip ", "ss ", "nft ", "ping ", "sleep ", "chown ",
-		"chmod ", "getent ", "openssl " };
-	size_t len = clause_length(text);
-
-	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
-		if (strncmp(text, programs[i], strlen(programs[i])) == 0)
-			return memmem(text, len, " shows ", 7) == NULL && text[len - 1] != ')' ? len
-			                                                                       : 0;
-	}
-	return 0;
-}
-
-/* Returns the length of the prose before the next command, which a colon introduces. */
-static size_t
-prose_length(const char *text)
-{
-	for (const char *p = text; (p = strstr(p, ": ")) != NULL; p++) {
-		if (command_length(p + 2) > 0)
-			return (size_t)(p + 1 - text);
-	}
-	return strlen(text);
-}
-
-void
-out_advice(const struct out *o, const char *first, const char *text)
-{
-	const int indent = width(first);
-	char copy[TEXT_MAX];
-
-	if (indent + width(text) <= OUT_WIDTH) {
-		out_wrap(o, OUT_DIM, first, text);
+	if (width(text) <= room) {
+		write_line(o, indent, text, strlen(text));
 		return;
 	}
-	/* The text may be in a buffer that text_of() reuses. */
-	text_fit(copy, sizeof(copy), text);
-	text = copy;
-	for (bool begun = false; *text != '\0'; begun = true) {
-		size_t command = command_length(text), len = command ?: prose_length(text);
-		const char *prefix =
-		    begun ? text_of("%*s", indent + (command > 0 ? 2 : 0), "") : first;
+	for (const char *p = text; *p != '\0';) {
+		bool alone = stands_alone(text, p);
+		size_t len = alone ? markup_command_length(p) : line_length(text, p, room);
+		int column = indent + (alone && p > text ? 2 : 0);
 
-		if (command > 0 && o->file == stdout) {
-			write_text(o, OUT_DIM, prefix);
-			fprintf(o->file, "%.*s\n", (int)len, text);
-		} else {
-			out_wrap(o, OUT_DIM, prefix, text_of("%.*s", (int)len, text));
-		}
-		text += len + strspn(text + len, ".,;: ");
+		if (p > text)
+			fprintf(o->file, "%*s", column, "");
+		write_line(o, column, p, len);
+		p += len + strspn(p + len, alone ? ".,;: " : " ");
 	}
 }
 
 void
 out_next(const struct out *o, const char *text)
 {
-	out_advice(o, "  next: ", text);
+	out_wrap(o, OUT_DIM, "  next: ", text);
 }
 
 /* ---- tables ---- */

@@ -20,6 +20,8 @@ struct out {
 	FILE *file;
 	bool colour;
 	bool symbols; /* the locale is UTF-8 */
+	bool clips;   /* the screen cuts long lines off, so commands continue after a backslash */
+	bool plugin;  /* the output of a monitoring plugin, which must not contain '|' */
 };
 
 /*
@@ -30,15 +32,10 @@ const struct out *out_stdout(void);
 
 /*
  * Writes the prefix `first`, and then `text`, wrapped at spaces. Continuation lines are indented by
- * the width of the prefix.
+ * the width of the prefix. A command (util/markup.h) is never wrapped. If the text needs several
+ * lines, a command that is a clause of its own also gets a line of its own.
  */
 void out_wrap(const struct out *, enum out_colour, const char *first, const char *text);
-
-/*
- * Does the same for advice. If that needs several lines, each command in it gets one of its own,
- * which is not wrapped on stdout, so that it can be copied.
- */
-void out_advice(const struct out *, const char *first, const char *text);
 void out_next(const struct out *, const char *text); /* with the prefix "next:" */
 
 /* A table under construction: rows are added, then it is written at once and emptied. */

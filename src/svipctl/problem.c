@@ -9,6 +9,7 @@
 #include "field.h"
 #include "show.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 enum { CONFLICT_RECENT_MS = 600000 };
 
@@ -25,7 +26,8 @@ insert(json_t *causes, const char *severity, const char *next, const char *text)
 	       field_is(json_array_get(causes, at - 1), "severity", warning))
 		at--;
 	json_array_insert_new(causes, at,
-	    json_pack("{s:s, s:s, s:s}", "severity", severity, "next", next, "text", text));
+	    advice_json_put(
+	        json_pack("{s:s, s:s}", "severity", severity, "text", text), "next", next));
 }
 
 static void
@@ -90,7 +92,7 @@ static void
 about_peer(json_t *p, const json_t *peer)
 {
 	static const char *const same =
-	    "'svipctl config diff' shows the difference; 'svipctl config apply FILE' fixes it";
+	    "«svipctl config diff» shows the difference; «svipctl config apply FILE» fixes it";
 	const char *node = field_text(peer, "node", "?");
 
 	if (field_is(peer, "config", "unsafe"))
@@ -123,7 +125,7 @@ show_causes(const json_t *answer)
 	/* svipd 0.1.0 lists no problems, so derive them from the other fields. */
 	p = json_array();
 	if (field_true(answer, "maintenance"))
-		add(p, warning, "svipctl maintenance off",
+		add(p, warning, "«svipctl maintenance off»",
 		    "maintenance is on: this node acquires no VIP");
 	if (field_true(answer, "observe"))
 		add(p, warning, "", "observe is on: this node decides, but changes no address");
@@ -158,6 +160,16 @@ contender(const json_t *answer, const json_t *cause)
 	return "";
 }
 
+static bool
+has_bar_in_command(const char *next)
+{
+	for (; *next != '\0'; next++) {
+		if (memchr(next, '|', markup_command_length(next)) != NULL)
+			return true;
+	}
+	return false;
+}
+
 void
 show_problems(const struct out *o, const json_t *answer)
 {
@@ -177,7 +189,9 @@ show_problems(const struct out *o, const json_t *answer)
 			continue;
 		}
 		out_wrap(o, colour, "! ", field_text(c, "text", "?"));
-		next = text_of("%s%s", field_text(c, "next", ""), contender(answer, c));
+		next = text_of("%s%s", advice_json_get(c, "next"), contender(answer, c));
+		if (o->plugin && has_bar_in_command(next))
+			next = "«svipctl status» shows the command";
 		if (next[0] != '\0')
 			out_next(o, next);
 	}

@@ -14,6 +14,7 @@
 #include "client.h"
 #include "field.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 enum {
 	DEFAULT_S = 60,
@@ -129,7 +130,7 @@ show(const struct given *g, json_t *verdicts, bool ready)
 		out_wrap(out_stdout(), yes ? OUT_GOOD : OUT_BAD, yes ? "ready: " : "not ready: ",
 		    text_of("%s: %s", field_text(v, "name", "?"), field_text(v, "text", "?")));
 		if (field_text(v, "next", NULL) != NULL)
-			out_next(out_stdout(), field_text(v, "next", ""));
+			out_next(out_stdout(), advice_json_get(v, "next"));
 	}
 }
 

@@ -11,6 +11,7 @@
 
 #include "field.h"
 #include "util/text.h"
+#include "wire/advice_json.h"
 
 void
 show_table(const struct out *o, const struct show_table *kind, const json_t *answer)
@@ -358,7 +359,7 @@ show_why(const struct out *o, const json_t *a)
 		 */
 		if (next != NULL && !is_told(causes, "next", in, "next") &&
 		    json_array_size(json_object_get(a, "problems")) == 0)
-			out_next(o, next);
+			out_next(o, advice_json_get(in, "next"));
 	}
 	if (json_array_size(json_object_get(a, "instances")) == 0)
 		fprintf(o->file, "%s\n", no_vip);

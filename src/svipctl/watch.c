@@ -51,6 +51,7 @@ ask(const char *socket, const char *question, show_answer *show, time_t *now)
 	size_t size;
 	struct out o = *out_stdout();
 
+	o.clips = true;
 	o.file = open_memstream(&text, &size);
 	if (o.file == NULL)
 		err(FAILED, NULL);

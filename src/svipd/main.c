@@ -422,6 +422,14 @@ test(const char *file)
 	return 0;
 }
 
+/* Until a server has answered, advice has the names of the one whose client is installed. */
+static void
+guess_server(void)
+{
+	if (access("/usr/bin/valkey-cli", X_OK) == 0 && access("/usr/bin/redis-cli", X_OK) != 0)
+		markup_set_server(MARKUP_VALKEY, MARKUP_INSTALLED);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -437,6 +445,7 @@ main(int argc, char **argv)
 	make_absolute(&o->pidfile);
 	if (o->test)
 		return printed(test(o->file));
+	guess_server();
 	umask(S_IWGRP | S_IWOTH);
 	signal(SIGPIPE, SIG_IGN);
 	hold_requests(SIG_BLOCK);

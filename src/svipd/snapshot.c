@@ -66,6 +66,7 @@ copy_head(const struct context *d, struct snapshot *to)
 	to->made = head = d->settings_made;
 	to->pid = getpid();
 	to->level = log_level_now();
+	to->server = markup_get_server();
 	snapshot_nodes(to);
 	for (uint64_t n = history_from(h, copied + 1); n <= h->number; n++)
 		to->history.entry[n % HISTORY_MAX] = *history_get(h, n);

@@ -8,7 +8,9 @@
 
 #include <svip/types.h>
 
-enum { TEXTS = 16, TEXT_MAX = 1024 };
+#include "markup.h"
+
+enum { TEXTS = 32, TEXT_MAX = 1024 };
 
 #define text_host(host) text_of("%s", svip_host_shown(host))
 #define text_addr(addr) text_of("%s", svip_addr_shown(addr)) /* without its prefix length */

@@ -139,6 +139,7 @@ server_fields(struct span info, struct span run_id, struct replication_info *out
 	uint64_t n, now_s = count(info, INFO, "server_time_usec") / 1000000;
 
 	svip_clean(run_id.at, run_id.len, out->run_id, sizeof(out->run_id));
+	out->server = find(info, INFO, "valkey_version", &value) ? MARKUP_VALKEY : MARKUP_REDIS;
 	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
 		out->uptime_s = (int)n;
 	/* rdb_last_save_time begins as the time of the start. CONFIG RESETSTAT would clear rdb_saves. */

@@ -7,6 +7,7 @@
 #define WIRE_REPLICATION_REPLY_H
 
 #include "sentinel_reply.h"
+#include "util/markup.h"
 
 enum { REPLICATION_MAX = 32 };    /* replicas that are read from one reply */
 enum { REPLICATION_ID_MAX = 41 }; /* bytes of a replication id, with the NUL */
@@ -42,6 +43,7 @@ struct replication_info {
 
 	/* The following fields are set only from a full INFO, not from INFO replication. */
 	char run_id[REPLICATION_ID_MAX];
+	enum markup_server server;
 	int uptime_s; /* -1: not reported */
 	bool aof, loading;
 	bool aof_error; /* it has an append-only file, and cannot write to it */

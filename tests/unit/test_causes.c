@@ -57,6 +57,8 @@ static const char *unreadable;
 int
 access(const char *path, int mode)
 {
+	if (mode == F_OK) /* is a script's whole line the name of a file? */
+		return strcmp(path, "/opt/my scripts/check") == 0 ? 0 : -1;
 	assert_int_equal(mode, R_OK);
 	errno = EACCES;
 	return unreadable != NULL && strcmp(path, unreadable) == 0 ? -1 : 0;
@@ -1212,7 +1214,7 @@ static const struct {
 	    "for 20 s it has been unknown", "MTU" },
 	{ deaf, "peer-deaf", HEALTH_WARNING, "does not receive this node's heartbeats", "8386" },
 	{ sentinel_silent, "sentinel-silent", HEALTH_WARNING, "10.0.0.13:26379: refused",
-	    "ss -ltnp | grep 26379" },
+	    "ss -ltnp sport = :26379" },
 	{ sentinel_late, "sentinel-silent", HEALTH_WARNING, "10.0.0.13:26379: timeout",
 	    "redis-cli -h 10.0.0.13 -p 26379 PING" },
 	{ copied, "sentinel-twin", HEALTH_WARNING, "10.0.0.13:26379 has the same id as another one",

@@ -350,9 +350,9 @@ long_advice_is_wrapped_and_each_command_has_its_own_line(void **state)
 	char text[1024] = "";
 	struct out o = { .file = fmemopen(text, sizeof(text), "w") };
 
-	out_next(&o, "on that host: svipctl why");
+	out_next(&o, "on that host: «svipctl why»");
 	out_next(&o,
-	    "svipctl status shows the cause; if the master's host does not return in time, cancel it: redis-cli SENTINEL RESET 'a; b'; sleep 1. Then wait");
+	    "«svipctl status» shows the cause; if the master's host does not return in time, cancel it: «redis-cli SENTINEL RESET 'a; b'»; «sleep 1». Then wait");
 	fclose(o.file);
 	assert_string_equal(text,
 	    "  next: on that host: svipctl why\n"

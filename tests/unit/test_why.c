@@ -23,7 +23,9 @@ why(void)
 static const char *
 next(void)
 {
-	return why_next(&input, 0);
+	const char *marked = why_next(&input, 0);
+
+	return marked != NULL ? markup_plain(marked) : NULL;
 }
 
 static int

@@ -308,14 +308,14 @@ def test_a_playbook_overwrites_sentinel_conf(make_cluster, product):
                     "systemctl start $R-sentinel")
         for host in hosts:
             host.reports("^! 10.77.0.50 is DOWN: the Sentinels have lost their state.*is on 10.77.0.12")
-        printed = re.findall(rf"^ +({product}-cli .*)", c.svipctl("h3", "status").stdout, re.M)
+        printed = re.findall(rf"^ +({product}-cli .*)(?:\n +at its prompt:\n +(.*))?", c.svipctl("h3", "status").stdout, re.M)
         for host in hosts:
             if source == "runbook":
                 host.repeats("The Sentinels have lost their state")
                 continue
-            for command in printed:
-                command = re.sub(r"-h \S+", f"-h {c.address(host.name)}", command).replace("PASSWORD", REDIS_PASSWORD)
-                assert "OK" in host.sh(f"echo {SENTINEL_PASSWORD} | {command}")
+            for command, typed in printed:
+                command = re.sub(r"-h \S+", f"-h {c.address(host.name)}", command)
+                assert "OK" in host.sh(f"printf '%s\\n' {SENTINEL_PASSWORD} '{typed.replace('PASSWORD', REDIS_PASSWORD)}' | {command}")
         assert served(c, *keys) == "h2"
     whole_again(c, hosts, keys)
 

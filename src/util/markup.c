@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Finds, expands and removes the marks in advice. Must accept any text, however it was cut. */
+#include "markup.h"
+
+#include <string.h>
+
+#include "text.h"
+
+static const char server_mark[] = "‹redis›";
+
+static enum markup_server server;
+static enum markup_evidence known_by;
+
+static bool
+begins(const char *text, const char *mark)
+{
+	return text[0] == mark[0] && strncmp(text, mark, strlen(mark)) == 0;
+}
+
+bool
+markup_is_mark(const char *text)
+{
+	return begins(text, MARKUP_BEGIN) || begins(text, MARKUP_END);
+}
+
+size_t
+markup_command_length(const char *text)
+{
+	const char *end = begins(text, MARKUP_BEGIN) ? strstr(text, MARKUP_END) : NULL;
+
+	return end != NULL ? (size_t)(end - text) + MARKUP_LENGTH : 0;
+}
+
+const char *
+markup_plain(const char *marked)
+{
+	const char *name = server == MARKUP_VALKEY ? "valkey" : "redis";
+	char text[TEXT_MAX], *to = text;
+
+	/* Work in place: what replaces a mark is shorter than the mark. */
+	text_fit(text, sizeof(text), marked);
+	for (const char *p = text; *p != '\0';) {
+		if (begins(p, MARKUP_BEGIN) && markup_command_length(p) == 0)
+			return text_of("%.*s...", (int)(to - text), text);
+		if (markup_is_mark(p)) {
+			p += MARKUP_LENGTH;
+		} else if (begins(p, server_mark)) {
+			to = mempcpy(to, name, strlen(name));
+			p += strlen(server_mark);
+		} else {
+			*to++ = *p++;
+		}
+	}
+	return text_of("%.*s", (int)(to - text), text);
+}
+
+void
+markup_clean(char *text)
+{
+	for (char *p = text; *p != '\0'; p++) {
+		if (markup_is_mark(p))
+			p += MARKUP_LENGTH - 1;
+		else if (begins(p, server_mark))
+			p += strlen(server_mark) - 1;
+		else if (*p < ' ' || *p > '~')
+			*p = '?';
+	}
+}
+
+void
+markup_set_server(enum markup_server which, enum markup_evidence evidence)
+{
+	if (which == MARKUP_UNKNOWN || evidence < known_by)
+		return;
+	server = which;
+	known_by = evidence;
+}
+
+enum markup_server
+markup_get_server(void)
+{
+	return server;
+}

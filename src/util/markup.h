@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Marks in the text of advice. No output may show them. Text from other programs cannot contain
+ * them, because svip_clean() reduces it to ASCII.
+ *
+ * «svipctl why»  A command that the operator can paste, into a shell or at the server's prompt. It
+ *                is never broken across lines. Quote its variable words with text_shell(), and do
+ *                not nest commands.
+ * ‹redis›        Becomes "redis" or "valkey", in the name of a program, unit, file or directory.
+ */
+#ifndef UTIL_MARKUP_H
+#define UTIL_MARKUP_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define MARKUP_BEGIN "«"
+#define MARKUP_END "»"
+enum { MARKUP_LENGTH = sizeof(MARKUP_BEGIN) - 1 }; /* bytes of either */
+
+/* Returns true if the text starts with MARKUP_BEGIN or MARKUP_END. */
+bool markup_is_mark(const char *text);
+/* Returns the length of the command at the start of the text, with both marks; 0 if there is none. */
+size_t markup_command_length(const char *text);
+
+/*
+ * Returns the text without marks, from text_of(). A command that has been cut off becomes "...",
+ * because a part of it could do harm.
+ */
+const char *markup_plain(const char *text);
+
+/* Replaces all but printable ASCII and marks with '?'. */
+void markup_clean(char *text);
+
+enum markup_server { MARKUP_UNKNOWN, MARKUP_REDIS, MARKUP_VALKEY };
+/* What shows which server runs on this host, from the weakest evidence to the strongest. */
+enum markup_evidence { MARKUP_INSTALLED, MARKUP_MASTER, MARKUP_LOCAL };
+
+/* Sets what ‹redis› stands for in this process, unless stronger evidence has set it. */
+void markup_set_server(enum markup_server, enum markup_evidence);
+enum markup_server markup_get_server(void);
+
+#endif

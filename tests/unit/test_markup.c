@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The marks in advice, and their way through JSON. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <jansson.h>
+#include <stdlib.h>
+
+#include "util/text.h"
+#include "wire/advice_json.h"
+
+static void
+json_has_plain_text_and_a_list_of_commands(void **state)
+{
+	static const char advice[] = "first: «ping 'a b'»; again: «ping 'a b'».";
+	json_t *j = advice_json_put(json_object(), "next", advice);
+	char *text = json_dumps(j, JSON_COMPACT);
+
+	assert_string_equal(text,
+	    "{\"next\":\"first: ping 'a b'; again: ping 'a b'.\",\"next_commands\":[\"ping 'a b'\",\"ping 'a b'\"]}");
+	assert_string_equal(advice_json_get(j, "next"), advice);
+	assert_string_equal(advice_json_get(j, "other"), "");
+	free(text);
+	json_decref(j);
+}
+
+static void
+advice_of_an_older_svipd_is_kept_in_one_piece(void **state)
+{
+	json_t *j = json_pack("{s:s}", "next", "there: svipctl why");
+
+	assert_string_equal(advice_json_get(j, "next"), "«there: svipctl why»");
+	json_decref(j);
+}
+
+static void
+a_command_that_is_cut_off_is_left_out(void **state)
+{
+	char out[26];
+
+	text_fit(out, sizeof(out), "run: «svipctl config apply FILE»");
+	assert_string_equal(markup_plain(out), "run: ...");
+	assert_string_equal(markup_plain("«ls»; «rm /tmp"), "ls; ...");
+}
+
+static void
+the_strongest_evidence_names_the_server(void **state)
+{
+	assert_string_equal(markup_plain("«‹redis›-cli»"), "redis-cli");
+	markup_set_server(MARKUP_VALKEY, MARKUP_INSTALLED);
+	assert_string_equal(markup_plain("‹redis›.conf"), "valkey.conf");
+	markup_set_server(MARKUP_REDIS, MARKUP_MASTER);
+	markup_set_server(MARKUP_UNKNOWN, MARKUP_LOCAL);
+	assert_int_equal(markup_get_server(), MARKUP_REDIS);
+	markup_set_server(MARKUP_VALKEY, MARKUP_LOCAL);
+	markup_set_server(MARKUP_REDIS, MARKUP_MASTER);
+	assert_int_equal(markup_get_server(), MARKUP_VALKEY);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(json_has_plain_text_and_a_list_of_commands),
+		cmocka_unit_test(advice_of_an_older_svipd_is_kept_in_one_piece),
+		cmocka_unit_test(a_command_that_is_cut_off_is_left_out),
+		cmocka_unit_test(the_strongest_evidence_names_the_server),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
