@@ -74,9 +74,9 @@ static const struct {
 	{ "history.json", "history.txt", show_history, true },
 	{ "history.json", "history.ascii.txt", show_history, false },
 	{ "cluster.json", "cluster.txt", show_history, true },
-	{ "errors.json", "errors.txt", show_status, true },
-	{ "errors.json", "errors.peers.txt", show_peers, true },
-	{ "errors.json", "errors.sentinels.txt", show_sentinels, false },
+	{ "trouble.json", "trouble.txt", show_status, true },
+	{ "trouble.json", "trouble.peers.txt", show_peers, true },
+	{ "trouble.json", "trouble.sentinels.txt", show_sentinels, false },
 	{ "long.json", "long.txt", show_status, false },
 	{ "long.json", "long.why.txt", show_why, false },
 	{ "long.json", "long.sentinels.txt", show_sentinels, false },
@@ -244,7 +244,7 @@ monitoring_hears_a_verdict_and_the_worst(void **state)
 	assert_string_equal(
 	    text, "SVIPD OK: holding 1 of 2 | holding=1;;;0;2 sentinels=3;;;0;3 peers=2;;;0;2\n");
 	free(text);
-	assert_int_equal(healthy("errors.json", &text), HEALTH_CRITICAL);
+	assert_int_equal(healthy("trouble.json", &text), HEALTH_CRITICAL);
 	assert_non_null(strstr(text, "SVIPD CRITICAL: "));
 	assert_ptr_equal(strchr(text, '|'), strrchr(text, '|'));
 	assert_non_null(strstr(text, "\n! "));
