@@ -98,6 +98,22 @@ events_send(bool all)
 }
 
 static void
+mark_to_send(int s)
+{
+	n_to_send += !to_send[s];
+	to_send[s] = true;
+}
+
+void
+events_send_held(void)
+{
+	CORE_EACH(i, &context_get()->core) {
+		if (context_holds(i))
+			mark_to_send(i);
+	}
+}
+
+static void
 on_quorum(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
 {
 	events_post(.kind = EV_QUORUM, .sentinel = sentinel, .instance = s,
@@ -124,8 +140,7 @@ carry_out(const struct core_action *a)
 		to_poll[s] = true;
 		return;
 	case ACT_SEND:
-		n_to_send += !to_send[s];
-		to_send[s] = true;
+		mark_to_send(s);
 		return;
 	case ACT_WRITES:
 		pause_for_sentinel(s, a->until - clock_ms());

@@ -31,6 +31,8 @@ void events_carry_out(void);
  * plus whatever fits in the same datagrams.
  */
 void events_send(bool all);
+/* Includes the instances that this node holds in the next events_send(). */
+void events_send_held(void);
 
 /* Returns the time for which the timer is set, or SVIP_NEVER. */
 svip_ms events_alarm(void);

@@ -292,11 +292,17 @@ static bool
 on_heard(int node, const struct heartbeat *hb)
 {
 	const struct peer *peer = &context_get()->core.peer[node];
-	uint64_t before = peer->sequence;
+	uint64_t before = peer->sequence, process = peer->incarnation;
 
 	events_post(.kind = EV_HEARTBEAT, .hb = hb);
 	if (peer->sequence == before)
 		return false;
+	/*
+	 * The peer accepts the next heartbeat as the first of this process. If that carried only
+	 * records, the peer would see no holder until the one after it.
+	 */
+	if (peer->incarnation != process)
+		events_send_held();
 	permit_heard(hb);
 	client_probe_heard(node, hb);
 	endpoints_heard(node, hb);
