@@ -25,6 +25,7 @@ static const char *const whys[MOVE_WHYS] = {
 	[MOVE_SWITCHOVER] = "switchover",
 	[MOVE_NO_QUORUM] = "no-quorum",
 	[MOVE_MASTER_DOWN] = "master-down",
+	[MOVE_SENTINELS_RESET] = "sentinels-reset",
 	[MOVE_ADDRESS_LOST] = "address-lost",
 	[MOVE_LINK_DOWN] = "link-down",
 	[MOVE_REDIS_DOWN] = "redis-down",
@@ -86,6 +87,8 @@ common(const struct move_entry *e)
 		json_object_set_new(j, "handover", json_string(handovers[m->handover]));
 	if (m->hung_ms > 0)
 		json_object_set_new(j, "hung_ms", number(m->hung_ms));
+	if (m->refused_ms > 0)
+		json_object_set_new(j, "refused_ms", number(m->refused_ms));
 	if (m->trigger != TRIGGER_NONE) {
 		json_object_set_new(j, "requested_by", json_string(text_addr(&m->requested_by)));
 		json_object_set_new(j, "trigger", json_string(trigger_word(m->trigger)));
@@ -175,11 +178,24 @@ record(const struct move_entry *e)
 	return j;
 }
 
+static json_t *
+last_held(const struct move_list *l)
+{
+	json_t *j = json_object();
+
+	for (const struct last_held *h = l->last_held; h < l->last_held + SVIP_INSTANCES_MAX; h++) {
+		if (h->wall_us > 0)
+			json_object_set_new(j, h->name, number(h->wall_us));
+	}
+	return j;
+}
+
 char *
 move_json_write(const struct move_list *l, size_t size, bool for_peer)
 {
 	json_t *lines = json_array(), *others = json_array(), *file;
-	size_t used = FRAME_BYTES;
+	json_t *held = for_peer ? NULL : last_held(l);
+	size_t used = FRAME_BYTES + (held != NULL ? json_dumpb(held, NULL, 0, JSON_COMPACT) : 0);
 	char *text;
 
 	for (int i = l->n; i-- > 0 && used <= size;) {
@@ -194,7 +210,8 @@ move_json_write(const struct move_list *l, size_t size, bool for_peer)
 			json_array_insert(e->shown ? lines : others, 0, j);
 		json_decref(j);
 	}
-	file = json_pack("{s:i, s:o, s:o}", "format", FORMAT, "moves", lines, "masters", others);
+	file = json_pack("{s:i, s:o, s:o, s:o*}", "format", FORMAT, "moves", lines, "masters",
+	    others, "last_held_us", held);
 	text = json_dumps(file, JSON_COMPACT);
 	json_decref(file);
 	return text;
@@ -340,6 +357,7 @@ get_record(json_t *j, struct move *m)
 		m->stamp_ms = stamp;
 		m->observed = json_is_true(json_object_get(j, "observed"));
 		m->hung_ms = get_time(j, "hung_ms");
+		m->refused_ms = get_time(j, "refused_ms");
 		m->gap_max_ms = get_time(j, "gap_max_ms");
 		m->lacked_ms = get_time(j, "lacked_ms");
 		m->reset_us = get_time(j, "reset_us");
@@ -368,6 +386,22 @@ add_all(struct move_list *l, const json_t *records, bool from_peer)
 	return news;
 }
 
+static void
+get_last_held(struct move_list *l, json_t *all)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(all, name, value) {
+		struct last_held held = { .wall_us = get_time(all, name) };
+
+		if (svip_name_fault(name) != NULL)
+			continue;
+		memcpy(held.name, name, strlen(name));
+		(void)move_list_note_held(l, &held);
+	}
+}
+
 int
 move_json_read(struct move_list *l, const char *text, size_t len, bool from_peer)
 {
@@ -378,6 +412,8 @@ move_json_read(struct move_list *l, const char *text, size_t len, bool from_peer
 	if (json_integer_value(json_object_get(file, "format")) == FORMAT && json_is_array(lines)) {
 		news = add_all(l, lines, from_peer);
 		news += add_all(l, json_object_get(file, "masters"), from_peer);
+		if (!from_peer)
+			get_last_held(l, json_object_get(file, "last_held_us"));
 	}
 	json_decref(file);
 	return news;

@@ -155,6 +155,10 @@ merge_account(struct move *into, const struct move *m)
 		into->hung_ms = m->hung_ms;
 		news = true;
 	}
+	if (m->refused_ms > into->refused_ms) {
+		into->refused_ms = m->refused_ms;
+		news = true;
+	}
 	if (m->trigger != TRIGGER_NONE &&
 	    (into->trigger == TRIGGER_NONE ||
 	        (svip_addr_order(&m->requested_by, &into->requested_by)
@@ -324,6 +328,46 @@ move_list_add(struct move_list *l, const struct move *m)
 	}
 	l->entry[l->n++] = (struct move_entry){ .move = *m };
 	return true;
+}
+
+/* ---- outages in which no svipd ran ---- */
+
+/* Returns the instance's element of `last_held`, or else the oldest one. */
+static struct last_held *
+last_held_of(struct move_list *l, const char *name)
+{
+	struct last_held *oldest = l->last_held;
+
+	for (struct last_held *h = l->last_held; h < l->last_held + SVIP_INSTANCES_MAX; h++) {
+		if (strcmp(h->name, name) == 0)
+			return h;
+		if (h->wall_us < oldest->wall_us)
+			oldest = h;
+	}
+	return oldest;
+}
+
+bool
+move_list_note_held(struct move_list *l, const struct last_held *held)
+{
+	struct last_held *known = held->wall_us > 0 ? last_held_of(l, held->name) : NULL;
+
+	if (known == NULL ||
+	    (known->wall_us == held->wall_us && strcmp(known->name, held->name) == 0))
+		return false;
+	*known = *held;
+	return true;
+}
+
+bool
+move_list_add_own(struct move_list *l, const struct move *seen)
+{
+	const struct last_held *held = last_held_of(l, seen->name);
+	struct move m = *seen;
+
+	if (m.why == MOVE_STARTED && strcmp(held->name, m.name) == 0 && held->wall_us < m.wall_us)
+		m.gap_max_ms = (m.wall_us - held->wall_us + 999) / 1000;
+	return move_list_add(l, &m);
 }
 
 /* ---- what follows from other records ---- */

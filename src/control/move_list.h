@@ -30,6 +30,8 @@ struct move_entry {
 struct move_list {
 	int n;
 	struct move_entry entry[MOVE_LIST_MAX]; /* the oldest first */
+	/* In no order. These times are not shared, so that no two hosts' clocks are compared. */
+	struct last_held last_held[SVIP_INSTANCES_MAX];
 };
 
 /*
@@ -37,6 +39,15 @@ struct move_list {
  * is unchanged. A full list drops its oldest record.
  */
 bool move_list_add(struct move_list *, const struct move *);
+
+/*
+ * Adds a record that this node has made. If that is its first acquisition of the VIP since svipd
+ * started, the time without a holder is bounded by the one in `last_held`.
+ */
+bool move_list_add_own(struct move_list *, const struct move *);
+
+/* Notes when a VIP last had a holder. Returns false if that was known. */
+bool move_list_note_held(struct move_list *, const struct last_held *);
 
 /*
  * Sorts the list, and recomputes the members that depend on other records. Call it after adding

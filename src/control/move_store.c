@@ -33,6 +33,12 @@ enum {
 	SETTLE_MS = 2000,
 	/* The data loss of a move that is older than this is not reported. */
 	NEWS_S = 3600,
+	/*
+	 * How often the file is written only to say that the VIPs still have holders. The bound of
+	 * an outage of all hosts is too high by up to this. A long list is written less often.
+	 */
+	HELD_EVERY_MS = 30000,
+	HELD_MS_PER_RECORD = 120,
 };
 
 static struct move_list list;
@@ -46,7 +52,7 @@ static struct {
 	/* The file's text, in memory shared with the job that reads the file. */
 	char *text;
 	bool loaded, busy, dirty, failed;
-	svip_ms retry_at;
+	svip_ms retry_at, held_due;
 } m;
 
 static void
@@ -64,10 +70,28 @@ take_from_ring(void)
 	bool news = false;
 
 	for (uint64_t n = end - m.taken > MOVES_MAX ? end - MOVES_MAX : m.taken; n < end; n++)
-		news |= move_list_add(&list, &m.ring->move[n % MOVES_MAX]);
+		news |= move_list_add_own(&list, &m.ring->move[n % MOVES_MAX]);
 	m.taken = end;
 	if (news)
 		changed();
+}
+
+/* Takes the times at which the VIPs last had holders, and has them written if they are new. */
+static void
+take_last_held(void)
+{
+	bool news = false;
+
+	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
+		struct last_held held = m.ring->last_held[i];
+
+		take_from_ring(); /* The move that began this hold needs the earlier time. */
+		news |= move_list_note_held(&list, &held);
+	}
+	if (news)
+		m.held_due =
+		    clock_ms() + max_ms(HELD_EVERY_MS, (svip_ms)list.n * HELD_MS_PER_RECORD);
+	m.dirty |= news;
 }
 
 /* ---- verdicts ---- */
@@ -196,6 +220,8 @@ move_store_tick(void)
 	take_from_ring();
 	if (m.loaded && move_share_receive(&list))
 		changed();
+	if (m.loaded && (m.dirty || clock_ms() >= m.held_due))
+		take_last_held();
 	if (m.loaded || m.failed)
 		tell_verdicts();
 	if (m.busy || clock_ms() < m.retry_at || (m.loaded && !m.dirty))

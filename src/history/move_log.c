@@ -9,6 +9,7 @@
 #include "ipc/node_report.h"
 #include "loss_watch.h"
 #include "os/clock.h"
+#include "redis/redis_server.h"
 #include "runtime/context.h"
 #include "runtime/ipc_server.h"
 
@@ -26,6 +27,17 @@ redis_is_lost(int i, int node, svip_ms now)
 	struct master_view named = context_master(i, now);
 
 	return named.node == node && named.silent;
+}
+
+/*
+ * Returns true if the Sentinels have gone back to an earlier epoch, or name another master at the
+ * last holder's epoch. No failover does either.
+ */
+static bool
+sentinels_were_reset(const struct move_log *w, const struct master_view *named)
+{
+	return w->master != 0 && named->majority &&
+	       (named->epoch < w->epoch || (named->epoch == w->epoch && named->id != w->master));
 }
 
 /* Returns what is wrong at this moment with `node`, the last holder. */
@@ -47,6 +59,8 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 	if (says.obstacle != NODE_FREE && says.obstacle != NODE_NO_QUORUM)
 		return MOVE_ADDRESS_LOST;
 	named = context_master(i, now);
+	if (sentinels_were_reset(&master_of(i)->moves, &named))
+		return MOVE_SENTINELS_RESET;
 	if (named.seen_down || master_of(i)->moves.hung_since != 0)
 		return MOVE_MASTER_DOWN;
 	return says.obstacle == NODE_NO_QUORUM ||
@@ -76,6 +90,7 @@ static void
 while_unheld(const struct context *d, int i, int last, svip_ms now)
 {
 	const struct core *core = &d->core;
+	const struct peer_instance *says = &core->inst[i].peer[last];
 	bool self = last == core->conf.self;
 	enum move_why why = evidence(d, i, last, now);
 	struct move_log *w = &master_of(i)->moves;
@@ -84,7 +99,10 @@ while_unheld(const struct context *d, int i, int last, svip_ms now)
 		w->lost = true;
 		w->until = self ? now : core->peer[last].heard;
 	}
-	w->released |= self || !core->inst[i].peer[last].holding;
+	/* The first heartbeats of a new process may say nothing about the instance. */
+	w->released |= self || (says->known && !says->holding);
+	if (w->released)
+		w->lease_end = min_ms(w->lease_end, now);
 	w->why = why > w->why ? why : w->why;
 	for (int p = 0; p < core->conf.n_nodes; p++)
 		w->missed_heartbeats |= p != core->conf.self &&
@@ -134,7 +152,7 @@ publish(const struct context *d, int i)
 
 /*
  * Fills in the history entry *m for a holder of the VIP that this node has just noticed. Returns
- * false if the VIP has not moved, and the last holder was merely out of contact for a while.
+ * false if the VIP has not moved, and the last holder was merely out of contact or restarting.
  */
 static bool
 describe(const struct context *d, int i, int last, int holder, svip_ms now, struct move *m)
@@ -144,8 +162,6 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 	bool self = holder == d->core.conf.self;
 	uint64_t process = self ? d->core.conf.incarnation : peer->incarnation;
 	bool restarted = holder == last && process != w->incarnation;
-	/* A new process that is back this soon has resumed the lease. */
-	bool in_time = now - w->until < d->set->lease_ms / 2;
 
 	*m = (struct move){ .wall_us = clock_wall_us(),
 		.epoch = w->epoch,
@@ -164,7 +180,8 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 		}
 		return true;
 	}
-	if (holder == last && !w->released && (!restarted || in_time || w->missed_heartbeats))
+	/* A new process either resumes the lease, or reports that it waits for a new one. */
+	if (holder == last && !w->released)
 		return false;
 	m->why = holder == last || w->missed_heartbeats || w->why > MOVE_UNKNOWN ? w->why
 	                                                                         : MOVE_SWITCHOVER;
@@ -176,7 +193,9 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 		m->process = self ? process : 0;
 		return true;
 	}
-	m->gap_ms = now - w->until;
+	/* If only svipd has gone, the kernel has kept the addresses for the rest of the lease. */
+	m->gap_ms = now - (w->why == MOVE_SVIPD_SILENT ? min_ms(max_ms(w->lease_end, w->until), now)
+	                                               : w->until);
 	m->hung_ms = w->hung_since != 0 ? w->until - w->hung_since : 0;
 	m->process = process;
 	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
@@ -195,6 +214,20 @@ watch_for_stop(const struct context *d, int i)
 		m->handover = MOVE_BY_STOP;
 		move_log_put(i, m);
 	}
+}
+
+/* Notes the epoch at which the VIP is held, and its master once a majority has named that. */
+static void
+note_epoch(int i, uint64_t epoch, svip_ms now)
+{
+	struct move_log *w = &master_of(i)->moves;
+	struct master_view named;
+
+	if (epoch == w->epoch && w->master != 0)
+		return;
+	named = context_master(i, now);
+	w->epoch = epoch;
+	w->master = named.majority && named.epoch == epoch ? named.id : 0;
 }
 
 static void
@@ -228,11 +261,12 @@ look(int i, svip_ms now)
 			.since = now };
 
 		next.pending = describe(d, i, last, holder, now, &next.move);
+		next.awaits_writes = next.pending && holder == self && next.move.process != 0;
 		*w = next;
 	}
 	if (holder == self)
 		watch_for_hang(d, i, now);
-	w->epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
+	note_epoch(i, holder == self ? in->hold_epoch : in->peer[holder].hold_epoch, now);
 	if (w->pending && d->slot[i].epochs.known && w->epoch == d->slot[i].epochs.current)
 		publish(d, i);
 	if (!w->pending && now - w->since < CONFIRM_MS)
@@ -261,18 +295,90 @@ move_log_heard(int node, const struct heartbeat *hb)
 	for (int k = 0, from = 0; k < hb->n_instances; k++) {
 		int i = core_find(core, hb->instance[k].id, from);
 
-		if (i != -1) {
-			look(i, now);
-			from = i + 1;
-		}
+		if (i == -1)
+			continue;
+		look(i, now);
+		if (core_holder(core, i, now) == node)
+			master_of(i)->moves.lease_end =
+			    now + core->inst[i].peer[node].lease_left_ms;
+		from = i + 1;
 	}
+}
+
+/* Lets the control process store that the VIP still has a holder, in case all hosts go down. */
+static void
+note_held(const struct context *d, int i, svip_ms now, int64_t wall_us)
+{
+	struct last_held *held = &ipc_server_snapshot()->moves.last_held[i];
+	int holder = core_holder(&d->core, i, now);
+
+	if (holder == -1 || master_of(i)->moves.pending || master_of(i)->moves.lost)
+		return;
+	memcpy(held->name, d->slot[i].name, sizeof(held->name));
+	held->wall_us =
+	    wall_us - (holder == d->core.conf.self ? 0 : now - d->core.peer[holder].heard) * 1000;
 }
 
 void
 move_log_tick(void)
 {
+	const struct context *d = context_get();
 	svip_ms now = clock_ms();
+	int64_t wall_us = clock_wall_us();
 
-	CORE_EACH(i, &context_get()->core)
+	CORE_EACH(i, &d->core) {
 		look(i, now);
+		note_held(d, i, now, wall_us);
+	}
+}
+
+/* ---- writes that are refused after the move ---- */
+
+bool
+move_log_wants_samples(int i)
+{
+	return master_of(i)->moves.awaits_writes && !master_of(i)->moves.lost;
+}
+
+/*
+ * Notes whether the local Redis refuses writes. A refusal is taken to end halfway between two
+ * samples. One that goes on is recorded whenever it has grown by a tenth, because each record is
+ * written to disk and sent to the peers.
+ */
+static void
+note_writes(int i, svip_ms asked, bool refuses)
+{
+	struct move_log *w = &master_of(i)->moves;
+	svip_ms ms = (refuses ? asked : (w->refused + asked) / 2) - w->since;
+
+	w->awaits_writes = refuses;
+	if (refuses)
+		w->refused = asked;
+	if (w->refused == 0 || (refuses && ms <= w->move.refused_ms * 11 / 10))
+		return;
+	w->move.refused_ms = ms;
+	if (!w->pending)
+		move_log_put(i, &w->move);
+}
+
+static void
+on_min_replicas(int i, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+    const char *text)
+{
+	if (fault == REPLY_FINE && move_log_wants_samples(i) && asked >= master_of(i)->moves.since)
+		note_writes(
+		    i, asked, info->needs_replicas && info->good_replicas < info->min_replicas);
+}
+
+void
+move_log_sample(int i, svip_ms asked, const struct replication_info *info)
+{
+	if (!move_log_wants_samples(i) || asked < master_of(i)->moves.since || !info->master)
+		return;
+	if (info->aof_error || (info->needs_replicas && info->good_replicas == 0))
+		note_writes(i, asked, true);
+	else if (info->needs_replicas) /* INFO does not say how many */
+		(void)redis_server_info(context_get()->redis, i, INFO_CONFIG, on_min_replicas);
+	else
+		note_writes(i, asked, false);
 }

@@ -23,6 +23,7 @@ enum move_why {
 	MOVE_SWITCHOVER,
 	MOVE_NO_QUORUM,
 	MOVE_MASTER_DOWN,
+	MOVE_SENTINELS_RESET,
 	MOVE_ADDRESS_LOST,
 	MOVE_LINK_DOWN,
 	MOVE_REDIS_DOWN,
@@ -52,10 +53,12 @@ struct move {
 	enum move_why why;
 	/* How long no node held the VIP; -1 if unknown. */
 	svip_ms gap_ms;
-	/* An upper bound of that, from a node that could not see the others meanwhile; 0: none. */
+	/* An upper bound of that, from a node that was cut off or not running meanwhile; 0: none. */
 	svip_ms gap_max_ms;
 	/* For how long before that the old master had not replied; 0: it did not hang. */
 	svip_ms hung_ms;
+	/* For how long after that the new holder's Redis was seen to refuse all writes. */
+	svip_ms refused_ms;
 	/*
 	 * Why auto-failover requested the failover that caused this move; TRIGGER_NONE if it did
 	 * not.
@@ -107,9 +110,17 @@ struct move {
 	struct loss_restart restart;
 };
 
+/* The last time at which this node knew a VIP to have a holder, by its own wall clock. */
+struct last_held {
+	char name[SVIP_NAME_MAX];
+	int64_t wall_us; /* 0: never */
+};
+
 struct moves {
 	_Atomic uint64_t n;          /* moves written so far; incremented after each write */
 	struct move move[MOVES_MAX]; /* a ring */
+	/* By instance. A hold counts here only after its move has been written. */
+	struct last_held last_held[SVIP_INSTANCES_MAX];
 };
 
 #endif

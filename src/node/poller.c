@@ -18,7 +18,7 @@ interval_ms(int s)
 	if (timeline_share_is_source(s) || max_loss_watch_limit(s) != 0 || relink_is_wanted(s) ||
 	    repoint_is_likely(s))
 		return FAST_MS;
-	if (loss_watch_is_tracking(s))
+	if (loss_watch_is_tracking(s) || move_log_wants_samples(s))
 		return HISTORY_MS;
 	return repoint_is_unsure(s) ? SLOW_MS : SVIP_NEVER;
 }
@@ -32,6 +32,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		return;
 	}
 	loss_watch_sample(s, asked, info);
+	move_log_sample(s, asked, info);
 	timeline_share_sample(s, asked, info);
 	relink_sample(s, asked, info);
 	if (max_loss_watch_sample(s))

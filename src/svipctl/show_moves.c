@@ -153,6 +153,8 @@ gap_text(const json_t *move)
 	json_int_t gap = field_int(move, "gap_ms", -1);
 	json_int_t most_s = (field_int(move, "gap_max_ms", 0) + 999) / 1000;
 
+	if (most_s >= 36000)
+		return text_of("<= %lld h", (most_s + 3599) / 3600);
 	if (most_s > 0)
 		return most_s < 600 ? text_of("<= %lld s", most_s)
 		                    : text_of("<= %lld min", (most_s + 59) / 60);
@@ -160,10 +162,20 @@ gap_text(const json_t *move)
 }
 
 static const char *
+refused_text(const json_t *move)
+{
+	json_int_t ms = field_int(move, "refused_ms", 0);
+
+	return ms > 0 ? text_of("~%s", text_age(max_ms(ms, 100))) : "-";
+}
+
+static const char *
 cell(const json_t *move, const char *key)
 {
 	if (strcmp(key, "loss") == 0)
 		return lost_text(move);
+	if (strcmp(key, "refused_ms") == 0)
+		return refused_text(move);
 	return strcmp(key, "why") == 0 ? cause_text(move) : field_text(move, key, "-");
 }
 
@@ -189,6 +201,7 @@ show_moves(const struct out *o, const json_t *a)
 	          to = widest(all, "to", "TO"), why = widest(all, "why", "WHY"),
 	          lost = widest(all, "loss", "LOST");
 	const bool requests = widest(all, "requested_by", "") > 1;
+	const bool refusals = widest(all, "refused_ms", "") > 1;
 	char day[32], before[32] = "", hour[16];
 	size_t i;
 
@@ -200,12 +213,12 @@ show_moves(const struct out *o, const json_t *a)
 		fputs("no VIP has moved yet; -v shows the state changes\n", o->file);
 		return;
 	}
-	fprintf(o->file, "TIME      %-*s  %-*s  %-*s  %-*s  WITHOUT VIP  %-*s%s\n", name,
-	    "INSTANCE", from, "FROM", to, "TO", why, "WHY", requests ? lost : 0, "LOST",
-	    requests ? "  REQUESTED BY" : "");
+	fprintf(o->file, "TIME      %-*s  %-*s  %-*s  %-*s  WITHOUT VIP  %s%-*s%s\n", name,
+	    "INSTANCE", from, "FROM", to, "TO", why, "WHY", refusals ? "WRITES REFUSED  " : "",
+	    requests ? lost : 0, "LOST", requests ? "  REQUESTED BY" : "");
 	json_array_foreach(all, i, move) {
 		time_t when = (time_t)(us_of(move) / 1000000);
-		const char *by = field_text(move, "requested_by", NULL), *without = gap_text(move);
+		const char *by = field_text(move, "requested_by", NULL);
 		struct tm tm;
 
 		if (localtime_r(&when, &tm) == NULL)
@@ -217,10 +230,13 @@ show_moves(const struct out *o, const json_t *a)
 		fprintf(o->file, "%s  %-*s  %-*s  %-*s  %-*s  ", hour, name,
 		    field_text(move, "name", "?"), from, field_text(move, "from", "-"), to,
 		    field_text(move, "to", "-"), why, cell(move, "why"));
+		fprintf(o->file, "%-11s  ", gap_text(move));
+		if (refusals)
+			fprintf(o->file, "%-14s  ", refused_text(move));
 		if (by != NULL)
-			fprintf(o->file, "%-11s  %-*s  %s\n", without, lost, lost_text(move), by);
+			fprintf(o->file, "%-*s  %s\n", lost, lost_text(move), by);
 		else
-			fprintf(o->file, "%-11s  %s\n", without, lost_text(move));
+			fprintf(o->file, "%s\n", lost_text(move));
 	}
 }
 

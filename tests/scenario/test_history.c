@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What the history says about the cause of a move, and about lost data. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "scenario.h"
@@ -99,15 +100,88 @@ SWEEP_BY(the_master_is_sampled_whether_or_not_info_takes_several_sections, 0, 1,
 	SAYS(svipctl(holder(), "history"), "\"loss\":\"none-known\"");
 }
 
-SWEEP_BY(a_restart_of_svipd_within_half_a_lease_is_no_outage, 4000, 12000, 8000)
+/* Returns a field of the last move that has it, or -1. */
+static int
+field_of_move(int host, const char *key)
 {
+	const char *pattern = text("\"%s\":", key), *at = svipctl(host, "history");
+	int value = -1;
+
+	while ((at = strstr(at, pattern)) != NULL)
+		value = atoi(at += strlen(pattern));
+	return value;
+}
+
+/* The lease has 6 s left when svipd exits. */
+SWEEP_BY(a_restart_of_svipd_is_an_outage_only_if_the_vip_has_left, 100, 14100, 1400)
+{
+	bool left = at > 6000;
+
 	start(.manual = true, .conf = "lease = 10s\nheartbeat = 500ms");
 	leave_svipd(A);
 	run(at);
 	start_svipd(A);
 	run(15000);
-	CHECK(holder() == A && (longest_outage() < 100) == (at == 4000));
-	SAYS(svipctl(B, "history"), at == 4000 ? "!svipd-silent" : "svipd-silent");
+	CHECK(holder() == A && (longest_outage() > 100) == left);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_history(h), left ? "svipd-silent" : "!mymaster*mymaster");
+	if (left)
+		BETWEEN(field_of_move(B, "gap_ms"), longest_outage() - 100, longest_outage() + 100);
+}
+
+SWEEP(a_quick_restart_of_svipd_invents_no_outage, 0, 450)
+{
+	start(.manual = true);
+	run(at);
+	leave_svipd(A);
+	run(100);
+	start_svipd(A);
+	run(50);
+	SAYS(svipctl(B, "status"), "\"holder\":\"10.0.0.11\"");
+	run(5000);
+	CHECK(holder() == A && longest_outage() < 100);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_history(h), "!mymaster*mymaster");
+}
+
+/* ---- writes that are refused after the move ---- */
+
+/* `at` is min-replicas-to-write. For 7 s, the master has one replica too few. */
+SWEEP_BY(the_history_says_for_how_long_a_restarted_master_has_refused_writes, 0, 2, 1)
+{
+	start(.before = aof_on_a);
+	for (int h = A; h <= C; h++)
+		world->redis[h].min_replicas = at;
+	lock_out(B, at < 2);
+	lock_out(C, true);
+	stop_redis(A);
+	expect(5000, "host.A drops the VIP");
+	start_redis(A, AOF, 0);
+	expect(10000, "host.A takes the VIP");
+	run(7000);
+	SAYS(svipctl_history(B), at == 0 ? "!REFUSED" : "WRITES REFUSED*redis-down *s ~[4-7].? s");
+	lock_out(B, false);
+	lock_out(C, false);
+	run(15000);
+	CHECK(healthy() && (longest_outage() > 7000) == (at != 0));
+	for (int h = A; h <= C && at != 0; h++)
+		BETWEEN(field_of_move(h, "gap_ms") + field_of_move(h, "refused_ms"),
+		    longest_outage() - 700, longest_outage() + 700);
+	CHECK(at != 0 || field_of_move(A, "refused_ms") == -1);
+}
+
+STORY(writes_that_are_refused_long_after_a_move_do_not_count_for_it)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		world->redis[h].min_replicas = 1;
+	crash_redis(A);
+	expect(2000, "host.[BC] takes the VIP");
+	run(10000);
+	CHECK(healthy());
+	crash_redis(B + C - holder());
+	run(10000);
+	BETWEEN(field_of_move(holder(), "refused_ms"), -1, 2000);
 }
 
 /* ---- the next morning ---- */
@@ -131,6 +205,62 @@ SWEEP_BY(an_outage_without_a_majority_is_recorded_as_far_as_it_is_known, A, C, 2
 	expect(60000, "host.? takes the VIP");
 	run(5000);
 	SAYS(svipctl_history(B), at == A ? "unknown 4? s" : "host-down <= [45]? s");
+}
+
+/* With `at`, the master's host does not return. */
+SWEEP_BY(an_outage_of_all_hosts_has_a_bound, 0, 1, 1)
+{
+	start(.before = append_only, .down_after_ms = 5000);
+	run(200000);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	run(147000);
+	for (int h = A + at; h <= C; h++)
+		power_on(h, AOF);
+	expect(60000, "host.? takes the VIP");
+	run(5000);
+	for (int h = A + at; h <= C; h++) {
+		BETWEEN(field_of_move(h, "gap_max_ms"), longest_outage() - 100,
+		    longest_outage() + 31000);
+		SAYS(svipctl_history(h), "<= 1?? s");
+	}
+}
+
+STORY(a_start_that_finds_no_holder_does_not_shorten_the_bound)
+{
+	start(.before = append_only);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	run(60000);
+	power_on(A, AOF);
+	run(60000);
+	power_off(A);
+	for (int h = A; h <= C; h++)
+		power_on(h, AOF);
+	expect(60000, "host.? takes the VIP");
+	run(5000);
+	BETWEEN(field_of_move(B, "gap_max_ms"), longest_outage() - 100, longest_outage() + 31000);
+}
+
+/* The Sentinels forget a failover (1), or never had one, and monitor a replica. */
+SWEEP_BY(the_history_says_that_the_sentinels_have_lost_their_state, 0, 1, 1)
+{
+	int real = at ? B : A;
+
+	start(.manual = true);
+	if (at)
+		SAYS(svipctl_handover(A, "now to=10.0.0.12"), SUCCESS);
+	run(15000);
+	reinstall_sentinels(at ? A : B);
+	run(12000);
+	SAYS(svipctl_status(C), "the Sentinels have lost their state");
+	reinstall_sentinels(real);
+	run(15000);
+	CHECK(holder() == real);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_history(h), "sentinels-reset 1? s");
+		SAYS(svipctl_history(h), "!unknown");
+	}
 }
 
 STORY(a_node_that_was_cut_off_invents_no_outage)

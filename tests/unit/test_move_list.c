@@ -377,6 +377,63 @@ a_loss_in_a_dry_run_has_its_own_line(void **state)
 	tells(m, 4, "1>2 observed -1 lost; >2 svipd-started -1 -; ");
 }
 
+static void
+the_longest_refusal_of_writes_counts(void **state)
+{
+	struct move m[] = { witnessed(200, 1, 1, 2, MOVE_REDIS_DOWN, 186),
+		witnessed(200, 1, 1, 2, MOVE_REDIS_DOWN, 190),
+		witnessed(200, 1, 1, 2, MOVE_REDIS_DOWN, 190) };
+
+	m[1].refused_ms = 7000;
+	m[2].refused_ms = 700;
+	tells(m, 3, "1>2 redis-down 186 -; ");
+	assert_int_equal(other.entry[0].move.refused_ms, 7000);
+}
+
+/* Returns the bound that a start at 900 s gets from this text. */
+static svip_ms
+bound_from(const char *text, bool from_peer)
+{
+	const struct move start = started(900, 0, 1, 2);
+
+	memset(&other, 0, sizeof(other));
+	assert_int_equal(move_json_read(&other, text, strlen(text), from_peer), 0);
+	assert_true(move_list_add_own(&other, &start));
+	return other.entry[0].move.gap_max_ms;
+}
+
+static void
+only_this_nodes_own_time_bounds_an_outage(void **state)
+{
+	static const char *const useless[] = { "{\"m\":950000000}", "{\"n\":750000000}",
+		"{\"m\":-1}", "{\"m\":\"750\"}", "{\"\":750000000}", "[750000000]", "null" };
+	char *file, *sent;
+
+	memset(&list, 0, sizeof(list));
+	assert_true(move_list_note_held(&list, &(struct last_held){ "m", 750 * S }));
+	assert_false(move_list_note_held(&list, &(struct last_held){ "m", 750 * S }));
+	/* The times of instances that are long gone give way. */
+	for (int i = 1; i < 2 * SVIP_INSTANCES_MAX; i++) {
+		struct last_held gone = { .wall_us = i };
+
+		snprintf(gone.name, sizeof(gone.name), "gone%d", i);
+		assert_true(move_list_note_held(&list, &gone));
+	}
+	file = move_json_write(&list, 65536, false);
+	sent = move_json_write(&list, 65536, true);
+	assert_int_equal(bound_from(file, false), 150000);
+	assert_int_equal(bound_from(file, true), 0);
+	assert_int_equal(bound_from(sent, false), 0);
+	for (size_t i = 0; i < sizeof(useless) / sizeof(useless[0]); i++)
+		assert_int_equal(
+		    bound_from(
+		        text_of("{\"format\":1,\"moves\":[],\"last_held_us\":%s}", useless[i]),
+		        false),
+		    0);
+	free(file);
+	free(sent);
+}
+
 int
 main(void)
 {
@@ -399,6 +456,8 @@ main(void)
 		cmocka_unit_test(a_restart_from_an_old_snapshot_does_not_hide_a_loss),
 		cmocka_unit_test(an_idle_master_has_the_writes_of_the_one_before),
 		cmocka_unit_test(a_loss_in_a_dry_run_has_its_own_line),
+		cmocka_unit_test(the_longest_refusal_of_writes_counts),
+		cmocka_unit_test(only_this_nodes_own_time_bounds_an_outage),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

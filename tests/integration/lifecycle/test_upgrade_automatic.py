@@ -189,7 +189,7 @@ def test_a_release_reads_the_whole_history_of_this_version(make_cluster, old):
         eventually(lambda: len(moves(c, new)) == len(written), lambda: f"{release} shows {written}: {moves(c, new)}")
         shown = json.loads(c.svipctl(new, "-j", "history").stdout)["moves"]
         c.end(new, "svipd")
-        return [{key: value for key, value in m.items() if key not in ("handover", "gap_max_ms")} for m in shown]  # 0.6.0 lacks these
+        return [{key: value for key, value in m.items() if key not in ("handover", "gap_max_ms", "refused_ms")} for m in shown]  # 0.6.0 lacks these
 
     assert read_by(old) == read_by(None)
     assert "svipd.conf.history" not in c.hosts[new].log()

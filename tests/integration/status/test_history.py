@@ -6,13 +6,26 @@ import time
 
 import pytest
 
+from automatic import DEFAULTS, ON, call
 from cluster import program
-from netns import eventually
+from netns import eventually, now
+from restarts import replace, restart
 
 
 def moves(c, name):
     said = json.loads(c.svipctl(name, "-j", "history").stdout)["moves"]
     return [(m["from"] and c.host_of(m["from"]), c.host_of(m["to"]), m["why"], m["gap_ms"]) for m in said]
+
+
+def newest(c, name):
+    return json.loads(c.svipctl(name, "-j", "history").stdout)["moves"][-1]
+
+
+def release_or_skip(release):
+    try:
+        program("svipd", release)
+    except FileNotFoundError as error:
+        pytest.skip(str(error))
 
 
 def last(c, name, *want):
@@ -83,9 +96,9 @@ def test_a_move_names_the_node_that_requested_it(make_cluster):
     c.boot("h1")
     c.wait_sentinels()
     c.sentinel_failover()
-    newest = c.wait_settled(but=[new], patience=60)
+    latest = c.wait_settled(but=[new], patience=60)
     for name in c.nodes:
-        last(c, name, new, newest, "switchover")
+        last(c, name, new, latest, "switchover")
         assert "requested" not in c.svipctl(name, "why").stdout
         assert ["trigger" in m for m in json.loads(c.svipctl(name, "-j", "history").stdout)["moves"]] == [False, True, False]
 
@@ -110,6 +123,84 @@ def test_an_outage_is_a_line_and_a_lost_heartbeat_is_none(cluster):
     last(c, "h3", "h1", c.wait_settled(but=["h1"]), "redis-down")
 
 
+@pytest.mark.auto_failover_off
+def test_restarts_of_svipd_invent_no_outage_even_on_a_peer_with_0_7_0(make_cluster):
+    release_or_skip("0.7.0")
+    c = make_cluster(lease=4.0)
+    replace(c, "h3", "0.7.0")
+    c.wait_peers()
+    before = agreed(c, c.nodes)
+    for _ in range(10):
+        replace(c, "h1", None)
+        time.sleep(1.2)
+    assert c.observer.moves(c.all_vips()[0]) == ["h1"] and agreed(c, c.nodes) == before
+
+
+def test_an_outage_of_all_hosts_has_a_bound(make_cluster):
+    c = make_cluster(redis="appendonly yes\n")
+    time.sleep(40)  # more than the bound may be too high
+    off = max(c.power_off(name) for name in c.nodes)
+    time.sleep(10)
+    for name in c.nodes:
+        c.boot(name)
+    booted = now()
+    c.wait_settled(patience=60)
+    outage = now() - off
+    for name in c.nodes:
+        eventually(lambda: "gap_max_ms" in newest(c, name), lambda: f"{name} has a bound: {moves(c, name)}")
+        assert booted - off <= newest(c, name)["gap_max_ms"] / 1000 <= outage + 32
+    print(c.svipctl("h2", "history").stdout, outage)
+
+
+@pytest.mark.ci
+def test_refused_writes_and_a_reset_of_the_sentinels_are_shared_with_0_7_0(make_cluster):
+    """0.7.0 knows neither, so it must accept them in a peer's list and in the file, and its own lists must not erase them."""
+    release_or_skip("0.7.0")
+    c = make_cluster(**DEFAULTS, settings=ON, redis="appendonly yes\nmin-replicas-to-write 1\n")
+    replace(c, "h3", "0.7.0")
+    c.wait_peers()
+    writer = c.writer()
+    for name in "h2", "h3":
+        call(c, name, "CONFIG", "SET", "replica-priority", 0)  # so that h1 stays the master
+    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", 5)
+    call(c, "h1", "CONFIG", "REWRITE")
+    killed = c.kill_redis("h1")
+    c.wait_holder(None)
+    c.start_redis("h1")
+    c.wait_holder("h1")
+    writer.wait_writing(patience=30)
+    outage = min(asked for _, asked, _ in writer.acks() if asked > killed) - killed
+    for name in "h1", "h2":
+        eventually(lambda: abs((m := newest(c, name))["gap_ms"] + m.get("refused_ms", 0) - outage * 1000) < 1500,
+                   lambda: f"{name} tells {outage} s: {newest(c, name)}")
+    refused = newest(c, "h1")["refused_ms"]
+    assert refused > 3000 and "WRITES REFUSED" in c.svipctl("h2", "history").stdout
+
+    good = {name: (c.hosts[name].dir / "sentinel.d/sentinel.conf").read_text() for name in c.sentinels}
+    wrong = {name: "".join(line.replace(c.address("h1"), c.address("h2")) if line.startswith("sentinel monitor") else line
+                           for line in text.splitlines(True) if "known-replica" not in line) for name, text in good.items()}
+    restart(c, c.sentinels, wrong)
+    eventually(lambda: "sentinels-reset" in [x["cause"] for x in c.status("h2")["causes"]], c.describe, patience=30)
+    restart(c, c.sentinels, good)
+    c.wait_holder("h1", patience=30)
+    for name in "h1", "h2":
+        last(c, name, "h1", "h1", "sentinels-reset")
+    shown = agreed(c, ["h1", "h2"])
+    print(c.svipctl("h2", "history").stdout, outage)
+
+    def same_lines(name):
+        eventually(lambda: [(m[:2], m[3]) for m in moves(c, name)] == [(m[:2], m[3]) for m in moves(c, "h1")], lambda: f"{moves(c, name)}")
+
+    same_lines("h3")
+    assert "last_held_us" in json.loads(stored(c, "h2").read_text())
+    for release in "0.7.0", None:
+        replace(c, "h2", release)
+        c.wait_peers()
+        same_lines("h2")
+    assert [m[:3] for m in agreed(c, ["h1", "h2"])] == [m[:3] for m in shown] and "svipd.conf.history" not in c.hosts["h2"].log()
+    assert json.loads(c.svipctl("h1", "-j", "history").stdout)["moves"][-2]["refused_ms"] >= refused
+
+
 @pytest.mark.ci
 def test_a_file_that_cannot_be_read_is_kept(cluster):
     c = cluster
@@ -125,10 +216,7 @@ def test_a_file_that_cannot_be_read_is_kept(cluster):
 
 @pytest.mark.auto_failover_off
 def test_the_file_and_the_peers_of_0_3_0_still_work(make_cluster):
-    try:
-        program("svipd", "0.3.0")
-    except FileNotFoundError as error:
-        pytest.skip(str(error))
+    release_or_skip("0.3.0")
     c = make_cluster(start=False)
     c.hosts["h3"].release = "0.3.0"
     c.start()
