@@ -41,9 +41,7 @@ price(const struct cause *c)
 static void
 advise_waking(struct cause *c, const char *host, bool blocked)
 {
-	const char *replace =
-	    blocked ? forecast_next(c)
-	            : text_of("«svipctl handover %s --force»", text_shell(c->conf->name));
+	const char *replace = blocked ? forecast_next(c) : forecast_force(c);
 
 	cause_next(c,
 	    "on %s: check whether Redis is suspended, swapping, in a slow command or behind a firewall; replacing it would discard %s. To replace it anyway: %s",

@@ -89,6 +89,8 @@ const char *forecast_text(const struct cause *, enum trigger_kind fault, bool *b
  */
 const char *forecast_automatic(const struct cause *);
 const char *forecast_next(const struct cause *);
+/* Returns the forced handover that would work now, or the step that must come before it. */
+const char *forecast_force(const struct cause *);
 /* Returns true if a failover is known to lose writes that the master had. */
 bool forecast_replicas_lack(const struct cause *);
 

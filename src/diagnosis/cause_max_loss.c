@@ -109,7 +109,7 @@ cause_max_loss_lack_ms(const struct cause *c)
 const char *
 cause_max_loss_way_out(const struct cause *c)
 {
-	return text_of("accept the loss: «svipctl handover %s --force»", text_shell(c->conf->name));
+	return text_of("accept the loss: %s", forecast_force(c));
 }
 
 bool

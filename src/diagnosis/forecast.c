@@ -126,13 +126,27 @@ failover_command(const struct cause *c, const struct master_view *o)
 	return text_of("«%s SENTINEL FAILOVER %s»", cause_cli(c, idle), text_shell(c->conf->name));
 }
 
+const char *
+forecast_force(const struct cause *c)
+{
+	const struct best_copy *best = &c->slot->readiness.best;
+	const char *name = text_shell(c->conf->name);
+
+	if (!best->blocks_force)
+		return text_of("«svipctl handover %s --force»", name);
+	if (best->candidate.family == 0)
+		return "first make a replica eligible; «svipctl members» says why none is";
+	return text_of(
+	    "first make the replica on %s eligible (see «svipctl members»), or discard the writes that only it has with «svipctl handover %s --force --to %s»",
+	    best->addr.family != 0 ? text_addr(&best->addr) : "another host", name,
+	    text_addr(&best->candidate));
+}
+
 /* Prefers a handover, which chooses the replica by its data, but would wait for a hung failover. */
 static const char *
 force_command(const struct cause *c, const struct master_view *o)
 {
-	return tracker_in_sentinel(o)
-	           ? failover_command(c, o)
-	           : text_of("«svipctl handover %s --force»", text_shell(c->conf->name));
+	return tracker_in_sentinel(o) ? failover_command(c, o) : forecast_force(c);
 }
 
 const char *

@@ -185,7 +185,7 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 	bool unfit = p->culprit != -1 && p->obstacle[p->culprit] == OBSTACLE_UNFIT;
 
 	if (p->verdict == PLAN_PASSES_OVER)
-		return "to keep those writes, remove that obstacle and try again; to discard them, name the other replica with --force --to HOST";
+		return "to keep those writes, remove that obstacle and try again; to discard them, name the other replica with «--force --to HOST»";
 	if (p->target == -1 && f->data_first && is_any_loading(f))
 		return "try again when the replica has loaded its data; one that was loading from the dead master gives up after repl-timeout, or when you restart it";
 	if (p->verdict == PLAN_STEER && f->replica[p->target].link_expired)

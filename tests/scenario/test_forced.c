@@ -76,6 +76,25 @@ SWEEP_BY(force_passes_over_a_replica_that_has_no_more, MAINTENANCE, PRIORITY_0, 
 	CHECK(holder() == C && lost_writes() == 0);
 }
 
+SWEEP_BY(status_advises_only_a_forced_handover_that_works, MAINTENANCE, PRIORITY_0, 1)
+{
+	start(.before = use_aof);
+	make_b_ineligible(at);
+	hang_with_c_behind(8000);
+	SAYS(svipctl(A, "status"), "replica on 10.0.0.12 eligible*discard*--force --to 10.0.0.13");
+}
+
+STORY(status_advises_no_forced_handover_without_a_node_that_could_take_over)
+{
+	start(.before = use_aof);
+	svipctl(C, "maintenance on");
+	make_b_ineligible(MAINTENANCE);
+	freeze_redis(A, true);
+	run(7000);
+	SAYS(svipctl(A, "status"), "!--force");
+	SAYS(svipctl_handover(A, "force"), "could not hold the VIP");
+}
+
 /*
  * C has the greater offset, but from before the master's restart. With `at`, the nodes that are
  * left have never seen the master's replication id.
