@@ -230,6 +230,9 @@ class RealServers(Servers):
         self._set(name, "appendonly", "yes")
         self.until(lambda: "aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0" in self._redis(name, "INFO"), "the AOF is written")
 
+    def _estimate_offsets(self, name, _):
+        """A real server does that by its version."""
+
     def _persist_nothing(self, name, _):
         self._set(name, "save", "")
         (self.c.hosts[name].dir / "redis-6379.d/dump.rdb").unlink()

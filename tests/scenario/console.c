@@ -73,6 +73,8 @@ act(const struct words *w, int h, int n)
 		freeze_redis(h, n);
 	else if (words_are(w, "use_aof"))
 		persist(h, AOF);
+	else if (words_are(w, "estimate_offsets"))
+		r->estimates_offset = n;
 	else if (words_are(w, "persist_nothing"))
 		persist(h, EMPTY);
 	else if (words_are(w, "edit_password"))

@@ -9,7 +9,7 @@ import contextlib
 import difflib
 
 import pytest
-from cluster import server_version
+from cluster import server, server_version
 from conformance import Fakes, RealServers
 from preload import preload
 
@@ -392,10 +392,7 @@ def reset_in_tilt_and_with_a_dead_master(s):
     s.see_call("B", "SENTINEL REPLICAS mymaster;SENTINEL FAILOVER mymaster")
 
 
-@pytest.mark.ci
-@pytest.mark.skipif(server_version() != (7, 0), reason="the fakes imitate Redis 7.0")
-@pytest.mark.parametrize("play, sentinels", SEQUENCES)
-def test_the_fakes_conform(make_cluster, tmp_path_factory, play, sentinels):
+def compare(make_cluster, tmp_path_factory, play, sentinels):
     with contextlib.closing(Fakes(sentinels)) as fakes:
         play(fakes)
     c = make_cluster(start=False, probe=False, **RealServers.OPTIONS)
@@ -404,3 +401,28 @@ def test_the_fakes_conform(make_cluster, tmp_path_factory, play, sentinels):
         play(real)
     differences = "\n".join(difflib.unified_diff(real.transcript, fakes.transcript, "real", "fake", n=1, lineterm=""))
     assert real.transcript and not differences, differences
+
+
+@pytest.mark.ci
+@pytest.mark.skipif(server_version() != (7, 0), reason="the fakes imitate Redis 7.0")
+@pytest.mark.parametrize("play, sentinels", SEQUENCES)
+def test_the_fakes_conform(make_cluster, tmp_path_factory, play, sentinels):
+    compare(make_cluster, tmp_path_factory, play, sentinels)
+
+
+def replica_restarts_from_its_append_only_file(s):
+    s.do("use_aof", "B")
+    s.do("estimate_offsets", "B", server("server") == "redis-server" and server_version() >= (8, 0))
+    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 5000")
+    lock_out(s, "B")
+    restart(s, "B")
+    info = s.info("B")
+    s.see("has an offset", int(info["master_repl_offset"]) > 1)
+    s.see("has kept the id", s.info("A")["master_replid"] in (info["master_replid"], info["master_replid2"]))
+    s.see("offers an offset", int(info["slave_repl_offset"]) > 1)
+    s.see("link and file", (info["master_link_down_since_seconds"], info["aof_enabled"]))
+
+
+@pytest.mark.ci
+def test_an_offset_from_an_append_only_file_conforms_on_every_version(make_cluster, tmp_path_factory):
+    compare(make_cluster, tmp_path_factory, replica_restarts_from_its_append_only_file, False)
