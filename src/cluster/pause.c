@@ -60,6 +60,7 @@ pause_for(int s, enum pause_reason reason, svip_ms ms)
 	struct pause *p = &master_of(s)->pause;
 	struct redis_server *redis = context_get()->redis;
 
+	p->ended = pause_last_end(s);
 	p->until[reason] = clock_ms() + ms;
 	p->expires = max_ms(p->expires, p->until[reason]);
 	return reason == PAUSE_PROTECT ? redis_server_pause_quietly(redis, s, ms)
@@ -87,9 +88,18 @@ pause_resume_if_due(int s)
 
 	if (!p->resume || is_needed(s, clock_ms()))
 		return;
+	if (unpause(context_get()->redis, s, is_left_behind(s)) == 0)
+		p->expires = min_ms(p->expires, clock_ms());
 	/* Without a connection, try again for as long as the pause can last. */
-	p->resume = unpause(context_get()->redis, s, is_left_behind(s)) != 0 &&
-	            !context_get()->slot[s].redis_refused && clock_ms() < p->expires;
+	p->resume = !context_get()->slot[s].redis_refused && clock_ms() < p->expires;
+}
+
+svip_ms
+pause_last_end(int s)
+{
+	const struct pause *p = &master_of(s)->pause;
+
+	return p->expires <= clock_ms() ? p->expires : p->ended;
 }
 
 void

@@ -53,7 +53,7 @@ bool loss_track_add(
     struct loss_track *, const struct replication_info *, int n_sentinels, svip_ms at);
 
 /*
- * Notes that the Redis replies again after a hang. It now runs all that was queued: hundreds of
+ * Notes that a hang or a pause of writes has ended. Redis now runs all that was queued: hundreds of
  * hello messages, and writes whose clients have probably given up. So the samples of the next
  * moment prove no acknowledged write.
  */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cluster/master.h"
+#include "cluster/pause.h"
 #include "cluster/sample.h"
 #include "move_log.h"
 #include "os/clock.h"
@@ -122,7 +123,8 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 
 	if (!d->core.inst[s].used || !w->tracking)
 		return;
-	if (clock_ms() - min_ms(w->unanswered ?: asked, asked) > HANG_MS)
+	if (clock_ms() - min_ms(w->unanswered ?: asked, asked) > HANG_MS ||
+	    (w->track.at != 0 && pause_last_end(s) > w->track.at))
 		loss_track_woke(&w->track, clock_ms());
 	w->unanswered = 0;
 	dataset_read(&data, info);

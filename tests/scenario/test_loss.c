@@ -174,6 +174,47 @@ SWEEP_BY(what_a_hung_master_finds_queued_is_no_loss, 0, 600, 150)
 	all_say("\"loss\":\"none");
 }
 
+/* The client's first write waits in the pause, and the reply to it is dropped. */
+SWEEP_BY(what_a_master_finds_queued_after_a_pause_is_no_loss, 0, 600, 150)
+{
+	uint32_t keys;
+
+	start(.down_after_ms = 5000);
+	idle();
+	run(1000 + at);
+	keys = fake_redis_last(&world->redis[A])->keys;
+	isolate(A);
+	expect(1000, "redis.A pauses writes");
+	world->client[0].workload = INSERTS;
+	run(50);
+	cut(A, CLIENTS);
+	expect(4000, "redis.A resumes");
+	run(2000);
+	CHECK(fake_redis_last(&world->redis[A])->keys == keys + 1);
+	heal();
+	run(15000);
+	CHECK(master() != A && lost_writes() == 0);
+	never(ALARM);
+	all_say("\"loss\":\"none-known\"");
+}
+
+STORY(writes_that_a_master_goes_on_accepting_after_a_pause_are_a_loss)
+{
+	start(.down_after_ms = 5000);
+	idle();
+	world->client[0].host = A;
+	run(1000);
+	isolate(A);
+	expect(1000, "redis.A pauses writes");
+	world->client[0].workload = INSERTS;
+	expect(4000, "redis.A resumes");
+	run(2000);
+	heal();
+	run(15000);
+	CHECK(lost_writes() > 100);
+	all_say("\"loss\":\"lost\"");
+}
+
 STORY(writes_that_a_woken_master_goes_on_accepting_are_a_loss)
 {
 	start(.manual = true, .conf = "hold-writes = off");
