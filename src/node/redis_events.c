@@ -68,6 +68,10 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	if (fault != REPLY_NO_CONNECTION &&
 	    set_redis_auth(context_get()->set, s->conf)->tls == NULL)
 		s->redis_plain_at = clock_ms();
+	/* An error that every command gets, such as NOAUTH, says nothing about the pause. */
+	if (strcmp(text, s->errors->redis_error) != 0 &&
+	    strcmp(s->errors->writes_error, s->errors->redis_error) == 0)
+		slot_error_set(s->errors->writes_error, "");
 	slot_error_set(s->errors->redis_error, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
 	if (s->errors->redis_error_code != code)

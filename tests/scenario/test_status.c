@@ -207,6 +207,18 @@ STORY(a_redis_that_wants_a_password_is_reported_and_keeps_the_vip)
 	well_again(15000, A);
 }
 
+STORY(a_pause_that_has_failed_for_a_password_is_forgotten_with_that_error)
+{
+	start();
+	refuse(A, REDIS_PORT, BY_SVIPD, "", "NOAUTH Authentication required.");
+	isolate(A);
+	expect(1500, PAUSE);
+	heal();
+	run(3000);
+	permit(A);
+	well_again(15000, A);
+}
+
 STORY(a_sentinel_that_does_not_know_the_master_is_reported)
 {
 	start();
