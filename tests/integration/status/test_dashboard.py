@@ -48,6 +48,11 @@ class Prometheus:
         self.answered |= {each for panel in PANELS.values() for each in panel if self.values(each)}
 
 
+def both_in_sync(lags):
+    """Under writes a replica may always lack the latest one. It is in sync up to 1.5 s, and -1 means unknown."""
+    return len(lags) == 2 and 0 <= min(lags) and max(lags) < 1.5
+
+
 @pytest.mark.skipif(not os.access(PROGRAM, os.X_OK), reason="needs prometheus")
 def test_the_dashboard_follows_a_failover_that_loses_writes(make_cluster):
     c = make_cluster(settings={**LISTEN, "max-data-loss": '"6s"'})
@@ -55,14 +60,14 @@ def test_the_dashboard_follows_a_failover_that_loses_writes(make_cluster):
     c.writer(rate=20)
     p.shows(SERVED[0], lambda v: v == [1])
     p.shows(READY[0], lambda v: v == [1])
-    p.shows(BEHIND[0], lambda v: v == [0, 0])
+    p.shows(BEHIND[0], both_in_sync)
     p.shows(WRONG[0], lambda v: v == [])
 
     c.handover("h1")
     master = c.wait_settled(but=["h1"])
     replicas = [name for name in c.nodes if name != master]
     p.shows(COST[2], lambda v: v in ([0], [-1]))
-    p.shows(BEHIND[0], lambda v: v == [0, 0])
+    p.shows(BEHIND[0], both_in_sync)
     for name in replicas:
         break_replication(c, name)
     p.shows(BEHIND[0], lambda v: len(v) == 2 and min(v) > 18)
