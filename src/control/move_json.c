@@ -106,7 +106,8 @@ move_json_line(const struct move_entry *e)
 	bool counted =
 	    l->verdict == LOSS_NONE || l->verdict == LOSS_NONE_KNOWN || l->verdict == LOSS_CERTAIN;
 
-	if (!e->replaces)
+	/* A restart that has no verdict may have lost anything. A new cluster had nothing to lose. */
+	if (!e->replaces && (!e->move.restarted || e->first))
 		return j;
 	json_object_set_new(j, "loss", json_string(loss_word(l->verdict)));
 	json_object_set_new(j, "loss_text", json_string(loss_text(l)));
@@ -171,6 +172,8 @@ record(const struct move_entry *e)
 		    j, "in_sync", json_pack("[s, I]", hex(m->in_sync), (json_int_t)m->in_sync_us));
 	if (m->links.link[0].replid != 0)
 		json_object_set_new(j, "links", links(&m->links));
+	if (m->restarted)
+		json_object_set_new(j, "restarted", json_true());
 	if (m->restart.happened)
 		json_object_set_new(j, "restart",
 		    json_pack("[I, I]", (json_int_t)m->restart.keys_left,
@@ -321,6 +324,7 @@ get_restart(json_t *j, struct move *m)
 {
 	json_int_t left, before;
 
+	m->restarted = json_is_true(json_object_get(j, "restarted"));
 	if (json_unpack(j, "{s:[I, I]}", "restart", &left, &before) == 0 && left >= 0 &&
 	    before >= 0)
 		m->restart = (struct loss_restart){ true, (uint64_t)left, (uint64_t)before };

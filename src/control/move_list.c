@@ -260,6 +260,8 @@ merge_positions(struct move *into, const struct move *m)
 		into->restart = m->restart;
 		news = true;
 	}
+	news |= m->restarted && !into->restarted;
+	into->restarted |= m->restarted;
 	return news;
 }
 

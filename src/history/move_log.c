@@ -171,8 +171,10 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 		.gap_ms = -1,
 		.held = true,
 		.resumed = holder == last };
-	if (self)
+	if (self) {
 		m->restart = w->restart;
+		m->restarted = w->restarted;
+	}
 	if (last == -1) {
 		if (self && d->core.inst[i].take_reason != WHY_TAKEN_OVER) {
 			m->why = MOVE_STARTED;
@@ -277,6 +279,13 @@ void
 move_log_look(int i)
 {
 	look(i, clock_ms());
+}
+
+void
+move_log_restarted(int i)
+{
+	move_log_look(i);
+	master_of(i)->moves.restarted = true;
 }
 
 void

@@ -23,6 +23,7 @@ struct move_log {
 	enum move_why why;
 	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
 	struct loss_restart restart;
+	bool restarted; /* the local Redis has restarted since then */
 	/* This node has acquired the VIP, and its Redis has not been seen to accept writes yet. */
 	bool awaits_writes;
 	svip_ms refused; /* when it was last seen to refuse them; 0: it was not */
@@ -35,6 +36,9 @@ void move_log_look(int instance);
 void move_log_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
 /* Checks all instances for moves. Call it with each heartbeat. */
 void move_log_tick(void);
+
+/* Notes a restart of the local master, for the next acquisition of the VIP if this node makes it. */
+void move_log_restarted(int instance);
 
 /*
  * Notes that the local master keeps its role although it has lost data in a restart. The loss is

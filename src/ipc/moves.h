@@ -108,6 +108,8 @@ struct move {
 	struct loss_links links;
 	/* The data that Redis lost in a restart just before the VIP was acquired. */
 	struct loss_restart restart;
+	bool
+	    restarted; /* Redis has restarted since the previous acquisition, with or without a loss */
 };
 
 /* The last time at which this node knew a VIP to have a holder, by its own wall clock. */

@@ -252,6 +252,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		trust(s);
 		return;
 	}
+	move_log_restarted(s);
 	if (is_too_late(c, info)) {
 		log_warning(
 		    "%s: the local Redis restarted %s ago, and may have taken writes since: it stays the master, even if a replica has writes that the restart has lost",

@@ -280,6 +280,37 @@ STORY(a_master_that_is_named_again_without_having_been_demoted_has_lost_nothing)
 	never(ALARM);
 }
 
+/* Its snapshot is older than its promotion, so nothing relates it to the replicas' data. */
+STORY(the_loss_in_a_restart_that_cannot_be_judged_is_unknown)
+{
+	int m;
+
+	start();
+	SAYS(svipctl_handover(A, ""), SUCCESS);
+	run(3000);
+	m = master();
+	/* A full resynchronisation makes the replicas forget the earlier replication id. */
+	for (int h = A; h <= C; h++)
+		lock_out(h, true);
+	overflow_backlog(m);
+	for (int h = A; h <= C; h++)
+		lock_out(h, false);
+	run(10000);
+	for (int h = A; h <= C; h++)
+		kill_svipd(h);
+	power_off(m);
+	run(3000);
+	power_on(m, SNAPSHOT);
+	for (int h = A; h <= C; h++) {
+		if (h != m)
+			start_svipd(h);
+	}
+	run(10000);
+	CHECK(holder() == m && lost_writes() > 1000);
+	all_say("\"loss\":\"none\"*\"loss\":\"unknown\"");
+	SAYS(svipctl_history(A), " nothing* unknown");
+}
+
 /* ---- a dry run ---- */
 
 STORY(a_loss_during_a_dry_run_is_not_booked_on_the_cutover)
