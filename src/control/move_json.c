@@ -158,6 +158,8 @@ record(const struct move_entry *e)
 		    json_pack("[s, I]", hex(m->fork.replid), (json_int_t)m->fork.offset));
 	if (m->has_keys)
 		json_object_set_new(j, "has_keys", json_true());
+	if (m->rejected)
+		json_object_set_new(j, "rejected", json_true());
 	if (m->lacked_ms > 0)
 		json_object_set_new(j, "lacked_ms", number(m->lacked_ms));
 	if (m->reset_us > 0)
@@ -293,6 +295,7 @@ get_positions(json_t *j, struct move *m)
 
 	if (json_unpack(j, "{s:[s, I]}", "fork", &replid, &offset) == 0 && offset >= 0)
 		m->fork = (struct position){ strtoull(replid, NULL, 16), (uint64_t)offset };
+	m->rejected = json_is_true(json_object_get(j, "rejected"));
 	m->has_keys = json_is_true(json_object_get(j, "has_keys"));
 	if (json_unpack(j, "{s:[s, I]}", "in_sync", &set, &us) == 0 && us > 0) {
 		m->in_sync = strtoull(set, NULL, 16);

@@ -245,6 +245,8 @@ merge_positions(struct move *into, const struct move *m)
 		into->has_keys = m->has_keys;
 		news = true;
 	}
+	news |= m->rejected && !into->rejected;
+	into->rejected |= m->rejected;
 	news |= merge_least(&into->lacked_ms, m->lacked_ms);
 	(void)merge_written(into, into); /* before its own end is replaced */
 	news |= merge_written(into, m);
@@ -447,6 +449,7 @@ judge(const struct move_list *l, const struct move *old, const struct move *m)
 		.links = term.links,
 		.fork = m->fork,
 		.has_keys = m->has_keys,
+		.rejected = m->rejected,
 		.lacked_ms = m->lacked_ms,
 		.in_sync = svip_addr_same(&term.to, &m->to) ||
 		           (loss_member(&m->to) & ~term.in_sync) == 0 };

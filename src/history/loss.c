@@ -270,6 +270,8 @@ loss_judge_change(const struct loss_change *c)
 {
 	struct loss l = judge_across_restart(c);
 
+	if (c->rejected && !loss_alarming(&l))
+		return (struct loss){ .verdict = LOSS_UNKNOWN, .ms = -1, .rejected = true };
 	/*
 	 * A Redis that restarts from its AOF keeps its data, but not its replication id.
 	 * So an unrelated id means a loss only if that Redis is empty, or has missed a write.
@@ -301,7 +303,7 @@ loss_text(const struct loss *l)
 {
 	switch (l->verdict) {
 	case LOSS_UNKNOWN:
-		return "whether writes were lost is unknown";
+		return l->rejected ? "writes may be lost: the new master had rejected replicated commands" : "whether writes were lost is unknown";
 	case LOSS_NONE:
 		return "nothing was lost";
 	case LOSS_NONE_KNOWN:

@@ -99,6 +99,7 @@ struct loss {
 	svip_ms ms;                  /* roughly the time span of the lost writes; -1 if unknown */
 	bool final;                  /* the loss cannot turn out to be greater */
 	struct loss_restart restart; /* with LOSS_RESTART */
+	bool rejected; /* with LOSS_UNKNOWN: the new master had rejected replicated commands */
 };
 
 /*
@@ -119,6 +120,7 @@ struct loss_change {
 	/* The new master: */
 	struct position fork;
 	bool has_keys;     /* it is known not to be dataset_emptied() */
+	bool rejected; /* it has rejected replicated commands */
 	bool in_sync;      /* it may have been in sync at that write, or since */
 	svip_ms lacked_ms; /* it is known to lack so much of the writes; else 0 */
 };

@@ -90,6 +90,17 @@ read_fork(int s, struct loss_watch *w, const struct dataset *data, bool has_back
 }
 
 static void
+read_rejected(int s, struct loss_watch *w, const struct replication_info *info)
+{
+	if (!w->uncounted || info->run_id[0] == '\0')
+		return;
+	w->uncounted = false;
+	w->master.rejected = info->rejected > 0;
+	if (w->master.rejected)
+		move_log_put(s, &w->master);
+}
+
+static void
 read_link(int s, struct loss_watch *w, const struct dataset *data)
 {
 	if (loss_links_add(&w->own.links, &(struct loss_link){ data->at.replid, data->fork }))
@@ -128,6 +139,7 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 		loss_track_woke(&w->track, clock_ms());
 	w->unanswered = 0;
 	dataset_read(&data, info);
+	read_rejected(s, w, info);
 	read_fork(s, w, &data, info->backlog_from != 0);
 	read_link(s, w, &data);
 	if (!loss_track_add(&w->track, info, d->set->n_sentinels, asked)) {
@@ -180,7 +192,9 @@ loss_watch_poll(int s)
 {
 	struct loss_watch *w = &master_of(s)->loss;
 
-	if (w->tracking && !w->own.end.final)
+	if (w->tracking && w->uncounted)
+		(void)sample_request_full(s, on_info);
+	else if (w->tracking && !w->own.end.final)
 		(void)sample_request(s, clock_ms(), on_info);
 }
 
@@ -201,7 +215,7 @@ next_master(int s, struct loss_watch *w, const struct master_view *named)
 		.since = clock_ms() };
 	w->previous_us = w->master.wall_us;
 	w->previous_keys = log->epoch == w->master.epoch ? timeline_keys(log) : UINT64_MAX;
-	w->promoted = named->me && d->slot[s].epochs.follows && !w->me;
+	w->promoted = w->uncounted = named->me && d->slot[s].epochs.follows && !w->me;
 	w->me = named->me;
 	w->master = (struct move){ .wall_us = clock_wall_us(),
 		.epoch = named->epoch,

@@ -19,6 +19,7 @@ struct loss_watch {
 	 * The local Redis was just promoted, and its offset at the promotion is still to be read.
 	 */
 	bool promoted;
+	bool uncounted; /* and so is its count of rejected commands, which only a full INFO has */
 	uint64_t earlier_replid; /* that of the local Redis when it was last the master */
 	int64_t previous_us;     /* wall_us of the previous master's history entry */
 	uint64_t previous_keys;  /* how many that master had; UINT64_MAX: unknown */

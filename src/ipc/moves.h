@@ -86,6 +86,7 @@ struct move {
 	/* The replication id and offset at which the new master was promoted. */
 	struct position fork;
 	bool has_keys; /* not dataset_emptied() then; false in the records of older releases */
+	bool rejected; /* it had rejected replicated commands, which its offset does not show */
 	/* The writes that it lacked then, as max-data-loss measured; 0: unknown. */
 	svip_ms lacked_ms;
 	/*

@@ -146,6 +146,7 @@ server_fields(struct span info, struct span run_id, struct replication_info *out
 	out->never_saved =
 	    out->uptime_s >= 0 && now_s != 0 &&
 	    count(info, INFO, "rdb_last_save_time") + (uint64_t)out->uptime_s <= now_s + 1;
+	out->rejected = count(info, INFO, "unexpected_error_replies");
 	out->expired = count(info, INFO, "rdb_last_load_keys_expired");
 	out->no_keys_loaded = out->expired == 0 &&
 	                      find(info, INFO, "rdb_last_load_keys_loaded", &value) &&

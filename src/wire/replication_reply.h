@@ -60,6 +60,7 @@ struct replication_info {
 	 * expired hash field counts as one, because it may have been the last of its key.
 	 */
 	uint64_t expired;
+	uint64_t rejected; /* replicated commands that have failed: unexpected_error_replies */
 	uint64_t changes; /* rdb_changes_since_last_save */
 	uint64_t saves;   /* a value that changes with each RDB save; 0: not reported */
 	/* No snapshot has reset `changes` since Redis's first second. Unknown before Redis 6.2. */
