@@ -284,6 +284,8 @@ noinst_LIBRARIES += librules.a
 librules_a_SOURCES = \
 	%D%/cluster/dataset.c \
 	%D%/cluster/dataset.h \
+	%D%/cluster/difference.c \
+	%D%/cluster/difference.h \
 	%D%/cluster/facts.c \
 	%D%/cluster/facts.h \
 	%D%/cluster/master_view.c \
@@ -488,6 +490,8 @@ libnode_a_SOURCES = \
 	%D%/cluster/pause.h \
 	%D%/cluster/reconnect.c \
 	%D%/cluster/reconnect.h \
+	%D%/cluster/roster.c \
+	%D%/cluster/roster.h \
 	%D%/cluster/sample.c \
 	%D%/cluster/sample.h \
 	%D%/cluster/survey.c \

@@ -212,6 +212,7 @@ unit_tests = \
 	%D%/unit/test_evidence \
 	%D%/unit/test_channel_listen \
 	%D%/unit/test_heartbeat_io \
+	%D%/unit/test_difference \
 	%D%/unit/test_endpoint \
 	%D%/unit/test_expedite \
 	%D%/unit/test_listing \

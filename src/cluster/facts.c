@@ -5,6 +5,9 @@
 
 #include <string.h>
 
+/* Enough to count as due for a refresh, and too little to count as outdated. */
+enum { HIDDEN_AGE_MAX_MS = 2000 };
+
 const struct replication_replica *
 facts_connected(const struct survey *f, const struct svip_host *host)
 {
@@ -108,7 +111,48 @@ put_node(const struct survey *f, const struct survey_sentinel *s, enum facts_cas
 	r->no_handover_from |= r->outside && f->vip_never_reached;
 	if (r->outside)
 		r->unfit = "it is not in `nodes`";
-	r->steerable = r->unsteerable == NULL && !r->hidden && !r->outside;
+	r->steerable =
+	    r->unsteerable == NULL && (!r->hidden || r->listed.run_id != 0) && !r->outside;
+}
+
+/* ---- how a replica is set up ---- */
+
+struct difference_pair
+facts_pair(const struct survey *f, const struct replica *r)
+{
+	static const struct profile unknown;
+	struct difference_pair p = { .master = { f->master, f->profile ?: &unknown },
+		.replica = { &r->listed.host, r->profile ?: &unknown },
+		.disk_error = r->disk_error,
+		.promotable = r->listed.priority != 0 || r->blocked,
+		.ports_count = r->node != -1 && f->port != 0 && f->master->port == f->port,
+		.by_name = f->by_name,
+		.set = f->set,
+		.auth = f->auth };
+
+	for (int n = 0; n < f->n_nodes; n++) {
+		if (f->node[n].master)
+			p.master.masterauth = f->node[n].masterauth;
+		else if (n == r->node)
+			p.replica.masterauth = f->node[n].masterauth;
+	}
+	return p;
+}
+
+static void
+put_differences(const struct survey *f, struct replica *r)
+{
+	struct difference_pair pair;
+
+	if (f->master == NULL)
+		return;
+	pair = facts_pair(f, r);
+	r->differs = difference_grade(&pair, difference_worst(&pair));
+	if (r->differs != DIFFERENCE_NO_HOLDER)
+		return;
+	r->unfit = r->unfit ?: "its Redis has another port than the master";
+	r->steerable = r->blocked = false; /* its node's svipd looks after another Redis */
+	r->unsteerable = NULL;
 }
 
 /* ---- a replica's data ---- */
@@ -147,6 +191,22 @@ forecast(const struct survey *f, struct replica *r)
 		r->listed.offset = r->rated_offset;
 }
 
+/*
+ * Completes the entry of a replica that Sentinel hides, from its own answer. If Sentinel's last INFO
+ * of it differs from that answer, it is older than the last change that svipd has seen.
+ */
+static void
+unhide(const struct replica *own, enum facts_case what, struct replica *r)
+{
+	svip_ms steady_ms =
+	    what == FACTS_LIVE ? own->priority_ms : min_ms(own->priority_ms, own->offset_ms);
+
+	r->listed.run_id = own->listed.run_id;
+	if (own->listed.priority >= 0)
+		r->priority = r->listed.priority = own->listed.priority;
+	r->listed.age_ms = min_ms(steady_ms, HIDDEN_AGE_MAX_MS);
+}
+
 static void
 add(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
     const struct replication_candidate *c, bool hidden, struct plan_facts *to)
@@ -158,11 +218,17 @@ add(const struct survey *f, const struct survey_sentinel *s, enum facts_case wha
 	r->listed = *c;
 	r->hidden = hidden;
 	r->busy = facts_is_busy(f, r);
+	if (hidden && own != NULL && own->answered)
+		unhide(own, what, r);
 	if (what != FACTS_DEAD)
 		put_acknowledged(f, r);
 	if (what == FACTS_IF_DEAD)
 		forecast(f, r);
+	/* Without a master, svipd needs the replica's own answer. Sentinel alone does not. */
+	if (what == FACTS_IF_DEAD && f->automatic && own != NULL)
+		r->answered = own->answered;
 	put_node(f, s, what, r);
+	put_differences(f, r);
 	/* svipd changes no replica-priority for a failover that Sentinel starts by itself. */
 	if (what == FACTS_IF_DEAD && !f->automatic) {
 		r->steerable = false;
@@ -170,29 +236,45 @@ add(const struct survey *f, const struct survey_sentinel *s, enum facts_case wha
 	}
 }
 
+/* Adds a replica that Sentinel hides from its list. Returns true if Sentinel could choose it. */
+static bool
+add_hidden(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
+    const struct svip_host *host, struct plan_facts *to)
+{
+	struct replication_candidate c = {
+		.host = *host, .priority = 100, .linked = true, .age_ms = -1
+	};
+
+	for (int i = 0; i < to->n; i++) {
+		if (svip_host_same(&to->replica[i].listed.host, host))
+			return false;
+	}
+	if (to->n == REPLICATION_MAX)
+		return false;
+	add(f, s, what, &c, true, to);
+	return to->replica[to->n - 1].priority != 0;
+}
+
 void
 facts_for_plan(const struct survey *f, const struct survey_sentinel *s, enum facts_case what,
     struct plan_facts *to)
 {
+	bool remembered = what == FACTS_DEAD || f->master_error != NULL;
 	int hidden = 0;
 
 	memset(to, 0, offsetof(struct plan_facts, replica));
-	to->settled = what != FACTS_LIVE;
-	to->data_first = what == FACTS_DEAD;
+	to->settled = to->data_first = what != FACTS_LIVE;
+	to->tolerated = what == FACTS_LIVE ? DIFFERENCE_DOUBT : DIFFERENCE_NO_HOLDER;
 	to->seen_down = s->sees_down;
 	to->needed = (struct position){ f->replid, f->target };
 	for (int i = 0; i < s->n_replicas; i++)
 		add(f, s, what, &s->replica[i], false, to);
-	/* Add the replicas that Sentinel hides from its list. Only their master reports them. */
-	for (int i = 0; s->hidden > 0 && i < f->n_replicas && to->n < REPLICATION_MAX; i++) {
-		struct replication_candidate c = {
-			.host = f->replica[i].host, .priority = 100, .linked = true, .age_ms = -1
-		};
-
-		if (facts_listed(s, &c.host) != NULL)
-			continue;
-		add(f, s, what, &c, true, to);
-		hidden++;
+	/* Only the master reports hidden replicas. The survey asks those that it has reported. */
+	for (int i = 0; s->hidden > 0 && i < f->n_replicas; i++)
+		hidden += add_hidden(f, s, what, &f->replica[i].host, to);
+	for (int i = 0; s->hidden > 0 && remembered && i < f->n_answers; i++) {
+		if (f->answer[i].answered)
+			hidden += add_hidden(f, s, what, &f->answer[i].listed.host, to);
 	}
 	to->unlisted = hidden < s->hidden || s->too_many;
 }

@@ -56,6 +56,7 @@ struct survey_node {
 	const char *unsteerable; /* why it could not change its replica-priority; NULL: it could */
 	/* The node has given its Redis replica-priority 0 because of max-data-loss. */
 	bool blocks;
+	enum masterauth masterauth;
 	bool redis_down; /* by its own report; filled in only by the periodic readiness check */
 };
 
@@ -87,9 +88,18 @@ struct survey {
 	int n_replicas;
 	struct replication_replica replica[REPLICATION_MAX]; /* as the master reports them */
 
-	/* These fields are filled in only for a failover: */
+	/* For the comparison of the replicas with the master: */
+	const struct profile *profile; /* the master's, as it last answered; may be NULL */
+	uint16_t port; /* at which clients of the VIP expect Redis; 0 if ports are translated */
+	bool by_name;  /* a replica is listed under a host name */
+	const struct settings *set;
+	const struct set_auth *auth;
+
 	bool asking; /* a replica that Sentinel could choose has not answered yet */
-	/* Each replica that was asked, with only its host and its own answer, if there is one. */
+	/*
+	 * Each replica that was asked, with only its host and its own answer, if there is one. The
+	 * periodic readiness check has the last answers, which may be from an earlier check.
+	 */
 	int n_answers;
 	struct replica answer[REPLICATION_MAX];
 
@@ -120,7 +130,7 @@ struct survey {
 enum facts_case {
 	FACTS_LIVE,    /* a handover: the replicas catch up while writes are paused */
 	FACTS_DEAD,    /* the master accepts no writes: only the replicas' own answers count */
-	FACTS_IF_DEAD, /* a forecast of FACTS_DEAD, from what the master reports */
+	FACTS_IF_DEAD, /* a forecast of FACTS_DEAD, with the offsets that the master reports */
 };
 
 /*
@@ -129,6 +139,9 @@ enum facts_case {
  */
 void facts_for_plan(
     const struct survey *, const struct survey_sentinel *, enum facts_case, struct plan_facts *);
+
+/* Returns a replica of such facts and its master, for the functions of difference.h. */
+struct difference_pair facts_pair(const struct survey *, const struct replica *);
 
 /* Returns true if the replica is busy, and nothing shows that its host has died. */
 bool facts_is_busy(const struct survey *, const struct replica *);

@@ -24,6 +24,7 @@
 #include "protect/restart_check.h"
 #include "readiness/readiness_watch.h"
 #include "readiness/replica_lag.h"
+#include "roster.h"
 #include "sample.h"
 
 struct master {
@@ -37,6 +38,7 @@ struct master {
 	 */
 	struct timeline observed;
 	struct surveyor *survey; /* NULL while there is none */
+	struct roster roster;
 	bool config_denied;      /* the master has denied a survey's CONFIG GET */
 	svip_ms run_id_due;      /* the earliest time for the next attempt to read the run id */
 	svip_ms login_due;       /* the next test login at the local Redis */

@@ -4,6 +4,7 @@
 #define CLUSTER_REPLICA_H
 
 #include "dataset.h"
+#include "difference.h"
 
 /* A survey fills in what the replica says of itself, and facts.c adds what the others say. */
 struct replica {
@@ -16,6 +17,9 @@ struct replica {
 	/* The priority and offset that Sentinel's next INFO of the replica will show. */
 	int priority; /* -1: unknown */
 	uint64_t rated_offset;
+	svip_ms priority_ms, offset_ms; /* for how long each has been seen unchanged */
+	const struct profile *profile;  /* NULL if it was not asked; valid as long as the survey */
+	enum difference_grade differs;  /* from its master, at worst */
 	int min_replicas;      /* its min-replicas-to-write; 1 if that is set but cannot be read */
 	int node;              /* -1 if its address is no node's */
 	const char *unfit;     /* why its node could not hold the VIP; NULL: it could */
@@ -51,6 +55,7 @@ enum obstacle {
 	OBSTACLE_BEHIND,
 	OBSTACLE_DISK,
 	OBSTACLE_UNFIT,
+	OBSTACLE_DIFFERS, /* it would not serve like its master: difference.h */
 	OBSTACLE_OTHER,   /* the operator has named another replica */
 	OBSTACLE_UNKNOWN, /* the master has not answered since the replica was first listed */
 };
@@ -72,6 +77,7 @@ obstacle_is_lack_of_data(enum obstacle obstacle)
 	case OBSTACLE_DISCONNECTED:
 	case OBSTACLE_DISK:
 	case OBSTACLE_UNFIT:
+	case OBSTACLE_DIFFERS:
 	case OBSTACLE_OTHER:
 	case OBSTACLE_UNKNOWN:
 		break;

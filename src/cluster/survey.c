@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "address.h"
 #include "master.h"
 #include "os/clock.h"
 #include "redis/sentinel.h"
@@ -80,6 +81,7 @@ enum {
 	ALL = (1 << SURVEY_USERS) - 1,
 	URGENT = ALL & ~((1 << SURVEY_FAILOVER) - 1),
 	REPEATING = ALL & ~(1 << SURVEY_PERIODIC),
+	OF_REPLICAS = ALL & ~(1 << SURVEY_REQUEST),
 	OF_MASTER =
 	    1 << SURVEY_PERIODIC | 1 << SURVEY_REQUEST | 1 << SURVEY_WAIT | 1 << SURVEY_REPOINT,
 };
@@ -108,6 +110,35 @@ finish(struct surveyor *v, struct query *q, bool good)
 
 /* ---- the master ---- */
 
+static struct roster *
+roster_of(const struct surveyor *v)
+{
+	return &master_of(v->instance)->roster;
+}
+
+/* Remembers how the master is set up, and which replicas it has. */
+static void
+note_master(struct surveyor *v, const struct redisReply *reply, svip_ms now)
+{
+	roster_read_info(&roster_of(v)->master, reply, now);
+	for (int i = 0; i < v->info.n && i < REPLICATION_MAX; i++) {
+		struct svip_host host = v->info.replica[i].host;
+
+		if (host_names_resolve(&host))
+			(void)roster_note(roster_of(v), &host, now);
+	}
+	roster_prune(roster_of(v), now);
+}
+
+static void
+on_master_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyor *v = ((struct probe *)ctx)->ctx;
+
+	if (reply != NULL)
+		roster_read_setting(&roster_of(v)->master, v->probe.conn, tag, reply, asked);
+}
+
 /* Stores the master's min-replicas-to-write, and remembers if the ACL forbids CONFIG GET. */
 static void
 on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
@@ -133,9 +164,10 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	fault = replication_reply_info(reply, &v->info);
 	v->info.min_replicas = min_replicas;
 	reply_text(reply, fault, v->error);
-	if (fault == REPLY_FINE)
+	if (fault == REPLY_FINE) {
 		timeline_observe(&master_of(v->instance)->observed, &v->info, asked);
-	readiness_reply_writes(reply, &v->writes);
+		note_master(v, reply, asked);
+	}
 	markup_set_server(v->info.server, MARKUP_MASTER);
 	if (!v->info.needs_replicas || master_of(v->instance)->config_denied ||
 	    rconn_ask(v->probe.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
@@ -146,6 +178,12 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 static void
 on_master_up(struct probe *p)
 {
+	struct surveyor *v = p->ctx;
+
+	if (v->thorough != 0)
+		roster_ask_settings(&roster_of(v)->master, p->conn, on_master_setting,
+		    svip_host_same(&v->master, &context_get()->slot[v->instance].conf->redis),
+		    clock_ms());
 	rconn_ask(p->conn, RCONN_WORDS("INFO"), on_master, 0);
 }
 
@@ -175,15 +213,16 @@ ask_master(struct surveyor *v, const struct master_view *named, svip_ms now)
 		v->master = host;
 		v->asked = (struct query){ 0 };
 		v->error[0] = '\0';
+		roster_change_master(roster_of(v), &host);
 	}
-	if (!is_due(&v->asked, began(v, OF_MASTER),
+	if (!is_due(&v->asked, max_ms(began(v, OF_MASTER), v->thorough),
 	        began(v, OF_MASTER & REPEATING) != 0 ? INFO_EVERY_MS : 0, now) ||
 	    !host_names_resolve(&host))
 		return;
 	v->asked.sent = now;
 	v->probe.ctx = v;
 	if (v->probe.up)
-		on_master_up(&v->probe);
+		rconn_ask(v->probe.conn, RCONN_WORDS("INFO"), on_master, 0);
 	else if (!probe_open_host(&v->probe, d->loop, &owner,
 	             set_redis_auth(d->set, d->slot[v->instance].conf), &host))
 		lose_master(v, "its name cannot be resolved");
@@ -194,9 +233,69 @@ ask_master(struct surveyor *v, const struct master_view *named, svip_ms now)
 /* The settings that INFO lacks. Each is read once, and only if it matters. */
 enum setting { MIN_REPLICAS, SAVE, STOP_WRITES };
 
-static void on_replica_up(struct probe *);
+static void on_replica(void *ctx, uint64_t tag, const struct redisReply *, svip_ms asked);
 
-/* Stores a setting, and repeats the replica's INFO. One that cannot be read counts as on. */
+static void
+ask_info(struct surveyed_replica *r)
+{
+	rconn_ask(r->probe.conn, RCONN_WORDS("INFO"), on_replica, 0);
+}
+
+static struct roster_entry *
+entry_of(const struct surveyed_replica *r)
+{
+	return roster_find(roster_of(r->of), &r->answer.listed.host);
+}
+
+/* Ends a replica's query, and keeps the result for later surveys. `error` is NULL if it is good. */
+static void
+finish_replica(struct surveyed_replica *r, const char *error)
+{
+	struct roster_entry *e = entry_of(r);
+
+	finish(r->of, &r->asked, error == NULL);
+	if (e == NULL)
+		return;
+	e->answer = r->answer;
+	e->answer.answered = error == NULL;
+	text_fit(e->profile.error, sizeof(e->profile.error), error ?: "");
+}
+
+/* Notes what an INFO says of how the replica is set up, and since when its rank is unchanged. */
+static void
+note_replica(struct surveyed_replica *r, const struct replication_info *info,
+    const struct redisReply *reply, svip_ms asked)
+{
+	struct roster_entry *e = entry_of(r);
+
+	if (!r->answer.answered || info->priority != r->answer.priority)
+		r->priority_since = clock_ms();
+	if (!r->answer.answered || info->rated_offset != r->answer.rated_offset)
+		r->offset_since = clock_ms();
+	if (!info->needs_replicas)
+		r->answer.min_replicas = 0;
+	r->answer.priority_ms = asked - r->priority_since;
+	r->answer.offset_ms = asked - r->offset_since;
+	r->answer.listed.priority = info->priority;
+	r->answer.listed.run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
+	if (e == NULL)
+		return;
+	roster_read_info(e, reply, asked);
+	e->profile.linked = info->linked && !info->loading;
+}
+
+/* A setting that cannot be read counts as on. */
+static void
+store_setting(struct surveyed_replica *r, enum setting setting, const struct redisReply *reply)
+{
+	r->settings_read |= 1u << setting;
+	if (setting == MIN_REPLICAS)
+		r->answer.min_replicas = replication_reply_setting(reply) ?: 1;
+	else if (replication_reply_setting_off(reply))
+		r->settings_off |= 1u << setting;
+}
+
+/* Stores a setting, and repeats the replica's INFO. */
 static void
 on_setting(void *ctx, uint64_t setting, const struct redisReply *reply, svip_ms asked)
 {
@@ -204,12 +303,8 @@ on_setting(void *ctx, uint64_t setting, const struct redisReply *reply, svip_ms 
 
 	if (reply == NULL)
 		return;
-	r->settings_read |= 1u << setting;
-	if (setting == MIN_REPLICAS)
-		r->answer.min_replicas = replication_reply_setting(reply) ?: 1;
-	else if (replication_reply_setting_off(reply))
-		r->settings_off |= 1u << setting;
-	on_replica_up(&r->probe);
+	store_setting(r, (enum setting)setting, reply);
+	ask_info(r);
 }
 
 /* Returns true if the setting was unknown, and has now been requested. */
@@ -220,6 +315,10 @@ ask_setting(struct surveyed_replica *r, enum setting setting)
 		[SAVE] = "save",
 		[STOP_WRITES] = "stop-writes-on-bgsave-error" };
 
+	/* Only a failover repeats what has been denied: it fills the server's ACL LOG. */
+	if (began(r->of, URGENT) == 0 && entry_of(r) != NULL &&
+	    (entry_of(r)->denied >> PROFILE_SAVE & 1) != 0)
+		return false;
 	return (r->settings_read >> setting & 1) == 0 &&
 	       rconn_ask(r->probe.conn, RCONN_WORDS("CONFIG", "GET", names[setting]), on_setting,
 	           setting) == 0;
@@ -230,11 +329,16 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 {
 	static struct replication_info info;
 	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
+	char text[REPLY_TEXT_MAX];
+	enum reply_fault fault;
 	bool good, only_loaded;
 
 	if (reply == NULL)
 		return;
-	good = replication_reply_info(reply, &info) == REPLY_FINE;
+	fault = replication_reply_info(reply, &info);
+	good = fault == REPLY_FINE;
+	if (good)
+		note_replica(r, &info, reply, asked);
 	/*
 	 * After a slow command, a replica may answer before it has read what its master had sent.
 	 */
@@ -258,13 +362,31 @@ on_replica(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	    ((info.snapshot_error || (good && !info.aof)) && ask_setting(r, SAVE)) ||
 	    (info.snapshot_error && ask_setting(r, STOP_WRITES)))
 		return;
-	finish(r->of, &r->asked, good);
+	finish_replica(r, good ? NULL : reply_text(reply, fault, text));
+}
+
+static void
+on_replica_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct surveyed_replica *r = ((struct probe *)ctx)->ctx;
+
+	if (reply == NULL || entry_of(r) == NULL)
+		return;
+	if (tag == PROFILE_SAVE)
+		store_setting(r, SAVE, reply);
+	roster_read_setting(entry_of(r), r->probe.conn, tag, reply, asked);
 }
 
 static void
 on_replica_up(struct probe *p)
 {
-	rconn_ask(p->conn, RCONN_WORDS("INFO"), on_replica, 0);
+	struct surveyed_replica *r = p->ctx;
+	const char *why;
+
+	if (r->of->thorough != 0 && entry_of(r) != NULL)
+		roster_ask_settings(entry_of(r), p->conn, on_replica_setting,
+		    redis_is_own(r->of->instance, &r->answer.listed.host, &why), clock_ms());
+	ask_info(r);
 }
 
 static void
@@ -273,7 +395,7 @@ on_replica_down(struct probe *p, enum rconn_why why, const char *text)
 	struct surveyed_replica *r = p->ctx;
 
 	r->answer.busy = why == RCONN_TIMEOUT || why == RCONN_CONNECT_TIMEOUT;
-	finish(r->of, &r->asked, false);
+	finish_replica(r, text);
 }
 
 struct surveyed_replica *
@@ -286,16 +408,34 @@ survey_find_replica(struct surveyor *v, const struct svip_host *host)
 	return NULL;
 }
 
+/* Returns the interval between two queries of a replica; 0 for a single one. */
+static svip_ms
+replica_every_ms(const struct surveyor *v, const struct surveyed_replica *r)
+{
+	if (began(v, URGENT) != 0)
+		return shared_ms(r->asked.good ? TICK_MS : RETRY_MS);
+	return began(v, 1 << SURVEY_WAIT) != 0 ? SENTINEL_EVERY_MS : 0;
+}
+
+/* Returns true if only the periodic check runs, and can do with the replica's last answer. */
+static bool
+is_known(const struct surveyor *v, const struct roster_entry *e)
+{
+	return began(v, OF_REPLICAS & REPEATING) == 0 && v->thorough == 0 && e->answer.answered;
+}
+
 static void
-ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
+ask_replica(struct surveyor *v, struct roster_entry *e, svip_ms now)
 {
 	static const struct probe_owner owner = { SURVEY_VALID_MS, 0, on_replica_up,
 		on_replica_down };
 	const struct context *d = context_get();
+	struct svip_host host;
 	struct surveyed_replica *r;
 
-	if (!host_names_resolve(&host))
+	if (e == NULL || is_known(v, e))
 		return;
+	host = e->answer.listed.host;
 	r = survey_find_replica(v, &host);
 	if (r == NULL && v->n_replicas < REPLICATION_MAX) {
 		r = &v->replica[v->n_replicas++];
@@ -303,15 +443,46 @@ ask_replica(struct surveyor *v, struct svip_host host, svip_ms now)
 			.of = v, .probe.ctx = r, .answer.listed.host = host
 		};
 	}
-	if (r == NULL || !is_due(&r->asked, began(v, URGENT),
-	                     shared_ms(r->asked.good ? TICK_MS : RETRY_MS), now))
+	if (r == NULL || !is_due(&r->asked, began(v, OF_REPLICAS), replica_every_ms(v, r), now))
 		return;
 	r->asked.sent = now;
+	if (began(v, URGENT) == 0) /* wait-ready may be waiting for one of them to be changed */
+		r->settings_read = r->settings_off = 0;
 	if (r->probe.up)
-		on_replica_up(&r->probe);
+		ask_info(r);
 	else if (!probe_open_host(&r->probe, d->loop, &owner,
 	             set_redis_auth(d->set, d->slot[v->instance].conf), &host))
-		finish(v, &r->asked, false);
+		finish_replica(r, "its name cannot be resolved");
+}
+
+/*
+ * Asks the replicas that this Sentinel could choose. Only a failover waits for one that does not
+ * answer Sentinel either.
+ */
+static void
+ask_replicas(struct surveyor *v, const struct surveyed_sentinel *s, svip_ms now)
+{
+	struct svip_host host;
+
+	if (began(v, OF_REPLICAS) == 0)
+		return;
+	for (int i = 0; i < s->facts.n_replicas; i++) {
+		const struct replication_candidate *c = &s->facts.replica[i];
+
+		host = c->host;
+		if (!c->down && (began(v, URGENT) != 0 || c->pong_ms <= SURVEY_VALID_MS) &&
+		    host_names_resolve(&host))
+			ask_replica(v, roster_note(roster_of(v), &host, now), now);
+	}
+	if (!s->asked[ASK_REPLICAS].good || s->facts.monitor.replicas <= s->listed)
+		return;
+	/* It hides some (replica-announced no), so ask all that a master has lately listed. */
+	host = context_get()->slot[v->instance].master;
+	host_names_recall(&host);
+	for (struct roster_entry *e = roster_of(v)->replicas; e != NULL; e = e->next) {
+		if (!svip_host_same(&e->answer.listed.host, &host))
+			ask_replica(v, e, now);
+	}
 }
 
 /* Ignores the reply to CLIENT PAUSE: if it is refused, the failover only takes longer. */
@@ -388,6 +559,9 @@ on_sentinel(int s, int k, int question, const struct redisReply *reply, svip_ms 
 		return;
 	}
 	finish(master_of(s)->survey, &to->asked[question], fault == REPLY_FINE);
+	/* Only an urgent survey ticks at once, and the periodic check must not end before this. */
+	if (question == ASK_REPLICAS && began(master_of(s)->survey, URGENT) == 0)
+		ask_replicas(master_of(s)->survey, to, clock_ms());
 }
 
 static void
@@ -449,12 +623,9 @@ ask_sentinel(struct surveyor *v, int k, svip_ms now)
 	ask(v, k, ASK_REPLICAS, ALL, now);
 	ask(v, k, ASK_SENTINELS, ALL & ~URGENT, now);
 	if (s->asked[ASK_REPLICAS].good && s->facts.monitor.replicas > s->listed)
-		ask(v, k, ASK_HIDDEN, REPEATING, now);
+		ask(v, k, ASK_HIDDEN, ALL, now);
 	sentinel_flush(d->sentinels, k);
-	for (int i = 0; i < s->facts.n_replicas && began(v, URGENT) != 0; i++) {
-		if (!s->facts.replica[i].down)
-			ask_replica(v, s->facts.replica[i].host, now);
-	}
+	ask_replicas(v, s, now);
 }
 
 /* ---- starting and ending ---- */
@@ -495,6 +666,13 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		clock_alarm_unless_set(loop, w, n_urgent() > 0 ? TICK_MS : SLOW_TICK_MS);
 }
 
+static void
+drop_replicas(struct surveyor *v)
+{
+	while (v->n_replicas > 0)
+		probe_close(&v->replica[--v->n_replicas].probe);
+}
+
 bool
 survey_begin(int s, enum survey_user user, void (*changed)(int))
 {
@@ -513,6 +691,8 @@ survey_begin(int s, enum survey_user user, void (*changed)(int))
 		return false;
 	master_of(s)->survey = v;
 	v->instance = s;
+	if (survey_is_urgent(user) && began(v, URGENT) == 0) /* do not wait for older queries */
+		drop_replicas(v);
 	n_users[user] += v->user[user].since == 0;
 	v->user[user].since = clock_ms();
 	v->user[user].changed = changed;
@@ -526,6 +706,13 @@ survey_begin(int s, enum survey_user user, void (*changed)(int))
 }
 
 void
+survey_thoroughly(int s)
+{
+	if (master_of(s)->survey != NULL)
+		master_of(s)->survey->thorough = began(master_of(s)->survey, ALL);
+}
+
+void
 survey_end(int s, enum survey_user user)
 {
 	struct surveyor *v = master_of(s)->survey;
@@ -535,8 +722,8 @@ survey_end(int s, enum survey_user user)
 	n_users[user]--;
 	v->user[user].since = 0;
 	v->user[user].changed = NULL;
-	while (began(v, URGENT) == 0 && v->n_replicas > 0)
-		probe_close(&v->replica[--v->n_replicas].probe);
+	if (began(v, OF_REPLICAS) == 0)
+		drop_replicas(v);
 	if (began(v, ALL) != 0)
 		return;
 	probe_close(&v->probe);
@@ -556,6 +743,7 @@ void
 survey_retry_denied(int s)
 {
 	master_of(s)->config_denied = false;
+	roster_retry_denied(&master_of(s)->roster);
 	for (int k = 0; k < SVIP_SENTINELS_MAX; k++)
 		state[k].denied = 0;
 }

@@ -14,10 +14,7 @@ enum survey_user {
 	SURVEY_PERIODIC, /* for the periodic readiness check: one round of queries */
 	SURVEY_WAIT,     /* for wait-ready: repeated slowly; assesses the loss of this host */
 	SURVEY_REQUEST,  /* for a requested failover that is slow: repeated slowly */
-	                 /*
- * The users below are urgent: their queries are repeated quickly, and also go to the
-	 * replicas.
-	 */
+	/* The users below are urgent: their queries are repeated quickly. */
 	SURVEY_FAILOVER, /* does not query the master: see survey_read() */
 	SURVEY_RESTART,  /* does not query the master either */
 	SURVEY_REPOINT,
@@ -31,6 +28,11 @@ enum { SURVEY_VALID_MS = 2500 }; /* how long an answer is valid, and the timeout
  * event loop after new answers. Returns false if too many surveys are running, or memory is short.
  */
 bool survey_begin(int instance, enum survey_user, void (*changed)(int instance));
+/*
+ * Call it right after survey_begin() to make the survey read the master's INFO once more, and the settings of the master and all
+ * replicas. Without this, the periodic check asks only the replicas that are new or were silent.
+ */
+void survey_thoroughly(int instance);
 void survey_end(int instance, enum survey_user);
 /* Ends the survey for all users, and forgets the Sentinels' state, as their indexes may change. */
 void survey_close(int instance);

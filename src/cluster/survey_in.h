@@ -32,13 +32,13 @@ struct surveyor {
 		void (*changed)(int);
 	} user[SURVEY_USERS];
 	bool news;
+	svip_ms thorough; /* the beginning of the last user that was thorough; 0: none was */
 
 	struct svip_host master;
 	struct probe probe; /* connection to the master */
 	struct query asked;
 	char error[REPLY_TEXT_MAX];
 	struct replication_info info;
-	struct readiness_writes writes;
 
 	int n_replicas;
 	struct surveyed_replica {
@@ -47,6 +47,7 @@ struct surveyor {
 		struct query asked;
 		unsigned settings_read, settings_off; /* a bit for each enum setting */
 		struct replica answer;
+		svip_ms priority_since, offset_since;
 	} replica[REPLICATION_MAX];
 
 	/* This array comes last because it is large: only the pages in use cost memory. */

@@ -136,6 +136,7 @@ read_nodes(const struct reading *r)
 
 	for (int p = 0; p < c->conf.n_nodes; p++) {
 		struct survey_node *n = &r->to->node[p];
+		unsigned flags = steering_share_flags(s, p);
 
 		n->addr = d->set->node[p];
 		n->master = p == (r->named.node != -1 ? r->named.node : holder);
@@ -156,8 +157,9 @@ read_nodes(const struct reading *r)
 		    (p != c->conf.self &&
 		        (c->peer[p].observe || (n->silent && r->to->vip_never_reached)));
 		n->unsteerable = steering_unable(s, p);
-		n->blocks = (steering_share_flags(s, p) & STEERING_BLOCKED) != 0;
-		n->config_renamed = (steering_share_flags(s, p) & STEERING_RENAMED) != 0;
+		n->blocks = (flags & STEERING_BLOCKED) != 0;
+		n->config_renamed = (flags & STEERING_RENAMED) != 0;
+		n->masterauth = (flags & STEERING_MASTERAUTH) != 0 ? MASTERAUTH_SET : (flags & STEERING_NO_MASTERAUTH) != 0 ? MASTERAUTH_EMPTY : MASTERAUTH_UNKNOWN;
 		n->refuses_clients = refuses_clients(r, p);
 		if (r->user == SURVEY_PERIODIC && d->set->observe)
 			*n = (struct survey_node){ .addr = n->addr, .master = n->master };
@@ -288,6 +290,7 @@ read_sentinel(const struct reading *r, int k)
 	for (int i = 0; i < to->n_replicas; i++) {
 		if (to->replica[i].down)
 			continue;
+		r->to->by_name |= !svip_host_addr(&to->replica[i].host, &(struct svip_addr){ 0 });
 		resolve(r, &to->replica[i].host);
 		/* Its name may have resolved since the queries were last sent. */
 		r->to->asking |= survey_is_urgent(r->user) && r->of->n_replicas < REPLICATION_MAX &&
@@ -335,7 +338,7 @@ read_master(const struct reading *r, const struct replication_info *info)
 	f->target = r->user == SURVEY_WAIT ? target_of_samples(r) : target_of_positions(r);
 	f->min_replicas = info->needs_replicas ? info->min_replicas : 0;
 	f->good_replicas = info->good_replicas;
-	f->writes = r->of->writes;
+	f->writes = f->profile->info;
 	for (; f->n_replicas < info->n && f->n_replicas < REPLICATION_MAX; f->n_replicas++) {
 		struct replication_replica *to = &f->replica[f->n_replicas];
 
@@ -347,20 +350,51 @@ read_master(const struct reading *r, const struct replication_info *info)
 static void
 read_answers(const struct reading *r)
 {
+	const struct roster *roster = &master_of(r->instance)->roster;
 	struct survey *f = r->to;
 
 	for (int i = 0; i < r->of->n_replicas; i++) {
 		const struct surveyed_replica *from = &r->of->replica[i];
+		const struct roster_entry *e = roster_find(roster, &from->answer.listed.host);
 		struct replica *to = &f->answer[f->n_answers++];
 
 		*to = from->answer;
 		if (!is_good(&from->asked, r->since))
 			*to = (struct replica){
-				.listed = to->listed, .busy = to->busy, .priority = -1
+				.listed.host = to->listed.host, .busy = to->busy, .priority = -1
 			};
-		to->busy |= from->asked.finished < r->since;
-		f->asking |= from->asked.finished < r->since;
+		to->profile = e != NULL ? &e->profile : NULL;
+		if (from->asked.finished >= r->since)
+			continue;
+		to->busy = true;
+		f->asking |= survey_is_urgent(r->user) || from->asked.finished < from->asked.sent;
 	}
+	for (const struct roster_entry *e = roster->replicas;
+	     e != NULL && r->user == SURVEY_PERIODIC && f->n_answers < REPLICATION_MAX; e = e->next) {
+		if (!e->answer.answered || facts_answer(f, &e->answer.listed.host) != NULL)
+			continue;
+		f->answer[f->n_answers] = e->answer;
+		f->answer[f->n_answers++].profile = &e->profile;
+	}
+	/* For a forecast, the offsets and priorities that the master and Sentinel list are newer. */
+	for (int i = 0; i < f->n_answers && !survey_is_urgent(r->user); i++) {
+		f->answer[i].data = (struct dataset){ 0 };
+		f->answer[i].priority = -1;
+	}
+}
+
+/* Fills in what is needed to compare the replicas with the master. */
+static void
+read_setup(const struct reading *r)
+{
+	const struct context *d = context_get();
+	const struct set_instance *conf = d->slot[r->instance].conf;
+	bool translated = conf->announce.port != 0 && conf->announce.port != conf->redis.port;
+
+	r->to->profile = &master_of(r->instance)->roster.master.profile;
+	r->to->port = translated ? 0 : conf->redis.port;
+	r->to->set = d->set;
+	r->to->auth = set_redis_auth(d->set, conf);
 }
 
 /* ---- all of it ---- */
@@ -448,6 +482,7 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 		f.pause_error = d->slot[s].errors->writes_error;
 	f.tried_ms = -1;
 	f.vip_never_reached = d->slot[s].auto_failover.vip_never_reached;
+	read_setup(&r);
 	read_nodes(&r);
 	for (int k = 0; k < f.n_sentinels; k++)
 		read_sentinel(&r, k);
@@ -460,8 +495,11 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 		read_master(&r, master);
 	else
 		f.master_error = r.of->error[0] != '\0' ? r.of->error : "no answer yet";
-	if (survey_is_urgent(user))
+	if (user != SURVEY_REQUEST)
 		read_answers(&r);
+	/* A handover compares the replicas with the master as it is now. */
+	if (user == SURVEY_FAILOVER && master != NULL)
+		f.asking |= r.of->asked.finished < r.of->thorough;
 	return &f;
 }
 
@@ -476,5 +514,7 @@ survey_complete(int s, enum survey_user user)
 			complete &=
 			    v->sentinel[k].asked[q].finished >= v->sentinel[k].asked[q].sent;
 	}
+	for (int i = 0; v != NULL && i < v->n_replicas; i++)
+		complete &= v->replica[i].asked.finished >= v->replica[i].asked.sent;
 	return complete;
 }

@@ -179,7 +179,7 @@ tell_handover(const struct ctl_request *r)
 	j = json_pack("{s:s, s:b, s:I, s:b, s:s, s:o, s:o*}", "name", r->name, "running", v.running,
 	    "limit_ms", (json_int_t)h->opt.limit_ms, "ok", h->error == NULL, "message", message,
 	    "steps", steps, "error", json_string(h->error));
-	next = outage != NULL ? outage->next : h->next;
+	next = outage != NULL ? outage->next : handover_advice(h);
 	return report_text(next != NULL ? advice_json_put(j, "next", next) : j);
 }
 

@@ -85,7 +85,10 @@ collect(struct members *all, const struct member_list *members)
 
 		if (master == NULL || !svip_host_same(&replica->row.listed.host, master))
 			add_redis(all, &replica->row.listed.host,
-			    replica->row.node < r->set->n_nodes ? replica->row.node : -1)
+			    replica->row.node < r->set->n_nodes &&
+			            replica->row.differs != DIFFERENCE_NO_HOLDER
+			        ? replica->row.node
+			        : -1)
 			    ->replica = replica;
 	}
 	for (int k = 0; k < r->set->n_sentinels && k < r->core->conf.n_sentinels; k++)
@@ -112,9 +115,9 @@ redis_state(const struct members *all, const struct member *m)
 	if (state == NODE_REDIS_UNKNOWN && m->master != NULL)
 		state = cause_master_is_lost(r, all->index) ? NODE_REDIS_SILENT : NODE_REDIS_MASTER;
 	if (state == NODE_REDIS_UNKNOWN && m->replica != NULL)
-		state = m->replica->obstacle == OBSTACLE_SILENT ? NODE_REDIS_SILENT
-		        : m->replica->row.listed.master         ? NODE_REDIS_MASTER
-		                                                : NODE_REDIS_REPLICA;
+		state = m->replica->down                ? NODE_REDIS_SILENT
+		        : m->replica->row.listed.master ? NODE_REDIS_MASTER
+		                                        : NODE_REDIS_REPLICA;
 	if (state == NODE_REDIS_MASTER && m->replica != NULL)
 		return "former-master";
 	return words[state] ?: m->node != -1 ? "unknown" : NULL;
@@ -140,7 +143,9 @@ static const char *
 obstacle(const struct report *r, int index, const struct member *m, const char *redis)
 {
 	static const char *const words[] = { [OBSTACLE_NONE] = "",
-		[OBSTACLE_SILENT] = "redis-down",
+		[OBSTACLE_SILENT] = "unreachable",
+		[OBSTACLE_LOADING] = "syncing",
+		[OBSTACLE_DIFFERS] = "maxmemory",
 		[OBSTACLE_DISCONNECTED] = "not-connected",
 		[OBSTACLE_SYNCING] = "syncing",
 		[OBSTACLE_BEHIND] = "behind",
@@ -154,7 +159,7 @@ obstacle(const struct report *r, int index, const struct member *m, const char *
 	if (m->node != -1 && cause_host_is_down(r, m->node))
 		return "host-down";
 	if (strcmp(redis, "down") == 0)
-		return words[OBSTACLE_SILENT];
+		return "redis-down";
 	if (m->node != -1 && !svipd_runs(r, m->node))
 		return "no-svipd";
 	if (m->node != -1 &&
@@ -167,8 +172,15 @@ obstacle(const struct report *r, int index, const struct member *m, const char *
 		return m->node == r->set->self ? "no-quorum" : NULL;
 	if (m->replica == NULL)
 		return NULL;
+	if (m->replica->down)
+		return "redis-down";
 	if (m->replica->obstacle == OBSTACLE_EXCLUDED && m->replica->row.blocked)
 		return "max-data-loss";
+	if (m->replica->obstacle == OBSTACLE_EXCLUDED && m->replica->row.listed.priority != 0)
+		return words[OBSTACLE_DISCONNECTED];
+	if (m->replica->obstacle == OBSTACLE_UNFIT &&
+	    m->replica->row.differs == DIFFERENCE_NO_HOLDER)
+		return "other-port";
 	if (m->replica->obstacle == OBSTACLE_UNFIT && m->replica->row.outside)
 		return "no-svipd";
 	return words[m->replica->obstacle];

@@ -25,7 +25,7 @@ finding(struct cause *c, enum readiness_aspect aspect)
 	c->redundancy = strcmp(f->cause, "sentinel-majority") == 0 ||
 	                (aspect == READINESS_REPLICAS && strcmp(f->cause, "replica-behind") != 0 &&
 	                    strcmp(f->cause, "replica-stalled") != 0);
-	if (f->note)
+	if (f->note && (f->blocks & BLOCKS_TAKEOVER) == 0)
 		c->severity = CAUSE_NOTE;
 	cause_next(c, "%s", words->advice);
 	return cause_say(c, "%s: %s", c->conf->name, words->text);
@@ -60,6 +60,21 @@ cause_readiness_replicas(struct cause *c)
 {
 	return !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS) &&
 	       (strcmp(c->word, "replica-down") != 0 || c->slot->errors->redis_error[0] == '\0');
+}
+
+bool
+cause_readiness_setup(struct cause *c)
+{
+	return finding(c, READINESS_SETUP);
+}
+
+bool
+cause_not_ready(struct cause *c)
+{
+	const char *next, *why = readiness_report_not_ready(c->report, c->index, &next);
+
+	return why != NULL && cause_next(c, "%s", next ?: "") &&
+	       cause_say(c, "%s: no host could take over: %s", c->conf->name, why);
 }
 
 /*

@@ -164,34 +164,20 @@ cause_conn_error(const struct cause *c)
 	return *last_error(c, &code) != '\0' ? code : CONN_ERROR_NONE;
 }
 
-static const char *
-cli(const struct settings *set, const struct set_auth *auth, const char *host, uint16_t port)
-{
-	const char *own = "", *tls = "";
-
-	if (auth->tls != NULL && set->tls.cert_file[0] != '\0')
-		own = text_of(" --cert %s --key %s", text_shell(set->tls.cert_file),
-		    text_shell(set->tls.key_file));
-	if (auth->tls != NULL)
-		tls = text_of(" --tls --cacert %s%s", text_shell(set->tls.ca_file), own);
-	return text_of("‹redis›-cli -h %s -p %u%s%s", text_shell(host), port, tls,
-	    auth->user[0] != '\0' || auth->password[0] != '\0' ? " --askpass" : "");
-}
-
 const char *
 cause_cli(const struct cause *c, int i)
 {
 	const struct settings *set = c->set;
 	const struct svip_host *h = i != CLI_REDIS ? &set->sentinel[i] : &c->conf->redis;
 
-	return cli(set, i != CLI_REDIS ? &set->sentinel_auth : set_redis_auth(set, c->conf),
+	return markup_cli(set, i != CLI_REDIS ? &set->sentinel_auth : set_redis_auth(set, c->conf),
 	    h->name, h->port);
 }
 
 const char *
 cause_cli_at(const struct cause *c, const struct svip_host *redis)
 {
-	return cli(c->set, set_redis_auth(c->set, c->conf), redis->name, redis->port);
+	return markup_cli(c->set, set_redis_auth(c->set, c->conf), redis->name, redis->port);
 }
 
 const char *
@@ -213,7 +199,7 @@ cause_cli_best(const struct cause *c)
 {
 	const struct best_copy *best = &c->slot->readiness.best;
 
-	return cli(c->set, set_redis_auth(c->set, c->conf),
+	return markup_cli(c->set, set_redis_auth(c->set, c->conf),
 	    best->addr.family != 0 ? text_addr(&best->addr) : "REPLICA",
 	    best->port ?: c->conf->redis.port);
 }

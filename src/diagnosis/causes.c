@@ -122,7 +122,10 @@ static const struct row {
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_sentinels },
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_commands },
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_replicas },
+	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_setup },
 	{ "readiness-unknown", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_unknown },
+	/* Only if nothing above warns, so that health is never OK beside "NOT READY". */
+	{ "not-ready", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_not_ready },
 };
 
 enum { ROWS = sizeof(rows) / sizeof(rows[0]) };
@@ -290,11 +293,14 @@ causes_each(const struct report *r, void (*found)(const struct cause *))
 		[CAUSE_OF_INSTANCE] = r->core->end,
 		[CAUSE_OF_SENTINEL] = r->core->conf.n_sentinels,
 		[CAUSE_OF_PEER] = r->core->conf.n_nodes };
+	bool warned = false;
 
-	for (int k = 0; k < ROWS; k++) {
+	for (int k = 0; k < ROWS && !(warned && rows[k].look == cause_not_ready); k++) {
 		for (int i = 0; i < how_many[rows[k].about]; i++) {
-			if (asked_for(r, rows[k].about, i) && look(&rows[k], r, i, &c))
-				found(&c);
+			if (!asked_for(r, rows[k].about, i) || !look(&rows[k], r, i, &c))
+				continue;
+			warned |= c.severity != CAUSE_NOTE;
+			found(&c);
 		}
 	}
 }

@@ -79,7 +79,7 @@ add_finding(struct summary *s, const struct slot *slot, enum readiness_aspect as
 	const struct readiness_finding *f = &slot->readiness.finding[aspect];
 	const struct readiness_text *words = &slot->errors->readiness[aspect];
 
-	if (f->state == FINDING_NONE)
+	if (f->state == FINDING_NONE || (aspect == READINESS_SETUP && f->note))
 		return;
 	if (f->state == FINDING_CONFIRMED && (f->blocks != 0 || !f->note)) {
 		s->blocked |= f->blocks;
@@ -115,19 +115,14 @@ add_present(struct summary *s, const struct report *r, int index)
 static void
 summarize(const struct report *r, int index, struct summary *s)
 {
-	const char *why = NULL;
-	struct master_view named;
-
 	*s = (struct summary){ .verdict = READY };
-	named = report_master(r, index);
 	if (r->core->conf.n_nodes == 1)
-		why = "`nodes` lists no other host";
-	else if (named.up < core_majority(r->core))
-		why = "no majority of the Sentinels confirms a master";
-	if (why != NULL) {
+		worsen(s, NOT_READY, "single-node", "`nodes` lists no other host", NULL);
+	else if (report_master(r, index).up < core_majority(r->core))
+		worsen(s, NOT_READY, NULL, "no majority of the Sentinels confirms a master",
+		    "«svipctl sentinels»");
+	if (s->verdict == NOT_READY)
 		s->blocked = BLOCKS_BOTH;
-		worsen(s, NOT_READY, NULL, why, NULL);
-	}
 	if (!readiness_report_current(r, index)) {
 		s->open = BLOCKS_BOTH | BLOCKS_WRITES;
 		worsen(s, CHECKING, NULL, unmeasured, NULL);
@@ -136,6 +131,16 @@ summarize(const struct report *r, int index, struct summary *s)
 	for (int a = 0; a < READINESS_ASPECTS; a++)
 		add_finding(s, &r->slot[index], (enum readiness_aspect)a);
 	add_present(s, r, index);
+}
+
+const char *
+readiness_report_not_ready(const struct report *r, int index, const char **next)
+{
+	struct summary s;
+
+	summarize(r, index, &s);
+	*next = s.next;
+	return s.verdict == NOT_READY && r->core->conf.n_nodes > 1 ? s.text : NULL;
 }
 
 /*

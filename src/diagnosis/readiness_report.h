@@ -13,5 +13,7 @@ void readiness_report_put(struct json_t *instance, const struct report *, int in
 
 /* Returns an explanation if the periodic check has no complete result yet; otherwise NULL. */
 const char *readiness_report_unmeasured(const struct report *, int index);
+/* Returns why status says "NOT READY", or NULL if it does not. *next may be set to NULL. */
+const char *readiness_report_not_ready(const struct report *, int index, const char **next);
 
 #endif

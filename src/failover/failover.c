@@ -230,6 +230,8 @@ update_survey(int s, bool restart)
 		f->surveying = false;
 	} else if (f->surveying ? restart : may_begin) {
 		f->surveying = survey_begin(s, SURVEY_FAILOVER, go_on);
+		if (f->surveying && !handover_is_dead(&f->handover))
+			survey_thoroughly(s);
 	}
 	failover_pace_note(s, &f->handover, f->surveying);
 }
@@ -342,7 +344,7 @@ log_lines(int s)
 			    is_automatic(s) ? "auto-failover" : "handover",
 			    handover_step_word(l->step), (long long)l->after_ms, l->text);
 		if (l->step == HANDOVER_FAILED && !is_automatic(s))
-			log_warning("%s: next: %s", name, markup_plain(h->next));
+			log_warning("%s: next: %s", name, markup_plain(handover_advice(h)));
 		else if (l->step == HANDOVER_FAILED && h->moved == 0)
 			f->owner->failed(s, l->text, h->pause.since != 0);
 	}

@@ -150,6 +150,7 @@ read_master(int s, const struct failover_subject *subject, svip_ms now, struct h
 	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&slot->trigger, now);
 	/* A Redis that listens again is loading, even if it is too busy to say so. */
 	m->loading = m->may_return && !subject->remote && !d->slot[s].redis_refused;
+	m->overdue = t->kind != TRIGGER_NONE && t->suspect <= now - HANDOVER_STOP_MS;
 	m->aof = subject->remote ? slot->readiness.master_aof : !redis_server_volatile(d->redis, s);
 	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS &&
 	              (subject->remote || redis_server_persists(d->redis, s));

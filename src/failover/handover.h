@@ -171,7 +171,8 @@ struct handover_facts {
 		 * do.
 		 */
 		bool released;
-		bool unanswered;       /* a quorum of the Sentinels gets no answer from it */
+		bool overdue;    /* the fault behind a trigger has lasted for HANDOVER_STOP_MS */
+		bool unanswered; /* a quorum of the Sentinels gets no answer from it */
 		svip_ms link_limit_ms; /* as in struct master_view */
 	} master;
 	struct handover_successor {
@@ -254,8 +255,9 @@ struct handover {
 	enum handover_step step;
 	const char *error; /* error code, once it has failed */
 	const char *next;  /* the operator's next step after a failure; a constant string */
-	bool lacking;      /* Sentinel could choose a replica that lacks data */
-	uint64_t epoch;    /* of the master */
+	char repair[HANDOVER_TEXT_MAX]; /* that step, if `next` is NULL after a failure */
+	bool lacking;                   /* Sentinel could choose a replica that lacks data */
+	uint64_t epoch;                 /* of the master */
 	svip_ms now, began, step_began, limit;
 	svip_ms lived; /* when the master was last checked as one that is not `dead` */
 	/*
@@ -366,6 +368,13 @@ static inline bool
 handover_ended(const struct handover *h)
 {
 	return h->step == HANDOVER_DONE || h->step == HANDOVER_FAILED;
+}
+
+/* Returns the operator's next step after a failure, and otherwise NULL. */
+static inline const char *
+handover_advice(const struct handover *h)
+{
+	return h->next == NULL && h->error != NULL ? h->repair : h->next;
 }
 
 /*

@@ -15,6 +15,7 @@ enum {
 	INFO_VALID_MS = 4500,
 	/* Every Sentinel knows the new master within this time after SENTINEL FAILOVER. */
 	SPREAD_MS = 3000,
+	WARNINGS_MAX = HANDOVER_LINES_MAX - 8, /* the steps need the other lines */
 };
 
 /* ---- obstacles besides the plan ---- */
@@ -267,6 +268,47 @@ needs_next_info(const struct handover_plan *p)
 	       (p->plan.verdict == PLAN_STEER && (target->blocked || target->link_expired));
 }
 
+/* ---- replicas that differ from the master ---- */
+
+static bool
+refuse_difference(struct handover *h, const struct handover_facts *f, const struct replica *r)
+{
+	struct difference_pair pair = facts_pair(f->survey, r);
+	struct difference d = difference_describe(&pair, difference_worst(&pair));
+
+	text_fit(h->repair, sizeof(h->repair),
+	    text_of("%s; then try again%s", d.next,
+	        r->differs == DIFFERENCE_NO_HOLDER ? ""
+	                                           : ". --force accepts the replica as it is"));
+	return handover_fail(h, NULL, "%s", d.text);
+}
+
+/* Reports each kind of difference of the replicas that may be promoted, as far as there is room. */
+static void
+warn_of_differences(
+    struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
+{
+	for (int row = 0, lines = 0; row < DIFFERENCE_ROWS && lines < WARNINGS_MAX; row++) {
+		for (int i = 0; i < p->facts.n; i++) {
+			struct difference_pair pair;
+			enum difference_grade grade;
+
+			if ((p->plan.choices >> i & 1) == 0 ||
+			    p->facts.replica[i].differs == DIFFERENCE_NONE)
+				continue;
+			pair = facts_pair(f->survey, &p->facts.replica[i]);
+			grade = difference_grade(&pair, row);
+			if (grade == DIFFERENCE_NONE)
+				continue;
+			handover_enter(h, h->step, "%s: %s",
+			    grade == DIFFERENCE_NOTE ? "note" : "warning",
+			    difference_describe(&pair, row).text);
+			lines++;
+			break;
+		}
+	}
+}
+
 /* ---- the step ---- */
 
 /* Checks the plan and all other obstacles. Returns true if the failover may be requested now. */
@@ -321,6 +363,9 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		return false;
 	h->lacking = p->plan.verdict != PLAN_GO && p->plan.culprit != -1 &&
 	             obstacle_is_lack_of_data(p->plan.obstacle[p->plan.culprit]);
+	if (p->plan.verdict != PLAN_GO && p->plan.verdict != PLAN_STEER &&
+	    plan_blames_difference(&p->facts, &p->plan))
+		return refuse_difference(h, f, &p->facts.replica[p->plan.culprit]);
 	if (p->plan.verdict != PLAN_GO)
 		return handover_fail(
 		    h, plan_next(&p->facts, &p->plan), "%s", plan_text(&p->facts, &p->plan));
@@ -328,6 +373,7 @@ judge(struct handover *h, const struct handover_facts *f, const struct survey_se
 		return false;
 	if (handover_awaits_moment(h, f, p) || awaits_turn(h, f))
 		return false;
+	warn_of_differences(h, f, p);
 	h->n_choices = 0;
 	for (int i = 0; i < p->facts.n; i++) {
 		if ((p->plan.choices >> i & 1) != 0)

@@ -21,7 +21,7 @@ void handover_enter(struct handover *, enum handover_step, const char *fmt, ...)
 
 /*
  * Ends this attempt, and usually the handover. `next` is the advice to the operator, a constant
- * string. Returns 0, for no actions.
+ * string, or NULL for h->repair. Returns 0, for no actions.
  */
 unsigned handover_fail(struct handover *, const char *next, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

@@ -115,6 +115,19 @@ list_positions(const struct handover *h, const struct handover_facts *f,
 	return n;
 }
 
+/*
+ * A master that must move does so in the end even if writes will fail: reads work, and CONFIG SET
+ * cures it. Eviction cannot be undone, so only an operator accepts that while the master lives.
+ */
+static enum difference_grade
+tolerated_difference(const struct handover *h, const struct handover_facts *f)
+{
+	if (handover_is_dead(h) || (handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR))
+		return DIFFERENCE_NO_HOLDER;
+	return handover_is_forced(h) || f->master.overdue ? DIFFERENCE_REFUSES_WRITES
+	                                                  : DIFFERENCE_DOUBT;
+}
+
 void
 handover_plan(const struct handover *h, const struct handover_facts *f,
     const struct survey_sentinel *s, struct handover_plan *p)
@@ -133,6 +146,7 @@ handover_plan(const struct handover *h, const struct handover_facts *f,
 	facts_for_plan(f->survey, s, handover_is_dead(h) ? FACTS_DEAD : FACTS_LIVE, &p->facts);
 	p->facts.to = h->opt.to;
 	p->facts.avoid_disk_errors = h->opt.disk_full;
+	p->facts.tolerated = tolerated_difference(h, f);
 	if (handover_is_dead(h)) {
 		p->facts.restart = f->master.restart;
 		p->facts.handover_follows = f->auto_failover && !handover_is_forced(h);

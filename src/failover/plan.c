@@ -90,7 +90,24 @@ judge(const struct plan_facts *f, const struct replica *r, bool any_offset)
 		return OBSTACLE_DISK;
 	if (r->unfit != NULL)
 		return OBSTACLE_UNFIT;
+	if (r->differs > f->tolerated)
+		return OBSTACLE_DIFFERS;
 	return f->to.family == 0 || is_named(f, r) ? OBSTACLE_NONE : OBSTACLE_OTHER;
+}
+
+enum obstacle
+plan_obstacle(const struct plan_facts *f, const struct replica *r)
+{
+	return judge(f, r, false);
+}
+
+bool
+plan_blames_difference(const struct plan_facts *f, const struct plan *p)
+{
+	return p->culprit != -1 && p->verdict != PLAN_TWICE && p->verdict != PLAN_UNLISTED &&
+	       (p->obstacle[p->culprit] == OBSTACLE_DIFFERS ||
+	           (p->obstacle[p->culprit] == OBSTACLE_UNFIT &&
+	               f->replica[p->culprit].differs == DIFFERENCE_NO_HOLDER));
 }
 
 static int
@@ -365,8 +382,8 @@ plan_once(const struct plan_facts *f, struct plan *p)
 	p->needs_refresh = p->verdict == PLAN_GO && !goes_as_listed(f, any_offset, p->choices);
 }
 
-void
-plan_make(const struct plan_facts *f, struct plan *p)
+static void
+plan_by_data(const struct plan_facts *f, struct plan *p)
 {
 	static struct plan_facts by_rank;
 	bool stuck = false;
@@ -410,6 +427,41 @@ plan_require_most_writes(const struct plan_facts *f, bool any_node, struct plan 
 		return;
 	p->verdict = PLAN_PASSES_OVER;
 	p->culprit = best;
+}
+
+/* Returns the worst difference of the replicas that this plan may end with. */
+static enum difference_grade
+worst_outcome(const struct plan_facts *f, const struct plan *p)
+{
+	uint32_t outcomes = plan_outcomes(p);
+	enum difference_grade worst = DIFFERENCE_NONE;
+
+	for (int i = 0; i < f->n; i++) {
+		if ((outcomes >> i & 1) != 0 && f->replica[i].differs > worst)
+			worst = f->replica[i].differs;
+	}
+	return worst;
+}
+
+void
+plan_make(const struct plan_facts *f, struct plan *p)
+{
+	static struct plan_facts stricter;
+	struct plan better;
+
+	plan_by_data(f, p);
+	/* Tolerate less and less, for as long as that costs neither the failover nor a write. */
+	while (worst_outcome(f, p) >= DIFFERENCE_DOUBT && f->replica[p->target].unfit == NULL) {
+		stricter = *f;
+		stricter.tolerated = worst_outcome(f, p) - 1;
+		stricter.handover_follows = false;
+		plan_by_data(&stricter, &better);
+		if (plan_outcomes(&better) == 0 ||
+		    (f->settled &&
+		        compare(f, &f->replica[better.target], &f->replica[p->target]) < 0))
+			return;
+		*p = better;
+	}
 }
 
 static struct rank

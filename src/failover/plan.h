@@ -34,7 +34,8 @@ struct plan_facts {
 	bool handover_follows; /* if the new master's node cannot hold the VIP */
 	bool patient;          /* there is still time to wait for a replica */
 	bool avoid_disk_errors;
-	struct svip_addr to; /* only this replica may be promoted; family 0: any */
+	enum difference_grade tolerated; /* a replica that differs more is not eligible */
+	struct svip_addr to;             /* only this replica may be promoted; family 0: any */
 	int n;
 	struct replica replica[REPLICATION_MAX];
 };
@@ -63,7 +64,21 @@ struct plan {
 	enum obstacle obstacle[REPLICATION_MAX];
 };
 
+/* Among replicas with equal data, it prefers one that is set up like the master, if it can. */
 void plan_make(const struct plan_facts *, struct plan *);
+
+/* Returns a bit for each replica that may be promoted; 0 if the plan allows no failover. */
+static inline uint32_t
+plan_outcomes(const struct plan *p)
+{
+	return p->verdict == PLAN_GO ? p->choices : p->verdict == PLAN_STEER ? 1u << p->target : 0;
+}
+
+/* Returns why this replica is not eligible, whatever the others have, or OBSTACLE_NONE. */
+enum obstacle plan_obstacle(const struct plan_facts *, const struct replica *);
+
+/* Returns true if the verdict is about a replica that one of its differences rules out. */
+bool plan_blames_difference(const struct plan_facts *, const struct plan *);
 
 /*
  * Like plan_make(), but the target may be `link_expired` and, with `unblock`, `blocked`. The

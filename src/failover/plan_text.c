@@ -35,6 +35,8 @@ obstacle_text(const struct plan_facts *f, const struct plan *p, int i)
 		           : "is not connected to this master under that name: `announce` must name each node's Redis";
 	case OBSTACLE_DISK:
 		return "cannot write to its disk either";
+	case OBSTACLE_DIFFERS:
+		return "would not serve like the master";
 	case OBSTACLE_OTHER:
 		return "is not the one that was named";
 	case OBSTACLE_LOADING:

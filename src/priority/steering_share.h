@@ -25,11 +25,14 @@ enum steering_flag {
 	STEERING_NO_STORE = 1 << 3,
 	STEERING_TRACK_FAILS = 1 << 4,
 	STEERING_TRACK_UNSURE = 1 << 5, /* the track-script's last run failed, or none has ended */
-	/* The remaining flags are about max-data-loss. */
+	/* The next four flags are about max-data-loss. */
 	STEERING_ENFORCES = 1 << 6, /* the node enforces max-data-loss */
 	STEERING_BEYOND = 1 << 7,   /* its Redis provably lacks more than max-data-loss */
 	STEERING_EMPTY = 1 << 8,    /* its Redis is empty */
 	STEERING_BLOCKED = 1 << 9,
+	/* Its Redis has masterauth, or has none. Neither: that is unknown. */
+	STEERING_MASTERAUTH = 1 << 10,
+	STEERING_NO_MASTERAUTH = 1 << 11,
 };
 
 /* The flags' bits from this one up hold the seconds of writes that the node's Redis lacks. */

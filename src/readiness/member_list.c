@@ -27,9 +27,8 @@ merit(const struct survey_sentinel *s)
 	return s->monitor.failover_state[0] != '\0' ? -1 : live;
 }
 
-/* Returns the Sentinel that reaches the most replicas of this master, or NULL if none answers. */
-static const struct survey_sentinel *
-best_informed(const struct survey *f)
+const struct survey_sentinel *
+readiness_best_informed(const struct survey *f)
 {
 	const struct survey_sentinel *best = NULL;
 
@@ -81,26 +80,12 @@ measure(const struct timeline *offsets, const struct survey *f, struct member_re
 	r->behind_ms = now - r->behind_since;
 }
 
-static enum obstacle
-find_obstacle(const struct replica *p, enum obstacle link)
-{
-	if (readiness_is_silent(&p->listed))
-		return OBSTACLE_SILENT;
-	if (p->blocked)
-		return OBSTACLE_EXCLUDED;
-	if (link != OBSTACLE_NONE && link != OBSTACLE_UNKNOWN)
-		return link;
-	if (p->listed.priority == 0)
-		return OBSTACLE_EXCLUDED;
-	return p->unfit != NULL ? OBSTACLE_UNFIT : link;
-}
-
 void
 member_list_update(const struct member_list *previous, const struct survey *f,
     const struct timeline *offsets, struct member_list *next)
 {
 	static struct plan_facts facts;
-	const struct survey_sentinel *s = best_informed(f);
+	const struct survey_sentinel *s = readiness_best_informed(f);
 	bool answers = f->master_error == NULL;
 
 	if (previous != NULL && answers && previous->replid != f->replid)
@@ -110,20 +95,32 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 		memcpy(next, previous, member_list_size(previous));
 	if (s == NULL)
 		return;
-	if (answers)
-		next->replid = f->replid;
 	facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
+	if (answers) {
+		next->replid = f->replid;
+		next->needed = facts.needed;
+	}
+	facts.needed = next->needed;
+	facts.tolerated = DIFFERENCE_DOUBT;
 	next->n = facts.n;
 	for (int i = 0; i < facts.n; i++) {
-		const struct replica *p = &facts.replica[i];
+		struct replica *p = &facts.replica[i];
 		struct member_replica *r = &next->replica[i];
 
 		*r = recall(previous, &p->listed);
+		if (!answers) { /* judge by the master's last answer */
+			p->disconnected = r->row.disconnected;
+			p->data = r->row.data;
+		}
 		r->row = *p;
+		r->row.profile = NULL;
 		if (answers)
 			measure(offsets, f, r);
 		r->row.listed.master &= r->link != OBSTACLE_NONE;
-		r->obstacle = find_obstacle(p, r->link);
+		r->down = readiness_is_silent(&p->listed);
+		r->obstacle = plan_obstacle(&facts, p);
+		if (r->link == OBSTACLE_UNKNOWN && obstacle_is_lack_of_data(r->obstacle))
+			r->obstacle = OBSTACLE_UNKNOWN;
 	}
 }
 
@@ -148,7 +145,7 @@ member_list_best(const struct member_list *all)
 	struct best_copy found;
 
 	for (const struct member_replica *r = all->replica; r < all->replica + all->n; r++) {
-		if (r->obstacle == OBSTACLE_SILENT)
+		if (r->down)
 			continue;
 		if (best == NULL || is_better(r, best))
 			best = r;

@@ -11,7 +11,8 @@
 
 struct member_replica {
 	struct replica row;
-	enum obstacle obstacle;
+	bool down;              /* it does not answer Sentinel */
+	enum obstacle obstacle; /* plan_obstacle(), if the master died now */
 	/* The fields below are as of the master's last answer, so they outlive the master. */
 	enum obstacle link;   /* NONE, DISCONNECTED, SYNCING, BEHIND or UNKNOWN */
 	uint64_t offset;      /* how far it has come; 0 if unknown */
@@ -21,7 +22,8 @@ struct member_replica {
 
 /* All zero: nothing is known. */
 struct member_list {
-	uint64_t replid; /* of the master, as in struct position */
+	uint64_t replid;        /* of the master, as in struct position */
+	struct position needed; /* to be in sync, as of the master's last answer */
 	int n;
 	struct member_replica replica[REPLICATION_MAX];
 };

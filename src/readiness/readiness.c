@@ -240,20 +240,47 @@ refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struc
 	              text_shell(f->name)));
 }
 
+bool
+readiness_refuse_difference(const struct survey *f, const struct replica *r, struct readiness *v)
+{
+	struct difference_pair pair = facts_pair(f, r);
+	struct difference d = difference_describe(&pair, difference_worst(&pair));
+
+	v->difference = true;
+	return readiness_refuse(v, d.code, d.text, d.next);
+}
+
+bool
+readiness_check_answer(const struct survey *f, const struct svip_host *host, struct readiness *v)
+{
+	const struct replica *own = facts_answer(f, host);
+
+	if (!f->automatic || own == NULL || own->answered)
+		return true;
+	return readiness_refuse(v, "replica-unreachable",
+	    text_of("svipd cannot query the replica %s: %s; so it could not fail over to it",
+	        text_host(host),
+	        own->profile != NULL && own->profile->error[0] != '\0' ? own->profile->error
+	                                                               : "no answer"),
+	    "every node must be able to log in to every Redis and run INFO there: check the firewall, and that replica's bind, TLS and ACL settings");
+}
+
 /*
- * Checks that something would listen at the VIP on each node whose replica Sentinel could promote.
- * A failure is only a note, not a warning, because that node reports the problem itself.
+ * Checks that each replica that may be promoted would serve clients. If nothing would listen at the
+ * VIP there, that node reports the problem itself.
  */
 static bool
-check_listening(const struct survey *f, const struct plan_facts *facts, const struct plan *plan,
+check_outcomes(const struct survey *f, const struct plan_facts *facts, const struct plan *plan,
     struct readiness *v)
 {
-	uint32_t choices = plan->verdict == PLAN_STEER ? 1u << plan->target : plan->choices;
-
 	for (int i = 0; i < facts->n; i++) {
 		int node = facts->replica[i].node;
 
-		if ((choices >> i & 1) == 0 || node == -1 || !f->node[node].refuses_clients)
+		if ((plan_outcomes(plan) >> i & 1) == 0)
+			continue;
+		if (facts->replica[i].differs >= DIFFERENCE_REFUSES_WRITES)
+			return readiness_refuse_difference(f, &facts->replica[i], v);
+		if (node == -1 || !f->node[node].refuses_clients)
 			continue;
 		v->note = true;
 		return readiness_refuse(v, "node-unfit",
@@ -275,10 +302,12 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 
 	facts_for_plan(f, s, what, &facts);
 	plan_make(&facts, &plan);
-	if (plan.verdict == PLAN_GO || plan.verdict == PLAN_STEER)
-		return check_listening(f, &facts, &plan, v);
+	if (plan_outcomes(&plan) != 0)
+		return check_outcomes(f, &facts, &plan, v);
 	if (plan.verdict == PLAN_NO_REPLICA)
 		return refuse_no_replica(f, s, v);
+	if (plan_blames_difference(&facts, &plan))
+		return readiness_refuse_difference(f, &facts.replica[plan.culprit], v);
 	r = plan.culprit != -1 && plan.verdict != PLAN_TWICE ? &facts.replica[plan.culprit] : NULL;
 	if (r != NULL && plan.obstacle[plan.culprit] == OBSTACLE_UNFIT) {
 		v->note = true; /* no warning: the unfit node is reported separately */
@@ -292,6 +321,8 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	        text_of("a failover could lose data: Sentinel could promote the replica %s, which",
 	            text_host(&r->listed.host)),
 	        v))
+		return false;
+	if (r != NULL && !r->answered && !readiness_check_answer(f, &r->listed.host, v))
 		return false;
 	return readiness_refuse(
 	    v, "sentinel-unready", plan_text(&facts, &plan), plan_next(&facts, &plan));
@@ -345,19 +376,48 @@ check_known(const struct survey_sentinel *s, const struct svip_host *own, struct
 	return c == NULL || check_role(s, c, v);
 }
 
+/* On a standby: checks that no difference from the master rules the local Redis out. */
+static bool
+check_own(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+{
+	static struct plan_facts facts;
+
+	facts_for_plan(f, s, FACTS_LIVE, &facts);
+	for (const struct replica *r = facts.replica; r < facts.replica + facts.n; r++) {
+		if (svip_host_same(&r->listed.host, &f->own) &&
+		    plan_obstacle(&facts, r) == OBSTACLE_DIFFERS)
+			return readiness_refuse_difference(f, r, v);
+	}
+	return true;
+}
+
+/* Returns the greatest min-replicas-to-write of the master and of its possible successors. */
+int
+readiness_min_replicas(const struct survey *f)
+{
+	int most = f->min_replicas;
+
+	for (const struct replica *r = f->answer; r < f->answer + f->n_answers; r++) {
+		if (r->listed.priority != 0 && r->min_replicas > most &&
+		    facts_connected(f, &r->listed.host) != NULL)
+			most = r->min_replicas;
+	}
+	return most;
+}
+
 bool
 readiness_check_min_replicas(const struct survey *f, struct readiness *v)
 {
 	/* Subtract one replica: it is promoted, or goes down with this host. */
-	int remaining = readiness_count_in_sync(f) - 1;
+	int remaining = readiness_count_in_sync(f) - 1, needed = readiness_min_replicas(f);
 
-	if (remaining >= f->min_replicas || f->min_replicas == 0)
+	if (remaining >= needed || needed == 0)
 		return true;
-	v->pending = f->measuring && f->n_replicas > f->min_replicas;
+	v->pending = f->measuring && f->n_replicas > needed;
 	return readiness_refuse(v, "min-replicas",
 	    text_of(
 	        "if %s failed, the master would refuse writes: min-replicas-to-write is %d, but the number of replicas in sync would be %d",
-	        f->subject, f->min_replicas, remaining > 0 ? remaining : 0),
+	        f->subject, needed, remaining > 0 ? remaining : 0),
 	    "add a replica or bring one back, or lower min-replicas-to-write");
 }
 
@@ -417,11 +477,19 @@ check_replicas(const struct survey *f, struct readiness *v)
 		return false;
 	if (!f->holds && !readiness_check_sync(f, own, "the local Redis", v))
 		return false;
+	if (f->asking && f->measuring) {
+		v->pending = true;
+		return readiness_refuse(
+		    v, "measuring", "waiting for the replicas' answers", "try again");
+	}
 	for (int i = 0; i < f->n_sentinels; i++) {
 		const struct survey_sentinel *s = &f->sentinel[i];
 
-		if (s->confirms && !s->tilt &&
-		    !(f->holds ? check_successors(f, s, v) : check_known(s, &own->host, v)))
+		if (!s->confirms || s->tilt)
+			continue;
+		if (!(f->holds ? check_successors(f, s, v)
+		               : check_known(s, &own->host, v) && check_own(f, s, v)) ||
+		    !readiness_check_plan(f, s, FACTS_IF_DEAD, v))
 			return false;
 	}
 	return readiness_check_min_replicas(f, v);

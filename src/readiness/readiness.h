@@ -21,6 +21,7 @@ struct readiness {
 	char text[READINESS_TEXT_MAX], advice[READINESS_TEXT_MAX];
 	/* Only readiness_assess() sets the fields below. `blocks` has BLOCKS_* bits. */
 	unsigned blocks;
+	bool difference;    /* the obstacle is a row of difference.h */
 	bool progressing;   /* the replica has begun to sync */
 	bool former_master; /* the replica is a former master that Sentinel has yet to convert */
 	/* The obstacle is deliberate, or may be none at all, so it gets no warning. */
@@ -33,6 +34,7 @@ enum readiness_aspect {
 	READINESS_SENTINELS,
 	READINESS_COMMANDS,
 	READINESS_REPLICAS,
+	READINESS_SETUP, /* how the replicas differ from the master */
 	READINESS_ASPECTS,
 };
 

@@ -11,6 +11,7 @@
 enum {
 	SETTLE_WRITES_MS = 5000,
 	SETTLE_LAG_MS = 5000,
+	SETTLE_SETUP_MS = 2000, /* until the next check, which reads the settings again */
 	/* Long enough for a Sentinel to restart and exchange a few hello messages. */
 	SETTLE_SENTINELS_MS = 8000,
 	/* Longer than Sentinel's INFO period, or the delay of a diskless sync. */
@@ -427,8 +428,9 @@ check_reserves(const struct survey *f, const struct survey_sentinel *s, struct r
 	for (const struct replication_candidate *c = s->replica; c < s->replica + s->n_replicas;
 	     c++) {
 		if (c->down || c->priority == 0 || c->pong_ms > SILENT_MS ||
-		    readiness_check_sync(f, facts_connected(f, &c->host),
-		        text_of("the replica %s", text_host(&c->host)), v))
+		    (readiness_check_sync(f, facts_connected(f, &c->host),
+		         text_of("the replica %s", text_host(&c->host)), v) &&
+		        readiness_check_answer(f, &c->host, v)))
 			continue;
 		if (c->master)
 			v->settle_ms = SETTLE_FAILOVER_MS;
@@ -560,9 +562,10 @@ check_replicas(const struct survey *f, struct readiness *v)
 	if (asked == 0)
 		return unknown(v);
 	if (!readiness_check_min_replicas(f, v))
-		return blocks(v, readiness_count_in_sync(f) - f->demote_refused < f->min_replicas
-		                     ? BLOCKS_BOTH
-		                     : BLOCKS_TAKEOVER);
+		return blocks(
+		    v, readiness_count_in_sync(f) - f->demote_refused < readiness_min_replicas(f)
+		           ? BLOCKS_BOTH
+		           : BLOCKS_TAKEOVER);
 	EACH_SENTINEL(s, f) {
 		if (could_lead(s) && !check_reserves(f, s, v))
 			return blocks(
@@ -579,6 +582,56 @@ check_replicas(const struct survey *f, struct readiness *v)
 	return !unfit.note;
 }
 
+/* ---- how the replicas are set up ---- */
+
+/* Appends the other differences to the text about the worst, so that it hides none of them. */
+static void
+list_others(const struct survey *f, const struct plan_facts *facts, const struct replica *worst,
+    struct readiness *v)
+{
+	const char *separator = "; also:";
+
+	for (const struct replica *r = facts->replica; r < facts->replica + facts->n; r++) {
+		struct difference_pair pair = facts_pair(f, r);
+
+		for (int row = 0; row < DIFFERENCE_ROWS && !readiness_is_silent(&r->listed);
+		     row++) {
+			if (difference_grade(&pair, row) == DIFFERENCE_NONE ||
+			    (r == worst && row == difference_worst(&pair)))
+				continue;
+			text_fit(v->text, sizeof(v->text),
+			    text_of("%s%s %s on %s", v->text, separator, difference_subject(row),
+			        text_host(&r->listed.host)));
+			separator = ",";
+		}
+	}
+}
+
+/* Says nothing while the master is away: some repairs discard a replica's data. */
+static bool
+check_setup(const struct survey *f, struct readiness *v)
+{
+	static struct plan_facts facts;
+	const struct survey_sentinel *s = readiness_best_informed(f);
+	const struct replica *worst = NULL;
+
+	if (s == NULL || f->master_error != NULL)
+		return true;
+	facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
+	for (const struct replica *r = facts.replica; r < facts.replica + facts.n; r++) {
+		if (!readiness_is_silent(&r->listed) &&
+		    r->differs > (worst != NULL ? worst->differs : DIFFERENCE_NONE))
+			worst = r;
+	}
+	if (worst == NULL)
+		return true;
+	v->settle_ms = SETTLE_SETUP_MS;
+	v->note = worst->differs == DIFFERENCE_NOTE;
+	readiness_refuse_difference(f, worst, v);
+	list_others(f, &facts, worst, v);
+	return false;
+}
+
 void
 readiness_assess(const struct survey *f, struct readiness_assessment *out)
 {
@@ -588,6 +641,7 @@ readiness_assess(const struct survey *f, struct readiness_assessment *out)
 		[READINESS_SENTINELS] = check_sentinels,
 		[READINESS_COMMANDS] = check_commands,
 		[READINESS_REPLICAS] = check_replicas,
+		[READINESS_SETUP] = check_setup,
 	};
 	int confirming = 0;
 
@@ -617,5 +671,10 @@ readiness_assess(const struct survey *f, struct readiness_assessment *out)
 		    ((strcmp(v->cause, "replica-behind") == 0 && lags(f)) ||
 		        (a == READINESS_REPLICAS && f->deserted)))
 			v->settle_ms = SETTLE_LAG_MS;
+	}
+	/* Report a difference that obstructs the plan once, and without waiting for it to pass. */
+	if (out->aspect[READINESS_REPLICAS].difference && out->aspect[READINESS_SETUP].difference) {
+		out->aspect[READINESS_SETUP].blocks = out->aspect[READINESS_REPLICAS].blocks;
+		out->aspect[READINESS_REPLICAS] = (struct readiness){ .ready = true };
 	}
 }

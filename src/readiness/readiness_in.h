@@ -14,6 +14,7 @@ bool readiness_check_majority(const struct survey *f, struct readiness *v);
 bool readiness_check_sync(const struct survey *f, const struct replication_replica *r,
     const char *who, struct readiness *v);
 bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);
+int readiness_min_replicas(const struct survey *f);
 bool readiness_check_master(const struct survey *f, struct readiness *v);
 bool readiness_check_enabled(const struct survey *f, struct readiness *v);
 bool readiness_check_pause(const struct survey *f, struct readiness *v);
@@ -21,6 +22,12 @@ bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v)
 /* Checks that a failover through this Sentinel could promote only an eligible replica. */
 bool readiness_check_plan(
     const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);
+/* Describes the replica's worst difference from its master, which must exist. */
+bool readiness_refuse_difference(const struct survey *, const struct replica *, struct readiness *);
+/* Checks that the replica has answered svipd, if a failover depends on that. */
+bool readiness_check_answer(const struct survey *, const struct svip_host *, struct readiness *);
+/* Returns the Sentinel that reaches the most replicas of this master, or NULL if none answers. */
+const struct survey_sentinel *readiness_best_informed(const struct survey *);
 bool readiness_in_sync(const struct survey *f, const struct replication_replica *r);
 /* Returns true if the replica has not answered Sentinel for some seconds. */
 bool readiness_is_silent(const struct replication_candidate *);

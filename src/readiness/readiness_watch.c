@@ -13,6 +13,7 @@
 #include "listing.h"
 #include "os/clock.h"
 #include "priority/max_loss.h"
+#include "priority/steering_share.h"
 #include "redis/command_probe.h"
 #include "runtime/context.h"
 #include "runtime/host_names.h"
@@ -23,6 +24,8 @@ enum {
 	 * (2 s), so that the offset of an idle master advances in between.
 	 */
 	PERIOD_MS = 3000,
+	/* Settings change rarely, so only every so many checks read them, and ask all replicas. */
+	THOROUGH_EVERY = 3,
 	/* The interval between two checks, across all instances. */
 	STEP_MS = 200,
 	/*
@@ -141,6 +144,7 @@ judge(int s, struct survey *f, svip_ms now)
 	struct readiness_status *status = &slot->readiness;
 	struct readiness_watch *w = &master_of(s)->readiness;
 	const struct replication_info *master = survey_master(s, SURVEY_PERIODIC);
+	enum masterauth masterauth = master_of(s)->roster.masterauth;
 	static struct readiness_assessment survey;
 
 	if (master != NULL) {
@@ -158,6 +162,8 @@ judge(int s, struct survey *f, svip_ms now)
 		f->node[node].redis_down =
 		    redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT;
 	}
+	steering_share_flag(s, STEERING_MASTERAUTH, masterauth == MASTERAUTH_SET);
+	steering_share_flag(s, STEERING_NO_MASTERAUTH, masterauth == MASTERAUTH_EMPTY);
 	listing_note(s, f, now);
 	f->tried_ms =
 	    slot->tracker.seen.tried > slot->epochs.since ? now - slot->tracker.seen.tried : -1;
@@ -175,7 +181,7 @@ judge(int s, struct survey *f, svip_ms now)
 		 * While the master is down, keep the confirmed findings: they explain why no
 		 * failover comes.
 		 */
-		if (!survey.master_down || a == READINESS_WRITES ||
+		if (!survey.master_down || a == READINESS_WRITES || a == READINESS_SETUP ||
 		    status->finding[a].state != FINDING_CONFIRMED)
 			record(slot, (enum readiness_aspect)a, &survey.aspect[a], now);
 	}
@@ -267,6 +273,7 @@ begin(int s, svip_ms now)
 {
 	struct context *d = context_get();
 	struct readiness_watch *w = &master_of(s)->readiness;
+	const struct readiness_finding *finding = d->slot[s].readiness.finding;
 	struct master_view named;
 
 	w->next = now + PERIOD_MS;
@@ -276,7 +283,14 @@ begin(int s, svip_ms now)
 		(void)command_probe_start(d->loop, &d->slot[s].conf->redis,
 		    set_redis_auth(d->set, d->slot[s].conf), on_commands, d->slot[s].conf->id);
 	w->began = now;
-	return survey_begin(s, SURVEY_PERIODIC, NULL);
+	if (!survey_begin(s, SURVEY_PERIODIC, NULL))
+		return false;
+	/* A finding must not be confirmed by the answers that have raised it. */
+	if (w->previous.checks++ % THOROUGH_EVERY == 0 ||
+	    finding[READINESS_REPLICAS].state == FINDING_SUSPECTED ||
+	    finding[READINESS_SETUP].state == FINDING_SUSPECTED)
+		survey_thoroughly(s);
+	return true;
 }
 
 /*
@@ -363,8 +377,10 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 	if (w->polled == 0 && !failover_runs())
 		host_names_forget();
 	w->polled = clock_ms();
-	if (facts == NULL && survey_begin(s, SURVEY_WAIT, NULL))
+	if (facts == NULL && survey_begin(s, SURVEY_WAIT, NULL)) {
+		survey_thoroughly(s);
 		facts = survey_read(s, SURVEY_WAIT, NULL, clock_ms());
+	}
 	if (facts != NULL && !facts->resolving)
 		readiness_judge(facts, v);
 }

@@ -16,6 +16,7 @@ struct readiness_watch {
 		uint64_t replid, offset, refused[REFUSALS]; /* of the master */
 		uint64_t slowest; /* the least offset that a replica had acknowledged */
 		int good_replicas;
+		unsigned checks;                 /* of this master so far */
 		char run_id[REPLICATION_ID_MAX]; /* of its last answer as a master */
 		bool replicated;                 /* this master has had a replica in sync */
 	} previous;

@@ -71,6 +71,7 @@ struct rconn {
 	struct command *unsent;        /* the first command not completely written, or NULL */
 	int n;
 	bool answered; /* at least one command has been answered */
+	bool had_secret; /* rconn_wipe() has been called */
 };
 
 const char *
@@ -501,6 +502,13 @@ rconn_wait(struct rconn *c, svip_ms ms)
 	return n == 1 ? 0 : -ETIMEDOUT;
 }
 
+void
+rconn_wipe(struct rconn *c, const struct redisReply *reply)
+{
+	c->had_secret = true;
+	resp_reader_wipe(&c->reader, reply);
+}
+
 int
 rconn_room(const struct rconn *c)
 {
@@ -664,6 +672,8 @@ read_some(struct rconn *c)
 		end(c, RCONN_SYSTEM, "no memory for a reply");
 	else
 		all_replies(c);
+	if (c->had_secret && n > 0)
+		explicit_bzero(bytes, (size_t)n);
 }
 
 static void

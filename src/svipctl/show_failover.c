@@ -16,6 +16,8 @@ show_failover_text(const json_t *in)
 
 	if (!json_is_object(f))
 		return NULL;
+	if (field_is(f, "cause", "single-node"))
+		return text_of("none: %s", why);
 	if (field_is(f, "state", "not-ready"))
 		return text_of("NOT READY: %s", why);
 	works = text_of("%lld replica%s in sync%s", n, n == 1 ? "" : "s",

@@ -3,6 +3,7 @@
 #include "markup.h"
 
 #include <string.h>
+#include <svip/settings.h>
 
 #include "text.h"
 
@@ -80,4 +81,18 @@ enum markup_server
 markup_get_server(void)
 {
 	return server;
+}
+
+const char *
+markup_cli(const struct settings *set, const struct set_auth *auth, const char *host, uint16_t port)
+{
+	const char *own = "", *tls = "";
+
+	if (auth->tls != NULL && set->tls.cert_file[0] != '\0')
+		own = text_of(" --cert %s --key %s", text_shell(set->tls.cert_file),
+		    text_shell(set->tls.key_file));
+	if (auth->tls != NULL)
+		tls = text_of(" --tls --cacert %s%s", text_shell(set->tls.ca_file), own);
+	return text_of("‹redis›-cli -h %s -p %u%s%s", text_shell(host), port, tls,
+	    auth->user[0] != '\0' || auth->password[0] != '\0' ? " --askpass" : "");
 }

@@ -13,6 +13,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #define MARKUP_BEGIN "«"
 #define MARKUP_END "»"
@@ -39,5 +40,10 @@ enum markup_evidence { MARKUP_INSTALLED, MARKUP_MASTER, MARKUP_LOCAL };
 /* Sets what ‹redis› stands for in this process, unless stronger evidence has set it. */
 void markup_set_server(enum markup_server, enum markup_evidence);
 enum markup_server markup_get_server(void);
+
+struct settings;
+struct set_auth;
+/* Returns the start of a command for that server, with the options for TLS and a password. */
+const char *markup_cli(const struct settings *, const struct set_auth *, const char *host, uint16_t port);
 
 #endif

@@ -112,12 +112,13 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		{ "used_memory", &out->used_memory },
 		{ "maxmemory", &out->maxmemory },
 		{ "mem_not_counted_for_evict", &uncounted },
+		{ "evicted_keys", &out->evicted },
+		{ "unexpected_error_replies", &out->rejected },
 		{ "errorstat_MISCONF", &out->refused[REFUSAL_MISCONF] },
 		{ "errorstat_OOM", &out->refused[REFUSAL_OOM] },
 		{ "errorstat_NOREPLICAS", &out->refused[REFUSAL_NOREPLICAS] },
 	};
 	struct span info, name, value;
-	bool aof = false;
 
 	memset(out, 0, sizeof(*out));
 	if (!reply_span(r, &info))
@@ -128,9 +129,9 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		if (!reply_next(&value, ':', &name))
 			continue;
 		out->cannot_pause |= reply_is(name, "redis_version") && is_before_6_2(value);
-		out->noeviction |=
-		    reply_is(name, "maxmemory_policy") && reply_is(value, "noeviction");
-		aof |= reply_is(name, "aof_enabled") && reply_is(value, "1");
+		if (reply_is(name, "maxmemory_policy"))
+			svip_clean(value.at, value.len, out->policy, sizeof(out->policy));
+		out->aof |= reply_is(name, "aof_enabled") && reply_is(value, "1");
 		out->aof_error |= reply_is(name, "aof_last_write_status") && reply_is(value, "err");
 		for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
 			if (reply_is(name, numbers[i].name))
@@ -141,8 +142,29 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 	 * Ignore aof_last_write_status if appendonly is off: it stays "err", although writes are
 	 * accepted again.
 	 */
-	out->aof_error &= aof;
+	out->aof_error &= out->aof;
+	out->noeviction = strcmp(out->policy, "noeviction") == 0;
 	out->used_memory -= uncounted < out->used_memory ? uncounted : out->used_memory;
+}
+
+int
+readiness_reply_words(const struct redisReply *r, size_t skip, char *out, size_t size)
+{
+	struct span word;
+	size_t used = 0;
+
+	if (!reply_is_array(r, skip + 1))
+		return -1;
+	for (size_t i = skip; i < r->elements; i++) {
+		if (!reply_span(r->element[i], &word))
+			return -1;
+		if (i > skip && ++used < size)
+			out[used - 1] = ' ';
+		if (used < size)
+			svip_clean(word.at, word.len, out + used, size - used);
+		used += word.len;
+	}
+	return (int)used;
 }
 
 bool

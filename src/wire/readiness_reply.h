@@ -30,14 +30,24 @@ enum reply_fault readiness_reply_voters(const struct redisReply *, struct readin
 /* The errors with which a master refuses writes (processCommand() in Redis' server.c). */
 enum readiness_refusal { REFUSAL_MISCONF, REFUSAL_OOM, REFUSAL_NOREPLICAS, REFUSALS };
 
-/* The fields of INFO that show whether a master refuses writes. Missing fields are 0. */
+/* The fields of INFO that show whether a Redis refuses or loses writes. Missing fields are 0. */
 struct readiness_writes {
 	uint64_t refused[REFUSALS];      /* errors since Redis started; Redis 6.2 and later */
 	uint64_t used_memory, maxmemory; /* used_memory: only what counts against maxmemory */
 	bool cannot_pause;               /* Redis is older than 6.2, and lacks CLIENT PAUSE WRITE */
-	bool noeviction, aof_error;
+	bool noeviction, aof, aof_error;
+	char policy[24];   /* maxmemory_policy */
+	uint64_t evicted;  /* evicted_keys */
+	uint64_t rejected; /* replicated commands that have failed: unexpected_error_replies */
 };
 void readiness_reply_writes(const struct redisReply *, struct readiness_writes *);
+
+/*
+ * Joins the strings of an array with spaces, after skipping so many: 1 for CONFIG GET of one
+ * setting, and 0 for ACL USERS. Returns the length, or -1 for any other reply. Like snprintf(), it
+ * writes no more than `size` bytes, and the text is complete only if the length is below that.
+ */
+int readiness_reply_words(const struct redisReply *, size_t skip, char *out, size_t size);
 
 /* Returns true if the reply says that the command does not exist. */
 bool readiness_reply_unknown_command(const struct redisReply *);

@@ -251,3 +251,13 @@ resp_reader_next(struct resp_reader *r, struct redisReply **reply, const char **
 	*why = "a reply with too many bytes";
 	return r->bytes > RESP_BYTES_MAX ? RESP_TOO_LARGE : RESP_MORE;
 }
+
+void
+resp_reader_wipe(struct resp_reader *r, const struct redisReply *reply)
+{
+	explicit_bzero(r->reader->buf, r->reader->pos);
+	for (size_t i = 0; i < reply->elements; i++) {
+		if (reply->element[i]->str != NULL)
+			explicit_bzero(reply->element[i]->str, reply->element[i]->len);
+	}
+}

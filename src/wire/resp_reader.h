@@ -64,6 +64,9 @@ bool resp_reader_feed(struct resp_reader *, const char *bytes, size_t len);
  */
 enum resp_result resp_reader_next(struct resp_reader *, struct redisReply **, const char **why);
 
+/* Overwrites the strings of the reply that was taken last, which is an array, and its source. */
+void resp_reader_wipe(struct resp_reader *, const struct redisReply *);
+
 /* Frees a reply from resp_reader_next(), but not one that hiredis allocated. Accepts NULL. */
 void resp_free(void *reply);
 

@@ -202,6 +202,8 @@ text_setting(const struct redis *r, const char *key)
 		return r->masterauth ? "secret" : "";
 	if (strcmp(key, "tls-replication") == 0)
 		return r->tls_replication ? "yes" : "no";
+	if (strcmp(key, "stop-writes-on-bgsave-error") == 0)
+		return "yes";
 	if (strcmp(key, "notify-keyspace-events") == 0)
 		return r->events;
 	if (strcmp(key, "replica-announce-ip") != 0)

@@ -56,12 +56,13 @@ STORY(an_idle_cluster_is_asked_little)
 	BETWEEN(count("svipd.B > redis.A: INFO"), 8, 11);
 	BETWEEN(count("svipd.B > vip.A: ROLE"), 5, 7);
 	BETWEEN(count("svipd.B connects to sentinel.A"), 2, 4);
-	BETWEEN(count("svipd.B connects to redis.B"), 2, 4);
-	never("svipd.A > redis.[BC]");
+	BETWEEN(count("svipd.B connects to redis.B"), 5, 8);
+	BETWEEN(count("svipd.A connects to redis.B"), 3, 4);
+	BETWEEN(count("svipd.A > redis.B"), 3 * 6, 4 * 6);
 	never("svipd.A connects to vip");
 	never("CKQUORUM");
 	never("INFO-CACHE");
-	never("CONFIG");
+	never("CONFIG [!G]");
 }
 
 STORY(replicas_that_are_gone_are_reported_but_a_restart_is_not)
@@ -167,7 +168,8 @@ STORY(a_query_that_the_acl_forbids_is_not_repeated)
 	refuse(A, REDIS_PORT, BY_SVIPD, "CONFIG GET", NOPERM);
 	run(20000);
 	CHECK(count("svipd.B > sentinel.A: INFO") == 1);
-	CHECK(count("svipd.B > redis.A: CONFIG GET") == 1);
+	CHECK(count("svipd.B > redis.A: CONFIG GET min-replicas") == 1);
+	CHECK(count("svipd.B > redis.A: CONFIG GET save") == 1);
 	SAYS(svipctl_wait_ready(B, 5000), "\"ready\":true");
 }
 

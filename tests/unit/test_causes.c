@@ -691,6 +691,13 @@ readiness_stays_unknown(void)
 }
 
 static void
+master_not_confirmed_any_more(void)
+{
+	for (int k = 0; k < 3; k++)
+		core.inst[0].view[k].down = true;
+}
+
+static void
 auto_failover_paused(void)
 {
 	set.auto_failover = slot[0].auto_failover.paused = true;
@@ -1212,6 +1219,8 @@ static const struct {
 	    "disable_ipv6=0" },
 	{ readiness_stays_unknown, "readiness-unknown", HEALTH_WARNING,
 	    "for 20 s it has been unknown", "MTU" },
+	{ master_not_confirmed_any_more, "not-ready", HEALTH_WARNING, "no host could take over",
+	    "svipctl sentinels" },
 	{ deaf, "peer-deaf", HEALTH_WARNING, "does not receive this node's heartbeats", "8386" },
 	{ sentinel_silent, "sentinel-silent", HEALTH_WARNING, "10.0.0.13:26379: refused",
 	    "ss -ltnp sport = :26379" },

@@ -100,7 +100,8 @@ nodes_must_be_fit(void **state)
 	EXPECT(f.holder = NULL, "no-holder", "no-holder");
 	EXPECT(f.handover_runs = true, "failover-running", "failover-running");
 	EXPECT(f.node[1].unfit = "maintenance is on", "node-unfit", "node-unfit");
-	EXPECT(f.node[2].unfit = "it is in fault", "node-unfit", "ready");
+	EXPECT(f.node[2].unfit = "it is in fault", "node-unfit", "node-unfit");
+	EXPECT((f.node[2].unfit = "it is in fault", f.automatic = true, ALL(replica[0].run_id = 1)), "ready", "ready");
 }
 
 static void
@@ -145,11 +146,12 @@ sentinel_must_know_the_replicas(void **state)
 
 	EXPECT(s->replica[0].down = true, "ready", "sentinel-unready");
 	EXPECT(s->replica[0].master = true, "sentinel-unready", "sentinel-unready");
-	EXPECT(s->replica[0].priority = s->replica[1].priority = 0, "no-replica", "ready");
+	EXPECT(s->replica[0].priority = s->replica[1].priority = 0, "no-replica", "no-replica");
+	EXPECT(s->replica[0].priority = 0, "ready", "ready");
 	EXPECT(s->n_replicas = 0, "no-replica", "sentinel-unready");
 	EXPECT((s->n_replicas = 0, s->hidden = 2), "ready", "ready");
 	EXPECT((s->n_replicas = 1, s->hidden = true, f.replica[1].offset = 0), "replica-behind",
-	    "ready");
+	    "replica-behind");
 }
 
 static struct readiness_assessment survey;

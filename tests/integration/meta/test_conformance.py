@@ -267,7 +267,7 @@ def settings_are_not_replicated(s):
     s.see_call("A", "ACL SETUSER shop;CONFIG SET notify-keyspace-events xE;SET 2001 x;WAIT 2 5000")
     for host in "AB":
         s.see_call(host, "ACL USERS;CONFIG GET notify-keyspace-events;CONFIG GET masterauth;CONFIG GET tls-replication")
-        s.see_call(host, "CONFIG GET replica-announce-ip")
+        s.see_call(host, "CONFIG GET replica-announce-ip;CONFIG GET stop-writes-on-bgsave-error")
 
 
 @sequence(sentinels=False)

@@ -1,0 +1,388 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The table of differences between a replica and its master. Must stay silent about a healthy
+ * cluster, also a cache at its limit and one in a rolling upgrade.
+ */
+#include "difference.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "util/markup.h"
+#include "util/text.h"
+
+enum {
+	MB = 1 << 20,
+	/* Redis' own test for OOM and eviction can be predicted only to within some 200 kB. */
+	SLACK_BYTES = MB,
+};
+
+#define MASTER(p) ((p)->master.profile)
+#define REPLICA(p) ((p)->replica.profile)
+
+static const char *
+cli(const struct difference_pair *p, const struct svip_host *at)
+{
+	return markup_cli(p->set, p->auth, at->name, at->port);
+}
+
+static const char *
+config_set(const struct difference_pair *p, const struct svip_host *at, const char *setting, const char *value)
+{
+	return text_of("«%s CONFIG SET %s %s», then CONFIG REWRITE there",
+	    cli(p, at), setting, text_shell(value));
+}
+
+/* ---- memory: a replica ignores its maxmemory until it is promoted ---- */
+
+static const char *
+size_text(uint64_t bytes)
+{
+	return bytes == 0 ? "no limit" : text_of("%.1f MB", (double)bytes / MB);
+}
+
+/*
+ * Both sizes are needed for proof: readers inflate a replica, and a new one lacks the backlog.
+ * Eviction is no obstacle if the master is a cache that has had to evict keys itself.
+ */
+static enum difference_grade
+maxmemory_grade(const struct difference_pair *p)
+{
+	const struct readiness_writes *m = &MASTER(p)->info, *r = &REPLICA(p)->info;
+
+	if (r->maxmemory == 0 || (m->maxmemory != 0 && m->maxmemory <= r->maxmemory) ||
+	    m->used_memory <= r->maxmemory + SLACK_BYTES)
+		return DIFFERENCE_NONE;
+	if (r->used_memory <= r->maxmemory + SLACK_BYTES)
+		return DIFFERENCE_DOUBT;
+	if (r->noeviction)
+		return DIFFERENCE_REFUSES_WRITES;
+	return m->noeviction || m->maxmemory == 0 || m->evicted == 0 ? DIFFERENCE_EVICTS
+	                                                             : DIFFERENCE_DOUBT;
+}
+
+static void
+maxmemory_text(const struct difference_pair *p, struct difference *d)
+{
+	const struct readiness_writes *m = &MASTER(p)->info, *r = &REPLICA(p)->info;
+
+	d->text = text_of(
+	    "has maxmemory %s, but the master has %s and uses %s: after a promotion, %s",
+	    size_text(r->maxmemory), size_text(m->maxmemory), size_text(m->used_memory),
+	    r->noeviction ? "writes would fail (OOM)" : "keys would be evicted on all hosts");
+	d->next = text_of("if that host has the memory: %s",
+	    config_set(p, p->replica.host, "maxmemory", text_of("%" PRIu64, m->maxmemory)));
+}
+
+static enum difference_grade
+policy_grade(const struct difference_pair *p)
+{
+	const struct readiness_writes *m = &MASTER(p)->info, *r = &REPLICA(p)->info;
+
+	return MASTER(p)->evicting && !m->noeviction && r->noeviction && r->maxmemory != 0 &&
+	               r->maxmemory <= m->maxmemory
+	           ? DIFFERENCE_REFUSES_WRITES
+	           : DIFFERENCE_NONE;
+}
+
+static void
+policy_text(const struct difference_pair *p, struct difference *d)
+{
+	d->text = text_of(
+	    "has maxmemory-policy noeviction, but the master has %s and is evicting keys: after a promotion, writes would fail (OOM)",
+	    MASTER(p)->info.policy);
+	d->next = config_set(p, p->replica.host, "maxmemory-policy", MASTER(p)->info.policy);
+}
+
+/* ---- the port ---- */
+
+static enum difference_grade
+port_grade(const struct difference_pair *p)
+{
+	return p->ports_count && p->replica.host->port != p->master.host->port
+	           ? DIFFERENCE_NO_HOLDER
+	           : DIFFERENCE_NONE;
+}
+
+static void
+port_text(const struct difference_pair *p, struct difference *d)
+{
+	d->text = text_of(
+	    "has port %u, but the master has %u: after a promotion, clients of the VIP would not find it",
+	    p->replica.host->port, p->master.host->port);
+	d->next = text_of("move it to port %u, or exclude it: %s", p->master.host->port,
+	    config_set(p, p->replica.host, "replica-priority", "0"));
+}
+
+/* ---- rejected commands: the offset and WAIT confirm them all the same ---- */
+
+static enum difference_grade
+rejected_grade(const struct difference_pair *p)
+{
+	return REPLICA(p)->info.rejected > 0 ? DIFFERENCE_DOUBT : DIFFERENCE_NONE;
+}
+
+/* Nothing proves a repair: a resync keeps the count, and a restart from a snapshot the damage. */
+static void
+rejected_text(const struct difference_pair *p, struct difference *d)
+{
+	d->text = text_of(
+	    "has rejected replicated commands (unexpected_error_replies is %" PRIu64
+	    "): it may lack writes that the master has, although it counts as in sync",
+	    REPLICA(p)->info.rejected);
+	d->next = text_of(
+	    "the log of %s names the commands; remove the cause (a missing module, rename-command, too few databases, an older version); then stop that Redis, move its snapshot (dump.rdb) away, and start it",
+	    text_host(p->replica.host));
+}
+
+/* ---- the master as a replica ---- */
+
+static bool
+setting_is(const struct profile *of, enum profile_setting setting, const char *value)
+{
+	return of->setting[setting] != NULL && strcmp(of->setting[setting], value) == 0;
+}
+
+static enum difference_grade
+masterauth_grade(const struct difference_pair *p)
+{
+	return REPLICA(p)->linked && p->replica.masterauth == MASTERAUTH_SET &&
+	               p->master.masterauth == MASTERAUTH_EMPTY
+	           ? DIFFERENCE_WARNING
+	           : DIFFERENCE_NONE;
+}
+
+static void
+masterauth_text(const struct difference_pair *p, struct difference *d)
+{
+	d->text = text_of(
+	    "has masterauth, but the master, %s, has none: after a failover, that master could not rejoin as a replica",
+	    text_host(p->master.host));
+	d->next = text_of(
+	    "on %s, run CONFIG SET masterauth with the replicas' password, and CONFIG SET masteruser if they have one; then CONFIG REWRITE",
+	    text_host(p->master.host));
+}
+
+static enum difference_grade
+tls_grade(const struct difference_pair *p)
+{
+	return REPLICA(p)->linked && setting_is(REPLICA(p), PROFILE_TLS_REPLICATION, "yes") &&
+	               setting_is(MASTER(p), PROFILE_TLS_REPLICATION, "no")
+	           ? DIFFERENCE_WARNING
+	           : DIFFERENCE_NONE;
+}
+
+static void
+tls_text(const struct difference_pair *p, struct difference *d)
+{
+	d->text = text_of(
+	    "has tls-replication yes, but the master, %s, has no: after a failover, that master could not rejoin as a replica",
+	    text_host(p->master.host));
+	d->next = config_set(p, p->master.host, "tls-replication", "yes");
+}
+
+/*
+ * Sentinel keeps a former master under its old name, and adds the name that the new master reports
+ * for it. Without announce-hostnames both are addresses.
+ */
+static enum difference_grade
+name_grade(const struct difference_pair *p)
+{
+	const char *announced = MASTER(p)->setting[PROFILE_ANNOUNCE_IP];
+	bool named = !svip_host_addr(p->master.host, &(struct svip_addr){ 0 });
+
+	return announced != NULL && (named || (p->by_name && announced[0] != '\0')) &&
+	               strcmp(announced, p->master.host->name) != 0
+	           ? DIFFERENCE_WARNING
+	           : DIFFERENCE_NONE;
+}
+
+static void
+name_text(const struct difference_pair *p, struct difference *d)
+{
+	d->text = text_of(
+	    "follows a master that Sentinel knows as %s, but whose replica-announce-ip is %s: after a failover, Sentinel would list that Redis twice, and svipd could request no further failover",
+	    p->master.host->name, text_shell(MASTER(p)->setting[PROFILE_ANNOUNCE_IP]));
+	d->next = config_set(p, p->master.host, "replica-announce-ip", p->master.host->name);
+}
+
+/* ---- ACL users ---- */
+
+/* Counts the master's users that the replica lacks, and points *first at the name of one. */
+static int
+missing_users(const struct difference_pair *p, const char **first)
+{
+	const char *user = MASTER(p)->setting[PROFILE_USERS];
+	const char *all = REPLICA(p)->setting[PROFILE_USERS];
+	int n = 0;
+
+	if (user == NULL || all == NULL || strcmp(user, all) == 0)
+		return 0;
+	for (size_t len; (len = strcspn(user, " ")) > 0; user += len + (user[len] == ' ')) {
+		const char *at = all;
+
+		while (*at != '\0' && (strncmp(at, user, len) != 0 || strcspn(at, " ") != len)) {
+			at += strcspn(at, " ");
+			at += *at == ' ';
+		}
+		if (*at == '\0' && n++ == 0)
+			*first = user;
+	}
+	return n;
+}
+
+static enum difference_grade
+users_grade(const struct difference_pair *p)
+{
+	return missing_users(p, &(const char *){ NULL }) > 0 ? DIFFERENCE_WARNING : DIFFERENCE_NONE;
+}
+
+static void
+users_text(const struct difference_pair *p, struct difference *d)
+{
+	const char *user = "";
+	int n = missing_users(p, &user);
+
+	user = text_of("%.*s", (int)strcspn(user, " "), user);
+	d->text = text_of(
+	    "lacks the master's ACL user %s%s: after a promotion, such clients would get WRONGPASS",
+	    user, n > 1 ? text_of(" and %d more", n - 1) : "");
+	d->next = text_of(
+	    "«%s ACL LIST» shows the rules; on %s, run ACL SETUSER %s with them, then ACL SAVE or CONFIG REWRITE",
+	    cli(p, p->master.host), text_host(p->replica.host), user);
+}
+
+/* ---- persistence ---- */
+
+/* A replica reports no append-only file while it loads its master's data. */
+static enum difference_grade
+persistence_grade(const struct difference_pair *p)
+{
+	const char *save = MASTER(p)->setting[PROFILE_SAVE];
+
+	return (MASTER(p)->info.aof || (save != NULL && save[0] != '\0')) && REPLICA(p)->linked &&
+	               !REPLICA(p)->info.aof && setting_is(REPLICA(p), PROFILE_SAVE, "")
+	           ? DIFFERENCE_WARNING
+	           : DIFFERENCE_NONE;
+}
+
+static void
+persistence_text(const struct difference_pair *p, struct difference *d)
+{
+	const char *setting = MASTER(p)->info.aof ? "appendonly" : "save";
+	const char *value = MASTER(p)->info.aof ? "yes" : MASTER(p)->setting[PROFILE_SAVE];
+
+	d->text = text_of(
+	    "has appendonly no and save '', but the master has %s %s: after a promotion, a restart would lose the data",
+	    setting, text_shell(value));
+	d->next = config_set(p, p->replica.host, setting, value);
+}
+
+static enum difference_grade
+disk_grade(const struct difference_pair *p)
+{
+	return p->disk_error ? DIFFERENCE_WARNING : DIFFERENCE_NONE;
+}
+
+static void
+disk_text(const struct difference_pair *p, struct difference *d)
+{
+	d->text = text_of("cannot write its %s file: after a promotion, writes would fail (MISCONF)",
+	    REPLICA(p)->info.aof_error ? "AOF" : "RDB");
+	d->next = text_of(
+	    "check its log, and the free space and permissions of its directory; then: «%s BGSAVE»",
+	    cli(p, p->replica.host));
+}
+
+/* ---- keyspace events ---- */
+
+/* Without K or E a master sends no events. Redis reports the usual classes together as A. */
+static enum difference_grade
+events_grade(const struct difference_pair *p)
+{
+	const char *flag = MASTER(p)->setting[PROFILE_EVENTS];
+	const char *has = REPLICA(p)->setting[PROFILE_EVENTS];
+
+	if (flag == NULL || has == NULL || strpbrk(flag, "KE") == NULL)
+		return DIFFERENCE_NONE;
+	for (; *flag != '\0'; flag++) {
+		if (strchr(has, *flag) == NULL &&
+		    (strchr(has, 'A') == NULL || strchr("g$lshzxetd", *flag) == NULL))
+			return DIFFERENCE_NOTE;
+	}
+	return DIFFERENCE_NONE;
+}
+
+static void
+events_text(const struct difference_pair *p, struct difference *d)
+{
+	const char *flags = MASTER(p)->setting[PROFILE_EVENTS];
+
+	d->text = text_of(
+	    "has notify-keyspace-events '%s', but the master has '%s': after a promotion, subscribers would miss events",
+	    REPLICA(p)->setting[PROFILE_EVENTS], flags);
+	d->next = config_set(p, p->replica.host, "notify-keyspace-events", flags);
+}
+
+/* ---- the table ---- */
+
+static const struct row {
+	const char *code, *subject;
+	enum difference_grade (*grade)(const struct difference_pair *);
+	/* Sets `next`, and `text` to what follows "the replica HOST". */
+	void (*describe)(const struct difference_pair *, struct difference *);
+	bool always; /* it matters even if this replica is never promoted */
+} rows[] = {
+	{ "replica-maxmemory", "maxmemory", maxmemory_grade, maxmemory_text, false },
+	{ "replica-eviction", "maxmemory-policy", policy_grade, policy_text, false },
+	{ "replica-port", "port", port_grade, port_text, false },
+	{ "replica-rejects", "rejected commands", rejected_grade, rejected_text, true },
+	{ "replica-disk", "disk", disk_grade, disk_text, false },
+	{ "master-rejoin", "masterauth", masterauth_grade, masterauth_text, true },
+	{ "master-rejoin", "tls-replication", tls_grade, tls_text, true },
+	{ "master-name", "replica-announce-ip", name_grade, name_text, true },
+	{ "replica-users", "ACL users", users_grade, users_text, false },
+	{ "replica-persistence", "persistence", persistence_grade, persistence_text, false },
+	{ "replica-events", "notify-keyspace-events", events_grade, events_text, false },
+};
+
+_Static_assert(sizeof(rows) / sizeof(rows[0]) == DIFFERENCE_ROWS, "DIFFERENCE_ROWS");
+
+enum difference_grade
+difference_grade(const struct difference_pair *p, int row)
+{
+	return p->promotable || rows[row].always ? rows[row].grade(p) : DIFFERENCE_NONE;
+}
+
+int
+difference_worst(const struct difference_pair *p)
+{
+	enum difference_grade most = DIFFERENCE_NONE;
+	int worst = 0;
+
+	for (int row = 0; row < DIFFERENCE_ROWS; row++) {
+		enum difference_grade grade = difference_grade(p, row);
+
+		if (grade > most) {
+			most = grade;
+			worst = row;
+		}
+	}
+	return worst;
+}
+
+struct difference
+difference_describe(const struct difference_pair *p, int row)
+{
+	struct difference d = { .code = rows[row].code };
+
+	rows[row].describe(p, &d);
+	d.text = text_of("the replica %s %s", text_host(p->replica.host), d.text);
+	return d;
+}
+
+const char *
+difference_subject(int row)
+{
+	return rows[row].subject;
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Compares how a replica and its master are set up, to tell whether the replica would serve like
+ * the master after a promotion. Pure. What is unknown is never a difference.
+ */
+#ifndef CLUSTER_DIFFERENCE_H
+#define CLUSTER_DIFFERENCE_H
+
+#include <svip/settings.h>
+
+#include "wire/readiness_reply.h"
+
+/* What INFO does not report. */
+enum profile_setting {
+	PROFILE_TLS_REPLICATION,
+	PROFILE_SAVE,
+	PROFILE_EVENTS,
+	PROFILE_ANNOUNCE_IP,
+	PROFILE_USERS, /* the names, with spaces between them */
+	PROFILE_SETTINGS
+};
+
+/* How a Redis is set up. All zero: nothing is known. */
+struct profile {
+	struct readiness_writes info;
+	bool linked;     /* a replica whose link is up, and that has loaded its data */
+	bool evicting;   /* a master that has recently evicted keys */
+	char *setting[PROFILE_SETTINGS]; /* NULL: unknown */
+	char error[REPLY_TEXT_MAX]; /* why a replica has not answered the last INFO, if known */
+};
+
+/* Only a Redis' own node reads masterauth, and it keeps no more than this. */
+enum masterauth { MASTERAUTH_UNKNOWN, MASTERAUTH_EMPTY, MASTERAUTH_SET };
+
+struct difference_pair {
+	struct difference_side {
+		const struct svip_host *host; /* as Sentinel lists it */
+		const struct profile *profile;
+		enum masterauth masterauth;
+	} master, replica;
+	bool disk_error; /* as in struct replica */
+	bool promotable;  /* the operator has not given the replica priority 0 */
+	bool ports_count; /* both ports are the ones that clients of the VIP would need */
+	bool by_name;     /* Sentinel lists a replica under a host name */
+	/* How to log in, for the commands in the advice. */
+	const struct settings *set;
+	const struct set_auth *auth;
+};
+
+/* From the least serious to the most. */
+enum difference_grade {
+	DIFFERENCE_NONE,
+	DIFFERENCE_NOTE,
+	DIFFERENCE_WARNING,
+	DIFFERENCE_DOUBT, /* a warning, and among equals another replica is preferred */
+	/* The obstacles. After its promotion, the replica would: */
+	DIFFERENCE_REFUSES_WRITES,
+	DIFFERENCE_EVICTS,
+	DIFFERENCE_NO_HOLDER,
+};
+
+enum { DIFFERENCE_ROWS = 11 };
+
+struct difference {
+	const char *code;    /* listed in SCRIPTING.md */
+	const char *text, *next; /* from text_of() */
+};
+
+enum difference_grade difference_grade(const struct difference_pair *, int row);
+/* Returns the first of the most serious rows. It is row 0 if nothing differs. */
+int difference_worst(const struct difference_pair *);
+/* Describes a row whose grade is not DIFFERENCE_NONE. */
+struct difference difference_describe(const struct difference_pair *, int row);
+const char *difference_subject(int row);
+
+#endif

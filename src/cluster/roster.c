@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Keeps the roster's entries, and reads the servers' settings into them. Must not keep a password,
+ * nor ask another host for one.
+ */
+#include "roster.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+	/* A master that restarts lists no replica for a while, and may have to be replaced then. */
+	FORGET_MS = 60000,
+	EVICTING_MS = 60000, /* a cache may evict in bursts */
+	REREAD_MS = 2000,    /* the least time between two readings of the settings */
+	DENIED_MS = 600000,  /* each denied query makes an entry in the server's ACL LOG */
+	VALUE_MAX = 16384,   /* a longer value counts as unknown */
+	TAG_MASTERAUTH = PROFILE_SETTINGS,
+};
+
+static void
+empty(struct roster_entry *e)
+{
+	for (int i = 0; i < PROFILE_SETTINGS; i++)
+		free(e->profile.setting[i]);
+	memset(e, 0, sizeof(*e));
+}
+
+void
+roster_change_master(struct roster *all, const struct svip_host *host)
+{
+	if (!svip_host_same(&all->master.answer.listed.host, host)) {
+		empty(&all->master);
+		all->master.answer.listed.host = *host;
+	}
+	all->master.of = all;
+}
+
+struct roster_entry *
+roster_find(const struct roster *all, const struct svip_host *host)
+{
+	struct roster_entry *e = all->replicas;
+
+	while (e != NULL && !svip_host_same(&e->answer.listed.host, host))
+		e = e->next;
+	return e;
+}
+
+struct roster_entry *
+roster_note(struct roster *all, const struct svip_host *host, svip_ms now)
+{
+	struct roster_entry *e = roster_find(all, host);
+
+	if (e == NULL && (e = malloc(sizeof(*e))) != NULL) {
+		*e = (struct roster_entry){
+			.next = all->replicas, .of = all, .answer.listed.host = *host
+		};
+		all->replicas = e;
+	}
+	if (e != NULL)
+		e->listed = now;
+	return e;
+}
+
+static void
+forget_before(struct roster *all, svip_ms limit)
+{
+	for (struct roster_entry **at = &all->replicas, *e; (e = *at) != NULL;) {
+		if (e->listed >= limit) {
+			at = &e->next;
+			continue;
+		}
+		*at = e->next;
+		empty(e);
+		free(e);
+	}
+}
+
+void
+roster_prune(struct roster *all, svip_ms now)
+{
+	forget_before(all, now - FORGET_MS);
+}
+
+void
+roster_retry_denied(struct roster *all)
+{
+	all->master.denied = 0;
+	for (struct roster_entry *e = all->replicas; e != NULL; e = e->next)
+		e->denied = 0;
+}
+
+void
+roster_clear(struct roster *all)
+{
+	forget_before(all, SVIP_NEVER);
+	empty(&all->master);
+}
+
+void
+roster_read_info(struct roster_entry *e, const struct redisReply *reply, svip_ms now)
+{
+	struct readiness_writes before = e->profile.info, *info = &e->profile.info;
+
+	readiness_reply_writes(reply, info);
+	if (info->maxmemory != before.maxmemory)
+		e->evicted = 0;
+	else if (info->evicted > before.evicted)
+		e->evicted = now;
+	e->profile.evicting = e->evicted != 0 && now - e->evicted < EVICTING_MS;
+}
+
+void
+roster_ask_settings(
+    struct roster_entry *e, struct rconn *conn, rconn_answer *told, bool local, svip_ms now)
+{
+	static const char *const names[] = { [PROFILE_TLS_REPLICATION] = "tls-replication",
+		[PROFILE_SAVE] = "save",
+		[PROFILE_EVENTS] = "notify-keyspace-events",
+		[PROFILE_ANNOUNCE_IP] = "replica-announce-ip",
+		[TAG_MASTERAUTH] = "masterauth" };
+
+	if (e->read != 0 && now - e->read < REREAD_MS)
+		return;
+	e->read = now;
+	if (now >= e->denied_until)
+		e->denied = 0;
+	/* Redis 6.2 takes one name at a time. masterauth must come first: see rconn_wipe(). */
+	for (int tag = local ? TAG_MASTERAUTH : TAG_MASTERAUTH - 1; tag >= 0; tag--) {
+		if ((e->denied >> tag & 1) == 0)
+			(void)rconn_command(conn,
+			    tag == PROFILE_USERS ? RCONN_WORDS("ACL", "USERS")
+			                         : RCONN_WORDS("CONFIG", "GET", names[tag]),
+			    told, (uint64_t)tag);
+	}
+}
+
+void
+roster_read_setting(struct roster_entry *e, struct rconn *conn, uint64_t tag,
+    const struct redisReply *reply, svip_ms now)
+{
+	char value[VALUE_MAX];
+	int length = readiness_reply_words(
+	    reply, tag != PROFILE_USERS, value, tag == TAG_MASTERAUTH ? 0 : sizeof(value));
+
+	if (replication_reply_forbidden(reply)) {
+		e->denied |= 1u << tag;
+		e->denied_until = now + DENIED_MS;
+	}
+	if (tag == TAG_MASTERAUTH) {
+		e->of->masterauth = length < 0    ? MASTERAUTH_UNKNOWN
+		                    : length == 0 ? MASTERAUTH_EMPTY
+		                                  : MASTERAUTH_SET;
+		rconn_wipe(conn, reply);
+		return;
+	}
+	free(e->profile.setting[tag]);
+	e->profile.setting[tag] = length >= 0 && length < VALUE_MAX ? strdup(value) : NULL;
+}

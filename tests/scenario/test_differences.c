@@ -1,0 +1,375 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Replicas that would not serve like their master: what status says beforehand, and what a handover,
+ * a stop, a trigger and a dead master then do.
+ */
+#include <string.h>
+
+#include "scenario.h"
+
+enum {
+	KEYS = 10000,
+	SMALL = 5000000,   /* a maxmemory that they do not fit into */
+	NOTICE_MS = 14000, /* by then a difference has been read, and confirmed */
+};
+
+#define READY "\"ready\":true"
+
+static void
+all_say(const char *pattern)
+{
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), pattern);
+}
+
+static void
+is_silent(void)
+{
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_health(h), "SVIPD OK");
+		SAYS(svipctl_status(h), "failover: ready");
+	}
+}
+
+static void
+shrink(int h, bool evicts)
+{
+	world->redis[h].maxmemory = SMALL;
+	world->redis[h].evicts = evicts;
+}
+
+static void
+start_with_small_replicas(bool evict)
+{
+	start(.keys = KEYS);
+	shrink(B, evict);
+	shrink(C, evict);
+}
+
+/* ---- obstacles ---- */
+
+SWEEP_BY(small_replicas_are_named_and_refuse_a_handover_until_they_are_repaired, 0, 1, 1)
+{
+	start_with_small_replicas(at);
+	SAYS(svipctl_handover(A, "now"), FAILURE "*has maxmemory 4.8 MB*CONFIG SET maxmemory 0");
+	run(NOTICE_MS);
+	all_say("failover: NOT READY: the replica 10.0.0.1?:6379 has maxmemory 4.8 MB");
+	SAYS(svipctl_health(A), at ? "WARNING*keys would be evicted" : "WARNING*writes would fail");
+	SAYS(svipctl_members(B), "no: maxmemory*no: maxmemory");
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_wait_ready(h, 6000), "replica-maxmemory");
+	hands_off();
+	tell_redis(B, "CONFIG SET maxmemory 0");
+	tell_redis(C, "CONFIG SET maxmemory 0");
+	SAYS(svipctl_wait_ready(A, 6000), READY);
+	run(NOTICE_MS);
+	is_silent();
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+}
+
+STORY(a_limit_that_was_raised_a_moment_ago_refuses_a_handover)
+{
+	start(.keys = 1000);
+	for (int h = A; h <= C; h++)
+		shrink(h, false);
+	run(NOTICE_MS);
+	tell_redis(A, "CONFIG SET maxmemory 0");
+	add_expiring_keys(A, KEYS, 3600000);
+	SAYS(svipctl_handover(A, "now"), FAILURE "*has maxmemory");
+}
+
+STORY(force_overrides_a_small_maxmemory)
+{
+	start_with_small_replicas(true);
+	SAYS(svipctl_handover(A, "force"), SUCCESS);
+}
+
+/* A handover, a stop, a crash and a power loss. */
+static void
+move_master(int how)
+{
+	if (how == 0)
+		SAYS(svipctl_handover(A, "now"), SUCCESS);
+	else
+		(how == 1 ? stop_svipd : how == 2 ? crash_redis : power_off)(A);
+	run(9000);
+}
+
+SWEEP_BY(another_replica_is_chosen_whatever_the_priorities, 0, 15, 1)
+{
+	start(.keys = KEYS);
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	if (at / 4 < 2)
+		shrink(C, at / 4);
+	world->redis[C].rejects = at / 4 == 2;
+	if (at / 4 == 3) {
+		world->redis[C].other_port = 6380;
+		crash_redis(C);
+		start_redis(C, SNAPSHOT, 0);
+		tell_redis(C, "CONFIG SET replica-priority 50");
+	}
+	run(2 * NOTICE_MS);
+	SAYS(svipctl_status(A), "failover: degraded, 2 replicas in sync");
+	SAYS(svipctl_status(A), at / 4 == 3 ? "has port 6380" : "the replica 10.0.0.13:6379 has");
+	SAYS(svipctl_wait_ready(A, 6000), READY);
+	move_master(at % 4);
+	CHECK(master() == B && holder() == B && count(FAILOVER) == 1);
+	never("redis.C becomes a master");
+	never("svipd.? > redis.?: CONFIG SET replica-priority 0");
+	never("svipd.? > redis.?: CONFIG SET maxmemory");
+}
+
+STORY(without_auto_failover_one_small_replica_is_enough_for_not_ready)
+{
+	start(.keys = KEYS, .manual = true);
+	shrink(C, false);
+	run(NOTICE_MS);
+	all_say("failover: NOT READY: the replica 10.0.0.13:6379 has maxmemory");
+	tell_redis(C, "CONFIG SET replica-priority 0");
+	run(2 * NOTICE_MS);
+	is_silent();
+}
+
+STORY(data_comes_first_if_the_master_is_dead)
+{
+	start(.keys = KEYS);
+	shrink(C, false);
+	run(NOTICE_MS);
+	world->replication_cut[B] = true;
+	run(500);
+	crash_redis(A);
+	expect(9000, "host.C takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
+SWEEP_BY(a_stop_or_trigger_accepts_refused_writes_after_a_minute_but_never_eviction, 0, 3, 1)
+{
+	bool evict = at % 2;
+
+	start_with_small_replicas(evict);
+	if (at < 2)
+		stop_svipd(A);
+	else
+		set_interface(A, false);
+	run(58000);
+	never(FAILOVER);
+	run(40000);
+	CHECK(evict ? master() == A : holder() == B || holder() == C);
+	CHECK(world->redis[B].evicted == 0 && world->redis[C].evicted == 0);
+}
+
+static void
+make_caches(void)
+{
+	for (int h = A; h <= C; h++)
+		shrink(h, true);
+}
+
+STORY(a_full_cache_is_silent_unless_a_replica_cannot_evict)
+{
+	start(.keys = KEYS, .before = make_caches);
+	run(2 * NOTICE_MS);
+	is_silent();
+	tell_redis(B, "CONFIG SET maxmemory-policy noeviction");
+	tell_redis(C, "CONFIG SET maxmemory-policy noeviction");
+	run(NOTICE_MS);
+	all_say("NOT READY*has maxmemory-policy noeviction, but the master has allkeys-lru");
+	SAYS(svipctl_handover(A, "now"), FAILURE "*CONFIG SET maxmemory-policy allkeys-lru");
+}
+
+/* ---- warnings and notes ---- */
+
+static const char *
+differ(int how)
+{
+	for (int h = B; h <= C; h++) {
+		world->redis[h].rejects = how == 0;
+		world->redis[h].masterauth = how == 1;
+		world->redis[h].tls_replication = how == 2;
+		if (how == 3)
+			persist(h, EMPTY);
+	}
+	if (how == 4)
+		tell_redis(A, "ACL SETUSER checkout");
+	return (const char *[]){ "has rejected replicated commands", "has masterauth",
+		"has tls-replication yes", "has appendonly no and save ''",
+		"lacks the master's ACL user checkout" }[how];
+}
+
+SWEEP_BY(a_warning_changes_health_and_is_printed_but_delays_nothing, 0, 4, 1)
+{
+	const char *words;
+
+	start();
+	words = differ(at);
+	run(at == 1 ? 2 * NOTICE_MS : NOTICE_MS);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_health(h), text("WARNING*%s", words));
+		SAYS(svipctl_status(h), "failover: degraded, 2 replicas in sync");
+		SAYS(svipctl_wait_ready(h, 4000), READY);
+	}
+	mark();
+	SAYS(svipctl_handover(A, "now"), text(SUCCESS "*warning: *%s", words));
+	BETWEEN(first(FAILOVER), 0, 200);
+}
+
+STORY(further_differences_are_listed_with_the_worst)
+{
+	start();
+	tell_redis(A, "ACL SETUSER checkout");
+	world->redis[C].rejects = true;
+	run(NOTICE_MS);
+	SAYS(svipctl_health(A),
+	    "10.0.0.13:6379 has rejected*also: ACL users on 10.0.0.12:6379, ACL users on 10.0.0.13");
+}
+
+STORY(a_note_leaves_health_and_readiness_alone)
+{
+	start();
+	tell_redis(A, "CONFIG SET notify-keyspace-events xE");
+	run(NOTICE_MS);
+	is_silent();
+	SAYS(svipctl(A, "status"), "replica-events");
+}
+
+STORY(history_does_not_say_nothing_of_a_replica_that_has_rejected_commands)
+{
+	start();
+	world->redis[B].rejects = world->redis[C].rejects = true;
+	run(100);
+	SAYS(svipctl_handover(A, "now"), SUCCESS "*warning: *has rejected");
+	run(15000);
+	CHECK(lost_writes() > 0);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_history(h), "!nothing");
+		SAYS(svipctl(h, "history"), "had rejected replicated commands");
+	}
+}
+
+STORY(a_master_that_sentinel_would_list_twice_is_named_beforehand)
+{
+	start(.names = true);
+	run(NOTICE_MS);
+	is_silent();
+	strcpy(world->redis[A].announce_ip, "a.example.org");
+	run(NOTICE_MS);
+	SAYS(svipctl_health(B),
+	    "WARNING*replica-announce-ip is a.example.org*list that Redis twice");
+}
+
+/* ---- silence, and its cost ---- */
+
+SWEEP_BY(a_user_that_is_created_everywhere_within_seconds_raises_no_alarm, 0, 10000, 2000)
+{
+	start();
+	run(at);
+	for (int h = A; h <= C; h++) {
+		tell_redis(h, "ACL SETUSER checkout");
+		run(1000);
+	}
+	for (int i = 0; i < 15; i++) {
+		SAYS(svipctl_health(A), "SVIPD OK");
+		run(1000);
+	}
+}
+
+STORY(what_may_not_be_read_is_silent_and_rarely_tried)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		refuse(h, REDIS_PORT, BY_SVIPD, "ACL", h == A ? UNKNOWN_COMMAND : NOPERM);
+	refuse(B, REDIS_PORT, BY_SVIPD, "CONFIG GET save", NOPERM);
+	tell_redis(A, "ACL SETUSER checkout");
+	persist(B, EMPTY);
+	run(120000);
+	is_silent();
+	CHECK(count("svipd.A > redis.B: ACL USERS") == 1);
+	CHECK(count("svipd.A > redis.B: CONFIG GET save") == 1);
+}
+
+STORY(settings_are_read_rarely_and_a_password_only_from_the_local_redis)
+{
+	start();
+	run(60000);
+	BETWEEN(count("svipd.A > redis.B: INFO"), 5, 7);
+	BETWEEN(count("svipd.A > redis.B: ACL USERS"), 5, 7);
+	for (int from = A; from <= C; from++) {
+		for (int to = A; to <= C; to++)
+			CHECK((count(text("svipd.%c > redis.%c: CONFIG GET masterauth", 'A' + from,
+			           'A' + to)) > 0) == (from == to));
+	}
+}
+
+/* ---- one judge ---- */
+
+STORY(replicas_that_a_failover_could_not_query_show_beforehand)
+{
+	start();
+	refuse(C, REDIS_PORT, BY_SVIPD, "INFO", NOPERM);
+	run(30000);
+	SAYS(svipctl_status(A),
+	    "failover: degraded*cannot query the replica 10.0.0.13:6379: NOPERM");
+	SAYS(svipctl_members(A), "yes*no: unreachable");
+	refuse(B, REDIS_PORT, BY_SVIPD, "INFO", NOPERM);
+	run(30000);
+	SAYS(svipctl_status(A), "failover: NOT READY*cannot query the replica");
+	SAYS(svipctl_wait_ready(A, 6000), "replica-unreachable");
+	crash_redis(A);
+	run(10000);
+	never(FAILOVER);
+}
+
+STORY(a_replicas_own_min_replicas_to_write_shows_beforehand)
+{
+	start();
+	tell_redis(C, "CONFIG SET min-replicas-to-write 2");
+	run(30000);
+	all_say("NOT READY*min-replicas-to-write is 2");
+}
+
+STORY(health_is_not_ok_beside_not_ready)
+{
+	start(.manual = true);
+	svipctl(B, "maintenance on");
+	run(30000);
+	SAYS(svipctl_status(A), "NOT READY");
+	SAYS(svipctl_health(A), "SVIPD WARNING");
+}
+
+STORY(a_single_node_has_no_failover_to_be_ready_for)
+{
+	start(.hosts = 1);
+	run(30000);
+	SAYS(svipctl_status(A), "failover: none");
+	SAYS(svipctl_health(A), "SVIPD OK");
+}
+
+SWEEP_BY(a_replica_that_sentinel_hides_does_not_slow_the_failover, 0, 7, 1)
+{
+	bool ahead = at & 2;
+
+	start();
+	world->redis[C].unannounced = true;
+	tell_redis(C, text("CONFIG SET replica-priority %d", at & 4 ? 50 : 200));
+	run(NOTICE_MS);
+	is_silent();
+	SAYS(svipctl_members(A), "yes*yes");
+	world->replication_cut[B] = ahead;
+	run(300);
+	mark();
+	(at & 1 ? power_off : crash_redis)(A);
+	expect(8000, "host.[BC] takes the VIP");
+	CHECK(count(FAILOVER) == 1 && (!ahead || holder() == C));
+}
+
+STORY(a_hidden_replica_that_is_down_is_no_obstacle)
+{
+	start();
+	world->redis[C].unannounced = true;
+	run(NOTICE_MS);
+	crash_redis(C);
+	run(60000);
+	SAYS(svipctl_status(A), "failover: degraded, 1 replica in sync");
+	crash_redis(A);
+	expect(3000, "host.B takes the VIP");
+}

@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Each row of the comparison of a replica with its master: when it speaks, and when it must not. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "cluster/difference.h"
+#include "util/markup.h"
+
+#define MB (UINT64_C(1) << 20)
+
+static struct profile master, replica;
+static struct svip_host master_host, replica_host;
+static struct difference_pair pair;
+static struct settings set;
+static struct set_auth auth;
+
+/* Two servers that are alike, and of which everything is known. */
+static void
+alike(void)
+{
+	static char no[] = "no", empty[] = "", save[] = "3600 1", users[] = "default shop";
+
+	master = (struct profile){
+		.info = { .used_memory = 60 * MB, .noeviction = true, .policy = "noeviction" },
+		.setting = { [PROFILE_TLS_REPLICATION] = no,
+		    [PROFILE_SAVE] = save,
+		    [PROFILE_EVENTS] = empty,
+		    [PROFILE_ANNOUNCE_IP] = empty,
+		    [PROFILE_USERS] = users }
+	};
+	replica = master;
+	replica.linked = true;
+	assert_true(svip_host_parse("10.0.0.11", 6379, &master_host));
+	assert_true(svip_host_parse("10.0.0.12", 6379, &replica_host));
+	pair = (struct difference_pair){ .master = { &master_host, &master, MASTERAUTH_EMPTY },
+		.replica = { &replica_host, &replica, MASTERAUTH_EMPTY },
+		.promotable = true,
+		.ports_count = true,
+		.set = &set,
+		.auth = &auth };
+}
+
+#define GRADE(change, grade)                                                                       \
+	do {                                                                                       \
+		alike();                                                                           \
+		(void)(change);                                                                    \
+		assert_int_equal(                                                                  \
+		    difference_grade(&pair, difference_worst(&pair)), DIFFERENCE_##grade);         \
+	} while (0)
+#define SET(server, name, value) (server.setting[PROFILE_##name] = (char *)(uintptr_t)(value))
+
+static void
+contains(const char *marked, const char *words)
+{
+	const char *text = markup_plain(marked);
+
+	if (strstr(text, words) == NULL)
+		fail_msg("\"%s\" lacks \"%s\"", text, words);
+}
+
+/* Checks the message of the last GRADE(). */
+static void
+says(const char *code, const char *text, const char *next)
+{
+	struct difference d = difference_describe(&pair, difference_worst(&pair));
+
+	assert_string_equal(d.code, code);
+	contains(d.text, "the replica 10.0.0.12:");
+	contains(d.text, text);
+	contains(d.next, next);
+}
+
+static bool
+limit(struct profile *p, uint64_t mb, bool evicts)
+{
+	p->info.maxmemory = mb * MB;
+	p->info.noeviction = !evicts;
+	strcpy(p->info.policy, evicts ? "allkeys-lru" : "noeviction");
+	return true;
+}
+
+static void
+what_is_alike_or_unknown_is_no_difference(void **state)
+{
+	GRADE(0, NONE);
+	GRADE(replica = (struct profile){ 0 }, NONE);
+	GRADE((master = (struct profile){ 0 }, limit(&replica, 40, false), SET(replica, SAVE, "")),
+	    NONE);
+}
+
+static void
+a_smaller_maxmemory_counts_once_the_data_exceeds_it(void **state)
+{
+	GRADE(limit(&replica, 40, false), REFUSES_WRITES);
+	says("replica-maxmemory", "maxmemory 40.0 MB, but the master has no limit and uses 60.0 MB",
+	    "-cli -h 10.0.0.12 -p 6379 CONFIG SET maxmemory 0");
+	GRADE((limit(&replica, 40, false), limit(&master, 200, true)), REFUSES_WRITES);
+	says("replica-maxmemory", "writes would fail", "CONFIG SET maxmemory 209715200");
+	GRADE((limit(&replica, 40, true), limit(&master, 0, true), master.info.evicted = 1), EVICTS);
+	GRADE((limit(&replica, 40, true), limit(&master, 200, false), master.info.evicted = 1),
+	    EVICTS);
+	GRADE((limit(&replica, 40, true), limit(&master, 200, true)), EVICTS);
+	says("replica-maxmemory", "keys would be evicted", "CONFIG SET maxmemory 209715200");
+	/* A cache that evicts anyway, and a replica that has dropped keys by itself. */
+	GRADE((limit(&replica, 40, true), limit(&master, 60, true), master.info.evicted = 1), DOUBT);
+	GRADE((limit(&replica, 40, true), replica.info.used_memory = 40 * MB), DOUBT);
+
+	GRADE(limit(&replica, 59, false), NONE);
+	GRADE((limit(&replica, 70, false), replica.info.used_memory = 80 * MB), NONE);
+	GRADE((limit(&replica, 40, true), limit(&master, 40, true)), NONE);
+	GRADE(limit(&master, 40, false), NONE);
+	GRADE((limit(&replica, 40, false), pair.promotable = false), NONE);
+}
+
+static void
+noeviction_counts_while_the_master_evicts(void **state)
+{
+#define CACHE (limit(&master, 60, true), master.evicting = true)
+	GRADE((CACHE, limit(&replica, 60, false)), REFUSES_WRITES);
+	says("replica-eviction", "noeviction, but the master has allkeys-lru",
+	    "CONFIG SET maxmemory-policy allkeys-lru");
+	GRADE((CACHE, limit(&replica, 60, false), master.evicting = false), NONE);
+	GRADE((CACHE, limit(&replica, 61, false)), NONE);
+	GRADE((CACHE, limit(&replica, 0, false)), NONE);
+	GRADE((CACHE, limit(&replica, 60, true), replica.info.used_memory = 98 * MB), NONE);
+}
+
+static void
+another_port_gives_no_holder(void **state)
+{
+	GRADE(replica_host.port = 6380, NO_HOLDER);
+	says("replica-port", "port 6380, but the master has 6379",
+	    "-p 6380 CONFIG SET replica-priority 0");
+	GRADE((replica_host.port = 6380, pair.ports_count = false), NONE);
+	GRADE((replica_host.port = 6380, pair.promotable = false), NONE);
+}
+
+static void
+rejected_commands_count_on_any_replica(void **state)
+{
+	GRADE((replica.info.rejected = 100, pair.promotable = false), DOUBT);
+	says("replica-rejects", "unexpected_error_replies is 100", "move its snapshot");
+	GRADE(master.info.rejected = 100, NONE);
+}
+
+static void
+the_master_must_be_able_to_rejoin(void **state)
+{
+#define PASSWORD (pair.replica.masterauth = MASTERAUTH_SET)
+	GRADE(PASSWORD, WARNING);
+	says("master-rejoin", "has masterauth, but the master, 10.0.0.11:6379, has none",
+	    "on 10.0.0.11:6379, run CONFIG SET masterauth");
+	GRADE((PASSWORD, replica.linked = false), NONE);
+	GRADE((PASSWORD, pair.master.masterauth = MASTERAUTH_UNKNOWN), NONE);
+	GRADE((PASSWORD, pair.master.masterauth = MASTERAUTH_SET), NONE);
+	GRADE(SET(replica, TLS_REPLICATION, "yes"), WARNING);
+	says("master-rejoin", "tls-replication", "10.0.0.11 -p 6379 CONFIG SET tls-replication yes");
+	GRADE((SET(replica, TLS_REPLICATION, "yes"), replica.linked = false), NONE);
+	GRADE((SET(replica, TLS_REPLICATION, "yes"), SET(master, TLS_REPLICATION, NULL)), NONE);
+	GRADE(SET(master, TLS_REPLICATION, "yes"), NONE);
+}
+
+static void
+the_master_must_keep_its_name_as_a_replica(void **state)
+{
+#define KNOWN_AS(text) strcpy(master_host.name, text)
+	GRADE((KNOWN_AS("db1"), SET(master, ANNOUNCE_IP, "db1.example")), WARNING);
+	says("master-name", "knows as db1, but whose replica-announce-ip is db1.example",
+	    "CONFIG SET replica-announce-ip db1");
+	GRADE(KNOWN_AS("db1"), WARNING);
+	GRADE((pair.by_name = true, SET(master, ANNOUNCE_IP, "db1")), WARNING);
+	GRADE((KNOWN_AS("db1"), SET(master, ANNOUNCE_IP, "db1")), NONE);
+	GRADE((KNOWN_AS("db1"), SET(master, ANNOUNCE_IP, NULL)), NONE);
+	GRADE(SET(master, ANNOUNCE_IP, "db1"), NONE);
+	GRADE(pair.by_name = true, NONE);
+}
+
+static void
+a_replica_needs_the_masters_users(void **state)
+{
+	GRADE(SET(replica, USERS, "default"), WARNING);
+	says("replica-users", "ACL user shop: ", "run ACL SETUSER shop");
+	GRADE(SET(replica, USERS, "default sho shop2 workshop"), WARNING);
+	GRADE(SET(master, USERS, "a b default shop"), WARNING);
+	says("replica-users", "ACL user a and 1 more", "10.0.0.11 -p 6379 ACL LIST");
+	GRADE(SET(replica, USERS, "default reports shop zoo"), NONE);
+	GRADE(SET(replica, USERS, NULL), NONE);
+}
+
+static void
+a_replica_must_persist_if_the_master_does(void **state)
+{
+#define VOLATILE SET(replica, SAVE, "")
+	GRADE(VOLATILE, WARNING);
+	says("replica-persistence", "the master has save '3600 1'", "CONFIG SET save '3600 1'");
+	GRADE((VOLATILE, SET(master, SAVE, ""), master.info.aof = true), WARNING);
+	says("replica-persistence", "the master has appendonly yes", "CONFIG SET appendonly yes");
+	GRADE((VOLATILE, replica.linked = false), NONE);
+	GRADE((VOLATILE, replica.info.aof = true), NONE);
+	GRADE((VOLATILE, SET(master, SAVE, "")), NONE);
+	GRADE((SET(replica, SAVE, "60 1"), master.info.aof = true), NONE);
+	GRADE(SET(master, SAVE, ""), NONE);
+}
+
+static void
+a_replica_must_be_able_to_write_its_files(void **state)
+{
+	GRADE(pair.disk_error = true, WARNING);
+	says("replica-disk", "cannot write its RDB file", "BGSAVE");
+}
+
+static void
+missing_keyspace_events_are_a_note(void **state)
+{
+#define EVENTS(on_master, on_replica)                                                              \
+	(SET(master, EVENTS, on_master), SET(replica, EVENTS, on_replica))
+	GRADE(EVENTS("xE", ""), NOTE);
+	says("replica-events", "'', but the master has 'xE'", "CONFIG SET notify-keyspace-events xE");
+	GRADE(EVENTS("AKE", "AE"), NOTE);
+	GRADE(EVENTS("AE", "g$E"), NOTE);
+	GRADE(EVENTS("Em", "AE"), NOTE);
+	GRADE(EVENTS("xE", "AKE"), NONE);
+	GRADE(EVENTS("", "AKE"), NONE);
+	GRADE(EVENTS("A", ""), NONE);
+}
+
+static void
+the_most_serious_difference_comes_first(void **state)
+{
+	GRADE((SET(replica, USERS, "default"), replica.info.rejected = 1, replica_host.port = 1),
+	    NO_HOLDER);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(what_is_alike_or_unknown_is_no_difference),
+		cmocka_unit_test(a_smaller_maxmemory_counts_once_the_data_exceeds_it),
+		cmocka_unit_test(noeviction_counts_while_the_master_evicts),
+		cmocka_unit_test(another_port_gives_no_holder),
+		cmocka_unit_test(rejected_commands_count_on_any_replica),
+		cmocka_unit_test(the_master_must_be_able_to_rejoin),
+		cmocka_unit_test(the_master_must_keep_its_name_as_a_replica),
+		cmocka_unit_test(a_replica_needs_the_masters_users),
+		cmocka_unit_test(a_replica_must_persist_if_the_master_does),
+		cmocka_unit_test(a_replica_must_be_able_to_write_its_files),
+		cmocka_unit_test(missing_keyspace_events_are_a_note),
+		cmocka_unit_test(the_most_serious_difference_comes_first),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
