@@ -14,6 +14,7 @@ static const char *const kinds[EVENT_KINDS] = {
 	[PORT_CLOSED] = "Redis's port is closed",
 	[HEARTBEATS_LOST] = "heartbeats are lost",
 	[LOCKED_OUT] = "replication is broken",
+	[LOGIN_REFUSED] = "Redis rejects svipd's login",
 	[LAGGING] = "replication lags",
 	[DISK_STALL] = "the disk stalls",
 	[DISK_FULL] = "the disk is full",
@@ -78,13 +79,15 @@ describe_event(FILE *f, const struct scheduled_event *e, int number)
 void
 describe_schedule(FILE *f, const struct schedule *s)
 {
-	static const char *const disks[] = { "no persistence", "snapshots", "AOF" };
+	static const char *const disks[] = { "none", "RDB", "AOF" };
 	static const char *const workloads[] = { "inserts", "updates", "deletes", "idles",
 		"adds sessions", "extends a few large keys" };
 
-	fprintf(f, "#   %s, %s, min-replicas %d, priorities",
-	    s->witness ? "2 hosts and a witness" : text("%d hosts", s->hosts), disks[s->disk],
-	    s->min_replicas);
+	fprintf(f, "#   %s, persistence",
+	    s->witness ? "2 hosts and a witness" : text("%d hosts", s->hosts));
+	for (int h = 0; h < s->hosts && has_redis(s, h); h++)
+		fprintf(f, " %s", disks[s->disk[h]]);
+	fprintf(f, ", min-replicas %d, priorities", s->min_replicas);
 	for (int h = 0; h < s->hosts && has_redis(s, h); h++)
 		fprintf(f, " %d", s->priority[h]);
 	fprintf(f, ", %sload %d ms, backlog %d kB for %d s\n", s->diskless ? "diskless " : "",

@@ -5,8 +5,8 @@
 
 /* These count as one fault even if they hit all hosts. */
 enum {
-	COMMON_CAUSE =
-	    SVIPD_DOWN | BIT(HEARTBEATS_LOST) | BIT(LOCKED_OUT) | BIT(LAGGING) | BIT(DISK_STALL)
+	COMMON_CAUSE = SVIPD_DOWN | BIT(HEARTBEATS_LOST) | BIT(LOCKED_OUT) | BIT(LOGIN_REFUSED) |
+	               BIT(LAGGING) | BIT(DISK_STALL)
 };
 
 static uint64_t state;
@@ -39,6 +39,33 @@ spread(int low, int high)
 	return from + below(2 * from < high ? from : high - from);
 }
 
+void
+persist_alike(struct schedule *s, int disk)
+{
+	for (int h = 0; h < s->hosts; h++)
+		s->disk[h] = (enum disk)disk;
+}
+
+static void
+draw_persistence(struct schedule *s)
+{
+	persist_alike(s, ONE_OF(AOF, AOF, AOF, AOF, SNAPSHOT, SNAPSHOT, SNAPSHOT, EMPTY));
+	if (!percent(15))
+		return;
+	for (int h = 0; h < s->hosts; h++)
+		s->disk[h] = (enum disk)ONE_OF(AOF, SNAPSHOT, EMPTY);
+}
+
+static bool
+all_persist(const struct schedule *s)
+{
+	for (int h = 0; h < s->hosts && has_redis(s, h); h++) {
+		if (s->disk[h] == EMPTY)
+			return false;
+	}
+	return true;
+}
+
 static void
 draw_servers(struct schedule *s)
 {
@@ -46,7 +73,7 @@ draw_servers(struct schedule *s)
 
 	s->hosts = percent(15) ? 5 : 3;
 	s->witness = s->hosts == 3 && percent(15);
-	s->disk = (enum disk)ONE_OF(AOF, AOF, AOF, AOF, SNAPSHOT, SNAPSHOT, SNAPSHOT, EMPTY);
+	draw_persistence(s);
 	s->min_replicas = !s->witness && percent(40);
 	for (int h = 0; h < s->hosts; h++)
 		s->priority[h] = !ranked ? 100 : h >= C && percent(20) ? 0 : ONE_OF(10, 100, 200);
@@ -84,7 +111,7 @@ draw_settings(struct schedule *s)
 		return;
 	s->after_ms = percent(varied / 2) ? spread(1000, 600000) : 2000;
 	s->expedite_ms = !percent(varied / 2) ? 300 : percent(20) ? 0 : spread(100, 60000);
-	if (!s->one_fault && s->disk != EMPTY && percent(35))
+	if (!s->one_fault && all_persist(s) && percent(35))
 		s->max_loss_ms = spread(2000, percent(70) ? 10000 : 3600000);
 }
 
@@ -99,8 +126,9 @@ static void
 draw_weakness(const struct schedule *s, struct scheduled_event *e)
 {
 	e->kind = (enum event_kind)ONE_OF(LOCKED_OUT, LOCKED_OUT, LOCKED_OUT, LOCKED_OUT, LAGGING,
-	    REDIS_RESTART, REDIS_CRASH, MAINTENANCE, SVIPD_STOP, DISK_STALL, FAILOVER_PAUSE);
-	e->hosts = draw_replicas(s);
+	    REDIS_RESTART, REDIS_CRASH, MAINTENANCE, SVIPD_STOP, DISK_STALL, FAILOVER_PAUSE,
+	    LOGIN_REFUSED);
+	e->hosts = e->kind == LOGIN_REFUSED && percent(50) ? BIT(A) : draw_replicas(s);
 	e->lasts_ms = BIT(e->kind) & REDIS_DOWN ? spread(100, 5000) : spread(4000, 60000);
 }
 

@@ -12,6 +12,7 @@ int below(int n);
 bool percent(int p);
 /* Each doubling within the range is about equally likely, and so is each of its two ends. */
 int spread(int low, int high);
+void persist_alike(struct schedule *, int disk);
 
 /* Gives a few seeds their events, and adapts their servers. Returns false for all other seeds. */
 bool draw_rare(struct schedule *);

@@ -28,7 +28,7 @@ replicas(const struct schedule *s)
 static void
 client_writes_to_an_emptied_master(struct schedule *s)
 {
-	s->disk = percent(70) ? EMPTY : SNAPSHOT;
+	persist_alike(s, percent(70) ? EMPTY : SNAPSHOT);
 	s->workload = (enum workload)ONE_OF(SESSIONS, SESSIONS, APPENDS);
 	s->cache_ttl_ms = s->min_replicas = s->max_loss_ms = 0;
 	s->bypass = true;
@@ -38,7 +38,7 @@ client_writes_to_an_emptied_master(struct schedule *s)
 static void
 replicas_lag_behind_deletions(struct schedule *s)
 {
-	s->disk = AOF;
+	persist_alike(s, AOF);
 	s->workload = DELETES;
 	s->load_ms = 20;
 	add(s, 0, LAGGING, replicas(s), 8000, 16000);
@@ -48,7 +48,7 @@ replicas_lag_behind_deletions(struct schedule *s)
 static void
 stale_replicas_keep_expired_keys(struct schedule *s)
 {
-	s->disk = percent(70) ? SNAPSHOT : AOF;
+	persist_alike(s, percent(70) ? SNAPSHOT : AOF);
 	s->workload = INSERTS;
 	s->cache_ttl_ms = spread(500, 10000);
 	s->backlog_ttl_s = 3;
@@ -60,7 +60,7 @@ stale_replicas_keep_expired_keys(struct schedule *s)
 static void
 master_is_restored_during_a_pause(struct schedule *s)
 {
-	s->disk = SNAPSHOT;
+	persist_alike(s, SNAPSHOT);
 	add(s, 0, FAILOVER_PAUSE, BIT(B), 30000, 60000);
 	add(s, spread(1000, 10000), POWER_LOSS, BIT(A), 2000, 10000);
 }
@@ -91,6 +91,29 @@ handover_is_forced_after_a_stale_host_returns(struct schedule *s)
 	add(s, 40000 + below(10000), FORCED_HANDOVER, BIT(B), 50, 50);
 }
 
+/* Redis is restarted everywhere, and the replicas follow while the master is still loading. */
+static void
+only_the_master_persists(struct schedule *s)
+{
+	persist_alike(s, EMPTY);
+	s->disk[A] = AOF;
+	s->load_ms = 3000;
+	s->max_loss_ms = 0;
+	add(s, 0, REDIS_RESTART, BIT(A), 100, 300);
+	add(s, spread(300, 2500), REDIS_RESTART, replicas(s), 100, 300);
+}
+
+/* The master has forgotten the users of svipd and the replicas. svipd's is created again first. */
+static void
+logins_fail_after_a_quick_restart(struct schedule *s)
+{
+	s->load_ms = 20;
+	s->min_replicas = 0;
+	add(s, 0, REDIS_CRASH, BIT(A), 20, 200);
+	add(s, 10, LOGIN_REFUSED, BIT(A), 5000, 30000);
+	add(s, 0, LOCKED_OUT, replicas(s), 35000, 45000);
+}
+
 bool
 draw_rare(struct schedule *s)
 {
@@ -102,6 +125,8 @@ draw_rare(struct schedule *s)
 		master_is_restored_during_a_pause,
 		handover_is_forced_with_an_emptied_replica,
 		handover_is_forced_after_a_stale_host_returns,
+		only_the_master_persists,
+		logins_fail_after_a_quick_restart,
 	};
 	size_t i = (size_t)s->seed % CYCLE;
 

@@ -137,6 +137,7 @@ advance(const struct scheduled_event *e, struct episode *p, int h)
 		if (now < e->at)
 			return e->at;
 		*p = (struct episode){ .state = STOPPING, .began = now, .ends = INT_MAX };
+		outcome->master_at[e - schedule->event] = master();
 		begin(e, p, h);
 	}
 	if (p->state == STOPPING) {
@@ -191,6 +192,17 @@ is_paused(void)
 	return false;
 }
 
+/* Clients, Sentinels and replicas have other users, and can still log in. */
+static void
+refuse_login(int h, bool refused)
+{
+	world_record("== redis.%c %s svipd's login", 'A' + h, refused ? "rejects" : "accepts");
+	if (refused)
+		refuse(h, REDIS_PORT, BY_SVIPD, "", "NOAUTH Authentication required.");
+	else
+		permit(h);
+}
+
 static void
 apply_conditions(int h, unsigned active)
 {
@@ -204,6 +216,8 @@ apply_conditions(int h, unsigned active)
 		filter_redis_port(h, active & BIT(PORT_CLOSED) ? PORT_REJECTS : PORT_OPEN);
 	if (changed & BIT(LOCKED_OUT))
 		lock_out(h, active & BIT(LOCKED_OUT));
+	if (changed & BIT(LOGIN_REFUSED))
+		refuse_login(h, active & BIT(LOGIN_REFUSED));
 	if (changed & BIT(DISK_FULL))
 		fill_disk(h, active & BIT(DISK_FULL));
 	if (changed & CUTS)

@@ -18,7 +18,7 @@ prepare(void)
 	{
 		struct redis *r = &world->redis[h];
 
-		persist(h, schedule->disk);
+		persist(h, schedule->disk[h]);
 		/* Sentinel breaks a tie by the run id, and must do so alike in both runs. */
 		r->run_id_seed = ((unsigned)schedule->seed * HOSTS + (unsigned)h) * 2 + 1;
 		r->min_replicas = schedule->min_replicas;
@@ -55,9 +55,10 @@ play(const struct schedule *s, bool with_svipd)
 	bool recovered;
 
 	schedule = s;
-	start(.seed = s->seed, .hosts = s->hosts, .no_redis = witness, .no_svipd = witness,
-	    .manual = !s->auto_failover, .conf = describe_settings(s, "\n"), .cold = !with_svipd,
-	    .down_after_ms = s->down_after_ms, .failover_timeout_ms = s->failover_timeout_ms,
+	start(.seed = s->seed ^ s->shift << 24, .hosts = s->hosts, .no_redis = witness,
+	    .no_svipd = witness, .manual = !s->auto_failover, .conf = describe_settings(s, "\n"),
+	    .cold = !with_svipd, .down_after_ms = s->down_after_ms,
+	    .failover_timeout_ms = s->failover_timeout_ms,
 	    .keys = s->workload == APPENDS ? LARGE_KEYS : 0,
 	    .ttl_ms = s->workload == SESSIONS ? SESSION_MS : 0,
 	    .workload = s->workload == DELETES || s->workload == IDLES ? INSERTS : s->workload,

@@ -5,24 +5,11 @@
 
 /* Two runs of Sentinel alone differ by this much, depending on where its periods fall. */
 enum { CHANCE_MS = 15000 };
+/* Its elections differ by more, so a run with Sentinel alone is repeated so often. */
+enum { SHIFTS = 6 };
 
-/*
- * After a failover that only one of the runs had, an event has hit the master in svipd's run alone.
- */
-static bool
-master_moved(const struct schedule *s, const struct outcome *with, const struct outcome *alone)
-{
-	for (int i = 0; i < s->n_events; i++) {
-		EACH_HOST(h)
-		{
-			if (BIT(s->event[i].kind) &
-			        (REDIS_AWAY | BIT(DISK_FULL) | BIT(DISK_STALL)) &&
-			    with->episode[i][h].hit_master && !alone->episode[i][h].hit_master)
-				return true;
-		}
-	}
-	return false;
-}
+/* Tests whether the run with svipd is worse than one with Sentinel alone, in one respect. */
+typedef bool harm(const struct schedule *, const struct outcome *with, const struct outcome *alone);
 
 static bool
 loses_more(const struct schedule *s, const struct outcome *with, const struct outcome *alone)
@@ -50,47 +37,108 @@ excess_outage_ms(const struct schedule *s, const struct outcome *with, const str
 }
 
 static bool
-was_refused(const struct outcome *with, int event)
+serves_less(const struct schedule *s, const struct outcome *with, const struct outcome *alone)
+{
+	return excess_outage_ms(s, with, alone) > 0;
+}
+
+/* ---- control runs ---- */
+
+/* Tests whether Sentinel alone ends as badly with some phase of its timers. */
+static bool
+alone_is_no_better(struct schedule *control, const struct outcome *with, harm *is_worse)
+{
+	bool found = false;
+
+	for (control->shift = 0; control->shift <= SHIFTS && !found; control->shift++)
+		found = !is_worse(control, with, play_alone(control));
+	control->shift = 0;
+	return found;
+}
+
+/*
+ * With Sentinel alone, a handover is a SENTINEL FAILOVER without any check. Removes those that svipd
+ * has not carried out, and returns whether there were any.
+ */
+static bool
+omit_refused_handovers(struct schedule *control, const struct outcome *with)
+{
+	bool any = false;
+
+	for (int i = 0; i < control->n_events; i++) {
+		EACH_HOST(h)
+		{
+			if (with->episode[i][h].handover == REFUSED) {
+				control->event[i].hosts = 0;
+				any = true;
+			}
+		}
+	}
+	return any;
+}
+
+static bool
+hit_master(const struct outcome *o, int event)
 {
 	EACH_HOST(h)
 	{
-		if (with->episode[event][h].handover == REFUSED)
+		if (o->episode[event][h].hit_master)
 			return true;
 	}
 	return false;
 }
 
-/*
- * With Sentinel alone, a handover is a SENTINEL FAILOVER without any check. Tests whether that run
- * owes its advantage to handovers that svipd has not carried out, by playing it without them.
- */
-static bool
-refusals_explain(const struct schedule *s, const struct outcome *with)
+static void
+swap_hosts(struct schedule *control, int first_event, int one, int other)
 {
-	static struct schedule rest;
-	const struct outcome *alone;
-	bool any = false;
+	const unsigned both = BIT(one) | BIT(other);
 
-	rest = *s;
-	for (int i = 0; i < s->n_events; i++) {
-		if (was_refused(with, i)) {
-			rest.event[i].hosts = 0;
-			any = true;
-		}
+	for (int i = first_event; i < control->n_events; i++) {
+		if (__builtin_popcount(control->event[i].hosts & both) == 1)
+			control->event[i].hosts ^= both;
 	}
-	if (!any)
-		return false;
-	alone = play_alone(&rest);
-	return !loses_more(s, with, alone) && excess_outage_ms(s, with, alone) == 0;
 }
 
-/* Returns the exception for runs that differ because they have not had the same events. */
-static enum exception
-other_events(const struct schedule *s, const struct outcome *with, const struct outcome *alone)
+/*
+ * The two runs may have different masters when a fault begins. If it has hit the master only in
+ * svipd's run, those two hosts change places from that event on. Returns whether any have.
+ */
+static bool
+aim_at_master(struct schedule *control, const struct outcome *with)
 {
-	if (master_moved(s, with, alone))
+	const unsigned faults = REDIS_AWAY | BIT(DISK_FULL) | BIT(DISK_STALL);
+	bool any = false;
+
+	for (int i = 1; i < control->n_events; i++) {
+		const struct outcome *alone;
+		int own = with->master_at[i];
+
+		if (!(BIT(control->event[i].kind) & faults) || own == NOBODY ||
+		    !with->episode[i][own].hit_master)
+			continue;
+		alone = play_alone(control);
+		if (hit_master(alone, i) || alone->master_at[i] == NOBODY)
+			continue;
+		swap_hosts(control, i, __builtin_ctz(control->event[i].hosts), alone->master_at[i]);
+		any = true;
+	}
+	return any;
+}
+
+/* Returns the exception that a control run proves. */
+static enum exception
+excuse(const struct schedule *s, const struct outcome *with, harm *is_worse)
+{
+	static struct schedule control;
+
+	control = *s;
+	if (alone_is_no_better(&control, with, is_worse))
+		return SENTINEL_CHANCE;
+	if (omit_refused_handovers(&control, with) && alone_is_no_better(&control, with, is_worse))
+		return HANDOVER_REFUSED;
+	if (aim_at_master(&control, with) && alone_is_no_better(&control, with, is_worse))
 		return MASTER_MOVED;
-	return refusals_explain(s, with) ? HANDOVER_REFUSED : NO_EXCEPTION;
+	return NO_EXCEPTION;
 }
 
 void
@@ -99,14 +147,14 @@ rule_no_harm(const struct schedule *s, const struct outcome *with, const struct 
 	int excess_ms = excess_outage_ms(s, with, alone);
 
 	if (loses_more(s, with, alone))
-		verdict_broken(NO_HARM, other_events(s, with, alone),
+		verdict_broken(NO_HARM, excuse(s, with, loses_more),
 		    "%d writes are lost, but only %d with Sentinel alone", with->lost, alone->lost);
 	if (excess_ms == 0)
 		return;
 	verdict_broken(NO_HARM,
 	    excess_ms <= with->unattended_ms                      ? VIP_UNATTENDED
 	    : excess_ms <= with->unattended_ms + with->stalled_ms ? LEADER_STALLED
-	                                                          : other_events(s, with, alone),
+	                                                          : excuse(s, with, serves_less),
 	    "the outage is %d ms, but only %d ms with Sentinel alone", with->outage_ms,
 	    alone->outage_ms);
 }

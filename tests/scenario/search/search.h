@@ -43,6 +43,7 @@ enum event_kind {
 	PORT_CLOSED,
 	HEARTBEATS_LOST,
 	LOCKED_OUT,
+	LOGIN_REFUSED,
 	LAGGING,
 	DISK_STALL,
 	DISK_FULL,
@@ -81,10 +82,11 @@ struct scheduled_event {
 struct schedule {
 	int seed;
 	bool one_fault;
+	int shift; /* each value gives the timers of the servers other phases */
 	/* The servers and the client: */
 	int hosts;
 	bool witness; /* C runs only a Sentinel */
-	enum disk disk;
+	enum disk disk[HOSTS];
 	int min_replicas, priority[HOSTS];
 	int load_ms, backlog_bytes, backlog_ttl_s;
 	bool diskless;
@@ -145,6 +147,7 @@ struct takeover {
 
 struct outcome {
 	struct episode episode[SCHEDULE_EVENTS_MAX][HOSTS];
+	int master_at[SCHEDULE_EVENTS_MAX]; /* when each event began; may be NOBODY */
 	int n_takeovers;
 	struct takeover takeover[TAKEOVERS_MAX];
 	int lost, outage_ms, requests;
