@@ -145,8 +145,8 @@ readiness_report_not_ready(const struct report *r, int index, const char **next)
 
 /*
  * Estimates the time from the death of the master's host until another host holds the VIP; -1 if
- * unknown. When Sentinel detects the fault, the old lease runs out during that wait. When svipd
- * requests the failover, the lease is added to it.
+ * unknown. The old lease counts from when the Sentinels see the master down, or from the promotion
+ * if svipd requests that earlier.
  */
 static svip_ms
 takeover_ms(const struct report *r, int index)
@@ -154,7 +154,7 @@ takeover_ms(const struct report *r, int index)
 	const struct readiness_status *status = &r->slot[index].readiness;
 	svip_ms detect = max_ms(status->down_after_ms, status->delayed_until - r->now);
 	svip_ms lease = r->set->lease_ms + r->set->guard_ms,
-	        ms = max_ms(detect + ELECTION_MS, lease);
+	        ms = max_ms(detect + ELECTION_MS, status->down_after_ms + lease);
 
 	if (status->down_after_ms == 0)
 		return -1;

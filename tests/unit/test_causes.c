@@ -1906,6 +1906,14 @@ the_estimate_counts_on_auto_failover_only_if_it_would_act(void **state)
 }
 
 static void
+the_estimate_adds_a_long_lease_to_sentinels_wait(void **state)
+{
+	checked_ready(state);
+	set.lease_ms = 10000;
+	assert_int_equal(failover_is("ready"), 40000 + set.guard_ms);
+}
+
+static void
 advice_allows_for_a_renamed_config_command(void **state)
 {
 	master_host_down();
@@ -1964,6 +1972,7 @@ main(void)
 		TEST(the_cost_grows_with_the_number_of_instances_and_no_faster),
 		TEST(ready_does_not_outlast_what_is_known_now),
 		TEST(the_estimate_counts_on_auto_failover_only_if_it_would_act),
+		TEST(the_estimate_adds_a_long_lease_to_sentinels_wait),
 		TEST(advice_allows_for_a_renamed_config_command),
 		TEST(each_certificate_has_its_metric),
 	};
