@@ -131,13 +131,15 @@ keep_stopping(enum event_kind kind, int h)
 static int
 advance(const struct scheduled_event *e, struct episode *p, int h)
 {
-	int now = elapsed();
+	int now = elapsed(), i = (int)(e - schedule->event);
 
 	if (p->state == PLANNED) {
 		if (now < e->at)
 			return e->at;
 		*p = (struct episode){ .state = STOPPING, .began = now, .ends = INT_MAX };
-		outcome->master_at[e - schedule->event] = master();
+		outcome->master_at[i] = master();
+		if (h == master() && svipd_listens(h))
+			rule_ready_ask(schedule, i, h);
 		begin(e, p, h);
 	}
 	if (p->state == STOPPING) {

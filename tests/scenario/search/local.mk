@@ -15,6 +15,7 @@ scenario_search = \
 	%D%/rule_ends_well.c \
 	%D%/rule_no_harm.c \
 	%D%/rule_paused.c \
+	%D%/rule_ready.c \
 	%D%/rule_truth.c \
 	%D%/search.h \
 	%D%/verdict.c

@@ -96,9 +96,12 @@ play_alone(const struct schedule *s)
 void
 play_schedule(const struct schedule *s)
 {
-	bool recovered = play(s, true);
-	struct outcome with = *outcome, alone;
+	struct outcome with, alone;
+	bool recovered;
 
+	rule_ready_open();
+	recovered = play(s, true);
+	with = *outcome;
 	verdict_measure(&with);
 	for (const struct takeover *t = with.takeover; t < with.takeover + with.n_takeovers; t++) {
 		rule_most_data(s, t);
@@ -106,9 +109,10 @@ play_schedule(const struct schedule *s)
 	}
 	rule_restart(s, &with);
 	rule_paused(s, &with);
+	rule_ready_events(s, &with);
 	if (recovered && verdict_wanted(TRUTH)) {
 		rule_true_history(s, &with);
-		rule_true_readiness(s);
+		rule_ready_again(s);
 	}
 	if (!verdict_wanted(NO_HARM))
 		return;

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/*
- * "Truth": the history reports no loss that did not happen and denies none that did, and a cluster
- * that calls itself ready survives a crash of the master.
- */
+/* "Truth" of the history: it reports no loss that did not happen, and denies none that did. */
 #include <jansson.h>
 #include <string.h>
 
 #include "search.h"
 
-enum { FAILOVER_MS = 10000, SAMPLE_MS = 400 };
+enum { SAMPLE_MS = 400 };
 
 static bool
 is_alarm(const char *loss)
@@ -108,22 +105,4 @@ rule_true_history(const struct schedule *s, const struct outcome *o)
 		json_decref(answer);
 	}
 	check_warnings(o);
-}
-
-void
-rule_true_readiness(const struct schedule *s)
-{
-	int m = master(), crashed = elapsed();
-	int limit_ms = s->expedite_ms + s->lease_ms + s->guard_ms + FAILOVER_MS;
-
-	if (s->expedite_ms == 0 || !story_contains(svipctl_status(m), "failover: ready"))
-		return;
-	crash_redis(m);
-	do
-		run(200);
-	while (!ledger_client_is_served() && elapsed() - crashed < limit_ms);
-	if (!ledger_client_is_served())
-		verdict_broken(TRUTH, NO_EXCEPTION,
-		    "at %d ms svipd.%c says \"ready\", but a crash is not over within %d ms",
-		    crashed, 'A' + m, limit_ms);
 }

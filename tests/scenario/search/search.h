@@ -207,8 +207,14 @@ int rule_bound_ms(const struct schedule *, const struct takeover *);
 /* Tests whether the operator has accepted the loss, with handover --force. */
 bool rule_was_forced(const struct takeover *);
 void rule_true_history(const struct schedule *, const struct outcome *);
-/* Crashes the master. */
-void rule_true_readiness(const struct schedule *);
+/*
+ * Call these before svipd starts, just before an event hits the master's host, and after the run.
+ * The last one ends the master, or hands it over.
+ */
+void rule_ready_open(void);
+void rule_ready_ask(const struct schedule *, int event, int host);
+void rule_ready_events(const struct schedule *, const struct outcome *);
+void rule_ready_again(const struct schedule *);
 void rule_no_harm(const struct schedule *, const struct outcome *with, const struct outcome *alone);
 
 /*

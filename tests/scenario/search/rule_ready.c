@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * "Truth" of "failover: ready": the next crash, power loss or handover ends within the stated time,
+ * with a master that accepts writes. That applies to the events of the schedule, and to one more
+ * after the cluster has recovered.
+ */
+#include <jansson.h>
+#include <string.h>
+
+#include "search.h"
+
+enum {
+	/* The stated time is an estimate. Clients and replicas also need a moment to reconnect. */
+	ABOUT_MS = 2000,
+	/* svipd needs two of its checks to see that a replica has stopped. */
+	NOTICE_MS = 6000,
+	STEP_MS = 200,
+	STABLE_MS = 2000,
+};
+
+/* Returns the time within which this event must be over, or 0 if the node promises nothing. */
+static int
+promised_ms(const struct schedule *s, enum event_kind kind, int h)
+{
+	json_t *status = json_loads(svipctl(h, "status"), 0, NULL);
+	const json_t *f =
+	    json_object_get(json_array_get(json_object_get(status, "instances"), 0), "failover");
+	int ms = (int)json_integer_value(json_object_get(f, "takeover_ms"));
+	bool ready = json_is_true(json_object_get(f, "ready"));
+
+	CHECK(f != NULL && (ms > 0 || !ready));
+	json_decref(status);
+	if (!ready)
+		return 0;
+	world_record("== svipd.%c says: ready, in %d ms", 'A' + h, ms);
+	/* The time is stated for a dead host. A dead Redis has its own setting. */
+	if (kind == REDIS_CRASH && s->auto_failover)
+		ms += MAX((s->expedite_ms ?: s->down_after_ms) - s->after_ms, 0);
+	return ms + ABOUT_MS;
+}
+
+/* So many keys expire at once that the backlog overflows, which is a fault of its own. */
+static bool
+keys_expire(const struct schedule *s, int from, int to)
+{
+	return s->cache_ttl_ms > 0 && s->cache_ttl_ms >= from && s->cache_ttl_ms <= to;
+}
+
+static void
+report(enum event_kind kind, int h, int at, int limit_ms)
+{
+	verdict_broken(TRUTH, NO_EXCEPTION, "at %d ms svipd.%c says \"ready\", but %s", at, 'A' + h,
+	    kind == HANDOVER ? "a handover fails"
+	                     : text("a %s is not over within %d ms",
+	                           kind == POWER_LOSS ? "power loss" : "crash", limit_ms));
+}
+
+/* ---- the events of the schedule ---- */
+
+static struct promise {
+	int host, limit_ms;
+	bool broken;
+} * promises; /* by event; shared, because any process may reach a deadline */
+
+void
+rule_ready_open(void)
+{
+	promises = search_shared(SCHEDULE_EVENTS_MAX * sizeof(*promises));
+}
+
+static void
+on_deadline(int event)
+{
+	promises[event].broken = !ledger_client_is_served();
+}
+
+void
+rule_ready_ask(const struct schedule *s, int event, int h)
+{
+	const struct scheduled_event *e = &s->event[event];
+	struct promise *p = &promises[event];
+
+	if (e->hosts != BIT(h) ||
+	    (e->kind != REDIS_CRASH && e->kind != POWER_LOSS && e->kind != HANDOVER))
+		return;
+	*p = (struct promise){ .host = h, .limit_ms = promised_ms(s, e->kind, h) };
+	if (p->limit_ms > 0 && e->kind != HANDOVER)
+		world_after(p->limit_ms * INT64_C(1000), on_deadline, event);
+}
+
+static bool
+is_within(int at, int from, int to)
+{
+	return at >= from && at <= to;
+}
+
+/* Conditions that last are part of the promise, but one that begins or ends about then is not. */
+static bool
+is_undisturbed(const struct schedule *s, const struct outcome *o, const struct episode *own, int to)
+{
+	int from = own->began - NOTICE_MS - 3 * s->heartbeat_ms;
+
+	for (int i = 0; i < s->n_events; i++) {
+		EACH_HOST(h)
+		{
+			const struct episode *p = &o->episode[i][h];
+
+			if (p->state != PLANNED && p != own &&
+			    (is_within(p->began, from, to) || is_within(p->ends, from, to)))
+				return false;
+		}
+	}
+	return !keys_expire(s, own->began, to);
+}
+
+void
+rule_ready_events(const struct schedule *s, const struct outcome *o)
+{
+	for (int i = 0; i < s->n_events; i++) {
+		const struct promise *p = &promises[i];
+		const struct episode *own = &o->episode[i][p->host];
+		int deadline = own->began + p->limit_ms;
+		bool broken = s->event[i].kind == HANDOVER ? own->handover == REFUSED
+		                                           : p->broken && own->ends > deadline;
+
+		if (p->limit_ms > 0 && broken && is_undisturbed(s, o, own, deadline))
+			report(s->event[i].kind, p->host, own->began, p->limit_ms);
+	}
+}
+
+/* ---- one more event ---- */
+
+/* Runs until another host has served the client for a while. Returns false if that takes too long. */
+static bool
+is_replaced(int old, int limit_ms)
+{
+	struct client *c = &world->client[0];
+
+	for (int stable_ms = 0; stable_ms < STABLE_MS;) {
+		run(STEP_MS);
+		if (c->longest_gap > limit_ms || world_ms() - c->acknowledged > limit_ms)
+			return false;
+		stable_ms = ledger_client_is_served() ? stable_ms + STEP_MS : 0;
+	}
+	return master() != old && holder() == master();
+}
+
+void
+rule_ready_again(const struct schedule *s)
+{
+	static const enum event_kind kinds[] = { REDIS_CRASH, POWER_LOSS, HANDOVER };
+	enum event_kind kind = kinds[s->seed % 3];
+	int m = master(), at = elapsed(), limit_ms = promised_ms(s, kind, m);
+	bool begun = true;
+
+	if (limit_ms == 0 || keys_expire(s, at, at + limit_ms))
+		return;
+	world->client[0].longest_gap = 0;
+	if (kind == REDIS_CRASH)
+		crash_redis(m);
+	else if (kind == POWER_LOSS)
+		power_off(m);
+	else
+		begun = story_contains(svipctl_handover(m, ""), SUCCESS);
+	if (!begun || !is_replaced(m, limit_ms))
+		report(kind, m, at, limit_ms);
+}
