@@ -129,10 +129,18 @@ def the_fields_and_steps_of_the_status_are_listed() -> Iterator[str]:
     yield from missing('SCRIPTING.md, "JSON output"', find(r"[\w-]+", blocks), real)
 
 
+def the_rates_and_exceptions_of_the_search_match_the_source() -> Iterator[str]:
+    text, search = section("SAFETY.md", "The random search"), TOP / "tests/scenario/search"
+    rates = re.findall(r'\] = \{ "([a-z-]+)", (\d+) \}', read(search / "verdict.c"))
+    yield from differences("SAFETY.md: the table of rules", {f"{rule} at {n}" for rule, n in re.findall(r"^\| `([a-z-]+)` \| (\d+) \|", text, re.M)},
+                           {f"{rule} at {n}" for rule, n in rates})
+    yield from differences("SAFETY.md: the table of exceptions", find(r"^\| `([a-z-]+)` \| `", text), find(r'"([a-z-]+)"', read(search / "exceptions.def")))
+
+
 def main() -> int:
     checks = (links_lead_to_files_and_headings, sections_that_are_cited_by_name_exist, every_page_is_installed_and_linked_from_the_readme,
               the_lists_of_keys_match_the_source, the_tables_of_codes_match_the_source, the_table_of_metrics_matches_the_source,
-              the_fields_and_steps_of_the_status_are_listed)
+              the_fields_and_steps_of_the_status_are_listed, the_rates_and_exceptions_of_the_search_match_the_source)
     status = 0
     print(f"1..{len(checks)}")
     for number, check in enumerate(checks, 1):

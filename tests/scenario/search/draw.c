@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Makes the schedule of a seed. Any change here gives the seeds other meanings, also those that are
- * noted in the mutants. */
+/* Makes the schedule of a seed. Any change here gives the seeds other meanings, so the rates in
+ * verdict.c must then be measured again. */
 #include "draw.h"
 
 /* These count as one fault even if they hit all hosts. */

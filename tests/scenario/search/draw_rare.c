@@ -110,7 +110,7 @@ logins_fail_after_a_quick_restart(struct schedule *s)
 	s->load_ms = 20;
 	s->min_replicas = 0;
 	add(s, 0, REDIS_CRASH, BIT(A), 20, 200);
-	add(s, 10, LOGIN_REFUSED, BIT(A), 5000, 30000);
+	add(s, 10, LOGIN_REFUSED, BIT(A), 12000, 30000);
 	add(s, 0, LOCKED_OUT, replicas(s), 35000, 45000);
 }
 

@@ -233,7 +233,7 @@ void verdict_measure(const struct outcome *);
 void verdict_list(int seed);
 void verdict_compare(const struct outcome *with, const struct outcome *alone);
 int verdict_failures(void);
-/* Prints the totals. Returns false if a rule or an exception is above its ceiling. */
+/* Prints the totals. Returns false if a rule or an exception is too frequent. */
 bool verdict_summary(void);
 
 /* Returns zeroed memory that later child processes share. */

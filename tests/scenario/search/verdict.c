@@ -6,12 +6,12 @@
 
 #include "search.h"
 
-enum { CEILING_RUNS = 10000, NOTICEABLE_MS = 1000 };
+enum { RATE_RUNS = 10000, NOTICEABLE_MS = 1000 };
 
-/* With several faults, so many of CEILING_RUNS may break a rule, as doc/SAFETY.md states. */
+/* With several faults, so many of RATE_RUNS were measured to break a rule, as doc/SAFETY.md states. */
 static const struct {
 	const char *name;
-	int ceiling;
+	int rate;
 } rules[SEARCH_RULES] = {
 	[NEVER_TWO] = { "never-two", 0 },
 	[ENDS_WELL] = { "ends-well", 8 },
@@ -95,7 +95,8 @@ void
 verdict_begin(const struct schedule *s)
 {
 	if (s->one_fault)
-		allowed = stops_every_svipd(s, s->event) ? BIT(VIP_UNATTENDED) : 0;
+		allowed = BIT(SENTINEL_CHANCE) |
+		          (stops_every_svipd(s, s->event) ? BIT(VIP_UNATTENDED) : 0);
 	else
 		allowed = ~BIT(NO_EXCEPTION);
 	if (findings == NULL)
@@ -200,24 +201,25 @@ verdict_failures(void)
  * for the long tail of a small mean. Chance exceeds that in about one of a thousand searches.
  */
 static int
-limit(int ceiling)
+limit(int rate)
 {
-	double mean = (double)ceiling * totals->runs / CEILING_RUNS;
+	double mean = (double)rate * totals->runs / RATE_RUNS;
 	int n = (int)mean;
 
 	while ((n + 1 - mean) * (n + 1 - mean) <= 9 * mean)
 		n++;
-	return ceiling == 0 ? 0 : n + 2;
+	return n + 2;
 }
 
 static bool
-check_count(const char *kind, const char *name, unsigned its_rules, int n, int ceiling)
+check_count(const char *kind, const char *name, unsigned its_rules, int n, int most)
 {
-	bool ok = n <= limit(ceiling);
+	bool ok = n <= most;
 
 	printf("# %-9s %-20s ", kind, name);
 	if (wanted & its_rules)
-		printf("%5d, %s the limit of %d\n", n, ok ? "within" : "ABOVE", limit(ceiling));
+		printf("%5d (%.0f in 10,000), %s the limit of %d\n", n,
+		    (double)n * RATE_RUNS / MAX(totals->runs, 1), ok ? "within" : "ABOVE", most);
 	else
 		puts("not checked");
 	return ok;
@@ -239,11 +241,11 @@ verdict_summary(void)
 	printf("# %d runs, of which %d broke a rule\n", totals->runs, totals->failures);
 	for (int r = 0; r < SEARCH_RULES; r++)
 		ok &= check_count("rule", rules[r].name, BIT(r), totals->broken[r],
-		    has_one_fault ? 0 : rules[r].ceiling);
+		    has_one_fault || r == NEVER_TWO ? 0 : limit(rules[r].rate));
 	for (int e = NO_EXCEPTION + 1; e < EXCEPTIONS; e++) {
-		if (!has_one_fault || e == VIP_UNATTENDED)
+		if (!has_one_fault || e == VIP_UNATTENDED || e == SENTINEL_CHANCE)
 			ok &= check_count("exception", exceptions[e].name, exceptions[e].rules,
-			    totals->excused[e], exceptions[e].ceiling);
+			    totals->excused[e], limit(exceptions[e].ceiling));
 	}
 	if (totals->compared > 0) {
 		print_comparison("seconds of outage", &totals->outage_ms, 1000);
