@@ -54,7 +54,7 @@ handover_proceed(struct handover *h, const struct handover_facts *f)
 		        h->n_choices == 1 ? "" : ", …"));
 	handover_enter(h, HANDOVER_ASKED, "%s; %s is asked to fail over",
 	    handover_is_forced(h)
-	        ? "the master does not answer, so writes that no replica has received will be lost"
+	        ? "the master does not answer, so writes that the new master has not received will be lost"
 	        : "every replica that Sentinel could choose has the data",
 	    h->request.name);
 	return 0;
