@@ -12,7 +12,7 @@ from netns import eventually, now
 from outages import FailoverWatch
 from procedures import CONF, PAGES, SAFE, begin, fill, on_hosts, served, untyped, whole_again
 from resp import RespError
-from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers, write
 
 pytestmark = [pytest.mark.root, needs_systemd]
 
@@ -116,8 +116,9 @@ def test_an_upgrade_costs_one_handover_and_leaves_no_host_with_other_data(make_c
         host.stands_in("apt-get", f"case $* in *--download-only*) ;; *) systemctl restart {product}-server {product}-sentinel ;; esac\n")
     failovers, writer, since, master = c.add(FailoverWatch(c)), c.writer(rate=50), now(), "h1"
     for upgrades in 1, 2:
-        call(c, master, "EVAL", "redis.set_repl(redis.REPL_NONE); redis.call('SET', 'differs', 1)", "0")
         for host in sorted(hosts, key=lambda host: host.name == master):
+            if host.name == master:
+                call(c, master, "EVAL", "redis.set_repl(redis.REPL_NONE); redis.call('SET', 'differs', 1)", "0")
             host.follows("Upgrade Redis")
         master = c.wait_settled(but=[master])
         assert c.epoch() == upgrades and [call(c, name, "EXISTS", "differs") for name in c.nodes] == [0] * 3
@@ -153,6 +154,7 @@ def test_settings_and_passwords_are_changed(make_cluster, product):
     c, *hosts = begin(make_cluster, product)
     h1, h2, h3 = hosts
     for host in hosts:
+        write(host.path("/etc/pam.d/runuser"), "auth sufficient pam_rootok.so\nsession required pam_permit.so\n")
         host.repeats("Shorten the outage", says="OK", own={"env -u": f"echo {SENTINEL_PASSWORD} | env -u", " -e ": " -e --askpass "})
 
     for fence in "nftables", "required":

@@ -311,12 +311,15 @@ def test_a_playbook_overwrites_sentinel_conf(make_cluster, product):
         printed = re.findall(rf"^ +({product}-cli .*)(?:\n +at its prompt:\n +(.*))?", c.svipctl("h3", "status").stdout, re.M)
         for host in hosts:
             if source == "runbook":
-                host.repeats("The Sentinels have lost their state")
+                host.follows("The Sentinels have lost their state")
                 continue
             for command, typed in printed:
                 command = re.sub(r"-h \S+", f"-h {c.address(host.name)}", command)
                 assert "OK" in host.sh(f"printf '%s\\n' {SENTINEL_PASSWORD} '{typed.replace('PASSWORD', REDIS_PASSWORD)}' | {command}")
         assert served(c, *keys) == "h2"
+        for host in hosts if source == "runbook" else ():  # Once more, although the cluster has been repaired.
+            host.follows("The Sentinels have lost their state")
+            host.type("svipctl wait-ready")
     whole_again(c, hosts, keys)
 
 
