@@ -29,6 +29,15 @@ static const char *const kinds[EVENT_KINDS] = {
 	[RELOAD] = "reload",
 };
 
+static const char *const unlikenesses[UNLIKENESSES] = {
+	[SMALL_MEMORY] = "has too little maxmemory",
+	[EVICTS] = "has too little maxmemory, and would evict keys",
+	[REJECTS] = "rejects its master's writes",
+	[NEEDS_ALL_REPLICAS] = "has a higher min-replicas-to-write",
+	[UNANNOUNCED] = "has replica-announced no",
+	[OTHER_PORT] = "listens on another port",
+};
+
 static const char *
 duration(int ms, int usual)
 {
@@ -98,10 +107,17 @@ describe_schedule(FILE *f, const struct schedule *s)
 	    describe_settings(s, ", "), s->auto_failover ? "on" : "off");
 	if (s->cache_ttl_ms > 0)
 		fprintf(f, "#   most keys expire at %d ms\n", s->cache_ttl_ms);
+	if (s->estimates_offset)
+		fputs("#   Redis estimates an offset from its AOF, as version 8 does\n", f);
 	if (s->bypass)
 		fputs("#   a second client bypasses the VIP\n", f);
 	for (int i = 0; i < s->n_events; i++) {
 		if (s->event[i].hosts != 0)
 			describe_event(f, &s->event[i], i + 1);
+	}
+	for (int h = 0; h < s->hosts && has_redis(s, h); h++) {
+		if (s->unlike[h] != ALIKE)
+			fprintf(f, "#   after the recovery, a replica on %c %s\n", 'A' + h,
+			    unlikenesses[s->unlike[h]]);
 	}
 }

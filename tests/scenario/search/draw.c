@@ -81,6 +81,7 @@ draw_servers(struct schedule *s)
 	s->backlog_bytes = percent(30) ? 16384 : 1 << 20;
 	s->backlog_ttl_s = percent(25) ? 3 : 3600;
 	s->diskless = percent(25);
+	s->estimates_offset = percent(30);
 	s->down_after_ms = ONE_OF(30000, 30000, 30000, 10000, 5000, 5000);
 	s->failover_timeout_ms = ONE_OF(180000, 180000, 60000);
 	s->workload = (enum workload)ONE_OF(
@@ -88,6 +89,16 @@ draw_servers(struct schedule *s)
 	if (s->workload != SESSIONS && percent(20))
 		s->cache_ttl_ms = spread(500, 30000);
 	s->bypass = percent(25);
+}
+
+static void
+draw_unlike_replicas(struct schedule *s)
+{
+	enum unlikeness how = (enum unlikeness)(percent(25) ? 1 + below(UNLIKENESSES - 1) : ALIKE);
+	bool all = percent(25);
+
+	for (int h = 0; h < s->hosts; h++)
+		s->unlike[h] = all || percent(50) ? how : ALIKE;
 }
 
 /*
@@ -203,6 +214,7 @@ draw_schedule(struct schedule *s, int seed, bool one_fault)
 	*s = (struct schedule){ .seed = seed, .one_fault = one_fault };
 	draw_servers(s);
 	draw_settings(s);
+	draw_unlike_replicas(s);
 	if (draw_rare(s))
 		return;
 	s->n_events = one_fault ? 1 : 2 + below(SCHEDULE_EVENTS_MAX - 1);

@@ -305,6 +305,7 @@ on_tick(int ticks)
 		    ledger->promotion[h].happened)
 			note_takeover(h);
 		ledger->next.last_served = elapsed();
+		ledger->next.keys_before = fake_redis_last(&world->redis[h])->keys;
 	}
 	ledger->acknowledged = c->acknowledged;
 }

@@ -24,6 +24,7 @@ prepare(void)
 		r->min_replicas = schedule->min_replicas;
 		r->priority = r->file.priority = schedule->priority[h];
 		r->load_ms = schedule->load_ms;
+		r->estimates_offset = schedule->estimates_offset;
 		r->diskless = schedule->diskless;
 		r->backlog_bytes = schedule->backlog_bytes;
 		r->backlog_ttl_s = schedule->backlog_ttl_s;

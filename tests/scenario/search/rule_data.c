@@ -33,7 +33,9 @@ rule_most_data(const struct schedule *s, const struct takeover *t)
 {
 	const struct promotion *p = &t->promotion;
 
-	if (!p->requested || t->lost == 0 || !s->auto_failover)
+	/* After the client has deleted every key, an emptied replica has the master's data. */
+	if (!p->requested || t->lost == 0 || !s->auto_failover ||
+	    (t->keys == 0 && t->keys_before == 0))
 		return;
 	if (p->source_surplus > 0)
 		verdict_broken(MOST_DATA, target_failed(t) ? TARGET_FAILED : NO_EXCEPTION,

@@ -110,14 +110,34 @@ leader_is_stuck(const char *warning)
 	return false;
 }
 
+static bool
+persists_less(const struct schedule *s, int h)
+{
+	return has_redis(s, h) && s->disk[h] == EMPTY && s->disk[master()] != EMPTY;
+}
+
+/* That warning is right, and no fault has caused it. */
+static bool
+warns_of_persistence(const struct schedule *s, const char *health)
+{
+	EACH_HOST(h)
+	{
+		if (persists_less(s, h) &&
+		    warns_of(health, text("%s:6379 has appendonly no and save ''", net_address(h))))
+			return true;
+	}
+	return false;
+}
+
 static const char *
-inspect_health(void)
+inspect_health(const struct schedule *s)
 {
 	EACH_HOST(h)
 	{
 		const char *answer = world->host[h].running ? svipctl_health(h) : NULL;
 
-		if (answer == NULL || strstr(answer, "SVIPD OK") != NULL)
+		if (answer == NULL || strstr(answer, "SVIPD OK") != NULL ||
+		    warns_of_persistence(s, answer))
 			continue;
 		if (warns_of(answer, "Sentinel will not start another") && sentinel_is_delayed())
 			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);
@@ -132,7 +152,7 @@ inspect_health(void)
 static const char *
 inspect_everything(const struct schedule *s)
 {
-	return inspect_service(s) ?: inspect_settings(s) ?: inspect_health();
+	return inspect_service(s) ?: inspect_settings(s) ?: inspect_health(s);
 }
 
 /* Runs until nothing has been wrong for a while. Returns what is still wrong after the limit. */

@@ -2,7 +2,7 @@
 /*
  * "Truth" of "failover: ready": the next crash, power loss or handover ends within the stated time,
  * with a master that accepts writes. That applies to the events of the schedule, and to one more
- * after the cluster has recovered.
+ * after the cluster has recovered. Before that one, some replicas are made unlike their master.
  */
 #include <jansson.h>
 #include <string.h>
@@ -14,13 +14,18 @@ enum {
 	ABOUT_MS = 2000,
 	/* svipd needs two of its checks to see that a replica has stopped. */
 	NOTICE_MS = 6000,
+	/* It reads the replicas' settings less often. */
+	COMPARE_MS = 15000,
 	STEP_MS = 200,
 	STABLE_MS = 2000,
 };
 
-/* Returns the time within which this event must be over, or 0 if the node promises nothing. */
+/*
+ * Returns the time within which this event must be over, or 0 if the node promises nothing. A
+ * degraded cluster may still promise a takeover or a handover, which counts with `even_degraded`.
+ */
 static int
-promised_ms(const struct schedule *s, enum event_kind kind, int h)
+promised_ms(const struct schedule *s, enum event_kind kind, int h, bool even_degraded)
 {
 	json_t *status = json_loads(svipctl(h, "status"), 0, NULL);
 	const json_t *f =
@@ -29,6 +34,9 @@ promised_ms(const struct schedule *s, enum event_kind kind, int h)
 	bool ready = json_is_true(json_object_get(f, "ready"));
 
 	CHECK(f != NULL && (ms > 0 || !ready));
+	ready |= even_degraded && ms > 0 && json_is_false(json_object_get(f, "ready")) &&
+	         json_is_true(json_object_get(f, "writable")) &&
+	         (kind != HANDOVER || json_is_true(json_object_get(f, "handover")));
 	json_decref(status);
 	if (!ready)
 		return 0;
@@ -83,7 +91,7 @@ rule_ready_ask(const struct schedule *s, int event, int h)
 	if (e->hosts != BIT(h) ||
 	    (e->kind != REDIS_CRASH && e->kind != POWER_LOSS && e->kind != HANDOVER))
 		return;
-	*p = (struct promise){ .host = h, .limit_ms = promised_ms(s, e->kind, h) };
+	*p = (struct promise){ .host = h, .limit_ms = promised_ms(s, e->kind, h, false) };
 	if (p->limit_ms > 0 && e->kind != HANDOVER)
 		world_after(p->limit_ms * INT64_C(1000), on_deadline, event);
 }
@@ -145,13 +153,52 @@ is_replaced(int old, int limit_ms)
 	return master() != old && holder() == master();
 }
 
+static void
+make_unlike(const struct schedule *s, int h)
+{
+	struct redis *r = &world->redis[h];
+
+	if (s->unlike[h] == SMALL_MEMORY || s->unlike[h] == EVICTS)
+		r->maxmemory = (EMPTY_BYTES + fake_redis_memory(r)) / 2 - 1;
+	r->evicts = s->unlike[h] == EVICTS;
+	r->rejects = s->unlike[h] == REJECTS;
+	r->unannounced = s->unlike[h] == UNANNOUNCED;
+	if (s->unlike[h] == NEEDS_ALL_REPLICAS)
+		r->min_replicas = s->hosts - 1;
+	if (s->unlike[h] == OTHER_PORT) {
+		r->other_port = REDIS_PORT + 1;
+		restart_redis(h, 0);
+	}
+}
+
+/* Returns whether there are any, after svipd has had the time to notice. */
+static bool
+make_replicas_unlike(const struct schedule *s)
+{
+	bool any = false;
+
+	EACH_HOST(h)
+	{
+		if (s->unlike[h] != ALIKE && has_redis(s, h) && h != master()) {
+			make_unlike(s, h);
+			any = true;
+		}
+	}
+	if (!any)
+		return false;
+	world_record("== some replicas are now unlike their master");
+	world->client[0].workload = INSERTS; /* which a full Redis refuses */
+	run(COMPARE_MS);
+	return true;
+}
+
 void
 rule_ready_again(const struct schedule *s)
 {
 	static const enum event_kind kinds[] = { REDIS_CRASH, POWER_LOSS, HANDOVER };
 	enum event_kind kind = kinds[s->seed % 3];
-	int m = master(), at = elapsed(), limit_ms = promised_ms(s, kind, m);
-	bool begun = true;
+	bool begun = true, unlike = make_replicas_unlike(s);
+	int m = master(), at = elapsed(), limit_ms = promised_ms(s, kind, m, unlike);
 
 	if (limit_ms == 0 || keys_expire(s, at, at + limit_ms))
 		return;
@@ -164,4 +211,7 @@ rule_ready_again(const struct schedule *s)
 		begun = story_contains(svipctl_handover(m, ""), SUCCESS);
 	if (!begun || !is_replaced(m, limit_ms))
 		report(kind, m, at, limit_ms);
+	else if (world->redis[master()].evicted > 0)
+		verdict_broken(TRUTH, NO_EXCEPTION,
+		    "at %d ms svipd.%c says \"ready\", but its successor evicts keys", at, 'A' + m);
 }

@@ -79,6 +79,18 @@ struct scheduled_event {
 	bool stays;   /* it lasts until the remaining hosts have recovered */
 };
 
+/* How a replica differs from its master. */
+enum unlikeness {
+	ALIKE,
+	SMALL_MEMORY,
+	EVICTS,
+	REJECTS,
+	NEEDS_ALL_REPLICAS,
+	UNANNOUNCED,
+	OTHER_PORT,
+	UNLIKENESSES
+};
+
 struct schedule {
 	int seed;
 	bool one_fault;
@@ -89,7 +101,7 @@ struct schedule {
 	enum disk disk[HOSTS];
 	int min_replicas, priority[HOSTS];
 	int load_ms, backlog_bytes, backlog_ttl_s;
-	bool diskless;
+	bool diskless, estimates_offset;
 	int down_after_ms, failover_timeout_ms;
 	enum workload workload;
 	int cache_ttl_ms; /* most keys expire at this time; 0: never */
@@ -99,6 +111,7 @@ struct schedule {
 	bool auto_failover, hold_writes, handover_on_stop, take_at_promotion, consent;
 	int n_events;
 	struct scheduled_event event[SCHEDULE_EVENTS_MAX];
+	enum unlikeness unlike[HOSTS]; /* from the recovery on, if that host has a replica then */
 };
 
 void draw_schedule(struct schedule *, int seed, bool one_fault);
@@ -140,7 +153,7 @@ struct takeover {
 	struct promotion promotion; /* the last one of `to` */
 	int lost;                   /* the first client's writes that the previous server had */
 	bool emptied;               /* the keys from before the run are lost, too */
-	uint32_t keys;              /* of the new server */
+	uint32_t keys, keys_before; /* of the new server, and of the previous one */
 	bool source_named;          /* a majority of the Sentinels had named the previous server */
 	bool source_lost_data;      /* a master had restarted without some writes */
 };
