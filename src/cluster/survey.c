@@ -462,6 +462,7 @@ ask_replica(struct surveyor *v, struct roster_entry *e, svip_ms now)
 static void
 ask_replicas(struct surveyor *v, const struct surveyed_sentinel *s, svip_ms now)
 {
+	struct master_view named;
 	struct svip_host host;
 
 	if (began(v, OF_REPLICAS) == 0)
@@ -477,7 +478,8 @@ ask_replicas(struct surveyor *v, const struct surveyed_sentinel *s, svip_ms now)
 	if (!s->asked[ASK_REPLICAS].good || s->facts.monitor.replicas <= s->listed)
 		return;
 	/* It hides some (replica-announced no), so ask all that a master has lately listed. */
-	host = context_get()->slot[v->instance].master;
+	named = context_master(v->instance, now);
+	host = named.count > 0 ? *named.master : (struct svip_host){ 0 };
 	host_names_recall(&host);
 	for (struct roster_entry *e = roster_of(v)->replicas; e != NULL; e = e->next) {
 		if (!svip_host_same(&e->answer.listed.host, &host))

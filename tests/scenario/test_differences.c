@@ -362,6 +362,19 @@ SWEEP_BY(a_replica_that_sentinel_hides_does_not_slow_the_failover, 0, 7, 1)
 	CHECK(count(FAILOVER) == 1 && (!ahead || holder() == C));
 }
 
+STORY(a_former_master_that_sentinel_hides_does_not_slow_the_next_failover)
+{
+	start();
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	run(4000);
+	world->redis[A].unannounced = true;
+	run(NOTICE_MS);
+	is_silent();
+	mark();
+	power_off(master());
+	expect(8000, "host.? takes the VIP");
+}
+
 STORY(a_hidden_replica_that_is_down_is_no_obstacle)
 {
 	start();
