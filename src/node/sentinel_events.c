@@ -15,11 +15,27 @@
 #include "os/crypto.h"
 #include "os/log.h"
 #include "protect/protect_watch.h"
+#include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "runtime/context.h"
 #include "runtime/permit.h"
 
 enum { COMPLAIN_MS = 60000, REPEAT_MS = 10000 }; /* rate limits for log messages */
+
+/* Returns true if this Sentinel is the first to report a promotion. */
+static bool
+is_new_epoch(const struct core *core, int sentinel, int i, uint64_t epoch)
+{
+	const struct view *view = core->inst[i].view;
+
+	if (!view[sentinel].valid || epoch <= view[sentinel].epoch)
+		return false;
+	for (int k = 0; k < core->conf.n_sentinels; k++) {
+		if (view[k].valid && view[k].epoch == epoch)
+			return false;
+	}
+	return true;
+}
 
 static void
 on_view(int sentinel, int i, const struct view *told, const struct svip_host *master)
@@ -32,6 +48,8 @@ on_view(int sentinel, int i, const struct view *told, const struct svip_host *ma
 	if (redis_goes_by_name(i, master))
 		view.me = named_master_is_own(i, master, d->slot[i].ping[sentinel].run_id);
 	slot_error_set(d->slot[i].errors->fault[sentinel], "");
+	if (is_new_epoch(&d->core, sentinel, i, view.epoch))
+		redis_server_renew(d->redis, i);
 	events_post(.kind = EV_VIEW, .sentinel = sentinel, .instance = i, .view = view,
 	    .to = *master);
 	request_watch_view(i, sentinel);

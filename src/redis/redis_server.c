@@ -46,7 +46,8 @@ struct link {
 	int min_replicas;  /* min-replicas-to-write, as last read; 0: unknown */
 	enum redis_server_result config_access;
 	bool rewrite_failed;
-	/* The next two fields are reset with each connection, because Redis may have restarted. */
+	/* The next three fields are reset with each connection, because Redis may have restarted. */
+	bool replica;                    /* by the last reply to ROLE */
 	char run_id[REPLICATION_ID_MAX]; /* empty until a plain INFO has been read */
 	bool one_section;                /* INFO takes only one section, as before Redis 7.0 */
 };
@@ -110,6 +111,7 @@ on_role(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	l->fault = sentinel_reply_role(reply, &master);
 	if (l->fault == REPLY_FINE)
 		rkeep_proved(ctx);
+	l->replica = l->fault == REPLY_FINE && !master;
 	if (l->fault == REPLY_FINE && master && !l->loaded) {
 		master = false;
 		l->fault = REPLY_LOADING;
@@ -590,7 +592,7 @@ on_up(struct rkeep *k)
 	struct link *l = k->ctx;
 
 	l->run_id[0] = '\0';
-	l->one_section = false;
+	l->one_section = l->replica = false;
 	l->set->owner->refused(l->instance, false);
 	l->loaded = false;
 	ask(l);
@@ -703,6 +705,17 @@ redis_server_move(struct redis_server *set, int instance, const struct svip_host
 		return;
 	rkeep_stop(&l->keep);
 	l->host = *host;
+	rkeep_start(&l->keep);
+}
+
+void
+redis_server_renew(struct redis_server *set, int instance)
+{
+	struct link *l = &set->link[instance];
+
+	if (!l->keep.up || !l->replica)
+		return;
+	rkeep_stop(&l->keep);
 	rkeep_start(&l->keep);
 }
 

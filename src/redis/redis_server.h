@@ -161,6 +161,14 @@ bool redis_server_persists(const struct redis_server *, int instance);
 enum { REDIS_SERVER_EAGER_MS = 50 };
 void redis_server_eager(struct redis_server *, int instance, bool eager);
 
+/*
+ * Replaces the connection if Redis has last called itself a replica on it. Call it when a failover
+ * has promoted a replica, because Sentinel then kills the clients of all of them. Redis 7.0 only
+ * closes its descriptor, so while a forked child has a copy, the client gets neither replies nor a
+ * reset. Commands in flight get no reply, and no error is reported.
+ */
+void redis_server_renew(struct redis_server *, int instance);
+
 /* Returns why Redis cannot be queried now ("connecting", "refused", …), or NULL if it can. */
 const char *redis_server_error(const struct redis_server *, int instance);
 

@@ -304,6 +304,18 @@ lock_out(int h, bool locked)
 }
 
 void
+fork_redis(int h, int ms)
+{
+	note("redis", h, "forks a child that saves");
+	EACH_LINK(l)
+	{
+		if (net_serves(l, h, REDIS_PORT))
+			l->in_child = true;
+	}
+	world_after((int64_t)ms * 1000, fake_redis_child_exits, h);
+}
+
+void
 overflow_backlog(int h)
 {
 	const struct redis *r = &world->redis[h];

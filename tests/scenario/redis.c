@@ -172,11 +172,27 @@ kill_clients(int h, const struct link *caller, const struct words *w)
 	{
 		if (l != caller && net_serves(l, h, REDIS_PORT) &&
 		    (normal || (at_vip && l->to_vip))) {
-			net_close(l, SERVER, FIN);
+			if (l->in_child)
+				l->killed = true;
+			else
+				net_close(l, SERVER, FIN);
 			n++;
 		}
 	}
 	return n;
+}
+
+void
+fake_redis_child_exits(int h)
+{
+	EACH_LINK(l)
+	{
+		if (!net_serves(l, h, REDIS_PORT))
+			continue;
+		l->in_child = false;
+		if (l->killed)
+			net_close(l, SERVER, RST);
+	}
 }
 
 static void
@@ -539,7 +555,7 @@ fake_redis_serve(struct link *l)
 	struct reply out;
 	struct words w;
 
-	while (!fake_redis_blocked(r) && (m = l->end[SERVER].inbox.first) != NULL) {
+	while (!l->killed && !fake_redis_blocked(r) && (m = l->end[SERVER].inbox.first) != NULL) {
 		const char *error;
 
 		if (m->kind != DATA) {

@@ -218,6 +218,8 @@ void start_redis(int host, enum disk, int loading_ms);
 void freeze_redis(int host, bool frozen);
 /* Runs a slow command. A replica still receives its master's writes, and applies them later. */
 void busy_redis(int host, int ms);
+/* Forks a child for so long. As in Redis 7.0, a client that is killed meanwhile is not told. */
+void fork_redis(int host, int ms);
 /* Closes a replica's link and keeps it down, as a wrong masterauth does, also across restarts. */
 void lock_out(int host, bool locked);
 /* Writes so much on a master that a replica without a link needs a full resynchronisation. */

@@ -120,3 +120,49 @@ STORY(deleted_keys_do_not_return_from_an_old_snapshot)
 	run(15000);
 	BETWEEN(fake_redis_last(&world->redis[master()])->keys, 0, 0);
 }
+
+/* ---- servers that are writing a snapshot ---- */
+
+/* Returns the outage of a crash, a power loss or a handover. All servers save for saves_ms. */
+static int
+outage_while_saving(int event, int seed, int saves_ms)
+{
+	start(.seed = seed);
+	for (int h = A; h <= C; h++)
+		fork_redis(h, saves_ms);
+	run(10);
+	mark();
+	if (event == 2)
+		svipctl(A, "handover mymaster");
+	else
+		(event == 0 ? crash_redis : power_off)(A);
+	expect(15000, "host.[BC] takes the VIP");
+	run(4000);
+	CHECK(healthy() && count(FAILOVER) == 1);
+	never("svipd.[BC] warning: redis *: timeout");
+	return longest_outage();
+}
+
+SWEEP_BY(a_failover_is_as_quick_while_the_replicas_save, 0, 8, 1)
+{
+	int quiet = outage_while_saving(at % 3, at / 3, 1);
+
+	/* The two runs may differ by one of Sentinel's ticks. */
+	BETWEEN(outage_while_saving(at % 3, at / 3, 60000), 0, quiet + 100);
+}
+
+STORY(a_replica_that_still_saves_can_take_over_at_the_next_failover)
+{
+	int first_master;
+
+	start(.hosts = 5);
+	for (int h = B; h < 5; h++)
+		fork_redis(h, 60000);
+	crash_redis(A);
+	expect(2000, "host.? takes the VIP");
+	first_master = holder();
+	run(20000);
+	mark();
+	crash_redis(first_master);
+	expect(2000, "host.? takes the VIP");
+}

@@ -72,6 +72,8 @@ struct link {
 	void (*readable)(struct link *); /* tells the caller that something has arrived */
 	/* What the server knows of this client: */
 	bool multi, multi_failed;
+	bool in_child;      /* a forked child has the socket, too */
+	bool killed;        /* only that child has it any more */
 	char queued[512];   /* the transaction's commands, a line each */
 	char channels[512]; /* subscriptions, each between blanks */
 	uint32_t written;   /* the offset after its last write */
@@ -426,6 +428,7 @@ bool fake_redis_blocked(const struct redis *); /* by that, or frozen */
 /* Lets it handle all that has been waiting. */
 void fake_redis_resume(int host);
 const struct write *fake_redis_last(const struct redis *);
+void fake_redis_child_exits(int host);
 int fake_redis_good_replicas(const struct redis *);
 int fake_redis_memory(const struct redis *); /* used_memory */
 int fake_redis_port(int host);

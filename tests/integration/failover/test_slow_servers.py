@@ -103,3 +103,19 @@ def test_a_replica_that_returns_after_the_new_master_has_freed_its_backlog_follo
     eventually(lambda: "pointing it at" in c.hosts["h3"].log(), "svipd repoints h3", patience=30)
     eventually(lambda: info(c, "h3")["master_link_status"] == "up", "h3 follows h2", patience=30)
     assert call(c, "h3", "GET", "kept") == "yes"
+
+
+def test_no_node_waits_on_a_connection_that_only_a_saving_child_keeps_open(make_cluster):
+    """Redis 7.0 tells a killed client nothing while a forked child has the socket."""
+    c = make_automatic(make_cluster)
+    call(c, "h1", "MSET", *(word for i in range(100) for word in (f"old:{i}", i)))
+    for name in "h2", "h3":
+        eventually(lambda: call(c, name, "DBSIZE") == 100, f"{name} has the keys")
+        call(c, name, "CONFIG", "SET", "rdb-key-save-delay", 300000)
+        call(c, name, "BGSAVE")
+    c.kill_redis("h1")
+    c.wait_settled(but=["h1"])
+    time.sleep(3)  # longer than svipd waits for a reply
+    for name in "h2", "h3":
+        assert call(c, name, "INFO", "persistence").count("rdb_bgsave_in_progress:1")
+        assert "no answer to a command" not in c.hosts[name].log()
