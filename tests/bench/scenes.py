@@ -22,6 +22,7 @@ AWAY = 10                   # a partition or a reboot outlasts down-after-millis
 CALM = 10                   # seconds of load before the event in which an address shouldn't move
 INFO_PERIOD = 10            # seconds between Sentinel's polls of a replica
 LOADING = 15                # seconds that a restarted replica needs for its snapshot
+SAVING = 40                 # seconds that a replica needs to write its snapshot
 STALL = 10                  # seconds for which the storage stalls
 SERVED = 20                 # ms between two acknowledgements up to which a client is served
 
@@ -118,6 +119,15 @@ def load_slowly(c):
     c.start_redis("h3")
 
 
+def save_slowly(c):
+    """Both replicas begin a snapshot that outlasts the failover, so the one that is promoted has a forked child."""
+    call(c, "h1", "MSET", *(word for i in range(1000) for word in (f"old:{i}", i)))
+    time.sleep(1)
+    for name in ("h2", "h3"):
+        call(c, name, "CONFIG", "SET", "rdb-key-save-delay", SAVING * 10**6 // call(c, name, "DBSIZE"))
+        call(c, name, "BGSAVE")
+
+
 def stall(c):
     """Shared storage loses a member together with the master's host."""
     c.delay_syncs(1000 * STALL)
@@ -179,6 +189,7 @@ def sentinels_down(c):
 # name -> (event, title, what ends it later, whether Sentinel must name another master)
 SCENES = {
     "kill": (kill, "Redis crashes", None, True),
+    "kill-saving": (kill, "Redis crashes while the replicas save", None, True),
     "restart": (restart, "Redis crashes and is restarted", None, False),
     "restart-behind": (slow_restart, "Redis is down for 3 s, replicas behind", None, False),
     "restart-empty": (slow_restart, "Redis is down for 3 s, replicas empty", None, False),
@@ -194,16 +205,17 @@ SCENES = {
     "partition-old": (partition_old, "partition, client on the old master's side", lambda c: c.heal(), True),
     "reboot": (shut_down, "reboot", lambda c: c.boot("h1"), True),
     "planned": (planned, "planned switchover", None, True),
+    "planned-saving": (planned, "planned switchover while the replicas save", None, True),
     "manager-kill": (manager_kill, "the manager is killed", None, False),
     "sentinels-down": (sentinels_down, "two Sentinels are down", None, False),
 }
 # What happens 3 s before the event.
 BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty": rebuild_late, "away-empty-limit": rebuild_late,
-          "power-loading": load_slowly}
+          "power-loading": load_slowly, "kill-saving": save_slowly, "planned-saving": save_slowly}
 AOF = ("restart-behind", "restart-empty", "away-empty", "away-empty-limit", "cold-start")  # so that waiting for the master keeps all data
 KEYS = {"away-empty-limit": {"max-data-loss": '"10s"'}}  # of svipd.conf
 OPTIONS = {"power-loading": {"redis": "min-replicas-to-write 1\n"}, "power-stall": {"slow_disk": True}}  # of Way
-ANNOUNCED = ("planned", "reboot")  # svipd goes on serving until the moment suits Sentinel
+ANNOUNCED = ("planned", "planned-saving", "reboot")  # svipd goes on serving until the moment suits Sentinel
 
 
 def applies(way, scene):
@@ -245,7 +257,7 @@ def run(way, scene, timing, folder, loaded=False):
             time.sleep(c.down_after / 1000 + AWAY)
             later(c)
         wait_over(c, writer, t0, "h1" if moves else None)
-        assert scene != "planned" or named(c) != "h1", "the switchover has not taken place"
+        assert event is not planned or named(c) != "h1", "the switchover has not taken place"
         if hammer:
             end_process(hammer)
         record = _record(c, way, scene, t0, writer, poller, subscriber)
