@@ -27,7 +27,12 @@ enum {
 };
 
 /* Indexes of `releases`. */
-enum { FIRST_WITH_PRIORITIES = 3, FIRST_WITH_BLOCKS = 4, ONLY_WITH_NOTES = 5 };
+enum {
+	FIRST_WITH_PRIORITIES = 3,
+	FIRST_WITH_BLOCKS = 4,
+	ONLY_WITH_NOTES = 5,
+	FIRST_WITH_BLOCKS_IN_MEMORY = 6
+};
 
 static glob_t releases; /* their folders */
 
@@ -245,7 +250,8 @@ a_block_is_read(void **state)
 		priority_store_start(released(i, "blocked/svipd.conf.priorities"), NULL);
 		assert_non_null(priority_store_find("mymaster"));
 		priority_resume(&p, priority_store_find("mymaster"), 1000);
-		assert_true(priority_blocks(&p) && p.record.in_file);
+		assert_true(priority_blocks(&p));
+		assert_int_equal(p.record.in_file, i < FIRST_WITH_BLOCKS_IN_MEMORY);
 		assert_int_equal(p.record.old, 70);
 		priority_store_remove("mymaster");
 	}
