@@ -6,7 +6,7 @@
 #include "search.h"
 
 /* svipd is cautious for its first ten seconds. */
-enum { WARM_UP_MS = 8000, FIRST_HOLDER_MS = 300000, CACHE_KEYS = 50000, SESSION_MS = 7200000 };
+enum { WARM_UP_MS = 8000, FIRST_HOLDER_MS = 300000, CACHE_KEYS = 50000 };
 
 static const struct schedule *schedule;
 static struct outcome *outcome;

@@ -16,6 +16,7 @@ enum {
 	NOTICE_MS = 6000,
 	/* It reads the replicas' settings less often. */
 	COMPARE_MS = 15000,
+	EXTRA_KEYS = 1000,
 	STEP_MS = 200,
 	STABLE_MS = 2000,
 };
@@ -158,8 +159,10 @@ make_unlike(const struct schedule *s, int h)
 {
 	struct redis *r = &world->redis[h];
 
-	if (s->unlike[h] == SMALL_MEMORY || s->unlike[h] == EVICTS)
-		r->maxmemory = (EMPTY_BYTES + fake_redis_memory(r)) / 2 - 1;
+	if (s->unlike[h] == SMALL_MEMORY || s->unlike[h] == EVICTS) {
+		add_expiring_keys(master(), EXTRA_KEYS, SESSION_MS); /* there may be no others */
+		r->maxmemory = EMPTY_BYTES + EXTRA_KEYS * KEY_BYTES / 2;
+	}
 	r->evicts = s->unlike[h] == EVICTS;
 	r->rejects = s->unlike[h] == REJECTS;
 	r->unannounced = s->unlike[h] == UNANNOUNCED;

@@ -27,7 +27,7 @@
 #define BIT(n) (1u << (n))
 #define EACH_HOST(h) for (int h = 0; h < world->n_hosts; h++)
 
-enum { SCHEDULE_EVENTS_MAX = 5, TAKEOVERS_MAX = 64 };
+enum { SCHEDULE_EVENTS_MAX = 5, TAKEOVERS_MAX = 64, SESSION_MS = 7200000 };
 
 /* ---- the schedule ---- */
 
