@@ -310,7 +310,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 		return readiness_refuse_difference(f, &facts.replica[plan.culprit], v);
 	r = plan.culprit != -1 && plan.verdict != PLAN_TWICE ? &facts.replica[plan.culprit] : NULL;
 	if (r != NULL && plan.obstacle[plan.culprit] == OBSTACLE_UNFIT) {
-		v->note = true; /* no warning: the unfit node is reported separately */
+		v->note = true;
 		return readiness_refuse(v, "node-unfit", plan_text(&facts, &plan),
 		    r->outside ? plan_next(&facts, &plan) : "«svipctl --cluster status»");
 	}
@@ -374,6 +374,21 @@ check_known(const struct survey_sentinel *s, const struct svip_host *own, struct
 		        text_host(s->host), text_host(own)),
 		    "wait: Sentinel notices a replica within 10 s if it can connect to it");
 	return c == NULL || check_role(s, c, v);
+}
+
+/*
+ * Checks the failover that the master's death would cause now. Without auto-failover, Sentinel may
+ * always choose a node that is in maintenance, and planned work must be able to go on meanwhile.
+ */
+static bool
+check_takeover(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+{
+	struct readiness found = { 0 };
+
+	if (readiness_check_plan(f, s, FACTS_IF_DEAD, &found) || (found.note && !f->automatic))
+		return true;
+	*v = found;
+	return false;
 }
 
 /* On a standby: checks that no difference from the master rules the local Redis out. */
@@ -489,7 +504,7 @@ check_replicas(const struct survey *f, struct readiness *v)
 			continue;
 		if (!(f->holds ? check_successors(f, s, v)
 		               : check_known(s, &own->host, v) && check_own(f, s, v)) ||
-		    !readiness_check_plan(f, s, FACTS_IF_DEAD, v))
+		    !check_takeover(f, s, v))
 			return false;
 	}
 	return readiness_check_min_replicas(f, v);

@@ -100,8 +100,11 @@ nodes_must_be_fit(void **state)
 	EXPECT(f.holder = NULL, "no-holder", "no-holder");
 	EXPECT(f.handover_runs = true, "failover-running", "failover-running");
 	EXPECT(f.node[1].unfit = "maintenance is on", "node-unfit", "node-unfit");
-	EXPECT(f.node[2].unfit = "it is in fault", "node-unfit", "node-unfit");
-	EXPECT((f.node[2].unfit = "it is in fault", f.automatic = true, ALL(replica[0].run_id = 1)), "ready", "ready");
+	EXPECT(f.node[2].unfit = "it is in fault", "node-unfit", "ready");
+	EXPECT(
+	    (f.node[2].unfit = "it is in fault", f.automatic = true), "node-unfit", "node-unfit");
+	EXPECT((f.node[2].unfit = "it is in fault", f.automatic = true, ALL(replica[0].run_id = 1)),
+	    "ready", "ready");
 }
 
 static void

@@ -90,3 +90,16 @@ def test_svipd_wipes_the_password_of_a_block_that_is_removed(make_cluster):
         return [pid for pid in family_of(c.hosts["h1"].procs["svipd"].pid) if password[48:].encode() in memory_of(pid)]
     assert load(c.config([Instance(), Instance("queues", 6380, ("10.77.0.51",))]).replace('vip "queues" {', block), 2), "the search finds it"
     assert load(c.config(), 1) == []
+
+
+@pytest.mark.ci
+def test_svipd_reports_a_missing_masterauth_and_keeps_no_copy_of_it(make_cluster):
+    c = make_cluster()
+    password = secrets.token_hex(48)
+    for name in ("h2", "h3"):  # their links stay up
+        with c.redis(name) as r:
+            r.call("CONFIG", "SET", "masterauth", password)
+    eventually(lambda: "has masterauth" in " ".join(c.svipctl("h1", "health").stdout.split()), "h1 warns", every=0.5, patience=60)
+    for name in c.nodes:
+        assert not [pid for pid in family_of(c.hosts[name].procs["svipd"].pid) if password[48:].encode() in memory_of(pid)]
+        assert password not in c.hosts[name].log()
