@@ -183,8 +183,9 @@ record(const struct move_entry *e)
 	return j;
 }
 
+/* Returns the times, or none of them if they need more than `size` bytes. */
 static json_t *
-last_held(const struct move_list *l)
+last_held(const struct move_list *l, size_t size)
 {
 	json_t *j = json_object();
 
@@ -192,6 +193,8 @@ last_held(const struct move_list *l)
 		if (h->wall_us > 0)
 			json_object_set_new(j, h->name, number(h->wall_us));
 	}
+	if (json_dumpb(j, NULL, 0, JSON_COMPACT) > size)
+		json_object_clear(j);
 	return j;
 }
 
@@ -199,7 +202,7 @@ char *
 move_json_write(const struct move_list *l, size_t size, bool for_peer)
 {
 	json_t *lines = json_array(), *others = json_array(), *file;
-	json_t *held = for_peer ? NULL : last_held(l);
+	json_t *held = for_peer ? NULL : last_held(l, size / 2);
 	size_t used = FRAME_BYTES + (held != NULL ? json_dumpb(held, NULL, 0, JSON_COMPACT) : 0);
 	char *text;
 

@@ -15,6 +15,7 @@ try(const char *in, size_t len, bool from_peer)
 	char *text;
 
 	list.n = 0;
+	memset(list.last_held, 0, sizeof(list.last_held));
 	if (move_json_read(&list, in, len, from_peer) == -1)
 		return;
 	move_list_review(&list, 1);

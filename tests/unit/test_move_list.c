@@ -432,6 +432,9 @@ only_this_nodes_own_time_bounds_an_outage(void **state)
 		    0);
 	free(file);
 	free(sent);
+	file = move_json_write(&list, 4096, false);
+	assert_true(strlen(file) <= 4096);
+	free(file);
 }
 
 int
