@@ -390,6 +390,7 @@ libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/certificates.h \
 	%D%/diagnosis/check.c \
 	%D%/diagnosis/check.h \
+	%D%/diagnosis/discard.c \
 	%D%/diagnosis/forecast.c \
 	%D%/diagnosis/problems.c \
 	%D%/diagnosis/readiness_report.c \

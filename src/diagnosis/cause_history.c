@@ -20,23 +20,46 @@ redis_on(const struct report *r, int index, int node)
 
 /* ---- Sentinels that have lost their state ---- */
 
+/* Sentinels exchange their configurations every 2 s, so an outdated one soon catches up. */
+enum { OUTDATED_MS = 10000 };
+
+static uint64_t
+held_epoch(const struct report *r, int index, int holder)
+{
+	const struct instance *in = &r->core->inst[index];
+
+	return holder == r->core->conf.self ? in->hold_epoch : in->peer[holder].hold_epoch;
+}
+
 int
 cause_forgotten_master(const struct report *r, int index)
 {
+	const struct instance *in = &r->core->inst[index];
+	int real = cause_only_master(r, index), holder;
 	struct report_past past;
 	struct master_view named;
-	int real, wrong;
 
-	if (r->core->conf.observe || core_holder(r->core, index, r->now) != -1)
+	if (r->core->conf.observe || real == -1)
 		return -1;
-	real = cause_only_master(r, index);
-	wrong = cause_master_node(r, index);
-	if (real == -1 || wrong == -1 || real == wrong ||
-	    (redis_on(r, index, wrong) != NODE_REDIS_REPLICA &&
+	named = report_master(r, index);
+	if (named.node == -1 || named.node == real ||
+	    (redis_on(r, index, named.node) != NODE_REDIS_REPLICA &&
 	        !r->slot[index].readiness.no_replica))
 		return -1;
+	/*
+	 * The real master keeps the VIP by consent while too few Sentinels count. It would lose it
+	 * if the others were repaired first, and had lost their state, too.
+	 */
+	holder = core_holder(r->core, index, r->now);
+	if (holder != -1)
+		return holder == real && why_by_consent(r, index) &&
+		               named.epoch <= held_epoch(r, index, holder) &&
+		               core_sentinels_fresh(r->core, index, r->now) <
+		                   core_majority(r->core) &&
+		               r->now - in->view[named.sentinel].since >= OUTDATED_MS
+		           ? real
+		           : -1;
 	/* A failover away from the last holder would have raised the epoch. */
-	named = report_master(r, index);
 	past = past_of(r, index);
 	return named.majority && named.epoch <= past.epoch &&
 	               svip_addr_same(&past.holder, &r->set->node[real])
@@ -48,22 +71,20 @@ bool
 cause_sentinels_reset(struct cause *c)
 {
 	int real = cause_forgotten_master(c->report, c->index);
-	const char *cli, *name;
 	struct master_view named;
 
 	if (real == -1)
 		return false;
 	named = report_master(c->report, c->index);
 	c->decisive = c->urgent = true;
-	cli = cause_cli(c, 0);
-	name = text_shell(c->conf->name);
-	cause_next(c,
-	    "run these for each Sentinel, with its address after -h, and then restore any other settings with SENTINEL SET: «%s SENTINEL REMOVE %s»; «%s SENTINEL MONITOR %s %s %u %d»",
-	    cli, name, cli, name, text_addr(&c->set->node[real]), named.master->port,
-	    core_majority(c->core));
-	if (set_redis_auth(c->set, c->conf)->password[0] != '\0')
-		cause_next(c, "%s; «%s»; at its prompt: «SENTINEL SET %s auth-pass PASSWORD»",
-		    c->next, cli, name);
+	cause_next(c, "%s", discard_step(c, DISCARD_MONITOR, "run these for each Sentinel"));
+	if (!named.majority) {
+		c->severity = CAUSE_WARNING;
+		return cause_say(c,
+		    "Sentinel %s is outdated, as when sentinel.conf is overwritten: it monitors %s, but the real master of %s is on %s",
+		    text_host(&c->set->sentinel[named.sentinel]), text_host(named.master),
+		    c->conf->name, text_addr(&c->set->node[real]));
+	}
 	return cause_say(c,
 	    "the Sentinels have lost their state, as when sentinel.conf is overwritten: they monitor %s, but the real master of %s is on %s",
 	    text_host(named.master), c->conf->name, text_addr(&c->set->node[real]));
@@ -80,6 +101,7 @@ cause_has_lost_writes(const struct report *r, int index, int node)
 	/* A Redis whose lag is known has already copied the present master. */
 	if (r->slot[index].behind_ms[node] >= 0 || node == cause_master_node(r, index) ||
 	    (redis != NODE_REDIS_STOPPED && redis != NODE_REDIS_SILENT &&
+	        !cause_is_blackholed(r, node) &&
 	        (node == r->set->self || core_peer_state(r->core, node, r->now) != PEER_SILENT)))
 		return false;
 	past = past_of(r, index);
@@ -95,8 +117,11 @@ cause_lost_writes(struct cause *c)
 	for (int node = 0; node < c->set->n_nodes; node++) {
 		if (!cause_has_lost_writes(c->report, c->index, node))
 			continue;
-		cause_next(c,
-		    "do not boot that host or start its Redis yet. If you need those writes, first follow \"Rescue writes from a former master\" in RUNBOOK.md");
+		if (cause_is_blackholed(c->report, node))
+			cause_advise_blackhole(c, node);
+		else
+			cause_next(c,
+			    "do not boot that host or start its Redis yet. If you need those writes, first follow \"Rescue writes from a former master\" in RUNBOOK.md");
 		return cause_say(c,
 		    "%s may have the only copy of the writes that the last failover of %s has lost. They are overwritten seconds after its Redis returns",
 		    text_addr(&c->set->node[node]), c->conf->name);

@@ -16,13 +16,39 @@
 static bool
 no_sign_of_life(const struct sentinel_status *st)
 {
-	static const char *const states[] = { "timeout", "connect-timeout", "unreachable" };
+	static const char *const states[] = { "timeout", "connect-timeout", "unreachable",
+		"blackhole" };
 
 	for (size_t i = 0; !st->up && i < sizeof(states) / sizeof(states[0]); i++) {
 		if (strcmp(st->state ?: "", states[i]) == 0)
 			return true;
 	}
 	return false;
+}
+
+bool
+cause_is_blackholed(const struct report *r, int node)
+{
+	for (int s = 0; s < r->core->conf.n_sentinels; s++) {
+		if (strcmp(r->sentinel[s].state ?: "", "blackhole") == 0 &&
+		    master_view_node(r->set, &r->set->sentinel[s]) == node)
+			return true;
+	}
+	return false;
+}
+
+/* The runbook uses such routes to keep two copies of the data apart, so removing one is not safe. */
+bool
+cause_advise_blackhole(struct cause *c, int node)
+{
+	CORE_EACH(i, c->core) {
+		if (node != -1 && cause_has_lost_writes(c->report, i, node))
+			return cause_next(c,
+			    "keep the blackhole route until you have finished \"Rescue writes from a former master\" in RUNBOOK.md");
+	}
+	return cause_next(c,
+	    "if that route is from a procedure in RUNBOOK.md, it protects data, so finish the procedure. To list such routes: «ip%s route show type blackhole»",
+	    c->set->node[0].family == 6 ? " -6" : "");
 }
 
 bool
@@ -65,6 +91,10 @@ cause_host_down(struct cause *c)
 
 	if (!cause_host_is_down(c->report, c->index))
 		return false;
+	if (cause_is_blackholed(c->report, c->index))
+		return cause_advise_blackhole(c, c->index) &&
+		       cause_say(c, "host %s is cut off by a blackhole route on this host",
+		           cause_whose(c));
 	/* Shorten the time of silence if a Sentinel on that host has answered more recently. */
 	for (int s = 0; s < c->core->conf.n_sentinels; s++) {
 		if (master_view_node(c->set, &c->set->sentinel[s]) == c->index &&

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Declarations shared by the table of causes (causes.c) and the functions that check each cause.
- * Private to advice.c, causes.c, cause_*.c, forecast.c, problems.c and why.c.
+ * Private to advice.c, causes.c, cause_*.c, discard.c, forecast.c, problems.c and why.c.
  */
 #ifndef DIAGNOSIS_CAUSE_IN_H
 #define DIAGNOSIS_CAUSE_IN_H
@@ -75,6 +75,26 @@ bool causes_first(const struct report *, enum cause_about, int index, struct cau
  */
 bool causes_look(const struct report *, cause_look *, int index, struct cause *);
 
+/* ---- discard.c ---- */
+
+/* The steps that can discard data. */
+enum discard {
+	DISCARD_FOLLOW,      /* make the local Redis a replica of the master */
+	DISCARD_RESYNC,      /* make a replica copy the master anew; typed at its prompt */
+	DISCARD_PROMOTE,     /* make the Sentinels' master, now a replica, a master again */
+	DISCARD_HANDOVER,    /* force a handover */
+	DISCARD_HANDOVER_TO, /* force one to the best replica that is eligible */
+	DISCARD_FAILOVER,    /* ask a Sentinel for a failover */
+	DISCARD_UNBLOCK,     /* let Sentinel promote the best replica in spite of priority 0 */
+	DISCARD_MONITOR,     /* make the Sentinels monitor the real master */
+};
+
+/*
+ * Returns "LEAD: COMMANDS" if it is proven who the master is. Otherwise returns advice on where to
+ * look, without `lead`. No other diagnosis may spell out these commands (tests/lint/layers.sh).
+ */
+const char *discard_step(const struct cause *, enum discard, const char *lead);
+
 /* ---- forecast.c ---- */
 
 /*
@@ -89,8 +109,8 @@ const char *forecast_text(const struct cause *, enum trigger_kind fault, bool *b
  */
 const char *forecast_automatic(const struct cause *);
 const char *forecast_next(const struct cause *);
-/* Returns the forced handover that would work now, or the step that must come before it. */
-const char *forecast_force(const struct cause *);
+/* Returns `lead` and the forced handover that would work now, or the step that must come first. */
+const char *forecast_force(const struct cause *, const char *lead);
 /* Returns true if a failover is known to lose writes that the master had. */
 bool forecast_replicas_lack(const struct cause *);
 
@@ -126,11 +146,18 @@ bool outage_find(const struct report *, int index, struct outage *);
 /* Returns the operator's next step when the Sentinels disagree: wait, or repair after 10 s. */
 const char *outage_split_next(const struct report *, int index);
 
+/* ---- cause_holder.c ---- */
+
+/* Returns true if a blackhole route on this host covers a Sentinel on that node. */
+bool cause_is_blackholed(const struct report *, int node);
+/* Writes the next step for a blackhole route to a node, or to another host if that is -1. */
+bool cause_advise_blackhole(struct cause *, int node);
+
 /* ---- cause_history.c ---- */
 
 /* Returns the real master's node if the Sentinels have lost their state, and otherwise -1. */
 int cause_forgotten_master(const struct report *, int index);
-/* Returns true if the node's Redis is down, and may have writes that the last failover has lost. */
+/* Returns true if the node's Redis is down or cut off, and may have writes that the last failover has lost. */
 bool cause_has_lost_writes(const struct report *, int index, int node);
 
 /* ---- cause_max_loss.c ---- */
@@ -170,7 +197,7 @@ cause_look cause_sentinel_name, cause_no_sentinel, cause_sentinel_acl, cause_sen
 /* cause_master.c */
 cause_look cause_master_loopback, cause_master_virtual, cause_master_stranger, cause_redis_port,
     cause_redis_apart, cause_not_announced, cause_host_name, cause_stranger, cause_replica_virtual,
-    cause_dead_replicas, cause_replica_stranded;
+    cause_dead_replicas, cause_replica_stranded, cause_replica_upstream;
 /* cause_failover.c */
 cause_look cause_auto_failover_paused, cause_auto_failover_back_off, cause_auto_failover_failed,
     cause_failover_pending, cause_failover_timeout, cause_cancel_permission, cause_stopping;

@@ -146,17 +146,24 @@ cause_tls(struct cause *c)
 	const char *error = cause_said(c);
 
 	if (s.auth->tls == NULL) {
-		cause_next(c,
-		    "in svipd.conf: tls { ca-file = \"/etc/svipd/ca.crt\" }, using the file in ‹redis›.conf's tls-ca-cert-file; add with = \"%s\" if the other servers do not use TLS; then: «svipctl reload»",
-		    s.keys);
+		if (c->set->tls.ca_file[0] != '\0')
+			cause_next(c,
+			    "remove `with` from the tls block of svipd.conf, so that it applies to all servers; then: «svipctl reload»");
+		else
+			cause_next(c,
+			    "in svipd.conf: tls { ca-file = \"/etc/svipd/ca.crt\" }, using the file in ‹redis›.conf's tls-ca-cert-file; add with = \"%s\" if the other servers do not use TLS; then: «svipctl reload»",
+			    s.keys);
 		return cause_say(c,
 		    "%s %s closes the connection and probably requires TLS, but svipd.conf does not enable TLS for it",
 		    s.who, s.address);
 	}
 	if (cause_conn_error(c) == CONN_ERROR_TLS_UNSUPPORTED) {
 		cause_next(c,
-		    "check whether it uses another port for TLS (tls-port); otherwise set in the tls block of svipd.conf: with = \"%s\"; then: «svipctl reload»",
-		    c->about == CAUSE_OF_SENTINEL ? "redis" : "sentinel");
+		    "check whether it uses another port for TLS (tls-port); otherwise %s; then: «svipctl reload»",
+		    c->set->sentinel_auth.tls == NULL || c->set->redis_auth.tls == NULL
+		        ? "remove the tls block from svipd.conf"
+		        : text_of("set in the tls block of svipd.conf: with = \"%s\"",
+		              c->about == CAUSE_OF_SENTINEL ? "redis" : "sentinel"));
 		return cause_say(c,
 		    "%s %s does not support TLS on that port, but svipd.conf requires it", s.who,
 		    s.address);

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "readiness_report.h"
+
 /*
  * The local Redis must be missing from Sentinel's list in this many consecutive checks before that
  * is reported, because Sentinel takes up to 10 s to learn of a replica.
@@ -90,18 +92,15 @@ is_virtual(const struct report *r, const struct svip_host *h)
 }
 
 /*
- * Reports that Sentinel monitors an unusable address, and how to monitor the right one. If the
- * local Redis is a master, its address is suggested. Always returns true.
+ * Reports that Sentinel monitors an unusable address, and how to monitor the right one.
+ * Always returns true.
  */
 static bool
 monitors_wrong(struct cause *c, const struct svip_host *master, const char *why)
 {
-	cause_next(c,
-	    "on every Sentinel: «%s SENTINEL REMOVE %s»; when all are done, on every Sentinel, with the master's own address: «SENTINEL MONITOR %s %s %u %d», and SENTINEL SET to restore its settings (auth-pass, down-after-milliseconds)",
-	    cause_cli(c, 0), text_shell(c->conf->name), text_shell(c->conf->name),
-	    c->in->role_master && !svip_host_loopback(&c->conf->redis) ? c->conf->redis.name
-	                                                               : "ADDRESS",
-	    c->conf->redis.port, core_majority(c->core));
+	cause_next(c, "%s",
+	    discard_step(c, DISCARD_MONITOR,
+	        "run the first command for every Sentinel, and only then the rest for each"));
 	return cause_say(c, "Sentinel monitors %s as master of %s: that is %s", text_host(master),
 	    c->conf->name, why);
 }
@@ -260,6 +259,16 @@ is_anothers(const struct cause *c)
 	return same > 1;
 }
 
+/* Returns true if some replica has been missing for longer than a failover or a restart explains. */
+static bool
+is_replica_missing(const struct cause *c, const struct master_view *named)
+{
+	const struct readiness_finding *f = &c->slot->readiness.finding[READINESS_REPLICAS];
+
+	return f->state == FINDING_CONFIRMED && !f->note && !tracker_in_sentinel(named) &&
+	       readiness_report_current(c->report, c->index);
+}
+
 /*
  * Reports that the local Redis is a separate master instead of a replica. For a few seconds after a
  * failover that is normal, so it must be seen in several checks.
@@ -276,18 +285,19 @@ cause_redis_apart(struct cause *c)
 	 * Among other cases, report nothing if the Sentinels' master matches no other node: it may
 	 * be the local Redis under another address.
 	 */
-	if (check->absent < SURE || check->other_port != 0 || !c->in->role_master ||
-	    named.count == 0 || named.me || is_anothers(c) || has_name_fault(c) ||
+	if (!(check->absent >= SURE ? check->other_port == 0 : is_replica_missing(c, &named)) ||
+	    !c->in->role_master || !named.majority || named.me || core_holds(c->core, c->in) ||
+	    is_anothers(c) || has_name_fault(c) ||
 	    ((node == -1 || node == c->core->conf.self) && set_nodes_tell(c->conf)))
 		return false;
-	cause_next(c, "this replaces all its data: «%s REPLICAOF %s %u»", cause_cli(c, CLI_REDIS),
-	    named.master->name, named.master->port);
+	cause_next(
+	    c, "%s", discard_step(c, DISCARD_FOLLOW, "replace all its data with the master's"));
 	return cause_say(c,
 	    "%s: this node can't take over: the local Redis, %s, is not a replica of the master, %s",
 	    c->conf->name, text_host(&c->conf->redis), text_host(named.master));
 }
 
-/* Reports that the local replica still follows a former master, and svipd may not change that. */
+/* Reports that the local replica still follows a former master, %s, and svipd may not change that. */
 bool
 cause_replica_stranded(struct cause *c)
 {
@@ -308,12 +318,38 @@ cause_replica_stranded(struct cause *c)
 		return false;
 	c->decisive =
 	    writes->state >= FINDING_SUSPECTED && strcmp(writes->cause, "writes-min-replicas") == 0;
-	cause_next(c,
-	    "«%s REPLICAOF %s %u»; then «CONFIG REWRITE». That discards any data that the master lacks",
-	    cause_cli(c, CLI_REDIS), text_shell(named.master->name), named.master->port);
+	cause_next(c, "%s", discard_step(c, DISCARD_FOLLOW, "point it at the master"));
 	return cause_say(c,
-	    "%s: the local Redis still follows a former master, and svipd may not point it at %s, because %s",
-	    c->conf->name, text_host(named.master), why);
+	    "%s: the local Redis still follows a former master, %s, and svipd may not point it at %s, because %s",
+	    c->conf->name, c->slot->upstream.text, text_host(named.master), why);
+}
+
+/*
+ * Reports that the local replica follows another host than the master, once that keeps it from
+ * taking over. Until then, Sentinel or svipd may be about to correct it.
+ */
+bool
+cause_replica_upstream(struct cause *c)
+{
+	const struct reply_upstream *follows = &c->slot->upstream;
+	struct master_view named;
+	struct svip_addr a;
+
+	if (!c->slot->redis_replica || follows->id == 0)
+		return false;
+	named = report_master(c->report, c->index);
+	if (!named.majority || named.me || named.id == follows->id ||
+	    (c->slot->listing.absent < SURE && !is_replica_missing(c, &named)) || is_anothers(c) ||
+	    cause_replica_stranded(c))
+		return false;
+	/* A host name may be just another way to reach the master. */
+	if (follows->linked && (!follows->numeric || !svip_host_addr(named.master, &a)))
+		return false;
+	cause_next(c, "%s",
+	    discard_step(c, DISCARD_FOLLOW,
+	        "unless that is intended, as in a migration, point it at the master"));
+	return cause_say(c, "%s: the local Redis follows %s, but the master is %s", c->conf->name,
+	    follows->text, text_host(named.master));
 }
 
 /*
@@ -328,9 +364,10 @@ cause_not_announced(struct cause *c)
 	const char *own = text_host(conf->announce.port != 0 ? &conf->announce : &conf->redis);
 
 	if (c->slot->listing.absent < SURE || c->slot->errors->redis_error[0] != '\0' ||
-	    has_name_fault(c) || cause_redis_apart(c) || cause_redis_port(c) || is_anothers(c))
+	    has_name_fault(c) || cause_redis_apart(c) || cause_redis_port(c) || is_anothers(c) ||
+	    !report_master(c->report, c->index).majority || cause_replica_upstream(c))
 		return false;
-	if (node_of(c, known) != -1)
+	if (node_of(c, known) != -1 || svip_host_same(known, &conf->announce))
 		return cause_next(c, "«%s INFO replication»", cause_cli(c, CLI_REDIS)) &&
 		       cause_say(c,
 		           "%s: no Sentinel lists the local Redis, %s: it can't be promoted, unless it is only hidden by replica-announced no",

@@ -13,7 +13,7 @@
 enum { SETTLE_MS = 5000 };
 
 #define CHECK_REPLICATION                                                                          \
-	"check masterauth, masteruser and tls-replication, and see «INFO replication» and the log of Redis"
+	"«svipctl status» and «INFO replication» show whom it follows; if that is the master, its log or the master's says why it is behind (NOAUTH or WRONGPASS: masterauth is missing or wrong)"
 
 static bool
 is_in_effect(const struct cause *c)
@@ -109,7 +109,7 @@ cause_max_loss_lack_ms(const struct cause *c)
 const char *
 cause_max_loss_way_out(const struct cause *c)
 {
-	return text_of("accept the loss: %s", forecast_force(c));
+	return forecast_force(c, "accept the loss");
 }
 
 bool
@@ -162,7 +162,7 @@ cause_max_loss_blocked(struct cause *c)
 	if (best == -1 || cause_max_loss_forbids(c) || find_exceeded(c) != -1)
 		return false;
 	cause_next(c,
-	    "svipd restores the priority when that replica has caught up; if it does not, " CHECK_REPLICATION);
+	    "svipd restores the priority when that replica has caught up; if it does not, on that replica, " CHECK_REPLICATION);
 	return cause_say(c,
 	    "%s: the replica on %s has replica-priority 0 because of max-data-loss (%s): it %s",
 	    c->conf->name, text_addr(&c->set->node[best]), text_age(c->conf->max_loss_ms),

@@ -248,7 +248,8 @@ cause_router(struct cause *c)
 {
 	return refused(c, HEARTBEAT_IO_LOW_TTL) &&
 	       cause_next(c,
-	           "nodes should be on one link; if the router is intended, set ttl-min = 254 in svipd.conf on all nodes and restart svipd") &&
+	           "nodes should be on one link; if the router is intended, set ttl-min = %d or lower, by one for each router, in svipd.conf on all nodes and restart svipd",
+	           c->set->ttl_min - 1) &&
 	       cause_say(c,
 	           "heartbeats from %s pass through a router, and ttl-min = %d rejects them",
 	           cause_whose(c), c->set->ttl_min);
@@ -318,6 +319,8 @@ advise_on_heartbeats(struct cause *c, svip_ms last)
 	const char *peer = cause_whose(c);
 	uint16_t port = c->set->port;
 
+	if (cause_is_blackholed(c->report, c->index))
+		return cause_advise_blackhole(c, c->index);
 	if (heartbeat_io_lossy(&c->report->snapshot->heartbeats, c->index))
 		return cause_next(c,
 		    "its heartbeats show packet loss; check the network: «ping -c 100 -i 0.1 %s»",

@@ -82,19 +82,24 @@ too_few_sentinels(struct outage *o)
 const char *
 outage_split_next(const struct report *r, int index)
 {
-	const struct set_instance *conf = r->slot[index].conf;
 	const struct instance *in = &r->core->inst[index];
+	const struct cause c = { .report = r,
+		.core = r->core,
+		.set = r->set,
+		.index = index,
+		.in = in,
+		.slot = &r->slot[index],
+		.conf = r->slot[index].conf };
 	int node = cause_only_master(r, index);
-	const char *master = node != -1 ? text_addr(&r->set->node[node]) : NULL;
 
 	for (int s = 0; s < r->core->conf.n_sentinels; s++) {
 		if (in->view[s].valid && r->now - in->view[s].since < SETTLE_MS)
 			return "a failover resolves this within seconds; «svipctl sentinels» shows which master each Sentinel reports";
 	}
-	return text_of(
-	    "all Sentinels must monitor %s; on each one that doesn't («svipctl sentinels»): «SENTINEL REMOVE %s»; «SENTINEL MONITOR %s %s %u %d»; then restore its settings with SENTINEL SET",
-	    master != NULL ? text_of("the real master, %s", master) : "the same master", conf->name,
-	    conf->name, master ?: "ADDRESS", conf->redis.port, core_majority(r->core));
+	return discard_step(&c, DISCARD_MONITOR,
+	    text_of(
+	        "make all Sentinels monitor the real master, %s. Run these for each one that doesn't («svipctl sentinels»)",
+	        node != -1 ? text_addr(&r->set->node[node]) : ""));
 }
 
 static bool
@@ -191,14 +196,16 @@ master_unable(struct outage *o, int node)
 	} else if (says.redis == NODE_REDIS_REPLICA) {
 		c->word = "redis-replica";
 		text = "Redis has been made a replica";
-		next =
-		    "«REPLICAOF NO ONE», unless its data is stale; otherwise wait for Sentinel's failover";
+		next = "«svipctl status»";
 	} else {
 		return false;
 	}
-	return cause_next(c, "on %s: %s", host, next) &&
-	       cause_say(c, "%s on the master's host, %s%s%s", text, host,
-	           automatic != NULL ? "; " : "", automatic ?: "");
+	cause_next(c, "on %s: %s", host, next);
+	if (strcmp(c->word, "redis-replica") == 0 && c->slot->readiness.demoted)
+		cause_next(
+		    c, "%s", discard_step(c, DISCARD_PROMOTE, "unless that is intended, undo it"));
+	return cause_say(c, "%s on the master's host, %s%s%s", text, host,
+	    automatic != NULL ? "; " : "", automatic ?: "");
 }
 
 /* Explains an outage in which the Sentinels see the master down. Returns false if they do not. */
@@ -294,8 +301,11 @@ outage_find(const struct report *r, int index, struct outage *o)
 		return false;
 	o->nodes = o->sentinels = 0;
 	o->shared = o->unsure = false;
-	if (causes_look(r, cause_sentinels_reset, index, c) ||
-	    causes_look(r, cause_max_loss, index, c) ||
+	if (causes_look(r, cause_sentinels_reset, index, c)) {
+		o->effect = held ? EFFECT_CONSENT : EFFECT_DOWN;
+		return true;
+	}
+	if (causes_look(r, cause_max_loss, index, c) ||
 	    causes_look(r, cause_master_dead, index, c)) {
 		o->effect = EFFECT_DOWN;
 		return true;

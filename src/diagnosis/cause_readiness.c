@@ -28,6 +28,10 @@ finding(struct cause *c, enum readiness_aspect aspect)
 	if (f->note && (f->blocks & BLOCKS_TAKEOVER) == 0)
 		c->severity = CAUSE_NOTE;
 	cause_next(c, "%s", words->advice);
+	if (strcmp(f->cause, "replica-stalled") == 0)
+		cause_next(c, "%s; %s", words->advice,
+		    discard_step(c, DISCARD_RESYNC,
+		        "if the ping works and the replica is not paused, replace its data by a full resync, which needs no restart. At its prompt"));
 	return cause_say(c, "%s: %s", c->conf->name, words->text);
 }
 
@@ -51,7 +55,9 @@ cause_readiness_sentinels(struct cause *c)
 bool
 cause_readiness_commands(struct cause *c)
 {
-	return finding(c, READINESS_COMMANDS);
+	/* A Redis that rejects the login refuses the pause too, whatever its ACL says. */
+	return finding(c, READINESS_COMMANDS) &&
+	       (strcmp(c->word, "cannot-pause") != 0 || cause_error(c) != ERROR_PASSWORD);
 }
 
 /* Reports the finding about the replicas, unless another cause is more exact. */

@@ -62,7 +62,7 @@ cause_redis_says(struct cause *c)
 		    said);
 	case ERROR_FULL:
 		cause_next(c,
-		    "list the connections: «ss -tn state established sport = :%u»; then, once one has closed: «%s CONFIG SET maxclients 20000» (the default is 10000)",
+		    "list the connections: «ss -tn state established sport = :%u»; then, once one has closed: «%s CONFIG GET maxclients»; raise that limit with CONFIG SET maxclients",
 		    c->conf->redis.port, cli);
 		return cause_say(c,
 		    "the local Redis, %s, has reached maxclients and rejects new connections: %s",
@@ -140,17 +140,22 @@ cause_redis_replica(struct cause *c)
 		return false;
 	c->local = true;
 	if (c->slot->readiness.demoted)
-		cause_next(c,
-		    "«%s REPLICAOF NO ONE»; then «CONFIG REWRITE». It has not restarted, so its data is not stale",
-		    cause_cli(c, CLI_REDIS));
+		cause_next(c, "%s",
+		    discard_step(c, DISCARD_PROMOTE,
+		        "unless that is intended, undo it; Redis has not restarted, so its data is not stale"));
+	else if (cause_only_master(c->report, c->index) != -1 ||
+	         !report_master(c->report, c->index).majority)
+		cause_next(c, "%s", discard_step(c, DISCARD_PROMOTE, "undo it"));
 	else
-		cause_next(c,
-		    "if it has just started, its data may be stale: send «SENTINEL FAILOVER %s» to a Sentinel; otherwise: «%s REPLICAOF NO ONE»; then «CONFIG REWRITE», so that a `replicaof` in ‹redis›.conf does not undo it",
-		    c->conf->name, cause_cli(c, CLI_REDIS));
+		cause_next(c, "%s; %s",
+		    discard_step(c, DISCARD_FAILOVER,
+		        "if it has just started, its data may be stale, so promote a replica, which discards any writes that it lacks"),
+		    discard_step(c, DISCARD_PROMOTE, "otherwise undo it, also in ‹redis›.conf"));
 	return cause_say(c,
-	    "%s: %s: the local Redis, %s, is a replica, although the Sentinels report it as master",
+	    "%s: %s: the local Redis, %s, is a replica, although the Sentinels report it as master%s",
 	    c->conf->name, holds ? "clients can't write (READONLY)" : "no node can hold the VIP",
-	    text_host(&c->conf->redis));
+	    text_host(&c->conf->redis),
+	    c->slot->upstream.id != 0 ? text_of("; it follows %s", c->slot->upstream.text) : "");
 }
 
 /* ---- the interface and the addresses ---- */

@@ -69,7 +69,9 @@ cause_sentinel_silent(struct cause *c)
 
 	if (st->up || is_nameless(c) || (told_elsewhere >> cause_error(c) & 1) != 0)
 		return false;
-	if (cause_error(c) == ERROR_REFUSED)
+	if (strcmp(st->state ?: "", "blackhole") == 0)
+		cause_advise_blackhole(c, master_view_node(c->set, host(c)));
+	else if (cause_error(c) == ERROR_REFUSED)
 		cause_next(c,
 		    "on %s: start it, or check where it listens (`bind` and `port` in sentinel.conf): «ss -ltnp sport = :%u»",
 		    host(c)->name, host(c)->port);
@@ -93,6 +95,11 @@ cause_sentinel_twin(struct cause *c)
 	cause_next(c,
 	    "on %s, unless both entries are the same Sentinel: «systemctl stop ‹redis›-sentinel»; «sed -i '/^sentinel myid/d' /etc/‹redis›/sentinel.conf»; «systemctl start ‹redis›-sentinel»",
 	    host(c)->name);
+	CORE_EACH(i, c->core) {
+		if (cause_forgotten_master(c->report, i) != -1)
+			cause_next(c,
+			    "first make every Sentinel monitor the real master; with ids of their own, they would now take the VIP from it");
+	}
 	return cause_say(c,
 	    "Sentinel %s has the same id as another one, so they count as one: was sentinel.conf copied? (%s)",
 	    cause_whose(c), status(c)->error);

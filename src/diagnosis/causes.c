@@ -82,6 +82,7 @@ static const struct row {
 	{ "writes-paused", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_writes_paused },
 	/* From here on: what may go wrong later, or could go better. */
 	{ "replica-stranded", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_replica_stranded },
+	{ "replica-upstream", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_replica_upstream },
 	{ "auto-failover-back-off", CAUSE_OF_INSTANCE, CAUSE_CRITICAL,
 	    .look = cause_auto_failover_back_off },
 	{ "auto-failover-failed", CAUSE_OF_INSTANCE, CAUSE_CRITICAL,

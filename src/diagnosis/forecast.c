@@ -113,40 +113,27 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 	    (long long)left / 1000);
 }
 
-static const char *
-failover_command(const struct cause *c, const struct master_view *o)
-{
-	int idle = o->sentinel;
-
-	for (int k = 0; k < c->core->conf.n_sentinels; k++) {
-		if (core_fresh(c->core, c->in, &c->in->view[k], o->now) &&
-		    (o->failing >> k & 1) == 0)
-			idle = k;
-	}
-	return text_of("«%s SENTINEL FAILOVER %s»", cause_cli(c, idle), text_shell(c->conf->name));
-}
-
 const char *
-forecast_force(const struct cause *c)
+forecast_force(const struct cause *c, const char *lead)
 {
 	const struct best_copy *best = &c->slot->readiness.best;
-	const char *name = text_shell(c->conf->name);
 
 	if (!best->blocks_force)
-		return text_of("«svipctl handover %s --force»", name);
+		return discard_step(c, DISCARD_HANDOVER, lead);
 	if (best->candidate.family == 0)
 		return "first make a replica eligible; «svipctl members» says why none is";
-	return text_of(
-	    "first make the replica on %s eligible (see «svipctl members»), or discard the writes that only it has with «svipctl handover %s --force --to %s»",
-	    best->addr.family != 0 ? text_addr(&best->addr) : "another host", name,
-	    text_addr(&best->candidate));
+	return discard_step(c, DISCARD_HANDOVER_TO,
+	    text_of(
+	        "first make the replica on %s eligible (see «svipctl members»), or discard the writes that only it has",
+	        best->addr.family != 0 ? text_addr(&best->addr) : "another host"));
 }
 
 /* Prefers a handover, which chooses the replica by its data, but would wait for a hung failover. */
 static const char *
-force_command(const struct cause *c, const struct master_view *o)
+force(const struct cause *c, const struct master_view *o, const char *lead)
 {
-	return tracker_in_sentinel(o) ? failover_command(c, o) : forecast_force(c);
+	return tracker_in_sentinel(o) ? discard_step(c, DISCARD_FAILOVER, lead)
+	                              : forecast_force(c, lead);
 }
 
 const char *
@@ -164,15 +151,12 @@ forecast_next(const struct cause *c)
 	if (cause_max_loss_forbids(c))
 		return cause_max_loss_way_out(c);
 	if (known->best.copy == COPY_NONE)
-		return text_of("start a replica, and accept the loss of what it lacks: %s",
-		    force_command(c, &o));
+		return force(c, &o, "start a replica, and accept the loss of what it lacks");
 	if (known->no_replica && known->best.excluded)
-		return text_of(
-		    "let Sentinel promote the best replica: «%s CONFIG SET replica-priority 100»",
-		    cause_cli_best(c));
+		return discard_step(c, DISCARD_UNBLOCK,
+		    "let Sentinel promote the best replica, which discards any writes that it lacks");
 	if (promotion_fails(c, &o))
-		return text_of(
-		    "on each replica, permit Sentinel's user SLAVEOF, CONFIG and CLIENT (ACL LOG shows what is denied), and check that it is not loading; if no failover follows in 15 s: %s",
-		    failover_command(c, &o));
-	return text_of("force the failover: %s", force_command(c, &o));
+		return discard_step(c, DISCARD_FAILOVER,
+		    "on each replica, permit Sentinel's user SLAVEOF, CONFIG and CLIENT (ACL LOG shows what is denied), and check that it is not loading; if no failover follows in 15 s, request one, which discards any writes that the replicas lack");
+	return force(c, &o, "force the failover, which discards any writes that the replicas lack");
 }

@@ -28,6 +28,7 @@ is(const struct cause *c, const char *word)
 static bool
 is_symptom(const struct cause *c)
 {
+	static struct cause exact;
 	const char *root;
 	int node;
 
@@ -45,6 +46,10 @@ is_symptom(const struct cause *c)
 	case CAUSE_OF_INSTANCE:
 		break;
 	}
+	if (is(c, "replica-behind") &&
+	    (causes_look(c->report, cause_replica_upstream, c->index, &exact) ||
+	        causes_look(c->report, cause_redis_apart, c->index, &exact)))
+		return true;
 	root = p.root[c->index];
 	if (c->redundancy)
 		return root != NULL || p.hosts_down != 0;

@@ -44,7 +44,10 @@ readiness_report_current(const struct report *r, int index)
 	const struct readiness_status *status = &r->slot[index].readiness;
 	struct master_view named = report_master(r, index);
 
-	return status->checked != 0 && named.count > 0 && named.epoch == status->epoch;
+	/* What a minority of the Sentinels calls the master may be any Redis, unless it has the VIP. */
+	return status->checked != 0 && named.count > 0 && named.epoch == status->epoch &&
+	       (named.majority ||
+	           (named.node != -1 && named.node == core_holder(r->core, index, r->now)));
 }
 
 const char *

@@ -212,6 +212,7 @@ struct slot {
 	bool handover_runs;
 	svip_ms stop_began;  /* when a stop began whose handover has not got under way; else 0 */
 	bool rewrite_failed; /* as redis_server_rewrite_failed() */
+	struct reply_upstream upstream;    /* as redis_server_upstream() */
 	svip_ms behind_ms[SVIP_NODES_MAX]; /* the lag of each node's replica; -1 if unknown */
 	/*
 	 * When the handover's CLIENT PAUSE, which Redis has confirmed, expires; 0 if there is none.

@@ -55,7 +55,7 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	if (fault == REPLY_FINE && !master && was_master && context_holds(i) &&
 	    !context_may_be_replaced(i))
 		log_warning(
-		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; unless it started with stale data, REPLICAOF NO ONE fixes this at once; Sentinel takes down-after-milliseconds plus half a minute",
+		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; svipctl status says how to fix this at once; Sentinel takes down-after-milliseconds plus half a minute",
 		    s->name);
 	if (text[0] != '\0' && s->errors->redis_error[0] == '\0') {
 		s->redis_error_since = clock_ms();

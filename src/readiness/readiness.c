@@ -194,20 +194,45 @@ readiness_count_in_sync(const struct survey *f)
 	return n;
 }
 
-/*
- * Checks that a replica is connected and in sync. `r` is NULL if the master does not list it. `who`
- * is its name in messages.
- */
-bool
-readiness_check_sync(const struct survey *f, const struct replication_replica *r, const char *who,
-    struct readiness *v)
+/* Says whom a replica follows that the master does not list, as far as the Sentinels have seen. */
+static bool
+refuse_disconnected(
+    const struct survey *f, const struct svip_host *replica, const char *who, struct readiness *v)
 {
-	static const char next[] = "on that replica: «INFO replication», and the log of Redis";
+	const struct replication_candidate *c = NULL;
+	const char *text = text_of("%s is not connected to the master", who);
+
+	for (int k = 0; k < f->n_sentinels && c == NULL; k++) {
+		if (f->sentinel[k].confirms && f->sentinel[k].listed)
+			c = facts_listed(&f->sentinel[k], replica);
+	}
+	if (c != NULL && !c->down &&
+	    (c->master || (c->follows.id != 0 && c->follows.id != svip_host_id(f->master))))
+		return readiness_refuse(v, "replica-behind",
+		    c->master ? text_of("%s: it is a master itself", text)
+		              : text_of("%s: it follows %s", text, c->follows.text),
+		    text_of(
+		        "unless Sentinel corrects that soon, or it is intended, on %s: «svipctl status»",
+		        replica->name));
+	return readiness_refuse(v, "replica-behind", text,
+	    text_of(
+	        "%s, its log or the master's says why it cannot sync (NOAUTH or WRONGPASS: masterauth or masteruser is missing or wrong)",
+	        c != NULL && !c->down && c->follows.id != 0
+	            ? "it follows the master; unless it has just stopped"
+	            : "on that replica, «svipctl status» shows whom it follows; if that is the master"));
+}
+
+/* Checks that a replica is connected and in sync. `who` is its name in messages. */
+bool
+readiness_check_sync(
+    const struct survey *f, const struct svip_host *replica, const char *who, struct readiness *v)
+{
+	static const char next[] =
+	    "see that replica's log and the master's; if a resync keeps starting over, the reason may be only in the master's log";
+	const struct replication_replica *r = facts_connected(f, replica);
 
 	if (r == NULL)
-		return readiness_refuse(v, "replica-behind",
-		    text_of("%s is not connected to the master", who),
-		    "on that replica: «svipctl status», «INFO replication», and the log of Redis; check masterauth, masteruser and tls-replication, which a former master often lacks");
+		return refuse_disconnected(f, replica, who, v);
 	v->progressing = !r->online;
 	if (!r->online)
 		return readiness_refuse(
@@ -317,7 +342,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	v->former_master = r != NULL && r->listed.master;
 	/* If the replica is out of sync, report that instead: it is more specific. */
 	if (r != NULL &&
-	    !readiness_check_sync(f, facts_connected(f, &r->listed.host),
+	    !readiness_check_sync(f, &r->listed.host,
 	        text_of("a failover could lose data: Sentinel could promote the replica %s, which",
 	            text_host(&r->listed.host)),
 	        v))
@@ -490,7 +515,7 @@ check_replicas(const struct survey *f, struct readiness *v)
 	}
 	if (f->holds && !readiness_check_pause(f, v))
 		return false;
-	if (!f->holds && !readiness_check_sync(f, own, "the local Redis", v))
+	if (!f->holds && !readiness_check_sync(f, &f->own, "the local Redis", v))
 		return false;
 	if (f->asking && f->measuring) {
 		v->pending = true;

@@ -292,9 +292,7 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	           text_of(
 	               "a failover was aborted %s ago, so Sentinel will not start another one for the next %s",
 	               text_age(f->tried_ms), text_age(delay_ms(f))),
-	           text_of(
-	               "see Sentinel's log for the reason; if the master fails meanwhile, on one Sentinel: «SENTINEL FAILOVER %s»",
-	               text_shell(f->name)));
+	           "see Sentinel's log for the reason; if the master fails meanwhile, «svipctl status» says what to do");
 }
 
 /*
@@ -428,8 +426,8 @@ check_reserves(const struct survey *f, const struct survey_sentinel *s, struct r
 	for (const struct replication_candidate *c = s->replica; c < s->replica + s->n_replicas;
 	     c++) {
 		if (c->down || c->priority == 0 || c->pong_ms > SILENT_MS ||
-		    (readiness_check_sync(f, facts_connected(f, &c->host),
-		         text_of("the replica %s", text_host(&c->host)), v) &&
+		    (readiness_check_sync(
+		         f, &c->host, text_of("the replica %s", text_host(&c->host)), v) &&
 		        readiness_check_answer(f, &c->host, v)))
 			continue;
 		if (c->master)
@@ -477,10 +475,8 @@ check_stream(const struct survey *f, struct readiness *v)
 		        "the replica %s answers the master, but replication makes no progress: it is %" PRIu64
 		        " bytes behind, and a failover to it would lose them",
 		        text_host(&r->host), f->offset - r->offset),
-		    text_of(
-		        "check the MTU on the master's host; for 1500: «ping -M do -s %d %s». If the ping works and the replica is not paused, run on the replica: «MULTI»; «REPLICAOF NO ONE»; «REPLICAOF %s %u»; «EXEC». That causes a full resync, and needs no restart",
-		        strchr(host, ':') != NULL ? 1452 : 1472, host, f->master->name,
-		        f->master->port));
+		    text_of("check the MTU on the master's host; for 1500: «ping -M do -s %d %s»",
+		        strchr(host, ':') != NULL ? 1452 : 1472, host));
 		return blocks(v, blocked_by_plans(f));
 	}
 	return true;

@@ -11,8 +11,8 @@
 bool readiness_refuse(struct readiness *v, const char *cause, const char *text, const char *next);
 bool readiness_check_election(const struct survey *f, struct readiness *v);
 bool readiness_check_majority(const struct survey *f, struct readiness *v);
-bool readiness_check_sync(const struct survey *f, const struct replication_replica *r,
-    const char *who, struct readiness *v);
+bool readiness_check_sync(
+    const struct survey *f, const struct svip_host *replica, const char *who, struct readiness *v);
 bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);
 int readiness_min_replicas(const struct survey *f);
 bool readiness_check_master(const struct survey *f, struct readiness *v);

@@ -70,7 +70,7 @@ struct rconn {
 	struct command *first, **last; /* the queue of commands, oldest first */
 	struct command *unsent;        /* the first command not completely written, or NULL */
 	int n;
-	bool answered; /* at least one command has been answered */
+	bool answered;   /* at least one command has been answered */
 	bool had_secret; /* rconn_wipe() has been called */
 };
 
@@ -82,6 +82,7 @@ rconn_why_word(enum rconn_why why)
 		[RCONN_CLOSED] = "closed",
 		[RCONN_REFUSED] = "refused",
 		[RCONN_UNREACHABLE] = "unreachable",
+		[RCONN_BLACKHOLE] = "blackhole",
 		[RCONN_CONNECT_TIMEOUT] = "connect-timeout",
 		[RCONN_TIMEOUT] = "timeout",
 		[RCONN_RESET] = "reset",
@@ -735,6 +736,8 @@ rconn_open(
 		rc = queue_first(c, conf->auth);
 	if (rc == 0)
 		watch(c, EV_WRITE);
+	else if (rc == -EINVAL) /* fib_props[] in the kernel's fib_semantics.c */
+		end(c, RCONN_BLACKHOLE, "a blackhole route on this host discards the packets");
 	else
 		end_errno(c, -rc);
 	arm(c);

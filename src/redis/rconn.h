@@ -34,6 +34,7 @@ enum rconn_why {
 	RCONN_CLOSED,          /* closed by rconn_close() */
 	RCONN_REFUSED,         /* nobody listens there */
 	RCONN_UNREACHABLE,     /* no route */
+	RCONN_BLACKHOLE,       /* a route on this host discards the packets */
 	RCONN_CONNECT_TIMEOUT, /* no answer to the connection attempt */
 	RCONN_TIMEOUT,         /* a command got no answer in time */
 	RCONN_RESET,           /* reset by the other side */

@@ -46,6 +46,7 @@ struct link {
 	int min_replicas;  /* min-replicas-to-write, as last read; 0: unknown */
 	enum redis_server_result config_access;
 	bool rewrite_failed;
+	struct reply_upstream upstream; /* from the last reply to ROLE */
 	/* The next three fields are reset with each connection, because Redis may have restarted. */
 	bool replica;                    /* by the last reply to ROLE */
 	char run_id[REPLICATION_ID_MAX]; /* empty until a plain INFO has been read */
@@ -109,6 +110,7 @@ on_role(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	if (reply == NULL)
 		return;
 	l->fault = sentinel_reply_role(reply, &master);
+	l->upstream = sentinel_reply_upstream(reply);
 	if (l->fault == REPLY_FINE)
 		rkeep_proved(ctx);
 	l->replica = l->fault == REPLY_FINE && !master;
@@ -276,6 +278,12 @@ bool
 redis_server_rewrite_failed(const struct redis_server *set, int instance)
 {
 	return set->link[instance].rewrite_failed;
+}
+
+struct reply_upstream
+redis_server_upstream(const struct redis_server *set, int instance)
+{
+	return set->link[instance].upstream;
 }
 
 /* ---- demotion ---- */

@@ -148,6 +148,9 @@ bool redis_server_rewrite_failed(const struct redis_server *, int instance);
 
 /* ---- the connection ---- */
 
+/* Returns whom Redis followed at its last reply to ROLE. */
+struct reply_upstream redis_server_upstream(const struct redis_server *, int instance);
+
 /* Returns true if Redis had no append-only file when it was last asked. */
 bool redis_server_volatile(const struct redis_server *, int instance);
 

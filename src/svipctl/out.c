@@ -113,6 +113,17 @@ line_length(const char *text, const char *p, int room)
 	}
 }
 
+/* Returns the length in bytes of the shell's next word. */
+static size_t
+argument_length(const char *text)
+{
+	const char *p = text;
+
+	for (bool quoted = false; *p != '\0' && (quoted || *p != ' '); p++)
+		quoted ^= *p == '\'';
+	return (size_t)(p - text);
+}
+
 /* Writes len bytes without their marks, and ends the line. The cursor is at column `indent`. */
 static void
 write_line(const struct out *o, int indent, const char *line, size_t len)
@@ -126,7 +137,8 @@ write_line(const struct out *o, int indent, const char *line, size_t len)
 			continue;
 		}
 		if (fold && *p == ' ' && !quoted &&
-		    column + columns(p, 1 + strcspn(p + 1, " ")) + (int)strlen(" \\") > OUT_WIDTH) {
+		    column + columns(p, 1 + argument_length(p + 1)) + (int)strlen(" \\") >
+		        OUT_WIDTH) {
 			fprintf(o->file, " \\\n%*s", indent + 1, "");
 			column = indent + 1;
 		}

@@ -144,6 +144,7 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 	    slot.handover->step < HANDOVER_ASKED)
 		slot.stop_began = slot.handover->began;
 	slot.rewrite_failed = redis_server_rewrite_failed(d->redis, i);
+	slot.upstream = redis_server_upstream(d->redis, i);
 	copy_lags(i, &slot);
 	slot.auto_failover.paused = permit_paused();
 	slot.auto_failover.no_aof = redis_server_volatile(d->redis, i);

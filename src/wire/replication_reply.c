@@ -272,7 +272,7 @@ is_stale(const struct redisReply *r)
 static enum reply_fault
 candidate(const struct redisReply *r, struct replication_candidate *out)
 {
-	struct span ip, port, flags, link, priority, role, value;
+	struct span ip, port, flags, link, priority, role, upstream, value;
 	uint64_t number;
 
 	if (!reply_is_array(r, 2))
@@ -288,6 +288,10 @@ candidate(const struct redisReply *r, struct replication_candidate *out)
 	out->promoted = reply_has_flag(flags, "promoted");
 	out->master = reply_field(r, "role-reported", &role) && reply_is(role, "master");
 	out->linked = reply_is(link, "ok") || !is_stale(r);
+	out->follows = !out->master && reply_field(r, "master-host", &upstream) &&
+	                       reply_field(r, "master-port", &value)
+	                   ? reply_upstream(upstream, value, reply_is(link, "ok"))
+	                   : (struct reply_upstream){ .id = 0 };
 	out->age_ms = reply_age(r, "info-refresh") ?: -1;
 	out->pong_ms = reply_age(r, "last-ok-ping-reply");
 	out->offset =

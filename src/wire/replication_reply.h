@@ -61,8 +61,8 @@ struct replication_info {
 	 */
 	uint64_t expired;
 	uint64_t rejected; /* replicated commands that have failed: unexpected_error_replies */
-	uint64_t changes; /* rdb_changes_since_last_save */
-	uint64_t saves;   /* a value that changes with each RDB save; 0: not reported */
+	uint64_t changes;  /* rdb_changes_since_last_save */
+	uint64_t saves;    /* a value that changes with each RDB save; 0: not reported */
 	/* No snapshot has reset `changes` since Redis's first second. Unknown before Redis 6.2. */
 	bool never_saved;
 
@@ -95,6 +95,7 @@ struct replication_candidate {
 	uint64_t offset;    /* its replication offset in that INFO */
 	uint64_t run_id;    /* svip_hash() of the run id, with bit 0 set; 0: not reported */
 	uint64_t run_order; /* the run id's first bytes, by which Sentinel breaks a tie */
+	struct reply_upstream follows;
 };
 
 /*

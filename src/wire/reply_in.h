@@ -45,6 +45,7 @@ bool reply_number(struct span, uint64_t max, uint64_t *out);
  * brackets, such as "1.2.3.4:5" or "[::1]".
  */
 enum reply_fault reply_host(struct span name, struct span port, struct svip_host *out);
+struct reply_upstream reply_upstream(struct span name, struct span port, bool linked);
 
 /* Finds a field's value in a flat array of names and values. Returns false if it is missing. */
 bool reply_field(const struct redisReply *, const char *name, struct span *value);

@@ -5,6 +5,7 @@
 
 #include "hiredis_codec.h"
 #include "reply_in.h"
+#include "util/text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -187,6 +188,34 @@ sentinel_reply_role(const struct redisReply *r, bool *master)
 		return REPLY_WRONG_TYPE;
 	*master = reply_is(role, "master");
 	return REPLY_FINE;
+}
+
+struct reply_upstream
+reply_upstream(struct span name, struct span port, bool linked)
+{
+	struct reply_upstream out = { .linked = linked };
+	struct svip_host host;
+
+	if (reply_host(name, port, &host) != REPLY_FINE)
+		return (struct reply_upstream){ .id = 0 };
+	out.id = svip_host_id(&host);
+	out.numeric = svip_host_addr(&host, &(struct svip_addr){ 0 });
+	text_fit(out.text, sizeof(out.text), svip_host_shown(&host));
+	return out;
+}
+
+struct reply_upstream
+sentinel_reply_upstream(const struct redisReply *r)
+{
+	struct span name;
+	char port[24];
+
+	if (!reply_is_array(r, 4) || !reply_says(r->element[0], "slave") ||
+	    !reply_span(r->element[1], &name) || r->element[2]->type != REDIS_REPLY_INTEGER)
+		return (struct reply_upstream){ .id = 0 };
+	snprintf(port, sizeof(port), "%lld", r->element[2]->integer);
+	return reply_upstream(
+	    name, (struct span){ port, strlen(port) }, reply_says(r->element[3], "connected"));
 }
 
 bool

@@ -104,6 +104,16 @@ enum reply_fault sentinel_reply_sentinels(
 /* Parses a reply to ROLE. Sets *master to true for a master, and to false for any other role. */
 enum reply_fault sentinel_reply_role(const struct redisReply *, bool *master);
 
+/* The host that a replica follows. */
+struct reply_upstream {
+	uint64_t id;   /* its svip_host_id(); 0: none, or unknown */
+	char text[54]; /* for messages; a long name is shortened */
+	bool numeric;  /* it is an address, not a name */
+	bool linked;   /* the replica is connected to it, and synchronised */
+};
+/* Reads that from a reply to ROLE. */
+struct reply_upstream sentinel_reply_upstream(const struct redisReply *);
+
 /* Returns true if the reply confirms SUBSCRIBE for this channel. */
 bool sentinel_reply_subscribed(const struct redisReply *, const char *channel);
 

@@ -347,7 +347,7 @@ execute(struct fake_sentinel *s, struct link *l, const struct words *w, struct r
 	} else if (words_are(w, "SENTINEL RESET")) {
 		reset(s, w->word[2], out);
 	} else if (words_are(w, "SENTINEL MYID")) {
-		reply_bulk(out, id_of(s->host));
+		reply_bulk(out, id_of(s->cloned ? A : s->host));
 	} else if (words_are(w, "SENTINEL IS-MASTER-DOWN-BY-ADDR")) {
 		is_master_down(s, w, out);
 	} else if (words_are(w, "SENTINEL")) {

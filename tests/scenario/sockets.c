@@ -144,6 +144,10 @@ tcp_connect(const struct svip_addr *from, const struct svip_addr *addr, uint16_t
 
 	if (to == NOBODY && strcmp(text, VIP) != 0)
 		world_fail("svipd.%c connects to the unknown host %s", 'A' + this_host, text);
+	if (to != NOBODY && (world->host[this_host].blackholes >> to & 1) != 0) {
+		*fd = -1;
+		return -EINVAL;
+	}
 	world_record("svipd.%c connects to %s.%c", 'A' + this_host, server_word(to == NOBODY, port),
 	    to == NOBODY ? '-' : 'A' + to);
 	*fd =

@@ -254,6 +254,8 @@ svipctl(int h, const char *line)
 	run(5000);
 	if (host->request[0] != '\0')
 		world_fail("svipd.%c does not answer \"%s\"", 'A' + h, line);
+	if (strstr(world->answer, "\\u00AB") != NULL || strstr(world->answer, "\\u2039") != NULL)
+		world_fail("a mark of util/markup.h is in the answer: %s", world->answer);
 	return world->answer;
 }
 

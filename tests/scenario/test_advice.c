@@ -2,8 +2,10 @@
 /*
  * Tests advice by obeying it. Each story causes an outage, and an operator then does what the first
  * `next:` line says, and nothing else. Clients must be served again, without a needless loss.
+ * No step may lose a write that it has not announced, or end service that clients still had.
  */
 #include <jansson.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,6 +49,13 @@ type_commands(const char *advice)
 			run(1000);
 		if (sscanf(p, "redis-cli -h %31s -p %d %127[^;]", address, &port, command) != 3)
 			continue;
+		if (strstr(command, ". ") != NULL)
+			*strstr(command, ". ") = '\0';
+		if (sscanf(command, "SENTINEL MONITOR mymaster %31s", address) == 1)
+			reinstall_sentinels(net_host(address));
+		if (story_contains(command, "SENTINEL REMOVE") ||
+		    story_contains(command, "SENTINEL MONITOR"))
+			continue;
 		for (int h = A; h < world->n_hosts; h++) {
 			if (port == REDIS_PORT && h == net_host(address))
 				tell_redis(h, command);
@@ -68,10 +77,25 @@ start_sentinels(void)
 }
 
 static void
+give_new_id(int host)
+{
+	crash_sentinel(host);
+	world->sentinel[host].cloned = false;
+	run(200);
+	start_sentinel(host);
+}
+
+static void
 repair_replication(void)
 {
 	for (int h = A; h < world->n_hosts; h++)
 		lock_out(h, false);
+}
+
+static bool
+is_served(void)
+{
+	return world_ms() - world->client[0].acknowledged <= 3 * TICK_MS;
 }
 
 /* Does what the advice begins with. `here` is the host on which the operator has read it. */
@@ -81,10 +105,18 @@ follow(int here, const char *advice)
 	const char *step = text("^%.*s", (int)strcspn(advice, ";"), advice);
 	int host = named_host(step, here);
 
-	if (story_contains(step, "^wait"))
+	if (story_contains(step, "^wait") || story_contains(step, "^change nothing yet") ||
+	    story_contains(step, "^do not boot") || story_contains(step, "^keep the blackhole"))
 		return;
 	if (story_contains(step, "^on the holder: svipctl why") && here != holder())
 		follow(holder(), first_problem(holder(), "next"));
+	else if (story_contains(step, "on 10*: svipctl status") && here != host)
+		follow(host, first_problem(host, "next"));
+	else if (story_contains(advice, "sed*myid"))
+		give_new_id(host);
+	else if (story_contains(advice, "SENTINEL MONITOR") ||
+	         story_contains(advice, "redis-cli*REPLICAOF"))
+		type_commands(advice);
 	else if (story_contains(step, "^start Redis on"))
 		start_redis(host, disk_of(host), 0);
 	else if (story_contains(step, "^bring 10* back") || story_contains(step, "host's power"))
@@ -114,14 +146,48 @@ follow(int here, const char *advice)
 	else if (story_contains(step, "on each replica (master_link_status)") ||
 	         story_contains(step, "^bring a replica back"))
 		repair_replication();
-	else if (story_contains(step, "^on 10*: REPLICAOF NO ONE"))
-		tell_redis(host, "REPLICAOF NO ONE");
 	else if (story_contains(step, "permit*SLAVEOF"))
 		permit(B), permit(C), type_commands(advice);
 	else if (story_contains(step, "redis-cli"))
 		type_commands(advice);
-	else
+	else if (!is_served())
 		world_fail("the operator cannot follow: %s", advice);
+}
+
+/* Counts the acknowledged writes that clients would miss: on the holder, or else on the best Redis. */
+static int
+missing(void)
+{
+	int fewest = INT_MAX;
+
+	if (holder() != NOBODY && world->redis[holder()].running)
+		return missing_writes(holder());
+	for (int h = A; h < world->n_hosts; h++) {
+		if (world->redis[h].running && missing_writes(h) < fewest)
+			fewest = missing_writes(h);
+	}
+	return fewest;
+}
+
+/* Obeys the first `next:` line on this host, lets time pass, and checks that it has done no harm. */
+static void
+take_step(int host, int ms)
+{
+	bool served = is_served();
+	int before = missing();
+	char advice[1024];
+
+	(void)svipctl_status(host); /* for the record */
+	snprintf(advice, sizeof(advice), "%s", first_problem(host, "next"));
+	world->client[0].longest_gap = 0;
+	follow(host, advice);
+	run(ms);
+	if (served && (!is_served() || longest_outage() > 1000))
+		world_fail("this advice has ended the service: %s", advice);
+	if (missing() > before && !story_contains(advice, "discard") &&
+	    !story_contains(advice, "loss"))
+		world_fail("this advice has lost %d writes without saying so: %s",
+		    missing() - before, advice);
 }
 
 /* Reads the status on this host every 15 s, and obeys it. Fails if that many steps do not help. */
@@ -129,11 +195,8 @@ static void
 obey(int host, int steps)
 {
 	CHECK(!healthy());
-	for (; steps > 0 && !healthy(); steps--) {
-		(void)svipctl_status(host); /* for the record */
-		follow(host, first_problem(host, "next"));
-		run(15000);
-	}
+	for (; steps > 0 && !healthy(); steps--)
+		take_step(host, 15000);
 	if (!healthy())
 		world_fail("the advice has not helped: %s", svipctl_status(host));
 }
@@ -452,6 +515,178 @@ SWEEP_BY(advice_ends_each_outage_of_a_running_master, 0, 2 * FAULTS - 1, 1)
 	run(28000);
 	obey(at % 2 == 0 ? B : world->host[A].running ? A : C, 1);
 	CHECK(lost_writes() == 0);
+}
+
+/* ---- clients are served, but something is wrong ---- */
+
+/* One sentinel.conf, from the time when A was the master, is copied to all hosts. */
+static void
+clone_sentinels(void)
+{
+	world->sentinel[B].cloned = world->sentinel[C].cloned = true;
+	reinstall_sentinels(A);
+}
+
+EVERYWHERE(advice_keeps_the_master_when_sentinels_share_an_id_and_an_old_state)
+{
+	start(.manual = MANUAL);
+	SAYS(svipctl_handover(A, "now to=10.0.0.12"), SUCCESS);
+	run(12000);
+	for (int h = A; h <= C; h++)
+		world->redis[h].min_replicas = 1;
+	clone_sentinels();
+	run(30000);
+	CHECK(is_served());
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl(h, "status"), "!REPLICAOF");
+		SAYS(svipctl(h, "status"), "!can't write");
+	}
+	for (int step = 0; step < 3; step++)
+		take_step(OPERATOR, 15000);
+	CHECK(healthy() && holder() == B && lost_writes() == 0);
+	SAYS(svipctl_status(OPERATOR), "!consent");
+}
+
+enum mishap {
+	TWINS,
+	OUTDATED_SENTINEL_ALONE,
+	OUTDATED_SENTINEL,
+	CHAINED_REPLICA,
+	SECOND_MASTER,
+	SWITCHED_BY_HAND,
+	MASTER_HIDDEN,
+	REPLICA_STALLED,
+	REPLICA_LOCKED_OUT,
+	MISHAPS
+};
+
+static void
+outdate_sentinel(int h)
+{
+	crash_sentinel(h);
+	world->sentinel[h].config_epoch = 0;
+	world->sentinel[h].master = A;
+	run(200);
+	start_sentinel(h);
+}
+
+static void
+make_mishap(enum mishap mishap)
+{
+	switch (mishap) {
+	case TWINS:
+		for (int h = B; h <= C; h++) {
+			crash_sentinel(h);
+			world->sentinel[h].cloned = true;
+			start_sentinel(h);
+		}
+		break;
+	case OUTDATED_SENTINEL_ALONE:
+		crash_sentinel(A);
+		/* fall through */
+	case OUTDATED_SENTINEL:
+		crash_sentinel(C);
+		outdate_sentinel(B);
+		break;
+	case CHAINED_REPLICA:
+		tell_redis(C, "REPLICAOF 10.0.0.11 6379");
+		break;
+	case SECOND_MASTER:
+		refuse(C, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+		tell_redis(C, "REPLICAOF NO ONE");
+		break;
+	case SWITCHED_BY_HAND:
+		refuse(C, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+		tell_redis(C, "REPLICAOF NO ONE");
+		tell_redis(B, "REPLICAOF 10.0.0.13 6379");
+		run(1000);
+		write_directly(C);
+		break;
+	case MASTER_HIDDEN:
+		filter_redis_port(B, PORT_DROPS);
+		break;
+	case REPLICA_STALLED:
+		world->redis[C].stalled = true;
+		break;
+	case REPLICA_LOCKED_OUT:
+		lock_out(C, true);
+		break;
+	case MISHAPS:
+		abort();
+	}
+}
+
+SWEEP_BY(advice_does_no_harm, 0, 3 * MISHAPS - 1, 1)
+{
+	start(.manual = true, .down_after_ms = 120000);
+	SAYS(svipctl_handover(A, "now to=10.0.0.12"), SUCCESS);
+	run(12000);
+	make_mishap((enum mishap)(at / 3));
+	run(28000);
+	SAYS(first_problem(at % 3, "next"), "?");
+	for (int step = 0; step < 2; step++)
+		take_step(at % 3, 15000);
+}
+
+STORY(advice_makes_a_second_master_a_replica_and_says_what_that_discards)
+{
+	start(.manual = true);
+	refuse(C, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	tell_redis(C, "REPLICAOF NO ONE");
+	run(40000);
+	SAYS(first_problem(A, "text"), "10.0.0.13:6379 is not connected*it is a master itself");
+	SAYS(first_problem(C, "next"), "REPLICAOF 10.0.0.11 6379*discards");
+	obey(C, 1);
+}
+
+STORY(advice_does_not_promote_the_sentinels_master_over_a_newer_one)
+{
+	start(.manual = true, .down_after_ms = 120000);
+	refuse(B, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	tell_redis(B, "REPLICAOF NO ONE");
+	tell_redis(A, "REPLICAOF 10.0.0.12 6379");
+	run(40000);
+	SAYS(svipctl_status(A), "it follows 10.0.0.12:6379 next: change nothing yet");
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl(h, "status"), "!REPLICAOF");
+}
+
+SWEEP_BY(status_says_whom_a_replica_follows, 0, 1, 1)
+{
+	start(.manual = MANUAL);
+	tell_redis(C, "REPLICAOF 10.0.0.12 6379");
+	run(28000);
+	SAYS(svipctl_status(C),
+	    "the local Redis follows 10.0.0.12:6379, but the master is 10.0.0.11:6379");
+	for (int h = A; h <= C; h++) {
+		SAYS(first_problem(h, "text"), "follows 10.0.0.12:6379");
+		SAYS(svipctl_status(h), "!masterauth");
+	}
+	take_step(C, 15000);
+	SAYS(svipctl_health(C), "SVIPD OK");
+}
+
+/* The former master's host is off if `at` is 0, and has booted behind the routes otherwise. */
+SWEEP_BY(a_blackhole_route_does_not_hide_the_only_copy, 0, 1, 1)
+{
+	start(.before = append_only);
+	break_replication(20000);
+	power_off(A);
+	run(8000);
+	SAYS(svipctl_handover(B, "force"), SUCCESS);
+	repair_replication();
+	world->host[B].blackholes = world->host[C].blackholes = 1u << A;
+	if (at == 1) {
+		isolate(A);
+		power_on(A, AOF);
+	}
+	run(30000);
+	for (int h = B; h <= C; h++) {
+		SAYS(first_problem(h, "text"), "10.0.0.11 may have the only copy");
+		SAYS(first_problem(h, "next"), "keep the blackhole route");
+		SAYS(svipctl_status(h), "cut off by a blackhole route");
+		SAYS(svipctl_status(h), "!firewall");
+	}
 }
 
 /* ---- first lines ---- */

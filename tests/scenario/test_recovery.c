@@ -131,7 +131,7 @@ SWEEP_BY(a_block_does_not_hide_the_hint_about_masterauth, 0, 1, 1)
 	lock_out(C, at == 1);
 	run(40000);
 	for (int h = A; h <= C; h++)
-		SAYS(first_lines(h), "max-data-loss*masterauth");
+		SAYS(svipctl_status(h), "max-data-loss*next: *masterauth");
 }
 
 STORY(check_warns_until_redis_can_rewrite_its_file_again)

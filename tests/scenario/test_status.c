@@ -94,6 +94,7 @@ STORY(a_replica_that_has_stalled_is_reported)
 	start();
 	world->redis[C].stalled = true;
 	reported(40000, A, "replica-stalled");
+	SAYS(svipctl_status(A), "ping -M do*MULTI REPLICAOF NO ONE REPLICAOF 10.0.0.11 6379 EXEC");
 }
 
 STORY(a_sentinel_in_tilt_is_reported)

@@ -248,6 +248,8 @@ world_record(const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	if (strstr(text, "«") != NULL || strstr(text, "‹") != NULL)
+		world_fail("a mark of util/markup.h is in the output of svipd");
 	if (shared->n_lines == LINES_MAX)
 		world_fail("the record is full");
 	*l = (struct line){ world->now_us, strcpy(allocate(strlen(text) + 1), text) };

@@ -216,6 +216,7 @@ struct watched {
 struct fake_sentinel {
 	/* Settings: */
 	int quorum, down_after_ms, failover_timeout_ms, parallel_syncs;
+	bool cloned;       /* it answers SENTINEL MYID with the id of the Sentinel on A */
 	int first_replica; /* where its table of replicas begins; each start draws it anew */
 	/* State: */
 	bool running, frozen, o_down, forced;
@@ -238,6 +239,7 @@ struct host {
 	bool cannot_reset;                         /* the kernel resets no connections */
 	bool vip_blocked;                          /* a firewall drops what comes for the VIP */
 	bool no_dns;
+	unsigned blackholes;      /* hosts to which its svipd cannot connect, as in 1 << A */
 	bool servers_disk_full;   /* Redis and Sentinel cannot write their files */
 	int64_t stalled_until;    /* their fsync() does not return before then */
 	enum firewall redis_port; /* for packets from other hosts */

@@ -446,7 +446,7 @@ redis_speaks_no_tls(void)
 {
 	strcpy(errors[0].redis_error, "any wording");
 	errors[0].redis_error_code = CONN_ERROR_TLS_UNSUPPORTED;
-	set.redis_auth.tls = (struct ssl_ctx_st *)&set;
+	set.redis_auth.tls = set.sentinel_auth.tls = (struct ssl_ctx_st *)&set;
 }
 
 static void
@@ -622,6 +622,15 @@ apart(void)
 {
 	another_holds();
 	slot[0].listing.absent = 2;
+}
+
+static void
+follows_another(void)
+{
+	apart();
+	core.inst[0].role_master = false;
+	slot[0].redis_replica = true;
+	slot[0].upstream = (struct reply_upstream){ .id = 1, .text = "127.0.0.1:6379" };
 }
 
 /* To make it a replica would cost the other one's data. */
@@ -1379,6 +1388,9 @@ static const struct {
 	{ dead_host_has_lost_writes, "lost-writes", HEALTH_WARNING,
 	    "10.0.0.13 may have the only copy", "do not boot" },
 	{ stop_waits, "stopping", HEALTH_CRITICAL, "in 40 s", "make a replica ready" },
+	{ follows_another, "replica-upstream", HEALTH_WARNING,
+	    "follows 127.0.0.1:6379, but the master is 10.0.0.12:6379",
+	    "REPLICAOF 10.0.0.12 6379" },
 	{ replica_is_stranded, "replica-stranded", HEALTH_WARNING, "still follows a former master",
 	    "REPLICAOF 10.0.0.12 6379" },
 	{ former_master_is_hidden, "standby", HEALTH_WARNING,
@@ -1792,6 +1804,96 @@ paths_in_commands_are_quoted(void **state)
 	assert_true(quoted >= 8);
 }
 
+static const struct cause *
+cause_called(const char *word)
+{
+	const struct causes *all = causes_find(&input);
+
+	for (int i = 0; i < all->n; i++) {
+		if (strcmp(all->cause[i].word, word) == 0)
+			return &all->cause[i];
+	}
+	return NULL;
+}
+
+static void
+no_redis_is_overwritten_without_proof(void **state)
+{
+	apart();
+	has(cause_called("redis-apart")->next, "REPLICAOF 10.0.0.12", "with a holder");
+	core.inst[0].peer[1].holding = false;
+	has(cause_called("redis-apart")->next, "change nothing yet, because no node confirms",
+	    "without");
+	core.inst[0].peer[2].holding = true;
+	has(cause_called("redis-apart")->next, "but 10.0.0.13 holds the VIP", "another holder");
+
+	fresh_cluster(state);
+	apart();
+	names(0, "10.0.0.13", 9, false, 100);
+	names(1, "10.0.0.11", 7, false, 100);
+	assert_null(cause_called("redis-apart"));
+}
+
+static void
+a_script_is_quoted_as_svipd_splits_it(void **state)
+{
+	static const char *const lines[][2] = {
+		{ "/opt/my scripts/check", "«'/opt/my scripts/check'»" },
+		{ "/bin/check \"a b\" $HOME;x", "«/bin/check 'a b' '$HOME;x'»" },
+	};
+
+	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+		slot[0].track.verdict = TRACK_FAILING;
+		strcpy(conf[0].track_script, lines[i][0]);
+		has(cause_called("track-script")->next, lines[i][1], "track-script");
+	}
+}
+
+/* Every command is in one line, a shell can parse it, and it has the names of the server. */
+static void
+every_command_can_be_pasted_on_valkey(void **state)
+{
+	int commands = 0;
+
+	markup_set_server(MARKUP_VALKEY, MARKUP_LOCAL);
+	for (int i = 0; i < MISTAKES; i++) {
+		struct out o = { .colour = false };
+		json_t *status, *problem, *one;
+		char *text = NULL;
+		size_t size, n, k;
+
+		fresh_cluster(state);
+		mistakes[i].make();
+		status = ask("status");
+		o.file = open_memstream(&text, &size);
+		show_problems(&o, status);
+		fclose(o.file);
+		for (const char *const *name = (const char *const[]){ "redis-cli", "redis.conf",
+		         "/etc/redis", "redis-sentinel", "«", "‹", NULL };
+		     *name != NULL; name++) {
+			if (strstr(text, *name) != NULL)
+				fail_msg("%s in: %s", *name, text);
+		}
+		json_array_foreach(json_object_get(status, "problems"), n, problem) {
+			json_array_foreach(json_object_get(problem, "next_commands"), k, one) {
+				const char *line = json_string_value(one);
+
+				has(text, line, "status");
+				assert_int_equal(
+				    system(text_of("sh -n -c %s", text_shell(line))), 0);
+				if (strstr(line, "PASSWORD") != NULL &&
+				    strncmp(line, "SENTINEL ", 9) != 0)
+					fail_msg("a password on the command line: %s", line);
+				commands++;
+			}
+		}
+		free(text);
+		json_decref(status);
+	}
+	markup_set_server(MARKUP_REDIS, MARKUP_LOCAL);
+	assert_true(commands >= 60);
+}
+
 /* The least CPU time, in ns, to find the causes of n instances that nobody holds. */
 static int64_t
 cost_of_unheld(int n, const char *master)
@@ -1969,6 +2071,9 @@ main(void)
 		TEST(every_row_has_its_mistake),
 		TEST(what_has_no_room_is_counted),
 		TEST(paths_in_commands_are_quoted),
+		TEST(no_redis_is_overwritten_without_proof),
+		TEST(a_script_is_quoted_as_svipd_splits_it),
+		TEST(every_command_can_be_pasted_on_valkey),
 		TEST(the_cost_grows_with_the_number_of_instances_and_no_faster),
 		TEST(ready_does_not_outlast_what_is_known_now),
 		TEST(the_estimate_counts_on_auto_failover_only_if_it_would_act),

@@ -226,8 +226,7 @@ the_survey_tells_a_lost_reserve_from_a_lost_failover(void **state)
 	SURVEY(f.n_replicas = 0, "replica-behind", BLOCKS_BOTH);
 	SURVEY((f.replica[1].offset = f.stalled = 99, f.replica[1].acknowledges = true),
 	    "replica-stalled", BLOCKS_HANDOVER);
-	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice,
-	    "«MULTI»; «REPLICAOF NO ONE»; «REPLICAOF 10.0.0.11 6379»; «EXEC»"));
+	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice, "«ping -M do -s 1472 "));
 	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice, "MTU"));
 	SURVEY(f.replica[1].offset = f.stalled = 99, "replica-behind", BLOCKS_HANDOVER);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].linked = false)), "replica-behind", 0);

@@ -363,6 +363,26 @@ long_advice_is_wrapped_and_each_command_has_its_own_line(void **state)
 	    "        Then wait\n");
 }
 
+static void
+a_long_command_is_kept_whole_or_continued_with_a_backslash(void **state)
+{
+	static const char advice[] =
+	    "copy it: «scp -p /etc/svipd/a/long/path/to/the/key 'root@[10.0.0.13]:/my files/key' && svipctl reload»";
+	char text[1024] = "";
+	struct out o = { .file = fmemopen(text, sizeof(text), "w") };
+
+	out_next(&o, advice);
+	o.clips = true;
+	out_next(&o, advice);
+	fclose(o.file);
+	assert_string_equal(text,
+	    "  next: copy it:\n"
+	    "          scp -p /etc/svipd/a/long/path/to/the/key 'root@[10.0.0.13]:/my files/key' && svipctl reload\n"
+	    "  next: copy it:\n"
+	    "          scp -p /etc/svipd/a/long/path/to/the/key \\\n"
+	    "            'root@[10.0.0.13]:/my files/key' && svipctl reload\n");
+}
+
 int
 main(void)
 {
@@ -370,6 +390,7 @@ main(void)
 		cmocka_unit_test(answers_are_printed_as_agreed),
 		cmocka_unit_test(no_line_is_wider_than_eighty_columns),
 		cmocka_unit_test(long_advice_is_wrapped_and_each_command_has_its_own_line),
+		cmocka_unit_test(a_long_command_is_kept_whole_or_continued_with_a_backslash),
 		cmocka_unit_test(colours_change_nothing_else),
 		cmocka_unit_test(why_tells_each_instance_though_there_are_many_causes),
 		cmocka_unit_test(the_history_of_all_nodes_has_each_move_once),

@@ -165,7 +165,7 @@ def test_sentinel_waits_after_an_aborted_failover(make_cluster):
     c.signal("h1", signal.SIGCONT, "redis-6379")
     for name in c.nodes:
         redis(c, name, "CONFIG", "SET", "replica-priority", "100")
-    reported(c, "failover-delayed", "SENTINEL FAILOVER mymaster", on=["h2"])
+    reported(c, "failover-delayed", "will not start another one", "svipctl status", on=["h2"])
     eventually(lambda: (failover(c, "h2")["takeover_ms"] or 0) > 200000, "the estimate includes the delay", patience=40)
 
 

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The only source of commands that can discard data, in all diagnoses. Must give none without proof
+ * of who the master is, and must never tell the VIP's holder to follow another Redis.
+ */
+#include "cause_in.h"
+#include "ipc/node_report.h"
+
+static enum node_redis
+redis_on(const struct cause *c, int node)
+{
+	return node_report_of(c->core, c->slot, c->index, node, c->report->now).redis;
+}
+
+/* ---- proof; these functions return what is in doubt, or NULL ---- */
+
+/* A Redis may be overwritten only by a master that is known to serve. */
+static const char *
+doubt_source(const struct cause *c, const struct master_view *m)
+{
+	int holder = core_holder(c->core, c->index, c->report->now);
+
+	if (m->up < core_majority(c->core) || m->lost)
+		return "the master does not answer most Sentinels";
+	if (m->overtaken || tracker_in_sentinel(m))
+		return "Sentinel is replacing the master";
+	if (holder != -1 && holder != m->node)
+		return text_of("the Sentinels report %s as master, but %s holds the VIP",
+		    text_host(m->master), text_addr(&c->set->node[holder]));
+	if (m->node == -1 || (redis_on(c, m->node) != NODE_REDIS_MASTER &&
+	                         (holder == -1 || redis_on(c, m->node) != NODE_REDIS_UNKNOWN)))
+		return text_of("no node confirms that %s is a master", text_host(m->master));
+	return NULL;
+}
+
+/* Once the Sentinels' master is a master again, they make every other one its replica. */
+static const char *
+doubt_promotion(const struct cause *c, const struct master_view *m)
+{
+	for (int node = 0; node < c->set->n_nodes; node++) {
+		if (node != m->node && redis_on(c, node) == NODE_REDIS_MASTER)
+			return text_of("the Redis on %s is a master, and may have newer writes",
+			    text_addr(&c->set->node[node]));
+	}
+	return NULL;
+}
+
+static const char *
+doubt(const struct cause *c, enum discard what, const struct master_view *m)
+{
+	if (!m->majority)
+		return "no majority of the Sentinels agrees on the master";
+	if (what == DISCARD_FOLLOW && (m->me || core_holds(c->core, c->in)))
+		return "clients or Sentinels use the local Redis as the master";
+	if (what == DISCARD_FOLLOW || what == DISCARD_RESYNC)
+		return doubt_source(c, m);
+	return what == DISCARD_PROMOTE ? doubt_promotion(c, m) : NULL;
+}
+
+static const char *
+look_first(const char *why)
+{
+	return text_of(
+	    "change nothing yet, because %s. To find the real master, compare «INFO replication» on each Redis with: «svipctl sentinels»",
+	    why);
+}
+
+/* ---- the commands ---- */
+
+/* Returns a Sentinel that answers, if possible one that is not in a failover. */
+static int
+idle_sentinel(const struct cause *c, const struct master_view *m)
+{
+	int idle = m->sentinel;
+
+	for (int k = 0; k < c->core->conf.n_sentinels; k++) {
+		if (core_fresh(c->core, c->in, &c->in->view[k], m->now) &&
+		    (m->failing >> k & 1) == 0)
+			idle = k;
+	}
+	return idle;
+}
+
+/*
+ * This step repairs the Sentinels, so their majority cannot prove it. The nodes do: the master is
+ * the only one that they have, and no other node holds the VIP.
+ */
+static const char *
+monitor(const struct cause *c, const struct master_view *m, const char *lead)
+{
+	int real = cause_only_master(c->report, c->index), unknown = -1;
+	int holder = core_holder(c->core, c->index, c->report->now);
+	const char *cli = cause_cli(c, m->sentinel), *name = text_shell(c->conf->name), *check = "";
+
+	if (real == -1 || (holder != -1 && holder != real))
+		return "find the real master with «INFO replication» on each Redis, because the nodes do not show which it is; then make each Sentinel monitor its own address, as under \"The Sentinels have lost their state\" in RUNBOOK.md";
+	for (int node = 0; node < c->set->n_nodes; node++) {
+		if (node != real && redis_on(c, node) != NODE_REDIS_REPLICA)
+			unknown = node;
+	}
+	if (unknown != -1 && cause_forgotten_master(c->report, c->index) == -1)
+		check = text_of(
+		    "first make sure that no other Redis, such as the one on %s, has newer data than the master on %s; then ",
+		    text_addr(&c->set->node[unknown]), text_addr(&c->set->node[real]));
+	return text_of(
+	    "%s%s, with its address after -h: «%s SENTINEL REMOVE %s»; «%s SENTINEL MONITOR %s %s %u %d»%s. Then restore any other settings with SENTINEL SET",
+	    check, lead, cli, name, cli, name, text_addr(&c->set->node[real]), c->conf->redis.port,
+	    core_majority(c->core),
+	    set_redis_auth(c->set, c->conf)->password[0] != '\0'
+	        ? text_of("; «%s»; at its prompt: «SENTINEL SET %s auth-pass PASSWORD»", cli, name)
+	        : "");
+}
+
+static const char *
+command(const struct cause *c, enum discard what, const struct master_view *m)
+{
+	const char *name = text_shell(c->conf->name), *master = text_shell(m->master->name);
+	const char *cli =
+	    what == DISCARD_FOLLOW || m->me ? cause_cli(c, CLI_REDIS) : cause_cli_at(c, m->master);
+
+	switch (what) {
+	case DISCARD_FOLLOW:
+		return text_of(
+		    "«%s REPLICAOF %s %u»; «%s CONFIG REWRITE». That discards any data that the master lacks",
+		    cli, master, m->master->port, cli);
+	case DISCARD_RESYNC:
+		return text_of("«MULTI»; «REPLICAOF NO ONE»; «REPLICAOF %s %u»; «EXEC»", master,
+		    m->master->port);
+	case DISCARD_PROMOTE:
+		return text_of("«%s REPLICAOF NO ONE»; «%s CONFIG REWRITE»", cli, cli);
+	case DISCARD_HANDOVER:
+		return text_of("«svipctl handover %s --force»", name);
+	case DISCARD_HANDOVER_TO:
+		return text_of("«svipctl handover %s --force --to %s»", name,
+		    text_addr(&c->slot->readiness.best.candidate));
+	case DISCARD_FAILOVER:
+		return text_of(
+		    "«%s SENTINEL FAILOVER %s»", cause_cli(c, idle_sentinel(c, m)), name);
+	case DISCARD_UNBLOCK:
+		return text_of("«%s CONFIG SET replica-priority 100»", cause_cli_best(c));
+	case DISCARD_MONITOR:
+		break;
+	}
+	return "";
+}
+
+const char *
+discard_step(const struct cause *c, enum discard what, const char *lead)
+{
+	struct master_view m = report_master(c->report, c->index);
+	const char *why;
+
+	if (what == DISCARD_MONITOR)
+		return monitor(c, &m, lead);
+	why = doubt(c, what, &m);
+	return why != NULL ? look_first(why) : text_of("%s: %s", lead, command(c, what, &m));
+}
