@@ -37,11 +37,16 @@ is_named(const struct plan_facts *f, const struct replica *r)
 	return svip_host_addr(&r->listed.host, &addr) && svip_addr_same(&addr, &f->to);
 }
 
+static bool
+is_emptied(const struct plan_facts *f, const struct dataset *d)
+{
+	return dataset_emptied(d, f->end.keys, dataset_in_sync(d, &f->end));
+}
+
 bool
 plan_has_data(const struct plan_facts *f, const struct replica *r)
 {
-	return r->answered && !r->data.loading &&
-	       !dataset_emptied(&r->data, f->end.keys, dataset_in_sync(&r->data, &f->end));
+	return r->answered && !r->data.loading && !is_emptied(f, &r->data);
 }
 
 /*
@@ -84,7 +89,7 @@ judge(const struct plan_facts *f, const struct replica *r, bool any_offset)
 		return d->at.replid == f->needed.replid ? OBSTACLE_BEHIND : OBSTACLE_FOREIGN;
 	if (f->any_offset && d->master && !descends_from_master(f, d))
 		return OBSTACLE_FOREIGN;
-	if (!plan_has_data(f, r))
+	if (is_emptied(f, d))
 		return OBSTACLE_EMPTIED;
 	if (f->avoid_disk_errors && r->disk_error)
 		return OBSTACLE_DISK;
