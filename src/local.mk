@@ -244,6 +244,7 @@ libvip_a_SOURCES = \
 	%D%/vip/vip_in.h \
 	%D%/vip/vip_left.c \
 	%D%/vip/vip_monitor.c \
+	%D%/vip/vip_network.h \
 	%D%/vip/vip_reconcile.c \
 	%D%/vip/vip_routes.c \
 	%D%/vip/vip_setup.c
@@ -368,6 +369,7 @@ noinst_LIBRARIES += libdiagnosis.a
 libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/advice.c \
 	%D%/diagnosis/cause_clients.c \
+	%D%/diagnosis/cause_config.c \
 	%D%/diagnosis/cause_failover.c \
 	%D%/diagnosis/cause_history.c \
 	%D%/diagnosis/cause_holder.c \

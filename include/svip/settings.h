@@ -13,6 +13,8 @@ enum {
 	SET_PATH_MAX = 256,
 	SET_SECRET_MAX = 256,
 	SET_KEYS_MAX = 2,
+	SET_WARNINGS_MAX = 4,
+	SET_WARNING_MAX = 640, /* bytes of a warning, with its file name and the NUL */
 	/*
 	 * The most fenced ports. Their nftables rules must fit into one transaction with the other
 	 * fencing rules.
@@ -242,6 +244,10 @@ struct settings {
 	uint8_t digest_all[SVIP_DIGEST_LEN];
 	/* At startup: digest_safety of the previously active configuration. */
 	uint8_t digest_kept[SVIP_DIGEST_LEN];
+
+	/* The warnings about the file, for `svipctl status`. Only the first are kept. */
+	int n_warnings;
+	char warning[SET_WARNINGS_MAX][SET_WARNING_MAX];
 
 	int n_instances;
 	struct set_instance *instance; /* in the order of the file; owned, see settings_free */

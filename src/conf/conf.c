@@ -171,6 +171,16 @@ free_block(struct conf_block *b)
 		free(b->entry[i].value);
 }
 
+static void
+keep_warnings(struct settings *s, const struct conf_report *report)
+{
+	for (const struct conf_message *m = report->message; m < report->message + report->n; m++) {
+		if (m->kind == CONF_WARNING && s->n_warnings++ < SET_WARNINGS_MAX)
+			text_fit(
+			    s->warning[s->n_warnings - 1], SET_WARNING_MAX, conf_message_text(m));
+	}
+}
+
 struct settings *
 conf_load(const char *file, const struct conf_host *host, struct conf_report *report)
 {
@@ -205,10 +215,12 @@ conf_load(const char *file, const struct conf_host *host, struct conf_report *re
 	}
 	for (int i = 0; i < l.n_files; i++)
 		free(l.file[i].text);
-	if (report->n_faults == 0)
-		return l.set;
-	settings_free(l.set);
-	return NULL;
+	if (report->n_faults > 0) {
+		settings_free(l.set);
+		return NULL;
+	}
+	keep_warnings(l.set, report);
+	return l.set;
 }
 
 void

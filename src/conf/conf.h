@@ -20,7 +20,9 @@ enum {
 enum conf_kind {
 	CONF_FAULT,   /* the configuration is refused */
 	CONF_WARNING, /* accepted, but most likely not what was wanted */
-	CONF_NOTE,    /* a consequence worth knowing */
+	/* A warning that the settings do not keep, because a running svipd looks for its cause. */
+	CONF_WATCHED,
+	CONF_NOTE, /* a consequence worth knowing */
 };
 
 struct conf_message {

@@ -97,7 +97,7 @@ check_max_loss(struct conf_loader *l)
 
 		if (v == NULL || l->set->instance[i].max_loss_ms == 0)
 			continue;
-		conf_say(l, CONF_WARNING, v->at, "is not enforced without auto-failover = on");
+		conf_say(l, CONF_WATCHED, v->at, "is not enforced without auto-failover = on");
 		return;
 	}
 }

@@ -310,7 +310,7 @@ conf_interface(struct conf_loader *l, const struct conf_value *v, void *to)
 	    strcmp(v->text, "..") == 0)
 		return "is not a valid interface name";
 	if (l->host != NULL && if_nametoindex(v->text) == 0 && !charset_odd(v->text))
-		conf_say(l, CONF_WARNING, v->at,
+		conf_say(l, CONF_WATCHED, v->at,
 		    "\"%s\" does not exist (yet): the instance stays in the state fault until it appears%s",
 		    v->text, other_interfaces(l, v->text));
 	snprintf(to, IF_NAMESIZE, "%s", v->text);

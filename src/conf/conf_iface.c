@@ -14,15 +14,15 @@
 
 /* Warns if the interface is a port of a bridge or bond: such a port receives no IP traffic. */
 static void
-check_port(struct conf_loader *l, const struct conf_value *v)
+check_port(struct conf_loader *l, const struct conf_value *v, const char *device)
 {
 	char master[PATH_MAX] = "";
 	const char *name;
 
-	if (access(text_of("/sys/class/net/%s/brport", v->text), F_OK) != 0 &&
-	    access(text_of("/sys/class/net/%s/bonding_slave", v->text), F_OK) != 0)
+	if (access(text_of("/sys/class/net/%s/brport", device), F_OK) != 0 &&
+	    access(text_of("/sys/class/net/%s/bonding_slave", device), F_OK) != 0)
 		return;
-	if (readlink(text_of("/sys/class/net/%s/master", v->text), master, sizeof(master) - 1) <= 0)
+	if (readlink(text_of("/sys/class/net/%s/master", device), master, sizeof(master) - 1) <= 0)
 		return;
 	name = strrchr(master, '/') != NULL ? strrchr(master, '/') + 1 : master;
 	conf_say(l, CONF_WARNING, v->at,
@@ -48,17 +48,17 @@ is_in(const struct svip_addr *a, const struct ifaddrs *i)
  */
 static void
 check_network(struct conf_loader *l, const struct conf_value *v, const char *interface,
-    const struct ifaddrs *all)
+    const char *device, const struct ifaddrs *all)
 {
 	const char *other = NULL;
 	struct svip_addr a;
 
 	if (!svip_addr_parse(v->text, &a))
 		return;
-	if (a.family == 6 && sysctl_ipv6_disabled(interface))
-		conf_say(l, CONF_WARNING, v->at,
+	if (a.family == 6 && sysctl_ipv6_disabled(device))
+		conf_say(l, CONF_WATCHED, v->at,
 		    "\"%s\" can't be added while IPv6 is disabled on %s: set its sysctl disable_ipv6 to 0",
-		    v->text, interface);
+		    v->text, device);
 	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
 		if (!is_in(&a, i))
 			continue;
@@ -68,7 +68,7 @@ check_network(struct conf_loader *l, const struct conf_value *v, const char *int
 		other = i->ifa_name;
 	}
 	if (other != NULL)
-		conf_say(l, CONF_WARNING, v->at,
+		conf_say(l, CONF_WATCHED, v->at,
 		    "\"%s\" is in the subnet of %s, but its interface is \"%s\": write interface = \"%s\"",
 		    v->text, other, interface, other);
 }
@@ -78,17 +78,20 @@ conf_iface_check(struct conf_loader *l)
 {
 	struct ifaddrs *all = NULL;
 
-	if (l->host == NULL || !l->host->may_wait || getifaddrs(&all) != 0)
+	if (l->host == NULL || (l->host->may_wait && getifaddrs(&all) != 0))
 		return;
 	for (const struct conf_block *b = l->vip; b != NULL; b = b->next) {
 		const struct conf_value *interface = conf_one(b, "interface");
 		const struct conf_entry *e = conf_get(b, "address");
+		char device[IF_NAMESIZE]; /* the primary name: /proc and /sys know no altname */
 
-		if (interface == NULL || if_nametoindex(interface->text) == 0)
+		if (interface == NULL ||
+		    if_indextoname(if_nametoindex(interface->text), device) == NULL)
 			continue;
-		check_port(l, interface);
+		check_port(l, interface, device);
 		for (int i = 0; e != NULL && i < e->n; i++)
-			check_network(l, &e->value[i], interface->text, all);
+			check_network(l, &e->value[i], interface->text, device, all);
 	}
-	freeifaddrs(all);
+	if (all != NULL)
+		freeifaddrs(all);
 }

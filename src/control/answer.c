@@ -20,6 +20,7 @@
 #include "ipc_client.h"
 #include "members_json.h"
 #include "node_query.h"
+#include "os/clock.h"
 #include "util/text.h"
 #include "wire/advice_json.h"
 
@@ -220,23 +221,48 @@ handover_any(const struct ctl_request *r)
 	return node != -1 ? forward_begin(report, r, node) : handover(r);
 }
 
-/*
- * Returns why the periodic readiness check has no result yet, or NULL if it has one. wait-ready
- * waits for that result, so as not to contradict `status`. With more than FEW instances the wait
- * would be too long, so this always returns NULL.
- */
-static const char *
-unmeasured(const char *name)
+/* Returns the reply to wait-ready. `pending` means that a measurement is not complete. */
+static char *
+verdict(const char *name, bool ready, bool pending, const char *cause, const char *text,
+    const char *next)
 {
-	enum { FEW = 8 };
-	const struct settings *set = ipc_client_settings();
-	const struct report *r;
+	return report_text(advice_json_put(
+	    json_pack("{s:s, s:b, s:b, s:o, s:o}", "name", name, "ready", ready, "pending", pending,
+	        "cause", report_string(cause), "text", report_string(text)),
+	    "next", next[0] != '\0' ? next : NULL));
+}
 
-	if (set->n_instances > FEW || set->n_nodes == 1 || (r = ipc_client_report(name)) == NULL)
-		return NULL;
-	CORE_EACH(i, r->core) {
-		if (strcmp(r->slot[i].name, name) == 0)
-			return readiness_report_unmeasured(r, i);
+/*
+ * Returns a reply if `status` would contradict "ready", and otherwise NULL. With more than FEW
+ * instances it does not wait for their first measurements, and uses one report for many of them.
+ */
+static char *
+contradiction(const char *name)
+{
+	enum { FEW = 8, REPORT_VALID_MS = 1000 };
+	static const struct report *r;
+	bool many = ipc_client_settings()->n_instances > FEW;
+
+	if (!many || r == NULL || clock_ms() - r->now > REPORT_VALID_MS)
+		r = ipc_client_report(NULL);
+	for (int i = 0; r != NULL && i < r->core->end; i++) {
+		const struct cause *c;
+		const char *why;
+		bool probing;
+
+		if (!r->core->inst[i].used || strcmp(r->slot[i].name, name) != 0)
+			continue;
+		c = problems_unreachable(r, i, &probing);
+		if (c != NULL)
+			return verdict(name, false, false, c->word, c->text, c->next);
+		if (many || r->set->n_nodes == 1)
+			break;
+		why = readiness_report_unmeasured(r, i);
+		if (why != NULL)
+			return verdict(name, false, true, "master-unknown", why, "");
+		if (probing)
+			return verdict(name, false, true, "measuring",
+			    "no other node has reached the VIP as a client yet", "try again");
 	}
 	return NULL;
 }
@@ -246,20 +272,16 @@ ready(const struct ctl_request *r)
 {
 	struct ipc_request o = about(REQUEST_READINESS, r->name);
 	const struct readiness *v = &ipc_client_snapshot()->readiness;
-	const char *why;
+	char *reply;
 
 	o.afresh = !r->progress;
 	if (!is_here(ipc_client_settings(), r->name))
 		return report_error("unknown-name", "no such instance here");
 	if (!ipc_client_try(&o, NULL, NULL).ok)
 		return no_main_process();
-	if (v->ready && (why = unmeasured(r->name)) != NULL)
-		return report_text(json_pack("{s:s, s:b, s:b, s:s, s:s, s:n}", "name", r->name,
-		    "ready", 0, "pending", 1, "cause", "master-unknown", "text", why, "next"));
-	return report_text(advice_json_put(
-	    json_pack("{s:s, s:b, s:b, s:o, s:o}", "name", r->name, "ready", v->ready, "pending",
-	        v->pending, "cause", report_string(v->cause), "text", report_string(v->text)),
-	    "next", v->advice[0] != '\0' ? v->advice : NULL));
+	if (v->ready && (reply = contradiction(r->name)) != NULL)
+		return reply;
+	return verdict(r->name, v->ready, v->pending, v->cause, v->text, v->advice);
 }
 
 static char *

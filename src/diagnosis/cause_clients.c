@@ -143,6 +143,9 @@ cause_clients(struct cause *c)
 	        : answers[v.word].next);
 	if (v.word == CLIENTS_REFUSED)
 		listen_there(c);
+	else if (c->slot->network.other[0] != '\0' &&
+	         (v.word == CLIENTS_SILENT || v.word == CLIENTS_UNREACHABLE))
+		cause_interface_next(c);
 	else if (v.word == CLIENTS_SILENT && proxy == 0)
 		cause_next(c, "%s; %s", answers[v.word].next, proxy_line);
 	return cause_say(c, "%s can't connect to %s%s as a client: %s",

@@ -182,7 +182,8 @@ cause_no_interface(struct cause *c)
 bool
 cause_ipv6(struct cause *c)
 {
-	const char *interface = c->conf->interface;
+	const char *device = c->slot->network.device;
+	const char *interface = device[0] != '\0' ? device : c->conf->interface;
 	struct node_report own =
 	    node_report_of(c->core, c->slot, c->index, c->core->conf.self, c->report->now);
 

@@ -81,6 +81,7 @@ static const struct row {
 	 */
 	{ "writes-paused", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_writes_paused },
 	/* From here on: what may go wrong later, or could go better. */
+	{ "wrong-interface", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_wrong_interface },
 	{ "replica-stranded", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_replica_stranded },
 	{ "replica-upstream", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_replica_upstream },
 	{ "auto-failover-back-off", CAUSE_OF_INSTANCE, CAUSE_CRITICAL,
@@ -125,6 +126,7 @@ static const struct row {
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_replicas },
 	{ NULL, CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_setup },
 	{ "readiness-unknown", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_readiness_unknown },
+	{ "config-warning", CAUSE_OF_NODE, CAUSE_NOTE, .look = cause_config_warning },
 	/* Only if nothing above warns, so that health is never OK beside "NOT READY". */
 	{ "not-ready", CAUSE_OF_INSTANCE, CAUSE_WARNING, .look = cause_not_ready },
 };
@@ -297,7 +299,10 @@ causes_each(const struct report *r, void (*found)(const struct cause *))
 	bool warned = false;
 
 	for (int k = 0; k < ROWS && !(warned && rows[k].look == cause_not_ready); k++) {
-		for (int i = 0; i < how_many[rows[k].about]; i++) {
+		int n = rows[k].look == cause_config_warning ? SET_WARNINGS_MAX
+		                                             : how_many[rows[k].about];
+
+		for (int i = 0; i < n; i++) {
 			if (!asked_for(r, rows[k].about, i) || !look(&rows[k], r, i, &c))
 				continue;
 			warned |= c.severity != CAUSE_NOTE;

@@ -23,7 +23,7 @@ struct cause {
 	const char *word; /* the cause's code in JSON and metrics; never changes */
 	enum cause_severity severity;
 	enum cause_about about;
-	int index; /* in core->inst, set->sentinel or set->node; CAUSE_OF_NODE: 0 */
+	int index; /* in core->inst, set->sentinel or set->node; CAUSE_OF_NODE: usually 0 */
 	const struct report *report;
 	/* copied from the report */
 	const struct core *core;
@@ -70,6 +70,13 @@ const char *problems_next(const struct report *, int index);
  * otherwise NULL. It is valid until the next call.
  */
 const struct cause *problems_no_handover(const struct report *, int index);
+
+/*
+ * Finds out whether clients can't reach the instance's VIP, or could not if this node held it.
+ * Returns that cause, valid until the next call, or NULL. Sets *pending if the first probes have
+ * yet to show it.
+ */
+const struct cause *problems_unreachable(const struct report *, int index, bool *pending);
 
 /*
  * Finds the root cause of an instance's state, such as the Redis error behind "redis-not-master".

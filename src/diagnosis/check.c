@@ -96,7 +96,7 @@ put_arp(struct table *t, const struct report *r)
 		put(t, "arp", MISSING,
 		    "set it to 1, and also check net.ipv4.conf.all.arp_ignore: the larger value applies",
 		    "ARP requests for virtual addresses on %s are not answered: net.ipv4.conf.%s.arp_ignore is %d",
-		    slot->conf->interface, slot->conf->interface, slot->deaf);
+		    slot->conf->interface, slot->network.device, slot->deaf);
 		return;
 	}
 }

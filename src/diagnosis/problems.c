@@ -7,6 +7,9 @@
 
 #include "cause_in.h"
 
+/* The time in which the first probe of a new holder begins, times out, and is reported. */
+enum { FIRST_PROBE_MS = 5000 };
+
 static struct {
 	struct causes list;
 	struct outage outage[CAUSES_MAX];
@@ -262,4 +265,41 @@ problems_no_handover(const struct report *r, int index)
 	if (core_holder(r->core, index, r->now) != -1 || !outage_find(r, index, &o))
 		return NULL;
 	return o.sentinels != 0 || cause_forgotten_master(r, index) != -1 ? &o.cause : NULL;
+}
+
+/*
+ * Returns true if no probe has reached the VIP at its present holder, and one may soon confirm a
+ * fault. A node that cannot probe at all never has a result, so that wait is limited.
+ */
+static bool
+is_probing(const struct report *r, int index)
+{
+	const struct slot *slot = &r->slot[index];
+	bool failing = false;
+
+	for (int node = 0; node < r->core->conf.n_nodes; node++) {
+		const struct clients_found *f =
+		    clients_found_by(r->core, &slot->clients, node, r->now);
+
+		if (f == NULL || f->word == CLIENTS_UNKNOWN)
+			continue;
+		if (clients_served(f->word))
+			return false;
+		failing |= f->failures < CLIENTS_SURE;
+	}
+	return failing ||
+	       r->now - max_ms(r->core->inst[index].since, slot->epochs.since) < FIRST_PROBE_MS;
+}
+
+const struct cause *
+problems_unreachable(const struct report *r, int index, bool *pending)
+{
+	static struct cause c;
+
+	*pending = false;
+	if ((causes_look(r, cause_wrong_interface, index, &c) && c.severity != CAUSE_NOTE) ||
+	    (causes_look(r, cause_clients, index, &c) && c.severity == CAUSE_CRITICAL))
+		return &c;
+	*pending = r->set->client_check && r->core->conf.n_nodes > 1 && is_probing(r, index);
+	return NULL;
 }

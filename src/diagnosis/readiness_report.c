@@ -134,6 +134,11 @@ summarize(const struct report *r, int index, struct summary *s)
 	for (int a = 0; a < READINESS_ASPECTS; a++)
 		add_finding(s, &r->slot[index], (enum readiness_aspect)a);
 	add_present(s, r, index);
+	if (r->slot[index].network.apart) {
+		s->blocked |= BLOCKS_BOTH;
+		worsen(s, NOT_READY, "wrong-interface",
+		    "the VIP is configured on the wrong interface", "«svipctl status»");
+	}
 }
 
 const char *

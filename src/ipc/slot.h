@@ -23,6 +23,7 @@
 #include "readiness/readiness_status.h"
 #include "track_status.h"
 #include "util/text.h"
+#include "vip/vip_network.h"
 
 /* Anomalies among the replicas that Sentinel lists (readiness/listing.c). */
 struct listing {
@@ -221,6 +222,7 @@ struct slot {
 	uint64_t announcements, announcement_errors;
 	/* The errno and the index of a route that cannot be added (vip_route_error()). */
 	int route_error, route;
+	struct vip_network network;
 	/* The interface's arp_ignore if that suppresses ARP replies for a VIP, and otherwise 0. */
 	int deaf;
 	struct log_limit named_limit, conflict_limit, lost_limit, fault_limit;

@@ -215,6 +215,23 @@ ifcache_neighbour(int ifindex, const struct svip_addr *of)
 	return NULL;
 }
 
+const struct rtnl_address *
+ifcache_subnet(int ifindex, const struct svip_addr *addr, bool *has_subnet)
+{
+	const struct rtnl_address *found = NULL;
+
+	*has_subnet = false;
+	for (const struct rtnl_address *a = ifcache_first(-1); a != NULL; a = ifcache_next(a)) {
+		if (a->addr.family != addr->family || a->addr.prefix == 8 * svip_addr_len(addr) ||
+		    a->scope != RT_SCOPE_UNIVERSE || !is_own(a))
+			continue;
+		*has_subnet |= a->ifindex == ifindex;
+		if (is_near(&a->addr, addr) && (found == NULL || a->ifindex == ifindex))
+			found = a;
+	}
+	return found;
+}
+
 /* ---- links ---- */
 
 static struct rtnl_link *

@@ -80,6 +80,13 @@ const struct rtnl_address *ifcache_own(int ifindex);
 const struct rtnl_address *ifcache_neighbour(int ifindex, const struct svip_addr *);
 
 /*
+ * Finds an own address whose subnet has `addr`, preferably on this interface, or returns NULL. Sets
+ * *has_subnet if this interface is in any global subnet of that family.
+ */
+const struct rtnl_address *ifcache_subnet(
+    int ifindex, const struct svip_addr *addr, bool *has_subnet);
+
+/*
  * Returns the interface's non-virtual address that is the best source for ICMP errors about these
  * virtual addresses, or NULL.
  */

@@ -17,6 +17,7 @@
 #include "os/sysctl.h"
 #include "redis/probe.h"
 #include "runtime/context.h"
+#include "vip/vip.h"
 #include "wire/replication_reply.h"
 
 enum {
@@ -157,6 +158,7 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 {
 	const struct set_instance *conf = slot->conf;
 	struct clients_found *own = &slot->clients.own;
+	const struct rtnl_link *link = vip_link((int)(slot - d->slot));
 
 	if (own->address >= conf->n_addresses)
 		own->address = 0;
@@ -167,7 +169,8 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 		 * Skip an address that is routed locally: the probe would only reach this node's
 		 * own nftables rules. Also skip IPv6 where it is disabled.
 		 */
-		return !(to->addr.family == 6 && sysctl_ipv6_disabled(conf->interface)) &&
+		return !(to->addr.family == 6 && link != NULL &&
+		           sysctl_ipv6_disabled(link->name)) &&
 		       !route_probe_local(&to->addr);
 	}
 	to->addr = d->set->node[slot->clients.holder];

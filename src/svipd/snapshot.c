@@ -148,6 +148,7 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 	copy_lags(i, &slot);
 	slot.auto_failover.paused = permit_paused();
 	slot.auto_failover.no_aof = redis_server_volatile(d->redis, i);
+	slot.network = vip_network(i);
 	slot.deaf = vip_deaf(i);
 	slot.route_error = vip_route_error(i, &slot.route);
 	to->slot[i] = slot;

@@ -9,6 +9,8 @@
 
 #include <svip/types.h>
 
+#include "vip_network.h"
+
 struct ev_loop;
 struct rtnl_link;
 
@@ -190,6 +192,9 @@ void vip_look_at_settings(void);
  * Returns the interface's arp_ignore if it suppresses ARP replies for one of the addresses, else 0.
  */
 int vip_deaf(int i);
+
+/* Finds out from the cached addresses whether the instance's belong on another interface. */
+struct vip_network vip_network(int i);
 
 /* Returns the instance's link, valid during this loop iteration, or NULL if it does not exist. */
 const struct rtnl_link *vip_link(int i);

@@ -166,6 +166,30 @@ vip_deaf(int i)
 	return 0;
 }
 
+struct vip_network
+vip_network(int i)
+{
+	const struct vip *p = &vip_all()->vip[i];
+	const struct rtnl_link *own = vip_link(i);
+	struct vip_network n = { .apart = false };
+
+	if (own == NULL)
+		return n;
+	strcpy(n.device, own->name);
+	for (int k = 0; k < p->n && !n.apart; k++) {
+		bool has_subnet;
+		const struct rtnl_address *a = ifcache_subnet(p->ifindex, &p->addr[k], &has_subnet);
+		const struct rtnl_link *other = a != NULL ? ifcache_link(a->ifindex) : NULL;
+
+		if (other == NULL || other == own)
+			continue;
+		strcpy(n.other, other->name);
+		n.address = p->addr[k];
+		n.apart = has_subnet && own->ethernet;
+	}
+	return n;
+}
+
 void
 vip_look_at_settings(void)
 {

@@ -131,6 +131,12 @@ vip_deaf(int i)
 	return 0;
 }
 
+struct vip_network
+vip_network(int i)
+{
+	return (struct vip_network){ .device = "eth0" };
+}
+
 void
 vip_fini(bool leave)
 {

@@ -193,6 +193,33 @@ observe(void)
 }
 
 static void
+on_an_interface_without_a_subnet(void)
+{
+	slot[0].network = (struct vip_network){ "eth0", "eth1", conf[0].address[0], false };
+}
+
+static void
+on_the_wrong_network(void)
+{
+	on_an_interface_without_a_subnet();
+	slot[0].network.apart = true;
+}
+
+static void
+unreachable_on_the_wrong_network(void)
+{
+	on_the_wrong_network();
+	clients_get_nothing();
+}
+
+static void
+warned_when_loaded(void)
+{
+	set.n_warnings = 1;
+	strcpy(set.warning[0], "svipd.conf:3: warning: sentinels: 4 is an even number");
+}
+
+static void
 config_disk(void)
 {
 	strcpy(board.disk_error, "/etc/svipd/svipd.conf.next.new: No space left on device");
@@ -1197,6 +1224,14 @@ static const struct {
 	{ no_nat, "fence-rules", HEALTH_CRITICAL, "fenced-port does not work", "modprobe" },
 	{ unsafe, "config-unsafe", HEALTH_CRITICAL, "10.0.0.13 has different safety settings",
 	    "svipctl config diff" },
+	{ on_an_interface_without_a_subnet, "wrong-interface", HEALTH_OK,
+	    "10.0.0.50 is in the subnet of eth1", "interface = \"eth1\"" },
+	{ on_the_wrong_network, "wrong-interface", HEALTH_WARNING, "announced on the wrong network",
+	    "interface = \"eth1\"" },
+	{ unreachable_on_the_wrong_network, "clients", HEALTH_CRITICAL, "times out",
+	    "interface = \"eth1\"" },
+	{ warned_when_loaded, "config-warning", HEALTH_OK, "svipd.conf:3: warning: sentinels",
+	    "svipctl reload" },
 	{ differs, "config-differs", HEALTH_WARNING, "10.0.0.13 runs a different",
 	    "svipctl config diff" },
 	{ other_key, "other-key", HEALTH_CRITICAL, "10.0.0.13 fail authentication", "key-file" },

@@ -10,8 +10,8 @@ import time
 import pytest
 from cluster import SENTINEL_PORT, Instance, program
 from configs import password
-from diagnoses import flat
-from netns import eventually, run
+from diagnoses import causes, flat, verdict
+from netns import eventually, ip, run
 
 VIP, H1, H2, H3 = "10.77.0.50", "10.77.0.11", "10.77.0.12", "10.77.0.13"
 SLOW = {"down_after": 60000, "failover_timeout": 180000}  # Sentinel doesn't repair it while the test reads
@@ -137,6 +137,39 @@ def test_sentinels_without_the_masters_password_are_told_auth_pass(make_cluster)
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "SET", "mymaster", "auth-pass", "secret")
     c.writer(password="secret")
+
+
+@pytest.mark.ci
+@pytest.mark.auto_failover_off
+def test_what_the_test_of_the_file_warns_of_is_repeated_until_it_is_corrected(make_cluster):
+    c = make_cluster(start=False, probe=False, instances=[Instance(vips=["10.88.0.50"])], settings={"auto-failover-after": '"3s"'})
+    ip("link add br1 type bridge", "link set br1 up", ns=c.switch)
+    for name in c.nodes:
+        ip(f"link add {name}b type veth peer name eth1 netns {c.hosts[name].ns}", f"link set {name}b master br1 up", ns=c.switch)
+        ip("link set eth1 up", f"addr add 10.88.0.1{name[1:]}/24 dev eth1", ns=c.hosts[name].ns)
+    c.start()
+    eventually(lambda: verdict(c, "h1") == verdict(c, "h2") == "wrong-interface", "wait-ready refuses", patience=60)
+    for command in ("status", "check"):
+        said = flat(c.svipctl("h2", command, timeout=30).stdout)
+        assert "10.88.0.50 is in the subnet of eth1" in said and 'interface = "eth1"' in said, said
+        assert "auto-failover-after: has no effect" in said, said
+    assert c.instance("h1")["failover"]["ready"] is False
+    del c.settings["auto-failover-after"]
+    for name in c.nodes:
+        c.write_config(name, c.config().replace('"eth0"', '"eth1"'))
+        assert c.svipctl(name, "reload").returncode == 0
+    assert verdict(c, "h1", 60) is None
+    assert not {"wrong-interface", "config-warning"} & set(causes(c, "h2"))
+
+
+@pytest.mark.auto_failover_off
+def test_a_vip_that_no_client_reaches_is_not_ready(make_cluster):
+    c = make_cluster(start=False, probe=False)
+    run(c.hosts["h1"].ns, "nft", f"add table ip t; add chain ip t in {{ type filter hook input priority 0; }}; add rule ip t in ip daddr {VIP} drop")
+    c.start()
+    assert verdict(c, "h1", 25) == verdict(c, "h2") == "clients"
+    run(c.hosts["h1"].ns, "nft", "delete table ip t")
+    assert verdict(c, "h1", 60) is None
 
 
 @pytest.mark.auto_failover_off

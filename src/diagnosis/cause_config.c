@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Repeats the warnings of `svipd -t` while svipd runs. Must not change the health for a setting
+ * that may be deliberate.
+ */
+#include "cause_in.h"
+
+bool
+cause_config_warning(struct cause *c)
+{
+	int more = c->set->n_warnings - SET_WARNINGS_MAX;
+
+	if (c->index >= c->set->n_warnings)
+		return false;
+	cause_next(c, "unless that is intended, correct it; then: «svipctl reload»");
+	return cause_say(c, "%s%s", c->set->warning[c->index],
+	    c->index == SET_WARNINGS_MAX - 1 && more > 0
+	        ? text_of(" (svipd -t shows %d more warning%s)", more, more > 1 ? "s" : "")
+	        : "");
+}
+
+bool
+cause_interface_next(struct cause *c)
+{
+	return cause_next(c,
+	    "in svipd.conf, vip \"%s\": interface = \"%s\"; then: «svipctl reload»", c->conf->name,
+	    c->slot->network.other);
+}
+
+bool
+cause_wrong_interface(struct cause *c)
+{
+	const struct vip_network *n = &c->slot->network;
+
+	if (n->other[0] == '\0')
+		return false;
+	if (!n->apart)
+		c->severity = CAUSE_NOTE;
+	cause_interface_next(c);
+	return cause_say(c, "the VIP %s is in the subnet of %s, but its interface is %s%s",
+	    text_addr(&n->address), n->other, c->conf->interface,
+	    n->apart ? ", so it is announced on the wrong network" : "");
+}
