@@ -292,6 +292,7 @@ librules_a_SOURCES = \
 	%D%/cluster/master_view.c \
 	%D%/cluster/master_view.h \
 	%D%/cluster/replica.h \
+	%D%/cluster/setup.h \
 	%D%/cluster/timeline.c \
 	%D%/cluster/timeline.h \
 	%D%/cluster/tracker.c \
@@ -397,6 +398,8 @@ libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/problems.c \
 	%D%/diagnosis/readiness_report.c \
 	%D%/diagnosis/readiness_report.h \
+	%D%/diagnosis/recommended.c \
+	%D%/diagnosis/recommended.h \
 	%D%/diagnosis/report.h \
 	%D%/diagnosis/routes.c \
 	%D%/diagnosis/routes.h \
@@ -497,6 +500,8 @@ libnode_a_SOURCES = \
 	%D%/cluster/roster.h \
 	%D%/cluster/sample.c \
 	%D%/cluster/sample.h \
+	%D%/cluster/setup_check.c \
+	%D%/cluster/setup_check.h \
 	%D%/cluster/survey.c \
 	%D%/cluster/survey.h \
 	%D%/cluster/survey_in.h \

@@ -304,7 +304,8 @@ check(const struct ctl_request *r)
 	struct json_t *diff;
 
 	if (r->n_args > 0) { /* `again` starts a test; without it this only polls */
-		(void)ipc_client_try(&(struct ipc_request){ .kind = REQUEST_CHECK }, NULL, NULL);
+		(void)ipc_client_try(
+		    &(struct ipc_request){ .kind = REQUEST_CHECK, .afresh = true }, NULL, NULL);
 		inquiry_begin(INQUIRY_DIFF, ~(1u << ipc_client_settings()->self), "all");
 	}
 	report = ipc_client_report(NULL);

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "causes.h"
-#include "failover/trigger.h"
+#include "recommended.h"
 #include "routes.h"
 #include "util/route.h"
 #include "util/text.h"
@@ -23,11 +23,6 @@ enum {
 	 * A peer's heartbeats are expected within this time; until then their absence is no fault.
 	 */
 	SOON_MS = 10000,
-	/*
-	 * Time for the last probe of a silent host to time out; part of the advised
-	 * down-after-milliseconds.
-	 */
-	PROBE_MS = 1000,
 };
 
 enum grade { OK, DEGRADED, MISSING }; /* in the order of enum cause_severity */
@@ -51,6 +46,17 @@ add_row(struct table *t, const char *name, enum grade v, const char *remedy, con
 	advice_json_put(row, "detail", detail);
 	json_array_append_new(t->rows, advice_json_put(row, "remedy", v == OK ? NULL : remedy));
 	t->worst = v > t->worst ? v : t->worst;
+}
+
+/* Adds a row that has a remedy, but does not change the verdict. */
+static void
+add_note(void *table, const char *name, const char *detail, const char *remedy)
+{
+	json_t *row = json_pack("{s:s, s:s, s:b}", "name", name, "verdict", words[OK], "note", 1);
+
+	advice_json_put(row, "detail", detail);
+	json_array_append_new(
+	    ((struct table *)table)->rows, advice_json_put(row, "remedy", remedy));
 }
 
 static bool
@@ -294,27 +300,6 @@ put_writes(struct table *t, const struct report *r)
 }
 
 /*
- * Adds advice if down-after-milliseconds is too short for auto-failover to act first. It is graded
- * OK, because a short timeout has the advantage of detecting a hung Redis sooner.
- */
-static void
-put_down_after(struct table *t, const struct report *r)
-{
-	svip_ms advised = r->set->auto_failover_after_ms + TRIGGER_MARGIN_MS + PROBE_MS;
-
-	CORE_EACH(i, r->core) {
-		svip_ms ms = r->slot[i].readiness.down_after_ms;
-
-		if (!r->set->auto_failover || ms == 0 || ms >= advised)
-			continue;
-		put(t, "down-after", OK, NULL,
-		    "with %lld ms svipd leaves some failovers to Sentinel, which can take longer; better, on every Sentinel: «SENTINEL SET %s down-after-milliseconds %lld»",
-		    (long long)ms, text_shell(r->slot[i].conf->name), (long long)advised);
-		return;
-	}
-}
-
-/*
  * Adds advice that replica-priority may have been left in redis.conf, which svipd cannot read.
  * CONFIG REWRITE appends a setting that is not at its default, and never removes the line
  * (rewriteConfigRewriteLine() in Redis' config.c).
@@ -411,9 +396,12 @@ put_causes(struct table *t, const struct report *r)
 
 	for (int i = 0; i < all->n; i++) {
 		const struct cause *c = &all->cause[i];
+		const char *name = c->about == CAUSE_OF_PEER ? "peer" : c->word;
 
-		put(t, c->about == CAUSE_OF_PEER ? "peer" : c->word, (enum grade)c->severity,
-		    c->next, "%s", c->text);
+		if (c->severity == CAUSE_NOTE)
+			add_note(t, name, c->text, c->next);
+		else
+			add_row(t, name, (enum grade)c->severity, c->next, c->text);
 	}
 }
 
@@ -433,7 +421,6 @@ make_table(const struct report *r)
 	put(t, "capabilities", OK, NULL, "CAP_NET_ADMIN and CAP_NET_RAW, and no other");
 	put_steady(t, r);
 	put_writes(t, r);
-	put_down_after(t, r);
 	put_priority(t, r);
 	put_rewrite(t, r);
 	put_peers(t, r);
@@ -491,6 +478,8 @@ check_json(const struct report *report, json_t *diff, bool diff_runs)
 
 	put_channel(&t, report, diff);
 	put_causes(&t, report);
-	return json_pack("{s:b, s:I, s:s, s:o}", "running", s->running || diff_runs, "age_ms",
+	recommended_each(report, add_note, &t);
+	return json_pack("{s:b, s:I, s:s, s:o}", "running",
+	    s->running || diff_runs || report->snapshot->setup_runs, "age_ms",
 	    (json_int_t)(report->now - s->when), "verdict", words[t.worst], "checks", t.rows);
 }

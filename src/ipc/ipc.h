@@ -13,6 +13,7 @@
 
 #include <svip/settings.h>
 
+#include "cluster/setup.h"
 #include "endpoint.h"
 #include "failover/handover.h"
 #include "history.h"
@@ -76,7 +77,7 @@ enum ipc_request_kind {
 	/* copy the steps of the last handover of `name`. Reply: `running` */
 	REQUEST_HANDOVER_STEPS,
 	REQUEST_POLL,  /* query the Sentinels about `name` now */
-	REQUEST_CHECK, /* begin the self-test */
+	REQUEST_CHECK, /* begin the self-test; with `afresh`, also read the servers' settings */
 	/* Copy the failover readiness of the instance `name` to the snapshot. Uses `afresh`. */
 	REQUEST_READINESS,
 	REQUEST_MEMBERS, /* copy the replicas of the instance `name` to the snapshot */
@@ -220,6 +221,8 @@ struct snapshot {
 	struct endpoints endpoints;
 	/* The observed moves of masters and VIPs, written without a request as they happen. */
 	struct moves moves;
+	/* The servers' settings, written as they arrive after REQUEST_CHECK. Indexed like `slot`. */
+	struct setup setup[SVIP_INSTANCES_MAX];
 
 	/* For REQUEST_SNAPSHOT: */
 	pid_t pid; /* of the main process */
@@ -259,6 +262,7 @@ struct snapshot {
 	/* The disk error that holds up a configuration change; "" if there is none. */
 	char disk_error[SVIP_TEXT_MAX * 2];
 	struct selftest selftest;
+	bool setup_runs; /* `setup` is being read */
 	struct realtime steady;
 	bool fenced, fence_translated, tracks_connections;
 	bool fence_balanced; /* the kernel has the rules of fenced-port and fence-action */

@@ -14,6 +14,7 @@
 #include "cluster/login_check.h"
 #include "cluster/master.h"
 #include "cluster/reconnect.h"
+#include "cluster/setup_check.h"
 #include "conf/change.h"
 #include "failover/cancellation.h"
 #include "failover/failover.h"
@@ -175,6 +176,7 @@ active_config_tell_io(void)
 	addresses_rejoin();
 	announcer_schedule(&set->arp);
 	login_check_soon();
+	setup_check_stop();
 	cancellation_recheck();
 	readiness_watch_restart();
 	script_timeout(set->script_timeout_ms);

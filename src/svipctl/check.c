@@ -81,9 +81,10 @@ show(const json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "checks"), i, c) {
 		const char *verdict = field_text(c, "verdict", "?");
+		bool note = field_true(c, "note");
 
-		out_wrap(out_stdout(), colours[status_of(verdict)],
-		    text_of("%-9s %-16s ", verdict, field_text(c, "name", "?")),
+		out_wrap(out_stdout(), note ? OUT_PLAIN : colours[status_of(verdict)],
+		    text_of("%-9s %-16s ", note ? "note" : verdict, field_text(c, "name", "?")),
 		    json_object_get(c, "detail_commands") != NULL ? advice_json_get(c, "detail")
 		                                                  : field_text(c, "detail", ""));
 		if (field_text(c, "remedy", "")[0] != '\0')

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cluster/login_check.h"
+#include "cluster/setup_check.h"
 #include "failover/cancellation.h"
 #include "failover/failover.h"
 #include "failover/failover_facts.h"
@@ -193,6 +194,8 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 				redis_server_try(d->redis, i);
 		translated_look();
 		login_check_soon();
+		if (r->afresh)
+			setup_check_start();
 		cancellation_recheck();
 		readiness_watch_restart();
 		client_probe_soon();

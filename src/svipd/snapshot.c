@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cluster/login_check.h"
+#include "cluster/setup_check.h"
 #include "conf/change.h"
 #include "conf/conf.h"
 #include "fence/fence.h"
@@ -86,6 +87,7 @@ copy_head(const struct context *d, struct snapshot *to)
 	to->scripts = *script_counts();
 	to->scripts_queued = script_queued();
 	to->selftest = *selftest_result();
+	to->setup_runs = setup_check_runs();
 	to->steady = d->steady;
 	to->fenced = vip_fenced();
 	to->away = vip_local_on(&d->set->node[d->set->self]) == 0;

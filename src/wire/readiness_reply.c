@@ -167,6 +167,19 @@ readiness_reply_words(const struct redisReply *r, size_t skip, char *out, size_t
 	return (int)used;
 }
 
+int
+readiness_reply_setting(const struct redisReply *r)
+{
+	struct span value;
+	uint64_t n;
+
+	if (!reply_is_array(r, 2) || !reply_span(r->element[1], &value))
+		return -1;
+	if (reply_is(value, "yes") || reply_is(value, "no"))
+		return reply_is(value, "yes");
+	return reply_number(value, INT32_MAX, &n) ? (int)n : -1;
+}
+
 bool
 readiness_reply_unknown_command(const struct redisReply *r)
 {

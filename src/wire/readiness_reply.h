@@ -49,6 +49,9 @@ void readiness_reply_writes(const struct redisReply *, struct readiness_writes *
  */
 int readiness_reply_words(const struct redisReply *, size_t skip, char *out, size_t size);
 
+/* Reads CONFIG GET of one setting: a number, 1 for "yes" or 0 for "no". Returns -1 for all else. */
+int readiness_reply_setting(const struct redisReply *);
+
 /* Returns true if the reply says that the command does not exist. */
 bool readiness_reply_unknown_command(const struct redisReply *);
 

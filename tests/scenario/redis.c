@@ -222,6 +222,8 @@ text_setting(const struct redis *r, const char *key)
 		return "yes";
 	if (strcmp(key, "notify-keyspace-events") == 0)
 		return r->events;
+	if (strncmp(key, "repl-diskless-sync", 18) == 0)
+		return key[18] == '\0' ? "yes" : "5";
 	if (strcmp(key, "replica-announce-ip") != 0)
 		return NULL;
 	return r->announce_ip[0] == '\0' && world->names ? net_name((int)(r - world->redis))

@@ -36,6 +36,17 @@ words(const char *s)
 }
 
 static void
+a_setting_is_a_number_or_a_boolean_or_unknown(void **state)
+{
+	assert_int_equal(readiness_reply_setting(words("appendonly yes")), 1);
+	assert_int_equal(readiness_reply_setting(words("appendonly no")), 0);
+	assert_int_equal(readiness_reply_setting(words("min-replicas-to-write 2")), 2);
+	assert_int_equal(readiness_reply_setting(words("appendonly maybe")), -1);
+	assert_int_equal(readiness_reply_setting(words("")), -1);
+	assert_int_equal(readiness_reply_setting(text(REDIS_REPLY_ERROR, "NOPERM no")), -1);
+}
+
+static void
 a_monitor_needs_all_its_numbers(void **state)
 {
 	static const char *const bad[] = { "name m", "quorum two", "quorum 2",
@@ -144,6 +155,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_setting_is_a_number_or_a_boolean_or_unknown),
 		cmocka_unit_test(a_monitor_needs_all_its_numbers),
 		cmocka_unit_test(voters_are_down_or_have_voted),
 		cmocka_unit_test(info_tells_of_refused_writes),

@@ -2,6 +2,7 @@
 """Real faults, read as someone would who knows only Redis: the first three lines of `status` give the effect, one root
 cause and the remedy."""
 
+import json
 import re
 import signal
 import sys
@@ -170,6 +171,38 @@ def test_a_vip_that_no_client_reaches_is_not_ready(make_cluster):
     assert verdict(c, "h1", 25) == verdict(c, "h2") == "clients"
     run(c.hosts["h1"].ns, "nft", "delete table ip t")
     assert verdict(c, "h1", 60) is None
+
+
+@pytest.mark.ci
+def test_check_notes_what_differs_from_the_recommended_settings_with_commands_that_correct_it(make_cluster):
+    c = make_cluster(down_after=3000, failover_timeout=180000, redis="repl-diskless-sync no\nrepl-diskless-sync-delay 0\n")
+
+    def notes():
+        rows = [row for row in json.loads(c.svipctl("h1", "-j", "check", timeout=30).stdout)["checks"] if row.get("note")]
+        assert all(row["verdict"] == "ok" and row["remedy"] for row in rows), rows
+        return {row["name"]: row for row in rows}
+
+    def correct(found):
+        for command in (command for name, row in found.items() if name != "fence" for command in row["remedy_commands"]):
+            assert run(c.hosts["h1"].ns, "sh", "-c", command).strip() == "OK", command
+
+    found = notes()
+    assert set(found) == {"appendonly", "min-replicas-to-write", "repl-diskless-sync", "repl-diskless-sync-delay", "down-after",
+                          "failover-timeout", "fence"}
+    correct(found)
+    with c.redis("h3") as redis, c.redis("h2") as locked, c.redis("h2", SENTINEL_PORT) as sentinel:
+        assert set(notes()) == {"fence"}
+        redis.call("CONFIG", "SET", "min-replicas-to-write", 0)
+        sentinel.call("SENTINEL", "SET", "mymaster", "failover-timeout", 3600000, "down-after-milliseconds", 9000, "quorum", 1)
+        locked.call("CONFIG", "SET", "appendonly", "no")
+        locked.call("ACL", "SETUSER", "default", "-config")  # what can't be read is no difference
+        found = notes()
+    assert set(found) == {"min-replicas-to-write", "failover-timeout", "down-after", "quorum", "fence"}
+    assert f"is 0 on {H3}:6379, and not 1:" in found["min-replicas-to-write"]["detail"]
+    assert f"is 9000 on {H2}:26379, and not 5000 as on the others" in found["down-after"]["detail"]
+    assert re.search(r"^note +failover-timeout .*3600000", c.svipctl("h1", "check", timeout=30).stdout, re.M)
+    correct(found)
+    assert set(notes()) == {"fence"}
 
 
 @pytest.mark.auto_failover_off

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The servers' values of the settings that doc/OPERATE.md recommends. Plain data. */
+#ifndef CLUSTER_SETUP_H
+#define CLUSTER_SETUP_H
+
+#include <stdio.h>
+#include <svip/settings.h>
+
+enum setup_key {
+	/* Of each node's Redis; "yes" is 1, and "no" is 0. */
+	SETUP_APPENDONLY,
+	SETUP_MIN_REPLICAS,
+	SETUP_DISKLESS,
+	SETUP_DISKLESS_DELAY,
+	/* Of each Sentinel. */
+	SETUP_QUORUM,
+	SETUP_DOWN_AFTER,
+	SETUP_FAILOVER_TIMEOUT,
+	SETUP_KEYS,
+	SETUP_REDIS_KEYS = SETUP_QUORUM,
+};
+
+enum { SETUP_UNKNOWN = -1 };
+
+_Static_assert(SVIP_SENTINELS_MAX <= SVIP_NODES_MAX, "`value` has room for each Sentinel");
+
+struct setup {
+	uint64_t id; /* of the instance; 0 if nothing has been read */
+	/* Indexed like set->node or set->sentinel. */
+	int value[SETUP_KEYS][SVIP_NODES_MAX];
+};
+
+static inline const char *
+setup_name(enum setup_key key)
+{
+	static const char *const names[SETUP_KEYS] = { "appendonly", "min-replicas-to-write",
+		"repl-diskless-sync", "repl-diskless-sync-delay", "quorum",
+		"down-after-milliseconds", "failover-timeout" };
+
+	return names[key];
+}
+
+/* Returns the address of a node's Redis, or port 0 if the settings do not tell it. */
+static inline struct svip_host
+setup_redis(const struct settings *set, const struct set_instance *in, int node)
+{
+	struct svip_host redis = { .port = set_nodes_tell(in) ? in->redis.port : 0 };
+
+	snprintf(redis.name, sizeof(redis.name), "%s", svip_addr_shown(&set->node[node]));
+	return node == set->self ? in->redis : redis;
+}
+
+#endif

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * The table of recommended settings, and the commands that restore them. Must say nothing of a
+ * value that could not be read.
+ */
+#include "recommended.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cause_in.h"
+#include "failover/trigger.h"
+
+enum {
+	PROBE_MS = 1000, /* the time for the last probe of a silent host to time out */
+	DOWN_AFTER_MS = 5000,
+	FAILOVER_TIMEOUT_MS = 10000,
+	DISKLESS_DELAY_S = 5,
+	INSTANCES_MAX = 4, /* for one setting; further ones are only counted */
+};
+
+struct rule {
+	int least, most; /* the values that are fine; the first is the recommended one */
+	bool boolean;
+	const char *effect;    /* of another value */
+	const char *condition; /* what precedes the commands, or NULL */
+};
+
+static struct rule
+rule_of(const struct report *r, enum setup_key key)
+{
+	svip_ms before_sentinel = r->set->auto_failover_after_ms + TRIGGER_MARGIN_MS + PROBE_MS;
+	int majority = core_majority(r->core);
+	const struct rule rules[SETUP_KEYS] = {
+		[SETUP_APPENDONLY] = { 1, 1, true, "a master that restarts lacks its latest writes",
+		    "unless it is a cache" },
+		[SETUP_MIN_REPLICAS] = { r->set->n_nodes >= 3, INT_MAX, false,
+		    "a master that is cut off from its replicas keeps accepting writes",
+		    "only while a replica is connected, because writes fail without one" },
+		[SETUP_DISKLESS] = { 1, 1, true,
+		    "the replicas may at once copy a master that has restarted with old data",
+		    NULL },
+		[SETUP_DISKLESS_DELAY] = { DISKLESS_DELAY_S, INT_MAX, false,
+		    "svipd has less time to keep the replicas from copying old data", NULL },
+		[SETUP_QUORUM] = { majority, majority, false,
+		    "the quorum is not the smallest majority of the Sentinels", NULL },
+		[SETUP_DOWN_AFTER] = { r->set->auto_failover ? (int)before_sentinel : DOWN_AFTER_MS,
+		    INT_MAX, false,
+		    r->set->auto_failover
+		        ? "svipd leaves some failovers to Sentinel, which can take longer"
+		        : "a short stall can cause a failover",
+		    NULL },
+		[SETUP_FAILOVER_TIMEOUT] = { FAILOVER_TIMEOUT_MS, FAILOVER_TIMEOUT_MS, false,
+		    "Sentinel waits twice that long before it repeats a failed failover", NULL },
+	};
+
+	return rules[key];
+}
+
+static bool
+is_fine(const struct rule *rule, int value)
+{
+	return value >= rule->least && value <= rule->most;
+}
+
+/*
+ * Returns the value that all servers should have: the commonest of theirs that is fine, the larger
+ * in a tie, or else the recommended one.
+ */
+static int
+wanted(const struct rule *rule, const int *value, int n)
+{
+	int best = rule->least, most = 0;
+
+	for (int i = 0; i < n; i++) {
+		int same = 0;
+
+		for (int k = 0; k < n && is_fine(rule, value[i]); k++)
+			same += value[k] == value[i];
+		if (same > most || (same == most && same > 0 && value[i] > best)) {
+			best = value[i];
+			most = same;
+		}
+	}
+	return best;
+}
+
+static const char *
+value_text(const struct rule *rule, int value)
+{
+	return !rule->boolean ? text_of("%d", value) : value != 0 ? "yes" : "no";
+}
+
+/* Appends a part to a text of TEXT_MAX bytes, if it fits and leaves room for a last remark. */
+static bool
+append(char *text, const char *separator, const char *part)
+{
+	enum { REMARK_MAX = 100 };
+	size_t len = strlen(text);
+
+	if (len + strlen(separator) + strlen(part) >= TEXT_MAX - REMARK_MAX)
+		return false;
+	snprintf(text + len, TEXT_MAX - len, "%s%s", len > 0 ? separator : "", part);
+	return true;
+}
+
+/* Writes c->text and `remedy`, and returns true, if a server lacks the wanted value. */
+static bool
+compare(struct cause *c, enum setup_key key, char remedy[TEXT_MAX])
+{
+	const struct setup *setup = &c->report->snapshot->setup[c->index];
+	struct rule rule = rule_of(c->report, key);
+	bool redis = key < SETUP_REDIS_KEYS, all_fit = true, all_fine = true;
+	int n = redis ? c->set->n_nodes : c->set->n_sentinels;
+	int want = wanted(&rule, setup->value[key], n), previous = SETUP_UNKNOWN;
+	char where[TEXT_MAX] = "";
+
+	remedy[0] = '\0';
+	if (rule.condition != NULL)
+		(void)append(remedy, "", text_of("%s:", rule.condition));
+	for (int i = 0; i < n && setup->id == c->conf->id; i++) {
+		int value = setup->value[key][i];
+		struct svip_host host =
+		    redis ? setup_redis(c->set, c->conf, i) : c->set->sentinel[i];
+		const char *cli = redis ? cause_cli_at(c, &host) : cause_cli(c, i);
+		const char *setting = text_of("%s %s", setup_name(key), value_text(&rule, want));
+
+		if (value == SETUP_UNKNOWN || value == want)
+			continue;
+		all_fine &= is_fine(&rule, value);
+		(void)append(where, ", ",
+		    value == previous
+		        ? text_host(&host)
+		        : text_of("%s on %s", value_text(&rule, value), text_host(&host)));
+		previous = value;
+		all_fit &= append(remedy, " ",
+		    redis ? text_of("«%s CONFIG SET %s» «%s CONFIG REWRITE»", cli, setting, cli)
+		          : text_of("«%s SENTINEL SET %s %s»", cli, text_shell(c->conf->name),
+		                setting));
+	}
+	if (!all_fit)
+		strcat(remedy, " then check again, for the other servers");
+	return where[0] != '\0' &&
+	       cause_say(c, "%s: %s is %s, and not %s%s", c->conf->name, setup_name(key), where,
+	           value_text(&rule, want),
+	           all_fine ? " as on the others" : text_of(": %s", rule.effect));
+}
+
+static void
+compare_servers(const struct report *r, enum setup_key key, recommended_note *note, void *ctx)
+{
+	const char *name = key == SETUP_DOWN_AFTER ? "down-after" : setup_name(key);
+	static struct cause c;
+	char remedy[TEXT_MAX];
+	int n = 0;
+
+	CORE_EACH(i, r->core) {
+		c = (struct cause){
+			.report = r, .set = r->set, .index = i, .conf = r->slot[i].conf
+		};
+		if (compare(&c, key, remedy) && n++ < INSTANCES_MAX)
+			note(ctx, name, c.text, remedy);
+	}
+	if (n > INSTANCES_MAX)
+		note(ctx, name,
+		    text_of("%s also differs for %d more of the masters", setup_name(key),
+		        n - INSTANCES_MAX),
+		    "correct those above, and check again");
+}
+
+/* A node without nftables advertises a longer guard. */
+static bool
+all_have_nftables(const struct report *r)
+{
+	for (int p = 0; p < r->set->n_nodes; p++) {
+		const struct peer *peer = &r->core->peer[p];
+
+		if (p != r->set->self && (!peer->heard_config || peer->guard_ms > r->set->guard_ms))
+			return false;
+	}
+	return r->snapshot->fenced;
+}
+
+void
+recommended_each(const struct report *r, recommended_note *note, void *ctx)
+{
+	if (r->set->n_nodes == 1)
+		return;
+	for (int key = 0; key < SETUP_KEYS; key++)
+		compare_servers(r, (enum setup_key)key, note, ctx);
+	if (!r->set->auto_failover)
+		note(ctx, "auto-failover",
+		    "auto-failover is off: a failover waits for Sentinel's timeout",
+		    text_of(
+		        "in svipd.conf: auto-failover = \"on\"; then: «svipctl config apply %s»",
+		        text_shell(r->set->file)));
+	if (r->set->fence == SET_FENCE_AUTO && all_have_nftables(r))
+		note(ctx, "fence",
+		    "fence is auto, although all nodes have nftables: the VIP comes up 2 s later if the cluster starts without one host",
+		    "in svipd.conf on every node: fence = \"nftables\"; then, on one node after the other: «service svipd restart»");
+}
