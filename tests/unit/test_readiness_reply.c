@@ -119,6 +119,35 @@ info_tells_of_refused_writes(void **state)
 }
 
 static void
+info_tells_of_evictions_and_rejected_commands(void **state)
+{
+	struct readiness_writes w;
+
+	readiness_reply_writes(
+	    text(REDIS_REPLY_STRING,
+	        "maxmemory_policy:volatile-ttl\r\naof_enabled:1\r\nevicted_keys:7\r\nunexpected_error_replies:3\r\n"),
+	    &w);
+	assert_string_equal(w.policy, "volatile-ttl");
+	assert_true(w.aof && !w.noeviction && w.evicted == 7 && w.rejected == 3);
+}
+
+static void
+words_are_joined_within_the_buffer(void **state)
+{
+	char out[8];
+
+	assert_int_equal(readiness_reply_words(words("a b\tc"), 0, out, sizeof(out)), 5);
+	assert_string_equal(out, "a b?c");
+	assert_int_equal(readiness_reply_words(words("name 1234567"), 1, out, sizeof(out)), 7);
+	assert_string_equal(out, "1234567");
+	assert_int_equal(readiness_reply_words(words("1234567 8 9"), 0, out, sizeof(out)), 11);
+	assert_int_equal(readiness_reply_words(words("name secret"), 1, NULL, 0), 6);
+	assert_int_equal(readiness_reply_words(words(""), 1, out, sizeof(out)), -1);
+	assert_int_equal(
+	    readiness_reply_words(text(REDIS_REPLY_ERROR, "NOPERM"), 0, out, sizeof(out)), -1);
+}
+
+static void
 only_one_error_means_an_unknown_command(void **state)
 {
 	assert_true(readiness_reply_unknown_command(
@@ -159,6 +188,8 @@ main(void)
 		cmocka_unit_test(a_monitor_needs_all_its_numbers),
 		cmocka_unit_test(voters_are_down_or_have_voted),
 		cmocka_unit_test(info_tells_of_refused_writes),
+		cmocka_unit_test(info_tells_of_evictions_and_rejected_commands),
+		cmocka_unit_test(words_are_joined_within_the_buffer),
 		cmocka_unit_test(only_one_error_means_an_unknown_command),
 		cmocka_unit_test(writes_can_be_paused_from_redis_6_2_on),
 	};
