@@ -37,7 +37,7 @@ cause_is_blackholed(const struct report *r, int node)
 	return false;
 }
 
-/* The runbook uses such routes to keep two copies of the data apart, so removing one is not safe. */
+/* The runbook keeps two copies of the data apart with such routes, so removing one is unsafe. */
 bool
 cause_advise_blackhole(struct cause *c, int node)
 {

@@ -157,7 +157,7 @@ bool cause_advise_blackhole(struct cause *, int node);
 
 /* Returns the real master's node if the Sentinels have lost their state, and otherwise -1. */
 int cause_forgotten_master(const struct report *, int index);
-/* Returns true if the node's Redis is down or cut off, and may have writes that the last failover has lost. */
+/* Returns true if the node's Redis is away, and may have writes that the last failover has lost. */
 bool cause_has_lost_writes(const struct report *, int index, int node);
 
 /* ---- cause_max_loss.c ---- */

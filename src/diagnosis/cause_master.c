@@ -259,7 +259,7 @@ is_anothers(const struct cause *c)
 	return same > 1;
 }
 
-/* Returns true if some replica has been missing for longer than a failover or a restart explains. */
+/* Returns true if a replica has been missing for longer than a failover or restart explains. */
 static bool
 is_replica_missing(const struct cause *c, const struct master_view *named)
 {
@@ -297,7 +297,7 @@ cause_redis_apart(struct cause *c)
 	    c->conf->name, text_host(&c->conf->redis), text_host(named.master));
 }
 
-/* Reports that the local replica still follows a former master, %s, and svipd may not change that. */
+/* Reports that the local replica still follows a former master, and svipd may not change that. */
 bool
 cause_replica_stranded(struct cause *c)
 {

@@ -44,7 +44,7 @@ readiness_report_current(const struct report *r, int index)
 	const struct readiness_status *status = &r->slot[index].readiness;
 	struct master_view named = report_master(r, index);
 
-	/* What a minority of the Sentinels calls the master may be any Redis, unless it has the VIP. */
+	/* The master of a minority of the Sentinels may be any Redis, unless it has the VIP. */
 	return status->checked != 0 && named.count > 0 && named.epoch == status->epoch &&
 	       (named.majority ||
 	           (named.node != -1 && named.node == core_holder(r->core, index, r->now)));

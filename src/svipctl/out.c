@@ -34,7 +34,7 @@ out_stdout(void)
 	return &o;
 }
 
-/* Returns the number of UTF-8 characters in len bytes, each taken as one column. Marks have none. */
+/* Counts the UTF-8 characters in len bytes, each taken as one column. Marks take none. */
 static int
 columns(const char *text, size_t len)
 {

@@ -21,7 +21,7 @@ enum { MARKUP_LENGTH = sizeof(MARKUP_BEGIN) - 1 }; /* bytes of either */
 
 /* Returns true if the text starts with MARKUP_BEGIN or MARKUP_END. */
 bool markup_is_mark(const char *text);
-/* Returns the length of the command at the start of the text, with both marks; 0 if there is none. */
+/* Returns the length of the command that starts the text, with both marks; 0 if there is none. */
 size_t markup_command_length(const char *text);
 
 /*
@@ -44,6 +44,7 @@ enum markup_server markup_get_server(void);
 struct settings;
 struct set_auth;
 /* Returns the start of a command for that server, with the options for TLS and a password. */
-const char *markup_cli(const struct settings *, const struct set_auth *, const char *host, uint16_t port);
+const char *markup_cli(
+    const struct settings *, const struct set_auth *, const char *host, uint16_t port);
 
 #endif

@@ -154,7 +154,7 @@ follow(int here, const char *advice)
 		world_fail("the operator cannot follow: %s", advice);
 }
 
-/* Counts the acknowledged writes that clients would miss: on the holder, or else on the best Redis. */
+/* Counts the acknowledged writes that the holder lacks, or without one, the best Redis. */
 static int
 missing(void)
 {
@@ -169,7 +169,7 @@ missing(void)
 	return fewest;
 }
 
-/* Obeys the first `next:` line on this host, lets time pass, and checks that it has done no harm. */
+/* Obeys the first `next:` line on this host, lets time pass, and checks that it did no harm. */
 static void
 take_step(int host, int ms)
 {
