@@ -17,6 +17,5 @@ void
 master_clear(int s)
 {
 	free(masters[s].readiness.members);
-	roster_clear(&masters[s].roster);
 	memset(&masters[s], 0, sizeof(masters[s]));
 }

@@ -738,6 +738,7 @@ survey_close(int s)
 {
 	for (int u = 0; u < SURVEY_USERS; u++)
 		survey_end(s, (enum survey_user)u);
+	roster_clear(&master_of(s)->roster);
 	memset(state, 0, sizeof(state));
 }
 
