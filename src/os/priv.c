@@ -54,7 +54,7 @@ find_identity(const char *user, const char *group, struct identity *id, const ch
 static void
 choose(bool network)
 {
-	capng_clear(CAPNG_SELECT_ALL);
+	capng_clear(CAPNG_SELECT_BOTH);
 	if (network)
 		capng_updatev(
 		    CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED, CAP_NET_ADMIN, CAP_NET_RAW, -1);
@@ -77,7 +77,7 @@ verify(const struct identity *id, bool network, const char **why)
 		return text_refuse(why,
 		    "runs as uid %ld, gid %ld, which do not match `user` and `group`: under systemd they must be the unit's User= and Group=",
 		    (long)euid, (long)egid);
-	capng_clear(CAPNG_SELECT_ALL);
+	capng_clear(CAPNG_SELECT_BOTH);
 	if (capng_get_caps_process() < 0)
 		return text_refuse(why, "own capabilities: %s", strerror(EPERM));
 	for (unsigned cap = 0; cap <= CAP_LAST_CAP; cap++) {
@@ -106,7 +106,7 @@ drop_from_root(const struct identity *id, bool network, const char **why)
 	 * Empty the bounding set if possible, as a second safeguard beside no_new_privs. That needs
 	 * CAP_SETPCAP, which a container may lack.
 	 */
-	capng_clear(CAPNG_SELECT_ALL);
+	capng_clear(CAPNG_SELECT_BOTH);
 	if (capng_get_caps_process() == 0 && capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP))
 		flags |= CAPNG_CLEAR_BOUNDING;
 	for (int i = network ? 3 : 1; i >= 0; i--) {
@@ -132,6 +132,12 @@ priv_drop(const char *user, const char *group, bool network, const char **why)
 
 	if (!find_identity(user, group, &id, why))
 		return false;
+	/*
+	 * The ambient capabilities that systemd grants would survive an exec. Clear them first, or
+	 * libcap-ng 0.8 would read them, and try to restore them after changing the user.
+	 */
+	if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0 && errno != EINVAL)
+		return text_refuse(why, "ambient capabilities: %s", strerror(errno));
 	if (geteuid() == 0) {
 		if (!drop_from_root(&id, network, why))
 			return false;
@@ -146,15 +152,9 @@ priv_drop(const char *user, const char *group, bool network, const char **why)
 			        ? "CAP_NET_ADMIN and CAP_NET_RAW are needed: start as root, or with AmbientCapabilities= under systemd"
 			        : "capabilities cannot be dropped");
 	}
-	/*
-	 * Set no_new_privs, so that neither set-uid programs nor file capabilities can restore
-	 * privileges. Also clear the ambient capabilities that systemd grants, which would survive
-	 * an exec.
-	 */
+	/* Neither set-uid programs nor file capabilities may restore privileges. */
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
 		return text_refuse(why, "no_new_privs: %s", strerror(errno));
-	if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0 && errno != EINVAL)
-		return text_refuse(why, "ambient capabilities: %s", strerror(errno));
 	return verify(&id, network, why);
 }
 
