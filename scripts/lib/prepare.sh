@@ -23,7 +23,7 @@ missing()
 give_back()
 {
 	[ "$(id -u)" = 0 ] && [ "$(stat -c %u "$here")" != 0 ] || return 0
-	find "$here" -xdev \( -path "$build/debian13" -o -path "$build/soak" \) -prune -o -uid 0 -exec chown -h --reference="$here" {} +
+	find "$here" -xdev \( -path "$build/debian13" -o -path "$build/soak" -o -path "$build/oldest/sysroot" \) -prune -o -uid 0 -exec chown -h --reference="$here" {} +
 }
 
 # Packages of daemons start them at once. This policy forbids it while packages are installed; one
@@ -58,11 +58,32 @@ keep_disabled()
 	done
 }
 
+# apt_waiting ARGUMENT...: runs apt-get, and repeats that for up to half an hour while another program has one of its locks, as unattended
+# upgrades do after a first boot. It names that program on descriptor 9. apt's own DPkg::Lock::Timeout covers only one of the locks.
+apt_waiting()
+{
+	apt_holder='' apt_deadline=$(($(date +%s) + 1800))
+	until apt_said=$(LC_ALL=C apt-get "$@" 2>&1 9>&-); do
+		apt_before=$apt_holder
+		apt_holder=$(printf '%s\n' "$apt_said" | sed -n 's/^E: Could not get lock //p')
+		if [ -z "$apt_holder" ] || [ "$(date +%s)" -ge "$apt_deadline" ]; then
+			printf '%s\n' "$apt_said"
+			return 1
+		fi
+		[ "$apt_holder" = "$apt_before" ] || say "waiting for another apt to release $apt_holder" >&9
+		echo "waiting for $apt_holder"
+		sleep 2
+	done
+}
+
+# Services are forbidden only after the wait, because the policy applies to the other apt, too.
 install_packages()
 {
 	export DEBIAN_FRONTEND=noninteractive
-	apt-get update || : # one of others' repositories may have gone
-	apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 "$@"
+	apt_waiting update || : # one of others' repositories may have gone
+	echo downloading
+	apt_waiting install -y --no-install-recommends --download-only "$@" && apt_waiting check && forbid_services &&
+	    apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 -o DPkg::Lock::Timeout=1800 "$@" 9>&-
 }
 
 # Extracts prometheus and promtool to build/tools, because their package would start a service. Without them, the
@@ -91,9 +112,8 @@ need_packages()
 	for package in redis-server redis-sentinel keepalived haproxy bird2 frr; do
 		case " $wanted " in *" $package "*) services="$services ${package%2}" ;; esac
 	done
-	forbid_services
 	# shellcheck disable=SC2086 # a list
-	step deps "installing $wanted" install_packages $wanted
+	step deps "installing $wanted" install_packages $wanted 9>&1
 	remove_policy
 	# shellcheck disable=SC2086
 	keep_disabled $services
