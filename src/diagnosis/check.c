@@ -173,9 +173,13 @@ put_nftables(struct table *t, const struct report *r)
 	} else {
 		put(t, "nftables", OK, NULL,
 		    "in use: the kernel blocks the VIP when the lease expires");
-		if (s->egress != 0)
-			put(t, "nftables-egress", DEGRADED, "use Linux 5.16 or later",
-			    "no egress hook: if svipd is stalled, an announcement may be sent late by as long as the stall");
+		if (s->egress == 0)
+			return;
+		put(t, "nftables-egress", DEGRADED, "use Linux 5.16 or later",
+		    "no egress hook: if svipd is stalled, an announcement may be sent late by as long as the stall");
+		put(t, "nftables-renewal", DEGRADED,
+		    "use Linux 5.16 or later; until then, list large rulesets on a standby",
+		    "the holder renews its lease by nftables transactions: auditing logs each of them, and listing a large ruleset takes several times as long, or does not end");
 	}
 }
 

@@ -6,7 +6,9 @@
 #include "commands.h"
 
 #include <err.h>
+#include <glob.h>
 #include <jansson.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,31 +28,47 @@ status_of(const char *verdict)
 	return strcmp(verdict, "degraded") == 0 ? 1 : strcmp(verdict, "missing") == 0 ? 2 : UNKNOWN;
 }
 
+static bool
+has_own_tables(const char *file)
+{
+	FILE *f = fopen(file, "re");
+	bool found = false;
+	size_t size = 0;
+	char *line = NULL;
+
+	while (f != NULL && !found && getline(&line, &size, f) != -1)
+		found = strncmp(line, "table ", 6) == 0 && strstr(line, " svipd-") != NULL;
+	if (f != NULL)
+		fclose(f);
+	free(line);
+	return found;
+}
+
 const char *
 check_saved_ruleset(void)
 {
 	/*
 	 * The files from which Debian and Arch, Red Hat, Alpine and Gentoo load the nftables
-	 * ruleset at boot.
+	 * ruleset at boot, and the directories from which those include others.
 	 */
-	static const char *const files[] = { "/etc/nftables.conf", "/etc/sysconfig/nftables.conf",
-		"/etc/nftables.nft", "/var/lib/nftables/rules-save" };
-	const char *found = NULL;
-	size_t size = 0;
-	char *line = NULL;
+	static const char *const patterns[] = { "/etc/nftables.conf", "/etc/sysconfig/nftables.conf",
+		"/etc/nftables.nft", "/var/lib/nftables/rules-save", "/etc/nftables/*.nft",
+		"/etc/nftables/*.conf", "/etc/nftables.d/*.nft", "/etc/nftables.d/*.conf" };
+	static char found[PATH_MAX];
 
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]) && found == NULL; i++) {
-		FILE *f = fopen(files[i], "re");
+	found[0] = '\0';
+	for (size_t i = 0; i < sizeof(patterns) / sizeof(patterns[0]); i++) {
+		glob_t files;
 
-		while (f != NULL && found == NULL && getline(&line, &size, f) != -1) {
-			if (strncmp(line, "table ", 6) == 0 && strstr(line, " svipd-") != NULL)
-				found = files[i];
+		if (glob(patterns[i], 0, NULL, &files) != 0)
+			continue;
+		for (size_t k = 0; k < files.gl_pathc && found[0] == '\0'; k++) {
+			if (has_own_tables(files.gl_pathv[k]))
+				svip_clean(files.gl_pathv[k], strlen(files.gl_pathv[k]), found, sizeof(found));
 		}
-		if (f != NULL)
-			fclose(f);
+		globfree(&files);
 	}
-	free(line);
-	return found;
+	return found[0] != '\0' ? found : NULL;
 }
 
 /*

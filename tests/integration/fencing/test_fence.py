@@ -8,6 +8,7 @@ SVIP_FENCE_RUNS: how often each (3).
 import contextlib
 import itertools
 import os
+import re
 import signal
 import statistics
 import time
@@ -254,6 +255,20 @@ def without(tmp_path_factory):
 def half(tmp_path_factory):
     """A context in which what is started can't set up tables while the file c.dir / "half" is there."""
     return preload(tmp_path_factory, "halfnft")
+
+
+def test_the_vip_moves_and_is_fenced_on_this_kernel_and_check_says_how(make_cluster):
+    """`soak kernel` runs this on Linux 5.10, in an emulator."""
+    c = make_cluster(lease=4.0, down_after=30000)
+    old = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (5, 16)
+    assert c.status("h1")["fence"] == "nftables"
+    assert ("by nftables transactions" in " ".join(c.svipctl("h1", "check", timeout=60).stdout.split())) == old
+    writer = c.writer()
+    c.signal("h1", signal.SIGSTOP)  # only the kernel can end its lease now
+    new = c.wait_settled(but=["h1"], patience=90)
+    c.signal("h1", signal.SIGCONT)
+    writer.wait_writing(patience=60)
+    assert c.observer.moves(VIP) == ["h1", new]
 
 
 @pytest.mark.ci

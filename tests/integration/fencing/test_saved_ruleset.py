@@ -56,3 +56,9 @@ def test_health_warns_about_a_saved_ruleset(make_cluster):
     said = health()
     assert said.startswith("SVIPD WARNING: /etc/nftables.conf") and said.endswith("status 1\n"), said
     assert '"saved-ruleset"' in health("-j")
+    # On RHEL, /etc/sysconfig/nftables.conf only includes the files in /etc/nftables.
+    (c.dir / "etc/nftables").mkdir(parents=True)
+    file.rename(c.dir / "etc/nftables/main.nft")
+    said = netns.run(None, "unshare", "-m", "sh", "-c", 'mount --bind "$0" /etc && "$@"', str(c.dir / "etc"),
+                     program("svipctl"), "-s", c.hosts["h1"].socket, "check", check=False)
+    assert "/etc/nftables/main.nft contains" in said, said
