@@ -3,7 +3,7 @@
 
 EXTRA_DIST += %D%/svipctl.bash %D%/svipctl.zsh %D%/svipd.service.in %D%/svipd.init.in %D%/svipd.openrc.in %D%/svipd.sysusers %D%/svipd.tmpfiles
 
-EXTRA_DIST += %D%/Containerfile
+EXTRA_DIST += %D%/Containerfile %D%/svipd.needrestart
 
 # The packagings. The version stands in configure.ac alone, so a tarball gets what tells of it.
 EXTRA_DIST += %D%/debian %D%/svipd.spec.in %D%/replace-local.sh
@@ -94,7 +94,10 @@ bashcompletiondir = $(datadir)/bash-completion/completions
 zshcompletiondir = $(datadir)/zsh/site-functions
 sysusersdir = $(prefix)/lib/sysusers.d
 tmpfilesdir = $(prefix)/lib/tmpfiles.d
+needrestartdir = $(sysconfdir)/needrestart/conf.d
 install-data-local:
+	$(MKDIR_P) "$(DESTDIR)$(needrestartdir)"
+	$(INSTALL_DATA) $(srcdir)/%D%/svipd.needrestart "$(DESTDIR)$(needrestartdir)/svipd.conf"
 	$(MKDIR_P) "$(DESTDIR)$(sysusersdir)" "$(DESTDIR)$(tmpfilesdir)" "$(DESTDIR)$(bashcompletiondir)" "$(DESTDIR)$(zshcompletiondir)"
 	$(INSTALL_DATA) $(srcdir)/%D%/svipctl.bash "$(DESTDIR)$(bashcompletiondir)/svipctl"
 	$(INSTALL_DATA) $(srcdir)/%D%/svipctl.bash "$(DESTDIR)$(bashcompletiondir)/svipd"
@@ -102,7 +105,7 @@ install-data-local:
 	$(INSTALL_DATA) $(srcdir)/%D%/svipd.sysusers "$(DESTDIR)$(sysusersdir)/svipd.conf"
 	$(INSTALL_DATA) $(srcdir)/%D%/svipd.tmpfiles "$(DESTDIR)$(tmpfilesdir)/svipd.conf"
 uninstall-local:
-	rm -f "$(DESTDIR)$(pkglibexecdir)/client-reconfig"
+	rm -f "$(DESTDIR)$(pkglibexecdir)/client-reconfig" "$(DESTDIR)$(needrestartdir)/svipd.conf"
 	rm -f "$(DESTDIR)$(sysusersdir)/svipd.conf" "$(DESTDIR)$(tmpfilesdir)/svipd.conf"
 	rm -f "$(DESTDIR)$(bashcompletiondir)/svipctl" "$(DESTDIR)$(bashcompletiondir)/svipd" "$(DESTDIR)$(zshcompletiondir)/_svipctl"
 
