@@ -271,7 +271,7 @@ daemonise_close_but(const int *keep, int n)
 	 * Try close_range (Linux 5.9) as a raw system call, because musl and older C libraries have
 	 * no wrapper.
 	 */
-	if (syscall(SYS_close_range, (unsigned)last + 1, UINT_MAX, 0) == 0)
+	if (syscall(__NR_close_range, (unsigned)last + 1, UINT_MAX, 0) == 0)
 		return;
 	for (fd = last + 1; fd < 65536; fd++)
 		close(fd);
