@@ -5,6 +5,7 @@ EXTRA_DIST += \
 	%D%/bench \
 	%D%/check-arm64 \
 	%D%/check-debian13 \
+	%D%/check-oldest \
 	%D%/demo \
 	%D%/lib/debian-root.sh \
 	%D%/lib/prepare.sh \

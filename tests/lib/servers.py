@@ -173,8 +173,8 @@ class Protected(Cluster):
 class Debian(Server):
     """A whole Debian of its own, in which packages can be installed. It has no svipd yet. `root` has the files that were changed."""
 
-    def __init__(self, c, name, *options):
-        self.base = built("soak/host").resolve()
+    def __init__(self, c, name, *options, system="soak/host"):
+        self.base = built(system).resolve()
         self.c, self.name, self.host, self.dir = c, name, c.hosts[name], c.dir / f"machine-{name}"
         self.root, self.group = self.dir / "root", cgroups() / (c.prefix + name)
         for directory in (self.root / "var/log/journal", self.dir / "work", self.dir / "merged"):
@@ -206,8 +206,8 @@ class Debian(Server):
                 f"echo {SENTINEL_PASSWORD} >sentinel.password")
 
 
-def debians(make_cluster, options=lambda c, name: (), **cluster):
+def debians(make_cluster, options=lambda c, name: (), system="soak/host", **cluster):
     c = make_cluster(kind=Protected, start=False, **cluster)
-    hosts = {name: c.add(Debian(c, name, *options(c, name))) for name in c.nodes}
+    hosts = {name: c.add(Debian(c, name, *options(c, name), system=system)) for name in c.nodes}
     eventually(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()] == [(2, 3)] * 3, c.views, patience=90)
     return c, hosts

@@ -43,15 +43,15 @@ def at_a_terminal(host, line, prompt, answer):
             os.close(its)
 
 
-def follow_the_readme(c, hosts):
+def follow_the_readme(c, hosts, package):
     """Steps 1 to 5; returns the command of step 6."""
     block = re.search(r"^```\n(# 1\. on every host.*?)^```", (REPO / "README.md").read_text(), re.S | re.M)[1]
     install, generate, copy, start, look, handover = re.split(r"^# \d\. .*\n", here(block), flags=re.M)[1:]
     first = hosts["h1"]
     for host in hosts.values():
-        shutil.copy(built("deb/svipd_*.deb"), host.path("/root"))
+        shutil.copy(built(package), host.path("/root"))
         host.sh(install)
-        host.sh("cd /usr/share/doc/svipd; ls alerts.yml grafana.json svip.lua RUNBOOK.md")
+        host.sh("cd /usr/share/doc/svipd; ls alerts.yml grafana.json svip.lua RUNBOOK.md /etc/needrestart/conf.d/svipd.conf")
     for line in generate.strip().splitlines():
         if "config generate" in line:
             at_a_terminal(first, line, "Password of Sentinel", SENTINEL_PASSWORD)
@@ -71,9 +71,11 @@ def follow_the_readme(c, hosts):
     return handover
 
 
-def test_the_package_from_installation_to_removal(make_cluster, record):
-    c, hosts = debians(make_cluster)
-    handover = follow_the_readme(c, hosts)
+@pytest.mark.parametrize("system, package", [("soak/host", "deb/svipd_*.deb"), ("soak/host13", "soak/build13/deb/svipd_*.deb")],
+                         ids=["this-release", "debian13"])
+def test_the_package_from_installation_to_removal(make_cluster, record, system, package):
+    c, hosts = debians(make_cluster, system=system)
+    handover = follow_the_readme(c, hosts, package)
     c.wait_holder("h1")
     writer = c.writer()
 
