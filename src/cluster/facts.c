@@ -201,7 +201,7 @@ unhide(const struct replica *own, enum facts_case what, struct replica *r)
 	svip_ms steady_ms =
 	    what == FACTS_LIVE ? own->priority_ms : min_ms(own->priority_ms, own->offset_ms);
 
-	r->listed.run_id = own->listed.run_id;
+	r->listed.run_id = own->run_id;
 	if (own->listed.priority >= 0)
 		r->priority = r->listed.priority = own->listed.priority;
 	r->listed.age_ms = min_ms(steady_ms, HIDDEN_AGE_MAX_MS);

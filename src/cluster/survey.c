@@ -277,7 +277,7 @@ note_replica(struct surveyed_replica *r, const struct replication_info *info,
 	r->answer.priority_ms = asked - r->priority_since;
 	r->answer.offset_ms = asked - r->offset_since;
 	r->answer.listed.priority = info->priority;
-	r->answer.listed.run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
+	r->answer.run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
 	if (e == NULL)
 		return;
 	roster_read_info(e, reply, asked);

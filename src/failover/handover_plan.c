@@ -214,8 +214,18 @@ describe_request(
 
 	h->request.choices = 0;
 	for (int i = 0; i < p->facts.n; i++) {
-		if ((p->plan.choices >> i & 1) != 0)
-			h->request.choices |= request_choice(p->facts.replica[i].listed.run_id);
+		const struct replica *r = &p->facts.replica[i];
+
+		if ((p->plan.choices >> i & 1) == 0)
+			continue;
+		/*
+		 * The leader may learn only now of an earlier restart. A live master's word on the
+		 * replica counts for the new process only if that is linked.
+		 */
+		h->request.choices |= request_choice(r->listed.run_id);
+		if (r->answered && r->run_id != 0 &&
+		    (handover_is_dead(h) || (r->profile != NULL && r->profile->linked)))
+			h->request.choices |= request_choice(r->run_id);
 	}
 	h->request.beside = s->node != -1 && s->node == p->facts.replica[likely].node;
 	h->request.chosen = p->facts.replica[p->plan.target].data.at;

@@ -50,6 +50,19 @@ STORY(handovers_there_and_back_lose_nothing)
 	CHECK(count(FAILOVER) == 4 && lost_writes() == 0 && healthy());
 }
 
+/* Sentinel lists the old run ids until its next INFO, which it sends during the failover. */
+SWEEP_BY(a_handover_works_right_after_the_replicas_have_restarted, 0, 9000, 1000)
+{
+	start();
+	run(at);
+	restart_redis(B, 0);
+	restart_redis(C, 0);
+	run(2000);
+	SAYS(svipctl_wait_ready(A, 20000), SUCCESS);
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	moved_without_loss();
+}
+
 STORY(a_handover_waits_for_a_replica_that_lags_a_little)
 {
 	start();
