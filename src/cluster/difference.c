@@ -190,11 +190,12 @@ name_grade(const struct difference_pair *p)
 {
 	const char *announced = MASTER(p)->setting[PROFILE_ANNOUNCE_IP];
 	bool named = !svip_host_addr(p->master.host, &(struct svip_addr){ 0 });
+	struct svip_host canonical; /* like the name from Sentinel: no capitals, no final dot */
 
-	return announced != NULL && (named || (p->by_name && announced[0] != '\0')) &&
-	               strcmp(announced, p->master.host->name) != 0
-	           ? DIFFERENCE_WARNING
-	           : DIFFERENCE_NONE;
+	if (announced == NULL || (svip_host_parse(announced, p->master.host->port, &canonical) &&
+	                             svip_host_same(&canonical, p->master.host)))
+		return DIFFERENCE_NONE;
+	return named || (p->by_name && announced[0] != '\0') ? DIFFERENCE_WARNING : DIFFERENCE_NONE;
 }
 
 static void

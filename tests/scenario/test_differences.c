@@ -3,6 +3,7 @@
  * Replicas that would not serve like their master: what status says beforehand, and what a handover,
  * a stop, a trigger and a dead master then do.
  */
+#include <ctype.h>
 #include <string.h>
 
 #include "scenario.h"
@@ -258,6 +259,15 @@ STORY(a_master_that_sentinel_would_list_twice_is_named_beforehand)
 }
 
 /* ---- silence, and its cost ---- */
+
+STORY(capitals_in_the_announced_name_raise_no_alarm)
+{
+	start(.names = true);
+	strcpy(world->redis[A].announce_ip, net_name(A));
+	world->redis[A].announce_ip[0] = (char)toupper((unsigned char)net_name(A)[0]);
+	run(NOTICE_MS);
+	is_silent();
+}
 
 SWEEP_BY(a_user_that_is_created_everywhere_within_seconds_raises_no_alarm, 0, 10000, 2000)
 {
