@@ -110,6 +110,7 @@ bool
 plan_blames_difference(const struct plan_facts *f, const struct plan *p)
 {
 	return p->culprit != -1 && p->verdict != PLAN_TWICE && p->verdict != PLAN_UNLISTED &&
+	       p->verdict != PLAN_PASSES_OVER &&
 	       (p->obstacle[p->culprit] == OBSTACLE_DIFFERS ||
 	           (p->obstacle[p->culprit] == OBSTACLE_UNFIT &&
 	               f->replica[p->culprit].differs == DIFFERENCE_NO_HOLDER));

@@ -53,6 +53,17 @@ SWEEP_BY(force_does_not_pass_over_the_replica_with_the_most_writes, MAINTENANCE,
 	CHECK(holder() == C);
 }
 
+STORY(force_names_the_way_out_if_the_best_replica_has_another_port)
+{
+	start(.before = use_aof);
+	world->redis[B].other_port = 6380;
+	restart_redis(B, 0);
+	run(30000);
+	hang_with_c_behind(8000);
+	SAYS(svipctl_handover(A, "force"), "has the most writes*another port*--force --to HOST");
+	SAYS(svipctl_handover(A, "force to=10.0.0.13"), SUCCESS);
+}
+
 STORY(force_does_not_pass_over_it_within_the_bound_either)
 {
 	start(.before = use_aof);
