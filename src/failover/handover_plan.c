@@ -79,7 +79,8 @@ accept_best(const struct handover_master *m, struct plan_facts *f)
 		has_data |= plan_has_data(f, r) && !r->data.master && replica_is_candidate(r);
 	}
 	f->any_offset = true;
-	f->needed = (struct position){ m->end.written.replid ?: m->needed.replid, 0 };
+	/* An older sample does not tell the lineage: the master may have restarted since. */
+	f->needed = (struct position){ m->needed.replid, 0 };
 	if (!has_data)
 		f->end = (struct dataset_end){ 0 };
 }

@@ -133,3 +133,18 @@ SWEEP_BY(force_compares_no_offsets_across_a_restart_of_the_master, 0, 1, 1)
 	CHECK(holder() == B);
 	BETWEEN(lost_writes(), 700, 900);
 }
+
+/* The last replication id that any svipd has seen is C's, from before the master's restart. */
+STORY(force_prefers_no_replica_for_an_outdated_replication_id)
+{
+	start(.before = use_aof);
+	lock_out(C, true);
+	refuse(A, REDIS_PORT, BY_SVIPD, "", "NOAUTH Authentication required.");
+	restart_redis(A, 0);
+	write_directly(A);
+	run(60000);
+	power_off(A);
+	run(7000);
+	SAYS(svipctl_handover(B, "force"), SUCCESS);
+	CHECK(holder() == B);
+}
