@@ -282,7 +282,7 @@ persistence_text(const struct difference_pair *p, struct difference *d)
 static enum difference_grade
 disk_grade(const struct difference_pair *p)
 {
-	return p->disk_error ? DIFFERENCE_WARNING : DIFFERENCE_NONE;
+	return p->disk_error ? DIFFERENCE_DOUBT : DIFFERENCE_NONE;
 }
 
 static void

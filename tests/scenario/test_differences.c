@@ -143,6 +143,28 @@ STORY(data_comes_first_if_the_master_is_dead)
 	CHECK(lost_writes() == 0);
 }
 
+SWEEP_BY(a_doubt_does_not_send_the_master_to_a_replica_that_cannot_write, 0, 3, 1)
+{
+	start();
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	world->redis[C].rejected = 1;
+	world->redis[B].disk_error = true;
+	run(NOTICE_MS);
+	move_master(at);
+	CHECK(master() == C && healthy());
+}
+
+SWEEP_BY(among_equals_a_replica_that_can_write_its_files_is_preferred, 0, 3, 1)
+{
+	start();
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	world->redis[C].disk_error = true;
+	run(NOTICE_MS);
+	move_master(at);
+	run(5000); /* a stop waits up to 11 s for Sentinel to read the priority */
+	CHECK(master() == B && healthy() && count(FAILOVER) == 1);
+}
+
 SWEEP_BY(a_stop_or_trigger_accepts_refused_writes_after_a_minute_but_never_eviction, 0, 3, 1)
 {
 	bool evict = at % 2;

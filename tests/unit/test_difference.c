@@ -210,7 +210,7 @@ a_replica_must_persist_if_the_master_does(void **state)
 static void
 a_replica_must_be_able_to_write_its_files(void **state)
 {
-	GRADE(pair.disk_error = true, WARNING);
+	GRADE(pair.disk_error = true, DOUBT);
 	says("replica-disk", "cannot write its RDB file", "BGSAVE");
 }
 
