@@ -27,10 +27,11 @@ cli(const struct difference_pair *p, const struct svip_host *at)
 }
 
 static const char *
-config_set(const struct difference_pair *p, const struct svip_host *at, const char *setting, const char *value)
+config_set(const struct difference_pair *p, const struct svip_host *at, const char *setting,
+    const char *value)
 {
-	return text_of("«%s CONFIG SET %s %s», then CONFIG REWRITE there",
-	    cli(p, at), setting, text_shell(value));
+	return text_of("«%s CONFIG SET %s %s», then CONFIG REWRITE there", cli(p, at), setting,
+	    text_shell(value));
 }
 
 /* ---- memory: a replica ignores its maxmemory until it is promoted ---- */
@@ -66,10 +67,10 @@ maxmemory_text(const struct difference_pair *p, struct difference *d)
 {
 	const struct readiness_writes *m = &MASTER(p)->info, *r = &REPLICA(p)->info;
 
-	d->text = text_of(
-	    "has maxmemory %s, but the master has %s and uses %s: after a promotion, %s",
-	    size_text(r->maxmemory), size_text(m->maxmemory), size_text(m->used_memory),
-	    r->noeviction ? "writes would fail (OOM)" : "keys would be evicted on all hosts");
+	d->text =
+	    text_of("has maxmemory %s, but the master has %s and uses %s: after a promotion, %s",
+	        size_text(r->maxmemory), size_text(m->maxmemory), size_text(m->used_memory),
+	        r->noeviction ? "writes would fail (OOM)" : "keys would be evicted on all hosts");
 	d->next = text_of("if that host has the memory: %s",
 	    config_set(p, p->replica.host, "maxmemory", text_of("%" PRIu64, m->maxmemory)));
 }
@@ -126,10 +127,10 @@ rejected_grade(const struct difference_pair *p)
 static void
 rejected_text(const struct difference_pair *p, struct difference *d)
 {
-	d->text = text_of(
-	    "has rejected replicated commands (unexpected_error_replies is %" PRIu64
-	    "): it may lack writes that the master has, although it counts as in sync",
-	    REPLICA(p)->info.rejected);
+	d->text =
+	    text_of("has rejected replicated commands (unexpected_error_replies is %" PRIu64
+	            "): it may lack writes that the master has, although it counts as in sync",
+	        REPLICA(p)->info.rejected);
 	d->next = text_of(
 	    "the log of %s names the commands; remove the cause (a missing module, rename-command, too few databases, an older version); then stop that Redis, move its snapshot (dump.rdb) away, and start it",
 	    text_host(p->replica.host));
@@ -288,8 +289,9 @@ disk_grade(const struct difference_pair *p)
 static void
 disk_text(const struct difference_pair *p, struct difference *d)
 {
-	d->text = text_of("cannot write its %s file: after a promotion, writes would fail (MISCONF)",
-	    REPLICA(p)->info.aof_error ? "AOF" : "RDB");
+	d->text =
+	    text_of("cannot write its %s file: after a promotion, writes would fail (MISCONF)",
+	        REPLICA(p)->info.aof_error ? "AOF" : "RDB");
 	d->next = text_of(
 	    "check its log, and the free space and permissions of its directory; then: «%s BGSAVE»",
 	    cli(p, p->replica.host));

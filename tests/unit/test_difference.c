@@ -101,13 +101,15 @@ a_smaller_maxmemory_counts_once_the_data_exceeds_it(void **state)
 	    "-cli -h 10.0.0.12 -p 6379 CONFIG SET maxmemory 0");
 	GRADE((limit(&replica, 40, false), limit(&master, 200, true)), REFUSES_WRITES);
 	says("replica-maxmemory", "writes would fail", "CONFIG SET maxmemory 209715200");
-	GRADE((limit(&replica, 40, true), limit(&master, 0, true), master.info.evicted = 1), EVICTS);
+	GRADE(
+	    (limit(&replica, 40, true), limit(&master, 0, true), master.info.evicted = 1), EVICTS);
 	GRADE((limit(&replica, 40, true), limit(&master, 200, false), master.info.evicted = 1),
 	    EVICTS);
 	GRADE((limit(&replica, 40, true), limit(&master, 200, true)), EVICTS);
 	says("replica-maxmemory", "keys would be evicted", "CONFIG SET maxmemory 209715200");
 	/* A cache that evicts anyway, and a replica that has dropped keys by itself. */
-	GRADE((limit(&replica, 40, true), limit(&master, 60, true), master.info.evicted = 1), DOUBT);
+	GRADE(
+	    (limit(&replica, 40, true), limit(&master, 60, true), master.info.evicted = 1), DOUBT);
 	GRADE((limit(&replica, 40, true), replica.info.used_memory = 40 * MB), DOUBT);
 
 	GRADE(limit(&replica, 59, false), NONE);
@@ -159,7 +161,8 @@ the_master_must_be_able_to_rejoin(void **state)
 	GRADE((PASSWORD, pair.master.masterauth = MASTERAUTH_UNKNOWN), NONE);
 	GRADE((PASSWORD, pair.master.masterauth = MASTERAUTH_SET), NONE);
 	GRADE(SET(replica, TLS_REPLICATION, "yes"), WARNING);
-	says("master-rejoin", "tls-replication", "10.0.0.11 -p 6379 CONFIG SET tls-replication yes");
+	says(
+	    "master-rejoin", "tls-replication", "10.0.0.11 -p 6379 CONFIG SET tls-replication yes");
 	GRADE((SET(replica, TLS_REPLICATION, "yes"), replica.linked = false), NONE);
 	GRADE((SET(replica, TLS_REPLICATION, "yes"), SET(master, TLS_REPLICATION, NULL)), NONE);
 	GRADE(SET(master, TLS_REPLICATION, "yes"), NONE);
@@ -220,7 +223,8 @@ missing_keyspace_events_are_a_note(void **state)
 #define EVENTS(on_master, on_replica)                                                              \
 	(SET(master, EVENTS, on_master), SET(replica, EVENTS, on_replica))
 	GRADE(EVENTS("xE", ""), NOTE);
-	says("replica-events", "'', but the master has 'xE'", "CONFIG SET notify-keyspace-events xE");
+	says("replica-events", "'', but the master has 'xE'",
+	    "CONFIG SET notify-keyspace-events xE");
 	GRADE(EVENTS("AKE", "AE"), NOTE);
 	GRADE(EVENTS("AE", "g$E"), NOTE);
 	GRADE(EVENTS("Em", "AE"), NOTE);
