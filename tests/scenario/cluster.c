@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Builds a story's cluster, and does to it what the story says. Checks nothing but the start. */
 #include <fcntl.h>
+#include <grp.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
@@ -90,10 +91,14 @@ configure(int h, bool manual, const char *conf, const char *interface)
 	FILE *f = create(text("%s/key", world->directory));
 
 	fprintf(f, "8f3a61c07be2d94515c8a7e03d6b92f4e17c50ab39d8642f0b7e95c3a1d4f826\n");
+	/* svipd warns if its own user could not read the key. Under root, that takes the group. */
+	CHECK(getuid() != 0 || fchmod(fileno(f), 0640) == 0);
 	fclose(f);
 	f = create(path(h, ".conf"));
 	if (getuid() != 0 && getpwuid(getuid()) != NULL)
 		fprintf(f, "user = \"%s\"\n", getpwuid(getuid())->pw_name);
+	if (getuid() == 0 && getgrgid(getegid()) != NULL)
+		fprintf(f, "group = \"%s\"\n", getgrgid(getegid())->gr_name);
 	write_list(f, "sentinels", setup.no_sentinel, ":26379");
 	write_list(f, "nodes", setup.no_svipd, "");
 	fprintf(f,
