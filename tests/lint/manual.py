@@ -19,7 +19,7 @@ PAGES = {page.name: page for page in MARKDOWN} | {f"{page.stem}({page.suffix[1:]
 CODES = [
     ("SCRIPTING.md", "Reason codes", "state_names.c", r'\[WHY_\w+\] = "([a-z-]+)"'),
     ("SCRIPTING.md", "Cause codes", "causes.c", r'\{ "([a-z0-9-]+)",\s+CAUSE_OF'),
-    ("SCRIPTING.md", "Readiness codes", "readiness*.c", r'(?:readiness_refuse\(\s*[^,]+,|\.cause =)\s+"([a-z-]+)"'),
+    ("SCRIPTING.md", "Readiness codes", "readiness*.c", r'(?:readiness_refuse\(\s*[^,]+,|\.cause =|worsen\(s, \w+,)\s+"([a-z-]+)"'),
     ("SCRIPTING.md", "Move codes", "move_json.c", r'\[MOVE_(?!BY_)\w+\] = "([a-z-]+)"'),
     ("FAILOVER.md", "Triggers", "trigger.c", r'\[TRIGGER_(?!NONE)\w+\] = \{ "([a-z-]+)"'),
     ("SCRIPTING.md", "The report of a loss", "loss.c", r'\[LOSS_\w+\] = "([a-z-]+)"'),
