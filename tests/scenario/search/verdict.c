@@ -14,12 +14,12 @@ static const struct {
 	int rate;
 } rules[SEARCH_RULES] = {
 	[NEVER_TWO] = { "never-two", 0 },
-	[ENDS_WELL] = { "ends-well", 8 },
+	[ENDS_WELL] = { "ends-well", 12 },
 	[MOST_DATA] = { "most-data", 5 },
-	[BOUND] = { "bound", 5 },
+	[BOUND] = { "bound", 12 },
 	[TRUTH] = { "truth", 25 },
-	[PAUSED] = { "paused", 1 },
-	[NO_HARM] = { "no-harm", 25 },
+	[PAUSED] = { "paused", 0 },
+	[NO_HARM] = { "no-harm", 40 },
 };
 static const struct {
 	const char *name;
