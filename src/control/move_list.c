@@ -498,6 +498,9 @@ review(struct move_list *l, int at, svip_ms now)
 		loss = (struct loss){ .verdict = LOSS_RESTART, .ms = -1, .restart = m->restart };
 	else if (e->replaces)
 		loss = judge(l, old, m);
+	/* The new master may have lost in a restart what the failover had kept. */
+	if (m->restarted && !loss_alarming(&loss))
+		loss = (struct loss){ .verdict = LOSS_UNKNOWN, .ms = -1 };
 	e->replaces |= m->restart.happened;
 	if (loss.verdict != e->loss.verdict || loss.bytes != e->loss.bytes ||
 	    loss.final != e->loss.final)

@@ -241,6 +241,8 @@ look(int i, svip_ms now)
 	int self = d->core.conf.self, holder = core_holder(&d->core, i, now), last;
 
 	loss_watch_look(i, now);
+	if (d->slot[i].redis_replica) /* its data now comes from another master */
+		w->restarted = false;
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
 	/*
 	 * Ignore a former holder whose heartbeats resume: it seems to have the VIP until its

@@ -311,6 +311,47 @@ STORY(the_loss_in_a_restart_that_cannot_be_judged_is_unknown)
 	SAYS(svipctl_history(A), " nothing* unknown");
 }
 
+/* The handover has lost nothing, but the new master restarts before its node has the VIP. */
+STORY(a_restart_before_the_first_hold_is_not_called_lossless)
+{
+	start(.conf = "lease = 10s");
+	tell_redis(C, "CONFIG SET replica-priority 0");
+	run(10000);
+	kill_svipd(C); /* so that B must wait for the old lease */
+	svipctl(A, "handover " MASTER_NAME " now");
+	expect(5000, "redis.A becomes a replica");
+	run(500);
+	crash_redis(A);
+	crash_redis(C);
+	crash_redis(B);
+	run(100);
+	start_redis(B, EMPTY, 0);
+	expect(15000, "host.B takes the VIP");
+	run(4000);
+	CHECK(lost_writes() > 1000);
+	SAYS(svipctl(B, "history"), "!\"loss\":\"none");
+}
+
+STORY(a_restart_is_forgotten_once_that_redis_has_been_a_replica)
+{
+	start();
+	freeze_sentinel(A, true); /* so that it still names A */
+	crash_redis(A);
+	expect(4000, "host.[BC] takes the VIP");
+	crash_sentinel(A);
+	cut(A, master() == B ? C : B);
+	cut(A, master());
+	start_sentinel(A);
+	run(1000);
+	start_redis(A, SNAPSHOT, 0);
+	run(500);
+	heal();
+	run(20000);
+	SAYS(svipctl_handover(master(), "to=10.0.0.11"), SUCCESS);
+	run(4000);
+	SAYS(svipctl_history(A), "10.0.0.11 handover * nothing");
+}
+
 /* ---- a dry run ---- */
 
 STORY(a_loss_during_a_dry_run_is_not_booked_on_the_cutover)
