@@ -23,6 +23,7 @@ struct pause {
 	svip_ms expires;              /* Redis keeps the latest end that it was given */
 	svip_ms ended;                /* when the pause before that one has ended */
 	bool resume;                  /* CLIENT UNPAUSE is to be sent when no reason is left */
+	bool login_failed; /* the last error was NOAUTH, so it ends when any command succeeds */
 };
 
 /* Pauses the local Redis for `ms`, or renews that reason. Returns 0, -ENOTCONN or -ENOBUFS. */

@@ -8,6 +8,7 @@
 #include <errno.h>
 
 #include "auto_failover.h"
+#include "cluster/master.h"
 #include "cluster/named_master.h"
 #include "cluster/reconnect.h"
 #include "cluster/sample.h"
@@ -68,10 +69,10 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	if (fault != REPLY_NO_CONNECTION &&
 	    set_redis_auth(context_get()->set, s->conf)->tls == NULL)
 		s->redis_plain_at = clock_ms();
-	/* An error that every command gets, such as NOAUTH, says nothing about the pause. */
-	if (strcmp(text, s->errors->redis_error) != 0 &&
-	    strcmp(s->errors->writes_error, s->errors->redis_error) == 0)
+	if (fault == REPLY_FINE && master_of(i)->pause.login_failed) {
+		master_of(i)->pause.login_failed = false;
 		slot_error_set(s->errors->writes_error, "");
+	}
 	slot_error_set(s->errors->redis_error, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
 	if (s->errors->redis_error_code != code)
@@ -113,6 +114,7 @@ on_pause_reply(int i, svip_ms ms, enum reply_fault fault, const char *text)
 	if (ms > 0 && context_get()->set->hold_writes)
 		events_post(.kind = EV_WRITES, .instance = i, .yes = fine);
 	slot_error_set(s->errors->writes_error, text);
+	master_of(i)->pause.login_failed = fault == REPLY_NO_AUTH;
 	if (ms > 0 && !failover_is_remote(i) && failover_writes(i, fine, s->errors->writes_error) &&
 	    fine)
 		return;

@@ -164,7 +164,7 @@ on_pause_reply(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms 
 	if (reply == NULL)
 		fault = REPLY_NO_CONNECTION;
 	else if (reply->type == REDIS_REPLY_ERROR)
-		fault = REPLY_ERROR;
+		fault = reply_error_fault(reply);
 	l->set->owner->writes(l->instance, ms, fault, reply_text(reply, fault, text));
 }
 

@@ -42,6 +42,12 @@ reply_fault_word(enum reply_fault fault)
 	return words[fault];
 }
 
+enum reply_fault
+reply_error_fault(const struct redisReply *error)
+{
+	return reply_array_fault(error, 0);
+}
+
 const char *
 reply_text(const struct redisReply *reply, enum reply_fault fault, char out[REPLY_TEXT_MAX])
 {

@@ -104,6 +104,9 @@ enum reply_fault sentinel_reply_sentinels(
 /* Parses a reply to ROLE. Sets *master to true for a master, and to false for any other role. */
 enum reply_fault sentinel_reply_role(const struct redisReply *, bool *master);
 
+/* Classifies an error reply to any command. */
+enum reply_fault reply_error_fault(const struct redisReply *error);
+
 /* The host that a replica follows. */
 struct reply_upstream {
 	uint64_t id;   /* its svip_host_id(); 0: none, or unknown */

@@ -210,10 +210,12 @@ STORY(a_redis_that_wants_a_password_is_reported_and_keeps_the_vip)
 	well_again(15000, A);
 }
 
-STORY(a_pause_that_has_failed_for_a_password_is_forgotten_with_that_error)
+/* If `at` is 1, the fault is too short for any other command to meet it. */
+SWEEP_BY(a_pause_that_has_failed_for_a_password_is_forgotten_with_that_error, 0, 1, 1)
 {
 	start();
-	refuse(A, REDIS_PORT, BY_SVIPD, "", "NOAUTH Authentication required.");
+	refuse(
+	    A, REDIS_PORT, BY_SVIPD, at ? "CLIENT PAUSE" : "", "NOAUTH Authentication required.");
 	isolate(A);
 	expect(1500, PAUSE);
 	heal();
