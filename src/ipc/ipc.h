@@ -221,7 +221,7 @@ struct snapshot {
 	struct endpoints endpoints;
 	/* The observed moves of masters and VIPs, written without a request as they happen. */
 	struct moves moves;
-	/* The servers' settings, written as they arrive after REQUEST_CHECK. Indexed like `slot`. */
+	/* The servers' settings for each slot, written as they arrive after REQUEST_CHECK. */
 	struct setup setup[SVIP_INSTANCES_MAX];
 
 	/* For REQUEST_SNAPSHOT: */

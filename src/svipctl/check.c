@@ -51,9 +51,10 @@ check_saved_ruleset(void)
 	 * The files from which Debian and Arch, Red Hat, Alpine and Gentoo load the nftables
 	 * ruleset at boot, and the directories from which those include others.
 	 */
-	static const char *const patterns[] = { "/etc/nftables.conf", "/etc/sysconfig/nftables.conf",
-		"/etc/nftables.nft", "/var/lib/nftables/rules-save", "/etc/nftables/*.nft",
-		"/etc/nftables/*.conf", "/etc/nftables.d/*.nft", "/etc/nftables.d/*.conf" };
+	static const char *const patterns[] = { "/etc/nftables.conf",
+		"/etc/sysconfig/nftables.conf", "/etc/nftables.nft", "/var/lib/nftables/rules-save",
+		"/etc/nftables/*.nft", "/etc/nftables/*.conf", "/etc/nftables.d/*.nft",
+		"/etc/nftables.d/*.conf" };
 	static char found[PATH_MAX];
 
 	found[0] = '\0';
@@ -64,7 +65,8 @@ check_saved_ruleset(void)
 			continue;
 		for (size_t k = 0; k < files.gl_pathc && found[0] == '\0'; k++) {
 			if (has_own_tables(files.gl_pathv[k]))
-				svip_clean(files.gl_pathv[k], strlen(files.gl_pathv[k]), found, sizeof(found));
+				svip_clean(files.gl_pathv[k], strlen(files.gl_pathv[k]), found,
+				    sizeof(found));
 		}
 		globfree(&files);
 	}
