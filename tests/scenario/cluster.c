@@ -95,6 +95,7 @@ configure(int h, bool manual, const char *conf, const char *interface)
 	CHECK(getuid() != 0 || fchmod(fileno(f), 0640) == 0);
 	fclose(f);
 	f = create(path(h, ".conf"));
+	CHECK(fchmod(fileno(f), 0644) == 0); /* or status warns that svipd's user can't read it */
 	if (getuid() != 0 && getpwuid(getuid()) != NULL)
 		fprintf(f, "user = \"%s\"\n", getpwuid(getuid())->pw_name);
 	if (getuid() == 0 && getgrgid(getegid()) != NULL)
