@@ -58,6 +58,8 @@ create(const char *name)
 	FILE *f = fdopen(open(name, O_WRONLY | O_CREAT | O_TRUNC, 0600), "w");
 
 	CHECK(f != NULL);
+	/* svipd warns if its own user could not read a file. Under root, that takes the group. */
+	CHECK(getuid() != 0 || fchmod(fileno(f), 0640) == 0);
 	return f;
 }
 
@@ -91,8 +93,6 @@ configure(int h, bool manual, const char *conf, const char *interface)
 	FILE *f = create(text("%s/key", world->directory));
 
 	fprintf(f, "8f3a61c07be2d94515c8a7e03d6b92f4e17c50ab39d8642f0b7e95c3a1d4f826\n");
-	/* svipd warns if its own user could not read the key. Under root, that takes the group. */
-	CHECK(getuid() != 0 || fchmod(fileno(f), 0640) == 0);
 	fclose(f);
 	f = create(path(h, ".conf"));
 	CHECK(fchmod(fileno(f), 0644) == 0); /* or status warns that svipd's user can't read it */
