@@ -23,8 +23,8 @@ enum profile_setting {
 /* How a Redis is set up. All zero: nothing is known. */
 struct profile {
 	struct readiness_writes info;
-	bool linked;     /* a replica whose link is up, and that has loaded its data */
-	bool evicting;   /* a master that has recently evicted keys */
+	bool linked;   /* a replica whose link is up, and that has loaded its data */
+	bool evicting; /* a master that has recently evicted keys */
 	char *setting[PROFILE_SETTINGS]; /* NULL: unknown */
 	char error[REPLY_TEXT_MAX]; /* why a replica has not answered the last INFO, if known */
 };
@@ -38,7 +38,7 @@ struct difference_pair {
 		const struct profile *profile;
 		enum masterauth masterauth;
 	} master, replica;
-	bool disk_error; /* as in struct replica */
+	bool disk_error;  /* as in struct replica */
 	bool promotable;  /* the operator has not given the replica priority 0 */
 	bool ports_count; /* both ports are the ones that clients of the VIP would need */
 	bool by_name;     /* Sentinel lists a replica under a host name */
@@ -62,7 +62,7 @@ enum difference_grade {
 enum { DIFFERENCE_ROWS = 11 };
 
 struct difference {
-	const char *code;    /* listed in SCRIPTING.md */
+	const char *code;        /* listed in SCRIPTING.md */
 	const char *text, *next; /* from text_of() */
 };
 

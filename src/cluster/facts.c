@@ -192,8 +192,8 @@ forecast(const struct survey *f, struct replica *r)
 }
 
 /*
- * Completes the entry of a replica that Sentinel hides, from its own answer. If Sentinel's last INFO
- * of it differs from that answer, it is older than the last change that svipd has seen.
+ * Completes the entry of a replica that Sentinel hides, from its own answer. If Sentinel's last
+ * INFO of it differs from that answer, it is older than the last change that svipd has seen.
  */
 static void
 unhide(const struct replica *own, enum facts_case what, struct replica *r)

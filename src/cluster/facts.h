@@ -67,8 +67,8 @@ struct survey {
 	const char *holder; /* address of the node that holds the VIP; NULL if none does */
 	bool handover_runs, handover_on_stop;
 	bool automatic; /* auto-failover, not Sentinel, would replace a dead host */
-	bool
-	    vip_never_reached; /* this node never reaches the VIP, so it cannot tell when nobody has it */
+	/* This node never reaches the VIP, so it cannot tell when nobody has it. */
+	bool vip_never_reached;
 	const struct svip_host *master;
 	int majority, n_sentinels;
 	int n_nodes, self;

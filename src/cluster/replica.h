@@ -14,8 +14,8 @@ struct replica {
 	bool answered; /* `data` is known */
 	bool busy;     /* it seems to be alive, but does not answer or is still applying writes */
 	struct dataset data;
-	uint64_t
-	    run_id; /* by its own answer; 0: unknown. After a restart, Sentinel lists the old one */
+	/* By its own answer; 0: unknown. After a restart, Sentinel still lists the old one. */
+	uint64_t run_id;
 	/* The priority and offset that Sentinel's next INFO of the replica will show. */
 	int priority; /* -1: unknown */
 	uint64_t rated_offset;

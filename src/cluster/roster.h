@@ -15,10 +15,10 @@ struct roster_entry {
 	struct roster *of;
 	struct replica answer; /* its host and, for a replica, its last answer */
 	struct profile profile;
-	svip_ms listed;     /* when its master or a Sentinel last listed it */
-	svip_ms evicted;    /* when its count of evicted keys was last seen to rise */
-	svip_ms read;       /* when its settings were last asked for */
-	unsigned denied;    /* a bit for each setting that it has refused to show */
+	svip_ms listed;  /* when its master or a Sentinel last listed it */
+	svip_ms evicted; /* when its count of evicted keys was last seen to rise */
+	svip_ms read;    /* when its settings were last asked for */
+	unsigned denied; /* a bit for each setting that it has refused to show */
 	svip_ms denied_until;
 };
 

@@ -29,8 +29,9 @@ enum { SURVEY_VALID_MS = 2500 }; /* how long an answer is valid, and the timeout
  */
 bool survey_begin(int instance, enum survey_user, void (*changed)(int instance));
 /*
- * Call it right after survey_begin() to make the survey read the master's INFO once more, and the settings of the master and all
- * replicas. Without this, the periodic check asks only the replicas that are new or were silent.
+ * Call it right after survey_begin() to make the survey read the master's INFO once more, and the
+ * settings of the master and all replicas. Without this, the periodic check asks only the replicas
+ * that are new or were silent.
  */
 void survey_thoroughly(int instance);
 void survey_end(int instance, enum survey_user);

@@ -159,7 +159,9 @@ read_nodes(const struct reading *r)
 		n->unsteerable = steering_unable(s, p);
 		n->blocks = (flags & STEERING_BLOCKED) != 0;
 		n->config_renamed = (flags & STEERING_RENAMED) != 0;
-		n->masterauth = (flags & STEERING_MASTERAUTH) != 0 ? MASTERAUTH_SET : (flags & STEERING_NO_MASTERAUTH) != 0 ? MASTERAUTH_EMPTY : MASTERAUTH_UNKNOWN;
+		n->masterauth = (flags & STEERING_MASTERAUTH) != 0      ? MASTERAUTH_SET
+		                : (flags & STEERING_NO_MASTERAUTH) != 0 ? MASTERAUTH_EMPTY
+		                                                        : MASTERAUTH_UNKNOWN;
 		n->refuses_clients = refuses_clients(r, p);
 		if (r->user == SURVEY_PERIODIC && d->set->observe)
 			*n = (struct survey_node){ .addr = n->addr, .master = n->master };
@@ -370,13 +372,16 @@ read_answers(const struct reading *r)
 		f->asking |= survey_is_urgent(r->user) || from->asked.finished < from->asked.sent;
 	}
 	for (const struct roster_entry *e = roster->replicas;
-	     e != NULL && r->user == SURVEY_PERIODIC && f->n_answers < REPLICATION_MAX; e = e->next) {
+	     e != NULL && r->user == SURVEY_PERIODIC && f->n_answers < REPLICATION_MAX;
+	     e = e->next) {
 		if (!e->answer.answered || facts_answer(f, &e->answer.listed.host) != NULL)
 			continue;
 		f->answer[f->n_answers] = e->answer;
 		f->answer[f->n_answers++].profile = &e->profile;
 	}
-	/* For a forecast, the offsets and priorities that the master and Sentinel list are newer. */
+	/*
+	 * For a forecast, the offsets and priorities that the master and Sentinel list are newer.
+	 */
 	for (int i = 0; i < f->n_answers && !survey_is_urgent(r->user); i++) {
 		f->answer[i].data = (struct dataset){ 0 };
 		f->answer[i].priority = -1;

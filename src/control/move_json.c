@@ -106,7 +106,9 @@ move_json_line(const struct move_entry *e)
 	bool counted =
 	    l->verdict == LOSS_NONE || l->verdict == LOSS_NONE_KNOWN || l->verdict == LOSS_CERTAIN;
 
-	/* A restart that has no verdict may have lost anything. A new cluster had nothing to lose. */
+	/*
+	 * A restart that has no verdict may have lost anything. A new cluster had nothing to lose.
+	 */
 	if (!e->replaces && (!e->move.restarted || e->first))
 		return j;
 	json_object_set_new(j, "loss", json_string(loss_word(l->verdict)));

@@ -127,8 +127,8 @@ unsigned handover_moving(struct handover *, const struct handover_facts *);
 /* ---- handover_move.c: the pause of writes, and the outcome of the failover ---- */
 
 /*
- * handover_pause() starts or renews the pause of writes. handover_maintain_pause() renews or ends it when
- * that is due, and demotes the old master. Both return actions.
+ * handover_pause() starts or renews the pause of writes. handover_maintain_pause() renews or ends
+ * it when that is due, and demotes the old master. Both return actions.
  */
 unsigned handover_pause(struct handover *, const struct handover_facts *);
 unsigned handover_maintain_pause(struct handover *, const struct handover_facts *);

@@ -74,7 +74,9 @@ accept_best(const struct handover_master *m, struct plan_facts *f)
 	bool has_data = false;
 
 	for (struct replica *r = f->replica; r < f->replica + f->n; r++) {
-		/* The dead master will not complete a resynchronisation. A promotion breaks it off. */
+		/*
+		 * The dead master will not complete a resynchronisation. A promotion breaks it off.
+		 */
 		r->data.syncing = false;
 		has_data |= plan_has_data(f, r) && !r->data.master && replica_is_candidate(r);
 	}

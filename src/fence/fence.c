@@ -302,8 +302,8 @@ open_again(void)
 
 /*
  * Finishes a repair of the tables, for which make_tables() has returned rc: allows the held
- * addresses again, and calls the torn() callback. With -EINPROGRESS that is left to on_worker_done().
- * Returns rc.
+ * addresses again, and calls the torn() callback. With -EINPROGRESS that is left to
+ * on_worker_done(). Returns rc.
  */
 static int
 have_repaired(int rc)

@@ -303,7 +303,9 @@ loss_text(const struct loss *l)
 {
 	switch (l->verdict) {
 	case LOSS_UNKNOWN:
-		return l->rejected ? "writes may be lost: the new master had rejected replicated commands" : "whether writes were lost is unknown";
+		return l->rejected
+		           ? "writes may be lost: the new master had rejected replicated commands"
+		           : "whether writes were lost is unknown";
 	case LOSS_NONE:
 		return "nothing was lost";
 	case LOSS_NONE_KNOWN:

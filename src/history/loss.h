@@ -120,7 +120,7 @@ struct loss_change {
 	/* The new master: */
 	struct position fork;
 	bool has_keys;     /* it is known not to be dataset_emptied() */
-	bool rejected; /* it has rejected replicated commands */
+	bool rejected;     /* it has rejected replicated commands */
 	bool in_sync;      /* it may have been in sync at that write, or since */
 	svip_ms lacked_ms; /* it is known to lack so much of the writes; else 0 */
 };

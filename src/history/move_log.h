@@ -37,7 +37,9 @@ void move_log_heard(int node, const struct heartbeat *); /* only accepted heartb
 /* Checks all instances for moves. Call it with each heartbeat. */
 void move_log_tick(void);
 
-/* Notes a restart of the local master, for the next acquisition of the VIP if this node makes it. */
+/*
+ * Notes a restart of the local master, for the next acquisition of the VIP if this node makes it.
+ */
 void move_log_restarted(int instance);
 
 /*

@@ -53,7 +53,9 @@ struct move {
 	enum move_why why;
 	/* How long no node held the VIP; -1 if unknown. */
 	svip_ms gap_ms;
-	/* An upper bound of that, from a node that was cut off or not running meanwhile; 0: none. */
+	/*
+	 * An upper bound of that, from a node that was cut off or not running meanwhile; 0: none.
+	 */
 	svip_ms gap_max_ms;
 	/* For how long before that the old master had not replied; 0: it did not hang. */
 	svip_ms hung_ms;
@@ -109,8 +111,8 @@ struct move {
 	struct loss_links links;
 	/* The data that Redis lost in a restart just before the VIP was acquired. */
 	struct loss_restart restart;
-	bool
-	    restarted; /* Redis has restarted since the previous acquisition, with or without a loss */
+	/* Redis has restarted since the previous acquisition, with or without a loss. */
+	bool restarted;
 };
 
 /* The last time at which this node knew a VIP to have a holder, by its own wall clock. */

@@ -233,7 +233,8 @@ tls_new(const struct set_tls *t, const char **key, const char **why)
 	*key = "ca-file";
 	if (c != NULL) {
 		SSL_CTX_set_min_proto_version(c, TLS1_2_VERSION);
-		SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_CLEANSE_PLAINTEXT);
+		SSL_CTX_set_options(c, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF |
+		                           SSL_OP_CLEANSE_PLAINTEXT);
 		SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE |
 		                        SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
 		                        SSL_MODE_RELEASE_BUFFERS);

@@ -297,8 +297,8 @@ cannot_block(int s, int node)
 }
 
 /*
- * Warns once if a block stays although svipd no longer maintains it. A stop must not lift it, because
- * that may be the beginning of a reboot.
+ * Warns once if a block stays although svipd no longer maintains it. A stop must not lift it,
+ * because that may be the beginning of a reboot.
  */
 static void
 warn_of_block(int s)

@@ -24,7 +24,9 @@ struct readiness {
 	bool difference;    /* the obstacle is a row of difference.h */
 	bool progressing;   /* the replica has begun to sync */
 	bool former_master; /* the replica is a former master that Sentinel has yet to convert */
-	/* The obstacle is deliberate, or may be none at all. It warns only if it blocks a takeover. */
+	/*
+	 * The obstacle is deliberate, or may be none at all. It warns only if it blocks a takeover.
+	 */
 	bool note;
 	svip_ms settle_ms; /* how long a normal failover or restart may cause this obstacle */
 };

@@ -52,7 +52,8 @@ struct readiness_status {
 };
 
 /*
- * The texts of a finding. They are kept in struct slot_errors, because most instances never need them.
+ * The texts of a finding. They are kept in struct slot_errors, because most instances never need
+ * them.
  */
 struct readiness_text {
 	char text[READINESS_TEXT_MAX], advice[READINESS_TEXT_MAX];

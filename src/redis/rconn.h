@@ -127,8 +127,8 @@ int rconn_ask(struct rconn *, const char **words, rconn_answer *, uint64_t tag);
 int rconn_wait(struct rconn *, svip_ms ms);
 
 /*
- * Overwrites a reply that has a secret; call it from that reply's callback. The reply must lie within
- * the connection's first kilobyte, because hiredis moves its buffer's contents after that.
+ * Overwrites a reply that has a secret; call it from that reply's callback. The reply must lie
+ * within the connection's first kilobyte, because hiredis moves its buffer's contents after that.
  */
 void rconn_wipe(struct rconn *, const struct redisReply *);
 

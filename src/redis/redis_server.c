@@ -47,7 +47,9 @@ struct link {
 	enum redis_server_result config_access;
 	bool rewrite_failed;
 	struct reply_upstream upstream; /* from the last reply to ROLE */
-	/* The next three fields are reset with each connection, because Redis may have restarted. */
+	/*
+	 * The next three fields are reset with each connection, because Redis may have restarted.
+	 */
 	bool replica;                    /* by the last reply to ROLE */
 	char run_id[REPLICATION_ID_MAX]; /* empty until a plain INFO has been read */
 	bool one_section;                /* INFO takes only one section, as before Redis 7.0 */

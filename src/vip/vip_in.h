@@ -84,8 +84,8 @@ struct vip {
 	/* owned; frees itself if it is still running when the instance is removed */
 	struct vip_request *request;
 	svip_ms expires; /* the earliest time at which the addresses' lifetime can end */
-	bool
-	    misplaced; /* the addresses are present, but their attributes differ from vip_place()'s */
+	/* The addresses are present, but their attributes differ from vip_place()'s. */
+	bool misplaced;
 	svip_ms mended; /* time of the last repair after an external change */
 	int refused;    /* positive errno if the addresses are released because adding one failed */
 	int stays;      /* positive errno if removing an address failed */

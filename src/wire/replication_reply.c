@@ -142,7 +142,10 @@ server_fields(struct span info, struct span run_id, struct replication_info *out
 	out->server = find(info, INFO, "valkey_version", &value) ? MARKUP_VALKEY : MARKUP_REDIS;
 	if (find(info, INFO, "uptime_in_seconds", &value) && reply_number(value, INT32_MAX, &n))
 		out->uptime_s = (int)n;
-	/* rdb_last_save_time begins as the time of the start. CONFIG RESETSTAT would clear rdb_saves. */
+	/*
+	 * rdb_last_save_time begins as the time of the start. CONFIG RESETSTAT would clear
+	 * rdb_saves.
+	 */
 	out->never_saved =
 	    out->uptime_s >= 0 && now_s != 0 &&
 	    count(info, INFO, "rdb_last_save_time") + (uint64_t)out->uptime_s <= now_s + 1;

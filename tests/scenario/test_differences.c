@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Replicas that would not serve like their master: what status says beforehand, and what a handover,
- * a stop, a trigger and a dead master then do.
+ * Replicas that would not serve like their master: what status says beforehand, and what a
+ * handover, a stop, a trigger and a dead master then do.
  */
 #include <ctype.h>
 #include <string.h>

@@ -57,8 +57,8 @@ alone_is_no_better(struct schedule *control, const struct outcome *with, harm *i
 }
 
 /*
- * With Sentinel alone, a handover is a SENTINEL FAILOVER without any check. Removes those that svipd
- * has not carried out, and returns whether there were any.
+ * With Sentinel alone, a handover is a SENTINEL FAILOVER without any check. Removes those that
+ * svipd has not carried out, and returns whether there were any.
  */
 static bool
 omit_refused_handovers(struct schedule *control, const struct outcome *with)

@@ -139,7 +139,9 @@ rule_ready_events(const struct schedule *s, const struct outcome *o)
 
 /* ---- one more event ---- */
 
-/* Runs until another host has served the client for a while. Returns false if that takes too long. */
+/*
+ * Runs until another host has served the client for a while. Returns false if that takes too long.
+ */
 static bool
 is_replaced(int old, int limit_ms)
 {
