@@ -400,6 +400,7 @@ libdiagnosis_a_SOURCES = \
 	%D%/diagnosis/readiness_report.h \
 	%D%/diagnosis/recommended.c \
 	%D%/diagnosis/recommended.h \
+	%D%/diagnosis/report.c \
 	%D%/diagnosis/report.h \
 	%D%/diagnosis/routes.c \
 	%D%/diagnosis/routes.h \

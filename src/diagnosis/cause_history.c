@@ -52,7 +52,7 @@ cause_forgotten_master(const struct report *r, int index)
 	 */
 	holder = core_holder(r->core, index, r->now);
 	if (holder != -1)
-		return holder == real && why_by_consent(r, index) &&
+		return holder == real && report_held_by_consent(r, index) &&
 		               named.epoch <= held_epoch(r, index, holder) &&
 		               core_sentinels_fresh(r->core, index, r->now) <
 		                   core_majority(r->core) &&

@@ -310,7 +310,7 @@ outage_find(const struct report *r, int index, struct outage *o)
 		o->effect = EFFECT_DOWN;
 		return true;
 	}
-	if (held && !why_by_consent(r, index) &&
+	if (held && !report_held_by_consent(r, index) &&
 	    r->core->inst[index].reason != WHY_QUORUM_LOST_HELD)
 		return false;
 	if (!causes_look(r, cause_state, index, &state))
@@ -324,10 +324,10 @@ outage_find(const struct report *r, int index, struct outage *o)
 		cause_say(c, "%s", why_text(r, index, why));
 	}
 	c->severity = state.severity;
-	o->effect = held && why_by_consent(r, index) ? EFFECT_CONSENT
-	            : held                           ? EFFECT_NO_FAILOVER
-	            : o->unsure || may_be_held(c)    ? EFFECT_MAYBE_DOWN
-	            : o->sentinels != 0              ? EFFECT_UNHELD
-	                                             : EFFECT_DOWN;
+	o->effect = held && report_held_by_consent(r, index) ? EFFECT_CONSENT
+	            : held                                   ? EFFECT_NO_FAILOVER
+	            : o->unsure || may_be_held(c)            ? EFFECT_MAYBE_DOWN
+	            : o->sentinels != 0                      ? EFFECT_UNHELD
+	                                                     : EFFECT_DOWN;
 	return true;
 }

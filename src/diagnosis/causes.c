@@ -143,7 +143,7 @@ ails(const struct report *r, int index)
 
 	if (in->state == CORE_FAULT || in->reason == WHY_QUORUM_LOST_HELD)
 		return CAUSE_CRITICAL;
-	if (in->state == CORE_WAITING || why_by_consent(r, index))
+	if (in->state == CORE_WAITING || report_held_by_consent(r, index))
 		return CAUSE_WARNING;
 	if (r->core->conf.observe) /* another program manages the addresses */
 		return r->slot[index].differs != 0 ? CAUSE_WARNING : CAUSE_NOTE;
@@ -168,9 +168,10 @@ cause_state(struct cause *c)
 		return false;
 	unheld = c->severity == CAUSE_CRITICAL && c->in->state != CORE_FAULT &&
 	         c->in->state != CORE_MASTER;
-	c->word = core_reason_word(c->in->state != CORE_FAULT && why_by_consent(c->report, c->index)
-	                               ? WHY_CONSENT
-	                               : c->in->reason);
+	c->word = core_reason_word(
+	    c->in->state != CORE_FAULT && report_held_by_consent(c->report, c->index)
+	        ? WHY_CONSENT
+	        : c->in->reason);
 	c->follows = true;
 	why_text(c->report, c->index, why);
 	if (!causes_root(c->report, c->index, &root)) /* else use only the root's next step */

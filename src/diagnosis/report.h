@@ -40,4 +40,10 @@ report_master(const struct report *r, int index)
 	    r->core, r->set, index, &r->slot[index].names, r->slot[index].ping, r->now);
 }
 
+/*
+ * Returns true if some node holds the VIP only by the consent of all other nodes, without the
+ * confirmation of a majority of the Sentinels.
+ */
+bool report_held_by_consent(const struct report *, int index);
+
 #endif

@@ -604,20 +604,6 @@ put_opening(struct sentence *s)
 		put(s, "waiting: ");
 }
 
-bool
-why_by_consent(const struct report *r, int index)
-{
-	const struct instance *in = &r->core->inst[index];
-	int holder = core_holder(r->core, index, r->now);
-	struct master_view named;
-
-	if (holder == -1 || holder == r->core->conf.self)
-		return in->reason == WHY_CONSENT;
-	named = report_master(r, index);
-	return in->peer[holder].want_keep && in->peer[holder].want_id != 0 &&
-	       named.up < core_majority(r->core);
-}
-
 /* Writes why auto-failover is waiting, or else which request led to the present master. */
 static void
 put_auto_failover(struct sentence *s)
@@ -662,7 +648,7 @@ why_text(const struct report *r, int index, char out[WHY_TEXT_MAX])
 		    text_age(s.now - s.slot->mover.own.since));
 	if (s.slot->mover.own.holding && s.slot->errors->mover[0] != '\0')
 		put(&s, " (%s)", s.slot->errors->mover);
-	if (s.in->reason != WHY_CONSENT && why_by_consent(r, index))
+	if (s.in->reason != WHY_CONSENT && report_held_by_consent(r, index))
 		put(&s,
 		    "; %s holds by the consent of all other nodes, and no failover is possible now",
 		    node(&s, core_holder(s.core, index, s.now)));

@@ -13,12 +13,6 @@ enum { WHY_TEXT_MAX = 1024 };
  */
 const char *why_text(const struct report *, int index, char out[WHY_TEXT_MAX]);
 
-/*
- * Returns true if some node holds the VIP only by the consent of all other nodes, without the
- * confirmation of a majority of the Sentinels.
- */
-bool why_by_consent(const struct report *, int index);
-
 /* Returns the operator's next step as a temporary text (text.h), or NULL if none is needed. */
 const char *why_next(const struct report *, int index);
 

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Facts that the diagnoses and the status derive from a snapshot. Must call no diagnosis. */
+#include "report.h"
+
+bool
+report_held_by_consent(const struct report *r, int index)
+{
+	const struct instance *in = &r->core->inst[index];
+	int holder = core_holder(r->core, index, r->now);
+	struct master_view named;
+
+	if (holder == -1 || holder == r->core->conf.self)
+		return in->reason == WHY_CONSENT;
+	named = report_master(r, index);
+	return in->peer[holder].want_keep && in->peer[holder].want_id != 0 &&
+	       named.up < core_majority(r->core);
+}
