@@ -100,7 +100,7 @@ def test_full_disks_neither_prevent_a_block_nor_its_end(make_cluster):
         c.end("h3", "svipd")
         c.start_svipd("h3")
         wait_sentinel_gives_up(c)
-        done = c.svipctl("h2", "handover", "--force", timeout=60)
+        done = c.svipctl("h2", "handover", "--force", "--to", c.address("h2"), timeout=60)  # h3 has lost its link later, and may have more
         assert done.returncode == 0, done.stdout + done.stderr
         for node in REPLICAS:
             disks.free(node)

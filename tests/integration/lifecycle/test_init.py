@@ -2,6 +2,7 @@
 """The LSB init script, by running it as it is on a holder, with a first process that is slow to collect the dead."""
 
 import os
+import re
 import shutil
 import signal
 import time
@@ -114,8 +115,8 @@ def test_a_reload_that_the_daemon_refuses_fails(init):
 @pytest.mark.parametrize("file, key", [("svipd", "Should-Start:"), ("svipd", "Should-Stop:"), ("svipd.service", "After="),
                                        ("svipd.openrc", "\tafter ")])
 def test_svipd_is_ordered_after_valkey_as_after_redis(file, key):
-    line, = (line for line in (ETC / file).read_text().splitlines() if key in line)
-    redis = [word for word in line.split() if word.startswith("redis")]
+    line = " ".join(line for line in (ETC / file).read_text().splitlines() if key in line)
+    redis = [word for word in line.split() if re.match(r"redis(?!6)", word)]  # Amazon Linux's redis6 has no such twin
     assert redis and all(word.replace("redis", "valkey") in line.split() for word in redis), line
 
 
