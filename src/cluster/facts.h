@@ -25,6 +25,10 @@ struct survey_sentinel {
 	bool listed;
 	svip_ms listed_ms; /* age of that list */
 	bool tilt;
+	/*
+	 * A master of its own that svipd does not manage, but that may be a node's Redis; or NULL.
+	 */
+	const struct replication_master *foreign;
 	int unannounced; /* replicas that it knows but does not list, whatever their state */
 	int hidden;      /* replicas that it could choose, but does not list */
 	char refusal[REPLY_TEXT_MAX];   /* its error reply to SENTINEL REPLICAS, or empty */

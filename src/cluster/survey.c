@@ -566,6 +566,23 @@ on_sentinel(int s, int k, int question, const struct redisReply *reply, svip_ms 
 		ask_replicas(master_of(s)->survey, to, clock_ms());
 }
 
+/* Returns true if the master is no instance, but has the host and port that one could have. */
+static bool
+is_foreign(const struct replication_master *m)
+{
+	const struct settings *set = context_get()->set;
+	bool same_port = false;
+
+	if (!svip_host_loopback(&m->host) && master_view_node(set, &m->host) == -1)
+		return false;
+	for (int i = 0; i < set->n_instances; i++) {
+		if (strcmp(set->instance[i].name, m->name) == 0)
+			return false;
+		same_port |= set->instance[i].redis.port == m->host.port;
+	}
+	return same_port;
+}
+
 static void
 on_state(int s, int k, int unused, const struct redisReply *reply, svip_ms asked)
 {
@@ -574,6 +591,8 @@ on_state(int s, int k, int unused, const struct redisReply *reply, svip_ms asked
 		return;
 	}
 	(void)replication_reply_sentinel(reply, "", &state[k].info);
+	state[k].has_foreign = replication_reply_other_master(
+	    reply, context_get()->set->n_instances, is_foreign, &state[k].foreign);
 	if (replication_reply_forbidden(reply))
 		state[k].denied = clock_ms() + DENIED_MS;
 	state[k].asked.finished = state[k].asked.sent;

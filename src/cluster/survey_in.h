@@ -64,6 +64,8 @@ struct surveyed_state {
 	struct query asked;
 	svip_ms denied; /* the ACL denies INFO: do not ask again before this time */
 	struct replication_sentinel info;
+	bool has_foreign;
+	struct replication_master foreign; /* as in struct survey_sentinel */
 };
 
 /* Returns NULL if no query has been sent to that replica yet. */

@@ -275,6 +275,7 @@ read_sentinel(const struct reading *r, int k)
 	               svip_host_same(to->names, r->named.master);
 	to->failing = (r->named.failing >> k & 1) != 0;
 	to->tilt = survey_state(k)->info.tilt;
+	to->foreign = survey_state(k)->has_foreign ? &survey_state(k)->foreign : NULL;
 	to->answered = has_answered(r, k);
 	to->listed = is_good(&from->asked[ASK_REPLICAS], r->since);
 	to->listed_ms = r->now - from->asked[ASK_REPLICAS].finished;

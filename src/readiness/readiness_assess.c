@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "readiness_in.h"
+#include "util/markup.h"
 #include "util/text.h"
 
 /* How long each kind of obstacle must last before it is reported. */
@@ -239,6 +240,39 @@ check_quorums(const struct survey *f, struct readiness *v)
 	return true;
 }
 
+/* Returns true if the Sentinel reaches this Redis at the address of its foreign master. */
+static bool
+is_foreign_master(
+    const struct survey *f, const struct survey_sentinel *s, const struct svip_host *redis)
+{
+	if (!svip_host_loopback(&s->foreign->host))
+		return svip_host_same(redis, &s->foreign->host);
+	return redis->port == s->foreign->host.port && s->node != -1 &&
+	       s->node == facts_node(f, redis);
+}
+
+/* Under a second name, Sentinel takes a failover for a fault, and may undo it. */
+static bool
+check_one_name(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+{
+	bool twice;
+
+	if (s->foreign == NULL || !s->answered)
+		return true;
+	twice = is_foreign_master(f, s, f->master);
+	for (int i = 0; i < s->n_replicas; i++)
+		twice |= is_foreign_master(f, s, &s->replica[i].host);
+	return !twice ||
+	       readiness_refuse(v, "monitored-twice",
+	           text_of(
+	               "Sentinel %s also monitors a Redis of this cluster under the name %s, at %s: the two names can undo each other's failovers",
+	               text_host(s->host), s->foreign->name, text_host(&s->foreign->host)),
+	           text_of(
+	               "if no client uses that name, on each Sentinel that has it: «%s SENTINEL REMOVE %s»",
+	               markup_cli(f->set, &f->set->sentinel_auth, s->host->name, s->host->port),
+	               text_shell(s->foreign->name)));
+}
+
 static bool
 check_sentinels(const struct survey *f, struct readiness *v)
 {
@@ -287,12 +321,17 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	}
 	if (!check_quorums(f, v))
 		return blocks(v, BLOCKS_HANDOVER);
-	return delay_ms(f) == 0 ||
-	       readiness_refuse(v, "failover-delayed",
-	           text_of(
-	               "a failover was aborted %s ago, so Sentinel will not start another one for the next %s",
-	               text_age(f->tried_ms), text_age(delay_ms(f))),
-	           "see Sentinel's log for the reason; if the master fails meanwhile, «svipctl status» says what to do");
+	if (delay_ms(f) != 0)
+		return readiness_refuse(v, "failover-delayed",
+		    text_of(
+		        "a failover was aborted %s ago, so Sentinel will not start another one for the next %s",
+		        text_age(f->tried_ms), text_age(delay_ms(f))),
+		    "see Sentinel's log for the reason; if the master fails meanwhile, «svipctl status» says what to do");
+	EACH_SENTINEL(s, f) {
+		if (!check_one_name(f, s, v))
+			return blocks(v, 0);
+	}
+	return true;
 }
 
 /*

@@ -416,6 +416,39 @@ replication_reply_sentinel(
 	return REPLY_FINE;
 }
 
+/* Reads a list such as "name=mymaster,status=ok,address=10.0.0.11:6379". */
+static bool
+read_master(struct span list, struct replication_master *out)
+{
+	struct span name, address;
+	const char *colon;
+
+	if (!find(list, LIST, "name", &name) || !find(list, LIST, "address", &address))
+		return false;
+	colon = memrchr(address.at, ':', address.len);
+	if (colon == NULL || name.len >= sizeof(out->name))
+		return false;
+	svip_clean(name.at, name.len, out->name, sizeof(out->name));
+	return reply_host((struct span){ address.at, (size_t)(colon - address.at) },
+	           (struct span){ colon + 1, address.len - (size_t)(colon + 1 - address.at) },
+	           &out->host) == REPLY_FINE;
+}
+
+bool
+replication_reply_other_master(const struct redisReply *r, int known,
+    bool (*wanted)(const struct replication_master *), struct replication_master *out)
+{
+	struct span info, name, value;
+
+	if (!reply_span(r, &info) || count(info, INFO, "sentinel_masters") <= (uint64_t)known)
+		return false;
+	while (next_field(&info, INFO, &name, &value)) {
+		if (reply_begins(name, "master") && read_master(value, out) && wanted(out))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Returns true for an INFO-CACHE entry (age in ms, INFO) of a promotable replica that is not
  * announced.

@@ -132,6 +132,18 @@ struct replication_sentinel {
 enum reply_fault replication_reply_sentinel(
     const struct redisReply *, const char *master, struct replication_sentinel *);
 
+/* A master that a Sentinel monitors. */
+struct replication_master {
+	char name[SVIP_NAME_MAX];
+	struct svip_host host;
+};
+/*
+ * Finds in INFO sentinel the first master that `wanted` accepts. Returns false if there is none, or
+ * if the Sentinel has no more than `known` masters.
+ */
+bool replication_reply_other_master(const struct redisReply *, int known,
+    bool (*wanted)(const struct replication_master *), struct replication_master *);
+
 /*
  * Counts, from SENTINEL INFO-CACHE, the replicas with `replica-announced no`. SENTINEL REPLICAS
  * omits those, but they can still be promoted.

@@ -63,6 +63,12 @@ check_message(const struct redisReply *r)
 		check_host(&m.to);
 }
 
+static bool
+is_unusable(const struct replication_master *m)
+{
+	return m->host.port == 0;
+}
+
 static void
 check_replicas(const struct redisReply *r)
 {
@@ -90,6 +96,7 @@ check_replicas(const struct redisReply *r)
 	(void)readiness_reply_words(r, 0, (char[16]){ 0 }, 16);
 	(void)readiness_reply_unknown_command(r);
 	(void)replication_reply_sentinel(r, "mymaster", &(struct replication_sentinel){ 0 });
+	MUST(!replication_reply_other_master(r, 0, is_unusable, &(struct replication_master){ 0 }));
 	if (replication_reply_hidden(r, &n) == REPLY_FINE)
 		MUST(n >= 0 && n <= RESP_ELEMENTS_MAX);
 	/* Only an error says that a failover runs, or that nobody can be promoted. */

@@ -310,18 +310,23 @@ about_master(struct fake_sentinel *s, const struct words *w, struct reply *out)
 static void
 info(const struct fake_sentinel *s, struct reply *out)
 {
-	char text[320];
+	char text[448];
+	bool two = s->second_name[0] != '\0';
 
 	snprintf(text, sizeof(text),
-	    "# Sentinel\r\nsentinel_masters:1\r\nsentinel_tilt:%d\r\n"
+	    "# Sentinel\r\nsentinel_masters:%d\r\nsentinel_tilt:%d\r\n"
 	    "sentinel_tilt_since_seconds:%lld\r\n"
 	    "master0:name=" MASTER_NAME ",status=%s,address=%s:6379,slaves=%d,sentinels=%d\r\n",
-	    s->tilt_since != 0,
+	    1 + two, s->tilt_since != 0,
 	    s->tilt_since != 0 ? (long long)(world_ms() - s->tilt_since) / 1000 : -1,
 	    s->o_down                    ? "odown"
 	    : s->redis[s->master].s_down ? "sdown"
 	                                 : "ok",
 	    net_name(s->master), count_known(s->redis) - 1, count_known(s->peer) + 1);
+	if (two)
+		snprintf(text + strlen(text), sizeof(text) - strlen(text),
+		    "master1:name=spare,status=ok,address=%s,slaves=0,sentinels=1\r\n",
+		    s->second_name);
 	reply_bulk(out, text);
 }
 

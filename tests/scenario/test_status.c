@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What status, wait-ready, the history and the health checks say. */
+#include <string.h>
+
 #include "scenario.h"
 
 #define METRICS "metrics-listen = \"127.0.0.1:9478\""
@@ -95,6 +97,32 @@ STORY(a_replica_that_has_stalled_is_reported)
 	world->redis[C].stalled = true;
 	reported(40000, A, "replica-stalled");
 	SAYS(svipctl_status(A), "ping -M do*MULTI REPLICAOF NO ONE REPLICAOF 10.0.0.11 6379 EXEC");
+}
+
+SWEEP_BY(a_redis_that_sentinel_monitors_under_a_second_name_is_reported, 0, 2, 1)
+{
+	static const char *const address[] = { "127.0.0.1:6379", "10.0.0.11:6379",
+		"10.0.0.13:6379" };
+
+	start();
+	strcpy(world->sentinel[B].second_name, address[at]);
+	reported(20000, A, "monitored-twice");
+	SAYS(svipctl_status(A), "-h 10.0.0.12 -p 26379 SENTINEL REMOVE spare");
+	SAYS(svipctl_wait_ready(A, 5000), "\"ready\":true");
+	world->sentinel[B].second_name[0] = '\0';
+	well_again(15000, A);
+}
+
+SWEEP_BY(another_master_of_the_same_sentinels_is_not_reported, 0, 2, 1)
+{
+	static const char *const address[] = { "127.0.0.1:6380", "10.0.0.11:6380",
+		"10.0.9.9:6379" };
+
+	start();
+	strcpy(world->sentinel[B].second_name, address[at]);
+	run(30000);
+	never("monitored-twice");
+	well_again(0, A);
 }
 
 STORY(a_sentinel_in_tilt_is_reported)
