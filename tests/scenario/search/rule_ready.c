@@ -16,7 +16,8 @@ enum {
 	NOTICE_MS = 6000,
 	/* It reads the replicas' settings less often. */
 	COMPARE_MS = 15000,
-	EXTRA_KEYS = 1000,
+	/* Half of these is well above the 1 MB by which svipd lets a replica exceed its limit. */
+	EXTRA_KEYS = 4000,
 	STEP_MS = 200,
 	STABLE_MS = 2000,
 };
