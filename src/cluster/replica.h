@@ -36,13 +36,18 @@ struct replica {
 	bool link_expired;       /* its link has been down for too long for Sentinel */
 };
 
+/* Returns its priority by its own answer, or else as Sentinel lists it. */
+static inline int
+replica_priority(const struct replica *r)
+{
+	return r->priority >= 0 ? r->priority : r->listed.priority;
+}
+
 /* Returns true if its node could hold the VIP, and the operator has not given it priority 0. */
 static inline bool
 replica_is_candidate(const struct replica *r)
 {
-	int priority = r->priority >= 0 ? r->priority : r->listed.priority;
-
-	return r->unfit == NULL && (priority != 0 || r->blocked);
+	return r->unfit == NULL && (replica_priority(r) != 0 || r->blocked);
 }
 
 enum obstacle {

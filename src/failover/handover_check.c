@@ -178,10 +178,8 @@ check_commands(struct handover *h, const struct handover_facts *f)
 static const struct replica *
 find_memory_only(const struct handover_plan *p)
 {
-	uint32_t possible = p->plan.verdict == PLAN_GO ? p->plan.choices : 1u << p->plan.target;
-
 	for (int i = 0; i < p->facts.n; i++) {
-		if ((possible >> i & 1) != 0 && p->facts.replica[i].memory_only)
+		if ((plan_outcomes(&p->plan) >> i & 1) != 0 && p->facts.replica[i].memory_only)
 			return &p->facts.replica[i];
 	}
 	return NULL;
@@ -204,6 +202,7 @@ check_return(struct handover *h, const struct handover_facts *f, const struct ha
 	                                       .fault_ms = m->end.fault_ms + TIMELINE_LAG_MS });
 	bool coming_back =
 	    (m->starting && !f->sentinel_soon) || (m->loading && (m->aof || !nearly));
+	const struct replica *memory_only = find_memory_only(p);
 	const char *flaw;
 
 	if (!coming_back)
@@ -212,8 +211,8 @@ check_return(struct handover *h, const struct handover_facts *f, const struct ha
 		flaw = "may lack writes";
 	} else if (target->unfit != NULL) {
 		flaw = "is on a node that could not hold the VIP";
-	} else if (m->aof && find_memory_only(p) != NULL) {
-		target = find_memory_only(p);
+	} else if (m->aof && memory_only != NULL) {
+		target = memory_only;
 		flaw = "persists nothing, unlike the master";
 	} else {
 		return true;

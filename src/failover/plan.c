@@ -180,17 +180,12 @@ precedes(struct rank a, struct rank b)
 	return a.priority != b.priority ? a.priority < b.priority : a.offset > b.offset;
 }
 
-static int
-priority_of(const struct replica *r)
-{
-	return r->priority >= 0 ? r->priority : r->listed.priority;
-}
-
 /* Returns the rank after Sentinel's next INFO. That of a master has no offset to go by. */
 static struct rank
 next_rank(const struct replica *r)
 {
-	return (struct rank){ priority_of(r), r->data.master ? r->listed.offset : r->rated_offset };
+	return (struct rank){ replica_priority(r),
+		r->data.master ? r->listed.offset : r->rated_offset };
 }
 
 /*
@@ -237,8 +232,8 @@ is_better(const struct plan_facts *f, const struct replica *a, const struct repl
 {
 	if (f->data_first && compare(f, a, b) != 0)
 		return compare(f, a, b) > 0;
-	if (priority_of(a) != priority_of(b))
-		return priority_of(a) < priority_of(b);
+	if (replica_priority(a) != replica_priority(b))
+		return replica_priority(a) < replica_priority(b);
 	if (f->settled && next_rank(a).offset != next_rank(b).offset)
 		return next_rank(a).offset > next_rank(b).offset;
 	return a->steerable && !b->steerable;
@@ -474,7 +469,7 @@ static struct rank
 likely_rank(const struct replica *r, bool refreshed)
 {
 	if (refreshed && r->listed.age_ms > REFRESHED_MS && r->answered && !r->data.master)
-		return (struct rank){ priority_of(r), r->rated_offset };
+		return (struct rank){ replica_priority(r), r->rated_offset };
 	return (struct rank){ r->listed.priority, r->listed.offset };
 }
 
