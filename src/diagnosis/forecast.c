@@ -121,7 +121,7 @@ forecast_force(const struct cause *c, const char *lead)
 	if (!best->blocks_force)
 		return discard_step(c, DISCARD_HANDOVER, lead);
 	if (best->candidate.family == 0)
-		return "first make a replica eligible; «svipctl members» says why none is";
+		return "first make the replica with the most writes eligible; «svipctl members» says why it is not";
 	return discard_step(c, DISCARD_HANDOVER_TO,
 	    text_of(
 	        "first make the replica on %s eligible (see «svipctl members»), or discard the writes that only it has",

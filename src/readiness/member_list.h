@@ -47,7 +47,7 @@ struct best_copy {
 	 * It is no replica_is_candidate(), and none has as much, so a plain --force would refuse.
 	 */
 	bool blocks_force;
-	struct svip_addr candidate; /* the best one then; family 0: there is none */
+	struct svip_addr candidate; /* the best one then; family 0: none, or unresolved */
 };
 struct best_copy member_list_best(const struct member_list *);
 
