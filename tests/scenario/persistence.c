@@ -113,7 +113,8 @@ fake_persistence_start(int h, enum disk disk, int loading_ms)
 	r->frozen = r->stalled = false;
 	r->run_id =
 	    r->run_id_seed != 0 ? (r->run_id_seed *= 2654435761u) : fake_replication_new_id();
-	r->started = r->saved = r->had_replicas = r->link_next = world_ms();
+	r->started = r->saved = r->link_next = world_ms();
+	r->had_replicas = world_ms() + loading_ms; /* repl-backlog-ttl counts from then */
 	r->blocked_until = r->shutdown_at = r->link_lost = 0;
 	r->pause = PAUSE_OFF;
 	r->master = r->file.master;

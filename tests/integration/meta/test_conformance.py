@@ -173,6 +173,15 @@ def backlog_expires(s):
 
 
 @sequence(sentinels=False)
+def backlog_outlasts_a_long_load(s):
+    s.see_call("A", "CONFIG SET repl-backlog-ttl 3;CONFIG REWRITE;SAVE")
+    lock_out(s, "BC")
+    restart(s, "A", 6000)
+    s.until_info("A", loading=0)
+    s.see_info("A")
+
+
+@sequence(sentinels=False)
 def full_resynchronisation_step_by_step(s):
     s.do("use_aof", "B")
     lock_out(s, "B")
