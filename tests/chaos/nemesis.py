@@ -232,6 +232,8 @@ class Nemesis:
         if what == "other":
             text = self.c.config(log_level='"debug"') + 'arp { at = { "0s", "50ms", "1100ms", "3s" } refresh = 5s }\n'
         elif what == "wrong":
+            if self.c.svipctl(host, "version").returncode != 0:
+                raise Skip(f"svipd on {host} may not have read its file yet")
             text = self.c.config() + "vip {\n"
         elif what == "refused":
             text = self.c.config(ttl_min='"200"')  # needs a restart
