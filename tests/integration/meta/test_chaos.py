@@ -383,7 +383,7 @@ class Paper:
     def __init__(self, instances):
         self.instances, self.nodes, self.sentinels, self.switch = instances, ["h1"], [], None
         self.hosts = {"h1": SimpleNamespace(name="h1", on=True, procs={}, dir=Path("/nonexistent"))}
-        self.file, self.started = "right", []
+        self.file, self.started, self.answers = "right", [], True
 
     def config(self, **settings):
         return f"{settings}" if settings else "right"
@@ -407,15 +407,31 @@ class Paper:
     def signal(self, *_):
         pass
 
+    def svipctl(self, *_):
+        return SimpleNamespace(returncode=0 if self.answers else 1)
+
+
+def nemesis_on_paper():
+    shape = plan.Shape(0, 1, (), (), plan.INSTANCES[:1], 4, 1.0, 3000, "auto")
+    c = Paper([chaos.Instance(*i) for i in shape.instances])
+    nemesis = Nemesis(c, shape, [], SimpleNamespace(note=lambda *_, **__: None))
+    nemesis.begun = now()
+    return c, nemesis
+
+
+@pytest.mark.ci
+def test_the_file_is_not_broken_while_svipd_is_still_starting():
+    c, nemesis = nemesis_on_paper()
+    c.answers = False
+    nemesis.do(plan.Fault(0, 0, "svipd reload", 60, {"host": "h1", "instance": 0, "what": "wrong"}))
+    assert c.file == "right" and not nemesis.active
+
 
 @pytest.mark.ci
 @pytest.mark.parametrize("what", ["wrong", "refused"])
 @pytest.mark.parametrize("after", ["power", "revive", None])
 def test_no_svipd_is_started_with_a_file_that_was_refused(what, after):
-    shape = plan.Shape(0, 1, (), (), plan.INSTANCES[:1], 4, 1.0, 3000, "auto")
-    c = Paper([chaos.Instance(*i) for i in shape.instances])
-    nemesis = Nemesis(c, shape, [], SimpleNamespace(note=lambda *_, **__: None))
-    nemesis.begun = now()
+    c, nemesis = nemesis_on_paper()
     nemesis.do(plan.Fault(0, 0, "svipd reload", 60, {"host": "h1", "instance": 0, "what": what}))
     assert c.file != "right" and len(nemesis.active) == 1
     if after == "power":
