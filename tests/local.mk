@@ -297,6 +297,7 @@ check-emulated:
 LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
 # The tests themselves take longer to optimise than to run. What they test is in the libraries.
 %D%/unit/%.o: CFLAGS := $(CFLAGS) -O0 -Wp,-U_FORTIFY_SOURCE
+%D%/unit/%.o: DEFS += -DSOURCE_TREE='"$(abs_top_srcdir)"'
 %C%_unit_test_causes_LDADD = libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_svipctl_LDADD = $(SVIPCTL_LIBS) $(CMOCKA_LIBS)
 noinst_HEADERS += \
@@ -305,6 +306,7 @@ noinst_HEADERS += \
 	%D%/unit/leave_out.h \
 	%D%/unit/channel_fixture.h \
 	%D%/unit/report_fixture.h \
+	%D%/unit/source_tree.h \
 	%D%/unit/tls_pem.h %D%/unit/view_fixture.h
 
 # How much of the code these tests run: all of core and wire. coverage-report tells of whatever has run, other tests included.

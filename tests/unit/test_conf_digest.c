@@ -4,6 +4,7 @@
 #include "conf/conf_in.h"
 #include "conf_temp.h"
 #include "os/crypto.h"
+#include "source_tree.h"
 
 static char *
 canonical(const struct settings *s)
@@ -192,23 +193,6 @@ digests_and_ids_keep_their_values(void **state)
 
 /* ---- sample and manual page ---- */
 
-static char *
-source_file(const char *name)
-{
-	const char *dir = getenv("srcdir");
-	char path[512], *text = calloc(1, 200000);
-	FILE *f;
-
-	snprintf(path, sizeof(path), "%s/%s", dir == NULL ? "." : dir, name);
-	f = fopen(path, "r");
-	if (f == NULL)
-		fail_msg("%s is missing", path);
-	assert_non_null(text);
-	assert_true(fread(text, 1, 199999, f) > 0);
-	fclose(f);
-	return text;
-}
-
 /* Removes the '#' before each line that is a setting; prose has a blank behind it. */
 static void
 uncomment(char *text)
@@ -227,7 +211,7 @@ uncomment(char *text)
 static void
 sample_configuration_is_valid(void **state)
 {
-	char *text = source_file("etc/svipd.conf");
+	char *text = source_read("etc/svipd.conf");
 	struct settings *s = load_on(text, NULL);
 
 	if (s == NULL)
@@ -247,7 +231,7 @@ sample_configuration_is_valid(void **state)
 static struct settings *
 sample_with(const char *lines)
 {
-	char *text = source_file("etc/svipd.conf"), *all;
+	char *text = source_read("etc/svipd.conf"), *all;
 	struct settings *s;
 
 	*strstr(text, "auto-failover = ") = '#';
@@ -304,7 +288,7 @@ max_data_loss_is_compared_if_set_and_never_stored_for_an_older_release(void **st
 static void
 sample_configuration_shows_keys_with_their_defaults(void **state)
 {
-	char *text = source_file("etc/svipd.conf"), line[256];
+	char *text = source_read("etc/svipd.conf"), line[256];
 	const struct conf_key *keys;
 	int n, shown = 0;
 
@@ -354,7 +338,7 @@ defaults_of_the_table_are_the_defaults(void **state)
 static void
 the_manual_page_has_every_key_with_its_default(void **state)
 {
-	char *text = source_file("doc/svipd.conf.5"), line[128];
+	char *text = source_read("doc/svipd.conf.5"), line[128];
 	const struct conf_key *keys;
 	int n;
 

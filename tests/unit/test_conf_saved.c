@@ -4,6 +4,7 @@
 #include "conf/conf_in.h"
 #include "conf_temp.h"
 #include "leave_out.h"
+#include "source_tree.h"
 
 /* ---- the sample, saved in other ways ---- */
 
@@ -11,15 +12,8 @@
 static char *
 sample(void)
 {
-	const char *dir = getenv("srcdir");
-	char path[512], *text = calloc(1, 40000), *out = text, *in;
-	FILE *f;
+	char *text = source_read("etc/svipd.conf"), *out = text, *in;
 
-	snprintf(path, sizeof(path), "%s/etc/svipd.conf", dir != NULL ? dir : ".");
-	f = fopen(path, "r");
-	assert_non_null(f);
-	assert_true(fread(text, 1, 39999, f) > 0);
-	fclose(f);
 	*strstr(text, "#include = ") = ' ';
 	*strstr(text, " include = ") = '#';
 	for (in = text; *in != '\0'; *out++ = *in++)

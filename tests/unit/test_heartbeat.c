@@ -13,6 +13,7 @@
 #include <svip/heartbeat.h>
 
 #include "os/crypto.h"
+#include "source_tree.h"
 
 enum { HEADER = 112, ECHO = 37, ECHO_SAME = 21, INSTANCE = 56 };
 
@@ -431,13 +432,10 @@ hexdump(const uint8_t *bytes, size_t len, char *text, size_t size)
 static void
 the_example_in_the_protocol_is_what_the_code_writes(void **state)
 {
-	static char doc[65536], want[2048];
-	const char *dir = getenv("srcdir");
+	char *doc = source_read("doc/PROTOCOL.md"), want[2048];
 	struct heartbeat hb;
 	uint8_t bytes[HB_SIZE_MAX];
-	char path[512];
 	size_t len;
-	FILE *f;
 
 	use_key(0);
 	example(&hb);
@@ -445,14 +443,9 @@ the_example_in_the_protocol_is_what_the_code_writes(void **state)
 	    SEAL_HEARTBEAT, bytes, hb_encode(&hb, crypto_key_id(), bytes, sizeof(bytes)));
 	hexdump(bytes, len, want, sizeof(want));
 	crypto_fini();
-	snprintf(path, sizeof(path), "%s/doc/PROTOCOL.md", dir != NULL ? dir : ".");
-	f = fopen(path, "r");
-	assert_non_null(f);
-	doc[fread(doc, 1, sizeof(doc) - 1, f)] = '\0';
-	fclose(f);
 	if (strstr(doc, want) == NULL)
-		print_error("%s should have:\n%s", path, want);
-	assert_non_null(strstr(doc, want));
+		fail_msg("PROTOCOL.md should have:\n%s", want);
+	free(doc);
 }
 
 static void

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "report_fixture.h"
+#include "source_tree.h"
 #include "wire/metrics.h"
 
 static int
@@ -207,16 +208,8 @@ each_metric_is_told_once(void **state)
 static void
 every_metric_is_in_the_manual(void **state)
 {
-	static char page[65536];
-	const char *dir = getenv("srcdir");
-	char path[512], item[80], helped[64], *text, *at;
-	FILE *file;
+	char *page = source_read("doc/SCRIPTING.md"), item[80], helped[64], *text, *at;
 
-	snprintf(path, sizeof(path), "%s/doc/SCRIPTING.md", dir != NULL ? dir : ".");
-	file = fopen(path, "r");
-	assert_non_null(file);
-	assert_true(fread(page, 1, sizeof(page) - 1, file) > 0);
-	fclose(file);
 	text = metrics();
 	for (at = text; (at = strstr(at, "# HELP svipd_")) != NULL; at++) {
 		assert_int_equal(sscanf(at, "# HELP svipd_%63s", helped), 1);
@@ -225,6 +218,7 @@ every_metric_is_in_the_manual(void **state)
 			fail_msg("SCRIPTING.md doesn't tell of svipd_%s", helped);
 	}
 	free(text);
+	free(page);
 }
 
 static void

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "control/move_json.h"
+#include "source_tree.h"
 #include "util/text.h"
 
 #define S INT64_C(1000000)
@@ -211,12 +212,10 @@ a_full_list_refuses_what_it_has_dropped(void **state)
 static void
 the_file_of_0_3_0_opens_whole(void **state)
 {
-	json_t *file = json_load_file(
-	           text_of("%s/tests/unit/history-0.3.0.json", getenv("srcdir") ?: "."), 0, NULL),
-	       *again;
-	char *text = json_dumps(file, 0);
+	char *text = source_read("tests/unit/history-0.3.0.json");
+	json_t *file = json_loads(text, 0, NULL), *again;
 
-	assert_non_null(text);
+	assert_non_null(file);
 	list.n = 0;
 	assert_int_equal(move_json_read(&list, text, strlen(text), false), 0);
 	free(text);

@@ -14,6 +14,7 @@
 #include "priority/priority_store.h"
 #include "reconfig/sentinel_id_store.h"
 #include "runtime/context.h"
+#include "source_tree.h"
 #include "vip/holds.h"
 #include "wire/conf_header.h"
 
@@ -39,11 +40,11 @@ static glob_t releases; /* their folders */
 static int
 setup(void **state)
 {
-	const char *dir = getenv("srcdir");
-	char pattern[256];
+	const char *pattern = source_path("tests/unit/released/*");
 
-	snprintf(pattern, sizeof(pattern), "%s/tests/unit/released/*", dir != NULL ? dir : ".");
-	return temp_make(state) != 0 || glob(pattern, 0, NULL, &releases) != 0;
+	if (glob(pattern, 0, NULL, &releases) != 0)
+		fail_msg("no files match %s", pattern);
+	return temp_make(state);
 }
 
 static int

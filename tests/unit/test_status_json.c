@@ -15,6 +15,7 @@
 
 #include "control/answer.h"
 #include "report_fixture.h"
+#include "source_tree.h"
 
 static int
 fresh_cluster(void **state)
@@ -391,22 +392,15 @@ hostile_texts_do_not_break_the_answer(void **state)
 static void
 every_reason_is_in_the_manual(void **state)
 {
-	static char page[65536];
-	const char *dir = getenv("srcdir");
-	char path[512], item[64];
-	FILE *file;
+	char *page = source_read("doc/SCRIPTING.md"), item[64];
 
-	snprintf(path, sizeof(path), "%s/doc/SCRIPTING.md", dir != NULL ? dir : ".");
-	file = fopen(path, "r");
-	assert_non_null(file);
-	assert_true(fread(page, 1, sizeof(page) - 1, file) > 0);
-	fclose(file);
 	for (int r = 0; r < WHY_REASONS; r++) {
 		snprintf(item, sizeof(item), "\n| `%s` |", core_reason_word((enum core_reason)r));
 		if (strstr(page, item) == NULL)
 			fail_msg("SCRIPTING.md doesn't tell of \"%s\"",
 			    core_reason_word((enum core_reason)r));
 	}
+	free(page);
 }
 
 static void

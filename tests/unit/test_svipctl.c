@@ -16,18 +16,17 @@
 
 #include <cmocka.h>
 
+#include "source_tree.h"
 #include "svipctl/commands.h"
 #include "svipctl/field.h"
 
 static const char *
 file_in_tree(const char *name)
 {
-	static char path[512];
-	const char *srcdir = getenv("srcdir");
+	char relative[256];
 
-	snprintf(
-	    path, sizeof(path), "%s/tests/unit/svipctl/%s", srcdir != NULL ? srcdir : ".", name);
-	return path;
+	snprintf(relative, sizeof(relative), "tests/unit/svipctl/%s", name);
+	return source_path(relative);
 }
 
 static char *
@@ -38,7 +37,8 @@ printed(const char *json, show_answer *show, bool symbols, bool colour)
 	char *text = NULL;
 	size_t size;
 
-	assert_non_null(answer);
+	if (answer == NULL)
+		fail_msg("cannot load %s", file_in_tree(json));
 	o.file = open_memstream(&text, &size);
 	assert_non_null(o.file);
 	show(&o, answer);
@@ -53,7 +53,8 @@ read_file(const char *path)
 	FILE *f = fopen(path, "r");
 	char *text = calloc(1, 65536);
 
-	assert_non_null(f);
+	if (f == NULL)
+		fail_msg("cannot read %s", path);
 	assert_non_null(text);
 	assert_true(fread(text, 1, 65535, f) < 65535);
 	fclose(f);
