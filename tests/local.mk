@@ -298,7 +298,11 @@ LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
 # The tests themselves take longer to optimise than to run. What they test is in the libraries.
 %D%/unit/%.o: CFLAGS := $(CFLAGS) -O0 -Wp,-U_FORTIFY_SOURCE
 %D%/unit/%.o: DEFS += -DSOURCE_TREE='"$(abs_top_srcdir)"'
-%C%_unit_test_causes_LDADD = libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
+# The diagnoses once more, with a call in each basic block, so that test_causes can count their work.
+check_LIBRARIES = %D%/unit/libcounted.a
+%C%_unit_libcounted_a_SOURCES = $(libdiagnosis_a_SOURCES)
+%C%_unit_libcounted_a_CFLAGS = $(AM_CFLAGS) -fsanitize-coverage=trace-pc
+%C%_unit_test_causes_LDADD = %D%/unit/libcounted.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_svipctl_LDADD = $(SVIPCTL_LIBS) $(CMOCKA_LIBS)
 noinst_HEADERS += \
 	%D%/unit/conf_temp.h \
