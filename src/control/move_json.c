@@ -410,7 +410,7 @@ get_last_held(struct move_list *l, json_t *all)
 		if (svip_name_fault(name) != NULL)
 			continue;
 		memcpy(held.name, name, strlen(name));
-		(void)move_list_note_held(l, &held);
+		move_list_note_held(l, &held);
 	}
 }
 

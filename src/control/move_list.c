@@ -351,16 +351,11 @@ last_held_of(struct move_list *l, const char *name)
 	return oldest;
 }
 
-bool
+void
 move_list_note_held(struct move_list *l, const struct last_held *held)
 {
-	struct last_held *known = held->wall_us > 0 ? last_held_of(l, held->name) : NULL;
-
-	if (known == NULL ||
-	    (known->wall_us == held->wall_us && strcmp(known->name, held->name) == 0))
-		return false;
-	*known = *held;
-	return true;
+	if (held->wall_us > 0)
+		*last_held_of(l, held->name) = *held;
 }
 
 bool

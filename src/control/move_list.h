@@ -46,8 +46,8 @@ bool move_list_add(struct move_list *, const struct move *);
  */
 bool move_list_add_own(struct move_list *, const struct move *);
 
-/* Notes when a VIP last had a holder. Returns false if that was known. */
-bool move_list_note_held(struct move_list *, const struct last_held *);
+/* Notes when a VIP last had a holder. */
+void move_list_note_held(struct move_list *, const struct last_held *);
 
 /*
  * Sorts the list, and recomputes the members that depend on other records. Call it after adding

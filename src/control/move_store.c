@@ -33,12 +33,6 @@ enum {
 	SETTLE_MS = 2000,
 	/* The data loss of a move that is older than this is not reported. */
 	NEWS_S = 3600,
-	/*
-	 * How often the file is written only to say that the VIPs still have holders. The bound of
-	 * an outage of all hosts is too high by up to this. A long list is written less often.
-	 */
-	HELD_EVERY_MS = 30000,
-	HELD_MS_PER_RECORD = 120,
 };
 
 static struct move_list list;
@@ -52,7 +46,7 @@ static struct {
 	/* The file's text, in memory shared with the job that reads the file. */
 	char *text;
 	bool loaded, busy, dirty, failed;
-	svip_ms retry_at, held_due;
+	svip_ms retry_at;
 } m;
 
 static void
@@ -76,22 +70,19 @@ take_from_ring(void)
 		changed();
 }
 
-/* Takes the times at which the VIPs last had holders, and has them written if they are new. */
+/*
+ * Takes the times at which the VIPs last had holders. They are stored only along with a changed
+ * record, and at a stop, so that an idle node leaves its disk alone.
+ */
 static void
 take_last_held(void)
 {
-	bool news = false;
-
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
 		struct last_held held = m.ring->last_held[i];
 
 		take_from_ring(); /* The move that began this hold needs the earlier time. */
-		news |= move_list_note_held(&list, &held);
+		move_list_note_held(&list, &held);
 	}
-	if (news)
-		m.held_due =
-		    clock_ms() + max_ms(HELD_EVERY_MS, (svip_ms)list.n * HELD_MS_PER_RECORD);
-	m.dirty |= news;
 }
 
 /* ---- verdicts ---- */
@@ -220,12 +211,12 @@ move_store_tick(void)
 	take_from_ring();
 	if (m.loaded && move_share_receive(&list))
 		changed();
-	if (m.loaded && (m.dirty || clock_ms() >= m.held_due))
-		take_last_held();
 	if (m.loaded || m.failed)
 		tell_verdicts();
 	if (m.busy || clock_ms() < m.retry_at || (m.loaded && !m.dirty))
 		return;
+	if (m.loaded)
+		take_last_held();
 	m.busy = true;
 	m.dirty = false;
 	job_begin(m.loaded ? save : load, m.loaded ? on_saved : on_loaded, NULL, -1, JOB_S);
@@ -263,6 +254,15 @@ move_store_init(const struct moves *ring)
 	if (m.text == MAP_FAILED || !move_share_init())
 		_exit(1);
 	move_store_tick();
+}
+
+void
+move_store_fini(void)
+{
+	if (!m.loaded || m.busy || !m.ring->stopped)
+		return;
+	take_last_held();
+	(void)save(NULL, -1);
 }
 
 /* ---- answers ---- */

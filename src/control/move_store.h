@@ -8,6 +8,8 @@
 
 /* Starts a job that reads the history file. The ring of observations must remain valid. */
 void move_store_init(const struct moves *);
+/* Writes the file if svipd has stopped. Only this waits for the disk, so call it last. */
+void move_store_fini(void);
 
 /* Takes new observations from the ring and from peers, reports losses, and has the records written.
  * To be called regularly. */

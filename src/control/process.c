@@ -210,6 +210,7 @@ static void __attribute__((noreturn)) serve(const struct process_args *s)
 	ev_timer_init(&tick, on_tick, 0, TICK_MS / 1000.0);
 	ev_timer_start(loop, &tick);
 	ev_run(loop, 0);
+	move_store_fini();
 	_exit(0);
 }
 

@@ -127,6 +127,20 @@ move_log_put(int i, const struct move *m)
 	to->n = ++n;
 }
 
+/* Lets the control process store that the VIP still has a holder, in case all hosts go down. */
+static void
+note_held(const struct context *d, int i, svip_ms now, int64_t wall_us)
+{
+	struct last_held *held = &ipc_server_snapshot()->moves.last_held[i];
+	int holder = core_holder(&d->core, i, now);
+
+	if (holder == -1 || master_of(i)->moves.pending || master_of(i)->moves.lost)
+		return;
+	memcpy(held->name, d->slot[i].name, sizeof(held->name));
+	held->wall_us =
+	    wall_us - (holder == d->core.conf.self ? 0 : now - d->core.peer[holder].heard) * 1000;
+}
+
 static void
 publish(const struct context *d, int i)
 {
@@ -148,6 +162,7 @@ publish(const struct context *d, int i)
 		m->handover = h->opt.force ? MOVE_BY_FORCE : MOVE_BY_OPERATOR;
 	move_log_put(i, m);
 	w->pending = false;
+	note_held(d, i, clock_ms(), clock_wall_us());
 }
 
 /*
@@ -314,20 +329,6 @@ move_log_heard(int node, const struct heartbeat *hb)
 			    now + core->inst[i].peer[node].lease_left_ms;
 		from = i + 1;
 	}
-}
-
-/* Lets the control process store that the VIP still has a holder, in case all hosts go down. */
-static void
-note_held(const struct context *d, int i, svip_ms now, int64_t wall_us)
-{
-	struct last_held *held = &ipc_server_snapshot()->moves.last_held[i];
-	int holder = core_holder(&d->core, i, now);
-
-	if (holder == -1 || master_of(i)->moves.pending || master_of(i)->moves.lost)
-		return;
-	memcpy(held->name, d->slot[i].name, sizeof(held->name));
-	held->wall_us =
-	    wall_us - (holder == d->core.conf.self ? 0 : now - d->core.peer[holder].heard) * 1000;
 }
 
 void

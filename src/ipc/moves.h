@@ -126,6 +126,7 @@ struct moves {
 	struct move move[MOVES_MAX]; /* a ring */
 	/* By instance. A hold counts here only after its move has been written. */
 	struct last_held last_held[SVIP_INSTANCES_MAX];
+	bool stopped; /* svipd exits, and no successor is waiting to resume its leases */
 };
 
 #endif

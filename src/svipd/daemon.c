@@ -446,6 +446,7 @@ daemon_fini(void)
 	struct context *d = context_get();
 
 	selftest_fini();
+	ipc_server_snapshot()->moves.stopped = d->phase == PHASE_STOPPING;
 	ipc_server_fini();
 	/*
 	 * Keep the nftables rules for the next process, or if the kernel has not removed all

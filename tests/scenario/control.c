@@ -195,6 +195,7 @@ ipc_server_snapshot(void)
 void
 ipc_server_fini(void)
 {
+	move_store_fini();
 }
 
 void

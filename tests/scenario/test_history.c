@@ -207,8 +207,23 @@ SWEEP_BY(an_outage_without_a_majority_is_recorded_as_far_as_it_is_known, A, C, 2
 	SAYS(svipctl_history(B), at == A ? "unknown 4? s" : "host-down <= [45]? s");
 }
 
+STORY(an_idle_node_does_not_write_its_history)
+{
+	char *before[C + 1];
+
+	start();
+	run(10000);
+	for (int h = A; h <= C; h++)
+		before[h] = strdup(state_file(h, ".history"));
+	run(600000);
+	for (int h = A; h <= C; h++) {
+		CHECK(strcmp(before[h], state_file(h, ".history")) == 0);
+		free(before[h]);
+	}
+}
+
 /* With `at`, the master's host does not return. */
-SWEEP_BY(an_outage_of_all_hosts_has_a_bound, 0, 1, 1)
+SWEEP_BY(a_power_loss_of_all_hosts_is_bounded_by_the_last_move, 0, 1, 1)
 {
 	start(.before = append_only, .down_after_ms = 5000);
 	run(200000);
@@ -221,9 +236,25 @@ SWEEP_BY(an_outage_of_all_hosts_has_a_bound, 0, 1, 1)
 	run(5000);
 	for (int h = A + at; h <= C; h++) {
 		BETWEEN(field_of_move(h, "gap_max_ms"), longest_outage() - 100,
-		    longest_outage() + 31000);
-		SAYS(svipctl_history(h), "<= 1?? s");
+		    longest_outage() + 231000);
+		SAYS(svipctl_history(h), "<= 3?? s");
 	}
+}
+
+STORY(a_stop_of_all_nodes_has_a_close_bound)
+{
+	start(.manual = true);
+	run(200000);
+	for (int h = C; h >= A; h--) {
+		stop_svipd(h);
+		expect(10000, text("svipd.%c exits", 'A' + h));
+	}
+	run(147000);
+	for (int h = A; h <= C; h++)
+		start_svipd(h);
+	expect(60000, "host.A takes the VIP");
+	run(5000);
+	BETWEEN(field_of_move(B, "gap_max_ms"), longest_outage() - 100, longest_outage() + 1000);
 }
 
 STORY(a_start_that_finds_no_holder_does_not_shorten_the_bound)

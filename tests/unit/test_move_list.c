@@ -409,14 +409,13 @@ only_this_nodes_own_time_bounds_an_outage(void **state)
 	char *file, *sent;
 
 	memset(&list, 0, sizeof(list));
-	assert_true(move_list_note_held(&list, &(struct last_held){ "m", 750 * S }));
-	assert_false(move_list_note_held(&list, &(struct last_held){ "m", 750 * S }));
+	move_list_note_held(&list, &(struct last_held){ "m", 750 * S });
 	/* The times of instances that are long gone give way. */
 	for (int i = 1; i < 2 * SVIP_INSTANCES_MAX; i++) {
 		struct last_held gone = { .wall_us = i };
 
 		snprintf(gone.name, sizeof(gone.name), "gone%d", i);
-		assert_true(move_list_note_held(&list, &gone));
+		move_list_note_held(&list, &gone);
 	}
 	file = move_json_write(&list, 65536, false);
 	sent = move_json_write(&list, 65536, true);

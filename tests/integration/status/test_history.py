@@ -136,9 +136,20 @@ def test_restarts_of_svipd_invent_no_outage_even_on_a_peer_with_0_7_0(make_clust
     assert c.observer.moves(c.all_vips()[0]) == ["h1"] and agreed(c, c.nodes) == before
 
 
+def test_a_stop_stores_when_the_vip_was_last_held(make_cluster):
+    c = make_cluster()
+    path = stored(c, "h2")
+    time.sleep(5)
+    before = json.loads(path.read_text())["last_held_us"]["mymaster"]
+    assert c.stop_svipd("h2") == 0
+    assert json.loads(path.read_text())["last_held_us"]["mymaster"] > before
+
+
 def test_an_outage_of_all_hosts_has_a_bound(make_cluster):
+    began = now()
     c = make_cluster(redis="appendonly yes\n")
-    time.sleep(40)  # more than the bound may be too high
+    for name in c.nodes:
+        stored(c, name)
     off = max(c.power_off(name) for name in c.nodes)
     time.sleep(10)
     for name in c.nodes:
@@ -148,7 +159,7 @@ def test_an_outage_of_all_hosts_has_a_bound(make_cluster):
     outage = now() - off
     for name in c.nodes:
         eventually(lambda: "gap_max_ms" in newest(c, name), lambda: f"{name} has a bound: {moves(c, name)}")
-        assert booted - off <= newest(c, name)["gap_max_ms"] / 1000 <= outage + 32
+        assert booted - off <= newest(c, name)["gap_max_ms"] / 1000 <= now() - began
     print(c.svipctl("h2", "history").stdout, outage)
 
 
