@@ -59,13 +59,30 @@ _svip_fits()
 	printf '%s\n' "${line[i]-}"
 }
 
+# The commands in the program's help, each with its arguments.
+_svip_commands()
+{
+	"$1" -h 2>/dev/null | sed -n 's/^  \([a-z].*\)/\1/p' | sed 's/   *.*//'
+}
+
+# The lines about options, from the program's help and from that of each command.
+_svip_options()
+{
+	local first second
+
+	{
+		"$1" -h
+		_svip_commands "$1" | while read -r first second _; do "$1" -h "$first" "$second"; done
+	} 2>/dev/null | grep -E '^ +-' | sort -u
+}
+
 _svip()
 {
 	local program=${COMP_WORDS[0]} cur=${COMP_WORDS[COMP_CWORD]} help line next value i
 	local -a words=() socket=()
 
 	COMPREPLY=()
-	help=$("$program" -h 2>/dev/null) || return 0
+	[[ " ${COMP_WORDS[*]}" != *' -'* ]] || help=$(_svip_options "$program")
 	for ((i = 1; i < COMP_CWORD; i++)); do
 		case ${COMP_WORDS[i]} in
 		-*)
@@ -83,15 +100,14 @@ _svip()
 		esac
 	done
 	if [[ $cur == -* ]]; then
-		mapfile -t COMPREPLY < <(compgen -W "$(grep -E '^ +-' <<<"$help" | grep -oE -- '(^|[ ,])--?[A-Za-z][a-z-]*' |
-		    tr -d ' ,')" -- "$cur")
+		mapfile -t COMPREPLY < <(compgen -W "$(grep -oE -- '(^|[ ,])--?[A-Za-z][a-z-]*' <<<"$help" | tr -d ' ,')" -- "$cur")
 		return 0
 	fi
 	while IFS= read -r line; do
 		next=$(_svip_fits "$line" "${words[@]}") || continue
 		mapfile -t -O "${#COMPREPLY[@]}" COMPREPLY < <(_svip_offer "$next" "$cur" "$program" "${socket[@]}")
 		case $next in *FILE*) compopt -o filenames 2>/dev/null ;; esac
-	done < <(sed -n 's/^  \([a-z].*\)/\1/p' <<<"$help" | sed 's/   *.*//')
+	done < <(_svip_commands "$program")
 	mapfile -t COMPREPLY < <(printf '%s\n' "${COMPREPLY[@]}" | sort -u | sed '/^$/d')
 	return 0
 }

@@ -23,7 +23,7 @@
 #include "wire/ctl_request.h"
 #include "wire/metrics.h"
 
-enum { SCHEMA = 1, RELOAD_LIMIT_S = 30, HINT_LIMIT_S = 1, HELP_INDENT = 27 };
+enum { SCHEMA = 1, RELOAD_LIMIT_S = 30, HINT_LIMIT_S = 1, HELP_INDENT = 30 };
 
 #define SOCKET_PATH "/run/svipd/svipd.sock"
 
@@ -36,7 +36,8 @@ struct entry {
 	show_answer *show;
 	/* Runs a command that needs more than one request. */
 	command *run;
-	const char *more; /* further sentences for COMMAND --help; NULL: none */
+	const char *more;  /* further sentences for COMMAND --help; NULL: none */
+	const char *group; /* the heading in the help, if this command is the first under it */
 };
 
 static void
@@ -173,18 +174,29 @@ print_row(const char *what, const char *help)
 	out_wrap(out_stdout(), OUT_PLAIN, text_of("%-*s", HELP_INDENT, what), help);
 }
 
+/* Prints the options that all commands take, and those of the command with this name. */
+static void
+print_options(const char *name)
+{
+	for (const struct option_help *o = option_help; o < option_help + OPTIONS; o++) {
+		if (o->commands == NULL || ctl_request_choice(o->commands, name))
+			print_row(o->usage, o->help);
+	}
+}
+
 static void
 print_help(void)
 {
-	printf("usage: svipctl [-s SOCKET] [-j] COMMAND [ARGUMENT...]\n\n");
-	for (const struct entry *c = commands; c < commands + COMMANDS; c++)
+	printf("usage: svipctl [OPTION...] COMMAND [ARGUMENT...]\n");
+	for (const struct entry *c = commands; c < commands + COMMANDS; c++) {
+		if (c->group != NULL)
+			printf("\n%s:\n", c->group);
 		print_row(text_of("  %s %s", c->usage.name, c->usage.arguments), c->usage.help);
-	putchar('\n');
-	for (const struct option_help *o = option_help; o < option_help + OPTIONS; o++)
-		print_row(o->usage,
-		    o->commands != NULL ? text_of("%s: %s", o->commands, o->help) : o->help);
+	}
+	printf("\nOptions:\n");
+	print_options("");
 	print_row("  -V, --version", "print svipctl's version");
-	print_row("  -h, --help", "print this; after a COMMAND: its help");
+	print_row("  -h, --help", "with a COMMAND: its details and its own options");
 }
 
 static void
@@ -198,10 +210,7 @@ print_command_help(const struct entry *c)
 	    text_of("%c%s.%s%s", toupper((unsigned char)u->help[0]), u->help + 1,
 	        c->more != NULL ? " " : "", c->more ?: ""));
 	putchar('\n');
-	for (const struct option_help *o = option_help; o < option_help + OPTIONS; o++) {
-		if (o->commands == NULL || ctl_request_choice(o->commands, u->name))
-			print_row(o->usage, o->help);
-	}
+	print_options(u->name);
 	printf("\nSee svipctl(8).\n");
 }
 
@@ -238,7 +247,7 @@ static int
 usage(void)
 {
 	fprintf(stderr,
-	    "usage: svipctl [-s SOCKET] [-j] COMMAND [ARGUMENT...]   (svipctl -h lists the commands)\n");
+	    "usage: svipctl [OPTION...] COMMAND [ARGUMENT...]\nsvipctl -h lists the commands\n");
 	return USAGE;
 }
 

@@ -25,7 +25,11 @@ commands=$(./svipctl -h | sed -n 's/^  \([a-z].*\)/\1/p' | sed 's/   *.*//; s/ [
 
 options()
 {
-	"$1" -h | grep -E '^ +-' | grep -oE -- '(^|[ ,])--?[A-Za-z][a-z-]*' | tr -d ' ,'
+	{
+		"$1" -h
+		# shellcheck disable=SC2086 # words
+		[ "$1" = ./svipd ] || echo "$commands" | while read -r command; do "$1" $command -h; done
+	} | grep -E '^ +-' | sort -u | grep -oE -- '(^|[ ,])--?[A-Za-z][a-z-]*' | tr -d ' ,'
 }
 
 # taken PROGRAM: what it looks for, one a line.
@@ -42,7 +46,11 @@ completed()
 	    "$top/etc/svipctl.bash" "$@"
 }
 
-echo 1..10
+echo 1..11
+verdict "svipctl's help has headings, a line for each command, and no command's own options" "$(
+    [ "$(./svipctl -h | grep -c '^[A-Z].*:$')" -gt 3 ] || echo "too few headings"
+    ./svipctl -h | grep -E '^ +-' | grep -vE '^  -[sjVh], '
+    [ "$(./svipctl -h | grep -c '^   ')" -le 1 ] || echo "wrapped lines")"
 verdict "help fits into 80 columns" "$({ ./svipctl -h; ./svipd -h; } | grep -E '.{81}')"
 verdict "svipctl's help lists every option that it takes" "$(
     taken svipctl | grep -vxFe "$(options ./svipctl)"

@@ -269,9 +269,12 @@ def test_every_field_and_metric_is_still_there(make_cluster, old):
 
 
 def offered(name, release):
-    """Options and commands, by the program's help."""
-    text = subprocess.run([program(name, release), "-h"], text=True, capture_output=True, check=True).stdout
-    return set(re.findall(r"^  ([a-z-]+(?: [a-z]+(?= |$))?)|(?:^ +|, )(--?[A-Za-z][a-z-]*)", text, re.M))
+    """Options and commands, by the help of the program and of each command."""
+    def listed(*command):
+        text = subprocess.run([program(name, release), *command, "-h"], text=True, capture_output=True, check=True).stdout
+        return set(re.findall(r"^  ([a-z-]+(?: [a-z]+(?= |$))?)|(?:^ +|, )(--?[A-Za-z][a-z-]*)", text, re.M))
+
+    return listed().union(*(listed(*command.split()) for command, _ in listed() if command[:1].isalpha()))
 
 
 @pytest.mark.ci
