@@ -202,8 +202,7 @@ struct settings {
 	bool handover_on_stop;
 	/* Release if the local Redis refuses connections for this long; 0: never. */
 	svip_ms expedite_ms;
-	bool auto_failover;       /* requests a failover when the VIP is not served */
-	bool auto_failover_given; /* the file sets auto-failover explicitly, to on or off */
+	bool auto_failover; /* requests a failover when the VIP is not served */
 	svip_ms auto_failover_after_ms;
 	bool unicast;
 	int ttl_min; /* least TTL accepted; 255 by default */

@@ -293,6 +293,10 @@ conf_summary(const struct settings *s, FILE *to)
 	    conf_duration_text(s->poll_ms));
 	fprintf(to, "no quorum:  the VIP is released within %s%s\n",
 	    conf_duration_text(s->lease_ms), unless[s->on_quorum_loss]);
+	if (s->n_nodes > 1)
+		fprintf(to, "failover:   %s\n",
+		    s->auto_failover ? "requested by svipd within seconds (auto-failover is on)"
+		                     : "after Sentinel's timeout (auto-failover is off)");
 	fprintf(to, "dead host:  the next holder waits at most %lld.%lld s for its lease to end\n",
 	    (long long)(wait / 1000), (long long)(wait % 1000 / 100));
 	fprintf(to, "heartbeats: every %s by %s\n", conf_duration_text(s->heartbeat_ms),

@@ -12,7 +12,7 @@
 enum {
 	/* The most errors in one report. The parser stops at the next one. */
 	CONF_FAULTS_MAX = 50,
-	/* The most messages in one report: errors, warnings and notes together. */
+	/* The most messages in one report: errors and warnings together. */
 	CONF_MESSAGES_MAX = 100,
 	CONF_TEXT_MAX = 400, /* size of one message, including the NUL */
 };
@@ -22,7 +22,6 @@ enum conf_kind {
 	CONF_WARNING, /* accepted, but most likely not what was wanted */
 	/* A warning that the settings do not keep, because a running svipd looks for its cause. */
 	CONF_WATCHED,
-	CONF_NOTE, /* a consequence worth knowing */
 };
 
 struct conf_message {

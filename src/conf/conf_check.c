@@ -7,12 +7,6 @@
 
 #include "conf_in.h"
 
-/*
- * The time from when a majority of the Sentinels sees the master down (s_down) until a majority
- * reports the new one. It is the median measured on Redis 7.
- */
-enum { SENTINEL_SWITCH_MS = 1200 };
-
 svip_ms
 conf_guard_lifetime_ms(const struct settings *s)
 {
@@ -75,7 +69,6 @@ check_auto_failover(struct conf_loader *l)
 	const struct conf_value *after = conf_one(&l->global, "auto-failover-after");
 	struct settings *s = l->set;
 
-	s->auto_failover_given = conf_get(&l->global, "auto-failover") != NULL;
 	if (!s->auto_failover && after != NULL)
 		conf_say(l, CONF_WARNING, after->at, "has no effect without auto-failover = on");
 	if (!s->auto_failover)
@@ -287,23 +280,7 @@ check_balancers(struct conf_loader *l)
 void
 conf_check(struct conf_loader *l)
 {
-	const struct settings *s = l->set;
-	const struct conf_value *v = conf_one(&l->global, "lease");
-	/*
-	 * Compute how long a new holder may still wait after Sentinel's switch. With Sentinel's own
-	 * failover, the wait for the old lease starts at s_down and overlaps the switch. A failover
-	 * that svipd requests has no such head start.
-	 */
-	svip_ms more = conf_wait_ms(s) - (s->auto_failover ? 0 : SENTINEL_SWITCH_MS);
-
 	check_addresses(l);
 	check_balancers(l);
 	check_max_loss(l);
-	if (l->report->n_faults > 0 || more <= 0)
-		return;
-	conf_say(l, CONF_NOTE,
-	    (struct conf_at){ NULL, v == NULL ? 0 : v->at.file, v == NULL ? 0 : v->at.line },
-	    "a crash failover may wait up to %lld.%lld s after Sentinel's switch (lease %s)",
-	    (long long)(more / 1000), (long long)(more % 1000 / 100),
-	    conf_duration_text(s->lease_ms));
 }

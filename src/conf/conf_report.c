@@ -62,10 +62,8 @@ conf_place(const struct conf_loader *l, struct conf_at from, struct conf_at at)
 const char *
 conf_message_text(const struct conf_message *m)
 {
-	static const char *const kinds[] = { "", "warning: ", "warning: ", "note: " };
-
 	return text_of("%s%s: %s%s", m->file, m->line == 0 ? "" : text_of(":%d", m->line),
-	    kinds[m->kind], m->text);
+	    m->kind == CONF_FAULT ? "" : "warning: ", m->text);
 }
 
 static void

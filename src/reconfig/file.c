@@ -50,8 +50,7 @@ file_read(const char **why)
 	struct settings *set = file_look(context_get()->options.file, why);
 
 	for (int i = 0; set != NULL && i < found.n; i++)
-		log_at(found.message[i].kind == CONF_NOTE ? SET_LOG_NOTICE : SET_LOG_WARNING, "%s",
-		    conf_message_text(&found.message[i]));
+		log_warning("%s", conf_message_text(&found.message[i]));
 	return set;
 }
 

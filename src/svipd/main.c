@@ -399,7 +399,7 @@ run(struct daemon_options *o, struct settings *set)
 
 /*
  * Implements svipd -t. Prints each error in the configuration to stderr, as "FILE:LINE: key:
- * message", and then warnings, notes and a summary to stdout. Returns the exit status.
+ * message", and then warnings and a summary to stdout. Returns the exit status.
  */
 static int
 test(const char *file)
@@ -413,10 +413,6 @@ test(const char *file)
 	if (set->self < 0)
 		printf("%s: warning: " NOT_HERE ": svipd would wait for it; %s\n", file,
 		    host_advice(set));
-	if (!set->auto_failover_given && set->n_nodes > 1)
-		printf(
-		    "%s: note: auto-failover is not set: \"on\" fails over within seconds, \"off\" (the default) waits for Sentinel\n",
-		    file);
 	conf_summary(set, stdout);
 	settings_free(set);
 	return 0;

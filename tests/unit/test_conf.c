@@ -441,18 +441,11 @@ doubtful_but_possible_is_a_warning(void **state)
 	static const struct {
 		const char *text, *want;
 	} cases[] = {
-		{ BASE_TEXT,
-		    "note: a crash failover may wait up to 0.9 s after Sentinel's switch" },
-		{ BASE_TEXT "auto-failover = on\n", "note: a crash failover may wait up to 2.1 s" },
-		{ BASE_TEXT "lease = 3s\n",
-		    "svipd.conf:9: note: a crash failover may wait up to 1.9 s" },
 		{ BASE_TEXT "on-quorum-loss = hold\n",
 		    "svipd.conf:9: warning: on-quorum-loss: \"hold\" allows two holders (split brain)" },
 		{ BASE_TEXT "fence = lifetime clock-drift = 20% guard = 2600ms",
 		    "svipd.conf:9: warning: guard: \"2600ms\" is too short for this clock-drift: "
 		    "using 3210ms" },
-		{ BASE_TEXT "fence = lifetime clock-drift = 20%",
-		    "note: a crash failover may wait up to" },
 		{ BASE_TEXT "vip b { interface = eth7 address = 10.0.1.1 }",
 		    ":9: warning: interface: \"eth7\" does not exist" },
 		{ BASE_TEXT "vip b { interface = eth0 address = 10.0.1.1/24 }",
@@ -476,7 +469,19 @@ doubtful_but_possible_is_a_warning(void **state)
 }
 
 static void
-the_summary_follows_on_quorum_loss(void **state)
+default_settings_cause_no_message(void **state)
+{
+	static const char *const texts[] = { BASE_TEXT, BASE_TEXT "auto-failover = on\n" };
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		settings_free(load_ok(texts[i]));
+		for (int k = 0; k < report.n; k++) /* only about the owner of the test's key file */
+			assert_non_null(strstr(report.message[k].text, "key-file: "));
+	}
+}
+
+static void
+the_summary_follows_the_settings(void **state)
 {
 	static const struct {
 		const char *text, *want;
@@ -484,6 +489,9 @@ the_summary_follows_on_quorum_loss(void **state)
 		{ BASE_TEXT, "within 2s, unless all other nodes consent\n" },
 		{ BASE_TEXT "on-quorum-loss = release", "within 2s\n" },
 		{ BASE_TEXT "on-quorum-loss = hold", "only if a Sentinel contradicts it\n" },
+		{ BASE_TEXT, "after Sentinel's timeout (auto-failover is off)\n" },
+		{ BASE_TEXT "auto-failover = on", "within seconds (auto-failover is on)\n" },
+		{ BASE_TEXT "lease = 3s", "waits at most 3.1 s" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -580,7 +588,8 @@ main(void)
 		cmocka_unit_test(what_is_missing_is_told_unless_it_is_only_misspelt),
 		cmocka_unit_test(a_lifetimes_guard_has_room_for_both_clocks),
 		cmocka_unit_test(doubtful_but_possible_is_a_warning),
-		cmocka_unit_test(the_summary_follows_on_quorum_loss),
+		cmocka_unit_test(default_settings_cause_no_message),
+		cmocka_unit_test(the_summary_follows_the_settings),
 		cmocka_unit_test(ipv6_nodes_get_an_ipv6_group),
 		cmocka_unit_test(loopback_says_where_redis_is_asked_not_who_it_is),
 		cmocka_unit_test(without_a_host_nothing_of_it_is_looked_at),

@@ -251,7 +251,7 @@ auto_failover_changes_two_defaults_and_only_then_the_digest(void **state)
 	                *own = sample_with(
 	                    "auto-failover = on handover-on-stop = off expedite-failover = off");
 
-	assert_true(!none->auto_failover && !none->auto_failover_given && off->auto_failover_given);
+	assert_true(!none->auto_failover);
 	assert_true(!none->handover_on_stop && none->expedite_ms == 0);
 	assert_true(on->handover_on_stop && on->expedite_ms == 300);
 	assert_true(!own->handover_on_stop && own->expedite_ms == 0);
