@@ -51,8 +51,10 @@ the_first_who_answers_counts_until_somebody_means_another(void **state)
 	told(1, 0, 71, NEW);
 	assert_true(core_identity_counts(core, 0));
 	view(0, &mine, 7);
+	assert_true(core_identity_all_count(core));
 	told(2, 0, 72, NEW);
 	assert_false(core_identity_counts(core, 0));
+	assert_false(core_identity_all_count(core));
 	assert_false(core->inst[0].view[0].valid);
 	view(0, &mine, 7);
 	assert_false(core->inst[0].view[0].valid);
