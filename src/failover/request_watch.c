@@ -103,7 +103,7 @@ on_probe(struct tcp_probe *p, int error)
 {
 	struct request_watch *w = p->ctx;
 
-	w->silences = error != 0 ? w->silences + 1 : 0;
+	w->silences = error != 0 && error != TCP_PROBE_UNSENT ? w->silences + 1 : 0;
 	if (error != ECONNREFUSED || w->id != request_of(w->instance)->id)
 		return;
 	request_target(request_of(w->instance), 0, true, clock_ms());
@@ -132,7 +132,7 @@ check_target(int s, int k, struct request_watch *w, struct replication_candidate
 	    (c->down || (w->surveying && clock_ms() - w->probe.began >= PROBE_MS))) {
 		w->probe.done = on_probe;
 		w->probe.ctx = w;
-		(void)tcp_probe_start(&w->probe, d->loop, &addr, c->host.port, PROBE_MS);
+		tcp_probe_start(&w->probe, d->loop, &addr, c->host.port, PROBE_MS);
 	}
 }
 

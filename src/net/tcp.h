@@ -5,6 +5,7 @@
 #ifndef NET_TCP_H
 #define NET_TCP_H
 
+#include <errno.h>
 #include <svip/types.h>
 
 /*
@@ -14,6 +15,18 @@
  */
 int tcp_connect(const struct svip_addr *from, const struct svip_addr *, uint16_t port,
     svip_ms user_timeout_ms, int *fd);
+
+/*
+ * Returns true if tcp_connect() has failed for a reason that says nothing about the destination,
+ * such as a lack of local ports, descriptors or memory. A refusal does say something, and so does a
+ * missing route or a blackhole route (EINVAL; fib_props[] in the kernel's fib_semantics.c).
+ */
+static inline bool
+tcp_failed_locally(int rc)
+{
+	return rc != 0 && rc != -ENETUNREACH && rc != -EHOSTUNREACH && rc != -EINVAL &&
+	       rc != -ECONNREFUSED;
+}
 
 /*
  * Opens a non-blocking listening socket with SO_REUSEADDR in *fd. Returns 0, or -errno with *fd =

@@ -16,7 +16,8 @@ tcp_probe_stop(struct tcp_probe *p)
 	p->running = false;
 	ev_io_stop(p->loop, &p->io);
 	ev_timer_stop(p->loop, &p->limit);
-	close(p->io.fd);
+	if (p->io.fd != -1)
+		close(p->io.fd);
 }
 
 static void
@@ -38,15 +39,13 @@ on_limit(struct ev_loop *loop, ev_timer *w, int revents)
 	p->done(p, p->error != 0 ? p->error : ETIMEDOUT);
 }
 
-bool
+void
 tcp_probe_start(struct tcp_probe *p, struct ev_loop *loop, const struct svip_addr *addr,
     uint16_t port, svip_ms limit_ms)
 {
-	int fd;
+	int fd, rc = tcp_connect(NULL, addr, port, 0, &fd);
 
-	p->error = -tcp_connect(NULL, addr, port, 0, &fd);
-	if (fd == -1)
-		return false;
+	p->error = tcp_failed_locally(rc) ? TCP_PROBE_UNSENT : -rc;
 	p->loop = loop;
 	p->began = clock_ms();
 	p->running = true;
@@ -61,5 +60,4 @@ tcp_probe_start(struct tcp_probe *p, struct ev_loop *loop, const struct svip_add
 	if (p->error == 0)
 		ev_io_start(loop, &p->io);
 	clock_alarm(loop, &p->limit, p->error == 0 ? limit_ms : 0);
-	return true;
 }

@@ -7,6 +7,9 @@
 #include <ev.h>
 #include <svip/types.h>
 
+/* The result of a probe that this host could not send, which proves nothing. */
+enum { TCP_PROBE_UNSENT = -1 };
+
 /* A probe that is all zeros is idle. */
 struct tcp_probe {
 	struct ev_loop *loop;
@@ -15,15 +18,13 @@ struct tcp_probe {
 	svip_ms began;
 	int error;
 	bool running;
-	/*
-	 * Called from the event loop with the result: 0, ECONNREFUSED, ETIMEDOUT, EHOSTUNREACH, …
-	 */
+	/* Called from the event loop with 0, TCP_PROBE_UNSENT, or an errno such as ETIMEDOUT. */
 	void (*done)(struct tcp_probe *, int error);
 	void *ctx;
 };
 
-/* Starts a probe, which must be idle and have `done` set. Returns false if there is no socket. */
-bool tcp_probe_start(struct tcp_probe *, struct ev_loop *, const struct svip_addr *, uint16_t port,
+/* Starts a probe, which must be idle and have `done` set. */
+void tcp_probe_start(struct tcp_probe *, struct ev_loop *, const struct svip_addr *, uint16_t port,
     svip_ms limit_ms);
 void tcp_probe_stop(struct tcp_probe *); /* done() is not called */
 

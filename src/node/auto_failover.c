@@ -72,11 +72,12 @@ on_probe(struct tcp_probe *p, int error)
 	 * A refused connection shows that a host is alive. At the VIP it counts as silence, because
 	 * no client is served.
 	 */
-	trigger_probed(&t->found,
-	    error == 0                            ? REACH_CONNECTED
-	    : error == ECONNREFUSED && !t->is_vip ? REACH_REFUSED
-	                                          : REACH_SILENT,
-	    p->began);
+	if (error == TCP_PROBE_UNSENT)
+		t->found.result = REACH_UNKNOWN;
+	else if (error == ECONNREFUSED && !t->is_vip)
+		trigger_probed(&t->found, REACH_REFUSED, p->began);
+	else
+		trigger_probed(&t->found, error == 0 ? REACH_CONNECTED : REACH_SILENT, p->began);
 	if (!failover_pace_is_active()) /* otherwise the next evaluation is soon enough */
 		auto_failover_soon();
 }
@@ -88,7 +89,8 @@ probe(struct target *t, const struct svip_addr *addr, uint16_t port, svip_ms ms,
 		return;
 	t->probe.done = on_probe;
 	t->probe.ctx = t;
-	n_probes += tcp_probe_start(&t->probe, context_get()->loop, addr, port, ms);
+	n_probes++;
+	tcp_probe_start(&t->probe, context_get()->loop, addr, port, ms);
 }
 
 static void

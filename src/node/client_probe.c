@@ -14,6 +14,7 @@
 #include "net/route_probe.h"
 #include "notify.h"
 #include "os/clock.h"
+#include "os/log.h"
 #include "os/sysctl.h"
 #include "redis/probe.h"
 #include "runtime/context.h"
@@ -27,6 +28,7 @@ enum {
 	/* The delay of the next probe after the VIP has moved, or after a probe has failed. */
 	SOON_MS = 1000,
 	ANSWER_MS = 2000,
+	COMPLAIN_MS = 600000,
 	/* The most instances that one tick checks; each check costs a query to the kernel. */
 	AT_ONCE_MAX = 50,
 };
@@ -57,7 +59,10 @@ end(enum clients_word w)
 	f->at = clock_ms();
 	f->word = (uint8_t)w;
 	f->ever |= clients_served(w);
-	f->failures = clients_served(w) ? 0 : f->failures < UINT8_MAX ? f->failures + 1 : UINT8_MAX;
+	if (clients_served(w))
+		f->failures = 0;
+	else if (w != CLIENTS_UNKNOWN && f->failures < UINT8_MAX)
+		f->failures++;
 	if (context_get()->set->auto_failover)
 		slot->clients.next = f->at + (f->failures > 0 ? SOON_MS : OFTEN_MS);
 	else
@@ -140,8 +145,17 @@ on_down(struct probe *p, enum rconn_why why, const char *text)
 		[RCONN_DENIED] = CLIENTS_PROTECTED,
 		[RCONN_TLS] = CLIENTS_CERTIFICATE,
 	};
+	static struct log_limit limit;
 
-	end(c.ponged ? CLIENTS_FINE : words[why] != CLIENTS_UNKNOWN ? words[why] : CLIENTS_FAILS);
+	if (c.ponged) {
+		end(CLIENTS_FINE);
+	} else if (why == RCONN_SYSTEM) {
+		log_seldom(
+		    &limit, COMPLAIN_MS, "client-check: this host cannot send a probe: %s", text);
+		end(CLIENTS_UNKNOWN);
+	} else {
+		end(words[why] != CLIENTS_UNKNOWN ? words[why] : CLIENTS_FAILS);
+	}
 }
 
 struct target {
@@ -167,9 +181,10 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 		to->port = set_client_port(d->set, conf) ?: slot->master.port;
 		/*
 		 * Skip an address that is routed locally: the probe would only reach this node's
-		 * own nftables rules. Also skip IPv6 where it is disabled.
+		 * own nftables rules. Also skip a link that is down, and IPv6 where it is disabled.
 		 */
-		return !(to->addr.family == 6 && link != NULL &&
+		return d->core.inst[slot - d->slot].link_up &&
+		       !(to->addr.family == 6 && link != NULL &&
 		           sysctl_ipv6_disabled(link->name)) &&
 		       !route_probe_local(&to->addr);
 	}

@@ -204,7 +204,7 @@ end_errno(struct rconn *c, int error)
 	if (error == ECONNREFUSED)
 		why = RCONN_REFUSED;
 	else if (error == ENETUNREACH || error == EHOSTUNREACH || error == ENETDOWN ||
-	         error == EADDRNOTAVAIL)
+	         error == EHOSTDOWN || error == EACCES) /* ICMPv6's "prohibited" gives EACCES */
 		why = RCONN_UNREACHABLE;
 	else if (error == ETIMEDOUT)
 		why = c->state >= GREETING ? RCONN_TIMEOUT : RCONN_CONNECT_TIMEOUT;
@@ -736,7 +736,9 @@ rconn_open(
 		rc = queue_first(c, conf->auth);
 	if (rc == 0)
 		watch(c, EV_WRITE);
-	else if (rc == -EINVAL) /* fib_props[] in the kernel's fib_semantics.c */
+	else if (tcp_failed_locally(rc))
+		end(c, RCONN_SYSTEM, strerror(-rc));
+	else if (rc == -EINVAL)
 		end(c, RCONN_BLACKHOLE, "a blackhole route on this host discards the packets");
 	else
 		end_errno(c, -rc);

@@ -148,6 +148,10 @@ tcp_connect(const struct svip_addr *from, const struct svip_addr *addr, uint16_t
 		*fd = -1;
 		return -EINVAL;
 	}
+	if (to == NOBODY && world->host[this_host].connect_error != 0) {
+		*fd = -1;
+		return -world->host[this_host].connect_error;
+	}
 	world_record("svipd.%c connects to %s.%c", 'A' + this_host, server_word(to == NOBODY, port),
 	    to == NOBODY ? '-' : 'A' + to);
 	*fd =

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What makes auto-failover replace a master. */
+#include <errno.h>
+
 #include "scenario.h"
 
 STORY(a_healthy_cluster_is_left_alone)
@@ -228,6 +230,51 @@ STORY(a_firewall_on_the_holder_moves_the_master)
 	world->host[A].vip_blocked = true;
 	replaced_once("clients-blocked", 20000);
 	CHECK(lost_writes() == 0);
+}
+
+static const int local_errors[] = { EADDRNOTAVAIL, EMFILE, ENFILE, ENOBUFS, ENOMEM, EAGAIN, EPERM,
+	EACCES };
+
+SWEEP_BY(a_probe_that_cannot_be_sent_proves_nothing, 0, 7, 1)
+{
+	start();
+	run(10000);
+	world->host[B].connect_error = world->host[C].connect_error = local_errors[at];
+	run(30000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_health(h), "SVIPD OK");
+	cut_heartbeats(A);
+	run(30000);
+	hands_off();
+}
+
+STORY(a_vip_without_a_route_moves_the_master)
+{
+	start();
+	run(10000);
+	world->host[B].connect_error = world->host[C].connect_error = ENETUNREACH;
+	expect(20000, "trigger=clients-blocked");
+}
+
+STORY(a_dead_host_is_replaced_although_the_vip_cannot_be_probed)
+{
+	start();
+	world->host[B].connect_error = world->host[C].connect_error = EADDRNOTAVAIL;
+	power_off(A);
+	replaced_once("host-down", 3000);
+}
+
+STORY(a_standby_whose_link_is_down_does_not_judge_the_vip)
+{
+	start();
+	run(10000);
+	for (int h = B; h <= C; h++) {
+		set_interface(h, false);
+		world->host[h].connect_error = ENETUNREACH;
+	}
+	run(30000);
+	never("clients-blocked");
+	SAYS(svipctl_status(A), "!as a client");
 }
 
 STORY(a_failover_that_does_not_help_is_not_repeated_at_once)

@@ -241,6 +241,7 @@ struct host {
 	bool vip_blocked;                          /* a firewall drops what comes for the VIP */
 	bool no_dns;
 	unsigned blackholes;      /* hosts to which its svipd cannot connect, as in 1 << A */
+	int connect_error;        /* the errno with which its svipd fails to connect to the VIP */
 	bool servers_disk_full;   /* Redis and Sentinel cannot write their files */
 	int64_t stalled_until;    /* their fsync() does not return before then */
 	enum firewall redis_port; /* for packets from other hosts */

@@ -1,8 +1,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What clients get at the address, as every node tells it."""
 
+import contextlib
+import errno
+import socket
+from pathlib import Path
+
 import netns
 import pytest
+from automatic import causes, make_automatic, stays
 from netns import eventually
 
 VIP = "10.77.0.50"
@@ -49,3 +55,30 @@ def test_a_firewall_on_the_holder_is_seen(cluster, rule):
     eventually(lambda: c.svipctl("h3", "health").returncode == 2, c.describe)
     eventually(lambda: "clients-lost" in c.svipctl("h3", "history", "-v").stdout, "the history has it")
     assert c.holders() == {"h1"}, "nothing is decided by it"
+
+
+def use_up_ports(c, name, stack):
+    """Connects to the VIP until the host has no local port left for that, as an application with a leak does."""
+    with netns.inside(c.hosts[name].ns):
+        Path("/proc/sys/net/ipv4/ip_local_port_range").write_text("20000 20039")
+        for _ in range(41):
+            try:
+                stack.enter_context(socket.create_connection((VIP, 6379), timeout=5))
+            except OSError as error:
+                assert error.errno == errno.EADDRNOTAVAIL
+                return
+    pytest.fail("the ports have not run out")
+
+
+@pytest.mark.ci
+def test_standbys_without_local_ports_do_not_replace_the_master(make_cluster):
+    c = make_automatic(make_cluster)
+    eventually(lambda: all(clients(c, n)["reachable"] for n in c.nodes), c.describe)
+    with contextlib.ExitStack() as stack:
+        for name in "h2", "h3":
+            use_up_ports(c, name, stack)
+        eventually(lambda: clients(c, "h1")["reachable"] is not True, c.describe, patience=30)
+        stays(c, 10)
+        for name in c.nodes:
+            assert clients(c, name)["reachable"] is None and "clients" not in causes(c, name)
+        assert "Cannot assign requested address" in c.hosts["h2"].log()
