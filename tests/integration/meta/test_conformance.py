@@ -373,6 +373,23 @@ def leader_with_a_stalled_disk_promotes_after_its_tilt(s):
 
 
 @sequence(sentinels=True)
+def leader_that_stalls_in_a_command_enters_tilt_before_it_sees_the_promotion(s):
+    prefer_b(s)
+    s.do("freeze", "B", True)
+    s.see_call("A", "SENTINEL FAILOVER mymaster")
+    s.see_events("A", "+failover-state-wait-promotion")
+    pending = int(s.replica("A", "B")["link-pending-commands"])
+    s.until(lambda: int(s.replica("A", "B")["link-pending-commands"]) > pending + 10, "an INFO waits behind the promotion")
+    s.do("stall_disk", "A", 5000)
+    s.call("A", "SENTINEL SET mymaster quorum 2", timeout=1)
+    s.do("freeze", "B", False)
+    s.see_events("A", "+tilt")
+    s.until(lambda: s.replica("A", "B")["role-reported"] == "master", "Sentinel has read that INFO")
+    s.see_instance(s.master("A"))
+    s.see_call("A", "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster")
+
+
+@sequence(sentinels=True)
 def cancelled_failover(s):
     prefer_b(s)
     s.do("freeze", "B", True)
