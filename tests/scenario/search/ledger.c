@@ -13,6 +13,7 @@ enum { FIRST_CLIENT, BYPASSING_CLIENT };
 /* A failover, as it was when its leader began it. */
 struct attempt {
 	int began;
+	bool forced;
 	uint32_t n_writes;
 	int lacks[HOSTS]; /* -1: that Redis was no working replica */
 	int source_lacks; /* -1: the master had not restarted, or was not back yet */
@@ -26,6 +27,7 @@ static struct ledger {
 	int64_t acknowledged;
 	bool emptied;
 	bool distrusted; /* svipd's last reason for a failover was that the master had lost data */
+	bool forcing;    /* svipd's present request is that of handover --force */
 	struct attempt attempt[HOSTS];     /* by leader */
 	struct promotion ordered[HOSTS];   /* by target */
 	struct promotion promotion[HOSTS]; /* by target, once it is a master */
@@ -67,6 +69,19 @@ ledger_client_is_served(void)
 	return world_ms() - world->client[0].acknowledged <= SERVED_MS;
 }
 
+static bool
+suffers(int h, unsigned kinds)
+{
+	for (int i = 0; i < schedule->n_events; i++) {
+		const struct episode *p = &ledger->outcome.episode[i][h];
+
+		if (kinds & BIT(schedule->event[i].kind) &&
+		    (p->state == STOPPING || p->state == ACTIVE))
+			return true;
+	}
+	return false;
+}
+
 /* ---- failovers ---- */
 
 static void
@@ -78,6 +93,7 @@ note_attempt(int leader)
 	               world_ms() > m->loading_until;
 
 	*a = (struct attempt){ .began = elapsed(), .n_writes = world->n_writes };
+	a->forced = world->sentinel[leader].forced && ledger->forcing;
 	a->source_lacks = is_back ? lacks_up_to(ledger->next.from, FIRST_CLIENT, a->n_writes) : -1;
 	EACH_HOST(h)
 	{
@@ -131,12 +147,24 @@ note_handover(enum handover_fate fate)
 	}
 }
 
+/* svipd logs the steps of a forced handover as warnings. A stop may force one, too. */
+static void
+note_force(int h, const char *line)
+{
+	if (strstr(line, ": asked after") != NULL)
+		ledger->forcing = strstr(line, "warning: " MASTER_NAME ": handover:") != NULL &&
+		                  !suffers(h, SVIPD_DOWN);
+	else if (strstr(line, "handover: done") != NULL || strstr(line, "handover: failed") != NULL)
+		ledger->forcing = false;
+}
+
 static void
 on_line(const char *line)
 {
 	char who, whom;
 
 	if (strncmp(line, "svipd.", 6) == 0) {
+		note_force(line[6] - 'A', line);
 		if (line[8] == '>')
 			note_command(line);
 		else if (strstr(line, "handover: asked") != NULL)
@@ -152,6 +180,7 @@ on_line(const char *line)
 	           sscanf(line, "sentinel.%c > redis.%c", &who, &whom) == 2) {
 		ledger->ordered[whom - 'A'] = (struct promotion){ .happened = true,
 			.requested = world->sentinel[who - 'A'].forced,
+			.forced = ledger->attempt[who - 'A'].forced,
 			.leader = who - 'A',
 			.began = ledger->attempt[who - 'A'].began };
 	} else if (strstr(line, "becomes a master") != NULL &&
@@ -217,19 +246,6 @@ watch_master(int m)
 		ledger->next.source_lost_data |= ledger_lacks(m) > 0;
 	ledger->master_run_id = r->run_id;
 	ledger->next.source_named |= m == ledger->next.from;
-}
-
-static bool
-suffers(int h, unsigned kinds)
-{
-	for (int i = 0; i < schedule->n_events; i++) {
-		const struct episode *p = &ledger->outcome.episode[i][h];
-
-		if (kinds & BIT(schedule->event[i].kind) &&
-		    (p->state == STOPPING || p->state == ACTIVE))
-			return true;
-	}
-	return false;
 }
 
 static bool

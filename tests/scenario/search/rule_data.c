@@ -6,8 +6,6 @@
 
 /* Sentinel needs this long to see that a replica is back. */
 enum { RETURN_MS = 3000 };
-/* A forced handover may wait this long before its request. */
-enum { FORCE_MS = 35000 };
 /* A Redis that is back before svipd reconnects has the VIP until then. */
 enum { RECONNECT_MS = 50 };
 
@@ -68,13 +66,6 @@ rule_restart(const struct schedule *s, const struct outcome *o)
 		    t->at, 'A' + t->to, t->lost);
 }
 
-bool
-rule_was_forced(const struct takeover *t)
-{
-	return t->promotion.requested && events_touched(BIT(FORCED_HANDOVER), ALL_HOSTS,
-	                                     t->promotion.began - FORCE_MS, t->promotion.began);
-}
-
 static bool
 was_cut_off(const struct takeover *t)
 {
@@ -121,7 +112,7 @@ rule_bound(const struct schedule *s, const struct takeover *t)
 	int limit_ms = rule_bound_ms(s, t);
 
 	if (!s->auto_failover || !t->promotion.happened || t->source_lost_data ||
-	    rule_was_forced(t) || (!t->all_requested && s->max_loss_ms == 0))
+	    t->promotion.forced || (!t->all_requested && s->max_loss_ms == 0))
 		return;
 	if (t->emptied || t->lost * TICK_MS > limit_ms)
 		verdict_broken(BOUND, excuse_loss(s, t),

@@ -17,7 +17,7 @@ loses_more(const struct schedule *s, const struct outcome *with, const struct ou
 	int price_ms = BOUND_MS;
 
 	for (const struct takeover *t = with->takeover; t < with->takeover + with->n_takeovers; t++)
-		price_ms += rule_bound_ms(s, t) + (rule_was_forced(t) ? t->lost * TICK_MS : 0);
+		price_ms += rule_bound_ms(s, t) + (t->promotion.forced ? t->lost * TICK_MS : 0);
 	/* A run that has served for longer has more to lose in the same fault. */
 	return (with->lost - alone->lost) * TICK_MS / (s->bypass ? 2 : 1) >
 	       price_ms + MAX(alone->outage_ms - with->outage_ms, 0) * (alone->lost > 0);

@@ -139,6 +139,7 @@ struct episode {
 
 struct promotion {
 	bool happened, requested; /* requested: by SENTINEL FAILOVER */
+	bool forced;              /* that request was made by handover --force */
 	int leader, began, at;
 	int surplus[HOSTS]; /* how many more acknowledged writes each other replica had */
 	int source_surplus; /* the same for the master, if svipd said that it had lost data */
@@ -217,8 +218,6 @@ void rule_paused(const struct schedule *, const struct outcome *);
 void rule_bound(const struct schedule *, const struct takeover *);
 /* Returns how many milliseconds of writes the manual allows a requested failover to lose. */
 int rule_bound_ms(const struct schedule *, const struct takeover *);
-/* Tests whether the operator has accepted the loss, with handover --force. */
-bool rule_was_forced(const struct takeover *);
 void rule_true_history(const struct schedule *, const struct outcome *);
 /*
  * Call these before svipd starts, just before an event hits the master's host, and after the run.
