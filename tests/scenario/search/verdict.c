@@ -33,14 +33,12 @@ static const struct {
 #undef EXCEPTION
 };
 
-struct comparison {
-	_Atomic long long with, alone;
-	_Atomic int better, worse;
-};
-
 static struct totals {
 	_Atomic int runs, failures, compared, broken[SEARCH_RULES], excused[EXCEPTIONS];
-	struct comparison outage_ms, lost;
+	_Atomic int better, worse; /* runs, than with Sentinel alone */
+	struct {
+		_Atomic long long outage_ms, lost;
+	} with, alone;
 } * totals;
 
 /* Of this job's present run. */
@@ -143,21 +141,20 @@ verdict_list(int seed)
 	putchar('\n');
 }
 
-static void
-compare(struct comparison *c, int with, int alone, int tolerance)
-{
-	c->with += with;
-	c->alone += alone;
-	c->better += with < alone - tolerance;
-	c->worse += with > alone + tolerance;
-}
-
+/* Data comes first: a client whose writes are acknowledged and then discarded was not served. */
 void
 verdict_compare(const struct outcome *with, const struct outcome *alone)
 {
+	int lost_ms = (with->lost - alone->lost) * TICK_MS;
+	int worse_ms = abs(lost_ms) > NOTICEABLE_MS ? lost_ms : with->outage_ms - alone->outage_ms;
+
 	totals->compared++;
-	compare(&totals->outage_ms, with->outage_ms, alone->outage_ms, NOTICEABLE_MS);
-	compare(&totals->lost, with->lost, alone->lost, NOTICEABLE_MS / TICK_MS);
+	totals->better += worse_ms < -NOTICEABLE_MS;
+	totals->worse += worse_ms > NOTICEABLE_MS;
+	totals->with.outage_ms += with->outage_ms;
+	totals->with.lost += with->lost;
+	totals->alone.outage_ms += alone->outage_ms;
+	totals->alone.lost += alone->lost;
 }
 
 void
@@ -228,11 +225,14 @@ check_count(const char *kind, const char *name, unsigned its_rules, int n, int m
 }
 
 static void
-print_comparison(const char *what, const struct comparison *c, int unit)
+print_comparison(void)
 {
-	printf(
-	    "# %s: %lld with svipd, %lld with Sentinel alone; %d runs are better and %d worse by over a second\n",
-	    what, c->with / unit, c->alone / unit, c->better, c->worse);
+	printf("# seconds of outage: %lld with svipd, %lld with Sentinel alone\n",
+	    totals->with.outage_ms / 1000, totals->alone.outage_ms / 1000);
+	printf("# lost writes: %lld with svipd, %lld with Sentinel alone\n", totals->with.lost,
+	    totals->alone.lost);
+	printf("# %d runs end better and %d worse, by over a second of writes or else of outage\n",
+	    totals->better, totals->worse);
 }
 
 bool
@@ -249,9 +249,7 @@ verdict_summary(void)
 			ok &= check_count("exception", exceptions[e].name, exceptions[e].rules,
 			    totals->excused[e], limit(exceptions[e].ceiling));
 	}
-	if (totals->compared > 0) {
-		print_comparison("seconds of outage", &totals->outage_ms, 1000);
-		print_comparison("lost writes", &totals->lost, 1);
-	}
+	if (totals->compared > 0)
+		print_comparison();
 	return ok;
 }
