@@ -240,12 +240,30 @@ is_better(const struct plan_facts *f, const struct replica *a, const struct repl
 }
 
 /*
- * Returns true if replica i is an acceptable choice. It must be eligible and, once offsets have
- * settled, have no less data than the target, or writes would be lost needlessly.
+ * Returns true if a replica that answers only Sentinel may have writes that the target lacks, and
+ * Sentinel would not choose it with a lower offset.
+ */
+static bool
+is_left_to_sentinel(
+    const struct plan_facts *f, const struct replica *r, const struct replica *target)
+{
+	struct rank level = { rank_of(f, r, true).priority, next_rank(target).offset };
+
+	return !r->answered && !r->busy && r->unfit == NULL && f->to.family == 0 &&
+	       !(dataset_contains(&target->data, &f->needed) &&
+	           dataset_in_sync(&target->data, &f->end)) &&
+	       (r->listed.offset >= level.offset || !precedes(level, rank_of(f, target, false)));
+}
+
+/*
+ * Returns true if replica i is an acceptable choice. Once offsets have settled, it must have no
+ * less data than the target, or writes would be lost needlessly.
  */
 static bool
 is_wanted(const struct plan_facts *f, const struct plan *p, int i)
 {
+	if (p->obstacle[i] == OBSTACLE_SILENT && p->target != -1)
+		return is_left_to_sentinel(f, &f->replica[i], &f->replica[p->target]);
 	return p->obstacle[i] == OBSTACLE_NONE &&
 	       (!f->settled || compare(f, &f->replica[i], &f->replica[p->target]) >= 0);
 }
@@ -311,7 +329,7 @@ can_steer(const struct plan_facts *f, const struct plan *p)
 	bool needed = false;
 
 	for (int i = 0; i < f->n; i++) {
-		if ((p->choices >> i & 1) == 0 ||
+		if ((p->choices >> i & 1) == 0 || is_wanted(f, p, i) ||
 		    (p->obstacle[i] == OBSTACLE_NONE && !stays_rival(f, p, i)))
 			continue;
 		needed = true;
@@ -430,7 +448,7 @@ plan_require_most_writes(const struct plan_facts *f, bool any_node, struct plan 
 	p->culprit = best;
 }
 
-/* Returns the worst difference of the replicas that this plan may end with. */
+/* Returns the worst difference of the eligible replicas that this plan may end with. */
 static enum difference_grade
 worst_outcome(const struct plan_facts *f, const struct plan *p)
 {
@@ -438,7 +456,8 @@ worst_outcome(const struct plan_facts *f, const struct plan *p)
 	enum difference_grade worst = DIFFERENCE_NONE;
 
 	for (int i = 0; i < f->n; i++) {
-		if ((outcomes >> i & 1) != 0 && f->replica[i].differs > worst)
+		if ((outcomes >> i & 1) != 0 && p->obstacle[i] == OBSTACLE_NONE &&
+		    f->replica[i].differs > worst)
 			worst = f->replica[i].differs;
 	}
 	return worst;

@@ -95,6 +95,68 @@ STORY(a_restarted_master_is_compared_with_a_busy_replica)
 	CHECK(healthy() && lost_writes() == 0);
 }
 
+static void
+refuse_login_on_b(void)
+{
+	refuse(B, REDIS_PORT, BY_SVIPD, "", "NOAUTH Authentication required.");
+}
+
+/* The master is back from an old snapshot, and only B has the last seconds. */
+SWEEP_BY(a_stale_replica_is_not_preferred_to_one_that_rejects_the_login, 0, 1, 1)
+{
+	start();
+	refuse_login_on_b();
+	lock_out(C, true);
+	run(5000);
+	(at ? power_off : crash_redis)(A);
+	run(3000);
+	if (at)
+		power_on(A, SNAPSHOT);
+	else
+		start_redis(A, SNAPSHOT, 0);
+	expect(8000, "host.B takes the VIP");
+	never(STEER);
+	CHECK(lost_writes() == 0);
+}
+
+STORY(a_replica_within_max_data_loss_is_not_preferred_to_one_that_rejects_the_login)
+{
+	start(.conf = "max-data-loss = 60s");
+	refuse_login_on_b();
+	lock_out(C, true);
+	run(5000);
+	power_off(A);
+	expect(12000, "host.B takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
+/* Sentinel would choose B for its priority, and lists it with a lower offset. */
+STORY(a_replica_that_rejects_the_login_is_passed_over_if_sentinel_shows_that_it_has_less)
+{
+	start();
+	world->redis[B].priority = 50;
+	refuse_login_on_b();
+	lock_out(B, true);
+	run(15000);
+	lock_out(C, true);
+	run(5000);
+	crash_redis(A);
+	run(3000);
+	start_redis(A, SNAPSHOT, 0);
+	expect(8000, "host.C takes the VIP");
+}
+
+STORY(a_replica_with_all_writes_is_preferred_to_one_that_rejects_the_login)
+{
+	start();
+	world->redis[B].priority = 50;
+	refuse_login_on_b();
+	run(12000);
+	crash_redis(A);
+	expect(8000, "host.C takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
 STORY(a_replica_that_was_promoted_and_abandoned_does_not_prevent_the_next_request)
 {
 	start(.hosts = 5);
