@@ -239,11 +239,11 @@ SWEEP_BY(a_warning_changes_health_and_is_printed_but_delays_nothing, 0, 4, 1)
 STORY(further_differences_are_listed_with_the_worst)
 {
 	start();
-	tell_redis(A, "ACL SETUSER checkout");
+	tell_redis(A, "CONFIG SET notify-keyspace-events xE");
 	world->redis[C].rejects = true;
 	run(NOTICE_MS);
 	SAYS(svipctl_health(A),
-	    "10.0.0.13:6379 has rejected*also: ACL users on 10.0.0.12:6379, ACL users on 10.0.0.13");
+	    "10.0.0.13:6379 has rejected*also: notify-keyspace-events on 10.0.0.12:6379, notify-keyspace-events on 10.0.0.13");
 }
 
 STORY(a_note_leaves_health_and_readiness_alone)

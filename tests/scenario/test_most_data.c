@@ -301,14 +301,20 @@ STORY(the_only_copy_on_a_disk_is_waited_for)
 	CHECK(healthy() && lost_writes() == 0);
 }
 
-/* One replica may have save points, but Sentinel could choose the other just as well. */
-SWEEP_BY(the_only_copy_on_a_disk_is_waited_for_only_if_it_comes_back, A, C, 1)
+STORY(the_only_copy_on_a_disk_is_waited_for_only_if_it_comes_back)
 {
 	start(.before = only_a_persists);
-	if (at != A)
-		persist(at, SNAPSHOT);
 	crash_redis(A);
 	BETWEEN(expect(7000, "host.[BC] takes the VIP"), 5000, 7000);
+	CHECK(lost_writes() == 0);
+}
+
+SWEEP_BY(the_one_replica_with_save_points_is_promoted_without_a_wait, B, C, 1)
+{
+	start(.before = only_a_persists);
+	persist(at, SNAPSHOT);
+	crash_redis(A);
+	expect(2500, at == B ? "host.B takes the VIP" : "host.C takes the VIP");
 	CHECK(lost_writes() == 0);
 }
 

@@ -89,7 +89,7 @@ what_is_alike_or_unknown_is_no_difference(void **state)
 {
 	GRADE(0, NONE);
 	GRADE(replica = (struct profile){ 0 }, NONE);
-	GRADE((master = (struct profile){ 0 }, limit(&replica, 40, false), SET(replica, SAVE, "")),
+	GRADE((master = (struct profile){ 0 }, limit(&replica, 40, false), pair.memory_only = true),
 	    NONE);
 }
 
@@ -102,10 +102,10 @@ a_smaller_maxmemory_counts_once_the_data_exceeds_it(void **state)
 	GRADE((limit(&replica, 40, false), limit(&master, 200, true)), REFUSES_WRITES);
 	says("replica-maxmemory", "writes would fail", "CONFIG SET maxmemory 209715200");
 	GRADE(
-	    (limit(&replica, 40, true), limit(&master, 0, true), master.info.evicted = 1), EVICTS);
+	    (limit(&replica, 40, true), limit(&master, 0, true), master.info.evicted = 1), UNSAFE);
 	GRADE((limit(&replica, 40, true), limit(&master, 200, false), master.info.evicted = 1),
-	    EVICTS);
-	GRADE((limit(&replica, 40, true), limit(&master, 200, true)), EVICTS);
+	    UNSAFE);
+	GRADE((limit(&replica, 40, true), limit(&master, 200, true)), UNSAFE);
 	says("replica-maxmemory", "keys would be evicted", "CONFIG SET maxmemory 209715200");
 	/* A cache that evicts anyway, and a replica that has dropped keys by itself. */
 	GRADE(
@@ -151,6 +151,16 @@ rejected_commands_count_on_any_replica(void **state)
 }
 
 static void
+a_rejected_login_is_an_obstacle(void **state)
+{
+	GRADE((replica.login_refused = true, strcpy(replica.error, "WRONGPASS")), UNSAFE);
+	says("replica-login", "the login that the master accepts (WRONGPASS)", "requirepass");
+	assert_string_equal(difference_word(difference_worst(&pair)), "unreachable");
+	GRADE((replica.login_refused = true, pair.promotable = false), NONE);
+	GRADE(strcpy(replica.error, "Connection refused"), NONE);
+}
+
+static void
 the_master_must_be_able_to_rejoin(void **state)
 {
 #define PASSWORD (pair.replica.masterauth = MASTERAUTH_SET)
@@ -186,10 +196,10 @@ the_master_must_keep_its_name_as_a_replica(void **state)
 static void
 a_replica_needs_the_masters_users(void **state)
 {
-	GRADE(SET(replica, USERS, "default"), WARNING);
+	GRADE(SET(replica, USERS, "default"), DOUBT);
 	says("replica-users", "ACL user shop: ", "run ACL SETUSER shop");
-	GRADE(SET(replica, USERS, "default sho shop2 workshop"), WARNING);
-	GRADE(SET(master, USERS, "a b default shop"), WARNING);
+	GRADE(SET(replica, USERS, "default sho shop2 workshop"), DOUBT);
+	GRADE(SET(master, USERS, "a b default shop"), DOUBT);
 	says("replica-users", "ACL user a and 1 more", "10.0.0.11 -p 6379 ACL LIST");
 	GRADE(SET(replica, USERS, "default reports shop zoo"), NONE);
 	GRADE(SET(replica, USERS, NULL), NONE);
@@ -198,15 +208,14 @@ a_replica_needs_the_masters_users(void **state)
 static void
 a_replica_must_persist_if_the_master_does(void **state)
 {
-#define VOLATILE SET(replica, SAVE, "")
-	GRADE(VOLATILE, WARNING);
+#define VOLATILE (pair.memory_only = true)
+	GRADE(VOLATILE, DOUBT);
 	says("replica-persistence", "the master has save '3600 1'", "CONFIG SET save '3600 1'");
-	GRADE((VOLATILE, SET(master, SAVE, ""), master.info.aof = true), WARNING);
+	GRADE((VOLATILE, SET(master, SAVE, ""), master.info.aof = true), DOUBT);
 	says("replica-persistence", "the master has appendonly yes", "CONFIG SET appendonly yes");
-	GRADE((VOLATILE, replica.linked = false), NONE);
-	GRADE((VOLATILE, replica.info.aof = true), NONE);
+	GRADE((VOLATILE, replica.linked = false), DOUBT);
 	GRADE((VOLATILE, SET(master, SAVE, "")), NONE);
-	GRADE((SET(replica, SAVE, "60 1"), master.info.aof = true), NONE);
+	GRADE(master.info.aof = true, NONE);
 	GRADE(SET(master, SAVE, ""), NONE);
 }
 
@@ -249,6 +258,7 @@ main(void)
 		cmocka_unit_test(noeviction_counts_while_the_master_evicts),
 		cmocka_unit_test(another_port_gives_no_holder),
 		cmocka_unit_test(rejected_commands_count_on_any_replica),
+		cmocka_unit_test(a_rejected_login_is_an_obstacle),
 		cmocka_unit_test(the_master_must_be_able_to_rejoin),
 		cmocka_unit_test(the_master_must_keep_its_name_as_a_replica),
 		cmocka_unit_test(a_replica_needs_the_masters_users),

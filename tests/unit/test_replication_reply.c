@@ -431,6 +431,9 @@ static void
 the_error_of_a_disabled_append_only_file_is_ignored(void **state)
 {
 	assert_false(info_with("aof_enabled:0\r\naof_last_write_status:err")->aof_error);
+	assert_true(info_with("aof_rewrite_in_progress:1")->aof_rewrite);
+	assert_true(info_with("aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:1")->aof_rewrite);
+	assert_false(info_with("aof_rewrite_in_progress:0")->aof_rewrite);
 	assert_true(info_with("rdb_last_bgsave_status:err")->snapshot_error);
 }
 
