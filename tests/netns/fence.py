@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The packet filter's lease on a real kernel, between network namespaces. Needs root, ip, nft.
 
-usage: fence.py FENCE      (the program of tests/netns/fence.c)
+usage: fence.py FENCE [PART...]      (FENCE: the program of tests/netns/fence.c)
+Without a PART it runs all but those that measure time, so a busy machine only makes it slower. "timed" runs those.
 Makes its own namespaces, touches nothing else, removes them at the end. TAP on stdout.
 """
 import contextlib
@@ -26,6 +27,7 @@ V4, V6 = {A: "10.9.0.1", B: "10.9.0.2"}, {A: "fd09::1", B: "fd09::2"}
 VIP4, VIP6, FAR = "10.9.0.50", "fd09::50", "10.9.2.50"
 KINDS = ("arp", "icmp", "tcp", "nd", "icmp6", "tcp6")
 LATE_MS = 20  # what doc/SAFETY.md promises
+PATIENCE = 30  # seconds; only ends a test that would hang
 TABLE = "svipd-cache"
 PORT = 6379
 ENOENT, ETIME, EAGAIN = -errno.ENOENT, -errno.ETIME, -errno.EAGAIN
@@ -49,6 +51,16 @@ def now_ms():
     return (time.clock_gettime(time.CLOCK_MONOTONIC_RAW) + suspended) * 1000
 
 
+def eventually(condition):
+    """Returns whether the condition has become true."""
+    end = time.monotonic() + PATIENCE
+    while time.monotonic() < end:
+        if condition():
+            return True
+        time.sleep(0.02)
+    return bool(condition())
+
+
 def verdict(name, good, seen=""):
     global count, failed
     count += 1
@@ -67,10 +79,11 @@ class Driver:
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         self.torn, self.log, self.lines = [], [], queue.Queue()
         threading.Thread(target=lambda: [self.lines.put(line) for line in self.p.stdout], daemon=True).start()
-        threading.Thread(target=lambda: self.log.extend(self.p.stderr), daemon=True).start()
+        self.logger = threading.Thread(target=lambda: self.log.extend(self.p.stderr), daemon=True)
+        self.logger.start()
         assert self.answer("init") == [0]
 
-    def answer(self, what, seconds=20):
+    def answer(self, what, seconds=120):
         """The numbers after the word; what is torn meanwhile is noted."""
         while True:
             word, *numbers = self.lines.get(timeout=seconds).split()
@@ -82,7 +95,12 @@ class Driver:
         self.p.stdin.write(text + "\n")
         return self.answer(text.split()[0])
 
-    def wait_torn(self, n, seconds=3):
+    def ends_at(self, slot, until, early_ms):
+        """Whether the slot closes at `until`, or less than early_ms before. A delay in asking counts against neither bound."""
+        before, left, after = now_ms(), self.do(f"ends {slot}")[0], now_ms()
+        return left >= 0 and before + left <= until + 5 and after + left > until - early_ms
+
+    def wait_torn(self, n, seconds=PATIENCE):
         end = time.monotonic() + seconds
         while len(self.torn) < n and time.monotonic() < end:
             time.sleep(0.02)
@@ -91,7 +109,8 @@ class Driver:
 
     def fini(self, leave=False):
         self.do(f"fini {int(leave)}")
-        self.p.wait(5)
+        self.p.wait(PATIENCE)
+        self.logger.join(PATIENCE)
         self.p.stdin.close()
 
     def kill(self):
@@ -197,7 +216,10 @@ class Asker:
                     kinds.add({58: "icmp6", 6: "tcp6"}.get(f[20]))
         return kinds
 
-    def answered(self, wait=0.1):
+    def answers_all(self):
+        return self.answered(PATIENCE) == set(KINDS)
+
+    def answered(self, wait):
         self.heard()
         for kind in KINDS:
             self.ask(kind)
@@ -247,7 +269,7 @@ def link_up():
         run("ip", "link", "set", dev, "up", ns=ns)
     run("ip", "route", "add", "10.9.2.0/24", "via", V4[A], ns=B)
     addresses_up()
-    time.sleep(0.3)
+    assert eventually(lambda: all("state UP" in run("ip", "link", "show", dev, ns=ns) for ns, dev in ((A, "va"), (B, "vb"))))
 
 
 def addresses_up():
@@ -267,21 +289,20 @@ def started():
 
 def shut_and_open():
     asker = Asker()
-    verdict("without tables every question is answered", asker.answered() == set(KINDS), asker.answered())
+    verdict("without tables every question is answered", asker.answers_all())
     d = Driver()
     d.do(f"add 0 va {VIP4} {VIP6}")
     made = d.do("make")
     verdict("tables made, with those below IP", made == [0, 1], made)
     verdict("shut: nothing is answered though the addresses are there", asker.answered(0.3) == set())
     verdict("the host's own addresses are not touched",
-            " 0% packet loss" in run("ping", "-c", "1", "-W", "2", V4[A], ns=B) and
-            " 0% packet loss" in run("ping", "-c", "1", "-W", "2", V6[A], ns=B))
+            " 0% packet loss" in run("ping", "-c", "1", "-W", str(PATIENCE), V4[A], ns=B) and
+            " 0% packet loss" in run("ping", "-c", "1", "-W", str(PATIENCE), V6[A], ns=B))
     verdict("ends says: not open", d.do("ends 0") == [-1])
-    d.do("lease 5000")
-    d.do("open 0 5000")
-    verdict("open: every question is answered", asker.answered(1) == set(KINDS))
-    left = d.do("ends 0")[0]
-    verdict("ends says when", 4000 < left <= 5001, left)
+    d.do("lease 60000")
+    _, until, _ = d.do("open 0 60000")
+    verdict("open: every question is answered", asker.answers_all())
+    verdict("ends says when", d.ends_at(0, until, 12000))
     verdict("closed: nothing is answered", d.do("close 0") == [0] and asker.answered(0.3) == set())
     verdict("closing again is no error", d.do("close 0") == [0])
     comment = nft(f"list table inet {TABLE}")
@@ -291,7 +312,7 @@ def shut_and_open():
     asker.close()
 
 
-def expiry():
+def last_answers():
     d, asker = started(), Asker()
     late = []
     for ms in (60, 130, 250, 330, 510):
@@ -302,10 +323,20 @@ def expiry():
     # A question's answer may wait in this test's socket: the upper bound is the promise, the lower a sanity check. A tenth is kept back.
     verdict(f"an end is kept within {LATE_MS} ms by every kind of answer",
             max(late) <= LATE_MS and sorted(late)[len(late) // 2] > -200, f"{min(late):.1f} … {max(late):.1f} ms")
+    d.fini()
+    asker.close()
+
+
+def expiry():
+    d, asker = started(), Asker()
+    d.do("lease 60000")
+    d.do("open 0 30000")
+    orders = [d.do("renew 0 60000") for _ in range(3)]
+    verdict("renewed while it is open", [rc for rc, _, _ in orders] == [0, 0, 0] and d.ends_at(0, orders[-1][1], 12000), orders)
+    rc, until, _ = d.do("open 0 30000")
+    verdict("open while open: the new end counts", rc == 0 and d.ends_at(0, until, 15000))
     d.do("lease 1000")
-    _, until, _ = d.do("open 0 500")
-    rc = [d.do("renew 0 1000")[0] for _ in range(3)]
-    verdict("renewed while it is open", rc == [0, 0, 0] and 500 < d.do("ends 0")[0] <= 1001, rc)
+    assert eventually(lambda: d.do("open 0 1000")[0] == 0)
     time.sleep(1.1)
     verdict("renewal after the end: ENOENT, nothing has changed",
             d.do("renew 0 1000")[0] == ENOENT and d.do("ends 0") == [-1] and asker.answered(0.2) == set())
@@ -314,12 +345,9 @@ def expiry():
     # A time-out of less than a tick is none at all before Linux 6.12.
     rc = [d.do(f"open 0 {ms}")[0] for ms in (1, 3, 9)]
     verdict("less than a tick isn't given", rc == [ETIME] * 3 and d.do("ends 0") == [-1], rc)
-    d.do("lease 5000")
-    d.do("open 0 5000")
-    verdict("open while open: the new end counts", d.do("open 0 1000")[0] == 0 and 500 < d.do("ends 0")[0] <= 1001)
     d.do("close 0")
     nft(f"add element inet {TABLE} alive4 {{ {VIP4} }}")
-    d.wait_torn(1)
+    d.wait_torn(1, 3)
     verdict("an element that another hand has added without an end goes with a close",
             d.do("close 0") == [0] and VIP4 not in nft(f"list set inet {TABLE} alive4"),
             nft(f"list set inet {TABLE} alive4"))
@@ -329,14 +357,15 @@ def expiry():
 
 def late_orders():
     d, asker = started(), Asker()
-    d.do("lease 2000")
-    d.do("open 0 2000")
+    d.do("lease 10000")
+    d.do("open 0 10000")
     time.sleep(0.02)  # so that a new token is due
-    d.do("late 2 300")  # token, then this one
-    rc, until, _ = d.do("open 0 2000")
-    verdict("an order that was late is tried anew, and keeps its own end",
-            rc == 0 and d.do("ends 0")[0] <= until - now_ms() + 5, rc)
+    d.do("late 2 1500")  # token, then this one
+    # Short enough that the delay is more than the tenth that is kept back, and long enough for a busy machine.
+    rc, until, _ = d.do("open 0 10000")
+    verdict("an order that was late is tried anew, and keeps its own end", rc == 0 and d.ends_at(0, until, 10000), rc)
     d.do("close 0")
+    d.do("lease 2000")
     time.sleep(0.02)
     d.do("late 2 300")
     rc, until, _ = d.do("open 0 150")
@@ -388,19 +417,19 @@ def stopped():
 
 def successor():
     d, asker = started(), Asker()
-    d.do("open 0 30000")
+    _, until, _ = d.do("open 0 50000")
     d.kill()
-    verdict("killed: what was open stays so until its end", asker.answered(1) == set(KINDS))
+    verdict("killed: what was open stays so until its end", asker.answers_all())
     d = Driver()
     d.do(f"add 0 va {VIP4} {VIP6}")
-    left = d.do("ends 0")[0]
+    known = d.ends_at(0, until, 16000)
     gaps, stop = [], threading.Event()
 
     def ask_all_the_time():
         while not stop.is_set():
             asker.heard()
             asker.ask("icmp")
-            end = time.monotonic() + 0.5
+            end = time.monotonic() + PATIENCE
             while "icmp" not in asker.heard():
                 if time.monotonic() > end:
                     gaps.append(now_ms())
@@ -412,10 +441,11 @@ def successor():
     stop.set()
     asking.join()
     verdict("a successor makes the tables under it: no answer is missing", not any(made) and not gaps, (made, gaps))
-    verdict("and knows the end, and renews", left > 20000 and 20000 < d.do("ends 0")[0] <= left and
-            d.do("renew 0 60000")[0] == 0 and d.do("ends 0")[0] > 50000)
+    kept = d.ends_at(0, until, 16000)
+    rc, until, _ = d.do("renew 0 60000")
+    verdict("and knows the end, and renews", known and kept and rc == 0 and d.ends_at(0, until, 10000), (known, kept, rc))
     d.fini(leave=True)
-    verdict("left to a successor, the tables stay", TABLE in nft("list ruleset") and asker.answered(1) == set(KINDS))
+    verdict("left to a successor, the tables stay", TABLE in nft("list ruleset") and asker.answers_all())
     for family in ("inet", "arp", "netdev"):
         nft(f"delete table {family} {TABLE}", check=False)  # not each kernel has all
     nft(f"add table inet {TABLE}")
@@ -426,7 +456,7 @@ def successor():
             "prerouting" in nft(f"list chain inet {TABLE} in"), nft("list ruleset"))
     d.do("remove 0")
     d.do("make")
-    verdict("an address that is no virtual one any more is free", asker.answered(1) == set(KINDS))
+    verdict("an address that is no virtual one any more is free", asker.answers_all())
     d.fini()
     asker.close()
 
@@ -442,11 +472,11 @@ def other_hands():
         heard = d.wait_torn(i + 1, 60)
         rc = d.do("open 0 60000")[0]
         verdict(f"nft {what.split(' {')[0]}: heard, made again, open again",
-                heard and d.torn == [0] * (i + 1) and rc == 0 and asker.answered(1) == set(KINDS), (d.torn, rc))
+                heard and d.torn == [0] * (i + 1) and rc == 0 and asker.answers_all(), (d.torn, rc))
         time.sleep(0.15)
     nft(f"delete element netdev {TABLE} alive4 {{ {VIP4} }}")
     verdict("what was taken out below IP alone comes back with a renewal",
-            d.do("renew 0 60000")[0] == 0 and asker.answered(1) == set(KINDS), d.torn)
+            d.do("renew 0 60000")[0] == 0 and asker.answers_all(), d.torn)
     seen = len(d.torn)
     nft("add table inet another")
     nft("add chain inet another c { type filter hook input priority 0; }")
@@ -459,23 +489,22 @@ def other_hands():
     start = time.monotonic()
     for _ in range(100):
         nft("flush ruleset")
-    time.sleep(0.3)
-    took = time.monotonic() - start
+    d.wait_torn(seen + 1)
+    eventually(lambda: TABLE in nft("list tables"))
     d.do("ends 0")
+    took = time.monotonic() - start
     seen = len(d.torn) - seen
     verdict("a fight is fought every 100 ms at most", 1 <= seen <= took / 0.1 + 3, f"{seen} in {took:.2f} s")
-    verdict("and won at the end", d.do("open 0 60000")[0] == 0 and asker.answered(1) == set(KINDS))
+    verdict("and won at the end", d.do("open 0 60000")[0] == 0 and asker.answers_all())
     for i in range(1, 15):  # while it makes them, looks at them, and tries the first order
         d.do(f"late {i} 100")
         d.p.stdin.write("make\n")
         time.sleep(0.05)
         nft("flush ruleset")
         d.answer("make")
-    end = time.monotonic() + 10
-    while time.monotonic() < end and (TABLE not in nft("list tables") or d.do("renew 0 60000")[0] != 0):
-        time.sleep(0.1)
+    eventually(lambda: TABLE in nft("list tables") and d.do("renew 0 60000")[0] == 0)
     verdict("removed just when they are made: made again, and packets serve yet",
-            TABLE in nft("list tables") and d.do("waits") == [0] and asker.answered(1) == set(KINDS), "".join(d.log))
+            TABLE in nft("list tables") and d.do("waits") == [0] and asker.answers_all(), "".join(d.log))
     d.p.send_signal(19)  # SIGSTOP
     nft("flush ruleset")
     nft(f"add table inet {TABLE}")
@@ -488,12 +517,12 @@ def other_hands():
     heard = d.wait_torn(seen + 1, 60)
     d.do("close 0")
     verdict("notifications that were lost are mended", heard and asker.answered(0.3) == set() and
-            d.do("open 0 60000")[0] == 0 and asker.answered(1) == set(KINDS), d.torn)
+            d.do("open 0 60000")[0] == 0 and asker.answers_all(), d.torn)
     d.wait_torn(len(d.torn) + 1, 0.2)
-    rc = d.do("flush\nopen 0 5000"), d.answer("open")
-    verdict("opened before the loss was heard of", rc[1][0] == 0 and asker.answered(1) == set(KINDS), rc)
+    rc = d.do("flush\nopen 0 60000"), d.answer("open")
+    verdict("opened before the loss was heard of", rc[1][0] == 0 and asker.answers_all(), rc)
     rc = d.do("flush\nrenew 0 60000"), d.answer("renew")
-    verdict("renewed before it was heard of", rc[1][0] == 0 and asker.answered(1) == set(KINDS), rc)
+    verdict("renewed before it was heard of", rc[1][0] == 0 and asker.answers_all(), rc)
     said = sum("another program" in line for line in d.log)
     verdict("one line in the log in ten seconds for all that", 1 <= said <= 1 + (time.monotonic() - began) / 10,
             "".join(d.log))
@@ -543,12 +572,11 @@ def surroundings():
     nft("flush ruleset")
     drops_orders("ip daddr 127.0.0.1 drop")
     d, asker = started(), Asker()
-    d.do("open 0 300")
-    d.do("renew 0 60000")
+    assert eventually(lambda: d.do("open 0 300")[0] == 0 and d.do("renew 0 60000")[0] == 0)
     time.sleep(0.5)
     rc = d.do("flush\nrenew 0 60000"), d.answer("renew")
     verdict("a ruleset flushed just before a renewal by transaction costs no address",
-            rc[1][0] == 0 and asker.answered(1) == set(KINDS), rc)
+            rc[1][0] == 0 and asker.answers_all(), rc)
     d.fini()
     asker.close()
     nft("flush ruleset")
@@ -561,14 +589,14 @@ def surroundings():
         before = d.do("waits")
         disturb()
         rc = [d.do(f"renew {slot} 60000")[0] for slot in (0, 1, 0)]
-        good = rc == [0, 0, 0] and asker.answered(1) == set(KINDS) and before == [0]
+        good = rc == [0, 0, 0] and asker.answers_all() and before == [0]
         seen = rc, before, d.do("waits")
         good = good and seen[-1] == [int(waits)]
-        said = sum("falling back to nftables transactions" in line for line in d.log)
-        good = good and bool(said) == waits and d.do("close 0") == [0] and asker.answered(0.2) == set()
-        good = good and d.do("open 0 60000")[0] == 0 and asker.answered(1) == set(KINDS)
-        verdict(f"{what}: renewed, closed, opened", good, f"{seen}\n" + "".join(d.log))
+        good = good and d.do("close 0") == [0] and asker.answered(0.2) == set()
+        good = good and d.do("open 0 60000")[0] == 0 and asker.answers_all()
         d.fini()
+        said = any("falling back to nftables transactions" in line for line in d.log)
+        verdict(f"{what}: renewed, closed, opened", good and said == waits, f"{seen}\n" + "".join(d.log))
         asker.close()
         nft("flush ruleset")
         run("ip", "link", "set", "lo", "up", "mtu", "65536", ns=A)
@@ -577,10 +605,7 @@ def surroundings():
 
 def packets_serve(d):
     """Orders go by packet, or soon again: svipd gives them up for some seconds when they are refused, or it gets no processor."""
-    end = time.monotonic() + 20
-    while d.do("waits") != [0] and time.monotonic() < end:
-        time.sleep(0.2)
-    return d.do("waits") == [0]
+    return eventually(lambda: d.do("waits") == [0])
 
 
 def dropped_for_a_moment():
@@ -607,7 +632,7 @@ def to_and_fro():
     while d.do("open 0 60000")[0] != 0 and time.monotonic() < end:
         time.sleep(0.2)
     verdict("too often for the kernel: soon it can be opened again, and be closed",
-            asker.answered(1) == set(KINDS) and d.do("close 0") == [0] and asker.answered(0.2) == set(),
+            asker.answers_all() and d.do("close 0") == [0] and asker.answered(0.2) == set(),
             f"{more} more\n" + "".join(d.log))
     d.fini()
     asker.close()
@@ -684,7 +709,7 @@ def interface():
     made = d.do("make")
     asker = Asker()
     verdict("it has come again: fenced as before", made == [0, 1] and d.do("open 0 60000")[0] == 0 and
-            asker.answered(1) == set(KINDS) and d.do("close 0") == [0] and asker.answered(0.3) == set(), made)
+            asker.answers_all() and d.do("close 0") == [0] and asker.answered(0.3) == set(), made)
     asker.heard()
     d.do(f"announce va {VIP4}")
     d.do(f"announce va {VIP6}")
@@ -708,8 +733,10 @@ def frames():
         d.do(f"announce va {VIP4}")
         d.do(f"announce va {VIP6}")
         d.do(f"announce va {V4[A]}")
+        kinds = set()
         time.sleep(0.1)
-        seen.append(asker.heard())
+        eventually(lambda: kinds.update(asker.heard()) or len(kinds) >= 3 or order == "close 0")
+        seen.append(kinds)
     verdict("announcements and questions leave while it is open, and not one when it is shut",
             seen == [{"arp", "nd", "icmp6"}, set()], seen)
     d.fini()
@@ -722,12 +749,12 @@ def others_address():
     d.do(f"add 0 va {VIP4} {VIP6} {FAR}")
     d.do("make")
     verdict("traffic that is only forwarded to the holder passes",
-            " 0% packet loss" in run("ping", "-c", "2", "-i", "0.2", "-W", "2", FAR, ns=B, check=False))
+            " 0% packet loss" in run("ping", "-c", "2", "-i", "0.2", "-W", str(PATIENCE), FAR, ns=B, check=False))
     run("ip", "addr", "del", VIP4 + "/32", "dev", "va", ns=A)
     run("ip", "addr", "del", VIP6 + "/128", "dev", "va", ns=A)
     run("ip", "addr", "add", VIP4 + "/32", "dev", "vb", ns=B)
     run("ip", "addr", "add", VIP6 + "/128", "dev", "vb", "nodad", ns=B)
-    pings = [" 0% packet loss" in run("ping", "-c", "1", "-W", "2", vip, ns=A, check=False) for vip in (VIP4, VIP6)]
+    pings = [" 0% packet loss" in run("ping", "-c", "1", "-W", str(PATIENCE), vip, ns=A, check=False) for vip in (VIP4, VIP6)]
     verdict("this host reaches the holder", pings == [True, True], pings)
     for vip in (VIP4, VIP6):
         run("ip", "neigh", "replace", vip, "lladdr", "02:00:00:00:09:99", "dev", "va", "nud", "stale", ns=A)
@@ -741,11 +768,9 @@ def others_address():
         body = body[:2] + struct.pack("!H", checksum(pseudo + body)) + body[4:]
         raw.send(b"\x33\x33\0\0\0\1" + me + struct.pack("!HIHBB", 0x86dd, 0x60000000, len(body), 58, 255) + vip +
                  pack6("ff02::1") + body)
-    time.sleep(0.2)
-    known = run("ip", "neigh", "show", "dev", "va", ns=A)
     verdict("this host follows the holder's announcements",
-            all(any(line.startswith(vip + " ") and MAC[B] in line for line in known.splitlines())
-                for vip in (VIP4, VIP6)), known)
+            eventually(lambda: all(MAC[B] in run("ip", "neigh", "show", vip, "dev", "va", ns=A) for vip in (VIP4, VIP6))),
+            run("ip", "neigh", "show", "dev", "va", ns=A))
     d.fini()
     run("ip", "addr", "del", VIP4 + "/32", "dev", "vb", ns=B)
     run("ip", "addr", "del", VIP6 + "/128", "dev", "vb", ns=B)
@@ -771,7 +796,7 @@ def many():
     rc = [d.do(f"renew {slot} 60000")[0] for slot in (10, 11, 12)]
     verdict("one instance is shut: its renewal fails, the others' don't", rc == [0, ENOENT, 0], rc)
     rc = d.do("open 11 60000")
-    verdict("and can be opened again", rc[0] == 0 and d.do("ends 11")[0] > 50000, rc)
+    verdict("and can be opened again", rc[0] == 0 and d.ends_at(11, rc[1], 10000), rc)
     verdict("all closed", all(d.do(f"close {slot}") == [0] for slot in range(20)) and
             not any(f"{a}.1 timeout" in nft("list ruleset") for a in ("10.8.0", "10.8.19")))
     d.fini()
@@ -803,8 +828,10 @@ def costs():
     d.fini()
 
 
-PARTS = (shut_and_open, expiry, late_orders, stopped, successor, other_hands, surroundings, dropped_for_a_moment, to_and_fro,
-         large_packet_filter, added_while_tables_are_made, interface, frames, others_address, many, self_test, costs)
+PARTS = (shut_and_open, expiry, late_orders, successor, other_hands, surroundings, dropped_for_a_moment, to_and_fro,
+         added_while_tables_are_made, interface, frames, others_address, many, self_test)
+# The point of these is a deadline of the real kernel, which no fake clock can show. They need a quiet machine.
+TIMED = (last_answers, stopped, large_packet_filter, costs)
 # A user namespace allows neither large socket buffers nor real-time scheduling.
 NEED_ROOT = (other_hands, large_packet_filter)
 
@@ -820,8 +847,8 @@ def main():
     only = sys.argv[2:]
     try:
         server = set_up()
-        for part in PARTS:
-            if not only or part.__name__ in only:
+        for part in PARTS + TIMED:
+            if part.__name__ in only or ("timed" in only if part in TIMED else not only):
                 run_part(part)
         server.close()
         print(f"1..{count}")

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Drives one I/O module alone, for tests/netns/network.py: heartbeats, announcements or the
- * conflict watch. Prints one line for each thing that happens, with its time in ms since the start.
- * Not part of the product.
+ * conflict watch. Its clock is fake: each line on stdin is a number of milliseconds to run, and is
+ * answered with the counters. It also prints each thing that happens, with its time in ms.
  */
 #include <assert.h>
 #include <ev.h>
@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "net/heartbeat_io.h"
@@ -29,6 +30,25 @@ static struct heartbeat hb;
 static svip_ms start;
 static svip_ms may_until = SVIP_NEVER;
 static unsigned conflicts;
+static _Thread_local int64_t now_us = 1000000000;
+static _Thread_local bool is_main_thread;
+
+enum { TURN_US = 100 };
+
+/*
+ * Replaces the C library's, for libev too. CPU time stands still. The main thread therefore waits
+ * for a worker however long that takes. A worker's own time must pass, or it would spin for ever.
+ */
+int
+clock_gettime(clockid_t id, struct timespec *ts)
+{
+	int64_t us = id == CLOCK_PROCESS_CPUTIME_ID ? 0 : now_us;
+
+	if (!is_main_thread)
+		now_us++;
+	*ts = (struct timespec){ .tv_sec = us / 1000000, .tv_nsec = us % 1000000 * 1000 };
+	return 0;
+}
 
 static long long
 since(void)
@@ -87,12 +107,6 @@ on_found(int instance, const struct svip_addr *a, const uint8_t mac[6], unsigned
 	conflicts += n;
 	printf("%lld conflict %d %s %02x:%02x:%02x:%02x:%02x:%02x\n", since(), instance,
 	    svip_addr_text(a, false, text), mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
-}
-
-static void
-on_end(struct ev_loop *loop, ev_timer *w, int revents)
-{
-	ev_break(loop, EVBREAK_ALL);
 }
 
 static void
@@ -159,7 +173,6 @@ announce(struct ev_loop *loop, char **arg)
 	static ev_timer timer;
 	struct set_arp arp = { .n_steps = 4, .step_ms = { 0, 100, 300, 700 }, .refresh_ms = 500 };
 	struct rtnl_link link = link_of(arg[0]);
-	uint64_t before, frames, errors;
 	int n;
 
 	addresses(&arg[3], addr, &n);
@@ -173,11 +186,7 @@ announce(struct ev_loop *loop, char **arg)
 		ev_timer_start(loop, &timer);
 	}
 	announcer_add(0, "smoke");
-	before = clock_us();
 	announcer_start(0, &link);
-	announcer_count(0, &frames, &errors);
-	printf("%lld started, %llu frames in %llu us\n", since(), (unsigned long long)frames,
-	    (unsigned long long)(clock_us() - before));
 }
 
 static void
@@ -203,51 +212,81 @@ on_instance(int instance)
 {
 }
 
+static void
+print_new_frames(void)
+{
+	static uint64_t printed;
+	uint64_t frames, errors;
+
+	announcer_count(0, &frames, &errors);
+	if (frames > printed)
+		printf("%lld sends %llu\n", since(), (unsigned long long)(frames - printed));
+	printed = frames;
+}
+
+static void
+print_counters(void)
+{
+	const struct heartbeat_io_counters *c = heartbeat_io_counters();
+	uint64_t frames, errors;
+
+	announcer_count(0, &frames, &errors);
+	printf("now=%lld frames=%llu errors=%llu conflicts=%u", since(), (unsigned long long)frames,
+	    (unsigned long long)errors, conflicts);
+	printf(" sent=%llu send_errors=%llu received=%llu accepted=%llu",
+	    (unsigned long long)c->sent, (unsigned long long)c->send_errors,
+	    (unsigned long long)c->received, (unsigned long long)c->accepted);
+	for (int i = 0; i < HEARTBEAT_IO_REFUSALS; i++)
+		printf(" %s=%llu", heartbeat_io_refusal_word(i), (unsigned long long)c->refused[i]);
+	printf("\n");
+}
+
+/* Runs the loop at least once, so 0 ms reads what has arrived. */
+static void
+run_for(struct ev_loop *loop, int ms)
+{
+	for (int64_t end = now_us + ms * 1000LL;; now_us += TURN_US) {
+		print_new_frames();
+		ev_run(loop, EVRUN_NOWAIT);
+		print_new_frames();
+		if (now_us >= end)
+			return;
+	}
+}
+
 int
 main(int argc, char **argv)
 {
-	uint64_t frames, errors;
 	static const struct vip_calls calls = {
 		.link = on_change, .relinked = on_instance, .ready = on_instance
 	};
-	struct ev_loop *loop = ev_default_loop(0);
-	const struct heartbeat_io_counters *c = heartbeat_io_counters();
-	ev_timer end;
+	struct ev_loop *loop;
+	char line[32];
 
-	if (argc < 4)
+	if (argc < 3)
 		return 2;
+	is_main_thread = true;
+	loop = ev_default_loop(0);
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	log_init(false, SET_LOG_DEBUG);
 	start = clock_ms();
-	ev_timer_init(&end, on_end, atof(argv[2]), 0);
-	ev_timer_start(loop, &end);
 	if (vip_init(loop, &calls, true, 0) != 0)
 		return 3;
 	if (strcmp(argv[1], "beat") == 0)
-		beat(loop, &argv[3]);
+		beat(loop, &argv[2]);
 	else if (strcmp(argv[1], "announce") == 0)
-		announce(loop, &argv[3]);
+		announce(loop, &argv[2]);
 	else if (strcmp(argv[1], "watch") == 0)
-		watch(loop, &argv[3]);
+		watch(loop, &argv[2]);
 	else
 		return 2;
-	ev_run(loop, 0);
+	while (fgets(line, sizeof(line), stdin) != NULL) {
+		run_for(loop, atoi(line));
+		print_counters();
+	}
 	if (strcmp(argv[1], "beat") == 0) {
-		printf("sent=%llu send_errors=%llu received=%llu accepted=%llu",
-		    (unsigned long long)c->sent, (unsigned long long)c->send_errors,
-		    (unsigned long long)c->received, (unsigned long long)c->accepted);
-		for (int i = 0; i < HEARTBEAT_IO_REFUSALS; i++)
-			printf(" %s=%llu", heartbeat_io_refusal_word(i),
-			    (unsigned long long)c->refused[i]);
-		printf("\n");
 		heartbeat_io_fini();
 		crypto_fini();
-	} else if (strcmp(argv[1], "announce") == 0) {
-		announcer_count(0, &frames, &errors);
-		printf("frames=%llu errors=%llu\n", (unsigned long long)frames,
-		    (unsigned long long)errors);
-	} else {
-		printf("conflicts=%u\n", conflicts);
 	}
 	vip_fini(true);
 	ev_loop_destroy(loop);
