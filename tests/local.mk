@@ -307,6 +307,7 @@ check_LIBRARIES = %D%/unit/libcounted.a
 noinst_HEADERS += \
 	%D%/unit/conf_temp.h \
 	%D%/unit/core_fixture.h \
+	%D%/unit/fake_clock.h \
 	%D%/unit/leave_out.h \
 	%D%/unit/channel_fixture.h \
 	%D%/unit/report_fixture.h \

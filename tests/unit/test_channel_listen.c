@@ -12,6 +12,7 @@
 
 #include "control/channel_listen.h"
 #include "control/job.h"
+#include "fake_clock.h"
 #include "net/tcp.h"
 #include "os/clock.h"
 
@@ -59,6 +60,7 @@ static int
 begin(void **state)
 {
 	alarm(PATIENCE_S);
+	fake_clock_start();
 	set = fixture_settings(N_NODES, 0, 35);
 	loop = ev_loop_new(0);
 	leaves = false;
@@ -86,8 +88,10 @@ comes_in(const struct svip_addr *from)
 	ssize_t n;
 
 	assert_int_equal(tcp_connect(from, &set.node[0], set.port, 1000L * PATIENCE_S, &fd), 0);
-	while (c->admitted + c->strangers + c->crowded == before)
-		ev_run(loop, EVRUN_ONCE);
+	while (c->admitted + c->strangers + c->crowded == before) {
+		fake_clock_wait(1); /* the listener pauses between connections */
+		ev_run(loop, EVRUN_NOWAIT);
+	}
 	assert_int_equal(poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, -1), 1);
 	n = recv(fd, &byte, 1, 0);
 	assert_true(n == 0 || errno == ECONNRESET);
@@ -195,6 +199,7 @@ who_asks_one_thing_after_another_is_never_turned_away(void **state)
 	int ready[2];
 	char byte;
 
+	fake_clock_stop();
 	set = fixture_settings(N_NODES, 0, 36);
 	assert_int_equal(pipe(ready), 0);
 	fflush(NULL);

@@ -19,6 +19,7 @@
 #include <cmocka.h>
 
 #include "control/ctl_server.h"
+#include "fake_clock.h"
 #include "leave_out.h"
 #include "net/control_socket.h"
 #include "os/clock.h"
@@ -28,7 +29,6 @@ static char dir[32], path[64];
 static struct ctl_server_caller last_caller;
 static char last_line[CTL_SERVER_LINE_MAX];
 static int answers;
-static svip_ms worked;          /* when the work had ended */
 static uint64_t newest, oldest; /* the events that there are */
 static size_t event_len;        /* bytes of one at least */
 
@@ -45,11 +45,8 @@ reply(struct ctl_server_caller *caller, const char *line)
 	snprintf(last_line, sizeof(last_line), "%s", line);
 	if (strcmp(line, "none") == 0)
 		return NULL;
-	for (uint64_t until = clock_work_us() + 100000;
-	     strcmp(line, "costly") == 0 && clock_work_us() < until;)
-		continue;
 	if (strcmp(line, "costly") == 0) {
-		worked = clock_ms();
+		fake_clock_work(100);
 		ev_now_update(loop); /* the wait counts from here */
 	}
 	if (strcmp(line, "events") == 0)
@@ -90,6 +87,7 @@ turn(void)
 static int
 up(void **state)
 {
+	fake_clock_start();
 	loop = ev_loop_new(EVFLAG_AUTO);
 	strcpy(dir, "/tmp/svipd-control-XXXXXX");
 	if (loop == NULL || mkdtemp(dir) == NULL)
@@ -405,9 +403,10 @@ who_costs_much_is_made_to_wait_with_all_others(void **state)
 	say(fd, "costly\n", 7);
 	assert_string_equal(hear(fd), "\"costly\"\n");
 	say(other, "x\n", 2);
-	while (answers == 1)
-		ev_run(loop, EVRUN_ONCE);
-	assert_true(clock_ms() - worked >= 200); /* 100 ms cost 500, less a credit of 250 */
+	fake_clock_wait(240); /* 100 ms cost 500, less a credit of 250 */
+	turn();
+	assert_int_equal(answers, 1);
+	fake_clock_wait(20);
 	turn();
 	assert_string_equal(hear(other), "\"x\"\n");
 	close(fd);

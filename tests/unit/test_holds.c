@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "fake_clock.h"
 #include "leave_out.h"
 #include "os/clock.h"
 #include "os/crypto.h"
@@ -78,6 +79,7 @@ setup(void **state)
 static int
 teardown(void **state)
 {
+	fake_clock_stop();
 	holds_fini();
 	crypto_fini();
 	fflush(stderr);
@@ -588,6 +590,7 @@ record_of_0_1_0_leaves_less_than_the_rest(void **state)
 		{ LEASE / 20, 0, 0 },
 	};
 
+	fake_clock_start();
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		uint8_t r[RECORD];
 		uint64_t epoch;
@@ -622,33 +625,29 @@ record_runs_out_after_the_start_too(void **state)
 {
 	svip_ms end;
 
+	fake_clock_start();
 	assert_int_equal(holds_init(path, &set), 0);
 	end = clock_ms() + 200;
 	holds_note(1, 7, end);
 	holds_fini();
 	assert_int_equal(holds_init(path, &set), 0);
-	while (clock_ms() < end)
-		usleep(5000);
+	fake_clock_wait(200);
 	assert_false(left(1));
 }
 
 static void
 time_that_is_too_far_ahead_is_worthless_for_good(void **state)
 {
-	svip_ms start = clock_ms();
-
+	fake_clock_start();
 	set.lease_ms = 1000;
 	assert_int_equal(holds_init(path, &set), 0);
-	holds_note(1, 7, start + 1000 + 300);
+	holds_note(1, 7, clock_ms() + 1000 + 300);
 	holds_fini();
 	assert_int_equal(holds_init(path, &set), 0);
-	if (clock_ms() >= start + 300) /* it has proved nothing */
-		LEAVE_OUT("this machine is too slow");
 	assert_false(left(1));
 	assert_non_null(strstr(logged(), "it expires more than one lease from now"));
 	holds_fini();
-	while (clock_ms() < start + 600)
-		usleep(5000);
+	fake_clock_wait(600);
 	assert_int_equal(holds_init(path, &set), 0);
 	assert_false(left(1));
 }

@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "fake_clock.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/sentinel.h"
@@ -180,6 +181,41 @@ serve(int fd, struct shared *sh)
 	_exit(0);
 }
 
+/* The processes of all fakes of the current test, in shared memory. */
+static struct {
+	_Atomic int n;
+	_Atomic pid_t pid[EVENTS_MAX];
+} * servers;
+
+static pid_t
+fork_server(void)
+{
+	pid_t pid = fork();
+
+	if (pid > 0)
+		servers->pid[servers->n++ % EVENTS_MAX] = pid;
+	return pid;
+}
+
+static bool
+a_server_is_busy(void)
+{
+	for (int i = 0; i < servers->n && i < EVENTS_MAX; i++) {
+		char path[32], state = 'S';
+		FILE *file;
+
+		snprintf(path, sizeof(path), "/proc/%d/stat", (int)servers->pid[i]);
+		if ((file = fopen(path, "r")) == NULL)
+			continue;
+		if (fscanf(file, "%*d (%*[^)]) %c", &state) != 1)
+			state = 'S'; /* it has just ended */
+		fclose(file);
+		if (state == 'R' || state == 'D')
+			return true;
+	}
+	return false;
+}
+
 static void
 fake_start(struct fake *f, enum character character, const char *id)
 {
@@ -197,13 +233,13 @@ fake_start(struct fake *f, enum character character, const char *id)
 	assert_int_equal(listen(fd, 16), 0);
 	assert_int_equal(getsockname(fd, (struct sockaddr *)&in, &len), 0);
 	f->port = ntohs(in.sin_port);
-	f->pid = fork();
+	f->pid = fork_server();
 	assert_int_not_equal(f->pid, -1);
 	if (f->pid == 0) {
 		signal(SIGCHLD, SIG_IGN);
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		while ((conn = accept(fd, NULL, NULL)) != -1) {
-			if (fork() == 0)
+			if (fork_server() == 0)
 				serve(conn, f->shared);
 			close(conn);
 		}
@@ -220,6 +256,7 @@ fake_stop(struct fake *f)
 	kill(f->pid, SIGKILL); /* its children follow */
 	waitpid(f->pid, &status, 0);
 	munmap(f->shared, sizeof(*f->shared));
+	servers->n = 0;
 }
 
 /* ---- the owner ---- */
@@ -242,7 +279,7 @@ static struct {
 	struct told told[EVENTS_MAX];
 	int n;
 	bool (*enough)(void);
-	bool late;
+	bool done;
 } t;
 
 static struct told *
@@ -260,8 +297,7 @@ tell(enum kind kind, int sentinel, int instance)
 static void
 check_enough(void)
 {
-	if (t.enough())
-		ev_break(t.loop, EVBREAK_ALL);
+	t.done |= t.enough();
 }
 
 static void
@@ -329,11 +365,23 @@ is_me(int instance, const struct svip_host *host)
 static const struct sentinel_owner owner = { on_view, on_fault, on_news, on_pong, on_listening,
 	on_session, on_identity, is_me };
 
+/*
+ * Runs the loop until enough has happened. Time passes only while all fakes sleep, so none of them
+ * is late because the machine is busy. It is no faster than real time, which DNS lookups need.
+ */
 static void
-on_watchdog(struct ev_loop *loop, struct ev_timer *w, int revents)
+run_until(bool (*enough)(void))
 {
-	t.late = true;
-	ev_break(loop, EVBREAK_ALL);
+	const svip_ms end = clock_ms() + WATCHDOG_S * 1000;
+
+	t.enough = enough;
+	for (t.done = false; !t.done;) {
+		assert_true(clock_ms() < end);
+		usleep(1000);
+		if (!a_server_is_busy())
+			fake_clock_wait(1);
+		ev_run(t.loop, EVRUN_NOWAIT);
+	}
 }
 
 static int
@@ -361,7 +409,6 @@ static void
 run(struct fake *f, int n, const char *name, bool (*enough)(void))
 {
 	static struct settings conf; /* in use until stop() */
-	struct ev_timer watchdog;
 
 	memset(&t, 0, sizeof(t));
 	conf = (struct settings){ .n_sentinels = n, .poll_ms = POLL_MS, .lease_ms = LEASE_MS };
@@ -373,16 +420,11 @@ run(struct fake *f, int n, const char *name, bool (*enough)(void))
 		snprintf(conf.sentinel[i].name, sizeof(conf.sentinel[i].name), "%s", name);
 		conf.sentinel[i].port = f[i].port;
 	}
-	t.enough = enough;
 	t.loop = ev_default_loop(0);
 	t.set = sentinel_init(t.loop, &conf, &owner);
 	assert_non_null(t.set);
 	sentinel_add(t.set, 0, "m");
-	ev_timer_init(&watchdog, on_watchdog, WATCHDOG_S, 0.0);
-	ev_timer_start(t.loop, &watchdog);
-	ev_run(t.loop, 0);
-	ev_timer_stop(t.loop, &watchdog);
-	assert_false(t.late);
+	run_until(enough);
 }
 
 static void
@@ -526,7 +568,7 @@ an_answer_that_stays_out_is_asked_for_on_a_second_connection(void **state)
 
 	fake_start(&f, FIRST_SILENT, "one");
 	run(&f, 1, "127.0.0.1", views_3);
-	assert_in_range(f.shared->asking, 2, 4); /* one more each time that this machine stalls */
+	assert_int_equal(f.shared->asking, 2);
 	stop(&f, 1);
 }
 
@@ -552,7 +594,7 @@ losing_the_slower_connection_is_no_loss_of_the_session(void **state)
 		sessions += views > 0 && t.told[i].kind == SESSION;
 	}
 	assert_int_equal(sessions, 0);
-	assert_in_range(f.shared->asking, 2, 4); /* one more each time that this machine stalls */
+	assert_int_equal(f.shared->asking, 2);
 	sentinel_status(t.set, 0, clock_ms(), &st);
 	assert_true(st.up);
 	stop(&f, 1);
@@ -583,7 +625,7 @@ an_answer_to_another_question_ends_the_connection(void **state)
 	fake_start(&f, ODD_ONCE, "one");
 	run(&f, 1, "127.0.0.1", views_3);
 	assert_int_equal(first(FAULT)->fault, REPLY_WRONG_TYPE);
-	assert_in_range(f.shared->asking, 2, 4); /* one more each time that this machine stalls */
+	assert_int_equal(f.shared->asking, 2);
 	stop(&f, 1);
 }
 
@@ -713,8 +755,7 @@ instances_come_and_go(void **state)
 	sentinel_poll(t.set, 0);
 	sentinel_remove(t.set, 0); /* with questions out */
 	t.n = 0;
-	t.enough = views_20;
-	ev_run(t.loop, 0);
+	run_until(views_20);
 	for (int i = 0; i < t.n; i++)
 		if (t.told[i].kind == VIEW)
 			assert_in_range(t.told[i].instance, 1, 2);
@@ -768,6 +809,11 @@ main(void)
 		cmocka_unit_test(instances_come_and_go),
 	};
 
+	servers =
+	    mmap(NULL, sizeof(*servers), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (servers == MAP_FAILED)
+		return 1;
+	fake_clock_start();
 	log_init(false, SET_LOG_ERROR);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
