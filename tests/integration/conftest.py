@@ -26,6 +26,7 @@ import tempfile
 import time
 from pathlib import Path
 
+import netns
 import pytest
 from _pytest.runner import runtestprotocol
 from cluster import Cluster, close_all, program, server_version
@@ -187,6 +188,7 @@ def pytest_runtest_protocol(item, nextitem):
 def pytest_pyfunc_call(pyfuncitem):
     """Runs the test and then the checkers, so that what they find is the test's failure."""
     names = pyfuncitem._fixtureinfo.argnames
+    netns.deadlines_allowed = tier_of(pyfuncitem) != "quick"
     try:
         pyfuncitem.obj(**{name: pyfuncitem.funcargs[name] for name in names})
     finally:

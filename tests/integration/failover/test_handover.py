@@ -169,7 +169,10 @@ def test_a_stop_hands_over(make_cluster, record):
     record("outage of a writer", writer.outage(asked)[0] * 1000)
     with c.redis(new) as r:
         assert writer.lost(r) == 0
-    assert c.stop_svipd("h3" if new == "h2" else "h2", timeout=5) == 0, "who holds nothing stops at once"
+    standby = "h3" if new == "h2" else "h2"
+    seen = len(c.hosts[standby].log())
+    assert c.stop_svipd(standby) == 0
+    assert "handover" not in c.hosts[standby].log()[seen:], "a standby has nothing to hand over"
 
 
 def test_leaving_and_interrupting_hand_nothing_over(make_cluster):

@@ -44,8 +44,7 @@ def ends():
         yield pytest.param(fence, sig, SLOW_KERNEL if slow else 1, marks=marks, id=f"{fence}-{sig.name}-{'slewed' if slow else 'true'}")
 
 
-@pytest.mark.ci("nftables-SIGSTOP-slewed", "lifetime-SIGKILL-true")
-@pytest.mark.quick("nftables-SIGKILL-true")
+@pytest.mark.ci("nftables-SIGKILL-true", "nftables-SIGSTOP-slewed", "lifetime-SIGKILL-true")
 @pytest.mark.auto_failover_off
 @pytest.mark.parametrize("fence, sig, rate", ends())
 def test_the_last_answer_is_no_later_than_the_fence_allows(make_cluster, record, fence, sig, slewed, rate):

@@ -67,7 +67,6 @@ def said_after(c, host, when):
 @pytest.mark.parametrize("pause", [stopped, frozen], ids=["SIGSTOP", "freezer"])
 def test_who_was_paused_while_another_took_over_says_not_a_word(cluster, pause):
     with pause(cluster, "h1"):
-        since = now()
         cluster.sentinel_failover(via="h2")
         new = cluster.wait_settled(but=["h1"])
         taken = cluster.observer.holds(VIP)[-1].start
@@ -77,7 +76,14 @@ def test_who_was_paused_while_another_took_over_says_not_a_word(cluster, pause):
     assert said_after(cluster, "h1", taken) == [], "no answer and no announcement after another has it"
     first = cluster.observer.holds(VIP)[0]
     assert first.end < taken, "and the kernel had ended it before"
-    assert first.end - since < cluster.bound
+
+
+@pytest.mark.parametrize("pause", [stopped, frozen], ids=["SIGSTOP", "freezer"])
+def test_the_kernel_ends_the_hold_of_a_paused_svipd_in_time(cluster, pause):
+    with pause(cluster, "h1"):
+        since = now()
+        end = eventually(lambda: cluster.observer.holds(VIP)[0].end, "the hold has ended")
+    assert end - since < cluster.bound
 
 
 @pytest.mark.parametrize("pause", [stopped, frozen], ids=["SIGSTOP", "freezer"])

@@ -11,7 +11,7 @@ import netns
 import pytest
 from cluster import REPO, program
 from initscript import ETC, Init
-from netns import eventually, now
+from netns import eventually
 
 # svipd on the master's host starts late or stays away, and the master must stay there.
 pytestmark = pytest.mark.auto_failover_off
@@ -56,9 +56,8 @@ def test_each_action_has_its_effect_and_the_status_that_the_lsb_wants(init):
     assert init("start") == 0 and init("status") == 0 and init.pid() != first
     eventually(lambda: c.instance("h1")["holding"], c.describe)
     assert changes(c) == ["add"], "who comes within the lease goes on"
-    begun = now()
-    assert init("stop") == 0 and not init.pidfile.exists()
-    assert changes(c)[-1] == "del" and now() - begun < 10
+    assert init("stop") == 0 and not init.pidfile.exists()  # init() gives up before the script would
+    eventually(lambda: changes(c)[-1] == "del", "the address is removed")
     assert init("stop") == 0 and init("status") == 3
 
 

@@ -173,7 +173,7 @@ def test_who_hangs_is_ended_by_the_service_manager_while_its_hold_is_good(make_c
     assert len(c.observer.holds(VIP)) == 1, "the next process goes on with it"
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_an_address_deleted_by_hand_is_put_back_at_once(cluster, record):
     writer = cluster.writer()
     for _ in range(3):

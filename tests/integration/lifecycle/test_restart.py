@@ -39,7 +39,7 @@ def test_a_restart_within_the_lease_is_noticed_by_nobody(make_cluster, record, s
         c.end("h1", "svipd", sig)
         c.start_svipd("h1")
         time.sleep(0.3 + 0.05 * (run % 7))
-        assert c.instance("h1")["holding"], f"run {run}\n{c.describe()}"
+        eventually(lambda: c.instance("h1")["holding"], lambda: f"run {run}\n{c.describe()}")
     assert touched(c, since) == [], "neither removed nor added"
     assert c.observer.moves(VIP) == ["h1"], "nor fenced"
     assert len(writer.acks()) > acked

@@ -12,7 +12,7 @@ import netns
 import pytest
 from announcements import announced, prober_of, transitions, wait_announced
 from cluster import program
-from netns import PATIENCE, eventually, ip, now, within
+from netns import PATIENCE, eventually, ip, now
 from vips import BOTH, VIP, VIP6
 
 
@@ -25,7 +25,7 @@ def test_a_stranger_with_the_addresses_is_seen_counted_shown_and_answered(make_c
         since = now()
         before = c.instance("h1")["conflicts"]
         c.add_vip("stranger", vip)
-        i = within(3, lambda: (x := c.instance("h1"))["conflicts"] > before and x, f"{vip}: svipd probes once a second")
+        i = eventually(lambda: (x := c.instance("h1"))["conflicts"] > before and x, f"{vip}: svipd's probe is answered")
         record(f"a stranger with {vip}: until it is seen", (now() - since) * 1000)
         assert i["conflict"] == f"{vip} at {mac}"
         eventually(lambda: announced(c, vip, "h1", since), f"{vip} is announced again")

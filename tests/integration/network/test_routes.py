@@ -17,8 +17,8 @@ REPLIES = f"default via {GATEWAY} table 100"
 class SecondLink(Cluster):
     """The VIPs are the only addresses of eth1."""
 
-    def __init__(self, routes=(), instances=None, **options):
-        super().__init__(instances=instances or [Instance(vips=(VIP, VIP6))], lease=2.0, **options)
+    def __init__(self, routes=(), instances=None, lease=2.0, **options):
+        super().__init__(instances=instances or [Instance(vips=(VIP, VIP6))], lease=lease, **options)
         self.routes = routes
         self.settings["client-check"] = '"off"'
 
@@ -87,7 +87,7 @@ def test_routes_follow_the_address_and_serve_clients_in_a_second_hold(make_clust
 
 @pytest.mark.quick
 def test_a_route_is_restored_and_a_restart_or_reload_touches_only_what_has_changed(make_cluster):
-    c = make_cluster(kind=SecondLink, probe=False, routes=[REPLIES, f"fd05::/32 via {GATEWAY6}"])
+    c = make_cluster(kind=SecondLink, probe=False, lease=6.0, routes=[REPLIES, f"fd05::/32 via {GATEWAY6}"])
     host, both = c.hosts["h1"], (f"default {GATEWAY}", f"fd05::/32 {GATEWAY6}")
     wait_table(c, "h1", *both)
     host.procs["monitor"] = netns.spawn(host.ns, ["ip", "-o", "monitor", "route"], host.dir / "monitor.log")

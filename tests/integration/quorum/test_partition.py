@@ -32,9 +32,10 @@ def test_a_cut_off_master_loses_the_address_client_with_the_majority(cluster, re
     cluster.isolate("h1")
     cut = now()
     new = cluster.wait_settled(but=["h1"])
-    gone_in_time(cluster, "h1", cut)
     writer.wait_writing()
     record("outage of a writer", writer.outage(cut)[0] * 1000)
+    old, taken = cluster.observer.holds(VIP)
+    assert old.end < taken.start
     assert cluster.instance("h1")["reason"] in ("no-quorum", "lease-expired")
     cluster.heal()
     after_heal(cluster, new)

@@ -52,7 +52,8 @@ def test_metrics_say_what_the_status_says(make_cluster):
         said = metrics(c, "h1")
         ones = {v for (n, _), v in said.items() if n in ("peer_config_match", "peer_up", "sentinel_agrees", "sentinel_up")}
         return ones == {1} and said["vip_confirmations", ("mymaster",)] == 3 and said
-    said, status = eventually(agreed, "all agree", every=0.2), c.status("h1")
+    said = eventually(agreed, "all agree", every=0.2)
+    before, status, after = time.time(), c.status("h1"), time.time()
     vip = status["instances"][0]
     assert said["vip_held", ("mymaster",)] == 1 and said["vip_state", ("mymaster", "master")] == 1
     assert said["vip_epoch", ("mymaster",)] == vip["epoch"]
@@ -60,7 +61,7 @@ def test_metrics_say_what_the_status_says(make_cluster):
     assert said["vip_confirmations", ("mymaster",)] == 3 and said["quorum", ()] == 1
     assert said["vip_transitions_total", ("mymaster", "master")] == 1
     assert said["vip_announcements_total", ("mymaster",)] > 0
-    assert abs(said["start_timestamp_seconds", ()] - (time.time() - status["uptime_ms"] / 1000)) < 5
+    assert before - 2 < said["start_timestamp_seconds", ()] + status["uptime_ms"] / 1000 < after + 2
     assert [said["peer_up", (c.address(n),)] for n in ("h2", "h3")] == [1, 1]
     assert said["sentinel_up", (c.address("h2") + ":26379",)] == 1
     assert said["heartbeats_refused_total", ("bad-tag",)] == 0
