@@ -22,7 +22,7 @@ compile()
 {
 	xargs -n 20 -P "$(nproc)" musl-gcc -fsyntax-only -std=gnu11 -Wall -Werror -Iinclude -Isrc -D_GNU_SOURCE= \
 	    -isystem "$headers" -isystem "$headers/machine" -isystem "$headers/hiredis" \
-	    -DPACKAGE_VERSION='"0"' -DSVIPD_VERSION_NUMBER=0 "$@"
+	    -DPACKAGE_VERSION='"0"' -DSVIPD_VERSION_NUMBER=0 -DSOURCE_TREE='"."' "$@"
 }
 
 # The preloads replace functions of glibc in the cluster tests. "make check" does not build them.
