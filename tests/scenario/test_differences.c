@@ -200,6 +200,36 @@ STORY(a_full_cache_is_silent_unless_a_replica_cannot_evict)
 	SAYS(svipctl_handover(A, "now"), FAILURE "*CONFIG SET maxmemory-policy allkeys-lru");
 }
 
+static void
+make_nearly_equal_caches(void)
+{
+	for (int h = A; h <= C; h++) {
+		world->redis[h].maxmemory = h == A ? 40000000 : 38000000;
+		world->redis[h].evicts = true;
+	}
+}
+
+STORY(a_full_cache_with_nearly_equal_limits_is_silent)
+{
+	start(.keys = 39000, .before = make_nearly_equal_caches);
+	run(2 * NOTICE_MS);
+	CHECK(world->redis[A].evicted > 0);
+	is_silent();
+}
+
+SWEEP_BY(a_cache_that_has_never_evicted_gets_a_holder_after_a_minute, 0, 1, 1)
+{
+	start_with_small_replicas(true);
+	world->redis[A].maxmemory = 100 * SMALL;
+	world->redis[A].evicts = true;
+	run(NOTICE_MS);
+	SAYS(svipctl_handover(A, "now"), FAILURE "*keys would be evicted");
+	(at ? kill_svipd : stop_svipd)(A);
+	run(58000);
+	never(FAILOVER);
+	expect(17000, "host.[BC] takes the VIP");
+}
+
 /* ---- warnings and notes ---- */
 
 static const char *

@@ -105,7 +105,7 @@ a_smaller_maxmemory_counts_once_the_data_exceeds_it(void **state)
 	    (limit(&replica, 40, true), limit(&master, 0, true), master.info.evicted = 1), UNSAFE);
 	GRADE((limit(&replica, 40, true), limit(&master, 200, false), master.info.evicted = 1),
 	    UNSAFE);
-	GRADE((limit(&replica, 40, true), limit(&master, 200, true)), UNSAFE);
+	GRADE((limit(&replica, 40, true), limit(&master, 200, true)), REFUSES_WRITES);
 	says("replica-maxmemory", "keys would be evicted", "CONFIG SET maxmemory 209715200");
 	/* A cache that evicts anyway, and a replica that has dropped keys by itself. */
 	GRADE(
@@ -117,6 +117,16 @@ a_smaller_maxmemory_counts_once_the_data_exceeds_it(void **state)
 	GRADE((limit(&replica, 40, true), limit(&master, 40, true)), NONE);
 	GRADE(limit(&master, 40, false), NONE);
 	GRADE((limit(&replica, 40, false), pair.promotable = false), NONE);
+}
+
+static void
+the_limits_of_two_caches_may_differ_by_a_tenth(void **state)
+{
+	GRADE((limit(&master, 60, true), limit(&replica, 55, true)), NONE);
+	GRADE((limit(&master, 60, true), limit(&replica, 54, true)), REFUSES_WRITES);
+	GRADE((limit(&master, 60, false), limit(&replica, 55, true)), UNSAFE);
+	GRADE((limit(&master, 0, true), limit(&replica, 55, true)), UNSAFE);
+	GRADE((limit(&master, 60, true), limit(&replica, 55, false)), REFUSES_WRITES);
 }
 
 static void
@@ -176,6 +186,8 @@ the_master_must_be_able_to_rejoin(void **state)
 	GRADE((SET(replica, TLS_REPLICATION, "yes"), replica.linked = false), NONE);
 	GRADE((SET(replica, TLS_REPLICATION, "yes"), SET(master, TLS_REPLICATION, NULL)), NONE);
 	GRADE(SET(master, TLS_REPLICATION, "yes"), NONE);
+	/* The master never follows a replica with priority 0, such as a remote one with TLS. */
+	GRADE((PASSWORD, SET(replica, TLS_REPLICATION, "yes"), pair.promotable = false), NONE);
 }
 
 static void
@@ -255,6 +267,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_is_alike_or_unknown_is_no_difference),
 		cmocka_unit_test(a_smaller_maxmemory_counts_once_the_data_exceeds_it),
+		cmocka_unit_test(the_limits_of_two_caches_may_differ_by_a_tenth),
 		cmocka_unit_test(noeviction_counts_while_the_master_evicts),
 		cmocka_unit_test(another_port_gives_no_holder),
 		cmocka_unit_test(rejected_commands_count_on_any_replica),
