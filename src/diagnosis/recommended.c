@@ -34,7 +34,7 @@ rule_of(const struct report *r, enum setup_key key)
 	int majority = core_majority(r->core);
 	const struct rule rules[SETUP_KEYS] = {
 		[SETUP_APPENDONLY] = { 1, 1, true, "a master that restarts lacks its latest writes",
-		    "unless it is a cache" },
+		    NULL },
 		[SETUP_MIN_REPLICAS] = { r->set->n_nodes >= 3, INT_MAX, false,
 		    "a master that is cut off from its replicas keeps accepting writes",
 		    "only while a replica is connected, because writes fail without one" },
@@ -139,7 +139,10 @@ compare(struct cause *c, enum setup_key key, char remedy[TEXT_MAX])
 		          : text_of("«%s SENTINEL SET %s %s»", cli, text_shell(c->conf->name),
 		                setting));
 	}
-	if (!all_fit)
+	if (key == SETUP_APPENDONLY) /* a CONFIG REWRITE that comes too early can lose all data */
+		strcpy(remedy,
+		    "unless it is a cache, follow \"Turn on the append-only file\" in OPERATE.md");
+	else if (!all_fit)
 		strcat(remedy, " then check again, for the other servers");
 	return where[0] != '\0' &&
 	       cause_say(c, "%s: %s is %s, and not %s%s", c->conf->name, setup_name(key), where,
@@ -198,5 +201,5 @@ recommended_each(const struct report *r, recommended_note *note, void *ctx)
 	if (r->set->fence == SET_FENCE_AUTO && all_have_nftables(r))
 		note(ctx, "fence",
 		    "fence is auto, although all nodes have nftables: the VIP comes up 2 s later if the cluster starts without one host",
-		    "in svipd.conf on every node: fence = \"nftables\"; then, on one node after the other: «service svipd restart»");
+		    "set fence = \"nftables\" as described under \"Change the configuration\" in OPERATE.md");
 }

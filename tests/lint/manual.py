@@ -97,6 +97,14 @@ def sections_that_are_cited_by_name_exist() -> Iterator[str]:
                 yield f'{place(path, cited)}: {cited[1]} has no section "{heading}"'
 
 
+def procedures_that_advice_names_exist() -> Iterator[str]:
+    """Covers a heading in quotes, followed by "in" and a page's name, in the strings of the source."""
+    for path in sorted(TOP.glob("src/*/*.[ch]")):
+        for cited in re.finditer(r'\\"([^"\\]+)\\" in (\w+\.md|\w[\w.]*\([58]\))', read(path)):
+            if cited[2] not in PAGES or cited[1] not in headings(PAGES[cited[2]]):
+                yield f'{place(path, cited)}: {cited[2]} has no section "{cited[1]}"'
+
+
 def every_page_is_installed_and_linked_from_the_readme() -> Iterator[str]:
     pages = {page.name for page in PAGES.values() if page.parent == TOP / "doc"}
     yield from missing("doc/local.mk", find(r"%D%/(\S+)", read(TOP / "doc/local.mk")), pages)
@@ -138,7 +146,8 @@ def the_rates_and_exceptions_of_the_search_match_the_source() -> Iterator[str]:
 
 
 def main() -> int:
-    checks = (links_lead_to_files_and_headings, sections_that_are_cited_by_name_exist, every_page_is_installed_and_linked_from_the_readme,
+    checks = (links_lead_to_files_and_headings, sections_that_are_cited_by_name_exist, procedures_that_advice_names_exist,
+              every_page_is_installed_and_linked_from_the_readme,
               the_lists_of_keys_match_the_source, the_tables_of_codes_match_the_source, the_table_of_metrics_matches_the_source,
               the_fields_and_steps_of_the_status_are_listed, the_rates_and_exceptions_of_the_search_match_the_source)
     status = 0

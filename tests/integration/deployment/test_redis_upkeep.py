@@ -3,6 +3,7 @@
 
 import re
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -147,6 +148,34 @@ def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
             host.sh("systemctl start $R-server $R-sentinel svipd")
         master.type("svipctl wait-ready 300")
         assert (served(c, *written), c.epoch()) == (holder, turn)
+
+
+@on_hosts
+def test_the_append_only_file_is_turned_on_and_a_crash_meanwhile_loses_nothing(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product, redis="")
+    written = fill(c, "h1", "key")
+    assert '"Turn on the append-only file" in OPERATE.md' in " ".join(h1.sh("svipctl check || :").split())
+    for host in h3, h2:
+        host.repeats("Turn on the append-only file", says="^OK OK exit")
+
+    call(c, "h1", "SAVE")
+    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 2000000)  # the first file takes as long as with a large data set
+    with ThreadPoolExecutor() as pool:
+        typing = pool.submit(h1.follows, "Turn on the append-only file", says="incomplete", status=1)
+        eventually(lambda: call(c, "h1", "CONFIG", "GET", "appendonly")[1] == "yes", "the rewrite has begun")
+        h1.sh("sleep 2; systemctl kill -s KILL $R-server")
+        typing.result()
+    assert "appendonly yes" not in h1.path(f"/etc/{product}/{product}.conf").read_text()
+    whole_again(c, (h1, h2, h3), written)
+
+    h1.sh("svipctl wait-ready 300")
+    h1.repeats("Turn on the append-only file", says="^OK OK exit")
+    for host in h1, h2, h3:  # The files alone have the data.
+        host.sh("svipctl auto-failover pause; systemctl stop $R-server; rm -f /var/lib/$R/dump.rdb")
+    for host in h1, h2, h3:
+        host.sh("systemctl start $R-server")
+    served(c, *written)
+    assert [call(c, name, "CONFIG", "GET", "appendonly")[1] for name in c.nodes] == ["yes"] * 3
 
 
 @on_hosts

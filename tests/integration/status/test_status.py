@@ -183,13 +183,17 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
         return {row["name"]: row for row in rows}
 
     def correct(found):
-        for command in (command for name, row in found.items() if name != "fence" for command in row["remedy_commands"]):
+        for command in (command for row in found.values() for command in row["remedy_commands"]):
             assert run(c.hosts["h1"].ns, "sh", "-c", command).strip() == "OK", command
 
     found = notes()
     assert set(found) == {"appendonly", "min-replicas-to-write", "repl-diskless-sync", "repl-diskless-sync-delay", "down-after",
                           "failover-timeout", "fence"}
+    assert found["appendonly"]["remedy_commands"] == [] and "Turn on the append-only file" in found["appendonly"]["remedy"]
     correct(found)
+    for name in c.nodes:
+        with c.redis(name) as redis:
+            redis.call("CONFIG", "SET", "appendonly", "yes")
     with c.redis("h3") as redis, c.redis("h2") as locked, c.redis("h2", SENTINEL_PORT) as sentinel:
         assert set(notes()) == {"fence"}
         redis.call("CONFIG", "SET", "min-replicas-to-write", 0)
