@@ -67,13 +67,6 @@ cause_stopping(struct cause *c)
 
 /* ---- failovers that svipd has requested (failover/request.h) ---- */
 
-static const char *
-set_timeout_command(const struct cause *c, int k, int ms)
-{
-	return text_of("«%s SENTINEL SET %s failover-timeout %d»", cause_cli(c, k),
-	    text_shell(c->conf->name), ms);
-}
-
 bool
 cause_failover_pending(struct cause *c)
 {
@@ -95,9 +88,8 @@ cause_failover_pending(struct cause *c)
 	}
 	if (f->denied)
 		cause_next(c,
-		    "cancel it: %s; «sleep 1»; %s; then give sentinel-user the permission +sentinel|set",
-		    set_timeout_command(c, k, 1),
-		    set_timeout_command(c, k, c->report->slot[c->index].ping[k].timeout_ms));
+		    "cancel it: follow \"A failover is pending\" in RUNBOOK.md, with the failover-timeout %d",
+		    c->slot->ping[k].timeout_ms);
 	else
 		cause_next(c,
 		    "see that Sentinel's log, and check that its Redis user may run SLAVEOF; in TILT it obeys only after 30 s");
@@ -116,8 +108,9 @@ cause_failover_timeout(struct cause *c)
 
 	if (k == -1 || k >= c->set->n_sentinels)
 		return false;
-	cause_next(c, "set the usual value again, for example: %s",
-	    set_timeout_command(c, k, REQUEST_DEFAULT_TIMEOUT_MS));
+	cause_next(c,
+	    "set the usual value again, for example: «%s SENTINEL SET %s failover-timeout %d»",
+	    cause_cli(c, k), text_shell(c->conf->name), REQUEST_DEFAULT_TIMEOUT_MS);
 	return cause_say(c,
 	    "%s: Sentinel %s cannot complete a failover: svipd has lowered its failover-timeout to %d ms to cancel one, and cannot restore it",
 	    c->conf->name, text_host(&c->set->sentinel[k]), REQUEST_TIMEOUT_MS);

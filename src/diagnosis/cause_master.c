@@ -98,9 +98,7 @@ is_virtual(const struct report *r, const struct svip_host *h)
 static bool
 monitors_wrong(struct cause *c, const struct svip_host *master, const char *why)
 {
-	cause_next(c, "%s",
-	    discard_step(c, DISCARD_MONITOR,
-	        "run the first command for every Sentinel, and only then the rest for each"));
+	cause_next(c, "%s", discard_step(c, DISCARD_MONITOR, ""));
 	return cause_say(c, "Sentinel monitors %s as master of %s: that is %s", text_host(master),
 	    c->conf->name, why);
 }
@@ -210,8 +208,8 @@ list_it(struct cause *c, const struct svip_host *h)
 		    "on that host, let the name resolve to its address in `nodes` (/etc/hosts); or set there, in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload»",
 		    announced(c, h));
 	return cause_next(c,
-	    "add \"%s\" to `nodes`: «svipctl config apply %s --absent-ok %s»; then copy the file there and start svipd. If it is a node behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
-	    h->name, text_shell(c->set->file), h->name, announced(c, h));
+	    "add \"%s\" to `nodes`: follow \"Add a host\" in OPERATE.md. If it is a node behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
+	    h->name, announced(c, h));
 }
 
 /* Reports a master that no node recognises as its local Redis. */
@@ -399,8 +397,7 @@ cause_replica_virtual(struct cause *c)
 	    named.up < core_majority(c->core))
 		return false;
 	cause_next(c,
-	    "if a replica has it as replica-announce-ip, correct that first; then at each Sentinel, half a minute apart: «%s SENTINEL RESET %s»",
-	    cause_cli(c, check->virtual_at), text_shell(c->conf->name));
+	    "if a replica has it as replica-announce-ip, correct that first; then follow \"Reset the Sentinels\" in OPERATE.md");
 	return cause_say(c,
 	    "Sentinel %s knows the virtual address %s as a replica of %s: a failover would make Redis a replica of itself",
 	    text_host(&c->set->sentinel[check->virtual_at]), text_host(&c->slot->errors->virtual),
@@ -416,9 +413,7 @@ cause_dead_replicas(struct cause *c)
 
 	if (check->dead < MANY || check->dead_at >= c->set->n_sentinels)
 		return false;
-	cause_next(c,
-	    "while the master and its replicas are up: «%s SENTINEL RESET %s»; then the same on each other Sentinel, 30 s apart",
-	    cause_cli(c, check->dead_at), text_shell(c->conf->name));
+	cause_next(c, "follow \"Reset the Sentinels\" in OPERATE.md");
 	return cause_say(c,
 	    "%s: Sentinel %s lists %d dead replicas and keeps reconnecting to them; failovers still work",
 	    c->conf->name, text_host(&c->set->sentinel[check->dead_at]), check->dead);

@@ -31,7 +31,7 @@ finding(struct cause *c, enum readiness_aspect aspect)
 	if (strcmp(f->cause, "replica-stalled") == 0)
 		cause_next(c, "%s; %s", words->advice,
 		    discard_step(c, DISCARD_RESYNC,
-		        "if the ping works and the replica is not paused, replace its data by a full resync, which needs no restart. At its prompt"));
+		        "if the ping works and the replica is not paused, replace its data by a full resync, which needs no restart"));
 	return cause_say(c, "%s: %s", c->conf->name, words->text);
 }
 

@@ -26,7 +26,8 @@ advise_start(struct cause *c)
 		(void)forecast_text(c, TRIGGER_REDIS_DOWN, &blocked);
 		advice_lost_master(c, blocked);
 	} else if (cause_has_lost_writes(c->report, c->index, c->core->conf.self)) {
-		cause_next(c, "rescue its lost writes (RUNBOOK.md) before you start it");
+		cause_next(c,
+		    "before you start it, follow \"Rescue writes from a former master\" in RUNBOOK.md");
 	} else if (node == -1 || node == c->core->conf.self) {
 		cause_next(c,
 		    "start it; but if it was the master and runs without appendonly, wait for Sentinel's failover first, or its replicas will lose the data that it lost");
@@ -44,7 +45,7 @@ bool
 cause_redis_says(struct cause *c)
 {
 	const char *redis = text_host(&c->conf->redis), *said = cause_said(c),
-	           *cli = cause_cli(c, CLI_REDIS), *user = set_redis_auth(c->set, c->conf)->user;
+	           *cli = cause_cli(c, CLI_REDIS);
 	enum cause_error error = cause_error(c);
 
 	/* These errors also keep clients out, so they are critical if this node holds the VIP. */
@@ -55,8 +56,7 @@ cause_redis_says(struct cause *c)
 	switch (error) {
 	case ERROR_ACL:
 		cause_next(c,
-		    "«%s ACL SETUSER %s +role +info '+client|pause' '+client|unpause' '+client|kill'» (as an administrator; also add it to the ACL file)",
-		    cli, user[0] != '\0' ? text_shell(user) : "default");
+		    "grant svipd's user the permissions listed in svipd.conf(5), ACL PERMISSIONS");
 		return cause_say(c,
 		    "the local Redis, %s, does not permit svipd to query its role: %s", redis,
 		    said);

@@ -86,29 +86,25 @@ idle_sentinel(const struct cause *c, const struct master_view *m)
  * the only one that they have, and no other node holds the VIP.
  */
 static const char *
-monitor(const struct cause *c, const struct master_view *m, const char *lead)
+monitor(const struct cause *c)
 {
+	static const char follow[] = "follow \"Point the Sentinels at the master\" in RUNBOOK.md";
 	int real = cause_only_master(c->report, c->index), unknown = -1;
 	int holder = core_holder(c->core, c->index, c->report->now);
-	const char *cli = cause_cli(c, m->sentinel), *name = text_shell(c->conf->name), *check = "";
+	const char *check = "";
 
 	if (real == -1 || (holder != -1 && holder != real))
-		return "find the real master with «INFO replication» on each Redis, because the nodes do not show which it is; then make each Sentinel monitor its own address, as under \"The Sentinels have lost their state\" in RUNBOOK.md";
+		return text_of("%s; the nodes do not show which Redis is the real master", follow);
 	for (int node = 0; node < c->set->n_nodes; node++) {
 		if (node != real && redis_on(c, node) != NODE_REDIS_REPLICA)
 			unknown = node;
 	}
 	if (unknown != -1 && cause_forgotten_master(c->report, c->index) == -1)
 		check = text_of(
-		    "first make sure that no other Redis, such as the one on %s, has newer data than the master on %s; then ",
-		    text_addr(&c->set->node[unknown]), text_addr(&c->set->node[real]));
+		    "first make sure that no other Redis, such as the one on %s, has newer data; then ",
+		    text_addr(&c->set->node[unknown]));
 	return text_of(
-	    "%s%s, with its address after -h: «%s SENTINEL REMOVE %s»; «%s SENTINEL MONITOR %s %s %u %d»%s. Then restore any other settings with SENTINEL SET",
-	    check, lead, cli, name, cli, name, text_addr(&c->set->node[real]), c->conf->redis.port,
-	    core_majority(c->core),
-	    set_redis_auth(c->set, c->conf)->password[0] != '\0'
-	        ? text_of("; «%s»; at its prompt: «SENTINEL SET %s auth-pass PASSWORD»", cli, name)
-	        : "");
+	    "%s%s, with the real master, %s", check, follow, text_addr(&c->set->node[real]));
 }
 
 static const char *
@@ -124,8 +120,8 @@ command(const struct cause *c, enum discard what, const struct master_view *m)
 		    "«%s REPLICAOF %s %u»; «%s CONFIG REWRITE». That discards any data that the master lacks",
 		    cli, master, m->master->port, cli);
 	case DISCARD_RESYNC:
-		return text_of("«MULTI»; «REPLICAOF NO ONE»; «REPLICAOF %s %u»; «EXEC»", master,
-		    m->master->port);
+		return text_of("follow \"A replica has stalled\" in RUNBOOK.md, with the master %s",
+		    text_host(m->master));
 	case DISCARD_PROMOTE:
 		return text_of("«%s REPLICAOF NO ONE»; «%s CONFIG REWRITE»", cli, cli);
 	case DISCARD_HANDOVER:
@@ -151,7 +147,7 @@ discard_step(const struct cause *c, enum discard what, const char *lead)
 	const char *why;
 
 	if (what == DISCARD_MONITOR)
-		return monitor(c, &m, lead);
+		return monitor(c);
 	why = doubt(c, what, &m);
 	return why != NULL ? look_first(why) : text_of("%s: %s", lead, command(c, what, &m));
 }

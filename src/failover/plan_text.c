@@ -198,9 +198,9 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 	if (p->verdict == PLAN_STEER)
 		return "see the log of svipd on the node whose replica did not get priority 1";
 	if (p->verdict == PLAN_TWICE)
-		return "set replica-announce-ip on that replica, then SENTINEL RESET on each Sentinel";
+		return "set replica-announce-ip on that replica, then follow \"Reset the Sentinels\" in OPERATE.md";
 	if (p->verdict == PLAN_UNLISTED && f->n == REPLICATION_MAX)
-		return "remove replicas that are no longer needed, then SENTINEL RESET on each Sentinel";
+		return "remove replicas that are no longer needed, then follow \"Reset the Sentinels\" in OPERATE.md";
 	if (p->verdict == PLAN_UNLISTED)
 		return "reconnect that replica, or set replica-priority 0 on it";
 	if (p->verdict == PLAN_RIVAL && p->obstacle[p->culprit] == OBSTACLE_OTHER)

@@ -479,7 +479,7 @@ readiness_check_enabled(const struct survey *f, struct readiness *v)
 	               "Sentinel can neither promote nor demote the local Redis: its %s command is disabled",
 	               f->missing_command),
 	           text_of(
-	               "remove rename-command %s from ‹redis›.conf on every host, and restart Redis; restrict clients with an ACL instead",
+	               "remove rename-command %s from ‹redis›.conf on every host, and restrict clients with an ACL instead; then follow \"Restart Redis everywhere\" in OPERATE.md",
 	               f->missing_command));
 }
 
@@ -491,11 +491,7 @@ readiness_check_pause(const struct survey *f, struct readiness *v)
 		    text_of(
 		        "the master, %s, is older than Redis 6.2 and cannot pause writes, so every handover can lose writes",
 		        text_host(f->master)),
-		    text_of(
-		        "upgrade Redis; until then, stop the clients' writes and run: «svipctl handover %s --force»%s",
-		        text_shell(f->name),
-		        f->hold_writes ? "; with hold-writes = off, this is no longer a warning"
-		                       : ""));
+		    "see \"Redis cannot pause writes\" in RUNBOOK.md");
 	return f->pause_error == NULL ||
 	       readiness_refuse(v, "cannot-pause",
 	           text_of(

@@ -108,9 +108,7 @@ check_agrees(const struct survey *f, const struct survey_sentinel *s, struct rea
 		return readiness_refuse(v, "sentinel-disagrees",
 		    text_of("Sentinel %s names %s as master, and the majority names %s", who,
 		        text_host(s->names), text_host(f->master)),
-		    text_of(
-		        "if it can reach %s: on that Sentinel, «SENTINEL REMOVE %s», then SENTINEL MONITOR with that address and the other Sentinels' settings",
-		        text_host(f->master), name));
+		    "if it can reach the master, follow \"Point the Sentinels at the master\" in RUNBOOK.md for that Sentinel");
 	return readiness_refuse(v, "sentinel-disagrees",
 	    text_of(
 	        s->sees_down
@@ -266,11 +264,9 @@ check_one_name(const struct survey *f, const struct survey_sentinel *s, struct r
 	       readiness_refuse(v, "monitored-twice",
 	           text_of(
 	               "Sentinel %s also monitors a Redis of this cluster under the name %s, at %s: the two names can undo each other's failovers",
-	               text_host(s->host), s->foreign->name, text_host(&s->foreign->host)),
-	           text_of(
-	               "if no client uses that name, on each Sentinel that has it: «%s SENTINEL REMOVE %s»",
-	               markup_cli(f->set, &f->set->sentinel_auth, s->host->name, s->host->port),
-	               text_shell(s->foreign->name)));
+	               text_host(s->host), text_shell(s->foreign->name),
+	               text_host(&s->foreign->host)),
+	           "follow \"A Redis is monitored twice\" in RUNBOOK.md");
 }
 
 static bool

@@ -37,7 +37,7 @@ named_host(const char *advice, int otherwise)
 	return address != NULL ? net_host(text("%.9s", address)) : otherwise;
 }
 
-/* Runs each redis-cli command in the advice, and each pause between two of them. */
+/* Runs each redis-cli command in the advice. */
 static void
 type_commands(const char *advice)
 {
@@ -45,17 +45,10 @@ type_commands(const char *advice)
 	int port;
 
 	for (const char *p = advice; *p != '\0'; p++) {
-		if (strncmp(p, "sleep 1", 7) == 0)
-			run(1000);
 		if (sscanf(p, "redis-cli -h %31s -p %d %127[^;]", address, &port, command) != 3)
 			continue;
 		if (strstr(command, ". ") != NULL)
 			*strstr(command, ". ") = '\0';
-		if (sscanf(command, "SENTINEL MONITOR mymaster %31s", address) == 1)
-			reinstall_sentinels(net_host(address));
-		if (story_contains(command, "SENTINEL REMOVE") ||
-		    story_contains(command, "SENTINEL MONITOR"))
-			continue;
 		for (int h = A; h < world->n_hosts; h++) {
 			if (port == REDIS_PORT && h == net_host(address))
 				tell_redis(h, command);
@@ -83,6 +76,18 @@ give_new_id(int host)
 	world->sentinel[host].cloned = false;
 	run(200);
 	start_sentinel(host);
+}
+
+/* The advice ends with the usual timeout. */
+static void
+cancel_failover(int host, const char *advice)
+{
+	int usual = atoi(strrchr(advice, ' '));
+
+	CHECK(usual > 1000);
+	tell_sentinel(host, "SENTINEL SET mymaster failover-timeout 1");
+	run(1000);
+	tell_sentinel(host, text("SENTINEL SET mymaster failover-timeout %d", usual));
 }
 
 static void
@@ -114,8 +119,13 @@ follow(int here, const char *advice)
 		follow(host, first_problem(host, "next"));
 	else if (story_contains(advice, "sed*myid"))
 		give_new_id(host);
-	else if (story_contains(advice, "SENTINEL MONITOR") ||
-	         story_contains(advice, "redis-cli*REPLICAOF"))
+	else if (story_contains(advice, "Point the Sentinels at the master*the real master, "))
+		reinstall_sentinels(named_host(strstr(advice, "the real master, "), here));
+	else if (story_contains(advice, "A failover is pending"))
+		cancel_failover(
+		    named_host(strstr(first_problem(here, "text"), "on Sentinel") ?: "", here),
+		    advice);
+	else if (story_contains(advice, "redis-cli*REPLICAOF"))
 		type_commands(advice);
 	else if (story_contains(step, "^start Redis on"))
 		start_redis(host, disk_of(host), 0);

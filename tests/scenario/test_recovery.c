@@ -65,12 +65,13 @@ SWEEP_BY(sentinels_that_have_lost_their_state_are_told_the_real_master, 0, 2, 1)
 		for (int h = at == 2 ? B : A; h <= C; h++) {
 			SAYS(first_lines(h),
 			    "^! " VIP " is DOWN: the Sentinels have lost their state");
-			SAYS(svipctl_status(h), "SENTINEL MONITOR mymaster 10.0.0.12 6379 2");
+			SAYS(svipctl_status(h),
+			    "Point the Sentinels at the master*the real master, 10.0.0.12");
 			SAYS(svipctl_status(h), at == 2 ? "!! *! *! *INSTANCE" : "!! *! *INSTANCE");
 			SAYS(svipctl(h, "status"), "!REPLICAOF");
 		}
 	}
-	SAYS(svipctl_handover(B, "force"), FAILURE "*SENTINEL MONITOR");
+	SAYS(svipctl_handover(B, "force"), FAILURE "*Point the Sentinels at the master");
 	reinstall_sentinels(B);
 	run(15000);
 	CHECK(healthy() && lost_writes() == 0);

@@ -96,7 +96,7 @@ STORY(a_replica_that_has_stalled_is_reported)
 	start();
 	world->redis[C].stalled = true;
 	reported(40000, A, "replica-stalled");
-	SAYS(svipctl_status(A), "ping -M do*MULTI REPLICAOF NO ONE REPLICAOF 10.0.0.11 6379 EXEC");
+	SAYS(svipctl_status(A), "ping -M do*A replica has stalled*the master 10.0.0.11:6379");
 }
 
 SWEEP_BY(a_redis_that_sentinel_monitors_under_a_second_name_is_reported, 0, 2, 1)
@@ -107,7 +107,7 @@ SWEEP_BY(a_redis_that_sentinel_monitors_under_a_second_name_is_reported, 0, 2, 1
 	start();
 	strcpy(world->sentinel[B].second_name, address[at]);
 	reported(20000, A, "monitored-twice");
-	SAYS(svipctl_status(A), "-h 10.0.0.12 -p 26379 SENTINEL REMOVE spare");
+	SAYS(svipctl_status(A), "10.0.0.12:26379 also*name spare,*A Redis is monitored twice");
 	SAYS(svipctl_wait_ready(A, 5000), "\"ready\":true");
 	world->sentinel[B].second_name[0] = '\0';
 	well_again(15000, A);

@@ -13,7 +13,7 @@ from certificates import Authority
 from cluster import SENTINEL_PORT
 from netns import eventually
 from procedures import CONF, SAFE, begin, fill, on_hosts, served, untyped, whole_again
-from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, write
+from servers import SENTINEL_PASSWORD, write
 
 
 @pytest.mark.ci
@@ -119,8 +119,10 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("ACL", "SETUSER", "svipd", "-sentinel|set", "-sentinel|reset")
     c.svipctl("h1", "handover", "--now", timeout=60)
-    h1.reports("^! svipd has paused writes[^!]*next: cancel it")
-    h1.obeys()
+    h1.reports("^! svipd has paused writes[^!]*next: cancel it: follow .A failover is pending.*failover-timeout 180000")
+    leader = re.search(r"pending on Sentinel (\S+):", h1.sh("svipctl -j status || :"))[1]
+    host, = (host for host in (h1, h2, h3) if c.address(host.name) == leader)
+    host.repeats("A failover is pending", says="OK.*OK", own={"env -u": f"echo {SENTINEL_PASSWORD} | env -u", " -e ": " -e --askpass "})
     assert served(c) == "h1"
 
     h1.type("svipctl auto-failover pause")
@@ -300,27 +302,35 @@ def test_a_playbook_overwrites_sentinel_conf(make_cluster, product):
     c, *hosts = begin(make_cluster, product)
     hosts[0].sh(f"svipctl handover --to {c.address('h2')}; svipctl wait-ready")
     keys = fill(c, "h2", "key")
-    for source in "runbook", "status":
+    for wrong, message in (((c.address("h1"),) * 3, "the Sentinels have lost their state.*is on 10.77.0.12"),
+                           (map(c.address, c.nodes), "the Sentinels disagree"), (("127.0.0.1",) * 3, "Sentinel monitors 127.0.0.1")):
         for host in hosts:
             host.sh("systemctl stop $R-sentinel")
-        for host in hosts:
-            host.sh(f"sed -i -E '/^sentinel (known|myid|.*-epoch)/d; s/{c.address('h2')}/{c.address('h1')}/' /etc/$R/sentinel.conf\n"
+        for host, address in zip(hosts, wrong):
+            host.sh(f"sed -i -E '/^sentinel (known|myid|.*-epoch)/d; s/{c.address('h2')}/{address}/' /etc/$R/sentinel.conf\n"
                     "systemctl start $R-sentinel")
+        hosts[1].reports(f"^! [^!]*{message}[^!]*Point the Sentinels at the master[^!]*the real master, 10.77.0.12")
+        assert ["master" in host.type("$R-cli ROLE") for host in hosts] == [False, True, False]
         for host in hosts:
-            host.reports("^! 10.77.0.50 is DOWN: the Sentinels have lost their state.*is on 10.77.0.12")
-        printed = re.findall(rf"^ +({product}-cli .*)(?:\n +at its prompt:\n +(.*))?", c.svipctl("h3", "status").stdout, re.M)
+            host.type("systemctl stop $R-sentinel")
         for host in hosts:
-            if source == "runbook":
-                host.follows("The Sentinels have lost their state")
-                continue
-            for command, typed in printed:
-                command = re.sub(r"-h \S+", f"-h {c.address(host.name)}", command)
-                assert "OK" in host.sh(f"printf '%s\\n' {SENTINEL_PASSWORD} '{typed.replace('PASSWORD', REDIS_PASSWORD)}' | {command}")
+            host.follows("Point the Sentinels at the master")
         assert served(c, *keys) == "h2"
-        for host in hosts if source == "runbook" else ():  # Once more, although the cluster has been repaired.
-            host.follows("The Sentinels have lost their state")
-            host.type("svipctl wait-ready")
+        for host in hosts:  # Once more, although the cluster has been repaired.
+            host.sh("svipctl wait-ready 300")
+            host.follows("Point the Sentinels at the master")
     whole_again(c, hosts, keys)
+
+
+@on_hosts
+def test_a_sentinel_with_a_copied_id_gets_its_own(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product)
+    copied = h2.sh("grep '^sentinel myid' /etc/$R/sentinel.conf").strip()
+    h3.sh(f"systemctl stop $R-sentinel; sed -i 's/^sentinel myid.*/{copied}/' /etc/$R/sentinel.conf; systemctl start $R-sentinel")
+    h1.reports("next: on 10.77.0.13, follow .Two Sentinels have the same id")
+    h3.repeats("Two Sentinels have the same id")
+    eventually(lambda: "sentinel-twin" not in causes(c, "h1"), "the ids differ", patience=30)
+    whole_again(c, (h1, h2, h3), ["old"])
 
 
 @on_hosts

@@ -97,7 +97,7 @@ def test_a_master_that_no_node_can_be_is_named(make_cluster):
             c.start_svipd("h1")
         found = named(c, "h1", word, address)
         assert found["severity"] == "critical"
-        assert word == "master-stranger" or "SENTINEL MONITOR mymaster 10.77.0.11 6379 2" in found["next"]
+        assert word == "master-stranger" or "in RUNBOOK.md, with the real master, 10.77.0.11" in found["next"]
     c.stop_svipd("h1")
     monitor(c, "10.77.0.11")
 
@@ -189,7 +189,7 @@ def test_a_replica_that_announces_the_virtual_address_is_named(slow):
             s.call("SENTINEL", "DEBUG", "INFO-PERIOD", "300", "PUBLISH-PERIOD", "60000")
     announce(c, "h3", "10.77.0.50")
     wait_checked(c, "h1", "replica-virtual")
-    named(c, "h1", "replica-virtual", "knows the virtual address 10.77.0.50:6379", "SENTINEL RESET mymaster")
+    named(c, "h1", "replica-virtual", "knows the virtual address 10.77.0.50:6379", "Reset the Sentinels")
     for name in c.sentinels:  # the checker at the end of every test would report that replica
         c.end(name, "sentinel")
 

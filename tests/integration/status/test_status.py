@@ -118,7 +118,7 @@ def test_advice_changes_when_the_sentinels_go_on_disagreeing(make_cluster):
             s.call("SENTINEL", "MONITOR", "mymaster", c.address(name), "6379", "2")
     headline = f"{VIP} is DOWN: the Sentinels disagree about the master"
     reads(c, ["h2"], headline, "within seconds", alone=False)
-    reads(c, ["h2", "h1"], headline, f"the real master, {H1}.*SENTINEL MONITOR mymaster {H1} 6379 2", alone=False)
+    reads(c, ["h2", "h1"], headline, f"Point the Sentinels at the master.*the real master, {H1}", alone=False)
     for name in "h2", "h3":
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "REMOVE", "mymaster")
