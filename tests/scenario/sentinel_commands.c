@@ -100,7 +100,7 @@ put_redis(struct fields *f, const struct fake_sentinel *s, const struct watched 
 	put_age(f, "role-reported-time", w->role_since);
 	if (w == &s->redis[s->master]) {
 		put_number(f, "config-epoch", s->config_epoch);
-		put_number(f, "num-slaves", count_known(s->redis) - 1);
+		put_number(f, "num-slaves", count_known(s->redis) - 1 + (s->alias[0] != '\0'));
 		put_number(f, "num-other-sentinels", count_known(s->peer));
 		put_number(f, "quorum", s->quorum);
 		put_number(f, "failover-timeout", s->failover_timeout_ms);
@@ -117,20 +117,20 @@ put_redis(struct fields *f, const struct fake_sentinel *s, const struct watched 
 }
 
 static void
-describe(const struct fake_sentinel *s, int h, bool peer, struct reply *out)
+describe(const struct fake_sentinel *s, int h, const char *address, bool peer, struct reply *out)
 {
 	static const char *const states[] = { "none", "wait_start", "select_slave",
 		"send_slaveof_noone", "wait_promotion", "reconf_slaves", "update_config" };
 	const struct watched *w = peer ? &s->peer[h] : &s->redis[h];
 	bool master = !peer && h == s->master;
 	struct fields f;
-	char name[48];
+	char name[64];
 
 	f.n = 0;
 	f.text.len = 0;
-	stpcpy(stpcpy(name, net_name(h)), ":6379");
+	stpcpy(stpcpy(name, address), ":6379");
 	put(&f, "name", master ? MASTER_NAME : peer ? id_of(h) : name);
-	put(&f, "ip", net_name(h));
+	put(&f, "ip", address);
 	put_number(&f, "port", peer ? SENTINEL_PORT : fake_redis_port(h));
 	put(&f, "runid", peer ? id_of(h) : w->info.run_id != 0 ? reply_id(w->info.run_id) : "");
 	put_flags(&f, s, w, peer);
@@ -159,15 +159,18 @@ static void
 list(const struct fake_sentinel *s, bool peers, struct reply *out)
 {
 	int listed[HOSTS], n = 0;
+	bool alias = !peers && s->alias[0] != '\0';
 
 	for (int h = 0; h < HOSTS; h++) {
 		if (peers ? s->peer[h].known
 		          : s->redis[h].known && h != s->master && !s->redis[h].info.unannounced)
 			listed[n++] = h;
 	}
-	reply_raw(out, "*%d\r\n", n);
+	reply_raw(out, "*%d\r\n", n + alias);
+	if (alias)
+		describe(s, s->host, s->alias, false, out);
 	for (int i = 0; i < n; i++)
-		describe(s, listed[i], peers, out);
+		describe(s, listed[i], net_name(listed[i]), peers, out);
 }
 
 static void
@@ -259,6 +262,7 @@ reset(struct fake_sentinel *s, const char *pattern, struct reply *out)
 	bool matches = fnmatch(pattern, MASTER_NAME, 0) == 0;
 
 	if (matches) {
+		s->alias[0] = '\0';
 		fake_sentinel_reset(s, true);
 		fake_sentinel_event(s, "+reset-master", s->master);
 	}
@@ -289,7 +293,7 @@ about_master(struct fake_sentinel *s, const struct words *w, struct reply *out)
 		reply_bulk(out, net_name(fake_sentinel_named(s)));
 		reply_decimal(out, fake_redis_port(fake_sentinel_named(s)));
 	} else if (words_are(w, "SENTINEL MASTER")) {
-		describe(s, s->master, false, out);
+		describe(s, s->master, net_name(s->master), false, out);
 	} else if (words_are(w, "SENTINEL REPLICAS") || words_are(w, "SENTINEL SLAVES")) {
 		list(s, false, out);
 	} else if (words_are(w, "SENTINEL SENTINELS")) {
