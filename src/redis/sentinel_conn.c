@@ -159,10 +159,8 @@ refusal(const struct rkeep *k, const struct redisReply *reply, enum conn_error *
 		*code = CONN_ERROR_DUPLICATE;
 		return why;
 	}
-	if (another && s->sub.up) {
+	if (another && s->sub.up)
 		rkeep_fail(&s->sub, RCONN_CLOSED, "a different Sentinel now answers there", false);
-		log_warning("sentinel %s: a different Sentinel now answers there", s->text);
-	}
 	memcpy(s->id, id, sizeof(id));
 	return NULL;
 }

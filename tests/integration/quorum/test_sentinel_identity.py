@@ -5,7 +5,8 @@ import re
 
 import netns
 import pytest
-from configs import sentinels
+from automatic import causes
+from configs import apply, sentinels
 from hostnames import own_names
 from netns import eventually
 from resp import pairs
@@ -40,12 +41,16 @@ def test_a_sentinel_counts_only_where_all_nodes_find_the_same(make_cluster):
     assert c.observer.moves("10.77.0.50") == ["h1"]
 
 
+def give_new_id(c, name):
+    conf = c.hosts[name].dir / "sentinel.d/sentinel.conf"
+    restart(c, [name], {name: re.sub(r"(?m)^sentinel myid .*\n", "", conf.read_text())})
+
+
 @pytest.mark.auto_failover_off
 def test_a_sentinel_made_anew_waits_for_every_node(cluster):
     c = cluster
     c.stop_svipd("h2")
-    conf = c.hosts["h3"].dir / "sentinel.d/sentinel.conf"
-    restart(c, ["h3"], {"h3": re.sub(r"(?m)^sentinel myid .*\n", "", conf.read_text())})
+    give_new_id(c, "h3")
     eventually(lambda: entry(c, "h1", "h3")["waits_for"] == [c.address("h2")], c.describe)
     c.start_svipd("h2")
     eventually(lambda: not any(entry(c, n, "h3")["waits_for"] for n in c.nodes), c.describe)
@@ -56,6 +61,31 @@ def test_a_sentinel_made_anew_waits_for_every_node(cluster):
     assert not entry(c, "h1", "h3")["waits_for"]
     assert c.holders() <= {"h1"}
     c.fail_over("h1")
+
+
+@pytest.mark.ci
+def test_a_new_id_beside_a_dead_host_counts_once_that_host_is_declared_absent(cluster):
+    c = cluster
+    absent = "--absent-ok", c.address("h3")
+    give_new_id(c, "h2")
+    eventually(lambda: all("sentinel-new-id" in causes(c, n) for n in c.nodes), c.describe)
+    assert "has a new id" in c.hosts["h1"].log()
+    c.power_off("h3")
+    eventually(lambda: "host-down" in causes(c, "h1"), c.describe)
+    apply(c, "h1", c.config(), *absent)  # While all ids count, this asserts nothing.
+    give_new_id(c, "h2")
+    eventually(lambda: not c.holders() and entry(c, "h1", "h2")["waits_for"] == [c.address("h3")], c.describe)
+
+    edited = c.config(log_level='"info"')
+    assert apply(c, "h1", edited, *absent)[0] == 0  # Nor does an edit, or a reload after it.
+    assert c.svipctl("h1", "reload").returncode == 0
+    assert entry(c, "h1", "h2")["waits_for"] == [c.address("h3")]
+
+    problem, = (x for x in c.status("h1")["problems"] if x["cause"] == "no-quorum")
+    assert re.search("only 1 of 3 Sentinels counts; .* has a new id", problem["text"]), problem
+    command = re.search("certainly off.*svipctl (config apply .*)", problem["next"])[1]
+    assert c.svipctl("h1", *command.split()).returncode == 0
+    c.wait_holder("h1")
 
 
 def test_a_sentinel_that_announces_another_address_is_known_by_its_id(cluster):
