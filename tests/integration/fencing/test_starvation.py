@@ -70,10 +70,10 @@ def test_a_starved_holder_neither_lets_go_nor_holds_too_long(make_cluster, recor
         assert not needless, needless
     if c.holders() != {"h1"}:
         return
+    last = len(c.observer.holds(VIP)) - 1  # without real-time scheduling, earlier holds may have expired
     c.isolate("h1")
     cut = now()
-    within(c.bound + 3, lambda: any(h.end for h in c.observer.holds(VIP) if h.host == "h1"), "h1 has let go")
-    end = next(h.end for h in c.observer.holds(VIP) if h.host == "h1" and h.end)
+    end = within(c.bound + 3, lambda: c.observer.holds(VIP)[last].end, "h1 has let go")
     assert end > since
     record(f"{how}: cut off to no address", (end - cut) * 1000)
     assert end - cut < c.lease + 0.1, "by its own timer or by the packet filter, not later"
