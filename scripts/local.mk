@@ -4,6 +4,7 @@
 EXTRA_DIST += \
 	%D%/bench \
 	%D%/check-arm64 \
+	%D%/check-compilers \
 	%D%/check-debian13 \
 	%D%/check-oldest \
 	%D%/demo \

@@ -23,7 +23,7 @@ missing()
 give_back()
 {
 	[ "$(id -u)" = 0 ] && [ "$(stat -c %u "$here")" != 0 ] || return 0
-	find "$here" -xdev \( -path "$build/debian13" -o -path "$build/soak" -o -path "$build/oldest/sysroot" \) -prune -o -uid 0 -exec chown -h --reference="$here" {} +
+	find "$here" -xdev \( -path "$build/debian13" -o -path "$build/soak" -o -path "$build/*/sysroot" \) -prune -o -uid 0 -exec chown -h --reference="$here" {} +
 }
 
 # Packages of daemons start them at once. This policy forbids it while packages are installed; one
