@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "causes.h"
+#include "os/log_sink.h"
 #include "util/markup.h"
 
 /* A cause is logged once it has lasted this long. A normal failover takes less. */
@@ -44,11 +45,15 @@ say(struct entry *e, const struct cause *c)
 {
 	const struct log_field fields[] = { { "SVIPD_CAUSE", c->word },
 		{ "SVIPD_SEVERITY", cause_severity_word(c->severity) } };
+	const char *line =
+	    text_of("%s: %s%s", c->word, c->text, c->next[0] != '\0' ? "; next: " : "");
+	const char *next = markup_plain(c->next);
 
+	if (next[0] != '\0' && strlen(line) + strlen(next) >= LOG_SINK_LINE_MAX)
+		next = "see svipctl status";
 	e->said = true;
 	log_fields(c->severity == CAUSE_CRITICAL ? SET_LOG_ERROR : SET_LOG_WARNING, fields, 2,
-	    "%s: %s%s%s", c->word, c->text, c->next[0] != '\0' ? "; next: " : "",
-	    markup_plain(c->next));
+	    "%s%s", line, next);
 }
 
 void

@@ -102,11 +102,11 @@ wrong_password(struct cause *c, const struct server *s, const char *error)
 	else if (is_odd(c))
 		cause_next(c,
 		    "svipd uses one password for all Sentinels: give this Sentinel the same one as the others, which is in %s",
-		    s->auth->file);
+		    text_shell(s->auth->file));
 	else
 		cause_next(c,
 		    "put its password into %s (svipd uses one for all %s), then: «svipctl reload»",
-		    s->auth->file,
+		    text_shell(s->auth->file),
 		    c->about == CAUSE_OF_SENTINEL ? "Sentinels"
 		                                  : text_of("servers of %s", c->conf->name));
 	return cause_say(
@@ -169,7 +169,8 @@ cause_tls(struct cause *c)
 		    s.address);
 	}
 	if (cause_conn_error(c) == CONN_ERROR_TLS_OWN_EXPIRED)
-		cause_next(c, "renew %s, then: «svipctl reload»", c->set->tls.cert_file);
+		cause_next(
+		    c, "renew %s, then: «svipctl reload»", text_shell(c->set->tls.cert_file));
 	else
 		cause_next(c, "«openssl s_client -connect %s -CAfile %s»", text_shell(s.address),
 		    text_shell(c->set->tls.ca_file));

@@ -179,7 +179,7 @@ cause_max_loss_unenforced(struct cause *c)
 		return false;
 	if (!is_in_effect(c))
 		return cause_next(
-		           c, "set %s", c->set->observe ? "observe = off" : "auto-failover = on") &&
+		           c, c->set->observe ? WHY_END_DRY_RUN : "set auto-failover = on") &&
 		       cause_say(c, "%s: max-data-loss is not enforced, because %s", c->conf->name,
 		           c->set->observe ? "observe is on" : "auto-failover is off");
 	if (stranger->port != 0)

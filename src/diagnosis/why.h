@@ -7,6 +7,9 @@
 
 enum { WHY_TEXT_MAX = 1024 };
 
+/* The only advice on ending a dry run: in any other order, two hosts may have the VIP. */
+#define WHY_END_DRY_RUN "to end the dry run, follow \"The cutover by hand\" in MIGRATE.md"
+
 /*
  * Writes why the instance is in its state: one English sentence with the numbers of the deciding
  * rule, in printable ASCII, without a full stop. Returns out.

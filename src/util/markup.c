@@ -24,12 +24,52 @@ markup_is_mark(const char *text)
 	return begins(text, MARKUP_BEGIN) || begins(text, MARKUP_END);
 }
 
+bool
+markup_is_server(const char *text)
+{
+	return begins(text, server_mark);
+}
+
 size_t
 markup_command_length(const char *text)
 {
 	const char *end = begins(text, MARKUP_BEGIN) ? strstr(text, MARKUP_END) : NULL;
 
 	return end != NULL ? (size_t)(end - text) + MARKUP_LENGTH : 0;
+}
+
+static bool
+are_commands_exact(const char *text)
+{
+	for (const char *p = text; (p = strstr(p, MARKUP_BEGIN)) != NULL; p++) {
+		size_t len = markup_command_length(p);
+
+		if (len == 0 || memchr(p, '?', len) != NULL)
+			return false;
+	}
+	return true;
+}
+
+void
+markup_fit(char *out, size_t size, const char *marked)
+{
+	char text[TEXT_MAX];
+	const char *rest = text, *prose = "", *command;
+
+	text_fit(text, sizeof(text), marked);
+	markup_clean(text);
+	/* A text that has just enough room may have been cut by text_of(). */
+	if (strstr(text, MARKUP_BEGIN) == NULL ||
+	    (strlen(text) < size - 1 && are_commands_exact(text))) {
+		text_fit(out, size, text);
+		return;
+	}
+	while ((command = strstr(rest, MARKUP_BEGIN)) != NULL) {
+		prose = text_of("%s%.*s(command omitted)", prose, (int)(command - rest), rest);
+		rest = command + (markup_command_length(command) ?: strlen(command));
+	}
+	text_fit(out, size,
+	    text_of("%s%s. A name or path is too long, or cannot be printed exactly", prose, rest));
 }
 
 const char *
@@ -39,13 +79,11 @@ markup_plain(const char *marked)
 	char text[TEXT_MAX], *to = text;
 
 	/* Work in place: what replaces a mark is shorter than the mark. */
-	text_fit(text, sizeof(text), marked);
+	markup_fit(text, sizeof(text), marked);
 	for (const char *p = text; *p != '\0';) {
-		if (begins(p, MARKUP_BEGIN) && markup_command_length(p) == 0)
-			return text_of("%.*s...", (int)(to - text), text);
 		if (markup_is_mark(p)) {
 			p += MARKUP_LENGTH;
-		} else if (begins(p, server_mark)) {
+		} else if (markup_is_server(p)) {
 			to = mempcpy(to, name, strlen(name));
 			p += strlen(server_mark);
 		} else {
@@ -61,7 +99,7 @@ markup_clean(char *text)
 	for (char *p = text; *p != '\0'; p++) {
 		if (markup_is_mark(p))
 			p += MARKUP_LENGTH - 1;
-		else if (begins(p, server_mark))
+		else if (markup_is_server(p))
 			p += strlen(server_mark) - 1;
 		else if (*p < ' ' || *p > '~')
 			*p = '?';
@@ -93,6 +131,7 @@ markup_cli(const struct settings *set, const struct set_auth *auth, const char *
 		    text_shell(set->tls.key_file));
 	if (auth->tls != NULL)
 		tls = text_of(" --tls --cacert %s%s", text_shell(set->tls.ca_file), own);
-	return text_of("‹redis›-cli -h %s -p %u%s%s", text_shell(host), port, tls,
+	return text_of("‹redis›-cli -h %s -p %u%s%s%s", text_shell(host), port, tls,
+	    auth->user[0] != '\0' ? text_of(" --user %s", text_shell(auth->user)) : "",
 	    auth->user[0] != '\0' || auth->password[0] != '\0' ? " --askpass" : "");
 }

@@ -21,13 +21,17 @@ enum { MARKUP_LENGTH = sizeof(MARKUP_BEGIN) - 1 }; /* bytes of either */
 
 /* Returns true if the text starts with MARKUP_BEGIN or MARKUP_END. */
 bool markup_is_mark(const char *text);
+bool markup_is_server(const char *text); /* or with ‹redis› */
 /* Returns the length of the command that starts the text, with both marks; 0 if there is none. */
 size_t markup_command_length(const char *text);
 
 /*
- * Returns the text without marks, from text_of(). A command that has been cut off becomes "...",
- * because a part of it could do harm.
+ * Copies advice to `out`, and cleans it. If it is too long, or a command has a '?', which stands for
+ * a byte that cannot be printed, all commands are omitted: a part of them could do harm.
  */
+void markup_fit(char *out, size_t size, const char *text);
+
+/* Returns the text without marks, from text_of(). It passes through markup_fit() first. */
 const char *markup_plain(const char *text);
 
 /* Replaces all but printable ASCII and marks with '?'. */
@@ -43,7 +47,7 @@ enum markup_server markup_get_server(void);
 
 struct settings;
 struct set_auth;
-/* Returns the start of a command for that server, with the options for TLS and a password. */
+/* Returns the start of a command for that server, with the options for TLS and the login. */
 const char *markup_cli(
     const struct settings *, const struct set_auth *, const char *host, uint16_t port);
 

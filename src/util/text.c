@@ -59,15 +59,19 @@ text_fit(char *out, size_t size, const char *text)
 const char *
 text_shell(const char *word)
 {
+	enum { WORD_MAX = 512 };
 	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	                            "0123456789%+,-./:@_";
 	static const char quote[] = "'\\''";
-	char inner[TEXT_MAX - 2];
+	char inner[WORD_MAX];
 	size_t n = 0;
 
 	if (word[0] != '\0' && word[strspn(word, plain)] == '\0')
 		return text_of("%s", word);
-	for (; *word != '\0' && n + sizeof(quote) <= sizeof(inner); word++) {
+	for (; *word != '\0'; word++) {
+		if (n + sizeof(quote) > sizeof(inner) || markup_is_mark(word) ||
+		    markup_is_server(word))
+			return "'?'";
 		if (*word == '\'') {
 			memcpy(inner + n, quote, sizeof(quote) - 1);
 			n += sizeof(quote) - 1;

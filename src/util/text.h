@@ -10,7 +10,8 @@
 
 #include "markup.h"
 
-enum { TEXTS = 32, TEXT_MAX = 1024 };
+/* TEXT_MAX has room for three commands with the longest host name and paths for TLS. */
+enum { TEXTS = 32, TEXT_MAX = 4096 };
 
 #define text_host(host) text_of("%s", svip_host_shown(host))
 #define text_addr(addr) text_of("%s", svip_addr_shown(addr)) /* without its prefix length */
@@ -27,8 +28,8 @@ const char *text_of(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
  */
 void text_fit(char *out, size_t size, const char *text);
 /*
- * Quotes `word` as one argument of a POSIX shell, if it needs that, and returns it. What does not
- * fit into TEXT_MAX is cut off, and the quotes are still closed.
+ * Quotes `word` as one argument of a POSIX shell, if it needs that, and returns it. A word that is
+ * too long, or contains a mark, becomes '?', so that markup_fit() omits its command.
  */
 const char *text_shell(const char *word);
 

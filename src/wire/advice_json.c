@@ -27,8 +27,7 @@ advice_json_put(json_t *object, const char *key, const char *text)
 		json_object_set_new(object, key, json_null());
 		return object;
 	}
-	text_fit(marked, sizeof(marked), text);
-	markup_clean(marked);
+	markup_fit(marked, sizeof(marked), text);
 	commands = json_array();
 	for (const char *p = marked; *p != '\0';) {
 		size_t len = markup_command_length(p);

@@ -117,7 +117,7 @@ follow(int here, const char *advice)
 		follow(holder(), first_problem(holder(), "next"));
 	else if (story_contains(step, "on 10*: svipctl status") && here != host)
 		follow(host, first_problem(host, "next"));
-	else if (story_contains(advice, "sed*myid"))
+	else if (story_contains(advice, "Two Sentinels have the same id"))
 		give_new_id(host);
 	else if (story_contains(advice, "Point the Sentinels at the master*the real master, "))
 		reinstall_sentinels(named_host(strstr(advice, "the real master, "), here));

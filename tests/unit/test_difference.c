@@ -156,7 +156,8 @@ static void
 rejected_commands_count_on_any_replica(void **state)
 {
 	GRADE((replica.info.rejected = 100, pair.promotable = false), DOUBT);
-	says("replica-rejects", "unexpected_error_replies is 100", "move its snapshot");
+	says("replica-rejects", "unexpected_error_replies is 100",
+	    "A replica has rejected commands");
 	GRADE(master.info.rejected = 100, NONE);
 }
 
@@ -209,10 +210,12 @@ static void
 a_replica_needs_the_masters_users(void **state)
 {
 	GRADE(SET(replica, USERS, "default"), DOUBT);
-	says("replica-users", "ACL user shop: ", "run ACL SETUSER shop");
+	says("replica-users", "ACL user shop: ", "run ACL SETUSER shop RULES");
 	GRADE(SET(replica, USERS, "default sho shop2 workshop"), DOUBT);
 	GRADE(SET(master, USERS, "a b default shop"), DOUBT);
 	says("replica-users", "ACL user a and 1 more", "10.0.0.11 -p 6379 ACL LIST");
+	GRADE(SET(master, USERS, "$(id) default shop"), DOUBT);
+	says("replica-users", "ACL user '$(id)'", "ACL SETUSER '$(id)' RULES");
 	GRADE(SET(replica, USERS, "default reports shop zoo"), NONE);
 	GRADE(SET(replica, USERS, NULL), NONE);
 }
@@ -224,7 +227,8 @@ a_replica_must_persist_if_the_master_does(void **state)
 	GRADE(VOLATILE, DOUBT);
 	says("replica-persistence", "the master has save '3600 1'", "CONFIG SET save '3600 1'");
 	GRADE((VOLATILE, SET(master, SAVE, ""), master.info.aof = true), DOUBT);
-	says("replica-persistence", "the master has appendonly yes", "CONFIG SET appendonly yes");
+	says(
+	    "replica-persistence", "the master has appendonly yes", "Turn on the append-only file");
 	GRADE((VOLATILE, replica.linked = false), DOUBT);
 	GRADE((VOLATILE, SET(master, SAVE, "")), NONE);
 	GRADE(master.info.aof = true, NONE);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 #include <jansson.h>
 #include <stdlib.h>
+#include <svip/settings.h>
 
 #include "util/text.h"
 #include "wire/advice_json.h"
@@ -37,13 +38,32 @@ advice_of_an_older_svipd_is_kept_in_one_piece(void **state)
 }
 
 static void
-a_command_that_is_cut_off_is_left_out(void **state)
+no_command_is_given_unless_all_are_whole_and_exact(void **state)
 {
-	char out[26];
+	static const char omitted[] =
+	    "(command omitted); (command omitted). A name or path is too long, or cannot be printed exactly";
+	char out[128];
 
-	text_fit(out, sizeof(out), "run: «svipctl config apply FILE»");
-	assert_string_equal(markup_plain(out), "run: ...");
-	assert_string_equal(markup_plain("«ls»; «rm /tmp"), "ls; ...");
+	markup_fit(out, sizeof(out), "was it copied? «ls»; «rm /tmp/a»");
+	assert_string_equal(out, "was it copied? «ls»; «rm /tmp/a»");
+	markup_fit(out, sizeof(out), text_of("«ls»; «rm /tmp/%0120d»", 0));
+	assert_string_equal(out, omitted);
+	assert_string_equal(markup_plain("«ls»; «rm /tmp"), omitted);
+	for (const char *const *word = (const char *const[]){ "ü", "«", "a»b", "??", "\n", NULL };
+	     *word != NULL; word++)
+		assert_string_equal(
+		    markup_plain(text_of("«ls»; «rm %s»", text_shell(*word))), omitted);
+}
+
+static void
+a_command_logs_in_as_the_configured_user(void **state)
+{
+	static const struct settings set;
+
+	assert_string_equal(markup_cli(&set, &(struct set_auth){ .user = "a;b" }, "db1", 6379),
+	    "‹redis›-cli -h db1 -p 6379 --user 'a;b' --askpass");
+	assert_string_equal(markup_cli(&set, &(struct set_auth){ .password = "x" }, "db1", 6379),
+	    "‹redis›-cli -h db1 -p 6379 --askpass");
 }
 
 static void
@@ -66,7 +86,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(json_has_plain_text_and_a_list_of_commands),
 		cmocka_unit_test(advice_of_an_older_svipd_is_kept_in_one_piece),
-		cmocka_unit_test(a_command_that_is_cut_off_is_left_out),
+		cmocka_unit_test(no_command_is_given_unless_all_are_whole_and_exact),
+		cmocka_unit_test(a_command_logs_in_as_the_configured_user),
 		cmocka_unit_test(the_strongest_evidence_names_the_server),
 	};
 

@@ -51,16 +51,15 @@ words_are_quoted_for_the_shell_where_needed(void **state)
 		{ "$HOME;*", "'$HOME;*'" },
 		{ "~", "'~'" },
 		{ "it's", "'it'\\''s'" },
+		{ "/srv/«a»", "'?'" },
+		{ "/srv/‹redis›", "'?'" },
 	};
 	char quotes[2 * TEXT_MAX] = "";
-	const char *cut;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		assert_string_equal(text_shell(cases[i][0]), cases[i][1]);
 	memset(quotes, '\'', sizeof(quotes) - 1);
-	cut = text_shell(quotes);
-	assert_int_equal((strlen(cut) - 2) % 4, 0);
-	assert_string_equal(cut + strlen(cut) - 5, "'\\'''");
+	assert_string_equal(text_shell(quotes), "'?'");
 }
 
 static void

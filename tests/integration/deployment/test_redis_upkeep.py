@@ -194,7 +194,7 @@ def test_settings_and_passwords_are_changed(make_cluster, product):
             host.sh(f"{edit} {CONF}")
             host.type("runuser -u svipd -- svipd -t && systemctl restart svipd")
             if host is h3:
-                h3.reports(r"fence in the file differs[^!]*next: copy[^!]*systemctl restart svipd")
+                h3.reports(r"fence in the file differs[^!]*next: copy[^!]*Change the configuration")
                 assert "config apply" not in h3.sh("svipctl status")
         eventually(lambda: all(not c.status(n)["file"] and not c.status(n)["change"] for n in c.nodes), "the change is active", patience=40)
         assert all(re.search(f'fence = "?{fence}', host.path(CONF + ".inforce").read_text()) for host in hosts)
