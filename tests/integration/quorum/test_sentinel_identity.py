@@ -68,8 +68,7 @@ def test_a_new_id_beside_a_dead_host_counts_once_that_host_is_declared_absent(cl
     c = cluster
     absent = "--absent-ok", c.address("h3")
     give_new_id(c, "h2")
-    eventually(lambda: all("sentinel-new-id" in causes(c, n) for n in c.nodes), c.describe)
-    assert "has a new id" in c.hosts["h1"].log()
+    eventually(lambda: all("new id" in c.hosts[n].log() and not entry(c, n, "h2")["waits_for"] for n in c.nodes), c.describe)
     c.power_off("h3")
     eventually(lambda: "host-down" in causes(c, "h1"), c.describe)
     apply(c, "h1", c.config(), *absent)  # While all ids count, this asserts nothing.
