@@ -163,6 +163,7 @@ put_hold(json_t *j, const struct report *r, int index)
 
 	put(j, "master", named.count > 0 ? host(named.master) : json_null());
 	put_text(j, "holder", holder == -1 ? NULL : text_addr(&r->set->node[holder]));
+	put_bool(j, "holder_unknown", problems_holder_unknown(r, index));
 	put_int(j, "epoch", in->kernel == KERNEL_CLEAR ? named.epoch : in->hold_epoch);
 	put_int(j, "lease_left_ms", has_lease ? left(r, in->lease_end) : 0);
 	put_int(j, "wait_left_ms",

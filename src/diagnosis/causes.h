@@ -65,6 +65,9 @@ const struct causes *problems_find(const struct report *);
 /* Returns the next step for an instance's state, or NULL. It is valid until the next call. */
 const char *problems_next(const struct report *, int index);
 
+/* Returns true if no node reports holding the VIP, but one that this node cannot hear may hold it. */
+bool problems_holder_unknown(const struct report *, int index);
+
 /*
  * Returns the instance's outage if the Sentinels are in no state to carry out any handover, and
  * otherwise NULL. It is valid until the next call.

@@ -257,6 +257,15 @@ problems_next(const struct report *r, int index)
 	return why_next(r, index);
 }
 
+bool
+problems_holder_unknown(const struct report *r, int index)
+{
+	static struct outage o;
+
+	return core_holder(r->core, index, r->now) == -1 && outage_find(r, index, &o) &&
+	       o.effect == EFFECT_MAYBE_DOWN;
+}
+
 const struct cause *
 problems_no_handover(const struct report *r, int index)
 {

@@ -111,7 +111,7 @@ add_present(struct summary *s, const struct report *r, int index)
 		worsen(s, CHECKING, NULL, "a failover is in progress", NULL);
 	} else if (!r->core->conf.observe && core_holder(r->core, index, r->now) == -1) {
 		s->open |= BLOCKS_BOTH;
-		worsen(s, NOT_READY, NULL, "no node holds the VIP at present", "«svipctl why»");
+		worsen(s, NOT_READY, NULL, "no node reports holding the VIP", "«svipctl why»");
 	}
 }
 

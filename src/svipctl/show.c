@@ -57,6 +57,8 @@ add_instance(const struct out *o, struct out_table *t, const json_t *in)
 	if (holder == NULL && json_is_boolean(json_object_get(in, "agrees")))
 		/* In observe mode another program may hold the VIP, so do not show "nobody". */
 		holder = "-";
+	else if (field_true(in, "holder_unknown"))
+		holder = "?";
 	out_cell(r, 3, holder == NULL ? OUT_BAD : OUT_PLAIN, holder != NULL ? holder : "nobody");
 	out_cell(r, 4, OUT_PLAIN,
 	    text_of("%s%s", master != NULL ? master : "-", master == NULL || sure ? "" : "?"));
