@@ -4,6 +4,7 @@
  * known to be impossible, or is overdue.
  */
 #include "cause_in.h"
+#include "ipc/node_report.h"
 
 enum {
 	/* Estimated time from s_down until the new master's node holds the VIP. */
@@ -24,6 +25,21 @@ forecast_replicas_lack(const struct cause *c)
 {
 	return c->slot->readiness.best.copy == COPY_BEHIND || cause_max_loss_forbids(c) ||
 	       c->slot->trigger.failure == FAILURE_LACKING;
+}
+
+/* Sentinel learns of replicas only from the master, so this lasts until the master is back. */
+bool
+forecast_replicas_unknown(const struct report *r, int index)
+{
+	const struct slot *slot = &r->slot[index];
+	int running = 0;
+
+	if (!slot->readiness.no_replica || !cause_master_is_lost(r, index))
+		return false;
+	for (int node = 0; node < r->set->n_nodes; node++)
+		running +=
+		    node_report_of(r->core, slot, index, node, r->now).redis == NODE_REDIS_REPLICA;
+	return running > slot->readiness.known_replicas;
 }
 
 const char *
@@ -96,6 +112,8 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		    o.quorum, fresh);
 	if (cause_max_loss_forbids(c))
 		return "max-data-loss forbids a failover";
+	if (forecast_replicas_unknown(r, c->index))
+		return "no failover is possible: the Sentinels do not know the running replicas";
 	if (c->slot->readiness.no_replica && !tracker_in_sentinel(&o))
 		return "no failover is possible: Sentinel has no replica to promote";
 	if (promotion_fails(c, &o))
@@ -150,6 +168,8 @@ forecast_next(const struct cause *c)
 		    cause_cli(c, o.sentinel), text_shell(c->conf->name), core_majority(c->core));
 	if (cause_max_loss_forbids(c))
 		return cause_max_loss_way_out(c);
+	if (forecast_replicas_unknown(c->report, c->index))
+		return "follow \"The Sentinels do not know the replicas\" in RUNBOOK.md, which discards any writes that the replicas lack";
 	if (known->best.copy == COPY_NONE)
 		return force(c, &o, "start a replica, and accept the loss of what it lacks");
 	if (known->no_replica && known->best.excluded)

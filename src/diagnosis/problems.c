@@ -271,6 +271,8 @@ problems_no_handover(const struct report *r, int index)
 {
 	static struct outage o;
 
+	if (forecast_replicas_unknown(r, index))
+		return outage_find(r, index, &o) ? &o.cause : NULL;
 	if (core_holder(r->core, index, r->now) != -1 || !outage_find(r, index, &o))
 		return NULL;
 	return o.sentinels != 0 || cause_forgotten_master(r, index) != -1 ? &o.cause : NULL;

@@ -18,8 +18,9 @@ struct readiness_status {
 	bool config_renamed; /* the Redis of some node has no CONFIG command */
 	/* Sentinel has no replica that it could promote. */
 	bool no_replica;
-	bool master_aof; /* the master had a working append-only file at its last answer */
-	bool demoted;    /* the master has become a replica, and not by a restart */
+	int known_replicas; /* the most that a Sentinel knows, whatever their state */
+	bool master_aof;    /* the master had a working append-only file at its last answer */
+	bool demoted;       /* the master has become a replica, and not by a restart */
 	struct best_copy best;
 	/* The Sentinels list every replica that is up with replica-priority 0. */
 	bool all_excluded;

@@ -192,8 +192,14 @@ judge(int s, struct survey *f, svip_ms now)
 	status->config_renamed = false;
 	for (int node = 0; node < f->n_nodes; node++)
 		status->config_renamed |= f->node[node].config_renamed;
-	for (int k = 0; k < f->n_sentinels; k++)
-		status->sentinel_node[k] = (uint8_t)(f->sentinel[k].node + 1);
+	status->known_replicas = 0;
+	for (int k = 0; k < f->n_sentinels; k++) {
+		const struct survey_sentinel *by = &f->sentinel[k];
+
+		status->sentinel_node[k] = (uint8_t)(by->node + 1);
+		if (by->answered && by->monitor.replicas > status->known_replicas)
+			status->known_replicas = by->monitor.replicas;
+	}
 	status->best = update_members(s, f, status->checked != 0);
 	status->checked = now;
 	status->in_sync = survey.in_sync;

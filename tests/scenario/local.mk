@@ -25,6 +25,7 @@ scenario_stories = \
 	%D%/test_recovery.c \
 	%D%/test_refusals.c \
 	%D%/test_restart.c \
+	%D%/test_root_causes.c \
 	%D%/test_second_fault.c \
 	%D%/test_settings.c \
 	%D%/test_slow_servers.c \

@@ -334,6 +334,45 @@ def test_a_sentinel_with_a_copied_id_gets_its_own(make_cluster, product):
 
 
 @on_hosts
+def test_the_sentinels_forget_the_replicas_and_the_master_dies(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product)
+    for target in h2, h1:  # The Sentinel on h1 will return with a higher epoch than the others' templates have.
+        h1.sh(f"svipctl wait-ready && svipctl handover --to {c.address(target.name)}")
+    h1.type("svipctl wait-ready")
+    for host in h2, h3:
+        host.sh("systemctl stop $R-sentinel")
+    h1.switch_off()
+    for host in h2, h3:
+        host.sh("sed -i -E '/^sentinel (known|.*-epoch)/d' /etc/$R/sentinel.conf; systemctl start $R-sentinel")
+    h2.reports("do not know the running replicas.*RUNBOOK.md")
+    h2.type("svipctl handover mymaster --force", "RUNBOOK.md", status=1)
+    for host in h2, h3:
+        host.follows("The Sentinels do not know the replicas")
+    time.sleep(15)
+    if not c.holders():
+        h2.type("svipctl handover mymaster --force")
+    master = served(c)
+    keys = fill(c, master, "after")
+    for host in h2, h3:  # Once more, although the cluster has been repaired.
+        host.follows("The Sentinels do not know the replicas")
+    h1.switch_on()
+    eventually(lambda: info(c, "h1").get("master_link_status") == "up", "h1 is a replica", patience=90, every=2)
+    assert served(c, *keys) == master
+    whole_again(c, (h1, h2, h3), keys)
+
+
+@on_hosts
+def test_a_host_that_was_removed_stays_away(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product)
+    h3.sh("systemctl enable svipd $R-server $R-sentinel")
+    for _ in range(2):
+        h3.type("systemctl disable --now svipd $R-server $R-sentinel")
+    states = h3.sh("for question in is-enabled is-active; do systemctl $question svipd $R-server $R-sentinel || true; done")
+    assert states.split() == ["disabled"] * 3 + ["inactive"] * 3
+    assert served(c) == "h1"
+
+
+@on_hosts
 def test_lost_writes_are_rescued_from_a_host_that_boots(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, redis="appendonly yes\nappendfsync always\n", max_data_loss='"6s"')
     assert "old" in read_copy(h1, copy_for_rescue(h1)), "an earlier incident has left a copy"

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Situations that look like another, more common one. Status must name the true cause. */
+#include <stdio.h>
+
+#include "scenario.h"
+
+/* ---- Sentinels that know no replica ---- */
+
+SWEEP_BY(status_says_that_the_sentinels_do_not_know_the_replicas, 0, 3, 1)
+{
+	start(.manual = at % 2 == 1);
+	run(4000);
+	if (at < 2)
+		power_off(A);
+	else
+		freeze_redis(A, true);
+	svipctl(B, "auto-failover pause");
+	reinstall_sentinels(A);
+	run(45000);
+	for (int h = B; h <= C; h++) {
+		SAYS(svipctl_status(h), "DOWN*do not know the running replicas*RUNBOOK.md");
+		SAYS(svipctl_status(h), "!--force");
+		SAYS(svipctl_status(h), "!start a replica");
+	}
+	SAYS(svipctl_handover(B, "force"), FAILURE "*do not know the replicas*RUNBOOK.md");
+}
+
+/* ---- a wrong key ---- */
+
+static void
+restart_with_another_key(int host)
+{
+	FILE *key = fopen(text("%s/key", world->directory), "w");
+
+	CHECK(key != NULL && fprintf(key, "%064d\n", 12345) > 0 && fclose(key) == 0);
+	kill_svipd(host);
+	start_svipd(host);
+}
+
+/* B cannot hear the holder, whichever of the two has the wrong key. */
+SWEEP_BY(a_node_that_cannot_hear_the_holder_does_not_say_that_there_is_none, A, B, 1)
+{
+	start(.manual = true);
+	restart_with_another_key(at);
+	run(20000);
+	CHECK(holder() == A);
+	SAYS(svipctl_status(B), "may be DOWN*key mismatch*backup " VIP " [?] ");
+	SAYS(svipctl_status(B), "!nobody 10");
+	SAYS(svipctl(B, "status"), "!no node holds");
+}
