@@ -27,7 +27,7 @@ static struct ledger {
 	int64_t acknowledged;
 	bool emptied;
 	bool distrusted; /* svipd's last reason for a failover was that the master had lost data */
-	bool forcing;    /* svipd's present request is that of handover --force */
+	bool forcing;    /* svipd's last request was that of handover --force */
 	struct attempt attempt[HOSTS];     /* by leader */
 	struct promotion ordered[HOSTS];   /* by target */
 	struct promotion promotion[HOSTS]; /* by target, once it is a master */
@@ -93,7 +93,7 @@ note_attempt(int leader)
 	               world_ms() > m->loading_until;
 
 	*a = (struct attempt){ .began = elapsed(), .n_writes = world->n_writes };
-	a->forced = world->sentinel[leader].forced && ledger->forcing;
+	a->forced = ledger->forcing;
 	a->source_lacks = is_back ? lacks_up_to(ledger->next.from, FIRST_CLIENT, a->n_writes) : -1;
 	EACH_HOST(h)
 	{
@@ -154,7 +154,7 @@ note_force(int h, const char *line)
 	if (strstr(line, ": asked after") != NULL)
 		ledger->forcing = strstr(line, "warning: " MASTER_NAME ": handover:") != NULL &&
 		                  !suffers(h, SVIPD_DOWN);
-	else if (strstr(line, "handover: done") != NULL || strstr(line, "handover: failed") != NULL)
+	else if (strstr(line, "handover: done") != NULL)
 		ledger->forcing = false;
 }
 
@@ -180,7 +180,8 @@ on_line(const char *line)
 	           sscanf(line, "sentinel.%c > redis.%c", &who, &whom) == 2) {
 		ledger->ordered[whom - 'A'] = (struct promotion){ .happened = true,
 			.requested = world->sentinel[who - 'A'].forced,
-			.forced = ledger->attempt[who - 'A'].forced,
+			.forced =
+			    world->sentinel[who - 'A'].forced && ledger->attempt[who - 'A'].forced,
 			.leader = who - 'A',
 			.began = ledger->attempt[who - 'A'].began };
 	} else if (strstr(line, "becomes a master") != NULL &&
