@@ -6,6 +6,7 @@ dist_man_MANS += \
 dist_doc_DATA += \
 	%D%/ARCHITECTURE.md \
 	%D%/CLIENTS.md \
+	%D%/COMPATIBILITY.md \
 	%D%/DEPLOY.md \
 	%D%/FAILOVER.md \
 	%D%/GLOSSARY.md \
