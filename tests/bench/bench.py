@@ -7,8 +7,9 @@
     run --parts sequences --seeds 7,12      some twins again
 
 Every result is appended to bench.jsonl in the output folder at once, and the clusters' logs are kept in logs/ there. What is measured
-again replaces its earlier results in the report. --report FILE puts the figures between the markers of a Markdown file and draws the
-timelines into the folder bench beside it; --readme FILE does so with the headline figures. Needs root.
+again replaces its earlier results in the report. --report FILE puts the main figures between the markers of a Markdown file and draws the
+timelines into the folder bench beside it; --measurements FILE does so with the others, and --readme FILE with the headline figures.
+Needs root.
 """
 
 import argparse
@@ -85,6 +86,7 @@ def arguments():
                    "repetitions and seeds; the report says how many")
     p.add_argument("-o", "--out", type=Path, default="bench", metavar="DIR", help="the output folder (bench)")
     p.add_argument("--report", metavar="FILE", help="a Markdown file with the two markers; bench.md in the output folder has more details")
+    p.add_argument("--measurements", metavar="FILE", help="a Markdown file with the two markers, for the tables that --report leaves out")
     p.add_argument("--readme", metavar="FILE", help="a Markdown file with the two markers, for the headline figures")
     p.add_argument("--only-report", action="store_true", help="run nothing; report what is in the output folder")
     p.add_argument("--job", help=argparse.SUPPRESS)
@@ -208,10 +210,12 @@ def main():
     if not results.exists():
         sys.exit(f"bench: {results} does not exist: nothing has been measured into this folder")
     records = jobs.read(results)
-    text = report.markdown(records, args.out / "bench")
+    text = report.markdown(records, args.out / "bench") + "\n" + report.further_tables(records)
     (args.out / "bench.md").write_text(text)
     if args.report:
         report.put(Path(args.report), report.markdown(records, Path(args.report).resolve().parent / "bench", details=False))
+    if args.measurements:
+        report.put(Path(args.measurements), report.further_tables(records))
     if args.readme:
         report.put(Path(args.readme), report.headline(records))
     print(text)

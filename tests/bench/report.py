@@ -102,17 +102,21 @@ def median_outage(runs):
 
 
 def scene_tables(records):
-    def told(r):
-        """A subscriber whose master stayed has nothing to notice. Nor has one while svipd waits for the moment of a handover."""
-        return max(0, r["told"] - (r["waited"] or 0)) if r["told"] is not None else math.inf if r["moved"] else None
-
     rows = scene_runs(records)
     if not rows:
         return ""
     return ("### Sentinel with its defaults\n\n" + scene_table(rows, "outage, s", outage, seconds)
             + scene_table(rows, "acknowledged writes lost, in the worst run", lambda r: r["lost"], number, max)
-            + scene_table(rows, "two holders in the worst run, s", lambda r: r["two"], lambda ms: seconds(ms) if ms else "0", max)
-            + scene_table(rows, "an idle subscriber notices after, s", told, lambda ms: seconds(ms) if ms >= 5 else "0"))
+            + scene_table(rows, "two holders in the worst run, s", lambda r: r["two"], lambda ms: seconds(ms) if ms else "0", max))
+
+
+def subscriber_table(records):
+    def told(r):
+        """A subscriber whose master stayed has nothing to notice. Nor has one while svipd waits for the moment of a handover."""
+        return max(0, r["told"] - (r["waited"] or 0)) if r["told"] is not None else math.inf if r["moved"] else None
+
+    text = scene_table(scene_runs(records), "an idle subscriber notices after, s", told, lambda ms: seconds(ms) if ms >= 5 else "0")
+    return text and "### Subscribers\n\n" + text
 
 
 def spread_table(records):
@@ -322,16 +326,22 @@ def preface(records):
 
 
 def markdown(records, out, details=True):
-    """The whole section; draws the timelines into out/. The details are for developers: single seeds, and the earlier release."""
+    """The tables that help to choose a tool; draws the timelines into out/. The details are for developers: single seeds, and the
+    earlier release."""
     records = [r for r in records if details or r.get("who") != VERSION]
-    text = preface(records) + scene_tables(records) + large_table(records)
+    text = preface(records) + scene_tables(records)
     text += twins_table(records, "twin", "situations", situation_text, details)
     text += twins_table(records, "sequence", "sequences", sequence_text, details)
-    for table in (spread_table, sweep_table, path_table, request_table, steady_table, scale_table, fleet_table, load_table, hostile_table,
-                  chaos_table, coverage_table):
-        text += table(records)
+    text += steady_table(records)
     draw_all(records, Path(out))
     return text.rstrip("\n") + "\n"
+
+
+def further_tables(records):
+    """All other tables."""
+    tables = (subscriber_table, large_table, spread_table, sweep_table, path_table, request_table, scale_table, fleet_table, load_table,
+              hostile_table, chaos_table, coverage_table)
+    return "".join(table(records) for table in tables).rstrip("\n") + "\n"
 
 
 def put(path, text):

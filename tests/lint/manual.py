@@ -11,7 +11,8 @@ from pathlib import Path
 from typing import Iterator
 
 TOP = Path(__file__).resolve().parents[2]
-MARKDOWN = [TOP / "README.md", TOP / "NEWS.md", TOP / "HACKING.md", TOP / "tests/RULES.md", *sorted(TOP.glob("doc/*.md"))]
+MARKDOWN = [TOP / "README.md", TOP / "NEWS.md", TOP / "HACKING.md", TOP / "tests/RULES.md", TOP / "tests/bench/MEASUREMENTS.md",
+            *sorted(TOP.glob("doc/*.md"))]
 # All pages, by the names with which a text refers to them.
 PAGES = {page.name: page for page in MARKDOWN} | {f"{page.stem}({page.suffix[1:]})": page for page in TOP.glob("doc/*.[58]")}
 
@@ -138,11 +139,11 @@ def the_fields_and_steps_of_the_status_are_listed() -> Iterator[str]:
 
 
 def the_rates_and_exceptions_of_the_search_match_the_source() -> Iterator[str]:
-    text, search = section("SAFETY.md", "The random search"), TOP / "tests/scenario/search"
+    text, search = section("RULES.md", "The random search"), TOP / "tests/scenario/search"
     rates = re.findall(r'\] = \{ "([a-z-]+)", (\d+) \}', read(search / "verdict.c"))
-    yield from differences("SAFETY.md: the table of rules", {f"{rule} at {n}" for rule, n in re.findall(r"^\| `([a-z-]+)` \| (\d+) \|", text, re.M)},
+    yield from differences("RULES.md: the table of rules", {f"{rule} at {n}" for rule, n in re.findall(r"^\| `([a-z-]+)` \| (\d+) \|", text, re.M)},
                            {f"{rule} at {n}" for rule, n in rates})
-    yield from differences("SAFETY.md: the table of exceptions", find(r"^\| `([a-z-]+)` \| `", text), find(r'"([a-z-]+)"', read(search / "exceptions.def")))
+    yield from differences("RULES.md: the table of exceptions", find(r"^\| `([a-z-]+)` \| `", text), find(r'"([a-z-]+)"', read(search / "exceptions.def")))
 
 
 def main() -> int:

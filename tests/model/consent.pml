@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Holds by consent (on-quorum-loss = consent, take-at = promotion) beside holds by a lease: never two holders. What it leaves out:
- * doc/SAFETY.md, "The model". Bounds and mistakes (M_...) are in tests/model/run. relapse.pml adds Sentinels that restart.
+ * tests/RULES.md, "The model". Bounds and mistakes (M_...) are in tests/model/run. relapse.pml adds Sentinels that restart.
  *
  * Two epochs, each of one node: epoch 0 names node 0, epoch 1 names node 1. Time goes in ticks, as in relapse.pml. Either node may request
  * consent at any time, also while it has a lease, and need never refuse: safety doesn't depend on what triggers either. A late message is a

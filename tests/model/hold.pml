@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Leases, waiting, claims and yields, dated orders to the packet filter, restarts: never two hosts that answer (doc/SAFETY.md, "The model").
+ * Leases, waiting, claims and yields, dated orders to the packet filter, restarts: never two hosts that answer (tests/RULES.md, "The model").
  * Bounds and mistakes (M_...) are in tests/model/run.
  *
  * Taken as given: a Sentinel's epoch only grows (relapse.pml has it go back); when, to whom, and whether it has the master down is anybody's

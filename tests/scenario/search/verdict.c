@@ -9,7 +9,7 @@
 enum { RATE_RUNS = 10000, NOTICEABLE_MS = 1000 };
 
 /*
- * With several faults, so many of RATE_RUNS were measured to break a rule, as doc/SAFETY.md states.
+ * With several faults, so many of RATE_RUNS were measured to break a rule; see tests/RULES.md.
  */
 static const struct {
 	const char *name;
