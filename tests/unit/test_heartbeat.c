@@ -395,7 +395,7 @@ random_bytes_do_no_harm(void **state)
 		fill(&hb, 2, (int)(roll() % 4), (int)(roll() % 4));
 		len = hb_encode(&hb, 0, bytes, sizeof(bytes));
 		if (n % 4 == 0) {
-			len = roll() % (HB_SIZE_MAX - HB_TAG_LEN);
+			len = (size_t)(roll() % (HB_SIZE_MAX - HB_TAG_LEN));
 			for (size_t i = 6; i < len; i++)
 				bytes[i] = (uint8_t)roll();
 		}
