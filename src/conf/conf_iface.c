@@ -69,7 +69,7 @@ check_network(struct conf_loader *l, const struct conf_value *v, const char *int
 	}
 	if (other != NULL)
 		conf_say(l, CONF_WATCHED, v->at,
-		    "\"%s\" is in the subnet of %s, but its interface is \"%s\": write interface = \"%s\"",
+		    "\"%s\" is in the subnet of %s, but its interface is \"%s\": unless a route leads to it there, write interface = \"%s\"",
 		    v->text, other, interface, other);
 }
 

@@ -12,6 +12,9 @@ static const char bind_line[] =
 static const char proxy_line[] =
     "if clients use a proxy on another port, set client-check = PORT in svipd.conf";
 
+static const char off_line[] =
+    "if clients are served, and only the nodes may not connect there, set client-check = off in svipd.conf on all nodes, then: «svipctl reload»";
+
 static const char on_holder[] = "on the holder: «svipctl why»";
 
 /* For each result of the client probe: its description, and the operator's next step. */
@@ -131,7 +134,8 @@ cause_clients(struct cause *c)
 	}
 	if (v.word == CLIENTS_REFUSED && holder_listens(c, v.node)) {
 		cause_next(c,
-		    "check whether a firewall on the holder rejects them, or another host has this address");
+		    "check whether a firewall on the holder rejects them, or another host has this address; %s",
+		    off_line);
 		return cause_say(c,
 		    "%s can't connect to %s as a client: refused, though %s listens there",
 		    text_addr(&c->set->node[v.node]), target(c, v.address),
@@ -148,6 +152,8 @@ cause_clients(struct cause *c)
 		cause_interface_next(c);
 	else if (v.word == CLIENTS_SILENT && proxy == 0)
 		cause_next(c, "%s; %s", answers[v.word].next, proxy_line);
+	if (v.word == CLIENTS_SILENT || v.word == CLIENTS_UNREACHABLE)
+		cause_next(c, "%s", text_of("%s; %s", c->next, off_line));
 	return cause_say(c, "%s can't connect to %s%s as a client: %s",
 	    text_addr(&c->set->node[v.node]), target(c, v.address),
 	    proxy != 0 ? text_of(" port %u", proxy) : "", answers[v.word].text);

@@ -31,6 +31,27 @@ clients_found_by(const struct core *core, const struct clients *about, int node,
 	return f->at != 0 && now - f->at < STALE_MS && node != about->holder ? f : NULL;
 }
 
+static int
+uses_interface(const struct clients_found *f)
+{
+	if (f->ever == 0 && f->failures < CLIENTS_SURE)
+		return -1;
+	return (f->ever & CLIENTS_REACHED_ON_INTERFACE) != 0;
+}
+
+int
+clients_use_interface(const struct core *core, const struct clients *about)
+{
+	int own = uses_interface(&about->own), peers = -1;
+
+	for (int p = 0; p < core->conf.n_nodes; p++) {
+		if (uses_interface(&about->peer[p]) > peers)
+			peers = uses_interface(&about->peer[p]);
+	}
+	/* Hosts may differ, so the peers' results count only on a node without its own: the holder. */
+	return own != -1 ? own : peers;
+}
+
 void
 clients_verdict(
     const struct core *core, const struct clients *about, svip_ms now, struct clients_verdict *v)

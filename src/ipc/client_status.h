@@ -44,12 +44,15 @@ clients_fenced_port(const struct settings *set, const struct set_instance *conf)
 	return set->observe || set_client_port(set, conf) != 0 ? 0 : conf->fenced_port;
 }
 
+/* How a node has ever reached the VIP. svipd 0.8.0 and earlier tell only 0 from other values. */
+enum { CLIENTS_REACHED = 1, CLIENTS_REACHED_ON_INTERFACE = 2 };
+
 /*
  * One node's probe results for an instance. The first eight bytes are sent in that node's
  * heartbeats as they are.
  */
 struct clients_found {
-	uint8_t word, address, failures, ever; /* ever: this node has reached the address before */
+	uint8_t word, address, failures, ever; /* ever: a set of CLIENTS_REACHED* bits */
 	/*
 	 * What would keep clients out if that node held the VIP (enum clients_word), and the index
 	 * of the affected address.
@@ -66,7 +69,8 @@ struct clients {
 	struct clients_found own, peer[SVIP_NODES_MAX];
 	/* The index of the node that holds the VIP, to which the results apply; -1 if none does. */
 	int8_t holder;
-	bool lost; /* the last history entry says that clients are not served */
+	bool lost;           /* the last history entry says that clients are not served */
+	uint16_t proxy_port; /* where a proxy has answered this node's PING; 0: nowhere */
 	/* The time of the next probe. */
 	svip_ms next;
 };
@@ -90,6 +94,12 @@ struct clients_verdict {
 
 void clients_verdict(
     const struct core *, const struct clients *, svip_ms now, struct clients_verdict *);
+
+/*
+ * Returns whether the probes reach the VIP through its configured interface: 1 if they do, 0 if they
+ * fail or take another interface, and -1 if there are none yet.
+ */
+int clients_use_interface(const struct core *, const struct clients *);
 
 /* Returns a node's result if it is recent and that node is not the holder, or else NULL. */
 const struct clients_found *clients_found_by(

@@ -13,8 +13,8 @@
 #include "netlink.h"
 #include "wire/nl_msg.h"
 
-bool
-route_probe_local(const struct svip_addr *addr)
+int
+route_probe(const struct svip_addr *addr)
 {
 	const struct rtmsg question = { .rtm_family = addr->family == 4 ? AF_INET : AF_INET6,
 		.rtm_dst_len = addr->family == 4 ? 32 : 128 };
@@ -24,16 +24,18 @@ route_probe_local(const struct svip_addr *addr)
 	const struct nlmsghdr *answer;
 	const struct rtmsg *route;
 	const void *in = buf;
-	int fd = netlink_open(NETLINK_ROUTE, 0, 0), n;
+	int fd = netlink_open(NETLINK_ROUTE, 0, 0), n, ifindex;
 
 	if (fd < 0)
-		return false;
+		return 0;
 	mnl_attr_put(out, RTA_DST, svip_addr_len(addr), addr->bytes);
 	n = netlink_send(fd, buf, out->nlmsg_len) ?: netlink_read(fd, buf, sizeof(buf));
 	close(fd);
 	answer = n > 0 ? nl_next(&in, &(size_t){ (size_t)n }) : NULL;
 	if (answer == NULL || answer->nlmsg_type != RTM_NEWROUTE)
-		return false;
+		return 0;
 	route = nl_read(answer, sizeof(*route), attr);
-	return route != NULL && route->rtm_type == RTN_LOCAL;
+	if (route != NULL && route->rtm_type == RTN_LOCAL)
+		return ROUTE_PROBE_LOCAL;
+	return route != NULL && nl_get(attr[RTA_OIF], &ifindex, sizeof(ifindex)) ? ifindex : 0;
 }

@@ -38,8 +38,9 @@ enum {
 
 static struct {
 	struct probe probe;
-	bool ponged; /* a proxy has answered PING; it may hang up on other commands */
-	int slot;    /* the instance that the probe is about */
+	bool ponged;       /* a proxy has answered PING; it may hang up on other commands */
+	bool on_interface; /* the route to the probed VIP leads through the instance's interface */
+	int slot;          /* the instance that the probe is about */
 	/*
 	 * The next instance to probe, and the next to report to the peers. Both only count up, and
 	 * are taken modulo the number of instances.
@@ -58,11 +59,12 @@ end(enum clients_word w)
 	probe_close(&c.probe);
 	f->at = clock_ms();
 	f->word = (uint8_t)w;
-	f->ever |= clients_served(w);
-	if (clients_served(w))
+	if (clients_served(w)) {
+		f->ever |= CLIENTS_REACHED | (c.on_interface ? CLIENTS_REACHED_ON_INTERFACE : 0);
 		f->failures = 0;
-	else if (w != CLIENTS_UNKNOWN && f->failures < UINT8_MAX)
+	} else if (w != CLIENTS_UNKNOWN && f->failures < UINT8_MAX) {
 		f->failures++;
+	}
 	if (context_get()->set->auto_failover)
 		slot->clients.next = f->at + (f->failures > 0 ? SOON_MS : OFTEN_MS);
 	else
@@ -121,6 +123,7 @@ on_pong(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	if (reply == NULL)
 		return;
 	c.ponged = true;
+	context_get()->slot[c.slot].clients.proxy_port = c.probe.port;
 	rconn_ask(c.probe.conn, RCONN_WORDS("ROLE"), on_role, 0);
 }
 
@@ -133,12 +136,26 @@ on_up(struct probe *p)
 		rconn_ask(c.probe.conn, RCONN_WORDS("ROLE"), on_role, 0);
 }
 
+/*
+ * Returns true if the probe was for a proxy that has never answered a PING. That one may need
+ * another protocol than Redis does, such as TLS, so it only has to accept the connection.
+ */
+static bool
+is_opaque_proxy(void)
+{
+	const struct slot *slot = &context_get()->slot[c.slot];
+
+	return set_client_port(context_get()->set, slot->conf) != 0 &&
+	       slot->clients.proxy_port != c.probe.port;
+}
+
 static void
 on_down(struct probe *p, enum rconn_why why, const char *text)
 {
 	static const enum clients_word words[RCONN_SYSTEM + 1] = {
 		[RCONN_REFUSED] = CLIENTS_REFUSED,
 		[RCONN_UNREACHABLE] = CLIENTS_UNREACHABLE,
+		[RCONN_BLACKHOLE] = CLIENTS_FAILS,
 		[RCONN_CONNECT_TIMEOUT] = CLIENTS_SILENT,
 		[RCONN_AUTH_REFUSED] = CLIENTS_FINE, /* clients have their own password */
 		[RCONN_FULL] = CLIENTS_FULL,
@@ -146,13 +163,14 @@ on_down(struct probe *p, enum rconn_why why, const char *text)
 		[RCONN_TLS] = CLIENTS_CERTIFICATE,
 	};
 	static struct log_limit limit;
+	bool unanswered = words[why] == CLIENTS_UNKNOWN || p->error == CONN_ERROR_TLS_UNSUPPORTED;
 
-	if (c.ponged) {
-		end(CLIENTS_FINE);
-	} else if (why == RCONN_SYSTEM) {
+	if (why == RCONN_SYSTEM) {
 		log_seldom(
 		    &limit, COMPLAIN_MS, "client-check: this host cannot send a probe: %s", text);
 		end(CLIENTS_UNKNOWN);
+	} else if (c.ponged || (unanswered && is_opaque_proxy())) {
+		end(CLIENTS_FINE);
 	} else {
 		end(words[why] != CLIENTS_UNKNOWN ? words[why] : CLIENTS_FAILS);
 	}
@@ -173,9 +191,16 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 	const struct set_instance *conf = slot->conf;
 	struct clients_found *own = &slot->clients.own;
 	const struct rtnl_link *link = vip_link((int)(slot - d->slot));
+	struct vip_network network = vip_network((int)(slot - d->slot));
+	int via;
 
 	if (own->address >= conf->n_addresses)
 		own->address = 0;
+	via = route_probe(&conf->address[own->address]);
+	/* If one address seems to belong on another interface, the others prove nothing about it. */
+	c.on_interface = link != NULL && via == link->ifindex &&
+	                 (network.other[0] == '\0' ||
+	                     svip_addr_same(&network.address, &conf->address[own->address]));
 	if (clients_fenced_port(d->set, conf) == 0) {
 		to->addr = conf->address[own->address];
 		to->port = set_client_port(d->set, conf) ?: slot->master.port;
@@ -186,7 +211,7 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 		return d->core.inst[slot - d->slot].link_up &&
 		       !(to->addr.family == 6 && link != NULL &&
 		           sysctl_ipv6_disabled(link->name)) &&
-		       !route_probe_local(&to->addr);
+		       via != ROUTE_PROBE_LOCAL;
 	}
 	to->addr = d->set->node[slot->clients.holder];
 	to->port = conf->fenced_port;
@@ -268,8 +293,8 @@ client_probe_tick(void)
 		struct clients *about = &d->slot[i].clients;
 		int holder = core_holder(&d->core, i, now);
 
-		/* Discard the earlier results if the holder has changed. */
-		if (about->next != 0 && about->holder == holder)
+		/* Discard the earlier results if the holder has changed, or nothing renews them. */
+		if (about->next != 0 && about->holder == holder && d->set->client_check)
 			continue;
 		about->holder = (int8_t)holder;
 		about->own.word = CLIENTS_UNKNOWN;

@@ -120,6 +120,19 @@ copy_lags(int i, struct slot *slot)
 	}
 }
 
+/* The subnets only suggest that the VIP is on the wrong interface. The client probes decide. */
+static void
+copy_network(int i, struct slot *slot)
+{
+	const struct context *d = context_get();
+	int used = d->set->client_check ? clients_use_interface(&d->core, &slot->clients) : -1;
+
+	slot->network = vip_network(i);
+	slot->network.apart &= used == 0;
+	if (used == 1)
+		slot->network.other[0] = '\0';
+}
+
 /*
  * Copies an instance's status to the snapshot, each struct in one assignment. snapshot_instances()
  * copies the core's instance, with its `used` flag, only afterwards, because a job of the control
@@ -150,7 +163,7 @@ copy_instance(const struct context *d, struct snapshot *to, int i)
 	copy_lags(i, &slot);
 	slot.auto_failover.paused = permit_paused();
 	slot.auto_failover.no_aof = redis_server_volatile(d->redis, i);
-	slot.network = vip_network(i);
+	copy_network(i, &slot);
 	slot.deaf = vip_deaf(i);
 	slot.route_error = vip_route_error(i, &slot.route);
 	to->slot[i] = slot;

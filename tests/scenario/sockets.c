@@ -247,10 +247,10 @@ listen_probe_at(const struct svip_addr *addr, uint16_t port)
 	return world->redis[this_host].running ? 1 : -1;
 }
 
-bool
-route_probe_local(const struct svip_addr *addr)
+int
+route_probe(const struct svip_addr *addr)
 {
-	return net_holder() == this_host;
+	return net_holder() == this_host ? ROUTE_PROBE_LOCAL : 0;
 }
 
 /* ---- heartbeats ---- */

@@ -277,6 +277,21 @@ STORY(a_standby_whose_link_is_down_does_not_judge_the_vip)
 	SAYS(svipctl_status(A), "!as a client");
 }
 
+STORY(failed_probes_are_forgotten_when_the_client_check_is_switched_off)
+{
+	start();
+	run(10000);
+	SAYS(svipctl(A, "auto-failover pause"), SUCCESS);
+	world->host[A].vip_blocked = true;
+	run(20000);
+	for (int h = A; h <= C; h++)
+		reconfigure(h, false, "client-check = \"off\"");
+	run(5000);
+	SAYS(svipctl(A, "auto-failover resume"), SUCCESS);
+	run(30000);
+	hands_off();
+}
+
 STORY(a_failover_that_does_not_help_is_not_repeated_at_once)
 {
 	start();

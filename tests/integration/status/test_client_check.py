@@ -4,12 +4,14 @@
 import contextlib
 import errno
 import socket
+import sys
 from pathlib import Path
 
 import netns
 import pytest
-from automatic import causes, make_automatic, stays
-from netns import eventually
+from automatic import causes, firewall, make_automatic, stays
+from cluster import Instance
+from netns import eventually, ip
 
 VIP = "10.77.0.50"
 
@@ -82,3 +84,60 @@ def test_standbys_without_local_ports_do_not_replace_the_master(make_cluster):
         for name in c.nodes:
             assert clients(c, name)["reachable"] is None and "clients" not in causes(c, name)
         assert "Cannot assign requested address" in c.hosts["h2"].log()
+
+
+def wait_ready(c):
+    for name in c.nodes:
+        done = c.svipctl(name, "wait-ready", "60", timeout=80)
+        assert done.returncode == 0, done.stdout
+        assert c.svipctl(name, "health").returncode == 0
+
+
+@pytest.mark.ci
+@pytest.mark.auto_failover_off
+def test_a_probe_through_the_vips_interface_outweighs_the_subnet_of_another(make_cluster):
+    vip = "10.200.0.50"
+    c = make_cluster(start=False, probe=False, instances=[Instance(vips=[vip])])
+    for name in c.nodes:
+        ip("link add mgmt type bridge", "link set mgmt up", f"addr add 10.129.0.1{name[1:]}/9 dev mgmt",
+           f"route add {vip}/32 dev eth0", ns=c.hosts[name].ns)
+    c.start()
+    wait_ready(c)
+    assert not any("wrong-interface" in causes(c, name) for name in c.nodes)
+
+
+@pytest.mark.auto_failover_off
+def test_a_vip_that_only_clients_may_reach_needs_the_check_off(make_cluster):
+    c = make_cluster()
+    firewall(c, "h1", f"ip daddr {VIP} ip saddr {{ {c.address('h2')}, {c.address('h3')} }} drop")
+    eventually(lambda: "client-check = off" in " ".join(c.svipctl("h1", "status").stdout.split()), c.describe, patience=40)
+    for name in c.nodes:
+        c.write_config(name, c.config(client_check="off"))
+        assert c.svipctl(name, "reload").returncode == 0
+    wait_ready(c)
+
+
+PROXY = """
+import pathlib, socket, sys
+with socket.create_server(("", 6400)) as s:
+    for _ in range(1000):
+        with s.accept()[0] as client:
+            if client.recv(100) and pathlib.Path(sys.argv[1]).exists():
+                client.sendall(b"+PONG\\r\\n")
+                client.recv(100)
+                print("answered", flush=True)
+"""
+
+
+@pytest.mark.ci
+def test_a_proxy_that_hangs_up_is_at_fault_only_if_it_has_answered_before(make_cluster):
+    c = make_cluster(start=False, settings={"client-check": "6400"})
+    answers = c.dir / "answers"
+    c._spawn(c.hosts["h1"], "proxy", [sys.executable, "-c", PROXY, str(answers)])
+    c.start()
+    wait_ready(c)
+    assert clients(c, "h1")["reachable"]
+    answers.touch()
+    eventually(lambda: "answered" in c.hosts["h1"].log("proxy"), "a node gets an answer")
+    answers.unlink()
+    eventually(lambda: clients(c, "h1")["reachable"] is False, c.describe, patience=30)
