@@ -77,7 +77,7 @@ cause_sentinels_reset(struct cause *c)
 		return false;
 	named = report_master(c->report, c->index);
 	c->decisive = c->urgent = true;
-	cause_next(c, "%s", discard_step(c, DISCARD_MONITOR, ""));
+	cause_next(c, "%s", discard_monitor(c));
 	if (!named.majority) {
 		c->severity = CAUSE_WARNING;
 		return cause_say(c,

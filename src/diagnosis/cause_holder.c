@@ -107,8 +107,8 @@ cause_host_down(struct cause *c)
 	    cause_whose(c));
 	CORE_EACH(i, c->core) {
 		if (cause_has_lost_writes(c->report, i, c->index))
-			cause_next(
-			    c, "rescue its lost writes (RUNBOOK.md) before you bring it back");
+			cause_next(c,
+			    "before you bring it back, follow \"Rescue writes from a former master\" in RUNBOOK.md");
 	}
 	return cause_say(c, "host %s unreachable for %s", cause_whose(c), text_age(silent));
 }

@@ -98,7 +98,7 @@ is_virtual(const struct report *r, const struct svip_host *h)
 static bool
 monitors_wrong(struct cause *c, const struct svip_host *master, const char *why)
 {
-	cause_next(c, "%s", discard_step(c, DISCARD_MONITOR, ""));
+	cause_next(c, "%s", discard_monitor(c));
 	return cause_say(c, "Sentinel monitors %s as master of %s: that is %s", text_host(master),
 	    c->conf->name, why);
 }

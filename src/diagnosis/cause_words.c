@@ -8,10 +8,17 @@
 #include "os/script_run.h"
 
 bool
-cause_write(char *out, size_t size, const char *text)
+cause_set_text(struct cause *c, const char *text)
 {
-	text_fit(out, size, text);
-	markup_clean(out);
+	text_fit(c->text, sizeof(c->text), text);
+	markup_clean(c->text);
+	return true;
+}
+
+bool
+cause_set_next(struct cause *c, const char *next)
+{
+	markup_fit(c->next, sizeof(c->next), next);
 	return true;
 }
 

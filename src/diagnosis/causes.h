@@ -6,11 +6,12 @@
 #ifndef DIAGNOSIS_CAUSES_H
 #define DIAGNOSIS_CAUSES_H
 
+#include "util/text.h"
 #include "why.h"
 
 enum {
-	CAUSES_MAX = 32,      /* this many are listed; further ones are only counted */
-	CAUSE_NEXT_MAX = 768, /* bytes of a next step, with the NUL */
+	CAUSES_MAX = 32,           /* this many are listed; further ones are only counted */
+	CAUSE_NEXT_MAX = TEXT_MAX, /* bytes of a next step, with the NUL */
 };
 
 /* With CAUSE_NOTE, `svipctl health` still reports OK. */

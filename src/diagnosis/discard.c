@@ -85,8 +85,8 @@ idle_sentinel(const struct cause *c, const struct master_view *m)
  * This step repairs the Sentinels, so their majority cannot prove it. The nodes do: the master is
  * the only one that they have, and no other node holds the VIP.
  */
-static const char *
-monitor(const struct cause *c)
+const char *
+discard_monitor(const struct cause *c)
 {
 	static const char follow[] = "follow \"Point the Sentinels at the master\" in RUNBOOK.md";
 	int real = cause_only_master(c->report, c->index), unknown = -1;
@@ -134,8 +134,6 @@ command(const struct cause *c, enum discard what, const struct master_view *m)
 		    "«%s SENTINEL FAILOVER %s»", cause_cli(c, idle_sentinel(c, m)), name);
 	case DISCARD_UNBLOCK:
 		return text_of("«%s CONFIG SET replica-priority 100»", cause_cli_best(c));
-	case DISCARD_MONITOR:
-		break;
 	}
 	return "";
 }
@@ -144,10 +142,7 @@ const char *
 discard_step(const struct cause *c, enum discard what, const char *lead)
 {
 	struct master_view m = report_master(c->report, c->index);
-	const char *why;
+	const char *why = doubt(c, what, &m);
 
-	if (what == DISCARD_MONITOR)
-		return monitor(c);
-	why = doubt(c, what, &m);
 	return why != NULL ? look_first(why) : text_of("%s: %s", lead, command(c, what, &m));
 }

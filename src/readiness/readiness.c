@@ -15,7 +15,7 @@ readiness_refuse(struct readiness *v, const char *cause, const char *text, const
 {
 	v->cause = cause;
 	text_fit(v->text, sizeof(v->text), text);
-	text_fit(v->advice, sizeof(v->advice), next);
+	markup_fit(v->advice, sizeof(v->advice), next);
 	return false;
 }
 

@@ -9,7 +9,8 @@
 
 #include "cluster/facts.h"
 
-enum { READINESS_TEXT_MAX = 384 };
+/* Advice has room for one command with the longest host name and paths for TLS. */
+enum { READINESS_TEXT_MAX = 384, READINESS_ADVICE_MAX = 1664 };
 
 /* What an obstacle prevents. */
 enum { BLOCKS_TAKEOVER = 1, BLOCKS_HANDOVER = 2, BLOCKS_BOTH = 3, BLOCKS_WRITES = 4 };
@@ -18,7 +19,7 @@ struct readiness {
 	bool ready;
 	bool pending;      /* not ready only because the measurement is incomplete */
 	const char *cause; /* a constant code, listed in SCRIPTING.md; NULL: ready */
-	char text[READINESS_TEXT_MAX], advice[READINESS_TEXT_MAX];
+	char text[READINESS_TEXT_MAX], advice[READINESS_ADVICE_MAX];
 	/* Only readiness_assess() sets the fields below. `blocks` has BLOCKS_* bits. */
 	unsigned blocks;
 	bool difference;    /* the obstacle is a row of difference.h */

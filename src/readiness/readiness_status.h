@@ -57,7 +57,7 @@ struct readiness_status {
  * them.
  */
 struct readiness_text {
-	char text[READINESS_TEXT_MAX], advice[READINESS_TEXT_MAX];
+	char text[READINESS_TEXT_MAX], advice[READINESS_ADVICE_MAX];
 };
 
 #endif

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "cluster/difference.h"
+#include "readiness/readiness.h"
 #include "util/markup.h"
 
 #define MB (UINT64_C(1) << 20)
@@ -64,6 +65,28 @@ contains(const char *marked, const char *words)
 }
 
 /* Checks the message of the last GRADE(). */
+/* Checks that a readiness check can store the row's advice, with TLS and a login. */
+static void
+fits_with_the_longest_words(int row)
+{
+	static struct settings longest;
+	struct set_auth login = { .tls = (struct ssl_ctx_st *)&longest };
+	struct svip_host host = { .port = 65535 };
+	struct difference_pair p = pair;
+	struct readiness v;
+
+	memset(longest.tls.ca_file, ' ', SET_PATH_MAX - 1);
+	memset(longest.tls.cert_file, ' ', SET_PATH_MAX - 1);
+	memset(longest.tls.key_file, ' ', SET_PATH_MAX - 1);
+	memset(login.user, 'x', sizeof(login.user) - 1);
+	memset(host.name, 'x', sizeof(host.name) - 1);
+	p.set = &longest;
+	p.auth = &login;
+	p.master.host = p.replica.host = &host;
+	markup_fit(v.advice, sizeof(v.advice), difference_describe(&p, row).next);
+	assert_string_equal(v.advice, difference_describe(&p, row).next);
+}
+
 static void
 says(const char *code, const char *text, const char *next)
 {
@@ -73,6 +96,7 @@ says(const char *code, const char *text, const char *next)
 	contains(d.text, "the replica 10.0.0.12:");
 	contains(d.text, text);
 	contains(d.next, next);
+	fits_with_the_longest_words(difference_worst(&pair));
 }
 
 static bool
