@@ -197,7 +197,7 @@ const struct outcome *play_alone(const struct schedule *);
 /* The world itself checks that there are never two holders, and that svipd does not crash. */
 enum search_rule { NEVER_TWO, ENDS_WELL, MOST_DATA, BOUND, TRUTH, PAUSED, NO_HARM, SEARCH_RULES };
 
-/* doc/SAFETY.md explains each of them. */
+/* tests/RULES.md explains each of them. */
 enum exception {
 	NO_EXCEPTION,
 #define EXCEPTION(id, name, rules, ceiling) id,
