@@ -28,6 +28,8 @@ libwire_a_SOURCES = \
 	%D%/wire/commands.def \
 	%D%/wire/conf_header.c \
 	%D%/wire/conf_header.h \
+	%D%/wire/config_reply.c \
+	%D%/wire/config_reply.h \
 	%D%/wire/conn_list.c \
 	%D%/wire/conn_list.h \
 	%D%/wire/ct_msg.c \

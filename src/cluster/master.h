@@ -39,7 +39,6 @@ struct master {
 	struct timeline observed;
 	struct surveyor *survey; /* NULL while there is none */
 	struct roster roster;
-	bool config_denied; /* the master has denied a survey's CONFIG GET */
 	svip_ms run_id_due; /* the earliest time for the next attempt to read the run id */
 	svip_ms login_due;  /* the next test login at the local Redis */
 	struct shown_certificates certificates;

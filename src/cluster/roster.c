@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "wire/config_reply.h"
+
 enum {
 	/* A master that restarts lists no replica for a while, and may have to be replaced then. */
 	FORGET_MS = 60000,
@@ -16,6 +18,7 @@ enum {
 	DENIED_MS = 600000,  /* each denied query makes an entry in the server's ACL LOG */
 	VALUE_MAX = 16384,   /* a longer value counts as unknown */
 	TAG_MASTERAUTH = PROFILE_SETTINGS,
+	ALL_SETTINGS = (1 << PROFILE_SETTINGS) - 1,
 };
 
 static void
@@ -110,29 +113,42 @@ roster_read_info(struct roster_entry *e, const struct redisReply *reply, svip_ms
 	e->profile.evicting = e->evicted != 0 && now - e->evicted < EVICTING_MS;
 }
 
-void
+unsigned
+roster_all_settings(const struct roster_entry *e, bool local, svip_ms now)
+{
+	if (e->read != 0 && now - e->read < REREAD_MS)
+		return 0;
+	return ALL_SETTINGS | (unsigned)local << TAG_MASTERAUTH;
+}
+
+bool
 roster_ask_settings(
-    struct roster_entry *e, struct rconn *conn, rconn_answer *told, bool local, svip_ms now)
+    struct roster_entry *e, struct rconn *conn, rconn_answer *told, unsigned settings, svip_ms now)
 {
 	static const char *const names[] = { [PROFILE_TLS_REPLICATION] = "tls-replication",
 		[PROFILE_SAVE] = "save",
+		[PROFILE_STOP_WRITES] = "stop-writes-on-bgsave-error",
+		[PROFILE_MIN_REPLICAS] = "min-replicas-to-write",
+		[PROFILE_TLS_PORT] = "tls-port",
 		[PROFILE_EVENTS] = "notify-keyspace-events",
 		[PROFILE_ANNOUNCE_IP] = "replica-announce-ip",
 		[TAG_MASTERAUTH] = "masterauth" };
+	bool queued = false;
 
-	if (e->read != 0 && now - e->read < REREAD_MS)
-		return;
-	e->read = now;
+	if ((settings & ALL_SETTINGS) == ALL_SETTINGS)
+		e->read = now;
 	if (now >= e->denied_until)
 		e->denied = 0;
-	/* Redis 6.2 takes one name at a time. masterauth must come first: see rconn_wipe(). */
-	for (int tag = local ? TAG_MASTERAUTH : TAG_MASTERAUTH - 1; tag >= 0; tag--) {
-		if ((e->denied >> tag & 1) == 0)
-			(void)rconn_command(conn,
-			    tag == PROFILE_USERS ? RCONN_WORDS("ACL", "USERS")
-			                         : RCONN_WORDS("CONFIG", "GET", names[tag]),
-			    told, (uint64_t)tag);
+	/* masterauth must come first: see rconn_wipe(). */
+	for (int tag = TAG_MASTERAUTH; tag >= 0; tag--) {
+		if (((settings & ~e->denied) >> tag & 1) != 0)
+			queued |=
+			    rconn_command(conn,
+			        tag == PROFILE_USERS ? RCONN_WORDS("ACL", "USERS")
+			                             : RCONN_WORDS("CONFIG", "GET", names[tag]),
+			        told, (uint64_t)tag) == 0;
 	}
+	return queued;
 }
 
 void
@@ -140,8 +156,9 @@ roster_read_setting(struct roster_entry *e, struct rconn *conn, uint64_t tag,
     const struct redisReply *reply, svip_ms now)
 {
 	char value[VALUE_MAX];
-	int length = readiness_reply_words(
-	    reply, tag != PROFILE_USERS, value, tag == TAG_MASTERAUTH ? 0 : sizeof(value));
+	int length = tag == PROFILE_USERS ? readiness_reply_words(reply, value, sizeof(value))
+	                                  : config_reply_text(reply, value,
+	                                        tag == TAG_MASTERAUTH ? 0 : sizeof(value));
 
 	if (replication_reply_forbidden(reply)) {
 		e->denied |= 1u << tag;
@@ -156,4 +173,10 @@ roster_read_setting(struct roster_entry *e, struct rconn *conn, uint64_t tag,
 	}
 	free(e->profile.setting[tag]);
 	e->profile.setting[tag] = length >= 0 && length < VALUE_MAX ? strdup(value) : NULL;
+}
+
+int
+roster_number(const struct roster_entry *e, enum profile_setting setting)
+{
+	return config_value_number(e != NULL ? e->profile.setting[setting] : NULL);
 }

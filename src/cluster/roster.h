@@ -17,7 +17,7 @@ struct roster_entry {
 	struct profile profile;
 	svip_ms listed;  /* when its master or a Sentinel last listed it */
 	svip_ms evicted; /* when its count of evicted keys was last seen to rise */
-	svip_ms read;    /* when its settings were last asked for */
+	svip_ms read;    /* when all its settings were last asked for */
 	unsigned denied; /* a bit for each setting that it has refused to show */
 	svip_ms denied_until;
 };
@@ -42,14 +42,22 @@ void roster_clear(struct roster *);
 /* Updates a profile from a reply to INFO. */
 void roster_read_info(struct roster_entry *, const struct redisReply *, svip_ms now);
 
+/* The settings that tell whether a server would accept writes, as bits of enum profile_setting. */
+enum { ROSTER_WRITES = 1 << PROFILE_SAVE | 1 << PROFILE_STOP_WRITES | 1 << PROFILE_MIN_REPLICAS };
+
+/* Returns the bits of all settings, or 0 if they have just been read. `local`: this node's Redis. */
+unsigned roster_all_settings(const struct roster_entry *, bool local, svip_ms now);
+
 /*
- * Queues the queries for a server's settings on a new connection, unless they have just been read.
- * The connection's callback `told` must pass each reply and its tag to roster_read_setting().
- * `local`: the server is this node's own.
+ * Queues the queries for these settings, except those that the server has lately denied. Returns
+ * false if none is left. The callback `told` must pass each reply to roster_read_setting().
  */
-void roster_ask_settings(
-    struct roster_entry *, struct rconn *, rconn_answer *told, bool local, svip_ms now);
+bool roster_ask_settings(
+    struct roster_entry *, struct rconn *, rconn_answer *told, unsigned settings, svip_ms now);
 void roster_read_setting(
     struct roster_entry *, struct rconn *, uint64_t tag, const struct redisReply *, svip_ms now);
+
+/* Returns a setting as config_value_number() does. The entry may be NULL. */
+int roster_number(const struct roster_entry *, enum profile_setting);
 
 #endif

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <svip/settings.h>
 
+#include "wire/config_reply.h"
+
 enum setup_key {
 	/* Of each node's Redis; "yes" is 1, and "no" is 0. */
 	SETUP_APPENDONLY,
@@ -20,13 +22,13 @@ enum setup_key {
 	SETUP_REDIS_KEYS = SETUP_QUORUM,
 };
 
-enum { SETUP_UNKNOWN = -1 };
+enum { SETUP_UNKNOWN = SETTING_UNKNOWN };
 
 _Static_assert(SVIP_SENTINELS_MAX <= SVIP_NODES_MAX, "`value` has room for each Sentinel");
 
 struct setup {
 	uint64_t id; /* of the instance; 0 if nothing has been read */
-	/* Indexed like set->node or set->sentinel. */
+	/* Indexed like set->node or set->sentinel; may be SETTING_UNKNOWN. */
 	int value[SETUP_KEYS][SVIP_NODES_MAX];
 };
 

@@ -43,8 +43,7 @@ static void
 on_redis(void *ctx, uint64_t key, const struct redisReply *reply, svip_ms asked)
 {
 	if (reply != NULL)
-		store(((struct probe *)ctx)->ctx, (enum setup_key)key,
-		    readiness_reply_setting(reply));
+		store(((struct probe *)ctx)->ctx, (enum setup_key)key, config_reply_number(reply));
 }
 
 static void
@@ -146,7 +145,7 @@ setup_check_start(void)
 	CORE_EACH(i, &d->core) {
 		struct setup *s = &ipc_server_snapshot()->setup[i];
 
-		memset(s->value, SETUP_UNKNOWN, sizeof(s->value));
+		memset(s->value, SETTING_UNKNOWN, sizeof(s->value));
 		s->id = d->slot[i].conf->id;
 		n_results = i + 1;
 	}

@@ -45,7 +45,6 @@ struct surveyor {
 		struct surveyor *of;
 		struct probe probe;
 		struct query asked;
-		unsigned settings_read, settings_off; /* a bit for each enum setting */
 		struct replica answer;
 		svip_ms priority_since, offset_since;
 	} replica[REPLICATION_MAX];

@@ -148,36 +148,23 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 }
 
 int
-readiness_reply_words(const struct redisReply *r, size_t skip, char *out, size_t size)
+readiness_reply_words(const struct redisReply *r, char *out, size_t size)
 {
 	struct span word;
 	size_t used = 0;
 
-	if (!reply_is_array(r, skip + 1))
+	if (!reply_is_array(r, 1))
 		return -1;
-	for (size_t i = skip; i < r->elements; i++) {
+	for (size_t i = 0; i < r->elements; i++) {
 		if (!reply_span(r->element[i], &word))
 			return -1;
-		if (i > skip && ++used < size)
+		if (i > 0 && ++used < size)
 			out[used - 1] = ' ';
 		if (used < size)
 			svip_clean(word.at, word.len, out + used, size - used);
 		used += word.len;
 	}
 	return (int)used;
-}
-
-int
-readiness_reply_setting(const struct redisReply *r)
-{
-	struct span value;
-	uint64_t n;
-
-	if (!reply_is_array(r, 2) || !reply_span(r->element[1], &value))
-		return -1;
-	if (reply_is(value, "yes") || reply_is(value, "no"))
-		return reply_is(value, "yes");
-	return reply_number(value, INT32_MAX, &n) ? (int)n : -1;
 }
 
 bool

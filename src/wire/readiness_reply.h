@@ -43,14 +43,11 @@ struct readiness_writes {
 void readiness_reply_writes(const struct redisReply *, struct readiness_writes *);
 
 /*
- * Joins the strings of an array with spaces, after skipping so many: 1 for CONFIG GET of one
- * setting, and 0 for ACL USERS. Returns the length, or -1 for any other reply. Like snprintf(), it
- * writes no more than `size` bytes, and the text is complete only if the length is below that.
+ * Joins the strings of an array, such as ACL USERS, with spaces. Returns the length, or -1 for any
+ * other reply. Like snprintf(), it writes no more than `size` bytes, and the text is complete only
+ * if the length is below that.
  */
-int readiness_reply_words(const struct redisReply *, size_t skip, char *out, size_t size);
-
-/* Reads CONFIG GET of one setting: a number, 1 for "yes" or 0 for "no". Returns -1 for all else. */
-int readiness_reply_setting(const struct redisReply *);
+int readiness_reply_words(const struct redisReply *, char *out, size_t size);
 
 /* Returns true if the reply says that the command does not exist. */
 bool readiness_reply_unknown_command(const struct redisReply *);

@@ -93,7 +93,7 @@ check_replicas(const struct redisReply *r)
 	(void)readiness_reply_monitor(r, &(struct readiness_monitor){ 0 });
 	(void)readiness_reply_voters(r, &(struct readiness_voters){ 0 });
 	readiness_reply_writes(r, &(struct readiness_writes){ 0 });
-	(void)readiness_reply_words(r, 0, (char[16]){ 0 }, 16);
+	(void)readiness_reply_words(r, (char[16]){ 0 }, 16);
 	(void)readiness_reply_unknown_command(r);
 	(void)replication_reply_sentinel(r, "mymaster", &(struct replication_sentinel){ 0 });
 	MUST(!replication_reply_other_master(r, 0, is_unusable, &(struct replication_master){ 0 }));

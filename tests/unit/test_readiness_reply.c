@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "wire/config_reply.h"
 #include "wire/hiredis_codec.h"
 #include "wire/readiness_reply.h"
 
@@ -38,12 +39,36 @@ words(const char *s)
 static void
 a_setting_is_a_number_or_a_boolean_or_unknown(void **state)
 {
-	assert_int_equal(readiness_reply_setting(words("appendonly yes")), 1);
-	assert_int_equal(readiness_reply_setting(words("appendonly no")), 0);
-	assert_int_equal(readiness_reply_setting(words("min-replicas-to-write 2")), 2);
-	assert_int_equal(readiness_reply_setting(words("appendonly maybe")), -1);
-	assert_int_equal(readiness_reply_setting(words("")), -1);
-	assert_int_equal(readiness_reply_setting(text(REDIS_REPLY_ERROR, "NOPERM no")), -1);
+	static const struct {
+		const char *value;
+		int number;
+	} cases[] = { { "yes", 1 }, { "no", 0 }, { "", 0 }, { "0", 0 }, { "2", 2 },
+		{ "2147483647", INT32_MAX }, { "2147483648", SETTING_UNKNOWN },
+		{ "0000000000000001", SETTING_UNKNOWN }, { "-1", SETTING_UNKNOWN },
+		{ "maybe", SETTING_UNKNOWN }, { "3600 1", SETTING_UNKNOWN } };
+	struct redisReply *reply = words("name value");
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		reply->element[1] = text(REDIS_REPLY_STRING, cases[i].value);
+		assert_int_equal(config_reply_number(reply), cases[i].number);
+	}
+	reply->element[1] = text(REDIS_REPLY_INTEGER, "2");
+	assert_int_equal(config_reply_number(reply), SETTING_UNKNOWN);
+	assert_int_equal(config_reply_number(words("")), SETTING_UNKNOWN);
+	assert_int_equal(config_reply_number(text(REDIS_REPLY_ERROR, "NOPERM")), SETTING_UNKNOWN);
+	assert_int_equal(config_reply_number(NULL), SETTING_UNKNOWN);
+}
+
+static void
+a_setting_is_copied_within_the_buffer(void **state)
+{
+	char out[8];
+
+	assert_int_equal(config_reply_text(words("name 123\t567"), out, sizeof(out)), 7);
+	assert_string_equal(out, "123?567");
+	assert_int_equal(config_reply_text(words("name 123456789"), out, sizeof(out)), 9);
+	assert_string_equal(out, "1234567");
+	assert_int_equal(config_reply_text(words("name secret"), NULL, 0), 6);
 }
 
 static void
@@ -136,15 +161,14 @@ words_are_joined_within_the_buffer(void **state)
 {
 	char out[8];
 
-	assert_int_equal(readiness_reply_words(words("a b\tc"), 0, out, sizeof(out)), 5);
+	assert_int_equal(readiness_reply_words(words("a b\tc"), out, sizeof(out)), 5);
 	assert_string_equal(out, "a b?c");
-	assert_int_equal(readiness_reply_words(words("name 1234567"), 1, out, sizeof(out)), 7);
+	assert_int_equal(readiness_reply_words(words("1234567"), out, sizeof(out)), 7);
 	assert_string_equal(out, "1234567");
-	assert_int_equal(readiness_reply_words(words("1234567 8 9"), 0, out, sizeof(out)), 11);
-	assert_int_equal(readiness_reply_words(words("name secret"), 1, NULL, 0), 6);
-	assert_int_equal(readiness_reply_words(words(""), 1, out, sizeof(out)), -1);
+	assert_int_equal(readiness_reply_words(words("1234567 8 9"), out, sizeof(out)), 11);
+	assert_int_equal(readiness_reply_words(words(""), out, sizeof(out)), -1);
 	assert_int_equal(
-	    readiness_reply_words(text(REDIS_REPLY_ERROR, "NOPERM"), 0, out, sizeof(out)), -1);
+	    readiness_reply_words(text(REDIS_REPLY_ERROR, "NOPERM"), out, sizeof(out)), -1);
 }
 
 static void
@@ -185,6 +209,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_setting_is_a_number_or_a_boolean_or_unknown),
+		cmocka_unit_test(a_setting_is_copied_within_the_buffer),
 		cmocka_unit_test(a_monitor_needs_all_its_numbers),
 		cmocka_unit_test(voters_are_down_or_have_voted),
 		cmocka_unit_test(info_tells_of_refused_writes),

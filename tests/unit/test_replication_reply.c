@@ -450,29 +450,6 @@ loaded_and_expired_keys_are_counted(void **state)
 }
 
 static void
-a_setting_is_off_only_if_redis_says_so(void **state)
-{
-	static const struct {
-		const char *text;
-		bool off;
-	} cases[] = {
-		{ "*2\r\n$4\r\nsave\r\n$0\r\n\r\n", true },
-		{ "*2\r\n$1\r\nx\r\n$2\r\nno\r\n", true },
-		{ "*2\r\n$1\r\nx\r\n$3\r\nyes\r\n", false },
-		{ "*2\r\n$4\r\nsave\r\n$6\r\n3600 1\r\n", false },
-		{ "*0\r\n", false },
-		{ "-NOPERM\r\n", false },
-	};
-
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct redisReply *reply = parse(cases[i].text, strlen(cases[i].text));
-
-		assert_int_equal(replication_reply_setting_off(reply), cases[i].off);
-		resp_free(reply);
-	}
-}
-
-static void
 verdicts_are_read(void **state)
 {
 	static const struct {
@@ -551,26 +528,21 @@ a_promoted_replica_reports_its_history_and_its_good_replicas(void **state)
 }
 
 static void
-settings_and_denials_are_read(void **state)
+denials_are_read(void **state)
 {
 	static const struct {
 		const char *bytes;
-		int setting;
 		bool forbidden;
 	} cases[] = {
-		{ "*2\r\n$1\r\nm\r\n$1\r\n2\r\n", 2, false },
-		{ "*2\r\n$1\r\nm\r\n$1\r\nx\r\n", 0, false },
-		{ "*2\r\n$1\r\nm\r\n:2\r\n", 0, false },
-		{ "*0\r\n", 0, false },
-		{ "-NOPERM no\r\n", 0, true },
-		{ "-ERR unknown command 'REPLICAOF'\r\n", 0, true },
-		{ "-ERR Invalid master port\r\n", 0, false },
+		{ "*0\r\n", false },
+		{ "-NOPERM no\r\n", true },
+		{ "-ERR unknown command 'REPLICAOF'\r\n", true },
+		{ "-ERR Invalid master port\r\n", false },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct redisReply *reply = parse(cases[i].bytes, strlen(cases[i].bytes));
 
-		assert_int_equal(replication_reply_setting(reply), cases[i].setting);
 		assert_int_equal(replication_reply_forbidden(reply), cases[i].forbidden);
 		resp_free(reply);
 	}
@@ -756,7 +728,7 @@ main(void)
 		cmocka_unit_test(a_sentinel_tells_of_tilt_and_counts_replicas),
 		cmocka_unit_test(who_is_not_announced_counts_if_it_could_be_promoted),
 		cmocka_unit_test(a_promoted_replica_reports_its_history_and_its_good_replicas),
-		cmocka_unit_test(settings_and_denials_are_read),
+		cmocka_unit_test(denials_are_read),
 		cmocka_unit_test(odd_info_is_refused),
 		cmocka_unit_test(one_odd_line_spoils_no_other),
 		cmocka_unit_test(more_replicas_than_fit_are_counted),
@@ -767,7 +739,6 @@ main(void)
 		cmocka_unit_test(a_plain_info_tells_what_a_redis_has),
 		cmocka_unit_test(the_error_of_a_disabled_append_only_file_is_ignored),
 		cmocka_unit_test(loaded_and_expired_keys_are_counted),
-		cmocka_unit_test(a_setting_is_off_only_if_redis_says_so),
 		cmocka_unit_test(the_masters_info_is_read_from_sentinels_cache),
 		cmocka_unit_test(verdicts_are_read),
 		cmocka_unit_test(who_still_loads_says_so),

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Parses the reply to CONFIG GET of one setting; Redis 6.2 takes no more than one. Does no I/O. An
+ * error or a missing reply leaves the setting unknown, and so does a Redis that lacks the setting.
+ */
+#ifndef WIRE_CONFIG_REPLY_H
+#define WIRE_CONFIG_REPLY_H
+
+#include <stddef.h>
+
+struct redisReply;
+
+enum { SETTING_UNKNOWN = -1 };
+
+/*
+ * Copies the value, and returns its length or SETTING_UNKNOWN. Like snprintf(), it writes no more
+ * than `size` bytes, and the text is complete only if the length is below that.
+ */
+int config_reply_text(const struct redisReply *, char *out, size_t size);
+
+/*
+ * Returns a value as a number: 1 for "yes", and 0 for "no" or an empty value. Any other text, and
+ * NULL, is SETTING_UNKNOWN.
+ */
+int config_value_number(const char *value);
+/* Returns the value in a reply as such a number. */
+int config_reply_number(const struct redisReply *);
+
+#endif
