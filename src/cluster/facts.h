@@ -150,6 +150,9 @@ struct difference_pair facts_pair(const struct survey *, const struct replica *)
 /* Returns true if the replica is busy, and nothing shows that its host has died. */
 bool facts_is_busy(const struct survey *, const struct replica *);
 
+/* Returns true if the Sentinels know the replica with a priority of 0 that svipd has not set. */
+bool facts_is_excluded(const struct survey *, const struct svip_host *);
+
 /* Finds the node of a replica. Returns -1 if its address is no node's. */
 int facts_node(const struct survey *, const struct svip_host *);
 

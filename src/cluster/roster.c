@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "os/clock.h"
 #include "wire/config_reply.h"
 
 enum {
@@ -18,12 +19,15 @@ enum {
 	DENIED_MS = 600000,  /* each denied query makes an entry in the server's ACL LOG */
 	VALUE_MAX = 16384,   /* a longer value counts as unknown */
 	TAG_MASTERAUTH = PROFILE_SETTINGS,
-	ALL_SETTINGS = (1 << PROFILE_SETTINGS) - 1,
+	/* What a thorough survey reads. The rest matters only if INFO says so. */
+	COMPARED =
+	    ((1 << PROFILE_SETTINGS) - 1) & ~(1 << PROFILE_STOP_WRITES | 1 << PROFILE_MIN_REPLICAS),
 };
 
 static void
 empty(struct roster_entry *e)
 {
+	probe_close(&e->probe);
 	for (int i = 0; i < PROFILE_SETTINGS; i++)
 		free(e->profile.setting[i]);
 	memset(e, 0, sizeof(*e));
@@ -90,7 +94,26 @@ roster_retry_denied(struct roster *all)
 {
 	all->master.denied = 0;
 	for (struct roster_entry *e = all->replicas; e != NULL; e = e->next)
-		e->denied = 0;
+		e->refused = e->denied = 0;
+}
+
+void
+roster_close_idle(struct roster *all)
+{
+	if (probe_idle(&all->master.probe))
+		probe_close(&all->master.probe);
+	for (struct roster_entry *e = all->replicas; e != NULL; e = e->next) {
+		if (probe_idle(&e->probe))
+			probe_close(&e->probe);
+	}
+}
+
+void
+roster_forget_query(struct roster_entry *e)
+{
+	probe_close(&e->probe);
+	e->asked = (struct query){ 0 };
+	e->answer = (struct replica){ .listed.host = e->answer.listed.host };
 }
 
 void
@@ -113,17 +136,35 @@ roster_read_info(struct roster_entry *e, const struct redisReply *reply, svip_ms
 	e->profile.evicting = e->evicted != 0 && now - e->evicted < EVICTING_MS;
 }
 
-unsigned
-roster_all_settings(const struct roster_entry *e, bool local, svip_ms now)
+static void
+on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
-	if (e->read != 0 && now - e->read < REREAD_MS)
-		return 0;
-	return ALL_SETTINGS | (unsigned)local << TAG_MASTERAUTH;
+	struct roster_entry *e = ((struct probe *)ctx)->ctx;
+	char value[VALUE_MAX];
+	int length;
+
+	if (reply == NULL)
+		return;
+	length = tag == PROFILE_USERS
+	             ? readiness_reply_words(reply, value, sizeof(value))
+	             : config_reply_text(reply, value, tag == TAG_MASTERAUTH ? 0 : sizeof(value));
+	if (replication_reply_forbidden(reply)) {
+		e->denied |= 1u << tag;
+		e->denied_until = asked + DENIED_MS;
+	}
+	if (tag == TAG_MASTERAUTH) {
+		e->of->masterauth = length < 0    ? MASTERAUTH_UNKNOWN
+		                    : length == 0 ? MASTERAUTH_EMPTY
+		                                  : MASTERAUTH_SET;
+		rconn_wipe(e->probe.conn, reply);
+		return;
+	}
+	free(e->profile.setting[tag]);
+	e->profile.setting[tag] = length >= 0 && length < VALUE_MAX ? strdup(value) : NULL;
 }
 
-bool
-roster_ask_settings(
-    struct roster_entry *e, struct rconn *conn, rconn_answer *told, unsigned settings, svip_ms now)
+void
+roster_ask(struct roster_entry *e, bool local, rconn_answer *on_info, uint64_t info_tag)
 {
 	static const char *const names[] = { [PROFILE_TLS_REPLICATION] = "tls-replication",
 		[PROFILE_SAVE] = "save",
@@ -133,50 +174,33 @@ roster_ask_settings(
 		[PROFILE_EVENTS] = "notify-keyspace-events",
 		[PROFILE_ANNOUNCE_IP] = "replica-announce-ip",
 		[TAG_MASTERAUTH] = "masterauth" };
-	bool queued = false;
+	unsigned settings = e->needed & ~e->current;
+	svip_ms now = clock_ms();
 
-	if ((settings & ALL_SETTINGS) == ALL_SETTINGS)
+	if (e->read < e->of->thorough && (e->read == 0 || now - e->read >= REREAD_MS)) {
 		e->read = now;
+		settings |= COMPARED | (unsigned)local << TAG_MASTERAUTH;
+	}
 	if (now >= e->denied_until)
 		e->denied = 0;
+	e->current |= settings;
+	settings &= ~e->denied;
 	/* masterauth must come first: see rconn_wipe(). */
 	for (int tag = TAG_MASTERAUTH; tag >= 0; tag--) {
-		if (((settings & ~e->denied) >> tag & 1) != 0)
-			queued |=
-			    rconn_command(conn,
-			        tag == PROFILE_USERS ? RCONN_WORDS("ACL", "USERS")
-			                             : RCONN_WORDS("CONFIG", "GET", names[tag]),
-			        told, (uint64_t)tag) == 0;
+		if ((settings >> tag & 1) != 0 && tag != PROFILE_USERS)
+			(void)rconn_command(e->probe.conn, RCONN_WORDS("CONFIG", "GET", names[tag]),
+			    on_setting, (uint64_t)tag);
 	}
-	return queued;
-}
-
-void
-roster_read_setting(struct roster_entry *e, struct rconn *conn, uint64_t tag,
-    const struct redisReply *reply, svip_ms now)
-{
-	char value[VALUE_MAX];
-	int length = tag == PROFILE_USERS ? readiness_reply_words(reply, value, sizeof(value))
-	                                  : config_reply_text(reply, value,
-	                                        tag == TAG_MASTERAUTH ? 0 : sizeof(value));
-
-	if (replication_reply_forbidden(reply)) {
-		e->denied |= 1u << tag;
-		e->denied_until = now + DENIED_MS;
-	}
-	if (tag == TAG_MASTERAUTH) {
-		e->of->masterauth = length < 0    ? MASTERAUTH_UNKNOWN
-		                    : length == 0 ? MASTERAUTH_EMPTY
-		                                  : MASTERAUTH_SET;
-		rconn_wipe(conn, reply);
-		return;
-	}
-	free(e->profile.setting[tag]);
-	e->profile.setting[tag] = length >= 0 && length < VALUE_MAX ? strdup(value) : NULL;
+	(void)rconn_command(e->probe.conn, RCONN_WORDS("INFO"), on_info, info_tag);
+	/* This comes last, because a reply that is too large ends the connection. */
+	if ((settings >> PROFILE_USERS & 1) != 0)
+		(void)rconn_command(
+		    e->probe.conn, RCONN_WORDS("ACL", "USERS"), on_setting, PROFILE_USERS);
+	rconn_flush(e->probe.conn);
 }
 
 int
 roster_number(const struct roster_entry *e, enum profile_setting setting)
 {
-	return config_value_number(e != NULL ? e->profile.setting[setting] : NULL);
+	return config_value_number(e->profile.setting[setting]);
 }

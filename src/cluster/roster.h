@@ -2,29 +2,48 @@
 /*
  * What surveys have learnt about a master and its replicas, kept from one survey to the next. So
  * settings are read rarely, and a failover still knows how its dead master was set up, and the
- * replicas that only that master listed.
+ * replicas that only that master listed. The connections are kept too, so a query can outlast the
+ * survey that has sent it.
  */
 #ifndef CLUSTER_ROSTER_H
 #define CLUSTER_ROSTER_H
 
-#include "redis/rconn.h"
+#include "redis/probe.h"
 #include "replica.h"
+
+/* A query that is repeated. All zero: never sent. */
+struct query {
+	svip_ms sent;     /* when it was last sent */
+	svip_ms finished; /* the value of `sent` for the last query that was answered or failed */
+	bool good;        /* that reply could be read */
+};
 
 struct roster_entry {
 	struct roster_entry *next;
 	struct roster *of;
+	struct probe probe; /* its ctx is this entry */
+	struct query asked;
+	bool surveyed;   /* a replica that the present survey needs */
+	svip_ms refused; /* since when a replica has refused the login; 0: it does not */
+	svip_ms priority_since, offset_since;
 	struct replica answer; /* its host and, for a replica, its last answer */
 	struct profile profile;
 	svip_ms listed;  /* when its master or a Sentinel last listed it */
 	svip_ms evicted; /* when its count of evicted keys was last seen to rise */
 	svip_ms read;    /* when all its settings were last asked for */
-	unsigned denied; /* a bit for each setting that it has refused to show */
+	/* Sets of enum profile_setting: */
+	unsigned needed;  /* to understand its last INFO */
+	unsigned current; /* asked for with the present query */
+	unsigned denied;  /* it has refused to show them */
 	svip_ms denied_until;
 };
 
 /* All zero: empty. */
 struct roster {
+	int instance;
 	struct roster_entry master, *replicas;
+	svip_ms thorough; /* when survey_thoroughly() was called for the present survey, or 0 */
+	unsigned surveys; /* that have ended */
 	enum masterauth masterauth; /* of the local Redis */
 };
 
@@ -37,27 +56,23 @@ struct roster_entry *roster_note(struct roster *, const struct svip_host *, svip
 /* Forgets the replicas that have not been listed for a while. Call it while the master answers. */
 void roster_prune(struct roster *, svip_ms now);
 void roster_retry_denied(struct roster *);
+/* Closes the connections on which no reply is awaited. */
+void roster_close_idle(struct roster *);
+/* Closes an entry's connection, and forgets its last query and answer. */
+void roster_forget_query(struct roster_entry *);
 void roster_clear(struct roster *);
 
 /* Updates a profile from a reply to INFO. */
 void roster_read_info(struct roster_entry *, const struct redisReply *, svip_ms now);
 
-/* The settings that tell whether a server would accept writes, as bits of enum profile_setting. */
-enum { ROSTER_WRITES = 1 << PROFILE_SAVE | 1 << PROFILE_STOP_WRITES | 1 << PROFILE_MIN_REPLICAS };
-
-/* Returns the bits of all settings, or 0 if they have just been read. `local`: this node's Redis. */
-unsigned roster_all_settings(const struct roster_entry *, bool local, svip_ms now);
-
 /*
- * Queues the queries for these settings, except those that the server has lately denied. Returns
- * false if none is left. The callback `told` must pass each reply to roster_read_setting().
+ * Sends INFO on the entry's connection, with the queries for the settings that are `needed` and not
+ * `current`. Adds the other settings if a thorough survey has yet to read them. Omits what the
+ * server has lately denied. `local`: the server is this node's own.
  */
-bool roster_ask_settings(
-    struct roster_entry *, struct rconn *, rconn_answer *told, unsigned settings, svip_ms now);
-void roster_read_setting(
-    struct roster_entry *, struct rconn *, uint64_t tag, const struct redisReply *, svip_ms now);
+void roster_ask(struct roster_entry *, bool local, rconn_answer *on_info, uint64_t tag);
 
-/* Returns a setting as config_value_number() does. The entry may be NULL. */
+/* Returns a setting as config_value_number() does. */
 int roster_number(const struct roster_entry *, enum profile_setting);
 
 #endif

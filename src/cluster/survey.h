@@ -29,7 +29,7 @@ enum { SURVEY_VALID_MS = 2500 }; /* how long an answer is valid, and the timeout
  */
 bool survey_begin(int instance, enum survey_user, void (*changed)(int instance));
 /*
- * Call it right after survey_begin() to make the survey read the master's INFO once more, and the
+ * Call it right before survey_begin() to make the survey read the master's INFO once more, and the
  * settings of the master and all replicas. Without this, the periodic check asks only the replicas
  * that are new or were silent.
  */
@@ -37,7 +37,7 @@ void survey_thoroughly(int instance);
 void survey_end(int instance, enum survey_user);
 /* Ends the survey for all users, and forgets the Sentinels' state, as their indexes may change. */
 void survey_close(int instance);
-/* Lets the queries that an ACL has denied be sent again. */
+/* Closes the idle connections, and lets the queries that were denied be sent again. */
 void survey_retry_denied(int instance);
 
 /*
@@ -52,7 +52,8 @@ const struct replication_info *survey_master(int instance, enum survey_user);
 svip_ms survey_master_asked(int instance); /* when that INFO was sent, if there is one */
 /* Returns the Sentinel's INFO, or NULL if it has not answered recently. */
 const struct replication_sentinel *survey_sentinel(int sentinel);
-bool survey_complete(int instance, enum survey_user); /* every query was answered, or has failed */
+/* Returns true if the master and the Sentinels have answered or failed. Replicas may be late. */
+bool survey_complete(int instance, enum survey_user);
 
 /*
  * Sends CLIENT PAUSE ms ALL to the replica, if the survey is connected to it. `close_link` first

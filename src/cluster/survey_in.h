@@ -3,7 +3,7 @@
 #ifndef CLUSTER_SURVEY_IN_H
 #define CLUSTER_SURVEY_IN_H
 
-#include "redis/probe.h"
+#include "roster.h"
 #include "survey.h"
 
 enum {
@@ -18,13 +18,6 @@ enum {
 
 enum question { ASK_MASTER, ASK_REPLICAS, ASK_SENTINELS, ASK_CKQUORUM, ASK_HIDDEN, QUESTIONS };
 
-/* A query that is repeated. All zero: never sent. */
-struct query {
-	svip_ms sent;     /* when it was last sent */
-	svip_ms finished; /* the value of `sent` for the last query that was answered or failed */
-	bool good;        /* that reply could be read */
-};
-
 struct surveyor {
 	int instance;
 	struct {
@@ -32,22 +25,13 @@ struct surveyor {
 		void (*changed)(int);
 	} user[SURVEY_USERS];
 	bool news;
-	svip_ms thorough; /* the beginning of the last user that was thorough; 0: none was */
 
-	struct svip_host master;
-	struct probe probe; /* connection to the master */
-	struct query asked;
+	/* The master's answer. The replicas' answers are in the roster. */
 	char error[REPLY_TEXT_MAX];
 	struct replication_info info;
+	uint64_t target; /* what auto-failover would have required of a replica at that moment */
 
-	int n_replicas;
-	struct surveyed_replica {
-		struct surveyor *of;
-		struct probe probe;
-		struct query asked;
-		struct replica answer;
-		svip_ms priority_since, offset_since;
-	} replica[REPLICATION_MAX];
+	int n_replicas; /* that are `surveyed` in the roster */
 
 	/* This array comes last because it is large: only the pages in use cost memory. */
 	struct surveyed_sentinel {
@@ -67,8 +51,6 @@ struct surveyed_state {
 	struct replication_master foreign; /* as in struct survey_sentinel */
 };
 
-/* Returns NULL if no query has been sent to that replica yet. */
-struct surveyed_replica *survey_find_replica(struct surveyor *, const struct svip_host *);
 const struct surveyed_state *survey_state(int sentinel);
 
 static inline bool

@@ -28,9 +28,16 @@
  */
 enum { LAG_MS = 1500 };
 
+/*
+ * A replica with priority 0 is awaited only this long. That lets a healthy one show whether its
+ * priority has changed since Sentinel's last INFO.
+ */
+enum { EXCLUDED_MS = 50 };
+
 /* The state of one call of survey_read(). */
 struct reading {
 	const struct surveyor *of;
+	const struct roster *roster;
 	int instance;
 	enum survey_user user;
 	svip_ms now, since; /* answers count from `since` on */
@@ -53,16 +60,17 @@ is_good(const struct query *q, svip_ms since)
 
 /*
  * Replaces a replica's host name by its address, and notes whether that replica is the local Redis.
+ * The address of one that is `excluded` from promotion may remain unknown.
  */
 static void
-resolve(const struct reading *r, struct svip_host *host)
+resolve(const struct reading *r, struct svip_host *host, bool excluded)
 {
 	struct svip_addr addr;
 	const char *why;
 	bool own = redis_is_own(r->instance, host, &why);
 
 	r->to->resolving |= !host_names_resolve(host);
-	r->to->unresolved |= !svip_host_addr(host, &addr);
+	r->to->unresolved |= !excluded && !svip_host_addr(host, &addr);
 	if (own || redis_is_own(r->instance, host, &why))
 		r->to->own = *host;
 }
@@ -291,14 +299,17 @@ read_sentinel(const struct reading *r, int k)
 	else if (!is_good(&from->asked[ASK_HIDDEN], r->since))
 		to->hidden = to->monitor.replicas - from->listed;
 	for (int i = 0; i < to->n_replicas; i++) {
-		if (to->replica[i].down)
+		struct replication_candidate *c = &to->replica[i];
+		const struct roster_entry *e;
+
+		if (c->down)
 			continue;
-		r->to->by_name |= !svip_host_addr(&to->replica[i].host, &(struct svip_addr){ 0 });
-		resolve(r, &to->replica[i].host);
+		r->to->by_name |= !svip_host_addr(&c->host, &(struct svip_addr){ 0 });
+		resolve(r, &c->host, c->priority == 0);
 		/* Its name may have resolved since the queries were last sent. */
-		r->to->asking |= survey_is_urgent(r->user) && r->of->n_replicas < REPLICATION_MAX &&
-		                 survey_find_replica(
-		                     master_of(r->instance)->survey, &to->replica[i].host) == NULL;
+		e = roster_find(r->roster, &c->host);
+		r->to->asking |= survey_is_urgent(r->user) && c->priority != 0 &&
+		                 r->of->n_replicas < REPLICATION_MAX && (e == NULL || !e->surveyed);
 	}
 }
 
@@ -319,16 +330,6 @@ target_of_samples(const struct reading *r)
 	return recent > first ? recent : first + 1;
 }
 
-/* Returns the offset that auto-failover would require of a replica now, or 0 if that is unknown. */
-static uint64_t
-target_of_positions(const struct reading *r)
-{
-	const struct timeline *log = &context_get()->slot[r->instance].timeline;
-
-	return log->n == TIMELINE_SAMPLES && log->replid == r->to->replid ? log->sample[0].offset
-	                                                                  : 0;
-}
-
 static void
 read_master(const struct reading *r, const struct replication_info *info)
 {
@@ -338,7 +339,10 @@ read_master(const struct reading *r, const struct replication_info *info)
 	dataset_read(&data, info);
 	f->replid = data.at.replid;
 	f->offset = info->offset;
-	f->target = r->user == SURVEY_WAIT ? target_of_samples(r) : target_of_positions(r);
+	if (r->user == SURVEY_WAIT)
+		f->target = target_of_samples(r);
+	else if (context_get()->slot[r->instance].timeline.replid == f->replid)
+		f->target = r->of->target;
 	f->min_replicas = info->needs_replicas ? info->min_replicas : 0;
 	f->good_replicas = info->good_replicas;
 	f->writes = f->profile->info;
@@ -346,46 +350,56 @@ read_master(const struct reading *r, const struct replication_info *info)
 		struct replication_replica *to = &f->replica[f->n_replicas];
 
 		*to = info->replica[f->n_replicas];
-		resolve(r, &to->host);
+		resolve(r, &to->host, facts_is_excluded(f, &to->host));
 	}
 }
 
+/*
+ * Returns true if the user should wait for this replica's missing answer. An operator who forces a
+ * failover must learn of every replica that has more writes than the target.
+ */
+static bool
+is_awaited(const struct reading *r, const struct roster_entry *e)
+{
+	bool pending = e->asked.finished < e->asked.sent;
+
+	if (!facts_is_excluded(r->to, &e->answer.listed.host))
+		return pending || survey_is_urgent(r->user);
+	return pending && (r->now - e->asked.sent < EXCLUDED_MS ||
+	                      (r->user == SURVEY_FAILOVER &&
+	                          handover_is_forced(context_get()->slot[r->instance].handover)));
+}
+
+/* The periodic check waits for no replica. It uses each one's last result, however old. */
 static void
 read_answers(const struct reading *r)
 {
-	const struct roster *roster = &master_of(r->instance)->roster;
+	bool periodic = r->user == SURVEY_PERIODIC;
+	svip_ms since = periodic ? 1 : r->since;
 	struct survey *f = r->to;
 
-	for (int i = 0; i < r->of->n_replicas; i++) {
-		const struct surveyed_replica *from = &r->of->replica[i];
-		const struct roster_entry *e = roster_find(roster, &from->answer.listed.host);
-		struct replica *to = &f->answer[f->n_answers++];
+	for (const struct roster_entry *e = r->roster->replicas;
+	     e != NULL && f->n_answers < REPLICATION_MAX; e = e->next) {
+		struct replica *to = &f->answer[f->n_answers];
 
-		*to = from->answer;
-		if (!is_good(&from->asked, r->since))
+		if (!e->surveyed && !(periodic && e->answer.answered))
+			continue;
+		f->n_answers++;
+		*to = e->answer;
+		if (!is_good(&e->asked, since))
 			*to = (struct replica){
 				.listed.host = to->listed.host, .busy = to->busy, .priority = -1
 			};
-		to->profile = e != NULL ? &e->profile : NULL;
-		if (from->asked.finished >= r->since)
-			continue;
-		to->busy = true;
-		f->asking |= survey_is_urgent(r->user) || from->asked.finished < from->asked.sent;
-	}
-	for (const struct roster_entry *e = roster->replicas;
-	     e != NULL && r->user == SURVEY_PERIODIC && f->n_answers < REPLICATION_MAX;
-	     e = e->next) {
-		if (!e->answer.answered || facts_answer(f, &e->answer.listed.host) != NULL)
-			continue;
-		f->answer[f->n_answers] = e->answer;
-		f->answer[f->n_answers++].profile = &e->profile;
-	}
-	/*
-	 * For a forecast, the offsets and priorities that the master and Sentinel list are newer.
-	 */
-	for (int i = 0; i < f->n_answers && !survey_is_urgent(r->user); i++) {
-		f->answer[i].data = (struct dataset){ 0 };
-		f->answer[i].priority = -1;
+		to->profile = &e->profile;
+		if (e->asked.finished < since) {
+			to->busy = true;
+			f->asking |= is_awaited(r, e);
+		}
+		/* For a forecast, the offset and priority that the master and Sentinel list are newer. */
+		if (!survey_is_urgent(r->user)) {
+			to->data = (struct dataset){ 0 };
+			to->priority = -1;
+		}
 	}
 }
 
@@ -397,7 +411,7 @@ read_setup(const struct reading *r)
 	const struct set_instance *conf = d->slot[r->instance].conf;
 	bool translated = conf->announce.port != 0 && conf->announce.port != conf->redis.port;
 
-	r->to->profile = &master_of(r->instance)->roster.master.profile;
+	r->to->profile = &r->roster->master.profile;
 	r->to->port = translated ? 0 : conf->redis.port;
 	r->to->set = d->set;
 	r->to->auth = set_redis_auth(d->set, conf);
@@ -429,7 +443,7 @@ survey_master(int s, enum survey_user user)
 	const struct surveyor *v = master_of(s)->survey;
 
 	return v != NULL && v->user[user].since != 0 &&
-	               is_good(&v->asked, valid_since(v, user, clock_ms()))
+	               is_good(&master_of(s)->roster.master.asked, valid_since(v, user, clock_ms()))
 	           ? &v->info
 	           : NULL;
 }
@@ -437,7 +451,7 @@ survey_master(int s, enum survey_user user)
 svip_ms
 survey_master_asked(int s)
 {
-	return master_of(s)->survey->asked.finished;
+	return master_of(s)->roster.master.asked.finished;
 }
 
 const struct replication_sentinel *
@@ -455,7 +469,7 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 	static char address[SVIP_TEXT_MAX];
 	const struct context *d = context_get();
 	const struct handover *h = d->slot[s].handover;
-	struct reading r = { master_of(s)->survey, s, user, now, .to = &f };
+	struct reading r = { master_of(s)->survey, &master_of(s)->roster, s, user, now, .to = &f };
 	int holder = core_holder(&d->core, s, r.now);
 
 	if (r.of == NULL || r.of->user[user].since == 0)
@@ -505,7 +519,7 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 		read_answers(&r);
 	/* A handover compares the replicas with the master as it is now. */
 	if (user == SURVEY_FAILOVER && master != NULL)
-		f.asking |= r.of->asked.finished < r.of->thorough;
+		f.asking |= r.roster->master.asked.finished < r.roster->thorough;
 	return &f;
 }
 
@@ -513,14 +527,13 @@ bool
 survey_complete(int s, enum survey_user user)
 {
 	const struct surveyor *v = master_of(s)->survey;
-	bool complete = v == NULL || v->asked.finished >= v->user[user].since;
+	bool complete =
+	    v == NULL || master_of(s)->roster.master.asked.finished >= v->user[user].since;
 
 	for (int k = 0; v != NULL && k < context_get()->set->n_sentinels; k++) {
 		for (int q = 0; q < QUESTIONS; q++)
 			complete &=
 			    v->sentinel[k].asked[q].finished >= v->sentinel[k].asked[q].sent;
 	}
-	for (int i = 0; v != NULL && i < v->n_replicas; i++)
-		complete &= v->replica[i].asked.finished >= v->replica[i].asked.sent;
 	return complete;
 }

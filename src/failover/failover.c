@@ -229,9 +229,9 @@ update_survey(int s, bool restart)
 		survey_end(s, SURVEY_FAILOVER);
 		f->surveying = false;
 	} else if (f->surveying ? restart : may_begin) {
-		f->surveying = survey_begin(s, SURVEY_FAILOVER, go_on);
-		if (f->surveying && !handover_is_dead(&f->handover))
+		if (!handover_is_dead(&f->handover))
 			survey_thoroughly(s);
+		f->surveying = survey_begin(s, SURVEY_FAILOVER, go_on);
 	}
 	failover_pace_note(s, &f->handover, f->surveying);
 }

@@ -289,14 +289,12 @@ begin(int s, svip_ms now)
 		(void)command_probe_start(d->loop, &d->slot[s].conf->redis,
 		    set_redis_auth(d->set, d->slot[s].conf), on_commands, d->slot[s].conf->id);
 	w->began = now;
-	if (!survey_begin(s, SURVEY_PERIODIC, NULL))
-		return false;
 	/* A finding must not be confirmed by the answers that have raised it. */
 	if (w->previous.checks++ % THOROUGH_EVERY == 0 ||
 	    finding[READINESS_REPLICAS].state == FINDING_SUSPECTED ||
 	    finding[READINESS_SETUP].state == FINDING_SUSPECTED)
 		survey_thoroughly(s);
-	return true;
+	return survey_begin(s, SURVEY_PERIODIC, NULL);
 }
 
 /*
@@ -383,8 +381,9 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 	if (w->polled == 0 && !failover_runs())
 		host_names_forget();
 	w->polled = clock_ms();
-	if (facts == NULL && survey_begin(s, SURVEY_WAIT, NULL)) {
+	if (facts == NULL) {
 		survey_thoroughly(s);
+		(void)survey_begin(s, SURVEY_WAIT, NULL);
 		facts = survey_read(s, SURVEY_WAIT, NULL, clock_ms());
 	}
 	if (facts != NULL && !facts->resolving)

@@ -4,6 +4,7 @@
 scenario_stories = \
 	%D%/test_advice.c \
 	%D%/test_bound.c \
+	%D%/test_checks.c \
 	%D%/test_demotion.c \
 	%D%/test_differences.c \
 	%D%/test_expedite.c \

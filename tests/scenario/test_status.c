@@ -58,9 +58,9 @@ STORY(an_idle_cluster_is_asked_little)
 	BETWEEN(count("svipd.B > redis.A: INFO"), 8, 11);
 	BETWEEN(count("svipd.B > vip.A: ROLE"), 5, 7);
 	BETWEEN(count("svipd.B connects to sentinel.A"), 2, 4);
-	BETWEEN(count("svipd.B connects to redis.B"), 5, 8);
-	BETWEEN(count("svipd.A connects to redis.B"), 3, 4);
-	BETWEEN(count("svipd.A > redis.B"), 3 * 6, 4 * 6);
+	BETWEEN(count("svipd.B connects to redis.B"), 3, 5);
+	BETWEEN(count("svipd.A connects to redis.B"), 1, 2);
+	BETWEEN(count("svipd.A > redis.B"), 3 * 7, 4 * 7);
 	never("svipd.A connects to vip");
 	never("CKQUORUM");
 	never("INFO-CACHE");
