@@ -107,7 +107,8 @@ clock_after(svip_ms ms, struct timespec *out)
 {
 	int64_t then = read_us(CLOCK_MONOTONIC) + ms * 1000;
 
-	*out = (struct timespec){ .tv_sec = then / 1000000, .tv_nsec = then % 1000000 * 1000 };
+	*out = (struct timespec){ .tv_sec = (time_t)(then / 1000000),
+		.tv_nsec = (long)(then % 1000000 * 1000) };
 }
 
 void
