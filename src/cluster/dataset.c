@@ -43,6 +43,7 @@ dataset_read(struct dataset *d, const struct replication_info *info)
 		.fork = { replid_of(info->previous_id), info->promoted_at },
 		.keys = info->keys,
 		.changes = info->changes,
+		.uptime_s = info->uptime_s,
 		.master = info->master,
 		.aof = info->aof,
 		.new_aof = info->aof && info->aof_size <= NEW_AOF_BYTES,

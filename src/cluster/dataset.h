@@ -28,6 +28,7 @@ struct dataset {
 	/* The number of changes by clients since the Redis started or last saved a snapshot. */
 	uint64_t changes;
 	int unlinked_s; /* a replica's seconds without its link; INT32_MAX: since its start */
+	int uptime_s;   /* -1: unknown */
 	bool master, aof, loading, syncing;
 	/*
 	 * A replica reports its link as up. It may do so for a minute after the master's host died.

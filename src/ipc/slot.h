@@ -67,6 +67,7 @@ struct auto_failover {
 struct restart_status {
 	struct dataset_restart data; /* valid while `checking` or `stale` */
 	bool checking;               /* its data is being compared with the replicas' */
+	bool awaits_load;            /* that takes longer, because a replica is loading */
 	bool withheld;               /* it is intact, but must not serve during a failover */
 	bool stale;                  /* it has less data than a replica */
 };

@@ -24,8 +24,8 @@ struct restart_check {
 	bool loading;          /* Redis was seen loading since it last passed this check */
 	uint64_t run_id;       /* of the Redis that last passed this check; 0: unknown */
 	svip_ms lost;          /* when the connection to the trusted process ended */
-	svip_ms since;         /* when Redis first answered ROLE on this connection */
-	svip_ms hopeful;       /* in RESTART_STALE: when a failover last seemed possible */
+	svip_ms since;         /* when Redis first answered ROLE, or was found to be stale */
+	svip_ms hopeful;       /* when a replica was last loading, or a failover seemed possible */
 	uint64_t replica_keys; /* in RESTART_STALE: number of keys on the replica with more data */
 };
 

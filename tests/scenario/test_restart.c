@@ -399,3 +399,82 @@ STORY(a_restart_is_acted_on_late_if_nobody_has_written)
 	expect(3000, "host.[BC] takes the VIP");
 	CHECK(lost_writes() == 0);
 }
+
+/* ---- replicas that restart together with the master ---- */
+
+#define AWAITS_LOAD "svipd.A warning: *waiting for the replica *, which is loading"
+
+/* Only C has the data on its disk. A has at most an old dump, and is back first. */
+static void
+restart_all(enum disk of_a, int delay_ms, int load_ms)
+{
+	start();
+	persist(A, EMPTY);
+	tell_redis(A, "SAVE");
+	run(5000);
+	world->client[0].workload = IDLES;
+	run(100);
+	tell_redis(C, "SAVE");
+	for (int h = A; h <= C; h++)
+		crash_redis(h);
+	run(500);
+	mark();
+	start_redis(A, of_a, 0);
+	start_redis(B, EMPTY, 0);
+	run(delay_ms);
+	start_redis(C, SNAPSHOT, load_ms);
+}
+
+SWEEP_BY(a_master_without_its_data_is_not_trusted_while_a_replica_loads, 0, 5, 1)
+{
+	int load_ms = (int[]){ 2000, 20000, 100000 }[at / 2];
+
+	restart_all(at % 2 ? SNAPSHOT : EMPTY, at % 2 * 2000, load_ms);
+	run(load_ms - 100);
+	never(FAILOVER);
+	expect(5000, "host.C takes the VIP");
+	never("host.[AB] takes the VIP");
+	CHECK(count(AWAITS_LOAD) == 1 && lost_writes() == 0);
+}
+
+STORY(the_wait_for_a_loading_replica_is_explained_and_an_operator_can_end_it)
+{
+	restart_all(EMPTY, 0, 600000);
+	run(30000);
+	SAYS(svipctl_status(A), "is DOWN*has restarted");
+	tell_redis(C, "CONFIG SET replica-priority 0");
+	expect(16000, "host.A takes the VIP");
+}
+
+STORY(a_replica_that_crashes_while_it_loads_is_waited_for_only_once)
+{
+	restart_all(EMPTY, 0, 30000);
+	run(20000);
+	crash_redis(C);
+	run(100);
+	start_redis(C, SNAPSHOT, 30000);
+	expect(5500, "host.A takes the VIP");
+}
+
+STORY(a_master_with_all_its_data_does_not_wait_for_a_loading_replica)
+{
+	start();
+	for (int h = B; h <= C; h++)
+		crash_redis(h);
+	restart_redis(A, 0);
+	for (int h = B; h <= C; h++)
+		start_redis(h, SNAPSHOT, 20000);
+	run(1000);
+	CHECK(healthy());
+}
+
+STORY(an_empty_master_does_not_wait_for_replicas_that_have_long_been_down)
+{
+	start();
+	for (int h = B; h <= C; h++)
+		crash_redis(h);
+	run(70000);
+	mark();
+	restart_a(100, EMPTY);
+	expect(500, "host.A takes the VIP");
+}
