@@ -29,6 +29,12 @@ timeline_keys(const struct timeline *log)
 	return log->n > 0 ? log->keys : UINT64_MAX;
 }
 
+bool
+timeline_changed_after(const struct timeline *log, svip_ms at)
+{
+	return log->n_older > 0 && log->older[0].replid != log->replid && log->since > at;
+}
+
 /* ---- adding samples ---- */
 
 /* Finds the older sample whose removal leaves the smallest gap, relative to its age. */

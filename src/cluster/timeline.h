@@ -77,6 +77,9 @@ const struct timeline_sample *timeline_last(const struct timeline *);
 /* Returns the number of keys that the master last had, or UINT64_MAX if that is unknown. */
 uint64_t timeline_keys(const struct timeline *);
 
+/* Returns true if the replication id was seen to change after this time: a move or a restart. */
+bool timeline_changed_after(const struct timeline *, svip_ms);
+
 /*
  * Returns the replication id and offset that a replica needs to replace the master of this epoch.
  * `alive` is the time of that master's last sign of life. The result's replication id is 0 if no

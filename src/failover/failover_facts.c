@@ -18,8 +18,12 @@
 #include "util/text.h"
 #include "vip/vip.h"
 
-/* One more attempt, and the time until Sentinel is sure to see a new priority. */
-enum { STEERING_MS = 1500 };
+enum {
+	/* One more attempt, and the time until Sentinel is sure to see a new priority. */
+	STEERING_MS = 1500,
+	/* The time for a full resynchronisation, and the append-only file that follows it. */
+	NEW_MASTER_MS = 600000,
+};
 
 /*
  * Returns true if Sentinel k can be asked to fail over: it is connected, and its failover-timeout
@@ -152,8 +156,9 @@ read_master(int s, const struct failover_subject *subject, svip_ms now, struct h
 	m->loading = m->may_return && !subject->remote && !d->slot[s].redis_refused;
 	m->overdue = t->kind != TRIGGER_NONE && t->suspect <= now - HANDOVER_STOP_MS;
 	m->aof = subject->remote ? slot->readiness.master_aof : !redis_server_volatile(d->redis, s);
-	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS &&
-	              (subject->remote || redis_server_persists(d->redis, s));
+	m->persists = subject->remote || redis_server_persists(d->redis, s);
+	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS;
+	m->is_new = timeline_changed_after(&slot->timeline, now - NEW_MASTER_MS);
 	if (slot->restart.stale && !subject->remote)
 		m->restart = &slot->restart.data;
 	read_data(s, t->alive, now, m);

@@ -144,8 +144,10 @@ struct handover_facts {
 		bool gone;           /* it refuses connections */
 		bool may_demote;     /* it permits REPLICAOF */
 		bool may_return;     /* only its Redis is down, and a restart would serve clients */
-		bool starting;       /* and it persists its data, and has not been down for long */
+		bool starting;       /* and it has not been down for long */
 		bool loading, aof;   /* and it is loading its data; from an append-only file */
+		bool persists;       /* it writes that file or snapshots, or may do so */
+		bool is_new;         /* it was promoted or restarted in the last minutes */
 		bool follows_itself; /* it replicates its own address or the VIP */
 		/*
 		 * What a replica must have to replace a master that accepts no writes; see struct

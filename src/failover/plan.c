@@ -65,6 +65,23 @@ descends_from_master(const struct plan_facts *f, const struct dataset *d)
 }
 
 /*
+ * After a full resynchronisation, a restart loads the previous append-only file until the new one
+ * is complete. INFO does not tell that from a routine rewrite, which is harmless.
+ */
+static enum difference_grade
+grade_of(const struct plan_facts *f, const struct replica *r)
+{
+	return f->new_master && r->rewrites_aof && r->differs < DIFFERENCE_DOUBT ? DIFFERENCE_DOUBT
+	                                                                         : r->differs;
+}
+
+bool
+plan_is_worse(const struct plan_facts *f, const struct replica *r)
+{
+	return grade_of(f, r) >= DIFFERENCE_DOUBT;
+}
+
+/*
  * Returns why a replica is not eligible, or OBSTACLE_NONE. With `any_offset`, the replica need not
  * have reached f->needed. It must still have more data than a restarted master.
  */
@@ -95,7 +112,7 @@ judge(const struct plan_facts *f, const struct replica *r, bool any_offset)
 		return OBSTACLE_DISK;
 	if (r->unfit != NULL)
 		return OBSTACLE_UNFIT;
-	if (r->differs > f->tolerated)
+	if (grade_of(f, r) > f->tolerated)
 		return OBSTACLE_DIFFERS;
 	return f->to.family == 0 || is_named(f, r) ? OBSTACLE_NONE : OBSTACLE_OTHER;
 }
@@ -457,8 +474,8 @@ worst_outcome(const struct plan_facts *f, const struct plan *p)
 
 	for (int i = 0; i < f->n; i++) {
 		if ((outcomes >> i & 1) != 0 && p->obstacle[i] == OBSTACLE_NONE &&
-		    f->replica[i].differs > worst)
-			worst = f->replica[i].differs;
+		    grade_of(f, &f->replica[i]) > worst)
+			worst = grade_of(f, &f->replica[i]);
 	}
 	return worst;
 }

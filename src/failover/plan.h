@@ -34,6 +34,7 @@ struct plan_facts {
 	bool handover_follows; /* if the new master's node cannot hold the VIP */
 	bool patient;          /* there is still time to wait for a replica */
 	bool avoid_disk_errors;
+	bool new_master; /* so the replicas may have had a full resynchronisation lately */
 	enum difference_grade tolerated; /* a replica that differs more is not eligible */
 	struct svip_addr to;             /* only this replica may be promoted; family 0: any */
 	int n;
@@ -64,7 +65,10 @@ struct plan {
 	enum obstacle obstacle[REPLICATION_MAX];
 };
 
-/* Among replicas with equal data, it prefers one that is set up like the master, if it can. */
+/* Returns true if the replica would serve or keep the data less well than its master. */
+bool plan_is_worse(const struct plan_facts *, const struct replica *);
+
+/* Among replicas with equal data, it prefers one that is not worse, if it can. */
 void plan_make(const struct plan_facts *, struct plan *);
 
 /* Returns a bit for each replica that may be promoted; 0 if the plan allows no failover. */

@@ -57,14 +57,19 @@ save_in_background(int h)
 void
 fake_persistence_stop_aof(struct redis *r)
 {
-	if (!r->aof_stopped)
+	if (!r->aof_stopped && r->rewrite != FIRST_REWRITE)
 		fake_data_copy(&r->stopped_aof, &r->data);
+	r->rewrite = NO_REWRITE;
 	r->aof_stopped = true;
 }
 
 void
 fake_persistence_rewrite_aof(struct redis *r)
 {
+	if (r->aof && r->rewrite_ms > 0) {
+		r->rewrite = r->aof_stopped ? FIRST_REWRITE : ROUTINE_REWRITE;
+		r->rewrite_end = world_ms() + r->rewrite_ms;
+	}
 	r->aof_stopped = false;
 	r->aof_base_keys = fake_redis_last(r)->keys;
 	r->aof_changes = 0;
@@ -85,7 +90,7 @@ load(struct redis *r, enum disk disk)
 		r->has_dump = false;
 		d->n = 1;
 		d->write[0] = (struct write){ 0 };
-	} else if (r->aof_stopped) {
+	} else if (r->aof_stopped || r->rewrite == FIRST_REWRITE) {
 		fake_data_copy(d, &r->stopped_aof);
 	}
 	for (int i = 0; !has_position && i < d->n; i++)
@@ -93,6 +98,7 @@ load(struct redis *r, enum disk disk)
 		    disk == AOF && r->estimates_offset ? d->write[i].offset / 2 : 0;
 	r->aof = disk == AOF;
 	r->aof_stopped = r->aof_error = false;
+	r->rewrite = NO_REWRITE;
 	r->changes = r->aof ? r->aof_changes : 0;
 	r->needs_full_sync = !has_position;
 	r->backlog = has_position && r->master == NOBODY;
@@ -182,6 +188,8 @@ fake_persistence_tick(int h)
 	struct redis *r = &world->redis[h];
 
 	r->aof_error &= world->host[h].servers_disk_full;
+	if (world_ms() >= r->rewrite_end)
+		r->rewrite = NO_REWRITE;
 	if (r->shutdown_at != 0 && (replicas_have_all(r) || world_ms() >= r->shutdown_at))
 		finish_shutdown(h);
 	else if (!fake_redis_loading(r))

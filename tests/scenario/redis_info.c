@@ -110,11 +110,11 @@ persistence(const struct redis *r, struct reply *text)
 	    "# Persistence\r\nloading:%d\r\nrdb_changes_since_last_save:%u\r\n"
 	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\nrdb_saves:%d\r\n"
 	    "rdb_last_load_keys_expired:%u\r\nrdb_last_load_keys_loaded:%u\r\n"
-	    "aof_enabled:%d\r\naof_last_write_status:%s\r\n",
+	    "aof_enabled:%d\r\naof_rewrite_in_progress:%d\r\naof_last_write_status:%s\r\n",
 	    fake_redis_loading(r), is_starting(r) ? 0 : r->changes, (long long)r->saved / 1000,
 	    r->disk_error ? "err" : "ok", r->saves, r->expired_at_load,
 	    fake_redis_loading(r) ? MIN(keys(r), r->keys_loaded) : r->keys_loaded, aof,
-	    r->aof_error ? "err" : "ok");
+	    r->rewrite != NO_REWRITE, r->aof_error ? "err" : "ok");
 	if (r->aof)
 		reply_raw(
 		    text, "aof_current_size:%u\r\n", 89 + 40 * (r->aof_base_keys + r->aof_changes));

@@ -318,6 +318,193 @@ SWEEP_BY(the_one_replica_with_save_points_is_promoted_without_a_wait, B, C, 1)
 	CHECK(lost_writes() == 0);
 }
 
+/* ---- replicas that would be worse masters ---- */
+
+enum flaw { SMALL_MEMORY, REJECTED_COMMAND, MISSING_USER, NO_FILES, FLAWS };
+
+static void
+make_worse(int h, enum flaw flaw)
+{
+	struct redis *r = &world->redis[h];
+
+	r->maxmemory = flaw == SMALL_MEMORY ? 5000000 : 0;
+	r->evicts = flaw == SMALL_MEMORY;
+	r->rejected = flaw == REJECTED_COMMAND;
+	if (flaw != MISSING_USER)
+		tell_redis(h, "ACL SETUSER checkout");
+	if (flaw == NO_FILES)
+		persist(h, EMPTY);
+}
+
+/* The master has save points, and only C may be its equal. */
+static void
+start_with_worse(enum flaw of_b, enum flaw of_c)
+{
+	start(.keys = 10000);
+	tell_redis(A, "ACL SETUSER checkout");
+	make_worse(B, of_b);
+	make_worse(C, of_c);
+	run(14000);
+	mark();
+}
+
+SWEEP_BY(a_restarting_master_is_waited_for_if_its_replicas_are_worse, 0, FLAWS - 1, 1)
+{
+	start_with_worse(at, at);
+	restart_redis(A, 20000);
+	run(15000);
+	SAYS(svipctl_status(A), "would be a worse master*the master gets 5 s to restart");
+	run(8000);
+	never(FAILOVER);
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+SWEEP_BY(a_short_timeout_of_sentinel_does_not_hasten_a_worse_replicas_promotion, 0, 1, 1)
+{
+	start(.down_after_ms = 5000, .before = only_a_persists);
+	stop_redis(A);
+	run(at ? 12000 : 3500);
+	if (!at)
+		start_redis(A, AOF, 0);
+	run(2000);
+	never(FAILOVER);
+	CHECK(healthy() && (master() != A) == at && lost_writes() == 0);
+}
+
+SWEEP_BY(a_replica_that_is_not_worse_is_promoted_without_a_wait, 0, FLAWS - 1, 1)
+{
+	start_with_worse(at, FLAWS);
+	tell_redis(B, "CONFIG SET replica-priority 50");
+	restart_redis(A, 20000);
+	expect(2500, "host.C takes the VIP");
+}
+
+SWEEP_BY(a_worse_replica_is_promoted_if_the_master_stays_down, 0, FLAWS - 1, 1)
+{
+	start_with_worse(at, at);
+	crash_redis(A);
+	BETWEEN(expect(7500, "host.[BC] takes the VIP"), 5000, 7500);
+}
+
+STORY(a_worse_replica_is_promoted_at_once_if_the_masters_host_is_dead)
+{
+	start_with_worse(NO_FILES, NO_FILES);
+	power_off(A);
+	expect(3000, FAILOVER);
+}
+
+STORY(a_worse_replica_replaces_a_master_that_returns_with_an_old_snapshot)
+{
+	start_with_worse(NO_FILES, NO_FILES);
+	crash_redis(A);
+	run(1000);
+	start_redis(A, SNAPSHOT, 2000);
+	expect(5000, "host.[BC] takes the VIP");
+	never("host.A takes the VIP");
+	CHECK(lost_writes() == 0);
+}
+
+/* All that it can load is the dump of an earlier full resynchronisation. */
+STORY(a_master_that_persists_nothing_is_not_waited_for)
+{
+	start(.before = persist_nothing);
+	tell_redis(A, "ACL SETUSER checkout");
+	run(14000);
+	mark();
+	crash_redis(A);
+	start_redis(A, SNAPSHOT, 20000);
+	expect(2500, "host.[BC] takes the VIP");
+}
+
+static void
+use_slow_aof(void)
+{
+	use_aof();
+	for (int h = A; h <= C; h++)
+		world->redis[h].rewrite_ms = 40000;
+}
+
+static void
+crash_and_restart_master(void)
+{
+	int h = master();
+
+	crash_redis(h);
+	run(100);
+	start_redis(h, AOF, 2000);
+	run(12000);
+}
+
+/* A former master starts from its append-only file, and so needs a full resynchronisation. */
+STORY(a_crash_that_follows_the_master_does_not_reach_an_incomplete_append_only_file)
+{
+	start(.before = use_slow_aof);
+	crash_and_restart_master();
+	CHECK(world->redis[A].rewrite == FIRST_REWRITE);
+	tell_redis(A, "CONFIG SET replica-priority 50");
+	crash_and_restart_master();
+	CHECK(master() != A && count(FAILOVER) == 2);
+	crash_and_restart_master();
+	CHECK(count("the best replica, *, may be writing its first append-only file") > 0);
+	CHECK(count(FAILOVER) == 2 && healthy() && lost_writes() == 0);
+}
+
+SWEEP_BY(a_routine_rewrite_delays_no_failover, 0, 1, 1)
+{
+	start(.before = use_slow_aof, .workload = IDLES);
+	if (at) {
+		crash_and_restart_master();
+		run(600000);
+	}
+	for (int h = A; h <= C; h++)
+		fake_persistence_rewrite_aof(&world->redis[h]);
+	mark();
+	crash_redis(master());
+	expect(2500, "host.? takes the VIP");
+}
+
+STORY(a_stop_keeps_the_only_copy_on_a_disk_if_the_other_hosts_follow)
+{
+	start_with_worse(NO_FILES, NO_FILES);
+	stop_svipd(A);
+	run(40000);
+	CHECK(healthy() && count("svipd.A *10.0.0.1?:6379 persists nothing") == 1);
+	stop_svipd(B);
+	stop_svipd(C);
+	expect(2000, "svipd.A exits");
+	never(FAILOVER);
+}
+
+STORY(a_stop_hands_over_to_a_replica_that_persists_nothing_after_a_minute)
+{
+	start_with_worse(NO_FILES, NO_FILES);
+	stop_svipd(A);
+	BETWEEN(expect(62000, FAILOVER), 60000, 62000);
+	run(5000);
+	CHECK(healthy() && lost_writes() == 0 && longest_outage() < 2000);
+}
+
+SWEEP_BY(a_stop_does_not_wait_if_the_successor_persists, 0, 1, 1)
+{
+	start_with_worse(at ? NO_FILES : MISSING_USER, at ? FLAWS : MISSING_USER);
+	stop_svipd(A);
+	expect(13000, at ? "host.C takes the VIP" : "host.[BC] takes the VIP");
+}
+
+STORY(a_replica_that_rejects_the_login_is_no_target_of_a_handover)
+{
+	start();
+	tell_redis(B, "CONFIG SET replica-priority 50");
+	for (int h = B; h <= C; h++)
+		refuse(h, REDIS_PORT, BY_SVIPD, "INFO", "WRONGPASS invalid username-password pair");
+	SAYS(svipctl_handover(A, "now"), FAILURE "*rejects the login*requirepass");
+	hands_off();
+	permit(C);
+	run(3000);
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	CHECK(master() == C);
+}
+
 STORY(an_append_only_file_is_not_waited_for_if_the_replicas_take_snapshots)
 {
 	start(.before = aof_on_a);

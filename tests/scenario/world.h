@@ -125,6 +125,7 @@ struct redis {
 	bool estimates_offset;
 	int backlog_bytes, backlog_ttl_s;
 	int save_ms;     /* between two snapshots; 0: none, not at a shutdown either */
+	int rewrite_ms;  /* to write a new append-only file */
 	bool locked_out; /* its master rejects its password */
 	bool stalled;    /* its link is up, but it applies nothing */
 	bool aof, disk_error, out_of_memory, unannounced;
@@ -150,6 +151,9 @@ struct redis {
 	uint32_t keys_loaded, expired_at_load, expired, evicted, rejected;
 	int saves;
 	bool has_dump; /* it has written dump.rdb, as a full resynchronisation always does */
+	/* During the first one after a full resynchronisation, a start loads stopped_aof. */
+	enum { NO_REWRITE, ROUTINE_REWRITE, FIRST_REWRITE } rewrite;
+	int64_t rewrite_end;
 	bool aof_stopped, aof_error, has_waiters;
 	enum pause pause;
 	int master; /* NOBODY: it is one */
