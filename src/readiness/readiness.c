@@ -27,7 +27,7 @@ check_nodes(const struct survey *f, struct readiness *v)
 		    v, "failover-running", "a handover is in progress", "wait for it");
 	if (f->holder == NULL)
 		return readiness_refuse(
-		    v, "no-holder", "no node holds the address", "«svipctl why»");
+		    v, "no-holder", "no node reports holding the address", "«svipctl why»");
 	if (!f->holds && f->node[f->self].unfit != NULL)
 		return readiness_refuse(v, "node-unfit",
 		    text_of("this node could not take the address: %s", f->node[f->self].unfit),

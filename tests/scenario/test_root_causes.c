@@ -47,4 +47,7 @@ SWEEP_BY(a_node_that_cannot_hear_the_holder_does_not_say_that_there_is_none, A, 
 	SAYS(svipctl_status(B), "may be DOWN*key mismatch*backup " VIP " [?] ");
 	SAYS(svipctl_status(B), "!nobody 10");
 	SAYS(svipctl(B, "status"), "!no node holds");
+	SAYS(svipctl_wait_ready(B, 1000), "!no node holds");
+	SAYS(svipctl_members(B), "!down");
+	SAYS(svipctl_members(B), "!no-svipd");
 }
