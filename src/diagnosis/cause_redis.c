@@ -134,7 +134,8 @@ bool
 cause_redis_replica(struct cause *c)
 {
 	bool holds = core_holds(c->core, c->in),
-	     would = c->in->state == CORE_FAULT && c->in->reason == WHY_REDIS_NOT_MASTER;
+	     would = c->in->reason == WHY_REDIS_GONE ||
+	             (c->in->state == CORE_FAULT && c->in->reason == WHY_REDIS_NOT_MASTER);
 
 	if ((!holds && !would) || !c->in->role_other || c->slot->redis_refused)
 		return false;

@@ -25,6 +25,24 @@ SWEEP_BY(status_says_that_the_sentinels_do_not_know_the_replicas, 0, 3, 1)
 	SAYS(svipctl_handover(B, "force"), FAILURE "*do not know the replicas*RUNBOOK.md");
 }
 
+/* ---- a master that returns as a replica ---- */
+
+STORY(status_says_whom_a_restarted_master_follows)
+{
+	start(.before = aof_on_a);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(8000);
+	world->redis[A].file.master = B;
+	crash_redis(A);
+	run(2000);
+	start_redis(A, AOF, 0);
+	run(22000);
+	SAYS(svipctl(A, "status"), "\"reason\":\"redis-gone\"");
+	SAYS(svipctl_status(A), "DOWN*is a replica*it follows 10.0.0.12:6379 next:");
+	SAYS(svipctl(A, "status"), "!was gone");
+}
+
 /* ---- a wrong key ---- */
 
 static void
