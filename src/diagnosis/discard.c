@@ -126,9 +126,6 @@ command(const struct cause *c, enum discard what, const struct master_view *m)
 		return text_of("«%s REPLICAOF NO ONE»; «%s CONFIG REWRITE»", cli, cli);
 	case DISCARD_HANDOVER:
 		return text_of("«svipctl handover %s --force»", name);
-	case DISCARD_HANDOVER_TO:
-		return text_of("«svipctl handover %s --force --to %s»", name,
-		    text_addr(&c->slot->readiness.best.candidate));
 	case DISCARD_FAILOVER:
 		return text_of(
 		    "«%s SENTINEL FAILOVER %s»", cause_cli(c, idle_sentinel(c, m)), name);

@@ -113,7 +113,7 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 	if (cause_max_loss_forbids(c))
 		return "max-data-loss forbids a failover";
 	if (forecast_replicas_unknown(r, c->index))
-		return "no failover is possible: the Sentinels do not know the running replicas";
+		return "the Sentinels do not know the running replicas, so they cannot fail over";
 	if (c->slot->readiness.no_replica && !tracker_in_sentinel(&o))
 		return "no failover is possible: Sentinel has no replica to promote";
 	if (promotion_fails(c, &o))
@@ -134,16 +134,8 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 const char *
 forecast_force(const struct cause *c, const char *lead)
 {
-	const struct best_copy *best = &c->slot->readiness.best;
-
-	if (!best->blocks_force)
-		return discard_step(c, DISCARD_HANDOVER, lead);
-	if (best->candidate.family == 0)
-		return "first make the replica with the most writes eligible; «svipctl members» says why it is not";
-	return discard_step(c, DISCARD_HANDOVER_TO,
-	    text_of(
-	        "first make the replica on %s eligible (see «svipctl members»), or discard the writes that only it has",
-	        best->addr.family != 0 ? text_addr(&best->addr) : "another host"));
+	return discard_step(
+	    c, DISCARD_HANDOVER, text_of("%s (if svipd refuses, it says how to go on)", lead));
 }
 
 /* Prefers a handover, which chooses the replica by its data, but would wait for a hung failover. */

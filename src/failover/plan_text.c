@@ -208,7 +208,7 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 	if (unfit && f->replica[p->culprit].outside)
 		return "set replica-priority 0 on that Redis, or add its host to `nodes`";
 	if (unfit)
-		return p->verdict == PLAN_NOT_TARGET
+		return p->target == -1
 		           ? "run «svipctl status» on that node"
 		           : "run «svipctl status» on that node, or set replica-priority 0 on its Redis";
 	return "check the replicas with «INFO replication» and SENTINEL REPLICAS, then try again";

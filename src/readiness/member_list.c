@@ -125,32 +125,22 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 }
 
 static bool
-has_more_writes(const struct member_replica *a, const struct member_replica *b)
-{
-	return b->link != OBSTACLE_NONE && (a->link == OBSTACLE_NONE || a->offset > b->offset);
-}
-
-static bool
 is_better(const struct member_replica *a, const struct member_replica *b)
 {
 	if (a->link == OBSTACLE_NONE && b->link == OBSTACLE_NONE)
 		return a->row.listed.priority != 0 && b->row.listed.priority == 0;
-	return has_more_writes(a, b);
+	return b->link != OBSTACLE_NONE && (a->link == OBSTACLE_NONE || a->offset > b->offset);
 }
 
 struct best_copy
 member_list_best(const struct member_list *all)
 {
-	const struct member_replica *best = NULL, *candidate = NULL;
+	const struct member_replica *best = NULL;
 	struct best_copy found;
 
 	for (const struct member_replica *r = all->replica; r < all->replica + all->n; r++) {
-		if (r->down)
-			continue;
-		if (best == NULL || is_better(r, best))
+		if (!r->down && (best == NULL || is_better(r, best)))
 			best = r;
-		if (replica_is_candidate(&r->row) && (candidate == NULL || is_better(r, candidate)))
-			candidate = r;
 	}
 	if (best == NULL)
 		return (struct best_copy){ .copy = all->n > 0 || all->replid != 0 ? COPY_NONE
@@ -163,8 +153,5 @@ member_list_best(const struct member_list *all)
 		.excluded = best->row.listed.priority == 0 };
 	if (!svip_host_addr(&best->row.listed.host, &found.addr))
 		found.addr.family = 0;
-	found.blocks_force = candidate == NULL || has_more_writes(best, candidate);
-	if (candidate == NULL || !svip_host_addr(&candidate->row.listed.host, &found.candidate))
-		found.candidate.family = 0;
 	return found;
 }

@@ -43,11 +43,6 @@ struct best_copy {
 	uint16_t port;
 	svip_ms behind_ms;
 	bool excluded; /* it has replica-priority 0 */
-	/*
-	 * It is no replica_is_candidate(), and none has as much, so a plain --force would refuse.
-	 */
-	bool blocks_force;
-	struct svip_addr candidate; /* the best one then; family 0: none, or unresolved */
 };
 struct best_copy member_list_best(const struct member_list *);
 

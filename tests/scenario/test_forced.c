@@ -87,23 +87,25 @@ SWEEP_BY(force_passes_over_a_replica_that_has_no_more, MAINTENANCE, PRIORITY_0, 
 	CHECK(holder() == C && lost_writes() == 0);
 }
 
-SWEEP_BY(status_advises_only_a_forced_handover_that_works, MAINTENANCE, PRIORITY_0, 1)
+/* Only the handover compares the replicas' last offsets, so status does not predict its verdict. */
+SWEEP_BY(force_says_how_to_go_on_if_it_refuses_what_status_advises, MAINTENANCE, PRIORITY_0, 1)
 {
 	start(.before = use_aof);
 	make_b_ineligible(at);
-	hang_with_c_behind(8000);
-	SAYS(svipctl(A, "status"), "replica on 10.0.0.12 eligible*discard*--force --to 10.0.0.13");
+	hang_with_c_behind(20);
+	SAYS(svipctl_status(A), "if svipd refuses, it says how to go on*handover mymaster --force");
+	SAYS(svipctl_handover(A, "force"), "has the most writes*--force --to HOST");
+	SAYS(svipctl_handover(A, "force to=10.0.0.13"), SUCCESS);
 }
 
-STORY(status_advises_no_forced_handover_without_a_node_that_could_take_over)
+STORY(force_says_where_to_look_if_no_node_could_take_over)
 {
 	start(.before = use_aof);
 	svipctl(C, "maintenance on");
 	make_b_ineligible(MAINTENANCE);
 	freeze_redis(A, true);
 	run(7000);
-	SAYS(svipctl(A, "status"), "!--force");
-	SAYS(svipctl_handover(A, "force"), "could not hold the VIP");
+	SAYS(svipctl_handover(A, "force"), "maintenance is on there*status on that node\"");
 }
 
 /*
