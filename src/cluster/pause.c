@@ -61,6 +61,7 @@ pause_for(int s, enum pause_reason reason, svip_ms ms)
 	struct redis_server *redis = context_get()->redis;
 
 	p->ended = pause_last_end(s);
+	p->began = pause_since(s) ?: clock_ms();
 	p->until[reason] = clock_ms() + ms;
 	p->expires = max_ms(p->expires, p->until[reason]);
 	return reason == PAUSE_PROTECT ? redis_server_pause_quietly(redis, s, ms)
@@ -92,6 +93,15 @@ pause_resume_if_due(int s)
 		p->expires = min_ms(p->expires, clock_ms());
 	/* Without a connection, try again for as long as the pause can last. */
 	p->resume = !context_get()->slot[s].redis_refused && clock_ms() < p->expires;
+}
+
+svip_ms
+pause_since(int s)
+{
+	const struct pause *p = &master_of(s)->pause;
+	bool refused = context_get()->slot[s].errors->writes_error[0] != '\0';
+
+	return clock_ms() < p->expires && !refused ? p->began : 0;
 }
 
 svip_ms

@@ -21,6 +21,7 @@ enum pause_reason {
 struct pause {
 	svip_ms until[PAUSE_REASONS]; /* when each reason expires; 0 if it has been removed */
 	svip_ms expires;              /* Redis keeps the latest end that it was given */
+	svip_ms began;                /* when that pause began */
 	svip_ms ended;                /* when the pause before that one has ended */
 	bool resume;                  /* CLIENT UNPAUSE is to be sent when no reason is left */
 	bool login_failed; /* the last error was NOAUTH, so it ends when any command succeeds */
@@ -39,6 +40,8 @@ void pause_let_expire(int instance, enum pause_reason);
  * Redis's role may have changed.
  */
 void pause_resume_if_due(int instance);
+/* Returns since when svipd has kept the local Redis paused; 0 if it is not paused. */
+svip_ms pause_since(int instance);
 /* Returns when a pause of svipd's has last expired or been ended; 0 if none has. */
 svip_ms pause_last_end(int instance);
 /* Carries out the core's ACT_WRITES; 0 or less ends that pause. */

@@ -48,6 +48,21 @@ number(int64_t n)
 	return n >= 0 ? json_integer(n) : json_null();
 }
 
+/* Sets an optional member, which is left out while it is 0. */
+static void
+put_time(json_t *j, const char *key, int64_t value)
+{
+	if (value > 0)
+		json_object_set_new(j, key, json_integer(value));
+}
+
+static void
+put_flag(json_t *j, const char *key, bool value)
+{
+	if (value)
+		json_object_set_new(j, key, json_true());
+}
+
 static const char *
 hex(uint64_t n)
 {
@@ -80,15 +95,13 @@ common(const struct move_entry *e)
 	    "name", m->name, "from", e->from.family != 0 ? text_addr(&e->from) : NULL, "to",
 	    text_addr(&m->to), "why", why_word(e), "gap_ms", number(m->gap_ms));
 
-	if (m->gap_ms < 0 && m->gap_max_ms > 0)
-		json_object_set_new(j, "gap_max_ms", number(m->gap_max_ms));
+	if (m->gap_ms < 0)
+		put_time(j, "gap_max_ms", m->gap_max_ms);
 	/* A stop soon after an automatic failover was not its reason. */
 	if (m->handover > (m->trigger != TRIGGER_NONE ? MOVE_BY_STOP : MOVE_NO_HANDOVER))
 		json_object_set_new(j, "handover", json_string(handovers[m->handover]));
-	if (m->hung_ms > 0)
-		json_object_set_new(j, "hung_ms", number(m->hung_ms));
-	if (m->refused_ms > 0)
-		json_object_set_new(j, "refused_ms", number(m->refused_ms));
+	put_time(j, "hung_ms", m->hung_ms);
+	put_time(j, "refused_ms", m->refused_ms);
 	if (m->trigger != TRIGGER_NONE) {
 		json_object_set_new(j, "requested_by", json_string(text_addr(&m->requested_by)));
 		json_object_set_new(j, "trigger", json_string(trigger_word(m->trigger)));
@@ -96,6 +109,29 @@ common(const struct move_entry *e)
 	if (!m->legacy)
 		json_object_set_new(j, "epoch", json_integer((json_int_t)(m->epoch & INT64_MAX)));
 	return j;
+}
+
+/* Adds the time in which clients could not write, and which kind of bound that is. */
+static void
+put_outage(json_t *j, const struct move *m)
+{
+	svip_ms before = max_ms(m->unwritable_ms, m->hung_ms), ms = -1;
+	const char *bound = NULL;
+
+	if (m->gap_ms >= 0) {
+		ms = before + m->gap_ms + m->refused_ms;
+		/* A holder that has fallen silent has nothing to add to what its peers saw. */
+		if (!m->measured && m->why != MOVE_HOST_DOWN && m->why != MOVE_SVIPD_SILENT)
+			bound = "lower";
+	} else if (m->gap_max_ms > 0) {
+		ms = m->gap_max_ms + m->refused_ms;
+		bound = "upper";
+	} else if (m->refused_ms > 0) {
+		ms = m->refused_ms;
+		bound = "lower";
+	}
+	json_object_set_new(j, "outage_ms", number(ms));
+	json_object_set_new(j, "outage_bound", json_pack("s?", bound));
 }
 
 json_t *
@@ -106,6 +142,7 @@ move_json_line(const struct move_entry *e)
 	bool counted =
 	    l->verdict == LOSS_NONE || l->verdict == LOSS_NONE_KNOWN || l->verdict == LOSS_CERTAIN;
 
+	put_outage(j, &e->move);
 	/*
 	 * A restart that has no verdict may have lost anything. A new cluster had nothing to lose.
 	 */
@@ -158,16 +195,13 @@ record(const struct move_entry *e)
 	if (m->fork.replid != 0)
 		json_object_set_new(j, "fork",
 		    json_pack("[s, I]", hex(m->fork.replid), (json_int_t)m->fork.offset));
-	if (m->has_keys)
-		json_object_set_new(j, "has_keys", json_true());
-	if (m->rejected)
-		json_object_set_new(j, "rejected", json_true());
-	if (m->lacked_ms > 0)
-		json_object_set_new(j, "lacked_ms", number(m->lacked_ms));
-	if (m->reset_us > 0)
-		json_object_set_new(j, "reset_us", number(m->reset_us));
-	if (m->observed)
-		json_object_set_new(j, "observed", json_true());
+	put_flag(j, "has_keys", m->has_keys);
+	put_flag(j, "rejected", m->rejected);
+	put_time(j, "lacked_ms", m->lacked_ms);
+	put_time(j, "reset_us", m->reset_us);
+	put_flag(j, "observed", m->observed);
+	put_time(j, "unwritable_ms", m->unwritable_ms);
+	put_flag(j, "measured", m->measured);
 	put_end(j, "end", &m->end, m->end_us);
 	if (m->end.least == 0)
 		put_end(j, "written", &m->written, m->written_us);
@@ -176,8 +210,7 @@ record(const struct move_entry *e)
 		    j, "in_sync", json_pack("[s, I]", hex(m->in_sync), (json_int_t)m->in_sync_us));
 	if (m->links.link[0].replid != 0)
 		json_object_set_new(j, "links", links(&m->links));
-	if (m->restarted)
-		json_object_set_new(j, "restarted", json_true());
+	put_flag(j, "restarted", m->restarted);
 	if (m->restart.happened)
 		json_object_set_new(j, "restart",
 		    json_pack("[I, I]", (json_int_t)m->restart.keys_left,
@@ -352,7 +385,7 @@ get_record(json_t *j, struct move *m)
 	*m = (struct move){ .wall_us = us,
 		.legacy = true,
 		.why = why_of(why),
-		.gap_ms = json_is_integer(gap) ? json_integer_value(gap) : -1,
+		.gap_ms = json_is_integer(gap) ? min_ms(json_integer_value(gap), TIME_MAX) : -1,
 		.held = true };
 	memcpy(m->name, name, strlen(name));
 	(void)get_address(j, "from", &m->from);
@@ -369,6 +402,8 @@ get_record(json_t *j, struct move *m)
 		m->stamp_ms = stamp;
 		m->observed = json_is_true(json_object_get(j, "observed"));
 		m->hung_ms = get_time(j, "hung_ms");
+		m->unwritable_ms = get_time(j, "unwritable_ms");
+		m->measured = json_is_true(json_object_get(j, "measured"));
 		m->refused_ms = get_time(j, "refused_ms");
 		m->gap_max_ms = get_time(j, "gap_max_ms");
 		m->lacked_ms = get_time(j, "lacked_ms");

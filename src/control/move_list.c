@@ -127,6 +127,15 @@ merge_least(int64_t *into, int64_t value)
 	return true;
 }
 
+static bool
+merge_most(int64_t *into, int64_t value)
+{
+	if (value <= *into)
+		return false;
+	*into = value;
+	return true;
+}
+
 /*
  * Merges the cause, the time without a holder and the auto-failover request of m into `into`. It
  * prefers a record whose node saw both the old and the new holder, and of those the shortest gap.
@@ -151,14 +160,11 @@ merge_account(struct move *into, const struct move *m)
 		into->handover = m->handover;
 		news = true;
 	}
-	if (m->hung_ms > into->hung_ms) {
-		into->hung_ms = m->hung_ms;
-		news = true;
-	}
-	if (m->refused_ms > into->refused_ms) {
-		into->refused_ms = m->refused_ms;
-		news = true;
-	}
+	news |= merge_most(&into->hung_ms, m->hung_ms);
+	news |= merge_most(&into->unwritable_ms, m->unwritable_ms);
+	news |= merge_most(&into->refused_ms, m->refused_ms);
+	news |= m->measured && !into->measured;
+	into->measured |= m->measured;
 	if (m->trigger != TRIGGER_NONE &&
 	    (into->trigger == TRIGGER_NONE ||
 	        (svip_addr_order(&m->requested_by, &into->requested_by)

@@ -69,21 +69,60 @@ evidence(const struct context *d, int i, int node, svip_ms now)
 	           : MOVE_UNKNOWN;
 }
 
+/* Returns since when the readiness check has found that the master refuses writes, or 0. */
+static svip_ms
+refusing_since(const struct slot *slot, int i, svip_ms now)
+{
+	const struct readiness_finding *f = &slot->readiness.finding[READINESS_WRITES];
+	struct master_view named;
+
+	if (f->state < FINDING_SUSPECTED)
+		return 0;
+	/* MISCONF also fails the Sentinels' pings, which are more frequent than that check. */
+	named = context_master(i, now);
+	return named.errors ? min_ms(f->since, named.alive) : f->since;
+}
+
 /*
- * A Redis that hangs keeps the VIP, so its outage begins long before the move. It must fail to
- * answer both svipd and the Sentinels: a pause of writes delays only their pings, and a wrong
- * password stops only svipd.
+ * A Redis that has failed may keep the VIP, so its outage can begin long before the move. To count
+ * as hung, it must fail to answer both svipd and the Sentinels: a pause of writes delays only their
+ * pings, and a wrong password stops only svipd.
  */
 static void
-watch_for_hang(const struct context *d, int i, svip_ms now)
+watch_redis(const struct context *d, int i, int holder, svip_ms now)
 {
-	int self = d->core.conf.self;
+	enum node_redis redis = node_report_of(&d->core, &d->slot[i], i, holder, now).redis;
 	struct move_log *w = &master_of(i)->moves;
+	svip_ms since;
 
-	if (node_report_of(&d->core, &d->slot[i], i, self, now).redis != NODE_REDIS_SILENT)
+	if (redis != NODE_REDIS_SILENT)
 		w->hung_since = 0;
-	else if (w->hung_since == 0 && redis_is_lost(i, self, now))
-		w->hung_since = now - SENTINEL_PING_LATE_MS;
+	else if (w->hung_since == 0 && redis_is_lost(i, holder, now))
+		w->hung_since = max_ms(context_master(i, now).alive, w->since);
+	if (redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_LOADING ||
+	    redis == NODE_REDIS_REPLICA)
+		since = now;
+	else
+		since = w->hung_since ?: refusing_since(&d->slot[i], i, now);
+	w->failed_since = min_ms(w->failed_since ?: since, since);
+}
+
+/* Notes that the last holder no longer holds, and for how long it had taken no writes by then. */
+static void
+note_release(const struct context *d, int i, int last, svip_ms now)
+{
+	struct move_log *w = &master_of(i)->moves;
+	bool self = last == d->core.conf.self;
+	svip_ms since = w->failed_since ?: now;
+
+	w->lost = true;
+	w->until = self ? now : d->core.peer[last].heard;
+	if (self)
+		since = min_ms(since, pause_since(i) ?: now);
+	if (self && d->slot[i].redis_refused)
+		since = min_ms(since, d->slot[i].redis_error_since);
+	/* A refusal that began with the hold counts for the previous move. */
+	w->unwritable_ms = max_ms(w->until - max_ms(since, w->since + w->move.refused_ms), 0);
 }
 
 static void
@@ -95,10 +134,8 @@ while_unheld(const struct context *d, int i, int last, svip_ms now)
 	enum move_why why = evidence(d, i, last, now);
 	struct move_log *w = &master_of(i)->moves;
 
-	if (!w->lost) {
-		w->lost = true;
-		w->until = self ? now : core->peer[last].heard;
-	}
+	if (!w->lost)
+		note_release(d, i, last, now);
 	/* The first heartbeats of a new process may say nothing about the instance. */
 	w->released |= self || (says->known && !says->holding);
 	if (w->released)
@@ -206,7 +243,7 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 	    w->why == MOVE_SVIPD_SILENT) /* this node may have been the one cut off */
 		m->why = MOVE_UNKNOWN;
 	if (holder != last && w->missed_heartbeats) {
-		m->gap_max_ms = now - w->until;
+		m->gap_max_ms = now - w->until + w->unwritable_ms;
 		m->process = self ? process : 0;
 		return true;
 	}
@@ -214,21 +251,31 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 	m->gap_ms = now - (w->why == MOVE_SVIPD_SILENT ? min_ms(max_ms(w->lease_end, w->until), now)
 	                                               : w->until);
 	m->hung_ms = w->hung_since != 0 ? w->until - w->hung_since : 0;
+	m->unwritable_ms = w->unwritable_ms;
+	m->measured = last == d->core.conf.self;
 	m->process = process;
 	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
 	return true;
 }
 
-/* A svipd that stops exits before it has shared its history, so its peers record the reason. */
+/*
+ * A svipd that stops exits before it has shared its history, so its peers record the reason. Its
+ * handover has paused writes at least since it requested the failover.
+ */
 static void
 watch_for_stop(const struct context *d, int i)
 {
-	struct move *m = &master_of(i)->moves.move;
+	const struct request *r = &d->slot[i].tracker.request;
+	struct move_log *w = &master_of(i)->moves;
+	struct move *m = &w->move;
 	int from = svip_addr_find(&m->from, d->set->node, d->set->n_nodes);
 
 	if (m->why == MOVE_SWITCHOVER && m->handover == MOVE_NO_HANDOVER && from != -1 &&
 	    d->core.peer[from].leaving) {
 		m->handover = MOVE_BY_STOP;
+		if (r->at > w->since - HANDOVER_PAUSE_MAX_MS &&
+		    r->epoch == d->slot[i].epochs.previous)
+			m->unwritable_ms = max_ms(m->unwritable_ms, w->since - m->gap_ms - r->at);
 		move_log_put(i, m);
 	}
 }
@@ -283,8 +330,7 @@ look(int i, svip_ms now)
 		next.awaits_writes = next.pending && holder == self && next.move.process != 0;
 		*w = next;
 	}
-	if (holder == self)
-		watch_for_hang(d, i, now);
+	watch_redis(d, i, holder, now);
 	note_epoch(i, holder == self ? in->hold_epoch : in->peer[holder].hold_epoch, now);
 	if (w->pending && d->slot[i].epochs.known && w->epoch == d->slot[i].epochs.current)
 		publish(d, i);

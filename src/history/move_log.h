@@ -19,7 +19,9 @@ struct move_log {
 	svip_ms since;          /* when it was first seen to hold */
 	svip_ms until;          /* when it was last known to hold */
 	svip_ms lease_end;      /* when a peer's lease ends at the earliest, unless it releases */
-	svip_ms hung_since; /* this node holds, and its Redis has not replied since; 0: it has */
+	svip_ms hung_since;     /* that holder's Redis has not replied since; 0: it has */
+	svip_ms failed_since;   /* it is seen to have taken no writes since; 0: it is not */
+	svip_ms unwritable_ms;  /* as in struct move, up to `until` */
 	enum move_why why;
 	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
 	struct loss_restart restart;

@@ -31,13 +31,15 @@ witnessed(const json_t *move)
 }
 
 /*
- * Returns true if the move was witnessed and its record has an epoch. Such records, from svipd
- * 0.4.0 on, have been merged with those of the other nodes.
+ * Ranks a node's report by how much it knows. One with an epoch, from svipd 0.4.0 on, has been
+ * merged with those of the other nodes, and since 0.9.0 it has the whole outage.
  */
-static bool
-dated(const json_t *move)
+static int
+detail(const json_t *move)
 {
-	return field_int(move, "epoch", -1) >= 0 && witnessed(move);
+	if (!witnessed(move))
+		return 0;
+	return field_int(move, "epoch", -1) < 0 ? 1 : field_int(move, "outage_ms", -1) < 0 ? 2 : 3;
 }
 
 static bool
@@ -75,12 +77,12 @@ show_moves_fold(json_t *all)
 		        us_of(move) - us_of(before) > SAME_US))
 			continue;
 		/* Of two reports of the same move, keep the one with more information. */
-		json_array_remove(all,
-		    dated(move) != dated(before) ? (dated(move) ? k - 1 : i)
-		    : witnessed(move) != witnessed(before)
-		        ? (witnessed(move) ? k - 1 : i)
-		        : (unexplained(before) && us_of(move) - us_of(before) <= SAME_US ? k - 1
-		                                                                         : i));
+		if (detail(move) != detail(before))
+			json_array_remove(all, detail(move) > detail(before) ? k - 1 : i);
+		else if (unexplained(before) && us_of(move) - us_of(before) <= SAME_US)
+			json_array_remove(all, k - 1);
+		else
+			json_array_remove(all, i);
 		i--;
 	}
 }
@@ -142,67 +144,128 @@ cause_text(const json_t *move)
 		return handover ?: field_text(move, "trigger", why);
 	if (strcmp(why, "redis-down") == 0 && field_is(move, "trigger", "redis-restarted"))
 		why = "redis-restarted";
-	if (field_int(move, "hung_ms", 0) > 0)
-		why = text_of("%s (hung %s)", why, field_age(move, "hung_ms"));
-	return handover != NULL ? text_of("%s, %s", why, handover) : why;
+	if (strcmp(why, "master-down") == 0 && field_int(move, "hung_ms", 0) > 0)
+		why = "redis-hung";
+	if (field_is(move, "handover", "forced"))
+		return text_of("%s, forced", why);
+	return handover != NULL ? text_of("%s, handover", why) : why;
 }
 
+/* Rounds up, so that the bound stays true. */
 static const char *
-gap_text(const json_t *move)
+upper_bound_text(json_int_t ms)
 {
-	json_int_t gap = field_int(move, "gap_ms", -1);
-	json_int_t most_s = (field_int(move, "gap_max_ms", 0) + 999) / 1000;
+	json_int_t s = (ms - 1) / 1000 + 1;
 
-	if (most_s >= 36000)
-		return text_of("<= %lld h", (most_s + 3599) / 3600);
-	if (most_s > 0)
-		return most_s < 600 ? text_of("<= %lld s", most_s)
-		                    : text_of("<= %lld min", (most_s + 59) / 60);
-	return gap >= 0 && gap < 1000 ? text_of("%lld ms", gap) : field_age(move, "gap_ms");
+	if (s >= 36000)
+		return text_of("<= %lld h", (s + 3599) / 3600);
+	return s < 600 ? text_of("<= %lld s", s) : text_of("<= %lld min", (s + 59) / 60);
 }
 
+/* Before 0.9.0, svipd reports only the time without a holder, which is a part of the outage. */
 static const char *
-refused_text(const json_t *move)
+outage_text(const json_t *move)
 {
-	json_int_t ms = field_int(move, "refused_ms", 0);
+	bool older = json_object_get(move, "outage_ms") == NULL;
+	json_int_t ms = field_int(move, older ? "gap_ms" : "outage_ms", -1);
 
-	return ms > 0 ? text_of("~%s", text_age(max_ms(ms, 100))) : "-";
+	if (older && field_int(move, "gap_max_ms", 0) > 0)
+		return upper_bound_text(field_int(move, "gap_max_ms", 0));
+	if (ms < 0)
+		return "-";
+	if (field_is(move, "outage_bound", "upper"))
+		return upper_bound_text(ms);
+	return text_of("%s%s", older || field_is(move, "outage_bound", "lower") ? ">= " : "",
+	    ms < 1000 ? text_of("%lld ms", ms) : text_age(ms));
 }
 
+/* Returns the move's date, or else its time of day. */
 static const char *
-cell(const json_t *move, const char *key)
+time_text(const json_t *move, bool date)
 {
-	if (strcmp(key, "loss") == 0)
-		return lost_text(move);
-	if (strcmp(key, "refused_ms") == 0)
-		return refused_text(move);
-	return strcmp(key, "why") == 0 ? cause_text(move) : field_text(move, key, "-");
+	time_t when = (time_t)(us_of(move) / 1000000);
+	char text[32] = "?";
+	struct tm tm;
+
+	if (localtime_r(&when, &tm) != NULL)
+		strftime(text, sizeof(text), date ? "%Y-%m-%d" : "%H:%M:%S", &tm);
+	return text_of("%s", text);
 }
 
-static int
-widest(const json_t *all, const char *key, const char *title)
+/* ---- the table ---- */
+
+enum column { TIME, INSTANCE, FROM, TO, WHY, OUTAGE, LOST, COLUMNS };
+enum { GAP = 2 };
+
+/* Returns a column's text for the move, or its title if `move` is NULL. */
+static const char *
+cell(const json_t *move, enum column column)
 {
-	size_t i, n = strlen(title);
+	static const char *const titles[] = { "TIME", "INSTANCE", "FROM", "TO", "WHY", "OUTAGE",
+		"LOST" };
+	static const char *const keys[] = { [INSTANCE] = "name", [FROM] = "from", [TO] = "to" };
+
+	if (move == NULL)
+		return titles[column];
+	if (column == TIME)
+		return time_text(move, false);
+	if (column <= TO)
+		return field_text(move, keys[column], "-");
+	return column == WHY      ? cause_text(move)
+	       : column == OUTAGE ? outage_text(move)
+	                          : lost_text(move);
+}
+
+/*
+ * Finds the columns' widths; 0 leaves one out. A single instance needs no column. FROM goes if the
+ * table is too wide, because the instance's previous line has that address too.
+ */
+static void
+measure(const json_t *all, int width[COLUMNS])
+{
+	const char *first = cell(json_array_get(all, 0), INSTANCE);
+	bool single = show_count(all, "name", first) == json_array_size(all);
 	const json_t *move;
+	int sum = -GAP;
+	size_t i;
 
-	json_array_foreach(all, i, move) {
-		size_t len = strlen(cell(move, key));
-
-		n = len > n ? len : n;
+	for (enum column c = TIME; c < COLUMNS; c++) {
+		width[c] = (int)strlen(cell(NULL, c));
+		json_array_foreach(all, i, move)
+			width[c] = (int)max_ms(width[c], (svip_ms)strlen(cell(move, c)));
+		if (c == INSTANCE && single)
+			width[c] = 0;
+		sum += width[c] > 0 ? width[c] + GAP : 0;
 	}
-	return (int)n;
+	if (sum > OUT_WIDTH)
+		width[FROM] = 0;
+}
+
+/* Writes a move, or the titles. Columns that do not fit continue on another line. */
+static void
+write_row(const struct out *o, const json_t *move, const int width[COLUMNS])
+{
+	int start = 0, cursor = 0;
+
+	for (enum column c = TIME; c < COLUMNS; c++) {
+		if (width[c] == 0)
+			continue;
+		if (start + width[c] > OUT_WIDTH) {
+			fputc('\n', o->file);
+			start = width[TIME] + GAP;
+			cursor = 0;
+		}
+		cursor += fprintf(o->file, "%*s%s", start - cursor, "", cell(move, c));
+		start += width[c] + GAP;
+	}
+	fputc('\n', o->file);
 }
 
 void
 show_moves(const struct out *o, const json_t *a)
 {
 	const json_t *all = json_object_get(a, "moves"), *move;
-	const int name = widest(all, "name", "INSTANCE"), from = widest(all, "from", "FROM"),
-	          to = widest(all, "to", "TO"), why = widest(all, "why", "WHY"),
-	          lost = widest(all, "loss", "LOST");
-	const bool requests = widest(all, "requested_by", "") > 1;
-	const bool refusals = widest(all, "refused_ms", "") > 1;
-	char day[32], before[32] = "", hour[16];
+	int width[COLUMNS];
 	size_t i;
 
 	if (all == NULL) { /* svipd before 0.3.0 */
@@ -213,30 +276,15 @@ show_moves(const struct out *o, const json_t *a)
 		fputs("no VIP has moved yet; -v shows the state changes\n", o->file);
 		return;
 	}
-	fprintf(o->file, "TIME      %-*s  %-*s  %-*s  %-*s  WITHOUT VIP  %s%-*s%s\n", name,
-	    "INSTANCE", from, "FROM", to, "TO", why, "WHY", refusals ? "WRITES REFUSED  " : "",
-	    requests ? lost : 0, "LOST", requests ? "  REQUESTED BY" : "");
+	measure(all, width);
+	write_row(o, NULL, width);
 	json_array_foreach(all, i, move) {
-		time_t when = (time_t)(us_of(move) / 1000000);
-		const char *by = field_text(move, "requested_by", NULL);
-		struct tm tm;
+		const char *day = time_text(move, true);
 
-		if (localtime_r(&when, &tm) == NULL)
-			memset(&tm, 0, sizeof(tm));
-		strftime(day, sizeof(day), "%Y-%m-%d", &tm);
-		strftime(hour, sizeof(hour), "%H:%M:%S", &tm);
-		if (strcmp(day, before) != 0)
-			fprintf(o->file, "%s\n", strcpy(before, day));
-		fprintf(o->file, "%s  %-*s  %-*s  %-*s  %-*s  ", hour, name,
-		    field_text(move, "name", "?"), from, field_text(move, "from", "-"), to,
-		    field_text(move, "to", "-"), why, cell(move, "why"));
-		fprintf(o->file, "%-11s  ", gap_text(move));
-		if (refusals)
-			fprintf(o->file, "%-14s  ", refused_text(move));
-		if (by != NULL)
-			fprintf(o->file, "%-*s  %s\n", lost, lost_text(move), by);
-		else
-			fprintf(o->file, "%s\n", lost_text(move));
+		if (i == 0 || strcmp(day, time_text(json_array_get(all, i - 1), true)) != 0)
+			fprintf(o->file, "%s%s\n", day,
+			    width[INSTANCE] == 0 ? text_of(", %s", cell(move, INSTANCE)) : "");
+		write_row(o, move, width);
 	}
 }
 

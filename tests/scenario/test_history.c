@@ -144,6 +144,105 @@ SWEEP(a_quick_restart_of_svipd_invents_no_outage, 0, 450)
 		SAYS(svipctl_history(h), "!mymaster*mymaster");
 }
 
+/* ---- the outage that clients had ---- */
+
+enum fault {
+	HANDOVER,
+	SLOW_HANDOVER,
+	SENTINEL_FAILOVER,
+	STOP,
+	CRASH,
+	HANG,
+	HANG_AND_FORCE,
+	HANG_AND_CRASH,
+	HANG_AND_POWER_OFF,
+	POWER_OFF,
+	FULL_DISK,
+	DEMOTION,
+	KILLED_SVIPD,
+};
+
+static void
+cause(enum fault fault)
+{
+	if (fault >= HANG && fault <= HANG_AND_POWER_OFF) {
+		freeze_redis(A, true);
+		run(8000);
+	}
+	switch (fault) {
+	case SLOW_HANDOVER:
+		world->redis[B].lag_ms = world->redis[C].lag_ms = 800;
+		/* fall through */
+	case HANDOVER:
+		SAYS(svipctl_handover(A, ""), SUCCESS);
+		break;
+	case SENTINEL_FAILOVER:
+		tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+		break;
+	case STOP:
+		shut_down(A);
+		break;
+	case CRASH:
+	case HANG_AND_CRASH:
+		crash_redis(A);
+		break;
+	case HANG:
+		break;
+	case HANG_AND_FORCE:
+		svipctl_handover(A, "force");
+		break;
+	case POWER_OFF:
+	case HANG_AND_POWER_OFF:
+		power_off(A);
+		break;
+	case FULL_DISK:
+		fill_disk(A, true);
+		run(20000);
+		if (holder() == A)
+			svipctl_handover(A, "force");
+		break;
+	case DEMOTION:
+		tell_redis(A, "REPLICAOF 10.0.0.12 6379");
+		break;
+	case KILLED_SVIPD:
+		kill_svipd(A);
+		run(10000);
+		start_svipd(A);
+		break;
+	}
+}
+
+/* Each fault is played with and without auto-failover. Sentinel's pings are a second apart. */
+SWEEP_BY(the_history_shows_the_outage_that_the_client_had, 0, 2 * KILLED_SVIPD + 1, 1)
+{
+	enum fault fault = (enum fault)(at / 2);
+
+	start(.manual = at % 2 != 0, .before = aof_on_a);
+	cause(fault);
+	run(70000);
+	for (int h = B; h <= C; h++) {
+		int outage = longest_outage(), error = outage < 3000 ? 100 : 1000;
+
+		BETWEEN(field_of_move(h, "outage_ms"), outage - error, outage + error);
+		/* A svipd that stops cannot tell its peers what it has measured. */
+		SAYS(svipctl(h, "history"), fault == STOP ? "_bound\":\"lower" : "!_bound\":\"");
+	}
+}
+
+STORY(a_fault_that_has_passed_adds_nothing_to_the_outage_of_a_later_move)
+{
+	start(.before = aof_on_a);
+	freeze_redis(A, true);
+	run(8000);
+	freeze_redis(A, false);
+	run(8000);
+	CHECK(holder() == A);
+	mark();
+	SAYS(svipctl_handover(A, ""), SUCCESS);
+	run(3000);
+	BETWEEN(field_of_move(C, "outage_ms"), longest_outage() - 100, longest_outage() + 100);
+}
+
 /* ---- writes that are refused after the move ---- */
 
 /* `at` is min-replicas-to-write. For 7 s, the master has one replica too few. */
@@ -159,14 +258,17 @@ SWEEP_BY(the_history_says_for_how_long_a_restarted_master_has_refused_writes, 0,
 	start_redis(A, AOF, 0);
 	expect(10000, "host.A takes the VIP");
 	run(7000);
-	SAYS(svipctl_history(B), at == 0 ? "!REFUSED" : "WRITES REFUSED*redis-down *s ~[4-7].? s");
+	SAYS(svipctl_history(B), at == 0 ? "redis-down * ms" : "redis-down [4-7].? s");
 	lock_out(B, false);
 	lock_out(C, false);
 	run(15000);
 	CHECK(healthy() && (longest_outage() > 7000) == (at != 0));
-	for (int h = A; h <= C && at != 0; h++)
+	for (int h = A; h <= C && at != 0; h++) {
 		BETWEEN(field_of_move(h, "gap_ms") + field_of_move(h, "refused_ms"),
 		    longest_outage() - 700, longest_outage() + 700);
+		BETWEEN(
+		    field_of_move(h, "outage_ms"), longest_outage() - 700, longest_outage() + 700);
+	}
 	CHECK(at != 0 || field_of_move(A, "refused_ms") == -1);
 }
 
@@ -204,7 +306,7 @@ SWEEP_BY(an_outage_without_a_majority_is_recorded_as_far_as_it_is_known, A, C, 2
 	power_on(at, AOF);
 	expect(60000, "host.? takes the VIP");
 	run(5000);
-	SAYS(svipctl_history(B), at == A ? "unknown 4? s" : "host-down <= [45]? s");
+	SAYS(svipctl_history(B), at == A ? "unknown >= 4? s" : "host-down <= [45]? s");
 }
 
 STORY(an_idle_node_does_not_write_its_history)
@@ -335,13 +437,13 @@ STORY(a_node_that_sees_a_reset_late_leaves_the_earlier_lines_alone)
 	run(1200);
 	freeze_svipd(C, false);
 	run(15000);
-	SAYS(svipctl_history(C), "handover * ms nothing");
+	SAYS(svipctl_history(C), "handover 1.? s nothing");
 }
 
 SWEEP_BY(the_history_says_who_has_moved_the_master, 0, 4, 1)
 {
 	static const char *const shown[] = { "handover", "forced handover", "handover on stop",
-		"switchover", "host-down, forced handover" };
+		"switchover", "host-down, forced" };
 
 	start();
 	if (at == 4) {
@@ -357,7 +459,7 @@ SWEEP_BY(the_history_says_who_has_moved_the_master, 0, 4, 1)
 	else
 		SAYS(svipctl_handover(at == 4 ? B : A, at == 0 ? "" : "force"), SUCCESS);
 	run(8000);
-	SAYS(svipctl_history(C), text("10.0.0.1[23] %s [0-9]", shown[at]));
+	SAYS(svipctl_history(C), text("10.0.0.1[23] %s [>0-9]", shown[at]));
 	SAYS(svipctl(C, "history"), text("\"why\":\"%s\"", at == 4 ? "host-down" : "switchover"));
 }
 

@@ -389,6 +389,34 @@ the_longest_refusal_of_writes_counts(void **state)
 	assert_int_equal(other.entry[0].move.refused_ms, 7000);
 }
 
+/* Returns the outage of the list's first move, and its bound. */
+static const char *
+outage_of(const struct move_list *l)
+{
+	json_t *j = move_json_line(&l->entry[0]);
+	const char *text = text_of("%lld %s", json_integer_value(json_object_get(j, "outage_ms")),
+	    json_string_value(json_object_get(j, "outage_bound")) ?: "exact");
+
+	json_decref(j);
+	return text;
+}
+
+/* A release before 0.9.0 passes a record on as m[0] is: without what the old holder measured. */
+static void
+the_outage_is_a_lower_bound_until_the_old_holder_has_reported(void **state)
+{
+	struct move m[] = { witnessed(200, 1, 1, 2, MOVE_SWITCHOVER, 2),
+		witnessed(200, 1, 1, 2, MOVE_SWITCHOVER, 3) };
+
+	m[0].refused_ms = 100;
+	tells(m, 1, "1>2 switchover 2 -; ");
+	assert_string_equal(outage_of(&other), "102 lower");
+	m[1].unwritable_ms = 500;
+	m[1].measured = true;
+	tells(m, 2, "1>2 switchover 2 -; ");
+	assert_string_equal(outage_of(&other), "602 exact");
+}
+
 /* Returns the bound that a start at 900 s gets from this text. */
 static svip_ms
 bound_from(const char *text, bool from_peer)
@@ -458,6 +486,7 @@ main(void)
 		cmocka_unit_test(an_idle_master_has_the_writes_of_the_one_before),
 		cmocka_unit_test(a_loss_in_a_dry_run_has_its_own_line),
 		cmocka_unit_test(the_longest_refusal_of_writes_counts),
+		cmocka_unit_test(the_outage_is_a_lower_bound_until_the_old_holder_has_reported),
 		cmocka_unit_test(only_this_nodes_own_time_bounds_an_outage),
 	};
 

@@ -19,6 +19,7 @@
 #include "source_tree.h"
 #include "svipctl/commands.h"
 #include "svipctl/field.h"
+#include "util/text.h"
 
 static const char *
 file_in_tree(const char *name)
@@ -331,18 +332,76 @@ the_history_of_all_nodes_has_each_move_once(void **state)
 	json_decref(all);
 }
 
-static void
-the_history_says_how_long_a_master_hung(void **state)
+/* Returns the table of these moves, which may have ' for ". */
+static const char *
+table_of(const char *moves)
 {
-	json_t *answer = json_pack(
-	    "{s:[{s:s, s:i, s:i}]}", "moves", "why", "master-down", "gap_ms", 77, "hung_ms", 8200);
-	char text[512];
+	static char text[2048];
 	struct out o = { .file = fmemopen(text, sizeof(text), "w") };
+	char *json = strdup(text_of("{'moves':[%s]}", moves));
+	json_t *answer;
 
+	for (char *p = json; *p != '\0'; p++)
+		*p = *p == '\'' ? '"' : *p;
+	answer = json_loads(json, 0, NULL);
+	assert_non_null(answer);
 	show_moves(&o, answer);
 	fclose(o.file);
-	assert_non_null(strstr(text, "  master-down (hung 8.2 s)  77 ms"));
 	json_decref(answer);
+	free(json);
+	return text;
+}
+
+/* The last two moves are from a svipd that has no outage_ms. */
+static void
+the_history_has_one_column_for_the_outage(void **state)
+{
+	assert_string_equal(
+	    table_of(
+	        "{'name':'m','from':'10.0.0.1','to':'10.0.0.2','why':'master-down','gap_ms':77,"
+	        "'hung_ms':8200,'outage_ms':8277,'loss':'none-known'},"
+	        "{'name':'m','why':'unknown','outage_ms':1100,'outage_bound':'upper'},"
+	        "{'name':'m','why':'switchover','outage_ms':480,'outage_bound':'lower'},"
+	        "{'name':'m','why':'switchover','gap_ms':1},"
+	        "{'name':'m','why':'unknown','gap_max_ms':700000}"),
+	    "TIME      FROM      TO        WHY         OUTAGE     LOST\n"
+	    "1970-01-01, m\n"
+	    "00:00:00  10.0.0.1  10.0.0.2  redis-hung  8.2 s      none known\n"
+	    "00:00:00  -         -         unknown     <= 2 s     -\n"
+	    "00:00:00  -         -         switchover  >= 480 ms  -\n"
+	    "00:00:00  -         -         switchover  >= 1 ms    -\n"
+	    "00:00:00  -         -         unknown     <= 12 min  -\n");
+}
+
+static void
+a_wide_history_fits_into_eighty_columns_with_whole_addresses(void **state)
+{
+	static const char format[] =
+	    "{'name':'cache'},{'name':'sessions','from':'%s','to':'%s','why':'redis-restarted',"
+	    "'outage_ms':690,'loss':'lost','lost_bytes':17000,'lost_ms':2000}";
+	static const char six[] = "2001:db8:1234:5678:9abc:def0:1234:5678";
+
+	assert_string_equal(table_of(text_of(format, "192.168.100.101", "192.168.100.102")),
+	    "TIME      INSTANCE  TO               WHY              OUTAGE  LOST\n"
+	    "1970-01-01\n"
+	    "00:00:00  cache     -                -                -       -\n"
+	    "00:00:00  sessions  192.168.100.102  redis-restarted  690 ms  >= 17 kB, ~2.0 s\n");
+	assert_non_null(strstr(table_of(text_of(format, six, six)),
+	    "00:00:00  sessions  2001:db8:1234:5678:9abc:def0:1234:5678  redis-restarted\n"
+	    "          690 ms  >= 17 kB, ~2.0 s\n"));
+}
+
+static void
+the_history_of_all_nodes_prefers_a_report_with_the_outage(void **state)
+{
+	json_t *all = json_pack("[{s:s, s:s, s:i, s:i}, {s:s, s:s, s:i, s:i, s:i}]", "name", "m",
+	    "to", "a", "epoch", 1, "gap_ms", 1, "name", "m", "to", "a", "epoch", 1, "gap_ms", 1,
+	    "outage_ms", 500);
+
+	show_moves_fold(all);
+	assert_int_equal(json_array_size(all), 1);
+	assert_int_equal(field_int(json_array_get(all, 0), "outage_ms", 0), 500);
+	json_decref(all);
 }
 
 static void
@@ -395,7 +454,9 @@ main(void)
 		cmocka_unit_test(colours_change_nothing_else),
 		cmocka_unit_test(why_tells_each_instance_though_there_are_many_causes),
 		cmocka_unit_test(the_history_of_all_nodes_has_each_move_once),
-		cmocka_unit_test(the_history_says_how_long_a_master_hung),
+		cmocka_unit_test(the_history_has_one_column_for_the_outage),
+		cmocka_unit_test(a_wide_history_fits_into_eighty_columns_with_whole_addresses),
+		cmocka_unit_test(the_history_of_all_nodes_prefers_a_report_with_the_outage),
 		cmocka_unit_test(odd_answers_do_not_crash),
 		cmocka_unit_test(monitoring_hears_a_verdict_and_the_worst),
 		cmocka_unit_test(a_mac_belongs_to_whom_the_longest_prefix_names),

@@ -178,7 +178,7 @@ def test_a_release_reads_the_whole_history_of_this_version(make_cluster, old):
         c.end(name, "svipd")
     text = file.read_text()
     written = json.loads(text)["moves"]
-    assert len(written) >= 3 and any(m.get("handover") == "operator" for m in written)
+    assert len(written) >= 3 and any(m.get("handover") == "operator" and m.get("unwritable_ms") for m in written)
     for name in c.sentinels:
         c.end(name, "sentinel")  # or svipd would take the VIP, and add a move
 
@@ -189,7 +189,8 @@ def test_a_release_reads_the_whole_history_of_this_version(make_cluster, old):
         eventually(lambda: len(moves(c, new)) == len(written), lambda: f"{release} shows {written}: {moves(c, new)}")
         shown = json.loads(c.svipctl(new, "-j", "history").stdout)["moves"]
         c.end(new, "svipd")
-        return [{key: value for key, value in m.items() if key not in ("handover", "gap_max_ms", "refused_ms")} for m in shown]  # some releases lack these
+        newer = "handover", "gap_max_ms", "refused_ms", "outage_ms", "outage_bound"  # some releases lack these
+        return [{key: value for key, value in m.items() if key not in newer} for m in shown]
 
     assert read_by(old) == read_by(None)
     assert "svipd.conf.history" not in c.hosts[new].log()

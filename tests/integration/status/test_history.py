@@ -2,12 +2,14 @@
 """`history` has one line for each move, on every node, and keeps them across restarts."""
 
 import json
+import re
+import signal
 import time
 
 import pytest
 
-from automatic import DEFAULTS, ON, call
-from cluster import program
+from automatic import DEFAULTS, ON, call, make_automatic
+from cluster import AUTOMATIC_RELEASES, program
 from netns import eventually, now
 from restarts import replace, restart
 
@@ -62,7 +64,8 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(make_cluste
     eventually(lambda: c.peer(other, second)["host_down"], c.describe)
     said = c.svipctl(other, "--cluster", "history").stdout
     assert "! " not in said + c.svipctl(other, "history").stdout, "problems belong to status"
-    assert f"{c.address(second)}: host unreachable" in said and "firewall" not in said and "REQUESTED" not in said, said
+    assert f"{c.address(second)}: host unreachable" in said and "firewall" not in said, said
+    assert "requested_by" not in newest(c, other)
     before = agreed(c, alive)
     stored(c, other)
     c.end(other, "svipd")
@@ -76,9 +79,60 @@ def test_each_move_is_one_line_with_its_cause_and_survives_a_restart(make_cluste
     assert "EPOCH" not in text and "EPOCH" in c.svipctl(other, "history", "-v").stdout
     everywhere = c.svipctl(other, "--cluster", "history").stdout
     for said in (text, everywhere):
-        lines = [line.split()[1:5] for line in said.splitlines() if "mymaster" in line]
-        assert lines[1:] == [["mymaster", c.address("h1"), c.address(second), "handover"],
-                             ["mymaster", c.address(second), c.address(third), "host-down"]], said
+        lines = [line.split()[1:4] for line in said.splitlines() if re.match(r"\d\d:", line)]
+        assert lines[1:] == [[c.address("h1"), c.address(second), "handover"], [c.address(second), c.address(third), "host-down"]], said
+
+
+@pytest.mark.parametrize("fault", [pytest.param("handover", marks=pytest.mark.ci), "crash", "hang"])
+def test_the_outage_is_the_one_that_a_client_had(make_cluster, fault):
+    """The stories compare the two figures closely. Here they only have to be of the same order."""
+    c = make_automatic(make_cluster)
+    writer = c.writer()
+    begun = now()
+    if fault == "crash":
+        c.kill_redis("h1")
+    elif fault == "hang":
+        c.signal("h1", signal.SIGSTOP, "redis-6379")
+    else:
+        c.handover("h1")
+    new = c.wait_settled(but=["h1"], patience=60)
+    writer.wait_writing()
+    for name in c.nodes:
+        eventually(lambda: (m := newest(c, name))["to"] == c.address(new) and m["outage_bound"] is None, lambda: f"{newest(c, name)}")
+    text, move, had_ms = c.svipctl("h3", "history").stdout, newest(c, "h3"), writer.outage(begun)[0] * 1000
+    print(text, move, had_ms)
+    assert move["gap_ms"] < move["outage_ms"] < had_ms + 1500
+    assert max(map(len, text.splitlines())) <= 80
+    if fault == "hang":
+        c.signal("h1", signal.SIGCONT, "redis-6379")
+        assert move["outage_ms"] > c.down_after and "redis-hung" in text
+
+
+@pytest.mark.auto_failover_off
+@pytest.mark.parametrize("release", AUTOMATIC_RELEASES)
+def test_an_older_node_makes_the_outage_a_bound_and_erases_none(make_cluster, release):
+    release_or_skip(release)
+    c = make_cluster(start=False)
+    c.hosts["h1"].release = release
+    c.start()
+    holder = "h1"
+    for bound in "lower", None:
+        c.wait_holder(holder)
+        c.wait_peers()
+        c.wait_sentinels()
+        c.handover(holder)
+        old, holder = holder, c.wait_settled(but=[holder])
+        for name in c.nodes:
+            last(c, name, old, holder, "switchover")
+        for name in "h2", "h3":
+            eventually(lambda: newest(c, name)["outage_bound"] == bound, lambda: f"{newest(c, name)}")
+    eventually(lambda: "unwritable_ms" in stored(c, "h2").read_text(), "the measurement is stored")
+    for version in release, None:
+        replace(c, "h2", version)
+        c.wait_peers()
+        last(c, "h2", old, holder, "switchover")
+    eventually(lambda: (m := newest(c, "h2"))["outage_bound"] is None and m["outage_ms"] > m["gap_ms"], lambda: f"{newest(c, 'h2')}")
+    assert "svipd.conf.history" not in c.hosts["h2"].log()
 
 
 def test_a_move_names_the_node_that_requested_it(make_cluster):
@@ -90,9 +144,7 @@ def test_a_move_names_the_node_that_requested_it(make_cluster):
         last(c, name, "h1", new, "host-down")
         move = json.loads(c.svipctl(name, "-j", "history").stdout)["moves"][-1]
         assert c.host_of(move["requested_by"]) in ("h2", "h3") and move["trigger"] == "host-down"
-        text = c.svipctl(name, "history").stdout
-        print(text)
-        assert text.splitlines()[0].endswith("REQUESTED BY") and text.endswith(f"  {move['requested_by']}\n")
+        assert re.search(f"requested by +{move['requested_by']}", c.svipctl(name, "history", "-v").stdout)
     c.boot("h1")
     c.wait_sentinels()
     c.sentinel_failover()
@@ -185,7 +237,7 @@ def test_refused_writes_and_a_reset_of_the_sentinels_are_shared_with_0_7_0(make_
         eventually(lambda: abs((m := newest(c, name))["gap_ms"] + m.get("refused_ms", 0) - outage * 1000) < 1500,
                    lambda: f"{name} tells {outage} s: {newest(c, name)}")
     refused = newest(c, "h1")["refused_ms"]
-    assert refused > 3000 and "WRITES REFUSED" in c.svipctl("h2", "history").stdout
+    assert 3000 < refused <= newest(c, "h1")["outage_ms"]
 
     good = {name: (c.hosts[name].dir / "sentinel.d/sentinel.conf").read_text() for name in c.sentinels}
     wrong = {name: "".join(line.replace(c.address("h1"), c.address("h2")) if line.startswith("sentinel monitor") else line
