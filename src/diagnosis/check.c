@@ -50,11 +50,13 @@ add_row(struct table *t, const char *name, enum grade v, const char *remedy, con
 
 /* Adds a row that has a remedy, but does not change the verdict. */
 static void
-add_note(void *table, const char *name, const char *detail, const char *remedy)
+add_note(void *table, const char *name, const char *detail, const char *remedy, const char *brief)
 {
 	json_t *row = json_pack("{s:s, s:s, s:b}", "name", name, "verdict", words[OK], "note", 1);
 
 	advice_json_put(row, "detail", detail);
+	if (brief != NULL)
+		advice_json_put(row, "brief", brief);
 	json_array_append_new(
 	    ((struct table *)table)->rows, advice_json_put(row, "remedy", remedy));
 }
@@ -83,7 +85,7 @@ put_addresses(struct table *t, const struct report *r)
 		    "svipd needs CAP_NET_ADMIN in this network namespace; a container must be given it",
 		    "an address can't be added: %s", strerror(s->address4));
 	else
-		put(t, "address", OK, NULL, "IPv4%s, with a lifetime",
+		put(t, "address", OK, NULL, "svipd can add IPv4%s addresses",
 		    s->address6 == 0 ? " and IPv6" : "");
 	if (s->address4 == 0 && s->address6 > 0 && needs_ipv6(r))
 		put(t, "address-ipv6", DEGRADED,
@@ -140,8 +142,7 @@ put_expiry(struct table *t, const struct report *r)
 		    "report this kernel version as a bug; don't rely on it without nftables",
 		    "the kernel did not remove an address when its lifetime expired");
 	else if (s->expiry4 == 0)
-		put(t, "expiry", OK, NULL,
-		    "the kernel removed the address after %lld ms (1000 requested)",
+		put(t, "expiry", OK, NULL, "the kernel removed a test address after %lld ms",
 		    (long long)s->gone4);
 }
 
@@ -171,8 +172,7 @@ put_nftables(struct table *t, const struct report *r)
 		    "restart svipd; its log says why", "available, but not in use%s",
 		    set->fence == SET_FENCE_LIFETIME ? ": fence = lifetime" : "");
 	} else {
-		put(t, "nftables", OK, NULL,
-		    "in use: the kernel blocks the VIP when the lease expires");
+		put(t, "nftables", OK, NULL, "the kernel blocks the VIP when the lease expires");
 		if (s->egress == 0)
 			return;
 		put(t, "nftables-egress", DEGRADED, "use Linux 5.16 or later",
@@ -188,17 +188,14 @@ static void
 put_translated(struct table *t, const struct report *r)
 {
 	int n = r->snapshot->n_translated;
-	const char *now =
-	    n > 0 ? text_of("; %d connection%s to a virtual address now", n, n == 1 ? "" : "s")
-	          : "";
+	const char *now = n > 0 ? text_of(" (%d now)", n) : "";
 
 	if (!r->snapshot->tracks_connections)
 		put(t, "translated", OK, NULL,
-		    "conntrack is not active, so there is no NAT: no published container port, no DNAT");
+		    "no address translation (NAT) is in use on this host");
 	else if (r->snapshot->fence_translated)
 		put(t, "translated", OK, NULL,
-		    "conntrack is active; connections to a published container port or other DNAT target are fenced too%s",
-		    now);
+		    "the kernel also blocks NAT connections to the VIP%s", now);
 	else if (r->set->observe)
 		put(t, "translated", OK, NULL, "not tested: observe is on%s", now);
 	else
@@ -238,7 +235,7 @@ put_sockets(struct table *t, const struct report *r)
 	        : "CONFIG_INET_DIAG_DESTROY in the kernel (module tcp_diag); or Redis 6.2, and the permission +client|kill for redis-user";
 
 	/* Always OK, because svipd does not start without a packet socket. */
-	put(t, "packet-socket", OK, NULL, "announcements and conflict detection are available");
+	put(t, "packet-socket", OK, NULL, "svipd can announce the VIP and detect conflicts");
 	if (s->destroy == 0)
 		put(t, "sock-destroy", OK, NULL,
 		    "client connections can be reset before the VIP moves");
@@ -265,17 +262,17 @@ put_steady(struct table *t, const struct report *r)
 		put(t, "clock", DEGRADED, "choose a better clocksource (tsc, kvm-clock, hpet)",
 		    "the kernel's clocksource is %s", source);
 	else
-		put(t, "clock", OK, NULL, "CLOCK_MONOTONIC_RAW%s%s",
-		    source[0] != '\0' ? " by " : "", source);
+		put(t, "clock", OK, NULL, "the clock%s is precise enough",
+		    source[0] != '\0' ? text_of(" (%s)", source) : "");
 	if (s->memory == 0)
-		put(t, "memory", OK, NULL, "locked: it is never swapped out");
+		put(t, "memory", OK, NULL, "svipd is never swapped out");
 	else
 		put(t, "memory", DEGRADED,
 		    "start as root, or set LimitMEMLOCK=infinity in the unit; in a container, the host must allow it",
 		    "not locked (%s): under memory pressure a lease may expire",
 		    strerror(-s->memory));
 	if (s->schedule == 0)
-		put(t, "scheduling", OK, NULL, "real-time priority");
+		put(t, "scheduling", OK, NULL, "svipd has real-time priority");
 	else
 		put(t, "scheduling", DEGRADED,
 		    "start as root, or set LimitRTPRIO=1 in the unit; in a container, the host must allow it",
@@ -304,25 +301,22 @@ put_writes(struct table *t, const struct report *r)
 }
 
 /*
- * Adds advice that replica-priority may have been left in redis.conf, which svipd cannot read.
- * CONFIG REWRITE appends a setting that is not at its default, and never removes the line
- * (rewriteConfigRewriteLine() in Redis' config.c).
+ * Says whether svipd has put replica-priority into redis.conf. CONFIG REWRITE appends a setting
+ * that is not at its default, and never removes the line (rewriteConfigRewriteLine() in Redis'
+ * config.c).
  */
 static void
 put_priority(struct table *t, const struct report *r)
 {
-	const char *written = NULL;
+	bool written = false;
 
 	if (r->set->observe || r->set->n_nodes == 1)
 		return;
 	CORE_EACH(i, r->core)
-		written = r->slot[i].priority_in_file ? r->slot[i].name : written;
-	put(t, "replica-priority", OK, NULL,
-	    "%s, where it overrides an included file: change it with CONFIG SET and CONFIG REWRITE",
-	    written != NULL
-	        ? text_of("svipd has changed and restored it for %s, so it is now in ‹redis›.conf",
-	              written)
-	        : "a failover or handover may have left it in ‹redis›.conf");
+		written |= r->slot[i].priority_in_file;
+	put(t, "replica-priority", OK, NULL, "%s",
+	    written ? "svipd has restored it, and saved it in ‹redis›.conf"
+	            : "svipd may change it for a failover, and then restores it");
 }
 
 static void
@@ -403,7 +397,7 @@ put_causes(struct table *t, const struct report *r)
 		const char *name = c->about == CAUSE_OF_PEER ? "peer" : c->word;
 
 		if (c->severity == CAUSE_NOTE)
-			add_note(t, name, c->text, c->next);
+			add_note(t, name, c->text, c->next, NULL);
 		else
 			add_row(t, name, (enum grade)c->severity, c->next, c->text);
 	}
@@ -422,7 +416,7 @@ make_table(const struct report *r)
 	put_translated(t, r);
 	put_sockets(t, r);
 	/* Always OK, because svipd does not start without these capabilities. */
-	put(t, "capabilities", OK, NULL, "CAP_NET_ADMIN and CAP_NET_RAW, and no other");
+	put(t, "capabilities", OK, NULL, "svipd has only CAP_NET_ADMIN and CAP_NET_RAW");
 	put_steady(t, r);
 	put_writes(t, r);
 	put_priority(t, r);

@@ -105,71 +105,121 @@ append(char *text, const char *separator, const char *part)
 	return true;
 }
 
-/* Writes c->text and `remedy`, and returns true, if a server lacks the wanted value. */
-static bool
-compare(struct cause *c, enum setup_key key, char remedy[TEXT_MAX])
+static const char *
+name_of(enum setup_key key)
+{
+	return key == SETUP_DOWN_AFTER ? "down-after" : setup_name(key);
+}
+
+static const char *
+commands_text(
+    const struct cause *c, enum setup_key key, const char *host, uint16_t port, const char *value)
+{
+	bool redis = key < SETUP_REDIS_KEYS;
+	const char *cli = markup_cli(
+	    c->set, redis ? set_redis_auth(c->set, c->conf) : &c->set->sentinel_auth, host, port);
+
+	if (redis)
+		return text_of(
+		    "«%s CONFIG SET %s %s»; «%s CONFIG REWRITE»", cli, setup_name(key), value, cli);
+	return text_of(
+	    "«%s SENTINEL SET %s %s %s»", cli, text_shell(c->conf->name), setup_name(key), value);
+}
+
+/* The servers that lack the wanted value of a setting, and what to do about it. */
+struct lack {
+	int n;
+	bool all_fine;  /* their values differ only from those of the other servers */
+	bool one_value; /* they all have `value` */
+	bool one_port;  /* they all have `port` */
+	int value;
+	uint16_t port;
+	char where[TEXT_MAX], remedy[TEXT_MAX];
+};
+
+static void
+find_lack(const struct cause *c, enum setup_key key, int servers, int want, struct lack *l)
 {
 	const struct setup *setup = &c->report->snapshot->setup[c->index];
 	struct rule rule = rule_of(c->report, key);
-	bool redis = key < SETUP_REDIS_KEYS, all_fit = true, all_fine = true;
-	int n = redis ? c->set->n_nodes : c->set->n_sentinels;
-	int want = wanted(&rule, setup->value[key], n), previous = SETUP_UNKNOWN;
-	char where[TEXT_MAX] = "";
+	bool all_fit = true;
 
-	remedy[0] = '\0';
+	*l = (struct lack){ .all_fine = true, .one_value = true, .one_port = true };
 	if (rule.condition != NULL)
-		(void)append(remedy, "", text_of("%s:", rule.condition));
-	for (int i = 0; i < n && setup->id == c->conf->id; i++) {
+		(void)append(l->remedy, "", text_of("%s:", rule.condition));
+	for (int i = 0; i < servers && setup->id == c->conf->id; i++) {
 		int value = setup->value[key][i];
 		struct svip_host host =
-		    redis ? setup_redis(c->set, c->conf, i) : c->set->sentinel[i];
-		const char *cli = redis ? cause_cli_at(c, &host) : cause_cli(c, i);
-		const char *setting = text_of("%s %s", setup_name(key), value_text(&rule, want));
+		    key < SETUP_REDIS_KEYS ? setup_redis(c->set, c->conf, i) : c->set->sentinel[i];
 
 		if (value == SETUP_UNKNOWN || value == want)
 			continue;
-		all_fine &= is_fine(&rule, value);
-		(void)append(where, ", ",
-		    value == previous
+		(void)append(l->where, ", ",
+		    l->n > 0 && value == l->value
 		        ? text_host(&host)
 		        : text_of("%s on %s", value_text(&rule, value), text_host(&host)));
-		previous = value;
-		all_fit &= append(remedy, " ",
-		    redis ? text_of("«%s CONFIG SET %s» «%s CONFIG REWRITE»", cli, setting, cli)
-		          : text_of("«%s SENTINEL SET %s %s»", cli, text_shell(c->conf->name),
-		                setting));
+		all_fit &= append(l->remedy, l->n > 0 ? "; " : " ",
+		    commands_text(c, key, host.name, host.port, value_text(&rule, want)));
+		l->all_fine &= is_fine(&rule, value);
+		l->one_value &= l->n == 0 || value == l->value;
+		l->one_port &= l->n == 0 || host.port == l->port;
+		l->value = value;
+		l->port = host.port;
+		l->n++;
 	}
+	if (!all_fit)
+		strcat(l->remedy, "; then check again, for the other servers");
+}
+
+/* Returns true if a server lacks the wanted value, and then calls note() unless that is NULL. */
+static bool
+compare(const struct cause *c, enum setup_key key, recommended_note *note, void *ctx)
+{
+	struct rule rule = rule_of(c->report, key);
+	int servers = key < SETUP_REDIS_KEYS ? c->set->n_nodes : c->set->n_sentinels;
+	int want = wanted(&rule, c->report->snapshot->setup[c->index].value[key], servers);
+	const char *remedy, *brief = NULL;
+	static struct lack l;
+
+	find_lack(c, key, servers, want, &l);
+	if (l.n == 0 || note == NULL)
+		return l.n > 0;
+	remedy = l.remedy;
 	if (key == SETUP_APPENDONLY) /* a CONFIG REWRITE that comes too early can lose all data */
-		strcpy(remedy,
-		    "unless it is a cache, follow \"Turn on the append-only file\" in OPERATE.md");
-	else if (!all_fit)
-		strcat(remedy, " then check again, for the other servers");
-	return where[0] != '\0' &&
-	       cause_say(c, "%s: %s is %s, and not %s%s", c->conf->name, setup_name(key), where,
-	           value_text(&rule, want),
-	           all_fine ? " as on the others" : text_of(": %s", rule.effect));
+		remedy =
+		    "unless it is a cache, follow \"Turn on the append-only file\" in OPERATE.md";
+	else if (l.n > 1 && l.one_port)
+		brief = text_of("for each %s%s: %s", l.n == servers ? "host" : "of these hosts",
+		    rule.condition != NULL ? text_of(", %s", rule.condition) : "",
+		    commands_text(c, key, "HOST", l.port, value_text(&rule, want)));
+	note(ctx, name_of(key),
+	    text_of("%s: %s is %s, and not %s%s", c->conf->name, setup_name(key),
+	        l.n == servers && l.one_value
+	            ? text_of("%s on each host", value_text(&rule, l.value))
+	            : l.where,
+	        value_text(&rule, want),
+	        l.all_fine ? " as on the others" : text_of(": %s", rule.effect)),
+	    remedy, brief);
+	return true;
 }
 
 static void
 compare_servers(const struct report *r, enum setup_key key, recommended_note *note, void *ctx)
 {
-	const char *name = key == SETUP_DOWN_AFTER ? "down-after" : setup_name(key);
 	static struct cause c;
-	char remedy[TEXT_MAX];
 	int n = 0;
 
 	CORE_EACH(i, r->core) {
 		c = (struct cause){
 			.report = r, .set = r->set, .index = i, .conf = r->slot[i].conf
 		};
-		if (compare(&c, key, remedy) && n++ < INSTANCES_MAX)
-			note(ctx, name, c.text, remedy);
+		n += compare(&c, key, n < INSTANCES_MAX ? note : NULL, ctx);
 	}
 	if (n > INSTANCES_MAX)
-		note(ctx, name,
+		note(ctx, name_of(key),
 		    text_of("%s also differs for %d more of the masters", setup_name(key),
 		        n - INSTANCES_MAX),
-		    "correct those above, and check again");
+		    "correct those above, and check again", NULL);
 }
 
 /* A node without nftables advertises a longer guard. */
@@ -197,9 +247,11 @@ recommended_each(const struct report *r, recommended_note *note, void *ctx)
 		    "auto-failover is off: a failover waits for Sentinel's timeout",
 		    text_of(
 		        "in svipd.conf: auto-failover = \"on\"; then: «svipctl config apply %s»",
-		        text_shell(r->set->file)));
+		        text_shell(r->set->file)),
+		    NULL);
 	if (r->set->fence == SET_FENCE_AUTO && all_have_nftables(r))
 		note(ctx, "fence",
 		    "fence is auto, although all nodes have nftables: the VIP comes up 2 s later if the cluster starts without one host",
-		    "set fence = \"nftables\" as described under \"Change the configuration\" in OPERATE.md");
+		    "set fence = \"nftables\" as described under \"Change the configuration\" in OPERATE.md",
+		    NULL);
 }

@@ -5,7 +5,9 @@
 
 #include "report.h"
 
-typedef void recommended_note(void *ctx, const char *name, const char *text, const char *remedy);
+/* If `remedy` repeats its commands for several hosts, `brief` has them once. Else it is NULL. */
+typedef void recommended_note(
+    void *ctx, const char *name, const char *text, const char *remedy, const char *brief);
 
 /* Calls note() for each difference. */
 void recommended_each(const struct report *, recommended_note *, void *ctx);

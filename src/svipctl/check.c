@@ -92,26 +92,56 @@ add_saved(json_t *answer)
 		json_object_set_new(answer, "verdict", json_string("degraded"));
 }
 
+static bool
+is_ok(const json_t *row)
+{
+	return field_is(row, "verdict", "ok") && !field_true(row, "note");
+}
+
+static const char *
+detail_of(const json_t *row)
+{
+	return json_object_get(row, "detail_commands") != NULL ? advice_json_get(row, "detail")
+	                                                       : field_text(row, "detail", "");
+}
+
+/* Prints a note or a fault, and its remedy. A note's text already names its subject. */
+static void
+show_finding(const struct out *o, const json_t *row)
+{
+	const char *verdict = field_text(row, "verdict", "?");
+	const char *remedy = json_object_get(row, "brief") != NULL ? "brief" : "remedy";
+	bool note = field_true(row, "note");
+
+	fputc('\n', o->file);
+	if (note)
+		out_wrap(o, OUT_PLAIN, "note  ", detail_of(row));
+	else
+		out_wrap(o, status_of(verdict) == 1 ? OUT_WARN : OUT_BAD, text_of("%-9s ", verdict),
+		    text_of("%s: %s", field_text(row, "name", "?"), detail_of(row)));
+	if (field_text(row, remedy, "")[0] != '\0')
+		out_wrap(o, OUT_DIM, note ? "   -> " : "       -> ", advice_json_get(row, remedy));
+}
+
+/* Prints what needs attention last, where it stays on the screen. */
 static void
 show(const json_t *answer)
 {
-	static const enum out_colour colours[] = { OUT_GOOD, OUT_WARN, OUT_BAD, OUT_BAD };
-	const json_t *c;
+	const json_t *all = json_object_get(answer, "checks"), *row;
+	struct out o = *out_stdout();
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "checks"), i, c) {
-		const char *verdict = field_text(c, "verdict", "?");
-		bool note = field_true(c, "note");
-
-		out_wrap(out_stdout(), note ? OUT_PLAIN : colours[status_of(verdict)],
-		    text_of("%-9s %-16s ", note ? "note" : verdict, field_text(c, "name", "?")),
-		    json_object_get(c, "detail_commands") != NULL ? advice_json_get(c, "detail")
-		                                                  : field_text(c, "detail", ""));
-		if (field_text(c, "remedy", "")[0] != '\0')
-			out_wrap(out_stdout(), OUT_DIM, text_of("%-27s-> ", ""),
-			    advice_json_get(c, "remedy"));
+	o.clips = true; /* so that long commands fit, too */
+	json_array_foreach(all, i, row) {
+		if (is_ok(row))
+			out_wrap(&o, OUT_GOOD,
+			    text_of("ok    %-16s ", field_text(row, "name", "?")), detail_of(row));
 	}
-	printf("verdict: %s\n", field_text(answer, "verdict", "?"));
+	json_array_foreach(all, i, row) {
+		if (!is_ok(row))
+			show_finding(&o, row);
+	}
+	printf("\nverdict: %s\n", field_text(answer, "verdict", "?"));
 }
 
 int

@@ -59,12 +59,12 @@ def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled
 def test_generate_and_check_advise_against_a_short_timeout(make_cluster):
     c = make_cluster(down_after=3000)
     advice = "SENTINEL SET mymaster down-after-milliseconds 5000"
-    netns.eventually(lambda: advice in c.svipctl("h1", "check", timeout=30).stdout, "check gives the advice", patience=30)
+    netns.eventually(lambda: advice in c.svipctl("h1", "-j", "check", timeout=30).stdout, "check gives the advice", patience=30)
     assert advice in generate(c, "h2", "--sentinel", SENTINEL)
     for node in c.sentinels:
         with c.redis(node, 26379) as r:
             r.call(*advice.split())
-    netns.eventually(lambda: advice not in c.svipctl("h1", "check", timeout=30).stdout, "check is content", patience=30)
+    netns.eventually(lambda: advice not in c.svipctl("h1", "-j", "check", timeout=30).stdout, "check is content", patience=30)
     assert advice not in generate(c, "h2", "--sentinel", SENTINEL)
 
 

@@ -226,13 +226,13 @@ def test_connections_are_not_tracked_for_svipds_sake(cluster):
     def tracked():
         return int(netns.run(cluster.hosts["h1"].ns, "cat", "/proc/sys/net/netfilter/nf_conntrack_count"))
 
-    assert "conntrack is not active" in row()["detail"]
+    assert "no address translation" in row()["detail"]
     assert "ct " not in fence_of(cluster, "h1") and tracked() == 0
     publish(cluster, "h1")
     wait_fenced(cluster, "h1")
     with Servers(cluster, "h1"):
         sock = connect(cluster, VIP, 7001)
-        eventually(lambda: "fenced too; 1 connection to a virtual address now" in row()["detail"], row)
+        eventually(lambda: "also blocks NAT connections to the VIP (1 now)" in row()["detail"], row)
         sock.close()
     netns.run(cluster.hosts["h1"].ns, "nft", "flush", "ruleset")
     eventually(lambda: "table inet svipd-test" in netns.run(cluster.hosts["h1"].ns, "nft", "list", "tables"), "made again")
