@@ -288,7 +288,7 @@ STORY(without_the_permission_no_write_is_acknowledged_that_would_be_lost)
 	run(60000);
 	SAYS(svipctl_status(A),
 	    text(
-	        "SENTINEL SET mymaster failover-timeout 1 *failover-timeout 180000*still pending on Sentinel 10.0.0.1%d:26379",
+	        "A failover is pending*failover-timeout 180000*still pending on Sentinel 10.0.0.1%d:26379",
 	        1 + asked));
 	start_redis(target, AOF, 0);
 	run(20000);
