@@ -105,6 +105,25 @@ a_sentinel_tells_of_tilt_and_counts_replicas(void **state)
 	assert_int_equal(replication_reply_sentinel(NULL, "m", &s), REPLY_NO_CONNECTION);
 }
 
+static bool
+any_master(const struct replication_master *m)
+{
+	return true;
+}
+
+static void
+a_masters_name_may_contain_a_comma(void **state)
+{
+	static const char bytes[] =
+	    "$85\r\nsentinel_masters:1\r\nmaster0:name=cache,eu,status=ok,address=10.0.0.11:6379,slaves=2\r\n\r\n";
+	struct redisReply *reply = parse(bytes, sizeof(bytes) - 1);
+	struct replication_master m;
+
+	assert_true(replication_reply_other_master(reply, 0, any_master, &m));
+	assert_string_equal(m.name, "cache,eu");
+	resp_free(reply);
+}
+
 static void
 who_is_not_announced_counts_if_it_could_be_promoted(void **state)
 {
@@ -726,6 +745,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(info_is_read),
 		cmocka_unit_test(a_sentinel_tells_of_tilt_and_counts_replicas),
+		cmocka_unit_test(a_masters_name_may_contain_a_comma),
 		cmocka_unit_test(who_is_not_announced_counts_if_it_could_be_promoted),
 		cmocka_unit_test(a_promoted_replica_reports_its_history_and_its_good_replicas),
 		cmocka_unit_test(denials_are_read),
