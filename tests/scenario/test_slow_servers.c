@@ -125,9 +125,9 @@ STORY(deleted_keys_do_not_return_from_an_old_snapshot)
 
 /* Returns the outage of a crash, a power loss or a handover. All servers save for saves_ms. */
 static int
-outage_while_saving(int event, int seed, int saves_ms)
+outage_while_saving(int event, int seed, int saves_ms, const char *conf)
 {
-	start(.seed = seed);
+	start(.seed = seed, .conf = conf);
 	for (int h = A; h <= C; h++)
 		fork_redis(h, saves_ms);
 	run(10);
@@ -145,10 +145,18 @@ outage_while_saving(int event, int seed, int saves_ms)
 
 SWEEP_BY(a_failover_is_as_quick_while_the_replicas_save, 0, 8, 1)
 {
-	int quiet = outage_while_saving(at % 3, at / 3, 1);
+	int quiet = outage_while_saving(at % 3, at / 3, 1, NULL);
 
 	/* The two runs may differ by one of Sentinel's ticks. */
-	BETWEEN(outage_while_saving(at % 3, at / 3, 60000), 0, quiet + 100);
+	BETWEEN(outage_while_saving(at % 3, at / 3, 60000, NULL), 0, quiet + 100);
+}
+
+SWEEP_BY(the_vip_moves_at_the_promotion_also_while_the_replicas_save, 0, 8, 1)
+{
+	const char *conf = "take-at = promotion";
+	int quiet = outage_while_saving(at % 3, at / 3, 1, conf);
+
+	BETWEEN(outage_while_saving(at % 3, at / 3, 60000, conf), 0, quiet + 100);
 }
 
 STORY(a_replica_that_still_saves_can_take_over_at_the_next_failover)
