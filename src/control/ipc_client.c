@@ -206,6 +206,12 @@ ipc_client_report(const char *name)
 		.now = now,
 		.wall_ms = clock_wall_us() / 1000,
 		.name = name };
+	CORE_EACH(i, report.core) {
+		int holder = core_holder(report.core, i, now);
+
+		if (holder != -1)
+			report.held[holder]++;
+	}
 	return &report;
 }
 

@@ -11,16 +11,21 @@
 #include "wire/advice_json.h"
 
 enum {
-	/*
-	 * Estimated time that Sentinel's failover takes beyond down-after-milliseconds: the last
-	 * ping period, the election and the promotion.
-	 */
+	/* Sentinel adds up to a ping period and two ticks to down-after-milliseconds. */
+	PING_MS = 1200,
+	/* Estimated time for Sentinel's election and the promotion. */
 	ELECTION_MS = 2000,
 	/*
 	 * Estimated time that auto-failover takes beyond auto-failover-after: the last probe of the
 	 * silent host, and the failover itself.
 	 */
 	PROMOTION_MS = 1700,
+	/*
+	 * Estimated time for each further master on the host. Every failover makes the Sentinels
+	 * sync their files, and their own failovers do so more often, and all at once.
+	 */
+	SENTINEL_EACH_MS = 300,
+	AUTOMATIC_EACH_MS = 100,
 };
 
 /* From best to worst. */
@@ -160,16 +165,24 @@ static svip_ms
 takeover_ms(const struct report *r, int index)
 {
 	const struct readiness_status *status = &r->slot[index].readiness;
-	svip_ms detect = max_ms(status->down_after_ms, status->delayed_until - r->now);
-	svip_ms lease = r->set->lease_ms + r->set->guard_ms,
-	        ms = max_ms(detect + ELECTION_MS, status->down_after_ms + lease);
+	const struct settings *set = r->set;
+	int holder = core_holder(r->core, index, r->now);
+	svip_ms others = holder != -1 ? max_ms(r->held[holder] - 1, 0) : 0;
+	svip_ms down = PING_MS + status->down_after_ms, lease = set->lease_ms + set->guard_ms;
+	svip_ms begins = max_ms(down, status->delayed_until - r->now);
+	svip_ms alone = max_ms(begins + ELECTION_MS, down + lease) + others * SENTINEL_EACH_MS;
+	svip_ms automatic =
+	    set->auto_failover_after_ms + PROMOTION_MS + lease + others * AUTOMATIC_EACH_MS;
 
 	if (status->down_after_ms == 0)
 		return -1;
-	return r->set->auto_failover && !report_auto_failover_paused(r) &&
-	               r->set->on_quorum_loss != SET_LOSS_HOLD
-	           ? min_ms(ms, r->set->auto_failover_after_ms + PROMOTION_MS + lease)
-	           : ms;
+	if (!set->auto_failover || report_auto_failover_paused(r) ||
+	    set->on_quorum_loss == SET_LOSS_HOLD)
+		return alone;
+	/* svipd lets a Sentinel go first that is about to fail over, until that is overdue. */
+	if (status->down_after_ms < set->auto_failover_after_ms + TRIGGER_MARGIN_MS)
+		return begins > down ? min_ms(alone, automatic + TRACKER_OVERDUE_MS) : alone;
+	return automatic;
 }
 
 static json_t *

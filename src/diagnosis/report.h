@@ -26,6 +26,7 @@ struct report {
 	const struct sentinel_status *sentinel;         /* set->n_sentinels elements */
 	const struct channel_listen_counters *listener; /* counters of inbound peer connections */
 	struct report_past (*past)(const char *name);   /* may be NULL */
+	int held[SVIP_NODES_MAX]; /* the number of VIPs that each node holds */
 	svip_ms now;
 	int64_t wall_ms;  /* the wall clock at `now`, in ms since 1970 */
 	const char *name; /* report only on this instance; NULL: on all */

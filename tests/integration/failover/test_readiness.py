@@ -58,7 +58,7 @@ def flat(done):
     return " ".join(done.stdout.split())
 
 
-@pytest.mark.parametrize("auto, seconds, metric", [("off", 10, 10), ("on", 5, 4.7)])
+@pytest.mark.parametrize("auto, seconds, metric", [("off", 11, 11.2), ("on", 5, 4.7)])
 def test_a_healthy_cluster_is_ready_and_takes_about_as_long_as_it_says(make_cluster, auto, seconds, metric):
     c = make_cluster(down_after=8000, settings={"auto-failover": auto})
     wait_ready(c)
