@@ -538,12 +538,12 @@ readiness_judge(const struct survey *f, struct readiness *v)
 
 	*v = (struct readiness){ 0 };
 	v->ready = check_nodes(f, v) && readiness_check_enabled(f, v) && check_sentinels(f, v) &&
-	           check_replicas(f, v);
+	           (f->bystander || check_replicas(f, v));
 	if (!v->ready)
 		return;
 	if (!f->holds) {
-		snprintf(v->text, sizeof(v->text),
-		    "%s holds the VIP, and the local Redis is in sync", f->holder);
+		snprintf(v->text, sizeof(v->text), "%s holds the VIP, and the local Redis %s",
+		    f->holder, f->bystander ? "belongs to another master" : "is in sync");
 		return;
 	}
 	snprintf(v->text, sizeof(v->text),
