@@ -51,6 +51,9 @@ struct found {
 	bool node_up[SVIP_NODES_MAX];       /* at least one Redis on that node is up */
 	uint16_t node_port[SVIP_NODES_MAX]; /* the port of such a Redis */
 	struct generate_masters masters;
+	uint32_t
+	    hosts[SVIP_INSTANCES_MAX]; /* for each master, the set of nodes that have its Redis */
+	uint32_t added;                /* the set of nodes that add_node() has been given */
 };
 
 /* ---- asking ---- */
@@ -180,6 +183,7 @@ add_node(struct found *f, const char *host, uint16_t port, bool up)
 	if (i == -1)
 		i = f->n_nodes++;
 	f->node[i] = a;
+	f->added |= 1u << i;
 	if (!f->node_up[i])
 		f->node_port[i] = port;
 	f->node_up[i] = f->node_up[i] || up;
@@ -287,6 +291,25 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 			f->down[f->n_down++] = h;
 	}
 	freeReplyObject(r);
+}
+
+/* Warns if a node has no Redis at a master's port, not even one that belongs to another master. */
+static void
+check_hosts(const struct found *f, size_t i)
+{
+	const redisReply *master = f->masters.master[i];
+	const char *port = generate_field(master, "port");
+	uint32_t hosts = f->hosts[i], all = (1u << f->n_nodes) - 1;
+
+	for (size_t k = 0; k < f->masters.n && hosts != all; k++) {
+		if (strcmp(generate_field(f->masters.master[k], "port"), port) == 0)
+			hosts |= f->hosts[k];
+	}
+	if (hosts != all)
+		generate_complain(generate_field(master, "name"),
+		    text_of(
+		        "Sentinel knows no Redis of this master on %s, so that node would never be ready: run a replica there, or split this file into one for each set of hosts, with its own cluster name and nodes",
+		        text_addr(&f->node[__builtin_ctz(~hosts)])));
 }
 
 /* Finds this host among the nodes, with its interface and netmask. */
@@ -603,8 +626,13 @@ config_generate(const struct given *g)
 	generate_masters_choose(&f.masters, masters, &f.sentinel, &given);
 	if (f.masters.n == 0)
 		generate_fail(text_host(&f.asked), "monitors no master that svipd could follow");
-	for (size_t i = 0; i < f.masters.n; i++)
+	for (size_t i = 0; i < f.masters.n; i++) {
+		f.added = 0;
 		look_at_master(&f, &given, f.masters.master[i]);
+		f.hosts[i] = f.added;
+	}
+	for (size_t i = 0; i < f.masters.n; i++)
+		check_hosts(&f, i);
 	find_own(&f);
 	add_asked(&f);
 	generate_close(&f.sentinel);

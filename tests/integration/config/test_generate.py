@@ -284,3 +284,17 @@ def test_a_redis_without_tls_beside_sentinels_with_it_is_noticed(make_cluster):
     c.start_redis("h1")
     c.start_sentinel("h1")
     netns.eventually(lambda: 'with      = "sentinel"' in attempt(c, "--cacert", authority.crt).stdout, lambda: f"{attempt(c, '--cacert', authority.crt)}")
+
+
+def test_it_warns_of_a_node_without_a_redis_for_one_master(make_cluster):
+    other = Instance("other", 6380, ["10.77.0.51"])
+    c = make_cluster(start=False, probe=False, instances=[Instance(), other])
+    c.start(svipd=False)
+    assert attempt(c).stderr == ""
+    c.kill_redis("h3", other)
+    with c.redis("h1", other.port) as master, c.redis("h1", SENTINEL_PORT) as sentinel:
+        netns.eventually(lambda: len(master.call("ROLE")[2]) == 1, "the master has lost that replica")
+        sentinel.call("SENTINEL", "RESET", "other")
+        netns.eventually(lambda: len(sentinel.call("SENTINEL", "REPLICAS", "other")) == 1, "Sentinel knows the other", patience=30)
+    done = attempt(c)
+    assert done.returncode == 0 and "other: Sentinel knows no Redis of this master on 10.77.0.13" in done.stderr, done
