@@ -4,7 +4,8 @@
 import time
 
 import pytest
-from cluster import Instance
+from automatic import call
+from cluster import SENTINEL_PORT, Instance
 from netns import within
 
 VIP, VIP6 = "10.77.0.50", "fd77::50"
@@ -82,3 +83,24 @@ def test_one_way_of_sending_heartbeats_is_enough(make_cluster, settings):
     c = make_cluster(settings=settings)
     c.sentinel_failover(via="h2")
     c.wait_settled(but=["h1"])
+
+
+@pytest.mark.ci
+def test_the_sentinels_watch_groups_on_different_hosts(make_cluster):
+    other = Instance("other", 6379, ("10.77.0.51",))
+    c = make_cluster(start=False, probe=False, hosts=4, sentinels=["h1", "h2", "h3"])
+    c.start(svipd=False)
+    call(c, "h3", "REPLICAOF", "NO", "ONE")
+    call(c, "h4", "REPLICAOF", c.address("h3"), 6379)
+    for name in c.sentinels:
+        with c.redis(name, SENTINEL_PORT) as sentinel:
+            sentinel.call("SENTINEL", "RESET", "mymaster")
+            sentinel.call("SENTINEL", "MONITOR", "other", c.address("h3"), 6379, 2)
+    for name in c.nodes:
+        c.write_config(name, c.config(instances=[FIRST, other]))
+        c.start_svipd(name)
+    for name in c.nodes:
+        done = c.svipctl(name, "wait-ready", "60", timeout=80)
+        assert done.returncode == 0 and "belongs to another master" in " ".join(done.stdout.split()), done.stdout
+    call(c, "h4", "REPLICAOF", c.address("h3"), 1)
+    assert c.svipctl("h4", "wait-ready", "0", timeout=20).returncode == 1, "its own group still counts"
