@@ -282,6 +282,7 @@ readiness_check_answer(const struct survey *f, const struct svip_host *host, str
 
 	if (!f->automatic || own == NULL || own->answered)
 		return true;
+	v->difference = own->profile != NULL && own->profile->login_refused;
 	return readiness_refuse(v, "replica-unreachable",
 	    text_of("svipd cannot query the replica %s: %s; so it could not fail over to it",
 	        text_host(host),

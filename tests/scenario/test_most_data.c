@@ -498,7 +498,10 @@ STORY(a_replica_that_rejects_the_login_is_no_target_of_a_handover)
 	for (int h = B; h <= C; h++)
 		refuse(h, REDIS_PORT, BY_SVIPD, "INFO", "WRONGPASS invalid username-password pair");
 	SAYS(svipctl_handover(A, "now"), FAILURE "*rejects the login*requirepass");
+	run(30000);
 	hands_off();
+	SAYS(svipctl_status(A), "NOT READY*rejects the login");
+	SAYS(svipctl_status(A), "!cannot query");
 	permit(C);
 	run(3000);
 	SAYS(svipctl_handover(A, "now"), SUCCESS);
