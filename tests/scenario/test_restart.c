@@ -437,13 +437,35 @@ SWEEP_BY(a_master_without_its_data_is_not_trusted_while_a_replica_loads, 0, 5, 1
 	CHECK(count(AWAITS_LOAD) == 1 && lost_writes() == 0);
 }
 
-STORY(the_wait_for_a_loading_replica_is_explained_and_an_operator_can_end_it)
+SWEEP_BY(the_wait_for_a_loading_replica_is_explained_and_an_operator_can_end_it, 0, 1, 1)
 {
 	restart_all(EMPTY, 0, 600000);
 	run(30000);
-	SAYS(svipctl_status(A), "is DOWN*has restarted");
-	tell_redis(C, "CONFIG SET replica-priority 0");
+	SAYS(svipctl_status(A), "is DOWN*a replica that may have it is loading next: wait");
+	if (at)
+		svipctl(A, "auto-failover pause");
+	else
+		tell_redis(C, "CONFIG SET replica-priority 0");
 	expect(16000, "host.A takes the VIP");
+}
+
+STORY(a_master_that_has_rebooted_empty_waits_for_a_loading_replica)
+{
+	start(.workload = IDLES);
+	persist(A, EMPTY);
+	tell_redis(C, "SAVE");
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	run(10000);
+	mark();
+	for (int h = A; h <= C; h++)
+		power_on(h, EMPTY);
+	crash_redis(C);
+	start_redis(C, SNAPSHOT, 30000);
+	run(29000);
+	SAYS(svipctl_status(A), "a replica that may have it is loading");
+	expect(15000, "host.C takes the VIP");
+	never("host.[AB] takes the VIP");
 }
 
 STORY(a_replica_that_crashes_while_it_loads_is_waited_for_only_once)
