@@ -299,6 +299,8 @@ librules_a_SOURCES = \
 	%D%/cluster/timeline.h \
 	%D%/cluster/tracker.c \
 	%D%/cluster/tracker.h \
+	%D%/cluster/user_list.c \
+	%D%/cluster/user_list.h \
 	%D%/failover/expedite.c \
 	%D%/failover/expedite.h \
 	%D%/failover/handover.c \

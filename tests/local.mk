@@ -274,6 +274,7 @@ unit_tests = \
 	%D%/unit/test_channel_io \
 	%D%/unit/test_text \
 	%D%/unit/test_conf_header \
+	%D%/unit/test_user_list \
 	%D%/unit/test_vip \
 	%D%/unit/test_vip_attrs \
 	%D%/unit/test_why \

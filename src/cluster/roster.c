@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "os/clock.h"
+#include "user_list.h"
 #include "wire/config_reply.h"
 
 enum {
@@ -17,11 +18,12 @@ enum {
 	EVICTING_MS = 60000, /* a cache may evict in bursts */
 	REREAD_MS = 2000,    /* the least time between two readings of the settings */
 	DENIED_MS = 600000,  /* each denied query makes an entry in the server's ACL LOG */
-	VALUE_MAX = 16384,   /* a longer value counts as unknown */
-	TAG_MASTERAUTH = PROFILE_SETTINGS,
+	VALUE_MAX = 1024,    /* a longer value counts as unknown */
+	TAG_USERS = PROFILE_SETTINGS,
+	TAG_MASTERAUTH,
 	/* What a thorough survey reads. The rest matters only if INFO says so. */
 	COMPARED =
-	    ((1 << PROFILE_SETTINGS) - 1) & ~(1 << PROFILE_STOP_WRITES | 1 << PROFILE_MIN_REPLICAS),
+	    ((1 << TAG_MASTERAUTH) - 1) & ~(1 << PROFILE_STOP_WRITES | 1 << PROFILE_MIN_REPLICAS),
 };
 
 static void
@@ -30,17 +32,35 @@ empty(struct roster_entry *e)
 	probe_close(&e->probe);
 	for (int i = 0; i < PROFILE_SETTINGS; i++)
 		free(e->profile.setting[i]);
+	free(e->users);
 	memset(e, 0, sizeof(*e));
+}
+
+/* Replaces a server's list of users, and repeats the comparisons that depend on it. */
+static void
+store_users(struct roster_entry *e, struct user_list *users)
+{
+	struct roster_entry *master = &e->of->master;
+
+	free(e->users);
+	e->users = users;
+	e->profile.too_many_users = false;
+	for (struct roster_entry *r = e->of->replicas; r != NULL; r = r->next) {
+		if (e == master || e == r)
+			r->profile.missing_users =
+			    user_list_missing(master->users, r->users, &r->profile.missing_user);
+	}
 }
 
 void
 roster_change_master(struct roster *all, const struct svip_host *host)
 {
-	if (!svip_host_same(&all->master.answer.listed.host, host)) {
-		empty(&all->master);
-		all->master.answer.listed.host = *host;
-	}
+	if (all->master.of != NULL && svip_host_same(&all->master.answer.listed.host, host))
+		return;
+	empty(&all->master);
+	all->master.answer.listed.host = *host;
 	all->master.of = all;
+	store_users(&all->master, NULL);
 }
 
 struct roster_entry *
@@ -137,6 +157,21 @@ roster_read_info(struct roster_entry *e, const struct redisReply *reply, svip_ms
 }
 
 static void
+deny(struct roster_entry *e, uint64_t tag)
+{
+	e->denied |= 1u << tag;
+	e->denied_until = clock_ms() + DENIED_MS;
+}
+
+void
+roster_note_too_many_users(struct roster_entry *e)
+{
+	deny(e, TAG_USERS);
+	store_users(e, NULL);
+	e->profile.too_many_users = true;
+}
+
+static void
 on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	struct roster_entry *e = ((struct probe *)ctx)->ctx;
@@ -145,13 +180,13 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 
 	if (reply == NULL)
 		return;
-	length = tag == PROFILE_USERS
-	             ? readiness_reply_words(reply, value, sizeof(value))
-	             : config_reply_text(reply, value, tag == TAG_MASTERAUTH ? 0 : sizeof(value));
-	if (replication_reply_forbidden(reply)) {
-		e->denied |= 1u << tag;
-		e->denied_until = asked + DENIED_MS;
+	if (replication_reply_forbidden(reply))
+		deny(e, tag);
+	if (tag == TAG_USERS) {
+		store_users(e, user_list_read(reply));
+		return;
 	}
+	length = config_reply_text(reply, value, tag == TAG_MASTERAUTH ? 0 : sizeof(value));
 	if (tag == TAG_MASTERAUTH) {
 		e->of->masterauth = length < 0    ? MASTERAUTH_UNKNOWN
 		                    : length == 0 ? MASTERAUTH_EMPTY
@@ -187,15 +222,15 @@ roster_ask(struct roster_entry *e, bool local, rconn_answer *on_info, uint64_t i
 	settings &= ~e->denied;
 	/* masterauth must come first: see rconn_wipe(). */
 	for (int tag = TAG_MASTERAUTH; tag >= 0; tag--) {
-		if ((settings >> tag & 1) != 0 && tag != PROFILE_USERS)
+		if ((settings >> tag & 1) != 0 && tag != TAG_USERS)
 			(void)rconn_command(e->probe.conn, RCONN_WORDS("CONFIG", "GET", names[tag]),
 			    on_setting, (uint64_t)tag);
 	}
 	(void)rconn_command(e->probe.conn, RCONN_WORDS("INFO"), on_info, info_tag);
 	/* This comes last, because a reply that is too large ends the connection. */
-	if ((settings >> PROFILE_USERS & 1) != 0)
+	if ((settings >> TAG_USERS & 1) != 0)
 		(void)rconn_command(
-		    e->probe.conn, RCONN_WORDS("ACL", "USERS"), on_setting, PROFILE_USERS);
+		    e->probe.conn, RCONN_WORDS("ACL", "USERS"), on_setting, TAG_USERS);
 	rconn_flush(e->probe.conn);
 }
 

@@ -28,9 +28,10 @@ struct roster_entry {
 	svip_ms priority_since, offset_since;
 	struct replica answer; /* its host and, for a replica, its last answer */
 	struct profile profile;
-	svip_ms listed;  /* when its master or a Sentinel last listed it */
-	svip_ms evicted; /* when its count of evicted keys was last seen to rise */
-	svip_ms read;    /* when all its settings were last asked for */
+	struct user_list *users; /* NULL: unknown */
+	svip_ms listed;          /* when its master or a Sentinel last listed it */
+	svip_ms evicted;         /* when its count of evicted keys was last seen to rise */
+	svip_ms read;            /* when all its settings were last asked for */
 	/* Sets of enum profile_setting: */
 	unsigned needed;  /* to understand its last INFO */
 	unsigned current; /* asked for with the present query */
@@ -71,6 +72,9 @@ void roster_read_info(struct roster_entry *, const struct redisReply *, svip_ms 
  * server has lately denied. `local`: the server is this node's own.
  */
 void roster_ask(struct roster_entry *, bool local, rconn_answer *on_info, uint64_t tag);
+
+/* Call it when the reply to ACL USERS was too large. That query is then rarely repeated. */
+void roster_note_too_many_users(struct roster_entry *);
 
 /* Returns a setting as config_value_number() does. */
 int roster_number(const struct roster_entry *, enum profile_setting);

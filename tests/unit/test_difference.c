@@ -24,15 +24,14 @@ static struct set_auth auth;
 static void
 alike(void)
 {
-	static char no[] = "no", empty[] = "", save[] = "3600 1", users[] = "default shop";
+	static char no[] = "no", empty[] = "", save[] = "3600 1";
 
 	master = (struct profile){
 		.info = { .used_memory = 60 * MB, .noeviction = true, .policy = "noeviction" },
 		.setting = { [PROFILE_TLS_REPLICATION] = no,
 		    [PROFILE_SAVE] = save,
 		    [PROFILE_EVENTS] = empty,
-		    [PROFILE_ANNOUNCE_IP] = empty,
-		    [PROFILE_USERS] = users }
+		    [PROFILE_ANNOUNCE_IP] = empty }
 	};
 	replica = master;
 	replica.linked = true;
@@ -233,15 +232,16 @@ the_master_must_keep_its_name_as_a_replica(void **state)
 static void
 a_replica_needs_the_masters_users(void **state)
 {
-	GRADE(SET(replica, USERS, "default"), DOUBT);
+#define LACKS(n, name) (replica.missing_users = (n), replica.missing_user = (name))
+	GRADE(LACKS(1, "shop"), DOUBT);
 	says("replica-users", "ACL user shop: ", "run ACL SETUSER shop RULES");
-	GRADE(SET(replica, USERS, "default sho shop2 workshop"), DOUBT);
-	GRADE(SET(master, USERS, "a b default shop"), DOUBT);
+	GRADE(LACKS(2, "a"), DOUBT);
 	says("replica-users", "ACL user a and 1 more", "10.0.0.11 -p 6379 ACL LIST");
-	GRADE(SET(master, USERS, "$(id) default shop"), DOUBT);
+	GRADE(LACKS(1, "$(id)"), DOUBT);
 	says("replica-users", "ACL user '$(id)'", "ACL SETUSER '$(id)' RULES");
-	GRADE(SET(replica, USERS, "default reports shop zoo"), NONE);
-	GRADE(SET(replica, USERS, NULL), NONE);
+	GRADE(master.too_many_users = true, NOTE);
+	says("replica-users", "4096 names or 256 kB, and the master has more", "ACL USERS");
+	GRADE(replica.too_many_users = true, NOTE);
 }
 
 static void
@@ -285,7 +285,7 @@ missing_keyspace_events_are_a_note(void **state)
 static void
 the_most_serious_difference_comes_first(void **state)
 {
-	GRADE((SET(replica, USERS, "default"), replica.info.rejected = 1, replica_host.port = 1),
+	GRADE((replica.missing_users = 1, replica.info.rejected = 1, replica_host.port = 1),
 	    NO_HOLDER);
 }
 
