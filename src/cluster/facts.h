@@ -95,8 +95,10 @@ struct survey {
 
 	/* For the comparison of the replicas with the master: */
 	const struct profile *profile; /* the master's, as it last answered; may be NULL */
-	uint16_t port; /* at which clients of the VIP expect Redis; 0 if ports are translated */
-	bool by_name;  /* a replica is listed under a host name */
+	uint16_t port;                 /* of the local Redis */
+	bool master_holds; /* the master's node holds the VIP, so the master has the right port */
+	bool forwarded;    /* as in struct difference_pair */
+	bool by_name;      /* a replica is listed under a host name */
 	const struct settings *set;
 	const struct set_auth *auth;
 

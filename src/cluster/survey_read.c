@@ -431,10 +431,14 @@ read_setup(const struct reading *r)
 {
 	const struct context *d = context_get();
 	const struct set_instance *conf = d->slot[r->instance].conf;
-	bool translated = conf->announce.port != 0 && conf->announce.port != conf->redis.port;
 
 	r->to->profile = &r->roster->master.profile;
-	r->to->port = translated ? 0 : conf->redis.port;
+	r->to->port = conf->redis.port;
+	r->to->master_holds =
+	    r->named.node != -1 && r->named.node == core_holder(&d->core, r->instance, r->now);
+	/* Only with an address in `redis` may each node have another port (conf_digest.c). */
+	r->to->forwarded =
+	    conf->redis_given && (conf->fenced_port != 0 || set_client_port(d->set, conf) != 0);
 	r->to->set = d->set;
 	r->to->auth = set_redis_auth(d->set, conf);
 }

@@ -39,6 +39,9 @@ struct readiness_writes {
 	char policy[24];   /* maxmemory_policy */
 	uint64_t evicted;  /* evicted_keys */
 	uint64_t rejected; /* replicated commands that have failed: unexpected_error_replies */
+	uint64_t denied;   /* commands that an ACL has refused */
+	uint64_t clients, maxclients;
+	uint64_t port; /* on which it listens; its TLS port only if it has no other */
 };
 void readiness_reply_writes(const struct redisReply *, struct readiness_writes *);
 

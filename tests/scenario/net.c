@@ -288,8 +288,9 @@ net_connect(enum user user, int from, int to, int port, void (*readable)(struct 
 	/* Inside the world all Redis servers have one port, so swap the two for svipd. */
 	if (user == BY_SVIPD && to != NOBODY && to < HOSTS && port != SENTINEL_PORT)
 		port = port == fake_redis_port(to) ? REDIS_PORT
-		       : port == REDIS_PORT        ? fake_redis_port(to)
-		                                   : port;
+		       : port == REDIS_PORT && !world->redis[to].port_forwarded
+		           ? fake_redis_port(to)
+		           : port;
 	*l = (struct link){ .end = { { .open = true, .host = from }, { .host = to } },
 		.user = user,
 		.port = port,

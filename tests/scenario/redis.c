@@ -218,8 +218,6 @@ text_setting(const struct redis *r, const char *key)
 		return r->masterauth ? "secret" : "";
 	if (strcmp(key, "tls-replication") == 0)
 		return r->tls_replication ? "yes" : "no";
-	if (strcmp(key, "tls-port") == 0)
-		return "0";
 	if (strcmp(key, "stop-writes-on-bgsave-error") == 0)
 		return "yes";
 	if (strcmp(key, "notify-keyspace-events") == 0)
@@ -261,6 +259,8 @@ config(struct redis *r, const struct words *w, struct reply *out)
 	             : strcmp(key, "repl-backlog-size") == 0     ? &r->backlog_bytes
 	             : strcmp(key, "repl-backlog-ttl") == 0      ? &r->backlog_ttl_s
 	             : strcmp(key, "maxmemory") == 0             ? &r->maxmemory
+	             : strcmp(key, "maxclients") == 0            ? &r->maxclients
+	             : strcmp(key, "tls-port") == 0              ? &r->tls_port
 	                                                         : NULL;
 	char rule[24];
 

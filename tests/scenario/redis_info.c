@@ -126,6 +126,8 @@ errors(const struct redis *r, struct reply *text)
 	reply_raw(text, "# Errorstats\r\n");
 	if (r->refused_misconf > 0)
 		reply_raw(text, "errorstat_MISCONF:count=%d\r\n", r->refused_misconf);
+	if (r->refused_noperm > 0)
+		reply_raw(text, "errorstat_NOPERM:count=%d\r\n", r->refused_noperm);
 	if (r->refused_oom > 0)
 		reply_raw(text, "errorstat_OOM:count=%d\r\n", r->refused_oom);
 	if (r->refused_noreplicas > 0)
@@ -154,8 +156,11 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 		reply_raw(&text,
 		    "# Server\r\nredis_version:7.0.15\r\nredis_mode:standalone\r\nrun_id:%s\r\n"
 		    "tcp_port:%d\r\nserver_time_usec:%lld\r\nuptime_in_seconds:%lld\r\n",
-		    reply_id(r->run_id), REDIS_PORT, (long long)world_ms() * 1000,
-		    (long long)(world_ms() - r->started) / 1000);
+		    reply_id(r->run_id), r->port_forwarded ? REDIS_PORT : fake_redis_port(h),
+		    (long long)world_ms() * 1000, (long long)(world_ms() - r->started) / 1000);
+	if (wants(asked, "clients"))
+		reply_raw(&text, "# Clients\r\nconnected_clients:%d\r\nmaxclients:%d\r\n",
+		    r->clients, r->maxclients ?: 10000);
 	if (wants(asked, "memory"))
 		reply_raw(&text,
 		    "# Memory\r\nused_memory:%d\r\nmaxmemory:%d\r\n"

@@ -230,6 +230,72 @@ SWEEP_BY(a_cache_that_has_never_evicted_gets_a_holder_after_a_minute, 0, 1, 1)
 	expect(17000, "host.[BC] takes the VIP");
 }
 
+STORY(replicas_that_could_not_take_the_clients_refuse_a_handover_until_they_can)
+{
+	start();
+	world->redis[B].maxclients = world->redis[C].maxclients = 100;
+	run(NOTICE_MS);
+	is_silent();
+	world->redis[A].clients = 300;
+	run(NOTICE_MS);
+	all_say("NOT READY*has maxclients 100, but the master has 300 clients");
+	SAYS(svipctl_members(B), "no: maxclients*no: maxclients");
+	SAYS(svipctl_handover(A, "now"), FAILURE "*CONFIG SET maxclients 10000");
+	tell_redis(B, "CONFIG SET maxclients 10000");
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	CHECK(master() == B);
+}
+
+/* ---- ports ---- */
+
+static void
+hands_over_twice_in_silence(void)
+{
+	for (int i = 0; i < 2; i++) {
+		run(2 * NOTICE_MS);
+		is_silent();
+		SAYS(svipctl_handover(master(), "now"), SUCCESS);
+	}
+}
+
+STORY(ports_may_differ_by_announcement)
+{
+	start(.cold = true);
+	for (int h = A; h <= C; h++) {
+		world->redis[h].other_port = h == A ? 0 : 16379;
+		world->redis[h].port_forwarded = true;
+		reconfigure(
+		    h, false, h == A ? "" : text("announce = \"%s:16379\"", net_address(h)));
+		start_svipd(h);
+	}
+	hands_over_twice_in_silence();
+}
+
+static void
+start_numbered_servers(const char *vip)
+{
+	start(.cold = true, .vip = vip);
+	for (int h = A; h <= C; h++) {
+		world->redis[h].other_port = REDIS_PORT + h;
+		reconfigure(h, false,
+		    text("client-check = off\nredis = \"%s:%d\"", net_address(h), REDIS_PORT + h));
+		start_svipd(h);
+	}
+}
+
+STORY(ports_may_differ_behind_a_fenced_port)
+{
+	start_numbered_servers("fenced-port = 16379");
+	hands_over_twice_in_silence();
+}
+
+STORY(all_nodes_agree_that_numbered_servers_cannot_take_over)
+{
+	start_numbered_servers(NULL);
+	run(2 * NOTICE_MS);
+	all_say("NOT READY*has port 638?, but the master has 6379");
+}
+
 /* ---- warnings and notes ---- */
 
 static const char *
@@ -242,14 +308,16 @@ differ(int how)
 		if (how == 3)
 			persist(h, EMPTY);
 	}
+	world->redis[A].tls_port = how == 5 ? 6380 : 0;
 	if (how == 4)
 		tell_redis(A, "ACL SETUSER checkout");
 	return (const char *[]){ "has rejected replicated commands", "has masterauth",
 		"has tls-replication yes", "has appendonly no and save ''",
-		"lacks the master's ACL user checkout" }[how];
+		"lacks the master's ACL user checkout",
+		"has tls-port 0, but the master has 6380" }[how];
 }
 
-SWEEP_BY(a_warning_changes_health_and_is_printed_but_delays_nothing, 0, 4, 1)
+SWEEP_BY(a_warning_changes_health_and_is_printed_but_delays_nothing, 0, 5, 1)
 {
 	const char *words;
 

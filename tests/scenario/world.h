@@ -134,6 +134,8 @@ struct redis {
 	bool rejects;  /* it answers its master's writes with an error, and so lacks them */
 	/* Unless 0, Sentinel lists it with this port, and svipd reaches it only there. */
 	int other_port;
+	bool port_forwarded; /* it only announces other_port, and listens on the usual one */
+	int clients, maxclients, tls_port; /* these are only reported; maxclients 0: the default */
 	/* These only show in CONFIG GET and ACL USERS: */
 	bool masterauth, tls_replication;
 	char events[24], users[64]; /* users: besides "default", with blanks between them */
@@ -168,7 +170,7 @@ struct redis {
 		uint32_t offset;
 		int64_t acknowledged;
 	} follower[HOSTS];
-	int refused_misconf, refused_oom, refused_noreplicas;
+	int refused_misconf, refused_oom, refused_noreplicas, refused_noperm;
 	struct {
 		int master, priority;
 		bool new_password; /* ends locked_out at the next start */

@@ -176,6 +176,47 @@ another_port_gives_no_holder(void **state)
 }
 
 static void
+a_port_that_clients_do_not_use_may_differ(void **state)
+{
+#define ANNOUNCED (replica_host.port = 16379, master.info.port = replica.info.port = 6379)
+	GRADE(ANNOUNCED, NONE);
+	GRADE((ANNOUNCED, replica.info.port = 16379), NO_HOLDER);
+	GRADE((ANNOUNCED, pair.second = true), NO_HOLDER);
+	GRADE(
+	    (ANNOUNCED, SET(master, TLS_PORT, "6380"), SET(replica, TLS_PORT, "16379")), NO_HOLDER);
+	GRADE((replica_host.port = 6380, pair.forwarded = true), NONE);
+	GRADE((replica_host.port = 6380, pair.forwarded = pair.second = true), NO_HOLDER);
+}
+
+static void
+a_replica_needs_the_masters_tls_port(void **state)
+{
+#define TLS(on_master, on_replica)                                                                 \
+	(SET(master, TLS_PORT, on_master), SET(replica, TLS_PORT, on_replica))
+	GRADE(TLS("6380", "0"), DOUBT);
+	says("replica-tls", "tls-port 0, but the master has 6380", "CONFIG SET tls-port 6380");
+	GRADE(TLS("6380", "6381"), DOUBT);
+	GRADE((TLS("6380", "6381"), pair.forwarded = true), NONE);
+	GRADE(TLS("6380", "6380"), NONE);
+	GRADE(TLS("0", "6380"), NONE);
+	GRADE(TLS("6380", NULL), NONE);
+}
+
+static void
+a_smaller_maxclients_counts_once_the_clients_exceed_it(void **state)
+{
+#define CLIENTS(n, on_master, on_replica)                                                          \
+	(master.info.clients = (n), master.info.maxclients = (on_master),                          \
+	    replica.info.maxclients = (on_replica))
+	GRADE(CLIENTS(101, 1000, 100), REFUSES_WRITES);
+	says("replica-maxclients", "maxclients 100, but the master has 101 clients",
+	    "CONFIG SET maxclients 1000");
+	GRADE(CLIENTS(100, 1000, 100), NONE);
+	GRADE(CLIENTS(101, 100, 100), NONE);
+	GRADE(CLIENTS(101, 1000, 0), NONE);
+}
+
+static void
 rejected_commands_count_on_any_replica(void **state)
 {
 	GRADE((replica.info.rejected = 100, pair.promotable = false), DOUBT);
@@ -298,6 +339,9 @@ main(void)
 		cmocka_unit_test(the_limits_of_two_caches_may_differ_by_a_tenth),
 		cmocka_unit_test(noeviction_counts_while_the_master_evicts),
 		cmocka_unit_test(another_port_gives_no_holder),
+		cmocka_unit_test(a_port_that_clients_do_not_use_may_differ),
+		cmocka_unit_test(a_replica_needs_the_masters_tls_port),
+		cmocka_unit_test(a_smaller_maxclients_counts_once_the_clients_exceed_it),
 		cmocka_unit_test(rejected_commands_count_on_any_replica),
 		cmocka_unit_test(a_rejected_login_is_an_obstacle),
 		cmocka_unit_test(the_master_must_be_able_to_rejoin),

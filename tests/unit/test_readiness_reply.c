@@ -157,6 +157,18 @@ info_tells_of_evictions_and_rejected_commands(void **state)
 }
 
 static void
+info_tells_of_the_port_and_the_clients(void **state)
+{
+	struct readiness_writes w;
+
+	readiness_reply_writes(
+	    text(REDIS_REPLY_STRING,
+	        "tcp_port:6380\r\nconnected_clients:9\r\nmaxclients:100\r\nerrorstat_NOPERM:count=2\r\n"),
+	    &w);
+	assert_true(w.port == 6380 && w.clients == 9 && w.maxclients == 100 && w.denied == 2);
+}
+
+static void
 words_are_joined_within_the_buffer(void **state)
 {
 	char out[8];
@@ -214,6 +226,7 @@ main(void)
 		cmocka_unit_test(voters_are_down_or_have_voted),
 		cmocka_unit_test(info_tells_of_refused_writes),
 		cmocka_unit_test(info_tells_of_evictions_and_rejected_commands),
+		cmocka_unit_test(info_tells_of_the_port_and_the_clients),
 		cmocka_unit_test(words_are_joined_within_the_buffer),
 		cmocka_unit_test(only_one_error_means_an_unknown_command),
 		cmocka_unit_test(writes_can_be_paused_from_redis_6_2_on),
