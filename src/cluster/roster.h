@@ -31,7 +31,9 @@ struct roster_entry {
 	struct user_list *users; /* NULL: unknown */
 	svip_ms listed;          /* when its master or a Sentinel last listed it */
 	svip_ms evicted;         /* when its count of evicted keys was last seen to rise */
-	svip_ms read;            /* when all its settings were last asked for */
+	uint64_t linked_run;     /* the run id with which it was last seen linked */
+	uint64_t own_errors; /* the part of its unexpected_error_replies from before that link */
+	svip_ms read;        /* when all its settings were last asked for */
 	/* Sets of enum profile_setting: */
 	unsigned needed;  /* to understand its last INFO */
 	unsigned current; /* asked for with the present query */
@@ -65,6 +67,10 @@ void roster_clear(struct roster *);
 
 /* Updates a profile from a reply to INFO. */
 void roster_read_info(struct roster_entry *, const struct redisReply *, svip_ms now);
+/* Updates what depends on a replica's link. Call it after roster_read_info(). */
+void roster_read_link(struct roster_entry *, const struct replication_info *);
+/* Returns true if a Redis that is or was a replica may have rejected commands of its master. */
+bool roster_has_rejected(const struct roster *, const struct replication_info *);
 
 /*
  * Sends INFO on the entry's connection, with the queries for the settings that are `needed` and not

@@ -95,7 +95,7 @@ read_rejected(int s, struct loss_watch *w, const struct replication_info *info)
 	if (!w->uncounted || info->run_id[0] == '\0')
 		return;
 	w->uncounted = false;
-	w->master.rejected = info->rejected > 0;
+	w->master.rejected = roster_has_rejected(&master_of(s)->roster, info);
 	if (w->master.rejected)
 		move_log_put(s, &w->master);
 }

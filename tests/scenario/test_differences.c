@@ -334,6 +334,54 @@ SWEEP_BY(a_warning_changes_health_and_is_printed_but_delays_nothing, 0, 5, 1)
 	BETWEEN(first(FAILOVER), 0, 200);
 }
 
+/* With `user default off`, Redis refuses the transactions in its own append-only file. */
+static void
+restart_with_refused_transactions(int h)
+{
+	crash_redis(h);
+	start_redis(h, AOF, 0);
+	world->redis[h].rejected = 7;
+	world->redis[h].refused_noperm = 6;
+}
+
+SWEEP_BY(errors_from_before_a_replicas_first_link_do_not_count, 0, 1, 1)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		persist(h, AOF);
+	restart_with_refused_transactions(C);
+	run(2 * NOTICE_MS);
+	kill_svipd(B);
+	start_svipd(B);
+	run(NOTICE_MS);
+	is_silent();
+	if (at == 0) {
+		world->redis[C].rejected++;
+		run(NOTICE_MS);
+		all_say("10.0.0.13:6379 has rejected");
+		return;
+	}
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	run(NOTICE_MS);
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	run(NOTICE_MS);
+	CHECK(master() == C);
+	SAYS(svipctl(A, "history"), "!had rejected");
+}
+
+SWEEP_BY(rejected_commands_are_reported_by_a_new_svipd_too, 0, 1, 1)
+{
+	start();
+	if (at == 0)
+		persist(C, AOF);
+	world->redis[C].refused_noperm = at;
+	world->redis[C].rejected = 1;
+	kill_svipd(B);
+	start_svipd(B);
+	run(NOTICE_MS);
+	all_say("10.0.0.13:6379 has rejected");
+}
+
 STORY(further_differences_are_listed_with_the_worst)
 {
 	start();

@@ -219,9 +219,10 @@ a_smaller_maxclients_counts_once_the_clients_exceed_it(void **state)
 static void
 rejected_commands_count_on_any_replica(void **state)
 {
-	GRADE((replica.info.rejected = 100, pair.promotable = false), DOUBT);
+	GRADE((replica.rejected = replica.info.rejected = 100, pair.promotable = false), DOUBT);
 	says("replica-rejects", "unexpected_error_replies is 100",
 	    "A replica has rejected commands");
+	GRADE(replica.info.rejected = 100, NONE);
 	GRADE(master.info.rejected = 100, NONE);
 }
 
@@ -326,8 +327,7 @@ missing_keyspace_events_are_a_note(void **state)
 static void
 the_most_serious_difference_comes_first(void **state)
 {
-	GRADE((replica.missing_users = 1, replica.info.rejected = 1, replica_host.port = 1),
-	    NO_HOLDER);
+	GRADE((replica.missing_users = 1, replica.rejected = 1, replica_host.port = 1), NO_HOLDER);
 }
 
 int
