@@ -156,6 +156,12 @@ bool facts_is_busy(const struct survey *, const struct replica *);
 /* Returns true if the Sentinels know the replica with a priority of 0 that svipd has not set. */
 bool facts_is_excluded(const struct survey *, const struct svip_host *);
 
+/*
+ * Returns true if the replica follows its master, but cannot write its files. Since Redis 7.0 it
+ * then refuses PING, so Sentinel considers it down.
+ */
+bool facts_cannot_save(const struct survey *, const struct replica *);
+
 /* Finds the node of a replica. Returns -1 if its address is no node's. */
 int facts_node(const struct survey *, const struct svip_host *);
 

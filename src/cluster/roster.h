@@ -23,8 +23,9 @@ struct roster_entry {
 	struct roster *of;
 	struct probe probe; /* its ctx is this entry */
 	struct query asked;
-	bool surveyed;   /* a replica that the present survey needs */
-	svip_ms refused; /* since when a replica has refused the login; 0: it does not */
+	bool surveyed;     /* a replica that the present survey needs */
+	bool acknowledges; /* as its master last listed it */
+	svip_ms refused;   /* since when a replica has refused the login; 0: it does not */
 	svip_ms priority_since, offset_since;
 	struct replica answer; /* its host and, for a replica, its last answer */
 	struct profile profile;

@@ -121,6 +121,8 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 		r->obstacle = plan_obstacle(&facts, p);
 		if (r->link == OBSTACLE_UNKNOWN && obstacle_is_lack_of_data(r->obstacle))
 			r->obstacle = OBSTACLE_UNKNOWN;
+		if (r->down && facts_cannot_save(f, p))
+			r->obstacle = OBSTACLE_DISK;
 	}
 }
 

@@ -615,6 +615,12 @@ check_replicas(const struct survey *f, struct readiness *v)
 
 /* ---- how the replicas are set up ---- */
 
+static bool
+is_running(const struct survey *f, const struct replica *r)
+{
+	return !readiness_is_silent(&r->listed) || facts_cannot_save(f, r);
+}
+
 /* Appends the other differences to the text about the worst, so that it hides none of them. */
 static void
 list_others(const struct survey *f, const struct plan_facts *facts, const struct replica *worst,
@@ -625,8 +631,7 @@ list_others(const struct survey *f, const struct plan_facts *facts, const struct
 	for (const struct replica *r = facts->replica; r < facts->replica + facts->n; r++) {
 		struct difference_pair pair = facts_pair(f, r);
 
-		for (int row = 0; row < DIFFERENCE_ROWS && !readiness_is_silent(&r->listed);
-		     row++) {
+		for (int row = 0; row < DIFFERENCE_ROWS && is_running(f, r); row++) {
 			if (difference_grade(&pair, row) == DIFFERENCE_NONE ||
 			    (r == worst && row == difference_worst(&pair)))
 				continue;
@@ -650,7 +655,7 @@ check_setup(const struct survey *f, struct readiness *v)
 		return true;
 	facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
 	for (const struct replica *r = facts.replica; r < facts.replica + facts.n; r++) {
-		if (!readiness_is_silent(&r->listed) &&
+		if (is_running(f, r) &&
 		    r->differs > (worst != NULL ? worst->differs : DIFFERENCE_NONE))
 			worst = r;
 	}

@@ -237,7 +237,7 @@ list_users(const struct redis *r, struct reply *out)
 
 	if (r->users[0] != '\0')
 		words_split(&names, r->users);
-	reply_raw(out, "*%d\r\n$7\r\ndefault\r\n", names.n + 1);
+	reply_raw(out, "*%d\r\n$7\r\ndefault\r\n", r->countless_users ? 100000 : names.n + 1);
 	for (int i = 0; i < names.n; i++)
 		reply_bulk(out, names.word[i]);
 }

@@ -382,6 +382,38 @@ SWEEP_BY(rejected_commands_are_reported_by_a_new_svipd_too, 0, 1, 1)
 	all_say("10.0.0.13:6379 has rejected");
 }
 
+/* Since Redis 7.0 it refuses PING. */
+STORY(a_replica_that_cannot_save_is_named_although_sentinel_considers_it_down)
+{
+	start(.down_after_ms = 5000);
+	world->redis[C].disk_error = true;
+	refuse(C, REDIS_PORT, BY_SENTINEL, "PING",
+	    "MISCONF Redis is configured to save RDB snapshots");
+	run(3 * NOTICE_MS);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_health(h), "WARNING*10.0.0.13:6379 cannot write its RDB file");
+		SAYS(svipctl_members(h), "replica*yes*replica*no: cannot-save");
+	}
+	crash_redis(C);
+	run(NOTICE_MS);
+	SAYS(svipctl_health(A), "!cannot write");
+	SAYS(svipctl_members(A), "no: redis-down");
+}
+
+STORY(a_list_of_users_that_is_too_long_is_a_note)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		world->redis[h].countless_users = true;
+	run(4 * NOTICE_MS);
+	is_silent();
+	SAYS(svipctl(A, "status"), "is not checked for missing ACL users");
+	CHECK(count("svipd.A > redis.B: ACL USERS") == 1);
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+	run(NOTICE_MS);
+	is_silent();
+}
+
 STORY(further_differences_are_listed_with_the_worst)
 {
 	start();

@@ -139,6 +139,7 @@ struct redis {
 	/* These only show in CONFIG GET and ACL USERS: */
 	bool masterauth, tls_replication;
 	char events[24], users[64]; /* users: besides "default", with blanks between them */
+	bool countless_users;       /* its list begins like one that is too long for svipd */
 	char announce_ip[48];       /* empty: the host's name, if Sentinel announces names */
 	/* State: */
 	bool running, frozen, backlog;
