@@ -161,10 +161,12 @@ merge_account(struct move *into, const struct move *m)
 		news = true;
 	}
 	news |= merge_most(&into->hung_ms, m->hung_ms);
-	news |= merge_most(&into->unwritable_ms, m->unwritable_ms);
 	news |= merge_most(&into->refused_ms, m->refused_ms);
-	news |= m->measured && !into->measured;
-	into->measured |= m->measured;
+	if (m->measured != into->measured ? m->measured : m->unwritable_ms > into->unwritable_ms) {
+		into->unwritable_ms = m->unwritable_ms;
+		into->measured = m->measured;
+		news = true;
+	}
 	if (m->trigger != TRIGGER_NONE &&
 	    (into->trigger == TRIGGER_NONE ||
 	        (svip_addr_order(&m->requested_by, &into->requested_by)

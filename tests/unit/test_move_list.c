@@ -415,6 +415,9 @@ the_outage_is_a_lower_bound_until_the_old_holder_has_reported(void **state)
 	m[1].measured = true;
 	tells(m, 2, "1>2 switchover 2 -; ");
 	assert_string_equal(outage_of(&other), "602 exact");
+	m[m[0].measured].unwritable_ms = 9000; /* a peer's estimate, from outdated reports */
+	tells(m, 2, "1>2 switchover 2 -; ");
+	assert_string_equal(outage_of(&other), "602 exact");
 }
 
 /* Returns the bound that a start at 900 s gets from this text. */
