@@ -28,6 +28,22 @@ is(const struct cause *c, const char *word)
 	return strcmp(c->word, word) == 0;
 }
 
+/* Returns true if the cause is about the Sentinels together, and a listed fault explains it. */
+static bool
+follows_from_a_sentinel(const struct cause *c)
+{
+	if (!is(c, "sentinel-missing") && !is(c, "sentinel-majority") &&
+	    !is(c, "sentinel-quorum") && !is(c, "sentinel-votes") && !is(c, "sentinel-unready"))
+		return false;
+	for (const struct cause *k = p.list.cause; k < p.list.cause + p.list.n; k++) {
+		if ((k->about == CAUSE_OF_SENTINEL || is(k, "unknown-master") ||
+		        is(k, "host-down")) &&
+		    k->severity >= c->severity && !is(k, c->word))
+			return true;
+	}
+	return false;
+}
+
 static bool
 is_symptom(const struct cause *c)
 {
@@ -70,7 +86,7 @@ add_unless_symptom(const struct cause *c)
 	if (is(c, "writes-paused")) {
 		if (p.paused++ == 0 || c->severity > p.pause.severity)
 			p.pause = *c;
-	} else if (!is_symptom(c)) {
+	} else if (!is_symptom(c) && !follows_from_a_sentinel(c)) {
 		causes_insert(&p.list, c);
 	}
 }

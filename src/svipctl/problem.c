@@ -121,7 +121,7 @@ show_causes(const json_t *answer)
 	size_t i;
 
 	if (p != NULL)
-		return json_incref(p);
+		return json_copy(p);
 	/* svipd 0.1.0 lists no problems, so derive them from the other fields. */
 	p = json_array();
 	if (field_true(answer, "maintenance"))
@@ -170,6 +170,52 @@ has_bar_in_command(const char *next)
 	return false;
 }
 
+/*
+ * Returns the subject of problem b, if a and b are likely to be one fault; otherwise NULL.
+ * Instances must need the same step for that, because each has a Redis of its own.
+ */
+static const char *
+similar(const json_t *a, const json_t *b)
+{
+	static const char *const subjects[] = { "sentinel", "peer", "vip" };
+
+	if (!field_is(a, "cause", field_text(b, "cause", "")))
+		return NULL;
+	if (json_object_get(a, "vip") != NULL &&
+	    (!field_is(a, "severity", field_text(b, "severity", "")) ||
+	        !field_is(a, "next", field_text(b, "next", "?"))))
+		return NULL;
+	for (size_t k = 0; k < sizeof(subjects) / sizeof(subjects[0]); k++) {
+		const char *own = field_text(a, subjects[k], NULL);
+
+		if (own != NULL && !field_is(b, subjects[k], own))
+			return field_text(b, subjects[k], NULL);
+	}
+	return NULL;
+}
+
+/* Removes the later problems that are similar to this one. Returns a remark that names them. */
+static const char *
+take_similar(json_t *problems, size_t at)
+{
+	const json_t *c = json_array_get(problems, at);
+	const char *first = NULL;
+	int n = 0;
+
+	for (size_t i = json_array_size(problems) - 1; i > at; i--) {
+		const char *subject = similar(c, json_array_get(problems, i));
+
+		if (subject == NULL)
+			continue;
+		first = text_of("%s", subject);
+		n++;
+		json_array_remove(problems, i);
+	}
+	if (n > 1)
+		return text_of(" (%s and %d more have similar problems)", first, n - 1);
+	return n == 1 ? text_of(" (%s has a similar problem)", first) : "";
+}
+
 void
 show_problems(const struct out *o, const json_t *answer)
 {
@@ -188,7 +234,8 @@ show_problems(const struct out *o, const json_t *answer)
 			more++;
 			continue;
 		}
-		out_wrap(o, colour, "! ", field_text(c, "text", "?"));
+		out_wrap(o, colour, "! ",
+		    text_of("%s%s", field_text(c, "text", "?"), take_similar(causes, i)));
 		next = text_of("%s%s", advice_json_get(c, "next"), contender(answer, c));
 		if (o->plugin && has_bar_in_command(next))
 			next = "«svipctl status» shows the command";

@@ -753,6 +753,42 @@ SWEEP_BY(the_holder_sees_a_lasting_loss_of_redundancy, 0, 2, 1)
 	SAYS(svipctl_health(A), "SVIPD OK");
 }
 
+/* Each fault is on C. Those from 10 on leave C without a svipd that could be asked. */
+SWEEP_BY(one_fault_is_one_problem, 0, 11, 1)
+{
+	start();
+	if (at <= 1)
+		crash_sentinel(C);
+	if (at == 1 || at == 11) {
+		tell_sentinel(A, "SENTINEL RESET mymaster");
+		tell_sentinel(B, "SENTINEL RESET mymaster");
+	}
+	if (at == 2)
+		freeze_sentinel(C, true);
+	else if (at == 3)
+		refuse(C, SENTINEL_PORT, BY_SVIPD, "", "NOAUTH Authentication required.");
+	else if (at == 4)
+		crash_redis(C);
+	else if (at == 5)
+		freeze_redis(C, true);
+	else if (at == 6)
+		lock_out(C, true);
+	else if (at == 7)
+		cut_heartbeats(C);
+	else if (at == 8)
+		isolate(C);
+	else if (at == 9)
+		svipctl(C, "maintenance on");
+	else if (at == 10)
+		kill_svipd(C);
+	else if (at == 11)
+		power_off(C);
+	run(70000);
+	SAYS(svipctl_status(at < 10 ? C : B), "\\! ");
+	for (int h = A; h <= (at < 10 ? C : B); h++)
+		SAYS(svipctl_status(h), "!\\! * \\! ");
+}
+
 STORY(the_journal_names_the_vip_and_the_time_as_a_standby)
 {
 	start();

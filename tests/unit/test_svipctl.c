@@ -332,24 +332,47 @@ the_history_of_all_nodes_has_each_move_once(void **state)
 	json_decref(all);
 }
 
-/* Returns the table of these moves, which may have ' for ". */
+/* Returns what `show` prints for this answer, which has ' for ". */
 static const char *
-table_of(const char *moves)
+printed_for(show_answer *show, const char *quoted)
 {
 	static char text[2048];
 	struct out o = { .file = fmemopen(text, sizeof(text), "w") };
-	char *json = strdup(text_of("{'moves':[%s]}", moves));
+	char *json = strdup(quoted);
 	json_t *answer;
 
 	for (char *p = json; *p != '\0'; p++)
 		*p = *p == '\'' ? '"' : *p;
 	answer = json_loads(json, 0, NULL);
 	assert_non_null(answer);
-	show_moves(&o, answer);
+	show(&o, answer);
 	fclose(o.file);
 	json_decref(answer);
 	free(json);
 	return text;
+}
+
+static void
+similar_problems_are_shown_as_one(void **state)
+{
+	assert_string_equal(
+	    printed_for(show_problems,
+	        "{'problems':[{'cause':'x','sentinel':'s1','text':'one'},"
+	        "{'cause':'y','vip':'a','severity':'warning','text':'two','next':'this'},"
+	        "{'cause':'x','sentinel':'s2'},{'cause':'x','sentinel':'s3'},"
+	        "{'cause':'y','vip':'b','severity':'warning','text':'three','next':'that'},"
+	        "{'cause':'y','vip':'c','severity':'warning','next':'this'},"
+	        "{'cause':'z','text':'four'},{'cause':'z','text':'five'}]}"),
+	    "! one (s2 and 1 more have similar problems)\n"
+	    "! two (c has a similar problem)\n  next: this\n"
+	    "! three\n  next: that\n"
+	    "! four\n! five\n\n");
+}
+
+static const char *
+table_of(const char *moves)
+{
+	return printed_for(show_moves, text_of("{'moves':[%s]}", moves));
 }
 
 /* The last two moves are from a svipd that has no outage_ms. */
@@ -454,6 +477,7 @@ main(void)
 		cmocka_unit_test(colours_change_nothing_else),
 		cmocka_unit_test(why_tells_each_instance_though_there_are_many_causes),
 		cmocka_unit_test(the_history_of_all_nodes_has_each_move_once),
+		cmocka_unit_test(similar_problems_are_shown_as_one),
 		cmocka_unit_test(the_history_has_one_column_for_the_outage),
 		cmocka_unit_test(a_wide_history_fits_into_eighty_columns_with_whole_addresses),
 		cmocka_unit_test(the_history_of_all_nodes_prefers_a_report_with_the_outage),

@@ -218,6 +218,19 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
     assert set(notes()) == {"fence"}
 
 
+def test_a_sentinel_that_the_configuration_lacks_is_one_problem(make_cluster):
+    c = make_cluster(extra=["witness"], sentinels=["h1", "h2", "h3", "witness"], start=False)
+    c.start(svipd=False)
+    c.sentinels.remove("witness")
+    for name in c.nodes:
+        c.start_svipd(name)
+    c.wait_holder("h1")
+    eventually(lambda: [p["cause"] for p in c.status("h2")["problems"]] == ["sentinel-unknown"] * 3, c.describe, patience=40)
+    for command in "status", "members", "health":
+        said = flat(c.svipctl("h2", command, timeout=30).stdout)
+        assert said.count("make the others forget it") == said.count("! ") == 1, said
+
+
 @pytest.mark.auto_failover_off
 def test_disabled_ipv6_is_named_before_and_after_it_matters(make_cluster):
     c = make_cluster(instances=[Instance(vips=[VIP, "fd77::50"])])
