@@ -9,7 +9,7 @@ from pathlib import Path
 
 from cluster import REPO, program
 
-VERSION = "0.7.0"
+VERSION = "0.8.0"
 
 
 def default_folder():
