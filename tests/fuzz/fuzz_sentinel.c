@@ -6,11 +6,20 @@
 #include <string.h>
 
 #include "fuzz.h"
+#include "wire/config_reply.h"
 #include "wire/hiredis_codec.h"
 #include "wire/readiness_reply.h"
 #include "wire/replication_reply.h"
 #include "wire/resp_reader.h"
 #include "wire/sentinel_reply.h"
+
+static void
+check_text(const char *text, size_t size)
+{
+	MUST(memchr(text, '\0', size) != NULL);
+	for (const char *p = text; *p != '\0'; p++)
+		MUST(*p >= ' ' && *p <= '~');
+}
 
 static void
 check_host(const struct svip_host *h)
@@ -63,40 +72,105 @@ check_message(const struct redisReply *r)
 		check_host(&m.to);
 }
 
-static bool
-is_unusable(const struct replication_master *m)
+static void
+check_setting(const struct redisReply *r)
 {
-	return m->host.port == 0;
+	char text[8];
+	int length = config_reply_text(r, text, sizeof(text)), number = config_reply_number(r);
+
+	MUST(length >= SETTING_UNKNOWN && number >= SETTING_UNKNOWN);
+	MUST(config_reply_text(r, NULL, 0) == length);
+	if (length == SETTING_UNKNOWN) {
+		MUST(number == SETTING_UNKNOWN);
+		return;
+	}
+	MUST(r->type == REDIS_REPLY_ARRAY);
+	check_text(text, sizeof(text));
+	if (length < (int)sizeof(text))
+		MUST(strlen(text) == (size_t)length && config_value_number(text) == number);
+}
+
+static void
+check_users(const struct redisReply *r)
+{
+	char text[16];
+	int length = readiness_reply_words(r, text, sizeof(text));
+
+	if (length >= 0 && length < (int)sizeof(text)) {
+		check_text(text, sizeof(text));
+		MUST(strlen(text) == (size_t)length);
+	}
+}
+
+static void
+check_upstream(const struct reply_upstream *u)
+{
+	check_text(u->text, sizeof(u->text));
+	MUST(u->id != 0 || !u->numeric);
+}
+
+/* Accepts none, so that all masters of the reply are checked. */
+static bool
+check_other_master(const struct replication_master *m)
+{
+	check_text(m->name, sizeof(m->name));
+	check_host(&m->host);
+	return false;
+}
+
+static void
+check_info(const struct replication_info *info)
+{
+	MUST(info->offset <= INT64_MAX && info->n >= 0);
+	check_text(info->run_id, sizeof(info->run_id));
+	for (int i = 0; i < info->n && i < REPLICATION_MAX; i++) {
+		check_host(&info->replica[i].host);
+		MUST(info->replica[i].offset <= INT64_MAX);
+	}
+}
+
+static void
+check_server(const struct redisReply *r)
+{
+	struct reply_upstream upstream = sentinel_reply_upstream(r);
+	struct replication_info info;
+	struct readiness_writes writes;
+
+	if (replication_reply_info(r, &info) == REPLY_FINE)
+		check_info(&info);
+	if (replication_reply_cached_master(r, &info) == REPLY_FINE)
+		check_info(&info);
+	readiness_reply_writes(r, &writes);
+	check_text(writes.policy, sizeof(writes.policy));
+	MUST(writes.aof || !writes.aof_error);
+	check_upstream(&upstream);
+	if (replication_reply_loading(r) || replication_reply_volatile(r) ||
+	    replication_reply_lonely(r))
+		MUST(r->type == REDIS_REPLY_STATUS || r->type == REDIS_REPLY_STRING);
+	MUST(replication_reply_forbidden(r) || !readiness_reply_unknown_command(r));
+	if (r != NULL && r->type == REDIS_REPLY_ERROR)
+		MUST(reply_error_fault(r) != REPLY_FINE);
 }
 
 static void
 check_replicas(const struct redisReply *r)
 {
-	struct replication_info info;
 	struct replication_candidate candidate[REPLICATION_MAX];
 	int n;
 
-	if (replication_reply_info(r, &info) == REPLY_FINE) {
-		MUST(info.offset <= INT64_MAX && info.n >= 0);
-		for (int i = 0; i < info.n && i < REPLICATION_MAX; i++) {
-			check_host(&info.replica[i].host);
-			MUST(info.replica[i].offset <= INT64_MAX);
-		}
-	}
 	if (replication_reply_candidates(r, candidate, &n) == REPLY_FINE) {
 		MUST(n >= 0 && n <= RESP_ELEMENTS_MAX);
 		for (int i = 0; i < n && i < REPLICATION_MAX; i++) {
 			check_host(&candidate[i].host);
+			check_upstream(&candidate[i].follows);
 			MUST(candidate[i].priority >= 0);
 		}
 	}
 	(void)readiness_reply_monitor(r, &(struct readiness_monitor){ 0 });
 	(void)readiness_reply_voters(r, &(struct readiness_voters){ 0 });
-	readiness_reply_writes(r, &(struct readiness_writes){ 0 });
-	(void)readiness_reply_words(r, (char[16]){ 0 }, 16);
-	(void)readiness_reply_unknown_command(r);
 	(void)replication_reply_sentinel(r, "mymaster", &(struct replication_sentinel){ 0 });
-	MUST(!replication_reply_other_master(r, 0, is_unusable, &(struct replication_master){ 0 }));
+	MUST(!replication_reply_other_master(
+	    r, 0, check_other_master, &(struct replication_master){ 0 }));
 	if (replication_reply_hidden(r, &n) == REPLY_FINE)
 		MUST(n >= 0 && n <= RESP_ELEMENTS_MAX);
 	/* Only an error says that a failover runs, or that nobody can be promoted. */
@@ -125,6 +199,9 @@ check_reply(const struct redisReply *r)
 	check_sentinels(r);
 	check_message(r);
 	check_replicas(r);
+	check_server(r);
+	check_setting(r);
+	check_users(r);
 	if (sentinel_reply_addr(r, &host) == REPLY_FINE)
 		check_host(&host);
 	if (sentinel_reply_role(r, &master) != REPLY_FINE)
@@ -133,8 +210,7 @@ check_reply(const struct redisReply *r)
 		MUST(!sentinel_reply_is_message(r));
 	for (int fault = REPLY_FINE; fault < REPLY_FAULTS; fault++) {
 		reply_text(r, (enum reply_fault)fault, text);
-		for (const char *p = text; *p != '\0'; p++)
-			MUST(*p >= ' ' && *p <= '~');
+		check_text(text, sizeof(text));
 	}
 }
 
@@ -149,6 +225,8 @@ read_replies(struct resp_reader *r)
 		switch (resp_reader_next(r, &reply, &why)) {
 		case RESP_REPLY:
 			check_reply(reply);
+			if (config_reply_text(reply, NULL, 0) != SETTING_UNKNOWN)
+				resp_reader_wipe(r, reply); /* as for masterauth */
 			resp_free(reply);
 			break;
 		case RESP_MORE:
