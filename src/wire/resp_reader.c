@@ -233,13 +233,16 @@ resp_reader_feed(struct resp_reader *r, const char *bytes, size_t len)
 	return redisReaderFeed(r->reader, bytes, len) == REDIS_OK;
 }
 
+_Static_assert(RESP_ELEMENTS_MAX == 4096 && RESP_BYTES_MAX == 256 * 1024, "the messages below");
+
 enum resp_result
 resp_reader_next(struct resp_reader *r, struct redisReply **reply, const char **why)
 {
 	void *got = NULL;
 
 	if (redisReaderGetReply(r->reader, &got) != REDIS_OK) {
-		*why = r->too_large ? "a reply with too many elements" : r->reader->errstr;
+		*why = r->too_large ? "a reply exceeds svipd's limit of 4096 elements"
+		                    : r->reader->errstr;
 		return r->too_large ? RESP_TOO_LARGE : RESP_PROTOCOL;
 	}
 	if (got != NULL) {
@@ -248,7 +251,7 @@ resp_reader_next(struct resp_reader *r, struct redisReply **reply, const char **
 		r->elements = 0;
 		return RESP_REPLY;
 	}
-	*why = "a reply with too many bytes";
+	*why = "a reply exceeds svipd's limit of 256 kB";
 	return r->bytes > RESP_BYTES_MAX ? RESP_TOO_LARGE : RESP_MORE;
 }
 
