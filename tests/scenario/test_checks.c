@@ -92,7 +92,7 @@ STORY(a_refused_login_is_tried_once_a_minute_until_it_works)
 	start();
 	refuse(C, REDIS_PORT, BY_SVIPD, "", NOAUTH);
 	run(120000);
-	SAYS(svipctl_status(B), "cannot query the replica*NOAUTH");
+	SAYS(svipctl_status(B), "rejects the login*NOAUTH");
 	mark();
 	run(180000);
 	BETWEEN(count("svipd.B > redis.C: INFO"), 2, 3);
@@ -110,7 +110,7 @@ STORY(a_login_that_was_briefly_refused_raises_no_alarm)
 	permit(D);
 	for (int i = 0; i < 30; i++) {
 		run(1000);
-		SAYS(svipctl_status(B), "!cannot query");
+		SAYS(svipctl_status(B), "!NOAUTH");
 	}
 }
 
