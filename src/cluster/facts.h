@@ -83,12 +83,13 @@ struct survey {
 	bool resolving;  /* a name is still being looked up */
 	bool unresolved; /* a replica is known by a name without an address */
 
-	const char *master_error; /* why the master's INFO is missing; NULL if it has arrived */
-	bool measuring;           /* answers and acknowledgements may still be on their way */
-	uint64_t target;          /* a replica that has acknowledged this offset is in sync */
-	uint64_t replid, offset;  /* of the master */
-	int min_replicas;         /* min-replicas-to-write; 0 also if it is unknown */
-	int good_replicas;        /* replicas that count towards min_replicas */
+	const char *master_error;  /* why the master's INFO is missing; NULL if it has arrived */
+	bool measuring;            /* answers and acknowledgements may still be on their way */
+	uint64_t target;           /* a replica that has acknowledged this offset is in sync */
+	struct svip_host upstream; /* whom the master follows; port 0: it is no replica */
+	uint64_t replid, offset;   /* of the master */
+	int min_replicas;          /* min-replicas-to-write; 0 also if it is unknown */
+	int good_replicas;         /* replicas that count towards min_replicas */
 	struct readiness_writes writes;
 	int n_replicas;
 	struct replication_replica replica[REPLICATION_MAX]; /* as the master reports them */
@@ -171,6 +172,10 @@ int facts_node(const struct survey *, const struct svip_host *);
  * address.
  */
 bool facts_is_redis(const struct survey *, const struct replication_replica *);
+
+/* Returns a Sentinel that reaches this Redis through two entries of its list, or NULL. */
+const struct svip_host *facts_listed_twice_by(
+    const struct survey *, const struct replication_candidate *);
 
 const struct replication_replica *facts_connected(const struct survey *, const struct svip_host *);
 const struct replica *facts_answer(const struct survey *, const struct svip_host *);

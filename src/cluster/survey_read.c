@@ -361,6 +361,8 @@ read_master(const struct reading *r, const struct replication_info *info)
 	dataset_read(&data, info);
 	f->replid = data.at.replid;
 	f->offset = info->offset;
+	if (!info->master)
+		f->upstream = info->upstream;
 	if (r->user == SURVEY_WAIT)
 		f->target = target_of_samples(r);
 	else if (context_get()->slot[r->instance].timeline.replid == f->replid)

@@ -129,6 +129,7 @@ plan_blames_difference(const struct plan_facts *f, const struct plan *p)
 	return p->culprit != -1 && p->verdict != PLAN_TWICE && p->verdict != PLAN_UNLISTED &&
 	       p->verdict != PLAN_PASSES_OVER &&
 	       (p->obstacle[p->culprit] == OBSTACLE_DIFFERS ||
+	           (f->replica[p->culprit].twice && f->replica[p->culprit].node == -1) ||
 	           (p->obstacle[p->culprit] == OBSTACLE_UNFIT &&
 	               f->replica[p->culprit].differs == DIFFERENCE_NO_HOLDER));
 }

@@ -149,7 +149,7 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 		                 obstacle_text(f, p, p->culprit));
 	case PLAN_TWICE:
 		return text_of(
-		    "Sentinel knows the replica %s twice, by name and by address: it would make it a replica of itself",
+		    "Sentinel knows the replica %s twice, under different names: it would make it a replica of itself",
 		    text_host(&f->replica[p->culprit].listed.host));
 	case PLAN_UNLISTED:
 		return f->n == REPLICATION_MAX
@@ -198,7 +198,7 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 	if (p->verdict == PLAN_STEER)
 		return "see the log of svipd on the node whose replica did not get priority 1";
 	if (p->verdict == PLAN_TWICE)
-		return "set replica-announce-ip on that replica, then follow \"Reset the Sentinels\" in OPERATE.md";
+		return DIFFERENCE_RESET;
 	if (p->verdict == PLAN_UNLISTED && f->n == REPLICATION_MAX)
 		return "remove replicas that are no longer needed, then follow \"Reset the Sentinels\" in OPERATE.md";
 	if (p->verdict == PLAN_UNLISTED)

@@ -80,6 +80,18 @@ measure(const struct timeline *offsets, const struct survey *f, struct member_re
 	r->behind_ms = now - r->behind_since;
 }
 
+/* Returns true if another entry stands for this Redis: one at a node's address, or the first. */
+static bool
+is_second_entry(const struct plan_facts *facts, const struct replica *p)
+{
+	for (const struct replica *q = facts->replica; q < facts->replica + facts->n; q++) {
+		if (p->twice && replica_same_redis(&p->listed, &q->listed) && !q->listed.down &&
+		    (q->node != p->node ? q->node > p->node : q < p))
+			return true;
+	}
+	return false;
+}
+
 void
 member_list_update(const struct member_list *previous, const struct survey *f,
     const struct timeline *offsets, struct member_list *next)
@@ -87,6 +99,7 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 	static struct plan_facts facts;
 	const struct survey_sentinel *s = readiness_best_informed(f);
 	bool answers = f->master_error == NULL;
+	struct plan plan;
 
 	if (previous != NULL && answers && previous->replid != f->replid)
 		previous = NULL;
@@ -102,11 +115,15 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 	}
 	facts.needed = next->needed;
 	facts.tolerated = DIFFERENCE_DOUBT;
-	next->n = facts.n;
-	for (int i = 0; i < facts.n; i++) {
-		struct replica *p = &facts.replica[i];
-		struct member_replica *r = &next->replica[i];
+	plan_make(&facts, &plan);
+	next->list_refused = plan.verdict == PLAN_TWICE || plan.verdict == PLAN_UNLISTED;
+	next->n = 0;
+	for (struct replica *p = facts.replica; p < facts.replica + facts.n; p++) {
+		struct member_replica *r = &next->replica[next->n];
 
+		if (is_second_entry(&facts, p))
+			continue;
+		next->n++;
 		*r = recall(previous, &p->listed);
 		if (!answers) { /* judge by the master's last answer */
 			p->disconnected = r->row.disconnected;

@@ -24,6 +24,7 @@ struct member_replica {
 struct member_list {
 	uint64_t replid;        /* of the master, as in struct position */
 	struct position needed; /* to be in sync, as of the master's last answer */
+	bool list_refused;      /* because of Sentinel's list, the plan allows no replica at all */
 	int n;
 	struct member_replica replica[REPLICATION_MAX];
 };

@@ -202,6 +202,11 @@ refuse_disconnected(
 	const struct replication_candidate *c = NULL;
 	const char *text = text_of("%s is not connected to the master", who);
 
+	if (f->upstream.port != 0)
+		return readiness_refuse(v, "replica-behind",
+		    text_of("%s, which is a replica itself: it follows %s", text,
+		        text_host(&f->upstream)),
+		    "on the master's host: «svipctl status»");
 	for (int k = 0; k < f->n_sentinels && c == NULL; k++) {
 		if (f->sentinel[k].confirms && f->sentinel[k].listed)
 			c = facts_listed(&f->sentinel[k], replica);
@@ -332,9 +337,9 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 		return check_outcomes(f, &facts, &plan, v);
 	if (plan.verdict == PLAN_NO_REPLICA)
 		return refuse_no_replica(f, s, v);
-	if (plan_blames_difference(&facts, &plan))
+	if (plan_blames_difference(&facts, &plan) || plan.verdict == PLAN_TWICE)
 		return readiness_refuse_difference(f, &facts.replica[plan.culprit], v);
-	r = plan.culprit != -1 && plan.verdict != PLAN_TWICE ? &facts.replica[plan.culprit] : NULL;
+	r = plan.culprit != -1 ? &facts.replica[plan.culprit] : NULL;
 	if (r != NULL && plan.obstacle[plan.culprit] == OBSTACLE_UNFIT) {
 		v->note = true;
 		return readiness_refuse(v, "node-unfit", plan_text(&facts, &plan),

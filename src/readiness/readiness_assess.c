@@ -453,7 +453,7 @@ could_lead(const struct survey_sentinel *s)
 
 /*
  * Checks that every live, promotable replica is in sync, even if Sentinel would not choose it. A
- * replica that does not answer is skipped, because it is reported separately.
+ * replica that does not answer or is listed twice is skipped, because it is reported separately.
  */
 static bool
 check_reserves(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
@@ -461,6 +461,7 @@ check_reserves(const struct survey *f, const struct survey_sentinel *s, struct r
 	for (const struct replication_candidate *c = s->replica; c < s->replica + s->n_replicas;
 	     c++) {
 		if (c->down || c->priority == 0 || c->pong_ms > SILENT_MS ||
+		    facts_listed_twice_by(f, c) != NULL ||
 		    (readiness_check_sync(
 		         f, &c->host, text_of("the replica %s", text_host(&c->host)), v) &&
 		        readiness_check_answer(f, &c->host, v)))
@@ -633,7 +634,8 @@ list_others(const struct survey *f, const struct plan_facts *facts, const struct
 
 		for (int row = 0; row < DIFFERENCE_ROWS && is_running(f, r); row++) {
 			if (difference_grade(&pair, row) == DIFFERENCE_NONE ||
-			    (r == worst && row == difference_worst(&pair)))
+			    (replica_same_redis(&r->listed, &worst->listed) &&
+			        row == difference_worst(&pair)))
 				continue;
 			text_fit(v->text, sizeof(v->text),
 			    text_of("%s%s %s on %s", v->text, separator, difference_subject(row),

@@ -1,8 +1,73 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Situations that look like another, more common one. Status must name the true cause. */
 #include <stdio.h>
+#include <string.h>
 
 #include "scenario.h"
+
+/* ---- a Redis that Sentinel lists twice ---- */
+
+static void
+reset_sentinels(void)
+{
+	for (int h = A; h <= C; h++) {
+		tell_sentinel(h, "SENTINEL RESET *");
+		run(30000);
+	}
+}
+
+static void
+reports_the_second_entry(void)
+{
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_status(h),
+		    "is listed twice by Sentinel 10.0.0.12:26379*Reset the Sentinels");
+		SAYS(svipctl_status(h), "!masterauth");
+		SAYS(svipctl_status(h), "!replica-announce-ip");
+		SAYS(svipctl_status(h), "!next:*next:");
+		SAYS(svipctl_members(h), "10.0.0.12 - replica 0 s up * no: listed-twice 10.0.0.13");
+		SAYS(svipctl_members(h), "!CAN TAKE OVER*:6379");
+		SAYS(svipctl_members(h), "!CAN TAKE OVER*127.0.0.1");
+	}
+	SAYS(svipctl_handover(A, "now to=10.0.0.12"), FAILURE "*twice*Reset the Sentinels");
+	never(FAILOVER);
+}
+
+SWEEP_BY(no_handover_goes_to_a_host_whose_sentinel_would_demote_it, 0, 1, 1)
+{
+	start(.manual = at == 1);
+	strcpy(world->sentinel[B].alias, "127.0.0.1");
+	run(30000);
+	reports_the_second_entry();
+	SAYS(svipctl_members(A), "10.0.0.13 - replica 0 s up * yes");
+	reset_sentinels();
+	SAYS(svipctl_health(A), "SVIPD OK");
+	SAYS(svipctl_handover(A, "now to=10.0.0.12"), SUCCESS);
+}
+
+STORY(members_does_not_promise_a_takeover_that_two_names_prevent)
+{
+	start();
+	strcpy(world->sentinel[B].alias, "b.test");
+	run(30000);
+	reports_the_second_entry();
+	SAYS(svipctl_members(A), "10.0.0.13 - replica 0 s up * no: sentinel-unready");
+	reset_sentinels();
+	SAYS(svipctl_members(A), "yes*yes");
+}
+
+/* The data comes first: with `at`, the replica that is listed twice has the most writes. */
+SWEEP_BY(a_dead_master_is_replaced_although_a_replica_is_listed_twice, 0, 1, 1)
+{
+	start();
+	strcpy(world->sentinel[B].alias, "127.0.0.1");
+	run(30000);
+	lock_out(C, at == 1);
+	run(500);
+	power_off(A);
+	expect(45000, at == 1 ? "host.B takes the VIP" : "host.C takes the VIP");
+	BETWEEN(lost_writes(), 0, 1);
+}
 
 /* ---- Sentinels that know no replica ---- */
 
@@ -41,6 +106,10 @@ STORY(status_says_whom_a_restarted_master_follows)
 	SAYS(svipctl(A, "status"), "\"reason\":\"redis-gone\"");
 	SAYS(svipctl_status(A), "DOWN*is a replica*it follows 10.0.0.12:6379 next:");
 	SAYS(svipctl(A, "status"), "!was gone");
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_status(h), "it follows 10.0.0.12:6379");
+		SAYS(svipctl_status(h), "!masterauth");
+	}
 }
 
 /* ---- a wrong key ---- */

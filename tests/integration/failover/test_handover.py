@@ -241,6 +241,17 @@ def test_a_replica_that_is_known_twice_is_not_promoted(make_cluster, monkeypatch
     refused(c, "h1", "10.77.0.12:6379 twice")
 
 
+def test_a_replica_that_its_own_sentinel_also_knows_by_loopback_is_not_promoted(cluster):
+    """That Sentinel has once run with a packaged file. It would demote the new master, whichever Sentinel had promoted it."""
+    c = cluster
+    c.end("h2", "sentinel")
+    with open(c.hosts["h2"].dir / "sentinel.d/sentinel.conf", "a") as conf:
+        conf.write("sentinel known-replica mymaster 127.0.0.1 6379\n")
+    c.start_sentinel("h2")
+    eventually(lambda: "no: listed-twice" in c.svipctl("h1", "members").stdout, c.describe, patience=30)
+    assert "Reset the Sentinels" in refused(c, "h1", "listed twice", "--to", c.address("h2"))["next"]
+
+
 def test_a_sentinel_in_tilt_is_passed_over(cluster):
     """It would answer OK, and fail over when TILT ends."""
     c = cluster
