@@ -7,7 +7,7 @@
 #include "ipc/node_report.h"
 
 static const char bind_line[] =
-    "on that Redis: «CONFIG SET bind '* -::*'», and the same in ‹redis›.conf (before Redis 6.2: set bind 0.0.0.0, hand over, then restart it)";
+    "on that Redis: «CONFIG SET bind '* -::*'», and the same in ‹redis›.conf (before Redis 6.2: set bind 0.0.0.0 there, and follow \"Restart Redis everywhere\" in OPERATE.md)";
 
 static const char proxy_line[] =
     "if clients use a proxy on another port, set client-check = PORT in svipd.conf";

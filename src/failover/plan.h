@@ -102,7 +102,7 @@ bool plan_has_data(const struct plan_facts *, const struct replica *);
 
 /* What an operator can do about a replica that is `link_expired`. */
 #define PLAN_RELINK                                                                                \
-	"on that replica, run «REPLICAOF NO ONE» and then REPLICAOF with the master's address and port, or SAVE and restart it; then try again"
+	"on that replica, reset the link with the commands under \"A replica has stalled\" in RUNBOOK.md; then try again"
 
 /*
  * Returns the replica that Sentinel will most probably choose, if the verdict is PLAN_GO.

@@ -529,7 +529,7 @@ STORY(a_forced_handover_that_may_not_reset_the_link_prints_steps_that_work)
 	start_long_broken(BOUND);
 	refuse(B, REDIS_PORT, BY_SVIPD, "REPLICAOF", NOPERM);
 	run(20000);
-	SAYS(svipctl_handover(C, "force"), "run REPLICAOF NO ONE and then REPLICAOF with");
+	SAYS(svipctl_handover(C, "force"), "reset the link*A replica has stalled");
 	tell_redis(B, "REPLICAOF NO ONE");
 	tell_redis(B, "REPLICAOF 10.0.0.11 6379");
 	run(3000);
