@@ -108,3 +108,27 @@ redis_is_own(int i, const struct svip_host *host, const char **why)
 		return redis_name_is_own(i, host, &fault);
 	return svip_host_addr(host, &a) && address_is_own(i, &a, host->port, why);
 }
+
+static bool
+is_listed(const struct slot *slot)
+{
+	return slot->listing.next != 0 && slot->listing.absent == 0;
+}
+
+enum redis_owner
+redis_owner(int i)
+{
+	const struct context *d = context_get();
+	enum redis_owner owner = REDIS_THIS_MASTER;
+
+	if (is_listed(&d->slot[i]))
+		return owner;
+	CORE_EACH(k, &d->core) {
+		if (k == i || !svip_host_same(&d->slot[k].conf->redis, &d->slot[i].conf->redis))
+			continue;
+		if (is_listed(&d->slot[k]) && d->slot[i].listing.absent > 0)
+			return REDIS_OTHER_MASTER;
+		owner = REDIS_OWNER_UNKNOWN;
+	}
+	return owner;
+}

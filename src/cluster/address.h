@@ -19,6 +19,13 @@
 bool redis_is_own(int instance, const struct svip_host *, const char **why);
 
 /*
+ * Masters on different hosts may use the same port, so that several instances have the same local
+ * Redis. It belongs to the one for which Sentinel lists it.
+ */
+enum redis_owner { REDIS_THIS_MASTER, REDIS_OTHER_MASTER, REDIS_OWNER_UNKNOWN };
+enum redis_owner redis_owner(int instance);
+
+/*
  * Returns true if the host is a DNS name that must be resolved to tell whether it is the local
  * Redis. That is not needed if `announce` is set.
  */

@@ -4,6 +4,7 @@
  */
 #include "max_loss_watch.h"
 
+#include "cluster/address.h"
 #include "cluster/master.h"
 #include "cluster/sample.h"
 #include "os/clock.h"
@@ -45,11 +46,19 @@ max_loss_watch_sample(int s)
 	struct max_loss_watch *w = &master_of(s)->max_loss;
 	struct dataset data = sample_of(s)->data;
 	struct master_view master;
+	enum redis_owner owner;
 	bool was = w->block.behind;
 
 	if (max_loss_watch_limit(s) == 0)
 		return false;
 	w->refused = false;
+	owner = redis_owner(s);
+	if (owner == REDIS_OTHER_MASTER)
+		w->block = (struct max_loss_block){ .behind = false };
+	if (owner != REDIS_THIS_MASTER) {
+		w->own.replid = 0; /* so that the peers do not judge it either */
+		return w->block.behind != was;
+	}
 	master = context_master(s, clock_ms());
 	data.at = max_loss_position(log_of(s), &master, &data);
 	max_loss_judge(&w->block, log_of(s), &master, &data, max_loss_watch_limit(s), clock_ms());

@@ -4,7 +4,7 @@
 import time
 
 import pytest
-from automatic import call
+from automatic import call, priority
 from cluster import SENTINEL_PORT, Instance
 from netns import within
 
@@ -88,7 +88,7 @@ def test_one_way_of_sending_heartbeats_is_enough(make_cluster, settings):
 @pytest.mark.ci
 def test_the_sentinels_watch_groups_on_different_hosts(make_cluster):
     other = Instance("other", 6379, ("10.77.0.51",))
-    c = make_cluster(start=False, probe=False, hosts=4, sentinels=["h1", "h2", "h3"])
+    c = make_cluster(start=False, probe=False, hosts=4, sentinels=["h1", "h2", "h3"], settings={"max-data-loss": '"6s"'})
     c.start(svipd=False)
     call(c, "h3", "REPLICAOF", "NO", "ONE")
     call(c, "h4", "REPLICAOF", c.address("h3"), 6379)
@@ -102,5 +102,8 @@ def test_the_sentinels_watch_groups_on_different_hosts(make_cluster):
     for name in c.nodes:
         done = c.svipctl(name, "wait-ready", "60", timeout=80)
         assert done.returncode == 0 and "belongs to another master" in " ".join(done.stdout.split()), done.stdout
+    c.writer()
+    time.sleep(10)  # more than max-data-loss
+    assert [priority(c, name) for name in ("h2", "h4")] == [100, 100]
     call(c, "h4", "REPLICAOF", c.address("h3"), 1)
     assert c.svipctl("h4", "wait-ready", "0", timeout=20).returncode == 1, "its own group still counts"
