@@ -230,7 +230,7 @@ static void
 a_rejected_login_is_an_obstacle(void **state)
 {
 	GRADE((replica.login_refused = true, strcpy(replica.error, "WRONGPASS")), UNSAFE);
-	says("replica-login", "the login that the master accepts (WRONGPASS)", "requirepass");
+	says("replica-unreachable", "the login that the master accepts (WRONGPASS)", "requirepass");
 	assert_string_equal(difference_word(difference_worst(&pair)), "unreachable");
 	GRADE((replica.login_refused = true, pair.promotable = false), NONE);
 	GRADE(strcpy(replica.error, "Connection refused"), NONE);
