@@ -75,28 +75,6 @@ resolve(const struct reading *r, struct svip_host *host, bool excluded)
 		r->to->own = *host;
 }
 
-/*
- * Returns true if Sentinel lists the local Redis not for this master, but for another. Then the same
- * Sentinels watch several groups of hosts.
- */
-static bool
-is_bystander(const struct reading *r)
-{
-	const struct context *d = context_get();
-	const struct slot *own = &d->slot[r->instance];
-
-	if (r->to->holds || r->to->own.port != 0 || own->listing.absent == 0)
-		return false;
-	CORE_EACH(i, &d->core) {
-		const struct slot *other = &d->slot[i];
-
-		if (other->listing.next != 0 && other->listing.absent == 0 &&
-		    svip_host_same(&other->conf->redis, &own->conf->redis))
-			return true;
-	}
-	return false;
-}
-
 /* ---- nodes ---- */
 
 static const char *
@@ -543,7 +521,8 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 		read_master(&r, master);
 	else
 		f.master_error = r.of->error[0] != '\0' ? r.of->error : "no answer yet";
-	f.bystander = user == SURVEY_WAIT && is_bystander(&r);
+	f.bystander = user == SURVEY_WAIT && !f.holds && f.own.port == 0 &&
+	              redis_owner(s) == REDIS_OTHER_MASTER;
 	if (user != SURVEY_REQUEST)
 		read_answers(&r);
 	/* A handover compares the replicas with the master as it is now. */
