@@ -138,7 +138,8 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		out->aof |= reply_is(name, "aof_enabled") && reply_is(value, "1");
 		out->aof_error |= reply_is(name, "aof_last_write_status") && reply_is(value, "err");
 		for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-			if (reply_is(name, numbers[i].name))
+			if (name.len > 0 && name.at[0] == numbers[i].name[0] &&
+			    reply_is(name, numbers[i].name))
 				*numbers[i].to = info_number(value);
 		}
 	}
