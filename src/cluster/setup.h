@@ -22,8 +22,6 @@ enum setup_key {
 	SETUP_REDIS_KEYS = SETUP_QUORUM,
 };
 
-enum { SETUP_UNKNOWN = SETTING_UNKNOWN };
-
 _Static_assert(SVIP_SENTINELS_MAX <= SVIP_NODES_MAX, "`value` has room for each Sentinel");
 
 struct setup {

@@ -152,7 +152,7 @@ find_lack(const struct cause *c, enum setup_key key, int servers, int want, stru
 		struct svip_host host =
 		    key < SETUP_REDIS_KEYS ? setup_redis(c->set, c->conf, i) : c->set->sentinel[i];
 
-		if (value == SETUP_UNKNOWN || value == want)
+		if (value == SETTING_UNKNOWN || value == want)
 			continue;
 		(void)append(l->where, ", ",
 		    l->n > 0 && value == l->value
