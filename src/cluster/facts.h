@@ -88,7 +88,7 @@ struct survey {
 	uint64_t target;           /* a replica that has acknowledged this offset is in sync */
 	struct svip_host upstream; /* whom the master follows; port 0: it is no replica */
 	uint64_t replid, offset;   /* of the master */
-	int min_replicas;          /* min-replicas-to-write; 0 also if it is unknown */
+	int min_replicas;          /* min-replicas-to-write; may be SETTING_UNKNOWN */
 	int good_replicas;         /* replicas that count towards min_replicas */
 	struct readiness_writes writes;
 	int n_replicas;
@@ -176,6 +176,13 @@ bool facts_is_redis(const struct survey *, const struct replication_replica *);
 /* Returns a Sentinel that reaches this Redis through two entries of its list, or NULL. */
 const struct svip_host *facts_listed_twice_by(
     const struct survey *, const struct replication_candidate *);
+
+/* Returns true if it is a real replica that is not excluded from promotion. */
+static inline bool
+facts_is_successor(const struct survey *f, const struct replication_replica *r)
+{
+	return facts_is_redis(f, r) && !facts_is_excluded(f, &r->host);
+}
 
 const struct replication_replica *facts_connected(const struct survey *, const struct svip_host *);
 const struct replica *facts_answer(const struct survey *, const struct svip_host *);

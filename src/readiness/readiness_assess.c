@@ -503,7 +503,7 @@ check_stream(const struct survey *f, struct readiness *v)
 		const char *host = text_shell(r->host.name);
 
 		if (f->stalled == 0 || !r->online || !r->acknowledges || r->offset != f->stalled ||
-		    !facts_is_redis(f, r))
+		    !facts_is_successor(f, r))
 			continue;
 		v->settle_ms = 0;
 		readiness_refuse(v, "replica-stalled",
@@ -529,7 +529,7 @@ lags(const struct survey *f)
 
 	for (const struct replication_replica *r = f->replica; r < f->replica + f->n_replicas; r++)
 		n += r->online && r->acknowledges && r->offset > 0 && !readiness_in_sync(f, r) &&
-		     facts_is_redis(f, r);
+		     facts_is_successor(f, r);
 	return n > 0;
 }
 

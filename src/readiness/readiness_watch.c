@@ -112,7 +112,7 @@ compare(struct survey *f, bool needs_replicas, struct previous_check *previous)
 	for (const struct replication_replica *r = f->replica; r < f->replica + f->n_replicas;
 	     r++) {
 		if (r->acknowledges && r->offset > 0 && r->offset < previous->slowest &&
-		    facts_is_redis(f, r))
+		    facts_is_successor(f, r))
 			previous->slowest = r->offset;
 	}
 	previous->replicated = same && (previous->replicated || readiness_count_in_sync(f) > 0);

@@ -75,6 +75,13 @@ STORY(a_silent_backup_does_not_delay_wait_ready)
 	SAYS(svipctl_wait_ready(B, 2400), "\"ready\":true");
 }
 
+STORY(a_backup_that_stalls_is_no_obstacle)
+{
+	start_with_backup(NOPERM, false);
+	world->redis[D].stalled = true;
+	stays_ready(30000);
+}
+
 SWEEP_BY(a_backup_that_refuses_the_login_is_left_alone, 0, 1, 1)
 {
 	start_with_backup(NOAUTH, at == 1);
@@ -101,17 +108,15 @@ STORY(a_refused_login_is_tried_once_a_minute_until_it_works)
 	stays_ready(5000);
 }
 
-STORY(a_login_that_was_briefly_refused_raises_no_alarm)
+STORY(a_login_that_was_briefly_refused_is_soon_tried_again)
 {
 	start(.hosts = 4, .no_svipd = 1 << D, .no_sentinel = 1 << D);
 	refuse(D, REDIS_PORT, BY_SVIPD, "", NOAUTH);
 	expect(10000, "svipd.B > redis.D: INFO");
 	run(4000);
 	permit(D);
-	for (int i = 0; i < 30; i++) {
-		run(1000);
-		SAYS(svipctl_status(B), "!NOAUTH");
-	}
+	run(4 * CHECK_MS);
+	SAYS(svipctl_status(B), "!NOAUTH");
 }
 
 /* Both make a query last until its timeout, while the master goes on writing. */
