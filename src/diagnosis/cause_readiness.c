@@ -98,13 +98,16 @@ cause_readiness_unknown(struct cause *c)
 	for (int a = 0; a < READINESS_ASPECTS; a++) {
 		const struct readiness_finding *f = &status->finding[a];
 		const char *why = c->slot->errors->readiness[a].text;
+		const char *next = c->slot->errors->readiness[a].advice;
 
 		if (f->state != FINDING_UNKNOWN || why[0] == '\0' ||
 		    status->checked - f->since < UNKNOWN_MS)
 			continue;
 		c->redundancy = true;
-		cause_next(c,
-		    "«svipctl check»; svipd must be allowed to query every Redis and Sentinel; if queries time out while heartbeats pass, check the network's MTU");
+		cause_next(c, "%s",
+		    next[0] != '\0'
+		        ? next
+		        : "«svipctl check»; svipd must be allowed to query every Redis and Sentinel; if queries time out while heartbeats pass, check the network's MTU");
 		return cause_say(c,
 		    "%s: for %s it has been unknown whether a failover would work: %s",
 		    c->conf->name, text_age(c->report->now - f->since), why);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "readiness_in.h"
+#include "util/markup.h"
 #include "util/text.h"
 
 /* Records an obstacle. Always returns false, because the checks return true for "no obstacle". */
@@ -280,6 +281,21 @@ readiness_refuse_difference(const struct survey *f, const struct replica *r, str
 	return readiness_refuse(v, d.code, d.text, d.next);
 }
 
+/* Returns the advice for a Redis whose INFO is missing: `usual`, unless that INFO is too long. */
+static const char *
+next_for_info(const struct survey *f, const struct svip_host *host, const struct profile *profile,
+    const char *usual)
+{
+	const char *cli;
+
+	if (profile == NULL || !profile->too_long)
+		return usual;
+	cli = markup_cli(f->set, f->auth, host->name, host->port);
+	return text_of(
+	    "«%s INFO» shows which section is so long; if it is Errorstats: «%s CONFIG RESETSTAT»",
+	    cli, cli);
+}
+
 bool
 readiness_check_answer(const struct survey *f, const struct svip_host *host, struct readiness *v)
 {
@@ -293,7 +309,8 @@ readiness_check_answer(const struct survey *f, const struct svip_host *host, str
 	        text_host(host),
 	        own->profile != NULL && own->profile->error[0] != '\0' ? own->profile->error
 	                                                               : "no answer"),
-	    "every node must be able to log in to every Redis and run INFO there: check the firewall, and that replica's bind, TLS and ACL settings");
+	    next_for_info(f, host, own->profile,
+	        "every node must be able to log in to every Redis and run INFO there: check the firewall, and that replica's bind, TLS and ACL settings"));
 }
 
 /*
@@ -473,7 +490,8 @@ readiness_check_master(const struct survey *f, struct readiness *v)
 	return f->master_error == NULL ||
 	       readiness_refuse(v, "master-unknown",
 	           text_of("cannot read INFO from the master: %s", f->master_error),
-	           "«svipctl check»; every node must be able to connect to every Redis");
+	           next_for_info(f, f->master, f->profile,
+	               "«svipctl check»; every node must be able to connect to every Redis; if queries time out while heartbeats pass, check the network's MTU"));
 }
 
 bool

@@ -123,6 +123,36 @@ a_majority_of_sentinels_must_remain(void **state)
 }
 
 static void
+an_info_that_is_too_long_is_not_blamed_on_the_network(void **state)
+{
+	static const struct profile too_long = { .too_long = true, .error = "a reply exceeds" };
+	static struct settings set;
+	struct readiness_assessment all;
+
+	for (int of_master = 0; of_master < 2; of_master++) {
+		healthy(0);
+		f.set = &set;
+		f.auth = &set.sentinel_auth;
+		f.automatic = true;
+		if (of_master) {
+			f.master_error = too_long.error;
+			f.profile = &too_long;
+		} else {
+			f.answer[f.n_answers++] = (struct replica){
+				.listed.host = host[1], .priority = -1, .profile = &too_long
+			};
+		}
+		for (int k = 0; k < 3; k++)
+			f.sentinel[k].listed = true;
+		readiness_assess(&f, &all);
+		assert_non_null(strstr(all.aspect[READINESS_REPLICAS].text, too_long.error));
+		assert_non_null(strstr(
+		    all.aspect[READINESS_REPLICAS].advice, of_master ? "10.0.0.11" : "10.0.0.12"));
+		assert_non_null(strstr(all.aspect[READINESS_REPLICAS].advice, "CONFIG RESETSTAT"));
+	}
+}
+
+static void
 whoever_could_be_promoted_must_be_in_sync(void **state)
 {
 	EXPECT(f.master_error = "NOAUTH", "master-unknown", "master-unknown");
@@ -376,6 +406,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(nodes_must_be_fit),
 		cmocka_unit_test(a_majority_of_sentinels_must_remain),
+		cmocka_unit_test(an_info_that_is_too_long_is_not_blamed_on_the_network),
 		cmocka_unit_test(whoever_could_be_promoted_must_be_in_sync),
 		cmocka_unit_test(sentinel_must_know_the_replicas),
 		cmocka_unit_test(a_remaining_sentinel_must_be_able_to_win_an_election),
