@@ -36,6 +36,7 @@ static const char *const unlikenesses[UNLIKENESSES] = {
 	[NEEDS_ALL_REPLICAS] = "has a higher min-replicas-to-write",
 	[UNANNOUNCED] = "has replica-announced no",
 	[OTHER_PORT] = "listens on another port",
+	[LACKS_USER] = "lacks the clients' ACL user",
 };
 
 static const char *
@@ -117,7 +118,8 @@ describe_schedule(FILE *f, const struct schedule *s)
 	}
 	for (int h = 0; h < s->hosts && has_redis(s, h); h++) {
 		if (s->unlike[h] != ALIKE)
-			fprintf(f, "#   after the recovery, a replica on %c %s\n", 'A' + h,
+			fprintf(f, "#   %s, a replica on %c %s\n",
+			    s->unlike_from_start ? "from the start" : "after the recovery", 'A' + h,
 			    unlikenesses[s->unlike[h]]);
 	}
 }

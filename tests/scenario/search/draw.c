@@ -94,7 +94,7 @@ draw_servers(struct schedule *s)
 static void
 draw_unlike_replicas(struct schedule *s)
 {
-	enum unlikeness how = (enum unlikeness)(percent(25) ? 1 + below(UNLIKENESSES - 1) : ALIKE);
+	enum unlikeness how = (enum unlikeness)(percent(25) ? 1 + below(OTHER_PORT) : ALIKE);
 	bool all = percent(25);
 
 	for (int h = 0; h < s->hosts; h++)

@@ -96,7 +96,7 @@ static void
 only_the_master_persists(struct schedule *s)
 {
 	persist_alike(s, EMPTY);
-	s->disk[A] = AOF;
+	s->disk[A] = (enum disk)ONE_OF(AOF, SNAPSHOT);
 	s->load_ms = 3000;
 	s->max_loss_ms = 0;
 	add(s, 0, REDIS_RESTART, BIT(A), 100, 300);
@@ -114,24 +114,85 @@ logins_fail_after_a_quick_restart(struct schedule *s)
 	add(s, 0, LOCKED_OUT, replicas(s), 35000, 45000);
 }
 
+/* The master's host shuts down first, and all hosts boot at about the same time. */
+static void
+only_the_master_persists_and_all_reboot(struct schedule *s)
+{
+	int skew_ms = spread(7000, 13000), off_ms = spread(3000, 8000);
+
+	persist_alike(s, EMPTY);
+	s->disk[A] = (enum disk)ONE_OF(AOF, SNAPSHOT);
+	s->workload = INSERTS;
+	s->load_ms = 3000;
+	s->down_after_ms = 30000;
+	s->max_loss_ms = 0;
+	s->handover_on_stop = s->auto_failover; /* without it, the host counts as dead */
+	add(s, 0, REBOOT, BIT(A), skew_ms + off_ms - 1000, skew_ms + off_ms);
+	add(s, skew_ms, REBOOT, replicas(s), off_ms, off_ms);
+}
+
+/* B may replace the master. Redis is then restarted everywhere, and B is back first. */
+static void
+one_host_persists_nothing(struct schedule *s)
+{
+	bool powerless = percent(50);
+
+	persist_alike(s, powerless ? AOF : ONE_OF(AOF, SNAPSHOT));
+	s->disk[B] = EMPTY;
+	for (int h = 0; h < s->hosts; h++)
+		s->priority[h] = h == B ? 50 : h >= C && powerless ? 0 : 100;
+	s->workload = INSERTS;
+	s->load_ms = ONE_OF(300, 3000, 12000);
+	s->down_after_ms = 30000;
+	s->max_loss_ms = 0;
+	add(s, 0, powerless ? POWER_LOSS : REDIS_RESTART, BIT(A), powerless ? 4000 : 1000,
+	    powerless ? 8000 : 2500);
+	add(s, 25000 + 2 * s->load_ms, REDIS_RESTART, BIT(s->hosts) - 1, 100, 1000);
+}
+
+/* A setting was changed on the master alone, whose disk has all writes when it restarts. */
+static void
+master_restarts_beside_worse_replicas(struct schedule *s)
+{
+	enum unlikeness how = (enum unlikeness)ONE_OF(SMALL_MEMORY, EVICTS, REJECTS, LACKS_USER);
+	int spared = percent(20) ? B + below(s->hosts - 1) : A;
+
+	persist_alike(s, ONE_OF(AOF, SNAPSHOT));
+	s->workload = (enum workload)ONE_OF(INSERTS, UPDATES);
+	s->cache_ttl_ms = 0;
+	s->unlike_from_start = true;
+	for (int h = 0; h < s->hosts; h++)
+		s->unlike[h] = h == A || h == spared ? ALIKE : how;
+	add(s, 0, s->disk[A] == AOF && percent(50) ? REDIS_CRASH : REDIS_RESTART, BIT(A), 400,
+	    2500);
+}
+
 bool
 draw_rare(struct schedule *s)
 {
-	/* Only the first one has a single fault. */
-	static void (*const situations[])(struct schedule *) = {
-		client_writes_to_an_emptied_master,
-		replicas_lag_behind_deletions,
-		stale_replicas_keep_expired_keys,
-		master_is_restored_during_a_pause,
-		handover_is_forced_with_an_emptied_replica,
-		handover_is_forced_after_a_stale_host_returns,
-		only_the_master_persists,
-		logins_fail_after_a_quick_restart,
+	static const struct {
+		void (*draw)(struct schedule *);
+		bool one_fault;
+	} situations[] = {
+		{ client_writes_to_an_emptied_master, true },
+		{ replicas_lag_behind_deletions, false },
+		{ stale_replicas_keep_expired_keys, false },
+		{ master_is_restored_during_a_pause, false },
+		{ handover_is_forced_with_an_emptied_replica, false },
+		{ handover_is_forced_after_a_stale_host_returns, false },
+		{ only_the_master_persists, false },
+		{ logins_fail_after_a_quick_restart, false },
+		{ only_the_master_persists_and_all_reboot, false },
+		{ one_host_persists_nothing, false },
+		{ master_restarts_beside_worse_replicas, true },
+		{ master_restarts_beside_worse_replicas, true },
+		{ master_restarts_beside_worse_replicas, true },
 	};
 	size_t i = (size_t)s->seed % CYCLE;
 
-	if (i >= (s->one_fault ? 1 : sizeof(situations) / sizeof(situations[0])))
+	if (i >= sizeof(situations) / sizeof(situations[0]) ||
+	    (s->one_fault && !situations[i].one_fault))
 		return false;
-	situations[i](s);
+	situations[i].draw(s);
 	return true;
 }

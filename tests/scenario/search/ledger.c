@@ -246,6 +246,7 @@ watch_master(int m)
 	if (r->run_id != ledger->master_run_id && world_ms() - r->started <= TICK_MS)
 		ledger->next.source_lost_data |= ledger_lacks(m) > 0;
 	ledger->master_run_id = r->run_id;
+	ledger->outcome.evicted |= r->evicted > 0;
 	ledger->next.source_named |= m == ledger->next.from;
 }
 

@@ -18,6 +18,7 @@ scenario_search = \
 	%D%/rule_ready.c \
 	%D%/rule_truth.c \
 	%D%/search.h \
+	%D%/unlike.c \
 	%D%/verdict.c
 
 EXTRA_DIST += %D%/compare.sh

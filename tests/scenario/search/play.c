@@ -28,6 +28,8 @@ prepare(void)
 		r->diskless = schedule->diskless;
 		r->backlog_bytes = schedule->backlog_bytes;
 		r->backlog_ttl_s = schedule->backlog_ttl_s;
+		if (schedule->unlike_from_start)
+			make_unlike(schedule, h);
 	}
 	world->client[0].ttl_ms = SESSION_MS;
 	outcome = ledger_open(schedule);
@@ -60,7 +62,9 @@ play(const struct schedule *s, bool with_svipd)
 	    .no_svipd = witness, .manual = !s->auto_failover, .conf = describe_settings(s, "\n"),
 	    .cold = !with_svipd, .down_after_ms = s->down_after_ms,
 	    .failover_timeout_ms = s->failover_timeout_ms,
-	    .keys = s->workload == APPENDS ? LARGE_KEYS : 0,
+	    .keys = s->workload == APPENDS ? LARGE_KEYS
+	            : s->unlike_from_start ? OVERFLOW_KEYS
+	                                   : 0,
 	    .ttl_ms = s->workload == SESSIONS ? SESSION_MS : 0,
 	    .workload = s->workload == DELETES || s->workload == IDLES ? INSERTS : s->workload,
 	    .before = prepare);
@@ -113,7 +117,8 @@ play_schedule(const struct schedule *s)
 	rule_ready_events(s, &with);
 	if (recovered && verdict_wanted(TRUTH)) {
 		rule_true_history(s, &with);
-		rule_ready_again(s);
+		if (!s->unlike_from_start)
+			rule_ready_again(s);
 	}
 	if (!verdict_wanted(NO_HARM))
 		return;

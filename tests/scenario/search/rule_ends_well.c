@@ -118,12 +118,20 @@ persists_less(const struct schedule *s, int h)
 
 /* That warning is right, and no fault has caused it. */
 static bool
-warns_of_persistence(const struct schedule *s, const char *health)
+warns_of_difference(const struct schedule *s, const char *health)
 {
+	static const char *const findings[UNLIKENESSES] = { [SMALL_MEMORY] = "maxmemory",
+		[EVICTS] = "maxmemory",
+		[REJECTS] = "has rejected",
+		[LACKS_USER] = "ACL user" };
+
 	EACH_HOST(h)
 	{
 		if (persists_less(s, h) &&
 		    warns_of(health, text("%s:6379 has appendonly no and save ''", net_address(h))))
+			return true;
+		if (s->unlike_from_start && s->unlike[h] != ALIKE &&
+		    warns_of(health, text("%s:6379*%s", net_address(h), findings[s->unlike[h]])))
 			return true;
 	}
 	return false;
@@ -137,7 +145,7 @@ inspect_health(const struct schedule *s)
 		const char *answer = world->host[h].running ? svipctl_health(h) : NULL;
 
 		if (answer == NULL || strstr(answer, "SVIPD OK") != NULL ||
-		    warns_of_persistence(s, answer))
+		    warns_of_difference(s, answer))
 			continue;
 		if (warns_of(answer, "Sentinel will not start another") && sentinel_is_delayed())
 			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);

@@ -149,6 +149,9 @@ rule_no_harm(const struct schedule *s, const struct outcome *with, const struct 
 	if (loses_more(s, with, alone))
 		verdict_broken(NO_HARM, excuse(s, with, loses_more),
 		    "%d writes are lost, but only %d with Sentinel alone", with->lost, alone->lost);
+	if (with->evicted && !alone->evicted)
+		verdict_broken(
+		    NO_HARM, NO_EXCEPTION, "keys are evicted, but none with Sentinel alone");
 	if (excess_ms == 0)
 		return;
 	verdict_broken(NO_HARM,

@@ -16,8 +16,6 @@ enum {
 	NOTICE_MS = 6000,
 	/* It reads the replicas' settings less often. */
 	COMPARE_MS = 15000,
-	/* Half of these is well above the 1 MB by which svipd lets a replica exceed its limit. */
-	EXTRA_KEYS = 4000,
 	STEP_MS = 200,
 	STABLE_MS = 2000,
 };
@@ -157,26 +155,6 @@ is_replaced(int old, int limit_ms)
 	return master() != old && holder() == master();
 }
 
-static void
-make_unlike(const struct schedule *s, int h)
-{
-	struct redis *r = &world->redis[h];
-
-	if (s->unlike[h] == SMALL_MEMORY || s->unlike[h] == EVICTS) {
-		add_expiring_keys(master(), EXTRA_KEYS, SESSION_MS); /* there may be no others */
-		r->maxmemory = EMPTY_BYTES + EXTRA_KEYS * KEY_BYTES / 2;
-	}
-	r->evicts = s->unlike[h] == EVICTS;
-	r->rejects = s->unlike[h] == REJECTS;
-	r->unannounced = s->unlike[h] == UNANNOUNCED;
-	if (s->unlike[h] == NEEDS_ALL_REPLICAS)
-		r->min_replicas = s->hosts - 1;
-	if (s->unlike[h] == OTHER_PORT) {
-		r->other_port = REDIS_PORT + 1;
-		restart_redis(h, 0);
-	}
-}
-
 /* Returns whether there are any, after svipd has had the time to notice. */
 static bool
 make_replicas_unlike(const struct schedule *s)
@@ -186,6 +164,8 @@ make_replicas_unlike(const struct schedule *s)
 	EACH_HOST(h)
 	{
 		if (s->unlike[h] != ALIKE && has_redis(s, h) && h != master()) {
+			if (s->unlike[h] == SMALL_MEMORY || s->unlike[h] == EVICTS)
+				add_expiring_keys(master(), OVERFLOW_KEYS, SESSION_MS);
 			make_unlike(s, h);
 			any = true;
 		}

@@ -7,6 +7,7 @@
  * draw_rare.c aims some seeds at rare situations
  * describe.c  prints it, and writes its svipd.conf
  * events.c    begins and ends its events
+ * unlike.c    makes replicas differ from their master
  * play.c      one run, with svipd or with Sentinel alone
  * ledger.c    notes outages, promotions and lost writes as they happen
  * rule_*.c    the rules
@@ -88,8 +89,12 @@ enum unlikeness {
 	NEEDS_ALL_REPLICAS,
 	UNANNOUNCED,
 	OTHER_PORT,
+	LACKS_USER, /* that of the clients; only from the start */
 	UNLIKENESSES
 };
+
+/* Half of these fit into a small maxmemory. The rest is well over the 1 MB that svipd allows. */
+enum { OVERFLOW_KEYS = 4000 };
 
 struct schedule {
 	int seed;
@@ -111,13 +116,16 @@ struct schedule {
 	bool auto_failover, hold_writes, handover_on_stop, take_at_promotion, consent;
 	int n_events;
 	struct scheduled_event event[SCHEDULE_EVENTS_MAX];
-	enum unlikeness unlike[HOSTS]; /* from the recovery on, if that host has a replica then */
+	/* It applies from the start, or else after the recovery if that host has a replica then. */
+	enum unlikeness unlike[HOSTS];
+	bool unlike_from_start;
 };
 
 void draw_schedule(struct schedule *, int seed, bool one_fault);
 void describe_schedule(FILE *, const struct schedule *);
 /* Returns the settings that differ from the defaults, each followed by the separator. */
 const char *describe_settings(const struct schedule *, const char *separator);
+void make_unlike(const struct schedule *, int host);
 
 static inline bool
 has_redis(const struct schedule *s, int host)
@@ -166,6 +174,7 @@ struct outcome {
 	struct takeover takeover[TAKEOVERS_MAX];
 	int lost, outage_ms, requests;
 	int lost_bypassing; /* the part of `lost` that the second client wrote */
+	bool evicted;       /* a master has evicted keys */
 	uint32_t hash;      /* of svipd's commands that change something */
 	/* Parts of the outage: */
 	int blocked_ms;    /* max-data-loss blocked a replica that lacked writes */
