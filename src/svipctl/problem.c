@@ -172,14 +172,15 @@ has_bar_in_command(const char *next)
 
 /*
  * Returns the subject of problem b, if a and b are likely to be one fault; otherwise NULL.
- * Instances must need the same step for that, because each has a Redis of its own.
+ * Instances must need the same step for that, because each has a Redis of its own. Dead hosts are
+ * never one fault: each may have taken another VIP down.
  */
 static const char *
 similar(const json_t *a, const json_t *b)
 {
 	static const char *const subjects[] = { "sentinel", "peer", "vip" };
 
-	if (!field_is(a, "cause", field_text(b, "cause", "")))
+	if (!field_is(a, "cause", field_text(b, "cause", "")) || field_is(a, "cause", "host-down"))
 		return NULL;
 	if (json_object_get(a, "vip") != NULL &&
 	    (!field_is(a, "severity", field_text(b, "severity", "")) ||

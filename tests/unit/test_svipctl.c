@@ -369,6 +369,16 @@ similar_problems_are_shown_as_one(void **state)
 	    "! four\n! five\n\n");
 }
 
+/* Each of them may have had a master, with writes that its own next step saves. */
+static void
+two_dead_hosts_are_two_problems(void **state)
+{
+	assert_string_equal(printed_for(show_problems,
+	                        "{'problems':[{'cause':'host-down','peer':'a','text':'one'},"
+	                        "{'cause':'host-down','peer':'b','text':'two','next':'this'}]}"),
+	    "! one\n! two\n  next: this\n\n");
+}
+
 static const char *
 table_of(const char *moves)
 {
@@ -478,6 +488,7 @@ main(void)
 		cmocka_unit_test(why_tells_each_instance_though_there_are_many_causes),
 		cmocka_unit_test(the_history_of_all_nodes_has_each_move_once),
 		cmocka_unit_test(similar_problems_are_shown_as_one),
+		cmocka_unit_test(two_dead_hosts_are_two_problems),
 		cmocka_unit_test(the_history_has_one_column_for_the_outage),
 		cmocka_unit_test(a_wide_history_fits_into_eighty_columns_with_whole_addresses),
 		cmocka_unit_test(the_history_of_all_nodes_prefers_a_report_with_the_outage),
