@@ -51,9 +51,9 @@ struct found {
 	bool node_up[SVIP_NODES_MAX];       /* at least one Redis on that node is up */
 	uint16_t node_port[SVIP_NODES_MAX]; /* the port of such a Redis */
 	struct generate_masters masters;
-	uint32_t
-	    hosts[SVIP_INSTANCES_MAX]; /* for each master, the set of nodes that have its Redis */
-	uint32_t added;                /* the set of nodes that add_node() has been given */
+	/* For each master, the set of nodes that have its Redis. */
+	uint32_t hosts[SVIP_INSTANCES_MAX];
+	uint32_t added; /* the set of nodes that add_node() has been given */
 };
 
 /* ---- asking ---- */
