@@ -47,7 +47,7 @@ a_claims_id_is_never_zero(void **state)
 }
 
 static void
-at_another_epoch_the_claim_is_another(void **state)
+a_new_epoch_starts_a_new_claim(void **state)
 {
 	struct core_conf conf = standard();
 	uint64_t first;
@@ -90,7 +90,7 @@ a_yield_names_its_claim_by_id_and_epoch(void **state)
 }
 
 static void
-who_claims_yields_to_no_older_epoch_and_ends_its_claim_if_it_yields(void **state)
+a_claimant_yields_to_no_older_epoch_and_yielding_ends_its_claim(void **state)
 {
 	static const struct {
 		uint64_t own, theirs;
@@ -113,7 +113,7 @@ who_claims_yields_to_no_older_epoch_and_ends_its_claim_if_it_yields(void **state
 
 /* A promise is never made smaller by a claim at an older epoch. */
 static void
-the_highest_claim_is_answered_and_the_promise_stays(void **state)
+a_node_yields_to_the_highest_claim_and_keeps_its_promise(void **state)
 {
 	claim_from(1, 8, 99);
 	claim_from(2, 5, 50);
@@ -127,7 +127,7 @@ the_highest_claim_is_answered_and_the_promise_stays(void **state)
 }
 
 static void
-a_twin_is_alive_and_holds_at_this_very_epoch(void **state)
+only_a_live_holder_at_the_same_epoch_is_a_duplicate_master(void **state)
 {
 	static const struct {
 		uint64_t epoch;
@@ -147,7 +147,7 @@ a_twin_is_alive_and_holds_at_this_very_epoch(void **state)
 }
 
 static void
-the_highest_epoch_seen_counts_whoever_shows_it(void **state)
+the_highest_epoch_of_any_peers_hold_or_claim_counts(void **state)
 {
 	static const struct {
 		uint64_t hold[2], claim[2]; /* of the two peers */
@@ -177,7 +177,7 @@ the_highest_epoch_seen_counts_whoever_shows_it(void **state)
 }
 
 static void
-who_is_named_below_the_epoch_of_a_peers_hold_waits(void **state)
+a_node_does_not_claim_while_a_peer_holds_at_a_newer_epoch(void **state)
 {
 	say(1, 8, NONE, 0);
 	views(&mine, 7);
@@ -189,7 +189,7 @@ who_is_named_below_the_epoch_of_a_peers_hold_waits(void **state)
 
 /* Its neighbours' caches may still point to the one that has let go. */
 static void
-a_holder_announces_again_when_a_peer_has_let_go(void **state)
+a_holder_announces_again_when_a_peer_has_released(void **state)
 {
 	struct core_conf conf = standard();
 
@@ -221,7 +221,7 @@ a_holder_announces_again_when_a_peer_has_let_go(void **state)
 
 /* Among nodes that all only watch, what would be decided is shown as it would be. */
 static void
-who_watches_takes_the_yield_of_another_watcher(void **state)
+an_observer_accepts_the_yield_of_another_observer(void **state)
 {
 	struct core_conf conf = standard();
 
@@ -258,7 +258,7 @@ a_yield_without_a_fresh_echo_does_not_count(void **state)
 }
 
 static void
-words_about_an_unknown_instance_or_an_impossible_epoch_are_skipped(void **state)
+entries_with_an_unknown_instance_or_an_impossible_epoch_are_skipped(void **state)
 {
 	static const struct {
 		uint64_t id, claim_epoch, hold_epoch;
@@ -293,17 +293,17 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		T(nothing_is_granted_without_a_claim),
 		T(a_claims_id_is_never_zero),
-		T(at_another_epoch_the_claim_is_another),
+		T(a_new_epoch_starts_a_new_claim),
 		T(a_yield_names_its_claim_by_id_and_epoch),
-		T(who_claims_yields_to_no_older_epoch_and_ends_its_claim_if_it_yields),
-		T(the_highest_claim_is_answered_and_the_promise_stays),
-		T(a_twin_is_alive_and_holds_at_this_very_epoch),
-		T(the_highest_epoch_seen_counts_whoever_shows_it),
-		T(who_is_named_below_the_epoch_of_a_peers_hold_waits),
-		T(a_holder_announces_again_when_a_peer_has_let_go),
-		T(who_watches_takes_the_yield_of_another_watcher),
+		T(a_claimant_yields_to_no_older_epoch_and_yielding_ends_its_claim),
+		T(a_node_yields_to_the_highest_claim_and_keeps_its_promise),
+		T(only_a_live_holder_at_the_same_epoch_is_a_duplicate_master),
+		T(the_highest_epoch_of_any_peers_hold_or_claim_counts),
+		T(a_node_does_not_claim_while_a_peer_holds_at_a_newer_epoch),
+		T(a_holder_announces_again_when_a_peer_has_released),
+		T(an_observer_accepts_the_yield_of_another_observer),
 		T(a_yield_without_a_fresh_echo_does_not_count),
-		T(words_about_an_unknown_instance_or_an_impossible_epoch_are_skipped),
+		T(entries_with_an_unknown_instance_or_an_impossible_epoch_are_skipped),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

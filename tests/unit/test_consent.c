@@ -87,7 +87,7 @@ take_early(void)
 }
 
 static void
-a_promoted_node_takes_when_all_have_granted(void **state)
+a_promoted_node_acquires_when_all_peers_have_granted_consent(void **state)
 {
 	svip_ms asked;
 
@@ -106,7 +106,7 @@ a_promoted_node_takes_when_all_have_granted(void **state)
 }
 
 static void
-it_asks_only_when_all_is_there(void **state)
+consent_is_requested_only_with_full_proof_of_the_promotion(void **state)
 {
 	enum { ELECTED = 1, SELECTED = 2, QUORUM = 4, GOES_ON = 8, PROMOTED = 16, ALL = 31 };
 
@@ -132,7 +132,7 @@ it_asks_only_when_all_is_there(void **state)
 }
 
 static void
-an_abort_ends_the_question_and_the_hold(void **state)
+an_aborted_failover_ends_the_request_and_the_hold(void **state)
 {
 	promoted();
 	news(2, NEWS_ABORTED, false); /* another one's */
@@ -148,7 +148,7 @@ an_abort_ends_the_question_and_the_hold(void **state)
 }
 
 static void
-nobody_asks_or_grants_while_it_is_not_certain_who_all_are(void **state)
+consent_is_off_with_hold_observe_maintenance_or_an_absent_node(void **state)
 {
 	for (int why = 0; why < 4; why++) {
 		struct core_conf conf = standard();
@@ -168,7 +168,7 @@ nobody_asks_or_grants_while_it_is_not_certain_who_all_are(void **state)
 }
 
 static void
-the_hold_ends_with_its_lease_and_is_not_renewed_by_a_majority(void **state)
+a_majority_alone_does_not_renew_a_hold_by_consent(void **state)
 {
 	svip_ms end;
 
@@ -186,7 +186,7 @@ the_hold_ends_with_its_lease_and_is_not_renewed_by_a_majority(void **state)
 }
 
 static void
-a_majority_and_new_yields_make_a_lease_of_it(void **state)
+a_majority_and_new_yields_turn_consent_into_a_lease(void **state)
 {
 	take_early();
 	post_kind(EV_HELD);
@@ -204,7 +204,7 @@ a_majority_and_new_yields_make_a_lease_of_it(void **state)
 }
 
 static void
-another_named_node_ends_it(void **state)
+a_hold_by_consent_ends_when_a_sentinel_names_another_node(void **state)
 {
 	take_early();
 	post_kind(EV_HELD);
@@ -215,7 +215,7 @@ another_named_node_ends_it(void **state)
 }
 
 static void
-it_asks_again_for_three_leases_at_most(void **state)
+consent_is_requested_again_for_at_most_three_leases(void **state)
 {
 	svip_ms first, end = 0;
 	uint64_t question = 0;
@@ -260,7 +260,7 @@ the_holder_is_asked_last(void **state)
 }
 
 static void
-a_holder_lets_go_when_all_others_agree_and_grants_when_it_is_clear(void **state)
+a_holder_releases_when_all_others_agree_and_grants_afterwards(void **state)
 {
 	take();
 	ask_from(1, 99, 8, false);
@@ -276,7 +276,7 @@ a_holder_lets_go_when_all_others_agree_and_grants_when_it_is_clear(void **state)
 }
 
 static void
-who_has_granted_claims_no_older_epoch_for_as_long_as_any_hold_may_last(void **state)
+after_granting_consent_a_node_claims_no_older_epoch(void **state)
 {
 	svip_ms bar;
 
@@ -297,7 +297,7 @@ who_has_granted_claims_no_older_epoch_for_as_long_as_any_hold_may_last(void **st
 
 /* Nothing shortens it. */
 static void
-the_promise_outlives_jumps_and_changes(void **state)
+a_grant_outlasts_clock_jumps_and_configuration_changes(void **state)
 {
 	struct core_next next = { .terms.lease_ms = LEASE / 2,
 		.terms.guard = { GUARD, GUARD, GUARD },
@@ -321,7 +321,7 @@ the_promise_outlives_jumps_and_changes(void **state)
 }
 
 static void
-who_yields_or_grants_gives_up_its_own_question(void **state)
+a_node_that_yields_or_grants_withdraws_its_own_request(void **state)
 {
 	promoted();
 	grant_from(1);
@@ -340,7 +340,7 @@ who_yields_or_grants_gives_up_its_own_question(void **state)
 }
 
 static void
-who_holds_by_consent_yields_and_grants_to_nobody(void **state)
+a_holder_by_consent_neither_yields_nor_grants(void **state)
 {
 	take_early();
 	post_kind(EV_HELD);
@@ -352,7 +352,7 @@ who_holds_by_consent_yields_and_grants_to_nobody(void **state)
 }
 
 static void
-a_refusal_of_the_kernel_ends_it(void **state)
+a_hold_by_consent_ends_when_the_kernel_refuses_the_address(void **state)
 {
 	take_early();
 	post(&(struct core_event){ .kind = EV_REFUSED, .error = EPERM });
@@ -361,7 +361,7 @@ a_refusal_of_the_kernel_ends_it(void **state)
 }
 
 static void
-heartbeats_tell_it_behind_the_instance(void **state)
+heartbeats_carry_consent_in_an_entry_after_the_instance(void **state)
 {
 	static struct heartbeat hb;
 
@@ -378,7 +378,7 @@ heartbeats_tell_it_behind_the_instance(void **state)
 
 /* A word that comes late, or of a failover that another one has overtaken, moves nothing. */
 static void
-old_news_are_not_believed(void **state)
+late_or_superseded_failover_events_are_ignored(void **state)
 {
 	chosen();
 	now += 1;
@@ -394,7 +394,7 @@ old_news_are_not_believed(void **state)
 }
 
 static void
-a_node_that_could_not_hold_does_not_request(void **state)
+a_node_that_could_not_hold_does_not_request_consent(void **state)
 {
 	enum { NOTHING, LINK_DOWN, CONFLICT, REFUSED, STOPPING, OBSTACLES };
 
@@ -422,7 +422,7 @@ a_node_that_could_not_hold_does_not_request(void **state)
 }
 
 static void
-a_role_from_before_the_choice_is_no_promotion(void **state)
+a_role_reply_from_before_the_selection_proves_no_promotion(void **state)
 {
 	views(&theirs, 6);
 	now += 1;
@@ -437,7 +437,7 @@ a_role_from_before_the_choice_is_no_promotion(void **state)
 }
 
 static void
-no_promotion_is_granted_beside_another_procedure(void **state)
+consent_is_not_granted_during_a_handover_or_configuration_change(void **state)
 {
 	enum { NOTHING, PEER_CHANGES, PEER_DIFFERS, HANDOVER, FORGOTTEN, OBSTACLES };
 
@@ -475,7 +475,7 @@ a_holder_does_not_release_for_a_request_that_it_granted_before(void **state)
 }
 
 static void
-grants_are_good_for_one_lease_from_the_request(void **state)
+grants_are_valid_for_one_lease_from_the_request(void **state)
 {
 	svip_ms until;
 
@@ -489,28 +489,28 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(a_promoted_node_takes_when_all_have_granted),
-		T(it_asks_only_when_all_is_there),
-		T(an_abort_ends_the_question_and_the_hold),
-		T(nobody_asks_or_grants_while_it_is_not_certain_who_all_are),
-		T(the_hold_ends_with_its_lease_and_is_not_renewed_by_a_majority),
-		T(a_majority_and_new_yields_make_a_lease_of_it),
-		T(another_named_node_ends_it),
-		T(it_asks_again_for_three_leases_at_most),
+		T(a_promoted_node_acquires_when_all_peers_have_granted_consent),
+		T(consent_is_requested_only_with_full_proof_of_the_promotion),
+		T(an_aborted_failover_ends_the_request_and_the_hold),
+		T(consent_is_off_with_hold_observe_maintenance_or_an_absent_node),
+		T(a_majority_alone_does_not_renew_a_hold_by_consent),
+		T(a_majority_and_new_yields_turn_consent_into_a_lease),
+		T(a_hold_by_consent_ends_when_a_sentinel_names_another_node),
+		T(consent_is_requested_again_for_at_most_three_leases),
 		T(the_holder_is_asked_last),
-		T(a_holder_lets_go_when_all_others_agree_and_grants_when_it_is_clear),
-		T(who_has_granted_claims_no_older_epoch_for_as_long_as_any_hold_may_last),
-		T(the_promise_outlives_jumps_and_changes),
-		T(who_yields_or_grants_gives_up_its_own_question),
-		T(who_holds_by_consent_yields_and_grants_to_nobody),
-		T(a_refusal_of_the_kernel_ends_it),
-		T(heartbeats_tell_it_behind_the_instance),
-		T(old_news_are_not_believed),
-		T(a_node_that_could_not_hold_does_not_request),
-		T(a_role_from_before_the_choice_is_no_promotion),
-		T(no_promotion_is_granted_beside_another_procedure),
+		T(a_holder_releases_when_all_others_agree_and_grants_afterwards),
+		T(after_granting_consent_a_node_claims_no_older_epoch),
+		T(a_grant_outlasts_clock_jumps_and_configuration_changes),
+		T(a_node_that_yields_or_grants_withdraws_its_own_request),
+		T(a_holder_by_consent_neither_yields_nor_grants),
+		T(a_hold_by_consent_ends_when_the_kernel_refuses_the_address),
+		T(heartbeats_carry_consent_in_an_entry_after_the_instance),
+		T(late_or_superseded_failover_events_are_ignored),
+		T(a_node_that_could_not_hold_does_not_request_consent),
+		T(a_role_reply_from_before_the_selection_proves_no_promotion),
+		T(consent_is_not_granted_during_a_handover_or_configuration_change),
 		T(a_holder_does_not_release_for_a_request_that_it_granted_before),
-		T(grants_are_good_for_one_lease_from_the_request),
+		T(grants_are_valid_for_one_lease_from_the_request),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

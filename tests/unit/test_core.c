@@ -6,7 +6,7 @@
 /* ---- taking ---- */
 
 static void
-it_starts_knowing_nothing(void **state)
+a_node_starts_in_init_and_becomes_backup_without_a_quorum(void **state)
 {
 	is(CORE_INIT, WHY_STARTING);
 	now += LEASE;
@@ -15,7 +15,7 @@ it_starts_knowing_nothing(void **state)
 }
 
 static void
-a_minority_is_not_enough(void **state)
+a_node_named_by_a_minority_does_not_claim(void **state)
 {
 	view(0, &mine, 7);
 	view(1, &theirs, 6);
@@ -26,7 +26,7 @@ a_minority_is_not_enough(void **state)
 }
 
 static void
-it_takes_when_everybody_has_yielded(void **state)
+a_node_acquires_when_all_peers_have_yielded(void **state)
 {
 	views(&mine, 7);
 	is(CORE_WAITING, WHY_LEASE_RUNS);
@@ -44,7 +44,7 @@ it_takes_when_everybody_has_yielded(void **state)
 }
 
 static void
-it_takes_when_older_leases_have_run_out(void **state)
+a_node_acquires_when_older_leases_have_expired(void **state)
 {
 	svip_ms first;
 
@@ -83,7 +83,7 @@ a_yield_to_another_claim_does_not_count(void **state)
 }
 
 static void
-a_yield_counts_only_from_who_echoes_this_process(void **state)
+a_yield_counts_only_if_the_peer_echoes_this_process(void **state)
 {
 	struct heartbeat hb;
 
@@ -106,7 +106,7 @@ a_yield_counts_only_from_who_echoes_this_process(void **state)
 }
 
 static void
-a_claim_is_repeated_and_ends_with_its_majority(void **state)
+a_claim_is_repeated_until_its_majority_expires(void **state)
 {
 	uint64_t claim;
 
@@ -125,7 +125,7 @@ a_claim_is_repeated_and_ends_with_its_majority(void **state)
 }
 
 static void
-redis_can_veto(void **state)
+a_node_does_not_acquire_while_its_redis_is_a_replica(void **state)
 {
 	post_yes(EV_ROLE, false);
 	views(&mine, 7);
@@ -144,7 +144,7 @@ redis_can_veto(void **state)
 
 /* It has got a password since, or has too many clients: nobody at all would be worse. */
 static void
-redis_that_refuses_to_say_has_no_veto(void **state)
+a_redis_that_rejects_role_does_not_prevent_acquiring(void **state)
 {
 	post(&(struct core_event){ .kind = EV_ROLE, .asked = now, .yes = true, .error = EACCES });
 	now += 3 * LEASE; /* it isn't asked often */
@@ -156,7 +156,7 @@ redis_that_refuses_to_say_has_no_veto(void **state)
 }
 
 static void
-a_stale_role_does_not_count(void **state)
+a_stale_role_reply_does_not_allow_acquiring(void **state)
 {
 	now += LEASE + 1;
 	views(&mine, 7);
@@ -166,7 +166,7 @@ a_stale_role_does_not_count(void **state)
 }
 
 static void
-another_configuration_forbids_taking_even_when_silent_since(void **state)
+a_config_mismatch_prevents_acquiring_even_if_the_peer_goes_silent(void **state)
 {
 	struct heartbeat hb = beat(1);
 
@@ -182,7 +182,7 @@ another_configuration_forbids_taking_even_when_silent_since(void **state)
 }
 
 static void
-maintenance_keeps_from_taking_and_not_from_holding(void **state)
+maintenance_prevents_acquiring_but_not_holding(void **state)
 {
 	take();
 	post_yes(EV_MAINTENANCE, true);
@@ -201,7 +201,7 @@ maintenance_keeps_from_taking_and_not_from_holding(void **state)
 }
 
 static void
-a_refused_address_is_no_master_and_is_tried_again(void **state)
+an_address_that_the_kernel_refuses_is_a_fault_and_is_retried(void **state)
 {
 	views(&mine, 7);
 	yield_from(1);
@@ -220,7 +220,7 @@ a_refused_address_is_no_master_and_is_tried_again(void **state)
 
 /* Else one may be refused and the next one carried out: whose answer would count? */
 static void
-the_kernel_has_one_order_at_a_time(void **state)
+only_one_kernel_request_is_pending_at_a_time(void **state)
 {
 	views(&mine, 7);
 	yield_from(1);
@@ -236,7 +236,7 @@ the_kernel_has_one_order_at_a_time(void **state)
 }
 
 static void
-an_order_without_an_answer_ends_at_its_own_time(void **state)
+an_unanswered_kernel_request_expires_with_its_original_lease(void **state)
 {
 	views(&mine, 7);
 	yield_from(1);
@@ -253,7 +253,7 @@ an_order_without_an_answer_ends_at_its_own_time(void **state)
 }
 
 static void
-an_address_that_comes_after_a_refusal_is_removed(void **state)
+an_address_confirmed_after_a_refusal_is_removed(void **state)
 {
 	views(&mine, 7);
 	yield_from(1);
@@ -283,7 +283,7 @@ an_address_confirmed_too_late_is_removed_unannounced(void **state)
 /* ---- holding ---- */
 
 static void
-a_hold_is_renewed_by_later_questions(void **state)
+a_lease_is_renewed_by_newer_replies_from_a_majority(void **state)
 {
 	take();
 	now += 300;
@@ -296,7 +296,7 @@ a_hold_is_renewed_by_later_questions(void **state)
 }
 
 static void
-not_every_view_is_an_order_and_the_last_one_is(void **state)
+renewals_are_batched_and_the_last_one_reaches_the_kernel(void **state)
 {
 	svip_ms end;
 
@@ -330,7 +330,7 @@ a_late_answer_gives_a_short_lease(void **state)
 }
 
 static void
-a_hold_ends_with_its_lease_before_any_input(void **state)
+an_expired_lease_ends_the_hold_before_new_input_is_read(void **state)
 {
 	take();
 	now += LEASE - 1;
@@ -345,7 +345,7 @@ a_hold_ends_with_its_lease_before_any_input(void **state)
 }
 
 static void
-letting_go_is_told_after_the_kernel_has_confirmed(void **state)
+a_release_is_reported_only_after_the_kernel_confirms_it(void **state)
 {
 	take();
 	now += LEASE;
@@ -371,7 +371,7 @@ any_newer_epoch_ends_the_hold(void **state)
 
 /* Nothing is lost by staying where no write is acknowledged; silence doesn't say that. */
 static void
-one_newer_epoch_is_enough_unless_redis_says_that_it_is_no_master(void **state)
+one_newer_epoch_ends_the_hold_unless_redis_is_a_replica(void **state)
 {
 	static const struct {
 		bool yes, stays;
@@ -407,7 +407,7 @@ a_newer_epoch_that_names_this_node_ends_the_hold_too(void **state)
 }
 
 static void
-a_sentinel_alone_ahead_is_not_followed_for_ever(void **state)
+a_single_sentinel_with_a_newer_epoch_is_ignored_after_ten_seconds(void **state)
 {
 	take();
 	view(2, &theirs, 999);
@@ -431,7 +431,7 @@ a_sentinel_alone_ahead_is_not_followed_for_ever(void **state)
 }
 
 static void
-an_older_epoch_does_not_disturb(void **state)
+an_older_epoch_does_not_end_the_hold(void **state)
 {
 	take();
 	view(2, &theirs, 6);
@@ -439,7 +439,7 @@ an_older_epoch_does_not_disturb(void **state)
 }
 
 static void
-a_master_seen_down_by_a_majority_is_let_go(void **state)
+a_node_releases_when_a_majority_sees_its_master_down(void **state)
 {
 	take();
 	view_at(0, &mine, 7, true, now);
@@ -451,7 +451,7 @@ a_master_seen_down_by_a_majority_is_let_go(void **state)
 }
 
 static void
-a_word_taken_back_shortens_the_lease(void **state)
+a_withdrawn_confirmation_shortens_the_lease(void **state)
 {
 	take();
 	now += 400;
@@ -467,7 +467,7 @@ a_word_taken_back_shortens_the_lease(void **state)
 }
 
 static void
-an_answer_overtaken_by_a_later_question_changes_nothing(void **state)
+an_out_of_order_reply_is_ignored_unless_its_epoch_is_newer(void **state)
 {
 	take();
 	now += 100;
@@ -478,7 +478,7 @@ an_answer_overtaken_by_a_later_question_changes_nothing(void **state)
 }
 
 static void
-a_link_that_goes_down_is_a_fault_and_comes_back(void **state)
+a_node_is_in_fault_while_its_link_is_down(void **state)
 {
 	take();
 	post_yes(EV_LINK, false);
@@ -492,7 +492,7 @@ a_link_that_goes_down_is_a_fault_and_comes_back(void **state)
 }
 
 static void
-a_lost_address_is_put_back_while_the_lease_is_good(void **state)
+a_lost_address_is_restored_while_the_lease_is_valid(void **state)
 {
 	take();
 	now += 100;
@@ -509,7 +509,7 @@ a_lost_address_is_put_back_while_the_lease_is_good(void **state)
 }
 
 static void
-a_kernel_that_keeps_an_address_is_asked_again_and_nobody_is_told_a_lie(void **state)
+a_failed_removal_is_retried_and_not_reported_as_a_release(void **state)
 {
 	struct heartbeat hb;
 
@@ -530,7 +530,7 @@ a_kernel_that_keeps_an_address_is_asked_again_and_nobody_is_told_a_lie(void **st
 }
 
 static void
-a_jump_ends_everything_and_must_be_earned_anew(void **state)
+a_clock_jump_ends_the_hold_and_discards_earlier_replies(void **state)
 {
 	take();
 	post_kind(EV_JUMP);
@@ -548,7 +548,7 @@ a_jump_ends_everything_and_must_be_earned_anew(void **state)
 }
 
 static void
-stop_lets_everything_go(void **state)
+a_stop_releases_the_addresses(void **state)
 {
 	struct heartbeat hb;
 
@@ -567,7 +567,7 @@ stop_lets_everything_go(void **state)
 /* ---- yielding ---- */
 
 static void
-who_holds_nothing_yields_and_promises(void **state)
+a_backup_yields_and_then_does_not_claim_that_epoch(void **state)
 {
 	claim_from(1, 8, 99);
 	assert_int_equal(core->inst[0].yield_id, 99);
@@ -586,7 +586,7 @@ who_holds_nothing_yields_and_promises(void **state)
 }
 
 static void
-who_has_not_looked_at_its_kernel_does_not_yield(void **state)
+a_node_does_not_yield_before_it_has_checked_its_addresses(void **state)
 {
 	struct core_conf conf = standard();
 
@@ -599,7 +599,7 @@ who_has_not_looked_at_its_kernel_does_not_yield(void **state)
 }
 
 static void
-a_holder_does_not_yield_to_an_older_claim_but_asks(void **state)
+a_holder_polls_the_sentinels_instead_of_yielding_to_an_older_claim(void **state)
 {
 	take();
 	claim_from(1, 7, 99);
@@ -609,7 +609,7 @@ a_holder_does_not_yield_to_an_older_claim_but_asks(void **state)
 }
 
 static void
-a_holder_lets_go_for_a_newer_claim_and_then_yields(void **state)
+a_holder_releases_for_a_newer_claim_and_then_yields(void **state)
 {
 	take();
 	claim_from(1, 8, 99);
@@ -633,7 +633,7 @@ a_peer_that_holds_at_a_newer_epoch_ends_the_hold(void **state)
 }
 
 static void
-a_twin_at_the_same_epoch_is_a_fault_on_both(void **state)
+two_masters_at_the_same_epoch_are_a_fault_on_both_nodes(void **state)
 {
 	struct heartbeat hb;
 
@@ -670,7 +670,7 @@ pass(svip_ms ms)
 }
 
 static void
-a_claim_that_goes_on_for_seconds_is_yielded_to(void **state)
+a_lasting_address_conflict_ends_the_hold(void **state)
 {
 	take();
 	for (int i = 0; i < CORE_FOREIGN_MAX - 1; i++) {
@@ -686,7 +686,7 @@ a_claim_that_goes_on_for_seconds_is_yielded_to(void **state)
 }
 
 static void
-stray_claims_are_not_yielded_to(void **state)
+a_brief_address_conflict_does_not_end_the_hold(void **state)
 {
 	static const struct {
 		int n;
@@ -705,7 +705,7 @@ stray_claims_are_not_yielded_to(void **state)
 }
 
 static void
-claims_are_defended_against_unless_the_configuration_says_to_yield(void **state)
+an_address_is_defended_unless_the_configuration_says_to_yield(void **state)
 {
 	take();
 	for (int i = 0; i < 20; i++) {
@@ -728,7 +728,7 @@ yield_to_a_foreign_host(void)
 }
 
 static void
-who_has_yielded_comes_back_after_a_long_silence(void **state)
+a_node_acquires_again_long_after_the_last_address_conflict(void **state)
 {
 	svip_ms last;
 
@@ -750,7 +750,7 @@ who_has_yielded_comes_back_after_a_long_silence(void **state)
 }
 
 static void
-a_configuration_that_says_defend_again_ends_a_yield(void **state)
+switching_back_to_defend_ends_a_conflict_fault(void **state)
 {
 	yield_to_a_foreign_host();
 	post_yes(EV_CONFLICT, false);
@@ -773,7 +773,7 @@ start_inheriting(uint64_t epoch, svip_ms until)
 }
 
 static void
-a_hold_is_inherited_and_goes_on_with_the_views(void **state)
+an_inherited_hold_is_renewed_by_a_majority(void **state)
 {
 	start_inheriting(7, 100600);
 	is(CORE_MASTER, WHY_TAKEN_OVER);
@@ -814,7 +814,7 @@ an_inherited_hold_ends_with_the_first_newer_epoch(void **state)
 }
 
 static void
-an_inherited_hold_does_not_outlive_a_jump(void **state)
+an_inherited_hold_ends_at_a_clock_jump(void **state)
 {
 	start_inheriting(7, 100600);
 	post_kind(EV_JUMP);
@@ -825,7 +825,7 @@ an_inherited_hold_does_not_outlive_a_jump(void **state)
 }
 
 static void
-what_no_lease_can_have_given_is_not_inherited(void **state)
+an_expired_or_overlong_lease_is_not_inherited(void **state)
 {
 	start_inheriting(7, 100000 + LEASE + 1);
 	assert_int_equal(count(ACT_DROP), 1);
@@ -836,7 +836,7 @@ what_no_lease_can_have_given_is_not_inherited(void **state)
 }
 
 static void
-who_inherits_does_not_yield(void **state)
+an_inherited_hold_yields_only_to_a_newer_claim(void **state)
 {
 	start_inheriting(7, 100600);
 	claim_from(1, 6, 99);
@@ -853,7 +853,7 @@ who_inherits_does_not_yield(void **state)
 enum { LATE = 2200, LATE_WAIT = 1021 + LATE };
 
 static void
-a_node_not_heard_may_be_a_late_one(void **state)
+a_peer_that_was_never_heard_is_assumed_to_need_the_long_guard(void **state)
 {
 	struct core_conf conf = standard();
 	struct heartbeat hb;
@@ -877,7 +877,7 @@ a_node_not_heard_may_be_a_late_one(void **state)
 /* A new process at a peer is echoed before it is established; from then on it may count on being
  * waited for. */
 static void
-what_a_new_process_says_counts_before_it_is_proved(void **state)
+a_restarted_peers_long_guard_counts_before_it_has_echoed(void **state)
 {
 	struct heartbeat hb;
 
@@ -904,7 +904,7 @@ what_a_new_process_says_counts_before_it_is_proved(void **state)
 }
 
 static void
-a_late_node_takes_only_when_all_know_it(void **state)
+a_node_with_a_long_guard_acquires_only_when_all_peers_know_it(void **state)
 {
 	struct core_conf conf = standard();
 	struct heartbeat hb;
@@ -929,7 +929,7 @@ a_late_node_takes_only_when_all_know_it(void **state)
 }
 
 static void
-who_only_watches_cannot_yield_for_others(void **state)
+an_observers_yield_does_not_count_for_an_active_node(void **state)
 {
 	struct heartbeat hb;
 
@@ -944,7 +944,7 @@ who_only_watches_cannot_yield_for_others(void **state)
 }
 
 static void
-an_epoch_beyond_all_epochs_is_no_claim(void **state)
+a_claim_with_an_impossible_epoch_is_ignored(void **state)
 {
 	claim_from(1, UINT64_MAX, 99);
 	assert_int_equal(core->inst[0].yield_id, 0);
@@ -1006,7 +1006,7 @@ a_promise_is_void_after_a_reset_amid_a_failover(void **state)
 /* The peer may have taken by the last yield only a moment ago, whatever was promised long
  * before. */
 static void
-a_promise_is_not_void_while_a_younger_yield_may_be_in_use(void **state)
+a_promise_stays_while_a_peer_may_still_use_a_later_yield(void **state)
 {
 	claim_from(1, 50, 99);
 	claim_from(1, 0, 0);
@@ -1027,7 +1027,7 @@ a_promise_is_not_void_while_a_younger_yield_may_be_in_use(void **state)
 /* ---- peers ---- */
 
 static void
-a_recording_of_an_earlier_life_is_refused(void **state)
+a_replayed_heartbeat_of_an_earlier_process_is_refused(void **state)
 {
 	struct heartbeat old = beat(1), new;
 
@@ -1045,7 +1045,7 @@ a_recording_of_an_earlier_life_is_refused(void **state)
 }
 
 static void
-a_process_counts_only_once_it_has_echoed_this_one(void **state)
+a_peers_claim_counts_only_after_it_has_echoed_this_process(void **state)
 {
 	struct heartbeat hb = beat(1);
 
@@ -1063,7 +1063,7 @@ a_process_counts_only_once_it_has_echoed_this_one(void **state)
 }
 
 static void
-an_old_echo_proves_nothing(void **state)
+an_old_echo_does_not_prove_two_way_contact(void **state)
 {
 	struct heartbeat hb = beat(1);
 
@@ -1079,7 +1079,7 @@ an_old_echo_proves_nothing(void **state)
 }
 
 static void
-a_datagram_heard_twice_counts_once(void **state)
+a_duplicate_heartbeat_is_ignored(void **state)
 {
 	struct heartbeat hb = beat(1);
 
@@ -1092,7 +1092,7 @@ a_datagram_heard_twice_counts_once(void **state)
 /* ---- choices ---- */
 
 static void
-on_quorum_loss_hold_goes_on_until_contradicted(void **state)
+on_quorum_loss_hold_lasts_until_a_sentinel_contradicts_it(void **state)
 {
 	struct core_conf conf = standard();
 
@@ -1114,7 +1114,7 @@ on_quorum_loss_hold_goes_on_until_contradicted(void **state)
 }
 
 static void
-on_quorum_loss_hold_orders_nothing_beyond_the_lease_once_contradicted(void **state)
+on_quorum_loss_hold_stops_renewing_once_contradicted(void **state)
 {
 	struct core_conf conf = standard();
 	svip_ms end;
@@ -1135,7 +1135,7 @@ on_quorum_loss_hold_orders_nothing_beyond_the_lease_once_contradicted(void **sta
 }
 
 static void
-observe_decides_and_touches_nothing(void **state)
+an_observer_decides_but_changes_no_address(void **state)
 {
 	struct core_conf conf = standard();
 	struct heartbeat hb;
@@ -1156,7 +1156,7 @@ observe_decides_and_touches_nothing(void **state)
 }
 
 static void
-a_redis_that_is_gone_ends_the_hold_until_it_says_that_it_is_a_master(void **state)
+after_its_redis_exits_a_node_holds_nothing_until_redis_is_a_master(void **state)
 {
 	take();
 	post_kind(EV_GONE);
@@ -1180,7 +1180,7 @@ a_redis_that_is_gone_ends_the_hold_until_it_says_that_it_is_a_master(void **stat
 }
 
 static void
-an_instance_that_is_forgotten_lets_go(void **state)
+a_removed_instance_releases_its_addresses(void **state)
 {
 	take();
 	post_kind(EV_FORGET);
@@ -1264,76 +1264,76 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(it_starts_knowing_nothing),
-		T(a_minority_is_not_enough),
-		T(it_takes_when_everybody_has_yielded),
-		T(it_takes_when_older_leases_have_run_out),
+		T(a_node_starts_in_init_and_becomes_backup_without_a_quorum),
+		T(a_node_named_by_a_minority_does_not_claim),
+		T(a_node_acquires_when_all_peers_have_yielded),
+		T(a_node_acquires_when_older_leases_have_expired),
 		T(a_yield_to_another_claim_does_not_count),
-		T(a_yield_counts_only_from_who_echoes_this_process),
-		T(a_claim_is_repeated_and_ends_with_its_majority),
-		T(redis_can_veto),
-		T(redis_that_refuses_to_say_has_no_veto),
-		T(a_stale_role_does_not_count),
-		T(another_configuration_forbids_taking_even_when_silent_since),
-		T(maintenance_keeps_from_taking_and_not_from_holding),
-		T(a_refused_address_is_no_master_and_is_tried_again),
-		T(the_kernel_has_one_order_at_a_time),
-		T(an_order_without_an_answer_ends_at_its_own_time),
-		T(an_address_that_comes_after_a_refusal_is_removed),
+		T(a_yield_counts_only_if_the_peer_echoes_this_process),
+		T(a_claim_is_repeated_until_its_majority_expires),
+		T(a_node_does_not_acquire_while_its_redis_is_a_replica),
+		T(a_redis_that_rejects_role_does_not_prevent_acquiring),
+		T(a_stale_role_reply_does_not_allow_acquiring),
+		T(a_config_mismatch_prevents_acquiring_even_if_the_peer_goes_silent),
+		T(maintenance_prevents_acquiring_but_not_holding),
+		T(an_address_that_the_kernel_refuses_is_a_fault_and_is_retried),
+		T(only_one_kernel_request_is_pending_at_a_time),
+		T(an_unanswered_kernel_request_expires_with_its_original_lease),
+		T(an_address_confirmed_after_a_refusal_is_removed),
 		T(an_address_confirmed_too_late_is_removed_unannounced),
-		T(a_hold_is_renewed_by_later_questions),
-		T(not_every_view_is_an_order_and_the_last_one_is),
+		T(a_lease_is_renewed_by_newer_replies_from_a_majority),
+		T(renewals_are_batched_and_the_last_one_reaches_the_kernel),
 		T(a_late_answer_gives_a_short_lease),
-		T(a_hold_ends_with_its_lease_before_any_input),
-		T(letting_go_is_told_after_the_kernel_has_confirmed),
+		T(an_expired_lease_ends_the_hold_before_new_input_is_read),
+		T(a_release_is_reported_only_after_the_kernel_confirms_it),
 		T(any_newer_epoch_ends_the_hold),
 		T(a_newer_epoch_that_names_this_node_ends_the_hold_too),
-		T(one_newer_epoch_is_enough_unless_redis_says_that_it_is_no_master),
-		T(a_sentinel_alone_ahead_is_not_followed_for_ever),
-		T(an_older_epoch_does_not_disturb),
-		T(a_master_seen_down_by_a_majority_is_let_go),
-		T(a_word_taken_back_shortens_the_lease),
-		T(an_answer_overtaken_by_a_later_question_changes_nothing),
-		T(a_link_that_goes_down_is_a_fault_and_comes_back),
-		T(a_lost_address_is_put_back_while_the_lease_is_good),
-		T(a_kernel_that_keeps_an_address_is_asked_again_and_nobody_is_told_a_lie),
-		T(a_jump_ends_everything_and_must_be_earned_anew),
-		T(stop_lets_everything_go),
-		T(who_holds_nothing_yields_and_promises),
-		T(who_has_not_looked_at_its_kernel_does_not_yield),
-		T(a_holder_does_not_yield_to_an_older_claim_but_asks),
-		T(a_holder_lets_go_for_a_newer_claim_and_then_yields),
+		T(one_newer_epoch_ends_the_hold_unless_redis_is_a_replica),
+		T(a_single_sentinel_with_a_newer_epoch_is_ignored_after_ten_seconds),
+		T(an_older_epoch_does_not_end_the_hold),
+		T(a_node_releases_when_a_majority_sees_its_master_down),
+		T(a_withdrawn_confirmation_shortens_the_lease),
+		T(an_out_of_order_reply_is_ignored_unless_its_epoch_is_newer),
+		T(a_node_is_in_fault_while_its_link_is_down),
+		T(a_lost_address_is_restored_while_the_lease_is_valid),
+		T(a_failed_removal_is_retried_and_not_reported_as_a_release),
+		T(a_clock_jump_ends_the_hold_and_discards_earlier_replies),
+		T(a_stop_releases_the_addresses),
+		T(a_backup_yields_and_then_does_not_claim_that_epoch),
+		T(a_node_does_not_yield_before_it_has_checked_its_addresses),
+		T(a_holder_polls_the_sentinels_instead_of_yielding_to_an_older_claim),
+		T(a_holder_releases_for_a_newer_claim_and_then_yields),
 		T(a_peer_that_holds_at_a_newer_epoch_ends_the_hold),
-		T(a_twin_at_the_same_epoch_is_a_fault_on_both),
-		T(who_only_watches_cannot_yield_for_others),
-		T(a_claim_that_goes_on_for_seconds_is_yielded_to),
-		T(stray_claims_are_not_yielded_to),
-		T(claims_are_defended_against_unless_the_configuration_says_to_yield),
-		T(who_has_yielded_comes_back_after_a_long_silence),
-		T(a_configuration_that_says_defend_again_ends_a_yield),
-		T(a_hold_is_inherited_and_goes_on_with_the_views),
+		T(two_masters_at_the_same_epoch_are_a_fault_on_both_nodes),
+		T(an_observers_yield_does_not_count_for_an_active_node),
+		T(a_lasting_address_conflict_ends_the_hold),
+		T(a_brief_address_conflict_does_not_end_the_hold),
+		T(an_address_is_defended_unless_the_configuration_says_to_yield),
+		T(a_node_acquires_again_long_after_the_last_address_conflict),
+		T(switching_back_to_defend_ends_a_conflict_fault),
+		T(an_inherited_hold_is_renewed_by_a_majority),
 		T(an_inherited_hold_ends_with_its_lease),
 		T(an_inherited_hold_ends_with_the_first_newer_epoch),
-		T(an_inherited_hold_does_not_outlive_a_jump),
-		T(what_no_lease_can_have_given_is_not_inherited),
-		T(who_inherits_does_not_yield),
-		T(a_node_not_heard_may_be_a_late_one),
-		T(what_a_new_process_says_counts_before_it_is_proved),
-		T(a_late_node_takes_only_when_all_know_it),
-		T(an_epoch_beyond_all_epochs_is_no_claim),
+		T(an_inherited_hold_ends_at_a_clock_jump),
+		T(an_expired_or_overlong_lease_is_not_inherited),
+		T(an_inherited_hold_yields_only_to_a_newer_claim),
+		T(a_peer_that_was_never_heard_is_assumed_to_need_the_long_guard),
+		T(a_restarted_peers_long_guard_counts_before_it_has_echoed),
+		T(a_node_with_a_long_guard_acquires_only_when_all_peers_know_it),
+		T(a_claim_with_an_impossible_epoch_is_ignored),
 		T(a_claim_of_another_configuration_is_ignored),
 		T(a_promise_is_void_after_a_reset_of_the_sentinels),
 		T(a_promise_is_void_after_a_reset_amid_a_failover),
-		T(a_promise_is_not_void_while_a_younger_yield_may_be_in_use),
-		T(a_recording_of_an_earlier_life_is_refused),
-		T(a_process_counts_only_once_it_has_echoed_this_one),
-		T(an_old_echo_proves_nothing),
-		T(a_datagram_heard_twice_counts_once),
-		T(on_quorum_loss_hold_goes_on_until_contradicted),
-		T(on_quorum_loss_hold_orders_nothing_beyond_the_lease_once_contradicted),
-		T(observe_decides_and_touches_nothing),
-		T(a_redis_that_is_gone_ends_the_hold_until_it_says_that_it_is_a_master),
-		T(an_instance_that_is_forgotten_lets_go),
+		T(a_promise_stays_while_a_peer_may_still_use_a_later_yield),
+		T(a_replayed_heartbeat_of_an_earlier_process_is_refused),
+		T(a_peers_claim_counts_only_after_it_has_echoed_this_process),
+		T(an_old_echo_does_not_prove_two_way_contact),
+		T(a_duplicate_heartbeat_is_ignored),
+		T(on_quorum_loss_hold_lasts_until_a_sentinel_contradicts_it),
+		T(on_quorum_loss_hold_stops_renewing_once_contradicted),
+		T(an_observer_decides_but_changes_no_address),
+		T(after_its_redis_exits_a_node_holds_nothing_until_redis_is_a_master),
+		T(a_removed_instance_releases_its_addresses),
 		T(random_events_keep_the_invariants),
 	};
 

@@ -24,7 +24,7 @@ lose_the_quorum(void)
 }
 
 static void
-each_sentinel_ahead_is_followed_for_its_own_ten_seconds(void **state)
+each_sentinel_with_a_newer_epoch_counts_for_its_own_ten_seconds(void **state)
 {
 	struct core_conf conf = standard();
 	svip_ms began, ends;
@@ -48,7 +48,7 @@ each_sentinel_ahead_is_followed_for_its_own_ten_seconds(void **state)
 }
 
 static void
-it_is_awake_when_the_first_sentinel_ahead_is_not_followed_any_more(void **state)
+the_core_wakes_when_the_first_newer_epoch_stops_counting(void **state)
 {
 	struct core_conf conf = standard();
 	svip_ms began;
@@ -66,7 +66,7 @@ it_is_awake_when_the_first_sentinel_ahead_is_not_followed_any_more(void **state)
 }
 
 static void
-what_was_seen_down_a_lease_ago_is_no_reason_any_more(void **state)
+a_down_report_older_than_a_lease_is_not_the_reason_for_a_release(void **state)
 {
 	static const struct {
 		svip_ms apart; /* the two Sentinels that see it down, one after the other */
@@ -105,7 +105,7 @@ a_sentinel_that_was_never_heard_contradicts_nothing(void **state)
 }
 
 static void
-an_address_lost_without_a_quorum_is_put_back(void **state)
+an_address_lost_without_a_quorum_is_restored(void **state)
 {
 	start_holding_on();
 	take();
@@ -124,7 +124,7 @@ an_address_lost_without_a_quorum_is_put_back(void **state)
 }
 
 static void
-a_quorum_that_comes_back_is_told_and_its_own_time_counts(void **state)
+a_returning_quorum_is_reported_and_sets_the_end_of_the_lease(void **state)
 {
 	svip_ms asked, told;
 
@@ -152,7 +152,7 @@ a_quorum_that_comes_back_is_told_and_its_own_time_counts(void **state)
 /* ---- the kernel's word ---- */
 
 static void
-an_order_without_an_answer_is_over_once_the_kernel_is_clear(void **state)
+an_unanswered_kernel_request_ends_when_the_removal_is_confirmed(void **state)
 {
 	views(&mine, 7);
 	yield_from(1);
@@ -172,7 +172,7 @@ an_order_without_an_answer_is_over_once_the_kernel_is_clear(void **state)
  * already. Should the two ever not agree, the facts count: nothing is announced, nothing put
  * back. */
 static void
-facts_count_more_than_the_kernels_word(void **state)
+a_kernel_event_does_not_continue_a_hold_that_must_end(void **state)
 {
 	struct core_conf conf = standard();
 
@@ -193,7 +193,7 @@ facts_count_more_than_the_kernels_word(void **state)
 }
 
 static void
-words_of_the_kernel_that_answer_no_order_change_nothing(void **state)
+unexpected_kernel_events_change_nothing(void **state)
 {
 	static const struct {
 		bool holding;
@@ -226,7 +226,7 @@ words_of_the_kernel_that_answer_no_order_change_nothing(void **state)
 /* ---- watching only ---- */
 
 static void
-who_only_watches_inherits_nothing(void **state)
+an_observer_inherits_no_hold(void **state)
 {
 	struct core_conf conf = standard();
 
@@ -241,7 +241,7 @@ who_only_watches_inherits_nothing(void **state)
 }
 
 static void
-a_jump_ends_what_a_watcher_would_hold(void **state)
+a_clock_jump_ends_an_observers_simulated_hold(void **state)
 {
 	struct core_conf conf = standard();
 
@@ -263,17 +263,17 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(each_sentinel_ahead_is_followed_for_its_own_ten_seconds),
-		T(it_is_awake_when_the_first_sentinel_ahead_is_not_followed_any_more),
-		T(what_was_seen_down_a_lease_ago_is_no_reason_any_more),
+		T(each_sentinel_with_a_newer_epoch_counts_for_its_own_ten_seconds),
+		T(the_core_wakes_when_the_first_newer_epoch_stops_counting),
+		T(a_down_report_older_than_a_lease_is_not_the_reason_for_a_release),
 		T(a_sentinel_that_was_never_heard_contradicts_nothing),
-		T(an_address_lost_without_a_quorum_is_put_back),
-		T(a_quorum_that_comes_back_is_told_and_its_own_time_counts),
-		T(an_order_without_an_answer_is_over_once_the_kernel_is_clear),
-		T(facts_count_more_than_the_kernels_word),
-		T(words_of_the_kernel_that_answer_no_order_change_nothing),
-		T(who_only_watches_inherits_nothing),
-		T(a_jump_ends_what_a_watcher_would_hold),
+		T(an_address_lost_without_a_quorum_is_restored),
+		T(a_returning_quorum_is_reported_and_sets_the_end_of_the_lease),
+		T(an_unanswered_kernel_request_ends_when_the_removal_is_confirmed),
+		T(a_kernel_event_does_not_continue_a_hold_that_must_end),
+		T(unexpected_kernel_events_change_nothing),
+		T(an_observer_inherits_no_hold),
+		T(a_clock_jump_ends_an_observers_simulated_hold),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -252,7 +252,7 @@ after(svip_ms ms)
 }
 
 static void
-all_steps_one_after_the_other(void **state)
+a_planned_handover_passes_through_all_steps_in_order(void **state)
 {
 	static const char *const words[] = { "checking", "holding-writes", "catching-up", "asked",
 		"moving", "done" };
@@ -284,7 +284,7 @@ all_steps_one_after_the_other(void **state)
 }
 
 static void
-what_can_not_work_is_said_at_once(void **state)
+an_impossible_handover_fails_at_once_with_its_reason(void **state)
 {
 	static const struct {
 		bool away, elsewhere;
@@ -314,7 +314,7 @@ what_can_not_work_is_said_at_once(void **state)
 }
 
 static void
-sentinels_that_are_lost_are_replaced(void **state)
+an_unusable_sentinel_is_replaced_by_the_next(void **state)
 {
 	f->usable[0] = false;
 	assert_int_equal(next(), CHECKS);
@@ -328,7 +328,7 @@ sentinels_that_are_lost_are_replaced(void **state)
 }
 
 static void
-answers_that_are_a_no_end_it(void **state)
+a_negative_reply_to_a_check_fails_the_handover(void **state)
 {
 	next();
 	strcpy(surveyed(0, 2)->no_quorum, "NOQUORUM 1 usable");
@@ -352,7 +352,7 @@ answers_that_are_a_no_end_it(void **state)
 }
 
 static void
-waiting_for_a_turn_to_survey_does_not_count(void **state)
+waiting_for_a_survey_does_not_count_towards_the_time_limit(void **state)
 {
 	assert_int_equal(next(), CHECKS);
 	for (int i = 0; i < 20; i++, now += 1000) {
@@ -365,7 +365,7 @@ waiting_for_a_turn_to_survey_does_not_count(void **state)
 }
 
 static void
-answers_that_stay_out_end_it(void **state)
+an_unanswered_check_fails_the_handover(void **state)
 {
 	next();
 	now += HANDOVER_ANSWER_MS;
@@ -392,7 +392,7 @@ answers_that_stay_out_end_it(void **state)
 }
 
 static void
-replicas_must_be_fit_to_take(void **state)
+a_replica_whose_node_is_unfit_fails_the_handover(void **state)
 {
 	next();
 	info_told();
@@ -470,7 +470,7 @@ every_sentinel_is_asked_for_a_replica_that_can_be_chosen(void **state)
 }
 
 static void
-writes_that_do_not_wait_end_it(void **state)
+a_failed_write_pause_fails_the_handover(void **state)
 {
 	checked();
 	handover_writes(h, false, "ERR unknown");
@@ -486,7 +486,7 @@ writes_that_do_not_wait_end_it(void **state)
 }
 
 static void
-what_changes_before_sentinel_is_asked_ends_it(void **state)
+a_change_of_the_master_before_the_request_fails_the_handover(void **state)
 {
 	checked();
 	f->master.epoch = 8;
@@ -501,7 +501,7 @@ what_changes_before_sentinel_is_asked_ends_it(void **state)
 }
 
 static void
-offsets_are_looked_at_until_all_is_there(void **state)
+offsets_are_polled_until_the_replicas_have_caught_up(void **state)
 {
 	writes_wait();
 	info.replica[1].offset = 499;
@@ -523,7 +523,7 @@ offsets_are_looked_at_until_all_is_there(void **state)
 
 /* Their master hears of it once a second. */
 static void
-a_name_that_is_looked_up_for_too_long_ends_it(void **state)
+a_slow_name_lookup_fails_the_handover(void **state)
 {
 	writes_wait();
 	info_told();
@@ -535,7 +535,7 @@ a_name_that_is_looked_up_for_too_long_ends_it(void **state)
 }
 
 static void
-what_replicas_say_themselves_counts(void **state)
+offsets_reported_by_the_replicas_themselves_count(void **state)
 {
 	info.replica[0].offset = 100;
 	info.replica[1].offset = 200;
@@ -552,7 +552,7 @@ what_replicas_say_themselves_counts(void **state)
 }
 
 static void
-a_replica_that_is_lost_meanwhile_ends_it(void **state)
+a_replica_lost_during_the_pause_fails_the_handover(void **state)
 {
 	writes_wait();
 	info.replica[1].online = false;
@@ -590,7 +590,7 @@ the_pause_is_renewed(void **state)
 }
 
 static void
-sentinel_says_no(void **state)
+a_request_that_sentinel_refuses_fails_the_handover(void **state)
 {
 	static const struct {
 		enum replication_verdict verdict;
@@ -612,7 +612,7 @@ sentinel_says_no(void **state)
 }
 
 static void
-an_order_that_was_not_sent_goes_to_the_next_sentinel(void **state)
+an_unsent_request_goes_to_the_next_sentinel(void **state)
 {
 	is_asked();
 	lost(h->request.sentinel, false);
@@ -625,7 +625,7 @@ an_order_that_was_not_sent_goes_to_the_next_sentinel(void **state)
 }
 
 static void
-what_one_sentinel_gives_up_does_not_end_the_next_ones_failover(void **state)
+one_sentinels_abort_does_not_end_the_next_sentinels_failover(void **state)
 {
 	is_asked();
 	handover_news(h, 0, NEWS_ABORTED); /* of a failover of its own */
@@ -638,7 +638,7 @@ what_one_sentinel_gives_up_does_not_end_the_next_ones_failover(void **state)
 
 /* Each reads the replicas by itself: one may take for dead whom the other would have chosen. */
 static void
-another_sentinel_must_not_choose_who_was_not_waited_for(void **state)
+the_next_sentinel_may_choose_only_replicas_that_were_waited_for(void **state)
 {
 	list[0].priority = 10;
 	is_asked();
@@ -652,7 +652,7 @@ another_sentinel_must_not_choose_who_was_not_waited_for(void **state)
 /* ---- TILT ---- */
 
 static void
-who_is_in_tilt_is_not_asked(void **state)
+a_sentinel_in_tilt_is_not_asked(void **state)
 {
 	assert_int_equal(next(), CHECKS);
 	surveyed(0, 2)->tilt = true;
@@ -666,7 +666,7 @@ who_is_in_tilt_is_not_asked(void **state)
 
 /* It may have taken the others for down just before, and doesn't change its mind in TILT. */
 static void
-who_is_in_tilt_is_not_believed_about_the_quorum(void **state)
+a_sentinel_in_tilt_is_not_believed_about_the_quorum(void **state)
 {
 	assert_int_equal(next(), CHECKS);
 	strcpy(surveyed(0, 2)->no_quorum, "NOQUORUM 1 usable");
@@ -678,7 +678,7 @@ who_is_in_tilt_is_not_believed_about_the_quorum(void **state)
 }
 
 static void
-a_sentinel_that_hangs_gives_the_writes_back(void **state)
+writes_resume_if_sentinel_does_not_answer_the_request(void **state)
 {
 	is_asked();
 	now += HANDOVER_ANSWER_MS + 1;
@@ -701,7 +701,7 @@ one_is_hidden(int could_be_chosen)
 }
 
 static void
-a_replica_that_sentinel_knows_twice_is_not_handed_to(void **state)
+a_replica_that_sentinel_lists_twice_fails_the_handover(void **state)
 {
 	list[1].host = list[0].host;
 	assert_int_equal(checked(), 0);
@@ -772,7 +772,7 @@ a_planned_handover_waits_until_sentinel_has_read_the_priority(void **state)
 }
 
 static void
-a_priority_that_never_changes_pauses_nothing(void **state)
+writes_are_not_paused_if_steering_has_no_effect(void **state)
 {
 	survey.node[1].unsteerable = NULL;
 	survey.node[2].unfit = "maintenance is on there";
@@ -823,7 +823,7 @@ read_ago(int sentinel_index, svip_ms first, svip_ms second)
 }
 
 static void
-a_handover_sleeps_until_the_soonest_sentinels_moment(void **state)
+a_handover_is_timed_by_the_sentinel_that_polls_the_replicas_next(void **state)
 {
 	h->opt.now = false;
 	list[0].age_ms = list[1].age_ms = 2000;
@@ -851,7 +851,7 @@ a_handover_sleeps_until_the_soonest_sentinels_moment(void **state)
 }
 
 static void
-only_a_master_that_serves_waits_for_the_moment(void **state)
+only_a_serving_master_waits_for_sentinels_next_poll(void **state)
 {
 	list[0].age_ms = list[1].age_ms = 2000;
 	for (enum handover_kind kind = HANDOVER_OPERATOR; kind <= HANDOVER_AUTO; kind++) {
@@ -872,7 +872,7 @@ only_a_master_that_serves_waits_for_the_moment(void **state)
 }
 
 static void
-a_moment_that_is_missed_again_and_again_is_given_up(void **state)
+the_wait_for_sentinels_next_poll_has_a_limit(void **state)
 {
 	h->opt.now = false;
 	list[0].age_ms = list[1].age_ms = 9000;
@@ -884,7 +884,7 @@ a_moment_that_is_missed_again_and_again_is_given_up(void **state)
 }
 
 static void
-replicas_that_are_read_far_apart_have_no_moment(void **state)
+there_is_no_wait_if_sentinel_polls_the_replicas_far_apart(void **state)
 {
 	h->opt.now = false;
 	list[1].age_ms = 3000;
@@ -963,7 +963,7 @@ equal_replicas_need_no_wait_and_nothing_is_paused(void **state)
 }
 
 static void
-stale_offsets_are_waited_out(void **state)
+the_request_waits_while_sentinel_has_stale_offsets(void **state)
 {
 	dead(100, 200);
 	replicas_report(900, 800);
@@ -975,7 +975,7 @@ stale_offsets_are_waited_out(void **state)
 }
 
 static void
-a_replica_that_nobody_hears_is_not_risked(void **state)
+the_request_waits_while_sentinel_could_choose_a_silent_replica(void **state)
 {
 	dead(100, 200);
 	replica_told(0, 900);
@@ -985,7 +985,7 @@ a_replica_that_nobody_hears_is_not_risked(void **state)
 }
 
 static void
-nothing_is_requested_without_the_data(void **state)
+no_failover_is_requested_unless_a_replica_has_the_data(void **state)
 {
 	dead(100, 100);
 	replicas_report(399, 399);
@@ -1138,7 +1138,7 @@ a_master_that_follows_a_redis_outside_the_cluster_is_left_alone(void **state)
 }
 
 static void
-a_request_says_whether_the_likely_choice_is_beside_the_leader(void **state)
+a_request_says_whether_the_likely_choice_is_on_the_leaders_host(void **state)
 {
 	for (int likely = 0; likely < 2; likely++) {
 		list[likely].run_order = 1;
@@ -1163,7 +1163,7 @@ the_sentinel_that_has_aborted_is_asked_again(void **state)
 }
 
 static void
-a_master_that_was_just_promoted_has_the_position_it_was_chosen_with(void **state)
+a_newly_promoted_master_is_judged_by_its_offset_at_promotion(void **state)
 {
 	f->master.needed.replid = 0;
 	f->master.promoted = (struct position){ HISTORY, 900 };
@@ -1190,7 +1190,7 @@ a_request_that_is_given_up_ends_the_pause(void **state)
 
 /* It may have been heard: a second one would move the master twice. */
 static void
-an_order_whose_answer_is_lost_is_not_repeated(void **state)
+a_request_whose_reply_is_lost_is_not_repeated(void **state)
 {
 	is_asked();
 	lost(0, true);
@@ -1199,7 +1199,7 @@ an_order_whose_answer_is_lost_is_not_repeated(void **state)
 }
 
 static void
-no_sentinel_is_left_to_be_asked(void **state)
+the_handover_fails_when_no_sentinel_is_left_to_ask(void **state)
 {
 	writes_wait();
 	info_told();
@@ -1211,7 +1211,7 @@ no_sentinel_is_left_to_be_asked(void **state)
 }
 
 static void
-a_failover_that_is_given_up_ends_it(void **state)
+an_aborted_failover_fails_the_handover(void **state)
 {
 	handover_news(h, -1, NEWS_ABORTED);
 	is_moving();
@@ -1223,7 +1223,7 @@ a_failover_that_is_given_up_ends_it(void **state)
 }
 
 static void
-the_move_may_be_quicker_than_the_answer(void **state)
+the_master_may_move_before_sentinel_replies(void **state)
 {
 	is_asked();
 	is_verified();
@@ -1231,7 +1231,7 @@ the_move_may_be_quicker_than_the_answer(void **state)
 }
 
 static void
-there_is_a_limit_on_the_whole(void **state)
+a_handover_fails_at_its_time_limit(void **state)
 {
 	is_moving();
 	assert_int_equal(after(HANDOVER_PAUSE_MAX_MS - HANDOVER_LOOK_MS), HANDOVER_PAUSE);
@@ -1256,7 +1256,7 @@ there_is_a_limit_on_the_whole(void **state)
 }
 
 static void
-it_can_be_cancelled(void **state)
+a_handover_can_be_cancelled(void **state)
 {
 	next();
 	assert_int_equal(handover_cancel(h, "svipd stops", now), 0);
@@ -1449,7 +1449,7 @@ two_replicas_that_still_replicate_are_not_paused(void **state)
 }
 
 static void
-a_stalled_failover_pauses_nothing(void **state)
+writes_are_not_paused_for_a_stalled_failover(void **state)
 {
 	f->failover = FAILOVER_PENDING;
 	assert_int_equal(after(HANDOVER_SETTLE_MS + HANDOVER_RETRY_MS), 0);
@@ -1458,7 +1458,7 @@ a_stalled_failover_pauses_nothing(void **state)
 }
 
 static void
-a_master_that_holds_nothing_is_handed_over(void **state)
+a_master_without_the_addresses_is_handed_over(void **state)
 {
 	f->master.holds = false;
 	f->master.named = true;
@@ -1519,7 +1519,7 @@ a_stop_does_not_force_a_failover_to_a_replica_without_data(void **state)
 }
 
 static void
-a_stop_does_not_pause_again_for_a_replica_that_stands_still(void **state)
+a_stop_does_not_pause_again_for_a_replica_that_makes_no_progress(void **state)
 {
 	begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
 	info.replica[0].offset = 400;
@@ -1635,65 +1635,65 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(all_steps_one_after_the_other),
+		T(a_planned_handover_passes_through_all_steps_in_order),
 		T(a_handover_waits_for_its_turn_without_pausing_writes),
-		T(a_handover_sleeps_until_the_soonest_sentinels_moment),
-		T(only_a_master_that_serves_waits_for_the_moment),
-		T(a_moment_that_is_missed_again_and_again_is_given_up),
-		T(replicas_that_are_read_far_apart_have_no_moment),
-		T(a_request_says_whether_the_likely_choice_is_beside_the_leader),
+		T(a_handover_is_timed_by_the_sentinel_that_polls_the_replicas_next),
+		T(only_a_serving_master_waits_for_sentinels_next_poll),
+		T(the_wait_for_sentinels_next_poll_has_a_limit),
+		T(there_is_no_wait_if_sentinel_polls_the_replicas_far_apart),
+		T(a_request_says_whether_the_likely_choice_is_on_the_leaders_host),
 		T(the_sentinel_that_has_aborted_is_asked_again),
-		T(a_master_that_was_just_promoted_has_the_position_it_was_chosen_with),
+		T(a_newly_promoted_master_is_judged_by_its_offset_at_promotion),
 		T(a_request_that_is_given_up_ends_the_pause),
 		T(a_stale_role_delays_a_dead_masters_failover_only_if_its_info_is_due),
 		T(the_leader_of_the_previous_failover_is_not_asked),
 		T(a_master_that_may_restart_is_not_replaced_by_one_that_refuses_writes),
 		T(a_master_that_may_restart_is_not_replaced_without_the_commands),
 		T(a_master_that_follows_a_redis_outside_the_cluster_is_left_alone),
-		T(what_can_not_work_is_said_at_once),
-		T(sentinels_that_are_lost_are_replaced),
-		T(answers_that_are_a_no_end_it),
-		T(waiting_for_a_turn_to_survey_does_not_count),
-		T(answers_that_stay_out_end_it),
-		T(replicas_must_be_fit_to_take),
+		T(an_impossible_handover_fails_at_once_with_its_reason),
+		T(an_unusable_sentinel_is_replaced_by_the_next),
+		T(a_negative_reply_to_a_check_fails_the_handover),
+		T(waiting_for_a_survey_does_not_count_towards_the_time_limit),
+		T(an_unanswered_check_fails_the_handover),
+		T(a_replica_whose_node_is_unfit_fails_the_handover),
 		T(every_sentinel_is_asked_for_a_replica_that_can_be_chosen),
-		T(writes_that_do_not_wait_end_it),
-		T(what_changes_before_sentinel_is_asked_ends_it),
-		T(offsets_are_looked_at_until_all_is_there),
-		T(a_name_that_is_looked_up_for_too_long_ends_it),
-		T(what_replicas_say_themselves_counts),
-		T(a_replica_that_is_lost_meanwhile_ends_it),
+		T(a_failed_write_pause_fails_the_handover),
+		T(a_change_of_the_master_before_the_request_fails_the_handover),
+		T(offsets_are_polled_until_the_replicas_have_caught_up),
+		T(a_slow_name_lookup_fails_the_handover),
+		T(offsets_reported_by_the_replicas_themselves_count),
+		T(a_replica_lost_during_the_pause_fails_the_handover),
 		T(the_pause_is_renewed),
 		T(a_stop_does_not_retry_a_pause_that_redis_will_never_grant),
-		T(sentinel_says_no),
-		T(an_order_that_was_not_sent_goes_to_the_next_sentinel),
-		T(what_one_sentinel_gives_up_does_not_end_the_next_ones_failover),
-		T(another_sentinel_must_not_choose_who_was_not_waited_for),
-		T(who_is_in_tilt_is_not_asked),
-		T(who_is_in_tilt_is_not_believed_about_the_quorum),
-		T(a_sentinel_that_hangs_gives_the_writes_back),
-		T(a_replica_that_sentinel_knows_twice_is_not_handed_to),
+		T(a_request_that_sentinel_refuses_fails_the_handover),
+		T(an_unsent_request_goes_to_the_next_sentinel),
+		T(one_sentinels_abort_does_not_end_the_next_sentinels_failover),
+		T(the_next_sentinel_may_choose_only_replicas_that_were_waited_for),
+		T(a_sentinel_in_tilt_is_not_asked),
+		T(a_sentinel_in_tilt_is_not_believed_about_the_quorum),
+		T(writes_resume_if_sentinel_does_not_answer_the_request),
+		T(a_replica_that_sentinel_lists_twice_fails_the_handover),
 		T(hidden_replicas_are_waited_for_if_they_could_be_chosen),
 		T(sentinel_is_steered_past_a_replica_that_is_not_eligible),
 		T(a_planned_handover_waits_until_sentinel_has_read_the_priority),
-		T(a_priority_that_never_changes_pauses_nothing),
+		T(writes_are_not_paused_if_steering_has_no_effect),
 		T(a_healthy_cluster_is_steered_only_to_a_named_replica),
 		T(a_replica_outside_the_nodes_is_not_eligible),
 		T(take_at_promotion_does_not_slow_a_planned_handover),
 		T(a_single_replica_that_is_behind_is_not_paused),
 		T(take_at_promotion_pauses_no_replica_of_a_dead_master),
 		T(equal_replicas_need_no_wait_and_nothing_is_paused),
-		T(stale_offsets_are_waited_out),
-		T(a_replica_that_nobody_hears_is_not_risked),
-		T(nothing_is_requested_without_the_data),
+		T(the_request_waits_while_sentinel_has_stale_offsets),
+		T(the_request_waits_while_sentinel_could_choose_a_silent_replica),
+		T(no_failover_is_requested_unless_a_replica_has_the_data),
 		T(a_failover_of_a_dead_master_is_followed),
 		T(a_master_that_hangs_is_replaced_only_by_force),
-		T(an_order_whose_answer_is_lost_is_not_repeated),
-		T(no_sentinel_is_left_to_be_asked),
-		T(a_failover_that_is_given_up_ends_it),
-		T(the_move_may_be_quicker_than_the_answer),
-		T(there_is_a_limit_on_the_whole),
-		T(it_can_be_cancelled),
+		T(a_request_whose_reply_is_lost_is_not_repeated),
+		T(the_handover_fails_when_no_sentinel_is_left_to_ask),
+		T(an_aborted_failover_fails_the_handover),
+		T(the_master_may_move_before_sentinel_replies),
+		T(a_handover_fails_at_its_time_limit),
+		T(a_handover_can_be_cancelled),
 		T(the_pause_outlasts_the_lease_once_sentinel_is_asked),
 		T(the_pause_outlives_a_short_limit),
 		T(lost_writes_are_reported),
@@ -1705,13 +1705,13 @@ main(void)
 		T(a_failover_that_starts_just_before_the_request_is_followed),
 		T(a_failover_is_followed_at_once_between_two_attempts),
 		T(two_replicas_that_still_replicate_are_not_paused),
-		T(a_stalled_failover_pauses_nothing),
-		T(a_master_that_holds_nothing_is_handed_over),
+		T(writes_are_not_paused_for_a_stalled_failover),
+		T(a_master_without_the_addresses_is_handed_over),
 		T(a_stop_retries_and_then_forces_the_failover),
 		T(a_stop_forces_no_failover_that_could_end_on_an_unfit_node),
 		T(the_last_node_to_stop_does_not_wait),
 		T(a_stop_does_not_force_a_failover_to_a_replica_without_data),
-		T(a_stop_does_not_pause_again_for_a_replica_that_stands_still),
+		T(a_stop_does_not_pause_again_for_a_replica_that_makes_no_progress),
 		T(a_request_counts_after_its_sentinel_is_lost),
 		T(the_pause_outlasts_the_lease_once_a_failover_is_followed),
 		T(a_pause_that_has_lapsed_needs_the_final_offset),

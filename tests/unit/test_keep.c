@@ -106,7 +106,7 @@ keep(void)
 }
 
 static void
-it_asks_at_half_the_lease_and_holds_for_a_lease_from_then(void **state)
+a_holder_requests_consent_at_half_its_lease_and_gains_one_lease(void **state)
 {
 	svip_ms asked;
 
@@ -132,7 +132,7 @@ it_asks_at_half_the_lease_and_holds_for_a_lease_from_then(void **state)
 }
 
 static void
-silence_is_no_grant_and_an_old_node_is_not_asked(void **state)
+silence_is_no_grant_and_an_older_release_is_not_asked(void **state)
 {
 	hold();
 	now += LEASE / 2;
@@ -149,7 +149,7 @@ silence_is_no_grant_and_an_old_node_is_not_asked(void **state)
 }
 
 static void
-only_the_take_rule_makes_a_lease_of_it_again(void **state)
+consent_becomes_a_lease_again_only_by_the_take_rule(void **state)
 {
 	keep();
 	views(&mine, 8);
@@ -163,7 +163,7 @@ only_the_take_rule_makes_a_lease_of_it_again(void **state)
 }
 
 static void
-a_master_that_is_seen_down_keeps_until_a_node_refuses(void **state)
+a_master_that_is_seen_down_holds_until_a_peer_refuses_consent(void **state)
 {
 	hold();
 	for (int s = 0; s < 3; s++)
@@ -174,7 +174,7 @@ a_master_that_is_seen_down_keeps_until_a_node_refuses(void **state)
 }
 
 static void
-a_refusal_does_not_end_a_lease(void **state)
+refused_consent_does_not_end_a_valid_lease(void **state)
 {
 	hold();
 	now += LEASE / 2;
@@ -184,7 +184,7 @@ a_refusal_does_not_end_a_lease(void **state)
 }
 
 static void
-a_newer_epoch_ends_it_only_with_a_refusal_or_a_majority(void **state)
+a_newer_epoch_ends_consent_only_with_a_refusal_or_a_majority(void **state)
 {
 	hold();
 	view(2, &theirs, 9);
@@ -201,7 +201,7 @@ a_newer_epoch_ends_it_only_with_a_refusal_or_a_majority(void **state)
 }
 
 static void
-a_replica_does_not_keep_and_a_master_gets_it_back(void **state)
+a_node_holds_by_consent_only_while_its_redis_is_a_master(void **state)
 {
 	keep();
 	post_yes(EV_ROLE, false);
@@ -216,7 +216,7 @@ a_replica_does_not_keep_and_a_master_gets_it_back(void **state)
 }
 
 static void
-who_was_never_named_does_not_ask(void **state)
+a_node_that_was_never_named_does_not_request_consent(void **state)
 {
 	begin();
 	grants();
@@ -226,7 +226,7 @@ who_was_never_named_does_not_ask(void **state)
 }
 
 static void
-a_successor_inherits_consent_as_consent(void **state)
+a_new_process_inherits_a_hold_by_consent_as_such(void **state)
 {
 	for (int allowed = 0; allowed < 2; allowed++) {
 		struct core_conf conf = standard();
@@ -268,7 +268,7 @@ a_node_grants_unless_it_is_or_becomes_the_master(void **state)
 }
 
 static void
-a_grant_delays_a_take_by_time_and_none_by_yields(void **state)
+a_grant_delays_acquiring_by_timeout_but_not_by_yields(void **state)
 {
 	svip_ms bar;
 
@@ -303,7 +303,7 @@ a_grant_delays_a_take_by_time_and_none_by_yields(void **state)
 }
 
 static void
-a_node_whose_redis_is_gone_does_not_keep(void **state)
+a_hold_by_consent_ends_when_redis_exits(void **state)
 {
 	keep();
 	post(&(struct core_event){ .kind = EV_ROLE, .asked = now, .error = ECONNREFUSED });
@@ -346,18 +346,18 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(it_asks_at_half_the_lease_and_holds_for_a_lease_from_then),
-		T(silence_is_no_grant_and_an_old_node_is_not_asked),
-		T(only_the_take_rule_makes_a_lease_of_it_again),
-		T(a_master_that_is_seen_down_keeps_until_a_node_refuses),
-		T(a_refusal_does_not_end_a_lease),
-		T(a_newer_epoch_ends_it_only_with_a_refusal_or_a_majority),
-		T(a_replica_does_not_keep_and_a_master_gets_it_back),
-		T(who_was_never_named_does_not_ask),
-		T(a_successor_inherits_consent_as_consent),
+		T(a_holder_requests_consent_at_half_its_lease_and_gains_one_lease),
+		T(silence_is_no_grant_and_an_older_release_is_not_asked),
+		T(consent_becomes_a_lease_again_only_by_the_take_rule),
+		T(a_master_that_is_seen_down_holds_until_a_peer_refuses_consent),
+		T(refused_consent_does_not_end_a_valid_lease),
+		T(a_newer_epoch_ends_consent_only_with_a_refusal_or_a_majority),
+		T(a_node_holds_by_consent_only_while_its_redis_is_a_master),
+		T(a_node_that_was_never_named_does_not_request_consent),
+		T(a_new_process_inherits_a_hold_by_consent_as_such),
 		T(a_node_grants_unless_it_is_or_becomes_the_master),
-		T(a_grant_delays_a_take_by_time_and_none_by_yields),
-		T(a_node_whose_redis_is_gone_does_not_keep),
+		T(a_grant_delays_acquiring_by_timeout_but_not_by_yields),
+		T(a_hold_by_consent_ends_when_redis_exits),
 		T(a_removed_instance_ends_its_request),
 		T(a_holder_in_maintenance_gets_its_lease_back),
 	};

@@ -102,7 +102,7 @@ assert_settled(int priority)
 }
 
 static void
-a_new_epoch_restores_although_the_request_goes_on(void **state)
+a_new_epoch_restores_the_priority_although_steering_is_requested(void **state)
 {
 	steer();
 	facts.epoch++;
@@ -113,7 +113,7 @@ a_new_epoch_restores_although_the_request_goes_on(void **state)
 }
 
 static void
-a_withdrawal_waits_for_a_failover_in_progress(void **state)
+the_priority_is_not_restored_during_a_failover(void **state)
 {
 	steer();
 	facts.requested = false;
@@ -127,7 +127,7 @@ a_withdrawal_waits_for_a_failover_in_progress(void **state)
 }
 
 static void
-the_limit_ends_a_request_for_good(void **state)
+a_request_that_has_timed_out_does_not_steer_again(void **state)
 {
 	steer();
 	facts.failing = true;
@@ -141,7 +141,7 @@ the_limit_ends_a_request_for_good(void **state)
 }
 
 static void
-a_stop_restores_at_once(void **state)
+a_stop_restores_the_priority_at_once(void **state)
 {
 	steer();
 	facts.stopping = facts.failing = true;
@@ -171,7 +171,7 @@ a_request_for_an_old_epoch_is_ignored(void **state)
 }
 
 static void
-a_value_that_somebody_else_has_set_stays(void **state)
+a_priority_that_somebody_else_has_set_is_not_overwritten(void **state)
 {
 	steer();
 	w.memory = 0;
@@ -181,7 +181,7 @@ a_value_that_somebody_else_has_set_stays(void **state)
 }
 
 static void
-a_value_that_changes_while_it_is_recorded_is_not_raised(void **state)
+a_priority_that_changes_while_it_is_recorded_is_left_alone(void **state)
 {
 	while (!w.recorded)
 		tick();
@@ -191,7 +191,7 @@ a_value_that_changes_while_it_is_recorded_is_not_raised(void **state)
 }
 
 static void
-a_refusal_before_the_change_leaves_nothing_behind(void **state)
+a_refused_change_leaves_the_old_priority_and_no_record(void **state)
 {
 	for (int step = PRIORITY_IDENTIFY; step <= PRIORITY_RAISE; step++) {
 		setup(state);
@@ -219,7 +219,7 @@ a_refusal_to_restore_keeps_the_record(void **state)
 }
 
 static void
-a_redis_without_a_file_is_steered_too(void **state)
+a_redis_without_a_config_file_is_steered_too(void **state)
 {
 	w.answer[PRIORITY_TRY_SAVE] = w.answer[PRIORITY_SAVE] = PRIORITY_FAILED;
 	run(1000);
@@ -255,7 +255,7 @@ crash(int whom, bool mid_step)
 }
 
 static void
-any_crash_at_any_step_ends_with_the_old_value(void **state)
+the_priority_is_restored_after_a_crash_at_any_step(void **state)
 {
 	for (int i = 0; i < 3 * 2 * 20; i++) {
 		setup(state);
@@ -307,7 +307,7 @@ a_block_has_no_time_limit_and_outlasts_a_stop(void **state)
 }
 
 static void
-any_crash_at_any_step_keeps_a_block_until_it_is_over(void **state)
+a_block_survives_a_crash_at_any_step(void **state)
 {
 	for (int i = 0; i < 3 * 2 * 40; i++) {
 		setup(state);
@@ -340,7 +340,7 @@ a_redis_is_blocked_again_after_its_restart(void **state)
 }
 
 static void
-a_request_to_steer_ends_a_block_only_while_it_lasts(void **state)
+a_request_to_steer_suspends_a_block(void **state)
 {
 	want_block();
 	run(1000);
@@ -372,7 +372,7 @@ an_operator_may_override_a_block_and_owns_priority_0(void **state)
 }
 
 static void
-a_refused_block_leaves_nothing_behind(void **state)
+a_refused_block_leaves_the_old_priority_and_no_record(void **state)
 {
 	for (int step = PRIORITY_IDENTIFY; step <= PRIORITY_RAISE; step++) {
 		if (step == PRIORITY_RECORD || step == PRIORITY_TRY_SAVE)
@@ -424,7 +424,7 @@ a_block_begins_although_the_last_change_cannot_be_saved(void **state)
 /* ---- the file ---- */
 
 static void
-without_a_block_the_file_is_that_of_0_4_0(void **state)
+without_a_block_the_file_has_the_format_of_0_4_0(void **state)
 {
 	char out[PRIORITY_FILE_HEADER_MAX + PRIORITY_FILE_LINE_MAX];
 	struct priority_entry e;
@@ -480,26 +480,30 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(a_new_epoch_restores_although_the_request_goes_on, setup),
-		cmocka_unit_test_setup(a_withdrawal_waits_for_a_failover_in_progress, setup),
-		cmocka_unit_test_setup(the_limit_ends_a_request_for_good, setup),
-		cmocka_unit_test_setup(a_stop_restores_at_once, setup),
+		cmocka_unit_test_setup(
+		    a_new_epoch_restores_the_priority_although_steering_is_requested, setup),
+		cmocka_unit_test_setup(the_priority_is_not_restored_during_a_failover, setup),
+		cmocka_unit_test_setup(a_request_that_has_timed_out_does_not_steer_again, setup),
+		cmocka_unit_test_setup(a_stop_restores_the_priority_at_once, setup),
 		cmocka_unit_test_setup(masters_and_priorities_0_and_1_are_left_alone, setup),
 		cmocka_unit_test_setup(a_request_for_an_old_epoch_is_ignored, setup),
-		cmocka_unit_test_setup(a_value_that_somebody_else_has_set_stays, setup),
 		cmocka_unit_test_setup(
-		    a_value_that_changes_while_it_is_recorded_is_not_raised, setup),
-		cmocka_unit_test_setup(a_refusal_before_the_change_leaves_nothing_behind, setup),
+		    a_priority_that_somebody_else_has_set_is_not_overwritten, setup),
+		cmocka_unit_test_setup(
+		    a_priority_that_changes_while_it_is_recorded_is_left_alone, setup),
+		cmocka_unit_test_setup(
+		    a_refused_change_leaves_the_old_priority_and_no_record, setup),
 		cmocka_unit_test_setup(a_refusal_to_restore_keeps_the_record, setup),
-		cmocka_unit_test_setup(a_redis_without_a_file_is_steered_too, setup),
-		cmocka_unit_test_setup(any_crash_at_any_step_ends_with_the_old_value, setup),
+		cmocka_unit_test_setup(a_redis_without_a_config_file_is_steered_too, setup),
+		cmocka_unit_test_setup(the_priority_is_restored_after_a_crash_at_any_step, setup),
 		cmocka_unit_test_setup(a_block_has_no_time_limit_and_outlasts_a_stop, setup),
-		cmocka_unit_test_setup(any_crash_at_any_step_keeps_a_block_until_it_is_over, setup),
+		cmocka_unit_test_setup(a_block_survives_a_crash_at_any_step, setup),
 		cmocka_unit_test_setup(a_redis_is_blocked_again_after_its_restart, setup),
-		cmocka_unit_test_setup(a_request_to_steer_ends_a_block_only_while_it_lasts, setup),
+		cmocka_unit_test_setup(a_request_to_steer_suspends_a_block, setup),
 		cmocka_unit_test_setup(an_operator_may_override_a_block_and_owns_priority_0, setup),
-		cmocka_unit_test_setup(a_refused_block_leaves_nothing_behind, setup),
-		cmocka_unit_test_setup(without_a_block_the_file_is_that_of_0_4_0, setup),
+		cmocka_unit_test_setup(
+		    a_refused_block_leaves_the_old_priority_and_no_record, setup),
+		cmocka_unit_test_setup(without_a_block_the_file_has_the_format_of_0_4_0, setup),
 		cmocka_unit_test_setup(a_block_makes_the_file_version_2, setup),
 		cmocka_unit_test_setup(damaged_lines_are_refused, setup),
 		cmocka_unit_test_setup(a_block_does_not_wait_long_for_a_stalled_disk, setup),
