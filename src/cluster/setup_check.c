@@ -114,7 +114,7 @@ begin_next(struct reader *r)
 }
 
 static void
-on_step(struct ev_loop *loop, ev_timer *timer, int revents)
+on_begin_next_check(struct ev_loop *loop, ev_timer *timer, int revents)
 {
 	for (struct reader *r = readers; r < readers + READERS; r++) {
 		if (r->runs && (r->probe.conn == NULL || probe_idle(&r->probe)))
@@ -159,8 +159,8 @@ setup_check_start(void)
 			.instance = -1 };
 	}
 	began = clock_ms();
-	ev_init(&step, on_step);
-	on_step(d->loop, &step, 0);
+	ev_init(&step, on_begin_next_check);
+	on_begin_next_check(d->loop, &step, 0);
 }
 
 void

@@ -183,7 +183,7 @@ begin_to_listen(void)
 }
 
 static void
-on_again(struct ev_loop *loop, ev_timer *w, int revents)
+on_resume_listening(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	ev_timer_stop(loop, w);
 	listener.set = listener.now();
@@ -211,7 +211,7 @@ channel_listen_init(
 	 * Accept last in each loop iteration, so that ended jobs free their connection slots first.
 	 */
 	ev_set_priority(&listener.io, EV_MINPRI);
-	ev_init(&listener.again, on_again);
+	ev_init(&listener.again, on_resume_listening);
 	begin_to_listen();
 }
 

@@ -117,7 +117,7 @@ rest(svip_ms ms)
 }
 
 static void
-on_rested(struct ev_loop *loop, ev_timer *w, int events)
+on_resume_io(struct ev_loop *loop, ev_timer *w, int events)
 {
 	listen_on();
 	for (int i = 0; i < CTL_SERVER_CLIENTS_MAX; i++)
@@ -282,7 +282,7 @@ on_client(struct ev_loop *loop, ev_io *w, int events)
 }
 
 static void
-on_idle(struct ev_loop *loop, ev_timer *w, int events)
+on_close_idle_client(struct ev_loop *loop, ev_timer *w, int events)
 {
 	client_close(w->data);
 }
@@ -293,7 +293,7 @@ client_init(struct client *c, int fd, const struct ucred *who)
 	*c = (struct client){ .fd = fd, .caller = { .uid = who->uid, .pid = who->pid, .fd = -1 } };
 	ev_io_init(&c->io, on_client, fd, EV_READ);
 	c->io.data = c;
-	ev_init(&c->idle, on_idle);
+	ev_init(&c->idle, on_close_idle_client);
 	c->idle.repeat = CTL_SERVER_IDLE_S;
 	c->idle.data = c;
 	ev_io_start(ctl.loop, &c->io);
@@ -349,7 +349,7 @@ ctl_server_init(struct ev_loop *loop, int fd, ctl_server_reply *reply, ctl_serve
 		ctl.client[i].fd = -1;
 	ev_io_init(&ctl.io, on_accept, fd, EV_READ);
 	ev_io_start(loop, &ctl.io);
-	ev_init(&ctl.rest, on_rested);
+	ev_init(&ctl.rest, on_resume_io);
 }
 
 void

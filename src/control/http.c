@@ -222,7 +222,7 @@ on_ready(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_resume_serving(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	MHD_UNSIGNED_LONG_LONG unused;
 
@@ -264,7 +264,7 @@ http_init(struct ev_loop *loop, const struct svip_addr *at, uint16_t port,
 	}
 	ev_io_init(&http.io, on_ready, info->epoll_fd, EV_READ);
 	ev_io_start(loop, &http.io);
-	ev_init(&http.timer, on_timer);
+	ev_init(&http.timer, on_resume_serving);
 	return 0;
 }
 

@@ -168,7 +168,7 @@ export_metrics(struct ev_loop *loop)
 /* ---- time ---- */
 
 static void
-on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+on_run_periodic_work(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	bool many = ipc_client_settings()->n_instances > MANY;
 	const struct report *r;
@@ -207,7 +207,7 @@ static void __attribute__((noreturn)) serve(const struct process_args *s)
 	tickler_init(loop);
 	ev_io_init(&notified, on_notification, s->notifications, EV_READ);
 	ev_io_start(loop, &notified);
-	ev_timer_init(&tick, on_tick, 0, TICK_MS / 1000.0);
+	ev_timer_init(&tick, on_run_periodic_work, 0, TICK_MS / 1000.0);
 	ev_timer_start(loop, &tick);
 	ev_run(loop, 0);
 	move_store_fini();

@@ -209,7 +209,7 @@ send_batch(void)
 /* ---- timing ---- */
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_send_tickles(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	if (t.sent == t.total && (t.news || t.planned <= clock_ms()))
 		plan();
@@ -246,7 +246,7 @@ tickler_init(struct ev_loop *loop)
 {
 	t.loop = loop;
 	t.planned = SVIP_NEVER;
-	ev_init(&t.timer, on_timer);
+	ev_init(&t.timer, on_send_tickles);
 	/*
 	 * Look for earlier announcements, so that a restarted control process continues their
 	 * rounds.

@@ -14,7 +14,7 @@ enum fate {
 };
 
 static enum fate
-fate_of(const struct cause *c)
+master_fate(const struct cause *c)
 {
 	const struct report *r = c->report;
 	int node = cause_master_node(r, c->index);
@@ -92,7 +92,7 @@ advice_lost_master(struct cause *c, bool blocked)
 {
 	const struct readiness_status *known = &c->slot->readiness;
 	int node = cause_master_node(c->report, c->index);
-	enum fate fate = fate_of(c);
+	enum fate fate = master_fate(c);
 	char host[SVIP_HOST_MAX];
 	struct master_view seen;
 	struct master_view named = report_master(c->report, c->index);

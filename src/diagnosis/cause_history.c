@@ -35,7 +35,7 @@ int
 cause_forgotten_master(const struct report *r, int index)
 {
 	const struct instance *in = &r->core->inst[index];
-	int real = cause_only_master(r, index), holder;
+	int real = cause_sole_master_node(r, index), holder;
 	struct report_past past;
 	struct master_view named;
 

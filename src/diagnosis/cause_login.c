@@ -25,7 +25,7 @@ server(const struct cause *c)
 
 /* Returns true if most Sentinels accept the password that this Sentinel refuses. */
 static bool
-is_odd(const struct cause *c)
+most_accept_password(const struct cause *c)
 {
 	int n = c->set->n_sentinels, good = 0;
 	struct svip_addr a;
@@ -99,7 +99,7 @@ wrong_password(struct cause *c, const struct server *s, const char *error)
 {
 	if (serves_another(c))
 		advise_own_password(c);
-	else if (is_odd(c))
+	else if (most_accept_password(c))
 		cause_next(c,
 		    "svipd uses one password for all Sentinels: give this Sentinel the same one as the others, which is in %s",
 		    text_shell(s->auth->file));
@@ -121,7 +121,7 @@ bool
 cause_password(struct cause *c)
 {
 	const struct server s = server(c);
-	const char *error = cause_said(c), *what = s.keys;
+	const char *error = cause_conn_error_text(c), *what = s.keys;
 
 	if (strstr(error, "without any password") != NULL ||
 	    strstr(error, "no password is set") != NULL)
@@ -143,7 +143,7 @@ bool
 cause_tls(struct cause *c)
 {
 	const struct server s = server(c);
-	const char *error = cause_said(c);
+	const char *error = cause_conn_error_text(c);
 
 	if (s.auth->tls == NULL) {
 		if (c->set->tls.ca_file[0] != '\0')

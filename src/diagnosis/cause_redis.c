@@ -44,7 +44,7 @@ advise_start(struct cause *c)
 bool
 cause_redis_says(struct cause *c)
 {
-	const char *redis = text_host(&c->conf->redis), *said = cause_said(c),
+	const char *redis = text_host(&c->conf->redis), *said = cause_conn_error_text(c),
 	           *cli = cause_cli(c, CLI_REDIS);
 	enum cause_error error = cause_error(c);
 
@@ -144,7 +144,7 @@ cause_redis_replica(struct cause *c)
 		cause_next(c, "%s",
 		    discard_step(c, DISCARD_PROMOTE,
 		        "unless that is intended, undo it; Redis has not restarted, so its data is not stale"));
-	else if (cause_only_master(c->report, c->index) != -1 ||
+	else if (cause_sole_master_node(c->report, c->index) != -1 ||
 	         !report_master(c->report, c->index).majority)
 		cause_next(c, "%s", discard_step(c, DISCARD_PROMOTE, "undo it"));
 	else

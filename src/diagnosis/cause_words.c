@@ -39,7 +39,7 @@ cause_master_node(const struct report *r, int index)
 }
 
 int
-cause_only_master(const struct report *r, int index)
+cause_sole_master_node(const struct report *r, int index)
 {
 	int found = -1;
 
@@ -103,7 +103,7 @@ cause_error(const struct cause *c)
 		{ "ERR unknown command", ERROR_NO_SENTINEL },
 	};
 
-	const char *text = cause_said(c);
+	const char *text = cause_conn_error_text(c);
 
 	switch (cause_conn_error(c)) {
 	case CONN_ERROR_FULL:
@@ -156,7 +156,7 @@ last_error(const struct cause *c, enum conn_error *code)
 }
 
 const char *
-cause_said(const struct cause *c)
+cause_conn_error_text(const struct cause *c)
 {
 	enum conn_error code;
 

@@ -89,7 +89,7 @@ const char *
 discard_monitor(const struct cause *c)
 {
 	static const char follow[] = "follow \"Point the Sentinels at the master\" in RUNBOOK.md";
-	int real = cause_only_master(c->report, c->index), unknown = -1;
+	int real = cause_sole_master_node(c->report, c->index), unknown = -1;
 	int holder = core_holder(c->core, c->index, c->report->now);
 	const char *check = "";
 

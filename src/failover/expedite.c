@@ -6,7 +6,7 @@
 #include "expedite.h"
 
 bool
-expedite_tried(struct expedite *e, bool refused, svip_ms limit_ms, svip_ms now)
+expedite_note_connect(struct expedite *e, bool refused, svip_ms limit_ms, svip_ms now)
 {
 	if (!refused) {
 		e->begun = false; /* Redis is back, so a later fault may expedite again */

@@ -44,7 +44,7 @@ struct expedite {
  * Notes the result of an attempt to connect. Returns true if all attempts have been refused for
  * limit_ms; never if limit_ms is 0.
  */
-bool expedite_tried(struct expedite *, bool refused, svip_ms limit_ms, svip_ms now);
+bool expedite_note_connect(struct expedite *, bool refused, svip_ms limit_ms, svip_ms now);
 
 /*
  * Starts requesting a failover of the master at this epoch. Returns false if that was done before.

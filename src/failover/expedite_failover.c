@@ -69,7 +69,7 @@ ask(int s)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_repeat_requests(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	CORE_EACH(s, &context_get()->core) {
 		if (!master_of(s)->expedite.asking) {
@@ -93,7 +93,7 @@ expedite_failover_refused(int s, bool refused)
 	 * redis-down.
 	 */
 	if (!permit_allows(PERMIT_EXPEDITE) ||
-	    !expedite_tried(&master_of(s)->expedite, refused, d->set->expedite_ms, now) ||
+	    !expedite_note_connect(&master_of(s)->expedite, refused, d->set->expedite_ms, now) ||
 	    !context_holds(s))
 		return;
 	if (tracker_has_leader(&d->slot[s].tracker, now) ||
@@ -106,6 +106,6 @@ expedite_failover_refused(int s, bool refused)
 	    d->slot[s].name, (long long)(now - master_of(s)->expedite.since));
 	ask(s);
 	if (!ev_is_active(&timer) && !ev_is_pending(&timer))
-		ev_init(&timer, on_timer);
+		ev_init(&timer, on_repeat_requests);
 	clock_alarm(d->loop, &timer, HANDOVER_LOOK_MS);
 }

@@ -439,7 +439,7 @@ go_on(int s)
 /* ---- starting and ending ---- */
 
 static void
-on_look(struct ev_loop *loop, struct ev_timer *w, int revents)
+on_advance_failovers(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	bool busy = false;
 
@@ -467,7 +467,7 @@ begin(int s, const struct handover_options *opt)
 	go_on(s);
 	if (ev_is_active(&look))
 		return;
-	ev_timer_init(&look, on_look, every, every);
+	ev_timer_init(&look, on_advance_failovers, every, every);
 	ev_timer_start(context_get()->loop, &look);
 }
 

@@ -35,7 +35,7 @@ on_pong(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms as
 }
 
 static void
-on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+on_ping_sentinels(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[subject];
@@ -68,7 +68,7 @@ measure(int s)
 	subject = s;
 	ticked = needed;
 	pace_begin(&pace, ticked);
-	ev_init(&timer, on_tick);
+	ev_init(&timer, on_ping_sentinels);
 	clock_alarm(context_get()->loop, &timer, 0);
 }
 

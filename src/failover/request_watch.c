@@ -365,7 +365,7 @@ follow_request(int s, svip_ms now)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_follow_requests(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	const struct context *d = context_get();
 	svip_ms now = clock_ms();
@@ -389,7 +389,7 @@ static void
 wake(void)
 {
 	if (!ev_is_active(&timer) && !ev_is_pending(&timer))
-		ev_init(&timer, on_timer);
+		ev_init(&timer, on_follow_requests);
 	clock_alarm(context_get()->loop, &timer, 0);
 }
 

@@ -390,7 +390,7 @@ try_packets_again(void)
  * at most a lease.
  */
 static void
-on_watch(struct ev_loop *loop, ev_timer *w, int revents)
+on_check_tables(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	bool open = false;
 
@@ -452,7 +452,7 @@ fence_init(struct ev_loop *loop, const char *cluster, uint64_t id, void (*torn)(
 	if (rc != 0)
 		no_packets(rc);
 	f.failure = -ENOENT;
-	ev_init(&f.watch, on_watch);
+	ev_init(&f.watch, on_check_tables);
 	clock_alarm(loop, &f.watch, IDLE_MS);
 	return 0;
 }

@@ -161,7 +161,7 @@ nft_socket_fenced(struct nft_socket *t, enum nft_table table, const char *name, 
 }
 
 static void
-add_print(void *sum, const struct nft_info *info)
+add_fingerprint(void *sum, const struct nft_info *info)
 {
 	*(uint64_t *)sum += info->print;
 }
@@ -174,10 +174,11 @@ nft_socket_print(struct nft_socket *t, const char *name, uint64_t *print)
 	*print = 0;
 	for (enum nft_table table = NFT_INET; table < NFT_TABLES && rc == 0; table++) {
 		nft_put(question(t, table, name), NFT_MSG_GETRULE, NLM_F_DUMP);
-		rc = tell(t, add_print, print);
+		rc = tell(t, add_fingerprint, print);
 		for (int family = 4; family <= 6 && rc == 0; family += 2) {
 			if (nft_has_family(table, family))
-				rc = nft_socket_fenced(t, table, name, family, add_print, print);
+				rc = nft_socket_fenced(
+				    t, table, name, family, add_fingerprint, print);
 		}
 	}
 	return rc;

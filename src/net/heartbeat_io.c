@@ -329,7 +329,7 @@ read_some(int fd)
 }
 
 static void
-on_calm(struct ev_loop *loop, ev_timer *w, int revents)
+on_remove_flood_filter(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	ev_timer_stop(loop, w);
 	(void)heartbeat_socket_only(hio.io.fd, NULL, 0); /* fails if no filter is set */
@@ -356,7 +356,7 @@ on_readable(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 static void
-on_rested(struct ev_loop *loop, ev_timer *w, int revents)
+on_resume_reading(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	ev_io_start(loop, &hio.io);
 }
@@ -446,7 +446,7 @@ heartbeat_io_nodes(const struct settings *set)
 	if (set->n_nodes != hio.set->n_nodes || memcmp(set->node, hio.set->node, size) != 0)
 		memset(hio.counters.group_heard, 0, sizeof(hio.counters.group_heard));
 	hio.set = set;
-	on_calm(hio.loop, &hio.calm, 0);
+	on_remove_flood_filter(hio.loop, &hio.calm, 0);
 	memset(hio.unknown_next, 0, sizeof(hio.unknown_next));
 }
 
@@ -465,8 +465,8 @@ heartbeat_io_init(struct ev_loop *loop, const struct settings *set,
 	hio.group = set->group;
 	ev_io_init(&hio.io, on_readable, fd, EV_READ);
 	ev_io_start(loop, &hio.io);
-	ev_init(&hio.rest, on_rested);
-	ev_init(&hio.calm, on_calm);
+	ev_init(&hio.rest, on_resume_reading);
+	ev_init(&hio.calm, on_remove_flood_filter);
 	heartbeat_io_nodes(set);
 	return 0;
 }

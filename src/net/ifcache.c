@@ -62,7 +62,7 @@ static struct {
 /* ---- the owner of an address ---- */
 
 static struct ifcache_member **
-list_of(const struct svip_addr *a)
+address_bucket(const struct svip_addr *a)
 {
 	uint64_t h = svip_hash(a->bytes, svip_addr_len(a));
 
@@ -72,7 +72,7 @@ list_of(const struct svip_addr *a)
 int
 ifcache_owner(const struct svip_addr *a)
 {
-	for (const struct ifcache_member *m = *list_of(a); m != NULL; m = m->next) {
+	for (const struct ifcache_member *m = *address_bucket(a); m != NULL; m = m->next) {
 		if (svip_addr_same(m->addr, a))
 			return m->owner;
 	}
@@ -83,7 +83,7 @@ void
 ifcache_join(int owner, const struct svip_addr *addr, int n, struct ifcache_member *member)
 {
 	for (int i = 0; i < n; i++) {
-		struct ifcache_member **list = list_of(&addr[i]);
+		struct ifcache_member **list = address_bucket(&addr[i]);
 
 		member[i] =
 		    (struct ifcache_member){ .addr = &addr[i], .owner = owner, .next = *list };
@@ -95,7 +95,7 @@ void
 ifcache_leave(int n, const struct ifcache_member *member)
 {
 	for (int i = 0; i < n; i++) {
-		struct ifcache_member **at = list_of(member[i].addr);
+		struct ifcache_member **at = address_bucket(member[i].addr);
 
 		while (*at != &member[i])
 			at = &(*at)->next;

@@ -112,7 +112,7 @@ do_row(void *first)
  * order.
  */
 static void
-tell_row(void)
+report_batch(void)
 {
 	struct rtnl_work *w = nl.row, *next;
 
@@ -146,7 +146,7 @@ settle(void)
 		rc = worker_wait(nl.aside, patience, &none);
 	} while (rc != 0 && nl.leaves && nl.pieces != before);
 	if (rc == 0)
-		tell_row();
+		report_batch();
 	else
 		nl.hurry = clock_ms() + PAUSE_MS;
 }
@@ -170,7 +170,7 @@ begin_row(void)
 static void
 on_worker_done(void *ctx, int result)
 {
-	tell_row();
+	report_batch();
 	(void)begin_row();
 }
 

@@ -31,7 +31,7 @@ on_writable(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 static void
-on_limit(struct ev_loop *loop, ev_timer *w, int revents)
+on_end_probe(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct tcp_probe *p = w->data;
 
@@ -50,7 +50,7 @@ tcp_probe_start(struct tcp_probe *p, struct ev_loop *loop, const struct svip_add
 	p->began = clock_ms();
 	p->running = true;
 	ev_io_init(&p->io, on_writable, fd, EV_WRITE);
-	ev_init(&p->limit, on_limit);
+	ev_init(&p->limit, on_end_probe);
 	/*
 	 * Give the timeout the lowest priority, so that after a stall a pending result is handled
 	 * first.

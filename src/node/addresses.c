@@ -280,7 +280,7 @@ report_deferred(void)
 }
 
 static void
-on_deferred_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_report_deferred(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	report_deferred();
 }
@@ -465,7 +465,7 @@ addresses_open(const char **what)
 	*what = "netlink";
 	if (rc != 0)
 		return rc;
-	ev_init(&deferred_timer, on_deferred_timer);
+	ev_init(&deferred_timer, on_report_deferred);
 	*what = "thread for the lease file";
 	rc = holds_background(d->loop, report_deferred);
 	if (rc != 0)

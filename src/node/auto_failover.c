@@ -322,7 +322,7 @@ evaluate(int s, svip_ms now)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_check_triggers(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	const struct context *d = context_get();
 	static unsigned first; /* rotates, so that all instances get probes and failovers */
@@ -345,7 +345,7 @@ void
 auto_failover_soon(void)
 {
 	if (!ev_is_active(&timer) && !ev_is_pending(&timer))
-		ev_init(&timer, on_timer);
+		ev_init(&timer, on_check_triggers);
 	clock_alarm(context_get()->loop, &timer, 0);
 }
 

@@ -24,7 +24,10 @@ enum {
 	MANY = 32,
 	/* Health checks treat the main process as hung if an update is this much overdue. */
 	LATE_MS = 2000,
-	/* endpoints_say() leaves this many extension fields of a heartbeat for other modules. */
+	/*
+	 * endpoints_add_to_heartbeat() leaves this many extension fields of a heartbeat for other
+	 * modules.
+	 */
 	WORDS_LEFT = 2,
 };
 
@@ -85,7 +88,7 @@ endpoints_close(int i)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_update_endpoints(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	const struct context *d = context_get();
 	struct endpoints *all = &ipc_server_snapshot()->endpoints;
@@ -116,7 +119,7 @@ endpoints_follow(void)
 	if (!on && d->set->metrics.port == 0)
 		return;
 	if (!ev_is_active(&timer))
-		ev_init(&timer, on_timer);
+		ev_init(&timer, on_update_endpoints);
 	clock_alarm(d->loop, &timer, 0);
 }
 
@@ -127,7 +130,7 @@ endpoints_follow(void)
  * it adds only one, to every second heartbeat.
  */
 void
-endpoints_say(struct heartbeat *hb)
+endpoints_add_to_heartbeat(struct heartbeat *hb)
 {
 	static unsigned turn, beats;
 	const struct context *d = context_get();

@@ -22,7 +22,7 @@ void endpoints_publish(int instance);
  * Send and receive the replicas' lag, so that the master knows when it must serve reads in their
  * place.
  */
-void endpoints_say(struct heartbeat *);
+void endpoints_add_to_heartbeat(struct heartbeat *);
 void endpoints_heard(int node, const struct heartbeat *);
 
 #endif

@@ -33,8 +33,8 @@ enum {
 	NEWS_MS = 50,
 	/*
 	 * An unchanged report takes a heartbeat's last free field only once in this many
-	 * heartbeats. The number is odd, because endpoints_say() needs that field in every second
-	 * one.
+	 * heartbeats. The number is odd, because endpoints_add_to_heartbeat() needs that field in
+	 * every second one.
 	 */
 	LAST_WORD_EVERY = 7,
 };
@@ -58,10 +58,10 @@ static const struct movers_owner *owner;
 static unsigned turn;     /* the next instance to tell the peers of */
 static svip_ms news_sent; /* when the last extra heartbeat was sent */
 
-static void on_due(void);
+static void on_advance_movers(void);
 static void finish(void *, const struct script_outcome *);
 
-static struct script_runs runs = { .due = on_due, .finish = finish };
+static struct script_runs runs = { .due = on_advance_movers, .finish = finish };
 
 static struct mover_report
 report_of(int s, int node)
@@ -193,7 +193,7 @@ follow(struct mover_runner *r, svip_ms now)
 }
 
 static void
-on_due(void)
+on_advance_movers(void)
 {
 	struct context *d = context_get();
 	svip_ms now = clock_ms(), next = SVIP_NEVER;
@@ -210,7 +210,10 @@ on_due(void)
 		room = runs.running < (m->holding ? RUNS_MAX : STANDBY_RUNS_MAX);
 		if (room && mover_due(m) <= now)
 			start(r);
-		/* Without room no timer is needed: the end of a run calls on_due() again. */
+		/*
+		 * Without room no timer is needed: the end of a run calls on_advance_movers()
+		 * again.
+		 */
 		if (room)
 			next = min_ms(next, mover_due(m));
 		tell_auto_failover(r);

@@ -11,7 +11,7 @@
 #include "runtime/context.h"
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_run_due_scripts(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	const struct script_runs *all = w->data;
 
@@ -22,7 +22,7 @@ void
 script_runs_wake(struct script_runs *all, svip_ms after_ms)
 {
 	ev_timer_stop(context_get()->loop, &all->timer);
-	ev_timer_init(&all->timer, on_timer, 0, 0);
+	ev_timer_init(&all->timer, on_run_due_scripts, 0, 0);
 	all->timer.data = all;
 	clock_alarm(context_get()->loop, &all->timer, after_ms);
 }

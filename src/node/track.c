@@ -26,10 +26,10 @@ struct track_runner {
 	svip_ms last; /* when the last run ended */
 };
 
-static void on_due(void);
+static void on_run_next_script(void);
 static void finish(void *, const struct script_outcome *);
 
-static struct script_runs runs = { .due = on_due, .finish = finish };
+static struct script_runs runs = { .due = on_run_next_script, .finish = finish };
 
 static void
 publish(int s)
@@ -96,7 +96,7 @@ next_in_turn(void)
 }
 
 static void
-on_due(void)
+on_run_next_script(void)
 {
 	const struct context *d = context_get();
 	int s = next_in_turn();

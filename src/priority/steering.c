@@ -347,7 +347,7 @@ steering_tick(void)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_advance_steering(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	steering_tick();
 }
@@ -377,7 +377,7 @@ void
 steering_start(const char *path)
 {
 	priority_store_start(path, steering_tick);
-	ev_timer_init(&timer, on_timer, 0, 0);
+	ev_timer_init(&timer, on_advance_steering, 0, 0);
 	started = true;
 	wake(0);
 }

@@ -326,7 +326,7 @@ most_due(svip_ms now)
 }
 
 static void
-on_step(struct ev_loop *loop, struct ev_timer *timer, int revents)
+on_advance_check(struct ev_loop *loop, struct ev_timer *timer, int revents)
 {
 	svip_ms now = clock_ms();
 	int s;
@@ -353,8 +353,8 @@ readiness_watch_tick(void)
 	}
 	if (ev_is_active(&step))
 		return;
-	ev_init(&step, on_step);
-	on_step(context_get()->loop, &step, 0);
+	ev_init(&step, on_advance_check);
+	on_advance_check(context_get()->loop, &step, 0);
 }
 
 void

@@ -139,7 +139,7 @@ config_change_tick(void)
 }
 
 static void
-on_soon(struct ev_loop *loop, ev_timer *w, int revents)
+on_advance_change(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	config_change_tick();
 }
@@ -152,6 +152,6 @@ config_change_heard(void)
 
 	if (d->file == NULL || ev_is_active(&soon) || ev_is_pending(&soon))
 		return;
-	ev_timer_init(&soon, on_soon, 0, 0);
+	ev_timer_init(&soon, on_advance_change, 0, 0);
 	ev_timer_start(d->loop, &soon);
 }

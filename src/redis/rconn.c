@@ -293,7 +293,7 @@ arm(struct rconn *c)
 }
 
 static void
-on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
+on_check_timeouts(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct rconn *c = w->data;
 
@@ -713,7 +713,7 @@ rconn_open(
 	c->connect_by = clock_ms() + conf->connect_ms;
 	c->command_ms = conf->command_ms;
 	ev_init(&c->io, on_io);
-	ev_init(&c->timer, on_timer);
+	ev_init(&c->timer, on_check_timeouts);
 	c->io.data = c->timer.data = c;
 	if (owner->message != NULL)
 		/*

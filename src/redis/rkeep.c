@@ -55,7 +55,7 @@ on_down(void *ctx, enum rconn_why why, const char *text)
 }
 
 static void
-on_retry(struct ev_loop *loop, struct ev_timer *w, int revents)
+on_reconnect(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct rkeep *k = w->data;
 	struct rconn_conf conf;
@@ -79,7 +79,7 @@ rkeep_init(struct rkeep *k, struct ev_loop *loop, const struct rkeep_owner *owne
 		.ctx = ctx,
 		.events = { on_up, owner->message, on_down },
 		.attempted = SVIP_LONG_AGO };
-	ev_init(&k->retry, on_retry);
+	ev_init(&k->retry, on_reconnect);
 	k->retry.data = k;
 }
 

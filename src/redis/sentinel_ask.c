@@ -19,7 +19,7 @@ on_answer(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 {
 	const struct server *s = ((struct rkeep *)ctx)->ctx;
 	struct request r = *(struct request *)(uintptr_t)tag;
-	int instance = sentinel_of_tag(s->set, r.instance);
+	int instance = sentinel_tag_instance(s->set, r.instance);
 
 	free((void *)(uintptr_t)tag);
 	if (instance != -1)

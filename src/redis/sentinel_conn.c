@@ -23,7 +23,7 @@ sentinel_tag(const struct sentinels *set, int instance)
 }
 
 int
-sentinel_of_tag(const struct sentinels *set, uint64_t tag)
+sentinel_tag_instance(const struct sentinels *set, uint64_t tag)
 {
 	uint32_t serial = (uint32_t)(tag >> 32), i = (uint16_t)tag;
 

@@ -173,7 +173,7 @@ struct sentinels {
 /* sentinel_conn.c */
 uint64_t sentinel_tag(const struct sentinels *, int instance);
 /* Returns the instance that the tag identifies, or -1 if it has been removed. */
-int sentinel_of_tag(const struct sentinels *, uint64_t tag);
+int sentinel_tag_instance(const struct sentinels *, uint64_t tag);
 /* Helpers for an rkeep whose ctx is the server: choose its address, handle "up", handle "down". */
 bool sentinel_where(struct rkeep *, struct rconn_conf *);
 void sentinel_greet(struct rkeep *);

@@ -90,7 +90,7 @@ on_known(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	struct server *s = ((struct rkeep *)ctx)->ctx;
 	struct odd unknown = { 0 }, missing = { 0 };
 	struct sentinel_other list[REPLY_SENTINELS_MAX];
-	int instance = sentinel_of_tag(s->set, tag), n;
+	int instance = sentinel_tag_instance(s->set, tag), n;
 
 	if (instance == -1 || sentinel_reply_sentinels(reply, list, &n) != REPLY_FINE ||
 	    !compare(s, list, n, &unknown, &missing))
@@ -100,7 +100,7 @@ on_known(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	 * another instance has mismatches.
 	 */
 	if (unknown.n + missing.n == 0 && s->known_tag != tag &&
-	    sentinel_of_tag(s->set, s->known_tag) != -1)
+	    sentinel_tag_instance(s->set, s->known_tag) != -1)
 		return;
 	s->unknown = unknown;
 	s->missing = missing;

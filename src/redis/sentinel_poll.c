@@ -175,7 +175,7 @@ on_addr(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	struct query *q = query_of(ctx);
 	struct sentinels *set = q->server->set;
-	int instance = sentinel_of_tag(set, tag);
+	int instance = sentinel_tag_instance(set, tag);
 	enum reply_fault fault;
 	struct svip_host addr;
 	char text[REPLY_TEXT_MAX];
@@ -321,7 +321,7 @@ sentinel_poll_unsure(struct sentinels *set, int instance)
 }
 
 static void
-on_soon(struct ev_loop *loop, struct ev_timer *w, int revents)
+on_send_queries(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct server *s = w->data;
 
@@ -332,7 +332,7 @@ on_soon(struct ev_loop *loop, struct ev_timer *w, int revents)
 /* ---- the spare connection ---- */
 
 static void
-on_lag(struct ev_loop *loop, struct ev_timer *w, int revents)
+on_reply_overdue(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct server *s = w->data;
 	svip_ms now = clock_ms(), first = oldest(s), wait = lag_ms(s->set);
@@ -392,7 +392,7 @@ tick(struct server *s, svip_ms now)
 
 /* Polls all Sentinels together, because a wake-up costs more than a query. */
 static void
-on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
+on_poll_sentinels(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct sentinels *set = w->data;
 	svip_ms now = clock_ms();
@@ -454,7 +454,7 @@ sentinel_poll_timing(struct sentinels *set)
 	if (ev_is_active(&set->tick) && set->tick.repeat == every)
 		/* Leave a running timer alone, so that a reload does not delay the next poll. */
 		return;
-	ev_set_cb(&set->tick, on_tick);
+	ev_set_cb(&set->tick, on_poll_sentinels);
 	set->tick.data = set;
 	set->tick.repeat = every;
 	ev_timer_again(set->loop, &set->tick);
@@ -465,8 +465,8 @@ sentinel_poll_init(struct server *s)
 {
 	static const struct rkeep_owner owner = { sentinel_where, on_up, NULL, on_down };
 
-	ev_init(&s->soon, on_soon);
-	ev_init(&s->lag, on_lag);
+	ev_init(&s->soon, on_send_queries);
+	ev_init(&s->lag, on_reply_overdue);
 	s->soon.data = s->lag.data = s;
 	for (int i = 0; i < QUERIES; i++) {
 		s->query[i].server = s;

@@ -111,7 +111,7 @@ restart_later(struct ev_loop *loop, const char *why)
 }
 
 static void
-on_restart(struct ev_loop *loop, ev_timer *w, int revents)
+on_restart_control(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct context *d = context_get();
 	int rc = spawn(d->next != NULL ? d->next : d->set, true);
@@ -273,7 +273,7 @@ ipc_server_status(void)
 }
 
 static void
-on_turn(struct ev_loop *loop, ev_prepare *w, int revents)
+on_notify_control(struct ev_loop *loop, ev_prepare *w, int revents)
 {
 	uint64_t newest = context_get()->history.number;
 
@@ -296,8 +296,8 @@ ipc_server_init(int control, ipc_server_handler *carry_out, void (*came)(void))
 	o.control = control;
 	ev_init(&o.requested, on_request);
 	ev_init(&o.answered, on_answer);
-	ev_init(&o.restart, on_restart);
-	ev_prepare_init(&o.turn, on_turn);
+	ev_init(&o.restart, on_restart_control);
+	ev_prepare_init(&o.turn, on_notify_control);
 	/* Serve the control process at the lowest priority, so that lease renewals come first. */
 	ev_set_priority(&o.requested, EV_MINPRI);
 	ev_set_priority(&o.answered, EV_MINPRI);

@@ -154,7 +154,7 @@ on_control_started(void)
 }
 
 static void
-on_beat(struct ev_loop *loop, ev_timer *w, int revents)
+on_heartbeat_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	events_send(true);
 	ready();
@@ -177,7 +177,7 @@ on_beat(struct ev_loop *loop, ev_timer *w, int revents)
  * restarted while its leases are still valid, and can keep its VIPs.
  */
 static void
-on_watchdog(struct ev_loop *loop, ev_timer *w, int revents)
+on_ping_watchdog(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	svip_ms limit = min_ms(2 * sdnotify_watchdog_ms(), context_get()->set->lease_ms / 2);
 
@@ -325,9 +325,9 @@ daemon_start(void)
 	struct context *d = context_get();
 	double beat_s = (double)timing_heartbeat_ms(d->set) / 1000;
 
-	ev_timer_init(&beat, on_beat, beat_s, beat_s);
+	ev_timer_init(&beat, on_heartbeat_tick, beat_s, beat_s);
 	ev_timer_start(d->loop, &beat);
-	ev_timer_init(&watchdog, on_watchdog, 0, 0);
+	ev_timer_init(&watchdog, on_ping_watchdog, 0, 0);
 	if (sdnotify_watchdog_ms() > 0)
 		ev_timer_start(d->loop, &watchdog);
 	clock_offset = clock_offset_ms();
@@ -359,7 +359,7 @@ all_clear(struct context *d)
 }
 
 static void
-on_stop_limit(struct ev_loop *loop, ev_timer *w, int revents)
+on_finish_stop(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct context *d = context_get();
 	static int ticks;
@@ -417,7 +417,7 @@ daemon_stop(const char *cause, bool hand_over)
 	events_post(.kind = EV_STOP);
 	steering_tick();
 	events_send(true);
-	ev_timer_init(&stop_limit, on_stop_limit, 0, 0.02);
+	ev_timer_init(&stop_limit, on_finish_stop, 0, 0.02);
 	ev_timer_start(d->loop, &stop_limit);
 }
 

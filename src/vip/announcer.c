@@ -202,7 +202,7 @@ has_family(const struct announcement *a, int family)
 }
 
 static void
-on_ask(struct ev_loop *loop, ev_timer *w, int revents)
+on_ask_neighbours(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct announcement *a;
 	int left = ASKS_TURN;
@@ -260,7 +260,7 @@ arm(struct announcement *a)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_send_announcements(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct announcement *a = w->data;
 	int instance = (int)(a - an.inst);
@@ -300,7 +300,7 @@ announcer_init(struct ev_loop *loop, const struct set_arp *arp, bool (*may)(int)
 	an.loop = loop;
 	an.arp = *arp;
 	an.may = may;
-	ev_init(&an.ask_timer, on_ask);
+	ev_init(&an.ask_timer, on_ask_neighbours);
 	return 0;
 }
 
@@ -316,7 +316,7 @@ announcer_add(int instance, const char *name)
 	struct announcement *a = &an.inst[instance];
 
 	*a = (struct announcement){ .name = name, .due = SVIP_NEVER };
-	ev_timer_init(&a->timer, on_timer, 0, 0);
+	ev_timer_init(&a->timer, on_send_announcements, 0, 0);
 	a->timer.data = a;
 	for (int i = 0; i < SVIP_ADDRESSES_MAX; i++) {
 		if (an.defended[i][instance] != 0) /* left by an earlier instance with this index */

@@ -109,7 +109,7 @@ build_filter(int family, struct sock_filter code[FILTER_MAX])
 }
 
 static void
-on_settle(struct ev_loop *loop, ev_timer *timer, int revents)
+on_rebuild_filters(struct ev_loop *loop, ev_timer *timer, int revents)
 {
 	static struct sock_filter code[FILTER_MAX];
 
@@ -171,7 +171,7 @@ probe(const struct watch *w, const struct svip_addr *a)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *timer, int revents)
+on_send_probes(struct ev_loop *loop, ev_timer *timer, int revents)
 {
 	int left = PROBES_MAX;
 
@@ -202,9 +202,9 @@ conflict_init(
 	cf.found = found;
 	packet_socket_init(&cf.tap[0], loop, ETH_P_ARP, hear);
 	packet_socket_init(&cf.tap[1], loop, ETH_P_IPV6, hear);
-	ev_init(&cf.timer, on_timer);
+	ev_init(&cf.timer, on_send_probes);
 	cf.timer.repeat = PROBE_MS / 1000.0;
-	ev_init(&cf.settle, on_settle);
+	ev_init(&cf.settle, on_rebuild_filters);
 }
 
 void

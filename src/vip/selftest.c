@@ -120,7 +120,7 @@ selftest_fini(void)
 }
 
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_check_progress(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	svip_ms now = clock_ms();
 
@@ -168,7 +168,7 @@ selftest_start(struct ev_loop *loop, bool touch, void (*done)(void))
 		t.work = (struct rtnl_work){ .work = add_addresses, .ended = on_added };
 		rtnl_do(&t.work);
 	}
-	ev_timer_init(&t.timer, on_timer, LOOK_MS / 1000.0, LOOK_MS / 1000.0);
+	ev_timer_init(&t.timer, on_check_progress, LOOK_MS / 1000.0, LOOK_MS / 1000.0);
 	ev_timer_start(loop, &t.timer);
 }
 

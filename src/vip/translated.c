@@ -121,7 +121,7 @@ close_list(void)
 }
 
 static void
-on_again(struct ev_loop *loop, ev_timer *w, int revents)
+on_start_dump(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	char out[CT_DUMP_MAX] __attribute__((aligned(8)));
 	int rc;
@@ -233,7 +233,7 @@ translated_count(void)
  * may load a kernel module, and that delay must not happen during a release.
  */
 static void
-on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+on_check_conntrack(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	svip_ms now = clock_ms();
 
@@ -269,7 +269,7 @@ translated_init(struct ev_loop *loop, void (*ended)(int, int, int, svip_ms))
 	t.raw[0] = open_raw(AF_INET);
 	t.raw[1] = open_raw(AF_INET6);
 	ev_init(&t.watch, on_readable);
-	ev_init(&t.again, on_again);
-	ev_timer_init(&t.timer, on_timer, 0, LOOK_MS / 1000.0);
+	ev_init(&t.again, on_start_dump);
+	ev_timer_init(&t.timer, on_check_conntrack, 0, LOOK_MS / 1000.0);
 	ev_timer_start(loop, &t.timer);
 }

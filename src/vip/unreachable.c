@@ -29,8 +29,8 @@ enum {
 	BACK_MS = 5,
 	LATE_MS = 2 * WAIT_MS + BACK_MS,
 	/*
-	 * The delay from a release to on_gone(), so that one pass over the connections covers
-	 * several releases.
+	 * The delay from a release to on_reset_local_attempts(), so that one pass over the
+	 * connections covers several releases.
 	 */
 	GONE_MS = 20,
 	QUEUE_MAX = UNREACHABLE_MAX, /* the most ICMP errors in the queue */
@@ -76,7 +76,7 @@ static struct {
 	 * first queued ICMP error is due.
 	 */
 	ev_timer end, send;
-	ev_timer gone; /* calls on_gone() soon after a release */
+	ev_timer gone; /* calls on_reset_local_attempts() soon after a release */
 	struct log_limit limit;
 } u;
 
@@ -190,7 +190,7 @@ answer(const struct waiting *w, svip_ms now)
 }
 
 static void
-on_due(struct ev_loop *loop, ev_timer *timer, int revents)
+on_send_due_replies(struct ev_loop *loop, ev_timer *timer, int revents)
 {
 	svip_ms now = clock_ms();
 
@@ -216,13 +216,13 @@ has_gone(const struct svip_addr *a)
  * reconnected just before the removal, and its attempt would hang for minutes.
  */
 static void
-on_gone(struct ev_loop *loop, ev_timer *timer, int revents)
+on_reset_local_attempts(struct ev_loop *loop, ev_timer *timer, int revents)
 {
 	(void)reset_attempts(has_gone);
 }
 
 static void
-on_end(struct ev_loop *loop, ev_timer *timer, int revents)
+on_close_sockets(struct ev_loop *loop, ev_timer *timer, int revents)
 {
 	packet_socket_shut(&u.tap[0]);
 	packet_socket_shut(&u.tap[1]);
@@ -236,9 +236,9 @@ unreachable_init(struct ev_loop *loop)
 	u.loop = loop;
 	packet_socket_init(&u.tap[0], loop, ETH_P_IP, hear);
 	packet_socket_init(&u.tap[1], loop, ETH_P_IPV6, hear);
-	ev_init(&u.end, on_end);
-	ev_init(&u.send, on_due);
-	ev_init(&u.gone, on_gone);
+	ev_init(&u.end, on_close_sockets);
+	ev_init(&u.send, on_send_due_replies);
+	ev_init(&u.gone, on_reset_local_attempts);
 }
 
 static void

@@ -328,7 +328,7 @@ reset_parting(void)
  * kernel sends nothing from an IPv4 address that it does not have.
  */
 void
-vip_part(void)
+vip_release_dropped(void)
 {
 	svip_ms began, took;
 	int rc;

@@ -146,7 +146,7 @@ void vip_renew_all(void);
 void vip_tell_kernel(struct vip *);
 
 /* Releases all instances dropped in this loop iteration. */
-void vip_part(void);
+void vip_release_dropped(void);
 
 struct vip_request *vip_request_new(int owner, int n);
 void vip_request_free(struct vip_request *); /* may be called while the request is running */

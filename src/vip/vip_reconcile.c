@@ -195,7 +195,7 @@ reconcile(int i)
 }
 
 static void
-on_mend(struct ev_loop *loop, ev_timer *w, int revents)
+on_request_reconcile(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	vip_all()->dirty = true;
 	vip_hold_later();
@@ -290,7 +290,7 @@ vip_confirm(void)
 	if (v->n_renewals > 0)
 		vip_renew_all();
 	for (int looks = 0; looks < LOOKS_MAX; looks++) {
-		vip_part(); /* callbacks after a dump may release more instances */
+		vip_release_dropped(); /* callbacks after a dump may release more instances */
 		if (!begin_look())
 			return;
 	}
@@ -310,7 +310,7 @@ vip_await(int i)
 }
 
 static void
-on_again(struct ev_loop *loop, ev_timer *w, int revents)
+on_wake_loop(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	/* Only wakes the loop: the dump starts at the end of this iteration. */
 }
@@ -321,7 +321,7 @@ vip_reconcile_init(struct ev_loop *loop)
 	struct vips *v = vip_all();
 
 	v->loop = loop;
-	ev_init(&v->again, on_again);
-	ev_init(&v->mend, on_mend);
+	ev_init(&v->again, on_wake_loop);
+	ev_init(&v->mend, on_request_reconcile);
 	look.work = (struct rtnl_work){ .work = read_all, .ended = on_looked };
 }

@@ -171,7 +171,7 @@ shut(struct nft_batch *b, int family, uint32_t done)
 
 /*
  * Adds the rule that deletes an address's element for an update with `replace`. That can only block
- * the address; the rules of let_through() add it again at once.
+ * the address; the rules of add_allow_rules() add it again at once.
  */
 static void
 delete_first(struct nft_batch *b, int family)
@@ -191,7 +191,7 @@ delete_first(struct nft_batch *b, int family)
  * because the kernel may be preempted in between.
  */
 static void
-let_through(struct nft_batch *b, int family, const uint32_t *step, uint32_t done)
+add_allow_rules(struct nft_batch *b, int family, const uint32_t *step, uint32_t done)
 {
 	for (int i = 0; i < FENCE_STEPS; i++) {
 		begin(b, step[i], family);
@@ -245,9 +245,9 @@ obey(struct nft_batch *b, const uint32_t *step, uint32_t done, uint32_t late)
 	token_must_be(b, true);
 	nft_rule_end(b, late);
 	delete_first(b, 4);
-	let_through(b, 4, step, done);
+	add_allow_rules(b, 4, step, done);
 	delete_first(b, 6);
-	let_through(b, 6, step, done);
+	add_allow_rules(b, 6, step, done);
 	take_back(b, 4);
 	take_back(b, 6);
 	nft_rule_begin(b, CHAIN);

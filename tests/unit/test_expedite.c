@@ -18,20 +18,20 @@ only_refusals_without_a_break_count(void **state)
 	struct expedite e = { 0 };
 	svip_ms now = 1000;
 
-	assert_false(expedite_tried(&e, true, 100, now));
-	assert_false(expedite_tried(&e, true, 100, now += 50));
-	assert_false(expedite_tried(&e, true, 100, now += 49));
-	assert_true(expedite_tried(&e, true, 100, now += 1));
-	assert_false(expedite_tried(
+	assert_false(expedite_note_connect(&e, true, 100, now));
+	assert_false(expedite_note_connect(&e, true, 100, now += 50));
+	assert_false(expedite_note_connect(&e, true, 100, now += 49));
+	assert_true(expedite_note_connect(&e, true, 100, now += 1));
+	assert_false(expedite_note_connect(
 	    &e, false, 100, now += 40)); /* it has answered, or something else was wrong */
-	assert_false(expedite_tried(&e, true, 100, now += 200));
-	assert_false(expedite_tried(&e, true, 100, now += 100));
-	assert_true(expedite_tried(&e, true, 100, now += 100));
+	assert_false(expedite_note_connect(&e, true, 100, now += 200));
+	assert_false(expedite_note_connect(&e, true, 100, now += 100));
+	assert_true(expedite_note_connect(&e, true, 100, now += 100));
 	assert_false(
-	    expedite_tried(&e, true, 100, now += 501)); /* nobody knows what was meanwhile */
-	assert_false(expedite_tried(&e, true, 100, now += 500));
-	assert_true(expedite_tried(&e, true, 100, now += 500));
-	assert_false(expedite_tried(&e, true, 0, now += 50)); /* switched off */
+	    expedite_note_connect(&e, true, 100, now += 501)); /* nobody knows what was meanwhile */
+	assert_false(expedite_note_connect(&e, true, 100, now += 500));
+	assert_true(expedite_note_connect(&e, true, 100, now += 500));
+	assert_false(expedite_note_connect(&e, true, 0, now += 50)); /* switched off */
 }
 
 static void
@@ -39,8 +39,8 @@ two_refusals_are_too_few_however_long_they_took(void **state)
 {
 	struct expedite e = { 0 };
 
-	assert_false(expedite_tried(&e, true, 100, 1000));
-	assert_false(expedite_tried(&e, true, 100, 1400));
+	assert_false(expedite_note_connect(&e, true, 100, 1000));
+	assert_false(expedite_note_connect(&e, true, 100, 1400));
 }
 
 static void
@@ -62,7 +62,8 @@ a_hold_is_given_up_once(void **state)
 	assert_false(expedite_answer(&e, 0, REPLICATION_YES, false, true, 1001));
 	assert_int_equal(expedite_ask(&e, all, 3, 2000), -1);
 	assert_false(expedite_begin(&e, 7, 3000));
-	assert_false(expedite_tried(&e, false, 100, 3500)); /* it came back, and held again */
+	assert_false(
+	    expedite_note_connect(&e, false, 100, 3500)); /* it came back, and held again */
 	assert_true(expedite_begin(&e, 7, 3600));
 	assert_true(expedite_begin(&e, 8, 4000));
 	e.asking = false;
