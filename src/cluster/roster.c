@@ -250,7 +250,7 @@ roster_ask(struct roster_entry *e, bool local, rconn_answer *on_info, uint64_t i
 	unsigned settings = e->needed & ~e->current;
 	svip_ms now = clock_ms();
 
-	if (e->read < e->of->thorough && (e->read == 0 || now - e->read >= REREAD_MS)) {
+	if (e->read < e->thorough && (e->read == 0 || now - e->read >= REREAD_MS)) {
 		e->read = now;
 		settings |= COMPARED | (unsigned)local << TAG_MASTERAUTH;
 	}

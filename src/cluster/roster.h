@@ -26,6 +26,7 @@ struct roster_entry {
 	bool surveyed;     /* a replica that the present survey needs */
 	bool acknowledges; /* as its master last listed it */
 	svip_ms refused;   /* since when a replica has refused the login; 0: it does not */
+	svip_ms thorough;  /* the roster's, as of its last query, which may outlast that survey */
 	svip_ms priority_since, offset_since;
 	struct replica answer; /* its host and, for a replica, its last answer */
 	struct profile profile;

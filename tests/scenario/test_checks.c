@@ -119,6 +119,20 @@ STORY(a_login_that_was_briefly_refused_is_soon_tried_again)
 	SAYS(svipctl_status(B), "!NOAUTH");
 }
 
+STORY(a_replica_that_connects_only_after_the_check_is_still_compared)
+{
+	start();
+	expect(10000, "svipd.B > redis.C: ACL USERS");
+	run(500);
+	tell_redis(C, "CLIENT KILL TYPE normal");
+	run(2 * CHECK_MS + 1500);
+	cut(B, C);
+	expect(CHECK_MS, "svipd.B connects to redis.C");
+	run(500);
+	heal();
+	expect(2000, "svipd.B > redis.C: ACL USERS");
+}
+
 /* Both make a query last until its timeout, while the master goes on writing. */
 SWEEP_BY(a_server_that_hangs_does_not_put_the_replicas_behind, 0, 1, 1)
 {
