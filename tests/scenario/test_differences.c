@@ -258,17 +258,32 @@ hands_over_twice_in_silence(void)
 	}
 }
 
+/* Starts svipd beside a Redis that listens on the usual port, and announces this one. */
+static void
+start_announcing(int h, int port)
+{
+	world->redis[h].other_port = port;
+	world->redis[h].port_forwarded = true;
+	reconfigure(h, false, port == 0 ? "" : text("announce = \"%s:%d\"", net_address(h), port));
+	start_svipd(h);
+}
+
 STORY(ports_may_differ_by_announcement)
 {
 	start(.cold = true);
-	for (int h = A; h <= C; h++) {
-		world->redis[h].other_port = h == A ? 0 : 16379;
-		world->redis[h].port_forwarded = true;
-		reconfigure(
-		    h, false, h == A ? "" : text("announce = \"%s:16379\"", net_address(h)));
-		start_svipd(h);
-	}
+	for (int h = A; h <= C; h++)
+		start_announcing(h, h == A ? 0 : 16379);
 	hands_over_twice_in_silence();
+}
+
+STORY(an_announced_port_proves_nothing_about_a_replica_that_cannot_be_queried)
+{
+	start(.cold = true);
+	cut(B, C);
+	for (int h = A; h <= C; h++)
+		start_announcing(h, 16379 + h);
+	run(2 * NOTICE_MS);
+	SAYS(svipctl_status(B), "!has port");
 }
 
 static void
