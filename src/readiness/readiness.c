@@ -275,7 +275,7 @@ bool
 readiness_refuse_difference(const struct survey *f, const struct replica *r, struct readiness *v)
 {
 	struct difference_pair pair = facts_pair(f, r);
-	struct difference d = difference_describe(&pair, difference_worst(&pair));
+	struct difference d = difference_describe(&pair, r->differs_in);
 
 	v->difference = true;
 	return readiness_refuse(v, d.code, d.text, d.next);

@@ -635,7 +635,7 @@ list_others(const struct survey *f, const struct plan_facts *facts, const struct
 		for (int row = 0; row < DIFFERENCE_ROWS && is_running(f, r); row++) {
 			if (difference_grade(&pair, row) == DIFFERENCE_NONE ||
 			    (replica_same_redis(&r->listed, &worst->listed) &&
-			        row == difference_worst(&pair)))
+			        row == r->differs_in))
 				continue;
 			text_fit(v->text, sizeof(v->text),
 			    text_of("%s%s %s on %s", v->text, separator, difference_subject(row),
