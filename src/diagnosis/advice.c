@@ -94,10 +94,10 @@ advice_lost_master(struct cause *c, bool blocked)
 	int node = cause_master_node(c->report, c->index);
 	enum fate fate = master_fate(c);
 	char host[SVIP_HOST_MAX];
-	struct master_view seen;
 	struct master_view named = report_master(c->report, c->index);
+	bool restart_is_quicker =
+	    known->master_aof && fate == FATE_STOPPED && !tracker_in_sentinel(&named);
 
-	seen = report_master(c->report, c->index);
 	text_fit(
 	    host, sizeof(host), node != -1 ? text_addr(&c->set->node[node]) : named.master->name);
 	c->decisive = true;
@@ -108,8 +108,7 @@ advice_lost_master(struct cause *c, bool blocked)
 	 */
 	if (fate == FATE_HANGS)
 		advise_waking(c, host, blocked);
-	else if (c->urgent || (blocked && known->best.copy == COPY_UNKNOWN) ||
-	         (known->master_aof && fate == FATE_STOPPED && !tracker_in_sentinel(&seen)))
+	else if (c->urgent || (blocked && known->best.copy == COPY_UNKNOWN) || restart_is_quicker)
 		advise_return(c, host, fate, blocked);
 	else
 		advise_failover(c, host, fate, blocked);

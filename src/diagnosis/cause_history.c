@@ -96,13 +96,15 @@ bool
 cause_has_lost_writes(const struct report *r, int index, int node)
 {
 	enum node_redis redis = redis_on(r, index, node);
+	bool host_silent =
+	    node != r->set->self && core_peer_state(r->core, node, r->now) == PEER_SILENT;
+	bool out_of_reach = redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT ||
+	                    cause_is_blackholed(r, node) || host_silent;
 	struct report_past past;
 
 	/* A Redis whose lag is known has already copied the present master. */
 	if (r->slot[index].behind_ms[node] >= 0 || node == cause_master_node(r, index) ||
-	    (redis != NODE_REDIS_STOPPED && redis != NODE_REDIS_SILENT &&
-	        !cause_is_blackholed(r, node) &&
-	        (node == r->set->self || core_peer_state(r->core, node, r->now) != PEER_SILENT)))
+	    !out_of_reach)
 		return false;
 	past = past_of(r, index);
 	return svip_addr_same(&past.lost_on, &r->set->node[node]);

@@ -218,11 +218,13 @@ cause_master_stranger(struct cause *c)
 {
 	const struct svip_host *master = named_in_vain(c);
 	struct svip_addr a;
+	bool cannot_be_node;
 
-	if (master == NULL || !set_nodes_tell(c->conf) || has_name_fault(c) ||
-	    node_of(c, master) != -1 || is_virtual(c->report, master) ||
-	    svip_host_loopback(master) ||
-	    (svip_host_addr(master, &a) && a.family != c->set->node[0].family))
+	if (master == NULL || !set_nodes_tell(c->conf) || has_name_fault(c))
+		return false;
+	cannot_be_node = is_virtual(c->report, master) || svip_host_loopback(master) ||
+	                 (svip_host_addr(master, &a) && a.family != c->set->node[0].family);
+	if (node_of(c, master) != -1 || cannot_be_node)
 		return false;
 	return list_it(c, master) &&
 	       cause_say(c,
@@ -275,18 +277,16 @@ bool
 cause_redis_apart(struct cause *c)
 {
 	const struct listing *check = &c->slot->listing;
-	int node;
 	struct master_view named = report_master(c->report, c->index);
+	int node = named.count > 0 ? node_of(c, named.master) : -1;
+	bool missing =
+	    check->absent >= SURE ? check->other_port == 0 : is_replica_missing(c, &named);
+	bool second_master =
+	    c->in->role_master && named.majority && !named.me && !core_holds(c->core, c->in);
+	/* A master that matches no other node may be the local Redis under another address. */
+	bool may_be_local = (node == -1 || node == c->core->conf.self) && set_nodes_tell(c->conf);
 
-	node = named.count > 0 ? node_of(c, named.master) : -1;
-	/*
-	 * Among other cases, report nothing if the Sentinels' master matches no other node: it may
-	 * be the local Redis under another address.
-	 */
-	if (!(check->absent >= SURE ? check->other_port == 0 : is_replica_missing(c, &named)) ||
-	    !c->in->role_master || !named.majority || named.me || core_holds(c->core, c->in) ||
-	    is_anothers(c) || has_name_fault(c) ||
-	    ((node == -1 || node == c->core->conf.self) && set_nodes_tell(c->conf)))
+	if (!missing || !second_master || may_be_local || is_anothers(c) || has_name_fault(c))
 		return false;
 	cause_next(
 	    c, "%s", discard_step(c, DISCARD_FOLLOW, "replace all its data with the master's"));
@@ -332,13 +332,16 @@ cause_replica_upstream(struct cause *c)
 	const struct reply_upstream *follows = &c->slot->upstream;
 	struct master_view named;
 	struct svip_addr a;
+	bool follows_other, missing;
 
 	if (!c->slot->redis_replica || follows->id == 0)
 		return false;
 	named = report_master(c->report, c->index);
-	if (!named.majority || named.me || named.id == follows->id ||
-	    (c->slot->listing.absent < SURE && !is_replica_missing(c, &named)) || is_anothers(c) ||
-	    cause_replica_stranded(c))
+	follows_other = named.majority && !named.me && named.id != follows->id;
+	missing = c->slot->listing.absent >= SURE || is_replica_missing(c, &named);
+	if (!follows_other || !missing || is_anothers(c))
+		return false;
+	if (cause_replica_stranded(c))
 		return false;
 	/* A host name may be just another way to reach the master. */
 	if (follows->linked && (!follows->numeric || !svip_host_addr(named.master, &a)))
@@ -362,8 +365,10 @@ cause_not_announced(struct cause *c)
 	const char *own = text_host(conf->announce.port != 0 ? &conf->announce : &conf->redis);
 
 	if (c->slot->listing.absent < SURE || c->slot->errors->redis_error[0] != '\0' ||
-	    has_name_fault(c) || cause_redis_apart(c) || cause_redis_port(c) || is_anothers(c) ||
-	    !report_master(c->report, c->index).majority || cause_replica_upstream(c))
+	    has_name_fault(c) || is_anothers(c) || !report_master(c->report, c->index).majority)
+		return false;
+	/* These causes are more exact, and are reported by themselves. */
+	if (cause_redis_apart(c) || cause_redis_port(c) || cause_replica_upstream(c))
 		return false;
 	if (node_of(c, known) != -1 || svip_host_same(known, &conf->announce))
 		return cause_next(c, "«%s INFO replication»", cause_cli(c, CLI_REDIS)) &&

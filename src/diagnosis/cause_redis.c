@@ -47,11 +47,11 @@ cause_redis_says(struct cause *c)
 	const char *redis = text_host(&c->conf->redis), *said = cause_conn_error_text(c),
 	           *cli = cause_cli(c, CLI_REDIS);
 	enum cause_error error = cause_error(c);
+	bool keeps_clients_out = error == ERROR_PROTECTED || error == ERROR_LOADING ||
+	                         error == ERROR_REFUSED || error == ERROR_FULL ||
+	                         error == ERROR_BUSY;
 
-	/* These errors also keep clients out, so they are critical if this node holds the VIP. */
-	if (core_holds(c->core, c->in) &&
-	    (error == ERROR_PROTECTED || error == ERROR_LOADING || error == ERROR_REFUSED ||
-	        error == ERROR_FULL || error == ERROR_BUSY))
+	if (keeps_clients_out && core_holds(c->core, c->in))
 		c->severity = CAUSE_CRITICAL;
 	switch (error) {
 	case ERROR_ACL:

@@ -82,15 +82,17 @@ promotion_fails(const struct cause *c, const struct master_view *o)
 {
 	const struct trigger *t = &c->slot->trigger;
 	const struct request *f = &c->slot->tracker.request;
+	bool unfulfilled =
+	    f->state != REQUEST_NONE && f->state != REQUEST_PROMOTED && !f->superseded;
+	bool stalled = t->ineffective > 1 || (f->begun && c->report->now - f->at > REQUEST_LATE_MS);
 
 	if (c->slot->readiness.no_replica)
 		return false;
 	/*
 	 * svipd may request the failover again and again, so count from the master's last answer.
 	 */
-	if (f->state != REQUEST_NONE && f->state != REQUEST_PROMOTED && !f->superseded &&
-	    f->at > o->alive && c->report->now - o->alive > TRACKER_OVERDUE_MS &&
-	    (t->ineffective > 1 || (f->begun && c->report->now - f->at > REQUEST_LATE_MS)))
+	if (unfulfilled && stalled && f->at > o->alive &&
+	    c->report->now - o->alive > TRACKER_OVERDUE_MS)
 		return true;
 	return tracker_in_sentinel(o) && tracker_is_overdue(o) && f->state != REQUEST_OPEN;
 }

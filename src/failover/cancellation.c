@@ -140,6 +140,16 @@ cancellation_send(int s, int k)
 	return true;
 }
 
+/* Returns true if svipd may now lower Sentinel k's failover-timeout without being asked to. */
+static bool
+may_lower_timeout(int s, int k)
+{
+	const struct context *d = context_get();
+
+	return !cancellation_lowered(s, k) && d->phase < PHASE_STOPPING &&
+	       permit_allows(PERMIT_AUTOMATIC) && (d->slot[s].may_not_cancel >> k & 1) == 0;
+}
+
 /*
  * A leader that waits for a replica blocks handovers. It would also miss a failover back to the old
  * master (sentinelProcessHelloMessage()), and later demote that. At its timeout, it repoints all
@@ -153,8 +163,10 @@ cancellation_end_wait(int s, int k, svip_ms now)
 	const struct view *v = &d->core.inst[s].view[k];
 	struct sentinel_ping ping = d->slot[s].ping[k];
 	struct request_timeout *t = timeout_of(s, k);
-	static svip_ms next; /* for any master, because each change makes Sentinel sync its file */
+	/* Earliest next SENTINEL SET, shared by all masters: each one syncs Sentinel's file. */
+	static svip_ms next;
 	bool must_move = trigger_master_lives(d->slot[s].trigger.kind);
+	bool due, settled;
 	struct master_view named;
 
 	if (!ping.reconfiguring) {
@@ -165,14 +177,15 @@ cancellation_end_wait(int s, int k, svip_ms now)
 		/* The new master's node goes first. */
 		t->wait_end = next + (v->me ? 0 : TRIGGER_STAGGER_MS);
 	}
-	if (!ping.reconfiguring || (ping.queued && !must_move) || now < max_ms(t->wait_end, next) ||
-	    cancellation_lowered(s, k) || d->phase >= PHASE_STOPPING ||
-	    !permit_allows(PERMIT_AUTOMATIC) || (d->slot[s].may_not_cancel >> k & 1) != 0)
+	due = ping.reconfiguring && now >= max_ms(t->wait_end, next);
+	if (!due || (ping.queued && !must_move) || !may_lower_timeout(s, k))
 		return;
 	named = context_master(s, now);
-	if (!named.majority || named.id != v->master ||
-	    tracker_stage(&d->slot[s].tracker, &named, named.epoch, 0) != FAILOVER_NONE ||
-	    set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_checked) != 0)
+	settled = named.majority && named.id == v->master &&
+	          tracker_stage(&d->slot[s].tracker, &named, named.epoch, 0) == FAILOVER_NONE;
+	if (!settled)
+		return;
+	if (set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_checked) != 0)
 		return;
 	next = now + REQUEST_RETRY_MS;
 	t->wait_end = now + TRACKER_OVERDUE_MS;
@@ -245,9 +258,10 @@ cancellation_tick(void)
 	const struct context *d = context_get();
 	int s = core_after(&d->core, -1);
 	svip_ms now = clock_ms();
+	bool automatic =
+	    d->set->auto_failover || d->set->handover_on_stop || d->set->expedite_ms > 0;
 
-	if (s == -1 || !permit_allows(PERMIT_REQUESTED) || d->set->n_nodes == 1 ||
-	    !(d->set->auto_failover || d->set->handover_on_stop || d->set->expedite_ms > 0))
+	if (s == -1 || !permit_allows(PERMIT_REQUESTED) || d->set->n_nodes == 1 || !automatic)
 		return;
 	for (int k = 0; k < d->set->n_sentinels; k++) {
 		if (!sentinel_connected(d->sentinels, k))

@@ -87,18 +87,21 @@ expedite_failover_refused(int s, bool refused)
 	const struct context *d = context_get();
 	const struct handover *h = d->slot[s].handover;
 	svip_ms now = clock_ms();
+	bool redis_gone, requested;
 
 	/*
 	 * Do nothing with auto-failover: expedite-failover then only sets the delay of the trigger
 	 * redis-down.
 	 */
-	if (!permit_allows(PERMIT_EXPEDITE) ||
-	    !expedite_note_connect(&master_of(s)->expedite, refused, d->set->expedite_ms, now) ||
-	    !context_holds(s))
+	if (!permit_allows(PERMIT_EXPEDITE))
 		return;
-	if (tracker_has_leader(&d->slot[s].tracker, now) ||
-	    (h != NULL && !handover_ended(h) && handover_requested(h)) ||
-	    !expedite_begin(&master_of(s)->expedite, d->core.inst[s].hold_epoch, now))
+	redis_gone =
+	    expedite_note_connect(&master_of(s)->expedite, refused, d->set->expedite_ms, now);
+	requested = h != NULL && !handover_ended(h) && handover_requested(h);
+	if (!redis_gone || !context_holds(s) || tracker_has_leader(&d->slot[s].tracker, now) ||
+	    requested)
+		return;
+	if (!expedite_begin(&master_of(s)->expedite, d->core.inst[s].hold_epoch, now))
 		return;
 	events_post(.kind = EV_GONE, .instance = s);
 	log_warning(

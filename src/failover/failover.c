@@ -406,10 +406,10 @@ go_on(int s)
 	struct failover *f = master_of(s)->failover;
 	struct handover *h = &f->handover;
 	struct handover_facts facts;
-	const char *withdrawn;
+	bool revocable = runs(s) && is_automatic(s) && h->n_lines > 0 && h->step < HANDOVER_ASKED;
+	const char *withdrawn = revocable ? f->owner->withdrawn(s) : NULL;
 
-	if (runs(s) && is_automatic(s) && h->n_lines > 0 && h->step < HANDOVER_ASKED &&
-	    (withdrawn = f->owner->withdrawn(s)) != NULL)
+	if (withdrawn != NULL)
 		failover_abandon(s, withdrawn);
 	if (!handover_active(h)) {
 		withhold_consent(s);

@@ -193,12 +193,13 @@ handover_next(struct handover *h, const struct handover_facts *f, svip_ms now)
 	struct handover_facts current = *f;
 	enum handover_step before;
 	unsigned actions = 0;
+	bool replaced;
 
 	h->now = now;
 	if (h->n_lines == 0)
 		first_step(h, f);
-	if ((h->pause.on || handover_is_dead(h)) && h->moved == 0 && !f->master.holds &&
-	    f->successor.epoch > h->epoch && h->step >= HANDOVER_ASKED) {
+	replaced = h->step >= HANDOVER_ASKED && !f->master.holds && f->successor.epoch > h->epoch;
+	if (replaced && h->moved == 0 && (h->pause.on || handover_is_dead(h))) {
 		h->moved = now;
 		handover_forget(h, HANDOVER_ASK_INFO);
 	}

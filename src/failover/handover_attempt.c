@@ -138,14 +138,15 @@ handover_end(struct handover *h, const char *next, const char *why)
 unsigned
 handover_fail(struct handover *h, const char *next, const char *fmt, ...)
 {
+	bool too_late_to_retry = h->moved != 0 || handover_may_move(h) ||
+	                         (handover_requested(h) && h->request.said != NEWS_ABORTED);
 	char why[HANDOVER_TEXT_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(why, sizeof(why), fmt, ap);
 	va_end(ap);
-	if (h->opt.kind != HANDOVER_STOPPING || handover_is_forced(h) || h->moved != 0 ||
-	    handover_may_move(h) || (handover_requested(h) && h->request.said != NEWS_ABORTED)) {
+	if (h->opt.kind != HANDOVER_STOPPING || handover_is_forced(h) || too_late_to_retry) {
 		handover_end(h, next, why);
 		return 0;
 	}

@@ -93,10 +93,10 @@ bool
 handover_awaits_moment(struct handover *h, const struct handover_facts *f, struct handover_plan *p)
 {
 	bool said = h->patience != 0;
+	bool urgent = h->opt.kind == HANDOVER_AUTO || handover_is_forced(h) || h->opt.now;
 	svip_ms wait;
 
-	if (h->opt.kind == HANDOVER_AUTO || handover_is_forced(h) || h->opt.now ||
-	    !f->master.holds || (said && h->now > h->patience))
+	if (urgent || !f->master.holds || (said && h->now > h->patience))
 		return false;
 	if (!said)
 		h->patience = h->now + HANDOVER_LISTED_MS;

@@ -126,12 +126,16 @@ plan_obstacle(const struct plan_facts *f, const struct replica *r)
 bool
 plan_blames_difference(const struct plan_facts *f, const struct plan *p)
 {
-	return p->culprit != -1 && p->verdict != PLAN_TWICE && p->verdict != PLAN_UNLISTED &&
-	       p->verdict != PLAN_PASSES_OVER &&
-	       (p->obstacle[p->culprit] == OBSTACLE_DIFFERS ||
-	           (f->replica[p->culprit].twice && f->replica[p->culprit].node == -1) ||
-	           (p->obstacle[p->culprit] == OBSTACLE_UNFIT &&
-	               f->replica[p->culprit].differs == DIFFERENCE_NO_HOLDER));
+	const struct replica *culprit;
+
+	if (p->culprit == -1 || p->verdict == PLAN_TWICE || p->verdict == PLAN_UNLISTED ||
+	    p->verdict == PLAN_PASSES_OVER)
+		return false;
+	culprit = &f->replica[p->culprit];
+	return p->obstacle[p->culprit] == OBSTACLE_DIFFERS ||
+	       (culprit->twice && culprit->node == -1) ||
+	       (p->obstacle[p->culprit] == OBSTACLE_UNFIT &&
+	           culprit->differs == DIFFERENCE_NO_HOLDER);
 }
 
 static int
@@ -266,10 +270,11 @@ is_left_to_sentinel(
     const struct plan_facts *f, const struct replica *r, const struct replica *target)
 {
 	struct rank level = { rank_of(f, r, true).priority, next_rank(target).offset };
+	bool target_has_all =
+	    dataset_contains(&target->data, &f->needed) && dataset_in_sync(&target->data, &f->end);
 
 	return !r->answered && !r->busy && r->unfit == NULL && f->to.family == 0 &&
-	       !(dataset_contains(&target->data, &f->needed) &&
-	           dataset_in_sync(&target->data, &f->end)) &&
+	       !target_has_all &&
 	       (r->listed.offset >= level.offset || !precedes(level, rank_of(f, target, false)));
 }
 

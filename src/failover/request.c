@@ -256,6 +256,8 @@ may_reset(const struct request *f, const struct request_facts *facts, svip_ms no
 bool
 request_next(struct request *f, const struct request_facts *facts, svip_ms now)
 {
+	bool already_lowered, awaits_turn, just_cancelled;
+
 	/* Once the master has taken writes again, letting the failover finish would lose them. */
 	if (f->state == REQUEST_OPEN && now >= pending_end(f, facts))
 		f->repeated = false;
@@ -276,10 +278,10 @@ request_next(struct request *f, const struct request_facts *facts, svip_ms now)
 		f->tilted = now;
 	find_fault(f, judge_delay(f, facts, now), now);
 	f->resets = may_reset(f, facts, now);
-	if (f->fault == REQUEST_FINE ||
-	    (facts->ping.timeout_ms == REQUEST_TIMEOUT_MS && !f->resets) ||
-	    (now - f->fault_at < REQUEST_TURN_MS && !(f->own && f->watched == f->at)) ||
-	    (f->cancelled != 0 && now - f->cancelled < REQUEST_RETRY_MS))
+	already_lowered = facts->ping.timeout_ms == REQUEST_TIMEOUT_MS && !f->resets;
+	awaits_turn = now - f->fault_at < REQUEST_TURN_MS && !(f->own && f->watched == f->at);
+	just_cancelled = f->cancelled != 0 && now - f->cancelled < REQUEST_RETRY_MS;
+	if (f->fault == REQUEST_FINE || already_lowered || awaits_turn || just_cancelled)
 		return false;
 	f->cancelled = now;
 	return true;

@@ -634,13 +634,14 @@ trigger_requested(struct trigger *t, const struct trigger_request *r)
 bool
 trigger_heard(struct trigger *t, const struct trigger_request *r, int ineffective)
 {
+	bool is_retry = r->epoch == t->last.epoch && r->node == t->last.node &&
+	                t->ineffective > 0 && ineffective > t->ineffective;
+
 	/*
 	 * Ignore a request that is already known. Each node repeats its request in heartbeats for a
 	 * while, so two nodes' reports may alternate.
 	 */
-	if (t->last.kind != TRIGGER_NONE && r->epoch <= t->last.epoch &&
-	    !(r->epoch == t->last.epoch && r->node == t->last.node && t->ineffective > 0 &&
-	        ineffective > t->ineffective) &&
+	if (t->last.kind != TRIGGER_NONE && r->epoch <= t->last.epoch && !is_retry &&
 	    r->at - t->last.at <= 2 * TRIGGER_REPORT_MS)
 		return false;
 	trigger_requested(t, r);
