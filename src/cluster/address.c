@@ -15,11 +15,11 @@
 enum { NAME_FAULT_MS = 25000 };
 
 static bool
-address_is_own(int i, const struct svip_addr *a, uint16_t port, const char **why)
+address_is_own(int instance, const struct svip_addr *a, uint16_t port, const char **why)
 {
 	const struct settings *set = context_get()->set;
-	const struct set_instance *conf = context_get()->slot[i].conf;
-	const struct rtnl_link *link = vip_link(i);
+	const struct set_instance *conf = context_get()->slot[instance].conf;
+	const struct rtnl_link *link = vip_link(instance);
 	struct svip_addr given;
 	int on = vip_local_on(a);
 
@@ -37,20 +37,20 @@ address_is_own(int i, const struct svip_addr *a, uint16_t port, const char **why
 }
 
 bool
-redis_goes_by_name(int i, const struct svip_host *host)
+redis_goes_by_name(int instance, const struct svip_host *host)
 {
 	const struct context *d = context_get();
 
-	return d->slot[i].conf->announce.port == 0 &&
+	return d->slot[instance].conf->announce.port == 0 &&
 	       !svip_host_addr(host, &(struct svip_addr){ 0 }) &&
 	       (d->set->n_nodes == 1 || !svip_host_loopback(host));
 }
 
 void
-redis_note_name(int i, const struct svip_host *host, enum name_fault fault)
+redis_note_name(int instance, const struct svip_host *host, enum name_fault fault)
 {
 	const struct context *d = context_get();
-	struct slot *slot = &context_get()->slot[i];
+	struct slot *slot = &context_get()->slot[instance];
 
 	if (fault != NAME_FINE) {
 		slot->errors->name = *host;
@@ -64,7 +64,7 @@ redis_note_name(int i, const struct svip_host *host, enum name_fault fault)
 }
 
 bool
-redis_name_is_own(int i, const struct svip_host *host, enum name_fault *fault)
+redis_name_is_own(int instance, const struct svip_host *host, enum name_fault *fault)
 {
 	const struct svip_addr *addr;
 	int n = host_names_last(host->name, &addr), loopback = 0;
@@ -78,20 +78,20 @@ redis_name_is_own(int i, const struct svip_host *host, enum name_fault *fault)
 		}
 		virtual |= ifcache_owner(&addr[k]) != -1;
 		elsewhere |= vip_local_on(&addr[k]) == 0;
-		own |= address_is_own(i, &addr[k], host->port, &why);
+		own |= address_is_own(instance, &addr[k], host->port, &why);
 	}
 	*fault = virtual                  ? NAME_VIRTUAL
 	         : n > 0 && loopback == n ? NAME_LOOPBACK
 	         : own && elsewhere       ? NAME_SHARED
 	                                  : NAME_FINE;
-	redis_note_name(i, host, *fault);
+	redis_note_name(instance, host, *fault);
 	return own && *fault == NAME_FINE;
 }
 
 bool
-redis_is_own(int i, const struct svip_host *host, const char **why)
+redis_is_own(int instance, const struct svip_host *host, const char **why)
 {
-	const struct set_instance *conf = context_get()->slot[i].conf;
+	const struct set_instance *conf = context_get()->slot[instance].conf;
 	enum name_fault fault;
 	struct svip_addr a;
 
@@ -104,9 +104,9 @@ redis_is_own(int i, const struct svip_host *host, const char **why)
 	}
 	if (conf->announce.port != 0 && svip_host_same(host, &conf->announce))
 		return true;
-	if (redis_goes_by_name(i, host))
-		return redis_name_is_own(i, host, &fault);
-	return svip_host_addr(host, &a) && address_is_own(i, &a, host->port, why);
+	if (redis_goes_by_name(instance, host))
+		return redis_name_is_own(instance, host, &fault);
+	return svip_host_addr(host, &a) && address_is_own(instance, &a, host->port, why);
 }
 
 static bool
@@ -116,17 +116,18 @@ is_listed(const struct slot *slot)
 }
 
 enum redis_owner
-redis_owner(int i)
+redis_owner(int instance)
 {
 	const struct context *d = context_get();
 	enum redis_owner owner = REDIS_THIS_MASTER;
 
-	if (is_listed(&d->slot[i]))
+	if (is_listed(&d->slot[instance]))
 		return owner;
 	CORE_EACH(k, &d->core) {
-		if (k == i || !svip_host_same(&d->slot[k].conf->redis, &d->slot[i].conf->redis))
+		if (k == instance ||
+		    !svip_host_same(&d->slot[k].conf->redis, &d->slot[instance].conf->redis))
 			continue;
-		if (is_listed(&d->slot[k]) && d->slot[i].listing.absent > 0)
+		if (is_listed(&d->slot[k]) && d->slot[instance].listing.absent > 0)
 			return REDIS_OTHER_MASTER;
 		owner = REDIS_OWNER_UNKNOWN;
 	}

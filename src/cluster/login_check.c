@@ -39,34 +39,34 @@ recall(const struct shown_certificates *from, const struct svip_host *host,
 }
 
 struct tls_expiry
-login_check_sentinel_expiry(int k)
+login_check_sentinel_expiry(int sentinel)
 {
 	const struct settings *set = context_get()->set;
 
-	return recall(&by_sentinel[k], &set->sentinel[k], &set->sentinel_auth);
+	return recall(&by_sentinel[sentinel], &set->sentinel[sentinel], &set->sentinel_auth);
 }
 
 struct tls_expiry
-login_check_redis_expiry(int s)
+login_check_redis_expiry(int instance)
 {
 	const struct context *d = context_get();
 
-	return recall(&master_of(s)->certificates, &d->slot[s].conf->redis,
-	    set_redis_auth(d->set, d->slot[s].conf));
+	return recall(&master_of(instance)->certificates, &d->slot[instance].conf->redis,
+	    set_redis_auth(d->set, d->slot[instance].conf));
 }
 
 static void
-on_login(int s, enum conn_error code, const char *text, struct tls_expiry expiry)
+on_login(int instance, enum conn_error code, const char *text, struct tls_expiry expiry)
 {
 	struct context *d = context_get();
 
-	if (!d->core.inst[s].used)
+	if (!d->core.inst[instance].used)
 		return;
-	remember(&master_of(s)->certificates, &d->slot[s].conf->redis, expiry);
-	slot_error_set(d->slot[s].errors->login, text);
+	remember(&master_of(instance)->certificates, &d->slot[instance].conf->redis, expiry);
+	slot_error_set(d->slot[instance].errors->login, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
-	if (d->slot[s].errors->login_code != code)
-		d->slot[s].errors->login_code = code;
+	if (d->slot[instance].errors->login_code != code)
+		d->slot[instance].errors->login_code = code;
 }
 
 static svip_ms next_login[SVIP_SENTINELS_MAX]; /* when each Sentinel's next test is due */
@@ -94,19 +94,19 @@ on_sentinel_login(int sentinel, enum conn_error code, const char *text, struct t
 }
 
 /*
- * Starts a test login at Sentinel k, and returns true if it has begun. A Sentinel that is listed by
- * host name is probed only with TLS, to read its certificate.
+ * Starts a test login at the Sentinel, and returns true if it has begun. A Sentinel that is listed
+ * by host name is probed only with TLS, to read its certificate.
  */
 static bool
-probe_sentinel(const struct context *d, int k)
+probe_sentinel(const struct context *d, int sentinel)
 {
-	struct svip_host host = d->set->sentinel[k];
-	const char *name = has_name(&host) ? d->set->sentinel[k].name : NULL;
+	struct svip_host host = d->set->sentinel[sentinel];
+	const char *name = has_name(&host) ? d->set->sentinel[sentinel].name : NULL;
 
 	if (name != NULL && (d->set->sentinel_auth.tls == NULL || !host_names_resolve(&host)))
 		return false;
 	return auth_probe_try(
-	    d->loop, &host, name, &d->set->sentinel_auth, "PING", on_sentinel_login, k);
+	    d->loop, &host, name, &d->set->sentinel_auth, "PING", on_sentinel_login, sentinel);
 }
 
 /* Tests whether the next Sentinel that is due would accept a new connection. Returns true if a

@@ -8,14 +8,14 @@
 static struct master masters[SVIP_INSTANCES_MAX];
 
 struct master *
-master_of(int s)
+master_of(int instance)
 {
-	return &masters[s];
+	return &masters[instance];
 }
 
 void
-master_clear(int s)
+master_clear(int instance)
 {
-	free(masters[s].readiness.members);
-	memset(&masters[s], 0, sizeof(masters[s]));
+	free(masters[instance].readiness.members);
+	memset(&masters[instance], 0, sizeof(masters[instance]));
 }

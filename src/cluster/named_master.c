@@ -16,19 +16,19 @@
 enum { RETRY_MS = 10000 };
 
 static void
-on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+on_info(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	if (sample_of(s)->run_id != 0)
-		sentinel_poll(context_get()->sentinels, s);
+	if (sample_of(instance)->run_id != 0)
+		sentinel_poll(context_get()->sentinels, instance);
 }
 
 static void
-read_if_due(int s)
+read_if_due(int instance)
 {
-	if (sample_of(s)->run_id == 0 && clock_ms() >= master_of(s)->run_id_due &&
-	    sample_request(s, SVIP_LONG_AGO, on_info) == 0)
-		master_of(s)->run_id_due = clock_ms() + RETRY_MS;
+	if (sample_of(instance)->run_id == 0 && clock_ms() >= master_of(instance)->run_id_due &&
+	    sample_request(instance, SVIP_LONG_AGO, on_info) == 0)
+		master_of(instance)->run_id_due = clock_ms() + RETRY_MS;
 }
 
 /*
@@ -54,27 +54,27 @@ note_node(struct slot *slot, const struct svip_host *host)
 }
 
 bool
-named_master_is_own(int s, const struct svip_host *host, uint64_t run_id)
+named_master_is_own(int instance, const struct svip_host *host, uint64_t run_id)
 {
-	struct slot *slot = &context_get()->slot[s];
+	struct slot *slot = &context_get()->slot[instance];
 	enum name_fault fault;
-	bool resolves_here = redis_name_is_own(s, host, &fault);
+	bool resolves_here = redis_name_is_own(instance, host, &fault);
 
 	note_node(slot, host);
 	if (host->port != slot->conf->redis.port || fault == NAME_VIRTUAL)
 		return false;
-	read_if_due(s);
-	if (sample_had_run_id(s, run_id))
+	read_if_due(instance);
+	if (sample_had_run_id(instance, run_id))
 		return true;
-	if (run_id == 0 || sample_of(s)->run_id == 0)
+	if (run_id == 0 || sample_of(instance)->run_id == 0)
 		return resolves_here;
 	if (resolves_here)
-		redis_note_name(s, host, NAME_OTHER_REDIS);
+		redis_note_name(instance, host, NAME_OTHER_REDIS);
 	return false;
 }
 
 void
-named_master_connection(int s)
+named_master_connection(int instance)
 {
-	master_of(s)->run_id_due = SVIP_LONG_AGO;
+	master_of(instance)->run_id_due = SVIP_LONG_AGO;
 }

@@ -16,29 +16,29 @@
  * failover.
  */
 static bool
-is_left_behind(int i)
+is_left_behind(int instance)
 {
 	const struct context *d = context_get();
-	struct master_view named = context_master(i, clock_ms());
+	struct master_view named = context_master(instance, clock_ms());
 
-	return named.majority && !named.me && !d->slot[i].redis_replica &&
-	       d->slot[i].may_not_demote;
+	return named.majority && !named.me && !d->slot[instance].redis_replica &&
+	       d->slot[instance].may_not_demote;
 }
 
 static int
-unpause(struct redis_server *redis, int s, bool left_behind)
+unpause(struct redis_server *redis, int instance, bool left_behind)
 {
 	if (left_behind)
-		redis_server_drop_clients(redis, s);
-	return redis_server_unpause(redis, s);
+		redis_server_drop_clients(redis, instance);
+	return redis_server_unpause(redis, instance);
 }
 
 static bool
-is_needed(int s, svip_ms now)
+is_needed(int instance, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	const svip_ms *until = master_of(s)->pause.until;
+	const struct instance *in = &d->core.inst[instance];
+	const svip_ms *until = master_of(instance)->pause.until;
 
 	/*
 	 * In a coordinated failover Sentinel uses the pause too, to spare the clients of a demoted
@@ -51,86 +51,86 @@ is_needed(int s, svip_ms now)
 	 * behind, because it would execute the queued commands.
 	 */
 	return now < until[PAUSE_HANDOVER] || now < until[PAUSE_PROTECT] ||
-	       (now < until[PAUSE_SENTINEL] && !is_left_behind(s));
+	       (now < until[PAUSE_SENTINEL] && !is_left_behind(instance));
 }
 
 int
-pause_for(int s, enum pause_reason reason, svip_ms ms)
+pause_for(int instance, enum pause_reason reason, svip_ms ms)
 {
-	struct pause *p = &master_of(s)->pause;
+	struct pause *p = &master_of(instance)->pause;
 	struct redis_server *redis = context_get()->redis;
 
-	p->ended = pause_last_end(s);
-	p->began = pause_since(s) ?: clock_ms();
+	p->ended = pause_last_end(instance);
+	p->began = pause_since(instance) ?: clock_ms();
 	p->until[reason] = clock_ms() + ms;
 	p->expires = max_ms(p->expires, p->until[reason]);
-	return reason == PAUSE_PROTECT ? redis_server_pause_quietly(redis, s, ms)
-	                               : redis_server_pause(redis, s, ms);
+	return reason == PAUSE_PROTECT ? redis_server_pause_quietly(redis, instance, ms)
+	                               : redis_server_pause(redis, instance, ms);
 }
 
 void
-pause_end(int s, enum pause_reason reason)
+pause_end(int instance, enum pause_reason reason)
 {
-	master_of(s)->pause.resume |= master_of(s)->pause.until[reason] != 0;
-	pause_let_expire(s, reason);
+	master_of(instance)->pause.resume |= master_of(instance)->pause.until[reason] != 0;
+	pause_let_expire(instance, reason);
 }
 
 void
-pause_let_expire(int s, enum pause_reason reason)
+pause_let_expire(int instance, enum pause_reason reason)
 {
-	master_of(s)->pause.until[reason] = 0;
-	pause_resume_if_due(s);
+	master_of(instance)->pause.until[reason] = 0;
+	pause_resume_if_due(instance);
 }
 
 void
-pause_resume_if_due(int s)
+pause_resume_if_due(int instance)
 {
-	struct pause *p = &master_of(s)->pause;
+	struct pause *p = &master_of(instance)->pause;
 
-	if (!p->resume || is_needed(s, clock_ms()))
+	if (!p->resume || is_needed(instance, clock_ms()))
 		return;
-	if (unpause(context_get()->redis, s, is_left_behind(s)) == 0)
+	if (unpause(context_get()->redis, instance, is_left_behind(instance)) == 0)
 		p->expires = min_ms(p->expires, clock_ms());
 	/* Without a connection, try again for as long as the pause can last. */
-	p->resume = !context_get()->slot[s].redis_refused && clock_ms() < p->expires;
+	p->resume = !context_get()->slot[instance].redis_refused && clock_ms() < p->expires;
 }
 
 svip_ms
-pause_since(int s)
+pause_since(int instance)
 {
-	const struct pause *p = &master_of(s)->pause;
-	bool refused = context_get()->slot[s].errors->writes_error[0] != '\0';
+	const struct pause *p = &master_of(instance)->pause;
+	bool refused = context_get()->slot[instance].errors->writes_error[0] != '\0';
 
 	return clock_ms() < p->expires && !refused ? p->began : 0;
 }
 
 svip_ms
-pause_last_end(int s)
+pause_last_end(int instance)
 {
-	const struct pause *p = &master_of(s)->pause;
+	const struct pause *p = &master_of(instance)->pause;
 
 	return p->expires <= clock_ms() ? p->expires : p->ended;
 }
 
 void
-pause_remote(struct redis_server *redis, int s, svip_ms ms)
+pause_remote(struct redis_server *redis, int instance, svip_ms ms)
 {
-	(void)redis_server_pause(redis, s, ms);
+	(void)redis_server_pause(redis, instance, ms);
 }
 
 void
-pause_remote_end(struct redis_server *redis, int s, bool left_behind)
+pause_remote_end(struct redis_server *redis, int instance, bool left_behind)
 {
-	(void)unpause(redis, s, left_behind);
+	(void)unpause(redis, instance, left_behind);
 }
 
 void
-pause_for_sentinel(int s, svip_ms ms)
+pause_for_sentinel(int instance, svip_ms ms)
 {
 	if (ms <= 0)
-		pause_end(s, PAUSE_SENTINEL);
-	else if (permit_allows(PERMIT_HOLD_WRITES) && pause_for(s, PAUSE_SENTINEL, ms) != 0)
+		pause_end(instance, PAUSE_SENTINEL);
+	else if (permit_allows(PERMIT_HOLD_WRITES) && pause_for(instance, PAUSE_SENTINEL, ms) != 0)
 		log_warning(
 		    "%s: writes are not paused for the failover: the local Redis is not connected",
-		    context_get()->slot[s].name);
+		    context_get()->slot[instance].name);
 }

@@ -7,17 +7,17 @@
 #include "runtime/context.h"
 
 void
-reconnect_choose(int s)
+reconnect_choose(int instance)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
+	const struct instance *in = &d->core.inst[instance];
 	/* A Redis that is gone may come back as the master, unless the Sentinels report another. */
 	bool awaited = in->redis_gone && in->reason != WHY_OTHER_NAMED;
 	/* Reconnect quickly to a former master: it accepts writes as soon as it listens again. */
-	bool protected =
-	    d->slot[s].protect.named && clock_ms() - d->slot[s].protect.in_touch <
-	                                    2 * (svip_ms)d->slot[s].protect.down_after_ms;
+	bool protected = d->slot[instance].protect.named &&
+	                 clock_ms() - d->slot[instance].protect.in_touch <
+	                     2 * (svip_ms)d->slot[instance].protect.down_after_ms;
 
-	redis_server_eager(
-	    d->redis, s, protected || (d->set->expedite_ms > 0 && (context_holds(s) || awaited)));
+	redis_server_eager(d->redis, instance,
+	    protected || (d->set->expedite_ms > 0 && (context_holds(instance) || awaited)));
 }

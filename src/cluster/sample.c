@@ -26,10 +26,10 @@ keep(struct sampler *m, svip_ms asked, const struct replication_info *info)
 }
 
 static void
-on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+on_info(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct sampler *m = &master_of(s)->sampler;
+	struct sampler *m = &master_of(instance)->sampler;
 	uint64_t n;
 
 	if (m->answered == m->sent) /* the instance is being removed */
@@ -41,7 +41,7 @@ on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fa
 		if (n < r->first || n > r->last)
 			continue;
 		r->first = n + 1;
-		r->told(s, asked, info, fault, text);
+		r->told(instance, asked, info, fault, text);
 	}
 }
 
@@ -62,11 +62,11 @@ add_reader(struct sampler *m, redis_server_told *told)
 }
 
 static int
-ask(int s, enum redis_server_info what, redis_server_told *told)
+ask(int instance, enum redis_server_info what, redis_server_told *told)
 {
-	struct sampler *m = &master_of(s)->sampler;
+	struct sampler *m = &master_of(instance)->sampler;
 	svip_ms now = clock_ms();
-	int rc = redis_server_info(context_get()->redis, s, what, on_info);
+	int rc = redis_server_info(context_get()->redis, instance, what, on_info);
 
 	if (rc != 0)
 		return rc;
@@ -77,42 +77,42 @@ ask(int s, enum redis_server_info what, redis_server_told *told)
 }
 
 int
-sample_request(int s, svip_ms after, redis_server_told *told)
+sample_request(int instance, svip_ms after, redis_server_told *told)
 {
-	struct sampler *m = &master_of(s)->sampler;
+	struct sampler *m = &master_of(instance)->sampler;
 
 	if (m->answered == m->sent || m->sent_at <= after)
-		return ask(s, INFO_SAMPLE, told);
+		return ask(instance, INFO_SAMPLE, told);
 	add_reader(m, told);
 	return 0;
 }
 
 int
-sample_request_full(int s, redis_server_told *told)
+sample_request_full(int instance, redis_server_told *told)
 {
-	return ask(s, INFO_ALL, told);
+	return ask(instance, INFO_ALL, told);
 }
 
 const struct sample *
-sample_of(int s)
+sample_of(int instance)
 {
-	return &master_of(s)->sampler.last;
+	return &master_of(instance)->sampler.last;
 }
 
 bool
-sample_had_run_id(int s, uint64_t run_id)
+sample_had_run_id(int instance, uint64_t run_id)
 {
 	for (int i = 0; i < RUN_IDS_MAX && run_id != 0; i++) {
-		if (master_of(s)->sampler.run_id[i] == run_id)
+		if (master_of(instance)->sampler.run_id[i] == run_id)
 			return true;
 	}
 	return false;
 }
 
 void
-sample_connection(int s)
+sample_connection(int instance)
 {
-	struct sampler *m = &master_of(s)->sampler;
+	struct sampler *m = &master_of(instance)->sampler;
 
 	m->last = (struct sample){ 0 };
 	m->sent = m->answered = 0;

@@ -78,22 +78,22 @@ resolve(const struct reading *r, struct svip_host *host, bool excluded)
 /* ---- nodes ---- */
 
 static const char *
-peer_unfit(const struct core *c, int s, int p, svip_ms now)
+peer_unfit(const struct core *c, int instance, int node, svip_ms now)
 {
-	const struct instance *in = &c->inst[s];
-	const struct peer *peer = &c->peer[p];
-	enum core_peer_state state = core_peer_state(c, p, now);
+	const struct instance *in = &c->inst[instance];
+	const struct peer *peer = &c->peer[node];
+	enum core_peer_state state = core_peer_state(c, node, now);
 
-	return state == PEER_UNKNOWN             ? "its heartbeats are rejected: svipctl why"
-	       : state == PEER_SILENT            ? "its svipd is not responding"
-	       : !core_peer_two_way(c, p, now)   ? "it does not receive this node's heartbeats"
-	       : peer->config == CONFIG_UNSAFE   ? "its configuration differs in the safety part"
-	       : peer->leaving                   ? "its svipd is stopping"
-	       : peer->maintenance               ? "maintenance is on there"
-	       : peer->observe                   ? "it only observes"
-	       : !in->peer[p].known              ? "it has no such instance"
-	       : in->peer[p].state == CORE_FAULT ? "it is in fault"
-	                                         : NULL;
+	return state == PEER_UNKNOWN                ? "its heartbeats are rejected: svipctl why"
+	       : state == PEER_SILENT               ? "its svipd is not responding"
+	       : !core_peer_two_way(c, node, now)   ? "it does not receive this node's heartbeats"
+	       : peer->config == CONFIG_UNSAFE      ? "its configuration differs in the safety part"
+	       : peer->leaving                      ? "its svipd is stopping"
+	       : peer->maintenance                  ? "maintenance is on there"
+	       : peer->observe                      ? "it only observes"
+	       : !in->peer[node].known              ? "it has no such instance"
+	       : in->peer[node].state == CORE_FAULT ? "it is in fault"
+	                                            : NULL;
 }
 
 static const char *
@@ -126,11 +126,11 @@ all_unfit(const struct core *c)
 }
 
 static bool
-refuses_clients(const struct reading *r, int p)
+refuses_clients(const struct reading *r, int node)
 {
 	const struct context *d = context_get();
 	const struct clients_found *found =
-	    clients_found_by(&d->core, &d->slot[r->instance].clients, p, r->now);
+	    clients_found_by(&d->core, &d->slot[r->instance].clients, node, r->now);
 
 	return d->set->client_check && found != NULL && found->here == CLIENTS_REFUSED;
 }
@@ -218,14 +218,14 @@ voter_is_local(const struct reading *r, const struct readiness_voter *v)
 }
 
 /*
- * Counts the votes that Sentinel k could get, with and without the assessed host. read_sentinel()
+ * Counts the votes that the Sentinel could get, with and without the assessed host. read_sentinel()
  * must have been called for all Sentinels.
  */
 static void
-count_voters(const struct reading *r, int k)
+count_voters(const struct reading *r, int sentinel)
 {
-	const struct readiness_voters *all = &r->of->sentinel[k].voters;
-	struct survey_sentinel *to = &r->to->sentinel[k];
+	const struct readiness_voters *all = &r->of->sentinel[sentinel].voters;
+	struct survey_sentinel *to = &r->to->sentinel[sentinel];
 
 	to->voters = all->n + 1;
 	to->reached = 1;
@@ -242,10 +242,10 @@ count_voters(const struct reading *r, int k)
 }
 
 static bool
-has_answered(const struct reading *r, int k)
+has_answered(const struct reading *r, int sentinel)
 {
-	const struct surveyed_sentinel *from = &r->of->sentinel[k];
-	const struct surveyed_state *state = survey_state(k);
+	const struct surveyed_sentinel *from = &r->of->sentinel[sentinel];
+	const struct surveyed_state *state = survey_state(sentinel);
 	const struct query *q = from->asked;
 
 	if (!is_good(&q[ASK_MASTER], r->since) || !is_good(&q[ASK_REPLICAS], r->since) ||
@@ -259,32 +259,33 @@ has_answered(const struct reading *r, int k)
 }
 
 static void
-read_sentinel(const struct reading *r, int k)
+read_sentinel(const struct reading *r, int sentinel)
 {
 	const struct context *d = context_get();
 	const struct instance *in = &d->core.inst[r->instance];
-	const struct view *v = &in->view[k];
-	const struct surveyed_sentinel *from = &r->of->sentinel[k];
-	struct survey_sentinel *to = &r->to->sentinel[k];
+	const struct view *v = &in->view[sentinel];
+	const struct surveyed_sentinel *from = &r->of->sentinel[sentinel];
+	struct survey_sentinel *to = &r->to->sentinel[sentinel];
 	bool fresh = core_fresh(&d->core, in, v, r->now);
-	struct svip_host host = d->set->sentinel[k];
+	struct svip_host host = d->set->sentinel[sentinel];
 
 	memcpy(to, &from->facts,
 	    offsetof(struct survey_sentinel, replica) +
 	        (size_t)from->facts.n_replicas * sizeof(to->replica[0]));
 	r->to->resolving |= !host_names_resolve(&host) && !survey_is_urgent(r->user);
-	to->host = &d->set->sentinel[k];
+	to->host = &d->set->sentinel[sentinel];
 	to->local = on_subject(r, &host);
 	to->node = svip_host_loopback(&host) ? d->set->self : master_view_node(d->set, &host);
-	to->names =
-	    fresh && sentinel_connected(d->sentinels, k) ? &d->core.master[k][r->instance] : NULL;
+	to->names = fresh && sentinel_connected(d->sentinels, sentinel)
+	                ? &d->core.master[sentinel][r->instance]
+	                : NULL;
 	to->sees_down = v->down;
 	to->confirms = to->names != NULL && !v->down && v->epoch == r->named.epoch &&
 	               svip_host_same(to->names, r->named.master);
-	to->failing = (r->named.failing >> k & 1) != 0;
-	to->tilt = survey_state(k)->info.tilt;
-	to->foreign = survey_state(k)->has_foreign ? &survey_state(k)->foreign : NULL;
-	to->answered = has_answered(r, k);
+	to->failing = (r->named.failing >> sentinel & 1) != 0;
+	to->tilt = survey_state(sentinel)->info.tilt;
+	to->foreign = survey_state(sentinel)->has_foreign ? &survey_state(sentinel)->foreign : NULL;
+	to->answered = has_answered(r, sentinel);
 	to->listed = is_good(&from->asked[ASK_REPLICAS], r->since);
 	to->listed_ms = r->now - from->asked[ASK_REPLICAS].finished;
 	if (from->asked[ASK_REPLICAS].finished < r->since)
@@ -444,49 +445,51 @@ replaces_dead_host(const struct survey *f)
 }
 
 const struct replication_info *
-survey_master(int s, enum survey_user user)
+survey_master(int instance, enum survey_user user)
 {
-	const struct surveyor *v = master_of(s)->survey;
+	const struct surveyor *v = master_of(instance)->survey;
 
 	return v != NULL && v->user[user].since != 0 &&
-	               is_good(&master_of(s)->roster.master.asked, valid_since(v, user, clock_ms()))
+	               is_good(&master_of(instance)->roster.master.asked,
+	                   valid_since(v, user, clock_ms()))
 	           ? &v->info
 	           : NULL;
 }
 
 svip_ms
-survey_master_asked(int s)
+survey_master_asked(int instance)
 {
-	return master_of(s)->roster.master.asked.finished;
+	return master_of(instance)->roster.master.asked.finished;
 }
 
 const struct replication_sentinel *
-survey_sentinel(int k)
+survey_sentinel(int sentinel)
 {
-	return is_good(&survey_state(k)->asked, clock_ms() - SURVEY_VALID_MS)
-	           ? &survey_state(k)->info
+	return is_good(&survey_state(sentinel)->asked, clock_ms() - SURVEY_VALID_MS)
+	           ? &survey_state(sentinel)->info
 	           : NULL;
 }
 
 struct survey *
-survey_read(int s, enum survey_user user, const struct replication_info *master, svip_ms now)
+survey_read(int instance, enum survey_user user, const struct replication_info *master, svip_ms now)
 {
 	static struct survey f;
 	static char address[SVIP_TEXT_MAX];
 	const struct context *d = context_get();
-	const struct handover *h = d->slot[s].handover;
-	struct reading r = { master_of(s)->survey, &master_of(s)->roster, s, user, now, .to = &f };
-	int holder = core_holder(&d->core, s, r.now);
+	const struct handover *h = d->slot[instance].handover;
+	struct reading r = { master_of(instance)->survey, &master_of(instance)->roster, instance,
+		user, now, .to = &f };
+	int holder = core_holder(&d->core, instance, r.now);
 
 	if (r.of == NULL || r.of->user[user].since == 0)
 		return NULL;
 	r.since = valid_since(r.of, user, r.now);
-	r.named = context_master(s, r.now);
+	r.named = context_master(instance, r.now);
 	memset(&f, 0, offsetof(struct survey, sentinel));
-	f.name = d->slot[s].name;
+	f.name = d->slot[instance].name;
 	f.subject = user == SURVEY_WAIT ? "this host" : "the master's host";
 	f.master = r.named.master;
-	f.holds = context_holds(s);
+	f.holds = context_holds(instance);
 	if (holder != -1 && r.named.count > 0)
 		f.holder = svip_addr_text(&d->set->node[holder], false, address);
 	f.handover_runs = h != NULL && !handover_ended(h);
@@ -496,18 +499,18 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 	f.n_nodes = d->set->n_nodes;
 	f.self = d->core.conf.self;
 	f.measuring = r.now - r.of->user[user].since < WINDOW_MS;
-	f.missing_command = master_of(s)->readiness.missing_command;
-	f.command_disabled = master_of(s)->readiness.command_disabled;
-	f.demote_refused = d->slot[s].may_not_demote;
+	f.missing_command = master_of(instance)->readiness.missing_command;
+	f.command_disabled = master_of(instance)->readiness.command_disabled;
+	f.demote_refused = d->slot[instance].may_not_demote;
 	/*
 	 * Report a refused CLIENT PAUSE only with hold-writes. Without that setting the permission
 	 * is not tested, so an older error may be out of date.
 	 */
 	f.hold_writes = d->set->hold_writes;
-	if (f.hold_writes && d->slot[s].errors->writes_error[0] != '\0')
-		f.pause_error = d->slot[s].errors->writes_error;
+	if (f.hold_writes && d->slot[instance].errors->writes_error[0] != '\0')
+		f.pause_error = d->slot[instance].errors->writes_error;
 	f.tried_ms = -1;
-	f.vip_never_reached = d->slot[s].auto_failover.vip_never_reached;
+	f.vip_never_reached = d->slot[instance].auto_failover.vip_never_reached;
 	read_setup(&r);
 	read_nodes(&r);
 	for (int k = 0; k < f.n_sentinels; k++)
@@ -516,13 +519,13 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 	for (int k = 0; k < f.n_sentinels && !survey_is_urgent(user); k++)
 		count_voters(&r, k);
 	if (master == NULL && user != SURVEY_FAILOVER)
-		master = survey_master(s, user);
+		master = survey_master(instance, user);
 	if (master != NULL)
 		read_master(&r, master);
 	else
 		f.master_error = r.of->error[0] != '\0' ? r.of->error : "no answer yet";
 	f.bystander = user == SURVEY_WAIT && !f.holds && f.own.port == 0 &&
-	              redis_owner(s) == REDIS_OTHER_MASTER;
+	              redis_owner(instance) == REDIS_OTHER_MASTER;
 	if (user != SURVEY_REQUEST)
 		read_answers(&r);
 	/* A handover compares the replicas with the master as it is now. */
@@ -532,11 +535,11 @@ survey_read(int s, enum survey_user user, const struct replication_info *master,
 }
 
 bool
-survey_complete(int s, enum survey_user user)
+survey_complete(int instance, enum survey_user user)
 {
-	const struct surveyor *v = master_of(s)->survey;
+	const struct surveyor *v = master_of(instance)->survey;
 	bool complete =
-	    v == NULL || master_of(s)->roster.master.asked.finished >= v->user[user].since;
+	    v == NULL || master_of(instance)->roster.master.asked.finished >= v->user[user].since;
 
 	for (int k = 0; v != NULL && k < context_get()->set->n_sentinels; k++) {
 		for (int q = 0; q < QUESTIONS; q++)
