@@ -223,18 +223,18 @@ check_addresses(struct conf_loader *l)
 
 /* ---- load balancers ---- */
 
-/* Returns what else in the configuration uses the fenced port of instance i, or NULL. */
+/* Returns what else in the configuration uses the fenced port of the instance, or NULL. */
 static const char *
-port_user(const struct settings *s, int i)
+port_user(const struct settings *s, int instance)
 {
-	uint16_t port = s->instance[i].fenced_port;
+	uint16_t port = s->instance[instance].fenced_port;
 
 	for (int k = 0; k < s->n_instances; k++) {
 		const struct set_instance *in = &s->instance[k];
 
 		if (port == in->redis.port || port == in->announce.port)
 			return text_of("the Redis port of vip \"%s\"", in->name);
-		if (k < i && port == in->fenced_port)
+		if (k < instance && port == in->fenced_port)
 			return text_of("the fenced port of vip \"%s\"", in->name);
 	}
 	for (int k = 0; k < s->n_sentinels; k++) {
