@@ -45,12 +45,12 @@ static struct forward {
 
 /* Returns the only live peer in the state fault, or -1 if there is none or several. */
 static int
-only_peer_in_fault(const struct report *r, int s)
+only_peer_in_fault(const struct report *r, int instance)
 {
 	int node = -1, n = 0;
 
 	for (int p = 0; p < r->core->conf.n_nodes; p++) {
-		const struct peer_instance *pi = &r->core->inst[s].peer[p];
+		const struct peer_instance *pi = &r->core->inst[instance].peer[p];
 
 		if (p != r->core->conf.self && pi->known && pi->state == CORE_FAULT &&
 		    core_peer_state(r->core, p, r->now) == PEER_ALIVE) {
@@ -63,10 +63,10 @@ only_peer_in_fault(const struct report *r, int s)
 
 /* Returns true if neither svipd nor Redis answers on `node`, the master's host. */
 static bool
-is_lost(const struct report *r, int s, int node)
+is_lost(const struct report *r, int instance, int node)
 {
 	return (!core_peer_two_way(r->core, node, r->now) || r->core->peer[node].leaving) &&
-	       report_master(r, s).down;
+	       report_master(r, instance).down;
 }
 
 int

@@ -33,7 +33,7 @@ struct json_t *report_with(const struct report *, const char *key, struct json_t
  * Builds the JSON for one instance, or returns NULL. `who` is a Sentinel or node, where one
  * applies.
  */
-typedef struct json_t *report_teller(const struct report *, int index, int who);
+typedef struct json_t *report_teller(const struct report *, int instance, int who);
 /* Returns an array of tell()'s results for the requested instances that the core has. */
 struct json_t *report_instances(const struct report *, report_teller *tell, int who);
 

@@ -99,16 +99,16 @@ due_instance(const struct report *r, const struct svip_addr *vip)
  * when its list has only the connections that it could not reset.
  */
 static bool
-was_reset(const struct report *r, int i, uint64_t incarnation)
+was_reset(const struct report *r, int instance, uint64_t incarnation)
 {
 	for (int p = 0; p < r->core->conf.n_nodes; p++) {
-		const struct peer_instance *said = &r->core->inst[i].peer[p];
+		const struct peer_instance *said = &r->core->inst[instance].peer[p];
 		const struct peer *peer = &r->core->peer[p];
 
 		if (peer->incarnation == incarnation && said->known && !said->holding &&
 		    said->state != CORE_FAULT)
-			return progress[i].announced_at - said->released < MOVE_MS &&
-			       r->now - progress[i].announced_at < LIST_SETTLED_MS;
+			return progress[instance].announced_at - said->released < MOVE_MS &&
+			       r->now - progress[instance].announced_at < LIST_SETTLED_MS;
 	}
 	return false;
 }
@@ -130,18 +130,18 @@ enqueue(void *ctx, uint64_t incarnation, const struct conn *c)
 }
 
 /*
- * Records whether a round of tickle ACKs is due for instance i. Returns the time of the next check,
- * or SVIP_NEVER.
+ * Records whether a round of tickle ACKs is due for the instance. Returns the time of the next
+ * check, or SVIP_NEVER.
  */
 static svip_ms
-advance(const struct report *r, int i)
+advance(const struct report *r, int instance)
 {
-	const struct slot *slot = &r->slot[i];
+	const struct slot *slot = &r->slot[instance];
 	const struct mover *m = &slot->mover.own;
 	const svip_ms from = max_ms(slot->announced_at, m->arrived);
 	const svip_ms poll =
 	    m->arrived == 0 && mover_away(m) ? r->now + ATTACH_POLL_MS : SVIP_NEVER;
-	struct progress *p = &progress[i];
+	struct progress *p = &progress[instance];
 
 	if (p->announced_at != slot->announced_at)
 		*p = (struct progress){ .announced_at = slot->announced_at };
@@ -150,8 +150,8 @@ advance(const struct report *r, int i)
 	p->from = from;
 	p->due = false;
 	p->queued = 0;
-	if (r->core->inst[i].state != CORE_MASTER || !slot->announced || slot->tickles_left == 0 ||
-	    !slot->conf->reset_connections)
+	if (r->core->inst[instance].state != CORE_MASTER || !slot->announced ||
+	    slot->tickles_left == 0 || !slot->conf->reset_connections)
 		return SVIP_NEVER;
 	if (r->now - from > TICKLE_WINDOW_MS)
 		return poll;
