@@ -70,8 +70,8 @@ check_votes(const struct survey *f, const struct survey_sentinel *s, struct read
 		            : text_of(
 		                  "it knows only %d of %d Sentinels", s->voters, f->n_sentinels)),
 		    text_of(
-		        "on that Sentinel: «SENTINEL SENTINELS %s»; check the others' announce-ip, announce-port, passwords and firewalls; if one is gone permanently: «SENTINEL RESET %s»",
-		        name, name));
+		        "on that Sentinel: «SENTINEL SENTINELS %s»; check the others' announce-ip, announce-port, passwords and firewalls; if one is gone permanently, follow \"Reset the Sentinels\" in OPERATE.md",
+		        name));
 	return readiness_refuse(v, "sentinel-quorum",
 	    text_of(
 	        "if %s failed, Sentinel could not fail over: that needs %d of the %d Sentinels (the quorum of %s is %d), and only %d would be left",

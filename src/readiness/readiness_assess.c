@@ -232,8 +232,8 @@ check_quorums(const struct survey *f, struct readiness *v)
 		        "a handover through Sentinel %s would fail: it reaches only %d of the %d Sentinels that it knows, and its quorum is %d",
 		        text_host(s->host), s->reached, s->voters, s->monitor.quorum),
 		    text_of(
-		        "on that Sentinel: «SENTINEL CKQUORUM %s»; correct its quorum, or if it remembers Sentinels that are gone: «SENTINEL RESET %s»",
-		        text_shell(f->name), text_shell(f->name)));
+		        "on that Sentinel: «SENTINEL CKQUORUM %s»; correct its quorum, or if it remembers Sentinels that are gone, follow \"Reset the Sentinels\" in OPERATE.md",
+		        text_shell(f->name)));
 	}
 	return true;
 }

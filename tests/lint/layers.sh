@@ -151,7 +151,7 @@ verdict "a reason is a const char *, which needs neither a buffer nor free()" \
     "$(cd "$src" && grep -rnE '([(,]|^ +) ?char \**(why|report)(\[[A-Z0-9_]+\])?[,)]' .)"
 
 verdict "only discard.c gives the commands of diagnoses and readiness checks that can discard data" \
-    "$(cd "$src" && grep -rnE '«[^»]*(REPLICAOF|SENTINEL (FAILOVER|MONITOR|REMOVE)|--force|replica-priority [1-9])' cluster diagnosis readiness |
+    "$(cd "$src" && grep -rnE '«[^»]*(REPLICAOF|SENTINEL (FAILOVER|MONITOR|REMOVE|RESET)|--force|replica-priority [1-9])' cluster diagnosis readiness |
     grep -v '^diagnosis/discard\.c:')"
 
 # A file that automake doesn't know is neither built, nor tested, nor shipped.
