@@ -135,50 +135,50 @@ report_instances(const struct report *r, report_teller *tell, int who)
 
 /* Returns an instance's state and its explanation, for the replies to `why` and `status`. */
 static json_t *
-instance_why(const struct report *r, int index, int who)
+instance_why(const struct report *r, int instance, int who)
 {
-	const struct instance *in = &r->core->inst[index];
+	const struct instance *in = &r->core->inst[instance];
 	char words[WHY_TEXT_MAX];
 	json_t *j = json_object();
 
-	put_text(j, "name", r->slot[index].conf->name);
+	put_text(j, "name", r->slot[instance].conf->name);
 	put_text(j, "state", core_state_word(in->state));
 	put_bool(j, "holding", core_holds(r->core, in));
 	put_text(j, "reason", core_reason_word(in->reason));
 	put_int(j, "since_ms", r->now - in->since);
-	put_text(j, "why", why_text(r, index, words));
-	put_next(j, problems_next(r, index));
+	put_text(j, "why", why_text(r, instance, words));
+	put_next(j, problems_next(r, instance));
 	return j;
 }
 
 /* Adds the instance's master, the VIP's holder, the remaining lease and the Sentinels' votes. */
 static void
-put_hold(json_t *j, const struct report *r, int index)
+put_hold(json_t *j, const struct report *r, int instance)
 {
-	const struct instance *in = &r->core->inst[index];
+	const struct instance *in = &r->core->inst[instance];
 	bool has_lease = in->kernel == KERNEL_ADDING || in->kernel == KERNEL_HELD;
 	bool waits = in->state == CORE_WAITING && in->reason == WHY_LEASE_RUNS;
-	int holder = core_holder(r->core, index, r->now);
-	struct master_view named = report_master(r, index);
+	int holder = core_holder(r->core, instance, r->now);
+	struct master_view named = report_master(r, instance);
 
 	put(j, "master", named.count > 0 ? host(named.master) : json_null());
 	put_text(j, "holder", holder == -1 ? NULL : text_addr(&r->set->node[holder]));
-	put_bool(j, "holder_unknown", problems_holder_unknown(r, index));
+	put_bool(j, "holder_unknown", problems_holder_unknown(r, instance));
 	put_int(j, "epoch", in->kernel == KERNEL_CLEAR ? named.epoch : in->hold_epoch);
 	put_int(j, "lease_left_ms", has_lease ? left(r, in->lease_end) : 0);
 	put_int(j, "wait_left_ms",
-	    waits ? left(r, core_free_at(r->core, index, named.epoch, r->now)) : 0);
+	    waits ? left(r, core_free_at(r->core, instance, named.epoch, r->now)) : 0);
 	put_int(j, "confirmations", named.up);
 	put_int(j, "majority", core_majority(r->core));
 	put_bool(j, "named_here", named.me && named.up >= core_majority(r->core));
-	put_int(j, "sentinels_fresh", core_sentinels_fresh(r->core, index, r->now));
+	put_int(j, "sentinels_fresh", core_sentinels_fresh(r->core, instance, r->now));
 }
 
 /* Adds the instance's counters and last errors. */
 static void
-put_hands(json_t *j, const struct report *r, int index)
+put_hands(json_t *j, const struct report *r, int instance)
 {
-	const struct slot *s = &r->slot[index];
+	const struct slot *s = &r->slot[instance];
 	json_t *entered = json_object(), *released = json_object();
 
 	for (int i = 0; i <= CORE_FAULT; i++)
@@ -232,9 +232,9 @@ put_request(json_t *j, const struct svip_addr *node, enum trigger_kind kind)
 }
 
 static void
-put_auto_failover(json_t *j, const struct report *r, int index)
+put_auto_failover(json_t *j, const struct report *r, int instance)
 {
-	const struct slot *slot = &r->slot[index];
+	const struct slot *slot = &r->slot[instance];
 	const struct trigger_request *last = &slot->trigger.last;
 	const struct timeline *log = &slot->timeline;
 	json_t *counts = json_object(), *request = json_null();
@@ -258,13 +258,13 @@ put_auto_failover(json_t *j, const struct report *r, int index)
 }
 
 static void
-put_mover(json_t *j, const struct report *r, int index)
+put_mover(json_t *j, const struct report *r, int instance)
 {
-	const struct mover *m = &r->slot[index].mover.own;
+	const struct mover *m = &r->slot[instance].mover.own;
 
 	put_text(j, "mover", mover_state_word(m->state));
 	put_int(j, "mover_since_ms", r->now - m->since);
-	put_text(j, "mover_message", r->slot[index].errors->mover);
+	put_text(j, "mover_message", r->slot[instance].errors->mover);
 	put_bool(j, "mover_detached", mover_away(m));
 	put(j, "mover_runs",
 	    json_pack("{s:I, s:I, s:I, s:I}", "here", (json_int_t)m->runs[MOVER_HERE], "elsewhere",
@@ -273,13 +273,13 @@ put_mover(json_t *j, const struct report *r, int index)
 }
 
 static void
-put_track(json_t *j, const struct report *r, int index)
+put_track(json_t *j, const struct report *r, int instance)
 {
-	const struct track_status *t = &r->slot[index].track;
+	const struct track_status *t = &r->slot[instance].track;
 
 	put_text(j, "track", track_status_word(t->verdict));
 	put_int(j, "track_since_ms", r->now - t->since);
-	put_text(j, "track_message", r->slot[index].errors->track);
+	put_text(j, "track_message", r->slot[instance].errors->track);
 }
 
 static void
@@ -293,13 +293,13 @@ put_move(json_t *j, const char *key, const struct report *r, json_t *move)
 }
 
 static json_t *
-instance(const struct report *r, int index, int who)
+instance_json(const struct report *r, int instance, int who)
 {
-	const struct instance *in = &r->core->inst[index];
-	const struct set_instance *conf = r->slot[index].conf;
+	const struct instance *in = &r->core->inst[instance];
+	const struct set_instance *conf = r->slot[instance].conf;
 	char prefixed[SVIP_TEXT_MAX];
 	bool refused = in->reason == WHY_ADDRESS_REFUSED || in->reason == WHY_ADDRESS_STUCK;
-	json_t *j = instance_why(r, index, who), *addresses = json_array();
+	json_t *j = instance_why(r, instance, who), *addresses = json_array();
 
 	for (int k = 0; k < conf->n_addresses; k++)
 		json_array_append_new(
@@ -311,19 +311,19 @@ instance(const struct report *r, int index, int who)
 	put(j, "redis", host(&conf->redis));
 	put_bool(j, "redis_master", in->role_master);
 	put(j, "redis_heard_ms", age(r, in->role_asked));
-	put_int(j, "writes_held_ms", write_pause_left_ms(r, index));
-	put_hold(j, r, index);
-	put_hands(j, r, index);
-	readiness_report_put(j, r, index);
-	if (r->slot[index].mover.own.state != MOVER_OFF)
-		put_mover(j, r, index);
-	if (r->slot[index].track.verdict != TRACK_OFF)
-		put_track(j, r, index);
-	put_auto_failover(j, r, index);
+	put_int(j, "writes_held_ms", write_pause_left_ms(r, instance));
+	put_hold(j, r, instance);
+	put_hands(j, r, instance);
+	readiness_report_put(j, r, instance);
+	if (r->slot[instance].mover.own.state != MOVER_OFF)
+		put_mover(j, r, instance);
+	if (r->slot[instance].track.verdict != TRACK_OFF)
+		put_track(j, r, instance);
+	put_auto_failover(j, r, instance);
 	put_move(j, "last_move", r, move_store_last(conf->name, false));
 	put_move(j, "last_loss", r, move_store_last(conf->name, true));
 	if (r->set->client_check)
-		put_clients(j, r, &r->slot[index].clients);
+		put_clients(j, r, &r->slot[instance].clients);
 	return j;
 }
 
@@ -336,18 +336,18 @@ report_why(const struct report *r)
 /* ---- Sentinels ---- */
 
 static json_t *
-view(const struct report *r, int index, int s)
+view(const struct report *r, int instance, int sentinel)
 {
-	const struct view *v = &r->core->inst[index].view[s];
+	const struct view *v = &r->core->inst[instance].view[sentinel];
 	json_t *j = json_object();
 
-	put_text(j, "name", r->slot[index].conf->name);
-	put(j, "master", v->valid ? host(&r->core->master[s][index]) : json_null());
+	put_text(j, "name", r->slot[instance].conf->name);
+	put(j, "master", v->valid ? host(&r->core->master[sentinel][instance]) : json_null());
 	put_int(j, "epoch", v->valid ? v->epoch : 0);
 	put_bool(j, "down", v->valid && v->down);
 	put_bool(j, "here", v->valid && v->me);
 	put(j, "asked_ms", v->valid ? age(r, v->asked) : json_null());
-	put_text(j, "fault", r->slot[index].errors->fault[s]);
+	put_text(j, "fault", r->slot[instance].errors->fault[sentinel]);
 	return j;
 }
 
@@ -411,16 +411,16 @@ report_peer_version(const struct peer *p)
 }
 
 static json_t *
-peer_instance(const struct report *r, int index, int node)
+peer_instance(const struct report *r, int instance, int node)
 {
-	const struct peer_instance *p = &r->core->inst[index].peer[node];
+	const struct peer_instance *p = &r->core->inst[instance].peer[node];
 	json_t *j;
 
 	/* The state comes from a peer's heartbeat, so check its range. */
 	if (!p->known || p->state > CORE_FAULT)
 		return NULL;
 	j = json_object();
-	put_text(j, "name", r->slot[index].conf->name);
+	put_text(j, "name", r->slot[instance].conf->name);
 	put_text(j, "state", core_state_word(p->state));
 	put_bool(j, "holding", p->holding);
 	put_int(j, "epoch", p->holding ? p->hold_epoch : p->claim_epoch);
@@ -621,7 +621,7 @@ report_status(const struct report *r)
 	                                     : "on");
 	put_counters(j, r);
 	put(j, "certificates", certificates_json(r));
-	put(j, "instances", report_instances(r, instance, 0));
+	put(j, "instances", report_instances(r, instance_json, 0));
 	put(j, "sentinels", report_sentinels(r));
 	put(j, "peers", report_peers(r));
 	return j;
