@@ -7,15 +7,16 @@
 #include "ipc/node_report.h"
 
 static struct report_past
-past_of(const struct report *r, int index)
+past_of(const struct report *r, int instance)
 {
-	return r->past != NULL ? r->past(r->slot[index].name) : (struct report_past){ .epoch = 0 };
+	return r->past != NULL ? r->past(r->slot[instance].name)
+	                       : (struct report_past){ .epoch = 0 };
 }
 
 static enum node_redis
-redis_on(const struct report *r, int index, int node)
+redis_on(const struct report *r, int instance, int node)
 {
-	return node_report_of(r->core, &r->slot[index], index, node, r->now).redis;
+	return node_report_of(r->core, &r->slot[instance], instance, node, r->now).redis;
 }
 
 /* ---- Sentinels that have lost their state ---- */
@@ -24,43 +25,43 @@ redis_on(const struct report *r, int index, int node)
 enum { OUTDATED_MS = 10000 };
 
 static uint64_t
-held_epoch(const struct report *r, int index, int holder)
+held_epoch(const struct report *r, int instance, int holder)
 {
-	const struct instance *in = &r->core->inst[index];
+	const struct instance *in = &r->core->inst[instance];
 
 	return holder == r->core->conf.self ? in->hold_epoch : in->peer[holder].hold_epoch;
 }
 
 int
-cause_forgotten_master(const struct report *r, int index)
+cause_forgotten_master(const struct report *r, int instance)
 {
-	const struct instance *in = &r->core->inst[index];
-	int real = cause_sole_master_node(r, index), holder;
+	const struct instance *in = &r->core->inst[instance];
+	int real = cause_sole_master_node(r, instance), holder;
 	struct report_past past;
 	struct master_view named;
 
 	if (r->core->conf.observe || real == -1)
 		return -1;
-	named = report_master(r, index);
+	named = report_master(r, instance);
 	if (named.node == -1 || named.node == real ||
-	    (redis_on(r, index, named.node) != NODE_REDIS_REPLICA &&
-	        !r->slot[index].readiness.no_replica))
+	    (redis_on(r, instance, named.node) != NODE_REDIS_REPLICA &&
+	        !r->slot[instance].readiness.no_replica))
 		return -1;
 	/*
 	 * The real master keeps the VIP by consent while too few Sentinels count. It would lose it
 	 * if the others were repaired first, and had lost their state, too.
 	 */
-	holder = core_holder(r->core, index, r->now);
+	holder = core_holder(r->core, instance, r->now);
 	if (holder != -1)
-		return holder == real && report_held_by_consent(r, index) &&
-		               named.epoch <= held_epoch(r, index, holder) &&
-		               core_sentinels_fresh(r->core, index, r->now) <
+		return holder == real && report_held_by_consent(r, instance) &&
+		               named.epoch <= held_epoch(r, instance, holder) &&
+		               core_sentinels_fresh(r->core, instance, r->now) <
 		                   core_majority(r->core) &&
 		               r->now - in->view[named.sentinel].since >= OUTDATED_MS
 		           ? real
 		           : -1;
 	/* A failover away from the last holder would have raised the epoch. */
-	past = past_of(r, index);
+	past = past_of(r, instance);
 	return named.majority && named.epoch <= past.epoch &&
 	               svip_addr_same(&past.holder, &r->set->node[real])
 	           ? real
@@ -93,9 +94,9 @@ cause_sentinels_reset(struct cause *c)
 /* ---- writes that only a former master has ---- */
 
 bool
-cause_has_lost_writes(const struct report *r, int index, int node)
+cause_has_lost_writes(const struct report *r, int instance, int node)
 {
-	enum node_redis redis = redis_on(r, index, node);
+	enum node_redis redis = redis_on(r, instance, node);
 	bool host_silent =
 	    node != r->set->self && core_peer_state(r->core, node, r->now) == PEER_SILENT;
 	bool out_of_reach = redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT ||
@@ -103,10 +104,10 @@ cause_has_lost_writes(const struct report *r, int index, int node)
 	struct report_past past;
 
 	/* A Redis whose lag is known has already copied the present master. */
-	if (r->slot[index].behind_ms[node] >= 0 || node == cause_master_node(r, index) ||
+	if (r->slot[instance].behind_ms[node] >= 0 || node == cause_master_node(r, instance) ||
 	    !out_of_reach)
 		return false;
-	past = past_of(r, index);
+	past = past_of(r, instance);
 	return svip_addr_same(&past.lost_on, &r->set->node[node]);
 }
 

@@ -33,18 +33,18 @@ cause_severity_word(enum cause_severity severity)
 }
 
 int
-cause_master_node(const struct report *r, int index)
+cause_master_node(const struct report *r, int instance)
 {
-	return report_master(r, index).node;
+	return report_master(r, instance).node;
 }
 
 int
-cause_sole_master_node(const struct report *r, int index)
+cause_sole_master_node(const struct report *r, int instance)
 {
 	int found = -1;
 
 	for (int p = 0; p < r->core->conf.n_nodes; p++) {
-		if (node_report_of(r->core, &r->slot[index], index, p, r->now).redis !=
+		if (node_report_of(r->core, &r->slot[instance], instance, p, r->now).redis !=
 		    NODE_REDIS_MASTER)
 			continue;
 		if (found != -1)
@@ -172,13 +172,15 @@ cause_conn_error(const struct cause *c)
 }
 
 const char *
-cause_cli(const struct cause *c, int i)
+cause_cli(const struct cause *c, int sentinel)
 {
 	const struct settings *set = c->set;
-	const struct svip_host *h = i != CLI_REDIS ? &set->sentinel[i] : &c->conf->redis;
+	const struct svip_host *h =
+	    sentinel != CLI_REDIS ? &set->sentinel[sentinel] : &c->conf->redis;
 
-	return markup_cli(set, i != CLI_REDIS ? &set->sentinel_auth : set_redis_auth(set, c->conf),
-	    h->name, h->port);
+	return markup_cli(set,
+	    sentinel != CLI_REDIS ? &set->sentinel_auth : set_redis_auth(set, c->conf), h->name,
+	    h->port);
 }
 
 const char *

@@ -64,36 +64,36 @@ const struct causes *causes_find(const struct report *);
 const struct causes *problems_find(const struct report *);
 
 /* Returns the next step for an instance's state, or NULL. It is valid until the next call. */
-const char *problems_next(const struct report *, int index);
+const char *problems_next(const struct report *, int instance);
 
 /* Returns true if no node reports holding the VIP, but one that this node cannot hear may hold it. */
-bool problems_holder_unknown(const struct report *, int index);
+bool problems_holder_unknown(const struct report *, int instance);
 
 /*
  * Returns the instance's outage if the Sentinels are in no state to carry out any handover, and
  * otherwise NULL. It is valid until the next call.
  */
-const struct cause *problems_no_handover(const struct report *, int index);
+const struct cause *problems_no_handover(const struct report *, int instance);
 
 /*
  * Finds out whether clients can't reach the instance's VIP, or could not if this node held it.
  * Returns that cause, valid until the next call, or NULL. Sets *pending if the first probes have
  * yet to show it.
  */
-const struct cause *problems_unreachable(const struct report *, int index, bool *pending);
+const struct cause *problems_unreachable(const struct report *, int instance, bool *pending);
 
 /*
  * Finds the root cause of an instance's state, such as the Redis error behind "redis-not-master".
  * Returns false if none is known.
  */
-bool causes_root(const struct report *, int index, struct cause *);
+bool causes_root(const struct report *, int instance, struct cause *);
 
 /* Returns true if neither heartbeats nor any other sign of life come from the node's host. */
 bool cause_host_is_down(const struct report *, int node);
 
-int cause_master_node(const struct report *, int index); /* the master's node, or -1 */
+int cause_master_node(const struct report *, int instance); /* the master's node, or -1 */
 /* Returns true if the master does not answer most of the Sentinels that report it. */
-bool cause_master_is_lost(const struct report *, int index);
+bool cause_master_is_lost(const struct report *, int instance);
 
 const char *cause_severity_word(enum cause_severity);
 

@@ -13,9 +13,9 @@ enum {
 };
 
 bool
-cause_master_is_lost(const struct report *r, int index)
+cause_master_is_lost(const struct report *r, int instance)
 {
-	struct master_view o = report_master(r, index);
+	struct master_view o = report_master(r, instance);
 
 	return o.lost && !o.errors;
 }
@@ -29,16 +29,16 @@ forecast_replicas_lack(const struct cause *c)
 
 /* Sentinel learns of replicas only from the master, so this lasts until the master is back. */
 bool
-forecast_replicas_unknown(const struct report *r, int index)
+forecast_replicas_unknown(const struct report *r, int instance)
 {
-	const struct slot *slot = &r->slot[index];
+	const struct slot *slot = &r->slot[instance];
 	int running = 0;
 
-	if (!slot->readiness.no_replica || !cause_master_is_lost(r, index))
+	if (!slot->readiness.no_replica || !cause_master_is_lost(r, instance))
 		return false;
 	for (int node = 0; node < r->set->n_nodes; node++)
-		running +=
-		    node_report_of(r->core, slot, index, node, r->now).redis == NODE_REDIS_REPLICA;
+		running += node_report_of(r->core, slot, instance, node, r->now).redis ==
+		           NODE_REDIS_REPLICA;
 	return running > slot->readiness.known_replicas;
 }
 

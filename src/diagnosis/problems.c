@@ -264,34 +264,35 @@ problems_find(const struct report *r)
 }
 
 const char *
-problems_next(const struct report *r, int index)
+problems_next(const struct report *r, int instance)
 {
 	static struct outage o;
 
-	if ((outage_find(r, index, &o) && o.cause.decisive) || causes_root(r, index, &o.cause))
+	if ((outage_find(r, instance, &o) && o.cause.decisive) ||
+	    causes_root(r, instance, &o.cause))
 		return o.cause.next;
-	return why_next(r, index);
+	return why_next(r, instance);
 }
 
 bool
-problems_holder_unknown(const struct report *r, int index)
+problems_holder_unknown(const struct report *r, int instance)
 {
 	static struct outage o;
 
-	return core_holder(r->core, index, r->now) == -1 && outage_find(r, index, &o) &&
+	return core_holder(r->core, instance, r->now) == -1 && outage_find(r, instance, &o) &&
 	       o.effect == EFFECT_MAYBE_DOWN;
 }
 
 const struct cause *
-problems_no_handover(const struct report *r, int index)
+problems_no_handover(const struct report *r, int instance)
 {
 	static struct outage o;
 
-	if (forecast_replicas_unknown(r, index))
-		return outage_find(r, index, &o) ? &o.cause : NULL;
-	if (core_holder(r->core, index, r->now) != -1 || !outage_find(r, index, &o))
+	if (forecast_replicas_unknown(r, instance))
+		return outage_find(r, instance, &o) ? &o.cause : NULL;
+	if (core_holder(r->core, instance, r->now) != -1 || !outage_find(r, instance, &o))
 		return NULL;
-	return o.sentinels != 0 || cause_forgotten_master(r, index) != -1 ? &o.cause : NULL;
+	return o.sentinels != 0 || cause_forgotten_master(r, instance) != -1 ? &o.cause : NULL;
 }
 
 /*
@@ -299,9 +300,9 @@ problems_no_handover(const struct report *r, int index)
  * fault. A node that cannot probe at all never has a result, so that wait is limited.
  */
 static bool
-is_probing(const struct report *r, int index)
+is_probing(const struct report *r, int instance)
 {
-	const struct slot *slot = &r->slot[index];
+	const struct slot *slot = &r->slot[instance];
 	bool failing = false;
 
 	for (int node = 0; node < r->core->conf.n_nodes; node++) {
@@ -315,18 +316,18 @@ is_probing(const struct report *r, int index)
 		failing |= f->failures < CLIENTS_SURE;
 	}
 	return failing ||
-	       r->now - max_ms(r->core->inst[index].since, slot->epochs.since) < FIRST_PROBE_MS;
+	       r->now - max_ms(r->core->inst[instance].since, slot->epochs.since) < FIRST_PROBE_MS;
 }
 
 const struct cause *
-problems_unreachable(const struct report *r, int index, bool *pending)
+problems_unreachable(const struct report *r, int instance, bool *pending)
 {
 	static struct cause c;
 
 	*pending = false;
-	if ((causes_look(r, cause_wrong_interface, index, &c) && c.severity != CAUSE_NOTE) ||
-	    (causes_look(r, cause_clients, index, &c) && c.severity == CAUSE_CRITICAL))
+	if ((causes_look(r, cause_wrong_interface, instance, &c) && c.severity != CAUSE_NOTE) ||
+	    (causes_look(r, cause_clients, instance, &c) && c.severity == CAUSE_CRITICAL))
 		return &c;
-	*pending = r->set->client_check && r->core->conf.n_nodes > 1 && is_probing(r, index);
+	*pending = r->set->client_check && r->core->conf.n_nodes > 1 && is_probing(r, instance);
 	return NULL;
 }

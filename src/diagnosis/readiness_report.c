@@ -44,23 +44,23 @@ struct summary {
 };
 
 bool
-readiness_report_current(const struct report *r, int index)
+readiness_report_current(const struct report *r, int instance)
 {
-	const struct readiness_status *status = &r->slot[index].readiness;
-	struct master_view named = report_master(r, index);
+	const struct readiness_status *status = &r->slot[instance].readiness;
+	struct master_view named = report_master(r, instance);
 
 	/* The master of a minority of the Sentinels may be any Redis, unless it has the VIP. */
 	return status->checked != 0 && named.count > 0 && named.epoch == status->epoch &&
 	       (named.majority ||
-	           (named.node != -1 && named.node == core_holder(r->core, index, r->now)));
+	           (named.node != -1 && named.node == core_holder(r->core, instance, r->now)));
 }
 
 const char *
-readiness_report_unmeasured(const struct report *r, int index)
+readiness_report_unmeasured(const struct report *r, int instance)
 {
-	const struct slot *slot = &r->slot[index];
+	const struct slot *slot = &r->slot[instance];
 
-	if (!readiness_report_current(r, index))
+	if (!readiness_report_current(r, instance))
 		return unmeasured;
 	for (int a = 0; a < READINESS_ASPECTS; a++) {
 		if (slot->readiness.finding[a].state == FINDING_UNKNOWN &&
@@ -109,37 +109,37 @@ add_finding(struct summary *s, const struct slot *slot, enum readiness_aspect as
  * these: its findings are some seconds old, and it pauses during a handover.
  */
 static void
-add_present(struct summary *s, const struct report *r, int index)
+add_present(struct summary *s, const struct report *r, int instance)
 {
-	if (r->slot[index].handover_runs || report_master(r, index).failing != 0) {
+	if (r->slot[instance].handover_runs || report_master(r, instance).failing != 0) {
 		s->open |= BLOCKS_BOTH;
 		worsen(s, CHECKING, NULL, "a failover is in progress", NULL);
-	} else if (!r->core->conf.observe && core_holder(r->core, index, r->now) == -1) {
+	} else if (!r->core->conf.observe && core_holder(r->core, instance, r->now) == -1) {
 		s->open |= BLOCKS_BOTH;
 		worsen(s, NOT_READY, NULL, "no node reports holding the VIP", "«svipctl why»");
 	}
 }
 
 static void
-summarize(const struct report *r, int index, struct summary *s)
+summarize(const struct report *r, int instance, struct summary *s)
 {
 	*s = (struct summary){ .verdict = READY };
 	if (r->core->conf.n_nodes == 1)
 		worsen(s, NOT_READY, "single-node", "`nodes` lists no other host", NULL);
-	else if (report_master(r, index).up < core_majority(r->core))
+	else if (report_master(r, instance).up < core_majority(r->core))
 		worsen(s, NOT_READY, NULL, "no majority of the Sentinels confirms a master",
 		    "«svipctl sentinels»");
 	if (s->verdict == NOT_READY)
 		s->blocked = BLOCKS_BOTH;
-	if (!readiness_report_current(r, index)) {
+	if (!readiness_report_current(r, instance)) {
 		s->open = BLOCKS_BOTH | BLOCKS_WRITES;
 		worsen(s, CHECKING, NULL, unmeasured, NULL);
 		return;
 	}
 	for (int a = 0; a < READINESS_ASPECTS; a++)
-		add_finding(s, &r->slot[index], (enum readiness_aspect)a);
-	add_present(s, r, index);
-	if (r->slot[index].network.apart) {
+		add_finding(s, &r->slot[instance], (enum readiness_aspect)a);
+	add_present(s, r, instance);
+	if (r->slot[instance].network.apart) {
 		s->blocked |= BLOCKS_BOTH;
 		worsen(s, NOT_READY, "wrong-interface",
 		    "the VIP is configured on the wrong interface", "«svipctl status»");
@@ -147,11 +147,11 @@ summarize(const struct report *r, int index, struct summary *s)
 }
 
 const char *
-readiness_report_not_ready(const struct report *r, int index, const char **next)
+readiness_report_not_ready(const struct report *r, int instance, const char **next)
 {
 	struct summary s;
 
-	summarize(r, index, &s);
+	summarize(r, instance, &s);
 	*next = s.next;
 	return s.verdict == NOT_READY && r->core->conf.n_nodes > 1 ? s.text : NULL;
 }
@@ -162,11 +162,11 @@ readiness_report_not_ready(const struct report *r, int index, const char **next)
  * if svipd requests that earlier.
  */
 static svip_ms
-takeover_ms(const struct report *r, int index)
+takeover_ms(const struct report *r, int instance)
 {
-	const struct readiness_status *status = &r->slot[index].readiness;
+	const struct readiness_status *status = &r->slot[instance].readiness;
 	const struct settings *set = r->set;
-	int holder = core_holder(r->core, index, r->now);
+	int holder = core_holder(r->core, instance, r->now);
 	svip_ms others = holder != -1 ? max_ms(r->held[holder] - 1, 0) : 0;
 	svip_ms down = PING_MS + status->down_after_ms, lease = set->lease_ms + set->guard_ms;
 	svip_ms begins = max_ms(down, status->delayed_until - r->now);
@@ -201,31 +201,31 @@ number(json_int_t n)
 
 /* Returns the local replica's lag, or -1. Only max-data-loss follows it across a restart. */
 static svip_ms
-behind_ms(const struct report *r, int index)
+behind_ms(const struct report *r, int instance)
 {
-	svip_ms measured = r->slot[index].behind_ms[r->set->self];
-	svip_ms lacks = (svip_ms)r->slot[index].max_loss.node[r->set->self].lacks_s * 1000;
+	svip_ms measured = r->slot[instance].behind_ms[r->set->self];
+	svip_ms lacks = (svip_ms)r->slot[instance].max_loss.node[r->set->self].lacks_s * 1000;
 
 	return lacks > 0 ? lacks : measured;
 }
 
 void
-readiness_report_put(json_t *instance, const struct report *r, int index)
+readiness_report_put(json_t *object, const struct report *r, int instance)
 {
 	static const char *const words[] = { [READY] = "ready",
 		[CHECKING] = "checking",
 		[UNKNOWN] = "unknown",
 		[DEGRADED] = "degraded",
 		[NOT_READY] = "not-ready" };
-	const struct readiness_status *status = &r->slot[index].readiness;
-	bool current = readiness_report_current(r, index);
+	const struct readiness_status *status = &r->slot[instance].readiness;
+	bool current = readiness_report_current(r, instance);
 	struct summary s;
 	svip_ms ms;
 
-	summarize(r, index, &s);
-	ms = ((s.blocked | s.open) & BLOCKS_TAKEOVER) == 0 ? takeover_ms(r, index) : -1;
-	json_object_set_new(instance, "behind_ms", number(behind_ms(r, index)));
-	json_object_set_new(instance, "failover",
+	summarize(r, instance, &s);
+	ms = ((s.blocked | s.open) & BLOCKS_TAKEOVER) == 0 ? takeover_ms(r, instance) : -1;
+	json_object_set_new(object, "behind_ms", number(behind_ms(r, instance)));
+	json_object_set_new(object, "failover",
 	    advice_json_put(
 	        json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s?, s:s?}", "state",
 	            words[s.verdict], "ready",

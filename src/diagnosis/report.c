@@ -3,15 +3,15 @@
 #include "report.h"
 
 bool
-report_held_by_consent(const struct report *r, int index)
+report_held_by_consent(const struct report *r, int instance)
 {
-	const struct instance *in = &r->core->inst[index];
-	int holder = core_holder(r->core, index, r->now);
+	const struct instance *in = &r->core->inst[instance];
+	int holder = core_holder(r->core, instance, r->now);
 	struct master_view named;
 
 	if (holder == -1 || holder == r->core->conf.self)
 		return in->reason == WHY_CONSENT;
-	named = report_master(r, index);
+	named = report_master(r, instance);
 	return in->peer[holder].want_keep && in->peer[holder].want_id != 0 &&
 	       named.up < core_majority(r->core);
 }

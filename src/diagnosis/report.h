@@ -35,16 +35,16 @@ struct report {
 bool report_auto_failover_paused(const struct report *);
 
 static inline struct master_view
-report_master(const struct report *r, int index)
+report_master(const struct report *r, int instance)
 {
 	return master_view_read(
-	    r->core, r->set, index, &r->slot[index].names, r->slot[index].ping, r->now);
+	    r->core, r->set, instance, &r->slot[instance].names, r->slot[instance].ping, r->now);
 }
 
 /*
  * Returns true if some node holds the VIP only by the consent of all other nodes, without the
  * confirmation of a majority of the Sentinels.
  */
-bool report_held_by_consent(const struct report *, int index);
+bool report_held_by_consent(const struct report *, int instance);
 
 #endif

@@ -14,9 +14,9 @@ enum { WHY_TEXT_MAX = 1024 };
  * Writes why the instance is in its state: one English sentence with the numbers of the deciding
  * rule, in printable ASCII, without a full stop. Returns out.
  */
-const char *why_text(const struct report *, int index, char out[WHY_TEXT_MAX]);
+const char *why_text(const struct report *, int instance, char out[WHY_TEXT_MAX]);
 
 /* Returns the operator's next step as a temporary text (text.h), or NULL if none is needed. */
-const char *why_next(const struct report *, int index);
+const char *why_next(const struct report *, int instance);
 
 #endif

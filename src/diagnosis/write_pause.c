@@ -16,22 +16,22 @@ struct pauses {
 };
 
 static struct pauses
-pauses_of(const struct report *r, int index)
+pauses_of(const struct report *r, int instance)
 {
-	const struct slot *slot = &r->slot[index];
+	const struct slot *slot = &r->slot[instance];
 	struct pauses p = { .handover = slot->handover_pause_until };
 
 	if (r->set->hold_writes && slot->errors->writes_error[0] == '\0') {
 		p.guard = slot->protect.until;
-		p.sentinel = r->core->inst[index].writes_until;
+		p.sentinel = r->core->inst[instance].writes_until;
 	}
 	return p;
 }
 
 svip_ms
-write_pause_left_ms(const struct report *r, int index)
+write_pause_left_ms(const struct report *r, int instance)
 {
-	struct pauses p = pauses_of(r, index);
+	struct pauses p = pauses_of(r, instance);
 
 	return max_ms(max_ms(p.handover, p.guard), max_ms(p.sentinel, r->now)) - r->now;
 }

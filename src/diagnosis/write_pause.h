@@ -7,6 +7,6 @@
 
 /* Returns the time until the instance's current CLIENT PAUSE expires, or 0 if there is none. svipd
  * may end the pause earlier, or renew it. */
-svip_ms write_pause_left_ms(const struct report *, int index);
+svip_ms write_pause_left_ms(const struct report *, int instance);
 
 #endif
