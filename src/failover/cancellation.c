@@ -28,15 +28,15 @@ enum {
 static svip_ms next_check[SVIP_SENTINELS_MAX];
 
 /*
- * Finds what is known of Sentinel k's timeout. A change of the configuration may have given that
+ * Finds what is known of the Sentinel's timeout. A change of the configuration may have given that
  * Sentinel another index, so it is found by its id. A new one takes the entry of one that is gone.
  */
 static struct request_timeout *
-timeout_of(int s, int k)
+timeout_of(int instance, int sentinel)
 {
 	const struct core *c = &context_get()->core;
-	struct request_timeout *all = master_of(s)->timeout, *t;
-	uint32_t id = request_leader_id(c, k);
+	struct request_timeout *all = master_of(instance)->timeout, *t;
+	uint32_t id = request_leader_id(c, sentinel);
 
 	for (t = all; t < all + SVIP_SENTINELS_MAX; t++) {
 		if (t->sentinel == id)
@@ -51,103 +51,106 @@ timeout_of(int s, int k)
 }
 
 static int
-set_timeout(int s, int k, const char *value, sentinel_told *told)
+set_timeout(int instance, int sentinel, const char *value, sentinel_told *told)
 {
 	const struct context *d = context_get();
-	int rc = sentinel_ask(d->sentinels, k, s,
-	    RCONN_WORDS("SENTINEL", "SET", d->slot[s].name, "failover-timeout", value), told, 0);
+	int rc = sentinel_ask(d->sentinels, sentinel, instance,
+	    RCONN_WORDS("SENTINEL", "SET", d->slot[instance].name, "failover-timeout", value), told,
+	    0);
 
-	sentinel_flush(d->sentinels, k);
+	sentinel_flush(d->sentinels, sentinel);
 	return rc;
 }
 
 /*
- * Notes from the reply to SENTINEL SET whether Sentinel k permits that command. The result applies
- * to all instances.
+ * Notes from the reply to SENTINEL SET whether the Sentinel permits that command. The result
+ * applies to all instances.
  */
 static void
-on_checked(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+on_checked(int instance, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
 {
 	struct context *d = context_get();
 	bool denied = replication_reply_forbidden(reply);
 
 	if (reply == NULL)
 		return;
-	next_check[k] = denied ? clock_ms() + DENIED_MS : SVIP_NEVER;
+	next_check[sentinel] = denied ? clock_ms() + DENIED_MS : SVIP_NEVER;
 	CORE_EACH(i, &d->core)
-		d->slot[i].may_not_cancel = (d->slot[i].may_not_cancel & ~(1u << k)) | denied << k;
+		d->slot[i].may_not_cancel =
+		    (d->slot[i].may_not_cancel & ~(1u << sentinel)) | denied << sentinel;
 }
 
 static void
-on_cancelled(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+on_cancelled(int instance, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
 {
 	const struct context *d = context_get();
-	struct request *f = &context_get()->slot[s].tracker.request;
+	struct request *f = &context_get()->slot[instance].tracker.request;
 	char text[REPLY_TEXT_MAX];
 
-	on_checked(s, k, tag, reply, asked);
+	on_checked(instance, sentinel, tag, reply, asked);
 	if (replication_reply_forbidden(reply) && !f->denied)
 		log_error("%s: Sentinel %s does not let svipd cancel the failover: %s",
-		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]),
+		    d->slot[instance].name, svip_host_shown(&d->set->sentinel[sentinel]),
 		    reply_text(reply, REPLY_ERROR, text));
 	if (reply != NULL)
 		f->denied = replication_reply_forbidden(reply);
-	sentinel_poll(d->sentinels, s);
+	sentinel_poll(d->sentinels, instance);
 }
 
 static void
-on_reset(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+on_reset(int instance, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
 {
 	struct context *d = context_get();
 
 	if (replication_reply_forbidden(reply)) {
-		d->slot[s].tracker.request.reset_denied = true;
+		d->slot[instance].tracker.request.reset_denied = true;
 		log_warning(
 		    "%s: Sentinel %s denies SENTINEL RESET, so svipd cannot end its failover; give sentinel-user the permission +sentinel|reset",
-		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
+		    d->slot[instance].name, svip_host_shown(&d->set->sentinel[sentinel]));
 	}
-	sentinel_poll(d->sentinels, s);
+	sentinel_poll(d->sentinels, instance);
 }
 
 /* SENTINEL RESET takes a glob pattern, which must match no other master's name. */
 static bool
-reset(int s, int k)
+reset(int instance, int sentinel)
 {
 	const struct context *d = context_get();
 	char pattern[2 * SVIP_NAME_MAX], *to = pattern;
 	int rc;
 
-	for (const char *from = d->slot[s].name; *from != '\0'; from++) {
+	for (const char *from = d->slot[instance].name; *from != '\0'; from++) {
 		if (strchr("*?[\\", *from) != NULL)
 			*to++ = '\\';
 		*to++ = *from;
 	}
 	*to = '\0';
-	rc = sentinel_ask(
-	    d->sentinels, k, s, RCONN_WORDS("SENTINEL", "RESET", pattern), on_reset, 0);
-	sentinel_flush(d->sentinels, k);
+	rc = sentinel_ask(d->sentinels, sentinel, instance,
+	    RCONN_WORDS("SENTINEL", "RESET", pattern), on_reset, 0);
+	sentinel_flush(d->sentinels, sentinel);
 	return rc == 0;
 }
 
 bool
-cancellation_send(int s, int k)
+cancellation_send(int instance, int sentinel)
 {
-	if (context_get()->slot[s].tracker.request.resets)
-		return reset(s, k);
-	if (set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_cancelled) != 0)
+	if (context_get()->slot[instance].tracker.request.resets)
+		return reset(instance, sentinel);
+	if (set_timeout(instance, sentinel, text_of("%d", REQUEST_TIMEOUT_MS), on_cancelled) != 0)
 		return false;
-	timeout_of(s, k)->lowered = true;
+	timeout_of(instance, sentinel)->lowered = true;
 	return true;
 }
 
-/* Returns true if svipd may now lower Sentinel k's failover-timeout without being asked to. */
+/* Returns true if svipd may now lower the Sentinel's failover-timeout without being asked to. */
 static bool
-may_lower_timeout(int s, int k)
+may_lower_timeout(int instance, int sentinel)
 {
 	const struct context *d = context_get();
 
-	return !cancellation_lowered(s, k) && d->phase < PHASE_STOPPING &&
-	       permit_allows(PERMIT_AUTOMATIC) && (d->slot[s].may_not_cancel >> k & 1) == 0;
+	return !cancellation_lowered(instance, sentinel) && d->phase < PHASE_STOPPING &&
+	       permit_allows(PERMIT_AUTOMATIC) &&
+	       (d->slot[instance].may_not_cancel >> sentinel & 1) == 0;
 }
 
 /*
@@ -157,15 +160,15 @@ may_lower_timeout(int s, int k)
  * unless a handover is needed. Nor may another failover be promoting one of them.
  */
 void
-cancellation_end_wait(int s, int k, svip_ms now)
+cancellation_end_wait(int instance, int sentinel, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct view *v = &d->core.inst[s].view[k];
-	struct sentinel_ping ping = d->slot[s].ping[k];
-	struct request_timeout *t = timeout_of(s, k);
+	const struct view *v = &d->core.inst[instance].view[sentinel];
+	struct sentinel_ping ping = d->slot[instance].ping[sentinel];
+	struct request_timeout *t = timeout_of(instance, sentinel);
 	/* Earliest next SENTINEL SET, shared by all masters: each one syncs Sentinel's file. */
 	static svip_ms next;
-	bool must_move = trigger_master_lives(d->slot[s].trigger.kind);
+	bool must_move = trigger_master_lives(d->slot[instance].trigger.kind);
 	bool due, settled;
 	struct master_view named;
 
@@ -178,74 +181,76 @@ cancellation_end_wait(int s, int k, svip_ms now)
 		t->wait_end = next + (v->me ? 0 : TRIGGER_STAGGER_MS);
 	}
 	due = ping.reconfiguring && now >= max_ms(t->wait_end, next);
-	if (!due || (ping.queued && !must_move) || !may_lower_timeout(s, k))
+	if (!due || (ping.queued && !must_move) || !may_lower_timeout(instance, sentinel))
 		return;
-	named = context_master(s, now);
-	settled = named.majority && named.id == v->master &&
-	          tracker_stage(&d->slot[s].tracker, &named, named.epoch, 0) == FAILOVER_NONE;
+	named = context_master(instance, now);
+	settled =
+	    named.majority && named.id == v->master &&
+	    tracker_stage(&d->slot[instance].tracker, &named, named.epoch, 0) == FAILOVER_NONE;
 	if (!settled)
 		return;
-	if (set_timeout(s, k, text_of("%d", REQUEST_TIMEOUT_MS), on_checked) != 0)
+	if (set_timeout(instance, sentinel, text_of("%d", REQUEST_TIMEOUT_MS), on_checked) != 0)
 		return;
 	next = now + REQUEST_RETRY_MS;
 	t->wait_end = now + TRACKER_OVERDUE_MS;
 	log_notice("%s: Sentinel %s still waits for a replica after its failover: ending that wait",
-	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]));
+	    d->slot[instance].name, svip_host_shown(&d->set->sentinel[sentinel]));
 }
 
 static void
-on_restored(int s, int k, int tag, const struct redisReply *reply, svip_ms asked)
+on_restored(int instance, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
 {
-	sentinel_poll(context_get()->sentinels, s);
+	sentinel_poll(context_get()->sentinels, instance);
 }
 
 /*
- * Restores Sentinel k's failover-timeout. If this node never saw the original value, it uses
+ * Restores the Sentinel's failover-timeout. If this node never saw the original value, it uses
  * another Sentinel's, or else the default.
  */
 static void
-restore(int s, int k)
+restore(int instance, int sentinel)
 {
 	const struct context *d = context_get();
 	static struct log_limit limit;
-	const struct request_timeout *t = timeout_of(s, k);
+	const struct request_timeout *t = timeout_of(instance, sentinel);
 	int32_t ms = t->usual_ms;
 
 	for (int j = 0; j < d->set->n_sentinels && ms == 0; j++)
-		ms = timeout_of(s, j)->usual_ms;
+		ms = timeout_of(instance, j)->usual_ms;
 	ms = ms ?: REQUEST_DEFAULT_TIMEOUT_MS;
-	if (set_timeout(s, k, text_of("%d", ms), on_restored) != 0 || t->lowered)
+	if (set_timeout(instance, sentinel, text_of("%d", ms), on_restored) != 0 || t->lowered)
 		return;
 	log_seldom_as(t->usual_ms != 0 ? SET_LOG_NOTICE : SET_LOG_WARNING, &limit, COMPLAIN_MS,
 	    "%s: ending a failover has left Sentinel %s with a failover-timeout of %d ms: setting it to %d ms%s",
-	    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]), REQUEST_TIMEOUT_MS, ms,
+	    d->slot[instance].name, svip_host_shown(&d->set->sentinel[sentinel]),
+	    REQUEST_TIMEOUT_MS, ms,
 	    t->usual_ms != 0 ? ""
 	                     : "; its earlier value is not known, so check that this is right");
 }
 
 bool
-cancellation_lowered(int s, int k)
+cancellation_lowered(int instance, int sentinel)
 {
-	return timeout_of(s, k)->since != 0;
+	return timeout_of(instance, sentinel)->since != 0;
 }
 
 bool
-cancellation_restore(int s, int k, svip_ms now)
+cancellation_restore(int instance, int sentinel, svip_ms now)
 {
 	struct context *d = context_get();
-	const struct request *f = &context_get()->slot[s].tracker.request;
-	const struct view *v = &d->core.inst[s].view[k];
-	struct sentinel_ping ping = d->slot[s].ping[k];
-	struct request_timeout *t = timeout_of(s, k);
-	bool cancelling = f->state == REQUEST_OPEN && request_leader(f, &d->core) == k;
+	const struct request *f = &context_get()->slot[instance].tracker.request;
+	const struct view *v = &d->core.inst[instance].view[sentinel];
+	struct sentinel_ping ping = d->slot[instance].ping[sentinel];
+	struct request_timeout *t = timeout_of(instance, sentinel);
+	bool cancelling = f->state == REQUEST_OPEN && request_leader(f, &d->core) == sentinel;
 	bool stuck;
 
 	if (request_timeout_next(t, v, &ping, cancelling, now))
-		restore(s, k);
+		restore(instance, sentinel);
 	stuck = t->free != 0 && now - t->free > UNRESTORED_MS;
-	if (stuck != (d->slot[s].unrestored >> k & 1))
-		d->slot[s].unrestored ^= 1u << k;
-	return t->since != 0 && !stuck && core_fresh(&d->core, &d->core.inst[s], v, now);
+	if (stuck != (d->slot[instance].unrestored >> sentinel & 1))
+		d->slot[instance].unrestored ^= 1u << sentinel;
+	return t->since != 0 && !stuck && core_fresh(&d->core, &d->core.inst[instance], v, now);
 }
 
 /*
@@ -297,8 +302,8 @@ cancellation_idle(void)
 }
 
 void
-cancellation_renumber(int s)
+cancellation_renumber(int instance)
 {
-	context_get()->slot[s].may_not_cancel = context_get()->slot[s].unrestored = 0;
+	context_get()->slot[instance].may_not_cancel = context_get()->slot[instance].unrestored = 0;
 	cancellation_recheck();
 }

@@ -57,45 +57,45 @@ static struct ev_timer look;
 static void go_on(int);
 
 static struct failover *
-failover_of(int s)
+failover_of(int instance)
 {
-	struct master *m = master_of(s);
+	struct master *m = master_of(instance);
 
 	if (m->failover == NULL && (m->failover = calloc(1, sizeof(*m->failover))) != NULL) {
 		m->failover->handover.step = HANDOVER_DONE;
-		context_get()->slot[s].handover = &m->failover->handover;
+		context_get()->slot[instance].handover = &m->failover->handover;
 	}
 	return m->failover;
 }
 
 static struct handover *
-handover_of(int s)
+handover_of(int instance)
 {
-	return &master_of(s)->failover->handover;
+	return &master_of(instance)->failover->handover;
 }
 
 static bool
-runs(int s)
+runs(int instance)
 {
-	return master_of(s)->failover != NULL && !handover_ended(handover_of(s));
+	return master_of(instance)->failover != NULL && !handover_ended(handover_of(instance));
 }
 
 static bool
-is_active(int s)
+is_active(int instance)
 {
-	return master_of(s)->failover != NULL && handover_active(handover_of(s));
+	return master_of(instance)->failover != NULL && handover_active(handover_of(instance));
 }
 
 static bool
-is_automatic(int s)
+is_automatic(int instance)
 {
-	return master_of(s)->failover->subject.cause.kind != TRIGGER_NONE;
+	return master_of(instance)->failover->subject.cause.kind != TRIGGER_NONE;
 }
 
 bool
-failover_is_remote(int s)
+failover_is_remote(int instance)
 {
-	return is_active(s) && master_of(s)->failover->subject.remote;
+	return is_active(instance) && master_of(instance)->failover->subject.remote;
 }
 
 bool
@@ -108,10 +108,10 @@ failover_busy(const struct master_view *m, uint64_t epoch)
 }
 
 bool
-failover_pauses(int s)
+failover_pauses(int instance)
 {
-	return master_of(s)->failover != NULL && !master_of(s)->failover->subject.remote &&
-	       handover_of(s)->pause.on;
+	return master_of(instance)->failover != NULL &&
+	       !master_of(instance)->failover->subject.remote && handover_of(instance)->pause.on;
 }
 
 bool
@@ -127,19 +127,19 @@ failover_runs(void)
 /* ---- answers ---- */
 
 static void
-on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+on_info(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	if (master_of(s)->failover == NULL)
+	if (master_of(instance)->failover == NULL)
 		return;
-	handover_info(handover_of(s), info, clock_ms(), fault, text);
-	go_on(s);
+	handover_info(handover_of(instance), info, clock_ms(), fault, text);
+	go_on(instance);
 }
 
 static void
-on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
+on_reply(int instance, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
 {
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 	char text[REPLY_TEXT_MAX];
 	struct handover_reply r = { reply == NULL, asked != SVIP_NEVER,
 		replication_reply_verdict(reply), reply_text(reply, REPLY_FINE, text) };
@@ -147,12 +147,12 @@ on_reply(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms a
 	if (f == NULL)
 		return;
 	if ((!r.lost || !r.sent) && sentinel == f->handover.request.sentinel)
-		request_watch_replied(s, !r.lost && r.verdict == REPLICATION_YES);
-	if (is_automatic(s) && handover_requested(&f->handover) &&
+		request_watch_replied(instance, !r.lost && r.verdict == REPLICATION_YES);
+	if (is_automatic(instance) && handover_requested(&f->handover) &&
 	    (r.lost ? r.sent : r.verdict == REPLICATION_YES))
-		f->owner->requested(s, f->subject.cause.kind, f->subject.cause.epoch);
+		f->owner->requested(instance, f->subject.cause.kind, f->subject.cause.epoch);
 	handover_replied(&f->handover, sentinel, &r);
-	go_on(s);
+	go_on(instance);
 }
 
 static void
@@ -166,42 +166,42 @@ on_successor(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms as
 }
 
 bool
-failover_writes(int s, bool wait, const char *text)
+failover_writes(int instance, bool wait, const char *text)
 {
-	if (!is_active(s))
+	if (!is_active(instance))
 		return false;
 	/*
 	 * Only the first confirmation goes into the history; later ones answer renewals of the
 	 * pause.
 	 */
-	if (wait && !master_of(s)->failover->subject.remote &&
-	    handover_of(s)->step == HANDOVER_PAUSING)
-		notify_step(s, STEP_WRITES_WAIT, NULL);
-	handover_writes(handover_of(s), wait, text);
-	go_on(s);
+	if (wait && !master_of(instance)->failover->subject.remote &&
+	    handover_of(instance)->step == HANDOVER_PAUSING)
+		notify_step(instance, STEP_WRITES_WAIT, NULL);
+	handover_writes(handover_of(instance), wait, text);
+	go_on(instance);
 	return true;
 }
 
 void
-failover_demoted(int s)
+failover_demoted(int instance)
 {
-	if (master_of(s)->failover == NULL)
+	if (master_of(instance)->failover == NULL)
 		return;
-	handover_demoted(handover_of(s));
-	go_on(s);
+	handover_demoted(handover_of(instance));
+	go_on(instance);
 }
 
 void
-failover_news(int s, int sentinel, enum sentinel_news news)
+failover_news(int instance, int sentinel, enum sentinel_news news)
 {
-	if (master_of(s)->failover != NULL)
-		handover_news(handover_of(s), sentinel, news);
+	if (master_of(instance)->failover != NULL)
+		handover_news(handover_of(instance), sentinel, news);
 }
 
 /* ---- actions ---- */
 
 static void
-probe_successor(int s, struct failover *f)
+probe_successor(int instance, struct failover *f)
 {
 	static const struct probe_owner owner = { .limit_ms = PROBE_MS,
 		.retry_ms = PROBE_RETRY_MS };
@@ -215,25 +215,25 @@ probe_successor(int s, struct failover *f)
 	else if (probe_idle(&f->probe))
 		rconn_ask(f->probe.conn, RCONN_WORDS("INFO", "replication"), on_successor, 0);
 	else if (host_names_resolve(&host))
-		(void)probe_open_host(
-		    &f->probe, d->loop, &owner, set_redis_auth(d->set, d->slot[s].conf), &host);
+		(void)probe_open_host(&f->probe, d->loop, &owner,
+		    set_redis_auth(d->set, d->slot[instance].conf), &host);
 }
 
 static void
-update_survey(int s, bool restart)
+update_survey(int instance, bool restart)
 {
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 	bool may_begin = f->handover.step >= HANDOVER_PAUSING || failover_pace_has_room();
 
 	if (!handover_surveys(&f->handover)) {
-		survey_end(s, SURVEY_FAILOVER);
+		survey_end(instance, SURVEY_FAILOVER);
 		f->surveying = false;
 	} else if (f->surveying ? restart : may_begin) {
 		if (!handover_is_dead(&f->handover))
-			survey_thoroughly(s);
-		f->surveying = survey_begin(s, SURVEY_FAILOVER, go_on);
+			survey_thoroughly(instance);
+		f->surveying = survey_begin(instance, SURVEY_FAILOVER, go_on);
 	}
-	failover_pace_note(s, &f->handover, f->surveying);
+	failover_pace_note(instance, &f->handover, f->surveying);
 }
 
 /*
@@ -241,75 +241,79 @@ update_survey(int s, bool restart)
  * request once the master has moved or the handover has ended.
  */
 static void
-steer(int s)
+steer(int instance)
 {
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 	const struct handover *h = &f->handover;
 	uint64_t run_id = handover_ended(h) || h->moved != 0 ? 0 : h->steered;
 
 	if (run_id != f->steered)
-		steering_request(s, h->epoch, run_id);
+		steering_request(instance, h->epoch, run_id);
 	f->steered = run_id;
 }
 
 static void
-command_master(int s, unsigned actions, bool may_demote)
+command_master(int instance, unsigned actions, bool may_demote)
 {
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 	struct handover *h = &f->handover;
-	struct redis_server *redis = f->subject.remote ? remote_master(s) : context_get()->redis;
+	struct redis_server *redis =
+	    f->subject.remote ? remote_master(instance) : context_get()->redis;
 
 	if (!f->subject.remote) {
 		if ((actions & HANDOVER_PAUSE) != 0)
-			(void)pause_for(s, PAUSE_HANDOVER, h->pause.ms);
+			(void)pause_for(instance, PAUSE_HANDOVER, h->pause.ms);
 		if ((actions & HANDOVER_RESUME) != 0)
-			pause_end(s, PAUSE_HANDOVER);
+			pause_end(instance, PAUSE_HANDOVER);
 		else if (!h->pause.on)
-			pause_let_expire(s, PAUSE_HANDOVER);
+			pause_let_expire(instance, PAUSE_HANDOVER);
 	} else if (redis != NULL) {
 		if ((actions & HANDOVER_PAUSE) != 0)
-			pause_remote(redis, s, h->pause.ms);
+			pause_remote(redis, instance, h->pause.ms);
 		if ((actions & HANDOVER_RESUME) != 0)
-			pause_remote_end(redis, s, h->moved != 0 && !may_demote);
+			pause_remote_end(redis, instance, h->moved != 0 && !may_demote);
 	}
 	if ((actions & HANDOVER_ASK_INFO) != 0 &&
 	    (redis == NULL ||
-	        redis_server_info(redis, s,
+	        redis_server_info(redis, instance,
 	            h->step < HANDOVER_PAUSING ? INFO_CONFIG : INFO_REPLICATION, on_info) != 0))
 		handover_info(h, NULL, clock_ms(), REPLY_NO_CONNECTION, "");
 	if ((actions & HANDOVER_DEMOTE) != 0 &&
-	    (redis == NULL || !may_demote || redis_server_demote(redis, s, &f->successor) != 0))
+	    (redis == NULL || !may_demote ||
+	        redis_server_demote(redis, instance, &f->successor) != 0))
 		handover_demoted(h);
 }
 
 static void
-request(int s, struct handover *h)
+request(int instance, struct handover *h)
 {
 	const struct handover_request *r = &h->request;
 
-	request_watch_begin(s,
+	request_watch_begin(instance,
 	    &(struct failover_request){ r->sentinel, h->epoch, r->choices, r->beside, r->chosen });
-	if (sentinel_command(context_get()->sentinels, r->sentinel, s, "FAILOVER", on_reply) == 0)
+	if (sentinel_command(
+	        context_get()->sentinels, r->sentinel, instance, "FAILOVER", on_reply) == 0)
 		return;
-	request_watch_replied(s, false);
+	request_watch_replied(instance, false);
 	handover_replied(h, r->sentinel, &(struct handover_reply){ .lost = true });
 }
 
 static void
-carry_out(int s, unsigned actions, bool may_demote)
+carry_out(int instance, unsigned actions, bool may_demote)
 {
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 	struct handover *h = &f->handover;
 
-	command_master(s, actions, may_demote);
+	command_master(instance, actions, may_demote);
 	for (int i = 0; (actions & HANDOVER_PAUSE_REPLICAS) != 0 && i < h->n_choices; i++)
-		survey_pause(s, &h->choice[i], HANDOVER_REPLICA_PAUSE_MS, h->request.closes_links);
+		survey_pause(
+		    instance, &h->choice[i], HANDOVER_REPLICA_PAUSE_MS, h->request.closes_links);
 	if ((actions & HANDOVER_FAIL_OVER) != 0)
-		request(s, h);
-	steer(s);
-	update_survey(s, (actions & HANDOVER_SURVEY) != 0);
+		request(instance, h);
+	steer(instance);
+	update_survey(instance, (actions & HANDOVER_SURVEY) != 0);
 	f->probing |= (actions & HANDOVER_PROBE) != 0;
-	probe_successor(s, f);
+	probe_successor(instance, f);
 }
 
 /*
@@ -317,9 +321,9 @@ carry_out(int s, unsigned actions, bool may_demote)
  * retrying, the early steps are left out and the failures are rate-limited.
  */
 static bool
-is_news(int s, const struct handover_line *l)
+is_news(int instance, const struct handover_line *l)
 {
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 
 	if (!f->repeated || f->handover.pause.since != 0 || handover_requested(&f->handover))
 		return true;
@@ -328,36 +332,36 @@ is_news(int s, const struct handover_line *l)
 }
 
 static void
-log_lines(int s)
+log_lines(int instance)
 {
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 	const struct handover *h = &f->handover;
-	const char *name = context_get()->slot[s].name;
+	const char *name = context_get()->slot[instance].name;
 
 	for (; f->logged < h->n_entered; f->logged++) {
 		const struct handover_line *l = &h->line[h->n_lines - (h->n_entered - f->logged)];
 
-		if (is_news(s, l))
+		if (is_news(instance, l))
 			log_at(l->step == HANDOVER_FAILED || handover_is_forced(h) ? SET_LOG_WARNING
 			                                                           : SET_LOG_NOTICE,
 			    "%s: %s: %s after %lld ms: %s", name,
-			    is_automatic(s) ? "auto-failover" : "handover",
+			    is_automatic(instance) ? "auto-failover" : "handover",
 			    handover_step_word(l->step), (long long)l->after_ms, l->text);
-		if (l->step == HANDOVER_FAILED && !is_automatic(s))
+		if (l->step == HANDOVER_FAILED && !is_automatic(instance))
 			log_warning("%s: next: %s", name, markup_plain(handover_advice(h)));
 		else if (l->step == HANDOVER_FAILED && h->moved == 0)
-			f->owner->failed(s, l->text, h->pause.since != 0);
+			f->owner->failed(instance, l->text, h->pause.since != 0);
 	}
 }
 
 /* Returns true if a peer asks for the VIP because Sentinel has promoted its Redis (take-at). */
 static bool
-peer_is_promoted(int s)
+peer_is_promoted(int instance)
 {
 	const struct core *c = &context_get()->core;
 
 	for (int p = 0; p < c->conf.n_nodes; p++) {
-		const struct peer_instance *pi = &c->inst[s].peer[p];
+		const struct peer_instance *pi = &c->inst[instance].peer[p];
 
 		if (pi->known && pi->want_id != 0 && !pi->want_keep &&
 		    core_peer_state(c, p, clock_ms()) == PEER_ALIVE)
@@ -373,26 +377,27 @@ peer_is_promoted(int s)
  * for up to three leases.
  */
 static void
-withhold_consent(int s)
+withhold_consent(int instance)
 {
-	const struct handover *h = handover_of(s);
-	bool was = context_get()->core.inst[s].handover;
-	struct master_view m = context_master(s, clock_ms());
-	bool moving = was && (peer_is_promoted(s) || (tracker_stage(&context_get()->slot[s].tracker,
-	                                                  &m, h->epoch, 0) != FAILOVER_NONE &&
-	                                                 failover_facts_is_master(s)));
+	const struct handover *h = handover_of(instance);
+	bool was = context_get()->core.inst[instance].handover;
+	struct master_view m = context_master(instance, clock_ms());
+	bool moving = was && (peer_is_promoted(instance) ||
+	                         (tracker_stage(&context_get()->slot[instance].tracker, &m,
+	                              h->epoch, 0) != FAILOVER_NONE &&
+	                             failover_facts_is_master(instance)));
 	bool is = h->moved != 0 ? was && !handover_ended(h) : h->pause.on || moving;
 
 	if (is != was)
-		events_post(.kind = EV_HANDOVER, .instance = s, .yes = is);
+		events_post(.kind = EV_HANDOVER, .instance = instance, .yes = is);
 }
 
 static const struct survey *
-read_survey(int s)
+read_survey(int instance)
 {
-	struct handover *h = handover_of(s);
+	struct handover *h = handover_of(instance);
 	struct survey *survey =
-	    survey_read(s, SURVEY_FAILOVER, h->info.master ? &h->info : NULL, clock_ms());
+	    survey_read(instance, SURVEY_FAILOVER, h->info.master ? &h->info : NULL, clock_ms());
 
 	if (survey != NULL && h->opt.demoted && h->info.upstream.port != 0)
 		survey->resolving |= !host_names_resolve(&h->info.upstream);
@@ -401,39 +406,40 @@ read_survey(int s)
 
 /* Advances the instance's handover with fresh facts. Acts before logging, which may be slow. */
 static void
-go_on(int s)
+go_on(int instance)
 {
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 	struct handover *h = &f->handover;
 	struct handover_facts facts;
-	bool revocable = runs(s) && is_automatic(s) && h->n_lines > 0 && h->step < HANDOVER_ASKED;
-	const char *withdrawn = revocable ? f->owner->withdrawn(s) : NULL;
+	bool revocable =
+	    runs(instance) && is_automatic(instance) && h->n_lines > 0 && h->step < HANDOVER_ASKED;
+	const char *withdrawn = revocable ? f->owner->withdrawn(instance) : NULL;
 
 	if (withdrawn != NULL)
-		failover_abandon(s, withdrawn);
+		failover_abandon(instance, withdrawn);
 	if (!handover_active(h)) {
-		withhold_consent(s);
+		withhold_consent(instance);
 		return;
 	}
-	failover_facts(s, &f->subject, h, &facts);
+	failover_facts(instance, &f->subject, h, &facts);
 	if (f->subject.orphan) {
 		struct svip_host host = f->subject.host;
 
 		facts.master.connecting =
-		    !host_names_resolve(&host) || !remote_master_open(s, &host);
+		    !host_names_resolve(&host) || !remote_master_open(instance, &host);
 	}
 	if (f->subject.remote)
-		remote_master_facts(s, &facts.master);
+		remote_master_facts(instance, &facts.master);
 	facts.crowded = !failover_pace_allows();
-	facts.survey = f->surveying ? read_survey(s) : NULL;
+	facts.survey = f->surveying ? read_survey(instance) : NULL;
 	f->surveying = facts.survey != NULL;
 	if (facts.successor.epoch != 0) {
 		f->successor = facts.successor.host;
 		(void)host_names_resolve(&facts.successor.host);
 	}
-	carry_out(s, handover_next(h, &facts, clock_ms()), facts.master.may_demote);
-	withhold_consent(s);
-	log_lines(s);
+	carry_out(instance, handover_next(h, &facts, clock_ms()), facts.master.may_demote);
+	withhold_consent(instance);
+	log_lines(instance);
 }
 
 /* ---- starting and ending ---- */
@@ -454,17 +460,17 @@ on_advance_failovers(struct ev_loop *loop, struct ev_timer *w, int revents)
 }
 
 static void
-begin(int s, const struct handover_options *opt)
+begin(int instance, const struct handover_options *opt)
 {
 	static const double every = HANDOVER_LOOK_MS / 1000.0;
-	struct failover *f = master_of(s)->failover;
+	struct failover *f = master_of(instance)->failover;
 
 	f->logged = 0;
 	f->probing = false;
 	if (!opt->dead)
-		movers_request(s);
+		movers_request(instance);
 	handover_begin(&f->handover, opt, clock_ms());
-	go_on(s);
+	go_on(instance);
 	if (ev_is_active(&look))
 		return;
 	ev_timer_init(&look, on_advance_failovers, every, every);
@@ -472,16 +478,16 @@ begin(int s, const struct handover_options *opt)
 }
 
 bool
-failover_hand_over(int s, const struct handover_options *opt)
+failover_hand_over(int instance, const struct handover_options *opt)
 {
-	struct failover *f = failover_of(s);
+	struct failover *f = failover_of(instance);
 	struct handover_options options = *opt;
 
 	/*
 	 * If svipd is stopping, convert the running handover to HANDOVER_STOPPING, so that it is
 	 * retried if it fails.
 	 */
-	if (runs(s) && opt->kind == HANDOVER_STOPPING && !f->subject.remote &&
+	if (runs(instance) && opt->kind == HANDOVER_STOPPING && !f->subject.remote &&
 	    !handover_is_dead(&f->handover)) {
 		f->subject.cause.kind = TRIGGER_NONE;
 		f->subject.hung = 0;
@@ -493,11 +499,11 @@ failover_hand_over(int s, const struct handover_options *opt)
 	 * A forced handover cancels an automatic failover that has not yet paused writes or asked
 	 * Sentinel.
 	 */
-	if (runs(s) && opt->force && f->handover.step < HANDOVER_PAUSING)
-		failover_abandon(s, "a handover was forced");
-	if (f == NULL || runs(s) || (f->handover.pause.on && f->handover.moved == 0))
+	if (runs(instance) && opt->force && f->handover.step < HANDOVER_PAUSING)
+		failover_abandon(instance, "a handover was forced");
+	if (f == NULL || runs(instance) || (f->handover.pause.on && f->handover.moved == 0))
 		return false;
-	f->subject = failover_facts_subject(s, opt->force);
+	f->subject = failover_facts_subject(instance, opt->force);
 	options.dead = f->subject.remote && !f->subject.orphan;
 	/* A svipd that is gone cannot yield, so the new holder has to wait for a whole lease. */
 	if (f->subject.orphan)
@@ -506,53 +512,54 @@ failover_hand_over(int s, const struct handover_options *opt)
 	if (!failover_runs())
 		host_names_forget();
 	/* Test again which commands Redis permits: its ACL may have changed. */
-	redis_server_try(context_get()->redis, s);
-	begin(s, &options);
+	redis_server_try(context_get()->redis, instance);
+	begin(instance, &options);
 	return true;
 }
 
 static void
-cancel(int s, const char *why)
+cancel(int instance, const char *why)
 {
-	if (!is_active(s))
+	if (!is_active(instance))
 		return;
-	carry_out(s, handover_cancel(handover_of(s), why, clock_ms()), false);
-	log_lines(s);
+	carry_out(instance, handover_cancel(handover_of(instance), why, clock_ms()), false);
+	log_lines(instance);
 }
 
 bool
-failover_automatic(int s, const struct trigger *t, const struct failover_owner *owner)
+failover_automatic(int instance, const struct trigger *t, const struct failover_owner *owner)
 {
 	const struct context *d = context_get();
-	struct failover *f = failover_of(s);
+	struct failover *f = failover_of(instance);
 
 	if (f == NULL)
 		return false;
-	cancel(s, "the new master does not serve clients either");
+	cancel(instance, "the new master does not serve clients either");
 	f->subject = (struct failover_subject){ .cause = *t,
-		.hung = tracker_hung(&d->slot[s].tracker, clock_ms()),
-		.host = d->core.master[t->sentinel][s],
+		.hung = tracker_hung(&d->slot[instance].tracker, clock_ms()),
+		.host = d->core.master[t->sentinel][instance],
 		.remote = t->node != d->core.conf.self };
 	f->owner = owner;
 	f->repeated = t->failure != FAILURE_NONE;
 	if (!f->repeated)
 		log_warning("%s: auto-failover: replacing the master %s: trigger=%s: %s",
-		    d->slot[s].name, svip_host_shown(&f->subject.host), trigger_word(t->kind),
-		    trigger_evidence(t->kind));
-	begin(s, &(struct handover_options){ .kind = HANDOVER_AUTO,
-	             .limit_ms = HANDOVER_LIMIT_MS,
-	             .dead = !trigger_master_lives(t->kind),
-	             .host_down = t->kind == TRIGGER_HOST_DOWN,
-	             .demoted = t->kind == TRIGGER_REDIS_REPLICA,
-	             .disk_full = t->kind == TRIGGER_CANNOT_WRITE });
+		    d->slot[instance].name, svip_host_shown(&f->subject.host),
+		    trigger_word(t->kind), trigger_evidence(t->kind));
+	begin(instance, &(struct handover_options){ .kind = HANDOVER_AUTO,
+	                    .limit_ms = HANDOVER_LIMIT_MS,
+	                    .dead = !trigger_master_lives(t->kind),
+	                    .host_down = t->kind == TRIGGER_HOST_DOWN,
+	                    .demoted = t->kind == TRIGGER_REDIS_REPLICA,
+	                    .disk_full = t->kind == TRIGGER_CANNOT_WRITE });
 	return true;
 }
 
 void
-failover_abandon(int s, const char *why)
+failover_abandon(int instance, const char *why)
 {
-	if (runs(s) && is_automatic(s) && handover_of(s)->step < HANDOVER_ASKED)
-		cancel(s, why);
+	if (runs(instance) && is_automatic(instance) &&
+	    handover_of(instance)->step < HANDOVER_ASKED)
+		cancel(instance, why);
 }
 
 void
@@ -563,15 +570,15 @@ failover_cancel(void)
 }
 
 void
-failover_close(int s)
+failover_close(int instance)
 {
-	cancel(s, "the instance was removed from the configuration");
-	free(master_of(s)->failover);
-	master_of(s)->failover = NULL;
-	context_get()->slot[s].handover = NULL;
-	context_get()->slot[s].tracker.seen = (struct tracker_seen){ 0 };
-	context_get()->slot[s].tracker.expedited = false;
-	master_of(s)->expedite = (struct expedite){ 0 };
-	survey_close(s);
-	request_watch_close(s);
+	cancel(instance, "the instance was removed from the configuration");
+	free(master_of(instance)->failover);
+	master_of(instance)->failover = NULL;
+	context_get()->slot[instance].handover = NULL;
+	context_get()->slot[instance].tracker.seen = (struct tracker_seen){ 0 };
+	context_get()->slot[instance].tracker.expedited = false;
+	master_of(instance)->expedite = (struct expedite){ 0 };
+	survey_close(instance);
+	request_watch_close(instance);
 }

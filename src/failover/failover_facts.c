@@ -26,54 +26,55 @@ enum {
 };
 
 /*
- * Returns true if Sentinel k can be asked to fail over: it is connected, and its failover-timeout
+ * Returns true if the Sentinel can be asked to fail over: it is connected, and its failover-timeout
  * is not still lowered from a cancellation, which would make it abort halfway. A leader that waits
  * for a replica refuses any request, and must remain visible as an obstacle to handovers.
  */
 static bool
-is_ready(int s, int k)
+is_ready(int instance, int sentinel)
 {
 	const struct sentinels *all = context_get()->sentinels;
-	struct sentinel_ping ping = context_get()->slot[s].ping[k];
+	struct sentinel_ping ping = context_get()->slot[instance].ping[sentinel];
 
-	return sentinel_connected(all, k) &&
+	return sentinel_connected(all, sentinel) &&
 	       (ping.timeout_ms != REQUEST_TIMEOUT_MS || ping.reconfiguring);
 }
 
 bool
-failover_facts_names_me(int s, int k, uint64_t epoch, svip_ms now)
+failover_facts_names_me(int instance, int sentinel, uint64_t epoch, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct view *v = &d->core.inst[s].view[k];
+	const struct view *v = &d->core.inst[instance].view[sentinel];
 
-	return is_ready(s, k) && v->valid && v->me && v->epoch == epoch &&
+	return is_ready(instance, sentinel) && v->valid && v->me && v->epoch == epoch &&
 	       v->asked > now - d->core.conf.terms.lease_ms;
 }
 
 static bool
-is_confirmed(int s)
+is_confirmed(int instance)
 {
 	const struct core *c = &context_get()->core;
 
-	return core_confirmations(c, s, clock_ms(), &(uint64_t){ 0 }) >= core_majority(c) &&
+	return core_confirmations(c, instance, clock_ms(), &(uint64_t){ 0 }) >= core_majority(c) &&
 	       permit_allows(PERMIT_REQUESTED);
 }
 
 bool
-failover_facts_is_master(int s)
+failover_facts_is_master(int instance)
 {
-	return context_holds(s) || is_confirmed(s);
+	return context_holds(instance) || is_confirmed(instance);
 }
 
 struct failover_subject
-failover_facts_subject(int s, bool force)
+failover_facts_subject(int instance, bool force)
 {
 	const struct context *d = context_get();
 	const struct core *c = &d->core;
-	struct master_view m = context_master(s, clock_ms());
-	bool other = permit_allows(PERMIT_REQUESTED) && !is_confirmed(s);
+	struct master_view m = context_master(instance, clock_ms());
+	bool other = permit_allows(PERMIT_REQUESTED) && !is_confirmed(instance);
 	bool dead = other && force && m.down;
-	bool orphan = other && !dead && orphan_is_master(c, d->set, &d->slot[s], s, clock_ms());
+	bool orphan =
+	    other && !dead && orphan_is_master(c, d->set, &d->slot[instance], instance, clock_ms());
 
 	/*
 	 * Mark Sentinel's own failover as overdue, so that a forced handover does not wait for it.
@@ -82,7 +83,7 @@ failover_facts_subject(int s, bool force)
 		                              .master = m.id,
 		                              .alive = m.alive,
 		                              .due = dead ? SVIP_LONG_AGO : SVIP_NEVER },
-		.host = c->master[m.sentinel][s],
+		.host = c->master[m.sentinel][instance],
 		.remote = (dead || orphan) && !m.me,
 		.orphan = orphan };
 }
@@ -90,22 +91,22 @@ failover_facts_subject(int s, bool force)
 /* ---- the master ---- */
 
 static void
-read_local_redis(int s, struct handover_master *m)
+read_local_redis(int instance, struct handover_master *m)
 {
 	const struct context *d = context_get();
 
-	m->holds = context_holds(s);
-	m->error = redis_server_error(d->redis, s);
-	m->is_master = d->core.inst[s].role_master;
-	m->gone = d->slot[s].redis_refused;
-	m->may_demote = !d->slot[s].may_not_demote;
+	m->holds = context_holds(instance);
+	m->error = redis_server_error(d->redis, instance);
+	m->is_master = d->core.inst[instance].role_master;
+	m->gone = d->slot[instance].redis_refused;
+	m->may_demote = !d->slot[instance].may_not_demote;
 }
 
 /* Reads what a replica needs to replace the master. `alive` is that master's last sign of life. */
 static void
-read_data(int s, svip_ms alive, svip_ms now, struct handover_master *m)
+read_data(int instance, svip_ms alive, svip_ms now, struct handover_master *m)
 {
-	const struct slot *slot = &context_get()->slot[s];
+	const struct slot *slot = &context_get()->slot[instance];
 	const struct timeline_sample *last = timeline_last(&slot->timeline);
 
 	if (last != NULL && slot->timeline.epoch == m->epoch)
@@ -117,13 +118,14 @@ read_data(int s, svip_ms alive, svip_ms now, struct handover_master *m)
 	if (slot->auto_failover.promoted.epoch == m->epoch &&
 	    slot->auto_failover.promoted.at >= alive - TIMELINE_LAG_MS && !slot->redis_loading)
 		m->promoted = slot->auto_failover.promoted.position;
-	m->released = max_loss_watch_released(s) && trigger_overdue(&slot->trigger, now);
+	m->released = max_loss_watch_released(instance) && trigger_overdue(&slot->trigger, now);
 	if (m->restart != NULL) {
 		m->needed = m->restart->needed;
 		return;
 	}
 	m->needed = timeline_needed(&slot->timeline, m->epoch, alive);
-	m->tolerated = max_loss_needed(&slot->timeline, m->epoch, alive, max_loss_watch_limit(s));
+	m->tolerated =
+	    max_loss_needed(&slot->timeline, m->epoch, alive, max_loss_watch_limit(instance));
 }
 
 /* Returns true if the Sentinel runs on the master's host. Either may be known by name. */
@@ -142,40 +144,43 @@ is_beside_master(const struct failover_subject *subject, struct svip_host sentin
 
 /* Reads the facts about the master in subject->cause, whoever wants it replaced. */
 static void
-read_master(int s, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
+read_master(
+    int instance, const struct failover_subject *subject, svip_ms now, struct handover_facts *f)
 {
 	const struct context *d = context_get();
-	const struct slot *slot = &d->slot[s];
+	const struct slot *slot = &d->slot[instance];
 	const struct trigger *t = &subject->cause;
 	struct handover_master *m = &f->master;
 	int soon = 0;
 
-	m->epoch = m->holds && t->kind == TRIGGER_NONE ? d->core.inst[s].hold_epoch : t->epoch;
+	m->epoch =
+	    m->holds && t->kind == TRIGGER_NONE ? d->core.inst[instance].hold_epoch : t->epoch;
 	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&slot->trigger, now);
 	/* A Redis that listens again is loading, even if it is too busy to say so. */
-	m->loading = m->may_return && !subject->remote && !d->slot[s].redis_refused;
+	m->loading = m->may_return && !subject->remote && !d->slot[instance].redis_refused;
 	m->overdue = t->kind != TRIGGER_NONE && t->suspect <= now - HANDOVER_STOP_MS;
-	m->aof = subject->remote ? slot->readiness.master_aof : !redis_server_volatile(d->redis, s);
-	m->persists = subject->remote || redis_server_persists(d->redis, s);
+	m->aof = subject->remote ? slot->readiness.master_aof
+	                         : !redis_server_volatile(d->redis, instance);
+	m->persists = subject->remote || redis_server_persists(d->redis, instance);
 	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS;
 	m->is_new = timeline_changed_after(&slot->timeline, now - NEW_MASTER_MS);
 	if (slot->restart.stale && !subject->remote)
 		m->restart = &slot->restart.data;
-	read_data(s, t->alive, now, m);
+	read_data(instance, t->alive, now, m);
 	for (int k = 0; k < f->n_sentinels; k++) {
-		const struct view *v = &d->core.inst[s].view[k];
+		const struct view *v = &d->core.inst[instance].view[k];
 		/* Only auto-failover polls faster, so a handover accepts any fresh view. */
-		bool names = core_fresh(&d->core, &d->core.inst[s], v, now) &&
+		bool names = core_fresh(&d->core, &d->core.inst[instance], v, now) &&
 		             (t->kind == TRIGGER_NONE || now - v->asked <= TRIGGER_RECENT_MS) &&
 		             v->epoch == m->epoch &&
 		             (subject->remote ? v->master == t->master : v->me) &&
 		             (!v->down || trigger_overdue(t, now));
-		struct sentinel_ping ping = d->slot[s].ping[k];
+		struct sentinel_ping ping = d->slot[instance].ping[k];
 
 		m->confirmations += names;
 		soon += names && ping.waiting_ms > 0 &&
 		        ping.waiting_ms + TRIGGER_MARGIN_MS + STEERING_MS > ping.down_after_ms;
-		f->usable[k] = names && is_ready(s, k) && (subject->hung >> k & 1) == 0;
+		f->usable[k] = names && is_ready(instance, k) && (subject->hung >> k & 1) == 0;
 		f->local[k] = is_beside_master(subject, f->sentinel[k]);
 	}
 	m->named = m->confirmations >= f->majority && permit_allows(PERMIT_REQUESTED);
@@ -183,25 +188,25 @@ read_master(int s, const struct failover_subject *subject, svip_ms now, struct h
 }
 
 static bool
-follows_itself(int s, const struct svip_host *upstream)
+follows_itself(int instance, const struct svip_host *upstream)
 {
-	const struct set_instance *conf = context_get()->slot[s].conf;
+	const struct set_instance *conf = context_get()->slot[instance].conf;
 	struct svip_addr addr;
 	const char *why;
 
 	if (upstream->port != conf->redis.port || !svip_host_addr(upstream, &addr))
 		return false;
-	return svip_addr_loopback(&addr) || redis_is_own(s, upstream, &why) ||
+	return svip_addr_loopback(&addr) || redis_is_own(instance, upstream, &why) ||
 	       svip_addr_find(&addr, conf->address, conf->n_addresses) != -1;
 }
 
 /* ---- the last request ---- */
 
 static void
-read_request(int s, const struct handover *h, svip_ms now, struct handover_facts *f)
+read_request(int instance, const struct handover *h, svip_ms now, struct handover_facts *f)
 {
 	const struct context *d = context_get();
-	const struct request *r = &d->slot[s].tracker.request;
+	const struct request *r = &d->slot[instance].tracker.request;
 	int leader;
 
 	f->pending = request_bars_another(r, now);
@@ -224,13 +229,13 @@ read_request(int s, const struct handover *h, svip_ms now, struct handover_facts
 /* ---- the other nodes ---- */
 
 static void
-read_successor(
-    int s, const struct failover_subject *subject, svip_ms now, struct handover_successor *to)
+read_successor(int instance, const struct failover_subject *subject, svip_ms now,
+    struct handover_successor *to)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	int holder = core_holder(&d->core, s, now), self = d->core.conf.self;
-	struct master_view named = context_master(s, now);
+	const struct instance *in = &d->core.inst[instance];
+	int holder = core_holder(&d->core, instance, now), self = d->core.conf.self;
+	struct master_view named = context_master(instance, now);
 
 	if (named.up >= core_majority(&d->core) &&
 	    (subject->remote ? !svip_host_same(named.master, &subject->host) : !named.me)) {
@@ -242,7 +247,7 @@ read_successor(
 		return;
 	to->hold_epoch = holder == self ? in->hold_epoch : in->peer[holder].hold_epoch;
 	svip_addr_text(&d->set->node[holder], false, to->node);
-	to->unattached = movers_unattached(s, holder, to->hold_epoch);
+	to->unattached = movers_unattached(instance, holder, to->hold_epoch);
 }
 
 static void
@@ -264,12 +269,12 @@ read_peers(svip_ms now, struct handover_facts *f)
 }
 
 void
-failover_facts(int s, const struct failover_subject *subject, const struct handover *h,
+failover_facts(int instance, const struct failover_subject *subject, const struct handover *h,
     struct handover_facts *f)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	const struct master_view seen = context_master(s, clock_ms());
+	const struct instance *in = &d->core.inst[instance];
+	const struct master_view seen = context_master(instance, clock_ms());
 	svip_ms now = seen.now;
 
 	*f = (struct handover_facts){ .majority = core_majority(&d->core),
@@ -278,7 +283,7 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 		.sentinel = d->set->sentinel,
 		.reversed =
 		    h->opt.dead && d->set->n_instances > PACE_FREE && __builtin_parityll(in->id),
-		.movers_checking = movers_requested(s),
+		.movers_checking = movers_requested(instance),
 		.auto_failover = d->set->auto_failover,
 		.hold_ms = d->set->lease_ms + d->core.conf.terms.guard.own_ms,
 		.attach_ms = d->set->mover_timeout_ms };
@@ -287,12 +292,12 @@ failover_facts(int s, const struct failover_subject *subject, const struct hando
 	f->master.unanswered = seen.down;
 	f->master.link_limit_ms = seen.link_limit_ms;
 	if (!subject->remote)
-		read_local_redis(s, &f->master);
-	read_master(s, subject, now, f);
-	f->master.follows_itself = h->opt.demoted && follows_itself(s, &h->info.upstream);
-	f->failover = tracker_stage(&d->slot[s].tracker, &seen,
+		read_local_redis(instance, &f->master);
+	read_master(instance, subject, now, f);
+	f->master.follows_itself = h->opt.demoted && follows_itself(instance, &h->info.upstream);
+	f->failover = tracker_stage(&d->slot[instance].tracker, &seen,
 	    h->n_lines == 0 ? f->master.epoch : h->epoch, subject->hung);
-	read_request(s, h, now, f);
-	read_successor(s, subject, now, &f->successor);
+	read_request(instance, h, now, f);
+	read_successor(instance, subject, now, &f->successor);
 	read_peers(now, f);
 }

@@ -29,7 +29,7 @@ static svip_ms ticked, needed;
 static int subject; /* the instance that started the measurement; the PINGs are sent in its name */
 
 static void
-on_pong(int s, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
+on_pong(int instance, int sentinel, int tag, const struct redisReply *reply, svip_ms asked)
 {
 	pace_answered(&pace, sentinel, reply != NULL, clock_ms());
 }
@@ -59,13 +59,13 @@ on_ping_sentinels(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 static void
-measure(int s)
+measure(int instance)
 {
 	needed = clock_ms();
 	if (measuring)
 		return;
 	measuring = true;
-	subject = s;
+	subject = instance;
 	ticked = needed;
 	pace_begin(&pace, ticked);
 	ev_init(&timer, on_ping_sentinels);
@@ -102,15 +102,15 @@ stage_of(const struct handover *h, bool surveying)
 }
 
 void
-failover_pace_note(int s, const struct handover *h, bool surveying)
+failover_pace_note(int instance, const struct handover *h, bool surveying)
 {
 	enum pace_stage next = stage_of(h, surveying);
 
-	if (next == STAGE_RUNNING && master_of(s)->pace != STAGE_RUNNING)
+	if (next == STAGE_RUNNING && master_of(instance)->pace != STAGE_RUNNING)
 		pace_started(&pace, handover_is_dead(h));
-	count[master_of(s)->pace]--;
+	count[master_of(instance)->pace]--;
 	count[next]++;
-	master_of(s)->pace = next;
+	master_of(instance)->pace = next;
 	if (count[STAGE_RUNNING] >= PACE_FREE)
-		measure(s);
+		measure(instance);
 }

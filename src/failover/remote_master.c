@@ -10,42 +10,42 @@
 static struct redis_server *links; /* created on first use */
 
 static void
-on_role(int s, svip_ms asked, bool master, enum reply_fault fault, enum conn_error error,
+on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum conn_error error,
     const char *text)
 {
-	master_of(s)->remote.answered = true;
-	master_of(s)->remote.master = master;
+	master_of(instance)->remote.answered = true;
+	master_of(instance)->remote.master = master;
 }
 
 static void
-on_pause_reply(int s, svip_ms ms, enum reply_fault fault, const char *text)
+on_pause_reply(int instance, svip_ms ms, enum reply_fault fault, const char *text)
 {
-	if (ms > 0 && failover_is_remote(s))
-		(void)failover_writes(s, fault == REPLY_FINE, text);
+	if (ms > 0 && failover_is_remote(instance))
+		(void)failover_writes(instance, fault == REPLY_FINE, text);
 }
 
 static void
-on_client_kill_reply(int s, int n, enum reply_fault fault, const char *text)
+on_client_kill_reply(int instance, int n, enum reply_fault fault, const char *text)
 {
 }
 
 static void
-on_demoted(int s, bool tried, enum reply_fault fault, const char *text)
+on_demoted(int instance, bool tried, enum reply_fault fault, const char *text)
 {
-	master_of(s)->remote.may_demote = fault == REPLY_FINE;
-	if (!tried && failover_is_remote(s))
-		failover_demoted(s);
+	master_of(instance)->remote.may_demote = fault == REPLY_FINE;
+	if (!tried && failover_is_remote(instance))
+		failover_demoted(instance);
 }
 
 static void
-on_refused(int s, bool yes)
+on_refused(int instance, bool yes)
 {
 }
 
 bool
-remote_master_open(int s, const struct svip_host *host)
+remote_master_open(int instance, const struct svip_host *host)
 {
-	struct remote_master *r = &master_of(s)->remote;
+	struct remote_master *r = &master_of(instance)->remote;
 	static const struct redis_server_owner owner = { .role = on_role,
 		.writes = on_pause_reply,
 		.ended = on_client_kill_reply,
@@ -58,22 +58,22 @@ remote_master_open(int s, const struct svip_host *host)
 	if (links == NULL)
 		return false;
 	if (r->open) {
-		redis_server_move(links, s, host);
+		redis_server_move(links, instance, host);
 		return r->answered;
 	}
 	r->open = r->may_demote = true;
 	r->answered = r->master = false;
-	redis_server_add(links, s, d->slot[s].conf->id, host);
+	redis_server_add(links, instance, d->slot[instance].conf->id, host);
 	return false;
 }
 
 void
-remote_master_close(int s)
+remote_master_close(int instance)
 {
-	if (!master_of(s)->remote.open)
+	if (!master_of(instance)->remote.open)
 		return;
-	master_of(s)->remote.open = false;
-	redis_server_remove(links, s);
+	master_of(instance)->remote.open = false;
+	redis_server_remove(links, instance);
 }
 
 void
@@ -84,17 +84,17 @@ remote_master_follow(const struct settings *set)
 }
 
 struct redis_server *
-remote_master(int s)
+remote_master(int instance)
 {
-	return master_of(s)->remote.open ? links : NULL;
+	return master_of(instance)->remote.open ? links : NULL;
 }
 
 void
-remote_master_facts(int s, struct handover_master *m)
+remote_master_facts(int instance, struct handover_master *m)
 {
-	struct remote_master *r = &master_of(s)->remote;
+	struct remote_master *r = &master_of(instance)->remote;
 
-	m->error = r->open ? redis_server_error(links, s) : "not connected";
+	m->error = r->open ? redis_server_error(links, instance) : "not connected";
 	m->is_master = r->open && r->master;
 	m->may_demote = r->open && r->may_demote;
 }

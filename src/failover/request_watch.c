@@ -59,40 +59,40 @@ static ev_timer timer;
 static void wake(void);
 
 static struct request *
-request_of(int s)
+request_of(int instance)
 {
-	return &context_get()->slot[s].tracker.request;
+	return &context_get()->slot[instance].tracker.request;
 }
 
 /* Returns the I/O state for the instance's present failover request, or NULL if out of memory. */
 static struct request_watch *
-watch_of(int s)
+watch_of(int instance)
 {
-	struct request_watch *w = master_of(s)->request =
-	    master_of(s)->request ?: calloc(1, sizeof(*w));
+	struct request_watch *w = master_of(instance)->request =
+	    master_of(instance)->request ?: calloc(1, sizeof(*w));
 
-	if (w != NULL && w->id != request_of(s)->id) {
+	if (w != NULL && w->id != request_of(instance)->id) {
 		tcp_probe_stop(&w->probe);
-		survey_end(s, SURVEY_REQUEST);
-		*w = (struct request_watch){
-			.instance = s, .id = request_of(s)->id, .was_pending = w->was_pending
-		};
+		survey_end(instance, SURVEY_REQUEST);
+		*w = (struct request_watch){ .instance = instance,
+			.id = request_of(instance)->id,
+			.was_pending = w->was_pending };
 	}
 	return w;
 }
 
 static void
-cancel(int s, int k, struct request_watch *w)
+cancel(int instance, int sentinel, struct request_watch *w)
 {
 	const struct context *d = context_get();
 
-	if (!cancellation_send(s, k))
+	if (!cancellation_send(instance, sentinel))
 		return;
 	if (!w->noted)
 		log_warning(
 		    "%s: cancelling the failover that svipd has requested of Sentinel %s: %s",
-		    d->slot[s].name, svip_host_shown(&d->set->sentinel[k]),
-		    request_fault_text(request_of(s)->fault));
+		    d->slot[instance].name, svip_host_shown(&d->set->sentinel[sentinel]),
+		    request_fault_text(request_of(instance)->fault));
 	w->noted = true;
 }
 
@@ -111,10 +111,10 @@ on_probe(struct tcp_probe *p, int error)
 }
 
 static void
-check_target(int s, int k, struct request_watch *w, struct replication_candidate *c)
+check_target(int instance, int sentinel, struct request_watch *w, struct replication_candidate *c)
 {
 	const struct context *d = context_get();
-	struct request *f = request_of(s);
+	struct request *f = request_of(instance);
 	struct svip_addr addr;
 
 	if (c->pong_ms < TIMING_NO_REPLY_MS) /* the leader reaches it, even if this node does not */
@@ -122,7 +122,7 @@ check_target(int s, int k, struct request_watch *w, struct replication_candidate
 	request_target(f, c->run_id, false, clock_ms());
 	if (!host_names_resolve(&c->host) || !svip_host_addr(&c->host, &addr))
 		return;
-	if (strcmp(c->host.name, d->set->sentinel[k].name) == 0)
+	if (strcmp(c->host.name, d->set->sentinel[sentinel].name) == 0)
 		f->beside = true;
 	/*
 	 * Probe the chosen replica directly if Sentinel lists it as down, or is slow. Sentinel's
@@ -137,10 +137,10 @@ check_target(int s, int k, struct request_watch *w, struct replication_candidate
 }
 
 static void
-on_replicas(int s, int k, int id, const struct redisReply *reply, svip_ms asked)
+on_replicas(int instance, int sentinel, int id, const struct redisReply *reply, svip_ms asked)
 {
 	static struct replication_candidate list[REPLICATION_MAX];
-	struct request_watch *w = watch_of(s);
+	struct request_watch *w = watch_of(instance);
 	int n;
 
 	if (w == NULL || w->id != (uint32_t)id)
@@ -150,59 +150,59 @@ on_replicas(int s, int k, int id, const struct redisReply *reply, svip_ms asked)
 		return;
 	for (int i = 0; i < n && i < REPLICATION_MAX; i++) {
 		if (list[i].promoted)
-			check_target(s, k, w, &list[i]);
+			check_target(instance, sentinel, w, &list[i]);
 	}
-	if (request_of(s)->fault != REQUEST_FINE)
+	if (request_of(instance)->fault != REQUEST_FINE)
 		wake();
 }
 
 static void
-poll_leader(int s, int k, struct request_watch *w, svip_ms now)
+poll_leader(int instance, int sentinel, struct request_watch *w, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct request *f = request_of(s);
+	const struct request *f = request_of(instance);
 
 	if (now - w->polled < (now - f->at < CALM_MS ? TICK_MS * 3 / 4 : TELL_MS))
 		return;
 	w->polled = now;
-	sentinel_poll(d->sentinels, s);
-	if (k == -1 || w->listing || f->state != REQUEST_OPEN || f->fault != REQUEST_FINE ||
-	    sentinel_is_busy(d->sentinels, k))
+	sentinel_poll(d->sentinels, instance);
+	if (sentinel == -1 || w->listing || f->state != REQUEST_OPEN || f->fault != REQUEST_FINE ||
+	    sentinel_is_busy(d->sentinels, sentinel))
 		return;
-	w->listing =
-	    sentinel_ask(d->sentinels, k, s, RCONN_WORDS("SENTINEL", "REPLICAS", d->slot[s].name),
-	        on_replicas, (int)w->id) == 0;
-	sentinel_flush(d->sentinels, k);
+	w->listing = sentinel_ask(d->sentinels, sentinel, instance,
+	                 RCONN_WORDS("SENTINEL", "REPLICAS", d->slot[instance].name), on_replicas,
+	                 (int)w->id) == 0;
+	sentinel_flush(d->sentinels, sentinel);
 }
 
 /* ---- the other nodes ---- */
 
 static bool
-fill_request(int s, struct record *r)
+fill_request(int instance, struct record *r)
 {
-	request_tell(request_of(s), clock_ms(), &r->request);
-	return request_of(s)->state != REQUEST_NONE;
+	request_tell(request_of(instance), clock_ms(), &r->request);
+	return request_of(instance)->state != REQUEST_NONE;
 }
 
 static bool
-fill_chosen(int s, struct record *r)
+fill_chosen(int instance, struct record *r)
 {
-	const struct request_watch *w = watch_of(s);
+	const struct request_watch *w = watch_of(instance);
 
 	if (w == NULL || w->chosen.replid == 0)
 		return false;
-	r->position = (struct record_position){ .epoch = request_of(s)->epoch,
+	r->position = (struct record_position){ .epoch = request_of(instance)->epoch,
 		.replid = w->chosen.replid,
 		.offset = w->chosen.offset };
 	return true;
 }
 
 static void
-tell(int s, struct request_watch *w, svip_ms now)
+tell(int instance, struct request_watch *w, svip_ms now)
 {
 	w->told = now;
-	records_queue(RECORD_REQUEST, s, fill_request);
-	records_queue(RECORD_CHOSEN, s, fill_chosen);
+	records_queue(RECORD_REQUEST, instance, fill_request);
+	records_queue(RECORD_CHOSEN, instance, fill_chosen);
 }
 
 void
@@ -231,13 +231,14 @@ request_watch_heard(const struct heartbeat *hb)
 /* ---- the request ---- */
 
 static bool
-hears_majority(int s, svip_ms now)
+hears_majority(int instance, svip_ms now)
 {
 	const struct core *c = &context_get()->core;
 	int n = 0;
 
 	for (int k = 0; k < c->conf.n_sentinels; k++)
-		n += c->inst[s].view[k].valid && now - c->inst[s].view[k].asked < REQUEST_SEEN_MS;
+		n += c->inst[instance].view[k].valid &&
+		     now - c->inst[instance].view[k].asked < REQUEST_SEEN_MS;
 	return n >= core_majority(c);
 }
 
@@ -247,18 +248,18 @@ hears_majority(int s, svip_ms now)
  * assume so: the nodes on the other side count on its cancelling.
  */
 static void
-gather_master(int s, svip_ms now, struct request_facts *facts)
+gather_master(int instance, svip_ms now, struct request_facts *facts)
 {
 	const struct context *d = context_get();
-	const struct slot *slot = &d->slot[s];
-	const struct replication_info *master = survey_master(s, SURVEY_REQUEST);
+	const struct slot *slot = &d->slot[instance];
+	const struct replication_info *master = survey_master(instance, SURVEY_REQUEST);
 	int node;
-	struct master_view named = context_master(s, now);
+	struct master_view named = context_master(instance, now);
 
-	if (named.count == 0 || named.epoch != request_of(s)->epoch)
+	if (named.count == 0 || named.epoch != request_of(instance)->epoch)
 		return;
 	node = named.node == -1 ? slot->trigger.node : named.node;
-	facts->master_lives = master != NULL && now - survey_master_asked(s) <= PROBE_MS &&
+	facts->master_lives = master != NULL && now - survey_master_asked(instance) <= PROBE_MS &&
 	                      master->master && !master->loading &&
 	                      !(named.me && (slot->restart.checking || slot->restart.stale));
 	facts->must_move = named.me && d->phase != PHASE_RUNNING;
@@ -269,34 +270,36 @@ gather_master(int s, svip_ms now, struct request_facts *facts)
 		facts->can_wait = true;
 		facts->master_lives = false;
 	} else {
-		facts->can_wait = !facts->master_lives && (named.me || hears_majority(s, now));
+		facts->can_wait =
+		    !facts->master_lives && (named.me || hears_majority(instance, now));
 	}
 }
 
 static void
-gather(int s, int k, const struct request_watch *w, svip_ms now, struct request_facts *facts)
+gather(int instance, int sentinel, const struct request_watch *w, svip_ms now,
+    struct request_facts *facts)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
+	const struct instance *in = &d->core.inst[instance];
 	const struct replication_sentinel *leader;
-	struct master_view named = context_master(s, now);
+	struct master_view named = context_master(instance, now);
 
 	*facts = (struct request_facts){ .epoch = named.majority ? named.epoch : 0 };
 	for (int j = 0; j < d->set->n_sentinels; j++)
-		facts->patience_ms = max_ms(
-		    facts->patience_ms, protect_longest_ms(d->slot[s].ping[j].down_after_ms));
-	if (k == -1)
+		facts->patience_ms = max_ms(facts->patience_ms,
+		    protect_longest_ms(d->slot[instance].ping[j].down_after_ms));
+	if (sentinel == -1)
 		return;
-	facts->view = &in->view[k];
-	facts->ping = d->slot[s].ping[k];
-	facts->stopped = sentinel_refuses(d->sentinels, k);
+	facts->view = &in->view[sentinel];
+	facts->ping = d->slot[instance].ping[sentinel];
+	facts->stopped = sentinel_refuses(d->sentinels, sentinel);
 	if (!w->surveying)
 		return;
-	leader = survey_sentinel(k);
+	leader = survey_sentinel(sentinel);
 	facts->tilt = leader != NULL && leader->tilt;
 	facts->tilt_s = leader != NULL ? leader->tilt_s : -1;
 	facts->target_silent = w->silences >= TRIGGER_PROBES;
-	gather_master(s, now, facts);
+	gather_master(instance, now, facts);
 }
 
 /*
@@ -305,24 +308,24 @@ gather(int s, int k, const struct request_watch *w, svip_ms now, struct request_
  * master, or at its promotion with take-at = promotion.
  */
 static void
-note_successor(int s, struct request_watch *w, uint64_t epoch, svip_ms now)
+note_successor(int instance, struct request_watch *w, uint64_t epoch, svip_ms now)
 {
 	struct context *d = context_get();
-	const struct request *f = request_of(s);
+	const struct request *f = request_of(instance);
 
 	if (f->state != REQUEST_PROMOTED || epoch <= f->epoch || w->chosen.replid == 0)
 		return;
-	d->slot[s].auto_failover.promoted = (struct promoted){ epoch, w->chosen,
+	d->slot[instance].auto_failover.promoted = (struct promoted){ epoch, w->chosen,
 		d->set->take_at_promotion ? f->at : min_ms(now, f->at + PROMOTED_MS) };
 	w->chosen.replid = 0;
 }
 
 static void
-update_survey(int s, struct request_watch *w, bool wanted)
+update_survey(int instance, struct request_watch *w, bool wanted)
 {
 	if (!wanted)
-		survey_end(s, SURVEY_REQUEST);
-	w->surveying = wanted && (w->surveying || survey_begin(s, SURVEY_REQUEST, NULL));
+		survey_end(instance, SURVEY_REQUEST);
+	w->surveying = wanted && (w->surveying || survey_begin(instance, SURVEY_REQUEST, NULL));
 }
 
 /*
@@ -330,11 +333,11 @@ update_survey(int s, struct request_watch *w, bool wanted)
  * Returns true if it must be called again soon.
  */
 static bool
-follow_request(int s, svip_ms now)
+follow_request(int instance, svip_ms now)
 {
 	const struct context *d = context_get();
-	struct request *f = request_of(s);
-	struct request_watch *w = f->state != REQUEST_NONE ? watch_of(s) : NULL;
+	struct request *f = request_of(instance);
+	struct request_watch *w = f->state != REQUEST_NONE ? watch_of(instance) : NULL;
 	struct request_facts facts;
 	bool pending, open;
 	int k;
@@ -343,24 +346,24 @@ follow_request(int s, svip_ms now)
 	                     !request_pending(f, now)))
 		return false;
 	k = request_leader(f, &d->core);
-	gather(s, k, w, now, &facts);
+	gather(instance, k, w, now, &facts);
 	if (request_next(f, &facts, now))
-		cancel(s, k, w);
-	note_successor(s, w, facts.epoch, now);
+		cancel(instance, k, w);
+	note_successor(instance, w, facts.epoch, now);
 	pending = request_pending(f, now);
 	open = f->state == REQUEST_OPEN && now - f->seen < REQUEST_SEEN_MS;
-	update_survey(
-	    s, w, f->state == REQUEST_OPEN && (pending || open) && now - f->at >= PROMOTED_MS);
+	update_survey(instance, w,
+	    f->state == REQUEST_OPEN && (pending || open) && now - f->at >= PROMOTED_MS);
 	if (pending ? now - w->told >= TELL_MS : w->was_pending)
-		tell(s, w, now);
+		tell(instance, w, now);
 	/*
 	 * Poll the local Redis: a restarted master may serve again now that no failover is pending.
 	 */
 	if (w->was_pending && !pending)
-		redis_server_poll(d->redis, s);
+		redis_server_poll(d->redis, instance);
 	w->was_pending = pending;
 	if (pending || open)
-		poll_leader(s, k, w, now);
+		poll_leader(instance, k, w, now);
 	return pending || open;
 }
 
@@ -394,13 +397,13 @@ wake(void)
 }
 
 void
-request_watch_begin(int s, const struct failover_request *r)
+request_watch_begin(int instance, const struct failover_request *r)
 {
 	const struct core *c = &context_get()->core;
 	svip_ms now = clock_ms();
 	struct request_watch *w;
 
-	request_begin(request_of(s),
+	request_begin(request_of(instance),
 	    &(struct record_request){ .state = REQUEST_OPEN,
 	        .id = (uint32_t)crypto_random64() | 1,
 	        .leader = request_leader_id(c, r->sentinel),
@@ -408,42 +411,42 @@ request_watch_begin(int s, const struct failover_request *r)
 	        .choices = r->choices,
 	        .beside = r->beside },
 	    now);
-	w = watch_of(s);
+	w = watch_of(instance);
 	if (w == NULL)
 		return;
 	w->chosen = r->chosen;
 	w->was_pending = true;
-	tell(s, w, now);
+	tell(instance, w, now);
 	events_send(false);
 	wake();
 }
 
 void
-request_watch_replied(int s, bool accepted)
+request_watch_replied(int instance, bool accepted)
 {
 	svip_ms now = clock_ms();
-	struct request_watch *w = watch_of(s);
+	struct request_watch *w = watch_of(instance);
 
-	request_replied(request_of(s), accepted, now);
+	request_replied(request_of(instance), accepted, now);
 	/* A peer that still follows an earlier request ignores this one until it has begun. */
 	if (accepted && w != NULL) {
-		tell(s, w, now);
+		tell(instance, w, now);
 		events_send(false);
 	}
 	wake();
 }
 
 void
-request_watch_view(int s, int k)
+request_watch_view(int instance, int sentinel)
 {
 	svip_ms now = clock_ms();
 	bool busy;
 
 	if (!permit_allows(PERMIT_REQUESTED))
 		return;
-	busy = follow_request(s, now);
-	busy |= cancellation_restore(s, k, now);
-	cancellation_end_wait(s, k, now);
+	busy = follow_request(instance, now);
+	busy |= cancellation_restore(instance, sentinel, now);
+	cancellation_end_wait(instance, sentinel, now);
 	if (busy && !ev_is_active(&timer))
 		wake();
 }
@@ -459,11 +462,11 @@ request_watch_any(void)
 }
 
 void
-request_watch_close(int s)
+request_watch_close(int instance)
 {
-	if (master_of(s)->request != NULL)
-		tcp_probe_stop(&master_of(s)->request->probe);
-	free(master_of(s)->request);
-	master_of(s)->request = NULL;
-	cancellation_renumber(s);
+	if (master_of(instance)->request != NULL)
+		tcp_probe_stop(&master_of(instance)->request->probe);
+	free(master_of(instance)->request);
+	master_of(instance)->request = NULL;
+	cancellation_renumber(instance);
 }
