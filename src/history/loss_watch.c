@@ -31,13 +31,13 @@ static uint64_t greeted[SVIP_NODES_MAX]; /* each peer's incarnation when last he
  * newer than what is stored.
  */
 static bool
-note_end(int s, struct move *m, const struct loss_end *end)
+note_end(int instance, struct move *m, const struct loss_end *end)
 {
 	if (end->replid == m->end.replid && !loss_end_newer(end, &m->end))
 		return false;
 	/* A restart must not make the history forget the last write before it. */
 	if (m->end.least != 0 && end->least == 0)
-		move_log_put(s, m);
+		move_log_put(instance, m);
 	m->end = *end;
 	m->end_us = clock_wall_us();
 	return true;
@@ -46,9 +46,9 @@ note_end(int s, struct move *m, const struct loss_end *end)
 /* ---- the local Redis ---- */
 
 static bool
-fill_end(int s, struct record *r)
+fill_end(int instance, struct record *r)
 {
-	const struct move *own = &master_of(s)->loss.own;
+	const struct move *own = &master_of(instance)->loss.own;
 
 	r->write_end = (struct record_write_end){ .epoch = own->epoch,
 		.replid = own->end.replid,
@@ -60,16 +60,16 @@ fill_end(int s, struct record *r)
 }
 
 static void
-send_end(int s, struct loss_watch *w)
+send_end(int instance, struct loss_watch *w)
 {
 	if (w->own.end.replid == 0)
 		return;
-	records_queue(RECORD_WRITE_END, s, fill_end);
+	records_queue(RECORD_WRITE_END, instance, fill_end);
 	w->sent = clock_ms();
 }
 
 static void
-read_fork(int s, struct loss_watch *w, const struct dataset *data, bool has_backlog)
+read_fork(int instance, struct loss_watch *w, const struct dataset *data, bool has_backlog)
 {
 	if (!w->promoted || !data->master || data->loading)
 		return;
@@ -84,32 +84,32 @@ read_fork(int s, struct loss_watch *w, const struct dataset *data, bool has_back
 	 */
 	w->master.fork =
 	    data->fork.replid != 0 && w->master.has_keys && data->at.replid != w->earlier_replid
-	        ? relink_origin(s, data->fork)
+	        ? relink_origin(instance, data->fork)
 	        : data->at;
-	move_log_put(s, &w->master);
+	move_log_put(instance, &w->master);
 }
 
 static void
-read_rejected(int s, struct loss_watch *w, const struct replication_info *info)
+read_rejected(int instance, struct loss_watch *w, const struct replication_info *info)
 {
 	if (!w->uncounted || info->run_id[0] == '\0')
 		return;
 	w->uncounted = false;
-	w->master.rejected = roster_has_rejected(&master_of(s)->roster, info);
+	w->master.rejected = roster_has_rejected(&master_of(instance)->roster, info);
 	if (w->master.rejected)
-		move_log_put(s, &w->master);
+		move_log_put(instance, &w->master);
 }
 
 static void
-read_link(int s, struct loss_watch *w, const struct dataset *data)
+read_link(int instance, struct loss_watch *w, const struct dataset *data)
 {
 	if (loss_links_add(&w->own.links, &(struct loss_link){ data->at.replid, data->fork }))
-		move_log_put(s, &w->own);
+		move_log_put(instance, &w->own);
 }
 
 /* The peers learn this from the history, so it is recorded as soon as it changes. */
 static void
-note_in_sync(int s, struct loss_watch *w)
+note_in_sync(int instance, struct loss_watch *w)
 {
 	/* Only a write takes a replica out of sync, and a restart does not. */
 	uint64_t in_sync = w->track.in_sync | (w->track.end.least == 0 ? w->own.in_sync : 0);
@@ -122,32 +122,32 @@ note_in_sync(int s, struct loss_watch *w)
 	m = w->own;
 	m.end = (struct loss_end){ 0 }; /* The file must not keep an end that is soon outdated. */
 	m.end_us = 0;
-	move_log_put(s, &m);
+	move_log_put(instance, &m);
 }
 
 void
-loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
+loss_watch_sample(int instance, svip_ms asked, const struct replication_info *info)
 {
 	const struct context *d = context_get();
-	struct loss_watch *w = &master_of(s)->loss;
+	struct loss_watch *w = &master_of(instance)->loss;
 	struct dataset data;
 
-	if (!d->core.inst[s].used || !w->tracking)
+	if (!d->core.inst[instance].used || !w->tracking)
 		return;
 	if (clock_ms() - min_ms(w->unanswered ?: asked, asked) > HANG_MS ||
-	    (w->track.at != 0 && pause_last_end(s) > w->track.at))
+	    (w->track.at != 0 && pause_last_end(instance) > w->track.at))
 		loss_track_woke(&w->track, clock_ms());
 	w->unanswered = 0;
 	dataset_read(&data, info);
-	read_rejected(s, w, info);
-	read_fork(s, w, &data, info->backlog_from != 0);
-	read_link(s, w, &data);
+	read_rejected(instance, w, info);
+	read_fork(instance, w, &data, info->backlog_from != 0);
+	read_link(instance, w, &data);
 	if (!loss_track_add(&w->track, info, d->set->n_sentinels, asked)) {
 		w->tracking = w->me;
 		w->track = (struct loss_track){ 0 };
 		return;
 	}
-	note_in_sync(s, w);
+	note_in_sync(instance, w);
 	/*
 	 * After the master has restarted, the replicas still have its earlier replication id. So
 	 * keep the last write under that id until there is a write or a replica under the new one.
@@ -155,73 +155,73 @@ loss_watch_sample(int s, svip_ms asked, const struct replication_info *info)
 	if (w->own.end.replid != 0 && w->own.end.replid != w->track.end.replid &&
 	    w->track.end.least == 0 && (info->n == 0 || !info->replica[0].online))
 		return;
-	if (!note_end(s, &w->own, &w->track.end))
+	if (!note_end(instance, &w->own, &w->track.end))
 		return;
-	send_end(s, w);
+	send_end(instance, w);
 	if (w->me) {
-		(void)note_end(s, &w->master, &w->own.end);
+		(void)note_end(instance, &w->master, &w->own.end);
 		return;
 	}
-	move_log_put(s, &w->own);
+	move_log_put(instance, &w->own);
 	w->tracking = !w->own.end.final;
 }
 
 static void
-on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+on_info(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
 	if (fault == REPLY_FINE)
-		loss_watch_sample(s, asked, info);
+		loss_watch_sample(instance, asked, info);
 }
 
 bool
-loss_watch_is_tracking(int s)
+loss_watch_is_tracking(int instance)
 {
-	return master_of(s)->loss.tracking;
+	return master_of(instance)->loss.tracking;
 }
 
 void
-loss_watch_asked(int s, svip_ms now)
+loss_watch_asked(int instance, svip_ms now)
 {
-	if (master_of(s)->loss.unanswered == 0)
-		master_of(s)->loss.unanswered = now;
+	if (master_of(instance)->loss.unanswered == 0)
+		master_of(instance)->loss.unanswered = now;
 }
 
 void
-loss_watch_poll(int s)
+loss_watch_poll(int instance)
 {
-	struct loss_watch *w = &master_of(s)->loss;
+	struct loss_watch *w = &master_of(instance)->loss;
 
 	if (w->tracking && w->uncounted)
-		(void)sample_request_full(s, on_info);
+		(void)sample_request_full(instance, on_info);
 	else if (w->tracking && !w->own.end.final)
-		(void)sample_request(s, clock_ms(), on_info);
+		(void)sample_request(instance, clock_ms(), on_info);
 }
 
 /* ---- changes of master ---- */
 
 static void
-next_master(int s, struct loss_watch *w, const struct master_view *named)
+next_master(int instance, struct loss_watch *w, const struct master_view *named)
 {
 	struct context *d = context_get();
-	const struct timeline *log = &d->slot[s].timeline;
+	const struct timeline *log = &d->slot[instance].timeline;
 
 	if (w->master.end.replid != 0)
-		move_log_put(s, &w->master);
-	d->slot[s].epochs = (struct slot_epochs){ .known = true,
-		.follows = d->slot[s].epochs.known,
+		move_log_put(instance, &w->master);
+	d->slot[instance].epochs = (struct slot_epochs){ .known = true,
+		.follows = d->slot[instance].epochs.known,
 		.current = named->epoch,
 		.previous = w->master.epoch,
 		.since = clock_ms() };
 	w->previous_us = w->master.wall_us;
 	w->previous_keys = log->epoch == w->master.epoch ? timeline_keys(log) : UINT64_MAX;
-	w->promoted = w->uncounted = named->me && d->slot[s].epochs.follows && !w->me;
+	w->promoted = w->uncounted = named->me && d->slot[instance].epochs.follows && !w->me;
 	w->me = named->me;
 	w->master = (struct move){ .wall_us = clock_wall_us(),
 		.epoch = named->epoch,
 		.gap_ms = -1,
 		.observed = d->set->observe };
-	if (named->epoch < d->slot[s].epochs.previous)
+	if (named->epoch < d->slot[instance].epochs.previous)
 		w->master.reset_us = w->master.wall_us;
 	if (!w->me || d->set->n_nodes == 1)
 		return;
@@ -231,35 +231,35 @@ next_master(int s, struct loss_watch *w, const struct master_view *named)
 	w->own = w->master;
 	w->own.to = d->set->node[d->set->self];
 	w->track = (struct loss_track){ 0 };
-	loss_watch_poll(s);
+	loss_watch_poll(instance);
 }
 
 void
-loss_watch_look(int s, svip_ms now)
+loss_watch_look(int instance, svip_ms now)
 {
 	const struct context *d = context_get();
-	struct loss_watch *w = &master_of(s)->loss;
-	struct master_view named = context_master(s, now);
+	struct loss_watch *w = &master_of(instance)->loss;
+	struct master_view named = context_master(instance, now);
 
 	if (w->me && now - w->sent >= REPEAT_MS)
-		send_end(s, w);
+		send_end(instance, w);
 	if (!named.majority)
 		return;
-	if (!d->slot[s].epochs.known || named.epoch != w->master.epoch || named.me != w->me)
-		next_master(s, w, &named);
+	if (!d->slot[instance].epochs.known || named.epoch != w->master.epoch || named.me != w->me)
+		next_master(instance, w, &named);
 	if (w->master.to.family != 0 || named.node == -1)
 		return;
 	w->master.to = d->set->node[named.node];
-	w->master.lacked_ms = (svip_ms)d->slot[s].max_loss.node[named.node].lacks_s * 1000;
-	move_log_put(s, &w->master);
+	w->master.lacked_ms = (svip_ms)d->slot[instance].max_loss.node[named.node].lacks_s * 1000;
+	move_log_put(instance, &w->master);
 }
 
 /* ---- heartbeats ---- */
 
 static void
-hear_end(int node, int s, const struct record_write_end *r)
+hear_end(int node, int instance, const struct record_write_end *r)
 {
-	struct loss_watch *w = &master_of(s)->loss;
+	struct loss_watch *w = &master_of(instance)->loss;
 	const struct loss_end end = { .replid = r->replid,
 		.least = r->least,
 		.most = r->most,
@@ -270,12 +270,12 @@ hear_end(int node, int s, const struct record_write_end *r)
 		.to = context_get()->set->node[node],
 		.gap_ms = -1,
 		.observed = context_get()->set->observe };
-	const struct slot_epochs *epochs = &context_get()->slot[s].epochs;
+	const struct slot_epochs *epochs = &context_get()->slot[instance].epochs;
 
 	if (!epochs->known)
 		return;
 	if (r->epoch == w->master.epoch && svip_addr_same(&former.to, &w->master.to))
-		(void)note_end(s, &w->master, &end);
+		(void)note_end(instance, &w->master, &end);
 	/*
 	 * Record the previous master's last write, too: its svipd may stop after a handover, before
 	 * it has sent its history. A late report may be from Sentinels that have reset their
@@ -283,8 +283,8 @@ hear_end(int node, int s, const struct record_write_end *r)
 	 */
 	else if (epochs->follows && r->epoch == epochs->previous &&
 	         (end.final || clock_ms() - epochs->since < REPEAT_MS) &&
-	         note_end(s, &former, &end))
-		move_log_put(s, &former);
+	         note_end(instance, &former, &end))
+		move_log_put(instance, &former);
 }
 
 void

@@ -22,9 +22,9 @@ enum { CONFIRM_MS = 3000 };
 
 /* Returns true if a majority of the Sentinels gets no reply from the Redis on that node. */
 static bool
-redis_is_lost(int i, int node, svip_ms now)
+redis_is_lost(int instance, int node, svip_ms now)
 {
-	struct master_view named = context_master(i, now);
+	struct master_view named = context_master(instance, now);
 
 	return named.node == node && named.silent;
 }
@@ -42,36 +42,36 @@ sentinels_were_reset(const struct move_log *w, const struct master_view *named)
 
 /* Returns what is wrong at this moment with `node`, the last holder. */
 static enum move_why
-evidence(const struct context *d, int i, int node, svip_ms now)
+evidence(const struct context *d, int instance, int node, svip_ms now)
 {
 	const struct core *core = &d->core;
-	struct node_report says = node_report_of(core, &d->slot[i], i, node, now);
+	struct node_report says = node_report_of(core, &d->slot[instance], instance, node, now);
 	struct master_view named;
 
 	if (node != core->conf.self && core->peer[node].leaving)
 		return MOVE_SVIPD_STOPPED;
 	if (node != core->conf.self && core_peer_state(core, node, now) != PEER_ALIVE)
-		return redis_is_lost(i, node, now) ? MOVE_HOST_DOWN : MOVE_SVIPD_SILENT;
+		return redis_is_lost(instance, node, now) ? MOVE_HOST_DOWN : MOVE_SVIPD_SILENT;
 	if (says.redis == NODE_REDIS_STOPPED)
 		return MOVE_REDIS_DOWN;
 	if (says.obstacle == NODE_LINK_DOWN)
 		return MOVE_LINK_DOWN;
 	if (says.obstacle != NODE_FREE && says.obstacle != NODE_NO_QUORUM)
 		return MOVE_ADDRESS_LOST;
-	named = context_master(i, now);
-	if (sentinels_were_reset(&master_of(i)->moves, &named))
+	named = context_master(instance, now);
+	if (sentinels_were_reset(&master_of(instance)->moves, &named))
 		return MOVE_SENTINELS_RESET;
-	if (named.seen_down || master_of(i)->moves.hung_since != 0)
+	if (named.seen_down || master_of(instance)->moves.hung_since != 0)
 		return MOVE_MASTER_DOWN;
 	return says.obstacle == NODE_NO_QUORUM ||
-	               core_sentinels_fresh(core, i, now) < core_majority(core)
+	               core_sentinels_fresh(core, instance, now) < core_majority(core)
 	           ? MOVE_NO_QUORUM
 	           : MOVE_UNKNOWN;
 }
 
 /* Returns since when the readiness check has found that the master refuses writes, or 0. */
 static svip_ms
-refusing_since(const struct slot *slot, int i, svip_ms now)
+refusing_since(const struct slot *slot, int instance, svip_ms now)
 {
 	const struct readiness_finding *f = &slot->readiness.finding[READINESS_WRITES];
 	struct master_view named;
@@ -79,7 +79,7 @@ refusing_since(const struct slot *slot, int i, svip_ms now)
 	if (f->state < FINDING_SUSPECTED)
 		return 0;
 	/* MISCONF also fails the Sentinels' pings, which are more frequent than that check. */
-	named = context_master(i, now);
+	named = context_master(instance, now);
 	return named.errors ? min_ms(f->since, named.alive) : f->since;
 }
 
@@ -89,66 +89,67 @@ refusing_since(const struct slot *slot, int i, svip_ms now)
  * pings, and a wrong password stops only svipd.
  */
 static void
-watch_redis(const struct context *d, int i, int holder, svip_ms now)
+watch_redis(const struct context *d, int instance, int holder, svip_ms now)
 {
-	enum node_redis redis = node_report_of(&d->core, &d->slot[i], i, holder, now).redis;
-	struct move_log *w = &master_of(i)->moves;
+	enum node_redis redis =
+	    node_report_of(&d->core, &d->slot[instance], instance, holder, now).redis;
+	struct move_log *w = &master_of(instance)->moves;
 	svip_ms since;
 
 	if (redis != NODE_REDIS_SILENT)
 		w->hung_since = 0;
-	else if (w->hung_since == 0 && redis_is_lost(i, holder, now))
-		w->hung_since = max_ms(context_master(i, now).alive, w->since);
+	else if (w->hung_since == 0 && redis_is_lost(instance, holder, now))
+		w->hung_since = max_ms(context_master(instance, now).alive, w->since);
 	if (redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_LOADING ||
 	    redis == NODE_REDIS_REPLICA)
 		since = now;
 	else
-		since = w->hung_since ?: refusing_since(&d->slot[i], i, now);
+		since = w->hung_since ?: refusing_since(&d->slot[instance], instance, now);
 	w->failed_since = min_ms(w->failed_since ?: since, since);
 }
 
 /* Notes that the last holder no longer holds, and for how long it had taken no writes by then. */
 static void
-note_release(const struct context *d, int i, int last, svip_ms now)
+note_release(const struct context *d, int instance, int last, svip_ms now)
 {
-	struct move_log *w = &master_of(i)->moves;
+	struct move_log *w = &master_of(instance)->moves;
 	bool self = last == d->core.conf.self;
 	svip_ms since = w->failed_since ?: now;
 
 	w->lost = true;
 	w->until = self ? now : d->core.peer[last].heard;
 	if (self)
-		since = min_ms(since, pause_since(i) ?: now);
-	if (self && d->slot[i].redis_refused)
-		since = min_ms(since, d->slot[i].redis_error_since);
+		since = min_ms(since, pause_since(instance) ?: now);
+	if (self && d->slot[instance].redis_refused)
+		since = min_ms(since, d->slot[instance].redis_error_since);
 	/* A refusal that began with the hold counts for the previous move. */
 	w->unwritable_ms = max_ms(w->until - max_ms(since, w->since + w->move.refused_ms), 0);
 }
 
 static void
-while_unheld(const struct context *d, int i, int last, svip_ms now)
+while_unheld(const struct context *d, int instance, int last, svip_ms now)
 {
 	const struct core *core = &d->core;
-	const struct peer_instance *says = &core->inst[i].peer[last];
+	const struct peer_instance *says = &core->inst[instance].peer[last];
 	bool self = last == core->conf.self;
-	enum move_why why = evidence(d, i, last, now);
-	struct move_log *w = &master_of(i)->moves;
+	enum move_why why = evidence(d, instance, last, now);
+	struct move_log *w = &master_of(instance)->moves;
 
 	if (!w->lost)
-		note_release(d, i, last, now);
+		note_release(d, instance, last, now);
 	/* The first heartbeats of a new process may say nothing about the instance. */
 	w->released |= self || (says->known && !says->holding);
 	if (w->released)
 		w->lease_end = min_ms(w->lease_end, now);
 	w->why = why > w->why ? why : w->why;
 	for (int p = 0; p < core->conf.n_nodes; p++)
-		w->missed_heartbeats |= p != core->conf.self &&
-		                        core_peer_state(core, p, now) != PEER_ALIVE &&
-		                        core_sentinels_fresh(core, i, now) < core_majority(core);
+		w->missed_heartbeats |=
+		    p != core->conf.self && core_peer_state(core, p, now) != PEER_ALIVE &&
+		    core_sentinels_fresh(core, instance, now) < core_majority(core);
 }
 
 void
-move_log_put(int i, const struct move *m)
+move_log_put(int instance, const struct move *m)
 {
 	struct moves *to = &ipc_server_snapshot()->moves;
 	/*
@@ -160,46 +161,47 @@ move_log_put(int i, const struct move *m)
 	if (m->to.family == 0)
 		return;
 	to->move[n % MOVES_MAX] = *m;
-	memcpy(to->move[n % MOVES_MAX].name, context_get()->slot[i].name, sizeof(m->name));
+	memcpy(to->move[n % MOVES_MAX].name, context_get()->slot[instance].name, sizeof(m->name));
 	to->n = ++n;
 }
 
 /* Lets the control process store that the VIP still has a holder, in case all hosts go down. */
 static void
-note_held(const struct context *d, int i, svip_ms now, int64_t wall_us)
+note_held(const struct context *d, int instance, svip_ms now, int64_t wall_us)
 {
-	struct last_held *held = &ipc_server_snapshot()->moves.last_held[i];
-	int holder = core_holder(&d->core, i, now);
+	struct last_held *held = &ipc_server_snapshot()->moves.last_held[instance];
+	int holder = core_holder(&d->core, instance, now);
 
-	if (holder == -1 || master_of(i)->moves.pending || master_of(i)->moves.lost)
+	if (holder == -1 || master_of(instance)->moves.pending || master_of(instance)->moves.lost)
 		return;
-	memcpy(held->name, d->slot[i].name, sizeof(held->name));
+	memcpy(held->name, d->slot[instance].name, sizeof(held->name));
 	held->wall_us =
 	    wall_us - (holder == d->core.conf.self ? 0 : now - d->core.peer[holder].heard) * 1000;
 }
 
 static void
-publish(const struct context *d, int i)
+publish(const struct context *d, int instance)
 {
-	const struct slot_epochs *epochs = &d->slot[i].epochs;
-	const struct trigger_request *r = &d->slot[i].trigger.last;
-	const struct handover *h = d->slot[i].handover;
-	struct move_log *w = &master_of(i)->moves;
+	const struct slot_epochs *epochs = &d->slot[instance].epochs;
+	const struct trigger_request *r = &d->slot[instance].trigger.last;
+	const struct handover *h = d->slot[instance].handover;
+	struct move_log *w = &master_of(instance)->moves;
 	struct move *m = &w->move;
 
 	m->resumed = m->resumed && m->epoch == w->epoch;
 	m->epoch = w->epoch;
-	if (!m->resumed && m->epoch == epochs->current && slot_master_was_requested(&d->slot[i]) &&
-	    r->node >= 0 && r->node < d->set->n_nodes) {
+	if (!m->resumed && m->epoch == epochs->current &&
+	    slot_master_was_requested(&d->slot[instance]) && r->node >= 0 &&
+	    r->node < d->set->n_nodes) {
 		m->trigger = r->kind;
 		m->requested_by = d->set->node[r->node];
 	}
 	if (!m->resumed && h != NULL && h->opt.kind == HANDOVER_OPERATOR && handover_requested(h) &&
 	    h->epoch == epochs->previous && h->now > epochs->since - CONFIRM_MS)
 		m->handover = h->opt.force ? MOVE_BY_FORCE : MOVE_BY_OPERATOR;
-	move_log_put(i, m);
+	move_log_put(instance, m);
 	w->pending = false;
-	note_held(d, i, clock_ms(), clock_wall_us());
+	note_held(d, instance, clock_ms(), clock_wall_us());
 }
 
 /*
@@ -207,9 +209,9 @@ publish(const struct context *d, int i)
  * false if the VIP has not moved, and the last holder was merely out of contact or restarting.
  */
 static bool
-describe(const struct context *d, int i, int last, int holder, svip_ms now, struct move *m)
+describe(const struct context *d, int instance, int last, int holder, svip_ms now, struct move *m)
 {
-	const struct move_log *w = &master_of(i)->moves;
+	const struct move_log *w = &master_of(instance)->moves;
 	const struct peer *peer = &d->core.peer[holder];
 	bool self = holder == d->core.conf.self;
 	uint64_t process = self ? d->core.conf.incarnation : peer->incarnation;
@@ -228,7 +230,7 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
 		m->restarted = w->restarted;
 	}
 	if (last == -1) {
-		if (self && d->core.inst[i].take_reason != WHY_TAKEN_OVER) {
+		if (self && d->core.inst[instance].take_reason != WHY_TAKEN_OVER) {
 			m->why = MOVE_STARTED;
 			m->process = process;
 		}
@@ -263,10 +265,10 @@ describe(const struct context *d, int i, int last, int holder, svip_ms now, stru
  * handover has paused writes at least since it requested the failover.
  */
 static void
-watch_for_stop(const struct context *d, int i)
+watch_for_stop(const struct context *d, int instance)
 {
-	const struct request *r = &d->slot[i].tracker.request;
-	struct move_log *w = &master_of(i)->moves;
+	const struct request *r = &d->slot[instance].tracker.request;
+	struct move_log *w = &master_of(instance)->moves;
 	struct move *m = &w->move;
 	int from = svip_addr_find(&m->from, d->set->node, d->set->n_nodes);
 
@@ -274,36 +276,36 @@ watch_for_stop(const struct context *d, int i)
 	    d->core.peer[from].leaving) {
 		m->handover = MOVE_BY_STOP;
 		if (r->at > w->since - HANDOVER_PAUSE_MAX_MS &&
-		    r->epoch == d->slot[i].epochs.previous)
+		    r->epoch == d->slot[instance].epochs.previous)
 			m->unwritable_ms = max_ms(m->unwritable_ms, w->since - m->gap_ms - r->at);
-		move_log_put(i, m);
+		move_log_put(instance, m);
 	}
 }
 
 /* Notes the epoch at which the VIP is held, and its master once a majority has named that. */
 static void
-note_epoch(int i, uint64_t epoch, svip_ms now)
+note_epoch(int instance, uint64_t epoch, svip_ms now)
 {
-	struct move_log *w = &master_of(i)->moves;
+	struct move_log *w = &master_of(instance)->moves;
 	struct master_view named;
 
 	if (epoch == w->epoch && w->master != 0)
 		return;
-	named = context_master(i, now);
+	named = context_master(instance, now);
 	w->epoch = epoch;
 	w->master = named.majority && named.epoch == epoch ? named.id : 0;
 }
 
 static void
-look(int i, svip_ms now)
+look(int instance, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[i];
-	struct move_log *w = &master_of(i)->moves;
-	int self = d->core.conf.self, holder = core_holder(&d->core, i, now), last;
+	const struct instance *in = &d->core.inst[instance];
+	struct move_log *w = &master_of(instance)->moves;
+	int self = d->core.conf.self, holder = core_holder(&d->core, instance, now), last;
 
-	loss_watch_look(i, now);
-	if (d->slot[i].redis_replica) /* its data now comes from another master */
+	loss_watch_look(instance, now);
+	if (d->slot[instance].redis_replica) /* its data now comes from another master */
 		w->restarted = false;
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
 	/*
@@ -312,12 +314,12 @@ look(int i, svip_ms now)
 	 */
 	if (holder != -1 && holder != last && holder != self && last != -1 &&
 	    in->peer[holder].hold_epoch <= w->epoch &&
-	    in->peer[holder].hold_epoch < d->slot[i].epochs.current)
+	    in->peer[holder].hold_epoch < d->slot[instance].epochs.current)
 		return;
 	if (w->pending && (holder != last || now - w->since >= CONFIRM_MS))
-		publish(d, i);
+		publish(d, instance);
 	if (last != -1 && holder != last)
-		while_unheld(d, i, last, now);
+		while_unheld(d, instance, last, now);
 	if (holder == -1)
 		return;
 	if (holder != last || w->lost) {
@@ -326,36 +328,37 @@ look(int i, svip_ms now)
 			                              : d->core.peer[holder].incarnation,
 			.since = now };
 
-		next.pending = describe(d, i, last, holder, now, &next.move);
+		next.pending = describe(d, instance, last, holder, now, &next.move);
 		next.awaits_writes = next.pending && holder == self && next.move.process != 0;
 		*w = next;
 	}
-	watch_redis(d, i, holder, now);
-	note_epoch(i, holder == self ? in->hold_epoch : in->peer[holder].hold_epoch, now);
-	if (w->pending && d->slot[i].epochs.known && w->epoch == d->slot[i].epochs.current)
-		publish(d, i);
+	watch_redis(d, instance, holder, now);
+	note_epoch(instance, holder == self ? in->hold_epoch : in->peer[holder].hold_epoch, now);
+	if (w->pending && d->slot[instance].epochs.known &&
+	    w->epoch == d->slot[instance].epochs.current)
+		publish(d, instance);
 	if (!w->pending && now - w->since < CONFIRM_MS)
-		watch_for_stop(d, i);
+		watch_for_stop(d, instance);
 }
 
 void
-move_log_look(int i)
+move_log_look(int instance)
 {
-	look(i, clock_ms());
+	look(instance, clock_ms());
 }
 
 void
-move_log_restarted(int i)
+move_log_restarted(int instance)
 {
-	move_log_look(i);
-	master_of(i)->moves.restarted = true;
+	move_log_look(instance);
+	master_of(instance)->moves.restarted = true;
 }
 
 void
-move_log_restart_lost(int i, uint64_t keys_left, uint64_t keys_before)
+move_log_restart_lost(int instance, uint64_t keys_left, uint64_t keys_before)
 {
-	move_log_look(i);
-	master_of(i)->moves.restart = (struct loss_restart){ true, keys_left, keys_before };
+	move_log_look(instance);
+	master_of(instance)->moves.restart = (struct loss_restart){ true, keys_left, keys_before };
 }
 
 void
@@ -393,9 +396,9 @@ move_log_tick(void)
 /* ---- writes that are refused after the move ---- */
 
 bool
-move_log_wants_samples(int i)
+move_log_wants_samples(int instance)
 {
-	return master_of(i)->moves.awaits_writes && !master_of(i)->moves.lost;
+	return master_of(instance)->moves.awaits_writes && !master_of(instance)->moves.lost;
 }
 
 /*
@@ -404,9 +407,9 @@ move_log_wants_samples(int i)
  * written to disk and sent to the peers.
  */
 static void
-note_writes(int i, svip_ms asked, bool refuses)
+note_writes(int instance, svip_ms asked, bool refuses)
 {
-	struct move_log *w = &master_of(i)->moves;
+	struct move_log *w = &master_of(instance)->moves;
 	svip_ms ms = (refuses ? asked : (w->refused + asked) / 2) - w->since;
 
 	w->awaits_writes = refuses;
@@ -416,27 +419,30 @@ note_writes(int i, svip_ms asked, bool refuses)
 		return;
 	w->move.refused_ms = ms;
 	if (!w->pending)
-		move_log_put(i, &w->move);
+		move_log_put(instance, &w->move);
 }
 
 static void
-on_min_replicas(int i, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
-    const char *text)
+on_min_replicas(int instance, svip_ms asked, const struct replication_info *info,
+    enum reply_fault fault, const char *text)
 {
-	if (fault == REPLY_FINE && move_log_wants_samples(i) && asked >= master_of(i)->moves.since)
-		note_writes(
-		    i, asked, info->needs_replicas && info->good_replicas < info->min_replicas);
+	if (fault == REPLY_FINE && move_log_wants_samples(instance) &&
+	    asked >= master_of(instance)->moves.since)
+		note_writes(instance, asked,
+		    info->needs_replicas && info->good_replicas < info->min_replicas);
 }
 
 void
-move_log_sample(int i, svip_ms asked, const struct replication_info *info)
+move_log_sample(int instance, svip_ms asked, const struct replication_info *info)
 {
-	if (!move_log_wants_samples(i) || asked < master_of(i)->moves.since || !info->master)
+	if (!move_log_wants_samples(instance) || asked < master_of(instance)->moves.since ||
+	    !info->master)
 		return;
 	if (info->aof_error || (info->needs_replicas && info->good_replicas == 0))
-		note_writes(i, asked, true);
+		note_writes(instance, asked, true);
 	else if (info->needs_replicas) /* INFO does not say how many */
-		(void)redis_server_info(context_get()->redis, i, INFO_CONFIG, on_min_replicas);
+		(void)redis_server_info(
+		    context_get()->redis, instance, INFO_CONFIG, on_min_replicas);
 	else
-		note_writes(i, asked, false);
+		note_writes(instance, asked, false);
 }
