@@ -43,23 +43,23 @@ endpoint_worst_lag_ms(const struct endpoint_lag *l, svip_ms now)
 }
 
 void
-endpoint_put(struct endpoints *all, int i, unsigned *version, const struct endpoint *e)
+endpoint_put(struct endpoints *all, int instance, unsigned *version, const struct endpoint *e)
 {
-	atomic_store_explicit(&all->entry[i].version, ++*version, memory_order_relaxed);
+	atomic_store_explicit(&all->entry[instance].version, ++*version, memory_order_relaxed);
 	atomic_thread_fence(memory_order_release);
-	all->entry[i].e = *e;
-	atomic_store_explicit(&all->entry[i].version, ++*version, memory_order_release);
+	all->entry[instance].e = *e;
+	atomic_store_explicit(&all->entry[instance].version, ++*version, memory_order_release);
 }
 
 static bool
-read_entry(const struct endpoints *all, int i, struct endpoint *e)
+read_entry(const struct endpoints *all, int instance, struct endpoint *e)
 {
 	for (int k = 0; k < READ_TRIES; k++) {
-		unsigned version = all->entry[i].version;
+		unsigned version = all->entry[instance].version;
 
-		*e = all->entry[i].e;
+		*e = all->entry[instance].e;
 		atomic_thread_fence(memory_order_acquire);
-		if (version % 2 == 0 && version == all->entry[i].version)
+		if (version % 2 == 0 && version == all->entry[instance].version)
 			return true;
 		sched_yield();
 	}

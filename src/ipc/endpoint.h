@@ -74,7 +74,7 @@ struct endpoints {
  * Publishes an entry. *version is the caller's private copy of the entry's sequence counter,
  * initially 0, because the main process never reads shared memory.
  */
-void endpoint_put(struct endpoints *, int index, unsigned *version, const struct endpoint *);
+void endpoint_put(struct endpoints *, int instance, unsigned *version, const struct endpoint *);
 
 /*
  * Reads an instance's entry. Returns 0, -ENOENT for an unknown name, or -EAGAIN if the main process
