@@ -52,32 +52,32 @@ static ev_timer deferred_timer;
 static svip_ms deferred_until = SVIP_NEVER; /* the earliest deadline, or SVIP_NEVER */
 
 void
-addresses_announce(int s)
+addresses_announce(int instance)
 {
 	struct context *d = context_get();
-	const struct rtnl_link *link = vip_link(s);
+	const struct rtnl_link *link = vip_link(instance);
 
-	if (!context_holds(s) || link == NULL)
+	if (!context_holds(instance) || link == NULL)
 		return;
-	announcer_start(s, link);
-	if (!d->slot[s].announced) {
-		notify_step(s, STEP_ANNOUNCED, NULL);
-		tickle_request_allow(s);
+	announcer_start(instance, link);
+	if (!d->slot[instance].announced) {
+		notify_step(instance, STEP_ANNOUNCED, NULL);
+		tickle_request_allow(instance);
 	}
-	d->slot[s].announced = true;
-	conflict_start(s, link);
+	d->slot[instance].announced = true;
+	conflict_start(instance, link);
 }
 
 void
-addresses_watch(int s)
+addresses_watch(int instance)
 {
-	const struct instance *in = &context_get()->core.inst[s];
+	const struct instance *in = &context_get()->core.inst[instance];
 	bool yielded = in->state == CORE_FAULT && in->reason == WHY_CONFLICT;
 
-	if ((yielded || context_holds(s)) && vip_link(s) != NULL)
-		conflict_start(s, vip_link(s));
+	if ((yielded || context_holds(instance)) && vip_link(instance) != NULL)
+		conflict_start(instance, vip_link(instance));
 	else
-		conflict_stop(s);
+		conflict_stop(instance);
 }
 
 /*
@@ -126,23 +126,23 @@ record(const struct instance *in, svip_ms until)
  * on_held() records it later: the kernel may refuse them, and this node may then yield.
  */
 void
-addresses_hold(int s, svip_ms until)
+addresses_hold(int instance, svip_ms until)
 {
 	struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
+	const struct instance *in = &d->core.inst[instance];
 	svip_ms left;
 
-	deferred[s].waits = false;
-	if (vip_held(s))
+	deferred[instance].waits = false;
+	if (vip_held(instance))
 		record(in, until);
 	else
 		holds_clear(in->id);
-	if (!vip_held(s))
+	if (!vip_held(instance))
 		addresses_choose_mark();
-	vip_hold(s, until);
+	vip_hold(instance, until);
 	left = until - clock_ms();
-	d->slot[s].again = left > AGAIN_MS ? until - left / 2 : SVIP_NEVER;
-	again = min_ms(again, d->slot[s].again);
+	d->slot[instance].again = left > AGAIN_MS ? until - left / 2 : SVIP_NEVER;
+	again = min_ms(again, d->slot[instance].again);
 }
 
 /*
@@ -150,9 +150,9 @@ addresses_hold(int s, svip_ms until)
  * trip, so client connections need not be reset.
  */
 static bool
-comes_back(int s)
+comes_back(int instance)
 {
-	return context_get()->core.inst[s].drop_reason == WHY_CLOCK_JUMP;
+	return context_get()->core.inst[instance].drop_reason == WHY_CLOCK_JUMP;
 }
 
 /*
@@ -161,10 +161,10 @@ comes_back(int s)
  * next holder must reset the clients with tickle ACKs, so every node has to support those.
  */
 static bool
-may_come_back(int s)
+may_come_back(int instance)
 {
 	const struct core *c = &context_get()->core;
-	const struct instance *in = &c->inst[s];
+	const struct instance *in = &c->inst[instance];
 
 	if (in->drop_reason != WHY_MASTER_DOWN && in->drop_reason != WHY_LEASE_EXPIRED)
 		return false;
@@ -182,12 +182,12 @@ may_come_back(int s)
 }
 
 void
-addresses_drop(int s)
+addresses_drop(int instance)
 {
-	holds_clear(context_get()->core.inst[s].id);
-	announcer_stop(s);
-	conflict_stop(s);
-	vip_drop(s, !comes_back(s) && !may_come_back(s));
+	holds_clear(context_get()->core.inst[instance].id);
+	announcer_stop(instance);
+	conflict_stop(instance);
+	vip_drop(instance, !comes_back(instance) && !may_come_back(instance));
 }
 
 svip_ms
@@ -216,20 +216,20 @@ addresses_renew(svip_ms now)
  * over. Called before each burst of gratuitous ARP or neighbour advertisements.
  */
 static bool
-may_announce(int s)
+may_announce(int instance)
 {
 	events_post(.kind = EV_TICK);
-	return context_holds(s);
+	return context_holds(instance);
 }
 
 /* ---- releases wait for the lease file ---- */
 
 static void
-report_when_filed(int s)
+report_when_filed(int instance)
 {
 	struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	struct deferred *r = &deferred[s];
+	const struct instance *in = &d->core.inst[instance];
+	struct deferred *r = &deferred[instance];
 	svip_ms until = holds_filed_until(in->id), now = clock_ms();
 
 	/*
@@ -243,7 +243,7 @@ report_when_filed(int s)
 		return;
 	}
 	r->waits = false;
-	events_post(.kind = r->error != 0 ? EV_REFUSED : EV_CLEAR, .instance = s,
+	events_post(.kind = r->error != 0 ? EV_REFUSED : EV_CLEAR, .instance = instance,
 	    .error = r->error);
 }
 
@@ -254,13 +254,13 @@ report_when_filed(int s)
  * latest when the recorded lease ends.
  */
 static void
-report_gone(int s, int error)
+report_gone(int instance, int error)
 {
-	const struct instance *in = &context_get()->core.inst[s];
+	const struct instance *in = &context_get()->core.inst[instance];
 
 	holds_clear(in->id);
-	deferred[s] = (struct deferred){ true, in->kernel, error };
-	report_when_filed(s);
+	deferred[instance] = (struct deferred){ true, in->kernel, error };
+	report_when_filed(instance);
 }
 
 static void
@@ -288,51 +288,51 @@ on_report_deferred(struct ev_loop *loop, ev_timer *w, int revents)
 /* ---- what the kernel answers ---- */
 
 static void
-on_held(int s)
+on_held(int instance)
 {
-	const struct instance *in = &context_get()->core.inst[s];
+	const struct instance *in = &context_get()->core.inst[instance];
 
 	if (in->kernel == KERNEL_ADDING) {
-		notify_step(s, STEP_TAKEN, NULL);
-		context_get()->slot[s].announced = false;
+		notify_step(instance, STEP_TAKEN, NULL);
+		context_get()->slot[instance].announced = false;
 		record(in, in->lease_end);
 	}
-	events_post(.kind = EV_HELD, .instance = s);
+	events_post(.kind = EV_HELD, .instance = instance);
 }
 
 static void
-on_clear(int s)
+on_clear(int instance)
 {
 	struct context *d = context_get();
 
-	if (d->core.inst[s].kernel == KERNEL_REMOVING)
-		notify_step(s, STEP_RELEASED, NULL);
-	if (d->slot[s].conf->reset_connections && !comes_back(s))
-		translated_end(s);
-	report_gone(s, 0);
+	if (d->core.inst[instance].kernel == KERNEL_REMOVING)
+		notify_step(instance, STEP_RELEASED, NULL);
+	if (d->slot[instance].conf->reset_connections && !comes_back(instance))
+		translated_end(instance);
+	report_gone(instance, 0);
 }
 
 static void
-on_lost(int s, const char *what)
+on_lost(int instance, const char *what)
 {
-	struct slot *slot = &context_get()->slot[s];
+	struct slot *slot = &context_get()->slot[instance];
 
 	/* Tell the core first, because logging may be slow. */
-	events_post(.kind = EV_LOST, .instance = s);
+	events_post(.kind = EV_LOST, .instance = instance);
 	log_seldom(&slot->lost_limit, REPEAT_MS, "%s: an address was lost: %s", slot->name, what);
 }
 
 static void
-on_refused(int s, int err)
+on_refused(int instance, int err)
 {
-	report_gone(s, err);
+	report_gone(instance, err);
 }
 
 static void
-on_stuck(int s, int err)
+on_stuck(int instance, int err)
 {
-	deferred[s].waits = false;
-	events_post(.kind = EV_STUCK, .instance = s, .error = err);
+	deferred[instance].waits = false;
+	events_post(.kind = EV_STUCK, .instance = instance, .error = err);
 }
 
 void
@@ -346,24 +346,24 @@ addresses_rejoin(void)
 }
 
 static void
-on_link(int s, bool up)
+on_link(int instance, bool up)
 {
 	struct context *d = context_get();
 
-	events_post(.kind = EV_LINK, .instance = s, .yes = up);
+	events_post(.kind = EV_LINK, .instance = instance, .yes = up);
 	/* Restart conflict detection, because the interface may be a new one with the old name. */
-	addresses_watch(s);
-	log_info("%s: %s is %s", d->slot[s].name, d->slot[s].conf->interface,
+	addresses_watch(instance);
+	log_info("%s: %s is %s", d->slot[instance].name, d->slot[instance].conf->interface,
 	    up ? "up" : "down or missing");
 	addresses_rejoin();
 }
 
 /* Announces the addresses again, because the interface's MAC address has changed. */
 static void
-on_relinked(int s)
+on_relinked(int instance)
 {
-	if (may_announce(s))
-		addresses_announce(s);
+	if (may_announce(instance))
+		addresses_announce(instance);
 }
 
 static void
@@ -382,27 +382,27 @@ on_locals(void)
  * time, no instance waits for its Redis during the next second.
  */
 static void
-on_unreset(int s, int err, svip_ms left)
+on_unreset(int instance, int err, svip_ms left)
 {
 	static svip_ms busy_until = SVIP_LONG_AGO;
-	struct slot *slot = &context_get()->slot[s];
+	struct slot *slot = &context_get()->slot[instance];
 	svip_ms wait = min_ms(left, END_WAIT_MS);
 
 	slot->reset_error = err;
 	if (slot->errors->end_error[0] != '\0' || clock_ms() < busy_until)
 		wait = 0;
-	if (permit_allows(PERMIT_REQUESTED) &&
-	    redis_server_kill_clients(context_get()->redis, s, slot->conf, wait) == -ETIMEDOUT)
+	if (permit_allows(PERMIT_REQUESTED) && redis_server_kill_clients(context_get()->redis,
+	                                           instance, slot->conf, wait) == -ETIMEDOUT)
 		busy_until = clock_ms() + 1000;
 }
 
 /* Counts and logs the NAT connections that were closed, such as those to a container's port. */
 static void
-on_translated_ended(int s, int n, int err, svip_ms took_ms)
+on_translated_ended(int instance, int n, int err, svip_ms took_ms)
 {
-	struct slot *slot = &context_get()->slot[s];
+	struct slot *slot = &context_get()->slot[instance];
 
-	if (!context_get()->core.inst[s].used)
+	if (!context_get()->core.inst[instance].used)
 		return;
 	slot->resets += (uint64_t)n;
 	if (n > 0 || err != 0)
@@ -412,10 +412,10 @@ on_translated_ended(int s, int n, int err, svip_ms took_ms)
 }
 
 static void
-on_reset(int s, int n, int err, svip_ms took_ms)
+on_reset(int instance, int n, int err, svip_ms took_ms)
 {
 	static struct log_limit limit;
-	struct slot *slot = &context_get()->slot[s];
+	struct slot *slot = &context_get()->slot[instance];
 
 	slot->resets += (uint64_t)n;
 	if (err == 0)
@@ -436,18 +436,19 @@ on_reset(int s, int n, int err, svip_ms took_ms)
 /* ---- other hosts ---- */
 
 static void
-on_conflict(int s, const struct svip_addr *addr, const uint8_t mac[6], unsigned n)
+on_conflict(int instance, const struct svip_addr *addr, const uint8_t mac[6], unsigned n)
 {
-	struct slot *slot = &context_get()->slot[s];
+	struct slot *slot = &context_get()->slot[instance];
 
 	slot->conflicts += n;
 	slot->conflict_at = clock_ms();
 	snprintf(slot->errors->conflict, sizeof(slot->errors->conflict),
 	    "%s at %02x:%02x:%02x:%02x:%02x:%02x", svip_addr_shown(addr), mac[0], mac[1], mac[2],
 	    mac[3], mac[4], mac[5]);
-	events_post(.kind = EV_CONFLICT, .instance = s, .yes = slot->conf->yield_on_conflict);
-	if (may_announce(s))
-		announcer_defend(s, addr);
+	events_post(.kind = EV_CONFLICT, .instance = instance,
+	    .yes = slot->conf->yield_on_conflict);
+	if (may_announce(instance))
+		announcer_defend(instance, addr);
 	if (log_allowed(&slot->conflict_limit, REPEAT_MS))
 		log_warning("%s: another host answers for %s, %" PRIu64 " time%s so far",
 		    slot->name, slot->errors->conflict, slot->conflicts,

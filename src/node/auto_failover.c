@@ -94,17 +94,17 @@ probe(struct target *t, const struct svip_addr *addr, uint16_t port, svip_ms ms,
 }
 
 static void
-unwatch(int s)
+unwatch(int instance)
 {
-	if (master_of(s)->probes == NULL)
+	if (master_of(instance)->probes == NULL)
 		return;
-	n_probes -=
-	    master_of(s)->probes->host.probe.running + master_of(s)->probes->vip.probe.running;
-	tcp_probe_stop(&master_of(s)->probes->host.probe);
-	tcp_probe_stop(&master_of(s)->probes->vip.probe);
-	free(master_of(s)->probes);
-	master_of(s)->probes = NULL;
-	slot_of(s)->trigger.failure = FAILURE_NONE;
+	n_probes -= master_of(instance)->probes->host.probe.running +
+	            master_of(instance)->probes->vip.probe.running;
+	tcp_probe_stop(&master_of(instance)->probes->host.probe);
+	tcp_probe_stop(&master_of(instance)->probes->vip.probe);
+	free(master_of(instance)->probes);
+	master_of(instance)->probes = NULL;
+	slot_of(instance)->trigger.failure = FAILURE_NONE;
 }
 
 /*
@@ -112,9 +112,9 @@ unwatch(int s)
  * resolved yet.
  */
 static bool
-master_host(int s, struct svip_host *host, struct svip_addr *addr)
+master_host(int instance, struct svip_host *host, struct svip_addr *addr)
 {
-	*host = context_get()->core.master[slot_of(s)->trigger.sentinel][s];
+	*host = context_get()->core.master[slot_of(instance)->trigger.sentinel][instance];
 	return host_names_resolve(host) && svip_host_addr(host, addr);
 }
 
@@ -136,24 +136,24 @@ host_probe_ms(const struct trigger *t, const struct suspect_probes *w, svip_ms n
 }
 
 static void
-keep_watch(int s, const struct trigger *t, svip_ms now)
+keep_watch(int instance, const struct trigger *t, svip_ms now)
 {
 	const struct context *d = context_get();
 	struct svip_host host;
 	struct svip_addr addr;
 	struct suspect_probes *w;
 
-	if (master_of(s)->probes == NULL)
-		master_of(s)->probes = calloc(1, sizeof(*master_of(s)->probes));
-	w = master_of(s)->probes;
+	if (master_of(instance)->probes == NULL)
+		master_of(instance)->probes = calloc(1, sizeof(*master_of(instance)->probes));
+	w = master_of(instance)->probes;
 	if (w == NULL)
 		return;
 	w->vip.is_vip = true;
 	if (now - w->polled >= POLL_MS && w->vip.found.result != REACH_CONNECTED) {
 		w->polled = now;
-		sentinel_poll(d->sentinels, s);
+		sentinel_poll(d->sentinels, instance);
 	}
-	if (!t->probe || !master_host(s, &host, &addr))
+	if (!t->probe || !master_host(instance, &host, &addr))
 		return;
 	/*
 	 * Probe less often if the VIP keeps answering: a firewall may block the heartbeats
@@ -163,18 +163,18 @@ keep_watch(int s, const struct trigger *t, svip_ms now)
 	    now - w->vip.probe.began < CALM_PROBE_MS)
 		return;
 	probe(&w->host, &addr, host.port, host_probe_ms(t, w, now), now);
-	probe(&w->vip, &d->slot[s].conf->address[0], host.port, PROBE_MS, now);
+	probe(&w->vip, &d->slot[instance].conf->address[0], host.port, PROBE_MS, now);
 }
 
 /* ---- facts ---- */
 
 /* Adds to the facts whether the nodes could connect to the VIP as clients. */
 static void
-gather_clients(int s, svip_ms now, struct trigger_facts *f)
+gather_clients(int instance, svip_ms now, struct trigger_facts *f)
 {
 	const struct core *c = &context_get()->core;
-	const struct clients *all = &context_get()->slot[s].clients;
-	struct slot *slot = slot_of(s);
+	const struct clients *all = &context_get()->slot[instance].clients;
+	struct slot *slot = slot_of(instance);
 
 	for (int p = 0; p < c->conf.n_nodes; p++) {
 		const struct clients_found *found = clients_found_by(c, all, p, now);
@@ -187,7 +187,7 @@ gather_clients(int s, svip_ms now, struct trigger_facts *f)
 		              (found->word == CLIENTS_SILENT || found->word == CLIENTS_REFUSED ||
 		                  found->word == CLIENTS_UNREACHABLE);
 	}
-	f->blocked &= !f->vip_seen && !movers_at_work(s);
+	f->blocked &= !f->vip_seen && !movers_at_work(instance);
 	slot->auto_failover.vip_never_reached =
 	    !all->own.ever &&
 	    (slot->auto_failover.vip_never_reached || all->own.failures >= CLIENTS_SURE);
@@ -195,59 +195,60 @@ gather_clients(int s, svip_ms now, struct trigger_facts *f)
 }
 
 static void
-gather(int s, const struct master_view *m, struct trigger_facts *f)
+gather(int instance, const struct master_view *m, struct trigger_facts *f)
 {
 	svip_ms now = m->now;
 	const struct context *d = context_get();
-	const struct slot *slot = slot_of(s);
-	const struct readiness_status *r = &d->slot[s].readiness;
+	const struct slot *slot = slot_of(instance);
+	const struct readiness_status *r = &d->slot[instance].readiness;
 
 	*f = (struct trigger_facts){ .after_ms = d->set->auto_failover_after_ms,
 		.expedite_ms = d->set->expedite_ms,
 		.paused = !permit_allows(PERMIT_AUTOMATIC),
 		.may_be_paused = m->majority && !permit_pause_known(),
-		.has_max_loss = d->slot[s].conf->max_loss_ms != 0 || max_loss_watch_released(s),
+		.has_max_loss =
+		    d->slot[instance].conf->max_loss_ms != 0 || max_loss_watch_released(instance),
 		.busy = failover_busy(m, slot->trigger.epoch),
-		.redis_down = d->slot[s].redis_refused || d->slot[s].redis_loading,
-		.redis_withheld = slot->restart.withheld || restart_check_running(s),
-		.redis_replica = d->slot[s].redis_replica,
+		.redis_down = d->slot[instance].redis_refused || d->slot[instance].redis_loading,
+		.redis_withheld = slot->restart.withheld || restart_check_running(instance),
+		.redis_replica = d->slot[instance].redis_replica,
 		.redis_restarted = slot->restart.stale,
-		.track_fails = track_failing(s, d->core.conf.self) != NULL,
+		.track_fails = track_failing(instance, d->core.conf.self) != NULL,
 		.misconf_ms = now - r->checked <= MISCONF_VALID_MS && r->misconf_since != 0
 		                  ? r->checked - r->misconf_since
 		                  : 0,
 		.reported = slot->auto_failover.reported };
-	if (master_of(s)->probes != NULL) {
-		f->host = master_of(s)->probes->host.found;
-		f->vip = master_of(s)->probes->vip.found;
+	if (master_of(instance)->probes != NULL) {
+		f->host = master_of(instance)->probes->host.found;
+		f->vip = master_of(instance)->probes->vip.found;
 	}
-	gather_clients(s, now, f);
+	gather_clients(instance, now, f);
 }
 
 /* ---- verdicts ---- */
 
 static void
-on_failed(int s, const char *why, bool paused)
+on_failed(int instance, const char *why, bool paused)
 {
-	trigger_failed(&slot_of(s)->trigger, paused, clock_ms());
-	if (master_of(s)->probes == NULL)
+	trigger_failed(&slot_of(instance)->trigger, paused, clock_ms());
+	if (master_of(instance)->probes == NULL)
 		return;
-	slot_of(s)->trigger.failure =
-	    context_get()->slot[s].handover->lacking ? FAILURE_LACKING : FAILURE_OTHER;
-	slot_error_set(context_get()->slot[s].errors->auto_error, why);
+	slot_of(instance)->trigger.failure =
+	    context_get()->slot[instance].handover->lacking ? FAILURE_LACKING : FAILURE_OTHER;
+	slot_error_set(context_get()->slot[instance].errors->auto_error, why);
 }
 
 static void
-on_requested(int s, enum trigger_kind kind, uint64_t epoch)
+on_requested(int instance, enum trigger_kind kind, uint64_t epoch)
 {
-	struct slot *slot = slot_of(s);
+	struct slot *slot = slot_of(instance);
 	struct trigger_request r = { kind, context_get()->core.conf.self, epoch, clock_ms() };
 
 	slot->auto_failover.requests[kind]++;
 	trigger_requested(&slot->trigger, &r);
-	tracker_reported(&context_get()->slot[s].tracker, epoch, r.at);
+	tracker_reported(&context_get()->slot[instance].tracker, epoch, r.at);
 	events_send(true);
-	notify_auto_failover(s, &r);
+	notify_auto_failover(instance, &r);
 }
 
 /*
@@ -255,27 +256,27 @@ on_requested(int s, enum trigger_kind kind, uint64_t epoch)
  * if it may.
  */
 static const char *
-weigh(int s)
+weigh(int instance)
 {
 	struct trigger_facts facts;
-	struct slot *slot = slot_of(s);
+	struct slot *slot = slot_of(instance);
 	struct trigger *t = &slot->trigger;
 	uint64_t epoch = t->epoch;
 	enum trigger_kind own = t->own;
-	struct master_view named = context_master(s, clock_ms());
+	struct master_view named = context_master(instance, clock_ms());
 
-	tracker_update(&context_get()->slot[s].tracker, &named);
-	gather(s, &named, &facts);
+	tracker_update(&context_get()->slot[instance].tracker, &named);
+	gather(instance, &named, &facts);
 	trigger_next(t, &named, &facts);
 	if (t->epoch != epoch)
 		slot->auto_failover.reported = false;
 	if (t->verdict == TRIGGER_IDLE || t->epoch != epoch || t->own != own)
-		unwatch(s);
+		unwatch(instance);
 	return t->kind == TRIGGER_NONE ? "the evidence no longer holds" : t->veto;
 }
 
 static void
-ask(int s, const struct trigger *t)
+ask(int instance, const struct trigger *t)
 {
 	static const struct failover_owner owner = { weigh, on_requested, on_failed };
 	const struct context *d = context_get();
@@ -285,12 +286,12 @@ ask(int s, const struct trigger *t)
 	if (!failover_pace_has_room())
 		return;
 	if (t->node != d->core.conf.self && trigger_master_lives(t->kind)) {
-		if (!master_host(s, &host, &addr) || !remote_master_open(s, &host))
+		if (!master_host(instance, &host, &addr) || !remote_master_open(instance, &host))
 			return;
 	} else {
-		remote_master_close(s);
+		remote_master_close(instance);
 	}
-	(void)failover_automatic(s, t, &owner);
+	(void)failover_automatic(instance, t, &owner);
 }
 
 /*
@@ -298,26 +299,26 @@ ask(int s, const struct trigger *t)
  * soon.
  */
 static bool
-evaluate(int s, svip_ms now)
+evaluate(int instance, svip_ms now)
 {
-	const struct trigger *t = &slot_of(s)->trigger;
-	const char *withdrawn = weigh(s);
-	bool loading = context_get()->slot[s].redis_loading;
+	const struct trigger *t = &slot_of(instance)->trigger;
+	const char *withdrawn = weigh(instance);
+	bool loading = context_get()->slot[instance].redis_loading;
 
 	/* Redis accepts writes once it has loaded. It must then be checked, and not be replaced. */
 	if (loading)
-		redis_server_poll(context_get()->redis, s);
-	poller_check(s, now);
-	protect_watch_check(s);
+		redis_server_poll(context_get()->redis, instance);
+	poller_check(instance, now);
+	protect_watch_check(instance);
 	if (withdrawn != NULL)
-		failover_abandon(s, withdrawn);
-	if (t->verdict != TRIGGER_ASK && !failover_is_remote(s))
-		remote_master_close(s);
+		failover_abandon(instance, withdrawn);
+	if (t->verdict != TRIGGER_ASK && !failover_is_remote(instance))
+		remote_master_close(instance);
 	if (t->verdict == TRIGGER_IDLE)
-		return loading || protect_watch_alert(s, now);
-	keep_watch(s, t, now);
+		return loading || protect_watch_alert(instance, now);
+	keep_watch(instance, t, now);
 	if (t->verdict == TRIGGER_ASK && context_get()->phase == PHASE_RUNNING)
-		ask(s, t);
+		ask(instance, t);
 	return true;
 }
 
@@ -380,32 +381,33 @@ auto_failover_tick(void)
  * when restart_check.c has checked the data.
  */
 void
-auto_failover_refused(int s)
+auto_failover_refused(int instance)
 {
 	const struct context *d = context_get();
 
-	if (!permit_allows(PERMIT_AUTOMATIC) || d->set->expedite_ms == 0 || !context_holds(s))
+	if (!permit_allows(PERMIT_AUTOMATIC) || d->set->expedite_ms == 0 ||
+	    !context_holds(instance))
 		return;
-	events_post(.kind = EV_GONE, .instance = s);
-	log_warning(
-	    "%s: the local Redis refuses connections: releasing the addresses", d->slot[s].name);
+	events_post(.kind = EV_GONE, .instance = instance);
+	log_warning("%s: the local Redis refuses connections: releasing the addresses",
+	    d->slot[instance].name);
 	auto_failover_soon();
 }
 
 void
-auto_failover_report(int s, const char *why)
+auto_failover_report(int instance, const char *why)
 {
-	struct slot *slot = slot_of(s);
+	struct slot *slot = slot_of(instance);
 
 	if (why != NULL && !slot->auto_failover.reported && context_get()->set->auto_failover)
 		log_warning("%s: auto-failover: this node cannot serve clients: %s",
-		    context_get()->slot[s].name, why);
+		    context_get()->slot[instance].name, why);
 	slot->auto_failover.reported = why != NULL;
 }
 
 void
-auto_failover_close(int s)
+auto_failover_close(int instance)
 {
-	unwatch(s);
-	remote_master_close(s);
+	unwatch(instance);
+	remote_master_close(instance);
 }

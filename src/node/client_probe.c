@@ -223,10 +223,10 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 }
 
 static void
-ask(struct context *d, int s)
+ask(struct context *d, int instance)
 {
 	static const struct probe_owner owner = { ANSWER_MS, 0, on_up, on_down };
-	struct slot *slot = &d->slot[s];
+	struct slot *slot = &d->slot[instance];
 	struct clients_found *own = &slot->clients.own;
 	struct target to;
 
@@ -235,7 +235,7 @@ ask(struct context *d, int s)
 		own->address++;
 		return;
 	}
-	c.slot = s;
+	c.slot = instance;
 	c.ponged = false;
 	(void)probe_open(
 	    &c.probe, d->loop, &owner, set_redis_auth(d->set, slot->conf), &to.addr, to.port);

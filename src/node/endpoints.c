@@ -39,29 +39,29 @@ static bool on;
 static unsigned version[SVIP_INSTANCES_MAX];
 
 static svip_ms
-peer_lag_ms(const struct core *core, int i, svip_ms now)
+peer_lag_ms(const struct core *core, int instance, svip_ms now)
 {
 	svip_ms least = ENDPOINT_LAG_UNKNOWN;
 
 	for (int p = 0; p < core->conf.n_nodes; p++) {
-		if (now < master_of(i)->peer_lag[p].until &&
+		if (now < master_of(instance)->peer_lag[p].until &&
 		    core_peer_state(core, p, now) == PEER_ALIVE)
-			least = min_ms(least, master_of(i)->peer_lag[p].lag_ms);
+			least = min_ms(least, master_of(instance)->peer_lag[p].lag_ms);
 	}
 	return least;
 }
 
 static void
-put(int i, const struct endpoint *e)
+put(int instance, const struct endpoint *e)
 {
-	endpoint_put(&ipc_server_snapshot()->endpoints, i, &version[i], e);
+	endpoint_put(&ipc_server_snapshot()->endpoints, instance, &version[instance], e);
 }
 
 void
-endpoints_publish(int i)
+endpoints_publish(int instance)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[i];
+	const struct instance *in = &d->core.inst[instance];
 	struct endpoint e;
 
 	if (!on || !in->used)
@@ -70,21 +70,21 @@ endpoints_publish(int i)
 		.held_until = core_holds(&d->core, in) ? in->lease_end : SVIP_LONG_AGO,
 		.reason = in->reason,
 		.not_master = in->role_other,
-		.peer_lag_ms = peer_lag_ms(&d->core, i, clock_ms()),
+		.peer_lag_ms = peer_lag_ms(&d->core, instance, clock_ms()),
 	};
-	memcpy(e.name, d->slot[i].name, sizeof(e.name));
-	replica_lag_get(i, &e);
-	put(i, &e);
+	memcpy(e.name, d->slot[instance].name, sizeof(e.name));
+	replica_lag_get(instance, &e);
+	put(instance, &e);
 }
 
 void
-endpoints_close(int i)
+endpoints_close(int instance)
 {
 	if (!on)
 		return;
-	replica_lag_close(i);
-	memset(master_of(i)->peer_lag, 0, sizeof(master_of(i)->peer_lag));
-	put(i, &(struct endpoint){ .held_until = SVIP_LONG_AGO });
+	replica_lag_close(instance);
+	memset(master_of(instance)->peer_lag, 0, sizeof(master_of(instance)->peer_lag));
+	put(instance, &(struct endpoint){ .held_until = SVIP_LONG_AGO });
 }
 
 static void

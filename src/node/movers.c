@@ -64,17 +64,17 @@ static void finish(void *, const struct script_outcome *);
 static struct script_runs runs = { .due = on_advance_movers, .finish = finish };
 
 static struct mover_report
-report_of(int s, int node)
+report_of(int instance, int node)
 {
 	const struct context *d = context_get();
 
-	return mover_status_of(&d->core, &d->slot[s].mover, s, node, clock_ms());
+	return mover_status_of(&d->core, &d->slot[instance].mover, instance, node, clock_ms());
 }
 
 static uint64_t
-own_word(int s)
+own_word(int instance)
 {
-	struct mover_report r = report_of(s, context_get()->core.conf.self);
+	struct mover_report r = report_of(instance, context_get()->core.conf.self);
 
 	return mover_report_encode(&r);
 }
@@ -237,30 +237,30 @@ movers_init(const struct movers_owner *o)
 }
 
 void
-movers_look(int s)
+movers_look(int instance)
 {
-	const struct slot *slot = &context_get()->slot[s];
+	const struct slot *slot = &context_get()->slot[instance];
 
-	if (master_of(s)->mover == NULL && slot->conf->mover[0] != '\0') {
-		master_of(s)->mover = calloc(1, sizeof(*master_of(s)->mover));
-		if (master_of(s)->mover == NULL)
+	if (master_of(instance)->mover == NULL && slot->conf->mover[0] != '\0') {
+		master_of(instance)->mover = calloc(1, sizeof(*master_of(instance)->mover));
+		if (master_of(instance)->mover == NULL)
 			log_error("%s: mover: out of memory", slot->name);
 		else
-			master_of(s)->mover->instance = s;
+			master_of(instance)->mover->instance = instance;
 	}
-	if (master_of(s)->mover != NULL)
+	if (master_of(instance)->mover != NULL)
 		script_runs_wake(&runs, 0);
 }
 
 void
-movers_close(int s)
+movers_close(int instance)
 {
-	struct mover_runner *r = master_of(s)->mover;
+	struct mover_runner *r = master_of(instance)->mover;
 
 	if (r != NULL)
 		script_runs_cancel(&r->run);
 	free(r);
-	master_of(s)->mover = NULL;
+	master_of(instance)->mover = NULL;
 }
 
 /* ---- peers ---- */
@@ -279,13 +279,13 @@ movers_forget_peers(void)
  * fields are left for client_probe_say().
  */
 static bool
-say(struct heartbeat *hb, int s)
+say(struct heartbeat *hb, int instance)
 {
-	uint64_t word = own_word(s);
+	uint64_t word = own_word(instance);
 
-	if (!hb_say(hb, context_get()->slot[s].conf->id ^ KEY, word))
+	if (!hb_say(hb, context_get()->slot[instance].conf->id ^ KEY, word))
 		return false;
-	master_of(s)->mover->told = word;
+	master_of(instance)->mover->told = word;
 	return hb->n_words < HB_WORDS_MAX - 2;
 }
 
@@ -371,30 +371,31 @@ movers_heard(int node, const struct heartbeat *hb)
 /* ---- failovers ---- */
 
 bool
-movers_at_work(int s)
+movers_at_work(int instance)
 {
-	const struct mover *m = &context_get()->slot[s].mover.own;
+	const struct mover *m = &context_get()->slot[instance].mover.own;
 
 	return m->holding && (mover_away(m) || clock_ms() - m->since < SETTLE_MS);
 }
 
 void
-movers_request(int s)
+movers_request(int instance)
 {
-	if (master_of(s)->mover == NULL)
+	if (master_of(instance)->mover == NULL)
 		return;
-	context_get()->slot[s].mover.request = (uint16_t)(crypto_random64() % UINT16_MAX + 1);
+	context_get()->slot[instance].mover.request =
+	    (uint16_t)(crypto_random64() % UINT16_MAX + 1);
 	script_runs_wake(&runs, 0);
 }
 
 bool
-movers_requested(int s)
+movers_requested(int instance)
 {
 	const struct context *d = context_get();
-	uint16_t request = d->slot[s].mover.request;
+	uint16_t request = d->slot[instance].mover.request;
 
 	for (int p = 0; p < d->core.conf.n_nodes && request != 0; p++) {
-		struct mover_report r = report_of(s, p);
+		struct mover_report r = report_of(instance, p);
 
 		if (p != d->core.conf.self && r.state != MOVER_OFF && r.answered != request)
 			return true;
@@ -403,15 +404,15 @@ movers_requested(int s)
 }
 
 bool
-movers_peer_fails(int s, int node)
+movers_peer_fails(int instance, int node)
 {
-	return report_of(s, node).state == MOVER_FAILING;
+	return report_of(instance, node).state == MOVER_FAILING;
 }
 
 const char *
-movers_unattached(int s, int node, uint64_t epoch)
+movers_unattached(int instance, int node, uint64_t epoch)
 {
-	struct mover_report r = report_of(s, node);
+	struct mover_report r = report_of(instance, node);
 
 	if (r.state == MOVER_OFF || (r.state == MOVER_ATTACHED && r.epoch == (uint16_t)epoch))
 		return NULL;

@@ -99,22 +99,22 @@ log_change(const struct slot *s, const struct history_entry *h, int error)
  * quicker.
  */
 void
-notify_compare(int s)
+notify_compare(int instance)
 {
 	static const enum history_step steps[] = { STEP_DISAGREES_MISSING, STEP_AGREES,
 		STEP_DISAGREES_HERE };
 	static const char *const words[] = { "disagrees: the address is not here", "agrees again",
 		"disagrees: the address is here" };
 	struct context *d = context_get();
-	struct slot *slot = &d->slot[s];
-	const struct instance *in = &d->core.inst[s];
-	int differs = (ifcache_first(s) != NULL) - (in->kernel == KERNEL_HELD);
+	struct slot *slot = &d->slot[instance];
+	const struct instance *in = &d->core.inst[instance];
+	int differs = (ifcache_first(instance) != NULL) - (in->kernel == KERNEL_HELD);
 
 	if (!d->core.conf.observe || in->state == CORE_INIT || in->state == CORE_WAITING ||
 	    differs == slot->differs)
 		return;
 	slot->differs = differs;
-	notify_step(s, steps[differs + 1], NULL);
+	notify_step(instance, steps[differs + 1], NULL);
 	log_notice("%s: the program that manages the address %s", slot->name, words[differs + 1]);
 }
 
@@ -194,22 +194,22 @@ notify_stop(void)
 }
 
 void
-notify_step(int s, enum history_step step, const struct svip_host *who)
+notify_step(int instance, enum history_step step, const struct svip_host *who)
 {
 	struct context *d = context_get();
 	struct history_entry n = { .wall_us = clock_wall_us(), .step = step };
 
 	if (who != NULL)
 		n.who = *who;
-	memcpy(n.name, d->slot[s].name, sizeof(n.name));
+	memcpy(n.name, d->slot[instance].name, sizeof(n.name));
 	history_add(&d->history, &n);
 }
 
 void
-notify_auto_failover(int s, const struct trigger_request *r)
+notify_auto_failover(int instance, const struct trigger_request *r)
 {
 	struct context *d = context_get();
-	struct slot *slot = &d->slot[s];
+	struct slot *slot = &d->slot[instance];
 	struct history_entry n = { .wall_us = clock_wall_us(),
 		.step = STEP_AUTO_FAILOVER,
 		.node = d->set->node[r->node],
@@ -222,17 +222,17 @@ notify_auto_failover(int s, const struct trigger_request *r)
 	    slot->name, text_addr(&n.node), trigger_word(r->kind), (unsigned long long)r->epoch,
 	    trigger_evidence(r->kind));
 	if (r->node == d->core.conf.self)
-		run_script(slot, "FAILOVER", core_state_word(d->core.inst[s].state),
+		run_script(slot, "FAILOVER", core_state_word(d->core.inst[instance].state),
 		    trigger_word(r->kind), r->epoch);
 }
 
 void
-notify_loss(int s, uint64_t epoch, const struct loss *l)
+notify_loss(int instance, uint64_t epoch, const struct loss *l)
 {
 	const struct context *d = context_get();
-	const struct slot *slot = &d->slot[s];
-	struct script_news news = notify_news(
-	    slot, "LOSS", core_state_word(d->core.inst[s].state), loss_word(l->verdict), epoch);
+	const struct slot *slot = &d->slot[instance];
+	struct script_news news = notify_news(slot, "LOSS",
+	    core_state_word(d->core.inst[instance].state), loss_word(l->verdict), epoch);
 
 	news.lost_bytes =
 	    l->verdict == LOSS_CERTAIN ? text_of("%llu", (unsigned long long)l->bytes) : "";

@@ -13,44 +13,44 @@ enum {
 };
 
 static svip_ms
-interval_ms(int s)
+interval_ms(int instance)
 {
-	if (timeline_share_is_source(s) || max_loss_watch_limit(s) != 0 || relink_is_wanted(s) ||
-	    repoint_is_likely(s))
+	if (timeline_share_is_source(instance) || max_loss_watch_limit(instance) != 0 ||
+	    relink_is_wanted(instance) || repoint_is_likely(instance))
 		return FAST_MS;
-	if (loss_watch_is_tracking(s) || move_log_wants_samples(s))
+	if (loss_watch_is_tracking(instance) || move_log_wants_samples(instance))
 		return HISTORY_MS;
-	return repoint_is_unsure(s) ? SLOW_MS : SVIP_NEVER;
+	return repoint_is_unsure(instance) ? SLOW_MS : SVIP_NEVER;
 }
 
 static void
-on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+on_info(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
 	if (fault != REPLY_FINE) {
-		max_loss_watch_refused(s, fault != REPLY_NO_CONNECTION);
+		max_loss_watch_refused(instance, fault != REPLY_NO_CONNECTION);
 		return;
 	}
-	loss_watch_sample(s, asked, info);
-	move_log_sample(s, asked, info);
-	timeline_share_sample(s, asked, info);
-	relink_sample(s, asked, info);
-	if (max_loss_watch_sample(s))
+	loss_watch_sample(instance, asked, info);
+	move_log_sample(instance, asked, info);
+	timeline_share_sample(instance, asked, info);
+	relink_sample(instance, asked, info);
+	if (max_loss_watch_sample(instance))
 		steering_soon();
 }
 
 void
-poller_check(int s, svip_ms now)
+poller_check(int instance, svip_ms now)
 {
-	struct master *m = master_of(s);
+	struct master *m = master_of(instance);
 
 	/* Sample a new master at once: without a sample, auto-failover cannot replace it. */
-	if (timeline_share_is_source(s) && !m->is_source)
+	if (timeline_share_is_source(instance) && !m->is_source)
 		m->polled = 0;
-	m->is_source = timeline_share_is_source(s);
-	if (now - m->polled < interval_ms(s))
+	m->is_source = timeline_share_is_source(instance);
+	if (now - m->polled < interval_ms(instance))
 		return;
-	loss_watch_asked(s, now);
-	if (sample_request(s, now, on_info) == 0)
+	loss_watch_asked(instance, now);
+	if (sample_request(instance, now, on_info) == 0)
 		m->polled = now;
 }

@@ -33,10 +33,10 @@ enum { BREAKS_APART_MS = 10000 };
  * because every failover closes the connection a few times.
  */
 static void
-count_break(int i, svip_ms now)
+count_break(int instance, svip_ms now)
 {
-	struct redis_breaks *b = &context_get()->slot[i].redis_breaks;
-	struct master_view named = context_master(i, now);
+	struct redis_breaks *b = &context_get()->slot[instance].redis_breaks;
+	struct master_view named = context_master(instance, now);
 
 	b->n = now < b->until && named.epoch == b->epoch ? b->n + 1 : 1;
 	b->epoch = named.epoch;
@@ -44,24 +44,24 @@ count_break(int i, svip_ms now)
 }
 
 static void
-on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_error code,
+on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum conn_error code,
     const char *text)
 {
-	struct slot *s = &context_get()->slot[i];
+	struct slot *s = &context_get()->slot[instance];
 	bool refuses = fault == REPLY_NO_AUTH || fault == REPLY_FULL ||
 	               fault == REPLY_NO_PERMISSION || fault == REPLY_NO_SENTINEL;
-	const struct instance *in = &context_get()->core.inst[i];
+	const struct instance *in = &context_get()->core.inst[instance];
 	bool was_master = in->role_master, was_loading = s->redis_loading;
 
-	if (fault == REPLY_FINE && !master && was_master && context_holds(i) &&
-	    !context_may_be_replaced(i))
+	if (fault == REPLY_FINE && !master && was_master && context_holds(instance) &&
+	    !context_may_be_replaced(instance))
 		log_warning(
 		    "%s: clients can't write: the local Redis has been made a replica, although the Sentinels report it as master; svipctl status says how to fix this at once; Sentinel takes down-after-milliseconds plus half a minute",
 		    s->name);
 	if (text[0] != '\0' && s->errors->redis_error[0] == '\0') {
 		s->redis_error_since = clock_ms();
 		if (fault == REPLY_NO_CONNECTION)
-			count_break(i, s->redis_error_since);
+			count_break(instance, s->redis_error_since);
 	}
 	/* A test login that failed while Redis was away says nothing about it now. */
 	if (text[0] == '\0' && s->errors->redis_error[0] != '\0')
@@ -69,8 +69,8 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	if (fault != REPLY_NO_CONNECTION &&
 	    set_redis_auth(context_get()->set, s->conf)->tls == NULL)
 		s->redis_plain_at = clock_ms();
-	if (fault == REPLY_FINE && master_of(i)->pause.login_failed) {
-		master_of(i)->pause.login_failed = false;
+	if (fault == REPLY_FINE && master_of(instance)->pause.login_failed) {
+		master_of(instance)->pause.login_failed = false;
 		slot_error_set(s->errors->writes_error, "");
 	}
 	slot_error_set(s->errors->redis_error, text);
@@ -78,19 +78,19 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	if (s->errors->redis_error_code != code)
 		s->errors->redis_error_code = code;
 	if (fault == REPLY_FINE && !master)
-		loss_watch_poll(i);
+		loss_watch_poll(instance);
 	s->redis_replica = fault == REPLY_FINE && !master;
 	s->redis_loading = fault == REPLY_LOADING;
 	if (s->redis_loading)
-		restart_check_loading(i);
-	if (fault == REPLY_FINE && !restart_check_role(i, master)) {
-		events_post(.kind = EV_ROLE, .instance = i, .asked = asked, .error = EAGAIN);
+		restart_check_loading(instance);
+	if (fault == REPLY_FINE && !restart_check_role(instance, master)) {
+		events_post(.kind = EV_ROLE, .instance = instance, .asked = asked, .error = EAGAIN);
 	} else {
 		/*
 		 * A refused connection proves that no master is there. After any other error the
 		 * role is unknown.
 		 */
-		events_post(.kind = EV_ROLE, .instance = i, .asked = asked,
+		events_post(.kind = EV_ROLE, .instance = instance, .asked = asked,
 		    .yes = master || refuses,
 		    .error = fault == REPLY_FINE || s->redis_refused ? 0 : EAGAIN);
 	}
@@ -100,30 +100,30 @@ on_role(int i, svip_ms asked, bool master, enum reply_fault fault, enum conn_err
 	 */
 	if ((in->role_master && !was_master) || (s->redis_loading && !was_loading))
 		auto_failover_soon();
-	protect_watch_check(i);
+	protect_watch_check(instance);
 }
 
 static void
-on_pause_reply(int i, svip_ms ms, enum reply_fault fault, const char *text)
+on_pause_reply(int instance, svip_ms ms, enum reply_fault fault, const char *text)
 {
-	struct slot *s = &context_get()->slot[i];
+	struct slot *s = &context_get()->slot[instance];
 	bool fine = fault == REPLY_FINE, news = fine != (s->errors->writes_error[0] == '\0');
 
 	if (ms > 0 && fine)
-		loss_watch_poll(i);
+		loss_watch_poll(instance);
 	if (ms > 0 && context_get()->set->hold_writes)
-		events_post(.kind = EV_WRITES, .instance = i, .yes = fine);
+		events_post(.kind = EV_WRITES, .instance = instance, .yes = fine);
 	slot_error_set(s->errors->writes_error, text);
-	master_of(i)->pause.login_failed = fault == REPLY_NO_AUTH;
-	if (ms > 0 && !failover_is_remote(i) && failover_writes(i, fine, s->errors->writes_error) &&
-	    fine)
+	master_of(instance)->pause.login_failed = fault == REPLY_NO_AUTH;
+	if (ms > 0 && !failover_is_remote(instance) &&
+	    failover_writes(instance, fine, s->errors->writes_error) && fine)
 		return;
 	if (!fine && (news || ms > 0))
 		log_warning(
 		    "%s: the local Redis can't pause writes: %s", s->name, s->errors->writes_error);
 	if (!fine || ms < 0)
 		return;
-	notify_step(i, ms > 0 ? STEP_WRITES_WAIT : STEP_WRITES_GO_ON, NULL);
+	notify_step(instance, ms > 0 ? STEP_WRITES_WAIT : STEP_WRITES_GO_ON, NULL);
 	if (ms > 0)
 		log_info("%s: Sentinel is failing over: writes paused for at most %lld ms", s->name,
 		    (long long)ms);
@@ -132,25 +132,25 @@ on_pause_reply(int i, svip_ms ms, enum reply_fault fault, const char *text)
 }
 
 static void
-on_refusal(int i, bool yes)
+on_refusal(int instance, bool yes)
 {
-	context_get()->slot[i].redis_refused = yes;
-	sample_connection(i);
-	named_master_connection(i);
-	reconnect_choose(i);
-	readiness_watch_redis_connected(i);
-	expedite_failover_refused(i, yes);
-	restart_check_connection(i);
-	steering_connection(i);
+	context_get()->slot[instance].redis_refused = yes;
+	sample_connection(instance);
+	named_master_connection(instance);
+	reconnect_choose(instance);
+	readiness_watch_redis_connected(instance);
+	expedite_failover_refused(instance, yes);
+	restart_check_connection(instance);
+	steering_connection(instance);
 	if (yes)
-		auto_failover_refused(i);
-	protect_watch_check(i);
+		auto_failover_refused(instance);
+	protect_watch_check(instance);
 }
 
 static void
-on_client_kill_reply(int i, int n, enum reply_fault fault, const char *text)
+on_client_kill_reply(int instance, int n, enum reply_fault fault, const char *text)
 {
-	struct slot *s = &context_get()->slot[i];
+	struct slot *s = &context_get()->slot[instance];
 	bool news = fault != REPLY_FINE && s->errors->end_error[0] == '\0';
 
 	slot_error_set(s->errors->end_error, fault == REPLY_FINE ? "" : text);
@@ -164,9 +164,9 @@ on_client_kill_reply(int i, int n, enum reply_fault fault, const char *text)
 }
 
 static void
-on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
+on_demoted(int instance, bool tried, enum reply_fault fault, const char *text)
 {
-	struct slot *s = &context_get()->slot[i];
+	struct slot *s = &context_get()->slot[instance];
 
 	/* Any other error passes, such as BUSY or LOADING, so it must not prevent a retry. */
 	s->may_not_demote = fault == REPLY_NO_PERMISSION;
@@ -180,8 +180,8 @@ on_demoted(int i, bool tried, enum reply_fault fault, const char *text)
 	else
 		log_notice("%s: the local Redis refuses REPLICAOF, so Sentinel will demote it: %s",
 		    s->name, text);
-	loss_watch_poll(i);
-	failover_demoted(i);
+	loss_watch_poll(instance);
+	failover_demoted(instance);
 }
 
 struct redis_server *

@@ -18,17 +18,17 @@
 enum { LOG_EVERY_MS = 60000 };
 
 void
-tickle_request_allow(int s)
+tickle_request_allow(int instance)
 {
 	struct context *d = context_get();
 	/*
 	 * Allow none if the VIP was taken over from the previous svipd process on this host: the
 	 * clients' connections are still alive then.
 	 */
-	bool resumed = d->core.inst[s].take_reason == WHY_TAKEN_OVER;
+	bool resumed = d->core.inst[instance].take_reason == WHY_TAKEN_OVER;
 
-	d->slot[s].announced_at = clock_ms();
-	d->slot[s].tickles_left =
+	d->slot[instance].announced_at = clock_ms();
+	d->slot[instance].tickles_left =
 	    resumed ? 0 : TICKLE_ROUNDS * ARP_ND_TICKLE_VARIANTS * CONN_LIST_MAX;
 }
 

@@ -35,9 +35,9 @@ timeline_share_say(struct heartbeat *hb)
 /* ---- the master's replication id and offset ---- */
 
 static bool
-fill_position(int s, struct record *r)
+fill_position(int instance, struct record *r)
 {
-	const struct timeline *log = &slot_of(s)->timeline;
+	const struct timeline *log = &slot_of(instance)->timeline;
 
 	if (log->n == 0 || log->replid == 0)
 		return false;
@@ -49,9 +49,9 @@ fill_position(int s, struct record *r)
 }
 
 static bool
-fill_changes(int s, struct record *r)
+fill_changes(int instance, struct record *r)
 {
-	const struct timeline *log = &slot_of(s)->timeline;
+	const struct timeline *log = &slot_of(instance)->timeline;
 	const struct timeline_sample *last = timeline_last(log);
 
 	if (last == NULL)
@@ -67,29 +67,29 @@ fill_changes(int s, struct record *r)
 
 /* A Redis that has restarted does not count as a master (role_master) until its data is trusted. */
 bool
-timeline_share_is_source(int s)
+timeline_share_is_source(int instance)
 {
 	const struct context *d = context_get();
 
-	return d->set->auto_failover && slot_of(s)->trigger.node == d->core.conf.self &&
-	       d->core.inst[s].role_master;
+	return d->set->auto_failover && slot_of(instance)->trigger.node == d->core.conf.self &&
+	       d->core.inst[instance].role_master;
 }
 
 void
-timeline_share_sample(int s, svip_ms asked, const struct replication_info *info)
+timeline_share_sample(int instance, svip_ms asked, const struct replication_info *info)
 {
-	struct slot *slot = slot_of(s);
+	struct slot *slot = slot_of(instance);
 
-	if (!timeline_share_is_source(s))
+	if (!timeline_share_is_source(instance))
 		return;
 	/* A master that has become a replica counts as failed only from its reply to ROLE. */
 	if (!info->master) {
-		redis_server_poll(context_get()->redis, s);
+		redis_server_poll(context_get()->redis, instance);
 		return;
 	}
 	timeline_read(&slot->timeline, slot->trigger.epoch, info, asked);
-	records_queue(RECORD_POSITION, s, fill_position);
-	records_queue(RECORD_CHANGES, s, fill_changes);
+	records_queue(RECORD_POSITION, instance, fill_position);
+	records_queue(RECORD_CHANGES, instance, fill_changes);
 }
 
 static void

@@ -32,15 +32,15 @@ static void finish(void *, const struct script_outcome *);
 static struct script_runs runs = { .due = on_run_next_script, .finish = finish };
 
 static void
-publish(int s)
+publish(int instance)
 {
-	struct slot *slot = &context_get()->slot[s];
-	const struct track_runner *r = master_of(s)->track;
+	struct slot *slot = &context_get()->slot[instance];
+	const struct track_runner *r = master_of(instance)->track;
 
 	slot->track = r != NULL ? r->status : (struct track_status){ .verdict = TRACK_OFF };
 	slot_error_set(slot->errors->track, r != NULL ? r->line : "");
-	steering_share_flag(s, STEERING_TRACK_FAILS, slot->track.verdict == TRACK_FAILING);
-	steering_share_flag(s, STEERING_TRACK_UNSURE, r != NULL && !r->status.passed);
+	steering_share_flag(instance, STEERING_TRACK_FAILS, slot->track.verdict == TRACK_FAILING);
+	steering_share_flag(instance, STEERING_TRACK_UNSURE, r != NULL && !r->status.passed);
 }
 
 /* ---- runs ---- */
@@ -68,12 +68,12 @@ finish(void *ctx, const struct script_outcome *out)
 }
 
 static void
-start(struct track_runner *r, int s)
+start(struct track_runner *r, int instance)
 {
 	const struct context *d = context_get();
-	const struct instance *in = &d->core.inst[s];
-	struct script_news news = notify_news(&d->slot[s], "", core_state_word(in->state),
-	    core_reason_word(in->reason), context_holds(s) ? in->hold_epoch : 0);
+	const struct instance *in = &d->core.inst[instance];
+	struct script_news news = notify_news(&d->slot[instance], "", core_state_word(in->state),
+	    core_reason_word(in->reason), context_holds(instance) ? in->hold_epoch : 0);
 	struct script_outcome out = { .status = SCRIPT_NOT_RUN };
 	int fd = script_call(r->command, NULL, &news, d->set->track_timeout_ms);
 
@@ -135,31 +135,32 @@ runner_for(const char *command)
 }
 
 void
-track_look(int s)
+track_look(int instance)
 {
 	const struct context *d = context_get();
-	const char *command = d->set->observe ? "" : d->slot[s].conf->track_script;
+	const char *command = d->set->observe ? "" : d->slot[instance].conf->track_script;
 
-	if (master_of(s)->track != NULL && strcmp(master_of(s)->track->command, command) != 0)
-		track_close(s);
-	if (master_of(s)->track == NULL && command[0] != '\0') {
-		master_of(s)->track = runner_for(command);
-		if (master_of(s)->track == NULL)
-			log_error("%s: track-script: out of memory", d->slot[s].name);
+	if (master_of(instance)->track != NULL &&
+	    strcmp(master_of(instance)->track->command, command) != 0)
+		track_close(instance);
+	if (master_of(instance)->track == NULL && command[0] != '\0') {
+		master_of(instance)->track = runner_for(command);
+		if (master_of(instance)->track == NULL)
+			log_error("%s: track-script: out of memory", d->slot[instance].name);
 		else
-			master_of(s)->track->users++;
+			master_of(instance)->track->users++;
 	}
-	publish(s);
-	if (master_of(s)->track != NULL)
+	publish(instance);
+	if (master_of(instance)->track != NULL)
 		script_runs_wake(&runs, 0);
 }
 
 void
-track_close(int s)
+track_close(int instance)
 {
-	struct track_runner *r = master_of(s)->track;
+	struct track_runner *r = master_of(instance)->track;
 
-	master_of(s)->track = NULL;
+	master_of(instance)->track = NULL;
 	if (r == NULL || --r->users > 0)
 		return;
 	script_runs_cancel(&r->run);
@@ -167,13 +168,13 @@ track_close(int s)
 }
 
 const char *
-track_failing(int s, int node)
+track_failing(int instance, int node)
 {
 	const struct context *d = context_get();
-	const struct track_status *own = &d->slot[s].track;
-	unsigned flags = steering_share_flags(s, node);
+	const struct track_status *own = &d->slot[instance].track;
+	unsigned flags = steering_share_flags(instance, node);
 
-	if (node == d->core.conf.self && own->passed && context_holds(s))
+	if (node == d->core.conf.self && own->passed && context_holds(instance))
 		return NULL;
 	if (flags & STEERING_TRACK_FAILS)
 		return "its track-script fails";
