@@ -14,94 +14,95 @@
 #include "steering_share.h"
 
 svip_ms
-max_loss_watch_limit(int s)
+max_loss_watch_limit(int instance)
 {
-	return permit_allows(PERMIT_BLOCK) ? context_get()->slot[s].conf->max_loss_ms : 0;
+	return permit_allows(PERMIT_BLOCK) ? context_get()->slot[instance].conf->max_loss_ms : 0;
 }
 
 static struct timeline *
-log_of(int s)
+log_of(int instance)
 {
-	return &context_get()->slot[s].timeline;
+	return &context_get()->slot[instance].timeline;
 }
 
 /* ---- the local Redis ---- */
 
 static bool
-fill_replica(int s, struct record *r)
+fill_replica(int instance, struct record *r)
 {
-	r->replica = master_of(s)->max_loss.own;
+	r->replica = master_of(instance)->max_loss.own;
 	return r->replica.replid != 0;
 }
 
 void
-max_loss_watch_refused(int s, bool refused)
+max_loss_watch_refused(int instance, bool refused)
 {
-	master_of(s)->max_loss.refused = refused;
+	master_of(instance)->max_loss.refused = refused;
 }
 
 bool
-max_loss_watch_sample(int s)
+max_loss_watch_sample(int instance)
 {
-	struct max_loss_watch *w = &master_of(s)->max_loss;
-	struct dataset data = sample_of(s)->data;
+	struct max_loss_watch *w = &master_of(instance)->max_loss;
+	struct dataset data = sample_of(instance)->data;
 	struct master_view master;
 	enum redis_owner owner;
 	bool was = w->block.behind;
 
-	if (max_loss_watch_limit(s) == 0)
+	if (max_loss_watch_limit(instance) == 0)
 		return false;
 	w->refused = false;
-	owner = redis_owner(s);
+	owner = redis_owner(instance);
 	if (owner == REDIS_OTHER_MASTER)
 		w->block = (struct max_loss_block){ .behind = false };
 	if (owner != REDIS_THIS_MASTER) {
 		w->own.replid = 0; /* so that the peers do not judge it either */
 		return w->block.behind != was;
 	}
-	master = context_master(s, clock_ms());
-	data.at = max_loss_position(log_of(s), &master, &data);
-	max_loss_judge(&w->block, log_of(s), &master, &data, max_loss_watch_limit(s), clock_ms());
+	master = context_master(instance, clock_ms());
+	data.at = max_loss_position(log_of(instance), &master, &data);
+	max_loss_judge(&w->block, log_of(instance), &master, &data, max_loss_watch_limit(instance),
+	    clock_ms());
 	w->own = (struct record_replica){ .replid = data.at.replid,
 		.offset = data.at.offset,
 		.keys = data.keys,
 		.linked = data.linked,
 		.master = data.master,
 		.loading = data.loading };
-	records_queue(RECORD_REPLICA, s, fill_replica);
+	records_queue(RECORD_REPLICA, instance, fill_replica);
 	return w->block.behind != was;
 }
 
 bool
-max_loss_watch_released(int s)
+max_loss_watch_released(int instance)
 {
-	return master_of(s)->max_loss.released;
+	return master_of(instance)->max_loss.released;
 }
 
 bool
-max_loss_watch_blocks(int s)
+max_loss_watch_blocks(int instance)
 {
-	struct max_loss_watch *w = &master_of(s)->max_loss;
-	bool off = max_loss_watch_limit(s) == 0;
+	struct max_loss_watch *w = &master_of(instance)->max_loss;
+	bool off = max_loss_watch_limit(instance) == 0;
 
 	if (off && (w->block.behind || w->block.trace.seen))
 		*w = (struct max_loss_watch){ .released = w->block.behind };
-	if (w->released && (!off || context_master(s, clock_ms()).well))
+	if (w->released && (!off || context_master(instance, clock_ms()).well))
 		w->released = false;
 	return w->block.behind;
 }
 
 void
-max_loss_watch_resume(int s)
+max_loss_watch_resume(int instance)
 {
-	master_of(s)->max_loss.block.behind = true;
-	master_of(s)->max_loss.block.limit_ms = max_loss_watch_limit(s);
+	master_of(instance)->max_loss.block.behind = true;
+	master_of(instance)->max_loss.block.limit_ms = max_loss_watch_limit(instance);
 }
 
 const char *
-max_loss_watch_text(int s)
+max_loss_watch_text(int instance)
 {
-	const struct max_loss_lack *lack = &master_of(s)->max_loss.block.lack;
+	const struct max_loss_lack *lack = &master_of(instance)->max_loss.block.lack;
 
 	return lack->everything ? "is empty"
 	       : lack->ms == 0  ? "has not caught up"
@@ -111,9 +112,9 @@ max_loss_watch_text(int s)
 /* ---- the peers ---- */
 
 static bool
-fill_lack(int s, struct record *r)
+fill_lack(int instance, struct record *r)
 {
-	struct max_loss_watch *w = &master_of(s)->max_loss;
+	struct max_loss_watch *w = &master_of(instance)->max_loss;
 
 	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
 		if (w->peer[node].answer.incarnation == 0)
@@ -124,44 +125,44 @@ fill_lack(int s, struct record *r)
 	}
 	for (int node = 0; node < context_get()->core.conf.n_nodes; node++) {
 		if (w->peer[node].answer.incarnation != 0)
-			records_queue(RECORD_LACK, s, fill_lack);
+			records_queue(RECORD_LACK, instance, fill_lack);
 	}
 	return r->lack.incarnation != 0;
 }
 
 static void
-hear_replica(int s, int node, uint64_t incarnation, const struct record_replica *said)
+hear_replica(int instance, int node, uint64_t incarnation, const struct record_replica *said)
 {
 	const struct svip_addr *addr = &context_get()->set->node[node];
-	const struct master_view master = context_master(s, clock_ms());
+	const struct master_view master = context_master(instance, clock_ms());
 	const struct dataset replica = { .linked = said->linked,
 		.at = { said->replid, said->offset },
 		.keys = said->keys,
 		.master = said->master,
 		.loading = said->loading };
-	struct max_loss_peer *r = &master_of(s)->max_loss.peer[node];
+	struct max_loss_peer *r = &master_of(instance)->max_loss.peer[node];
 	struct max_loss_lack lack;
 
 	if (!svip_addr_same(&r->node, addr))
 		*r = (struct max_loss_peer){ .node = *addr };
-	lack = max_loss_measure(&r->trace, log_of(s), &master, &replica, clock_ms());
-	if (!max_loss_exceeds(&lack, max_loss_watch_limit(s)))
+	lack = max_loss_measure(&r->trace, log_of(instance), &master, &replica, clock_ms());
+	if (!max_loss_exceeds(&lack, max_loss_watch_limit(instance)))
 		return;
 	r->answer = (struct record_lack){ incarnation, said->offset, lack.ms, lack.everything };
-	records_queue(RECORD_LACK, s, fill_lack);
+	records_queue(RECORD_LACK, instance, fill_lack);
 }
 
 static bool
-hear_lack(int s, const struct record_lack *said)
+hear_lack(int instance, const struct record_lack *said)
 {
-	struct max_loss_watch *w = &master_of(s)->max_loss;
+	struct max_loss_watch *w = &master_of(instance)->max_loss;
 	bool was = w->block.behind;
 
 	if (said->incarnation != context_get()->core.conf.incarnation || w->own.replid == 0 ||
 	    said->offset != w->own.offset)
 		return false;
 	max_loss_adopt(&w->block, &(struct max_loss_lack){ said->everything, said->ms },
-	    max_loss_watch_limit(s), clock_ms());
+	    max_loss_watch_limit(instance), clock_ms());
 	return w->block.behind != was;
 }
 
@@ -184,9 +185,9 @@ max_loss_watch_heard(int node, const struct heartbeat *hb)
 /* ---- status ---- */
 
 static struct max_loss_node
-report_of(int s, int node, const char *unable)
+report_of(int instance, int node, const char *unable)
 {
-	unsigned flags = steering_share_flags(s, node);
+	unsigned flags = steering_share_flags(instance, node);
 
 	if (unable == NULL && (flags & STEERING_ENFORCES) == 0)
 		unable =
@@ -201,25 +202,25 @@ report_of(int s, int node, const char *unable)
 }
 
 void
-max_loss_watch_share(int s, bool blocked, const char *(*unable)(int, int))
+max_loss_watch_share(int instance, bool blocked, const char *(*unable)(int, int))
 {
 	struct context *d = context_get();
-	struct max_loss_status *status = &d->slot[s].max_loss;
-	const struct max_loss_watch *w = &master_of(s)->max_loss;
-	bool on = max_loss_watch_limit(s) != 0, beyond = on && w->block.behind;
+	struct max_loss_status *status = &d->slot[instance].max_loss;
+	const struct max_loss_watch *w = &master_of(instance)->max_loss;
+	bool on = max_loss_watch_limit(instance) != 0, beyond = on && w->block.behind;
 	bool enforced = true;
 
-	steering_share_flag(s, STEERING_ENFORCES, on && !w->refused);
-	steering_share_flag(s, STEERING_BEYOND, beyond && !w->block.within);
-	steering_share_flag(s, STEERING_EMPTY, beyond && w->block.lack.everything);
-	steering_share_flag(s, STEERING_BLOCKED, blocked);
-	steering_share_lag(s, beyond ? w->block.lack.ms : 0);
+	steering_share_flag(instance, STEERING_ENFORCES, on && !w->refused);
+	steering_share_flag(instance, STEERING_BEYOND, beyond && !w->block.within);
+	steering_share_flag(instance, STEERING_EMPTY, beyond && w->block.lack.everything);
+	steering_share_flag(instance, STEERING_BLOCKED, blocked);
+	steering_share_lag(instance, beyond ? w->block.lack.ms : 0);
 	if (!on)
 		return;
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {
-		status->node[node] = report_of(s, node, unable(s, node));
+		status->node[node] = report_of(instance, node, unable(instance, node));
 		enforced &= status->node[node].unable == NULL;
 	}
-	status->master_down = context_master(s, clock_ms()).down;
+	status->master_down = context_master(instance, clock_ms()).down;
 	status->unenforced_since = enforced ? 0 : status->unenforced_since ?: clock_ms();
 }

@@ -18,47 +18,48 @@ enum {
 };
 
 void
-relink_sample(int s, svip_ms asked, const struct replication_info *info)
+relink_sample(int instance, svip_ms asked, const struct replication_info *info)
 {
-	struct relink *r = &master_of(s)->relink;
+	struct relink *r = &master_of(instance)->relink;
 	const struct context *d = context_get();
 	struct master_view master;
 
-	if (!relink_is_wanted(s) || info->master || info->loading || info->upstream.port == 0 ||
-	    clock_ms() - asked > FRESH_MS || d->slot[s].may_not_demote)
+	if (!relink_is_wanted(instance) || info->master || info->loading ||
+	    info->upstream.port == 0 || clock_ms() - asked > FRESH_MS ||
+	    d->slot[instance].may_not_demote)
 		return;
-	master = context_master(s, clock_ms());
+	master = context_master(instance, clock_ms());
 	if (!master.majority || master.failing != 0 || master.epoch != r->epoch ||
-	    !dataset_link_expired(&sample_of(s)->data, master.link_limit_ms))
+	    !dataset_link_expired(&sample_of(instance)->data, master.link_limit_ms))
 		return;
 	log_notice(
 	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",
-	    d->slot[s].name, text_host(&info->upstream),
+	    d->slot[instance].name, text_host(&info->upstream),
 	    text_age((svip_ms)info->unlinked_s * 1000));
-	r->run_id = sample_of(s)->run_id;
-	r->origin = sample_of(s)->data.at;
-	(void)redis_server_relink(d->redis, s, &info->upstream);
+	r->run_id = sample_of(instance)->run_id;
+	r->origin = sample_of(instance)->data.at;
+	(void)redis_server_relink(d->redis, instance, &info->upstream);
 }
 
 void
-relink_want(int s, bool wanted, uint64_t epoch)
+relink_want(int instance, bool wanted, uint64_t epoch)
 {
-	master_of(s)->relink.wanted = wanted;
-	master_of(s)->relink.epoch = epoch;
+	master_of(instance)->relink.wanted = wanted;
+	master_of(instance)->relink.epoch = epoch;
 }
 
 bool
-relink_is_wanted(int s)
+relink_is_wanted(int instance)
 {
-	return master_of(s)->relink.wanted && permit_allows(PERMIT_REQUESTED);
+	return master_of(instance)->relink.wanted && permit_allows(PERMIT_REQUESTED);
 }
 
 struct position
-relink_origin(int s, struct position fork)
+relink_origin(int instance, struct position fork)
 {
-	const struct relink *r = &master_of(s)->relink;
+	const struct relink *r = &master_of(instance)->relink;
 
-	return r->run_id != 0 && r->run_id == sample_of(s)->run_id &&
+	return r->run_id != 0 && r->run_id == sample_of(instance)->run_id &&
 	               r->origin.offset == fork.offset
 	           ? r->origin
 	           : fork;

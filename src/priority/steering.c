@@ -49,19 +49,19 @@ restore_text(const struct priority *p)
 /* ---- results ---- */
 
 static void
-log_result(int s, enum priority_result result, int value, const char *text)
+log_result(int instance, enum priority_result result, int value, const char *text)
 {
-	struct steering *t = &master_of(s)->steering;
+	struct steering *t = &master_of(instance)->steering;
 	const struct priority *p = &t->priority;
-	const char *name = context_get()->slot[s].name;
+	const char *name = context_get()->slot[instance].name;
 	bool done = result == PRIORITY_DONE;
 
 	if (done && p->step == PRIORITY_RAISE && p->record.blocks) {
 		t->changed = true;
 		log_warning(
 		    "%s: replica-priority %d -> %d, so that Sentinel does not promote the local Redis: it %s, and max-data-loss is %s; svipd ends that when it has caught up, or run %s",
-		    name, p->record.old, PRIORITY_BLOCKED, max_loss_watch_text(s),
-		    text_age(max_loss_watch_limit(s)), restore_text(p));
+		    name, p->record.old, PRIORITY_BLOCKED, max_loss_watch_text(instance),
+		    text_age(max_loss_watch_limit(instance)), restore_text(p));
 	} else if (done && p->step == PRIORITY_RAISE) {
 		t->changed = true;
 		log_notice(
@@ -72,7 +72,7 @@ log_result(int s, enum priority_result result, int value, const char *text)
 		log_notice("%s: replica-priority %d -> %d: restored", name,
 		    priority_value(&p->record), p->record.old);
 	} else if (done && p->step == PRIORITY_SAVE) {
-		context_get()->slot[s].priority_in_file = true;
+		context_get()->slot[instance].priority_in_file = true;
 	} else if (done && p->step == PRIORITY_COMPARE && value != priority_value(&p->record)) {
 		if (p->overridden)
 			log_warning(
@@ -97,19 +97,19 @@ log_result(int s, enum priority_result result, int value, const char *text)
 }
 
 static void
-finish(int s, enum priority_result result, int value, const char *text)
+finish(int instance, enum priority_result result, int value, const char *text)
 {
-	struct priority *p = &master_of(s)->steering.priority;
+	struct priority *p = &master_of(instance)->steering.priority;
 
 	/* Sentinel may have saved the temporary priority before the disk became full. */
 	p->record.in_file |= p->step == PRIORITY_SAVE && strstr(text, strerror(ENOSPC)) != NULL;
-	log_result(s, result, value, text);
+	log_result(instance, result, value, text);
 	priority_done(p, result, value, clock_ms());
 	wake(0);
 }
 
 static void
-on_config(int s, enum redis_server_result result, int value, const char *text)
+on_config(int instance, enum redis_server_result result, int value, const char *text)
 {
 	static const enum priority_result results[] = {
 		[CONFIG_DONE] = PRIORITY_DONE,
@@ -120,66 +120,66 @@ on_config(int s, enum redis_server_result result, int value, const char *text)
 	};
 
 	/* Ignore the reply if no step waits for it: the instance is being removed. */
-	if (master_of(s)->steering.priority.busy)
-		finish(s, results[result], value, text);
+	if (master_of(instance)->steering.priority.busy)
+		finish(instance, results[result], value, text);
 }
 
 static void
-on_info(int s, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+on_info(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct steering *t = &master_of(s)->steering;
+	struct steering *t = &master_of(instance)->steering;
 
 	if (!t->priority.busy)
 		return;
 	if (fault != REPLY_FINE) {
-		finish(s, PRIORITY_LOST, -1, text);
+		finish(instance, PRIORITY_LOST, -1, text);
 		return;
 	}
-	finish(s, PRIORITY_DONE, info->master ? -1 : info->priority, "");
+	finish(instance, PRIORITY_DONE, info->master ? -1 : info->priority, "");
 }
 
 /* ---- steps ---- */
 
 static void
-record(int s)
+record(int instance)
 {
 	enum priority_store_state state = PRIORITY_STORE_FAILED;
 
 	if (priority_store_put(
-	        context_get()->slot[s].name, &master_of(s)->steering.priority.record))
+	        context_get()->slot[instance].name, &master_of(instance)->steering.priority.record))
 		state = priority_store_sync();
 	if (state == PRIORITY_STORE_SYNCED)
-		finish(s, PRIORITY_DONE, 0, "");
+		finish(instance, PRIORITY_DONE, 0, "");
 	else if (state == PRIORITY_STORE_FAILED)
-		finish(s, PRIORITY_FAILED, 0, "the old value cannot be stored");
+		finish(instance, PRIORITY_FAILED, 0, "the old value cannot be stored");
 }
 
 /* Starts the step's command. Returns 0 or -errno. */
 static int
-perform(int s, enum priority_step step)
+perform(int instance, enum priority_step step)
 {
 	struct redis_server *redis = context_get()->redis;
 
 	switch (step) {
 	case PRIORITY_IDENTIFY:
-		return sample_request(s, clock_ms(), on_info);
+		return sample_request(instance, clock_ms(), on_info);
 	case PRIORITY_TRY_SAVE:
 	case PRIORITY_SAVE:
-		return redis_server_rewrite(redis, s, on_config);
+		return redis_server_rewrite(redis, instance, on_config);
 	case PRIORITY_RECORD:
-		record(s);
+		record(instance);
 		break;
 	case PRIORITY_VERIFY:
 	case PRIORITY_CHECK:
 	case PRIORITY_COMPARE:
-		return redis_server_get_priority(redis, s, on_config);
+		return redis_server_get_priority(redis, instance, on_config);
 	case PRIORITY_RAISE:
-		return redis_server_set_priority(
-		    redis, s, priority_value(&master_of(s)->steering.priority.record), on_config);
+		return redis_server_set_priority(redis, instance,
+		    priority_value(&master_of(instance)->steering.priority.record), on_config);
 	case PRIORITY_RESTORE:
 		return redis_server_set_priority(
-		    redis, s, master_of(s)->steering.priority.record.old, on_config);
+		    redis, instance, master_of(instance)->steering.priority.record.old, on_config);
 	case PRIORITY_IDLE:
 	case PRIORITY_RAISED:
 		break;
@@ -194,42 +194,43 @@ steering_soon(void)
 }
 
 static struct priority_facts
-gather(int s, svip_ms now)
+gather(int instance, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct steering *t = &master_of(s)->steering;
+	const struct steering *t = &master_of(instance)->steering;
 	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
-	uint64_t own = sample_of(s)->run_id;
+	uint64_t own = sample_of(instance)->run_id;
 	bool unknown = own == 0 && t->priority.step <= PRIORITY_IDENTIFY;
 	struct master_view named;
 
 	/*
 	 * Sentinel does not read the priority of a master, so a former one is blocked once demoted.
 	 */
-	f.block = max_loss_watch_blocks(s) &&
-	          (!sample_of(s)->data.master || priority_blocks(&t->priority));
+	f.block = max_loss_watch_blocks(instance) &&
+	          (!sample_of(instance)->data.master || priority_blocks(&t->priority));
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {
-		uint64_t epoch, run_id = steering_share_requested(s, node, &epoch);
+		uint64_t epoch, run_id = steering_share_requested(instance, node, &epoch);
 
 		if (run_id == 0 ||
-		    (own != 0 ? run_id != own : !unknown && !sample_had_run_id(s, run_id)))
+		    (own != 0 ? run_id != own : !unknown && !sample_had_run_id(instance, run_id)))
 			continue;
 		f.requested = true;
 		f.request_epoch = epoch > f.request_epoch ? epoch : f.request_epoch;
 	}
 	if (!f.requested && !f.block && !priority_active(&t->priority))
 		return f;
-	named = context_master(s, now);
+	named = context_master(instance, now);
 	f.epoch = named.epoch;
 	f.failing = named.failing != 0;
 	return f;
 }
 
 static void
-begin(int s, svip_ms now)
+begin(int instance, svip_ms now)
 {
-	struct steering *t = &master_of(s)->steering;
-	const struct priority_record *left = priority_store_find(context_get()->slot[s].name);
+	struct steering *t = &master_of(instance)->steering;
+	const struct priority_record *left =
+	    priority_store_find(context_get()->slot[instance].name);
 
 	t->begun = true;
 	if (left == NULL)
@@ -237,7 +238,7 @@ begin(int s, svip_ms now)
 	priority_resume(&t->priority, left, now);
 	t->changed = true;
 	if (left->blocks)
-		max_loss_watch_resume(s);
+		max_loss_watch_resume(instance);
 }
 
 /*
@@ -245,16 +246,16 @@ begin(int s, svip_ms now)
  * true if it must be called again soon.
  */
 static bool
-advance(int s, svip_ms now)
+advance(int instance, svip_ms now)
 {
 	const struct context *d = context_get();
-	struct steering *t = &master_of(s)->steering;
-	const char *name = d->slot[s].name;
-	struct priority_facts f = gather(s, now);
+	struct steering *t = &master_of(instance)->steering;
+	const char *name = d->slot[instance].name;
+	struct priority_facts f = gather(instance, now);
 
-	relink_want(s, f.requested && sample_of(s)->run_id != 0, f.request_epoch);
-	if (perform(s, priority_next(&t->priority, &f, now)) != 0)
-		finish(s, PRIORITY_LOST, 0, "");
+	relink_want(instance, f.requested && sample_of(instance)->run_id != 0, f.request_epoch);
+	if (perform(instance, priority_next(&t->priority, &f, now)) != 0)
+		finish(instance, PRIORITY_LOST, 0, "");
 	if (priority_recorded(&t->priority))
 		(void)priority_store_put(name, &t->priority.record);
 	else
@@ -263,18 +264,19 @@ advance(int s, svip_ms now)
 }
 
 static void
-share_flags(int s)
+share_flags(int instance)
 {
-	enum redis_server_result access = redis_server_config_access(context_get()->redis, s);
+	enum redis_server_result access =
+	    redis_server_config_access(context_get()->redis, instance);
 
-	steering_share_flag(s, STEERING_DENIED, access == CONFIG_DENIED);
-	steering_share_flag(s, STEERING_RENAMED, access == CONFIG_RENAMED);
-	steering_share_flag(s, STEERING_NO_STORE, ipc_server_cannot_store());
+	steering_share_flag(instance, STEERING_DENIED, access == CONFIG_DENIED);
+	steering_share_flag(instance, STEERING_RENAMED, access == CONFIG_RENAMED);
+	steering_share_flag(instance, STEERING_NO_STORE, ipc_server_cannot_store());
 }
 
 /* Like steering_unable(), but for priority 0, which needs no disk. */
 static const char *
-cannot_block(int s, int node)
+cannot_block(int instance, int node)
 {
 	const struct context *d = context_get();
 	bool self = node == d->core.conf.self;
@@ -283,8 +285,8 @@ cannot_block(int s, int node)
 	if (self ? d->set->observe : d->core.peer[node].observe)
 		return "its svipd only observes";
 	if (self)
-		share_flags(s);
-	flags = steering_share_flags(s, node);
+		share_flags(instance);
+	flags = steering_share_flags(instance, node);
 	if (flags == 0 && core_peer_state(&d->core, node, clock_ms()) != PEER_ALIVE)
 		return "its svipd is not heard: start it";
 	if (flags == 0)
@@ -301,17 +303,17 @@ cannot_block(int s, int node)
  * because that may be the beginning of a reboot.
  */
 static void
-warn_of_block(int s)
+warn_of_block(int instance)
 {
 	const struct context *d = context_get();
-	struct steering *t = &master_of(s)->steering;
+	struct steering *t = &master_of(instance)->steering;
 	bool left =
 	    (d->phase >= PHASE_STOPPING || d->set->observe) && priority_blocks(&t->priority);
 
 	if (left && !t->warned)
 		log_warning(
 		    "%s: replica-priority stays 0 for max-data-loss until %s; to end that without svipd, %s",
-		    d->slot[s].name, d->set->observe ? "observe is off" : "svipd runs again",
+		    d->slot[instance].name, d->set->observe ? "observe is off" : "svipd runs again",
 		    restore_text(&t->priority));
 	t->warned = left;
 }
@@ -355,18 +357,18 @@ on_advance_steering(struct ev_loop *loop, ev_timer *w, int revents)
 /* ---- for the node that requests the failover ---- */
 
 void
-steering_request(int s, uint64_t epoch, uint64_t run_id)
+steering_request(int instance, uint64_t epoch, uint64_t run_id)
 {
-	steering_share_request(s, epoch, run_id);
+	steering_share_request(instance, epoch, run_id);
 	wake(0);
 }
 
 const char *
-steering_unable(int s, int node)
+steering_unable(int instance, int node)
 {
-	const char *why = cannot_block(s, node);
+	const char *why = cannot_block(instance, node);
 
-	if (why == NULL && (steering_share_flags(s, node) & STEERING_NO_STORE) != 0)
+	if (why == NULL && (steering_share_flags(instance, node) & STEERING_NO_STORE) != 0)
 		return "its svipd cannot store state files: see its log, and state-directory in svipd.conf(5)";
 	return why;
 }
@@ -383,22 +385,22 @@ steering_start(const char *path)
 }
 
 void
-steering_close(int s)
+steering_close(int instance)
 {
-	const struct priority *p = &master_of(s)->steering.priority;
+	const struct priority *p = &master_of(instance)->steering.priority;
 
 	if (priority_recorded(p))
 		log_warning(
 		    "%s: replica-priority may be left at %d until this instance is configured again; it was %d; to restore it now, %s",
-		    context_get()->slot[s].name, priority_value(&p->record), p->record.old,
+		    context_get()->slot[instance].name, priority_value(&p->record), p->record.old,
 		    restore_text(p));
 }
 
 void
-steering_connection(int s)
+steering_connection(int instance)
 {
-	priority_reconnected(&master_of(s)->steering.priority);
-	if (priority_blocks(&master_of(s)->steering.priority))
+	priority_reconnected(&master_of(instance)->steering.priority);
+	if (priority_blocks(&master_of(instance)->steering.priority))
 		wake(0);
 }
 

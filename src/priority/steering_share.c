@@ -24,9 +24,9 @@ enum {
 static uint64_t greeted[SVIP_NODES_MAX];
 
 static bool
-fill(int s, struct record *r)
+fill(int instance, struct record *r)
 {
-	struct steering_report *own = &master_of(s)->report;
+	struct steering_report *own = &master_of(instance)->report;
 
 	own->at = clock_ms();
 	r->steering = (struct record_steering){
@@ -36,12 +36,12 @@ fill(int s, struct record *r)
 }
 
 static void
-mark(int s)
+mark(int instance)
 {
 	const struct settings *set = context_get()->set;
 
 	if (!set->observe && set->n_nodes > 1)
-		records_queue(RECORD_STEERING, s, fill);
+		records_queue(RECORD_STEERING, instance, fill);
 }
 
 static void
@@ -52,43 +52,43 @@ mark_all(void)
 }
 
 static void
-set_flags(int s, unsigned flags)
+set_flags(int instance, unsigned flags)
 {
-	struct steering_report *own = &master_of(s)->report;
+	struct steering_report *own = &master_of(instance)->report;
 
 	if (own->flags == flags)
 		return;
 	own->flags = flags;
 	own->changed = clock_ms();
-	mark(s);
+	mark(instance);
 }
 
 void
-steering_share_flag(int s, enum steering_flag flag, bool set)
+steering_share_flag(int instance, enum steering_flag flag, bool set)
 {
-	set_flags(s,
-	    set ? master_of(s)->report.flags | flag : master_of(s)->report.flags & ~(unsigned)flag);
+	set_flags(instance, set ? master_of(instance)->report.flags | flag
+	                        : master_of(instance)->report.flags & ~(unsigned)flag);
 }
 
 void
-steering_share_lag(int s, svip_ms ms)
+steering_share_lag(int instance, svip_ms ms)
 {
 	unsigned seconds = (unsigned)min_ms(ms / 1000, UINT16_MAX);
 
-	set_flags(s, (master_of(s)->report.flags & ((1u << STEERING_LAG_SHIFT) - 1)) |
-	                 seconds << STEERING_LAG_SHIFT);
+	set_flags(instance, (master_of(instance)->report.flags & ((1u << STEERING_LAG_SHIFT) - 1)) |
+	                        seconds << STEERING_LAG_SHIFT);
 }
 
 void
-steering_share_request(int s, uint64_t epoch, uint64_t run_id)
+steering_share_request(int instance, uint64_t epoch, uint64_t run_id)
 {
-	struct steering_report *own = &master_of(s)->report;
+	struct steering_report *own = &master_of(instance)->report;
 
 	if (run_id == own->run_id && (run_id == 0 || epoch == own->epoch))
 		return;
 	own->run_id = run_id;
 	own->epoch = epoch;
-	mark(s);
+	mark(instance);
 }
 
 bool
@@ -143,32 +143,33 @@ steering_share_heard(int node, const struct heartbeat *hb)
 
 /* Returns the node's last record, or NULL if the node is silent or has restarted since. */
 static const struct steering_report *
-record_of(int s, int node)
+record_of(int instance, int node)
 {
 	const struct core *c = &context_get()->core;
 
 	if (node == c->conf.self)
-		return &master_of(s)->report;
+		return &master_of(instance)->report;
 	if (core_peer_state(c, node, clock_ms()) != PEER_ALIVE ||
-	    master_of(s)->peer_report[node].incarnation != c->peer[node].incarnation)
+	    master_of(instance)->peer_report[node].incarnation != c->peer[node].incarnation)
 		return NULL;
-	return &master_of(s)->peer_report[node];
+	return &master_of(instance)->peer_report[node];
 }
 
 unsigned
-steering_share_flags(int s, int node)
+steering_share_flags(int instance, int node)
 {
-	const struct steering_report *r = record_of(s, node);
+	const struct steering_report *r = record_of(instance, node);
 
 	return r != NULL ? r->flags | STEERING_PRESENT : 0;
 }
 
 uint64_t
-steering_share_requested(int s, int node, uint64_t *epoch)
+steering_share_requested(int instance, int node, uint64_t *epoch)
 {
-	const struct steering_report *r = record_of(s, node);
+	const struct steering_report *r = record_of(instance, node);
 
-	if (r == NULL || (r != &master_of(s)->report && clock_ms() - r->at > REQUEST_VALID_MS))
+	if (r == NULL ||
+	    (r != &master_of(instance)->report && clock_ms() - r->at > REQUEST_VALID_MS))
 		return 0;
 	*epoch = r->epoch;
 	return r->run_id;
