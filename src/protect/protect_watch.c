@@ -32,18 +32,18 @@ stopped_sentinels(svip_ms now)
 }
 
 static unsigned
-consult(int s, struct slot *slot, const struct master_view *m)
+consult(int instance, struct slot *slot, const struct master_view *m)
 {
 	const struct context *d = context_get();
 	svip_ms now = m->now;
-	struct protect_facts facts = { .connected = redis_server_error(d->redis, s) == NULL,
-		.starting = d->slot[s].redis_refused || d->slot[s].redis_loading,
-		.replica = d->slot[s].redis_replica,
+	struct protect_facts facts = { .connected = redis_server_error(d->redis, instance) == NULL,
+		.starting = d->slot[instance].redis_refused || d->slot[instance].redis_loading,
+		.replica = d->slot[instance].redis_replica,
 		.suspect = slot->restart.checking || slot->restart.stale,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
-		.lag_ms = max_ms(TIMELINE_LAG_MS, max_loss_watch_limit(s)),
+		.lag_ms = max_ms(TIMELINE_LAG_MS, max_loss_watch_limit(instance)),
 		.stopped = stopped_sentinels(now),
-		.tracker = &d->slot[s].tracker };
+		.tracker = &d->slot[instance].tracker };
 	unsigned actions = slot->protect.until != 0 ? PROTECT_RESUME : 0;
 
 	if (!permit_allows(PERMIT_AUTOMATIC) && !tracker_is_pending(facts.tracker, now)) {
@@ -55,34 +55,34 @@ consult(int s, struct slot *slot, const struct master_view *m)
 }
 
 void
-protect_watch_check(int s)
+protect_watch_check(int instance)
 {
 	const struct context *d = context_get();
-	struct slot *slot = slot_of(s);
+	struct slot *slot = slot_of(instance);
 	enum protect_reason before = slot->protect.until != 0 ? slot->protect.reason : PROTECT_NONE;
 	svip_ms now = clock_ms();
-	struct master_view named = context_master(s, now);
-	unsigned actions = consult(s, slot, &named);
+	struct master_view named = context_master(instance, now);
+	unsigned actions = consult(instance, slot, &named);
 
 	if ((actions & PROTECT_PAUSE) != 0 && permit_allows(PERMIT_HOLD_WRITES)) {
-		(void)pause_for(s, PAUSE_PROTECT, slot->protect.until - now);
-		if (slot->protect.reason != before && !failover_pauses(s))
-			log_notice("%s: pausing writes: %s", d->slot[s].name,
+		(void)pause_for(instance, PAUSE_PROTECT, slot->protect.until - now);
+		if (slot->protect.reason != before && !failover_pauses(instance))
+			log_notice("%s: pausing writes: %s", d->slot[instance].name,
 			    protect_text(slot->protect.reason));
 	}
 	if ((actions & PROTECT_RESUME) != 0)
-		pause_end(s, PAUSE_PROTECT);
+		pause_end(instance, PAUSE_PROTECT);
 	else if (slot->protect.until == 0)
-		pause_let_expire(s, PAUSE_PROTECT);
+		pause_let_expire(instance, PAUSE_PROTECT);
 	else
-		pause_resume_if_due(s);
-	repoint_check(&named, (actions & PROTECT_DEMOTE) != 0 && !failover_pauses(s));
+		pause_resume_if_due(instance);
+	repoint_check(&named, (actions & PROTECT_DEMOTE) != 0 && !failover_pauses(instance));
 }
 
 bool
-protect_watch_alert(int s, svip_ms now)
+protect_watch_alert(int instance, svip_ms now)
 {
-	const struct protect *g = &slot_of(s)->protect;
+	const struct protect *g = &slot_of(instance)->protect;
 
 	return g->until != 0 || (g->named && g->reason == PROTECT_NONE &&
 	                            now - g->in_touch > TIMING_ALONE_MS * 3 / 4 &&

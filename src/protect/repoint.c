@@ -28,19 +28,19 @@ enum {
 };
 
 static bool
-may_act(int s)
+may_act(int instance)
 {
-	return (permit_allows(PERMIT_AUTOMATIC) || master_of(s)->repoint.repair.demotes) &&
-	       !context_get()->slot[s].may_not_demote;
+	return (permit_allows(PERMIT_AUTOMATIC) || master_of(instance)->repoint.repair.demotes) &&
+	       !context_get()->slot[instance].may_not_demote;
 }
 
 /* ---- whom a replica follows ---- */
 
 static void
-note_upstream(int s)
+note_upstream(int instance)
 {
-	struct repoint *u = &master_of(s)->repoint;
-	const struct sample *now = sample_of(s);
+	struct repoint *u = &master_of(instance)->repoint;
+	const struct sample *now = sample_of(instance);
 
 	/*
 	 * A change is the operator's, unless the Sentinels turn out to name that master. A Redis
@@ -70,28 +70,29 @@ note_masters(struct repoint *u, const struct master_view *m)
 }
 
 bool
-repoint_is_unsure(int s)
+repoint_is_unsure(int instance)
 {
-	return context_get()->slot[s].redis_replica && master_of(s)->repoint.named != 0 &&
-	       sample_of(s)->upstream != master_of(s)->repoint.named;
+	return context_get()->slot[instance].redis_replica &&
+	       master_of(instance)->repoint.named != 0 &&
+	       sample_of(instance)->upstream != master_of(instance)->repoint.named;
 }
 
 bool
-repoint_is_likely(int s)
+repoint_is_likely(int instance)
 {
-	const struct repoint *u = &master_of(s)->repoint;
+	const struct repoint *u = &master_of(instance)->repoint;
 
-	return repoint_is_unsure(s) && u->origin != ORIGIN_OPERATOR && !u->repair.elsewhere;
+	return repoint_is_unsure(instance) && u->origin != ORIGIN_OPERATOR && !u->repair.elsewhere;
 }
 
 /* Returns true if the local replica follows another Redis than the master, and not by hand. */
 static bool
-follows_another(int s)
+follows_another(int instance)
 {
-	if (sample_of(s)->asked != 0)
-		note_upstream(s);
-	return repoint_is_unsure(s) && sample_of(s)->upstream != 0 &&
-	       master_of(s)->repoint.origin != ORIGIN_OPERATOR;
+	if (sample_of(instance)->asked != 0)
+		note_upstream(instance);
+	return repoint_is_unsure(instance) && sample_of(instance)->upstream != 0 &&
+	       master_of(instance)->repoint.origin != ORIGIN_OPERATOR;
 }
 
 /*
@@ -156,12 +157,13 @@ may_have_lost(const struct dataset *master, bool has_backlog, const struct datas
 }
 
 static bool
-may_repoint(int s, const struct replication_info *local, const struct replication_info *master)
+may_repoint(
+    int instance, const struct replication_info *local, const struct replication_info *master)
 {
-	struct repoint *u = &master_of(s)->repoint;
-	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL, clock_ms());
-	const struct dataset *own = &sample_of(s)->data;
-	struct slot *slot = &context_get()->slot[s];
+	struct repoint *u = &master_of(instance)->repoint;
+	const struct survey *f = survey_read(instance, SURVEY_REPOINT, NULL, clock_ms());
+	const struct dataset *own = &sample_of(instance)->data;
+	struct slot *slot = &context_get()->slot[instance];
 	bool resolving = false;
 	struct dataset its;
 
@@ -188,33 +190,34 @@ may_demote(const struct replication_info *local, const struct replication_info *
 }
 
 static void
-on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_fault fault,
+on_local(int instance, svip_ms asked, const struct replication_info *local, enum reply_fault fault,
     const char *text)
 {
 	const struct context *d = context_get();
-	const struct repair *r = &master_of(s)->repoint.repair;
-	const struct replication_info *master = survey_master(s, SURVEY_REPOINT);
-	const struct svip_host *host = &d->core.master[r->sentinel][s];
+	const struct repair *r = &master_of(instance)->repoint.repair;
+	const struct replication_info *master = survey_master(instance, SURVEY_REPOINT);
+	const struct svip_host *host = &d->core.master[r->sentinel][instance];
 
 	if (fault == REPLY_FINE)
-		note_upstream(s);
+		note_upstream(instance);
 	/* The run ids are equal if the "master" is the local Redis under another address. */
 	if (fault == REPLY_FINE && master != NULL && master->master &&
 	    local->master == r->demotes && !local->loading &&
 	    strcmp(local->run_id, master->run_id) != 0 &&
-	    (r->demotes ? may_demote(local, master) : may_repoint(s, local, master)) &&
-	    may_act(s)) {
+	    (r->demotes ? may_demote(local, master) : may_repoint(instance, local, master)) &&
+	    may_act(instance)) {
 		if (r->demotes)
 			log_notice(
 			    "%s: the local Redis has been replaced by %s: demoting it at offset %llu",
-			    d->slot[s].name, text_host(host), (unsigned long long)local->offset);
+			    d->slot[instance].name, text_host(host),
+			    (unsigned long long)local->offset);
 		else
 			log_notice(
 			    "%s: the local Redis still follows %s, which is no longer the master or is down: pointing it at %s",
-			    d->slot[s].name, text_host(&local->upstream), text_host(host));
-		(void)redis_server_demote(d->redis, s, host);
+			    d->slot[instance].name, text_host(&local->upstream), text_host(host));
+		(void)redis_server_demote(d->redis, instance, host);
 	}
-	survey_end(s, SURVEY_REPOINT);
+	survey_end(instance, SURVEY_REPOINT);
 }
 
 /*
@@ -223,26 +226,26 @@ on_local(int s, svip_ms asked, const struct replication_info *local, enum reply_
  * purpose, for example to rescue writes from its append-only file.
  */
 static void
-on_survey(int s)
+on_survey(int instance)
 {
-	struct repair *r = &master_of(s)->repoint.repair;
-	const struct replication_info *master = survey_master(s, SURVEY_REPOINT);
-	const struct survey *f = survey_read(s, SURVEY_REPOINT, NULL, clock_ms());
+	struct repair *r = &master_of(instance)->repoint.repair;
+	const struct replication_info *master = survey_master(instance, SURVEY_REPOINT);
+	const struct survey *f = survey_read(instance, SURVEY_REPOINT, NULL, clock_ms());
 	svip_ms now = clock_ms();
 
 	if (master != NULL && master->master && !master->loading && !r->asked && f->own.port != 0 &&
 	    (r->demotes || !f->asking || now - r->began >= ATTEMPT_MS / 2))
-		r->asked = sample_request(s, now, on_local) == 0;
+		r->asked = sample_request(instance, now, on_local) == 0;
 }
 
 /* ---- attempts ---- */
 
 static void
-attempt(int s, struct repair *r, svip_ms now)
+attempt(int instance, struct repair *r, svip_ms now)
 {
 	if (now - r->began >= SURVEY_VALID_MS)
-		survey_end(s, SURVEY_REPOINT);
-	if (now - r->began < r->attempt_ms || !survey_begin(s, SURVEY_REPOINT, on_survey))
+		survey_end(instance, SURVEY_REPOINT);
+	if (now - r->began < r->attempt_ms || !survey_begin(instance, SURVEY_REPOINT, on_survey))
 		return;
 	r->asked = false;
 	r->began = now;
@@ -250,25 +253,26 @@ attempt(int s, struct repair *r, svip_ms now)
 }
 
 static void
-end_repair(int s)
+end_repair(int instance)
 {
-	if (master_of(s)->repoint.repair.since == 0)
+	if (master_of(instance)->repoint.repair.since == 0)
 		return;
-	master_of(s)->repoint.repair = (struct repair){ 0 };
-	context_get()->slot[s].stranded_since = 0;
-	survey_end(s, SURVEY_REPOINT);
+	master_of(instance)->repoint.repair = (struct repair){ 0 };
+	context_get()->slot[instance].stranded_since = 0;
+	survey_end(instance, SURVEY_REPOINT);
 }
 
 static bool
-is_due(int s, const struct repair *r, const struct master_view *m)
+is_due(int instance, const struct repair *r, const struct master_view *m)
 {
-	const struct slot *slot = &context_get()->slot[s];
+	const struct slot *slot = &context_get()->slot[instance];
 
 	if (r->demotes)
-		return may_act(s) && permit_pause_known() && !slot->redis_loading;
+		return may_act(instance) && permit_pause_known() && !slot->redis_loading;
 	/* If svipd may not act, it looks only until `status` can tell the operator. */
-	return m->now - r->since >= TURN_MS && !r->elsewhere && !sample_of(s)->data.loading &&
-	       (may_act(s) || slot->stranded_since == 0) &&
+	return m->now - r->since >= TURN_MS && !r->elsewhere &&
+	       !sample_of(instance)->data.loading &&
+	       (may_act(instance) || slot->stranded_since == 0) &&
 	       tracker_stage(&slot->tracker, m, r->epoch, 0) == FAILOVER_NONE;
 }
 
