@@ -18,21 +18,21 @@
 enum { LOOK_MS = 9000 };
 
 static void
-look(int s, int sentinel, const struct survey *f)
+look(int instance, int sentinel, const struct survey *f)
 {
 	const struct survey_sentinel *a = &f->sentinel[sentinel];
 	struct context *d = context_get();
-	struct slot *slot = &d->slot[s];
+	struct slot *slot = &d->slot[instance];
 	struct listing *check = &slot->listing;
-	const struct instance *in = &d->core.inst[s];
+	const struct instance *in = &d->core.inst[instance];
 	struct slot_errors *t = slot->errors;
-	const struct svip_host *known = &d->core.master[sentinel][s];
+	const struct svip_host *known = &d->core.master[sentinel][instance];
 	const char *why;
 	/*
 	 * Count the local Redis as listed if the master is reported under an address that svipd
 	 * rejects, because it may be that master. The rejected address is reported elsewhere.
 	 */
-	bool here = redis_is_own(s, known, &why) || why != NULL;
+	bool here = redis_is_own(instance, known, &why) || why != NULL;
 
 	here |= f->own.port != 0;
 	if (t->virtual.port != 0 && check->virtual_at == sentinel)
@@ -56,7 +56,7 @@ look(int s, int sentinel, const struct survey *f)
 			check->virtual_at = sentinel;
 			continue;
 		}
-		here |= redis_is_own(s, &r->host, &why);
+		here |= redis_is_own(instance, &r->host, &why);
 		if (!r->down && node != -1 && node == d->core.conf.self)
 			check->other_port = r->host.port;
 		/*
@@ -76,16 +76,16 @@ look(int s, int sentinel, const struct survey *f)
 }
 
 void
-listing_note(int s, const struct survey *f, svip_ms now)
+listing_note(int instance, const struct survey *f, svip_ms now)
 {
-	struct listing *l = &context_get()->slot[s].listing;
+	struct listing *l = &context_get()->slot[instance].listing;
 
 	for (int n = 0; n < f->n_sentinels && now >= l->next; n++) {
 		int k = (int)(l->turn++ % (unsigned)f->n_sentinels);
 
 		if (!f->sentinel[k].listed)
 			continue;
-		look(s, k, f);
+		look(instance, k, f);
 		l->next = now + LOOK_MS;
 	}
 }

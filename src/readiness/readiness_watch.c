@@ -124,12 +124,13 @@ compare(struct survey *f, bool needs_replicas, struct previous_check *previous)
 
 /* Returns the best replica of the new list. */
 static struct best_copy
-update_members(int s, const struct survey *f, bool same_master)
+update_members(int instance, const struct survey *f, bool same_master)
 {
-	struct readiness_watch *w = &master_of(s)->readiness;
+	struct readiness_watch *w = &master_of(instance)->readiness;
 	static struct member_list next;
 
-	member_list_update(same_master ? w->members : NULL, f, &master_of(s)->observed, &next);
+	member_list_update(
+	    same_master ? w->members : NULL, f, &master_of(instance)->observed, &next);
 	free(w->members);
 	w->members = malloc(member_list_size(&next));
 	if (w->members != NULL)
@@ -138,13 +139,13 @@ update_members(int s, const struct survey *f, bool same_master)
 }
 
 static void
-judge(int s, struct survey *f, svip_ms now)
+judge(int instance, struct survey *f, svip_ms now)
 {
-	struct slot *slot = &context_get()->slot[s];
+	struct slot *slot = &context_get()->slot[instance];
 	struct readiness_status *status = &slot->readiness;
-	struct readiness_watch *w = &master_of(s)->readiness;
-	const struct replication_info *master = survey_master(s, SURVEY_PERIODIC);
-	enum masterauth masterauth = master_of(s)->roster.masterauth;
+	struct readiness_watch *w = &master_of(instance)->readiness;
+	const struct replication_info *master = survey_master(instance, SURVEY_PERIODIC);
+	enum masterauth masterauth = master_of(instance)->roster.masterauth;
 	static struct readiness_assessment survey;
 
 	if (master != NULL) {
@@ -157,14 +158,14 @@ judge(int s, struct survey *f, svip_ms now)
 	}
 	for (int node = 0; node < f->n_nodes; node++) {
 		enum node_redis redis =
-		    node_report_of(&context_get()->core, slot, s, node, now).redis;
+		    node_report_of(&context_get()->core, slot, instance, node, now).redis;
 
 		f->node[node].redis_down =
 		    redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT;
 	}
-	steering_share_flag(s, STEERING_MASTERAUTH, masterauth == MASTERAUTH_SET);
-	steering_share_flag(s, STEERING_NO_MASTERAUTH, masterauth == MASTERAUTH_EMPTY);
-	listing_note(s, f, now);
+	steering_share_flag(instance, STEERING_MASTERAUTH, masterauth == MASTERAUTH_SET);
+	steering_share_flag(instance, STEERING_NO_MASTERAUTH, masterauth == MASTERAUTH_EMPTY);
+	listing_note(instance, f, now);
 	f->tried_ms =
 	    slot->tracker.seen.tried > slot->epochs.since ? now - slot->tracker.seen.tried : -1;
 	readiness_assess(f, &survey);
@@ -200,7 +201,7 @@ judge(int s, struct survey *f, svip_ms now)
 		if (by->answered && by->monitor.replicas > status->known_replicas)
 			status->known_replicas = by->monitor.replicas;
 	}
-	status->best = update_members(s, f, status->checked != 0);
+	status->best = update_members(instance, f, status->checked != 0);
 	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;
@@ -229,17 +230,17 @@ on_commands(uint64_t id, const char *missing, bool disabled)
  * out what it waits for.
  */
 static bool
-find_master(int s, svip_ms now, struct master_view *named)
+find_master(int instance, svip_ms now, struct master_view *named)
 {
 	struct context *d = context_get();
-	struct slot *slot = &d->slot[s];
+	struct slot *slot = &d->slot[instance];
 
-	*named = context_master(s, now);
+	*named = context_master(instance, now);
 	if (named->count > 0 && (slot->handover == NULL || handover_ended(slot->handover) ||
 	                            slot->handover->step <= HANDOVER_WAITING)) {
 		if (named->epoch != slot->readiness.epoch) {
 			forget_findings(slot, named->epoch);
-			master_of(s)->readiness.previous = (struct previous_check){ 0 };
+			master_of(instance)->readiness.previous = (struct previous_check){ 0 };
 		}
 		return true;
 	}
@@ -253,48 +254,50 @@ find_master(int s, svip_ms now, struct master_view *named)
  * replies are still awaited.
  */
 static bool
-finish(int s, svip_ms now)
+finish(int instance, svip_ms now)
 {
 	struct survey *facts;
 	struct master_view named;
-	uint64_t epoch = context_get()->slot[s].readiness.epoch;
+	uint64_t epoch = context_get()->slot[instance].readiness.epoch;
 
-	if (find_master(s, now, &named) && named.epoch == epoch) {
-		bool late = now - master_of(s)->readiness.began >= SURVEY_VALID_MS;
+	if (find_master(instance, now, &named) && named.epoch == epoch) {
+		bool late = now - master_of(instance)->readiness.began >= SURVEY_VALID_MS;
 
-		if (!late && !survey_complete(s, SURVEY_PERIODIC))
+		if (!late && !survey_complete(instance, SURVEY_PERIODIC))
 			return false;
-		facts = survey_read(s, SURVEY_PERIODIC, NULL, now);
+		facts = survey_read(instance, SURVEY_PERIODIC, NULL, now);
 		if (facts != NULL && facts->resolving && !late)
 			return false;
 		if (facts != NULL)
-			judge(s, facts, now);
+			judge(instance, facts, now);
 	}
-	survey_end(s, SURVEY_PERIODIC);
+	survey_end(instance, SURVEY_PERIODIC);
 	return true;
 }
 
 static bool
-begin(int s, svip_ms now)
+begin(int instance, svip_ms now)
 {
 	struct context *d = context_get();
-	struct readiness_watch *w = &master_of(s)->readiness;
-	const struct readiness_finding *finding = d->slot[s].readiness.finding;
+	struct readiness_watch *w = &master_of(instance)->readiness;
+	const struct readiness_finding *finding = d->slot[instance].readiness.finding;
 	struct master_view named;
 
 	w->next = now + PERIOD_MS;
-	if (!find_master(s, now, &named))
+	if (!find_master(instance, now, &named))
 		return false;
-	if (!w->commands_known && d->set->n_nodes > 1 && d->slot[s].errors->redis_error[0] == '\0')
-		(void)command_probe_start(d->loop, &d->slot[s].conf->redis,
-		    set_redis_auth(d->set, d->slot[s].conf), on_commands, d->slot[s].conf->id);
+	if (!w->commands_known && d->set->n_nodes > 1 &&
+	    d->slot[instance].errors->redis_error[0] == '\0')
+		(void)command_probe_start(d->loop, &d->slot[instance].conf->redis,
+		    set_redis_auth(d->set, d->slot[instance].conf), on_commands,
+		    d->slot[instance].conf->id);
 	w->began = now;
 	/* A finding must not be confirmed by the answers that have raised it. */
 	if (w->previous.checks++ % THOROUGH_EVERY == 0 ||
 	    finding[READINESS_REPLICAS].state == FINDING_SUSPECTED ||
 	    finding[READINESS_SETUP].state == FINDING_SUSPECTED)
-		survey_thoroughly(s);
-	return survey_begin(s, SURVEY_PERIODIC, NULL);
+		survey_thoroughly(instance);
+	return survey_begin(instance, SURVEY_PERIODIC, NULL);
 }
 
 /*
@@ -369,10 +372,11 @@ readiness_watch_restart(void)
 }
 
 void
-readiness_watch_poll(int s, bool afresh, struct readiness *v)
+readiness_watch_poll(int instance, bool afresh, struct readiness *v)
 {
-	struct readiness_watch *w = &master_of(s)->readiness;
-	const struct survey *facts = afresh ? NULL : survey_read(s, SURVEY_WAIT, NULL, clock_ms());
+	struct readiness_watch *w = &master_of(instance)->readiness;
+	const struct survey *facts =
+	    afresh ? NULL : survey_read(instance, SURVEY_WAIT, NULL, clock_ms());
 
 	*v = (struct readiness){ .pending = true,
 		.cause = "measuring",
@@ -382,18 +386,18 @@ readiness_watch_poll(int s, bool afresh, struct readiness *v)
 		host_names_forget();
 	w->polled = clock_ms();
 	if (facts == NULL) {
-		survey_thoroughly(s);
-		(void)survey_begin(s, SURVEY_WAIT, NULL);
-		facts = survey_read(s, SURVEY_WAIT, NULL, clock_ms());
+		survey_thoroughly(instance);
+		(void)survey_begin(instance, SURVEY_WAIT, NULL);
+		facts = survey_read(instance, SURVEY_WAIT, NULL, clock_ms());
 	}
 	if (facts != NULL && !facts->resolving)
 		readiness_judge(facts, v);
 }
 
 bool
-readiness_watch_members(int s, struct member_list *to)
+readiness_watch_members(int instance, struct member_list *to)
 {
-	const struct member_list *members = master_of(s)->readiness.members;
+	const struct member_list *members = master_of(instance)->readiness.members;
 
 	if (members != NULL)
 		memcpy(to, members, member_list_size(members));
@@ -401,8 +405,8 @@ readiness_watch_members(int s, struct member_list *to)
 }
 
 void
-readiness_watch_redis_connected(int s)
+readiness_watch_redis_connected(int instance)
 {
 	/* Probe its commands again: Redis may have restarted with another configuration. */
-	master_of(s)->readiness.commands_known = false;
+	master_of(instance)->readiness.commands_known = false;
 }

@@ -93,15 +93,15 @@ compare(struct replica_lag *w, const struct dataset *own)
 }
 
 static void
-on_local(int i, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
+on_local(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	struct replica_lag *w = &master_of(i)->lag;
+	struct replica_lag *w = &master_of(instance)->lag;
 
 	if (!w->asking)
 		return;
 	w->asking = false;
-	set_role(w, fault == REPLY_FINE ? compare(w, &sample_of(i)->data) : ENDPOINT_SILENT);
+	set_role(w, fault == REPLY_FINE ? compare(w, &sample_of(instance)->data) : ENDPOINT_SILENT);
 }
 
 static void
@@ -132,24 +132,24 @@ on_master(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 /* ---- an instance ---- */
 
 void
-replica_lag_close(int i)
+replica_lag_close(int instance)
 {
-	struct replica_lag *w = &master_of(i)->lag;
+	struct replica_lag *w = &master_of(instance)->lag;
 
 	probe_close(&w->master);
 	memset(w, 0, sizeof(*w));
 }
 
 void
-replica_lag_measure(int i, void (*changed)(int))
+replica_lag_measure(int instance, void (*changed)(int))
 {
-	struct replica_lag *w = &master_of(i)->lag;
+	struct replica_lag *w = &master_of(instance)->lag;
 	svip_ms now = clock_ms();
 	struct master_view named;
 
 	tell = changed;
-	w->instance = i;
-	named = context_master(i, now);
+	w->instance = instance;
+	named = context_master(instance, now);
 	if (!named.majority) {
 		probe_close(&w->master);
 		w->asking = false;
@@ -157,7 +157,7 @@ replica_lag_measure(int i, void (*changed)(int))
 		return;
 	}
 	if (named.me) {
-		replica_lag_close(i);
+		replica_lag_close(instance);
 		w->role = ENDPOINT_MASTER;
 		return;
 	}
@@ -176,8 +176,8 @@ replica_lag_measure(int i, void (*changed)(int))
 }
 
 void
-replica_lag_get(int i, struct endpoint *e)
+replica_lag_get(int instance, struct endpoint *e)
 {
-	e->role = master_of(i)->lag.role;
-	e->lag = master_of(i)->lag.lag;
+	e->role = master_of(instance)->lag.role;
+	e->lag = master_of(instance)->lag.lag;
 }
