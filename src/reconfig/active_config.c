@@ -66,50 +66,50 @@ enum {
 /* ---- one instance ---- */
 
 static void
-set_resets(const struct context *d, int s)
+set_resets(const struct context *d, int instance)
 {
 	svip_ms ms = min_ms(d->set->lease_ms / RESET_PART, RESET_MOST_MS);
 
-	vip_reset_clients(s, d->slot[s].conf->reset_connections ? ms : 0);
+	vip_reset_clients(instance, d->slot[instance].conf->reset_connections ? ms : 0);
 }
 
 static void
-set_fence(const struct context *d, int s)
+set_fence(const struct context *d, int instance)
 {
-	const struct set_instance *conf = d->slot[s].conf;
+	const struct set_instance *conf = d->slot[instance].conf;
 
-	fence_port(s, conf->fenced_port, conf->redis.port);
+	fence_port(instance, conf->fenced_port, conf->redis.port);
 	fence_resets(d->set->fence_resets);
 }
 
 void
-active_config_add(int s, const struct set_instance *conf)
+active_config_add(int instance, const struct set_instance *conf)
 {
 	struct context *d = context_get();
-	struct slot *slot = &d->slot[s];
+	struct slot *slot = &d->slot[instance];
 
-	*slot = (struct slot){ .conf = conf, .errors = &d->errors[s] };
+	*slot = (struct slot){ .conf = conf, .errors = &d->errors[instance] };
 	/* Clear the errors left by an earlier instance with this index. */
 	if (slot_errors_any(slot->errors))
 		memset(slot->errors, 0, sizeof(*slot->errors));
 	trigger_init(&slot->trigger);
 	memcpy(slot->name, conf->name, sizeof(conf->name));
-	vip_add(s, conf->interface, conf->address, conf->n_addresses);
-	set_resets(d, s);
-	vip_routes(s, conf->route, conf->n_routes);
-	set_fence(d, s);
+	vip_add(instance, conf->interface, conf->address, conf->n_addresses);
+	set_resets(d, instance);
+	vip_routes(instance, conf->route, conf->n_routes);
+	set_fence(d, instance);
 	endpoints_follow();
-	announcer_add(s, slot->name);
-	sentinel_add(d->sentinels, s, conf->name);
-	redis_server_add(d->redis, s, conf->id, &conf->redis);
-	movers_look(s);
-	track_look(s);
+	announcer_add(instance, slot->name);
+	sentinel_add(d->sentinels, instance, conf->name);
+	redis_server_add(d->redis, instance, conf->id, &conf->redis);
+	movers_look(instance);
+	track_look(instance);
 }
 
 bool
-active_config_ends(int i, const struct settings *new)
+active_config_ends(int instance, const struct settings *new)
 {
-	const struct set_instance *was = context_get()->slot[i].conf,
+	const struct set_instance *was = context_get()->slot[instance].conf,
 	                          *conf = change_find(new, was->id);
 
 	return conf == NULL || strcmp(was->interface, conf->interface) != 0 ||
@@ -122,31 +122,31 @@ active_config_ends(int i, const struct settings *new)
  * reload starts only when the kernel's network configuration lock (RTNL) is free.
  */
 static void
-take_away(struct context *d, int s)
+take_away(struct context *d, int instance)
 {
-	log_notice(
-	    "%s: removed from the configuration, or its addresses have changed", d->slot[s].name);
-	if (d->core.inst[s].kernel != KERNEL_CLEAR)
-		vip_await(s);
-	if (d->core.inst[s].kernel != KERNEL_CLEAR)
+	log_notice("%s: removed from the configuration, or its addresses have changed",
+	    d->slot[instance].name);
+	if (d->core.inst[instance].kernel != KERNEL_CLEAR)
+		vip_await(instance);
+	if (d->core.inst[instance].kernel != KERNEL_CLEAR)
 		log_error("%s: the kernel keeps an address; its lifetime ends it within %lld ms",
-		    d->slot[s].name, (long long)(d->set->lease_ms + d->set->guard_ms));
-	failover_close(s);
-	auto_failover_close(s);
-	client_probe_close(s);
-	movers_close(s);
-	track_close(s);
-	steering_close(s);
-	endpoints_close(s);
+		    d->slot[instance].name, (long long)(d->set->lease_ms + d->set->guard_ms));
+	failover_close(instance);
+	auto_failover_close(instance);
+	client_probe_close(instance);
+	movers_close(instance);
+	track_close(instance);
+	steering_close(instance);
+	endpoints_close(instance);
 	/* Closing the connections fails their queries. By then nobody must wait for those. */
-	master_clear(s);
-	sentinel_remove(d->sentinels, s);
-	redis_server_remove(d->redis, s);
-	announcer_stop(s);
-	conflict_stop(s);
-	vip_remove(s);
-	core_remove(&d->core, s);
-	master_clear(s); /* of what those failures have left */
+	master_clear(instance);
+	sentinel_remove(d->sentinels, instance);
+	redis_server_remove(d->redis, instance);
+	announcer_stop(instance);
+	conflict_stop(instance);
+	vip_remove(instance);
+	core_remove(&d->core, instance);
+	master_clear(instance); /* of what those failures have left */
 }
 
 /* ---- all instances ---- */

@@ -23,9 +23,10 @@ config_peers_heads_for(const struct peer *peer, const struct settings *set)
 }
 
 bool
-config_peers_is_alive(const struct context *d, int p)
+config_peers_is_alive(const struct context *d, int node)
 {
-	return p != d->core.conf.self && core_peer_state(&d->core, p, clock_ms()) == PEER_ALIVE;
+	return node != d->core.conf.self &&
+	       core_peer_state(&d->core, node, clock_ms()) == PEER_ALIVE;
 }
 
 uint64_t
