@@ -13,9 +13,9 @@ context_get(void)
 }
 
 bool
-context_holds(int s)
+context_holds(int instance)
 {
-	const struct instance *in = &state.core.inst[s];
+	const struct instance *in = &state.core.inst[instance];
 
 	return core_holds(&state.core, in) && clock_ms() < in->lease_end;
 }
@@ -31,16 +31,16 @@ context_holds_any(void)
 }
 
 struct master_view
-context_master(int s, svip_ms now)
+context_master(int instance, svip_ms now)
 {
-	return master_view_read(
-	    &state.core, state.set, s, &state.slot[s].names, state.slot[s].ping, now);
+	return master_view_read(&state.core, state.set, instance, &state.slot[instance].names,
+	    state.slot[instance].ping, now);
 }
 
 bool
-context_may_be_replaced(int s)
+context_may_be_replaced(int instance)
 {
-	struct master_view m = context_master(s, clock_ms());
+	struct master_view m = context_master(instance, clock_ms());
 
-	return tracker_may_replace_me(&state.slot[s].tracker, &m);
+	return tracker_may_replace_me(&state.slot[instance].tracker, &m);
 }

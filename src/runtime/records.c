@@ -14,13 +14,13 @@ static struct queue {
 } queues[RECORD_KINDS];
 
 void
-records_queue(enum record_kind kind, int s, records_fill *fill)
+records_queue(enum record_kind kind, int instance, records_fill *fill)
 {
 	struct queue *q = &queues[kind];
 
 	q->fill = fill;
-	q->n += !q->marked[s];
-	q->marked[s] = true;
+	q->n += !q->marked[instance];
+	q->marked[instance] = true;
 }
 
 /* Returns RECORD_KINDS if all queues are empty. */
