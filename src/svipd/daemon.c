@@ -193,26 +193,26 @@ on_ping_watchdog(struct ev_loop *loop, ev_timer *w, int revents)
  * are unchanged. Otherwise it starts the instance without any address.
  */
 static void
-slot_begin(struct context *d, int s)
+slot_begin(struct context *d, int instance)
 {
-	uint64_t id = d->slot[s].conf->id, epoch;
+	uint64_t id = d->slot[instance].conf->id, epoch;
 	svip_ms until;
 	bool held = holds_left(id, &epoch, &until);
 
-	if (held && vip_inherit(s, until)) {
-		events_post(.kind = EV_INHERIT, .instance = s, .epoch = epoch, .until = until,
-		    .yes = holds_by_consent(id));
+	if (held && vip_inherit(instance, until)) {
+		events_post(.kind = EV_INHERIT, .instance = instance, .epoch = epoch,
+		    .until = until, .yes = holds_by_consent(id));
 		log_notice("%s: resuming the previous process's lease, %lld ms left",
-		    d->slot[s].name, (long long)(until - clock_ms()));
+		    d->slot[instance].name, (long long)(until - clock_ms()));
 		return;
 	}
 	if (held) {
 		log_notice(
 		    "%s: the previous process held the VIP, but an address has changed since, or has expired: removed until the Sentinels confirm this node again",
-		    d->slot[s].name);
+		    d->slot[instance].name);
 		holds_clear(id);
 	}
-	vip_start(s);
+	vip_start(instance);
 }
 
 static void

@@ -106,13 +106,14 @@ pause_until(const struct handover *h)
 }
 
 static void
-copy_lags(int i, struct slot *slot)
+copy_lags(int instance, struct slot *slot)
 {
 	static struct member_list all;
 
 	for (int p = 0; p < SVIP_NODES_MAX; p++)
 		slot->behind_ms[p] = -1;
-	if (slot->readiness.epoch != slot->epochs.current || !readiness_watch_members(i, &all))
+	if (slot->readiness.epoch != slot->epochs.current ||
+	    !readiness_watch_members(instance, &all))
 		return;
 	for (int k = 0; k < all.n; k++) {
 		if (all.replica[k].row.node != -1)
@@ -122,12 +123,12 @@ copy_lags(int i, struct slot *slot)
 
 /* The subnets only suggest that the VIP is on the wrong interface. The client probes decide. */
 static void
-copy_network(int i, struct slot *slot)
+copy_network(int instance, struct slot *slot)
 {
 	const struct context *d = context_get();
 	int used = d->set->client_check ? clients_use_interface(&d->core, &slot->clients) : -1;
 
-	slot->network = vip_network(i);
+	slot->network = vip_network(instance);
 	slot->network.apart &= used == 0;
 	if (used == 1)
 		slot->network.other[0] = '\0';
@@ -139,34 +140,34 @@ copy_network(int i, struct slot *slot)
  * process may be reading.
  */
 static void
-copy_instance(const struct context *d, struct snapshot *to, int i)
+copy_instance(const struct context *d, struct snapshot *to, int instance)
 {
-	struct slot slot = d->slot[i];
+	struct slot slot = d->slot[instance];
 
 	for (int s = 0; s < d->core.conf.n_sentinels; s++)
-		to->core.master[s][i] = d->core.master[s][i];
-	to->redis_expiry[i] = login_check_redis_expiry(i);
+		to->core.master[s][instance] = d->core.master[s][instance];
+	to->redis_expiry[instance] = login_check_redis_expiry(instance);
 	slot.conf = &to->active.instance[slot.conf - d->set->instance];
 	slot.errors = &to->none;
-	if (slot_errors_any(&d->errors[i])) {
-		to->errors[i] = d->errors[i];
-		slot.errors = &to->errors[i];
+	if (slot_errors_any(&d->errors[instance])) {
+		to->errors[instance] = d->errors[instance];
+		slot.errors = &to->errors[instance];
 	}
-	announcer_count(i, &slot.announcements, &slot.announcement_errors);
+	announcer_count(instance, &slot.announcements, &slot.announcement_errors);
 	slot.handover_runs = slot.handover != NULL && !handover_ended(slot.handover);
 	slot.handover_pause_until = pause_until(slot.handover);
 	if (slot.handover_runs && slot.handover->opt.kind == HANDOVER_STOPPING &&
 	    slot.handover->step < HANDOVER_ASKED)
 		slot.stop_began = slot.handover->began;
-	slot.rewrite_failed = redis_server_rewrite_failed(d->redis, i);
-	slot.upstream = redis_server_upstream(d->redis, i);
-	copy_lags(i, &slot);
+	slot.rewrite_failed = redis_server_rewrite_failed(d->redis, instance);
+	slot.upstream = redis_server_upstream(d->redis, instance);
+	copy_lags(instance, &slot);
 	slot.auto_failover.paused = permit_paused();
-	slot.auto_failover.no_aof = redis_server_volatile(d->redis, i);
-	copy_network(i, &slot);
-	slot.deaf = vip_deaf(i);
-	slot.route_error = vip_route_error(i, &slot.route);
-	to->slot[i] = slot;
+	slot.auto_failover.no_aof = redis_server_volatile(d->redis, instance);
+	copy_network(instance, &slot);
+	slot.deaf = vip_deaf(instance);
+	slot.route_error = vip_route_error(instance, &slot.route);
+	to->slot[instance] = slot;
 }
 
 int
