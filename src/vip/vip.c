@@ -39,9 +39,9 @@ vip_fenced(void)
 }
 
 const struct rtnl_link *
-vip_link(int i)
+vip_link(int instance)
 {
-	return ifcache_link(v.vip[i].ifindex);
+	return ifcache_link(v.vip[instance].ifindex);
 }
 
 /* ---- requests ---- */
@@ -145,25 +145,25 @@ vip_tell_kernel(struct vip *p)
 }
 
 static void
-refuse(int i, int err)
+refuse(int instance, int err)
 {
-	vip_clear(i, NULL); /* remove the other addresses too: an instance has all or none */
-	v.vip[i].refused = err;
+	vip_clear(instance, NULL); /* remove the other addresses too: an instance has all or none */
+	v.vip[instance].refused = err;
 }
 
 static void
-kept(int i)
+kept(int instance)
 {
-	struct vip *p = &v.vip[i];
+	struct vip *p = &v.vip[instance];
 
 	if (p->state == VIP_HELD)
 		return;
-	vip_turn(i, VIP_HELD);
+	vip_turn(instance, VIP_HELD);
 	p->n_late = 0;
 	for (int k = 0; k < p->n; k++)
 		p->n_late += p->addr[k].family == 6;
-	unreachable_back(i, 4);
-	v.call.held(i);
+	unreachable_back(instance, 4);
+	v.call.held(instance);
 }
 
 /*
@@ -241,11 +241,11 @@ vip_is_going(const struct vip *p)
 }
 
 void
-vip_turn(int i, enum vip_state to)
+vip_turn(int instance, enum vip_state to)
 {
-	v.n_going -= vip_is_going(&v.vip[i]);
-	v.vip[i].state = to;
-	v.n_going += vip_is_going(&v.vip[i]);
+	v.n_going -= vip_is_going(&v.vip[instance]);
+	v.vip[instance].state = to;
+	v.n_going += vip_is_going(&v.vip[instance]);
 }
 
 static void
@@ -256,13 +256,13 @@ no_renewal(struct vip *p)
 }
 
 void
-vip_clear(int i, const char *what)
+vip_clear(int instance, const char *what)
 {
-	no_renewal(&v.vip[i]);
-	v.vip[i].inherited = 0;
-	v.vip[i].what = what;
-	v.vip[i].refused = v.vip[i].stays = 0;
-	vip_turn(i, VIP_LEAVES);
+	no_renewal(&v.vip[instance]);
+	v.vip[instance].inherited = 0;
+	v.vip[instance].what = what;
+	v.vip[instance].refused = v.vip[instance].stays = 0;
+	vip_turn(instance, VIP_LEAVES);
 }
 
 /*
@@ -359,18 +359,18 @@ vip_release_dropped(void)
 /* ---- releasing ---- */
 
 void
-vip_drop(int i, bool reset)
+vip_drop(int instance, bool reset)
 {
-	struct vip *p = &v.vip[i];
+	struct vip *p = &v.vip[instance];
 	svip_ms ms = min_ms(max_ms(p->until, p->inherited) - REMOVAL_MS - clock_ms(), p->reset_ms);
 
 	/* Skip the resets if the link is down, because none would arrive. */
 	p->parting_ms = reset && p->state == VIP_HELD && p->up && ms > 0 ? ms : 0;
 	if (p->parting_ms > 0 && v.unreset != 0)
-		v.call.unreset(i, v.unreset, ms);
+		v.call.unreset(instance, v.unreset, ms);
 	if (p->state >= VIP_WANTED) /* also catch clients that connect during the removal */
-		unreachable_expect(i, vip_link(i), p->addr, p->n);
-	vip_clear(i, NULL);
+		unreachable_expect(instance, vip_link(instance), p->addr, p->n);
+	vip_clear(instance, NULL);
 	if (p->parting_ms == 0) /* no resets: remove at once, as the lease may be over */
 		vip_tell_kernel(p);
 }
@@ -397,12 +397,12 @@ vip_leave(void)
 }
 
 void
-vip_lose(int i, const char *what)
+vip_lose(int instance, const char *what)
 {
-	no_renewal(&v.vip[i]);
-	if (v.vip[i].state == VIP_HELD)
-		vip_turn(i, VIP_WANTED);
-	v.call.lost(i, what);
+	no_renewal(&v.vip[instance]);
+	if (v.vip[instance].state == VIP_HELD)
+		vip_turn(instance, VIP_WANTED);
+	v.call.lost(instance, what);
 }
 
 /*
@@ -410,17 +410,17 @@ vip_lose(int i, const char *what)
  * renewed only if that succeeded, so a renewal that came too late extends nothing.
  */
 static void
-renewed(int i, int rc)
+renewed(int instance, int rc)
 {
-	struct vip *p = &v.vip[i];
+	struct vip *p = &v.vip[instance];
 	struct rtnl_work *w = rc == 0 && p->until > p->expires ? prepare_request(p) : NULL;
 
 	if (w != NULL)
 		rtnl_do_later(w);
 	else if (rc == -ENOENT)
-		vip_lose(i, "its nftables entry expired, or another program removed it");
+		vip_lose(instance, "its nftables entry expired, or another program removed it");
 	else if (rc != 0 && rc != -ETIME)
-		vip_lose(i, strerror(-rc));
+		vip_lose(instance, strerror(-rc));
 	/* After -ETIME the loop was late, and the core's next lease check releases. */
 }
 
@@ -448,9 +448,9 @@ vip_renew_all(void)
 }
 
 void
-vip_renew(int i, svip_ms until)
+vip_renew(int instance, svip_ms until)
 {
-	struct vip *p = &v.vip[i];
+	struct vip *p = &v.vip[instance];
 
 	p->until = until;
 	p->inherited = 0;
@@ -462,9 +462,9 @@ vip_renew(int i, svip_ms until)
 }
 
 static void
-take(int i, svip_ms until)
+take(int instance, svip_ms until)
 {
-	struct vip *p = &v.vip[i];
+	struct vip *p = &v.vip[instance];
 	int err = v.refuse;
 
 	p->until = until;
@@ -472,32 +472,33 @@ take(int i, svip_ms until)
 	p->misplaced = false;
 	rtnl_wake();
 	if (err == 0 && vip_fenced())
-		err = -fence_open(i, until);
+		err = -fence_open(instance, until);
 	if (err == 0)
 		vip_tell_kernel(p);
 	else if (err == EINPROGRESS) /* another program delays the tables; on_torn() retries */
-		vip_turn(i, VIP_LATER);
+		vip_turn(instance, VIP_LATER);
 	else
-		refuse(i, err);
+		refuse(instance, err);
 }
 
 void
-vip_hold(int i, svip_ms until)
+vip_hold(int instance, svip_ms until)
 {
-	if (vip_is_going(&v.vip[i])) { /* a duplicate that another program added is being removed */
-		v.vip[i].refused = EBUSY;
+	if (vip_is_going(
+	        &v.vip[instance])) { /* a duplicate that another program added is being removed */
+		v.vip[instance].refused = EBUSY;
 		return;
 	}
-	if (v.vip[i].state == VIP_GONE)
-		vip_turn(i, VIP_WANTED);
+	if (v.vip[instance].state == VIP_GONE)
+		vip_turn(instance, VIP_WANTED);
 	if (until <= clock_ms()) /* the loop was late; the core's next lease check releases */
 		return;
-	if (v.vip[i].state == VIP_HELD)
-		vip_renew(i, until);
-	else if (v.vip[i].state == VIP_LATER)
-		v.vip[i].until = until;
+	if (v.vip[instance].state == VIP_HELD)
+		vip_renew(instance, until);
+	else if (v.vip[instance].state == VIP_LATER)
+		v.vip[instance].until = until;
 	else
-		take(i, until);
+		take(instance, until);
 }
 
 void

@@ -19,27 +19,29 @@ struct rtnl_link;
  * index.
  */
 struct vip_calls {
-	void (*held)(int i); /* the kernel has confirmed that all addresses are present */
-	void (*refused)(int i, int err); /* the kernel refused to add an address; none is present */
-	void (*clear)(int i);            /* the kernel has confirmed that none is present */
-	void (*stuck)(int i, int err);   /* the kernel refused to remove an address */
+	void (*held)(int instance); /* the kernel has confirmed that all addresses are present */
+	void (*refused)(
+	    int instance, int err);  /* the kernel refused to add an address; none is present */
+	void (*clear)(int instance); /* the kernel has confirmed that none is present */
+	void (*stuck)(int instance, int err); /* the kernel refused to remove an address */
 	/* An address that should be held has disappeared, or nftables blocks it. */
-	void (*lost)(int i, const char *what);
-	void (*link)(int i, bool up); /* the interface went up or down, appeared or disappeared */
+	void (*lost)(int instance, const char *what);
+	void (*link)(
+	    int instance, bool up); /* the interface went up or down, appeared or disappeared */
 	/* The interface has a new MAC or index, so the addresses must be announced again. */
-	void (*relinked)(int i);
-	void (*ready)(int i); /* the instance's IPv6 addresses have become reachable */
-	void (*locals)(void); /* this host's own addresses have changed */
+	void (*relinked)(int instance);
+	void (*ready)(int instance); /* the instance's IPv6 addresses have become reachable */
+	void (*locals)(void);        /* this host's own addresses have changed */
 	/*
 	 * Called before the addresses are removed if the kernel cannot reset connections (err is a
 	 * positive errno). The callee has left_ms to close the clients' connections by other means.
 	 */
-	void (*unreset)(int i, int err, svip_ms left_ms);
+	void (*unreset)(int instance, int err, svip_ms left_ms);
 	/*
 	 * Called after the addresses are removed: n client connections were reset. err is 0, ETIME
 	 * if time ran out with some left, or the errno with which the kernel refused.
 	 */
-	void (*reset)(int i, int n, int err, svip_ms took_ms);
+	void (*reset)(int instance, int n, int err, svip_ms took_ms);
 };
 
 /*
@@ -89,39 +91,39 @@ bool vip_refuses(void); /* true if every hold is refused for lack of nftables */
 void vip_sweep(const struct svip_addr *);
 
 /* Returns true if the kernel has confirmed that all addresses are present. */
-bool vip_held(int i);
+bool vip_held(int instance);
 
 /*
  * Returns true if all of the instance's IPv6 addresses are reachable. Linux accepts an address at
  * once, but adds its route a moment later (addrconf_dad_work() in net/ipv6/addrconf.c). A client
  * that learns of the address before that loses its first segment.
  */
-bool vip_ready(int i);
+bool vip_ready(int instance);
 
 /*
- * Registers instance i (0 to SVIP_INSTANCES_MAX - 1) with its interface and a copy of its
+ * Registers the instance (0 to SVIP_INSTANCES_MAX - 1) with its interface and a copy of its
  * addresses.
  */
-void vip_add(int i, const char *interface, const struct svip_addr *, int n);
+void vip_add(int instance, const char *interface, const struct svip_addr *, int n);
 
 /*
  * Tries to inherit the addresses from a previous svipd, without touching them; calls link() first.
  * Returns true, and counts them as held, if all are present as svipd adds them, have a limited
  * lifetime, and are allowed by the fence. `until` is the end of that process's hold.
  */
-bool vip_inherit(int i, svip_ms until);
+bool vip_inherit(int instance, svip_ms until);
 
 /*
  * Starts an instance that inherits nothing, and calls link(). The next vip_confirm() removes
  * leftover addresses, and calls clear() or stuck().
  */
-void vip_start(int i);
+void vip_start(int instance);
 
 /* Returns the instance's addresses, valid until vip_remove(). An unused index gives NULL and 0. */
-const struct svip_addr *vip_addresses(int i, int *n);
+const struct svip_addr *vip_addresses(int instance, int *n);
 
 /* Forgets the instance; its addresses must be gone. */
-void vip_remove(int i);
+void vip_remove(int instance);
 
 /*
  * Holds all addresses until `until`. If this process fails, the kernel ends the hold: nftables
@@ -129,7 +131,7 @@ void vip_remove(int i);
  * yet, it adds them and calls held() or refused(). Otherwise vip_confirm() renews them, and calls
  * lost() if the kernel refuses.
  */
-void vip_hold(int i, svip_ms until);
+void vip_hold(int instance, svip_ms until);
 
 /*
  * Returns the address lifetime in whole seconds for a hold of `left` more ms, or 0 if that is too
@@ -142,7 +144,7 @@ svip_ms vip_lifetime_s(svip_ms left);
  * Starts to release the addresses. vip_confirm() then resets the clients' connections (if `reset`),
  * completes the removal and reports the result.
  */
-void vip_drop(int i, bool reset);
+void vip_drop(int instance, bool reset);
 
 /*
  * Sends the queued renewals, and removes the addresses of all instances that were dropped or
@@ -153,23 +155,23 @@ void vip_drop(int i, bool reset);
 void vip_confirm(void);
 
 /* Blocks until the kernel has finished releasing this instance. Call it after vip_confirm(). */
-void vip_await(int i);
+void vip_await(int instance);
 
 /*
  * Sets how long a release may spend resetting client connections, though never beyond the end of
  * the hold. Resetting blocks the event loop and delays the removal of the addresses. The default is
  * 0, for no resets.
  */
-void vip_reset_clients(int i, svip_ms ms);
+void vip_reset_clients(int instance, svip_ms ms);
 
 /*
  * Sets the instance's routes (copied). They are added after the addresses, restored with each
  * renewal, and removed after the addresses. Earlier routes that are not in the list are removed.
  */
-void vip_routes(int i, const struct svip_route *, int n);
+void vip_routes(int instance, const struct svip_route *, int n);
 
 /* Returns the positive errno of a route that cannot be added, with its index in *which, or 0. */
-int vip_route_error(int i, int *which);
+int vip_route_error(int instance, int *which);
 
 /* Returns the index of the interface that has this address; 0 if none does, or if it is a VIP. */
 int vip_local_on(const struct svip_addr *);
@@ -191,12 +193,12 @@ void vip_look_at_settings(void);
 /*
  * Returns the interface's arp_ignore if it suppresses ARP replies for one of the addresses, else 0.
  */
-int vip_deaf(int i);
+int vip_deaf(int instance);
 
 /* Finds out from the cached addresses whether the instance's belong on another interface. */
-struct vip_network vip_network(int i);
+struct vip_network vip_network(int instance);
 
 /* Returns the instance's link, valid during this loop iteration, or NULL if it does not exist. */
-const struct rtnl_link *vip_link(int i);
+const struct rtnl_link *vip_link(int instance);
 
 #endif

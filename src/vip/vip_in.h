@@ -122,13 +122,13 @@ struct vips *vip_all(void);
  * iteration or later, finds those that remain. They are removed, and then a callback reports the
  * result. `what` describes them in the log, or is NULL for no message.
  */
-void vip_clear(int i, const char *what);
+void vip_clear(int instance, const char *what);
 
-void vip_turn(int i, enum vip_state);
+void vip_turn(int instance, enum vip_state);
 bool vip_is_going(const struct vip *);
 
 /* Calls lost(), because addresses that should be held are gone. */
-void vip_lose(int i, const char *what);
+void vip_lose(int instance, const char *what);
 
 /* Retries acquiring the instances in the state VIP_LATER. */
 void vip_hold_later(void);
@@ -136,7 +136,7 @@ void vip_hold_later(void);
 /*
  * vip_renew() queues a renewal for the end of this loop iteration; vip_renew_all() sends the queue.
  */
-void vip_renew(int i, svip_ms until);
+void vip_renew(int instance, svip_ms until);
 void vip_renew_all(void);
 
 /*
@@ -210,7 +210,7 @@ int vip_monitor_listen(void);
 /*
  * Updates the instance from its cached link, and reports changes. With `first` it always reports.
  */
-void vip_refresh_link(int i, bool first);
+void vip_refresh_link(int instance, bool first);
 void vip_refresh_links(void); /* the same for all instances */
 
 /* vip_reconcile.c */

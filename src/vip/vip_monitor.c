@@ -15,10 +15,10 @@
 enum { LOOKS = 8 };
 
 void
-vip_refresh_link(int i, bool first)
+vip_refresh_link(int instance, bool first)
 {
 	struct vips *v = vip_all();
-	struct vip *p = &v->vip[i];
+	struct vip *p = &v->vip[instance];
 	const struct rtnl_link *l = ifcache_link_named(p->interface);
 	int ifindex = l != NULL ? l->ifindex : 0;
 	bool up = l != NULL && l->up, moved = p->ifindex != ifindex;
@@ -35,9 +35,9 @@ vip_refresh_link(int i, bool first)
 		p->arp_ignore = sysctl_arp_ignore(l->name);
 	if (first || up != p->up) {
 		p->up = up;
-		v->call.link(i, up);
+		v->call.link(instance, up);
 	} else if (up && p->state == VIP_HELD && (moved || new_mac)) {
-		v->call.relinked(i);
+		v->call.relinked(instance);
 	}
 }
 
@@ -84,18 +84,18 @@ vip_refresh_links(void)
  * that it is reachable.
  */
 static void
-be_ready(int i, int n)
+be_ready(int instance, int n)
 {
 	struct vips *v = vip_all();
-	struct vip *p = &v->vip[i];
+	struct vip *p = &v->vip[instance];
 
 	if (p->state != VIP_HELD || p->n_late == 0)
 		return;
 	p->n_late -= n;
 	if (p->n_late > 0)
 		return;
-	unreachable_back(i, 6);
-	v->call.ready(i);
+	unreachable_back(instance, 6);
+	v->call.ready(instance);
 }
 
 static void
@@ -152,9 +152,9 @@ on_settled(bool lost)
 /* ---- settings ---- */
 
 int
-vip_deaf(int i)
+vip_deaf(int instance)
 {
-	const struct vip *p = &vip_all()->vip[i];
+	const struct vip *p = &vip_all()->vip[instance];
 
 	for (int k = 0; k < p->n; k++) {
 		if (p->addr[k].family == 4 &&
@@ -167,10 +167,10 @@ vip_deaf(int i)
 }
 
 struct vip_network
-vip_network(int i)
+vip_network(int instance)
 {
-	const struct vip *p = &vip_all()->vip[i];
-	const struct rtnl_link *own = vip_link(i);
+	const struct vip *p = &vip_all()->vip[instance];
+	const struct rtnl_link *own = vip_link(instance);
 	struct vip_network n = { .apart = false };
 
 	if (own == NULL)

@@ -44,22 +44,22 @@ look_without(const struct rtnl_address *a)
 /* ---- addresses being released ---- */
 
 static void
-tell_clear(int i, int err)
+tell_clear(int instance, int err)
 {
 	struct vips *v = vip_all();
-	struct vip *p = &v->vip[i];
+	struct vip *p = &v->vip[instance];
 
-	vip_turn(i, VIP_GONE);
+	vip_turn(instance, VIP_GONE);
 	vip_routes_remove(p);
 	if (err != 0) {
-		unreachable_stop(i); /* send no ICMP errors: an address may still be here */
-		v->call.stuck(i, err);
+		unreachable_stop(instance); /* send no ICMP errors: an address may still be here */
+		v->call.stuck(instance, err);
 	} else if (p->refused != 0) {
-		v->call.refused(i, p->refused);
+		v->call.refused(instance, p->refused);
 	} else {
-		unreachable_begin(i, ifcache_source(p->ifindex, 4, p->addr, p->n),
+		unreachable_begin(instance, ifcache_source(p->ifindex, 4, p->addr, p->n),
 		    ifcache_source(p->ifindex, 6, p->addr, p->n));
-		v->call.clear(i);
+		v->call.clear(instance);
 	}
 }
 
@@ -68,12 +68,13 @@ tell_clear(int i, int err)
  * confirm the removal, or false if the kernel has refused to remove one.
  */
 static bool
-remove_found(int i)
+remove_found(int instance)
 {
-	struct vip *p = &vip_all()->vip[i];
+	struct vip *p = &vip_all()->vip[instance];
 	bool own = false;
 
-	for (const struct rtnl_address *a = ifcache_first(i); a != NULL; a = ifcache_next(a)) {
+	for (const struct rtnl_address *a = ifcache_first(instance); a != NULL;
+	     a = ifcache_next(a)) {
 		if (vip_ours(p, a))
 			own = true;
 		else
@@ -141,28 +142,29 @@ mends_now(struct vip *p)
  * make it look like the host's own address.
  */
 static void
-put_right(int i, bool endless)
+put_right(int instance, bool endless)
 {
-	struct vip *p = &vip_all()->vip[i];
+	struct vip *p = &vip_all()->vip[instance];
 
 	if (endless)
 		log_seldom(&p->endless_limit, VIP_COMPLAIN_MS,
 		    "%s: another program made the lifetime of a virtual address unlimited; restored",
 		    p->interface);
 	p->expires = SVIP_LONG_AGO;
-	vip_renew(i, p->until);
+	vip_renew(instance, p->until);
 }
 
 /* Compares the instance's addresses in the last dump with what was requested, and repairs them. */
 static void
-reconcile(int i)
+reconcile(int instance)
 {
 	struct vips *v = vip_all();
-	struct vip *p = &v->vip[i];
+	struct vip *p = &v->vip[instance];
 	int found = 0;
 	bool foreign = false, endless = false, misplaced = false;
 
-	for (const struct rtnl_address *a = ifcache_first(i); a != NULL; a = ifcache_next(a)) {
+	for (const struct rtnl_address *a = ifcache_first(instance); a != NULL;
+	     a = ifcache_next(a)) {
 		const struct svip_addr *ours = vip_ours(p, a);
 
 		if (ours == NULL) {
@@ -181,16 +183,16 @@ reconcile(int i)
 		    "%s: another program added a duplicate of the virtual address; removing it",
 		    p->interface);
 	if (p->state == VIP_GONE && (found > 0 || foreign))
-		vip_clear(i, "a virtual address that this node doesn't hold");
+		vip_clear(instance, "a virtual address that this node doesn't hold");
 	if (p->state != VIP_HELD)
 		return;
 	p->misplaced = misplaced;
 	if (found >= p->n && (endless || (misplaced && mends_now(p))))
-		put_right(i, endless);
+		put_right(instance, endless);
 	if (found < p->n && !p->request->work.under_way) {
 		if (!mends_now(p))
-			vip_turn(i, VIP_LATER);
-		vip_lose(i, "another program removed it");
+			vip_turn(instance, VIP_LATER);
+		vip_lose(instance, "another program removed it");
 	}
 }
 
@@ -301,9 +303,9 @@ vip_confirm(void)
 }
 
 void
-vip_await(int i)
+vip_await(int instance)
 {
-	for (int looks = 0; looks < LOOKS_MAX && vip_is_going(&vip_all()->vip[i]); looks++) {
+	for (int looks = 0; looks < LOOKS_MAX && vip_is_going(&vip_all()->vip[instance]); looks++) {
 		rtnl_finish();
 		vip_confirm();
 	}

@@ -95,9 +95,9 @@ vip_routes_done(struct vip *p, const struct vip_request *o)
 }
 
 int
-vip_route_error(int i, int *which)
+vip_route_error(int instance, int *which)
 {
-	const struct vip_routes *all = vip_all()->vip[i].routes;
+	const struct vip_routes *all = vip_all()->vip[instance].routes;
 
 	for (*which = 0; all != NULL && *which < all->n; ++*which) {
 		if (all->outcome[*which].failures == FAILURES_SURE)
@@ -194,9 +194,9 @@ vip_routes_busy(void)
 /* ---- configuration ---- */
 
 void
-vip_routes(int i, const struct svip_route *route, int n)
+vip_routes(int instance, const struct svip_route *route, int n)
 {
-	struct vip *p = &vip_all()->vip[i];
+	struct vip *p = &vip_all()->vip[instance];
 	bool same = n == (p->routes != NULL ? p->routes->n : 0);
 
 	for (int k = 0; same && k < n; k++)
@@ -209,5 +209,5 @@ vip_routes(int i, const struct svip_route *route, int n)
 	p->routes->n = n;
 	memcpy(p->routes->route, route, (size_t)n * sizeof(*route));
 	if (p->state == VIP_HELD)
-		vip_renew(i, p->until);
+		vip_renew(instance, p->until);
 }

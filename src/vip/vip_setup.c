@@ -107,15 +107,15 @@ vip_refuses(void)
 }
 
 bool
-vip_held(int i)
+vip_held(int instance)
 {
-	return vip_all()->vip[i].state == VIP_HELD;
+	return vip_all()->vip[instance].state == VIP_HELD;
 }
 
 bool
-vip_ready(int i)
+vip_ready(int instance)
 {
-	return vip_all()->vip[i].n_late == 0;
+	return vip_all()->vip[instance].n_late == 0;
 }
 
 void
@@ -132,10 +132,10 @@ vip_fini(bool leave)
 }
 
 void
-vip_add(int i, const char *interface, const struct svip_addr *addr, int n)
+vip_add(int instance, const char *interface, const struct svip_addr *addr, int n)
 {
 	struct vips *v = vip_all();
-	struct vip *p = &v->vip[i];
+	struct vip *p = &v->vip[instance];
 
 	assert(p->state == VIP_UNUSED && n >= 1 && n <= SVIP_ADDRESSES_MAX);
 	p->addr = calloc((size_t)n, sizeof(*addr));
@@ -144,41 +144,42 @@ vip_add(int i, const char *interface, const struct svip_addr *addr, int n)
 		abort();
 	memcpy(p->addr, addr, (size_t)n * sizeof(*addr));
 	p->n = n;
-	p->request = vip_request_new(i, n);
-	ifcache_join(i, p->addr, n, p->member);
+	p->request = vip_request_new(instance, n);
+	ifcache_join(instance, p->addr, n, p->member);
 	memcpy(p->interface, interface, strnlen(interface, IFNAMSIZ - 1));
 	p->state = VIP_GONE;
-	if (i >= v->top)
-		v->top = i + 1;
-	fence_add(i, p->interface, p->addr, p->n);
+	if (instance >= v->top)
+		v->top = instance + 1;
+	fence_add(instance, p->interface, p->addr, p->n);
 }
 
 const struct svip_addr *
-vip_addresses(int i, int *n)
+vip_addresses(int instance, int *n)
 {
-	*n = vip_all()->vip[i].n;
-	return vip_all()->vip[i].addr;
+	*n = vip_all()->vip[instance].n;
+	return vip_all()->vip[instance].addr;
 }
 
 void
-vip_reset_clients(int i, svip_ms ms)
+vip_reset_clients(int instance, svip_ms ms)
 {
-	vip_all()->vip[i].reset_ms = ms;
+	vip_all()->vip[instance].reset_ms = ms;
 }
 
 bool
-vip_inherit(int i, svip_ms until)
+vip_inherit(int instance, svip_ms until)
 {
 	struct vips *v = vip_all();
-	struct vip *p = &v->vip[i];
+	struct vip *p = &v->vip[instance];
 	svip_ms now = clock_ms();
 	int found = 0;
 
-	vip_refresh_link(i, true);
+	vip_refresh_link(instance, true);
 	if (!p->up || v->observe || v->refuse != 0 || v->dirty)
 		return false;
 	ifcache_sort(); /* uses vip_init()'s dump; later changes arrive as notifications */
-	for (const struct rtnl_address *a = ifcache_first(i); a != NULL; a = ifcache_next(a)) {
+	for (const struct rtnl_address *a = ifcache_first(instance); a != NULL;
+	     a = ifcache_next(a)) {
 		const struct svip_addr *ours = vip_ours(p, a);
 
 		if (ours == NULL || (a->flags & IFA_F_PERMANENT) != 0)
@@ -186,37 +187,37 @@ vip_inherit(int i, svip_ms until)
 		p->misplaced |= !vip_placed(a, p, ours);
 		found++;
 	}
-	if (found != p->n || (vip_fenced() && fence_ends(i) <= now))
+	if (found != p->n || (vip_fenced() && fence_ends(instance) <= now))
 		return false;
-	vip_turn(i, VIP_HELD);
+	vip_turn(instance, VIP_HELD);
 	p->until = p->expires = now; /* so that the first renewal sets both anew */
 	p->inherited = until;
 	return true;
 }
 
 void
-vip_start(int i)
+vip_start(int instance)
 {
-	vip_refresh_link(i, true);
+	vip_refresh_link(instance, true);
 	if (vip_all()->observe)
 		ifcache_sort(); /* lets ifcache_first() find them in vip_init()'s dump */
-	vip_clear(i, "left over");
+	vip_clear(instance, "left over");
 }
 
 void
-vip_remove(int i)
+vip_remove(int instance)
 {
 	struct vips *v = vip_all();
 
-	fence_remove(i);
-	vip_turn(i, VIP_UNUSED);
-	unreachable_stop(i);
-	ifcache_leave(v->vip[i].n, v->vip[i].member);
-	free(v->vip[i].addr);
-	free(v->vip[i].member);
-	free(v->vip[i].routes);
-	vip_request_free(v->vip[i].request);
-	memset(&v->vip[i], 0, sizeof(v->vip[i]));
+	fence_remove(instance);
+	vip_turn(instance, VIP_UNUSED);
+	unreachable_stop(instance);
+	ifcache_leave(v->vip[instance].n, v->vip[instance].member);
+	free(v->vip[instance].addr);
+	free(v->vip[instance].member);
+	free(v->vip[instance].routes);
+	vip_request_free(v->vip[instance].request);
+	memset(&v->vip[instance], 0, sizeof(v->vip[instance]));
 }
 
 int
