@@ -398,7 +398,10 @@ read_answers(const struct reading *r)
 			to->busy = true;
 			f->asking |= is_awaited(r, e);
 		}
-		/* For a forecast, the offset and priority that the master and Sentinel list are newer. */
+		/*
+		 * For a forecast, the offset and priority that the master and Sentinel list are
+		 * newer.
+		 */
 		if (!survey_is_urgent(r->user)) {
 			to->data = (struct dataset){ 0 };
 			to->priority = -1;

@@ -66,7 +66,9 @@ const struct causes *problems_find(const struct report *);
 /* Returns the next step for an instance's state, or NULL. It is valid until the next call. */
 const char *problems_next(const struct report *, int instance);
 
-/* Returns true if no node reports holding the VIP, but one that this node cannot hear may hold it. */
+/*
+ * Returns true if no node reports holding the VIP, but one that this node cannot hear may hold it.
+ */
 bool problems_holder_unknown(const struct report *, int instance);
 
 /*

@@ -48,7 +48,9 @@ clients_use_interface(const struct core *core, const struct clients *about)
 		if (uses_interface(&about->peer[p]) > peers)
 			peers = uses_interface(&about->peer[p]);
 	}
-	/* Hosts may differ, so the peers' results count only on a node without its own: the holder. */
+	/*
+	 * Hosts may differ, so the peers' results count only on a node without its own: the holder.
+	 */
 	return own != -1 ? own : peers;
 }
 

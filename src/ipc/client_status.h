@@ -96,8 +96,8 @@ void clients_verdict(
     const struct core *, const struct clients *, svip_ms now, struct clients_verdict *);
 
 /*
- * Returns whether the probes reach the VIP through its configured interface: 1 if they do, 0 if they
- * fail or take another interface, and -1 if there are none yet.
+ * Returns whether the probes reach the VIP through its configured interface: 1 if they do, 0 if
+ * they fail or take another interface, and -1 if there are none yet.
  */
 int clients_use_interface(const struct core *, const struct clients *);
 

@@ -197,7 +197,9 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 	if (own->address >= conf->n_addresses)
 		own->address = 0;
 	via = route_probe(&conf->address[own->address]);
-	/* If one address seems to belong on another interface, the others prove nothing about it. */
+	/*
+	 * If one address seems to belong on another interface, the others prove nothing about it.
+	 */
 	c.on_interface = link != NULL && via == link->ifindex &&
 	                 (network.other[0] == '\0' ||
 	                     svip_addr_same(&network.address, &conf->address[own->address]));

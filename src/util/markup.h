@@ -26,8 +26,8 @@ bool markup_is_server(const char *text); /* or with ‹redis› */
 size_t markup_command_length(const char *text);
 
 /*
- * Copies advice to `out`, and cleans it. If it is too long, or a command has a '?', which stands for
- * a byte that cannot be printed, all commands are omitted: a part of them could do harm.
+ * Copies advice to `out`, and cleans it. If it is too long, or a command has a '?', which stands
+ * for a byte that cannot be printed, all commands are omitted: a part of them could do harm.
  */
 void markup_fit(char *out, size_t size, const char *text);
 

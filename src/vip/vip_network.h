@@ -14,8 +14,8 @@ struct vip_network {
 	struct svip_addr address;
 	/*
 	 * The instance's interface is in a different subnet. Without any, it may be a deliberate
-	 * choice, such as a macvlan or, behind a load balancer, lo. In a snapshot, it is set only once the
-	 * client probes agree.
+	 * choice, such as a macvlan or, behind a load balancer, lo. In a snapshot, it is set only
+	 * once the client probes agree.
 	 */
 	bool apart;
 };
