@@ -62,7 +62,7 @@ build()
 		patch -s -p1 -d "$work" <"$patches/$name.patch" || return 1
 	done
 	for file in "$work"/src/core/*.c "$top"/src/util/address.c "$top"/src/util/state_names.c "$top"/src/wire/heartbeat.c \
-	    "$top"/src/wire/cursor.c "$top"/src/util/text.c; do
+	    "$top"/src/wire/cursor.c "$top"/src/util/text.c "$top"/src/util/markup.c; do
 		objects="$objects $(object "$file")" || return 1
 	done
 	for file in "$top"/tests/sim/*.c; do
