@@ -182,19 +182,19 @@ open_file(const char *path, off_t *size)
 }
 
 static int
-write_record(int instance)
+write_record(int i)
 {
-	const struct record *r = &h.record[instance];
-	ssize_t n = pwrite(file_fd, r, sizeof(*r), (off_t)instance * (off_t)sizeof(*r));
+	const struct record *r = &h.record[i];
+	ssize_t n = pwrite(file_fd, r, sizeof(*r), (off_t)i * (off_t)sizeof(*r));
 
 	return n == sizeof(*r) ? 0 : n == -1 ? -errno : -EIO;
 }
 
 static void
-note_filed(int instance, const struct record *r)
+note_filed(int i, const struct record *r)
 {
-	h.filed[instance].id = r->id;
-	h.filed[instance].until = r->held ? r->until : 0;
+	h.filed[i].id = r->id;
+	h.filed[i].until = r->held ? r->until : 0;
 }
 
 /*
@@ -268,9 +268,9 @@ on_written(void *ctx, int rc)
 
 /* Sets record i and queues it for writing. Unless `held` is HELD_NOT, the hold ends at `until`. */
 static void
-put(int instance, enum held held, uint64_t id, uint64_t epoch, svip_ms until)
+put(int i, enum held held, uint64_t id, uint64_t epoch, svip_ms until)
 {
-	struct record *r = &h.record[instance];
+	struct record *r = &h.record[i];
 
 	*r = h.self;
 	r->held = (uint8_t)held;
@@ -279,13 +279,13 @@ put(int instance, enum held held, uint64_t id, uint64_t epoch, svip_ms until)
 	r->boottime = held ? clock_boottime(until) : 0;
 	r->until = until;
 	crypto_mac_append(CRYPTO_RECORD, (uint8_t *)r, offsetof(struct record, tag));
-	h.left[instance] = false;
-	if (instance >= h.top)
-		h.top = instance + 1;
-	if (h.dirty_to == 0 || instance < h.dirty_from)
-		h.dirty_from = instance;
-	if (instance >= h.dirty_to)
-		h.dirty_to = instance + 1;
+	h.left[i] = false;
+	if (i >= h.top)
+		h.top = i + 1;
+	if (h.dirty_to == 0 || i < h.dirty_from)
+		h.dirty_from = i;
+	if (i >= h.dirty_to)
+		h.dirty_to = i + 1;
 	flush();
 }
 

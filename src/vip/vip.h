@@ -14,10 +14,7 @@
 struct ev_loop;
 struct rtnl_link;
 
-/*
- * Callbacks, which run from the event loop or from within the functions below. i is the instance's
- * index.
- */
+/* Callbacks, which run from the event loop or from within the functions below. */
 struct vip_calls {
 	void (*held)(int instance); /* the kernel has confirmed that all addresses are present */
 	void (*refused)(
