@@ -81,9 +81,11 @@ begin(struct guest *g, const struct settings *set)
 	g->pid = fork();
 	assert_int_not_equal(g->pid, -1);
 	if (g->pid == 0) {
+		_Atomic bool answered = false;
+
 		close(pair[0]);
 		dup2(log[1], STDERR_FILENO);
-		_exit(channel_server_serve(set, pair[1], CALLER, answer, &(_Atomic bool){ false }));
+		_exit(channel_server_serve(set, pair[1], CALLER, answer, &answered));
 	}
 	close(pair[1]);
 	close(log[1]);

@@ -637,8 +637,7 @@ static const char *const seeds[] = {
 	"4\r\n6379\r\n$5\r\nflags\r\n"
 	"$13\r\nmaster,s_down\r\n$12\r\nconfig-epoch\r\n$1\r\n7\r\n$6\r\nquorum\r\n$1\r\n2\r\n",
 	"*2\r\n$9\r\n127.0.0.1\r\n$4\r\n6379\r\n",
-	"*3\r\n$7\r\nmessage\r\n$14\r\n+switch-master\r\n$38\r\nmymaster 10.0.0.1 6379 10.0.0.2 "
-	"6380 xx\r\n",
+	"*3\r\n$7\r\nmessage\r\n$14\r\n+switch-master\r\n$38\r\nmymaster 10.0.0.1 6379 10.0.0.2 6380 xx\r\n",
 	"*3\r\n$7\r\nmessage\r\n$6\r\n-sdown\r\n$29\r\nmaster mymaster 10.0.0.1 6379\r\n",
 	"*1\r\n*4\r\n$2\r\nip\r\n$8\r\n10.0.0.1\r\n$4\r\nport\r\n$5\r\n26379\r\n",
 	"*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n",
