@@ -46,7 +46,8 @@ clock_gettime(clockid_t id, struct timespec *ts)
 
 	if (!is_main_thread)
 		now_us++;
-	*ts = (struct timespec){ .tv_sec = us / 1000000, .tv_nsec = us % 1000000 * 1000 };
+	*ts = (struct timespec){ .tv_sec = (time_t)(us / 1000000),
+		.tv_nsec = (long)(us % 1000000 * 1000) };
 	return 0;
 }
 
