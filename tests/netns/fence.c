@@ -3,11 +3,13 @@
  * Drives src/fence/fence.c alone, for tests/netns/fence.py: one command a line on stdin, one answer
  * a line on stdout, and "torn ERR" whenever it says so. Not part of the product.
  */
+#include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
 #include <linux/if_packet.h>
 #include <net/ethernet.h>
 #include <net/if.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,6 +42,28 @@ send(int fd, const void *bytes, size_t len, int flags)
 	if (late_in > 0 && --late_in == 0)
 		usleep((useconds_t)late_ms * 1000);
 	return syscall(SYS_sendto, fd, bytes, len, flags, NULL, 0);
+}
+
+static bool patient;
+
+/*
+ * Replaces libc's. svipd waits only briefly for the thread that makes the tables, and otherwise
+ * reports the result later. A patient driver always waits, so a busy machine changes no answer.
+ */
+int
+pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *lock, const struct timespec *end)
+{
+	struct timespec now;
+
+	if (patient)
+		return pthread_cond_wait(cond, lock);
+	pthread_mutex_unlock(lock);
+	usleep(200);
+	pthread_mutex_lock(lock);
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	if (now.tv_sec != end->tv_sec)
+		return now.tv_sec > end->tv_sec ? ETIMEDOUT : 0;
+	return now.tv_nsec >= end->tv_nsec ? ETIMEDOUT : 0;
 }
 
 static void
@@ -160,6 +184,9 @@ command(struct ev_loop *loop, char **w, int n)
 	} else if (strcmp(what, "aside") == 0) {
 		fence_aside();
 		printf("aside 0\n");
+	} else if (strcmp(what, "patient") == 0) { /* patient 0|1 */
+		patient = instance != 0;
+		printf("patient 0\n");
 	} else if (strcmp(what, "make") == 0) {
 		rc = fence_make();
 		printf("make %d %d\n", rc, nft_has("table netdev", "", "chain"));

@@ -464,6 +464,7 @@ def successor():
 def other_hands():
     d, asker = started(), Asker()
     d.do("aside")
+    d.do("patient 1")
     began = time.monotonic()
     d.do("open 0 60000")
     for i, what in enumerate(("flush ruleset", f"delete table arp {TABLE}", f"flush set inet {TABLE} vips4",
@@ -483,6 +484,7 @@ def other_hands():
     nft("delete table inet another")
     for _ in range(50):
         d.do("renew 0 60000")
+    d.do("late 1 100")  # as on a busy machine
     d.do("make")
     time.sleep(0.2)
     verdict("other tables, and what it does itself, wake it not", not d.wait_torn(seen + 1, 0.3), d.torn)
@@ -496,12 +498,14 @@ def other_hands():
     seen = len(d.torn) - seen
     verdict("a fight is fought every 100 ms at most", 1 <= seen <= took / 0.1 + 3, f"{seen} in {took:.2f} s")
     verdict("and won at the end", d.do("open 0 60000")[0] == 0 and asker.answers_all())
+    d.do("patient 0")
     for i in range(1, 15):  # while it makes them, looks at them, and tries the first order
         d.do(f"late {i} 100")
         d.p.stdin.write("make\n")
         time.sleep(0.05)
         nft("flush ruleset")
         d.answer("make")
+    d.do("patient 1")
     eventually(lambda: TABLE in nft("list tables") and d.do("renew 0 60000")[0] == 0)
     verdict("removed just when they are made: made again, and packets serve yet",
             TABLE in nft("list tables") and d.do("waits") == [0] and asker.answers_all(), "".join(d.log))
