@@ -198,12 +198,6 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	e->profile.setting[tag] = length >= 0 && length < VALUE_MAX ? strdup(value) : NULL;
 }
 
-static uint64_t
-run_of(const struct replication_info *info)
-{
-	return svip_hash(info->run_id, strlen(info->run_id));
-}
-
 /*
  * With `user default off`, Redis 7.0 and Valkey refuse the transactions in their own append-only
  * file, count that like rejected commands, and then resynchronise in full. So a count that svipd
@@ -216,11 +210,11 @@ roster_read_link(struct roster_entry *e, const struct replication_info *info)
 	struct profile *p = &e->profile;
 
 	p->linked = info->linked && !info->loading;
-	if (e->linked_run != run_of(info))
+	if (e->linked_run != replication_run_id(info))
 		e->own_errors =
 		    !p->linked || (info->aof && p->info.denied > 0) ? info->rejected : 0;
 	if (p->linked)
-		e->linked_run = run_of(info);
+		e->linked_run = replication_run_id(info);
 	if (info->rejected < e->own_errors) /* after CONFIG RESETSTAT */
 		e->own_errors = 0;
 	p->rejected = info->rejected - e->own_errors;
@@ -231,7 +225,7 @@ roster_has_rejected(const struct roster *all, const struct replication_info *inf
 {
 	const struct roster_entry *e = all->replicas;
 
-	while (e != NULL && e->linked_run != run_of(info))
+	while (e != NULL && e->linked_run != replication_run_id(info))
 		e = e->next;
 	return info->rejected > 0 && (e == NULL || info->rejected != e->own_errors);
 }

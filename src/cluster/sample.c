@@ -19,7 +19,7 @@ keep(struct sampler *m, svip_ms asked, const struct replication_info *info)
 	dataset_read(&m->last.data, info);
 	if (info->run_id[0] == '\0')
 		return;
-	m->last.run_id = svip_hash(info->run_id, strlen(info->run_id)) | 1;
+	m->last.run_id = replication_run_id(info);
 	if (m->last.run_id != m->run_id[0])
 		memmove(&m->run_id[1], &m->run_id[0], sizeof(m->run_id) - sizeof(m->run_id[0]));
 	m->run_id[0] = m->last.run_id;

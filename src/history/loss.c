@@ -132,7 +132,7 @@ bool
 loss_track_add(
     struct loss_track *t, const struct replication_info *info, int n_sentinels, svip_ms at)
 {
-	uint64_t process = svip_hash(info->run_id, strlen(info->run_id));
+	uint64_t process = replication_run_id(info);
 	struct dataset now;
 
 	dataset_read(&now, info);

@@ -28,7 +28,7 @@ struct steering {
 /* ---- for the node that requests the failover ---- */
 
 /*
- * Asks the node whose Redis has this run id, svip_hash(run_id, strlen(run_id)) | 1, to give that
+ * Asks the node whose Redis has this run id, as replication_run_id() hashes it, to give that
  * Redis replica-priority 1 for the failover of the master at this epoch. That node may be this one.
  * The request is repeated until run_id 0 withdraws it. There is no acknowledgement: the replica's
  * INFO shows the effect. A master and a replica with priority 0 are left alone, unless svipd set
