@@ -17,7 +17,6 @@ enum {
 	FORGET_MS = 60000,
 	EVICTING_MS = 60000, /* a cache may evict in bursts */
 	REREAD_MS = 2000,    /* the least time between two readings of the settings */
-	DENIED_MS = 600000,  /* each denied query makes an entry in the server's ACL LOG */
 	VALUE_MAX = 1024,    /* a longer value counts as unknown */
 	TAG_USERS = PROFILE_SETTINGS,
 	TAG_MASTERAUTH,
@@ -160,7 +159,7 @@ static void
 deny(struct roster_entry *e, uint64_t tag)
 {
 	e->denied |= 1u << tag;
-	e->denied_until = clock_ms() + DENIED_MS;
+	e->denied_until = clock_ms() + RCONN_DENIED_MS;
 }
 
 void

@@ -21,8 +21,6 @@ enum {
 	LEADER_WAIT_MS = 3000,
 	UNRESTORED_MS = 5000,
 	COMPLAIN_MS = 60000,
-	/* If a Sentinel denies SENTINEL SET, the permission is tested again after this long. */
-	DENIED_MS = 600000,
 };
 
 static svip_ms next_check[SVIP_SENTINELS_MAX];
@@ -74,7 +72,7 @@ on_checked(int instance, int sentinel, int tag, const struct redisReply *reply, 
 
 	if (reply == NULL)
 		return;
-	next_check[sentinel] = denied ? clock_ms() + DENIED_MS : SVIP_NEVER;
+	next_check[sentinel] = denied ? clock_ms() + RCONN_DENIED_MS : SVIP_NEVER;
 	CORE_EACH(i, &d->core)
 		d->slot[i].may_not_cancel =
 		    (d->slot[i].may_not_cancel & ~(1u << sentinel)) | denied << sentinel;

@@ -26,6 +26,8 @@ enum {
 	/* The most bytes read in one wake-up, so that a flood cannot starve the event loop. */
 	RCONN_READ_MAX = 16384,
 	RCONN_TEXT_MAX = 128, /* size of an error text, including the NUL */
+	/* Callers repeat a denied command this rarely, because each try adds to the ACL LOG. */
+	RCONN_DENIED_MS = 600000,
 };
 
 /* Why a connection has ended. */
