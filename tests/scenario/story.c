@@ -262,11 +262,12 @@ svipctl(int h, const char *line)
 const char *
 svipctl_handover(int h, const char *options)
 {
+	int deadline = elapsed() + 600000;
 	const char *answer =
 	    svipctl(h, text("handover " MASTER_NAME "%s%s", *options != '\0' ? " " : "", options));
 
 	while (strstr(answer, "\"running\":true") != NULL) {
-		CHECK(elapsed() < 600000);
+		CHECK(elapsed() < deadline);
 		run(100);
 		answer = svipctl(h, "handover " MASTER_NAME " progress");
 	}
