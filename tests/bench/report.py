@@ -248,7 +248,7 @@ def steady_table(records):
     text = ("### Idle cost\n\n| the holder's manager | seconds | CPU, s a minute | private memory, KiB | PSS, KiB | wake-ups a second | packets a second |\n"
             "|---|---:|---:|---:|---:|---:|---:|\n")
     for who, r in sorted(rows.items(), key=lambda item: item[0] not in ("svipd", VERSION)):
-        text += f"| {title(who)} | {r['seconds']:.0f} | {r['cpu'] * 60 / 100:.3f} | {r['kib']} | {r['pss']} | {r['wakes']:.0f} | {r['packets']:.0f} |\n"
+        text += f"| {title(who)} | {r['seconds']:.0f} | {r['cpu'] * 60 / 100:.3f} | {r['kib']} | {r['pss']} | {r['wakes']:.0f} | {round(r['packets'])} |\n"
     return text + "\n"
 
 
