@@ -600,6 +600,27 @@ STORY(a_former_master_that_sentinel_hides_does_not_slow_the_next_failover)
 	expect(8000, "host.? takes the VIP");
 }
 
+SWEEP_BY(a_hidden_replica_with_priority_0_counts_for_min_replicas_to_write, 0, 1, 1)
+{
+	bool down = at;
+
+	start();
+	for (int h = A; h <= C; h++)
+		tell_redis(h, "CONFIG SET min-replicas-to-write 1");
+	world->redis[C].unannounced = true;
+	tell_redis(C, "CONFIG SET replica-priority 0");
+	run(NOTICE_MS);
+	SAYS(svipctl_status(A), "failover: ready");
+	if (down)
+		crash_redis(C);
+	crash_redis(A);
+	run(5000);
+	if (down)
+		never(FAILOVER);
+	else
+		CHECK(holder() == B && healthy());
+}
+
 STORY(a_hidden_replica_that_is_down_is_no_obstacle)
 {
 	start();

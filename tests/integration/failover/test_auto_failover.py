@@ -8,6 +8,7 @@ import time
 
 import pytest
 from automatic import assert_nothing_lost, firewall, make_automatic, moves_once, replaced_on_request, stays
+from cluster import SENTINEL_PORT
 from netns import eventually
 
 pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
@@ -59,6 +60,23 @@ def test_the_replica_with_the_most_data_is_promoted(auto):
         assert r.call("WAIT", 1, 2000) == 1
     c.power_off("h1")
     assert replaced_on_request(c) == "h3"
+
+
+def test_a_hidden_replica_with_priority_0_counts_for_min_replicas_to_write(auto):
+    c = auto()
+    for node in c.nodes:
+        with c.redis(node) as r:
+            r.call("CONFIG", "SET", "min-replicas-to-write", 1)
+    with c.redis("h3") as r:
+        r.call("CONFIG", "SET", "replica-priority", 0)
+        r.call("CONFIG", "SET", "replica-announced", "no")
+    for node in c.sentinels:
+        with c.redis(node, SENTINEL_PORT) as sentinel:
+            eventually(lambda: len(sentinel.call("SENTINEL", "REPLICAS", "mymaster")) == 1, "Sentinel hides h3", patience=30)
+    c.kill_redis("h1")
+    assert replaced_on_request(c) == "h2"
+    assert "would refuse writes" not in c.hosts["h1"].log()
+    c.writer()
 
 
 @pytest.mark.ci("True")
