@@ -16,12 +16,12 @@ static const struct {
 	int rate;
 } rules[SEARCH_RULES] = {
 	[NEVER_TWO] = { "never-two", 0 },
-	[ENDS_WELL] = { "ends-well", 7 },
-	[MOST_DATA] = { "most-data", 4 },
+	[ENDS_WELL] = { "ends-well", 5 },
+	[MOST_DATA] = { "most-data", 2 },
 	[BOUND] = { "bound", 2 },
-	[TRUTH] = { "truth", 29 },
+	[TRUTH] = { "truth", 18 },
 	[PAUSED] = { "paused", 0 },
-	[NO_HARM] = { "no-harm", 40 },
+	[NO_HARM] = { "no-harm", 45 },
 };
 static const struct {
 	const char *name;
