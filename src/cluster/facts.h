@@ -171,7 +171,7 @@ int facts_node(const struct survey *, const struct svip_host *);
  * Returns false if Sentinels have answered, and none of them reaches a Redis at the replica's
  * address.
  */
-bool facts_is_redis(const struct survey *, const struct svip_host *);
+bool facts_is_redis(const struct survey *, const struct replication_replica *);
 
 /* Returns a Sentinel that reaches this Redis through two entries of its list, or NULL. */
 const struct svip_host *facts_listed_twice_by(
@@ -181,7 +181,7 @@ const struct svip_host *facts_listed_twice_by(
 static inline bool
 facts_is_successor(const struct survey *f, const struct replication_replica *r)
 {
-	return facts_is_redis(f, &r->host) && !facts_is_excluded(f, &r->host);
+	return facts_is_redis(f, r) && !facts_is_excluded(f, &r->host);
 }
 
 const struct replication_replica *facts_connected(const struct survey *, const struct svip_host *);

@@ -191,7 +191,7 @@ readiness_count_in_sync(const struct survey *f)
 	int n = 0;
 
 	for (int i = 0; i < f->n_replicas; i++)
-		n += readiness_in_sync(f, &f->replica[i]) && facts_is_redis(f, &f->replica[i].host);
+		n += readiness_in_sync(f, &f->replica[i]) && facts_is_redis(f, &f->replica[i]);
 	return n;
 }
 
