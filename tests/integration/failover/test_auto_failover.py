@@ -7,7 +7,7 @@ import signal
 import time
 
 import pytest
-from automatic import assert_nothing_lost, firewall, make_automatic, moves_once, replaced_on_request, stays
+from automatic import assert_nothing_lost, call, firewall, make_automatic, moves_once, replaced_on_request, stays
 from cluster import SENTINEL_PORT
 from netns import eventually
 
@@ -65,11 +65,9 @@ def test_the_replica_with_the_most_data_is_promoted(auto):
 def test_a_hidden_replica_with_priority_0_counts_for_min_replicas_to_write(auto):
     c = auto()
     for node in c.nodes:
-        with c.redis(node) as r:
-            r.call("CONFIG", "SET", "min-replicas-to-write", 1)
-    with c.redis("h3") as r:
-        r.call("CONFIG", "SET", "replica-priority", 0)
-        r.call("CONFIG", "SET", "replica-announced", "no")
+        call(c, node, "CONFIG", "SET", "min-replicas-to-write", 1)
+    call(c, "h3", "CONFIG", "SET", "replica-priority", 0)
+    call(c, "h3", "CONFIG", "SET", "replica-announced", "no")
     for node in c.sentinels:
         with c.redis(node, SENTINEL_PORT) as sentinel:
             eventually(lambda: len(sentinel.call("SENTINEL", "REPLICAS", "mymaster")) == 1, "Sentinel hides h3", patience=30)
