@@ -16,7 +16,7 @@ groups:
           description: "Clients cannot reach this Redis. Run on any node: svipctl why {{ $labels.vip }}"
           runbook_url: "RUNBOOK.md#svipdnoholder"
       - alert: SvipdAllDown
-        # SvipdNoHolder has no series left then. The second half also covers targets that service discovery has dropped.
+        # SvipdNoHolder cannot fire without any series. The second half of the expression covers targets that service discovery has dropped.
         expr: max by (job) (up{job="svipd"}) == 0 or (count by (job) (last_over_time(svipd_build_info[1d])) unless on (job) svipd_build_info)
         for: 30s
         labels:
@@ -32,7 +32,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} nodes hold the addresses of {{ $labels.vip }}"
-          description: "Split brain. This should only be possible with on-quorum-loss = hold. Run on each node: svipctl status {{ $labels.vip }}"
+          description: "Split brain. LIMITS.md lists the possible causes. Run on each node: svipctl status {{ $labels.vip }}"
           runbook_url: "RUNBOOK.md#svipdtwoholders"
       - alert: SvipdHostDown
         # One alert for a dead host: the rules below leave out its symptoms. A node that is cut off sees all others as
@@ -46,7 +46,8 @@ groups:
           description: "Neither its svipd nor its Sentinel or Redis responds. Run on another node: svipctl status"
           runbook_url: "RUNBOOK.md#svipdhostdown"
       - alert: SvipdCause
-        # The problems from svipctl health, with their severity; before 0.3.0, its causes. Those left out have their own alerts.
+        # The problems from svipctl health, with their severity. Releases before 0.3.0 report only causes.
+        # The causes that are excluded here have their own alerts.
         expr: (svipd_problems{severity!="note",cause!~"maintenance|observe|host-down|certificate-expiry"} or (svipd_causes{severity!="note",cause!~"maintenance|observe"} unless on (job, instance) svipd_sentinel_host_down)) > 0
         for: 2m
         annotations:

@@ -1,5 +1,5 @@
 -- SPDX-License-Identifier: BSD-2-Clause
--- Wireshark dissector for svipd's heartbeats, version 1; layout: PROTOCOL.md. Shows them; verifies no tag.
+-- Wireshark dissector for svipd's heartbeats, version 1, as in PROTOCOL.md. It does not verify their authentication tags.
 -- Use: wireshark -X lua_script:svip.lua, or copy it into the personal plugin folder. Heartbeats are recognised
 -- by their magic on any UDP port.
 
@@ -134,7 +134,7 @@ local function header(tree, b)
 	tree:add(f.reserved, b(110, 2))
 end
 
--- One echo at offset at; returns the offset behind it, or nil when it doesn't fit before `last`.
+-- Dissects the echo at offset `at`. Returns the offset after it, or nil if it does not end before `last`.
 local function echo(tree, b, at, last)
 	local same = at < last and b(at, 1):uint() % 2 == 1
 	local len = same and 21 or 37
@@ -152,7 +152,7 @@ local function echo(tree, b, at, last)
 	return at + len
 end
 
--- Records other than an instance's state are known by their ids: an instance's XOR a constant. So they are recognised once
+-- The id of an extra record is its instance's id XOR a constant. So such a record is recognised only once
 -- that instance has been seen in the capture.
 local seen = {}
 
@@ -227,7 +227,7 @@ local function instance(tree, b, at, last)
 		return writes(tree, b, at)
 	elseif derived(id, "7374656572696e67") then
 		return steering(tree, b, at)
-	elseif b(at + 8, 1):uint() ~= 0 then -- those have state 0
+	elseif b(at + 8, 1):uint() ~= 0 then -- extra records have state 0
 		seen[id:tohex()] = true
 	end
 	local t = tree:add(f.instance, b(at, INSTANCE))

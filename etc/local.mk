@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# What a host needs beside the programs. The live svipd.conf is the administrator's, never installed.
+# The files that a host needs besides the programs. /etc/svipd/svipd.conf belongs to the administrator, and is never installed.
 
 EXTRA_DIST += %D%/svipctl.bash %D%/svipctl.zsh %D%/svipd.service.in %D%/svipd.init.in %D%/svipd.openrc.in %D%/svipd.sysusers %D%/svipd.tmpfiles
 
 EXTRA_DIST += %D%/Containerfile %D%/svipd.needrestart
 
-# The packagings. The version stands in configure.ac alone, so a tarball gets what tells of it.
+# Packaging. Only configure.ac has the version, so "make dist" generates the files that contain it.
 EXTRA_DIST += %D%/debian %D%/svipd.spec.in %D%/replace-local.sh
 dist-hook: dist-packaging
 dist-packaging:
@@ -78,7 +78,8 @@ CLEANFILES += %D%/svipd.service %D%/svipd %D%/svipd.openrc
 %D%/svipd.openrc: $(srcdir)/%D%/svipd.openrc.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) %D% && $(SUBSTITUTE) $(srcdir)/%D%/svipd.openrc.in >$@.tmp && mv $@.tmp $@
 
-# Beside a package's there would be a second svipd, which is found first. Known before anything is installed.
+# Refuse to install under /usr/local while the package is installed, because that copy would take precedence.
+# The check runs before any file is installed.
 beside_package := $(if $(filter install install-% uninstall,$(MAKECMDGOALS)),$(if $(filter /usr/local,$(prefix)$(DESTDIR)),$(shell \
 	test ! -x /usr/sbin/svipd || echo yes)))
 $(if $(beside_package),$(error svipd is installed as a package. To replace it without moving an address, make and install another one: ./bootstrap deb, \
@@ -89,7 +90,7 @@ install-exec-local:
 	$(MKDIR_P) "$(DESTDIR)$(pkglibexecdir)"
 	ln -sf "$(bindir)/svipctl" "$(DESTDIR)$(pkglibexecdir)/client-reconfig"
 
-# systemd and the shells want their own names there.
+# These files are installed under the names that systemd and the shells expect.
 bashcompletiondir = $(datadir)/bash-completion/completions
 zshcompletiondir = $(datadir)/zsh/site-functions
 sysusersdir = $(prefix)/lib/sysusers.d
@@ -109,7 +110,7 @@ uninstall-local:
 	rm -f "$(DESTDIR)$(sysusersdir)/svipd.conf" "$(DESTDIR)$(tmpfilesdir)/svipd.conf"
 	rm -f "$(DESTDIR)$(bashcompletiondir)/svipctl" "$(DESTDIR)$(bashcompletiondir)/svipd" "$(DESTDIR)$(zshcompletiondir)/_svipctl"
 
-# Each file finds the others, and the configuration where the manual has it. "make distcheck" does this with a prefix of its own.
+# Checks that the unit and the init scripts have the installed paths. "make distcheck" runs this with another prefix.
 installcheck-local:
 	for f in "$(systemdsystemunitdir)/svipd.service" "$(initdir)/svipd" "$(examplesdir)/svipd.openrc"; do \
 		grep -qF '$(configdir)/svipd.conf' "$(DESTDIR)$$f" || { echo "$$f: no $(configdir)"; exit 1; }; \

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # shellcheck shell=sh disable=SC2317
-# What "make install" has put below /usr/local is found before this package's files: there would be two. The programs become links, for scripts,
-# cron and Sentinel may name them. What runs, runs on, until this package's svipd takes its addresses over.
+# Replaces the files that "make install" has put under /usr/local, because they would take precedence over the package's.
+# The programs become symbolic links, because scripts, cron jobs and Sentinel may use their paths.
+# The old process keeps running until the package's svipd takes over its addresses.
 replace_local()
 {
 	[ -x /usr/local/sbin/svipd ] && [ ! -L /usr/local/sbin/svipd ] || return 0
@@ -22,7 +23,7 @@ replace_local()
 	! grep -qs /usr/local/sbin/svipd /etc/init.d/svipd || rm /etc/init.d/svipd
 }
 
-# When the package goes, its links do.
+# Removes those links after the package has been removed.
 forget_local()
 {
 	for link in /usr/local/sbin/svipd /usr/local/bin/svipctl /usr/local/libexec/svipd/client-reconfig; do

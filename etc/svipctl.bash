@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # shellcheck shell=bash
-# Completion for svipctl and svipd in bash. What there is to complete is read from their own help, and instances and
-# nodes from the running svipd: there is no list here that could be out of date.
+# Bash completion for svipctl and svipd. Commands and options come from the programs' help, and the names of
+# instances and nodes from the running svipd, so this file needs no list of them.
 
-# The word in capitals behind this option in the help; nothing: it takes none.
+# _svip_value HELP OPTION: prints the option's placeholder, such as FILE, or nothing if it takes no value.
 _svip_value()
 {
 	local help=$1 option=$2
@@ -11,7 +11,7 @@ _svip_value()
 	[[ $help =~ (^|[[:space:],])$option(,\ --[a-z-]+)?\ ([A-Z][A-Z:]*) ]] && printf '%s\n' "${BASH_REMATCH[3]}"
 }
 
-# Of the running svipd: the values of a metric's label. Arguments: program, label, and -s SOCKET.
+# _svip_known PROGRAM LABEL [-s SOCKET]: prints the values of this label in the metrics of the running svipd.
 _svip_known()
 {
 	local program=$1 label=$2
@@ -20,7 +20,7 @@ _svip_known()
 	"$program" "$@" metrics 2>/dev/null | sed -n "s/^svipd_${label}_[a-z]*{$label=\"\\([^\"]*\\)\"} .*/\\1/p" | sort -u
 }
 
-# What may stand where the help has this word. Arguments: word, the beginning, program, and -s SOCKET.
+# _svip_offer WORD PREFIX PROGRAM [-s SOCKET]: prints the completions for a keyword or placeholder of the help.
 _svip_offer()
 {
 	local word=$1 cur=$2 program=$3
@@ -39,7 +39,7 @@ _svip_offer()
 	esac
 }
 
-# Does the line of help, as words, begin with these? Words in capitals stand for any.
+# _svip_fits LINE WORD...: if the line of help begins with these words, prints its next word. A placeholder matches any word.
 _svip_fits()
 {
 	local -a line
@@ -59,13 +59,13 @@ _svip_fits()
 	printf '%s\n' "${line[i]-}"
 }
 
-# The commands in the program's help, each with its arguments.
+# Prints the commands in the program's help, each with its arguments.
 _svip_commands()
 {
 	"$1" -h 2>/dev/null | sed -n 's/^  \([a-z].*\)/\1/p' | sed 's/   *.*//'
 }
 
-# The lines about options, from the program's help and from that of each command.
+# Prints the lines that describe options, from the program's help and from that of each command.
 _svip_options()
 {
 	local first second

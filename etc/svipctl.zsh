@@ -1,6 +1,6 @@
 #compdef svipctl svipd
 # SPDX-License-Identifier: BSD-2-Clause
-# Completion for svipctl and svipd in zsh: what bash would offer, asked of bash. It lies beside this file's folder, whatever the prefix is.
+# Zsh completion for svipctl and svipd. It runs the bash completion, which it finds relative to this file, under any prefix.
 
 local -a offers
 offers=(${(f)"$(bash --norc --noprofile -c '

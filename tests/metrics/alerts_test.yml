@@ -153,7 +153,7 @@ tests:
           - exp_labels: { severity: critical, job: svipd, vip: a }
             exp_annotations:
               summary: "2 nodes hold the addresses of a"
-              description: "Split brain. This should only be possible with on-quorum-loss = hold. Run on each node: svipctl status a"
+              description: "Split brain. LIMITS.md lists the possible causes. Run on each node: svipctl status a"
               runbook_url: "RUNBOOK.md#svipdtwoholders"
   - name: everything else that can be wrong
     interval: 15s

@@ -205,7 +205,7 @@ def test_refusals_and_failures(make_cluster, record):
     # keepalived does not start, so svipd keeps the VIP.
     write(hosts[master].path("/etc/systemd/system/keepalived.service.d/broken.conf"), "[Service]\nExecStartPre=false\n")
     hosts[master].sh("systemctl daemon-reload")
-    assert "so svipd holds again" in ansible.play("rollback.yml", fails=True)
+    assert "so svipd manages the VIP again" in ansible.play("rollback.yml", fails=True)
     eventually(lambda: c.instance(master)["holding"], "svipd has the VIP again")
     ansible.play("cutover.yml")
     writer.wait_writing()

@@ -9,10 +9,10 @@
 # All hosts of the cluster, also in a run with --limit.
 svipd_hosts: "{{ groups['redis'] }}"
 svipd_nodes: "{{ svipd_hosts | map('extract', hostvars, 'svipd_address') | list }}"
-# Without a port, 26379.
+# The default port is 26379.
 svipd_sentinels: "{{ svipd_nodes }}"
 
-# Empty: no password, and the default user.
+# Leave these empty for no password and the default user.
 svipd_redis_password: ""
 svipd_redis_user: ""
 svipd_sentinel_password: ""
@@ -22,7 +22,7 @@ svipd_sentinel_user: ""
 # auto-failover is on unless it is set here. { observe: true } begins a dry run, which cutover.yml ends.
 svipd_settings: {}
 
-# How long "svipctl wait-ready" may take, in seconds; more than a full resync of your data.
+# How long "svipctl wait-ready" may take, in seconds. Allow more than a full resync of your data needs.
 svipd_ready_timeout: 300
 # Turn this off for a cluster that cannot be ready, such as two hosts with two Sentinels.
 svipd_wait_ready: true

@@ -1,5 +1,5 @@
 ---
-# Some keys need a restart (svipd.conf(5)). It moves no address, provided that svipd's own user can read all files.
+# Some keys need a restart (svipd.conf(5)). A restart does not move the VIP, provided that svipd's own user can read all files.
 - name: Reload svipd
   ansible.builtin.shell: |
     runuser -u svipd -- svipd -t || exit 1

@@ -85,7 +85,7 @@
 - name: Check that a failover would work
   ansible.builtin.import_tasks: ready.yml
 
-- name: Remind of the inventory
+- name: Print a reminder to update the inventory
   ansible.builtin.debug:
     msg: Now remove "observe" from svipd_settings. Until then install.yml refuses to run.
   when: svipd_observe_wanted and not ansible_check_mode and inventory_hostname == ansible_play_batch[0]

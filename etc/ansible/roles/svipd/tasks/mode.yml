@@ -1,5 +1,5 @@
 ---
-# A plain run must neither begin nor end a dry run in a way that costs the VIP, or puts it on two hosts.
+# A plain run must neither begin nor end a dry run if that would take the VIP down, or put it on two hosts.
 - name: Look at this host
   ansible.builtin.import_tasks: survey.yml
 

@@ -19,7 +19,7 @@
     mode: "0644"
   register: svipd_copy
 
-# A repository that is out of reach is no reason to stop: the libraries may be installed, or come from another one.
+# Go on if a repository is unreachable: the libraries may already be installed, or come from another one.
 - name: Update the package lists
   ansible.builtin.apt:
     update_cache: true
@@ -50,7 +50,7 @@
 - name: Check the upgrade before the next host gets it
   when: svipd_before.rc == 0 and (svipd_deb is changed or svipd_rpm is changed)
   block:
-    # If not, the package has left the old process running, and has reported success.
+    # If the new version rejects the file, the package leaves the old process running, but still reports success.
     - name: Check that the new version accepts the configuration
       ansible.builtin.command: runuser -u svipd -- svipd -t
       changed_when: false
