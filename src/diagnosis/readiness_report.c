@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "failover/plan.h"
 #include "util/text.h"
 #include "wire/advice_json.h"
 
@@ -20,6 +21,8 @@ enum {
 	 * silent host, and the failover itself.
 	 */
 	PROMOTION_MS = 1700,
+	/* Steering waits until Sentinel's last INFO of the target is old enough to be refreshed. */
+	STEERING_MS = 1000,
 	/*
 	 * Estimated time for each further master on the host. Every failover makes the Sentinels
 	 * sync their files, and their own failovers do so more often, and all at once.
@@ -157,6 +160,21 @@ readiness_report_not_ready(const struct report *r, int instance, const char **ne
 }
 
 /*
+ * Estimates how long auto-failover waits before its request. A Redis that stops before its host
+ * does may only be restarting, and gets time for that if its successor would be worse. A longer
+ * expedite-failover includes that time, and is the operator's own choice.
+ */
+static svip_ms
+estimate_wait_ms(const struct settings *set, const struct readiness_delays *delays)
+{
+	bool awaits_master =
+	    delays->worse_target && set->expedite_ms > 0 && set->expedite_ms <= PLAN_PATIENCE_MS;
+
+	return max_ms(set->auto_failover_after_ms, awaits_master ? PLAN_PATIENCE_MS : 0) +
+	       (delays->steering ? STEERING_MS : 0);
+}
+
+/*
  * Estimates the time from the death of the master's host until another host holds the VIP; -1 if
  * unknown. The old lease counts from when the Sentinels see the master down, or from the promotion
  * if svipd requests that earlier.
@@ -171,8 +189,8 @@ takeover_ms(const struct report *r, int instance)
 	svip_ms down = PING_MS + status->down_after_ms, lease = set->lease_ms + set->guard_ms;
 	svip_ms begins = max_ms(down, status->delayed_until - r->now);
 	svip_ms alone = max_ms(begins + ELECTION_MS, down + lease) + others * SENTINEL_EACH_MS;
-	svip_ms automatic =
-	    set->auto_failover_after_ms + PROMOTION_MS + lease + others * AUTOMATIC_EACH_MS;
+	svip_ms automatic = estimate_wait_ms(set, &status->delays) + PROMOTION_MS + lease +
+	                    others * AUTOMATIC_EACH_MS;
 
 	if (status->down_after_ms == 0)
 		return -1;

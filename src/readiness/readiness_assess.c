@@ -670,6 +670,26 @@ check_setup(const struct survey *f, struct readiness *v)
 	return false;
 }
 
+static struct readiness_delays
+forecast_delays(const struct survey *f)
+{
+	static struct plan_facts facts;
+	const struct survey_sentinel *s = f->automatic ? readiness_best_informed(f) : NULL;
+	struct readiness_delays delays = { 0 };
+	struct plan plan;
+
+	if (s == NULL)
+		return delays;
+	facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
+	plan_make(&facts, &plan);
+	delays.steering = plan.verdict == PLAN_STEER;
+	for (int i = 0; i < facts.n; i++) {
+		if ((plan_outcomes(&plan) >> i & 1) != 0)
+			delays.worse_target |= plan_is_worse(&facts, &facts.replica[i]);
+	}
+	return delays;
+}
+
 void
 readiness_assess(const struct survey *f, struct readiness_assessment *out)
 {
@@ -685,6 +705,7 @@ readiness_assess(const struct survey *f, struct readiness_assessment *out)
 
 	*out = (struct readiness_assessment){ .down_after_ms = down_after_ms(f),
 		.delay_ms = delay_ms(f),
+		.delays = forecast_delays(f),
 		.no_replica = without_replica(f) != NULL,
 		.in_sync =
 		    f->master_error != NULL || f->measuring ? -1 : readiness_count_in_sync(f) };

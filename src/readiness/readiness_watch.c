@@ -208,6 +208,7 @@ judge(int instance, struct survey *f, svip_ms now)
 	status->all_excluded = max_loss_all_excluded(f);
 	status->down_after_ms = survey.down_after_ms;
 	status->delayed_until = survey.delay_ms > 0 ? now + survey.delay_ms : 0;
+	status->delays = survey.delays;
 }
 
 /* ---- checks ---- */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What status says about the next failover and about paused writes, and that it is true. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "scenario.h"
@@ -105,4 +106,91 @@ STORY(one_node_with_other_safety_settings_blocks_every_failover)
 	run(30000);
 	never(FAILOVER);
 	CHECK(holder() == A);
+}
+
+/* ---- the stated time of a takeover ---- */
+
+enum {
+	USUAL_MS = 5760,   /* with the default settings and equal replicas */
+	ABOUT_MS = 2000,   /* the tolerance of the random search */
+	NOTICE_MS = 15000, /* by then svipd has compared the replicas with their master */
+};
+
+static int
+read_stated_ms(int host)
+{
+	static const char key[] = "\"takeover_ms\":";
+	const char *found = strstr(svipctl(host, "status"), key);
+
+	CHECK(found != NULL);
+	return atoi(found + strlen(key));
+}
+
+/* If a hello is under way at the promotion, its reply postpones the next one by a whole period. */
+static void
+postpone_hellos(void)
+{
+	for (int h = A; h <= C; h++) {
+		struct fake_sentinel *s = &world->sentinel[h];
+
+		for (int to = A; to <= C; to++)
+			s->redis[to].published = s->peer[to].published = world_ms();
+	}
+}
+
+static void
+check_takeover_time(void (*fail)(int host))
+{
+	int stated_ms = read_stated_ms(A);
+
+	CHECK(read_stated_ms(B) == stated_ms);
+	mark();
+	fail(A);
+	expect(stated_ms + ABOUT_MS, "+promoted-slave");
+	postpone_hellos();
+	run(6000);
+	CHECK(healthy());
+	BETWEEN(longest_outage(), 0, stated_ms + ABOUT_MS);
+}
+
+SWEEP_BY(the_stated_time_includes_the_wait_for_a_better_master, 0, 10000, 1100)
+{
+	start(.no_redis = 1 << C, .no_svipd = 1 << C);
+	world->redis[B].rejects = true;
+	run(NOTICE_MS + at);
+	check_takeover_time(crash_redis);
+	CHECK(count("would be a worse master") > 0);
+}
+
+SWEEP_BY(the_stated_time_includes_the_steering, 0, 10000, 1100)
+{
+	start();
+	world->redis[C].rejects = true;
+	run(NOTICE_MS + at);
+	check_takeover_time(power_off);
+	CHECK(count(STEER) > 0 && master() == B);
+}
+
+STORY(the_stated_time_includes_no_delay_that_would_not_happen)
+{
+	start();
+	run(NOTICE_MS);
+	CHECK(read_stated_ms(A) == USUAL_MS);
+
+	/* Sentinel passes over the worse replica without any steering. */
+	tell_redis(C, "CONFIG SET replica-priority 200");
+	world->redis[C].rejects = true;
+	run(NOTICE_MS);
+	CHECK(read_stated_ms(A) == USUAL_MS);
+}
+
+STORY(a_long_expedite_failover_replaces_the_wait_for_a_better_master)
+{
+	start(.conf = "expedite-failover = 20s\n");
+	world->redis[B].rejects = world->redis[C].rejects = true;
+	run(NOTICE_MS);
+	CHECK(read_stated_ms(A) == USUAL_MS);
+	mark();
+	crash_redis(A);
+	BETWEEN(expect(30000, FAILOVER), 20000, 21500);
 }
