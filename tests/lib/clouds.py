@@ -2,7 +2,7 @@
 """Mocks of cloud providers for a Subnets cluster. Each listens in the router's namespace, and moves an address by changing the
 router's real route.
 
-command() is the only way in which tests run a mover: it points every endpoint, the metadata service included, at the mock.
+Tests run a mover only through the command methods, which point every endpoint, the metadata service included, at the mock.
 """
 
 import hashlib
@@ -117,6 +117,25 @@ class Aws(Provider):
 
     def command(self, *args, endpoint=None):
         return [self.install("mover-aws"), "-e", endpoint or self.url, "-m", self.url, *args]
+
+    def command_without_endpoint(self, *args):
+        """The mover chooses its endpoint. A wrapper of curl sends the request to the mock instead, with that URL in the header Endpoint."""
+        wrapper = self.cluster.dir / "wrapper/curl"
+        wrapper.parent.mkdir(exist_ok=True)
+        wrapper.write_text(f"""#!/bin/sh
+for argument; do
+    shift
+    case $argument in
+    {self.url}/*) set -- "$@" "$argument" ;;
+    *://*) set -- "$@" -H "Endpoint: $argument" {self.url}/ ;;
+    *) set -- "$@" "$argument" ;;
+    esac
+done
+exec {shutil.which("curl")} "$@"
+""")
+        for path in wrapper, wrapper.parent:
+            path.chmod(0o755)
+        return ["env", f"PATH={wrapper.parent}:/usr/bin:/bin", self.install("mover-aws"), "-m", self.url, *args]
 
     @staticmethod
     def error(code, status=400, message=""):

@@ -160,6 +160,17 @@ def test_aws_attach_waits_for_what_ec2_does_not_know_yet(aws, mode, action, code
     assert run(aws, "h1", aws.command(*mode), "attach")[0] == 0
 
 
+def test_aws_the_default_endpoint_is_in_the_domain_of_the_regions_partition(aws):
+    domains = {"eu-west-1": "amazonaws.com", "us-gov-west-1": "amazonaws.com", "cn-north-1": "amazonaws.com.cn", "eusc-de-east-1": "amazonaws.eu",
+               "us-iso-east-1": "c2s.ic.gov", "us-isob-east-1": "sc2s.sgov.gov", "us-isof-south-1": "csp.hci.ic.gov", "eu-isoe-west-1": "cloud.adc-e.uk"}
+    endpoints, serve = [], aws.serve
+    aws.serve = lambda host, request: endpoints.append(request.headers["Endpoint"]) or serve(host, request)
+    for region, domain in domains.items():
+        aws.REGION = region
+        assert run(aws, "h1", aws.command_without_endpoint("route", "rtb-a"), "attach")[0] == 0
+        assert endpoints[-1] == f"https://ec2.{region}.{domain}/"
+
+
 @pytest.mark.parametrize("field", ["SESSION", "REGION"])
 def test_aws_text_from_the_metadata_service_is_no_option_for_curl(aws, field):
     agents, serve = set(), aws.serve
