@@ -25,4 +25,32 @@ dist_doc_DATA += \
 	%D%/svip.lua
 
 # Timelines of RESULTS.md.
-EXTRA_DIST += %D%/bench
+plotsdir = $(docdir)/bench
+dist_plots_DATA = \
+	%D%/bench/away-empty-limit.svg \
+	%D%/bench/away-empty.svg \
+	%D%/bench/cold-start.svg \
+	%D%/bench/cut.svg \
+	%D%/bench/kill-saving.svg \
+	%D%/bench/kill.svg \
+	%D%/bench/manager-kill.svg \
+	%D%/bench/partition-old.svg \
+	%D%/bench/partition.svg \
+	%D%/bench/planned-saving.svg \
+	%D%/bench/planned.svg \
+	%D%/bench/power-loading.svg \
+	%D%/bench/power-stall.svg \
+	%D%/bench/power.svg \
+	%D%/bench/reboot.svg \
+	%D%/bench/restart-all.svg \
+	%D%/bench/restart-behind.svg \
+	%D%/bench/restart-empty.svg \
+	%D%/bench/restart.svg \
+	%D%/bench/sentinels-down.svg
+
+# The pages are installed into one directory, so their links need other paths than in the source.
+EXTRA_DIST += %D%/installed-links.sed
+install-data-hook:
+	for page in $(notdir $(filter %.md,$(dist_doc_DATA))); do \
+		$(SED) -E -i -f $(srcdir)/%D%/installed-links.sed "$(DESTDIR)$(docdir)/$$page" || exit 1; \
+	done

@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Checks that references into the manual lead somewhere, and that its lists match the tables in the source. Speaks TAP.
 
-It reads only the source tree, so it needs no build. help.sh checks the commands and options, and test_conf_digest.c the keys' defaults.
+It needs no build, except to check the installed copy, which it does when it runs in a build directory.
+help.sh checks the commands and options, and test_conf_digest.c the keys' defaults.
 """
 
+import os
 import re
+import subprocess
 import sys
+import tempfile
 from functools import lru_cache
 from pathlib import Path
 from typing import Iterator
@@ -58,9 +62,9 @@ def section(page: str, heading: str) -> str:
     return read(PAGES[page]).partition(f"# {heading}\n")[2].partition("\n##")[0]
 
 
-def place(path: Path, match: re.Match[str]) -> str:
+def place(path: Path, match: re.Match[str], top: Path = TOP) -> str:
     line = match.string.count("\n", 0, match.start()) + 1
-    return f"{path.relative_to(TOP)}:{line}"
+    return f"{path.relative_to(top)}:{line}"
 
 
 def missing(where: str, listed: set[str], real: set[str]) -> Iterator[str]:
@@ -76,14 +80,29 @@ def differences(where: str, listed: set[str], real: set[str]) -> Iterator[str]:
         yield f"{where} has {name}, but the source does not"
 
 
-def links_lead_to_files_and_headings() -> Iterator[str]:
-    for page in MARKDOWN:
+def find_dead_links(pages: list[Path], top: Path) -> Iterator[str]:
+    for page in pages:
         for link in re.finditer(r"\]\((?!\w+:)([^)#\s]*)#?([^)\s]*)\)", prose(page)):
             target = page.parent / (link[1] or page.name)
             if not target.exists():
-                yield f"{place(page, link)}: there is no file {link[1]}"
+                yield f"{place(page, link, top)}: there is no file {link[1]}"
             elif link[2] and link[2] not in map(anchor, headings(target)):
-                yield f"{place(page, link)}: {target.name} has no heading for #{link[2]}"
+                yield f"{place(page, link, top)}: {target.name} has no heading for #{link[2]}"
+
+
+def links_lead_to_files_and_headings() -> Iterator[str]:
+    yield from find_dead_links(MARKDOWN, TOP)
+
+
+def links_work_in_the_installed_manual() -> Iterator[str]:
+    with tempfile.TemporaryDirectory() as stage:
+        make = subprocess.run(["make", "-s", "install-data", f"DESTDIR={stage}", "docdir=/installed"], env={**os.environ, "MAKEFLAGS": ""},
+                              capture_output=True, text=True)
+        if make.returncode != 0:
+            yield from f"make install-data has failed:\n{make.stderr}".splitlines()
+            return
+        Path(stage, "installed/COPYING").unlink()  # The packages keep the licence elsewhere.
+        yield from find_dead_links(sorted(Path(stage).glob("installed/*.md")), Path(stage))
 
 
 def sections_that_are_cited_by_name_exist() -> Iterator[str]:
@@ -151,6 +170,8 @@ def main() -> int:
               every_page_is_installed_and_linked_from_the_readme,
               the_lists_of_keys_match_the_source, the_tables_of_codes_match_the_source, the_table_of_metrics_matches_the_source,
               the_fields_and_steps_of_the_status_are_listed, the_rates_and_exceptions_of_the_search_match_the_source)
+    if Path("config.status").exists():
+        checks += (links_work_in_the_installed_manual,)
     status = 0
     print(f"1..{len(checks)}")
     for number, check in enumerate(checks, 1):
