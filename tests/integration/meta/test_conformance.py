@@ -14,6 +14,7 @@ from conformance import Fakes, RealServers
 from preload import preload
 
 SEQUENCES = []
+PING_PERIOD = "repl-ping-replica-period"
 
 
 def sequence(sentinels):
@@ -62,8 +63,35 @@ def pauses(s):
 
 
 @sequence(sentinels=False)
+def paused_master_pings_until_its_period_is_raised(s):
+    s.see_call("A", f"CONFIG GET {PING_PERIOD};CLIENT PAUSE 60000 WRITE;CONFIG SET {PING_PERIOD} 1")
+    before = s.offset("A")
+    s.until(lambda: s.offset("B") > before, "a ping reaches the replica")
+    s.see_call("A", f"CONFIG SET {PING_PERIOD} 123450001;CONFIG REWRITE")
+    raised = s.offset("A")
+    s.see("bytes that belong to no ping", (raised - before) % 14)
+    s.sleep(3)
+    s.see("growth of the offset", s.offset("A") - raised)
+    s.see_call("A", f"CONFIG SET {PING_PERIOD} 1")
+    s.until(lambda: s.offset("A") > raised, "the pings resume")
+    restart(s, "A")
+    s.see_call("A", f"CONFIG GET {PING_PERIOD}")
+
+
+@sequence(sentinels=False)
+def ping_after_a_promotion_forces_a_full_resynchronisation(s):
+    s.see_call("A", f"CLIENT PAUSE 60000 WRITE;CONFIG SET {PING_PERIOD} 1")
+    until_in_sync(s, "B", "A")
+    s.see_call("B", "REPLICAOF NO ONE")
+    s.until(lambda: s.offset("C") > s.offset("B"), "a ping reaches the other replica")
+    s.see_call("C", "REPLICAOF {B} 6379")
+    until_in_sync(s, "C", "B")
+    s.see("has kept its history", s.info("C")["master_replid2"] == s.info("A")["master_replid"])
+
+
+@sequence(sentinels=False)
 def promotion_and_demotion(s):
-    s.see_call("A", "CLIENT PAUSE 60000 WRITE")
+    s.see_call("A", f"CONFIG SET {PING_PERIOD} 123450010;CLIENT PAUSE 60000 WRITE")  # as in a handover
     until_in_sync(s, "B", "A")
     s.see_call("B", "REPLICAOF NO ONE")
     s.see_info("B")
