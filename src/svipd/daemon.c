@@ -53,6 +53,8 @@
 #include "vip/vip.h"
 
 enum {
+	/* So often that neither a lost ping nor a freeze of a few seconds trips the watchdog. */
+	WATCHDOG_PING_MS = 1000,
 	JUMP_MS = 500,       /* a larger change of the wall clock counts as a step */
 	COMPLAIN_MS = 60000, /* minimum interval between identical log messages */
 	/*
@@ -173,17 +175,13 @@ on_heartbeat_tick(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 /*
- * Pings systemd's watchdog, and limits its timeout to half a lease. If svipd hangs, it is then
- * restarted while its leases are still valid, and can keep its VIPs.
+ * Pings systemd's watchdog. Its timeout is the unit's: one within the lease would have svipd killed
+ * whenever the whole host freezes for a moment, which is far more common than a hang of svipd.
  */
 static void
 on_ping_watchdog(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	svip_ms limit = min_ms(2 * sdnotify_watchdog_ms(), context_get()->set->lease_ms / 2);
-
-	sdnotify_send(text_of("WATCHDOG_USEC=%lld\nWATCHDOG=1", (long long)limit * 1000));
-	w->repeat = (double)limit / 2000;
-	ev_timer_again(loop, w);
+	sdnotify_send("WATCHDOG=1");
 }
 
 /* ---- start ---- */
@@ -324,10 +322,11 @@ daemon_start(void)
 {
 	struct context *d = context_get();
 	double beat_s = (double)timing_heartbeat_ms(d->set) / 1000;
+	double ping_s = (double)min_ms(sdnotify_watchdog_ms(), WATCHDOG_PING_MS) / 1000;
 
 	ev_timer_init(&beat, on_heartbeat_tick, beat_s, beat_s);
 	ev_timer_start(d->loop, &beat);
-	ev_timer_init(&watchdog, on_ping_watchdog, 0, 0);
+	ev_timer_init(&watchdog, on_ping_watchdog, 0, ping_s);
 	if (sdnotify_watchdog_ms() > 0)
 		ev_timer_start(d->loop, &watchdog);
 	clock_offset = clock_offset_ms();

@@ -13,7 +13,7 @@ import time
 import netns
 import pytest
 from cluster import program
-from netns import eventually, now
+from netns import PATIENCE, eventually, now
 
 VIP = "10.77.0.50"
 
@@ -148,8 +148,9 @@ def test_who_was_started_without_standard_descriptors_tells_that_it_is_ready(mak
         eventually(lambda: not os.path.exists(f"/proc/{pid}"), "it has ended")
 
 
-def test_who_hangs_is_ended_by_the_service_manager_while_its_hold_is_good(make_cluster, monkeypatch):
-    c = make_cluster(start=False, lease=12.0)
+@pytest.mark.ci
+def test_svipd_pings_the_watchdog_and_leaves_its_timeout_to_the_unit(make_cluster, monkeypatch):
+    c = make_cluster(start=False)
     c.start(svipd=False)
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         manager.bind(str(c.dir / "notify"))
@@ -158,19 +159,11 @@ def test_who_hangs_is_ended_by_the_service_manager_while_its_hold_is_good(make_c
         monkeypatch.setenv("WATCHDOG_USEC", "10000000")
         c.start_svipd("h1")
         monkeypatch.undo()
-        c.wait_holder("h1", patience=40)
-        c.signal("h1", signal.SIGSTOP)
-        limit = 10
-        try:
-            while True:
-                manager.settimeout(limit)
-                words = dict(line.split("=", 1) for line in manager.recv(4096).decode().splitlines())
-                limit = int(words.get("WATCHDOG_USEC", limit * 1e6)) / 1e6
-        except TimeoutError:
-            c.end("h1", "svipd")
-    c.start_svipd("h1")
-    eventually(lambda: c.instance("h1")["holding"], c.describe)
-    assert len(c.observer.holds(VIP)) == 1, "the next process goes on with it"
+        manager.settimeout(PATIENCE)
+        lines = []
+        while lines.count("WATCHDOG=1") < 3 and len(lines) < 100:
+            lines += manager.recv(4096).decode().splitlines()
+    assert [line for line in lines if line.startswith("WATCHDOG")] == ["WATCHDOG=1"] * 3
 
 
 @pytest.mark.ci
