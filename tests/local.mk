@@ -213,6 +213,7 @@ unit_tests = \
 	%D%/unit/test_channel_listen \
 	%D%/unit/test_heartbeat_io \
 	%D%/unit/test_difference \
+	%D%/unit/test_durability \
 	%D%/unit/test_endpoint \
 	%D%/unit/test_expedite \
 	%D%/unit/test_listing \

@@ -22,7 +22,8 @@ enum {
 	TAG_MASTERAUTH,
 	/* What a thorough survey reads. The rest matters only if INFO says so. */
 	COMPARED =
-	    ((1 << TAG_MASTERAUTH) - 1) & ~(1 << PROFILE_STOP_WRITES | 1 << PROFILE_MIN_REPLICAS),
+	    ((1 << TAG_MASTERAUTH) - 1) &
+	    ~(1 << PROFILE_APPENDONLY | 1 << PROFILE_STOP_WRITES | 1 << PROFILE_MIN_REPLICAS),
 };
 
 static void
@@ -234,6 +235,7 @@ roster_ask(struct roster_entry *e, bool local, rconn_answer *on_info, uint64_t i
 {
 	static const char *const names[] = { [PROFILE_TLS_REPLICATION] = "tls-replication",
 		[PROFILE_SAVE] = "save",
+		[PROFILE_APPENDONLY] = "appendonly",
 		[PROFILE_STOP_WRITES] = "stop-writes-on-bgsave-error",
 		[PROFILE_MIN_REPLICAS] = "min-replicas-to-write",
 		[PROFILE_TLS_PORT] = "tls-port",

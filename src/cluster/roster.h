@@ -30,10 +30,11 @@ struct roster_entry {
 	svip_ms priority_since, offset_since;
 	struct replica answer; /* its host and, for a replica, its last answer */
 	struct profile profile;
-	struct user_list *users; /* NULL: unknown */
-	svip_ms listed;          /* when its master or a Sentinel last listed it */
-	svip_ms evicted;         /* when its count of evicted keys was last seen to rise */
-	uint64_t linked_run;     /* the run id with which it was last seen linked */
+	struct durability_watch disk; /* of a replica */
+	struct user_list *users;      /* NULL: unknown */
+	svip_ms listed;               /* when its master or a Sentinel last listed it */
+	svip_ms evicted;              /* when its count of evicted keys was last seen to rise */
+	uint64_t linked_run;          /* the run id with which it was last seen linked */
 	uint64_t own_errors; /* the part of its unexpected_error_replies from before that link */
 	svip_ms read;        /* when all its settings were last asked for */
 	/* Sets of enum profile_setting: */

@@ -29,12 +29,6 @@ timeline_keys(const struct timeline *log)
 	return log->n > 0 ? log->keys : UINT64_MAX;
 }
 
-bool
-timeline_changed_after(const struct timeline *log, svip_ms at)
-{
-	return log->n_older > 0 && log->older[0].replid != log->replid && log->since > at;
-}
-
 /* ---- adding samples ---- */
 
 /* Finds the older sample whose removal leaves the smallest gap, relative to its age. */
@@ -102,6 +96,7 @@ timeline_add(struct timeline *log, uint64_t epoch, const struct position *p, svi
 		log->replid = p->replid;
 		log->since = at;
 		log->counted = SVIP_LONG_AGO;
+		log->disk = (struct durability_watch){ 0 };
 		log->keys = UINT64_MAX;
 	} else if (log->counted < log->sample[0].at) {
 		/* No recent sample was amended, so it is not just that a datagram was lost. */
@@ -112,7 +107,7 @@ timeline_add(struct timeline *log, uint64_t epoch, const struct position *p, svi
 	if (log->n == TIMELINE_SAMPLES)
 		retire_oldest(log, at);
 	log->sample[log->n++] = next;
-	log->changes = log->saves = log->aof_size = 0;
+	log->changes = log->saves = 0;
 }
 
 void
@@ -170,7 +165,7 @@ timeline_read(struct timeline *log, uint64_t epoch, const struct replication_inf
 	timeline_amend(log, end, written, data.keys);
 	log->changes = info->changes;
 	log->saves = info->saves;
-	log->aof_size = info->aof && !info->aof_error ? info->aof_size : UINT64_MAX;
+	durability_observe(&log->disk, info);
 }
 
 /* ---- what a replica needs ---- */

@@ -10,6 +10,7 @@
 #define CLUSTER_TIMELINE_H
 
 #include "dataset.h"
+#include "durability.h"
 
 enum {
 	TIMELINE_POLL_MS = 400, /* interval between two samples of the master's offset */
@@ -40,11 +41,11 @@ struct timeline {
 	 */
 	uint64_t epoch, replid;
 	svip_ms since;
-	uint64_t keys;              /* see timeline_keys() */
-	svip_ms counted;            /* the time of the last sample whose writes were counted */
-	uint64_t changes, saves;    /* of the latest sample; 0 if it came from a peer */
-	uint64_t aof_size;          /* likewise; UINT64_MAX without a working append-only file */
-	svip_ms lost_from, lost_to; /* a failover has discarded the writes between these times */
+	uint64_t keys;                /* see timeline_keys() */
+	svip_ms counted;              /* the time of the last sample whose writes were counted */
+	uint64_t changes, saves;      /* of the latest sample; 0 if it came from a peer */
+	struct durability_watch disk; /* of this node's own samples of the present master */
+	svip_ms lost_from, lost_to;   /* a failover has discarded the writes between these times */
 	int n, n_older;
 	/*
 	 * The latest samples of this epoch and replication id, and all earlier ones; the oldest
@@ -76,9 +77,6 @@ const struct timeline_sample *timeline_last(const struct timeline *);
 
 /* Returns the number of keys that the master last had, or UINT64_MAX if that is unknown. */
 uint64_t timeline_keys(const struct timeline *);
-
-/* Returns true if the replication id was seen to change after this time: a move or a restart. */
-bool timeline_changed_after(const struct timeline *, svip_ms);
 
 /*
  * Returns the replication id and offset that a replica needs to replace the master of this epoch.

@@ -21,8 +21,6 @@
 enum {
 	/* One more attempt, and the time until Sentinel is sure to see a new priority. */
 	STEERING_MS = 1500,
-	/* The time for a full resynchronisation, and the append-only file that follows it. */
-	NEW_MASTER_MS = 600000,
 };
 
 /*
@@ -155,7 +153,8 @@ read_master(
 
 	m->epoch =
 	    m->holds && t->kind == TRIGGER_NONE ? d->core.inst[instance].hold_epoch : t->epoch;
-	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&slot->trigger, now);
+	m->may_return = t->kind == TRIGGER_REDIS_DOWN && !trigger_overdue(&slot->trigger, now) &&
+	                (subject->remote || !slot->restart.keeps_dying);
 	/* A Redis that listens again is loading, even if it is too busy to say so. */
 	m->loading = m->may_return && !subject->remote && !d->slot[instance].redis_refused;
 	m->overdue = t->kind != TRIGGER_NONE && t->suspect <= now - HANDOVER_STOP_MS;
@@ -163,7 +162,6 @@ read_master(
 	                         : !redis_server_volatile(d->redis, instance);
 	m->persists = subject->remote || redis_server_persists(d->redis, instance);
 	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS;
-	m->is_new = timeline_changed_after(&slot->timeline, now - NEW_MASTER_MS);
 	if (slot->restart.stale && !subject->remote)
 		m->restart = &slot->restart.data;
 	read_data(instance, t->alive, now, m);

@@ -147,7 +147,6 @@ struct handover_facts {
 		bool starting;       /* and it has not been down for long */
 		bool loading, aof;   /* and it is loading its data; from an append-only file */
 		bool persists;       /* it writes that file or snapshots, or may do so */
-		bool is_new;         /* it was promoted or restarted in the last minutes */
 		bool follows_itself; /* it replicates its own address or the VIP */
 		/*
 		 * What a replica must have to replace a master that accepts no writes; see struct

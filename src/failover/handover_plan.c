@@ -149,7 +149,6 @@ handover_plan(const struct handover *h, const struct handover_facts *f,
 	facts_for_plan(f->survey, s, handover_is_dead(h) ? FACTS_DEAD : FACTS_LIVE, &p->facts);
 	p->facts.to = h->opt.to;
 	p->facts.avoid_disk_errors = h->opt.disk_full;
-	p->facts.new_master = f->master.is_new;
 	p->facts.tolerated = tolerated_difference(h, f);
 	if (handover_is_dead(h)) {
 		p->facts.restart = f->master.restart;

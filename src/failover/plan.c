@@ -64,21 +64,18 @@ descends_from_master(const struct plan_facts *f, const struct dataset *d)
 	return related;
 }
 
-/*
- * After a full resynchronisation, a restart loads the previous append-only file until the new one
- * is complete. INFO does not tell that from a routine rewrite, which is harmless.
- */
+/* An unfinished append-only file is no difference to warn of, but it makes a replica worse. */
 static enum difference_grade
 grade_of(const struct plan_facts *f, const struct replica *r)
 {
-	return f->new_master && r->rewrites_aof && r->differs < DIFFERENCE_DOUBT ? DIFFERENCE_DOUBT
-	                                                                         : r->differs;
+	return replica_awaits_aof(r) && r->differs < DIFFERENCE_DOUBT ? DIFFERENCE_DOUBT
+	                                                              : r->differs;
 }
 
 bool
 plan_is_worse(const struct plan_facts *f, const struct replica *r)
 {
-	return grade_of(f, r) >= DIFFERENCE_DOUBT;
+	return grade_of(f, r) >= DIFFERENCE_WORSE;
 }
 
 /*
@@ -494,7 +491,7 @@ plan_make(const struct plan_facts *f, struct plan *p)
 
 	plan_by_data(f, p);
 	/* Tolerate less and less, for as long as that costs neither the failover nor a write. */
-	while (worst_outcome(f, p) >= DIFFERENCE_DOUBT && f->replica[p->target].unfit == NULL) {
+	while (worst_outcome(f, p) >= DIFFERENCE_WORSE && f->replica[p->target].unfit == NULL) {
 		stricter = *f;
 		stricter.tolerated = worst_outcome(f, p) - 1;
 		stricter.handover_follows = false;

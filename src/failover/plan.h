@@ -34,7 +34,6 @@ struct plan_facts {
 	bool handover_follows; /* if the new master's node cannot hold the VIP */
 	bool patient;          /* there is still time to wait for a replica */
 	bool avoid_disk_errors;
-	bool new_master; /* so the replicas may have had a full resynchronisation lately */
 	enum difference_grade tolerated; /* a replica that differs more is not eligible */
 	struct svip_addr to;             /* only this replica may be promoted; family 0: any */
 	int n;

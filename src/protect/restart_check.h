@@ -19,13 +19,15 @@ enum restart_step {
 
 struct restart_check {
 	enum restart_step step;
-	bool replica;          /* Redis' last answer to ROLE was "replica" */
-	bool demoted;          /* this Redis process has been a replica */
-	bool loading;          /* Redis was seen loading since it last passed this check */
-	uint64_t run_id;       /* of the Redis that last passed this check; 0: unknown */
-	svip_ms lost;          /* when the connection to the trusted process ended */
-	svip_ms since;         /* when Redis first answered ROLE, or was found to be stale */
-	svip_ms hopeful;       /* when a replica was last loading, or a failover seemed possible */
+	bool replica;     /* Redis' last answer to ROLE was "replica" */
+	bool demoted;     /* this Redis process has been a replica */
+	bool loading;     /* Redis was seen loading since it last passed this check */
+	bool in_load;     /* it was seen loading since it last refused a connection */
+	int failed_loads; /* how often it has died while loading, since it last answered ROLE */
+	uint64_t run_id;  /* of the Redis that last passed this check; 0: unknown */
+	svip_ms lost;     /* when the connection to the trusted process ended */
+	svip_ms since;    /* when Redis first answered ROLE, or was found to be stale */
+	svip_ms hopeful;  /* when a replica was last loading, or a failover seemed possible */
 	uint64_t replica_keys; /* in RESTART_STALE: number of keys on the replica with more data */
 };
 

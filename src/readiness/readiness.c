@@ -439,7 +439,10 @@ check_takeover(const struct survey *f, const struct survey_sentinel *s, struct r
 	return false;
 }
 
-/* On a standby: checks that no difference from the master rules the local Redis out. */
+/*
+ * On a standby: checks that no difference from the master rules the local Redis out, and that it has
+ * stored the data of its last resynchronisation.
+ */
 static bool
 check_own(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
@@ -447,9 +450,18 @@ check_own(const struct survey *f, const struct survey_sentinel *s, struct readin
 
 	facts_for_plan(f, s, FACTS_LIVE, &facts);
 	for (const struct replica *r = facts.replica; r < facts.replica + facts.n; r++) {
-		if (svip_host_same(&r->listed.host, &f->own) &&
-		    plan_obstacle(&facts, r) == OBSTACLE_DIFFERS)
+		if (!svip_host_same(&r->listed.host, &f->own))
+			continue;
+		if (plan_obstacle(&facts, r) == OBSTACLE_DIFFERS)
 			return readiness_refuse_difference(f, r, v);
+		if (replica_awaits_aof(r))
+			return readiness_refuse(v, "replica-persistence",
+			    r->aof_fails
+			        ? "the local Redis fails to write a new append-only file, so a restart may load old data"
+			        : "the local Redis may be writing its first append-only file: until that is complete, a restart would load old data",
+			    r->aof_fails
+			        ? "check its log, its free memory, and the free space of its directory"
+			        : "wait; to see the progress: «INFO persistence»");
 	}
 	return true;
 }

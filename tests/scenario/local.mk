@@ -7,6 +7,7 @@ scenario_stories = \
 	%D%/test_checks.c \
 	%D%/test_demotion.c \
 	%D%/test_differences.c \
+	%D%/test_durability.c \
 	%D%/test_expedite.c \
 	%D%/test_following.c \
 	%D%/test_forced.c \

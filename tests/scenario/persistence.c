@@ -57,10 +57,35 @@ save_in_background(int h)
 void
 fake_persistence_stop_aof(struct redis *r)
 {
-	if (!r->aof_stopped && r->rewrite != FIRST_REWRITE)
+	if (!r->aof_stopped && r->rewrite != FIRST_REWRITE) {
 		fake_data_copy(&r->stopped_aof, &r->data);
+		r->stopped_aof_changes = r->aof_changes;
+	}
 	r->rewrite = NO_REWRITE;
 	r->aof_stopped = true;
+}
+
+static void
+begin_rewrite(struct redis *r)
+{
+	r->rewrite_began = world_ms();
+	r->rewrite_end = world_ms() + r->rewrite_ms;
+}
+
+/* Only a first rewrite is repeated if it fails. */
+static void
+end_rewrite(struct redis *r)
+{
+	r->rewrite_failed = r->rewrite_fails;
+	if (r->rewrite_failed && r->rewrite == FIRST_REWRITE) {
+		begin_rewrite(r);
+		return;
+	}
+	r->rewrite = NO_REWRITE;
+	if (r->rewrite_failed)
+		return;
+	r->aof_base_keys = fake_redis_last(r)->keys;
+	r->aof_changes = 0;
 }
 
 void
@@ -68,11 +93,11 @@ fake_persistence_rewrite_aof(struct redis *r)
 {
 	if (r->aof && r->rewrite_ms > 0) {
 		r->rewrite = r->aof_stopped ? FIRST_REWRITE : ROUTINE_REWRITE;
-		r->rewrite_end = world_ms() + r->rewrite_ms;
+		begin_rewrite(r);
+	} else {
+		end_rewrite(r);
 	}
 	r->aof_stopped = false;
-	r->aof_base_keys = fake_redis_last(r)->keys;
-	r->aof_changes = 0;
 }
 
 /* ---- starting ---- */
@@ -92,12 +117,13 @@ load(struct redis *r, enum disk disk)
 		d->write[0] = (struct write){ 0 };
 	} else if (r->aof_stopped || r->rewrite == FIRST_REWRITE) {
 		fake_data_copy(d, &r->stopped_aof);
+		r->aof_changes = r->stopped_aof_changes;
 	}
 	for (int i = 0; !has_position && i < d->n; i++)
 		d->write[i].offset =
 		    disk == AOF && r->estimates_offset ? d->write[i].offset / 2 : 0;
 	r->aof = disk == AOF;
-	r->aof_stopped = r->aof_error = false;
+	r->aof_stopped = r->aof_error = r->rewrite_failed = false;
 	r->rewrite = NO_REWRITE;
 	r->changes = r->aof ? r->aof_changes : 0;
 	r->needs_full_sync = !has_position;
@@ -189,8 +215,8 @@ fake_persistence_tick(int h)
 	struct redis *r = &world->redis[h];
 
 	r->aof_error &= world->host[h].servers_disk_full;
-	if (world_ms() >= r->rewrite_end)
-		r->rewrite = NO_REWRITE;
+	if (r->rewrite != NO_REWRITE && world_ms() >= r->rewrite_end)
+		end_rewrite(r);
 	if (r->shutdown_at != 0 && (replicas_have_all(r) || world_ms() >= r->shutdown_at))
 		finish_shutdown(h);
 	else if (!fake_redis_loading(r))

@@ -115,6 +115,9 @@ persistence(const struct redis *r, struct reply *text)
 	    r->disk_error ? "err" : "ok", r->saves, r->expired_at_load,
 	    fake_redis_loading(r) ? MIN(keys(r), r->keys_loaded) : r->keys_loaded, aof,
 	    r->rewrite != NO_REWRITE, r->aof_error ? "err" : "ok");
+	reply_raw(text, "aof_current_rewrite_time_sec:%lld\r\naof_last_bgrewrite_status:%s\r\n",
+	    r->rewrite != NO_REWRITE ? (long long)(world_ms() - r->rewrite_began) / 1000 : -1,
+	    r->rewrite_failed ? "err" : "ok");
 	if (r->aof)
 		reply_raw(
 		    text, "aof_current_size:%u\r\n", 89 + 40 * (r->aof_base_keys + r->aof_changes));

@@ -309,12 +309,12 @@ STORY(the_only_copy_on_a_disk_is_waited_for_only_if_it_comes_back)
 	CHECK(lost_writes() == 0);
 }
 
-SWEEP_BY(the_one_replica_with_save_points_is_promoted_without_a_wait, B, C, 1)
+SWEEP_BY(the_one_replica_with_save_points_is_preferred_to_one_that_persists_nothing, B, C, 1)
 {
 	start(.before = only_a_persists);
 	persist(at, SNAPSHOT);
 	crash_redis(A);
-	expect(2500, at == B ? "host.B takes the VIP" : "host.C takes the VIP");
+	expect(7500, at == B ? "host.B takes the VIP" : "host.C takes the VIP");
 	CHECK(lost_writes() == 0);
 }
 
@@ -506,14 +506,4 @@ STORY(a_replica_that_rejects_the_login_is_no_target_of_a_handover)
 	run(3000);
 	SAYS(svipctl_handover(A, "now"), SUCCESS);
 	CHECK(master() == C);
-}
-
-STORY(an_append_only_file_is_not_waited_for_if_the_replicas_take_snapshots)
-{
-	start(.before = aof_on_a);
-	crash_redis(A);
-	run(100);
-	start_redis(A, AOF, 40000);
-	expect(2000, "host.[BC] takes the VIP");
-	CHECK(lost_writes() == 0);
 }

@@ -37,8 +37,9 @@ alike(void)
 	replica.linked = true;
 	assert_true(svip_host_parse("10.0.0.11", 6379, &master_host));
 	assert_true(svip_host_parse("10.0.0.12", 6379, &replica_host));
-	pair = (struct difference_pair){ .master = { &master_host, &master, MASTERAUTH_EMPTY },
-		.replica = { &replica_host, &replica, MASTERAUTH_EMPTY },
+	pair = (struct difference_pair){ .master = { &master_host, &master, MASTERAUTH_EMPTY,
+		                             DURABILITY_SNAPSHOT },
+		.replica = { &replica_host, &replica, MASTERAUTH_EMPTY, DURABILITY_SNAPSHOT },
 		.promotable = true,
 		.ports_count = true,
 		.set = &set,
@@ -112,7 +113,9 @@ what_is_alike_or_unknown_is_no_difference(void **state)
 {
 	GRADE(0, NONE);
 	GRADE(replica = (struct profile){ 0 }, NONE);
-	GRADE((master = (struct profile){ 0 }, limit(&replica, 40, false), pair.memory_only = true),
+	GRADE((master = (struct profile){ 0 }, limit(&replica, 40, false),
+	          pair.master.durability = DURABILITY_UNKNOWN,
+	          pair.replica.durability = DURABILITY_NOTHING),
 	    NONE);
 }
 
@@ -289,16 +292,22 @@ a_replica_needs_the_masters_users(void **state)
 static void
 a_replica_must_persist_if_the_master_does(void **state)
 {
-#define VOLATILE (pair.memory_only = true)
-	GRADE(VOLATILE, DOUBT);
+#define DISKS(m, r)                                                                                \
+	(pair.master.durability = DURABILITY_##m, pair.replica.durability = DURABILITY_##r)
+	GRADE(DISKS(SNAPSHOT, NOTHING), DOUBT);
 	says("replica-persistence", "the master has save '3600 1'", "CONFIG SET save '3600 1'");
-	GRADE((VOLATILE, SET(master, SAVE, ""), master.info.aof = true), DOUBT);
+	GRADE(DISKS(AOF, NOTHING), DOUBT);
 	says(
 	    "replica-persistence", "the master has appendonly yes", "Turn on the append-only file");
-	GRADE((VOLATILE, replica.linked = false), DOUBT);
-	GRADE((VOLATILE, SET(master, SAVE, "")), NONE);
-	GRADE(master.info.aof = true, NONE);
-	GRADE(SET(master, SAVE, ""), NONE);
+	GRADE((DISKS(SNAPSHOT, NOTHING), replica.linked = false), DOUBT);
+	GRADE(DISKS(AOF, SNAPSHOT), WORSE);
+	says("replica-persistence", "since its last snapshot", "Turn on the append-only file");
+	GRADE((DISKS(AOF, UNFINISHED_AOF), pair.aof_fails = true), DOUBT);
+	says("replica-persistence", "fails to write a new append-only file", "BGREWRITEAOF");
+	GRADE(DISKS(AOF, UNFINISHED_AOF), NONE);
+	GRADE(DISKS(NOTHING, NOTHING), NONE);
+	GRADE(DISKS(NOTHING, SNAPSHOT), NONE);
+	GRADE(DISKS(SNAPSHOT, AOF), NONE);
 }
 
 static void
