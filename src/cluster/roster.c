@@ -18,6 +18,7 @@ enum {
 	EVICTING_MS = 60000, /* a cache may evict in bursts */
 	REREAD_MS = 2000,    /* the least time between two readings of the settings */
 	VALUE_MAX = 1024,    /* a longer value counts as unknown */
+	STARTING_S = 20,     /* svipd asks every replica twice in this time */
 	TAG_USERS = PROFILE_SETTINGS,
 	TAG_MASTERAUTH,
 	/* What a thorough survey reads. The rest matters only if INFO says so. */
@@ -200,21 +201,29 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 
 /*
  * With `user default off`, Redis 7.0 and Valkey refuse the transactions in their own append-only
- * file, count that like rejected commands, and then resynchronise in full. So a count that svipd
- * finds at the first link is no evidence if the Redis has such a file, and its ACL has refused
- * anything.
+ * file, count that like rejected commands, and then resynchronise in full. So a count is no evidence
+ * before a Redis' first link. Nor is it just after that link, if the ACL has refused as many
+ * commands. A svipd that comes later cannot tell, and keeps the warning.
  */
 void
 roster_read_link(struct roster_entry *e, const struct replication_info *info)
 {
 	struct profile *p = &e->profile;
+	uint64_t run = replication_run_id(info);
+	bool never_linked = info->master || info->unlinked_s == INT32_MAX;
+	bool seen_starting = e->unlinked_run == run;
+	bool by_acl = info->aof && p->info.denied >= info->rejected &&
+	              (seen_starting || info->uptime_s <= STARTING_S);
 
 	p->linked = info->linked && !info->loading;
-	if (e->linked_run != replication_run_id(info))
-		e->own_errors =
-		    !p->linked || (info->aof && p->info.denied > 0) ? info->rejected : 0;
+	if (e->linked_run != run && (never_linked || by_acl))
+		e->own_errors = info->rejected;
+	else if (e->linked_run != run && !seen_starting)
+		e->own_errors = 0;
+	if (never_linked)
+		e->unlinked_run = run;
 	if (p->linked)
-		e->linked_run = replication_run_id(info);
+		e->linked_run = run;
 	if (info->rejected < e->own_errors) /* after CONFIG RESETSTAT */
 		e->own_errors = 0;
 	p->rejected = info->rejected - e->own_errors;

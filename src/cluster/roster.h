@@ -35,8 +35,9 @@ struct roster_entry {
 	svip_ms listed;               /* when its master or a Sentinel last listed it */
 	svip_ms evicted;              /* when its count of evicted keys was last seen to rise */
 	uint64_t linked_run;          /* the run id with which it was last seen linked */
-	uint64_t own_errors; /* the part of its unexpected_error_replies from before that link */
-	svip_ms read;        /* when all its settings were last asked for */
+	uint64_t unlinked_run; /* the run id with which it was last seen before its first link */
+	uint64_t own_errors;   /* the part of its unexpected_error_replies from before that link */
+	svip_ms read;          /* when all its settings were last asked for */
 	/* Sets of enum profile_setting: */
 	unsigned needed;  /* to understand its last INFO */
 	unsigned current; /* asked for with the present query */

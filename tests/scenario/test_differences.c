@@ -351,24 +351,23 @@ SWEEP_BY(a_warning_changes_health_and_is_printed_but_delays_nothing, 0, 5, 1)
 
 /* With `user default off`, Redis refuses the transactions in its own append-only file. */
 static void
-restart_with_refused_transactions(int h)
+restart_with_refused_transactions(int h, int load_ms)
 {
 	crash_redis(h);
-	start_redis(h, AOF, 0);
+	start_redis(h, AOF, load_ms);
+	run(load_ms);
 	world->redis[h].rejected = 7;
-	world->redis[h].refused_noperm = 6;
+	world->redis[h].refused_noperm = 7;
 }
 
-SWEEP_BY(errors_from_before_a_replicas_first_link_do_not_count, 0, 1, 1)
+/* at 2 and up: the file takes long to load. */
+SWEEP_BY(errors_from_before_a_replicas_first_link_do_not_count, 0, 4, 1)
 {
 	start();
 	for (int h = A; h <= C; h++)
 		persist(h, AOF);
-	restart_with_refused_transactions(C);
-	run(2 * NOTICE_MS);
-	kill_svipd(B);
-	start_svipd(B);
-	run(NOTICE_MS);
+	restart_with_refused_transactions(C, at < 2 ? 0 : 20000 + at * 3000);
+	run(3 * NOTICE_MS);
 	is_silent();
 	if (at == 0) {
 		world->redis[C].rejected++;
@@ -395,6 +394,33 @@ SWEEP_BY(rejected_commands_are_reported_by_a_new_svipd_too, 0, 1, 1)
 	start_svipd(B);
 	run(NOTICE_MS);
 	all_say("10.0.0.13:6379 has rejected");
+}
+
+/* The replicas' ACL has refused a command too, or they have no link while svipd starts. */
+SWEEP_BY(a_restart_of_svipd_does_not_excuse_rejected_commands, 0, 1, 1)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		persist(h, AOF);
+	world->redis[B].rejects = world->redis[C].rejects = true;
+	run(100);
+	world->redis[B].rejects = world->redis[C].rejects = false;
+	run(2 * NOTICE_MS);
+	for (int h = B; h <= C; h++) {
+		world->redis[h].refused_noperm = at ? 0 : 100;
+		lock_out(h, at);
+	}
+	leave_svipd(A);
+	run(100);
+	start_svipd(A);
+	run(4000);
+	lock_out(B, false);
+	lock_out(C, false);
+	run(NOTICE_MS);
+	all_say("has rejected");
+	restart_redis(A, 2000);
+	run(5000);
+	CHECK(healthy() && lost_writes() == 0);
 }
 
 /* Since Redis 7.0 it refuses PING. */
