@@ -359,6 +359,20 @@ SWEEP_BY(a_restarting_master_is_waited_for_if_its_replicas_are_worse, 0, FLAWS -
 	CHECK(healthy() && lost_writes() == 0);
 }
 
+STORY(replicas_that_would_evict_what_the_master_keeps_are_worse)
+{
+	start();
+	for (int h = A; h <= C; h++) {
+		world->redis[h].maxmemory = fake_redis_memory(&world->redis[A]) + 2500 * KEY_BYTES;
+		world->redis[h].evicts = h != A;
+	}
+	run(14000);
+	restart_redis(A, 2000);
+	run(30000);
+	CHECK(world->redis[master()].evicted == 0);
+	SAYS(svipctl(A, "status"), "could evict keys that the master keeps");
+}
+
 SWEEP_BY(a_short_timeout_of_sentinel_does_not_hasten_a_worse_replicas_promotion, 0, 1, 1)
 {
 	start(.down_after_ms = 5000, .before = only_a_persists);

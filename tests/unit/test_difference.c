@@ -169,6 +169,23 @@ noeviction_counts_while_the_master_evicts(void **state)
 }
 
 static void
+a_policy_may_not_evict_what_the_masters_keeps(void **state)
+{
+#define POLICIES(m, r)                                                                             \
+	(limit(&master, 90, true), limit(&replica, 90, true), strcpy(master.info.policy, m),       \
+	    strcpy(replica.info.policy, r))
+	GRADE(POLICIES("volatile-lru", "allkeys-lru"), DOUBT);
+	says("replica-eviction", "allkeys-lru, but the master has volatile-lru",
+	    "CONFIG SET maxmemory-policy volatile-lru");
+	GRADE((POLICIES("", "volatile-ttl"), limit(&master, 90, false)), DOUBT);
+	GRADE(limit(&replica, 90, true), DOUBT);
+	GRADE(limit(&replica, 0, true), NONE);
+	GRADE(POLICIES("allkeys-lru", "allkeys-lfu"), NONE);
+	GRADE(POLICIES("allkeys-lru", "volatile-lru"), NONE);
+	GRADE(POLICIES("", "allkeys-lru"), NONE);
+}
+
+static void
 another_port_gives_no_holder(void **state)
 {
 	GRADE(replica_host.port = 6380, NO_HOLDER);
@@ -347,6 +364,7 @@ main(void)
 		cmocka_unit_test(a_smaller_maxmemory_counts_once_the_data_exceeds_it),
 		cmocka_unit_test(the_limits_of_two_caches_may_differ_by_a_tenth),
 		cmocka_unit_test(noeviction_counts_while_the_master_evicts),
+		cmocka_unit_test(a_policy_may_not_evict_what_the_masters_keeps),
 		cmocka_unit_test(another_port_gives_no_holder),
 		cmocka_unit_test(a_port_that_clients_do_not_use_may_differ),
 		cmocka_unit_test(a_replica_needs_the_masters_tls_port),
