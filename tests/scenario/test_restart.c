@@ -449,6 +449,41 @@ SWEEP_BY(the_wait_for_a_loading_replica_is_explained_and_an_operator_can_end_it,
 	expect(16000, "host.A takes the VIP");
 }
 
+static void
+put_all_sentinels_into_tilt(void)
+{
+	for (int h = A; h <= C; h++)
+		freeze_sentinel(h, true);
+	run(2500);
+	for (int h = A; h <= C; h++)
+		freeze_sentinel(h, false);
+}
+
+SWEEP_BY(the_replicas_are_kept_from_an_empty_master_until_a_tilt_is_over, 200, 4200, 800)
+{
+	start();
+	world->client[0].workload = IDLES;
+	put_all_sentinels_into_tilt();
+	run(at);
+	restart_a(0, EMPTY);
+	run(38000);
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+STORY(an_empty_master_serves_after_a_minute_if_the_tilt_never_ends)
+{
+	start();
+	put_all_sentinels_into_tilt();
+	run(200);
+	restart_a(0, EMPTY);
+	for (int i = 0; i < 3; i++) {
+		run(15000);
+		put_all_sentinels_into_tilt();
+	}
+	run(10000);
+	CHECK(holder() == A && healthy());
+}
+
 STORY(a_master_that_has_rebooted_empty_waits_for_a_loading_replica)
 {
 	start(.workload = IDLES);
