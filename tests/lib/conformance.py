@@ -263,6 +263,9 @@ class RealServers(Servers):
     def _transfer_ms(self, _, ms):
         self._redis("h1", "CONFIG", "SET", "rdb-key-save-delay", ms * 1000 // KEYS)
 
+    def _rewrite_ms(self, name, ms):
+        self._redis(name, "CONFIG", "SET", "rdb-key-save-delay", ms * 1000 // KEYS)
+
     def _load_ms(self, name, ms):
         self._set(name, "key-load-delay", ms * 1000 // KEYS)
 

@@ -89,6 +89,8 @@ act(const struct words *w, int h, int n)
 		r->sync_ms = n;
 	else if (words_are(w, "transfer_ms"))
 		r->transfer_ms = n;
+	else if (words_are(w, "rewrite_ms"))
+		r->rewrite_ms = n;
 	else if (words_are(w, "load_ms"))
 		r->load_ms = n;
 	else if (words_are(w, "diskless"))

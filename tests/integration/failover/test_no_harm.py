@@ -57,6 +57,24 @@ def stop_redis(c, node):
 
 # ---- restarts ----
 
+@pytest.mark.ci
+def test_a_master_is_not_replaced_by_replicas_that_write_their_first_append_only_file(auto):
+    c = auto(redis=AOF + "repl-diskless-load swapdb\n")  # otherwise Valkey 9.1 uses the received dump as that file
+    call(c, "h1", "MSET", *(word for i in range(1000) for word in (f"old:{i}", i)))
+    for node in ("h2", "h3"):
+        assert c.svipctl(node, "wait-ready", timeout=70).returncode == 0
+    for node in ("h2", "h3"):
+        call(c, node, "CONFIG", "SET", "rdb-key-save-delay", 120000)
+        call(c, node, "REPLICAOF", "NO", "ONE")
+        call(c, node, "REPLICAOF", c.address("h1"), 6379)
+    for node in ("h2", "h3"):
+        eventually(lambda: "first append-only file" in c.svipctl(node, "-j", "wait-ready", "0").stdout, f"{node} is not ready")
+    c.kill_redis("h1")
+    eventually(lambda: "may be writing its first append-only file" in c.hosts["h1"].log(), "svipd waits for the master")
+    c.start_redis("h1")
+    assert c.wait_settled() == "h1" and failovers(c) == 0
+
+
 @pytest.mark.parametrize("event", ["svipd", "connection"])
 def test_a_former_master_that_has_diverged_is_not_ahead(auto, event):
     c = auto(settings={"hold-writes": '"off"'})  # so that it can diverge

@@ -232,6 +232,27 @@ def full_resynchronisation_step_by_step(s):
 
 
 @sequence(sentinels=False)
+def crash_during_the_first_append_only_file(s):
+    s.do("use_aof", "B")
+    s.do("rewrite_ms", "B", 60000)
+    lock_out(s, "B")
+    before = s.info("B")
+    s.do("overflow", "A")
+    s.do("lock_out", "B", False)
+    until_in_sync(s, "B", "A")
+    s.until(lambda: int(s.info("B")["aof_current_rewrite_time_sec"]) > 0, "the rewrite has run for a second")
+    during = s.info("B")
+    for field in ("aof_enabled", "aof_rewrite_in_progress", "aof_last_bgrewrite_status", "aof_current_size", "rdb_last_load_keys_loaded",
+                  "repl_backlog_first_byte_offset"):
+        s.see(f"{field} has changed", during[field] != before[field])
+    s.see_call("A", "SET 2001 x;WAIT 2 5000")
+    s.until(lambda: s.info("B")["aof_current_size"] != before["aof_current_size"], "the size includes the write")
+    s.do("lock_out", "B", True)  # the master does not notice, because the forked child keeps the socket open
+    restart(s, "B")
+    s.see("has the old file", [s.info("B")[field] == before[field] for field in ("aof_current_size", "db0")])
+
+
+@sequence(sentinels=False)
 def diskless_load_breaks_off(s):
     lock_out(s, "B")
     before = s.offset("B")
