@@ -21,7 +21,7 @@
 #include "util/text.h"
 #include "wire/replication_reply.h"
 
-enum { SENTINEL_PORT = 26379, REDIS_PORT = 6379, DOWN_MAX = 32 };
+enum { SENTINEL_PORT = 26379, REDIS_PORT = 6379, DOWN_MAX = 32, READERS_MAX = 256 };
 
 enum { SILENT_MS = 3000 }; /* a Sentinel that has answered within this time is not down */
 
@@ -29,6 +29,19 @@ enum { SILENT_MS = 3000 }; /* a Sentinel that has answered within this time is n
 enum { ADVISED_DOWN_AFTER_MS = 5000 };
 
 #define SENTINEL_PASSWORD_FILE "/etc/svipd/sentinel.password"
+
+enum replica_kind {
+	REPLICA_ORDINARY,
+	REPLICA_READER, /* priority 0, and it follows its master: a backup or read replica */
+	REPLICA_UNSURE, /* priority 0, but it does not follow, so max-data-loss may have set that */
+};
+
+/* A host with a REPLICA_READER. It becomes a node only if it has another role, too. */
+struct reader {
+	struct svip_addr addr;
+	struct svip_host host;
+	bool of_master[SVIP_INSTANCES_MAX];
+};
 
 struct found {
 	struct generate_conn sentinel;
@@ -53,7 +66,11 @@ struct found {
 	struct generate_masters masters;
 	/* For each master, the set of nodes that have its Redis. */
 	uint32_t hosts[SVIP_INSTANCES_MAX];
-	uint32_t added; /* the set of nodes that add_node() has been given */
+	uint32_t added;  /* the set of nodes that add_node() has been given */
+	uint32_t unsure; /* the set of nodes with a REPLICA_UNSURE */
+	size_t current;  /* the master that is being looked at */
+	int n_readers;
+	struct reader reader[READERS_MAX];
 };
 
 /* ---- asking ---- */
@@ -133,24 +150,21 @@ is_down(const redisReply *r)
 }
 
 /*
- * Looks a name up. Returns a loopback address only if the name has no other, and prefers the first
- * node's address family, because all nodes must have the same family.
+ * Looks a name up. Chooses a loopback address only if the name has no other, and prefers the first
+ * node's address family, because all nodes must have the same family. The result is that of getaddrinfo().
  */
-static struct svip_addr
-resolve(const struct found *f, const char *name)
+static int
+look_up(const struct found *f, const char *name, struct svip_addr *best)
 {
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM }, *list;
-	struct svip_addr best, a;
+	struct svip_addr a;
 	int rc, most = -1;
 
-	if (svip_addr_parse(name, &best))
-		return best;
+	if (svip_addr_parse(name, best))
+		return 0;
 	rc = getaddrinfo(name, NULL, &hints, &list);
 	if (rc != 0)
-		generate_fail(name,
-		    text_of(
-		        "this name does not resolve here (%s): put it into /etc/hosts on every node",
-		        gai_strerror(rc)));
+		return rc;
 	for (const struct addrinfo *one = list; one != NULL; one = one->ai_next) {
 		int merit;
 
@@ -159,14 +173,30 @@ resolve(const struct found *f, const char *name)
 		merit = 2 * !svip_addr_loopback(&a) + (a.family == f->node[0].family);
 		if (merit > most) {
 			most = merit;
-			best = a;
+			*best = a;
 		}
 	}
 	freeaddrinfo(list);
-	return best;
+	return most == -1 ? EAI_FAMILY : 0;
 }
 
-static void
+/* Does the same, but exits on an error. */
+static struct svip_addr
+resolve(const struct found *f, const char *name)
+{
+	struct svip_addr a;
+	int rc = look_up(f, name, &a);
+
+	if (rc != 0)
+		generate_fail(name,
+		    text_of(
+		        "this name does not resolve here (%s): put it into /etc/hosts on every node",
+		        gai_strerror(rc)));
+	return a;
+}
+
+/* Returns the node's index. */
+static int
 add_node(struct found *f, const char *host, uint16_t port, bool up)
 {
 	struct svip_addr a = resolve(f, host);
@@ -187,23 +217,79 @@ add_node(struct found *f, const char *host, uint16_t port, bool up)
 	if (!f->node_up[i])
 		f->node_port[i] = port;
 	f->node_up[i] = f->node_up[i] || up;
+	return i;
 }
 
 static void
-add_replica(
-    struct found *f, const struct given *g, const char *name, const char *host, int port, bool up)
+add_reader(struct found *f, const struct svip_host *h)
+{
+	struct svip_addr a = resolve(f, h->name);
+	int i = 0;
+
+	while (i < f->n_readers && !svip_addr_same(&a, &f->reader[i].addr))
+		i++;
+	if (i == READERS_MAX)
+		generate_fail(h->name,
+		    text_of(
+		        "more than %d hosts have a replica with priority 0: write svipd.conf by hand",
+		        READERS_MAX));
+	if (i == f->n_readers)
+		f->reader[f->n_readers++] = (struct reader){ .addr = a, .host = *h };
+	f->reader[i].of_master[f->current] = true;
+}
+
+/* Classifies an element of the reply to SENTINEL REPLICAS. */
+static enum replica_kind
+classify_replica(const redisReply *r)
+{
+	if (strcmp(generate_field(r, "slave-priority"), "0") != 0)
+		return REPLICA_ORDINARY;
+	return !is_down(r) && strcmp(generate_field(r, "master-link-status"), "ok") == 0
+	           ? REPLICA_READER
+	           : REPLICA_UNSURE;
+}
+
+/*
+ * Counts the unannounced readers in a valid reply to SENTINEL INFO-CACHE. Its entries have no
+ * addresses, so that helps only if all unannounced replicas are readers.
+ */
+static long
+count_unlisted_readers(const redisReply *cache)
+{
+	long n = 0;
+
+	for (size_t i = 0; i < cache->element[1]->elements; i++) {
+		const redisReply *entry = cache->element[1]->element[i];
+		const char *info = entry->elements == 2 ? entry->element[1]->str : NULL;
+
+		n += info != NULL && strstr(info, "\nreplica_announced:0\r") != NULL &&
+		     strstr(info, "\nslave_priority:0\r") != NULL &&
+		     strstr(info, "\nmaster_link_status:up\r") != NULL;
+	}
+	return n;
+}
+
+static void
+add_replica(struct found *f, const struct given *g, const char *name, const char *host, int port,
+    bool up, enum replica_kind kind)
 {
 	struct svip_host h;
+	bool valid = svip_host_parse(host, (uint16_t)port, &h);
 
 	/* Sentinel also remembers a backup client (redis-cli --rdb) as a replica, with port 0. */
 	if (port == 0)
 		return;
-	if (svip_host_parse(host, (uint16_t)port, &h) && svip_host_loopback(&h))
+	if (valid && svip_host_loopback(&h))
 		generate_fail(name,
 		    text_of(
 		        "Sentinel knows a replica at %s, a loopback address, which other hosts can't reach: let it follow its master's network address, and then send this to one Sentinel after the other: %s SENTINEL RESET %s",
 		        text_host(&h), generate_masters_cli(&f->sentinel, g), name));
-	add_node(f, host, (uint16_t)port, up);
+	if (kind == REPLICA_READER && valid)
+		add_reader(f, &h);
+	else if (kind == REPLICA_UNSURE)
+		f->unsure |= 1u << add_node(f, host, (uint16_t)port, up);
+	else
+		add_node(f, host, (uint16_t)port, up);
 }
 
 /*
@@ -216,9 +302,12 @@ add_unlisted(struct found *f, const struct given *g, const char *name, const red
 {
 	static struct replication_info info;
 	redisReply *r = generate_command(&f->sentinel, "SENTINEL INFO-CACHE %s", name);
+	enum replica_kind kind = REPLICA_ORDINARY;
 
 	if (r == NULL || replication_reply_cached_master(r, &info) != REPLY_FINE)
 		info.n = 0;
+	else if (count_unlisted_readers(r) == missing)
+		kind = REPLICA_READER;
 	for (int i = 0; i < info.n && i < REPLICATION_MAX; i++) {
 		const struct svip_host *h = &info.replica[i].host;
 		struct svip_addr a = resolve(f, h->name);
@@ -234,7 +323,7 @@ add_unlisted(struct found *f, const struct given *g, const char *name, const red
 			known = svip_addr_same(&a, &b);
 		}
 		if (!known)
-			add_replica(f, g, name, h->name, h->port, true);
+			add_replica(f, g, name, h->name, h->port, true, kind);
 		missing -= !known;
 	}
 	if (missing > 0)
@@ -271,7 +360,8 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 	    !is_down(master));
 	for (size_t i = 0; i < r->elements; i++)
 		add_replica(f, g, name, generate_field(r->element[i], "ip"),
-		    atoi(generate_field(r->element[i], "port")), !is_down(r->element[i]));
+		    atoi(generate_field(r->element[i], "port")), !is_down(r->element[i]),
+		    classify_replica(r->element[i]));
 	unlisted = atol(generate_field(master, "num-slaves")) - (long)r->elements;
 	if (unlisted > 0)
 		add_unlisted(f, g, name, r, unlisted);
@@ -291,6 +381,55 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 			f->down[f->n_down++] = h;
 	}
 	freeReplyObject(r);
+}
+
+static bool
+is_local(const struct svip_addr *addr)
+{
+	struct ifaddrs *list;
+	struct svip_addr own;
+	bool found = false;
+
+	if (getifaddrs(&list) == -1)
+		return false;
+	for (const struct ifaddrs *a = list; a != NULL && !found; a = a->ifa_next)
+		found = a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
+		        svip_addr_same(&own, addr);
+	freeifaddrs(list);
+	return found;
+}
+
+/* Returns true if one of these servers runs on the host with that address. */
+static bool
+any_runs_on(
+    const struct found *f, const struct svip_host *server, int n, const struct svip_addr *addr)
+{
+	for (int i = 0; i < n; i++) {
+		struct svip_addr a;
+
+		if (look_up(f, server[i].name, &a) == 0 &&
+		    (svip_addr_same(&a, addr) || (svip_addr_loopback(&a) && is_local(addr))))
+			return true;
+	}
+	return false;
+}
+
+/* Makes nodes of the readers' hosts that have a Sentinel or another Redis, too. */
+static void
+add_readers_with_other_roles(struct found *f)
+{
+	for (const struct reader *r = f->reader; r < f->reader + f->n_readers; r++) {
+		int node;
+
+		if (svip_addr_find(&r->addr, f->node, f->n_nodes) == -1 &&
+		    !any_runs_on(f, &f->asked, 1, &r->addr) &&
+		    !any_runs_on(f, f->sentinels, f->n_sentinels, &r->addr) &&
+		    !any_runs_on(f, f->down, f->n_down, &r->addr))
+			continue;
+		node = add_node(f, r->host.name, r->host.port, true);
+		for (size_t i = 0; i < f->masters.n; i++)
+			f->hosts[i] |= (uint32_t)r->of_master[i] << node;
+	}
 }
 
 /* Warns if a node has no Redis at a master's port, not even one that belongs to another master. */
@@ -500,6 +639,16 @@ print_lists(struct found *f)
 			printf(
 			    "# %s: Sentinel can't reach its Redis now. Is it still one of these hosts?\n",
 			    text_addr(&f->node[i]));
+		if ((f->unsure >> i & 1) != 0)
+			printf(
+			    "# %s has replica-priority 0 and is not in sync, so max-data-loss may have set that. Remove it if it is only a backup or read replica.\n",
+			    text_addr(&f->node[i]));
+	}
+	for (int i = 0; i < f->n_readers; i++) {
+		if (svip_addr_find(&f->reader[i].addr, f->node, f->n_nodes) == -1)
+			printf(
+			    "# %s is left out: it only has a replica with replica-priority 0. Add it if that is temporary, as it is if max-data-loss has set it.\n",
+			    text_addr(&f->reader[i].addr));
 	}
 	if (f->incomplete != NULL)
 		printf(
@@ -628,9 +777,11 @@ config_generate(const struct given *g)
 		generate_fail(text_host(&f.asked), "monitors no master that svipd could follow");
 	for (size_t i = 0; i < f.masters.n; i++) {
 		f.added = 0;
+		f.current = i;
 		look_at_master(&f, &given, f.masters.master[i]);
 		f.hosts[i] = f.added;
 	}
+	add_readers_with_other_roles(&f);
 	for (size_t i = 0; i < f.masters.n; i++)
 		check_hosts(&f, i);
 	find_own(&f);

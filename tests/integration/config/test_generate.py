@@ -212,6 +212,43 @@ def test_it_finds_hidden_replicas_and_says_how_to_remove_a_master_that_it_cannot
     assert written(attempt(c).stdout)[1] == ["prod"]
 
 
+def set_on_replica(c, host, key, value, *shown, port=6379):
+    """Changes a setting, and waits until the first Sentinel's copy of that Redis' INFO has these lines."""
+    with c.redis(host, port) as r, c.redis("h1", SENTINEL_PORT) as sentinel, c.hurried():
+        r.call("CONFIG", "SET", key, value)
+        if key == "masterauth":
+            r.call("CLIENT", "KILL", "TYPE", "master")
+        name = next(i.name for i in c.instances if i.port == port)
+        lines = {re.search(r"run_id:\w+", r.call("INFO", "server"))[0], *shown}
+        netns.eventually(lambda: any(lines <= set((info or "").split()) for _, info in sentinel.call("SENTINEL", "INFO-CACHE", name)[1]),
+                         f"Sentinel has read {shown}", patience=30)
+
+
+@pytest.mark.ci
+def test_it_leaves_out_a_host_that_only_has_replicas_with_priority_0(make_cluster):
+    c = make_cluster(start=False, probe=False, hosts=4, sentinels=["h1", "h2", "h3"],
+                     instances=[Instance(), Instance("other", 6380, ["10.77.0.51"])])
+    c.start(svipd=False)
+    c.wait_sentinels()
+    everyone, backup, linked = {c.address(n) for n in c.nodes}, c.address("h4"), "master_link_status:up"
+
+    def check(nodes, comment=""):
+        done = attempt(c)
+        assert written(done.stdout)[0]["nodes"] == nodes and comment in done.stdout and not done.stderr, done
+        assert done.stdout.count("replica-priority") == bool(comment), done
+
+    for host, port in ("h3", 6379), ("h3", 6380), ("h4", 6379):
+        set_on_replica(c, host, "replica-priority", 0, "slave_priority:0", linked, port=port)
+    check(everyone)  # h3 has a Sentinel, and h4 can become the other master
+    assert written(generate(c, "h3", "--sentinel", "127.0.0.1:26379"))[0]["nodes"] == everyone
+    set_on_replica(c, "h4", "replica-priority", 0, "slave_priority:0", linked, port=6380)
+    check(everyone - {backup}, f"# {backup} is left out")
+    set_on_replica(c, "h4", "replica-announced", "no", "replica_announced:0", linked, port=6380)
+    check(everyone - {backup}, f"# {backup} is left out")
+    set_on_replica(c, "h4", "masterauth", "outdated", "master_link_status:down")
+    check(everyone, f"# {backup} has replica-priority 0 and is not in sync, so max-data-loss may have set that")
+
+
 def password_files(text):
     """{block: the name of its password file}; "" is the file's own."""
     parts = ["", *re.split(r'^vip "(\w+)"', text, flags=re.M)]
