@@ -138,3 +138,18 @@ SWEEP_BY(a_node_that_cannot_hear_the_holder_does_not_say_that_there_is_none, A, 
 	SAYS(svipctl_members(B), "!down");
 	SAYS(svipctl_members(B), "!no-svipd");
 }
+
+STORY(the_advice_for_a_peer_that_was_never_heard_mentions_nodes)
+{
+	start(.hosts = 4, .no_sentinel = 1 << D, .cold = true);
+	world->redis[D].priority = 0;
+	for (int h = A; h <= C; h++)
+		start_svipd(h);
+	run(30000);
+	SAYS(svipctl_status(A), "never sent a heartbeat*ufw allow*remove it from `nodes`");
+	start_svipd(D);
+	run(3000);
+	kill_svipd(D);
+	run(30000);
+	SAYS(svipctl_status(A), "!`nodes`");
+}
