@@ -14,6 +14,7 @@
 #include "failover/request.h"
 #include "history/loss_watch.h"
 #include "history/move_log.h"
+#include "history/outage_log.h"
 #include "login_check.h"
 #include "pause.h"
 #include "priority/max_loss_watch.h"
@@ -59,6 +60,7 @@ struct master {
 
 	/* history */
 	struct move_log moves;
+	struct outage_log outages;
 	struct loss_watch loss;
 
 	/* node; NULL without such a script */

@@ -29,6 +29,8 @@ enum clients_word {
 
 /* This many failed probes in a row count as a fault. */
 enum { CLIENTS_SURE = 3 };
+/* The delay of the next probe after one has failed. */
+enum { CLIENTS_RETRY_MS = 1000 };
 
 const char *clients_word_text(enum clients_word); /* "refused", … */
 

@@ -15,6 +15,7 @@
 #include "failover/failover.h"
 #include "failover/failover_facts.h"
 #include "history/move_log.h"
+#include "history/outage_log.h"
 #include "ipc_requests.h"
 #include "net/control_socket.h"
 #include "net/heartbeat_io.h"
@@ -165,6 +166,7 @@ on_heartbeat_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	sentinel_id_store_tick();
 	client_probe_tick();
 	move_log_tick();
+	outage_log_tick();
 	readiness_watch_tick();
 	login_check_tick();
 	cancellation_tick();

@@ -23,6 +23,7 @@ scenario_stories = \
 	%D%/test_moment.c \
 	%D%/test_most_data.c \
 	%D%/test_operator.c \
+	%D%/test_outage_log.c \
 	%D%/test_pings.c \
 	%D%/test_readiness.c \
 	%D%/test_recovery.c \

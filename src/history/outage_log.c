@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Logs the beginning and the end of each outage. Must not report one while a node that it cannot
+ * hear may be serving the clients.
+ */
+#include "outage_log.h"
+
+#include "cluster/master.h"
+#include "ipc/node_report.h"
+#include "os/clock.h"
+#include "os/log.h"
+#include "runtime/context.h"
+#include "util/text.h"
+
+enum {
+	SHORTEST_MS = 1000,    /* a shorter gap is part of any move of the VIP */
+	USUAL_PAUSE_MS = 3000, /* a healthy handover pauses writes for less */
+	STARTUP_MS = 10000,    /* a cluster that starts has a holder by then */
+	SERVED_MS = 1000,      /* two faults with less service between them are one outage */
+	UNSURE_MS = 2000,      /* after so long without evidence, the duration is a lower bound */
+
+	/* Of the outages below LONG_MS, only BURST are logged, until a period has skipped none. */
+	LONG_MS = 10000,
+	PERIOD_MS = 60000,
+	BURST = 3,
+};
+
+struct fault {
+	const char *text; /* NULL if none is known */
+	svip_ms since;
+};
+
+/* ---- evidence ---- */
+
+static struct fault
+find_redis_fault(const struct context *d, int instance, int node, svip_ms now)
+{
+	static const char *const texts[NODE_REDIS_WORDS] = {
+		[NODE_REDIS_REPLICA] = "is a replica",
+		[NODE_REDIS_STOPPED] = "is not running",
+		[NODE_REDIS_SILENT] = "does not answer, or only with errors",
+		[NODE_REDIS_LOADING] = "is loading its data",
+	};
+	enum node_redis redis =
+	    node_report_of(&d->core, &d->slot[instance], instance, node, now).redis;
+	svip_ms since = now;
+
+	if (texts[redis] == NULL)
+		return (struct fault){ NULL };
+	/* Only svipd's own connection may be broken, so the Sentinels must not contradict. */
+	if (redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT) {
+		struct master_view named = context_master(instance, now);
+
+		if (named.node == node && !named.lost)
+			return (struct fault){ NULL };
+		if (named.node == node)
+			since = named.alive;
+	}
+	return (struct fault){
+		text_of("Redis on %s %s", text_addr(&d->set->node[node]), texts[redis]), since
+	};
+}
+
+static bool
+is_heard(const struct core *core, int node, svip_ms now)
+{
+	return node == core->conf.self || core_peer_state(core, node, now) == PEER_ALIVE;
+}
+
+/* Returns true if this node would know it if that one held the VIP. */
+static bool
+is_accounted_for(const struct core *core, int instance, int node, svip_ms now)
+{
+	return node == core->conf.self || trigger_has_left(core, node, now) ||
+	       (is_heard(core, node, now) && core->inst[instance].peer[node].known);
+}
+
+static struct fault
+find_fault_without_holder(const struct context *d, int instance, svip_ms now)
+{
+	struct master_view named = context_master(instance, now);
+	int master = named.majority ? named.node : -1;
+	struct fault f = { NULL };
+
+	if (master != -1)
+		f = find_redis_fault(d, instance, master, now);
+	if (f.text != NULL)
+		return f;
+	if (named.silent)
+		return (struct fault){ text_of("the master, %s, does not answer the Sentinels",
+			                   text_host(named.master)),
+			named.alive };
+	for (int node = 0; node < d->core.conf.n_nodes; node++) {
+		bool may_hold = master == -1 || master == node;
+
+		if (may_hold && !is_accounted_for(&d->core, instance, node, now))
+			return f;
+	}
+	return (struct fault){ "no node holds the VIP", now };
+}
+
+/* It takes two checks, because one may have met a new master just before its replicas did. */
+static bool
+refuses_writes(const struct slot *slot)
+{
+	const struct readiness_finding *f = &slot->readiness.finding[READINESS_WRITES];
+
+	return f->state >= FINDING_SUSPECTED && slot->readiness.checked > f->since &&
+	       slot->readiness.epoch == slot->epochs.current;
+}
+
+static struct fault
+find_probe_fault(const struct context *d, int instance, svip_ms now)
+{
+	const struct clients *clients = &d->slot[instance].clients;
+	struct clients_verdict v;
+
+	clients_verdict(&d->core, clients, now, &v);
+	if (!d->set->client_check || v.word == CLIENTS_UNKNOWN || v.fine > 0)
+		return (struct fault){ NULL };
+	/* If the probes have never worked, a firewall may keep out only the nodes. */
+	if (!is_heard(&d->core, v.node, now) ||
+	    clients_found_by(&d->core, clients, v.node, now)->ever == 0)
+		return (struct fault){ NULL };
+	return (struct fault){ text_of("the client check from %s has the result \"%s\"",
+		                   text_addr(&d->set->node[v.node]), clients_word_text(v.word)),
+		now - (CLIENTS_SURE - 1) * CLIENTS_RETRY_MS };
+}
+
+static struct fault
+find_fault_at_holder(const struct context *d, int instance, int holder, svip_ms now)
+{
+	const struct slot *slot = &d->slot[instance];
+	struct fault f = find_redis_fault(d, instance, holder, now);
+	svip_ms paused = holder == d->core.conf.self ? pause_since(instance) : 0;
+	bool in_outage = master_of(instance)->outages.current.began != 0;
+
+	if (f.text != NULL)
+		return f;
+	if (paused != 0 && (in_outage || now - paused >= USUAL_PAUSE_MS))
+		return (struct fault){ "svipd has paused writes", paused };
+	if (refuses_writes(slot))
+		return (struct fault){ slot->errors->readiness[READINESS_WRITES].text,
+			slot->readiness.finding[READINESS_WRITES].since };
+	return find_probe_fault(d, instance, now);
+}
+
+/* ---- the log ---- */
+
+static void
+log_line(enum set_loglevel level, const char *name, const char *text)
+{
+	log_fields(level, &(struct log_field){ "SVIPD_INSTANCE", name }, 1, "%s: %s", name, text);
+}
+
+static long long
+round_to_seconds(svip_ms ms)
+{
+	return (ms + 500) / 1000;
+}
+
+static void
+begin_period(struct outage_log *l, const char *name, svip_ms now)
+{
+	if (l->skipped > 0)
+		log_line(SET_LOG_WARNING, name,
+		    text_of("%d more outage%s in the last minute, of about %lld s in all",
+		        l->skipped, l->skipped > 1 ? "s" : "", round_to_seconds(l->skipped_ms)));
+	l->allowed = l->skipped > 0 ? 0 : BURST;
+	l->skipped = 0;
+	l->skipped_ms = 0;
+	l->period_end = now + PERIOD_MS;
+}
+
+static void
+note_fault(struct outage_log *l, const char *name, const struct fault *f, svip_ms now)
+{
+	struct outage_span *o = &l->current;
+
+	if (o->began == 0)
+		o->began = max_ms(f->since, l->last_end);
+	o->seen = now;
+	o->served = 0;
+	if (o->logged || now - o->began < (l->allowed > 0 ? SHORTEST_MS : LONG_MS))
+		return;
+	o->logged = true;
+	if (l->allowed > 0)
+		l->allowed--;
+	log_line(SET_LOG_WARNING, name,
+	    text_of("outage: clients are not served: %s; next: svipctl status", f->text));
+}
+
+static void
+note_service(struct outage_log *l, const char *name, svip_ms now)
+{
+	struct outage_span *o = &l->current;
+	svip_ms lasted = o->seen - o->began;
+
+	if (o->served == 0)
+		o->served = now;
+	if (lasted >= SHORTEST_MS && now - o->served < SERVED_MS)
+		return;
+	if (o->logged) {
+		log_line(SET_LOG_NOTICE, name,
+		    text_of("outage: clients are served again after %s %lld s",
+		        o->served - o->seen > UNSURE_MS ? "at least" : "about",
+		        round_to_seconds(lasted)));
+	} else if (lasted >= SHORTEST_MS) {
+		l->skipped++;
+		l->skipped_ms += lasted;
+	}
+	l->last_end = o->served;
+	*o = (struct outage_span){ 0 };
+}
+
+void
+outage_log_tick(void)
+{
+	const struct context *d = context_get();
+	svip_ms now = clock_ms();
+
+	if (d->core.conf.observe)
+		return;
+	CORE_EACH(i, &d->core) {
+		struct outage_log *l = &master_of(i)->outages;
+		int holder = core_holder(&d->core, i, now);
+		struct fault f = { NULL };
+
+		if (l->last_end == 0)
+			l->last_end = now;
+		if (now >= l->period_end)
+			begin_period(l, d->slot[i].name, now);
+		l->was_held |= holder != -1;
+		if (holder != -1)
+			f = find_fault_at_holder(d, i, holder, now);
+		else if (l->was_held || now - l->last_end >= STARTUP_MS)
+			f = find_fault_without_holder(d, i, now);
+		if (f.text != NULL)
+			note_fault(l, d->slot[i].name, &f, now);
+		else if (holder != -1 && l->current.began != 0)
+			note_service(l, d->slot[i].name, now);
+	}
+}
