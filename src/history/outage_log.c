@@ -71,7 +71,9 @@ is_heard(const struct core *core, int node, svip_ms now)
 static bool
 is_accounted_for(const struct core *core, int instance, int node, svip_ms now)
 {
-	return node == core->conf.self || trigger_has_left(core, node, now) ||
+	bool stopped = core->peer[node].leaving && core_peer_state(core, node, now) != PEER_UNKNOWN;
+
+	return node == core->conf.self || stopped ||
 	       (is_heard(core, node, now) && core->inst[instance].peer[node].known);
 }
 
