@@ -197,6 +197,27 @@ read_keys(struct conf_loader *l, const struct conf_value *v, char *text)
 		conf_say(l, CONF_WARNING, v->at, "\"%s\" contains the same key twice", v->text);
 }
 
+static bool
+is_invisible(char plain)
+{
+	return plain == ' ' || plain == '\t' || plain == '\0';
+}
+
+/* A space at either end is usually left over from pasting, but Redis allows it in a password. */
+static void
+warn_of_space(struct conf_loader *l, const struct conf_value *v, const char *password)
+{
+	size_t len;
+	char first = charset_char(password, &len), last = first;
+
+	for (const char *at = password; *at != '\0'; at += len)
+		last = charset_char(at, &len);
+	if (is_invisible(first) || is_invisible(last))
+		conf_say(l, CONF_WARNING, v->at,
+		    "the password in \"%s\" %s with a space or an invisible character: remove that, unless it is part of the password",
+		    v->text, is_invisible(last) ? "ends" : "begins");
+}
+
 static void
 read_password(struct conf_loader *l, const struct conf_value *v, struct set_auth *auth)
 {
@@ -210,6 +231,8 @@ read_password(struct conf_loader *l, const struct conf_value *v, struct set_auth
 	auth->password[strcspn(auth->password, "\r\n")] = '\0';
 	if (auth->password[0] == '\0')
 		conf_wrong(l, v, "has an empty first line: the password must be on the first line");
+	else
+		warn_of_space(l, v, auth->password);
 }
 
 static void

@@ -237,6 +237,32 @@ passwords_are_the_first_line_and_never_told(void **state)
 	assert_null(strstr(told(), "s3cret"));
 }
 
+static void
+a_space_around_a_password_is_kept_with_a_warning(void **state)
+{
+	static const struct {
+		const char *password, *warning;
+	} cases[] = { { "s3cret ", "ends with a space" }, { "s3cret\t", "ends with a space" },
+		{ "s3cret\u00a0", "ends with a space" }, { "s3cret\u200b", "ends with a space" },
+		{ " s3cret", "begins with a space" }, { "s3cret voil\u00e0", NULL } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct settings *s;
+		char line[32];
+
+		snprintf(line, sizeof(line), "%s\r\n", cases[i].password);
+		write_text("r.pass", line, 0600);
+		s = load_ok(BASE_TEXT "redis-password-file = /DIR/r.pass\n");
+		assert_string_equal(s->redis_auth.password, cases[i].password);
+		if (cases[i].warning != NULL)
+			assert_told(cases[i].warning);
+		else
+			assert_null(strstr(told(), "space"));
+		assert_null(strstr(told(), "s3cret"));
+		settings_free(s);
+	}
+}
+
 #define QUEUES(keys) "vip \"queues\" { interface = eth0 address = 10.0.0.51 " keys " }\n"
 #define COMMON_LOGIN "redis-user = common redis-password-file = /DIR/r.pass\n"
 #define OWN_FILE "redis-password-file = /DIR/q.pass"
@@ -688,6 +714,7 @@ main(void)
 		cmocka_unit_test(a_key_file_is_strict),
 		cmocka_unit_test(a_secret_of_a_foreign_group_or_user_is_refused),
 		cmocka_unit_test(passwords_are_the_first_line_and_never_told),
+		cmocka_unit_test(a_space_around_a_password_is_kept_with_a_warning),
 		cmocka_unit_test(a_vip_block_has_its_own_login_and_inherits_the_rest),
 		cmocka_unit_test(
 		    a_blocks_login_is_stored_without_its_password_and_is_no_matter_of_safety),
