@@ -53,8 +53,9 @@ generate_masters_cli(struct generate_conn *sentinel, const struct given *g)
 		    " --cert %s --key %s", text_shell(g->cert_file), text_shell(g->key_file));
 	if (g->ca_file != NULL)
 		tls = text_of(" --tls --cacert %s%s", text_shell(g->ca_file), tls);
-	return text_of("%s-cli -h %s -p %u%s%s%s", valkey ? "valkey" : "redis", sentinel->host.name,
-	    sentinel->host.port, tls,
+	return text_of("%s%s-cli -h %s -p %u%s%s%s",
+	    !sentinel->logged_in && getenv("REDISCLI_AUTH") != NULL ? MARKUP_NO_AUTH : "",
+	    valkey ? "valkey" : "redis", sentinel->host.name, sentinel->host.port, tls,
 	    sentinel->logged_in && g->user != NULL ? text_of(" --user %s", text_shell(g->user))
 	                                           : "",
 	    sentinel->logged_in ? " --askpass" : "");

@@ -122,6 +122,18 @@ markup_get_server(void)
 }
 
 const char *
+markup_cli_env(const struct settings *set, const struct set_auth *auth)
+{
+	bool exported = set->redis_auth.password[0] != '\0';
+
+	if (auth->user[0] != '\0' || auth->password[0] != '\0')
+		return "";
+	for (int i = 0; i < set->n_instances && !exported; i++)
+		exported = set->instance[i].redis_auth.password[0] != '\0';
+	return exported ? MARKUP_NO_AUTH : "";
+}
+
+const char *
 markup_cli(const struct settings *set, const struct set_auth *auth, const char *host, uint16_t port)
 {
 	const char *own = "", *tls = "";
@@ -131,7 +143,8 @@ markup_cli(const struct settings *set, const struct set_auth *auth, const char *
 		    text_shell(set->tls.key_file));
 	if (auth->tls != NULL)
 		tls = text_of(" --tls --cacert %s%s", text_shell(set->tls.ca_file), own);
-	return text_of("‹redis›-cli -h %s -p %u%s%s%s", text_shell(host), port, tls,
+	return text_of("%s‹redis›-cli -h %s -p %u%s%s%s", markup_cli_env(set, auth),
+	    text_shell(host), port, tls,
 	    auth->user[0] != '\0' ? text_of(" --user %s", text_shell(auth->user)) : "",
 	    auth->user[0] != '\0' || auth->password[0] != '\0' ? " --askpass" : "");
 }

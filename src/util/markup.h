@@ -47,6 +47,14 @@ enum markup_server markup_get_server(void);
 
 struct settings;
 struct set_auth;
+
+/*
+ * The manual has the operator export REDISCLI_AUTH if a Redis has a password. markup_cli_env() then
+ * returns this prefix for a server without one, which would reject it, and otherwise "".
+ */
+#define MARKUP_NO_AUTH "env -u REDISCLI_AUTH "
+const char *markup_cli_env(const struct settings *, const struct set_auth *);
+
 /* Returns the start of a command for that server, with the options for TLS and the login. */
 const char *markup_cli(
     const struct settings *, const struct set_auth *, const char *host, uint16_t port);

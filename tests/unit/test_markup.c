@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 #include <jansson.h>
@@ -67,6 +68,23 @@ a_command_logs_in_as_the_configured_user(void **state)
 }
 
 static void
+a_server_without_a_password_does_not_get_that_of_redis(void **state)
+{
+	static const char unset[] = "env -u REDISCLI_AUTH ‹redis›-cli -h db1 -p 1";
+	static struct set_instance instance;
+	static struct settings set = { .instance = &instance, .n_instances = 1 };
+
+	assert_string_equal(
+	    markup_cli(&set, &set.sentinel_auth, "db1", 1), "‹redis›-cli -h db1 -p 1");
+	strcpy(set.redis_auth.password, "x");
+	assert_string_equal(markup_cli(&set, &set.sentinel_auth, "db1", 1), unset);
+	assert_null(strstr(markup_cli(&set, &set.redis_auth, "db1", 1), "env"));
+	set.redis_auth.password[0] = '\0';
+	strcpy(instance.redis_auth.password, "x");
+	assert_string_equal(markup_cli(&set, &set.redis_auth, "db1", 1), unset);
+}
+
+static void
 the_strongest_evidence_names_the_server(void **state)
 {
 	assert_string_equal(markup_plain("«‹redis›-cli»"), "redis-cli");
@@ -88,6 +106,7 @@ main(void)
 		cmocka_unit_test(advice_of_an_older_svipd_is_kept_in_one_piece),
 		cmocka_unit_test(no_command_is_given_unless_all_are_whole_and_exact),
 		cmocka_unit_test(a_command_logs_in_as_the_configured_user),
+		cmocka_unit_test(a_server_without_a_password_does_not_get_that_of_redis),
 		cmocka_unit_test(the_strongest_evidence_names_the_server),
 	};
 
