@@ -24,7 +24,7 @@ cause_interface_next(struct cause *c)
 {
 	return cause_next(c,
 	    "in svipd.conf, vip \"%s\": interface = \"%s\"; then: «svipctl reload»", c->conf->name,
-	    c->slot->network.other);
+	    markup_escape(c->slot->network.other));
 }
 
 bool

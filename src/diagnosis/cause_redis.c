@@ -175,7 +175,8 @@ cause_no_interface(struct cause *c)
 		strcpy(near, "NAME");
 	cause_next(c,
 	    "in svipd.conf, vip \"%s\": interface = \"%s\"; then: «svipctl reload». If other hosts have %s: «ip link property add dev %s altname %s», at each boot",
-	    c->conf->name, near, interface, text_shell(near), text_shell(interface));
+	    c->conf->name, markup_escape(near), markup_escape(interface), text_shell(near),
+	    text_shell(interface));
 	return cause_say(c, "%s: there is no interface %s on this host; there are %s",
 	    c->conf->name, interface, list);
 }

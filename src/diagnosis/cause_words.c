@@ -11,7 +11,7 @@ bool
 cause_set_text(struct cause *c, const char *text)
 {
 	text_fit(c->text, sizeof(c->text), text);
-	markup_clean(c->text);
+	svip_clean(c->text, strlen(c->text), c->text, sizeof(c->text));
 	return true;
 }
 

@@ -43,7 +43,7 @@ add_row(struct table *t, const char *name, enum grade v, const char *remedy, con
 {
 	json_t *row = json_pack("{s:s, s:s}", "name", name, "verdict", words[v]);
 
-	advice_json_put(row, "detail", detail);
+	advice_json_put(row, "detail", markup_escape(detail));
 	json_array_append_new(t->rows, advice_json_put(row, "remedy", v == OK ? NULL : remedy));
 	t->worst = v > t->worst ? v : t->worst;
 }
@@ -54,7 +54,7 @@ add_note(void *table, const char *name, const char *detail, const char *remedy, 
 {
 	json_t *row = json_pack("{s:s, s:s, s:b}", "name", name, "verdict", words[OK], "note", 1);
 
-	advice_json_put(row, "detail", detail);
+	advice_json_put(row, "detail", markup_escape(detail));
 	if (brief != NULL)
 		advice_json_put(row, "brief", brief);
 	json_array_append_new(
@@ -315,7 +315,7 @@ put_priority(struct table *t, const struct report *r)
 	CORE_EACH(i, r->core)
 		written |= r->slot[i].priority_in_file;
 	put(t, "replica-priority", OK, NULL, "%s",
-	    written ? "svipd has restored it, and saved it in ‹redis›.conf"
+	    written ? markup_plain("svipd has restored it, and saved it in ‹redis›.conf")
 	            : "svipd may change it for a failover, and then restores it");
 }
 

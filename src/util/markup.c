@@ -50,6 +50,20 @@ are_commands_exact(const char *text)
 	return true;
 }
 
+/* Replaces all but printable ASCII and marks with '?'. */
+static void
+markup_clean(char *text)
+{
+	for (char *p = text; *p != '\0'; p++) {
+		if (markup_is_mark(p))
+			p += MARKUP_LENGTH - 1;
+		else if (markup_is_server(p))
+			p += strlen(server_mark) - 1;
+		else if (*p < ' ' || *p > '~')
+			*p = '?';
+	}
+}
+
 void
 markup_fit(char *out, size_t size, const char *marked)
 {
@@ -93,17 +107,12 @@ markup_plain(const char *marked)
 	return text_of("%.*s", (int)(to - text), text);
 }
 
-void
-markup_clean(char *text)
+const char *
+markup_escape(const char *foreign)
 {
-	for (char *p = text; *p != '\0'; p++) {
-		if (markup_is_mark(p))
-			p += MARKUP_LENGTH - 1;
-		else if (markup_is_server(p))
-			p += strlen(server_mark) - 1;
-		else if (*p < ' ' || *p > '~')
-			*p = '?';
-	}
+	char text[TEXT_MAX];
+
+	return text_of("%s", svip_clean(foreign, strlen(foreign), text, sizeof(text)));
 }
 
 void

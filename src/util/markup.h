@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Marks in the text of advice. No output may show them. Text from other programs cannot contain
- * them, because svip_clean() reduces it to ASCII.
+ * them, because svip_clean() reduces it to ASCII. Paths and the names of interfaces can, so
+ * they must pass through text_shell() or markup_escape().
  *
  * «svipctl why»  A command that the operator can paste, into a shell or at the server's prompt. It
  *                is never broken across lines. Quote its variable words with text_shell(), and do
@@ -34,8 +35,8 @@ void markup_fit(char *out, size_t size, const char *text);
 /* Returns the text without marks, from text_of(). It passes through markup_fit() first. */
 const char *markup_plain(const char *text);
 
-/* Replaces all but printable ASCII and marks with '?'. */
-void markup_clean(char *text);
+/* Returns the text with '?' for all but printable ASCII, and so without marks, from text_of(). */
+const char *markup_escape(const char *foreign);
 
 enum markup_server { MARKUP_UNKNOWN, MARKUP_REDIS, MARKUP_VALKEY };
 /* What shows which server runs on this host, from the weakest evidence to the strongest. */
