@@ -65,9 +65,10 @@ static void
 advise_return(struct cause *c, const char *host, enum fate fate, bool blocked)
 {
 	cause_next(c, fate == FATE_STOPPED ? "start Redis on %s now" : "bring %s back now", host);
+	cause_next(c, "%s, unless its files are damaged", c->next);
 	if (!c->slot->readiness.master_aof)
 		cause_next(c,
-		    "%s, unless it crashed without appendonly and its last snapshot is older than the replicas' data",
+		    "%s, or it crashed without appendonly and its last snapshot is older than the replicas' data",
 		    c->next);
 	cause_next(c, "%s; %s", c->next,
 	    c->urgent || !c->slot->readiness.master_aof
@@ -85,6 +86,21 @@ advise_failover(struct cause *c, const char *host, enum fate fate, bool blocked)
 	        host),
 	    c->slot->readiness.master_aof ? ""
 	                                  : ". Without appendonly, an earlier start can lose data");
+	if (c->slot->readiness.best.copy == COPY_UNKNOWN)
+		cause_next(c,
+		    "%s. This node cannot tell whether the failover discards writes; if another node says so, follow its advice",
+		    c->next);
+}
+
+/* auto-failover also declines if it does not know the master's offset, which proves nothing. */
+static bool
+is_lack_proven(const struct cause *c)
+{
+	const struct timeline *offsets = &c->slot->timeline;
+
+	if (offsets->replid != 0 && offsets->epoch == report_master(c->report, c->index).epoch)
+		return forecast_replicas_lack(c);
+	return c->slot->readiness.best.copy == COPY_BEHIND || cause_max_loss_forbids(c);
 }
 
 bool
@@ -101,7 +117,7 @@ advice_lost_master(struct cause *c, bool blocked)
 	text_fit(
 	    host, sizeof(host), node != -1 ? text_addr(&c->set->node[node]) : named.master->name);
 	c->decisive = true;
-	c->urgent = forecast_replicas_lack(c) || known->best.copy == COPY_NONE;
+	c->urgent = is_lack_proven(c) || known->best.copy == COPY_NONE;
 	/*
 	 * If both have the data, take the quicker way. An append-only file survives a crash of
 	 * Redis, but loses its last second if the host fails.

@@ -314,6 +314,32 @@ SWEEP_BY(advice_does_not_start_a_master_with_an_old_snapshot, A, C, 1)
 	BETWEEN(lost_writes(), 0, 1);
 }
 
+/* After a power cut, the master's Redis exits at once, as it does if its files are damaged. */
+EVERYWHERE(advice_does_not_take_an_unknown_offset_for_a_lack_of_data)
+{
+	start(.manual = MANUAL, .before = append_only);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	run(1000);
+	for (int h = A; h <= C; h++)
+		power_on(h, AOF);
+	crash_redis(A);
+	run(5000);
+	for (int s = 5; s < 25; s++) {
+		SAYS(first_problem(OPERATOR, "next"), "wait for the failover*cannot tell");
+		run(1000);
+	}
+}
+
+STORY(advice_does_not_vouch_for_an_append_only_file)
+{
+	start(.manual = true, .before = append_only);
+	run(4000);
+	crash_redis(A);
+	run(4000);
+	SAYS(first_problem(B, "next"), "start Redis on * now, unless its files are damaged");
+}
+
 EVERYWHERE(advice_repairs_the_sentinels_before_the_master)
 {
 	start(.manual = MANUAL);
