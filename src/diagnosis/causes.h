@@ -78,7 +78,7 @@ bool problems_holder_unknown(const struct report *, int instance);
 const struct cause *problems_no_handover(const struct report *, int instance);
 
 /*
- * Finds out whether clients can't reach the instance's VIP, or could not if this node held it.
+ * Finds out whether clients can't reach the instance's VIP, or could not after a failover.
  * Returns that cause, valid until the next call, or NULL. Sets *pending if the first probes have
  * yet to show it.
  */

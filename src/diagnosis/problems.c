@@ -328,6 +328,8 @@ problems_unreachable(const struct report *r, int instance, bool *pending)
 	if ((causes_look(r, cause_wrong_interface, instance, &c) && c.severity != CAUSE_NOTE) ||
 	    (causes_look(r, cause_clients, instance, &c) && c.severity == CAUSE_CRITICAL))
 		return &c;
+	if (report_name_unusable(r, instance) && causes_look(r, cause_host_name, instance, &c))
+		return &c;
 	*pending = r->set->client_check && r->core->conf.n_nodes > 1 && is_probing(r, instance);
 	return NULL;
 }

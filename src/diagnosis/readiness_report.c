@@ -142,6 +142,12 @@ summarize(const struct report *r, int instance, struct summary *s)
 	for (int a = 0; a < READINESS_ASPECTS; a++)
 		add_finding(s, &r->slot[instance], (enum readiness_aspect)a);
 	add_present(s, r, instance);
+	if (report_name_unusable(r, instance)) {
+		s->open |= BLOCKS_BOTH;
+		worsen(s, DEGRADED, "host-name",
+		    "the VIP may not follow a failover in time, because a host name identifies no node",
+		    "«svipctl status»");
+	}
 	if (r->slot[instance].network.apart) {
 		s->blocked |= BLOCKS_BOTH;
 		worsen(s, NOT_READY, "wrong-interface",

@@ -15,3 +15,12 @@ report_held_by_consent(const struct report *r, int instance)
 	return in->peer[holder].want_keep && in->peer[holder].want_id != 0 &&
 	       named.up < core_majority(r->core);
 }
+
+bool
+report_name_unusable(const struct report *r, int instance)
+{
+	const struct slot_names *names = &r->slot[instance].names;
+
+	return names->fault != NAME_FINE && names->fault != NAME_OTHER_REDIS &&
+	       r->now < names->fault_until;
+}

@@ -47,4 +47,10 @@ report_master(const struct report *r, int instance)
  */
 bool report_held_by_consent(const struct report *, int instance);
 
+/*
+ * Returns true if the host name of a Redis identifies no node here. After a failover to that Redis,
+ * its node has to wait at least until the Sentinels report the run id, which takes up to 10 s.
+ */
+bool report_name_unusable(const struct report *, int instance);
+
 #endif
