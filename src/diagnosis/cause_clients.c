@@ -97,6 +97,17 @@ holder_listens(const struct cause *c, int node)
 	       CLIENTS_FINE;
 }
 
+static bool
+blame_proxy(struct cause *c, const struct clients_verdict *v, uint16_t port)
+{
+	cause_next(c,
+	    "on the holder, check the proxy's log, and that its backend is the local Redis; %s",
+	    off_line);
+	return cause_say(c,
+	    "%s can't connect to %s port %u as a client: the proxy does not answer, or closes the connection",
+	    text_addr(&c->set->node[v->node]), target(c, v->address), port);
+}
+
 bool
 cause_clients(struct cause *c)
 {
@@ -141,6 +152,8 @@ cause_clients(struct cause *c)
 		    text_addr(&c->set->node[v.node]), target(c, v.address),
 		    proxy != 0 ? "the proxy" : "Redis");
 	}
+	if (v.word == CLIENTS_FAILS && proxy != 0)
+		return blame_proxy(c, &v, proxy);
 	cause_next(c, "%s",
 	    core_holds(c->core, c->in) && answers[v.word].next == on_holder
 	        ? text_of("«%s PING»", cause_cli(c, CLI_REDIS))

@@ -28,6 +28,8 @@ enum {
 	/* The delay of the next probe after the VIP has moved, or after a probe has failed. */
 	SOON_MS = 1000,
 	ANSWER_MS = 2000,
+	/* The least time for which a proxy must keep an idle connection open. */
+	IDLE_MS = 250,
 	COMPLAIN_MS = 600000,
 	/* The most instances that one tick checks; each check costs a query to the kernel. */
 	AT_ONCE_MAX = 50,
@@ -38,9 +40,11 @@ enum {
 
 static struct {
 	struct probe probe;
-	bool ponged;       /* a proxy has answered PING; it may hang up on other commands */
-	bool on_interface; /* the route to the probed VIP leads through the instance's interface */
-	int slot;          /* the instance that the probe is about */
+	svip_ms began;
+	svip_ms idle_until; /* the end of begin_idle_probe()'s connection; 0 in other probes */
+	bool ponged;        /* a proxy has answered PING; it may hang up on other commands */
+	bool on_interface;  /* the route to the probed VIP leads through the instance's interface */
+	int slot;           /* the instance that the probe is about */
 	/*
 	 * The next instance to probe, and the next to report to the peers. Both only count up, and
 	 * are taken modulo the number of instances.
@@ -49,6 +53,12 @@ static struct {
 } c;
 
 /* ---- one probe ---- */
+
+static void
+note_reached(struct clients_found *f)
+{
+	f->ever |= CLIENTS_REACHED | (c.on_interface ? CLIENTS_REACHED_ON_INTERFACE : 0);
+}
 
 static void
 end(enum clients_word w)
@@ -60,7 +70,7 @@ end(enum clients_word w)
 	f->at = clock_ms();
 	f->word = (uint8_t)w;
 	if (clients_served(w)) {
-		f->ever |= CLIENTS_REACHED | (c.on_interface ? CLIENTS_REACHED_ON_INTERFACE : 0);
+		note_reached(f);
 		f->failures = 0;
 	} else if (w != CLIENTS_UNKNOWN && f->failures < UINT8_MAX) {
 		f->failures++;
@@ -138,7 +148,7 @@ on_up(struct probe *p)
 
 /*
  * Returns true if the probe was for a proxy that has never answered a PING. That one may need
- * another protocol than Redis does, such as TLS, so it only has to accept the connection.
+ * another protocol than Redis does, such as TLS.
  */
 static bool
 is_opaque_proxy(void)
@@ -147,6 +157,29 @@ is_opaque_proxy(void)
 
 	return set_client_port(context_get()->set, slot->conf) != 0 &&
 	       slot->clients.proxy_port != c.probe.port;
+}
+
+static void
+on_idle_down(struct probe *p, enum rconn_why why, const char *text)
+{
+	end(why == RCONN_EOF || why == RCONN_RESET ? CLIENTS_FAILS : CLIENTS_FINE);
+}
+
+/*
+ * Connects to such a proxy again, and sends nothing. One that needs another protocol waits for the
+ * client. One without a backend hangs up, after about as long as it did the first time.
+ */
+static void
+begin_idle_probe(void)
+{
+	static const struct probe_owner owner = { ANSWER_MS, 0, NULL, on_idle_down };
+	static const struct set_auth none;
+	svip_ms now = clock_ms();
+
+	note_reached(&context_get()->slot[c.slot].clients.own);
+	c.idle_until = now + 2 * (now - c.began) + IDLE_MS;
+	if (!probe_open(&c.probe, context_get()->loop, &owner, &none, &c.probe.addr, c.probe.port))
+		end(CLIENTS_UNKNOWN);
 }
 
 static void
@@ -169,8 +202,10 @@ on_down(struct probe *p, enum rconn_why why, const char *text)
 		log_seldom(
 		    &limit, COMPLAIN_MS, "client-check: this host cannot send a probe: %s", text);
 		end(CLIENTS_UNKNOWN);
-	} else if (c.ponged || (unanswered && is_opaque_proxy())) {
+	} else if (c.ponged) {
 		end(CLIENTS_FINE);
+	} else if (unanswered && is_opaque_proxy()) {
+		begin_idle_probe();
 	} else {
 		end(words[why] != CLIENTS_UNKNOWN ? words[why] : CLIENTS_FAILS);
 	}
@@ -239,6 +274,8 @@ ask(struct context *d, int instance)
 	}
 	c.slot = instance;
 	c.ponged = false;
+	c.began = clock_ms();
+	c.idle_until = 0;
 	(void)probe_open(
 	    &c.probe, d->loop, &owner, set_redis_auth(d->set, slot->conf), &to.addr, to.port);
 }
@@ -291,6 +328,8 @@ client_probe_tick(void)
 	int n = d->core.end;
 	svip_ms now = clock_ms();
 
+	if (c.probe.conn != NULL && c.idle_until != 0 && now >= c.idle_until)
+		end(CLIENTS_FINE);
 	CORE_EACH(i, &d->core) {
 		struct clients *about = &d->slot[i].clients;
 		int holder = core_holder(&d->core, i, now);

@@ -3,6 +3,7 @@
 
 import contextlib
 import errno
+import shutil
 import socket
 import sys
 from pathlib import Path
@@ -130,7 +131,7 @@ with socket.create_server(("", 6400)) as s:
 
 
 @pytest.mark.ci
-def test_a_proxy_that_hangs_up_is_at_fault_only_if_it_has_answered_before(make_cluster):
+def test_a_proxy_that_hangs_up_on_ping_is_at_fault_only_if_it_has_answered_before(make_cluster):
     c = make_cluster(start=False, settings={"client-check": "6400"})
     answers = c.dir / "answers"
     c._spawn(c.hosts["h1"], "proxy", [sys.executable, "-c", PROXY, str(answers)])
@@ -141,3 +142,19 @@ def test_a_proxy_that_hangs_up_is_at_fault_only_if_it_has_answered_before(make_c
     eventually(lambda: "answered" in c.hosts["h1"].log("proxy"), "a node gets an answer")
     answers.unlink()
     eventually(lambda: clients(c, "h1")["reachable"] is False, c.describe, patience=30)
+
+
+@pytest.mark.parametrize("check", [pytest.param("check", marks=pytest.mark.ci), ""], ids=["hangs-up", "retries"])
+def test_a_proxy_that_has_never_had_a_backend_is_at_fault(make_cluster, check):
+    program = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
+    if program is None:
+        pytest.skip("haproxy is not installed")
+    c = make_cluster(start=False, settings={"client-check": "6400"})
+    conf = c.dir / "haproxy.cfg"
+    conf.write_text(f"global\n maxconn 50\nlisten redis\n bind :6400\n timeout connect 1s\n server local 127.0.0.1:6390 {check}\n")
+    c._spawn(c.hosts["h1"], "proxy", [program, "-db", "-f", str(conf)])
+    c.start()
+    eventually(lambda: all(clients(c, n)["reachable"] is False for n in c.nodes), c.describe, patience=40)
+    eventually(lambda: c.svipctl("h1", "health").returncode == 2, c.describe)
+    assert "backend" in c.svipctl("h1", "status").stdout
+    assert c.holders() == {"h1"}
