@@ -125,6 +125,19 @@ all_unfit(const struct core *c)
 	return NULL;
 }
 
+const char *
+survey_node_unfit(int instance, enum survey_user user, int node, svip_ms now)
+{
+	const struct core *c = &context_get()->core;
+	/* In a failover, this node is fit even without contact to the holder that is being replaced. */
+	int holder = survey_is_urgent(user) ? -1 : core_holder(c, instance, now);
+	const char *why = node == c->conf.self ? self_unfit(c, &c->inst[instance], holder, now)
+	                                       : peer_unfit(c, instance, node, now);
+
+	why = why ?: track_failing(instance, node);
+	return why ?: all_unfit(c);
+}
+
 static bool
 refuses_clients(const struct reading *r, int node)
 {
@@ -148,18 +161,10 @@ read_nodes(const struct reading *r)
 
 		n->addr = d->set->node[p];
 		n->master = p == (r->named.node != -1 ? r->named.node : holder);
-		/*
-		 * In a failover, this node is fit even without contact to the holder that is being
-		 * replaced.
-		 */
-		n->unfit = p == c->conf.self ? self_unfit(c, &c->inst[s],
-		                                   survey_is_urgent(r->user) ? -1 : holder, r->now)
-		                             : peer_unfit(c, s, p, r->now);
+		n->unfit = survey_node_unfit(s, r->user, p, r->now);
 		n->silent = p != c->conf.self && !c->peer[p].leaving &&
 		            r->now - c->peer[p].heard > TIMING_NO_REPLY_MS;
 		n->mover_fails = p != c->conf.self && movers_peer_fails(s, p);
-		n->unfit = n->unfit ?: track_failing(s, p);
-		n->unfit = n->unfit ?: all_unfit(c);
 		n->no_handover_from =
 		    all_unfit(c) != NULL ||
 		    (p != c->conf.self &&

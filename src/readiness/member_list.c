@@ -92,6 +92,14 @@ is_second_entry(const struct plan_facts *facts, const struct replica *p)
 	return false;
 }
 
+static bool
+depends_only_on_node(const struct survey *f, const struct plan_facts *facts, struct replica r)
+{
+	r.unfit = NULL;
+	return r.node != -1 && !f->node[r.node].mover_fails &&
+	       plan_obstacle(facts, &r) == OBSTACLE_NONE;
+}
+
 void
 member_list_update(const struct member_list *previous, const struct survey *f,
     const struct timeline *offsets, struct member_list *next)
@@ -120,6 +128,7 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 	next->n = 0;
 	for (struct replica *p = facts.replica; p < facts.replica + facts.n; p++) {
 		struct member_replica *r = &next->replica[next->n];
+		const struct replication_replica *seen = facts_connected(f, &p->listed.host);
 
 		if (is_second_entry(&facts, p))
 			continue;
@@ -140,6 +149,25 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 			r->obstacle = OBSTACLE_UNKNOWN;
 		if (r->down && facts_cannot_save(f, p))
 			r->obstacle = OBSTACLE_DISK;
+		r->unreached = r->down && seen != NULL && seen->acknowledges && !p->disk_error;
+		r->node_decides = depends_only_on_node(f, &facts, *p);
+	}
+}
+
+void
+member_list_clear_obstacles(
+    struct member_list *all, const struct survey *f, const struct timeline *offsets)
+{
+	static struct member_list later;
+
+	if (f->master_error != NULL || f->replid != all->replid)
+		return;
+	member_list_update(all, f, offsets, &later);
+	for (const struct member_replica *r = later.replica; r < later.replica + later.n; r++) {
+		for (int i = 0; i < all->n && r->obstacle == OBSTACLE_NONE; i++) {
+			if (svip_host_same(&all->replica[i].row.listed.host, &r->row.listed.host))
+				all->replica[i] = *r;
+		}
 	}
 }
 

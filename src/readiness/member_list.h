@@ -12,6 +12,8 @@
 struct member_replica {
 	struct replica row;
 	bool down;              /* it does not answer Sentinel */
+	bool unreached;         /* it is `down`, but runs: it answers its master */
+	bool node_decides;      /* only survey_node_unfit() could keep it from taking over */
 	enum obstacle obstacle; /* plan_obstacle(), if the master died now */
 	/* The fields below are as of the master's last answer, so they outlive the master. */
 	enum obstacle link;   /* NONE, DISCONNECTED, SYNCING, BEHIND or UNKNOWN */
@@ -35,6 +37,10 @@ size_t member_list_size(const struct member_list *);
 /* Fills in *next from a survey and the previous list of the same master, which may be NULL. */
 void member_list_update(const struct member_list *previous, const struct survey *,
     const struct timeline *, struct member_list *next);
+
+/* Takes over the replicas in which a later survey of the same master finds no obstacle. */
+void member_list_clear_obstacles(
+    struct member_list *, const struct survey *, const struct timeline *);
 
 /* The running replica that has the most of the master's writes. */
 struct best_copy {

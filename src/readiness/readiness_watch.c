@@ -391,18 +391,31 @@ readiness_watch_poll(int instance, bool afresh, struct readiness *v)
 		(void)survey_begin(instance, SURVEY_WAIT, NULL);
 		facts = survey_read(instance, SURVEY_WAIT, NULL, clock_ms());
 	}
-	if (facts != NULL && !facts->resolving)
-		readiness_judge(facts, v);
+	if (facts == NULL || facts->resolving)
+		return;
+	readiness_judge(facts, v);
+	if (v->ready && w->members != NULL)
+		member_list_clear_obstacles(w->members, facts, &master_of(instance)->observed);
 }
 
 bool
 readiness_watch_members(int instance, struct member_list *to)
 {
 	const struct member_list *members = master_of(instance)->readiness.members;
+	const struct settings *set = context_get()->set;
 
-	if (members != NULL)
-		memcpy(to, members, member_list_size(members));
-	return members != NULL;
+	if (members == NULL)
+		return false;
+	memcpy(to, members, member_list_size(members));
+	/* The list is some seconds old, but the nodes' present state is known. */
+	for (struct member_replica *r = to->replica; r < to->replica + to->n; r++) {
+		if (!r->node_decides || r->row.node >= set->n_nodes || set->observe)
+			continue;
+		r->row.unfit =
+		    survey_node_unfit(instance, SURVEY_PERIODIC, r->row.node, clock_ms());
+		r->obstacle = r->row.unfit != NULL ? OBSTACLE_UNFIT : OBSTACLE_NONE;
+	}
+	return true;
 }
 
 void

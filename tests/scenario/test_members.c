@@ -97,3 +97,58 @@ STORY(members_shows_a_replica_that_max_data_loss_blocks)
 	run(15000);
 	shows(A, C, "- replica ?? s" UP "no: max-data-loss");
 }
+
+STORY(members_tells_a_replica_that_sentinel_cannot_reach_from_one_that_is_down)
+{
+	start();
+	refuse(C, REDIS_PORT, BY_SENTINEL, "", "");
+	refuse(C, REDIS_PORT, BY_SVIPD, "", "");
+	run(45000);
+	shows(A, C, "- replica 0 s" UP "no: unreachable");
+	crash_redis(C);
+	run(5000);
+	shows(A, C, "- down * no: redis-down");
+}
+
+SWEEP_BY(members_says_no_if_the_sentinels_would_allow_no_takeover, 0, 1, 1)
+{
+	start();
+	if (at == 0)
+		crash_sentinel(C);
+	for (int h = A; at == 1 && h <= C; h++)
+		world->sentinel[h].quorum = 3;
+	run(4000);
+	shows(A, B, "- replica 0 s" UP "[?]");
+	run(20000);
+	shows(A, B, "- replica 0 s" UP "no: sentinel-unready");
+}
+
+STORY(members_says_no_for_a_node_that_reaches_too_few_sentinels)
+{
+	start(.hosts = 5, .no_sentinel = 1 << B | 1 << C, .no_svipd = 1 << D | 1 << E,
+	    .no_redis = 1 << D | 1 << E);
+	cut(C, D);
+	cut(C, E);
+	run(4000);
+	shows(A, C, "- replica 0 s - " PACKAGE_VERSION " no: no-quorum");
+}
+
+SWEEP_BY(members_agrees_with_wait_ready_about_a_node_that_is_back, 0, 2500, 500)
+{
+	start();
+	svipctl(C, "maintenance on");
+	run(6000 + at);
+	svipctl(C, "maintenance off");
+	SAYS(svipctl_wait_ready(C, 10000), "\"ready\":true");
+	shows(A, C, "- replica 0 s" UP "yes");
+}
+
+SWEEP_BY(members_agrees_with_wait_ready_about_a_redis_that_is_back, 0, 2500, 500)
+{
+	start();
+	world->redis[C].lag_ms = 15000;
+	run(9000 + at);
+	world->redis[C].lag_ms = 0;
+	SAYS(svipctl_wait_ready(C, 30000), "\"ready\":true");
+	shows(C, C, "- replica 0 s" UP "yes");
+}
